@@ -15,8 +15,7 @@ import (
 
 type topicPartition = offsetmap.TopicPartition
 
-// forever keeps records whose timestamps are of another day: a broker deletes by
-// the timestamps of records, and in the middle of a scenario.
+// forever keeps retention out of a scenario.
 func forever() map[string]*string { return map[string]*string{"retention.ms": new("-1")} }
 
 // create makes topics with equal partition counts on both clusters.
@@ -46,6 +45,11 @@ func (w *world) createWith(ctx context.Context, partitions int32, configs map[st
 	return nil
 }
 
+// firstStamp is the timestamp of every partition's first record. It is of today: a broker
+// that starts forgets each producer whose last record is stamped more than
+// producer.id.expiration.ms ago, and then appends a batch that is sent again a second time.
+var firstStamp = time.Now().Add(-6 * time.Hour).Truncate(time.Second)
+
 // record is record n of a source partition. What it carries changes with n:
 // null keys, tombstones, null and binary headers, a timestamp of its own.
 func record(tp topicPartition, n int) *kgo.Record {
@@ -53,7 +57,7 @@ func record(tp topicPartition, n int) *kgo.Record {
 		Topic: tp.Topic, Partition: tp.Partition,
 		Key:       fmt.Appendf(nil, "key-%d", n%7),
 		Value:     fmt.Appendf(nil, "%s/%d", tp, n),
-		Timestamp: time.UnixMilli(1_790_000_000_000 + int64(n)),
+		Timestamp: firstStamp.Add(time.Duration(n) * time.Millisecond),
 		Headers:   []kgo.RecordHeader{{Key: "id", Value: fmt.Appendf(nil, "%s/%d", tp, n)}},
 	}
 	switch n % 10 {

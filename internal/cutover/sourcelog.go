@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -136,7 +137,8 @@ func (w *world) awaitSourceEnd(ctx context.Context, tp topicPartition, end int) 
 // until the function that it returns is called. A second call of that does
 // nothing.
 func (w *world) openTransaction(ctx context.Context, tp topicPartition, from, to int) (end func(kgo.TransactionEndTry) error, err error) {
-	c, err := kgo.NewClient(append(clientOptions(w.Source), kgo.TransactionalID(fmt.Sprintf("%s-%d", tp, from)))...)
+	// By default the broker aborts it after 40 s, which a scenario on a busy machine outlasts.
+	c, err := kgo.NewClient(append(clientOptions(w.Source), kgo.TransactionalID(fmt.Sprintf("%s-%d", tp, from)), kgo.TransactionTimeout(10*time.Minute))...)
 	if err != nil {
 		return nil, err
 	}
