@@ -21,6 +21,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/fakekafka"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -72,7 +73,7 @@ type side struct {
 
 func newSide(t *testing.T, id string) *side {
 	t.Helper()
-	c, err := kfake.NewCluster(kfake.NumBrokers(2), kfake.ClusterID(id), kfake.SeedTopics(3, "orders"),
+	c, err := fakekafka.NewCluster(kfake.NumBrokers(2), kfake.ClusterID(id), kfake.SeedTopics(3, "orders"),
 		kfake.BrokerConfigs(map[string]string{"offset.metadata.max.bytes": "4096"}))
 	if err != nil {
 		t.Fatal(err)

@@ -11,13 +11,14 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/faults"
 	"github.com/flinkmm2/flinkmm2/internal/cutover"
+	"github.com/flinkmm2/flinkmm2/internal/fakekafka"
 )
 
 // inMemory is a stage of brokers and a worker in memory.
 func inMemory(t *testing.T) (*faults.Stage, *connecttest.Worker) {
 	t.Helper()
 	brokers := func(id string) string {
-		c, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.ClusterID(id))
+		c, err := fakekafka.NewCluster(kfake.NumBrokers(1), kfake.ClusterID(id))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -22,6 +22,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/internal/fakekafka"
 )
 
 // stage is what a script runs against: two clusters and a Connect worker in
@@ -45,7 +46,7 @@ type side struct {
 }
 
 func newSide(id string) (*side, error) {
-	c, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.ClusterID(id))
+	c, err := fakekafka.NewCluster(kfake.NumBrokers(1), kfake.ClusterID(id))
 	if err != nil {
 		return nil, err
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2"
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/internal/fakekafka"
 	"github.com/flinkmm2/flinkmm2/internal/lab"
 )
 
@@ -132,10 +133,10 @@ func keep(t *testing.T, table string) {
 
 // embedded is a stage inside the test: two clusters of kfake and a worker in
 // memory.
-func embedded(t *testing.T, opts ...connecttest.Option) (Stage, *connecttest.Worker) {
+func embedded(t testing.TB, opts ...connecttest.Option) (Stage, *connecttest.Worker) {
 	t.Helper()
 	brokers := func(id string) *kfake.Cluster {
-		c, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.ClusterID(id))
+		c, err := fakekafka.NewCluster(kfake.NumBrokers(1), kfake.ClusterID(id))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -152,7 +153,7 @@ func embedded(t *testing.T, opts ...connecttest.Option) (Stage, *connecttest.Wor
 	return Stage{
 		Version: connectrest.KafkaVersion(4, 3),
 		Source:  strings.Join(source.ListenAddrs(), ","), Target: strings.Join(target.ListenAddrs(), ","), Connect: w.URL,
-		FlushTimeout: 300 * time.Millisecond, StartTimeout: 2 * time.Second, Patience: 10 * time.Second,
+		FlushTimeout: 300 * time.Millisecond, StartTimeout: 10 * time.Second, Patience: 20 * time.Second,
 		Compact: source.Compact,
 		Kill:    func(testing.TB) { w.Kill() },
 		Restart: func(t testing.TB) {

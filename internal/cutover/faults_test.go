@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -258,15 +257,11 @@ const always = 0
 
 func hitAll(t *testing.T, all []hit) {
 	t.Helper()
-	stage, _ := embedded(t)
-	var group sync.WaitGroup
-	slots := make(chan struct{}, 24) // they wait more than they work
+	group := grid{t: t}
 	for _, h := range all {
-		slots <- struct{}{}
-		w, worker, r := cell(t, stage, h.name)
-		group.Go(func() {
-			defer func() { <-slots }()
-			defer worker.Close()
+		group.Go(func(t testing.TB) {
+			stage, _ := embedded(t)
+			w, worker, r := cell(t, stage, h.name)
 			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 			defer cancel()
 			hitErr, err := h.run(ctx, w, worker, r)

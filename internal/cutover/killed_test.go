@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"sync"
 	"testing"
 	"time"
 
@@ -119,14 +118,12 @@ func TestKilledBetweenAnyTwoCalls(t *testing.T) {
 			if calls < 4 {
 				t.Fatalf("%s makes %d calls only: the calls are not counted", step, calls)
 			}
-			var all sync.WaitGroup
+			all := grid{t: t}
 			for n := 1; n <= calls; n++ {
 				for _, carry := range []bool{false, true} {
-					w := newWorld(t, stage)
-					w.prefix = fmt.Sprintf("%s-%d-%v", w.prefix, n, carry)
-					w.connector = w.prefix
-					all.Go(func() {
-						if _, err := w.killedAt(t.Context(), step, n, carry); err != nil {
+					all.Go(func(t testing.TB) {
+						stage, _ := embedded(t)
+						if _, err := newWorld(t, stage).killedAt(t.Context(), step, n, carry); err != nil {
 							t.Errorf("killed at call %d, carried out %v: %v", n, carry, err)
 						}
 					})

@@ -144,8 +144,7 @@ func (w *world) build(connect flinkmm2.Connect, journal flinkmm2.Journal, reader
 		flinkmm2.WithReadBackTimeout(20 * time.Second),
 		flinkmm2.WithStopTimeout(time.Minute),
 		flinkmm2.WithStartTimeout(w.StartTimeout),
-		flinkmm2.WithWindow(time.Second), // nobody but the suite writes to these topics
-		flinkmm2.WithWindow(100 * time.Millisecond),
+		flinkmm2.WithWindow(100 * time.Millisecond), // nobody but the suite writes to these topics
 	}, w.options...)...)
 }
 

@@ -11,6 +11,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/flinkmm2/flinkmm2/internal/delivery"
+	"github.com/flinkmm2/flinkmm2/internal/fakekafka"
 	"github.com/flinkmm2/flinkmm2/internal/fresh"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -48,7 +49,7 @@ func newWorld(t *testing.T, partitions int32) *world {
 
 func newSide(t *testing.T) *side {
 	t.Helper()
-	c, err := kfake.NewCluster(kfake.NumBrokers(2))
+	c, err := fakekafka.NewCluster(kfake.NumBrokers(2))
 	if err != nil {
 		t.Fatal(err)
 	}

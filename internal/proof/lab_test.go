@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"go.uber.org/goleak"
 
+	"github.com/flinkmm2/flinkmm2/internal/fakekafka"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -39,7 +40,7 @@ func startClusters(t testing.TB) *clusters {
 
 func startBrokers(t testing.TB) *brokers {
 	t.Helper()
-	c, err := kfake.NewCluster(kfake.NumBrokers(1))
+	c, err := fakekafka.NewCluster(kfake.NumBrokers(1))
 	if err != nil {
 		t.Fatal(err)
 	}
