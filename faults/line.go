@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 
@@ -22,8 +23,10 @@ var forward = []string{"create", "plan", "apply", "verify", "start"}
 // way returns the steps that a migration takes to the given one and, if that is a step
 // forward, on to the start.
 func way(step string) (to, on []string) {
-	if n := slices.Index(forward, step); n >= 0 {
-		return forward[:n], forward[n+1:]
+	for _, line := range [][]string{forward, byABackup, byAWave} {
+		if n := slices.Index(line, step); n >= 0 {
+			return line[:n], line[n+1:]
+		}
 	}
 	switch step {
 	case "rollback before the start":
@@ -37,6 +40,11 @@ func way(step string) (to, on []string) {
 
 // upTo brings the migration to the point before a step.
 func (tr *trial) upTo(ctx context.Context, step string) error {
+	if step == "widen" || step == "continue" {
+		if err := tr.prepareWave(ctx); err != nil {
+			return err
+		}
+	}
 	to, _ := way(step)
 	for _, s := range to {
 		if err := tr.must(ctx, s); err != nil {
@@ -99,6 +107,12 @@ func (tr *trial) judge(ctx context.Context, step string, out *Outcome) (err erro
 		err = tr.asItWas(ctx)
 	case "rollback after the start", "hand back to a group", "rewrite the savepoint":
 		out.Lost, out.Repeated, err = tr.handedBack(ctx, step)
+	case "restore":
+		out.Lost, out.Repeated, err = tr.count(ctx)
+		err = errors.Join(err, tr.restoredExactly())
+	case "widen", "continue":
+		out.Lost, out.Repeated, err = tr.count(ctx)
+		err = errors.Join(err, tr.secondUntouched(ctx))
 	default:
 		out.Lost, out.Repeated, err = tr.count(ctx)
 	}
@@ -138,6 +152,9 @@ func (tr *trial) count(ctx context.Context) (lost, repeated int, err error) {
 	if err := tr.more(ctx); err != nil {
 		return 0, 0, err
 	}
+	if err := tr.producedOnce(ctx); err != nil {
+		return 0, 0, err
+	}
 	all, err := tr.Tally(ctx, tr.before, tr.due)
 	if err != nil {
 		return 0, 0, err
@@ -150,6 +167,21 @@ func (tr *trial) count(ctx context.Context) (lost, repeated int, err error) {
 		}
 	}
 	return lost, repeated, err
+}
+
+// producedOnce holds the source to what the oracle takes for granted: a record that stands
+// there twice would be counted as one that the connector has repeated.
+func (tr *trial) producedOnce(ctx context.Context) error {
+	ends, err := tr.World.Source().ListEndOffsets(ctx, tr.name)
+	if err := errors.Join(err, ends.Error()); err != nil {
+		return err
+	}
+	for tp, s := range tr.due {
+		if end, _ := ends.Lookup(tp.Topic, tp.Partition); end.Offset != int64(s.To) {
+			return fmt.Errorf("%s: the source ends at %d, and %d records were produced", tp, end.Offset, s.To)
+		}
+	}
+	return nil
 }
 
 // asItWas holds that a rollback before the start has left nothing: no connector, no
@@ -183,7 +215,15 @@ func (tr *trial) handedBack(ctx context.Context, step string) (lost, repeated in
 	if err != nil {
 		return 0, 0, err
 	}
-	all, err := tr.Tally(ctx, tr.before, tr.due)
+	// What Flink is to read the connector does not owe, so nobody waits for it.
+	owed := maps.Clone(tr.due)
+	for tp, s := range owed {
+		if at, ok := next[tp].Value(); ok {
+			s.To = min(s.To, int(at))
+			owed[tp] = s
+		}
+	}
+	all, err := tr.Tally(ctx, tr.before, owed)
 	if err != nil {
 		return 0, 0, err
 	}

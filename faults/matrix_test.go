@@ -17,6 +17,7 @@ import (
 
 var (
 	which  = flag.String("faults.cells", "", "the cells to run, by a regular expression; by default, a sample")
+	stale  = flag.Bool("faults.stale", false, "of these, only the cells that have no record, or a stale one")
 	record = flag.String("faults.record", "", "the folder that keeps the records")
 	seed   = flag.Uint64("faults.seed", 1, "picks the sample, and decides what a cell leaves to chance")
 	sample = flag.Int("faults.sample", 1, "how many cells of each family the sample has")
@@ -45,18 +46,12 @@ func TestMatrix(t *testing.T) {
 	run(t, picked(t, faults.Cells()), s)
 }
 
-// picked returns the cells that were asked for, or those that the seed takes of what has
-// a record.
+// picked returns the cells that were asked for, or those that the seed takes.
 func picked(t *testing.T, cells []faults.Cell) []faults.Cell {
 	t.Helper()
 	if *which == "" {
 		random := rand.New(rand.NewPCG(*seed, 0))
 		random.Shuffle(len(cells), func(i, j int) { cells[i], cells[j] = cells[j], cells[i] })
-		recorded, err := faults.ReadRecords(filepath.Join("..", "docs", "faults"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		cells = slices.DeleteFunc(cells, func(c faults.Cell) bool { return recorded[c.ID()].Cell == "" })
 		of := map[string]int{}
 		return slices.DeleteFunc(cells, func(c faults.Cell) bool { of[c.Family()]++; return of[c.Family()] > *sample })
 	}
@@ -64,9 +59,13 @@ func picked(t *testing.T, cells []faults.Cell) []faults.Cell {
 	if err != nil {
 		t.Fatal(err)
 	}
+	recorded, err := faults.ReadRecords(filepath.Join("..", "docs", "faults"))
+	if err != nil {
+		t.Fatal(err)
+	}
 	var some []faults.Cell
 	for _, c := range cells {
-		if want.MatchString(c.ID()) {
+		if want.MatchString(c.ID()) && (!*stale || c.Shown(recorded) != nil) {
 			some = append(some, c)
 		}
 	}

@@ -25,6 +25,9 @@ var look = []string{
 	"GET /connectors/{name}/offsets", "GET /connectors/{name}/offsets",
 }
 
+// resuming are the requests of a step that has the connector run.
+var resuming = slices.Concat(look, look, []string{"PUT /connectors/{name}/resume", "GET /connectors/{name}/status", "GET /connectors/{name}", "GET /connectors/{name}/offsets"})
+
 // made are the requests that each step makes where nothing goes wrong. How often it looks
 // while it waits depends on the worker: then the least is here.
 var made = map[string][]string{
@@ -38,7 +41,7 @@ var made = map[string][]string{
 	}),
 	"apply":  slices.Concat(look, []string{"PATCH /connectors/{name}/offsets", "GET /connectors/{name}/offsets"}, look),
 	"verify": look,
-	"start":  slices.Concat(look, look, []string{"PUT /connectors/{name}/resume", "GET /connectors/{name}/status", "GET /connectors/{name}", "GET /connectors/{name}/offsets"}),
+	"start":  resuming,
 	"rollback before the start": slices.Concat(
 		look, look, []string{"PATCH /connectors/{name}/offsets", "GET /connectors/{name}/offsets"}, look,
 		[]string{"DELETE /connectors/{name}", "GET /connectors/{name}", "GET /", "GET /connector-plugins", "GET /connectors/{name}", "GET /connectors/{name}/offsets"},
@@ -46,6 +49,12 @@ var made = map[string][]string{
 	"rollback after the start": slices.Concat(look, look, []string{"PUT /connectors/{name}/stop"}, look, look),
 	"hand back to a group":     slices.Concat(look, look, look),
 	"rewrite the savepoint":    slices.Concat(look, look, look),
+	"restore":                  slices.Concat(look, look, []string{"PATCH /connectors/{name}/offsets", "GET /connectors/{name}/offsets"}, look),
+	"widen": slices.Concat(
+		look, look, []string{"PUT /connectors/{name}/stop"}, look, look,
+		[]string{"GET /connectors/{name}", "PUT /connectors/{name}/config", "GET /connectors/{name}", "GET /connectors/{name}/status"}, look,
+	),
+	"continue": resuming,
 }
 
 // waits says whether a step may make more requests of a kind than are listed.
@@ -53,11 +62,11 @@ func waits(step, kind string) bool {
 	if step == "rollback before the start" && kind == "GET /connectors/{name}" {
 		return true // until it is gone
 	}
-	return step == "rollback after the start" || kind == "GET /connectors/{name}/status" || strings.HasPrefix(kind, "GET /connectors/{other}")
+	return step == "rollback after the start" || step == "widen" || kind == "GET /connectors/{name}/status" || strings.HasPrefix(kind, "GET /connectors/{other}")
 }
 
 // steps are those of made, in their order.
-var steps = append(slices.Clone(forward), "rollback before the start", "rollback after the start", "hand back to a group", "rewrite the savepoint")
+var steps = append(slices.Clone(forward), "rollback before the start", "rollback after the start", "hand back to a group", "rewrite the savepoint", "restore", "widen", "continue")
 
 // requests counts those of a step by their kinds.
 func requests(step string) []request {

@@ -8,10 +8,25 @@ import (
 	"strings"
 )
 
+// Shown says why the records do not show that a migration lives through the cell: it was
+// never run, it has changed since, or a record of the source was lost, an offset rewound,
+// or more repeated than is allowed.
+func (c Cell) Shown(records map[string]Record) error {
+	r, ok := records[c.ID()]
+	revision, err := c.Revision()
+	switch {
+	case err != nil:
+		return err
+	case !ok:
+		return errors.New("has no record")
+	case r.Revision != revision:
+		return fmt.Errorf("is stale: it was recorded as revision %s and is %s now", r.Revision, revision)
+	}
+	return r.check()
+}
+
 // Problems lists, sorted, what keeps the records from standing for the cells: a cell that
-// has changed since, a record of no cell, and a record in which a record of the source is
-// lost, an offset rewound, or more repeated than is allowed. A cell that was never run has
-// no part in it: [Table] says so of it.
+// is not [Cell.Shown], and a record of no cell.
 func Problems(cells []Cell, records map[string]Record) []string {
 	var out []string
 	known := map[string]bool{}
@@ -20,18 +35,8 @@ func Problems(cells []Cell, records map[string]Record) []string {
 			out = append(out, fmt.Sprintf("%s: two cells have this name", c.ID()))
 		}
 		known[c.ID()] = true
-		r, ok := records[c.ID()]
-		revision, err := c.Revision()
-		switch {
-		case err != nil:
-			out = append(out, err.Error())
-		case !ok:
-		case r.Revision != revision:
-			out = append(out, fmt.Sprintf("%s: is stale: it was recorded as revision %s and is %s now", c.ID(), r.Revision, revision))
-		default:
-			if err := r.check(); err != nil {
-				out = append(out, fmt.Sprintf("%s: %v", c.ID(), err))
-			}
+		if err := c.Shown(records); err != nil {
+			out = append(out, fmt.Sprintf("%s: %v", c.ID(), err))
 		}
 	}
 	for id := range records {

@@ -54,6 +54,7 @@ func TestARecordThatDoesNotStandForItsCellIsNamed(t *testing.T) {
 	id := cells[0].ID()
 	for want, change := range map[string]func(map[string]faults.Record){
 		"is a record of no cell":  func(all map[string]faults.Record) { all["other"] = faults.Record{} },
+		"has no record":           func(all map[string]faults.Record) { delete(all, id) },
 		"is stale":                func(all map[string]faults.Record) { r := all[id]; r.Revision = "0"; all[id] = r },
 		"1 lost":                  func(all map[string]faults.Record) { r := all[id]; r.Lost = 1; all[id] = r },
 		"1 rewound":               func(all map[string]faults.Record) { r := all[id]; r.Rewound = 1; all[id] = r },
@@ -115,9 +116,6 @@ func TestCellsThatDifferInARequestAloneAreOneRow(t *testing.T) {
 		t.Errorf("%d rows: %q", len(rows), rows)
 	}
 	delete(all, cells[1].ID())
-	if got := faults.Problems(cells, all); len(got) > 0 {
-		t.Errorf("a cell that was not run: %v", got)
-	}
 	if table := faults.Table(cells, all); !strings.Contains(table, "7× finished; 1× not run yet; 1× refused") {
 		t.Errorf("a cell that was not run stands in the table as\n%s", table)
 	}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -104,7 +105,7 @@ func newTrial(ctx context.Context, t testing.TB, s *Stage) (*trial, error) {
 	}
 	tr.watch = watchOffsets(tr.World.Connect(), tr.name)
 	t.Cleanup(func() { tr.watch.stop() })
-	return tr, tr.describe()
+	return tr, tr.describe("migration.yaml", nil)
 }
 
 // coordinated waits until the target has a coordinator for transactions, as every cluster
@@ -146,8 +147,8 @@ func (tr *trial) savepoint() error {
 	return os.WriteFile(filepath.Join(to, "_metadata"), bytes.ReplaceAll(metadata, []byte(topic), []byte(tr.name)), 0o600)
 }
 
-// describe writes migration.yaml, for which JSON will do.
-func (tr *trial) describe() error {
+// describe writes a migration file, for which JSON will do, with some sections changed.
+func (tr *trial) describe(file string, changed map[string]any) error {
 	source, target := tr.Stage.Source, tr.Stage.Target
 	if tr.Through != nil {
 		source, target = tr.Through.Source.Address(), tr.Through.Target.Address()
@@ -155,7 +156,7 @@ func (tr *trial) describe() error {
 	said := func(value any) map[string]any {
 		return map[string]any{"value": value, "by": "faults", "reason": "the cell made it so"}
 	}
-	text, err := json.MarshalIndent(map[string]any{
+	sections := map[string]any{
 		"source":    map[string]any{"bootstrap": strings.Split(source, ",")},
 		"target":    map[string]any{"bootstrap": strings.Split(target, ",")},
 		"connect":   map[string]any{"urls": []string{"http://" + tr.rest.Address()}, "flushTimeout": tr.FlushTimeout.String()},
@@ -173,11 +174,13 @@ func (tr *trial) describe() error {
 				"image": said("a worker of the lab"), "kubernetes": said("none"), "limits": said("a pause of 10m"),
 			},
 		},
-	}, "", " ")
+	}
+	maps.Copy(sections, changed)
+	text, err := json.MarshalIndent(sections, "", " ")
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(tr.dir, "migration.yaml"), text, 0o600)
+	return os.WriteFile(filepath.Join(tr.dir, file), text, 0o600)
 }
 
 // note keeps a line of the cell's log.
@@ -247,12 +250,20 @@ func (tr *trial) group() string { return "back-" + tr.name }
 // args are the arguments of a step.
 func (tr *trial) args(step string) ([]string, error) {
 	switch step {
-	case "start":
+	case "restore":
+		return tr.restoreArgs()
+	case "plan again":
+		return []string{"plan", "--replace"}, nil
+	case "widen":
+		return []string{"widen", "-f", "wide.yaml"}, nil
+	case "narrow":
+		return []string{"widen"}, nil
+	case "start", "continue":
 		plan, err := tr.plan()
 		if err != nil {
 			return nil, err
 		}
-		return []string{"start", "--digest", plan.Digest, "--by", "faults"}, nil
+		return []string{step, "--digest", plan.Digest, "--by", "faults"}, nil
 	case "rollback before the start", "rollback after the start":
 		return []string{"rollback"}, nil
 	case "hand back to a group":

@@ -1,0 +1,78 @@
+package faults
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/flinkmm2/flinkmm2"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// Two ways leave the line and come back to it, so that the oracle counts them as it counts
+// the line: a backup that is put back before a new plan, and a second wave that is given up
+// once the connector has its config.
+var (
+	byABackup = []string{"create", "plan", "apply", "restore", "plan again", "apply", "start"}
+	byAWave   = slices.Concat(forward, []string{"widen", "narrow", "continue"})
+)
+
+// secondTopic is that of the second wave. No plan ever has it, so none of its records may be copied.
+func (tr *trial) secondTopic() string { return tr.name + "-second" }
+
+// prepareWave fills the second topic, and writes the migration that selects it too.
+func (tr *trial) prepareWave(ctx context.Context) error {
+	second := tr.secondTopic()
+	if err := tr.Create(ctx, 1, second); err != nil {
+		return err
+	}
+	return errors.Join(tr.Produce(ctx, offsetmap.TopicPartition{Topic: second}, 0, 10), tr.describe("wide.yaml", map[string]any{
+		"connector": map[string]any{"name": tr.name, "config": tr.Config(tr.name, second)},
+		"topics":    []string{second},
+	}))
+}
+
+// secondUntouched holds that the connector never ran with the wider config.
+func (tr *trial) secondUntouched(ctx context.Context) error {
+	ends, err := tr.Ends(ctx, tr.secondTopic())
+	if n := ends[offsetmap.TopicPartition{Topic: tr.secondTopic()}]; n != 0 {
+		return fmt.Errorf("%d records of a topic without a plan were copied", n)
+	}
+	return err
+}
+
+// restoreArgs put back the backup of the first apply, which holds no offset: each that the
+// plan wrote goes back, and is accepted.
+func (tr *trial) restoreArgs() ([]string, error) {
+	files, err := filepath.Glob(filepath.Join(tr.dir, "state", "offsets-*.json"))
+	if err != nil || len(files) != 1 {
+		return nil, fmt.Errorf("want one backup, got %v: %w", files, err)
+	}
+	backup, err := flinkmm2.ReadOffsetsBackup(files[0])
+	if err != nil {
+		return nil, err
+	}
+	var accept []offsetmap.Acceptance
+	for tp, c := range tr.begin {
+		if c > 0 {
+			accept = append(accept, offsetmap.Acceptance{Check: "restore/rewind", Scope: fmt.Sprintf("%s:%d", tp, c), By: "faults", Reason: "nothing was copied"})
+		}
+	}
+	return []string{"restore", "-f", "restore.yaml", "--digest", backup.Digest, "--by", "faults"}, tr.describe("restore.yaml", map[string]any{"accept": accept})
+}
+
+// restoredExactly holds that the plan behind the restore found what the backup has: nothing.
+func (tr *trial) restoredExactly() error {
+	plan, err := tr.plan()
+	if err != nil {
+		return err
+	}
+	for _, row := range plan.Body.Rows {
+		if !row.Backup.IsNone() {
+			return fmt.Errorf("%s: offset %s is stored after the restore, and the backup has none", row.TopicPartition, row.Backup)
+		}
+	}
+	return nil
+}
