@@ -98,7 +98,7 @@ func mirror(s *containers.Stage, topic string) connectrest.Config {
 }
 
 // createOnBoth creates a topic on both clusters.
-func createOnBoth(ctx context.Context, t *testing.T, s *containers.Stage, topic string, partitions int32) {
+func createOnBoth(ctx context.Context, t testing.TB, s *containers.Stage, topic string, partitions int32) {
 	t.Helper()
 	for _, bootstrap := range []string{s.Source.Plain, s.Target.Plain} {
 		if _, err := admin(t, bootstrap).CreateTopic(ctx, partitions, 1, nil, topic); err != nil {
@@ -107,7 +107,7 @@ func createOnBoth(ctx context.Context, t *testing.T, s *containers.Stage, topic 
 	}
 }
 
-func client(t *testing.T, w *containers.Worker) *connectrest.Client {
+func client(t testing.TB, w *containers.Worker) *connectrest.Client {
 	t.Helper()
 	c, err := connectrest.New(w.URL)
 	if err != nil {
@@ -116,7 +116,7 @@ func client(t *testing.T, w *containers.Worker) *connectrest.Client {
 	return c
 }
 
-func admin(t *testing.T, bootstrap string) *kadm.Client {
+func admin(t testing.TB, bootstrap string) *kadm.Client {
 	t.Helper()
 	a, err := kadm.NewOptClient(kgo.SeedBrokers(bootstrap))
 	if err != nil {

@@ -3,6 +3,7 @@ package docker
 import (
 	"encoding/json"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -85,6 +86,20 @@ func TestTheImageRefusesWhatCannotWork(t *testing.T) {
 				t.Errorf("a secret is printed:\n%s", stderr)
 			}
 		})
+	}
+}
+
+func TestTheBuildRefusesAnotherFileThanTheRelease(t *testing.T) {
+	containers.Require(t)
+	for want, sum := range map[string]string{"did NOT match": strings.Repeat("0", 128), "KAFKA_SHA512: build argument": ""} {
+		args := []string{"build", "--network=host", "--force-rm", "--build-arg=KAFKA_URL=file:///etc/passwd", "--build-arg=KAFKA_SHA512=" + sum}
+		if base := os.Getenv(containers.BaseImageEnv); base != "" {
+			args = append(args, "--build-arg=BASE_IMAGE="+base)
+		}
+		stdout, stderr, status := containers.Docker(t, append(args, "--target=kafka", "mm2")...)
+		if status == 0 || !strings.Contains(stdout+stderr, want) {
+			t.Errorf("checksum %q: exit status %d, want a failure with %q:\n%s", sum, status, want, stderr)
+		}
 	}
 }
 

@@ -17,10 +17,11 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/docker/internal/containers"
 	"github.com/flinkmm2/flinkmm2/internal/cutover"
+	"github.com/flinkmm2/flinkmm2/internal/lab"
 )
 
 // threeWorkers starts a Connect cluster of three, as the Deployment has them.
-func threeWorkers(t *testing.T, s *containers.Stage, group string, change map[string]string) (*containers.Stage, []*containers.Worker) {
+func threeWorkers(t testing.TB, s *containers.Stage, group string, change map[string]string) (*containers.Stage, []*containers.Worker) {
 	t.Helper()
 	other := s.Another(t, group)
 	workers := make([]*containers.Worker, 3)
@@ -86,16 +87,21 @@ func allTasksRun(ctx context.Context, connect *connectrest.Client) error {
 	}
 }
 
-// rebalanceDelay measures how long nothing is copied after a worker was stopped and came back at once, with two values of
-// scheduled.rebalance.max.delay.ms: its tasks mostly wait for the whole delay, although a worker is there to take them. The
-// log of this test is where the figures of mm2/README.md are from.
-func rebalanceDelay(t *testing.T, s *containers.Stage) {
+// BenchmarkRebalanceDelay measures how long nothing is copied after a worker was stopped and came back at once, with two
+// values of scheduled.rebalance.max.delay.ms: its tasks mostly wait for the whole delay, although a worker is there to take
+// them. The figures stand in mm2/README.md.
+func BenchmarkRebalanceDelay(b *testing.B) {
+	s := containers.Start(b, containers.Build(b, lab.DefaultVersion))
+	runs := 0
 	for _, delay := range []time.Duration{4 * time.Second, 20 * time.Second} {
-		t.Run(delay.String(), func(t *testing.T) {
-			group := "delay-" + strings.ToLower(delay.String())
-			other, workers := threeWorkers(t, s, group, map[string]string{"scheduled.rebalance.max.delay.ms": strconv.FormatInt(delay.Milliseconds(), 10)})
-			gap, down := pauseOfCopying(t, other, workers, group)
-			t.Logf("delay %s: the worker was away for %s, its task copied again after %s", delay, down.Round(100*time.Millisecond), gap.Round(100*time.Millisecond))
+		b.Run(delay.String(), func(b *testing.B) {
+			runs++
+			group := fmt.Sprintf("delay-%d", runs)
+			other, workers := threeWorkers(b, s, group, map[string]string{"scheduled.rebalance.max.delay.ms": strconv.FormatInt(delay.Milliseconds(), 10)})
+			gap, down := pauseOfCopying(b, other, workers, group)
+			b.ReportMetric(0, "ns/op")
+			b.ReportMetric(down.Seconds(), "s-away")
+			b.ReportMetric(gap.Seconds(), "s-not-copied")
 		})
 	}
 }
@@ -104,7 +110,7 @@ var leaderURL = regexp.MustCompile(`leaderUrl='http://([^:']+):`)
 
 // notLeading returns a worker that runs a task of the connector and does not lead the group. A leader that goes takes with
 // it what it knew of the others, and the next one assigns all tasks at once.
-func notLeading(ctx context.Context, t *testing.T, workers []*containers.Worker, connector string) *containers.Worker {
+func notLeading(ctx context.Context, t testing.TB, workers []*containers.Worker, connector string) *containers.Worker {
 	t.Helper()
 	logs, stderr, _ := containers.Docker(t, "logs", workers[0].GetContainerID())
 	found := leaderURL.FindAllStringSubmatch(logs+stderr, -1)
@@ -132,7 +138,7 @@ func notLeading(ctx context.Context, t *testing.T, workers []*containers.Worker,
 }
 
 // pauseOfCopying returns how long after the stop of a worker every partition was copied again, and how long it was away.
-func pauseOfCopying(t *testing.T, s *containers.Stage, workers []*containers.Worker, topic string) (gap, down time.Duration) {
+func pauseOfCopying(t testing.TB, s *containers.Stage, workers []*containers.Worker, topic string) (gap, down time.Duration) {
 	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute)
 	defer cancel()
 	createOnBoth(ctx, t, s, topic, 3)

@@ -43,7 +43,6 @@ func TestContainers(t *testing.T) {
 	t.Run("rolling", func(t *testing.T) { replacedOneAtATime(t, s) })
 	t.Run("slow commit", func(t *testing.T) { stopsOverASlowCommit(t, s) })
 	t.Run("metrics", func(t *testing.T) { metrics(t, s) })
-	t.Run("rebalance delay", func(t *testing.T) { rebalanceDelay(t, s) })
 }
 
 // stopAndStart ends a worker as docker stop and Kubernetes do, within the time that Kubernetes is told to give it.
