@@ -16,7 +16,7 @@ MUTATE ?= offsetmap internal/engine
 MUTATEFLAGS ?=
 OUT ?=
 
-.PHONY: help test race jvm containers runbook-image versions conformance fixtures test-list fuzz fuzz-corpus bench bench-flink bench-connect bench-proof faults lint mutate quickstart
+.PHONY: help test race jvm containers runbook-image versions conformance fixtures test-list fuzz fuzz-corpus bench bench-flink bench-connect bench-proof bench-rebalance faults lint mutate quickstart
 .DEFAULT_GOAL := help
 
 help: ## show this list
@@ -30,6 +30,7 @@ race: ## the same with the race detector
 
 jvm: ## only the packages that start real brokers and workers (Java 17, Maven, Chromium, promtool, kubernetes-validate); fails where they cannot
 	@FLINKMM2_REQUIRE=jvm,flink,browser,promtool,kubernetes go run ./scripts/gotest -packages lab -no-skips -- -timeout 20m -p 1 $(TESTFLAGS)
+	@FLINKMM2_REQUIRE=jvm go run ./scripts/gotest -packages faults -no-skips -- -timeout 20m $(TESTFLAGS)
 
 containers: ## only the packages that start containers (Docker); fails where they cannot
 	@FLINKMM2_REQUIRE=docker go run ./scripts/gotest -packages docker -no-skips -- -timeout 20m -p 1 $(TESTFLAGS)
@@ -55,6 +56,7 @@ conformance: ## connecttest and real workers of CONNECT_VERSIONS held to the sam
 test-list: ## run all tests and write the names of those that passed to .ci/tests.txt (needs what jvm and containers need)
 	@go run ./scripts/gotest -packages plain -no-skips -update-list -- -timeout 20m
 	@FLINKMM2_REQUIRE=jvm,flink,browser,promtool,kubernetes go run ./scripts/gotest -packages lab -no-skips -update-list -- -timeout 20m -p 1
+	@FLINKMM2_REQUIRE=jvm go run ./scripts/gotest -packages faults -no-skips -update-list -- -timeout 20m
 	@FLINKMM2_REQUIRE=docker go run ./scripts/gotest -packages docker -no-skips -update-list -- -timeout 20m -p 1
 
 fuzz: ## every fuzz target for FUZZTIME (30s, or total=1h to share it), of FUZZPACKAGES alone where given
@@ -76,6 +78,9 @@ bench-proof: ## the proof beside a bare consumer of the same topics, in one run:
 bench-connect: ## altering offsets beside curl, and in parts of several sizes on a real worker: the tables of docs/connect-overhead.md
 	@go run ./scripts/benchconnect $(BENCHFLAGS)
 	@FLINKMM2_REQUIRE=jvm go test ./scripts/benchconnect -run '^$$' -bench '^BenchmarkRealWorker$$' -benchtime 1x -timeout 60m -worker $(CONNECT_WORKER) $(WORKERFLAGS)
+
+bench-rebalance: ## how long tasks stand still when one of three workers in containers is replaced, by the rebalance delay (Docker)
+	@FLINKMM2_REQUIRE=docker go test ./docker -run '^$$' -bench '^BenchmarkRebalanceDelay$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)
 
 mutate: ## change each comparison of MUTATE (offsetmap, internal/engine) and ask the tests; writes the table of docs/mutations.md
 	@nice -n 19 go run ./scripts/mutate -allowed .ci/mutants.txt $(if $(filter file,$(origin MUTATE)),-table docs/mutations.md) $(MUTATEFLAGS) $(MUTATE)

@@ -42,7 +42,7 @@ func secured(t *testing.T, authority *lab.Authority) *lab.Lab {
 		"scram-sha-512.sasl.jaas.config", scramModule + " required;",
 		"oauthbearer.sasl.jaas.config", oauthModule + ` required unsecuredLoginStringClaim_sub="broker";`,
 	}
-	l := lab.Start(t, lab.Options{Listeners: []lab.Listener{
+	l := lab.Start(t, lab.Options{BrokersOnly: true, Listeners: []lab.Listener{
 		{Name: "TLS", Protocol: "SSL", Properties: here},
 		{Name: "MUTUAL", Protocol: "SSL", Properties: with(here, "ssl.client.auth", "required")},
 		{Name: "ELSEWHERE", Protocol: "SSL", Properties: authority.TLS(authority.Issue(t, "broker", "kafka.example.com"))},

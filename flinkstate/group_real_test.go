@@ -22,7 +22,7 @@ import (
 func TestGroupsOfRealBrokers(t *testing.T) {
 	for _, version := range []string{lab.Newest3, lab.DefaultVersion} {
 		t.Run(version, func(t *testing.T) {
-			l := lab.Start(t, lab.Options{Version: version, Source: lab.Properties{"group.coordinator.rebalance.protocols": protocols(version)}})
+			l := lab.Start(t, lab.Options{BrokersOnly: true, Version: version, Source: lab.Properties{"group.coordinator.rebalance.protocols": protocols(version)}})
 			s := newSource(t, l.Source.Bootstrap)
 			s.create("orders", 3, nil)
 			s.create("payments", 1, nil)

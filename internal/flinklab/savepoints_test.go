@@ -40,8 +40,7 @@ func TestSavepointsOfRealJobs(t *testing.T) {
 	t.Parallel()
 	Require(t)
 	lab.Require(t, lab.JVM)
-	l := lab.Start(t, lab.Options{})
-	l.Worker.Kill(t) // nobody asks it
+	l := lab.Start(t, lab.Options{BrokersOnly: true})
 	if *release != "" {
 		t.Run(*release, func(t *testing.T) { compare(t, l.Source.Bootstrap, *release) })
 		return

@@ -97,7 +97,7 @@ func (l *Lab) open(ctx context.Context, o Options) error {
 	wg.Go(func() { l.Source, sourceErr = l.startBroker(ctx, "source", SourceClusterID, o, o.Source) })
 	wg.Go(func() { l.Target, targetErr = l.startBroker(ctx, "target", TargetClusterID, o, o.Target) })
 	wg.Wait()
-	if err := errors.Join(sourceErr, targetErr); err != nil {
+	if err := errors.Join(sourceErr, targetErr); err != nil || o.BrokersOnly {
 		return err
 	}
 	var err error

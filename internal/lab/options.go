@@ -31,6 +31,8 @@ type Options struct {
 	Tiered bool
 	// Source and Target are extra settings of the brokers.
 	Source, Target Properties
+	// BrokersOnly starts no worker, so that [Lab.Worker] is nil. It is not for a [Shared] stage.
+	BrokersOnly bool
 	// Worker are extra settings of the worker.
 	Worker Properties
 	// OffsetFlushInterval is how often the worker commits source offsets. By default, 10 s (Kafka's own default is 60 s).

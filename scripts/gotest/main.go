@@ -1,10 +1,11 @@
 // Gotest runs the tests of every module of this repository by go test and says at the end, whatever their number, which
 // tests were skipped and why: go test itself keeps a skip to itself unless it is asked for every line.
 //
-//	go run ./scripts/gotest [-packages all|docker|lab|plain] [-no-skips] [-check-list|-update-list] [-ran FILE] [-- FLAGS OF GO TEST]
+//	go run ./scripts/gotest [-packages all|docker|faults|lab|plain] [-no-skips] [-check-list|-update-list] [-ran FILE] [-- FLAGS OF GO TEST]
 //	go run ./scripts/gotest -none-left FILE
 //
-// docker are the packages whose tests start containers, lab those that start real brokers and workers as processes, plain the others. With -no-skips a skipped test
+// docker are the packages whose tests start containers, faults those that run the fault matrix, lab those that start real
+// brokers and workers as processes otherwise, plain the others. With -no-skips a skipped test
 // fails the run. What failed is named again at the end, and the last line is "N passed, N failed, N skipped", subtests
 // included.
 //
@@ -58,7 +59,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	var o options
 	flags := flag.NewFlagSet("gotest", flag.ContinueOnError)
 	flags.SetOutput(stderr)
-	which := flags.String("packages", "all", "all, docker (whose tests start containers), lab (real brokers and workers as processes) or plain (the others)")
+	which := flags.String("packages", "all", "all, docker (whose tests start containers), faults (the fault matrix), lab (real brokers and workers as processes) or plain (the others)")
 	flags.BoolVar(&o.noSkips, "no-skips", false, "a skipped test fails the run")
 	flags.BoolVar(&o.checkList, "check-list", false, "the tests must be those of "+listFile)
 	flags.BoolVar(&o.updateList, "update-list", false, "write the tests to "+listFile+", of each package in which all pass")
@@ -68,8 +69,8 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 		return o, flag.ErrHelp
 	}
 	o.packages, o.goTest = selection(*which), flags.Args()
-	if !slices.Contains([]selection{selectAll, selectDocker, selectLab, selectPlain}, o.packages) {
-		return o, fmt.Errorf("-packages=%s: want all, docker, lab or plain", *which)
+	if !slices.Contains([]selection{selectAll, selectDocker, selectFaults, selectLab, selectPlain}, o.packages) {
+		return o, fmt.Errorf("-packages=%s: want all, docker, faults, lab or plain", *which)
 	}
 	if o.checkList && o.updateList {
 		return o, errors.New("-check-list and -update-list: want one of them")

@@ -41,6 +41,7 @@ func findModules(root string) ([]string, error) {
 // By what a test imports, itself or through others, it is known what it needs.
 const (
 	labPackage        = "github.com/flinkmm2/flinkmm2/internal/lab"
+	faultsPackage     = "github.com/flinkmm2/flinkmm2/faults"
 	containersPackage = "github.com/flinkmm2/flinkmm2/docker/internal/containers"
 )
 
@@ -50,23 +51,26 @@ type selection string
 const (
 	selectAll    selection = "all"
 	selectDocker selection = "docker" // whose tests start containers
+	selectFaults selection = "faults" // whose tests run cells of the fault matrix
 	selectLab    selection = "lab"    // whose tests start real brokers and workers otherwise
 	selectPlain  selection = "plain"  // the others
 )
 
 // testPackages are the packages of a module that have tests.
-type testPackages struct{ docker, lab, plain []string }
+type testPackages struct{ docker, faults, lab, plain []string }
 
 func (p testPackages) of(s selection) []string {
 	switch s {
 	case selectDocker:
 		return p.docker
+	case selectFaults:
+		return p.faults
 	case selectLab:
 		return p.lab
 	case selectPlain:
 		return p.plain
 	default:
-		return slices.Concat(p.docker, p.lab, p.plain)
+		return slices.Concat(p.docker, p.faults, p.lab, p.plain)
 	}
 }
 
@@ -116,6 +120,8 @@ func testPrograms(list io.Reader) (testPackages, error) {
 		switch {
 		case uses(containersPackage):
 			packages.docker = append(packages.docker, name)
+		case uses(faultsPackage):
+			packages.faults = append(packages.faults, name)
 		case uses(labPackage):
 			packages.lab = append(packages.lab, name)
 		default:

@@ -42,6 +42,7 @@ func TestPackagesAreSplitByWhatTheyNeed(t *testing.T) {
 {"ImportPath":"m/p [m/p.test]","Deps":["github.com/flinkmm2/flinkmm2/internal/lab"]}
 {"ImportPath":"github.com/flinkmm2/flinkmm2/internal/lab.test","Deps":["github.com/flinkmm2/flinkmm2/internal/lab [github.com/flinkmm2/flinkmm2/internal/lab.test]"]}
 {"ImportPath":"m/d.test","Deps":["github.com/flinkmm2/flinkmm2/docker/internal/containers","github.com/flinkmm2/flinkmm2/internal/lab"]}
+{"ImportPath":"m/f.test","Deps":["github.com/flinkmm2/flinkmm2/faults [m/f.test]","github.com/flinkmm2/flinkmm2/internal/lab"]}
 {"ImportPath":"m/q.test","Deps":["github.com/flinkmm2/flinkmm2/internal/label"]}
 `
 	got, err := testPrograms(strings.NewReader(list))
@@ -51,8 +52,9 @@ func TestPackagesAreSplitByWhatTheyNeed(t *testing.T) {
 	for which, want := range map[selection][]string{
 		selectLab:    {"m/p", "github.com/flinkmm2/flinkmm2/internal/lab"},
 		selectDocker: {"m/d"},
+		selectFaults: {"m/f"},
 		selectPlain:  {"m/q"},
-		selectAll:    {"m/d", "m/p", "github.com/flinkmm2/flinkmm2/internal/lab", "m/q"},
+		selectAll:    {"m/d", "m/f", "m/p", "github.com/flinkmm2/flinkmm2/internal/lab", "m/q"},
 	} {
 		if diff := cmp.Diff(want, got.of(which)); diff != "" {
 			t.Errorf("%s: %s", which, diff)
@@ -62,7 +64,7 @@ func TestPackagesAreSplitByWhatTheyNeed(t *testing.T) {
 
 func TestCommandLinesThatMakeNoSense(t *testing.T) {
 	for line, want := range map[string]string{
-		"-packages jvm":                          "want all, docker, lab or plain",
+		"-packages jvm":                          "want all, docker, faults, lab or plain",
 		"-check-list -update-list":               "want one of them",
 		"-check-list -- -run TestA":              "-run leaves tests out",
 		"-update-list -- -race -test.skip=B":     "-test.skip=B leaves tests out",
