@@ -16,7 +16,8 @@ type EarlierPlan struct {
 type EarlierPartition struct {
 	TopicPartition
 	// Offset is M as the earlier plan wrote it, or as it was stored when the later plan
-	// was made, whichever is higher; null when it was cleared and nothing is stored.
+	// was made, whichever is higher; null when it was cleared and nothing is stored. Of a
+	// topic that was created again it is what was stored.
 	Offset SourceOffset `json:"offset"`
 	// TopicID is the earlier plan's: that of the log which the offset is of.
 	TopicID TopicID `json:"topicId"`
@@ -49,5 +50,18 @@ func (e EarlierPlan) CameTo(stored map[TopicPartition]SourceOffset) EarlierPlan 
 		}
 	}
 	slices.SortFunc(e.Partitions, func(a, b EarlierPartition) int { return a.Compare(b.TopicPartition) })
+	return e
+}
+
+// InLogs returns e with what is stored, also where that is lower or absent, for each topic
+// that was created again: offsets of two logs say nothing of each other. The topic id stays
+// the old one, so that [Standstill.Recheck] tells of the other log.
+func (e EarlierPlan) InLogs(stored map[TopicPartition]SourceOffset, now map[TopicPartition]Measured) EarlierPlan {
+	e.Partitions = copied(e.Partitions)
+	for i, p := range e.Partitions {
+		if id := now[p.TopicPartition].TopicID; id != p.TopicID && id != (TopicID{}) && p.TopicID != (TopicID{}) {
+			e.Partitions[i].Offset = stored[p.TopicPartition]
+		}
+	}
 	return e
 }
