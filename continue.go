@@ -23,7 +23,7 @@ import (
 //     than the plans wrote; and nothing else but what WidenOptions.GivenUp explains;
 //   - the source still has the record that each offset leads to, in the log that the
 //     offset is of;
-//   - the target's ends are where they were when Widen put a config while the connector
+//   - the target's ends are where they were when Widen or Rollback noted them while the connector
 //     stood still (continue/target-moved), or the plan accepts that others write there;
 //   - Flink, where WithFlink gives somebody to ask, says that no job of the old one's name
 //     runs. One that runs for other topics is accepted by its name.
@@ -42,7 +42,7 @@ func (m *Migration) Continue(ctx context.Context, plan *offsetmap.Plan, approval
 }
 
 func (m *Migration) continueLocked(ctx context.Context, plan *offsetmap.Plan, approval Approval, o WidenOptions) (*Started, error) {
-	r, err := m.walk(ctx, engine.Continue, plan, approval.By, wave{givenUp: o.GivenUp, acceptances: o.Acceptances})
+	r, err := m.walk(ctx, engine.Continue, plan, approval.By, wave{givenUp: o.givenUp(), acceptances: o.Acceptances})
 	if err != nil {
 		return nil, err
 	}

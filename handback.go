@@ -103,7 +103,8 @@ type StartingOffset struct {
 //     it again (rollback/partition-kept);
 //   - the source has all records from C on, or it is accepted what is lost
 //     (rollback/savepoint-expired);
-//   - the journal has no hand-back of this plan in another form (rollback/another-form).
+//   - the journal has no hand-back of this plan in another form, nor of another plan of
+//     its topics since it was made (rollback/another-form).
 //
 // What is missing or contradicts is an *offsetmap.BlockedError with every finding; a
 // world that has moved since the rollback is an ErrMoved. Nothing here starts Flink, and

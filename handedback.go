@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -143,8 +144,9 @@ type handed struct {
 	// since is the moment before the last one in the form that is asked for which was
 	// read back; zero when there was none.
 	since  time.Time
-	sent   bool         // one in that form was sent, or may have been
-	others []handedForm // the other forms of which that is so, sorted, each once
+	sent   bool                  // one in that form was sent, or may have been
+	others []handedForm          // the other forms of which that is so, sorted, each once
+	plans  map[string]handedForm // see handedByOthers
 }
 
 func (m *Migration) handedTo(ctx context.Context, digest string, to handedForm) (h handed, err error) {
@@ -152,6 +154,7 @@ func (m *Migration) handedTo(ctx context.Context, digest string, to handedForm) 
 	if err != nil {
 		return h, err
 	}
+	h.plans = handedByOthers(entries, digest, to)
 	ours := func(e Entry) bool { return isHandBack(e.Act) && e.Plan == digest && e.Connector == m.cfg.Connector }
 	for _, i := range handBacks(entries) {
 		switch e := entries[i]; {
@@ -194,6 +197,12 @@ func (h handed) findings(to handedForm) []offsetmap.Finding {
 		out = append(out, offsetmap.Finding{
 			Check: "rollback/another-form", Severity: offsetmap.Block, Scope: other.scope(), Acceptable: offsetmap.Exact,
 			Detail: fmt.Sprintf("the plan was handed back to Flink, or may have been, so that it goes on %s; with a job that goes on %s two would write", other, to),
+		})
+	}
+	for _, plan := range slices.Sorted(maps.Keys(h.plans)) {
+		out = append(out, offsetmap.Finding{
+			Check: "rollback/another-form", Severity: offsetmap.Block, Scope: plan, Acceptable: offsetmap.Exact,
+			Detail: fmt.Sprintf("that plan was handed back to Flink, or may have been, so that it goes on %s; with a job that goes on by this plan two would write the same topic", h.plans[plan]),
 		})
 	}
 	return out

@@ -3,7 +3,6 @@ package flinkmm2
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/engine"
@@ -67,9 +66,8 @@ func (m *Migration) fold(entries []Entry, digest string, halted bool, givenUp ..
 		return isHandBack(e.Act) && slices.Contains(givenUp, e.Plan) && (!e.form().restores() || e.Savepoint != "" && e.Savepoint != own)
 	})
 	var others rivals
-	names := map[string]bool{}  // the plans that name this one as earlier
-	var stood map[string]string // before a resume that may not have been sent
-	var stoodEnds endsByPartition
+	names := map[string]bool{} // the plans that name this one as earlier
+	var still standstill
 	begun := 0 // resumes that the journal does not see the end of
 	lost := 0  // resumes of which nobody knows whether the worker has heard
 	created, used := false, false
@@ -85,23 +83,14 @@ func (m *Migration) fold(entries []Entry, digest string, halted bool, givenUp ..
 		case e.Act == actDelete && e.Phase == PhaseDone:
 			created = false
 		}
-		if e.Act == actPutBack { // also one that failed may have written a part
+		if e.Act == actPutBack && !still.mends(e, h.StartEnds) { // also one that failed may have written a part
 			h.Restored, h.RollbackDone = true, false
-			if e.Phase == PhaseDone {
-				h.Stood = nil // what it moved was accepted by name
-			}
 		}
+		still.see(e)
 		switch {
 		case e.Act == actResume && e.Phase == PhaseFailed:
 			h.Again = false
-			if h.Stood == nil {
-				h.Stood, h.StoodEnds = stood, stoodEnds
-			}
 		case e.Act == actResume:
-			if h.Stood != nil {
-				stood, h.Stood = h.Stood, nil
-				stoodEnds, h.StoodEnds = h.StoodEnds, nil
-			}
 			h.Again = e.Plan == digest
 			if h.Again && e.Phase == PhaseBegin {
 				h.From = wentOnFrom(e.From)
@@ -111,16 +100,6 @@ func (m *Migration) fold(entries []Entry, digest string, halted bool, givenUp ..
 		}
 		if e.Plan == digest && e.Phase != PhaseFailed && (e.Act == actHalt || e.Act == actResume) {
 			h.Halted = e.Act == actHalt
-		}
-		if len(e.Stood) > 0 { // what is written later, while it stands still, is somebody else's
-			stood := maps.Clone(e.Stood)
-			maps.Copy(stood, h.Stood)
-			h.Stood = stood
-		}
-		if e.Act == actWiden && len(e.Ends) > 0 { // where several widened meanwhile, the first look counts
-			ends := endsOf(e.Ends)
-			maps.Copy(ends, h.StoodEnds)
-			h.StoodEnds = ends
 		}
 		if e.Plan != digest {
 			names[e.Plan] = names[e.Plan] || e.Act == actPlan && slices.Contains(e.Earlier, digest)
@@ -176,6 +155,7 @@ func (m *Migration) fold(entries []Entry, digest string, halted bool, givenUp ..
 	h.Created = created && !used
 	h.Resumed, h.ResumePending = h.Resumed || begun > 0, begun+lost > 0
 	h.Other, h.Writing, h.HandedBack = others.resumes.last(), others.writes.last(), cmp.Or(others.handBacks.last(), handed)
+	h.Stood, h.StoodEnds = still.stored, still.ends
 	h.Carried = names[h.Other]
 	return h
 }

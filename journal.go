@@ -43,18 +43,20 @@ type Entry struct {
 	Content   string          `json:"content,omitempty"`    // of a hand-back by a rewritten savepoint: "sha256:" and a digest of all that it changes, files beside _metadata included
 	Backup    string          `json:"backup,omitempty"`     // of an apply: digest of the OffsetsBackup that was kept before it; of a restore-backup: of what is put back
 	Request   *Request        `json:"request,omitempty"`    // of a begin: what is sent to Connect or Kafka
-	File      string          `json:"file,omitempty"`       // of positions and watch: "sha256:" and the SHA-256 of the file that tells what was found
+	File      string          `json:"file,omitempty"`       // of positions, watch and the end of a rollback with a boundary: "sha256:" and the SHA-256 of the file that tells what was found
 	Shard     string          `json:"shard,omitempty"`      // of a watch: the part of the plan's partitions that was proven; empty: all
 	// Stood sums up by topic what Connect held when the connector stood still: of a widen
 	// for the wave that does and those before it, of the end of a rollback for the latter,
-	// and of an overtaken for those of the latter that somebody had written.
+	// and of an overtaken for those of the latter that somebody had written. Of a
+	// restore-backup it sums up what the backup holds.
 	Stood   map[string]string `json:"stood,omitempty"`
 	Earlier []string          `json:"earlier,omitempty"` // of a plan: the digests of the plans that it names as earlier
+	Topics  []string          `json:"topics,omitempty"`  // of a plan: its source topics, sorted
 	// Accepted are, of a widen and of a resume by Continue, the findings that were let
 	// through by acceptances that the plan does not have.
 	Accepted []offsetmap.Finding `json:"accepted,omitempty"`
 	Detail   string              `json:"detail,omitempty"`
-	Ends     []PartitionEnd      `json:"targetEnds,omitempty"` // of a start: the target's ends before the first resume; of a widen: those where the connector stands still
+	Ends     []PartitionEnd      `json:"targetEnds,omitempty"` // of a start: the target's ends before the first resume; of a widen: those where the connector stands still; of the end of a rollback: the same of earlier waves
 	Baseline *Baseline           `json:"baseline,omitempty"`   // of a start: what stood beside the records before the first resume
 	// From is, of a resume by Continue, what Connect held at the last look before it.
 	From      []PartitionOffset `json:"from,omitempty"`

@@ -83,7 +83,7 @@ func (m *Migration) MakePlan(ctx context.Context, req PlanRequest) (*offsetmap.P
 	if err != nil {
 		return nil, fmt.Errorf("plan: %w", err)
 	}
-	if err := m.journal(ctx, Entry{Act: actPlan, Phase: PhaseDone, Plan: plan.Digest, Savepoint: savepointID(plan.Body.Savepoint), Earlier: earlierDigests(plan), Detail: fmt.Sprintf("%d partitions", len(plan.Body.Rows))}); err != nil {
+	if err := m.journal(ctx, planEntry(plan)); err != nil {
 		return nil, fmt.Errorf("plan: %w", err)
 	}
 	return plan, nil
@@ -147,6 +147,14 @@ func (m *Migration) preflight(ctx context.Context, req PlanRequest) (stood, pref
 	report := preflight.Judge(facts, question, m.checks...)
 	more := append(m.notHandedBack(ctx, from.savepoint), m.shortLife(facts.At, report)...)
 	return from, facts, withFindings(report, more), nil
+}
+
+// planEntry is what the journal says of a plan that was made.
+func planEntry(plan *offsetmap.Plan) Entry {
+	return Entry{
+		Act: actPlan, Phase: PhaseDone, Plan: plan.Digest, Savepoint: savepointID(plan.Body.Savepoint),
+		Topics: topicsOf(plan), Earlier: earlierDigests(plan), Detail: fmt.Sprintf("%d partitions", len(plan.Body.Rows)),
+	}
 }
 
 func earlierDigests(plan *offsetmap.Plan) []string {
@@ -220,10 +228,11 @@ func (m *Migration) shortLife(now time.Time, report preflight.Report) []offsetma
 // come. Offsets that are not known block elsewhere.
 func earlier(plans []*offsetmap.Plan, f preflight.Facts) []offsetmap.EarlierPlan {
 	stored, _ := f.Stored.Get()
+	now, _ := f.Earlier.Get()
 	var out []offsetmap.EarlierPlan
 	for _, p := range plans {
 		view, _ := connectrest.MirrorSourceOffsets(p.Body.Connector.SourceAlias, stored)
-		out = append(out, p.AsEarlier(view.Stored))
+		out = append(out, p.AsEarlier(view.Stored).InLogs(view.Stored, now))
 	}
 	return out
 }

@@ -61,10 +61,10 @@ func (o *observer) look(ctx context.Context) engine.Observed {
 	o.entries = len(entries)
 	seen := o.m.see(ctx, o)
 	if seen.History = offsetmap.NotKnown[engine.History](err); err == nil {
-		seen.History = offsetmap.Known(o.m.fold(entries, o.plan.Digest, o.halted, o.wave.digests()...))
+		seen.History = offsetmap.Known(o.m.fold(entries, o.plan.Digest, o.halted, o.wave.givenUp.digests()...))
 		seen.Earlier = o.m.earlierHistories(entries, o.plan.Body.Earlier)
 	}
-	seen.Wanted, seen.GivenUp, seen.Acceptances = o.wave.wanted, o.wave.topics(), o.wave.acceptances
+	seen.Wanted, seen.GivenUp, seen.Acceptances = o.wave.wanted, o.wave.givenUp.topics(), o.wave.acceptances
 	seen.Settled = o.settled(seen)
 	seen.StoodStill = o.stoodStill(seen)
 	return seen
@@ -128,10 +128,13 @@ func (o *observer) world(ctx context.Context) engine.Observed {
 }
 
 // lookAtEarlier reports whether the goal is decided by how the topics of earlier waves
-// stand. None that stops the connector or leads back is.
+// stand. None that stops the connector or leads back is; a rollback notes it, once the
+// stop is sent.
 func (o *observer) lookAtEarlier() bool {
 	switch o.goal {
-	case engine.Rollback, engine.Restore:
+	case engine.Rollback:
+		return o.halted
+	case engine.Restore:
 		return false
 	default:
 		return !o.goal.HandsBack()
@@ -145,12 +148,14 @@ func (o *observer) flink() []offsetmap.Finding {
 	found := o.facts.AgainstPlan(o.plan)
 	switch {
 	case o.goal == engine.Continue:
-		found = slices.DeleteFunc(found, func(f offsetmap.Finding) bool { return !preflight.JobRuns(f) && !f.Unmade })
+		found = slices.DeleteFunc(found, noMatterToAWave)
 	case o.goal.HandsBack():
 		found = slices.DeleteFunc(found, func(f offsetmap.Finding) bool { return !preflight.JobRuns(f) })
 	}
 	return found
 }
+
+func noMatterToAWave(f offsetmap.Finding) bool { return !preflight.JobRuns(f) && !f.Unmade }
 
 // settled reports whether no task is left and neither the stored offsets nor
 // the target's ends have moved for longer than the worker's flush timeout: a

@@ -52,7 +52,8 @@ type RestoredOffset struct {
 //     same topic id and within its end (restore/other-log).
 //
 // Afterwards, or when it was begun, every plan that was made before is refused: what it
-// knows of the offsets is old.
+// knows of the offsets is old. Only a wave that stands still for another one keeps its plan,
+// where the backup has just what Connect held of it when it was stopped.
 func (m *Migration) Restore(ctx context.Context, b *OffsetsBackup, o RestoreOptions) (*Restored, error) {
 	return locked(ctx, m, "restore", func(ctx context.Context) (*Restored, error) { return m.restoreLocked(ctx, b, o) })
 }

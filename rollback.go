@@ -2,6 +2,7 @@ package flinkmm2
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"maps"
@@ -59,6 +60,9 @@ type RolledBack struct {
 // CommitBoundary gives the boundary to a consumer group, for a Flink job that
 // starts from one.
 //
+// Where an earlier wave was continued before Flink was given anything, Rollback is run
+// again: it halts that wave, since nothing is handed over while the connector runs.
+//
 // Afterwards the plan can be neither applied nor started again: going forward
 // needs a new one. A rollback that was refused before it changed anything leaves
 // the plan as it is.
@@ -79,9 +83,14 @@ func (m *Migration) rollbackLocked(ctx context.Context, plan *offsetmap.Plan, o 
 		return nil, err
 	}
 	end := Entry{Act: actRollback, Phase: PhaseDone, Plan: plan.Digest}
-	if err == nil && out.Started { // nothing has moved for a while
+	if r.seen.Settled { // also where no boundary was found
 		stored, _ := r.seen.Stored.Get()
-		end.Stood = stoodAt(engine.EarlierTopics(plan), stored.Offsets)
+		end.Stood, end.Ends = stoodAt(engine.EarlierTopics(plan), stored.Offsets), earlierEnds(r.seen)
+	}
+	if err == nil && out.Started {
+		var file []byte
+		file, err = out.Boundary.Encode()
+		end.File = sumText(sha256.Sum256(file))
 	}
 	if err != nil {
 		end.Phase, end.Detail = PhaseFailed, err.Error()

@@ -215,6 +215,9 @@ func formChoices(plan *offsetmap.Plan, partitions []PartitionChoice, measured me
 		case form == FormGroup:
 			c.Why = "brokers drop a group's offsets after a while"
 		}
+		if len(earlier.plans) > 0 {
+			c.Possible, c.Why = false, "another plan of its topics was handed back already: see rollback/another-form"
+		}
 		for _, other := range earlier.others {
 			if other.form != form {
 				c.Possible, c.Why = false, "the plan was handed back already, for Flink to go on "+other.String()+": see rollback/another-form"

@@ -109,11 +109,11 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 	look, cancel := context.WithTimeout(ctx, seenWithin)
 	defer cancel()
 	o := &observer{m: m, plan: plan, goal: engine.Start} // for which everything is looked at
-	seen := o.look(look)
-	stands := engine.StageOf(plan, seen)
+	seen, stands := o.standing(look)
 	s.Plan, s.Stage = plan.Digest, Stage(stands.Stage)
 	s.Why, s.Against, s.Unknown = append(s.Why, stands.Why...), append(s.Against, stands.Against...), append(s.Unknown, unseen(plan, seen)...)
 	s.Next = nextStep(plan, stands)
+	s.amongWaves(plan, seen, stands)
 	s.Earlier = append(s.Earlier, earlierDigests(plan)...)
 	m.until(look, s, plan, o.facts, seen)
 	return s, ctx.Err()

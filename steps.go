@@ -141,7 +141,7 @@ func (m *Migration) walk(ctx context.Context, goal engine.Goal, plan *offsetmap.
 					break
 				}
 			}
-			err = m.actAfter(ctx, o.entries, Entry{Act: stopFor(goal), Plan: plan.Digest, Request: m.request(http.MethodPut, "/stop")}, func(ctx context.Context) error { return m.cfg.Connect.Stop(ctx, m.cfg.Connector) })
+			err = m.actAfter(ctx, o.entries, m.stopIntent(goal, plan, r.seen), func(ctx context.Context) error { return m.cfg.Connect.Stop(ctx, m.cfg.Connector) })
 			o.halted, o.stored = err == nil, nil // what stood still before the stop says nothing
 		case engine.PutConfig:
 			err = m.putConfig(ctx, plan, o, r.seen, d.Accepted)
@@ -254,26 +254,6 @@ func (m *Migration) write(ctx context.Context, intent Entry, plan *offsetmap.Pla
 		}, m.readBack)
 		return err
 	})
-}
-
-// stopFor is how the journal names a stop: one for another wave is no way back.
-func stopFor(goal engine.Goal) string {
-	if goal == engine.Widen {
-		return actHalt
-	}
-	return actStop
-}
-
-// writeIntent is what the journal says of a write of offsets.
-func writeIntent(goal engine.Goal, plan *offsetmap.Plan, kept, approvedBy string) Entry {
-	switch goal {
-	case engine.Rollback:
-		return Entry{Act: actRestore, Plan: plan.Digest}
-	case engine.Restore: // of no plan
-		return Entry{Act: actPutBack, Backup: plan.Digest, Approved: approvedBy}
-	default:
-		return Entry{Act: actWrite, Plan: plan.Digest, Backup: kept}
-	}
 }
 
 // progress tells of long work: of what is more than one part.

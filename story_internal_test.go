@@ -139,7 +139,8 @@ func (s *story) tellStage() {
 }
 
 func (s *story) standing(p *offsetmap.Plan) engine.Standing {
-	return engine.StageOf(p, (&observer{m: s.migration(), plan: p}).look(s.t.Context()))
+	_, stands := (&observer{m: s.migration(), plan: p}).standing(s.t.Context())
+	return stands
 }
 
 func (s *story) say(format string, args ...any) {

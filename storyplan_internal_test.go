@@ -53,7 +53,8 @@ func (s *story) plan(args []string) {
 		case "topic":
 			topic = value
 		case "after":
-			earlier = append(earlier, s.named([]string{value}).AsEarlier(stored.Offsets))
+			now, _ := s.world.Measured.Get()
+			earlier = append(earlier, s.named([]string{value}).AsEarlier(stored.Offsets).InLogs(stored.Offsets, now))
 		case "unnoted":
 			noted = false
 		default:
@@ -83,7 +84,7 @@ func (s *story) plan(args []string) {
 	}
 	s.plans[args[0]] = sealed
 	if noted {
-		s.append(Entry{Act: actPlan, Phase: PhaseDone, Plan: sealed.Digest, Savepoint: savepointID(sealed.Body.Savepoint), Earlier: earlierDigests(sealed)})
+		s.append(planEntry(sealed))
 	}
 }
 

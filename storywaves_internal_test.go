@@ -34,7 +34,7 @@ func (s *story) widen(args []string) {
 	err := m.gaveUp(s.t.Context(), p, o.GivenUp)
 	var done *Widened
 	if err == nil {
-		done, err = m.widenTo(s.t.Context(), p, wave{wanted: s.wanted, givenUp: o.GivenUp, acceptances: o.Acceptances}, nil)
+		done, err = m.widenTo(s.t.Context(), p, wave{wanted: s.wanted, givenUp: o.givenUp(), acceptances: o.Acceptances}, nil)
 	}
 	how := ""
 	if err == nil {

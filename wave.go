@@ -19,28 +19,9 @@ import (
 // plan.
 type wave struct {
 	wanted      string // digest of the config to put
-	givenUp     []*offsetmap.Plan
+	givenUp     givenUp
 	acceptances []offsetmap.Acceptance
 	accepted    []offsetmap.Finding // what acceptances let through of the config to put
-}
-
-func (w wave) digests() []string {
-	var out []string
-	for _, p := range w.givenUp {
-		out = append(out, p.Digest)
-	}
-	return out
-}
-
-// topics are those of the waves that were given up, sorted.
-func (w wave) topics() []string {
-	topics := map[string]bool{}
-	for _, p := range w.givenUp {
-		for _, r := range p.Body.Rows {
-			topics[r.Topic] = true
-		}
-	}
-	return slices.Sorted(maps.Keys(topics))
 }
 
 // WidenOptions says what Widen and Continue may leave out of account.
@@ -54,6 +35,14 @@ type WidenOptions struct {
 	// config, of Continue continue/offset-expired, continue/other-log, continue/target-moved
 	// and those of the area flink.
 	Acceptances []offsetmap.Acceptance
+}
+
+func (o WidenOptions) givenUp() givenUp {
+	out := givenUp{}
+	for _, p := range o.GivenUp {
+		out[p.Digest] = topicsOf(p)
+	}
+	return out
 }
 
 // Widened is the outcome of Widen.
@@ -103,7 +92,6 @@ func (m *Migration) widen(ctx context.Context, plan *offsetmap.Plan, o WidenOpti
 	if err != nil {
 		return nil, err
 	}
-	w := wave{wanted: wanted, givenUp: o.GivenUp, acceptances: o.Acceptances}
 	if err := errors.Join(m.usable(plan), m.gaveUp(ctx, plan, o.GivenUp)); err != nil {
 		return nil, err
 	}
@@ -111,7 +99,7 @@ func (m *Migration) widen(ctx context.Context, plan *offsetmap.Plan, o WidenOpti
 	if err != nil {
 		return nil, err
 	}
-	w.accepted = accepted
+	w := wave{wanted: wanted, givenUp: o.givenUp(), acceptances: o.Acceptances, accepted: accepted}
 	return m.widenTo(ctx, plan, w, added)
 }
 
@@ -237,7 +225,7 @@ func (m *Migration) putConfig(ctx context.Context, plan *offsetmap.Plan, o *obse
 	intent := Entry{
 		Act: actWiden, Plan: plan.Digest, Detail: "config " + o.wave.wanted, Request: m.request(http.MethodPut, "/config"),
 		Accepted: slices.Concat(o.wave.accepted, accepted),
-		Stood:    stoodAt(engine.WaveTopics(plan), stored.Offsets), Ends: standingEnds(plan, seen),
+		Stood:    stoodAt(engine.WaveTopics(plan), stored.Offsets), Ends: append(targetEnds(plan, seen), earlierEnds(seen)...),
 	}
 	return m.actAfter(ctx, o.entries, intent, func(ctx context.Context) error {
 		if _, err := m.cfg.Connect.ReplaceConfig(ctx, m.cfg.Connector, m.given); err != nil {
@@ -284,10 +272,8 @@ func (m *Migration) awaitConfig(ctx context.Context) error {
 	}
 }
 
-// standingEnds are the target's ends of the plan's partitions and of those of earlier waves,
-// as they were measured.
-func standingEnds(plan *offsetmap.Plan, seen engine.Observed) []PartitionEnd {
-	ends := targetEnds(plan, seen)
+// earlierEnds are the target's ends of earlier waves, as far as they were measured.
+func earlierEnds(seen engine.Observed) (ends []PartitionEnd) {
 	earlier, _ := seen.MeasuredEarlier.Get()
 	for _, tp := range slices.SortedFunc(maps.Keys(earlier), offsetmap.TopicPartition.Compare) {
 		if end := earlier[tp].TargetEnd; !end.IsNone() {

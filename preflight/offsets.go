@@ -55,7 +55,7 @@ func offsetChecks() []Check {
 		Acceptable: offsetmap.Never,
 		Looks:      "stored offsets of the partitions that earlier plans wrote, against what they wrote",
 		Why:        "The connector would copy the partition again from there, or from its first record where the offset is gone, and this plan says nothing of it.",
-		Remedy:     "Find out who set it back, and how far the connector had copied. Then write that offset, at least the earlier plan's, while the connector is STOPPED: " + patch(mirrorPartition, `{"offset":<M>}`) + ".",
+		Remedy:     "Find out who set it back, and how far the connector had copied. Unless the topic was created again or its log was cut, write that offset, at least the earlier plan's, while the connector is STOPPED: " + patch(mirrorPartition, `{"offset":<M>}`) + ".",
 		Judge:      offsetsRewound,
 	}, {
 		ID:         "offsets/rewind",

@@ -201,10 +201,14 @@ on at C, and repeats all that was copied since
 
 // twoWouldWrite says what is to become of the connector before Flink runs.
 func (a *app) twoWouldWrite(plan *offsetmap.Plan, pending bool) string {
-	if !pending {
-		return fmt.Sprintf("leave connector %s STOPPED: two would write", plan.Body.Connector.Name)
+	switch name := plan.Body.Connector.Name; {
+	case pending:
+		return a.pendingText()
+	case len(plan.Body.Earlier) > 0:
+		return fmt.Sprintf("do not resume connector %s by hand: two would write; earlier waves go on by widen and continue", name)
+	default:
+		return fmt.Sprintf("leave connector %s STOPPED: two would write", name)
 	}
-	return a.pendingText()
 }
 
 // pendingText is of a connector that a resume may still reach.

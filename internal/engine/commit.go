@@ -6,9 +6,7 @@ package engine
 func (d *decider) handBack() Decision {
 	h, journal := known(d, d.seen.History, "journal/unreadable", "journal")
 	switch {
-	case !journal || d.restored(h):
-	case h.Other != "":
-		d.find(Moved, "journal/other-plan", "", "plan %s was started on the connector since; its rollback knows where Flink goes on", h.Other)
+	case !journal || d.restored(h) || d.passedOver(h):
 	case !h.RollbackDone:
 		d.find(Blocked, "rollback/not-done", "", "the journal has no finished rollback of the plan since it was last started, so where Flink goes on is not known")
 	case !h.Stopped:
@@ -28,9 +26,7 @@ func (d *decider) handBack() Decision {
 func (d *decider) oldSavepoint() Decision {
 	h, journal := known(d, d.seen.History, "journal/unreadable", "journal")
 	switch {
-	case !journal:
-	case h.Other != "":
-		d.find(Moved, "journal/other-plan", "", "plan %s was started on the connector since; its rollback knows where Flink goes on", h.Other)
+	case !journal || d.passedOver(h):
 	case !h.RolledBack || h.Resumed && !h.Stopped:
 		d.find(Blocked, "rollback/not-done", "", "the journal has no rollback of the plan since it was last started, so it may be started again beside Flink")
 	}

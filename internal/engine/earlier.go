@@ -32,7 +32,20 @@ func (d *decider) earlierWaves() {
 	if now, ok := known(d, d.seen.MeasuredEarlier, "source/range-unknown", "measurement of the topics of earlier waves"); ok {
 		d.hold(standstill.Recheck("earlier/other-log", "earlier/offset-expired", now))
 		d.hold(EarlierWritten(d.plan.Body.Earlier, d.seen.Earlier, now))
+		d.dropRewoundOfOtherLogs()
 	}
+}
+
+// dropRewoundOfOtherLogs lets earlier/other-log alone speak of a partition that it refuses:
+// whoever wrote the old offset back would skip the records of the new log.
+func (d *decider) dropRewoundOfOtherLogs() {
+	other := map[string]bool{}
+	for _, f := range d.findings {
+		if f.Check == "earlier/other-log" {
+			other[f.Scope] = true
+		}
+	}
+	d.findings = slices.DeleteFunc(d.findings, func(f reasoned) bool { return f.Check == "offsets/earlier-rewound" && other[f.Scope] })
 }
 
 // unlessAccepted adds what the plan does not accept.
@@ -105,7 +118,7 @@ func EarlierChanged(earlier []offsetmap.EarlierPlan, topics map[string]offsetmap
 }
 
 // EarlierWritten holds the target's ends of earlier waves to where they were when the
-// connector was given a config while it stood still: who has moved them since may be Flink,
+// connector had come to stand still: who has moved them since may be Flink,
 // which the wave was handed back to by another journal. Sorted.
 func EarlierWritten(earlier []offsetmap.EarlierPlan, histories map[string]History, now map[offsetmap.TopicPartition]offsetmap.Measured) []offsetmap.Finding {
 	const check = "earlier/target-moved"

@@ -139,7 +139,7 @@ type History struct {
 	// that the worker took. A resume that was still on its way is overruled by it.
 	StoppedNow bool
 	// Restored: a backup of the connector's offsets was put back since this plan was
-	// made, or was about to be.
+	// made, or was about to be; but for one that leads its wave back to where it stood still.
 	Restored bool
 	// Halted: the connector was stopped for another wave, or was about to be, and not
 	// resumed for this plan since.
@@ -153,8 +153,8 @@ type History struct {
 	// Stood sums up for topics what Connect held when the connector was last stopped, as
 	// StoodAt does; nothing of topics of which the journal does not say it.
 	Stood map[string]string
-	// StoodEnds are the target's ends when the connector was given a config while it stood
-	// still, for the first time since it last ran; nil where the journal does not say it.
+	// StoodEnds are the target's ends as a widen or a rollback noted them while the connector
+	// stood still, for the first time since it last ran; nil where the journal does not say it.
 	StoodEnds map[offsetmap.TopicPartition]offsetmap.NextOffset
 	// Other is the digest of another plan that was started on the connector since
 	// this one was made, and not rolled back; empty when there is none.

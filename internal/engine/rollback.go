@@ -17,7 +17,8 @@ func (d *decider) rollback() Decision {
 	if d.restored(h) {
 		return d.refusal()
 	}
-	if h.Other != "" {
+	wentOn := EarlierWentOn(d.plan, h)
+	if h.Other != "" && !wentOn {
 		d.find(Moved, "journal/other-plan", "", "plan %s was started on the connector since; roll that one back", h.Other)
 	}
 	d.clusters()
@@ -28,6 +29,9 @@ func (d *decider) rollback() Decision {
 	c, ok := known(d, d.seen.Connector, "connector/state", "connector "+d.plan.Body.Connector.Name+", so its offsets can be neither read nor put back")
 	if !ok || d.refused() {
 		return d.refusal()
+	}
+	if wentOn {
+		return d.besideEarlier(c, h)
 	}
 	if h.Resumed || h.Stopped || c.State != "STOPPED" || d.moved() {
 		return d.afterStart(c, h)

@@ -78,11 +78,12 @@ func (d *decider) holdsItsWaves() {
 	if !ok {
 		return
 	}
+	now, _ := MeasuredWaves(d.plan, d.seen).Get()
 	var later offsetmap.Plan
 	for _, e := range d.plan.Body.Earlier {
-		later.Body.Earlier = append(later.Body.Earlier, e.CameTo(stored))
+		later.Body.Earlier = append(later.Body.Earlier, e.CameTo(stored).InLogs(stored, now))
 	}
-	later.Body.Earlier = append(later.Body.Earlier, d.plan.AsEarlier(stored))
+	later.Body.Earlier = append(later.Body.Earlier, d.plan.AsEarlier(stored).InLogs(stored, now))
 	diff := later.Diff(stored)
 	for _, r := range diff.Only(offsetmap.Rewound) {
 		d.find(Moved, "offsets/earlier-rewound", r.TopicPartition.String(), "%s", r)
