@@ -67,6 +67,7 @@ func TestAuditOfAMigrationThatWasAccepted(t *testing.T) {
 
 	t.Run("Changed", func(t *testing.T) { auditsOfChanged(t, p) })
 	t.Run("Lacking", func(t *testing.T) { auditsOfLacking(t, p) })
+	t.Run("Interrupted", func(t *testing.T) { auditsOfInterrupted(t, p) })
 	t.Run("Archive", func(t *testing.T) { archivesAltered(t, p, archive) })
 }
 
@@ -127,6 +128,7 @@ func auditsOfChanged(t *testing.T, p *packed) {
 		}), flinkmm2.AuditStory, "start before the plan was applied"},
 		{"resumed without a record of the target's ends", drop(func(e flinkmm2.Entry) bool { return e.Act == "start" }), flinkmm2.AuditStory, "resume before the target's ends were recorded"},
 		{"an end of the target lacks", change("start", func(e *flinkmm2.Entry) { e.Ends = e.Ends[1:] }), flinkmm2.AuditStart, "orders-0: the start record has no end"},
+		{"accepted by nobody", change("resume", func(e *flinkmm2.Entry) { e.Accepted = []offsetmap.Finding{{Check: "continue/other-log"}} }), flinkmm2.AuditStory, "accepted by nobody"},
 		{"approved by nobody", change("resume", func(e *flinkmm2.Entry) { e.Approved = "" }), flinkmm2.AuditStart, "names nobody"},
 		{"started after its end", change("resume", func(e *flinkmm2.Entry) { e.At = e.At.Add(48 * time.Hour) }), flinkmm2.AuditStory, "and the plan had ended at"},
 		{"forward after the way back", p.rewritten(func(all []flinkmm2.Entry) []flinkmm2.Entry {
@@ -284,6 +286,7 @@ func TestAuditOfAWayBackAndOfShards(t *testing.T) {
 		"no boundary":             {p.with("boundary.json", nil), flinkmm2.AuditBoundary, flinkmm2.AuditNotShown},
 		"another plan's boundary": {p.replaced("boundary.json", `"plan": "sha256:`, `"plan": "sha256:0`), flinkmm2.AuditBoundary, flinkmm2.AuditContradicted},
 		"another cluster":         {p.replaced("boundary.json", `"the-source"`, `"elsewhere"`), flinkmm2.AuditBoundary, flinkmm2.AuditContradicted},
+		"another C'":              {p.with("boundary.json", bytes.ReplaceAll(p.files["boundary.json"], []byte(`"next": `), []byte(`"next": 1`))), flinkmm2.AuditBoundary, flinkmm2.AuditNotShown},
 		"a shard lacks":           {p.with("proof-1-of-2.json", nil), flinkmm2.AuditProof, flinkmm2.AuditContradicted},
 		"a shard twice":           {p.with("proof-7-of-2.json", p.files["proof-1-of-2.json"]), flinkmm2.AuditProof, flinkmm2.AuditContradicted},
 		"all shards lack":         {p.with("proof-1-of-2.json", nil).with("proof-0-of-2.json", nil), flinkmm2.AuditProof, flinkmm2.AuditNotShown},

@@ -1,6 +1,7 @@
 package flinkmm2
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"maps"
@@ -154,13 +155,7 @@ func (a *audit) writesPoint() AuditPoint {
 	if len(a.story.writes) == 0 {
 		return f.notReached("nothing was written")
 	}
-	all := map[offsetmap.TopicPartition]offsetmap.Write{}
-	for _, row := range a.plan.Body.Rows {
-		if row.Write.Result() != row.Backup {
-			all[row.TopicPartition] = row.Write
-		}
-	}
-	entries, err := connectrest.MirrorSourceWrites(a.plan.Body.Connector.SourceAlias, all)
+	entries, err := connectrest.MirrorSourceWrites(a.plan.Body.Connector.SourceAlias, changedBy(a.plan))
 	if err != nil {
 		f.against("the plan's writes: %v", err)
 		return f.done()
@@ -184,10 +179,21 @@ func (a *audit) writesPoint() AuditPoint {
 			f.against("%s %s at %s with %d offsets and the digest %s is not what the plan changes: %d offsets with %s", r.Method, r.Path, offsetmap.At(e.At), r.Partitions, r.BodyDigest, want.Partitions, want.BodyDigest)
 		}
 	}
-	if a.story.applied == nil {
+	if readBack := cmp.Or(a.story.applied, a.story.start); readBack == nil {
 		f.open("no apply has ended with everything read back")
 	} else {
-		f.shown("everything was read back at %s", offsetmap.At(a.story.applied.At))
+		f.shown("everything was read back at %s", offsetmap.At(readBack.At))
 	}
 	return f.done()
+}
+
+// changedBy are the writes of a plan that change what Connect held.
+func changedBy(plan *offsetmap.Plan) map[offsetmap.TopicPartition]offsetmap.Write {
+	all := map[offsetmap.TopicPartition]offsetmap.Write{}
+	for _, row := range plan.Body.Rows {
+		if row.Write.Result() != row.Backup {
+			all[row.TopicPartition] = row.Write
+		}
+	}
+	return all
 }

@@ -184,10 +184,10 @@ func (a *audit) boundaryPoint() AuditPoint {
 	if !slices.EqualFunc(of, a.plan.Body.Rows, func(tp offsetmap.TopicPartition, r offsetmap.Row) bool { return tp == r.TopicPartition }) {
 		f.against("the boundary does not have the plan's partitions")
 	}
-	if b.CreatedAt.Before(a.story.resumed.At.Add(-auditSkew)) {
+	if a.story.resumed != nil && b.CreatedAt.Before(a.story.resumed.At.Add(-auditSkew)) {
 		f.against("the boundary is of %s, and the connector was resumed at %s", b.CreatedAt, offsetmap.At(a.story.resumed.At))
 	}
-	if len(f.point.Against) == 0 {
+	if len(f.point.Against) == 0 && a.named(f, RoleBoundary, raw) {
 		f.shown("C' of %d partitions at %s", len(b.Partitions), b.CreatedAt)
 	}
 	return f.done()

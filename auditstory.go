@@ -19,6 +19,7 @@ type journalStory struct {
 	began                                  *Entry // the first resume; a later one lets the plan's wave go on
 	halted                                 bool   // stopped for another wave since the last resume
 	restored                               *Entry // a backup was put back, by which the plan is spent
+	still                                  standstill
 	writes                                 []Entry
 	sent                                   map[string]string // acts whose last entry does not tell how they ended
 	startedBefore                          bool              // the rollback began after a resume
@@ -76,9 +77,10 @@ func (a *audit) storyPoint() AuditPoint {
 		if e.File != "" {
 			s.found[e.File] = true
 		}
-		if e.Act == actPutBack && s.planned != nil { // also one that failed may have written a part
-			s.restored = e
+		if e.Act == actPutBack && s.planned != nil && (s.start == nil || !s.still.mends(*e, endsOf(s.start.Ends))) {
+			s.restored = e // also one that failed may have written a part
 		}
+		s.still.see(*e)
 		if e.Plan == a.plan.Digest {
 			s.see(f, a.plan, i+1, e)
 		} else if e.Act == actResume && e.Phase != PhaseFailed && s.planned != nil && s.resumed == nil && s.back == nil {
@@ -115,6 +117,10 @@ func (s *journalStory) see(f *finding, plan *offsetmap.Plan, n int, e *Entry) {
 		delete(s.sent, e.Act)
 	}
 	for _, accepted := range e.Accepted {
+		if accepted.Accepted == nil {
+			f.against("entry %d: %s in spite of %s %s, accepted by nobody", n, e.Act, accepted.Check, accepted.Scope)
+			continue
+		}
 		f.shown("entry %d: %s at %s in spite of %s %s, accepted by %s: %s", n, e.Act, offsetmap.At(e.At), accepted.Check, accepted.Scope, accepted.Accepted.By, accepted.Accepted.Reason)
 	}
 	if e.Act == actOvertaken {
@@ -135,7 +141,7 @@ func (s *journalStory) see(f *finding, plan *offsetmap.Plan, n int, e *Entry) {
 		f.against("entry %d: %s at %s, and the plan had ended at %s", n, e.Act, offsetmap.At(e.At), plan.Body.ExpiresAt)
 	case e.Act == actWrite && s.resumed != nil:
 		f.against("entry %d: apply after the start at %s", n, offsetmap.At(s.resumed.At))
-	case e.Act == actStart && s.applied == nil:
+	case e.Act == actStart && len(s.writes) == 0 && len(changedBy(plan)) > 0:
 		f.against("entry %d: start before the plan was applied", n)
 	case e.Act == actResume && s.start == nil:
 		f.against("entry %d: resume before the target's ends were recorded", n)
@@ -148,15 +154,19 @@ func (s *journalStory) see(f *finding, plan *offsetmap.Plan, n int, e *Entry) {
 	case actPlan:
 		s.planned = e
 	case actWrite:
-		if e.Phase == PhaseBegin {
+		switch e.Phase {
+		case PhaseBegin:
 			s.writes = append(s.writes, *e)
-		} else {
+		case PhaseDone:
 			s.applied = e
 		}
 	case actStart:
 		if s.start == nil { // a second start reuses the first record
 			s.start = e
 		}
+		delete(s.sent, actWrite) // a start demands that Connect holds the plan
+	case actStop: // also of a connector that somebody else had resumed
+		s.startedBefore = true
 	case actResume:
 		if s.began == nil {
 			s.began = e

@@ -195,7 +195,11 @@ func (a Act) Tells() string {
 		parts = append(parts, clean(strings.TrimSpace(r.Method+" "+r.Path)))
 	}
 	for _, f := range a.Accepted {
-		parts = append(parts, clean(fmt.Sprintf("in spite of %s %s, accepted by %s: %s", f.Check, f.Scope, f.Accepted.By, f.Accepted.Reason)))
+		by := "nobody" // in a journal that was edited
+		if f.Accepted != nil {
+			by = f.Accepted.By + ": " + f.Accepted.Reason
+		}
+		parts = append(parts, clean(fmt.Sprintf("in spite of %s %s, accepted by %s", f.Check, f.Scope, by)))
 	}
 	return strings.Join(parts, "; ")
 }
