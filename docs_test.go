@@ -19,6 +19,7 @@ func TestLostRecordsAreHeldByTests(t *testing.T) {
 	}
 	tests := testsOfAllModules(t)
 	named := regexp.MustCompile("`(Test[A-Za-z0-9_]+)`")
+	story := regexp.MustCompile("`([a-z-]+)`")
 	rows := 0
 	for line := range strings.Lines(string(page)) {
 		if !strings.HasPrefix(line, "| ") || strings.HasPrefix(line, "| what happened") {
@@ -28,6 +29,15 @@ func TestLostRecordsAreHeldByTests(t *testing.T) {
 		held := named.FindAllStringSubmatch(line, -1)
 		if len(held) == 0 {
 			t.Errorf("no test holds: %s", line)
+		}
+		_, stories, told := strings.Cut(line, "`TestStories`")
+		if told && !story.MatchString(stories) {
+			t.Errorf("no story is named in: %s", line)
+		}
+		for _, m := range story.FindAllStringSubmatch(stories, -1) {
+			if _, err := os.Stat("testdata/story/" + m[1] + ".txt"); err != nil {
+				t.Error(err)
+			}
 		}
 		for _, m := range held {
 			if !tests[m[1]] {
