@@ -3,7 +3,9 @@ package cutover
 import (
 	"context"
 	"errors"
+	"fmt"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -71,12 +73,13 @@ func backFromTheSavepoint(t *testing.T, w *world, m *flinkmm2.Migration, plan *o
 	before, err := w.ends(ctx, topicsOf(keys(all))...)
 	must(t, err)
 
-	o.Restore = rewritten.Location
-	job := flinklab.Start(t, o)
+	// Before the job runs, so that one which began at the end of the log would miss them.
 	for tp, n := range all {
 		must(t, produce(ctx, w.source, tp, n, n+40))
 		all[tp] = n + 40
 	}
+	o.Restore = rewritten.Location
+	job := flinklab.Start(t, o)
 	w.awaitRecordsAfter(t, before, 40, keys(all)...)
 	snap, err := flinkstate.ReadDir(job.StopWithSavepoint(t, w.dir))
 	must(t, err)
@@ -86,6 +89,14 @@ func backFromTheSavepoint(t *testing.T, w *world, m *flinkmm2.Migration, plan *o
 		}
 	}
 	expectIDs(t, w, "after the way back", ends(all), keys(all)...)
+	seen, err := w.ids(ctx, keys(all)...)
+	must(t, err)
+	for tp, next := range r.Next {
+		c, _ := next.Value()
+		if at := slices.Index(seen[tp], fmt.Sprintf("%s/%d", tp, c)); int64(at) != c {
+			t.Errorf("%v: the record at C' = %d is not the first behind those of MirrorMaker 2, it stands at %d", tp, c, at)
+		}
+	}
 }
 
 func keys(m map[topicPartition]int) []topicPartition {

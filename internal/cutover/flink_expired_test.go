@@ -26,7 +26,7 @@ func TestFlinkAfterTheTransactionalIDsHaveGone(t *testing.T) {
 		"transactional.id.expiration.ms": "6000", "transaction.remove.expired.transaction.cleanup.interval.ms": "1000",
 	}}))
 	stage.Patience = 2 * time.Minute
-	sideBySide(t, flinklab.Versions(), func(t *testing.T, version string) {
+	sideBySide(t, strings.Split(*flinkVersions, ","), func(t *testing.T, version string) {
 		ctx := t.Context()
 		w := newWorld(t, stage)
 		defer w.stop(context.WithoutCancel(ctx))

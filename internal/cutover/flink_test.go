@@ -3,6 +3,7 @@ package cutover
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"maps"
 	"slices"
@@ -21,6 +22,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
+var flinkVersions = flag.String("cutover.flink", strings.Join(flinklab.Versions(), ","), "releases of Flink that savepoints are restored on, with commas between")
+
 // TestFlink carries the progress of real Flink jobs over to a real worker.
 // Every record has an id, and the ids on the target say what became of it.
 func TestFlink(t *testing.T) {
@@ -29,7 +32,7 @@ func TestFlink(t *testing.T) {
 	stage.Patience = 2 * time.Minute
 	stage.Figures = &Figures{}
 	defer func() { keep(t, "Flink\n"+stage.Figures.String()) }()
-	sideBySide(t, flinklab.Versions(), func(t *testing.T, version string) {
+	sideBySide(t, strings.Split(*flinkVersions, ","), func(t *testing.T, version string) {
 		for _, guarantee := range []offsetmap.SinkGuarantee{offsetmap.SinkExactlyOnce, offsetmap.SinkAtLeastOnce} {
 			t.Run(string(guarantee)+"/stopped with savepoint", func(t *testing.T) {
 				stoppedWithSavepoint(t, newWorld(t, stage), version, guarantee)

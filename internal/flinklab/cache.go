@@ -22,6 +22,9 @@ const (
 	Flink2 = "2.2.1"
 )
 
+// FlinkNewest has no Kafka connector built for it yet. It runs with that of Flink2, where a test asks for it.
+const FlinkNewest = "2.3.0"
+
 // Flink1Tables is the newest release of the line of Flink1 whose artifacts for SQL tables are published as well. Those of
 // Flink2 are.
 const Flink1Tables = "1.20.3"
@@ -37,10 +40,10 @@ func connector(version string) (string, error) {
 	switch version {
 	case Flink1, Flink1Tables:
 		return "3.4.0-1.20", nil
-	case Flink2:
+	case Flink2, FlinkNewest:
 		return "5.0.0-2.2", nil
 	default:
-		return "", fmt.Errorf("flink version %q: want one of %q", version, []string{Flink1Tables, Flink1, Flink2})
+		return "", fmt.Errorf("flink version %q: want one of %q", version, []string{Flink1Tables, Flink1, Flink2, FlinkNewest})
 	}
 }
 
