@@ -49,6 +49,13 @@ func (a *app) packEvidence(dir, out string) error {
 	if err != nil {
 		return err
 	}
+	if there, err := os.Stat(out); err == nil {
+		for _, f := range files {
+			if packed, err := os.Stat(filepath.Join(dir, f.Name)); err == nil && os.SameFile(there, packed) {
+				return usagef("--out: the archive would replace %s, which is packed into it: name another file", f.Name)
+			}
+		}
+	}
 	e, err := flinkmm2.NewEvidence(offsetmap.Tool{Name: "runbook", Version: version()}, files...)
 	if err != nil {
 		return err

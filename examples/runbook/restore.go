@@ -43,7 +43,9 @@ that goes forward (restore/skip), since records are skipped.
 
 It writes offsets to Connect, reads them back, and writes lines to
 state.dir/journal.jsonl. It can be run again. Afterwards no plan of before can be
-applied, started or rolled back; it starts nothing.`,
+applied, started or rolled back; it starts nothing.
+Only a wave that is put back to just where it stood still keeps its plan, and goes on
+by continue.`,
 		"runbook -f migration.yaml plan --replace",
 		func(ctx context.Context) error {
 			approval, err := approvalOf("backup", digest, by, "it stands in its file")
