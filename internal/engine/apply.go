@@ -32,7 +32,7 @@ func (d *decider) apply(goal Goal) Decision {
 	if journal && !h.Planned {
 		// Without the plan's own journal nothing says that it was not started. A
 		// connector that ran with C = end leaves no trace in the offsets.
-		d.ends(OtherWriters, "when the plan was made", func(r offsetmap.Row) offsetmap.NextOffset { return r.TargetEnd })
+		d.ends("when the plan was made", func(r offsetmap.Row) offsetmap.NextOffset { return r.TargetEnd })
 		d.inactive()
 		d.dropAccepted()
 	}

@@ -210,7 +210,7 @@ func (d *decider) partitions() {
 // ends holds the target's ends to those that want gives. Ends that moved mean
 // that somebody else writes to the target, Flink perhaps, or that the connector
 // has run.
-func (d *decider) ends(check, since string, want func(offsetmap.Row) offsetmap.NextOffset) {
+func (d *decider) ends(since string, want func(offsetmap.Row) offsetmap.NextOffset) {
 	now, ok := d.seen.Measured.Get()
 	if !ok {
 		return // partitions has said so
@@ -221,9 +221,9 @@ func (d *decider) ends(check, since string, want func(offsetmap.Row) offsetmap.N
 		switch {
 		case !there || m.TargetEnd == w:
 		case m.TargetEnd.IsNone():
-			d.find(Unknown, check, r.String(), "the end of target partition %s-%d could not be measured", r.TargetTopic, r.Partition)
+			d.find(Unknown, OtherWriters, r.String(), "the end of target partition %s-%d could not be measured", r.TargetTopic, r.Partition)
 		default:
-			d.find(Moved, check, r.String(), "target partition %s-%d ends at %s, %s it ended at %s: somebody writes to it, or the connector has run", r.TargetTopic, r.Partition, m.TargetEnd, since, w)
+			d.find(Moved, OtherWriters, r.String(), "target partition %s-%d ends at %s, %s it ended at %s: somebody writes to it, or the connector has run", r.TargetTopic, r.Partition, m.TargetEnd, since, w)
 		}
 	}
 }

@@ -44,9 +44,9 @@ func (d *decider) start() Decision {
 	switch {
 	case !journal:
 	case h.StartEnds != nil:
-		d.ends(OtherWriters, "when the start was recorded", func(r offsetmap.Row) offsetmap.NextOffset { return h.StartEnds[r.TopicPartition] })
+		d.ends("when the start was recorded", func(r offsetmap.Row) offsetmap.NextOffset { return h.StartEnds[r.TopicPartition] })
 	default:
-		d.ends(OtherWriters, "when the plan was made", func(r offsetmap.Row) offsetmap.NextOffset { return r.TargetEnd })
+		d.ends("when the plan was made", func(r offsetmap.Row) offsetmap.NextOffset { return r.TargetEnd })
 		if !h.Planned {
 			d.inactive()
 		}

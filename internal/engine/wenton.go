@@ -27,7 +27,7 @@ func (d *decider) besideEarlier(c Connector, h History) Decision {
 	}
 	known(d, d.seen.Measured, "source/range-unknown", "measurement of source and target")
 	if !ran {
-		d.ends(OtherWriters, "when the plan was made", func(r offsetmap.Row) offsetmap.NextOffset { return r.TargetEnd })
+		d.ends("when the plan was made", func(r offsetmap.Row) offsetmap.NextOffset { return r.TargetEnd })
 		d.dropAccepted()
 	}
 	if d.refused() {
