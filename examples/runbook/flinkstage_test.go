@@ -7,8 +7,11 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strconv"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 )
@@ -41,6 +44,19 @@ func (s *flinkServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// moment is a value of Flink's answers that counts milliseconds since 1970.
+var moment = regexp.MustCompile(`\b1[0-9]{12}\b`)
+
+// justRecorded moves all moments of a recording to the hour before the tests began. The way
+// back ends a week after the job, so that no plan could be made of an older one.
+func justRecorded(text []byte) []byte {
+	number := func(b []byte) int64 { n, _ := strconv.ParseInt(string(b), 10, 64); return n }
+	by := anHourAgo.UnixMilli() - number(moment.Find(text))
+	return moment.ReplaceAllFunc(text, func(b []byte) []byte { return strconv.AppendInt(nil, number(b)+by, 10) })
+}
+
+var anHourAgo = time.Now().Add(-time.Hour)
+
 // recordedFlink reads answers that were recorded, with the savepoint of a story in
 // the place of the job's last one where it has one.
 func recordedFlink(recording, savepoint string) (map[string]flinkAnswer, error) {
@@ -49,7 +65,7 @@ func recordedFlink(recording, savepoint string) (map[string]flinkAnswer, error) 
 		return nil, err
 	}
 	var answers map[string]flinkAnswer
-	if err := json.Unmarshal(text, &answers); err != nil {
+	if err := json.Unmarshal(justRecorded(text), &answers); err != nil {
 		return nil, err
 	}
 	for path, a := range answers {
