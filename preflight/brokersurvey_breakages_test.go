@@ -42,7 +42,8 @@ func targetOf(l *lab) preflight.Admin { return l.probe.Target }
 // acts happen.
 func (l *lab) watch(window time.Duration, between ...func()) {
 	clock := &fastClock{}
-	l.probe.Now, l.probe.Window = clock.Now, window
+	began := time.Now() // the looks are the window apart, however long this machine takes for them
+	l.probe.Now, l.probe.Window = func() time.Time { return began.Add(clock.ahead) }, window
 	l.probe.Sleep = func(ctx context.Context, d time.Duration) error {
 		for _, act := range between {
 			act()

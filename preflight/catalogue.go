@@ -3,6 +3,7 @@ package preflight
 import (
 	"slices"
 	"strings"
+	"sync"
 )
 
 // builtIn returns the checks of this package.
@@ -33,10 +34,20 @@ func Explain(id string) (Check, bool) {
 	return c, known
 }
 
+// catalogue is made once, since it is asked for each finding, of which there may be one a
+// partition. A sync.OnceValue would be a cycle of initialization: a check reads it too.
+var catalogue struct {
+	once sync.Once
+	byID map[string]Check
+}
+
+// byID returns a map that must not be changed.
 func byID() map[string]Check {
-	all := map[string]Check{}
-	for _, c := range Checks() {
-		all[c.ID] = c
-	}
-	return all
+	catalogue.once.Do(func() {
+		catalogue.byID = map[string]Check{}
+		for _, c := range Checks() {
+			catalogue.byID[c.ID] = c
+		}
+	})
+	return catalogue.byID
 }

@@ -221,7 +221,7 @@ func (f Facts) Explain(findings []offsetmap.Finding, target func(topic string) s
 // misnamed reports checks of the user's own that have no id, nothing to judge
 // by, or an id that another has: an acceptance would mean both.
 func misnamed(own []Check) []offsetmap.Finding {
-	taken := byID()
+	taken := maps.Clone(byID())
 	var out []offsetmap.Finding
 	bad := func(c Check, what string) {
 		out = append(out, offsetmap.Finding{

@@ -18,7 +18,7 @@ func Blocked(findings []offsetmap.Finding) error {
 // Remedies returns the catalogue's remedies for the checks of the findings, with
 // their placeholders.
 func Remedies(findings []offsetmap.Finding) map[string]string {
-	out, all := map[string]string{}, byID() // once: there may be as many findings as partitions
+	out, all := map[string]string{}, byID()
 	for _, f := range findings {
 		if c, known := all[f.Check]; known && c.Remedy != "" {
 			out[f.Check] = c.Remedy
