@@ -66,13 +66,13 @@ func backToAnOlderOffset(ctx context.Context, w *world) error {
 		return err
 	}
 	accept := offsetmap.Acceptance{Check: "offsets/skip", Scope: topic + "-0:29", Reason: "the old mirror stood there", By: "suite"}
-	_, err = mig.MakePlan(ctx, request(snapshot(stood(topic, 0, 50), stood(topic, 1, 40))))
+	_, err = planWhenCalm(ctx, mig, request(snapshot(stood(topic, 0, 50), stood(topic, 1, 40))))
 	var blocked *offsetmap.BlockedError
 	if !errors.As(err, &blocked) || len(blocked.Findings) != 1 || blocked.Findings[0].Check != accept.Check {
 		return fmt.Errorf("a stored offset below the plan must block: %w", err)
 	}
 	accept.Scope = blocked.Findings[0].Scope
-	plan, err := mig.MakePlan(ctx, request(snapshot(stood(topic, 0, 50), stood(topic, 1, 40)), accept))
+	plan, err := planWhenCalm(ctx, mig, request(snapshot(stood(topic, 0, 50), stood(topic, 1, 40)), accept))
 	if err != nil {
 		return err
 	}
@@ -106,7 +106,7 @@ func nothingCopied(ctx context.Context, w *world) error {
 	if err != nil {
 		return err
 	}
-	plan, err := mig.MakePlan(ctx, request(snapshot(stood(topic, 0, 30))))
+	plan, err := planWhenCalm(ctx, mig, request(snapshot(stood(topic, 0, 30))))
 	if err != nil {
 		return err
 	}
@@ -146,7 +146,7 @@ func (w *world) planned(ctx context.Context) (string, *flinkmm2.Migration, *offs
 	if _, err := mig.Create(ctx); err != nil {
 		return "", nil, nil, err
 	}
-	plan, err := mig.MakePlan(ctx, request(snapshot(stood(topic, 0, 50), stood(topic, 1, 40))))
+	plan, err := planWhenCalm(ctx, mig, request(snapshot(stood(topic, 0, 50), stood(topic, 1, 40))))
 	return topic, mig, plan, err
 }
 

@@ -37,7 +37,7 @@ func thereAndBack(t *testing.T, w *world, version, format string) {
 	must(t, err)
 	_, err = m.Create(ctx)
 	must(t, err)
-	plan, err := m.MakePlan(ctx, flinkRequest(snap, offsetmap.SinkExactlyOnce, offsetmap.StoppedWithSavepoint))
+	plan, err := planWhenCalm(ctx, m, flinkRequest(snap, offsetmap.SinkExactlyOnce, offsetmap.StoppedWithSavepoint))
 	must(t, err)
 	must(t, w.applyTwiceAndVerify(ctx, m, plan, len(tps)))
 	before, err := w.ends(ctx, orders)

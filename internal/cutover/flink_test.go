@@ -70,7 +70,7 @@ func stoppedWithSavepoint(t *testing.T, w *world, version string, guarantee offs
 	w.awaitEnds(t, kgo.ReadCommitted(), 100, busy...)
 	snap, err := flinkstate.ReadDir(job.Savepoint(t, w.dir))
 	must(t, err)
-	_, err = m.MakePlan(ctx, flinkRequest(snap, guarantee, offsetmap.StoppedWithSavepoint))
+	_, err = planWhenCalm(ctx, m, flinkRequest(snap, guarantee, offsetmap.StoppedWithSavepoint))
 	expectBlockedBy(t, err, "flink/job-running ", "flink/stop-contradicted ")
 
 	snap, err = flinkstate.ReadDir(job.StopWithSavepoint(t, w.dir))
@@ -83,9 +83,9 @@ func stoppedWithSavepoint(t *testing.T, w *world, version string, guarantee offs
 	}
 	expectIDs(t, w, "what Flink copied", c, busy...)
 
-	_, err = m.MakePlan(ctx, flinkRequest(snap, guarantee, offsetmap.Canceled))
+	_, err = planWhenCalm(ctx, m, flinkRequest(snap, guarantee, offsetmap.Canceled))
 	expectBlockedBy(t, err, "flink/end-contradicted ", "flink/unclean-stop ")
-	plan, err := m.MakePlan(ctx, flinkRequest(snap, guarantee, offsetmap.StoppedWithSavepoint))
+	plan, err := planWhenCalm(ctx, m, flinkRequest(snap, guarantee, offsetmap.StoppedWithSavepoint))
 	must(t, err)
 	if !slices.ContainsFunc(plan.Body.Findings, func(f offsetmap.Finding) bool {
 		return f.Check == "flink/job-evidence" && strings.Contains(f.Detail, "FINISHED") && strings.Contains(f.Detail, "stopped with savepoint")
@@ -195,7 +195,7 @@ func savepointAndCancel(t *testing.T, w *world, version string) {
 		{"a stop that was none, and what the savepoint says is damaged", offsetmap.StoppedWithSavepoint, &damaged, slices.Concat(prepared, []string{"flink/stop-contradicted kind-unknown"}, open)},
 	} {
 		must(t, w.expectNothingHappens(ctx, []string{orders}, func() error {
-			_, err := m.MakePlan(ctx, flinkRequest(told.snap, offsetmap.SinkExactlyOnce, told.end))
+			_, err := planWhenCalm(ctx, m, flinkRequest(told.snap, offsetmap.SinkExactlyOnce, told.end))
 			if got := blockers(err); !slices.Equal(got, told.want) {
 				return fmt.Errorf("%s is attested: blocked by %q, want %q: %w", told.what, got, told.want, err)
 			}
@@ -207,7 +207,7 @@ func savepointAndCancel(t *testing.T, w *world, version string) {
 	for _, scope := range scopes {
 		contradicted.Acceptances = append(contradicted.Acceptances, offsetmap.Acceptance{Check: "target/open-transaction", Scope: scope, Reason: "never mind", By: "suite"})
 	}
-	_, err = m.MakePlan(ctx, contradicted)
+	_, err = planWhenCalm(ctx, m, contradicted)
 	if got := blockers(err); !slices.Equal(got, append(prepared, "flink/stop-contradicted ")) {
 		t.Errorf("a false attestation whose open transactions were accepted is blocked by %q: %v", got, err)
 	}
@@ -220,7 +220,7 @@ func savepointAndCancel(t *testing.T, w *world, version string) {
 		t.Errorf("positions after the stop (-want +got):\n%s", diff)
 	}
 	expectIDs(t, w, "after the stop", copied, both...)
-	_, err = m.MakePlan(ctx, flinkRequest(snap, offsetmap.SinkExactlyOnce, offsetmap.StoppedWithSavepoint))
+	_, err = planWhenCalm(ctx, m, flinkRequest(snap, offsetmap.SinkExactlyOnce, offsetmap.StoppedWithSavepoint))
 	must(t, err)
 }
 

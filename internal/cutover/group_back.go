@@ -32,7 +32,7 @@ func backToTheGroup(ctx context.Context, w *world) error {
 	}
 	req := request(snapshot(stood(topic, 0, 50), stood(topic, 1, 40)))
 	req.Group = group
-	plan, err := mig.MakePlan(ctx, req)
+	plan, err := planWhenCalm(ctx, mig, req)
 	if err != nil {
 		return err
 	}

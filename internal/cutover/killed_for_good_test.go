@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -49,15 +48,8 @@ func killedForGood(ctx context.Context, w *world, worker string, kill func()) er
 	if err != nil {
 		return err
 	}
-	var plan *offsetmap.Plan
-	if err := w.until(ctx, func() (bool, error) { // the connector came to the group just now, and has both workers rebalance
-		plan, err = mig.MakePlan(ctx, request(snapshot(stood(topic, 0, c), stood(topic, 1, c))))
-		blocked, is := errors.AsType[*offsetmap.BlockedError](err)
-		if is && slices.ContainsFunc(blocked.Findings, func(f offsetmap.Finding) bool { return f.Check == "worker/rebalancing" }) {
-			return false, nil
-		}
-		return err == nil, err
-	}); err != nil {
+	plan, err := planWhenCalm(ctx, mig, request(snapshot(stood(topic, 0, c), stood(topic, 1, c))))
+	if err != nil {
 		return err
 	}
 	if _, err := mig.Apply(ctx, plan); err != nil {

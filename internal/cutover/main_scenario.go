@@ -40,7 +40,7 @@ func theLine(ctx context.Context, w *world) error {
 	if again, err := m.Create(ctx); err != nil || !again.Existed {
 		return fmt.Errorf("create again: existed %v, %w", again, err)
 	}
-	plan, err := m.MakePlan(ctx, request(snapshot(
+	plan, err := planWhenCalm(ctx, m, request(snapshot(
 		stood(orders, 0, 400), stood(orders, 1, 0), stood(orders, 2, 1000), unread(orders, 3, offsetmap.Earliest),
 		stood(payments, 0, 120), unread(payments, 1, offsetmap.Committed),
 	)))

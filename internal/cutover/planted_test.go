@@ -79,7 +79,7 @@ func (p planted) run(ctx context.Context, w *world) (caught, error) {
 			return caught{}, err
 		}
 	}
-	plan, err := m.MakePlan(ctx, request(snapshot(stood(topic, 0, c[0]), stood(topic, 1, c[1]))))
+	plan, err := planWhenCalm(ctx, m, request(snapshot(stood(topic, 0, c[0]), stood(topic, 1, c[1]))))
 	if blocked, ok := errors.AsType[*offsetmap.BlockedError](err); ok {
 		return caught{"plan", idsOf(blocked.Findings), flinkmm2.ExitStatus(err), err}, nil
 	} else if err != nil {

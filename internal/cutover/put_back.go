@@ -30,7 +30,7 @@ func backupPutBack(ctx context.Context, w *world) error {
 	if err := w.alter(ctx, p0, 20); err != nil {
 		return err
 	}
-	plan, err := mig.MakePlan(ctx, request(snapshot(stood(topic, 0, 50), stood(topic, 1, 40)), suiteAccepts("offsets/skip", p0.String()+":29")))
+	plan, err := planWhenCalm(ctx, mig, request(snapshot(stood(topic, 0, 50), stood(topic, 1, 40)), suiteAccepts("offsets/skip", p0.String()+":29")))
 	if err != nil {
 		return err
 	}

@@ -111,7 +111,7 @@ func (w *world) startedFrom(ctx context.Context, topics []string, req flinkmm2.P
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	plan, err := m.MakePlan(ctx, req)
+	plan, err := planWhenCalm(ctx, m, req)
 	if err != nil {
 		return nil, nil, nil, err
 	}

@@ -158,6 +158,17 @@ func (w *world) created(ctx context.Context, topics []string) (*flinkmm2.Migrati
 	return m, err
 }
 
+// planWhenCalm makes a plan, and again for a minute while workers rebalance, as that refusal
+// says: every connector that another scenario creates, starts or stops makes them do so.
+func planWhenCalm(ctx context.Context, m *flinkmm2.Migration, req flinkmm2.PlanRequest) (*offsetmap.Plan, error) {
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
+		plan, err := m.MakePlan(ctx, req)
+		if _, other := blockedFor(err, "worker/rebalancing"); other != nil || time.Now().After(deadline) {
+			return plan, err
+		}
+	}
+}
+
 // config is what the generator makes of the users' template, with shorter intervals.
 func (w *world) config(topics []string) connectrest.Config {
 	made, err := preflight.GenerateConfig(preflight.Template{

@@ -48,7 +48,7 @@ func thereBackAndThereAgain(ctx context.Context, w *world) error {
 			return err
 		}
 	}
-	if _, err := mig.MakePlan(ctx, request(old)); err == nil || !strings.Contains(err.Error(), "journal/handed-back") {
+	if _, err := planWhenCalm(ctx, mig, request(old)); err == nil || !strings.Contains(err.Error(), "journal/handed-back") {
 		return fmt.Errorf("a plan from the savepoint of the first time: %w", err)
 	}
 	later := snapshot(stood(topic, 0, 130), stood(topic, 1, 70))
@@ -75,7 +75,7 @@ func thereBackAndThereAgain(ctx context.Context, w *world) error {
 // startedAndProven plans from a savepoint, applies, starts, and proves what was copied.
 func (w *world) startedAndProven(ctx context.Context, mig *flinkmm2.Migration, from *flinkstate.Snapshot) (*offsetmap.Plan, error) {
 	req := request(from)
-	plan, err := mig.MakePlan(ctx, req)
+	plan, err := planWhenCalm(ctx, mig, req)
 	if blocked, ok := errors.AsType[*offsetmap.BlockedError](err); ok { // the connector holds where it came to the first time, behind which Flink has gone on
 		for _, f := range blocked.Findings {
 			if f.Check != "offsets/skip" {
@@ -83,7 +83,7 @@ func (w *world) startedAndProven(ctx context.Context, mig *flinkmm2.Migration, f
 			}
 			req.Acceptances = append(req.Acceptances, offsetmap.Acceptance{Check: f.Check, Scope: f.Scope, By: "suite", Reason: "Flink has copied these"})
 		}
-		plan, err = mig.MakePlan(ctx, req)
+		plan, err = planWhenCalm(ctx, mig, req)
 	}
 	if err != nil {
 		return nil, err

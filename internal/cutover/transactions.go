@@ -28,7 +28,7 @@ func openAcrossC(ctx context.Context, w *world) error {
 		return err
 	}
 	req := request(snapshot(stood(topic, 0, 12)))
-	_, err = m.MakePlan(ctx, req)
+	_, err = planWhenCalm(ctx, m, req)
 	found, err := blockedFor(err, "source/offset-above-stable")
 	if err != nil {
 		return err
@@ -82,13 +82,13 @@ func openFromC(ctx context.Context, w *world) error {
 	for _, c := range []int64{11, 15, 18} {
 		req := request(snapshot(stood(topic, 0, c)))
 		req.Attestations.Isolation.Value = w.isolation
-		_, err = m.MakePlan(ctx, req)
+		_, err = planWhenCalm(ctx, m, req)
 		found, err := blockedFor(err, "source/offset-above-stable")
 		if err != nil {
 			return fmt.Errorf("a plan with C = %d: %w", c, err)
 		}
 		req.Acceptances = []offsetmap.Acceptance{{Check: found.Check, Scope: tp.String(), Reason: "never mind", By: "suite"}}
-		if _, err := m.MakePlan(ctx, req); err == nil {
+		if _, err := planWhenCalm(ctx, m, req); err == nil {
 			return fmt.Errorf("a plan with C = %d, which the job cannot have reached, was made when that was accepted", c)
 		} else if _, err := blockedFor(err, found.Check); err != nil {
 			return fmt.Errorf("a plan with C = %d, accepted: %w", c, err)

@@ -132,7 +132,7 @@ func (w *world) secondWaveGivenUp(ctx context.Context, one, two *offsetmap.Plan,
 }
 
 func (w *world) planAndStart(ctx context.Context, m *flinkmm2.Migration, req flinkmm2.PlanRequest) (*offsetmap.Plan, error) {
-	plan, err := m.MakePlan(ctx, req)
+	plan, err := planWhenCalm(ctx, m, req)
 	if err != nil {
 		return nil, err
 	}

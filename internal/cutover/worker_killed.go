@@ -155,7 +155,7 @@ func (w *world) underLoad(ctx context.Context, name string) (*loaded, error) {
 	}
 	req := request(snapshot(positions...))
 	req.Attestations.MaxDuplicates = offsetmap.Attest(int64(1_000_000), "suite", "a worker that is killed copies again what it has not committed")
-	if l.plan, err = l.m.MakePlan(ctx, req); err != nil {
+	if l.plan, err = planWhenCalm(ctx, l.m, req); err != nil {
 		return nil, err
 	}
 	_, err = l.m.Apply(ctx, l.plan)
