@@ -24,6 +24,7 @@ type journalStory struct {
 	sent                                   map[string]string // acts whose last entry does not tell how they ended
 	startedBefore                          bool              // the rollback began after a resume
 	found                                  map[string]bool   // SHA-256 of files that entries name
+	boundary                               string            // of these, that of the last rollback
 }
 
 // journalPoint reads the journal.
@@ -73,6 +74,10 @@ func (a *audit) storyPoint() AuditPoint {
 		e := &a.entries[i]
 		if e.Connector != a.plan.Body.Connector.Name {
 			continue
+		}
+		if e.Act == actRollback && e.Plan == a.plan.Digest && e.File != "" {
+			delete(s.found, s.boundary) // a later rollback may have found another C'
+			s.boundary = e.File
 		}
 		if e.File != "" {
 			s.found[e.File] = true

@@ -294,7 +294,7 @@ func TestEveryCheckOfTheWayBackFiresAndPasses(t *testing.T) {
 		{"rollback/offset-expired", func() {
 			w.source.produce(t, 0, 5)
 			w.must(w.source.DeleteRecords("orders", 0, 55))
-		}, func() { w.alter(0, 54) }, back},
+		}, func() { w.target.produce(t, 0, 5); w.alter(0, 54) }, back},
 		{"rollback/nothing-started", func() {
 			*w = *planned(t)
 			w.must(w.apply())

@@ -68,6 +68,7 @@ func (m *Migration) fold(entries []Entry, digest string, halted bool, givenUp ..
 	var others rivals
 	names := map[string]bool{} // the plans that name this one as earlier
 	var still standstill
+	came := notedProgress{}
 	begun := 0 // resumes that the journal does not see the end of
 	lost := 0  // resumes of which nobody knows whether the worker has heard
 	created, used := false, false
@@ -87,6 +88,7 @@ func (m *Migration) fold(entries []Entry, digest string, halted bool, givenUp ..
 			h.Restored, h.RollbackDone = true, false
 		}
 		still.see(e)
+		came.see(e)
 		switch {
 		case e.Act == actResume && e.Phase == PhaseFailed:
 			h.Again = false
@@ -114,6 +116,7 @@ func (m *Migration) fold(entries []Entry, digest string, halted bool, givenUp ..
 		case actPlan:
 			h.Planned = true
 			h.Restored = false
+			clear(came)
 			others, savepoint = rivals{}, e.Savepoint // what was done before this plan was made is no news to it
 		case actWrite:
 			h.Written = true
@@ -156,6 +159,9 @@ func (m *Migration) fold(entries []Entry, digest string, halted bool, givenUp ..
 	h.Resumed, h.ResumePending = h.Resumed || begun > 0, begun+lost > 0
 	h.Other, h.Writing, h.HandedBack = others.resumes.last(), others.writes.last(), cmp.Or(others.handBacks.last(), handed)
 	h.Stood, h.StoodEnds = still.stored, still.ends
+	if len(came) > 0 {
+		h.CameTo = came
+	}
 	h.Carried = names[h.Other]
 	return h
 }

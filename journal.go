@@ -49,9 +49,11 @@ type Entry struct {
 	// for the wave that does and those before it, of the end of a rollback for the latter,
 	// and of an overtaken for those of the latter that somebody had written. Of a
 	// restore-backup it sums up what the backup holds.
-	Stood   map[string]string `json:"stood,omitempty"`
-	Earlier []string          `json:"earlier,omitempty"` // of a plan: the digests of the plans that it names as earlier
-	Topics  []string          `json:"topics,omitempty"`  // of a plan: its source topics, sorted
+	Stood map[string]string `json:"stood,omitempty"`
+	// CameTo says of a widen and of the end of a rollback how far each partition had come.
+	CameTo  []offsetmap.CameTo `json:"cameTo,omitempty"`
+	Earlier []string           `json:"earlier,omitempty"` // of a plan: the digests of the plans that it names as earlier
+	Topics  []string           `json:"topics,omitempty"`  // of a plan: its source topics, sorted
 	// Accepted are, of a widen and of a resume by Continue, the findings that were let
 	// through by acceptances that the plan does not have.
 	Accepted []offsetmap.Finding `json:"accepted,omitempty"`

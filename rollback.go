@@ -28,8 +28,9 @@ type RolledBack struct {
 	// names the target's topics.
 	Untouched []PartitionEnd `json:"untouched"`
 	Boundary  *Boundary      `json:"boundary"` // null unless Started
-	// ResumePending says that of a resume of the plan nobody knows whether the worker has
-	// heard of it. Should it still be on its way, it starts the connector beside Flink:
+	// ResumePending says that of a resume of the plan, or of an earlier wave that went on
+	// since, nobody knows whether the worker has heard of it.
+	// Should it still be on its way, it starts the connector beside Flink:
 	// once Flink has C', and before it runs, the connector has to be deleted. Its offsets
 	// stay.
 	ResumePending bool `json:"resumePending"`
@@ -86,8 +87,10 @@ func (m *Migration) rollbackLocked(ctx context.Context, plan *offsetmap.Plan, o 
 	if r.seen.Settled { // also where no boundary was found
 		stored, _ := r.seen.Stored.Get()
 		end.Stood, end.Ends = stoodAt(engine.EarlierTopics(plan), stored.Offsets), earlierEnds(r.seen)
+		end.CameTo = cameTo(end.Ends, stored.Offsets)
 	}
 	if err == nil && out.Started {
+		end.CameTo = append(end.CameTo, out.Boundary.cameTo(r.seen)...)
 		var file []byte
 		file, err = out.Boundary.Encode()
 		end.File = sumText(sha256.Sum256(file))
@@ -127,7 +130,7 @@ func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r reac
 	if err := preflight.Blocked(findings); err != nil {
 		return nil, fmt.Errorf("rollback: the connector is STOPPED: %w", err)
 	}
-	out.Started, out.ResumePending = true, history.ResumePending
+	out.Started, out.ResumePending = true, history.ResumePending || r.seen.Earlier[history.Other].ResumePending
 	out.Boundary = &Boundary{
 		APIVersion: offsetmap.APIVersion, Kind: BoundaryKind, CreatedAt: offsetmap.At(m.now()),
 		Plan: plan.Digest, SourceID: plan.Body.Source.ID, Connector: plan.Body.Connector.Name, Partitions: rows,
@@ -154,7 +157,7 @@ func reversed(plan *offsetmap.Plan, seen engine.Observed, acceptances []offsetma
 	stored, _ := seen.Stored.Get()
 	measured, _ := seen.Measured.Get()
 	return plan.Reverse(offsetmap.Return{
-		Stored: stored.Offsets, Measured: measured, Ends: startEnds(plan, seen),
+		Stored: stored.Offsets, Measured: measured, Ends: startEnds(plan, seen), CameTo: history.CameTo,
 		Overtaken: history.Overtaken, Unrecorded: history.StartEnds == nil, Acceptances: acceptances,
 	})
 }

@@ -32,7 +32,7 @@ func (s *Status) amongWaves(plan *offsetmap.Plan, seen engine.Observed, stands e
 	switch {
 	case s.Stage == StageHalted && len(seen.GivenUp) > 0 && known && config != plan.Body.Connector.Config:
 		s.Next = NextStep{[]string{"widen"}, "with the config of this wave, and then continue: a later wave was given up; else plan that one anew (docs/waves.md)"}
-	case s.Stage == StageRolledBack && h.Other != "" && stands.Next == "":
+	case s.Stage == StageRolledBack && h.Other != "" && stands.Next == "" && !engine.EarlierWentOn(plan, h):
 		s.Next = NextStep{[]string{}, "what comes next is told by the status of plan " + h.Other}
 	case s.Stage == StageHandedBack && len(plan.Body.Earlier) > 0 && c.State == string(connectrest.StateStopped):
 		s.Next = NextStep{[]string{"widen"}, "with the config of the wave before, and then continue: Flink goes on, and the earlier waves stand still"}

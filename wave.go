@@ -148,7 +148,7 @@ func (m *Migration) wentBack(entries []Entry, digest string) (back bool) {
 		switch {
 		case e.Connector != m.cfg.Connector || e.Plan != digest || e.Phase == PhaseFailed:
 		case e.Act == actRollback:
-			back = e.Phase == PhaseDone
+			back = back || e.Phase == PhaseDone // one that is run again and fails takes nothing back
 		case e.Act == actResume:
 			back = false
 		}
@@ -221,11 +221,12 @@ func otherSettings(differences []offsetmap.Finding) []offsetmap.Finding {
 // putConfig gives the STOPPED connector its config, and reads back that it has it and is
 // STOPPED. One that is not is stopped at once: somebody resumed it at that moment.
 func (m *Migration) putConfig(ctx context.Context, plan *offsetmap.Plan, o *observer, seen engine.Observed, accepted []offsetmap.Finding) error {
+	ends := append(targetEnds(plan, seen), earlierEnds(seen)...)
 	stored, _ := seen.Stored.Get()
 	intent := Entry{
 		Act: actWiden, Plan: plan.Digest, Detail: "config " + o.wave.wanted, Request: m.request(http.MethodPut, "/config"),
 		Accepted: slices.Concat(o.wave.accepted, accepted),
-		Stood:    stoodAt(engine.WaveTopics(plan), stored.Offsets), Ends: append(targetEnds(plan, seen), earlierEnds(seen)...),
+		Stood:    stoodAt(engine.WaveTopics(plan), stored.Offsets), Ends: ends, CameTo: cameTo(ends, stored.Offsets),
 	}
 	return m.actAfter(ctx, o.entries, intent, func(ctx context.Context) error {
 		if _, err := m.cfg.Connect.ReplaceConfig(ctx, m.cfg.Connector, m.given); err != nil {

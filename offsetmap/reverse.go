@@ -23,6 +23,13 @@ type Reverse struct {
 	Lost int64 `json:"lost"`
 }
 
+// CameTo is how far a partition had come at a moment at which the connector stood still.
+type CameTo struct {
+	TopicPartition
+	Offset    SourceOffset `json:"offset"` // of the last record copied; null where none was
+	TargetEnd NextOffset   `json:"targetEnd"`
+}
+
 // Return is what the way back is decided from, all of it settled: no task is
 // left, and the offsets have stopped moving.
 type Return struct {
@@ -32,6 +39,8 @@ type Return struct {
 	Measured map[TopicPartition]Measured
 	// Ends are the target's ends before the first resume.
 	Ends map[TopicPartition]NextOffset
+	// CameTo has the partitions that have stood still before, since the first resume.
+	CameTo map[TopicPartition]CameTo
 	// Overtaken says that somebody wrote offsets before the first resume, so that
 	// copying may not have begun at C.
 	Overtaken bool
@@ -52,7 +61,8 @@ type Return struct {
 //   - Where records from C' on have expired, C' becomes the log start by an
 //     acceptance that names partition and count ("orders-0:200"), and only so.
 //   - An offset above the plan's, while the target's end has not risen, blocks:
-//     it was written by hand, or what was copied is gone from the target.
+//     it was written by hand, or what was copied is gone from the target. So does
+//     one that has risen since an earlier standstill, while the target has not.
 //   - A partition that is gone, a topic that was created again, a log that was
 //     cut, an offset that was cleared or set back, and a C' beyond the log end
 //     block.
@@ -146,6 +156,7 @@ func (r *reverser) ask(check, scope string, a Acceptable, format string, args ..
 func (r *reverser) lead(b begun) {
 	scope, m := b.String(), r.now.Stored[b.TopicPartition]
 	now, there := r.now.Measured[b.TopicPartition]
+	stood, noted := r.now.CameTo[b.TopicPartition]
 	log := now.Range
 	next := b.next
 	r.ran = r.ran || m.Compare(b.wrote) > 0
@@ -173,6 +184,8 @@ func (r *reverser) lead(b begun) {
 		r.block("rollback/offset-without-records", scope, "Connect went from %s to %s, but the target partition ended at %s before the start, and ends at %s: the offset was written by hand, or what was copied is gone", b.wrote, m, b.end, now.TargetEnd)
 	case next.IsNone() || next.Compare(log.End) > 0:
 		r.block("rollback/offset-beyond-end", scope, "M = %s leads beyond the log end %s: the offset was written by hand, or the log was cut", m, log.End)
+	case noted && now.TargetEnd == stood.TargetEnd && m.Compare(stood.Offset) > 0:
+		r.block("rollback/offset-without-records", scope, "Connect went from %s to %s since the connector stood still, but the target partition ends at %s as it did then: nobody has copied what lies between", stood.Offset, m, now.TargetEnd)
 	default:
 		r.row(b, next, m, log)
 	}

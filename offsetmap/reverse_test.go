@@ -53,6 +53,11 @@ func TestReverse(t *testing.T) {
 	atLog := func(name string, start, end int64) func(now) {
 		return func(n now) { set(*n, name, func(m *offsetmap.Measured) { m.Range = log(start, end) }) }
 	}
+	stood := func(m, end int64) func(now) {
+		return func(n now) {
+			n.CameTo = map[offsetmap.TopicPartition]offsetmap.CameTo{tp("orders-0"): {Offset: source(m), TargetEnd: next(end)}}
+		}
+	}
 	addedRow := func(c int64, m offsetmap.SourceOffset, copied, lost int64) offsetmap.Reverse {
 		r := back("orders-3", c, m, copied, lost)
 		r.Added = true
@@ -127,6 +132,9 @@ func TestReverse(t *testing.T) {
 			n.Acceptances = []offsetmap.Acceptance{accept("rollback/overtaken", "*")}
 		}, nil, []string{"block rollback/overtaken orders-mirror exact", "warn plan/acceptance-unused * never"}},
 
+		{"raised since it stood still", stood(1998, 1100), nil, []string{"block rollback/offset-without-records orders-0 never"}},
+		{"copied on since it stood still", stood(1998, 1099), []offsetmap.Reverse{zero, one, two}, nil},
+		{"where it stood still", stood(1999, 1100), []offsetmap.Reverse{zero, one, two}, nil},
 		{"no start is recorded", func(n now) { n.Unrecorded = true }, nil, []string{"block rollback/start-unrecorded orders-mirror exact"}},
 		{"no start is recorded, not accepted by *", func(n now) {
 			n.Unrecorded = true

@@ -95,7 +95,7 @@ func stepChecks() []Check {
 			"Fetch the records from elsewhere, or roll back with an acceptance of rollback/offset-expired for <PARTITION>:<COUNT> (RollbackOptions.Acceptances: check, scope, by, reason): C' becomes the log start, and the loss stands in the boundary."),
 		step("rollback/offset-without-records", "Where an offset has risen the target has grown", never, back,
 			"Nothing was copied to the partition, so the offset was written by hand: going on there would lose the records between.",
-			"Find out who wrote it. Write the plan's offset back while the connector is STOPPED: "+patch(mirrorPartition, `{"offset":<M>}`)+", and roll back again."),
+			"Find out who wrote it. Write the offset that Connect went from back while the connector is STOPPED: "+patch(mirrorPartition, `{"offset":<M>}`)+", and roll back again."),
 		step("rollback/target-unknown", "The end of each target partition is known", never, "the high watermark of each target partition, now and before the start",
 			"Without both nobody can tell whether anything was copied.",
 			"Bring the partition's leader back, or grant Describe, and roll back again."),

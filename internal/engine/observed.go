@@ -156,6 +156,9 @@ type History struct {
 	// StoodEnds are the target's ends as a widen or a rollback noted them while the connector
 	// stood still, for the first time since it last ran; nil where the journal does not say it.
 	StoodEnds map[offsetmap.TopicPartition]offsetmap.NextOffset
+	// CameTo is how far partitions had come when they stood still since the plan was made,
+	// whatever was resumed afterwards.
+	CameTo map[offsetmap.TopicPartition]offsetmap.CameTo
 	// Other is the digest of another plan that was started on the connector since
 	// this one was made, and not rolled back; empty when there is none.
 	Other string

@@ -74,6 +74,18 @@ func (d *decider) beforeStart(c Connector, h History) Decision {
 	if c.Tasks > 0 {
 		return Decision{Act: AwaitTasks}
 	}
+	switch writes := undo(diff, h); {
+	case len(writes) > 0:
+		return Decision{Act: Write, Writes: writes}
+	case h.Created:
+		return Decision{Act: Delete}
+	default:
+		return Decision{Act: Done}
+	}
+}
+
+// undo lists what puts the backup of the plan's partitions back.
+func undo(diff offsetmap.Diff, h History) []Change {
 	var writes []Change
 	back := []offsetmap.Standing{offsetmap.AsPlanned}
 	if h.Written {
@@ -86,14 +98,7 @@ func (d *decider) beforeStart(c Connector, h History) Decision {
 			writes = append(writes, Change{r.TopicPartition, r.Backup.Restore()})
 		}
 	}
-	switch {
-	case len(writes) > 0:
-		return Decision{Act: Write, Writes: writes}
-	case h.Created:
-		return Decision{Act: Delete}
-	default:
-		return Decision{Act: Done}
-	}
+	return writes
 }
 
 // afterStart stops the connector, waits for stragglers, and leads to C'. The

@@ -63,6 +63,8 @@ func standing(plan *offsetmap.Plan, seen Observed) Standing {
 		return unclear("the state of the connector could not be found out: %v", seen.Connector.Err())
 	case h.Other != "" && h.RolledBack && h.GaveBack:
 		return at(StageHandedBack, "", "%s, and plan %s was resumed on the connector since", gaveBack, h.Other)
+	case h.RollbackDone && EarlierWentOn(plan, h):
+		return backwards(c, h)
 	case h.RolledBack && EarlierWentOn(plan, h):
 		return at(StageRolledBack, Rollback, "Flink was given nothing yet, and the earlier wave of plan %s went on since: it is halted for a hand-back, and continued after it", h.Other)
 	case h.Other != "" && h.RolledBack:

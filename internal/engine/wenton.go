@@ -26,18 +26,26 @@ func (d *decider) besideEarlier(c Connector, h History) Decision {
 		d.find(Moved, "journal/other-plan", "", "plan %s goes on, and %s: to hand over anew, stop the connector first", h.Other, gaveBack)
 	}
 	known(d, d.seen.Measured, "source/range-unknown", "measurement of source and target")
-	if !ran {
-		d.ends("when the plan was made", func(r offsetmap.Row) offsetmap.NextOffset { return r.TargetEnd })
-		d.dropAccepted()
-	}
+	// That wave writes to none of these topics: who has moved an end may be Flink.
+	d.ends("when the plan was given up", func(r offsetmap.Row) offsetmap.NextOffset {
+		if ran {
+			return h.CameTo[r.TopicPartition].TargetEnd
+		}
+		return r.TargetEnd
+	})
+	d.dropAccepted()
 	if d.refused() {
 		return d.refusal()
 	}
 	next := d.afterStart(c, h)
-	if next.Act == Reverse && !ran {
-		return Decision{Act: Done}
+	if next.Act != Reverse || ran {
+		return next
 	}
-	return next
+	stored, _ := d.seen.Stored.Get()
+	if writes := undo(d.plan.Diff(stored.Offsets), h); h.Written && len(writes) > 0 {
+		return Decision{Act: Write, Writes: writes}
+	}
+	return Decision{Act: Done}
 }
 
 // passedOver refuses to hand back by a plan since which another one was resumed, unless that
@@ -49,7 +57,7 @@ func (d *decider) passedOver(h History) bool {
 		return false
 	case !EarlierWentOn(d.plan, h):
 		d.find(Moved, "journal/other-plan", "", "plan %s was started on the connector since; its rollback knows where Flink goes on", h.Other)
-	case c.State == stopped:
+	case c.State == stopped && !d.seen.Earlier[h.Other].Again: // else its resume may still arrive
 		return false
 	default:
 		d.find(Blocked, "rollback/not-done", "", "the earlier wave of plan %s went on since: roll this plan back again, which halts that wave, hand over, and let it continue", h.Other)

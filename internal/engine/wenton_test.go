@@ -22,7 +22,19 @@ func wentOn(t *testing.T, p *offsetmap.Plan) Observed {
 	w := rolledBack(t, p)
 	w.Connector = offsetmap.Known(Connector{State: "RUNNING", Tasks: 1})
 	history(&w, func(h *History) { h.Other, h.RollbackDone = firstWave, false })
+	noteEnds(&w)
 	return w
+}
+
+// noteEnds has the journal hold the target's ends as they are.
+func noteEnds(w *Observed) {
+	now, _ := w.Measured.Get()
+	history(w, func(h *History) {
+		h.CameTo = map[offsetmap.TopicPartition]offsetmap.CameTo{}
+		for tp, m := range now {
+			h.CameTo[tp] = offsetmap.CameTo{TopicPartition: tp, TargetEnd: m.TargetEnd}
+		}
+	})
 }
 
 func haltAgain(w *Observed) {
@@ -53,6 +65,8 @@ func TestAnEarlierWaveIsHaltedForAHandBack(t *testing.T) {
 	p := behind(t, "audit")
 	w := wentOn(t, p)
 	edit(&w, 0, func(m *offsetmap.Measured) { m.TargetEnd = next(t, 99) })
+	refuse(t, Next(Rollback, p, w), Moved, OtherWriters)
+	noteEnds(&w)
 	if s := StageOf(p, w); s.Stage != StageRolledBack || s.Next != Rollback {
 		t.Errorf("%+v", s)
 	}
@@ -65,9 +79,14 @@ func TestAnEarlierWaveIsHaltedForAHandBack(t *testing.T) {
 	history(&w, func(h *History) { h.RollbackDone = true })
 	act(t, Next(HandBack, p, w), Reverse)
 	act(t, Next(OldSavepoint, p, w), Done)
+	if s := StageOf(p, w); s.Stage != StageRolledBack || s.Next != "" {
+		t.Errorf("%+v", s)
+	}
+	w.Earlier = map[string]History{firstWave: {Again: true}}
+	refuse(t, Next(OldSavepoint, p, w), Blocked, "rollback/not-done")
 	history(&w, func(h *History) { h.Resumed = false }) // it was resumed by hand
 	act(t, Next(Rollback, p, w), Reverse)
-	history(&w, func(h *History) { h.RolledBack = false })
+	history(&w, func(h *History) { h.RolledBack, h.RollbackDone = false, false })
 	if s := StageOf(p, w); s.Stage != StageSpent {
 		t.Errorf("%+v", s)
 	}
@@ -86,6 +105,16 @@ func TestAnEarlierWaveIsNotHaltedInVain(t *testing.T) {
 	history(&w, func(h *History) { h.Resumed, h.Stopped = false, false })
 	act(t, Next(Rollback, p, w), Stop)
 	haltAgain(&w)
+	written := w
+	written.Stored = applied(t, p).Stored
+	history(&written, func(h *History) { h.Written = true })
+	act(t, Next(Rollback, p, written), Write)
+	history(&written, func(h *History) { h.Written = false }) // what stands there is another plan's
+	act(t, Next(Rollback, p, written), Done)
+	history(&w, func(h *History) { h.Written = true })
+	for partition := range int32(3) {
+		store(&w, partition, source(t, 777))
+	}
 	act(t, Next(Rollback, p, w), Done)
 	edit(&w, 0, func(m *offsetmap.Measured) { m.TargetEnd = next(t, 99) })
 	refuse(t, Next(Rollback, p, w), Moved, OtherWriters)
