@@ -158,7 +158,7 @@ func TestWhoAClientIsComesFromItsConfig(t *testing.T) {
 		"another module":                 {targetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": `com.example.Login required username="mm2";`}, "no line of PlainLoginModule"},
 		"no username":                    {targetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": jaas + `password="x";`}, "no username"},
 		"an open quote":                  {targetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": jaas + `username="mm2`}, "does not end"},
-		"no key and value":               {targetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": jaas + `username "mm2" "x";`}, "KEY=VALUE"},
+		"no key and value":               {targetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": jaas + `username "mm2" "x";`}, `KEY="VALUE"`},
 		"the worker's producer":          {dataProducer, map[string]string{"target.cluster.security.protocol": "PLAINTEXT"}, "no API shows"},
 		"a producer with a line":         {dataProducer, map[string]string{"producer.override.sasl.jaas.config": jaas + plain}, "User:mm2"},
 		"a producer with a protocol":     {dataProducer, map[string]string{"producer.override.security.protocol": "SASL_SSL"}, "no API shows"},

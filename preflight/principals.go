@@ -3,9 +3,10 @@ package preflight
 import (
 	"errors"
 	"fmt"
-	"slices"
+	"regexp"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/jaas"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -68,7 +69,7 @@ var errWorkersOwn = errors.New("the worker's own settings, which no API shows, s
 func (of clientOf) identify(s settings) (principal, from string, err error) {
 	protocol, protocolKey := of.setting(s, "security.protocol")
 	mechanism, mechanismKey := of.setting(s, "sasl.mechanism")
-	jaas, jaasKey := of.setting(s, "sasl.jaas.config")
+	line, jaasKey := of.setting(s, "sasl.jaas.config")
 	switch {
 	case of.worker && protocolKey == "" && jaasKey == "":
 		return "", "", errWorkersOwn
@@ -92,12 +93,16 @@ func (of clientOf) identify(s settings) (principal, from string, err error) {
 	default:
 		return "", "", fmt.Errorf("%s is %s: what the login says is not in %s", mechanismKey, mechanism, jaasKey)
 	}
-	user, err := jaasUser(jaas)
+	user, err := jaasUser(line)
 	if err != nil {
 		return "", "", fmt.Errorf("%s: %w", jaasKey, err)
 	}
 	return "User:" + user, jaasKey, nil
 }
+
+// provided is what a worker replaces before a client reads the line
+// (ConfigTransformer.DEFAULT_PATTERN), so it may stand without quotes.
+var provided = regexp.MustCompile(`\$\{[^}]*:[^}]*\}`)
 
 // jaasUser returns the user name in the line of a PLAIN or SCRAM login (JaasConfig). No
 // error repeats a part of the line.
@@ -105,70 +110,22 @@ func jaasUser(line string) (string, error) {
 	if strings.Contains(line, offsetmap.SecretMark) {
 		return "", errors.New("its value is redacted")
 	}
-	tokens, err := jaasTokens(line)
-	if err != nil {
+	const standIn = "$_$" // a word, made as long as the reference, since errors count characters
+	login, err := jaas.Parse(provided.ReplaceAllStringFunc(line, func(ref string) string {
+		return standIn + strings.Repeat("_", len(ref)-len(standIn))
+	}))
+	switch user := login.Options["username"]; {
+	case err != nil:
 		return "", err
-	}
-	if len(tokens) < 2 || !slices.ContainsFunc([]string{"PlainLoginModule", "ScramLoginModule"}, func(m string) bool { return strings.HasSuffix("."+tokens[0], "."+m) }) {
+	case login.Name() != "PlainLoginModule" && login.Name() != "ScramLoginModule":
 		return "", errors.New("it is no line of PlainLoginModule or ScramLoginModule")
-	}
-	var user string
-	found := false
-	for i := 2; i+2 < len(tokens); i += 3 {
-		if tokens[i+1] != "=" {
-			return "", errors.New("it is not written as KEY=VALUE after the control flag")
-		}
-		switch tokens[i] {
-		case "username":
-			user, found = tokens[i+2], true
-		case "tokenauth":
-			if strings.EqualFold(tokens[i+2], "true") {
-				return "", errors.New("it is a delegation token's, whose owner is not in it")
-			}
-		}
-	}
-	switch {
-	case !found || user == "":
+	case strings.EqualFold(login.Options["tokenauth"], "true"):
+		return "", errors.New("it is a delegation token's, whose owner is not in it")
+	case user == "":
 		return "", errors.New("it has no username")
-	case reference(user) != "":
+	case strings.Contains(user, standIn):
 		return "", errors.New("its username refers to a config provider, which only the worker resolves")
+	default:
+		return user, nil
 	}
-	return user, nil
-}
-
-// jaasTokens takes a line apart into words, quoted texts and "=", up to its ";".
-func jaasTokens(line string) ([]string, error) {
-	var out []string
-	for i := 0; i < len(line); {
-		switch c := line[i]; {
-		case c == ';':
-			return out, nil
-		case c == '=':
-			out = append(out, "=")
-			i++
-		case strings.IndexByte(" \t\r\n", c) >= 0:
-			i++
-		case c == '"' || c == '\'':
-			var b strings.Builder
-			for i++; i < len(line) && line[i] != c; i++ {
-				if line[i] == '\\' && i+1 < len(line) {
-					i++
-				}
-				b.WriteByte(line[i])
-			}
-			if i == len(line) {
-				return nil, errors.New("a quote in it does not end")
-			}
-			i++
-			out = append(out, b.String())
-		default:
-			end := i + 1
-			for end < len(line) && strings.IndexByte(" \t\r\n=;\"'", line[end]) < 0 {
-				end++
-			}
-			out = append(out, line[i:end])
-			i = end
-		}
-	}
-	return nil, errors.New(`it does not end with ";"`)
 }
