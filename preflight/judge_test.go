@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -174,6 +175,12 @@ func TestAMissingConnectorIsOneFinding(t *testing.T) {
 func TestThePositionsOfAGroupAloneNeedMore(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
+	// A group's offsets expire a week after the job's end, and the recording grows older.
+	l.flinkSays(func(e *flinkrest.Evidence) {
+		job, _ := e.Job.Get()
+		job.End = offsetmap.Known(time.Now())
+		e.Job = offsetmap.Known(job)
+	})
 	l.commit("orders", 0, 5)
 	l.commit("orders", 1, 10)
 	l.commit("payments", 0, 0)
