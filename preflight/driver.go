@@ -36,8 +36,8 @@ func LintDriver(properties map[string]string, v connectrest.Version) ([]DriverFl
 	c := &Case{driver: d}
 	c.Facts.Plugins = offsetmap.Known([]connectrest.PluginInfo{{Class: mirrorSource, Type: "source", Version: v.String()}})
 	c.defined = fact(c.definedKeys())
-	defined, _ := c.defined.Get()
-	d.keys = connectorKeys(defined)
+	d.defined, _ = c.defined.Get()
+	d.keys = connectorKeys(d.defined)
 	flows := d.flows()
 	d.running = flows
 	var findings []offsetmap.Finding
@@ -68,6 +68,7 @@ type driver struct {
 	properties map[string]string
 	version    connectrest.Version
 	clusters   []string
+	defined    definedKeys
 	keys       map[string]bool // of its connectors, in this version
 	running    []DriverFlow
 }
@@ -111,7 +112,7 @@ func (d *driver) flows() []DriverFlow {
 func (d *driver) connector(f DriverFlow, class string) connectrest.Config {
 	config := connectrest.Config{}
 	for key, value := range d.properties {
-		if d.keys[key] || strings.HasPrefix(key, "config.providers") || strings.HasPrefix(key, "replication.policy") {
+		if d.keys[key] && !ofFlowAlone(key) || strings.HasPrefix(key, "config.providers") || strings.HasPrefix(key, "replication.policy") {
 			config[key] = value
 		}
 	}
@@ -160,7 +161,7 @@ func (d *driver) cluster(alias string) map[string]string {
 	own := maps.Clone(out)
 	for _, from := range []map[string]string{own, d.properties} {
 		for key, value := range from {
-			if !ofEveryClient(key) {
+			if !d.ofEveryClient(key) {
 				continue
 			}
 			for _, kind := range []string{"producer.", "consumer.", "admin."} {
@@ -178,11 +179,20 @@ func isClient(key string) bool {
 }
 
 // ofEveryClient is MirrorClientConfig.CLIENT_CONFIG_DEF.
-func ofEveryClient(key string) bool {
-	return key == "bootstrap.servers" || key == "security.protocol" || strings.HasPrefix(key, "ssl.") || strings.HasPrefix(key, "sasl.")
+func (d *driver) ofEveryClient(key string) bool {
+	if strings.HasPrefix(key, "ssl.") || strings.HasPrefix(key, "sasl.") {
+		return d.defined.clientHas(mirrordef.Admin, key)
+	}
+	return key == "bootstrap.servers" || key == "security.protocol"
 }
 
-// connectorKeys is MirrorMakerConfig.allConfigNames.
+// ofFlowAlone are the keys that SourceConnectorConfig adds. MirrorMakerConfig.allConfigNames
+// lacks them, so that they reach a connector only behind its flow.
+func ofFlowAlone(key string) bool {
+	return slices.Contains([]string{keyExactlyOnce, "offsets.storage.topic", "topic.creation.groups", "transaction.boundary", "transaction.boundary.interval.ms"}, key)
+}
+
+// connectorKeys are those that one of the three connectors has.
 func connectorKeys(defined definedKeys) map[string]bool {
 	out := map[string]bool{}
 	for key := range defined.source {

@@ -79,6 +79,7 @@ func TestLintDriver(t *testing.T) {
 		}},
 		"a client without an alias": {[]string{"producer.linger.ms", "100"}, []string{"warn driver/unknown-key producer.linger.ms"}},
 		"keys of the two others":    {[]string{"A->B.groups", "g", "sync.group.offsets.enabled", "true", "heartbeats.topic.replication.factor", "1", "B.offset.flush.timeout.ms", "1", "A.sasl.mechanism", "PLAIN", "security.protocol", "SASL_SSL"}, nil},
+		"keys of the workers":       {[]string{"task.shutdown.graceful.timeout.ms", "1", "worker.sync.timeout.ms", "1"}, nil},
 		"a flow that skips":         {[]string{"A->B.consumer.auto.offset.reset", "latest"}, []string{"block config/reset-rule A->B.consumer.auto.offset.reset"}},
 		"the consumer of a cluster": {[]string{"A.consumer.auto.offset.reset", "latest"}, []string{"block config/reset-rule A->B.source.consumer.auto.offset.reset"}},
 		"a prefix that is not read": {[]string{"A->B.producer.acks", "1"}, []string{"warn config/unread-prefix A->B.producer.acks"}},
@@ -107,7 +108,7 @@ func TestLintDriver(t *testing.T) {
 // The configs are those that the driver gives to its connectors.
 func TestAFlowHasTheConfigsOfItsThreeConnectors(t *testing.T) {
 	t.Parallel()
-	flows, _ := preflight.LintDriver(soundDriver("emit.heartbeats.enabled", "true", "A.sasl.mechanism", "PLAIN", "A->B.tasks.max", "8", "our.note", "x", "groups", "g"), connectrest.KafkaVersion(4, 3))
+	flows, _ := preflight.LintDriver(soundDriver("emit.heartbeats.enabled", "true", "A.sasl.mechanism", "PLAIN", "A->B.tasks.max", "8", "our.note", "x", "groups", "g", "transaction.boundary", "poll"), connectrest.KafkaVersion(4, 3))
 	var names []string
 	for _, f := range flows {
 		names = append(names, fmt.Sprintf("%s->%s %t", f.Source, f.Target, f.Enabled))
@@ -136,7 +137,7 @@ func TestAFlowHasTheConfigsOfItsThreeConnectors(t *testing.T) {
 			t.Errorf("%s is %q, want %q", key, f.Copying[key], want)
 		}
 	}
-	for _, key := range []string{"our.note", "clusters", "offset.storage.replication.factor"} {
+	for _, key := range []string{"our.note", "transaction.boundary", "clusters", "offset.storage.replication.factor"} {
 		if _, there := f.Copying[key]; there {
 			t.Errorf("%s is in the connector's config", key)
 		}
@@ -249,9 +250,12 @@ func ExampleLintDriver() {
 func TestAPropertyThatNothingReadsIsExplained(t *testing.T) {
 	t.Parallel()
 	for key, want := range map[string]string{
-		"producer.linger.ms": "the driver reads settings of clients behind an alias alone: ALIAS.producer.linger.ms",
-		"A->B.topcis":        "nothing reads A->B.topcis; did you mean A->B.topics?",
-		"zzzz.qqqq.wwww":     "nothing reads zzzz.qqqq.wwww",
+		"producer.linger.ms":   "the driver reads settings of clients behind an alias alone: ALIAS.producer.linger.ms",
+		"A->B.topcis":          "nothing reads A->B.topcis; did you mean A->B.topics?",
+		"exactly.once.support": "the driver reads it behind a flow alone: SOURCE->TARGET.exactly.once.support",
+		"sasl.mechanisms":      "nothing reads sasl.mechanisms; did you mean sasl.mechanism?",
+		"task.max":             "nothing reads task.max; did you mean tasks.max?",
+		"zzzz.qqqq.wwww":       "nothing reads zzzz.qqqq.wwww",
 	} {
 		_, findings := preflight.LintDriver(soundDriver(key, "1"), connectrest.KafkaVersion(4, 3))
 		i := slices.IndexFunc(findings, func(f offsetmap.Finding) bool { return f.Scope == key })

@@ -239,6 +239,8 @@ func driverUnknownKeys(d *driver, c *Case, r *Reporter) {
 		switch instead, known := fromDocuments()[name]; {
 		case known:
 			r.Warn(key, "nothing reads %s; %s", key, instead)
+		case ofFlowAlone(key):
+			r.Warn(key, "the driver reads it behind a flow alone: SOURCE->TARGET.%s", key)
 		case name == key && isClient(key):
 			r.Warn(key, "the driver reads settings of clients behind an alias alone: ALIAS.%s", key)
 		default:
@@ -253,14 +255,17 @@ func driverUnknownKeys(d *driver, c *Case, r *Reporter) {
 
 // reads reports whether the driver, or what it starts, reads a property.
 func (d *driver) reads(defined definedKeys, key string) bool {
-	if d.keys[key] || defined.clientHas(mirrordef.Driver, key) || ofEveryClient(key) {
+	if d.keys[key] && !ofFlowAlone(key) || defined.clientHas(mirrordef.Driver, key) || d.ofEveryClient(key) {
 		return true
 	}
 	// MirrorMakerConfig.workerConfig takes these from the top.
-	for _, prefix := range []string{"offset.storage", "config.storage", "status.storage", "key.converter", "value.converter", "header.converter", "task", "worker", "replication.policy", "config.providers"} {
+	for _, prefix := range []string{"offset.storage", "config.storage", "status.storage", "key.converter", "value.converter", "header.converter", "replication.policy", "config.providers"} {
 		if strings.HasPrefix(key, prefix) {
 			return true
 		}
+	}
+	if (strings.HasPrefix(key, "task") || strings.HasPrefix(key, "worker")) && defined.clientHas(mirrordef.Worker, key) {
+		return true
 	}
 	if source, target, name, ok := flowKey(key); ok {
 		if !slices.Contains(d.clusters, source) || !slices.Contains(d.clusters, target) {
