@@ -7,8 +7,11 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strconv"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 )
@@ -41,6 +44,18 @@ func (s *flinkServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// sinceRecorded is how long ago the hour of the recordings ended, in milliseconds.
+var sinceRecorded = time.Since(time.Date(2026, 11, 30, 7, 0, 0, 0, time.UTC)).Milliseconds()
+
+// lately moves the times of a recording to some minutes ago: the way back ends a week after
+// the job's end, and stories must not fail as their recordings grow older.
+func lately(recording []byte) []byte {
+	return regexp.MustCompile(`\b1796\d{9}\b`).ReplaceAllFunc(recording, func(stamp []byte) []byte {
+		ms, _ := strconv.ParseInt(string(stamp), 10, 64)
+		return strconv.AppendInt(nil, ms+sinceRecorded, 10)
+	})
+}
+
 // recordedFlink reads answers that were recorded, with the savepoint of a story in
 // the place of the job's last one where it has one.
 func recordedFlink(recording, savepoint string) (map[string]flinkAnswer, error) {
@@ -49,7 +64,7 @@ func recordedFlink(recording, savepoint string) (map[string]flinkAnswer, error) 
 		return nil, err
 	}
 	var answers map[string]flinkAnswer
-	if err := json.Unmarshal(text, &answers); err != nil {
+	if err := json.Unmarshal(lately(text), &answers); err != nil {
 		return nil, err
 	}
 	for path, a := range answers {
