@@ -12,7 +12,7 @@ CONNECT_WORKER ?= 4.3.1
 FLINK ?= 1.20.5
 SCENARIOS ?= all
 STATE ?= /flink
-MUTATE ?= offsetmap internal/engine
+MUTATE ?= offsetmap internal/engine preflight
 MUTATEFLAGS ?=
 OUT ?=
 
@@ -77,7 +77,7 @@ bench-connect: ## altering offsets beside curl, and in parts of several sizes on
 	@go run ./scripts/benchconnect $(BENCHFLAGS)
 	@FLINKMM2_REQUIRE=jvm go test ./scripts/benchconnect -run '^$$' -bench '^BenchmarkRealWorker$$' -benchtime 1x -timeout 60m -worker $(CONNECT_WORKER) $(WORKERFLAGS)
 
-mutate: ## change each comparison of MUTATE (offsetmap, internal/engine) and ask the tests; writes the table of docs/mutations.md
+mutate: ## change each comparison of MUTATE (offsetmap, internal/engine, preflight) and ask the tests; writes the table of docs/mutations.md
 	@nice -n 19 go run ./scripts/mutate -allowed .ci/mutants.txt $(if $(filter file,$(origin MUTATE)),-table docs/mutations.md) $(MUTATEFLAGS) $(MUTATE)
 
 FAULTS ?= .

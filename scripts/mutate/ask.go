@@ -2,11 +2,7 @@ package main
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,8 +13,9 @@ import (
 // suite are the tests of a package, and what is known of them.
 type suite struct {
 	*binary
-	tests  []*test       // the quick ones first
-	budget time.Duration // of their time, for each mutant; 0 for all
+	tests   []*test       // the quick ones first
+	budget  time.Duration // of their time, for each mutant; 0 for all
+	killers *killers
 
 	mu    sync.Mutex
 	kills map[string]map[*test]int // by function and by file of the mutants
@@ -29,98 +26,7 @@ type suite struct {
 type test struct {
 	name    string
 	took    time.Duration
-	reaches map[int]bool // ids of mutants
-}
-
-// long is what a test may take before its subtests are asked one by one.
-const long = 500 * time.Millisecond
-
-// explore runs each test on its own, without a mutant, to learn how long it takes
-// and which mutants it reaches.
-func explore(ctx context.Context, b *binary, work string) (*suite, error) {
-	s := &suite{binary: b, kills: map[string]map[*test]int{}}
-	cmd := exec.CommandContext(ctx, b.path, "-test.list", ".")
-	cmd.Dir, cmd.Env = b.dir, environment()
-	out, err := cmd.Output()
-	if err != nil {
-		return nil, fmt.Errorf("list the tests of %s: %w", b.pkg, err)
-	}
-	trace := filepath.Join(work, "reached")
-	for name := range strings.FieldsSeq(string(out)) {
-		if strings.HasPrefix(name, "Benchmark") {
-			continue
-		}
-		t, said, err := s.explored(ctx, name, trace, "-test.v")
-		if err != nil {
-			return nil, err
-		}
-		parts := []*test{t}
-		if leaves := subtests(name, said); t.took > long && len(leaves) > 1 {
-			parts = parts[:0]
-			for _, leaf := range leaves {
-				t, _, err := s.explored(ctx, leaf, trace)
-				if err != nil {
-					return nil, err
-				}
-				parts = append(parts, t)
-			}
-		}
-		for _, t := range parts {
-			if len(t.reaches) > 0 {
-				s.tests = append(s.tests, t)
-			}
-		}
-	}
-	slices.SortStableFunc(s.tests, func(a, c *test) int { return int(a.took - c.took) })
-	return s, nil
-}
-
-// subtests are those of a test that have none of their own, from the output of -test.v.
-func subtests(name, said string) []string {
-	var all []string
-	for line := range strings.Lines(said) {
-		if run, ok := strings.CutPrefix(line, "=== RUN   "+name+"/"); ok {
-			all = append(all, name+"/"+strings.TrimSuffix(run, "\n"))
-		}
-	}
-	return slices.DeleteFunc(slices.Clone(all), func(n string) bool {
-		return strings.Contains(n, "#") || // by its number among equal names, which it does not have when it runs alone
-			slices.ContainsFunc(all, func(o string) bool { return strings.HasPrefix(o, n+"/") })
-	})
-}
-
-func (s *suite) explored(ctx context.Context, name, trace string, flags ...string) (*test, string, error) {
-	if err := os.Remove(trace); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return nil, "", err
-	}
-	var from time.Time
-	var said string
-	for tries := 1; ; tries++ {
-		from = time.Now()
-		how, text, err := s.run(ctx, []string{name}, 10*time.Minute, []string{"MUTANTS_REACHED=" + trace}, flags...)
-		if err != nil {
-			return nil, "", err
-		}
-		if said = text; how == passed {
-			break
-		}
-		if tries == 3 { // on a machine that is busy with others, a broker may be late once
-			return nil, "", fmt.Errorf("%s of %s fails without a mutant, three times:\n%s", name, s.pkg, said)
-		}
-	}
-	t := &test{name: name, took: time.Since(from), reaches: map[int]bool{}}
-	raw, err := os.ReadFile(trace)
-	if err != nil && !errors.Is(err, os.ErrNotExist) { // that of a test which reaches nothing
-		return nil, "", err
-	}
-	for line := range strings.FieldsSeq(string(raw)) {
-		id, err := strconv.Atoi(line)
-		if err != nil {
-			return nil, "", fmt.Errorf("%s: %w", trace, err)
-		}
-		t.reaches[id] = true
-	}
-	return t, said, nil
+	reaches map[int]bool // ids of mutants; negative where it comes there and the mutant gives the same value
 }
 
 // verdict is what became of a mutant.
@@ -134,7 +40,7 @@ const (
 )
 
 // try runs the tests that reach a mutant until one fails: first those that have
-// killed others of its function and its file, one by one, then the quick ones.
+// killed it before, or others of its function and its file, one by one, then the quick ones.
 func (s *suite) try(ctx context.Context, id int) (verdict, error) {
 	var asked []*test
 	for _, t := range s.tests {
@@ -143,6 +49,9 @@ func (s *suite) try(ctx context.Context, id int) (verdict, error) {
 		}
 	}
 	if len(asked) == 0 {
+		if slices.ContainsFunc(s.tests, func(t *test) bool { return t.reaches[-id] }) {
+			return lived, nil
+		}
 		return notReached, nil
 	}
 	m := s.mutants[id-1]
@@ -155,12 +64,10 @@ func (s *suite) try(ctx context.Context, id int) (verdict, error) {
 				break
 			}
 		}
-		v, err := s.ask(ctx, id, asked[from:to])
+		v, said, err := s.ask(ctx, id, asked[from:to])
 		if err != nil || v != lived {
-			if v == killed && to-from == 1 {
-				s.note(m, asked[from])
-			} else if v == killed {
-				err = s.whichOf(ctx, id, m, asked[from:to])
+			if v == killed {
+				err = s.whichOf(ctx, id, m, asked[from:to], said)
 			}
 			return v, err
 		}
@@ -172,30 +79,33 @@ func (s *suite) try(ctx context.Context, id int) (verdict, error) {
 	return lived, nil
 }
 
-// ask runs tests together.
-func (s *suite) ask(ctx context.Context, id int, tests []*test) (verdict, error) {
+// ask runs tests together, and returns what they have printed.
+func (s *suite) ask(ctx context.Context, id int, tests []*test) (verdict, string, error) {
 	names := make([]string, len(tests))
 	within := 10 * time.Second
 	for i, t := range tests {
 		names[i] = t.name
 		within += 5 * t.took
 	}
-	how, _, err := s.run(ctx, names, within, []string{"MUTANT=" + strconv.Itoa(id)})
+	how, said, err := s.run(ctx, names, within, []string{"MUTANT=" + strconv.Itoa(id)})
 	switch how {
 	case failed:
-		return killed, err
+		return killed, said, err
 	case timedOut:
-		return outOfTime, err
+		return outOfTime, said, err
 	default:
-		return lived, err
+		return lived, said, err
 	}
 }
 
 // whichOf notes the one of several tests that has killed a mutant.
-func (s *suite) whichOf(ctx context.Context, id int, m mutant, tests []*test) error {
+func (s *suite) whichOf(ctx context.Context, id int, m mutant, tests []*test, said string) error {
+	if i := slices.IndexFunc(tests, func(t *test) bool { return strings.Contains(said, "--- FAIL: "+t.name+" (") }); i >= 0 {
+		tests = tests[i : i+1]
+	}
 	for len(tests) > 1 {
 		half := tests[:len(tests)/2]
-		v, err := s.ask(ctx, id, half)
+		v, _, err := s.ask(ctx, id, half)
 		if err != nil {
 			return err
 		}
@@ -205,7 +115,7 @@ func (s *suite) whichOf(ctx context.Context, id int, m mutant, tests []*test) er
 		tests = half
 	}
 	s.note(m, tests[0])
-	return nil
+	return s.killers.note(m.name, tests[0].name)
 }
 
 func (s *suite) note(m mutant, t *test) {
@@ -224,7 +134,11 @@ func (s *suite) note(m mutant, t *test) {
 func (s *suite) byKills(m mutant, tests []*test) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	before := s.killers.before[m.name]
 	score := func(t *test) int {
+		if t.name == before {
+			return math.MaxInt32
+		}
 		n := 0
 		for i, place := range m.places() {
 			n += s.kills[place][t] * (1 + 100*i)

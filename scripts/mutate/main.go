@@ -1,7 +1,7 @@
 // Mutate changes the comparisons, the logic and the arithmetic of packages, one
 // place at a time, and asks each package's own tests whether they notice.
 //
-//	go run ./scripts/mutate [-allowed FILE] [-table FILE] [-only TEXT] [-from FILE] [-budget TIME] [-list] PACKAGE...
+//	go run ./scripts/mutate [-allowed FILE] [-table FILE] [-killers FILE] [-run TESTS] [-only TEXT] [-from FILE] [-budget TIME] [-list] PACKAGE...
 //
 // All mutants of a package are compiled into one test binary, each behind its
 // number, so that a mutant costs the run of a few tests and no compilation. A first
@@ -12,7 +12,8 @@
 // the reason why no test can: it is equivalent. A line there whose mutant is gone, or
 // is killed, fails the run too. -table writes the counts, and the mutants that are
 // listed. -only takes those alone whose name has the text, -from those that a file names, -budget
-// finds candidates soon, and -list runs no test.
+// finds candidates soon, -run asks some tests alone, and -list runs no test. -killers keeps which test has
+// killed which mutant, so that the next run asks that one first.
 package main
 
 import (
@@ -46,7 +47,7 @@ func main() {
 // options are what the command line asks for.
 type options struct {
 	allowed, table, only string
-	from                 string
+	from, tests, killers string
 	list                 bool
 	budget               time.Duration
 	workers              int
@@ -61,6 +62,8 @@ func run(ctx context.Context, root string, args []string, stdout, stderr io.Writ
 	flags.StringVar(&o.table, "table", "", "page that the table is written to")
 	flags.StringVar(&o.only, "only", "", "takes the mutants alone whose name has the text")
 	flags.StringVar(&o.from, "from", "", "takes the mutants alone that the file names, one a line")
+	flags.StringVar(&o.tests, "run", ".", "asks the tests alone whose name matches")
+	flags.StringVar(&o.killers, "killers", "", "file that keeps which test has killed which mutant, to ask it first the next time")
 	flags.BoolVar(&o.list, "list", false, "lists the mutants and runs no test")
 	flags.DurationVar(&o.budget, "budget", 0, "asks only so much of the tests' time for each mutant: what lives then may be killed by the rest")
 	flags.IntVar(&o.workers, "workers", 2, "how many mutants are tried at once")
@@ -73,8 +76,8 @@ func run(ctx context.Context, root string, args []string, stdout, stderr io.Writ
 		return 2, fmt.Errorf("no package is given: say, for example, go run ./scripts/mutate offsetmap")
 	case o.workers < 1:
 		return 2, fmt.Errorf("-workers %d: want 1 or more", o.workers)
-	case o.table != "" && (o.only != "" || o.from != "" || o.budget != 0):
-		return 2, fmt.Errorf("-table with -only, -from or -budget: the table would not be of all mutants and all tests")
+	case o.table != "" && (o.only != "" || o.from != "" || o.tests != "." || o.budget != 0):
+		return 2, fmt.Errorf("-table with -only, -run, -from or -budget: the table would not be of all mutants and all tests")
 	case o.budget < 0:
 		return 2, fmt.Errorf("-budget %s: it is negative", o.budget)
 	}
@@ -158,12 +161,11 @@ func one(ctx context.Context, root, pkg string, o options, chosen func(name stri
 		return result{}, nil
 	}
 	from := time.Now()
-	s, err := explore(ctx, b, work)
+	s, err := explore(ctx, b, work, o)
 	if err != nil {
 		return result{}, err
 	}
 	fmt.Fprintf(stdout, "%s: %d mutants, %d tests that reach any, read in %s\n", pkg, len(b.mutants), len(s.tests), time.Since(from).Round(time.Second))
-	s.budget = o.budget
 	r := result{pkg: pkg}
 	var ids []int
 	for i, m := range b.mutants {
@@ -174,23 +176,16 @@ func one(ctx context.Context, root, pkg string, o options, chosen func(name stri
 	r.verdicts = make([]verdict, len(ids))
 	var mu sync.Mutex
 	var failure error
-	var group sync.WaitGroup
-	slots := make(chan struct{}, o.workers)
-	for i, id := range ids {
-		slots <- struct{}{}
-		group.Go(func() {
-			defer func() { <-slots }()
-			v, err := s.try(ctx, id)
-			mu.Lock()
-			defer mu.Unlock()
-			if r.verdicts[i] = v; err != nil {
-				failure = err
-			} else if v == lived || v == notReached {
-				fmt.Fprintf(stdout, "  line %d, %s: %s\n", r.mutants[i].line, v, r.mutants[i].name)
-			}
-		})
-	}
-	group.Wait()
+	each(len(ids), o.workers, func(i int) {
+		v, err := s.try(ctx, ids[i])
+		mu.Lock()
+		defer mu.Unlock()
+		if r.verdicts[i] = v; err != nil {
+			failure = err
+		} else if v == lived || v == notReached {
+			fmt.Fprintf(stdout, "  line %d, %s: %s\n", r.mutants[i].line, v, r.mutants[i].name)
+		}
+	})
 	fmt.Fprintf(stdout, "%s: %s after %s\n", pkg, r.counts(), time.Since(from).Round(time.Second))
 	return r, failure
 }

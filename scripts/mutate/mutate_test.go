@@ -97,6 +97,17 @@ func TestOnlySomeMutants(t *testing.T) {
 	}
 }
 
+func TestKillersAreKeptAndDecideNothing(t *testing.T) {
+	t.Parallel()
+	path := list(t, bound+"\tTestInside")
+	if code, out := mutated(t, "-killers", path, "-run", "Inside", weak); code != 1 || !strings.Contains(out, "4 killed, 0 timed out, 1 lived, 23 not reached") {
+		t.Errorf("exit status %d:\n%s", code, out)
+	}
+	if k, err := readKillers(path); err != nil || k.before[weak+"/weak.go Inside: v >= low => <"] != "TestInside" {
+		t.Errorf("kept %v, %v", k, err)
+	}
+}
+
 func TestMutateRefusesWhatItCannotDo(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -105,7 +116,8 @@ func TestMutateRefusesWhatItCannotDo(t *testing.T) {
 	}{
 		"no package":          {nil, "no package is given"},
 		"no such package":     {[]string{"scripts/nothing"}, "scripts/nothing"},
-		"a part in the table": {[]string{"-table", "x", "-only", "y", weak}, "-table with -only, -from"},
+		"a part in the table": {[]string{"-table", "x", "-only", "y", weak}, "-table with -only"},
+		"a part of the tests": {[]string{"-table", "x", "-run", "y", weak}, "-run"},
 		"a part of the time":  {[]string{"-table", "x", "-budget", "1s", weak}, "-from or -budget"},
 		"a negative time":     {[]string{"-budget", "-1s", weak}, "it is negative"},
 		"no worker":           {[]string{"-workers", "0", weak}, "want 1 or more"},
