@@ -90,7 +90,7 @@ func (p Probe) openAges(ctx context.Context, f Facts) *ageReader {
 // rangesGoingOn are those of the migration's topics and of earlier plans'.
 func (f Facts) rangesGoingOn() map[offsetmap.TopicPartition]offsetmap.Range {
 	earlier, _ := f.Earlier.Get()
-	out := make(map[offsetmap.TopicPartition]offsetmap.Range, len(f.Ranges)+len(earlier))
+	out := make(map[offsetmap.TopicPartition]offsetmap.Range, len(f.Ranges))
 	maps.Copy(out, f.Ranges)
 	for tp, m := range earlier {
 		out[tp] = m.Range

@@ -20,7 +20,7 @@ func Blocked(findings []offsetmap.Finding) error {
 func Remedies(findings []offsetmap.Finding) map[string]string {
 	out, all := map[string]string{}, byID() // once: there may be as many findings as partitions
 	for _, f := range findings {
-		if c, known := all[f.Check]; known && c.Remedy != "" {
+		if c := all[f.Check]; c.Remedy != "" {
 			out[f.Check] = c.Remedy
 		}
 	}

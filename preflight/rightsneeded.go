@@ -49,7 +49,7 @@ func (c *Case) targetRights(s settings, around *Surroundings, target Cluster) (r
 		}
 	})
 	rights = append(rights, c.offsetSyncRights(s, "target", target, targetAdmin, targetProducer)...)
-	if own, set, err := s.get("offsets.storage.topic"); set && err == nil && own != "" {
+	if own, _, err := s.get("offsets.storage.topic"); err == nil && own != "" {
 		rights = append(rights, onTopic(own, kmsg.ACLOperationRead, dataProducer), onTopic(own, kmsg.ACLOperationWrite, dataProducer))
 	}
 	if required, _ := s.exactlyOnce(); !required { // where that is not known config/exactly-once says so
