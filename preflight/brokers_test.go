@@ -247,11 +247,11 @@ func ruleBreakages() map[string]breakage {
 		},
 		"plan/acceptance-unused": func(l *lab) func() {
 			accept(l, "source/offset-expired", "orders-0:2")()
-			return func() { l.question.Acceptances = nil }
+			return func() { l.must(l.source.DeleteRecords("orders", 0, 7)) }
 		},
 		"plan/acceptance-incomplete": func(l *lab) func() {
 			l.question.Acceptances = []offsetmap.Acceptance{{Check: "source/offset-expired", Scope: "orders-0:2", By: "ann"}}
-			return func() { l.question.Acceptances = nil }
+			return func() { l.question.Acceptances[0].Reason = "looked at it" }
 		},
 	}
 }

@@ -36,18 +36,26 @@ func change(pairs ...string) breakage {
 // shown is a config that this worker would not take: another version's, or
 // one that was stored before a key was checked.
 func shown(pairs ...string) breakage {
-	return func(l *lab) func() { return l.show(with(l.config, pairs...)) }
+	return func(l *lab) func() {
+		config := with(l.config, pairs...)
+		v, err := l.client.Validate(l.t.Context(), mirrorSource, config)
+		l.must(err)
+		if v.ErrorCount == 0 {
+			l.t.Errorf("the worker takes %q: let it hold the config", pairs)
+		}
+		return l.show(config)
+	}
 }
 
 func configBreakages() map[string]breakage {
 	return map[string]breakage{
-		"config/source-alias":     shown("source.cluster.alias", ""),
+		"config/source-alias":     change("source.cluster.alias", "source "),
 		"config/equal-aliases":    change("target.cluster.alias", "source"),
-		"config/source-bootstrap": shown("source.cluster.bootstrap.servers", ""),
+		"config/source-bootstrap": change("source.cluster.bootstrap.servers", ""),
 		"config/source-cluster": func(l *lab) func() {
 			return change("source.cluster.bootstrap.servers", strings.Join(l.target.ListenAddrs(), ","))(l)
 		},
-		"config/replication-policy": shown("replication.policy.class", "com.example.OurPolicy"),
+		"config/replication-policy": change("replication.policy.separator", "${env:SEPARATOR}"),
 		"config/topics-unselected":  change("topics", "payments"),
 		"config/topics-unplanned": func(l *lab) func() {
 			l.create(l.source, "orders-archive", 1)
@@ -66,7 +74,7 @@ func configBreakages() map[string]breakage {
 		"config/producer-serializers":     change("producer.override.value.serializer", "com.example.Sealer"),
 		"config/producer-transactions":    change("producer.override.transactional.id", "mm2"),
 		"config/producer-timeouts":        change("producer.override.delivery.timeout.ms", "120000"),
-		"config/topic-creation":           shown("topic.creation.default.partitions", "3"),
+		"config/topic-creation":           change("topic.creation.default.partitions", "3"),
 		"config/exactly-once":             shown("exactly.once.support", "required"),
 		"config/disabled":                 change("enabled", "false"),
 		"config/topic-config-sync":        change("sync.topic.configs.enabled", ""),
@@ -74,6 +82,6 @@ func configBreakages() map[string]breakage {
 		"config/offset-syncs":             change("emit.offset-syncs.enabled", ""),
 		"config/unread-prefix":            change("source.cluster.consumer.auto.offset.reset", "earliest"),
 		"config/key-without-effect":       change("offset.consistency.enabled", "false"),
-		"config/offset-syncs-unavoidable": func(l *lab) func() { return l.plugin("3.8.1") },
+		"config/offset-syncs-unavoidable": onWorker("3.8.1"),
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	jvm "github.com/flinkmm2/flinkmm2/internal/lab"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -49,6 +50,48 @@ var outside = map[string]string{
 	"plan/topic-ambiguous":          "Kafka's policies give each topic a name of its own, and one Metadata answer one id",
 }
 
+// prompted are the ids for which the test writes the answer of the worker in memory, since
+// that worker cannot come into the state, with the reason.
+var prompted = map[string]string{
+	"config/transforms":          onARealWorker,
+	"connector/checkpoint":       onARealWorker,
+	"connector/class":            onARealWorker,
+	"connector/heartbeat":        onARealWorker,
+	"config/invalid-value":       refusedText,
+	"config/offset-syncs-keys":   refusedText,
+	"config/topics-list":         refusedText,
+	"config/exactly-once":        refusedText,
+	"config/exactly-once-worker": refusedText,
+	"worker/plugin":              "every release of Kafka has the plugin",
+}
+
+const (
+	onARealWorker = "realBreakages has it"
+	refusedText   = "it judges the text of a config that this worker refuses, which shown makes sure of"
+)
+
+// alwaysTold say what was seen whenever they are asked, so they never end as passed.
+var alwaysTold = []string{"flink/job-evidence", "source/group-compared"}
+
+func TestWhatEmbeddedPartsLackIsBrokenOnRealOnes(t *testing.T) {
+	t.Parallel()
+	ids := []string{
+		"source/hanging-transaction", "target/hanging-transaction", "target/other-writers", "target/timestamp-limits",
+		"source/partition-leaderless", "target/partition-leaderless",
+	}
+	for id, why := range prompted {
+		if why == onARealWorker {
+			ids = append(ids, id)
+		}
+	}
+	all := realBreakages(t, &jvm.Lab{Source: &jvm.Broker{}, Target: &jvm.Broker{}}, "orders")
+	for _, id := range ids {
+		if all[id].of == nil {
+			t.Errorf("nothing makes %s fire on real brokers and a real worker", id)
+		}
+	}
+}
+
 func TestEveryCheckFiresAndPasses(t *testing.T) {
 	t.Parallel()
 	all, others := breakages(), later(t)
@@ -64,11 +107,14 @@ func TestEveryCheckFiresAndPasses(t *testing.T) {
 			}
 			l := newLab(t, setup{})
 			mend := broken(l)
-			fired := found(l.whole(), check.ID)
-			if len(fired) == 0 {
-				t.Fatalf("the check does not fire: %v", l.whole().Findings)
+			fired := l.whole()
+			if len(found(fired, check.ID)) == 0 {
+				t.Fatalf("the check does not fire: %v", fired.Findings)
 			}
-			for _, f := range l.whole().Findings {
+			if l.prompted != (prompted[check.ID] != "") {
+				t.Errorf("the test has written the worker's answer: %t; the reason that is listed for it: %q", l.prompted, prompted[check.ID])
+			}
+			for _, f := range fired.Findings {
 				if of, known := preflight.Explain(f.Check); known {
 					agrees(t, of, f)
 				} else {
@@ -82,9 +128,16 @@ func TestEveryCheckFiresAndPasses(t *testing.T) {
 					t.Errorf("mended, and still %s", f)
 				}
 			}
+			if state := result(t, mended, check.ID).State; state != preflight.Passed && !slices.Contains(alwaysTold, check.ID) &&
+				result(t, newLab(t, setup{}).whole(), check.ID).State != preflight.Passed {
+				t.Errorf("it passes neither on the sound lab nor when it is mended: then it is %q", state)
+			}
 			for _, one := range mended.Results {
+				if one.State != preflight.Passed || len(one.Saw) > 0 {
+					continue
+				}
 				// A check of the user's own says what it likes to.
-				if _, ours := preflight.Explain(one.Check); ours && one.State == preflight.Passed && len(one.Saw) == 0 {
+				if _, ours := preflight.Explain(one.Check); ours {
 					t.Errorf("%s has passed, and does not say what it looked at", one.Check)
 				}
 			}

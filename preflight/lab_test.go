@@ -55,6 +55,7 @@ type lab struct {
 	question       preflight.Question
 	checks         []preflight.Check
 	root           *rootAnswer
+	prompted       bool // the test has written what the worker tells of itself
 	workerMember   *member
 	records        map[offsetmap.TopicPartition][]*kgo.Record // to the source, by produce
 }
@@ -304,6 +305,7 @@ func (l *lab) answer(path string, v any) func() {
 }
 
 func (l *lab) respond(path string, status int, body string) func() {
+	l.prompted = l.prompted || status == http.StatusOK
 	if path == "/" {
 		l.root.status, l.root.body = status, body
 		return func() { l.root.status = 0 }

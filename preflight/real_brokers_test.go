@@ -66,6 +66,12 @@ func realBreakages(t *testing.T, stage *jvm.Lab, orders string) map[string]realB
 		"connector/heartbeat": {of: func(l *lab) func() {
 			return l.beside(stage, "MirrorHeartbeatConnector", connectrest.Config{"heartbeats.topic.replication.factor": "1"})
 		}, says: []string{"it is a MirrorHeartbeatConnector", "RUNNING"}},
+		"connector/class": {of: func(l *lab) func() {
+			return l.instead(stage, "connector.class", "org.apache.kafka.connect.mirror.MirrorHeartbeatConnector")
+		}, says: []string{"MirrorHeartbeatConnector"}},
+		"config/transforms": {of: func(l *lab) func() {
+			return l.instead(stage, "transforms", "drop", "transforms.drop.type", "org.apache.kafka.connect.transforms.Filter")
+		}, says: []string{"drop"}},
 		// The source takes what the target would refuse: 4.x take an hour by default.
 		"target/timestamp-limits": {of: func(l *lab) func() {
 			l.alter(l.probe.Source, orders, "message.timestamp.after.max.ms", "9223372036854775807")
@@ -140,6 +146,7 @@ func (l *lab) whatRealBrokersShow(t *testing.T, stage *jvm.Lab) {
 				}
 			})
 		}
+		t.Run("timestamp limits are the brokers'", func(t *testing.T) { l.whatRealBrokersRefuse(t, stage) })
 	})
 }
 
@@ -160,13 +167,34 @@ func (l *lab) beside(stage *jvm.Lab, class string, more connectrest.Config) func
 		s, err := client.Status(ctx, name)
 		return err == nil && s.Connector.State == connectrest.StateRunning
 	}, "it runs")
+	return func() { l.drop(client, name) }
+}
+
+// instead looks at a STOPPED connector with changed keys in the place of the lab's, until the
+// function that it returns is called.
+func (l *lab) instead(stage *jvm.Lab, pairs ...string) func() {
+	l.t.Helper()
+	client, name, ctx := l.probe.Connect.(*connectrest.Client), stage.ConnectorName(l.t, "instead"), l.t.Context()
+	right, err := client.Connector(ctx, l.probe.Connector)
+	l.must(err)
+	_, err = client.Create(ctx, connectrest.CreateRequest{Name: name, Config: with(right.Config, append(pairs, "name", name)...), InitialState: connectrest.StateStopped})
+	l.must(err)
+	_, err = client.AwaitStopped(ctx, name)
+	l.must(err)
+	l.probe.Connector = name
 	return func() {
-		l.must(client.Delete(ctx, name))
-		l.eventually(func() bool {
-			_, err := client.Connector(ctx, name)
-			return errors.Is(err, connectrest.ErrNotFound)
-		}, "it is gone")
+		l.probe.Connector = right.Name
+		l.drop(client, name)
 	}
+}
+
+func (l *lab) drop(client *connectrest.Client, name string) {
+	l.t.Helper()
+	l.must(client.Delete(l.t.Context(), name))
+	l.eventually(func() bool {
+		_, err := client.Connector(l.t.Context(), name)
+		return errors.Is(err, connectrest.ErrNotFound)
+	}, "it is gone")
 }
 
 // place creates a topic of the source with one partition on each of the brokers.

@@ -24,6 +24,15 @@ func (l *lab) plugin(version string) (mend func()) {
 	return l.answer("/connector-plugins", []connectrest.PluginInfo{{Class: mirrorSource, Type: "source", Version: version}})
 }
 
+// onWorker looks at the same migration on a worker of another release.
+func onWorker(version string) breakage {
+	return func(l *lab) func() {
+		right := l.probe
+		l.probe = newLab(l.t, setup{version: version}).probe
+		return func() { l.probe = right }
+	}
+}
+
 // run lets the connector copy until the target has n records of each partition
 // of orders, and returns how to stop it.
 func (l *lab) run(n int64) (stop func()) {
@@ -52,10 +61,8 @@ func (l *lab) run(n int64) (stop func()) {
 func workerBreakages() map[string]breakage {
 	return map[string]breakage{
 		"worker/unknown": func(l *lab) func() { return l.refuse("/") },
-		"worker/version": func(l *lab) func() {
-			return l.answer("/", connectrest.WorkerInfo{Version: version("3.5.2"), Commit: "x", KafkaClusterID: "target-1"})
-		},
-		"worker/plugin": func(l *lab) func() { return l.answer("/connector-plugins", []connectrest.PluginInfo{}) },
+		"worker/version": onWorker("3.5.2"),
+		"worker/plugin":  func(l *lab) func() { return l.answer("/connector-plugins", []connectrest.PluginInfo{}) },
 		"worker/producer-cluster": func(l *lab) func() {
 			l.set("producer.override.bootstrap.servers", strings.Join(l.source.ListenAddrs(), ","))
 			return func() { l.set("producer.override.bootstrap.servers", strings.Join(l.target.ListenAddrs(), ",")) }
