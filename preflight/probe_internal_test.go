@@ -15,6 +15,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/fresh"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // guarded brokers keep some settings and groups to themselves.
@@ -87,6 +88,20 @@ func TestAddressesArePartedByCommasAndBlanks(t *testing.T) {
 	_, err := ReachedBy("k")(ctx, connectrest.Config{"k": "127.0.0.1:1, 127.0.0.1:2"})
 	if err == nil || !strings.HasPrefix(err.Error(), "k 127.0.0.1:1,127.0.0.1:2: ") {
 		t.Error(err)
+	}
+}
+
+func TestAnAgeThatIsNotToldHasItsReason(t *testing.T) {
+	a := offsetmap.TopicPartition{Topic: "a"}
+	_, failed := (&ageReader{}).since(t.Context(), -1, []offsetmap.TopicPartition{a})
+	if err := failed.Reason(a); err == nil || !strings.Contains(err.Error(), "there is no time -1") {
+		t.Error(err)
+	}
+}
+
+func TestWithoutEarlierTopicsNoneIsMeasured(t *testing.T) {
+	if got := (Probe{}).observeEarlier(t.Context(), Facts{}); !got.IsAbsent() {
+		t.Errorf("%+v", got)
 	}
 }
 

@@ -136,7 +136,8 @@ func (s *suite) byKills(m mutant, tests []*test) int {
 	defer s.mu.Unlock()
 	before := s.killers.before[m.name]
 	score := func(t *test) int {
-		if t.name == before {
+		// Whether a test is asked whole or by its subtests depends on the time that it took.
+		if strings.HasPrefix(t.name+"/", before+"/") || strings.HasPrefix(before, t.name+"/") {
 			return math.MaxInt32
 		}
 		n := 0

@@ -1,0 +1,120 @@
+package engine
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+type (
+	targetEnds   = map[offsetmap.TopicPartition]offsetmap.NextOffset
+	measurements = map[offsetmap.TopicPartition]offsetmap.Measured
+)
+
+func ofOrders() []offsetmap.EarlierPlan {
+	return []offsetmap.EarlierPlan{{Digest: "first", Partitions: []offsetmap.EarlierPartition{{TopicPartition: tp("orders", 0)}}}}
+}
+
+func TestEachActOfAnEarlierPlanCountsByItself(t *testing.T) {
+	for _, c := range []struct {
+		h    History
+		want string
+	}{
+		{History{}, "earlier/journal-missing"},
+		{History{Planned: true}, "earlier/not-started"},
+		{History{Resumed: true}, "earlier/not-started"},
+		{History{StartEnds: targetEnds{}}, "earlier/not-started"},
+		{History{RolledBack: true}, "earlier/gone-back"},
+		{History{GaveBack: true}, "earlier/gone-back"},
+	} {
+		if got := EarlierStanding(ofOrders(), map[string]History{"first": c.h}); len(got) != 1 || got[0].Check != c.want {
+			t.Errorf("%+v: %v, want %s", c.h, got, c.want)
+		}
+	}
+}
+
+func TestEarlierOffsetsAreHeldToWhereTheyStood(t *testing.T) {
+	held := func(m int64) map[offsetmap.TopicPartition]offsetmap.SourceOffset {
+		return map[offsetmap.TopicPartition]offsetmap.SourceOffset{tp("orders", 0): source(t, m)}
+	}
+	histories := map[string]History{"first": {Stood: StoodAt(held(7))}}
+	for m, want := range map[int64]int{7: 0, 8: 1} {
+		if got := EarlierChanged(ofOrders(), map[string]offsetmap.TopicID{"orders": topicID}, histories, held(m)); len(got) != want {
+			t.Errorf("M = %d: %v", m, got)
+		}
+	}
+}
+
+func TestEarlierEndsAreHeldToThoseThatWereNoted(t *testing.T) {
+	stood := targetEnds{tp("orders", 0): next(t, 70), tp("orders", 1): next(t, 69), tp("orders", 2): {}, tp("orders", 3): next(t, 1)}
+	now := measurements{}
+	for p := range int32(3) {
+		now[tp("orders", p)] = measured(t, p)
+	}
+	if got := EarlierWritten(ofOrders(), map[string]History{"first": {StoodEnds: stood}}, now); len(got) != 1 || got[0].Scope != "orders-1" {
+		t.Error(got)
+	}
+	p := plan(t, none)
+	w := halted(t, p)
+	history(&w, func(h *History) { h.StoodEnds = targetEnds{tp("orders", 0): {}} })
+	act(t, Next(Continue, p, w), Resume)
+}
+
+func TestAResumeIsAwaitedOnlyOfAStoppedConnector(t *testing.T) {
+	p := plan(t, none)
+	w := halted(t, p)
+	history(&w, func(h *History) { h.Again = true })
+	w.Connector = offsetmap.Known(Connector{State: "PAUSED"})
+	refuse(t, Next(Continue, p, w), Moved, "connector/state")
+}
+
+func TestNothingIsConcludedFromOffsetsThatWereNotRead(t *testing.T) {
+	p := plan(t, none)
+	w := halted(t, p)
+	edit(&w, 0, func(m *offsetmap.Measured) { m.Range.Start = next(t, 100) })
+	w.Stored = offsetmap.NotKnown[Stored](errLost)
+	refuse(t, Next(Continue, p, w), Unknown, "offsets/unknown")
+}
+
+func TestTheWantedConfigOnAnotherClusterIsNotDone(t *testing.T) {
+	p := plan(t, none)
+	w := halted(t, p)
+	w.Config, w.SourceID = offsetmap.Known(wider), offsetmap.Known("other")
+	refuse(t, Next(Widen, p, w), Moved, "source/cluster")
+}
+
+func TestARestoreWithNothingToWriteNeedsNoSource(t *testing.T) {
+	w := holding(t, source(t, 399), source(t, 9))
+	w.Measured = offsetmap.NotKnown[measurements](errLost)
+	act(t, Next(Restore, backup(t), w), Done)
+}
+
+func TestWhoIsOvertakenIsToldFromWhere(t *testing.T) {
+	for goal, want := range map[Goal]string{Start: "begun at C", Continue: "gone on where"} {
+		if f := OvertakenAt(goal, "", "so"); !strings.Contains(f.Detail, want) {
+			t.Errorf("%s: %s", goal, f)
+		}
+	}
+}
+
+func TestStagesOfWavesAndOfAConnectorThatIsGone(t *testing.T) {
+	p := plan(t, none)
+	still, gone := offsetmap.Known(Connector{State: "STOPPED"}), offsetmap.Absent[Connector]()
+	for _, c := range []struct {
+		connector offsetmap.Fact[Connector]
+		h         History
+		want      Stage
+	}{
+		{still, History{Resumed: true, Other: "later", Carried: true}, StageCarried},
+		{still, History{Resumed: true, Again: true, From: plannedOffsets(p)}, StageHalted},
+		{still, History{Resumed: true, Again: true, StartEnds: ends(t, p)}, StageStarted},
+		{gone, History{RolledBack: true, GaveBack: true}, StageNoConnector}, // somebody else has deleted it
+	} {
+		w := applied(t, p)
+		w.Connector, w.History = c.connector, offsetmap.Known(c.h)
+		if got := StageOf(p, w); got.Stage != c.want {
+			t.Errorf("%+v: %+v, want %s", c.h, got, c.want)
+		}
+	}
+}
