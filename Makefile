@@ -12,7 +12,7 @@ CONNECT_WORKER ?= 4.3.1
 FLINK ?= 1.20.5
 SCENARIOS ?= all
 STATE ?= /flink
-MUTATE ?= offsetmap internal/engine
+MUTATE ?= offsetmap internal/engine preflight
 MUTATEFLAGS ?=
 OUT ?=
 
@@ -82,7 +82,7 @@ bench-connect: ## altering offsets beside curl, and in parts of several sizes on
 bench-rebalance: ## how long tasks stand still when one of three workers in containers is replaced, by the rebalance delay (Docker)
 	@FLINKMM2_REQUIRE=docker go test ./docker -run '^$$' -bench '^BenchmarkRebalanceDelay$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)
 
-mutate: ## change each comparison of MUTATE (offsetmap, internal/engine) and ask the tests; writes the table of docs/mutations.md
+mutate: ## change each comparison of MUTATE (offsetmap, internal/engine, preflight) and ask the tests; writes the table of docs/mutations.md
 	@nice -n 19 go run ./scripts/mutate -allowed .ci/mutants.txt $(if $(filter file,$(origin MUTATE)),-table docs/mutations.md) $(MUTATEFLAGS) $(MUTATE)
 
 FAULTS ?= .
