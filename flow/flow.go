@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/mm2record"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -33,9 +34,12 @@ func (c Connector) Held() bool {
 
 // On returns a boolean setting, whose default def is "true" or "false".
 func (c Connector) On(key, def string) (bool, error) {
-	value, err := preflight.ConfigValue(c.Config, key, def)
-	return strings.EqualFold(value, "true"), err
+	return preflight.ConfigFlag(c.Config, key, def)
 }
+
+// Transforms is the list of the connector's transforms, which may rename topics and
+// change or drop records. It is empty when there are none.
+func (c Connector) Transforms() string { return strings.TrimSpace(c.Config["transforms"]) }
 
 // Offsets are the source offsets that a flow has stored.
 type Offsets = map[offsetmap.TopicPartition]offsetmap.SourceOffset
@@ -122,26 +126,28 @@ func (f *Flow) Topics(ctx context.Context, named ...string) ([]string, error) {
 // OffsetSyncs returns where the flow writes its offset syncs. The cluster is nil when it
 // writes none.
 func (f *Flow) OffsetSyncs() (*Cluster, string, error) {
-	if f.Version.AtLeast(3, 9) { // KIP-1031; older versions ignore the key
-		if on, err := f.On("emit.offset-syncs.enabled", "true"); err != nil || !on {
-			return nil, "", err
-		}
-	}
-	names, err := preflight.FlowTopicsOf(f.Config)
-	if err != nil {
+	syncs, err := preflight.OffsetSyncsOf(f.Config, f.Version)
+	switch {
+	case err != nil || syncs.Topic == "":
 		return nil, "", err
+	case syncs.OnTarget:
+		return f.Target, syncs.Topic, nil
 	}
-	switch location, err := preflight.ConfigValue(f.Config, "offset-syncs.topic.location", "source"); {
-	case err != nil:
-		return nil, "", err
-	case location == "target":
-		return f.Target, names.SyncsOnTarget, nil
-	}
-	return f.Source, names.SyncsOnSource, nil
+	return f.Source, syncs.Topic, nil
 }
 
 // IsHeartbeats reports whether a topic is heartbeats, or a copy of it under the default
 // separator.
 func IsHeartbeats(topic string) bool {
 	return topic == "heartbeats" || strings.HasSuffix(topic, ".heartbeats")
+}
+
+// IsHeartbeat reports whether a record is a heartbeat of MirrorMaker 2. The name of its
+// topic cannot tell: device.heartbeats may be an application's, and the separator can be set.
+func IsHeartbeat(r *kgo.Record) bool {
+	if !strings.HasSuffix(r.Topic, "heartbeats") {
+		return false
+	}
+	_, err := mm2record.DecodeHeartbeat(r.Key, r.Value)
+	return err == nil
 }

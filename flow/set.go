@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -37,12 +38,15 @@ type Unread struct {
 }
 
 // AddConnect adds the connectors of a Connect cluster. The error is about the workers;
-// a single connector that is not understood goes to Unread. So does a Replicator, unless
-// Copiers already has one of its name.
+// a single connector that is not understood goes to Unread. So does a Replicator, or another
+// class with the settings of MirrorMaker 2, unless Copiers already has one of its name.
 func (s *Set) AddConnect(ctx context.Context, connect *connectrest.Client) error {
 	worker, err := connect.Info(ctx)
 	if err != nil {
 		return err
+	}
+	if worker.KafkaClusterID == "" {
+		return fmt.Errorf("%s names no kafka_cluster_id, so where its connectors write is not known", connect)
 	}
 	plugins, err := connect.Plugins(ctx)
 	if err != nil {
@@ -70,9 +74,14 @@ func (s *Set) AddConnect(ctx context.Context, connect *connectrest.Client) error
 }
 
 // AddDriver adds the enabled flows of the properties of connect-mirror-maker.sh, named
-// like A->B.
+// like A->B. A flow that the driver would overlook, as with a mistyped arrow, goes to Unread.
 func (s *Set) AddDriver(properties map[string]string, version connectrest.Version) {
-	flows, _ := preflight.LintDriver(properties, version)
+	flows, findings := preflight.LintDriver(properties, version)
+	for _, f := range findings {
+		if f.Check == "driver/clusters" || f.Check == "driver/flow" {
+			s.Unread = append(s.Unread, Unread{cmp.Or(f.Scope, "mm2.properties"), f.Detail})
+		}
+	}
 	for _, f := range flows {
 		if f.Enabled {
 			name := f.Source + "->" + f.Target
@@ -95,10 +104,15 @@ func (s *Set) add(c Connector, workerCluster string) {
 	case is:
 		s.Connectors = append(s.Connectors, c)
 		return
+	case slices.ContainsFunc(s.Copiers, func(o Copier) bool { return o.Name == c.Name }):
+		return
+	case strings.Contains(class, "ReplicatorSource"):
+		s.Unread = append(s.Unread, Unread{c.Name, "it is a Confluent Replicator: list it with its topics among the copiers"})
+		return
+	case c.Config["source.cluster.alias"] != "":
+		s.Unread = append(s.Unread, Unread{c.Name, "it has the settings of MirrorMaker 2, but an unknown class: list it with its topics among the copiers"})
+		return
 	default:
-		if strings.Contains(class, "ReplicatorSource") && !slices.ContainsFunc(s.Copiers, func(o Copier) bool { return o.Name == c.Name }) {
-			s.Unread = append(s.Unread, Unread{c.Name, "it is a Confluent Replicator: list it with its topics among the copiers"})
-		}
 		return
 	}
 	s.Connectors = append(s.Connectors, c)
@@ -114,6 +128,18 @@ func (s *Set) place(c Connector, workerCluster string) (*Flow, error) {
 	source, err := s.ClusterAt(c.Config, "source.cluster.bootstrap.servers")
 	if err != nil {
 		return nil, err
+	}
+	for _, key := range []string{"source.consumer.bootstrap.servers", "consumer.bootstrap.servers"} {
+		if _, set := c.Config[key]; !set {
+			continue
+		}
+		read, err := s.ClusterAt(c.Config, key)
+		if err != nil {
+			return nil, err
+		}
+		if read.ID != source.ID {
+			return nil, fmt.Errorf("it lists the topics of %s, but by %s reads records from %s", source.Name, key, read.Name)
+		}
 	}
 	key := "producer.override.bootstrap.servers"
 	if _, overridden := c.Config[key]; !overridden {

@@ -78,6 +78,11 @@ func ConfigValue(config connectrest.Config, key, def string) (string, error) {
 	return settings{m: config}.or(key, def)
 }
 
+// ConfigFlag is [ConfigValue] for a setting that must be true or false.
+func ConfigFlag(config connectrest.Config, key, def string) (bool, error) {
+	return settings{m: config}.flag(key, def)
+}
+
 // ConsumerValue is [ConfigValue] for a setting of the replication consumer, such as
 // isolation.level. It is empty when it is not set.
 func ConsumerValue(config connectrest.Config, name string) (string, error) {

@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -25,8 +26,51 @@ func FlowTopicsOf(config connectrest.Config) (FlowTopics, error) {
 	if err != nil {
 		return FlowTopics{}, err
 	}
+	return p.flowTopics(), nil
+}
+
+func (p policy) flowTopics() FlowTopics {
 	syncs := func(alias string) string { return offsetSyncsPrefix + p.internal + alias + p.internal + "internal" }
-	return FlowTopics{SyncsOnSource: syncs(p.alias), SyncsOnTarget: syncs(p.source), Checkpoints: p.source + p.internal + "checkpoints" + p.internal + "internal"}, nil
+	return FlowTopics{SyncsOnSource: syncs(p.alias), SyncsOnTarget: syncs(p.source), Checkpoints: p.source + p.internal + "checkpoints" + p.internal + "internal"}
+}
+
+// OffsetSyncs is where a MirrorSourceConnector writes its offset syncs.
+type OffsetSyncs struct {
+	Topic    string // empty when it writes none
+	OnTarget bool
+}
+
+// OffsetSyncsOf places the offset syncs of a connector's config. Before 3.9 they are written
+// whatever emit.offset-syncs.enabled says (KIP-1031). For an unknown version that key
+// counts, since syncs that may have stopped long ago must not be relied on.
+func OffsetSyncsOf(config connectrest.Config, mm2 connectrest.Version) (OffsetSyncs, error) {
+	s := settings{m: config}
+	p, err := policyOf(s)
+	if err != nil {
+		return OffsetSyncs{}, err
+	}
+	return p.offsetSyncs(s, mm2)
+}
+
+func (p policy) offsetSyncs(s settings, mm2 connectrest.Version) (OffsetSyncs, error) {
+	const location = "offset-syncs.topic.location"
+	syncs := OffsetSyncs{Topic: p.flowTopics().SyncsOnSource}
+	switch where, err := s.or(location, "source"); {
+	case err != nil:
+		return OffsetSyncs{}, err
+	case where == "target":
+		syncs = OffsetSyncs{Topic: p.flowTopics().SyncsOnTarget, OnTarget: true}
+	case where != "source":
+		return OffsetSyncs{}, fmt.Errorf("%s is %q, neither source nor target", location, where)
+	}
+	if mm2.Known() && !mm2.AtLeast(3, 9) {
+		return syncs, nil
+	}
+	emits, err := s.flag("emit.offset-syncs.enabled", "true")
+	if !emits {
+		syncs.Topic = ""
+	}
+	return syncs, err
 }
 
 // IsFlowTopic reports whether a topic has a name that MirrorMaker 2 gives to offset-syncs

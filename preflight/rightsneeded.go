@@ -97,17 +97,16 @@ func (c *Case) workerRights(around *Surroundings, on offsetmap.Fact[Cluster]) []
 // that side (MirrorSourceConfig.offsetSyncsTopic): where it cannot be created, copying
 // stands still.
 func (c *Case) offsetSyncRights(s settings, side string, cluster Cluster, admin, producer clientOf) []right {
-	const location, emit = "offset-syncs.topic.location", "emit.offset-syncs.enabled"
-	where, err := s.or(location, "source")
 	policy, named := c.policy.Get()
 	version, errVersion := c.Facts.MirrorVersion()
-	if err != nil || errVersion != nil || !named || where != side {
+	syncs, err := policy.offsetSyncs(s, version)
+	if err != nil || errVersion != nil || !named {
 		return nil // config/offset-syncs, config/replication-policy
 	}
-	if on, err := s.flag(emit, "true"); version.AtLeast(3, 9) && (err != nil || !on) {
+	topic := syncs.Topic
+	if topic == "" || syncs.OnTarget != (side == "target") {
 		return nil
 	}
-	topic := policy.syncsTopic(side)
 	out := []right{onTopic(topic, kmsg.ACLOperationWrite, producer)}
 	if absent(cluster.Topics[topic]) {
 		out = append(out, onTopic(topic, kmsg.ACLOperationCreate, admin))

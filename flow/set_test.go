@@ -1,0 +1,86 @@
+package flow_test
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/flow"
+	"github.com/flinkmm2/flinkmm2/internal/flowstage"
+)
+
+func twoSites() (a, b flowstage.Site, _ flow.Set) {
+	a.Cluster = &flow.Cluster{Name: "a", ID: "id-a", Addresses: []string{"a:9092"}}
+	b.Cluster = &flow.Cluster{Name: "b", ID: "id-b", Addresses: []string{"b:9092"}}
+	return a, b, flow.Set{Clusters: []*flow.Cluster{a.Cluster, b.Cluster}}
+}
+
+func TestAConnectorThatIsNotUnderstoodIsUnread(t *testing.T) {
+	for _, tc := range [][3]string{
+		{"enabled", "yes", "neither true nor false"},
+		{"connector.class", "com.example.PatchedMirror", "settings of MirrorMaker 2"},
+		{"connector.class", "${env:CLASS}", "settings of MirrorMaker 2"},
+		{"source.consumer.bootstrap.servers", "b:9092", "reads records from b"},
+		{"consumer.bootstrap.servers", "c:9092", "none of the clusters"},
+		{"source.cluster.bootstrap.servers", "a:9092,b:9092", "both a and b"},
+	} {
+		a, b, set := twoSites()
+		set.Add(flowstage.Connector(a, b, tc[0], tc[1]))
+		if len(set.Flows) > 0 || !strings.Contains(fmt.Sprint(set.Unread), tc[2]) {
+			t.Errorf("%q: %d flows, unread %v", tc, len(set.Flows), set.Unread)
+		}
+	}
+}
+
+func TestAMistypedFlowOfTheDriverIsUnread(t *testing.T) {
+	_, _, set := twoSites()
+	set.AddDriver(map[string]string{
+		"clusters": "a,b", "a.bootstrap.servers": "a:9092", "b.bootstrap.servers": "b:9092", "a->b.enabled": "true", "b-a.enabled": "true",
+	}, connectrest.KafkaVersion(4, 3))
+	if len(set.Flows) != 1 || !strings.Contains(fmt.Sprint(set.Unread), "did you mean b->a.enabled") {
+		t.Errorf("%d flows, unread %v", len(set.Flows), set.Unread)
+	}
+}
+
+func TestWorkersMustNameTheirCluster(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprint(w, `{"version":"4.3.1"}`)
+	}))
+	defer server.Close()
+	connect, err := connectrest.New(server.URL)
+	flowstage.Must(t, err)
+	if err := new(flow.Set).AddConnect(t.Context(), connect); err == nil || !strings.Contains(err.Error(), "kafka_cluster_id") {
+		t.Error(err)
+	}
+}
+
+func TestWhereOffsetSyncsGo(t *testing.T) {
+	const emit, location = "emit.offset-syncs.enabled", "offset-syncs.topic.location"
+	for _, tc := range []struct {
+		minor            int
+		key, value, want string
+	}{
+		{8, emit, "false", "a/mm2-offset-syncs.b.internal"},
+		{9, emit, "false", "nowhere"},
+		{9, emit, "no", "neither true nor false"},
+		{9, location, "target", "b/mm2-offset-syncs.a.internal"},
+		{9, location, "Target", "neither source nor target"},
+	} {
+		a, b, _ := twoSites()
+		f := flowstage.Flow(t, a, b, tc.key, tc.value)
+		f.Version = connectrest.KafkaVersion(3, tc.minor)
+		got := "nowhere"
+		if on, topic, err := f.OffsetSyncs(); err != nil {
+			got = err.Error()
+		} else if on != nil {
+			got = on.Name + "/" + topic
+		}
+		if !strings.Contains(got, tc.want) {
+			t.Errorf("%v: %s", tc, got)
+		}
+	}
+}
