@@ -88,6 +88,8 @@ func heartbeat(ctx context.Context, f *flow.Flow, now func() time.Time) Age {
 		return Age{Note: err.Error()}
 	case targetErr != nil:
 		return Age{Note: targetErr.Error()}
+	case arrived.After(now()):
+		return Age{Note: fmt.Sprintf("the last copied one is stamped %.3f s in the future: the clocks differ", *age(arrived, now()))}
 	case sent.Equal(arrived):
 		return Age{age(now(), arrived), "the source has no newer one, so this is not delay"}
 	}

@@ -37,6 +37,11 @@ func newWorld(t *testing.T) *world {
 func (w *world) write(from, to int)  { w.a.Write(w, "orders", w.records[from:to]...) }
 func (w *world) mirror(from, to int) { w.b.Write(w, "orders", w.records[from:to]...) }
 
+func (w *world) expire(before int64) {
+	_, err := w.a.Admin.DeleteRecords(w.Context(), kadm.OffsetsList{{Topic: "orders", At: before}}.Offsets())
+	flowstage.Must(w, err)
+}
+
 func (w *world) store(m int64) {
 	w.flow.Stored = func(context.Context) (flow.Offsets, error) {
 		at, err := offsetmap.Source(m)
@@ -92,6 +97,8 @@ func TestIdleSlowAndStalledAreToldApart(t *testing.T) {
 	then("keeping-up at 6 for 3594, zero false")
 	w.mirror(1, 2)
 	then("unknown at 2 for ?", "a replay")
+	w.mirror(1, 2)
+	then("unknown at 2 for ?", "a replay")
 }
 
 func TestATopicIsAsLateAsItsWorstPartition(t *testing.T) {
@@ -145,8 +152,8 @@ func TestMarkersAndAbortedRecordsDoNotWait(t *testing.T) {
 	flowstage.Must(t, err)
 	defer producer.Close()
 	flowstage.Must(t, producer.BeginTransaction())
-	flowstage.Must(t, producer.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr())
-	w.want(w.look(), "caught-up at 2", "an open transaction")
+	flowstage.Must(t, producer.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Timestamp: w.now.Add(-time.Minute)}).FirstErr())
+	w.want(w.look().Since(w.look()), "held at 2 for 60, zero false", "an open transaction")
 	flowstage.Must(t, producer.EndTransaction(t.Context(), kgo.TryAbort))
 	w.want(w.look(), "caught-up at 4 for 0")
 	w.flow.Isolation = kgo.ReadUncommitted()
@@ -161,9 +168,10 @@ func TestAStoredOffsetOutsideTheLog(t *testing.T) {
 	w.want(w.look(), "unknown", "zero false", "beyond the end 10")
 	w.store(1)
 	before := w.look()
-	_, err := w.a.Admin.DeleteRecords(t.Context(), kadm.OffsetsList{{Topic: "orders", At: 5}}.Offsets())
-	flowstage.Must(t, err)
+	w.expire(5)
 	w.want(w.look().Since(before), "stalled at 5", "3 offsets after the stored one were deleted")
+	w.expire(10)
+	w.want(w.look(), "unknown", "zero false", "8 offsets after the stored one were deleted")
 }
 
 func TestOnlyHeartbeatsThatCrossedTheFlowCount(t *testing.T) {
@@ -181,6 +189,40 @@ func TestOnlyHeartbeatsThatCrossedTheFlowCount(t *testing.T) {
 	w.want(w.look(), "heartbeat 60 ")
 	w.b.Write(t, "a.heartbeats", beat(time.Second))
 	w.want(w.look(), "heartbeat 1 the source has no newer one")
+	w.b.Write(t, "a.heartbeats", beat(-time.Minute))
+	w.want(w.look(), "heartbeat ? the last copied one is stamped 60.000 s in the future")
 	w.b.Write(t, "a.heartbeats", w.records[0])
 	w.want(w.look(), "heartbeat ? b/a.heartbeats:")
+}
+
+func TestStoredOffsetsDoNotVouchForATargetThatIsGone(t *testing.T) {
+	w := newWorld(t)
+	w.write(0, 10)
+	w.store(9)
+	w.want(w.look(), "unknown", "zero false", "missing or has never had a record")
+	w.flow.Config["transforms"] = "rename"
+	w.want(w.look(), "caught-up", "only the stored offset")
+	w.b.Client.Close()
+	w.want(w.look(), "unknown", "zero false", "the target cannot be read")
+}
+
+func TestAnEqualRecordDoesNotStandInForADeletedOriginal(t *testing.T) {
+	w := newWorld(t)
+	w.b.Stamp(t)
+	w.records[9].Value = w.records[1].Value
+	w.write(0, 10)
+	w.mirror(0, 2)
+	w.store(1)
+	w.expire(2)
+	w.want(w.look(), "behind at 2", "zero false")
+}
+
+func TestLooksThatCannotBeCompared(t *testing.T) {
+	w := newWorld(t)
+	empty := w.look()
+	w.write(0, 10)
+	w.want(empty.Since(w.look()), "unknown", "the end went back from 10 to 0")
+	second := w.look().Since(delay.Report{})
+	w.want(second, "unknown", "the first look did not measure it")
+	w.want(w.look().Since(second), "stalled")
 }

@@ -7,7 +7,8 @@
 // Connect stores source offsets only once a minute by default, so the copy's position is
 // found by looking for the target's last record on the source, from the stored offset on.
 // Where that is ambiguous the earlier position is taken. Transaction markers, and aborted
-// records that the flow does not read, never count as waiting.
+// records that the flow does not read, never count as waiting. What an open transaction
+// holds back does.
 //
 // A delay of zero says that the copy has reached the end. It is no proof that every record
 // before the end has arrived. Nothing is written.

@@ -31,7 +31,7 @@ func Look(ctx context.Context, f *flow.Flow, o Options) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	var l look
+	l := look{transforms: f.Transforms() != ""}
 	if f.Stored != nil {
 		l.stored, err = f.Stored(ctx)
 		if err != nil && !errors.Is(err, connectrest.ErrUnsupported) {
@@ -90,6 +90,7 @@ type look struct {
 	at          time.Time
 	stored      flow.Offsets
 	storedKnown bool
+	transforms  bool
 }
 
 func (p *Partition) note(format string, args ...any) {
@@ -114,8 +115,8 @@ func (l look) measure(ctx context.Context, p *Partition, source, target peek.Log
 	if target.Err == nil {
 		p.TargetEnd = place(target.End)
 	}
-	if source.High > source.End {
-		p.note("an open transaction holds back %d offsets of the source, which are not counted", source.High-source.End)
+	if p.Held = source.High - source.End; p.Held > 0 {
+		p.note("an open transaction holds back %d offsets of the source", p.Held)
 	}
 	next, stored := l.stored[p.TopicPartition].Next().Value()
 	if next > source.High {
@@ -126,21 +127,54 @@ func (l look) measure(ctx context.Context, p *Partition, source, target peek.Log
 		p.Expired = source.Start - reached
 		p.note("%d offsets after the stored one were deleted from the source, and may never have been copied", p.Expired)
 	}
-	var first *kgo.Record
-	if err := source.Read(ctx, reached, source.End, func(r *kgo.Record) bool { first = r; return false }); err != nil {
-		return err
-	}
+	first, err := source.First(ctx, reached)
 	switch {
+	case err != nil:
+		return err
 	case first == nil:
-		p.State, p.Next, p.Seconds = CaughtUp, p.End, new(0.0)
-		return nil
+		return l.atTheEnd(ctx, p, source, target)
 	case doubt != nil && !l.storedKnown:
 		return fmt.Errorf("stored offsets are not available, and %w", doubt)
 	case doubt != nil:
 		p.note("the copy may be further by one offset.flush.interval.ms: %v", doubt)
 	}
 	p.State, p.Next, p.Backlog, p.NextBytes = Behind, place(first.Offset), source.End-first.Offset, len(first.Key)+len(first.Value)
-	switch seconds := age(l.at, first.Timestamp); {
+	p.waitsSince(l.at, first)
+	return nil
+}
+
+// atTheEnd judges a partition of which the flow can read nothing more. That is also so
+// when the records are gone from either side, or an open transaction hides them.
+func (l look) atTheEnd(ctx context.Context, p *Partition, source, target peek.Log) error {
+	if p.Expired > 0 {
+		return errors.New("nothing is left to copy: check the target for a gap")
+	}
+	if target.Err != nil {
+		return fmt.Errorf("the target cannot be read: %w", target.Err)
+	}
+	if target.High == 0 {
+		switch kept, err := source.First(ctx, source.Start); {
+		case err != nil:
+			return err
+		case kept != nil && l.transforms:
+			p.note("only the stored offset says that it is copied: transforms may have renamed the topic")
+		case kept != nil:
+			return errors.New("the stored offset is at the end, but the target's partition is missing or has never had a record")
+		}
+	}
+	if p.Held == 0 {
+		p.State, p.Next, p.Seconds = CaughtUp, p.End, new(0.0)
+		return nil
+	}
+	first, err := source.Uncommitted().First(ctx, source.End)
+	if p.State, p.Next = Held, p.End; first != nil {
+		p.waitsSince(l.at, first)
+	}
+	return err
+}
+
+func (p *Partition) waitsSince(now time.Time, first *kgo.Record) {
+	switch seconds := age(now, first.Timestamp); {
 	case first.Timestamp.UnixMilli() < 0:
 		p.note("the waiting record has no timestamp, so its age is not known")
 	case *seconds < 0:
@@ -148,7 +182,6 @@ func (l look) measure(ctx context.Context, p *Partition, source, target peek.Log
 	default:
 		p.Seconds = seconds
 	}
-	return nil
 }
 
 // locate advances a stored position to behind the original of the target's last record.
@@ -176,6 +209,10 @@ func (p *Partition) locate(ctx context.Context, source, target peek.Log, stored 
 			return stored, fmt.Errorf("the source's time index cannot be read: %w", err)
 		}
 		from, timestamps = max(from, since), proof.Kept
+	} else if stored > 0 {
+		if r, err := source.First(ctx, from); err != nil || r == nil || r.Offset != from {
+			return stored, errors.Join(errors.New("the stored record cannot be read, and with LogAppendTime a later one could pass for it"), err)
+		}
 	}
 	content := peek.Content(timestamps)
 	want, reached, matches := content(last), stored, 0

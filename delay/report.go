@@ -1,6 +1,7 @@
 package delay
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -10,11 +11,12 @@ import (
 // State is how the copy of a partition stands. A topic has the worst of its partitions.
 type State string
 
-// One look gives CaughtUp, Behind or Unknown. The others take two.
+// One look gives CaughtUp, Held, Behind or Unknown. The others take two.
 const (
 	Idle      State = "idle"       // nothing waits, and nothing was written between the looks
 	CaughtUp  State = "caught-up"  // nothing waits
 	KeepingUp State = "keeping-up" // what waited at the first look was copied by the second
+	Held      State = "held"       // all that waits is in or behind an open transaction
 	Behind    State = "behind"     // a record waits
 	Slow      State = "slow"       // the copy moves, but records of the first look still wait
 	Unknown   State = "unknown"    // see the note
@@ -22,7 +24,9 @@ const (
 )
 
 // States lists all states, the worst last.
-func States() []State { return []State{Idle, CaughtUp, KeepingUp, Behind, Slow, Unknown, Stalled} }
+func States() []State {
+	return []State{Idle, CaughtUp, KeepingUp, Held, Behind, Slow, Unknown, Stalled}
+}
 
 // Report is the delay of one flow. Ages are in seconds, and nil when they are not known.
 type Report struct {
@@ -64,6 +68,8 @@ type Partition struct {
 	TargetEnd offsetmap.NextOffset `json:"targetEnd"`
 	// Backlog is End - Next. It counts offsets, so it is an upper bound of the records.
 	Backlog int64 `json:"backlog"`
+	// Held counts the offsets from End on, which an open transaction hides from the flow.
+	Held int64 `json:"held"`
 	// Expired counts offsets after the stored one that the source has deleted.
 	Expired int64 `json:"expired"`
 	// NextBytes is the size of key and value of the record at Next.
@@ -78,11 +84,16 @@ type Partition struct {
 
 // Zero reports whether there are topics, and all of them are known to have nothing waiting.
 func (r Report) Zero() bool {
-	return len(r.Topics) > 0 && !slices.ContainsFunc(r.Topics, func(t Topic) bool { return t.State == Unknown || t.Backlog > 0 })
+	return len(r.Topics) > 0 && !slices.ContainsFunc(r.Topics, func(t Topic) bool { return t.State == Unknown || t.Waits() })
+}
+
+// Waits reports whether a record is known to wait, for the flow or for a transaction's end.
+func (t Topic) Waits() bool {
+	return slices.ContainsFunc(t.Partitions, func(p Partition) bool { return p.Backlog+p.Held > 0 })
 }
 
 // Since returns r with the states that follow from an earlier look at the same flow.
-// A partition that the earlier look did not measure keeps its state.
+// A partition with a backlog that the earlier look did not measure is Unknown.
 func (r Report) Since(earlier Report) Report {
 	before := map[offsetmap.TopicPartition]Partition{}
 	for _, t := range earlier.Topics {
@@ -95,8 +106,12 @@ func (r Report) Since(earlier Report) Report {
 		t := &r.Topics[i]
 		t.Partitions = slices.Clone(t.Partitions)
 		for j, p := range t.Partitions {
-			if was, ok := before[p.TopicPartition]; ok && was.State != Unknown && p.State != Unknown {
+			switch was := before[p.TopicPartition]; {
+			case p.State == Unknown:
+			case !was.Next.IsNone():
 				t.Partitions[j].since(was)
+			case p.Backlog > 0:
+				t.Partitions[j].doubt("the first look did not measure it, so whether it moves is not known")
 			}
 		}
 		t.sum()
@@ -109,6 +124,9 @@ func (p *Partition) since(was Partition) {
 	p.Copied, _ = p.Next.Sub(was.Next)
 	arrived, _ := p.TargetEnd.Sub(was.TargetEnd)
 	switch {
+	case p.Written < 0:
+		p.doubt(fmt.Sprintf("the end went back from %s to %s: the topic was truncated or created again", was.End, p.End))
+	case p.State == Held && p.Written == 0:
 	case p.Backlog == 0 && was.Backlog == 0 && p.Written == 0:
 		p.State = Idle
 	case p.Backlog == 0:
@@ -123,9 +141,12 @@ func (p *Partition) since(was Partition) {
 	case p.Copied == 0 && arrived == 0:
 		p.State = Stalled
 	default:
-		p.State, p.Seconds = Unknown, nil
-		p.Notes = append(slices.Clip(p.Notes), "the position did not advance although the target changed (a replay, equal records or another writer): use a window longer than offset.flush.interval.ms")
+		p.doubt("the position did not advance although the target changed (a replay, equal records or another writer): use a window longer than offset.flush.interval.ms")
 	}
+}
+
+func (p *Partition) doubt(note string) {
+	p.State, p.Seconds, p.Notes = Unknown, nil, append(slices.Clip(p.Notes), note)
 }
 
 func (t *Topic) sum() {

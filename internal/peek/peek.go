@@ -112,6 +112,18 @@ func (l Log) Read(ctx context.Context, from, to int64, each func(*kgo.Record) bo
 	return l.read(ctx, from, to, &left, each)
 }
 
+// First returns the first readable record from an offset on, or nil.
+func (l Log) First(ctx context.Context, from int64) (first *kgo.Record, err error) {
+	err = l.Read(ctx, from, l.End, func(r *kgo.Record) bool { first = r; return false })
+	return first, err
+}
+
+// Uncommitted is the partition with what open and aborted transactions have written.
+func (l Log) Uncommitted() Log {
+	l.End, l.isolation = l.High, kgo.ReadUncommitted()
+	return l
+}
+
 // ReadAll is Read of the whole partition, bounded by ctx alone.
 func (l Log) ReadAll(ctx context.Context, each func(*kgo.Record) bool) error {
 	return l.read(ctx, l.Start, l.End, new(math.MaxInt), each)
