@@ -56,7 +56,7 @@ func Check(ctx context.Context, s flow.Set) []offsetmap.Finding {
 		g.unmade(Cycle, u.Name, u.Reason)
 	}
 	for _, f := range s.Flows {
-		if transforms := strings.TrimSpace(f.Config["transforms"]); transforms != "" {
+		if transforms := f.Transforms(); transforms != "" {
 			g.unmade(Cycle, f.Name, "its transforms ("+transforms+") may rename topics or drop records; leave it out and list it as a copier")
 		}
 		g.edges = append(g.edges, &edge{f.Name, f.Source, f.Target, func(topic string) (string, bool) {
@@ -73,7 +73,7 @@ func Check(ctx context.Context, s flow.Set) []offsetmap.Finding {
 			return name, ok
 		}, map[string]bool{}})
 	}
-	var roots []node
+	roots := named(s)
 	listed := map[string]bool{}
 	for _, e := range g.edges {
 		if listed[e.from.ID] {
@@ -103,10 +103,33 @@ func Check(ctx context.Context, s flow.Set) []offsetmap.Finding {
 		}
 		g.add(r.check, offsetmap.Block, r.flows, "%s: %s (topics: %s)", what, g.example[r], shown.Few(topics))
 	}
+	for _, e := range g.edges {
+		if !slices.ContainsFunc(slices.Collect(maps.Keys(e.copied)), func(t string) bool { return !flow.IsHeartbeats(t) }) {
+			g.add(NoTopics, offsetmap.Warn, e.name, "it selects no topic that can be seen on %s, so a loop of later or hidden topics is not ruled out", e.from.Name)
+		}
+	}
 	g.sharedTargets()
 	g.sharedSyncs(s.Flows)
 	g.aliases(s.Flows)
 	return g.sorted()
+}
+
+// named returns the topics that flows and copiers list by name. They count even if they do
+// not exist yet, or the brokers hide them from this client.
+func named(s flow.Set) (nodes []node) {
+	for _, f := range s.Flows {
+		for entry := range strings.FieldsFuncSeq(f.Config["topics"], func(r rune) bool { return r == ',' || r == '|' }) {
+			if topic := strings.ReplaceAll(strings.TrimSpace(entry), `\.`, "."); offsetmap.ValidateTopic(topic) == nil {
+				nodes = append(nodes, node{f.Source.ID, topic})
+			}
+		}
+	}
+	for _, c := range s.Copiers {
+		for _, topic := range slices.Sorted(maps.Keys(c.Topics)) {
+			nodes = append(nodes, node{c.Source.ID, topic})
+		}
+	}
+	return nodes
 }
 
 func (g *graph) follow(n node, path []hop) {

@@ -1,7 +1,7 @@
 // Package loops finds replication flows that feed or disturb each other.
 //
-// [Check] reads all flows together, before any of them has to run. It follows every
-// existing topic from cluster to cluster under the names that the flows would give it.
+// [Check] reads all flows together, before any of them has to run. It follows every topic
+// that exists or is listed by name, under the names that the flows would give it.
 // [Watch] looks at the records of running flows, and so also finds a loop that is closed
 // by something nobody has listed.
 //

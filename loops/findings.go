@@ -11,6 +11,7 @@ import (
 const (
 	Cycle        = "loop/cycle"         // a topic is copied back into itself
 	GrowingNames = "loop/growing-names" // each round makes a new topic with a longer name
+	NoTopics     = "loop/no-topics"     // a flow has no topic that could be followed
 	Returned     = "loop/returned"      // a record was written to its partition again
 	Growth       = "loop/growth"        // a topic grew while its producers were stopped
 	Provenance   = "loop/provenance"    // records carry Replicator's provenance header
@@ -24,6 +25,7 @@ func Remedy(check string) string {
 	return map[string]string{
 		Cycle:        "Never run all of these flows at once. Take the topics out of one direction, or use DefaultReplicationPolicy.",
 		GrowingNames: "Give each cluster the same alias in every flow, use one policy and separator, and narrow topics. Then delete the extra topics.",
+		NoTopics:     "Check the flow's topics, and that you may describe them. Check again once they exist.",
 		Returned:     "Stop one direction, then find what writes to the partition: kafka-transactions.sh describe-producers.",
 		Growth:       "Find what writes to the partition: kafka-transactions.sh describe-producers. It is a flow, or a producer that was not stopped.",
 		Provenance:   "MirrorMaker 2 ignores this header. Where it kept records from going round, separate the directions by topic names instead.",

@@ -49,6 +49,14 @@ func TestFlowsAreReadTogetherBeforeTheStart(t *testing.T) {
 			connectors: all{keep(a, b), keep(b, a, "topics", "ord.*")},
 			want:       []string{"block loop/cycle a-to-b, b-to-a: records go round for ever: a/orders -> b/orders -> a/orders (topics: orders)"},
 		},
+		"a listed topic that does not exist yet": {
+			connectors: all{keep(a, b, "topics", "orders, refunds"), keep(b, a, "topics", "users|refunds")},
+			want:       []string{"block loop/cycle a-to-b, b-to-a: records go round for ever: a/refunds"},
+		},
+		"no topic to follow": {
+			connectors: all{keep(a, b, "topics", "pay.*"), keep(b, a, "topics", "pay.*")},
+			want:       []string{"warn loop/no-topics a-to-b", "warn loop/no-topics b-to-a"},
+		},
 		"separate topics":    {connectors: all{keep(a, b, "topics", "orders"), keep(b, a, "topics.exclude", "orders")}},
 		"prefixes both ways": {connectors: all{prefix(a, b), prefix(b, a)}},
 		"a mesh of prefixes": {connectors: all{prefix(a, b), prefix(b, a), prefix(a, c), prefix(c, a), prefix(b, c), prefix(c, b)}},
@@ -72,7 +80,7 @@ func TestFlowsAreReadTogetherBeforeTheStart(t *testing.T) {
 		},
 		"offset syncs apart":    {connectors: all{keep(a, b, alias, "dr"), keep(a, c, alias, "dr", "offset-syncs.topic.location", "target")}, want: []string{"warn clash/alias dr"}},
 		"two ways to one topic": {connectors: all{keep(a, b), keep(b, c), keep(a, c)}, want: []string{"block clash/target-topic a-to-c, b-to-c: the same records arrive twice in c/orders"}},
-		"equal aliases":         {connectors: all{keep(a, b, alias, "a")}, want: []string{"block clash/alias a-to-b"}},
+		"equal aliases":         {connectors: all{keep(a, b, alias, "a")}, want: []string{"block clash/alias a-to-b", "warn loop/no-topics a-to-b"}},
 		"a custom policy":       {connectors: all{keep(a, b, flowstage.Policy, "com.example.Own")}, want: []string{"block loop/cycle a-to-b: not checked"}},
 		"transforms":            {connectors: all{keep(a, b, "transforms", "rename")}, want: []string{"block loop/cycle a-to-b: not checked"}},
 		"a Replicator":          {connectors: all{keep(a, b, "connector.class", "ReplicatorSourceConnector")}, want: []string{"block loop/cycle a-to-b: not checked"}},
@@ -109,6 +117,7 @@ func TestRecordsAreWatched(t *testing.T) {
 		"stamped times":              {before: r[:5], during: slices.Repeat(later, 3), stamped: true, want: []string{"warn loop/returned"}},
 		"growth without producers":   {before: r[:5], during: r[5:7], stopped: true, want: []string{"block loop/growth a/orders-0: it grew from offset 5 to 7"}},
 		"provenance from elsewhere":  {before: marked("id-c,orders,1"), want: []string{"warn loop/provenance a/orders: Replicator copied records from topic orders of cluster id-c"}},
+		"provenance of many origins": {before: append(marked("id-c,x,1"), marked("id-c,y,1")...), want: []string{"warn loop/provenance a/orders"}},
 		"provenance from here":       {before: marked("id-a,orders,1"), want: []string{"block loop/provenance a/orders: records have come back"}},
 		"provenance of another form": {before: marked("\x00\x1b"), want: []string{"warn loop/provenance a/orders: records carry"}},
 	} {
@@ -124,6 +133,44 @@ func TestRecordsAreWatched(t *testing.T) {
 				ProducersStopped: tc.stopped,
 				Window:           func(context.Context) error { a.Write(t, "orders", tc.during...); return nil },
 			})
+			flowstage.Must(t, err)
+			want(t, got, tc.want...)
+		})
+	}
+}
+
+func TestWhatAWatchMustNotMiss(t *testing.T) {
+	t.Parallel()
+	r := flowstage.Records(time.Now().Add(-time.Hour), 1)
+	for name, tc := range map[string]struct {
+		during func(*testing.T, flowstage.Site)
+		want   []string
+	}{
+		"a new topic": {func(t *testing.T, a flowstage.Site) {
+			a.Create(t, "users")
+			a.Write(t, "users", r...)
+		}, []string{"block loop/growth a/users-0"}},
+		"an application's topic named like heartbeats": {func(t *testing.T, a flowstage.Site) {
+			a.Write(t, "device.heartbeats", r...)
+			a.Write(t, "heartbeats", kgo.Record{Key: flowstage.Encode(t, "b", "a"), Value: flowstage.Encode(t, int16(0), int64(1))})
+		}, []string{"block loop/growth a/device.heartbeats-0"}},
+		"an open transaction": {func(t *testing.T, a flowstage.Site) { a.LeaveOpen(t, "orders", time.Now()) }, []string{"block loop/growth a/orders-0"}},
+		"a topic created again": {func(t *testing.T, a flowstage.Site) {
+			_, err := a.Admin.DeleteTopic(t.Context(), "orders")
+			flowstage.Must(t, err)
+			a.Create(t, "orders")
+		}, []string{"block loop/returned a/orders-0: not checked"}},
+		"a loop longer than the search": {func(t *testing.T, a flowstage.Site) {
+			large := slices.Repeat([]kgo.Record{{Value: make([]byte, 900_000)}}, 20)
+			a.Write(t, "orders", slices.Concat(large, r, flowstage.Records(time.Now().Add(-30*time.Minute), 200), r)...)
+		}, []string{"block loop/growth", "block loop/returned a/orders-0: not checked", "warn loop/returned"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			a := flowstage.Embedded(t, "a", "orders", "heartbeats", "device.heartbeats")
+			a.Write(t, "orders", r...)
+			f := flowstage.Flow(t, a, flowstage.Embedded(t, "b"), "consumer.isolation.level", "read_committed")
+			got, err := loops.Watch(t.Context(), []*flow.Flow{f}, loops.WatchOptions{ProducersStopped: true, Window: func(context.Context) error { tc.during(t, a); return nil }})
 			flowstage.Must(t, err)
 			want(t, got, tc.want...)
 		})

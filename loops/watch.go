@@ -3,6 +3,7 @@ package loops
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -42,14 +43,15 @@ func Watch(ctx context.Context, flows []*flow.Flow, o WatchOptions) ([]offsetmap
 		return nil, errors.New("watching for loops needs a window")
 	}
 	var out findings
-	watches := make([]watch, len(flows))
-	for i, f := range flows {
+	var watches []watch
+	for _, f := range flows {
 		topics, err := f.Topics(ctx)
 		if err != nil {
 			out.unmade(Returned, f.Name, err)
+			continue
 		}
 		before := peek.Open(ctx, f.Source.Client, f.Isolation, topics...)
-		watches[i] = watch{o, f, topics, before, time.Now()}
+		watches = append(watches, watch{o, f, topics, before, time.Now()})
 	}
 	if err := o.Window(ctx); err != nil {
 		return nil, err
@@ -72,7 +74,11 @@ func (w watch) finish(ctx context.Context) findings {
 	var out findings
 	var logs []peek.Log
 	var copies []string
-	for name, t := range peek.Open(ctx, w.flow.Source.Client, w.flow.Isolation, w.topics...) {
+	topics, err := w.flow.Topics(ctx) // a loop may have made new ones
+	if err != nil {
+		out.unmade(Returned, w.flow.Name, err)
+	}
+	for name, t := range peek.Open(ctx, w.flow.Source.Client, w.flow.Isolation, append(topics, w.topics...)...) {
 		target, err := w.flow.TargetTopic(name)
 		if err := errors.Join(t.Err, err); err != nil {
 			out.unmade(Returned, w.flow.Source.Name+"/"+name, err)
@@ -99,6 +105,9 @@ func (w watch) partition(ctx context.Context, out *findings, scope string, log, 
 	if err := errors.Join(before.Err, err); err != nil {
 		return err
 	}
+	if log.High < before.High {
+		return fmt.Errorf("the end went back from %d to %d: the topic was truncated or created again", before.High, log.High)
+	}
 	copied, err := target.Newest(ctx, probes)
 	if err != nil {
 		out.unmade(Provenance, scope, "its copy cannot be read: "+err.Error())
@@ -106,9 +115,11 @@ func (w watch) partition(ctx context.Context, out *findings, scope string, log, 
 	out.provenance(w.flow.Source, records)
 	out.provenance(w.flow.Target, copied)
 
+	beats := len(records) > 0 && !slices.ContainsFunc(records, func(r *kgo.Record) bool { return !flow.IsHeartbeat(r) })
 	records = slices.DeleteFunc(records, func(r *kgo.Record) bool { return r.Offset < before.End })
-	if len(records) > 0 && w.ProducersStopped && !flow.IsHeartbeats(log.Topic) {
-		out.add(Growth, offsetmap.Block, scope, "it grew from offset %d to %d although its producers are stopped", before.End, log.End)
+	// By the high watermark, or a producer in a transaction would go unseen.
+	if w.ProducersStopped && log.High > before.High && !beats {
+		out.add(Growth, offsetmap.Block, scope, "it grew from offset %d to %d although its producers are stopped", before.High, log.High)
 	}
 	timestamps := proof.Kept
 	if slices.ContainsFunc(records, peek.Stamped) || slices.ContainsFunc(copied, peek.Stamped) {
@@ -132,8 +143,9 @@ func (w watch) partition(ctx context.Context, out *findings, scope string, log, 
 		out.add(Returned, offsetmap.Warn, scope, seen+": a loop, or a writer that restarted", first, last, len(at))
 	default:
 		out.add(Returned, offsetmap.Block, scope, seen+", with the same key, value, headers and timestamp", first, last, len(at))
+		return nil
 	}
-	return nil
+	return err // the rest of the search might have found more copies
 }
 
 // mostRepeated returns the offsets of that new record which has the most copies, of those

@@ -79,6 +79,16 @@ func (s Site) Write(t testing.TB, topic string, records ...kgo.Record) {
 	Must(t, s.Client.ProduceSync(t.Context(), all...).FirstErr())
 }
 
+// LeaveOpen writes a record in a transaction that does not end.
+func (s Site) LeaveOpen(t testing.TB, topic string, at time.Time) {
+	t.Helper()
+	producer, err := kgo.NewClient(kgo.SeedBrokers(s.Addresses[0]), kgo.TransactionalID("open-"+topic))
+	Must(t, err)
+	t.Cleanup(producer.Close)
+	Must(t, producer.BeginTransaction())
+	Must(t, producer.ProduceSync(t.Context(), &kgo.Record{Topic: topic, Timestamp: at}).FirstErr())
+}
+
 // End is the end of a topic's first partition, or -1 while it cannot be read.
 func (s Site) End(ctx context.Context, topic string) int64 {
 	if logs := peek.Open(ctx, s.Client, kgo.ReadUncommitted(), topic)[topic].Logs; len(logs) > 0 && logs[0].Err == nil {
