@@ -98,7 +98,6 @@ func Check(ctx context.Context, f *flow.Flow, source, target Registry, o Options
 	if err != nil {
 		return nil, err
 	}
-	names = slices.DeleteFunc(names, flow.IsHeartbeats) // they begin with a zero byte too
 	logs := peek.Open(ctx, f.Source.Client, f.Isolation, names...)
 	out, uses := make([]Topic, len(names)), make([]map[framing]Use, len(names))
 	peek.Each(len(names), func(i int) {
@@ -203,6 +202,9 @@ func (f framing) compare(o framing) int {
 }
 
 func framings(r *kgo.Record, only Part) []framing {
+	if flow.IsHeartbeat(r) { // it begins with a zero byte too
+		return nil
+	}
 	var out []framing
 	var wire sr.ConfluentHeader
 	for part, data := range map[Part][]byte{Key: r.Key, Value: r.Value} {

@@ -43,7 +43,7 @@ func client(t *testing.T, url string) *sr.Client {
 // check writes records to a topic, and demands a verdict and a text in its result.
 func check(t *testing.T, source, target schemaids.Registry, o schemaids.Options, want schemaids.Verdict, text string, records ...kgo.Record) string {
 	t.Helper()
-	a := flowstage.Embedded(t, "a", "orders", "heartbeats")
+	a := flowstage.Embedded(t, "a", "orders")
 	a.Write(t, "orders", records...)
 	topics, err := schemaids.Check(t.Context(), flowstage.Flow(t, a, flowstage.Embedded(t, "b")), source, target, o)
 	flowstage.Must(t, err)
@@ -148,4 +148,15 @@ func (chain) SchemaByVersion(_ context.Context, subject string, version int) (sr
 
 func TestReferencesAreNotFollowedForever(t *testing.T) {
 	check(t, chain{}, chain{}, schemaids.Options{}, schemaids.Unknown, "Detail:the schema has more than 1000 references", kgo.Record{Value: framed(t, 1)})
+}
+
+func TestHeartbeatsAreKnownByTheirRecordsNotByTheirName(t *testing.T) {
+	a := flowstage.Embedded(t, "a", "device.heartbeats", "heartbeats")
+	a.Write(t, "device.heartbeats", kgo.Record{Value: framed(t, 1)})
+	a.Write(t, "heartbeats", kgo.Record{Key: flowstage.Encode(t, "b", "a"), Value: flowstage.Encode(t, int16(0), int64(1796003785207))})
+	registry := client(t, fake(t).URL())
+	topics, err := schemaids.Check(t.Context(), flowstage.Flow(t, a, flowstage.Embedded(t, "b")), registry, registry, schemaids.Options{})
+	if err != nil || len(topics) != 2 || topics[0].Verdict != schemaids.Unresolved || topics[1].Verdict != schemaids.NotFramed {
+		t.Errorf("%+v, %v", topics, err)
+	}
 }
