@@ -13,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/shown"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 func path(c flow.Connector) string { return "/connectors/" + url.PathEscape(c.Name) }
@@ -23,6 +24,30 @@ func setting(c flow.Connector, key, def string) string {
 		return key + "=" + value
 	}
 	return key + "=" + def
+}
+
+// refresh reads the states again, since a task may have failed during the window. The
+// caller's set stays as it is.
+func (r *run) refresh(ctx context.Context) {
+	s := &r.set
+	s.Connectors, s.Flows, s.Checkpoints = slices.Clone(s.Connectors), slices.Clone(s.Flows), slices.Clone(s.Checkpoints)
+	for i, c := range s.Connectors {
+		if c.Connect == nil {
+			continue
+		}
+		status, err := c.Connect.Status(ctx, c.Name)
+		if err != nil {
+			r.rows[Failed].unknown(c.Name, c.Config.Scrub(err.Error()))
+			continue
+		}
+		s.Connectors[i].Status = status
+		for _, flows := range [][]*flow.Flow{s.Flows, s.Checkpoints} {
+			if j := slices.IndexFunc(flows, func(f *flow.Flow) bool { return f.Connect == c.Connect && f.Name == c.Name }); j >= 0 {
+				flows[j] = new(*flows[j])
+				flows[j].Status = status
+			}
+		}
+	}
 }
 
 func (r *run) failed() {
@@ -36,6 +61,8 @@ func (r *run) failed() {
 		before := len(row.Evidence)
 		if s := c.Status.Connector; s.State == connectrest.StateFailed {
 			row.add(Found, c.Name, remedy, "the connector is FAILED on %s: %s", s.WorkerID, rootCause(c.Config.Scrub(s.Trace)))
+		} else if s.State != connectrest.StateRunning && !c.Held() {
+			row.add(Unknown, c.Name, "Look again after the rebalance or restart.", "the connector is %s", s.State)
 		}
 		for _, t := range c.Status.Tasks {
 			if t.State == connectrest.StateFailed {
@@ -72,6 +99,18 @@ func (r *run) copying(ctx context.Context, f *flow.Flow, d delay.Report) map[off
 	idle, err := r.withoutTask(ctx, f, d)
 	if err != nil {
 		row.unknown(f.Name, f.Config.Scrub(err.Error()))
+	}
+	var doubtful []string
+	for _, t := range d.Topics {
+		if len(t.Partitions) == 0 || f.Connect == nil && (t.State == delay.Stalled || t.State == delay.Unknown) {
+			doubtful = append(doubtful, t.Topic)
+		}
+	}
+	if len(doubtful) > 0 {
+		row.unknown(f.Name, "it is not known whether a task copies "+shown.Few(doubtful))
+	}
+	if tolerance, err := preflight.ConfigValue(f.Config, "errors.tolerance", "none"); err != nil || !strings.EqualFold(tolerance, "none") {
+		row.add(Noted, f.Name, "Set errors.tolerance=none.", "with %s, records that the target refuses may be dropped without any sign here", setting(f.Connector, "errors.tolerance", ""))
 	}
 	if len(row.Evidence) == before {
 		var quiet []string
@@ -136,6 +175,7 @@ func (r *run) expectedTopics(ctx context.Context) {
 	if len(r.Topics) == 0 {
 		return
 	}
+	topics := slices.Compact(slices.Sorted(slices.Values(r.Topics)))
 	row, reasons, verdict := r.rows[NoNewData], map[string][]string{}, Found
 	if len(r.set.Unread) > 0 {
 		verdict = Unknown
@@ -146,7 +186,7 @@ func (r *run) expectedTopics(ctx context.Context) {
 			row.unknown(f.Name, err)
 			return
 		}
-		for _, topic := range r.Topics {
+		for _, topic := range topics {
 			copied, why := f.Copies(topic)
 			if !slices.Contains(all, topic) {
 				copied, why = false, f.Source.Name+" has no such topic"
@@ -156,8 +196,8 @@ func (r *run) expectedTopics(ctx context.Context) {
 			}
 		}
 	}
-	for _, topic := range r.Topics {
-		if all := slices.Compact(reasons[topic]); len(all) > 0 && len(all) == len(r.set.Flows) {
+	for _, topic := range topics {
+		if all := reasons[topic]; len(all) > 0 && len(all) == len(r.set.Flows) {
 			row.add(verdict, topic, "Correct topics or topics.exclude of the flow that should copy it.", "no flow copies it: %s", strings.Join(all, "; "))
 		}
 	}

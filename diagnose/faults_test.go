@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
-	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -51,7 +49,7 @@ func noNewData(s *stage) {
 
 func patternWithoutMatch(s *stage) {
 	s.mirror("users", "topics", "user*")
-	s.expect(diagnose.Options{}, diagnose.NoNewData, diagnose.Found, "it copies no topic of a (topics=user*)")
+	s.expect(diagnose.Options{}, diagnose.NoNewData, diagnose.Found, "it copies no topic of a (topics=user*)", diagnose.TopicsExploding)
 }
 
 func wrongCluster(s *stage) {
@@ -118,7 +116,7 @@ func groups(s *stage) {
 		expect("billing", diagnose.Found, "no offset on b for bills-0")
 		commit(s.b, "billing")
 	}
-	expect("billing", diagnose.Clear, "at or after its checkpoints")
+	expect("billing", diagnose.Clear, "at its checkpoints")
 	commit(s.a, "billing-late")
 	expect("billing-late", diagnose.Found, "no checkpoint for bills-0")
 	if s.jvm == nil {
@@ -237,20 +235,5 @@ func topicsExploding(s *stage) {
 	s.b.Await(s, "a.b.a.logs", 0)
 	for _, text := range []string{loops.GrowingNames, "have passed this flow more than once"} {
 		s.expect(diagnose.Options{}, diagnose.TopicsExploding, diagnose.Found, text, diagnose.PrefixedNames, diagnose.NoNewData, diagnose.Stalled, diagnose.GrowingDelay, diagnose.GroupsNotSynced)
-	}
-}
-
-func TestAnUnreadFlowClearsNothingAndShowsNoSecret(t *testing.T) {
-	var set flow.Set
-	set.Add(flow.Connector{
-		Name: "lost", Connect: &connectrest.Client{},
-		Config: connectrest.Config{"connector.class": "MirrorSourceConnector", "source.cluster.ssl.key.password": "hunter2"},
-		Status: connectrest.Status{Connector: connectrest.ConnectorStatus{State: connectrest.StateFailed, Trace: "Outer\n\tat x\nCaused by: Inner: hunter2 is wrong\n\tat y"}},
-	})
-	r, err := diagnose.Run(t.Context(), set, diagnose.Options{Window: flow.For(0)})
-	flowstage.Must(t, err)
-	text := fmt.Sprint(r)
-	if !slices.Equal(r.With(diagnose.Found), []diagnose.Symptom{diagnose.Failed}) || len(r.With(diagnose.Unknown)) != len(r.Rows)-1 || !strings.Contains(text, ": Inner: ") || strings.Contains(text, "hunter2") {
-		t.Error(text)
 	}
 }

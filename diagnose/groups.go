@@ -126,9 +126,9 @@ func (r *run) group(ctx context.Context, f *flow.Flow, name string, targets map[
 	if len(offsets) == 0 {
 		return Evidence{}, err
 	}
-	unasked := Noted
+	unasked, doubtful := Noted, Noted
 	if len(r.Groups) > 0 {
-		unasked = Found
+		unasked, doubtful = Found, Unknown
 	}
 	c, why, err := r.checkpointer(f, name)
 	if c == nil {
@@ -141,7 +141,7 @@ func (r *run) group(ctx context.Context, f *flow.Flow, name string, targets map[
 	if err != nil {
 		return Evidence{}, err
 	}
-	var untranslated, absent, behind []string
+	var untranslated, absent, ahead, behind []string
 	var since int64
 	for _, o := range offsets {
 		tp := offsetmap.TopicPartition{Topic: targets[o.Topic], Partition: o.Partition}
@@ -153,6 +153,8 @@ func (r *run) group(ctx context.Context, f *flow.Flow, name string, targets map[
 			untranslated = append(untranslated, tp.String())
 		case !ok || there.At < 0:
 			absent = append(absent, tp.String())
+		case there.At > down || o.At < up:
+			ahead = append(ahead, fmt.Sprintf("%s (source %d, target %d, checkpoint %d -> %d)", tp, o.At, there.At, up, down))
 		case there.At < down:
 			behind = append(behind, fmt.Sprintf("%s at %d instead of %d", tp, there.At, down))
 		default:
@@ -171,12 +173,15 @@ func (r *run) group(ctx context.Context, f *flow.Flow, name string, targets map[
 		return evidence(unasked, "Set sync.group.offsets.enabled=true, or commit the translated offsets at the switch.", "it has checkpoints, but %s commits none: sync.group.offsets.enabled is false", c.Name), err
 	case len(absent) > 0:
 		return evidence(Found, members, "it has checkpoints, but no offset on %s for %s (%s)", f.Target.Name, shown.Few(absent), interval), nil
+	case len(ahead) > 0:
+		return evidence(doubtful, "MirrorMaker 2 never moves a group back, so the offsets of a failover test or from before a rewind stay. Unless the group has switched, translate it yourself.",
+			"no checkpoint vouches for its offsets on %s, so it may skip records there: %s", f.Target.Name, shown.Few(ahead)), nil
 	case len(behind) > 0:
 		return evidence(Noted, members, "behind its checkpoints on %s: %s (%s)", f.Target.Name, shown.Few(behind), interval), nil
 	case since > 0:
 		return evidence(Noted, "", "synced, but it has read up to %d offsets of a partition since its checkpoints", since), nil
 	}
-	return evidence(Clear, "", "at or after its checkpoints on %s", f.Target.Name), nil
+	return evidence(Clear, "", "at its checkpoints on %s", f.Target.Name), nil
 }
 
 func evidence(v Verdict, remedy, format string, args ...any) Evidence {
@@ -209,19 +214,24 @@ func cannotTranslate(f, c *flow.Flow) (string, error) {
 	written, writtenTopic, writtenErr := f.OffsetSyncs()
 	read, readTopic, readErr := c.OffsetSyncs()
 	emits, err := c.On("emit.checkpoints.enabled", "true")
-	switch err := errors.Join(writtenErr, readErr, err); {
+	enabled, enabledErr := c.On("enabled", "true")
+	switch err := errors.Join(writtenErr, readErr, err, enabledErr); {
 	case err != nil:
 		return "", err
 	case c.Connect != nil && c.Status.Connector.State != connectrest.StateRunning:
 		return fmt.Sprintf("%s is %s", c.Name, c.Status.Connector.State), nil
 	case slices.ContainsFunc(c.Status.Tasks, func(t connectrest.TaskStatus) bool { return t.State != connectrest.StateRunning }):
 		return "a task of " + c.Name + " is not RUNNING", nil
+	case !enabled:
+		return c.Name + " has enabled=false", nil
 	case !emits:
 		return c.Name + " has emit.checkpoints.enabled=false", nil
 	case written == nil || read == nil:
 		return "emit.offset-syncs.enabled is false, so there is nothing to translate by", nil
 	case written.ID != read.ID || writtenTopic != readTopic:
 		return fmt.Sprintf("offset syncs go to %s/%s, but %s reads %s/%s", written.Name, writtenTopic, c.Name, read.Name, readTopic), nil
+	case c.Connect != nil && len(c.Status.Tasks) == 0:
+		return c.Name + " has no task", nil
 	}
 	return "", nil
 }

@@ -3,6 +3,7 @@ package diagnose
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,14 +29,14 @@ func (r *run) movement(ctx context.Context, f *flow.Flow, d delay.Report, window
 	window = window.Round(100 * time.Millisecond)
 	fine := 0
 	for _, t := range d.Topics {
-		var still, losing, gaining []delay.Partition
+		var still, held, losing, gaining []delay.Partition
 		var unknown []string
 		if t.Note != "" {
 			unknown = append(unknown, t.Topic+": "+t.Note)
 		}
 		for _, p := range t.Partitions {
 			if p.Expired > 0 {
-				growing.add(Noted, f.Name, "Raise the source's retention, and check the target for a gap.", "%s: the source has deleted %d offsets that are not known to be copied", p.TopicPartition, p.Expired)
+				growing.add(Unknown, f.Name, "Raise the source's retention, and check the target for a gap.", "%s: the source has deleted %d offsets that are not known to be copied", p.TopicPartition, p.Expired)
 			}
 			switch {
 			case explained[p.TopicPartition]:
@@ -43,6 +44,8 @@ func (r *run) movement(ctx context.Context, f *flow.Flow, d delay.Report, window
 				unknown = append(unknown, p.String()+": "+strings.Join(p.Notes, "; "))
 			case p.State == delay.Stalled:
 				still = append(still, p)
+			case p.State == delay.Held:
+				held = append(held, p)
 			case p.State == delay.Slow && p.Written > p.Copied:
 				losing = append(losing, p)
 			case p.State == delay.KeepingUp && p.Backlog > p.Copied:
@@ -71,6 +74,7 @@ func (r *run) movement(ctx context.Context, f *flow.Flow, d delay.Report, window
 			}
 			stalled.add(Found, f.Name, stalledRemedy, "%s", strings.Join(append(facts, still[0].Notes...), "; "))
 		}
+		r.held(f, held)
 		if len(losing) > 0 {
 			growing.add(Found, f.Name, slowRemedy, "%s; the next record has %d bytes; %s; %s", rates(losing, window), losing[0].NextBytes, setting(f.Connector, "tasks.max", "1"), targetHealth(ctx, f.Target, t.Target))
 		}
@@ -80,6 +84,25 @@ func (r *run) movement(ctx context.Context, f *flow.Flow, d delay.Report, window
 	}
 	for _, row := range []*Row{stalled, growing} {
 		row.add(Clear, f.Name, "", "partitions idle or keeping up over %s: %d", window, fine)
+	}
+}
+
+// held reports the partitions that one open transaction has held up for the whole window.
+func (r *run) held(f *flow.Flow, partitions []delay.Partition) {
+	const longest = 15 * time.Minute // the default of transaction.max.timeout.ms
+	by := map[Verdict][]string{}
+	for _, p := range partitions {
+		verdict, since := Unknown, "for an unknown time"
+		if p.Seconds != nil {
+			if verdict, since = Noted, fmt.Sprintf("for %.0f s", *p.Seconds); *p.Seconds > longest.Seconds() {
+				verdict = Found
+			}
+		}
+		by[verdict] = append(by[verdict], fmt.Sprintf("%s at offset %s %s", p.TopicPartition, p.End, since))
+	}
+	for _, verdict := range slices.Sorted(maps.Keys(by)) {
+		r.rows[Stalled].add(verdict, f.Name, "If it does not end, find its producer: kafka-transactions.sh describe-producers, and find-hanging.",
+			"an open transaction on %s has held up %s", f.Source.Name, shown.Few(by[verdict]))
 	}
 }
 

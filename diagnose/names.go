@@ -14,6 +14,10 @@ import (
 )
 
 func (r *run) prefixes(f *flow.Flow, d delay.Report) {
+	if f.Transforms() != "" {
+		r.rows[PrefixedNames].unknown(f.Name, "its transforms ("+f.Transforms()+") may rename topics")
+		return
+	}
 	var renamed []string
 	for _, t := range d.Topics {
 		if t.Target != "" && t.Target != t.Topic && !flow.IsHeartbeats(t.Topic) {

@@ -31,7 +31,7 @@ type run struct {
 	groupSeen map[string]bool
 }
 
-// Run diagnoses all flows of a set, by the connector states that the set holds. An error
+// Run diagnoses all flows of a set, by the connectors' states after the window. An error
 // means that there is nothing to diagnose, or that the window or ctx ended early.
 func Run(ctx context.Context, set flow.Set, o Options) (Report, error) {
 	if o.Window == nil {
@@ -58,8 +58,9 @@ func Run(ctx context.Context, set flow.Set, o Options) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
+	r.refresh(ctx)
 	r.failed()
-	for i, f := range set.Flows {
+	for i, f := range r.set.Flows {
 		second, err := delay.Look(ctx, f, delay.Options{})
 		if err := cmp.Or(errs[i], err); err != nil {
 			for _, s := range []Symptom{NoNewData, Stalled, GrowingDelay, GroupsNotSynced, PrefixedNames} {
@@ -76,7 +77,7 @@ func Run(ctx context.Context, set flow.Set, o Options) (Report, error) {
 	}
 	r.expectedTopics(ctx)
 	r.expectedGroups()
-	running := flow.Set{Flows: slices.DeleteFunc(slices.Clone(set.Flows), (*flow.Flow).Held), Copiers: set.Copiers}
+	running := flow.Set{Flows: slices.DeleteFunc(slices.Clone(r.set.Flows), (*flow.Flow).Held), Copiers: set.Copiers}
 	r.loops(append(loops.Check(ctx, running), live...))
 	r.repeatedPrefixes(ctx)
 	return report, ctx.Err()
