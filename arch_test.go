@@ -117,11 +117,11 @@ func TestImportsPointOneWay(t *testing.T) {
 // testOnly packages serve tests. Nothing else may import them, which the table
 // above holds.
 func testOnly(name string) bool {
-	return slices.Contains([]string{"internal/lab", "internal/flinklab", "internal/flinklab/golden", "internal/cutover", "internal/schematest", "internal/measured", "internal/fakekafka", "internal/flowstage"}, name)
+	return slices.Contains([]string{"internal/lab", "internal/flinklab", "internal/flinklab/golden", "internal/cutover", "internal/schematest", "internal/measured", "internal/fakekafka", "internal/flowstage", "flow/flowtest"}, name)
 }
 
-// inherited is what the go.mod of a module that imports every public package
-// requires, beside this one.
+// inherited is what the go.mod of a module that imports every public package but
+// flowtest requires, beside this one.
 var inherited = []string{
 	"github.com/hashicorp/go-cleanhttp",
 	"github.com/hashicorp/go-retryablehttp",

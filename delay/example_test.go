@@ -8,13 +8,13 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/delay"
 	"github.com/flinkmm2/flinkmm2/flow"
-	"github.com/flinkmm2/flinkmm2/internal/flowstage"
+	"github.com/flinkmm2/flinkmm2/flow/flowtest"
 )
 
 // The delay is the age of the first record that still waits, not of the last one copied.
 func ExampleLook() {
 	ctx := context.Background()
-	demo := flowstage.NewDemo(ctx) // two clusters in memory, with topic orders
+	demo := flowtest.NewDemo(ctx) // two clusters in memory, with topic orders
 	defer demo.Close()
 	now := time.Now()
 	demo.Write(ctx, demo.East, now.Add(-time.Hour), "copied")

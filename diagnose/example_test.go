@@ -8,13 +8,13 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/diagnose"
 	"github.com/flinkmm2/flinkmm2/flow"
-	"github.com/flinkmm2/flinkmm2/internal/flowstage"
+	"github.com/flinkmm2/flinkmm2/flow/flowtest"
 )
 
 // The connector is RUNNING, but a topic that should be copied is not.
 func ExampleRun() {
 	ctx := context.Background()
-	demo := flowstage.NewDemo(ctx) // two clusters in memory, with topic orders
+	demo := flowtest.NewDemo(ctx) // two clusters in memory, with topic orders
 	defer demo.Close()
 	connect := demo.Worker(ctx, demo.West, demo.Mirror(demo.East, demo.West))
 

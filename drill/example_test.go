@@ -8,14 +8,14 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/drill"
-	"github.com/flinkmm2/flinkmm2/internal/flowstage"
+	"github.com/flinkmm2/flinkmm2/flow/flowtest"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // A rehearsal shows that a switch would work, without moving a group or stopping a connector.
 func ExampleDrill_Rehearse() {
 	ctx := context.Background()
-	demo := flowstage.NewDemo(ctx) // two clusters in memory, with topic orders
+	demo := flowtest.NewDemo(ctx) // two clusters in memory, with topic orders
 	defer demo.Close()
 	demo.Write(ctx, demo.East, time.Now(), "a", "b", "c")
 	demo.Commit(ctx, demo.East, "billing", 1)

@@ -6,13 +6,13 @@ import (
 	"log"
 
 	"github.com/flinkmm2/flinkmm2/flow"
-	"github.com/flinkmm2/flinkmm2/internal/flowstage"
+	"github.com/flinkmm2/flinkmm2/flow/flowtest"
 )
 
 // What does this Connect cluster copy, from where to where?
 func ExampleSet_AddConnect() {
 	ctx := context.Background()
-	demo := flowstage.NewDemo(ctx) // two clusters in memory, with topic orders
+	demo := flowtest.NewDemo(ctx) // two clusters in memory, with topic orders
 	defer demo.Close()
 	connect := demo.Worker(ctx, demo.West, demo.Mirror(demo.East, demo.West))
 

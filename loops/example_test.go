@@ -5,14 +5,14 @@ import (
 	"fmt"
 
 	"github.com/flinkmm2/flinkmm2/flow"
-	"github.com/flinkmm2/flinkmm2/internal/flowstage"
+	"github.com/flinkmm2/flinkmm2/flow/flowtest"
 	"github.com/flinkmm2/flinkmm2/loops"
 )
 
 // Two connectors that keep topic names would feed each other. Neither has to exist yet.
 func ExampleCheck() {
 	ctx := context.Background()
-	demo := flowstage.NewDemo(ctx) // two clusters in memory, with topic orders
+	demo := flowtest.NewDemo(ctx) // two clusters in memory, with topic orders
 	defer demo.Close()
 
 	set := flow.Set{Clusters: []*flow.Cluster{demo.East, demo.West}}

@@ -10,14 +10,14 @@ import (
 	"github.com/twmb/franz-go/pkg/sr/srfake"
 
 	"github.com/flinkmm2/flinkmm2/flow"
-	"github.com/flinkmm2/flinkmm2/internal/flowstage"
+	"github.com/flinkmm2/flinkmm2/flow/flowtest"
 	"github.com/flinkmm2/flinkmm2/schemaids"
 )
 
 // Both registries know id 1, as different schemas: consumers of the copy would decode it wrongly.
 func ExampleCheck() {
 	ctx := context.Background()
-	demo := flowstage.NewDemo(ctx) // two clusters in memory, with topic orders
+	demo := flowtest.NewDemo(ctx) // two clusters in memory, with topic orders
 	defer demo.Close()
 	demo.Write(ctx, demo.East, time.Now(), "\x00\x00\x00\x00\x01\x54")
 	var registries []*sr.Client

@@ -6,14 +6,14 @@ import (
 	"log"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/flowstage"
+	"github.com/flinkmm2/flinkmm2/flow/flowtest"
 	"github.com/flinkmm2/flinkmm2/translate"
 )
 
 // A group goes on at the same record, which has another offset on the target.
 func Example() {
 	ctx := context.Background()
-	demo := flowstage.NewDemo(ctx) // two clusters in memory, with topic orders
+	demo := flowtest.NewDemo(ctx) // two clusters in memory, with topic orders
 	defer demo.Close()
 	now := time.Now()
 	demo.Write(ctx, demo.West, now.Add(-time.Hour), "older", "records")

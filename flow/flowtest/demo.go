@@ -1,4 +1,8 @@
-package flowstage
+// Package flowtest starts two Kafka clusters in memory, for examples and for tests of
+// programs that use flow, delay, loops, schemaids, diagnose, translate or drill.
+//
+// It is the only public package that needs franz-go's module kfake.
+package flowtest
 
 import (
 	"context"
@@ -17,8 +21,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// Demo is the world of the packages' examples, which have no testing.TB: two clusters
-// in memory with an empty topic orders. Its methods panic on an error.
+// Demo is two clusters with an empty topic orders. Its methods panic on an error, since
+// examples have no testing.TB.
 type Demo struct {
 	East, West *flow.Cluster
 	closers    []func()
