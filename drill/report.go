@@ -1,7 +1,6 @@
 package drill
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -94,13 +93,11 @@ func ReadReport(dir string) (*Report, error) {
 		return nil, err
 	}
 	var r Report
-	d := json.NewDecoder(bytes.NewReader(raw))
-	d.DisallowUnknownFields()
-	if err := d.Decode(&r); err != nil {
+	if err := offsetmap.DecodeKind(raw, reportKind, &r); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	if r.APIVersion != offsetmap.APIVersion || r.Kind != reportKind || len(r.Legs) != 2 || slices.Contains(r.Legs, nil) {
-		return nil, fmt.Errorf("%s is not a %s of %s with two legs", path, reportKind, offsetmap.APIVersion)
+	if !slices.EqualFunc(r.Legs, []Way{There, Back}, func(l *Leg, w Way) bool { return l != nil && l.Way == w }) {
+		return nil, fmt.Errorf("%s: want the two legs %s and %s", path, There, Back)
 	}
 	return &r, nil
 }
