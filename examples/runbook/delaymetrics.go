@@ -2,16 +2,12 @@ package main
 
 import (
 	"context"
-	"fmt"
-	"net"
-	"net/http"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
+	dto "github.com/prometheus/client_model/go"
 
 	"github.com/flinkmm2/flinkmm2/delay"
 	"github.com/flinkmm2/flinkmm2/flow"
@@ -60,35 +56,28 @@ func (a *app) serveDelay(ctx context.Context, c flowChoice, f delayFlags) error 
 	}
 	var last atomic.Pointer[prometheus.Registry]
 	last.Store(delayMetrics(d, time.Now()))
-	mux := http.NewServeMux()
-	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
-		promhttp.HandlerFor(last.Load(), promhttp.HandlerOpts{}).ServeHTTP(w, r)
-	})
-	var listen net.ListenConfig
-	l, err := listen.Listen(ctx, "tcp", f.address)
+	at, stop, err := serveMetrics(ctx, f.address, func() ([]*dto.MetricFamily, error) { return last.Load().Gather() })
 	if err != nil {
-		return fmt.Errorf("--metrics-addr: %w", err)
+		return err
 	}
-	server := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 10 * time.Second, WriteTimeout: 30 * time.Second}
-	var serving sync.WaitGroup
-	serving.Go(func() { _ = server.Serve(l) }) // ends with Close
-	defer serving.Wait()
-	a.note("metrics: http://%s/metrics", l.Addr())
+	defer stop()
+	a.note("metrics: http://%s/metrics", at)
 	var told []flow.Unread
-	for ctx.Err() == nil {
+	for {
 		for _, u := range d.Unread {
 			if !slices.Contains(told, u) {
 				a.note("warning: not read: %s: %s", u.Name, u.Reason)
 			}
 		}
 		told = d.Unread
-		if flow.For(f.window)(ctx) != nil {
-			break
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(f.window):
 		}
 		if d, err = lookAtDelay(ctx, c, f.topics, d); err != nil {
 			d.Unread = []flow.Unread{{Name: a.file, Reason: err.Error()}}
 		}
 		last.Store(delayMetrics(d, time.Now()))
 	}
-	return server.Close()
 }

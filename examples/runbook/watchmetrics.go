@@ -3,15 +3,12 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
-	"net/http"
 	"strconv"
 	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/flinkmm2/flinkmm2"
@@ -210,23 +207,14 @@ func (m *watchMetrics) settle(ctx context.Context, within time.Duration) {
 	}
 }
 
-func (m *watchMetrics) handler() http.Handler {
-	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", promhttp.HandlerFor(prometheus.GathererFunc(m.gather), promhttp.HandlerOpts{}))
-	return mux
-}
-
 // serve serves the metrics, and looks at the stored offsets, until stop is called.
 func (m *watchMetrics) serve(ctx context.Context, address string, s *session, plan *offsetmap.Plan) (at net.Addr, stop func(), err error) {
-	var listen net.ListenConfig
-	l, err := listen.Listen(ctx, "tcp", address)
+	at, stopServing, err := serveMetrics(ctx, address, m.gather)
 	if err != nil {
-		return nil, nil, fmt.Errorf("--metrics-addr: %w", err)
+		return nil, nil, err
 	}
-	server := &http.Server{Handler: m.handler(), ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 10 * time.Second, WriteTimeout: 30 * time.Second}
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
-	running.Go(func() { _ = server.Serve(l) }) // ends with Shutdown
 	running.Go(func() {
 		tick := time.NewTicker(lookEvery)
 		defer tick.Stop()
@@ -239,13 +227,9 @@ func (m *watchMetrics) serve(ctx context.Context, address string, s *session, pl
 			}
 		}
 	})
-	return l.Addr(), func() {
+	return at, func() {
 		cancel()
-		answered, done := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
-		defer done()
-		if server.Shutdown(answered) != nil { // who reads slowly is cut off
-			_ = server.Close()
-		}
+		stopServing()
 		running.Wait()
 	}, nil
 }

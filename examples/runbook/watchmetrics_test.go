@@ -201,7 +201,7 @@ func TestPromtoolAcceptsTheMetrics(t *testing.T) {
 	m := newWatchMetrics(time.Now)
 	m.proof(proofOfMany(2))
 	out := httptest.NewRecorder()
-	m.handler().ServeHTTP(out, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/metrics", nil))
+	metricsHandler(m.gather).ServeHTTP(out, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/metrics", nil))
 	cmd := exec.CommandContext(t.Context(), "promtool", "check", "metrics")
 	cmd.Stdin = out.Body
 	if text, err := cmd.CombinedOutput(); err != nil || len(text) > 0 {
