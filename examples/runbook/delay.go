@@ -42,7 +42,8 @@ func (a *app) delayCommand() *cobra.Command {
 to tell idle, keeping-up, slow and stalled apart. Beside that it shows the age of the
 last copied heartbeat, and that of the target's newest timestamp with why it misleads.
 
-It ends with 3 when a topic is stalled, unknown, or later than --max.`,
+It ends with 3 when a topic is stalled, unknown or later than --max, or when the source
+has deleted offsets that are not known to be copied.`,
 		func(ctx context.Context, c flowChoice) error {
 			switch limited := cmd.Flags().Changed("max"); {
 			case f.window < 0 || f.most < 0:
@@ -80,17 +81,17 @@ func lookAtDelay(ctx context.Context, c flowChoice, topics []string, earlier del
 			continue
 		}
 		r, err := delay.Look(ctx, f, delay.Options{Topics: own})
-		if err == nil && len(r.Topics) == 0 {
-			err = errors.New("it copies no topic")
+		if err == nil && len(own) == 0 && !slices.ContainsFunc(r.Topics, func(t delay.Topic) bool { return !flow.IsHeartbeats(t.Topic) }) {
+			err = errNoTopic
 		}
 		if err != nil {
 			d.Unread = append(d.Unread, flow.Unread{Name: f.Name, Reason: f.Config.Scrub(err.Error())})
 			continue
 		}
-		for _, was := range earlier.Flows {
-			if was.flowName == nameOfFlow(f) {
-				r = r.Since(was.Delay)
-			}
+		if i := slices.IndexFunc(earlier.Flows, func(was flowDelay) bool { return was.flowName == nameOfFlow(f) }); i >= 0 {
+			r = r.Since(earlier.Flows[i].Delay)
+		} else if len(earlier.Unread) > 0 {
+			r = r.Since(delay.Report{}) // a stall is not ruled out
 		}
 		d.Flows = append(d.Flows, flowDelay{nameOfFlow(f), r})
 	}
@@ -116,9 +117,12 @@ func (a *app) showDelay(ctx context.Context, c flowChoice, f delayFlags) error {
 	}
 	for _, one := range d.Flows {
 		for _, t := range one.Delay.Topics {
+			if slices.ContainsFunc(t.Partitions, func(p delay.Partition) bool { return p.Expired > 0 }) {
+				wrong = append(wrong, t.Topic+" may have lost records")
+			}
 			if t.State == delay.Stalled || t.State == delay.Unknown {
 				wrong = append(wrong, fmt.Sprintf("%s is %s", t.Topic, t.State))
-			} else if f.most >= 0 && t.Backlog > 0 && (t.Seconds == nil || *t.Seconds >= f.most.Seconds()) {
+			} else if f.most >= 0 && t.Waits() && (t.Seconds == nil || *t.Seconds >= f.most.Seconds()) {
 				wrong = append(wrong, fmt.Sprintf("%s is not within %s", t.Topic, f.most))
 			}
 		}

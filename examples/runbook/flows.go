@@ -27,6 +27,9 @@ It only reads, and works for any MirrorMaker 2. -f names a migration file, or th
 
 docs/running-flows.md has all fields.`
 
+// errNoTopic keeps a mistyped filter from passing: heartbeats are copied whatever it says.
+var errNoTopic = errors.New("it copies no topic that can be seen, heartbeats aside: check its topics and your rights, or leave it out with --without")
+
 // flowChoice is the clusters and workers of -f, less the connectors of --without.
 type flowChoice struct {
 	*flowSources
@@ -37,7 +40,7 @@ type flowChoice struct {
 func (a *app) flowsCommand(name, short, long string, do func(context.Context, flowChoice) error) *cobra.Command {
 	var without []string
 	cmd := a.step(name, short, long+flowsHelp, "", func(ctx context.Context) error {
-		s, err := a.openFlows()
+		s, err := a.openFlows(a.file)
 		if err != nil {
 			return err
 		}
@@ -86,6 +89,9 @@ func (c flowChoice) find(ctx context.Context) (flow.Set, error) {
 	}
 	whole := len(set.Unread) == 0
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(c.without))) {
+		if n := len(slices.DeleteFunc(slices.Clone(set.Connectors), func(c flow.Connector) bool { return c.Name != name })); n > 1 {
+			return set, usagef("--without %s: %d connectors have that name: take the workers or the config of one out of the file instead", name, n)
+		}
 		if !set.Remove(name) && whole {
 			return set, usagef("--without %s: there is no such connector", name)
 		}

@@ -4,24 +4,29 @@ import (
 	"bytes"
 	"context"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sr"
 	"github.com/twmb/franz-go/pkg/sr/srfake"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/delay"
 	"github.com/flinkmm2/flinkmm2/internal/flowstage"
+	"github.com/flinkmm2/flinkmm2/internal/schematest"
 )
 
 // flowsStory is a MirrorMaker 2 that no migration has made, and a flows.yaml for it.
@@ -37,7 +42,7 @@ func newFlowsStory(t *testing.T) *flowsStory {
 	t.Parallel()
 	s := &flowsStory{T: t, dir: t.TempDir(), east: flowstage.Embedded(t, "east", "orders"), west: flowstage.Embedded(t, "west")}
 	var err error
-	s.worker, err = connecttest.NewWorker(t.Context(), s.west.Addresses[:1])
+	s.worker, err = connecttest.NewWorker(t.Context(), s.west.Addresses[:1], connecttest.WithOffsetFlushInterval(100*time.Millisecond))
 	flowstage.Must(t, err)
 	t.Cleanup(s.worker.Close)
 	connect, err := connectrest.New(s.worker.URL)
@@ -65,8 +70,12 @@ func (s *flowsStory) args(command string) []string {
 
 func (s *flowsStory) want(command string, status int, texts ...string) {
 	s.Helper()
-	var out bytes.Buffer
-	got := run(s.Context(), s.args(command), &out, &out)
+	var out, errs bytes.Buffer
+	got := run(s.Context(), s.args(command), &out, &errs)
+	if strings.HasSuffix(command, "-o json") {
+		flowstage.Must(s, schematest.Check(flowsSchema(s.T), out.Bytes()))
+	}
+	out.Write(errs.Bytes())
 	s.Logf("$ runbook %s\n%s", command, &out)
 	words := strings.Join(strings.Fields(out.String()), " ")
 	if got != status || strings.Contains(words, "hunter2") || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(words, text) }) {
@@ -90,9 +99,19 @@ func TestFlowsDelayAndDiagnosis(t *testing.T) {
 	s.want("delay --window 0s --max 1h", 0)
 	s.want("delay --window 1ms", 3, "orders is stalled")
 	s.want("diagnose --window 1ms", 3, "found stalled", "the connector is RUNNING")
+	s.want("diagnose --window 1ms -o json", 3, `"kind": "Diagnosis"`)
+	_, err := s.east.Admin.DeleteRecords(t.Context(), kadm.OffsetsList{{Topic: "orders", At: 2}}.Offsets())
+	flowstage.Must(t, err)
+	flowstage.Eventually(t, func() error { // once the worker has stored its offset
+		if run(t.Context(), s.args("delay --window 0s"), io.Discard, io.Discard) == 0 {
+			return errors.New("an expired record passes")
+		}
+		return nil
+	})
+	s.want("delay --window 0s", 3, "orders may have lost records")
 	s.file = strings.Replace(s.file, "  east:", "  #", 1)
 	s.want("diagnose --window 1ms", 3, "unknown stalled", "add that cluster")
-	s.want("delay", 3, "east-to-west was not read")
+	s.want("delay -o json", 3, "east-to-west was not read")
 }
 
 func TestFlowsDelayAsMetrics(t *testing.T) {
@@ -143,6 +162,7 @@ func TestFlowsLoopOfAPlannedDriver(t *testing.T) {
 	s.want("loops", 3, "inside:9092 is none of the clusters")
 	s.file = strings.Replace(s.file, "east: {", `east: {addresses: ["inside:9092"], `, 1)
 	s.want("loops", 3, "east/orders -> west/orders -> east/orders")
+	s.want("loops -o json", 3, `"check": "loop/cycle"`)
 	s.want("loops --without east-to-west", 0, "no findings")
 	s.want("delay --window 0s --without east-to-west", 0, "flow west->east", "orders caught-up")
 	s.file += "\ncopiers: [{name: job, from: east, to: west, topics: {orders: orders}}]"
@@ -168,9 +188,16 @@ func TestFlowsSchemasBehindTLSAndAPassword(t *testing.T) {
 	}
 	s.put("password", "hunter2\n")
 	s.want("schemas", 3, "orders different 1 1 1", "value of orders-0:0, id 1")
+	s.want("schemas -o json", 3, `"verdict": "different"`)
 	s.want("schemas --only key", 0, "orders not-framed")
 	s.put("password", "hunter22")
 	s.want("schemas", 3, "orders unknown", "status 401")
+
+	_, err := s.east.Admin.DeleteTopic(t.Context(), "orders")
+	flowstage.Must(t, err)
+	s.east.Create(t, "heartbeats")
+	s.want("schemas", 3, "it copies no topic")
+	s.want("delay --window 0s", 3, "it copies no topic")
 }
 
 func TestFlowsWrongInput(t *testing.T) {
@@ -187,6 +214,28 @@ func TestFlowsWrongInput(t *testing.T) {
 	} {
 		s.file = file
 		s.want("loops", 2, text)
+	}
+}
+
+func TestFlowsOfOneNameAreNotLeftOutTogether(t *testing.T) {
+	s := newFlowsStory(t)
+	s.file = strings.Replace(s.file, "workers: [", fmt.Sprintf("workers: [{urls: [%q]}, ", s.worker.URL), 1)
+	s.want("loops --without east-to-west", 2, "2 connectors have that name")
+}
+
+func flowsSchema(t *testing.T) []byte {
+	raw, err := os.ReadFile("../../schema/flows.json")
+	flowstage.Must(t, err)
+	return raw
+}
+
+func TestFlowsDocumentsHaveTheMembersOfTheirSchema(t *testing.T) {
+	s := schematest.New(t, flowsSchema(t))
+	for kind, document := range map[string]any{"Delay": delayDocument{}, "Loops": loopsDocument{}, "Schemas": schemasDocument{}, "Diagnosis": diagnosisDocument{}} {
+		s.SameMembers(t, kind, reflect.TypeOf(document), s.Def(kind))
+	}
+	if got := fmt.Sprint(s.Def("state")["enum"]); got != fmt.Sprint(delay.States()) {
+		t.Errorf("the schema has the states %s", got)
 	}
 }
 

@@ -105,8 +105,8 @@ func readFlows(path string) (flowsFile, error) {
 }
 
 // openFlows checks the whole file and makes clients, which have not connected yet.
-func (a *app) openFlows() (*flowSources, error) {
-	f, err := readFlows(a.file)
+func (a *app) openFlows(path string) (*flowSources, error) {
+	f, err := readFlows(path)
 	if err != nil {
 		return nil, err
 	}
@@ -148,7 +148,7 @@ func (a *app) openFlows() (*flowSources, error) {
 	}
 	if len(p) > 0 {
 		s.close()
-		return nil, notRead(a.file, errors.Join(p...))
+		return nil, notRead(path, errors.Join(p...))
 	}
 	return s, nil
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -57,9 +58,6 @@ func (a *app) compareSchemas(ctx context.Context, c flowChoice, o schemaids.Opti
 	}
 	d := schemasDocument{flowsDocument{offsetmap.APIVersion, "Schemas", set.Unread}, []flowSchemas{}}
 	var wrong []string
-	for _, u := range set.Unread {
-		wrong = append(wrong, u.Name+" (not read)")
-	}
 	for _, f := range set.Flows {
 		var ok bool
 		if o.Topics, ok = chosen[f]; !ok {
@@ -69,12 +67,18 @@ func (a *app) compareSchemas(ctx context.Context, c flowChoice, o schemaids.Opti
 		if err != nil {
 			return err
 		}
+		if len(o.Topics) == 0 && !slices.ContainsFunc(topics, func(t schemaids.Topic) bool { return !flow.IsHeartbeats(t.Topic) }) {
+			d.Unread = append(d.Unread, flow.Unread{Name: f.Name, Reason: errNoTopic.Error()})
+		}
 		d.Flows = append(d.Flows, flowSchemas{nameOfFlow(f), topics})
 		for _, t := range topics {
 			if !t.Verdict.OK() {
 				wrong = append(wrong, fmt.Sprintf("%s (%s)", t.Topic, t.Verdict))
 			}
 		}
+	}
+	for _, u := range d.Unread {
+		wrong = append(wrong, u.Name+" (not read)")
 	}
 	if err := a.printValue(d, d.table); err != nil || len(wrong) == 0 {
 		return err

@@ -111,7 +111,7 @@ func (s Schema) problem(place string, node, v any) string {
 			if !ok {
 				types = []any{want}
 			}
-			bad = !slices.Contains(types, any(TypeOf(v)))
+			bad = !slices.Contains(types, any(TypeOf(v))) && (TypeOf(v) != "integer" || !slices.Contains(types, "number"))
 		case "const":
 			bad = v != want
 		case "enum":

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -22,6 +23,7 @@ var leaves = map[reflect.Type]string{
 	reflect.TypeFor[offsetmap.SourceOffset]():    "integer",
 	reflect.TypeFor[offsetmap.TopicID]():         "string",
 	reflect.TypeFor[offsetmap.Time]():            "string",
+	reflect.TypeFor[time.Time]():                 "string",
 	reflect.TypeFor[offsetmap.Marker]():          "string",
 	reflect.TypeFor[offsetmap.AssignmentState](): "string",
 	reflect.TypeFor[json.RawMessage]():           "object", // of a connector's own making
@@ -44,6 +46,7 @@ var written = map[reflect.Type]reflect.Type{
 
 var kinds = map[reflect.Kind]string{
 	reflect.String: "string", reflect.Bool: "boolean", reflect.Int: "integer", reflect.Int16: "integer", reflect.Int32: "integer", reflect.Int64: "integer",
+	reflect.Float64: "number",
 }
 
 // SameMembers walks a type and a node of a schema at once: each has the members
