@@ -29,7 +29,7 @@ var imports = map[string]struct {
 	"flinkstate/flinkrest":    {ours: []string{"offsetmap", "internal/restapi"}, modules: []string{"github.com/hashicorp/go-retryablehttp"}},
 	"connectrest":             {ours: []string{"offsetmap", "internal/restapi"}, modules: []string{"github.com/hashicorp/go-retryablehttp"}},
 	"connectrest/connecttest": {ours: []string{"connectrest", "offsetmap", "internal/mirrordef"}, modules: []string{"github.com/twmb/franz-go"}},
-	"drill":                   {ours: []string{"", "offsetmap", "translate", "connectrest", "flinkstate", "predecessor", "preflight", "internal/fresh", "internal/localfs", "internal/proof"}, modules: []string{"github.com/twmb/franz-go"}},
+	"drill":                   {ours: []string{"", "offsetmap", "translate", "flow", "loops", "connectrest", "flinkstate", "predecessor", "preflight", "internal/fresh", "internal/localfs", "internal/proof"}, modules: []string{"github.com/twmb/franz-go"}},
 	"mm2record":               {ours: []string{"offsetmap"}},
 	"translate":               {ours: []string{"offsetmap", "mm2record", "connectrest", "flinkstate", "preflight", "internal/fresh", "internal/proof"}, modules: []string{"github.com/twmb/franz-go"}},
 	"internal/restapi":        {ours: []string{"offsetmap"}},

@@ -68,7 +68,9 @@ func (r *run) request(s *side) flinkmm2.PlanRequest {
 	a := s.Attestations
 	a.FlinkStopped, a.SinkGuarantee, a.Checkpointing, a.Confirm.FlinkVersions, a.Confirm.SinkEvidence = nil, nil, nil, nil, nil
 	a.PredecessorStopped = offsetmap.Attest(true, "drill", "the opposite connector is seen STOPPED before this one starts")
-	accepted := slices.DeleteFunc(slices.Concat(s.Acceptances, r.consent.Acceptances), func(a offsetmap.Acceptance) bool { return hasPrefix(a.Check, "drill/", "translate/") })
+	accepted := slices.DeleteFunc(slices.Concat(s.Acceptances, r.consent.Acceptances), func(a offsetmap.Acceptance) bool {
+		return hasPrefix(a.Check, "drill/", "translate/") || ofLoops(a.Check)
+	})
 	if s.flow.SyncsTopic != "" {
 		accepted = append(accepted, offsetmap.Acceptance{Check: "config/offset-syncs", Scope: "emit.offset-syncs.enabled", By: "drill", Reason: "groups are translated by offset syncs"})
 	}
@@ -119,9 +121,12 @@ func (r *run) ready(ctx context.Context) (string, error) {
 	}
 	err := errors.Join(r.obstacles(ctx, r.from, r.to, source), r.obstacles(ctx, r.to, r.from, target))
 	if err == nil {
+		err = r.expectNoLoop(ctx, r.from, r.to)
+	}
+	if err == nil {
 		r.leg.From, err = r.proofStart(ctx, source, target)
 	}
-	return fmt.Sprintf("%s runs, %s does not, and preflight has no lasting objection to either", r.from.Connector, r.to.Connector), err
+	return fmt.Sprintf("%s runs, %s does not, preflight has no lasting objection to either, and neither closes a loop", r.from.Connector, r.to.Connector), err
 }
 
 func (r *run) copyStopped(ctx context.Context) (string, error) {
@@ -177,6 +182,9 @@ func (r *run) copyReversed(ctx context.Context) (string, error) {
 		if err := r.settleLateWrites(ctx); err != nil {
 			return "", err
 		}
+		if err := r.expectNoLoop(ctx, r.to); err != nil {
+			return "", err
+		}
 		if !r.approved() {
 			return "", r.planReverse(ctx, m)
 		}
@@ -198,7 +206,7 @@ func (r *run) start(ctx context.Context, m *flinkmm2.Migration) (string, error) 
 		}
 		r.leg.AppliedBy = r.consent.By
 		// Apply may have waited long.
-		if err := errors.Join(r.save(), r.expectStopped(ctx, r.from), r.settleLateWrites(ctx)); err != nil {
+		if err := errors.Join(r.save(), r.expectStopped(ctx, r.from), r.settleLateWrites(ctx), r.expectNoLoop(ctx, r.to)); err != nil {
 			return "", err
 		}
 	}

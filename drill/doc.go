@@ -12,6 +12,7 @@
 // Each leg has the same gates:
 //
 //  1. [Ready]: one connector runs, the opposite one does not, and both could be planned.
+//     Neither makes a loop or a clash with other flows, which the last gate checks again.
 //  2. [WritesStopped]: the ends stand still over a window, and no transaction is open.
 //  3. [Copied]: the other side has the records up to those ends, compared one by one.
 //  4. [GroupsTranslated]: an approved translation plan is applied and read back.

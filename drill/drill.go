@@ -14,6 +14,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2"
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/flow"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/translate"
@@ -52,6 +53,9 @@ type Config struct {
 	Dir string
 	// Recording is the latest one of the primary, if any. Its syncs shorten the proof.
 	Recording *translate.Recording
+	// Flows reads afresh what copies beyond the workers of the two sites: third clusters,
+	// other workers, Flink jobs. By default only those workers are searched for loops.
+	Flows func(context.Context) (flow.Set, error)
 	// Window is for how long ends must stand still. By default, 10 seconds.
 	Window time.Duration
 	// Within bounds each wait for the copy or for a connector. By default, 10 minutes.
@@ -116,20 +120,20 @@ func newSide(name string, s Site, topics []string) (*side, error) {
 	if len(s.Client) == 0 || s.Connect == nil || s.Connector == "" {
 		return nil, fmt.Errorf("the %s needs client options, a Connect client and a connector", name)
 	}
-	flow, err := translate.FlowOf(s.Config, topics...)
+	copied, err := translate.FlowOf(s.Config, topics...)
 	if err != nil {
 		return nil, fmt.Errorf("connector %s: %w", s.Connector, err)
 	}
 	for _, topic := range topics {
-		if flow.Topics[topic] != topic {
-			return nil, fmt.Errorf("connector %s copies %s to %s: a drill needs the same names on both sides (IdentityReplicationPolicy)", s.Connector, topic, flow.Topics[topic])
+		if copied.Topics[topic] != topic {
+			return nil, fmt.Errorf("connector %s copies %s to %s: a drill needs the same names on both sides (IdentityReplicationPolicy)", s.Connector, topic, copied.Topics[topic])
 		}
 	}
 	client, err := kgo.NewClient(s.Client...)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	return &side{s, name, flow, client, kadm.NewClient(client)}, nil
+	return &side{s, name, copied, client, kadm.NewClient(client)}, nil
 }
 
 // Close closes the drill's clients.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/loops"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -26,7 +27,11 @@ func block(check string, how offsetmap.Acceptable, scope, format string, args ..
 
 // judge returns what blocks, and keeps for the report what was accepted.
 func (r *run) judge(findings ...offsetmap.Finding) error {
-	findings = offsetmap.Accept(findings, r.consent.Acceptances)
+	return r.judgeBy(r.consent.Acceptances, findings)
+}
+
+func (r *run) judgeBy(accepted []offsetmap.Acceptance, findings []offsetmap.Finding) error {
+	findings = offsetmap.Accept(findings, accepted)
 	r.keepAccepted(findings)
 	err := offsetmap.Blocked(findings)
 	if b, ok := errors.AsType[*offsetmap.BlockedError](err); ok {
@@ -41,13 +46,18 @@ func (r *run) judge(findings ...offsetmap.Finding) error {
 			checkReading:     "Stop the group's consumers on " + from + ".",
 			checkNotSwitched: "Start the consumers, and the producers, on " + to + ". Accept the finding for a group that stays idle.",
 		}
+		for _, f := range b.Findings {
+			if ofLoops(f.Check) {
+				b.Remedies[f.Check] = loops.Remedy(f.Check) + " Accept the finding only if those flows have nothing to do with the drill's topics."
+			}
+		}
 	}
 	return err
 }
 
 func (r *run) keepAccepted(findings []offsetmap.Finding) {
 	for _, f := range findings {
-		if f.Accepted != nil {
+		if f.Accepted != nil && !slices.ContainsFunc(r.accepted, func(o offsetmap.Finding) bool { return f.Compare(o) == 0 }) {
 			r.accepted = append(r.accepted, f)
 		}
 	}

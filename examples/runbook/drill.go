@@ -21,6 +21,7 @@ const drillHelp = `drill switches topics and consumer groups from the source (th
 you must do and exits with 3. Run it again and it goes on.
 
   ready               one connector runs, the opposite one does not, both pass preflight
+                      and neither makes a loop or a clash with other flows
   writes-stopped      the ends stand still, no transaction is open
   copied              the other side has the records, compared one by one
   groups-translated   the translation plan is approved, applied and read back
@@ -35,10 +36,10 @@ positions may be left out. Report, plans and journals are kept in state.dir/dril
 const drillFolder = "drill"
 
 type drillFlags struct {
-	reverse, digest string
-	back, dryRun    bool
-	accept          acceptFlags
-	config          drill.Config
+	reverse, flows, digest string
+	back, dryRun           bool
+	accept                 acceptFlags
+	config                 drill.Config
 }
 
 func (a *app) drillCommand() *cobra.Command {
@@ -47,6 +48,7 @@ func (a *app) drillCommand() *cobra.Command {
 		func(ctx context.Context) error { return a.drill(ctx, &o) })
 	f := cmd.Flags()
 	f.StringVar(&o.reverse, "reverse", "", "the migration `FILE` of the opposite connector (required)")
+	f.StringVar(&o.flows, "flows", "", "a flows `FILE` with other clusters, workers and jobs that could close a loop")
 	f.BoolVar(&o.back, "back", false, "switch back to the primary")
 	f.BoolVar(&o.dryRun, "dry-run", false, "rehearse with shadow groups while the applications run")
 	f.StringVar(&o.digest, "digest", "", "approve the plan that the last run has shown")
@@ -86,6 +88,14 @@ func (a *app) drill(ctx context.Context, o *drillFlags) error {
 	}
 	if err != nil {
 		return err
+	}
+	if o.flows != "" {
+		sources, err := a.openFlows(o.flows)
+		if err != nil {
+			return err
+		}
+		defer sources.close()
+		o.config.Flows = flowChoice{flowSources: sources}.find
 	}
 	d, err := a.openDrill(ctx, o)
 	if err != nil {
@@ -155,6 +165,9 @@ func (a *app) drillSite(ctx context.Context, file string, site *drill.Site) (*mi
 // again is the command that goes on, without the approval and the acceptances of this run.
 func (o *drillFlags) again() []string {
 	args := []string{"drill", "--reverse", o.reverse}
+	if o.flows != "" {
+		args = append(args, "--flows", o.flows)
+	}
 	for _, group := range o.config.Groups {
 		args = append(args, "--group", group)
 	}

@@ -1,0 +1,110 @@
+package drill
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/flow"
+	"github.com/flinkmm2/flinkmm2/loops"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+func ofLoops(check string) bool { return hasPrefix(check, "loop/", "clash/") }
+
+// expectNoLoop asks package loops what would happen if the connector of each side ran
+// instead of the opposite one. Preflight sees only the neighbors on a connector's own workers.
+func (r *run) expectNoLoop(ctx context.Context, sides ...*side) error {
+	var findings []offsetmap.Finding
+	for _, s := range sides {
+		set, err := r.flowsWith(ctx, s)
+		if err != nil {
+			return fmt.Errorf("the flows beside %s: %w", s.Connector, err)
+		}
+		findings = append(findings, loops.Check(ctx, set)...)
+	}
+	// What a gate has accepted stays so, or it would block again after the outage has begun.
+	accepted := slices.Concat(r.consent.Acceptances, r.from.Acceptances, r.to.Acceptances)
+	for _, leg := range r.report.Legs {
+		for _, p := range leg.Passed {
+			for _, f := range p.Accepted {
+				if f.Accepted != nil {
+					accepted = append(accepted, *f.Accepted)
+				}
+			}
+		}
+	}
+	slices.SortFunc(findings, offsetmap.Finding.Compare)
+	return r.judgeBy(accepted, slices.Compact(findings))
+}
+
+// flowsWith is all that copies once the connector of a side runs and the opposite one does not.
+func (r *run) flowsWith(ctx context.Context, runs *side) (flow.Set, error) {
+	all, err := r.allFlows(ctx)
+	if err != nil {
+		return flow.Set{}, err
+	}
+	set := flow.Set{Clusters: all.Clusters, Copiers: all.Copiers}
+	own := slices.DeleteFunc(slices.Clone(all.Connectors), func(c flow.Connector) bool { return !r.from.owns(c) && !r.to.owns(c) })
+	copies := func(c flow.Connector) bool {
+		return !c.Held() && !slices.ContainsFunc(own, func(o flow.Connector) bool { return same(c, o) })
+	}
+	for _, f := range all.Flows {
+		if copies(f.Connector) && !slices.ContainsFunc(set.Flows, func(o *flow.Flow) bool { return same(f.Connector, o.Connector) }) {
+			set.Flows = append(set.Flows, f)
+		}
+	}
+	for _, u := range all.Unread {
+		named := slices.DeleteFunc(slices.Clone(all.Connectors), func(c flow.Connector) bool { return c.Name != u.Name })
+		if len(named) == 0 || slices.ContainsFunc(named, copies) {
+			set.Unread = append(set.Unread, u)
+		}
+	}
+	plugins, err := runs.Connect.Plugins(ctx)
+	if err != nil {
+		return flow.Set{}, err
+	}
+	version, err := preflight.Facts{Plugins: offsetmap.Known(plugins)}.MirrorVersion()
+	if err != nil {
+		return flow.Set{}, err
+	}
+	set.Add(flow.Connector{Name: runs.Connector, Config: runs.Config, Version: version})
+	return set, nil
+}
+
+// allFlows may hold a connector several times: the same workers can be named more than once.
+func (r *run) allFlows(ctx context.Context) (all flow.Set, err error) {
+	if r.cfg.Flows != nil {
+		if all, err = r.cfg.Flows(ctx); err != nil {
+			return all, err
+		}
+	}
+	for _, pair := range [][2]*side{{r.from, r.to}, {r.to, r.from}} {
+		s, other := pair[0], pair[1]
+		c, err := flow.NewCluster(ctx, s.name, s.client)
+		if err != nil {
+			return all, err
+		}
+		// What the workers call the cluster. Whether they are right is for preflight to judge.
+		for _, list := range []string{s.Config["source.cluster.bootstrap.servers"], other.Config["target.cluster.bootstrap.servers"], other.Config["producer.override.bootstrap.servers"]} {
+			c.Addresses = append(c.Addresses, strings.Fields(strings.ReplaceAll(list, ",", " "))...)
+		}
+		all.Clusters = append(all.Clusters, c)
+	}
+	for _, s := range []*side{r.from, r.to} {
+		if err := all.AddConnect(ctx, s.Connect); err != nil {
+			return all, err
+		}
+	}
+	return all, nil
+}
+
+func (s *side) owns(c flow.Connector) bool { return c.Connect == s.Connect && c.Name == s.Connector }
+
+// same tells one connector that was read twice from its twin on other workers.
+func same(a, b flow.Connector) bool {
+	return a.Name == b.Name && a.Status.Connector == b.Status.Connector && maps.Equal(a.Config, b.Config)
+}
