@@ -146,7 +146,7 @@ func afterRestart(f acceptanceFacts, j *judgement) {
 		return
 	case !f.whole(p, j):
 		return
-	case p.Outcome != outcomeProven:
+	case !p.showsEveryRecord():
 		j.denies("the proof of %s, after the restart, ended with %s", p.CreatedAt, p.Outcome)
 		return
 	}

@@ -20,7 +20,8 @@ type Proof struct {
 	Plan       string         `json:"plan"` // digest
 	Connector  string         `json:"connector"`
 	// Outcome is "proven", "failed", "not-proven", "no-progress",
-	// "progress-without-records", "nothing-to-copy" or "too-many-repeated".
+	// "progress-without-records", "nothing-to-copy", "too-many-repeated" or, from
+	// AfterRestart, "restart-not-proven".
 	Outcome string `json:"outcome"`
 	// Until is how far the watch was to go.
 	Until Until `json:"until"`
@@ -53,6 +54,9 @@ type Bearable struct {
 // outcomeTooManyRepeated is of a proof that shows everything, and more repeated
 // records than are attested as bearable.
 const outcomeTooManyRepeated = "too-many-repeated"
+
+// outcomeRestartNotProven is of a proof that shows every record, and not the restart.
+const outcomeRestartNotProven = "restart-not-proven"
 
 // ProofCounts counts records.
 type ProofCounts struct {
@@ -112,6 +116,11 @@ func (p *Proof) Err() error {
 	switch proof.Outcome(p.Outcome) {
 	case outcomeTooManyRepeated:
 		return p.tooManyRepeated()
+	case outcomeRestartNotProven:
+		if p.Restart == nil {
+			return ErrNotProven
+		}
+		return fmt.Errorf("%w:\n  %s", ErrNotProven, strings.Join(p.Restart.Open, "\n  "))
 	case proof.Proven:
 		return nil
 	case proof.Failed:
@@ -182,9 +191,13 @@ func (p *Proof) hold(plan *offsetmap.Plan) {
 		return
 	}
 	p.Bearable = &Bearable{MaxDuplicates: most.Value, By: most.By}
-	if p.Outcome == string(proof.Proven) && p.Repeated > most.Value {
+	if p.showsEveryRecord() && p.Repeated > most.Value {
 		p.Outcome = outcomeTooManyRepeated
 	}
+}
+
+func (p *Proof) showsEveryRecord() bool {
+	return p.Outcome == outcomeProven || p.Outcome == outcomeRestartNotProven
 }
 
 func countsOf(c proof.Counts) ProofCounts {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -156,7 +155,8 @@ func (m *Migration) afterRestart(ctx context.Context, plan *offsetmap.Plan, mark
 	case err != nil:
 		return p, fmt.Errorf("after restart: %w", err)
 	case len(lacks) > 0:
-		return p, fmt.Errorf("after restart: %w:\n  %s", ErrNotProven, strings.Join(lacks, "\n  "))
+		p.Outcome = outcomeRestartNotProven
+		return p, fmt.Errorf("after restart: %w", p.Err())
 	}
 	return p, nil
 }

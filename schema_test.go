@@ -60,7 +60,7 @@ func TestSchemasListTheConstants(t *testing.T) {
 			flinkmm2.StageRunning, flinkmm2.StageProven, flinkmm2.StageOvertaken, flinkmm2.StageStopped, flinkmm2.StageCarried, flinkmm2.StageHalted, flinkmm2.StageRollingBack, flinkmm2.StageRolledBack,
 			flinkmm2.StageHandedBack, flinkmm2.StageSpent, flinkmm2.StageAstray, flinkmm2.StageUnknown)},
 		"state of a point": {member(lists.Def("point"), "state"), texts(flinkmm2.Shown, flinkmm2.Attested, flinkmm2.NotProven)},
-		"outcome":          {proofs.Def("outcome"), texts(proof.Proven, proof.Failed, proof.NotProven, proof.NoProgress, proof.NothingToCopy, proof.ProgressWithoutRecords, "too-many-repeated")},
+		"outcome":          {proofs.Def("outcome"), texts(proof.Proven, proof.Failed, proof.NotProven, proof.NoProgress, proof.NothingToCopy, proof.ProgressWithoutRecords, "too-many-repeated", "restart-not-proven")},
 		"outcome of a partition": {member(proofs.Def("partitionProof"), "outcome"), texts(
 			proof.PartitionProven, proof.PartitionFailed, proof.PartitionNothingToCopy, proof.PartitionPending,
 			proof.PartitionUnread, proof.PartitionUnprovable, proof.PartitionHidden, proof.PartitionWaiting, proof.PartitionWithoutRecords)},
