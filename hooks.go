@@ -2,6 +2,7 @@ package flinkmm2
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -47,7 +48,8 @@ type StepResult struct {
 }
 
 // Outcome is [ExitStatus] of Err as a word, fit for the label of a metric: done, failed,
-// blocked, moved, unknown, no-progress, proof-failed or not-proven.
+// blocked, moved, unknown, no-progress, proof-failed or not-proven. Two causes of ExitMoved
+// say nothing about the clusters, and have their own words: not-approved and locked.
 func (r StepResult) Outcome() string {
 	switch ExitStatus(r.Err) {
 	case 0:
@@ -55,6 +57,12 @@ func (r StepResult) Outcome() string {
 	case ExitBlocked:
 		return "blocked"
 	case ExitMoved:
+		if errors.Is(r.Err, ErrApproval) {
+			return "not-approved"
+		}
+		if errors.Is(r.Err, ErrLocked) {
+			return "locked"
+		}
 		return "moved"
 	case ExitUnknown:
 		return "unknown"

@@ -52,18 +52,22 @@ func TestAnObserverSeesStepsEntriesAndProofs(t *testing.T) {
 	w.must(err)
 	w.plan = plan
 	w.apply()
+	w.steps.Start(ctx, w.plan, flinkmm2.Approval{Digest: "sha256:other", By: "li"})
 	w.start()
 	w.steps.Watch(ctx, w.plan, flinkmm2.WatchOptions{Within: time.Minute})
 	w.apply()
 	w.steps.Verify(ctx, nil)
 	w.steps.Follow(ctx, w.plan, flinkmm2.FollowOptions{For: time.Hour, Round: func(*flinkmm2.Proof, error) error { return errors.New("enough") }})
 
-	want := []string{"create failed", "preflight blocked", "create done", "plan done", "apply done", "start done", "watch done", "apply moved", "verify moved", "follow failed"}
+	want := []string{"create failed", "preflight blocked", "create done", "plan done", "apply done", "start not-approved", "start done", "watch done", "apply moved", "verify moved", "follow failed"}
 	if diff := cmp.Diff(want, o.steps); diff != "" {
 		t.Errorf("steps (-want +got):\n%s", diff)
 	}
 	if diff := cmp.Diff([]string{"watch 30", "follow 30"}, o.proofs); diff != "" {
 		t.Errorf("proofs (-want +got):\n%s", diff)
+	}
+	if got := (flinkmm2.StepResult{Err: flinkmm2.ErrLocked}).Outcome(); got != "locked" {
+		t.Errorf("a lock that another holds: %s", got)
 	}
 	if o.plans["start"] != w.plan.Digest || o.plans["create"] != "" {
 		t.Errorf("plans: %v", o.plans)
