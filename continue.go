@@ -26,7 +26,8 @@ import (
 //   - the target's ends are where they were when Widen or Rollback noted them while the connector
 //     stood still (continue/target-moved), or the plan accepts that others write there;
 //   - Flink, where WithFlink gives somebody to ask, says that no job of the old one's name
-//     runs. One that runs for other topics is accepted by its name.
+//     runs. One that runs for other topics is accepted by its name;
+//   - a predecessor does not run, and has the plan's positions (continue/predecessor-moved).
 //
 // It returns as Start does: behind the resume, config and offsets are held to those of the
 // last look, and what somebody wrote in between is refused as start/overtaken. The proof of

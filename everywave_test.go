@@ -108,3 +108,33 @@ func TestEveryCheckOfALaterWaveFiresAndPasses(t *testing.T) {
 		return err
 	}}})
 }
+
+func TestAWaveDoesNotGoOnBehindAPredecessorThatMoved(t *testing.T) {
+	t.Parallel()
+	w, ctx := prepared(t), t.Context()
+	with := func(topics string, c int64) *flinkmm2.Migration {
+		w.changes = map[string]string{"topics": topics}
+		w.options = append(w.options, flinkmm2.WithPredecessor(givenAt(c, 32)))
+		return w.migration(w.source.admin)
+	}
+	w.steps = with("orders", 20)
+	_, err := w.steps.Create(ctx)
+	w.must(err)
+	w.plan, err = w.steps.MakePlan(ctx, withoutFlink())
+	w.must(err)
+	w.applyAndStart("li")
+	w.copied("orders", 50)
+	var o flinkmm2.WidenOptions
+	for _, topics := range []string{"orders,pay", "orders"} {
+		_, err = with(topics, 20).Widen(ctx, w.plan, o)
+		w.must(err)
+	}
+	firesThenPasses(t, []fault{
+		{"continue/predecessor-moved", func() { w.steps = with("orders", 25) }, func() {
+			o.Acceptances = append(o.Acceptances, accept("continue/predecessor-moved", "orders"))
+		}, func() error {
+			_, err := w.steps.Continue(ctx, w.plan, flinkmm2.Approval{Digest: w.plan.Digest, By: "li"}, o)
+			return err
+		}},
+	})
+}

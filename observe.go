@@ -143,19 +143,32 @@ func (o *observer) lookAtEarlier() bool {
 
 // flink is what Flink, or the predecessor, says against the goal. Where Flink is handed a boundary, or a wave
 // goes on, its old job may be long forgotten: that it runs is all that counts, and for a
-// wave whether that is known.
+// wave what againstAWave keeps.
 func (o *observer) flink() []offsetmap.Finding {
 	found := o.facts.AgainstPlan(o.plan)
 	switch {
 	case o.goal == engine.Continue:
-		found = slices.DeleteFunc(found, noMatterToAWave)
+		found = againstAWave(found)
 	case o.goal.HandsBack():
 		found = slices.DeleteFunc(found, func(f offsetmap.Finding) bool { return !preflight.JobRuns(f) })
 	}
 	return found
 }
 
-func noMatterToAWave(f offsetmap.Finding) bool { return !preflight.JobRuns(f) && !f.Unmade }
+// againstAWave keeps what says that the old copier runs, may run, or has run since the plan.
+// The last can be accepted here: no new plan replaces one that was started, and the offsets
+// of a stopped group expire.
+func againstAWave(found []offsetmap.Finding) (out []offsetmap.Finding) {
+	for _, f := range found {
+		if f.Check == "predecessor/moved" {
+			f.Check, f.Acceptable = "continue/predecessor-moved", offsetmap.ByScope
+		} else if !preflight.JobRuns(f) && !f.Unmade {
+			continue
+		}
+		out = append(out, f)
+	}
+	return out
+}
 
 // settled reports whether no task is left and neither the stored offsets nor
 // the target's ends have moved for longer than the worker's flush timeout: a

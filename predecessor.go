@@ -43,12 +43,16 @@ func (m *Migration) inPredecessor(ctx context.Context, req PlanRequest) (stood, 
 	if err != nil {
 		return stood{}, err
 	}
+	if err := first.Running.Err(); err != nil {
+		return stood{}, fmt.Errorf("whether %s runs %w: %w", first.Of, ErrNotKnown, err)
+	}
+	ran, _ := first.Running.Get()
 	at := first.In(m.cfg.Topics)
 	if len(at) == 0 {
 		return stood{}, fmt.Errorf("%s has %w in the migration's topics, and %d in others", first.Of, predecessor.ErrNoPosition, len(first.Positions))
 	}
 	return stood{
-		question:    preflight.Question{Origin: offsetmap.FromPredecessor, Predecessor: first.Of, Positions: at},
+		question:    preflight.Question{Origin: offsetmap.FromPredecessor, Predecessor: first.Of, PredecessorRan: ran, Positions: at},
 		predecessor: &first.Of, still: m.stillFor(first.Of.Kind),
 	}, nil
 }

@@ -92,3 +92,20 @@ func TestAPredecessorThatAProgramGives(t *testing.T) {
 		}
 	}
 }
+
+// As in a crash loop: it is down again at the end of the window, and has committed nothing.
+func TestThePredecessorsFirstLookCounts(t *testing.T) {
+	t.Parallel()
+	var running offsetmap.Fact[bool]
+	w, _ := during(t, func(*wayBack) { running = offsetmap.Known(false) },
+		flinkmm2.WithPredecessor(func(ctx context.Context) (predecessor.Reading, error) {
+			r, err := givenAt(20, 32)(ctx)
+			r.Running = running
+			return r, err
+		}))
+	plan := func() error { _, err := w.steps.MakePlan(t.Context(), withoutFlink()); return err }
+	if err := plan(); !errors.Is(err, flinkmm2.ErrNotKnown) {
+		t.Errorf("it was not known whether it ran: %v", err)
+	}
+	firesThenPasses(t, []fault{{"predecessor/running", func() { running = offsetmap.Known(true) }, func() {}, plan}})
+}

@@ -18,6 +18,8 @@ type Question struct {
 	Origin offsetmap.Origin
 	// Predecessor is whose they are, with FromPredecessor.
 	Predecessor offsetmap.Predecessor
+	// PredecessorRan says that it was seen to run when Positions were read.
+	PredecessorRan bool
 	// Positions say where the old job stood.
 	Positions []offsetmap.Position
 	// Warnings are those of the snapshot that the positions come from.

@@ -36,10 +36,12 @@ func standstillChecks() []Check {
 		Looks:      "state and tasks of the old connector, or the members of the old group or of the driver's. It warns where nothing can show it, as with a file",
 		Why:        "Two writers copy each record twice, and out of order.",
 		Remedy:     "Stop the old connector on its workers (PAUSED is not STOPPED), or end every process of the old group or driver. If it has copied since the plan was made, make a new plan.",
-		Judge: ofPredecessor(func(_ *Case, now predecessor.Reading, r *Reporter) {
+		Judge: ofPredecessor(func(c *Case, now predecessor.Reading, r *Reporter) {
 			switch runs, shown := now.Running.Get(); {
 			case runs:
 				r.Block(now.Of.Name, "%s has not stopped: %s", now.Of, now.State)
+			case c.Question.PredecessorRan:
+				r.Block(now.Of.Name, "%s still ran when its positions were read: it has only just stopped, or something keeps restarting it", now.Of)
 			case !shown:
 				r.Warn(now.Of.Name, "attested, not proven: %s", now.State)
 			}

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"encoding/json"
 	"errors"
+	"io"
 	"os"
 	"regexp"
 	"strings"
@@ -10,7 +12,9 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 func oldWorkersCommand(ts *testscript.TestScript, neg bool, args []string) {
@@ -67,5 +71,18 @@ func TestPositionsOfAPredecessorAreChecked(t *testing.T) {
 		if err := errors.Join(p...); len(p) != 1 || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: want %q, got %v", positions, want, err)
 		}
+	}
+}
+
+func TestTheWayBackToAPredecessorWarnsOfEarlierWaves(t *testing.T) {
+	t.Parallel()
+	plan := &offsetmap.Plan{Body: offsetmap.Body{Predecessor: &offsetmap.Predecessor{Kind: offsetmap.PredecessorGroup, Name: "mm1"}}}
+	if err := json.Unmarshal([]byte(`[{"partitions": [{"topic": "orders"}]}]`), &plan.Body.Earlier); err != nil {
+		t.Fatal(err)
+	}
+	var said strings.Builder
+	a := &app{out: io.Discard, errs: &said, output: "json"}
+	if err := a.backToPredecessor(nil, plan, &flinkmm2.RolledBack{}); err != nil || !strings.Contains(said.String(), "their topics (orders)") {
+		t.Errorf("%v: %s", err, &said)
 	}
 }

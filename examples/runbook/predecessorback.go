@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/url"
 	"path/filepath"
 	"slices"
@@ -20,6 +21,9 @@ import (
 func (a *app) backToPredecessor(s *session, plan *offsetmap.Plan, back *flinkmm2.RolledBack) error {
 	old := *plan.Body.Predecessor
 	name := shown.Line(old.String())
+	if earlier := slices.Sorted(maps.Keys(offsetmap.EarlierTopics(plan.Body.Earlier))); len(earlier) > 0 {
+		a.note("warning: earlier waves stay with MirrorMaker 2: if %s copied their topics (%s), take those out of it first, or it repeats them", name, about(earlier))
+	}
 	if !back.Started {
 		return a.printValue(back, func(w io.Writer) {
 			notStartedText(w, plan, back)
