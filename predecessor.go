@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -93,15 +91,4 @@ func (b *Boundary) Positions() []offsetmap.Position {
 		out = append(out, offsetmap.Position{TopicPartition: r.TopicPartition, Next: r.Next})
 	}
 	return out
-}
-
-// withoutFlink tells the way back of a plan that took over from a predecessor.
-func (s *Status) withoutFlink(p offsetmap.Predecessor) {
-	for i, why := range s.Why {
-		s.Why[i] = strings.TrimSuffix(why, "; Flink has not been given the boundary")
-	}
-	s.Next.Why = strings.ReplaceAll(s.Next.Why, "Flink", p.String())
-	if s.Stage == StageRolledBack && slices.Contains(s.Next.Command, "rollback") {
-		s.Next.Why = fmt.Sprintf("it says again how %s goes on", p)
-	}
 }

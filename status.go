@@ -114,9 +114,6 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 	s.Why, s.Against, s.Unknown = append(s.Why, stands.Why...), append(s.Against, stands.Against...), append(s.Unknown, unseen(plan, seen)...)
 	s.Next = nextStep(plan, stands)
 	s.amongWaves(plan, seen, stands)
-	if p := plan.Body.Predecessor; p != nil {
-		s.withoutFlink(*p)
-	}
 	s.Earlier = append(s.Earlier, earlierDigests(plan)...)
 	m.until(look, s, plan, o.facts, seen)
 	return s, ctx.Err()
@@ -211,6 +208,9 @@ func nextStep(plan *offsetmap.Plan, s engine.Standing) NextStep {
 	case engine.StageRollingBack:
 		return refused([]string{"rollback"}, []string{"rollback"}, "it goes on where it was left")
 	case engine.StageRolledBack:
+		if p := plan.Body.Predecessor; p != nil {
+			return NextStep{[]string{"rollback"}, fmt.Sprintf("it says again how %s goes on", p)}
+		}
 		return NextStep{[]string{"rollback"}, "it says again how Flink goes on; with --commit-group, --rewrite-savepoint or --form it hands that out"}
 	case engine.StageHandedBack:
 		return NextStep{[]string{}, "Flink goes on; to come forward again, stop it with a savepoint and make a new plan"}
@@ -218,7 +218,7 @@ func nextStep(plan *offsetmap.Plan, s engine.Standing) NextStep {
 		return NextStep{anew, "the plan goes forward no more"}
 	case engine.StageAstray:
 		if s.Next == engine.Rollback {
-			return refused([]string{"rollback"}, []string{"rollback"}, "it stops the connector and says how Flink goes on; first find out who resumed it, or writes to the target")
+			return refused([]string{"rollback"}, []string{"rollback"}, "it stops the connector and says how "+replaced(plan.Body)+" goes on; first find out who resumed it, or writes to the target")
 		}
 		return NextStep{anew, "find out first who wrote"}
 	default:

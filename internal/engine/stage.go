@@ -125,7 +125,7 @@ func backwards(c Connector, h History) Standing {
 	case !h.RollbackDone:
 		return at(StageRollingBack, Rollback, "a rollback was begun, and its end is not in the journal or was not reached")
 	case h.Stopped:
-		return at(StageRolledBack, "", "the connector ran, and is STOPPED; Flink has not been given the boundary")
+		return at(StageRolledBack, "", "the connector ran, and is STOPPED; the journal has no hand-back of the boundary")
 	default:
 		return at(StageRolledBack, "", "Connect's offsets are as they were before the plan")
 	}
