@@ -80,7 +80,7 @@ func judgeFailure(ctx context.Context, err error, connected bool) answer {
 func judgeTLS(err error) (answer, bool) {
 	a := answer{meanings: []error{ErrUnreachable}, effect: notSent}
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
-		a.hint = "give the CA that signed the worker's certificate by WithCAFile, or WithTLSConfig, as RootCAs"
+		a.hint = "give the CA that signed the worker's certificate by WithCAFile, or WithTLSConfig, as RootCAs, or in the file that SSL_CERT_FILE names"
 		return a, true
 	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {

@@ -26,7 +26,7 @@ func boundaryChecks() []Check {
 		Acceptable: offsetmap.Never,
 		Looks:      "whether records can be read",
 		Why:        "That the old job has delivered everything before C, and nothing from C on, is then attested and not proven: neither savepoint nor group says what the sink has done.",
-		Remedy:     "Let the records be read: Probe.Delivery in Go, which a Migration has unless WithDeliveryReader took it away.",
+		Remedy:     "Let the records be read: the program that calls the library has switched that off.",
 		Judge: around(func(_ *Case, s *Surroundings, r *Reporter) {
 			if s.Delivery.IsAbsent() {
 				r.Warn("", "not proven: nobody looked on the target for the records before and from C on")
@@ -67,7 +67,7 @@ func boundaryChecks() []Check {
 		Acceptable: offsetmap.Exact,
 		Looks:      looks + ", within the bounds of records, bytes and time" + scope,
 		Why:        "A record that was not found may lie in what was not read. Nothing says then that the job has delivered everything before C, or nothing from C on.",
-		Remedy:     "Raise the bound that was reached (WithDeliveryBounds in Go, boundary in the migration file), grant Read on the topics of both sides, end the transaction that hides records, and run preflight again. Else accept the partition by name.",
+		Remedy:     "Raise the bound that was reached (boundary in the migration file), grant Read on the topics of both sides, end the transaction that hides records, and run preflight again. Else accept the partition by name.",
 		Judge:      boundary(unproven),
 	}, {
 		ID:         boundaryArea + "cannot-tell",

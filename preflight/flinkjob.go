@@ -37,7 +37,7 @@ const (
 // again directly before a start.
 func flinkJobChecks() []Check {
 	const (
-		looks = "what Flink's REST API, or its history server, says of the job (flink in the migration file, WithFlink in Go)"
+		looks = "what Flink's REST API, or its history server, says of the job (flink in the migration file)"
 		again = "Stop it: `flink stop --savepointPath <DIR> <JOB>`. Take away what started it (a Kubernetes operator or deployment, a supervisor, a schedule), and plan from the savepoint of that stop."
 	)
 	return []Check{{
@@ -47,7 +47,7 @@ func flinkJobChecks() []Check {
 		Acceptable: offsetmap.Never,
 		Looks:      "whether the migration names a server of Flink and a job",
 		Why:        "That the job has ended, how, and that nothing has started it again is then attested and not proven. The consumer group shows none of it: Flink's source never joins its group.",
-		Remedy:     "Name the server and the job: flink.rest and flink.job of the migration file, WithFlink in Go. An application cluster is gone with its job: ask its history server.",
+		Remedy:     "Name the server and the job: flink.rest and flink.job of the migration file. An application cluster is gone with its job: ask its history server.",
 		Judge: func(c *Case, r *Reporter) {
 			if c.Facts.Flink.IsAbsent() {
 				r.Warn("", "not proven: no server of Flink was named to ask; that the job has ended, and does not run again, is attested alone")

@@ -27,7 +27,7 @@ func sourceGroupChecks() []Check {
 		Acceptable: offsetmap.Exact,
 		Looks:      looks,
 		Why:        "A group that is ahead is the one sign on the source that the savepoint is not the last word, and it would go unseen.",
-		Remedy:     "Grant Read on the group and its topics (`kafka-acls.sh --bootstrap-server <SOURCE> --add --allow-principal User:<USER> --operation Read --group <GROUP> --topic <NAME>`), wait until a transaction that commits offsets has ended, and run preflight again. An offset that no reader commits, such as a negative one, was set by hand. Or name no group (positions.group, PlanRequest.Group).",
+		Remedy:     "Grant Read on the group and its topics (`kafka-acls.sh --bootstrap-server <SOURCE> --add --allow-principal User:<USER> --operation Read --group <GROUP> --topic <NAME>`), wait until a transaction that commits offsets has ended, and run preflight again. An offset that no reader commits, such as a negative one, was set by hand. Or name no group (positions.group).",
 		Judge: func(c *Case, r *Reporter) {
 			_, known := c.Facts.Source.Get() // else source/unknown
 			if known && c.Facts.GroupID != "" && c.Facts.Group.Err() != nil {
@@ -54,7 +54,7 @@ func sourceGroupChecks() []Check {
 		Acceptable: offsetmap.Never,
 		Looks:      looks + " against the positions of the savepoint, partition by partition",
 		Why:        "It shows that savepoint and group are of the same job. Behind is as many records as would be copied twice if the group were planned from; missing are partitions without a record, or whose offsets have expired. The state of the group shows nothing of the job: a KafkaSource assigns its partitions itself, so its group is Empty while it runs. Whether somebody commits to it takes two looks.",
-		Remedy:     "Nothing: it is for the reader of the plan. To look twice, name the time between (positions.groupWindow, WithGroupWindow), longer than the interval of the job's checkpoints.",
+		Remedy:     "Nothing: it is for the reader of the plan. To look twice, name the time between (positions.groupWindow), longer than the interval of the job's checkpoints.",
 		Judge:      groupCompared,
 	}, {
 		ID:         "source/group-moved",
@@ -72,7 +72,7 @@ func sourceGroupChecks() []Check {
 		Acceptable: offsetmap.Exact,
 		Looks:      "the group's offsets at two looks, and the time between them against the interval of the checkpoints that is attested",
 		Why:        "One look cannot tell a stopped job from one that runs, nor can the state of the group: it is Empty in both. A job that runs commits with each checkpoint.",
-		Remedy:     "Look over a longer time than the interval of the job's checkpoints (positions.groupWindow, WithGroupWindow), or plan from a savepoint. Where the job is known to have ended, accept the check with the group as scope, <GROUP>.",
+		Remedy:     "Look over a longer time than the interval of the job's checkpoints (positions.groupWindow), or plan from a savepoint. Where the job is known to have ended, accept the check with the group as scope, <GROUP>.",
 		Judge:      groupUnproven,
 	}, {
 		ID:         "source/group-missing",

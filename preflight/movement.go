@@ -192,7 +192,7 @@ func movementChecks() []Check {
 		Acceptable: offsetmap.Exact,
 		Looks:      "the ends of the target's partitions, twice, over the window, and the producers that the leaders know of those that moved (DescribeProducers). The scope is the target topic, or none where there was one look",
 		Why:        "While the connector is STOPPED and the old job has ended, nothing should write there. What does may be the old job, started again, or a second copier, and then every record arrives twice. The ends from which the copies are counted also move.",
-		Remedy:     "Find out who writes: `kafka-transactions.sh --bootstrap-server <TARGET> describe-producers --topic <TARGET-TOPIC> --partition <N>` lists producer ids, and the broker's request log or its quota metrics the client ids. Where the topic has writers of its own by design, accept the topic, and target/ends-moved with it. Where there was one look, give the time until the second: window in the migration file, WithWindow in Go.",
+		Remedy:     "Find out who writes: `kafka-transactions.sh --bootstrap-server <TARGET> describe-producers --topic <TARGET-TOPIC> --partition <N>` lists producer ids, and the broker's request log or its quota metrics the client ids. Where the topic has writers of its own by design, accept the topic, and target/ends-moved with it. Where there was one look, give the time until the second: window in the migration file.",
 		Judge:      otherWriters,
 	}}
 }

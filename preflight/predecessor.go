@@ -22,7 +22,7 @@ func standstillChecks() []Check {
 		Acceptable: offsetmap.Exact,
 		Looks:      "what the positions come from, where that is not Flink: at the end of the window, and before the start. The scope is its name",
 		Why:        "Without a fresh look nobody knows that it has not been started again. A connector that is not found may be on other workers.",
-		Remedy:     "Name the predecessor as it was named for the plan (positions in the migration file, WithPredecessor in Go), and keep it readable until the migration is accepted: stop it, do not delete it.",
+		Remedy:     "Name the predecessor as it was named for the plan (positions in the migration file), and keep it readable until the migration is accepted: stop it, do not delete it.",
 		Judge: func(c *Case, r *Reporter) {
 			if _, err := c.predecessor(); c.Question.Origin == offsetmap.FromPredecessor && err != nil {
 				r.Unmade(c.Question.Predecessor.Name, err)
@@ -84,7 +84,7 @@ func predecessorChecks() []Check {
 		Acceptable: offsetmap.Never,
 		Looks:      "whether the records before each C were looked for on the target, unless a program has given the positions; of Replicator, whose offsets are known from public sources only, whether they were found",
 		Why:        "A consumer may commit before it delivers, an export may hold the log end where nothing was committed, and a connector's offsets may be of another cluster. Only the target shows it.",
-		Remedy:     "Let the records be read (leave out WithDeliveryReader(nil)), and mend what the checks boundary/... find.",
+		Remedy:     "Let the records be read, and mend what the checks boundary/... find.",
 		Judge:      around(unconfirmed),
 	})
 }

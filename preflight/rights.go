@@ -35,7 +35,7 @@ func readACLs(ctx context.Context, admin Admin, f offsetmap.Fact[Cluster]) offse
 func rightsChecks() []Check {
 	const (
 		looks  = ", against all ACLs of the cluster, by the rules of Kafka's own authorizers (DescribeAcls). As whom the brokers know them comes from connect.principal and connect.sourcePrincipal, else from the user of a PLAIN or SCRAM login in the connector's config. The scope is the resource, such as topic:orders, or the principal where no ACL names it"
-		remedy = `; each finding has its line (with --command-config, where the brokers ask for a login) for those who keep the ACLs. A super user (super.users) needs no ACL, and no API shows who is one: accept the scope then. What is not proven: state the principals under connect in the migration file (Probe.Principals in Go), and let the client of this program Describe the cluster.`
+		remedy = `; each finding has its line (with --command-config, where the brokers ask for a login) for those who keep the ACLs. A super user (super.users) needs no ACL, and no API shows who is one: accept the scope then. What is not proven: state the principals under connect in the migration file, and let the client of this program Describe the cluster.`
 	)
 	return []Check{{
 		ID:         "source/rights",

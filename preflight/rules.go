@@ -89,26 +89,31 @@ func ruleChecks() []Check {
 		rule(checkInvalid, "Every check of the user's own has an id of its own", block, never, looksAtOwnChecks,
 			"An acceptance of one id would let two checks through.", "Give the check another id, and a function Judge."),
 		rule("attest/copy-only", "The job only copies", block, never, attested,
-			"MirrorMaker 2 copies records as they are: a filter, a transformation or a repartitioning of the job would be gone.", "Attest copyOnly: true, or keep the job."),
+			"MirrorMaker 2 copies records as they are: a filter, a transformation or a repartitioning of the job would be gone.", attestation("copyOnly", "true")+" If the job does more than copy, keep it."),
 		rule("attest/flink-stopped", "It is attested how the job ended", block, never, attested,
-			"A consumer group looks empty while the job runs: it proves nothing.", "Attest flinkStopped: stopped-with-savepoint, canceled or failed."),
+			"A consumer group looks empty while the job runs: it proves nothing.", "Stop the job. "+attestation("flinkStopped", "HOW")+" HOW is stopped-with-savepoint, canceled or failed."),
 		rule("attest/predecessor-stopped", "It is attested that the predecessor has ended, and nothing about Flink", block, never, attested,
 			"No API shows a second deployment of it, a consumer that never joins its group, or what became of the one behind a file.",
-			"Attest predecessorStopped: true, and leave out flinkStopped, sinkGuarantee, checkpointing, confirm.flinkVersions and confirm.sinkEvidence."),
+			"Stop it. "+attestation("predecessorStopped", "true")+" Leave out flinkStopped, sinkGuarantee, checkpointing, confirm.flinkVersions and confirm.sinkEvidence."),
 		rule("attest/auto-restart-off", "Nothing brings the job back", block, never, attested,
-			"An operator, a scheduler or a restart strategy that starts the job again makes two writers.", "Switch it off, and attest autoRestartOff: true."),
+			"An operator, a scheduler or a restart strategy that starts the job again makes two writers.", "Switch off whatever restarts the job. "+attestation("autoRestartOff", "true")),
 		rule("attest/sink-guarantee", "The sink's guarantee is attested", block, never, attested,
-			"It decides whether the target can be behind the positions.", "Attest sinkGuarantee: at-least-once, exactly-once or none."),
+			"It decides whether the target can be behind the positions.", attestation("sinkGuarantee", "GUARANTEE")+" GUARANTEE is at-least-once, exactly-once or none."),
 		rule(offsetmap.CheckSinkNone, "The sink flushes before a checkpoint", block, never, attested,
 			"KafkaSink's default guarantee, none, does not flush: the positions may be ahead of the target, and what lies between is lost.",
 			"Show that the target holds the record before each C."),
 		rule("attest/isolation", "The job's isolation level is attested", block, never, attested,
-			"It is in the job's code alone. Flink's KafkaSource leaves read_uncommitted unless its properties say otherwise.", "Attest isolation: read_uncommitted or read_committed."),
+			"It is in the job's code alone. Flink's KafkaSource leaves read_uncommitted unless its properties say otherwise.", attestation("isolation", "LEVEL")+" LEVEL is read_uncommitted or read_committed."),
 		rule("attest/checkpointing", "Checkpointing is attested where a group is planned from", block, never, attested,
-			"Without checkpoints the group is committed by time, ahead of the target.", "Attest checkpointing: an interval such as 1m, or off."),
+			"Without checkpoints the group is committed by time, ahead of the target.", attestation("checkpointing", "INTERVAL")+" INTERVAL is a duration such as 1m, or off."),
 		rule("attest/rollback-window", "The rollback window is a duration", block, never, attested,
-			"The report says until when a way back exists.", "Attest rollbackWindow: a duration such as 72h."),
+			"The report says until when a way back exists.", attestation("rollbackWindow", "TIME")+" TIME is a duration such as 72h."),
 		rule("attest/max-duplicates", "The bound on duplicates is a number of records", block, never, attested,
-			"The report holds the forecast against it.", "Attest maxDuplicates: a number from 0."),
+			"The report holds the forecast against it.", attestation("maxDuplicates", "N")+" N is how many repeated records consumers bear, from 0."),
 	}
+}
+
+// attestation shows the whole entry: a bare value is not accepted.
+func attestation(field, value string) string {
+	return "Under attest, write " + field + ": {value: " + value + ", by: WHO, reason: WHY}."
 }

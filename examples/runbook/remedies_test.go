@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -101,5 +102,16 @@ func TestFindingsThatWereShownAreCountedAlone(t *testing.T) {
 	}
 	if got := exitStatus(err); got != 3 {
 		t.Errorf("status %d", got)
+	}
+}
+
+// Operators read them; docs/embedding.md translates for programs.
+func TestRemediesNameNoGoAPI(t *testing.T) {
+	t.Parallel()
+	goName := regexp.MustCompile(`\bWith[A-Z]\w+|\b[A-Z]\w+\.[A-Z][a-z]\w+`)
+	for _, c := range preflight.Checks() {
+		if name := goName.FindString(c.Remedy); name != "" {
+			t.Errorf("%s: %s", c.ID, name)
+		}
 	}
 }
