@@ -27,7 +27,19 @@ type generatedDocument struct {
 	APIVersion string `json:"apiVersion"`
 	Kind       string `json:"kind"`
 	Kafka      string `json:"kafka"`
-	preflight.GeneratedConfig
+	usableConfig
+}
+
+// usableConfig is a generated config that is printed whole. It has no secret in the clear,
+// and a connectrest.Config would hide even a login whose password is a reference.
+type usableConfig struct {
+	Config  map[string]string `json:"config"`
+	Reasons map[string]string `json:"reasons"`
+	Left    map[string]string `json:"left"`
+}
+
+func usable(g preflight.GeneratedConfig) usableConfig {
+	return usableConfig{g.Config, g.Reasons, g.Left}
 }
 
 // generateFlags are a template as it is typed.
@@ -112,7 +124,7 @@ func (a *app) generate(ctx context.Context, f generateFlags) error {
 	if err != nil {
 		return &usageError{err: err}
 	}
-	d := generatedDocument{APIVersion: offsetmap.APIVersion, Kind: "ConnectorConfig", Kafka: t.Version.String(), GeneratedConfig: g}
+	d := generatedDocument{APIVersion: offsetmap.APIVersion, Kind: "ConnectorConfig", Kafka: t.Version.String(), usableConfig: usable(g)}
 	document, err := json.MarshalIndent(d, "", "  ")
 	if err != nil {
 		return err

@@ -58,7 +58,7 @@ func (a *app) convert(file, kafka, flow, kind string) error {
 	if !known {
 		return usagef("--kind %q: want source, checkpoint or heartbeat", kind)
 	}
-	d := generatedDocument{APIVersion: offsetmap.APIVersion, Kind: "ConnectorConfig", Kafka: v.String(), GeneratedConfig: g}
+	d := generatedDocument{APIVersion: offsetmap.APIVersion, Kind: "ConnectorConfig", Kafka: v.String(), usableConfig: usable(g)}
 	document, err := json.MarshalIndent(d, "", "  ")
 	if err != nil {
 		return err

@@ -30,12 +30,12 @@ type initFlags struct {
 
 // draft is what init has found out, and made of it.
 type draft struct {
-	SourceID  string                    `json:"sourceClusterId"`
-	TargetID  string                    `json:"targetClusterId"`
-	Kafka     string                    `json:"kafka"`
-	Topics    []draftTopic              `json:"topics"`
-	Connector preflight.GeneratedConfig `json:"connector"`
-	Findings  []offsetmap.Finding       `json:"findings"`
+	SourceID  string              `json:"sourceClusterId"`
+	TargetID  string              `json:"targetClusterId"`
+	Kafka     string              `json:"kafka"`
+	Topics    []draftTopic        `json:"topics"`
+	Connector usableConfig        `json:"connector"`
+	Findings  []offsetmap.Finding `json:"findings"`
 }
 
 type draftTopic struct {

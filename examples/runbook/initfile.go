@@ -44,8 +44,7 @@ func writeDraft(path, beside string, m *migration, t preflight.Template, d *draf
 	if err := form.Execute(&text, map[string]any{"File": m.migrationFile, "Found": d, "Rest": restOfSample(t)}); err != nil {
 		return err
 	}
-	// As a plain map, since a Config hides even a login whose password is a reference.
-	config, err := json.MarshalIndent(map[string]string(d.Connector.Config), "", "  ")
+	config, err := json.MarshalIndent(d.Connector.Config, "", "  ")
 	if err != nil {
 		return err
 	}

@@ -172,9 +172,11 @@ func (a *app) reviewed(ctx context.Context, m *migration, t *preflight.Template,
 	if t.Version, err = (preflight.Facts{Plugins: offsetmap.Known(plugins)}).MirrorVersion(); err != nil {
 		return err
 	}
-	if d.Connector, err = preflight.GenerateConfig(*t); err != nil {
+	generated, err := preflight.GenerateConfig(*t)
+	if err != nil {
 		return &usageError{err: err}
 	}
+	d.Connector = usable(generated)
 	config := withName(d.Connector.Config, m.Connector.Name)
 	validation, err := workers.Validate(ctx, config["connector.class"], config)
 	if err != nil {

@@ -29,10 +29,10 @@ func (a *app) print(document []byte, table func(w io.Writer)) error {
 func (a *app) printAligned(document []byte, table func(w io.Writer)) error {
 	switch a.output {
 	case "json":
-		_, err := a.out.Write(document)
+		_, err := a.out.Write(shown.JSON(document))
 		return err
 	case "yaml":
-		text, err := yaml.JSONToYAML(document)
+		text, err := yaml.JSONToYAML(shown.JSON(document))
 		if err != nil {
 			return err
 		}

@@ -3,12 +3,14 @@
 // terminal would act on, what would break a line or a table, and what cannot be
 // seen is escaped as Go writes it in a string.
 //
-// A document is not its business: JSON holds every text exactly.
+// A document holds every text exactly: [JSON] changes only how it is spelled.
 package shown
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 )
 
@@ -60,4 +62,24 @@ func escaped(s string, lines bool) string {
 	}
 	b.WriteString(s[from:])
 	return b.String()
+}
+
+// JSON escapes what encoding/json leaves and a terminal acts on: DEL, the C1 controls,
+// and the marks that turn the direction of text. These can stand in strings only.
+func JSON(document []byte) []byte {
+	var out []byte
+	from := 0
+	for i, b := range document {
+		if b <= '~' {
+			continue
+		}
+		if r, size := utf8.DecodeRune(document[i:]); unicode.In(r, unicode.Cc, unicode.Bidi_Control) {
+			out = fmt.Appendf(append(out, document[from:i]...), `\u%04x`, r)
+			from = i + size
+		}
+	}
+	if from == 0 {
+		return document
+	}
+	return append(out, document[from:]...)
 }
