@@ -167,7 +167,7 @@ func (s *session) request(ctx context.Context) (flinkmm2.PlanRequest, error) {
 	} else {
 		snapshot, err := readSavepoint(ctx, p.Savepoint, p.PathMap, p.Cluster, flinkstate.WithSinkFiles())
 		if err != nil {
-			return flinkmm2.PlanRequest{}, fmt.Errorf("positions.savepoint: %w", err)
+			return flinkmm2.PlanRequest{}, fmt.Errorf("%s: %w", cmp.Or(s.savepointFlag, "positions.savepoint"), err)
 		}
 		request.Snapshot = snapshot
 	}

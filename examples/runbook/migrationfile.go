@@ -105,6 +105,8 @@ type migration struct {
 	source       cluster
 	target       cluster
 	noPositions  bool // the command needs none
+
+	savepointFlag string // the flag that has replaced positions.savepoint, for messages
 }
 
 // readMigration reads migration.yaml strictly. The error is a usageError that

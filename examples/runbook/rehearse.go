@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -16,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/examples/runbook/internal/shadow"
+	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/shown"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -68,13 +70,17 @@ func (a *app) rehearse(ctx context.Context, f rehearseFlags) error {
 	defer stop()
 	signal.Ignore(syscall.SIGPIPE)
 
-	m, err := readMigration(a.file)
+	m, err := readMigration(a.file, func(m *migration) {
+		if m.Positions.From == "savepoint" { // init may have left it open
+			m.Positions.Savepoint = cmp.Or(f.savepoint, m.Positions.Savepoint)
+		}
+	})
 	if err != nil {
 		return err
 	}
 	a.read = m
 	if f.savepoint != "" {
-		m.Positions.From, m.Positions.Savepoint = "savepoint", f.savepoint
+		m.Positions.From, m.Positions.Savepoint, m.savepointFlag = "savepoint", f.savepoint, "--savepoint"
 	}
 	s, err := a.openMigration(ctx, m)
 	if err != nil {
@@ -98,16 +104,13 @@ func (a *app) rehearse(ctx context.Context, f rehearseFlags) error {
 			Removed shadow.Name `json:"removed"`
 		}{removed}, func(w io.Writer) { fmt.Fprintln(w, "nothing is left of any rehearsal") })
 	}
-	if err := os.RemoveAll(m.rehearsalFile(rehearsalResult)); err != nil {
-		return err
-	}
 	r := &rehearsal{Connector: shadow.NewName()}
 	failure := a.rehearseSteps(ctx, s, r, f.within)
 	_, err = a.removeRehearsal(ctx, s)
 	if r.Proof != nil {
 		err = errors.Join(err, a.printValue(r, r.table))
 	}
-	if err := errors.Join(err, a.rehearsalFailure(ctx, r, failure)); err != nil {
+	if err := errors.Join(err, a.rehearsalFailure(ctx, r, f.savepoint, failure)); err != nil {
 		return err
 	}
 	if err := r.keep(m); err != nil {
@@ -119,13 +122,19 @@ func (a *app) rehearse(ctx context.Context, f rehearseFlags) error {
 
 // rehearsalFailure gives an error a hint of its own: those of the steps, such as to roll
 // back, would be about the real migration.
-func (a *app) rehearsalFailure(ctx context.Context, r *rehearsal, err error) error {
+func (a *app) rehearsalFailure(ctx context.Context, r *rehearsal, savepoint string, err error) error {
+	next := []string{"rehearse"}
+	if savepoint != "" {
+		next = append(next, "--savepoint", offsetmap.RedactSetting("location", savepoint))
+	}
 	when := ", once that is mended; the migration itself was not touched"
 	switch {
 	case err == nil:
 		return nil
 	case ctx.Err() != nil:
 		err, when = fmt.Errorf("interrupted: %w", ctx.Err()), ""
+	case savepoint != "" && len(r.Steps) == 0 && (errors.Is(err, flinkstate.ErrNoMetadata) || errors.Is(err, fs.ErrNotExist)):
+		next, when = []string{"rehearse", "--savepoint", "FOLDER"}, ", where FOLDER holds _metadata and the files that it names"
 	case r.Proof != nil && r.Proof.Records == 0:
 		when = ", once the source has records after these positions, or with an older --savepoint"
 	case unauthorized(err), strings.Contains(err.Error(), "target/rights"):
@@ -133,7 +142,7 @@ func (a *app) rehearsalFailure(ctx context.Context, r *rehearsal, err error) err
 			a.note("a rehearsal needs on the target: %s: %s", right.Right, right.Command)
 		}
 	}
-	return &hintedError{err: fmt.Errorf("rehearse: %w", err), next: []string{"rehearse"}, when: when}
+	return &hintedError{err: fmt.Errorf("rehearse: %w", err), next: next, when: when}
 }
 
 // removeRehearsal goes on when the context has ended: that is when it is needed most.

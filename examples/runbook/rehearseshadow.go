@@ -3,13 +3,9 @@ package main
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -23,6 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flow"
 	"github.com/flinkmm2/flinkmm2/internal/fresh"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/predecessor"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
@@ -33,27 +30,33 @@ const (
 	standInReason = "a stand-in: the old job does not write to scratch topics"
 )
 
-// rehearsalRequest has the migration's positions, without what shows that the old job has
+// shadowStart is what the shadow is planned from.
+type shadowStart struct {
+	request   flinkmm2.PlanRequest
+	positions []offsetmap.Position
+	given     predecessor.Reader // nil where the request has a savepoint
+}
+
+// rehearsalStart has the migration's positions, without what shows that the old job has
 // ended: it may run on, and move its group.
-func (s *session) rehearsalRequest(ctx context.Context, name shadow.Name) (flinkmm2.PlanRequest, error) {
+func (s *session) rehearsalStart(ctx context.Context) (*shadowStart, error) {
 	original, err := s.request(ctx)
 	if err != nil {
-		return original, err
+		return nil, err
 	}
-	request := flinkmm2.PlanRequest{
-		Snapshot: original.Snapshot, Source: original.Source,
-		Acceptances: append(original.Acceptances, offsetmap.Acceptance{Check: "flink/unclean-stop", By: standIn, Reason: standInReason}),
-	}
+	request := flinkmm2.PlanRequest{Snapshot: original.Snapshot, Source: original.Source, Acceptances: original.Acceptances}
 	if request.Snapshot != nil {
 		request.Snapshot.Sinks = nil // their transactions are on the real topics
-		return request, nil
+		request.Acceptances = append(request.Acceptances, offsetmap.Acceptance{Check: "flink/unclean-stop", By: standIn, Reason: standInReason})
+		from, err := request.Snapshot.Source(request.Source)
+		return &shadowStart{request, from.Partitions, nil}, err
 	}
 	positions, err := s.positionsNow(ctx)
-	if err != nil {
-		return request, err
+	next := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
+	for _, p := range positions {
+		next[p.TopicPartition] = p.Next
 	}
-	request.Snapshot, err = frozen(s.rehearsalFile(string(name)), positions)
-	return request, err
+	return &shadowStart{request, positions, predecessor.Given("the positions at the rehearsal", next)}, err
 }
 
 // positionsNow reads positions that come from no savepoint.
@@ -72,20 +75,6 @@ func (s *session) positionsNow(ctx context.Context) ([]offsetmap.Position, error
 	return group.Positions, nil
 }
 
-// frozen keeps positions that may move on in a file, which takes the place of a savepoint.
-func frozen(dir string, positions []offsetmap.Position) (*flinkstate.Snapshot, error) {
-	const name = "frozen-positions.json"
-	text, err := json.Marshal(positions)
-	if err := errors.Join(err, os.MkdirAll(dir, 0o700)); err != nil {
-		return nil, err
-	}
-	path := filepath.Join(dir, name)
-	return &flinkstate.Snapshot{
-		Location: path, Files: []flinkstate.File{{Name: name, Size: int64(len(text)), SHA256: fmt.Sprintf("%x", sha256.Sum256(text))}},
-		Sources: []flinkstate.Source{{OperatorID: standIn, Partitions: positions}}, Operators: []flinkstate.Operator{{ID: standIn}},
-	}, flinkmm2.WriteFile(path, text)
-}
-
 // topicsAt are the topics that positions name, sorted.
 func topicsAt(positions []offsetmap.Position) []string {
 	seen := map[string]bool{}
@@ -97,16 +86,12 @@ func topicsAt(positions []offsetmap.Position) []string {
 
 // openShadow creates the scratch topics, completes the request, and returns the migration
 // into them. That shares no name, journal or lock with the real one.
-func (a *app) openShadow(ctx context.Context, s *session, name shadow.Name, request *flinkmm2.PlanRequest) (*session, error) {
-	twin := *s.migration
+func (a *app) openShadow(ctx context.Context, s *session, name shadow.Name, from *shadowStart) (*session, error) {
+	twin, request := *s.migration, &from.request
 	twin.Connector, twin.State.Dir = connectorSection{Name: string(name)}, s.rehearsalFile(string(name))
 	twin.Positions, twin.Flink, twin.Lock, twin.groupWindow = positionsSection{}, flinkSection{}, lockSection{}, 0
-	from, err := request.Snapshot.Source(request.Source)
-	if err != nil {
-		return nil, err
-	}
 	if len(twin.Topics) == 0 {
-		twin.Topics = topicsAt(from.Partitions)
+		twin.Topics = topicsAt(from.positions)
 	}
 	if len(twin.Topics) == 0 {
 		return nil, flinkstate.ErrNoPosition
@@ -130,7 +115,9 @@ func (a *app) openShadow(ctx context.Context, s *session, name shadow.Name, requ
 	if source.ClusterID == target.ClusterID {
 		return nil, &blockedError{err: fmt.Errorf("source and target are the same cluster, %s", source.ClusterID)}
 	}
-	request.Attestations = s.standIns(source.ClusterID, target.ClusterID)
+	if request.Attestations, err = s.standIns(source.ClusterID, target.ClusterID); err != nil {
+		return nil, &blockedError{err: err}
+	}
 	scratch := unaskedTopics(name, kafka, source, twin.Topics)
 	for _, topic := range twin.Topics {
 		model, err := preflight.TargetTopic(s.config, topic)
@@ -152,7 +139,7 @@ func (a *app) openShadow(ctx context.Context, s *session, name shadow.Name, requ
 	if err := s.rehearsalSite().Create(ctx, name, scratch); err != nil {
 		return nil, err
 	}
-	return a.openMigration(ctx, &twin, flinkmm2.WithDeliveryReader(nil))
+	return a.openMigration(ctx, &twin, flinkmm2.WithDeliveryReader(nil), flinkmm2.WithPredecessor(from.given))
 }
 
 // topicLike has the partitions, replicas and settings of a topic, so that a rehearsal meets
@@ -206,24 +193,34 @@ func acceptedAs(all []offsetmap.Acceptance, topic, scratch string) (out []offset
 
 // standIns are the attestations of a rehearsal. Two of them decide what the proof demands,
 // and have the values of the migration file.
-func (m *migration) standIns(sourceID, targetID string) offsetmap.Attestations {
-	isolation := offsetmap.Isolation(cmp.Or(m.config["source.consumer.isolation.level"], string(offsetmap.ReadUncommitted)))
-	if given := m.Attest.Isolation; given != nil {
-		isolation = cmp.Or(given.Value, isolation)
+func (m *migration) standIns(sourceID, targetID string) (offsetmap.Attestations, error) {
+	level, err := preflight.ConsumerValue(m.config, "isolation.level")
+	isolation := cmp.Or(offsetmap.Isolation(level), offsetmap.ReadUncommitted)
+	if given := m.Attest.Isolation; given != nil && given.Value != "" {
+		isolation = given.Value
+	} else if err != nil {
+		return offsetmap.Attestations{}, fmt.Errorf("the proof needs the isolation level, so give attest.isolation a value: %w", err)
 	}
 	var duplicates int64
 	if given := m.Attest.MaxDuplicates; given != nil {
 		duplicates = given.Value
 	}
 	open := stoodIn("not rehearsed")
-	return offsetmap.Attestations{
-		CopyOnly: stoodIn(true), FlinkStopped: stoodIn(offsetmap.Canceled), AutoRestartOff: stoodIn(true), SinkGuarantee: stoodIn(offsetmap.SinkAtLeastOnce),
+	all := offsetmap.Attestations{
+		CopyOnly: stoodIn(true), AutoRestartOff: stoodIn(true),
 		Isolation: stoodIn(isolation), MaxDuplicates: stoodIn(duplicates), RollbackWindow: stoodIn("1s"),
 		Confirm: offsetmap.Confirmations{
 			ClustersAndTopics: stoodIn(sourceID + " to " + targetID), TargetNames: stoodIn(offsetmap.PrefixedNames),
-			FlinkVersions: open, SinkEvidence: open, Image: open, Kubernetes: open, Limits: open,
+			Image: open, Kubernetes: open, Limits: open,
 		},
 	}
+	if m.Positions.From == "savepoint" {
+		all.FlinkStopped, all.SinkGuarantee = stoodIn(offsetmap.Canceled), stoodIn(offsetmap.SinkAtLeastOnce)
+		all.Confirm.FlinkVersions, all.Confirm.SinkEvidence = open, open
+	} else {
+		all.PredecessorStopped = stoodIn(true)
+	}
+	return all, nil
 }
 
 func stoodIn[T any](value T) *offsetmap.Attestation[T] {

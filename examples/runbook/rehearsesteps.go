@@ -47,12 +47,16 @@ func (m *migration) setup() string {
 func (a *app) rehearseSteps(ctx context.Context, s *session, r *rehearsal, within time.Duration) error {
 	r.APIVersion, r.Kind, r.CreatedAt, r.Setup = offsetmap.APIVersion, "Rehearsal", offsetmap.At(time.Now()), s.setup()
 	began := time.Now()
-	request, err := s.rehearsalRequest(ctx, r.Connector)
+	from, err := s.rehearsalStart(ctx)
 	if err != nil {
 		return err
 	}
+	// Only now: a mistyped savepoint says nothing against the last rehearsal.
+	if err := os.RemoveAll(s.rehearsalFile(rehearsalResult)); err != nil {
+		return err
+	}
 	r.Steps = []timedStep{{"offsets", time.Since(began).Milliseconds()}}
-	twin, err := a.openShadow(ctx, s, r.Connector, &request)
+	twin, err := a.openShadow(ctx, s, r.Connector, from)
 	if err != nil {
 		return err
 	}
@@ -82,7 +86,7 @@ func (a *app) rehearseSteps(ctx context.Context, s *session, r *rehearsal, withi
 			return err
 		}},
 		{"plan", func() (err error) {
-			if plan, err = twin.steps.MakePlan(ctx, request); err != nil {
+			if plan, err = twin.steps.MakePlan(ctx, from.request); err != nil {
 				return err
 			}
 			return flinkmm2.WritePlan(filepath.Join(twin.dir, planFile), plan)
@@ -115,7 +119,7 @@ func (a *app) rehearseSteps(ctx context.Context, s *session, r *rehearsal, withi
 }
 
 func (r *rehearsal) table(w io.Writer) {
-	proofTable(w, r.Proof)
+	proofTable(w, r.Proof, screenRows)
 	if r.PauseMillis == 0 {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -201,23 +202,37 @@ func (a *app) proven(path string, proof *flinkmm2.Proof, verdict error) error {
 	if err := flinkmm2.WriteFile(path, document); err != nil {
 		return err
 	}
-	if err := a.print(document, func(w io.Writer) { proofTable(w, proof) }); err != nil {
+	if err := a.print(document, func(w io.Writer) { proofTable(w, proof, maxRows) }); err != nil {
 		return err
 	}
 	a.note("written: %s", path)
 	return verdict
 }
 
-func proofTable(w io.Writer, p *flinkmm2.Proof) {
+// screenRows is how many partitions leave room on a screen for what follows them.
+const screenRows = 20
+
+// proofTable lists up to most partitions; of more, a screenful, the worst first.
+func proofTable(w io.Writer, p *flinkmm2.Proof, most int) {
+	rows := p.Partitions
+	if len(rows) > bound(w, most) {
+		rank := map[string]int{"failed": -1, "proven": 1, "nothing-to-copy": 2}
+		rows = slices.SortedStableFunc(slices.Values(rows), func(a, b flinkmm2.PartitionProof) int {
+			return cmp.Or(rank[a.Outcome]-rank[b.Outcome], cmp.Compare(b.Repeated, a.Repeated))
+		})[:screenRows]
+	}
 	wideLine(w, []any{"PARTITION", "C", "FIRST", "END", "RECORDS", "COPIED", "MISSING", "ALTERED", "DISORDER", "REPEATED", "OUTCOME"},
 		"TARGET TOPIC", "LAG", "PENDING", "EARLY", "FOREIGN", "UNPROVABLE", "LOST")
-	for _, r := range p.Partitions {
+	for _, r := range rows {
 		outcome := r.Outcome
 		if r.Reason != "" {
 			outcome += ": " + r.Reason
 		}
 		wideLine(w, []any{r.TopicPartition, r.Next, orDash(r.First), r.End, r.Records, r.Copied, r.Missing, r.Altered, r.OutOfOrder, r.Repeated, outcome},
 			r.TargetTopic, r.Lag, r.Pending, r.Early, r.Foreign, r.Unprovable, r.Lost)
+	}
+	if more := len(p.Partitions) - len(rows); more > 0 {
+		fmt.Fprintf(w, "and %d more partitions, none worse than these: -o wide lists all\n", more)
 	}
 	if r := p.Restart; r != nil {
 		fmt.Fprintf(w, "\nsince the mark of %s: %d records copied, %d repeated of at most %d\n", r.MarkedAt, r.Copied, r.Repeated, r.Allowed)
