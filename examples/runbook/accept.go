@@ -13,8 +13,10 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/flinkmm2/flinkmm2"
+	"github.com/flinkmm2/flinkmm2/internal/fresh"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -68,6 +70,11 @@ journal. It writes state.dir/acceptance.json and changes nothing anywhere. It en
 					return err
 				case proofPath == "" && !a.isOf(plan, proof.Plan, proofFile):
 					proof = nil
+				case proof.Plan != plan.Digest:
+					return &hintedError{
+						err:  fmt.Errorf("accept: --proof %s is of plan %s, not of %s", path, proof.Plan, plan.Digest),
+						next: watchAgain, when: ", then accept without --proof",
+					}
 				}
 				after, err := flinkmm2.ReadProof(filepath.Join(s.dir, afterRestartFile))
 				switch {
@@ -81,12 +88,36 @@ journal. It writes state.dir/acceptance.json and changes nothing anywhere. It en
 				if list == nil {
 					return verdict
 				}
-				return a.accepted(filepath.Join(s.dir, acceptanceFile), list, verdict)
+				err = a.accepted(filepath.Join(s.dir, acceptanceFile), list, verdict)
+				if errors.Is(err, flinkmm2.ErrNotProven) && slices.Contains(notProven(list), flinkmm2.AcceptFirstRecord) && s.wokeSince(ctx, proof) {
+					return &hintedError{err: err, next: watchAgain, when: ": partitions that were idle in the proof have had records since"}
+				}
+				return err
 			})
 		})
 	cmd.Flags().DurationVar(&between, "between", between, "the time between the two looks at the connector")
 	cmd.Flags().StringVar(&proofPath, "proof", "", "another proof of the plan than state.dir/proof.json; proof merge joins those of shards")
 	return cmd
+}
+
+var watchAgain = []string{"watch", "--until", "caught-up"}
+
+// wokeSince reports whether a new proof is seen to show what a person would else have to attest.
+func (s *session) wokeSince(ctx context.Context, proof *flinkmm2.Proof) bool {
+	if proof == nil {
+		return false
+	}
+	var idle []offsetmap.Position
+	for _, p := range proof.Partitions {
+		if p.Records == 0 {
+			idle = append(idle, offsetmap.Position{TopicPartition: p.TopicPartition, Next: p.End})
+		}
+	}
+	if len(idle) == 0 {
+		return false
+	}
+	now, err := fresh.Ranges(ctx, kadm.NewClient(s.sourceClient), topicsAt(idle)...)
+	return err == nil && slices.ContainsFunc(idle, func(p offsetmap.Position) bool { return now[p.TopicPartition].Stable.Compare(p.Next) > 0 })
 }
 
 // accepted prints and keeps a list, and returns what is not proven.
@@ -140,7 +171,7 @@ func acceptanceHint(list *flinkmm2.AcceptanceList, err error) error {
 	case first.ID == flinkmm2.AcceptImported && len(first.Evidence) == 0:
 		return &hintedError{err: err, next: []string{"start", "--digest", list.Plan}}
 	case slices.Contains(open, flinkmm2.AcceptNothingMissing), slices.Contains(open, flinkmm2.AcceptRunning):
-		return &hintedError{err: err, next: []string{"watch", "--until", "caught-up"}}
+		return &hintedError{err: err, next: watchAgain}
 	case len(open) == 1 && open[0] == flinkmm2.AcceptRestart:
 		return &hintedError{err: err, next: []string{"watch", "--mark-restart"}, when: ", then restart the workers, and prove it with --after-restart; or state in acceptance what is known of the restart"}
 	case len(words) == len(open):

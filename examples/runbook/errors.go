@@ -114,6 +114,8 @@ func (a *app) hint(command string, err error) string {
 		return a.asTyped() + again.when
 	case errors.As(err, &hinted):
 		return a.command(hinted.next...) + hinted.when
+	case errors.Is(err, errNoMigration):
+		return "runbook init --help, if you have none yet: init writes it"
 	case errors.As(err, &usage) && usage.inFile:
 		return a.command(command) + ", once the file is mended; migration.sample.yaml says what each field means"
 	case errors.As(err, &usage):

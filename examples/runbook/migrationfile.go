@@ -109,15 +109,17 @@ type migration struct {
 	savepointFlag string // the flag that has replaced positions.savepoint, for messages
 }
 
+var errNoMigration = errors.New("no migration file")
+
 // readMigration reads migration.yaml strictly. The error is a usageError that
 // names the file, and lists every field with a problem.
 func readMigration(path string, adjust ...func(*migration)) (*migration, error) {
 	if path == "" {
-		return nil, usagef("no migration file: give it with -f FILE before or after the subcommand")
+		return nil, usagef("%w: give it with -f FILE before or after the subcommand", errNoMigration)
 	}
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, usagef("%s: there is no such file", path)
+		return nil, usagef("%w: %s does not exist", errNoMigration, path)
 	} else if err != nil {
 		return nil, err
 	}

@@ -39,6 +39,9 @@ next command would do what it says, 4 where the world no longer matches the plan
 			if err != nil {
 				return err
 			}
+			if plan == nil && status.Stage == flinkmm2.StageNoConnector && !s.stopAttested() {
+				status.Next = s.beforeTheStop()
+			}
 			if err := a.printValue(status, func(w io.Writer) { a.statusTable(w, status) }); err != nil {
 				return err
 			}
@@ -47,6 +50,19 @@ next command would do what it says, 4 where the world no longer matches the plan
 			}
 			return status.Err()
 		})
+}
+
+func (m *migration) stopAttested() bool {
+	flink, other := m.Attest.FlinkStopped, m.Attest.PredecessorStopped
+	return flink != nil && flink.Check() == nil || other != nil && other.Check() == nil
+}
+
+// beforeTheStop is what comes next while the old job still runs, which the library cannot know.
+func (m *migration) beforeTheStop() flinkmm2.NextStep {
+	if _, passed := m.rehearsed(); passed {
+		return flinkmm2.NextStep{Command: []string{"run"}, Why: "the rehearsal has passed; fill in the section attest first"}
+	}
+	return flinkmm2.NextStep{Command: []string{"rehearse"}, Why: "it tries the migration while the old job runs"}
 }
 
 func (a *app) statusTable(w io.Writer, s *flinkmm2.Status) {
