@@ -184,6 +184,9 @@ func (a *app) fromDraft(ctx context.Context, t *preflight.Template) error {
 	if t.Version.Known() || len(m.Connect.URLs) == 0 {
 		return nil
 	}
+	if m.Connect.URLs, err = withPasswords(m.Connect.URLs); err != nil {
+		return inFile(a.file, fmt.Errorf("connect.urls: %w", err))
+	}
 	var o preflight.LintOptions
 	if err := a.askWorker(ctx, m.Connect.URLs, nil, &o); err != nil {
 		return fmt.Errorf("config generate: %w", err)

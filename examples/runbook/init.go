@@ -10,6 +10,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -26,6 +27,8 @@ type initFlags struct {
 	file      migrationFile
 	connector generateFlags
 	pathMap   []string
+
+	workersOnSource bool
 }
 
 // draft is what init has found out, and made of it.
@@ -57,6 +60,10 @@ Topics and the number of tasks come from the savepoint, the naming from the topi
 the target has. The isolation level is stored nowhere, so it must be given. init attests
 nothing: a person fills in the section attest.
 
+Without a savepoint, give --tasks, and the job's --group or its --topics. init refuses
+clusters that look swapped. A password in --connect is not written: the file refers to
+the variable CONNECT_PASSWORD.
+
 --source-properties and --target-properties say how this program reaches the brokers.
 The connector logs in by itself, from the workers: --source-security and
 --target-security say how, with secrets as references to a config provider. Of the
@@ -76,11 +83,13 @@ It changes nothing on any cluster and overwrites no file.`,
 	}
 	flags.StringSliceVar(&f.file.Connect.URLs, "connect", nil, "URLs of the workers of one Connect cluster (required)")
 	flags.StringVar(&f.file.Connect.Principal, "connect-principal", "", "as whom the brokers know workers and connector, such as User:mm2")
-	flags.StringVar(&f.file.Positions.Savepoint, "savepoint", "", "a savepoint of the job: a folder, s3://, gs:// or webhdfs:// (required)")
+	flags.StringVar(&f.file.Positions.Savepoint, "savepoint", "", "a savepoint of the job: a folder, s3://, gs:// or webhdfs://")
+	flags.StringSliceVar(&f.file.Topics, "topics", nil, "the topics that the job copies, where there is no savepoint (default those of --group)")
+	flags.BoolVar(&f.workersOnSource, "workers-on-source", false, "the workers keep their state on the source on purpose: the clusters are not swapped")
 	flags.StringVar(&f.file.Positions.Operator, "operator", "", "which source, where the job has several: operator id, uid or name")
 	flags.StringVar(&f.file.Positions.Cluster, "cluster", "", "which cluster of a DynamicKafkaSource")
 	flags.StringArrayVar(&f.pathMap, "path-map", nil, "FROM=TO: where files are now that the state names by an absolute path (repeatable)")
-	flags.StringVar(&f.file.Positions.Group, "group", "", "the job's consumer group, which plan compares with the savepoint")
+	flags.StringVar(&f.file.Positions.Group, "group", "", "the job's consumer group: compared with the savepoint, or read in its place")
 	flags.StringVar(&f.file.Connector.Name, "name", "flink-to-mm2", "the connector's name")
 	flags.StringVar(&f.connector.isolation, "isolation", "", "read_committed or read_uncommitted: what the job reads with (required)")
 	flags.StringVar(&f.connector.naming, "naming", "", "keep or alias: how topics are named on the target (default as the target has them)")
@@ -107,10 +116,11 @@ func (a *app) initialize(ctx context.Context, f initFlags) error {
 		return err
 	}
 	a.file = "" // until it is written, hints must speak of flags
-	d, err := a.survey(ctx, m, &t)
+	d, err := a.survey(ctx, m, &t, f)
 	if err != nil {
 		return fmt.Errorf("init: %w", err)
 	}
+	m.Connect.URLs = withoutPasswords(f.file.Connect.URLs)
 	if err := writeDraft(path, beside, m, t, d); err != nil {
 		return fmt.Errorf("init: %w", err)
 	}
@@ -119,14 +129,21 @@ func (a *app) initialize(ctx context.Context, f initFlags) error {
 		return err
 	}
 	a.note("written: %s, %s; read both, and fill in the section attest", path, beside)
-	a.next("rehearse")
+	if !slices.Equal(m.Connect.URLs, f.file.Connect.URLs) {
+		a.note("warning: the workers' password was not written: export it as %s for the commands that follow", passwordVariable)
+	}
+	if m.noPositions {
+		a.note("note: positions.savepoint is left open; flink savepoint JOB takes one without stopping the job")
+		a.next("rehearse", "--savepoint", "FOLDER")
+	} else {
+		a.next("rehearse")
+	}
 	return nil
 }
 
 // checked judges all that can be judged before anything is asked.
 func (f initFlags) checked(path string) (*migration, preflight.Template, error) {
 	m := &migration{migrationFile: f.file, path: path}
-	m.Positions.From = "savepoint"
 	t, err := f.connector.template()
 	if err != nil {
 		return nil, t, err
@@ -143,7 +160,7 @@ func (f initFlags) checked(path string) (*migration, preflight.Template, error) 
 	if len(m.Connect.URLs) == 0 {
 		p.add("--connect", "missing: a worker, such as http://connect-1:8083")
 	}
-	p.require("--savepoint", m.Positions.Savepoint, "any savepoint of the job; flink savepoint JOB takes one without stopping it")
+	f.checkJob(m, &p)
 	p.require("--isolation", f.connector.isolation, "isolation.level of the job's source; read_uncommitted where it sets none")
 	if err := connectrest.CheckName(m.Connector.Name); err != nil {
 		p.add("--name", "%w", err)
@@ -151,7 +168,9 @@ func (f initFlags) checked(path string) (*migration, preflight.Template, error) 
 	if len(p) == 0 {
 		m.source, m.target = checkCluster(&m.Source, "source", &p), checkCluster(&m.Target, "target", &p)
 		m.checkConnect(&p)
-		m.checkPositions(&p)
+		if !m.noPositions {
+			m.checkPositions(&p)
+		}
 		t.SourceSecurity, t.TargetSecurity = m.source.forConnector(t.SourceSecurity, &p), m.target.forConnector(t.TargetSecurity, &p)
 	}
 	if len(p) > 0 {

@@ -62,7 +62,7 @@ func writeDraft(path, beside string, m *migration, t preflight.Template, d *draf
 
 // seenFrom is a path that was typed as a file in dir has to give it.
 func seenFrom(dir, typed string) (string, error) {
-	if filepath.IsAbs(typed) || strings.Contains(typed, "://") || localfs.IsURI(typed) {
+	if typed == "" || filepath.IsAbs(typed) || strings.Contains(typed, "://") || localfs.IsURI(typed) {
 		return typed, nil
 	}
 	abs, err := filepath.Abs(typed)

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/fresh"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -20,22 +18,22 @@ import (
 
 // survey asks savepoint, clusters and workers for what the template lacks, and has the
 // config that comes of it reviewed.
-func (a *app) survey(ctx context.Context, m *migration, t *preflight.Template) (*draft, error) {
-	p := m.Positions
-	snapshot, err := readSavepoint(ctx, p.Savepoint, p.PathMap, p.Cluster, flinkstate.WithoutHashes())
-	if err != nil {
-		return nil, fmt.Errorf("--savepoint: %w", err)
-	}
-	job, err := snapshot.Source(p.Operator)
+func (a *app) survey(ctx context.Context, m *migration, t *preflight.Template, f initFlags) (*draft, error) {
+	positions, err := savedJob(ctx, m, t)
 	if err != nil {
 		return nil, err
 	}
-	if m.Topics = topicsAt(job.Partitions); len(m.Topics) == 0 {
-		return nil, flinkstate.ErrNoPosition
-	}
-	t.Topics, t.Tasks = m.Topics, cmp.Or(t.Tasks, min(job.Parallelism, len(job.Partitions)))
 	a.read = m // so that a refusal names the rights that are lacking
 	a.tellProperties(m.source, m.target)
+
+	committed, err := m.committedJob(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if len(m.Topics) == 0 {
+		m.Topics = topicsAt(committed)
+	}
+	t.Topics = m.Topics
 
 	var source, target fresh.Cluster
 	if err := m.source.ask(ctx, m.Source.Bootstrap, func(admin *kadm.Client) (err error) {
@@ -53,8 +51,11 @@ func (a *app) survey(ctx context.Context, m *migration, t *preflight.Template) (
 	if source.ClusterID == target.ClusterID {
 		return nil, usagef("source and target are the same cluster, %s", source.ClusterID)
 	}
+	if err := m.checkDirection(ctx, positions); err != nil {
+		return nil, err
+	}
 	d := &draft{SourceID: source.ClusterID, TargetID: target.ClusterID}
-	if err := a.reviewed(ctx, m, t, d); err != nil {
+	if err := a.reviewed(ctx, m, t, d, f); err != nil {
 		return nil, err
 	}
 	for _, topic := range m.Topics {
@@ -95,7 +96,7 @@ func surveySource(ctx context.Context, admin *kadm.Client, t *preflight.Template
 	c, err := fresh.Topics(ctx, admin, t.Topics...)
 	for _, topic := range t.Topics {
 		if why := c.Topics[topic].Err; why != nil {
-			err = errors.Join(err, fmt.Errorf("topic %s, which the savepoint names: %w", topic, why))
+			err = errors.Join(err, fmt.Errorf("topic %s, which the job reads: %w", topic, why))
 		}
 	}
 	if err != nil {
@@ -143,7 +144,7 @@ func surveyTarget(ctx context.Context, admin *kadm.Client, t *preflight.Template
 }
 
 // reviewed generates the config for the workers, and has them and lint judge it.
-func (a *app) reviewed(ctx context.Context, m *migration, t *preflight.Template, d *draft) error {
+func (a *app) reviewed(ctx context.Context, m *migration, t *preflight.Template, d *draft, f initFlags) error {
 	workers, err := a.workers(m.Connect.URLs)
 	if err != nil {
 		return err
@@ -152,8 +153,8 @@ func (a *app) reviewed(ctx context.Context, m *migration, t *preflight.Template,
 	if err != nil {
 		return err
 	}
-	if info.KafkaClusterID == d.SourceID {
-		a.note("warning: the workers belong to the source, which is unusual: make sure that --source and --target are not swapped")
+	if info.KafkaClusterID == d.SourceID && !f.workersOnSource {
+		return swapped("the workers keep their state on the source, and usually do on the target", "; or, if they are right, with --workers-on-source")
 	}
 	if info.KafkaClusterID != d.TargetID {
 		a.note("warning: the workers belong to cluster %s, not to the target: the connector overrides where their producer writes", info.KafkaClusterID)

@@ -17,6 +17,7 @@ target: # where it wrote to
   # properties: target.properties
 
 connect:
+  # With basic authentication: https://user:${env:CONNECT_PASSWORD}@connect-1:8083
   urls: ["http://connect-1:8083"] # workers of one Connect cluster; the next is asked when one does not answer
   # The worker's offset.flush.timeout.ms, which its REST API does not show. A task
   # that was stopped may still commit an offset for so long, and rollback waits for

@@ -108,6 +108,10 @@ func (m *migration) checkConnect(p *problems) {
 	if len(m.Connect.URLs) == 0 {
 		p.add("connect.urls", `missing: a list of workers of one Connect cluster, such as ["http://connect-1:8083"]`)
 	}
+	var err error
+	if m.Connect.URLs, err = withPasswords(m.Connect.URLs); err != nil {
+		p.add("connect.urls", "%w", err)
+	}
 	whole := len(m.Connect.URLs) > 1
 	for i, u := range m.Connect.URLs {
 		if _, err := connectrest.New(u); err != nil {
@@ -134,7 +138,6 @@ func (m *migration) checkConnect(p *problems) {
 	if m.Connect.FlushTimeout == "" {
 		return
 	}
-	var err error
 	m.flushTimeout, err = time.ParseDuration(string(m.Connect.FlushTimeout))
 	if err != nil || m.flushTimeout <= 0 {
 		p.add("connect.flushTimeout", "%q is not a duration such as 30s", m.Connect.FlushTimeout)

@@ -168,6 +168,9 @@ func (g *guide) stopJob(ctx context.Context) error {
 		g.say("The pause begins here. Switch off whatever restarts the job, stop it, and wait until its sink has committed:\n  %s",
 			strings.Trim(g.names().Fill("`flink stop --savepointPath <DIR> <JOB>`"), "`"))
 		g.say("Then, in %s, name the final savepoint under positions, and attest flinkStopped, autoRestartOff and confirm.sinkEvidence.", g.file)
+		if g.read.Positions.From == "group" {
+			g.say("Change positions.from to savepoint too, or the plan is made from the group.")
+		}
 	}
 	answer, err := g.ask(ctx, "Is the job stopped, and the file saved? Type yes", "yes")
 	if err != nil {

@@ -1,0 +1,22 @@
+package main
+
+import (
+	"net/url"
+	"testing"
+)
+
+func TestAPasswordFromTheEnvironmentNeedsNoEncoding(t *testing.T) {
+	const password = "a/b?c#d@e:f %41$1"
+	t.Setenv(passwordVariable, password)
+	urls, err := withPasswords(withoutPasswords([]string{"https://li:old@one@connect:8083/a@b"}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	u, err := url.Parse(urls[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, _ := u.User.Password(); got != password || u.User.Username() != "li" || u.Host != "connect:8083" {
+		t.Error(u)
+	}
+}
