@@ -27,7 +27,7 @@ func ExampleExitStatus() {
 	// Output:
 	// 0 done
 	// 1 failed
-	// 4 moved
+	// 4 not-approved
 	// 5 unknown
 	// 6 no-progress
 	// 7 proof-failed

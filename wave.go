@@ -32,8 +32,8 @@ type WidenOptions struct {
 	// itself was planned from. They have no topic in common with the wave.
 	GivenUp []*offsetmap.Plan
 	// Acceptances let findings through: of Widen widen/other-setting and those of the area
-	// config, of Continue continue/offset-expired, continue/other-log, continue/target-moved
-	// and those of the area flink.
+	// config, of Continue continue/offset-expired, continue/other-log, continue/target-moved,
+	// continue/predecessor-moved and those of the area flink.
 	Acceptances []offsetmap.Acceptance
 }
 

@@ -68,6 +68,8 @@ var elsewhere = map[string]shownBy{
 	"target/cluster":           {beforeStart, beforeStart},
 	"target/ends-moved":        {beforeStart, beforeStart},
 
+	"continue/predecessor-moved": {movedOn, movedOn},
+
 	"rollback/another-form":           {"..TestTheBoundaryGoesToOneGroupAlone", "..TestTheBoundaryGoesToOneGroupAlone"},
 	"rollback/savepoint-expired":      {"..TestTheOldSavepointIsHandedBack", "..TestTheOldSavepointIsHandedBack"},
 	"rollback/partition-kept":         {"..TestWhatSavepointAndBoundaryDoNotShareIsNamed", "..TestWhatSavepointAndBoundaryDoNotShareIsNamed"},
@@ -100,6 +102,7 @@ const (
 	ofTheWayBack = "..TestEveryCheckOfTheWayBackFiresAndPasses"
 	ofAWave      = "..TestEveryCheckOfAWaveThatGoesOnFiresAndPasses"
 	ofALaterWave = "..TestEveryCheckOfALaterWaveFiresAndPasses"
+	movedOn      = "..TestAWaveDoesNotGoOnBehindAPredecessorThatMoved"
 	contradicted = "..TestTheGroupContradictsThatFlinkHasEnded"
 	twoLooks     = "preflight.TestTwoLooksAtTheBrokersAreNotMixed"
 	committed    = "..TestTheBoundaryIsCommittedToTheOldGroup"

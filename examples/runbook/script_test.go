@@ -325,8 +325,10 @@ func programOf(ctx context.Context, ts *testscript.TestScript, args []string) *e
 	cmd := exec.CommandContext(ctx, path, args...)
 	cmd.Dir = ts.MkAbs(".")
 	cmd.Env = append(bucketEnv(ts), "PATH="+ts.Getenv("PATH"), "HOME="+cmd.Dir, "GORACE=atexit_sleep_ms=0") // it waits a second at each exit otherwise
-	if index := ts.Getenv(indexVariable); index != "" {
-		cmd.Env = append(cmd.Env, indexVariable+"="+index)
+	for _, name := range []string{indexVariable, passwordVariable} {
+		if value := ts.Getenv(name); value != "" {
+			cmd.Env = append(cmd.Env, name+"="+value)
+		}
 	}
 	return cmd
 }

@@ -232,7 +232,7 @@ func proofTable(w io.Writer, p *flinkmm2.Proof, most int) {
 			r.TargetTopic, r.Lag, r.Pending, r.Early, r.Foreign, r.Unprovable, r.Lost)
 	}
 	if more := len(p.Partitions) - len(rows); more > 0 {
-		fmt.Fprintf(w, "and %d more partitions, none worse than these: -o wide lists all\n", more)
+		fmt.Fprintf(w, "and %d more partitions (what is not proven comes first): -o wide lists all\n", more)
 	}
 	if r := p.Restart; r != nil {
 		fmt.Fprintf(w, "\nsince the mark of %s: %d records copied, %d repeated of at most %d\n", r.MarkedAt, r.Copied, r.Repeated, r.Allowed)
