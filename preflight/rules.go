@@ -109,7 +109,7 @@ func ruleChecks() []Check {
 		rule("attest/rollback-window", "The rollback window is a duration", block, never, attested,
 			"The report says until when a way back exists.", attestation("rollbackWindow", "TIME")+" TIME is a duration such as 72h."),
 		rule("attest/max-duplicates", "The bound on duplicates is a number of records", block, never, attested,
-			"The report holds the forecast against it.", attestation("maxDuplicates", "N")+" N is how many repeated records consumers bear, from 0."),
+			"The report holds the forecast against it.", attestation("maxDuplicates", "RECORDS")+" RECORDS is how many repeated records consumers bear, from 0."),
 	}
 }
 
