@@ -112,12 +112,12 @@ func TestEveryCheckOfALaterWaveFiresAndPasses(t *testing.T) {
 func TestAWaveDoesNotGoOnBehindAPredecessorThatMoved(t *testing.T) {
 	t.Parallel()
 	w, ctx := prepared(t), t.Context()
-	with := func(topics string, c int64) *flinkmm2.Migration {
+	with := func(topics string, at ...int64) *flinkmm2.Migration {
 		w.changes = map[string]string{"topics": topics}
-		w.options = append(w.options, flinkmm2.WithPredecessor(givenAt(c, 32)))
+		w.options = append(w.options, flinkmm2.WithPredecessor(givenAt(at...)))
 		return w.migration(w.source.admin)
 	}
-	w.steps = with("orders", 20)
+	w.steps = with("orders", 20, 32)
 	_, err := w.steps.Create(ctx)
 	w.must(err)
 	w.plan, err = w.steps.MakePlan(ctx, withoutFlink())
@@ -126,12 +126,16 @@ func TestAWaveDoesNotGoOnBehindAPredecessorThatMoved(t *testing.T) {
 	w.copied("orders", 50)
 	var o flinkmm2.WidenOptions
 	for _, topics := range []string{"orders,pay", "orders"} {
-		_, err = with(topics, 20).Widen(ctx, w.plan, o)
+		_, err = with(topics, 20, 32).Widen(ctx, w.plan, o)
 		w.must(err)
+	}
+	// These cover orders-1, whose offset expires, and not orders-0, which advances.
+	for _, scope := range []string{"*", "orders", "orders-0", "orders-0:24"} {
+		o.Acceptances = append(o.Acceptances, accept("continue/predecessor-moved", scope))
 	}
 	firesThenPasses(t, []fault{
 		{"continue/predecessor-moved", func() { w.steps = with("orders", 25) }, func() {
-			o.Acceptances = append(o.Acceptances, accept("continue/predecessor-moved", "orders"))
+			o.Acceptances = append(o.Acceptances, accept("continue/predecessor-moved", "orders-0:25"))
 		}, func() error {
 			_, err := w.steps.Continue(ctx, w.plan, flinkmm2.Approval{Digest: w.plan.Digest, By: "li"}, o)
 			return err

@@ -148,7 +148,7 @@ func (o *observer) flink() []offsetmap.Finding {
 	found := o.facts.AgainstPlan(o.plan)
 	switch {
 	case o.goal == engine.Continue:
-		found = againstAWave(found)
+		found = o.againstAWave(found)
 	case o.goal.HandsBack():
 		found = slices.DeleteFunc(found, func(f offsetmap.Finding) bool { return !preflight.JobRuns(f) })
 	}
@@ -157,11 +157,20 @@ func (o *observer) flink() []offsetmap.Finding {
 
 // againstAWave keeps what says that the old copier runs, may run, or has run since the plan.
 // The last can be accepted here: no new plan replaces one that was started, and the offsets
-// of a stopped group expire.
-func againstAWave(found []offsetmap.Finding) (out []offsetmap.Finding) {
+// of a stopped group expire. A position that is still there is accepted by its value alone,
+// so that accepting an expiry does not cover a later run.
+func (o *observer) againstAWave(found []offsetmap.Finding) (out []offsetmap.Finding) {
+	now, _ := o.facts.Predecessor.Get()
+	stands := map[string]offsetmap.NextOffset{}
+	for _, p := range now.Positions {
+		stands[p.String()] = p.Next
+	}
 	for _, f := range found {
 		if f.Check == "predecessor/moved" {
 			f.Check, f.Acceptable = "continue/predecessor-moved", offsetmap.ByScope
+			if c := stands[f.Scope]; !c.IsNone() {
+				f.Scope, f.Acceptable = f.Scope+":"+c.String(), offsetmap.Exact
+			}
 		} else if !preflight.JobRuns(f) && !f.Unmade {
 			continue
 		}
