@@ -36,16 +36,7 @@ func standstillChecks() []Check {
 		Looks:      "state and tasks of the old connector, or the members of the old group or of the driver's. It warns where nothing can show it, as with a file",
 		Why:        "Two writers copy each record twice, and out of order.",
 		Remedy:     "Stop the old connector on its workers (PAUSED is not STOPPED), or end every process of the old group or driver. If it has copied since the plan was made, make a new plan.",
-		Judge: ofPredecessor(func(c *Case, now predecessor.Reading, r *Reporter) {
-			switch runs, shown := now.Running.Get(); {
-			case runs:
-				r.Block(now.Of.Name, "%s has not stopped: %s", now.Of, now.State)
-			case c.Question.PredecessorRan:
-				r.Block(now.Of.Name, "%s still ran when its positions were read: it has only just stopped, or something keeps restarting it", now.Of)
-			case !shown:
-				r.Warn(now.Of.Name, "attested, not proven: %s", now.State)
-			}
-		}),
+		Judge:      predecessorRunning,
 	}, {
 		ID:         "predecessor/moved",
 		Title:      "The predecessor's positions stand still",
@@ -131,6 +122,19 @@ func sawPredecessor(c *Case) string {
 func (q Question) lacks(check Check) bool {
 	ofFlink := strings.HasPrefix(check.ID, flinkArea) || slices.Contains([]string{"confirm/flink-versions", "confirm/sink-evidence"}, check.ID)
 	return q.Origin == offsetmap.FromPredecessor && ofFlink
+}
+
+func predecessorRunning(c *Case, r *Reporter) {
+	of := c.Question.Predecessor
+	now, err := c.predecessor()
+	switch runs, shown := now.Running.Get(); {
+	case err == nil && runs:
+		r.Block(of.Name, "%s has not stopped: %s", of, now.State)
+	case c.Question.PredecessorRan: // also without a second reading, whose lack can be accepted
+		r.Block(of.Name, "%s still ran when its positions were read: it has only just stopped, or something keeps restarting it", of)
+	case err == nil && !shown:
+		r.Warn(of.Name, "attested, not proven: %s", now.State)
+	}
 }
 
 func predecessorMoved(c *Case, now predecessor.Reading, r *Reporter) {

@@ -176,3 +176,18 @@ func TestReplicatorAsPredecessorNeedsTheTargetsWord(t *testing.T) {
 		l.want(l.judge(), append(more, "warn boundary/not-delivered orders-0:1")...)
 	}
 }
+
+func TestAPredecessorThatRanBlocksWithoutASecondReading(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, setup{})
+	l.follows(predecessor.Given("ends", map[offsetmap.TopicPartition]offsetmap.NextOffset{tp("orders", 0): next(10), tp("orders", 1): next(10)}))
+	facts := l.observe()
+	l.question.PredecessorRan = true
+	l.want(preflight.Judge(facts, l.question), "block predecessor/running ends")
+
+	facts.Predecessor = offsetmap.NotKnown[predecessor.Reading](context.DeadlineExceeded)
+	l.question.Acceptances = []offsetmap.Acceptance{{Check: "predecessor/unknown", Scope: "ends", By: "ann", Reason: "its workers are gone"}}
+	l.want(preflight.Judge(facts, l.question), "block predecessor/running ends", "warn predecessor/unknown ends")
+	l.question.PredecessorRan = false
+	l.want(preflight.Judge(facts, l.question), "warn predecessor/unknown ends")
+}
