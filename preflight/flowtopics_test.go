@@ -61,3 +61,30 @@ func TestCompanionsAreKnownByEveryFormOfTheirClass(t *testing.T) {
 		}
 	}
 }
+
+func TestOffsetSyncsArePlacedByConfigAndVersion(t *testing.T) {
+	t.Parallel()
+	const location, emit = "offset-syncs.topic.location", "emit.offset-syncs.enabled"
+	before, since := connectrest.KafkaVersion(3, 8), connectrest.KafkaVersion(3, 9)
+	onSource, none := preflight.OffsetSyncs{Topic: "mm2-offset-syncs.b.internal"}, preflight.OffsetSyncs{}
+	for _, c := range []struct {
+		key, value string
+		version    connectrest.Version
+		want       preflight.OffsetSyncs
+		fails      bool
+	}{
+		{location, "source", since, onSource, false},
+		{location, "target", since, preflight.OffsetSyncs{Topic: "mm2-offset-syncs.a.internal", OnTarget: true}, false},
+		{location, "both", since, none, true},
+		{location, "${env:WHERE}", since, none, true},
+		{emit, "false", before, onSource, false},
+		{emit, "false", since, none, false},
+		{emit, "false", connectrest.Version{}, none, false},
+		{emit, "maybe", since, none, true},
+		{"replication.policy.class", "com.example.Policy", since, none, true},
+	} {
+		if got, err := preflight.OffsetSyncsOf(flowConfig(c.key, c.value), c.version); got != c.want || (err != nil) != c.fails {
+			t.Errorf("%s=%s in %s: %+v, %v", c.key, c.value, c.version, got, err)
+		}
+	}
+}

@@ -18,7 +18,7 @@ func widenedCheck() Check {
 		Acceptable: offsetmap.Never,
 		Looks:      "the topics that the config of the migration selects and the connector's own does not, against the connector's state",
 		Why:        "As soon as the config of a connector that runs, is paused or starts selects a topic, or when it goes on, the topic is copied from its first record: what the old job has copied comes again.",
-		Remedy:     "Do not give the connector the config by hand. `runbook -f <MIGRATION> widen`, stops it first, and the topics are planned before it runs again.",
+		Remedy:     "Do not give the connector the config by hand. `runbook -f <MIGRATION> widen` stops it first, and the topics are planned before it runs again.",
 		Judge: func(c *Case, r *Reporter) {
 			status, known := c.Facts.Status.Get()
 			if c.Question.Config == nil || !known || status.Connector.State == connectrest.StateStopped {
