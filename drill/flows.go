@@ -2,6 +2,7 @@ package drill
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,6 +13,9 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
+
+// ErrFlowsLeftOut refuses a call without Config.Flows after the drill has gone on with them.
+var ErrFlowsLeftOut = errors.New("an earlier run was given other flows, and without them a loop could go unseen")
 
 func ofLoops(check string) bool { return hasPrefix(check, "loop/", "clash/") }
 

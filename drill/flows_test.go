@@ -48,3 +48,13 @@ func TestTheReverseConnectorDoesNotStartIntoALoop(t *testing.T) {
 	check(t, err)
 	s.asks(drill.There)
 }
+
+func TestFlowsCannotBeLeftOutLater(t *testing.T) {
+	s := embedded(t).quiet()
+	s.asks(drill.There)
+	s.config.Flows = func(context.Context) (flow.Set, error) { return flow.Set{}, nil }
+	asked := s.asks(drill.There)
+	s.reportFollowsItsSchema()
+	s.config.Flows = nil
+	s.stopsAt(drill.ErrFlowsLeftOut.Error(), drill.There, asked.Digest)
+}

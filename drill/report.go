@@ -54,7 +54,9 @@ type Report struct {
 	Kind       string `json:"kind"`
 	// Subject names the clusters, connectors, topics and groups.
 	Subject []string `json:"subject"`
-	Legs    []*Leg   `json:"legs"`
+	// Flows says that a call was given Config.Flows, so that every later one needs them.
+	Flows bool   `json:"flows,omitempty"`
+	Legs  []*Leg `json:"legs"`
 }
 
 // Leg is one switch. Source and target are those of the connector that runs when it begins.
@@ -104,7 +106,7 @@ func ReadReport(dir string) (*Report, error) {
 
 // load finds the leg, and refuses a report of other clusters, logs or groups.
 func (r *run) load(ctx context.Context, way Way) error {
-	r.report = &Report{APIVersion: offsetmap.APIVersion, Kind: reportKind, Legs: []*Leg{{Way: There}, {Way: Back}}}
+	r.report = &Report{APIVersion: offsetmap.APIVersion, Kind: reportKind, Flows: r.cfg.Flows != nil, Legs: []*Leg{{Way: There}, {Way: Back}}}
 	for _, s := range []*side{r.from, r.to} {
 		c, err := fresh.Topics(ctx, s.admin, r.cfg.Topics...)
 		if err != nil {
@@ -128,7 +130,10 @@ func (r *run) load(ctx context.Context, way Way) error {
 		return err
 	case !slices.Equal(kept.Subject, r.report.Subject):
 		return fmt.Errorf("%w: the drill in %s began with\n  %s\nand now there is\n  %s", flinkmm2.ErrMoved, r.cfg.Dir, strings.Join(kept.Subject, "\n  "), strings.Join(r.report.Subject, "\n  "))
+	case kept.Flows && !r.report.Flows:
+		return fmt.Errorf("the drill in %s: %w", r.cfg.Dir, ErrFlowsLeftOut)
 	default:
+		kept.Flows = r.report.Flows
 		r.report = kept
 	}
 	if r.leg = r.report.Legs[0]; way != Back {

@@ -204,6 +204,8 @@ func (a *app) tellDrill(o *drillFlags, report *drill.Report, outcome error) erro
 	switch {
 	case waits:
 		return &blockedError{err: outcome, next: append(o.again(), "--digest", asked.Digest)}
+	case errors.Is(outcome, drill.ErrFlowsLeftOut):
+		return &blockedError{err: outcome, next: append(o.again(), "--flows", "FILE")}
 	case errors.Is(outcome, flinkmm2.ErrProofFailed):
 		return &hintedError{outcome, []string{"drill", "report"}, "; do not switch, and start the applications again where they were"}
 	case outcome != nil:
