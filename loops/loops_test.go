@@ -101,6 +101,7 @@ func TestRecordsAreWatched(t *testing.T) {
 	t.Parallel()
 	r := flowstage.Records(time.Now().Add(-time.Hour), 300)
 	later := flowstage.Records(time.Now().Add(-30*time.Minute), 5)
+	large := slices.Repeat([]kgo.Record{{Value: make([]byte, 900_000)}}, 20)
 	marked := func(value string) []kgo.Record {
 		return []kgo.Record{{Headers: []kgo.RecordHeader{{Key: "__replicator_id", Value: []byte(value)}}}}
 	}
@@ -109,17 +110,18 @@ func TestRecordsAreWatched(t *testing.T) {
 		stopped, stamped bool
 		want             []string
 	}{
-		"ordinary traffic":           {before: r[:5], during: r[5:]},
-		"equal values at new times":  {before: slices.Repeat(r[:5], 3), during: later},
-		"a loop that has ended":      {before: slices.Repeat(r[:5], 4), stopped: true},
-		"a replay":                   {before: r[:1], during: r[:1], want: []string{"warn loop/returned a/orders-0"}},
-		"a loop wider than a sample": {before: slices.Repeat(r, 2), during: r, want: []string{"block loop/returned a/orders-0: the record at offset 200 was written again at 800"}},
-		"stamped times":              {before: r[:5], during: slices.Repeat(later, 3), stamped: true, want: []string{"warn loop/returned"}},
-		"growth without producers":   {before: r[:5], during: r[5:7], stopped: true, want: []string{"block loop/growth a/orders-0: it grew from offset 5 to 7"}},
-		"provenance from elsewhere":  {before: marked("id-c,orders,1"), want: []string{"warn loop/provenance a/orders: Replicator copied records from topic orders of cluster id-c"}},
-		"provenance of many origins": {before: append(marked("id-c,x,1"), marked("id-c,y,1")...), want: []string{"warn loop/provenance a/orders"}},
-		"provenance from here":       {before: marked("id-a,orders,1"), want: []string{"block loop/provenance a/orders: records have come back"}},
-		"provenance of another form": {before: marked("\x00\x1b"), want: []string{"warn loop/provenance a/orders: records carry"}},
+		"ordinary traffic":            {before: r[:5], during: r[5:]},
+		"equal values at new times":   {before: slices.Repeat(r[:5], 3), during: later},
+		"a loop that has ended":       {before: slices.Repeat(r[:5], 4), stopped: true},
+		"a replay":                    {before: r[:1], during: r[:1], want: []string{"warn loop/returned a/orders-0"}},
+		"a loop wider than a sample":  {before: slices.Repeat(r, 2), during: r, want: []string{"block loop/returned a/orders-0: the record at offset 200 was written again at 800"}},
+		"stamped times":               {before: r[:5], during: slices.Repeat(later, 3), stamped: true, want: []string{"warn loop/returned"}},
+		"stamped times, much traffic": {before: r[:1], during: slices.Concat(large, r[1:], r[:1]), stamped: true, want: []string{"warn loop/returned"}},
+		"growth without producers":    {before: r[:5], during: r[5:7], stopped: true, want: []string{"block loop/growth a/orders-0: it grew from offset 5 to 7"}},
+		"provenance from elsewhere":   {before: marked("id-c,orders,1"), want: []string{"warn loop/provenance a/orders: Replicator copied records from topic orders of cluster id-c"}},
+		"provenance of many origins":  {before: append(marked("id-c,x,1"), marked("id-c,y,1")...), want: []string{"warn loop/provenance a/orders"}},
+		"provenance from here":        {before: marked("id-a,orders,1"), want: []string{"block loop/provenance a/orders: records have come back"}},
+		"provenance of another form":  {before: marked("\x00\x1b"), want: []string{"warn loop/provenance a/orders: records carry"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -139,6 +139,7 @@ func (w watch) partition(ctx context.Context, out *findings, scope string, log, 
 	switch {
 	case timestamps == proof.Stamped:
 		out.add(Returned, offsetmap.Warn, scope, seen+": a loop, or a producer of equal records; LogAppendTime hides which", first, last, len(at))
+		return nil // more copies would say no more
 	case len(at) < loopCopies:
 		out.add(Returned, offsetmap.Warn, scope, seen+": a loop, or a writer that restarted", first, last, len(at))
 	default:
