@@ -45,6 +45,16 @@ func TestAMistypedFlowOfTheDriverIsUnread(t *testing.T) {
 	}
 }
 
+func TestADriverWithAllFlowsDisabledIsRead(t *testing.T) {
+	_, _, set := twoSites()
+	set.AddDriver(map[string]string{
+		"clusters": "a,b", "a.bootstrap.servers": "a:9092", "b.bootstrap.servers": "b:9092", "a->b.enabled": "false",
+	}, connectrest.KafkaVersion(4, 3))
+	if len(set.Flows)+len(set.Unread) > 0 {
+		t.Errorf("%d flows, unread %v", len(set.Flows), set.Unread)
+	}
+}
+
 func TestWorkersMustNameTheirCluster(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
