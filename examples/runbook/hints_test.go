@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2"
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -54,5 +56,14 @@ func TestAConnectorThatAResumeMayReachIsDeletedBeforeFlinkRuns(t *testing.T) {
 	}
 	if got := a.twoWouldWrite(plan, true); strings.Contains(got, "STOPPED") || !strings.HasSuffix(got, "curl -X DELETE http://worker:8083/connectors/mm2") {
 		t.Error(got)
+	}
+}
+
+func TestRefusedCredentialsNameTheKeyOfTheFile(t *testing.T) {
+	t.Parallel()
+	for key, err := range map[string]error{"connect.urls": connectrest.ErrUnauthorized, "flink.rest": flinkrest.ErrUnauthorized} {
+		if got := new(app).hint("create", fmt.Errorf("step: %w", err)); !strings.Contains(got, key) {
+			t.Errorf("hint %q, want %s", got, key)
+		}
 	}
 }
