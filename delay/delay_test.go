@@ -19,10 +19,11 @@ import (
 // world is a flow whose copying the test does by hand. Its ten records are an hour old.
 type world struct {
 	*testing.T
-	a, b    flowstage.Site
-	flow    *flow.Flow
-	now     time.Time
-	records []kgo.Record
+	a, b     flowstage.Site
+	flow     *flow.Flow
+	now      time.Time
+	records  []kgo.Record
+	accepted []offsetmap.Acceptance
 }
 
 func newWorld(t *testing.T) *world {
@@ -51,7 +52,7 @@ func (w *world) store(m int64) {
 
 func (w *world) look() delay.Report {
 	w.Helper()
-	r, err := delay.Look(w.Context(), w.flow, delay.Options{Topics: []string{"orders"}, Now: func() time.Time { return w.now }})
+	r, err := delay.Look(w.Context(), w.flow, delay.Options{Topics: []string{"orders"}, Acceptances: w.accepted, Now: func() time.Time { return w.now }})
 	flowstage.Must(w, err)
 	return r
 }
@@ -199,7 +200,7 @@ func TestStoredOffsetsDoNotVouchForATargetThatIsGone(t *testing.T) {
 	w := newWorld(t)
 	w.write(0, 10)
 	w.store(9)
-	w.want(w.look(), "unknown", "zero false", "missing or has never had a record")
+	w.want(w.look(), "unknown", "zero false", "has never had a record")
 	w.flow.Config["transforms"] = "rename"
 	w.want(w.look(), "caught-up", "only the stored offset")
 	w.b.Client.Close()
@@ -225,4 +226,38 @@ func TestLooksThatCannotBeCompared(t *testing.T) {
 	second := w.look().Since(delay.Report{})
 	w.want(second, "unknown", "the first look did not measure it")
 	w.want(w.look().Since(second), "stalled")
+}
+
+func (w *world) accept(check, scope string) {
+	w.accepted = append(w.accepted, offsetmap.Acceptance{Check: check, Scope: scope, By: "li", Reason: "checked"})
+}
+
+func TestExpiredOffsetsAreAcceptedExactly(t *testing.T) {
+	w := newWorld(t)
+	w.write(0, 3)
+	w.mirror(0, 2)
+	w.store(1)
+	w.expire(3)
+	w.accept(delay.CheckExpired, "*")
+	w.want(w.look(), "unknown", "--accept delay/expired=a/b/orders-0:2-2 ")
+	w.accept(delay.CheckExpired, "a/b/orders-0:2-2")
+	w.want(w.look(), "caught-up", "zero true", "accepted by li: checked")
+	w.write(3, 4)
+	w.expire(4)
+	w.want(w.look(), "unknown", "orders-0:2-3 ")
+}
+
+func TestAnEmptyTargetIsAcceptedExactly(t *testing.T) {
+	w := newWorld(t)
+	w.write(0, 9)
+	w.store(8)
+	w.accept(delay.CheckTargetEmpty, "a/b/orders-0:9")
+	w.want(w.look(), "caught-up", "zero true", "accepted by li: checked")
+	w.write(9, 10)
+	w.store(9)
+	w.want(w.look(), "unknown", "--accept delay/target-empty=a/b/orders-0:10 ")
+	w.accept(delay.CheckTargetEmpty, "a/b/orders-0:10")
+	_, err := w.b.Admin.DeleteTopic(t.Context(), "orders")
+	flowstage.Must(t, err)
+	w.want(w.look(), "unknown", "partition is missing")
 }

@@ -19,19 +19,24 @@ import (
 type Options struct {
 	Topics []string // source topics
 	Now    func() time.Time
+	// Acceptances settle [CheckExpired] and [CheckTargetEmpty]. A partition's notes name the scope.
+	Acceptances []offsetmap.Acceptance
 }
 
 // Look measures a flow once. A partition that cannot be measured is [Unknown]; an error
-// means that the topics or the stored offsets could not be read.
+// means that the topics or the stored offsets could not be read, or an acceptance is incomplete.
 func Look(ctx context.Context, f *flow.Flow, o Options) (Report, error) {
 	if o.Now == nil {
 		o.Now = time.Now
+	}
+	if err := offsetmap.Blocked(offsetmap.Accept(nil, o.Acceptances)); err != nil {
+		return Report{}, err
 	}
 	topics, err := f.Topics(ctx, o.Topics...)
 	if err != nil {
 		return Report{}, err
 	}
-	l := look{transforms: f.Transforms() != ""}
+	l := look{transforms: f.Transforms() != "", clusters: f.Source.Name + "/" + f.Target.Name, acceptances: o.Acceptances}
 	if f.Stored != nil {
 		l.stored, err = f.Stored(ctx)
 		if err != nil && !errors.Is(err, connectrest.ErrUnsupported) {
@@ -91,6 +96,8 @@ type look struct {
 	stored      flow.Offsets
 	storedKnown bool
 	transforms  bool
+	clusters    string
+	acceptances []offsetmap.Acceptance
 }
 
 func (p *Partition) note(format string, args ...any) {
@@ -124,8 +131,10 @@ func (l look) measure(ctx context.Context, p *Partition, source, target peek.Log
 	}
 	reached, doubt := p.locate(ctx, source, target, next)
 	if stored && reached < source.Start {
-		p.Expired = source.Start - reached
-		p.note("%d offsets after the stored one were deleted from the source, and may never have been copied", p.Expired)
+		gone := fmt.Sprintf("%d offsets after the stored one were deleted from the source, and may never have been copied", source.Start-reached)
+		if !l.accepts(p, CheckExpired, fmt.Sprintf("%d-%d", reached, source.Start-1), gone, "if the target lacks nothing") {
+			p.Expired = source.Start - reached
+		}
 	}
 	first, err := source.First(ctx, reached)
 	switch {
@@ -156,10 +165,13 @@ func (l look) atTheEnd(ctx context.Context, p *Partition, source, target peek.Lo
 		switch kept, err := source.First(ctx, source.Start); {
 		case err != nil:
 			return err
-		case kept != nil && l.transforms:
+		case kept == nil:
+		case l.transforms:
 			p.note("only the stored offset says that it is copied: transforms may have renamed the topic")
-		case kept != nil:
-			return errors.New("the stored offset is at the end, but the target's partition is missing or has never had a record")
+		case target.Topic == "":
+			return errors.New("the stored offset is at the end, but the target's partition is missing")
+		case !l.accepts(p, CheckTargetEmpty, p.End.String(), "the target's partition has never had a record", "if the flow was set to begin here"):
+			return errors.New("only the stored offset says that it is copied")
 		}
 	}
 	if p.Held == 0 {

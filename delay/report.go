@@ -70,8 +70,10 @@ type Partition struct {
 	Backlog int64 `json:"backlog"`
 	// Held counts the offsets from End on, which an open transaction hides from the flow.
 	Held int64 `json:"held"`
-	// Expired counts offsets after the stored one that the source has deleted.
+	// Expired counts offsets after the stored one that the source has deleted, unless accepted.
 	Expired int64 `json:"expired"`
+	// Accepted says that the state rests on an acceptance, which Notes name.
+	Accepted bool `json:"accepted,omitempty"`
 	// NextBytes is the size of key and value of the record at Next.
 	NextBytes int `json:"nextBytes"`
 	// Written and Copied are how far End and Next moved between two looks.

@@ -37,7 +37,8 @@ func answering(t *testing.T, status int, body string) *connectrest.Client {
 type sound struct {
 	*testing.T
 	flow.Set
-	a, b flowstage.Site
+	a, b  flowstage.Site
+	ahead time.Duration // of the clock
 }
 
 func newSound(t *testing.T) *sound {
@@ -85,7 +86,8 @@ func TestWhatIsWrongOrUnknownIsNotClear(t *testing.T) {
 		"a failure during the window":   {func(s *sound) { s.later(200, "FAILED") }, "{failed found", "FAILED on w"},
 		"a connector without a worker":  {func(s *sound) { s.later(200, "UNASSIGNED") }, "{failed unknown", "UNASSIGNED"},
 		"workers that stop answering":   {func(s *sound) { s.later(403, "") }, "{failed unknown", "403"},
-		"a transaction that hangs":      {func(s *sound) { s.a.LeaveOpen(s, "orders", time.Now().Add(-time.Hour)) }, "{stalled found", "open transaction"},
+		"a transaction open for long":   {func(s *sound) { s.a.LeaveOpen(s, "orders", time.Now()); s.ahead = time.Hour }, "{stalled found", "open transaction"},
+		"a transaction of old events":   {func(s *sound) { s.a.LeaveOpen(s, "orders", time.Now().Add(-time.Hour)) }, "{stalled noted", "open transaction"},
 		"a young transaction":           {func(s *sound) { s.a.LeaveOpen(s, "orders", time.Now()) }, "{stalled noted", "open transaction"},
 		"a standstill without REST":     {func(s *sound) { s.a.Write(s, "orders", kgo.Record{}) }, "{no-new-data unknown", "orders"},
 		"tolerated errors":              {func(s *sound) { s.Flows[0].Config["errors.tolerance"] = "all" }, "{no-new-data noted", "errors.tolerance=all"},
@@ -108,7 +110,8 @@ func TestWhatIsWrongOrUnknownIsNotClear(t *testing.T) {
 			t.Parallel()
 			s := newSound(t)
 			tc.spoil(s)
-			r, err := diagnose.Run(t.Context(), s.Set, diagnose.Options{Window: flow.For(0), Topics: []string{"orders"}, Groups: []string{"billing"}})
+			now := func() time.Time { return time.Now().Add(s.ahead) }
+			r, err := diagnose.Run(t.Context(), s.Set, diagnose.Options{Window: flow.For(0), Topics: []string{"orders"}, Groups: []string{"billing"}, Now: now})
 			flowstage.Must(t, err)
 			if !slices.ContainsFunc(r.Rows, func(row diagnose.Row) bool {
 				text := fmt.Sprint(row)

@@ -16,6 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/fresh"
 	"github.com/flinkmm2/flinkmm2/internal/shown"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 const (
@@ -35,6 +36,9 @@ func (r *run) movement(ctx context.Context, f *flow.Flow, d delay.Report, window
 			unknown = append(unknown, t.Topic+": "+t.Note)
 		}
 		for _, p := range t.Partitions {
+			if p.Accepted {
+				growing.add(Noted, f.Name, "", "%s: %s", p.TopicPartition, strings.Join(p.Notes, "; "))
+			}
 			if p.Expired > 0 {
 				growing.add(Unknown, f.Name, "Raise the source's retention, and check the target for a gap.", "%s: the source has deleted %d offsets that are not known to be copied", p.TopicPartition, p.Expired)
 			}
@@ -74,7 +78,7 @@ func (r *run) movement(ctx context.Context, f *flow.Flow, d delay.Report, window
 			}
 			stalled.add(Found, f.Name, stalledRemedy, "%s", strings.Join(append(facts, still[0].Notes...), "; "))
 		}
-		r.held(f, held)
+		r.held(ctx, f, held, d.At)
 		if len(losing) > 0 {
 			growing.add(Found, f.Name, slowRemedy, "%s; the next record has %d bytes; %s; %s", rates(losing, window), losing[0].NextBytes, setting(f.Connector, "tasks.max", "1"), targetHealth(ctx, f.Target, t.Target))
 		}
@@ -88,13 +92,26 @@ func (r *run) movement(ctx context.Context, f *flow.Flow, d delay.Report, window
 }
 
 // held reports the partitions that one open transaction has held up for the whole window.
-func (r *run) held(f *flow.Flow, partitions []delay.Partition) {
+// An old first record may only carry an old event time, so the coordinator is asked then.
+func (r *run) held(ctx context.Context, f *flow.Flow, partitions []delay.Partition, now time.Time) {
 	const longest = 15 * time.Minute // the default of transaction.max.timeout.ms
+	doubtful := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
+	for _, p := range partitions {
+		if p.Seconds == nil || *p.Seconds > longest.Seconds() {
+			doubtful[p.TopicPartition] = p.End
+		}
+	}
+	starts, err := preflight.TransactionStarts(ctx, kadm.NewClient(f.Source.Client), doubtful)
 	by := map[Verdict][]string{}
 	for _, p := range partitions {
-		verdict, since := Unknown, "for an unknown time"
-		if p.Seconds != nil {
-			if verdict, since = Noted, fmt.Sprintf("for %.0f s", *p.Seconds); *p.Seconds > longest.Seconds() {
+		verdict, since := Unknown, "for an unknown time (it hangs, has just ended, or you may not describe its transactional id)"
+		switch start, told := starts[p.TopicPartition]; {
+		case doubtful[p.TopicPartition].IsNone():
+			verdict, since = Noted, fmt.Sprintf("with a record stamped %.0f s ago", *p.Seconds)
+		case err != nil:
+			since = fmt.Sprintf("for an unknown time (%v)", err)
+		case told:
+			if verdict, since = Noted, fmt.Sprintf("for %.0f s", now.Sub(start).Seconds()); now.Sub(start) > longest {
 				verdict = Found
 			}
 		}

@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/delay"
 	"github.com/flinkmm2/flinkmm2/flow"
 	"github.com/flinkmm2/flinkmm2/loops"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // Options say what is expected of the flows.
@@ -21,6 +23,9 @@ type Options struct {
 	// Groups must have their offsets on the target. By default all groups with offsets on
 	// copied topics are looked at, and those that no connector is set to sync are Noted.
 	Groups []string
+	// Acceptances and Now are those of [delay.Options].
+	Acceptances []offsetmap.Acceptance
+	Now         func() time.Time
 }
 
 type run struct {
@@ -52,7 +57,7 @@ func Run(ctx context.Context, set flow.Set, o Options) (Report, error) {
 	}
 	first, errs := make([]delay.Report, len(set.Flows)), make([]error, len(set.Flows))
 	for i, f := range set.Flows {
-		first[i], errs[i] = delay.Look(ctx, f, delay.Options{})
+		first[i], errs[i] = delay.Look(ctx, f, delay.Options{Acceptances: o.Acceptances, Now: o.Now})
 	}
 	live, err := loops.Watch(ctx, set.Flows, loops.WatchOptions{Window: o.Window})
 	if err != nil {
@@ -61,7 +66,7 @@ func Run(ctx context.Context, set flow.Set, o Options) (Report, error) {
 	r.refresh(ctx)
 	r.failed()
 	for i, f := range r.set.Flows {
-		second, err := delay.Look(ctx, f, delay.Options{})
+		second, err := delay.Look(ctx, f, delay.Options{Acceptances: o.Acceptances, Now: o.Now})
 		if err := cmp.Or(errs[i], err); err != nil {
 			for _, s := range []Symptom{NoNewData, Stalled, GrowingDelay, GroupsNotSynced, PrefixedNames} {
 				r.rows[s].unknown(f.Name, f.Config.Scrub(err.Error()))

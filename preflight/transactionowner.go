@@ -126,6 +126,28 @@ func ownersOf(ctx context.Context, admin Admin, producers []int64) (map[int64]Tr
 	return owners, err
 }
 
+// TransactionStarts asks the coordinators when the transactions began that are open from the
+// given offsets on. One that no coordinator tells of is left out: it hangs, has just ended,
+// or has a transactional id that the client may not Describe.
+func TransactionStarts(ctx context.Context, admin Admin, from map[offsetmap.TopicPartition]offsetmap.NextOffset) (map[offsetmap.TopicPartition]time.Time, error) {
+	held := kadm.TopicsSet{}
+	for tp := range from {
+		held.Add(tp.Topic, tp.Partition)
+	}
+	described := describeHeld(ctx, admin, held)
+	told := describeOwners(ctx, admin, described, time.Now())
+	open, _ := described.Get()
+	owners, _ := told.Get()
+	starts := map[offsetmap.TopicPartition]time.Time{}
+	for _, o := range open {
+		owner := owners.ByProducer[o.ProducerID]
+		if _, in := owner.Partitions[o.Topic][o.Partition]; in && o.Start == from[o.TopicPartition] && !owner.Start.IsZero() {
+			starts[o.TopicPartition] = owner.Start
+		}
+	}
+	return starts, told.Err()
+}
+
 // describe says who a producer with an open transaction is.
 func (t TransactionOwner) describe(now time.Time) string {
 	text := fmt.Sprintf("its transactional id is %s, %s", shown.Name(t.TransactionalID), t.State)

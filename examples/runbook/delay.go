@@ -22,6 +22,7 @@ type delayFlags struct {
 	topics       []string
 	window, most time.Duration
 	address      string
+	accepted     []offsetmap.Acceptance
 }
 
 type delayDocument struct {
@@ -36,6 +37,7 @@ type flowDelay struct {
 
 func (a *app) delayCommand() *cobra.Command {
 	var f delayFlags
+	var accept acceptFlags
 	var cmd *cobra.Command
 	cmd = a.flowsCommand("delay", "Measure how far each topic's copy is behind",
 		`delay shows the age of the first source record that is not yet copied. It looks twice
@@ -44,7 +46,10 @@ last copied heartbeat, and that of the target's newest timestamp with why it mis
 
 It ends with 3 when a topic is stalled, unknown or later than --max, or when the source
 has deleted offsets that are not known to be copied.`,
-		func(ctx context.Context, c flowChoice) error {
+		func(ctx context.Context, c flowChoice) (err error) {
+			if f.accepted, err = accept.acceptances(); err != nil {
+				return err
+			}
 			switch limited := cmd.Flags().Changed("max"); {
 			case f.window < 0 || f.most < 0:
 				return usagef("--window and --max cannot be negative")
@@ -61,16 +66,17 @@ has deleted offsets that are not known to be copied.`,
 	cmd.Flags().DurationVar(&f.window, "window", 10*time.Second, "the time between two looks; 0s looks once")
 	cmd.Flags().DurationVar(&f.most, "max", 0, "the longest acceptable delay; with 0s no record may wait")
 	cmd.Flags().StringVar(&f.address, "metrics-addr", "", "look once a window until interrupted, and serve /metrics at this HOST:PORT")
+	accept.addTo(cmd)
 	return cmd
 }
 
 // lookAtDelay measures all flows, and compares them with an earlier look if that has them.
-func lookAtDelay(ctx context.Context, c flowChoice, topics []string, earlier delayDocument) (delayDocument, error) {
+func lookAtDelay(ctx context.Context, c flowChoice, o delayFlags, earlier delayDocument) (delayDocument, error) {
 	set, err := c.find(ctx)
 	if err != nil {
 		return delayDocument{}, err
 	}
-	chosen, err := topicsByFlow(ctx, set, topics)
+	chosen, err := topicsByFlow(ctx, set, o.topics)
 	if err != nil {
 		return delayDocument{}, err
 	}
@@ -80,7 +86,7 @@ func lookAtDelay(ctx context.Context, c flowChoice, topics []string, earlier del
 		if !ok {
 			continue
 		}
-		r, err := delay.Look(ctx, f, delay.Options{Topics: own})
+		r, err := delay.Look(ctx, f, delay.Options{Topics: own, Acceptances: o.accepted})
 		if err == nil && len(own) == 0 && !slices.ContainsFunc(r.Topics, func(t delay.Topic) bool { return !flow.IsHeartbeats(t.Topic) }) {
 			err = errNoTopic
 		}
@@ -99,10 +105,10 @@ func lookAtDelay(ctx context.Context, c flowChoice, topics []string, earlier del
 }
 
 func (a *app) showDelay(ctx context.Context, c flowChoice, f delayFlags) error {
-	d, err := lookAtDelay(ctx, c, f.topics, delayDocument{})
+	d, err := lookAtDelay(ctx, c, f, delayDocument{})
 	if err == nil && f.window > 0 && len(d.Flows) > 0 {
 		if err = a.flowsWindow(f.window)(ctx); err == nil {
-			d, err = lookAtDelay(ctx, c, f.topics, d)
+			d, err = lookAtDelay(ctx, c, f, d)
 		}
 	}
 	if err != nil {

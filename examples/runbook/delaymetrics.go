@@ -50,7 +50,7 @@ func delayMetrics(d delayDocument, at time.Time) *prometheus.Registry {
 
 // serveDelay looks once a window until ctx ends. Only the first look's error ends it.
 func (a *app) serveDelay(ctx context.Context, c flowChoice, f delayFlags) error {
-	d, err := lookAtDelay(ctx, c, f.topics, delayDocument{})
+	d, err := lookAtDelay(ctx, c, f, delayDocument{})
 	if err != nil {
 		return err
 	}
@@ -75,7 +75,7 @@ func (a *app) serveDelay(ctx context.Context, c flowChoice, f delayFlags) error 
 			return nil
 		case <-time.After(f.window):
 		}
-		if d, err = lookAtDelay(ctx, c, f.topics, d); err != nil {
+		if d, err = lookAtDelay(ctx, c, f, d); err != nil {
 			d.Unread = []flow.Unread{{Name: a.file, Reason: err.Error()}}
 		}
 		last.Store(delayMetrics(d, time.Now()))

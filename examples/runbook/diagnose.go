@@ -23,13 +23,17 @@ type diagnosisDocument struct {
 func (a *app) diagnoseCommand() *cobra.Command {
 	var window time.Duration
 	var o diagnose.Options
+	var accept acceptFlags
 	cmd := a.flowsCommand("diagnose", "Name what is wrong with running flows",
 		`diagnose checks for the common faults of MirrorMaker 2, each with evidence and a remedy:
 a FAILED connector or task, no new data on the target, a copy that is stalled while
 RUNNING, growing delay, exploding topics, groups that are not synced, prefixed names.
 
 It ends with 3 when a fault is found, or when one could not be ruled out.`,
-		func(ctx context.Context, c flowChoice) error {
+		func(ctx context.Context, c flowChoice) (err error) {
+			if o.Acceptances, err = accept.acceptances(); err != nil {
+				return err
+			}
 			if window <= 0 {
 				return usagef("--window must be above 0s: one look shows no movement")
 			}
@@ -39,6 +43,7 @@ It ends with 3 when a fault is found, or when one could not be ruled out.`,
 	cmd.Flags().DurationVar(&window, "window", 10*time.Second, "the time between two looks")
 	cmd.Flags().StringArrayVar(&o.Topics, "topic", nil, "a source topic that must be copied (repeatable)")
 	cmd.Flags().StringArrayVar(&o.Groups, "group", nil, "a consumer group that must be synced; others are then left out (repeatable)")
+	accept.addTo(cmd)
 	return cmd
 }
 

@@ -109,6 +109,14 @@ func TestFlowsDelayAndDiagnosis(t *testing.T) {
 		return nil
 	})
 	s.want("delay --window 0s", 3, "orders may have lost records")
+	_, err = s.east.Admin.DeleteRecords(t.Context(), kadm.OffsetsList{{Topic: "orders", At: 4}}.Offsets())
+	flowstage.Must(t, err)
+	const accept = "--accept delay/expired=east/west/orders-0:1-3 --reason"
+	for _, command := range []string{"delay --window 1ms ", "diagnose --window 1ms "} {
+		s.want(command, 3, accept)
+		s.want(command+accept+" checked --by li", 0, "accepted by li: checked")
+		s.want(command+accept+"= --by li", 2, "reason is empty")
+	}
 	s.file = strings.Replace(s.file, "  east:", "  #", 1)
 	s.want("diagnose --window 1ms", 3, "unknown stalled", "add that cluster")
 	s.want("delay -o json", 3, "east-to-west was not read")
