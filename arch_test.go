@@ -31,7 +31,7 @@ var imports = map[string]struct {
 	"connectrest/connecttest": {ours: []string{"connectrest", "offsetmap", "internal/mirrordef"}, modules: []string{"github.com/twmb/franz-go"}},
 	"drill":                   {ours: []string{"", "offsetmap", "translate", "flow", "loops", "connectrest", "flinkstate", "predecessor", "preflight", "internal/fresh", "internal/localfs", "internal/proof"}, modules: []string{"github.com/twmb/franz-go"}},
 	"mm2record":               {ours: []string{"offsetmap"}},
-	"translate":               {ours: []string{"offsetmap", "mm2record", "connectrest", "flinkstate", "preflight", "internal/fresh", "internal/proof"}, modules: []string{"github.com/twmb/franz-go"}},
+	"translate":               {ours: []string{"offsetmap", "mm2record", "connectrest", "flinkstate", "preflight", "internal/fresh", "internal/peek", "internal/proof"}, modules: []string{"github.com/twmb/franz-go"}},
 	"internal/restapi":        {ours: []string{"offsetmap"}},
 	"internal/peek":           {ours: []string{"offsetmap", "internal/fresh", "internal/proof"}, modules: []string{"github.com/twmb/franz-go"}},
 	"flow":                    {ours: []string{"offsetmap", "connectrest", "preflight", "mm2record", "internal/fresh", "internal/restapi"}, modules: []string{"github.com/twmb/franz-go"}},

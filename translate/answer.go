@@ -25,6 +25,7 @@ type answer struct {
 	offset  int64
 	repeats int64
 	notes   []string
+	doubt   string // why unread records may lie before the offset all the same
 }
 
 func (a answer) noting(format string, args ...any) answer {
@@ -32,8 +33,34 @@ func (a answer) noting(format string, args ...any) answer {
 	return a
 }
 
+// atMost lowers an answer to a place at which an unread record may lie.
+func (a answer) atMost(at int64, why string) answer {
+	if a.method == "" || a.offset <= at {
+		return a
+	}
+	a.method, a.offset, a.repeats = LowerBound, at, a.repeats+a.offset-at
+	return a.noting("%s", why)
+}
+
 // translate finds a position of the partition on the target.
 func (part *partition) translate(p *position, target log) (answer, error) {
+	a, err := part.locate(p, target)
+	if err != nil {
+		return answer{}, err
+	}
+	return part.beforeUnread(p, a, target)
+}
+
+// beforeUnread holds an answer to what the recording saw of all the unread records.
+func (part *partition) beforeUnread(p *position, a answer, target log) (answer, error) {
+	if p.NotAfter != nil {
+		a = a.atMost(*p.NotAfter, "unread records may lie before it: they are out of order, equal to others, or were not yet copied when they were recorded")
+	}
+	return part.beforeReplay(p, a, target)
+}
+
+// locate finds the copy of a position's next record.
+func (part *partition) locate(p *position, target log) (answer, error) {
 	switch {
 	case p.Committed > part.End:
 		return answer{}.noting("offset %d is beyond the source's end %d: the topic was truncated or created again", p.Committed, part.End), nil
@@ -62,10 +89,6 @@ func (part *partition) translate(p *position, target log) (answer, error) {
 		a = answer{method: LowerBound, offset: part.TargetEnd, repeats: p.offset() - p.Anchor.Up - 1}
 		a = a.noting("the group was ahead of the copy of a compacted topic when it was recorded")
 	}
-	if at, replaying := part.beforeReplay(p, target); replaying && at < a.offset {
-		a = answer{method: LowerBound, offset: at, repeats: a.repeats + a.offset - at}
-		a = a.noting("a restarted task may not have caught up with its first copies, so the group reads those")
-	}
 	if p.Committed < part.Start {
 		a = a.noting("the record has expired on the source, so it could not be compared")
 	}
@@ -81,24 +104,6 @@ func (part *partition) translate(p *position, target log) (answer, error) {
 		a = a.noting("the group has read into an open transaction")
 	}
 	return a, err
-}
-
-// beforeReplay returns a place before the first copies of a position's unread records, if
-// the syncs show a task that went back and has not got as far again. With the source lost
-// it never will, and the second copies lack records that the target has.
-func (part *partition) beforeReplay(p *position, target log) (int64, bool) {
-	l := part.Syncs
-	reach := func(s pair, down int64) int64 { return min(part.End, s.Up+down-s.Down) }
-	for i := range l.anchor(p.offset()) {
-		if l[i+1].Up > l[i].Up || reach(l[i], l[i+1].Down) <= max(p.offset(), reach(l[len(l)-1], target.end)) {
-			continue
-		}
-		if j := l[:i+1].anchor(p.offset()); j >= 0 {
-			return l[j].Down, true
-		}
-		return target.start, true
-	}
-	return 0, false
 }
 
 func (part *partition) fromSync(p *position, target log) (answer, error) {
@@ -194,21 +199,25 @@ func (p *position) byTimestamp(target log) (int64, error) {
 
 // timestampOnly makes an answer of what the time index said, with the factors that decide
 // its accuracy. The best answer serves to count repeats and to refuse a skip.
-func timestampOnly(at int64, best answer, target log) answer {
-	a := answer{method: ByTimestamp, offset: at, notes: best.notes}
-	switch {
-	case at < 0:
-		return answer{}.noting("the time index has no answer: the record has no timestamp, has expired, or is not copied yet (replication lag)")
-	case best.method == "" && (target.stamped || target.compacted || at == target.start):
-		return best.noting("the time index says %d, but nothing shows that no unread record lies before that", at)
-	case best.method == "":
-		a.repeats = target.watermark - at
-		return a
-	case at > best.offset:
-		return answer{}.noting("the time index says %d, which may skip %d records", at, at-best.offset)
+func (part *partition) timestampOnly(p *position, at int64, best answer, target log) (answer, error) {
+	if at < 0 {
+		return answer{}.noting("the time index has no answer: the record has no timestamp, has expired, or is not copied yet (replication lag)"), nil
 	}
-	if a.repeats = best.offset - at + best.repeats; at < best.offset {
+	if best.method == "" {
+		if p.NotAfter == nil || target.stamped || target.compacted || at == target.start {
+			return best.noting("the time index says %d, but nothing shows that no unread record lies before that", at), nil
+		}
+		var err error
+		if best, err = part.beforeUnread(p, answer{method: ByTimestamp, offset: at, repeats: target.watermark - at, notes: best.notes}, target); err != nil {
+			return answer{}, err
+		}
+	}
+	if at > best.offset {
+		return answer{}.noting("the time index says %d, which may skip %d records", at, at-best.offset), nil
+	}
+	a := answer{ByTimestamp, at, best.offset - at + best.repeats, best.notes, best.doubt}
+	if at < best.offset {
 		a = a.noting("a record %d offsets earlier has the same timestamp or a later one", best.offset-at)
 	}
-	return a
+	return a, nil
 }

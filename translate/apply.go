@@ -96,7 +96,7 @@ func (p *Plan) look(ctx context.Context, client *kgo.Client, want func(Row) comm
 	for _, row := range p.Body.Rows {
 		topics[row.Target.Topic] = true
 	}
-	s, err := measure(ctx, client, slices.Collect(maps.Keys(topics))...)
+	s, err := measure(ctx, client, offsetmap.ReadUncommitted, slices.Collect(maps.Keys(topics))...)
 	if err != nil {
 		return nil, fmt.Errorf("target: %w", err)
 	}
@@ -105,12 +105,12 @@ func (p *Plan) look(ctx context.Context, client *kgo.Client, want func(Row) comm
 	}
 	var moved []string
 	for _, row := range p.Body.Rows {
-		switch r, at := s.ranges[row.Target], want(row).at; {
+		switch r, at := s.partition(row.Target), want(row).at; {
 		case s.Topics[row.Target.Topic].ID != row.TargetID:
 			moved = append(moved, "topic "+row.Target.Topic+" was created again")
-		case at == row.Translated && (at.Compare(r.Start) < 0 || at.Compare(r.End) > 0):
+		case at == row.Translated && (number(at) < r.Start || number(at) > r.High):
 			// The consumer would fall back on auto.offset.reset. A backup is put back as it was.
-			moved = append(moved, fmt.Sprintf("group %s, %s: %s is outside the log, %s to %s", row.TargetGroup, row.Target, at, r.Start, r.End))
+			moved = append(moved, fmt.Sprintf("group %s, %s: %s is outside the log, %d to %d", row.TargetGroup, row.Target, at, r.Start, r.High))
 		}
 	}
 	if err := listed(ErrMoved, moved); err != nil {

@@ -1,7 +1,6 @@
 package translate
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -31,28 +30,6 @@ func digestOf(body any) (string, error) {
 	return offsetmap.Digest(raw)
 }
 
-func decode[B any](raw []byte, kind string) (f file[B], _ error) {
-	// This also refuses a member that stands twice, of which a reviewer might read the other.
-	if _, err := offsetmap.Canonical(raw); err != nil {
-		return f, err
-	}
-	d := json.NewDecoder(bytes.NewReader(raw))
-	d.DisallowUnknownFields()
-	err := d.Decode(&f)
-	if f.APIVersion != offsetmap.APIVersion || f.Kind != kind {
-		return f, fmt.Errorf("version %q and kind %q, want %q and %q", f.APIVersion, f.Kind, offsetmap.APIVersion, kind)
-	}
-	if err != nil {
-		return f, err
-	}
-	// Go matches names in any case and fills in what is missing; a sealed file needs neither.
-	given, _ := offsetmap.Digest(raw)
-	if understood, err := digestOf(f); err != nil || understood != given {
-		return f, errors.Join(errors.New("a member is missing or misspelled"), err)
-	}
-	return f, nil
-}
-
 // Encode returns the plan as a file.
 func (p *Plan) Encode() ([]byte, error) {
 	raw, err := json.MarshalIndent(file[Body]{offsetmap.APIVersion, PlanKind, p.Digest, p.Body}, "", "  ")
@@ -61,8 +38,8 @@ func (p *Plan) Encode() ([]byte, error) {
 
 // ReadPlan reads a plan strictly. The error is an offsetmap.ErrPlan or offsetmap.ErrEdited.
 func ReadPlan(raw []byte) (*Plan, error) {
-	f, err := decode[Body](raw, PlanKind)
-	if err != nil {
+	var f file[Body]
+	if err := offsetmap.DecodeKind(raw, PlanKind, &f); err != nil {
 		return nil, fmt.Errorf("%w: %w", offsetmap.ErrPlan, err)
 	}
 	p := &Plan{f.Digest, f.Body}
@@ -103,7 +80,8 @@ func (r *Recording) Encode() ([]byte, error) {
 
 // ReadRecording reads a recording strictly, and refuses one that was changed.
 func ReadRecording(raw []byte) (*Recording, error) {
-	f, err := decode[recorded](raw, RecordingKind)
+	var f file[recorded]
+	err := offsetmap.DecodeKind(raw, RecordingKind, &f)
 	if err == nil {
 		err = f.Body.Flow.check()
 	}

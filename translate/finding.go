@@ -20,6 +20,7 @@ const (
 	CheckGroupUnread  = "translate/group-unread"   // a group has no offsets to translate
 	CheckUntranslated = "translate/no-translation" // accepted, the group reads from the log start
 	CheckExpired      = "translate/expired"        // unread records may be gone from the target; the scope ends in :COUNT
+	CheckMaySkip      = "translate/may-skip"       // not all unread records could be accounted for; the scope is GROUP/TOPIC
 	CheckRewind       = "translate/rewind"         // the target's group would go back
 	CheckTargetActive = "translate/target-active"  // the target's group has members
 	CheckNoPartition  = "translate/no-partition"   // the target lacks the partition
@@ -35,6 +36,7 @@ func blocked(findings []offsetmap.Finding) error {
 			CheckGroupUnread:  "Check the group's name and the topics, or accept the finding to go on without the group.",
 			CheckUntranslated: "Let the copy catch up and try again, or accept the finding: the group then reads the partition from the target's log start.",
 			CheckExpired:      "Let the group read on at the source, or accept the loss with its count: the group then reads from the target's log start.",
+			CheckMaySkip:      "Let the copy and the group catch up, and record again. Else leave the group out and reset it to the earliest offsets, or accept the finding if you can rule out what it names: the group then gets the offsets that were found.",
 			CheckRewind:       "Find out who committed on the target. If it was a test or an earlier switch, accept the finding.",
 			CheckTargetActive: "Stop the group's consumers on the target.",
 			CheckNoPartition:  "Add the partition on the target; the connector does so at its next topic refresh.",

@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -11,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/fresh"
+	"github.com/flinkmm2/flinkmm2/internal/peek"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -27,7 +29,7 @@ type fingerprint struct {
 
 func fingerprintOf(r *kgo.Record) fingerprint {
 	sum := proof.Content(r)
-	return fingerprint{r.Offset, hex.EncodeToString(sum[:16]), r.Timestamp.UnixMilli(), r.Attrs.TimestampType() == 1}
+	return fingerprint{r.Offset, hex.EncodeToString(sum[:16]), r.Timestamp.UnixMilli(), peek.Stamped(r)}
 }
 
 // copies reports whether a record of the target can be the copy of one of the source.
@@ -37,9 +39,8 @@ func (f fingerprint) copies(original fingerprint) bool {
 
 // log is one partition as the search sees it.
 type log struct {
-	start, watermark int64
-	end              int64 // of what can be read: the last stable offset under read_committed
-	// compacted and stamped are only known of the target.
+	start, watermark   int64
+	end                int64 // of what can be read: the last stable offset under read_committed
 	compacted, stamped bool
 	// read hands out the readable records of from..to-1 until each returns false.
 	read func(from, to int64, each func(fingerprint) bool) error
@@ -50,56 +51,71 @@ type log struct {
 // site is some topics of a cluster, freshly measured.
 type site struct {
 	fresh.Cluster
-	client  *kgo.Client
-	ranges  map[offsetmap.TopicPartition]offsetmap.Range
-	leaders map[offsetmap.TopicPartition]fresh.Led
+	client *kgo.Client
+	logs   map[string]peek.Topic
 }
 
 // measure fails unless all topics exist and all their partitions answer.
-func measure(ctx context.Context, client *kgo.Client, topics ...string) (*site, error) {
-	s, admin := &site{client: client}, kadm.NewClient(client)
-	var err error
-	if s.Cluster, err = fresh.Topics(ctx, admin, topics...); err != nil {
+func measure(ctx context.Context, client *kgo.Client, isolation offsetmap.Isolation, topics ...string) (*site, error) {
+	cluster, err := fresh.Topics(ctx, kadm.NewClient(client), topics...)
+	if err != nil {
 		return nil, err
 	}
-	if s.ranges, err = fresh.Ranges(ctx, admin, topics...); err != nil {
-		return nil, err
-	}
-	s.leaders, err = fresh.Leaders(ctx, client, topics...)
-	return s, err
-}
-
-func (s *site) log(ctx context.Context, tp offsetmap.TopicPartition, isolation offsetmap.Isolation) log {
-	r, level := s.ranges[tp], kgo.ReadUncommitted()
-	l := log{start: number(r.Start), watermark: number(r.End), end: number(r.End)}
+	level := kgo.ReadUncommitted()
 	if isolation == offsetmap.ReadCommitted {
-		l.end, level = number(r.Stable), kgo.ReadCommitted()
+		level = kgo.ReadCommitted()
 	}
-	l.read = func(from, to int64, each func(fingerprint) bool) error {
-		return s.read(ctx, tp, from, min(to, l.end), level, func(r *kgo.Record) bool { return each(fingerprintOf(r)) })
+	s := &site{cluster, client, peek.Open(ctx, client, level, topics...)}
+	for _, name := range topics {
+		if err := cmp.Or(cluster.Topics[name].Err, s.logs[name].Err); err != nil {
+			return nil, fmt.Errorf("topic %s: %w", name, err)
+		}
+		for _, l := range s.logs[name].Logs {
+			if l.Err != nil {
+				return nil, fmt.Errorf("%s: %w", l.TopicPartition, l.Err)
+			}
+		}
 	}
-	l.since = func(timestamp int64) (int64, error) {
-		at, err := fresh.FirstSince(ctx, s.client, tp, timestamp)
-		return number(at), err
-	}
-	return l
+	return s, nil
 }
 
-func (s *site) read(ctx context.Context, tp offsetmap.TopicPartition, from, to int64, level kgo.IsolationLevel, each func(*kgo.Record) bool) error {
-	led := s.leaders[tp]
-	if led.Err != nil {
-		return fmt.Errorf("%s: %w", tp, led.Err)
+// partition is empty where the topic has no such partition.
+func (s *site) partition(tp offsetmap.TopicPartition) peek.Log {
+	return s.logs[tp.Topic].Log(tp.Partition)
+}
+
+func (s *site) log(ctx context.Context, tp offsetmap.TopicPartition, topic proof.Topic) log {
+	l := s.partition(tp)
+	l.Compacted = topic.Compacted
+	return log{
+		start: l.Start, watermark: l.High, end: l.End, compacted: topic.Compacted, stamped: topic.Timestamps == proof.Stamped,
+		read: func(from, to int64, each func(fingerprint) bool) error {
+			return s.named(l.Scan(ctx, from, to, func(r *kgo.Record) bool { return each(fingerprintOf(r)) }))
+		},
+		since: func(timestamp int64) (int64, error) {
+			if l.Start == l.High {
+				return -1, nil
+			}
+			at, err := fresh.FirstSince(ctx, s.client, tp, timestamp)
+			return number(at), s.named(err)
+		},
 	}
-	// Any log may have been compacted once. Records that go unseen only lower an answer.
-	how := fresh.Reading{Isolation: level, Compacted: true, Bytes: 256 << 10, Ahead: ctx.Err, Fetched: func(int) {}}
-	_, err := fresh.Read(ctx, s.client, led.Leader, tp, max(from, number(s.ranges[tp].Start)), to, how, each)
-	return err
+}
+
+// named says where a read has failed: a topic can have the same name on both sides.
+func (s *site) named(err error) error {
+	if err != nil {
+		return fmt.Errorf("cluster %s: %w", s.ClusterID, err)
+	}
+	return nil
 }
 
 // readToEnd reads a partition of one of MirrorMaker 2's own topics.
 func (s *site) readToEnd(ctx context.Context, tp offsetmap.TopicPartition, from int64, each func(key, value []byte) error) error {
 	var refused error
-	err := s.read(ctx, tp, from, number(s.ranges[tp].End), kgo.ReadUncommitted(), func(r *kgo.Record) bool {
+	l := s.partition(tp)
+	l.Compacted = true
+	err := l.Scan(ctx, from, l.End, func(r *kgo.Record) bool {
 		if err := each(r.Key, r.Value); err != nil {
 			refused = fmt.Errorf("%s, offset %d: %w", tp, r.Offset, err)
 		}

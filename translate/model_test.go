@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"sync/atomic"
 )
 
 // entry is a record whose origin only the oracle knows.
@@ -18,6 +19,7 @@ func (e entry) String() string {
 
 type memory struct {
 	entries            []entry
+	replaced           []entry // by compaction in a history
 	start, end         int64
 	compacted, stamped bool
 }
@@ -63,9 +65,14 @@ const copyTime = 1_000_000
 type model struct {
 	source, target memory
 	syncs          syncLog
+	ends           syncLog // of the last recording
+	untimed        string  // the content of a record without a timestamp
 }
 
 func (m *model) write(content, timestamp int64) {
+	if timestamp < 0 {
+		m.untimed = strconv.FormatInt(content, 10)
+	}
 	m.source.add(entry{fingerprint{Content: strconv.FormatInt(content, 10), Timestamp: timestamp}, m.source.end})
 }
 
@@ -97,11 +104,36 @@ func (m *model) mirror(from, to int64, synced ...int64) {
 	}
 }
 
-// Logs in memory have no errors.
 func (m *model) record(committed int64) *partition {
-	part := &partition{Syncs: slices.Clone(m.syncs), Compacted: m.source.compacted, TargetEnd: m.target.end}
-	part.survey(m.source.log(), groupsAt{committed: {"g"}})
-	return part
+	return recordTopic([]*model{m}, groupsAt{committed: {"g"}})[0]
+}
+
+// recordTopic is Record for the partitions of one topic. Logs in memory have no errors.
+func recordTopic(topic []*model, groups ...groupsAt) (parts []*partition) {
+	var left []unsynced
+	var targets []log
+	for _, m := range topic {
+		targets = append(targets, m.target.log())
+	}
+	for i, at := range groups {
+		m := topic[i]
+		part := &partition{Syncs: slices.Clone(m.syncs), Ends: m.ends}
+		part.Topic, part.Partition = "t", int32(i)
+		u, _ := part.survey(m.source.log(), targets[i], at, new(atomic.Int64))
+		parts, left, m.ends = append(parts, part), append(left, u), part.Ends
+	}
+	findStrays(left, targets)
+	return parts
+}
+
+// planTopic is MakePlan, with a row for each group also where a finding blocks.
+func planTopic(topic []*model, parts []*partition, o PlanOptions) (b Body) {
+	for i, part := range parts {
+		for _, p := range part.Positions {
+			b.addRows(part, &p, part.TopicPartition, topic[i].target.log(), o)
+		}
+	}
+	return b
 }
 
 func (m *model) answer(part *partition) (a answer, byTime int64) {

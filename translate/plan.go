@@ -113,7 +113,7 @@ func MakePlan(ctx context.Context, target *kgo.Client, recording *Recording, o P
 }
 
 func (b *Body) translate(ctx context.Context, client *kgo.Client, r recorded, o PlanOptions) error {
-	s, err := measure(ctx, client, r.Flow.targets()...)
+	s, err := measure(ctx, client, offsetmap.ReadCommitted, r.Flow.targets()...)
 	if err != nil {
 		return err
 	}
@@ -131,8 +131,7 @@ func (b *Body) translate(ctx context.Context, client *kgo.Client, r recorded, o 
 		if s.Topics[tp.Topic].ID != part.TargetID {
 			return fmt.Errorf("%w: topic %s was created again since the recording", ErrMoved, tp.Topic)
 		}
-		l := s.log(ctx, tp, offsetmap.ReadCommitted)
-		l.compacted, l.stamped = topics[tp.Topic].Compacted, topics[tp.Topic].Timestamps == proof.Stamped
+		l := s.log(ctx, tp, topics[tp.Topic])
 		for _, p := range part.Positions {
 			switch {
 			case !slices.ContainsFunc(p.Groups, o.selects):
@@ -165,11 +164,22 @@ func (b *Body) addRows(part *partition, p *position, tp offsetmap.TopicPartition
 		return err
 	}
 	if o.TimestampOnly && a.method != LogStart {
-		a = timestampOnly(byTime, a, target)
+		if a, err = part.timestampOnly(p, byTime, a, target); err != nil {
+			return err
+		}
 	}
 	for _, group := range p.Groups {
 		if !o.selects(group) {
 			continue
+		}
+		a := a
+		if at, ok := part.Strays[group]; ok {
+			a = a.atMost(at, "unread records of another source partition lie here; what the group has read of that one comes on top of the stated repeats")
+		}
+		for _, why := range []string{p.Unchecked, a.doubt} {
+			if why != "" {
+				b.Findings = append(b.Findings, block(CheckMaySkip, offsetmap.Exact, group+"/"+part.Topic, "partition %d: %s", part.Partition, why))
+			}
 		}
 		row := Row{
 			Group: group, Source: part.TopicPartition, Committed: place(p.Committed),
@@ -234,7 +244,7 @@ func (b *Body) addCheckpoints(ctx context.Context, client *kgo.Client, topic str
 	if topic == "" {
 		return nil
 	}
-	s, err := measure(ctx, client, topic)
+	s, err := measure(ctx, client, offsetmap.ReadUncommitted, topic)
 	if errors.Is(err, kerr.UnknownTopicOrPartition) { // no MirrorCheckpointConnector runs
 		return nil
 	} else if err != nil {

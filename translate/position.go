@@ -26,6 +26,11 @@ type position struct {
 	// Next is the first record that the groups have not read, Previous the last that they have.
 	Next     *probe `json:"next,omitempty"`
 	Previous *probe `json:"previous,omitempty"`
+	// NotAfter, for a position without an anchor, is a target offset from which on the groups
+	// get all unread records that no sync vouches for, unless Unchecked says why that is unknown.
+	NotAfter  *int64  `json:"notAfter,omitempty"`
+	Unchecked string  `json:"unchecked,omitempty"`
+	Replay    *replay `json:"replay,omitempty"`
 }
 
 // probe is a source record with what narrows down where its copy is. Counts may be too

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -46,6 +47,13 @@ type partition struct {
 	Began     *pair             `json:"began,omitempty"` // see RecordOptions
 	Syncs     syncLog           `json:"syncs"`
 	Positions []position        `json:"positions"`
+	// Ends are End and TargetEnd of this and earlier recordings: no record from Up on has a
+	// copy below Down.
+	Ends    syncLog  `json:"ends"`
+	Awaited *awaited `json:"awaited,omitempty"`
+	// Strays says, by group, where the target partition has the first unread record of
+	// another source partition.
+	Strays map[string]int64 `json:"strays,omitempty"`
 }
 
 // Summary says what a recording holds.
@@ -124,7 +132,7 @@ func Record(ctx context.Context, source, target *kgo.Client, flow Flow, o Record
 	if o.Previous != nil {
 		before = o.Previous.body
 	}
-	// In this order, so that no commit and no sync is beyond the ends that are measured.
+	// In this order, so that no commit, sync or copy is beyond the source's ends that are measured.
 	committed, err := r.readGroups(ctx, source, o.Groups)
 	if err != nil {
 		return nil, fmt.Errorf("source: %w", err)
@@ -137,21 +145,17 @@ func Record(ctx context.Context, source, target *kgo.Client, flow Flow, o Record
 	if err != nil {
 		return nil, fmt.Errorf("offset syncs: %w", err)
 	}
-	from, err := measure(ctx, source, flow.sources()...)
-	if err != nil {
-		return nil, fmt.Errorf("source: %w", err)
-	}
-	to, err := measure(ctx, target, flow.targets()...)
+	to, err := measure(ctx, target, offsetmap.ReadCommitted, flow.targets()...)
 	if err != nil {
 		return nil, fmt.Errorf("target: %w", err)
+	}
+	from, err := measure(ctx, source, flow.Isolation, flow.sources()...)
+	if err != nil {
+		return nil, fmt.Errorf("source: %w", err)
 	}
 	r.Source, r.Target = from.ClusterID, to.ClusterID
 	if o.Previous != nil && (before.Source != r.Source || before.Target != r.Target) {
 		return nil, fmt.Errorf("%w: the previous recording is from cluster %s to %s, this one from %s to %s", ErrMoved, before.Source, before.Target, r.Source, r.Target)
-	}
-	topics, err := proof.DescribeSource(ctx, kadm.NewClient(source), flow.sources()...)
-	if err != nil {
-		return nil, err
 	}
 	known := map[offsetmap.TopicPartition]partition{}
 	for _, part := range before.Partitions {
@@ -164,14 +168,16 @@ func Record(ctx context.Context, source, target *kgo.Client, flow Flow, o Record
 		}
 		began[l.TopicPartition] = &pair{number(l.Source), number(l.Target)}
 	}
-	all := slices.SortedFunc(maps.Keys(from.ranges), offsetmap.TopicPartition.Compare)
-	r.Partitions = make([]partition, len(all))
-	if err := inParallel(ctx, len(all), func(ctx context.Context, i int) error {
-		tp, part := all[i], &r.Partitions[i]
-		*part = partition{TopicPartition: tp, SourceID: from.Topics[tp.Topic].ID, TargetID: to.Topics[flow.Topics[tp.Topic]].ID}
-		part.Compacted, part.TargetEnd = topics[tp.Topic].Compacted, max(0, number(to.ranges[flow.target(tp)].End))
+	var all []offsetmap.TopicPartition
+	for _, topic := range flow.sources() {
+		for _, l := range from.logs[topic].Logs {
+			all = append(all, l.TopicPartition)
+		}
+	}
+	for _, tp := range all {
+		part := partition{TopicPartition: tp, SourceID: from.Topics[tp.Topic].ID, TargetID: to.Topics[flow.Topics[tp.Topic]].ID}
 		if old := known[tp]; old.SourceID == part.SourceID && old.TargetID == part.TargetID {
-			part.Syncs = slices.Clone(old.Syncs)
+			part.Syncs, part.Ends = slices.Clone(old.Syncs), old.Ends
 		}
 		for _, p := range syncs[tp] {
 			part.Syncs = part.Syncs.add(p)
@@ -179,27 +185,68 @@ func Record(ctx context.Context, source, target *kgo.Client, flow Flow, o Record
 		if part.Began = began[tp]; part.Began != nil {
 			part.Syncs = slices.DeleteFunc(part.Syncs, func(p pair) bool { return p.Down < part.Began.Down })
 		}
-		return part.survey(from.log(ctx, tp, flow.Isolation), committed[tp])
-	}); err != nil {
-		return nil, fmt.Errorf("source: %w", err)
+		r.Partitions = append(r.Partitions, part)
+	}
+	if err := r.survey(ctx, from, to, committed); err != nil {
+		return nil, err
 	}
 	return &Recording{r}, nil
+}
+
+// survey reads the records of both sides.
+func (r *recorded) survey(ctx context.Context, from, to *site, committed map[offsetmap.TopicPartition]groupsAt) error {
+	names := r.Flow.sources()
+	sources, err := proof.DescribeSource(ctx, kadm.NewClient(from.client), names...)
+	if err != nil {
+		return err
+	}
+	targets, err := proof.DescribeTarget(ctx, kadm.NewClient(to.client), r.Flow.targets()...)
+	if err != nil {
+		return err
+	}
+	var held atomic.Int64
+	left := make([]unsynced, len(r.Partitions))
+	if err := inParallel(ctx, len(left), func(ctx context.Context, i int) (err error) {
+		tp := r.Partitions[i].TopicPartition
+		there := r.Flow.target(tp)
+		left[i], err = r.Partitions[i].survey(from.log(ctx, tp, sources[tp.Topic]), to.log(ctx, there, targets[there.Topic]), committed[tp], &held)
+		return err
+	}); err != nil {
+		return err
+	}
+	byTopic := map[string][]unsynced{}
+	for _, u := range left {
+		byTopic[u.part.Topic] = append(byTopic[u.part.Topic], u)
+	}
+	return inParallel(ctx, len(names), func(ctx context.Context, i int) error {
+		var logs []log
+		for _, l := range to.logs[r.Flow.Topics[names[i]]].Logs {
+			logs = append(logs, to.log(ctx, l.TopicPartition, targets[l.Topic]))
+		}
+		return findStrays(byTopic[names[i]], logs)
+	})
 }
 
 // groupsAt lists the groups of one partition by their committed offset.
 type groupsAt map[int64][]string
 
-func (part *partition) survey(source log, groups groupsAt) error {
+func (part *partition) survey(source, target log, groups groupsAt, held *atomic.Int64) (unsynced, error) {
 	part.Start, part.Readable, part.End, part.Positions = source.start, source.end, source.watermark, []position{}
+	part.Compacted, part.TargetEnd = source.compacted, target.watermark
 	for _, at := range slices.Sorted(maps.Keys(groups)) {
 		p := position{Committed: at, Groups: groups[at]}
 		if err := p.survey(source, part.Syncs); err != nil {
-			return err
+			return unsynced{}, err
 		}
 		part.Positions = append(part.Positions, p)
 	}
+	part.noteEnds()
+	if err := part.findReplay(source, target); err != nil {
+		return unsynced{}, err
+	}
+	left, err := part.followUnsynced(source, target, held)
 	part.Syncs = part.Syncs.thinned(source.start, part.Positions)
-	return nil
+	return left, err
 }
 
 // readSyncs returns the syncs that were written since the recording before.
@@ -208,12 +255,12 @@ func (r *recorded) readSyncs(ctx context.Context, client *kgo.Client, before rec
 	if r.Flow.SyncsTopic == "" {
 		return syncs, nil
 	}
-	s, err := measure(ctx, client, r.Flow.SyncsTopic)
+	s, err := measure(ctx, client, offsetmap.ReadUncommitted, r.Flow.SyncsTopic)
 	if err != nil {
 		return nil, err
 	}
 	tp := offsetmap.TopicPartition{Topic: r.Flow.SyncsTopic} // MirrorMaker 2 writes to no other partition
-	r.SyncsID, r.SyncsRead = s.Topics[tp.Topic].ID, number(s.ranges[tp].End)
+	r.SyncsID, r.SyncsRead = s.Topics[tp.Topic].ID, s.partition(tp).High
 	var from int64
 	if before.SyncsID == r.SyncsID && before.SyncsRead <= r.SyncsRead && maps.Equal(before.Flow.Topics, r.Flow.Topics) {
 		from = before.SyncsRead

@@ -33,6 +33,9 @@ type Log struct {
 	Start, End, High int64
 	// Err says why the partition cannot be read. Every read returns it.
 	Err error
+	// Compacted lets an empty fetch pass for the end, which compaction can leave without a
+	// batch. Open leaves it false: a throttled fetch is empty too.
+	Compacted bool
 
 	client    *kgo.Client
 	leader    fresh.Leader
@@ -126,16 +129,20 @@ func (l Log) Uncommitted() Log {
 
 // ReadAll is Read of the whole partition, bounded by ctx alone.
 func (l Log) ReadAll(ctx context.Context, each func(*kgo.Record) bool) error {
-	return l.read(ctx, l.Start, l.End, new(math.MaxInt), each)
+	return l.Scan(ctx, l.Start, l.End, each)
+}
+
+// Scan is Read for a caller with a bound of its own.
+func (l Log) Scan(ctx context.Context, from, to int64, each func(*kgo.Record) bool) error {
+	return l.read(ctx, from, to, new(math.MaxInt), each)
 }
 
 func (l Log) read(ctx context.Context, from, to int64, left *int, each func(*kgo.Record) bool) error {
 	if l.Err != nil {
 		return l.Err
 	}
-	// Compacted stays false: a throttled fetch is empty too, and must not pass for the end.
 	_, err := fresh.Read(ctx, l.client, l.leader, l.TopicPartition, max(from, l.Start), min(to, l.End), fresh.Reading{
-		Isolation: l.isolation, Bytes: fetchBytes,
+		Isolation: l.isolation, Compacted: l.Compacted, Bytes: fetchBytes,
 		Fetched: func(n int) { *left -= n },
 		Ahead: func() error {
 			if *left <= 0 {

@@ -1,0 +1,96 @@
+package translate
+
+import (
+	"cmp"
+	"math"
+	"slices"
+)
+
+// nowhere is the place of a copy that does not exist. It bounds nothing.
+const nowhere = math.MaxInt64
+
+func (l log) records(from, to int64) ([]fingerprint, error) {
+	var all []fingerprint
+	err := l.read(from, to, func(f fingerprint) bool { all = append(all, f); return true })
+	return all, err
+}
+
+// indexFrom returns the index of the first record at or after an offset.
+func indexFrom(records []fingerprint, offset int64) int {
+	i, _ := slices.BinarySearchFunc(records, offset, func(f fingerprint, at int64) int { return cmp.Compare(f.Offset, at) })
+	return i
+}
+
+// earliest returns an offset below which the target has no copy of any of the originals.
+func (l log) earliest(originals []fingerprint) (int64, error) {
+	if len(originals) == 0 {
+		return l.watermark, nil
+	}
+	oldest := slices.MinFunc(originals, func(a, b fingerprint) int { return cmp.Compare(a.Timestamp, b.Timestamp) })
+	if l.stamped || oldest.Timestamp < 0 {
+		return l.start, nil
+	}
+	at, err := l.since(oldest.Timestamp)
+	if at < 0 {
+		return l.end, err
+	}
+	return at, err
+}
+
+// follow returns where the originals lie in from..to-1, one behind the other, up to the
+// first that is not found. Other records may lie between them.
+func (l log) follow(originals []fingerprint, from, to int64) ([]int64, error) {
+	if len(originals) == 0 {
+		return nil, nil
+	}
+	var places []int64
+	others := 0
+	err := l.read(from, to, func(f fingerprint) bool {
+		if f.copies(originals[len(places)]) {
+			places = append(places, f.Offset)
+		} else {
+			others++
+		}
+		return len(places) < len(originals) && others < searchLimit
+	})
+	return places, err
+}
+
+// firsts holds the first offset of each record of a stretch of the target, under every
+// look by which an original can ask for it. It answers as [fingerprint.copies] does.
+type firsts map[look]int64
+
+type look struct {
+	content   string
+	timestamp int64
+	stamped   bool
+}
+
+func (l log) firsts(from, to int64) (firsts, error) {
+	all := firsts{}
+	return all, l.read(from, to, func(f fingerprint) bool {
+		own := look{content: f.Content, timestamp: f.Timestamp}
+		if f.stamped {
+			own = look{content: f.Content, stamped: true}
+		}
+		for _, k := range []look{own, {content: f.Content, timestamp: -1}} {
+			if _, seen := all[k]; !seen {
+				all[k] = f.Offset
+			}
+		}
+		return true
+	})
+}
+
+// of returns the first place that may hold a copy of one of the originals, or nowhere.
+func (all firsts) of(originals ...fingerprint) int64 {
+	first := int64(nowhere)
+	for _, f := range originals {
+		for _, k := range []look{{content: f.Content, timestamp: max(-1, f.Timestamp)}, {content: f.Content, stamped: true}} {
+			if at, ok := all[k]; ok {
+				first = min(first, at)
+			}
+		}
+	}
+	return first
+}

@@ -1,0 +1,147 @@
+package translate
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// stride keeps the offsets of a topic's partitions apart, so that an origin names one record.
+const stride = 1000
+
+// The source is lost at any moment, and nothing more is copied. Whatever the target holds
+// of a group's unread records, in any partition, the group must get.
+func TestNothingIsSkippedWhenTheSourceIsLost(t *testing.T) {
+	for name, c := range map[string]loss{
+		"restarted tasks":   {partitions: 1},
+		"no syncs":          {partitions: 1, noSyncs: true},
+		"an earlier copier": {partitions: 2, earlier: 8},
+		"both":              {partitions: 2, earlier: 8, noSyncs: true},
+	} {
+		t.Run(name, rapid.MakeCheck(func(t *rapid.T) {
+			kind := drawHistory(t)
+			for range 10 {
+				c.check(t, kind)
+			}
+		}))
+	}
+}
+
+type loss struct {
+	partitions int
+	earlier    int // how many records of each partition something else has copied, at most
+	noSyncs    bool
+}
+
+func (c loss) check(t *rapid.T, kind history) {
+	var all []*history
+	var topic []*model
+	for i := range int64(c.partitions) {
+		h := kind
+		h.source.start, h.source.end = i*stride, i*stride
+		for range h.IntN(c.earlier + 1) {
+			h.produce()
+		}
+		h.copied = h.source.end
+		all, topic = append(all, &h), append(topic, &h.model)
+	}
+	kind.scatter(topic)
+	var parts []*partition
+	for range 1 + kind.IntN(2) {
+		var groups []groupsAt
+		for i, h := range all {
+			h.goOn(h.IntN(80))
+			if h.syncs = h.syncs[h.IntN(2)*h.IntN(len(h.syncs)+1):]; c.noSyncs { // their topic is compacted
+				h.syncs = nil
+			}
+			first, at := int64(i)*stride, groupsAt{}
+			for g := range 8 {
+				offset := first + h.Int64N(h.source.end-first+1)
+				at[offset] = append(at[offset], strconv.Itoa(g))
+			}
+			groups = append(groups, at)
+		}
+		parts = recordTopic(topic, groups...)
+	}
+	for _, h := range all {
+		h.goOn(h.IntN(2) * 20)
+	}
+	b := planTopic(topic, parts, PlanOptions{TimestampOnly: kind.IntN(4) == 0})
+	rows := map[string][]Row{}
+	for _, row := range b.Rows {
+		rows[row.Group] = append(rows[row.Group], row)
+	}
+	for g := range 8 {
+		group := strconv.Itoa(g)
+		if slices.ContainsFunc(b.Findings, func(f offsetmap.Finding) bool {
+			return f.Acceptable == offsetmap.Exact && strings.HasPrefix(f.Scope, group+"/") // a loss, or maybe one
+		}) {
+			if !kind.retention {
+				t.Fatalf("blocked, though all records can be compared: %v", b.Findings)
+			}
+		} else if lost := skipped(topic, parts, rows[group]); len(lost) > 0 {
+			for i, m := range topic {
+				row := rows[group][i]
+				t.Logf("%s to %s by %s %q\nsource %v\ntarget %v\nsyncs %v", row.Committed, row.Translated, row.Method, row.Notes, m.source.entries, m.target.entries, parts[i].Syncs)
+			}
+			t.Fatalf("skipped: %v", lost)
+		}
+	}
+}
+
+// scatter copies what the source holds, some of it to another partition or out of order.
+func (h *history) scatter(topic []*model) {
+	for i, m := range topic {
+		entries := slices.Clone(m.source.entries)
+		if h.IntN(4) == 0 {
+			h.Shuffle(len(entries), func(a, b int) { entries[a], entries[b] = entries[b], entries[a] })
+		}
+		for _, e := range entries {
+			topic[(i+h.IntN(3)/2)%len(topic)].target.add(e)
+		}
+	}
+}
+
+// skipped is the oracle for one group, with a row for each partition. No reader can tell
+// records apart that are equal in all that a copy keeps, so those are counted.
+func skipped(topic []*model, parts []*partition, rows []Row) (lost []string) {
+	owed, counted := map[string]int{}, map[int64]bool{}
+	for i, m := range topic {
+		// For a copy that compaction has replaced, the group gets the newer record.
+		for n, e := range slices.Concat(m.target.entries, m.target.replaced) {
+			if e.origin < 0 {
+				continue
+			}
+			look := fmt.Sprint(e.Content, "@", e.Timestamp)
+			if e.stamped || e.Content == topic[0].untimed {
+				look = e.Content
+			}
+			source := topic[e.origin/stride].source
+			due := !source.compacted || slices.ContainsFunc(source.entries, func(s entry) bool { return s.Offset == e.origin })
+			// The documented limit: from the last sync on, other partitions are not searched.
+			if l := parts[e.origin/stride].Syncs; int(e.origin/stride) != i && len(l) > 0 && e.origin > l[len(l)-1].Up {
+				due = false
+			}
+			if due && n < len(m.target.entries) && e.origin >= number(rows[e.origin/stride].Committed) && !counted[e.origin] {
+				counted[e.origin] = true
+				owed[look]++
+			}
+			if e.Offset >= number(rows[i].Translated) {
+				owed[look]--
+			}
+		}
+	}
+	for look, n := range owed {
+		if n > 0 {
+			lost = append(lost, look)
+		}
+	}
+	slices.Sort(lost)
+	return lost
+}

@@ -1,0 +1,105 @@
+package translate
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// expect plans for group g, and compares its offsets and why it may skip, if it may.
+func expect(t *testing.T, topic []*model, parts []*partition, doubt string, offsets ...int64) {
+	t.Helper()
+	b := planTopic(topic, parts, PlanOptions{})
+	var got []int64
+	for _, row := range b.Rows {
+		got = append(got, number(row.Translated))
+	}
+	said := ""
+	for _, f := range b.Findings {
+		if f.Check == CheckMaySkip && f.Acceptable == offsetmap.Exact {
+			said += f.Detail
+		}
+	}
+	if !slices.Equal(got, offsets) || !strings.Contains(said, doubt) || doubt == "" && said != "" {
+		t.Errorf("%v and %q, want %v and %q: %+v", got, said, offsets, doubt, b.Rows)
+	}
+}
+
+func (m *model) expect(t *testing.T, part *partition, doubt string, offset int64) {
+	t.Helper()
+	expect(t, []*model{m}, []*partition{part}, doubt, offset)
+}
+
+func TestAReplayThatEndsAfterTheRecordingCostsNothing(t *testing.T) {
+	m := &model{}
+	m.distinct(30)
+	m.mirror(0, 30, 0)
+	m.mirror(15, 25, 15)
+	recorded := m.record(20)
+	m.mirror(25, 29)
+	m.expect(t, recorded, "", 20)
+	m.mirror(29, 30)
+	m.expect(t, recorded, "", 35)
+}
+
+func TestALongStampedTargetNeedsAnEarlierRecordingOrACompleteCopy(t *testing.T) {
+	const long = 2 * searchLimit
+	m := &model{target: memory{stamped: true, end: long}}
+	m.distinct(30)
+	m.mirror(0, 25, 0, 20)
+	first := m.record(10)
+	m.expect(t, first, "too many to search", long+10)
+	m.distinct(30)
+	m.mirror(25, 55, 50)
+	m.expect(t, first, "", long+10)
+	m.expect(t, m.record(40), "", long+40)
+}
+
+func TestWhatCannotBeComparedBlocks(t *testing.T) {
+	for doubt, do := range map[string]func(*model){
+		"ahead of the last sync": func(m *model) { m.mirror(0, 30, 10); m.source.end += searchLimit },
+		"have no sync":           func(m *model) { m.mirror(0, 30); m.source.end += searchLimit },
+		"too long to search":     func(m *model) { m.mirror(0, 20); m.distinct(1); m.foreign(1); m.target.end += searchLimit },
+		"no copy of some":        func(m *model) { m.mirror(0, 15); m.mirror(16, 30, 20) },
+		"expired on the source":  func(m *model) { m.mirror(0, 30, 10); m.source.expire(30) },
+	} {
+		m := &model{}
+		m.distinct(30)
+		do(m)
+		m.expect(t, m.record(10), doubt, 10)
+	}
+}
+
+// Record 6 of partition 0 went to partition 1, where the group is far beyond it.
+func TestAnUnreadRecordInAnotherPartitionIsRead(t *testing.T) {
+	a, b := &model{}, &model{source: memory{start: 100, end: 100}}
+	a.distinct(20)
+	b.distinct(20)
+	a.mirror(0, 6)
+	b.mirror(100, 103)
+	b.target.add(a.source.entries[6])
+	a.mirror(7, 20, 10)
+	b.mirror(103, 120, 110)
+	topic, at := []*model{a, b}, func(offset int64) groupsAt { return groupsAt{offset: {"g"}} }
+	expect(t, topic, recordTopic(topic, at(4), at(115)), "", 4, 3)
+	expect(t, topic, recordTopic(topic, at(7), at(115)), "", 6, 16)
+	expect(t, topic, recordTopic(topic, at(4)), "which the source lacks", 4)
+}
+
+// The copy of record 2 is compacted away, and no sync tells it from its twin.
+func TestATwinWithoutASyncHidesNothing(t *testing.T) {
+	for _, late := range []bool{false, true} {
+		m := &model{target: memory{compacted: true}}
+		m.distinct(2 * neighbours)
+		recorded, want := m.record(2), int64(0)
+		m.write(2, 2)
+		m.mirror(0, m.source.end)
+		m.target.remove(func(e entry) bool { return e.Offset == 2 })
+		if late {
+			recorded, want = m.record(2), 3
+		}
+		m.expect(t, recorded, "", want)
+	}
+}
