@@ -57,9 +57,9 @@ func (p *position) offset() int64 {
 	return p.Committed
 }
 
-// survey fills in a position from the source. The syncs must have been read before the
-// log was measured.
-func (p *position) survey(source log, syncs syncLog) error {
+// survey fills in a position from the source. The syncs and the target's end must have been
+// read before the log was measured.
+func (p *position) survey(source log, syncs syncLog, targetEnd int64) error {
 	if p.Committed < 0 || p.Committed > source.watermark {
 		return nil
 	}
@@ -94,10 +94,10 @@ func (p *position) survey(source log, syncs syncLog) error {
 	}); err != nil {
 		return err
 	}
-	// If the window reaches the log's end, whatever follows is copied after the last sync.
+	// If the window reaches the log's end, whatever follows is copied after the target's.
 	var unseen int64
-	if int64(len(window)-read) <= ahead && len(syncs) > 0 {
-		unseen = syncs[len(syncs)-1].Down + 1
+	if int64(len(window)-read) <= ahead {
+		unseen = targetEnd
 	}
 	if p.Anchor != nil && len(window) > 0 && window[0].Offset == p.Anchor.Up {
 		p.AnchorRecord = new(window[0])

@@ -235,7 +235,7 @@ func (part *partition) survey(source, target log, groups groupsAt, held *atomic.
 	part.Compacted, part.TargetEnd = source.compacted, target.watermark
 	for _, at := range slices.Sorted(maps.Keys(groups)) {
 		p := position{Committed: at, Groups: groups[at]}
-		if err := p.survey(source, part.Syncs); err != nil {
+		if err := p.survey(source, part.Syncs, part.TargetEnd); err != nil {
 			return unsynced{}, err
 		}
 		part.Positions = append(part.Positions, p)
