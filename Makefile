@@ -49,6 +49,10 @@ versions: ## the whole cutover suite on brokers and workers of VERSIONS (3.9.2,4
 drill: ## a drill there and back under load on brokers and workers of VERSIONS (3.9.2,4.3.1); prints the rows of docs/translation-accuracy.md
 	@FLINKMM2_REQUIRE=jvm go test ./drill -count=1 -v -timeout 30m -run '^TestThereAndBack$$/^[0-9]' -drill.versions $(VERSIONS) $(TESTFLAGS)
 
+.PHONY: translation
+translation: ## the hard cases of translation on brokers and workers of VERSIONS, each judged by what a consumer gets
+	@FLINKMM2_REQUIRE=jvm go test ./translate -count=1 -v -timeout 30m -run '^TestBehindAConnector$$/^[0-9]' -translate.versions $(VERSIONS) $(TESTFLAGS)
+
 fixtures: ## savepoints of real jobs of FLINK (1.20.5) into OUT: SCENARIOS (all), each read and compared with Flink's own reading
 	@test -d "$(OUT)" || { echo 'make fixtures: OUT="$(OUT)" is no folder: say OUT=FOLDER' >&2; exit 2; }
 	@FLINKMM2_REQUIRE=jvm,flink go test ./internal/flinklab -run '^TestSavepointsOfRealJobs$$' -count=1 -v -timeout 60m -flinklab.release '$(FLINK)' \

@@ -148,3 +148,21 @@ func TestAnUnfinishedReplayHidesNoFirstCopy(t *testing.T) {
 		}
 	}
 }
+
+func TestTimestampOnlySaysWhatLimitsIt(t *testing.T) {
+	for note, do := range map[string]func(*model){
+		"replication lag":                   func(m *model) { m.mirror(0, 5, 0) },
+		"the same timestamp or a later one": func(m *model) { m.foreign(1); m.mirror(0, 30, 0) },
+		"LogAppendTime":                     func(m *model) { m.target.stamped = true; m.mirror(0, 30, 0) },
+		// Without a sync, and with an older record after the group's next one.
+		"may skip 1 records": func(m *model) { m.source.entries[11].Timestamp = 3; m.mirror(11, 30) },
+	} {
+		m := &model{}
+		m.distinct(30)
+		do(m)
+		row := planTopic([]*model{m}, []*partition{m.record(10)}, PlanOptions{TimestampOnly: true}).Rows[0]
+		if !strings.Contains(strings.Join(row.Notes, ";"), note) {
+			t.Errorf("%+v, want %q", row, note)
+		}
+	}
+}

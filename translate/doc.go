@@ -20,7 +20,11 @@
 //     Without a sync, a record that differs from its neighbours is found by the time index.
 //  4. Where several places remain, or none, it is the lowest at which the copy can lie:
 //     [LowerBound], with the number of records that may be read again.
-//  5. Anything else blocks the plan. No group is ever sent to "latest".
+//  5. The syncs vouch for the records from the first of them to the last. [Record] looks
+//     for the other unread ones on the target. If one lies before the answer, because a
+//     restarted task has not caught up or an earlier copier put it elsewhere, the answer
+//     is lowered to it.
+//  6. Anything else blocks the plan. No group is ever sent to "latest".
 //
 // # What is guaranteed
 //

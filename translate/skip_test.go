@@ -1,9 +1,14 @@
 package translate
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -102,4 +107,33 @@ func TestATwinWithoutASyncHidesNothing(t *testing.T) {
 		}
 		m.expect(t, recorded, "", want)
 	}
+}
+
+// The target's partition 1 has a record of the source's partition 0.
+func TestAStrayRecordOnBrokers(t *testing.T) {
+	s := newSites(t)
+	s.flow.Topics, s.flow.SyncsTopic = map[string]string{"x": "a.x"}, ""
+	put := func(c cluster, topic string, partition int32, value string) {
+		client := c.with(kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		defer client.Close()
+		check(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: topic, Partition: partition, Value: []byte(value), Timestamp: time.UnixMilli(1)}).FirstErr())
+	}
+	_, err := s.target.admin.CreatePartitions(t.Context(), 1, "a.x")
+	check(t, err)
+	put(s.source, "x", 0, "stray")
+	for _, value := range []string{"other", "stray", "read"} {
+		put(s.target, "a.x", 1, value)
+	}
+	only := RecordOptions{Groups: []string{"g"}}
+	for scope, passes := range map[string]bool{"*": false, "g/x": true} {
+		_, err := MakePlan(t.Context(), s.target.client, s.record(only), PlanOptions{Acceptances: []offsetmap.Acceptance{{Check: CheckMaySkip, Scope: scope, By: "li", Reason: "looked"}}})
+		if b, ok := errors.AsType[*offsetmap.BlockedError](err); passes && err != nil || !passes && (!ok || b.Remedies[CheckMaySkip] == "") {
+			t.Errorf("accepted for %s: %v", scope, err)
+		}
+	}
+	_, err = s.source.admin.CreatePartitions(t.Context(), 1, "x")
+	check(t, err, s.source.admin.CommitAllOffsets(t.Context(), "g", kadm.Offsets{"x": {1: {Topic: "x", Partition: 1, At: 1, LeaderEpoch: -1}}}))
+	put(s.source, "x", 1, "read")
+	s.apply(s.plan(s.record(only), PlanOptions{}), 2)
+	s.target.holds("g:a.x@1 g:a.x@8")
 }
