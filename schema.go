@@ -21,6 +21,10 @@ var (
 	connectOffsetsSchema string
 	//go:embed schema/acceptance-list.json
 	acceptanceListSchema string
+	//go:embed schema/translation-plan.json
+	translationPlanSchema string
+	//go:embed schema/translation-recording.json
+	translationRecordingSchema string
 	//go:embed schema/evidence.json
 	evidenceSchema string
 	//go:embed schema/audit.json
@@ -65,6 +69,14 @@ func InventorySchema() []byte { return []byte(inventorySchema) }
 
 // AcceptanceListSchema returns the JSON schema (draft 2020-12) of AcceptanceList files.
 func AcceptanceListSchema() []byte { return []byte(acceptanceListSchema) }
+
+// TranslationPlanSchema returns the JSON schema (draft 2020-12) of the plans of package
+// translate, as the program runbook keeps and prints them.
+func TranslationPlanSchema() []byte { return []byte(translationPlanSchema) }
+
+// TranslationRecordingSchema returns the JSON schema (draft 2020-12) of the recordings of
+// package translate.
+func TranslationRecordingSchema() []byte { return []byte(translationRecordingSchema) }
 
 // EvidenceSchema returns the JSON schema (draft 2020-12) of the list of contents that an
 // evidence bundle begins with.

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,15 +14,18 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/schematest"
 	"github.com/flinkmm2/flinkmm2/preflight"
 	"github.com/flinkmm2/flinkmm2/report"
+	"github.com/flinkmm2/flinkmm2/translate"
 )
 
-// stateFiles returns what the files of dir/state hold. That plans follow their
+// stateFiles returns what the files of dir/state hold. That offset plans follow their
 // schema is a test of offsetmap.
 func stateFiles(dir string) map[string]string {
 	files := map[string]string{}
 	names, _ := filepath.Glob(filepath.Join(dir, "state", "*.json")) // the pattern is sound
-	for _, name := range names {
-		if raw, err := os.ReadFile(name); err == nil && !strings.HasPrefix(filepath.Base(name), "plan") {
+	names = slices.DeleteFunc(names, func(name string) bool { return strings.HasPrefix(filepath.Base(name), "plan") })
+	translations, _ := filepath.Glob(filepath.Join(dir, "state", "translate", "*.json"))
+	for _, name := range append(names, translations...) {
+		if raw, err := os.ReadFile(name); err == nil {
 			files[name] = string(raw)
 		}
 	}
@@ -50,6 +54,8 @@ func followSchemas(dir string, before map[string]string) error {
 			flinkmm2.CheckpointKind:     flinkmm2.CheckpointSchema,
 			flinkmm2.AcceptanceListKind: flinkmm2.AcceptanceListSchema,
 			preflightKind:               flinkmm2.PreflightSchema,
+			translate.PlanKind:          flinkmm2.TranslationPlanSchema,
+			translate.RecordingKind:     flinkmm2.TranslationRecordingSchema,
 			report.Kind:                 report.Schema,
 		}[head.Kind]
 		if !known {

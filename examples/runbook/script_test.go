@@ -54,6 +54,7 @@ func TestMain(m *testing.M) {
 //	config NAME KEY VALUE        sets a key of the connector's config, past the program
 //	commit GROUP TOPIC-N OFFSET  a consumer group's offset, on the source
 //	moves GROUP TOPIC-N OFFSET   the same, once the program has looked at the group
+//	forget GROUP                 the source's group is deleted
 //	transacted TOPIC-N COUNT     so many more on the source, in a transaction that ends
 //	opened TOPIC-N COUNT         so many more on the target, in a transaction that stays open
 //	holds GROUP TOPIC OFFSET...  what it has committed, from partition 0 on; - where nothing
@@ -106,7 +107,7 @@ func TestScripts(t *testing.T) {
 
 			"stage": startStage, "topic": topicCommand, "copied": copiedCommand, "delivered": deliveredCommand, "produce": produceCommand, "expire": expireCommand,
 			"recreate": recreateCommand, "connector": connectorCommand, "config": configCommand, "sets": setsCommand, "commit": commitCommand, "locked": lockedCommand, "moves": movesCommand, "transacted": transactedCommand, "holds": holdsCommand, "join": joinCommand, "lost": lostCommand, "opened": openedCommand, "fault": faultCommand, "bucket": bucketCommand, "flink": flinkCommand, "fill": fillCommand, "edit": editCommand, "stored": storedCommand, "respell": respellCommand,
-			"record": recordCommand, "oldworkers": oldWorkersCommand, "withoutflink": withoutFlinkCommand,
+			"record": recordCommand, "forget": forgetCommand, "oldworkers": oldWorkersCommand, "withoutflink": withoutFlinkCommand,
 			"runbook": runbookCommand, "scraped": scrapedCommand, "status": statusCommand, "writes": writesCommand, "interrupted": interruptedCommand,
 		},
 	})
@@ -285,6 +286,14 @@ func commitCommand(ts *testscript.TestScript, neg bool, args []string) {
 	ctx, cancel := within()
 	defer cancel()
 	ts.Check(stageOf(ts).source.commit(ctx, args[0], topic, p, int64(number(ts, args[2]))))
+}
+
+func forgetCommand(ts *testscript.TestScript, neg bool, args []string) {
+	usage(ts, neg, len(args) == 1, "forget GROUP")
+	ctx, cancel := within()
+	defer cancel()
+	_, err := stageOf(ts).source.admin.DeleteGroup(ctx, args[0])
+	ts.Check(err)
 }
 
 // openedCommand leaves a transaction open, and its producer id in PRODUCER.
