@@ -204,7 +204,7 @@ func (part *partition) timestampOnly(p *position, at int64, best answer, target 
 		return answer{}.noting("the time index has no answer: the record has no timestamp, has expired, or is not copied yet (replication lag)"), nil
 	}
 	if best.method == "" {
-		if p.NotAfter == nil || target.stamped || target.compacted || at == target.start {
+		if p.Anchor != nil || p.NotAfter == nil || target.stamped || target.compacted || at == target.start {
 			return best.noting("the time index says %d, but nothing shows that no unread record lies before that", at), nil
 		}
 		var err error

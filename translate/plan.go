@@ -163,6 +163,10 @@ func (b *Body) addRows(part *partition, p *position, tp offsetmap.TopicPartition
 	if err != nil {
 		return err
 	}
+	unread := *cmp.Or(p.NotAfter, &target.start)
+	if a.method != "" {
+		unread = a.offset
+	}
 	if o.TimestampOnly && a.method != LogStart {
 		if a, err = part.timestampOnly(p, byTime, a, target); err != nil {
 			return err
@@ -186,11 +190,13 @@ func (b *Body) addRows(part *partition, p *position, tp offsetmap.TopicPartition
 			TargetGroup: o.Prefix + group, Target: tp, TargetID: part.TargetID, Translated: place(a.offset),
 			Method: a.method, RepeatsAtMost: a.repeats, Notes: a.notes, Timestamp: place(byTime),
 		}
-		switch gone := target.start - a.offset; {
-		case a.method == "":
+		if a.method == "" {
 			row.Method, row.Translated, row.RepeatsAtMost = LogStart, place(target.start), max(target.watermark-target.start, p.Committed)
 			b.Findings = append(b.Findings, block(CheckUntranslated, offsetmap.ByScope, row.scope(), "%s", strings.Join(a.notes, "; ")))
-		case gone > 0:
+			// The log start is safe only if the unread records are still there.
+			a.offset = unread
+		}
+		if gone := target.start - a.offset; gone > 0 {
 			row.Method, row.Translated = LogStart, place(target.start)
 			b.Findings = append(b.Findings, block(CheckExpired, offsetmap.Exact, fmt.Sprintf("%s:%d", row.scope(), gone),
 				"the translation is %d, but the target's log starts at %d: up to %d unread records have expired there", a.offset, target.start, gone))

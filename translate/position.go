@@ -26,8 +26,8 @@ type position struct {
 	// Next is the first record that the groups have not read, Previous the last that they have.
 	Next     *probe `json:"next,omitempty"`
 	Previous *probe `json:"previous,omitempty"`
-	// NotAfter, for a position without an anchor, is a target offset from which on the groups
-	// get all unread records that no sync vouches for, unless Unchecked says why that is unknown.
+	// NotAfter, for a position before the first sync or after the last, is a target offset from
+	// which on the unread records there were seen. Unchecked says why those before the first were not.
 	NotAfter  *int64  `json:"notAfter,omitempty"`
 	Unchecked string  `json:"unchecked,omitempty"`
 	Replay    *replay `json:"replay,omitempty"`

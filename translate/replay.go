@@ -8,7 +8,7 @@ import (
 // A restarted task copies records again. If the source is lost before it has caught up, some
 // records exist only as first copies, before the sync that a group is translated by. The syncs
 // need not show the restart, so the records decide: up to the last sync, all have a copy behind
-// every anchor; of the rest, each that does not follow that sync is looked for before it.
+// every anchor; of the rest, each that does not follow that sync in order is looked for.
 
 const (
 	keptAwaited = 4096 // fingerprints of a partition
@@ -65,8 +65,15 @@ func (part *partition) findReplay(source, target log) error {
 	if err != nil {
 		return err
 	}
+	// A second copy can compact the first away, and is then the one that a search finds.
+	for i := range part.Positions {
+		p := &part.Positions[i]
+		if next := indexFrom(tail, p.Committed); p.offset() > last.Up && next < len(places) {
+			p.NotAfter = new(places[next])
+		}
+	}
 	missing := tail[len(places):]
-	if err := part.markFirstCopies(missing, target, last.Down); err != nil {
+	if err := part.markFirstCopies(missing, target, max(last.Down, target.end)); err != nil {
 		return err
 	}
 	if source.start > last.Up+1 && len(places) == 0 {

@@ -77,7 +77,8 @@ func (part *partition) search(p *position, target log, r *probe) (found, error) 
 	}
 	open := p.Following == nil && !settled && r.Offset != p.Anchor.Up
 	noTwinBelow := r.NoTwinBelow
-	if part.Compacted { // what was counted but not yet copied may never have arrived
+	// What was counted but not yet copied may never have arrived, or have arrived twice.
+	if part.Compacted || p.Following == nil {
 		noTwinBelow = min(noTwinBelow, part.TargetEnd)
 	}
 	// A record that cannot be a later twin outweighs the holes before it. Those after it

@@ -137,3 +137,32 @@ func TestAStrayRecordOnBrokers(t *testing.T) {
 	s.apply(s.plan(s.record(only), PlanOptions{}), 2)
 	s.target.holds("g:a.x@1 g:a.x@8")
 }
+
+// An unfinished replay has compacted the first copy of record 10 away.
+func TestASecondCopyThatReplacesTheFirstHidesNothing(t *testing.T) {
+	m := &model{target: memory{compacted: true}}
+	m.distinct(30)
+	m.mirror(0, 5, 0)
+	beforeTheCopy := m.record(10)
+	m.mirror(5, 20)
+	m.mirror(10, 11)
+	beforeCompaction := m.record(10)
+	m.target.remove(func(e entry) bool { return e.Offset == 10 })
+	m.expect(t, beforeTheCopy, "", 10)
+	m.expect(t, beforeCompaction, "", 10)
+	m.expect(t, m.record(10), "", 11)
+}
+
+func TestAcceptingTheLogStartAcceptsNoLoss(t *testing.T) {
+	for _, synced := range [][]int64{nil, {10}} {
+		m := &model{}
+		m.distinct(30)
+		m.mirror(0, 30, synced...)
+		recorded := m.record(10)
+		m.target.expire(15)
+		f := planTopic([]*model{m}, []*partition{recorded}, PlanOptions{TimestampOnly: synced != nil}).Findings
+		if len(f) != 2 || f[1].Check != CheckExpired || f[1].Scope != "g/t-0:5" {
+			t.Error(f)
+		}
+	}
+}

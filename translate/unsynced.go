@@ -54,16 +54,7 @@ func (part *partition) followUnsynced(source, target log, held *atomic.Int64) (u
 	if err != nil {
 		return u, err
 	}
-	from, err := target.earliest(unread[:min(1, len(unread))])
-	if err != nil {
-		return u, err
-	}
-	// A record without a timestamp would take the copy of any twin for its own.
-	timed := unread
-	if i := slices.IndexFunc(unread, func(f fingerprint) bool { return f.Timestamp < 0 }); i >= 0 {
-		timed = unread[:i]
-	}
-	places, err := target.follow(timed, from, until.Down)
+	places, err := near[0].followUnread(unread, target, until.Down)
 	n := int64(len(unread) - len(places))
 	tooMany := n > 0 && held.Add(n) > strayLimit
 	if !tooMany {
@@ -79,6 +70,29 @@ func (part *partition) followUnsynced(source, target log, held *atomic.Int64) (u
 		}
 	}
 	return u, err
+}
+
+// followUnread follows a position's unread records below an offset of the target, as far as none
+// can take another unread record's copy for its own.
+func (p *position) followUnread(unread []fingerprint, target log, below int64) ([]int64, error) {
+	if i := slices.IndexFunc(unread, func(f fingerprint) bool { return f.Timestamp < 0 }); i >= 0 {
+		unread = unread[:i] // it fits a twin of any time
+	}
+	if len(unread) == 0 || p.Replay != nil && p.Replay.Unchecked == "" && p.Replay.From < below { // first copies of later records
+		return nil, nil
+	}
+	from, err := target.earliest(unread[:1])
+	if err != nil {
+		return nil, err
+	}
+	if p.Next != nil && !p.Next.Distinct { // begin behind the twins that were read
+		previous, err := searchByTime(target, p.Previous)
+		if err != nil {
+			return nil, err
+		}
+		from = max(from, previous+1)
+	}
+	return target.follow(unread, from, below)
 }
 
 // findStrays looks for the missing records of a topic in each partition of its target. Both
