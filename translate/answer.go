@@ -181,7 +181,7 @@ func (part *partition) beyond(r *probe, p *position, a answer) answer {
 func (part *partition) withoutSync(p *position, target log) (answer, error) {
 	const why = "no offset sync lies at or before the offset"
 	for past, r := range []*probe{p.Next, p.Previous} {
-		if at, err := searchByTime(target, r); err != nil || at >= 0 {
+		if at, err := part.searchByTime(target, r); err != nil || at >= 0 {
 			return part.beyond(r, p, answer{method: ByContent, offset: at + int64(past)}).noting(why + "; found by content and timestamp"), err
 		}
 	}

@@ -11,7 +11,12 @@ const nowhere = math.MaxInt64
 
 func (l log) records(from, to int64) ([]fingerprint, error) {
 	var all []fingerprint
-	err := l.read(from, to, func(f fingerprint) bool { all = append(all, f); return true })
+	seen := map[string]bool{}
+	err := l.read(from, to, func(f fingerprint) bool {
+		f.repeated, seen[f.Content] = seen[f.Content], true
+		all = append(all, f)
+		return true
+	})
 	return all, err
 }
 
@@ -21,16 +26,20 @@ func indexFrom(records []fingerprint, offset int64) int {
 	return i
 }
 
+func oldest(records []fingerprint) fingerprint {
+	return slices.MinFunc(records, func(a, b fingerprint) int { return cmp.Compare(a.Timestamp, b.Timestamp) })
+}
+
 // earliest returns an offset below which the target has no copy of any of the originals.
 func (l log) earliest(originals []fingerprint) (int64, error) {
 	if len(originals) == 0 {
 		return l.watermark, nil
 	}
-	oldest := slices.MinFunc(originals, func(a, b fingerprint) int { return cmp.Compare(a.Timestamp, b.Timestamp) })
-	if l.stamped || oldest.Timestamp < 0 {
+	since := oldest(originals).Timestamp
+	if l.stamped || since < 0 {
 		return l.start, nil
 	}
-	at, err := l.since(oldest.Timestamp)
+	at, err := l.since(since)
 	if at < 0 {
 		return l.end, err
 	}

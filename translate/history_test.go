@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"flag"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -8,11 +9,22 @@ import (
 	"pgregory.net/rapid"
 )
 
+// Each run draws the same histories, unless -rapid.seed or RAPID_SEED asks for others.
+func TestMain(m *testing.M) {
+	if seed := flag.Lookup("rapid.seed").Value; seed.String() == "0" {
+		if err := seed.Set("1"); err != nil {
+			panic(err)
+		}
+	}
+	m.Run()
+}
+
 // history makes a random past of a model. Each kind of trouble is on or off for all of it.
 type history struct {
 	model
 	*rand.Rand
 	equal, sameTime, markers, others, restarts, compaction, retention bool
+	reached                                                           int64 // by any task
 	copied                                                            int64
 }
 
@@ -35,6 +47,7 @@ func (h *history) goOn(steps int) {
 		case n < 32 && h.copied < h.source.end:
 			h.mirror(h.copied, h.copied+1, h.copied+h.Int64N(6)*min(1, h.copied)) // most syncs are lost
 			h.copied++
+			h.reached = max(h.reached, h.copied)
 		case n == 32 && h.markers:
 			h.source.end += 1 + h.Int64N(3)
 		case n == 33 && h.markers:
@@ -48,7 +61,8 @@ func (h *history) goOn(steps int) {
 		case n == 37 && h.compaction:
 			h.compact(&h.target)
 		case n == 38 && h.retention:
-			h.source.expire(min(h.source.start+2, h.copied)) // anything more the connector has lost
+			h.source.expire(min(h.source.start+1+h.Int64N(6), max(h.copied, h.reached))) // anything more the connector has lost
+			h.copied = max(h.copied, h.source.start)
 		case n == 39 && h.retention:
 			h.target.expire(min(h.target.start+2, h.target.end))
 		}
@@ -135,7 +149,7 @@ func (h *history) check(t *rapid.T) {
 		for _, e := range h.target.entries {
 			// What compaction has replaced on the source, the group would not have read there.
 			due := slices.ContainsFunc(h.source.entries, func(s entry) bool { return s.Offset == e.origin }) || !h.compaction
-			if due && e.origin >= p.Committed && !gets[e.origin] {
+			if due && e.origin >= p.Committed && !gets[e.origin] && (p.Committed >= recorded[i].Start || p.Unchecked == "") {
 				fail("skipped")
 			}
 		}

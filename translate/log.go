@@ -25,11 +25,12 @@ type fingerprint struct {
 	// gets the time of copying.
 	Timestamp int64 `json:"timestamp"`
 	stamped   bool  // by the broker that it was read from
+	repeated  bool  // an earlier one of the same [log.records] has its content
 }
 
 func fingerprintOf(r *kgo.Record) fingerprint {
 	sum := proof.Content(r)
-	return fingerprint{r.Offset, hex.EncodeToString(sum[:16]), r.Timestamp.UnixMilli(), peek.Stamped(r)}
+	return fingerprint{Offset: r.Offset, Content: hex.EncodeToString(sum[:16]), Timestamp: r.Timestamp.UnixMilli(), stamped: peek.Stamped(r)}
 }
 
 // copies reports whether a record of the target can be the copy of one of the source.

@@ -63,6 +63,9 @@ func (c loss) check(t *rapid.T, kind history) {
 			first, at := int64(i)*stride, groupsAt{}
 			for g := range 8 {
 				offset := first + h.Int64N(h.source.end-first+1)
+				if h.IntN(10) == 0 {
+					offset = -1
+				}
 				at[offset] = append(at[offset], strconv.Itoa(g))
 			}
 			groups = append(groups, at)
@@ -72,26 +75,52 @@ func (c loss) check(t *rapid.T, kind history) {
 	for _, h := range all {
 		h.goOn(h.IntN(2) * 20)
 	}
-	b := planTopic(topic, parts, PlanOptions{TimestampOnly: kind.IntN(4) == 0})
+	byTime := kind.IntN(4) == 0
+	b := planTopic(topic, parts, PlanOptions{TimestampOnly: byTime})
 	rows := map[string][]Row{}
 	for _, row := range b.Rows {
 		rows[row.Group] = append(rows[row.Group], row)
 	}
 	for g := range 8 {
 		group := strconv.Itoa(g)
-		if slices.ContainsFunc(b.Findings, func(f offsetmap.Finding) bool {
-			return f.Acceptable == offsetmap.Exact && strings.HasPrefix(f.Scope, group+"/") // a loss, or maybe one
-		}) {
-			if !kind.retention {
-				t.Fatalf("blocked, though all records can be compared: %v", b.Findings)
+		doubted, told := map[int]bool{}, map[int]bool{}
+		for _, f := range b.Findings {
+			if f.Acceptable != offsetmap.Exact || !strings.HasPrefix(f.Scope, group+"/") {
+				continue
 			}
-		} else if lost := skipped(topic, parts, rows[group]); len(lost) > 0 {
+			// A stray that equals a record in flight looks as if the copy had left out those before.
+			if ambiguous := kind.equal && c.earlier > 0 && strings.Contains(f.Detail, "no copy of some"); !kind.retention && !ambiguous {
+				t.Fatalf("blocked, though all records can be compared: %v", f)
+			}
+			for i := range topic {
+				doubted[i] = doubted[i] || f.Check == CheckMaySkip && strings.HasPrefix(f.Detail, fmt.Sprintf("partition %d:", i))
+				told[i] = told[i] || f.Check == CheckExpired && strings.HasPrefix(f.Scope, rows[group][i].scope()+":")
+			}
+		}
+		if c.earlier == 0 && !byTime {
+			all[0].checkExact(t, parts[0], rows[group][0])
+		}
+		if lost := skipped(topic, parts, rows[group], doubted, told); len(lost) > 0 {
 			for i, m := range topic {
 				row := rows[group][i]
-				t.Logf("%s to %s by %s %q\nsource %v\ntarget %v\nsyncs %v", row.Committed, row.Translated, row.Method, row.Notes, m.source.entries, m.target.entries, parts[i].Syncs)
+				t.Logf("%s to %s by %s %q\nsource %v\ntarget %v\nexpired %v\nsyncs %v, recorded %d to %d", row.Committed, row.Translated, row.Method, row.Notes, m.source.entries, m.target.entries, m.target.expired, parts[i].Syncs, parts[i].Start, parts[i].End)
 			}
 			t.Fatalf("skipped: %v", lost)
 		}
+	}
+}
+
+// checkExact holds a row to the very copy of its next record, where nothing stands in the way.
+func (h *history) checkExact(t *rapid.T, part *partition, row Row) {
+	at := number(row.Committed)
+	i := slices.IndexFunc(h.target.entries, func(e entry) bool { return e.origin >= at })
+	if h.equal || h.restarts || h.compaction || h.retention || at < 0 || i < 0 {
+		return
+	}
+	next := h.target.entries[i]
+	findable := part.Syncs.anchor(at) >= 0 || !next.stamped && next.Content != h.untimed
+	if findable && next.Offset < part.TargetEnd && (number(row.Translated) != next.Offset || row.RepeatsAtMost > 0) {
+		t.Fatalf("not exact: %+v, want %v", row, next)
 	}
 }
 
@@ -109,12 +138,18 @@ func (h *history) scatter(topic []*model) {
 }
 
 // skipped is the oracle for one group, with a row for each partition. No reader can tell
-// records apart that are equal in all that a copy keeps, so those are counted.
-func skipped(topic []*model, parts []*partition, rows []Row) (lost []string) {
-	owed, counted := map[string]int{}, map[int64]bool{}
+// records apart that are equal in all that a copy keeps, so those are counted. A finding excuses
+// only what it names: the records of a doubted source partition, or the expired copies that it told of.
+func skipped(topic []*model, parts []*partition, rows []Row, doubted, told map[int]bool) (lost []string) {
+	owed, counted, reported := map[string]int{}, map[int64]bool{}, map[int64]bool{}
+	for i, m := range topic {
+		for _, e := range m.target.expired {
+			reported[e.origin] = reported[e.origin] || told[i]
+		}
+	}
 	for i, m := range topic {
 		// For a copy that compaction has replaced, the group gets the newer record.
-		for n, e := range slices.Concat(m.target.entries, m.target.replaced) {
+		for n, e := range slices.Concat(m.target.entries, m.target.expired, m.target.replaced) {
 			if e.origin < 0 {
 				continue
 			}
@@ -128,7 +163,14 @@ func skipped(topic []*model, parts []*partition, rows []Row) (lost []string) {
 			if l := parts[e.origin/stride].Syncs; int(e.origin/stride) != i && len(l) > 0 && e.origin > l[len(l)-1].Up {
 				due = false
 			}
-			if due && n < len(m.target.entries) && e.origin >= number(rows[e.origin/stride].Committed) && !counted[e.origin] {
+			from, part := number(rows[e.origin/stride].Committed), parts[e.origin/stride]
+			if e.Offset < m.target.start {
+				due = due && !reported[e.origin] && from >= 0 && e.origin >= part.Start && m.expiryShows(e, part, topic)
+			}
+			if from < 0 {
+				from = part.Start
+			}
+			if due && !doubted[int(part.Partition)] && n < len(m.target.entries)+len(m.target.expired) && e.origin >= from && !counted[e.origin] {
 				counted[e.origin] = true
 				owed[look]++
 			}
@@ -144,4 +186,25 @@ func skipped(topic []*model, parts []*partition, rows []Row) (lost []string) {
 	}
 	slices.Sort(lost)
 	return lost
+}
+
+// expiryShows leaves out the documented limit: a copy that had expired before the recording can
+// pass for compacted away, for an equal record or, with no sync or record after it, for not yet made.
+func (m *model) expiryShows(e entry, part *partition, topic []*model) bool {
+	if e.Offset >= m.lastStart {
+		return true
+	}
+	var twin, passed bool
+	for _, m := range topic {
+		for _, o := range slices.Concat(m.target.expired, m.target.entries) {
+			if o.Offset >= m.lastStart && o.Offset < m.last.TargetEnd {
+				twin = twin || o.origin != e.origin && o.Content == e.Content
+				passed = passed || o.origin > e.origin && o.origin < part.End
+			}
+		}
+	}
+	if n := len(part.Syncs); n > 0 {
+		passed = e.origin <= part.Syncs[n-1].Up
+	}
+	return passed && !twin && !m.target.compacted
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"sync/atomic"
 )
 
 // entry is a record whose origin only the oracle knows.
@@ -20,6 +19,7 @@ func (e entry) String() string {
 type memory struct {
 	entries            []entry
 	replaced           []entry // by compaction in a history
+	expired            []entry
 	start, end         int64
 	compacted, stamped bool
 }
@@ -36,7 +36,9 @@ func (m *memory) remove(gone func(entry) bool) { m.entries = slices.DeleteFunc(m
 
 func (m *memory) expire(before int64) {
 	m.start = before
-	m.remove(func(e entry) bool { return e.Offset < before })
+	for len(m.entries) > 0 && m.entries[0].Offset < before {
+		m.expired, m.entries = append(m.expired, m.entries[0]), m.entries[1:]
+	}
 }
 
 func (m *memory) log() log {
@@ -65,8 +67,10 @@ const copyTime = 1_000_000
 type model struct {
 	source, target memory
 	syncs          syncLog
-	ends           syncLog // of the last recording
-	untimed        string  // the content of a record without a timestamp
+	last           partition // as recorded
+	lastStart      int64     // of the target, then
+	serial         int64
+	untimed        string // the content of a record without a timestamp
 }
 
 func (m *model) write(content, timestamp int64) {
@@ -110,19 +114,21 @@ func (m *model) record(committed int64) *partition {
 
 // recordTopic is Record for the partitions of one topic. Logs in memory have no errors.
 func recordTopic(topic []*model, groups ...groupsAt) (parts []*partition) {
-	var left []unsynced
+	topic[0].serial++
+	shared := &round{serial: topic[0].serial, partitions: 100} // as if there were other topics
+	var left []*unsynced
 	var targets []log
 	for _, m := range topic {
-		targets = append(targets, m.target.log())
+		targets, m.lastStart = append(targets, m.target.log()), m.target.start
 	}
 	for i, at := range groups {
 		m := topic[i]
-		part := &partition{Syncs: slices.Clone(m.syncs), Ends: m.ends}
+		part := &partition{Syncs: slices.Clone(m.syncs), Ends: m.last.Ends, Uncopied: m.last.Uncopied}
 		part.Topic, part.Partition = "t", int32(i)
-		u, _ := part.survey(m.source.log(), targets[i], at, new(atomic.Int64))
-		parts, left, m.ends = append(parts, part), append(left, u), part.Ends
+		u, _ := part.survey(m.source.log(), targets[i], at, shared)
+		parts, left, m.last = append(parts, part), append(left, u...), *part
 	}
-	findStrays(left, targets)
+	topicCopy{parts, targets}.findStrays(left)
 	return parts
 }
 

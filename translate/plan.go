@@ -89,6 +89,9 @@ func MakePlan(ctx context.Context, target *kgo.Client, recording *Recording, o P
 	if recording == nil || len(recording.body.Partitions) == 0 {
 		return nil, errors.New("no recording: make one with Record or ReadRecording")
 	}
+	if recording.body.Serial == 0 {
+		return nil, errors.New("the recording is from an older version, which did not account for all unread records: record again, which keeps its syncs")
+	}
 	r, now := recording.body, cmp.Or(o.Now, time.Now())
 	b := Body{CreatedAt: offsetmap.At(now), ExpiresAt: offsetmap.At(now.Add(offsetmap.DefaultLifetime)), RecordedAt: r.At, Source: r.Source, Target: r.Target}
 	if err := b.translate(ctx, target, r, o); err != nil {
@@ -176,8 +179,9 @@ func (b *Body) addRows(part *partition, p *position, tp offsetmap.TopicPartition
 		if !o.selects(group) {
 			continue
 		}
-		a := a
+		a, unread := a, unread
 		if at, ok := part.Strays[group]; ok {
+			unread = min(unread, at)
 			a = a.atMost(at, "unread records of another source partition lie here; what the group has read of that one comes on top of the stated repeats")
 		}
 		for _, why := range []string{p.Unchecked, a.doubt} {

@@ -27,7 +27,7 @@ type position struct {
 	Next     *probe `json:"next,omitempty"`
 	Previous *probe `json:"previous,omitempty"`
 	// NotAfter, for a position before the first sync or after the last, is a target offset from
-	// which on the unread records there were seen. Unchecked says why those before the first were not.
+	// which on the unread records there were seen. Unchecked says why some could not be accounted for.
 	NotAfter  *int64  `json:"notAfter,omitempty"`
 	Unchecked string  `json:"unchecked,omitempty"`
 	Replay    *replay `json:"replay,omitempty"`

@@ -28,6 +28,9 @@ type recorded struct {
 	Source string         `json:"sourceClusterId"`
 	Target string         `json:"targetClusterId"`
 	Flow   Flow           `json:"flow"`
+	// Serial counts the recordings that continue each other. One without it is from before all
+	// unread records were accounted for.
+	Serial int64 `json:"serial,omitempty"`
 	// SyncsRead is up to where the offset-syncs topic with SyncsID has been read.
 	SyncsID    offsetmap.TopicID   `json:"syncsTopicId"`
 	SyncsRead  int64               `json:"syncsRead"`
@@ -47,10 +50,10 @@ type partition struct {
 	Began     *pair             `json:"began,omitempty"` // see RecordOptions
 	Syncs     syncLog           `json:"syncs"`
 	Positions []position        `json:"positions"`
-	// Ends are End and TargetEnd of this and earlier recordings: no record from Up on has a
-	// copy below Down.
-	Ends    syncLog  `json:"ends"`
-	Awaited *awaited `json:"awaited,omitempty"`
+	Ends      []ends            `json:"ends,omitempty"` // of this and earlier recordings
+	// Uncopied is what a search has shown: no record from Up on has a copy below Down.
+	Uncopied *pair    `json:"uncopied,omitempty"`
+	Awaited  *awaited `json:"awaited,omitempty"`
 	// Strays says, by group, where the target partition has the first unread record of
 	// another source partition.
 	Strays map[string]int64 `json:"strays,omitempty"`
@@ -132,6 +135,7 @@ func Record(ctx context.Context, source, target *kgo.Client, flow Flow, o Record
 	if o.Previous != nil {
 		before = o.Previous.body
 	}
+	r.Serial = before.Serial + 1
 	// In this order, so that no commit, sync or copy is beyond the source's ends that are measured.
 	committed, err := r.readGroups(ctx, source, o.Groups)
 	if err != nil {
@@ -177,7 +181,7 @@ func Record(ctx context.Context, source, target *kgo.Client, flow Flow, o Record
 	for _, tp := range all {
 		part := partition{TopicPartition: tp, SourceID: from.Topics[tp.Topic].ID, TargetID: to.Topics[flow.Topics[tp.Topic]].ID}
 		if old := known[tp]; old.SourceID == part.SourceID && old.TargetID == part.TargetID {
-			part.Syncs, part.Ends = slices.Clone(old.Syncs), old.Ends
+			part.Syncs, part.Ends, part.Uncopied = slices.Clone(old.Syncs), old.Ends, old.Uncopied
 		}
 		for _, p := range syncs[tp] {
 			part.Syncs = part.Syncs.add(p)
@@ -204,47 +208,57 @@ func (r *recorded) survey(ctx context.Context, from, to *site, committed map[off
 	if err != nil {
 		return err
 	}
-	var held atomic.Int64
-	left := make([]unsynced, len(r.Partitions))
+	shared := &round{serial: r.Serial, partitions: len(r.Partitions)}
+	left := make([][]*unsynced, len(r.Partitions))
 	if err := inParallel(ctx, len(left), func(ctx context.Context, i int) (err error) {
 		tp := r.Partitions[i].TopicPartition
 		there := r.Flow.target(tp)
-		left[i], err = r.Partitions[i].survey(from.log(ctx, tp, sources[tp.Topic]), to.log(ctx, there, targets[there.Topic]), committed[tp], &held)
+		left[i], err = r.Partitions[i].survey(from.log(ctx, tp, sources[tp.Topic]), to.log(ctx, there, targets[there.Topic]), committed[tp], shared)
 		return err
 	}); err != nil {
 		return err
 	}
-	byTopic := map[string][]unsynced{}
-	for _, u := range left {
-		byTopic[u.part.Topic] = append(byTopic[u.part.Topic], u)
-	}
 	return inParallel(ctx, len(names), func(ctx context.Context, i int) error {
-		var logs []log
-		for _, l := range to.logs[r.Flow.Topics[names[i]]].Logs {
-			logs = append(logs, to.log(ctx, l.TopicPartition, targets[l.Topic]))
+		var t topicCopy
+		var missing []*unsynced
+		for n := range r.Partitions {
+			if part := &r.Partitions[n]; part.Topic == names[i] {
+				t.parts, missing = append(t.parts, part), append(missing, left[n]...)
+			}
 		}
-		return findStrays(byTopic[names[i]], logs)
+		for _, l := range to.logs[r.Flow.Topics[names[i]]].Logs {
+			t.targets = append(t.targets, to.log(ctx, l.TopicPartition, targets[l.Topic]))
+		}
+		return t.findStrays(missing)
 	})
+}
+
+// round is what the partitions of one recording share.
+type round struct {
+	serial     int64
+	partitions int
+	held       atomic.Int64 // towards strayLimit
 }
 
 // groupsAt lists the groups of one partition by their committed offset.
 type groupsAt map[int64][]string
 
-func (part *partition) survey(source, target log, groups groupsAt, held *atomic.Int64) (unsynced, error) {
+func (part *partition) survey(source, target log, groups groupsAt, r *round) ([]*unsynced, error) {
 	part.Start, part.Readable, part.End, part.Positions = source.start, source.end, source.watermark, []position{}
 	part.Compacted, part.TargetEnd = source.compacted, target.watermark
 	for _, at := range slices.Sorted(maps.Keys(groups)) {
 		p := position{Committed: at, Groups: groups[at]}
 		if err := p.survey(source, part.Syncs, part.TargetEnd); err != nil {
-			return unsynced{}, err
+			return nil, err
 		}
 		part.Positions = append(part.Positions, p)
 	}
-	part.noteEnds()
-	if err := part.findReplay(source, target); err != nil {
-		return unsynced{}, err
+	part.noteEnds(r.serial)
+	part.markExpired()
+	if err := part.findReplay(source, target, max(1, keptAwaited/r.partitions)); err != nil {
+		return nil, err
 	}
-	left, err := part.followUnsynced(source, target, held)
+	left, err := part.followUnsynced(source, target, &r.held)
 	part.Syncs = part.Syncs.thinned(source.start, part.Positions)
 	return left, err
 }

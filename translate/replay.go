@@ -10,10 +10,8 @@ import (
 // need not show the restart, so the records decide: up to the last sync, all have a copy behind
 // every anchor; of the rest, each that does not follow that sync in order is looked for.
 
-const (
-	keptAwaited = 4096 // fingerprints of a partition
-	keptEnds    = 64
-)
+// keptAwaited is how many awaited records a recording holds. Its partitions have equal shares.
+const keptAwaited = 32_768
 
 // replay says that a position's unread records may have their only copies from From on.
 type replay struct {
@@ -22,42 +20,41 @@ type replay struct {
 	Unchecked string `json:"unchecked,omitempty"`
 }
 
-// awaited is all that was not yet copied behind the last sync, and from where on it will lie.
+// awaited is what was not yet copied behind the last sync, and from where on it will lie.
 type awaited struct {
 	From    int64         `json:"from"`
 	Records []fingerprint `json:"records"`
 }
 
-// noteEnds adds the present ends to those of earlier recordings that are still of use.
-func (part *partition) noteEnds() {
-	ends := slices.DeleteFunc(slices.Clone(part.Ends), func(e pair) bool { return e.Up > part.End || e.Down > part.TargetEnd }) // truncated
-	if n := len(part.Syncs); n > 0 {
-		ends = ends[max(0, ends.anchor(part.Syncs[n-1].Up+1)):]
+// await keeps the last of the missing records, if one is like no earlier one: a task that has
+// copied those, and no lower than they are counted to lie, has passed the rest.
+func await(missing []fingerprint, from int64, keep int) *awaited {
+	n := max(0, len(missing)-keep)
+	if n > 0 && !slices.ContainsFunc(missing[n:], func(f fingerprint) bool { return !f.repeated }) {
+		return nil
 	}
-	part.Ends = slices.Concat(ends[:min(len(ends), keptEnds-1)], syncLog{{part.End, part.TargetEnd}})
+	return &awaited{from + int64(n), slices.Clone(missing[n:])}
 }
 
-// unwrittenAt returns where the target ended when a source offset did not exist yet. It
-// does the work of the time index where the target stamps its own times.
-func (part *partition) unwrittenAt(offset int64, target log) int64 {
-	if i := part.Ends.anchor(offset); i >= 0 {
-		return max(target.start, part.Ends[i].Down)
+// markExpired marks the positions with unread records that a replay may have jumped over, because
+// they had expired. Counting offsets cannot rule that out: any other record fills the gap.
+func (part *partition) markExpired() {
+	for i := range part.Positions {
+		p := &part.Positions[i]
+		if p.Anchor != nil && p.Committed < part.Start && part.noCopyBelow(p.Committed) < p.Anchor.Down {
+			p.Unchecked = "unread records have expired on the source, so nothing shows that they lie behind the sync, and not only before it"
+		}
 	}
-	return target.start
 }
 
 // findReplay marks the positions from which an unfinished replay may hide records.
-func (part *partition) findReplay(source, target log) error {
+func (part *partition) findReplay(source, target log, keep int) error {
 	if len(part.Syncs) == 0 || len(part.Positions) == 0 {
 		return nil
 	}
 	last := part.Syncs[len(part.Syncs)-1]
-	if n := source.end - max(source.start, last.Up+1); n > searchLimit {
-		why := fmt.Sprintf("the source is %d offsets ahead of the last sync, too many to compare", n)
-		part.markBefore(source.end, replay{part.unwrittenAt(last.Up+1, target), why})
-		return nil
-	}
-	tail, err := source.records(last.Up+1, source.end)
+	to := min(source.end, max(source.start, last.Up+1)+searchLimit)
+	tail, err := source.records(last.Up+1, to)
 	if err != nil {
 		return err
 	}
@@ -72,17 +69,20 @@ func (part *partition) findReplay(source, target log) error {
 			p.NotAfter = new(places[next])
 		}
 	}
-	missing := tail[len(places):]
-	if err := part.markFirstCopies(missing, target, max(last.Down, target.end)); err != nil {
-		return err
+	missing, below := tail[len(places):], max(last.Down, target.end)
+	if to < source.end {
+		if len(missing) > 0 && !source.compacted && !target.compacted {
+			return part.markFirstCopies(missing[:min(len(missing), neighbours)], true, target, below)
+		}
+		why := fmt.Sprintf("the source is %d offsets ahead of the last sync, too many to compare", source.end-last.Up-1)
+		part.markBefore(source.end, replay{part.noCopyBelow(last.Up + 1), why})
+		return nil
 	}
-	if source.start > last.Up+1 && len(places) == 0 {
-		part.markBefore(source.start, replay{part.unwrittenAt(last.Up+1, target), "the records after the last sync have expired on the source"})
+	err = part.markFirstCopies(missing, false, target, below)
+	if slices.ContainsFunc(part.Positions, func(p position) bool { return p.Replay != nil }) {
+		part.Awaited = await(missing, slices.Max(append(places, last.Down))+1, keep)
 	}
-	if len(missing) > 0 && len(missing) <= keptAwaited && slices.ContainsFunc(part.Positions, func(p position) bool { return p.Replay != nil }) {
-		part.Awaited = &awaited{slices.Max(append(places, last.Down)) + 1, slices.Clone(missing)}
-	}
-	return nil
+	return err
 }
 
 func (part *partition) markBefore(offset int64, r replay) {
@@ -93,7 +93,9 @@ func (part *partition) markBefore(offset int64, r replay) {
 	}
 }
 
-func (part *partition) markFirstCopies(missing []fingerprint, target log, below int64) error {
+// markFirstCopies looks for the missing records. If more are missing, the last stands for them: a
+// task makes its first copies in order and leaves none out.
+func (part *partition) markFirstCopies(missing []fingerprint, more bool, target log, below int64) error {
 	if len(missing) == 0 {
 		return nil
 	}
@@ -101,16 +103,26 @@ func (part *partition) markFirstCopies(missing []fingerprint, target log, below 
 	if err != nil {
 		return err
 	}
-	from = max(from, part.unwrittenAt(missing[0].Offset, target))
-	if from < below && (below-from > searchLimit || below > target.end) {
-		why := fmt.Sprintf("offsets %d to %d of the target are too many to search, or not all readable", from, below)
-		part.markBefore(missing[len(missing)-1].Offset+1, replay{from, why})
+	floor, end := part.noCopyBelow(missing[0].Offset), missing[len(missing)-1].Offset+1
+	from = max(from, floor)
+	if more {
+		end = part.Readable
+	}
+	switch {
+	case from < below && (below-from > searchLimit || below > target.end):
+		part.markBefore(end, replay{from, fmt.Sprintf("offsets %d to %d of the target are too many to search, or not all readable", from, below)})
+		return nil
+	case more && floor < target.start && from <= target.start:
+		part.markBefore(end, replay{from, "the copy is far behind, and the first copies that would show it may have expired on the target"})
 		return nil
 	}
 	copies, err := target.firsts(from, below)
+	if copies.of(missing...) == nowhere {
+		part.Uncopied = &pair{missing[0].Offset, target.end}
+	}
 	for i := range part.Positions {
 		p := &part.Positions[i]
-		if at := copies.of(missing[indexFrom(missing, p.Committed):]...); at != nowhere {
+		if at := copies.of(missing[min(indexFrom(missing, p.Committed), len(missing)-1):]...); at != nowhere && p.Committed < end {
 			p.Replay = &replay{From: at}
 		}
 	}
@@ -120,7 +132,7 @@ func (part *partition) markFirstCopies(missing []fingerprint, target log, below 
 // beforeReplay lowers an answer to the first copies, unless the task has caught up since
 // the recording.
 func (part *partition) beforeReplay(p *position, a answer, target log) (answer, error) {
-	if p.Replay == nil || max(p.Replay.From, target.start) >= a.offset {
+	if p.Replay == nil || p.Replay.From >= a.offset {
 		return a, nil
 	}
 	if w := part.Awaited; w != nil {
@@ -139,7 +151,7 @@ func (part *partition) beforeReplay(p *position, a answer, target log) (answer, 
 		if err != nil {
 			return a, err
 		}
-		places, err := target.follow([]fingerprint{p.Next.fingerprint}, max(from, at-searchLimit, part.unwrittenAt(p.Next.Offset, target)), at)
+		places, err := target.follow([]fingerprint{p.Next.fingerprint}, max(from, at-searchLimit, part.noCopyBelow(p.Next.Offset)), at)
 		if err != nil {
 			return a, err
 		}

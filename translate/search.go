@@ -91,7 +91,7 @@ func (part *partition) search(p *position, target log, r *probe) (found, error) 
 
 // searchByTime looks for a record without the help of a sync, and returns -1 unless
 // content and timestamp together identify it.
-func searchByTime(target log, r *probe) (int64, error) {
+func (part *partition) searchByTime(target log, r *probe) (int64, error) {
 	if r == nil || !r.Distinct || r.Timestamp < 0 || target.stamped {
 		return -1, nil
 	}
@@ -100,7 +100,7 @@ func searchByTime(target log, r *probe) (int64, error) {
 		return -1, err
 	}
 	at, passed := int64(-1), 0
-	err = target.read(from, target.end, func(f fingerprint) bool {
+	err = target.read(max(from, part.noCopyBelow(r.Offset)), target.end, func(f fingerprint) bool {
 		if !f.stamped && f.copies(r.fingerprint) {
 			at = f.Offset
 		}

@@ -16,7 +16,7 @@ import (
 // expect plans for group g, and compares its offsets and why it may skip, if it may.
 func expect(t *testing.T, topic []*model, parts []*partition, doubt string, offsets ...int64) {
 	t.Helper()
-	b := planTopic(topic, parts, PlanOptions{})
+	b := planTopic(topic, parts, PlanOptions{Groups: []string{"g"}})
 	var got []int64
 	for _, row := range b.Rows {
 		got = append(got, number(row.Translated))
@@ -50,7 +50,6 @@ func TestAReplayThatEndsAfterTheRecordingCostsNothing(t *testing.T) {
 }
 
 func TestALongStampedTargetNeedsAnEarlierRecordingOrACompleteCopy(t *testing.T) {
-	const long = 2 * searchLimit
 	m := &model{target: memory{stamped: true, end: long}}
 	m.distinct(30)
 	m.mirror(0, 25, 0, 20)
@@ -91,6 +90,10 @@ func TestAnUnreadRecordInAnotherPartitionIsRead(t *testing.T) {
 	expect(t, topic, recordTopic(topic, at(4), at(115)), "", 4, 3)
 	expect(t, topic, recordTopic(topic, at(7), at(115)), "", 6, 16)
 	expect(t, topic, recordTopic(topic, at(4)), "which the source lacks", 4)
+	expect(t, topic, recordTopic(topic, at(-1), at(115)), "", 0, 3)
+	b.target.expire(5)
+	a.syncs = nil
+	expect(t, topic, recordTopic(topic, at(4), at(115)), "no copy of some", 4, 16)
 }
 
 // The copy of record 2 is compacted away, and no sync tells it from its twin.
@@ -164,5 +167,31 @@ func TestAcceptingTheLogStartAcceptsNoLoss(t *testing.T) {
 		if len(f) != 2 || f[1].Check != CheckExpired || f[1].Scope != "g/t-0:5" {
 			t.Error(f)
 		}
+	}
+}
+
+func TestAnOlderRecordingIsContinuedButNotPlannedFrom(t *testing.T) {
+	s := newSites(t)
+	for _, kept := range [][]ends{nil, {{pair: pair{1, 1}}}} {
+		old := s.record(RecordOptions{})
+		old.body.Serial = 0
+		for i := range old.body.Partitions {
+			old.body.Partitions[i].Ends, old.body.Partitions[i].Uncopied = kept, nil
+		}
+		raw, err := old.Encode()
+		check(t, err)
+		if text := string(raw); strings.Contains(text, `"serial"`) || strings.Contains(text, `"uncopied"`) || kept == nil && strings.Contains(text, `"ends"`) {
+			t.Fatalf("not the older form: %s", raw)
+		}
+		old, err = ReadRecording(raw)
+		check(t, err)
+		if _, err := MakePlan(t.Context(), s.target.client, old, PlanOptions{}); err == nil || !strings.Contains(err.Error(), "record again") {
+			t.Error(err)
+		}
+		next := s.record(RecordOptions{Previous: old})
+		if got, want := next.Summary().Syncs, old.Summary().Syncs; got != want {
+			t.Errorf("%d syncs, want %d", got, want)
+		}
+		s.plan(next, PlanOptions{})
 	}
 }
