@@ -138,3 +138,18 @@ func TestManyRecordsInFlightAreAwaitedToTheLast(t *testing.T) {
 	m.mirror(9999, 10_000)
 	m.expect(t, recorded, "", long+10)
 }
+
+// Record 6 went to partition 1, and its twin is the one that is missed.
+func TestAStrayIsOlderThanTheTwinThatIsMissed(t *testing.T) {
+	a, b := &model{}, &model{source: memory{start: 100, end: 100}}
+	a.distinct(7)
+	b.distinct(20)
+	a.mirror(0, 6)
+	b.target.add(a.source.entries[6])
+	b.mirror(100, 120, 110)
+	topic, at := []*model{a, b}, []groupsAt{{4: {"g"}}, {115: {"g"}}}
+	recordTopic(topic, at...)
+	a.write(6, 6)
+	a.mirror(7, 8)
+	expect(t, topic, recordTopic(topic, at...), "", 4, 0)
+}

@@ -77,18 +77,19 @@ type look struct {
 
 func (l log) firsts(from, to int64) (firsts, error) {
 	all := firsts{}
-	return all, l.read(from, to, func(f fingerprint) bool {
-		own := look{content: f.Content, timestamp: f.Timestamp}
-		if f.stamped {
-			own = look{content: f.Content, stamped: true}
+	return all, l.read(from, to, func(f fingerprint) bool { all.add(f); return true })
+}
+
+func (all firsts) add(f fingerprint) {
+	own := look{content: f.Content, timestamp: f.Timestamp}
+	if f.stamped {
+		own = look{content: f.Content, stamped: true}
+	}
+	for _, k := range []look{own, {content: f.Content, timestamp: -1}} {
+		if _, seen := all[k]; !seen {
+			all[k] = f.Offset
 		}
-		for _, k := range []look{own, {content: f.Content, timestamp: -1}} {
-			if _, seen := all[k]; !seen {
-				all[k] = f.Offset
-			}
-		}
-		return true
-	})
+	}
 }
 
 // of returns the first place that may hold a copy of one of the originals, or nowhere.

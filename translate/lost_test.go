@@ -139,12 +139,12 @@ func (h *history) scatter(topic []*model) {
 
 // skipped is the oracle for one group, with a row for each partition. No reader can tell
 // records apart that are equal in all that a copy keeps, so those are counted. A finding excuses
-// only what it names: the records of a doubted source partition, or the expired copies that it told of.
+// only what it names: the records of a doubted source partition, or those whose expiry it told of.
 func skipped(topic []*model, parts []*partition, rows []Row, doubted, told map[int]bool) (lost []string) {
-	owed, counted, reported := map[string]int{}, map[int64]bool{}, map[int64]bool{}
+	owed, counted := map[string]int{}, map[int64]bool{}
 	for i, m := range topic {
 		for _, e := range m.target.expired {
-			reported[e.origin] = reported[e.origin] || told[i]
+			counted[e.origin] = counted[e.origin] || told[i]
 		}
 	}
 	for i, m := range topic {
@@ -165,7 +165,7 @@ func skipped(topic []*model, parts []*partition, rows []Row, doubted, told map[i
 			}
 			from, part := number(rows[e.origin/stride].Committed), parts[e.origin/stride]
 			if e.Offset < m.target.start {
-				due = due && !reported[e.origin] && from >= 0 && e.origin >= part.Start && m.expiryShows(e, part, topic)
+				due = due && from >= 0 && e.origin >= part.Start && m.expiryShows(e, part, topic)
 			}
 			if from < 0 {
 				from = part.Start

@@ -47,7 +47,7 @@ func (t topicCopy) unwrittenAt(u *unsynced, n int) int64 {
 	if n >= len(t.parts) {
 		return 0
 	}
-	return u.part.unwrittenAt(u.missing[0].Offset, t.parts[n])
+	return u.part.unwrittenAt(u.first, t.parts[n])
 }
 
 // searchFrom returns where the search of partition n begins. It gives up those that would make it

@@ -19,6 +19,7 @@ type unsynced struct {
 	part      *partition
 	positions []*position
 	missing   []fingerprint
+	first     int64  // offset of those, or of an unread twin that may have been given the copy of one
 	seen      []bool // in any partition
 	passed    int    // how many lie before one that was surely copied
 }
@@ -87,6 +88,12 @@ func (part *partition) followUnsynced(source, target log, held *atomic.Int64) ([
 			}
 			u.missing = slices.Clone(u.missing)
 		}
+		followed := firsts{}
+		for _, f := range unread[:len(places)] {
+			f.stamped = target.stamped
+			followed.add(f)
+		}
+		u.first = min(u.missing[0].Offset, followed.of(u.missing...))
 		unread, u.seen, all = u.missing, make([]bool, n), append(all, u)
 	}
 	return all, nil
