@@ -143,11 +143,6 @@ func (h *history) scatter(topic []*model) {
 func skipped(topic []*model, parts []*partition, rows []Row, doubted, told map[int]bool) (lost []string) {
 	owed, counted := map[string]int{}, map[int64]bool{}
 	for i, m := range topic {
-		for _, e := range m.target.expired {
-			counted[e.origin] = counted[e.origin] || told[i]
-		}
-	}
-	for i, m := range topic {
 		// For a copy that compaction has replaced, the group gets the newer record.
 		for n, e := range slices.Concat(m.target.entries, m.target.expired, m.target.replaced) {
 			if e.origin < 0 {
@@ -174,7 +169,7 @@ func skipped(topic []*model, parts []*partition, rows []Row, doubted, told map[i
 				counted[e.origin] = true
 				owed[look]++
 			}
-			if e.Offset >= number(rows[i].Translated) {
+			if e.Offset >= number(rows[i].Translated) || told[i] {
 				owed[look]--
 			}
 		}
