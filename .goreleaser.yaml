@@ -2,8 +2,11 @@
 version: 2
 project_name: runbook
 
-# Docker's legacy builder cannot copy between stages of different architectures.
-env: [DOCKER_BUILDKIT=1]
+env:
+  # Docker's legacy builder cannot copy between stages of different architectures.
+  - DOCKER_BUILDKIT=1
+  # The standard library is part of the binary. Raise this when scripts/vulncheck.sh finds something in it.
+  - GOTOOLCHAIN=go1.27.3
 
 before:
   hooks:

@@ -3,8 +3,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 golangci=$(scripts/tool.sh golangci-lint)
-gofumpt=$(scripts/tool.sh gofumpt)
-govulncheck=$(scripts/tool.sh govulncheck)
+gofumpt=$(GOTOOLCHAIN=$(scripts/release-go.sh) scripts/tool.sh gofumpt) # with govulncheck, so that they share what they import
 failed=()
 
 # check NAME COMMAND...: run it and remember if it fails.
@@ -22,18 +21,10 @@ formatted() {
   [ -z "$files" ] || { echo "gofumpt would change:"; echo "$files"; return 1; }
 }
 
-tidy() { (set -o pipefail; go mod tidy -diff 2>&1 | without_addresses); }
+# With all of go vet. It has every package compiled: LINT_GOFLAGS are those of a build that is in the cache already.
+linted() { GOFLAGS="${GOFLAGS:-} ${LINT_GOFLAGS:-}" "$golangci" run; }
 
-vulnerabilities() {
-  local out status=0
-  out=$("$govulncheck" -test ./... 2>&1) || status=$?
-  if ((status != 0)) && grep -q 'fetching vulnerabilities' <<<"$out"; then
-    echo "NOT CHECKED: the database of vulnerabilities cannot be reached from this machine"
-    return 0
-  fi
-  without_addresses <<<"$out"
-  return "$status"
-}
+tidy() { (set -o pipefail; go mod tidy -diff 2>&1 | without_addresses); }
 
 scripts() {
   command -v shellcheck >/dev/null || { echo "NOT CHECKED: shellcheck is not installed"; return 0; }
@@ -43,12 +34,12 @@ scripts() {
 check gofumpt formatted
 check shellcheck scripts
 check apidiff scripts/apidiff.sh
+check govulncheck scripts/vulncheck.sh
 while IFS= read -r mod; do
   dir=$(dirname "$mod")
   pushd "$dir" >/dev/null
-  check "golangci-lint ($dir)" "$golangci" run # with all of go vet
+  check "golangci-lint ($dir)" linted
   check "go mod tidy ($dir)" tidy
-  check "govulncheck ($dir)" vulnerabilities
   popd >/dev/null
 done < <(git ls-files -co --exclude-standard -- go.mod '**/go.mod' ':!:**/testdata/**')
 

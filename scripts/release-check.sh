@@ -51,6 +51,7 @@ for target in "${targets[@]}"; do
   done
   grep -q 'pkg:golang/github.com/twmb/franz-go@' "$archive.sbom.json" || fail "the SBOM of $archive does not list the Go modules"
   [[ $(go version -m runbook_"$target"*/runbook*) == *CGO_ENABLED=0* ]] || fail "the binary for $target was built with cgo"
+  [[ $(go version runbook_"$target"*/runbook*) == *": $(../scripts/release-go.sh)" ]] || fail "the binary for $target was built by another Go than .goreleaser.yaml names"
 done
 tar -xzf "runbook_${version}_$host.tar.gz" -C "$work"
 for file in LICENSE THIRD_PARTY_LICENSES migration.sample.yaml man/man1/runbook{,-start}.1 completions/{runbook.bash,_runbook,runbook.fish}; do

@@ -3,7 +3,7 @@
 set -euo pipefail
 case ${1:?usage: tool.sh apidiff|golangci-lint|gofumpt|govulncheck} in
   apidiff) module=golang.org/x/exp/cmd/apidiff version=v0.0.0-20261121134650-e1094eeca1b5 ;;
-  golangci-lint) module=github.com/golangci/golangci-lint/v2/cmd/golangci-lint version=v2.15.0 ;;
+  golangci-lint) module=github.com/golangci/golangci-lint/v2/cmd/golangci-lint version=v2.12.2 ;;
   gofumpt) module=mvdan.cc/gofumpt version=v0.12.0 ;;
   govulncheck) module=golang.org/x/vuln/cmd/govulncheck version=v1.9.0 ;;
   *) echo "tool.sh: no such tool: $1" >&2; exit 2 ;;
@@ -11,14 +11,23 @@ esac
 cache=${FLINKMM2_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/flinkmm2}
 # A linter reads the export data of the Go that built it, so that another Go needs another build.
 dir=$cache/tools/$1-$version-$(go env GOVERSION)
+
+# golangci-lint takes minutes to build. conda-forge's build will do if it is of the same line of Go.
+prebuilt() {
+  [ "$1" = golangci-lint ] && command -v micromamba >/dev/null &&
+    micromamba create -q -y --always-copy -p "$tmp/conda" -c conda-forge "$1=${version#v}" &&
+    [[ $(go version "$tmp/conda/bin/$1") == *": $(go env GOVERSION | cut -d. -f1,2)."* ]] &&
+    mv "$tmp/conda/bin" "$tmp/bin"
+}
+
 if [ ! -x "$dir/$1" ]; then
   mkdir -p "$cache/tools"
   tmp=$(mktemp -d "$cache/tools/.build.XXXXXX")
   trap 'rm -rf "$tmp"' EXIT
-  echo "building $1 $version" >&2
+  echo "installing $1 $version" >&2
   # Out of the module: neither its go.mod nor its go.work has a say in how a tool is built. Registry addresses belong
   # to the machine, not into a log.
-  if ! (cd "$tmp" && GOFLAGS='' GOWORK=off GOBIN="$tmp/bin" go install "$module@$version") >"$tmp/log" 2>&1; then
+  if ! { prebuilt "$1" || (cd "$tmp" && CGO_ENABLED=0 GOWORK=off GOBIN="$tmp/bin" go install -trimpath "$module@$version"); } >"$tmp/log" 2>&1; then
     sed -E 's#[a-z]+://[^[:space:]"]+#<registry>#g' "$tmp/log" | tail -n 20 >&2
     echo "tool.sh: $1 $version could not be built" >&2
     exit 1

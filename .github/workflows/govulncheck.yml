@@ -18,9 +18,5 @@ jobs:
         with: {fetch-depth: 0, persist-credentials: false}
       - uses: actions/setup-go@v6
         with: {go-version: 1.26.x, check-latest: true, cache-dependency-path: "**/go.sum"}
-      # Unlike make lint, this fails when the database cannot be reached.
-      - name: Every module
-        shell: bash
-        run: |
-          govulncheck=$(scripts/tool.sh govulncheck)
-          go list -m -f '{{.Dir}}' | xargs -I DIR "$govulncheck" -C DIR -test ./...
+      # Unlike make lint, this fails when the live database cannot be reached.
+      - run: scripts/vulncheck.sh live

@@ -1,0 +1,37 @@
+#!/usr/bin/env bash
+# vulncheck.sh [live]: fail if any module, its tests included, imports a package with a known vulnerability that
+# .ci/vulnerabilities.txt does not excuse. The standard library is that of the Go which builds releases. Where the live
+# database cannot be reached, its newest copy at the module proxy is used; "live" forbids that.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+[ "${1:-live}" = live ] || { echo "usage: vulncheck.sh [live]" >&2; exit 2; }
+excused=.ci/vulnerabilities.txt
+GOTOOLCHAIN=$(scripts/release-go.sh)
+export GOTOOLCHAIN
+govulncheck=("$(scripts/tool.sh govulncheck)" -scan package -test)
+without_addresses() { sed -E 's#[a-z]+://[^[:space:]"]+#<address>#g'; }
+
+if (($# == 0)) && [[ $("${govulncheck[@]}" ./offsetmap 2>&1) == *'fetching vulnerabilities'* ]]; then
+  copy=$(cd / && go mod download -json golang.org/x/vulndb@latest) || { without_addresses <<<"$copy"; exit 1; }
+  copy=$(sed -nE 's/^[[:space:]]*"Dir": "(.*)",$/\1/p' <<<"$copy")
+  compgen -G "$copy/data/osv/GO-*.json" >/dev/null || { echo "vulncheck.sh: ${copy##*/} holds no advisories" >&2; exit 1; }
+  echo "the live database cannot be reached: using ${copy##*/}, which lacks later advisories"
+  govulncheck+=(-db "file://$copy/data/osv")
+fi
+
+failed=0
+for mod in $(git ls-files -co --exclude-standard -- go.mod '**/go.mod' ':!:**/testdata/**'); do
+  module=$(dirname "$mod") status=0
+  out=$("${govulncheck[@]}" -C "$module" ./... 2>&1) || status=$?
+  found=$(sed -nE 's/^Vulnerability #[0-9]+: //p' <<<"$out" | sort | xargs)
+  listed=$(awk -v module="$module" '$1 == module { print $2 }' "$excused" | sort | xargs)
+  # govulncheck ends with 3 when it has found something.
+  if [[ $found == "$listed" && ($status == 0 || ($status == 3 && -n $found)) ]]; then
+    echo "$module: ${found:+excused: }${found:-none}"
+  else
+    without_addresses <<<"$out"
+    echo "$module: exit status $status, found ${found:-none}; $excused lists ${listed:-none}"
+    failed=1
+  fi
+done
+exit "$failed"
