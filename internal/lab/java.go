@@ -48,9 +48,13 @@ func FindJava() (string, error) {
 	return java, nil
 }
 
-// jvmFlags are those of every JVM. They trade peak speed for a start that takes half as long.
+// jvmFlags are those of every JVM. They trade peak speed for a start that takes half as long, and do not verify the
+// bytecode of released jars at each start.
 func jvmFlags() []string {
-	return []string{"-Xmx512m", "-Xms64m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"}
+	return []string{
+		"-Xmx512m", "-Xms128m", "-XX:MetaspaceSize=128m", "-XX:+UseSerialGC",
+		"-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote", "-XX:TieredStopAtLevel=1",
+	}
 }
 
 // missingForJVM says what keeps the JVM stage from running here, one reason a tool.
