@@ -4,6 +4,7 @@ import (
 	_ "embed"
 	"fmt"
 	"strings"
+	"sync"
 )
 
 // Definition is whose keys they are.
@@ -27,7 +28,10 @@ var namesTable string
 
 // Names returns the names of the keys of each definition, with the versions that
 // have them.
-func Names() (map[Definition]map[string]Span, error) { return parseNames(namesTable) }
+// The maps are shared by all callers, who must not change them.
+func Names() (map[Definition]map[string]Span, error) { return parsedNames() }
+
+var parsedNames = sync.OnceValues(func() (map[Definition]map[string]Span, error) { return parseNames(namesTable) })
 
 func parseNames(table string) (map[Definition]map[string]Span, error) {
 	all := map[Definition]map[string]Span{}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // Key is one key of MirrorSourceConnector's ConfigDef, those that the framework
@@ -26,7 +27,10 @@ var sourceTable string
 
 // Source returns the keys of MirrorSourceConnector, in the order of its
 // ConfigDef. A key whose definition changed stands once for each span.
-func Source() ([]Key, error) { return parseSource(sourceTable) }
+// The slice is shared by all callers, who must not change it.
+func Source() ([]Key, error) { return parsedSource() }
+
+var parsedSource = sync.OnceValues(func() ([]Key, error) { return parseSource(sourceTable) })
 
 // SourceAt returns the keys that a version has.
 func SourceAt(v Version) ([]Key, error) {
