@@ -53,7 +53,7 @@ func picked(t *testing.T, cells []faults.Cell) []faults.Cell {
 		random := rand.New(rand.NewPCG(*seed, 0))
 		random.Shuffle(len(cells), func(i, j int) { cells[i], cells[j] = cells[j], cells[i] })
 		of := map[string]int{}
-		return slices.DeleteFunc(cells, func(c faults.Cell) bool { of[c.Family()]++; return of[c.Family()] > *sample })
+		return slices.DeleteFunc(cells, func(c faults.Cell) bool { of[c.Family()]++; return of[c.Family()] > *sample || jumps(c) })
 	}
 	want, err := regexp.Compile(*which)
 	if err != nil {
@@ -75,9 +75,13 @@ func picked(t *testing.T, cells []faults.Cell) []faults.Cell {
 	return some
 }
 
+// jumps says whether a cell needs the program whose clock jumps. All that it imports is compiled
+// anew for it, which takes minutes, so such a cell is in no sample: make faults FAULTS=clock.
+func jumps(c faults.Cell) bool { return c.Family() == "clock" }
+
 // run runs cells, those that share the stage first and several at once.
 func run(t *testing.T, cells []faults.Cell, s *faults.Stage) {
-	equip(t, s)
+	equip(t, s, cells...)
 	var mu sync.Mutex
 	one := func(c faults.Cell) {
 		t.Run(c.ID(), func(t *testing.T) {
@@ -111,15 +115,17 @@ func run(t *testing.T, cells []faults.Cell, s *faults.Stage) {
 	}
 }
 
-// equip builds the programs that a stage needs.
-func equip(t *testing.T, s *faults.Stage) {
+// equip builds the programs that a stage needs for some cells.
+func equip(t *testing.T, s *faults.Stage, cells ...faults.Cell) {
 	t.Helper()
 	var err error
 	if s.Program, err = faults.Build(t.Context(), t.TempDir()); err != nil {
 		t.Fatal(err)
 	}
-	if s.Jumping, err = faults.BuildJumping(t.Context(), t.TempDir()); err != nil {
-		t.Fatal(err)
+	if slices.ContainsFunc(cells, jumps) {
+		if s.Jumping, err = faults.BuildJumping(t.Context(), t.TempDir()); err != nil {
+			t.Fatal(err)
+		}
 	}
 	s.Tool = faults.Commit(t.Context())
 	s.Savepoint, s.Seed = filepath.Join("..", "flinkstate", "testdata", "savepoints", "flink-1.20-stop-p2", "savepoint"), *seed
