@@ -259,3 +259,20 @@ func TestNothingIsLeftOfNoList(t *testing.T) {
 		t.Errorf("exit status %d\n%s", code, out)
 	}
 }
+
+func TestOnlyAndExceptDivideThePackages(t *testing.T) {
+	tr := newTree(t)
+	tr.write(listFile, wholeList)
+	ran := filepath.Join(t.TempDir(), "ran")
+	for _, step := range []struct {
+		flag, counts string
+		noneLeft     int
+	}{{"-only", "2 passed", 1}, {"-except", "7 passed", 0}} {
+		if code, out := tr.run(step.flag, "/(inner|real)$", "-check-list", "-ran", ran); code != 0 || !strings.Contains(out, step.counts) {
+			t.Errorf("%s: exit status %d, want 0 and %s:\n%s", step.flag, code, step.counts, out)
+		}
+		if code, out := tr.run("-none-left", ran); code != step.noneLeft {
+			t.Errorf("-none-left after %s: exit status %d, want %d:\n%s", step.flag, code, step.noneLeft, out)
+		}
+	}
+}

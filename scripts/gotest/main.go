@@ -1,12 +1,12 @@
 // Gotest runs the tests of every module of this repository by go test and says at the end, whatever their number, which
 // tests were skipped and why: go test itself keeps a skip to itself unless it is asked for every line.
 //
-//	go run ./scripts/gotest [-packages all|docker|faults|lab|plain] [-no-skips] [-check-list|-update-list] [-ran FILE] [-- FLAGS OF GO TEST]
+//	go run ./scripts/gotest [-packages all|docker|faults|lab|plain] [-only RE] [-except RE] [-no-skips] [-check-list|-update-list] [-ran FILE] [-- FLAGS OF GO TEST]
 //	go run ./scripts/gotest -none-left FILE
 //
 // docker are the packages whose tests start containers, faults those that run the fault matrix, lab those that start real
-// brokers and workers as processes otherwise, plain the others. With -no-skips a skipped test
-// fails the run. What failed is named again at the end, and the last line is "N passed, N failed, N skipped", subtests
+// brokers and workers as processes otherwise, plain the others. -only and -except narrow them by import path.
+// With -no-skips a skipped test fails the run. What failed is named again at the end, and the last line is "N passed, N failed, N skipped", subtests
 // included.
 //
 // With -check-list the tests of these packages must be those of .ci/tests.txt, each run and passed: one that vanished,
@@ -25,6 +25,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -48,10 +49,28 @@ func main() {
 // options are what the command line asks for.
 type options struct {
 	packages              selection
+	only, except          *regexp.Regexp // nil where not given
 	noSkips               bool
 	checkList, updateList bool
 	ran, noneLeft         string
 	goTest                []string
+}
+
+func compileInto(re **regexp.Regexp) func(string) error {
+	return func(text string) (err error) {
+		*re, err = regexp.Compile(text)
+		return err
+	}
+}
+
+// narrows says whether some packages are left out.
+func (o options) narrows() bool { return o.packages != selectAll || o.only != nil || o.except != nil }
+
+// pick returns the packages that are asked for.
+func (o options) pick(all testPackages) []string {
+	return slices.DeleteFunc(slices.Clone(all.of(o.packages)), func(path string) bool {
+		return o.only != nil && !o.only.MatchString(path) || o.except != nil && o.except.MatchString(path)
+	})
 }
 
 // parseOptions returns flag.ErrHelp where the flag set has said what is wrong.
@@ -60,6 +79,8 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	flags := flag.NewFlagSet("gotest", flag.ContinueOnError)
 	flags.SetOutput(stderr)
 	which := flags.String("packages", "all", "all, docker (whose tests start containers), faults (the fault matrix), lab (real brokers and workers as processes) or plain (the others)")
+	flags.Func("only", "of these packages, those whose import path matches this `regexp`", compileInto(&o.only))
+	flags.Func("except", "of these packages, not those whose import path matches this `regexp`", compileInto(&o.except))
 	flags.BoolVar(&o.noSkips, "no-skips", false, "a skipped test fails the run")
 	flags.BoolVar(&o.checkList, "check-list", false, "the tests must be those of "+listFile)
 	flags.BoolVar(&o.updateList, "update-list", false, "write the tests to "+listFile+", of each package in which all pass")
@@ -116,14 +137,14 @@ func run(ctx context.Context, root string, args []string, stdout, stderr io.Writ
 	var selected, existing []string
 	for _, dir := range modules {
 		these := []string{"./..."}
-		if o.packages != selectAll || usesList {
+		if o.narrows() || usesList {
 			packages, err := listPackages(ctx, dir)
 			if err != nil {
 				return 2, err
 			}
-			selected, existing = append(selected, packages.of(o.packages)...), append(existing, packages.of(selectAll)...)
-			if o.packages != selectAll {
-				these = packages.of(o.packages)
+			selected, existing = append(selected, o.pick(packages)...), append(existing, packages.of(selectAll)...)
+			if o.narrows() {
+				these = o.pick(packages)
 			}
 		}
 		if len(these) == 0 {
