@@ -35,13 +35,14 @@ check gofumpt formatted
 check shellcheck scripts
 check apidiff scripts/apidiff.sh
 check govulncheck scripts/vulncheck.sh
-while IFS= read -r mod; do
+mods=$(git ls-files -co --exclude-standard -- go.mod '**/go.mod' ':!:**/testdata/**' | grep .)
+for mod in $mods; do
   dir=$(dirname "$mod")
   pushd "$dir" >/dev/null
   check "golangci-lint ($dir)" linted
   check "go mod tidy ($dir)" tidy
   popd >/dev/null
-done < <(git ls-files -co --exclude-standard -- go.mod '**/go.mod' ':!:**/testdata/**')
+done
 
 if ((${#failed[@]})); then
   printf 'lint failed: %s\n' "${failed[@]}" >&2

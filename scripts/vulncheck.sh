@@ -20,7 +20,8 @@ if (($# == 0)) && [[ $("${govulncheck[@]}" ./offsetmap 2>&1) == *'fetching vulne
 fi
 
 failed=0
-for mod in $(git ls-files -co --exclude-standard -- go.mod '**/go.mod' ':!:**/testdata/**'); do
+mods=$(git ls-files -co --exclude-standard -- go.mod '**/go.mod' ':!:**/testdata/**' | grep .)
+for mod in $mods; do
   module=$(dirname "$mod") status=0
   out=$("${govulncheck[@]}" -C "$module" ./... 2>&1) || status=$?
   found=$(sed -nE 's/^Vulnerability #[0-9]+: //p' <<<"$out" | sort | xargs)
