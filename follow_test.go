@@ -80,8 +80,8 @@ func TestFollowingEndsAtTheFirstFault(t *testing.T) {
 func TestHowLongIsFollowed(t *testing.T) {
 	t.Parallel()
 	w := started(t)
-	if last, err := w.steps.Follow(t.Context(), w.plan, flinkmm2.FollowOptions{For: time.Second, Every: time.Hour}); err != nil || last.Outcome != "proven" {
-		t.Errorf("for a second: %v, %+v", err, last)
+	if last, err := w.steps.Follow(t.Context(), w.plan, flinkmm2.FollowOptions{For: 5 * time.Second, Every: time.Hour}); err != nil || last.Outcome != "proven" {
+		t.Errorf("for less than a round: %v, %+v", err, last)
 	}
 	for _, tt := range []struct {
 		say string

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -40,8 +41,13 @@ func during(t *testing.T, act func(*wayBack), options ...flinkmm2.Option) (*wayB
 		t.Fatal(err)
 	}
 	var waited []time.Duration
-	w.options = append(options, flinkmm2.WithClock(w.now, func(ctx context.Context, d time.Duration) error {
-		if d = d.Round(time.Second); d > 0 { // what the looks themselves take
+	// Only waiting moves this clock: what the looks themselves take depends on the machine.
+	var slept atomic.Int64
+	begun := w.now()
+	now := func() time.Time { return begun.Add(time.Duration(slept.Load())) }
+	w.options = append(options, flinkmm2.WithClock(now, func(ctx context.Context, d time.Duration) error {
+		slept.Add(int64(d))
+		if d = d.Round(time.Second); d > 0 {
 			waited = append(waited, d)
 			act(w)
 		}

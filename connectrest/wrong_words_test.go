@@ -28,7 +28,7 @@ func TestErrorsShowLittleOfAWordOfAnAnswer(t *testing.T) {
 			task := map[string]any{"id": 0, "state": echo, "worker_id": "w\n" + large}
 			return map[string]any{"name": "mm2", "connector": map[string]any{"state": echo, "worker_id": "w"}, "tasks": []any{task}}
 		}, func(ctx context.Context, c *connectrest.Client) error {
-			return c.AlterOffsetsOnceStopped(ctx, "mm2", listOf(1), time.Second)
+			return c.AlterOffsetsOnceStopped(ctx, "mm2", listOf(1), 4*time.Second)
 		}},
 		"redirect": {"PUT /connectors/mm2/stop", nil, func(ctx context.Context, c *connectrest.Client) error { return c.Stop(ctx, "mm2") }},
 	} {

@@ -32,6 +32,9 @@ func threeWorkers(t testing.TB, s *containers.Stage, group string, change map[st
 		})
 	}
 	all.Wait()
+	if t.Failed() {
+		t.FailNow()
+	}
 	// A plan is refused while workers come and go.
 	look := admin(t, s.Target.Plain)
 	for {

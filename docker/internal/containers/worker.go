@@ -44,7 +44,7 @@ func (s *Stage) StartWorker(t testing.TB, name string, env map[string]string, op
 		testcontainers.WithExposedPorts(fmt.Sprintf("127.0.0.1:%d:%s", rest, RESTPort), fmt.Sprintf("127.0.0.1:%d:%s", metrics, MetricsPort)),
 		// GET / answers before the worker has joined its group.
 		testcontainers.WithWaitStrategyAndDeadline(ready,
-			wait.ForHTTP("/connectors").WithPort(RESTPort).WithPollInterval(200*time.Millisecond)),
+			wait.ForHTTP("/connectors").WithPort(RESTPort).WithStartupTimeout(ready).WithPollInterval(200*time.Millisecond)),
 	}, options...)...)
 	testcontainers.CleanupContainer(t, c, testcontainers.StopTimeout(0))
 	if err != nil {
