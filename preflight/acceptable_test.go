@@ -16,6 +16,7 @@ var byScope = map[string]string{
 	"source/position-missing":    "the log start becomes C, below which the job has read nothing",
 	"target/ends-moved":          "other writers' records are told from copied ones by the proof",
 	"earlier/target-moved":       "whoever writes there writes beside the copy: records come twice perhaps, and none is lost",
+	"continue/predecessor-moved": "only for positions that are gone; the connector goes on from its own: records come twice perhaps, and none is lost",
 	"rollback/unplanned":         "the topic stays as it is, and is brought back by its own plan",
 	"config/acl-sync":            "rights change who may read, not what is there",
 	"config/topics-unplanned":    "a topic more is copied, from its first record on: repeated perhaps, never lost",

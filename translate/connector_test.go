@@ -55,15 +55,31 @@ func (s *stage) hardCases(loseSource func()) {
 	s.restart()
 	s.write(s.source.client, "plain", 600, 700)
 	readers := []reader{
-		{"equal", 0, 0, 0}, {"equal", 250, 0, 0}, {"equal", 599, 0, 0}, {"equal", 600, 0, 0},
-		{"stamped", 250, 0, 0}, {"stamped", 600, 0, 0},
-		{"compacted", 250, 0, 0}, {"compacted", 251, 0, 0}, {"compacted", 602, 0, 0}, // 250 is gone
+		{"equal", 0, 0, 0},
+		{"equal", 250, 0, 0},
+		{"equal", 599, 0, 0},
+		{"equal", 600, 0, 0},
+		{"stamped", 250, 0, 0},
+		{"stamped", 600, 0, 0},
+		{"compacted", 250, 0, 0},
+		{"compacted", 251, 0, 0},
+		{"compacted", 602, 0, 0}, // 250 is gone
 		{"compacted-first", 250, 0, 0},
 		// Within a transaction, on its marker, within an aborted one, after it, and at the end.
-		{"transactions", 150, 0, 0}, {"transactions", 201, 0, 0}, {"transactions", 250, 0, 0}, {"transactions", 350, 0, 0}, {"transactions", 606, 0, 0},
-		{"restarted", 250, 300, 0}, {"restarted", 550, 0, 0}, {"restarted", 600, 0, 0},
-		{"replaying", 450, 200, 0}, {"replaying", 550, 200, 0},
-		{"plain", 250, 0, 100}, {"plain", 600, 0, 100}, {"plain", 650, 0, 50}, {"plain", 700, 0, 0}, // two are ahead of the copy
+		{"transactions", 150, 0, 0},
+		{"transactions", 201, 0, 0},
+		{"transactions", 250, 0, 0},
+		{"transactions", 350, 0, 0},
+		{"transactions", 606, 0, 0},
+		{"restarted", 250, 300, 0},
+		{"restarted", 550, 0, 0},
+		{"restarted", 600, 0, 0},
+		{"replaying", 450, 200, 0},
+		{"replaying", 550, 200, 0},
+		{"plain", 250, 0, 100},
+		{"plain", 600, 0, 100},
+		{"plain", 650, 0, 50},
+		{"plain", 700, 0, 0}, // two are ahead of the copy
 	}
 	unread := map[reader][]string{}
 	for _, r := range readers {
