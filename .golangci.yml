@@ -85,6 +85,9 @@ linters:
       errorf: false
       string-format: false
       strconcat: false
+    recvcheck:
+      # A value can only be decoded through a pointer.
+      exclusions: ["*.UnmarshalJSON", "*.UnmarshalText"]
     revive:
       rules:
         - name: blank-imports

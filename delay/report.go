@@ -90,7 +90,7 @@ func (r Report) Zero() bool {
 }
 
 // Waits reports whether a record is known to wait, for the flow or for a transaction's end.
-func (t Topic) Waits() bool {
+func (t *Topic) Waits() bool {
 	return slices.ContainsFunc(t.Partitions, func(p Partition) bool { return p.Backlog+p.Held > 0 })
 }
 

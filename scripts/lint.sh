@@ -22,9 +22,9 @@ formatted() {
 }
 
 # With all of go vet. It has every package compiled: LINT_GOFLAGS are those of a build that is in the cache already.
-linted() { GOFLAGS="${GOFLAGS:-} ${LINT_GOFLAGS:-}" "$golangci" run; }
+linted() { GOFLAGS="${GOFLAGS:-} ${LINT_GOFLAGS:-}" "$golangci" run "$@"; }
 
-tidy() { (set -o pipefail; go mod tidy -diff 2>&1 | without_addresses); }
+tidy() { (set -o pipefail; go -C "$1" mod tidy -diff 2>&1 | without_addresses); }
 
 scripts() {
   command -v shellcheck >/dev/null || { echo "NOT CHECKED: shellcheck is not installed"; return 0; }
@@ -36,13 +36,13 @@ check shellcheck scripts
 check apidiff scripts/apidiff.sh
 check govulncheck scripts/vulncheck.sh
 mods=$(git ls-files -co --exclude-standard -- go.mod '**/go.mod' ':!:**/testdata/**' | grep .)
+packages=()
 for mod in $mods; do
   dir=$(dirname "$mod")
-  pushd "$dir" >/dev/null
-  check "golangci-lint ($dir)" linted
-  check "go mod tidy ($dir)" tidy
-  popd >/dev/null
+  packages+=("./$dir/...")
+  check "go mod tidy ($dir)" tidy "$dir"
 done
+check golangci-lint linted "${packages[@]}" # in one run, which analyses once what the modules share
 
 if ((${#failed[@]})); then
   printf 'lint failed: %s\n' "${failed[@]}" >&2

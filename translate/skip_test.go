@@ -21,12 +21,13 @@ func expect(t *testing.T, topic []*model, parts []*partition, doubt string, offs
 	for _, row := range b.Rows {
 		got = append(got, number(row.Translated))
 	}
-	said := ""
+	var details []string
 	for _, f := range b.Findings {
 		if f.Check == CheckMaySkip && f.Acceptable == offsetmap.Exact {
-			said += f.Detail
+			details = append(details, f.Detail)
 		}
 	}
+	said := strings.Join(details, "; ")
 	if !slices.Equal(got, offsets) || !strings.Contains(said, doubt) || doubt == "" && said != "" {
 		t.Errorf("%v and %q, want %v and %q: %+v", got, said, offsets, doubt, b.Rows)
 	}

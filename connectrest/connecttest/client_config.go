@@ -1,6 +1,7 @@
 package connecttest
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"strings"
@@ -78,7 +79,7 @@ func parseBootstrap(s string) ([]string, error) {
 		addresses = append(addresses, a)
 	}
 	if len(addresses) == 0 {
-		return nil, fmt.Errorf("no resolvable bootstrap urls given in bootstrap.servers")
+		return nil, errors.New("no resolvable bootstrap urls given in bootstrap.servers")
 	}
 	return addresses, nil
 }

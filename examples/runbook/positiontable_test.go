@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -70,7 +71,7 @@ func TestTablesReportThatTheyCouldNotBeWritten(t *testing.T) {
 
 type fullDisk struct{}
 
-func (fullDisk) Write([]byte) (int, error) { return 0, fmt.Errorf("no space") }
+func (fullDisk) Write([]byte) (int, error) { return 0, errors.New("no space") }
 
 func TestDigitsAreThoseOfTheNumber(t *testing.T) {
 	for v := int64(1); v > 0 && v < 1<<62; v *= 10 {

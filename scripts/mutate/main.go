@@ -18,6 +18,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -73,11 +74,11 @@ func run(ctx context.Context, root string, args []string, stdout, stderr io.Writ
 	o.packages = flags.Args()
 	switch {
 	case len(o.packages) == 0:
-		return 2, fmt.Errorf("no package is given: say, for example, go run ./scripts/mutate offsetmap")
+		return 2, errors.New("no package is given: say, for example, go run ./scripts/mutate offsetmap")
 	case o.workers < 1:
 		return 2, fmt.Errorf("-workers %d: want 1 or more", o.workers)
 	case o.table != "" && (o.only != "" || o.from != "" || o.tests != "." || o.budget != 0):
-		return 2, fmt.Errorf("-table with -only, -run, -from or -budget: the table would not be of all mutants and all tests")
+		return 2, errors.New("-table with -only, -run, -from or -budget: the table would not be of all mutants and all tests")
 	case o.budget < 0:
 		return 2, fmt.Errorf("-budget %s: it is negative", o.budget)
 	}
