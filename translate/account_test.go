@@ -49,6 +49,16 @@ func TestWhatArrivesSaysNothingOfExpiredRecords(t *testing.T) {
 	m.expect(t, recorded, "expired on the source", 31)
 }
 
+func TestATaskThatFallsBehindRetentionHidesNothingFromAGroupAhead(t *testing.T) {
+	m := &model{}
+	m.distinct(30)
+	m.mirror(0, 10, 0)
+	recorded := m.record(20)
+	m.source.expire(25)
+	m.mirror(25, 30)
+	m.expect(t, recorded, "", 10)
+}
+
 const long = 2 * searchLimit
 
 // busy has copied records 0 to 9 to 0, and much later 10 to 29 to long+10.

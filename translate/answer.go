@@ -130,8 +130,9 @@ func (part *partition) fromSync(p *position, target log) (answer, error) {
 		}
 	}
 	if p.Previous != nil {
-		// What was counted, and no more: a target that has gone further has other writers.
-		floor.offset = max(floor.offset, min(p.Anchor.Down+p.Previous.Before, target.end))
+		// What was counted, and no more: a target that has gone further has other writers. And what
+		// was not copied then may have expired since, so that unread records took its place.
+		floor.offset = max(floor.offset, min(p.Anchor.Down+p.Previous.Before, part.TargetEnd, target.end))
 		return floor.noting("the group is ahead of the copy: what it has read is read again when it arrives"), nil
 	}
 	if floor.repeats == 0 {
