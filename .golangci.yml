@@ -134,6 +134,9 @@ linters:
         linters: [gosec]
         text: G(204|702|703)
 
+issues:
+  max-same-issues: 0
+
 formatters:
   enable: [gofumpt]
   settings:

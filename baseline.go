@@ -168,7 +168,7 @@ func idleGroups(ctx context.Context, admin Admin) (map[string]string, error) {
 	var idle []string
 	for _, g := range listed.Sorted() {
 		if g.State == "" {
-			return nil, fmt.Errorf("the target's groups: the brokers do not tell which have a member, as they do from 2.6 on (KIP-518)")
+			return nil, errors.New("the target's groups: the brokers do not tell which have a member, as they do from 2.6 on (KIP-518)")
 		}
 		if g.State == "Empty" && (g.ProtocolType == "consumer" || g.ProtocolType == "") {
 			idle = append(idle, g.Group)

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	_ "embed"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 )
@@ -27,7 +28,7 @@ func (d *Document) WriteJSON(w io.Writer) error {
 	const end = "[]\n}" // the partitions come last
 	before, found := bytes.CutSuffix(text, []byte(end))
 	if !found {
-		return fmt.Errorf("report: the partitions do not end the document")
+		return errors.New("report: the partitions do not end the document")
 	}
 	out := bufio.NewWriterSize(w, 1<<16)
 	_, _ = out.Write(before) // its error stays until Flush

@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -66,9 +67,9 @@ func (o oracle) check(r Result) error {
 	case int(r.Source) != n || int(r.Target) != m:
 		return fmt.Errorf("%d source and %d target records, want %d and %d", r.Source, r.Target, n, m)
 	case r.Copied+r.Missing+r.Altered+r.Unprovable+r.Pending != r.Source:
-		return fmt.Errorf("what became of the source records does not add up")
+		return errors.New("what became of the source records does not add up")
 	case r.Copied+r.Altered+r.Repeated+r.Early+r.Foreign+r.Later+r.Undecided != r.Target:
-		return fmt.Errorf("what the target records are does not add up")
+		return errors.New("what the target records are does not add up")
 	case int(r.Foreign) != m-ofSource:
 		return fmt.Errorf("foreign %d, want %d", r.Foreign, m-ofSource)
 	case int(r.Missing) != o.short(reached):
@@ -76,14 +77,14 @@ func (o oracle) check(r Result) error {
 	case int(r.Repeated) != ofSource-(reached-int(r.Missing)):
 		return fmt.Errorf("repeated %d, want %d", r.Repeated, ofSource-(reached-int(r.Missing)))
 	case o.short(n) > 0 && r.Missing+r.Pending == 0:
-		return fmt.Errorf("a record is lost and nothing says so")
+		return errors.New("a record is lost and nothing says so")
 	}
 	if head := o.clean(); head >= 0 {
 		if r.Faults() != 0 || int(r.Pending) != n-head {
 			return fmt.Errorf("%d faults and %d pending, want none and %d: replays alone explain it", r.Faults(), r.Pending, n-head)
 		}
 	} else if r.Faults() == 0 {
-		return fmt.Errorf("no fault, but replays alone do not explain it")
+		return errors.New("no fault, but replays alone do not explain it")
 	}
 	if !distinct(o.source) {
 		return nil

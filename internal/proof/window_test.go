@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -93,17 +94,17 @@ func (o oracle) checkWithin(r Result, unread int64) error {
 	case r.Source+unread != int64(n) || int(r.Target) != m:
 		return fmt.Errorf("%d source and %d unread, %d target records, want %d and %d", r.Source, unread, r.Target, n, m)
 	case r.Copied+r.Missing+r.Altered+r.Unprovable+r.Pending != r.Source:
-		return fmt.Errorf("what became of the source records does not add up")
+		return errors.New("what became of the source records does not add up")
 	case r.Copied+r.Altered+r.Repeated+r.Early+r.Foreign+r.Older+r.Later+r.Undecided != r.Target:
-		return fmt.Errorf("what the target records are does not add up")
+		return errors.New("what the target records are does not add up")
 	case int(r.Missing) < o.short(reached):
 		return fmt.Errorf("missing %d, and %d are short of the first %d", r.Missing, o.short(reached), reached)
 	case r.Missing > int64(o.short(reached))+unsure:
 		return fmt.Errorf("missing %d, and only %d are short of the first %d, with %d unsure", r.Missing, o.short(reached), reached, unsure)
 	case o.short(n) > 0 && r.Missing+notYet == 0:
-		return fmt.Errorf("a record is lost and nothing says so")
+		return errors.New("a record is lost and nothing says so")
 	case o.clean() < 0 && r.Faults() == 0 && notYet == 0 && r.Older == 0:
-		return fmt.Errorf("no fault and none older, but replays alone do not explain it")
+		return errors.New("no fault and none older, but replays alone do not explain it")
 	}
 	if distinct(o.source) && o.clean() >= 0 && r.Faults() > 0 {
 		return fmt.Errorf("%d faults: replays alone explain it", r.Faults())
