@@ -56,8 +56,9 @@ func Run(ctx context.Context, set flow.Set, o Options) (Report, error) {
 		}
 	}
 	first, errs := make([]delay.Report, len(set.Flows)), make([]error, len(set.Flows))
+	looking := delay.Options{Acceptances: o.Acceptances, Now: o.Now}
 	for i, f := range set.Flows {
-		first[i], errs[i] = delay.Look(ctx, f, delay.Options{Acceptances: o.Acceptances, Now: o.Now})
+		first[i], errs[i] = delay.Look(ctx, f, looking)
 	}
 	live, err := loops.Watch(ctx, set.Flows, loops.WatchOptions{Window: o.Window})
 	if err != nil {
@@ -66,7 +67,7 @@ func Run(ctx context.Context, set flow.Set, o Options) (Report, error) {
 	r.refresh(ctx)
 	r.failed()
 	for i, f := range r.set.Flows {
-		second, err := delay.Look(ctx, f, delay.Options{Acceptances: o.Acceptances, Now: o.Now})
+		second, err := delay.Look(ctx, f, looking)
 		if err := cmp.Or(errs[i], err); err != nil {
 			for _, s := range []Symptom{NoNewData, Stalled, GrowingDelay, GroupsNotSynced, PrefixedNames} {
 				r.rows[s].unknown(f.Name, f.Config.Scrub(err.Error()))

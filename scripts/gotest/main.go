@@ -142,9 +142,10 @@ func run(ctx context.Context, root string, args []string, stdout, stderr io.Writ
 			if err != nil {
 				return 2, err
 			}
-			selected, existing = append(selected, o.pick(packages)...), append(existing, packages.of(selectAll)...)
+			picked := o.pick(packages)
+			selected, existing = append(selected, picked...), append(existing, packages.of(selectAll)...)
 			if o.narrows() {
-				these = o.pick(packages)
+				these = picked
 			}
 		}
 		if len(these) == 0 {
