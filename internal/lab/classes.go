@@ -34,7 +34,7 @@ func (l *Lab) java(rel release, main string, args ...string) command {
 			c.list, sharing = list, []string{"-XX:DumpLoadedClassList=" + list}
 		}
 	}
-	c.argv = slices.Concat([]string{l.launcher}, jvmFlags(), sharing, []string{rel.logging, "-cp", rel.classPath, main}, args)
+	c.argv = slices.Concat([]string{l.launcher, tempDirFlag(l.dir)}, jvmFlags(), sharing, []string{rel.logging, "-cp", rel.classPath, main}, args)
 	return c
 }
 

@@ -74,3 +74,6 @@ func missingForJVM(version string) []string {
 	}
 	return missing
 }
+
+// tempDirFlag keeps a JVM's temporary files in a folder that the test removes: one that is killed removes none.
+func tempDirFlag(dir string) string { return "-Djava.io.tmpdir=" + dir }

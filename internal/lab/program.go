@@ -25,9 +25,10 @@ func StartProgram(t testing.TB, p Program) *Process {
 	if err != nil {
 		t.Fatal(err)
 	}
+	dir := t.TempDir()
 	proc := &Process{
-		name: p.Name, argv: slices.Concat([]string{java}, jvmFlags(), p.Args), talks: true,
-		log: logFile(filepath.Join(t.TempDir(), p.Name+".log")), configure: func() error { return nil },
+		name: p.Name, argv: slices.Concat([]string{java, tempDirFlag(dir)}, jvmFlags(), p.Args), talks: true,
+		log: logFile(filepath.Join(dir, p.Name+".log")), configure: func() error { return nil },
 	}
 	proc.probe = func(context.Context) bool { return p.Ready(proc.log.from(proc.since)) }
 	t.Cleanup(proc.shut)
