@@ -87,7 +87,7 @@ func judgeTLS(err error) (answer, bool) {
 		a.hint = "the worker's certificate does not fit the host of the base URL, or is not valid now"
 		return a, true
 	}
-	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "remote error" && handshakeAlert[op.Err.Error()] {
+	if restapi.RefusesHandshake(err) {
 		a.hint = "the worker refuses the TLS handshake: it may want a client certificate (WithClientCertificate, or WithTLSConfig, Certificates)"
 		return a, true
 	}
@@ -96,23 +96,4 @@ func judgeTLS(err error) (answer, bool) {
 		return a, true
 	}
 	return a, false
-}
-
-// handshakeAlert are the alerts that end a connection before any request is
-// handled (RFC 8446, section 6.2), by the texts of crypto/tls, whose type for
-// them is not exported.
-var handshakeAlert = map[string]bool{
-	"tls: handshake failure":              true,
-	"tls: bad certificate":                true,
-	"tls: unsupported certificate":        true,
-	"tls: revoked certificate":            true,
-	"tls: expired certificate":            true,
-	"tls: unknown certificate":            true,
-	"tls: unknown certificate authority":  true,
-	"tls: access denied":                  true,
-	"tls: protocol version not supported": true,
-	"tls: insufficient security level":    true,
-	"tls: unrecognized name":              true,
-	"tls: certificate required":           true,
-	"tls: no application protocol":        true,
 }

@@ -41,7 +41,7 @@ func WithBasicAuth(user, password string) Option {
 // WithBearerToken sends token with every request (RFC 6750). By default, none.
 func WithBearerToken(token string) Option {
 	return func(s *settings) error {
-		if err := checkToken(token); err != nil {
+		if err := restapi.CheckToken(token); err != nil {
 			return fmt.Errorf("bearer token: %w", err)
 		}
 		return s.authorizeBy(func(r *http.Request) ([]string, error) { return bearer(r, token), nil })
@@ -60,7 +60,7 @@ func WithBearerTokenFile(path string) Option {
 			return "", fmt.Errorf("token file: %w", err)
 		}
 		token := string(bytes.TrimSpace(b))
-		if err := checkToken(token); err != nil {
+		if err := restapi.CheckToken(token); err != nil {
 			return "", fmt.Errorf("token file %s: %w", path, err)
 		}
 		return token, nil
@@ -132,19 +132,6 @@ func hasControl(s string) bool {
 func bearer(r *http.Request, token string) []string {
 	r.Header.Set("Authorization", "Bearer "+token)
 	return []string{token}
-}
-
-// checkToken never repeats the token in an error.
-func checkToken(token string) error {
-	if token == "" {
-		return errors.New("it is empty")
-	}
-	for i := range len(token) {
-		if token[i] <= ' ' || token[i] >= 0x7f {
-			return fmt.Errorf("byte %d is none that a token can hold", i)
-		}
-	}
-	return nil
 }
 
 // header is an extra header of each request. Its value is behind a function, so

@@ -74,6 +74,9 @@ func judgeFailure(ctx context.Context, err error) answer {
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return answer{meaning: ErrUnreachable, hint: "the server's certificate does not fit the host of the base URL, or is not valid now"}
 	}
+	if restapi.RefusesHandshake(err) {
+		return answer{meaning: ErrUnreachable, hint: "the server refuses the TLS handshake: it may want a client certificate (WithTLSConfig, Certificates)"}
+	}
 	if errors.Is(err, http.ErrSchemeMismatch) {
 		return answer{meaning: ErrUnreachable, hint: "the server speaks plain HTTP: use http:// in the base URL"}
 	}

@@ -78,15 +78,33 @@ func WithTLSConfig(c *tls.Config) Option {
 	}
 }
 
+var errTwoCredentials = errors.New("credentials are given twice: by an option and by the URL, or by two options")
+
 // WithBasicAuth sends user and password with every request. By default, those
 // of the base URL's user-info, or none.
 func WithBasicAuth(user, password string) Option {
 	return func(s *settings) error {
 		if s.authorize != nil {
-			return errors.New("credentials are given twice: by WithBasicAuth and by the URL, or by two options")
+			return errTwoCredentials
 		}
 		s.authorize = func(r *http.Request) { r.SetBasicAuth(user, password) }
 		s.secrets = restapi.BasicAuthSecrets(user, password)
+		return nil
+	}
+}
+
+// WithBearerToken sends token with every request (RFC 6750), for a gateway before
+// Flink, which has no login of its own. By default, none.
+func WithBearerToken(token string) Option {
+	return func(s *settings) error {
+		if s.authorize != nil {
+			return errTwoCredentials
+		}
+		if err := restapi.CheckToken(token); err != nil {
+			return fmt.Errorf("bearer token: %w", err)
+		}
+		s.authorize = func(r *http.Request) { r.Header.Set("Authorization", "Bearer "+token) }
+		s.secrets = []string{token}
 		return nil
 	}
 }

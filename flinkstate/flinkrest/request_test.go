@@ -203,6 +203,21 @@ func TestCredentialsStayWithTheirServer(t *testing.T) {
 	}
 }
 
+func TestABearerTokenIsSentAndNeverShown(t *testing.T) {
+	s := answering(t, func(w http.ResponseWriter, r *http.Request) {
+		status(http.StatusUnauthorized, `{"errors":["`+strings.Replace(r.Header.Get("Authorization"), "Bearer", "expired:", 1)+`"]}`)(w, r)
+	})
+	c, _ := connect(t, s.URL, WithBearerToken("hunter2"))
+	if _, err := c.Jobs(t.Context()); !errors.Is(err, ErrUnauthorized) || !strings.Contains(err.Error(), "expired: "+offsetmap.SecretMark) {
+		t.Error(err)
+	}
+	for base, token := range map[string]string{"http://a": "hunter2\n", "http://b": "", "http://li:secret@c": "hunter2"} {
+		if _, err := New(base, WithBearerToken(token)); err == nil || strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("%s: %v", base, err)
+		}
+	}
+}
+
 func TestNoSecretComesOut(t *testing.T) {
 	const password = `hun"ter2&+`
 	s := answering(t, func(w http.ResponseWriter, r *http.Request) {
