@@ -60,7 +60,7 @@ func flinkJobChecks() []Check {
 		Acceptable: offsetmap.Exact,
 		Looks:      looks + ". The scope is the id of the job, or its name where no id is given",
 		Why:        "A server that does not know the job is no evidence that it has ended: a job that ended leaves the JobManager's memory (jobstore.expiration-time, an hour by default), and another cluster may run it.",
-		Remedy: "Where the server cannot be reached or does not let one in, mend address, credentials or network. Where it does not know the job, correct its id or name, or ask the history server. " +
+		Remedy: "Where the server cannot be reached or does not let one in, mend the network, the address (flink.rest), the login (flink.user, flink.tokenFile) or the certificates (flink.caFile, flink.certFile). Where it does not know the job, correct its id or name, or ask the history server. " +
 			"Of several jobs with the name, give the id of the one that wrote the savepoint. After a plan that was made with the job known, its id and its name together (flink.job, flink.name) are enough for a start, as long as the server can be asked. Else accept the check, with the scope that the finding has, and make a new plan.",
 		Judge: jobUnknown,
 	}, {

@@ -77,10 +77,10 @@ func (a *app) openMigration(ctx context.Context, m *migration, more ...flinkmm2.
 	if a.metrics != nil {
 		log = requestErrors{log, a.metrics.failed}
 	}
-	connect, err := connectrest.NewCluster(m.Connect.URLs, connectrest.WithUserAgent("flinkmm2-runbook"), connectrest.WithLogger(slog.New(log)))
+	connect, err := m.Connect.workers(m.Connect.URLs, connectrest.WithLogger(slog.New(log)))
 	if err != nil {
 		s.close()
-		return nil, fmt.Errorf("connect.urls: %w", err)
+		return nil, fmt.Errorf("connect: %w", err)
 	}
 	s.connect = connect
 	job, err := flinkmm2.JobFromEnv(os.Getenv)
@@ -111,16 +111,16 @@ func (a *app) openMigration(ctx context.Context, m *migration, more ...flinkmm2.
 	if m.groupWindow > 0 {
 		options = append(options, flinkmm2.WithGroupWindow(m.groupWindow))
 	}
-	if s.predecessor, err = m.openPredecessor(source, target, connectrest.WithUserAgent("flinkmm2-runbook"), connectrest.WithLogger(slog.New(log))); err != nil {
+	if s.predecessor, err = m.openPredecessor(source, target, connectrest.WithLogger(slog.New(log))); err != nil {
 		s.close()
 		return nil, err
 	}
 	options = append(options, flinkmm2.WithPredecessor(s.predecessor))
 	if m.Flink.REST != "" {
-		flink, err := flinkrest.New(m.Flink.REST, flinkrest.WithLogger(slog.New(newPatience(a.errs, time.Now))))
+		flink, err := m.Flink.flink(m.Flink.REST, flinkrest.WithLogger(slog.New(newPatience(a.errs, time.Now))))
 		if err != nil {
 			s.close()
-			return nil, fmt.Errorf("flink.rest: %w", err)
+			return nil, fmt.Errorf("flink: %w", err)
 		}
 		options = append(options, flinkmm2.WithFlink(flink, m.job))
 	}

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -184,11 +185,13 @@ func (a *app) fromDraft(ctx context.Context, t *preflight.Template) error {
 	if t.Version.Known() || len(m.Connect.URLs) == 0 {
 		return nil
 	}
-	if m.Connect.URLs, err = withPasswords(m.Connect.URLs); err != nil {
-		return inFile(a.file, fmt.Errorf("connect.urls: %w", err))
+	var p problems
+	m.Connect.resolve(filepath.Dir(a.file))
+	if m.Connect.checkWorkers("connect", m.Connect.URLs, &p); len(p) > 0 {
+		return inFile(a.file, errors.Join(p...))
 	}
 	var o preflight.LintOptions
-	if err := a.askWorker(ctx, m.Connect.URLs, nil, &o); err != nil {
+	if err := a.askWorker(ctx, m.Connect, nil, &o); err != nil {
 		return fmt.Errorf("config generate: %w", err)
 	}
 	t.Version = o.Version

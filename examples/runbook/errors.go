@@ -13,7 +13,6 @@ import (
 	"github.com/flinkmm2/flinkmm2"
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
-	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/shown"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/predecessor"
@@ -190,10 +189,8 @@ func (a *app) hint(command string, err error) string {
 		return a.again(command) + ", once that is mended"
 	case errors.As(err, &refused):
 		return a.refusalHint(command, refused)
-	case errors.Is(err, connectrest.ErrUnauthorized):
-		return "check the credentials in the workers' URLs (connect.urls in the migration file): https://USER:${env:PASSWORD}@HOST:PORT"
-	case errors.Is(err, flinkrest.ErrUnauthorized):
-		return "check the credentials in Flink's URL (flink.rest in the migration file): USER:PASSWORD@ before the host"
+	case accessHint(command, err) != "":
+		return accessHint(command, err)
 	case errors.As(err, &unreached) && (a.read == nil || !a.read.Positions.ofPredecessor()) && (command == "offsets" || command == "inspect"):
 		return "runbook offsets --help, which says where the address of a store and its credentials come from"
 	case errors.As(err, &unreached) && unreached.Op == "dial":

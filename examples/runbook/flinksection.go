@@ -10,6 +10,7 @@ type flinkSection struct {
 	REST string `json:"rest"`
 	Job  string `json:"job"`
 	Name string `json:"name"`
+	access
 }
 
 // checkFlink makes the job of the section. What has the form of an id is one.
@@ -20,8 +21,12 @@ func (m *migration) checkFlink(p *problems) {
 	}
 	if f.REST == "" {
 		p.add("flink.rest", "missing: the base URL of Flink's REST API or history server, such as http://jobmanager:8081")
-	} else if _, err := flinkrest.New(f.REST); err != nil {
+	} else if err := fillPassword(&m.Flink.REST); err != nil {
 		p.add("flink.rest", "%w", err)
+	} else if _, err := flinkrest.New(m.Flink.REST); err != nil {
+		p.add("flink.rest", "%w", err)
+	} else if _, err := f.flink(m.Flink.REST); err != nil {
+		p.add("flink", "%w", err)
 	}
 	id, err := flinkrest.ParseJobID(f.Job)
 	switch {

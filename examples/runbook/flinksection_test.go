@@ -27,7 +27,7 @@ func TestTheJobOfTheFlinkSection(t *testing.T) {
 		"{rest: 'f:8081', job: copy}":                                         {flinkrest.Job{}, "flink.rest: base URL of Flink: "},
 		"{rest: 'http://li:hunter2@f:8081/#/job', job: copy}":                 {flinkrest.Job{}, "a query or fragment has no place in it"},
 		"{rest: 'http://li:hunter2/@f:8081', job: copy}":                      {flinkrest.Job{}, "flink.rest: base URL of Flink: it cannot be parsed"},
-		"{rest: http://f:8081, job: copy, user: li}":                          {flinkrest.Job{}, "flink.user: unknown field; flink has: rest, job, name"},
+		"{rest: http://f:8081, job: copy, login: li}":                         {flinkrest.Job{}, "flink.login: unknown field; flink has: rest, job, name"},
 		"{rest: http://f:8081, job: " + id + ", name: copy}\nflink: {job: a}": {flinkrest.Job{}, "already set"},
 	} {
 		if text != "" {

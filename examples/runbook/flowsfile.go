@@ -39,6 +39,7 @@ type flowsCluster struct {
 // flowsWorkers is one Connect cluster.
 type flowsWorkers struct {
 	URLs []string `json:"urls"`
+	access
 }
 
 // flowsConfig is a connector's config or mm2.properties.
@@ -79,7 +80,7 @@ func readFlows(path string) (flowsFile, error) {
 		if err != nil {
 			return f, err
 		}
-		return flowsFile{Workers: []flowsWorkers{{m.Connect.URLs}}, Clusters: map[string]flowsCluster{
+		return flowsFile{Workers: []flowsWorkers{{m.Connect.URLs, m.Connect.access}}, Clusters: map[string]flowsCluster{
 			"source": {Bootstrap: m.Source.Bootstrap, Properties: m.Source.Properties},
 			"target": {Bootstrap: m.Target.Bootstrap, Properties: m.Target.Properties},
 		}}, nil
@@ -87,19 +88,17 @@ func readFlows(path string) (flowsFile, error) {
 	if err := readStrict(text, &f); err != nil {
 		return f, notRead(path, err)
 	}
-	resolve := func(files ...*string) {
-		for _, file := range files {
-			if *file != "" && !filepath.IsAbs(*file) {
-				*file = filepath.Join(filepath.Dir(path), *file)
-			}
-		}
-	}
+	dir := filepath.Dir(path)
 	for name, c := range f.Clusters {
-		resolve(&c.Properties, &c.Registry.PasswordFile, &c.Registry.TokenFile, &c.Registry.CAFile, &c.Registry.CertFile, &c.Registry.KeyFile)
+		resolveIn(dir, &c.Properties)
+		c.Registry.resolve(dir)
 		f.Clusters[name] = c
 	}
+	for i := range f.Workers {
+		f.Workers[i].resolve(dir)
+	}
 	for i := range f.Configs {
-		resolve(&f.Configs[i].File)
+		resolveIn(dir, &f.Configs[i].File)
 	}
 	return f, nil
 }
@@ -131,11 +130,15 @@ func (a *app) openFlows(path string) (*flowSources, error) {
 		}
 	}
 	for i, w := range f.Workers {
+		section := fmt.Sprintf("workers[%d]", i)
+		if w.checkWorkers(section, w.URLs, &p); len(p) > 0 {
+			continue
+		}
 		// Workers that are down are a finding, which a person on call should not wait minutes for.
-		client, err := connectrest.NewCluster(w.URLs, connectrest.WithRetry(connectrest.RetryPolicy{Budget: 10 * time.Second}), connectrest.WithAttemptTimeout(30*time.Second),
-			connectrest.WithUserAgent("flinkmm2-runbook"), connectrest.WithLogger(slog.New(newPatience(a.errs, time.Now))))
+		client, err := w.workers(w.URLs, connectrest.WithRetry(connectrest.RetryPolicy{Budget: 10 * time.Second}), connectrest.WithAttemptTimeout(30*time.Second),
+			connectrest.WithLogger(slog.New(newPatience(a.errs, time.Now))))
 		if err != nil {
-			p.add(fmt.Sprintf("workers[%d].urls", i), "%w", err)
+			p.add(section, "%w", err)
 			continue
 		}
 		s.workers = append(s.workers, client)

@@ -82,6 +82,12 @@ It changes nothing on any cluster and overwrites no file.`,
 		flags.StringArrayVar(&f.connector.securityOf[i], side+"-security", nil, "how the connector reaches the "+side+": security.protocol, ssl.* or sasl.*, as KEY=VALUE (repeatable)")
 	}
 	flags.StringSliceVar(&f.file.Connect.URLs, "connect", nil, "URLs of the workers of one Connect cluster (required)")
+	flags.StringVar(&f.file.Connect.User, "connect-user", "", "the user of the workers' basic authentication")
+	flags.StringVar(&f.file.Connect.PasswordFile, "connect-password-file", "", "a file with that user's password")
+	flags.StringVar(&f.file.Connect.TokenFile, "connect-token-file", "", "a file with a bearer token for the workers")
+	flags.StringVar(&f.file.Connect.CAFile, "connect-ca-file", "", "the CAs of the workers' certificates, in PEM (default the system's)")
+	flags.StringVar(&f.file.Connect.CertFile, "connect-cert-file", "", "a client certificate for the workers, in PEM")
+	flags.StringVar(&f.file.Connect.KeyFile, "connect-key-file", "", "that certificate's key, in PEM")
 	flags.StringVar(&f.file.Connect.Principal, "connect-principal", "", "as whom the brokers know workers and connector, such as User:mm2")
 	flags.StringVar(&f.file.Positions.Savepoint, "savepoint", "", "a savepoint of the job: a folder, s3://, gs:// or webhdfs://")
 	flags.StringSliceVar(&f.file.Topics, "topics", nil, "the topics that the job copies, where there is no savepoint (default those of --group)")
@@ -144,6 +150,7 @@ func (a *app) initialize(ctx context.Context, f initFlags) error {
 // checked judges all that can be judged before anything is asked.
 func (f initFlags) checked(path string) (*migration, preflight.Template, error) {
 	m := &migration{migrationFile: f.file, path: path}
+	m.Connect.URLs = slices.Clone(m.Connect.URLs) // the check puts passwords in
 	t, err := f.connector.template()
 	if err != nil {
 		return nil, t, err

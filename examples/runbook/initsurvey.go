@@ -145,7 +145,7 @@ func surveyTarget(ctx context.Context, admin *kadm.Client, t *preflight.Template
 
 // reviewed generates the config for the workers, and has them and lint judge it.
 func (a *app) reviewed(ctx context.Context, m *migration, t *preflight.Template, d *draft, f initFlags) error {
-	workers, err := a.workers(m.Connect.URLs)
+	workers, err := a.workers(m.Connect)
 	if err != nil {
 		return err
 	}

@@ -103,7 +103,7 @@ func (a *app) lint(ctx context.Context, file, kafka string) error {
 		}
 	}
 	if kafka == "" {
-		if err := a.askWorker(ctx, m.Connect.URLs, config, &o); err != nil {
+		if err := a.askWorker(ctx, m.Connect, config, &o); err != nil {
 			return fmt.Errorf("lint: %w", err)
 		}
 		d.JudgedBy = "worker"
@@ -154,8 +154,8 @@ func lintTable(w io.Writer, d lintDocument) {
 }
 
 // askWorker fills what workers say of a config.
-func (a *app) askWorker(ctx context.Context, urls []string, config connectrest.Config, o *preflight.LintOptions) error {
-	client, err := a.workers(urls)
+func (a *app) askWorker(ctx context.Context, c connectSection, config connectrest.Config, o *preflight.LintOptions) error {
+	client, err := a.workers(c)
 	if err != nil {
 		return err
 	}
@@ -180,11 +180,10 @@ func (a *app) askWorker(ctx context.Context, urls []string, config connectrest.C
 }
 
 // workers is a client of Connect for a command that opens no migration.
-func (a *app) workers(urls []string) (*connectrest.Client, error) {
-	client, err := connectrest.NewCluster(urls, connectrest.WithUserAgent("flinkmm2-runbook"),
-		connectrest.WithLogger(slog.New(newPatience(a.errs, time.Now))))
+func (a *app) workers(c connectSection) (*connectrest.Client, error) {
+	client, err := c.workers(c.URLs, connectrest.WithLogger(slog.New(newPatience(a.errs, time.Now))))
 	if err != nil {
-		return nil, fmt.Errorf("connect.urls: %w", err)
+		return nil, fmt.Errorf("connect: %w", err)
 	}
 	return client, nil
 }
@@ -193,7 +192,7 @@ func (a *app) workers(urls []string) (*connectrest.Client, error) {
 // that it was judged for.
 func (a *app) linted(ctx context.Context, m *migration, topics []string) ([]offsetmap.Finding, connectrest.Version, error) {
 	config, o := withName(m.config, m.Connector.Name), preflight.LintOptions{Topics: topics}
-	if err := a.askWorker(ctx, m.Connect.URLs, config, &o); err != nil {
+	if err := a.askWorker(ctx, m.Connect, config, &o); err != nil {
 		return nil, o.Version, err
 	}
 	return offsetmap.Accept(preflight.Lint(config, o), m.Accept), o.Version, nil

@@ -17,8 +17,14 @@ target: # where it wrote to
   # properties: target.properties
 
 connect:
-  # With basic authentication: https://user:${env:CONNECT_PASSWORD}@connect-1:8083
   urls: ["http://connect-1:8083"] # workers of one Connect cluster; the next is asked when one does not answer
+  # Where their REST API is secured. The sections flink and positions take the same fields.
+  # caFile: connect-ca.pem # the only CAs that are trusted; by default the system's
+  # certFile: client.pem # a client certificate, and its key
+  # keyFile: client-key.pem
+  # user: li # basic authentication; or in the URL, https://li:${env:CONNECT_PASSWORD}@connect-1:8083
+  # passwordFile: connect-password
+  # tokenFile: connect-token # a bearer token, in the place of user and password
   # The worker's offset.flush.timeout.ms, which its REST API does not show. A task
   # that was stopped may still commit an offset for so long, and rollback waits for
   # it. By default 30s; never less than what the worker has.
@@ -44,7 +50,7 @@ connect:
 # accept flink/job-unknown); without one plan warns that this is not proven.
 # flink:
 #   # As it is reached from here, with the path of a reverse proxy if there is one.
-#   # Credentials, for basic authentication, as user:password@ before the host.
+#   # A login and certificates are given as in the section connect.
 #   rest: http://jobmanager:8081
 #   job: 1b4098816b420504c2d0a5b6a5f4c3d2 # its id, or its name
 #   # With the id: a JobManager forgets a job an hour after its end, and start can do

@@ -105,28 +105,7 @@ func (p *problems) bootstrap(field string, servers []string) {
 }
 
 func (m *migration) checkConnect(p *problems) {
-	if len(m.Connect.URLs) == 0 {
-		p.add("connect.urls", `missing: a list of workers of one Connect cluster, such as ["http://connect-1:8083"]`)
-	}
-	var err error
-	if m.Connect.URLs, err = withPasswords(m.Connect.URLs); err != nil {
-		p.add("connect.urls", "%w", err)
-	}
-	whole := len(m.Connect.URLs) > 1
-	for i, u := range m.Connect.URLs {
-		if _, err := connectrest.New(u); err != nil {
-			if !strings.Contains(u, "://") {
-				err = errors.New("want a URL that begins with http:// or https://, such as http://connect-1:8083")
-			}
-			p.add(fmt.Sprintf("connect.urls[%d]", i), "%w", err)
-			whole = false
-		}
-	}
-	if whole {
-		if _, err := connectrest.NewCluster(m.Connect.URLs); err != nil {
-			p.add("connect.urls", "%w", err)
-		}
-	}
+	m.Connect.checkWorkers("connect", m.Connect.URLs, p)
 	if err := preflight.ConnectTopics(m.Connect.Topics).Check(); err != nil {
 		p.add("connect.topics", "%w", err)
 	}
@@ -138,6 +117,7 @@ func (m *migration) checkConnect(p *problems) {
 	if m.Connect.FlushTimeout == "" {
 		return
 	}
+	var err error
 	m.flushTimeout, err = time.ParseDuration(string(m.Connect.FlushTimeout))
 	if err != nil || m.flushTimeout <= 0 {
 		p.add("connect.flushTimeout", "%q is not a duration such as 30s", m.Connect.FlushTimeout)

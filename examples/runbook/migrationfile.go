@@ -40,6 +40,7 @@ type migrationFile struct {
 
 type connectSection struct {
 	URLs []string `json:"urls"`
+	access
 	// FlushTimeout is the worker's offset.flush.timeout.ms, which its REST API
 	// does not show.
 	FlushTimeout durationText `json:"flushTimeout"`
@@ -84,6 +85,7 @@ type positionsSection struct {
 	File      string   `json:"file"`
 	Connector string   `json:"connector"`
 	URLs      []string `json:"urls"`
+	access
 }
 
 type stateSection struct {
@@ -159,6 +161,9 @@ func (m *migration) resolve(dir string) {
 		}
 		return filepath.Join(dir, path)
 	}
+	m.Connect.resolve(dir)
+	m.Flink.resolve(dir)
+	m.Positions.resolve(dir)
 	m.State.Dir = from(m.State.Dir)
 	m.Source.Properties, m.Target.Properties = from(m.Source.Properties), from(m.Target.Properties)
 	for i, file := range m.Earlier {

@@ -66,17 +66,19 @@ func (n *newcomer) setup(e *testscript.Env) error {
 	guarded := lab.Properties{"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS"}
 	l := lab.Start(t, lab.Options{Listeners: []lab.Listener{{Name: "SECURE", Protocol: "SASL_SSL", Properties: listener}}, Source: guarded, Target: guarded, BrokersOnly: true})
 	n.t, n.source, n.target, n.mounted = t, openSecured(t, l.Source), openSecured(t, l.Target), t.TempDir()
+	li := authority.Issue(t, "li")
 	fixtures, err := filepath.Abs("../../flinkstate/testdata/savepoints")
 	if err := errors.Join(err,
 		os.WriteFile(filepath.Join(n.mounted, "ca.pem"), []byte(authority.PEM), 0o600),
 		os.WriteFile(filepath.Join(n.mounted, "worker.secrets"), []byte("password="+workerSecret+"\n"), 0o600),
+		os.WriteFile(filepath.Join(e.WorkDir, "li.pem"), []byte(li.Cert+li.Key), 0o600),
 		os.CopyFS(filepath.Join(e.WorkDir, "savepoint"), os.DirFS(filepath.Join(fixtures, "flink-1.20-stop-p2", "savepoint"))),
 	); err != nil {
 		return err
 	}
-	n.worker = securedWorker(t, l, n.mounted)
+	n.worker = securedWorker(t, l, n.mounted, authority)
 	for name, value := range map[string]string{
-		"FIXTURES": fixtures, "TESTDATA": fixtures, "CONNECT": n.worker.RESTURL, "SOURCE": l.Source.Listeners["SECURE"], "TARGET": l.Target.Listeners["SECURE"],
+		"FIXTURES": fixtures, "TESTDATA": fixtures, "CONNECT": n.worker.RESTURL, "WORKER": n.worker.HTTPSURL, "SOURCE": l.Source.Listeners["SECURE"], "TARGET": l.Target.Listeners["SECURE"],
 		"SOURCE_ID": lab.SourceClusterID, "TARGET_ID": lab.TargetClusterID, "PASSWORD": loginSecret,
 		"CA": filepath.Join(n.mounted, "ca.pem"), "LOGIN": workerLogin(n.mounted)["sasl.jaas.config"],
 	} {

@@ -70,9 +70,9 @@ func (m *migration) checkPredecessor(p *problems) {
 		}
 	}
 	if s.URLs != nil {
-		if _, err := connectrest.NewCluster(s.URLs); err != nil {
-			p.add("positions.urls", "%w", err)
-		}
+		s.checkWorkers("positions", s.URLs, p)
+	} else if s.access != (access{}) {
+		p.add("positions", "a login and certificates are for the workers of positions.urls, which is missing")
 	}
 	if s.Connector == "" {
 		return
@@ -112,9 +112,13 @@ func (m *migration) openPredecessor(source, target *kgo.Client, opts ...connectr
 	case offsetmap.PredecessorDriver:
 		return driverOf(target, s.File, s.Flow), nil
 	case offsetmap.PredecessorConnector, offsetmap.PredecessorReplicator:
-		workers, err := connectrest.NewCluster(m.oldWorkers(), opts...)
+		login := s.access // other workers never get the login of the new ones
+		if s.URLs == nil {
+			login = m.Connect.access
+		}
+		workers, err := login.workers(m.oldWorkers(), opts...)
 		if err != nil {
-			return nil, fmt.Errorf("positions.urls: %w", err)
+			return nil, fmt.Errorf("positions: %w", err)
 		}
 		location := strings.Join(plainURLs(m.oldWorkers()), ",")
 		if s.kind() == offsetmap.PredecessorReplicator {

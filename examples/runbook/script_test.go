@@ -68,6 +68,7 @@ func TestMain(m *testing.M) {
 //	flink RECORDING SAVEPOINT    Flink's REST API as it was recorded, with SAVEPOINT as the job's last; its URL is in FLINK
 //	flink forgets                it knows no job any more
 //	record TOPIC KEY VALUE       one record on the target, in partition 0
+//	gateway NAME URL HEADER      mutual TLS before URL, and this Authorization: $NAME, NAME-ca.pem, NAME-client.pem
 //	oldworkers                   another Connect cluster on the target: $OLD
 //	withoutflink FILE POSITIONS  gives a migration file these positions, and the attestations of a predecessor
 //	attest NAME VALUE            fills in an attestation of migration.yaml as init has left it
@@ -99,7 +100,7 @@ func TestScripts(t *testing.T) {
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("FIXTURES", fixtures)
 			e.Setenv("TESTDATA", own)
-			e.Values[key] = &story{}
+			e.Values[key] = &story{t: e.T().(testing.TB)}
 			return usualMigration(e, own)
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
@@ -107,7 +108,7 @@ func TestScripts(t *testing.T) {
 
 			"stage": startStage, "topic": topicCommand, "copied": copiedCommand, "delivered": deliveredCommand, "produce": produceCommand, "expire": expireCommand,
 			"recreate": recreateCommand, "connector": connectorCommand, "config": configCommand, "sets": setsCommand, "commit": commitCommand, "locked": lockedCommand, "moves": movesCommand, "transacted": transactedCommand, "holds": holdsCommand, "join": joinCommand, "lost": lostCommand, "opened": openedCommand, "fault": faultCommand, "bucket": bucketCommand, "flink": flinkCommand, "fill": fillCommand, "edit": editCommand, "stored": storedCommand, "respell": respellCommand,
-			"record": recordCommand, "forget": forgetCommand, "oldworkers": oldWorkersCommand, "withoutflink": withoutFlinkCommand,
+			"gateway": gatewayCommand, "record": recordCommand, "forget": forgetCommand, "oldworkers": oldWorkersCommand, "withoutflink": withoutFlinkCommand,
 			"runbook": runbookCommand, "scraped": scrapedCommand, "status": statusCommand, "writes": writesCommand, "interrupted": interruptedCommand,
 		},
 	})
@@ -133,6 +134,7 @@ var key storyKey
 
 // story is what a script has reached.
 type story struct {
+	t       testing.TB
 	stage   *stage // nil before it is started
 	status  int    // of the last run of the program
 	flink   *flinkServer

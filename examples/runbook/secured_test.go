@@ -1,7 +1,9 @@
 package main
 
 import (
+	"crypto/x509"
 	"errors"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"software.sslmate.com/src/go-pkcs12"
 
 	"github.com/flinkmm2/flinkmm2/internal/lab"
 )
@@ -112,7 +115,7 @@ func workerLogin(dir string) map[string]string {
 	}
 }
 
-func securedWorker(t testing.TB, l *lab.Lab, dir string) *lab.Worker {
+func securedWorker(t testing.TB, l *lab.Lab, dir string, authority *lab.Authority) *lab.Worker {
 	t.Helper()
 	properties := lab.Properties{
 		"offset.flush.timeout.ms": "2000", "scheduled.rebalance.max.delay.ms": "0",
@@ -123,5 +126,21 @@ func securedWorker(t testing.TB, l *lab.Lab, dir string) *lab.Worker {
 			properties[client+key] = value
 		}
 	}
-	return l.StartWorker(t, lab.WorkerOptions{Bootstrap: l.Target.Listeners["SECURE"], Group: "secured", Properties: properties, OffsetFlushInterval: time.Second})
+	// Jetty reads no PEM.
+	own := authority.Issue(t, "worker", "127.0.0.1")
+	ca, err := x509.ParseCertificate(authority.DER())
+	if err != nil {
+		t.Fatal(err)
+	}
+	keys, keysErr := pkcs12.Modern2023.Encode(own.Private, own.Leaf, nil, workerSecret)
+	trusted, trustedErr := pkcs12.Modern2023.EncodeTrustStore([]*x509.Certificate{ca}, workerSecret)
+	https := lab.Properties{"ssl.client.auth": "required"}
+	for store, content := range map[string][]byte{"ssl.keystore": keys, "ssl.truststore": trusted} {
+		file := filepath.Join(dir, store)
+		if err := errors.Join(keysErr, trustedErr, os.WriteFile(file, content, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		https[store+".type"], https[store+".location"], https[store+".password"] = "PKCS12", file, workerSecret
+	}
+	return l.StartWorker(t, lab.WorkerOptions{HTTPS: https, Bootstrap: l.Target.Listeners["SECURE"], Group: "secured", Properties: properties, OffsetFlushInterval: time.Second})
 }

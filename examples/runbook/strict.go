@@ -79,9 +79,11 @@ func decodeStruct(path string, raw json.RawMessage, v reflect.Value, found *[]er
 	}
 	var known []string
 	fields := map[string]reflect.Value{}
-	for i := range v.NumField() {
-		name, _, _ := strings.Cut(v.Type().Field(i).Tag.Get("json"), ",")
-		known, fields[name] = append(known, name), v.Field(i)
+	for _, f := range reflect.VisibleFields(v.Type()) {
+		if !f.Anonymous {
+			name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+			known, fields[name] = append(known, name), v.FieldByIndex(f.Index)
+		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(parts)) {
 		at := strings.TrimPrefix(path+"."+key, ".")
@@ -131,7 +133,7 @@ func kindName(k reflect.Kind) string {
 	}
 }
 
-// found1 names a value by its kind: it may be a secret in the wrong place.
+// kindOf names a value by its kind: it may be a secret in the wrong place.
 func kindOf(raw json.RawMessage) string {
 	switch raw = bytes.TrimSpace(raw); {
 	case len(raw) == 0 || raw[0] == 'n':

@@ -16,22 +16,19 @@ var (
 	envReference = regexp.MustCompile(`^\$\{env:(\w+)\}$`)
 )
 
-// withPasswords resolves the workers' URLs of the form http://user:${env:NAME}@host.
-func withPasswords(urls []string) ([]string, error) {
-	out := slices.Clone(urls)
-	for i, u := range urls {
-		part := urlPassword.FindStringSubmatch(u)
-		if part == nil || !envReference.MatchString(part[2]) {
-			continue
-		}
-		name := envReference.FindStringSubmatch(part[2])[1]
-		password := os.Getenv(name)
-		if password == "" {
-			return nil, fmt.Errorf("the variable %s is not set: export it with the workers' password", name)
-		}
-		out[i] = part[1] + url.User(password).String() + part[3]
+// fillPassword resolves a URL of the form http://user:${env:NAME}@host.
+func fillPassword(u *string) error {
+	part := urlPassword.FindStringSubmatch(*u)
+	if part == nil || !envReference.MatchString(part[2]) {
+		return nil
 	}
-	return out, nil
+	name := envReference.FindStringSubmatch(part[2])[1]
+	password := os.Getenv(name)
+	if password == "" {
+		return fmt.Errorf("the variable %s is not set: export it with the password", name)
+	}
+	*u = part[1] + url.User(password).String() + part[3]
+	return nil
 }
 
 // withoutPasswords puts a reference in the place of each password.

@@ -8,8 +8,8 @@ import (
 func TestAPasswordFromTheEnvironmentNeedsNoEncoding(t *testing.T) {
 	const password = "a/b?c#d@e:f %41$1"
 	t.Setenv(passwordVariable, password)
-	urls, err := withPasswords(withoutPasswords([]string{"https://li:old@one@connect:8083/a@b"}))
-	if err != nil {
+	urls := withoutPasswords([]string{"https://li:old@one@connect:8083/a@b"})
+	if err := fillPassword(&urls[0]); err != nil {
 		t.Fatal(err)
 	}
 	u, err := url.Parse(urls[0])

@@ -67,6 +67,8 @@ type WorkerOptions struct {
 	Group string
 	// Properties are extra settings of the worker.
 	Properties Properties
+	// HTTPS are the ssl.* settings of a second listener of the REST API ([Worker.HTTPSURL]). By default, there is none.
+	HTTPS Properties
 	// WithoutMirrorMaker leaves its jars out, as some distributions do.
 	WithoutMirrorMaker bool
 	// OffsetFlushInterval is as in [Options].

@@ -19,6 +19,8 @@ type Worker struct {
 	*Process
 	// RESTURL is http://host:port without a path; it stays the same when the worker is started again.
 	RESTURL string
+	// HTTPSURL is that of the listener of [WorkerOptions.HTTPS].
+	HTTPSURL string
 	// Group is Connect's group.id and the prefix of its topics on the cluster of the worker's bootstrap.
 	Group string
 }
@@ -62,12 +64,20 @@ func (l *Lab) startWorker(ctx context.Context, rel release, o WorkerOptions) (*W
 		rel.classPath = strings.Join(jars, string(filepath.ListSeparator))
 	}
 	w.configure = func() error {
-		p, err := w.ports.take(1)
+		p, err := w.ports.take(2)
 		if err != nil {
 			return err
 		}
 		w.RESTURL = fmt.Sprintf("http://127.0.0.1:%d", p[0])
-		return os.WriteFile(config, workerProperties(p[0], bootstrap, w.Group, flush, o.Properties).render(), 0o600)
+		properties := workerProperties(p[0], bootstrap, w.Group, flush, o.Properties)
+		if o.HTTPS != nil {
+			w.HTTPSURL = fmt.Sprintf("https://127.0.0.1:%d", p[1])
+			properties["listeners"] += "," + w.HTTPSURL
+			for key, value := range o.HTTPS {
+				properties["listeners.https."+key] = value
+			}
+		}
+		return os.WriteFile(config, properties.render(), 0o600)
 	}
 	w.probe = func(ctx context.Context) bool { return answersConnectors(ctx, w.RESTURL) }
 	if err := w.configure(); err != nil {

@@ -1,0 +1,190 @@
+package main
+
+import (
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
+)
+
+const userAgent = "flinkmm2-runbook"
+
+// access is the part of a section that says how its REST API is trusted and logged in to:
+// the same for Connect, Flink and a schema registry. Secrets stand in files.
+type access struct {
+	User         string `json:"user"`
+	PasswordFile string `json:"passwordFile"`
+	TokenFile    string `json:"tokenFile"`
+	CAFile       string `json:"caFile"`
+	CertFile     string `json:"certFile"`
+	KeyFile      string `json:"keyFile"`
+}
+
+func (x *access) resolve(dir string) {
+	resolveIn(dir, &x.PasswordFile, &x.TokenFile, &x.CAFile, &x.CertFile, &x.KeyFile)
+}
+
+// resolveIn puts dir before each path that is relative.
+func resolveIn(dir string, files ...*string) {
+	for _, file := range files {
+		if *file != "" && !filepath.IsAbs(*file) {
+			*file = filepath.Join(dir, *file)
+		}
+	}
+}
+
+// load reads the files for the given URLs. The secret is the user's password, or the token.
+func (x access) load(urls ...string) (config *tls.Config, secret string, err error) {
+	plain := func(u string) bool { return strings.HasPrefix(strings.ToLower(u), "http://") }
+	file := cmp.Or(x.PasswordFile, x.TokenFile)
+	switch {
+	case (x.User == "") != (x.PasswordFile == ""), x.User != "" && x.TokenFile != "":
+		return nil, "", errors.New("give either user and passwordFile, or tokenFile")
+	case file != "" && slices.ContainsFunc(urls, urlPassword.MatchString):
+		return nil, "", errors.New("a login is given twice: take it out of the URL, or leave out passwordFile and tokenFile")
+	case (x.CertFile == "") != (x.KeyFile == ""):
+		return nil, "", errors.New("give both certFile and keyFile; they may be the same file")
+	case x.CAFile+x.CertFile != "" && slices.ContainsFunc(urls, plain):
+		return nil, "", errors.New("caFile and certFile have no effect on an http:// URL: use https://, or leave them out")
+	}
+	if config, err = x.tls(); err != nil || file == "" {
+		return config, "", err
+	}
+	field := "tokenFile"
+	if x.User != "" {
+		field = "passwordFile"
+	}
+	text, err := readField(field, file)
+	if secret = strings.TrimRight(string(text), "\r\n"); err == nil && secret == "" {
+		err = fmt.Errorf("%s: %s is empty", field, file)
+	}
+	return config, secret, err
+}
+
+// readField does not repeat a path that cannot be read: it may be the secret itself.
+func readField(field, path string) ([]byte, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", field, errors.Unwrap(err))
+	}
+	return text, nil
+}
+
+func (x access) tls() (*tls.Config, error) {
+	config := &tls.Config{MinVersion: tls.VersionTLS12}
+	if x.CAFile != "" {
+		text, err := readField("caFile", x.CAFile)
+		if err != nil {
+			return nil, err
+		}
+		if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM(text) {
+			return nil, fmt.Errorf("caFile: %s has no certificate in PEM", x.CAFile)
+		}
+	}
+	if x.CertFile == "" {
+		return config, nil
+	}
+	config.GetClientCertificate = x.certificate // for each connection: a watch may outlive a certificate
+	_, err := x.certificate(nil)
+	return config, err
+}
+
+func (x access) certificate(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+	cert, certErr := readField("certFile", x.CertFile)
+	key, keyErr := readField("keyFile", x.KeyFile)
+	if err := cmp.Or(certErr, keyErr); err != nil {
+		return nil, err
+	}
+	pair, err := tls.X509KeyPair(cert, key)
+	if err != nil {
+		return nil, fmt.Errorf("certFile and keyFile: want a certificate and its key in PEM, not encrypted: %w", err)
+	}
+	return &pair, nil
+}
+
+// workers is a client of one Connect cluster.
+func (x access) workers(urls []string, more ...connectrest.Option) (*connectrest.Client, error) {
+	config, secret, err := x.load(urls...)
+	if err != nil {
+		return nil, err
+	}
+	opts := append([]connectrest.Option{connectrest.WithUserAgent(userAgent), connectrest.WithTLSConfig(config)}, more...)
+	if x.User != "" {
+		opts = append(opts, connectrest.WithBasicAuth(x.User, secret))
+	} else if x.TokenFile != "" {
+		opts = append(opts, connectrest.WithBearerTokenFile(x.TokenFile))
+	}
+	return connectrest.NewCluster(urls, opts...)
+}
+
+// flink is a client of a JobManager or a history server.
+func (x access) flink(url string, more ...flinkrest.Option) (*flinkrest.Client, error) {
+	config, secret, err := x.load(url)
+	if err != nil {
+		return nil, err
+	}
+	opts := append([]flinkrest.Option{flinkrest.WithTLSConfig(config)}, more...)
+	if x.User != "" {
+		opts = append(opts, flinkrest.WithBasicAuth(x.User, secret))
+	} else if x.TokenFile != "" {
+		opts = append(opts, flinkrest.WithBearerToken(strings.TrimSpace(secret)))
+	}
+	return flinkrest.New(url, opts...)
+}
+
+// checkWorkers judges a section that names a Connect cluster, and puts the passwords into its URLs.
+func (x access) checkWorkers(section string, urls []string, p *problems) {
+	before := len(*p)
+	if len(urls) == 0 {
+		p.add(section+".urls", `missing: a list of workers of one Connect cluster, such as ["http://connect-1:8083"]`)
+	}
+	for i := range urls {
+		field := fmt.Sprintf("%s.urls[%d]", section, i)
+		if !strings.Contains(urls[i], "://") {
+			p.add(field, "want a URL that begins with http:// or https://, such as http://connect-1:8083")
+		} else if err := fillPassword(&urls[i]); err != nil {
+			p.add(field, "%w", err)
+		} else if _, err := connectrest.New(urls[i]); err != nil {
+			p.add(field, "%w", err)
+		}
+	}
+	if len(*p) > before {
+		return
+	}
+	if _, err := connectrest.NewCluster(urls); err != nil {
+		p.add(section+".urls", "%w", err)
+	} else if _, err := x.workers(urls); err != nil {
+		p.add(section, "%w", err)
+	}
+}
+
+// accessHint names the fields that mend a login or handshake that a worker refuses; "" for other
+// errors. What Flink refuses is a finding, with a remedy of its own.
+func accessHint(command string, err error) string {
+	rest := errors.Is(err, connectrest.ErrUnreachable) // brokers speak TLS too
+	_, untrusted := errors.AsType[x509.UnknownAuthorityError](err)
+	var what, fields, flags string
+	switch {
+	case errors.Is(err, connectrest.ErrUnauthorized):
+		what, fields, flags = "check the login", "user and passwordFile, or tokenFile", "--connect-user and --connect-password-file, or --connect-token-file"
+	case rest && untrusted:
+		what, fields, flags = "name the server's CA", "caFile", "--connect-ca-file"
+	case rest && restapi.RefusesHandshake(err):
+		what, fields, flags = "give a client certificate that the server trusts", "certFile and keyFile", "--connect-cert-file and --connect-key-file"
+	default:
+		return ""
+	}
+	if command == "init" {
+		return what + ": " + flags
+	}
+	return what + ", beside connect.urls or wherever the file names this worker: " + fields
+}

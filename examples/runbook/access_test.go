@@ -1,0 +1,84 @@
+package main
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/flinkmm2/flinkmm2/internal/lab"
+)
+
+// gatewayCommand starts a gateway that, as careless ones do, repeats a login that it refuses.
+func gatewayCommand(ts *testscript.TestScript, neg bool, args []string) {
+	usage(ts, neg, len(args) == 3, "gateway NAME URL HEADER")
+	t, name, header := storyOf(ts).t, args[0], args[2]
+	to, err := url.Parse(args[1])
+	ts.Check(err)
+	forward := httputil.NewSingleHostReverseProxy(to)
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if got := r.Header.Get("Authorization"); got != header {
+			http.Error(w, "refused: "+got, http.StatusUnauthorized)
+			return
+		}
+		r.SetBasicAuth("li", password) // which the stage's Flink asks for
+		forward.ServeHTTP(w, r)
+	}))
+	authority := lab.NewAuthority(t, name)
+	own, client := authority.Issue(t, name, "127.0.0.1"), authority.Issue(t, "li")
+	server.TLS = &tls.Config{
+		Certificates: []tls.Certificate{{Certificate: [][]byte{own.Leaf.Raw}, PrivateKey: own.Private}},
+		ClientAuth:   tls.RequireAndVerifyClientCert, ClientCAs: x509.NewCertPool(),
+		MaxVersion: tls.VersionTLS12, // in 1.3 the refusal of a client races with its request
+	}
+	server.TLS.ClientCAs.AppendCertsFromPEM([]byte(authority.PEM))
+	server.Config.ErrorLog = log.New(io.Discard, "", 0)
+	server.StartTLS()
+	ts.Defer(server.Close)
+	ts.Setenv(name, server.URL)
+	ts.Check(os.WriteFile(ts.MkAbs(name+"-ca.pem"), []byte(authority.PEM), 0o600))
+	ts.Check(os.WriteFile(ts.MkAbs(name+"-client.pem"), []byte(client.Cert+client.Key), 0o600))
+}
+
+func TestAnAccessThatCannotWorkIsRefusedByItsField(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	for name, text := range map[string]string{"secret": "hunter2\n", "empty": "\n", "lines": "hunter2\nhunter2\n"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for section, want := range map[string]string{
+		"urls: [https://w], user: li":                                          "either user and passwordFile, or tokenFile",
+		"urls: [https://w], user: li, passwordFile: secret, tokenFile: secret": "either user and passwordFile, or tokenFile",
+		"urls: [https://w], user: li, passwordFile: hunter2":                   "passwordFile: no such file",
+		"urls: [https://w], user: li, passwordFile: empty":                     "is empty",
+		"urls: [https://w], tokenFile: lines":                                  "none that a token can hold",
+		"urls: ['https://li:hunter2@w'], tokenFile: secret":                    "a login is given twice",
+		"urls: [https://w], caFile: secret":                                    "has no certificate in PEM",
+		"urls: [https://w, http://v], caFile: secret":                          "no effect on an http:// URL",
+		"urls: [https://w], certFile: secret":                                  "both certFile and keyFile",
+		"urls: [https://w], certFile: secret, keyFile: secret":                 "want a certificate and its key in PEM",
+		"urls: [https://w], certFile: secret, keyFile: hunter2":                "keyFile: no such file",
+	} {
+		var c connectSection
+		if err := readStrict([]byte("{"+section+"}"), &c); err != nil {
+			t.Fatal(err)
+		}
+		c.resolve(dir)
+		var p problems
+		if c.checkWorkers("connect", c.URLs, &p); len(p) != 1 || !strings.Contains(p[0].Error(), want) || strings.Contains(p[0].Error(), "hunter2") {
+			t.Errorf("%s: %v, want %s", section, p, want)
+		}
+	}
+}
