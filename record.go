@@ -48,13 +48,16 @@ func (m *Migration) recordProof(ctx context.Context, p *Proof, err error) error 
 	if p.Shard != nil {
 		shard = p.Shard.String()
 	}
-	return m.record(ctx, Entry{Act: actWatch, Plan: p.Plan, Shard: shard, File: sumText(sha256.Sum256(text)), Detail: detail}, err)
+	return m.record(ctx, Entry{Act: actWatch, Plan: p.Plan, Shard: shard, Outcome: p.Outcome, File: sumText(sha256.Sum256(text)), Detail: detail}, err)
 }
 
 // provesAFault reports whether the entry of a watch is of a proof that found the target
 // wrong, and not only of one that came to no end.
 func (e Entry) provesAFault() bool {
-	outcome, _, _ := strings.Cut(e.Detail, ":")
+	outcome := e.Outcome
+	if outcome == "" { // written before the field was there
+		outcome, _, _ = strings.Cut(e.Detail, ":")
+	}
 	return outcome == string(proof.Failed) || outcome == string(proof.ProgressWithoutRecords)
 }
 

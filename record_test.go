@@ -93,7 +93,7 @@ func TestJournalSaysWhoSentWhatAndWhatWasFound(t *testing.T) {
 	if e := w.entered("positions", flinkmm2.PhaseDone); e.File != fmt.Sprintf("sha256:%x", sha256.Sum256(positions)) || e.Plan != "" {
 		t.Errorf("%+v", e)
 	}
-	if e := w.entered("watch", flinkmm2.PhaseDone); e.File != fmt.Sprintf("sha256:%x", sha256.Sum256(proofFile)) || e.Plan != w.plan.Digest || !strings.HasPrefix(e.Detail, "proven: 30 of 30 records copied; 0 missing") {
+	if e := w.entered("watch", flinkmm2.PhaseDone); e.File != fmt.Sprintf("sha256:%x", sha256.Sum256(proofFile)) || e.Plan != w.plan.Digest || e.Outcome != "proven" || !strings.HasPrefix(e.Detail, "proven: 30 of 30 records copied; 0 missing") {
 		t.Errorf("%+v", e)
 	}
 	if e := w.entered("verify", flinkmm2.PhaseFailed); e.Plan != w.plan.Digest || !strings.Contains(e.Detail, "offsets/not-applied") {
