@@ -1,14 +1,12 @@
 package translate
 
 import (
-	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"sync"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/fresh"
@@ -58,26 +56,25 @@ type site struct {
 
 // measure fails unless all topics exist and all their partitions answer.
 func measure(ctx context.Context, client *kgo.Client, isolation offsetmap.Isolation, topics ...string) (*site, error) {
-	cluster, err := fresh.Topics(ctx, kadm.NewClient(client), topics...)
-	if err != nil {
-		return nil, err
-	}
 	level := kgo.ReadUncommitted()
 	if isolation == offsetmap.ReadCommitted {
 		level = kgo.ReadCommitted()
 	}
-	s := &site{cluster, client, peek.Open(ctx, client, level, topics...)}
+	cluster, logs, err := peek.OpenCluster(ctx, client, level, topics...)
+	if err != nil {
+		return nil, err
+	}
 	for _, name := range topics {
-		if err := cmp.Or(cluster.Topics[name].Err, s.logs[name].Err); err != nil {
+		if err := logs[name].Err; err != nil {
 			return nil, fmt.Errorf("topic %s: %w", name, err)
 		}
-		for _, l := range s.logs[name].Logs {
+		for _, l := range logs[name].Logs {
 			if l.Err != nil {
 				return nil, fmt.Errorf("%s: %w", l.TopicPartition, l.Err)
 			}
 		}
 	}
-	return s, nil
+	return &site{cluster, client, logs}, nil
 }
 
 // partition is empty where the topic has no such partition.

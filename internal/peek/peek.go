@@ -64,10 +64,17 @@ func (t Topic) Log(partition int32) Log {
 
 // Open measures the topics. Each is in the result, with its error if it has one.
 func Open(ctx context.Context, client *kgo.Client, isolation kgo.IsolationLevel, topics ...string) map[string]Topic {
-	out := map[string]Topic{}
 	if len(topics) == 0 {
-		return out
+		return map[string]Topic{}
 	}
+	_, out, _ := OpenCluster(ctx, client, isolation, topics...) // each topic has the error too
+	return out
+}
+
+// OpenCluster is Open that also returns the metadata which it went by, with the ids of the
+// cluster and the topics. Its error is that of fresh.Topics.
+func OpenCluster(ctx context.Context, client *kgo.Client, isolation kgo.IsolationLevel, topics ...string) (fresh.Cluster, map[string]Topic, error) {
+	out := map[string]Topic{}
 	topics = slices.Compact(slices.Sorted(slices.Values(topics)))
 	admin := kadm.NewClient(client)
 	cluster, err := fresh.Topics(ctx, admin, topics...)
@@ -79,7 +86,7 @@ func Open(ctx context.Context, client *kgo.Client, isolation kgo.IsolationLevel,
 		}
 	}
 	if len(there) == 0 {
-		return out
+		return cluster, out, err
 	}
 	leaders, leadersErr := fresh.Leaders(ctx, client, there...)
 	ranges, err := fresh.Ranges(ctx, admin, there...)
@@ -106,7 +113,7 @@ func Open(ctx context.Context, client *kgo.Client, isolation kgo.IsolationLevel,
 		}
 		out[name] = t
 	}
-	return out
+	return cluster, out, nil
 }
 
 // Read calls each with the readable records of from..to-1 until it returns false.
