@@ -48,7 +48,7 @@ var imports = map[string]struct {
 	"internal/delivery":       {ours: []string{"offsetmap", "preflight", "internal/fresh"}, modules: []string{"github.com/twmb/franz-go"}},
 	"internal/proof":          {ours: []string{"offsetmap", "internal/fresh"}, modules: []string{"github.com/twmb/franz-go"}},
 	"preflight":               {ours: []string{"offsetmap", "flinkstate", "flinkstate/flinkrest", "connectrest", "predecessor", "internal/fresh", "internal/jaas", "internal/mirrordef", "internal/shown"}, modules: []string{"github.com/twmb/franz-go"}},
-	"predecessor":             {ours: []string{"offsetmap", "flinkstate", "connectrest", "internal/fresh"}, modules: []string{"github.com/twmb/franz-go"}},
+	"predecessor":             {ours: []string{"offsetmap", "flinkstate", "connectrest", "internal/peek"}, modules: []string{"github.com/twmb/franz-go"}},
 	"report":                  {ours: []string{"", "offsetmap", "preflight", "internal/shown"}},
 	"": {
 		ours:    []string{"offsetmap", "flinkstate", "flinkstate/flinkrest", "connectrest", "predecessor", "preflight", "internal/fresh", "internal/localfs", "internal/delivery", "internal/engine", "internal/proof"},

@@ -12,7 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
-	"github.com/flinkmm2/flinkmm2/internal/fresh"
+	"github.com/flinkmm2/flinkmm2/internal/peek"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -73,26 +73,20 @@ type logKey struct {
 }
 
 func (l offsetLog) read(ctx context.Context, client *kgo.Client, topic string) error {
-	ranges, err := fresh.Ranges(ctx, kadm.NewClient(client), topic)
-	if err != nil {
-		return err
+	offsets := peek.Open(ctx, client, kgo.ReadCommitted(), topic)[topic]
+	if offsets.Err != nil {
+		return fmt.Errorf("topic %s: %w", topic, offsets.Err)
 	}
-	leaders, err := fresh.Leaders(ctx, client, topic)
-	if err != nil {
-		return err
-	}
-	how := fresh.Reading{Isolation: kgo.ReadCommitted(), Compacted: true, Bytes: 1 << 20, Ahead: ctx.Err, Fetched: func(int) {}}
-	for tp, bounds := range ranges {
-		if bounds.Stable != bounds.End {
-			return fmt.Errorf("%s is being written, or has an open transaction: stop the driver, and wait until that has ended", tp)
+	for _, log := range offsets.Logs {
+		if log.Err != nil {
+			return fmt.Errorf("%s: %w", log.TopicPartition, log.Err)
 		}
-		if err := leaders[tp].Err; err != nil {
-			return fmt.Errorf("%s: %w", tp, err)
+		if log.End != log.High {
+			return fmt.Errorf("%s is being written, or has an open transaction: stop the driver, and wait until that has ended", log.TopicPartition)
 		}
-		from, _ := bounds.Start.Value()
-		to, _ := bounds.End.Value()
-		if _, err := fresh.Read(ctx, client, leaders[tp].Leader, tp, from, to, how, func(r *kgo.Record) bool {
-			l[logKey{tp.Partition, string(r.Key)}] = bytes.Clone(r.Value) // or it would keep the whole fetch
+		log.Compacted = true
+		if err := log.ReadAll(ctx, func(r *kgo.Record) bool {
+			l[logKey{log.Partition, string(r.Key)}] = bytes.Clone(r.Value) // or it would keep the whole fetch
 			return true
 		}); err != nil {
 			return err

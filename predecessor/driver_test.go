@@ -73,3 +73,18 @@ func TestTheDriversTopicIsReadAsItsWorkersDo(t *testing.T) {
 	put(plain, 1, key, high)
 	reads("!driven")
 }
+
+func TestAMissingTopicOfTheDriverIsNoEmptyOne(t *testing.T) {
+	cluster, err := fakekafka.NewCluster(kfake.NumBrokers(1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(cluster.Close)
+	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(client.Close)
+	r, err := predecessor.Driver(client, predecessor.Flow{Source: "A", Target: "B", OffsetsTopic: "offsets", Group: "A-mm2"})(t.Context())
+	expect(t, r.Positions, err, "!offsets: UNKNOWN_TOPIC_OR_PARTITION")
+}
