@@ -89,6 +89,15 @@ func (r Report) Zero() bool {
 	return len(r.Topics) > 0 && !slices.ContainsFunc(r.Topics, func(t Topic) bool { return t.State == Unknown || t.Waits() })
 }
 
+// TopicNames lists the source topics that were looked at.
+func (r Report) TopicNames() []string {
+	names := make([]string, len(r.Topics))
+	for i, t := range r.Topics {
+		names[i] = t.Topic
+	}
+	return names
+}
+
 // Waits reports whether a record is known to wait, for the flow or for a transaction's end.
 func (t *Topic) Waits() bool {
 	return slices.ContainsFunc(t.Partitions, func(p Partition) bool { return p.Backlog+p.Held > 0 })

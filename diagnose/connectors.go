@@ -87,7 +87,7 @@ func rootCause(trace string) string {
 func (r *run) copying(ctx context.Context, f *flow.Flow, d delay.Report) map[offsetmap.TopicPartition]bool {
 	row := r.rows[NoNewData]
 	before := len(row.Evidence)
-	if !slices.ContainsFunc(d.Topics, func(t delay.Topic) bool { return !flow.IsHeartbeats(t.Topic) }) {
+	if flow.OnlyHeartbeats(d.TopicNames()) {
 		row.add(Found, f.Name, "Correct topics: each entry is a regular expression for a whole name. Name a topic to see why it is left out.",
 			"it copies no topic of %s (%s)", f.Source.Name, setting(f.Connector, "topics", ".*"))
 	}

@@ -142,6 +142,12 @@ func IsHeartbeats(topic string) bool {
 	return topic == "heartbeats" || strings.HasSuffix(topic, ".heartbeats")
 }
 
+// OnlyHeartbeats reports whether the topics that a flow copies hold none but heartbeats.
+// Those are copied whatever its filter says, so they do not show that it selects anything.
+func OnlyHeartbeats(topics []string) bool {
+	return !slices.ContainsFunc(topics, func(topic string) bool { return !IsHeartbeats(topic) })
+}
+
 // IsHeartbeat reports whether a record is a heartbeat of MirrorMaker 2. The name of its
 // topic cannot tell: device.heartbeats may be an application's, and the separator can be set.
 func IsHeartbeat(r *kgo.Record) bool {

@@ -94,3 +94,11 @@ func TestWhereOffsetSyncsGo(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyHeartbeats(t *testing.T) {
+	for topics, want := range map[string]bool{"": true, "heartbeats a.heartbeats": true, "heartbeats orders": false, "myheartbeats": false} {
+		if got := flow.OnlyHeartbeats(strings.Fields(topics)); got != want {
+			t.Errorf("%q: %t, want %t", topics, got, want)
+		}
+	}
+}

@@ -104,7 +104,7 @@ func Check(ctx context.Context, s flow.Set) []offsetmap.Finding {
 		g.add(r.check, offsetmap.Block, r.flows, "%s: %s (topics: %s)", what, g.example[r], shown.Few(topics))
 	}
 	for _, e := range g.edges {
-		if !slices.ContainsFunc(slices.Collect(maps.Keys(e.copied)), func(t string) bool { return !flow.IsHeartbeats(t) }) {
+		if flow.OnlyHeartbeats(slices.Collect(maps.Keys(e.copied))) {
 			g.add(NoTopics, offsetmap.Warn, e.name, "it selects no topic that can be seen on %s, so a loop of later or hidden topics is not ruled out", e.from.Name)
 		}
 	}

@@ -87,7 +87,7 @@ func lookAtDelay(ctx context.Context, c flowChoice, o delayFlags, earlier delayD
 			continue
 		}
 		r, err := delay.Look(ctx, f, delay.Options{Topics: own, Acceptances: o.accepted})
-		if err == nil && len(own) == 0 && !slices.ContainsFunc(r.Topics, func(t delay.Topic) bool { return !flow.IsHeartbeats(t.Topic) }) {
+		if err == nil && len(own) == 0 && flow.OnlyHeartbeats(r.TopicNames()) {
 			err = errNoTopic
 		}
 		if err != nil {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -67,14 +66,16 @@ func (a *app) compareSchemas(ctx context.Context, c flowChoice, o schemaids.Opti
 		if err != nil {
 			return err
 		}
-		if len(o.Topics) == 0 && !slices.ContainsFunc(topics, func(t schemaids.Topic) bool { return !flow.IsHeartbeats(t.Topic) }) {
-			d.Unread = append(d.Unread, flow.Unread{Name: f.Name, Reason: errNoTopic.Error()})
-		}
 		d.Flows = append(d.Flows, flowSchemas{nameOfFlow(f), topics})
+		var names []string
 		for _, t := range topics {
+			names = append(names, t.Topic)
 			if !t.Verdict.OK() {
 				wrong = append(wrong, fmt.Sprintf("%s (%s)", t.Topic, t.Verdict))
 			}
+		}
+		if len(o.Topics) == 0 && flow.OnlyHeartbeats(names) {
+			d.Unread = append(d.Unread, flow.Unread{Name: f.Name, Reason: errNoTopic.Error()})
 		}
 	}
 	for _, u := range d.Unread {
