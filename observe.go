@@ -40,6 +40,9 @@ type observer struct {
 
 	facts   preflight.Facts   // of the last look
 	targets map[string]string // the name of each source topic on the target
+	// againstWave is what flink says at the last look if the goal is Continue. A status
+	// learns only from the look that it is.
+	againstWave []offsetmap.Finding
 
 	// Times are of the end of a look, and held against the beginning of a later one:
 	// a look may take as long as what is waited for, and each fact is of some moment
@@ -95,7 +98,7 @@ func (o *observer) world(ctx context.Context) engine.Observed {
 		probe.Flink, probe.FlinkJob, probe.Predecessor = o.m.flink, o.m.flinkJob, o.m.predecessor
 	}
 	facts := probe.Observe(ctx)
-	o.facts = facts
+	o.facts, o.againstWave = facts, facts.AgainstWave(o.plan)
 	clusterID := func(c preflight.Cluster) (string, error) { return c.ClusterID, nil }
 	return engine.Observed{
 		Now:        facts.At,
@@ -141,42 +144,17 @@ func (o *observer) lookAtEarlier() bool {
 	}
 }
 
-// flink is what Flink, or the predecessor, says against the goal. Where Flink is handed a boundary, or a wave
-// goes on, its old job may be long forgotten: that it runs is all that counts, and for a
-// wave what againstAWave keeps.
+// flink is what Flink, or the predecessor, says against the goal. Where Flink is handed a
+// boundary, its old job may be long forgotten: that it runs is all that counts.
 func (o *observer) flink() []offsetmap.Finding {
+	if o.goal == engine.Continue {
+		return o.againstWave
+	}
 	found := o.facts.AgainstPlan(o.plan)
-	switch {
-	case o.goal == engine.Continue:
-		found = o.againstAWave(found)
-	case o.goal.HandsBack():
+	if o.goal.HandsBack() {
 		found = slices.DeleteFunc(found, func(f offsetmap.Finding) bool { return !preflight.JobRuns(f) })
 	}
 	return found
-}
-
-// againstAWave keeps what says that the old copier runs, may run, or has run since the plan.
-// The last can be accepted here: no new plan replaces one that was started, and the offsets
-// of a stopped group expire. A position that is still there is accepted by its value alone,
-// so that accepting an expiry does not cover a later run.
-func (o *observer) againstAWave(found []offsetmap.Finding) (out []offsetmap.Finding) {
-	now, _ := o.facts.Predecessor.Get()
-	stands := map[string]offsetmap.NextOffset{}
-	for _, p := range now.Positions {
-		stands[p.String()] = p.Next
-	}
-	for _, f := range found {
-		if f.Check == "predecessor/moved" {
-			f.Check, f.Acceptable = "continue/predecessor-moved", offsetmap.ByScope
-			if c := stands[f.Scope]; !c.IsNone() {
-				f.Scope, f.Acceptable = f.Scope+":"+c.String(), offsetmap.Exact
-			}
-		} else if !preflight.JobRuns(f) && !f.Unmade {
-			continue
-		}
-		out = append(out, f)
-	}
-	return out
 }
 
 // settled reports whether no task is left and neither the stored offsets nor

@@ -18,7 +18,7 @@ func (o *observer) standing(ctx context.Context) (engine.Observed, engine.Standi
 	seen := o.look(ctx)
 	stands := engine.StageOf(o.plan, seen)
 	if stands.Next == engine.Continue {
-		seen.Flink = o.againstAWave(seen.Flink)
+		seen.Flink = o.againstWave
 		stands = engine.StageOf(o.plan, seen)
 	}
 	return seen, stands

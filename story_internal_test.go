@@ -333,7 +333,11 @@ func (s *story) migration() *Migration {
 		}
 		return digest, nil
 	}
-	m.see = func(_ context.Context, o *observer) engine.Observed { return s.seenBy(o) }
+	m.see = func(_ context.Context, o *observer) engine.Observed {
+		seen := s.seenBy(o)
+		o.againstWave = seen.Flink // the Flink of a story runs or may run, which counts for a wave too
+		return seen
+	}
 	return m
 }
 

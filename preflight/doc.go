@@ -48,9 +48,9 @@
 // [GroupLook] has options, to tell them from markers of transactions. It does not
 // decide C: that is offsetmap.Resolve, which Judge calls. It does not hold the
 // world against a plan that is already sealed, but for what Flink says
-// ([Facts.AgainstPlan]). It does not see what no API shows: the worker's own config
-// file and its log, the code of the old job, and what may start it again; for
-// those there are attestations.
+// ([Facts.AgainstPlan], [Facts.AgainstWave]). It does not see what no API shows:
+// the worker's own config file and its log, the code of the old job, and what may
+// start it again; for those there are attestations.
 //
 // # What it guarantees
 //

@@ -18,13 +18,18 @@ import (
 // said is held to it: that nobody, or another job, is asked about now is a finding.
 // Of a plan from a predecessor it returns what speaks against that standing still.
 func (f Facts) AgainstPlan(plan *offsetmap.Plan) []offsetmap.Finding {
+	return f.against(plan, standstillChecks())
+}
+
+// against makes the checks of Flink, or the given ones where the plan is from a predecessor.
+func (f Facts) against(plan *offsetmap.Plan, standstill []Check) []offsetmap.Finding {
 	q := Question{Origin: offsetmap.FromGroup, Attestations: plan.Body.Attestations}
 	if s := plan.Body.Savepoint; s != nil {
 		q.Origin, q.Location, q.CheckpointID = offsetmap.FromSavepoint, s.Location, s.CheckpointID
 	}
 	checks := flinkJobChecks()
 	if plan.Body.Predecessor != nil {
-		q, checks = askedOfPredecessor(plan), standstillChecks()
+		q, checks = askedOfPredecessor(plan), standstill
 	}
 	c := &Case{Facts: f, Question: q, madeOn: madeOnOf(plan)}
 	var out []offsetmap.Finding

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -137,19 +138,31 @@ func predecessorRunning(c *Case, r *Reporter) {
 	}
 }
 
-func predecessorMoved(c *Case, now predecessor.Reading, r *Reporter) {
-	type move struct{ from, to offsetmap.NextOffset }
+// move is a position of a predecessor that is not what it was. Either end may be none.
+type move struct {
+	of       offsetmap.Predecessor
+	from, to offsetmap.NextOffset
+}
+
+func (m move) String() string {
+	return fmt.Sprintf("%s stood at C = %s, and now at %s", m.of, m.from, m.to)
+}
+
+func (c *Case) predecessorMoves(now predecessor.Reading) map[offsetmap.TopicPartition]move {
 	moves := map[offsetmap.TopicPartition]move{}
 	for _, p := range c.Question.Positions {
-		moves[p.TopicPartition] = move{from: p.Next}
+		moves[p.TopicPartition] = move{of: now.Of, from: p.Next}
 	}
 	for _, p := range now.In(c.Facts.Topics) {
-		moves[p.TopicPartition] = move{moves[p.TopicPartition].from, p.Next}
+		moves[p.TopicPartition] = move{now.Of, moves[p.TopicPartition].from, p.Next}
 	}
-	for tp, m := range moves {
-		if m.from != m.to {
-			r.Block(tp.String(), "%s stood at C = %s, and now at %s", now.Of, m.from, m.to)
-		}
+	maps.DeleteFunc(moves, func(_ offsetmap.TopicPartition, m move) bool { return m.from == m.to })
+	return moves
+}
+
+func predecessorMoved(c *Case, now predecessor.Reading, r *Reporter) {
+	for tp, m := range c.predecessorMoves(now) {
+		r.Block(tp.String(), "%s", m)
 	}
 }
 

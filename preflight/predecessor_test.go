@@ -160,6 +160,36 @@ func TestAPredecessorIsHeldToThePlan(t *testing.T) {
 	}
 }
 
+func TestAWaveIsHeldToWhereItsPredecessorStood(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, setup{})
+	type ends = map[offsetmap.TopicPartition]offsetmap.NextOffset
+	planned := ends{tp("orders", 0): next(5), tp("orders", 1): next(10)}
+	l.follows(predecessor.Given("ends", planned))
+	plan := &offsetmap.Plan{Body: offsetmap.Body{Predecessor: &l.question.Predecessor, Rows: l.whole().Rows}}
+	against := func(read predecessor.Reader, want ...string) []offsetmap.Finding {
+		t.Helper()
+		l.probe.Predecessor = read
+		found := l.probe.Observe(t.Context()).AgainstWave(plan)
+		l.want(preflight.Report{Findings: found}, want...)
+		return found
+	}
+	against(predecessor.Given("ends", planned))
+	against(nil, "block predecessor/unknown ends")
+	against(func(ctx context.Context) (predecessor.Reading, error) {
+		r, err := predecessor.Given("ends", planned)(ctx)
+		r.Running = offsetmap.Known(true)
+		return r, err
+	}, "block predecessor/running ends")
+	acceptable := map[string]offsetmap.Acceptable{"orders-0:7": offsetmap.Exact, "orders-1": offsetmap.ByScope}
+	for _, f := range against(predecessor.Given("ends", ends{tp("orders", 0): next(7)}),
+		"block continue/predecessor-moved orders-0:7", "block continue/predecessor-moved orders-1") {
+		if f.Acceptable != acceptable[f.Scope] {
+			t.Errorf("%s is acceptable as %v, want %v", f.Scope, f.Acceptable, acceptable[f.Scope])
+		}
+	}
+}
+
 // Were Replicator's number the next offset and not the last, C would be one too high.
 func TestReplicatorAsPredecessorNeedsTheTargetsWord(t *testing.T) {
 	t.Parallel()

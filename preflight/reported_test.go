@@ -30,7 +30,12 @@ var (
 // added there is missed here.
 func reportedIDs(t *testing.T, dir string) map[string]bool {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join(dir, "*.go"))
+	return idsIn(t, dir, "*.go")
+}
+
+func idsIn(t *testing.T, dir, pattern string) map[string]bool {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join(dir, pattern))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("files %v of %s, error %v", files, dir, err)
 	}
@@ -109,7 +114,7 @@ func later(t *testing.T) map[string]bool {
 
 func TestEveryIDThatIsReportedIsExplained(t *testing.T) {
 	t.Parallel()
-	reported := map[string]bool{}
+	reported := idsIn(t, ".", "againstwave.go") // other files here name the ids of steps only to explain them
 	for dir, least := range reporting {
 		ids := reportedIDs(t, dir)
 		if len(ids) < least {
