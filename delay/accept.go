@@ -28,6 +28,10 @@ func (l look) accepts(p *Partition, check, offsets, doubt, when string) bool {
 			return true
 		}
 	}
-	p.note("%s (%s: --accept %s=%s --reason TEXT)", doubt, when, check, scope)
+	p.note("%s (%s: %s)", doubt, when, l.howToAccept(check, scope))
 	return false
+}
+
+func acceptInWords(check, scope string) string {
+	return fmt.Sprintf("accept %s for %s", check, scope)
 }

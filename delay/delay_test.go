@@ -239,12 +239,12 @@ func TestExpiredOffsetsAreAcceptedExactly(t *testing.T) {
 	w.store(1)
 	w.expire(3)
 	w.accept(delay.CheckExpired, "*")
-	w.want(w.look(), "unknown", "--accept delay/expired=a/b/orders-0:2-2 ")
+	w.want(w.look(), "unknown", "accept delay/expired for a/b/orders-0:2-2)")
 	w.accept(delay.CheckExpired, "a/b/orders-0:2-2")
 	w.want(w.look(), "caught-up", "zero true", "accepted by li: checked")
 	w.write(3, 4)
 	w.expire(4)
-	w.want(w.look(), "unknown", "orders-0:2-3 ")
+	w.want(w.look(), "unknown", "orders-0:2-3)")
 }
 
 func TestAnEmptyTargetIsAcceptedExactly(t *testing.T) {
@@ -255,7 +255,7 @@ func TestAnEmptyTargetIsAcceptedExactly(t *testing.T) {
 	w.want(w.look(), "caught-up", "zero true", "accepted by li: checked")
 	w.write(9, 10)
 	w.store(9)
-	w.want(w.look(), "unknown", "--accept delay/target-empty=a/b/orders-0:10 ")
+	w.want(w.look(), "unknown", "accept delay/target-empty for a/b/orders-0:10)")
 	w.accept(delay.CheckTargetEmpty, "a/b/orders-0:10")
 	_, err := w.b.Admin.DeleteTopic(t.Context(), "orders")
 	flowstage.Must(t, err)

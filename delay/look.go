@@ -21,6 +21,9 @@ type Options struct {
 	Now    func() time.Time
 	// Acceptances settle [CheckExpired] and [CheckTargetEmpty]. A partition's notes name the scope.
 	Acceptances []offsetmap.Acceptance
+	// HowToAccept words that part of a note, so that a program can name its own flag or form.
+	// By default it is "accept CHECK for SCOPE".
+	HowToAccept func(check, scope string) string
 }
 
 // Look measures a flow once. A partition that cannot be measured is [Unknown]; an error
@@ -29,6 +32,9 @@ func Look(ctx context.Context, f *flow.Flow, o Options) (Report, error) {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
+	if o.HowToAccept == nil {
+		o.HowToAccept = acceptInWords
+	}
 	if err := offsetmap.Blocked(offsetmap.Accept(nil, o.Acceptances)); err != nil {
 		return Report{}, err
 	}
@@ -36,7 +42,7 @@ func Look(ctx context.Context, f *flow.Flow, o Options) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	l := look{transforms: f.Transforms() != "", clusters: f.Source.Name + "/" + f.Target.Name, acceptances: o.Acceptances}
+	l := look{transforms: f.Transforms() != "", clusters: f.Source.Name + "/" + f.Target.Name, acceptances: o.Acceptances, howToAccept: o.HowToAccept}
 	if f.Stored != nil {
 		l.stored, err = f.Stored(ctx)
 		if err != nil && !errors.Is(err, connectrest.ErrUnsupported) {
@@ -98,6 +104,7 @@ type look struct {
 	transforms  bool
 	clusters    string
 	acceptances []offsetmap.Acceptance
+	howToAccept func(check, scope string) string
 }
 
 func (p *Partition) note(format string, args ...any) {

@@ -23,8 +23,9 @@ type Options struct {
 	// Groups must have their offsets on the target. By default all groups with offsets on
 	// copied topics are looked at, and those that no connector is set to sync are Noted.
 	Groups []string
-	// Acceptances and Now are those of [delay.Options].
+	// Acceptances, HowToAccept and Now are those of [delay.Options].
 	Acceptances []offsetmap.Acceptance
+	HowToAccept func(check, scope string) string
 	Now         func() time.Time
 }
 
@@ -56,7 +57,7 @@ func Run(ctx context.Context, set flow.Set, o Options) (Report, error) {
 		}
 	}
 	first, errs := make([]delay.Report, len(set.Flows)), make([]error, len(set.Flows))
-	looking := delay.Options{Acceptances: o.Acceptances, Now: o.Now}
+	looking := delay.Options{Acceptances: o.Acceptances, HowToAccept: o.HowToAccept, Now: o.Now}
 	for i, f := range set.Flows {
 		first[i], errs[i] = delay.Look(ctx, f, looking)
 	}

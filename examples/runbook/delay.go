@@ -70,6 +70,10 @@ has deleted offsets that are not known to be copied.`,
 	return cmd
 }
 
+func acceptByFlag(check, scope string) string {
+	return fmt.Sprintf("--accept %s=%s --reason TEXT", check, scope)
+}
+
 // lookAtDelay measures all flows, and compares them with an earlier look if that has them.
 func lookAtDelay(ctx context.Context, c flowChoice, o delayFlags, earlier delayDocument) (delayDocument, error) {
 	set, err := c.find(ctx)
@@ -86,7 +90,7 @@ func lookAtDelay(ctx context.Context, c flowChoice, o delayFlags, earlier delayD
 		if !ok {
 			continue
 		}
-		r, err := delay.Look(ctx, f, delay.Options{Topics: own, Acceptances: o.accepted})
+		r, err := delay.Look(ctx, f, delay.Options{Topics: own, Acceptances: o.accepted, HowToAccept: acceptByFlag})
 		if err == nil && len(own) == 0 && flow.OnlyHeartbeats(r.TopicNames()) {
 			err = errNoTopic
 		}

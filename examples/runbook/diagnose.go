@@ -22,7 +22,7 @@ type diagnosisDocument struct {
 
 func (a *app) diagnoseCommand() *cobra.Command {
 	var window time.Duration
-	var o diagnose.Options
+	o := diagnose.Options{HowToAccept: acceptByFlag}
 	var accept acceptFlags
 	cmd := a.flowsCommand("diagnose", "Name what is wrong with running flows",
 		`diagnose checks for the common faults of MirrorMaker 2, each with evidence and a remedy:
