@@ -5,7 +5,7 @@
 set -euo pipefail
 run=${TMPDIR:-/tmp}/flinkmm2-dockerd
 base=debian:bookworm-slim
-say() { sed -E 's#[a-z]+://[^[:space:]"]+#<address>#g'; } # registry addresses belong to the machine, not into a log
+say() { "$(dirname "${BASH_SOURCE[0]}")/../scripts/without-addresses.sh"; }
 
 engine() {
   command -v dockerd >/dev/null && command -v docker >/dev/null && return

@@ -13,7 +13,6 @@ check() {
   echo "-- $name"
   "$@" || failed+=("$name")
 }
-without_addresses() { sed -E 's#[a-z]+://[^[:space:]"]+#<address>#g'; }
 
 formatted() {
   local files
@@ -24,7 +23,7 @@ formatted() {
 # With all of go vet. It has every package compiled: LINT_GOFLAGS are those of a build that is in the cache already.
 linted() { GOFLAGS="${GOFLAGS:-} ${LINT_GOFLAGS:-}" "$golangci" run "$@"; }
 
-tidy() { (set -o pipefail; go -C "$1" mod tidy -diff 2>&1 | without_addresses); }
+tidy() { (set -o pipefail; go -C "$1" mod tidy -diff 2>&1 | scripts/without-addresses.sh); }
 
 scripts() {
   command -v shellcheck >/dev/null || { echo "NOT CHECKED: shellcheck is not installed"; return 0; }
@@ -35,10 +34,9 @@ check gofumpt formatted
 check shellcheck scripts
 check apidiff scripts/apidiff.sh
 check govulncheck scripts/vulncheck.sh
-mods=$(git ls-files -co --exclude-standard -- go.mod '**/go.mod' ':!:**/testdata/**' | grep .)
+modules=$(scripts/modules.sh)
 packages=()
-for mod in $mods; do
-  dir=$(dirname "$mod")
+for dir in $modules; do
   packages+=("./$dir/...")
   check "go mod tidy ($dir)" tidy "$dir"
 done

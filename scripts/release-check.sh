@@ -16,8 +16,7 @@ for tool in "${pinned[@]%=*}"; do
   command -v "$tool" >/dev/null && continue
   command -v micromamba >/dev/null || fail "$tool is not on PATH: install it, or install micromamba, which fetches it from conda-forge"
   echo "-- installing ${pinned[*]}"
-  # Registry addresses belong to the machine, not into a log.
-  micromamba create -q -y -p "$tools" -c conda-forge "${pinned[@]}" 2>&1 | sed -E 's#[a-z]+://[^[:space:]"]+#<address>#g' ||
+  micromamba create -q -y -p "$tools" -c conda-forge "${pinned[@]}" 2>&1 | scripts/without-addresses.sh ||
     fail "the tools could not be installed"
 done
 

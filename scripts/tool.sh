@@ -25,10 +25,9 @@ if [ ! -x "$dir/$1" ]; then
   tmp=$(mktemp -d "$cache/tools/.build.XXXXXX")
   trap 'rm -rf "$tmp"' EXIT
   echo "installing $1 $version" >&2
-  # Out of the module: neither its go.mod nor its go.work has a say in how a tool is built. Registry addresses belong
-  # to the machine, not into a log.
+  # Out of the module: neither its go.mod nor its go.work has a say in how a tool is built.
   if ! { prebuilt "$1" || (cd "$tmp" && CGO_ENABLED=0 GOWORK=off GOBIN="$tmp/bin" go install -trimpath "$module@$version"); } >"$tmp/log" 2>&1; then
-    sed -E 's#[a-z]+://[^[:space:]"]+#<registry>#g' "$tmp/log" | tail -n 20 >&2
+    "$(dirname "${BASH_SOURCE[0]}")/without-addresses.sh" <"$tmp/log" | tail -n 20 >&2
     echo "tool.sh: $1 $version could not be built" >&2
     exit 1
   fi

@@ -9,10 +9,9 @@ excused=.ci/vulnerabilities.txt
 GOTOOLCHAIN=$(scripts/release-go.sh)
 export GOTOOLCHAIN
 govulncheck=("$(scripts/tool.sh govulncheck)" -scan package -test)
-without_addresses() { sed -E 's#[a-z]+://[^[:space:]"]+#<address>#g'; }
 
 if (($# == 0)) && [[ $("${govulncheck[@]}" ./offsetmap 2>&1) == *'fetching vulnerabilities'* ]]; then
-  copy=$(cd / && go mod download -json golang.org/x/vulndb@latest) || { without_addresses <<<"$copy"; exit 1; }
+  copy=$(cd / && go mod download -json golang.org/x/vulndb@latest) || { scripts/without-addresses.sh <<<"$copy"; exit 1; }
   copy=$(sed -nE 's/^[[:space:]]*"Dir": "(.*)",$/\1/p' <<<"$copy")
   compgen -G "$copy/data/osv/GO-*.json" >/dev/null || { echo "vulncheck.sh: ${copy##*/} holds no advisories" >&2; exit 1; }
   echo "the live database cannot be reached: using ${copy##*/}, which lacks later advisories"
@@ -20,9 +19,9 @@ if (($# == 0)) && [[ $("${govulncheck[@]}" ./offsetmap 2>&1) == *'fetching vulne
 fi
 
 failed=0
-mods=$(git ls-files -co --exclude-standard -- go.mod '**/go.mod' ':!:**/testdata/**' | grep .)
-for mod in $mods; do
-  module=$(dirname "$mod") status=0
+modules=$(scripts/modules.sh)
+for module in $modules; do
+  status=0
   out=$("${govulncheck[@]}" -C "$module" ./... 2>&1) || status=$?
   found=$(sed -nE 's/^Vulnerability #[0-9]+: //p' <<<"$out" | sort | xargs)
   listed=$(awk -v module="$module" '$1 == module { print $2 }' "$excused" | sort | xargs)
@@ -30,7 +29,7 @@ for mod in $mods; do
   if [[ $found == "$listed" && ($status == 0 || ($status == 3 && -n $found)) ]]; then
     echo "$module: ${found:+excused: }${found:-none}"
   else
-    without_addresses <<<"$out"
+    scripts/without-addresses.sh <<<"$out"
     echo "$module: exit status $status, found ${found:-none}; $excused lists ${listed:-none}"
     failed=1
   fi
