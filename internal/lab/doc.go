@@ -18,6 +18,7 @@
 // (jars/fetch.sh), so later runs need neither Maven nor the network.
 //
 // A stage grows by [Lab.StartWorker] and by [Lab.StartNode], whose broker may hold partitions that are gone with it.
+// [StartKDC] gives its listeners a realm of Kerberos.
 //
 // When Start or Get returns, the brokers and the worker are ready. When a test fails, the last lines of every log are
 // part of its output. At the end of the test, or of the package for [Shared], all processes are killed; on Linux also

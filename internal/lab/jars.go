@@ -20,7 +20,7 @@ import (
 
 // The script is embedded, because a test binary may run far away from the source tree.
 //
-//go:embed jars/fetch.sh jars/pom.xml jars/tiered.xml jars/tools.xml jars/agent.xml
+//go:embed jars/fetch.sh jars/pom.xml jars/tiered.xml jars/tools.xml jars/agent.xml jars/kdc.xml
 var jarsFS embed.FS
 
 // fetchWithin is long for 55 MB, and short of the time limit of a test binary.
@@ -32,6 +32,7 @@ const (
 	tieredJars = "tiered.xml"
 	toolsJars  = "tools.xml"
 	agentJars  = "agent.xml" // of the metrics agent's release, not of Kafka's
+	kdcJars    = "kdc.xml"   // of Kerby's release
 )
 
 var versionForm = regexp.MustCompile(`^[0-9]+(\.[0-9]+)+$`)
