@@ -25,7 +25,7 @@ import (
 const storePassword = "changeit"
 
 // secured starts brokers with a listener for each way in.
-func secured(t *testing.T, authority *lab.Authority) *lab.Lab {
+func secured(t *testing.T, authority *lab.Authority, kdc *lab.KDC) *lab.Lab {
 	t.Helper()
 	here := authority.TLS(authority.Issue(t, "broker", "127.0.0.1"))
 	with := func(p lab.Properties, more ...string) lab.Properties {
@@ -36,7 +36,9 @@ func secured(t *testing.T, authority *lab.Authority) *lab.Lab {
 		return out
 	}
 	logins := []string{
-		"sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER",
+		"sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER,GSSAPI",
+		"sasl.kerberos.service.name", "kafka",
+		"gssapi.sasl.jaas.config", krb5Module + fmt.Sprintf(" required isInitiator=false useKeyTab=true storeKey=true keyTab=%q principal=%q;", kdc.Keytabs[brokerPrincipal], brokerPrincipal),
 		"plain.sasl.jaas.config", plainModule + fmt.Sprintf(" required user_me=%q;", secret),
 		"scram-sha-256.sasl.jaas.config", scramModule + " required;",
 		"scram-sha-512.sasl.jaas.config", scramModule + " required;",
@@ -112,12 +114,17 @@ func newJavaStores(t *testing.T, authority *lab.Authority, own lab.Certificate) 
 }
 
 // ask makes one request with properties: who connects, and whether in time.
-func ask(t *testing.T, bootstrap, text string) (*clientprops.Props, error) {
+func ask(t *testing.T, bootstrap, text string, opts ...clientprops.Option) (*clientprops.Props, error) {
 	t.Helper()
-	p, err := clientprops.Parse([]byte("bootstrap.servers=" + bootstrap + "\n" + text))
+	p, err := clientprops.Parse([]byte("bootstrap.servers="+bootstrap+"\n"+text), opts...)
 	if err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}
+	return p, connect(t, p)
+}
+
+func connect(t *testing.T, p *clientprops.Props) error {
+	t.Helper()
 	client, err := kgo.NewClient(append(p.Options(), kgo.RetryTimeout(10*time.Second))...)
 	if err != nil {
 		t.Fatal(err)
@@ -129,7 +136,7 @@ func ask(t *testing.T, bootstrap, text string) (*clientprops.Props, error) {
 	if err == nil && got.Cluster != lab.SourceClusterID {
 		t.Errorf("the cluster is %q", got.Cluster)
 	}
-	return p, err
+	return err
 }
 
 // TestRealBrokers reaches real brokers by each protocol, mechanism and store, and is refused
@@ -137,7 +144,8 @@ func ask(t *testing.T, bootstrap, text string) (*clientprops.Props, error) {
 func TestRealBrokers(t *testing.T) {
 	lab.Require(t, lab.JVM)
 	authority, other := lab.NewAuthority(t, "authority"), lab.NewAuthority(t, "authority")
-	l := secured(t, authority)
+	kdc := lab.StartKDC(t, brokerPrincipal, "other/127.0.0.1", "me", "mm2/host.example.com")
+	l := secured(t, authority, kdc)
 	stores := newJavaStores(t, authority, authority.Issue(t, "me"))
 	tokens := newTokenServer(t, "me", time.Hour)
 	to := func(listener string) string { return l.Source.Listeners[listener] }
@@ -159,6 +167,8 @@ func TestRealBrokers(t *testing.T) {
 		return "sasl.mechanism=" + mechanism + "\nsasl.jaas.config=" + module + fmt.Sprintf(" required username=%q password=%q;\n", user, password)
 	}
 	const overSSL, saslSSL, saslOpen = "security.protocol=SSL\n", "security.protocol=SASL_SSL\n", "security.protocol=SASL_PLAINTEXT\n"
+
+	t.Run("Kerberos", func(t *testing.T) { kerberosLogins(t, kdc, l.Source, trustPEM) })
 
 	for name, c := range map[string]struct{ to, text string }{
 		"PLAINTEXT":                    {l.Source.Bootstrap, ""},

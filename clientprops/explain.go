@@ -23,11 +23,14 @@ func (p Props) Explain(err error) string {
 	var alert *net.OpError
 	var first *kgo.ErrFirstReadEOF
 	var token *TokenError
+	var kerberos *kerberosError
 	switch {
 	case err == nil:
 		return ""
 	case errors.As(err, &token):
 		return explainToken(token)
+	case errors.As(err, &kerberos):
+		return kerberos.hint
 	case errors.Is(err, errNoCredentials):
 		return "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
 	case errors.Is(err, kerr.SaslAuthenticationFailed):
@@ -68,6 +71,8 @@ func (p Props) explainLogin() string {
 	switch p.mechanism {
 	case oauthBearer:
 		return "the broker does not take the token: compare issuer, audience and scope with what it expects (sasl.oauthbearer.expected.*), and clientId"
+	case gssapi:
+		return fmt.Sprintf("the broker does not take the ticket that the KDC gave for %s/HOST: compare %s with the principal of the listener, and the clocks; else its keytab is out of date, or its sasl.kerberos.principal.to.local.rules have no rule for the user", p.service, keyService)
 	case awsIAM:
 		return "the broker does not take the credentials of the environment: they need kafka-cluster:Connect on the cluster, and have not to be expired"
 	case "":

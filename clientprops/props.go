@@ -20,6 +20,7 @@ type Props struct {
 	protocol  string
 	mechanism string
 	principal string
+	service   string
 	opts      []kgo.Opt
 	notes     []Note
 }
@@ -56,8 +57,8 @@ func (e *KeyError) Unwrap() error { return e.Err }
 // Option changes how properties are read.
 type Option func(*reader)
 
-// WithEnv says where ${env:NAME} and the credentials of AWS_MSK_IAM come from. By
-// default, from the environment of the process.
+// WithEnv says where ${env:NAME}, the credentials of AWS_MSK_IAM, KRB5_CONFIG and
+// KRB5CCNAME come from. By default, from the environment of the process.
 func WithEnv(lookup func(name string) (value string, found bool)) Option {
 	return func(r *reader) { r.lookup = lookup }
 }
@@ -105,8 +106,14 @@ func (p Props) Protocol() string { return cmp.Or(p.protocol, plaintext) }
 // Mechanism returns sasl.mechanism, and nothing where the protocol has no login.
 func (p Props) Mechanism() string { return p.mechanism }
 
+// ServiceName returns sasl.kerberos.service.name, or serviceName of the line of JAAS, and
+// nothing where the mechanism is not GSSAPI.
+func (p Props) ServiceName() string { return p.service }
+
 // Principal returns as whom brokers that map no names know the client, such as User:mm2
 // (KafkaPrincipal). Empty where the file does not tell: a certificate or a token does.
+// Of Kerberos it is the first part of a principal of the default realm, as by the rule
+// DEFAULT of sasl.kerberos.principal.to.local.rules.
 func (p Props) Principal() string { return p.principal }
 
 // Notes returns what stands in the file beside that, sorted by key.

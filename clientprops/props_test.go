@@ -24,6 +24,7 @@ const (
 	scramModule = "org.apache.kafka.common.security.scram.ScramLoginModule"
 	oauthModule = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule"
 	iamModule   = "software.amazon.msk.auth.iam.IAMLoginModule"
+	krb5Module  = "com.sun.security.auth.module.Krb5LoginModule"
 	saslPlain   = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n"
 	oauthURL    = "sasl.oauthbearer.token.endpoint.url=https://auth/token\n"
 	oauthClass  = "sasl.login.callback.handler.class=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler\n"
@@ -132,8 +133,8 @@ func TestWhatIsRefused(t *testing.T) {
 		"security.protocol=SSL\nssl.engine.factory.class=X":                  "ssl.engine.factory.class: a class cannot be loaded",
 		"security.providers=X":                                               "security.providers",
 
-		"security.protocol=SASL_SSL": "sasl.mechanism: Kerberos (GSSAPI, which is Java's default) is not spoken here",
-		"security.protocol=SASL_SSL\nsasl.mechanism=GSSAPI\nsasl.kerberos.service.name=kafka\nsasl.jaas.config=com.sun.security.auth.module.Krb5LoginModule required password=hunter2;": "sasl.mechanism: Kerberos",
+		"security.protocol=SASL_SSL": "sasl.jaas.config: missing: GSSAPI (Java's default where sasl.mechanism is not set) needs a line such as " + krb5Module,
+		"security.protocol=SASL_SSL\nsasl.mechanism=GSSAPI\nsasl.kerberos.service.name=kafka\nsasl.jaas.config=com.sun.security.auth.module.Krb5LoginModule required password=hunter2;": "sasl.jaas.config: its option password is not understood",
 		"security.protocol=SASL_SSL\nsasl.mechanism=LDAP": `sasl.mechanism: "LDAP" is not one of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, AWS_MSK_IAM, GSSAPI`,
 		saslPlain: "sasl.jaas.config: missing: PLAIN needs a line such as " + plainModule + " required username=",
 		saslPlain + "sasl.jaas.config=" + plainModule + ` required username="me" password="hunter2"`:                             `sasl.jaas.config: it does not end with ";"`,

@@ -24,7 +24,8 @@ type reader struct {
 	values   map[string]string
 	taken    map[string]bool
 	lookup   func(string) (string, bool)
-	literal  bool // a secret stands in the file itself
+	now      func() time.Time
+	literal  map[string]bool // keys whose secret stands in the file itself
 	problems []*KeyError
 	out      Props
 }
@@ -32,7 +33,7 @@ type reader struct {
 var lineNumber = regexp.MustCompile(`Line (\d+)`)
 
 func newReader(text []byte, opts []Option) (*reader, error) {
-	r := &reader{values: map[string]string{}, taken: map[string]bool{}, lookup: os.LookupEnv}
+	r := &reader{values: map[string]string{}, taken: map[string]bool{}, literal: map[string]bool{}, lookup: os.LookupEnv, now: time.Now}
 	for _, o := range opts {
 		o(r)
 	}
@@ -176,7 +177,7 @@ func (r *reader) times() {
 // heed warns of a file with a secret in it that others can read.
 func (r *reader) heed(path string) {
 	info, err := os.Stat(path)
-	if err != nil || !r.literal || info.Mode().Perm()&0o004 == 0 {
+	if err != nil || len(r.literal) == 0 || info.Mode().Perm()&0o004 == 0 {
 		return
 	}
 	r.warn("", "%s holds a secret, and everybody on this machine may read it: chmod o-r takes that away", path)
@@ -204,7 +205,7 @@ func (r *reader) expand() {
 		value := r.values[key]
 		r.values[key] = reference.ReplaceAllStringFunc(value, func(ref string) string { return r.resolve(key, ref) })
 		if offsetmap.IsSecretSetting(key) && reference.ReplaceAllString(value, "") == value {
-			r.literal = true
+			r.literal[key] = true
 		}
 	}
 }

@@ -37,24 +37,20 @@ var modules = map[string]string{
 	scram512:    "org.apache.kafka.common.security.scram.ScramLoginModule",
 	oauthBearer: "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule",
 	awsIAM:      "software.amazon.msk.auth.iam.IAMLoginModule",
+	gssapi:      "com.sun.security.auth.module.Krb5LoginModule",
 }
-
-const noKerberos = "Kerberos (GSSAPI, which is Java's default) is not spoken here: give this program a listener and a user of SCRAM-SHA-512, OAUTHBEARER or of a client certificate (SSL), and set sasl.mechanism"
 
 // login adds the mechanism that sasl.mechanism and the line of JAAS say.
 func (r *reader) login() {
 	mechanism := r.choice(keyMechanism, gssapi, plainLogin, scram256, scram512, oauthBearer, awsIAM, gssapi)
-	if mechanism == gssapi {
-		r.fail(keyMechanism, noKerberos)
-	}
-	if mechanism == gssapi || mechanism == "" {
+	if mechanism == "" {
 		r.passOver("sasl.")
 		return
 	}
 	r.out.mechanism = mechanism
 	line, set := r.secret(keyJAAS)
 	if !set && mechanism != oauthBearer {
-		r.fail(keyJAAS, "missing: %s needs a line such as %s", mechanism, sampleLine(mechanism))
+		r.fail(keyJAAS, "missing: %s needs a line such as %s", r.called(mechanism), sampleLine(mechanism))
 		r.passOver("sasl.")
 		return
 	}
@@ -87,8 +83,18 @@ func (r *reader) passOver(prefixes ...string) {
 	}
 }
 
+// called tells whoever has forgotten sasl.mechanism where GSSAPI comes from.
+func (r *reader) called(mechanism string) string {
+	if _, set := r.values[keyMechanism]; !set {
+		return mechanism + " (Java's default where " + keyMechanism + " is not set)"
+	}
+	return mechanism
+}
+
 func sampleLine(mechanism string) string {
 	switch mechanism {
+	case gssapi:
+		return modules[mechanism] + ` required useKeyTab=true keyTab="..." principal="...";`
 	case awsIAM:
 		return modules[mechanism] + " required;"
 	case oauthBearer:
@@ -103,10 +109,10 @@ func sampleLine(mechanism string) string {
 func (r *reader) wrongModule(mechanism, module string) {
 	said := "its login module"
 	known := slices.Sorted(maps.Values(modules))
-	if slices.Contains(known, module) || module == "com.sun.security.auth.module.Krb5LoginModule" {
+	if slices.Contains(known, module) {
 		said = module
 	}
-	r.fail(keyJAAS, "%s is not the one of %s %s: the line is such as %s", said, keyMechanism, mechanism, sampleLine(mechanism))
+	r.fail(keyJAAS, "%s is not the one of %s %s: the line is such as %s", said, keyMechanism, r.called(mechanism), sampleLine(mechanism))
 }
 
 func (r *reader) mechanism(name string, options map[string]string) sasl.Mechanism {
@@ -115,6 +121,8 @@ func (r *reader) mechanism(name string, options map[string]string) sasl.Mechanis
 		return r.bearer(options)
 	case awsIAM:
 		return r.iam(options)
+	case gssapi:
+		return r.kerberos(options)
 	}
 	user, password := options["username"], options["password"]
 	switch {

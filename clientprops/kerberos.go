@@ -1,0 +1,141 @@
+package clientprops
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/sasl"
+)
+
+const keyService = "sasl.kerberos.service.name"
+
+var (
+	kerberosOptions = []string{"useKeyTab", "keyTab", "principal", "useTicketCache", "ticketCache", "serviceName"}
+	// idleOptions are about prompts, logs and the state of a JVM. Java's module has no client and no
+	// renewTicket either, but the guides of vendors do.
+	idleOptions = []string{"storeKey", "doNotPrompt", "refreshKrb5Config", "debug", "renewTGT", "renewTicket", "isInitiator", "client"}
+)
+
+// kerberos logs in as Java's Krb5LoginModule does without a prompt: by the ticket cache, and
+// else by the keytab.
+func (r *reader) kerberos(options map[string]string) sasl.Mechanism {
+	if !r.knownOptions(options) {
+		r.get(keyService)
+		return nil
+	}
+	delete(r.literal, keyJAAS) // it names files and a user
+	r.out.service = r.serviceName(options["serviceName"])
+	login := &tickets{service: r.out.service, now: r.now, held: map[string]heldTicket{}}
+	byKeytab, byCache := r.flag(options, "useKeyTab"), r.flag(options, "useTicketCache")
+	if !byKeytab && !byCache {
+		r.fail(keyJAAS, "it has neither useKeyTab=true nor useTicketCache=true, and nobody is asked for a password")
+		return nil
+	}
+	if byCache {
+		login.cache = r.ticketCache(options)
+	}
+	files, _ := r.lookup("KRB5_CONFIG")
+	var err error
+	if login.conf, err = readKrb5Conf(cmp.Or(files, "/etc/krb5.conf")); err != nil {
+		r.fail(keyMechanism, "GSSAPI needs a krb5.conf, the one that KRB5_CONFIG names or else /etc/krb5.conf: %w", err)
+		return nil
+	}
+	if name := options["principal"]; name != "" {
+		name, realm, _ := strings.Cut(name, "@")
+		login.user = principal{name, cmp.Or(realm, login.conf.defaultRealm())}
+		switch login.user.realm {
+		case "":
+			r.fail(keyJAAS, "its option principal has no realm, and %s has no default_realm: write it as NAME@REALM", login.conf.files)
+			return nil
+		case login.conf.defaultRealm(): // of others, only the brokers' sasl.kerberos.principal.to.local.rules tell
+			short, _, _ := strings.Cut(name, "/")
+			r.out.principal = "User:" + short
+		}
+	}
+	if byKeytab {
+		r.keytab(login, strings.TrimPrefix(options["keyTab"], "FILE:"))
+	}
+	return login
+}
+
+func (r *reader) knownOptions(options map[string]string) bool {
+	if _, set := options["password"]; set { // alone: behind a forgotten quote, the names of others are a part of it
+		r.fail(keyJAAS, "its option password is not understood: Kerberos takes a keytab (useKeyTab) or the ticket of kinit (useTicketCache)")
+		return false
+	}
+	known := true
+	for _, name := range slices.Sorted(maps.Keys(options)) {
+		if !slices.Contains(kerberosOptions, name) && !slices.Contains(idleOptions, name) {
+			r.fail(keyJAAS, "its option %q is not understood: those that count are %s", name, strings.Join(kerberosOptions, ", "))
+			known = false
+		}
+	}
+	if strings.EqualFold(options["isInitiator"], "false") {
+		r.fail(keyJAAS, "its option isInitiator=false is for a broker, which asks for no ticket: leave it out")
+	}
+	return known
+}
+
+// flag refuses what Java would take for false in silence.
+func (r *reader) flag(options map[string]string, name string) bool {
+	value, set := options[name]
+	if set && !strings.EqualFold(value, "true") && !strings.EqualFold(value, "false") {
+		r.fail(keyJAAS, "its option %s is neither true nor false", name)
+	}
+	return strings.EqualFold(value, "true")
+}
+
+// serviceName follows Kafka's KerberosLogin, which refuses two that differ.
+func (r *reader) serviceName(option string) string {
+	name, _ := r.get(keyService)
+	switch {
+	case name == "" && option == "":
+		r.fail(keyService, "missing: the first part of the brokers' principal, such as kafka of kafka/HOST@REALM")
+	case name != "" && option != "" && name != option:
+		r.fail(keyService, "it is %q, and the option serviceName of %s is another one: leave one out", name, keyJAAS)
+	case strings.ContainsAny(cmp.Or(name, option), "/@"):
+		r.fail(keyService, "it is the first part of the brokers' principal alone, such as kafka of kafka/HOST@REALM")
+	}
+	return cmp.Or(name, option)
+}
+
+func (r *reader) keytab(login *tickets, file string) {
+	if file == "" || login.user.name == "" {
+		r.fail(keyJAAS, "useKeyTab=true needs the options keyTab and principal")
+		return
+	}
+	login.keytab = file
+	// With both, a line is written to do without a keytab where there is a ticket.
+	if _, _, err := readKeytab(file, login.user); err != nil && login.cache == "" {
+		r.fail(keyJAAS, "its option keyTab: %w", err)
+	}
+	if info, err := os.Stat(file); err == nil && info.Mode().Perm()&0o004 != 0 {
+		r.warn(keyJAAS, "everybody on this machine may read the keytab %s: chmod o-r takes that away", file)
+	}
+}
+
+// cacheType has two letters at least: one is a drive of Windows.
+var cacheType = regexp.MustCompile(`^([A-Za-z]{2,}):`)
+
+// ticketCache returns the file. It is not opened yet: commands that reach no broker work without a ticket.
+// default_ccache_name of krb5.conf does not count, as in Java.
+func (r *reader) ticketCache(options map[string]string) string {
+	byDefault := fmt.Sprintf("/tmp/krb5cc_%d", os.Getuid())
+	name, from, remedy := options["ticketCache"], "its option ticketCache", `set ticketCache="`+byDefault+`"`
+	if name == "" {
+		name, _ = r.lookup("KRB5CCNAME")
+		from, remedy = "KRB5CCNAME", "`export KRB5CCNAME=FILE:"+byDefault+"`"
+	}
+	if m := cacheType.FindStringSubmatch(name); m != nil {
+		if !strings.EqualFold(m[1], "FILE") {
+			r.fail(keyJAAS, "%s names a ticket cache of the type %s, and only FILE can be read: run %s, and %s", from, m[1], kinit(byDefault, options["principal"]), remedy)
+		}
+		name = name[len(m[0]):]
+	}
+	return cmp.Or(name, byDefault)
+}

@@ -1,0 +1,190 @@
+package clientprops_test
+
+import (
+	"encoding/binary"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
+	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
+	"github.com/jcmturner/gokrb5/v8/keytab"
+	"github.com/jcmturner/gokrb5/v8/messages"
+	"github.com/jcmturner/gokrb5/v8/types"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl"
+
+	"github.com/flinkmm2/flinkmm2/clientprops"
+)
+
+const aes128 = etypeID.AES128_CTS_HMAC_SHA1_96
+
+// kerberosFile leaves sasl.mechanism to its default. Lines that are added to it win.
+func kerberosFile(options string) string {
+	return "security.protocol=SASL_PLAINTEXT\nsasl.kerberos.service.name=kafka\nsasl.jaas.config=" + krb5Module + " required " + options + ";\n"
+}
+
+func writeTemp(t *testing.T, data string) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "file")
+	if err := os.WriteFile(file, []byte(data), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
+// keytabOf has a key that holds the secret as it is.
+func keytabOf(t *testing.T, principal string, keyType int32) string {
+	t.Helper()
+	name, realm, _ := strings.Cut(principal, "@")
+	keys := keytab.New()
+	if err := keys.AddEntry(name, realm, "password", time.Now(), 1, keyType); err != nil {
+		t.Fatal(err)
+	}
+	copy(keys.Entries[0].Key.KeyValue, secret)
+	data, err := keys.Marshal()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(data)
+}
+
+func writeKeytab(t *testing.T, principal string, keyType int32) string {
+	t.Helper()
+	return writeTemp(t, keytabOf(t, principal, keyType))
+}
+
+func realmAt(t *testing.T, kdc string) string {
+	t.Helper()
+	return writeTemp(t, "[libdefaults]\ndefault_realm = A.TEST\nudp_preference_limit = 1\n[realms]\nA.TEST = {\nkdc = "+kdc+"\n}\n")
+}
+
+func TestKerberosIsRead(t *testing.T) {
+	t.Parallel()
+	here := env(map[string]string{"KRB5_CONFIG": realmAt(t, "127.0.0.1:1")})
+	mine, open := writeKeytab(t, "me/host@A.TEST", aes128), writeKeytab(t, "me@A.TEST", aes128)
+	if err := os.Chmod(open, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	const idle = " doNotPrompt=true refreshKrb5Config=true debug=false renewTicket=true renewTGT=true isInitiator=true client=true"
+	for name, c := range map[string]struct{ text, as, notes string }{
+		"the default realm":      {kerberosFile(byKeytab(mine, "me/host") + idle), "User:me", "[]"},
+		"another realm":          {kerberosFile(byKeytab(writeKeytab(t, "me@B.TEST", aes128), "me@B.TEST")), "", "[]"},
+		"a cache, absent as yet": {kerberosFile(byCache("FILE:/nowhere")), "", "[]"},
+		"serviceName":            {kerberosFile("useTicketCache=true serviceName=kafka") + "sasl.kerberos.service.name=", "", "[]"},
+		"settings of a JVM":      {kerberosFile("useTicketCache=true") + "sasl.kerberos.kinit.cmd=/bin/kinit", "", "[sasl.kerberos.kinit.cmd: it has no effect here]"},
+		"a keytab that all read": {kerberosFile(byKeytab(open, "me")), "User:me", "[sasl.jaas.config: everybody on this machine may read the keytab " + open + ": chmod o-r takes that away]"},
+	} {
+		file := writeTemp(t, c.text)
+		if err := os.Chmod(file, 0o644); err != nil { // it holds no secret
+			t.Fatal(err)
+		}
+		p, err := clientprops.Read(file, here)
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+		} else if p.Mechanism() != "GSSAPI" || p.ServiceName() != "kafka" || p.Principal() != c.as || fmt.Sprint(p.Notes()) != c.notes {
+			t.Errorf("%s: %v, service %q, notes %v", name, p, p.ServiceName(), p.Notes())
+		}
+	}
+}
+
+func TestKerberosThatIsWrong(t *testing.T) {
+	t.Parallel()
+	conf, keys := realmAt(t, "127.0.0.1:1"), keytabOf(t, "me@A.TEST", aes128)
+	mine, cache := writeTemp(t, keys), kerberosFile("useTicketCache=true principal=me")
+	byDefault := fmt.Sprintf("/tmp/krb5cc_%d", os.Getuid())
+	for _, c := range []struct{ text, conf, cache, want string }{
+		{text: kerberosFile("storeKey=true"), want: "sasl.jaas.config: it has neither useKeyTab=true nor useTicketCache=true"},
+		{text: kerberosFile("useKeyTab=yes"), want: "sasl.jaas.config: its option useKeyTab is neither true nor false"},
+		{text: kerberosFile("useKeytab=true"), want: `sasl.jaas.config: its option "useKeytab" is not understood`},
+		{text: kerberosFile(`password="a" hunter2="b"`), want: "sasl.jaas.config: its option password is not understood"},
+		{text: kerberosFile("useTicketCache=true isInitiator=false"), want: "sasl.jaas.config: its option isInitiator=false is for a broker"},
+		{text: kerberosFile("useKeyTab=true principal=me"), want: "sasl.jaas.config: useKeyTab=true needs the options keyTab and principal"},
+		{text: kerberosFile(byKeytab(mine, "")), want: "sasl.jaas.config: useKeyTab=true needs the options keyTab and principal"},
+		{text: kerberosFile(byKeytab("/nowhere", "me")), want: "sasl.jaas.config: its option keyTab: open /nowhere"},
+		{text: kerberosFile(byKeytab(writeTemp(t, keys[:len(keys)-2]), "me")), want: "is no keytab, or is cut short"},
+		{text: kerberosFile(byKeytab(mine, "you")), want: "has no AES key of the principal you@A.TEST: `klist -ke "},
+		{text: kerberosFile(byKeytab(writeKeytab(t, "me@A.TEST", etypeID.RC4_HMAC), "me")), want: "has no AES key of the principal me@A.TEST"},
+		{text: cache + "sasl.kerberos.service.name=", want: "sasl.kerberos.service.name: missing"},
+		{text: cache + "sasl.kerberos.service.name=kafka/host", want: "sasl.kerberos.service.name: it is the first part"},
+		{text: kerberosFile("useTicketCache=true serviceName=other"), want: `sasl.kerberos.service.name: it is "kafka", and the option serviceName`},
+		{text: cache, cache: "KEYRING:persistent:0", want: "KRB5CCNAME names a ticket cache of the type KEYRING, and only FILE can be read: run `kinit -c FILE:" + byDefault + " me`, and `export KRB5CCNAME=FILE:" + byDefault + "`"},
+		{text: kerberosFile(byCache("KCM:")), want: "sasl.jaas.config: its option ticketCache names a ticket cache of the type KCM"},
+		{text: cache, conf: "/nowhere", want: "sasl.mechanism: GSSAPI needs a krb5.conf, the one that KRB5_CONFIG names or else /etc/krb5.conf: open /nowhere"},
+		{text: cache, conf: writeTemp(t, "[realms]\nhunter2\n"), want: "line 2 is not NAME = VALUE"},
+		{text: cache, conf: writeTemp(t, ""), want: "sasl.jaas.config: its option principal has no realm"},
+		{text: cache + "sasl.jaas.config=" + plainModule + " required password=hunter2;", want: "is not the one of sasl.mechanism GSSAPI (Java's default where"},
+	} {
+		if c.conf == "" {
+			c.conf = conf
+		}
+		_, err := clientprops.Parse([]byte(c.text), env(map[string]string{"KRB5_CONFIG": c.conf, "KRB5CCNAME": c.cache}))
+		if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), secret) {
+			t.Errorf("%q: %v; want %s, and no secret", c.text, err, c.want)
+		}
+	}
+}
+
+// refusingKDC answers each request with an error of that code.
+func refusingKDC(t *testing.T, code int32) string {
+	t.Helper()
+	refusal := messages.NewKRBError(types.NewPrincipalName(1, "krbtgt/A.TEST"), "A.TEST", code, "")
+	answer, err := refusal.Marshal()
+	if err != nil {
+		t.Fatal(err)
+	}
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var wg sync.WaitGroup
+	t.Cleanup(func() { l.Close(); wg.Wait() })
+	wg.Go(func() {
+		for {
+			conn, err := l.Accept()
+			if err != nil {
+				return
+			}
+			conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(answer))), answer...))
+			io.Copy(io.Discard, conn)
+			conn.Close()
+		}
+	})
+	return l.Addr().String()
+}
+
+// What a sound KDC on this machine cannot be made to say, and caches that are none.
+func TestKerberosRefusalsAreExplained(t *testing.T) {
+	t.Parallel()
+	mine := byKeytab(writeKeytab(t, "me@A.TEST", aes128), "me")
+	const nobody = "127.0.0.1:1"
+	for _, c := range []struct{ options, kdc, err, hint string }{
+		{mine, nobody, nobody, "no KDC of the realm A.TEST answers"},
+		{mine, refusingKDC(t, errorcode.KRB_AP_ERR_SKEW), "KRB_AP_ERR_SKEW", "the clocks of this machine and of the KDC"},
+		{mine, refusingKDC(t, errorcode.KDC_ERR_CLIENT_REVOKED), "KDC_ERR_CLIENT_REVOKED", "it is locked"},
+		{mine, refusingKDC(t, errorcode.KDC_ERR_ETYPE_NOSUPP), "KDC_ERR_ETYPE_NOSUPP", "only AES"},
+		{mine, refusingKDC(t, errorcode.KDC_ERR_POLICY), "KDC_ERR_POLICY", "its log says why"},
+		{byCache("/nowhere") + " principal=me", nobody, "open /nowhere", "run `kinit -c FILE:/nowhere me@A.TEST`"},
+		{byCache(writeTemp(t, "")), nobody, "is no ticket cache", "kinit -c"},
+		{byCache(writeTemp(t, "\x05\x04\x00\x00\x00")), nobody, "is no ticket cache", "kinit -c"},
+	} {
+		p, err := clientprops.Parse([]byte(kerberosFile(c.options)), env(map[string]string{"KRB5_CONFIG": realmAt(t, c.kdc)}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		client, err := kgo.NewClient(p.Options()...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		mechanisms, _ := client.OptValue(kgo.SASL).([]sasl.Mechanism)
+		client.Close()
+		_, _, err = mechanisms[0].Authenticate(t.Context(), "broker:9092")
+		explained(t, p, err, c.err, c.hint)
+	}
+}

@@ -1,0 +1,161 @@
+package clientprops
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/jcmturner/gokrb5/v8/config"
+)
+
+// krb5Conf is what a login needs of krb5.conf(5). The parser of gokrb5 is not used: it follows
+// no include, keeps the last [realms] alone, refuses values that distributions ship
+// (dns_canonicalize_hostname = fallback) and panics at a block within a realm.
+type krb5Conf struct {
+	files    string            // as KRB5_CONFIG names them
+	defaults map[string]string // [libdefaults]
+	domains  map[string]string // [domain_realm]
+	kdcs     map[string][]string
+}
+
+// maxIncludes bounds how deep files include each other, which they may do in a circle.
+const maxIncludes = 8
+
+// readKrb5Conf reads a list of files, of which some may be absent, as with MIT's library.
+func readKrb5Conf(files string) (*krb5Conf, error) {
+	c := &krb5Conf{files: files, defaults: map[string]string{}, domains: map[string]string{}, kdcs: map[string][]string{}}
+	all := filepath.SplitList(files)
+	there := slices.DeleteFunc(slices.Clone(all), func(file string) bool {
+		_, err := os.Stat(file)
+		return os.IsNotExist(err)
+	})
+	if len(there) == 0 {
+		there = all // for the error
+	}
+	for _, file := range there {
+		if err := c.read(file, 0); err != nil {
+			return nil, err
+		}
+	}
+	return c, nil
+}
+
+var (
+	includeLine  = regexp.MustCompile(`^include(dir)?\s+([^=\s].*)$`)
+	includedName = regexp.MustCompile(`^([\w-]+|[^.].*\.conf)$`)
+)
+
+// read repeats no line in an error: the file may be another one than was meant, such as a keytab.
+func (c *krb5Conf) read(file string, depth int) error {
+	if depth > maxIncludes {
+		return fmt.Errorf("%s: files include each other in a circle", file)
+	}
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	var section string
+	var blocks []string // the names of those that are open
+	var last string     // whose brace may stand on the next line
+	for n, line := range strings.Split(string(text), "\n") {
+		line = strings.TrimSpace(line)
+		name, value, isRelation := strings.Cut(line, "=")
+		name, value = strings.TrimSpace(name), firstWord(value)
+		switch include := includeLine.FindStringSubmatch(line); {
+		case line == "" || line[0] == '#' || line[0] == ';':
+		case include != nil && include[1] == "":
+			err = c.read(include[2], depth+1)
+		case include != nil:
+			err = c.readDir(include[2], depth+1)
+		case line[0] == '[':
+			section, _, _ = strings.Cut(line[1:], "]")
+			blocks = nil
+		case section == "": // what stands before the first one is a comment
+		case line[0] == '{':
+			blocks = append(blocks, last)
+		case line[0] == '}' && len(blocks) > 0:
+			blocks = blocks[:len(blocks)-1]
+		case !isRelation:
+			err = fmt.Errorf("%s: line %d is not NAME = VALUE", file, n+1)
+		case value == "{":
+			blocks = append(blocks, name)
+		case value == "":
+			last = name
+		default:
+			c.take(section, blocks, name, value)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// firstWord drops a comment behind a value: none that is taken has a blank in it.
+func firstWord(value string) string {
+	if words := strings.Fields(value); len(words) > 0 {
+		return strings.Trim(words[0], `"`)
+	}
+	return ""
+}
+
+// readDir passes over a folder that is absent, as it is where the file alone was mounted into a container.
+func (c *krb5Conf) readDir(dir string, depth int) error {
+	entries, err := os.ReadDir(dir)
+	if err != nil && !os.IsNotExist(err) {
+		return err
+	}
+	for _, e := range entries {
+		if e.IsDir() || !includedName.MatchString(e.Name()) {
+			continue
+		}
+		// Distributions link files of other packages into it, which may be gone.
+		if err := c.read(filepath.Join(dir, e.Name()), depth); err != nil && !os.IsNotExist(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+// take keeps the first value of a setting, and all KDCs.
+func (c *krb5Conf) take(section string, blocks []string, name, value string) {
+	switch {
+	case section == "libdefaults" && len(blocks) == 0:
+		c.defaults[name] = cmp.Or(c.defaults[name], value)
+	case section == "domain_realm" && len(blocks) == 0:
+		name = strings.ToLower(name)
+		c.domains[name] = cmp.Or(c.domains[name], value)
+	case section == "realms" && len(blocks) == 1 && name == "kdc":
+		if strings.Contains(value, "://") { // a proxy (MS-KKDCP), which gokrb5 does not speak to
+			return
+		}
+		if _, _, err := net.SplitHostPort(value); err != nil {
+			value = net.JoinHostPort(strings.Trim(value, "[]"), "88")
+		}
+		c.kdcs[blocks[0]] = append(c.kdcs[blocks[0]], value)
+	}
+}
+
+func (c *krb5Conf) defaultRealm() string { return c.defaults["default_realm"] }
+
+// config makes a new one each time, since gokrb5 changes the list of KDCs that it is given.
+func (c *krb5Conf) config() *config.Config {
+	out := config.New()
+	out.DomainRealm = c.domains
+	for realm, kdcs := range c.kdcs {
+		out.Realms = append(out.Realms, config.Realm{Realm: realm, KDC: slices.Clone(kdcs)})
+	}
+	out.LibDefaults.DefaultRealm = c.defaultRealm()
+	out.LibDefaults.DefaultTGSEnctypeIDs = aesTypes
+	// On by default, as in Java and with MIT.
+	out.LibDefaults.DNSLookupKDC = !slices.Contains([]string{"false", "no", "n", "off", "0"}, strings.ToLower(c.defaults["dns_lookup_kdc"]))
+	if limit := c.defaults["udp_preference_limit"]; limit == "0" || limit == "1" {
+		out.LibDefaults.UDPPreferenceLimit = 1 // TCP alone
+	}
+	return out
+}

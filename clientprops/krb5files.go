@@ -1,0 +1,110 @@
+package clientprops
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/jcmturner/gokrb5/v8/credentials"
+	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
+	"github.com/jcmturner/gokrb5/v8/iana/nametype"
+	"github.com/jcmturner/gokrb5/v8/keytab"
+	"github.com/jcmturner/gokrb5/v8/messages"
+	"github.com/jcmturner/gokrb5/v8/types"
+
+	"github.com/flinkmm2/flinkmm2/internal/shown"
+)
+
+// aesTypes are the only ones asked for: RC4 and DES are withdrawn (RFC 8429), and a session with
+// them has tokens of another form than franz-go writes.
+var aesTypes = []int32{
+	etypeID.AES256_CTS_HMAC_SHA1_96, etypeID.AES128_CTS_HMAC_SHA1_96,
+	etypeID.AES256_CTS_HMAC_SHA384_192, etypeID.AES128_CTS_HMAC_SHA256_128,
+}
+
+// principal is a user or a service of a realm.
+type principal struct{ name, realm string }
+
+func (p principal) String() string {
+	if p.name == "" {
+		return ""
+	}
+	return p.name + "@" + p.realm
+}
+
+func (p principal) parts() types.PrincipalName {
+	return types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, p.name)
+}
+
+// ticket is one with the key of its session.
+type ticket struct {
+	messages.Ticket
+	key types.EncryptionKey
+	end time.Time
+}
+
+// decodes drops why a file does not: the errors of gokrb5 quote the bytes of a keytab, and it
+// panics at a cache that is cut short, as one is while kinit writes it.
+func decodes(unmarshal func([]byte) error, data []byte) (ok bool) {
+	defer func() { _ = recover() }()
+	return unmarshal(slices.Clip(data)) == nil
+}
+
+// readKeytab returns the newest keys of a user, and their types: the KDC may answer with any
+// type that is offered.
+func readKeytab(file string, user principal) (*keytab.Keytab, []int32, error) {
+	data, err := os.ReadFile(file)
+	if err != nil {
+		return nil, nil, err
+	}
+	all, own := keytab.New(), keytab.New()
+	if !decodes(all.Unmarshal, data) {
+		return nil, nil, fmt.Errorf("%s is no keytab, or is cut short", file)
+	}
+	var newest uint32
+	for _, e := range all.Entries {
+		if e.Principal.String() != user.String() || e.KVNO < newest {
+			continue
+		}
+		if e.KVNO > newest { // gokrb5 would go by the time of an entry, which ktutil sets to that of a merge
+			newest, own.Entries = e.KVNO, nil
+		}
+		own.Entries = append(own.Entries, e)
+	}
+	offered := slices.DeleteFunc(slices.Clone(aesTypes), func(id int32) bool {
+		_, _, err := own.GetEncryptionKey(user.parts(), user.realm, 0, id)
+		return err != nil
+	})
+	if len(offered) == 0 {
+		return nil, nil, fmt.Errorf("%s has no AES key of the principal %s: `klist -ke %s` shows what it has", file, user, shown.Argument(file))
+	}
+	return own, offered, nil
+}
+
+// readCache returns whose cache a file is, and the ticket by which others are got (TGT).
+func readCache(file string, now time.Time) (principal, ticket, error) {
+	data, err := os.ReadFile(file)
+	if err != nil {
+		return principal{}, ticket{}, err
+	}
+	var cache credentials.CCache
+	if !decodes(cache.Unmarshal, data) {
+		return principal{}, ticket{}, fmt.Errorf("%s is no ticket cache, or is cut short", file)
+	}
+	user := principal{cache.GetClientPrincipalName().PrincipalNameString(), cache.GetClientRealm()}
+	var last ticket
+	for _, c := range cache.GetEntries() {
+		one := ticket{key: c.Key, end: c.EndTime}
+		if c.Server.PrincipalName.PrincipalNameString() == "krbtgt/"+user.realm && one.end.After(last.end) && decodes(one.Unmarshal, c.Ticket) {
+			last = one
+		}
+	}
+	switch {
+	case last.end.IsZero():
+		err = fmt.Errorf("%s has no ticket for krbtgt/%s", file, user.realm)
+	case !now.Before(last.end):
+		err = fmt.Errorf("the ticket of %s in %s has expired at %s", user, file, last.end.UTC().Format(time.RFC3339))
+	}
+	return user, last, err
+}
