@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"crypto/tls"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,6 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/clientprops"
+	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/lab"
 )
 
@@ -108,5 +111,31 @@ func TestARefusedConnectionIsExplained(t *testing.T) {
 	file := filepath.Join(filepath.Dir(path), "source.properties")
 	if status := run(t.Context(), []string{"offsets", "--group", "g", "--bootstrap", brokers.ListenAddrs()[0], "--command-config", file}, &out, &errs); status != 1 || !strings.Contains(errs.String(), "hint: ssl.truststore.*") {
 		t.Errorf("offsets: %d, %s", status, errs.String())
+	}
+}
+
+// Without the service name the connector could not log in; the program's own login is not for it.
+func TestTheConnectorGetsTheServiceNameOfKerberos(t *testing.T) {
+	t.Parallel()
+	props, err := clientprops.Parse([]byte("security.protocol=SASL_PLAINTEXT\nsasl.jaas.config=com.sun.security.auth.module.Krb5LoginModule required useTicketCache=true serviceName=kafka;"),
+		clientprops.WithEnv(func(name string) (string, bool) { return map[string]string{"KRB5_CONFIG": os.DevNull}[name], true }))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const own = "${env:LOGIN}"
+	for _, c := range []struct{ typed, want connectrest.Config }{
+		{
+			connectrest.Config{"sasl.jaas.config": own},
+			connectrest.Config{"sasl.jaas.config": own, "security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "GSSAPI", "sasl.kerberos.service.name": "kafka"},
+		},
+		{
+			connectrest.Config{"sasl.jaas.config": own, "sasl.mechanism": "PLAIN"},
+			connectrest.Config{"sasl.jaas.config": own, "security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "PLAIN"},
+		},
+	} {
+		var p problems
+		if got := (cluster{side: "source", props: *props}).forConnector(c.typed, &p); !maps.Equal(got, c.want) || len(p) > 0 {
+			t.Errorf("%v, %v; want %v", map[string]string(got), p, map[string]string(c.want))
+		}
 	}
 }

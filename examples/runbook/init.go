@@ -67,7 +67,7 @@ the variable CONNECT_PASSWORD.
 --source-properties and --target-properties say how this program reaches the brokers.
 The connector logs in by itself, from the workers: --source-security and
 --target-security say how, with secrets as references to a config provider. Of the
-properties only the protocol and the mechanism are taken over.
+properties only the protocol, the mechanism and Kerberos's service name are taken over.
 
 It changes nothing on any cluster and overwrites no file.`,
 		"runbook -f migration.yaml rehearse",
@@ -196,6 +196,9 @@ func (c cluster) forConnector(typed connectrest.Config, p *problems) connectrest
 	out := connectrest.Config{"security.protocol": c.props.Protocol()}
 	if mechanism := c.props.Mechanism(); mechanism != "" {
 		out["sasl.mechanism"] = mechanism
+		if service := c.props.ServiceName(); service != "" && cmp.Or(typed["sasl.mechanism"], mechanism) == mechanism {
+			out["sasl.kerberos.service.name"] = service
+		}
 		p.require("--"+c.side+"-security", typed["sasl.jaas.config"],
 			`the connector's login, such as 'sasl.jaas.config=${file:/etc/kafka/secrets:`+c.side+`.jaas}', which the workers resolve`)
 	}
