@@ -16,7 +16,7 @@
 //   - trust and key stores as PEM (a file, or in the properties), PKCS12 and JKS;
 //   - sasl.mechanism: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER by client
 //     credentials (RFC 6749, section 4.4), AWS_MSK_IAM with the credentials of the
-//     environment;
+//     environment, GSSAPI (Kerberos) by a keytab or by a ticket cache in a file;
 //   - bootstrap.servers, client.id and the time limits that mean the same in franz-go;
 //   - ${env:NAME}, by the environment of the process.
 //
@@ -28,14 +28,16 @@
 //
 // # What it does not do
 //
-// It does not speak Kerberos (GSSAPI), and loads no classes: callback handlers of one's
-// own, engine factories and security providers are refused by name. Relative paths of
-// stores are relative to the working directory of the process, as in Java.
+// It loads no classes: callback handlers of one's own, engine factories and security
+// providers are refused by name. It runs no kinit and writes to no ticket cache. Relative
+// paths of stores and keytabs are relative to the working directory of the process, as in
+// Java.
 //
 // # What it guarantees
 //
 // No secret stands in an error, a note, or in what a [Props] prints. The certificate
 // chain of a broker is verified whatever the file says: an empty
 // ssl.endpoint.identification.algorithm leaves out the host name alone. Reading a file
-// connects to nothing; a token is asked for when a connection is made.
+// connects to nothing; a token or a ticket is asked for when a connection is made, and
+// no goroutine renews it.
 package clientprops

@@ -293,7 +293,7 @@ func TestTheExamplesOfThePageAreRead(t *testing.T) {
 	if len(parts) < 6 {
 		t.Fatalf("the page has %d examples", len(parts))
 	}
-	variables := env(map[string]string{"KAFKA_PASSWORD": "a", "CLIENT_SECRET": "b", "TRUST_PASSWORD": "c", "STORE_PASSWORD": "d", "AWS_ACCESS_KEY_ID": "e", "AWS_SECRET_ACCESS_KEY": "f"})
+	variables := env(map[string]string{"KAFKA_PASSWORD": "a", "CLIENT_SECRET": "b", "TRUST_PASSWORD": "c", "STORE_PASSWORD": "d", "AWS_ACCESS_KEY_ID": "e", "AWS_SECRET_ACCESS_KEY": "f", "KRB5_CONFIG": os.DevNull})
 	for _, part := range parts {
 		text, _, _ := strings.Cut(part, "```")
 		p, err := clientprops.Parse([]byte(text), variables)
