@@ -14,3 +14,12 @@ configMapGenerator:
     behavior: merge
     literals:
       - CONNECT_BOOTSTRAP_SERVERS=kafka-target-1.example.com:9093,kafka-target-2.example.com:9093,kafka-target-3.example.com:9093
+replacements: # the namespace, into the name by which probes ask (tls/worker.yaml)
+  - source: {kind: StatefulSet, fieldPath: metadata.namespace}
+    targets:
+      - select: {kind: StatefulSet}
+        options: {delimiter: ., index: 1}
+        fieldPaths:
+          - spec.template.spec.containers.[name=worker].startupProbe.httpGet.httpHeaders.[name=Host].value
+          - spec.template.spec.containers.[name=worker].readinessProbe.httpGet.httpHeaders.[name=Host].value
+          - spec.template.spec.containers.[name=worker].livenessProbe.httpGet.httpHeaders.[name=Host].value

@@ -11,10 +11,11 @@ spec:
             - name: CONNECT_TLS_PASSWORD
               valueFrom:
                 secretKeyRef: {name: mm2-connect-tls-password, key: password}
-          # The kubelet takes any certificate.
-          startupProbe: {httpGet: {scheme: HTTPS}}
-          readinessProbe: {httpGet: {scheme: HTTPS}}
-          livenessProbe: {httpGet: {scheme: HTTPS}}
+          # The kubelet takes any certificate, and asks by the pod's address. Kafka 4 answers 400 (Invalid SNI) unless its
+          # certificate covers the Host. The overlay fills in NAMESPACE.
+          startupProbe: {httpGet: {scheme: HTTPS, httpHeaders: [{name: Host, value: flink-mm2-connect.NAMESPACE.svc}]}}
+          readinessProbe: {httpGet: {scheme: HTTPS, httpHeaders: [{name: Host, value: flink-mm2-connect.NAMESPACE.svc}]}}
+          livenessProbe: {httpGet: {scheme: HTTPS, httpHeaders: [{name: Host, value: flink-mm2-connect.NAMESPACE.svc}]}}
           volumeMounts:
             - {name: properties, mountPath: /etc/mm2/config, readOnly: true}
             - {name: tls, mountPath: /etc/mm2/tls, readOnly: true}
