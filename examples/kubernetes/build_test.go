@@ -25,7 +25,7 @@ import (
 var overlays = []string{"dev", "production"}
 
 // builds are the folders of an overlay that kubectl builds.
-var builds = []string{"namespace", ".", "migration", "start", "rollback"}
+var builds = []string{"namespace", ".", "migration", "start", "rollback", "files"}
 
 // manual are those of a person's acts, which nothing that applies folders may come to.
 var manual = []string{"start", "rollback"}
@@ -48,6 +48,7 @@ var kinds = map[string]func() meta.Object{
 	"v1 PersistentVolumeClaim":                 func() meta.Object { return &core.PersistentVolumeClaim{} },
 	"apps/v1 Deployment":                       func() meta.Object { return &apps.Deployment{} },
 	"apps/v1 StatefulSet":                      func() meta.Object { return &apps.StatefulSet{} },
+	"v1 Pod":                                   func() meta.Object { return &core.Pod{} },
 	"batch/v1 Job":                             func() meta.Object { return &batch.Job{} },
 	"policy/v1 PodDisruptionBudget":            func() meta.Object { return &policy.PodDisruptionBudget{} },
 	"networking.k8s.io/v1 NetworkPolicy":       func() meta.Object { return &networking.NetworkPolicy{} },
@@ -168,6 +169,8 @@ func pods(all []object) []pod {
 			some = append(some, pod{o, one.Spec.Template})
 		case *batch.Job:
 			some = append(some, pod{o, one.Spec.Template})
+		case *core.Pod:
+			some = append(some, pod{o, core.PodTemplateSpec{ObjectMeta: one.ObjectMeta, Spec: one.Spec}})
 		}
 	}
 	return some

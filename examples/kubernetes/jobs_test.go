@@ -212,6 +212,7 @@ func TestTheProgramReadsTheMigrationAndPassesTheConnector(t *testing.T) {
 var steps = map[string]string{
 	"topics": "topics --create", "export": "offsets", "create": "create", "preflight": "preflight", "plan": "plan", "apply": "apply --verify",
 	"prove": "watch --shard auto/4 --resume --within 30m", "merge": "proof merge", "follow": "watch --follow --metrics-addr :9464 --resume",
+	"mark": "watch --mark-restart", "restarted": "watch --after-restart", "accept": "accept", "report": "report", "evidence": "evidence",
 }
 
 func TestTheStepsAreSuspendedAndDoWhatTheySay(t *testing.T) {
@@ -347,7 +348,7 @@ func TestThePageReleasesTheSteps(t *testing.T) {
 	t.Parallel()
 	page := read(t, "README.md")
 	at := -1
-	for _, step := range []string{"topics", "export", "create", "preflight", "plan", "apply", "prove", "merge", "follow"} {
+	for _, step := range []string{"topics", "export", "create", "preflight", "plan", "apply", "prove", "merge", "mark", "restarted", "accept", "report", "evidence", "follow"} {
 		if steps[step] == "" {
 			t.Errorf("there is no step %s", step)
 		}

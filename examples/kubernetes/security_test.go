@@ -70,10 +70,13 @@ func TestRightsAreTheLeast(t *testing.T) {
 		}
 		for _, p := range pods(all) {
 			account := theWorkers
-			if p.owner.kind == "Job" {
+			switch p.owner.kind {
+			case "Job":
 				account = theJobs
+			case "Pod":
+				account = ""
 			}
-			if p.Spec.ServiceAccountName != account || !accounts[account] {
+			if p.Spec.ServiceAccountName != account || account != "" && !accounts[account] {
 				t.Errorf("%s: %s runs by account %q", overlay, p.owner.name, p.Spec.ServiceAccountName)
 			}
 			if mounts := p.Spec.AutomountServiceAccountToken; mounts == nil || *mounts != (account == theJobs) {

@@ -132,6 +132,23 @@ func TestProbesLookAtTheWorkerAlone(t *testing.T) {
 	}
 }
 
+// Jetty 12 (Kafka 4) answers 400 to a Host that its certificate does not cover, such as the
+// pod's address, by which the kubelet asks: no worker would ever be ready.
+func TestProbesOverTLSAskByANameOfTheCertificate(t *testing.T) {
+	t.Parallel()
+	p := workers(t, build(t, "overlays/production"))
+	name := theWorkers + "." + p.owner.GetNamespace() + ".svc"
+	if !strings.Contains(read(t, "overlays/production/tls/kustomization.yaml"), name+"]") {
+		t.Errorf("the certificate is not said to cover %s", name)
+	}
+	c := p.Spec.Containers[0]
+	for _, probe := range []*core.Probe{c.StartupProbe, c.ReadinessProbe, c.LivenessProbe} {
+		if got := probe.HTTPGet.HTTPHeaders; len(got) != 1 || got[0] != (core.HTTPHeader{Name: "Host", Value: name}) {
+			t.Errorf("a probe sends %v, want Host: %s", got, name)
+		}
+	}
+}
+
 func TestNoPodHasInitContainersAndAllHaveTheirDigest(t *testing.T) {
 	t.Parallel()
 	byDigest := regexp.MustCompile(`^registry\.example\.com/(mm2|runbook)@sha256:[0-9a-f]{64}$`)
@@ -145,7 +162,7 @@ func TestNoPodHasInitContainersAndAllHaveTheirDigest(t *testing.T) {
 				t.Errorf("%s: %s has %d containers", overlay, p.owner.name, n)
 			}
 			image := p.Spec.Containers[0].Image
-			if m := byDigest.FindStringSubmatch(image); m == nil || (m[1] == "mm2") != (p.owner.name == theWorkers) {
+			if m := byDigest.FindStringSubmatch(image); m == nil || (m[1] == "runbook") != (p.owner.kind == "Job") {
 				t.Errorf("%s: %s runs %s", overlay, p.owner.name, image)
 			}
 			images[image] = true

@@ -14,6 +14,11 @@ resources:
   - steps/apply
   - steps/prove
   - steps/merge
+  - steps/mark
+  - steps/restarted
+  - steps/accept
+  - steps/report
+  - steps/evidence
   - steps/follow
 labels:
   - pairs: {app.kubernetes.io/part-of: flink-mm2}

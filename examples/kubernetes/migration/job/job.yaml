@@ -21,7 +21,7 @@ spec:
         onPodConditions: [{type: DisruptionTarget, status: "True"}]
   template:
     metadata:
-      labels: {app.kubernetes.io/name: flink-mm2-migration, app.kubernetes.io/part-of: flink-mm2}
+      labels: {app.kubernetes.io/name: flink-mm2-migration, app.kubernetes.io/part-of: flink-mm2, flink-mm2/volume: state}
     spec:
       restartPolicy: Never
       serviceAccountName: flink-mm2-migration
@@ -35,6 +35,14 @@ spec:
         fsGroup: 10001
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
+      # A volume that is ReadWriteOnce is of one node at a time: on another one a rollback would wait for as long as follow
+      # runs. With one that is ReadWriteMany take this away, and the parts of the proof spread.
+      affinity:
+        podAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {flink-mm2/volume: state}
       containers:
         - name: runbook
           image: runbook # by digest: images/kustomization.yaml of the overlay

@@ -5,7 +5,6 @@ resources: [../../job]
 nameSuffix: -prove
 labels:
   - pairs: {flink-mm2/step: prove}
-    includeTemplates: true
 patches:
   - target: {kind: Job}
     patch: |-
@@ -14,13 +13,3 @@ patches:
       - {op: replace, path: /spec/parallelism, value: 4}
       - {op: add, path: /spec/completionMode, value: Indexed}
       - {op: replace, path: /spec/backoffLimit, value: 4}
-      # A volume that is ReadWriteOnce is of one node at a time. With one that is ReadWriteMany take this away, and the
-      # parts spread.
-      - op: add
-        path: /spec/template/spec/affinity
-        value:
-          podAffinity:
-            requiredDuringSchedulingIgnoredDuringExecution:
-              - topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels: {app.kubernetes.io/name: flink-mm2-migration, flink-mm2/step: prove}

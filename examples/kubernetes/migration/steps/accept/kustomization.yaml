@@ -1,0 +1,11 @@
+# The acceptance list; fails while a point is open.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources: [../../job]
+nameSuffix: -accept
+labels:
+  - pairs: {flink-mm2/step: accept}
+patches:
+  - target: {kind: Job}
+    patch: |-
+      - {op: replace, path: /spec/template/spec/containers/0/args, value: [-f, /work/migration.yaml, accept]}
