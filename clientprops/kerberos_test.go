@@ -139,6 +139,11 @@ func refusingKDC(t *testing.T, code int32) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return answeringKDC(t, answer)
+}
+
+func answeringKDC(t *testing.T, answer []byte) string {
+	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -174,17 +179,24 @@ func TestKerberosRefusalsAreExplained(t *testing.T) {
 		{byCache(writeTemp(t, "")), nobody, "is no ticket cache", "kinit -c"},
 		{byCache(writeTemp(t, "\x05\x04\x00\x00\x00")), nobody, "is no ticket cache", "kinit -c"},
 	} {
-		p, err := clientprops.Parse([]byte(kerberosFile(c.options)), env(map[string]string{"KRB5_CONFIG": realmAt(t, c.kdc)}))
-		if err != nil {
-			t.Fatal(err)
-		}
-		client, err := kgo.NewClient(p.Options()...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		mechanisms, _ := client.OptValue(kgo.SASL).([]sasl.Mechanism)
-		client.Close()
-		_, _, err = mechanisms[0].Authenticate(t.Context(), "broker:9092")
+		p, err := logIn(t, c.options, c.kdc)
 		explained(t, p, err, c.err, c.hint)
 	}
+}
+
+// logIn goes as far as a login does without a broker.
+func logIn(t *testing.T, options, kdc string) (*clientprops.Props, error) {
+	t.Helper()
+	p, err := clientprops.Parse([]byte(kerberosFile(options)), env(map[string]string{"KRB5_CONFIG": realmAt(t, kdc)}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	client, err := kgo.NewClient(p.Options()...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	mechanisms, _ := client.OptValue(kgo.SASL).([]sasl.Mechanism)
+	client.Close()
+	_, _, err = mechanisms[0].Authenticate(t.Context(), "broker:9092")
+	return p, err
 }

@@ -1,6 +1,7 @@
 package clientprops
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -42,6 +43,10 @@ func (s *tickets) refused(of principal, err error) error {
 		hint = "the KDC gives no ticket for the login of sasl.jaas.config: its log says why"
 	}
 	return &kerberosError{fmt.Errorf("%s: %w", of, err), hint}
+}
+
+func (s *tickets) garbled() error {
+	return &kerberosError{errors.New("the KDC's reply cannot be decoded"), "what answers is no sound KDC: compare kdc under [realms] in " + s.conf.files}
 }
 
 func (s *tickets) keytabHint() string {

@@ -80,7 +80,12 @@ func (s *tickets) get(ctx context.Context, host string) (heldTicket, error) {
 	return held, err
 }
 
-func (s *tickets) ask(host string) (heldTicket, error) {
+func (s *tickets) ask(host string) (_ heldTicket, err error) {
+	defer func() {
+		if recover() != nil { // gokrb5 cuts the checksum off a cipher without a look at its length
+			err = s.garbled()
+		}
+	}()
 	user, tgt, err := s.login()
 	if err != nil {
 		return heldTicket{}, err
