@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/jcmturner/gokrb5/v8/credentials"
 	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
 	"github.com/jcmturner/gokrb5/v8/iana/nametype"
 	"github.com/jcmturner/gokrb5/v8/keytab"
@@ -45,7 +44,7 @@ type ticket struct {
 }
 
 // decodes drops why a file does not: the errors of gokrb5 quote the bytes of a keytab, and it
-// panics at a cache that is cut short, as one is while kinit writes it.
+// may panic at what is cut short.
 func decodes(unmarshal func([]byte) error, data []byte) (ok bool) {
 	defer func() { _ = recover() }()
 	return unmarshal(slices.Clip(data)) == nil
@@ -88,15 +87,14 @@ func readCache(file string, now time.Time) (principal, ticket, error) {
 	if err != nil {
 		return principal{}, ticket{}, err
 	}
-	var cache credentials.CCache
-	if !decodes(cache.Unmarshal, data) {
+	user, all, ok := parseCache(data)
+	if !ok {
 		return principal{}, ticket{}, fmt.Errorf("%s is no ticket cache, or is cut short", file)
 	}
-	user := principal{cache.GetClientPrincipalName().PrincipalNameString(), cache.GetClientRealm()}
 	var last ticket
-	for _, c := range cache.GetEntries() {
-		one := ticket{key: c.Key, end: c.EndTime}
-		if c.Server.PrincipalName.PrincipalNameString() == "krbtgt/"+user.realm && one.end.After(last.end) && decodes(one.Unmarshal, c.Ticket) {
+	for _, c := range all {
+		one := ticket{key: c.key, end: c.end}
+		if c.server.name == "krbtgt/"+user.realm && one.end.After(last.end) && decodes(one.Unmarshal, c.encoded) {
 			last = one
 		}
 	}
