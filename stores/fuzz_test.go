@@ -3,6 +3,7 @@ package stores
 import (
 	"io/fs"
 	"testing"
+	"testing/fstest"
 )
 
 // FuzzLocation: a location that is taken leads to a path that fs.FS can name, in
@@ -31,4 +32,15 @@ func FuzzLocation(f *testing.F) {
 			t.Errorf("%q is %+v, and by way of %q it is %+v, %v", s, l, uri(name), again, err)
 		}
 	})
+}
+
+func TestAPathThatLooksLikeCredentialsCanBeEscaped(t *testing.T) {
+	const folder = "webhdfs:/nn:9870/li@A.TEST/a?b=c"
+	s := &Store{ctx: t.Context(), mounts: []mount{{"webhdfs:/nn:9870", fstest.MapFS{"li@A.TEST/a?b=c/_metadata": {}}}}}
+	if dir, err := s.Mount("webhdfs://nn:9870/li%40A.TEST/a%3Fb=c"); err != nil || dir != folder {
+		t.Errorf("%q, %v", dir, err)
+	}
+	if _, err := parseLocation("s3://bucket/10:00/li@A.TEST"); err != nil {
+		t.Error(err)
+	}
 }

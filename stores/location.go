@@ -11,6 +11,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 )
 
 // location is a folder or file of a store, or of the local disk.
@@ -47,11 +48,16 @@ func parseLocation(s string) (location, error) {
 	default:
 		return location{}, fmt.Errorf("%w: savepoints are read from local paths, file:, s3:, gs:, webhdfs: and hdfs: locations, not from %s: (make a local copy, or give flinkstate.Read an fs.FS)", flinkstate.ErrUnsupported, l.scheme)
 	}
-	rest, ok = strings.CutPrefix(rest, "//")
-	l.authority, l.path, _ = strings.Cut(rest, "/")
-	if strings.Contains(l.authority, "@") {
-		return location{}, fmt.Errorf("%s: location: credentials have no place in it (its text is withheld)", l.scheme)
+	if restapi.HoldsCredentials(s) {
+		return location{}, fmt.Errorf("%s: location: credentials have no place in it (its text is withheld); in a path, write @ as %%40 and ? as %%3F", l.scheme)
 	}
+	return l.at(s, rest)
+}
+
+// at fills in authority and path from the rest of the URI s, behind its scheme.
+func (l location) at(s, rest string) (location, error) {
+	rest, ok := strings.CutPrefix(rest, "//")
+	l.authority, l.path, _ = strings.Cut(rest, "/")
 	switch {
 	case !ok || l.authority == "" || l.authority == "." || l.authority == "..":
 		return location{}, fmt.Errorf("%q: want %s://%s/path", s, l.scheme, map[bool]string{true: "bucket", false: "host"}[l.isBucket()])

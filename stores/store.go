@@ -120,7 +120,7 @@ func (s *Store) connect(l location) (objects, func(), error) {
 func (s *Store) decoded(l location) (string, location, error) {
 	readings := []location{l}
 	if plain, err := url.PathUnescape(l.path); err == nil && plain != l.path {
-		if other, err := parseLocation(l.scheme + "://" + l.authority + "/" + plain); err == nil {
+		if other, err := l.at(l.String(), "//"+l.authority+"/"+plain); err == nil {
 			readings = append(readings, other)
 		}
 	}

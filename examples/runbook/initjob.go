@@ -12,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/fresh"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -20,8 +21,8 @@ import (
 func (f initFlags) checkJob(m *migration, p *problems) {
 	s := &m.Positions
 	s.From = "savepoint"
-	if slices.ContainsFunc(slices.AppendSeq([]string{s.Savepoint}, maps.Values(s.PathMap)), urlPassword.MatchString) {
-		p.add("--savepoint, --path-map", "a location has a password, which init does not write: runbook offsets --help says where credentials come from")
+	if slices.ContainsFunc(slices.AppendSeq([]string{s.Savepoint}, maps.Values(s.PathMap)), restapi.HoldsCredentials) {
+		p.add("--savepoint, --path-map", "a location has a password or other credentials, which init does not write: runbook offsets --help says where credentials come from")
 	}
 	switch {
 	case s.Savepoint != "":

@@ -13,6 +13,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/shown"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -194,6 +195,9 @@ func parsePathMap(entries []string) (map[string]string, error) {
 	out := map[string]string{}
 	for _, e := range entries {
 		from, to, ok := strings.Cut(e, "=")
+		if restapi.HoldsCredentials(from) || restapi.HoldsCredentials(to) || strings.Contains(e, "?") {
+			e = offsetmap.SecretMark // for the errors
+		}
 		switch {
 		case strings.Contains(to, "="):
 			return nil, usagef("--path-map %q: it has more than one =; positions.pathMap of a migration file takes such paths", e)

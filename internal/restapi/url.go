@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strconv"
 	"strings"
 )
@@ -57,4 +58,14 @@ func WithoutURL(err error) error {
 		return u.Err
 	}
 	return err
+}
+
+// locationLogin matches user-info; a password with a slash, which looks like a port and a path;
+// and a query, in which WebHDFS takes a token and S3 a signature.
+var locationLogin = regexp.MustCompile(`(?s)^[^/:]{2,}:/*(?:[^/]*@|[^/]*:.*@|.*\?.*=)`)
+
+// HoldsCredentials reports whether the URI of a store, such as s3://bucket/path, may hold
+// credentials, so that no part of it but its scheme can be shown.
+func HoldsCredentials(uri string) bool {
+	return !strings.HasPrefix(strings.ToLower(uri), "file:") && locationLogin.MatchString(uri)
 }
