@@ -114,12 +114,7 @@ func basicAuth(u *url.Userinfo) (authorizer, error) {
 	return func(r *http.Request) ([]string, error) {
 		password, _ := u.Password()
 		r.SetBasicAuth(u.Username(), password)
-		secrets := restapi.BasicAuthSecrets(u.Username(), password)
-		if password == "" {
-			// Then the user is what nobody else may know: many gateways take a token so.
-			secrets = append(secrets, u.Username())
-		}
-		return secrets, nil
+		return restapi.BasicAuthSecrets(u.Username(), password), nil
 	}, nil
 }
 

@@ -56,7 +56,7 @@ func newWebHDFS(o *options, l location) (objects, func(), error) {
 	}
 	given := []string{o.hdfsToken}
 	for _, b := range bases {
-		if password, ok := b.User.Password(); ok {
+		if password, _ := b.User.Password(); b.User != nil {
 			given = append(given, restapi.BasicAuthSecrets(b.User.Username(), password)...)
 		}
 	}

@@ -49,7 +49,7 @@ func (x access) load(urls ...string) (config *tls.Config, secret string, err err
 	switch {
 	case (x.User == "") != (x.PasswordFile == ""), x.User != "" && x.TokenFile != "":
 		return nil, "", errors.New("give either user and passwordFile, or tokenFile")
-	case file != "" && slices.ContainsFunc(urls, urlPassword.MatchString):
+	case file != "" && slices.ContainsFunc(urls, userInfo.MatchString):
 		return nil, "", errors.New("a login is given twice: take it out of the URL, or leave out passwordFile and tokenFile")
 	case (x.CertFile == "") != (x.KeyFile == ""):
 		return nil, "", errors.New("give both certFile and keyFile; they may be the same file")

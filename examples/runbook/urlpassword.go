@@ -6,28 +6,43 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strings"
 )
 
 // passwordVariable is where the file that init writes looks for the workers' password.
 const passwordVariable = "CONNECT_PASSWORD"
 
 var (
-	urlPassword  = regexp.MustCompile(`^([^/]*://[^/:]*:)([^/]+)(@.*)$`)
+	userInfo     = regexp.MustCompile(`^([^/]*://)([^/]+)(@.*)$`)
 	envReference = regexp.MustCompile(`^\$\{env:(\w+)\}$`)
 )
 
-// fillPassword resolves a URL of the form http://user:${env:NAME}@host.
+// cutPassword cuts a URL around its password, which is empty where it has none. A user without
+// a password counts as one: many gateways take a token so.
+func cutPassword(u string) (before, password, after string) {
+	part := userInfo.FindStringSubmatch(u)
+	if part == nil {
+		return u, "", ""
+	}
+	user, password, _ := strings.Cut(part[2], ":")
+	if token := strings.TrimSuffix(part[2], ":"); password == "" || envReference.MatchString(token) {
+		return part[1], token, part[3]
+	}
+	return part[1] + user + ":", password, part[3]
+}
+
+// fillPassword resolves a URL of the form http://user:${env:NAME}@host or http://${env:NAME}@host.
 func fillPassword(u *string) error {
-	part := urlPassword.FindStringSubmatch(*u)
-	if part == nil || !envReference.MatchString(part[2]) {
+	before, written, after := cutPassword(*u)
+	name := envReference.FindStringSubmatch(written)
+	if name == nil {
 		return nil
 	}
-	name := envReference.FindStringSubmatch(part[2])[1]
-	password := os.Getenv(name)
+	password := os.Getenv(name[1])
 	if password == "" {
-		return fmt.Errorf("the variable %s is not set: export it with the password", name)
+		return fmt.Errorf("the variable %s is not set: export it with the password", name[1])
 	}
-	*u = part[1] + url.User(password).String() + part[3]
+	*u = before + url.User(password).String() + after
 	return nil
 }
 
@@ -35,8 +50,8 @@ func fillPassword(u *string) error {
 func withoutPasswords(urls []string) []string {
 	out := slices.Clone(urls)
 	for i, u := range urls {
-		if part := urlPassword.FindStringSubmatch(u); part != nil && !envReference.MatchString(part[2]) {
-			out[i] = part[1] + "${env:" + passwordVariable + "}" + part[3]
+		if before, password, after := cutPassword(u); password != "" && !envReference.MatchString(password) {
+			out[i] = before + "${env:" + passwordVariable + "}" + after
 		}
 	}
 	return out

@@ -20,3 +20,16 @@ func TestAPasswordFromTheEnvironmentNeedsNoEncoding(t *testing.T) {
 		t.Error(u)
 	}
 }
+
+func TestATokenInThePlaceOfTheUserIsNotWritten(t *testing.T) {
+	t.Setenv(passwordVariable, "new")
+	for _, typed := range []string{"http://hunter2@w", "http://hunter2:@w", "http://${env:CONNECT_PASSWORD}@w"} {
+		urls := withoutPasswords([]string{typed})
+		if urls[0] != "http://${env:CONNECT_PASSWORD}@w" {
+			t.Errorf("%s is written as %s", typed, urls[0])
+		}
+		if err := fillPassword(&urls[0]); err != nil || urls[0] != "http://new@w" {
+			t.Errorf("%s is read as %s, %v", typed, urls[0], err)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package restapi
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -52,7 +53,8 @@ func NewScrubber(secrets ...string) func(string) string {
 // BasicAuthSecrets are the texts that must not appear when user and password
 // are sent by basic authentication.
 func BasicAuthSecrets(user, password string) []string {
-	return []string{password, base64.StdEncoding.EncodeToString([]byte(user + ":" + password))}
+	// Without a password the user is what nobody else may know: many gateways take a token so.
+	return []string{cmp.Or(password, user), base64.StdEncoding.EncodeToString([]byte(user + ":" + password))}
 }
 
 // Text makes a server's text fit for an error or a log line: no control
