@@ -71,7 +71,7 @@ func (a *app) execute(ctx context.Context) int {
 		return 0
 	}
 	if !a.reached {
-		err = &usageError{err: err}
+		err = &usageError{err: withoutTypedSecrets(err)}
 	}
 	name := ""
 	if cmd != nil && cmd != root {

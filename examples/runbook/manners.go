@@ -1,12 +1,16 @@
 package main
 
 import (
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
@@ -62,6 +66,14 @@ func (a *app) settleFlags(cmd *cobra.Command, _ []string) error {
 		a.output, a.wide = "table", true
 	}
 	return nil
+}
+
+// withoutTypedSecrets is an error of the parser of the command line, which quotes what it refuses.
+func withoutTypedSecrets(err error) error {
+	if bad, ok := errors.AsType[*pflag.InvalidValueError](err); ok && bad.GetFlag().Value.Type() == "stringSlice" {
+		return fmt.Errorf(`--%s is not a list with commas between its values: in a URL, write " as %%22`, bad.GetFlag().Name)
+	}
+	return restapi.WithText(err, offsetmap.RedactSetting("", err.Error()))
 }
 
 // globalFlags are those of this command, for one that it runs.

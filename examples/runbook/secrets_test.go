@@ -24,3 +24,10 @@ func TestCredentialsInALocationAreNotRepeated(t *testing.T) {
 	}
 	refusedInSilence(t, someInit+"--path-map a=s3://AKIA:SEK/RET@bucket", "init does not write")
 }
+
+func TestTheFlagParserRepeatsNoPassword(t *testing.T) {
+	t.Parallel()
+	refusedInSilence(t, `init --connect http://li:SEK"RET2@host`, "--connect is not a list")
+	refusedInSilence(t, `init --connect http://li:SEK"/RET2@host`, "--connect is not a list")
+	refusedInSilence(t, `init --connect http://one http://li:SEKRET@two`, "unknown command")
+}
