@@ -3,10 +3,13 @@ package schemaids
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net"
+	"net/http"
 	"reflect"
 	"slices"
 	"strings"
@@ -123,12 +126,32 @@ func (c *comparer) unread(side string, err error) outcome {
 	if answer, ok := errors.AsType[*sr.ResponseError](err); ok {
 		detail += fmt.Sprintf("answered with status %d (error code %d): check its URL and the credentials", answer.StatusCode, answer.ErrorCode)
 	} else if cause, ok := errors.AsType[net.Error](err); ok {
-		detail += "cannot be reached: " + restapi.WithoutURL(cause).Error()
+		detail += "cannot be reached: " + unreached(cause)
 		c.down = detail
 	} else {
 		detail += "gave an answer that is no schema: check its URL"
 	}
 	return outcome{verdict: Unknown, detail: detail}
+}
+
+// unreached repeats only errors that are known to hold nothing of an answer: net/http quotes
+// a line that it cannot parse, and which credentials to look for there is not known here.
+func unreached(err net.Error) string {
+	if op, ok := errors.AsType[*net.OpError](err); ok {
+		return op.Error()
+	}
+	if untrusted, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return untrusted.Error()
+	}
+	for _, known := range []error{http.ErrSchemeMismatch, context.Canceled, context.DeadlineExceeded, io.EOF, io.ErrUnexpectedEOF} {
+		if errors.Is(err, known) {
+			return known.Error()
+		}
+	}
+	if err.Timeout() {
+		return "it does not answer in time"
+	}
+	return "no answer in HTTP came of the request (the reason is withheld, since it may repeat the credentials): check its URL"
 }
 
 // sameText ignores white space and the order of members in JSON. Other text, which is

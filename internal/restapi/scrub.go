@@ -34,7 +34,14 @@ func NewScrubber(secrets ...string) func(string) string {
 		if err == nil {
 			forms = append(forms, strings.Trim(string(quoted), `"`))
 		}
+		// Most encoders but Go's leave & < > as they are.
+		forms = append(forms, strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(s))
 		forms = append(forms, s, url.QueryEscape(s), url.PathEscape(s), html.EscapeString(s), base64.StdEncoding.EncodeToString([]byte(s)))
+	}
+	for _, f := range forms {
+		if strings.Contains(f, "/") { // JSON allows \/, and PHP and org.json write it
+			forms = append(forms, strings.ReplaceAll(f, "/", `\/`))
+		}
 	}
 	// Longest first: a form that is part of another must not leave its rest.
 	slices.SortFunc(forms, func(a, b string) int { return len(b) - len(a) })
