@@ -109,6 +109,9 @@ func (r *reader) keytab(login *tickets, file string) {
 		r.fail(keyJAAS, "useKeyTab=true needs the options keyTab and principal")
 		return
 	}
+	if r.isContent("its option keyTab", file) {
+		return
+	}
 	login.keytab = file
 	// With both, a line is written to do without a keytab where there is a ticket.
 	if _, _, err := readKeytab(file, login.user); err != nil && login.cache == "" {
@@ -117,6 +120,19 @@ func (r *reader) keytab(login *tickets, file string) {
 	if info, err := os.Stat(file); err == nil && info.Mode().Perm()&0o004 != 0 {
 		r.warn(keyJAAS, "everybody on this machine may read the keytab %s: chmod o-r takes that away", file)
 	}
+}
+
+// encodedFile is how a keytab or a ticket cache, whose first bytes are 5 and a version from 1 to 4,
+// begins in base64 and in hex.
+var encodedFile = regexp.MustCompile(`(?:^|[\s:,])(?:BQ[EIMQ]|050[1-4])[\w+/\s-]{40}`)
+
+// isContent refuses a file that stands in the place of its path, which errors and hints repeat.
+func (r *reader) isContent(from, path string) bool {
+	if _, err := os.Stat(path); err == nil || !encodedFile.MatchString(path) {
+		return false
+	}
+	r.fail(keyJAAS, "%s looks like the content of a file, not the path of one (its text is withheld): decode it into a file, and name that", from)
+	return true
 }
 
 // cacheType has two letters at least: one is a drive of Windows.
@@ -136,6 +152,9 @@ func (r *reader) ticketCache(options map[string]string) string {
 			r.fail(keyJAAS, "%s names a ticket cache of the type %s, and only FILE can be read: run %s, and %s", from, m[1], kinit(byDefault, options["principal"]), remedy)
 		}
 		name = name[len(m[0]):]
+	}
+	if r.isContent(from, name) {
+		return ""
 	}
 	return cmp.Or(name, byDefault)
 }
