@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -62,7 +63,7 @@ nothing: a person fills in the section attest.
 
 Without a savepoint, give --tasks, and the job's --group or its --topics. init refuses
 clusters that look swapped. A password in --connect is not written: the file refers to
-the variable CONNECT_PASSWORD.
+the variable CONNECT_PASSWORD, for a second one to CONNECT_PASSWORD_2, and so on.
 
 --source-properties and --target-properties say how this program reaches the brokers.
 The connector logs in by itself, from the workers: --source-security and
@@ -126,7 +127,8 @@ func (a *app) initialize(ctx context.Context, f initFlags) error {
 	if err != nil {
 		return fmt.Errorf("init: %w", err)
 	}
-	m.Connect.URLs = withoutPasswords(f.file.Connect.URLs)
+	var variables []string
+	m.Connect.URLs, variables = withoutPasswords(f.file.Connect.URLs)
 	if err := writeDraft(path, beside, m, t, d); err != nil {
 		return fmt.Errorf("init: %w", err)
 	}
@@ -135,8 +137,10 @@ func (a *app) initialize(ctx context.Context, f initFlags) error {
 		return err
 	}
 	a.note("written: %s, %s; read both, and fill in the section attest", path, beside)
-	if !slices.Equal(m.Connect.URLs, f.file.Connect.URLs) {
-		a.note("warning: the workers' password was not written: export it as %s for the commands that follow", passwordVariable)
+	if len(variables) == 1 {
+		a.note("warning: the workers' password was not written: export it as %s for the commands that follow", variables[0])
+	} else if len(variables) > 1 {
+		a.note("warning: the workers' passwords were not written: export them, in the order of --connect, as %s for the commands that follow", strings.Join(variables, ", "))
 	}
 	if m.noPositions {
 		a.note("note: positions.savepoint is left open; flink savepoint JOB takes one without stopping the job")

@@ -46,13 +46,26 @@ func fillPassword(u *string) error {
 	return nil
 }
 
-// withoutPasswords puts a reference in the place of each password.
-func withoutPasswords(urls []string) []string {
-	out := slices.Clone(urls)
+// withoutPasswords puts a reference in the place of each password, and returns the variables in
+// the order of the URLs: one for each different password, and none that a URL names already.
+func withoutPasswords(urls []string) (out, variables []string) {
+	out = slices.Clone(urls)
+	references := map[string]string{} // by password
 	for i, u := range urls {
-		if before, password, after := cutPassword(u); password != "" && !envReference.MatchString(password) {
-			out[i] = before + "${env:" + passwordVariable + "}" + after
+		before, password, after := cutPassword(u)
+		if password == "" || envReference.MatchString(password) {
+			continue
 		}
+		for n := 1; references[password] == ""; n++ {
+			name := passwordVariable
+			if n > 1 {
+				name = fmt.Sprintf("%s_%d", name, n)
+			}
+			if reference := "${env:" + name + "}"; !strings.Contains(strings.Join(out, " "), reference) {
+				references[password], variables = reference, append(variables, name)
+			}
+		}
+		out[i] = before + references[password] + after
 	}
-	return out
+	return out, variables
 }
