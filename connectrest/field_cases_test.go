@@ -337,9 +337,9 @@ func TestPC09PrivateCABasicAuthSecretsInTheURL(t *testing.T) {
 		is         error
 		says       []string // empty for success
 	}{
-		{"no CA", with(user, password), nil, connectrest.ErrUnreachable, []string{"unknown authority", "WithCAFile"}},
-		{"CA file, no certificate", with(user, password), []connectrest.Option{connectrest.WithCAFile(ca)}, connectrest.ErrUnreachable, []string{"WithClientCertificate"}},
-		{"CA file and certificate, no credentials", s.URL, []connectrest.Option{connectrest.WithCAFile(ca), certificate}, connectrest.ErrUnauthorized, []string{"WithBasicAuth"}},
+		{"no CA", with(user, password), nil, connectrest.ErrUnreachable, []string{"unknown authority", "not among the trusted ones"}},
+		{"CA file, no certificate", with(user, password), []connectrest.Option{connectrest.WithCAFile(ca)}, connectrest.ErrUnreachable, []string{"may want a client certificate"}},
+		{"CA file and certificate, no credentials", s.URL, []connectrest.Option{connectrest.WithCAFile(ca), certificate}, connectrest.ErrUnauthorized, []string{"give a user and a password, or a bearer token"}},
 		{"a 401 that repeats them", with("other", password), []connectrest.Option{certificate, connectrest.WithCAFile(ca)}, connectrest.ErrUnauthorized, []string{"status 401: no: Basic <secret>", "the credentials that were sent are not taken"}},
 		{"all of them", with(user, password), []connectrest.Option{connectrest.WithCAFile(ca), certificate}, nil, nil},
 		{"verification switched off by name", with(user, password), []connectrest.Option{connectrest.WithTLSConfig(&tls.Config{InsecureSkipVerify: true}), certificate}, nil, nil},

@@ -40,7 +40,7 @@ const (
 	hintAdvertised = "the workers must reach each other at their rest.advertised.host.name and port: check them, and that no NetworkPolicy or firewall closes the port"
 	hintJetty      = "this worker's web server (Jetty 12, Kafka 4.x) takes no % and no \\ in a name"
 	hintBase       = "if it stays so, the base URL is not that of a Kafka Connect worker"
-	hintCredential = "give credentials by WithBasicAuth, the user-info of the URL, WithBearerToken, WithBearerTokenFile, WithTokenSource, or a transport of your own"
+	hintCredential = "the server wants credentials: give a user and a password, or a bearer token"
 	hintRefused    = "the credentials that were sent are not taken: they are wrong, expired, or another server's"
 )
 

@@ -80,7 +80,7 @@ func judgeFailure(ctx context.Context, err error, connected bool) answer {
 func judgeTLS(err error) (answer, bool) {
 	a := answer{meanings: []error{ErrUnreachable}, effect: notSent}
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
-		a.hint = "give the CA that signed the worker's certificate by WithCAFile, or WithTLSConfig, as RootCAs, or in the file that SSL_CERT_FILE names"
+		a.hint = "the CA that signed the worker's certificate is not among the trusted ones: give this client its certificate"
 		return a, true
 	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
@@ -88,7 +88,7 @@ func judgeTLS(err error) (answer, bool) {
 		return a, true
 	}
 	if restapi.RefusesHandshake(err) {
-		a.hint = "the worker refuses the TLS handshake: it may want a client certificate (WithClientCertificate, or WithTLSConfig, Certificates)"
+		a.hint = "the worker refuses the TLS handshake: it may want a client certificate"
 		return a, true
 	}
 	if errors.Is(err, http.ErrSchemeMismatch) {

@@ -195,10 +195,10 @@ func TestPrivateCAClientCertificateAndBasicAuth(t *testing.T) {
 		says       string // empty for success
 		is         error
 	}{
-		{"no CA", withUser, nil, "WithTLSConfig, as RootCAs", connectrest.ErrUnreachable},
-		{"no client certificate", withUser, []connectrest.Option{connectrest.WithTLSConfig(&tls.Config{RootCAs: roots})}, "Certificates", connectrest.ErrUnreachable},
+		{"no CA", withUser, nil, "not among the trusted ones", connectrest.ErrUnreachable},
+		{"no client certificate", withUser, []connectrest.Option{connectrest.WithTLSConfig(&tls.Config{RootCAs: roots})}, "may want a client certificate", connectrest.ErrUnreachable},
 		{"another host", strings.Replace(withUser, "127.0.0.1", "localhost", 1), []connectrest.Option{connectrest.WithTLSConfig(&tls.Config{RootCAs: roots, Certificates: certs})}, "does not fit the host", connectrest.ErrUnreachable},
-		{"no credentials", s.URL, []connectrest.Option{connectrest.WithTLSConfig(&tls.Config{RootCAs: roots, Certificates: certs})}, "WithBasicAuth", connectrest.ErrUnauthorized},
+		{"no credentials", s.URL, []connectrest.Option{connectrest.WithTLSConfig(&tls.Config{RootCAs: roots, Certificates: certs})}, "give a user and a password", connectrest.ErrUnauthorized},
 		{"by the URL", withUser, []connectrest.Option{connectrest.WithTLSConfig(&tls.Config{RootCAs: roots, Certificates: certs})}, "", nil},
 		{"by the option", s.URL, []connectrest.Option{connectrest.WithBasicAuth(user, password), connectrest.WithTLSConfig(&tls.Config{RootCAs: roots, Certificates: certs})}, "", nil},
 	} {

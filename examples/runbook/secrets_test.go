@@ -1,6 +1,11 @@
 package main
 
 import (
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -30,4 +35,30 @@ func TestTheFlagParserRepeatsNoPassword(t *testing.T) {
 	refusedInSilence(t, `init --connect http://li:SEK"RET2@host`, "--connect is not a list")
 	refusedInSilence(t, `init --connect http://li:SEK"/RET2@host`, "--connect is not a list")
 	refusedInSilence(t, `init --connect http://one http://li:SEKRET@two`, "unknown command")
+}
+
+func TestErrorsOfTLSAndLoginNameNoGoFunction(t *testing.T) {
+	t.Parallel()
+	refuse := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) })
+	plain, private := httptest.NewServer(refuse), httptest.NewUnstartedServer(refuse)
+	private.Config.ErrorLog = log.New(io.Discard, "", 0)
+	private.StartTLS()
+	defer plain.Close()
+	defer private.Close()
+	ofGo := regexp.MustCompile(`With[A-Z]|RootCAs|SSL_CERT_FILE`)
+	for _, url := range []string{plain.URL, private.URL, "http://li:a/b@w"} {
+		workers, connectErr := access{}.workers([]string{url})
+		if connectErr == nil {
+			_, connectErr = workers.Status(t.Context(), "c")
+		}
+		flink, flinkErr := access{}.flink(url)
+		if flinkErr == nil {
+			_, flinkErr = flink.Jobs(t.Context())
+		}
+		for _, err := range []error{connectErr, flinkErr} {
+			if err == nil || ofGo.MatchString(err.Error()) {
+				t.Errorf("%s: %v", url, err)
+			}
+		}
+	}
 }

@@ -69,13 +69,13 @@ func judgeFailure(ctx context.Context, err error) answer {
 		return answer{meaning: ErrUnexpected, hint: hintBase}
 	}
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
-		return answer{meaning: ErrUnreachable, hint: "give the CA that signed the server's certificate by WithTLSConfig, as RootCAs, or in the file that SSL_CERT_FILE names"}
+		return answer{meaning: ErrUnreachable, hint: "the CA that signed the server's certificate is not among the trusted ones: give this client its certificate"}
 	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return answer{meaning: ErrUnreachable, hint: "the server's certificate does not fit the host of the base URL, or is not valid now"}
 	}
 	if restapi.RefusesHandshake(err) {
-		return answer{meaning: ErrUnreachable, hint: "the server refuses the TLS handshake: it may want a client certificate (WithTLSConfig, Certificates)"}
+		return answer{meaning: ErrUnreachable, hint: "the server refuses the TLS handshake: it may want a client certificate"}
 	}
 	if errors.Is(err, http.ErrSchemeMismatch) {
 		return answer{meaning: ErrUnreachable, hint: "the server speaks plain HTTP: use http:// in the base URL"}

@@ -250,7 +250,7 @@ func TestTLS(t *testing.T) {
 	s.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
 	t.Cleanup(s.Close)
 	c, _ := connect(t, s.URL, WithRetry(RetryPolicy{Budget: -1}))
-	if _, err := c.Jobs(t.Context()); !errors.Is(err, ErrUnreachable) || !strings.Contains(err.Error(), "RootCAs") {
+	if _, err := c.Jobs(t.Context()); !errors.Is(err, ErrUnreachable) || !strings.Contains(err.Error(), "not among the trusted ones") {
 		t.Errorf("unknown CA: %v", err)
 	}
 	roots := x509.NewCertPool()

@@ -17,7 +17,7 @@ func ParseBase(baseURL, noQuery string) (*url.URL, error) {
 	u, err := url.Parse(baseURL)
 	switch {
 	case err != nil, strings.Contains(u.EscapedPath()+u.RawQuery+u.Fragment, "@"): // what was taken for the host is a part of the password
-		return nil, errors.New("it cannot be parsed (its text is withheld, since it may hold a password; characters such as / ? # % in a password must be escaped, or use WithBasicAuth)")
+		return nil, errors.New("it cannot be parsed (its text is withheld, since it may hold a password; characters such as / ? # % in a password must be escaped, or the password be given apart from the URL)")
 	case u.Scheme != "http" && u.Scheme != "https":
 		return nil, errors.New("it must begin with http:// or https://")
 	case u.Hostname() == "":
