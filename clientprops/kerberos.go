@@ -114,7 +114,7 @@ func (r *reader) keytab(login *tickets, file string) {
 	}
 	login.keytab = file
 	// With both, a line is written to do without a keytab where there is a ticket.
-	if _, _, err := readKeytab(file, login.user); err != nil && login.cache == "" {
+	if _, _, err := readKeytab(&login.files, file, login.user); err != nil && login.cache == "" {
 		r.fail(keyJAAS, "its option keyTab: %w", err)
 	}
 	if info, err := os.Stat(file); err == nil && info.Mode().Perm()&0o004 != 0 {

@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/jcmturner/gokrb5/v8/config"
+
+	"github.com/flinkmm2/flinkmm2/internal/credfile"
 )
 
 // krb5Conf is what a login needs of krb5.conf(5). The parser of gokrb5 is not used: it follows
@@ -55,7 +57,7 @@ func (c *krb5Conf) read(file string, depth int) error {
 	if depth > maxIncludes {
 		return fmt.Errorf("%s: files include each other in a circle", file)
 	}
-	text, err := os.ReadFile(file)
+	text, err := credfile.Read(file)
 	if err != nil {
 		return err
 	}

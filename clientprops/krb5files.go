@@ -2,7 +2,6 @@ package clientprops
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/messages"
 	"github.com/jcmturner/gokrb5/v8/types"
 
+	"github.com/flinkmm2/flinkmm2/internal/credfile"
 	"github.com/flinkmm2/flinkmm2/internal/shown"
 )
 
@@ -52,8 +52,8 @@ func decodes(unmarshal func([]byte) error, data []byte) (ok bool) {
 
 // readKeytab returns the newest keys of a user, and their types: the KDC may answer with any
 // type that is offered.
-func readKeytab(file string, user principal) (*keytab.Keytab, []int32, error) {
-	data, err := os.ReadFile(file)
+func readKeytab(files *credfile.Rereader, file string, user principal) (*keytab.Keytab, []int32, error) {
+	data, err := files.Read(file)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -82,8 +82,8 @@ func readKeytab(file string, user principal) (*keytab.Keytab, []int32, error) {
 }
 
 // readCache returns whose cache a file is, and the ticket by which others are got (TGT).
-func readCache(file string, now time.Time) (principal, ticket, error) {
-	data, err := os.ReadFile(file)
+func readCache(files *credfile.Rereader, file string, now time.Time) (principal, ticket, error) {
+	data, err := files.Read(file)
 	if err != nil {
 		return principal{}, ticket{}, err
 	}

@@ -6,11 +6,12 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/internal/credfile"
 )
 
 // Props are client properties that were read and found sound. The zero value connects in
@@ -66,7 +67,7 @@ func WithEnv(lookup func(name string) (value string, found bool)) Option {
 // Read reads a file. The error joins one *KeyError for each setting with a problem,
 // sorted by key.
 func Read(path string, opts ...Option) (*Props, error) {
-	text, err := os.ReadFile(path)
+	text, err := credfile.Read(path)
 	if err != nil {
 		return nil, err
 	}

@@ -7,11 +7,12 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"os"
 
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
 	"github.com/youmark/pkcs8"
 	"software.sslmate.com/src/go-pkcs12"
+
+	"github.com/flinkmm2/flinkmm2/internal/credfile"
 )
 
 // Types of stores. Java takes PKCS12 for JKS and JKS for PKCS12 (keystore.type.compat), so
@@ -73,7 +74,7 @@ func readStore(path string) ([]byte, error) {
 	if path == "" {
 		return nil, errors.New("it is empty")
 	}
-	data, err := os.ReadFile(path)
+	data, err := credfile.Read(path)
 	if err != nil {
 		return nil, err // names the path
 	}

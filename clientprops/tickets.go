@@ -14,6 +14,8 @@ import (
 	"github.com/jcmturner/gokrb5/v8/messages"
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/kerberos"
+
+	"github.com/flinkmm2/flinkmm2/internal/credfile"
 )
 
 // tickets is the mechanism GSSAPI. It keeps the tickets itself: a client of gokrb5 that has logged
@@ -23,6 +25,7 @@ type tickets struct {
 	service       string
 	user          principal // may be empty with a cache
 	keytab, cache string    // files, one at least
+	files         credfile.Rereader
 	conf          *krb5Conf
 	now           func() time.Time
 
@@ -118,7 +121,7 @@ func ticketOf(reply messages.KDCRepFields) ticket {
 // login reads the files anew each time: kinit writes the one, and keys in the other are rotated.
 func (s *tickets) login() (principal, ticket, error) {
 	if s.cache != "" {
-		user, tgt, err := readCache(s.cache, s.now())
+		user, tgt, err := readCache(&s.files, s.cache, s.now())
 		if err == nil && s.user.name != "" && user != s.user {
 			err = fmt.Errorf("%s is the ticket cache of %s, and the option principal is %s", s.cache, user, s.user)
 		}
@@ -129,7 +132,7 @@ func (s *tickets) login() (principal, ticket, error) {
 			return user, tgt, &kerberosError{err, s.cacheHint()}
 		}
 	}
-	keys, offered, err := readKeytab(s.keytab, s.user)
+	keys, offered, err := readKeytab(&s.files, s.keytab, s.user)
 	if err != nil {
 		return s.user, ticket{}, &kerberosError{err, s.keytabHint()}
 	}

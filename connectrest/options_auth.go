@@ -7,10 +7,10 @@ import (
 	"net/http"
 	"net/textproto"
 	"net/url"
-	"os"
 	"regexp"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/credfile"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -51,11 +51,12 @@ func WithBearerToken(token string) Option {
 // WithBearerTokenFile sends the token in the file at path, without white space
 // around it. The file is read anew for each attempt, so that a token that is
 // renewed in place, as Kubernetes renews those that it projects, is used at once.
-// A file that cannot be read fails the request before it is sent. By default,
-// none.
+// A pipe is read once. A file that cannot be read fails the request before it is
+// sent. By default, none.
 func WithBearerTokenFile(path string) Option {
+	var files credfile.Rereader
 	read := func() (string, error) {
-		b, err := os.ReadFile(path)
+		b, err := files.Read(path)
 		if err != nil {
 			return "", fmt.Errorf("token file: %w", err)
 		}

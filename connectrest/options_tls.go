@@ -1,11 +1,13 @@
 package connectrest
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"os"
+
+	"github.com/flinkmm2/flinkmm2/internal/credfile"
 )
 
 // WithTLSConfig connects by c: RootCAs for a worker behind a private CA,
@@ -62,7 +64,7 @@ func (s *settings) readTLS() error {
 		}
 		s.tls.RootCAs = x509.NewCertPool()
 		for _, path := range s.caFiles {
-			pem, err := os.ReadFile(path)
+			pem, err := credfile.Read(path)
 			if err != nil {
 				return fmt.Errorf("CA file: %w", err)
 			}
@@ -78,9 +80,12 @@ func (s *settings) readTLS() error {
 		return errors.New("the client certificate is given twice: by WithClientCertificate and by WithTLSConfig")
 	}
 	certFile, keyFile := s.certFile, s.keyFile
+	var files credfile.Rereader
 	load := func() (*tls.Certificate, error) {
-		c, err := tls.LoadX509KeyPair(certFile, keyFile)
-		if err != nil {
+		cert, certErr := files.Read(certFile)
+		key, keyErr := files.Read(keyFile)
+		c, err := tls.X509KeyPair(cert, key)
+		if err := cmp.Or(certErr, keyErr, err); err != nil {
 			return nil, fmt.Errorf("client certificate %s with key %s: %w", certFile, keyFile, err)
 		}
 		return &c, nil

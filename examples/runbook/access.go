@@ -6,13 +6,13 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/credfile"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 )
 
@@ -70,9 +70,13 @@ func (x access) load(urls ...string) (config *tls.Config, secret string, err err
 	return config, secret, err
 }
 
+// accessFiles belongs to the process, as a pipe does: a section is read when it is checked and
+// when it is used, and by run for each step.
+var accessFiles credfile.Rereader
+
 // readField does not repeat a path that cannot be read: it may be the secret itself.
 func readField(field, path string) ([]byte, error) {
-	text, err := os.ReadFile(path)
+	text, err := accessFiles.Read(path)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", field, errors.Unwrap(err))
 	}
@@ -120,6 +124,8 @@ func (x access) workers(urls []string, more ...connectrest.Option) (*connectrest
 	opts := append([]connectrest.Option{connectrest.WithUserAgent(userAgent), connectrest.WithTLSConfig(config)}, more...)
 	if x.User != "" {
 		opts = append(opts, connectrest.WithBasicAuth(x.User, secret))
+	} else if credfile.IsPipe(x.TokenFile) {
+		opts = append(opts, connectrest.WithBearerToken(strings.TrimSpace(secret)))
 	} else if x.TokenFile != "" {
 		opts = append(opts, connectrest.WithBearerTokenFile(x.TokenFile))
 	}
