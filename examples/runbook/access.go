@@ -59,15 +59,21 @@ func (x access) load(urls ...string) (config *tls.Config, secret string, err err
 	if config, err = x.tls(); err != nil || file == "" {
 		return config, "", err
 	}
-	field := "tokenFile"
-	if x.User != "" {
-		field = "passwordFile"
+	field, around, check := "tokenFile", " \t\r\n", restapi.CheckToken
+	if x.User != "" { // a password may begin or end with a blank
+		field, around, check = "passwordFile", "", restapi.CheckPassword
 	}
 	text, err := readField(field, file)
-	if secret = strings.TrimRight(string(text), "\r\n"); err == nil && secret == "" {
-		err = fmt.Errorf("%s: %s is empty", field, file)
+	if err != nil {
+		return nil, "", err
 	}
-	return config, secret, err
+	if secret = strings.Trim(strings.TrimRight(string(text), "\r\n"), around); secret == "" {
+		return nil, "", fmt.Errorf("%s: %s is empty", field, file)
+	}
+	if err := check(secret); err != nil {
+		return nil, "", fmt.Errorf("%s: %s: %w", field, file, err)
+	}
+	return config, secret, nil
 }
 
 // accessFiles belongs to the process, as a pipe does: a section is read when it is checked and
@@ -125,7 +131,7 @@ func (x access) workers(urls []string, more ...connectrest.Option) (*connectrest
 	if x.User != "" {
 		opts = append(opts, connectrest.WithBasicAuth(x.User, secret))
 	} else if credfile.IsPipe(x.TokenFile) {
-		opts = append(opts, connectrest.WithBearerToken(strings.TrimSpace(secret)))
+		opts = append(opts, connectrest.WithBearerToken(secret))
 	} else if x.TokenFile != "" {
 		opts = append(opts, connectrest.WithBearerTokenFile(x.TokenFile))
 	}
@@ -142,7 +148,7 @@ func (x access) flink(url string, more ...flinkrest.Option) (*flinkrest.Client, 
 	if x.User != "" {
 		opts = append(opts, flinkrest.WithBasicAuth(x.User, secret))
 	} else if x.TokenFile != "" {
-		opts = append(opts, flinkrest.WithBearerToken(strings.TrimSpace(secret)))
+		opts = append(opts, flinkrest.WithBearerToken(secret))
 	}
 	return flinkrest.New(url, opts...)
 }

@@ -82,3 +82,26 @@ func TestAnAccessThatCannotWorkIsRefusedByItsField(t *testing.T) {
 		}
 	}
 }
+
+func TestAPasswordFileThatHoldsMoreThanAPassword(t *testing.T) {
+	t.Parallel()
+	x := access{User: "li", PasswordFile: filepath.Join(t.TempDir(), "password")}
+	for text, want := range map[string]string{
+		"\xef\xbb\xbfhunter2":                        "byte order mark",
+		"\xff\xfeh\x00u\x00":                         "byte order mark",
+		"h\x00u\x00":                                 "UTF-16",
+		"hunter2\nhunter2\n":                         "more than one line",
+		lab.NewAuthority(t, "ca").Issue(t, "li").Key: "a key or a certificate",
+		" h\u00fcnter 2 \r\n":                        "",
+	} {
+		if err := os.WriteFile(x.PasswordFile, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		switch _, secret, err := x.load("https://w"); {
+		case want == "" && secret != " h\u00fcnter 2 ":
+			t.Errorf("%q is read as %q, %v", text, secret, err)
+		case want != "" && (err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2")):
+			t.Errorf("%.30q: %v, want %s", text, err, want)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 )
 
 // CheckToken says why a bearer token cannot be sent, and never repeats it.
@@ -15,6 +16,23 @@ func CheckToken(token string) error {
 		if token[i] <= ' ' || token[i] >= 0x7f {
 			return fmt.Errorf("byte %d is none that a token can hold", i)
 		}
+	}
+	return nil
+}
+
+// CheckPassword says why the text of a file is not a password alone, and never repeats it.
+// Basic authentication allows no control character (RFC 7617, section 2).
+func CheckPassword(text string) error {
+	begins := func(prefix string) bool { return strings.HasPrefix(text, prefix) }
+	switch {
+	case begins("\xef\xbb\xbf"), begins("\xff\xfe"), begins("\xfe\xff"):
+		return errors.New("it begins with a byte order mark: save it as UTF-8 without one")
+	case strings.Contains(text, "-----BEGIN "):
+		return errors.New("it holds a key or a certificate, not a password")
+	case strings.ContainsAny(text, "\r\n"):
+		return errors.New("it has more than one line")
+	case strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r == 0x7f }):
+		return errors.New("it holds a control character, as UTF-16 does: save the password alone, as UTF-8")
 	}
 	return nil
 }
