@@ -49,7 +49,7 @@ func (r *reader) trusted() *x509.CertPool {
 		return nil
 	case fromText:
 		key = inline
-		all, err = certificates([]byte(text))
+		all, err = credfile.Certificates([]byte(text))
 	default:
 		var data []byte
 		if data, err = readStore(path); err == nil {
@@ -104,7 +104,7 @@ func binary(data []byte) (string, error) {
 
 func trustedIn(data []byte, kind, password string, hasPassword bool) ([]*x509.Certificate, error) {
 	if kind == storePEM {
-		return certificates(data)
+		return credfile.Certificates(data)
 	}
 	kind, err := binary(data)
 	if err != nil {
@@ -253,26 +253,9 @@ func fromJKS(data []byte, password, keyPassword string) (*tls.Certificate, error
 }
 
 // certificates are those of a PEM text, in their order.
-func certificates(text []byte) (all []*x509.Certificate, err error) {
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type != "CERTIFICATE" {
-			continue
-		}
-		c, err := x509.ParseCertificate(block.Bytes)
-		if err != nil {
-			return nil, fmt.Errorf("certificate %d of it cannot be read: %w", len(all)+1, err)
-		}
-		all = append(all, c)
-	}
-	if len(all) == 0 {
-		return nil, errors.New("it holds no certificate in PEM (-----BEGIN CERTIFICATE-----)")
-	}
-	return all, nil
-}
-
 // fromPEM reads a key, which may be encrypted, and the chain of its certificate.
 func fromPEM(keyText, chainText []byte, password string) (*tls.Certificate, error) {
-	chain, err := certificates(chainText)
+	chain, err := credfile.Certificates(chainText)
 	if err != nil {
 		return nil, err
 	}

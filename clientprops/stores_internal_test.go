@@ -7,6 +7,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/flinkmm2/flinkmm2/internal/credfile"
 )
 
 func readTLS(t *testing.T, text string) (*tls.Config, error) {
@@ -34,7 +36,7 @@ func inline(t *testing.T, file string) string {
 
 func TestStoresThatKeytoolAndOpensslWrite(t *testing.T) {
 	t.Parallel()
-	leaf, err := certificates([]byte(strings.ReplaceAll(inline(t, "own.pem"), `\n`, "\n")))
+	leaf, err := credfile.Certificates([]byte(strings.ReplaceAll(inline(t, "own.pem"), `\n`, "\n")))
 	if err != nil {
 		t.Fatal(err)
 	}

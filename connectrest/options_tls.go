@@ -68,8 +68,12 @@ func (s *settings) readTLS() error {
 			if err != nil {
 				return fmt.Errorf("CA file: %w", err)
 			}
-			if !s.tls.RootCAs.AppendCertsFromPEM(pem) {
-				return fmt.Errorf("CA file %s: it holds no certificate in PEM form", path)
+			all, err := credfile.Certificates(pem)
+			if err != nil {
+				return fmt.Errorf("CA file %s: %w", path, err)
+			}
+			for _, c := range all {
+				s.tls.RootCAs.AddCert(c)
 			}
 		}
 	}

@@ -96,8 +96,13 @@ func (x access) tls() (*tls.Config, error) {
 		if err != nil {
 			return nil, err
 		}
-		if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM(text) {
-			return nil, fmt.Errorf("caFile: %s has no certificate in PEM", x.CAFile)
+		all, err := credfile.Certificates(text)
+		if err != nil {
+			return nil, fmt.Errorf("caFile: %s: %w", x.CAFile, err)
+		}
+		config.RootCAs = x509.NewCertPool()
+		for _, c := range all {
+			config.RootCAs.AddCert(c)
 		}
 	}
 	if x.CertFile == "" {

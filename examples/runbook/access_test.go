@@ -65,7 +65,7 @@ func TestAnAccessThatCannotWorkIsRefusedByItsField(t *testing.T) {
 		"urls: [https://w], user: li, passwordFile: empty":                     "is empty",
 		"urls: [https://w], tokenFile: lines":                                  "none that a token can hold",
 		"urls: ['https://li:hunter2@w'], tokenFile: secret":                    "a login is given twice",
-		"urls: [https://w], caFile: secret":                                    "has no certificate in PEM",
+		"urls: [https://w], caFile: secret":                                    "holds no certificate in PEM",
 		"urls: [https://w, http://v], caFile: secret":                          "no effect on an http:// URL",
 		"urls: [https://w], certFile: secret":                                  "both certFile and keyFile",
 		"urls: [https://w], certFile: secret, keyFile: secret":                 "want a certificate and its key in PEM",
@@ -102,6 +102,26 @@ func TestAPasswordFileThatHoldsMoreThanAPassword(t *testing.T) {
 			t.Errorf("%q is read as %q, %v", text, secret, err)
 		case want != "" && (err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2")):
 			t.Errorf("%.30q: %v, want %s", text, err, want)
+		}
+	}
+}
+
+func TestADamagedCertificateBesideGoodOnes(t *testing.T) {
+	t.Parallel()
+	x, good := access{CAFile: filepath.Join(t.TempDir(), "ca.pem")}, lab.NewAuthority(t, "ca").PEM
+	lines := strings.SplitAfter(good, "\n")
+	half := strings.Join(lines[:3], "")
+	for text, sound := range map[string]bool{
+		good + half: false,
+		half + good: false,
+		good + half + "-----END CERTIFICATE-----\n":           false,
+		good + "# " + strings.Join(lines, "# ") + "\n" + good: true,
+	} {
+		if err := os.WriteFile(x.CAFile, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, _, err := x.load("https://w"); (err == nil) != sound {
+			t.Errorf("%v:\n%s", err, text)
 		}
 	}
 }
