@@ -46,6 +46,8 @@ func resolveIn(dir string, files ...*string) {
 func (x access) load(urls ...string) (config *tls.Config, secret string, err error) {
 	plain := func(u string) bool { return strings.HasPrefix(strings.ToLower(u), "http://") }
 	file := cmp.Or(x.PasswordFile, x.TokenFile)
+	secured := func(u string) bool { return !plain(u) }
+	exposed := func(u string) bool { return plain(u) && (file != "" || userInfo.MatchString(u)) }
 	switch {
 	case (x.User == "") != (x.PasswordFile == ""), x.User != "" && x.TokenFile != "":
 		return nil, "", errors.New("give either user and passwordFile, or tokenFile")
@@ -55,6 +57,8 @@ func (x access) load(urls ...string) (config *tls.Config, secret string, err err
 		return nil, "", errors.New("give both certFile and keyFile; they may be the same file")
 	case x.CAFile+x.CertFile != "" && slices.ContainsFunc(urls, plain):
 		return nil, "", errors.New("caFile and certFile have no effect on an http:// URL: use https://, or leave them out")
+	case slices.ContainsFunc(urls, secured) && slices.ContainsFunc(urls, exposed):
+		return nil, "", errors.New("http:// and https:// are mixed, and the login would reach some workers in the clear: use https:// for all")
 	}
 	if config, err = x.tls(); err != nil || file == "" {
 		return config, "", err

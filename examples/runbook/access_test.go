@@ -125,3 +125,25 @@ func TestADamagedCertificateBesideGoodOnes(t *testing.T) {
 		}
 	}
 }
+
+func TestALoginOverHTTPBesideHTTPS(t *testing.T) {
+	t.Parallel()
+	token := access{TokenFile: filepath.Join(t.TempDir(), "token")}
+	if err := os.WriteFile(token.TokenFile, []byte("hunter2"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		access
+		urls    string
+		refused bool
+	}{
+		{token, "https://w HTTP://v", true},
+		{access{}, "https://li:a@w http://li:a@v", true},
+		{token, "http://w http://v", false},
+		{access{}, "https://li:a@w http://v", false},
+	} {
+		if _, _, err := c.load(strings.Fields(c.urls)...); (err != nil) != c.refused {
+			t.Errorf("%s: %v", c.urls, err)
+		}
+	}
+}
