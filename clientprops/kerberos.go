@@ -36,6 +36,12 @@ func (r *reader) kerberos(options map[string]string) sasl.Mechanism {
 		r.fail(keyJAAS, "it has neither useKeyTab=true nor useTicketCache=true, and nobody is asked for a password")
 		return nil
 	}
+	if options["ticketCache"] != "" && !byCache { // Java's module refuses this one, and passes over the next
+		r.fail(keyJAAS, "its option ticketCache needs useTicketCache=true: add that, or leave it out")
+	}
+	if options["keyTab"] != "" && !byKeytab {
+		r.warn(keyJAAS, "its option keyTab has no effect without useKeyTab=true")
+	}
 	if byCache {
 		login.cache = r.ticketCache(options)
 	}

@@ -3,6 +3,7 @@ package clientprops_test
 import (
 	"encoding/base64"
 	"encoding/hex"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -23,5 +24,21 @@ func TestTheContentOfAKeytabInThePlaceOfItsPath(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestAFileOfKerberosWithoutItsSwitch(t *testing.T) {
+	t.Parallel()
+	here := env(map[string]string{"KRB5_CONFIG": realmAt(t, "127.0.0.1:1")})
+	_, err := clientprops.Parse([]byte(kerberosFile(byKeytab(writeKeytab(t, "me@A.TEST", aes128), "me")+` ticketCache="/cache"`)), here)
+	if err == nil || !strings.Contains(err.Error(), "ticketCache needs useTicketCache=true") {
+		t.Error(err)
+	}
+	p, err := clientprops.Parse([]byte(kerberosFile(`useTicketCache=true keyTab="/keytab"`)), here)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if notes := fmt.Sprint(p.Notes()); !strings.Contains(notes, "keyTab has no effect without useKeyTab=true") {
+		t.Error(notes)
 	}
 }
