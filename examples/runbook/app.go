@@ -5,9 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"runtime/debug"
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/flinkmm2/flinkmm2/internal/shown"
 )
 
 // app is one run of the program.
@@ -53,8 +56,15 @@ world or the file no longer matches the plan, 5 outcome unknown, 6 running
 without progress, 7 proof failed, 8 not proven within the bound.`
 
 // run runs the program and returns its exit status.
-func run(ctx context.Context, args []string, out, errs io.Writer) int {
+func run(ctx context.Context, args []string, out, errs io.Writer) (status int) {
 	out, errs = attach(out, errs)
+	defer func() {
+		// Go would end with 2, which says wrong usage here. After a panic of another goroutine it still does.
+		if cause := recover(); cause != nil {
+			fmt.Fprintf(errs, "runbook: a bug of this program, please report it: panic: %s\n\n%s", shown.Line(fmt.Sprint(cause)), debug.Stack())
+			status = 1
+		}
+	}()
 	defer terminalOf(errs).clear()
 	return (&app{out: out, errs: errs, typed: args}).execute(ctx)
 }

@@ -151,3 +151,15 @@ func TestEveryCommandHasAManPage(t *testing.T) {
 		}
 	}
 }
+
+type panickingWriter struct{}
+
+func (panickingWriter) Write([]byte) (int, error) { panic("planted") }
+
+func TestAPanicIsNoWrongUsage(t *testing.T) {
+	t.Parallel()
+	var errs bytes.Buffer
+	if status := run(t.Context(), []string{"version"}, panickingWriter{}, &errs); status != 1 || !strings.Contains(errs.String(), "panic: planted") {
+		t.Errorf("status %d: %s", status, &errs)
+	}
+}
