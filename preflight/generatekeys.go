@@ -106,6 +106,13 @@ func publicOptions() []string {
 	}
 }
 
+// isKerberosSwitch knows the rest of the options of Krb5LoginModule, and two that the guides of
+// vendors add. It looks at the value too: to another module, storePass may be a password.
+func isKerberosSwitch(name, value string) bool {
+	return slices.Contains([]string{"useFirstPass", "tryFirstPass", "storePass", "clearPass", "renewTicket", "client"}, name) &&
+		(strings.EqualFold(value, "true") || strings.EqualFold(value, "false"))
+}
+
 // onlyReferences is a value that config providers give alone.
 var onlyReferences = regexp.MustCompile(`^(?:\$\{[^}:]+:[^}]*\})+$`)
 
@@ -124,7 +131,8 @@ func hasSecret(key, value string) bool {
 		return true
 	}
 	for _, m := range optionInLine.FindAllStringSubmatch(value, -1) {
-		if !slices.Contains(publicOptions(), m[1]) && !onlyReferences.MatchString(m[2]+m[3]+m[4]) {
+		name, given := m[1], m[2]+m[3]+m[4]
+		if !slices.Contains(publicOptions(), name) && !isKerberosSwitch(name, given) && !onlyReferences.MatchString(given) {
 			return true
 		}
 	}
