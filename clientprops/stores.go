@@ -252,7 +252,6 @@ func fromJKS(data []byte, password, keyPassword string) (*tls.Certificate, error
 	return nil, errors.New("it holds no key: is it the trust store?")
 }
 
-// certificates are those of a PEM text, in their order.
 // fromPEM reads a key, which may be encrypted, and the chain of its certificate.
 func fromPEM(keyText, chainText []byte, password string) (*tls.Certificate, error) {
 	chain, err := credfile.Certificates(chainText)

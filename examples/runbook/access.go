@@ -188,13 +188,14 @@ func (x access) checkWorkers(section string, urls []string, p *problems) {
 	}
 }
 
-// accessHint names the fields that mend a login or handshake that a worker refuses; "" for other
-// errors. What Flink refuses is a finding, with a remedy of its own.
+// accessHint names the fields that mend a refused login or handshake; "" for other errors.
 func accessHint(command string, err error) string {
 	rest := errors.Is(err, connectrest.ErrUnreachable) // brokers speak TLS too
 	_, untrusted := errors.AsType[x509.UnknownAuthorityError](err)
 	var what, fields, flags string
 	switch {
+	case errors.Is(err, flinkrest.ErrUnauthorized):
+		return "check the login, beside flink.rest: user and passwordFile, or tokenFile"
 	case errors.Is(err, connectrest.ErrUnauthorized):
 		what, fields, flags = "check the login", "user and passwordFile, or tokenFile", "--connect-user and --connect-password-file, or --connect-token-file"
 	case rest && untrusted:
