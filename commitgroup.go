@@ -27,7 +27,7 @@ func (m *Migration) commit(ctx context.Context, plan *offsetmap.Plan, r GroupRet
 		Request: &Request{Method: "OffsetCommit", Path: r.Group, Partitions: len(want)},
 		Detail:  fmt.Sprintf("%d partitions; Flink attested %s: %s", len(want), r.FlinkStopped.Value, r.FlinkStopped.Reason),
 	}
-	sent, committed := false, false
+	sent := false
 	err := m.actAfter(ctx, entries, intent, func(ctx context.Context) error {
 		sent = true
 		offsets := kadm.Offsets{}
@@ -36,17 +36,13 @@ func (m *Migration) commit(ctx context.Context, plan *offsetmap.Plan, r GroupRet
 			offsets.Add(kadm.Offset{Topic: tp.Topic, Partition: tp.Partition, At: at, LeaderEpoch: -1, Metadata: note})
 		}
 		answer, lost := m.cfg.Source.Admin.CommitOffsets(ctx, r.Group, offsets)
-		err := m.readBackGroup(ctx, plan, sentCommit{group: r.Group, before: before, want: want, lost: lost, refused: refusedBy(answer)})
-		committed = err == nil
-		return err
+		return m.readBackGroup(ctx, plan, sentCommit{group: r.Group, before: before, want: want, lost: lost, refused: refusedBy(answer)})
 	})
 	switch {
 	case errors.Is(err, ErrOvertaken):
 		return fmt.Errorf("%w, nothing was committed: %w", ErrMoved, err)
 	case err != nil && !sent:
 		return fmt.Errorf("nothing was committed: %w", err)
-	case err != nil && committed:
-		return fmt.Errorf("group %s holds C' of all partitions, but %w: run this again before Flink starts: %w", r.Group, ErrNotJournaled, err)
 	default:
 		return err
 	}

@@ -28,8 +28,10 @@ var (
 	// ErrOvertaken says that somebody else wrote to the journal between the look
 	// that an act was decided from and the act, which was therefore not done.
 	ErrOvertaken = errors.New("somebody else acts on the connector at the same time")
-	// ErrNotJournaled says that an act was done, and that its end could not be
-	// written to the journal. Run it again.
+	// ErrNotJournaled says that an act was done, or may have been, and that its end could
+	// not be written to the journal. After Start and Continue the connector may be
+	// copying: Flink must stay stopped. Run the step again, which finds what was done.
+	// By itself it is ExitFailed, so that status never says that nothing was changed.
 	ErrNotJournaled = errors.New("the journal does not say so")
 	// ErrNoProgress says that the connector runs and nothing moves although
 	// records wait.

@@ -284,8 +284,7 @@ func (m *Migration) actAfter(ctx context.Context, entries int, e Entry, do func(
 			e.Phase = PhaseUnknown
 		}
 	}
-	// The outcome is written even when the caller has given up: it happened.
-	return errors.Join(err, m.journal(context.WithoutCancel(ctx), e))
+	return errors.Join(err, m.journalEnd(ctx, e))
 }
 
 // notOvertaken holds that nothing was written to the journal since it had so

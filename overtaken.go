@@ -132,7 +132,7 @@ func (m *Migration) overtakenSinceResume(ctx context.Context, r resumed) (doubts
 	if !slices.ContainsFunc(found, func(f offsetmap.Finding) bool { return f.Check == engine.Overtaken }) {
 		return nil, refusal
 	}
-	noted := m.journal(context.WithoutCancel(ctx), Entry{Act: actOvertaken, Phase: PhaseDone, Plan: r.plan.Digest, Stood: r.stood(found), Detail: strings.Join(texts, "\n")})
+	noted := m.journalEnd(ctx, Entry{Act: actOvertaken, Phase: PhaseDone, Plan: r.plan.Digest, Stood: r.stood(found), Detail: strings.Join(texts, "\n")})
 	return nil, errors.Join(refusal, noted)
 }
 

@@ -265,7 +265,7 @@ func (m *Migration) writeSavepoint(ctx context.Context, plan *offsetmap.Plan, r 
 	case errors.Is(err, ErrOvertaken):
 		return fmt.Errorf("%w, nothing was written: %w", ErrMoved, err)
 	case err != nil && written:
-		return fmt.Errorf("the savepoint %s is written, but %w: run this again before Flink starts: %w", r.To, ErrNotJournaled, err)
+		return fmt.Errorf("%s: %w", r.To, err)
 	case err != nil:
 		return fmt.Errorf("nothing was written: %w", err)
 	default:

@@ -100,7 +100,7 @@ func (m *Migration) rollbackLocked(ctx context.Context, plan *offsetmap.Plan, o 
 	if err != nil {
 		end.Phase, end.Detail = PhaseFailed, err.Error()
 	}
-	if jerr := m.journal(context.WithoutCancel(ctx), end); jerr != nil {
+	if jerr := m.journalEnd(ctx, end); jerr != nil {
 		return nil, fmt.Errorf("rollback: %w", errors.Join(err, jerr))
 	}
 	return out, err

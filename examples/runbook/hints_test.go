@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"io/fs"
 	"strings"
 	"testing"
 
@@ -65,5 +66,14 @@ func TestRefusedCredentialsNameTheKeyOfTheFile(t *testing.T) {
 		if got := new(app).hint("create", fmt.Errorf("step: %w", err)); !strings.Contains(got, key) {
 			t.Errorf("hint %q, want %s", got, key)
 		}
+	}
+}
+
+func TestAnEndThatIsNotJournaledRunsTheSameCommand(t *testing.T) {
+	t.Parallel()
+	a := &app{file: "migration.yaml", typed: []string{"-f", "migration.yaml", "start", "--digest", "sha256:1"}}
+	got := a.hint("start", fmt.Errorf("%w: %w", flinkmm2.ErrNotJournaled, fs.ErrPermission))
+	if !strings.HasPrefix(got, "runbook -f migration.yaml start --digest sha256:1, once the journal") || !strings.Contains(got, "Leave Flink stopped") {
+		t.Error(got)
 	}
 }
