@@ -114,15 +114,26 @@ func (w *wayBack) boundaryStands() error {
 	defer w.forget("trial")
 	steps := w.steps
 	defer func() { w.steps = steps }()
-	w.steps = w.over(w.source.admin, dry{w.journal})
+	w.steps = w.over(w.source.admin, &dry{Journal: w.journal})
 	_, err := w.hand("trial")
 	return err
 }
 
-// dry is a journal that keeps nothing.
-type dry struct{ flinkmm2.Journal }
+// dry is a journal that keeps what is appended to itself.
+type dry struct {
+	flinkmm2.Journal
+	more []flinkmm2.Entry
+}
 
-func (dry) Append(context.Context, flinkmm2.Entry) error { return nil }
+func (j *dry) Append(_ context.Context, e flinkmm2.Entry) error {
+	j.more = append(j.more, e)
+	return nil
+}
+
+func (j *dry) Read(ctx context.Context) ([]flinkmm2.Entry, error) {
+	all, err := j.Journal.Read(ctx)
+	return append(all, j.more...), err
+}
 
 // again rolls back again.
 func (w *wayBack) again() {

@@ -42,13 +42,3 @@ func JobFromEnv(getenv func(string) string) (*JobIdentity, error) {
 	}
 	return &j, nil
 }
-
-// equal compares what both point to.
-func (j *JobIdentity) equal(o *JobIdentity) bool {
-	if j == nil || o == nil {
-		return j == o
-	}
-	a, b := *j, *o
-	a.Index, b.Index = nil, nil
-	return a == b && (j.Index == nil) == (o.Index == nil) && (j.Index == nil || *j.Index == *o.Index)
-}

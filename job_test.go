@@ -1,6 +1,7 @@
 package flinkmm2
 
 import (
+	"reflect"
 	"strings"
 	"testing"
 
@@ -24,13 +25,13 @@ func TestJobOfTheEnvironment(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	again, _ := JobFromEnv(get)
-	if !j.equal(again) {
+	if !reflect.DeepEqual(j, again) {
 		t.Error("the same Job is another one")
 	}
 	for name, other := range map[string]string{"POD_UID": "u-2", "JOB_COMPLETION_INDEX": "3"} {
 		was := env[name]
 		env[name] = other
-		if o, _ := JobFromEnv(get); j.equal(o) || o.equal(nil) {
+		if o, _ := JobFromEnv(get); reflect.DeepEqual(j, o) || o == nil {
 			t.Errorf("with another %s it is the same", name)
 		}
 		env[name] = was

@@ -12,7 +12,19 @@ import (
 // record in it holds the target's ends, without which nothing can be proven
 // afterwards.
 //
-// FileJournal is the one that most users want.
+// FileJournal is the one that most users want. Steps decide from what Read returns, so one
+// of your own must keep to this:
+//
+//   - Read returns every entry whose Append has returned, in any process: no cache, no
+//     replica that lags, no limit.
+//   - The order is that of appending, the same for all readers, and no entry ever appears
+//     before one that was read already. At does not give that order, nor does a sequence
+//     number unless appends are serialized.
+//   - Every field comes back as it was, apart from Prev and AfterTorn. At is to the
+//     microsecond, in any zone. Later versions add fields: keep the entry as JSON.
+//
+// Each entry is read back, that of a begin before its act, and one that does not come back
+// so is an [ErrJournalUnfaithful].
 type Journal interface {
 	// Append returns nil only when the entry is durable.
 	Append(ctx context.Context, e Entry) error

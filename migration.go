@@ -235,13 +235,9 @@ func hostname() string {
 	return name
 }
 
-// journal appends an entry with what all entries have.
-func (m *Migration) journal(ctx context.Context, e Entry) error {
-	return m.appendEntry(ctx, m.stamp(e))
-}
-
+// stamp adds what all entries have. The time is to the microsecond, which databases keep.
 func (m *Migration) stamp(e Entry) Entry {
-	e.At, e.Connector, e.By, e.Host, e.Job = m.now().UTC(), m.cfg.Connector, m.by, m.host, m.job
+	e.At, e.Connector, e.By, e.Host, e.Job = m.now().UTC().Truncate(time.Microsecond), m.cfg.Connector, m.by, m.host, m.job
 	e.Tool = &offsetmap.Tool{Name: m.toolName, Version: m.toolVersion}
 	return e
 }
@@ -262,15 +258,20 @@ func (m *Migration) actAfter(ctx context.Context, entries int, e Entry, do func(
 	defer release()
 	e.Phase = PhaseBegin
 	begin := m.stamp(e)
+	before, err := m.cfg.Journal.Read(ctx)
+	if err != nil {
+		return err
+	}
+	had := len(before)
 	// Asked before as well, so that those who come too late write nothing, by which
 	// they would overtake others.
-	if err := m.notOvertaken(ctx, entries, begin); err != nil {
+	if err := notOvertaken(before, entries, begin); err != nil {
 		return err
 	}
 	if err := m.appendEntry(ctx, begin); err != nil {
 		return err
 	}
-	if err = m.notOvertaken(ctx, entries, begin); err == nil {
+	if err = m.cameFirst(ctx, had, entries, begin); err == nil {
 		err = m.stillLocked(ctx)
 	}
 	if err == nil {
@@ -287,21 +288,27 @@ func (m *Migration) actAfter(ctx context.Context, entries int, e Entry, do func(
 	return errors.Join(err, m.journalEnd(ctx, e))
 }
 
-// notOvertaken holds that nothing was written to the journal since it had so
-// many entries, or the intent first.
-func (m *Migration) notOvertaken(ctx context.Context, entries int, intent Entry) error {
-	if entries < 0 {
-		return nil
-	}
+// cameFirst holds that the intent, appended to a journal that had so many entries, stands
+// there, and that nobody overtook it.
+func (m *Migration) cameFirst(ctx context.Context, had, entries int, intent Entry) error {
 	all, err := m.cfg.Journal.Read(ctx)
 	if err != nil {
 		return err
 	}
-	for _, e := range all[min(entries, len(all)):] {
-		switch {
-		case e.Act == intent.Act && e.Plan == intent.Plan && e.By == intent.By && e.Phase == intent.Phase && e.At.Equal(intent.At) && e.Host == intent.Host && e.Job.equal(intent.Job):
-			return nil
-		case (e.Connector == intent.Connector || isHandBack(e.Act)) && e.Phase != PhaseFailed && !quietActs[e.Act]:
+	place, err := placeOf(intent, gainedSince(all, had))
+	if err != nil {
+		return err
+	}
+	return notOvertaken(all[:had+place], entries, intent)
+}
+
+// notOvertaken holds that nobody has acted since the journal had so many entries.
+func notOvertaken(all []Entry, entries int, intent Entry) error {
+	if entries < 0 {
+		return nil
+	}
+	for _, e := range gainedSince(all, entries) {
+		if (e.Connector == intent.Connector || isHandBack(e.Act)) && e.Phase != PhaseFailed && !quietActs[e.Act] {
 			return ErrOvertaken
 		}
 	}

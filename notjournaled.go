@@ -2,6 +2,7 @@ package flinkmm2
 
 import (
 	"context"
+	"errors"
 	"fmt"
 )
 
@@ -19,6 +20,9 @@ func (m *Migration) journalEnd(ctx context.Context, end Entry) error {
 	case PhaseUnknown:
 		did = "it may be that " + did
 	default: // the act's own error says what came of it
+		if errors.Is(cause, ErrJournalUnfaithful) {
+			return nil // it took the entry, and the next one that counts tells of its fault
+		}
 		return fmt.Errorf("the journal does not say that the %s failed: %w", end.Act, cause)
 	}
 	return fmt.Errorf("%s, but %w: %s: %w", did, ErrNotJournaled, next, cause)
