@@ -111,7 +111,8 @@ func WithDeliveryReader(r preflight.DeliveryReader) Option {
 
 // WithChecks adds checks of the user's own to those of package preflight. They run
 // in Preflight and MakePlan, not in Apply or Start: test what can change after planning,
-// such as a change freeze, before calling those.
+// such as a change freeze, before calling those. No acceptance passes one, made or not,
+// unless its Acceptable is offsetmap.Exact or offsetmap.ByScope.
 // By default, there are none.
 func WithChecks(checks ...preflight.Check) Option {
 	return func(m *Migration) { m.checks = append(m.checks, checks...) }

@@ -22,7 +22,9 @@ const (
 type Acceptable string
 
 const (
-	// Never: no acceptance helps.
+	// Never: no acceptance lets the finding through, nor one with the zero value. A
+	// built-in check that is Never and could not be made gives a finding that is Exact:
+	// see Reporter.Unmade of package preflight.
 	Never Acceptable = "never"
 	// Exact: the acceptance repeats the finding's whole scope, count included.
 	// What can lose records is accepted in no other way.

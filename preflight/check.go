@@ -16,9 +16,10 @@ type Check struct {
 	Title string // what it demands, as a statement
 	// Severity is the gravest that the check reports.
 	Severity offsetmap.Severity
-	// Acceptable says how a person can let a finding through. A check that could
-	// not be made is accepted by id and whole scope alone, unless it says that it
-	// cannot be.
+	// Acceptable says how a person can let through what the check blocks. For a check
+	// of your own, offsetmap.Never and the zero value make a gate that no acceptance
+	// passes, also when it could not be made. For a built-in one it says nothing of
+	// that case: see [Reporter.Unmade].
 	Acceptable offsetmap.Acceptable
 	Looks      string // what it looks at
 	Why        string // what would happen
@@ -57,6 +58,7 @@ type Reporter struct {
 	saw      []string        // the first that were noted
 	noted    map[string]bool // all
 	notAsked bool
+	gate     bool // of the user's own, and never to be accepted
 }
 
 // mostSeen bounds what a result lists.
@@ -114,14 +116,19 @@ func (r *Reporter) Info(scope, format string, args ...any) {
 	r.report(offsetmap.Finding{Severity: offsetmap.Info, Scope: scope, Acceptable: offsetmap.Never}, format, args)
 }
 
-// Unmade reports that the check could not be made. It blocks, and is accepted
-// by the check's id and this scope alone.
+// Unmade reports that the check could not be made. It blocks, and is accepted by the
+// check's id and this scope alone: of a built-in check always, since not everybody may ask
+// a cluster everything; of your own only if its Acceptable is Exact or ByScope.
 func (r *Reporter) Unmade(scope string, why error) {
-	r.report(offsetmap.Finding{Severity: offsetmap.Block, Scope: scope, Acceptable: offsetmap.Exact, Unmade: true}, "could not be checked: %v", []any{why})
+	acceptable := offsetmap.Exact
+	if r.gate {
+		acceptable = offsetmap.Never
+	}
+	r.report(offsetmap.Finding{Severity: offsetmap.Block, Scope: scope, Acceptable: acceptable, Unmade: true}, "could not be checked: %v", []any{why})
 }
 
-// Unknown reports that something is not known which the plan itself records, so
-// that no acceptance can stand in for it.
+// Unknown reports that something is not known for which no acceptance can stand in,
+// whatever the check's Acceptable is: such as what the plan itself records.
 func (r *Reporter) Unknown(scope string, why error) {
 	r.report(offsetmap.Finding{Severity: offsetmap.Block, Scope: scope, Acceptable: offsetmap.Never, Unmade: true}, "could not be found out: %v", []any{why})
 }

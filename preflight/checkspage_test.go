@@ -72,7 +72,7 @@ func pageOfChecks(t *testing.T) string {
 
 Everything that preflight, a plan and the steps after it can find: %d checks. `+"`runbook explain ID`"+` says more about one: what it looks at, and what would happen without it.
 
-Severity is the gravest that a check reports: `+"`block`"+`, and nothing goes on; `+"`warn`"+`, which goes on and stands in the plan; `+"`info`"+`. A check that could not be made blocks.
+Severity is the gravest that a check reports: `+"`block`"+`, and nothing goes on; `+"`warn`"+`, which goes on and stands in the plan; `+"`info`"+`. A check that could not be made blocks; most such findings can be accepted by their whole scope, whatever the table says of the check.
 Acceptance says how a person lets a finding through that blocks: `+"`exact`"+` repeats its whole scope, a count included; `+"`scope`"+` names its scope, its topic, or `+"`*`"+`; `+"`never`"+`: none helps.
 What stands between < and > in a remedy is filled in from the finding and the migration where preflight, plan and report print it; what they cannot know stays for whoever runs the command.
 `, len(all))

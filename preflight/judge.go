@@ -121,14 +121,19 @@ func Judge(f Facts, q Question, own ...Check) Report {
 	findings = append(findings, q.Attestations.CheckFor(q.Origin)...)
 	findings = append(append(findings, q.EarlierFindings...), c.earlierStandstill()...)
 	c.answersSinkNone(findings)
-	for _, check := range slices.Concat(slices.DeleteFunc(builtIn(), q.lacks), own) {
-		if check.Judge == nil {
-			continue
+	run := func(r Reporter) {
+		if r.check.Judge == nil {
+			return
 		}
-		r := Reporter{check: check}
-		check.Judge(c, &r)
+		r.check.Judge(c, &r)
 		findings = append(findings, r.findings...)
 		results = append(results, r.result())
+	}
+	for _, check := range slices.DeleteFunc(builtIn(), q.lacks) {
+		run(Reporter{check: check})
+	}
+	for _, check := range own {
+		run(ownReporter(check))
 	}
 	findings = append(findings, misnamed(own)...)
 
@@ -216,6 +221,18 @@ func (f Facts) Explain(findings []offsetmap.Finding, target func(topic string) s
 		if reason != nil {
 			findings[i].Detail = oneLine(fmt.Sprintf("%s: %v", finding.Detail, reason))
 		}
+	}
+}
+
+// ownReporter is that of a check of the user's own. One that does not say how it can be
+// accepted cannot be: who asks for the plan also writes its acceptances.
+func ownReporter(check Check) Reporter {
+	switch check.Acceptable {
+	case offsetmap.Exact, offsetmap.ByScope:
+		return Reporter{check: check}
+	default:
+		check.Acceptable = offsetmap.Never
+		return Reporter{check: check, gate: true}
 	}
 }
 

@@ -29,7 +29,8 @@ type change struct {
 func main() {
 	ctx, c := context.Background(), change{}
 	check(json.Unmarshal(must(os.ReadFile("change.json")), &c))
-	owned := preflight.Check{ID: "platform/owner", Title: "The requester owns every topic", Severity: offsetmap.Block}
+	// Never: no acceptance passes this check, even where it reports that it could not be made.
+	owned := preflight.Check{ID: "platform/owner", Title: "The requester owns every topic", Severity: offsetmap.Block, Acceptable: offsetmap.Never}
 	owned.Judge = func(seen *preflight.Case, r *preflight.Reporter) {
 		for _, topic := range seen.Facts.Topics {
 			if !slices.Contains(c.OwnedTopics, topic) {
