@@ -3,6 +3,7 @@ package flinkmm2
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -83,7 +84,7 @@ func (a Approval) check(plan *offsetmap.Plan) error {
 // of holds that the word was given for what has the digest.
 func (a Approval) of(what, digest string) error {
 	switch {
-	case a.By == "":
+	case strings.TrimSpace(a.By) == "":
 		return fmt.Errorf("%w: the approval has no name", ErrApproval)
 	case a.Digest != digest:
 		return fmt.Errorf("%w: approved is %q, this %s is %s", ErrApproval, a.Digest, what, digest)

@@ -21,7 +21,7 @@ func (a *audit) startPoint() AuditPoint {
 		switch {
 		case e == nil:
 			f.open("the start was recorded, and the connector not resumed")
-		case e.Approved == "":
+		case strings.TrimSpace(e.Approved) == "":
 			f.against("the %s at %s names nobody who gave the word", e.Act, offsetmap.At(e.At))
 		default:
 			f.shown("%s at %s by %s", e.Act, offsetmap.At(e.At), who(e))

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"os/user"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -181,6 +182,9 @@ func New(cfg Config, opts ...Option) (*Migration, error) {
 	}
 	for _, o := range opts {
 		o(m)
+	}
+	if strings.TrimSpace(m.by) == "" {
+		return nil, errors.New("new migration: the actor of WithActor has no name")
 	}
 	if !m.deliveryGiven {
 		m.delivery = delivery.New(cfg.Source.Options, cfg.Target.Options, m.deliveryBounds)

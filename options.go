@@ -31,7 +31,7 @@ const (
 // By default, nothing is logged.
 func WithLogger(l *slog.Logger) Option { return func(m *Migration) { m.log = l } }
 
-// WithActor says who acts, for the journal.
+// WithActor says who acts, for the journal. New refuses a blank name.
 // By default, it is the name of the operating system's user.
 func WithActor(by string) Option { return func(m *Migration) { m.by = by } }
 

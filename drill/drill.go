@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -190,7 +191,7 @@ func (d *Drill) Rehearse(ctx context.Context, c Consent) (*Report, error) {
 }
 
 func (d *Drill) locked(ctx context.Context, way Way, c Consent, do func(*run) error) (*Report, error) {
-	if c.Digest != "" && c.By == "" {
+	if c.Digest != "" && strings.TrimSpace(c.By) == "" {
 		return nil, fmt.Errorf("%w: nobody is named who gives the word", flinkmm2.ErrApproval)
 	}
 	r := &run{cfg: d.cfg, consent: c, from: d.primary, to: d.standby}

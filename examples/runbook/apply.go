@@ -7,6 +7,7 @@ import (
 	"io"
 	"os/user"
 	"regexp"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -116,6 +117,8 @@ func approvalOf(what, digest, by, seen string) (flinkmm2.Approval, error) {
 		return flinkmm2.Approval{}, usagef("--digest %q: want the %s's whole digest, sha256: and 64 hex digits, as %s", digest, what, seen)
 	case by == "":
 		return flinkmm2.Approval{}, usagef("--by: whose word is it? the operating system names no user")
+	case strings.TrimSpace(by) == "":
+		return flinkmm2.Approval{}, usagef("--by %q: whose word is it? want a name", by)
 	}
 	return flinkmm2.Approval{Digest: digest, By: by}, nil
 }
