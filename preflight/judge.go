@@ -2,6 +2,7 @@ package preflight
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -91,11 +92,23 @@ type Report struct {
 	// Forecast is how many records will be on the target twice. It is nil when nobody
 	// looked at the boundary.
 	Forecast *Forecast
+
+	remedies map[string]string // of the user's own checks, by id
 }
 
 // Err returns an *offsetmap.BlockedError over every finding that blocks, with the
-// catalogue's remedies, or nil.
-func (r Report) Err() error { return Blocked(r.Findings) }
+// remedies of the catalogue and of the user's own checks, or nil.
+func (r Report) Err() error {
+	err := Blocked(r.Findings)
+	if blocked, ok := errors.AsType[*offsetmap.BlockedError](err); ok {
+		for _, f := range blocked.Findings {
+			if own, has := r.remedies[f.Check]; has {
+				blocked.Remedies[f.Check] = cmp.Or(blocked.Remedies[f.Check], own)
+			}
+		}
+	}
+	return err
+}
 
 // Judge holds the facts against the question: the rules of package offsetmap,
 // every check of this package, and the user's own. It makes no calls, and the
@@ -132,13 +145,16 @@ func Judge(f Facts, q Question, own ...Check) Report {
 	for _, check := range slices.DeleteFunc(builtIn(), q.lacks) {
 		run(Reporter{check: check})
 	}
+	remedies := map[string]string{}
 	for _, check := range own {
 		run(ownReporter(check))
+		remedies[check.ID] = check.Remedy
 	}
 	findings = append(findings, misnamed(own)...)
 
 	findings = offsetmap.Accept(append(findings, c.endsMayMove()...), q.Acceptances)
 	report := Report{Rows: c.Rows, Forecast: c.forecast(), Topics: c.topicNames(), Findings: slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return f.Check == checkEndsMoved })}
+	report.remedies = remedies
 	report.LatestStart, report.LatestRollback = c.latestStart(), c.latestRollback()
 	report.Results = settle(append(results, c.ruleResults()...), report.Findings)
 	if report.Err() != nil {

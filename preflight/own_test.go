@@ -2,6 +2,7 @@ package preflight_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -36,5 +37,16 @@ func TestAnOwnCheckThatWasNotMadeIsAcceptedOnlyWhereItSaysSo(t *testing.T) {
 		if got != c.want {
 			t.Errorf("acceptable %q, accepted for %q: %q, want %q", c.acceptable, c.scope, got, c.want)
 		}
+	}
+}
+
+func TestTheRemedyOfAnOwnCheckIsInTheError(t *testing.T) {
+	t.Parallel()
+	gate := preflight.Check{ID: "platform/owner", Severity: offsetmap.Block, Remedy: "Ask the owner.", Judge: func(_ *preflight.Case, r *preflight.Reporter) {
+		r.Block("orders", "not yours")
+	}}
+	err := preflight.Judge(preflight.Facts{}, preflight.Question{}, gate).Err()
+	if err == nil || !strings.Contains(err.Error(), "platform/owner orders: not yours\n    -> Ask the owner.") {
+		t.Error(err)
 	}
 }
