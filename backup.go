@@ -144,6 +144,9 @@ func (b BackupBody) digest() (string, error) {
 
 // Encode returns the backup as a file, one entry a line.
 func (b *OffsetsBackup) Encode() ([]byte, error) {
+	if b == nil {
+		return nil, errNilFile
+	}
 	head := *b
 	head.Body.Offsets = []connectrest.Offset{}
 	out, err := json.MarshalIndent(head, "", "  ")

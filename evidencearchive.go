@@ -22,6 +22,9 @@ const maxArchive = 2 << 30
 // Encode writes the bundle as a tar archive (USTAR, not compressed): evidence.json,
 // which lists the others, then those by name. The same files give the same bytes.
 func (e *Evidence) Encode(w io.Writer) error {
+	if e == nil {
+		return fmt.Errorf("evidence: %w", errNilFile)
+	}
 	head, err := json.MarshalIndent(e, "", "  ")
 	if err != nil {
 		return fmt.Errorf("evidence: %w", err)

@@ -83,7 +83,7 @@ func (r StepResult) Outcome() string {
 func WithObserver(observers ...Observer) Option {
 	return func(m *Migration) {
 		for _, o := range observers {
-			if o != nil {
+			if !isNil(o) {
 				m.observers = append(m.observers, o)
 			}
 		}

@@ -8,6 +8,8 @@ import (
 	"maps"
 	"os"
 	"os/user"
+	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -143,12 +145,12 @@ func New(cfg Config, opts ...Option) (*Migration, error) {
 			errs = append(errs, errors.New("no "+what))
 		}
 	}
-	missing(cfg.Source.Admin == nil, "source admin client")
-	missing(cfg.Target.Admin == nil, "target admin client")
+	missing(isNil(cfg.Source.Admin), "source admin client")
+	missing(isNil(cfg.Target.Admin), "target admin client")
 	missing(len(cfg.Source.Options) == 0, "source client options, with which Watch reads records")
 	missing(len(cfg.Target.Options) == 0, "target client options, with which Watch reads records")
-	missing(cfg.Connect == nil, "Connect client")
-	missing(cfg.Journal == nil, "journal")
+	missing(isNil(cfg.Connect), "Connect client")
+	missing(isNil(cfg.Journal), "journal")
 	if err := connectrest.CheckName(cfg.Connector); err != nil {
 		errs = append(errs, err)
 	}
@@ -181,7 +183,16 @@ func New(cfg Config, opts ...Option) (*Migration, error) {
 		source:       preflight.ReachedBy("source.cluster.bootstrap.servers", cfg.Source.Options...),
 	}
 	for _, o := range opts {
-		o(m)
+		if o != nil {
+			o(m)
+		}
+	}
+	// Left out, these would be a lock that nobody holds, and a Flink that nobody asks.
+	if slices.ContainsFunc(m.locks, func(l Lock) bool { return isNil(l) }) {
+		return nil, errors.New("new migration: a lock of WithLock is nil")
+	}
+	if m.flink != nil && isNil(m.flink) {
+		return nil, errors.New("new migration: the server of WithFlink is nil")
 	}
 	if strings.TrimSpace(m.by) == "" {
 		return nil, errors.New("new migration: the actor of WithActor has no name")
@@ -198,6 +209,12 @@ func New(cfg Config, opts ...Option) (*Migration, error) {
 		return nil, fmt.Errorf("new migration: %w", err)
 	}
 	return m, nil
+}
+
+// isNil also sees a nil pointer in an interface, as a constructor that failed leaves one.
+func isNil(part any) bool {
+	v := reflect.ValueOf(part)
+	return part == nil || v.Kind() == reflect.Pointer && v.IsNil()
 }
 
 // namedConfig is a config as the worker shows it: with the connector's name in it.

@@ -1,6 +1,7 @@
 package flinkmm2
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"time"
@@ -9,7 +10,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// Option changes how a Migration works.
+// Option changes how a Migration works. A nil one changes nothing.
 type Option func(*Migration)
 
 // What the steps log at level Info, by its message. Everything else is of level
@@ -29,7 +30,7 @@ const (
 
 // WithLogger gives the logger for what the steps do.
 // By default, nothing is logged.
-func WithLogger(l *slog.Logger) Option { return func(m *Migration) { m.log = l } }
+func WithLogger(l *slog.Logger) Option { return func(m *Migration) { m.log = cmp.Or(l, m.log) } }
 
 // WithActor says who acts, for the journal. New refuses a blank name.
 // By default, it is the name of the operating system's user.
@@ -118,8 +119,15 @@ func WithChecks(checks ...preflight.Check) Option {
 	return func(m *Migration) { m.checks = append(m.checks, checks...) }
 }
 
-// WithClock replaces the clock and the way to wait, for tests.
+// WithClock replaces the clock and the way to wait, for tests; nil replaces nothing.
 // By default, the time package's.
 func WithClock(now func() time.Time, sleep func(context.Context, time.Duration) error) Option {
-	return func(m *Migration) { m.now, m.sleep = now, sleep }
+	return func(m *Migration) {
+		if now != nil {
+			m.now = now
+		}
+		if sleep != nil {
+			m.sleep = sleep
+		}
+	}
 }

@@ -167,6 +167,9 @@ const CheckPlanLifetime = "plan/lifetime"
 // Encode returns the plan as a file: indented, one row a line, so that a person
 // can read and compare it. The digest does not depend on white space.
 func (p *Plan) Encode() ([]byte, error) {
+	if p == nil {
+		return nil, p.Check()
+	}
 	head := *p
 	head.Body.Rows = []Row{}
 	out, err := json.MarshalIndent(head, "", "  ")

@@ -32,6 +32,9 @@ func digestOf(body any) (string, error) {
 
 // Encode returns the plan as a file.
 func (p *Plan) Encode() ([]byte, error) {
+	if p == nil {
+		return nil, fmt.Errorf("%w: there is none", offsetmap.ErrPlan)
+	}
 	raw, err := json.MarshalIndent(file[Body]{offsetmap.APIVersion, PlanKind, p.Digest, p.Body}, "", "  ")
 	return append(raw, '\n'), err
 }
@@ -70,6 +73,9 @@ func (p *Plan) check() error {
 
 // Encode returns the recording as a file.
 func (r *Recording) Encode() ([]byte, error) {
+	if r == nil {
+		return nil, errors.New("there is no recording")
+	}
 	digest, err := digestOf(r.body)
 	if err != nil {
 		return nil, err

@@ -10,6 +10,7 @@ package otelobserver
 import (
 	"context"
 
+	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/codes"
 	"go.opentelemetry.io/otel/trace"
@@ -22,8 +23,11 @@ type Observer struct{ tracer trace.Tracer }
 
 var _ flinkmm2.Observer = (*Observer)(nil)
 
-// New returns an observer whose spans come from provider.
+// New returns an observer whose spans come from provider, or with nil from the global one.
 func New(provider trace.TracerProvider) *Observer {
+	if provider == nil {
+		provider = otel.GetTracerProvider()
+	}
 	return &Observer{tracer: provider.Tracer("github.com/flinkmm2/flinkmm2/telemetry/otelobserver")}
 }
 

@@ -7,6 +7,7 @@
 package slogobserver
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 
@@ -20,8 +21,8 @@ type Observer struct{ log *slog.Logger }
 
 var _ flinkmm2.Observer = (*Observer)(nil)
 
-// New returns an observer that writes to log.
-func New(log *slog.Logger) *Observer { return &Observer{log: log} }
+// New returns an observer that writes to log, or with nil to slog.Default.
+func New(log *slog.Logger) *Observer { return &Observer{log: cmp.Or(log, slog.Default())} }
 
 // BeginStep logs "step began", and "step ended" at its end.
 func (o *Observer) BeginStep(ctx context.Context, s flinkmm2.Step) (context.Context, func(flinkmm2.StepResult)) {
