@@ -72,7 +72,7 @@ func ExampleMigration() {
 		Confirm: offsetmap.Confirmations{
 			FlinkVersions:     offsetmap.Attest("Flink 1.20", by, reason),
 			SinkEvidence:      offsetmap.Attest("the output of flink stop", by, reason),
-			ClustersAndTopics: offsetmap.Attest("source to target: orders", by, reason),
+			ClustersAndTopics: offsetmap.Attest("MkU3OEVBNTcwNTJENDM2Qk to q1Sh-9_ISia_zwGINzRvyQ: orders", by, reason), // must name both cluster ids
 			TargetNames:       offsetmap.Attest(offsetmap.SameNames, by, reason),
 			Image:             offsetmap.Attest("the worker in this process", by, reason),
 			Kubernetes:        offsetmap.Attest("none", by, reason),
@@ -112,8 +112,8 @@ func clusters(ctx context.Context) (source, target *kgo.Client, worker *connectt
 		check(err)
 		return cl, c.ListenAddrs()
 	}
-	source, _ = client("source")
-	target, brokers := client("target")
+	source, _ = client("MkU3OEVBNTcwNTJENDM2Qk")
+	target, brokers := client("q1Sh-9_ISia_zwGINzRvyQ")
 	begun := time.Now()
 	for partition, read := range map[int32]int{0: 20, 1: 32} {
 		for n := range 50 {

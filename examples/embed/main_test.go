@@ -47,7 +47,7 @@ func TestTheTool(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			written, dir := time.Now(), t.TempDir()
-			source, target := broker(t, "the-source", written, 50, 50), broker(t, "the-target", written, 20, 32)
+			source, target := broker(t, "MkU3OEVBNTcwNTJENDM2Qk", written, 50, 50), broker(t, "q1Sh-9_ISia_zwGINzRvyQ", written, 20, 32)
 			worker := must(connecttest.NewWorker(t.Context(), []string{target}))
 			t.Cleanup(worker.Close)
 			request := strings.NewReplacer(
