@@ -3,10 +3,13 @@ package main
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -25,7 +28,8 @@ The savepoint itself is not packed: the plan has the SHA-256 of its files.
 
 It writes state.dir/evidence.tar, or the file of --out, reads state.dir alone and
 changes nothing else. The same files give the same bytes. It prints a digest: note it
-in a ticket, so that later nobody can give you another bundle for this one.`,
+in a ticket, so that later nobody can give you another bundle for this one. An
+archive that is there already and differs is kept beside it, as evidence-DIGEST.tar.`,
 		"runbook audit state/evidence.tar --digest DIGEST",
 		func(context.Context) error {
 			m, err := readMigration(a.file)
@@ -65,6 +69,9 @@ func (a *app) packEvidence(dir, out string) error {
 	if err := e.Encode(&archive); err != nil {
 		return err
 	}
+	if err := a.keepArchive(out, archive.Bytes()); err != nil {
+		return err
+	}
 	if err := flinkmm2.WriteFile(out, archive.Bytes()); err != nil {
 		return err
 	}
@@ -82,6 +89,30 @@ func (a *app) packEvidence(dir, out string) error {
 	}
 	a.note("written: %s", out)
 	a.note("next: runbook audit %s --digest %s", shown.Argument(out), e.Digest)
+	return nil
+}
+
+// keepArchive keeps the file that another archive is about to replace: its digest may
+// stand in a ticket, and its files cannot be packed again.
+func (a *app) keepArchive(path string, next []byte) error {
+	there, err := os.Stat(path)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && !there.Mode().IsRegular() {
+		return nil
+	}
+	before, err := os.ReadFile(path)
+	if err != nil || bytes.Equal(before, next) {
+		return err
+	}
+	what, id := "the file before", short(before)
+	if e, err := flinkmm2.ReadEvidence(bytes.NewReader(before)); err == nil {
+		what, id = "the archive before, evidence "+e.Digest+",", strings.TrimPrefix(e.Digest, "sha256:")[:len(id)]
+	}
+	ext := filepath.Ext(path)
+	name := strings.TrimSuffix(path, ext) + "-" + id + ext
+	if err := flinkmm2.WriteFile(name, before); err != nil {
+		return err
+	}
+	a.note("%s is kept as %s", what, name)
 	return nil
 }
 
