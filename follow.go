@@ -43,8 +43,8 @@ const (
 // twice, and memory depends on Window alone. A round whose end is not reached
 // when the next is due says what is pending.
 //
-// The journal has the first round, each that ends otherwise than the one before, and
-// the last.
+// The journal has the first round, each that ends otherwise than the one before, the
+// last of a run of proven ones, and the last of all.
 //
 // It returns the last proof. It ends when For has passed, with what the last round
 // does not show, among it that too many records came twice, after which it goes on; at the first round that shows a fault, with ErrProofFailed or
@@ -72,9 +72,17 @@ func (m *Migration) follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 	var verdict error
 	var entered *Proof // the last that the journal has
 	round := func(r proof.Report) error {
+		before := last
 		last = m.proofNow(ctx, plan, w, r, &lag)
 		verdict = m.verdict(ctx, "follow", last)
 		m.tellProof(ctx, last)
+		if before != entered && before.Outcome == outcomeProven && last.Outcome != outcomeProven {
+			// It may be the one that is kept, as after a rollback, and an audit takes
+			// no proof that the journal does not name.
+			if lost := m.recordProof(ctx, before, nil); lost != nil {
+				verdict = errors.Join(verdict, lost)
+			}
+		}
 		if entered == nil || entered.Outcome != last.Outcome {
 			entered, verdict = last, m.recordProof(ctx, last, verdict)
 		}

@@ -195,7 +195,7 @@ func (g *guide) stopJob(ctx context.Context) error {
 // Whatever else is there is made anew.
 func (g *guide) proofIn(file string, plan *offsetmap.Plan) *flinkmm2.Proof {
 	p, err := flinkmm2.ReadProof(filepath.Join(g.read.State.Dir, file))
-	if err != nil || p.Plan != plan.Digest || p.Err() != nil || p.Until != (flinkmm2.Until{}) && p.Until != flinkmm2.UntilCaughtUp() {
+	if err != nil || p.Plan != plan.Digest || p.Err() != nil || !toTheEnd(p) {
 		return nil
 	}
 	return p

@@ -34,6 +34,10 @@ to state.dir/journal.jsonl, and changes nothing anywhere. It ends with 0 only wh
 missing or altered, or when Connect counts records that the target lacks; with 8
 when time ran out, with 6 when nothing moves. It can be run as often as you like.
 
+A good proof that a worse one replaces is kept in state.dir/proofs. After a rollback
+watch still looks for loss, and a fault replaces proof.json; a watch that only comes to
+no end leaves what was found before in place, and is written to state.dir/proofs.
+
 With --resume it keeps in state.dir/proof.checkpoint.json how far it has come, and
 goes on from there when it is run again, as after it was killed: what was compared
 is not read a second time, and need not be there any more.
@@ -109,6 +113,9 @@ func (a *app) watch(ctx context.Context, f watchFlags) error {
 			return &hintedError{err: err, next: []string{"start", "--digest", plan.Digest}}
 		}
 		err = a.proven(filepath.Join(s.dir, shardFile(proofFile, o.Shard)), proof, err)
+		if journaledOf(s.dir, plan.Digest).wentBack {
+			return afterRollback(err)
+		}
 		if err == nil && proof.Shard == nil && !f.mark {
 			a.next("accept")
 		}
@@ -132,11 +139,16 @@ func (a *app) watched(ctx context.Context, s *session, plan *offsetmap.Plan, o f
 			return nil, err
 		}
 		proof, err := s.steps.AfterRestart(ctx, plan, mark, o)
-		return proof, errors.Join(err, keepAfterRestart(s.dir, proof))
+		if proof == nil {
+			return nil, err
+		}
+		_, _, lost := a.keepProof(filepath.Join(s.dir, afterRestartFile), proof) // for the acceptance list
+		return proof, errors.Join(err, lost)
 	case !f.on:
 		return s.steps.Watch(ctx, plan, o)
 	}
 	path := filepath.Join(s.dir, shardFile(proofFile, o.Shard))
+	last := path
 	proof, err := s.steps.Follow(ctx, plan, flinkmm2.FollowOptions{
 		Every: f.every, For: f.length, BytesPerSecond: f.bytesPerSecond, Shard: o.Shard, Checkpoint: o.Checkpoint,
 		Round: func(p *flinkmm2.Proof, _ error) error {
@@ -144,29 +156,15 @@ func (a *app) watched(ctx context.Context, s *session, plan *offsetmap.Plan, o f
 				a.metrics.proof(p)
 			}
 			a.note("%s %s: %d records, %d copied, missing %d, pending %d, repeated %d", p.CreatedAt, p.Outcome, p.Records, p.Copied, p.Missing, p.Pending, p.Repeated)
-			document, err := p.Encode()
-			if err != nil {
-				return err
-			}
-			return flinkmm2.WriteFile(path, document)
+			var err error
+			last, _, err = a.keepProof(path, p)
+			return err
 		},
 	})
 	if proof != nil && errors.Is(err, context.Canceled) {
-		return proof, fmt.Errorf("%w; the last round stands in %s", err, path)
+		return proof, fmt.Errorf("%w; the last round stands in %s", err, last)
 	}
 	return proof, err
-}
-
-// keepAfterRestart keeps a proof for the acceptance list.
-func keepAfterRestart(dir string, proof *flinkmm2.Proof) error {
-	if proof == nil {
-		return nil
-	}
-	document, err := proof.Encode()
-	if err != nil {
-		return err
-	}
-	return flinkmm2.WriteFile(filepath.Join(dir, afterRestartFile), document)
 }
 
 // markRestart keeps the mark of a restart that follows.
@@ -199,13 +197,17 @@ func (a *app) proven(path string, proof *flinkmm2.Proof, verdict error) error {
 	if err != nil {
 		return err
 	}
-	if err := flinkmm2.WriteFile(path, document); err != nil {
+	to, stays, err := a.keepProof(path, proof)
+	if err != nil {
 		return err
 	}
 	if err := a.print(document, func(w io.Writer) { proofTable(w, proof, maxRows) }); err != nil {
 		return err
 	}
-	a.note("written: %s", path)
+	if stays != nil {
+		a.note("the plan has gone back, so %s stays as it is: %s at %s", path, stays.Outcome, stays.CreatedAt)
+	}
+	a.note("written: %s", to)
 	return verdict
 }
 

@@ -1,0 +1,83 @@
+package main
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+
+	"github.com/flinkmm2/flinkmm2"
+)
+
+// asideFolder has the proofs that are not the migration's. Beside proof.json, evidence
+// and proof merge would take them for second ones.
+const asideFolder = "proofs"
+
+// keepProof writes a proof to its file in state.dir, and returns where it went. A good
+// proof that a worse one replaces is kept aside. After a rollback nothing is copied any
+// more, so that a watch which comes to no end says nothing against what was found before:
+// it goes aside itself, and stays is the proof that it has left in place.
+func (a *app) keepProof(path string, proof *flinkmm2.Proof) (to string, stays *flinkmm2.Proof, err error) {
+	document, err := proof.Encode()
+	if err != nil {
+		return "", nil, err
+	}
+	before, err := flinkmm2.ReadProof(path)
+	if err != nil || before.Plan != proof.Plan { // there is nothing of this plan to keep
+		return path, nil, flinkmm2.WriteFile(path, document)
+	}
+	if outweighs(before, proof) && journaledOf(filepath.Dir(path), proof.Plan).wentBack {
+		to, err = writeAside(path, "after-rollback-", document)
+		return to, before, err
+	}
+	if foundAll(before) && !foundAll(proof) {
+		text, err := os.ReadFile(path) // the journal names these very bytes
+		if err != nil {
+			return "", nil, err
+		}
+		kept, err := writeAside(path, "last-proven-", text)
+		if err != nil {
+			return "", nil, errors.Join(err, flinkmm2.WriteFile(path, document)) // a fault is never held back
+		}
+		a.note("the proof before is kept as %s", kept)
+	}
+	return path, nil, flinkmm2.WriteFile(path, document)
+}
+
+func writeAside(path, prefix string, text []byte) (string, error) {
+	dir := filepath.Join(filepath.Dir(path), asideFolder)
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return "", err
+	}
+	name := filepath.Join(dir, prefix+filepath.Base(path))
+	return name, flinkmm2.WriteFile(name, text)
+}
+
+// outweighs reports whether a proof says more of a migration that is over than a later one.
+func outweighs(before, later *flinkmm2.Proof) bool {
+	switch {
+	case foundFault(later):
+		return false
+	case foundFault(before):
+		return true
+	default:
+		return foundAll(before) && (later.Err() != nil || !toTheEnd(later))
+	}
+}
+
+// foundAll reports whether every record was found, be a restart shown or not.
+func foundAll(p *flinkmm2.Proof) bool { return p.Err() == nil || p.Outcome == "restart-not-proven" }
+
+func foundFault(p *flinkmm2.Proof) bool { return flinkmm2.ExitStatus(p.Err()) == flinkmm2.ExitProof }
+
+func toTheEnd(p *flinkmm2.Proof) bool {
+	return p.Until == (flinkmm2.Until{}) || p.Until == flinkmm2.UntilCaughtUp()
+}
+
+// afterRollback is the verdict of a watch of a plan that has gone back: waiting longer,
+// which else is advised, brings no record.
+func afterRollback(verdict error) error {
+	if status := flinkmm2.ExitStatus(verdict); status != flinkmm2.ExitNotProven && status != flinkmm2.ExitNoProgress {
+		return verdict
+	}
+	return &hintedError{err: verdict, next: []string{"status"}, when: ": the plan has gone back, and MirrorMaker 2 copies nothing more of it"}
+}
