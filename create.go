@@ -125,9 +125,31 @@ func (m *Migration) provenStopped(ctx context.Context, config connectrest.Config
 			Check: "connector/state", Severity: offsetmap.Block, Acceptable: offsetmap.Never,
 			Detail: fmt.Sprintf("connector %s is there already, and is %s with %d tasks left; it must be STOPPED with none", m.cfg.Connector, s, len(status.Tasks)),
 		})
+		if s == connectrest.StateRunning {
+			found = append(found, m.startedAlready(ctx)...)
+		}
 	}
 	slices.SortFunc(found, offsetmap.Finding.Compare)
 	return preflight.Blocked(found)
+}
+
+// startedAlready finds the plan by which the connector is meant to run, if the journal
+// tells of one.
+func (m *Migration) startedAlready(ctx context.Context) []offsetmap.Finding {
+	entries, _ := m.cfg.Journal.Read(ctx) // connector/state blocks without it too
+	for _, e := range slices.Backward(entries) {
+		if e.Act != actResume || e.Connector != m.cfg.Connector {
+			continue
+		}
+		if h := m.fold(entries, e.Plan, false); !h.Again || h.RolledBack || h.Overtaken || h.HandedBack != "" {
+			return nil
+		}
+		return []offsetmap.Finding{{
+			Check: "journal/started", Severity: offsetmap.Block, Acceptable: offsetmap.Never,
+			Detail: fmt.Sprintf("plan %s was started already, at %s", e.Plan, offsetmap.At(e.At)),
+		}}
+	}
+	return nil
 }
 
 // firstStatus waits for the status of a connector that may have been created or

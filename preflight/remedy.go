@@ -2,6 +2,7 @@ package preflight
 
 import (
 	"errors"
+	"strings"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -16,15 +17,35 @@ func Blocked(findings []offsetmap.Finding) error {
 }
 
 // Remedies returns the catalogue's remedies for the checks of the findings, with
-// their placeholders.
+// their placeholders. Beside journal/started, what only follows from the start has none.
 func Remedies(findings []offsetmap.Finding) map[string]string {
-	out, all := map[string]string{}, byID()
+	out, template := map[string]string{}, templates(findings)
 	for _, f := range findings {
-		if c := all[f.Check]; c.Remedy != "" {
-			out[f.Check] = c.Remedy
+		if text := template(f); text != "" {
+			out[f.Check] = text
 		}
 	}
 	return out
+}
+
+// templates tells the remedy of each of the findings, with its placeholders. That a
+// plan which was started runs, and has moved its offsets, is nothing to mend, unless
+// the journal has more against it.
+func templates(findings []offsetmap.Finding) func(offsetmap.Finding) string {
+	all, started, more := byID(), false, false
+	for _, f := range findings {
+		if f.Check == "journal/started" {
+			started = true
+		} else if strings.HasPrefix(f.Check, "journal/") {
+			more = true
+		}
+	}
+	return func(f offsetmap.Finding) string {
+		if started && !more && (f.Check == "connector/state" || strings.HasPrefix(f.Check, "offsets/")) {
+			return ""
+		}
+		return all[f.Check].Remedy
+	}
 }
 
 // Remedy is how to mend what a check has found.
@@ -52,9 +73,9 @@ func RemedyFor(f offsetmap.Finding, n Names) string {
 // mended by the same words are one.
 func RemediesFor(findings []offsetmap.Finding, n Names) []Remedy {
 	type key struct{ check, text string }
-	out, at, all, with := []Remedy{}, map[key]int{}, byID(), n.filler()
+	out, at, template, with := []Remedy{}, map[key]int{}, templates(findings), n.filler()
 	for _, f := range findings {
-		text := with.remedy(all[f.Check].Remedy, f.Scope)
+		text := with.remedy(template(f), f.Scope)
 		if text == "" {
 			continue
 		}

@@ -60,7 +60,7 @@ func stepChecks() []Check {
 			"Mend the file or its volume (state.dir), and run the step again. Do not begin a new journal in its place."),
 		step("journal/started", "The plan was not started yet", never, journal,
 			"The connector has its own progress since: applying the plan again would turn the clock back.",
-			"Go on with it: `runbook -f <MIGRATION> watch`. To undo it: `runbook -f <MIGRATION> rollback`."),
+			"This plan was started already: `runbook -f <MIGRATION> status` says where it stands, and `runbook -f <MIGRATION> watch` proves it. To undo it: `runbook -f <MIGRATION> rollback`."),
 		step("journal/rolled-back", "The plan was not rolled back", never, journal,
 			"Flink may have gone on since, so its C is old.",
 			"Make a new plan: from the same savepoint if the job has not run since, else from the one that it was stopped with."),

@@ -173,6 +173,8 @@ func (a *app) hint(command string, err error) string {
 			switch f.Check {
 			case "connector/absent":
 				return a.command("create")
+			case "journal/started":
+				return a.command("status") + ": this plan was started already"
 			case otherConfig:
 				return a.holdHint()
 			}
