@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/fresh"
@@ -33,7 +32,7 @@ func (m *Migration) lookForAcceptance(ctx context.Context, plan *offsetmap.Plan,
 	f.target = partitionsOf(ctx, m.cfg.Target.Admin, plan.Body.Target.ID, targetTopics(plan))
 	if rest := f.between - m.now().Sub(looked); rest > 0 {
 		// Without the connector: that would say that it stands still meanwhile.
-		m.log.InfoContext(ctx, LogWait, "for", "the second look at the running connector", "duration", rest.Round(time.Millisecond))
+		m.log.InfoContext(ctx, LogWait, "for", "the second look at the running connector", "duration", rest)
 		if err := m.sleep(ctx, rest); err != nil {
 			return f // whoever asked has given up
 		}

@@ -35,7 +35,7 @@ func (m *Migration) checkWindow() error {
 // at again. Less than a second nobody notices.
 func (m *Migration) awaitsSecondLook(ctx context.Context, d time.Duration) error {
 	if d >= time.Second {
-		m.log.InfoContext(ctx, LogWait, "for", "a second look at both clusters and the workers", "duration", d.Round(100*time.Millisecond))
+		m.log.InfoContext(ctx, LogWait, "for", "a second look at both clusters and the workers", "duration", d)
 	}
 	return m.sleep(ctx, d)
 }

@@ -147,7 +147,7 @@ subcommand that makes anything run. RUNNING proves nothing: watch does.`,
 					return err
 				}
 				if err := a.printValue(started, func(w io.Writer) {
-					fmt.Fprintf(w, "connector %s is RUNNING with %d tasks, which proves nothing yet\nplan %s, started by %s\n", s.Connector.Name, started.Tasks, started.Digest, by)
+					fmt.Fprintf(w, "connector %s is RUNNING with %s, which proves nothing yet\nplan %s, started by %s\n", s.Connector.Name, taskCount(started.Tasks), started.Digest, by)
 					for _, f := range started.Doubts {
 						fmt.Fprintln(w, shown.Line(f.String()))
 					}
@@ -164,6 +164,13 @@ subcommand that makes anything run. RUNNING proves nothing: watch does.`,
 		panic(errors.Join(errors.New("start has no flag digest"), err)) // a slip of this file
 	}
 	return cmd
+}
+
+func taskCount(n int) string {
+	if n == 1 {
+		return "1 task"
+	}
+	return fmt.Sprintf("%d tasks", n)
 }
 
 func osUser() string {

@@ -149,7 +149,9 @@ func (a *app) reviewed(ctx context.Context, m *migration, t *preflight.Template,
 	if err != nil {
 		return err
 	}
-	info, err := workers.Info(ctx)
+	first, cancel := context.WithTimeout(ctx, firstAnswer)
+	defer cancel()
+	info, err := workers.Info(first)
 	if err != nil {
 		return err
 	}

@@ -159,7 +159,9 @@ func (a *app) askWorker(ctx context.Context, c connectSection, config connectres
 	if err != nil {
 		return err
 	}
-	plugins, err := client.Plugins(ctx)
+	first, cancel := context.WithTimeout(ctx, firstAnswer)
+	defer cancel()
+	plugins, err := client.Plugins(first)
 	if err != nil {
 		return err
 	}
@@ -179,9 +181,16 @@ func (a *app) askWorker(ctx context.Context, c connectSection, config connectres
 	return nil
 }
 
-// workers is a client of Connect for a command that opens no migration.
+// Who only asks is better served by an early error than by patience: the address may be wrong.
+const (
+	askingPauses = 7 * time.Second  // of one request together
+	firstAnswer  = 10 * time.Second // also where packets are dropped, not refused
+)
+
+// workers is a client of Connect for a command that opens no migration, and only asks.
 func (a *app) workers(c connectSection) (*connectrest.Client, error) {
-	client, err := c.workers(c.URLs, connectrest.WithLogger(slog.New(newPatience(a.errs, time.Now))))
+	client, err := c.workers(c.URLs, connectrest.WithRetry(connectrest.RetryPolicy{Budget: askingPauses, MaxPause: time.Second}),
+		connectrest.WithLogger(slog.New(newPatience(a.errs, time.Now))))
 	if err != nil {
 		return nil, fmt.Errorf("connect: %w", err)
 	}

@@ -4,8 +4,11 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"strings"
 	"sync"
 	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/shown"
 )
 
 // reassure is how long a person waits for an answer before they are told why,
@@ -15,51 +18,63 @@ const reassure = 5 * time.Second
 // patience is a handler of warnings: a request that is sent again is no news at
 // first, and one line a time is enough after that.
 type patience struct {
-	slog.Handler
-	now   func() time.Time
-	state *patienceState
-}
+	to  io.Writer
+	now func() time.Time
 
-type patienceState struct {
 	mu   sync.Mutex
 	last time.Time
 }
 
-func newPatience(to io.Writer, now func() time.Time) *patience {
-	text := slog.NewTextHandler(to, &slog.HandlerOptions{
-		Level: slog.LevelWarn,
-		ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
-			if a.Key == slog.TimeKey || a.Key == slog.LevelKey {
-				return slog.Attr{}
-			}
-			return a
-		},
-	})
-	return &patience{Handler: text, now: now, state: &patienceState{}}
-}
+func newPatience(to io.Writer, now func() time.Time) *patience { return &patience{to: to, now: now} }
+
+// Enabled drops what is no warning.
+func (*patience) Enabled(_ context.Context, l slog.Level) bool { return l >= slog.LevelWarn }
 
 // Handle drops what comes too soon after the line before, or after the first
 // warning of all.
-func (p *patience) Handle(ctx context.Context, r slog.Record) error {
-	p.state.mu.Lock()
-	defer p.state.mu.Unlock()
+func (p *patience) Handle(_ context.Context, r slog.Record) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	now := p.now()
-	if p.state.last.IsZero() {
-		p.state.last = now
+	if p.last.IsZero() {
+		p.last = now
 	}
-	if now.Sub(p.state.last) < reassure {
+	if now.Sub(p.last) < reassure {
 		return nil
 	}
-	p.state.last = now
-	return p.Handler.Handle(ctx, r)
+	p.last = now
+	tell(p.to, shown.Line(sentence(r)))
+	return nil
 }
 
-// WithAttrs keeps the pace of p.
-func (p *patience) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return &patience{p.Handler.WithAttrs(attrs), p.now, p.state}
+// sentence is a warning of a client as a person reads it.
+func sentence(r slog.Record) string {
+	text, why := r.Message, ""
+	var details []string
+	r.Attrs(func(a slog.Attr) bool {
+		value := a.Value.Resolve()
+		said := value.String()
+		if value.Kind() == slog.KindDuration {
+			said = rounded(value.Duration()).String()
+		}
+		switch a.Key {
+		case "pause":
+			text += " in " + said
+		case "reason":
+			why, _, _ = strings.Cut(": "+said, "\n")
+		default:
+			details = append(details, a.Key+" "+said)
+		}
+		return true
+	})
+	if details != nil {
+		text += " (" + strings.Join(details, ", ") + ")"
+	}
+	return text + why
 }
 
-// WithGroup keeps the pace of p.
-func (p *patience) WithGroup(name string) slog.Handler {
-	return &patience{p.Handler.WithGroup(name), p.now, p.state}
-}
+// WithAttrs ignores what no line shows.
+func (p *patience) WithAttrs([]slog.Attr) slog.Handler { return p }
+
+// WithGroup ignores what no line shows.
+func (p *patience) WithGroup(string) slog.Handler { return p }

@@ -413,7 +413,7 @@ var (
 		// How many checks an area has is not what a story is about.
 		{regexp.MustCompile(`(?m)^([a-z]+ +\d+ +\d+ +\d+ +)\d+ +(\d+) +(\d+)$`), "${1}n $2 $3"},
 		{regexp.MustCompile(`20\d\d-\d\d-\d\dT\d\d:\d\d:\d\dZ`), "<time>"},
-		{regexp.MustCompile(`waiting [0-9.]+s for a second look at both`), "waiting <rest> for a second look at both"},
+		{regexp.MustCompile(`waiting [0-9.]+m?s for a second look at both`), "waiting <rest> for a second look at both"},
 		{regexp.MustCompile(`127\.0\.0\.1:\d+`), "<address>"},
 		{regexp.MustCompile(`runbook [0-9a-f]{40}|runbook devel|runbook v[^ \n]+`), "runbook <version>"},
 	}

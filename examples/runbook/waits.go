@@ -47,11 +47,23 @@ func (w waits) Handle(_ context.Context, r slog.Record) error {
 		return nil
 	}
 	if connector == "" {
-		tellWait(w.to, d, fmt.Sprintf("waiting %s for %s", d, why))
+		tellWait(w.to, d, fmt.Sprintf("waiting %s for %s", rounded(d), why))
 		return nil
 	}
-	tellWait(w.to, d, fmt.Sprintf("connector %s is STOPPED; waiting %s for %s", connector, d, why))
+	tellWait(w.to, d, fmt.Sprintf("connector %s is STOPPED; waiting %s for %s", connector, rounded(d), why))
 	return nil
+}
+
+// rounded is a wait as exactly as a person cares for it.
+func rounded(d time.Duration) time.Duration {
+	switch {
+	case d >= 10*time.Second:
+		return d.Round(time.Second)
+	case d >= time.Second:
+		return d.Round(100 * time.Millisecond)
+	default:
+		return d.Round(time.Millisecond)
+	}
 }
 
 // WithAttrs ignores what no line shows.

@@ -181,7 +181,7 @@ func (a *app) markRestart(ctx context.Context, s *session, plan *offsetmap.Plan,
 	if err := flinkmm2.WriteFile(path, document); err != nil {
 		return proof, err
 	}
-	a.note("written: %s, %d tasks; now restart the workers one by one", path, len(mark.Tasks))
+	a.note("written: %s, %s; now restart the workers one by one", path, taskCount(len(mark.Tasks)))
 	a.next("watch", "--after-restart")
 	return proof, nil
 }

@@ -156,7 +156,7 @@ func (a *app) goOn(ctx context.Context, s *session, word flinkmm2.Approval) erro
 		return err
 	}
 	return a.printValue(started, func(w io.Writer) {
-		fmt.Fprintf(w, "connector %s is RUNNING with %d tasks, which proves nothing yet\nplan %s, continued by %s\n", s.Connector.Name, started.Tasks, started.Digest, word.By)
+		fmt.Fprintf(w, "connector %s is RUNNING with %s, which proves nothing yet\nplan %s, continued by %s\n", s.Connector.Name, taskCount(started.Tasks), started.Digest, word.By)
 	})
 }
 
