@@ -236,3 +236,13 @@ func TestWhoeverCommitsBetweenTwoLooksIsSeen(t *testing.T) {
 }
 
 var _ flinkmm2.Admin = (*kadm.Client)(nil)
+
+// Brokers make the topic of the groups when the first one is asked for.
+func TestAGroupCoordinatorThatIsBeingCreatedIsAskedAgain(t *testing.T) {
+	t.Parallel()
+	w := rolledBack(t)
+	w.source.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.FindCoordinator}, Err: kerr.CoordinatorNotAvailable, Count: 2})
+	if _, err := w.hand("the-first-group"); err != nil {
+		t.Fatal(err)
+	}
+}

@@ -338,7 +338,7 @@ func TestWhoeverGivesUpIsToldThat(t *testing.T) {
 			}
 		}
 		_, err := w.migration(h).CommitBoundary(ctx, w.plan, w.boundary, flinkmm2.GroupReturn{Group: "g", FlinkStopped: w.plan.Body.Attestations.FlinkStopped})
-		if !errors.Is(err, context.Canceled) || strings.Contains(err.Error(), "Grant Describe") || looks != look || len(w.acts()) > 0 {
+		if !errors.Is(err, context.Canceled) || strings.Contains(err.Error(), "grant Describe") || looks != look || len(w.acts()) > 0 {
 			t.Errorf("at look %d of %d: %v, journal %v", look, looks, err, w.acts())
 		}
 	}

@@ -2,6 +2,7 @@ package preflight
 
 import (
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -21,7 +22,7 @@ func Blocked(findings []offsetmap.Finding) error {
 func Remedies(findings []offsetmap.Finding) map[string]string {
 	out, template := map[string]string{}, templates(findings)
 	for _, f := range findings {
-		if text := template(f); text != "" {
+		if text := template(f); text != "" && (out[f.Check] == "" || !f.Unmade) {
 			out[f.Check] = text
 		}
 	}
@@ -44,8 +45,24 @@ func templates(findings []offsetmap.Finding) func(offsetmap.Finding) string {
 		if started && !more && (f.Check == "connector/state" || strings.HasPrefix(f.Check, "offsets/")) {
 			return ""
 		}
-		return all[f.Check].Remedy
+		return remedyOf(all[f.Check], f)
 	}
+}
+
+// ofTransactions are the checks that are mended by ending a transaction, which loses its
+// records: that is advised only for one that was seen.
+var ofTransactions = []string{
+	"flink/sink-transactions", "flink/sink-transactions-open", checkTargetOpen, "source/open-transaction",
+	"source/hanging-transaction", "target/hanging-transaction",
+}
+
+const lookAgain = "Nothing is known of the transactions yet, so leave them and the job as they are. Where a broker or a coordinator is not available, wait for it or bring it back; where access is denied, grant what `runbook -f <MIGRATION> acls` lists. Then run the step again."
+
+func remedyOf(c Check, f offsetmap.Finding) string {
+	if f.Unmade && slices.Contains(ofTransactions, c.ID) {
+		return lookAgain
+	}
+	return c.Remedy
 }
 
 // Remedy is how to mend what a check has found.
@@ -66,7 +83,7 @@ func RemedyFor(f offsetmap.Finding, n Names) string {
 	if !known {
 		return ""
 	}
-	return n.filler().remedy(c.Remedy, f.Scope)
+	return n.filler().remedy(remedyOf(c, f), f.Scope)
 }
 
 // RemediesFor is RemedyFor of findings, in their order. Those of one check that are

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/fresh"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -46,6 +47,10 @@ func (p Probe) sinkSurvey(ctx context.Context, s *Surroundings) {
 		s.SinkTransactions = offsetmap.Absent[SinkTransactions]()
 		return
 	}
+	s.SinkTransactions = fact(fresh.Coordinated(ctx, func() (SinkTransactions, error) { return p.sinkTransactions(ctx, prepared, own) }))
+}
+
+func (p Probe) sinkTransactions(ctx context.Context, prepared []string, own func(id string) bool) (SinkTransactions, error) {
 	out := SinkTransactions{Prepared: map[string]kadm.DescribedTransaction{}}
 	var errs error
 	if len(prepared) > 0 { // of none, kadm would ask for all
@@ -71,7 +76,7 @@ func (p Probe) sinkSurvey(ctx context.Context, s *Surroundings) {
 			}
 		}
 	}
-	s.SinkTransactions = fact(out, errs)
+	return out, errs
 }
 
 // sinkIDs returns the ids that the state names transactions of, sorted, and what tells
