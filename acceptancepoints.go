@@ -19,6 +19,7 @@ type judgement struct {
 	evidence, open []string
 	against        bool // something of open was seen, so that no word stands against it
 	attested       *offsetmap.Attestation[string]
+	idle           named // partitions that a word is taken for
 }
 
 func (j *judgement) saw(format string, args ...any) {
@@ -74,6 +75,11 @@ func (p acceptancePoint) judge(f acceptanceFacts, r AcceptanceRequest) Acceptanc
 		return out
 	case j.attested != nil && !j.against:
 		out.State, out.Attested = Attested, j.attested
+		if j.idle.n > 1 { // its value is free text, which may speak of fewer
+			out.Open = append(out.Open, text("the word of %s is taken for each of these %d partitions, whichever it names: %s", []any{j.attested.By, j.idle.n, &j.idle}))
+		} else if j.idle.n == 1 {
+			out.Open = append(out.Open, text("the word of %s is taken for %s, whichever partition it names", []any{j.attested.By, &j.idle}))
+		}
 		return out
 	case j.attested != nil:
 		out.Open = append(out.Open, text("the word of %s does not stand against what was seen", []any{j.attested.By}))
@@ -198,6 +204,7 @@ func firstRecord(f acceptanceFacts, j *judgement) {
 		j.denies("%d partitions are not proven: %s", open.n, &open)
 	}
 	if quiet.n > 0 {
+		j.idle = quiet
 		j.lacks("in %d partitions no record has come since C, so that nothing shows where they are read from: %s", quiet.n, &quiet)
 	}
 }

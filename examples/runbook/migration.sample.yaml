@@ -197,7 +197,7 @@ accept: []
 
 # For runbook accept, when MirrorMaker 2 has taken over: what a person states of points
 # that nothing shows. No word stands for what is seen, such as a missing record. Points:
-# first-record (of partitions that nobody writes to), image, restart,
+# first-record (taken for all partitions without a record since C), image, restart,
 # no-synchronisation, as-before.
 # acceptance:
 #   restart: {value: "all workers replaced one by one", by: li, reason: "lag went back to 0, dashboard of 14:05"}
