@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,6 +18,7 @@ func (a *app) statusCommand() *cobra.Command {
 		`status says where the migration stands, with the command that leads on: from what
 clusters, worker, Flink and state.dir/journal.jsonl show at this moment, not from
 what ran last. Without a plan in state.dir it says whether there is a connector.
+Once it is proven, the proofs and the acceptance list there say what is left to do.
 
 It says until when the plan can be started without losing records, and until when
 each way back is open, each with what ends it; what cannot be seen stands as such.
@@ -42,6 +44,9 @@ next command would do what it says, 4 where the world no longer matches the plan
 			if plan == nil && status.Stage == flinkmm2.StageNoConnector && !s.stopAttested() {
 				status.Next = s.beforeTheStop()
 			}
+			if status.Stage == flinkmm2.StageProven {
+				status.Next = s.afterTheProof(status)
+			}
 			if err := a.printValue(status, func(w io.Writer) { a.statusTable(w, status) }); err != nil {
 				return err
 			}
@@ -63,6 +68,37 @@ func (m *migration) beforeTheStop() flinkmm2.NextStep {
 		return flinkmm2.NextStep{Command: []string{"run"}, Why: "the rehearsal has passed; fill in the section attest first"}
 	}
 	return flinkmm2.NextStep{Command: []string{"rehearse"}, Why: "it tries the migration while the old job runs"}
+}
+
+// afterTheProof is what comes next in the last two steps, by files that the library does
+// not know. One that cannot be read counts as not made: the step that needs it says why.
+func (s *session) afterTheProof(status *flinkmm2.Status) flinkmm2.NextStep {
+	proofIn := func(file string) *flinkmm2.Proof {
+		if p, err := flinkmm2.ReadProof(filepath.Join(s.dir, file)); err == nil && p.Plan == status.Plan {
+			return p
+		}
+		return nil
+	}
+	last, restart := proofIn(proofFile), proofIn(afterRestartFile)
+	mark, err := flinkmm2.ReadRestartMark(filepath.Join(s.dir, restartFile))
+	marked := err == nil && mark.Plan == status.Plan
+	_, attested := s.Acceptance[flinkmm2.AcceptRestart]
+	list, _ := readKind[flinkmm2.AcceptanceList](filepath.Join(s.dir, acceptanceFile), flinkmm2.AcceptanceListKind)
+	again := []string{"watch", "--after-restart"}
+	switch {
+	case restart != nil && !foundAll(restart):
+		return flinkmm2.NextStep{Command: again, Why: "the proof of the restart ended with " + restart.Outcome}
+	case restart != nil && restart.Err() != nil && !attested:
+		return flinkmm2.NextStep{Command: again, Why: "the proof of the restart ended with " + restart.Outcome + "; if the restart cannot be shown, attest it under acceptance.restart"}
+	case last != nil && !foundAll(last):
+		return flinkmm2.NextStep{Command: watchAgain, Why: "the last proof ended with " + last.Outcome}
+	case restart == nil && marked && !attested:
+		return flinkmm2.NextStep{Command: again, Why: "a restart was marked; restart the workers one by one first"}
+	case list != nil && list.Plan == status.Plan && list.Complete:
+		return flinkmm2.NextStep{Command: []string{}, Why: fmt.Sprintf("the migration is done, accepted at %s; keep its report, its evidence and the savepoint until the rollback window has passed", list.CreatedAt)}
+	default:
+		return status.Next
+	}
 }
 
 func (a *app) statusTable(w io.Writer, s *flinkmm2.Status) {
