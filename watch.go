@@ -101,7 +101,7 @@ func (m *Migration) proofOptions(ctx context.Context, plan *offsetmap.Plan, o Wa
 	case !ok:
 		return options, fmt.Errorf("%w: the journal could not be read: %w", ErrNotProven, read.Err())
 	case h.StartEnds == nil:
-		return options, fmt.Errorf("%w: the journal has no start record of plan %s, so nobody knows where the target ended before the start: call Start, or give the journal (connector %q) that it was started under", ErrNotProven, plan.Digest, m.cfg.Connector)
+		return options, fmt.Errorf("%w: the journal has no start record of plan %s, so nobody knows where the target ended before the start: it was not started yet, or this is not the journal (connector %q) that it was started under", ErrNotProven, plan.Digest, m.cfg.Connector)
 	}
 	if err := errors.Join(
 		m.readsFrom(ctx, "source", m.cfg.Source, plan.Body.Source.ID),

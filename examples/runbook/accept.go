@@ -169,7 +169,7 @@ func acceptanceHint(list *flinkmm2.AcceptanceList, err error) error {
 	first := list.Points[slices.IndexFunc(list.Points, func(p flinkmm2.AcceptancePoint) bool { return p.State == flinkmm2.NotProven })]
 	switch {
 	case first.ID == flinkmm2.AcceptImported && len(first.Evidence) == 0:
-		return &hintedError{err: err, next: []string{"start", "--digest", list.Plan}}
+		return notStarted(err)
 	case slices.Contains(open, flinkmm2.AcceptNothingMissing), slices.Contains(open, flinkmm2.AcceptRunning):
 		return &hintedError{err: err, next: watchAgain}
 	case len(open) == 1 && open[0] == flinkmm2.AcceptRestart:

@@ -56,6 +56,14 @@ type hintedError struct {
 func (e *hintedError) Error() string { return e.err.Error() }
 func (e *hintedError) Unwrap() error { return e.err }
 
+// notStarted leads to the plan, not to a start that could be pasted: its digest is a
+// person's word that they have read it.
+func notStarted(err error) error {
+	return &hintedError{err: err, next: []string{"show"}, when: ": " + readFirst}
+}
+
+const readFirst = "have the plan read, then start it with the digest that show prints"
+
 // errInterrupted says that a signal has ended a command. It does not change the exit
 // status, which still tells a write with an unknown outcome from a read that was cut off.
 var errInterrupted = errors.New("interrupted")

@@ -10,6 +10,8 @@ import (
 // journaled is what the journal alone tells of a plan. It chooses hints and the names of
 // files; whether a step may be done is the library's to say.
 type journaled struct {
+	applied  bool // its offsets were read back
+	started  bool // a start was begun
 	wentBack bool // a rollback was begun
 }
 
@@ -20,6 +22,10 @@ func journaledOf(dir, digest string) (j journaled) {
 	for _, e := range entries {
 		switch {
 		case e.Plan != digest:
+		case (e.Act == "apply" || e.Act == "verify") && e.Phase == flinkmm2.PhaseDone:
+			j.applied = true
+		case e.Act == "start":
+			j.started = true
 		case e.Act == "rollback":
 			j.wentBack = true
 		}

@@ -154,7 +154,7 @@ what the source deletes, and the old job be restored where it stood, as far as t
 could tell when the plan was made.
 
 It writes nothing and reaches no cluster.`,
-		"runbook -f migration.yaml apply",
+		"runbook -f migration.yaml apply; once it is applied, start --digest DIGEST",
 		func(ctx context.Context) error {
 			// The state folder is made for other steps only.
 			m, err := readMigration(a.file)
@@ -189,15 +189,19 @@ It writes nothing and reaches no cluster.`,
 				return err
 			}
 			defer s.close()
-			a.nextOf(s.steps.CheckForward(ctx, plan))
+			a.nextOf(plan, journaledOf(s.dir, plan.Digest), s.steps.CheckForward(ctx, plan))
 			return nil
 		})
 }
 
 // nextOf says how to go on with a plan, by what CheckForward returned for it.
-func (a *app) nextOf(err error) {
+func (a *app) nextOf(plan *offsetmap.Plan, j journaled, err error) {
 	var refused *flinkmm2.RefusedError
 	switch {
+	case err == nil && j.started:
+		a.next("status")
+	case err == nil && j.applied:
+		a.next("start", "--digest", plan.Digest)
 	case err == nil:
 		a.next("apply")
 	case errors.Is(err, flinkmm2.ErrNotKnown):

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -43,6 +44,9 @@ next command would do what it says, 4 where the world no longer matches the plan
 			}
 			if plan == nil && status.Stage == flinkmm2.StageNoConnector && !s.stopAttested() {
 				status.Next = s.beforeTheStop()
+			}
+			if status.Stage == flinkmm2.StageApplied && slices.Contains(status.Next.Command, "start") {
+				status.Next = flinkmm2.NextStep{Command: []string{"show"}, Why: readFirst}
 			}
 			if status.Stage == flinkmm2.StageProven {
 				status.Next = s.afterTheProof(status)

@@ -110,7 +110,7 @@ func (a *app) watch(ctx context.Context, f watchFlags) error {
 		case isRefused(err) || !errors.Is(err, flinkmm2.ErrNotProven):
 			return err
 		default: // the journal knows of no start
-			return &hintedError{err: err, next: []string{"start", "--digest", plan.Digest}}
+			return notStarted(err)
 		}
 		err = a.proven(filepath.Join(s.dir, shardFile(proofFile, o.Shard)), proof, err)
 		if journaledOf(s.dir, plan.Digest).wentBack {
