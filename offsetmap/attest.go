@@ -71,6 +71,11 @@ const (
 	SinkExactlyOnce SinkGuarantee = "exactly-once"
 )
 
+var sinkGuarantees = []SinkGuarantee{SinkNone, SinkAtLeastOnce, SinkExactlyOnce}
+
+// Valid reports whether it is one of the three.
+func (g SinkGuarantee) Valid() bool { return slices.Contains(sinkGuarantees, g) }
+
 // CheckSinkNone is the one finding of Check that evidence can answer: with the
 // guarantee none, positions may be ahead of the target. Who found the record
 // before each C on the target puts a finding of this check, a Warn with that
@@ -93,7 +98,7 @@ func (a Attestations) Check() []Finding {
 		return problem(!v, "while something may start the job again, there can be two writers")
 	})
 	require(&out, "sink-guarantee", a.SinkGuarantee, func(v SinkGuarantee) string {
-		return oneOf(v, SinkNone, SinkAtLeastOnce, SinkExactlyOnce)
+		return oneOf(v, sinkGuarantees...)
 	})
 	if a.SinkGuarantee != nil && a.SinkGuarantee.Value == SinkNone {
 		out.add("sink-none", "with the sink's guarantee none the positions may be ahead of the target; this blocks until the records before C were found there")

@@ -78,7 +78,7 @@ func (c *Case) addTransactionalIDs(d *deadlines) {
 	switch {
 	case s == nil, c.Question.Origin == offsetmap.FromPredecessor:
 		return
-	case g == nil || g.Value == "":
+	case g == nil || !g.Value.Valid():
 		d.unknown(errors.New("whether the sink is exactly-once, and needs its transactional ids, is not attested"))
 		return
 	case g.Value != offsetmap.SinkExactlyOnce:

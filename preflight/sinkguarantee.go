@@ -25,7 +25,7 @@ func sinkGuaranteeChecks() []Check {
 func sinkGuarantee(c *Case, r *Reporter) {
 	q := c.Question
 	g := q.Attestations.SinkGuarantee
-	if g == nil || g.Value == "" {
+	if g == nil || !g.Value.Valid() {
 		r.NotAsked() // attest/sink-guarantee
 		return
 	}

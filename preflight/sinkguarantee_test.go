@@ -108,3 +108,14 @@ func TestAGuaranteeThatIsNotFilledInContradictsNothing(t *testing.T) {
 		t.Error("that nothing ends the way back is said without knowing whether the sink is exactly-once")
 	}
 }
+
+func TestAGuaranteeThatIsMisspelledContradictsNothing(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, setup{})
+	l.question.Attestations.SinkGuarantee = attest(offsetmap.SinkGuarantee("EXACTLY_ONCE"))
+	l.question.Sinks = []flinkstate.Sink{{OperatorID: "1f", Transactions: []flinkstate.Transaction{{TransactionalID: "tx-0-1"}}}}
+	r := l.whole()
+	if len(found(r, "flink/sink-guarantee-contradicted")) != 0 || len(found(r, "attest/sink-guarantee")) != 1 {
+		t.Errorf("findings %v", r.Findings)
+	}
+}

@@ -28,6 +28,8 @@ type app struct {
 	metrics *watchMetrics // what is served while a watch runs, nil without --metrics-addr
 	reached bool          // a subcommand has begun: what fails before is a wrong usage
 	guided  bool          // run has called it, and says itself what comes next
+
+	goingBack bool // the command is rollback
 }
 
 const longHelp = `runbook takes a stopped Flink job's Kafka progress to MirrorMaker 2, proves that

@@ -41,7 +41,7 @@ type session struct {
 // open reads migration.yaml and makes clients. A cluster with a file of properties has
 // then answered once.
 func (a *app) open(ctx context.Context) (*session, error) {
-	m, err := readMigration(a.file)
+	m, err := readMigration(a.file, func(m *migration) { m.goingBack = a.goingBack })
 	if err != nil {
 		return nil, err
 	}
@@ -158,6 +158,9 @@ func (m *migration) connectorURL() string {
 
 // request is what a plan is made from, beside the clusters.
 func (s *session) request(ctx context.Context) (flinkmm2.PlanRequest, error) {
+	if wrong := s.misspelled(); wrong != nil {
+		return flinkmm2.PlanRequest{}, inFile(s.path, errors.Join(wrong...))
+	}
 	p := s.Positions
 	request := flinkmm2.PlanRequest{Group: p.Group, Source: p.Operator, Attestations: s.Attest}
 	if p.ofPredecessor() {

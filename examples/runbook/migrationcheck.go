@@ -45,6 +45,7 @@ func (m *migration) check() error {
 	}
 	m.checkBoundary(&p)
 	m.checkLock(&p)
+	m.checkAttest(&p)
 	m.checkAcceptance(&p)
 	seen := map[string]int{}
 	for i, topic := range m.Topics {

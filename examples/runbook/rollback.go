@@ -71,6 +71,7 @@ plan say nothing here.`,
 			if err := to.check(); err != nil {
 				return err
 			}
+			a.goingBack = true
 			err := a.withPlan(ctx, func(s *session, plan *offsetmap.Plan) error {
 				switch {
 				case plan.Body.Predecessor != nil && (to.choices || to.group+to.savepoint+to.form != ""):

@@ -1,0 +1,60 @@
+package offsetmap
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// CheckValues returns an error, a line for each, where a value is there and is not
+// understood, with the spelling that was probably meant. It is for whoever reads
+// attestations from a file: what is missing or empty is left to Check.
+func (a Attestations) CheckValues() error {
+	return errors.Join(
+		understood("flinkStopped", a.FlinkStopped, wordOf(StoppedWithSavepoint, Canceled, Failed)),
+		understood("sinkGuarantee", a.SinkGuarantee, wordOf(sinkGuarantees...)),
+		understood("isolation", a.Isolation, wordOf(isolations...)),
+		understood("checkpointing", a.Checkpointing, func(v string) string {
+			if wrong := spanOf(v); wrong != "" && v != "off" {
+				return wrong + ", or off"
+			}
+			return ""
+		}),
+		understood("rollbackWindow", a.RollbackWindow, spanOf),
+		understood("confirm.targetNames", a.Confirm.TargetNames, wordOf(SameNames, PrefixedNames)),
+	)
+}
+
+func understood[T ~string](name string, a *Attestation[T], wrong func(T) string) error {
+	if a == nil || a.Value == "" || wrong(a.Value) == "" {
+		return nil
+	}
+	return fmt.Errorf("%s.value: %q is not understood: %s", name, RedactSetting("text", string(a.Value)), wrong(a.Value))
+}
+
+// wordOf is oneOf that knows a word in another case or with other separators, as Flink's
+// EXACTLY_ONCE.
+func wordOf[T ~string](words ...T) func(T) string {
+	letters := strings.NewReplacer("-", "", "_", "", " ", "")
+	return func(v T) string {
+		i := slices.IndexFunc(words, func(w T) bool { return strings.EqualFold(letters.Replace(string(w)), letters.Replace(string(v))) })
+		if i >= 0 && words[i] != v {
+			return "write " + string(words[i])
+		}
+		return oneOf(v, words...)
+	}
+}
+
+var inDays = regexp.MustCompile(`^([1-9]\d{0,3}) ?d(?:ays?)?$`)
+
+// spanOf is duration that counts days, for which Go has no unit, in hours.
+func spanOf(v string) string {
+	if m := inDays.FindStringSubmatch(v); m != nil {
+		days, _ := strconv.Atoi(m[1]) // four digits at most
+		return fmt.Sprintf("write %dh", 24*days)
+	}
+	return duration(v)
+}

@@ -1,0 +1,33 @@
+package offsetmap_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+func TestAValueThatIsNotUnderstoodNamesItsSpelling(t *testing.T) {
+	t.Parallel()
+	type all = offsetmap.Attestations
+	text := func(v string) *offsetmap.Attestation[string] { return offsetmap.Attest(v, "", "") }
+	sink := func(v offsetmap.SinkGuarantee) all { return all{SinkGuarantee: offsetmap.Attest(v, "", "")} }
+	for _, c := range []struct {
+		given all
+		want  string
+	}{
+		{all{}, "<nil>"},
+		{sink(""), "<nil>"},
+		{sink(offsetmap.SinkNone), "<nil>"},
+		{all{Checkpointing: text("off"), RollbackWindow: text("72h")}, "<nil>"},
+		{all{Checkpointing: text("1m")}, "<nil>"},
+		{sink("NONE"), `sinkGuarantee.value: "NONE" is not understood: write none`},
+		{sink("once"), `sinkGuarantee.value: "once" is not understood: want one of ["none" "at-least-once" "exactly-once"]`},
+		{all{RollbackWindow: text("3 days")}, `rollbackWindow.value: "3 days" is not understood: write 72h`},
+		{all{Checkpointing: text("60")}, `checkpointing.value: "60" is not understood: want a duration such as 90s or 72h, or off`},
+	} {
+		if got := fmt.Sprint(c.given.CheckValues()); got != c.want {
+			t.Errorf("got %s, want %s", got, c.want)
+		}
+	}
+}
