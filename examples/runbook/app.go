@@ -86,7 +86,7 @@ func (a *app) execute(ctx context.Context) int {
 		err = &usageError{err: withoutTypedSecrets(err)}
 	}
 	name := ""
-	if cmd != nil && cmd != root {
+	if cmd != nil && cmd != root && cmd.Name() != "help" {
 		name = strings.TrimPrefix(cmd.CommandPath(), root.Name()+" ")
 	}
 	if _, own := errors.AsType[*hintedError](err); ctx.Err() != nil && !own {

@@ -185,7 +185,7 @@ func (f initFlags) checked(path string) (*migration, preflight.Template, error) 
 		t.SourceSecurity, t.TargetSecurity = m.source.forConnector(t.SourceSecurity, &p), m.target.forConnector(t.TargetSecurity, &p)
 	}
 	if len(p) > 0 {
-		return nil, t, &usageError{err: errors.Join(p...)}
+		return nil, t, &usageError{err: errors.Join(p.ofFlags()...)}
 	}
 	t.SourceBootstrap, t.TargetBootstrap = m.Source.Bootstrap, m.Target.Bootstrap
 	return m, t, nil

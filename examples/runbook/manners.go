@@ -49,7 +49,12 @@ func commandsOf(cmd *cobra.Command) []*cobra.Command {
 }
 
 // settleFlags runs before every command.
-func (a *app) settleFlags(cmd *cobra.Command, _ []string) error {
+func (a *app) settleFlags(cmd *cobra.Command, args []string) error {
+	if cmd.Name() == "help" { // cobra would answer a wrong word with some help and success
+		if _, rest, err := cmd.Root().Find(args); err != nil || len(rest) > 0 {
+			return usagef("help: there is no command %q", strings.Join(args, " "))
+		}
+	}
 	if cmd.Name() == cobra.ShellCompRequestCmd || cmd.Name() == "help" || cmd.HasParent() && cmd.Parent().Name() == "completion" {
 		return nil // a shell that starts or completes has no use for remarks
 	}

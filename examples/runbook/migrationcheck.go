@@ -30,6 +30,22 @@ func (p *problems) require(field, value, what string) {
 	}
 }
 
+// typedAs are the flags of init that fill lists of the file.
+var typedAs = map[string]string{"connect.urls": "--connect", "source.bootstrap": "--source-bootstrap", "target.bootstrap": "--target-bootstrap"}
+
+// ofFlags names flags in place of fields, while there is no file.
+func (p *problems) ofFlags() []error {
+	out := slices.Clone(*p)
+	for i, err := range out {
+		field, _, _ := strings.Cut(err.Error(), ": ")
+		list, _, _ := strings.Cut(field, "[")
+		if why := errors.Unwrap(err); why != nil && typedAs[list] != "" {
+			out[i] = fmt.Errorf("%s: %w", typedAs[list], why)
+		}
+	}
+	return out
+}
+
 // check looks at everything in the file that can be judged without a cluster.
 func (m *migration) check() error {
 	var p problems

@@ -53,6 +53,8 @@ func (g *guide) ask(ctx context.Context, question string, wanted ...string) (str
 		return "", &hintedError{err: fmt.Errorf("run: stopped at step %d: %w", g.at, ctx.Err()), next: []string{"run"}}
 	case answer == "":
 		why = "no answer"
+	case slices.Contains(wanted, "sha256:"+answer):
+		why = "the digest is typed whole, with sha256: in front"
 	case slices.Contains(wanted, answer):
 		if g.echo {
 			g.say("%s", answer)
