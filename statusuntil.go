@@ -104,7 +104,7 @@ func (m *Migration) attestedWindow(ctx context.Context, plan *offsetmap.Plan) []
 		return nil // attest/rollback-window has said so
 	}
 	end := offsetmap.At(entries[i].At.Add(window))
-	return []WayBack{{"rollbackWindow", preflight.Latest{At: &end, Why: fmt.Sprintf("the window of %s that %s attested is over, from the resume on", word.Value, word.By)}}}
+	return []WayBack{{"rollbackWindow", preflight.Latest{At: &end, Why: fmt.Sprintf("the end of the window of %s that %s attested, counted from the resume", word.Value, word.By)}}}
 }
 
 // groupsUntil is until when the groups to which C' was committed hold it.

@@ -25,6 +25,8 @@ func Attest[T any](value T, by, reason string) *Attestation[T] {
 // or its reason is missing or is no text, or where it must not be kept.
 func (a Attestation[T]) Check() error {
 	switch {
+	case a.By == "" && a.Reason == "":
+		return errors.New("not filled in: it needs a name (by) and a reason")
 	case strings.TrimSpace(a.By) == "" || strings.TrimSpace(a.Reason) == "":
 		return fmt.Errorf("attested without a name and a reason (by %q, reason %q)", a.By, a.Reason)
 	case !utf8.ValidString(a.By) || !utf8.ValidString(a.Reason):

@@ -31,3 +31,10 @@ func TestAValueThatIsNotUnderstoodNamesItsSpelling(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUntouchedAttestationIsNotCalledAttested(t *testing.T) {
+	t.Parallel()
+	if got := fmt.Sprint(offsetmap.Attest(true, "", "").Check()); got != "not filled in: it needs a name (by) and a reason" {
+		t.Errorf("got %s", got)
+	}
+}

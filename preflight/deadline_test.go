@@ -129,7 +129,7 @@ func TestTheWayBackEndsByWhatItNeeds(t *testing.T) {
 	}{
 		"a savepoint keeps":                   {offsetmap.SinkAtLeastOnce, offsetmap.FromSavepoint, ended(6 * day), 60 * day, "retention.ms"},
 		"transactional ids are forgotten":     {offsetmap.SinkExactlyOnce, offsetmap.FromSavepoint, ended(6 * day), day, "transactional.id.expiration.ms is 7 d"},
-		"nobody knows when the job ended":     {offsetmap.SinkExactlyOnce, offsetmap.FromSavepoint, endless, -1, "when the old job ended is not known: Flink does not tell its end"},
+		"nobody knows when the job ended":     {offsetmap.SinkExactlyOnce, offsetmap.FromSavepoint, endless, -1, "that counts from the old job's end, and Flink does not tell its end"},
 		"a group's offsets are dropped":       {offsetmap.SinkAtLeastOnce, offsetmap.FromGroup, ended(5 * day), 2 * day, "offsets.retention.minutes is 10080"},
 		"a group whose job's end nobody told": {offsetmap.SinkAtLeastOnce, offsetmap.FromGroup, endless, -1, "how long group flink keeps its offsets"},
 	} {

@@ -36,15 +36,15 @@ func (c *Case) latestRollback() offsetmap.Fact[Deadline] {
 func (c *Case) jobEnd() (time.Time, error) {
 	evidence, asked := c.Facts.Flink.Get()
 	if !asked {
-		return time.Time{}, errors.New("when the old job ended is not known: Flink's REST API was not asked, or did not answer")
+		return time.Time{}, errors.New("that counts from the old job's end, and Flink's REST API was not asked, or did not answer")
 	}
 	job, there := evidence.Job.Get()
 	if !there {
-		return time.Time{}, errors.New("when the old job ended is not known: Flink knows no such job")
+		return time.Time{}, errors.New("that counts from the old job's end, and Flink knows no such job")
 	}
 	end, ended := job.End.Get()
 	if !ended {
-		return time.Time{}, errors.New("when the old job ended is not known: Flink does not tell its end")
+		return time.Time{}, errors.New("that counts from the old job's end, and Flink does not tell its end")
 	}
 	return end, nil
 }
