@@ -138,10 +138,8 @@ func (m *Migration) fold(entries []Entry, digest string, halted bool, givenUp ..
 			h.Resumed = h.Resumed || e.Phase == PhaseDone || e.Phase == PhaseUnknown
 			h.RollbackDone, h.Proven = false, false
 		case actWatch:
-			h.Proven = h.Proven || e.Shard == "" && e.Phase == PhaseDone
-			if e.provesAFault() {
-				h.Proven, h.ProofFailed = false, true
-			}
+			h.ProofFailed = h.ProofFailed || e.provesAFault()
+			h.Proven = !h.ProofFailed && (h.Proven || e.Shard == "" && e.Phase == PhaseDone)
 		case actStop:
 			h.Stopped = true
 		case actOvertaken:

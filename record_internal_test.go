@@ -23,3 +23,13 @@ func TestAFailedProofIsKnownInOldAndNewJournals(t *testing.T) {
 		}
 	}
 }
+
+// A follow enters its last proven round only when the next one is not.
+func TestAProofThatIsEnteredLateUndoesNoFault(t *testing.T) {
+	m := &Migration{cfg: Config{Connector: "mm2"}}
+	proven := Entry{Act: actWatch, Phase: PhaseDone, Plan: "a", Connector: "mm2", Outcome: outcomeProven}
+	fault := Entry{Act: actWatch, Phase: PhaseFailed, Plan: "a", Connector: "mm2", Outcome: "failed"}
+	if !m.fold([]Entry{proven}, "a", false).Proven || m.fold([]Entry{fault, proven}, "a", false).Proven {
+		t.Error("want proven without the fault before it, and only then")
+	}
+}

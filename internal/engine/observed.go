@@ -126,7 +126,7 @@ type History struct {
 	// resumed on the connector since, by whatever plan.
 	RollbackDone bool
 	// Proven: a proof of all that was to be copied came to its end since the last resume,
-	// and found it on the target.
+	// and found it on the target; and none has failed.
 	Proven bool
 	// GaveBack: by this plan Flink was given what it goes on from, or may have been.
 	GaveBack bool
