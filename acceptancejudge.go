@@ -74,7 +74,7 @@ func caughtUp(p *Proof, j *judgement) {
 		lag += one.Lag + one.Unread
 	}
 	switch {
-	case !p.showsEveryRecord():
+	case !p.ShowsEveryRecord():
 		j.lacks("the proof of %s ended with %s, so that nothing shows that the lag goes to nothing", p.CreatedAt, p.Outcome)
 	case p.Until == UntilCaughtUp():
 		j.saw("by the proof of %s the lag has gone: the target has caught up with the source's end", p.CreatedAt)
@@ -146,7 +146,7 @@ func afterRestart(f acceptanceFacts, j *judgement) {
 		return
 	case !f.whole(p, j):
 		return
-	case !p.showsEveryRecord():
+	case !p.ShowsEveryRecord():
 		j.denies("the proof of %s, after the restart, ended with %s", p.CreatedAt, p.Outcome)
 		return
 	}
@@ -228,7 +228,7 @@ func asBefore(f acceptanceFacts, j *judgement) {
 		j.lacks("no record of the old job was looked at before the start")
 	}
 	if p := f.proofOf(j); p != nil {
-		if p.Altered > 0 || !p.showsEveryRecord() {
+		if p.Altered > 0 || !p.ShowsEveryRecord() {
 			j.denies("the proof of %s ended with %s, %d records altered", p.CreatedAt, p.Outcome, p.Altered)
 		} else if toTheEnd(p, j) {
 			j.saw("by the proof of %s the %d records from C on have key, value, headers and order of the source's", p.CreatedAt, p.Copied)

@@ -214,7 +214,7 @@ func nothingMissing(f acceptanceFacts, j *judgement) {
 	if p == nil {
 		return
 	}
-	if !p.showsEveryRecord() {
+	if !p.ShowsEveryRecord() {
 		j.denies("the proof of %s ended with %s: %d missing, %d altered, %d out of order, %d repeated, %d not there yet, %d that cannot be proven", p.CreatedAt, p.Outcome, p.Missing, p.Altered, p.OutOfOrder, p.Repeated, p.Pending, p.Unprovable)
 		return
 	}

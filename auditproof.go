@@ -70,7 +70,7 @@ func (a *audit) proofPoint() AuditPoint {
 	if held := p.HeldTo(a.plan); held.Outcome != p.Outcome {
 		f.against("it says %s, and %d records came twice, of which %s attested %d as bearable", p.Outcome, p.Repeated, held.Bearable.By, held.Bearable.MaxDuplicates)
 	}
-	if !p.showsEveryRecord() { // the restart is a point of the acceptance list
+	if !p.ShowsEveryRecord() { // the restart is a point of the acceptance list
 		f.open("its outcome is %s", p.Outcome)
 	}
 	if !a.merged(f, p) && a.named(f, RoleProof, a.file(RoleProof)) && same {

@@ -191,12 +191,13 @@ func (p *Proof) hold(plan *offsetmap.Plan) {
 		return
 	}
 	p.Bearable = &Bearable{MaxDuplicates: most.Value, By: most.By}
-	if p.showsEveryRecord() && p.Repeated > most.Value {
+	if p.ShowsEveryRecord() && p.Repeated > most.Value {
 		p.Outcome = outcomeTooManyRepeated
 	}
 }
 
-func (p *Proof) showsEveryRecord() bool {
+// ShowsEveryRecord reports whether every record was found, be a restart shown or not.
+func (p *Proof) ShowsEveryRecord() bool {
 	return p.Outcome == outcomeProven || p.Outcome == outcomeRestartNotProven
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"path/filepath"
 
@@ -12,13 +13,17 @@ import (
 type journaled struct {
 	applied  bool // its offsets were read back
 	started  bool // a start was begun
-	wentBack bool // a rollback was begun
+	wentBack bool // the last rollback came to its end
+	// open are the outcomes of the watches that did not find every record, by shard, unless a
+	// later one did.
+	open map[string]string
 }
 
 // journaledOf tells nothing where the journal cannot be read: each step says that itself.
 func journaledOf(dir, digest string) (j journaled) {
 	// Also after an interrupt: the last round of a watch is kept then.
 	entries, _ := flinkmm2.NewFileJournal(filepath.Join(dir, journalFile)).Read(context.Background())
+	j.open = map[string]string{}
 	for _, e := range entries {
 		switch {
 		case e.Plan != digest:
@@ -27,7 +32,14 @@ func journaledOf(dir, digest string) (j journaled) {
 		case e.Act == "start":
 			j.started = true
 		case e.Act == "rollback":
-			j.wentBack = true
+			j.wentBack = e.Phase == flinkmm2.PhaseDone
+		case e.Act != "watch":
+		case e.Phase != flinkmm2.PhaseDone && !(&flinkmm2.Proof{Outcome: e.Outcome}).ShowsEveryRecord():
+			j.open[e.Shard] = cmp.Or(e.Outcome, "an error")
+		case e.Shard == "":
+			clear(j.open)
+		default:
+			delete(j.open, e.Shard)
 		}
 	}
 	return j

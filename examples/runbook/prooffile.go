@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 
@@ -29,18 +28,24 @@ func (a *app) keepProof(path string, proof *flinkmm2.Proof) (to string, stays *f
 		to, err = writeAside(path, "after-rollback-", document)
 		return to, before, err
 	}
-	if foundAll(before) && !foundAll(proof) {
-		text, err := os.ReadFile(path) // the journal names these very bytes
-		if err != nil {
-			return "", nil, err
-		}
-		kept, err := writeAside(path, "last-proven-", text)
-		if err != nil {
-			return "", nil, errors.Join(err, flinkmm2.WriteFile(path, document)) // a fault is never held back
-		}
-		a.note("the proof before is kept as %s", kept)
+	if before.ShowsEveryRecord() && !proof.ShowsEveryRecord() {
+		a.keepGoodProof(path)
 	}
 	return path, nil, flinkmm2.WriteFile(path, document)
+}
+
+// keepGoodProof only warns where it cannot: a fault is never held back for what came before it.
+func (a *app) keepGoodProof(path string) {
+	kept := ""
+	text, err := os.ReadFile(path) // the journal names these very bytes
+	if err == nil {
+		kept, err = writeAside(path, "last-proven-", text)
+	}
+	if err != nil {
+		a.note("warning: the proof before could not be kept: %v", err)
+		return
+	}
+	a.note("the proof before is kept as %s", kept)
 }
 
 func writeAside(path, prefix string, text []byte) (string, error) {
@@ -60,12 +65,9 @@ func outweighs(before, later *flinkmm2.Proof) bool {
 	case foundFault(before):
 		return true
 	default:
-		return foundAll(before) && (later.Err() != nil || !toTheEnd(later))
+		return before.ShowsEveryRecord() && (later.Err() != nil || !toTheEnd(later))
 	}
 }
-
-// foundAll reports whether every record was found, be a restart shown or not.
-func foundAll(p *flinkmm2.Proof) bool { return p.Err() == nil || p.Outcome == "restart-not-proven" }
 
 func foundFault(p *flinkmm2.Proof) bool { return flinkmm2.ExitStatus(p.Err()) == flinkmm2.ExitProof }
 
@@ -79,5 +81,5 @@ func afterRollback(verdict error) error {
 	if status := flinkmm2.ExitStatus(verdict); status != flinkmm2.ExitNotProven && status != flinkmm2.ExitNoProgress {
 		return verdict
 	}
-	return &hintedError{err: verdict, next: []string{"status"}, when: ": the plan has gone back, and MirrorMaker 2 copies nothing more of it"}
+	return &hintedError{err: verdict, next: []string{"status"}, when: ": the plan has gone back, and that tells whether the connector is still stopped"}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -77,25 +78,23 @@ func (m *migration) beforeTheStop() flinkmm2.NextStep {
 // afterTheProof is what comes next in the last two steps, by files that the library does
 // not know. One that cannot be read counts as not made: the step that needs it says why.
 func (s *session) afterTheProof(status *flinkmm2.Status) flinkmm2.NextStep {
-	proofIn := func(file string) *flinkmm2.Proof {
-		if p, err := flinkmm2.ReadProof(filepath.Join(s.dir, file)); err == nil && p.Plan == status.Plan {
-			return p
-		}
-		return nil
+	open := journaledOf(s.dir, status.Plan).open
+	restart, err := flinkmm2.ReadProof(filepath.Join(s.dir, afterRestartFile))
+	if err != nil || restart.Plan != status.Plan {
+		restart = nil
 	}
-	last, restart := proofIn(proofFile), proofIn(afterRestartFile)
 	mark, err := flinkmm2.ReadRestartMark(filepath.Join(s.dir, restartFile))
 	marked := err == nil && mark.Plan == status.Plan
 	_, attested := s.Acceptance[flinkmm2.AcceptRestart]
 	list, _ := readKind[flinkmm2.AcceptanceList](filepath.Join(s.dir, acceptanceFile), flinkmm2.AcceptanceListKind)
 	again := []string{"watch", "--after-restart"}
 	switch {
-	case restart != nil && !foundAll(restart):
+	case restart != nil && !restart.ShowsEveryRecord():
 		return flinkmm2.NextStep{Command: again, Why: "the proof of the restart ended with " + restart.Outcome}
 	case restart != nil && restart.Err() != nil && !attested:
 		return flinkmm2.NextStep{Command: again, Why: "the proof of the restart ended with " + restart.Outcome + "; if the restart cannot be shown, attest it under acceptance.restart"}
-	case last != nil && !foundAll(last):
-		return flinkmm2.NextStep{Command: watchAgain, Why: "the last proof ended with " + last.Outcome}
+	case len(open) > 0:
+		return flinkmm2.NextStep{Command: watchAgain, Why: "the last proof ended with " + slices.Min(slices.Collect(maps.Values(open)))}
 	case restart == nil && marked && !attested:
 		return flinkmm2.NextStep{Command: again, Why: "a restart was marked; restart the workers one by one first"}
 	case list != nil && list.Plan == status.Plan && list.Complete:

@@ -199,7 +199,7 @@ func (a *app) proven(path string, proof *flinkmm2.Proof, verdict error) error {
 	}
 	to, stays, err := a.keepProof(path, proof)
 	if err != nil {
-		return err
+		return errors.Join(verdict, err)
 	}
 	if err := a.print(document, func(w io.Writer) { proofTable(w, proof, maxRows) }); err != nil {
 		return err

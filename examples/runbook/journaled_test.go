@@ -1,0 +1,21 @@
+package main
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/flinkmm2/flinkmm2"
+)
+
+func TestARollbackThatDidNotEndHasNotGoneBack(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	for _, phase := range []flinkmm2.Phase{flinkmm2.PhaseBegin, flinkmm2.PhaseDone, flinkmm2.PhaseBegin, flinkmm2.PhaseFailed} {
+		if err := flinkmm2.NewFileJournal(filepath.Join(dir, journalFile)).Append(t.Context(), flinkmm2.Entry{Act: "rollback", Phase: phase, Plan: "a"}); err != nil {
+			t.Fatal(err)
+		}
+		if got := journaledOf(dir, "a").wentBack; got != (phase == flinkmm2.PhaseDone) {
+			t.Errorf("after %s it has gone back: %t", phase, got)
+		}
+	}
+}
