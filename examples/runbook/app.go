@@ -29,7 +29,7 @@ type app struct {
 	reached bool          // a subcommand has begun: what fails before is a wrong usage
 	guided  bool          // run has called it, and says itself what comes next
 
-	goingBack bool // the command is rollback
+	goingBack bool // the command is rollback or restore
 }
 
 const longHelp = `runbook takes a stopped Flink job's Kafka progress to MirrorMaker 2, proves that

@@ -200,7 +200,11 @@ func (a *app) hint(command string, err error) string {
 	case errors.As(err, &refused):
 		return a.refusalHint(command, refused)
 	case errors.Is(err, flinkmm2.ErrNotJournaled):
-		return a.asTyped() + ", once the journal in state.dir can be written; it finds what was done. Leave Flink stopped"
+		again := a.asTyped() + ", once the journal in state.dir can be written"
+		if command == "offsets" { // the job may still be running
+			return again
+		}
+		return again + "; it finds what was done. Leave Flink stopped"
 	case accessHint(command, err) != "":
 		return accessHint(command, err)
 	case errors.As(err, &unreached) && (a.read == nil || !a.read.Positions.ofPredecessor()) && (command == "offsets" || command == "inspect"):

@@ -107,7 +107,7 @@ type migration struct {
 	source       cluster
 	target       cluster
 	noPositions  bool // the command needs none
-	goingBack    bool // the command is rollback, which takes nothing of attest
+	goingBack    bool // the command is rollback or restore, which take nothing of attest
 
 	savepointFlag string // the flag that has replaced positions.savepoint, for messages
 }

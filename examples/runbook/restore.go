@@ -63,6 +63,7 @@ by continue.`,
 }
 
 func (a *app) restore(ctx context.Context, word flinkmm2.Approval) error {
+	a.goingBack = true
 	s, err := a.open(ctx)
 	if err != nil {
 		return err
