@@ -42,24 +42,33 @@ func resolveIn(dir string, files ...*string) {
 	}
 }
 
-// load reads the files for the given URLs. The secret is the user's password, or the token.
-func (x access) load(urls ...string) (config *tls.Config, secret string, err error) {
+// check says why the fields do not fit each other or the URLs. It reads no file.
+func (x access) check(urls ...string) error {
 	plain := func(u string) bool { return strings.HasPrefix(strings.ToLower(u), "http://") }
 	file := cmp.Or(x.PasswordFile, x.TokenFile)
 	secured := func(u string) bool { return !plain(u) }
 	exposed := func(u string) bool { return plain(u) && (file != "" || userInfo.MatchString(u)) }
 	switch {
 	case (x.User == "") != (x.PasswordFile == ""), x.User != "" && x.TokenFile != "":
-		return nil, "", errors.New("give either user and passwordFile, or tokenFile")
+		return errors.New("give either user and passwordFile, or tokenFile")
 	case file != "" && slices.ContainsFunc(urls, userInfo.MatchString):
-		return nil, "", errors.New("a login is given twice: take it out of the URL, or leave out passwordFile and tokenFile")
+		return errors.New("a login is given twice: take it out of the URL, or leave out passwordFile and tokenFile")
 	case (x.CertFile == "") != (x.KeyFile == ""):
-		return nil, "", errors.New("give both certFile and keyFile; they may be the same file")
+		return errors.New("give both certFile and keyFile; they may be the same file")
 	case x.CAFile+x.CertFile != "" && slices.ContainsFunc(urls, plain):
-		return nil, "", errors.New("caFile and certFile have no effect on an http:// URL: use https://, or leave them out")
+		return errors.New("caFile and certFile have no effect on an http:// URL: use https://, or leave them out")
 	case slices.ContainsFunc(urls, secured) && slices.ContainsFunc(urls, exposed):
-		return nil, "", errors.New("http:// and https:// are mixed, and the login would reach some workers in the clear: use https:// for all")
+		return errors.New("http:// and https:// are mixed, and the login would reach some workers in the clear: use https:// for all")
 	}
+	return nil
+}
+
+// load reads the files for the given URLs. The secret is the user's password, or the token.
+func (x access) load(urls ...string) (config *tls.Config, secret string, err error) {
+	if err := x.check(urls...); err != nil {
+		return nil, "", err
+	}
+	file := cmp.Or(x.PasswordFile, x.TokenFile)
 	if config, err = x.tls(); err != nil || file == "" {
 		return config, "", err
 	}
@@ -149,6 +158,9 @@ func (x access) workers(urls []string, more ...connectrest.Option) (*connectrest
 
 // flink is a client of a JobManager or a history server.
 func (x access) flink(url string, more ...flinkrest.Option) (*flinkrest.Client, error) {
+	if err := fillPassword(&url); err != nil {
+		return nil, err
+	}
 	config, secret, err := x.load(url)
 	if err != nil {
 		return nil, err
@@ -162,28 +174,44 @@ func (x access) flink(url string, more ...flinkrest.Option) (*flinkrest.Client, 
 	return flinkrest.New(url, opts...)
 }
 
-// checkWorkers judges a section that names a Connect cluster, and puts the passwords into its URLs.
-func (x access) checkWorkers(section string, urls []string, p *problems) {
+// checkURLs judges a section that names a Connect cluster, without its files and variables.
+func (x access) checkURLs(section string, urls []string, p *problems) (sound bool) {
 	before := len(*p)
 	if len(urls) == 0 {
 		p.add(section+".urls", `missing: a list of workers of one Connect cluster, such as ["http://connect-1:8083"]`)
 	}
-	for i := range urls {
+	shapes := make([]string, len(urls))
+	for i, u := range urls {
 		field := fmt.Sprintf("%s.urls[%d]", section, i)
-		if !strings.Contains(urls[i], "://") {
+		if shapes[i] = withAnyPassword(u); !strings.Contains(u, "://") {
 			p.add(field, "want a URL that begins with http:// or https://, such as http://connect-1:8083")
-		} else if err := fillPassword(&urls[i]); err != nil {
-			p.add(field, "%w", err)
-		} else if _, err := connectrest.New(urls[i]); err != nil {
+		} else if _, err := connectrest.New(shapes[i]); err != nil {
 			p.add(field, "%w", err)
 		}
 	}
 	if len(*p) > before {
+		return false
+	}
+	if _, err := connectrest.NewCluster(shapes); err != nil {
+		p.add(section+".urls", "%w", err)
+	} else if err := x.check(urls...); err != nil {
+		p.add(section, "%w", err)
+	}
+	return len(*p) == before
+}
+
+// checkWorkers is checkURLs that also reads the login, and puts the passwords into the URLs.
+func (x access) checkWorkers(section string, urls []string, p *problems) {
+	if !x.checkURLs(section, urls, p) {
 		return
 	}
-	if _, err := connectrest.NewCluster(urls); err != nil {
-		p.add(section+".urls", "%w", err)
-	} else if _, err := x.workers(urls); err != nil {
+	for i := range urls {
+		if err := fillPassword(&urls[i]); err != nil {
+			p.add(fmt.Sprintf("%s.urls[%d]", section, i), "%w", err)
+			return
+		}
+	}
+	if _, err := x.workers(urls); err != nil {
 		p.add(section, "%w", err)
 	}
 }

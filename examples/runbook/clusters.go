@@ -18,7 +18,6 @@ import (
 	"github.com/flinkmm2/flinkmm2"
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
-	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/shown"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/predecessor"
@@ -111,18 +110,10 @@ func (a *app) openMigration(ctx context.Context, m *migration, more ...flinkmm2.
 	if m.groupWindow > 0 {
 		options = append(options, flinkmm2.WithGroupWindow(m.groupWindow))
 	}
-	if s.predecessor, err = m.openPredecessor(source, target, connectrest.WithLogger(slog.New(log))); err != nil {
-		s.close()
-		return nil, err
-	}
+	s.predecessor = m.openPredecessor(source, target, connectrest.WithLogger(slog.New(log)))
 	options = append(options, flinkmm2.WithPredecessor(s.predecessor))
 	if m.Flink.REST != "" {
-		flink, err := m.Flink.flink(m.Flink.REST, flinkrest.WithLogger(slog.New(newPatience(a.errs, time.Now))))
-		if err != nil {
-			s.close()
-			return nil, fmt.Errorf("flink: %w", err)
-		}
-		options = append(options, flinkmm2.WithFlink(flink, m.job))
+		options = append(options, flinkmm2.WithFlink(a.openFlink(m.Flink), m.job))
 	}
 	s.options = options
 	s.steps, err = flinkmm2.New(flinkmm2.Config{

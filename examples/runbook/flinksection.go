@@ -1,7 +1,13 @@
 package main
 
 import (
+	"context"
+	"fmt"
+	"log/slog"
+	"time"
+
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // flinkSection says who knows the old job. All of it may be missing: then the end
@@ -21,11 +27,9 @@ func (m *migration) checkFlink(p *problems) {
 	}
 	if f.REST == "" {
 		p.add("flink.rest", "missing: the base URL of Flink's REST API or history server, such as http://jobmanager:8081")
-	} else if err := fillPassword(&m.Flink.REST); err != nil {
+	} else if _, err := flinkrest.New(withAnyPassword(f.REST)); err != nil {
 		p.add("flink.rest", "%w", err)
-	} else if _, err := flinkrest.New(m.Flink.REST); err != nil {
-		p.add("flink.rest", "%w", err)
-	} else if _, err := f.flink(m.Flink.REST); err != nil {
+	} else if err := f.check(f.REST); err != nil {
 		p.add("flink", "%w", err)
 	}
 	id, err := flinkrest.ParseJobID(f.Job)
@@ -39,4 +43,21 @@ func (m *migration) checkFlink(p *problems) {
 	default:
 		p.add("flink.job", "%w; flink.name is there too, and beside a name it must be an id", err)
 	}
+}
+
+// openFlink does not fail: Flink's login may have gone with the job, which must not stand in
+// the way of a rollback. What needs Flink's word finds that it could not be asked.
+func (a *app) openFlink(f flinkSection) preflight.Flink {
+	client, err := f.flink(f.REST, flinkrest.WithLogger(slog.New(newPatience(a.errs, time.Now))))
+	if err != nil {
+		a.note("warning: Flink cannot be asked: flink: %v", err)
+		return noFlink{fmt.Errorf("flink: %w", err)}
+	}
+	return client
+}
+
+type noFlink struct{ why error }
+
+func (f noFlink) Evidence(context.Context, flinkrest.Job) (flinkrest.Evidence, error) {
+	return flinkrest.Evidence{}, f.why
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -70,7 +71,7 @@ func (m *migration) checkPredecessor(p *problems) {
 		}
 	}
 	if s.URLs != nil {
-		s.checkWorkers("positions", s.URLs, p)
+		s.checkURLs("positions", s.URLs, p)
 	} else if s.access != (access{}) {
 		p.add("positions", "a login and certificates are for the workers of positions.urls, which is missing")
 	}
@@ -96,38 +97,46 @@ func (m *migration) oldWorkers() []string {
 func plainURLs(urls []string) []string {
 	out := make([]string, len(urls))
 	for i, u := range urls {
-		out[i] = strings.Replace(offsetmap.RedactSetting("location", strings.TrimSuffix(u, "/")), offsetmap.SecretMark+"@", "", 1)
+		out[i] = strings.Replace(offsetmap.RedactSetting("location", strings.TrimSuffix(withAnyPassword(u), "/")), offsetmap.SecretMark+"@", "", 1)
 	}
 	slices.Sort(out)
 	return out
 }
 
 // openPredecessor returns nil where the positions are Flink's.
-func (m *migration) openPredecessor(source, target *kgo.Client, opts ...connectrest.Option) (predecessor.Reader, error) {
+func (m *migration) openPredecessor(source, target *kgo.Client, opts ...connectrest.Option) predecessor.Reader {
 	switch s := m.Positions; s.kind() {
 	case offsetmap.PredecessorCSV:
-		return predecessor.CSV(s.File, s.Group), nil
+		return predecessor.CSV(s.File, s.Group)
 	case offsetmap.PredecessorGroup:
-		return predecessor.Group(kadm.NewClient(source), s.Group), nil
+		return predecessor.Group(kadm.NewClient(source), s.Group)
 	case offsetmap.PredecessorDriver:
-		return driverOf(target, s.File, s.Flow), nil
+		return driverOf(target, s.File, s.Flow)
 	case offsetmap.PredecessorConnector, offsetmap.PredecessorReplicator:
-		login := s.access // other workers never get the login of the new ones
-		if s.URLs == nil {
-			login = m.Connect.access
-		}
-		workers, err := login.workers(m.oldWorkers(), opts...)
-		if err != nil {
-			return nil, fmt.Errorf("positions: %w", err)
+		workers, err := m.openOldWorkers(opts)
+		if err != nil { // their login may have gone with them, and watch and rollback do without
+			return func(context.Context) (predecessor.Reading, error) { return predecessor.Reading{}, err }
 		}
 		location := strings.Join(plainURLs(m.oldWorkers()), ",")
 		if s.kind() == offsetmap.PredecessorReplicator {
-			return predecessor.Replicator(workers, s.Connector, location), nil
+			return predecessor.Replicator(workers, s.Connector, location)
 		}
-		return predecessor.Connector(workers, s.Connector, location), nil
+		return predecessor.Connector(workers, s.Connector, location)
 	default:
-		return nil, nil
+		return nil
 	}
+}
+
+func (m *migration) openOldWorkers(opts []connectrest.Option) (*connectrest.Client, error) {
+	if m.Positions.URLs == nil { // other workers never get the login of the new ones
+		return m.Connect.workers(m.Connect.URLs, opts...)
+	}
+	var p problems
+	urls := slices.Clone(m.Positions.URLs)
+	if m.Positions.checkWorkers("positions", urls, &p); len(p) > 0 {
+		return nil, errors.Join(p...)
+	}
+	return m.Positions.workers(urls, opts...)
 }
 
 // driverOf reads the properties at each look, so that watch and rollback do without them.

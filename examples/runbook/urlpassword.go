@@ -46,6 +46,14 @@ func fillPassword(u *string) error {
 	return nil
 }
 
+// withAnyPassword is a URL that can be judged while the variable of its password is not set.
+func withAnyPassword(u string) string {
+	if before, written, after := cutPassword(u); envReference.MatchString(written) {
+		return before + "any" + after
+	}
+	return u
+}
+
 // withoutPasswords puts a reference in the place of each password, and returns the variables in
 // the order of the URLs: one for each different password, and none that a URL names already.
 func withoutPasswords(urls []string) (out, variables []string) {
