@@ -49,7 +49,7 @@ func (r *reader) trusted() *x509.CertPool {
 		return nil
 	case fromText:
 		key = inline
-		all, err = credfile.Certificates([]byte(text))
+		all, err = credfile.Authorities([]byte(text))
 	default:
 		var data []byte
 		if data, err = readStore(path); err == nil {
@@ -104,7 +104,7 @@ func binary(data []byte) (string, error) {
 
 func trustedIn(data []byte, kind, password string, hasPassword bool) ([]*x509.Certificate, error) {
 	if kind == storePEM {
-		return credfile.Certificates(data)
+		return credfile.Authorities(data)
 	}
 	kind, err := binary(data)
 	if err != nil {

@@ -68,7 +68,7 @@ func (s *settings) readTLS() error {
 			if err != nil {
 				return fmt.Errorf("CA file: %w", err)
 			}
-			all, err := credfile.Certificates(pem)
+			all, err := credfile.Authorities(pem)
 			if err != nil {
 				return fmt.Errorf("CA file %s: %w", path, err)
 			}

@@ -109,7 +109,7 @@ func (x access) tls() (*tls.Config, error) {
 		if err != nil {
 			return nil, err
 		}
-		all, err := credfile.Certificates(text)
+		all, err := credfile.Authorities(text)
 		if err != nil {
 			return nil, fmt.Errorf("caFile: %s: %w", x.CAFile, err)
 		}

@@ -2,6 +2,7 @@ package credfile
 
 import (
 	"crypto/x509"
+	"encoding/asn1"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -13,21 +14,43 @@ var certificateBegins = regexp.MustCompile(`(?m)^[^#\n]*-----BEGIN CERTIFICATE--
 
 // Certificates returns all certificates of a text in PEM, one at least. One that is damaged is an
 // error: encoding/pem and x509.CertPool pass over it, which shows only when its server is asked.
-func Certificates(text []byte) (all []*x509.Certificate, err error) {
+func Certificates(text []byte) ([]*x509.Certificate, error) {
+	return certificates(text, func([]byte) bool { return false })
+}
+
+// Authorities is Certificates for a bundle of CAs. It leaves out those that are whole and that Go
+// does not take, as old roots with a negative serial number, so that the others still serve.
+func Authorities(text []byte) ([]*x509.Certificate, error) {
+	return certificates(text, func(der []byte) bool {
+		var whole struct{ Signed, Algorithm, Signature asn1.RawValue }
+		rest, err := asn1.Unmarshal(der, &whole)
+		return err == nil && len(rest) == 0
+	})
+}
+
+func certificates(text []byte, leaveOut func(der []byte) bool) (all []*x509.Certificate, err error) {
+	var left []error
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type != "CERTIFICATE" {
 			continue
 		}
 		c, err := x509.ParseCertificate(block.Bytes)
-		if err != nil {
-			return nil, fmt.Errorf("certificate %d of it cannot be read: %w", len(all)+1, err)
+		if err == nil {
+			all = append(all, c)
+			continue
 		}
-		all = append(all, c)
+		err = fmt.Errorf("certificate %d of it cannot be read: %w", len(all)+len(left)+1, err)
+		if !leaveOut(block.Bytes) {
+			return nil, err
+		}
+		left = append(left, err)
 	}
 	switch begun := len(certificateBegins.FindAllIndex(text, -1)); {
+	case len(all) == 0 && len(left) > 0:
+		return nil, left[0]
 	case len(all) == 0:
 		return nil, errors.New("it holds no certificate in PEM (-----BEGIN CERTIFICATE-----)")
-	case len(all) < begun:
+	case len(all)+len(left) < begun:
 		return nil, fmt.Errorf("only %d of its %d certificates can be read: the rest is cut short or damaged", len(all), begun)
 	}
 	return all, nil
