@@ -2,6 +2,7 @@ package offsetmap_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -36,5 +37,18 @@ func TestAnUntouchedAttestationIsNotCalledAttested(t *testing.T) {
 	t.Parallel()
 	if got := fmt.Sprint(offsetmap.Attest(true, "", "").Check()); got != "not filled in: it needs a name (by) and a reason" {
 		t.Errorf("got %s", got)
+	}
+}
+
+func TestAnAttestationThatIsHalfFilledInIsNotCalledUntouched(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ by, reason, want string }{
+		{"", "", "not filled in"},
+		{"li", "", "attested without"},
+		{"", "read it", "attested without"},
+	} {
+		if err := offsetmap.Attest(true, c.by, c.reason).Check(); err == nil || !strings.HasPrefix(err.Error(), c.want) {
+			t.Errorf("by %q, reason %q: %v, want %s", c.by, c.reason, err, c.want)
+		}
 	}
 }
