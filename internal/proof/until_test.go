@@ -161,7 +161,9 @@ func TestUntilCaughtUpEndsAtTheBoundWhenTheTargetFallsBehind(t *testing.T) {
 	o.Until, o.Bound = UntilCaughtUp(), 2*time.Second
 	copied := 0
 	o.Progress = func(Progress) { // one record copied for two that are written
-		if copied < 100 {
+		// The second end, 30 at least, is never reached. A bound that fell just behind the move
+		// to a later one would find the still partition undecided too.
+		if copied < 20 {
 			more := records(topic, 0, len(rs), 2)
 			rs = append(rs, more...)
 			c.source.write(t, more...)
