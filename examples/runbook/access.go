@@ -20,7 +20,7 @@ const userAgent = "flinkmm2-runbook"
 
 // access is the part of a section that says how its REST API is trusted and logged in to:
 // the same for Connect, Flink and a schema registry. Secrets stand in files.
-type access struct {
+type access struct { //nolint:recvcheck // resolve alone changes one, while its file is read
 	User         string `json:"user"`
 	PasswordFile string `json:"passwordFile"`
 	TokenFile    string `json:"tokenFile"`

@@ -87,10 +87,10 @@ func TestAPasswordFileThatHoldsMoreThanAPassword(t *testing.T) {
 	t.Parallel()
 	x := access{User: "li", PasswordFile: filepath.Join(t.TempDir(), "password")}
 	for text, want := range map[string]string{
-		"\xef\xbb\xbfhunter2":                        "byte order mark",
-		"\xff\xfeh\x00u\x00":                         "byte order mark",
-		"h\x00u\x00":                                 "UTF-16",
-		"hunter2\nhunter2\n":                         "more than one line",
+		"\xef\xbb\xbfhunter2": "byte order mark",
+		"\xff\xfeh\x00u\x00":  "byte order mark",
+		"h\x00u\x00":          "UTF-16",
+		"hunter2\nhunter2\n":  "more than one line",
 		lab.NewAuthority(t, "ca").Issue(t, "li").Key: "a key or a certificate",
 		" h\u00fcnter 2 \r\n":                        "",
 	} {
