@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
@@ -21,7 +21,11 @@ import (
 func (f initFlags) checkJob(m *migration, p *problems) {
 	s := &m.Positions
 	s.From = "savepoint"
-	if slices.ContainsFunc(slices.AppendSeq([]string{s.Savepoint}, maps.Values(s.PathMap)), restapi.HoldsCredentials) {
+	locations := []string{s.Savepoint}
+	for from, to := range s.PathMap {
+		locations = append(locations, strings.Replace(from, offsetmap.SecretMark+"@", "", 1), to)
+	}
+	if slices.ContainsFunc(locations, restapi.HoldsCredentials) {
 		p.add("--savepoint, --path-map", "a location has a password or other credentials, which init does not write: runbook offsets --help says where credentials come from")
 	}
 	switch {

@@ -204,6 +204,7 @@ func parsePathMap(entries []string) (map[string]string, error) {
 		case !ok || from == "" || to == "":
 			return nil, usagef("--path-map %q: want FROM=TO, such as s3://bucket/flink=./flink", e)
 		}
+		from = offsetmap.RedactSetting("location", from) // any user-info matches, and init writes the map
 		if before, twice := out[from]; twice && before != to {
 			return nil, usagef("--path-map: %s is mapped to %s and to %s", from, before, to)
 		}
