@@ -164,7 +164,8 @@ func (w *wayBack) await(state connectrest.State) {
 		if err != nil {
 			w.Fatal(err)
 		}
-		if status.Connector.State == state {
+		// A connector says STOPPED while its tasks still copy.
+		if status.Connector.State == state && (state != connectrest.StateStopped || len(status.Tasks) == 0) {
 			return
 		}
 	}
