@@ -86,13 +86,14 @@ func TestAnAccessThatCannotWorkIsRefusedByItsField(t *testing.T) {
 func TestAPasswordFileThatHoldsMoreThanAPassword(t *testing.T) {
 	t.Parallel()
 	x := access{User: "li", PasswordFile: filepath.Join(t.TempDir(), "password")}
+	privateKey := lab.NewAuthority(t, "ca").Issue(t, "li").Key
 	for text, want := range map[string]string{
 		"\xef\xbb\xbfhunter2": "byte order mark",
 		"\xff\xfeh\x00u\x00":  "byte order mark",
 		"h\x00u\x00":          "UTF-16",
 		"hunter2\nhunter2\n":  "more than one line",
-		lab.NewAuthority(t, "ca").Issue(t, "li").Key: "a key or a certificate",
-		" h\u00fcnter 2 \r\n":                        "",
+		privateKey:            "a key or a certificate",
+		" h\u00fcnter 2 \r\n": "",
 	} {
 		if err := os.WriteFile(x.PasswordFile, []byte(text), 0o600); err != nil {
 			t.Fatal(err)

@@ -132,6 +132,9 @@ func TestUntilCaughtUpWithASourceThatIsWrittenOn(t *testing.T) {
 		if next == len(rs) {
 			return
 		}
+		if copied == 0 { // late for the first end, which else would do
+			time.Sleep((caughtUpIntervals + 1) * o.Interval)
+		}
 		c.target.write(t, copyOf(rs[copied:next]...)...)
 		copied = next
 		c.source.write(t, rs[next:next+10]...)
