@@ -20,6 +20,11 @@ formatted() {
   [ -z "$files" ] || { echo "gofumpt would change:"; echo "$files"; return 1; }
 }
 
+# Findings are cached with the paths of the checkout that made them, which the exclusions of another one do not match.
+cache=${GOLANGCI_LINT_CACHE:-${FLINKMM2_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/flinkmm2}/golangci-lint}
+GOLANGCI_LINT_CACHE=$cache/$(cksum <<<"$PWD" | cut -d' ' -f1)
+export GOLANGCI_LINT_CACHE
+
 # With all of go vet. It has every package compiled: LINT_GOFLAGS are those of a build that is in the cache already.
 linted() { GOFLAGS="${GOFLAGS:-} ${LINT_GOFLAGS:-}" "$golangci" run "$@"; }
 
