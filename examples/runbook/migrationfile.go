@@ -157,10 +157,10 @@ func inFile(path string, err error) error {
 // resolve makes the paths of the file absolute: they are relative to its folder.
 func (m *migration) resolve(dir string) {
 	from := func(path string) string {
-		if path == "" || filepath.IsAbs(path) || strings.HasPrefix(path, "file:") {
-			return path
+		if !strings.HasPrefix(path, "file:") {
+			resolveIn(dir, &path)
 		}
-		return filepath.Join(dir, path)
+		return path
 	}
 	m.Connect.resolve(dir)
 	m.Flink.resolve(dir)
