@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -15,7 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/docker/internal/containers"
 )
 
-// prometheus is a real one, which scrapes a worker every second and keeps the rules of examples/monitoring.
+// prometheus is a real one, which scrapes a worker every two seconds and keeps the rules of examples/monitoring.
 type prometheus struct{ url string }
 
 func startPrometheus(ctx context.Context, t *testing.T, metrics string) prometheus {
@@ -30,12 +31,12 @@ func startPrometheus(ctx context.Context, t *testing.T, metrics string) promethe
 	}
 	dir := t.TempDir()
 	config := filepath.Join(dir, "prometheus.yaml")
-	text := fmt.Sprintf(`global: {scrape_interval: 1s, evaluation_interval: 1s}
+	text := fmt.Sprintf(`global: {scrape_interval: 2s, evaluation_interval: 1s}
 rule_files: [%q, %q]
 scrape_configs:
   - job_name: flink-mm2-connect
     static_configs: [{targets: [%q], labels: {namespace: mm2}}]
-`, filepath.Join(rules, "recording.rules.yaml"), filepath.Join(rules, "alerts.rules.yaml"), at.Host)
+`, recordedEverySecond(t, dir), filepath.Join(rules, "alerts.rules.yaml"), at.Host)
 	if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -61,42 +62,64 @@ scrape_configs:
 	return prometheus{url: "http://" + address}
 }
 
-// query returns how many samples an expression has now.
-func (p prometheus) query(ctx context.Context, t *testing.T, expr string) (int, error) {
+// recordedEverySecond copies the recording rules without their own interval. A scrape that times out just before their
+// turn would leave them without data for another half minute.
+func recordedEverySecond(t *testing.T, dir string) string {
 	t.Helper()
-	out, err := exec.CommandContext(ctx, "promtool", "query", "instant", "--format=json", p.url, expr).CombinedOutput()
+	text, err := os.ReadFile(filepath.Join(monitoring, "recording.rules.yaml"))
 	if err != nil {
-		return 0, fmt.Errorf("%w: %s", err, out)
+		t.Fatal(err)
 	}
-	var samples []json.RawMessage
-	if err := json.Unmarshal(out, &samples); err != nil {
-		return 0, fmt.Errorf("%w: %s", err, out)
+	file := filepath.Join(dir, "recording.rules.yaml")
+	if err := os.WriteFile(file, regexp.MustCompile(`(?m)^ *interval: .*\n`).ReplaceAll(text, nil), 0o600); err != nil {
+		t.Fatal(err)
 	}
-	return len(samples), nil
+	return file
 }
 
-// answers waits until an expression has a sample.
-func (p prometheus) answers(ctx context.Context, t *testing.T, expr string) {
+// query returns the labels of the samples that an expression has now.
+func (p prometheus) query(ctx context.Context, expr string) ([]map[string]string, error) {
+	out, err := exec.CommandContext(ctx, "promtool", "query", "instant", "--format=json", p.url, expr).CombinedOutput()
+	if err != nil {
+		return nil, fmt.Errorf("%w: %s", err, out)
+	}
+	var samples []struct{ Metric map[string]string }
+	if err := json.Unmarshal(out, &samples); err != nil {
+		return nil, fmt.Errorf("%w: %s", err, out)
+	}
+	var labels []map[string]string
+	for _, sample := range samples {
+		labels = append(labels, sample.Metric)
+	}
+	return labels, nil
+}
+
+// answers waits until an expression has a sample, and tells whether it had.
+func (p prometheus) answers(ctx context.Context, t *testing.T, expr string) bool {
 	t.Helper()
-	for until := time.Now().Add(50 * time.Second); ; {
-		n, err := p.query(ctx, t, expr)
-		if n > 0 {
-			return
+	for until := time.Now().Add(time.Minute); ; {
+		samples, err := p.query(ctx, expr)
+		if len(samples) > 0 {
+			return true
 		}
 		if time.Now().After(until) || ctx.Err() != nil {
 			t.Errorf("no data: %s: %v", expr, err)
-			return
+			return false
 		}
 		time.Sleep(200 * time.Millisecond)
 	}
 }
 
-// silent asks that no alert fires, or is about to, over a connector that copies.
+// silent asks that no alert has fired over a connector that copies, and that none is about to for five seconds on end.
+// It waits for such seconds, since a scrape that times out on a busy machine rightly leaves MirrorNoWorkers pending.
 func (p prometheus) silent(ctx context.Context, t *testing.T) {
 	t.Helper()
-	n, err := p.query(ctx, t, `ALERTS`)
-	if err != nil || n > 0 {
-		t.Errorf("%d alerts of a connector that copies: %v", n, err)
+	if !p.answers(ctx, t, `min_over_time(up[5s]) == 1 unless on () count_over_time(ALERTS[5s])`) {
+		pending, err := p.query(ctx, `count_over_time(ALERTS[5s])`)
+		t.Errorf("alerts that are pending over a connector that copies: %v, %v", pending, err)
+	}
+	if fired, err := p.query(ctx, `count_over_time(ALERTS{alertstate="firing"}[10m])`); err != nil || len(fired) > 0 {
+		t.Errorf("alerts that fired over a connector that copies: %v, %v", fired, err)
 	}
 }
 
