@@ -6,6 +6,7 @@ set -euo pipefail
 run=${TMPDIR:-/tmp}/flinkmm2-dockerd
 base=debian:bookworm-slim
 say() { "$(dirname "${BASH_SOURCE[0]}")/../scripts/without-addresses.sh"; }
+alive() { grep -qs '^State:[[:space:]]*[RSD]' "/proc/$1/status"; }
 
 engine() {
   command -v dockerd >/dev/null && command -v docker >/dev/null && return
@@ -19,7 +20,7 @@ daemon() {
   # One that was killed leaves its pid file, and dockerd refuses to start while that pid is listed, be it as a zombie.
   local old mtu
   old=$(cat /var/run/docker.pid 2>/dev/null || true)
-  if [ -n "$old" ] && ! grep -qs '^State:[[:space:]]*[RSD]' "/proc/$old/status"; then rm -f /var/run/docker.pid; fi
+  if [ -n "$old" ] && ! alive "$old"; then rm -f /var/run/docker.pid; fi
   # A bridge with larger frames than the uplink would lose them.
   mtu=$(cat "/sys/class/net/$(ip -o route show default | awk '{ print $5; exit }')/mtu" 2>/dev/null || echo 1400)
   setsid dockerd --mtu "$mtu" >"$run/dockerd.log" 2>&1 </dev/null &
@@ -64,7 +65,10 @@ up)
   ;;
 down)
   docker ps -aq --filter label=org.testcontainers=true 2>/dev/null | xargs -r docker rm -f >/dev/null || true
-  [ ! -f "$run/dockerd.pid" ] || kill "$(cat "$run/dockerd.pid")" 2>/dev/null || true
+  # A daemon that is still ending would keep the next "up" from starting one.
+  if pid=$(cat "$run/dockerd.pid" 2>/dev/null) && kill "$pid" 2>/dev/null; then
+    for _ in $(seq 60); do alive "$pid" || break; sleep 0.5; done
+  fi
   rm -rf "$run"
   ;;
 *)
