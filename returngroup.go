@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
-	"github.com/flinkmm2/flinkmm2/internal/fresh"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -25,7 +24,7 @@ type groupLook struct {
 
 func (m *Migration) lookAtGroup(ctx context.Context, group string, plan *offsetmap.Plan) groupLook {
 	look := groupLook{id: group}
-	read, err := fresh.Coordinated(ctx, func() (*flinkstate.Group, error) { return m.groups().Read(ctx, group, topicsOf(plan)...) })
+	read, err := m.groups().Read(ctx, group, topicsOf(plan)...)
 	switch {
 	case errors.Is(err, flinkstate.ErrNoGroup):
 		return look

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/flinkmm2/flinkmm2/internal/fresh"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -110,10 +111,15 @@ func ReadGroup(ctx context.Context, admin GroupAdmin, group string, topics ...st
 // [ErrNotConsumerGroup], and one without a committed offset an [ErrNoCommit]:
 // beside that alone the group is returned, without positions. A named topic that
 // does not exist is an error too, and so is a group whose kind cannot be found out.
+// A coordinator that is being created or moved is waited for, up to five seconds.
 func (r *GroupReader) Read(ctx context.Context, group string, topics ...string) (*Group, error) {
 	if group == "" {
 		return nil, errNoGroupName
 	}
+	return fresh.Coordinated(ctx, func() (*Group, error) { return r.read(ctx, group, topics) })
+}
+
+func (r *GroupReader) read(ctx context.Context, group string, topics []string) (*Group, error) {
 	look, err := r.stableLook(ctx, group, topics)
 	if err != nil {
 		return nil, err

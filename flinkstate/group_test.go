@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -104,6 +105,21 @@ func TestGroupWithPartitionsThatItNeverCommitted(t *testing.T) {
 	}
 	if len(one.Positions) != 2 || one.Positions[0].TopicPartition != orders(0) || len(one.Missing) != 1 {
 		t.Errorf("of orders alone: %+v", one)
+	}
+}
+
+func TestGroupWhoseCoordinatorIsComingIsAskedAgain(t *testing.T) {
+	t.Parallel()
+	cluster, _, admin := groupBroker(t)
+	commit(t, admin, "copy", map[offsetmap.TopicPartition]int64{orders(0): 5})
+	another, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...)) // which knows no coordinator yet
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer another.Close()
+	cluster.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.FindCoordinator}, Err: kerr.CoordinatorNotAvailable, Count: 2})
+	if got, err := flinkstate.ReadGroup(t.Context(), kadm.NewClient(another), "copy"); err != nil || len(got.Positions) != 1 {
+		t.Errorf("got %+v, error %v, want the one position", got, err)
 	}
 }
 
