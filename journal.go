@@ -57,7 +57,7 @@ type Entry struct {
 	Request   *Request        `json:"request,omitempty"`    // of a begin: what is sent to Connect or Kafka
 	File      string          `json:"file,omitempty"`       // of positions, watch and the end of a rollback with a boundary: "sha256:" and the SHA-256 of the file that tells what was found
 	Shard     string          `json:"shard,omitempty"`      // of a watch: the part of the plan's partitions that was proven; empty: all
-	Outcome   string          `json:"outcome,omitempty"`    // of a watch: Proof.Outcome; older journals have it only in Detail, before the first colon
+	Outcome   string          `json:"outcome,omitempty"`    // of a watch: Proof.Outcome; older journals lack it, so read it by ProofOutcome
 	// Stood sums up by topic what Connect held when the connector stood still: of a widen
 	// for the wave that does and those before it, of the end of a rollback for the latter,
 	// and of an overtaken for those of the latter that somebody had written. Of a

@@ -51,13 +51,20 @@ func (m *Migration) recordProof(ctx context.Context, p *Proof, err error) error 
 	return m.record(ctx, Entry{Act: actWatch, Plan: p.Plan, Shard: shard, Outcome: p.Outcome, File: sumText(sha256.Sum256(text)), Detail: detail}, err)
 }
 
+// ProofOutcome is the [Proof.Outcome] that the entry of a watch tells, also in a journal
+// from before Entry.Outcome; empty for other acts.
+func (e Entry) ProofOutcome() string {
+	if e.Act != actWatch || e.Outcome != "" {
+		return e.Outcome
+	}
+	outcome, _, _ := strings.Cut(e.Detail, ":")
+	return outcome
+}
+
 // provesAFault reports whether the entry of a watch is of a proof that found the target
 // wrong, and not only of one that came to no end.
 func (e Entry) provesAFault() bool {
-	outcome := e.Outcome
-	if outcome == "" { // written before the field was there
-		outcome, _, _ = strings.Cut(e.Detail, ":")
-	}
+	outcome := e.ProofOutcome()
 	return outcome == string(proof.Failed) || outcome == string(proof.ProgressWithoutRecords)
 }
 

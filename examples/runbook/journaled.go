@@ -34,8 +34,8 @@ func journaledOf(dir, digest string) (j journaled) {
 		case e.Act == "rollback":
 			j.wentBack = e.Phase == flinkmm2.PhaseDone
 		case e.Act != "watch":
-		case e.Phase != flinkmm2.PhaseDone && !(&flinkmm2.Proof{Outcome: e.Outcome}).ShowsEveryRecord():
-			j.open[e.Shard] = cmp.Or(e.Outcome, "an error")
+		case e.Phase != flinkmm2.PhaseDone && !(&flinkmm2.Proof{Outcome: e.ProofOutcome()}).ShowsEveryRecord():
+			j.open[e.Shard] = cmp.Or(e.ProofOutcome(), "an error")
 		case e.Shard == "":
 			clear(j.open)
 		default:

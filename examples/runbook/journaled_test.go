@@ -19,3 +19,17 @@ func TestARollbackThatDidNotEndHasNotGoneBack(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOlderJournalTellsOpenWatchesByTheirDetail(t *testing.T) {
+	t.Parallel()
+	for outcome, want := range map[string]string{"restart-not-proven": "", "failed": "failed"} {
+		dir := t.TempDir()
+		e := flinkmm2.Entry{Act: "watch", Phase: flinkmm2.PhaseFailed, Plan: "a", Detail: outcome + ": 3 of 3 records copied"}
+		if err := flinkmm2.NewFileJournal(filepath.Join(dir, journalFile)).Append(t.Context(), e); err != nil {
+			t.Fatal(err)
+		}
+		if got := journaledOf(dir, "a").open[""]; got != want {
+			t.Errorf("after a watch that was %s, open is %q, want %q", outcome, got, want)
+		}
+	}
+}
