@@ -20,8 +20,17 @@ import (
 // problems collects what is wrong with a file, a field each.
 type problems []error
 
+// fieldError is what is wrong with one field, or with one element of a list: connect.urls[0].
+type fieldError struct {
+	field string
+	err   error
+}
+
+func (e *fieldError) Error() string { return e.field + ": " + e.err.Error() }
+func (e *fieldError) Unwrap() error { return e.err }
+
 func (p *problems) add(field, format string, args ...any) {
-	*p = append(*p, fmt.Errorf("%s: %w", field, fmt.Errorf(format, args...)))
+	*p = append(*p, &fieldError{field, fmt.Errorf(format, args...)})
 }
 
 func (p *problems) require(field, value, what string) {
@@ -37,10 +46,10 @@ var typedAs = map[string]string{"connect.urls": "--connect", "source.bootstrap":
 func (p *problems) ofFlags() []error {
 	out := slices.Clone(*p)
 	for i, err := range out {
-		field, _, _ := strings.Cut(err.Error(), ": ")
-		list, _, _ := strings.Cut(field, "[")
-		if why := errors.Unwrap(err); why != nil && typedAs[list] != "" {
-			out[i] = fmt.Errorf("%s: %w", typedAs[list], why)
+		if e, ok := errors.AsType[*fieldError](err); ok {
+			if list, _, _ := strings.Cut(e.field, "["); typedAs[list] != "" {
+				out[i] = &fieldError{typedAs[list], e.err}
+			}
 		}
 	}
 	return out
