@@ -83,7 +83,7 @@ that is STOPPED with the planned config, and that the source still has every
 record from C on.
 
 It writes nothing but a line to state.dir/journal.jsonl.`,
-		"runbook -f migration.yaml start --digest DIGEST",
+		"runbook -f migration.yaml show, to have the plan read; then start --digest DIGEST",
 		func(ctx context.Context) error {
 			return a.withPlan(ctx, func(s *session, plan *offsetmap.Plan) error {
 				return a.verify(ctx, s, plan, func(verified *flinkmm2.Applied) any { return verified }, func(io.Writer) {})
@@ -104,7 +104,7 @@ func (a *app) verify(ctx context.Context, s *session, plan *offsetmap.Plan, docu
 	}); err != nil {
 		return err
 	}
-	a.next("start", "--digest", plan.Digest)
+	a.next("show") // and not a start that could be pasted: see notStarted
 	return nil
 }
 
