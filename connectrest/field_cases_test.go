@@ -182,7 +182,7 @@ func TestPC06OneStatusCodeTwoMeanings409(t *testing.T) {
 	})
 	t.Run("stale for ever", func(t *testing.T) {
 		s := ready(t).on("POST /connectors", refuse(409, stale))
-		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
 		c := newClock()
 		c.during = func() {

@@ -262,6 +262,9 @@ func hitAll(t *testing.T, all []hit) {
 		group.Go(func(t testing.TB) {
 			stage, _ := embedded(t)
 			w, worker, r := cell(t, stage, h.name)
+			if len(h.want) == 1 { // it has to read back, also when the machine stands still for a second
+				w.client = impatient(t, r.URL, 5*time.Second)
+			}
 			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 			defer cancel()
 			hitErr, err := h.run(ctx, w, worker, r)

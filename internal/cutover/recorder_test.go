@@ -98,17 +98,17 @@ func cell(t testing.TB, shared Stage, name string, opts ...connecttest.Option) (
 	w.prefix += "-" + strings.Trim(notInNames.ReplaceAllString(strings.ToLower(name), "-"), "-")
 	w.connector = w.prefix
 	r := newRecorder(t, worker.URL)
-	w.client = impatient(t, r.URL)
+	w.client = impatient(t, r.URL, time.Second)
 	return w, worker, r
 }
 
 // impatient is a client whose pauses fit a test; what it may send again is as
 // ever.
-func impatient(t testing.TB, base string, opts ...connectrest.Option) *connectrest.Client {
+func impatient(t testing.TB, base string, readBack time.Duration) *connectrest.Client {
 	t.Helper()
-	c, err := connectrest.New(base, append([]connectrest.Option{connectrest.WithRetry(connectrest.RetryPolicy{
-		MinPause: 5 * time.Millisecond, MaxPause: 50 * time.Millisecond, Budget: 300 * time.Millisecond, ReadBack: time.Second,
-	})}, opts...)...)
+	c, err := connectrest.New(base, connectrest.WithRetry(connectrest.RetryPolicy{
+		MinPause: 5 * time.Millisecond, MaxPause: 50 * time.Millisecond, Budget: 300 * time.Millisecond, ReadBack: readBack,
+	}))
 	if err != nil {
 		t.Fatal(err)
 	}
