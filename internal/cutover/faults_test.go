@@ -75,7 +75,8 @@ type hit struct {
 // run carries a small migration through all steps, one of which the fault hits.
 // A step that fails is run again without the fault and must finish. It returns
 // what came of the step that was hit.
-func (h hit) run(ctx context.Context, w *world, worker *connecttest.Worker, r *recorder) (error, error) {
+func (h hit) run(ctx context.Context, t testing.TB, w *world, worker *connecttest.Worker, r *recorder) (error, error) {
+	t.Helper()
 	topic, mig, err := w.small(ctx)
 	if err != nil {
 		return nil, err
@@ -83,6 +84,13 @@ func (h hit) run(ctx context.Context, w *world, worker *connecttest.Worker, r *r
 	before, err := w.ends(ctx, topic)
 	if err != nil {
 		return nil, err
+	}
+	patient, underFault := mig, mig
+	if len(h.want) > 1 { // a step that may give up need not read back for long
+		w.client = impatient(t, r.URL, time.Second)
+		if underFault, err = w.migration([]string{topic}); err != nil {
+			return nil, err
+		}
 	}
 	var hitErr error
 	step := func(name string, do func(context.Context) error) error {
@@ -92,7 +100,9 @@ func (h hit) run(ctx context.Context, w *world, worker *connecttest.Worker, r *r
 		fault := worker.Inject(h.fault)
 		sent, resumes := r.all(), r.sent("/resume")
 		short, cancel := sinceHit(ctx, h.within, fault) // a worker's own "momentarily" is believed until then
+		mig = underFault
 		hitErr = do(short)
+		mig = patient
 		cancel()
 		fault.Remove()
 		switch {
@@ -262,12 +272,9 @@ func hitAll(t *testing.T, all []hit) {
 		group.Go(func(t testing.TB) {
 			stage, _ := embedded(t)
 			w, worker, r := cell(t, stage, h.name)
-			if len(h.want) == 1 { // it has to read back, also when the machine stands still for a second
-				w.client = impatient(t, r.URL, 5*time.Second)
-			}
 			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 			defer cancel()
-			hitErr, err := h.run(ctx, w, worker, r)
+			hitErr, err := h.run(ctx, t, w, worker, r)
 			if err != nil {
 				t.Errorf("%s: %v", h.name, err)
 			}

@@ -98,7 +98,7 @@ func cell(t testing.TB, shared Stage, name string, opts ...connecttest.Option) (
 	w.prefix += "-" + strings.Trim(notInNames.ReplaceAllString(strings.ToLower(name), "-"), "-")
 	w.connector = w.prefix
 	r := newRecorder(t, worker.URL)
-	w.client = impatient(t, r.URL, time.Second)
+	w.client = impatient(t, r.URL, 5*time.Second) // a busy machine can stand still for more than one
 	return w, worker, r
 }
 
