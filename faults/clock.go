@@ -88,7 +88,12 @@ func BuildJumping(ctx context.Context, dir string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	folder := filepath.Join(strings.TrimSpace(string(root)), "src", "time")
+	// By a link: no overlay may replace a file of the module cache, where a downloaded toolchain lies.
+	link := filepath.Join(dir, "goroot")
+	if err := os.Symlink(strings.TrimSpace(string(root)), link); err != nil {
+		return "", err
+	}
+	folder := filepath.Join(link, "src", "time")
 	source, err := os.ReadFile(filepath.Join(folder, "time.go"))
 	if err != nil {
 		return "", err
@@ -114,7 +119,9 @@ func BuildJumping(ctx context.Context, dir string) (string, error) {
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		return "", err
 	}
-	return build(ctx, filepath.Join(dir, "runbook-jumping"), "-overlay", file)
+	cmd := exec.CommandContext(ctx, filepath.Join(link, "bin", "go"), "build", "-trimpath", "-overlay", file) // trimmed, or each link had a build cache of its own
+	cmd.Env = append(os.Environ(), "GOROOT="+link, "GOTOOLCHAIN=local")
+	return build(cmd, filepath.Join(dir, "runbook-jumping"))
 }
 
 // jump becomes a file of package time.

@@ -15,12 +15,13 @@ import (
 
 // Build compiles examples/runbook into a folder and returns the program.
 func Build(ctx context.Context, dir string) (string, error) {
-	return build(ctx, filepath.Join(dir, "runbook"))
+	return build(exec.CommandContext(ctx, "go", "build"), filepath.Join(dir, "runbook"))
 }
 
-func build(ctx context.Context, program string, flags ...string) (string, error) {
-	args := append([]string{"build", "-C", filepath.Join("..", "examples", "runbook"), "-o", program}, flags...)
-	if out, err := exec.CommandContext(ctx, "go", append(args, ".")...).CombinedOutput(); err != nil {
+// build completes a go build, and runs it.
+func build(cmd *exec.Cmd, program string) (string, error) {
+	cmd.Dir, cmd.Args = filepath.Join("..", "examples", "runbook"), append(cmd.Args, "-o", program, ".")
+	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("building examples/runbook: %w\n%s", err, bytes.TrimSpace(out))
 	}
 	return program, nil
