@@ -218,7 +218,7 @@ func (tr *trial) run(ctx context.Context, args ...string) (Ended, error) {
 
 func (tr *trial) ended(p *process, args []string) (Ended, error) {
 	e, err := p.await()
-	e.Says = tr.anywhere(e.Says)
+	e.Says = lastWord(tr.anywhere(e.stderr)) // or a path that is cut short would stay
 	tr.note("%s: exit %d: %s", args[0], e.Exit, e.Says)
 	return e, err
 }
