@@ -106,7 +106,8 @@ func (p *process) kill() {
 func (p *process) await() (Ended, error) {
 	<-p.ended
 	e := Ended{Exit: p.cmd.ProcessState.ExitCode(), stdout: p.out.String(), stderr: p.errs.String()}
-	e.Says = lastWord(e.stderr)
+	// Without where the migration lies on this machine, and before a path can be cut short.
+	e.Says = lastWord(strings.ReplaceAll(e.stderr, p.cmd.Dir+"/", ""))
 	if p.interrupted {
 		return e, errors.New("the program did not end within its bound; it says: " + e.stderr)
 	}
