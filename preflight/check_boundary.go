@@ -44,6 +44,9 @@ type DeliveryRequest struct {
 	// contents: [DeliveryBounds.Samples] records before each C and as many from C onward.
 	// It is called from one goroutine.
 	Sample func(DeliverySample)
+	// Running reports that the job is still copying. The reader then includes the target's uncommitted
+	// records, and neither looks at nor counts records from C onward.
+	Running bool
 }
 
 // A DeliverySample is a source record that was searched for on the target, with its

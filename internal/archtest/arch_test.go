@@ -27,7 +27,7 @@ var layers = []string{
 	"internal/peek",
 	"internal/proof flinkstate flinkstate/flinkrest connectrest mm2record internal/engine",
 	"internal/kafkaread internal/restapi internal/mm2config",
-	"offsetmap internal/credfile internal/ctxtime internal/escape internal/jaas internal/jsonfile internal/localfs internal/osuser",
+	"offsetmap internal/credfile internal/ctxtime internal/escape internal/jaas internal/jsoneq internal/jsonfile internal/localfs internal/osuser",
 }
 
 // Adapters exist to wrap other modules. The rest of the library imports only coreModules.
