@@ -368,7 +368,7 @@ func TestTheActsOfAnotherAreSaid(t *testing.T) {
 	w.enter(entry("resume", "mm2", journal.PhaseBegin))
 	w.enter(entry("resume", "mm2", journal.PhaseUnknown))
 	found := w.others()
-	if len(found) != 1 || found[0].Severity != offsetmap.Warn || found[0].Detail != "another operator ran the latest operations: resume by ana at 2026-03-04T05:06:07Z; agree on who continues" {
+	if len(found) != 1 || found[0].Severity != offsetmap.Warn || found[0].Detail != "another user ran the latest operations: resume by ana at 2026-03-04T05:06:07Z; agree on who continues" {
 		t.Errorf("got %v", found)
 	}
 	mine := entry("stop", "mm2", journal.PhaseDone)

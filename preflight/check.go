@@ -32,7 +32,7 @@ type Check struct {
 	Judge func(*Case, *Reporter)
 }
 
-// A Case holds everything that a [Check] evaluates.
+// A Case is the input of a [Check]: the observed [Facts] and the [Question].
 type Case struct {
 	Facts    Facts
 	Question Question
@@ -114,7 +114,7 @@ func (r *Reporter) Warn(scope, format string, args ...any) {
 	r.report(offsetmap.Finding{Severity: offsetmap.Warn, Scope: scope, Acceptable: offsetmap.Never}, format, args)
 }
 
-// Info reports what a reader of the plan should know.
+// Info reports a finding that only informs the reader of the plan.
 func (r *Reporter) Info(scope, format string, args ...any) {
 	r.report(offsetmap.Finding{Severity: offsetmap.Info, Scope: scope, Acceptable: offsetmap.Never}, format, args)
 }

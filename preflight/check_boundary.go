@@ -13,7 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// A DeliveryReader searches the target for the source records around each C.
+// A DeliveryReader searches the target for the source records around each cutover offset.
 type DeliveryReader interface {
 	// Deliveries searches for every position. A failure for one partition is reported in
 	// that partition's [Delivery]. An error means that there is no result at all.
@@ -76,7 +76,8 @@ const (
 	SampleUnclear  SampleState = "cannot-tell" // the copy may belong to an identical record
 )
 
-// DeliveryBounds limits a search. A zero field selects its default.
+// DeliveryBounds limits the search of a [DeliveryReader]. A zero field selects its
+// default.
 type DeliveryBounds struct {
 	// Samples is the number of readable records to search for before each C. The default is 5.
 	Samples int
@@ -90,7 +91,8 @@ type DeliveryBounds struct {
 	Within time.Duration
 }
 
-// A DeliveryOutcome is the result of the search for one partition.
+// A DeliveryOutcome says whether the old job delivered a partition's records to the
+// target.
 type DeliveryOutcome string
 
 // The outcomes.
@@ -111,7 +113,7 @@ const (
 	Unproven DeliveryOutcome = "unproven"
 )
 
-// A Delivery holds the search results for one partition.
+// A Delivery says which source records of one partition were found on the target.
 type Delivery struct {
 	Outcome DeliveryOutcome
 	// Reason explains an outcome that does not prove delivery.
@@ -228,26 +230,26 @@ const boundaryArea = "boundary/"
 // boundaryChecks returns the checks of which records around C are on the target.
 func boundaryChecks() []Check {
 	const (
-		looks = "the last readable records before each C and the first records from C onward, which are searched for by timestamp in all partitions of the target topic"
+		looks = "the last readable records before each cutover offset and the first records from that offset onward, which are searched for by timestamp in all partitions of the target topic"
 		scope = ". The scope is the source partition"
 		count = ". The scope is PARTITION:COUNT"
 	)
 	return []Check{{
 		ID:         boundaryArea + "not-looked-at",
-		Title:      "The target was searched for the records around each C",
+		Title:      "The target was searched for the records around each cutover offset",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
 		Looks:      "whether the search for records on the target is enabled",
-		Why:        "Without the search, only an attestation says that the Flink job delivered everything before C and nothing from C onward. Neither a savepoint nor a consumer group shows what the sink wrote.",
+		Why:        "Without the search, only an attestation says that the Flink job delivered everything before the cutover offset and nothing from that offset onward. Neither a savepoint nor a consumer group shows what the sink wrote.",
 		Remedy:     "Enable the search in the program that calls the library.",
 		Judge: around(func(_ *Case, s *Surroundings, r *Reporter) {
 			if s.Delivery.IsAbsent() {
-				r.Warn("", "not proven: the target was not searched for the records around C")
+				r.Warn("", "not proven: the target was not searched for the records around the cutover offset")
 			}
 		}),
 	}, {
 		ID:         boundaryArea + "delivered-evidence",
-		Title:      "The records before C are on the target",
+		Title:      "The records before the cutover offset are on the target",
 		Severity:   offsetmap.Info,
 		Acceptable: offsetmap.Never,
 		Looks:      looks,
@@ -260,18 +262,18 @@ func boundaryChecks() []Check {
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
 		Looks:      looks + ". The target was read completely from those timestamps onward" + count + ", where COUNT is the number of sampled records that are missing",
-		Why:        "MirrorMaker 2 starts at C, so records before C that the job read but did not deliver are never copied. The causes are a sink without a delivery guarantee, a canceled job, an aborted transaction, or a savepoint from another job.",
+		Why:        "MirrorMaker 2 starts at the cutover offset, so earlier records that the job read but did not deliver are never copied. The causes are a sink without a delivery guarantee, a canceled job, an aborted transaction, or a savepoint from another job.",
 		Remedy: "Check that the source, target, topic and savepoint belong to the same job. Then restore the job from the savepoint, let it deliver the records, stop it with a new savepoint (`flink stop --savepointPath <DIR> <JOB>`), and plan from the new savepoint. " +
 			"Or plan from an earlier checkpoint, which duplicates records instead of losing them. If the previous replicator is not Flink, rewind its positions to before the first missing record and plan again. If the records were deleted from the target on purpose, accept <PARTITION>:<COUNT>.",
 		Judge: boundary(notDelivered),
 	}, {
 		ID:         boundaryArea + "delivered-beyond",
-		Title:      "No record from C onward is already on the target",
+		Title:      "No record from the cutover offset onward is already on the target",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
 		Looks:      looks + ", and the number of duplicates that the attestation maxDuplicates allows" + count,
-		Why:        "MirrorMaker 2 copies from C onward, so these records will be duplicated on the target. They come from a job that is still running, or from a job that was canceled or failed after its last checkpoint.",
-		Remedy:     "Check that the job has ended. If it wrote a later savepoint, plan from that savepoint. If consumers can tolerate the duplicates, attest maxDuplicates as a total for all partitions. It is compared with the sum of the counts or, if the search reached its limits, with the most records that the source can have from C onward. Otherwise accept <PARTITION>:<COUNT>.",
+		Why:        "MirrorMaker 2 copies from the cutover offset onward, so these records will be duplicated on the target. They come from a job that is still running, or from a job that was canceled or failed after its last checkpoint.",
+		Remedy:     "Check that the job has ended. If it wrote a later savepoint, plan from that savepoint. If consumers can tolerate the duplicates, attest maxDuplicates as a total for all partitions. It is compared with the sum of the counts or, if the search reached its limits, with the most records that the source can have from the cutover offset onward. Otherwise accept <PARTITION>:<COUNT>.",
 		Judge:      boundary(deliveredBeyond),
 	}, {
 		ID:         boundaryArea + "unproven",
@@ -279,16 +281,16 @@ func boundaryChecks() []Check {
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
 		Looks:      looks + ", within the limits on records, bytes and time" + scope,
-		Why:        "A record that was not found may be in the part that was not read. So there is no evidence that the job delivered everything before C and nothing from C onward.",
-		Remedy:     "Fix the cause that the finding names: raise the limit that was reached (boundary in the migration file), grant Read on the topics of both clusters, or end the open transaction that hides records. Then run preflight again. Otherwise accept the partition by name.",
+		Why:        "A record that was not found may be in the part that was not read. So there is no evidence that the job delivered everything before the cutover offset and nothing from that offset onward.",
+		Remedy:     "Fix the cause that the finding names: raise the limit that was reached (under \"boundary\" in the migration file), grant Read on the topics of both clusters, or end the open transaction that hides records. Then run the preflight command again. Otherwise accept the partition by name.",
 		Judge:      boundary(unproven),
 	}, {
 		ID:         boundaryArea + "cannot-tell",
-		Title:      "The records around C show what was delivered",
+		Title:      "The records around the cutover offset show what was delivered",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
 		Looks:      looks + scope,
-		Why:        "The target cannot show whether the job delivered everything in three cases: the source no longer has a readable record before C; the records are identical in every field that the sink copies; or the target has deleted or compacted the records from that time.",
+		Why:        "The target cannot show whether the job delivered everything in three cases: the source no longer has a readable record before the cutover offset; the records are identical in every field that the sink copies; or the target has deleted or compacted the records from that time.",
 		Remedy:     "Verify delivery in another way, for example with the metrics of the job's sink. Then accept the partition by name.",
 		Judge:      boundary(cannotTell),
 	}, {
@@ -297,7 +299,7 @@ func boundaryChecks() []Check {
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
 		Looks:      looks + ". For each missing record, the check looks for a target record with the same key and timestamp but a different value" + scope,
-		Why:        "A changed value contradicts the attestation copyOnly. MirrorMaker 2 copies values unchanged, so it cannot replace a job that changes them. Consumers would see a different format from C onward.",
+		Why:        "A changed value contradicts the attestation copyOnly. MirrorMaker 2 copies values unchanged, so it cannot replace a job that changes them. Consumers would see a different format from the cutover offset onward.",
 		Remedy:     "Review what the job does between source and sink, and compare one record on both clusters. Accept the partition by name only if the difference does not affect consumers, such as another serialization of the same data.",
 		Judge:      boundary(contentChanged),
 	}, {
@@ -305,8 +307,8 @@ func boundaryChecks() []Check {
 		Title:      "The Flink job preserved timestamps, keys and headers",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
-		Looks:      "which fields of the records before C are not preserved in any copy on the target",
-		Why:        "MirrorMaker 2 preserves all of these fields, so consumers will see different records from C onward. If timestamps change, so do the results of windows, retention and offset lookups by time.",
+		Looks:      "which fields of the records before the cutover offset are not preserved in any copy on the target",
+		Why:        "MirrorMaker 2 preserves all of these fields, so consumers will see different records from the cutover offset onward. If timestamps change, so do the results of windows, retention and offset lookups by time.",
 		Remedy:     "Tell the owners of the consumers. If the consumers cannot tolerate the change, update them first, or change the records with a connector transform (transforms).",
 		Judge:      boundary(notCarried),
 	}, {
@@ -314,9 +316,9 @@ func boundaryChecks() []Check {
 		Title:      "Keys stay in their partitions",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.ByScope,
-		Looks:      "which target partitions hold the copies of the last records before C. MirrorMaker 2 writes to the partition with the same number as on the source. The scope is the topic. Keys are shown as hashes that differ in each run",
-		Why:        "Unless it has a custom partitioner, Flink's sink lets the producer choose the partition by the hash of the key. From C onward the records of a key then go to a different partition, and a consumer may see a later record before an earlier one.",
-		Remedy:     "Drain the topic before the start. After the Flink job has stopped, wait until every consumer group of the topic has reached the end of all partitions (`kafka-consumer-groups.sh --bootstrap-server <TARGET> --describe --group <CONSUMER-GROUP>` shows LAG 0). Run start only after that. Accept the topic if you drain it, or if no consumer depends on the order within a key.",
+		Looks:      "which target partitions hold the copies of the last records before the cutover offset. MirrorMaker 2 writes to the partition with the same number as on the source. The scope is the topic. Keys are shown as hashes that differ in each run",
+		Why:        "Unless it has a custom partitioner, Flink's sink lets the producer choose the partition by the hash of the key. From the cutover offset onward the records of a key then go to a different partition, and a consumer may see a later record before an earlier one.",
+		Remedy:     "Drain the topic before the start. After the Flink job has stopped, wait until every consumer group of the topic has reached the end of all partitions (`kafka-consumer-groups.sh --bootstrap-server <TARGET> --describe --group <CONSUMER-GROUP>` shows LAG 0). Run the start command only after that. Accept the topic if you drain it, or if no consumer depends on the order within a key.",
 		Judge:      boundary(keyOrder),
 	}}
 }
@@ -361,10 +363,10 @@ func deliveredEvidence(_ *Case, all []delivery, r *Reporter) {
 		topics[d.Topic] = read{d.ReadRecords, d.ReadBytes}
 	}
 	for _, topic := range slices.Sorted(maps.Keys(topics)) {
-		r.Saw(topic, "read %d records (%d bytes) around C from the source and the target", topics[topic].records, topics[topic].bytes)
+		r.Saw(topic, "read %d records (%d bytes) around the cutover offset from the source and the target", topics[topic].records, topics[topic].bytes)
 	}
 	if n[Delivered] > 0 {
-		r.Info("", "in %d of %d partitions, the last records before C (%d in total) were found on the target; %d partitions have no record before C", n[Delivered], len(all), looked, n[NothingBefore])
+		r.Info("", "in %d of %d partitions, the last records before the cutover offset (%d in total) were found on the target; %d partitions have no record before that offset", n[Delivered], len(all), looked, n[NothingBefore])
 	}
 }
 
@@ -377,7 +379,7 @@ func notDelivered(_ *Case, all []delivery, r *Reporter) {
 		if d.Reason != "" {
 			why = ": " + d.Reason
 		}
-		r.Block(withCount(d, d.Missing), "of the last %d records before C in %s, %d are not on the target%s", d.Looked, d.TopicPartition, d.Missing, why)
+		r.Block(withCount(d, d.Missing), "of the last %d records before the cutover offset in %s, %d are not on the target%s", d.Looked, d.TopicPartition, d.Missing, why)
 	}
 }
 
@@ -397,9 +399,9 @@ func deliveredBeyond(c *Case, all []delivery, r *Reporter) {
 		if d.Beyond == 0 {
 			continue
 		}
-		many := fmt.Sprintf("%d of the first %d records from C onward (%d bytes)", d.Beyond, d.Ahead, d.BeyondBytes)
+		many := fmt.Sprintf("%d of the first %d records from the cutover offset onward (%d bytes)", d.Beyond, d.Ahead, d.BeyondBytes)
 		if d.BeyondAtLeast {
-			many = fmt.Sprintf("at least the first %d records from C onward (%d bytes)", d.Ahead, d.BeyondBytes)
+			many = fmt.Sprintf("at least the first %d records from the cutover offset onward (%d bytes)", d.Ahead, d.BeyondBytes)
 		}
 		text := many + " of " + d.String() + " are already on the target and would be duplicated"
 		scope := withCount(d, d.Beyond)
@@ -438,7 +440,7 @@ func unproven(c *Case, all []delivery, r *Reporter) {
 	}
 	for _, p := range c.Facts.toLookAt(c.Question.Positions, c.Question.isolation()) {
 		if !found[p.TopicPartition] {
-			r.Unmade(p.String(), errors.New("the search returned no result for this partition"))
+			r.Unmade(p.String(), errors.New("the search for copies on the target returned no result for this partition"))
 		}
 	}
 }
@@ -499,7 +501,7 @@ func (c *Case) answersSinkNone(findings []offsetmap.Finding) {
 		return
 	}
 	findings[i].Severity = offsetmap.Warn
-	findings[i].Detail = "the sink has no delivery guarantee, but the last records before each C were found on the target"
+	findings[i].Detail = "the sink has no delivery guarantee, but the last records before each cutover offset were found on the target"
 }
 
 // allDelivered reports whether every partition of the migration was searched and no

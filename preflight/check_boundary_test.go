@@ -122,7 +122,7 @@ func TestASinkWithoutAGuaranteeIsAnsweredByWhatWasFound(t *testing.T) {
 	l.want(l.judge(), "block attest/sink-none", "warn boundary/not-delivered orders-0:2")
 }
 
-func TestDuplicatesAreHeldAgainstWhatIsBearable(t *testing.T) {
+func TestDuplicatesAreComparedWithMaxDuplicates(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.looks(preflight.DeliveryBounds{})
@@ -203,7 +203,7 @@ func (n names) Deliveries(ctx context.Context, req preflight.DeliveryRequest) (m
 }
 
 // The approver of a plan can see how much evidence it is based on.
-func TestWhatWasFoundAtTheBoundaryIsCounted(t *testing.T) {
+func TestRecordsFoundAroundTheCutoverOffsetAreCounted(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	said := func(found map[offsetmap.TopicPartition]preflight.Delivery) (preflight.Report, string) {
@@ -222,7 +222,7 @@ func TestWhatWasFoundAtTheBoundaryIsCounted(t *testing.T) {
 		tp("orders", 1):   {Outcome: preflight.Delivered, Looked: 4, Keyed: 4},
 		tp("payments", 0): {Outcome: preflight.NothingBefore, Looked: 2},
 	})
-	if want := "boundary/delivered-evidence  in 2 of 3 partitions, the last records before C (9 in total) were found on the target; 1 partitions have no record before C"; got != want {
+	if want := "boundary/delivered-evidence  in 2 of 3 partitions, the last records before the cutover offset (9 in total) were found on the target; 1 partitions have no record before that offset"; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 	if saw := result(t, r, "boundary/key-order").Saw; !slices.Equal(saw, []string{"orders: 7 records with a key", "payments: 0 records with a key"}) {
@@ -237,8 +237,8 @@ func TestWhatWasFoundAtTheBoundaryIsCounted(t *testing.T) {
 		}
 	}
 	for reason, want := range map[string]string{
-		"":            "boundary/not-delivered orders-0:2 of the last 5 records before C in orders-0, 2 are not on the target",
-		"one aborted": "boundary/not-delivered orders-0:2 of the last 5 records before C in orders-0, 2 are not on the target: one aborted",
+		"":            "boundary/not-delivered orders-0:2 of the last 5 records before the cutover offset in orders-0, 2 are not on the target",
+		"one aborted": "boundary/not-delivered orders-0:2 of the last 5 records before the cutover offset in orders-0, 2 are not on the target: one aborted",
 	} {
 		if _, got := said(missing(reason)); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
@@ -261,7 +261,7 @@ func TestASinkWithoutAGuaranteeIsNotAnsweredByNothing(t *testing.T) {
 
 // A read_committed job cannot be beyond the last stable offset. Another check reports that,
 // and there is nothing to search for.
-func TestWhereTheJobCannotStandNobodyLooks(t *testing.T) {
+func TestAnImpossiblePositionIsNotSearchedFor(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.probe.Delivery = reading{found: map[offsetmap.TopicPartition]preflight.Delivery{}}

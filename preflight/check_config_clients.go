@@ -36,7 +36,7 @@ func clusterConfigChecks() []Check {
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
 		Looks:      mm2config.KeySourceBootstrap + ", and the keys that override it for one client",
-		Why:        "A worker accepts a config without them (HTTP 201), and the connector then fails when it starts.",
+		Why:        "A worker accepts a config without bootstrap servers (HTTP 201), and the connector then fails when it starts.",
 		Remedy:     `Set "source.cluster.bootstrap.servers", and remove any empty key that overrides it.`,
 		Judge:      withConfig(sourceBootstrap),
 	}, sourceClusterCheck(), {
@@ -134,7 +134,7 @@ func consumerConfigChecks() []Check {
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
 		Looks:      "source.consumer.auto.offset.reset, then consumer.auto.offset.reset (MirrorMaker 2's default is earliest)",
-		Why:        "For C = 0 the stored offset would be -1, so the plan clears it and auto.offset.reset applies. With latest, all existing records are skipped. With none, the task shows RUNNING, copies nothing and floods the log. The setting also applies to partitions that are added later.",
+		Why:        "For a cutover offset of 0, the stored offset would be -1, so the plan clears it and auto.offset.reset applies. With \"latest\", all existing records are skipped. With \"none\", the task shows RUNNING, copies nothing and floods the log. The setting also applies to partitions that are added later.",
 		Remedy:     `Set "source.consumer.auto.offset.reset": "earliest".`,
 		Judge:      withConfig(resetRule),
 	}, {

@@ -121,7 +121,7 @@ func fromDocuments() map[string]string {
 		"sync.topic.acls.interval.ms":         "the key is sync.topic.acls.interval.seconds",
 		"default.replication.factor":          "the key is replication.factor",
 		"topics.whitelist":                    "the key is topics",
-		"topics.regex":                        "it is a key of sink connectors; topics is a list of regexes here",
+		"topics.regex":                        "it is a key of sink connectors; this connector takes a list of regexes in \"topics\"",
 		"clusters":                            "it is a key of dedicated mode (connect-mirror-maker); on a connector use source.cluster.alias and target.cluster.alias",
 		"dedicated.mode.enable.internal.rest": "it is a key of dedicated mode (connect-mirror-maker)",
 		"exactly.once.source.support":         "it is a worker setting; the connector's key is exactly.once.support",
@@ -400,7 +400,7 @@ func lintClassChecks() []Check {
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
 		Looks:      "topic.filter.class, config.property.filter.class, forwarding.admin.class and metric.reporters",
-		Why:        "A filter decides which topics are copied. A forwarding admin decides whether target topics are created, expanded and configured. Preflight cannot evaluate custom code or the keys that it reads.",
+		Why:        "A filter decides which topics are copied. A forwarding admin decides whether target topics are created, expanded and configured. The preflight checks cannot evaluate custom code or the keys that it reads.",
 		Remedy:     "Remove the key, or review the class yourself. The topic checks assume Kafka's default classes.",
 		Judge: withConfig(func(_ *Case, s mm2config.Settings, r *Reporter) {
 			for _, class := range foreignClassesOf(s) {

@@ -11,7 +11,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// topicConfigChecks are about which topics the connector copies.
+// topicConfigChecks are about which topics the other connector copies.
 func topicConfigChecks() []Check {
 	return []Check{{
 		ID:         "config/topics-unselected",
@@ -27,7 +27,7 @@ func topicConfigChecks() []Check {
 		Title:      "The connector selects no topics outside the migration",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.ByScope,
-		Looks:      "all source topics that topics and topics.exclude select, and heartbeats topics, which are copied even if they are not selected",
+		Looks:      "all source topics that \"topics\" and \"topics.exclude\" select, and heartbeats topics, which are copied even if they are not selected",
 		Why:        "A topic outside the migration has no planned offsets, so the connector copies it from its first record. Any records that the old job already copied are duplicated.",
 		Remedy:     `Narrow "topics". An unescaped dot matches any character, so a.b also selects a-b. For heartbeats topics, set "heartbeats.replication.enabled": "false" (4.0 and later). Or add the topic to the migration.`,
 		Judge:      withConfig(topicsUnplanned),
@@ -101,7 +101,7 @@ func lintTopicChecks() []Check {
 		Title:      "topics lists the topics of the migration",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
-		Looks:      "whether topics is set, and whether it matches arbitrary names",
+		Looks:      "whether \"topics\" is set, and whether it matches arbitrary names",
 		Why:        "If a matching topic is created later, MirrorMaker 2 creates a target topic and copies all of its records.",
 		Remedy:     `List the topics by name: "topics": "orders,payments". Each entry is a Java regex that must match the whole name.`,
 		Judge:      withConfig(topicsWide),
@@ -111,7 +111,7 @@ func lintTopicChecks() []Check {
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
 		Looks:      "dots in topics and topics.exclude that are neither escaped nor followed by a quantifier",
-		Why:        "Every entry is a regex, so a dot matches any character. In topics, ab.c also selects abxc. In topics.exclude, it also excludes abxc. config/topics-unplanned reports an extra topic only after it exists.",
+		Why:        "Every entry is a regex, so a dot matches any character. In \"topics\", ab.c also selects abxc. In topics.exclude, it also excludes abxc. config/topics-unplanned reports an extra topic only after it exists.",
 		Remedy:     `Escape the dot: "ab\\.c" in JSON is the regex ab\.c.`,
 		Judge:      withConfig(topicsUnquotedDot),
 	}, {

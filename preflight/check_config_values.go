@@ -225,7 +225,7 @@ func switchConfigChecks() []Check {
 		Acceptable: offsetmap.Never,
 		Looks:      "the version of MirrorMaker 2",
 		Why:        "Versions before 3.9 always create and write an offset-syncs topic.",
-		Remedy:     "Use a worker of version 3.9 or later, or tolerate one small compacted topic. With that topic, the acceptance list cannot verify that no offset sync was written, so a person must confirm that point (acceptance, no-synchronisation).",
+		Remedy:     "Use a worker of version 3.9 or later, or tolerate one small compacted topic. With that topic, the final acceptance checklist cannot verify that no offset sync was written, so a person must confirm its point \"no-synchronisation\".",
 		Judge: withConfig(func(c *Case, _ mm2config.Settings, r *Reporter) {
 			if v, err := c.Facts.MirrorVersion(); err == nil && !v.AtLeast(3, 9) {
 				r.Warn("", "MirrorMaker 2 %s always writes offset-syncs", v)
@@ -478,7 +478,7 @@ func lintOnlyChecks() []Check {
 		Severity:   offsetmap.Info,
 		Acceptable: offsetmap.Never,
 		Looks:      "heartbeats.replication.enabled (default true), which exists in 4.0 and later",
-		Why:        "MirrorMaker 2 copies topics named heartbeats, with or without an alias prefix, even if topics does not select them. It also creates their target topics.",
+		Why:        "MirrorMaker 2 copies topics named heartbeats, with or without an alias prefix, even if \"topics\" does not select them. It also creates their target topics.",
 		Remedy:     `Set "heartbeats.replication.enabled": "false" (4.0 and later).`,
 		Judge:      withConfig(heartbeatsReplication),
 	}, {

@@ -20,25 +20,25 @@ func confirmChecks() []Check {
 		}
 	}
 	return []Check{
-		point("flink-versions", "The Flink and Kafka connector versions are confirmed", "the answer, the snapshot's metadata version, and the version that Flink's REST API reports",
+		point("flink-versions", "The Flink and Kafka connector versions are confirmed", "the confirmation in the migration file, the snapshot's metadata version, and the version that Flink's REST API reports",
 			"How savepoints, checkpoints and committed group offsets relate to each other depends on the versions and on how the source was built.",
 			"Set flinkVersions"+state+". Give the versions of Flink and flink-connector-kafka, and say whether offsets are committed on checkpoints (commit.offsets.on.checkpoint).", confirmFlinkVersions),
-		point("sink-evidence", "The evidence that the sink delivered its records is confirmed", "the answer, and the attested guarantee",
+		point("sink-evidence", "The evidence that the sink delivered its records is confirmed", "the confirmation in the migration file, and the attested guarantee",
 			"A record that the source has read, but the sink has not flushed or committed, would never be copied.",
 			"Set sinkEvidence"+state+". Describe the evidence of the final flush or commit, such as the log of the stop with savepoint.", confirmSinkEvidence),
-		point("clusters-and-topics", "The clusters and topics are confirmed", "the answer, and the cluster ids that the source and target brokers report",
+		point("clusters-and-topics", "The clusters and topics are confirmed", "the confirmation in the migration file, and the cluster ids that the source and target brokers report",
 			"An address can point to a different cluster than the approver expects. A cluster id identifies exactly one cluster.",
 			"Set clustersAndTopics"+state+". Give the topics and both cluster ids. Look up the ids from where the job ran: `kafka-cluster.sh cluster-id --bootstrap-server <SERVERS>`. If the finding shows a different id, one of the bootstrap addresses is wrong.", confirmClusters),
-		point("target-names", "The target topic names are confirmed", "the answer, and the connector's replication policy",
+		point("target-names", "The target topic names are confirmed", "the confirmation in the migration file, and the connector's replication policy",
 			"If the policy produces different names than the job wrote to, the connector creates new topics. Consumers of the old topics then receive no more records.",
-			"Set targetNames"+state+". The value is same if the job kept the source topic names, and otherwise prefixed. If the finding says that the connector uses different names, change replication.policy.class.", confirmTargetNames),
-		point("image", "The worker's build is confirmed", "the answer, and the version, commit and plugin that the worker reports",
+			"Set targetNames"+state+". The value is \"same\" if the job kept the source topic names, and otherwise \"prefixed\". If the finding says that the connector uses different names, change replication.policy.class.", confirmTargetNames),
+		point("image", "The worker's build is confirmed", "the confirmation in the migration file, and the version, commit and plugin that the worker reports",
 			"A different worker build may behave differently with the same config. Without enough resources and replicated internal topics, the stored offsets can be lost.",
 			"Set image"+state+". Give the Kafka artifact, the image digest, the resources, the number of workers, and the replication factor of the three internal topics.", confirmImage),
-		point("kubernetes", "The workers' deployment is confirmed", "only the answer, because no Kafka API shows the deployment",
+		point("kubernetes", "The workers' deployment is confirmed", "only the confirmation in the migration file, because no Kafka API shows the deployment",
 			"A missing secret, network policy or alert causes problems only after the start, when they may go unnoticed.",
 			"Set kubernetes"+state+". Give the namespace, the secrets or config provider, the network policies, and the logs and metrics. If the workers do not run on Kubernetes, say where they run.", func(_ *Case, o offsetmap.Confirmations, r *Reporter) { answered(r, o.Kubernetes) }),
-		point("limits", "The limits for downtime, duplicates and rollback are confirmed", "the answer, and the attested rollbackWindow and maxDuplicates",
+		point("limits", "The limits for downtime, duplicates and rollback are confirmed", "the confirmation in the migration file, and the attested rollbackWindow and maxDuplicates",
 			"Without agreed limits, there is no way to tell whether a cutover or a rollback is too late.",
 			"Set limits"+state+". Give the longest acceptable pause and the source's retention. Also attest rollbackWindow and maxDuplicates, which the evidence is compared with.", confirmLimits),
 	}
@@ -87,7 +87,7 @@ func confirmClusters(c *Case, o offsetmap.Confirmations, r *Reporter) {
 		case hasWord(a.Value, cluster.ClusterID):
 			r.Saw(side.name, "the answer names the id %s", cluster.ClusterID)
 		case a.Value != "":
-			r.Block(side.name, "the %s brokers belong to cluster %s, but the answer by %s does not contain that id: %q", side.name, cluster.ClusterID, a.By, a.Value)
+			r.Block(side.name, "the %s brokers belong to cluster %s, but the confirmation by %s does not contain that id: %q", side.name, cluster.ClusterID, a.By, a.Value)
 		}
 	}
 }

@@ -25,7 +25,7 @@ func connectorChecks() []Check {
 		Acceptable: offsetmap.Never,
 		Looks:      "GET /connectors/NAME",
 		Why:        "The plan records the digest of the config, and most checks need the config.",
-		Remedy:     "Wait until the workers answer, and run preflight again.",
+		Remedy:     "Wait until the workers answer, and run the preflight command again.",
 		Judge: func(c *Case, r *Reporter) {
 			if f := c.Facts.Connector; f.Err() != nil {
 				r.Unknown("", f.Err())
@@ -236,9 +236,9 @@ func doubleWriter(c *Case, s *Surroundings, r *Reporter) {
 			o.report(r, fmt.Sprintf("it has written to %s%s", listed(active), where))
 		case tracked || o.mirrors():
 		case o.Active.Err() != nil:
-			r.Unmade(o.Name, fmt.Errorf("cannot tell which topics it has written to: %w", o.Active.Err()))
+			r.Unmade(o.Name, fmt.Errorf("cannot tell which topics the other connector has written to: %w", o.Active.Err()))
 		default:
-			r.Warn(o.Name, "not proven: the workers do not track which topics it writes (topic.tracking.enable)")
+			r.Warn(o.Name, "not proven: the workers do not track which topics the other connector writes (topic.tracking.enable)")
 		}
 	}
 }
@@ -301,9 +301,9 @@ func reverseFlow(c *Case, s *Surroundings, r *Reporter) {
 			r.Unmade(o.Name, fmt.Errorf("cannot tell which topics it copies: %w", err))
 		case len(back) == 0:
 		case knownWrites && knownReads:
-			o.report(r, fmt.Sprintf("it copies %s from the target to the source", listed(back)))
+			o.report(r, fmt.Sprintf("the other connector copies %s from the target to the source", listed(back)))
 		default:
-			o.report(r, fmt.Sprintf("it copies %s under the same names between unknown clusters (%v)", listed(back), cmp.Or(o.Writes.Err(), o.Reads.Err())))
+			o.report(r, fmt.Sprintf("the other connector copies %s under the same names between unknown clusters (%v)", listed(back), cmp.Or(o.Writes.Err(), o.Reads.Err())))
 		}
 	}
 }
@@ -317,14 +317,15 @@ func listed(names []string) string {
 	return fmt.Sprintf("%s and %d more topics", strings.Join(names[:most], ", "), len(names)-most)
 }
 
-// ConnectorLook is a second reading of the connector. Over is the time since the first reading.
+// ConnectorLook is the connector's state and config, read a second time to detect
+// changes. The field Over is the time since the first reading.
 type ConnectorLook struct {
 	Over      time.Duration
 	Connector offsetmap.Fact[connectrest.ConnectorInfo]
 	Status    offsetmap.Fact[connectrest.Status]
 }
 
-// OtherAct is an operation on the connector that another operator recorded in the journal.
+// OtherAct is an operation on the connector that another user recorded in the journal.
 type OtherAct struct {
 	Act string // apply, start, stop, ...
 	By  string
@@ -353,9 +354,9 @@ func controllerChecks() []Check {
 		Title:      "Nothing else controls the connector",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      "the connector's existence, state, config and tasks, before and after the wait for a rebalance (connect.calm); connector names and worker addresses that follow Strimzi's patterns; other operators' entries in the journal. The scope is the connector, journal, or the custom resource",
+		Looks:      "the connector's existence, state, config and tasks, before and after the wait for a rebalance (connect.calm); connector names and worker addresses that follow Strimzi's patterns; other users' operations in the journal. The scope is the connector, journal, or the custom resource",
 		Why:        "Another controller may restart a stopped connector. The connector would then copy from its old offsets before the plan is applied, or copy again after a rollback. A Kubernetes operator restores its own state and config at every reconciliation, and deletes connectors that have no custom resource.",
-		Remedy:     "Stop all other pipelines, scripts and runbooks that change the connector until the migration is complete. With Strimzi, pause reconciliation: `kubectl annotate <KIND> <NAME> strimzi.io/pause-reconciliation=true`. If there is a KafkaConnector resource, pause it too. Do not start the connector by changing state in that resource, because such a start has no proof.",
+		Remedy:     "Stop all other pipelines, scripts and runbooks that change the connector until the migration is complete. With Strimzi, pause reconciliation: `kubectl annotate <KIND> <NAME> strimzi.io/pause-reconciliation=true`. If there is a KafkaConnector resource, pause it too. Do not start the connector by changing the field \"state\" in that resource, because such a start has no proof.",
 		Judge:      aroundWorkers(otherController),
 	}}
 }
@@ -439,9 +440,9 @@ func (c *Case) journaled(r *Reporter) {
 	}
 	switch {
 	case len(meanwhile) > 0:
-		r.Block(scope, "another operator wrote to the journal during this check: %s", strings.Join(meanwhile, ", "))
+		r.Block(scope, "another user wrote to the journal during this check: %s", strings.Join(meanwhile, ", "))
 	case len(before) > 0:
-		r.Warn(scope, "another operator ran the latest operations: %s; agree on who continues", strings.Join(before, ", "))
+		r.Warn(scope, "another user ran the latest operations: %s; agree on who continues", strings.Join(before, ", "))
 	}
 }
 

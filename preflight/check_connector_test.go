@@ -94,7 +94,7 @@ func TestWhatOtherClassesHaveWritten(t *testing.T) {
 		"one of ours":    {"source", `{"jdbc":{"topics":["orders","invoices"]}}`, "block connector/double-writer: it has written to orders, and is RUNNING with 1 tasks"},
 		"others":         {"source", `{"jdbc":{"topics":["invoices"]}}`, ""},
 		"a sink's":       {"sink", `{"jdbc":{"topics":["orders"]}}`, ""},
-		"not told":       {"source", "", "block connector/double-writer: could not be checked: cannot tell which topics it has written to"},
+		"not told":       {"source", "", "block connector/double-writer: could not be checked: cannot tell which topics the other connector has written to"},
 		"nothing so far": {"source", `{"jdbc":{"topics":[]}}`, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -411,9 +411,9 @@ func TestOtherOperatorsOperationsAreReported(t *testing.T) {
 	l := newLab(t, setup{})
 	at := time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC)
 	l.question.OtherActs = []preflight.OtherAct{{Act: "stop", By: "an\x1ba", At: at}}
-	l.finds("connector/other-controller", `warn journal: another operator ran the latest operations: stop by "an\x1ba" at 2026-03-04T05:06:07Z; agree on who continues`)
+	l.finds("connector/other-controller", `warn journal: another user ran the latest operations: stop by "an\x1ba" at 2026-03-04T05:06:07Z; agree on who continues`)
 	l.question.OtherActs = append(l.question.OtherActs, preflight.OtherAct{Act: "apply", By: "ben", At: at, Meanwhile: true})
-	l.finds("connector/other-controller", "block journal: another operator wrote to the journal during this check: apply by ben at 2026-03-04T05:06:07Z")
+	l.finds("connector/other-controller", "block journal: another user wrote to the journal during this check: apply by ben at 2026-03-04T05:06:07Z")
 }
 
 func TestTheConnectorIsReadTwiceIfTheSurveyWaits(t *testing.T) {

@@ -17,8 +17,8 @@ func driverChecks() []Check {
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
 		Looks:      "clusters, and ALIAS.bootstrap.servers for each alias",
-		Why:        "Dedicated mode creates a flow for each pair of aliases. With fewer than two aliases, or without bootstrap servers, it copies nothing or exits at startup.",
-		Remedy:     "List the aliases in clusters, and set bootstrap.servers for each alias, as in east.bootstrap.servers.",
+		Why:        "Dedicated mode creates a flow (one direction of replication) for each pair of aliases. With fewer than two aliases, or without bootstrap servers, it copies nothing or exits at startup.",
+		Remedy:     "List the aliases in \"clusters\", and set bootstrap.servers for each alias, as in east.bootstrap.servers.",
 		Judge:      ofDriver(driverClusters),
 	}, {
 		ID:         "driver/flow",
@@ -26,8 +26,8 @@ func driverChecks() []Check {
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
 		Looks:      "keys such as A->B.enabled, and keys that join two aliases in another way",
-		Why:        "Only A->B.enabled=true enables a flow. A key is ignored if it has no arrow, or uses an alias that is not in clusters. The flow then stays disabled, or copies more topics than intended.",
-		Remedy:     "Write the key as in east->west.topics, with an alias from clusters on each side of the arrow.",
+		Why:        "Only A->B.enabled=true enables a flow. A key is ignored if it has no arrow, or uses an alias that is not in \"clusters\". The flow then stays disabled, or copies more topics than intended.",
+		Remedy:     "Write the key as in east->west.topics, with an alias from \"clusters\" on each side of the arrow.",
 		Judge:      ofDriver(driverFlowKeys),
 	}, {
 		ID:         "driver/loop",
@@ -88,7 +88,7 @@ func driverClusters(d *driver, _ *Case, r *Reporter) {
 	case len(d.clusters) == 0:
 		r.Block(key, "%s is not set", key)
 	case len(slices.Compact(slices.Sorted(slices.Values(d.clusters)))) < 2:
-		r.Block(key, "%s is %q, but a flow needs two clusters", key, d.properties[key])
+		r.Block(key, "%s is %q, but replication needs two clusters", key, d.properties[key])
 	}
 	for i, alias := range d.clusters {
 		if slices.Contains(d.clusters[:i], alias) {
@@ -139,7 +139,7 @@ func driverFlowKeys(d *driver, _ *Case, r *Reporter) {
 			case !slices.Contains(d.clusters, target):
 				r.Block(key, "nothing reads %s: clusters has no %q", key, target)
 			case source == target:
-				r.Block(key, "nothing reads %s: a flow needs two different clusters", key)
+				r.Block(key, "nothing reads %s: a replication flow needs two different clusters", key)
 			}
 		}
 	}

@@ -38,7 +38,7 @@ const (
 // run again immediately before a start.
 func flinkJobChecks() []Check {
 	const (
-		looks = "the job as reported by Flink's REST API or history server (flink in the migration file)"
+		looks = "the job as reported by Flink's REST API or history server (\"flink\" in the migration file)"
 		again = "Stop the job: `flink stop --savepointPath <DIR> <JOB>`. Disable whatever started it (a Kubernetes operator or deployment, a supervisor, a schedule). Then plan from the savepoint of that stop."
 	)
 	return []Check{{
@@ -70,7 +70,7 @@ func flinkJobChecks() []Check {
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
 		Looks:      looks + ". Its state must be FINISHED, CANCELED or FAILED. The scope is the job id",
-		Why:        "The job and the connector would both write to the target. The job has continued past C since its savepoint, so every record that it copies will be duplicated.",
+		Why:        "The job and the connector would both write to the target. The job has continued past the cutover offset since its savepoint, so every record that it copies will be duplicated.",
 		Remedy:     again,
 		Judge:      jobRunning,
 	}, {
@@ -88,7 +88,7 @@ func flinkJobChecks() []Check {
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
 		Looks:      looks + ", and the other jobs with the same name that ended later. If the server has forgotten the job, the time of the plan is used as its end time. The scope is the id of the other job, or the job's own id if its end time is unknown",
-		Why:        "A job that was restored and stopped again, or that ran in parallel and ended later, has continued past C. The records that it copied will be duplicated.",
+		Why:        "A job that was restored and stopped again, or that ran in parallel and ended later, has continued past the cutover offset. The records that it copied will be duplicated.",
 		Remedy:     "Plan from the savepoint with which the later job was stopped, and set flink.job to its id. If it is an unrelated job with the same name, accept the finding by that job's id.",
 		Judge:      namesakeRan,
 	}, {
@@ -324,7 +324,7 @@ func lastText(e flinkrest.Evidence) string {
 	case ok:
 		return "its latest snapshot is " + checkpointText(cp)
 	case f.IsAbsent():
-		return "it has completed no checkpoint and no savepoint"
+		return "the job has completed no checkpoint and no savepoint"
 	default:
 		return "its checkpoints are not known: " + f.Err().Error()
 	}

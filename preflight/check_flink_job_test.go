@@ -175,7 +175,7 @@ func (*asked) without() preflight.Flink { return nil }
 
 // The responses of real servers are compared with the attestations and with the state that the
 // positions come from.
-func TestWhatFlinkSaysIsHeldAgainstWhatIsAttested(t *testing.T) {
+func TestFlinksReportIsComparedWithTheAttestations(t *testing.T) {
 	t.Parallel()
 	const stop, canceled, failed = offsetmap.StoppedWithSavepoint, offsetmap.Canceled, offsetmap.Failed
 	const job120 = "97296f646120af2a3b5c46e609c2adba"

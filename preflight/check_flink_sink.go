@@ -116,7 +116,7 @@ func sinkChecks() []Check {
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
 		Looks:      looks + scope + ", or the number of ids that the coordinators do not know",
-		Why:        "An exactly-once sink writes the records before C in transactions that Flink commits only after the snapshot is complete. If such a transaction was aborted, its records are lost. If it is still open, it will be aborted when it times out.",
+		Why:        "An exactly-once sink writes the records before the cutover offset in transactions that Flink commits only after the snapshot is complete. If such a transaction was aborted, its records are lost. If it is still open, it will be aborted when it times out.",
 		Remedy:     "Check the transaction: `kafka-transactions.sh --bootstrap-server <TARGET> describe --transactional-id <TRANSACTIONAL-ID>`. If it is open, restore the job from this savepoint, which commits the prepared transactions. Then stop the job with a savepoint and plan from the new savepoint. If it was aborted, plan from a snapshot taken before the transaction's first record.",
 		Judge:      around(sinkPrepared),
 	}, {
@@ -191,7 +191,7 @@ func judgePrepared(t flinkstate.Transaction, d kadm.DescribedTransaction, r *Rep
 		r.Block(id, "the transaction of producer %d, epoch %d is %s", d.ProducerID, d.ProducerEpoch, d.State)
 	case d.State == transactionAborted && same:
 		// The epoch is ignored, because a coordinator bumps it when it aborts on a timeout.
-		r.Block(id, "the transaction of producer %d was aborted (%s, epoch %d; prepared with epoch %d): its records before C are lost", d.ProducerID, d.State, d.ProducerEpoch, t.Epoch)
+		r.Block(id, "the transaction of producer %d was aborted (%s, epoch %d; prepared with epoch %d): its records before the cutover offset are lost", d.ProducerID, d.State, d.ProducerEpoch, t.Epoch)
 	case d.State == transactionCommitted && same && (t.Epoch < 0 || d.ProducerEpoch == t.Epoch):
 	case slices.Contains([]string{transactionCommitted, transactionAborted, transactionEmpty}, d.State):
 		r.Warn(id, "not proven: the transaction was prepared with producer %d, epoch %d, but the id is now %s with producer %d, epoch %d; either the coordinator bumps the epoch after every transaction (transaction version 2), or the id was reused", t.ProducerID, t.Epoch, d.State, d.ProducerID, d.ProducerEpoch)
@@ -273,7 +273,7 @@ func (q Question) whySinksUnknown() string {
 		return "the state has no prepared transaction; this is normal both for an exactly-once sink that wrote nothing and for any other sink"
 	}
 	if len(q.Operators) == 0 {
-		return "the operators of the state were not given"
+		return "the list of operators in the Flink state was not given to this check"
 	}
 	for _, op := range q.Operators {
 		for _, s := range op.States {

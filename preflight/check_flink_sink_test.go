@@ -299,7 +299,7 @@ func TestTheStateOfRealSinksIsHeldAgainstTheAttestedGuarantee(t *testing.T) {
 		"no sink, and a source that finished": {exactly, without, func(q *preflight.Question) {
 			q.Warnings = append(q.Warnings, flinkstate.Warning{Code: flinkstate.SourceFinished, OperatorID: "a1"})
 		}, "block : ", ""},
-		"no operators": {exactly, without, func(q *preflight.Question) { q.Operators = nil }, "warn : ", "the operators of the state were not given"},
+		"no operators": {exactly, without, func(q *preflight.Question) { q.Operators = nil }, "warn : ", "the list of operators in the Flink state was not given to this check"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

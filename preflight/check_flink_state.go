@@ -46,7 +46,7 @@ func flinkChecks() []Check {
 			"If the operator read none of the migration's topics, accept the finding by the operator id. Otherwise use the last completed checkpoint, or restore the job and take a savepoint without stopping it (`flink savepoint <JOB> <DIR>`)."),
 		warning(flinkstate.OffsetsMayBeStale, exact, "A FlinkKafkaConsumer has stored its final offsets",
 			"Since Flink 1.15, stop-with-savepoint cancels this source before its state is written. The offsets may come from the last checkpoint, and the records copied after that checkpoint would be duplicated.",
-			"Compare each C with the target. The offsets are correct if the target has the record before C and no record from C onward. If they are correct, or duplicates are acceptable, accept the operator id."),
+			"Compare each cutover offset with the target. The offsets are correct if the target has the record before the cutover offset and no later record. If they are correct, or duplicates are acceptable, accept the operator id."),
 		warning(flinkstate.SeveralClusters, offsetmap.Never, "The positions belong to one source cluster",
 			"A DynamicKafkaSource reads several clusters, but a connector reads only one. An offset from one cluster has no meaning in another.",
 			"Set positions.cluster in the migration file to the cluster that you are migrating, and use one connector for each cluster. `flinkmm2 inspect --savepoint <DIR>` lists the clusters."),
@@ -83,25 +83,25 @@ func flinkChecks() []Check {
 		Acceptable: offsetmap.Exact,
 		Looks:      "the attestation flinkStopped, if the positions come from a snapshot",
 		Why:        "If the job was canceled after a savepoint, the records written since the last checkpoint may be in a transaction that stays open and is later aborted. The positions are then ahead of the visible records. If the job failed, the target may be ahead of the checkpoint, which causes duplicates.",
-		Remedy:     "Restore the job and stop it with a savepoint. Otherwise check that the target has the record before each C (or plan from the last completed checkpoint), and accept the check.",
+		Remedy:     "Restore the job and stop it with a savepoint. Otherwise check that the target has the record before each cutover offset (or plan from the last completed checkpoint), and accept the check.",
 		Judge:      uncleanStop,
 	}, Check{
 		ID:         flinkArea + "stop-contradicted",
 		Title:      "The savepoint is the one that the attested stop wrote",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
-		Looks:      "the attestation flinkStopped, compared with the snapshot type that Flink stored (CheckpointProperties, since metadata version 4). The scope is empty, or " + scopeKindUnknown + " if the stored type cannot be read. Only the latter can be waived",
-		Why:        "A stop writes its own savepoint. After any other savepoint or checkpoint, the job continues and copies records from C onward, which would be duplicated. Since Flink 1.15, other savepoints also do not commit the sink's transactions (FLIP-203). The snapshot type shows that a stop was requested, but not that the job finished.",
-		Remedy:     "Use the savepoint that flink stop printed (Savepoint completed. Path: ...). If the job ended in another way, attest flinkStopped as canceled or failed. If the snapshot type cannot be read, the file is damaged or comes from an unsupported Flink version: compare the file with the original, or take another savepoint.",
+		Looks:      "the attestation flinkStopped, compared with the snapshot type that Flink stored (CheckpointProperties, since metadata version 4). The scope is empty, or " + scopeKindUnknown + " if the stored type cannot be read. Only a finding with the second scope can be waived",
+		Why:        "A stop writes its own savepoint. After any other savepoint or checkpoint, the job continues and copies records from the cutover offset onward, which would be duplicated. Since Flink 1.15, other savepoints also do not commit the sink's transactions (FLIP-203). The snapshot type shows that a stop was requested, but not that the job finished.",
+		Remedy:     "Use the savepoint that \"flink stop\" printed (Savepoint completed. Path: ...). If the job ended in another way, attest flinkStopped as canceled or failed. If the snapshot type cannot be read, the file is damaged or comes from an unsupported Flink version: compare the file with the original, or take another savepoint.",
 		Judge:      stopContradicted,
 	}, Check{
 		ID:         flinkArea + "group-only",
 		Title:      "The positions come from Flink state, not only from the consumer group",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
-		Looks:      "the origin of the positions. If they come from the consumer group and the last records before each C were found on the target, the check only warns and reports the number of duplicates",
+		Looks:      "the origin of the positions. If they come from the consumer group and the last records before each cutover offset were found on the target, the check only warns and reports the number of duplicates",
 		Why:        "After stop-with-savepoint, the group keeps the offsets of the last periodic checkpoint, so later records are duplicated. With auto-commit, the group can be ahead of the target, so records are lost unless the target is shown to have them.",
-		Remedy:     "Plan from the savepoint (positions.from: savepoint). If there is no savepoint, the search around each C must show what the job delivered: fix the findings of the boundary/... checks, and run preflight again.",
+		Remedy:     "Plan from the savepoint (positions.from: savepoint). If there is no savepoint, the search around each cutover offset must show what the job delivered: fix the findings of the boundary/... checks, and run the preflight command again.",
 		Judge:      groupOnly,
 	})
 }
@@ -112,9 +112,9 @@ func groupOnly(c *Case, r *Reporter) {
 	switch {
 	case c.Question.Origin != offsetmap.FromGroup:
 	case c.allDelivered():
-		r.Warn("", "the positions come only from the consumer group; the last records before each C were found on the target. Expected duplicates: %s", c.forecast())
+		r.Warn("", "the positions come only from the consumer group; the last records before each cutover offset were found on the target. Expected duplicates: %s", c.forecast())
 	default:
-		r.Block("", "the positions come only from the consumer group, and for some partitions the target does not show that the records before C were delivered")
+		r.Block("", "the positions come only from the consumer group, and for some partitions the target does not show that the records before the cutover offset were delivered")
 	}
 }
 
@@ -219,7 +219,7 @@ func stateBeyondCopying(c *Case, r *Reporter) {
 	case q.Origin != offsetmap.FromSavepoint:
 		return // there are no positions
 	case len(q.Operators) == 0:
-		r.Unmade(scopeInventoryUnknown, errors.New("the operators of the state were not given"))
+		r.Unmade(scopeInventoryUnknown, errors.New("the list of operators in the Flink state was not given to this check"))
 		return
 	}
 	attested := "a job that only copies does not need such state"

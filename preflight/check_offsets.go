@@ -29,16 +29,16 @@ func offsetChecks() []Check {
 		Acceptable: offsetmap.Never,
 		Looks:      "GET /connectors/NAME/offsets, repeated until two responses are equal",
 		Why:        "The plan keeps the stored offsets as a backup. Without the backup, they could not be restored.",
-		Remedy:     "Wait until the workers answer, and run preflight again.",
+		Remedy:     "Wait until the workers answer, and run the preflight command again.",
 		Judge:      withConfig(offsetsUnknown),
 	}, {
 		ID:         "offsets/foreign",
 		Title:      "Every stored offset has this connector's format and alias",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
-		Looks:      "entries whose partition has a different alias, keys or types, or whose offset is not a number",
-		Why:        "No task reads these entries. They come from an earlier alias or an incorrect import, so the progress that they record is ignored. Apply and start also refuse them.",
-		Remedy:     "Find out where the entry came from. Then remove the partition that the finding names, while the connector is STOPPED: " + patch(`<SCOPE>`, `null`) + ". If none of the connector's offsets are needed, remove them all: " + deleteAll + ".",
+		Looks:      "stored offsets whose partition has a different alias, keys or types, or whose offset is not a number",
+		Why:        "No task reads these stored offsets. They come from an earlier alias or an incorrect import, so the progress that they record is ignored. The apply and start commands also refuse them.",
+		Remedy:     "Find out where the stored offset came from. Then remove the partition that the finding names, while the connector is STOPPED: " + patch(`<SCOPE>`, `null`) + ". If none of the connector's offsets are needed, remove them all: " + deleteAll + ".",
 		Judge:      offsetsForeign,
 	}, {
 		ID:         "offsets/unplanned",
@@ -46,8 +46,8 @@ func offsetChecks() []Check {
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
 		Looks:      "stored partitions of this alias that neither the migration nor an earlier plan covers",
-		Why:        "Connect keeps offsets even after a connector is deleted. A partition that is not in the plan would resume from such a leftover offset. Apply and start also refuse these offsets.",
-		Remedy:     "List the plan that wrote the offset under earlier, or add the topic to the migration, and plan again. If that plan was rolled back, the entry is no longer needed. Remove it while the connector is STOPPED: " + patch(mirrorPartition, `null`) + ". If none of the connector's offsets are needed, remove them all: " + deleteAll + ".",
+		Why:        "Connect keeps offsets even after a connector is deleted. A partition that is not in the plan would resume from such a leftover offset. The apply and start commands also refuse these offsets.",
+		Remedy:     "List the plan that wrote the offset under \"earlier\" in the migration file, or add the topic to the migration, and plan again. If that plan was rolled back, the offset is no longer needed. Remove it while the connector is STOPPED: " + patch(mirrorPartition, `null`) + ". If none of the connector's offsets are needed, remove them all: " + deleteAll + ".",
 		Judge:      offsetsUnplanned,
 	}, {
 		ID:         "offsets/earlier-rewound",
@@ -63,18 +63,18 @@ func offsetChecks() []Check {
 		Title:      "No stored offset is above the planned one",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      "each stored offset M, compared with C - 1",
-		Why:        "The connector or an earlier plan has already passed C. Rewinding to C duplicates records.",
-		Remedy:     "If the connector has copied beyond C, the partition needs no offset migration. To rewind anyway, accept <PARTITION>:<COUNT>.",
+		Looks:      "each stored Connect offset, compared with the cutover offset minus 1",
+		Why:        "The connector or an earlier plan has already passed the cutover offset. Rewinding to that offset duplicates records.",
+		Remedy:     "If the connector has copied beyond the cutover offset, the partition needs no offset migration. To rewind anyway, accept <PARTITION>:<COUNT>.",
 		Judge:      offsetsRewind,
 	}, {
 		ID:         "offsets/skip",
 		Title:      "No stored offset is below the planned one",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      "each stored offset M, compared with C - 1",
-		Why:        "The connector or an earlier plan stopped before C. Applying the plan skips the records in between, which only the old job can have copied.",
-		Remedy:     "Make sure that the old job copied those records (the target has the record before C). Then accept <PARTITION>:<COUNT>.",
+		Looks:      "each stored Connect offset, compared with the cutover offset minus 1",
+		Why:        "The connector or an earlier plan stopped before the cutover offset. Applying the plan skips the records in between, which only the old job can have copied.",
+		Remedy:     "Make sure that the old job copied those records (the target has the record before the cutover offset). Then accept <PARTITION>:<COUNT>.",
 		Judge:      offsetsSkip,
 	}}
 }
@@ -195,7 +195,7 @@ func offsetsRewind(c *Case, r *Reporter) {
 	c.eachMoved(func(tp offsetmap.TopicPartition, m offsetmap.SourceOffset, next offsetmap.NextOffset, by int64) {
 		if by < 0 {
 			n := uint64(-by) // also correct for M = 2^63 - 1 and C = 0
-			r.Block(fmt.Sprintf("%s:%d", tp, n), "the stored offset is M = %s and the plan has C = %s: %d offsets would be copied again", m, next, n)
+			r.Block(fmt.Sprintf("%s:%d", tp, n), "the stored Connect offset is %s and the plan's cutover offset is %s: %d offsets would be copied again", m, next, n)
 		}
 	})
 }
@@ -203,7 +203,7 @@ func offsetsRewind(c *Case, r *Reporter) {
 func offsetsSkip(c *Case, r *Reporter) {
 	c.eachMoved(func(tp offsetmap.TopicPartition, m offsetmap.SourceOffset, next offsetmap.NextOffset, by int64) {
 		if by > 0 {
-			r.Block(fmt.Sprintf("%s:%d", tp, by), "the stored offset is M = %s and the plan has C = %s: the connector would skip %d offsets", m, next, by)
+			r.Block(fmt.Sprintf("%s:%d", tp, by), "the stored Connect offset is %s and the plan's cutover offset is %s: the connector would skip %d offsets", m, next, by)
 		}
 	})
 }

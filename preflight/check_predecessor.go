@@ -19,12 +19,12 @@ const checkPredecessorRunning = "predecessor/running"
 func standstillChecks() []Check {
 	return []Check{{
 		ID:         "predecessor/unknown",
-		Title:      "The predecessor can be read again",
+		Title:      "The previous replicator can be read again",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      "the replicator that the offsets come from, if it is not Flink. It is read at the end of the observation window and before the start. The scope is its name",
-		Why:        "Only a new reading can show that the predecessor has not been restarted. A connector that is not found may be running on other workers.",
-		Remedy:     "Configure the same predecessor as for the plan (positions in the migration file). Keep it readable until the migration is accepted: stop it, but do not delete it.",
+		Looks:      "the replicator that the offsets come from, if it is not Flink. That replicator is read at the end of the observation window and before the start. The scope is its name",
+		Why:        "Only a new reading can show that the previous replicator has not been restarted. A connector that is not found may be running on other workers.",
+		Remedy:     "Configure the same previous replicator as for the plan (\"positions\" in the migration file). Keep it readable until the migration is accepted: stop it, but do not delete it.",
 		Judge: func(c *Case, r *Reporter) {
 			if _, err := c.predecessor(); c.Question.Origin == offsetmap.FromPredecessor && err != nil {
 				r.Unmade(c.Question.Predecessor.Name, err)
@@ -32,21 +32,21 @@ func standstillChecks() []Check {
 		},
 	}, {
 		ID:         checkPredecessorRunning,
-		Title:      "The predecessor is not running",
+		Title:      "The previous replicator is not running",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
 		Looks:      "the old connector's state and tasks, or the members of the old consumer group or dedicated-mode group. The check only warns if the state cannot be observed, as with offsets from a file",
 		Why:        "If both replicators run, every record is duplicated and records arrive out of order.",
-		Remedy:     "Stop the old connector on its workers (PAUSED is not enough), or stop every process of the old consumer group or dedicated-mode cluster. If the predecessor has copied records since the plan was made, make a new plan.",
+		Remedy:     "Stop the old connector on its workers (PAUSED is not enough), or stop every process of the old consumer group or dedicated-mode cluster. If the previous replicator has copied records since the plan was made, make a new plan.",
 		Judge:      predecessorRunning,
 	}, {
 		ID:         "predecessor/moved",
-		Title:      "The predecessor's offsets do not change",
+		Title:      "The previous replicator's offsets do not change",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
-		Looks:      "the predecessor's offsets before and after the observation window, which for a connector is at least the flush timeout. At the start, the offsets are compared with the plan",
-		Why:        "The predecessor is still copying, a stopped task committed late, or its offsets were changed. C is no longer the offset at which it stopped.",
-		Remedy:     "Make sure that the predecessor has stopped, and make a new plan.",
+		Looks:      "the previous replicator's offsets before and after the observation window, which for a connector is at least the flush timeout. At the start, the offsets are compared with the plan",
+		Why:        "The previous replicator is still copying, a stopped task committed late, or its offsets were changed. The cutover offset is no longer the offset at which it stopped.",
+		Remedy:     "Make sure that the previous replicator has stopped, and make a new plan.",
 		Judge:      ofPredecessor(predecessorMoved),
 	}}
 }
@@ -63,21 +63,21 @@ func predecessorChecks() []Check {
 		Judge:      ofPredecessor(predecessorContradicted),
 	}, Check{
 		ID:         "predecessor/topics-left",
-		Title:      "All of the predecessor's topics are migrated",
+		Title:      "All of the previous replicator's topics are migrated",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
-		Looks:      "the topics that the predecessor has offsets for, compared with the topics of the migration and its earlier waves",
-		Why:        "The predecessor stays stopped, so its remaining topics are no longer copied.",
+		Looks:      "the topics that the previous replicator has offsets for, compared with the topics of the migration and of its earlier plans",
+		Why:        "The previous replicator stays stopped, so its remaining topics are no longer copied.",
 		Remedy:     "If the remaining topics are still needed, add them to the migration and to the connector's config.",
 		Judge:      ofPredecessor(topicsLeft),
 	}, Check{
 		ID:         "predecessor/unconfirmed",
-		Title:      "The predecessor's offsets are verified against the target",
+		Title:      "The previous replicator's offsets are verified against the target",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
-		Looks:      "whether the target was searched for the records before each C, unless a program supplied the offsets. For Confluent Replicator, whose offset format is known only from public sources, the records must also be found",
+		Looks:      "whether the target was searched for the records before each cutover offset, unless a program supplied the offsets. For Confluent Replicator, whose offset format is known only from public sources, the records must also be found",
 		Why:        "A consumer may commit before it delivers. An export may have the log end offset where nothing was committed. A connector's offsets may belong to another cluster. Only the records on the target reveal these errors.",
-		Remedy:     "Allow preflight to read the records, and fix the findings of the boundary/... checks.",
+		Remedy:     "Allow the preflight command to read the records, and fix the findings of the boundary/... checks.",
 		Judge:      around(unconfirmed),
 	})
 }
@@ -94,11 +94,11 @@ func (c *Case) predecessor() (predecessor.Reading, error) {
 	now, read := c.Facts.Predecessor.Get()
 	switch was := c.Question.Predecessor; {
 	case c.Facts.Predecessor.IsAbsent():
-		return now, fmt.Errorf("the offsets come from %s, but no way to read it is configured", was)
+		return now, fmt.Errorf("the offsets come from %s, but no connection to that replicator is configured", was)
 	case !read:
 		return now, c.Facts.Predecessor.Err()
 	case now.Of != was:
-		return now, fmt.Errorf("the offsets come from %s (alias %q), but the configured predecessor is %s (alias %q)", was, was.SourceAlias, now.Of, now.Of.SourceAlias)
+		return now, fmt.Errorf("the offsets come from %s (alias %q), but the migration is configured with %s (alias %q)", was, was.SourceAlias, now.Of, now.Of.SourceAlias)
 	}
 	return now, now.Running.Err()
 }
@@ -147,7 +147,7 @@ type move struct {
 }
 
 func (m move) String() string {
-	return fmt.Sprintf("%s was at C = %s and is now at %s", m.of, m.from, m.to)
+	return fmt.Sprintf("%s was at the cutover offset %s and is now at %s", m.of, m.from, m.to)
 }
 
 func (c *Case) predecessorMoves(now predecessor.Reading) map[offsetmap.TopicPartition]move {
@@ -209,7 +209,7 @@ func unconfirmed(c *Case, s *Surroundings, r *Reporter) {
 		return
 	}
 	if s.Delivery.IsAbsent() {
-		r.Block("", "the target was not read to verify that %s delivered the records before C", of)
+		r.Block("", "the target was not read to verify that %s delivered the records before the cutover offset", of)
 	}
 	if of.Kind != offsetmap.PredecessorReplicator {
 		return
@@ -219,7 +219,7 @@ func unconfirmed(c *Case, s *Surroundings, r *Reporter) {
 		// If the source has no record before C, an offset that is one too high skips nothing.
 		skips := p.Next.Compare(c.Facts.Ranges[p.TopicPartition].Start) > 0
 		if skips && found[p.TopicPartition].Outcome != Delivered {
-			r.Block(p.String(), "the target does not confirm that Replicator has copied the record at its stored offset, the last before C = %s", p.Next)
+			r.Block(p.String(), "the target does not confirm that Replicator has copied the record at its stored offset, the last before the cutover offset %s", p.Next)
 		}
 	}
 }

@@ -94,7 +94,7 @@ func predecessorBreakages() map[string]breakage {
 	}
 }
 
-func TestAPredecessorIsJudgedWithoutFlink(t *testing.T) {
+func TestAPreviousReplicatorIsCheckedWithoutFlink(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.follows(predecessor.Given("ends", map[offsetmap.TopicPartition]offsetmap.NextOffset{tp("orders", 0): next(10), tp("orders", 1): next(10)}))
@@ -114,7 +114,7 @@ func TestAPredecessorIsJudgedWithoutFlink(t *testing.T) {
 	}
 }
 
-func TestAPredecessorsConfigIsComparedWithTheAttestations(t *testing.T) {
+func TestAPreviousReplicatorsConfigIsComparedWithTheAttestations(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.followsGroup()
@@ -126,7 +126,7 @@ func TestAPredecessorsConfigIsComparedWithTheAttestations(t *testing.T) {
 	l.want(preflight.Judge(facts, l.question), "block predecessor/contradicted transforms", "block predecessor/contradicted isolation.level")
 }
 
-func TestAPredecessorIsComparedWithThePlan(t *testing.T) {
+func TestAPreviousReplicatorIsComparedWithThePlan(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	type ends = map[offsetmap.TopicPartition]offsetmap.NextOffset
@@ -160,7 +160,7 @@ func TestAPredecessorIsComparedWithThePlan(t *testing.T) {
 	}
 }
 
-func TestAWaveRequiresUnchangedPredecessorOffsets(t *testing.T) {
+func TestResumingRequiresUnchangedOffsetsOfThePreviousReplicator(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	type ends = map[offsetmap.TopicPartition]offsetmap.NextOffset
@@ -191,7 +191,7 @@ func TestAWaveRequiresUnchangedPredecessorOffsets(t *testing.T) {
 }
 
 // If Replicator stored the next offset instead of the last, C would be one too high.
-func TestReplicatorAsPredecessorNeedsTheTargetsWord(t *testing.T) {
+func TestConfluentReplicatorsOffsetsAreVerifiedOnTheTarget(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.looks(preflight.DeliveryBounds{})
@@ -207,7 +207,7 @@ func TestReplicatorAsPredecessorNeedsTheTargetsWord(t *testing.T) {
 	}
 }
 
-func TestAPredecessorThatRanBlocksWithoutASecondReading(t *testing.T) {
+func TestAPreviousReplicatorThatRanBlocksWithoutASecondReading(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.follows(predecessor.Given("ends", map[offsetmap.TopicPartition]offsetmap.NextOffset{tp("orders", 0): next(10), tp("orders", 1): next(10)}))

@@ -19,7 +19,7 @@ func sourceChecks() []Check {
 		Acceptable: offsetmap.Never,
 		Looks:      "the source cluster's metadata, bypassing the client's cache, and whether this client may describe the topics and read their records and configs. If access to a topic is denied, the scope is the topic",
 		Why:        "The plan records the cluster id, the topic ids and the offset ranges, and no offset can be decided without them. The proof needs each topic's records, cleanup.policy and message.timestamp.type.",
-		Remedy:     "Fix the address, credentials or network, or grant this client Describe, Read and DescribeConfigs on the topics. Then run preflight again.",
+		Remedy:     "Fix the address, credentials or network, or grant this client Describe, Read and DescribeConfigs on the topics. Then run the preflight command again.",
 		Judge: func(c *Case, r *Reporter) {
 			if _, ok := c.Facts.Source.Get(); !ok {
 				r.Unknown("", c.Facts.Source.Err())
@@ -125,7 +125,7 @@ func sourceHanging(c *Case, s *Surroundings, r *Reporter) {
 	if err != nil && (commit || unknown != nil) {
 		r.Unmade("", err)
 	} else if err != nil {
-		r.Saw("", "the connector uses read_uncommitted and does not wait for transactions; it is unknown whether one is hanging: %v", err)
+		r.Saw("", "the connector uses read_uncommitted and does not wait for transactions; it is unknown whether a transaction is hanging: %v", err)
 	}
 	for _, h := range all {
 		text := h.text(c.Facts.At, c.bootstrap("<SOURCE>", mm2config.SourceConsumer))
@@ -147,7 +147,7 @@ func sourceReplicaChecks() []Check {
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
 		Looks:      "the leaders and replicas of the source topics in the cluster metadata. The scope is the partition",
-		Why:        "The offsets and records of a partition without a leader cannot be read. If the partition recovers through an unclean leader election, its log may end before C.",
+		Why:        "The offsets and records of a partition without a leader cannot be read. If the partition recovers through an unclean leader election, its log may end before the cutover offset.",
 		Remedy:     "Restart the brokers that the finding names, and wait until `kafka-topics.sh --bootstrap-server <SOURCE> --describe --unavailable-partitions` lists nothing. An unclean election (kafka-leader-election.sh) loses records, so plan again after one.",
 		Judge: around(func(c *Case, _ *Surroundings, r *Reporter) {
 			source, ok := c.Facts.Source.Get()
@@ -169,7 +169,7 @@ func sourceMovementChecks() []Check {
 		Severity:   offsetmap.Info,
 		Acceptable: offsetmap.Never,
 		Looks:      "the end offsets of the source partitions, at the start and at the end of the observation window",
-		Why:        "It is normal for the source to grow while the Flink job is stopped. The rate shows how much lag builds up each minute, and how soon size-based retention deletes the records from C onward.",
+		Why:        "It is normal for the source to grow while the Flink job is stopped. The rate shows how much lag builds up each minute, and how soon size-based retention deletes the records from the cutover offset onward.",
 		Remedy:     "No action is needed. Start soon, or allow time for the target to catch up.",
 		Judge:      moving(stillWritten),
 	}, {

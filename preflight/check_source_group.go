@@ -33,7 +33,8 @@ type GroupLook struct {
 	Sleep func(context.Context, time.Duration) error
 }
 
-// GroupFacts holds the facts about the consumer group other than its offsets.
+// GroupFacts holds what was read about the Flink job's consumer group, other than its
+// offsets.
 type GroupFacts struct {
 	// GroupDescribed holds the group's type and members. It is absent or unknown
 	// whenever [Facts.Group] is.
@@ -131,7 +132,7 @@ func sourceGroupChecks() []Check {
 		Title:      "The group is not ahead of the savepoint",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      looks + ", compared with the savepoint's positions. For a partition that the job never read, the log start offset is used as C",
+		Looks:      looks + ", compared with the savepoint's positions. For a partition that the job never read, the log start offset is used as the cutover offset",
 		Why:        "If the group is ahead, a consumer kept reading after the savepoint: the job is running again, auto-commit is enabled, or the savepoint is not the latest. A group that lags is normal, because stop-with-savepoint leaves the offsets of the last periodic checkpoint. The check passes if reading the source shows that the difference contains only transaction markers, or aborted records that the job did not see.",
 		Remedy:     "Find the job's latest savepoint and plan from it. If the group's offsets were changed manually, accept <PARTITION>:<COUNT>.",
 		Judge:      groupAhead,
@@ -142,7 +143,7 @@ func sourceGroupChecks() []Check {
 		Acceptable: offsetmap.Exact,
 		Looks:      looks,
 		Why:        "On the source, a group that is ahead is the only sign that the job continued after the savepoint. If the group cannot be read, that sign is missed.",
-		Remedy:     "Grant Describe on the group and its topics (`kafka-acls.sh --bootstrap-server <SOURCE> --add --allow-principal User:<USER> --operation Describe --group <GROUP> --topic <NAME>`). If an open transaction is committing offsets, wait until it ends. Then run preflight again. An invalid committed offset, such as a negative one, was set manually. To skip the group, remove positions.group from the migration file.",
+		Remedy:     "Grant Describe on the group and its topics (`kafka-acls.sh --bootstrap-server <SOURCE> --add --allow-principal User:<USER> --operation Describe --group <GROUP> --topic <NAME>`). If an open transaction is committing offsets, wait until it ends. Then run the preflight command again. An invalid committed offset, such as a negative one, was set manually. To skip the group, remove positions.group from the migration file.",
 		Judge: func(c *Case, r *Reporter) {
 			_, known := c.Facts.Source.Get() // else source/unknown
 			if known && c.Facts.GroupID != "" && c.Facts.Group.Err() != nil {
@@ -289,7 +290,7 @@ func groupMissing(c *Case, r *Reporter) {
 	}
 	compared, _ := c.comparison()
 	if gone := compared.Lacking(); len(gone) > 0 {
-		r.Info(c.Facts.GroupID, "group %s has no offset for %d of the savepoint's partitions: %s; the offsets were never committed or have expired; C comes from the savepoint", c.Facts.GroupID, len(gone), some(partitionsOf(gone)))
+		r.Info(c.Facts.GroupID, "group %s has no offset for %d of the savepoint's partitions: %s; the offsets were never committed or have expired; the cutover offset comes from the savepoint", c.Facts.GroupID, len(gone), some(partitionsOf(gone)))
 	}
 }
 
@@ -318,7 +319,7 @@ func groupAhead(c *Case, r *Reporter) {
 		switch p.Relation {
 		case flinkstate.Ahead:
 			if !p.Between.Hollow() {
-				r.Block(fmt.Sprintf("%s:%d", p.TopicPartition, p.By), "the group has committed %s, %d ahead of C = %s in the savepoint%s", p.Committed, p.By, p.Next, c.whyUnexplained(p))
+				r.Block(fmt.Sprintf("%s:%d", p.TopicPartition, p.By), "the group has committed %s, %d ahead of the cutover offset %s in the savepoint%s", p.Committed, p.By, p.Next, c.whyUnexplained(p))
 			}
 		case flinkstate.Unread:
 			// Every rule for a partition without a position selects the log start offset.

@@ -10,9 +10,9 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// StartMargin is the minimum time that the records from C onward must have left before
-// retention can delete them. With less, source/retention blocks, because there is not
-// enough time to approve and start a plan.
+// StartMargin is the minimum time that must remain until retention can delete records
+// that are still to be copied. With less time, the check source/retention blocks, because
+// there is not enough time to approve and start a plan.
 const StartMargin = time.Hour
 
 // planMargin is the time left below which source/retention warns: a plan would outlive the records.
@@ -25,7 +25,7 @@ var margins = [...]time.Duration{0, StartMargin, 6 * time.Hour, planMargin, 7 * 
 func retentionChecks() []Check {
 	return []Check{{
 		ID:         "source/retention",
-		Title:      "Retention does not delete records from C onward before the start",
+		Title:      "Retention does not delete records from the cutover offset onward before the start",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
 		Looks:      "cleanup.policy, retention.ms and retention.bytes of each source topic; which records exceed retention.ms now, in one hour, in six hours, in a day and in a week; and, if retention.bytes is set, the size (DescribeLogDirs) and growth rate of each log. If less than an hour is left, the scope is the partition, with the suffix :size for retention.bytes. Otherwise the scope is the topic",
@@ -34,7 +34,7 @@ func retentionChecks() []Check {
 		Judge:      around(sourceRetention),
 	}, {
 		ID:         "source/tiered",
-		Title:      "The records from C onward are on the brokers' local disks",
+		Title:      "The records from the cutover offset onward are on the brokers' local disks",
 		Severity:   offsetmap.Info,
 		Acceptable: offsetmap.Never,
 		Looks:      "remote.storage.enable of each source topic, and the leader's local log start offset (ListOffsets -4, KIP-405)",
@@ -121,7 +121,7 @@ func (c *Case) sizeCountdown(s *Surroundings, topic string, limit int64, r *Repo
 		}
 	}
 	if errs != nil {
-		r.Unmade(topic+scopeSize, fmt.Errorf("estimating when %s = %d deletes the records from C onward: %w", keyRetentionBytes, limit, errs))
+		r.Unmade(topic+scopeSize, fmt.Errorf("estimating when %s = %d deletes the records from the cutover offset onward: %w", keyRetentionBytes, limit, errs))
 	}
 	if len(first) > 0 {
 		soon = fmt.Sprintf("%s: %s", nearest.soon(planMargin), some(first))
@@ -152,18 +152,18 @@ func (c *Case) countdown(s *Surroundings, topic string, rule cleanup, r *Reporte
 		switch {
 		case step == len(margins):
 		case step == 0:
-			r.Block(at.String(), "the records from C = %s to %s are older than %s = %s and may be deleted at any moment", at.next, until, keyRetention, spell(retention))
+			r.Block(at.String(), "the records from the cutover offset %s to %s are older than %s = %s and may be deleted at any moment", at.next, until, keyRetention, spell(retention))
 		case margins[step] <= StartMargin:
-			r.Block(at.String(), "the records from C = %s to %s reach the age of %s = %s within %s, and may then be deleted", at.next, until, keyRetention, spell(retention), spell(margins[step].Milliseconds()))
+			r.Block(at.String(), "the records from the cutover offset %s to %s reach the age of %s = %s within %s, and may then be deleted", at.next, until, keyRetention, spell(retention), spell(margins[step].Milliseconds()))
 		case margins[step] <= planMargin:
 			first = append(first, at.TopicPartition)
 		}
 	}
 	if len(first) > 0 {
-		soon = fmt.Sprintf("within %s the first records from C onward reach the age of %s = %s: %s", spell(planMargin.Milliseconds()), keyRetention, spell(retention), some(first))
+		soon = fmt.Sprintf("within %s the first records from the cutover offset onward reach the age of %s = %s: %s", spell(planMargin.Milliseconds()), keyRetention, spell(retention), some(first))
 	}
 	if least > 0 {
-		left = "the records from C onward are retained for at least " + spell(margins[least-1].Milliseconds()) + " more"
+		left = "the records from the cutover offset onward are retained for at least " + spell(margins[least-1].Milliseconds()) + " more"
 	}
 	return left, soon
 }
@@ -259,9 +259,9 @@ func tiered(c *Case, s *Surroundings, r *Reporter) {
 				records += n
 			}
 		}
-		r.Saw(name, "%s is true; partitions whose C is only in remote storage: %d", keyRemote, len(remote))
+		r.Saw(name, "%s is true; partitions whose cutover offset is only in remote storage: %d", keyRemote, len(remote))
 		if len(remote) > 0 {
-			r.Info(name, "C is before the leader's local log start offset, so %d offsets in total will be read from remote storage: %s", records, some(remote))
+			r.Info(name, "the cutover offset is before the leader's local log start offset, so %d offsets in total will be read from remote storage: %s", records, some(remote))
 		}
 		return nil
 	})
@@ -282,8 +282,8 @@ func compactionChecks() []Check {
 		Title:      "The source keeps every record until it is copied",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      "cleanup.policy and delete.retention.ms of each source topic, and whether any record from C onward is older than delete.retention.ms. The scope is the topic, or the partition that has such records",
-		Why:        "The log cleaner removes a record when a later record has the same key. If it removes the record at C, nothing is lost, because MirrorMaker 2 continues at the next record. But the proof cannot cover removed records. The cleaner removes a tombstone delete.retention.ms after it first sees the tombstone. If the tombstone has not been copied by then, the deleted key stays on the target forever.",
+		Looks:      "cleanup.policy and delete.retention.ms of each source topic, and whether any record from the cutover offset onward is older than delete.retention.ms. The scope is the topic, or the partition that has such records",
+		Why:        "The log cleaner removes a record when a later record has the same key. If it removes the record at the cutover offset, nothing is lost, because MirrorMaker 2 continues at the next record. But the proof cannot cover removed records. The cleaner removes a tombstone when delete.retention.ms has passed since it first saw the tombstone. If the tombstone has not been copied by then, the deleted key stays on the target forever.",
 		Remedy:     "Start soon. If tombstones could be removed before the start, keep them longer: `kafka-configs.sh --bootstrap-server <SOURCE> --alter --entity-type topics --entity-name <TOPIC> --add-config delete.retention.ms=<MS>`. Restore the old value afterwards. If records are already older than the limit, compare the keys on both clusters before the start, or accept the partition.",
 		Judge:      around(compacted),
 	}}
@@ -363,8 +363,8 @@ func rollbackChecks() []Check {
 		Title:      "Rollback to the Flink job stays possible for the attested window",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      "how long the source retains the records from C onward (see source/retention); offsets.retention.minutes on the source, if the positions come from a group; transactional.id.expiration.ms on the target, if the sink is exactly-once; and the job's end time from Flink's REST API. The earliest expiry is compared with the attestation rollbackWindow. The scope is the partition or topic whose records expire first, or empty",
-		Why:        "A job that is restored from its savepoint reads from C, so a rollback loses any records that were deleted by then. A group's offsets expire some time after its last commit, and Flink then applies its offset reset strategy. A restored exactly-once sink commits its prepared transactions again, and the job fails if their transactional ids have expired on the target.",
+		Looks:      "how long the source retains the records from the cutover offset onward (see source/retention); offsets.retention.minutes on the source, if the positions come from a group; transactional.id.expiration.ms on the target, if the sink is exactly-once; and the job's end time from Flink's REST API. The earliest expiry is compared with the attestation rollbackWindow. The scope is the partition or topic whose records expire first, or empty",
+		Why:        "A job that is restored from its savepoint reads from the cutover offset, so a rollback loses any records that were deleted by then. A group's offsets expire some time after its last commit, and Flink then applies its offset reset strategy. A restored exactly-once sink commits its prepared transactions again, and the job fails if their transactional ids have expired on the target.",
 		Remedy:     "Increase retention to cover the whole window: `kafka-configs.sh --bootstrap-server <SOURCE> --alter --entity-type topics --entity-name <TOPIC> --add-config retention.ms=<MS>`. Restore the old value afterwards. If the finding names offsets.retention.minutes or transactional.id.expiration.ms, increase that broker setting. Or attest a shorter rollbackWindow, or accept the finding if an earlier rollback deadline is tolerable.",
 		Judge:      around(rollbackUntil),
 	}}
@@ -490,5 +490,5 @@ func and(unknown string) string {
 	if unknown == "" {
 		return ""
 	}
-	return "; the deadline may be earlier, because this is unknown: " + unknown
+	return "; the deadline may be earlier, because the following is unknown: " + unknown
 }

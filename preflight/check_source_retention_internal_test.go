@@ -11,7 +11,7 @@ import (
 
 // Compaction leaves gaps. The old records begin at the first record if that is after C, and
 // otherwise at C.
-func TestOldRecordsBeginAtCOrBehindAHole(t *testing.T) {
+func TestOldRecordsBeginAtTheCutoverOffsetOrAfterAGap(t *testing.T) {
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	tp := offsetmap.TopicPartition{Topic: "orders"}
 	offset := func(v int64) offsetmap.NextOffset {

@@ -32,7 +32,7 @@ func TestRetentionBySizeIsCountedDown(t *testing.T) {
 		left    time.Duration
 	}{
 		"nothing is kept":              {0, false, "block source/retention payments-0:size,block source/rollback-until payments-0", []string{"retention.bytes is 0, and the 5 offsets", "they may be deleted at any moment"}, 0},
-		"all that is unread goes":      {4, false, "block source/retention payments-0:size,block source/rollback-until payments-0", []string{"the 5 offsets from C = 5 onward take about ", "they may be deleted at any moment"}, 0},
+		"all that is unread goes":      {4, false, "block source/retention payments-0:size,block source/rollback-until payments-0", []string{"the 5 offsets from the cutover offset 5 onward take about ", "they may be deleted at any moment"}, 0},
 		"all but what is unread goes":  {5, false, "block source/retention payments-0:size,block source/rollback-until payments-0", []string{"they may be deleted at any moment"}, 0},
 		"within the hour":              {12, false, "block source/retention payments-0:size,block source/rollback-until payments-0", []string{"offsets per hour, the first of them will be deleted within 4"}, 42 * time.Minute},
 		"within the day":               {105, false, "warn source/retention payments", []string{"at an estimated 10 offsets per hour, the first of them will be deleted within 10h", ": payments-0"}, 10 * time.Hour},
@@ -86,8 +86,8 @@ func TestRetentionBySizeIsNotCountedDownWithoutARecordOnTheDisk(t *testing.T) {
 		want  string
 	}{
 		"one of ten is on the disk": {local: 9},
-		"none is":                   {local: 10, want: "deletes the records from C onward: all records of the partition are in remote storage, and brokers do not report their size"},
-		"nobody knows":              {fails: kerr.UnsupportedVersion, want: "deletes the records from C onward: remote.storage.enable is true, but the leader's local log start offset is unknown: "},
+		"none is":                   {local: 10, want: "deletes the records from the cutover offset onward: all records of the partition are in remote storage, and brokers do not report their size"},
+		"nobody knows":              {fails: kerr.UnsupportedVersion, want: "deletes the records from the cutover offset onward: remote.storage.enable is true, but the leader's local log start offset is unknown: "},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -97,7 +97,7 @@ func TestRetentionBySizeIsNotCountedDownWithoutARecordOnTheDisk(t *testing.T) {
 			r := l.judge()
 			sized := slices.DeleteFunc(found(r, "source/retention"), func(f offsetmap.Finding) bool { return f.Scope != "orders:size" })
 			if c.want == "" {
-				if len(sized) > 0 || !strings.Contains(fmt.Sprint(r.Results), "orders-0: retention.bytes is 1000000000, and the 5 offsets from C = 5 onward take about "+strconv.FormatInt(5*l.sizeOf("orders", 0), 10)+" bytes") {
+				if len(sized) > 0 || !strings.Contains(fmt.Sprint(r.Results), "orders-0: retention.bytes is 1000000000, and the 5 offsets from the cutover offset 5 onward take about "+strconv.FormatInt(5*l.sizeOf("orders", 0), 10)+" bytes") {
 					t.Errorf("found %v, by %v", sized, r.Results)
 				}
 				return
@@ -171,7 +171,7 @@ func TestThePartitionThatSizeTakesFirstIsTold(t *testing.T) {
 			l.question.Positions[0], l.question.Positions[1] = at("orders", 0, 10-c.first), at("orders", 1, 10-c.second)
 			// 10 offsets per hour, and at most 95 offsets left.
 			l.alter(l.probe.Source, "orders", "retention.bytes", strconv.FormatInt(10*l.sizeOf("orders", 0), 10))
-			l.says(found(l.whole(), "source/retention")[0], "the 8 offsets from C = 2 onward take about", ": orders-0, orders-1")
+			l.says(found(l.whole(), "source/retention")[0], "the 8 offsets from the cutover offset 2 onward take about", ": orders-0, orders-1")
 		})
 	}
 }

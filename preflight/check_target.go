@@ -21,7 +21,7 @@ func targetChecks() []Check {
 		Acceptable: offsetmap.Never,
 		Looks:      "the target cluster's metadata, bypassing the client's cache, and whether this client may describe the topics and read their records and configs. If access to a topic is denied, the scope is the topic",
 		Why:        "The plan records the cluster id and the end offsets, which show later where the copies begin. The proof needs each topic's records, cleanup.policy and message.timestamp.type.",
-		Remedy:     "Fix the address, credentials or network, or grant this client Describe, Read and DescribeConfigs on the topics. Then run preflight again.",
+		Remedy:     "Fix the address, credentials or network, or grant this client Describe, Read and DescribeConfigs on the topics. Then run the preflight command again.",
 		Judge: func(c *Case, r *Reporter) {
 			if _, ok := c.Facts.Target.Get(); !ok {
 				r.Unknown("", c.Facts.Target.Err())
@@ -76,7 +76,7 @@ func targetChecks() []Check {
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
 		Looks:      "the high watermark and then the last stable offset of every target partition, and the producers (DescribeProducers) if the last stable offset is lower. Each transaction has the scope PARTITION:PRODUCERID. The scope is PARTITION:unlisted if no listed producer owns the first open transaction, PARTITION:undescribed if the brokers do not list the producers, and PARTITION:unmeasured if an offset is unknown",
-		Why:        "An exactly-once job that was canceled or failed after its savepoint leaves the sink's transaction open. That transaction contains records before C. They are lost when it aborts, because MirrorMaker 2 starts at C. Until an open transaction ends, it also hides MirrorMaker 2's copies from read_committed consumers.",
+		Why:        "An exactly-once job that was canceled or failed after its savepoint leaves the sink's transaction open. That transaction contains records before the cutover offset. They are lost when it aborts, because MirrorMaker 2 starts after them. Until an open transaction ends, it also hides MirrorMaker 2's copies from read_committed consumers.",
 		Remedy: "Find the owner of the transaction. `kafka-transactions.sh --bootstrap-server <TARGET> list` shows the transactional id of each producer id, and `kafka-transactions.sh --bootstrap-server <TARGET> describe --transactional-id <NAME>` shows its state and timeout. " +
 			"If the Flink job owns it (the id is the sink's prefix, a subtask and a number), restore the job from the savepoint before transaction.timeout.ms expires, so that the job commits it. Then stop the job with a new savepoint (`flink stop --savepointPath <DIR> <JOB>`), and plan from that savepoint. If the transaction has already aborted, plan from the last checkpoint that completed before it. " +
 			"If another producer owns it, wait until it ends, at the latest after its transaction.timeout.ms. Abort it if it is hanging: `kafka-transactions.sh --bootstrap-server <TARGET> abort --topic <TARGET-TOPIC> --partition <N> --start-offset <OFFSET>`. If that producer always has a transaction open, accept <SCOPE>, which covers only that producer. Also accept target/ends-moved for the partition, because ending a transaction advances the end offset. A producer keeps its producer id as long as it keeps its transactional id.",
@@ -322,7 +322,7 @@ func targetMovementChecks() []Check {
 		Acceptable: offsetmap.Exact,
 		Looks:      "the end offsets of the target partitions, at the start and at the end of the observation window, and the producers of the partitions that changed (DescribeProducers). The scope is the target topic, or empty if only one sample was taken",
 		Why:        "Nothing should write to the target while the connector is STOPPED and the Flink job has ended. The writer may be the restarted Flink job or a second replicator, and then every record is duplicated. The writes also move the end offsets at which the copies are expected to begin.",
-		Remedy:     "Identify the writer. `kafka-transactions.sh --bootstrap-server <TARGET> describe-producers --topic <TARGET-TOPIC> --partition <N>` lists producer ids, and the broker's request log or quota metrics show client ids. If the topic has other writers by design, accept the topic for this check and for target/ends-moved. If only one sample was taken, set window in the migration file.",
+		Remedy:     "Identify the writer. `kafka-transactions.sh --bootstrap-server <TARGET> describe-producers --topic <TARGET-TOPIC> --partition <N>` lists producer ids, and the broker's request log or quota metrics show client ids. If the topic has other writers by design, accept the topic for this check and for target/ends-moved. If only one sample was taken, set \"window\" in the migration file.",
 		Judge:      otherWriters,
 	}}
 }

@@ -269,7 +269,7 @@ func targetTimeChecks() []Check {
 		Title:      "The target keeps copies as long as the source keeps records",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      "retention.ms and retention.bytes of each topic on both clusters, and which source records are older than the target's retention. The scope is the target topic, or the target partition if records from C onward are too old",
+		Looks:      "retention.ms and retention.bytes of each topic on both clusters, and which source records are older than the target's retention. The scope is the target topic, or the target partition if records from the cutover offset onward are too old",
 		Why:        "Copies keep their original timestamps. A copy that is older than the target's retention.ms is deleted at the next cleanup, before consumers can read it.",
 		Remedy:     "Use the source's values, or larger ones until the consumers have caught up: `kafka-configs.sh --bootstrap-server <TARGET> --alter --entity-type topics --entity-name <TARGET-TOPIC> --add-config retention.ms=<MS>,retention.bytes=<BYTES>`.",
 		Judge:      eachPair(targetRetention),
@@ -332,7 +332,7 @@ func targetRetention(c *Case, s *Surroundings, p pair, r *Reporter) error {
 		case err != nil:
 			r.Unmade(p.onTarget(at), err)
 		case old:
-			r.Block(p.onTarget(at), "the source's records from C = %s to %s are older than the target's %s = %s, so their copies would be deleted immediately", at.next, until, keyRetention, spell(to.ms))
+			r.Block(p.onTarget(at), "the source's records from the cutover offset %s to %s are older than the target's %s = %s, so their copies would be deleted immediately", at.next, until, keyRetention, spell(to.ms))
 		}
 	}
 	return nil
@@ -399,7 +399,7 @@ func timestampLimits(c *Case, s *Surroundings, p pair, r *Reporter) error {
 				r.Unmade(scope, err)
 				continue
 			case old:
-				r.Block(scope, "the source's records from C = %s to %s are older than %s = %s allows", at.next, until, keyTimestampBefore, spell(past))
+				r.Block(scope, "the source's records from the cutover offset %s to %s are older than %s = %s allows", at.next, until, keyTimestampBefore, spell(past))
 				continue
 			}
 		}
@@ -420,7 +420,7 @@ func reportFuture(ages recordAges, at place, moment, limit int64, scope string, 
 	case first.Offset.Compare(at.next) >= 0:
 		r.Block(scope, "the source's record %s has the timestamp %s, which is further ahead than %s = %s allows", first.Offset, stampOf(first.Timestamp), keyTimestampAfter, spell(limit))
 	default:
-		r.Block(scope, "the source's record %s, before C = %s, has the timestamp %s, which is further ahead than %s = %s allows; it is unknown whether records from C onward have such timestamps too", first.Offset, at.next, stampOf(first.Timestamp), keyTimestampAfter, spell(limit))
+		r.Block(scope, "the source's record %s, before the cutover offset %s, has the timestamp %s, which is further ahead than %s = %s allows; it is unknown whether records from the cutover offset onward have such timestamps too", first.Offset, at.next, stampOf(first.Timestamp), keyTimestampAfter, spell(limit))
 	}
 }
 

@@ -208,7 +208,7 @@ func TestOffsetsInRemoteStorageAloneAreCounted(t *testing.T) {
 		want  []string
 	}{
 		"all are local":        {map[offsetmap.TopicPartition]kafkaread.Listed{partition("a", 0): local(5), partition("a", 1): local(0)}, nil},
-		"one is below":         {map[offsetmap.TopicPartition]kafkaread.Listed{partition("a", 0): local(6), partition("a", 1): local(7)}, []string{"info a C is before the leader's local log start offset, so 1 offsets in total will be read from remote storage: a-0"}},
+		"one is below":         {map[offsetmap.TopicPartition]kafkaread.Listed{partition("a", 0): local(6), partition("a", 1): local(7)}, []string{"info a the cutover offset is before the leader's local log start offset, so 1 offsets in total will be read from remote storage: a-0"}},
 		"two are":              {map[offsetmap.TopicPartition]kafkaread.Listed{partition("a", 0): local(8), partition("a", 1): local(9)}, []string{"so 5 offsets in total will be read from remote storage: a-0, a-1"}},
 		"one was not told":     {map[offsetmap.TopicPartition]kafkaread.Listed{partition("a", 0): local(5)}, []string{"info a-1 remote.storage.enable is true, but the leader's local log start offset is unknown"}},
 		"one was told as none": {map[offsetmap.TopicPartition]kafkaread.Listed{partition("a", 0): local(-1), partition("a", 1): local(7)}, []string{"info a-0 remote.storage.enable is true, but the leader's local log start offset is unknown"}},
@@ -233,8 +233,8 @@ func TestARecordFromTheFutureIsReportedByItsOffset(t *testing.T) {
 		"none is as late": {kafkaread.Listed{Offset: offset(t, 9), Timestamp: -1}, nil},
 		"of 1970":         {kafkaread.Listed{Offset: offset(t, 9), Timestamp: 0}, []string{"block a-0 the source's record 9 has the timestamp 1970-01-01T00:00:00Z"}},
 		"at C":            {kafkaread.Listed{Offset: offset(t, 5), Timestamp: 1}, []string{"the source's record 5 has the timestamp"}},
-		"before C":        {kafkaread.Listed{Offset: offset(t, 4), Timestamp: 1}, []string{"the source's record 4, before C = 5, has the timestamp"}},
-		"it was not told": {kafkaread.Listed{}, []string{"could not be checked: the age of its records was not measured"}},
+		"before C":        {kafkaread.Listed{Offset: offset(t, 4), Timestamp: 1}, []string{"the source's record 4, before the cutover offset 5, has the timestamp"}},
+		"it was not told": {kafkaread.Listed{}, []string{"could not be checked: the age of the partition's records was not measured"}},
 	} {
 		ages := recordAges{7: {byTopic: map[string][]kafkaread.Listed{"a": {c.first}}}}
 		got, _ := findings(func(r *Reporter) { reportFuture(ages, at, 7, 3600_000, "a-0", r) })

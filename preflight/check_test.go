@@ -42,7 +42,7 @@ var outside = map[string]string{
 	"config/identity-loop":          "Lint alone reports it, see TestLintSaysThatALoopCannotBeSeen",
 	"config/refused":                "Lint alone reports it, see TestLintReportsWhatTheWorkerRefuses",
 	"config/heartbeats-replication": "Lint alone reports it, see TestLintOneByOne",
-	"source/topic-recreated":        "Row.Recheck reports it, see TestPC03TopicDeletedAndCreatedAgain",
+	"source/topic-recreated":        "Row.Recheck reports it, see TestARecreatedTopicIsDetected",
 	"source/log-truncated":          "Row.Recheck reports it, and an embedded broker never loses records",
 	"plan/duplicate-partition":      "Facts hold each partition once",
 	"plan/topic-ambiguous":          "Kafka's policies give each topic a name of its own, and one Metadata answer one id",

@@ -179,7 +179,7 @@ func workersProbeChecks() []Check {
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
 		Looks:      looks,
-		Why:        "The steps continue with another worker. But if the missing worker returns, it causes a rebalance during the cutover.",
+		Why:        "flinkmm2 continues with another worker. But if the missing worker returns, it causes a rebalance during the cutover.",
 		Remedy:     "Check the address (connect.urls) and whether the worker is running. Remove a decommissioned worker from the list.",
 		Judge:      aroundWorkers(notAnswering),
 	}, {

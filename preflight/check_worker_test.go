@@ -441,7 +441,7 @@ func TestRebalancingWorkersAreReported(t *testing.T) {
 		"a worker came":  {func(l *lab) { l.during(func() { l.grow("http://10.0.0.8:8083/") }) }, blocks, "changed within 30s: its members were"},
 		"tasks moved": {func(l *lab) {
 			l.during(func() { l.workerMember.assigned.Assignment[0].Tasks = []int16{-1, 0}; l.grow() })
-		}, blocks, `had ["mm2"] and has ["mm2" "mm2-0"]`},
+		}, blocks, `had the assignment ["mm2"] and now has ["mm2" "mm2-0"]`},
 		"the leader moved": {func(l *lab) {
 			l.during(func() { l.workerMember.assigned.LeaderURL = "http://10.0.0.8:8083/"; l.grow() })
 		}, blocks, "its leader was"},

@@ -177,7 +177,7 @@ func (c *Case) addTopic(d *deadlines, s *Surroundings, topic string, rule cleanu
 			if err != nil {
 				d.unknown(fmt.Errorf("%s: %w", at, err))
 			} else {
-				d.add(now.Add(atLeast), at.String(), fmt.Sprintf("the records from C = %s reach the age of %s = %s", at.next, keyRetention, spell(rule.ms)), false)
+				d.add(now.Add(atLeast), at.String(), fmt.Sprintf("the records from the cutover offset %s reach the age of %s = %s", at.next, keyRetention, spell(rule.ms)), false)
 			}
 		}
 		if rule.bytes < 0 {
@@ -240,7 +240,7 @@ func (f Facts) goneAlready(positions []offsetmap.Position) (Deadline, bool) {
 	return Deadline{}, false
 }
 
-// Latest is the form of a [Deadline] fact that is stored in files and printed.
+// Latest is a [Deadline], which may be unknown, in the form that is stored and printed.
 type Latest struct {
 	At        *offsetmap.Time `json:"at"` // null when nothing expires, or nothing is known
 	Scope     string          `json:"scope"`
@@ -249,7 +249,7 @@ type Latest struct {
 	Unknown   string          `json:"unknown"` // limits that could not be determined and may expire earlier
 }
 
-// LatestOf converts a deadline fact to a [Latest].
+// LatestOf converts a [Deadline], which may be unknown, to a [Latest].
 func LatestOf(f offsetmap.Fact[Deadline]) Latest {
 	d, known := f.Get()
 	switch {

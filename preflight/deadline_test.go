@@ -108,7 +108,7 @@ func TestALogWhoseSizeIsDeniedIsNotCountedDown(t *testing.T) {
 	}
 }
 
-func TestTheWayBackEndsByWhatItNeeds(t *testing.T) {
+func TestTheRollbackDeadlineIsTheEarliestExpiry(t *testing.T) {
 	t.Parallel()
 	const day = 24 * time.Hour
 	ended := func(ago time.Duration) func(*flinkrest.Evidence) {

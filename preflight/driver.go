@@ -304,7 +304,7 @@ func (d *driver) flow(name string) (DriverFlow, error) {
 		}
 		names = append(names, is)
 	}
-	return DriverFlow{}, fmt.Errorf("the properties define no flow %q; the flows are %q", name, names)
+	return DriverFlow{}, fmt.Errorf("the properties define no replication flow %q; the flows are %q", name, names)
 }
 
 func (d *driver) convert(f DriverFlow, config connectrest.Config) GeneratedConfig {
@@ -336,7 +336,7 @@ func (d *driver) convert(f DriverFlow, config connectrest.Config) GeneratedConfi
 			name = "sasl.jaas.config"
 		}
 		if hasSecret(name, value) {
-			g.leave(key, "required, but it is a plaintext secret: add it as a reference to a config provider on the workers")
+			g.leave(key, "this setting is required, but is a plaintext secret: add it as a reference to a config provider on the workers")
 		}
 	}
 	return g

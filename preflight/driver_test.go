@@ -309,7 +309,7 @@ func TestAFlowIsConverted(t *testing.T) {
 	}
 }
 
-func TestADriverAsPredecessor(t *testing.T) {
+func TestDedicatedModeAsThePreviousReplicator(t *testing.T) {
 	t.Parallel()
 	for want, properties := range map[string]map[string]string{
 		"mm2-offsets.A.internal A-mm2":  oneFlow("group.id", "unread", "A.offset.storage.topic", "unread"),
@@ -318,7 +318,7 @@ func TestADriverAsPredecessor(t *testing.T) {
 		"config provider":               oneFlow("B.group.id", "${env:G}"),
 		"two topics":                    oneFlow("A->B.offsets.storage.topic", "own"),
 		"differs from the source alias": oneFlow("A->B.source.cluster.alias", "C"),
-		"no flow":                       oneFlow("clusters", "A,C"),
+		"no replication flow":                       oneFlow("clusters", "A,C"),
 	} {
 		flow, err := preflight.DriverPredecessor(properties, "A->B")
 		got := flow.OffsetsTopic + " " + flow.Group

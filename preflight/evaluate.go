@@ -13,7 +13,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// A Question holds the inputs that [Judge] compares with the facts.
+// A Question describes the intended migration: the old job's offsets, the attestations
+// and the waivers. [Judge] compares it with the observed [Facts].
 type Question struct {
 	// Origin says where the positions come from: offsetmap.FromSavepoint,
 	// FromGroup or FromPredecessor.
@@ -110,9 +111,9 @@ func (r Report) Err() error {
 	return err
 }
 
-// Judge evaluates the facts and q with the rules of package offsetmap, every check of this
-// package, and the custom checks in own. It does no I/O, and the same input always gives
-// the same report.
+// Judge evaluates the observed [Facts] and q with the rules of package offsetmap, every
+// check of this package, and the custom checks in the parameter own. It does no I/O, and
+// the same input always gives the same report.
 func Judge(f Facts, q Question, own ...Check) Report {
 	c := &Case{Facts: f, Question: q, own: len(own)}
 	c.policy = c.namingPolicy()
@@ -293,7 +294,7 @@ func (c *Case) namingPolicy() offsetmap.Fact[mm2config.Policy] {
 	}
 }
 
-// selector works out which topics the connector copies.
+// selector works out which topics the other connector copies.
 func (c *Case) selector() offsetmap.Fact[*mm2config.Selector] {
 	return derive(c.policy, c.Facts.Connector, func(p mm2config.Policy, i connectrest.ConnectorInfo) (*mm2config.Selector, error) {
 		mm2, err := c.Facts.MirrorVersion()

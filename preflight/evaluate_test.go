@@ -576,7 +576,7 @@ func TestStoredOffsetsAreNotCalledUnplannedWhileTheSourceIsUnknown(t *testing.T)
 	}
 }
 
-func TestEarlierPartitionsThatWereSetBack(t *testing.T) {
+func TestRewoundPartitionsOfEarlierPlansAreReported(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.create(l.source, "refunds", 5)
@@ -716,7 +716,7 @@ func TestWhetherTheConnectorRanMayNotBeKnown(t *testing.T) {
 
 // The topics of earlier plans are not copied until this plan starts, so their retention counts
 // like that of this plan's topics.
-func TestTheTopicsOfEarlierPlansGoOnFromWhereTheyStand(t *testing.T) {
+func TestTheTopicsOfEarlierPlansResumeAtTheirStoredOffsets(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.create(l.source, "refunds", 3)

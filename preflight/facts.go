@@ -272,8 +272,9 @@ func ClusterID(ctx context.Context, opts ...kgo.Opt) (string, error) {
 // Measured returns the topic id, the offset range and the target end offset of every source
 // partition of f.Topics. The function target maps a source topic to its target name.
 //
-// An offset that could not be read is none. If the target partition is known not to exist,
-// its end offset is 0, where its log will begin. The fields Group and Backup are not set.
+// An offset that could not be read is left unset. If the target partition is known not to
+// exist, its end offset is 0, where its log will begin. The fields Group and Backup are
+// not set.
 //
 // Topics that do not exist are omitted. The error joins the reasons why other topics could
 // not be read, and the rest of the map is still valid. The map is nil if the source's

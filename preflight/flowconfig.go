@@ -97,9 +97,10 @@ func ConsumerValue(config connectrest.Config, name string) (string, error) {
 	return value, err
 }
 
-// FlowTopics holds the names of MirrorMaker 2's internal topics for one flow. Both built-in
-// policies use the same names (DefaultReplicationPolicy.offsetSyncsTopic and checkpointsTopic).
-// The setting offset-syncs.topic.location selects which offset-syncs topic is written.
+// FlowTopics holds the names of MirrorMaker 2's internal topics for one flow, that is,
+// one pair of source and target cluster. Both built-in policies use the same names
+// (DefaultReplicationPolicy.offsetSyncsTopic and checkpointsTopic). The setting
+// offset-syncs.topic.location selects which offset-syncs topic is written.
 type FlowTopics struct {
 	SyncsOnSource string // offset-syncs on the source, named after the target's alias
 	SyncsOnTarget string // offset-syncs on the target, named after the source's alias
@@ -166,7 +167,7 @@ func placeOffsetSyncs(p mm2config.Policy, s mm2config.Settings, mm2 connectrest.
 }
 
 // IsFlowTopic reports whether a topic has a name that MirrorMaker 2 gives to offset-syncs
-// or checkpoints of any flow, whatever its aliases and its separator.
+// or checkpoints topics, with any cluster aliases and any separator.
 func IsFlowTopic(name string) bool {
 	return strings.HasSuffix(name, "internal") && (strings.HasPrefix(name, offsetSyncsPrefix) || strings.Contains(name, "checkpoints"))
 }

@@ -7,9 +7,10 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// A Forecast is the number of duplicates that a start at each partition's C will cause: the
-// records from C onward that the Flink job has already delivered. It excludes the duplicates
-// that MirrorMaker 2 itself writes after a worker fails.
+// A Forecast is the number of duplicates that a start at each partition's cutover offset
+// will cause: the records from that offset onward that the Flink job has already
+// delivered. It excludes the duplicates that MirrorMaker 2 itself writes after a worker
+// fails.
 type Forecast struct {
 	// Records and Bytes (of keys and values) count the records that were found. AtLeast
 	// means that there may be more.
@@ -50,13 +51,13 @@ func (c *Case) forecast() *Forecast {
 		case !known:
 			one.AtLeast, one.Why = true, "nothing is known: "+s.Delivery.Err().Error()
 		case !looked:
-			one.AtLeast, one.Why = true, "the search returned no result for this partition"
+			one.AtLeast, one.Why = true, "the search for copies on the target returned no result for this partition"
 		case d.Outcome != Delivered && d.Outcome != NothingBefore:
 			one.AtLeast, one.Why = true, cmp.Or(d.Reason, string(d.Outcome))
 		case d.BeyondAtLeast:
-			one.AtLeast, one.Why = true, fmt.Sprintf("at least the first %d records from C onward are on the target", d.Ahead)
+			one.AtLeast, one.Why = true, fmt.Sprintf("at least the first %d records from the cutover offset onward are on the target", d.Ahead)
 		case d.Beyond > 0:
-			one.Why = fmt.Sprintf("of the first %d records from C onward", d.Ahead)
+			one.Why = fmt.Sprintf("of the first %d records from the cutover offset onward", d.Ahead)
 		default:
 			continue
 		}
@@ -93,9 +94,9 @@ func (f Facts) ahead(p offsetmap.Position, level offsetmap.Isolation) int64 {
 func (f *Forecast) String() string {
 	switch {
 	case f == nil:
-		return "not known: the target was not searched for records from C onward"
+		return "not known: the target was not searched for records from the cutover offset onward"
 	case f.AtMost == 0:
-		return "none; no record from C onward is on the target"
+		return "none; no record from the cutover offset onward is on the target"
 	case f.AtLeast && f.Records == 0:
 		return fmt.Sprintf("not known: at most %d records in %d partitions are already on the target and will be duplicated", f.AtMost, len(f.Partitions))
 	case f.AtLeast:

@@ -14,11 +14,11 @@ import (
 func TestDuplicatesAreForecastForEachPartition(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
-	if f := l.judge().Forecast; f != nil || f.String() != "not known: the target was not searched for records from C onward" {
+	if f := l.judge().Forecast; f != nil || f.String() != "not known: the target was not searched for records from the cutover offset onward" {
 		t.Errorf("nobody looked, and the forecast is %v", f)
 	}
 	l.looks(preflight.DeliveryBounds{})
-	if f := l.judge().Forecast; f == nil || f.AtMost != 0 || f.AtLeast || len(f.Partitions) != 0 || f.String() != "none; no record from C onward is on the target" {
+	if f := l.judge().Forecast; f == nil || f.AtMost != 0 || f.AtLeast || len(f.Partitions) != 0 || f.String() != "none; no record from the cutover offset onward is on the target" {
 		t.Errorf("of a job that has delivered up to C: %+v", f)
 	}
 
@@ -36,12 +36,12 @@ func TestDuplicatesAreForecastForEachPartition(t *testing.T) {
 	}
 	two, many := size("orders", 0, 3, 5), size("payments", 0, 0, 64)
 	want := &preflight.Forecast{Records: 66, Bytes: two + many, AtLeast: true, AtMost: 82, Partitions: []preflight.PartitionForecast{
-		{TopicPartition: tp("orders", 0), Records: 2, Bytes: two, AtMost: 2, Why: "of the first 7 records from C onward"},
-		{TopicPartition: tp("payments", 0), Records: 64, Bytes: many, AtLeast: true, AtMost: 80, Why: "at least the first 64 records from C onward are on the target"},
+		{TopicPartition: tp("orders", 0), Records: 2, Bytes: two, AtMost: 2, Why: "of the first 7 records from the cutover offset onward"},
+		{TopicPartition: tp("payments", 0), Records: 64, Bytes: many, AtLeast: true, AtMost: 80, Why: "at least the first 64 records from the cutover offset onward are on the target"},
 	}}
 	exact := &preflight.Forecast{Records: 66, Bytes: two + many, AtMost: 66, Partitions: []preflight.PartitionForecast{
 		want.Partitions[0],
-		{TopicPartition: tp("payments", 0), Records: 64, Bytes: many, AtMost: 64, Why: "of the first 80 records from C onward"},
+		{TopicPartition: tp("payments", 0), Records: 64, Bytes: many, AtMost: 64, Why: "of the first 80 records from the cutover offset onward"},
 	}}
 	if diff := cmp.Diff(exact, l.judge().Forecast); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
@@ -77,7 +77,7 @@ func TestAForecastOfWhatIsNotKnownSaysHowManyAtMost(t *testing.T) {
 }
 
 // Duplicates are possible only between C, or the log start, and the end of the readable log.
-func TestAtMostWhatTheConnectorWillReadComesTwice(t *testing.T) {
+func TestDuplicatesAreAtMostWhatTheConnectorWillRead(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		level  offsetmap.Isolation

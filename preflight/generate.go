@@ -70,9 +70,9 @@ type GeneratedConfig struct {
 	Left map[string]string `json:"left"`
 }
 
-// GenerateConfig generates the config of a MirrorSourceConnector that only copies records.
-// [Lint] reports nothing for the result that a different config could fix. Every error wraps
-// [ErrTemplate].
+// GenerateConfig generates the config of a MirrorSourceConnector that only copies
+// records. Any finding that [Lint] reports for the result cannot be fixed by changing the
+// config. Every error wraps [ErrTemplate].
 func GenerateConfig(t Template) (GeneratedConfig, error) {
 	if err := t.check(); err != nil {
 		return GeneratedConfig{}, err
@@ -153,7 +153,7 @@ func (t Template) check() error {
 		bad("max request size", "%d", t.MaxRequestSize)
 	}
 	if len(t.ProducerBootstrap) == 0 && len(t.ProducerSecurity) > 0 {
-		bad("producer security", "it is set, but producer bootstrap is not")
+		bad("producer security", "security settings for the producer are set, but its bootstrap servers are not")
 	}
 	for field, settings := range map[string]connectrest.Config{"source security": t.SourceSecurity, "target security": t.TargetSecurity, "producer security": t.ProducerSecurity} {
 		checkSecurity(field, settings, bad)
@@ -178,11 +178,11 @@ func (t Template) checkTopics(bad func(field, format string, args ...any)) {
 		case slices.Contains(t.Topics[:i], topic):
 			bad("topics", "%s is listed twice", topic)
 		case p.IsInternal(topic, !t.Version.AtLeast(4, 0)):
-			bad("topics", "%s counts as internal, and is never copied", topic)
+			bad("topics", "%s counts as an internal topic, and is never copied", topic)
 		case p.Identity && p.LooksLikeHeartbeat(topic):
 			bad("topics", "%s would be written to %s, since its name ends in heartbeats", topic, p.Target(topic))
 		case p.IsCycle(topic) && t.SourceAlias != t.targetAlias():
-			bad("topics", "%s begins with the target's alias, which counts as a cycle", topic)
+			bad("topics", "%s begins with the target's alias, which counts as a replication cycle", topic)
 		}
 		if err := offsetmap.ValidateTopic(p.Target(topic)); err != nil {
 			bad("topics", "%s would be written to %w", topic, err)
@@ -246,7 +246,7 @@ func (g *GeneratedConfig) copying(t Template) {
 	const bytesOf = "org.apache.kafka.connect.converters.ByteArrayConverter"
 	g.set("connector.class", mirrorSource, "only this connector: MirrorCheckpointConnector and MirrorHeartbeatConnector are not deployed")
 	g.set("tasks.max", strconv.Itoa(t.Tasks), "how many tasks share the partitions")
-	g.set(mm2config.KeySourceAlias, t.SourceAlias, "part of every stored offset: never change it afterwards")
+	g.set(mm2config.KeySourceAlias, t.SourceAlias, "part of every stored offset: never change this alias afterwards")
 	g.set(mm2config.KeyTargetAlias, t.targetAlias(), "must differ from the source alias, or every topic counts as a replication cycle")
 	g.set(mm2config.KeySourceBootstrap, strings.Join(t.SourceBootstrap, ","), "the cluster that records are read from")
 	g.set(mm2config.KeyTargetBootstrap, strings.Join(t.TargetBootstrap, ","), "used only by the admin client; the worker's producer writes the records")
@@ -262,7 +262,7 @@ func (g *GeneratedConfig) copying(t Template) {
 	}
 	g.set("refresh.topics.enabled", "true", "discovers partitions that are added to the source")
 	g.set("refresh.topics.interval.seconds", "60", "discovers new partitions within a minute; the default is ten minutes")
-	g.set("source.consumer.auto.offset.reset", "earliest", "a partition without a stored offset (C = 0, or a new partition) starts at its first record")
+	g.set("source.consumer.auto.offset.reset", "earliest", "a partition without a stored offset (cutover offset 0, or a new partition) starts at its first record")
 	g.set("source.consumer.isolation.level", string(t.Isolation), "the old job's isolation level; a different level copies more or fewer records")
 	g.set("key.converter", bytesOf, "keys are copied byte for byte")
 	g.set("value.converter", bytesOf, "values are copied byte for byte")
@@ -271,7 +271,7 @@ func (g *GeneratedConfig) copying(t Template) {
 	g.set("replication.factor", strconv.Itoa(t.replicas()), "applies to topics that MirrorMaker 2 creates; create the target topics in advance")
 	g.set("sync.topic.configs.enabled", "false", "the target topics keep their own configs; the sync is enabled by default")
 	g.set("sync.topic.acls.enabled", "false", "ACLs are managed separately; the sync is enabled by default")
-	g.Left["offset.consistency.enabled"] = "no version of MirrorMaker 2 has it; it exists only in forks"
+	g.Left["offset.consistency.enabled"] = "no version of MirrorMaker 2 has this key; it exists only in forks"
 	g.Left["transforms"] = "a transform may drop or change records"
 	g.Left["topic.creation.*"] = "the Connect framework would create topics with its own settings"
 	g.Left["source.consumer.group.id"] = "the group's committed offsets would determine where a partition without a stored offset starts"
@@ -288,7 +288,7 @@ func (g *GeneratedConfig) byVersion(t Template) {
 	} else {
 		g.set("offset-syncs.topic.location", "target", "versions before 3.9 always write offset syncs; on the source, a missing ACL could stall replication")
 		g.set("offset-syncs.topic.replication.factor", strconv.Itoa(t.replicas()), "at most the number of target brokers; replication stalls if the topic cannot be created")
-		g.Left[emit] = "added in 3.9; older versions silently ignore it"
+		g.Left[emit] = "added in 3.9; older versions silently ignore this key"
 	}
 	if t.Version.AtLeast(4, 0) {
 		g.set(heartbeats, "false", "otherwise heartbeats topics are copied even if they are not selected (KAFKA-17534)")

@@ -142,7 +142,7 @@ func TestATemplateThatDoesNotSayEnoughIsRefused(t *testing.T) {
 		"two brokers in one":                 {func(in *preflight.Template) { in.SourceBootstrap = []string{"a:1,b:2"} }, []string{`source bootstrap: "a:1,b:2" is not`}},
 		"a topic twice":                      {func(in *preflight.Template) { in.Topics = []string{"a", "a"} }, []string{"topics: a is listed twice"}},
 		"a regex":                            {func(in *preflight.Template) { in.Topics = []string{"a.*"} }, []string{"topics: "}},
-		"an internal topic":                  {func(in *preflight.Template) { in.Topics = []string{"__consumer_offsets"} }, []string{"topics: __consumer_offsets counts as internal"}},
+		"an internal topic":                  {func(in *preflight.Template) { in.Topics = []string{"__consumer_offsets"} }, []string{"topics: __consumer_offsets counts as an internal topic"}},
 		"a name of heartbeats":               {func(in *preflight.Template) { in.Topics = []string{"my-heartbeats"} }, []string{"topics: my-heartbeats would be written to source.my-heartbeats"}},
 		"a cycle":                            {func(in *preflight.Template) { in.Topics, in.Naming = []string{"target.a"}, preflight.AliasInFront }, []string{"topics: target.a begins with the target's alias"}},
 		"a name that grows too long": {func(in *preflight.Template) {
@@ -158,7 +158,7 @@ func TestATemplateThatDoesNotSayEnoughIsRefused(t *testing.T) {
 			in.TargetSecurity = connectrest.Config{"sasl.jaas.config": "ScramLoginModule required username=a pwd=" + password + ";"}
 		}, []string{"target security: sasl.jaas.config contains a secret"}},
 		"what does not pass":       {func(in *preflight.Template) { in.SourceSecurity = connectrest.Config{"client.id": "a"} }, []string{"source security: client.id is not a security setting"}},
-		"security of nobody's own": {func(in *preflight.Template) { in.ProducerSecurity = connectrest.Config{"security.protocol": "SSL"} }, []string{"producer security: it is set, but producer bootstrap is not"}},
+		"security of nobody's own": {func(in *preflight.Template) { in.ProducerSecurity = connectrest.Config{"security.protocol": "SSL"} }, []string{"producer security: security settings for the producer are set, but its bootstrap servers are not"}},
 	} {
 		in := template("4.3")
 		c.change(&in)
@@ -258,7 +258,7 @@ func ExampleGenerateConfig() {
 	//   only the migration's topics; each entry is a regex, so dots are escaped
 	// offset-syncs.topic.location = target
 	//   versions before 3.9 always write offset syncs; on the source, a missing ACL could stall replication
-	// without emit.offset-syncs.enabled: added in 3.9; older versions silently ignore it
+	// without emit.offset-syncs.enabled: added in 3.9; older versions silently ignore this key
 }
 
 func TestTheSmallestTemplateValuesAreTaken(t *testing.T) {

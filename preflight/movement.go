@@ -29,10 +29,10 @@ type Movement struct {
 	Writers offsetmap.Fact[[]Writer]
 }
 
-// Moved holds a partition's end offset in the first and second samples.
+// Moved holds a partition's end offset in each of the two samples of a [Movement].
 type Moved struct{ From, To offsetmap.NextOffset }
 
-// Writer is a producer that a partition's leader knows.
+// Writer is a producer that a partition's leader lists (DescribeProducers).
 type Writer struct {
 	offsetmap.TopicPartition
 	ProducerID int64

@@ -190,7 +190,7 @@ func sawFlink(c *Case) string {
 	return fmt.Sprintf("Flink at %s, asked for job %s", e.From, c.Facts.FlinkJob)
 }
 
-// sawBoundary describes the search around each C.
+// sawBoundary describes the search around each cutover offset.
 func sawBoundary(c *Case) string {
 	if c.Facts.Surroundings == nil {
 		return ""
@@ -203,7 +203,7 @@ func sawBoundary(c *Case) string {
 	for _, d := range found {
 		before, after = before+d.Looked, after+d.Ahead
 	}
-	return fmt.Sprintf("%d records before C and %d from C onward, in %d partitions, searched for on the target", before, after, len(found))
+	return fmt.Sprintf("%d records before the cutover offset and %d from that offset onward, in %d partitions, searched for on the target", before, after, len(found))
 }
 
 // sawSinks describes the sinks in the snapshot.

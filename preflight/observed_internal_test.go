@@ -17,7 +17,7 @@ func TestWhatWasSeenIsCounted(t *testing.T) {
 	c.Facts.Surroundings.Delivery = offsetmap.Known(map[offsetmap.TopicPartition]Delivery{a: {Looked: 5, Ahead: 1}, b: {Looked: 2, Ahead: 3}})
 	c.Facts.GroupID, c.Facts.Group = "g", offsetmap.Known(map[offsetmap.TopicPartition]offsetmap.NextOffset{a: offset0})
 	for want, got := range map[string]string{
-		"3 stored offsets": sawStored(c), "7 records before C and 4 from C on": sawBoundary(c), "group g: offsets of 1 ": sawGroup(c),
+		"3 stored offsets": sawStored(c), "7 records before the cutover offset and 4 from that offset on": sawBoundary(c), "group g: offsets of 1 ": sawGroup(c),
 	} {
 		if !strings.HasPrefix(got, want) {
 			t.Errorf("%q, want %q", got, want)

@@ -53,12 +53,12 @@ type Connect interface {
 	ProbeForwarding(ctx context.Context) (connectrest.ProbeReport, error)
 }
 
-// Resolver returns the id of the Kafka cluster that a client of the connector
-// reaches, by the connector's config. [ReachedBy] makes one.
+// Resolver returns the id of the Kafka cluster at the bootstrap servers in a connector's
+// config. [ReachedBy] makes one.
 type Resolver func(ctx context.Context, config connectrest.Config) (clusterID string, err error)
 
-// A Probe reads the facts about a migration. Source, Target, Connect, Connector and Topics
-// are required.
+// A Probe reads the [Facts] of a migration from the clusters, Connect and Flink. The
+// fields Source, Target, Connect, Connector and Topics are required.
 type Probe struct {
 	Source, Target Admin
 	Connect        Connect
@@ -133,10 +133,10 @@ const (
 	stableWithin = time.Minute
 )
 
-var errNoResolver = errors.New("no resolver is configured to find the cluster")
+var errNoResolver = errors.New("no resolver is configured to look up the cluster id at the connector's addresses")
 
-// Observe reads every fact once, bypassing caches. It never fails: a value that cannot be
-// read becomes an unknown fact.
+// Observe reads the [Facts] once, bypassing caches. It never fails: a value that cannot
+// be read is marked as unknown and carries the error.
 func (p Probe) Observe(ctx context.Context) Facts {
 	now := p.clock()
 	f := Facts{Name: p.Connector, Topics: sortedUnique(p.Topics), GroupID: p.Group, given: p.Config}

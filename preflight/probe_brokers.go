@@ -362,7 +362,7 @@ func (r *ageReader) since(ctx context.Context, moment int64, partitions []offset
 	return listed, failed
 }
 
-var errNoAge = errors.New("the age of its records was not measured")
+var errNoAge = errors.New("the age of the partition's records was not measured")
 
 // older returns the first offset whose timestamp is at or after moment, and whether any offset
 // from c onward precedes it. Timestamps need not increase with offsets, so later records may
@@ -543,7 +543,7 @@ func (s *Surroundings) sizeOf(at place, limit int64) (sizeLeft, error) {
 	if err != nil {
 		return sizeLeft{}, err
 	}
-	text := fmt.Sprintf("%s is %d, and the %d offsets from C = %s onward take about %d bytes", keyRetentionBytes, limit, unread, at.next, int64(mean*float64(unread)))
+	text := fmt.Sprintf("%s is %d, and the %d offsets from the cutover offset %s onward take about %d bytes", keyRetentionBytes, limit, unread, at.next, int64(mean*float64(unread)))
 	switch bytes := rate * mean; {
 	case left <= 0:
 		return sizeLeft{ends: true, text: text + ": they may be deleted at any moment"}, nil

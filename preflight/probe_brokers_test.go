@@ -52,11 +52,11 @@ func TestTheSourcesRetentionIsCountedDown(t *testing.T) {
 	}{
 		"over its age":              {8 * day, 7 * day, "block source/retention payments-0", "may be deleted at any moment"},
 		"over its age in minutes":   {7*day - 10*time.Minute, 7 * day, "block source/retention payments-0", "within 1h0m0s"},
-		"within the day":            {7*day - 5*hour, 7 * day, "warn source/retention payments", "within 1 d the first records from C onward reach the age of retention.ms = 7 d: payments-0"},
-		"late within the day":       {7*day - 20*hour, 7 * day, "warn source/retention payments", "within 1 d the first records from C onward reach the age of retention.ms = 7 d: payments-0"},
-		"later than a plan lives":   {7*day - 25*hour, 7 * day, "", "payments: the records from C onward are retained for at least 1 d more"},
-		"later than all that it is": {time.Minute, 30 * day, "", "payments: the records from C onward are retained for at least 7 d more"},
-		"shorter than the margins":  {time.Minute, 2 * hour, "warn source/retention payments", "within 1 d the first records from C onward reach the age of retention.ms = 2h0m0s"},
+		"within the day":            {7*day - 5*hour, 7 * day, "warn source/retention payments", "within 1 d the first records from the cutover offset onward reach the age of retention.ms = 7 d: payments-0"},
+		"late within the day":       {7*day - 20*hour, 7 * day, "warn source/retention payments", "within 1 d the first records from the cutover offset onward reach the age of retention.ms = 7 d: payments-0"},
+		"later than a plan lives":   {7*day - 25*hour, 7 * day, "", "payments: the records from the cutover offset onward are retained for at least 1 d more"},
+		"later than all that it is": {time.Minute, 30 * day, "", "payments: the records from the cutover offset onward are retained for at least 7 d more"},
+		"shorter than the margins":  {time.Minute, 2 * hour, "warn source/retention payments", "within 1 d the first records from the cutover offset onward reach the age of retention.ms = 2h0m0s"},
 		"no end":                    {900 * day, -time.Millisecond, "", `payments: cleanup.policy is "delete", retention.ms -1`},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -104,7 +104,7 @@ func TestCopiesThatTheTargetWouldDeleteAtOnceBlock(t *testing.T) {
 	l.alter(l.probe.Target, "payments", "retention.ms", "86400000")
 	r := l.judge()
 	l.want(r, "block target/retention payments-0", "warn target/retention payments")
-	l.says(r.Findings[0], "from C = 0 to 1", "1 d", "their copies would be deleted immediately")
+	l.says(r.Findings[0], "from the cutover offset 0 to 1", "1 d", "their copies would be deleted immediately")
 
 	l.alter(l.probe.Target, "payments", "message.timestamp.type", "LogAppendTime") // copies get new timestamps there
 	l.want(l.judge(), "warn target/retention payments", "warn target/timestamp-type payments")
@@ -123,11 +123,11 @@ func TestTimestampLimitsOfTheTarget(t *testing.T) {
 	}{
 		"none is told":                       {nil, 900 * 24 * time.Hour, 0, "", "from any time before to any time after"},
 		"none is set":                        {map[string]string{before: none, after: none}, -time.Hour, 0, "", "from any time before to any time after"},
-		"too old":                            {map[string]string{before: day, after: none}, 25 * time.Hour, 0, "block", "from C = 0 to 1 are older than message.timestamp.before.max.ms = 1 d"},
+		"too old":                            {map[string]string{before: day, after: none}, 25 * time.Hour, 0, "block", "from the cutover offset 0 to 1 are older than message.timestamp.before.max.ms = 1 d"},
 		"old enough":                         {map[string]string{before: day, after: none}, 23 * time.Hour, 0, "", "from 1 d before"},
 		"too far ahead":                      {map[string]string{before: none, after: "3600000"}, -2 * time.Hour, 0, "block", "the source's record 0 has the timestamp"},
 		"ahead and taken":                    {map[string]string{before: none, after: "3600000"}, -30 * time.Minute, 0, "", "to 1h0m0s after"},
-		"too far ahead, before C":            {map[string]string{before: none, after: "3600000"}, -2 * time.Hour, 1, "block", "before C = 1"},
+		"too far ahead, before C":            {map[string]string{before: none, after: "3600000"}, -2 * time.Hour, 1, "block", "before the cutover offset 1"},
 		"the old key":                        {map[string]string{difference: day}, 25 * time.Hour, 0, "block", "1 d"},
 		"the old key ahead":                  {map[string]string{difference: day}, -25 * time.Hour, 0, "block", "1 d"},
 		"both keys, the new one set":         {map[string]string{difference: "1000", before: day, after: day}, time.Hour, 0, "", "from 1 d before to 1 d after"},
@@ -373,7 +373,7 @@ func TestOneWaitServesTheGroupAndTheEnds(t *testing.T) {
 	}
 }
 
-func TestASecondLookThatFailsIsNotCalm(t *testing.T) {
+func TestAFailedSecondReadingDoesNotCountAsStable(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.watch(time.Minute, func() { deny(l.target, kmsg.ListOffsets, "orders", 0, kerr.KafkaStorageError) })

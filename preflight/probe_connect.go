@@ -170,7 +170,7 @@ type ConnectGroup struct {
 	Members []ConnectMember
 }
 
-// ConnectMember is a worker as its group knows it.
+// ConnectMember describes a Connect worker as a member of its [ConnectGroup].
 type ConnectMember struct {
 	ID string
 	// URL is the address that the worker advertises (rest.advertised.*).
@@ -398,7 +398,7 @@ func (l ConnectLooks) movedBetween() string {
 		case m.LeaderURL != n.LeaderURL:
 			return fmt.Sprintf("its leader was %s and is %s", m.LeaderURL, n.LeaderURL)
 		case !slices.Equal(m.Assigned, n.Assigned):
-			return fmt.Sprintf("the worker at %s had %q and has %q", m.URL, m.Assigned, n.Assigned)
+			return fmt.Sprintf("the worker at %s had the assignment %q and now has %q", m.URL, m.Assigned, n.Assigned)
 		}
 	}
 	return ""

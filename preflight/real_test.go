@@ -288,7 +288,7 @@ func (l *lab) whatTieredBrokersShow(t *testing.T, stage *jvm.Lab) {
 			t.Errorf("said to be expired: %v", lost)
 		}
 		// Retention is one hour on disk and one week in total. The first record has half a day left.
-		l.told(r, "source/retention", "warn "+topic, "within 1 d the first records from C onward reach the age of retention.ms = 7 d: "+first)
+		l.told(r, "source/retention", "warn "+topic, "within 1 d the first records from the cutover offset onward reach the age of retention.ms = 7 d: "+first)
 		if d, left := deadline(t, r.LatestStart); left < 11*time.Hour || left > 12*time.Hour || d.Scope != first || d.Estimated || d.Unknown != "" {
 			t.Errorf("%s left by %+v", left, d)
 		}
@@ -304,9 +304,9 @@ func (l *lab) whatTieredBrokersShow(t *testing.T, stage *jvm.Lab) {
 		l.alter(l.probe.Source, topic, "retention.bytes", "1000000")
 		l.eventually(func() bool { return len(found(l.whole(), "source/retention")) == 2 }, "the brokers tell the setting")
 		r = l.whole()
-		l.told(r, "source/retention", "block "+topic+":size", "estimating when retention.bytes = 1000000 deletes the records from C onward: all records of the partition are in remote storage, and brokers do not report their size")
+		l.told(r, "source/retention", "block "+topic+":size", "estimating when retention.bytes = 1000000 deletes the records from the cutover offset onward: all records of the partition are in remote storage, and brokers do not report their size")
 		each := l.sizeOf(topic, 0) / 5
-		if of := regexp.MustCompile(`the 22 offsets from C = 3 onward take about (\d+) bytes`).FindStringSubmatch(fmt.Sprint(r.Results)); of == nil {
+		if of := regexp.MustCompile(`the 22 offsets from the cutover offset 3 onward take about (\d+) bytes`).FindStringSubmatch(fmt.Sprint(r.Results)); of == nil {
 			t.Errorf("no estimate of what is from C on: %v", r.Results)
 		} else if bytes, err := strconv.ParseInt(of[1], 10, 64); err != nil || bytes < 22*each || bytes > 22*(each+1) {
 			t.Errorf("22 records of %d bytes take %s", each, of[1])
@@ -331,7 +331,7 @@ func (l *lab) readsRemoteStorage(stage *jvm.Lab, topic string) {
 	defer func() { l.probe.Delivery = nil }()
 	l.deliver(topic, 0, 0, 2)
 	l.deliver(topic, 1, 0, 2)
-	l.told(l.whole(), "boundary/not-delivered", "block "+topic+"-0:1", "of the last 3 records before C in "+topic+"-0, 1 are not on the target")
+	l.told(l.whole(), "boundary/not-delivered", "block "+topic+"-0:1", "of the last 3 records before the cutover offset in "+topic+"-0, 1 are not on the target")
 	l.deliver(topic, 0, 2, 3)
 	if r := l.whole(); len(found(r, "boundary/not-delivered")) > 0 || len(found(r, "boundary/delivered-evidence")) != 1 {
 		l.t.Errorf("all before C is delivered, and %v", r.Findings)

@@ -18,8 +18,9 @@ import (
 // same job for the plan, the same job name is configured, and no job with that name is running.
 // If the plan used Flink's REST API, it is a finding that no job, or another job, is configured now.
 //
-// For a plan made from a predecessor, AgainstPlan checks that the predecessor is still stopped.
-// It also reports a connector that reads from a cluster other than the source.
+// For a plan made from a previous replicator other than Flink, AgainstPlan checks that
+// this replicator is still stopped. It also reports a connector that reads from a cluster
+// other than the source.
 func (f Facts) AgainstPlan(plan *offsetmap.Plan) []offsetmap.Finding {
 	return append(f.against(plan, standstillChecks()), f.otherSource()...)
 }
@@ -48,7 +49,8 @@ func (f Facts) against(plan *offsetmap.Plan, standstill []Check) []offsetmap.Fin
 	return out
 }
 
-// JobRuns reports whether a finding says that the old job, or the predecessor, runs.
+// JobRuns reports whether a finding says that the Flink job or another previous
+// replicator is running.
 func JobRuns(f offsetmap.Finding) bool {
 	return slices.Contains([]string{checkJobRunning, checkNamesakeRunning, checkPredecessorRunning}, f.Check) && f.Severity == offsetmap.Block && !f.Unmade
 }

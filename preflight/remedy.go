@@ -24,8 +24,8 @@ func Blocked(findings []offsetmap.Finding) error {
 }
 
 // Remedies returns the remedies for the findings by check id, with placeholders unfilled.
-// If the only journal finding is journal/started, the findings that are a normal result of
-// the start get no remedy.
+// Some findings are normal after a plan was started. They get no remedy if
+// journal/started is the only finding about the journal.
 func Remedies(findings []offsetmap.Finding) map[string]string {
 	out, template := map[string]string{}, templates(findings)
 	for _, f := range findings {

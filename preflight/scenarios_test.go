@@ -46,7 +46,7 @@ func (l *lab) recheck(rows []offsetmap.Row) []offsetmap.Finding {
 }
 
 // A recreated topic can have enough records that the old offset is inside the new log.
-func TestPC03TopicDeletedAndCreatedAgain(t *testing.T) {
+func TestARecreatedTopicIsDetected(t *testing.T) {
 	t.Parallel()
 	for name, records := range map[string]int{"C is beyond the new log": 3, "C lies inside the new log by chance": 9} {
 		t.Run(name, func(t *testing.T) {
@@ -76,7 +76,7 @@ func TestPC03TopicDeletedAndCreatedAgain(t *testing.T) {
 	}
 }
 
-func TestPC04RetentionOvertakesThePlan(t *testing.T) {
+func TestRecordsThatExpireAfterPlanningAreDetected(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.produce("orders", 0, 1300)
@@ -110,7 +110,7 @@ func TestPC04RetentionOvertakesThePlan(t *testing.T) {
 	}
 }
 
-func TestPC10TheWorkerLivesOnTheWrongCluster(t *testing.T) {
+func TestAWorkerOnTheWrongClusterIsDetected(t *testing.T) {
 	t.Parallel()
 	t.Run("a: on the source", func(t *testing.T) {
 		t.Parallel()
@@ -161,7 +161,7 @@ func TestPC10TheWorkerLivesOnTheWrongCluster(t *testing.T) {
 	})
 }
 
-func TestPC11NullOffsetMeetsTheResetRule(t *testing.T) {
+func TestAPartitionWithoutAnOffsetDependsOnAutoOffsetReset(t *testing.T) {
 	t.Parallel()
 	const own, common, cluster = "source.consumer.auto.offset.reset", "consumer.auto.offset.reset", "source.cluster.consumer.auto.offset.reset"
 	none := []string{own, ""}
@@ -212,7 +212,7 @@ func TestPC11NullOffsetMeetsTheResetRule(t *testing.T) {
 	}
 }
 
-func TestPC16OpenTransactionsAndTheLastStableOffset(t *testing.T) {
+func TestOpenTransactionsHoldBackTheLastStableOffset(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.produce("orders", 0, 190)
@@ -243,7 +243,7 @@ func TestPC16OpenTransactionsAndTheLastStableOffset(t *testing.T) {
 	}
 }
 
-func TestPC19TopicNamesThatConfuse(t *testing.T) {
+func TestAmbiguousTopicNamesAreReported(t *testing.T) {
 	t.Parallel()
 	names := []string{"orders-2024-01", "a.b_c", "pay.internal", "stock.replica", "__audit", strings.Repeat("n", 249)}
 	start := func(t *testing.T, version string) *lab {

@@ -98,9 +98,10 @@ func (r ToolRight) Allow(side, principal string) string {
 }
 
 // LackingToolRights asks the brokers which of the rights the client lacks (KIP-430). Each
-// entry in lacking lists only the missing operations. The result unseen lists the rights
-// that could not be checked: those on missing topics, on placeholder names, and on
-// transactional ids, unless the brokers refuse to describe the id.
+// element of the return value named lacking lists only the missing operations. The return
+// value named unseen lists the rights that could not be checked: those on missing topics,
+// on placeholder names, and on transactional ids, unless the brokers refuse to describe
+// the id.
 func LackingToolRights(ctx context.Context, brokers kmsg.Requestor, rights []ToolRight) (lacking, unseen []ToolRight, err error) {
 	topics, err := topicOperations(ctx, brokers, rights)
 	if err != nil {

@@ -73,8 +73,8 @@ func openTransactions(described kadm.DescribedProducersTopics, err error) offset
 	return fact(open, err)
 }
 
-// OpenOnTarget returns the unsorted findings of target/open-transaction. It uses only the
-// facts in f.
+// OpenOnTarget returns the unsorted findings of target/open-transaction. It reads nothing
+// from the clusters.
 func (f Facts) OpenOnTarget() []offsetmap.Finding {
 	r := Reporter{check: Check{ID: checkTargetOpen, Acceptable: offsetmap.Exact}}
 	f.reportOpenOnTarget(&r, nil)

@@ -191,7 +191,7 @@ func TestWhatIsQuotedInARegexIsLeftOut(t *testing.T) {
 
 // A delayed rebalance is read from the second sample if there is one, and otherwise from the
 // first.
-func TestAGroupThatWaitsForAWorkerIsNotCalm(t *testing.T) {
+func TestAGroupThatWaitsForAWorkerIsNotStable(t *testing.T) {
 	group := func(delay time.Duration) ConnectGroup {
 		return ConnectGroup{ID: "connect", State: groupStable, Members: []ConnectMember{{ID: "1", URL: "http://w1:8083/", Delay: delay}}}
 	}

@@ -463,7 +463,7 @@ func TestCoordinatorsThatDoNotAnswerAreNotTakenForSilent(t *testing.T) {
 			mend := broken(l)
 			r := l.judge()
 			l.want(r, "warn source/open-transaction orders-0")
-			if saw := result(t, r, "source/hanging-transaction").Saw; len(saw) == 0 || !strings.Contains(saw[len(saw)-1], "it is unknown whether one is hanging") {
+			if saw := result(t, r, "source/hanging-transaction").Saw; len(saw) == 0 || !strings.Contains(saw[len(saw)-1], "it is unknown whether a transaction is hanging") {
 				t.Errorf("saw %q", saw)
 			}
 			l.set("source.consumer.isolation.level", "read_committed")
