@@ -7,7 +7,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// Acceptance is the acceptance list of a migration.
+// Acceptance lists the criteria for signing off a migration, each with its result.
 type Acceptance struct {
 	CreatedAt offsetmap.Time        `json:"createdAt"`
 	Complete  bool                  `json:"complete"` // every criterion is verified or attested

@@ -92,7 +92,7 @@ func TestTheApprovalComesFromTheFirstStart(t *testing.T) {
 
 func TestTheSummaryGivesTheStatus(t *testing.T) {
 	t.Parallel()
-	const lost = " 200 offsets before C had expired and were accepted as lost."
+	const lost = " 200 offsets before the cutover offset had expired and were accepted as lost."
 	proof := func(outcome string) func(*report.Sources) {
 		return func(s *report.Sources) {
 			s.Journal, s.Proof = journalOf(*s), proofOf(s.Plan)
@@ -101,16 +101,16 @@ func TestTheSummaryGivesTheStatus(t *testing.T) {
 	}
 	const counts = "2,260 of 2,260 records copied; missing 0, altered 0, out of order 0, duplicates 0."
 	for want, change := range map[string]func(*report.Sources){
-		"Planned. Nothing has been written to Connect yet.":                                                           func(*report.Sources) {},
-		"Applied, not started. Connect had the planned offset M for every partition when the offsets were read back.": func(s *report.Sources) { s.Journal = acted(*s, "apply") },
-		"Started. Nothing is proven yet: there is no proof of this plan.":                                             func(s *report.Sources) { s.Journal = journalOf(*s) },
-		"Started. Proven: " + counts:                                             proof("proven"),
-		"Started. The proof failed: " + counts:                                   proof("failed"),
-		"Started. Not proven within the time limit: " + counts:                   proof("not-proven"),
-		"Started. There was nothing to copy, so nothing is proven yet.":          proof("nothing-to-copy"),
-		"Started. The proof says no-progress: " + counts:                         proof("no-progress"),
-		"A rollback has begun, but the journal does not show that it completed.": func(s *report.Sources) { s.Journal = acted(*s, "rollback+") },
-		"Rolled back. Flink resumes at C'; 27 offsets were copied after C.":      func(s *report.Sources) { s.Journal, s.Boundary = acted(*s, "rollback"), boundaryOf(s.Plan) },
+		"Planned. Nothing has been written to Connect yet.":                                                         func(*report.Sources) {},
+		"Applied, not started. Connect had the planned offset for every partition when the offsets were read back.": func(s *report.Sources) { s.Journal = acted(*s, "apply") },
+		"Started. Nothing is proven yet: there is no proof of this plan.":                                           func(s *report.Sources) { s.Journal = journalOf(*s) },
+		"Started. Proven: " + counts:                                                                proof("proven"),
+		"Started. The proof failed: " + counts:                                                      proof("failed"),
+		"Started. Not proven within the time limit: " + counts:                                      proof("not-proven"),
+		"Started. There was nothing to copy, so nothing is proven yet.":                             proof("nothing-to-copy"),
+		"Started. The proof says no-progress: " + counts:                                            proof("no-progress"),
+		"A rollback has begun, but the journal does not show that it completed.":                    func(s *report.Sources) { s.Journal = acted(*s, "rollback+") },
+		"Rolled back. Flink resumes at the rollback offsets; copied since the cutover: 27 offsets.": func(s *report.Sources) { s.Journal, s.Boundary = acted(*s, "rollback"), boundaryOf(s.Plan) },
 		"Rolled back.":                       func(s *report.Sources) { s.Journal = acted(*s, "rollback") },
 		"Rolled back and returned to Flink.": func(s *report.Sources) { s.Journal = acted(*s, "rollback commit-boundary") },
 		"Outcome unknown: an operation began, but the journal does not record how it ended.": func(s *report.Sources) { s.Journal = acted(*s, "apply+") },

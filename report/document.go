@@ -10,7 +10,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// Kind is the kind of a report file.
+// Kind is the value of the "kind" field that identifies a JSON file as a report.
 const Kind = "Report"
 
 // Stage says how far a migration has progressed, according to its journal.
@@ -30,7 +30,7 @@ const (
 	Unknown Stage = "unknown"
 )
 
-// Document is a report.
+// Document is the report of one migration, for approvers and auditors. [New] creates it.
 type Document struct {
 	APIVersion string         `json:"apiVersion"`
 	Kind       string         `json:"kind"`
@@ -89,7 +89,7 @@ type Plan struct {
 	Predecessor string `json:"predecessor,omitempty"`
 }
 
-// Savepoint names the Flink state that the positions come from.
+// Savepoint names the Flink state that the cutover offsets come from.
 type Savepoint struct {
 	Location     string `json:"location"`
 	CheckpointID int64  `json:"checkpointId"`
@@ -103,7 +103,7 @@ type Approval struct {
 	At offsetmap.Time `json:"at"`
 }
 
-// Totals counts what the plan does.
+// Totals holds the plan's counts, summed over all partitions.
 type Totals struct {
 	Topics     int   `json:"topics"`
 	Partitions int   `json:"partitions"`
@@ -115,7 +115,7 @@ type Totals struct {
 	Accepted   int   `json:"accepted"` // findings that were waived
 }
 
-// Proof summarizes a proof.
+// Proof summarizes the record-by-record comparison of source and target.
 type Proof struct {
 	CreatedAt offsetmap.Time `json:"createdAt"`
 	Outcome   string         `json:"outcome"` // the outcome of the migration.Proof
@@ -171,7 +171,7 @@ type Finding struct {
 	Remedy string `json:"remedy"`
 }
 
-// Act is one entry of the journal.
+// Act is one operation, such as apply or start, as the migration's journal records it.
 type Act struct {
 	At       offsetmap.Time `json:"at"`
 	Act      string         `json:"act"`
@@ -239,7 +239,7 @@ type Return struct {
 	Added []ReturnedPartition `json:"added"`
 }
 
-// ReturnedPartition is C' of one partition.
+// ReturnedPartition is the rollback offset of one partition.
 type ReturnedPartition struct {
 	offsetmap.TopicPartition
 	Next offsetmap.NextOffset `json:"next"` // C'
@@ -263,7 +263,7 @@ type Partition struct {
 	Returned    offsetmap.NextOffset   `json:"returned"` // C'; null unless rolled back after the start
 }
 
-// PartitionProof is the proof of one partition.
+// PartitionProof is the result of comparing one partition on the source and the target.
 type PartitionProof struct {
 	Outcome string               `json:"outcome"`
 	Reason  string               `json:"reason"`

@@ -29,7 +29,7 @@ func (s Sources) samePartitions(what string, got map[offsetmap.TopicPartition]of
 		case !there:
 			return fmt.Errorf("%w: the %s has %d of the plan's %d partitions and lacks %s", ErrSources, what, len(got), len(s.Plan.Body.Rows), r.TopicPartition)
 		case next != r.Next:
-			return fmt.Errorf("%w: the %s has C = %s for %s, but the plan has %s", ErrSources, what, next, r.TopicPartition, r.Next)
+			return fmt.Errorf("%w: the %s has cutover offset %s for %s, but the plan has %s", ErrSources, what, next, r.TopicPartition, r.Next)
 		}
 	}
 	if len(got) > len(planned) {

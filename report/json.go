@@ -28,7 +28,7 @@ func (d *Document) WriteJSON(w io.Writer) error {
 	const end = "[]\n}" // the partitions come last
 	before, found := bytes.CutSuffix(text, []byte(end))
 	if !found {
-		return errors.New("report: the partitions do not end the document")
+		return errors.New("report: the partitions are not the last field of the JSON document")
 	}
 	out := bufio.NewWriterSize(w, 1<<16)
 	_, _ = out.Write(before) // Flush reports any error

@@ -139,7 +139,7 @@ func (m *markdown) proof(d *Document) {
 	}
 	m.lag(d.Lag)
 	if r := d.Return; r != nil {
-		m.text("\nRolled back at %s: %s offsets were copied from C to C', %s had expired.", r.CreatedAt, group(r.Copied), group(r.Lost))
+		m.text("\nRolled back at %s: %s offsets were copied from the cutover offsets (C) to the rollback offsets (C'), %s had expired.", r.CreatedAt, group(r.Copied), group(r.Lost))
 		for _, a := range r.Added {
 			m.text("%s was added after the start, and resumes at %s.", a.TopicPartition, a.Next)
 		}

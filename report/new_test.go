@@ -27,7 +27,7 @@ func TestSourcesOfAnotherMigrationAreRefused(t *testing.T) {
 		"proof of another plan":      {func(s *report.Sources) { s.Proof.Plan = other }, `the proof belongs to plan "` + other},
 		"proof of another connector": {func(s *report.Sources) { s.Proof.Connector = "mm2" }, `the proof belongs to connector "mm2", but the plan has "orders-mirror"`},
 		"proof of a part":            {func(s *report.Sources) { s.Proof.Partitions = s.Proof.Partitions[1:] }, "the proof has 4 of the plan's 5 partitions and lacks orders-0"},
-		"proof from another C":       {func(s *report.Sources) { s.Proof.Partitions[4].Next = next(41) }, "the proof has C = 41 for payments.eu-0, but the plan has 40"},
+		"proof from another C":       {func(s *report.Sources) { s.Proof.Partitions[4].Next = next(41) }, "the proof has cutover offset 41 for payments.eu-0, but the plan has 40"},
 		"proof of more": {func(s *report.Sources) {
 			s.Proof.Partitions = append(s.Proof.Partitions, migration.PartitionProof{TopicPartition: tp("audit-0")})
 		}, "the proof has audit-0, which the plan does not have"},
@@ -40,7 +40,7 @@ func TestSourcesOfAnotherMigrationAreRefused(t *testing.T) {
 		"preflight from another C": {func(s *report.Sources) {
 			s.Preflight.Report.Rows = small(t).Plan.Body.Rows
 			s.Preflight.Report.Rows[0].Next = next(3)
-		}, "the preflight of 2026-03-01T12:00:00Z has C = 3 for orders-0, but the plan has 1000000000000"},
+		}, "the preflight of 2026-03-01T12:00:00Z has cutover offset 3 for orders-0, but the plan has 1000000000000"},
 		"lag that nobody can have":   {func(s *report.Sources) { s.Lag[1].Lag = -1 }, "lag[1]: -1 records"},
 		"lag that goes back in time": {func(s *report.Sources) { s.Lag[1].At = s.Plan.Body.CreatedAt }, "lag[1]: 2026-03-01T12:00:00Z is earlier than the previous point, 2026-03-01T12:20:00Z"},
 	} {

@@ -68,13 +68,13 @@ func (d *Document) summary() string {
 		if d.Plan.Predecessor != "" {
 			who = "The previous replicator"
 		}
-		back = fmt.Sprintf(" %s resumes at C'; %s were copied after C.", who, count(d.Return.Copied, "offset"))
+		back = fmt.Sprintf(" %s resumes at the rollback offsets; copied since the cutover: %s.", who, count(d.Return.Copied, "offset"))
 	}
 	switch d.Stage {
 	case Planned:
 		s = "Planned. Nothing has been written to Connect yet."
 	case Applied:
-		s = "Applied, not started. Connect had the planned offset M for every partition when the offsets were read back."
+		s = "Applied, not started. Connect had the planned offset for every partition when the offsets were read back."
 	case Started:
 		s = "Started. Nothing is proven yet: there is no proof of this plan."
 		if d.Proof != nil {
@@ -93,7 +93,7 @@ func (d *Document) summary() string {
 		s += " " + d.Proof.addedSentence()
 	}
 	if d.Totals.Lost > 0 {
-		s += fmt.Sprintf(" %s before C had expired and were accepted as lost.", count(d.Totals.Lost, "offset"))
+		s += fmt.Sprintf(" %s before the cutover offset had expired and were accepted as lost.", count(d.Totals.Lost, "offset"))
 	}
 	return s
 }

@@ -39,8 +39,9 @@ func (a *app) withPlan(ctx context.Context, do func(s *session, plan *offsetmap.
 func (a *app) applyCommand() *cobra.Command {
 	verify := false
 	cmd := a.step("apply", "Write the plan's offsets to Connect, and read them back",
-		`apply writes M = C - 1 to Connect for every partition of the plan. It first checks
-that nothing has changed since planning, and afterwards reads every offset back.
+		`apply writes each partition's Connect offset (its cutover offset minus 1) to Connect. It
+first checks that nothing has changed since planning, and afterwards reads every offset
+back.
 
 Before the first write, apply saves Connect's current offsets as
 state.dir/offsets-DIGEST.json. It records each write in state.dir/journal.jsonl. The
@@ -86,8 +87,8 @@ With --verify it then runs verify, for a Job that does both.`,
 func (a *app) verifyCommand() *cobra.Command {
 	return a.step("verify", "Check that the offsets in Connect match the plan",
 		`verify checks that Connect stores exactly the plan's offsets, that the connector is
-STOPPED with the planned config, and that the source still has every record from C on.
-It does not compare records: watch does that after the start.
+STOPPED with the planned config, and that the source still has every record from the
+cutover offsets on. It does not compare records: watch does that after the start.
 
 It writes only one line, to state.dir/journal.jsonl.`,
 		"flinkmm2 -f migration.yaml show, to review the plan; then start --digest DIGEST",
@@ -133,8 +134,8 @@ func approvalOf(what, digest, by, seen string) (migration.Approval, error) {
 func (a *app) startCommand() *cobra.Command {
 	digest, by := "", osuser.Name()
 	cmd := a.step("start", "Start copying: resume the connector (requires the plan digest)",
-		`start resumes the connector, which then copies from C. It requires your approval: review
-the plan with flinkmm2 show, and pass its full digest with --digest.
+		`start resumes the connector, which then copies from the cutover offsets. It requires your
+approval: review the plan with flinkmm2 show, and pass its full digest with --digest.
 
 Just before the resume, start checks that log ranges, topic ids, partitions, stored
 offsets, config and tasks still match the plan. If the migration file names a Flink
@@ -231,7 +232,7 @@ func (a *app) keepBackup(dir string) func(context.Context, *migration.OffsetsBac
 
 func (a *app) restoreCommand() *cobra.Command {
 	digest, by := "", osuser.Name()
-	cmd := a.step("restore", "Restore Connect's offsets from a backup that apply made",
+	cmd := a.step("restore", "Restore Connect's offsets from a backup made by the apply command",
 		`restore sets Connect's offsets to a backup that apply made
 (state.dir/offsets-DIGEST.json). It writes every offset in the backup, and removes the
 offsets of all other partitions of the source alias. It requires your approval: pass
@@ -321,7 +322,7 @@ func findBackup(dir, digest string) (*migration.OffsetsBackup, error) {
 		have = append(have, fmt.Sprintf("%s, taken at %s before plan %s", b.Digest, b.Body.CreatedAt, b.Body.Plan))
 	}
 	if len(have) == 0 {
-		return nil, &blockedError{err: fmt.Errorf("there is no backup in %s: apply makes one before it writes offsets", dir)}
+		return nil, &blockedError{err: fmt.Errorf("there is no backup in %s: the apply command makes one before it writes offsets", dir)}
 	}
 	return nil, &blockedError{err: fmt.Errorf("there is no backup %s in %s; these backups exist:\n  %s", digest, dir, strings.Join(have, "\n  "))}
 }

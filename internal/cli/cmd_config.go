@@ -237,7 +237,7 @@ contacts no cluster and writes no file.`,
 		},
 	}
 	cmd.Flags().StringVar(&kafka, "kafka", "", "the version of MirrorMaker 2 on the new workers, such as 4.3")
-	cmd.Flags().StringVar(&flow, "flow", "", "which flow, such as 'A->B', in quotes for the shell")
+	cmd.Flags().StringVar(&flow, "flow", "", "the replication flow, such as 'A->B', in quotes for the shell")
 	cmd.Flags().StringVar(&kind, "kind", "source", "which of the flow's connectors: source, checkpoint or heartbeat")
 	return cmd
 }

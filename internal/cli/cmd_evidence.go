@@ -33,9 +33,10 @@ func (a *app) acceptCommand() *cobra.Command {
 	between, proofPath := 10*time.Second, ""
 	cmd := a.step("accept", "Check the acceptance criteria, to sign off the migration",
 		`accept checks a started migration against the acceptance criteria: all offsets were
-imported and read back, copying began at C, no record is missing, the connector is running
-and caught up, the image is the agreed one, a restart was survived, there are no companion
-connectors, nothing but records is synchronized, and topics and records are as before.
+imported and read back, copying began at the cutover offsets, no record is missing, the
+connector is running and caught up, the image is the agreed one, a restart was survived,
+there are no companion connectors, nothing but records is synchronized, and topics and
+records are as before.
 
 Each criterion is shown (by an observation), attested (by you, under acceptance in the
 migration file), or not proven. This command does not waive findings: the accept section
@@ -43,7 +44,8 @@ of the migration file does that.
 
 accept samples the connector twice, --between apart, and reads the proofs from watch and
 watch --after-restart (proof.json, restart-proof.json). It compares topic configs, ACLs,
-groups and MirrorMaker's own topics with the baseline that start recorded in the journal.
+groups and MirrorMaker's own topics with the state that the start command recorded in the
+journal.
 
 It writes state.dir/acceptance.json and changes nothing on the clusters. It exits with
 status 8 if any criterion is not proven.`,
@@ -203,8 +205,8 @@ func (a *app) reportCommand() *cobra.Command {
 	cmd := a.step("report", "Write an HTML, Markdown and JSON report of the migration",
 		`report combines the files in state.dir into one document for approvers and auditors. It
 contains the plan, the check results, the attestations and waivers with their authors, the
-journal with the approval of the start, the proof, the acceptance list, and C' after a
-rollback.
+journal with the approval of the start, the proof, the acceptance list, and the rollback
+offsets after a rollback.
 
 It writes report.html, report.md and report.json into state.dir, or into the directory
 given by --out. The HTML page is a single printable file that needs no network and can
@@ -486,7 +488,7 @@ func (a *app) audit(path, digest string) error {
 		return err
 	}
 	if digest == "" {
-		a.note("to confirm that this is the original archive, add --digest with the digest that evidence printed")
+		a.note("to confirm that this is the original archive, add --digest with the digest that the evidence command printed")
 	}
 	return verdict
 }

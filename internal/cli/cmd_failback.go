@@ -36,11 +36,11 @@ type handBack struct {
 func (h *handBack) flags(cmd *cobra.Command) {
 	h.cmd = cmd
 	f := cmd.Flags()
-	f.StringVar(&h.group, "commit-group", "", "commit C' to this consumer group, the group.id that Flink will have")
-	f.StringVar(&h.savepoint, "rewrite-savepoint", "", "write a copy of the savepoint with C' as its offsets into this directory, which must not exist")
+	f.StringVar(&h.group, "commit-group", "", "commit the rollback offsets to this consumer group, the group.id that Flink will have")
+	f.StringVar(&h.savepoint, "rewrite-savepoint", "", "write a copy of the savepoint with the rollback offsets into this directory, which must not exist")
 	f.StringVar(&h.from, "from", "", "the directory of the plan's savepoint, if it differs from the one in migration.yaml")
 	f.BoolVar(&h.withoutCommittables, "without-committables", false, "omit the sink's prepared transactions from the new savepoint, if their transactional ids have expired")
-	f.StringVar(&h.form, "form", "", "print C' as starting offsets: initializer (Java, KafkaSource), legacy (Java, FlinkKafkaConsumer) or sql; or old-savepoint, to restore the plan's savepoint")
+	f.StringVar(&h.form, "form", "", "print the rollback offsets as starting offsets: initializer (Java, KafkaSource), legacy (Java, FlinkKafkaConsumer) or sql; or old-savepoint, to restore the plan's savepoint")
 	f.BoolVar(&h.choices, "choices", false, "only count the records that each rollback method would duplicate and lose; safe at any time")
 	f.StringVar(&h.flinkStopped, "flink-stopped", "", "attest how Flink ended: stopped-with-savepoint, canceled or failed")
 	f.StringVar(&h.reason, "reason", "", "how you know that the job ended that way and is not running now")
@@ -112,7 +112,7 @@ func (a *app) handBack(ctx context.Context, s *session, plan *offsetmap.Plan, to
 		return err
 	}
 	if boundary == nil {
-		return &blockedError{err: fmt.Errorf("the rollback is done, and nothing was committed to group %s: the connector never ran, so there is no C'; start Flink from its savepoint, and not from its group", to.group)}
+		return &blockedError{err: fmt.Errorf("the rollback is done, and nothing was committed to group %s: the connector never ran, so there are no rollback offsets; start Flink from its savepoint, and not from its group", to.group)}
 	}
 	committed, err := s.steps.CommitBoundary(ctx, plan, boundary, request)
 	if err != nil {
@@ -173,7 +173,7 @@ func handBackTable(w io.Writer, c *migration.CommittedBoundary, last string) {
 	if !c.Written {
 		how = "already committed by an earlier run"
 	}
-	fmt.Fprintf(w, "group %s holds C' for %d partitions, %s\n\n", c.Group, len(c.Partitions), how)
+	fmt.Fprintf(w, "group %s holds the rollback offsets (C') for %d partitions, %s\n\n", c.Group, len(c.Partitions), how)
 	line(w, "PARTITION", "C'", "BEFORE")
 	for _, p := range c.Partitions {
 		line(w, p.TopicPartition, p.Next, dash(p.Before))
@@ -191,7 +191,7 @@ in Flink, start the job without a savepoint, with group.id %s, and
   - FlinkKafkaConsumer: setStartFromGroupOffsets(), and the property
     auto.offset.reset=none; the default would skip to the latest record
 restored state overrides a group's offsets: a job that restores a savepoint resumes
-at C, and duplicates everything copied since
+at the cutover offsets, and duplicates everything copied since
 %s
 `, c.Group, last)
 }
@@ -202,7 +202,7 @@ func (a *app) twoWouldWrite(plan *offsetmap.Plan, pending bool) string {
 	case pending:
 		return a.pendingText()
 	case len(plan.Body.Earlier) > 0:
-		return fmt.Sprintf("do not resume connector %s by hand, or it and Flink would both write to the target; resume earlier waves with widen and continue", name)
+		return fmt.Sprintf("do not resume connector %s by hand, or it and Flink would both write to the target; resume earlier waves with the widen and continue commands", name)
 	default:
 		return fmt.Sprintf("leave connector %s STOPPED, or it and Flink would both write to the target", name)
 	}
@@ -211,8 +211,8 @@ func (a *app) twoWouldWrite(plan *offsetmap.Plan, pending bool) string {
 // pendingText warns that a resume request may still reach the connector.
 func (a *app) pendingText() string {
 	return `a resume request was sent, and its outcome is unknown. If it still reaches the worker,
-the connector will run at the same time as Flink. After you give C' to Flink, and before
-you start the job, delete the connector (its offsets are kept):
+the connector will run at the same time as Flink. After you give the rollback offsets to Flink,
+and before you start the job, delete the connector (its offsets are kept):
     curl -X DELETE ` + escape.Argument(a.read.ConnectorURL())
 }
 
@@ -301,7 +301,7 @@ func (a *app) handForm(ctx context.Context, s *session, plan *offsetmap.Plan, to
 		return err
 	}
 	if boundary == nil && request.Form != journal.FormOldSavepoint {
-		return &blockedError{err: errors.New("the rollback is done, and there are no starting offsets: the connector never ran, so there is no C'; start Flink from its savepoint")}
+		return &blockedError{err: errors.New("the rollback is done, and there are no starting offsets: the connector never ran, so there are no rollback offsets; start Flink from its savepoint")}
 	}
 	out, err := s.steps.Failback(ctx, plan, boundary, request)
 	if err != nil {

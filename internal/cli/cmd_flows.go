@@ -142,7 +142,7 @@ func (a *app) showDelay(ctx context.Context, c flowChoice, f delayFlags) error {
 			if t.State == delay.Stalled || t.State == delay.Unknown {
 				wrong = append(wrong, fmt.Sprintf("%s is %s", t.Topic, t.State))
 			} else if f.most >= 0 && t.Waits() && (t.Seconds == nil || *t.Seconds >= f.most.Seconds()) {
-				wrong = append(wrong, fmt.Sprintf("the delay of %s is not within %s", t.Topic, f.most))
+				wrong = append(wrong, fmt.Sprintf("the replication delay of %s is not within %s", t.Topic, f.most))
 			}
 		}
 	}
@@ -202,7 +202,7 @@ a flows file like this:
 docs/diagnostics.md describes all fields.`
 
 // errNoTopic keeps a mistyped filter from passing: heartbeats are copied regardless of the filter.
-var errNoTopic = errors.New("the flow copies no visible topic except heartbeats: check its topics setting and your ACLs, or exclude the connector with --without")
+var errNoTopic = errors.New("the connector copies no visible topic except heartbeats: check its topics setting and your ACLs, or exclude the connector with --without")
 
 // flowChoice is the clusters and workers of -f, excluding the connectors named by --without.
 type flowChoice struct {
@@ -272,7 +272,7 @@ func (c flowChoice) find(ctx context.Context) (flow.Set, error) {
 		}
 	}
 	if len(set.Flows)+len(set.Unread) == 0 {
-		return set, errors.New("no flow was found: the listed workers and configs have no MirrorSourceConnector")
+		return set, errors.New("no replication flow was found: the listed workers and configs have no MirrorSourceConnector")
 	}
 	return set, ctx.Err()
 }

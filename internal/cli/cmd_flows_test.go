@@ -219,8 +219,8 @@ func TestFlowsSchemasBehindTLSAndAPassword(t *testing.T) {
 	_, err := s.east.Admin.DeleteTopic(t.Context(), "orders")
 	flowstage.Must(t, err)
 	s.east.Create(t, "heartbeats")
-	s.want("schemas", 3, "the flow copies no visible topic")
-	s.want("delay --window 0s", 3, "the flow copies no visible topic")
+	s.want("schemas", 3, "the connector copies no visible topic")
+	s.want("delay --window 0s", 3, "the connector copies no visible topic")
 }
 
 func TestFlowsWrongInput(t *testing.T) {

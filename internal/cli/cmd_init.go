@@ -107,7 +107,7 @@ init changes nothing on the clusters and overwrites no file.`,
 	flags.StringVar(&f.file.Positions.Savepoint, "savepoint", "", "a savepoint of the job: a directory, s3://, gs:// or webhdfs://")
 	flags.StringSliceVar(&f.file.Topics, "topics", nil, "the topics that the job copies, if there is no savepoint (default the topics of --group)")
 	flags.BoolVar(&f.workersOnSource, "workers-on-source", false, "confirm that the workers' internal topics are on the source, and the clusters are not swapped")
-	flags.StringVar(&f.file.Positions.Operator, "operator", "", "which source, if the job has several: operator id, uid or name")
+	flags.StringVar(&f.file.Positions.Operator, "operator", "", "the Flink source to read, if the job has several: operator id, uid or name")
 	flags.StringVar(&f.file.Positions.Cluster, "cluster", "", "which cluster of a DynamicKafkaSource")
 	flags.StringArrayVar(&f.pathMap, "path-map", nil, "FROM=TO: read the state files under the absolute path FROM from TO instead (repeatable)")
 	flags.StringVar(&f.file.Positions.Group, "group", "", "the job's consumer group: compared with the savepoint, or read instead of one")
@@ -122,12 +122,12 @@ init changes nothing on the clusters and overwrites no file.`,
 func (a *app) initialize(ctx context.Context, f initFlags) error {
 	path := cmp.Or(a.file, "migration.yaml")
 	if filepath.Base(path) == generatedFile {
-		return usagef("-f %s: init uses that name for the connector config; choose another name", path)
+		return usagef("-f %s: the init command uses that name for the connector config; choose another name", path)
 	}
 	beside := filepath.Join(filepath.Dir(path), generatedFile)
 	for _, file := range []string{path, beside} {
 		if _, err := os.Lstat(file); err == nil {
-			return usagef("%s exists, and init never overwrites a file: move it away, or use -f with a file in another directory", file)
+			return usagef("%s exists, and the init command never overwrites a file: move it away, or use -f with a file in another directory", file)
 		} else if !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
@@ -233,7 +233,7 @@ func (d *draft) table(w io.Writer) {
 	for _, t := range d.Topics {
 		line(w, t.Name, t.Partitions, t.Target, dash(t.TargetPartitions))
 	}
-	fmt.Fprintf(w, "\nThe connector config has %d keys. The workers and lint have checked it:\n", len(d.Connector.Config))
+	fmt.Fprintf(w, "\nThe connector config has %d keys. The workers and the lint command have checked it:\n", len(d.Connector.Config))
 	findingsTable(w, d.Findings)
 }
 
@@ -317,7 +317,7 @@ func (f initFlags) checkJob(m *config.Migration, p *config.Problems) {
 		locations = append(locations, strings.Replace(from, offsetmap.SecretMark+"@", "", 1), to)
 	}
 	if slices.ContainsFunc(locations, restapi.HoldsCredentials) {
-		p.Add("--savepoint, --path-map", "a location contains credentials, which init does not write to a file: %s offsets --help explains how to supply them", program.Name)
+		p.Add("--savepoint, --path-map", "a location contains credentials, which the init command does not write to a file: %s offsets --help explains how to supply them", program.Name)
 	}
 	switch {
 	case s.Savepoint != "":
@@ -464,7 +464,7 @@ func (a *app) survey(ctx context.Context, m *config.Migration, t *preflight.Temp
 		}
 		one := draftTopic{topic, len(source.Topics[topic].Partitions), name, len(target.Topics[name].Partitions)}
 		if one.Partitions != one.TargetPartitions {
-			a.note("warning: %s needs %d partitions on the target, but has %d: plan refuses until you fix that", name, one.Partitions, one.TargetPartitions)
+			a.note("warning: %s needs %d partitions on the target, but has %d: the plan command refuses until you fix that", name, one.Partitions, one.TargetPartitions)
 		}
 		d.Topics = append(d.Topics, one)
 	}

@@ -69,7 +69,7 @@ they do not store it. "May be open" marks a transaction that the sink had prepar
 that the job commits only after the savepoint. preflight checks it on the target.
 
 inspect needs no cluster, JVM or migration file, and writes nothing. It also shows a
-savepoint without any Kafka offsets, which offsets and plan refuse.`,
+savepoint without any Kafka offsets, which the offsets and plan commands refuse.`,
 		"flinkmm2 offsets, with --operator if there are several sources",
 		func(ctx context.Context) error { return a.inspect(ctx, savepoint, pathMap) })
 	cmd.Example = `  flinkmm2 inspect --savepoint /savepoints/savepoint-1b4098-816b420504c2
@@ -84,7 +84,7 @@ savepoint without any Kafka offsets, which offsets and plan refuse.`,
 func (a *app) inspect(ctx context.Context, savepoint string, pathMap []string) error {
 	switch {
 	case a.file != "" && (savepoint != "" || len(pathMap) > 0):
-		return usagef("the migration file already says which savepoint to read: give either -f or the flags of inspect")
+		return usagef("the migration file already says which savepoint to read: give either -f or the flags of the inspect command")
 	case a.file == "" && savepoint == "":
 		return usagef("nothing to read: give --savepoint DIR, or -f FILE")
 	}
@@ -115,7 +115,7 @@ func (a *app) inspect(ctx context.Context, savepoint string, pathMap []string) e
 	}
 	a.explainWarnings(i.Warnings)
 	if none != nil {
-		a.note("this savepoint stores no offsets of a Kafka source: offsets and plan refuse it")
+		a.note("this savepoint stores no offsets of a Kafka source: the offsets and plan commands refuse it")
 	}
 	return nil
 }

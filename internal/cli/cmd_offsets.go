@@ -88,7 +88,7 @@ on; GOOGLE_APPLICATION_CREDENTIALS; HADOOP_USER_NAME.`,
 func (o offsetsFlags) check(file string) error {
 	switch {
 	case file != "" && (o.savepoint != "" || o.group != "" || len(o.bootstrap) > 0 || o.config != "" || len(o.pathMap) > 0 || len(o.topics) > 0 || o.operator != "" || o.cluster != "" || o.window != 0):
-		return usagef("the migration file already says which offsets to read: give either -f or the flags of offsets")
+		return usagef("the migration file already says which offsets to read: give either -f or the flags of the offsets command")
 	case file == "" && o.savepoint == "" && o.group == "":
 		return usagef("nothing to read: give --savepoint DIR, --group NAME with --bootstrap HOST:PORT, or -f FILE")
 	case o.group == "" && (len(o.bootstrap) > 0 || o.config != "" || len(o.topics) > 0 || o.window != 0):
@@ -249,7 +249,7 @@ func (a *app) savepointOffsets(ctx context.Context, want wanted) error {
 	}
 	a.explainWarnings(p.Warnings)
 	if want.into != "" && len(p.Sources) > 1 {
-		a.note("plan uses only one of these %d sources: set positions.operator in %s", len(p.Sources), escape.Argument(a.file))
+		a.note("the plan command uses only one of these %d sources: set positions.operator in %s", len(p.Sources), escape.Argument(a.file))
 	}
 	return a.keepPositions(ctx, document, want.into)
 }

@@ -110,7 +110,7 @@ func (a *app) predecessorOffsets(ctx context.Context) error {
 		return err
 	}
 	if runs, _ := now.Running.Get(); runs {
-		return &blockedError{err: fmt.Errorf("offsets: %s has not stopped, so these offsets are not final: stop it, and run offsets again", now.Of)}
+		return &blockedError{err: fmt.Errorf("offsets: %s has not stopped, so these offsets are not final: stop it, and run the offsets command again", now.Of)}
 	}
 	return a.keepPositions(ctx, document, filepath.Join(s.dir, positionsFile))
 }
@@ -383,7 +383,7 @@ func moving(group string, m flinkstate.Movement) error {
 	if m.Verdict != flinkstate.Moving {
 		return nil
 	}
-	return &blockedError{err: fmt.Errorf("offsets: the offsets of group %s changed within %s, so the job is running, whatever the group's state; stop the job, and run offsets again: %s", group, m.Window, m)}
+	return &blockedError{err: fmt.Errorf("offsets: the offsets of group %s changed within %s, so the job is running, whatever the group's state; stop the job, and run the offsets command again: %s", group, m.Window, m)}
 }
 
 // lacking warns about partitions that have an offset in the savepoint but none in the group.

@@ -19,14 +19,14 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-func TestPositionsOfAPredecessorAreChecked(t *testing.T) {
+func TestPositionsOfAPreviousReplicatorAreChecked(t *testing.T) {
 	t.Parallel()
 	for positions, want := range map[string]string{
 		"{from: csv}":                                              "positions.file: missing",
 		"{from: consumer-group}":                                   "positions.group: missing",
 		"{from: connector}":                                        "positions.connector: missing",
-		"{from: csv, file: a, savepoint: b}":                       "positions.savepoint: from: csv does not read it",
-		"{from: group, group: g, file: a}":                         "positions.file: from: group does not read it",
+		"{from: csv, file: a, savepoint: b}":                       "positions.savepoint: this field is not used with positions.from: csv",
+		"{from: group, group: g, file: a}":                         "positions.file: this field is not used with positions.from: group",
 		"{from: connector, connector: new}":                        "names the new connector",
 		"{from: connector, connector: a/b}":                        "positions.connector: ",
 		"{from: connector, connector: old, urls: []}":              "positions.urls: ",
@@ -45,7 +45,7 @@ func TestPositionsOfAPredecessorAreChecked(t *testing.T) {
 	}
 }
 
-func TestARollbackToAPredecessorWarnsOfEarlierWaves(t *testing.T) {
+func TestARollbackToAPreviousReplicatorWarnsOfEarlierWaves(t *testing.T) {
 	t.Parallel()
 	plan := &offsetmap.Plan{Body: offsetmap.Body{Predecessor: &offsetmap.Predecessor{Kind: offsetmap.PredecessorGroup, Name: "mm1"}}}
 	if err := json.Unmarshal([]byte(`[{"partitions": [{"topic": "orders"}]}]`), &plan.Body.Earlier); err != nil {

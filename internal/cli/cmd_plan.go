@@ -26,9 +26,10 @@ import (
 func (a *app) planCommand() *cobra.Command {
 	replace := false
 	cmd := a.step("plan", "Compute the cutover offset of every partition and write the plan",
-		`plan computes C for every partition, runs all preflight checks, and writes a plan that a
-digest protects against changes. If any partition has no usable C, there is no plan. The
-connector must exist and be STOPPED. Its stored offsets become the plan's backup.
+		`plan computes each partition's cutover offset (C), runs all preflight checks, and writes a
+plan that a digest protects against changes. If any partition has no usable C, there is no
+plan. The connector must exist and be STOPPED. Its stored offsets become the plan's
+backup.
 
 plan writes state.dir/plan.json, the check results in preflight.json, and one line in
 state.dir/journal.jsonl. It writes nothing to Connect or Kafka.
@@ -128,7 +129,7 @@ func (a *app) stillRight(ctx context.Context, s *session, path string, request m
 	}
 	switch err := s.steps.CheckApplicable(ctx, old); {
 	case errors.Is(err, migration.ErrDrift):
-		return nil, inTheWay("a plan already exists, but it can no longer be applied or started: %w", err)
+		return nil, inTheWay("a plan already exists, but it can no longer be applied or started: %w", reasonsOf(err))
 	case err != nil:
 		return nil, fmt.Errorf("plan: %w", err)
 	}
@@ -147,10 +148,10 @@ func (a *app) showCommand() *cobra.Command {
 attestations and waivers with their authors, and the digest that start requires. It
 refuses a plan that was edited.
 
-  RULE      where C comes from: stored (by the job); marked-empty or unnamed-empty
-            (there was no record to read); or a rule that ends in -accepted (a waiver
-            in the migration file)
-  WRITE     what apply does in Connect: set M, or clear the offset if C is 0
+  RULE      where the cutover offset C comes from: stored (by the job); marked-empty
+            or unnamed-empty (there was no record to read); or a rule that ends in
+            -accepted (a waiver in the migration file)
+  WRITE     what apply does in Connect: set M = C - 1, or clear the offset if C is 0
   LOG       the source's log start offset and high watermark
   LOST      the number of offsets before C that expired before they were copied
   POSSIBLE  until when MirrorMaker 2 can start, or the old job can be restored, before
@@ -208,15 +209,34 @@ func (a *app) nextOf(plan *offsetmap.Plan, j journaled, err error) {
 	case err == nil:
 		a.next("apply")
 	case errors.Is(err, migration.ErrNotKnown):
-		a.note("could not determine whether this plan can still be applied or started: %v", err)
+		a.note("could not determine whether this plan can still be applied or started: %v", reasonsOf(err))
 	case errors.As(err, &refused):
-		a.note("you can still watch or roll back this plan, but not apply or start it: %v", err)
+		a.note("you can still watch or roll back this plan, but not apply or start it: %v", reasonsOf(err))
 		a.next("plan", "--replace")
 	default:
 		a.note("this plan does not match the migration file: %v", err)
 		a.next("plan", "--replace")
 	}
 }
+
+// reasonsOf drops "apply refused" from an error of CheckApplicable, for commands that did not
+// try to apply the plan.
+func reasonsOf(err error) error {
+	if refused, ok := errors.AsType[*migration.RefusedError](err); ok {
+		return reasonsError{refused}
+	}
+	return err
+}
+
+// A reasonsError is a refusal whose text does not name the refused operation.
+type reasonsError struct{ refused *migration.RefusedError }
+
+func (e reasonsError) Error() string {
+	_, reasons, _ := strings.Cut(e.refused.Error(), ": ")
+	return reasons
+}
+
+func (e reasonsError) Unwrap() error { return e.refused }
 
 var errNoPlan = errors.New("there is no plan yet")
 

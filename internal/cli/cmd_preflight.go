@@ -48,8 +48,8 @@ func (a *app) preflightCommand() *cobra.Command {
 	show := false
 	cmd := a.step("preflight", "Check for anything that would block the cutover",
 		`preflight checks both clusters, the workers, the connector and the savepoint. If the
-migration file names a Flink server, it checks the old job too. It computes C for every
-partition, as plan would.
+migration file names a Flink server, it checks the old job too. It computes the cutover
+offset (C) of every partition, as plan would.
 
 It prints a summary for each area, every finding with its fix, and the expected number
 of duplicates. -o json also shows what each check observed. flinkmm2 explain ID
@@ -98,7 +98,7 @@ whether the target has them. These records go only to stdout, never to a file.`,
 			a.next("plan")
 			return nil
 		})
-	cmd.Flags().BoolVar(&show, "show-records", false, "print records around each C, with their keys and values")
+	cmd.Flags().BoolVar(&show, "show-records", false, "print records around each cutover offset, with their keys and values")
 	return cmd
 }
 

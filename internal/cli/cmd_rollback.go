@@ -172,12 +172,12 @@ func (a *app) rollbackTable(w io.Writer, s *session, plan *offsetmap.Plan, back 
 		a.haltedText(w, back.Halted, plan)
 		return
 	}
-	fmt.Fprintf(w, "connector %s is STOPPED and was not deleted; Flink resumes at C'\n\n", name)
+	fmt.Fprintf(w, "connector %s is STOPPED and was not deleted; Flink resumes at the rollback offsets (C')\n\n", name)
 	copied, lost := boundaryRows(w, back)
 	fmt.Fprintf(w, `
 %s
 in Flink, choose one of four methods:
-  - restore a savepoint that holds C' and all job state; when the job is not
+  - restore a savepoint with these offsets and all job state; when the job is not
     running, write that savepoint with:
     %s
   - start the job without a savepoint, at these offsets; print them as Java for a
@@ -187,8 +187,9 @@ in Flink, choose one of four methods:
     not running, commit them with:
     %s
   - restore the old savepoint, %s: this is safe
-    while the source has the records from C on, but it duplicates the
-    %d offsets copied since C; record this choice with --form old-savepoint
+    while the source has the records from the cutover offsets (C) on, but it
+    duplicates the %d offsets copied since C; record this choice with
+    --form old-savepoint
 use only one method: restored state overrides starting offsets and group offsets
 `, a.lossText(back, lost), a.command(rewriteArgs()...), a.command(formArgs()...), a.handBackCommand(s), savepointOf(plan), copied)
 	a.haltedText(w, back.Halted, plan)
@@ -200,7 +201,7 @@ use only one method: restored state overrides starting offsets and group offsets
 func notStartedText(w io.Writer, plan *offsetmap.Plan, back *migration.RolledBack) {
 	fmt.Fprintf(w, "the connector was never started; %d stored offsets were restored\n", len(back.Restored))
 	if back.Deleted {
-		fmt.Fprintf(w, "connector %s was deleted, because create had made it\n", plan.Body.Connector.Name)
+		fmt.Fprintf(w, "connector %s was deleted, because the create command had made it\n", plan.Body.Connector.Name)
 	}
 	fmt.Fprintln(w, untouchedText(len(back.Untouched), len(plan.Body.Rows)))
 }
@@ -247,28 +248,32 @@ func untouchedText(untouched, partitions int) string {
 	}
 }
 
-// lossText describes the losses and duplicates if copying resumes at C'. It claims that nothing is
-// lost only if no proof contradicts that.
+// lossText describes the losses and duplicates if copying resumes at C'. A rollback compares only
+// the end of the target, so the text never claims that all records before C' were copied.
 func (a *app) lossText(back *migration.RolledBack, lost int64) string {
 	var losses []string
 	switch {
 	case back.ProofFailure != "":
-		losses = append(losses, "records before C' stay missing or wrong on the target, because "+escape.Line(back.ProofFailure))
+		losses = append(losses, "records before the rollback offsets stay missing or wrong on the target, because "+escape.Line(back.ProofFailure))
 	case len(back.Unproven) > 0:
-		losses = append(losses, fmt.Sprintf("it is not known whether records before C' are lost: %d partitions, first %s, are unprovable", len(back.Unproven), back.Unproven[0]))
+		losses = append(losses, fmt.Sprintf("it is not known whether records before the rollback offsets are lost: %d partitions, first %s, are unprovable", len(back.Unproven), back.Unproven[0]))
 	}
 	if len(back.Uncompared) > 0 {
-		losses = append(losses, fmt.Sprintf("it is not known whether records before C' are lost: %d partitions, first %s, were added after the start and are not proven up to C';\ncompare them first: %s",
+		losses = append(losses, fmt.Sprintf("it is not known whether records before the rollback offsets are lost: %d partitions, first %s, were added after the start and are not proven up to their rollback offsets;\ncompare them first: %s",
 			len(back.Uncompared), back.Uncompared[0], a.command("watch", "--within", "1m")))
 	}
-	out := "at C' nothing is lost"
+	out := "no record from the rollback offsets on is lost"
 	switch {
 	case lost > 0:
-		out = fmt.Sprintf("at C' %d offsets are lost, as accepted", lost)
+		out = fmt.Sprintf("resuming at the rollback offsets loses %d offsets, as accepted", lost)
 	case len(losses) > 0:
-		out = "no offset from C' on has expired"
+		out = "no record from the rollback offsets on has expired"
 	}
-	return strings.Join(append(losses, withDuplicates(out, back.Boundary)), "\n")
+	out = withDuplicates(out, back.Boundary)
+	if len(losses) == 0 {
+		out += "\nrecords between the cutover offsets and the rollback offsets are not proven to be on the target,\nunless a proof covered them; to compare them: " + a.command("watch", "--within", "1m")
+	}
+	return strings.Join(append(losses, out), "\n")
 }
 
 // withDuplicates adds to a sentence what is duplicated if copying resumes at C'.
@@ -326,7 +331,8 @@ func choicesTable(w io.Writer, plan *offsetmap.Plan, c *migration.RollbackChoice
 	for _, f := range c.Findings {
 		fmt.Fprintln(w, f)
 	}
-	fmt.Fprint(w, `records are counted on the source; SINCE C: records that the old savepoint duplicates;
+	fmt.Fprint(w, `records are counted on the source; C is the cutover offset, C' the rollback offset;
+SINCE C: records that the old savepoint duplicates;
 SINCE M + 1: records that were copied but not committed by Connect, which C' skips
 `)
 }
@@ -363,10 +369,10 @@ func (a *app) backToPredecessor(s *session, plan *offsetmap.Plan, back *migratio
 		return known && c == 0
 	}
 	if old.Kind == offsetmap.PredecessorConnector && slices.ContainsFunc(at, cleared) {
-		a.note("warning: where C' is 0 the offset is cleared: %s must read with auto.offset.reset=earliest, its default, or it skips those partitions' records", name)
+		a.note("warning: where the rollback offset is 0, the stored offset is cleared: %s must read with auto.offset.reset=earliest, its default, or it skips those partitions' records", name)
 	}
 	return a.printValue(back, func(w io.Writer) {
-		fmt.Fprintf(w, "connector %s is STOPPED and was not deleted\n\n", plan.Body.Connector.Name)
+		fmt.Fprintf(w, "connector %s is STOPPED and was not deleted; C' is the rollback offset, C the cutover offset\n\n", plan.Body.Connector.Name)
 		copied, lost := boundaryRows(w, back)
 		fmt.Fprintf(w, "\n%s\n", a.lossText(back, lost))
 		if back.ResumePending {
@@ -374,7 +380,7 @@ func (a *app) backToPredecessor(s *session, plan *offsetmap.Plan, back *migratio
 		}
 		fmt.Fprintf(w, "to roll back to %s:\n", name)
 		if commands != "" {
-			fmt.Fprintf(w, "  - set its offsets to C' while it is stopped, then start it:\n    %s\n    or\n", commands)
+			fmt.Fprintf(w, "  - set its offsets to the rollback offsets while it is stopped, then start it:\n    %s\n    or\n", commands)
 		}
 		fmt.Fprintf(w, "  - start it unchanged, if it still has its offsets and the source still has the records\n    from C on: this duplicates the %d offsets copied since C\n", copied)
 		a.haltedText(w, back.Halted, plan)
@@ -493,7 +499,7 @@ func (a *app) rewriteSavepoint(ctx context.Context, s *session, plan *offsetmap.
 		return err
 	}
 	if boundary == nil {
-		return &blockedError{err: errors.New("the rollback is done, and no savepoint was written: the connector never ran, so there is no C'; start Flink from the savepoint as it is")}
+		return &blockedError{err: errors.New("the rollback is done, and no savepoint was written: the connector never ran, so there are no rollback offsets; start Flink from the savepoint as it is")}
 	}
 	written, err := s.steps.RewriteSavepoint(ctx, plan, boundary, request)
 	if err != nil {
@@ -507,7 +513,7 @@ func (h *handBack) groupInstead(plan *offsetmap.Plan) error {
 	return &hintedError{
 		err:  &blockedError{err: errors.New("rollback refused, nothing was changed: the plan was made from a consumer group, so the job's savepoint is not known")},
 		next: (&handBack{group: plan.Body.Group.ID, flinkStopped: h.flinkStopped, reason: h.reason, by: h.by, cmd: h.cmd}).asked(),
-		when: ", to commit C' to that group",
+		when: ", to commit the rollback offsets to that group",
 	}
 }
 
@@ -516,7 +522,7 @@ func rewrittenTable(w io.Writer, s *migration.RewrittenSavepoint, last string) {
 	if !s.Written {
 		how = "already written by an earlier run"
 	}
-	fmt.Fprintf(w, "savepoint %s holds C' for %d partitions, %s\n\n", s.Location, len(s.Splits), how)
+	fmt.Fprintf(w, "savepoint %s holds the rollback offsets (C') for %d partitions, %s\n\n", s.Location, len(s.Splits), how)
 	line(w, "PARTITION", "C'", "BEFORE", "SPLIT")
 	for _, c := range s.Splits {
 		before := dash(c.From)
@@ -534,7 +540,7 @@ func rewrittenTable(w io.Writer, s *migration.RewrittenSavepoint, last string) {
 in Flink, restore the job from this savepoint: flink run -s %s ...
 the directory is self-contained, so you can copy it to where Flink can read it
 the job must keep its source's uid and its topics, and must read from source
-cluster %s: C' is only valid there, and a savepoint does not record the cluster
+cluster %s: the offsets are only valid there, and a savepoint does not record the cluster
 %s
 %s
 `, s.FlinkStopped.Value, s.FlinkStopped.By, s.FlinkStopped.Reason, escape.Argument(s.Location), escape.Name(s.SourceID), committablesText(s), last)

@@ -258,7 +258,7 @@ func (g *guide) proveRestart(ctx context.Context) error {
 	} else if err := g.do(ctx, "watch", "--mark-restart", "--within", g.within.String()); err != nil {
 		return err
 	}
-	g.say("Restart the workers one by one. If you cannot, add an attestation under acceptance.restart in %s, and repeat run.", g.file)
+	g.say("Restart the workers one by one. If you cannot, add an attestation under acceptance.restart in %s, and repeat the run command.", g.file)
 	if _, err := g.ask(ctx, "Are all tasks running again, and has the source received new records? Type yes", "yes"); err != nil {
 		return err
 	}
@@ -273,7 +273,7 @@ func (g *guide) finish(ctx context.Context) error {
 			return err
 		}
 	}
-	g.say("\nThe migration is done: lift the freeze. Keep the final savepoint and %s until the rollback window has passed.\nUntil then, %s keeps verifying records, and %s rolls back.",
+	g.say("\nThe migration is done: you may change the topics and workers again. Keep the final savepoint and %s until the rollback window has passed.\nUntil then, %s keeps verifying records, and %s rolls back.",
 		g.read.State.Dir, g.command("watch", "--follow"), g.command("rollback"))
 	return nil
 }
@@ -323,7 +323,7 @@ rolls back, stops Flink or restarts a worker.`,
 	flags.BoolVar(&list, "list", false, "only print the steps and their commands")
 	flags.StringVar(&g.by, "by", "", "who answers (default the operating system's user)")
 	flags.DurationVar(&g.within, "within", 10*time.Minute, "how long each proof waits for all records")
-	flags.DurationVar(&g.between, "between", 10*time.Second, "the time between the two samples that accept takes")
+	flags.DurationVar(&g.between, "between", 10*time.Second, "the time between the accept command's two samples of the connector")
 	return cmd
 }
 
@@ -343,7 +343,7 @@ func (g *guide) walk(ctx context.Context) error {
 	}
 	switch {
 	case g.output == "json", g.output == "yaml":
-		return usagef("run is interactive and does not support -o %s: use the individual commands", g.output)
+		return usagef("the run command is interactive and does not support -o %s: use the individual commands", g.output)
 	case g.within <= 0, g.between <= 0:
 		return usagef("--within and --between: want a duration above 0")
 	case strings.TrimSpace(g.by) == "":
@@ -378,7 +378,7 @@ func (g *guide) resume(ctx context.Context) (int, error) {
 	}
 	defer s.close()
 	if len(s.Earlier) > 0 {
-		return 0, &blockedError{err: errors.New("run: only the first wave is guided; docs/waves.md describes the steps of a later wave"), next: []string{"status"}}
+		return 0, &blockedError{err: errors.New("run: only the first wave of topics is guided; docs/waves.md describes the steps of a later wave"), next: []string{"status"}}
 	}
 	if rehearsalLeft(s.Migration) {
 		if err := g.do(ctx, "rehearse", "--cleanup"); err != nil {
@@ -534,7 +534,7 @@ func (g *guide) answered() (found *keptAnswer, _ error) {
 	for one := range bytes.Lines(text) {
 		var a keptAnswer
 		if err := json.Unmarshal(one, &a); err != nil {
-			return nil, fmt.Errorf("%s: %w; move the file away, and run will ask its questions again", path, err)
+			return nil, fmt.Errorf("%s: %w; move the file away, and the run command will ask its questions again", path, err)
 		}
 		if a.Step == g.at && a.Setup == setup && time.Since(a.At.Time).Abs() < offsetmap.DefaultLifetime {
 			found = &a

@@ -257,7 +257,7 @@ func beforeTheStop(m *config.Migration) migration.NextStep {
 	if _, passed := rehearsed(m); passed {
 		return migration.NextStep{Command: []string{"run"}, Why: "the rehearsal has passed; fill in the attest section first"}
 	}
-	return migration.NextStep{Command: []string{"rehearse"}, Why: "it tries the migration while the old job runs"}
+	return migration.NextStep{Command: []string{"rehearse"}, Why: "a rehearsal tries the migration while the old job runs"}
 }
 
 // afterTheProof returns the next step after a proof, using files that the library does not

@@ -25,10 +25,10 @@ import (
 func (a *app) watchCommand() *cobra.Command {
 	f := watchFlags{within: 10 * time.Minute, until: "end"}
 	cmd := a.step("watch", "Compare source and target record by record, to prove that nothing is lost",
-		`watch compares the source with the target, from C to the source's current end offset.
-For each partition it reports the first copied record, and any records that are missing,
-duplicated, altered or out of order. It waits until all records have arrived, or until
---within has passed. You can run it as often as you like.
+		`watch compares the source with the target, from the cutover offset to the source's current
+end offset. For each partition it reports the first copied record, and any records that
+are missing, duplicated, altered or out of order. It waits until all records have arrived,
+or until --within has passed. You can run it as often as you like.
 
 Partitions that were added after the start, and topics that the connector selected
 later, are compared from their first record.
@@ -319,9 +319,9 @@ func (f *watchFlags) add(cmd *cobra.Command) {
 	flags.Int64Var(&f.follow.bytesPerSecond, "bytes-per-second", 0, "with --follow, the read limit for both clusters together (default no limit)")
 	flags.BoolVar(&f.mark, "mark-restart", false, "before a planned restart of the workers: watch until the lag is zero, then save the task assignments and Connect's offsets in restart.json")
 	flags.BoolVar(&f.after, "after-restart", false, "after the restart: prove that all tasks are running again and resumed from the saved offsets")
-	flags.StringVar(&f.metricsAddr, "metrics-addr", "", "serve metrics for Prometheus at this address while the watch runs, such as :9464 or 127.0.0.1:9464")
-	flags.BoolVar(&f.resume, "resume", false, "continue where the last watch --resume of this plan stopped, instead of at C")
-	flags.Int64Var(&f.duplicates.Value, "acknowledge-duplicates", 0, "first record in the journal that consumers tolerate this many duplicates, the number that a watch has counted")
+	flags.StringVar(&f.metricsAddr, "metrics-addr", "", "serve metrics for Prometheus at this address during the comparison, such as :9464 or 127.0.0.1:9464")
+	flags.BoolVar(&f.resume, "resume", false, "continue where the last watch --resume of this plan stopped, instead of at the cutover offsets")
+	flags.Int64Var(&f.duplicates.Value, "acknowledge-duplicates", 0, "first record in the journal that consumers tolerate this many duplicates, the number that the watch command has counted")
 	flags.StringVar(&f.duplicates.Reason, "reason", "", "with --acknowledge-duplicates, why consumers tolerate them")
 	flags.StringVar(&f.duplicates.By, "by", osuser.Name(), "with --acknowledge-duplicates, who acknowledges them")
 }
@@ -332,7 +332,7 @@ func (f *watchFlags) foreign(changed func(flag string) bool) error {
 	case !acknowledges && (changed("reason") || changed("by")):
 		return usagef("--reason and --by go with --acknowledge-duplicates only")
 	case acknowledges && f.duplicates.Value <= 0:
-		return usagef("--acknowledge-duplicates %d: give the number of duplicates that watch has counted", f.duplicates.Value)
+		return usagef("--acknowledge-duplicates %d: give the number of duplicates that the watch command has counted", f.duplicates.Value)
 	case acknowledges && strings.TrimSpace(f.duplicates.Reason) == "":
 		return usagef("--acknowledge-duplicates needs --reason: why consumers tolerate the duplicates")
 	case acknowledges && strings.TrimSpace(f.duplicates.By) == "":
@@ -416,7 +416,7 @@ func (a *app) proofMergeCommand() *cobra.Command {
 state.dir/proof-*-of-*.json. It refuses if a shard is missing or given twice, or if the
 proofs differ in plan, number of shards or --until.
 
-It writes state.dir/proof.json with the outcome that a single watch would have had, and
+It writes state.dir/proof.json with the outcome that a comparison without shards would have had, and
 exits with the status of that outcome. It contacts no cluster.`,
 		"keep proof.json; or flinkmm2 -f migration.yaml rollback", nil)
 	cmd.Args = cobra.ArbitraryArgs

@@ -23,7 +23,7 @@ import (
 )
 
 func (a *app) widenCommand() *cobra.Command {
-	return a.step("widen", "Stop the connector and give it the config for the next wave",
+	return a.step("widen", "Stop the connector and give it the config for the next wave of topics",
 		`widen is the first step of adding a wave of topics to a running connector. First add the
 new topics to connector.config (and to topics) in the migration file.
 
@@ -101,7 +101,7 @@ func (a *app) widen(ctx context.Context, s *session) error {
 		if err := migration.WriteFile(kept, content); err != nil {
 			return err
 		}
-		a.note("the previous plan is saved as %s: list it under earlier in the migration file", kept)
+		a.note("the previous plan is saved as %s: list it in the earlier section of the migration file", kept)
 		a.next("plan", "--replace")
 	}
 	return nil
@@ -155,7 +155,7 @@ func (a *app) goOn(ctx context.Context, s *session, word migration.Approval) err
 		}
 	}
 	if plan == nil {
-		return &blockedError{err: fmt.Errorf("no plan in %s or under earlier has the digest %s", s.dir, word.Digest)}
+		return &blockedError{err: fmt.Errorf("no plan in %s or in the migration file's earlier section has the digest %s", s.dir, word.Digest)}
 	}
 	beside, err := s.beside(ctx, plan, known)
 	if err != nil {

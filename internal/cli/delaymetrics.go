@@ -32,7 +32,7 @@ func delayMetrics(d delayDocument, at time.Time) *prometheus.Registry {
 	backlog := gauges("backlog_offsets", "Source offsets that are not yet copied.", "flow", "source", "target", "topic")
 	newest := gauges("newest_timestamp_age_seconds", "Age of the target's newest timestamp, for comparison only.", "flow", "source", "target", "topic")
 	state := gauges("state", "1 for the state that the topic is in.", "flow", "source", "target", "topic", "state")
-	heartbeat := gauges("heartbeat_age_seconds", "Age of the last heartbeat that the flow has copied.", "flow", "source", "target")
+	heartbeat := gauges("heartbeat_age_seconds", "Age of the last heartbeat that the replication flow has copied.", "flow", "source", "target")
 	gauges("unread", "Clusters, workers and flows that could not be read for the last sample.")(new(float64(len(d.Unread))))
 	gauges("timestamp_seconds", "Unix time at which the last sample was completed.")(new(float64(at.Unix())))
 	for _, f := range d.Flows {

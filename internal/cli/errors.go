@@ -64,7 +64,7 @@ func notStarted(err error) error {
 	return &hintedError{err: err, next: []string{"show"}, when: ": " + readFirst}
 }
 
-const readFirst = "review the plan, then start it with the digest that show prints"
+const readFirst = "review the plan, then start it with the digest that the show command prints"
 
 // errInterrupted reports that a signal ended a command. It does not change the exit status, which
 // still distinguishes a write with an unknown outcome from an interrupted read.

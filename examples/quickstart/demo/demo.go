@@ -31,7 +31,7 @@ const (
 	connector  = "flink-to-mm2"
 )
 
-// Options vary a run. With the zero value, the run ends in the proof.
+// Options configure [Run]. With the zero value, the demo proves that every record was copied.
 type Options struct {
 	// Drop names a record that the worker loses, as TOPIC-PARTITION:OFFSET.
 	Drop string
@@ -155,7 +155,7 @@ func startedAndProven(ctx context.Context, s *stage, m *migration.Migration, pla
 	}
 	s.tell("the source receives %d more records, spread over all partitions", partitions*since)
 
-	s.say("7", "watch: compare both clusters record by record, from C on")
+	s.say("7", "watch: compare both clusters record by record, from the cutover offset (C) on")
 	proof, err := m.Watch(ctx, plan, migration.WatchOptions{Within: 20 * time.Second})
 	if proof != nil {
 		s.tell("%d partitions, %d records: missing %d, altered %d, out of order %d, duplicates %d",
@@ -165,7 +165,7 @@ func startedAndProven(ctx context.Context, s *stage, m *migration.Migration, pla
 		return err
 	}
 	if s.dropped != nil && s.dropped.Hits() == 0 {
-		return errors.New("FLINKMM2_QUICKSTART_DROP names a record that MirrorMaker 2 does not copy: choose an offset from C on")
+		return errors.New("FLINKMM2_QUICKSTART_DROP names a record that MirrorMaker 2 does not copy: choose an offset from the cutover offset on")
 	}
 	s.tell("PROVEN: from C on, every record of the source is on the target, in order, unaltered")
 	return nil

@@ -143,7 +143,7 @@ func (x Access) certificate(*tls.CertificateRequestInfo) (*tls.Certificate, erro
 	return &pair, nil
 }
 
-// ConnectClient is a client of one Connect cluster.
+// ConnectClient returns a client of one Connect cluster.
 func (x Access) ConnectClient(urls []string, more ...connectrest.Option) (*connectrest.Client, error) {
 	config, secret, err := x.load(urls...)
 	if err != nil {
@@ -160,7 +160,7 @@ func (x Access) ConnectClient(urls []string, more ...connectrest.Option) (*conne
 	return connectrest.NewCluster(urls, opts...)
 }
 
-// FlinkClient is a client of a JobManager or a history server.
+// FlinkClient returns a client of a JobManager or a history server.
 func (x Access) FlinkClient(url string, more ...flinkrest.Option) (*flinkrest.Client, error) {
 	if err := fillPassword(&url); err != nil {
 		return nil, err
@@ -204,7 +204,8 @@ func (x Access) checkURLs(section string, urls []string, p *Problems) (sound boo
 	return len(*p) == before
 }
 
-// CheckWorkers is checkURLs that also reads the login, and puts the passwords into the URLs.
+// CheckWorkers adds the problems of the workers' URLs and credentials to p. It also reads the
+// login, and puts the passwords into the URLs.
 func (x Access) CheckWorkers(section string, urls []string, p *Problems) {
 	if !x.checkURLs(section, urls, p) {
 		return
@@ -220,7 +221,8 @@ func (x Access) CheckWorkers(section string, urls []string, p *Problems) {
 	}
 }
 
-// PasswordVariable is where the file that init writes looks for the workers' password.
+// PasswordVariable is the environment variable for the workers' password. The migration file
+// that the init command writes refers to it.
 const PasswordVariable = "CONNECT_PASSWORD"
 
 var (

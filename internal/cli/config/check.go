@@ -46,7 +46,8 @@ func (p *Problems) Require(field, value, what string) {
 // typedAs are the flags of init that fill lists of the file.
 var typedAs = map[string]string{"connect.urls": "--connect", "source.bootstrap": "--source-bootstrap", "target.bootstrap": "--target-bootstrap"}
 
-// OfFlags names flags in place of fields, while there is no file.
+// OfFlags reports the problems by flag name instead of field name, for use before a migration
+// file exists.
 func (p *Problems) OfFlags() []error {
 	out := slices.Clone(*p)
 	for i, err := range out {
@@ -106,7 +107,7 @@ func (m *Migration) check() error {
 // their own checks, so a waiver for the cutover never covers them.
 func OfRollback(a offsetmap.Acceptance) bool { return strings.HasPrefix(a.Check, "rollback/") }
 
-// OfRestore reports whether an acceptance is about restoring a backup.
+// OfRestore reports whether a waiver applies to restoring an offset backup.
 func OfRestore(a offsetmap.Acceptance) bool { return strings.HasPrefix(a.Check, "restore/") }
 
 // Accepted returns the waivers of one kind in migration.yaml.
@@ -191,7 +192,7 @@ func (m *Migration) checkConnector(p *Problems) {
 	}
 	switch {
 	case len(m.Connector.Config) > 0 && m.Connector.File != "":
-		p.Add("connector.file", "connector.config is there too; keep one of them")
+		p.Add("connector.file", "connector.config is also set; keep only one of the two")
 	case len(m.Connector.Config) > 0:
 		m.Config = m.Connector.Config
 	case m.Connector.File == "":
@@ -217,7 +218,7 @@ func readConfig(path string) (connectrest.Config, error) {
 	return FlatConfig(text)
 }
 
-// FlatConfig reads a mapping as the worker shows it under GET /connectors/NAME/config.
+// FlatConfig reads a connector config in the flat form of GET /connectors/NAME/config.
 func FlatConfig(text []byte) (connectrest.Config, error) {
 	var config map[string]string
 	if err := strictyaml.Unmarshal(text, &config); err != nil {
@@ -266,7 +267,7 @@ func (m *Migration) CheckPositions(p *Problems) {
 	}
 	for _, prefix := range slices.Sorted(maps.Keys(s.PathMap)) {
 		if prefix == "" || s.PathMap[prefix] == "" {
-			p.Add("positions.pathMap", "an entry maps %q to %q, and neither may be empty", prefix, s.PathMap[prefix])
+			p.Add("positions.pathMap", "%q is mapped to %q, but neither path may be empty", prefix, s.PathMap[prefix])
 		}
 	}
 }

@@ -57,7 +57,7 @@ func CheckCluster(c *ClusterSection, side string, p *Problems) Cluster {
 	return out
 }
 
-// ReadProperties returns one error for each problem.
+// ReadProperties reads a Kafka client properties file. It returns one error for each problem.
 func ReadProperties(file string) (*clientprops.Props, []error) {
 	props, err := clientprops.Read(file)
 	if all, several := err.(interface{ Unwrap() []error }); several {

@@ -20,7 +20,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// FlowsFile is flows.yaml: where MirrorMaker 2 runs. docs/diagnostics.md has a sample.
+// FlowsFile is flows.yaml, which lists the clusters and workers on which MirrorMaker 2 runs.
+// docs/diagnostics.md has a sample.
 type FlowsFile struct {
 	Clusters map[string]flowsCluster `json:"clusters"`
 	Workers  []flowsWorkers          `json:"workers"`
@@ -99,7 +100,7 @@ func (c flowsCopier) Check(field string, f FlowsFile, p *Problems) {
 	p.Require(field+".name", c.Name, "a name for this replicator, used in findings")
 	for _, name := range []string{c.From, c.To} {
 		if _, known := f.Clusters[name]; !known {
-			p.Add(field, "from and to must be among the clusters, and %q is not", name)
+			p.Add(field, "the fields from and to must name listed clusters, and %q is not listed", name)
 		}
 	}
 	if len(c.Topics) == 0 {

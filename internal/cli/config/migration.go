@@ -80,7 +80,7 @@ type ConnectorSection struct {
 	File   string            `json:"file"`
 }
 
-// PositionsSection says where the starting positions are read.
+// PositionsSection says where the old job's next offsets are read from.
 type PositionsSection struct {
 	From      string            `json:"from"`
 	Savepoint string            `json:"savepoint"`

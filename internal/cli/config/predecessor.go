@@ -20,10 +20,10 @@ var predecessorFields = map[offsetmap.PredecessorKind]struct{ needs, takes []str
 	offsetmap.PredecessorDriver:     {[]string{"file", "flow"}, nil},
 }
 
-// Kind returns positions.from as the kind of a predecessor.
+// Kind returns positions.from as the kind of the previous replicator.
 func (s PositionsSection) Kind() offsetmap.PredecessorKind { return offsetmap.PredecessorKind(s.From) }
 
-// OfPredecessor reports whether the positions are not Flink's.
+// OfPredecessor reports whether the offsets come from a previous replicator other than Flink.
 func (s PositionsSection) OfPredecessor() bool {
 	_, is := predecessorFields[s.Kind()]
 	return is
@@ -37,7 +37,8 @@ func predecessorKinds() string {
 	return strings.Join(names, ", ")
 }
 
-// CheckPredecessor refuses a field that would be ignored, because its author relies on it.
+// CheckPredecessor adds the problems of a previous replicator's settings to p. A field that
+// would be ignored is a problem too, because the user expects it to have an effect.
 func (m *Migration) CheckPredecessor(p *Problems) {
 	s := m.Positions
 	set := map[string]bool{"file": s.File != "", "connector": s.Connector != "", "urls": s.URLs != nil, "flow": s.Flow != ""}
@@ -47,22 +48,22 @@ func (m *Migration) CheckPredecessor(p *Problems) {
 			"group": s.Group != "", "groupWindow": s.Window != "",
 		})
 		if m.Flink.REST != "" {
-			p.Add("flink", "with positions.from: %s there is no Flink job: leave it out", s.From)
+			p.Add("flink", "with positions.from: %s there is no Flink job: leave this field out", s.From)
 		}
 	}
 	fields := predecessorFields[s.Kind()]
 	for _, name := range slices.Sorted(maps.Keys(set)) {
 		switch needed := slices.Contains(fields.needs, name); {
 		case needed && !set[name]:
-			p.Add("positions."+name, "missing: from: %s needs it", s.From)
+			p.Add("positions."+name, "missing: this field is required with positions.from: %s", s.From)
 		case !needed && set[name] && !slices.Contains(fields.takes, name):
-			p.Add("positions."+name, "from: %s does not read it: leave it out", s.From)
+			p.Add("positions."+name, "this field is not used with positions.from: %s; leave it out", s.From)
 		}
 	}
 	if s.URLs != nil {
 		s.checkURLs("positions", s.URLs, p)
 	} else if s.Access != (Access{}) {
-		p.Add("positions", "a login and certificates are for the workers of positions.urls, which is missing")
+		p.Add("positions", "a login or certificates are set, but they only apply to positions.urls, which is missing")
 	}
 	if s.Connector == "" {
 		return
@@ -75,7 +76,7 @@ func (m *Migration) CheckPredecessor(p *Problems) {
 	}
 }
 
-// OldWorkers returns the URLs of the workers that run the predecessor's connector.
+// OldWorkers returns the URLs of the workers that run the previous replicator.
 func (m *Migration) OldWorkers() []string {
 	if m.Positions.URLs == nil {
 		return m.Connect.URLs

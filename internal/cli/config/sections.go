@@ -67,7 +67,7 @@ func (m *Migration) checkBoundary(p *Problems) {
 	}
 	samples := number("samples", b.Samples)
 	if samples > maxSamples {
-		p.Add("boundary.samples", "%d is above the maximum of %d records before each C", samples, maxSamples)
+		p.Add("boundary.samples", "%d is above the maximum of %d records before each cutover offset", samples, maxSamples)
 	}
 	m.Bounds = preflight.DeliveryBounds{Samples: int(min(samples, maxSamples)), Records: number("records", b.Records), Bytes: number("bytes", b.Bytes)}
 	if b.Within == "" {
@@ -79,7 +79,8 @@ func (m *Migration) checkBoundary(p *Problems) {
 	}
 }
 
-// FlinkSection says how to reach Flink. Without it, the job's end is only attested.
+// FlinkSection says how to reach Flink. Without this section, the program cannot check
+// that the job has stopped, and relies on the user's attestation.
 type FlinkSection struct {
 	REST string `json:"rest"`
 	Job  string `json:"job"`

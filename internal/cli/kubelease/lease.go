@@ -68,7 +68,7 @@ func (l *lease) ended(server time.Time) (bool, error) {
 	}
 	renewed, err := time.Parse(time.RFC3339Nano, l.Spec.Renewed)
 	if err != nil || l.Spec.Lasts <= 0 {
-		return false, fmt.Errorf("it is held by %q, and its expiry cannot be computed from renewTime %q and leaseDurationSeconds %d", l.Spec.Holder, l.Spec.Renewed, l.Spec.Lasts)
+		return false, fmt.Errorf("the Lease is held by %q, and its expiry cannot be computed from renewTime %q and leaseDurationSeconds %d", l.Spec.Holder, l.Spec.Renewed, l.Spec.Lasts)
 	}
 	return server.After(renewed.Add(time.Duration(l.Spec.Lasts)*time.Second + leaseGrace)), nil
 }

@@ -51,7 +51,7 @@ type storedSince struct {
 	at     time.Time
 }
 
-// NewWatch returns the metrics of a watch that has not begun.
+// NewWatch returns the metrics for a comparison that has not begun.
 func NewWatch(now func() time.Time) *Watch {
 	gauges := func(name, help string, labels ...string) *prometheus.GaugeVec {
 		return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "flinkmm2_" + name, Help: help}, labels)
@@ -60,8 +60,8 @@ func NewWatch(now func() time.Time) *Watch {
 		registry: prometheus.NewRegistry(), now: now, moved: map[offsetmap.TopicPartition]storedSince{},
 		records:    gauges("proof_records", "Records in the proof, by state.", "state"),
 		partitions: gauges("proof_partitions", "Partitions of the last proof by outcome.", "outcome"),
-		boundary:   gauges("boundary_offset", "C, the first source offset that the connector has to copy.", "topic", "partition"),
-		first:      gauges("first_copied_offset", "Source offset of the first record that the target has from C on.", "topic", "partition"),
+		boundary:   gauges("boundary_offset", "The cutover offset: the first source offset that the connector has to copy.", "topic", "partition"),
+		first:      gauges("first_copied_offset", "Source offset of the first record that the target has from the cutover offset on.", "topic", "partition"),
 		stored:     gauges("stored_offset", "Source offset that Connect stores as the last one copied.", "topic", "partition"),
 		storedAge:  gauges("stored_offset_age_seconds", "Time since the stored offset was last seen to change, or since it was first seen.", "topic", "partition"),
 		lag:        gauges("lag_records", "Readable source records that had not reached the target in the last proof.", "topic", "partition"),
@@ -82,7 +82,7 @@ func NewWatch(now func() time.Time) *Watch {
 	return m
 }
 
-// Progress records the totals of a running watch.
+// Progress records the totals of a running comparison.
 func (m *Watch) Progress(p migration.WatchProgress) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -260,7 +260,7 @@ var meanings = []struct {
 	{"other", nil},
 }
 
-// Failed counts a failed attempt. A canceled attempt is not counted.
+// Failed counts a failed request attempt to Connect. A canceled attempt is not counted.
 func (m *Watch) Failed(err error) {
 	if errors.Is(err, context.Canceled) {
 		return

@@ -15,7 +15,7 @@ const (
 	Earlier = "runbook"
 )
 
-// Name is the invoked name. It is set once, before any command runs.
+// Name is the name under which the program was invoked. It is set once, before any command runs.
 var Name = Default
 
 var plainName = regexp.MustCompile(`^\w[\w.-]*$`)
@@ -33,6 +33,7 @@ func NameOf(argv0 string) string {
 	return name
 }
 
-// In puts the invoked name into the commands of one of the program's own texts. The text
+// In replaces the program's name with [Name] in the commands that a help text or message shows.
+// The text
 // must hold nothing that a user or a cluster has chosen.
 func In(text string) string { return strings.ReplaceAll(text, Default+" ", Name+" ") }

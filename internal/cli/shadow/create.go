@@ -24,7 +24,7 @@ import (
 // patience bounds each wait for brokers or workers.
 const patience = 2 * time.Minute
 
-// Site is where rehearsals take place, one at a time.
+// Site is the target cluster and Connect workers on which rehearsals run, one at a time.
 type Site struct {
 	Ledger  string // a file that exists until everything is cleaned up
 	Target  *kgo.Client

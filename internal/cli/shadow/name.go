@@ -48,7 +48,7 @@ func (n Name) owns(topic string) bool {
 var unconfined = map[string]string{
 	"transforms":                            "a transform can send records to any topic",
 	"producer.override.interceptor.classes": "an interceptor can send records to any topic",
-	"producer.override.transactional.id":    "it would fence the producer that uses that id",
+	"producer.override.transactional.id":    "the rehearsal would fence the producer that uses that id",
 	"forwarding.admin.class":                "a custom admin class controls how topics are created",
 }
 
@@ -57,7 +57,7 @@ var unconfined = map[string]string{
 // which that cannot be guaranteed.
 func (n Name) Config(original connectrest.Config, topics []string, v connectrest.Version) (connectrest.Config, error) {
 	if !connectrest.IsMirrorSource(strings.TrimSpace(original["connector.class"])) {
-		return nil, errors.New("connector.class is not MirrorSourceConnector, so it cannot be confined to scratch topics")
+		return nil, errors.New("connector.class is not MirrorSourceConnector, so the connector cannot be confined to scratch topics")
 	}
 	for _, key := range slices.Sorted(maps.Keys(unconfined)) {
 		if strings.TrimSpace(original[key]) != "" {

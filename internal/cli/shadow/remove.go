@@ -45,7 +45,7 @@ func (s Site) removeConnector(ctx context.Context, l *ledger) error {
 	defer cancel()
 	name := string(l.Name)
 	if !slices.ContainsFunc(s.Workers, func(url string) bool { return slices.Contains(l.Workers, url) }) {
-		return fmt.Errorf("it belongs to the workers %s, and connect.urls names none of them", strings.Join(l.Workers, ", "))
+		return fmt.Errorf("the rehearsal belongs to the workers %s, and connect.urls names none of them", strings.Join(l.Workers, ", "))
 	}
 	switch info, err := s.Connect.Connector(ctx, name); {
 	case errors.Is(err, connectrest.ErrNotFound):
@@ -53,7 +53,7 @@ func (s Site) removeConnector(ctx context.Context, l *ledger) error {
 	case err != nil:
 		return err
 	case info.Config["source.cluster.alias"] != name:
-		return errors.New("it was not deleted, because its source alias is not the rehearsal's")
+		return errors.New("the connector was not deleted, because its source alias is not the rehearsal's")
 	}
 	if err := s.Connect.Stop(ctx, name); err != nil {
 		return err
@@ -104,7 +104,7 @@ func (s Site) removeTopics(ctx context.Context, l *ledger) error {
 	return errors.Join(errs...)
 }
 
-var errForeign = errors.New("it was not deleted, because nothing shows that the rehearsal created it; delete it yourself if it is not needed")
+var errForeign = errors.New("the topic was not deleted, because nothing shows that the rehearsal created it; delete it yourself if it is not needed")
 
 func (s Site) removeTopic(ctx context.Context, t entry) error {
 	admin := kadm.NewClient(s.Target)
@@ -146,7 +146,7 @@ func (s Site) removeTopic(ctx context.Context, t entry) error {
 		if there, err := look(); err != nil || there.Missing() {
 			return err
 		}
-		return errors.New("it was deleted, but the brokers still list it")
+		return errors.New("the topic was deleted, but the brokers still list it")
 	})
 }
 

@@ -98,7 +98,7 @@ func Tell(w io.Writer, message string) {
 	fmt.Fprintln(w, message)
 }
 
-// Show draws the bar of work.
+// Show draws the progress bar.
 func (t *Terminal) Show(text string, done, total int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -176,7 +176,7 @@ func TellWait(w io.Writer, d time.Duration, why string) {
 	}
 }
 
-// TellPart reports progress through a few large parts.
+// TellPart reports the progress of work that is done in a few large parts.
 func TellPart(w io.Writer, what string, done, total int64) {
 	text := fmt.Sprintf("%s: %d of %d", what, done, total)
 	if t := Of(w); t != nil && done < total {
@@ -200,7 +200,7 @@ const logEvery = 10 * time.Second
 // NewProgress returns a Progress that writes to w.
 func NewProgress(w io.Writer) *Progress { return &Progress{to: w, now: time.Now} }
 
-// Show reports the progress of a watch.
+// Show reports the progress of a comparison of source and target.
 func (p *Progress) Show(w migration.WatchProgress) {
 	if t := Of(p.to); t != nil {
 		t.Show(fmt.Sprintf("%d copied, %d missing, %d of %d partitions decided", w.Copied, w.Missing, w.Decided, w.Partitions), w.Copied, w.Records+w.Unread)
