@@ -48,7 +48,7 @@ versions: ## the cutover suite on brokers and workers of VERSIONS (3.9.2,4.3.1);
 
 .PHONY: drill
 drill: ## a failover and failback under load on brokers and workers of VERSIONS (3.9.2,4.3.1); prints the translation accuracy
-	@go test -tags slow,e2e ./drill -count=1 -v -timeout 30m -run '^TestThereAndBack$$/^[0-9]' -drill.versions $(VERSIONS) $(TESTFLAGS)
+	@go test -tags slow,e2e ./drill -count=1 -v -timeout 30m -run '^TestFailoverAndFailback$$/^[0-9]' -drill.versions $(VERSIONS) $(TESTFLAGS)
 
 .PHONY: translation
 translation: ## the hard cases of offset translation on brokers and workers of VERSIONS, checked by a real consumer

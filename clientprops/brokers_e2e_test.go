@@ -206,7 +206,7 @@ func TestRealBrokers(t *testing.T) {
 		"an unknown user":                 {to("OPEN"), saslOpen + login("SCRAM-SHA-512", "you", secret), "SASL_AUTHENTICATION_FAILED", "the broker rejected you with SCRAM-SHA-512"},
 		"another secret of the client":    {to("OPEN"), saslOpen + oauthProperties(tokens.URL, "x"+secret, "kafka"), "token endpoint " + tokens.URL + ": status 401 Unauthorized, invalid_client", "clientId or clientSecret"},
 		"another scope":                   {to("OPEN"), saslOpen + oauthProperties(tokens.URL, secret, "all"), "400 Bad Request, invalid_scope", "the server does not grant the scope"},
-		"no server of tokens":             {to("OPEN"), saslOpen + oauthProperties("http://127.0.0.1:1/", secret, "kafka"), "token endpoint http://127.0.0.1:1/: dial tcp", "no token: check sasl.oauthbearer.token.endpoint.url"},
+		"no server of tokens":             {to("OPEN"), saslOpen + oauthProperties("http://127.0.0.1:1/", secret, "kafka"), "token endpoint http://127.0.0.1:1/: dial tcp", "no OAuth token: check sasl.oauthbearer.token.endpoint.url"},
 		"another mechanism":               {to("SCRAM"), saslOpen + login("PLAIN", "me", secret), "UNSUPPORTED_SASL_MECHANISM", "the listener does not accept sasl.mechanism PLAIN"},
 		"another authority":               {to("TLS"), overSSL + trustOther, "certificate signed by unknown authority", "ssl.truststore.* does not contain the CA"},
 		"authorities of the machine":      {to("TLS"), overSSL, "certificate signed by unknown authority", "ssl.truststore.* does not contain the CA"},

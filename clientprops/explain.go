@@ -96,12 +96,12 @@ func (p Props) explainClosed() string {
 func explainToken(e *TokenError) string {
 	switch {
 	case e.Status == 0:
-		return "no token: check sasl.oauthbearer.token.endpoint.url; to trust the endpoint's certificate, set ssl.truststore.* as options in sasl.jaas.config"
+		return "no OAuth token: check sasl.oauthbearer.token.endpoint.url; to trust the endpoint's certificate, set ssl.truststore.* as options in sasl.jaas.config"
 	case e.Code == "invalid_scope":
-		return "no token: the server does not grant the scope in sasl.jaas.config to this client"
+		return "no OAuth token: the server does not grant the scope in sasl.jaas.config to this client"
 	case e.Status == 400 || e.Status == 401 || e.Status == 403:
-		return "no token: clientId or clientSecret in sasl.jaas.config is wrong; set sasl.oauthbearer.header.urlencode=true if they contain characters other than letters and digits and the server decodes them"
+		return "no OAuth token: clientId or clientSecret in sasl.jaas.config is wrong; set sasl.oauthbearer.header.urlencode=true if they contain characters other than letters and digits and the server decodes them"
 	default:
-		return "no token: see the log of the server at sasl.oauthbearer.token.endpoint.url"
+		return "no OAuth token: see the log of the server at sasl.oauthbearer.token.endpoint.url"
 	}
 }

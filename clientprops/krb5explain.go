@@ -34,7 +34,7 @@ func (s *tickets) refused(of principal, err error) error {
 	case says("KDC_ERR_C_PRINCIPAL_UNKNOWN", "KDC_ERR_CLIENT_REVOKED", "KDC_ERR_NAME_EXP", "KDC_ERR_KEY_EXPIRED"):
 		hint = "the principal in sasl.jaas.config is unknown to the KDC, locked or expired"
 	case says("KDC_ERR_ETYPE_NOSUPP"):
-		hint = fmt.Sprintf("only AES is supported, and the KDC has no AES key for %s, or none of a type that the keyTab in sasl.jaas.config has", of)
+		hint = fmt.Sprintf("only AES is supported: the KDC has no AES key for %s, or its key types differ from those of the keyTab in sasl.jaas.config", of)
 	case of == s.user && says("KDC_ERR_PREAUTH_FAILED", "KRB_AP_ERR_BAD_INTEGRITY", "Decrypting_Error", "matching key not found"):
 		hint = s.keytabHint()
 	case s.cache != "" && says("KRB_AP_ERR_TKT_EXPIRED", "KRB_AP_ERR_BAD_INTEGRITY", "KDC_ERR_TGT_REVOKED"):

@@ -125,7 +125,7 @@ func TestWhatIsRefused(t *testing.T) {
 
 		"security.protocol=SSL\nssl.enabled.protocols=":                      "ssl.enabled.protocols: the value is empty",
 		"security.protocol=SSL\nssl.enabled.protocols=SSLv3":                 `ssl.enabled.protocols: "SSLv3" is not one of TLSv1, TLSv1.1, TLSv1.2, TLSv1.3`,
-		"security.protocol=SSL\nssl.enabled.protocols=TLSv1.1,TLSv1.3":       "the list skips a version",
+		"security.protocol=SSL\nssl.enabled.protocols=TLSv1.1,TLSv1.3":       "the list skips a TLS version",
 		"security.protocol=SSL\nssl.protocol=SSL":                            "ssl.protocol",
 		"security.protocol=SSL\nssl.endpoint.identification.algorithm=ldaps": `"ldaps" is neither https nor empty`,
 		"security.protocol=SSL\nssl.cipher.suites=X":                         "ssl.cipher.suites: cipher suites cannot be chosen",
@@ -171,7 +171,7 @@ func TestWhatIsRefused(t *testing.T) {
 }
 
 // All problems are reported at once, by key.
-func TestAllProblemsAreTold(t *testing.T) {
+func TestAllProblemsAreReported(t *testing.T) {
 	t.Parallel()
 	_, err := clientprops.Parse([]byte("zz=1\nsecurity.protocol=SSL\nssl.truststore.location=/nowhere\nbootstrap.servers=a\n"), noEnv)
 	var keys []string
@@ -184,7 +184,7 @@ func TestAllProblemsAreTold(t *testing.T) {
 	}
 }
 
-func TestNoPrintedFormTellsASecret(t *testing.T) {
+func TestNoPrintedFormShowsASecret(t *testing.T) {
 	t.Parallel()
 	text := "bootstrap.servers=a:1\nsecurity.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-256\nsasl.jaas.config=" + scramModule + ` required username="me" password="hunter2";`
 	p, err := clientprops.Parse([]byte(text), noEnv)

@@ -116,7 +116,7 @@ func (r *reader) versions(config *tls.Config) {
 		to--
 	}
 	if slices.Contains(on[from:to+1], false) {
-		r.fail(enabled, "the list skips a version, but Go's crypto/tls supports only a continuous range")
+		r.fail(enabled, "the list skips a TLS version, but Go's crypto/tls supports only a continuous range")
 		return
 	}
 	config.MinVersion, config.MaxVersion = tlsVersions[from].version, tlsVersions[to].version

@@ -211,7 +211,7 @@ type ProbeFinding struct {
 	Hint string
 }
 
-// String names kind, workers, detail and hint.
+// String returns the finding's kind, workers, detail and hint.
 func (f ProbeFinding) String() string {
 	s := fmt.Sprintf("%s: %s: %s", f.Kind, strings.Join(f.Workers, ", "), f.Detail)
 	if !strings.Contains(s, f.Hint) {

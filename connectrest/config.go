@@ -86,7 +86,7 @@ func (c Config) String() string {
 	return b.String()
 }
 
-// GoString is String.
+// GoString returns the same text as [Config.String].
 func (c Config) GoString() string { return c.String() }
 
 // LogValue returns the redacted configuration.
@@ -332,8 +332,8 @@ type Validation struct {
 	Keys []ConfigKey
 }
 
-// ConfigKey is one defined key. The value that was given is left out, since it
-// may be a secret.
+// ConfigKey is one configuration key that a connector class defines. The value that was given
+// is left out, since it may be a secret.
 type ConfigKey struct {
 	Name     string
 	Type     string // as Kafka's ConfigDef.Type: STRING, INT, PASSWORD, …

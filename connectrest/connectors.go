@@ -505,15 +505,15 @@ func MirrorSourceIdle(config Config) Config {
 // CreateThenStop creates a STOPPED connector, even on Kafka 3.5 and 3.6, which have no
 // initial states. req.InitialState must be [StateStopped].
 //
-// On those versions it creates the connector with the configuration idle, which must
+// On those versions it creates the connector with the configuration in the argument idle, which must
 // copy nothing (see [MirrorSourceIdle]). It then stops the connector, waits until there
 // are no tasks, and applies req.Config. On Kafka 3.7 and later it behaves like
 // [Client.Create].
 //
 // If a step fails, the error describes the connector's state. The connector is not
 // deleted, because another client may be using it by then. Call CreateThenStop again to
-// continue: on any version, it resumes with an existing connector whose configuration
-// is exactly idle.
+// continue: on any version, it resumes with an existing connector whose configuration equals
+// that argument.
 //
 // The error is:
 //

@@ -105,7 +105,7 @@ func (e *Error) Error() string {
 	}.String()
 }
 
-// GoString is Error, so that %#v shows no more than %v does.
+// GoString returns the error's text, so that %#v shows no more than %v does.
 func (e *Error) GoString() string { return e.Error() }
 
 // Unwrap returns the matching sentinel errors and the cause.
@@ -143,7 +143,7 @@ func (e *UnsupportedError) Error() string {
 	return s
 }
 
-// Unwrap returns ErrUnsupported and the refusal.
+// Unwrap returns [ErrUnsupported] and the worker's error, if any.
 func (e *UnsupportedError) Unwrap() []error {
 	if e.Err == nil {
 		return []error{ErrUnsupported}

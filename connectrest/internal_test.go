@@ -269,7 +269,7 @@ func parsedKeys(s string) ([]string, bool) {
 }
 
 // Requests that fail at the same time switch workers once, and do not skip the next worker.
-func TestWorkerIsLeftOnceByAllWhomItFailed(t *testing.T) {
+func TestConcurrentFailuresSwitchWorkersOnce(t *testing.T) {
 	w := &workers{list: make([]worker, 3)}
 	at, first := w.current()
 	w.leave(at)

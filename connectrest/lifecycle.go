@@ -435,7 +435,7 @@ func (c *Client) settle(ctx context.Context, sends int, r request, seen func(con
 	for sent := 1; ; sent++ {
 		err := seen(ctx, c.readBackWithin(ctx, sent < sends))
 		if err == nil {
-			c.log.InfoContext(ctx, "kafka connect lost a response, but the read-back shows that the write succeeded", "reason", lost)
+			c.log.InfoContext(ctx, "kafka connect lost a response, but a later read shows that the write succeeded", "reason", lost)
 			return nil
 		}
 		if !errors.Is(err, errNotSeen) || sent == sends || ctx.Err() != nil {

@@ -23,7 +23,7 @@ const (
 	mirrorOffset    = "offset"
 )
 
-// MirrorOffsets is what is stored for a MirrorSourceConnector.
+// MirrorOffsets holds the offsets that Connect stores for a MirrorSourceConnector.
 type MirrorOffsets struct {
 	// Stored holds the offsets that the connector reads when it starts.
 	Stored map[offsetmap.TopicPartition]offsetmap.SourceOffset
@@ -216,8 +216,8 @@ func stringMember(members map[string]json.RawMessage, key string) (string, error
 
 // MirrorSourceWrites converts writes into entries for [Client.AlterOffsets], sorted by
 // topic and partition. Each partition has exactly the keys cluster, topic and
-// partition, because tasks ignore entries with any other key. Each offset is {"offset":
-// M} or null.
+// partition, because tasks ignore entries with any other key. Each offset is null or {"offset":
+// M}, where M is the last source offset that was copied.
 //
 // The error lists every problem: an empty alias, an illegal topic name, a negative
 // partition, or a write with the zero value.

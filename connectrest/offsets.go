@@ -178,7 +178,7 @@ func (c *Client) alter(ctx context.Context, name string, offsets []Offset) error
 // [Client.AlterOffsets]. Just after a stop, the worker that handles the write may still
 // see tasks, so the write is retried while that worker rejects it.
 //
-// If within expires, nothing was written, and the error is a [*NotStoppedError] that
+// If the timeout "within" expires, nothing was written, and the error is a [*NotStoppedError] that
 // lists the remaining tasks. AlterOffsetsOnceStopped does not send a stop request: see
 // [Client.Stop].
 func (c *Client) AlterOffsetsOnceStopped(ctx context.Context, name string, offsets []Offset, within time.Duration) error {
@@ -243,7 +243,7 @@ type ReadBackError struct {
 	Err error
 }
 
-// Error names the connector and what was not as expected.
+// Error names the connector and says how its offsets differ from the expected ones.
 func (e *ReadBackError) Error() string {
 	return fmt.Sprintf("%v: connector %q after %d reads: %v", ErrReadBack, e.Name, e.Reads, e.Err)
 }
@@ -251,10 +251,10 @@ func (e *ReadBackError) Error() string {
 // Unwrap returns ErrReadBack and the reason.
 func (e *ReadBackError) Unwrap() []error { return []error{ErrReadBack, e.Err} }
 
-// AwaitOffsets polls the offsets until want returns nil, for at most within. want
-// reports a mismatch as an error, for example by calling [DiffOffsets]. Incomplete
-// lists and status 500 are retried: after a write of 100,000 partitions, a worker took
-// 10 s to return all of them.
+// AwaitOffsets polls the offsets until the function want returns nil, or the timeout "within"
+// expires. The function reports a mismatch as an error, for example by calling [DiffOffsets].
+// Incomplete lists and status 500 are retried: after a write of 100,000 partitions, a worker
+// took 10 s to return all of them.
 //
 // AwaitOffsets returns the last complete response. On timeout it also returns a
 // [*ReadBackError]. A permanent error ends the wait immediately.
@@ -292,9 +292,9 @@ func (c *Client) awaitStored(ctx context.Context, name string, want *offsetTable
 	return equal, readBack(name, reads, lacks, err)
 }
 
-// AwaitStableOffsets polls the offsets until two successive complete responses, at
-// least quiet apart, are equal. It waits for at most within. Use it when the expected
-// offsets are not known: to confirm that no offsets are stored, or that a stopped task
+// AwaitStableOffsets polls the offsets until two successive complete responses, at least the
+// duration "quiet" apart, are equal. The argument "within" is the timeout. Use it when the
+// expected offsets are not known: to confirm that no offsets are stored, or that a stopped task
 // has made its last commit.
 //
 // For a connector that has run, quiet must be at least the worker's

@@ -117,7 +117,7 @@ func (e *PartsError) Error() string {
 	return b.String()
 }
 
-// Unwrap returns what failed.
+// Unwrap returns the underlying error.
 func (e *PartsError) Unwrap() error { return e.Err }
 
 // describeParts lists parts by runs of their numbers: "parts 1 to 6, 9 (6,012 …)".
@@ -236,11 +236,11 @@ func (c *Client) AlterOffsetsInParts(ctx context.Context, name string, offsets [
 // back the parts with an unknown outcome, sends every part that is not stored, and then
 // reads all offsets back.
 //
-// Pass the same opts as in the first call. The parts keep their original size. failed
-// is not modified. A new [*PartsError] again covers all parts.
+// Pass the same opts as in the first call. The parts keep their original size. The argument
+// failed is not modified. A new [*PartsError] again covers all parts.
 func (c *Client) ContinueOffsets(ctx context.Context, failed *PartsError, opts ...PartsOption) error {
 	if failed == nil {
-		return fmt.Errorf("%w: there is no failed call to continue", ErrBadRequest)
+		return fmt.Errorf("%w: ContinueOffsets needs the PartsError of a failed call, but got nil", ErrBadRequest)
 	}
 	s, err := c.partsSettings(failed.Name, opts)
 	if err != nil {

@@ -140,7 +140,7 @@ func WithAttemptTimeout(d time.Duration) Option {
 func WithRetry(p RetryPolicy) Option {
 	return func(s *settings) error {
 		if p.MinPause < 0 || p.MaxPause < 0 || p.ReadBack < 0 {
-			return errors.New("a pause of the retry policy is negative")
+			return errors.New("the retry policy has a negative pause between attempts")
 		}
 		s.retry = p
 		return nil
@@ -321,7 +321,7 @@ type header struct {
 
 const (
 	belongsToTransport = "the transport controls it"
-	methodStays        = "it could turn a read into a write"
+	methodStays        = "the header could turn a read request into a write request"
 )
 
 // reserved headers are set by this package, or by net/http.

@@ -170,7 +170,7 @@ func TestOptionThatFailsEveryRequestIsRefusedBeforeAny(t *testing.T) {
 		"user agent":      {connectrest.WithUserAgent("tool\r\nX-Evil: 1"), "the user agent contains a control character"},
 		"nil":             {nil, "option 1 is nil"},
 		"part of answers": {connectrest.WithHeader("range", "bytes=0-1"), "header Range: it cannot be set"},
-		"other method":    {connectrest.WithHeader("X-HTTP-Method-Override", "DELETE"), "header X-Http-Method-Override: it cannot be set, it could turn a read into a write"},
+		"other method":    {connectrest.WithHeader("X-HTTP-Method-Override", "DELETE"), "header X-Http-Method-Override: it cannot be set, the header could turn a read request into a write request"},
 		"other encoding":  {connectrest.WithHeader("Content-Encoding", "gzip"), "header Content-Encoding: it cannot be set"},
 		"other protocol":  {connectrest.WithHeader("Upgrade", "h2c"), "header Upgrade: it cannot be set, the transport controls it"},
 	} {

@@ -212,7 +212,7 @@ func TestConnectionThatIsNeverMadeIsNoUnknownOutcome(t *testing.T) {
 
 // A write that cannot be read back must not use a connection that the worker may have
 // closed, because its outcome would stay unknown.
-func TestCallsThatNothingShowsUseNoConnectionAgain(t *testing.T) {
+func TestCallsThatCannotBeReadBackReuseNoConnection(t *testing.T) {
 	for name, call := range map[string]func(context.Context, *connectrest.Client) error{
 		"resume":       func(ctx context.Context, c *connectrest.Client) error { return c.Resume(ctx, "mm2") },
 		"restart task": func(ctx context.Context, c *connectrest.Client) error { return c.RestartTask(ctx, "mm2", 0) },

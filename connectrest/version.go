@@ -77,7 +77,7 @@ func ParseVersion(s string) (Version, error) {
 	return v, nil
 }
 
-// Known reports whether the Kafka version was understood.
+// Known reports whether the version string was recognized as a Kafka version.
 func (v Version) Known() bool { return v.known }
 
 // AtLeast reports whether v is Kafka major.minor or later. It returns false for an

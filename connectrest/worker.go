@@ -179,7 +179,7 @@ type LoggerLevel struct {
 	LastModified *int64 `json:"last_modified"`
 }
 
-// Modified returns LastModified as a time, and whether there is one.
+// Modified returns [LoggerLevel.LastModified] as a time, and whether the worker reported it.
 func (l LoggerLevel) Modified() (time.Time, bool) {
 	if l.LastModified == nil {
 		return time.Time{}, false

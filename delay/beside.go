@@ -59,7 +59,7 @@ func misleading(t *Topic, seconds float64) string {
 	case t.Seconds == nil:
 		return ""
 	case seconds > *t.Seconds+tolerance:
-		return "includes time in which the source had nothing to copy"
+		return "this age includes time in which the source had nothing to copy"
 	case seconds < *t.Seconds-tolerance:
 		return "newer records on the target hide the record that is not yet copied"
 	}

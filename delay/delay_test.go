@@ -87,7 +87,7 @@ func TestIdleSlowAndStalledAreToldApart(t *testing.T) {
 		last = w.look().Since(last)
 		w.want(last, parts...)
 	}
-	then("idle at 1 for 0, zero true", "newest 3600 includes time in which the source had nothing")
+	then("idle at 1 for 0, zero true", "newest 3600 this age includes time in which the source had nothing")
 	w.write(1, 6)
 	then("behind at 1 for 3599, zero false")
 	then("stalled at 1 for 3599")
@@ -97,9 +97,9 @@ func TestIdleSlowAndStalledAreToldApart(t *testing.T) {
 	w.mirror(5, 6)
 	then("keeping-up at 6 for 3594, zero false")
 	w.mirror(1, 2)
-	then("unknown at 2 for ?", "a replay")
+	then("unknown at 2 for ?", "duplicates, identical records")
 	w.mirror(1, 2)
-	then("unknown at 2 for ?", "a replay")
+	then("unknown at 2 for ?", "duplicates, identical records")
 }
 
 func TestATopicIsAsLateAsItsWorstPartition(t *testing.T) {
@@ -126,7 +126,7 @@ func TestAFutureRecordHidesNoDelay(t *testing.T) {
 	w.want(w.look(), "behind at 4 for 3596", "newest -3000 a record has a timestamp in the future")
 }
 
-func TestATargetThatStampsItsRecords(t *testing.T) {
+func TestATargetWithLogAppendTime(t *testing.T) {
 	w := newWorld(t)
 	w.b.Stamp(t)
 	w.write(0, 10)
@@ -170,9 +170,9 @@ func TestAStoredOffsetOutsideTheLog(t *testing.T) {
 	w.store(1)
 	before := w.look()
 	w.expire(5)
-	w.want(w.look().Since(before), "stalled at 5", "3 offsets after the stored one were deleted")
+	w.want(w.look().Since(before), "stalled at 5", "3 offsets after the connector's stored offset were deleted")
 	w.expire(10)
-	w.want(w.look(), "unknown", "zero false", "8 offsets after the stored one were deleted")
+	w.want(w.look(), "unknown", "zero false", "8 offsets after the connector's stored offset were deleted")
 }
 
 func TestOnlyHeartbeatsThatCrossedTheFlowCount(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// Options configure [Look]. The zero value measures all topics using the local clock.
+// Options configure the [Look] function. The zero value measures all topics using the local clock.
 type Options struct {
 	Topics []string // source topics
 	Now    func() time.Time
@@ -27,9 +27,9 @@ type Options struct {
 	HowToAccept func(check, scope string) string
 }
 
-// Look takes one sample of a flow's delay. A partition that cannot be measured is [Unknown].
-// Look fails if it cannot read the topics or the stored offsets, if an acceptance is
-// incomplete, or if ctx ends.
+// Look takes one sample of a replication flow's delay, which is its lag in time. A partition
+// that cannot be measured is [Unknown]. Look fails if it cannot read the topics or the stored
+// offsets, if an [offsetmap.Acceptance] (a waiver of a finding) is incomplete, or if ctx ends.
 func Look(ctx context.Context, f *flow.Flow, o Options) (Report, error) {
 	if o.Now == nil {
 		o.Now = time.Now
@@ -137,14 +137,14 @@ func (l look) measure(ctx context.Context, p *Partition, topic peek.Topic, targe
 	}
 	next, stored := l.stored[p.TopicPartition].Next().Value()
 	if next > source.High {
-		return fmt.Errorf("the flow resumes at offset %d, beyond the end offset %d: the topic was truncated or recreated", next, source.High)
+		return fmt.Errorf("the connector resumes at offset %d, beyond the end offset %d: the topic was truncated or recreated", next, source.High)
 	}
 	reached, doubt := p.locate(ctx, source, target, next)
 	if err := l.checkRecreated(ctx, p, topic, target, reached); err != nil {
 		return err
 	}
 	if stored && reached < source.Start {
-		gone := fmt.Sprintf("%d offsets after the stored one were deleted from the source, and may never have been copied", source.Start-reached)
+		gone := fmt.Sprintf("%d offsets after the connector's stored offset were deleted from the source, and may never have been copied", source.Start-reached)
 		if !l.accepts(p, CheckExpired, fmt.Sprintf("%d-%d", reached, source.Start-1), gone, "if no record is missing on the target") {
 			p.Expired = source.Start - reached
 		}
@@ -158,7 +158,7 @@ func (l look) measure(ctx context.Context, p *Partition, topic peek.Topic, targe
 	case doubt != nil && !l.storedKnown:
 		return fmt.Errorf("stored offsets are not available, and %w", doubt)
 	case doubt != nil:
-		p.note("the flow may be up to one offset.flush.interval.ms ahead of this position: %v", doubt)
+		p.note("the connector may be up to one offset.flush.interval.ms ahead of this position: %v", doubt)
 	}
 	p.State, p.Next, p.Backlog, p.NextBytes = Behind, place(first.Offset), source.End-first.Offset, len(first.Key)+len(first.Value)
 	p.waitsSince(l.at, first)
@@ -183,7 +183,7 @@ func (l look) atTheEnd(ctx context.Context, p *Partition, source, target peek.Lo
 			p.note("only the stored offset shows that the records were copied: transforms may have renamed the topic")
 		case target.Topic == "":
 			return errors.New("the stored offset is at the end of the log, but the target's partition is missing")
-		case !l.accepts(p, CheckTargetEmpty, p.End.String(), "the target's partition has never had a record", "if the flow was set to start at this offset"):
+		case !l.accepts(p, CheckTargetEmpty, p.End.String(), "the target's partition has never had a record", "if the connector was set to start at this offset"):
 			return errors.New("only the stored offset shows that the records were copied")
 		}
 	}

@@ -27,7 +27,7 @@ func (l look) checkRecreated(ctx context.Context, p *Partition, topic peek.Topic
 		return nil
 	}
 	offsets := fmt.Sprintf("%d-%d", s.start, s.end-1)
-	finding := "the record at the stored offset is not the one that was copied: was the source topic recreated? The flow will skip source offsets " + offsets
+	finding := "the record at the stored offset is not the one that was copied: was the source topic recreated? The connector will skip source offsets " + offsets
 	if s.resumed {
 		finding = fmt.Sprintf("the target lacks source offsets %s: was the source topic recreated? The copy continues at offset %d, after records that are older than the topic", offsets, s.end)
 	}

@@ -28,7 +28,7 @@ func States() []State {
 	return []State{Idle, CaughtUp, KeepingUp, Held, Behind, Slow, Unknown, Stalled}
 }
 
-// NotChecked tells the reader of a report which losses it cannot show.
+// NotChecked is a note for reports. It says which kinds of data loss a report cannot show.
 const NotChecked = "past data loss was not checked, except at the start of a recreated source topic; records that the source deleted before they were copied leave no trace once the flow has resumed"
 
 // Report is the delay of one flow. Ages are in seconds, and nil when they are not known.
@@ -41,7 +41,8 @@ type Report struct {
 	NotChecked string `json:"notChecked,omitempty"`
 }
 
-// Age is another measure of delay. Note says why it is missing or misleading.
+// Age is an alternative measure of delay, shown for comparison. [Age.Note] says why the value
+// is missing or misleading.
 type Age struct {
 	Seconds *float64 `json:"seconds"`
 	Note    string   `json:"note,omitempty"`
@@ -164,7 +165,7 @@ func (p *Partition) since(was Partition) {
 	case p.Copied == 0 && arrived == 0:
 		p.State = Stalled
 	default:
-		p.doubt("the position did not advance although the target changed (a replay, equal records or another writer): use a window longer than offset.flush.interval.ms")
+		p.doubt("the copy position did not advance although the target changed (duplicates, identical records or another writer): use a window longer than offset.flush.interval.ms")
 	}
 }
 

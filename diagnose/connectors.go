@@ -62,7 +62,7 @@ func (r *run) failed() {
 		if s := c.Status.Connector; s.State == connectrest.StateFailed {
 			row.add(Found, c.Name, remedy, "the connector is FAILED on %s: %s", s.WorkerID, rootCause(c.Config.Scrub(s.Trace)))
 		} else if s.State != connectrest.StateRunning && !c.Held() {
-			row.add(Unknown, c.Name, "Run diagnose again after the rebalance or restart.", "the connector is %s", s.State)
+			row.add(Unknown, c.Name, "Run flinkmm2 diagnose again after the rebalance or restart.", "the connector is %s", s.State)
 		}
 		for _, t := range c.Status.Tasks {
 			if t.State == connectrest.StateFailed {
@@ -165,7 +165,7 @@ func (r *run) withoutTask(ctx context.Context, f *flow.Flow, d delay.Report) (ma
 		row.add(Found, f.Name, "See GET "+path(f.Connector)+"/status. An UNASSIGNED task waits for scheduled.rebalance.max.delay.ms.", "the task of %s is not RUNNING", escape.Few(down))
 	}
 	if len(unassigned) > 0 {
-		row.add(Found, f.Name, "Wait for the refresh, or POST "+path(f.Connector)+"/restart. If that does not help, the worker's log says why it cannot list or create the topics.",
+		row.add(Found, f.Name, "Wait for the next topic refresh, or POST "+path(f.Connector)+"/restart. If that does not help, the worker's log says why it cannot list or create the topics.",
 			"selected, but not assigned to any task: %s (%s, %s)", escape.Few(unassigned), setting(f.Connector, "refresh.topics.enabled", "true"), setting(f.Connector, "refresh.topics.interval.seconds", "600"))
 	}
 	return out, nil

@@ -268,7 +268,7 @@ func stalled(s *stage) {
 	s.a.Write(s, "stock", s.records[5:]...)
 	// If the broker was the leader, the new leader may not report offsets. The copied records then
 	// cannot be searched for signs of a loop.
-	r := s.expect(diagnose.Options{}, diagnose.Stalled, diagnose.Found, "stock-0 has 1 in sync of min.insync.replicas=2", diagnose.TopicsExploding, diagnose.SourceRecreated)
+	r := s.expect(diagnose.Options{}, diagnose.Stalled, diagnose.Found, "stock-0 has an ISR of 1, below min.insync.replicas=2", diagnose.TopicsExploding, diagnose.SourceRecreated)
 	if found := r.With(diagnose.Found); len(found) != 1 {
 		s.Errorf("found %v", found)
 	}

@@ -56,11 +56,11 @@ func (r *run) movement(ctx context.Context, f *flow.Flow, d delay.Report, window
 				losing = append(losing, p)
 			case p.State == delay.KeepingUp && p.Backlog > p.Copied:
 				// A short backlog hides that the flow is falling behind, and a single burst looks the same.
-				growing.add(Noted, f.Name, "Run diagnose again.", "%s", rates([]delay.Partition{p}, window))
+				growing.add(Noted, f.Name, "Run flinkmm2 diagnose again.", "%s", rates([]delay.Partition{p}, window))
 			case p.State == delay.Slow:
 				gaining = append(gaining, p)
 			case p.State == delay.Behind:
-				stalled.add(Noted, f.Name, "Run diagnose again.", "%s has a backlog that began during the window, at offset %s", p.TopicPartition, p.Next)
+				stalled.add(Noted, f.Name, "Run flinkmm2 diagnose again.", "%s has a backlog that began during the observation window, at offset %s", p.TopicPartition, p.Next)
 			default:
 				fine++
 			}
@@ -72,7 +72,7 @@ func (r *run) movement(ctx context.Context, f *flow.Flow, d delay.Report, window
 		if len(still) > 0 {
 			facts := []string{rates(still, window), fmt.Sprintf("%s is stuck at offset %s", still[0].TopicPartition, still[0].Next)}
 			if f.Connect != nil {
-				facts = append(facts, "its task has not failed, and the connector is "+string(f.Status.Connector.State))
+				facts = append(facts, "the partition's task has not failed, and the connector is "+string(f.Status.Connector.State))
 			}
 			facts = append(facts, targetHealth(ctx, f.Target, t.Target))
 			if s := d.Heartbeat.Seconds; s != nil {
@@ -96,7 +96,7 @@ func (r *run) movement(ctx context.Context, f *flow.Flow, d delay.Report, window
 // recreated reports the partitions whose first records the flow skips.
 func (r *run) recreated(f *flow.Flow, d delay.Report) {
 	row := r.rows[SourceRecreated]
-	remedy := "Stop the flow, clear the stored offset of each of these partitions, and resume. Records that were copied after the gap will be duplicated."
+	remedy := "Stop the connector, clear the stored offset of each of these partitions, and resume. Records that were copied after the gap will be duplicated."
 	if f.Connect != nil {
 		remedy += fmt.Sprintf(` PUT %[1]s/stop, then PATCH %[1]s/offsets with {"offsets":[{"partition":{"cluster":%[2]q,"topic":"TOPIC","partition":NUMBER},"offset":null}]}, then PUT %[1]s/resume.`, path(f.Connector), f.SourceAlias)
 	}
@@ -195,7 +195,7 @@ func targetHealth(ctx context.Context, c *flow.Cluster, name string) string {
 		case slices.Contains(topic.Leaderless, p):
 			faults = append(faults, fmt.Sprintf("%s-%d has no leader (brokers %v)", name, p, replicas))
 		case len(inSync) < least:
-			faults = append(faults, fmt.Sprintf("%s-%d has %d in sync of min.insync.replicas=%d (brokers out of sync: %v)", name, p, len(inSync), configured, absent))
+			faults = append(faults, fmt.Sprintf("%s-%d has an ISR of %d, below min.insync.replicas=%d (brokers out of sync: %v)", name, p, len(inSync), configured, absent))
 		case len(absent) > 0:
 			faults = append(faults, fmt.Sprintf("%s-%d has brokers out of sync: %v", name, p, absent))
 		}

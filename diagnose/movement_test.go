@@ -15,7 +15,7 @@ import (
 func TestMinISRAboveTheReplicaCountIsAFaultOnlyBeforeKafka37(t *testing.T) {
 	t.Parallel()
 	for release, want := range map[*kversion.Versions]string{
-		kversion.V3_6_0(): "on b, stock-0 has 1 in sync of min.insync.replicas=2 (brokers out of sync: [])",
+		kversion.V3_6_0(): "on b, stock-0 has an ISR of 1, below min.insync.replicas=2 (brokers out of sync: [])",
 		kversion.V3_7_0(): "b/stock has leaders and all replicas in sync",
 	} {
 		brokers, err := fakekafka.NewCluster(kfake.NumBrokers(1), kfake.MaxVersions(release))

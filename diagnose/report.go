@@ -46,7 +46,7 @@ type Row struct {
 	Evidence []Evidence `json:"evidence"`
 }
 
-// Evidence is one observation.
+// Evidence is one observation that shows or rules out a [Symptom].
 type Evidence struct {
 	Verdict Verdict `json:"verdict"`
 	About   string  `json:"about"` // a connector, flow or topic

@@ -13,7 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// Options say what is expected of the flows.
+// Options tell [Run] what to expect of the replication flows.
 type Options struct {
 	// Window waits between the two samples. It is required.
 	Window flow.Window
@@ -37,8 +37,9 @@ type run struct {
 	groupSeen map[string]bool
 }
 
-// Run diagnoses all flows of a set. It uses the connector states from after the window.
-// Run fails if [Options.Window] is nil, if the set is empty, or if the window or ctx ends early.
+// Run diagnoses all replication flows of a [flow.Set]. It observes them for [Options.Window],
+// and uses the connector states at the end of that window. Run fails if [Options.Window] is
+// nil, if the set is empty, or if the window or ctx ends early.
 func Run(ctx context.Context, set flow.Set, o Options) (Report, error) {
 	if o.Window == nil {
 		return Report{}, errors.New("a diagnosis needs a window")

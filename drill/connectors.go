@@ -217,7 +217,7 @@ func (r *run) start(ctx context.Context, m *migration.Migration) (string, error)
 	}
 	r.keepAccepted(plan.Body.Findings)
 	r.leg.Pending = ""
-	return fmt.Sprintf("%s started at the end offsets that the %s had at the switch; plan %s", r.to.Connector, r.to.name, plan.Digest), nil
+	return fmt.Sprintf("%s started at the end offsets that the %s had when the applications switched; plan %s", r.to.Connector, r.to.name, plan.Digest), nil
 }
 
 func (r *run) planReverse(ctx context.Context, m *migration.Migration) error {

@@ -163,10 +163,11 @@ type gate struct {
 	pass func(context.Context) (string, error)
 }
 
-// Switch starts or continues a failover or failback, and returns a nil error once all gates
-// have passed. If a gate fails, Switch returns both the report and the error. The error wraps:
+// Switch starts or continues a failover or failback, and returns a nil error once every step
+// ([Gate]) has passed. If a step fails, Switch returns both the report and the error. The error
+// wraps:
 //   - [*ApprovalError] if a plan needs approval;
-//   - [*offsetmap.BlockedError] if findings block the gate;
+//   - [*offsetmap.BlockedError] if findings block the step;
 //   - [migration.ErrProofFailed] or [migration.ErrNotProven] if the copy is wrong or incomplete;
 //   - [migration.ErrDrift] if the clusters, topics or groups differ from the first call;
 //   - [ErrFlowsLeftOut] if [Config.Flows] was set earlier and is now nil.
@@ -190,9 +191,10 @@ func (d *Drill) Switch(ctx context.Context, way Way, c Consent) (*Report, error)
 	})
 }
 
-// Rehearse runs the steps that are safe while applications run. It checks [Ready], proves the
-// copy up to the current end offsets, and applies a translation to shadow groups, which it then
-// deletes. A rehearsal is journaled, but does not advance the drill.
+// Rehearse runs the steps that are safe while applications run. It checks the [Ready] step and
+// compares source and target up to the current end offsets. It then commits translated offsets
+// to temporary consumer groups, and deletes those groups. A rehearsal is journaled, but does
+// not advance the drill.
 func (d *Drill) Rehearse(ctx context.Context, c Consent) (*Report, error) {
 	return d.locked(ctx, Rehearsal, c, func(r *run) error {
 		return r.through(ctx, []gate{{Ready, r.ready}, {Copied, r.copiedSoFar}, {GroupsTranslated, r.shadowsTranslated}})

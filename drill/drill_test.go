@@ -27,7 +27,7 @@ import (
 
 var versions = flag.String("drill.versions", "", "also drill on real brokers and workers of these Kafka versions, separated by commas")
 
-func TestThereAndBack(t *testing.T) {
+func TestFailoverAndFailback(t *testing.T) {
 	t.Parallel()
 	t.Run("embedded", func(t *testing.T) { embedded(t).thereAndBack(23) })
 	for version := range strings.FieldsSeq(strings.ReplaceAll(*versions, ",", " ")) {

@@ -39,7 +39,7 @@ func (r *run) judgeBy(accepted []offsetmap.Acceptance, findings []offsetmap.Find
 		b.Remedies = map[string]string{
 			checkOrder:       "Finish the failover first: run the drill without --back.",
 			checkConnector:   "Resume or stop the connector, but never let both connectors run: records would loop.",
-			checkWriting:     "Stop the producers. Start them on " + to + " only after the gate copy-stopped.",
+			checkWriting:     "Stop the producers. Start them on " + to + " only after the drill has passed the step copy-stopped.",
 			checkLateWrites:  "Stop that producer. Its records exist only on " + from + ", and no group will read them: publish them again on " + to + ", then accept the finding.",
 			checkUnprovable:  "Accept the finding if retention or compaction explains it.",
 			checkForeign:     "Stop the producer that writes to " + to + ". These records will not be copied back, and the groups may not read them: accept the finding only if the records are not needed.",

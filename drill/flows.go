@@ -14,8 +14,9 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// ErrFlowsLeftOut is returned when [Config.Flows] is nil although an earlier call passed a gate with it.
-var ErrFlowsLeftOut = errors.New("an earlier run was given additional flows, and without them a loop could be missed")
+// ErrFlowsLeftOut is returned when [Config.Flows] is nil although it was set when an earlier
+// call completed a step.
+var ErrFlowsLeftOut = errors.New("an earlier run was given additional replication flows to check; without those flows, a loop could be missed")
 
 func ofLoops(check string) bool { return hasPrefix(check, "loop/", "clash/") }
 

@@ -135,7 +135,7 @@ func (r *run) expectLeft(ctx context.Context, rows []translate.Row) error {
 		case u.members:
 			findings = append(findings, block(checkReading, offsetmap.Never, group, "the group has members on the %s", r.from.name))
 		case u.committed && r.leg.Has(GroupsTranslated):
-			findings = append(findings, block(checkReading, offsetmap.ByScope, group, "the group has committed on the %s since the switch; if you accept this, the group reads those records again", r.from.name))
+			findings = append(findings, block(checkReading, offsetmap.ByScope, group, "the group has committed on the %s since the applications switched; if you accept this finding, the group reads those records again", r.from.name))
 		case u.committed:
 			findings = append(findings, block(checkReading, offsetmap.Never, group, "the group has committed on the %s since its offsets were translated; run again without a digest to make a new plan", r.from.name))
 		}

@@ -76,7 +76,7 @@ func (r *run) lateWrites(ctx context.Context) (findings []offsetmap.Finding, _ r
 	for _, e := range r.leg.Ends {
 		now := source[e.TopicPartition].End
 		if n, _ := now.Sub(e.Source); now != e.Source {
-			findings = append(findings, block(checkLateWrites, offsetmap.Exact, fmt.Sprintf("%s:%d", e.TopicPartition, n), "on the %s, the end offset was %s at the switch and is %s now", r.from.name, e.Source, now))
+			findings = append(findings, block(checkLateWrites, offsetmap.Exact, fmt.Sprintf("%s:%d", e.TopicPartition, n), "on the %s, the end offset was %s when the applications switched and is %s now", r.from.name, e.Source, now))
 		}
 	}
 	return findings, source, nil
@@ -181,7 +181,7 @@ func (r *run) prove(ctx context.Context) (string, error) {
 
 func (r *run) toProve() ([]proof.Partition, error) {
 	if len(r.leg.From) != len(r.leg.Ends) {
-		return nil, fmt.Errorf("%s was edited: its partitions do not match", r.path(reportFile))
+		return nil, fmt.Errorf("%s was edited: its start offsets and end offsets list different numbers of partitions", r.path(reportFile))
 	}
 	var parts []proof.Partition
 	for i, from := range r.leg.From {

@@ -19,7 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/translate"
 )
 
-// Way names a leg of a drill: the failover, the failback or a rehearsal.
+// Way names a part of a drill: the failover, the failback or a rehearsal.
 type Way string
 
 // The legs.
@@ -29,7 +29,7 @@ const (
 	Rehearsal Way = "rehearsal"
 )
 
-// Gate names a step of a leg.
+// Gate names one step of a failover or failback. Each step must pass before the next begins.
 type Gate string
 
 // The gates, in order. The package comment says what each means.
@@ -77,7 +77,7 @@ type Leg struct {
 	AppliedBy string `json:"appliedBy,omitempty"`
 }
 
-// Passed is a gate that was passed.
+// Passed records one completed step ([Gate]) of a drill.
 type Passed struct {
 	Gate     Gate                `json:"gate"`
 	At       offsetmap.Time      `json:"at"`
@@ -85,7 +85,7 @@ type Passed struct {
 	Accepted []offsetmap.Finding `json:"accepted,omitempty"`
 }
 
-// Has reports whether the leg has passed a gate.
+// Has reports whether this failover or failback has completed the given step.
 func (l *Leg) Has(g Gate) bool {
 	return slices.ContainsFunc(l.Passed, func(p Passed) bool { return p.Gate == g })
 }
@@ -103,7 +103,7 @@ func ReadReport(dir string) (*Report, error) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	if !slices.EqualFunc(r.Legs, []Way{There, Back}, func(l *Leg, w Way) bool { return l != nil && l.Way == w }) {
-		return nil, fmt.Errorf("%s: want the two legs %s and %s", path, There, Back)
+		return nil, fmt.Errorf("%s: the report must list the failover (%s) and then the failback (%s)", path, There, Back)
 	}
 	return &r, nil
 }
@@ -144,7 +144,7 @@ func (r *run) load(ctx context.Context, way Way) error {
 		return nil
 	}
 	if !r.leg.Has(CopyReversed) {
-		return r.judge(block(checkOrder, offsetmap.Never, "", "the switch to the standby is not complete"))
+		return r.judge(block(checkOrder, offsetmap.Never, "", "the failover to the standby is not complete"))
 	}
 	r.cfg.Groups, r.cfg.Recording = groupsOf(r.leg.Groups), nil
 	r.from, r.to, r.leg = r.to, r.from, r.report.Legs[1]

@@ -22,20 +22,20 @@ import (
 type Relation string
 
 const (
-	// Equal means that the committed offset is C.
+	// Equal means that the committed offset equals the state's next offset.
 	Equal Relation = "equal"
-	// Behind means that the committed offset is below C. This is normal after a stop
+	// Behind means that the committed offset is below the state's next offset. This is normal after a stop
 	// with savepoint, because the group keeps the offsets of the last periodic
 	// checkpoint (KafkaSourceReader.notifyCheckpointComplete).
 	Behind Relation = "behind"
-	// Ahead means that the committed offset is above C, so a consumer kept reading
+	// Ahead means that the committed offset is above the state's next offset, so a consumer kept reading
 	// after the state was written.
 	Ahead Relation = "ahead"
 	// Missing means that the group has no committed offset. Flink commits none for a
 	// partition that it has not read from, and the offsets of a group without members
 	// expire.
 	Missing Relation = "missing"
-	// Unread means that the group has a committed offset but the state has no C. The
+	// Unread means that the group has a committed offset but the state has no next offset. The
 	// state has a marker instead, or only the enumerator knows the partition, or the
 	// partition is absent.
 	Unread Relation = "unread"
@@ -149,8 +149,8 @@ func (c Comparison) Count(r Relation) (partitions int, most int64) {
 	return partitions, most
 }
 
-// Lacking returns the partitions that have no committed offset although C is above 0.
-// Their offsets were never committed, or have expired.
+// Lacking returns the partitions that have no committed offset although the Flink state's next
+// offset is above 0. Their offsets were never committed, or have expired.
 func (c Comparison) Lacking() []Compared {
 	var out []Compared
 	for _, p := range c {
@@ -185,8 +185,8 @@ func (c Comparison) String() string {
 	return strings.Join(parts, ", ")
 }
 
-// Between says what the source partition contains between C and the group's committed
-// offset.
+// Between says what the source partition contains between the Flink state's next offset and the
+// group's committed offset.
 type Between string
 
 const (
@@ -203,7 +203,7 @@ const (
 	BetweenGaps Between = "gaps"
 )
 
-// Hollow reports whether the range never contained a readable record.
+// Hollow reports whether the range between the two offsets never contained a readable record.
 func (b Between) Hollow() bool { return b == BetweenMarkers || b == BetweenAborted }
 
 // ExplainOption changes what [Comparison.Explain] reads.
@@ -217,10 +217,10 @@ func WithMostOffsets(n int64) ExplainOption { return func(e *explainer) { e.most
 // stay unexplained. The default is 15 seconds.
 func WithExplainTimeout(d time.Duration) ExplainOption { return func(e *explainer) { e.within = d } }
 
-// Explain reads the offsets between C and the committed offset of each partition that
-// is slightly [Behind] or [Ahead]. It returns a copy of the comparison with
-// [Compared.Between] set. client must connect to the source cluster. Explain fetches 1
-// MiB at a time, and stops at the first record that is visible at the isolation level.
+// Explain reads the offsets between the Flink state's next offset and the committed offset of
+// each partition that is slightly [Behind] or [Ahead]. It returns a copy of the comparison with
+// [Compared.Between] set. client must connect to the source cluster. Explain fetches 1 MiB at a
+// time, and stops at the first record that is visible at the isolation level.
 //
 // An [*UnexplainedError] lists the partitions that could not be read. Their Between
 // stays empty, and they count as if they contained a record.
@@ -282,7 +282,7 @@ func (e *UnexplainedError) Error() string {
 	for _, tp := range slices.SortedFunc(maps.Keys(e.Reasons), offsetmap.TopicPartition.Compare)[:min(most, len(e.Reasons))] {
 		first = append(first, fmt.Sprintf("%s: %v", tp, e.Reasons[tp]))
 	}
-	text := "could not read the records between C and the group's committed offset: " + strings.Join(first, "; ")
+	text := "could not read the records between the Flink state's next offset and the group's committed offset: " + strings.Join(first, "; ")
 	if n := len(e.Reasons) - most; n > 0 {
 		text += fmt.Sprintf("; and %d more partitions", n)
 	}

@@ -88,8 +88,8 @@
 //
 // # Rewritten savepoints
 //
-// A KafkaSource and a DynamicKafkaSource store the new offset C'. A FlinkKafkaConsumer
-// stores the last offset read, C' - 1. The bytes change as follows:
+// A KafkaSource and a DynamicKafkaSource store the rollback offset C', the new next offset to
+// read. A FlinkKafkaConsumer stores the last offset read, C' - 1. The bytes change as follows:
 //
 //   - In uncompressed state, only the eight bytes of each changed offset differ.
 //   - In compressed state, changed elements are encoded again, and the element offsets

@@ -83,7 +83,7 @@ type MissingFilesError struct {
 	Files []MissingFile
 }
 
-// MissingFile is one state file that is not there.
+// MissingFile is a state file that the metadata refers to, but that does not exist.
 type MissingFile struct {
 	// Name is the file's relative path or URI in the state. User-info is replaced by
 	// [offsetmap.SecretMark].

@@ -41,8 +41,8 @@ const (
 	// GroupAbsent means that the group to compare with does not exist, or has no
 	// committed offset for the topics.
 	GroupAbsent WarningCode = "group-absent"
-	// DifferenceUnexplained means that the records between C and the committed offset
-	// could not be read.
+	// DifferenceUnexplained means that the records between the Flink state's next offset and the
+	// committed offset could not be read.
 	DifferenceUnexplained WarningCode = "difference-unexplained"
 	// GroupJoined means that the group has or had members. A KafkaSource never joins
 	// its group, so another consumer uses the group.
@@ -462,7 +462,7 @@ func (e *UnstableOffsetsError) Error() string {
 	return text
 }
 
-// Unwrap returns kerr.UnstableOffsetCommit, and Cause where there is one.
+// Unwrap returns kerr.UnstableOffsetCommit, and [UnstableOffsetsError.Cause] if it is set.
 func (e *UnstableOffsetsError) Unwrap() []error {
 	if e.Cause != nil {
 		return []error{kerr.UnstableOffsetCommit, e.Cause}

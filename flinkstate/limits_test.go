@@ -451,7 +451,7 @@ func TestSizesThatAreNotTrueTakeNoMemory(t *testing.T) {
 	for _, says := range []int64{-1, math.MinInt64, 0, 1, int64(len(content)) - 1, int64(len(content)) + 1, 1 << 30, math.MaxInt64} {
 		before := allocated()
 		_, err := flinkstate.Read(sizedFS{content, says, nil}, "sp")
-		if err == nil || !strings.Contains(err.Error(), "its size is") && !strings.Contains(err.Error(), "more than the limit") {
+		if err == nil || !strings.Contains(err.Error(), "the file's size is") && !strings.Contains(err.Error(), "more than the limit") {
 			t.Errorf("a size of %d: got %v", says, err)
 		}
 		if n := allocated() - before; n > 64<<20 {

@@ -321,7 +321,7 @@ func TestFileThatChangesWhileItIsReadIsRefused(t *testing.T) {
 	e := fixture(t, "flink-1.20-stop-p2")
 	for _, by := range []int64{1, 100, -1} {
 		_, err := flinkstate.Read(growingFS{os.DirFS(path.Join(fixtureDir, e.Name)), by}, e.Pointer)
-		if err == nil || !strings.Contains(err.Error(), "its size is") {
+		if err == nil || !strings.Contains(err.Error(), "the file's size is") {
 			t.Errorf("%d bytes more: got %v, want an error about the size", by, err)
 		}
 	}

@@ -23,8 +23,8 @@ import (
 // A Rewrite gives the offsets from which a Kafka source will resume in a new savepoint.
 // See [PrepareRewrite].
 //
-// Every partition of the source must be in Next or in Kept. A forgotten partition would
-// resume from its old offset and duplicate the records copied since then.
+// Every partition of the source must be in [Rewrite.Next] or in [Rewrite.Kept]. A forgotten
+// partition would resume from its old offset and duplicate the records copied since then.
 type Rewrite struct {
 	// Source selects the source, as in [Snapshot.Source]. It may be empty if the job
 	// has only one source.
@@ -32,7 +32,7 @@ type Rewrite struct {
 	// Cluster selects the cluster of a DynamicKafkaSource: see [Snapshot.InCluster].
 	// Partitions of other clusters are not changed.
 	Cluster string
-	// Next holds C', the new next offset to read, for each partition to change.
+	// Next holds the rollback offset, the new next offset to read, for each partition to change.
 	Next map[offsetmap.TopicPartition]offsetmap.NextOffset
 	// Kept lists the partitions to leave unchanged.
 	Kept []offsetmap.TopicPartition
@@ -47,7 +47,7 @@ type Rewrite struct {
 	// default). From then on, every restore fails with InvalidPidMappingException. The
 	// transactions of a FlinkKafkaProducer are never removed.
 	//
-	// Set this only if the transactions are known to be committed, or records before C
+	// Set this only if the transactions are known to be committed, or records before the next offset
 	// are lost. They are committed after a stop with savepoint that Flink reported as
 	// FINISHED.
 	WithoutCommittables bool
@@ -82,7 +82,7 @@ type SplitChange struct {
 	// From is the old offset. It is unset if the split had a marker or did not exist.
 	From   offsetmap.NextOffset `json:"from"`
 	Marker offsetmap.Marker     `json:"marker,omitzero"`
-	// To is the new offset, C'. It is unset for a kept split without an offset.
+	// To is the new next offset (the rollback offset). It is unset for a kept split without an offset.
 	To offsetmap.NextOffset `json:"to"`
 	// Stop is the exclusive stopping offset of the split, if it has one.
 	Stop offsetmap.NextOffset `json:"stop,omitzero"`
@@ -253,13 +253,13 @@ const (
 	PartitionNotInState RewriteCode = "partition-not-in-state"
 	// PartitionShared means that another source of the job also reads the partition.
 	PartitionShared RewriteCode = "partition-shared"
-	// PositionRewound means that C' is below the offset in the state. So C' does not
-	// belong to a migration that started from this savepoint.
+	// PositionRewound means that the rollback offset is below the offset in the state. So the
+	// rollback offset does not belong to a migration that started from this savepoint.
 	PositionRewound RewriteCode = "position-rewound"
 	// SplitFinishedAlready means that the source had finished the partition, and Added
 	// does not list it.
 	SplitFinishedAlready RewriteCode = "split-finished"
-	// SplitStops means that the split's stopping offset is not above C', so the job
+	// SplitStops means that the split's stopping offset is not above the rollback offset, so the job
 	// would finish the partition immediately.
 	SplitStops RewriteCode = "split-stops"
 	// DiscoveryNotOver means that the initial partition discovery had not finished. The

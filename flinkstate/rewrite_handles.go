@@ -171,10 +171,10 @@ func (w *rewriting) movable(p *handlePlace, s *rewrittenState, copied map[copyKe
 	whole := offsetmap.TopicPartition{}
 	switch {
 	case w.snapshot.MetadataVersion < oldestRelative:
-		w.problem(HandleNotMovable, whole, "operator %s, subtask %d: %s is referenced by an absolute URI, and metadata version %d (Flink 1.10 and older) does not support relative paths: give Flink the rollback offsets (C') in another form", p.operator, p.subtask, escape.Name(st.path), w.snapshot.MetadataVersion)
+		w.problem(HandleNotMovable, whole, "operator %s, subtask %d: %s is referenced by an absolute URI, and metadata version %d (Flink 1.10 and older) does not support relative paths: give Flink the rollback offsets in another form", p.operator, p.subtask, escape.Name(st.path), w.snapshot.MetadataVersion)
 		return
 	case p.states == nil:
-		w.problem(HandleNotMovable, whole, "operator %s: its %s is stored in a file that other checkpoints share: give Flink the rollback offsets (C') in another form, or restore the checkpoint in Flink and take a savepoint in canonical format", p.operator, p.what)
+		w.problem(HandleNotMovable, whole, "operator %s: its %s is stored in a file that other checkpoints share: give Flink the rollback offsets in another form, or restore the checkpoint in Flink and take a savepoint in canonical format", p.operator, p.what)
 		return
 	}
 	key, _ := p.key()

@@ -78,7 +78,7 @@ func (w *rewriting) decide() {
 	there := map[offsetmap.TopicPartition]bool{}
 	for _, p := range w.src.Partitions {
 		if there[p.TopicPartition] || w.cluster != "" && p.Cluster != w.cluster {
-			w.problem(RewriteContradicts, p.TopicPartition, "the source has this partition in several clusters: set Cluster to one of them")
+			w.problem(RewriteContradicts, p.TopicPartition, "the source has this partition in several clusters: set Rewrite.Cluster to one of them")
 			return
 		}
 		there[p.TopicPartition], w.cluster = true, p.Cluster
@@ -90,12 +90,12 @@ func (w *rewriting) decide() {
 		case addable[tp]:
 			w.added = append(w.added, tp)
 		default:
-			w.problem(PartitionNotInState, tp, "the state has no split for this partition, so the restored job would read it from its first record: list it in Added to add a split")
+			w.problem(PartitionNotInState, tp, "the state has no split for this partition, so the restored job would read it from its first record: list it in Rewrite.Added to add a split")
 		}
 	}
 	for tp := range kept {
 		if !there[tp] {
-			w.problem(PartitionNotInState, tp, "the partition is in Kept, but the state has no split for it, so the restored job would read it from its first record")
+			w.problem(PartitionNotInState, tp, "the partition is in Rewrite.Kept, but the state has no split for it, so the restored job would read it from its first record")
 		}
 	}
 	slices.SortFunc(w.added, offsetmap.TopicPartition.Compare)
@@ -117,15 +117,15 @@ func (w *rewriting) named() (kept, addable map[offsetmap.TopicPartition]bool) {
 			w.problem(RewriteContradicts, offsetmap.TopicPartition{}, "Next: %v", err)
 		}
 		if c.IsNone() {
-			w.problem(RewriteContradicts, tp, "Next has no offset for this partition: list it in Kept to leave it unchanged")
+			w.problem(RewriteContradicts, tp, "Rewrite.Next has no offset for this partition: list the partition in Rewrite.Kept to leave it unchanged")
 		}
 		if kept[tp] {
-			w.problem(RewriteContradicts, tp, "the partition is in both Next and Kept")
+			w.problem(RewriteContradicts, tp, "the partition is in both Rewrite.Next and Rewrite.Kept")
 		}
 	}
 	for tp := range addable {
 		if _, ok := w.request.Next[tp]; !ok {
-			w.problem(RewriteContradicts, tp, "the partition is in Added, but Next has no offset for it")
+			w.problem(RewriteContradicts, tp, "the partition is in Rewrite.Added, but Rewrite.Next has no offset for it")
 		}
 	}
 	return kept, addable
@@ -143,12 +143,12 @@ func (w *rewriting) position(p offsetmap.Position, kept, addable bool) {
 	case named && to.IsNone():
 		return // already reported
 	case !named && !kept:
-		w.problem(PartitionNotNamed, p.TopicPartition, "the source has this partition (%s): give its next offset, or list it in Kept", describe(p))
+		w.problem(PartitionNotNamed, p.TopicPartition, "the source has this partition (%s): give its next offset, or list it in Rewrite.Kept", describe(p))
 		return
 	case !named:
 		change.How, change.To = SplitKept, from
 	case !from.IsNone() && to.Compare(from) < 0:
-		w.problem(PositionRewound, p.TopicPartition, "the state is at offset %v, which is after the rollback offset C' = %v: C' does not belong to a migration that started from this savepoint", from, to)
+		w.problem(PositionRewound, p.TopicPartition, "the state is at offset %v, which is after the rollback offset %v: the rollback offset does not belong to a migration that started from this savepoint", from, to)
 		return
 	case p.State == offsetmap.Unassigned && w.enumeratorKeepsOffsets():
 		change.How = SplitFromEnumerator
@@ -159,7 +159,7 @@ func (w *rewriting) position(p offsetmap.Position, kept, addable bool) {
 		w.added = append(w.added, p.TopicPartition)
 		return
 	case !p.State.IsNone():
-		w.problem(SplitFinishedAlready, p.TopicPartition, "the enumerator had assigned this partition and no reader holds it, so it was finished or never started: list it in Added to make the job read it from offset %v", to)
+		w.problem(SplitFinishedAlready, p.TopicPartition, "the enumerator had assigned this partition and no reader holds it, so it was finished or never started: list it in Rewrite.Added to make the job read it from offset %v", to)
 		return
 	case p.Next.IsNone():
 		change.How = SplitFromMarker
@@ -169,7 +169,7 @@ func (w *rewriting) position(p offsetmap.Position, kept, addable bool) {
 		change.How = SplitMoved
 	}
 	if named && !p.Stop.IsNone() && p.Stop.Compare(to) <= 0 {
-		w.problem(SplitStops, p.TopicPartition, "the job stops reading this partition at its stopping offset %v, which is not above C' = %v", p.Stop, to)
+		w.problem(SplitStops, p.TopicPartition, "the job stops reading this partition at its stopping offset %v, which is not above the rollback offset %v", p.Stop, to)
 	}
 	w.splits[p.TopicPartition] = change
 }

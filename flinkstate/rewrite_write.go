@@ -28,11 +28,11 @@ type Rewritten struct {
 	Files []File `json:"files"`
 }
 
-// WriteDir writes the savepoint into the local directory to, which must not exist and
-// must be outside the old savepoint. It writes a temporary directory next to it, syncs
-// and verifies the files, and then renames the directory. After an error, nothing is
-// left. A killed process may leave the temporary directory, whose name begins with a
-// dot and ends with ".partial". It is safe to delete.
+// WriteDir writes the savepoint into the local directory named by the argument "to". That
+// directory must not exist and must be outside the old savepoint. It writes a temporary
+// directory next to it, syncs and verifies the files, and then renames the directory. After an
+// error, nothing is left. A killed process may leave the temporary directory, whose name begins
+// with a dot and ends with ".partial". It is safe to delete.
 //
 // Restore Flink from the new directory or from a copy of it. The directory is
 // self-contained, and the old savepoint is not changed.
@@ -181,9 +181,9 @@ func (s *store) part(ctx context.Context, f copiedFile, known File) (in io.Reade
 		case part.n != f.stream.size:
 			return fmt.Errorf("only %d bytes could be read, but the metadata says %d", part.n, f.stream.size)
 		case f.stream.kind != streamSegment && more > 0: // Flink reads a file to its end
-			return fmt.Errorf("it is longer than the %d bytes that the metadata says", f.stream.size)
+			return fmt.Errorf("the file is longer than the %d bytes that the metadata says", f.stream.size)
 		case f.stream.kind != streamSegment && known.SHA256 != "" && known.SHA256 != sum:
-			return errors.New("it has changed since the savepoint was read")
+			return errors.New("the file has changed since the savepoint was read")
 		default:
 			return err
 		}

@@ -74,7 +74,7 @@ func TestARewriteThatFailsLeavesNothing(t *testing.T) {
 		"a file is shorter": {func(t *testing.T, from, _ string) { must(t, os.Truncate(filepath.Join(from, "keyed/state"), 2)) }, "2 bytes could be read, but the metadata says 4", nil},
 		"a file is longer": {func(t *testing.T, from, _ string) {
 			must(t, os.WriteFile(filepath.Join(from, "keyed/state"), []byte("keys and more"), 0o600))
-		}, "it is longer than the 4 bytes that the metadata says", nil},
+		}, "the file is longer than the 4 bytes that the metadata says", nil},
 		"there is no such parent": {func(t *testing.T, _, to string) { must(t, os.Remove(filepath.Dir(to))) }, "no such file", fs.ErrNotExist},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -126,7 +126,7 @@ func TestASavepointThatChangesMeanwhileIsNotRewritten(t *testing.T) {
 	other := append([]byte{}, kept...)
 	other[len(other)-9]++ // its offset
 	fsys["sp/b"].Data = other
-	if _, err := p.WriteDir(t.Context(), filepath.Join(t.TempDir(), "to")); err == nil || !strings.Contains(err.Error(), "it has changed since the savepoint was read") {
+	if _, err := p.WriteDir(t.Context(), filepath.Join(t.TempDir(), "to")); err == nil || !strings.Contains(err.Error(), "the file has changed since the savepoint was read") {
 		t.Errorf("got %v", err)
 	}
 }

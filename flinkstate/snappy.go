@@ -56,7 +56,7 @@ func (c *cursor) snappyChunk(dst []byte) []byte {
 	from := len(dst)
 	if head[0] == chunkUncompressed {
 		if len(body) > snappyBlock {
-			c.corrupt(at, chunkWhat, "it holds %d bytes, at most %d are allowed", len(body), snappyBlock)
+			c.corrupt(at, chunkWhat, "the chunk holds %d bytes, at most %d are allowed", len(body), snappyBlock)
 			return dst
 		}
 		dst = append(dst, body...)

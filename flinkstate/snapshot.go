@@ -61,7 +61,7 @@ const (
 	DynamicKafkaSource Kind = "DynamicKafkaSource"
 	// FlinkKafkaConsumer is the source that KafkaSource replaced, last released in
 	// flink-connector-kafka 3.x. It stores the offset of the last record read. This
-	// package adds one to get C.
+	// package adds one to get the next offset to read.
 	FlinkKafkaConsumer Kind = "FlinkKafkaConsumer"
 )
 

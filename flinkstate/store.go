@@ -88,7 +88,7 @@ func slurp(f file, buf []byte, most int64) (b []byte, err error) {
 	case !info.Mode().IsRegular():
 		return nil, fmt.Errorf("it is not a regular file (mode %v)", info.Mode())
 	case info.Size() < 0:
-		return nil, fmt.Errorf("its size is %d", info.Size())
+		return nil, fmt.Errorf("the file's size is %d", info.Size())
 	case info.Size() > most:
 		return nil, fmt.Errorf("%d bytes are more than the limit of %d (WithMaxFileSize)", info.Size(), most)
 	}
@@ -98,9 +98,9 @@ func slurp(f file, buf []byte, most int64) (b []byte, err error) {
 	case err != nil:
 		return nil, err
 	case len(b) > n:
-		return nil, fmt.Errorf("its size is %d, but more bytes could be read", n)
+		return nil, fmt.Errorf("the file's size is %d, but more bytes could be read", n)
 	case len(b) < n:
-		return nil, fmt.Errorf("its size is %d, but %d bytes could be read", n, len(b))
+		return nil, fmt.Errorf("the file's size is %d, but %d bytes could be read", n, len(b))
 	}
 	return b, nil
 }

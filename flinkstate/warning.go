@@ -16,7 +16,7 @@ type Warning struct {
 	Text string `json:"text"`
 }
 
-// WarningCode says what kind of warning it is.
+// WarningCode is the type of a [Warning].
 type WarningCode string
 
 const (
@@ -47,7 +47,7 @@ const (
 	// which is not supported.
 	SourceUnidentified WarningCode = "source-unidentified"
 	// SplitsBounded means that splits have stopping offsets. A replicator that starts
-	// at C does not stop at those offsets.
+	// at the next offset does not stop at those offsets.
 	SplitsBounded WarningCode = "splits-bounded"
 	// PartitionsShared means that two sources hold the same partition.
 	PartitionsShared WarningCode = "partitions-shared"

@@ -32,7 +32,8 @@ func (c Connector) Held() bool {
 	return state == connectrest.StatePaused || state == connectrest.StateStopped
 }
 
-// On returns a boolean setting, whose default def is "true" or "false".
+// On returns the value of a boolean connector setting. The argument def is the default, "true"
+// or "false".
 func (c Connector) On(key, def string) (bool, error) {
 	return preflight.ConfigFlag(c.Config, key, def)
 }
@@ -137,7 +138,7 @@ func (f *Flow) OffsetSyncs() (*Cluster, string, error) {
 	return f.Source, syncs.Topic, nil
 }
 
-// IsHeartbeats reports whether a topic is heartbeats, or a copy of it under the default
+// IsHeartbeats reports whether a topic is the "heartbeats" topic, or a copy of it under the default
 // separator.
 func IsHeartbeats(topic string) bool {
 	return topic == "heartbeats" || strings.HasSuffix(topic, ".heartbeats")

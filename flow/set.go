@@ -13,8 +13,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// Set holds everything that copies between some clusters. Fill in Clusters first, then add
-// connectors with [Set.AddConnect], [Set.AddDriver] or [Set.Add].
+// Set holds all replicators that copy topics between some clusters. Fill in [Set.Clusters]
+// first, then add connectors with [Set.AddConnect], [Set.AddDriver] or [Set.Add].
 type Set struct {
 	Clusters []*Cluster
 	Flows    []*Flow
@@ -160,7 +160,7 @@ func (s *Set) place(c Connector, workerCluster string) (*Flow, error) {
 	return New(c, source, target)
 }
 
-// ClusterAt returns the cluster whose addresses config lists under key. It fails if the
+// ClusterAt returns the cluster that has the broker addresses in config[key]. It fails if the
 // addresses match no cluster, or more than one.
 func (s *Set) ClusterAt(config connectrest.Config, key string) (*Cluster, error) {
 	var found *Cluster
@@ -183,7 +183,7 @@ func (s *Set) ClusterAt(config connectrest.Config, key string) (*Cluster, error)
 	return found, nil
 }
 
-// Remove deletes the flows, connectors and Unread entries with the given name, and reports
+// Remove deletes the flows, connectors and [Set.Unread] entries with the given name, and reports
 // whether there were any. It keeps clusters and copiers.
 func (s *Set) Remove(name string) bool {
 	before := len(s.Flows) + len(s.Connectors) + len(s.Unread)

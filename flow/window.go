@@ -7,7 +7,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 )
 
-// A Window waits between two samples of a flow.
+// A Window is a function that waits between two measurements of a [Flow].
 type Window func(context.Context) error
 
 // For returns a Window that sleeps for d.

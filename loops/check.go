@@ -48,8 +48,9 @@ type graph struct {
 	example map[ring]string
 }
 
-// Check finds the loops and clashes that would occur if all flows of the set ran, regardless
-// of their current state. Use [flow.Set.Remove] to exclude flows that will stay stopped.
+// Check finds the replication loops and the conflicts between flows that would occur if all
+// flows of the set ran, regardless of their current state. Use [flow.Set.Remove] to exclude
+// flows that will stay stopped.
 func Check(ctx context.Context, s flow.Set) []offsetmap.Finding {
 	g := graph{seen: map[node]bool{}, writers: map[node][]hop{}, topics: map[ring][]string{}, example: map[ring]string{}}
 	for _, u := range s.Unread {

@@ -28,7 +28,7 @@ func (g *graph) sharedTargets() {
 		g.add(SharedTarget, offsetmap.Block, flows, "the same records arrive twice in %s", escape.Few(topics))
 	}
 	for flows, topics := range mixed {
-		g.add(SharedTarget, offsetmap.Warn, flows, "their records are mixed in %s, so offsets there cannot be translated exactly", escape.Few(topics))
+		g.add(SharedTarget, offsetmap.Warn, flows, "the records of these flows are mixed in %s, so offsets there cannot be translated exactly", escape.Few(topics))
 	}
 }
 
@@ -71,9 +71,9 @@ func (g *graph) sharedSyncs(flows []*flow.Flow) {
 			both := slices.DeleteFunc(slices.Collect(maps.Keys(e.copied)), func(t string) bool { return !other.copied[t] || flow.IsHeartbeats(t) })
 			scope := flowsOf([]hop{{by: e}, {by: other}})
 			if len(both) > 0 {
-				g.add(SharedSyncs, offsetmap.Block, scope, "both write %s/%s and overwrite each other's syncs of %s: translated offsets can skip records", cluster.Name, topic, escape.Few(both))
+				g.add(SharedSyncs, offsetmap.Block, scope, "both flows write %s/%s and overwrite each other's syncs of %s: translated offsets can skip records", cluster.Name, topic, escape.Few(both))
 			} else {
-				g.add(SharedSyncs, offsetmap.Warn, scope, "both write %s/%s, which is safe only while they copy different topics", cluster.Name, topic)
+				g.add(SharedSyncs, offsetmap.Warn, scope, "both flows write %s/%s, which is safe only while they copy different topics", cluster.Name, topic)
 			}
 		}
 		users[at] = append(users[at], e)

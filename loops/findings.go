@@ -20,14 +20,14 @@ const (
 	Alias        = "clash/alias"        // aliases and clusters do not match one to one
 )
 
-// Remedy says what to do about a finding of a check. It is empty for an unknown check.
+// Remedy returns the fix for a finding with the given check id. It returns "" for an unknown id.
 func Remedy(check string) string {
 	return map[string]string{
 		Cycle:        "Never run all of these flows at once. Remove the topics from one direction, or use DefaultReplicationPolicy.",
 		GrowingNames: "Give each cluster the same alias in every flow, use one replication policy and separator, and narrow the topics setting. Then delete the extra topics.",
 		NoTopics:     "Check the flow's topics setting, and that you have the Describe ACL on the topics. Run the check again once the topics exist.",
 		Returned:     "Stop one direction, then find what writes to the partition: kafka-transactions.sh describe-producers.",
-		Growth:       "Find what writes to the partition: kafka-transactions.sh describe-producers. It is a flow, or a producer that was not stopped.",
+		Growth:       "Find what writes to the partition: kafka-transactions.sh describe-producers. The writer is a replication flow, or a producer that was not stopped.",
 		Provenance:   "MirrorMaker 2 ignores this header. If the header prevented a loop, use different topic names for the two directions instead.",
 		SharedSyncs:  "Give each cluster its own alias, or change offset-syncs.topic.location in one flow and its checkpoint connector.",
 		SharedTarget: "Remove the topics from one flow, or give the target topics different names.",

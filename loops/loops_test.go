@@ -76,7 +76,7 @@ func TestFlowsAreReadTogetherBeforeTheStart(t *testing.T) {
 		},
 		"one offset-syncs topic": {
 			connectors: all{keep(a, b, alias, "dr"), keep(a, c, alias, "dr")},
-			want:       []string{"block clash/offset-syncs a-to-b, a-to-c: both write a/mm2-offset-syncs.dr.internal", "warn clash/alias dr"},
+			want:       []string{"block clash/offset-syncs a-to-b, a-to-c: both flows write a/mm2-offset-syncs.dr.internal", "warn clash/alias dr"},
 		},
 		"offset syncs apart":    {connectors: all{keep(a, b, alias, "dr"), keep(a, c, alias, "dr", "offset-syncs.topic.location", "target")}, want: []string{"warn clash/alias dr"}},
 		"two ways to one topic": {connectors: all{keep(a, b), keep(b, c), keep(a, c)}, want: []string{"block clash/target-topic a-to-c, b-to-c: the same records arrive twice in c/orders"}},

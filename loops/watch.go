@@ -35,10 +35,10 @@ type WatchOptions struct {
 	ProducersStopped bool
 }
 
-// Watch samples the source topics of the flows before and after a window. It finds old records
-// that were written again during the window, growth while producers are stopped, and
-// Replicator's provenance headers on either cluster. It fails if [WatchOptions.Window] is nil,
-// or if the window or ctx ends early.
+// Watch samples the source topics of the flows before and after an observation window. It finds
+// old records that were written again during the window, growth while producers are stopped,
+// and Replicator's provenance headers on either cluster. It fails if [WatchOptions.Window] is
+// nil, or if the window or ctx ends early.
 func Watch(ctx context.Context, flows []*flow.Flow, o WatchOptions) ([]offsetmap.Finding, error) {
 	if o.Window == nil {
 		return nil, errors.New("watching for loops needs a window")
@@ -135,7 +135,7 @@ func (w watch) partition(ctx context.Context, out *findings, scope string, log, 
 	if len(at) == 0 {
 		return err
 	}
-	const seen = "the record at offset %d was written again at %d during the window (%d copies seen)"
+	const seen = "the record at offset %d was written again at %d during the observation window (%d copies seen)"
 	first, last := slices.Min(at), slices.Max(at)
 	switch {
 	case timestamps == proof.Stamped:

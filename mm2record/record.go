@@ -45,7 +45,7 @@ func DecodeCheckpoint(key, value []byte) (Checkpoint, error) {
 	return finish(c, "checkpoint", &k, &v)
 }
 
-// Heartbeat says that a MirrorHeartbeatConnector ran at a moment
+// Heartbeat says that a MirrorHeartbeatConnector was running at a given time
 // (org.apache.kafka.connect.mirror.Heartbeat). It is written to the target of its flow.
 type Heartbeat struct {
 	SourceAlias, TargetAlias string
@@ -53,7 +53,7 @@ type Heartbeat struct {
 	Time time.Time
 }
 
-// DecodeHeartbeat reads a record of heartbeats, or of a copy of it, ALIAS.heartbeats.
+// DecodeHeartbeat reads a record of the topic "heartbeats", or of its copy ALIAS.heartbeats.
 func DecodeHeartbeat(key, value []byte) (Heartbeat, error) {
 	k, v := cursor{rest: key}, cursor{rest: value}
 	v.version()

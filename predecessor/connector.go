@@ -26,9 +26,10 @@ const (
 )
 
 // Connector reads the offsets of another MirrorSourceConnector, on the same or other workers.
-// C is M + 1. Only offsets under the old connector's source.cluster.alias are used, and that
-// alias may differ from the new connector's. The connector counts as running unless it is
-// STOPPED and has no tasks, so a PAUSED connector counts as running.
+// The next offset is the stored Connect offset plus 1. Only offsets under the old connector's
+// source.cluster.alias are used, and that alias may differ from the new connector's. The
+// connector counts as running unless it is STOPPED and has no tasks, so a PAUSED connector
+// counts as running.
 //
 // location identifies the workers in the plan, for example by URL, because the old and new
 // connectors often have the same name. It must be the same when the plan is started.
@@ -110,7 +111,8 @@ func mirrorPositions(alias string, stored []connectrest.Offset) ([]offsetmap.Pos
 }
 
 // ConnectOffsets returns the offsets that make an old MirrorSourceConnector resume at the
-// positions: M = C - 1, under the old alias. Pass them to [connectrest.Client.AlterOffsets].
+// positions. Each Connect offset is the next offset minus 1, under the old alias. Pass them to
+// [connectrest.Client.AlterOffsets].
 func ConnectOffsets(of offsetmap.Predecessor, at []offsetmap.Position) ([]connectrest.Offset, error) {
 	writes := make(map[offsetmap.TopicPartition]offsetmap.Write, len(at))
 	for _, p := range at {

@@ -44,7 +44,7 @@ func mirrored(alias string, partition int) string {
 	return fmt.Sprintf(`{"cluster":%q,"partition":%d,"topic":"t"}`, alias, partition)
 }
 
-func TestAConnectorGoesOnBehindItsOffsets(t *testing.T) {
+func TestAConnectorResumesAfterItsStoredOffsets(t *testing.T) {
 	for want, workers := range map[string]answers{
 		"t-0=1 t-1=8":        stopped("MirrorSource", mirrored("A", 1), `{"offset":7}`, mirrored("A", 0), `{"offset":0}`, mirrored("B", 0), `{"offset":99}`),
 		"":                   stopped("MirrorSourceConnector", mirrored("A", 0), `{"offset":"7"}`),

@@ -79,7 +79,7 @@ func ParseCSV(text []byte, group string) ([]offsetmap.Position, error) {
 	case !bytes.HasSuffix(text, []byte("\n")):
 		return nil, errors.New("the last line does not end with a newline: the file may be truncated")
 	case group == "" && len(names) > 1:
-		return nil, fmt.Errorf("the export has %d groups, such as %.80q: name one", len(names), some)
+		return nil, fmt.Errorf("the export has %d groups, such as %.80q: specify which group to use", len(names), some)
 	case group == "":
 		return positions(groups[names[0]]), nil
 	case names[0] == "":

@@ -81,7 +81,7 @@ func TestParseCSV(t *testing.T) {
 	}
 }
 
-func TestNoWayBackWithoutAnOffset(t *testing.T) {
+func TestNoRollbackWithoutAnOffset(t *testing.T) {
 	at := []offsetmap.Position{{TopicPartition: offsetmap.TopicPartition{Topic: "t"}}}
 	_, err := predecessor.EncodeCSV(at)
 	expect(t, nil, err, "!t-0")

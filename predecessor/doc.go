@@ -8,10 +8,10 @@
 // [Connector] reads another MirrorSourceConnector, [Driver] a flow of
 // connect-mirror-maker.sh, [Replicator] Confluent's connector, [Group] a consumer group such
 // as that of MirrorMaker 1, and [CSV] an export of kafka-consumer-groups.sh. [Given] takes
-// offsets from the caller. A migration reads its predecessor twice before planning, and
-// again just before the start. The migration refuses to continue if the predecessor is
-// running, has changed its offsets or cannot be read.
+// offsets from the caller. A migration reads this previous replicator twice before planning, and
+// again just before the start. The migration refuses to continue if the replicator is running,
+// has changed its offsets or cannot be read.
 //
-// This package never stops, starts or writes to a predecessor. For a rollback, [EncodeCSV]
-// and [ConnectOffsets] convert offsets to the formats that the predecessor's tools accept.
+// This package never stops, starts or writes to the previous replicator. For a rollback, [EncodeCSV]
+// and [ConnectOffsets] convert offsets to the formats that the replicator's tools accept.
 package predecessor

@@ -31,8 +31,9 @@ type Flow struct {
 const driverConnector = "MirrorSourceConnector"
 
 // Driver reads a flow's offsets from its offsets topic on the target, because dedicated mode
-// has no REST API for them. C is M + 1. The flow counts as running while its worker group has
-// a member. Brokers soon delete an empty group, and [Reading.Running] is then absent.
+// has no REST API for them. The next offset is the stored Connect offset plus 1. The flow
+// counts as running while its worker group has a member. Brokers soon delete an empty group,
+// and [Reading.Running] is then absent.
 func Driver(target *kgo.Client, flow Flow) Reader {
 	of := offsetmap.Predecessor{Kind: offsetmap.PredecessorDriver, Name: flow.Source + "->" + flow.Target, Location: flow.OffsetsTopic, SourceAlias: flow.Source}
 	return func(ctx context.Context) (Reading, error) {

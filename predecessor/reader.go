@@ -10,18 +10,19 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// ErrNoPosition is returned when a predecessor has no offset to resume from.
+// ErrNoPosition is returned when the previous replicator has no offset to resume from.
 var ErrNoPosition = errors.New("no position")
 
-// A Reader reads a predecessor's current state on each call. After an error the state is unknown.
+// A Reader reads the previous replicator's current state on each call. After an error the state
+// is unknown.
 type Reader func(context.Context) (Reading, error)
 
-// A Reading is the state of a predecessor at one time.
+// A Reading is the state of the previous replicator at one time.
 type Reading struct {
 	Of offsetmap.Predecessor
 	// Positions holds C, the next offset to read, for each partition that has one. It is sorted.
 	Positions []offsetmap.Position
-	// Running reports whether the predecessor is running. It is absent if that cannot be
+	// Running reports whether the previous replicator is running. It is absent if that cannot be
 	// observed, as with a file. The zero value is unknown, which blocks a plan. State
 	// describes what was observed.
 	Running offsetmap.Fact[bool]
@@ -43,14 +44,14 @@ func (r Reading) In(topics []string) []offsetmap.Position {
 // at a failover. The name describes the offsets and is recorded in the plan. The migration
 // that starts the plan must be given the same name and offsets.
 //
-// Only this kind of predecessor allows planning without checking the records before C
+// Only this kind of Reader allows planning without checking the records before the cutover offset
 // (migration.WithDeliveryReader(nil)), because those records need not have been copied.
 func Given(name string, next map[offsetmap.TopicPartition]offsetmap.NextOffset) Reader {
 	at := positions(next)
 	return func(context.Context) (Reading, error) {
 		return Reading{
 			Of:        offsetmap.Predecessor{Kind: offsetmap.PredecessorGiven, Name: name},
-			Positions: slices.Clone(at), Running: offsetmap.Absent[bool](), State: "given offsets do not show whether a replicator is running",
+			Positions: slices.Clone(at), Running: offsetmap.Absent[bool](), State: "offsets supplied by the caller do not show whether a replicator is running",
 		}, nil
 	}
 }

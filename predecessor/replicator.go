@@ -14,7 +14,7 @@ import (
 // The offset format, {"topic","partition"} to {"offset"} of the last copied record, is known
 // only from public sources and was not tested against Replicator. Any other format is
 // therefore an error. Preflight also blocks the plan unless the target has the records
-// before each C; that check, predecessor/unconfirmed, cannot be waived.
+// before each cutover offset. That check, predecessor/unconfirmed, cannot be waived.
 func Replicator(workers Connect, name, location string) Reader {
 	return connector(workers, offsetmap.Predecessor{Kind: offsetmap.PredecessorReplicator, Name: name, Location: location}, ofReplicator)
 }

@@ -74,8 +74,8 @@ type Topic struct {
 	IDs     []Use   `json:"ids"`
 }
 
-// Use is one schema id in the keys or values of a topic. ID and GUID are set only if the
-// source's registry knows them, because they might otherwise be record data.
+// Use describes one schema id that occurs in the keys or values of a topic. ID and GUID are set
+// only if the source's registry knows them, because they might otherwise be record data.
 type Use struct {
 	Part    Part    `json:"part"`
 	ID      int     `json:"id,omitempty"`

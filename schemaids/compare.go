@@ -100,7 +100,7 @@ func (c *comparer) compare(ctx context.Context, id lookup) outcome {
 	}
 	switch ours, err := id.in(ctx, c.source, id.sourceSubject); {
 	case notFound(err):
-		o = outcome{verdict: Unresolved, detail: "the source's registry does not know the id: the schema is lost, or the data only happens to begin with a zero byte"}
+		o = outcome{verdict: Unresolved, detail: "the source's registry does not know the schema id: the schema is lost, or the data only happens to begin with a zero byte"}
 	case err != nil:
 		o = c.unread("source", err)
 	default:

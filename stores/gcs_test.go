@@ -76,7 +76,7 @@ type roundTrip func(*http.Request) (*http.Response, error)
 
 func (f roundTrip) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
-func TestGCSAnswersThatAreNone(t *testing.T) {
+func TestInvalidGCSResponses(t *testing.T) {
 	for body, want := range map[string]string{
 		`{"name":"other","size":"1"}`: `returned "other"`,
 		`{"name":"a","size":"many"}`:  `invalid size "many" for a`,

@@ -26,7 +26,7 @@ func (n crowd) list(_ context.Context, key string, limit int) ([]object, error) 
 	return all, nil
 }
 
-func TestFolderThatHoldsTooMuch(t *testing.T) {
+func TestDirectoryWithTooManyEntries(t *testing.T) {
 	for n, ok := range map[crowd]bool{maxEntries: true, maxEntries + 1: false} {
 		all, err := objectFS{t.Context(), n, "s3:/bucket"}.ReadDir("folder")
 		if (err == nil) != ok || ok && len(all) != int(n) || !ok && !strings.Contains(err.Error(), "more than 10000 entries") {

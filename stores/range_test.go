@@ -100,7 +100,7 @@ func TestWebHDFSWithoutALength(t *testing.T) {
 }
 
 // A server's error text is shortened to one line of limited length.
-func TestWordsOfS3AreCut(t *testing.T) {
+func TestS3ErrorTextIsTruncated(t *testing.T) {
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodHead {
 			w.WriteHeader(http.StatusNotFound)
@@ -159,7 +159,7 @@ func TestRedirectsOfWebHDFS(t *testing.T) {
 		"another port":   {"https://gate.example:9865/data/a", false, ""},
 		"a host below":   {"https://dn.gate.example/data/a", false, ""},
 		"out of TLS":     {"http://gate.example/data/a", false, "from https to http"},
-		"without an end": {"https://gate.example/webhdfs/v1/a?op=OPEN", true, "10th in a row"},
+		"without an end": {"https://gate.example/webhdfs/v1/a?op=OPEN", true, "10th redirect in a row"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			wire := roundTrip(func(r *http.Request) (*http.Response, error) {

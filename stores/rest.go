@@ -164,9 +164,9 @@ func guardRedirect(req *http.Request, via []*http.Request) error {
 	from := via[len(via)-1].URL
 	switch {
 	case len(via) == 10:
-		return fmt.Errorf("%w: it is the 10th in a row", errRedirect)
+		return fmt.Errorf("%w: this is the 10th redirect in a row", errRedirect)
 	case from.Scheme == "https" && req.URL.Scheme != "https":
-		return fmt.Errorf("%w: it leads from https to %s, at %s", errRedirect, req.URL.Scheme, req.URL.Host)
+		return fmt.Errorf("%w: the redirect leads from https to %s, at %s", errRedirect, req.URL.Scheme, req.URL.Host)
 	case req.URL.Host != via[0].URL.Host || req.URL.Scheme != via[0].URL.Scheme:
 		req.Header.Del("Authorization")
 		req.Header.Del("Referer")

@@ -45,7 +45,7 @@ var (
 	_ fs.ReadDirFS = (*Store)(nil)
 )
 
-// Open opens the store that contains the location at. ctx also applies to every later
+// Open opens the store that contains the given location. ctx also applies to every later
 // read. The error wraps [flinkstate.ErrUnsupported] if the scheme is not supported.
 //
 // Open does not check that a remote location exists, unless the location may be
@@ -252,7 +252,8 @@ func (s *Store) ReadDir(name string) ([]fs.DirEntry, error) {
 //
 // pathMap locates files that the state refers to by absolute URI. It maps a URI prefix
 // to a location in any store. Files in the savepoint's own bucket, or under the same hdfs
-// authority, need no entry. Files with an hdfs URI need an entry if at is a webhdfs location.
+// authority, need no entry. Files with an hdfs URI need an entry if the savepoint is at a
+// webhdfs location.
 func ReadSavepoint(ctx context.Context, at string, pathMap map[string]string, opts ...Option) (*flinkstate.Snapshot, error) {
 	o, err := newOptions(opts)
 	if err != nil {

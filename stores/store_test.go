@@ -34,7 +34,7 @@ func TestSchemesOfS3AreOneStore(t *testing.T) {
 }
 
 // A missing bucket or a wrong server must not be reported as a missing savepoint.
-func TestPlaceThatIsNotThereIsSaid(t *testing.T) {
+func TestMissingLocationIsReported(t *testing.T) {
 	other := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(other.Close)
 	s3 := s3Stage(t)
@@ -53,7 +53,7 @@ func TestPlaceThatIsNotThereIsSaid(t *testing.T) {
 	}
 }
 
-func TestLocationsThatAreNone(t *testing.T) {
+func TestInvalidLocations(t *testing.T) {
 	for at, want := range map[string]string{
 		"":                                   "empty",
 		"oss://bucket/a":                     "not supported",
@@ -89,7 +89,7 @@ func TestLocationsThatAreNone(t *testing.T) {
 	}
 }
 
-func TestLocalFoldersAreNotLeft(t *testing.T) {
+func TestReadsStayInsideLocalDirectories(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "secret"), []byte("x"), 0o600); err != nil {
 		t.Fatal(err)
@@ -151,7 +151,7 @@ func TestNoSecretInErrors(t *testing.T) {
 
 // Paths as users write them (apache/streampark#3013): with spaces or encoded, with a
 // slash, as a directory or a file.
-func TestPC13SavepointPathsAsPeopleHaveThem(t *testing.T) {
+func TestCommonSpellingsOfSavepointPathsAreRead(t *testing.T) {
 	const (
 		fixture = "flink-1.20-all-files-p2/savepoint"
 		folder  = "Platform Link Test/savepoint-2b3ed0-f0c7ba51791f"

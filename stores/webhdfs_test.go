@@ -49,7 +49,7 @@ func TestActiveNameNodeIsFound(t *testing.T) {
 
 // The name node gets the user, the token or the password; the data node, another
 // host, gets what the name node has put into the redirect and nothing else.
-func TestWhoIsSaidToWebHDFS(t *testing.T) {
+func TestIdentitySentToWebHDFS(t *testing.T) {
 	for name, tc := range map[string]struct {
 		opts func(nameNode string) []stores.Option
 		want string

@@ -112,7 +112,7 @@ func TestACopyThatIsFarBehind(t *testing.T) {
 		"a replay":                {replay, 20, long + 20, ""},
 		"ahead of a replay":       {replay, 2000, long + 24 + neighbours, ""},
 		"first copies expire":     {func(m *model) { replay(m); m.target.expire(long + 2000) }, 20, long + 3005, "may have expired"},
-		"compacted":               {func(m *model) { m.target.compacted = true }, 20, long + 20, "ahead of the last sync"},
+		"compacted":               {func(m *model) { m.target.compacted = true }, 20, long + 20, "ahead of the last offset sync"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := busy(10)

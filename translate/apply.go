@@ -20,7 +20,7 @@ import (
 //
 // Apply writes nothing and returns an error that wraps:
 //   - [offsetmap.ErrEdited] if the plan was edited;
-//   - [offsetmap.ErrExpired] if the plan has expired at now;
+//   - [offsetmap.ErrExpired] if the plan has expired at the time "now";
 //   - [*offsetmap.BlockedError] if a group has members;
 //   - [ErrMoved] if the cluster, topics or log ranges no longer match the plan, or a current
 //     offset matches neither the backup nor the plan.

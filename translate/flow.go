@@ -26,7 +26,7 @@ type Flow struct {
 	CheckpointsTopic string `json:"checkpointsTopic"`
 }
 
-// FlowOf reads the flow of some source topics from a connector's config. It refuses a
+// FlowOf builds the [Flow] for the given source topics from a connector's config. It refuses a
 // connector that may change or drop records.
 func FlowOf(config connectrest.Config, topics ...string) (Flow, error) {
 	c, err := preflight.CopyingOf(config)

@@ -92,7 +92,7 @@ func MakePlan(ctx context.Context, target *kgo.Client, recording *Recording, o P
 		return nil, errors.New("no recording: make one with Record or ReadRecording")
 	}
 	if recording.body.Serial == 0 {
-		return nil, errors.New("the recording is from an older version, which did not account for all unread records: record again, which keeps its syncs")
+		return nil, errors.New("the recording is from an older version, which did not account for all unread records: make a new recording from it, which keeps its offset syncs")
 	}
 	r, now := recording.body, cmp.Or(o.Now, time.Now())
 	b := Body{CreatedAt: offsetmap.At(now), ExpiresAt: offsetmap.At(now.Add(offsetmap.DefaultLifetime)), RecordedAt: r.At, Source: r.Source, Target: r.Target}
@@ -184,7 +184,7 @@ func (b *Body) addRows(part *partition, p *position, tp offsetmap.TopicPartition
 		a, unread := a, unread
 		if at, ok := part.Strays[group]; ok {
 			unread = min(unread, at)
-			a = a.atMost(at, "unread records of another source partition are stored here; records of that partition that the group has already read add to the stated repeats")
+			a = a.atMost(at, "unread records of another source partition are stored here; records of that partition that the group has already read add to the reported number of duplicates")
 		}
 		for _, why := range []string{p.Unchecked, a.doubt} {
 			if why != "" {
@@ -205,7 +205,7 @@ func (b *Body) addRows(part *partition, p *position, tp offsetmap.TopicPartition
 		if gone := target.start - a.offset; gone > 0 {
 			row.Method, row.Translated = LogStart, place(target.start)
 			b.Findings = append(b.Findings, block(CheckExpired, offsetmap.Exact, fmt.Sprintf("%s:%d", row.scope(), gone),
-				"the translation is %d, but the target's log starts at %d: up to %d unread records have expired there", a.offset, target.start, gone))
+				"the translated offset is %d, but the target's log starts at %d: up to %d unread records have expired there", a.offset, target.start, gone))
 		}
 		b.Rows = append(b.Rows, row)
 	}
@@ -229,7 +229,7 @@ func (b *Body) accountForGroups(r recorded, o PlanOptions) {
 		}
 	}
 	if len(b.Rows) == 0 {
-		b.Findings = append(b.Findings, block(CheckGroupUnread, offsetmap.Never, "", "there is no offset of %s to translate", strings.Join(r.Flow.sources(), ", ")))
+		b.Findings = append(b.Findings, block(CheckGroupUnread, offsetmap.Never, "", "no group has an offset to translate for %s", strings.Join(r.Flow.sources(), ", ")))
 	}
 }
 

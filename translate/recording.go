@@ -59,7 +59,7 @@ type partition struct {
 	Strays map[string]int64 `json:"strays,omitempty"`
 }
 
-// Summary says what a recording holds.
+// Summary describes the contents of a [Recording].
 type Summary struct {
 	At      offsetmap.Time `json:"at"`
 	Groups  int            `json:"groups"`
@@ -69,7 +69,7 @@ type Summary struct {
 	Findings []offsetmap.Finding `json:"findings"`
 }
 
-// Summary counts what r holds.
+// Summary returns counts of the recording's contents.
 func (r *Recording) Summary() Summary {
 	s, groups := Summary{At: r.body.At, Findings: slices.Clone(r.body.Findings)}, map[string]bool{}
 	for _, part := range r.body.Partitions {

@@ -76,7 +76,7 @@ func (part *partition) findReplay(source, target log, keep int) error {
 		if len(missing) > 0 && !source.compacted && !target.compacted {
 			return part.markFirstCopies(missing[:min(len(missing), neighbours)], true, target, below)
 		}
-		why := fmt.Sprintf("the source is %d offsets ahead of the last sync, too many to compare", source.end-last.Up-1)
+		why := fmt.Sprintf("the source is %d offsets ahead of the last offset sync, too many to compare", source.end-last.Up-1)
 		part.markBefore(source.end, replay{part.noCopyBelow(last.Up + 1), why})
 		return nil
 	}
@@ -115,7 +115,7 @@ func (part *partition) markFirstCopies(missing []fingerprint, more bool, target 
 		part.markBefore(end, replay{from, fmt.Sprintf("offsets %d to %d of the target are too many to search, or not all readable", from, below)})
 		return nil
 	case more && floor < target.start && from <= target.start:
-		part.markBefore(end, replay{from, "the connector lags far behind, and the first copies that would show a restart may have expired on the target"})
+		part.markBefore(end, replay{from, "the connector lags far behind, and the target records that would reveal a task restart may have expired"})
 		return nil
 	}
 	copies, err := target.firsts(from, below)
@@ -143,7 +143,7 @@ func (part *partition) beforeReplay(p *position, a answer, target log) (answer, 
 		}
 	}
 	if p.Replay.Unchecked != "" {
-		a.doubt = "a restarted task may not have caught up with its first copies: " + p.Replay.Unchecked
+		a.doubt = "a restarted task may still be rewriting records that it had already copied: " + p.Replay.Unchecked
 		return a, nil
 	}
 	at := p.Replay.From
@@ -159,5 +159,5 @@ func (part *partition) beforeReplay(p *position, a answer, target log) (answer, 
 		}
 		at = slices.Min(append(places, at))
 	}
-	return a.atMost(at, "a restarted task may not have caught up with its first copies, so the group reads the first copies"), nil
+	return a.atMost(at, "a restarted task may still be rewriting records that it had already copied, so the group reads the earlier copies"), nil
 }

@@ -65,11 +65,11 @@ func TestALongStampedTargetNeedsAnEarlierRecordingOrACompleteCopy(t *testing.T) 
 
 func TestWhatCannotBeComparedBlocks(t *testing.T) {
 	for doubt, do := range map[string]func(*model){
-		"ahead of the last sync": func(m *model) { m.mirror(0, 30, 10); m.source.end += searchLimit },
-		"have no sync":           func(m *model) { m.mirror(0, 30); m.source.end += searchLimit },
-		"too long to search":     func(m *model) { m.mirror(0, 20); m.distinct(1); m.foreign(1); m.target.end += searchLimit },
-		"some may have no copy":  func(m *model) { m.mirror(0, 15); m.mirror(16, 30, 20) },
-		"expired on the source":  func(m *model) { m.mirror(0, 30, 10); m.source.expire(30) },
+		"ahead of the last offset sync": func(m *model) { m.mirror(0, 30, 10); m.source.end += searchLimit },
+		"have no offset sync":           func(m *model) { m.mirror(0, 30); m.source.end += searchLimit },
+		"too long to search":            func(m *model) { m.mirror(0, 20); m.distinct(1); m.foreign(1); m.target.end += searchLimit },
+		"some may have no copy":         func(m *model) { m.mirror(0, 15); m.mirror(16, 30, 20) },
+		"expired on the source":         func(m *model) { m.mirror(0, 30, 10); m.source.expire(30) },
 	} {
 		m := &model{}
 		m.distinct(30)
@@ -187,7 +187,7 @@ func TestAnOlderRecordingIsContinuedButNotPlannedFrom(t *testing.T) {
 		}
 		old, err = ReadRecording(raw)
 		flowstage.Must(t, err)
-		if _, err := MakePlan(t.Context(), s.target.client, old, PlanOptions{}); err == nil || !strings.Contains(err.Error(), "record again") {
+		if _, err := MakePlan(t.Context(), s.target.client, old, PlanOptions{}); err == nil || !strings.Contains(err.Error(), "make a new recording from it") {
 			t.Error(err)
 		}
 		next := s.record(RecordOptions{Previous: old})

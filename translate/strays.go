@@ -145,7 +145,7 @@ func (part *partition) holdBack(groups []string, at int64) {
 func unchecked(positions []*position, format string, args ...any) {
 	for _, p := range positions {
 		if p.Unchecked == "" {
-			p.Unchecked = "of the unread records without a sync, " + fmt.Sprintf(format, args...)
+			p.Unchecked = "of the unread records without an offset sync, " + fmt.Sprintf(format, args...)
 		}
 	}
 }

@@ -51,7 +51,7 @@ func (part *partition) followUnsynced(source, target log, held *atomic.Int64) ([
 		}
 		p.NotAfter = new(min(until.Down, target.end))
 		if n := until.Up - max(p.offset(), source.start); n > searchLimit {
-			p.Unchecked = fmt.Sprintf("%d unread offsets have no sync, too many to compare", n)
+			p.Unchecked = fmt.Sprintf("%d unread offsets have no offset sync, too many to compare", n)
 		} else {
 			near = append(near, p)
 		}

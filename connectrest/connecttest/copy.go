@@ -300,7 +300,7 @@ func producerOptions(overrides map[string]string) ([]kgo.Opt, error) {
 	if s, ok := overrides["max.request.size"]; ok {
 		n, err := strconv.ParseInt(strings.TrimSpace(s), 10, 32)
 		if err != nil || n < 1024 {
-			return nil, configException("Invalid value %s for configuration max.request.size: connecttest takes 1024 and more", s)
+			return nil, configException("Invalid value %s for configuration max.request.size: connecttest needs at least 1024", s)
 		}
 		maxRequest = n
 	}

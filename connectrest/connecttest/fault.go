@@ -174,7 +174,7 @@ func checkValues(f Fault) error {
 			return fmt.Errorf("content type %q: it breaks the line", f.ContentType)
 		}
 		if f.Body != "" && (f.Status == http.StatusNoContent || f.Status == http.StatusNotModified) {
-			return fmt.Errorf("status %d: an answer of it has no body", f.Status)
+			return fmt.Errorf("status %d: a response with this status cannot have a body", f.Status)
 		}
 		return checkStatus(f.Status)
 	case ProxyPage:
@@ -229,9 +229,9 @@ type Record struct {
 	Offset    int64
 }
 
-// WrongSeek starts a partition with the stored source offset M at M + 1 + By. With By -1
-// the last record is duplicated, and with By 1 a record is skipped. The fault takes
-// effect when tasks start.
+// WrongSeek makes a task start a partition at the wrong offset: M + 1 + By, where M is the
+// stored source offset. With By -1 the last record is duplicated, and with By 1 a record is
+// skipped. The fault takes effect when tasks start.
 type WrongSeek struct{ By int64 }
 
 // IgnoreAlias makes starting tasks use a partition's offset under any

@@ -21,13 +21,13 @@ type LoseRequest struct{ Requests }
 // the connection. If the response has no body, nothing is sent.
 type CutAnswer struct{ Requests }
 
-// Delay executes the request at once and sends the response late.
+// Delay is a [Fault] that executes the request at once and sends the response late.
 type Delay struct {
 	Requests
 	For time.Duration
 }
 
-// Answer sends a fixed response.
+// Answer is a [Fault] that sends a fixed response.
 type Answer struct {
 	Requests
 
@@ -40,7 +40,7 @@ type Answer struct {
 	AfterWork bool
 }
 
-// Rebalance rejects requests like a worker that expects a rebalance or has stale
+// Rebalance is a [Fault] that rejects requests like a worker that expects a rebalance or has stale
 // configuration. A GET gets 500 "Request cannot be completed because a rebalance is
 // expected", because no forwarding turns it into a 409 (ConnectorsResource.getConnector
 // and similar). Other requests get 409 with Message. The request is not executed.
@@ -108,7 +108,7 @@ type ProxyPage struct {
 	Status int // by default 502
 }
 
-// Starting responds with an HTML 404, like a worker's HTTP server before Connect has
+// Starting is a [Fault] that responds with an HTML 404, like a worker's HTTP server before Connect has
 // registered its resources. The request is not executed.
 type Starting struct{ Requests }
 

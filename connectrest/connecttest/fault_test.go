@@ -19,19 +19,19 @@ func TestFaultThatCannotTakeEffectIsRefused(t *testing.T) {
 	_, w := embedded(t)
 	for says, fault := range map[string]connecttest.Fault{
 		"the fault is nil": nil,
-		"*connecttest.LoseAnswer: give the fault itself":  &connecttest.LoseAnswer{},
-		"*connecttest.DropRecord: give the fault itself":  (*connecttest.DropRecord)(nil),
-		`Rebalance: method "get"`:                         connecttest.Rebalance{Requests: connecttest.Requests{Method: "get"}},
-		"Starting: Times -1: it is negative":              connecttest.Starting{Requests: connecttest.Requests{Times: -1}},
-		"LoseRequest: Skip -1: it is negative":            connecttest.LoseRequest{Requests: connecttest.Requests{Skip: -1}},
-		"Answer: status 99: want one from 200 to 599":     connecttest.Answer{Status: 99},
-		"Answer: status 204: an answer of it has no body": connecttest.Answer{Status: 204, Body: "x"},
-		"Answer: content type":                            connecttest.Answer{ContentType: "text/html\r\nX: y"},
-		"ProxyPage: status 1000":                          connecttest.ProxyPage{Status: 1000},
-		"Delay: For -1s: it is negative":                  connecttest.Delay{For: -time.Second},
-		"PartialWrite: Entries -1: it is negative":        connecttest.PartialWrite{Entries: -1},
-		"ShortOffsets: Keep -1: it is negative":           connecttest.ShortOffsets{Keep: -1},
-		"SlowStop: For -1ns: it is negative":              connecttest.SlowStop{For: -1},
+		"*connecttest.LoseAnswer: give the fault itself":                     &connecttest.LoseAnswer{},
+		"*connecttest.DropRecord: give the fault itself":                     (*connecttest.DropRecord)(nil),
+		`Rebalance: method "get"`:                                            connecttest.Rebalance{Requests: connecttest.Requests{Method: "get"}},
+		"Starting: Times -1: it is negative":                                 connecttest.Starting{Requests: connecttest.Requests{Times: -1}},
+		"LoseRequest: Skip -1: it is negative":                               connecttest.LoseRequest{Requests: connecttest.Requests{Skip: -1}},
+		"Answer: status 99: want one from 200 to 599":                        connecttest.Answer{Status: 99},
+		"Answer: status 204: a response with this status cannot have a body": connecttest.Answer{Status: 204, Body: "x"},
+		"Answer: content type":                                               connecttest.Answer{ContentType: "text/html\r\nX: y"},
+		"ProxyPage: status 1000":                                             connecttest.ProxyPage{Status: 1000},
+		"Delay: For -1s: it is negative":                                     connecttest.Delay{For: -time.Second},
+		"PartialWrite: Entries -1: it is negative":                           connecttest.PartialWrite{Entries: -1},
+		"ShortOffsets: Keep -1: it is negative":                              connecttest.ShortOffsets{Keep: -1},
+		"SlowStop: For -1ns: it is negative":                                 connecttest.SlowStop{For: -1},
 	} {
 		func() {
 			defer func() {

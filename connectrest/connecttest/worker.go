@@ -282,10 +282,10 @@ func parseVersion(s string) (version, error) {
 	}
 	v := version{n[0], n[1], n[2]}
 	if !v.atLeast(3, 4, 0) || v.atLeast(5, 0, 0) {
-		return version{}, fmt.Errorf("version %s: behaviour is known from 3.4.0 to the 4 line", s)
+		return version{}, fmt.Errorf("version %s: connecttest imitates only Kafka 3.4.0 to 4.x", s)
 	}
 	if v.major == 3 && v.minor > 9 {
-		return version{}, fmt.Errorf("version %s: there is none, 4.0 follows 3.9", s)
+		return version{}, fmt.Errorf("version %s: no such Kafka release exists; 4.0 follows 3.9", s)
 	}
 	return v, nil
 }

@@ -167,7 +167,7 @@ func TestNewWorkerRefuses(t *testing.T) {
 	}{
 		{"a version that is none", b, connecttest.WithVersion("4.3"), `version "4.3": want three numbers, as in 4.3.1`},
 		{"a vendor's version", b, connecttest.WithVersion("3.9.0-cp1"), "want three numbers"},
-		{"a version that was never seen", b, connecttest.WithVersion("3.3.2"), "version 3.3.2: behaviour is known from 3.4.0 to the 4 line"},
+		{"a version that was never seen", b, connecttest.WithVersion("3.3.2"), "version 3.3.2: connecttest imitates only Kafka 3.4.0 to 4.x"},
 		{"a version to come", b, connecttest.WithVersion("5.0.0"), "version 5.0.0"},
 		{"topic tracking of another kind", b, connecttest.WithTopicTracking("off"), `topic tracking "off": want "enabled", "reset disabled" or "disabled"`},
 		{"an empty version string", b, connecttest.WithVersionString(""), "version string: it is empty"},
@@ -433,7 +433,7 @@ func TestVersionThatWasNeverReleasedIsRefused(t *testing.T) {
 	t.Parallel()
 	b := broker(t, targetID)
 	for version, says := range map[string]string{
-		"3.10.0": "version 3.10.0: there is none, 4.0 follows 3.9", "3.99.1": "there is none", "03.9.1": "want three numbers", "3.09.1": "want three numbers",
+		"3.10.0": "version 3.10.0: no such Kafka release exists; 4.0 follows 3.9", "3.99.1": "no such Kafka release exists", "03.9.1": "want three numbers", "3.09.1": "want three numbers",
 	} {
 		w, err := connecttest.NewWorker(t.Context(), b, connecttest.WithVersion(version))
 		if err == nil {
@@ -447,7 +447,7 @@ func TestVersionThatWasNeverReleasedIsRefused(t *testing.T) {
 
 // A cutover by hand: the copy starts exactly at C = M + 1 of every partition,
 // nothing is missing or copied twice, and after the stop M is the last record.
-func TestCutoverStartsEveryPartitionAtC(t *testing.T) {
+func TestCutoverStartsEveryPartitionAtTheCutoverOffset(t *testing.T) {
 	t.Parallel()
 	s, _ := embedded(t)
 	topic(t, s.source, "orders", 4)

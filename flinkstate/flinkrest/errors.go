@@ -63,7 +63,7 @@ func (e *Error) Error() string {
 	})
 }
 
-// GoString is Error, so that %#v shows no more than %v does.
+// GoString returns the error's text, so that %#v shows no more than %v does.
 func (e *Error) GoString() string { return e.Error() }
 
 // Unwrap returns the sentinel error and the cause.

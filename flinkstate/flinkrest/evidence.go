@@ -66,8 +66,8 @@ type Server struct {
 	Refresh time.Duration
 }
 
-// Evidence holds the facts about a job. The error of an unknown fact says why it is
-// unknown.
+// Evidence holds what a Flink server reports about a job. A value that could not be determined
+// has an error that says why.
 type Evidence struct {
 	// From names the server, without credentials.
 	From string
@@ -196,9 +196,9 @@ func reason[T any](f offsetmap.Fact[T]) error {
 // maxRefresh limits the wait for a server's cache to expire.
 const maxRefresh = time.Minute
 
-// Evidence collects all facts about a job, in about six requests. If the job ended
+// Evidence collects what the server reports about a job, in about six requests. If the job ended
 // within the server's refresh interval, Evidence waits for one interval. The only error
-// is that of [Job.Check]. Other failures are recorded in the facts.
+// is that of [Job.Check]. Other failures are recorded in the fields of the [Evidence].
 func (c *Client) Evidence(ctx context.Context, job Job) (Evidence, error) {
 	if err := job.Check(); err != nil {
 		return Evidence{}, err

@@ -140,7 +140,7 @@ func WithAttemptTimeout(d time.Duration) Option {
 func WithRetry(p RetryPolicy) Option {
 	return func(s *settings) error {
 		if p.MinPause < 0 || p.MaxPause < 0 {
-			return errors.New("a pause of the retry policy is negative")
+			return errors.New("the retry policy has a negative pause between attempts")
 		}
 		s.retry = p
 		return nil

@@ -21,7 +21,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// Demo is two clusters with an empty topic orders. Its methods panic on an error, since
+// Demo is two test clusters with an empty topic named "orders". Its methods panic on an error, since
 // examples have no testing.TB.
 type Demo struct {
 	East, West *flow.Cluster
@@ -48,21 +48,21 @@ func (d *Demo) Close() {
 	}
 }
 
-// Write appends records to orders.
+// Write appends records to the topic "orders".
 func (*Demo) Write(ctx context.Context, c *flow.Cluster, at time.Time, values ...string) {
 	for _, v := range values {
 		sure(c.Client.ProduceSync(ctx, &kgo.Record{Topic: "orders", Value: []byte(v), Timestamp: at}).First())
 	}
 }
 
-// Commit sets a group's committed offset for orders.
+// Commit sets a group's committed offset for the topic "orders".
 func (*Demo) Commit(ctx context.Context, c *flow.Cluster, group string, next int64) {
 	var offsets kadm.Offsets
 	offsets.AddOffset("orders", 0, next, -1)
 	sure(offsets, kadm.NewClient(c.Client).CommitAllOffsets(ctx, group, offsets))
 }
 
-// Mirror describes a connector that copies orders under its own name.
+// Mirror describes a connector that copies the topic "orders" without renaming it.
 func (*Demo) Mirror(from, to *flow.Cluster) flow.Connector {
 	version := sure(connectrest.ParseVersion("4.3.1"))
 	return flow.Connector{Name: from.Name + "-to-" + to.Name, Version: version, Config: sure(preflight.GenerateConfig(preflight.Template{

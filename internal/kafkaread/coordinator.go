@@ -10,7 +10,7 @@ import (
 
 const coordinatorWait = 5 * time.Second
 
-// Coordinated calls read, retries it for a few seconds while there is no coordinator, and
+// Coordinated calls the function read, retries it for a few seconds while there is no coordinator, and
 // returns the last result. Brokers create a coordinator's topic on the first request for it,
 // and answer that request with COORDINATOR_NOT_AVAILABLE.
 func Coordinated[T any](ctx context.Context, read func() (T, error)) (v T, err error) {

@@ -18,7 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// Admin is what this package calls. *kadm.Client satisfies it.
+// Admin is the part of a Kafka admin client that this package needs. *kadm.Client satisfies it.
 type Admin interface {
 	Metadata(ctx context.Context, topics ...string) (kadm.Metadata, error)
 	ListStartOffsets(ctx context.Context, topics ...string) (kadm.ListedOffsets, error)

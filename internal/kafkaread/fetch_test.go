@@ -70,7 +70,7 @@ func answerEmpty(c *kfake.Cluster, n int, change func(*kmsg.FetchResponse)) {
 	})
 }
 
-func TestAReadRidesOutWhatAConsumerRidesOut(t *testing.T) {
+func TestAReadSurvivesTheSameFailuresAsAConsumer(t *testing.T) {
 	t.Parallel()
 	empty := func(change func(*kmsg.FetchResponse)) func(*kfake.Cluster) error {
 		return func(c *kfake.Cluster) error { answerEmpty(c, 2, change); return nil }

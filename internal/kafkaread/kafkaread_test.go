@@ -265,7 +265,7 @@ func TestOneBoundThatFailsIsNoneWithItsReason(t *testing.T) {
 
 // A producer that keeps writing between the two listings must not look like an open
 // transaction.
-func TestTailsTakeAWriterThatGoesOnForNoOpenTransaction(t *testing.T) {
+func TestTailsDoNotMistakeAnActiveWriterForAnOpenTransaction(t *testing.T) {
 	c, cl, admin := cluster(t)
 	create(t, c, "orders", 1)
 	produce(t, cl, "orders", 0, 4)

@@ -16,7 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// UnmeasuredError says which bounds were not measured, and why.
+// UnmeasuredError says which partitions' start or end offsets could not be read, and why.
 type UnmeasuredError struct {
 	// Topics holds the errors of whole topics, such as a topic that does not exist.
 	Topics map[string]error
@@ -24,7 +24,7 @@ type UnmeasuredError struct {
 	Partitions map[offsetmap.TopicPartition]error
 }
 
-// Reason returns why a bound of tp was not measured, or nil.
+// Reason returns why an offset of the partition tp could not be read, or nil.
 func (e *UnmeasuredError) Reason(tp offsetmap.TopicPartition) error {
 	if e == nil {
 		return nil
@@ -65,7 +65,7 @@ func (e *UnmeasuredError) Unwrap() []error {
 // partition of the topics, with one ListOffsets of each kind for all of them
 // (kadm splits it by leader). Naming no topic measures nothing.
 //
-// Every existing partition is in the map. A bound that could not be measured is none, and
+// Every existing partition is in the map. An offset that could not be read is unset, and
 // the error, an [*UnmeasuredError], says why. The rest of the map is still valid.
 func Ranges(ctx context.Context, admin Admin, topics ...string) (map[offsetmap.TopicPartition]offsetmap.Range, error) {
 	m := newMeasuring(topics)
@@ -77,8 +77,8 @@ func Ranges(ctx context.Context, admin Admin, topics ...string) (map[offsetmap.T
 	return m.ranges, m.err()
 }
 
-// Tail is where the log of one partition ended at one moment. A bound that was
-// not measured is none.
+// Tail is where the log of one partition ended at one moment. An offset that could not be read
+// is unset.
 type Tail struct {
 	End offsetmap.NextOffset // the high watermark
 	// Stable is the last stable offset, measured after End. If Stable >= End, no transaction
@@ -87,7 +87,7 @@ type Tail struct {
 }
 
 // Tails measures the high watermark and then the last stable offset of every
-// partition of the topics. Map and error are as with Ranges.
+// partition of the topics. The map and the error are as for [Ranges].
 func Tails(ctx context.Context, admin Admin, topics ...string) (map[offsetmap.TopicPartition]Tail, error) {
 	m := newMeasuring(topics)
 	m.known(ctx, admin)
@@ -175,7 +175,7 @@ func (m *measuring) failTopics(err error) {
 	m.topics = nil
 }
 
-// Listing asks for an offset of every partition of the topics.
+// Listing is a function that requests one kind of offset for every partition of the topics.
 type Listing func(ctx context.Context, topics ...string) (kadm.ListedOffsets, error)
 
 func (m *measuring) list(ctx context.Context, kind string, list Listing, set func(*offsetmap.Range, offsetmap.NextOffset)) {

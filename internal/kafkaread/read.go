@@ -15,8 +15,9 @@ import (
 // ErrNoBatch says that the broker returned no batch at an offset below the end of a read.
 var ErrNoBatch = errors.New("the broker returned no batch")
 
-// TimeFor returns the default time limit for reading around one offset in each of so many
-// partitions: 200 ms for each partition, and no less than least.
+// TimeFor returns the default time limit for reading around one offset in each of the given
+// number of partitions. The limit is 200 ms for each partition, with the argument "least" as
+// its minimum.
 func TimeFor(partitions int, least time.Duration) time.Duration {
 	return max(least, time.Duration(partitions)*200*time.Millisecond)
 }
@@ -37,9 +38,9 @@ type Reading struct {
 	Skipped func(offset int64)
 }
 
-// Read calls each with the readable records of from..to-1, in order, until each returns
-// false. It returns the offset up to which everything was read, and the error that stopped
-// it before to, if any.
+// Read passes the readable records at offsets from..to-1 to the function "each", in order,
+// until that function returns false. It returns the offset up to which everything was read, and
+// the error that ended the read early, if any.
 func (f *Fetcher) Read(ctx context.Context, tp offsetmap.TopicPartition, from, to int64, r Reading, each func(*kgo.Record) bool) (int64, error) {
 	// An empty response ends a read only if compaction can have removed the last batches and
 	// the broker has the whole range. Otherwise a new leader is still catching up, or tiered

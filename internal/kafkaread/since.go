@@ -21,7 +21,7 @@ type Sharder interface {
 
 // Since returns the first offset of each partition whose timestamp is at or after moment, in
 // milliseconds. It sends one ListOffsets request to each leader. If there is no such record,
-// the offset is none, whereas kadm would send a second request for the end offset.
+// the offset is unset, whereas kadm would send a second request for the end offset.
 //
 // A partition that could not be read is not in the map, and the error, an
 // [*UnmeasuredError], says why.
@@ -101,7 +101,7 @@ func takeSince(shard kgo.ResponseShard, out map[offsetmap.TopicPartition]Listed,
 	}
 }
 
-// FirstSince is Since for one partition.
+// FirstSince is like [Since], for one partition.
 func FirstSince(ctx context.Context, client Sharder, tp offsetmap.TopicPartition, moment int64) (offsetmap.NextOffset, error) {
 	listed, err := Since(ctx, client, moment, tp)
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 )
 
 // If no record is recent enough, kadm would send each broker a second request, for the end offset.
-func TestAMomentCostsEachBrokerOneRequest(t *testing.T) {
+func TestATimestampLookupCostsEachBrokerOneRequest(t *testing.T) {
 	c, cl, _ := cluster(t)
 	create(t, c, "orders", 20)
 	create(t, c, "payments", 20)
@@ -60,7 +60,7 @@ func TestAMomentCostsEachBrokerOneRequest(t *testing.T) {
 	}
 }
 
-func TestWhatNoBrokerSaysOfAMomentHasItsReason(t *testing.T) {
+func TestAFailedTimestampLookupHasItsReason(t *testing.T) {
 	c, cl, _ := cluster(t)
 	create(t, c, "orders", 2)
 	produce(t, cl, "orders", 0, 3)

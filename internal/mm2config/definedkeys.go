@@ -41,8 +41,8 @@ func ownPrefixes() []string {
 	return []string{"key.converter.", "value.converter.", "header.converter.", "transforms.", "predicates.", "topic.creation.", "config.providers."}
 }
 
-// Holds reports whether a version is within a span of the table. Every bound in the table is
-// the first release of a minor version.
+// Holds reports whether a version is within a version range of the table of config keys. Every
+// bound in the table is the first release of a minor version.
 func Holds(s Span, v Release) bool {
 	if !v.Known() {
 		return true
@@ -66,8 +66,8 @@ func (d DefinedKeys) Has(key string) bool {
 // EverHad reports whether any version of the connector has a key.
 func (d DefinedKeys) EverHad(key string) bool { return len(d.Source[key]) > 0 }
 
-// ClientSetting returns the client setting that a key names, and false where the key has
-// none of the prefixes.
+// ClientSetting returns the client setting that a key names, and false if the key has none of
+// the [ClientPrefixes].
 func ClientSetting(key string) (p ClientPrefix, name string, ok bool) {
 	for _, p := range ClientPrefixes() {
 		if name, ok := strings.CutPrefix(key, p.Prefix); ok {
@@ -108,8 +108,8 @@ func (d DefinedKeys) ToldBy() string {
 	}
 }
 
-// Gone reports whether this version of MirrorMaker 2 is known, and lacks a key that
-// others have.
+// Gone reports whether the MirrorMaker 2 version is known and lacks a config key that other
+// versions have.
 func (d DefinedKeys) Gone(key string) bool {
 	return d.Version.Known() && !slices.ContainsFunc(d.Source[key], func(s Span) bool { return Holds(s, d.Version) })
 }

@@ -75,7 +75,7 @@ func TestAKeyOfTheSourceHasOneDefinitionInAVersion(t *testing.T) {
 	}
 }
 
-func TestAValueIsHeldToItsType(t *testing.T) {
+func TestAValueIsValidatedAgainstItsType(t *testing.T) {
 	keys, err := SourceAt(Newest())
 	if err != nil {
 		t.Fatal(err)

@@ -25,8 +25,8 @@ const (
 	excludeFrom4   = `mm2.*\.internal, .*\.replica, __.*`
 )
 
-// NewSelector compiles the topic filter of a config. An unknown version, a foreign filter
-// class and a pattern that cannot be evaluated as in Java are errors.
+// NewSelector compiles the topic filter of a config. An unknown version, a custom filter class
+// and a pattern that cannot be evaluated as in Java are errors.
 func NewSelector(s Settings, p Policy, mm2 Release) (*Selector, error) {
 	if !mm2.Known() {
 		return nil, fmt.Errorf("the version of MirrorMaker 2 is not known (%s), and defaults differ between versions", mm2)

@@ -133,7 +133,7 @@ func (s Settings) Idempotent() (bool, error) {
 	return false, errors.Join(err, errOn)
 }
 
-// Says reports whether the config sets a key. For a consumer setting, either prefix counts.
+// Says reports whether the connector's config sets a key. For a consumer setting, either prefix counts.
 func (s Settings) Says(key string) bool {
 	if name, ok := strings.CutPrefix(key, "source.consumer."); ok {
 		_, from, _ := s.Consumer(name)

@@ -26,7 +26,7 @@ type Key struct {
 var sourceTable string
 
 // Source returns the keys of MirrorSourceConnector, in the order of its
-// ConfigDef. A key whose definition changed is listed once for each span.
+// ConfigDef. A key whose definition changed is listed once for each version range ([Span]).
 // The slice is shared by all callers, who must not change it.
 func Source() ([]Key, error) { return parsedSource() }
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Suggestion is a key that may have been meant.
+// Suggestion is a valid config key that the user may have meant instead of an unknown one.
 type Suggestion struct {
 	Key   string
 	Typos int // letters that differ; 0 where the words are the same in another order or spelling
@@ -17,8 +17,8 @@ type Suggestion struct {
 // MostTypos is the largest edit distance that counts as a misspelling, for keys of any length.
 const MostTypos = 2
 
-// Suggest returns the candidates that are nearest to a key: by letters, or else by
-// words. There may be none, and several that are equally near.
+// Suggest returns the candidates that are most similar to a key, compared by letters or else by
+// words. The result may be empty, or hold several equally similar candidates.
 func Suggest(key string, candidates []string) []Suggestion {
 	var near []Suggestion
 	words := wordsOf(key)

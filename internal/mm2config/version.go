@@ -10,10 +10,10 @@ import (
 // Version is a Kafka release: major, minor, patch. The zero value means no bound.
 type Version [3]int
 
-// Newest returns the newest release that the tables were made from.
+// Newest returns the newest Kafka release that this package's tables of config keys cover.
 func Newest() Version { return Version{4, 3, 1} }
 
-// String writes "4.3.1".
+// String returns the version in the form "4.3.1".
 func (v Version) String() string { return fmt.Sprintf("%d.%d.%d", v[0], v[1], v[2]) }
 
 // Compare orders versions.

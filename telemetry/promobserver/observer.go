@@ -67,12 +67,12 @@ func (o *Observer) BeginStep(ctx context.Context, s migration.Step) (context.Con
 	}
 }
 
-// Journaled counts the entry.
+// Journaled counts an entry that was written to the migration's journal.
 func (o *Observer) Journaled(_ context.Context, e journal.Entry) {
 	o.entries.WithLabelValues(e.Connector, e.Act, string(e.Phase)).Inc()
 }
 
-// Compared sets the gauges of the proof's plan and shard.
+// Compared sets the gauges for a comparison of source and target (a proof), by plan and shard.
 func (o *Observer) Compared(_ context.Context, p *migration.Proof) {
 	shard, proven := "", 0.0
 	if p.Shard != nil {

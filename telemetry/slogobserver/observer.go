@@ -38,7 +38,7 @@ func (o *Observer) BeginStep(ctx context.Context, s migration.Step) (context.Con
 	}
 }
 
-// Journaled logs "journaled".
+// Journaled logs the message "journaled" for an entry that was written to the migration's journal.
 func (o *Observer) Journaled(ctx context.Context, e journal.Entry) {
 	level, args := slog.LevelInfo, []any{"act", e.Act, "phase", string(e.Phase), "by", e.By}
 	if e.Phase == journal.PhaseFailed || e.Phase == journal.PhaseUnknown {
@@ -50,7 +50,7 @@ func (o *Observer) Journaled(ctx context.Context, e journal.Entry) {
 	o.about(e.Connector, e.Plan).Log(ctx, level, "journaled", args...)
 }
 
-// Compared logs "compared".
+// Compared logs the message "compared" with the result of a comparison of source and target.
 func (o *Observer) Compared(ctx context.Context, p *migration.Proof) {
 	level, log := slog.LevelInfo, o.about(p.Connector, p.Plan)
 	if p.Err() != nil {
