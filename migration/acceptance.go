@@ -109,8 +109,8 @@ type AcceptanceRequest struct {
 const defaultBetween = 10 * time.Second
 
 // AcceptanceList evaluates the sign-off criteria of a started migration. It changes nothing.
-// It compares topic configs, ACLs and group offsets with the baseline that Start recorded,
-// and names any changes.
+// It compares topic configs, ACLs and group offsets with the values that
+// [Migration.Start] recorded, and names any changes.
 //
 // If a criterion is not proven, AcceptanceList returns the list together with an error that
 // wraps [ErrNotProven]. The error wraps [ErrDrift] if the plan was rolled back.

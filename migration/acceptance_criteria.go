@@ -77,19 +77,19 @@ func (p acceptancePoint) judge(f acceptanceFacts, r AcceptanceRequest) Criterion
 
 func acceptancePoints() []acceptancePoint {
 	const (
-		watch = "Watch again until everything is proven: `flinkmm2 -f <MIGRATION> watch --until caught-up`"
+		watch = "Compare again until everything is proven: `flinkmm2 -f <MIGRATION> watch --until caught-up`"
 		back  = "; otherwise roll back: `flinkmm2 -f <MIGRATION> rollback`"
 	)
 	return []acceptancePoint{
 		{AcceptImported, "The offset of every planned partition was written to Connect and read back", "Start the plan, or find out who has changed the connector's offsets: `curl <WORKER>/connectors/<CONNECTOR>/offsets`" + back, imported},
-		{AcceptFirstRecord, "MirrorMaker 2 reads each partition from C, or from the first visible record after C", watch + ". If a partition receives no records, attest this criterion", firstRecord},
+		{AcceptFirstRecord, "MirrorMaker 2 reads each partition from the cutover offset, or from the first visible record after it", watch + ". If a partition receives no records, attest this criterion", firstRecord},
 		{AcceptNothingMissing, "No record after the cutover offset is missing", watch + back, nothingMissing},
-		{AcceptRunning, "The connector and its tasks are RUNNING, the source offsets advance, and the lag reaches zero", "Read the worker's log, and `curl <WORKER>/connectors/<CONNECTOR>/status`. Watch again: `flinkmm2 -f <MIGRATION> watch --until caught-up`" + back, isRunning},
+		{AcceptRunning, "The connector and its tasks are RUNNING, the source offsets advance, and the lag reaches zero", "Read the worker's log, and `curl <WORKER>/connectors/<CONNECTOR>/status`. Compare again: `flinkmm2 -f <MIGRATION> watch --until caught-up`" + back, isRunning},
 		{AcceptImage, "The workers run the agreed image: non-root, advertising the pod's address, logging to stdout", "No API reports this. Attest it with attest.confirm.image and attest.confirm.kubernetes before planning, or attest the criterion image now", imageAsAgreed},
 		{AcceptRestart, "After a restart of the workers, copying resumes from Connect's offsets", "Run `flinkmm2 -f <MIGRATION> watch --mark-restart`, restart the workers one by one, then run `flinkmm2 -f <MIGRATION> watch --after-restart`. If the workers were already restarted without a mark, attest what you observed", afterRestart},
 		{AcceptNoCompanions, "There is no MirrorCheckpointConnector and no MirrorHeartbeatConnector", "Delete the other connector: `curl -X DELETE <WORKER>/connectors/<OTHER>`", noCompanions},
 		{AcceptNoSynchronisation, "No offset-sync, group offset, topic config or ACL was synchronised since the start", "Find out who made the change: `kafka-configs.sh --bootstrap-server <TARGET> --describe --topic <NAME>`, `kafka-acls.sh --bootstrap-server <TARGET> --list --topic <NAME>`, `kafka-consumer-groups.sh --bootstrap-server <TARGET> --describe --group <CONSUMER-GROUP>`. Then attest what you found", noSynchronisation},
-		{AcceptAsBefore, "The target's topics, partitions and record format are the same as with the old job", "Compare a record from before C with one from after C, inform the consumers' owners, and attest what you found", asBefore},
+		{AcceptAsBefore, "The target's topics, partitions and record format are the same as with the old job", "Compare a record from before the cutover offset with one from after it, inform the consumers' owners, and attest what you found", asBefore},
 	}
 }
 
@@ -102,7 +102,7 @@ func imported(f acceptanceFacts, j *judgement) {
 		return
 	}
 	if a := f.journal.applied; a != nil {
-		j.saw("apply wrote the offsets to Connect and read them back at %s: %s", offsetmap.At(a.At), a.Detail)
+		j.saw("the apply command wrote the offsets to Connect and read them back at %s: %s", offsetmap.At(a.At), a.Detail)
 	}
 	j.saw("the offsets of %d partitions matched the plan just before the start at %s, which %s approved", len(f.plan.Body.Rows), offsetmap.At(start.At), start.Approved)
 	stored, ok := f.later.stored.Get()
@@ -162,7 +162,7 @@ func (f acceptanceFacts) whole(p *Proof, j *judgement) bool {
 		}
 	}
 	if lack.N > 0 {
-		j.lacks("the proof of %s omits %d partitions of the plan, or has a different C for them: %s", p.CreatedAt, lack.N, &lack)
+		j.lacks("the proof of %s omits %d partitions of the plan, or has a different cutover offset for them: %s", p.CreatedAt, lack.N, &lack)
 	}
 	return lack.N == 0
 }
@@ -186,7 +186,7 @@ func firstRecord(f acceptanceFacts, j *judgement) {
 	for _, one := range p.Partitions {
 		switch {
 		case one.Early > 0:
-			wrong.Add("%s (%d records from before C = %s)", one.TopicPartition, one.Early, one.Next)
+			wrong.Add("%s (%d records from before the cutover offset %s)", one.TopicPartition, one.Early, one.Next)
 		case one.Outcome == history.OutcomeProven && !one.First.IsNone():
 			right.Add("%s from %s (C = %s)", one.TopicPartition, one.First, one.Next)
 		case one.Outcome == history.OutcomeNothingToCopy && one.Added: // no offset was imported that could be wrong
@@ -197,17 +197,17 @@ func firstRecord(f acceptanceFacts, j *judgement) {
 		}
 	}
 	if right.N > 0 {
-		j.saw("the proof of %s shows that the first copied record is the first visible record from C onward, in %d partitions: %s", p.CreatedAt, right.N, &right)
+		j.saw("the proof of %s shows that the first copied record is the first visible record from the cutover offset onward, in %d partitions: %s", p.CreatedAt, right.N, &right)
 	}
 	if wrong.N > 0 {
-		j.denies("records from before C were copied to the target, in %d partitions: %s", wrong.N, &wrong)
+		j.denies("records from before the cutover offset were copied to the target, in %d partitions: %s", wrong.N, &wrong)
 	}
 	if open.N > 0 {
 		j.denies("%d partitions are not proven: %s", open.N, &open)
 	}
 	if quiet.N > 0 {
 		j.idle = quiet
-		j.lacks("%d partitions have had no records since C, so their starting offset cannot be verified: %s", quiet.N, &quiet)
+		j.lacks("%d partitions have had no records since the cutover offset, so their starting offset cannot be verified: %s", quiet.N, &quiet)
 	}
 }
 
@@ -227,12 +227,12 @@ func nothingMissing(f acceptanceFacts, j *judgement) {
 	if !toTheEnd(p, j) {
 		return
 	}
-	j.saw("the proof of %s compared %d records from C to the source's end offsets and found %d on the target: none missing, altered or out of order; %d duplicates", p.CreatedAt, p.Records, p.Copied, p.Repeated)
+	j.saw("the proof of %s compared %d records from the cutover offsets to the source's end offsets and found %d on the target: none missing, altered or out of order; %d duplicates", p.CreatedAt, p.Records, p.Copied, p.Repeated)
 	if a := f.acknowledged; a != nil {
 		j.saw("at %s %s acknowledged %s", offsetmap.At(a.At), a.Approved, a.Detail)
 	}
 	if p.Lost > 0 {
-		j.saw("the loss of %d offsets before C was accepted in the plan", p.Lost)
+		j.saw("the loss of %d offsets before the cutover offset was accepted in the plan", p.Lost)
 	}
 }
 
@@ -314,7 +314,7 @@ func caughtUp(p *Proof, j *judgement) {
 		j.saw("the proof of %s shows no lag: the target caught up with the source", p.CreatedAt)
 	case !toTheEnd(p, j):
 	case lag > 0:
-		j.lacks("the proof of %s reached its end offsets, but the lag was then %d records: watch until the target has caught up", p.CreatedAt, lag)
+		j.lacks("the proof of %s reached its end offsets, but the lag was then %d records: run `flinkmm2 watch --until caught-up`", p.CreatedAt, lag)
 	default:
 		j.saw("the proof of %s shows no lag: no records were pending when it ended", p.CreatedAt)
 	}
@@ -400,11 +400,11 @@ func afterRestart(f acceptanceFacts, j *judgement) {
 	case still.N > 0 && len(r.Open) == 0:
 		j.lacks("tasks are not shown to have been restarted: %s", &still)
 	case tasks.N > 0:
-		j.saw("restarted since the mark of %s: task %s", r.MarkedAt, &tasks)
+		j.saw("restarted since the restart mark of %s: task %s", r.MarkedAt, &tasks)
 	case len(r.Open) == 0:
 		j.lacks("no task runs after the restart")
 	}
-	j.saw("%d records were copied since the mark, none missing; %d duplicates (up to %d expected from the restart)", r.Copied, r.Repeated, r.Allowed)
+	j.saw("%d records were copied since the restart mark, none missing; %d duplicates (up to %d expected from the restart)", r.Copied, r.Repeated, r.Allowed)
 }
 
 func noCompanions(f acceptanceFacts, j *judgement) {
@@ -453,7 +453,7 @@ func asBefore(f acceptanceFacts, j *judgement) {
 			looked = true
 			j.saw("before the start %s", found.Detail)
 		case found.Check == "boundary/not-carried":
-			j.lacks("the record format changes at C: topic %s: %s", found.Scope, found.Detail)
+			j.lacks("the record format changes at the cutover offset: topic %s: %s", found.Scope, found.Detail)
 		case found.Accepted != nil && slices.Contains([]string{"boundary/key-order", "boundary/content-changed"}, found.Check):
 			j.saw("%s accepted %s %s: %s", found.Accepted.By, found.Check, found.Scope, found.Detail)
 		}
@@ -465,7 +465,7 @@ func asBefore(f acceptanceFacts, j *judgement) {
 		if p.Altered > 0 || !p.ShowsEveryRecord() {
 			j.denies("the proof of %s ended with %s, %d records altered", p.CreatedAt, p.Outcome, p.Altered)
 		} else if toTheEnd(p, j) {
-			j.saw("the proof of %s shows that the %d records from C onward have the same keys, values, headers and order as on the source", p.CreatedAt, p.Copied)
+			j.saw("the proof of %s shows that the %d records from the cutover offset onward have the same keys, values, headers and order as on the source", p.CreatedAt, p.Copied)
 		}
 	}
 }

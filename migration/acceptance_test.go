@@ -213,7 +213,7 @@ func TestWhatKeepsAMigrationFromBeingAccepted(t *testing.T) {
 		"records from before C": {
 			happens: func(_ *testing.T, _ *wayBack, r *migration.AcceptanceRequest) {
 				r.Proof.Outcome, r.Proof.Partitions[0].Early = "failed", 2
-			}, id: migration.AcceptFirstRecord, want: "orders-0 (2 records from before C = 20)",
+			}, id: migration.AcceptFirstRecord, want: "orders-0 (2 records from before the cutover offset 20)",
 		},
 		"the proof reaches to the boundary": {
 			happens: func(_ *testing.T, _ *wayBack, r *migration.AcceptanceRequest) {
@@ -235,7 +235,7 @@ func TestWhatKeepsAMigrationFromBeingAccepted(t *testing.T) {
 			happens: func(_ *testing.T, _ *wayBack, r *migration.AcceptanceRequest) {
 				r.Proof.Partitions = r.Proof.Partitions[:2]
 			},
-			id: migration.AcceptNothingMissing, want: "omits 1 partitions of the plan, or has a different C for them: orders-2",
+			id: migration.AcceptNothingMissing, want: "omits 1 partitions of the plan, or has a different cutover offset for them: orders-2",
 		},
 		"the target has another number of partitions": {
 			happens: func(t *testing.T, w *wayBack, _ *migration.AcceptanceRequest) {
@@ -271,7 +271,7 @@ func TestWhatKeepsAMigrationFromBeingAccepted(t *testing.T) {
 		},
 		"a journal of an earlier version": {
 			happens: func(*testing.T, *wayBack, *migration.AcceptanceRequest) {}, old: true,
-			id: migration.AcceptNoSynchronisation, want: "has no baseline",
+			id: migration.AcceptNoSynchronisation, want: "has no snapshot of topic configs",
 		},
 		"nobody was there at a restart": {
 			happens: func(_ *testing.T, _ *wayBack, r *migration.AcceptanceRequest) { r.Attested = nil },
@@ -311,7 +311,7 @@ func TestAnIdlePartitionNeedsAnAttestation(t *testing.T) {
 	if got := states(list, migration.NotProven); !errors.Is(err, migration.ErrNotProven) || !slices.Equal(got, []migration.AcceptanceID{migration.AcceptFirstRecord}) {
 		t.Fatalf("%v, not proven are %s", err, got)
 	}
-	if got := point(t, list, migration.AcceptFirstRecord).Open; !strings.Contains(strings.Join(got, ""), "2 partitions have had no records since C") {
+	if got := point(t, list, migration.AcceptFirstRecord).Open; !strings.Contains(strings.Join(got, ""), "2 partitions have had no records since the cutover offset") {
 		t.Error(got)
 	}
 	r.Attested[migration.AcceptFirstRecord] = *offsetmap.Attest("nobody writes to them", "ana", "asked the producers")
@@ -362,7 +362,7 @@ func TestAWorkerThatCopiesOtherwiseIsNotAccepted(t *testing.T) {
 		want  map[migration.AcceptanceID]string
 	}{
 		"it begins two records too early": {connecttest.WrongSeek{By: -2}, map[migration.AcceptanceID]string{
-			migration.AcceptFirstRecord: "orders-0 (2 records from before C = 20)",
+			migration.AcceptFirstRecord: "orders-0 (2 records from before the cutover offset 20)",
 		}},
 		"it begins one record too late": {connecttest.WrongSeek{By: 1}, map[migration.AcceptanceID]string{
 			migration.AcceptFirstRecord: "partitions are not proven: orders-0 (failed)", migration.AcceptNothingMissing: "ended with failed",

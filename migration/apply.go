@@ -48,9 +48,9 @@ func (m *Migration) applyLocked(ctx context.Context, plan *offsetmap.Plan) (*App
 }
 
 // Verify checks that Connect stores exactly the plan's offsets, that the connector is
-// STOPPED and has the planned config, and that the source still has every record from C
-// onward. It changes nothing on the clusters, and records the result in the journal.
-// A mismatch is a [*RefusedError].
+// STOPPED and has the planned config, and that the source still has every record from
+// the cutover offset onward. It changes nothing on the clusters, and records the result
+// in the journal. A mismatch is a [*RefusedError].
 func (m *Migration) Verify(ctx context.Context, plan *offsetmap.Plan) (*Applied, error) {
 	return observedStep(ctx, m, "verify", plan, func(ctx context.Context) (*Applied, error) { return m.verify(ctx, plan) })
 }

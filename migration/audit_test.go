@@ -128,8 +128,8 @@ func auditsOfChanged(t *testing.T, p *packed) {
 		{"applied behind the start", p.rewritten(func(all []journal.Entry) []journal.Entry {
 			i := slices.IndexFunc(all, func(e journal.Entry) bool { return e.Act == "apply" })
 			return append(append(slices.Delete(slices.Clone(all), i, i+2), all[i]), all[i+1])
-		}), evidence.AuditStory, "start before the plan was applied"},
-		{"resumed without a record of the target's ends", drop(func(e journal.Entry) bool { return e.Act == "start" }), evidence.AuditStory, "resume before the target end offsets were recorded"},
+		}), evidence.AuditStory, "started before the plan was applied"},
+		{"resumed without a record of the target's ends", drop(func(e journal.Entry) bool { return e.Act == "start" }), evidence.AuditStory, "resumed before the target end offsets were recorded"},
 		{"an end of the target lacks", change("start", func(e *journal.Entry) { e.Ends = e.Ends[1:] }), evidence.AuditStart, "orders-0: the start record has no target end offset"},
 		{"accepted by nobody", change("resume", func(e *journal.Entry) { e.Accepted = []offsetmap.Finding{{Check: "continue/other-log"}} }), evidence.AuditStory, "no record of who accepted it"},
 		{"approved by nobody", change("resume", func(e *journal.Entry) { e.Approved = "" }), evidence.AuditStart, "has no approver"},
@@ -146,7 +146,7 @@ func auditsOfChanged(t *testing.T, p *packed) {
 		{"from another savepoint by the journal", change("plan", func(e *journal.Entry) { e.Savepoint = "sha256:0" }), evidence.AuditStory, `made from savepoint "sha256:0"`},
 		{"a proof with better counts", p.replaced("proof.json", `"repeated": 0`, `"repeated": 5`), evidence.AuditProof, "add up to"},
 		{"a proof of another plan", p.with("proof.json", bytes.ReplaceAll(p.files["proof.json"], []byte(`"plan": "sha256:`), []byte(`"plan": "sha256:0`))), evidence.AuditProof, "the proof belongs to plan"},
-		{"a proof from another C", p.replaced("proof.json", `"next": 20`, `"next": 21`), evidence.AuditProof, "each of the plan's partitions from its C onward"},
+		{"a proof from another C", p.replaced("proof.json", `"next": 20`, `"next": 21`), evidence.AuditProof, "each of the plan's partitions from its cutover offset onward"},
 		{"a list of another plan", p.replaced("acceptance.json", `"plan": "sha256:`, `"plan": "sha256:0`), evidence.AuditAcceptance, "the acceptance belongs to plan"},
 		{"a list that lacks a point", p.replaced("acceptance.json", `"id": "running"`, `"id": "walking"`), evidence.AuditAcceptance, "no criterion running"},
 		{"a report of another plan", p.replaced("report.json", `sha256:`, `sha256:0`), evidence.AuditReports, "report.json belongs to plan sha256:0"},

@@ -30,7 +30,7 @@ type OffsetsBackup struct {
 	Body       BackupBody `json:"body"`
 }
 
-// BackupBody is what the digest covers.
+// BackupBody is the content of an [OffsetsBackup], which its digest covers.
 type BackupBody struct {
 	CreatedAt   offsetmap.Time `json:"createdAt"`
 	Plan        string         `json:"plan"` // digest of the plan that was about to be written

@@ -299,7 +299,7 @@ func noSynchronisation(f acceptanceFacts, j *judgement) {
 	}
 	base := f.journal.record.Baseline
 	if base == nil {
-		j.lacks("the start record of %s was written by an earlier version and has no baseline, so changes since the start are unknown", offsetmap.At(f.journal.record.At))
+		j.lacks("the start record of %s was written by an earlier version and has no snapshot of topic configs, ACLs and group offsets, so changes since the start are unknown", offsetmap.At(f.journal.record.At))
 		return
 	}
 	since := offsetmap.At(f.journal.record.At)
@@ -335,15 +335,15 @@ func noSynchronisation(f acceptanceFacts, j *judgement) {
 			expected := offsetSyncsExpected(f.plan)
 			switch {
 			case name == own.SyncsOnTarget && expected != "":
-				j.lacks("%s: this flow's topic %s has changed since the start, as the plan predicted: %s", side.what, name, expected)
+				j.lacks("%s: this replication flow's topic %s has changed since the start, as the plan predicted: %s", side.what, name, expected)
 			case slices.Contains(side.own, name):
-				j.denies("%s: this flow's topic %s has changed since the start", side.what, name)
+				j.denies("%s: this replication flow's topic %s has changed since the start", side.what, name)
 				checkpoints = true
 			case config == nil, side.was.Grouped:
-				j.lacks("%s: %s has changed, and it is unknown whether that topic belongs to this flow", side.what, name)
+				j.lacks("%s: %s has changed, and it is unknown whether that topic belongs to this replication flow", side.what, name)
 				checkpoints = true
 			default:
-				j.saw("%s: %s has changed since the start, but belongs to another flow", side.what, name)
+				j.saw("%s: %s has changed since the start, but belongs to another replication flow", side.what, name)
 			}
 		}
 	}
@@ -359,7 +359,7 @@ func noSynchronisation(f acceptanceFacts, j *judgement) {
 	case checkpoints || hasCompanion(f):
 		j.lacks("the offsets of %d empty groups have changed since the start at %s: %s", len(names), since, someOf(names))
 	default:
-		j.saw("the offsets of %d empty groups have changed since the start at %s: %s. This flow did not change them, because it has no checkpoints and there is no MirrorCheckpointConnector; a consumer may have joined and left", len(names), since, someOf(names))
+		j.saw("the offsets of %d empty groups have changed since the start at %s: %s. This replication flow did not change them, because it has no checkpoints and there is no MirrorCheckpointConnector; a consumer may have joined and left", len(names), since, someOf(names))
 	}
 }
 

@@ -57,7 +57,7 @@ func (s *side) grants(t *testing.T, topic string) {
 }
 
 // Changes since the start are named, and evaluated as far as the facts allow.
-func TestWhatWasSynchronisedSinceTheStartIsHeldAgainstItsBaseline(t *testing.T) {
+func TestChangesAreComparedWithTheStateAtTheStart(t *testing.T) {
 	t.Parallel()
 	const silent = "" // a case with this value checks what is not reported
 	for name, c := range map[string]struct {
@@ -97,16 +97,16 @@ func TestWhatWasSynchronisedSinceTheStartIsHeldAgainstItsBaseline(t *testing.T) 
 				w.target.commits(t, "report", 4)
 				w.target.write(t, "source.checkpoints.internal")
 			},
-			want: "this flow's topic source.checkpoints.internal has changed",
+			want: "this replication flow's topic source.checkpoints.internal has changed",
 		},
 		"offset-syncs of this flow on the source": {
 			after: func(t *testing.T, w *wayBack) { w.source.create(t, "mm2-offset-syncs.target.internal") },
-			want:  "this flow's topic mm2-offset-syncs.target.internal has changed",
+			want:  "this replication flow's topic mm2-offset-syncs.target.internal has changed",
 		},
 		"offset-syncs of another flow": {
 			before: func(t *testing.T, w *wayBack) { w.source.create(t, "mm2-offset-syncs.us.internal") },
 			after:  func(t *testing.T, w *wayBack) { w.source.write(t, "mm2-offset-syncs.us.internal") },
-			want:   "mm2-offset-syncs.us.internal has changed since the start, but belongs to another flow", shown: true,
+			want:   "mm2-offset-syncs.us.internal has changed since the start, but belongs to another replication flow", shown: true,
 		},
 		"rights that cannot be read": {
 			before: func(_ *testing.T, w *wayBack) { w.target.answersACLs(kerr.ClusterAuthorizationFailed) },
@@ -181,7 +181,7 @@ func TestUnavoidableOffsetSyncsNeedAnAttestation(t *testing.T) {
 				after(t, w)
 			}
 			list, err := w.steps.AcceptanceList(t.Context(), w.plan, migration.AcceptanceRequest{Proof: proof, Attested: words()})
-			const says = "this flow's topic mm2-offset-syncs.source.internal has changed since the start, as the plan predicted: MirrorMaker 2 3.8.1 always writes offset-syncs"
+			const says = "this replication flow's topic mm2-offset-syncs.source.internal has changed since the start, as the plan predicted: MirrorMaker 2 3.8.1 always writes offset-syncs"
 			if got := point(t, list, migration.AcceptNoSynchronisation); !errors.Is(err, migration.ErrNotProven) || got.State != migration.NotProven || !strings.Contains(strings.Join(got.Open, "\n"), says) {
 				t.Errorf("%v, %s, %s", err, got.State, got.Open)
 			}

@@ -154,7 +154,7 @@ func (k *marks) attach(ctx context.Context, o *proof.Options, covered []coveredP
 		}
 		// The marks of an interrupted watch are worth saving too. The proof does not need them.
 		if err := k.save(context.WithoutCancel(ctx)); err != nil {
-			k.m.log.WarnContext(ctx, "the proof's checkpoint could not be saved; the next watch resumes from the previous checkpoint", "connector", k.m.cfg.Connector, "error", err)
+			k.m.log.WarnContext(ctx, "the proof's checkpoint could not be saved; the next comparison resumes from the previous checkpoint", "connector", k.m.cfg.Connector, "error", err)
 		}
 	}
 	return nil

@@ -19,7 +19,7 @@ import (
 
 // After a failed proof, resuming Flink at the rollback offset would never copy the record that
 // MirrorMaker 2 skipped.
-func TestEveryCheckOfTheWayBackFiresAndPasses(t *testing.T) {
+func TestEveryCheckOfTheRollbackFiresAndPasses(t *testing.T) {
 	t.Parallel()
 	w := started(t)
 	ctx := t.Context()

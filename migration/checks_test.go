@@ -265,7 +265,7 @@ func (o overtaking) Resume(ctx context.Context, name string) error {
 	return o.hasty.Resume(ctx, name)
 }
 
-func TestEveryCheckOfAWaveThatGoesOnFiresAndPasses(t *testing.T) {
+func TestEveryCheckOfAWaveThatResumesFiresAndPasses(t *testing.T) {
 	t.Parallel()
 	w := newWaves(t, nil)
 	ctx := t.Context()
@@ -295,7 +295,7 @@ func TestEveryCheckOfAWaveThatGoesOnFiresAndPasses(t *testing.T) {
 
 // If the predecessor copied while the wave was stopped, resuming the wave would duplicate
 // those records.
-func TestAWaveDoesNotGoOnBehindAPredecessorThatMoved(t *testing.T) {
+func TestAWaveDoesNotResumeIfThePreviousReplicatorMoved(t *testing.T) {
 	t.Parallel()
 	w, ctx := prepared(t), t.Context()
 	with := func(topics string, at ...int64) *migration.Migration {

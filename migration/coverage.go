@@ -191,7 +191,7 @@ func topicFilter(plan *offsetmap.Plan, config connectrest.Config, copied map[str
 }
 
 // HasPlanned reports whether the proof has exactly the given rows of a plan, each from
-// its C, and otherwise only added partitions, each from offset 0.
+// its cutover offset, and otherwise only added partitions, each from offset 0.
 func (p *Proof) HasPlanned(rows []offsetmap.Row) bool {
 	planned := slices.DeleteFunc(slices.Clone(p.Partitions), func(one PartitionProof) bool {
 		return one.Added && one.Next == firstOffset() && one.Lost == 0

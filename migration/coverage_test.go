@@ -481,7 +481,7 @@ func TestRecordsThatExpiredInATopicFromAfterTheStartAreUnprovable(t *testing.T) 
 		t.Errorf("%v, %+v", err, one)
 	}
 	list, _ := w.steps.AcceptanceList(t.Context(), w.plan, migration.AcceptanceRequest{Proof: p, Between: time.Second})
-	if got := point(t, list, migration.AcceptNothingMissing); !strings.Contains(got.Next, "another watch cannot") {
+	if got := point(t, list, migration.AcceptNothingMissing); !strings.Contains(got.Next, "another comparison cannot") {
 		t.Errorf("accept: %+v", got)
 	}
 	if back, err := w.steps.Rollback(t.Context(), w.plan, migration.RollbackOptions{}); err != nil || !slices.Contains(back.Unproven, unselected) {

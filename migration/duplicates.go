@@ -65,7 +65,7 @@ func (m *Migration) AcknowledgeDuplicates(ctx context.Context, plan *offsetmap.P
 	case excess == nil && h.Acknowledged != nil && h.Acknowledged.Duplicates == counted.Value:
 		return nil
 	case excess == nil:
-		return fmt.Errorf("acknowledge duplicates: %w: the journal has no proof that found every record and more duplicates than the limit; run a watch to count them", ErrNotProven)
+		return fmt.Errorf("acknowledge duplicates: %w: the journal has no proof that found every record and more duplicates than the limit; run \"flinkmm2 watch\" to count them", ErrNotProven)
 	case excess.Counted != counted.Value:
 		return fmt.Errorf("acknowledge duplicates: %d is not the number that was counted: %w", counted.Value, excess)
 	}
@@ -75,8 +75,8 @@ func (m *Migration) AcknowledgeDuplicates(ctx context.Context, plan *offsetmap.P
 	}, nil)
 }
 
-// HeldTo returns a copy of the proof whose outcome follows from the plan's maxDuplicates.
-// It ignores acknowledged duplicates: see [Proof.WithJournal].
+// HeldTo returns a copy of the proof with its outcome recomputed for the plan's limit on
+// duplicates, maxDuplicates. It ignores acknowledged duplicates: see [Proof.WithJournal].
 func (p *Proof) HeldTo(plan *offsetmap.Plan) *Proof { return p.WithJournal(plan, nil) }
 
 // WithJournal returns a copy of the proof whose outcome follows from the limit on

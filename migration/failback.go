@@ -73,10 +73,11 @@ type StartingOffset struct {
 	Next offsetmap.NextOffset `json:"next"`
 }
 
-// Failback records in the journal that Flink resumes from starting offsets C', or from the
-// plan's savepoint. After that, any other failback mode is blocked, and no plan can be made
-// from an older savepoint. A second call changes nothing. Failback does not start Flink or
-// resume the connector. The journal and [Step] call this operation "hand-back".
+// Failback records in the journal that Flink resumes from the rollback offsets, given as
+// starting offsets, or from the plan's savepoint. After that, any other failback mode is
+// blocked, and no plan can be made from an older savepoint. A second call changes
+// nothing. Failback does not start Flink or resume the connector. The journal and [Step]
+// call this operation "hand-back".
 //
 // For starting offsets, b is [RolledBack.Boundary]. The conditions are those of
 // [Migration.CommitBoundary], except those on the group that is committed to.
@@ -90,7 +91,8 @@ type StartingOffset struct {
 //   - the plan was made from [Failback.Savepoint];
 //   - the plan has every partition of the savepoint's source, unless rollback/partition-kept
 //     is waived;
-//   - the source has all records from C onward, unless rollback/savepoint-expired is waived;
+//   - the source has all records from the cutover offset onward, unless
+//     rollback/savepoint-expired is waived;
 //   - the journal has no failback of this plan in another mode, and no later failback of
 //     another plan for the same topics (rollback/another-form).
 //
@@ -322,10 +324,10 @@ func expiredSince(plan *offsetmap.Plan, measured measuredByPartition) []offsetma
 			f.Detail, f.Unmade = "the log start offset or the end offset could not be read", true
 		case expired > 0:
 			f.Scope, f.Acceptable = fmt.Sprintf("%s:%d", row, expired), offsetmap.Exact
-			f.Detail = fmt.Sprintf("the savepoint is at C = %s, but the log starts at %s: %d offsets have expired, and the target has only those that MirrorMaker 2 copied", row.Next, now.Range.Start, expired)
+			f.Detail = fmt.Sprintf("the savepoint is at offset %s, but the log starts at %s: %d offsets have expired, and the target has only those that MirrorMaker 2 copied", row.Next, now.Range.Start, expired)
 		case cut > 0:
 			f.Scope, f.Acceptable = fmt.Sprintf("%s:%d", row, cut), offsetmap.Exact
-			f.Detail = fmt.Sprintf("the savepoint is at C = %s, but the log ends at %s: the log was truncated, and the job would skip the next %d offsets that are written", row.Next, now.Range.End, cut)
+			f.Detail = fmt.Sprintf("the savepoint is at offset %s, but the log ends at %s: the log was truncated, and the job would skip the next %d offsets that are written", row.Next, now.Range.End, cut)
 		default:
 			continue
 		}

@@ -299,16 +299,16 @@ func (g groupLook) findings(plan *offsetmap.Plan, back []offsetmap.Reverse, earl
 		case n == 0 && earlier.Sent:
 		case n == 0:
 			find("rollback/group-moved", p.String()+":0", offsetmap.Exact,
-				"group %s is already at C' = %s (%s), but the journal has no such commit: another client has committed, possibly a running Flink job", g.id, now, held)
+				"group %s is already at the rollback offset %s (%s), but the journal has no such commit: another client has committed, possibly a running Flink job", g.id, now, held)
 		case n > 0:
 			find("rollback/group-ahead", fmt.Sprintf("%s:%d", p, n), offsetmap.Exact,
-				"group %s is at %s, which is %d after C' = %s: a consumer has read further, and committing C' makes it read those records again", g.id, now, n, p.Next)
+				"group %s is at %s, which is %d after the rollback offset %s: a consumer has read further, and the commit makes the group read those records again", g.id, now, n, p.Next)
 		case !saw:
 			find("rollback/group-moved", fmt.Sprintf("%s:%d", p, -n), offsetmap.Exact,
-				"group %s is at %s, and %s; committing C' = %s advances the group by %d", g.id, now, held, p.Next, -n)
+				"group %s is at %s, and %s; committing the rollback offset %s advances the group by %d", g.id, now, held, p.Next, -n)
 		default:
 			find("rollback/group-moved", fmt.Sprintf("%s:%d", p, -n), offsetmap.Exact,
-				"group %s is at %s, but %s: another client has committed since; committing C' = %s advances the group by %d", g.id, now, held, p.Next, -n)
+				"group %s is at %s, but %s: another client has committed since; committing the rollback offset %s advances the group by %d", g.id, now, held, p.Next, -n)
 		}
 	}
 	return out

@@ -232,7 +232,7 @@ func TestACommitHasFailedOnlyWhereNothingOfItCanArrive(t *testing.T) { //nolint:
 
 // Connect has no lock. Another client resumes the connector after one check and stops it
 // before the next. The connector is then STOPPED as before, but has copied beyond C'.
-func TestAConnectorThatRanWhileTheBoundaryWasCommittedIsSeen(t *testing.T) {
+func TestAConnectorThatRanWhileRollbackOffsetsWereCommittedIsSeen(t *testing.T) {
 	t.Parallel()
 	w := rolledBack(t)
 	h := &hooked{Admin: w.source.admin}
@@ -296,7 +296,7 @@ func (f failing) Append(ctx context.Context, e journal.Entry) error {
 }
 
 // The error says whether anything was committed, even if the journal cannot be written.
-func TestTheJournalIsFullWhenTheBoundaryIsCommitted(t *testing.T) {
+func TestTheJournalIsFullWhenRollbackOffsetsAreCommitted(t *testing.T) {
 	t.Parallel()
 	w := rolledBack(t)
 	on := func(phase journal.Phase) func(journal.Entry) bool {

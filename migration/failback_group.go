@@ -91,13 +91,14 @@ type CommittedOffset struct {
 // CommitBoundary requires that:
 //
 //   - the journal has a finished rollback of this plan, b matches what that rollback would
-//     compute now, and the source still has every C';
+//     compute now, and the source still has the record at every rollback offset;
 //   - the connector is STOPPED with no tasks, and its offsets and the target end offsets
 //     are stable for longer than the flush timeout;
 //   - [GroupFailback.FlinkStopped] attests how Flink ended and, with [WithFlink], Flink does
 //     not report the job as running;
 //   - the group has no members, and its offsets do not change between two samples;
-//   - the group is at the offsets that the plan recorded, or at C' from an earlier call;
+//   - the group is at the offsets that the plan recorded, or at the rollback offsets
+//     from an earlier call;
 //   - the job's own group, if it is a different one, has not changed since planning;
 //   - the journal has no failback of this plan in another mode (rollback/another-form).
 //
@@ -253,9 +254,9 @@ func (b *FailbackOffsets) against(rows []offsetmap.Reverse) []offsetmap.Finding 
 		delete(had, row.TopicPartition)
 		switch {
 		case !there:
-			out = append(out, changed(row.String(), "the partition is missing from the rollback offsets; its C' is %s", row.Next))
+			out = append(out, changed(row.String(), "the partition is missing from the rollback offsets; its rollback offset is %s", row.Next))
 		case p != row:
-			out = append(out, changed(row.String(), "the rollback offsets have C' = %s (M = %s, lost %d), but it is now %s (M = %s, lost %d): the connector has run since, another process wrote its offsets, or the file was edited",
+			out = append(out, changed(row.String(), "the given rollback offset is %s (Connect offset %s, lost %d), but it is now %s (Connect offset %s, lost %d): the connector has run since, another process wrote its offsets, or the file was edited",
 				p.Next, p.Stored, p.Lost, row.Next, row.Stored, row.Lost))
 		}
 	}

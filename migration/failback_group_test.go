@@ -22,7 +22,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-func TestTheBoundaryIsCommittedToTheOldGroup(t *testing.T) {
+func TestRollbackOffsetsAreCommittedToTheOldGroup(t *testing.T) {
 	t.Parallel()
 	w := rolledBack(t)
 	w.commit(oldGroup, 18, 32)
@@ -70,7 +70,7 @@ func TestTheBoundaryIsCommittedToTheOldGroup(t *testing.T) {
 
 // The rollback offsets must match what a rollback computes now. Each case is refused without
 // changing the group, and passes after the fix.
-func TestTheBoundaryMustStillBeTheBoundary(t *testing.T) { //nolint:tparallel // its cases share a stage, one after the other
+func TestOutdatedRollbackOffsetsAreRefused(t *testing.T) { //nolint:tparallel // its cases share a stage, one after the other
 	t.Parallel()
 	edit := func(f func(b *migration.FailbackOffsets)) func(w *wayBack) func() {
 		return func(w *wayBack) func() {
@@ -257,7 +257,7 @@ func TestNothingIsCommittedWithoutARollback(t *testing.T) {
 
 // A job may run from each group that has the rollback offsets, so each further group needs
 // its own waiver.
-func TestTheBoundaryGoesToOneGroupAlone(t *testing.T) {
+func TestRollbackOffsetsAreCommittedToOnlyOneGroup(t *testing.T) {
 	t.Parallel()
 	w := rolledBack(t)
 	if _, err := w.hand("g"); err != nil {
@@ -312,7 +312,7 @@ func (w *wayBack) writeJournal(e journal.Entry) {
 
 // A plan made before the rollback offsets were committed does not account for the Flink job
 // that has run since. A plan made from a savepoint of that job does.
-func TestNoOlderPlanStartsOnceFlinkHasTheBoundary(t *testing.T) {
+func TestNoOlderPlanStartsOnceFlinkHasTheRollbackOffsets(t *testing.T) {
 	t.Parallel()
 	w := rolledBack(t)
 	first, boundary := w.plan, w.boundary
@@ -567,7 +567,7 @@ func TestFlinksEndMustBeAttestedAnew(t *testing.T) { //nolint:tparallel // its c
 }
 
 // An unknown job commits while the step waits.
-func TestWhoeverCommitsBetweenTwoLooksIsSeen(t *testing.T) {
+func TestACommitBetweenTwoSamplesIsDetected(t *testing.T) {
 	t.Parallel()
 	w := rolledBack(t)
 	w.commit(oldGroup, 18, 32)

@@ -81,7 +81,7 @@ func TestTheJournalKnowsWhetherARollbackStillApplies(t *testing.T) {
 
 // The expiry counts from just before the last commit that was read back, and never from a
 // commit that may not have arrived.
-func TestSinceWhenTheGroupHoldsTheBoundary(t *testing.T) {
+func TestSinceWhenTheGroupHoldsTheRollbackOffsets(t *testing.T) {
 	for _, c := range []struct {
 		acts []string
 		want int64
@@ -185,7 +185,7 @@ func deliveredText(first, second, next, beyond int) string {
 	return fmt.Sprintf(`], "delivered": [`+one+", "+one+"]", first, next, beyond, second, 0, 0)
 }
 
-func TestABoundaryIsReadStrictly(t *testing.T) {
+func TestRollbackOffsetsAreReadStrictly(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "boundary.json")
 	read := func(text string) (*FailbackOffsets, error) {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
@@ -326,7 +326,7 @@ func TestTheSourceOfAPlanIsOfOneCluster(t *testing.T) {
 
 // A partition that only the savepoint has would be copied again from its old offset.
 // A partition that the savepoint lacks would be read from its first record.
-func TestWhatSavepointAndBoundaryDoNotShareIsNamed(t *testing.T) {
+func TestWhatSavepointAndRollbackOffsetsDoNotShareIsNamed(t *testing.T) {
 	t.Parallel()
 	const from = "../flinkstate/testdata/savepoints/flink-1.20-stop-p2/savepoint"
 	snap, err := flinkstate.ReadDir(from)

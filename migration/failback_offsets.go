@@ -19,9 +19,10 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// A DeliveredPartition says how far MirrorMaker 2 copied a partition after M. Connect
-// commits M only every offset.flush.interval.ms, so a killed worker may have copied more.
-// The values come from comparing the end of the target with the source.
+// A DeliveredPartition says how far MirrorMaker 2 copied a partition after its Connect
+// offset. Connect commits that offset only every offset.flush.interval.ms, so a killed
+// worker may have copied more. The values come from comparing the end of the target with
+// the source.
 type DeliveredPartition struct {
 	offsetmap.TopicPartition
 	// Next is C'. The target certainly has every record before Next. It is never below the
@@ -154,8 +155,9 @@ func (b *FailbackOffsets) checkDelivered() error {
 	return nil
 }
 
-// Next returns C', the offset at which Flink resumes a partition. It is above M + 1 if more
-// records were found on the target. For an unknown partition, Next returns the zero value.
+// Next returns the rollback offset, at which Flink resumes a partition. It is above the
+// Connect offset + 1 if more records were found on the target. For an unknown partition,
+// Next returns the zero value.
 func (b *FailbackOffsets) Next(tp offsetmap.TopicPartition) offsetmap.NextOffset {
 	i, found := slices.BinarySearchFunc(b.Partitions, tp, func(r offsetmap.Reverse, tp offsetmap.TopicPartition) int { return r.Compare(tp) })
 	switch {
@@ -171,9 +173,9 @@ func (b *FailbackOffsets) Next(tp offsetmap.TopicPartition) offsetmap.NextOffset
 // errTailNotRead is the doubt of rollback offsets for which the target was not read.
 var errTailNotRead = errors.New("the end of the target was not compared: records copied after Connect's last offset flush may be duplicated")
 
-// Repeated counts the records from C' onward that were found on the target, which Flink will
-// duplicate. It also returns each reason why there may be more. With no doubts, the count
-// is exact.
+// Repeated counts the records from the rollback offsets onward that were found on the
+// target, which Flink will duplicate. It also returns each reason why there may be more.
+// With no doubts, the count is exact.
 func (b *FailbackOffsets) Repeated() (records int64, doubts []string) {
 	if b.Delivered == nil {
 		return 0, []string{errTailNotRead.Error()}
@@ -206,9 +208,10 @@ func firstOffset() offsetmap.NextOffset {
 const BoundaryKind = "Boundary"
 
 // FailbackOffsets holds the rollback offsets, at which Flink resumes after MirrorMaker 2 has
-// run. For each partition it has C' = M + 1, and how far the target is complete after that.
-// It is stored as a separate file, so that Flink can be resumed without this package.
-// Files, check IDs and some method names call it the "boundary".
+// run. For each partition it has the rollback offset (the Connect offset + 1), and how
+// far the target is complete after that. It is stored as a separate file, so that Flink
+// can be resumed without this package. Files, check IDs and some method names call it
+// the "boundary".
 type FailbackOffsets struct {
 	APIVersion string              `json:"apiVersion"`
 	Kind       string              `json:"kind"`
@@ -226,8 +229,8 @@ func (b *FailbackOffsets) Encode() ([]byte, error) { return jsonfile.Encode(b) }
 
 // ReadFailbackOffsets reads a [FailbackOffsets] file. It returns an error for a wrong version
 // or kind, for missing, repeated or unknown fields, and unless the partitions are sorted,
-// unique and each have a C'. The file has no digest: each failback method compares its
-// contents with the clusters.
+// unique and each have a rollback offset. The file has no digest: each failback method
+// compares its contents with the clusters.
 func ReadFailbackOffsets(path string) (*FailbackOffsets, error) {
 	raw, err := os.ReadFile(path)
 	if err != nil {
@@ -273,9 +276,9 @@ func (b *FailbackOffsets) check() error {
 const partitionsAClass = 1000
 
 // OffsetsInitializer writes the Java class FlinkMM2Boundary. Its offsets() method returns an
-// OffsetsInitializer that starts a KafkaSource at C' in every partition. The initializer
-// uses OffsetResetStrategy.NONE, so an expired offset fails the job instead of resetting to
-// the earliest record.
+// OffsetsInitializer that starts a KafkaSource at the rollback offset in every
+// partition. The initializer uses OffsetResetStrategy.NONE, so an expired offset fails
+// the job instead of resetting to the earliest record.
 //
 // A job that restores state ignores its initializer.
 func (b *FailbackOffsets) OffsetsInitializer(w io.Writer) error {
@@ -293,9 +296,10 @@ func (b *FailbackOffsets) OffsetsInitializer(w io.Writer) error {
 	})
 }
 
-// LegacyOffsets writes the Java class FlinkMM2Boundary. Its next() method returns C' of every
-// partition, as the map for FlinkKafkaConsumer.setStartFromSpecificOffsets. Also set
-// auto.offset.reset=none on the consumer, or an expired offset resets to the latest record.
+// LegacyOffsets writes the Java class FlinkMM2Boundary. Its next() method returns the
+// rollback offset of every partition, as the map for
+// FlinkKafkaConsumer.setStartFromSpecificOffsets. Also set auto.offset.reset=none on the
+// consumer, or an expired offset resets to the latest record.
 func (b *FailbackOffsets) LegacyOffsets(w io.Writer) error {
 	return b.java(w, javaForm{
 		imports: []string{"org.apache.flink.streaming.connectors.kafka.internals.KafkaTopicPartition"},
@@ -319,9 +323,9 @@ func (b *FailbackOffsets) SpecificOffsets(topic string) (string, error) {
 	return strings.Join(out, ";"), nil
 }
 
-// TableOptions returns the options that make a Flink SQL table read one topic from C' onward.
-// Add them to the table's WITH clause, with the connection and format options. TableOptions
-// returns an error if b does not have the topic.
+// TableOptions returns the options that make a Flink SQL table read one topic from the
+// rollback offsets onward. Add them to the table's WITH clause, with the connection and
+// format options. TableOptions returns an error if b does not have the topic.
 func (b *FailbackOffsets) TableOptions(topic string) (string, error) {
 	offsets, err := b.SpecificOffsets(topic)
 	if err != nil {

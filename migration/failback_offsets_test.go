@@ -27,7 +27,7 @@ func says(b *migration.FailbackOffsets) string {
 
 // A killed worker's stored offset lags behind what it copied. The target's records show its
 // real progress, and every failback mode uses that C'.
-func TestFlinkGoesOnBehindWhatTheTargetHas(t *testing.T) {
+func TestFlinkResumesAfterWhatTheTargetHas(t *testing.T) {
 	t.Parallel()
 	w := rolledBack(t)
 	if got := says(w.boundary); got != "50>50 32>32 0>0" {
@@ -90,7 +90,7 @@ func (blind) DescribeTopicConfigs(context.Context, ...string) (kadm.ResourceConf
 }
 
 // A failed comparison does not block a rollback, and is reported as a doubt.
-func TestWhatCannotBeComparedIsADoubt(t *testing.T) {
+func TestWhatCannotBeComparedIsReportedAsUncertain(t *testing.T) {
 	t.Parallel()
 	w := rolledBack(t)
 	w.alter(0, 39)

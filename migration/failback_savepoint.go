@@ -86,7 +86,7 @@ type RewrittenSavepoint struct {
 // RewriteSavepoint requires that:
 //
 //   - the journal has a finished rollback of this plan, b matches what that rollback would
-//     compute now, and the source still has every C';
+//     compute now, and the source still has the record at every rollback offset;
 //   - the connector is STOPPED with no tasks, and its offsets and the target end offsets
 //     are stable for longer than the flush timeout;
 //   - [SavepointFailback.FlinkStopped] attests how Flink ended and, with [WithFlink], Flink

@@ -83,7 +83,7 @@ func (b *savepointBack) stands() string {
 	return strings.Join(out, "/")
 }
 
-func TestTheBoundaryIsWrittenIntoASavepoint(t *testing.T) {
+func TestRollbackOffsetsAreWrittenIntoASavepoint(t *testing.T) {
 	t.Parallel()
 	b := backToASavepoint(t)
 	got, err := b.write()
@@ -146,7 +146,7 @@ func TestTheBoundaryIsWrittenIntoASavepoint(t *testing.T) {
 }
 
 // If a condition is not met, the step is refused and nothing is written.
-func TestASavepointThatIsNoWayBackIsNotWritten(t *testing.T) {
+func TestASavepointThatIsUnfitForRollbackIsNotWritten(t *testing.T) {
 	t.Parallel()
 	b := backToASavepoint(t)
 	for _, c := range []struct {
@@ -231,7 +231,7 @@ func TestAPlanFromAGroupHasNoSavepointToRewrite(t *testing.T) {
 }
 
 // A journal may be read from another working directory than its writer's.
-func TestTheJournalNamesTheFolderWhole(t *testing.T) {
+func TestTheJournalNamesTheDirectoryWhole(t *testing.T) {
 	b := backToASavepoint(t)
 	t.Chdir(filepath.Dir(b.to))
 	whole := b.to
@@ -289,7 +289,7 @@ func TestTransactionsThatAreNotCommittedAreNotLeftOut(t *testing.T) {
 }
 
 // A second failback names the first, from which Flink may already run, and needs a waiver.
-func TestTheBoundaryGoesOneWayAlone(t *testing.T) {
+func TestRollbackOffsetsAreReturnedInOnlyOneForm(t *testing.T) {
 	t.Parallel()
 	b := backToASavepoint(t)
 	if _, err := b.hand("g"); err != nil {

@@ -38,12 +38,13 @@ const (
 	looksOfARound = 10 // the minimum number of polls in a round
 )
 
-// Follow proves repeatedly that the target has every source record from C onward. Use it
-// while a rollback must remain possible. Each round reads the source's end offsets, and
-// compares up to there from where the previous round ended. No record is read twice, and
-// memory use depends only on [FollowOptions.Window]. A round that has not finished when
-// the next one is due reports the pending records. A new partition or topic is
-// pending in the round that notices it, and is compared from the next round on.
+// Follow proves repeatedly that the target has every source record from the cutover
+// offset onward. Use it while a rollback must remain possible. Each round reads the
+// source's end offsets, and compares up to there from where the previous round ended. No
+// record is read twice, and memory use depends only on [FollowOptions.Window]. A round
+// that has not finished when the next one is due reports the pending records. A new
+// partition or topic is pending in the round that notices it, and is compared from the
+// next round on.
 //
 // The journal records the first round, the last round, each round whose outcome differs
 // from the previous one, and the last of each series of proven rounds.
@@ -171,7 +172,7 @@ func (m *Migration) followFor(ctx context.Context, plan *offsetmap.Plan, given t
 	}
 	attested := plan.Body.Attestations.RollbackWindow
 	if attested == nil {
-		return 0, errors.New("the plan has no rollbackWindow attestation: specify how long to follow")
+		return 0, errors.New("the plan has no rollbackWindow attestation: specify how long to keep comparing")
 	}
 	window, err := time.ParseDuration(attested.Value)
 	if err != nil {
@@ -185,7 +186,7 @@ func (m *Migration) followFor(ctx context.Context, plan *offsetmap.Plan, given t
 		if e.Connector == m.cfg.Connector && e.Plan == plan.Digest && e.Act == journal.OpStart {
 			left := e.At.Add(window).Sub(m.now())
 			if left <= 0 {
-				return 0, fmt.Errorf("the rollback window of %s has passed since the start at %s: specify how long to follow", window, e.At)
+				return 0, fmt.Errorf("the rollback window of %s has passed since the start at %s: specify how long to keep comparing", window, e.At)
 			}
 			return left, nil
 		}

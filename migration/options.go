@@ -96,16 +96,16 @@ func WithFlink(server preflight.Flink, job flinkrest.Job) Option {
 	return func(m *Migration) { m.flink, m.flinkJob = server, job }
 }
 
-// WithDeliveryBounds limits how much Preflight and MakePlan read around each C, on the
-// source and on the target.
+// WithDeliveryBounds limits how much [Migration.Preflight] and [Migration.MakePlan] read
+// around each cutover offset, on the source and on the target.
 // By default, the limits are those documented in [preflight.DeliveryBounds].
 func WithDeliveryBounds(b preflight.DeliveryBounds) Option {
 	return func(m *Migration) { m.deliveryBounds = b }
 }
 
 // WithDeliveryReader replaces the reader that searches the target for the records around
-// each C. Pass nil if the program is not allowed to read records. Each plan then has the
-// warning boundary/not-looked-at, because the Flink job's output was not checked.
+// each cutover offset. Pass nil if the program is not allowed to read records. Each plan
+// then has the warning boundary/not-looked-at, because the Flink job's output was not checked.
 // By default, records are read with the client options of [Config.Source] and [Config.Target].
 func WithDeliveryReader(r preflight.DeliveryReader) Option {
 	return func(m *Migration) { m.delivery, m.deliveryGiven = r, true }

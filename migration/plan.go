@@ -61,8 +61,8 @@ type PlanRequest struct {
 // Preflight runs every check and computes the offset of every partition. It writes
 // nothing. Blocking findings are returned in the report, not as an error.
 //
-// One check reads the journal. After a wave was returned to Flink, or may have been,
-// that check rejects every savepoint that was used for a plan before then.
+// One check reads the journal. After a plan's topics were, or may have been, returned to
+// Flink, that check rejects the savepoints of all plans made before that return.
 func (m *Migration) Preflight(ctx context.Context, req PlanRequest) (preflight.Report, error) {
 	ctx, end := m.beginStep(ctx, "preflight", nil)
 	_, _, report, err := m.preflight(ctx, req)
@@ -482,7 +482,7 @@ func rowDifference(was, now offsetmap.Body) string {
 		a := was.Rows[i]
 		if a.TopicPartition != b.TopicPartition || a.TopicID != b.TopicID || a.TargetTopic != b.TargetTopic ||
 			a.Next != b.Next || a.Rule != b.Rule || a.Lost != b.Lost {
-			return fmt.Sprintf("the plan has %s at C = %s (%s), and would now have %s at C = %s (%s)", a.TopicPartition, a.Next, a.Rule, b.TopicPartition, b.Next, b.Rule)
+			return fmt.Sprintf("the plan has %s at cutover offset %s (%s), and would now have %s at cutover offset %s (%s)", a.TopicPartition, a.Next, a.Rule, b.TopicPartition, b.Next, b.Rule)
 		}
 		// A missing commit has only expired. A new commit means that a consumer is active.
 		if b.Group != a.Group && !b.Group.IsNone() {

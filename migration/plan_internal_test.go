@@ -57,7 +57,7 @@ func TestWhatMakesAPlanAnotherOne(t *testing.T) {
 		"worker":                    {func(b *offsetmap.Body) { b.Worker.Version = "4.4.0" }, "worker version 4.3.1"},
 		"plugin":                    {func(b *offsetmap.Body) { b.Worker.PluginVersion = "4.4.0" }, "MirrorSourceConnector version 4.3.1"},
 		"producer":                  {func(b *offsetmap.Body) { b.Worker.ProducerClusterID = "x" }, "producer writing to cluster t"},
-		"C":                         {func(b *offsetmap.Body) { b.Rows[0].Next = nextOffset(t, 21) }, "orders-1 at C = 20 (stored), and would now have orders-1 at C = 21"},
+		"C":                         {func(b *offsetmap.Body) { b.Rows[0].Next = nextOffset(t, 21) }, "orders-1 at cutover offset 20 (stored), and would now have orders-1 at cutover offset 21"},
 		"rule":                      {func(b *offsetmap.Body) { b.Rows[0].Rule = offsetmap.RuleExpiredAccepted }, "(expired-accepted)"},
 		"loss":                      {func(b *offsetmap.Body) { b.Rows[0].Lost = 3 }, "orders-1"},
 		"topic":                     {func(b *offsetmap.Body) { b.Rows[0].TopicID = offsetmap.TopicID{2} }, "orders-1"},

@@ -226,20 +226,20 @@ func CheckGroup(name string) error {
 	return fmt.Errorf("the consumer group's name %q %s", shown, problem)
 }
 
-// WithPredecessor makes the migration take over from something other than a Flink job: another
-// connector, a consumer group, an export, or offsets from the calling program. Preflight and
-// MakePlan read the predecessor before and after a wait, and Start reads it again. The wait is
-// the longest of [WithObservationWindow], [WithGroupWindow] and, for a connector,
-// [WithFlushTimeout].
+// WithPredecessor makes the migration take over from a previous replicator that is not a
+// Flink job: another connector, a consumer group, an export, or offsets from the calling
+// program. Preflight and MakePlan read its positions before and after a wait, and Start
+// reads them again. The wait is the longest of [WithObservationWindow],
+// [WithGroupWindow] and, for a connector, [WithFlushTimeout].
 //
 // The [PlanRequest] must have no Snapshot and no Group. It attests PredecessorStopped, and
 // omits the Flink attestations: FlinkStopped, SinkGuarantee, Checkpointing,
 // Confirm.FlinkVersions and Confirm.SinkEvidence.
 //
-// To roll back, call [Migration.Rollback] and set the predecessor to
+// To roll back, call [Migration.Rollback] and set the previous replicator to
 // [FailbackOffsets.Positions]. If it is restarted unchanged, it duplicates the records copied
-// since C. CommitBoundary, Failback and RewriteSavepoint are only for Flink, and refuse such
-// a plan.
+// since the cutover. CommitBoundary, Failback and RewriteSavepoint are only for Flink,
+// and refuse such a plan.
 //
 // By default, the positions are a Flink job's.
 func WithPredecessor(read predecessor.Reader) Option {
@@ -252,7 +252,7 @@ func (m *Migration) inPredecessor(ctx context.Context, req PlanRequest) (stood, 
 	case m.predecessor == nil:
 		return stood{}, errors.New("no predecessor was given: see WithPredecessor")
 	case req.Snapshot != nil, req.Source != "", req.Group != "", m.flink != nil, req.Origin != "" && req.Origin != offsetmap.FromPredecessor:
-		return stood{}, errors.New("a migration with a predecessor takes its positions only from the predecessor: leave out Origin, Snapshot, Source, Group and WithFlink")
+		return stood{}, errors.New("with WithPredecessor, the positions come only from the previous replicator: leave out Origin, Snapshot, Source, Group and WithFlink")
 	}
 	first, err := m.predecessor(ctx)
 	if err != nil {
@@ -287,13 +287,13 @@ func ofFlink(plan *offsetmap.Plan) error {
 		return err
 	}
 	if p := plan.Body.Predecessor; p != nil {
-		return fmt.Errorf("this step is only for Flink jobs, but the plan took over from %s: roll back, then set that predecessor to the rollback offsets", p)
+		return fmt.Errorf("this step is only for Flink jobs, but the plan took over from %s: roll back, then set that previous replicator to the rollback offsets", p)
 	}
 	return nil
 }
 
-// Positions returns C' of every partition, sorted, for resuming a predecessor. See
-// [predecessor.EncodeCSV] and [predecessor.ConnectOffsets].
+// Positions returns the rollback offset of every partition, sorted, for resuming the
+// previous replicator. See [predecessor.EncodeCSV] and [predecessor.ConnectOffsets].
 func (b *FailbackOffsets) Positions() []offsetmap.Position {
 	out := make([]offsetmap.Position, 0, len(b.Partitions))
 	for _, r := range b.back() {

@@ -249,7 +249,7 @@ func givenAt(at ...int64) predecessor.Reader {
 	return predecessor.Given("ends", next)
 }
 
-func TestALateCommitOfThePredecessorIsWaitedFor(t *testing.T) {
+func TestALateCommitOfThePreviousReplicatorIsWaitedFor(t *testing.T) {
 	t.Parallel()
 	c := int64(20)
 	w, waited := during(t, func(*wayBack) { c++ }, migration.WithFlushTimeout(time.Minute),
@@ -268,7 +268,7 @@ func TestALateCommitOfThePredecessorIsWaitedFor(t *testing.T) {
 }
 
 // As after a failover: the records before C were never copied in this direction.
-func TestAPredecessorThatAProgramGives(t *testing.T) {
+func TestAPreviousReplicatorThatAProgramGives(t *testing.T) {
 	t.Parallel()
 	w, ctx := prepared(t), t.Context()
 	with := func(read predecessor.Reader) *migration.Migration {
@@ -283,7 +283,7 @@ func TestAPredecessorThatAProgramGives(t *testing.T) {
 	if _, err := with(givenAt()).MakePlan(ctx, withoutFlink()); !errors.Is(err, predecessor.ErrNoPosition) || migration.ExitStatus(err) != migration.ExitBlocked {
 		t.Errorf("without a position: %v", err)
 	}
-	if _, err := w.steps.MakePlan(ctx, w.requestFrom("20", "32")); err == nil || !strings.Contains(err.Error(), "only from the predecessor") {
+	if _, err := w.steps.MakePlan(ctx, w.requestFrom("20", "32")); err == nil || !strings.Contains(err.Error(), "only from the previous replicator") {
 		t.Errorf("with a savepoint too: %v", err)
 	}
 	if w.plan, err = w.steps.MakePlan(ctx, withoutFlink()); err != nil {
@@ -315,7 +315,7 @@ func TestAPredecessorThatAProgramGives(t *testing.T) {
 }
 
 // As in a crash loop: it is down again at the end of the window, and has committed nothing.
-func TestThePredecessorsFirstLookCounts(t *testing.T) {
+func TestThePreviousReplicatorsFirstSampleCounts(t *testing.T) {
 	t.Parallel()
 	var running offsetmap.Fact[bool]
 	w, _ := during(t, func(*wayBack) { running = offsetmap.Known(false) },

@@ -15,8 +15,8 @@ import (
 // ProofKind is the kind of a Proof file.
 const ProofKind = "Proof"
 
-// A Proof is the result of comparing the target with the source from C onward, for every
-// partition of a migration. It contains no record contents.
+// A Proof is the result of comparing the target with the source from the cutover offset
+// onward, for every partition of a migration. It contains no record contents.
 type Proof struct {
 	APIVersion string         `json:"apiVersion"`
 	Kind       string         `json:"kind"`
@@ -47,14 +47,14 @@ type Proof struct {
 
 // A DuplicateLimit is the limit on [ProofCounts.Repeated], and who set it. The limit is the
 // plan's maxDuplicates, or the number from [Migration.AcknowledgeDuplicates]. Records that
-// the Flink job delivered after C are not counted in Repeated: the check
+// the Flink job delivered after the cutover offset are not counted in Repeated: the check
 // boundary/delivered-beyond compares them with the limit before the start.
 type DuplicateLimit struct {
 	MaxDuplicates int64  `json:"maxDuplicates"`
 	By            string `json:"by"`
 }
 
-// ProofCounts counts records.
+// ProofCounts counts the records that a [Proof] compared, by result.
 type ProofCounts struct {
 	Records    int64 `json:"records"`    // readable source records from C to the end, which the target must have
 	Copied     int64 `json:"copied"`     // source records found on the target
@@ -128,7 +128,7 @@ func (p *Proof) Err() error {
 	case proof.ProgressWithoutRecords:
 		kind = ErrProgressWithoutRecords
 	case proof.NothingToCopy:
-		return fmt.Errorf("%w: there is nothing to copy yet; run watch again when the source has new records", ErrNotProven)
+		return fmt.Errorf("%w: there is nothing to copy yet; run \"flinkmm2 watch\" again when the source has new records", ErrNotProven)
 	default:
 		kind = ErrNotProven
 	}
@@ -164,13 +164,13 @@ func (p *Proof) reachesEnd() bool { return p.Until == (Until{}) || p.Until == Un
 
 // afterUnprovable is what an operator can do about an unprovable partition.
 func afterUnprovable() NextStep {
-	return NextStep{[]string{"report"}, "another watch cannot compare records that are gone, unless it resumes from a checkpoint that has them (watch --resume); " +
+	return NextStep{[]string{"report"}, "another comparison cannot check records that are gone, unless it resumes from a checkpoint that has them (watch --resume); " +
 		"check the unprovable partitions against the consumers' or producers' own data and keep the connector running without a proof, or roll back"}
 }
 
-// Next returns the step to take after a proof that another watch cannot improve: one that
-// failed, counted too many duplicates, or has an unprovable partition. For any other
-// proof, and for nil, it returns false.
+// Next returns the step to take after a proof that another [Migration.Watch] cannot
+// improve: one that failed, counted too many duplicates, or has an unprovable partition.
+// For any other proof, and for nil, it returns false.
 func (p *Proof) Next() (NextStep, bool) {
 	switch {
 	case p == nil:
@@ -227,9 +227,9 @@ func proofOf(plan *offsetmap.Plan, r proof.Report) *Proof {
 	return p
 }
 
-// Until says how far a watch compares. The zero value means the source's end offsets at
-// the time the watch begins. Values are comparable. A [Proof] stores the text form, which
-// [ParseUntil] reads.
+// Until says how far [Migration.Watch] compares. The zero value means the source's end
+// offsets at the time the comparison begins. Values are comparable. A [Proof] stores the
+// text form, which [ParseUntil] reads.
 type Until struct {
 	kind    untilKind
 	records int64
@@ -244,20 +244,22 @@ const (
 	untilCaughtUp
 )
 
-// UntilFirst compares only the first readable records of each partition, starting at C.
-// The watch ends when that many are on the target or were skipped. A partition with fewer
-// records is compared up to its end offset at the time the watch begins. The proof does
-// not cover later records. The text form is "boundary" or "boundary=N".
+// UntilFirst compares only the first readable records of each partition, starting at the
+// cutover offset. The comparison ends when that many are on the target or were skipped.
+// A partition with fewer records is compared up to its end offset at the time the
+// comparison begins. The proof does not cover later records. The text form is "boundary"
+// or "boundary=N".
 func UntilFirst(records int64) Until { return Until{untilFirst, records} }
 
-// UntilRecords compares a total number of readable records over all partitions. The watch
-// ends when that many are on the target or were skipped, including the first record of
-// each partition that has any. It waits for those first records until [WatchOptions.Within]
-// has passed. The proof covers each partition only as far as it was compared.
+// UntilRecords compares a total number of readable records over all partitions. The
+// comparison ends when that many are on the target or were skipped, including the first
+// record of each partition that has any. It waits for those first records until
+// [WatchOptions.Within] has passed. The proof covers each partition only as far as it
+// was compared.
 func UntilRecords(records int64) Until { return Until{untilRecords, records} }
 
-// UntilCaughtUp compares until there is no lag. The watch reads the source's end offsets
-// repeatedly. If the source is written continuously, the target has caught up when it
+// UntilCaughtUp compares until there is no lag. [Migration.Watch] reads the source's end
+// offsets repeatedly. If the source is written continuously, the target has caught up when it
 // reaches an end offset within ten seconds after that offset was read. If that does not
 // happen before [WatchOptions.Within] has passed, the [Proof] is not proven and reports the lag.
 func UntilCaughtUp() Until { return Until{kind: untilCaughtUp} }
@@ -323,7 +325,7 @@ func (u Until) proof() proof.Until {
 	return proof.Until{}
 }
 
-// A LagPoint is the total lag of all partitions at one time during a watch.
+// A LagPoint is the total lag of all partitions at one time during [Migration.Watch].
 type LagPoint struct {
 	At offsetmap.Time `json:"at"`
 	// Lag and Unread are the sums of [PartitionProof.Lag] and [PartitionProof.Unread].

@@ -77,7 +77,7 @@ func TestAWatchGoesAsFarAsItIsTold(t *testing.T) {
 }
 
 // The first records from C can be proven while the rest are pending. The whole range cannot.
-func TestTheBoundaryIsProvenWhileTheRestIsOnItsWay(t *testing.T) {
+func TestTheFirstRecordsAreProvenWhileTheRestIsOnItsWay(t *testing.T) {
 	t.Parallel()
 	w := started(t)
 	if err := w.connect.Stop(t.Context(), "mm2"); err != nil {

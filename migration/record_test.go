@@ -273,7 +273,7 @@ func TestAnEqualIntentOfAnotherRunIsNotTakenForOnesOwn(t *testing.T) {
 
 // An operator who reads such an error as "nothing happened" would start Flink while the
 // connector is running.
-func TestAnActWhoseEndIsNotJournaledSaysWhatWasDone(t *testing.T) {
+func TestAnOperationWhoseEndIsNotJournaledSaysWhatWasDone(t *testing.T) {
 	t.Parallel()
 	applied := func(t *testing.T) *wayBack { w := planned(t); w.must(w.apply()); return w }
 	running := func(t *testing.T) *wayBack { return started(t) }
@@ -316,7 +316,7 @@ func TestAnActWhoseEndIsNotJournaledSaysWhatWasDone(t *testing.T) {
 	}
 }
 
-func TestAnActThatWasNotBegunIsNotSaidToBeDone(t *testing.T) {
+func TestAnOperationThatWasNotBegunIsNotReportedAsDone(t *testing.T) {
 	t.Parallel()
 	w := planned(t)
 	w.must(w.apply())
@@ -344,7 +344,7 @@ func (w *wayBack) others() []offsetmap.Finding {
 	return slices.DeleteFunc(report.Findings, func(f offsetmap.Finding) bool { return f.Check != "connector/other-controller" })
 }
 
-func TestTheActsOfAnotherAreSaid(t *testing.T) {
+func TestOperationsOfAnotherProcessAreReported(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	w.options = append(w.options, migration.WithActor("li"))
@@ -390,7 +390,7 @@ func (a acting) DescribeACLs(ctx context.Context, b *kadm.ACLBuilder) (kadm.Desc
 	return a.Client.DescribeACLs(ctx, b)
 }
 
-func TestAnActWhileFactsAreReadBlocks(t *testing.T) {
+func TestAnOperationWhileStateIsReadBlocks(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	w.options = append(w.options, migration.WithActor("li"))

@@ -64,19 +64,20 @@ type RolledBack struct {
 //
 // If the connector was resumed, Rollback stops it but does not delete it. It waits until
 // no tasks remain and the offsets have been stable for longer than the flush timeout. It
-// then returns the rollback offsets C' = M + 1 of every partition, including partitions
-// and topics that were added after the start. Return them to Flink with
+// then returns the rollback offset (the Connect offset M, plus 1) of every partition,
+// including partitions and topics that were added after the start. Return them to Flink with
 // [Migration.CommitBoundary], [Migration.RewriteSavepoint] or [Migration.Failback].
 //
 // Connect's offsets can lag the copied records by one flush, so Rollback also compares the
 // end of the target with the source. [FailbackOffsets.Next] is above M + 1 if the target
 // certainly has all records up to there. [FailbackOffsets.Repeated] counts the expected
-// duplicates. Resuming at C' loses no record, even if this comparison is inconclusive.
+// duplicates. Resuming at the rollback offsets loses no record, even if this comparison
+// is inconclusive.
 //
 // Two cases block until they are waived in [RollbackOptions.Acceptances]:
 //
 //   - rollback/start-unrecorded: the offsets have advanced, but the journal has no start
-//     record, so it is unknown whether the connector started at C.
+//     record, so it is unknown whether the connector started at the cutover offsets.
 //   - rollback/proof-failed: a proof has failed. Records before M are not compared again,
 //     so a skipped record would stay lost. A later proof that finds every record of the
 //     same range clears this finding.
@@ -417,7 +418,7 @@ func formChoices(plan *offsetmap.Plan, partitions []PartitionChoice, measured me
 		case plan.Body.Predecessor != nil:
 			c.Possible, c.Why = false, "the plan took over from "+history.Predecessor(plan.Body)+", not from Flink"
 		case len(partitions) == 0 && form != journal.FormOldSavepoint:
-			c.Possible, c.Certain, c.Why = false, false, "a rollback would be refused, so there is no C'"
+			c.Possible, c.Certain, c.Why = false, false, "a rollback would be refused, so there are no rollback offsets"
 		case plan.Body.Savepoint == nil && (form == journal.FormSavepoint || form == journal.FormOldSavepoint):
 			c.Possible, c.Why = false, "the plan was made from a consumer group, so no savepoint of the job is known"
 		case len(partitions) == 0:

@@ -123,7 +123,7 @@ func TestPositionsOfEverySavepointFollowTheSchema(t *testing.T) {
 	}
 }
 
-func TestBoundaryAndProofOfARealMigrationFollowTheirSchemas(t *testing.T) {
+func TestRollbackOffsetsAndProofOfARealMigrationFollowTheirSchemas(t *testing.T) {
 	t.Parallel()
 	w := started(t)
 	proofs := schematest.New(t, migration.ProofSchema())

@@ -132,10 +132,10 @@ func (p *Proof) Validate() error {
 // or the proofs differ in plan, connector, number of shards or [Until].
 var ErrShardMismatch = errors.New("the shard proofs do not match")
 
-// MergeProofs merges the proofs of all shards of a plan. The result has the outcome that a
-// watch of the whole plan would have, and the time of the oldest part. With [UntilRecords],
-// each part counts its own records. The limit on duplicates is the plan's; use
-// [Proof.WithJournal] to apply an acknowledgement.
+// MergeProofs merges the proofs of all shards of a plan. The result has the outcome that
+// a comparison of the whole plan would have, and the time of the oldest part. With
+// [UntilRecords], each part counts its own records. The limit on duplicates is the
+// plan's; use [Proof.WithJournal] to apply an acknowledgement.
 //
 // The error wraps [ErrShardMismatch] if parts are not exactly the shards of the plan.
 func MergeProofs(plan *offsetmap.Plan, parts ...*Proof) (*Proof, error) {
@@ -194,7 +194,7 @@ func partsOf(plan *offsetmap.Plan, parts []*Proof) (errs []error) {
 			continue
 		}
 		if p.Until != parts[0].Until {
-			bad("shard %s was watched until %s, and another until %s", p.Shard, p.Until, parts[0].Until)
+			bad("shard %s was compared until %s, and another until %s", p.Shard, p.Until, parts[0].Until)
 		}
 		if p.Restart != nil {
 			bad("shard %s is a restart proof, which must cover the whole plan", p.Shard)

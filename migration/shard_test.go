@@ -108,7 +108,7 @@ func TestProofsThatAreNotThePartsOfOneAreRefused(t *testing.T) {
 		}},
 		{"is for plan sha256:0", func(p []*migration.Proof) []*migration.Proof { p[1].Plan = "sha256:0"; return p }},
 		{`connector "mm3"`, func(p []*migration.Proof) []*migration.Proof { p[0].Connector = "mm3"; return p }},
-		{"was watched until boundary, and another until end", func(p []*migration.Proof) []*migration.Proof {
+		{"was compared until boundary, and another until end", func(p []*migration.Proof) []*migration.Proof {
 			p[1].Until = migration.UntilFirst(1)
 			return p
 		}},

@@ -114,7 +114,7 @@ type RollbackPath struct {
 // stage and the next step. It changes nothing and takes at most two minutes. Pass a nil
 // plan if there is none yet.
 //
-// Facts that cannot be read are listed in [Status.Unknown]. Status returns an error only
+// Any state that cannot be read is listed in [Status.Unknown]. Status returns an error only
 // if the plan is invalid or for another connector, or if ctx is done.
 func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, error) {
 	s := &Status{
@@ -146,7 +146,7 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 
 // Err returns nil if the migration can continue. Otherwise the error wraps:
 //
-//   - [ErrNotKnown] if a necessary fact could not be read;
+//   - [ErrNotKnown] if state that the next step needs could not be read;
 //   - [ErrDrift] if the plan cannot continue as it is;
 //   - [ErrProofFailed], [ErrNoProgress] or [ErrTooManyDuplicates] in [StageFailed].
 func (s *Status) Err() error {
@@ -164,7 +164,7 @@ func (s *Status) Err() error {
 	case s.Stage == StageSuperseded || s.Stage == StageDrifted || s.Stage == StageConflict:
 		return fmt.Errorf("the live state %w: %s", ErrDrift, why)
 	case len(s.Against) > 0 && unmade:
-		return fmt.Errorf("facts that the next step needs %w (findings: %d)", ErrNotKnown, len(s.Against))
+		return fmt.Errorf("the state that the next step must check %w (findings: %d)", ErrNotKnown, len(s.Against))
 	case len(s.Against) > 0:
 		return fmt.Errorf("the live state %w: the next step would be refused (findings: %d)", ErrDrift, len(s.Against))
 	default:
@@ -186,7 +186,7 @@ func (m *Migration) failures(ctx context.Context, s *Status, plan *offsetmap.Pla
 		}
 	}
 	if len(proofs.Failed) > 0 {
-		fail(FailureProof, history.ProofFailure(proofs), NextStep{[]string{"rollback"}, "the target is not a correct copy, and the proof has example offsets; if you have fixed the cause, a complete watch that finds every record clears the failure"})
+		fail(FailureProof, history.ProofFailure(proofs), NextStep{[]string{"rollback"}, "the target is not a correct copy, and the proof has example offsets; if you have fixed the cause, a complete run of \"flinkmm2 watch\" that finds every record clears the failure"})
 	}
 	status, _ := facts.Status.Get()
 	if trace := m.failure(ctx, status); trace != "" {
@@ -279,7 +279,7 @@ func nextStep(plan *offsetmap.Plan, s engine.Standing) NextStep {
 	anew := []string{"plan", "--replace"}
 	switch s.Stage {
 	case engine.StageNoConnector:
-		return NextStep{[]string{"create"}, "then run plan --replace, because the plan's connector no longer exists"}
+		return NextStep{[]string{"create"}, "then run \"flinkmm2 plan --replace\", because the plan's connector no longer exists"}
 	case engine.StagePlanned, engine.StageApplying:
 		return refused([]string{"apply"}, anew, "to write the remaining offsets")
 	case engine.StageApplied, engine.StageStarted:
@@ -293,9 +293,9 @@ func nextStep(plan *offsetmap.Plan, s engine.Standing) NextStep {
 	case engine.StageStopped:
 		return NextStep{[]string{"rollback"}, "the plan was already started and cannot be started again"}
 	case engine.StageCarried:
-		return NextStep{[]string{"watch"}, "to prove this wave's records; for other steps, see the status of the later plan"}
+		return NextStep{[]string{"watch"}, "to prove this plan's records; for other steps, see the status of the later plan"}
 	case engine.StageHalted:
-		return refused([]string{"continue", "--digest", plan.Digest}, anew, "only if you abort the next wave; otherwise plan that wave (docs/waves.md)")
+		return refused([]string{"continue", "--digest", plan.Digest}, anew, "only if you abort the next wave of topics; otherwise plan that wave (docs/waves.md)")
 	case engine.StageRollingBack:
 		return refused([]string{"rollback"}, []string{"rollback"}, "to finish the interrupted rollback")
 	case engine.StageRolledBack:
@@ -496,10 +496,10 @@ func (s *Status) amongWaves(plan *offsetmap.Plan, seen engine.Observed, stands e
 	config, known := seen.Config.Get()
 	switch {
 	case s.Stage == StageHalted && len(seen.GivenUp) > 0 && known && config != plan.Body.Connector.Config:
-		s.Next = NextStep{[]string{"widen"}, "a later wave was aborted: use this wave's config, then run continue; or plan the later wave again (docs/waves.md)"}
+		s.Next = NextStep{[]string{"widen"}, "a later wave of topics was aborted: use this wave's config, then run \"flinkmm2 continue\"; or plan the later wave again (docs/waves.md)"}
 	case s.Stage == StageRolledBack && h.Other != "" && stands.Next == "" && !engine.EarlierWentOn(plan, h):
 		s.Next = NextStep{[]string{}, "for the next step, see the status of plan " + h.Other}
 	case s.Stage == StageHandedBack && len(plan.Body.Earlier) > 0 && c.State == string(connectrest.StateStopped):
-		s.Next = NextStep{[]string{"widen"}, "this wave was returned to Flink, and the earlier waves are stopped: use the previous wave's config, then run continue"}
+		s.Next = NextStep{[]string{"widen"}, "this wave of topics was returned to Flink, and the earlier waves are stopped: use the previous wave's config, then run \"flinkmm2 continue\""}
 	}
 }

@@ -45,7 +45,7 @@ func ways(s *migration.Status) string {
 	return strings.Join(out, ", ")
 }
 
-func TestStatusAlongTheLine(t *testing.T) {
+func TestStatusAtEachStageOfACutover(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	ctx := t.Context()

@@ -43,7 +43,7 @@ type WatchOptions struct {
 	Progress func(WatchProgress)
 }
 
-// WatchProgress reports the progress of a watch.
+// WatchProgress reports the progress of [Migration.Watch].
 type WatchProgress struct {
 	Partitions int // all that are being compared
 	Decided    int // those that need no more reading
@@ -54,18 +54,19 @@ type WatchProgress struct {
 
 const defaultWithin = 10 * time.Minute
 
-// Watch proves that the target has every source record from C onward. For each partition,
-// it reads the source from C to the current end offset, or as far as [WatchOptions.Until]
-// says. It reads the target from the end offset that Start recorded. It reports the first
-// copied record, and records that are missing, duplicated, altered or out of order. It
-// waits until all records have arrived or [WatchOptions.Within] has passed.
+// Watch proves that the target has every source record from the cutover offset C onward.
+// For each partition, it reads the source from C to the current end offset, or as far as
+// [WatchOptions.Until] says. It reads the target from the end offset that Start
+// recorded. It reports the first copied record, and records that are missing,
+// duplicated, altered or out of order. It waits until all records have arrived or
+// [WatchOptions.Within] has passed.
 //
 // MirrorMaker 2 delivers at least once. Duplicates are counted in [ProofCounts.Repeated].
 // They fail the proof only if they exceed the plan's attested maxDuplicates, or the
 // number that [Migration.AcknowledgeDuplicates] has accepted since.
 //
 // Watch also compares every partition that was added to the plan's topics and every
-// topic that the connector has begun to select, even during the watch. They are compared
+// topic that the connector has begun to select, even during the comparison. They are compared
 // from offset 0 on both clusters, or from the log start if the partition is older than the
 // start and the target begins with that record. A failed proof stops counting against the plan once a
 // later Watch without a Checkpoint finds every record of the same range.
@@ -266,7 +267,7 @@ func unread(p proof.Partition, reason string) proof.PartitionReport {
 func notCompared(ready []proof.Partition) []proof.PartitionReport {
 	out := make([]proof.PartitionReport, 0, len(ready))
 	for _, p := range ready {
-		out = append(out, unread(p, "the partition appeared during the watch and has not been compared yet"))
+		out = append(out, unread(p, "the partition appeared while the comparison was running, and has not been compared yet"))
 	}
 	return out
 }

@@ -280,7 +280,8 @@ func stoodAt(topics map[string]bool, stored history.Offsets) map[string]string {
 	return out
 }
 
-// ResumeWave resumes the connector for earlier waves after a later wave was aborted. Like
+// ResumeWave resumes the connector for earlier waves after a later wave was aborted. A
+// wave is the set of topics that one plan moves to the connector. Like
 // [Migration.Start], it requires an approval. The plan and the approval are those of the
 // latest wave that resumes. The journal, check IDs and [Step] call this operation "continue".
 //
@@ -297,7 +298,8 @@ func stoodAt(topics map[string]bool, stored history.Offsets) map[string]string {
 //     the plan waives other producers;
 //   - with [WithFlink], no job with the old job's name is running. Such a job can be waived
 //     by name if it copies other topics;
-//   - a predecessor is not running and is at the plan's offsets (continue/predecessor-moved).
+//   - a previous replicator is not running and is at the plan's offsets
+//     (continue/predecessor-moved).
 //
 // After the resume, ResumeWave checks the config and offsets again, and returns the same
 // errors as Start. [Migration.Watch] still proves the wave from its original start record.

@@ -80,8 +80,8 @@ func (g SinkGuarantee) Valid() bool { return slices.Contains(sinkGuarantees, g) 
 
 // CheckSinkNone is the only finding of [Attestations.Check] that evidence can resolve. With
 // the guarantee none, the job's positions may be ahead of the target. A caller that has
-// found the record before each C on the target replaces the finding with a [Warn] finding
-// of this check that gives the evidence. [Seal] requires that warning.
+// found the record before each cutover offset on the target replaces the finding with a
+// [Warn] finding of this check that gives the evidence. [Seal] requires that warning.
 const CheckSinkNone = "attest/sink-none"
 
 // Check returns a blocking finding for each:

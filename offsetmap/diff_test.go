@@ -231,7 +231,7 @@ func TestPlanAsEarlierNamesWhatItWrote(t *testing.T) {
 // A wave may have copied for months when the next wave is planned. The comparison uses the
 // wave's offsets at that time, not the offsets that it first wrote. It includes the partitions
 // that were added to the wave's topics since.
-func TestALaterPlanHoldsTheWaveBeforeToWhereItHadCome(t *testing.T) {
+func TestALaterPlanRequiresTheOffsetsThatTheEarlierWaveReached(t *testing.T) {
 	p := planOf(t)
 	stood := offsetsOf{
 		tp("orders-0"): source(5000), tp("orders-1"): source(7), tp("orders-2"): noSource, tp("orders-3"): source(11), tp("pay-0"): source(4),

@@ -36,8 +36,8 @@ func (p *Plan) AsEarlier(stored map[TopicPartition]SourceOffset) EarlierPlan {
 	return e.CameTo(stored)
 }
 
-// CameTo returns a copy of e with each offset raised to the stored offset, if that is
-// higher. It adds the stored partitions of e's topics that e does not have.
+// CameTo returns a copy of e with each offset raised to Connect's stored offset, where
+// the stored one is higher. It adds the stored partitions of e's topics that e does not have.
 func (e EarlierPlan) CameTo(stored map[TopicPartition]SourceOffset) EarlierPlan {
 	topics, named := map[string]TopicID{}, make(map[TopicPartition]bool, len(e.Partitions))
 	e.Partitions = copied(e.Partitions)

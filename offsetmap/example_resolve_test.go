@@ -51,7 +51,7 @@ func ExampleResolve() {
 	}
 	// Output:
 	// blocked by 2 findings
-	//   source/offset-expired orders-1:200: C = 1000 is below the log start 1200: 200 offsets have expired and cannot be copied
+	//   source/offset-expired orders-1:200: the cutover offset C = 1000 is below the log start 1200: 200 offsets have expired and cannot be copied
 	//   source/position-missing orders-2: the job's state does not list the partition; log start 0, log end 70; copying would begin at the log start
 	// <nil>
 	// orders-0: C = 1000 by stored, set 999, lost 0

@@ -29,7 +29,7 @@ func Known[T any](v T) Fact[T] { return Fact[T]{value: v, state: factKnown} }
 // Absent returns a fact for something that does not exist.
 func Absent[T any]() Fact[T] { return Fact[T]{state: factAbsent} }
 
-// NotKnown returns a fact that could not be read because of err.
+// NotKnown returns a [Fact] whose value could not be read because of err.
 func NotKnown[T any](err error) Fact[T] { return Fact[T]{err: err} }
 
 // Get returns the value, and false unless it is known.

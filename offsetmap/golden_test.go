@@ -32,6 +32,7 @@ func golden(t testing.TB) []byte {
 func goldenBody() offsetmap.Body {
 	stored := strings.NewReplacer(
 		"matches no finding", "covers no finding",
+		"the cutover offset C = ", "C = ",
 		"the job was set to ", "the job was to ",
 		"will copy past that offset", "goes on beyond it",
 		"earliest offset and had read nothing; an earlier run may already have copied records between the log start 0 and the log end 10",

@@ -25,7 +25,7 @@ type Plan struct {
 	Body       Body   `json:"body"`
 }
 
-// Body is what the digest covers.
+// Body is the content of a [Plan], which its digest covers.
 type Body struct {
 	Tool         Tool         `json:"tool"`
 	CreatedAt    Time         `json:"createdAt"`

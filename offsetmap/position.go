@@ -47,11 +47,11 @@ func (p Position) Validate() error {
 	case !p.State.legal():
 		return fmt.Errorf("position of %s: state %q is not one of %q", p, p.State, assignmentTexts[1:])
 	case !p.State.IsNone() && !p.Next.IsNone():
-		return fmt.Errorf("position of %s: it has the next offset %s, although no reader holds it (%s)", p, p.Next, p.State)
+		return fmt.Errorf("position of %s: it has the next offset %s, although the partition is not assigned to a reader (%s)", p, p.Next, p.State)
 	case !p.Unread.IsNone() && !p.Next.IsNone():
 		return fmt.Errorf("position of %s: it has the next offset %s and the marker %q", p, p.Next, p.Unread)
 	case p.State.IsNone() && !p.Start.IsNone():
-		return fmt.Errorf("position of %s: it has a starting offset %s, although a reader holds it", p, p.Start)
+		return fmt.Errorf("position of %s: it has a starting offset %s, although the partition is assigned to a reader", p, p.Start)
 	case p.State.IsNone() && p.Unread.IsNone() && p.Next.IsNone():
 		return fmt.Errorf("position of %s: it has no next offset, marker or assignment state", p)
 	}

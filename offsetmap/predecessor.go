@@ -19,7 +19,7 @@ type Predecessor struct {
 	SourceAlias string `json:"sourceAlias"`
 }
 
-// PredecessorKind says where a predecessor keeps its positions.
+// PredecessorKind says where the previous replicator keeps its positions.
 type PredecessorKind string
 
 const (
@@ -62,7 +62,7 @@ func (b *Body) Origin() Origin {
 }
 
 // CheckFor is [Attestations.Check], adjusted for the origin of the positions. A plan from a
-// group also needs [Attestations.CheckGroupPlan]. A plan from a predecessor requires
+// group also needs [Attestations.CheckGroupPlan]. A plan from a previous replicator requires
 // PredecessorStopped, and rejects attestations about Flink, because those were written for
 // another migration.
 func (a Attestations) CheckFor(origin Origin) []Finding {
@@ -103,7 +103,7 @@ func (a Attestations) checkWithoutFlink() []Finding {
 func (v *validator) predecessor(b *Body) {
 	p := b.Predecessor
 	if _, known := predecessorKinds[p.Kind]; !known {
-		v.bad("predecessor.kind", "%q is not a kind that this version knows", p.Kind)
+		v.bad("predecessor.kind", "%q is not a kind of previous replicator that this version knows", p.Kind)
 	}
 	v.need("predecessor.name", p.Name)
 	v.text("predecessor", p.Location, p.SourceAlias)

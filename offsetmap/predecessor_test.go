@@ -25,7 +25,7 @@ func predecessorBody() offsetmap.Body {
 	return b
 }
 
-func TestAPlanFromAPredecessorIsReadAsItWasSealed(t *testing.T) {
+func TestAPlanFromAPreviousReplicatorIsReadAsItWasSealed(t *testing.T) {
 	plan := seal(t, predecessorBody())
 	file := encode(t, plan)
 	again, err := read(file)
@@ -45,7 +45,7 @@ func TestAPlanFromAPredecessorIsReadAsItWasSealed(t *testing.T) {
 	}
 }
 
-func TestWhatAPlanFromAPredecessorRefuses(t *testing.T) {
+func TestWhatAPlanFromAPreviousReplicatorRefuses(t *testing.T) {
 	type body = offsetmap.Body
 	for want, change := range map[string]func(*body){
 		"predecessor.kind":                     func(b *body) { b.Predecessor.Kind = "tape" },

@@ -90,7 +90,7 @@ func startsAt(m offsetmap.SourceOffset, log offsetmap.Range) offsetmap.NextOffse
 	return m.Next()
 }
 
-func TestMirrorMakerStartsAtEveryAcceptedC(t *testing.T) {
+func TestMirrorMakerStartsAtEveryAcceptedCutoverOffset(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		in := drawInput(t)
 		rows, findings := offsetmap.Resolve(in)

@@ -267,7 +267,7 @@ func TestAPlanThatBreaksARuleIsRefusedWithARightDigest(t *testing.T) {
 		change func(body map[string]any)
 		want   string
 	}{
-		"seek M":            {func(b map[string]any) { row(b, 1)["write"] = map[string]any{"offset": 1000} }, "body.rows[1] (orders-0): write is set 1000, but C = 1000 requires set 999"},
+		"seek M":            {func(b map[string]any) { row(b, 1)["write"] = map[string]any{"offset": 1000} }, "body.rows[1] (orders-0): write is set 1000, but the cutover offset 1000 requires set 999"},
 		"negative lost":     {func(b map[string]any) { row(b, 1)["lost"] = -1 }, "lost is -1"},
 		"negative":          {func(b map[string]any) { b["savepoint"].(map[string]any)["checkpointId"] = -1 }, "checkpoint id -1"},
 		"list of null":      {func(b map[string]any) { b["earlier"] = nil }, "body.earlier: null is not in the expected form"},
@@ -287,7 +287,7 @@ func TestAPlanThatBreaksARuleIsRefusedWithARightDigest(t *testing.T) {
 
 func TestAnEditThatBreaksARuleIsBoth(t *testing.T) {
 	_, err := read(bytes.Replace(golden(t), []byte(`"write":{"offset":999}`), []byte(`"write":null`), 1))
-	if !errors.Is(err, offsetmap.ErrEdited) || !errors.Is(err, offsetmap.ErrPlan) || !strings.Contains(err.Error(), "write is clear, but C = 1000 requires set 999") {
+	if !errors.Is(err, offsetmap.ErrEdited) || !errors.Is(err, offsetmap.ErrPlan) || !strings.Contains(err.Error(), "write is clear, but the cutover offset 1000 requires set 999") {
 		t.Errorf("got %v", err)
 	}
 	_, err = read(bytes.Replace(golden(t), []byte(`"targetEnd":90`), []byte(`"targetEnd":91`), 1))

@@ -14,7 +14,7 @@ type Input struct {
 	Acceptances []Acceptance // the findings that a person has waived
 }
 
-// Resolve decides C for every partition, using only these rules:
+// Resolve decides the cutover offset C for every partition, using only these rules:
 //
 //   - A stored C between the log start and the log end is used unchanged. A C above the
 //     last stable offset needs an acceptance, and always blocks if the job used
@@ -175,7 +175,7 @@ func (r *resolver) stored(row *Row) bool {
 	c := row.Found.Next
 	row.Rule, row.Next = RuleStored, c
 	if row.Origin == FromGroup && row.Group != c {
-		r.block("source/group-moved", row.String(), "C = %s was read from the group, but its committed offset is now %s: a consumer is still committing", c, row.Group)
+		r.block("source/group-moved", row.String(), "the cutover offset C = %s was read from the group, but its committed offset is now %s: a consumer is still committing", c, row.Group)
 		return false
 	}
 	if stop := row.Found.Stop; !stop.IsNone() {
@@ -184,19 +184,19 @@ func (r *resolver) stored(row *Row) bool {
 	}
 	if c.Compare(row.LogEnd) > 0 {
 		r.block("source/offset-beyond-end", row.String(),
-			"C = %s is beyond the log end %s: this is a different topic, the topic was recreated, or its log was truncated", c, row.LogEnd)
+			"the cutover offset C = %s is beyond the log end %s: this is a different topic, the topic was recreated, or its log was truncated", c, row.LogEnd)
 		return false
 	}
 	if n, _ := row.LogStart.Sub(c); n > 0 {
 		row.Rule, row.Next, row.Lost = RuleExpiredAccepted, row.LogStart, n
-		return r.ask(row, "C = %s is below the log start %s: %d offsets have expired and cannot be copied", c, row.LogStart, n)
+		return r.ask(row, "the cutover offset C = %s is below the log start %s: %d offsets have expired and cannot be copied", c, row.LogStart, n)
 	}
 	if c.Compare(row.LastStable) > 0 {
 		if r.in.Isolation == ReadUncommitted {
-			return r.ask(row, "C = %s is above the last stable offset %s: the job copied records of a transaction that is still open", c, row.LastStable)
+			return r.ask(row, "the cutover offset C = %s is above the last stable offset %s: the job copied records of a transaction that is still open", c, row.LastStable)
 		}
 		r.block(checkAboveStable, row.String(),
-			"C = %s is above the last stable offset %s, which a %s job cannot have passed", c, row.LastStable, r.in.Isolation)
+			"the cutover offset C = %s is above the last stable offset %s, which a %s job cannot have passed", c, row.LastStable, r.in.Isolation)
 		return false
 	}
 	return true

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// A Reverse is the rollback offset of one partition: the offset C' at which Flink must
+// A Reverse is the rollback offset of one partition: the offset at which Flink must
 // resume.
 type Reverse struct {
 	TopicPartition
@@ -60,7 +60,7 @@ type Return struct {
 }
 
 // Reverse converts the offsets of a stopped connector into the offsets at which Flink
-// resumes: C' = M + 1.
+// resumes. Each rollback offset, C', is the Connect offset M plus 1. C is the cutover offset.
 //
 //   - A partition that was added to one of the plan's topics is included. It was copied
 //     from offset 0, and its target partition began at 0.
@@ -119,13 +119,13 @@ func (p *Plan) Reverse(now Return) ([]Reverse, []Finding) {
 		}
 	}
 	if now.Unrecorded && r.ran {
-		r.ask("rollback/start-unrecorded", p.Body.Connector.Name, Exact, "the journal has no start of the plan, but Connect's offsets are above the plan's: the connector was started manually or by another plan, perhaps not at C, so records before C' may never have been copied")
+		r.ask("rollback/start-unrecorded", p.Body.Connector.Name, Exact, "the journal has no start of the plan, but Connect's offsets are above the plan's: the connector was started manually or by another plan, perhaps not at the cutover offset, so records before the rollback offset may never have been copied")
 	}
 	if now.Overtaken {
-		r.ask("rollback/overtaken", p.Body.Connector.Name, Exact, "another client changed the offsets before the connector was resumed, so it may not have started at C: records before C' may never have been copied")
+		r.ask("rollback/overtaken", p.Body.Connector.Name, Exact, "another client changed the offsets before the connector was resumed, so it may not have started at the cutover offset: records before the rollback offset may never have been copied")
 	}
 	if now.ProofFailed {
-		r.ask("rollback/proof-failed", p.Body.Connector.Name, Exact, "a proof of the plan failed: resuming at C' does not repair records before C' that are missing or wrong on the target")
+		r.ask("rollback/proof-failed", p.Body.Connector.Name, Exact, "a proof of the plan failed: resuming at the rollback offset does not repair earlier records that are missing or wrong on the target")
 	}
 	findings := Accept(r.findings, now.Acceptances)
 	if Blocked(findings) != nil {
@@ -206,7 +206,7 @@ func (r *reverser) lead(b begun) {
 	case log.Start.Compare(log.End) > 0:
 		r.unmade(checkRangeInconsistent, scope, "the log start %s is above the log end %s: the offsets changed while they were read; try again", log.Start, log.End)
 	case log.End.Compare(b.logEnd) < 0:
-		r.block(checkTruncated, scope, "the log end is %s, but was %s when the plan was made: the log was truncated, so offsets up to M = %s may now hold different records", log.End, b.logEnd, m)
+		r.block(checkTruncated, scope, "the log end is %s, but was %s when the plan was made: the log was truncated, so offsets up to the Connect offset %s may now hold different records", log.End, b.logEnd, m)
 	case m.IsNone() && !b.wrote.IsNone():
 		r.block("rollback/offset-absent", scope, "Connect has no offset, but the plan wrote %s: the offset was cleared later", b.wrote)
 	case m.Compare(b.wrote) < 0:
@@ -216,7 +216,7 @@ func (r *reverser) lead(b begun) {
 	case m != b.wrote && now.TargetEnd.Compare(b.end) <= 0:
 		r.block("rollback/offset-without-records", scope, "the Connect offset moved from %s to %s, but the target end offset was %s before the start, and is %s now: the offset was set manually, or the copied records are gone", b.wrote, m, b.end, now.TargetEnd)
 	case next.IsNone() || next.Compare(log.End) > 0:
-		r.block("rollback/offset-beyond-end", scope, "M = %s points beyond the log end %s: the offset was set manually, or the log was truncated", m, log.End)
+		r.block("rollback/offset-beyond-end", scope, "the Connect offset M = %s points beyond the log end %s: the offset was set manually, or the log was truncated", m, log.End)
 	case noted && now.TargetEnd == stood.TargetEnd && m.Compare(stood.Offset) > 0:
 		r.block("rollback/offset-without-records", scope, "the Connect offset moved from %s to %s after the connector stopped, but the target end offset is still %s: the records in between were never copied", stood.Offset, m, now.TargetEnd)
 	default:
@@ -231,7 +231,7 @@ func (r *reverser) row(b begun, next NextOffset, m SourceOffset, log Range) {
 	if n, _ := log.Start.Sub(next); n > 0 {
 		row.Next, row.Lost = log.Start, n
 		r.ask("rollback/offset-expired", fmt.Sprintf("%s:%d", b, n), Exact,
-			"C' = %s is below the log start %s: %d offsets have expired, and Connect has no record that they were copied", next, log.Start, n)
+			"the rollback offset %s is below the log start %s: %d offsets have expired, and Connect has no record that they were copied", next, log.Start, n)
 	}
 	r.rows = append(r.rows, row)
 }

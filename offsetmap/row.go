@@ -48,7 +48,8 @@ const (
 
 var origins = []Origin{FromSavepoint, FromGroup, FromPredecessor, FromNothing}
 
-// A Rule says how C was derived from a position. The constants list every rule.
+// A Rule says how the cutover offset was derived from a position. The constants list
+// every rule.
 type Rule string
 
 const (
@@ -74,8 +75,8 @@ var rules = []Rule{RuleStored, RuleMarkedEmpty, RuleUnnamedEmpty, RuleEarliestAc
 func (r Row) Range() Range { return Range{Start: r.LogStart, End: r.LogEnd, Stable: r.LastStable} }
 
 // Recheck compares a new measurement of the partition with the row. It returns a finding if
-// the topic was recreated, C is no longer readable, the log was truncated, or the
-// measurement is incomplete. No findings means that the row is still valid.
+// the topic was recreated, the cutover offset is no longer readable, the log was
+// truncated, or the measurement is incomplete. No findings means that the row is still valid.
 func (r Row) Recheck(now Measured) []Finding {
 	var out []Finding
 	block := func(check, format string, args ...any) {
@@ -97,7 +98,7 @@ func (r Row) Recheck(now Measured) []Finding {
 	}
 	if n, _ := rg.Start.Sub(r.Next); n > 0 {
 		last, _ := rg.Start.Value()
-		block(checkExpired, "%d offsets from C = %s to %d were deleted after the plan was made: the log start is %s, but was %s", n, r.Next, last-1, rg.Start, r.LogStart)
+		block(checkExpired, "%d offsets from the cutover offset %s to %d were deleted after the plan was made: the log start is %s, but was %s", n, r.Next, last-1, rg.Start, r.LogStart)
 	}
 	if rg.End.Compare(r.LogEnd) < 0 {
 		block(checkTruncated, "the log was truncated: the log end is %s, but was %s when the plan was made", rg.End, r.LogEnd)

@@ -62,7 +62,7 @@ func (r Row) problems() []string {
 	if w, err := r.Next.Write(); err != nil {
 		bad("next: %v", err)
 	} else if w != r.Write {
-		bad("write is %s, but C = %s requires %s", r.Write, r.Next, w)
+		bad("write is %s, but the cutover offset %s requires %s", r.Write, r.Next, w)
 	}
 	if r.Found != nil {
 		p := Position{TopicPartition: r.TopicPartition, Next: r.Found.Next, Unread: r.Found.Unread, Stop: r.Found.Stop, State: r.Found.State, Start: r.Found.Start}
@@ -78,7 +78,7 @@ func (r Row) problems() []string {
 		return out
 	}
 	if r.Next.Compare(r.LogStart) < 0 || r.Next.Compare(r.LogEnd) > 0 {
-		bad("C = %s is outside the log, %s to %s", r.Next, r.LogStart, r.LogEnd)
+		bad("the cutover offset C = %s is outside the log, %s to %s", r.Next, r.LogStart, r.LogEnd)
 	}
 	if r.LastStable.Compare(r.LogStart) < 0 {
 		bad("the last stable offset %s is below the log start %s", r.LastStable, r.LogStart)
@@ -90,7 +90,7 @@ func (r Row) problems() []string {
 		bad("origin %q, but the position found, %s, is not the group's offset, %s", r.Origin, r.Found.Next, r.Group)
 	}
 	if !r.follows() {
-		bad("C = %s does not follow from the position found under rule %s", r.Next, r.Rule)
+		bad("the cutover offset C = %s does not follow from the position found under rule %s", r.Next, r.Rule)
 	}
 	if r.Lost != r.gap() {
 		bad("lost is %d, but the position found gives %d", r.Lost, r.gap())

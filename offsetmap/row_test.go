@@ -29,12 +29,12 @@ func TestRecheck(t *testing.T) {
 		{"nothing moved", thousand, measured("orders-0", log(900, 2000)), nil, ""},
 		{"more was written", thousand, measured("orders-0", log(900, 9000)), nil, ""},
 		{"expired up to C", thousand, measured("orders-0", log(1000, 2000)), nil, ""},
-		{"one expired", thousand, measured("orders-0", log(1001, 2000)), []string{"block source/offset-expired orders-0 never"}, "1 offsets from C = 1000 to 1000 were deleted"},
-		{"200 expired", thousand, measured("orders-0", log(1200, 2000)), []string{"block source/offset-expired orders-0 never"}, "200 offsets from C = 1000 to 1199 were deleted after the plan was made: the log start is 1200, but was 900"},
+		{"one expired", thousand, measured("orders-0", log(1001, 2000)), []string{"block source/offset-expired orders-0 never"}, "1 offsets from the cutover offset 1000 to 1000 were deleted"},
+		{"200 expired", thousand, measured("orders-0", log(1200, 2000)), []string{"block source/offset-expired orders-0 never"}, "200 offsets from the cutover offset 1000 to 1199 were deleted after the plan was made: the log start is 1200, but was 900"},
 		{"cut by one", thousand, measured("orders-0", log(900, 1999)), []string{"block source/log-truncated orders-0 never"}, "the log end is 1999, but was 2000"},
 		{"expired and cut", thousand, measured("orders-0", log(1200, 1300)), []string{"block source/offset-expired orders-0 never", "block source/log-truncated orders-0 never"}, ""},
 		{"C = 0, still at 0", row(0, log(0, 5)), measured("orders-0", log(0, 5)), nil, ""},
-		{"C = 0, no longer at 0", row(0, log(0, 5)), measured("orders-0", log(1, 5)), []string{"block source/offset-expired orders-0 never"}, "1 offsets from C = 0 to 0"},
+		{"C = 0, no longer at 0", row(0, log(0, 5)), measured("orders-0", log(1, 5)), []string{"block source/offset-expired orders-0 never"}, "1 offsets from the cutover offset 0 to 0"},
 		{"at the end", row(2000, log(900, 2000)), measured("orders-0", log(2000, 2000)), nil, ""},
 		{"created again with C inside", thousand, func() offsetmap.Measured {
 			m := measured("orders-0", log(0, 8000))
@@ -86,7 +86,7 @@ func TestRowsThatDoNotFollow(t *testing.T) {
 	}{
 		"another C":                     {stored, func(r *offsetmap.Row) { r.Next, r.Write = next(1001), source(1000).Restore() }, follow},
 		"a smaller C":                   {stored, func(r *offsetmap.Row) { r.Next, r.Write = next(999), source(998).Restore() }, follow},
-		"seek M":                        {stored, func(r *offsetmap.Row) { r.Write = source(1000).Restore() }, "write is set 1000, but C = 1000 requires set 999"},
+		"seek M":                        {stored, func(r *offsetmap.Row) { r.Write = source(1000).Restore() }, "write is set 1000, but the cutover offset 1000 requires set 999"},
 		"seek M+2":                      {stored, func(r *offsetmap.Row) { r.Write = source(998).Restore() }, "requires set 999"},
 		"clear for a number":            {stored, func(r *offsetmap.Row) { r.Write = noSource.Restore() }, "requires set 999"},
 		"no write":                      {stored, func(r *offsetmap.Row) { r.Write = offsetmap.Write{} }, "write is none"},

@@ -72,7 +72,7 @@ func (s Standstill) recheck(otherLog, expired string, tp TopicPartition, all map
 	case !there && next == offset0:
 		return nil // the partition does not exist, and nothing was copied from it
 	case !there:
-		return other("the partition no longer exists on the source, but Connect stores M = %s for it", at)
+		return other("the partition no longer exists on the source, but Connect stores offset %s for it", at)
 	case id != (TopicID{}) && now.TopicID != id:
 		return other("the topic was recreated: its id is %s but was %s, and the target's records and Connect's offset M = %s belong to the old topic", now.TopicID, id, at)
 	case rg.Start.IsNone() || rg.End.IsNone():
@@ -81,7 +81,7 @@ func (s Standstill) recheck(otherLog, expired string, tp TopicPartition, all map
 			Detail: fmt.Sprintf("log start %s and log end %s could not both be measured", rg.Start, rg.End),
 		}}
 	case next.IsNone() || rg.End.Compare(next) < 0:
-		return other("the log end is %s, but Connect stores M = %s: the log was truncated", rg.End, at)
+		return other("the log end is %s, but Connect stores offset %s: the log was truncated", rg.End, at)
 	case rg.Start.Compare(next) > 0:
 		n, _ := rg.Start.Sub(next)
 		return []Finding{{

@@ -232,7 +232,7 @@ func (v *validator) rows(b *Body) {
 			bad("origin %q, but the plan is made from the %s", r.Origin, want)
 		}
 		if r.Next.Compare(r.LastStable) > 0 && b.Isolation != ReadUncommitted {
-			bad("C = %s is above the last stable offset %s, which a %s job cannot have passed", r.Next, r.LastStable, b.Isolation)
+			bad("the cutover offset C = %s is above the last stable offset %s, which a %s job cannot have passed", r.Next, r.LastStable, b.Isolation)
 		}
 		if f, needed := r.needs(); needed && !accepted[[2]string{f.Check, f.Scope}] {
 			bad("the rule %s needs an acceptance of %s for %q, which is not among the findings", r.Rule, f.Check, f.Scope)

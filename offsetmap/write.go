@@ -6,7 +6,7 @@ import (
 )
 
 // A Write is the change that a plan makes to the Connect offset of one source partition. It
-// either sets the offset to M or clears it, and can never write a negative number.
+// either sets the offset to a number, M, or clears it, and can never write a negative number.
 //
 // The zero value is no write, and is not valid in a plan.
 //
@@ -69,7 +69,7 @@ func (w Write) IsClear() bool { return w.kind == writeClear }
 // IsZero reports whether w is the zero value, which writes nothing.
 func (w Write) IsZero() bool { return w.kind == writeNone }
 
-// Result returns what Connect shows after w: M, or none after a clear.
+// Result returns the offset that Connect stores after w, or none after a clear.
 func (w Write) Result() SourceOffset { return w.m }
 
 // String returns "set 999", "clear" or "none".

@@ -319,11 +319,11 @@ var elsewhere = map[string]shownBy{
 
 	"continue/predecessor-moved": {movedOn, movedOn},
 
-	"rollback/another-form":           {"migration.TestTheBoundaryGoesToOneGroupAlone", "migration.TestTheBoundaryGoesToOneGroupAlone"},
+	"rollback/another-form":           {"migration.TestRollbackOffsetsAreCommittedToOnlyOneGroup", "migration.TestRollbackOffsetsAreCommittedToOnlyOneGroup"},
 	"rollback/savepoint-expired":      {"migration.TestTheOldSavepointIsHandedBack", "migration.TestTheOldSavepointIsHandedBack"},
-	"rollback/partition-kept":         {"migration.TestWhatSavepointAndBoundaryDoNotShareIsNamed", "migration.TestWhatSavepointAndBoundaryDoNotShareIsNamed"},
-	"rollback/savepoint-changed":      {"migration.TestASavepointThatIsNoWayBackIsNotWritten", "migration.TestASavepointThatIsNoWayBackIsNotWritten"},
-	"rollback/boundary-changed":       {"migration.TestASavepointThatIsNoWayBackIsNotWritten", "migration.TestASavepointThatIsNoWayBackIsNotWritten"},
+	"rollback/partition-kept":         {"migration.TestWhatSavepointAndRollbackOffsetsDoNotShareIsNamed", "migration.TestWhatSavepointAndRollbackOffsetsDoNotShareIsNamed"},
+	"rollback/savepoint-changed":      {"migration.TestASavepointThatIsUnfitForRollbackIsNotWritten", "migration.TestASavepointThatIsUnfitForRollbackIsNotWritten"},
+	"rollback/boundary-changed":       {"migration.TestASavepointThatIsUnfitForRollbackIsNotWritten", "migration.TestASavepointThatIsUnfitForRollbackIsNotWritten"},
 	"rollback/flink-end":              {"migration.TestFlinksEndMustBeAttestedAnew", committed},
 	"rollback/group-active":           {contradicted, committed},
 	"rollback/group-ahead":            {contradicted, committed},
@@ -331,7 +331,7 @@ var elsewhere = map[string]shownBy{
 	"rollback/group-moved":            {contradicted, committed},
 	"rollback/group-unknown":          {contradicted, committed},
 	"rollback/not-done":               {ofTheWayBack, ofTheWayBack},
-	"rollback/not-settled":            {"migration.TestWhoeverCommitsBetweenTwoLooksIsSeen", committed},
+	"rollback/not-settled":            {"migration.TestACommitBetweenTwoSamplesIsDetected", committed},
 	"rollback/nothing-started":        {ofTheWayBack, ofTheWayBack},
 	"rollback/offset-absent":          {ofTheWayBack, ofTheWayBack},
 	"rollback/offset-below-plan":      {ofTheWayBack, ofTheWayBack},
@@ -348,13 +348,13 @@ var elsewhere = map[string]shownBy{
 const (
 	beforeStart  = "migration.TestEveryCheckBeforeTheStartFiresAndPasses"
 	ofTheJournal = "migration.TestEveryCheckOfTheJournalFiresAndPasses"
-	ofTheWayBack = "migration.TestEveryCheckOfTheWayBackFiresAndPasses"
-	ofAWave      = "migration.TestEveryCheckOfAWaveThatGoesOnFiresAndPasses"
+	ofTheWayBack = "migration.TestEveryCheckOfTheRollbackFiresAndPasses"
+	ofAWave      = "migration.TestEveryCheckOfAWaveThatResumesFiresAndPasses"
 	ofALaterWave = "migration.TestEveryCheckOfALaterWaveFiresAndPasses"
-	movedOn      = "migration.TestAWaveDoesNotGoOnBehindAPredecessorThatMoved"
+	movedOn      = "migration.TestAWaveDoesNotResumeIfThePreviousReplicatorMoved"
 	contradicted = "migration.TestTheGroupContradictsThatFlinkHasEnded"
 	twoLooks     = "preflight.TestTwoLooksAtTheBrokersAreNotMixed"
-	committed    = "migration.TestTheBoundaryIsCommittedToTheOldGroup"
+	committed    = "migration.TestRollbackOffsetsAreCommittedToTheOldGroup"
 )
 
 // byNobody lists the ids that no caller or broker can trigger, with the tests that cover what

@@ -95,10 +95,10 @@ func (p *part) read(ctx context.Context, l *look, t *topic, position offsetmap.P
 	case p.c == 0:
 		p.nothing, p.reason = preflight.NothingBefore, "C is 0"
 	case p.c > end:
-		p.err = fmt.Errorf("the position C = %d is beyond the readable end offset %d", p.c, end)
+		p.err = fmt.Errorf("the cutover offset C = %d is beyond the readable end offset %d", p.c, end)
 		return
 	case p.c < start:
-		p.nothing, p.reason = preflight.CannotTell, fmt.Sprintf("the source no longer has any record before C = %d: the log start is %d", p.c, start)
+		p.nothing, p.reason = preflight.CannotTell, fmt.Sprintf("the source no longer has any record before the cutover offset C = %d: the log start is %d", p.c, start)
 		return
 	}
 	compacted := l.request.SourceMayBeCompacted(p.tp.Topic)
@@ -116,11 +116,11 @@ func (p *part) read(ctx context.Context, l *look, t *topic, position offsetmap.P
 	switch {
 	case p.nothing != "" || len(p.before) > 0:
 	case bound && p.c <= from:
-		p.nothing, p.reason = preflight.NothingBefore, fmt.Sprintf("there are no records between offset %d and C", from)
+		p.nothing, p.reason = preflight.NothingBefore, fmt.Sprintf("there are no records between offset %d and the cutover offset", from)
 	case (bound || start == 0) && !compacted:
-		p.nothing, p.reason = preflight.NothingBefore, "there are only transaction markers and aborted records before C"
+		p.nothing, p.reason = preflight.NothingBefore, "there are only transaction markers and aborted records before the cutover offset"
 	default:
-		p.nothing, p.reason = preflight.CannotTell, fmt.Sprintf("the source has no readable record between its log start %d and C = %d", start, p.c)
+		p.nothing, p.reason = preflight.CannotTell, fmt.Sprintf("the source has no readable record between its log start %d and the cutover offset C = %d", start, p.c)
 	}
 	p.err = p.readAfter(ctx, l, t, neighbours)
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-func TestRecordsBeforeCAreSearchedOnTheTarget(t *testing.T) {
+func TestRecordsBeforeTheCutoverOffsetAreSearchedOnTheTarget(t *testing.T) {
 	t.Parallel()
 	all := records(0, 0, 40)
 	without := func(lost ...int) []*kgo.Record {
@@ -67,7 +67,7 @@ func TestRecordsBeforeCAreSearchedOnTheTarget(t *testing.T) {
 }
 
 // An operator who accepts duplicates needs their number. They are counted up to the read limit.
-func TestManyRecordsBeyondCAreCounted(t *testing.T) {
+func TestManyRecordsBeyondTheCutoverOffsetAreCounted(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		source, target, c int
@@ -492,7 +492,7 @@ func TestTransactions(t *testing.T) {
 	}
 }
 
-func TestNothingButMarkersBeforeC(t *testing.T) {
+func TestNothingButMarkersBeforeTheCutoverOffset(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 1)
 	cl := w.source.connect(kgo.TransactionalID("tx"))
@@ -551,7 +551,7 @@ func TestSomeCopiesHaveTheOriginalsTimeByChance(t *testing.T) {
 
 // Without timestamps, only its position shows that a copy is of the record before C. A sink
 // that repartitions leaves no such evidence.
-func TestARecordThatRepeatsAfterCIsToldByItsPosition(t *testing.T) {
+func TestARecordThatRepeatsAfterTheCutoverOffsetIsToldByItsPosition(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 2)
 	all := changed(records(0, 0, 11), func(r *kgo.Record) { r.Headers = nil })

@@ -48,7 +48,7 @@ func (s *search) judge(p *part) preflight.Delivery {
 	case d.Missing > 0:
 		d.Outcome, d.Reason = s.missing(&d, cut)
 	case repeated > 0:
-		d.Outcome, d.Reason = preflight.CannotTell, fmt.Sprintf("the last %d records before C cannot be told apart from other records by the fields that the sink copies", repeated)
+		d.Outcome, d.Reason = preflight.CannotTell, fmt.Sprintf("the last %d records before the cutover offset cannot be told apart from other records by the fields that the sink copies", repeated)
 	default:
 		d.Outcome = preflight.Delivered
 	}
@@ -57,9 +57,9 @@ func (s *search) judge(p *part) preflight.Delivery {
 	}
 	switch {
 	case !s.readSince(s.homeOf(p.after)):
-		d.Outcome, d.Reason = preflight.Unproven, "cannot tell whether the target already has records from C onward: the target was not fully read from their timestamp onward"
+		d.Outcome, d.Reason = preflight.Unproven, "cannot tell whether the target already has records from the cutover offset onward: the target was not fully read from their timestamp onward"
 	case uncounted == len(p.after):
-		d.Outcome, d.Reason = preflight.CannotTell, "the records read from C onward cannot be told apart from records before C by the fields that the sink copies"
+		d.Outcome, d.Reason = preflight.CannotTell, "the records read from the cutover offset onward cannot be told apart from earlier records by the fields that the sink copies"
 	}
 	return d
 }

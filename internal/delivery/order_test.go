@@ -101,7 +101,7 @@ func (s *side) transact(rs ...*kgo.Record) {
 	}
 }
 
-func TestAMarkerBeforeCIsNoRemovedRecord(t *testing.T) {
+func TestAMarkerBeforeTheCutoverOffsetIsNoRemovedRecord(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 1)
 	w.compacted = true

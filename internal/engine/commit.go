@@ -10,7 +10,7 @@ func (d *decider) handBack() Decision {
 	case !h.RollbackDone:
 		d.find(Blocked, "rollback/not-done", "", "the journal has no completed rollback since the plan was last started, so the rollback offsets for Flink are not known")
 	case !h.Stopped:
-		d.find(Blocked, "rollback/nothing-started", "", "the plan was rolled back before it was started: nothing was copied, so there are no rollback offsets (C') for Flink")
+		d.find(Blocked, "rollback/nothing-started", "", "the plan was rolled back before it was started: nothing was copied, so there are no rollback offsets for Flink")
 	}
 	d.flinkRuns()
 	d.clusters()

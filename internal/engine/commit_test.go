@@ -60,7 +60,7 @@ func TestRollbackOffsetsAreCommittedOnlyAfterAValidRollback(t *testing.T) {
 }
 
 // An operator who committed another plan's boundary was about to start Flink.
-func TestNoPlanGoesForwardOnceFlinkHasTheBoundaryOfAnother(t *testing.T) {
+func TestNoPlanGoesForwardOnceFlinkHasTheRollbackOffsetsOfAnother(t *testing.T) {
 	p := plan(t, offsetmap.SourceOffset{})
 	for _, goal := range []Goal{Apply, Verify, Start} {
 		w := applied(t, p)
@@ -79,7 +79,7 @@ func TestGoalsThatHandBack(t *testing.T) {
 }
 
 // The old savepoint needs no C', but Flink must still be the only writer.
-func TestTheOldSavepointNeedsNoBoundary(t *testing.T) {
+func TestTheOldSavepointNeedsNoRollbackOffsets(t *testing.T) {
 	p := plan(t, offsetmap.SourceOffset{})
 	for name, change := range map[string]func(w *Observed){
 		"as it was":                  func(*Observed) {},

@@ -15,7 +15,7 @@ import (
 func (d *decider) resumeWave() Decision {
 	h, journal := known(d, d.seen.History, "journal/unreadable", "journal")
 	if journal {
-		d.wave(h, "continue/not-started", "the plan was never started, so there is no wave to resume: start the plan")
+		d.wave(h, "continue/not-started", "the plan was never started, so there is no copying to resume: start the plan")
 	}
 	d.clusters()
 	d.config()

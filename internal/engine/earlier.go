@@ -59,8 +59,8 @@ func (d *decider) unlessAccepted(f offsetmap.Finding) {
 	}
 }
 
-// EarlierStandstill returns the offsets from which a plan's earlier waves resume when it
-// starts. It omits the plan's own topics.
+// EarlierStandstill returns the offsets from which earlier waves (topics that earlier
+// plans moved to the connector) resume when the plan starts. It omits the plan's own topics.
 func EarlierStandstill(plan *offsetmap.Plan) offsetmap.Standstill {
 	out := offsetmap.Standstill{Topics: offsetmap.EarlierTopics(plan.Body.Earlier), Stored: offsetmap.EarlierOffsets(plan.Body.Earlier)}
 	for _, r := range plan.Body.Rows {

@@ -122,7 +122,7 @@ func (d *decider) alone(h History) {
 		d.find(Moved, "journal/other-plan", "", "plan %s began an offset write that may still take effect: apply that plan again, roll it back, or make a new plan", h.Writing)
 	}
 	if h.HandedBack != "" {
-		d.find(Moved, "journal/handed-back", "", "plan %s was returned to Flink after this plan or its savepoint was made, so Flink may be running: the target could have two writers, and C may be out of date", h.HandedBack)
+		d.find(Moved, "journal/handed-back", "", "plan %s was returned to Flink after this plan or its savepoint was made, so Flink may be running: the target could have two writers, and the cutover offsets may be out of date", h.HandedBack)
 	}
 }
 

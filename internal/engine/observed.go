@@ -6,7 +6,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// Goal is what the caller wants to reach.
+// Goal is the state of the migration that the caller asks [Next] to reach.
 type Goal string
 
 const (
@@ -87,7 +87,8 @@ type Observed struct {
 	History offsetmap.Fact[History] // what the journal holds of this plan
 }
 
-// Versions determine the meaning of a config and of an absent offset.
+// Versions are those of the worker and the connector. They determine the meaning of a
+// config and of an absent offset.
 type Versions struct {
 	Worker string
 	Plugin string
@@ -99,7 +100,7 @@ type Connector struct {
 	Tasks int    // tasks that still exist
 }
 
-// Stored is what Connect holds under the connector's name.
+// Stored is the set of offsets that Connect stores under the connector's name.
 type Stored struct {
 	Offsets map[offsetmap.TopicPartition]offsetmap.SourceOffset
 	Foreign []string // entries with another format or alias, as text
@@ -203,7 +204,7 @@ type Decision struct {
 	Refusal *Refusal
 }
 
-// Change is one partition of a Write.
+// Change is the offset change of one partition in a [Write].
 type Change struct {
 	offsetmap.TopicPartition
 	Write offsetmap.Write

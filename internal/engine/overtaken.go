@@ -15,9 +15,10 @@ import (
 const Overtaken = "start/overtaken"
 
 // SinceResume checks the offsets of a connector that a start has just resumed. MirrorMaker
-// 2 only advances from the plan's M, so a lower or absent offset is a finding. A higher
-// offset, or one for a partition that is not in the plan, may be legitimate. Those are
-// returned in ahead, and the caller checks whether the records were copied.
+// 2 only advances from the Connect offset that the plan wrote, so a lower or absent
+// offset is a finding. A higher offset, or one for a partition that is not in the plan,
+// may be legitimate. Those are returned in ahead, and the caller checks whether the
+// records were copied.
 func SinceResume(plan *offsetmap.Plan, stored Stored) (found []offsetmap.Finding, ahead map[offsetmap.TopicPartition]offsetmap.SourceOffset) {
 	ahead = map[offsetmap.TopicPartition]offsetmap.SourceOffset{}
 	found = foreignSince(Start, plan, stored)

@@ -105,7 +105,7 @@ func TestOffsetsAreCheckedAfterTheResumeOfAWave(t *testing.T) {
 }
 
 // Later offsets do not clear the conflict, because MirrorMaker 2's commits hide where it started.
-func TestAStartThatWasOvertakenStaysSo(t *testing.T) {
+func TestAConflictAtTheStartIsRemembered(t *testing.T) {
 	p := plan(t, offsetmap.SourceOffset{})
 	w := applied(t, p)
 	history(&w, func(h *History) { h.StartEnds, h.Resumed, h.Overtaken = ends(t, p), true, true })

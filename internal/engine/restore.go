@@ -92,7 +92,7 @@ func (d *decider) backTo(tp offsetmap.TopicPartition, from, to offsetmap.SourceO
 	}
 	f := offsetmap.Finding{
 		Check: "restore/rewind", Severity: offsetmap.Block, Scope: fmt.Sprintf("%s:%d", tp, by), Acceptable: offsetmap.Exact,
-		Detail: fmt.Sprintf("Connect stores M = %s, but the backup has %s: %d offsets would be copied again", from, where, by),
+		Detail: fmt.Sprintf("Connect stores offset %s, but the backup has %s: %d offsets would be copied again", from, where, by),
 	}
 	if !accepts(d.plan, f) {
 		d.add(Blocked, f)
@@ -114,7 +114,7 @@ func (d *decider) onTo(tp offsetmap.TopicPartition, from, to offsetmap.SourceOff
 	}
 	f := offsetmap.Finding{
 		Check: "restore/skip", Severity: offsetmap.Block, Scope: fmt.Sprintf("%s:%d", tp, skipped), Acceptable: offsetmap.Exact,
-		Detail: fmt.Sprintf("Connect stores %s, but the backup has M = %s: %d offsets would be skipped, of which the source still has %s", where, to, skipped, atMost(left, skipped, measured)),
+		Detail: fmt.Sprintf("Connect stores %s, but the backup has offset %s: %d offsets would be skipped, of which the source still has %s", where, to, skipped, atMost(left, skipped, measured)),
 	}
 	if !accepts(d.plan, f) {
 		d.add(Blocked, f)
@@ -136,13 +136,13 @@ func (d *decider) sameLog(r offsetmap.Row, now map[offsetmap.TopicPartition]offs
 	next := r.Write.Result().Next()
 	switch {
 	case !there:
-		d.find(Moved, check, r.String(), "the partition no longer exists on the source, so M = %s cannot be restored", r.Write.Result())
+		d.find(Moved, check, r.String(), "the partition no longer exists on the source, so the Connect offset %s cannot be restored", r.Write.Result())
 	case m.TopicID != r.TopicID:
-		d.find(Moved, check, r.String(), "the topic was recreated after the backup: its id is %s but was %s, and M = %s belongs to the old topic", m.TopicID, r.TopicID, r.Write.Result())
+		d.find(Moved, check, r.String(), "the topic was recreated after the backup: its id is %s but was %s, and the Connect offset %s belongs to the old topic", m.TopicID, r.TopicID, r.Write.Result())
 	case m.Range.End.IsNone():
 		d.find(Unknown, check, r.String(), "could not read the log end offset")
 	case next.IsNone() || m.Range.End.Compare(next) < 0:
-		d.find(Moved, check, r.String(), "the log end offset is %s, so the log does not contain M = %s: it was truncated after the backup", m.Range.End, r.Write.Result())
+		d.find(Moved, check, r.String(), "the log end offset is %s, so the log does not contain the Connect offset %s: the log was truncated after the backup", m.Range.End, r.Write.Result())
 	default:
 		return true
 	}

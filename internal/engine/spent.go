@@ -2,8 +2,8 @@ package engine
 
 import "github.com/flinkmm2/flinkmm2/offsetmap"
 
-// Spent returns the refusal that Apply and Start would give because of the journal only,
-// whatever the state of the clusters and the worker. It returns nil if there is none.
+// Spent returns the refusal that the journal alone causes for the goals [Apply] and
+// [Start]. It ignores the clusters and the worker. It returns nil if there is none.
 func Spent(history offsetmap.Fact[History]) *Refusal {
 	d := &decider{seen: Observed{History: history}}
 	if h, ok := known(d, history, "journal/unreadable", "journal"); ok {

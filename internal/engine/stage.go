@@ -66,11 +66,11 @@ func standing(plan *offsetmap.Plan, seen Observed) Standing {
 	case h.RollbackDone && EarlierWentOn(plan, h):
 		return backwards(c, h)
 	case h.RolledBack && EarlierWentOn(plan, h):
-		return at(StageRolledBack, Rollback, "the plan has not been returned to Flink yet, and the earlier wave of plan %s was resumed: stop that wave, return this plan to Flink, then resume that wave", h.Other)
+		return at(StageRolledBack, Rollback, "the plan has not been returned to Flink yet, and an earlier wave of topics (plan %s) was resumed: stop that wave, return this plan to Flink, then resume that wave", h.Other)
 	case h.Other != "" && h.RolledBack:
 		return at(StageRolledBack, "", "the plan was rolled back, and the connector was later resumed for plan %s", h.Other)
 	case h.Other != "" && h.Carried && h.Resumed:
-		return at(StageCarried, "", "plan %s, which lists this plan as an earlier wave, was started later; the connector is %s", h.Other, c.State)
+		return at(StageCarried, "", "plan %s, which lists this plan as an earlier wave of topics, was started later; the connector is %s", h.Other, c.State)
 	case h.Other != "":
 		return at(StageSpent, "", "plan %s was started on the connector later", h.Other)
 	case !there && h.Deleted && h.RolledBack && h.GaveBack:
@@ -143,9 +143,9 @@ func resumed(plan *offsetmap.Plan, seen Observed, c Connector, h History) Standi
 	case h.Stopped:
 		return at(StageStopped, Rollback, "a stop was sent, and the connector is STOPPED")
 	case h.Halted:
-		return at(StageHalted, Continue, "the connector was stopped for another wave, and is STOPPED")
+		return at(StageHalted, Continue, "the connector was stopped to add another wave of topics, and is STOPPED")
 	case h.Again && h.From != nil:
-		return at(StageHalted, Continue, "the wave was to be resumed, but the connector is still STOPPED for another wave: the resume request may not have arrived")
+		return at(StageHalted, Continue, "this plan's topics were to be resumed, but the connector is still STOPPED for another wave of topics: the resume request may not have arrived")
 	}
 	ran, err := ranSince(plan, seen, h)
 	switch {

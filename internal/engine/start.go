@@ -2,7 +2,7 @@ package engine
 
 import "github.com/flinkmm2/flinkmm2/offsetmap"
 
-// OtherWriters is the check that a plan accepts when producers other than Flink and
+// OtherWriters is the id of the check that a plan waives when producers other than Flink and
 // MirrorMaker 2 write to the target topics, so that the end offsets may move.
 const OtherWriters = "target/ends-moved"
 

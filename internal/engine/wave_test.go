@@ -112,7 +112,7 @@ func TestAWaveResumesWhereItStopped(t *testing.T) {
 
 // A wave must not resume from raised offsets, after expired records, or after another machine
 // returned its topics to Flink.
-func TestAWaveDoesNotGoOnFromElsewhere(t *testing.T) {
+func TestAWaveDoesNotResumeFromOtherOffsets(t *testing.T) {
 	p := plan(t, none)
 	for name, c := range map[string]struct {
 		change func(*Observed)

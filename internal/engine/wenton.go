@@ -62,7 +62,7 @@ func (d *decider) passedOver(h History) bool {
 	case c.State == stopped && !d.seen.Earlier[h.Other].Again: // else its resume may still arrive
 		return false
 	default:
-		d.find(Blocked, "rollback/not-done", "", "the earlier wave of plan %s was resumed after the rollback: roll back this plan again, which stops that wave, return this plan to Flink, then resume that wave", h.Other)
+		d.find(Blocked, "rollback/not-done", "", "an earlier wave of topics (plan %s) was resumed after the rollback: roll back this plan again, which stops that wave, return this plan to Flink, then resume that wave", h.Other)
 	}
 	return true
 }

@@ -15,7 +15,7 @@ import (
 func (d *decider) widen() Decision {
 	h, journal := known(d, d.seen.History, "journal/unreadable", "journal")
 	if journal {
-		d.wave(h, "widen/not-started", "the plan was never started, so a second wave cannot be added to it: make one plan for all topics")
+		d.wave(h, "widen/not-started", "the plan was never started, so a second wave of topics cannot be added to it: make one plan for all topics")
 	}
 	d.clusters()
 	has, configured := known(d, d.seen.Config, "connector/config", "config of connector "+d.plan.Body.Connector.Name)

@@ -9,9 +9,9 @@ import (
 // A Comparer compares the target records of one partition with its source
 // records. It does no I/O and reads no clock.
 //
-// Call Source for each readable source record in order, from C on. Call End once,
-// after the last record that the target must have. Source may be called after End,
-// so that later target records can be identified. Call Target for each readable
+// Call Source for each readable source record in order, from the cutover offset C on.
+// Call End once, after the last record that the target must have. Source may be called
+// after End, so that later target records can be identified. Call Target for each readable
 // target record in order, from the recorded end offset on. The result does not
 // depend on how the two sequences are interleaved. A target record that cannot be
 // classified yet waits for more source records, or for [Comparer.Settle].
@@ -182,8 +182,8 @@ func NewComparer(opts ...CompareOption) *Comparer {
 	return c
 }
 
-// Before adds a source record from before C, so that an early copy can be identified.
-// Call it before any other method.
+// Before adds a source record from before the cutover offset, so that an early copy can
+// be identified. Call it before any other method.
 func (c *Comparer) Before(p Print) {
 	if c.before == nil {
 		c.before = map[sum]int64{}
@@ -277,9 +277,9 @@ func (c *Comparer) Required() int {
 	return c.end
 }
 
-// Reached reports whether no required record is outstanding: the target has them all, or
-// retention removed as many target offsets as there are outstanding records, or each of
-// them has a target record that is evidently derived from it.
+// Reached reports whether no required record is outstanding. That is so if the target
+// has them all, or retention removed as many target offsets as there are outstanding
+// records, or each of them has a target record that is evidently derived from it.
 func (c *Comparer) Reached() bool {
 	due := c.end - c.head
 	return c.end >= 0 && (int64(due) <= c.hole || due == len(c.pairs))

@@ -76,7 +76,7 @@ func (s *tailSide) count(ctx context.Context, span Span, bounds CountBounds) Cou
 	from, begins := span.From.Value()
 	to, ends := span.To.Value()
 	if !begins || !ends {
-		out.Reason = "the start or end offset is not known"
+		out.Reason = "the partition's log start or end offset is not known"
 		return out
 	}
 	if start, known := s.ranges[span.TopicPartition].Start.Value(); known {

@@ -154,7 +154,7 @@ func TestASearchThatFailsDecidesNothing(t *testing.T) {
 
 // The target is still read while strangers wait for the head to advance, because the next
 // record may advance it.
-func TestTheTargetIsReadOnBehindStrangers(t *testing.T) {
+func TestTheTargetIsReadPastUnmatchedRecords(t *testing.T) {
 	const far = sourceFrom + 1000
 	p, o := alone(t, sourceFrom, far)
 	p.window, p.limit = extent{8, 8}, 8

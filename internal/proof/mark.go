@@ -217,8 +217,8 @@ func (c *Comparer) Resume(m Mark) {
 	c.marks.resumed, c.marks.last, c.marks.some = &m, m, true
 }
 
-// Known adds a source record below Mark.Source: one of the window, or of the
-// gaps.
+// Known adds a source record below Mark.Source. The record is in the comparison window,
+// or was skipped.
 func (c *Comparer) Known(p Print) {
 	m := c.marks.resumed
 	position := -1
@@ -264,7 +264,7 @@ func (m *Mark) validate(p Partition) error {
 	targetEnd, _ := p.TargetEnd.Value()
 	switch {
 	case m.Source < next || m.Window < next || m.Window > m.Source:
-		return fmt.Errorf("the source offset %d and the window start %d are inconsistent with each other or with C, %d", m.Source, m.Window, next)
+		return fmt.Errorf("the source offset %d and the window start %d are inconsistent with each other or with the cutover offset %d", m.Source, m.Window, next)
 	case m.Source > end:
 		return fmt.Errorf("the source offset %d is above the end offset %d", m.Source, end)
 	case m.Target < targetEnd:
@@ -279,7 +279,7 @@ func (m *Mark) validate(p Partition) error {
 	var missing, altered int64
 	for i, r := range m.Gaps {
 		if r.From < next || r.To < r.From || r.To >= m.Source || i > 0 && r.From <= m.Gaps[i-1].To {
-			return fmt.Errorf("gaps %d to %d are not in order, or not below %d", r.From, r.To, m.Source)
+			return fmt.Errorf("the skipped offsets %d to %d are not in order, or not below %d", r.From, r.To, m.Source)
 		}
 		switch r.State {
 		case GapMissing:
@@ -292,11 +292,11 @@ func (m *Mark) validate(p Partition) error {
 		}
 	}
 	if missing > m.Missing || altered > m.Altered {
-		return fmt.Errorf("%d gaps are missing and %d altered, more than the %d and %d that are counted", missing, altered, m.Missing, m.Altered)
+		return fmt.Errorf("%d skipped records are missing and %d altered, more than the %d and %d that are counted", missing, altered, m.Missing, m.Altered)
 	}
 	for i, r := range m.Repeats {
 		if r.From < m.Window || r.To < r.From || r.To >= m.Source || i > 0 && r.From <= m.Repeats[i-1].To {
-			return fmt.Errorf("repeats %d to %d are not in order, or not in the window", r.From, r.To)
+			return fmt.Errorf("the duplicated offsets %d to %d are not in order, or not in the comparison window", r.From, r.To)
 		}
 	}
 	return nil

@@ -206,7 +206,7 @@ func TestAPositionThatIsGoneIsResolvedOnce(t *testing.T) {
 	}
 }
 
-func TestExpiryCountsFromCToTheEnd(t *testing.T) {
+func TestExpiryCountsFromTheCutoverOffsetToTheEnd(t *testing.T) {
 	p, _ := alone(t, sourceFrom, sourceFrom+9)
 	p.lose(sourceSide, sourceFrom-5, sourceFrom+2)
 	p.lose(sourceSide, sourceFrom+7, sourceFrom+20)

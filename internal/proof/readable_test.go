@@ -32,7 +32,7 @@ func committed(o Options) Options {
 	return o
 }
 
-func TestTransactionsAtTheBoundary(t *testing.T) { transactionsAtTheBoundary(t, startClusters(t)) }
+func TestTransactionsAtTheCutoverOffset(t *testing.T) { transactionsAtTheBoundary(t, startClusters(t)) }
 
 func transactionsAtTheBoundary(t *testing.T, c *clusters) {
 	for _, tt := range []struct {

@@ -7,7 +7,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// Outcome is what is known of a whole run.
+// Outcome is the overall result of a [Run].
 type Outcome string
 
 // The outcomes of a run, the first that applies.
@@ -30,7 +30,7 @@ const (
 	NotProven Outcome = "not-proven"
 )
 
-// PartitionOutcome is what is known of one partition.
+// PartitionOutcome is the result of comparing one partition.
 type PartitionOutcome string
 
 // The outcomes of a partition, the first that applies.

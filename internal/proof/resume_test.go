@@ -32,7 +32,7 @@ func marked(t *testing.T, o Options, source int64) *Mark {
 	return last
 }
 
-func TestARunGoesOnWhereAnotherStood(t *testing.T) {
+func TestARunResumesFromSavedProgress(t *testing.T) {
 	t.Parallel()
 	c := startClusters(t)
 	const half = farther / 2
@@ -169,21 +169,21 @@ func TestAMarkThatIsNoneOfThePartitionIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	for say, change := range map[string]func(*Mark){
-		"with C, 100":                  func(m *Mark) { m.Window = 99 },
-		"window start 111":             func(m *Mark) { m.Window = 111 },
-		"above the end":                func(m *Mark) { m.Source = 111 },
-		"below the recorded end":       func(m *Mark) { m.Target = 4999 },
-		"first record is not recorded": func(m *Mark) { m.First = First{} },
-		"is negative":                  func(m *Mark) { m.OutOfOrder = -1 },
-		"do not add up":                func(m *Mark) { m.Read = 6 },
-		"gaps 101 to 110":              func(m *Mark) { m.Gaps[0].To = 110 },
-		"gaps 99 to 103":               func(m *Mark) { m.Gaps[0].From = 99 },
-		`unknown state "lost"`:         func(m *Mark) { m.Gaps[0].State = "lost" },
-		"4 gaps are missing":           func(m *Mark) { m.Gaps[0].To = 104 },
-		"repeats 104 to 107":           func(m *Mark) { m.Repeats[0].From = 104 },
-		"repeats 106 to 110":           func(m *Mark) { m.Repeats[0].To = 110 },
-		"gaps 103 to 103 are not":      func(m *Mark) { m.Gaps = append(m.Gaps, GapRun{From: 103, To: 103, State: GapUnprovable}) },
-		"1 altered, more than the":     func(m *Mark) { m.Gaps[0] = GapRun{From: 101, To: 101, State: GapAltered} },
+		"with the cutover offset 100":        func(m *Mark) { m.Window = 99 },
+		"window start 111":                   func(m *Mark) { m.Window = 111 },
+		"above the end":                      func(m *Mark) { m.Source = 111 },
+		"below the recorded end":             func(m *Mark) { m.Target = 4999 },
+		"first record is not recorded":       func(m *Mark) { m.First = First{} },
+		"is negative":                        func(m *Mark) { m.OutOfOrder = -1 },
+		"do not add up":                      func(m *Mark) { m.Read = 6 },
+		"skipped offsets 101 to 110":         func(m *Mark) { m.Gaps[0].To = 110 },
+		"skipped offsets 99 to 103":          func(m *Mark) { m.Gaps[0].From = 99 },
+		`unknown state "lost"`:               func(m *Mark) { m.Gaps[0].State = "lost" },
+		"4 skipped records are missing":      func(m *Mark) { m.Gaps[0].To = 104 },
+		"duplicated offsets 104 to 107":      func(m *Mark) { m.Repeats[0].From = 104 },
+		"duplicated offsets 106 to 110":      func(m *Mark) { m.Repeats[0].To = 110 },
+		"skipped offsets 103 to 103 are not": func(m *Mark) { m.Gaps = append(m.Gaps, GapRun{From: 103, To: 103, State: GapUnprovable}) },
+		"1 altered, more than the":           func(m *Mark) { m.Gaps[0] = GapRun{From: 101, To: 101, State: GapAltered} },
 	} {
 		m := right()
 		change(m)

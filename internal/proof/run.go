@@ -14,7 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// Run reads the source from C to its fixed end, and the target from its
+// Run reads the source from the cutover offset to its fixed end, and the target from its
 // recorded end on, until every partition is decided, Bound or Quiet has passed,
 // or ctx ends. It writes to neither cluster and leaves no goroutine behind.
 //

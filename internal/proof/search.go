@@ -2,7 +2,7 @@ package proof
 
 // Search looks beyond the window for source records that the target already has. A match
 // means that the replicator skipped the records in between. A Search holds one digest for
-// each stranger, however far it reads.
+// each stranger (a target record that matches nothing in the window), however far it reads.
 type Search struct {
 	sums  map[sum]int // the first stranger with the sum
 	count int
@@ -11,9 +11,9 @@ type Search struct {
 	at    int64
 }
 
-// Search starts a search if enough strangers are waiting. The required number doubles after
-// each search that finds nothing, so a target full of another producer's records causes
-// few searches.
+// Search starts a search if enough unmatched target records are waiting. The required
+// number doubles after each search that finds nothing, so a target full of another
+// producer's records causes few searches.
 func (c *Comparer) Search() (*Search, bool) {
 	s := &c.strangers
 	if s.len() == 0 || s.came < s.searchAt || s.held > 0 || c.passingTo() || c.paused {
@@ -35,8 +35,9 @@ func (c *Comparer) Search() (*Search, bool) {
 	return x, true
 }
 
-// See compares one source record with the strangers, and reports whether the search is
-// over. Call it, in order, for the records after those that were added to the Comparer.
+// See compares one source record with the unmatched target records, and reports whether
+// the search is over. Call it, in order, for the records after those that were added to
+// the Comparer.
 func (x *Search) See(p Print) (over bool) {
 	if i, some := x.sums[p.sum]; some && i < x.found {
 		x.found, x.at = i, p.offset
@@ -45,8 +46,8 @@ func (x *Search) See(p Print) (over bool) {
 }
 
 // Conclude applies the result of a search. A complete search has seen every source record
-// that the strangers could be copies of. A search that is neither complete nor over has
-// no result.
+// that the unmatched target records could be copies of. A search that is neither
+// complete nor over has no result.
 func (c *Comparer) Conclude(x *Search, complete bool) {
 	s := &c.strangers
 	if s.held == 0 || x.moves != s.moves {

@@ -145,8 +145,7 @@ func (p *partition) extend(to int64) {
 	}
 }
 
-// Passed reports whether a record on the target has moved the head to the end of the
-// required records.
+// Passed reports whether the target has reached the end of the required source records.
 func (c *Comparer) Passed() bool {
 	return c.end >= 0 && c.head >= c.end && (c.end > 0 || c.marks.resumed != nil)
 }

@@ -9,9 +9,9 @@ type extent struct{ behind, ahead int }
 // everywhere is an unlimited window.
 var everywhere = extent{math.MaxInt32 / 4, math.MaxInt32 / 4}
 
-// WithWindow bounds how much of the source is remembered: behind records before
-// the head, and ahead records from the head on, each at least one. The guarantees of
-// [Comparer] then apply to the records within the window; see Older.
+// WithWindow bounds how much of the source is remembered: up to behind records that the
+// target has passed, and up to ahead records that it has not reached. Each is at least
+// one. The guarantees of [Comparer] then apply to the records within the window; see Older.
 //
 // By default everything is remembered.
 func WithWindow(behind, ahead int) CompareOption {
@@ -136,8 +136,8 @@ func (c *Comparer) Blocked() bool {
 // Waits reports whether target records wait for more of the source to be read.
 func (c *Comparer) Waits() bool { return c.queue.records > 0 && !c.Blocked() }
 
-// Strangers reports whether target records wait for a Search, or for the head to
-// move on.
+// Strangers reports whether unmatched target records wait for a [Search], or for the
+// comparison to advance in the source.
 func (c *Comparer) Strangers() bool { return c.strangers.len() > 0 }
 
 // strangersEnd is the target offset after the last stranger.

@@ -52,7 +52,7 @@ func TestWhereTheCopierStarted(t *testing.T) { //nolint:tparallel // the subtest
 	}
 }
 
-func TestCAtTheEnd(t *testing.T) {
+func TestCutoverOffsetAtTheLogEnd(t *testing.T) {
 	t.Parallel()
 	c := startClusters(t)
 	const topic = "orders"

@@ -24,7 +24,7 @@ type AuditReport struct {
 	Points     []AuditPoint `json:"points"` // in the order of the migration's steps
 }
 
-// AuditPoint is one point of an audit.
+// AuditPoint is the result of one check of [Bundle.Audit].
 type AuditPoint struct {
 	ID    AuditID    `json:"id"`
 	Title string     `json:"title"` // the requirement

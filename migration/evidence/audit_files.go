@@ -27,7 +27,7 @@ func (a *audit) named(f *finding, role Role, content []byte) bool {
 
 // positionsPoint compares each C in the plan with the positions file.
 func (a *audit) positionsPoint() AuditPoint {
-	f := about(AuditPositions, "every partition's C matches the old job's positions")
+	f := about(AuditPositions, "every partition's cutover offset matches the old job's positions")
 	content := a.file(RolePositions)
 	if content == nil {
 		f.open("the bundle has no positions")
@@ -75,7 +75,7 @@ func (a *audit) positionsPoint() AuditPoint {
 		case !ok:
 			f.against("%s: the plan has a position, but the positions file has none", row.TopicPartition)
 		case row.Found == nil || row.Found.Next != one.Next || row.Found.Unread != one.Unread || row.Found.State != one.State:
-			f.against("%s: the plan's position differs from the positions file, which has C = %s", row.TopicPartition, one.Next)
+			f.against("%s: the plan's position differs from the positions file, which has offset %s", row.TopicPartition, one.Next)
 		default:
 			equal++
 		}
@@ -178,7 +178,7 @@ func (a *audit) writesPoint() AuditPoint {
 			whole = true
 			f.shown("%s %s at %s with all %d offsets that the plan changes, digest %s", r.Method, r.Path, offsetmap.At(e.At), r.Partitions, r.BodyDigest)
 		case r.Partitions < want.Partitions && whole: // the rest of an earlier, partial write
-			f.shown("%s %s at %s with %d of them again", r.Method, r.Path, offsetmap.At(e.At), r.Partitions)
+			f.shown("%s %s at %s with %d of the planned offsets again", r.Method, r.Path, offsetmap.At(e.At), r.Partitions)
 		default:
 			f.against("%s %s at %s with %d offsets and digest %s does not match the plan, which changes %d offsets with digest %s", r.Method, r.Path, offsetmap.At(e.At), r.Partitions, r.BodyDigest, want.Partitions, want.BodyDigest)
 		}

@@ -50,7 +50,7 @@ func (a *audit) journalPoint() AuditPoint {
 			unchained++
 		}
 		if i > 0 && entries[i-1].At.Sub(e.At) > auditSkew {
-			f.open("entry %d is %s earlier than the one before it: a clock was wrong", i+1, entries[i-1].At.Sub(e.At).Round(time.Second))
+			f.open("journal entry %d is %s earlier than the one before it: a clock was wrong", i+1, entries[i-1].At.Sub(e.At).Round(time.Second))
 		}
 	}
 	switch {
@@ -91,7 +91,7 @@ func (a *audit) storyPoint() AuditPoint {
 		if e.Plan == a.plan.Digest {
 			s.see(f, a.plan, i+1, e)
 		} else if e.Act == journal.OpResume && e.Phase != journal.PhaseFailed && s.planned != nil && s.resumed == nil && s.back == nil {
-			f.open("entry %d resumed the connector for plan %s after this plan was made, so this plan cannot be started", i+1, e.Plan)
+			f.open("journal entry %d resumed the connector for plan %s after this plan was made, so this plan cannot be started", i+1, e.Plan)
 		}
 	}
 	for _, act := range slices.Sorted(maps.Keys(s.sent)) {
@@ -117,9 +117,9 @@ func (a *audit) storyPoint() AuditPoint {
 func (s *journalStory) see(f *finding, plan *offsetmap.Plan, n int, e *journal.Entry) {
 	switch e.Phase {
 	case journal.PhaseBegin:
-		s.sent[e.Act] = fmt.Sprintf("entry %d begins the operation, but no entry records its outcome", n)
+		s.sent[e.Act] = fmt.Sprintf("journal entry %d begins the operation, but no entry records its outcome", n)
 	case journal.PhaseUnknown:
-		s.sent[e.Act] = fmt.Sprintf("entry %d says that the outcome is unknown", n)
+		s.sent[e.Act] = fmt.Sprintf("journal entry %d says that the outcome is unknown", n)
 	default:
 		delete(s.sent, e.Act)
 	}
@@ -147,11 +147,11 @@ func (s *journalStory) see(f *finding, plan *offsetmap.Plan, n int, e *journal.E
 	case forward && e.Phase == journal.PhaseBegin && !s.goesOn(e) && !e.At.Before(plan.Body.ExpiresAt.Add(auditSkew)):
 		f.against("entry %d: %s at %s, but the plan expired at %s", n, e.Act, offsetmap.At(e.At), plan.Body.ExpiresAt)
 	case e.Act == journal.OpApply && s.resumed != nil:
-		f.against("entry %d: apply after the start at %s", n, offsetmap.At(s.resumed.At))
+		f.against("entry %d: the plan was applied after the start at %s", n, offsetmap.At(s.resumed.At))
 	case e.Act == journal.OpStart && len(s.writes) == 0 && len(changedBy(plan)) > 0:
-		f.against("entry %d: start before the plan was applied", n)
+		f.against("entry %d: the connector was started before the plan was applied", n)
 	case e.Act == journal.OpResume && s.start == nil:
-		f.against("entry %d: resume before the target end offsets were recorded", n)
+		f.against("entry %d: the connector was resumed before the target end offsets were recorded", n)
 	case (e.Act == journal.OpRestore || e.Act == journal.OpDelete) && s.back == nil:
 		f.against("entry %d: %s without a rollback", n, e.Act)
 	case history.IsFailback(e.Act) && (s.back == nil || s.back.Phase != journal.PhaseDone && e.Form != journal.FormOldSavepoint):

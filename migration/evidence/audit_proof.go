@@ -46,7 +46,7 @@ func (a *audit) startPoint() AuditPoint {
 
 // proofPoint compares the proof with the plan and the journal.
 func (a *audit) proofPoint() AuditPoint {
-	f := about(AuditProof, "a proof of this plan covers every partition from C onward")
+	f := about(AuditProof, "a proof of this plan covers every partition from the cutover offset onward")
 	if a.story.resumed == nil {
 		if a.file(RoleProof) != nil {
 			f.open("the bundle has a proof, but the journal shows no resume of the connector")
@@ -66,7 +66,7 @@ func (a *audit) proofPoint() AuditPoint {
 	}
 	same := p.HasPlanned(a.plan.Body.Rows)
 	if !same {
-		f.against("the proof does not cover each of the plan's partitions from its C onward")
+		f.against("the proof does not cover each of the plan's partitions from its cutover offset onward")
 	}
 	if began := a.story.began.At; p.CreatedAt.Before(began.Add(-auditSkew)) {
 		f.against("the proof was made at %s, but the connector was resumed at %s", p.CreatedAt, offsetmap.At(began))

@@ -131,7 +131,7 @@ func (f Destination) String() string {
 	case journal.FormGroup:
 		return "from the offsets of group " + f.Group
 	case journal.FormSavepoint:
-		return "from a savepoint with C' (its _metadata has " + f.Savepoint + ")"
+		return "from a savepoint with the rollback offsets (its _metadata has " + f.Savepoint + ")"
 	case journal.FormOldSavepoint:
 		return "from the plan's savepoint"
 	default:
@@ -181,13 +181,14 @@ func FailbacksOf(entries []journal.Entry, connector, digest string, to Destinati
 	return h
 }
 
-// ToGroup reports whether C' went, or may have gone, to a group.
+// ToGroup reports whether the rollback offsets were, or may have been, committed to a
+// consumer group.
 func (h Failbacks) ToGroup(id string) bool {
 	return slices.ContainsFunc(h.Others, func(f Destination) bool { return f.Form == journal.FormGroup && f.Group == id })
 }
 
 // Findings returns a finding for each other destination that Flink was given. A job may be
-// running from each, and nothing shows whether it is.
+// running from each, and the journal cannot show whether one is.
 func (h Failbacks) Findings(to Destination) []offsetmap.Finding {
 	var out []offsetmap.Finding
 	for _, other := range h.Others {
@@ -205,8 +206,8 @@ func (h Failbacks) Findings(to Destination) []offsetmap.Finding {
 	return out
 }
 
-// Forbids reports whether a plan from the savepoint, empty where that is not
-// known, may start a second writer.
+// Forbids reports whether a plan made from the savepoint could start a second writer.
+// Pass "" if the savepoint is not known.
 func (h Failback) Forbids(savepoint string) bool {
 	return h.Plan != "" && (h.Unsaid || savepoint == "" || h.spent[savepoint])
 }

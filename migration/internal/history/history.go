@@ -219,7 +219,7 @@ type Offsets = map[offsetmap.TopicPartition]offsetmap.SourceOffset
 // Ends holds the end offset of each partition.
 type Ends = map[offsetmap.TopicPartition]offsetmap.NextOffset
 
-// Predecessor names what a plan takes over from.
+// Predecessor names the previous replicator that a plan takes over from.
 func Predecessor(b offsetmap.Body) string {
 	if b.Predecessor == nil {
 		return "Flink"
@@ -231,7 +231,7 @@ func Predecessor(b offsetmap.Body) string {
 // operation.
 var ReadOnlyOps = map[string]bool{journal.OpPositions: true, journal.OpPlan: true, journal.OpVerify: true, journal.OpWatch: true, journal.OpAcknowledge: true}
 
-// WithBody adds the digest of what is sent.
+// WithBody adds the digest of the request's body.
 func WithBody(r *journal.Request, body any, partitions int) (*journal.Request, error) {
 	text, err := json.Marshal(body)
 	if err != nil {

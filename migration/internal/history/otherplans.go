@@ -27,8 +27,8 @@ func mayShareTopics(a, b journal.Entry) bool {
 	})
 }
 
-// HandedByOthers returns, by digest, the failbacks of other plans whose jobs would read a
-// topic that a job resuming from to also reads. Failbacks from before this plan was made do
+// HandedByOthers returns, by digest, the failbacks of other plans that share a topic
+// with a failback to the given destination. Failbacks from before this plan was made do
 // not count, because the plan's savepoint ended those jobs (journal/handed-back).
 func HandedByOthers(entries []journal.Entry, digest string, to Destination) map[string]Destination {
 	made := planEntries(entries)

@@ -49,8 +49,8 @@ func (s *Stopped) putsBack(restore journal.Entry) bool {
 	return true
 }
 
-// Mends reports whether a restore, even a partial one, only returns a start record's
-// partitions to the offsets at which they stopped. The started plan then stays valid.
+// Mends reports whether a restore, even a partial one, only resets the partitions of a
+// started plan to their offsets at the connector's stop. The started plan then stays valid.
 func (s *Stopped) Mends(restore journal.Entry, started Ends) bool {
 	for tp := range started {
 		if _, stands := s.stored[tp.Topic]; !stands {
