@@ -1,0 +1,161 @@
+// Package assess finds out what a running Flink job does to Kafka records, and whether
+// MirrorMaker 2 can replace it. It only reads.
+//
+// Flink's REST API shows the job's operators, source partitions and offsets, but not the
+// topics that it writes. [Job] therefore reads the records that the job has read last, looks
+// for their values on the target, and compares the copies with the originals. The result
+// describes that sample: it cannot show what the job does to records of another kind.
+package assess
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// Sentinel errors for [errors.Is].
+var (
+	// ErrNotRunning means that Flink knows the job, but the job is not RUNNING.
+	ErrNotRunning = errors.New("the Flink job is not running")
+	// ErrSameCluster means that the source and the target have the same cluster id.
+	ErrSameCluster = errors.New("source and target are the same cluster")
+)
+
+// A Request names a job and the clusters that it copies between.
+type Request struct {
+	Flink Flink
+	// Job selects the job. A name selects the one job with that name that has not ended.
+	Job flinkrest.Job
+	// Source and Target configure the Kafka clients. If both are empty, no record is compared,
+	// and the verdict is never [Ready].
+	Source, Target []kgo.Opt
+	// Topics maps source topics to the target topics that the job is known to write. The
+	// targets of all other topics are found by their content.
+	Topics map[string]string
+}
+
+// A Result says what a job does, and whether MirrorMaker 2 can replace it.
+type Result struct {
+	JobID        flinkrest.JobID `json:"jobId"`
+	JobName      string          `json:"jobName"`
+	FlinkVersion string          `json:"flinkVersion"`
+	// Parallelism is the highest parallelism of the job's Kafka sources.
+	Parallelism int `json:"parallelism"`
+	// CheckpointInterval is zero if the job takes no periodic checkpoints.
+	CheckpointInterval time.Duration `json:"checkpointIntervalNanos"`
+	// SavepointDirectory is the cluster's default. It is empty if there is none. A directory
+	// that contains credentials is replaced by [offsetmap.SecretMark].
+	SavepointDirectory string `json:"savepointDirectory,omitempty"`
+	// ExactlyOnce means that the sink writes in transactions.
+	ExactlyOnce bool `json:"exactlyOnce"`
+	// Isolation is the isolation level of the job's source. It is empty unless aborted source
+	// records have shown it.
+	Isolation offsetmap.Isolation `json:"isolation,omitempty"`
+	// Operators lists the operators that are named like neither a source nor a sink.
+	Operators []Operator `json:"operators,omitempty"`
+	// Positions holds the next offsets from Flink's metrics, sorted. They can be 10 seconds
+	// old, and must never be used for a cutover. A partition from which the job has read and
+	// committed nothing since its start has the marker [offsetmap.Unknown].
+	Positions []offsetmap.Position `json:"positions"`
+	// Topics is sorted by source topic.
+	Topics []Topic `json:"topics"`
+
+	// Verdict is the worst verdict of the Reasons, or [Ready] if there are none.
+	Verdict Verdict  `json:"verdict"`
+	Reasons []Reason `json:"reasons,omitempty"`
+	// Notes says what could not be checked. Notes do not affect the verdict.
+	Notes []string `json:"notes,omitempty"`
+}
+
+// An Operator is a step between a job's source and its sink.
+type Operator struct {
+	Name   string `json:"name"`
+	Vertex string `json:"vertex"`
+	// RecordsIn and RecordsOut count from the job's start. They are zero if Flink has no metrics
+	// for the operator.
+	RecordsIn  int64 `json:"recordsIn"`
+	RecordsOut int64 `json:"recordsOut"`
+}
+
+// A Topic says what the job does to the sampled records of one source topic.
+type Topic struct {
+	// Source is the topic's name. If no broker confirmed it, it is the name in Flink's metrics,
+	// which has underscores in place of dots.
+	Source string `json:"source"`
+	// Target is empty if the target topic was not found.
+	Target           string `json:"target,omitempty"`
+	SourcePartitions int    `json:"sourcePartitions"`
+	TargetPartitions int    `json:"targetPartitions"`
+	// Compared is the number of source records whose copy was found and compared.
+	Compared int `json:"compared"`
+
+	// Exact means that records were compared, and that none of the fields from DropsKeys to
+	// Transforms is set. A renamed topic can be exact.
+	Exact   bool `json:"exact"`
+	Renames bool `json:"renames"`
+	// DropsKeys, DropsHeaders and DropsTimestamps mean that the copies have none or other ones.
+	DropsKeys       bool `json:"dropsKeys"`
+	DropsHeaders    bool `json:"dropsHeaders"`
+	DropsTimestamps bool `json:"dropsTimestamps"`
+	// DropsTombstones means that records with a null value are not copied.
+	DropsTombstones   bool `json:"dropsTombstones"`
+	ChangesPartitions bool `json:"changesPartitions"`
+	// MovesKeys means that copies have a key, and are not in the partition that MirrorMaker 2
+	// will write that key to.
+	MovesKeys bool `json:"movesKeys"`
+	// Reencodes means that values have other bytes, but are equal as JSON.
+	Reencodes bool `json:"reencodes"`
+	// Filters means that source records have no copy, although earlier and later ones do.
+	Filters bool `json:"filters"`
+	// Transforms means that the target has other values in place of the source's.
+	Transforms bool `json:"transforms"`
+
+	// Foreign is the number of recent target records that another producer wrote. It is zero
+	// whenever the job could have written them, so zero does not rule out another producer.
+	Foreign int64 `json:"foreign"`
+	// Changes says what consumers of the target will see change under MirrorMaker 2.
+	Changes []string `json:"changes,omitempty"`
+}
+
+// Job assesses a running job. It usually takes a few seconds. It waits up to 12 seconds for the
+// metrics of a job that has just started, and reads records for at most a minute.
+//
+// An error means that Flink or a cluster could not be asked, or is [ErrNotRunning],
+// [ErrSameCluster], [flinkrest.ErrJobNotFound] or [flinkrest.ErrAmbiguous]. A topic that could
+// not be read or compared is a [Reason] in the result.
+func Job(ctx context.Context, req Request) (*Result, error) {
+	switch {
+	case req.Flink == nil:
+		return nil, errors.New("assess: Request.Flink is nil")
+	case (len(req.Source) == 0) != (len(req.Target) == 0):
+		return nil, errors.New("assess: set both Request.Source and Request.Target, or neither")
+	}
+	if err := req.Job.Check(); err != nil {
+		return nil, err
+	}
+	r := &Result{Verdict: Ready, Positions: []offsetmap.Position{}, Topics: []Topic{}}
+	job, err := r.readJob(ctx, req.Flink, req.Job)
+	if err != nil {
+		return nil, err
+	}
+	switch {
+	case len(r.Positions) == 0:
+	case len(req.Source) == 0:
+		for topic, positions := range byTopic(r.Positions) {
+			r.Topics = append(r.Topics, Topic{Source: topic, SourcePartitions: len(positions)})
+		}
+		r.decide("", "No records were compared, because no brokers were given. The target topics are unknown.", "Assess the job with the brokers of the source and the target.")
+	default:
+		if err := r.compareTopics(ctx, req, job); err != nil {
+			return nil, fmt.Errorf("assess job %q: %w", r.JobName, err)
+		}
+	}
+	r.judgeJob(job)
+	return r, nil
+}

@@ -1,0 +1,358 @@
+package assess
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+const (
+	readTime = time.Minute
+	// wanted is the number of source records to compare for each topic.
+	wanted = 1000
+	// maxCandidates limits the target topics that are searched for one source topic.
+	maxCandidates = 500
+	// rereads is how often the target is read again, after rereadPause, for copies that the
+	// job's producer may not have sent yet.
+	rereads, rereadPause = 3, 400 * time.Millisecond
+	// recent is the greatest age of a record that shows an active producer.
+	recent = 15 * time.Minute
+)
+
+// A study collects what the samples of one source topic show.
+type study struct {
+	Topic
+	source, target *cluster
+	jobStart       int64
+	positions      []offsetmap.Position
+
+	// next holds the job's position in each partition, or the log start if it has none.
+	next []int64
+	// moment is the timestamp at which the samples begin.
+	moment    int64
+	window    window
+	originals sample
+	// candidates lists the target topics that hold copies, if there are several.
+	candidates []string
+	// unsearched counts the target topics that the search skipped or could not read.
+	unsearched int
+	comparison
+	// unexplained counts the recent target records that were not found on the source, if the
+	// job cannot be ruled out as their producer.
+	unexplained int
+	err         error
+}
+
+// compareTopics fills in everything that the brokers show.
+func (r *Result) compareTopics(ctx context.Context, req Request, job *flinkJob) error {
+	reading, cancel := context.WithTimeout(ctx, readTime)
+	defer cancel()
+	seed := maphash.MakeSeed()
+	source, err := connect(reading, "source", req.Source, seed)
+	if err != nil {
+		return err
+	}
+	defer source.client.Close()
+	target, err := connect(reading, "target", req.Target, seed)
+	if err != nil {
+		return err
+	}
+	defer target.client.Close()
+	if source.ClusterID == target.ClusterID {
+		return fmt.Errorf("%w, %s", ErrSameCluster, source.ClusterID)
+	}
+
+	// Kafka refuses two topics whose names differ only in dots and underscores.
+	names := map[string]string{}
+	for name := range source.Topics {
+		names[strings.ReplaceAll(name, ".", "_")] = name
+	}
+	for i, p := range r.Positions {
+		r.Positions[i].Topic = cmp.Or(names[p.Topic], p.Topic)
+	}
+	sortPositions(r.Positions)
+	var studies []*study
+	for topic, positions := range byTopic(r.Positions) {
+		studies = append(studies, &study{
+			Topic:  Topic{Source: topic, Target: req.Topics[topic], SourcePartitions: len(source.Topics[topic].Partitions)},
+			source: source, target: target, jobStart: job.Start.UnixMilli(), positions: positions,
+			err: context.DeadlineExceeded, // until the topic gets its turn
+		})
+	}
+	// A failure or the time limit is reported for each topic that it affects.
+	_ = inParallel(reading, len(studies), 4, func(ctx context.Context, i int) error {
+		studies[i].err = studies[i].run(ctx)
+		return nil
+	})
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	for _, topic := range slices.Sorted(maps.Keys(req.Topics)) {
+		if !slices.ContainsFunc(studies, func(s *study) bool { return s.Source == topic }) {
+			r.decide(topic, fmt.Sprintf("Flink's metrics do not show that the job reads topic %s.", escape.Name(topic)), "Check the topic's name.")
+		}
+	}
+	r.judgeTopics(studies, job)
+	return nil
+}
+
+func (s *study) run(ctx context.Context) error {
+	if s.SourcePartitions == 0 {
+		return errors.New("the source does not have the topic, or its ACLs hide the topic")
+	}
+	if s.Target != "" && len(s.target.Topics[s.Target].Partitions) == 0 {
+		return fmt.Errorf("the target does not have topic %s, or its ACLs hide the topic", escape.Name(s.Target))
+	}
+	if err := s.readOriginals(ctx); err != nil {
+		return err
+	}
+	for attempt := 0; s.Target == "" && len(s.candidates) == 0 && len(s.originals.records) > 0 && attempt <= 1; attempt++ {
+		if err := s.findTarget(ctx, attempt); err != nil {
+			return err
+		}
+	}
+	if s.Target == "" && len(s.candidates) == 0 && len(s.target.Topics[s.Source].Partitions) > 0 {
+		s.Target = s.Source
+	}
+	s.TargetPartitions, s.Renames = len(s.target.Topics[s.Target].Partitions), s.Target != "" && s.Target != s.Source
+	if s.Target == "" || len(s.originals.records) == 0 {
+		return nil
+	}
+	return s.compareCopies(ctx)
+}
+
+// readOriginals samples the source: every record from the moment at which about the last
+// wanted records that the job has read begin. It reads nothing if the job has read nothing.
+func (s *study) readOriginals(ctx context.Context) error {
+	all, err := s.source.bounds(ctx, s.Source)
+	if err != nil {
+		return err
+	}
+	s.next = make([]int64, len(all))
+	for p, b := range all {
+		s.next[p] = b.start
+	}
+	var read []span
+	for _, p := range s.positions {
+		next, known := p.Next.Value()
+		if int(p.Partition) >= len(all) || known && next > all[p.Partition].end {
+			return fmt.Errorf("the job has read %s beyond its end on the source, so the job reads another cluster, or source and target are swapped", p.TopicPartition)
+		}
+		if known && next > all[p.Partition].start {
+			s.next[p.Partition] = next
+			read = append(read, span{p.Partition, all[p.Partition].start, next})
+		}
+	}
+	if len(read) == 0 {
+		return nil
+	}
+	last := slices.Clone(spread(read, 32))
+	for i := range last {
+		last[i].from = max(last[i].from, last[i].to-int64(max(wanted/len(read), 8)))
+	}
+	probe, err := s.source.read(ctx, s.Source, last)
+	if err != nil || len(probe.records) == 0 {
+		return err
+	}
+	// The newer half, so that one idle partition does not stretch the sample over days.
+	slices.SortFunc(probe.records, func(a, b record) int { return cmp.Compare(b.timestamp, a.timestamp) })
+	s.moment = probe.records[min(max(wanted*len(last)/len(read)/2, 2), len(probe.records)-1)].timestamp
+
+	if s.window, err = s.source.window(ctx, s.Source, s.moment); err != nil {
+		return err
+	}
+	var spans []span
+	for p, next := range s.next {
+		spans = append(spans, span{int32(p), s.window.since[p], next}, span{int32(p), next, s.window.bounds[p].end})
+	}
+	if s.originals, err = s.source.read(ctx, s.Source, spans); err != nil {
+		return err
+	}
+	return s.source.markAborted(ctx, s.Source, s.originals.records, s.window.bounds)
+}
+
+// findTarget looks for the source's values in the topic with the same name, and then in the
+// other topics of the target. The second attempt waits for records in flight, and also reads
+// topics without a timestamp in the sampled period.
+func (s *study) findTarget(ctx context.Context, attempt int) error {
+	if err := ctxtime.Sleep(ctx, time.Duration(attempt)*rereadPause); err != nil {
+		return err
+	}
+	values := index(s.originals.records)
+	holdsCopies := func(ctx context.Context, topic string) (bool, error) {
+		w, err := s.target.window(ctx, topic, s.moment)
+		if err != nil {
+			return false, err
+		}
+		var spans []span
+		for p, b := range w.bounds {
+			if from := max(min(w.since[p], b.end-int64(attempt)*20), b.start); from < b.end {
+				spans = append(spans, span{int32(p), from, b.end})
+			}
+		}
+		spans, _ = limited(spread(spans, 16), wanted/2)
+		got, err := s.target.read(ctx, topic, spans)
+		copies := 0
+		for _, r := range got.records {
+			if _, found := values[r.value]; found && r.value != 0 {
+				copies++
+			}
+		}
+		// Unrelated topics can share a few trivial values.
+		return copies > 0 && copies*20 >= len(got.records), err
+	}
+	if len(s.target.Topics[s.Source].Partitions) > 0 {
+		if found, err := holdsCopies(ctx, s.Source); err != nil || found {
+			s.Target = s.Source
+			return err
+		}
+	}
+	others := s.otherTopics()
+	searched := others[:min(len(others), maxCandidates)]
+	found, failed := make([]bool, len(searched)), make([]error, len(searched))
+	if err := inParallel(ctx, len(searched), readers, func(ctx context.Context, i int) error {
+		found[i], failed[i] = holdsCopies(ctx, searched[i])
+		return nil
+	}); err != nil {
+		return err
+	}
+	s.unsearched = len(others) - len(searched)
+	for i, topic := range searched {
+		if failed[i] != nil {
+			s.unsearched++
+		} else if found[i] {
+			s.candidates = append(s.candidates, topic)
+		}
+	}
+	if len(s.candidates) == 1 {
+		s.Target, s.candidates = s.candidates[0], nil
+	}
+	return nil
+}
+
+// otherTopics lists the target's other topics. Names that resemble the source's come first.
+func (s *study) otherTopics() []string {
+	var alike, rest []string
+	for _, name := range slices.Sorted(maps.Keys(s.target.Topics)) {
+		switch {
+		case name == s.Source || s.target.Topics[name].Internal:
+		case strings.Contains(name, s.Source) || strings.Contains(s.Source, name):
+			alike = append(alike, name)
+		default:
+			rest = append(rest, name)
+		}
+	}
+	return append(alike, rest...)
+}
+
+// readCopies samples the target from moment on. It adds pad earlier records, for clocks that
+// differ and for jobs that take the timestamp from the value.
+func (s *study) readCopies(ctx context.Context, moment, pad int64) (sample, error) {
+	w, err := s.target.window(ctx, s.Target, moment)
+	if err != nil {
+		return sample{}, err
+	}
+	spans, expired := make([]span, len(w.bounds)), false
+	for p, b := range w.bounds {
+		spans[p] = span{int32(p), max(w.since[p]-pad/int64(len(spans)), b.start), b.end}
+		expired = expired || b.start > 0 && b.start < b.end && w.since[p] <= b.start
+	}
+	copies, err := s.target.read(ctx, s.Target, spans)
+	copies.partial = copies.partial || expired
+	return copies, err
+}
+
+func (s *study) compareCopies(ctx context.Context) error {
+	first, err := s.readCopies(ctx, s.moment, wanted)
+	if err != nil {
+		return err
+	}
+	s.comparison = s.compare(first)
+	for attempt := 0; attempt < rereads && !s.partial && (s.missing > 0 || s.behind() || s.pending > 0 && len(s.suspects(first)) > 0); attempt++ {
+		if err := ctxtime.Sleep(ctx, rereadPause); err != nil {
+			return err
+		}
+		again, err := s.readCopies(ctx, min(s.moment, s.oldestCopy), 10*wanted)
+		if err != nil {
+			return err
+		}
+		s.comparison = s.compare(again)
+	}
+	return s.findForeign(ctx, first)
+}
+
+// suspects returns the recent target records whose values are not in the source's sample. It
+// leaves out the older half of the period, whose originals can precede that sample.
+func (s *study) suspects(copies sample) []record {
+	values := index(s.originals.records)
+	from := max(s.moment+(s.newestCopy-s.moment)/2, s.jobStart, time.Now().Add(-recent).UnixMilli())
+	return slices.DeleteFunc(slices.Clone(copies.records), func(r record) bool {
+		_, found := values[r.value]
+		return found || r.timestamp < from
+	})
+}
+
+// findForeign counts the suspects that the job cannot have written.
+func (s *study) findForeign(ctx context.Context, copies sample) error {
+	suspects := s.suspects(copies)
+	if len(suspects) == 0 || s.found == 0 {
+		return nil
+	}
+	// The original of a suspect arrived after the source was sampled, or precedes the sample. It
+	// cannot precede the job's position by much more than the job has written since.
+	all, err := s.source.bounds(ctx, s.Source)
+	if err != nil {
+		return err
+	}
+	var earlier, later []span
+	expired := false
+	for p, next := range s.next {
+		from := min(next-int64(len(copies.records))-wanted, s.window.since[p])
+		expired = expired || all[p].start > max(from, 0)
+		earlier = append(earlier, span{int32(p), max(from, all[p].start), min(s.window.since[p], next)})
+		later = append(later, span{int32(p), s.window.bounds[p].end, all[p].end})
+	}
+	certain := !expired && !s.originals.partial && !copies.partial && len(all) == len(s.next) && s.missing == 0 && s.pending == 0
+	var arrived []record
+	for i, spans := range [][]span{later, earlier} {
+		more, err := s.source.read(ctx, s.Source, spans)
+		if err != nil {
+			return err
+		}
+		values := index(more.records)
+		if suspects = slices.DeleteFunc(suspects, func(r record) bool { _, found := values[r.value]; return found }); len(suspects) == 0 {
+			return nil
+		}
+		if certain = certain && !more.partial; i == 0 {
+			arrived = more.records
+		}
+	}
+	// A suspect may be the changed copy of a record that has just arrived.
+	for attempt := 0; certain && len(arrived) > 0 && attempt < rereads; attempt++ {
+		if err := ctxtime.Sleep(ctx, rereadPause); err != nil {
+			return err
+		}
+		again, err := s.readCopies(ctx, s.moment, wanted)
+		if err != nil {
+			return err
+		}
+		values := index(again.records)
+		arrived = slices.DeleteFunc(arrived, func(r record) bool { _, found := values[r.value]; return found })
+	}
+	if certain && len(arrived) == 0 {
+		s.Foreign = int64(len(suspects))
+	} else {
+		s.unexplained = len(suspects)
+	}
+	return nil
+}

@@ -1,0 +1,239 @@
+package assess
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// A Verdict says whether MirrorMaker 2 can replace a job.
+type Verdict string
+
+// The verdicts, from best to worst.
+const (
+	// Ready means that the job copied every sampled record. Consumers may still see the
+	// [Topic.Changes].
+	Ready Verdict = "ready"
+	// NeedsDecision means that a person must decide, fix or check something first.
+	NeedsDecision Verdict = "needs a decision"
+	// CannotBeReplaced means that the job does something that MirrorMaker 2 does not.
+	CannotBeReplaced Verdict = "cannot be replaced"
+)
+
+// A Reason says why a job is not [Ready].
+type Reason struct {
+	Verdict Verdict `json:"verdict"`
+	// Topic is the source topic. It is empty for a reason that concerns the whole job.
+	Topic string `json:"topic,omitempty"`
+	Text  string `json:"text"`
+	// Fix says what to do. It may be empty.
+	Fix string `json:"fix,omitempty"`
+}
+
+func (r *Result) decide(topic, text, fix string) {
+	r.Reasons = append(r.Reasons, Reason{NeedsDecision, topic, text, fix})
+	if r.Verdict == Ready {
+		r.Verdict = NeedsDecision
+	}
+}
+
+func (r *Result) refuse(topic, text string) {
+	r.Reasons, r.Verdict = append(r.Reasons, Reason{Verdict: CannotBeReplaced, Topic: topic, Text: text}), CannotBeReplaced
+}
+
+func (r *Result) note(format string, args ...any) {
+	r.Notes = append(r.Notes, fmt.Sprintf(format, args...))
+}
+
+// Effects lists what the job does to the topic's records, in a few words each, such as "drops
+// keys". It is empty if nothing is known.
+func (t Topic) Effects() []string {
+	var effects []string
+	for _, e := range []struct {
+		applies bool
+		text    string
+	}{
+		{t.Exact, "copies exactly"},
+		{t.Filters, "filters records"},
+		{t.Transforms, "transforms values"},
+		{t.Renames, "renames the topic"},
+		{t.DropsKeys, "drops keys"},
+		{t.DropsHeaders, "drops headers"},
+		{t.DropsTimestamps, "drops timestamps"},
+		{t.DropsTombstones, "drops tombstones"},
+		{t.ChangesPartitions, "changes partitions"},
+		{t.Reencodes, "re-encodes JSON values"},
+	} {
+		if e.applies {
+			effects = append(effects, e.text)
+		}
+	}
+	return effects
+}
+
+// describe turns the comparison into the fields of the topic.
+func (s *study) describe() {
+	s.Compared = s.found
+	s.DropsKeys, s.DropsHeaders, s.DropsTimestamps = s.keys.differs(), s.headers.differs(), s.timestamps.differs()
+	s.MovesKeys, s.Reencodes = s.keyedPartitions.differs(), s.reencoded
+	s.ChangesPartitions = s.partitions.differs() || s.MovesKeys
+	if !s.partial {
+		s.DropsTombstones = s.missingTombstones > 0
+		s.Transforms = s.missing > 0 && s.unexplained*4 >= s.missing || s.found == 0 && s.overdue > 0 && s.strangers*2 >= s.overdue
+		s.Filters = s.missing > 0 && !s.Transforms
+	}
+	for _, change := range []struct {
+		applies bool
+		text    string
+	}{
+		{s.DropsKeys, "Records will have the source's keys."},
+		{s.DropsHeaders, "Records will have the source's headers."},
+		{s.DropsTimestamps, "Records will have the source's timestamps, unless the target topic uses LogAppendTime. Retention counts from these timestamps."},
+		{s.DropsTombstones, "Records with a null value will arrive."},
+		{s.ChangesPartitions, "Each record will be in the partition with the same number as on the source."},
+		{s.Reencodes, "Values will have the source's bytes. They are equal as JSON, but spacing, field order and number format can differ."},
+		{s.found > 0 && s.TargetPartitions > s.SourcePartitions, fmt.Sprintf("Partitions %d and above will get no records.", s.SourcePartitions)},
+		{s.transactional, "Records will arrive without waiting for a checkpoint. They can be duplicated after a failure, unless the workers have exactly-once support enabled."},
+	} {
+		if change.applies {
+			s.Changes = append(s.Changes, change.text)
+		}
+	}
+	s.Exact = s.found > 0 && s.missing == 0 && !s.DropsKeys && !s.DropsHeaders && !s.DropsTimestamps && !s.DropsTombstones && !s.ChangesPartitions && !s.Reencodes
+}
+
+func (r *Result) judgeTopics(studies []*study, job *flinkJob) {
+	// A record in one target may come from any source whose own copies were not found.
+	explained := len(job.otherSources()) == 0 && !slices.ContainsFunc(r.Operators, func(op Operator) bool { return !op.isPlumbing() })
+	sources := map[string][]string{}
+	levels := map[offsetmap.Isolation]bool{}
+	for _, s := range studies {
+		explained = explained && s.err == nil && (len(s.originals.records) == 0 || s.found > 0 && s.missing == 0)
+		if s.found > 0 {
+			sources[s.Target] = append(sources[s.Target], s.Source)
+		}
+		if s.isolation != "" {
+			levels[s.isolation], r.Isolation = true, s.isolation
+		}
+	}
+	if len(levels) > 1 {
+		r.Isolation = ""
+		r.decide("", "The job copies aborted records of some topics, but not of others. A connector has one isolation level.", "Choose the connector's isolation level.")
+	}
+	for _, s := range studies {
+		merged := sources[s.Target]
+		if len(merged) > 1 && merged[0] == s.Source {
+			r.refuse(s.Source, fmt.Sprintf("The job merges topics %s into topic %s. Each source topic needs a target topic of its own.", escape.Few(merged), s.Target))
+		}
+		if len(merged) > 1 {
+			s.Foreign, s.unexplained = 0, 0
+		} else if !explained {
+			s.Foreign, s.unexplained = 0, s.unexplained+int(s.Foreign)
+		}
+		s.describe()
+		r.judgeTopic(s)
+		r.ExactlyOnce = r.ExactlyOnce || s.transactional
+		r.Topics = append(r.Topics, s.Topic)
+	}
+}
+
+func (r *Result) judgeTopic(s *study) {
+	decide := func(fix, format string, args ...any) { r.decide(s.Source, fmt.Sprintf(format, args...), fix) }
+	refuse := func(format string, args ...any) { r.refuse(s.Source, fmt.Sprintf(format, args...)) }
+	const readCode = "Check in the job's code that the job copies every record unchanged."
+	nameTarget := fmt.Sprintf("Name the job's target topic: --rename %s=TARGET, or rename in the migration file.", s.Source)
+	switch {
+	case errors.Is(s.err, context.DeadlineExceeded):
+		decide(readCode, "Topic %s was not compared within the time limit.", s.Source)
+	case s.err != nil:
+		decide("Check the addresses and the ACLs of both clusters.", "Topic %s was not compared: %v.", s.Source, s.err)
+	case len(s.originals.records) == 0 && s.Target == "":
+		decide(nameTarget, "Topic %s has no records that the job has read, and the target has no topic with that name.", s.Source)
+	case len(s.originals.records) == 0:
+		decide(readCode+" Check that it writes to topic "+s.Target+".", "Topic %s has no records that the job has read, so nothing was compared.", s.Source)
+	case len(s.candidates) > 0:
+		decide(nameTarget, "Several target topics hold the records of topic %s: %s.", s.Source, escape.Few(s.candidates))
+	case s.Transforms && s.found == 0:
+		refuse("The job transforms values: topic %s on the target has %d recent records, and none has the value of a record that the job read from topic %s.", s.Target, s.strangers, s.Source)
+	case s.Transforms:
+		refuse("The job transforms values: %d of %d records of topic %s have no copy, and topic %s on the target has other values instead.", s.missing, s.missing+s.found, s.Source, s.Target)
+	case s.Filters:
+		refuse("The job filters records: %d of %d records of topic %s have no copy, although earlier and later records do.", s.missing, s.missing+s.found, s.Source)
+	case s.found == 0 && s.unsearched > 0:
+		decide(nameTarget, "No copy of a record of topic %s was found, but %d target topics were not searched.", s.Source, s.unsearched)
+	case s.found == 0:
+		decide("Check that the job writes to this target. "+nameTarget, "No copy of a record of topic %s was found on the target. The job transforms the values, writes elsewhere, or is stalled.", s.Source)
+	case s.missing > 0:
+		decide(readCode, "No copy was found for %d of %d records of topic %s. The target topic is compacted, has expired records, or is too busy to be read completely.", s.missing, s.missing+s.found, s.Source)
+	case s.behind():
+		decide("Check that the job is not stalled, and assess it again.", "No copy was found yet for %d of %d records that the job has read from topic %s.", s.overdue, s.overdue+s.found, s.Source)
+	}
+	if s.Filters || s.Transforms || s.err != nil {
+		return
+	}
+	if s.Foreign > 0 {
+		decide("Find that producer. Stop it before the cutover, or its records will fail the proof.", "Another producer writes to topic %s on the target: %d recent records are not on the source.", s.Target, s.Foreign)
+	} else if s.unexplained > 0 {
+		r.note("%d recent records of topic %s on the target were not found in the sample of the source. Check that no other producer writes to that topic.", s.unexplained, s.Target)
+	}
+	if s.Target != "" && s.TargetPartitions < s.SourcePartitions {
+		decide(fmt.Sprintf("Add partitions: kafka-topics.sh --bootstrap-server <TARGET> --alter --topic %s --partitions %d", s.Target, s.SourcePartitions),
+			"Topic %s has %d partitions on the target, but MirrorMaker 2 needs the source's %d.", s.Target, s.TargetPartitions, s.SourcePartitions)
+	}
+	if s.MovesKeys {
+		decide("If consumers depend on the order within a key, let them reach the end of the topic before MirrorMaker 2 starts. Then waive boundary/key-order.",
+			"Keys of topic %s will move to other partitions at the cutover, so a consumer can see a key's later record before an earlier one.", s.Target)
+	}
+	if s.DropsTombstones {
+		decide("Check that the consumers can handle a null value.", "The job drops the tombstones of topic %s, and MirrorMaker 2 will copy them.", s.Source)
+	}
+	if unread := s.SourcePartitions - len(s.positions); unread > 0 {
+		decide("Enable partition discovery in the job, or check that these partitions need no copy.", "Flink's metrics do not show %d of the %d partitions of topic %s, so the job may not read them.", unread, s.SourcePartitions, s.Source)
+	}
+}
+
+// isPlumbing reports whether Flink adds such an operator to a job that only copies. Calc also
+// computes SQL expressions, whose results the samples show.
+func (op Operator) isPlumbing() bool {
+	kind, _, _ := strings.Cut(op.Name, "[")
+	return slices.Contains([]string{"Calc", "ConstraintEnforcer", "StreamRecordTimestampInserter", "WatermarkAssigner", "Timestamps/Watermarks"}, kind)
+}
+
+// judgeJob adds what the job's operators show.
+func (r *Result) judgeJob(job *flinkJob) {
+	if len(r.Positions) == 0 {
+		if other := job.otherSources(); len(other) > 0 && r.hasMetrics(job) {
+			r.refuse("", fmt.Sprintf("The job reads no Kafka topic: %s has no Kafka metrics.", escape.Few(other)))
+		} else {
+			r.decide("", "Flink's metrics show no Kafka partition of the job.", "Check that the job's tasks are running, and assess the job again.")
+		}
+		return
+	}
+	for _, clause := range job.where {
+		r.refuse("", "The job filters records: its SQL has the condition "+clause+".")
+	}
+	for _, op := range r.Operators {
+		// The two counters are not read at the same instant, and an operator may buffer records.
+		switch tolerance := 100 + op.RecordsIn/1000; {
+		case r.Verdict == CannotBeReplaced: // one cause is enough
+		case op.RecordsIn-op.RecordsOut > tolerance:
+			r.refuse("", fmt.Sprintf("The job filters records: operator %q has received %d and emitted %d.", op.Name, op.RecordsIn, op.RecordsOut))
+		case op.RecordsOut-op.RecordsIn > tolerance:
+			r.refuse("", fmt.Sprintf("The job adds records: operator %q has received %d and emitted %d.", op.Name, op.RecordsIn, op.RecordsOut))
+		case !op.isPlumbing():
+			r.decide("", fmt.Sprintf("Operator %q runs between the source and the sink. A sample cannot show what it does to every record.", op.Name),
+				"Check in the job's code that the operator passes every record on unchanged.")
+		}
+	}
+	if other := job.otherSources(); len(other) > 0 {
+		r.decide("", fmt.Sprintf("The job also has a source that is not Kafka: %s.", escape.Few(other)), "Check that nothing depends on that source, because the cutover stops the whole job.")
+	}
+	if sinks := job.sinks(); sinks > len(r.Topics) {
+		r.decide("", fmt.Sprintf("The job has more sinks (%d) than source topics (%d).", sinks, len(r.Topics)), "Check that nothing depends on the other sinks, because the cutover stops the whole job.")
+	}
+}

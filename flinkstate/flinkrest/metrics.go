@@ -1,0 +1,75 @@
+package flinkrest
+
+import (
+	"context"
+	"errors"
+	"net/url"
+	"strings"
+)
+
+// A Metric is a numeric metric of a vertex, aggregated over its subtasks.
+type Metric struct {
+	Max, Sum float64
+}
+
+// maxQuery keeps a request below the 4,096 bytes that Flink allows for a request line.
+const maxQuery = 3000
+
+func metricsPath(vertex string) string {
+	return "/vertices/" + url.PathEscape(vertex) + "/subtasks/metrics"
+}
+
+// MetricNames lists the metrics of a vertex's subtasks. A request makes Flink refresh its
+// metrics in the background, at most once per metrics.fetcher.update-interval (10 s by
+// default). The first response may therefore be empty or old.
+func (c *Client) MetricNames(ctx context.Context, id JobID, vertex string) ([]string, error) {
+	var out []struct {
+		ID string `json:"id"`
+	}
+	if err := c.getJob(ctx, id, metricsPath(vertex), &out, func() error { return nil }); err != nil {
+		return nil, err
+	}
+	names := make([]string, len(out))
+	for i, metric := range out {
+		names[i] = metric.ID
+	}
+	return names, nil
+}
+
+// Metrics reads metrics that [Client.MetricNames] has listed, about 30 with each request. A
+// metric is missing from the result if Flink has no number for it or for another metric of
+// the same request.
+func (c *Client) Metrics(ctx context.Context, id JobID, vertex string, names ...string) (map[string]Metric, error) {
+	metrics := make(map[string]Metric, len(names))
+	for len(names) > 0 {
+		query := "?agg=max,sum&get=" + url.QueryEscape(names[0])
+		for names = names[1:]; len(names) > 0 && len(query) < maxQuery; names = names[1:] {
+			query += "," + url.QueryEscape(names[0])
+		}
+		var out []struct {
+			ID  string  `json:"id"`
+			Max float64 `json:"max"`
+			Sum float64 `json:"sum"`
+		}
+		if err := c.getJob(ctx, id, metricsPath(vertex)+query, &out, func() error { return nil }); err != nil {
+			if e, ok := errors.AsType[*Error](err); ok {
+				e.URL = strings.TrimSuffix(e.URL, query)
+			}
+			return nil, err
+		}
+		for _, metric := range out {
+			metrics[metric.ID] = Metric{Max: metric.Max, Sum: metric.Sum}
+		}
+	}
+	return metrics, nil
+}
+
+// MetricPrefix returns what the names of an operator's metrics begin with, including the
+// final dot (QueryScopeInfo, MetricQueryService.replaceInvalidChars).
+func MetricPrefix(operator string) string {
+	const longest = 80 // TaskMetricGroup.METRICS_OPERATOR_NAME_MAX_LENGTH
+	if name := []rune(operator); len(name) > longest {
+		operator = string(name[:longest])
+	}
+	return strings.NewReplacer(" ", "_", ".", "_", ":", "_", ",", "_").Replace(operator) + "."
+}
