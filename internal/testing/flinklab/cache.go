@@ -49,7 +49,7 @@ func connector(version string) (string, error) {
 
 // The script is embedded, because a test binary may run far away from the source tree.
 //
-//go:embed jars/fetch.sh jars/pom.xml jars/CopyJob.java jars/Places.java
+//go:embed jars/fetch.sh jars/pom.xml jars/*.java
 var jarsFS embed.FS
 
 // Require fails t, with the reason, unless jobs of all [Versions] can run on this machine. It
@@ -102,7 +102,7 @@ func folder(version string, with profile) (dir string, cached bool, err error) {
 		return "", false, err
 	}
 	digest := sha256.New()
-	for _, name := range []string{"jars/pom.xml", "jars/CopyJob.java", "jars/Places.java"} {
+	for _, name := range []string{"jars/pom.xml", "jars/CopyJob.java", "jars/Places.java", "jars/Copies.java", "jars/Cluster.java"} {
 		text, err := jarsFS.ReadFile(name)
 		if err != nil {
 			return "", false, err

@@ -17,5 +17,13 @@
 // into the cache of package lab. Later runs need only a Java runtime, and neither Maven nor the
 // network.
 //
+// [StartSession] and [StartApplication] run the jobs that teams usually write (see [Kind]) in a
+// cluster that a test controls through Flink's REST API. These jobs are in jars/Copies.java.
+//
+//	session := flinklab.StartSession(t, flinklab.Flink2)
+//	id := session.Submit(t, flinklab.Copy{
+//		Kind: flinklab.SQLJSON, Source: l.Source.Bootstrap, Target: l.Target.Bootstrap, From: "pay", To: "pay_dr",
+//	})
+//
 // If a requirement is missing, the test fails and names it. Such tests have the build tag e2e.
 package flinklab

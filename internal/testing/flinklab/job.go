@@ -73,7 +73,7 @@ func Start(t testing.TB, o Options) *Job {
 	if err != nil {
 		lab.RequireParts(t, lab.Flink, err.Error())
 	}
-	return &Job{talk: start(t, "flink-"+o.Version, "RUNNING", append(flags(dir, o.compiled(t, dir)), o.arguments()...)...)}
+	return &Job{talk: start(t, "flink-"+o.Version, "RUNNING", append(flags(dir, "CopyJob", o.compiled(t, dir)), o.arguments()...)...)}
 }
 
 // Refused starts a job that has to fail, before or soon after every subtask runs, and returns what it has logged.
@@ -85,7 +85,7 @@ func Refused(t testing.TB, o Options) string {
 	if err != nil {
 		lab.RequireParts(t, lab.Flink, err.Error())
 	}
-	job := start(t, "flink-"+o.Version, "FAILED", slices.Concat(flags(dir, o.compiled(t, dir)), o.arguments(), []string{"fails=true"})...)
+	job := start(t, "flink-"+o.Version, "FAILED", slices.Concat(flags(dir, "CopyJob", o.compiled(t, dir)), o.arguments(), []string{"fails=true"})...)
 	defer job.process.Kill(t)
 	return job.process.Log()
 }
@@ -99,7 +99,7 @@ func (o Options) profile() profile {
 
 // flags open the modules that Flink accesses by reflection on Java 17. Flink's distribution opens
 // more (env.java.opts.all).
-func flags(dir string, classes ...string) []string {
+func flags(dir, mainClass string, classes ...string) []string {
 	var out []string
 	for _, name := range []string{"java.lang", "java.net", "java.util"} {
 		out = append(out, "--add-opens=java.base/"+name+"=ALL-UNNAMED")
@@ -108,7 +108,7 @@ func flags(dir string, classes ...string) []string {
 		"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-Dorg.slf4j.simpleLogger.showDateTime=true", "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss,SSS",
 		"-Dorg.slf4j.simpleLogger.log.org.apache.flink.runtime.executiongraph=info",
 		"-Dorg.slf4j.simpleLogger.log.org.apache.flink.runtime.checkpoint=info",
-		"-cp", strings.Join(append(classes, filepath.Join(dir, "classes"), filepath.Join(dir, "jars", "*")), string(filepath.ListSeparator)), "CopyJob")
+		"-cp", strings.Join(append(classes, filepath.Join(dir, "classes"), filepath.Join(dir, "jars", "*")), string(filepath.ListSeparator)), mainClass)
 }
 
 // compiled compiles Offsets against the jars of a release, and returns the directory with the

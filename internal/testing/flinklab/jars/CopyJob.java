@@ -216,7 +216,7 @@ public final class CopyJob {
         return b.build();
     }
 
-    private static Map<String, String> arguments(String[] args) {
+    static Map<String, String> arguments(String[] args) {
         Map<String, String> out = new HashMap<>();
         for (String arg : args) {
             String[] pair = arg.split("=", 2);
@@ -225,13 +225,13 @@ public final class CopyJob {
         return out;
     }
 
-    private static void say(String line) {
+    static void say(String line) {
         // A library may be in the middle of a line.
         System.out.print("\n@flinklab " + line + "\n");
         System.out.flush();
     }
 
-    private static final class AsItIs implements KafkaRecordDeserializationSchema<ConsumerRecord<byte[], byte[]>> {
+    static final class AsItIs implements KafkaRecordDeserializationSchema<ConsumerRecord<byte[], byte[]>> {
         private static final long serialVersionUID = 1;
 
         @Override

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # fetch.sh FLINK_VERSION CONNECTOR_VERSION [table]: put the jars of one Flink release with its Kafka connector, and CopyJob
 # compiled against them, into the cache and print the folder, which holds jars/ and classes/. With table they are those of
-# SQL tables too, and Places is compiled.
+# SQL tables too, and Places, Copies and Cluster are compiled.
 # The cache is $FLINKMM2_CACHE, else ${XDG_CACHE_HOME:-~/.cache}/flinkmm2. A folder is either whole or absent, and its
 # name holds a digest of pom.xml and the sources, so that a changed one never meets what was made of yesterday's.
 set -euo pipefail
@@ -13,11 +13,11 @@ for version in "$flink" "$connector"; do
 done
 [[ $profile =~ ^(table)?$ ]] || { echo "fetch.sh: not a profile: $profile" >&2; exit 2; }
 sources=("$here/CopyJob.java")
-[ -z "$profile" ] || sources+=("$here/Places.java")
+[ -z "$profile" ] || sources+=("$here"/{Places,Copies,Cluster}.java)
 
 cache=${FLINKMM2_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/flinkmm2}
 sha256() { if command -v sha256sum >/dev/null; then sha256sum; else shasum -a 256; fi; }
-digest=$(cat "$here/pom.xml" "$here/CopyJob.java" "$here/Places.java" | sha256 | cut -c1-12)
+digest=$(cat "$here/pom.xml" "$here"/{CopyJob,Places,Copies,Cluster}.java | sha256 | cut -c1-12)
 whole=$cache/flink/$flink-$connector${profile:+-$profile}-$digest
 done_() { echo "$whole"; exit 0; }
 [ ! -d "$whole" ] || done_

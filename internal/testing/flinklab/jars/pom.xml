@@ -22,13 +22,14 @@
     <dependency><groupId>org.eclipse.jdt</groupId><artifactId>ecj</artifactId><version>3.33.0</version><scope>provided</scope></dependency>
   </dependencies>
   <profiles>
-    <!-- what Places.java needs -->
+    <!-- what Places.java and Copies.java need -->
     <profile>
       <id>table</id>
       <dependencies>
         <dependency><groupId>org.apache.flink</groupId><artifactId>flink-table-api-java-bridge</artifactId><version>${flink.version}</version></dependency>
         <dependency><groupId>org.apache.flink</groupId><artifactId>flink-table-planner-loader</artifactId><version>${flink.version}</version></dependency>
         <dependency><groupId>org.apache.flink</groupId><artifactId>flink-table-runtime</artifactId><version>${flink.version}</version></dependency>
+        <dependency><groupId>org.apache.flink</groupId><artifactId>flink-json</artifactId><version>${flink.version}</version></dependency>
       </dependencies>
     </profile>
   </profiles>

@@ -1,0 +1,167 @@
+package flinklab
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
+)
+
+// Cluster is a Flink cluster whose JobManager and TaskManager share one JVM. It ends with the test
+// that started it.
+type Cluster struct {
+	// URL is the base URL of the REST API.
+	URL string
+	// SavepointDir is the cluster's default savepoint directory, as a file: URI. It is empty after
+	// [WithoutSavepointDir].
+	SavepointDir string
+
+	talk *talk
+}
+
+// ClusterOption changes the cluster that [StartSession] or [StartApplication] starts.
+type ClusterOption func(*Cluster)
+
+// WithoutSavepointDir leaves the cluster without a default savepoint directory.
+func WithoutSavepointDir() ClusterOption { return func(c *Cluster) { c.SavepointDir = "" } }
+
+// Session is a session cluster with 32 slots. A job takes one slot for each unit of parallelism.
+type Session struct {
+	Cluster
+
+	submitting sync.Mutex
+}
+
+// StartSession starts a session cluster. version is one of [TableVersions]; empty means the newest.
+func StartSession(t testing.TB, version string, options ...ClusterOption) *Session {
+	t.Helper()
+	return &Session{Cluster: startCluster(t, version, "session", nil, options)}
+}
+
+// Submit starts a job and returns its id when every subtask runs. The job runs until it is stopped
+// by REST or the cluster ends. Parallel tests can share a Session.
+func (s *Session) Submit(t testing.TB, c Copy) (jobID string) {
+	t.Helper()
+	args, err := c.arguments()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.submitting.Lock()
+	defer s.submitting.Unlock()
+	return s.awaitRunning(t, s.talk.ask(t, strings.Join(args, "\t"), "JOB"))
+}
+
+// Application is a cluster in application mode. After a stop by REST, the JVM exits as soon as the
+// stop's result has been read once.
+type Application struct {
+	Cluster
+
+	// JobID is the id of the cluster's only job.
+	JobID string
+}
+
+// StartApplication starts a job in application mode, and returns when every subtask runs. version
+// is one of [TableVersions]; empty means the newest.
+func StartApplication(t testing.TB, version string, c Copy, options ...ClusterOption) *Application {
+	t.Helper()
+	args, err := c.arguments()
+	if err != nil {
+		t.Fatal(err)
+	}
+	cluster := startCluster(t, version, "application", append([]string{"--"}, args...), options)
+	return &Application{Cluster: cluster, JobID: cluster.awaitRunning(t, "")}
+}
+
+// Running reports whether the cluster's JVM is alive.
+func (c *Cluster) Running() bool { return c.talk.process.Running() }
+
+func startCluster(t testing.TB, version, mode string, job []string, options []ClusterOption) Cluster {
+	t.Helper()
+	version = cmp.Or(version, Flink2)
+	if !slices.Contains(TableVersions(), version) {
+		t.Fatalf("flink version %q: want one of %q", version, TableVersions())
+	}
+	Require(t)
+	dir, err := fetch(t.Context(), version, tables, t.TempDir())
+	if err != nil {
+		lab.RequireParts(t, lab.Flink, err.Error())
+	}
+	c := Cluster{SavepointDir: "file://" + t.TempDir()}
+	for _, option := range options {
+		option(&c)
+	}
+	args := append(flags(dir, "Cluster"), mode, "execution.checkpointing.dir=file://"+t.TempDir())
+	if c.SavepointDir != "" {
+		// /jobmanager/config shows the key as it was set, so use the key that is usual in each line.
+		key := "execution.checkpointing.savepoint-dir"
+		if version == Flink1Tables {
+			key = "state.savepoints.dir"
+		}
+		args = append(args, key+"="+c.SavepointDir)
+	}
+	c.talk = start(t, "flink-"+mode+"-"+version, "READY", append(args, job...)...)
+	c.URL = c.talk.await(t, answerWithin, "REST")
+	return c
+}
+
+// awaitRunning returns a job's id when all its subtasks run, because Flink refuses a savepoint
+// before that. An empty id matches any job.
+func (c *Cluster) awaitRunning(t testing.TB, id string) string {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), answerWithin)
+	defer cancel()
+	for {
+		jobs, err := c.overview(ctx)
+		for _, job := range jobs {
+			switch {
+			case id != "" && job.ID != id:
+			case job.State == "RUNNING" && job.Tasks.Total > 0 && job.Tasks.Running == job.Tasks.Total:
+				return job.ID
+			case !slices.Contains([]string{"INITIALIZING", "CREATED", "RUNNING"}, job.State):
+				t.Fatalf("%s: the job %s is %s", c.talk.process.Name(), job.ID, job.State)
+			}
+		}
+		if !c.Running() {
+			t.Fatalf("%s: the cluster ended before the job ran", c.talk.process.Name())
+		}
+		if ctx.Err() != nil {
+			t.Fatalf("%s: the job did not run within %s: %v", c.talk.process.Name(), answerWithin, err)
+		}
+		time.Sleep(5 * pollEvery)
+	}
+}
+
+type jobOverview struct {
+	ID    string `json:"jid"`
+	State string
+	Tasks struct{ Total, Running int }
+}
+
+// overview lists the jobs. Unlike /jobs/ID, this endpoint is not cached, so polling it leaves no
+// stale answer for the test.
+func (c *Cluster) overview(ctx context.Context) ([]jobOverview, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.URL+"/jobs/overview", http.NoBody)
+	if err != nil {
+		return nil, err
+	}
+	req.Close = true
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("GET %s: %s", req.URL, resp.Status)
+	}
+	var answer struct{ Jobs []jobOverview }
+	err = json.NewDecoder(resp.Body).Decode(&answer)
+	return answer.Jobs, err
+}
