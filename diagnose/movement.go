@@ -29,6 +29,7 @@ func (r *run) movement(ctx context.Context, f *flow.Flow, d delay.Report, window
 	stalled, growing := r.rows[Stalled], r.rows[GrowingDelay]
 	window = window.Round(100 * time.Millisecond)
 	fine := 0
+	short := r.missingPartitions(ctx, f, d)
 	for _, t := range d.Topics {
 		var still, held, losing, gaining []delay.Partition
 		var unknown []string
@@ -69,7 +70,7 @@ func (r *run) movement(ctx context.Context, f *flow.Flow, d delay.Report, window
 			stalled.unknown(f.Name, escape.Few(unknown))
 			growing.unknown(f.Name, escape.Few(unknown))
 		}
-		if len(still) > 0 {
+		if len(still) > 0 && !short[t.Topic] {
 			facts := []string{rates(still, window), fmt.Sprintf("%s is stuck at offset %s", still[0].TopicPartition, still[0].Next)}
 			if f.Connect != nil {
 				facts = append(facts, "the partition's task has not failed, and the connector is "+string(f.Status.Connector.State))
@@ -91,6 +92,31 @@ func (r *run) movement(ctx context.Context, f *flow.Flow, d delay.Report, window
 	for _, row := range []*Row{stalled, growing} {
 		row.add(Clear, f.Name, "", "partitions idle or keeping up over %s: %d", window, fine)
 	}
+}
+
+// missingPartitions reports and returns the topics whose target lacks partitions that the flow
+// does not add itself.
+func (r *run) missingPartitions(ctx context.Context, f *flow.Flow, d delay.Report) map[string]bool {
+	if f.Config["transforms"] == "" {
+		return nil
+	}
+	target, err := kafkaread.Topics(ctx, kadm.NewClient(f.Target.Client))
+	if err != nil {
+		r.rows[Stalled].unknown(f.Name, err)
+		return nil
+	}
+	short := map[string]bool{}
+	for _, t := range d.Topics {
+		copied := target.Topics[t.Target]
+		if copied.Err != nil && !copied.Missing() {
+			continue // the partitions' notes have the error
+		}
+		if text := preflight.MissingPartitions(f.Config, t.Topic, len(t.Partitions), len(copied.Partitions)); text != "" {
+			short[t.Topic] = true
+			r.rows[Stalled].add(Found, f.Name, "Add the partitions to the target. The task then continues by itself, and no record is lost.", "%s", text)
+		}
+	}
+	return short
 }
 
 // recreated reports the partitions whose first records the flow skips.

@@ -11,6 +11,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/loops"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 func (r *run) prefixes(f *flow.Flow, d delay.Report) {
@@ -20,7 +21,8 @@ func (r *run) prefixes(f *flow.Flow, d delay.Report) {
 	}
 	var renamed []string
 	for _, t := range d.Topics {
-		if t.Target != "" && t.Target != t.Topic && !flow.IsHeartbeats(t.Topic) {
+		names, _ := preflight.TargetNamesOf(f.Config, []string{t.Topic}) // t.Target is empty after an error
+		if t.Target != "" && t.Target != t.Topic && names != offsetmap.RenamedNames && !flow.IsHeartbeats(t.Topic) {
 			renamed = append(renamed, t.Topic+" as "+t.Target)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/mm2record"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -38,9 +39,15 @@ func (c Connector) On(key, def string) (bool, error) {
 	return preflight.ConfigFlag(c.Config, key, def)
 }
 
-// Transforms is the list of the connector's transforms, which may rename topics and
-// change or drop records. It is empty when there are none.
-func (c Connector) Transforms() string { return strings.TrimSpace(c.Config["transforms"]) }
+// Transforms is the list of the connector's transforms, if they may change or drop single
+// records or write to unknown topics. It is empty if there are none, or if they only choose
+// the target topic in a way that [Flow.TargetTopic] and [Flow.Copies] follow.
+func (c Connector) Transforms() string {
+	if p, err := mm2config.PolicyOf(mm2config.Settings{Config: c.Config}); err == nil && p.HasRoutes() {
+		return ""
+	}
+	return strings.TrimSpace(c.Config["transforms"])
+}
 
 // Offsets are the source offsets that a flow has stored.
 type Offsets = map[offsetmap.TopicPartition]offsetmap.SourceOffset
@@ -96,7 +103,7 @@ func New(c Connector, source, target *Cluster) (*Flow, error) {
 	return f, nil
 }
 
-// TargetTopic returns the name of a source topic's copy. Transforms are not applied.
+// TargetTopic returns the name of a source topic's copy. See [preflight.TargetTopic].
 func (f *Flow) TargetTopic(topic string) (string, error) {
 	return preflight.TargetTopic(f.Config, topic)
 }

@@ -83,6 +83,9 @@ type Config struct {
 	// If it is nil, those steps use the config that the worker has, and Create fails.
 	// Watch and the rollback methods ignore it.
 	ConnectorConfig connectrest.Config
+	// Rename maps source topics to target topics of another name. [preflight.Renamed] adds the
+	// settings for it to ConnectorConfig, which must be set. Include the topics of earlier waves.
+	Rename map[string]string
 
 	// Topics are the source topics to migrate. If it is empty, the topics in the Flink
 	// job's state are migrated.
@@ -156,7 +159,13 @@ func New(cfg Config, opts ...Option) (*Migration, error) {
 	if err := connectrest.CheckName(cfg.Connector); err != nil {
 		errs = append(errs, err)
 	}
-	given, err := namedConfig(cfg.Connector, cfg.ConnectorConfig)
+	config, err := preflight.Renamed(cfg.ConnectorConfig, cfg.Rename)
+	if err != nil && cfg.ConnectorConfig == nil {
+		errs = append(errs, errors.New("no connector config, which Rename needs"))
+	} else if err != nil {
+		errs = append(errs, fmt.Errorf("rename: %w", err))
+	}
+	given, err := namedConfig(cfg.Connector, config)
 	if err != nil {
 		errs = append(errs, err)
 	}

@@ -100,6 +100,7 @@ type watcher struct {
 	startEnds history.Ends                 // the target's end offsets before the start
 	failed    []journal.Entry              // the failed and unprovable proofs that this one may supersede
 	topicIDs  map[string]offsetmap.TopicID // of added partitions, when they were first measured
+	stalls    map[string]string            // by source topic: why its target stalls the connector; set by remaining
 	marks     *marks
 	lag       lagSeries
 
@@ -231,6 +232,7 @@ func (w *watcher) remaining(ctx context.Context, compared []proof.PartitionRepor
 	}
 	rest := slices.DeleteFunc(slices.Clone(w.partitions), func(p coveredPartition) bool { return seen[p.TopicPartition] })
 	if len(rest) == 0 {
+		w.stalls = nil
 		return nil, nil, nil
 	}
 	measured, err := w.measure(ctx, rest)
@@ -243,6 +245,7 @@ func (w *watcher) remaining(ctx context.Context, compared []proof.PartitionRepor
 			return nil, nil, fmt.Errorf("list the target's topics: %w", err)
 		}
 	}
+	w.findStalls(ctx, rest, target)
 	for i, p := range measured {
 		switch added := rest[i].Added; {
 		case added && p.End.IsNone():
@@ -251,11 +254,46 @@ func (w *watcher) remaining(ctx context.Context, compared []proof.PartitionRepor
 			ready = append(ready, p)
 		case p.End == p.Next:
 			waiting = append(waiting, proof.PartitionReport{Source: p.Source, Target: p.Target, Next: p.Next, End: p.End, Outcome: proof.PartitionNothingToCopy})
+		case w.stalls[p.Source.Topic] != "":
+			waiting = append(waiting, unread(p, fmt.Sprintf("the target has no partition %s, and the connector does not create it", p.Target)))
 		default:
 			waiting = append(waiting, unread(p, fmt.Sprintf("the target does not list %s yet; MirrorMaker 2 creates it within refresh.topics.interval.seconds (600 by default)", p.Target)))
 		}
 	}
 	return ready, waiting, nil
+}
+
+// findStalls notes the topics with added partitions that the target lacks and that the
+// connector does not create. It logs each when it first finds it, because the watch may wait long.
+func (w *watcher) findStalls(ctx context.Context, partitions []coveredPartition, target kafkaread.Cluster) {
+	before := w.stalls
+	w.stalls = map[string]string{}
+	lacking := map[string]string{} // source topic to target topic
+	for _, p := range partitions {
+		if p.Added && !target.Topics[p.TargetTopic].Has(p.Partition) {
+			lacking[p.Topic] = p.TargetTopic
+		}
+	}
+	if len(lacking) == 0 {
+		return
+	}
+	info, err := w.m.cfg.Connect.Connector(ctx, w.m.cfg.Connector)
+	if err != nil {
+		return // the partitions stay pending, only without this explanation
+	}
+	source, err := kafkaread.Topics(ctx, w.m.cfg.Source.Admin, slices.Sorted(maps.Keys(lacking))...) // a shard has only some partitions
+	if err != nil {
+		return
+	}
+	for topic, name := range lacking {
+		text := preflight.MissingPartitions(info.Config, topic, len(source.Topics[topic].Partitions), len(target.Topics[name].Partitions))
+		if text == "" {
+			continue
+		}
+		if w.stalls[topic] = text; text != before[topic] {
+			w.m.log.WarnContext(ctx, text, "connector", w.m.cfg.Connector)
+		}
+	}
 }
 
 // unread is the report of a partition that was not compared.
@@ -329,7 +367,7 @@ func (w *watcher) conclude(ctx context.Context, act string, r proof.Report) (*Pr
 	if unsure {
 		return out, fmt.Errorf("%s: %w: the compared partitions are complete, but there may be others: %w", act, ErrNotProven, w.incomplete)
 	}
-	return out, m.verdict(ctx, act, out)
+	return out, m.verdict(ctx, act, out, slices.Sorted(maps.Values(w.stalls))...)
 }
 
 // record writes a proof's outcome and digest to the journal, and returns the verdict.
@@ -402,8 +440,8 @@ func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([
 	return out, nil
 }
 
-// verdict returns the proof's error, with the connector's status added.
-func (m *Migration) verdict(ctx context.Context, act string, p *Proof) error {
+// verdict returns the proof's error, with the connector's status and the known stalls added.
+func (m *Migration) verdict(ctx context.Context, act string, p *Proof, stalls ...string) error {
 	err := p.Err()
 	if err == nil || p.Outcome == string(proof.NothingToCopy) {
 		return prefixed(act, err)
@@ -417,9 +455,12 @@ func (m *Migration) verdict(ctx context.Context, act string, p *Proof) error {
 			said = "\n  " + trace
 		} else if !running(status) {
 			said = fmt.Sprintf("\n  connector %s is %s with %d tasks", m.cfg.Connector, status.Connector.State, len(status.Tasks))
-		} else if stalled {
+		} else if stalled && len(stalls) == 0 {
 			said = fmt.Sprintf("\n  connector %s and its tasks are RUNNING, but Connect also reports RUNNING when the worker cannot read the source. Search the worker's log for authentication, authorization or TLS warnings (check source.security.protocol, source.sasl.*, source.ssl.* and the topic ACLs)", m.cfg.Connector)
 		}
+	}
+	for _, text := range stalls {
+		said += "\n  " + text
 	}
 	return fmt.Errorf("%s: %w%s", act, err, said)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -165,7 +166,11 @@ func (m *Migration) mayBeGiven(ctx context.Context, plan *offsetmap.Plan, accept
 			findings = append(findings, f)
 		}
 	}
-	findings = append(findings, otherSettings(facts.OtherConfig(m.given))...)
+	differences := facts.OtherConfig(m.given)
+	if info, ok := facts.Connector.Get(); ok && keepsTargets(plan, info.Config, m.given) {
+		differences = slices.DeleteFunc(differences, func(d offsetmap.Finding) bool { return mm2config.IsNamingKey(d.Scope) })
+	}
+	findings = append(findings, otherSettings(differences)...)
 	if alias := m.given["source.cluster.alias"]; alias != plan.Body.Connector.SourceAlias {
 		findings = append(findings, offsetmap.Finding{
 			Check: "offsets/foreign", Severity: offsetmap.Block, Scope: alias, Acceptable: offsetmap.Never,
@@ -191,6 +196,23 @@ func (m *Migration) mayBeGiven(ctx context.Context, plan *offsetmap.Plan, accept
 		}
 	}
 	return added, accepted, preflight.Blocked(findings)
+}
+
+// keepsTargets reports whether a change to the renamed topics leaves the targets of all topics
+// that are already being copied as they are.
+func keepsTargets(plan *offsetmap.Plan, before, after connectrest.Config) bool {
+	was, errWas := mm2config.PolicyOf(mm2config.Settings{Config: before})
+	now, errNow := mm2config.PolicyOf(mm2config.Settings{Config: after})
+	if errors.Join(errWas, errNow, was.Opaque, now.Opaque) != nil || !was.HasRoutes() && !now.HasRoutes() || was.InternalSeparator != now.InternalSeparator {
+		return false
+	}
+	copied := slices.Collect(maps.Keys(engine.WaveTopics(plan)))
+	for _, f := range plan.Body.Findings {
+		if f.Check == "config/topics-unplanned" {
+			copied = append(copied, f.Scope)
+		}
+	}
+	return !slices.ContainsFunc(copied, func(topic string) bool { return was.Target(topic) != now.Target(topic) })
 }
 
 // otherSettings returns the config differences other than the topic selection and tasks.max.

@@ -24,7 +24,7 @@ func (a Attestations) CheckValues() error {
 			return ""
 		}),
 		understood("rollbackWindow", a.RollbackWindow, spanOf),
-		understood("confirm.targetNames", a.Confirm.TargetNames, wordOf(SameNames, PrefixedNames)),
+		understood("confirm.targetNames", a.Confirm.TargetNames, wordOf(SameNames, PrefixedNames, RenamedNames)),
 	)
 }
 

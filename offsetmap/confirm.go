@@ -38,6 +38,7 @@ type TargetNames string
 const (
 	SameNames     TargetNames = "same"     // as on the source (IdentityReplicationPolicy)
 	PrefixedNames TargetNames = "prefixed" // with the source's alias in front (DefaultReplicationPolicy)
+	RenamedNames  TargetNames = "renamed"  // chosen for each topic (RegexRouter)
 )
 
 // open returns a finding for each item of the checklist that is not confirmed.
@@ -48,7 +49,7 @@ func (a Attestations) open() []Finding {
 	confirm(&out, "sink-evidence", c.SinkEvidence, "the evidence that the sink flushed or committed all its records", said)
 	confirm(&out, "clusters-and-topics", c.ClustersAndTopics, "the ids of both clusters, and the topics", said)
 	confirm(&out, "target-names", c.TargetNames, "how topics are named on the target", func(v TargetNames) string {
-		return oneOf(v, SameNames, PrefixedNames)
+		return oneOf(v, SameNames, PrefixedNames, RenamedNames)
 	})
 	confirm(&out, "image", c.Image, "the worker's build, the number of workers, and how the internal topics are replicated", said)
 	confirm(&out, "kubernetes", c.Kubernetes, "how the workers are deployed, get their secrets and are monitored", said)

@@ -297,7 +297,7 @@ func heartbeatsSuffix(c *Case, _ mm2config.Settings, r *Reporter) {
 		return // config/replication-policy; any other policy renames every topic
 	}
 	for _, topic := range c.Facts.Topics {
-		if p.LooksLikeHeartbeat(topic) {
+		if p.LooksLikeHeartbeat(topic) && !p.Routed(topic) {
 			r.Block(topic, "%s is written to %s", topic, p.Target(topic))
 		}
 	}
@@ -407,7 +407,7 @@ func (c *Case) created(s mm2config.Settings) []string {
 	p, named := c.policy.Get()
 	if target, known := c.Facts.Target.Get(); known && named {
 		for _, topic := range c.Facts.Topics {
-			if _, exists := target.Topics[p.Target(topic)]; !exists {
+			if _, exists := target.Topics[p.Target(topic)]; !exists && !p.Routed(topic) {
 				out = append(out, "the topic "+p.Target(topic))
 			}
 		}

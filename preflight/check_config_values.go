@@ -38,9 +38,9 @@ func recordConfigChecks() []Check {
 		Title:      "No transform changes or drops records",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      "transforms and predicates",
-		Why:        "A filter drops records, and a router sends them to another topic. The proof requires every record to be copied unchanged.",
-		Remedy:     `Remove "transforms" and "predicates".`,
+		Looks:      "transforms and predicates. RegexRouter, and Filter with TopicNameMatches, are evaluated for each topic. Any other transform blocks",
+		Why:        "The proof requires every record to be copied unchanged, and each source topic to have its own target topic.",
+		Remedy:     `Remove "transforms" and "predicates". To write a topic under another name, set rename: {SOURCE: TARGET} in the migration file.`,
 		Judge:      withConfig(transforms),
 	}, {
 		ID:         "config/interceptors",
@@ -110,14 +110,6 @@ func errorsTolerance(_ *Case, s mm2config.Settings, r *Reporter) {
 		r.Unmade(key, err)
 	case !strings.EqualFold(v, "none"):
 		r.Block(key, "%s is %q: records that cannot be written are skipped", key, v)
-	}
-}
-
-func transforms(_ *Case, s mm2config.Settings, r *Reporter) {
-	for _, key := range []string{"transforms", "predicates"} {
-		if v := strings.TrimSpace(s.Config[key]); v != "" {
-			r.Block(key, "%s is %q", key, v)
-		}
 	}
 }
 
@@ -452,6 +444,9 @@ func separator(c *Case, s mm2config.Settings, r *Reporter) {
 		return // config/replication-policy
 	}
 	if !topicText.MatchString(p.Separator) {
+		if p.HasRoutes() && !slices.ContainsFunc(c.Facts.Topics, func(t string) bool { return !topicText.MatchString(p.Target(t)) }) && topicText.MatchString(p.InternalSeparator) {
+			return // the transforms remove the separator; see Renamed
+		}
 		if p.Identity {
 			r.Warn(key, "%s is %q, which is not allowed in a topic name", key, p.Separator)
 			return
@@ -521,7 +516,9 @@ func orDefault(s mm2config.Settings, key, text string) string {
 }
 
 func identityLoop(c *Case, r *Reporter) {
-	if p, ok := c.policy.Get(); ok && p.Identity {
+	if p, ok := c.policy.Get(); ok && p.HasRoutes() {
+		r.Info("transforms", "transforms choose the target topic names, so a mirror in the opposite direction may copy the records back")
+	} else if ok && p.Identity {
 		r.Info("replication.policy.class", "topic names are kept, so a mirror in the opposite direction would copy the records back")
 	}
 }

@@ -31,7 +31,7 @@ func confirmChecks() []Check {
 			"Set clustersAndTopics"+state+". Give the topics and both cluster ids. Look up the ids from where the job ran: `kafka-cluster.sh cluster-id --bootstrap-server <SERVERS>`. If the finding shows a different id, one of the bootstrap addresses is wrong.", confirmClusters),
 		point("target-names", "The target topic names are confirmed", "the confirmation in the migration file, and the connector's replication policy",
 			"If the policy produces different names than the job wrote to, the connector creates new topics. Consumers of the old topics then receive no more records.",
-			"Set targetNames"+state+". The value is \"same\" if the job kept the source topic names, and otherwise \"prefixed\". If the finding says that the connector uses different names, change replication.policy.class.", confirmTargetNames),
+			"Set targetNames"+state+". The value is \"same\" if the job kept the source topic names, \"prefixed\" if it added the source alias, and otherwise \"renamed\". If the finding says that the connector uses different names, change replication.policy.class.", confirmTargetNames),
 		point("image", "The worker's build is confirmed", "the confirmation in the migration file, and the version, commit and plugin that the worker reports",
 			"A different worker build may behave differently with the same config. Without enough resources and replicated internal topics, the stored offsets can be lost.",
 			"Set image"+state+". Give the Kafka artifact, the image digest, the resources, the number of workers, and the replication factor of the three internal topics.", confirmImage),
@@ -118,12 +118,14 @@ func confirmTargetNames(c *Case, o offsetmap.Confirmations, r *Reporter) {
 	if !answered(r, o.TargetNames) || !named { // config/replication-policy or connector/absent blocks
 		return
 	}
-	is, class := offsetmap.PrefixedNames, "DefaultReplicationPolicy"
-	if policy.Identity {
-		is, class = offsetmap.SameNames, "IdentityReplicationPolicy"
+	is, class := targetNames(policy, c.Facts.Topics), "DefaultReplicationPolicy"
+	if policy.HasRoutes() {
+		class = "RegexRouter"
+	} else if policy.Identity {
+		class = "IdentityReplicationPolicy"
 	}
 	r.Saw("", "the connector names the target topics with %s", class)
-	if v := o.TargetNames.Value; v != is && (v == offsetmap.SameNames || v == offsetmap.PrefixedNames) {
+	if v := o.TargetNames.Value; v != is && (v == offsetmap.SameNames || v == offsetmap.PrefixedNames || v == offsetmap.RenamedNames) {
 		r.Block("replication.policy.class", "targetNames is %s (confirmed by %s), but the connector's %s produces %s names", v, o.TargetNames.By, class, is)
 	}
 }

@@ -219,7 +219,7 @@ func doubleWriter(c *Case, s *Surroundings, r *Reporter) {
 			where = fmt.Sprintf(" (on an unknown cluster: %v)", o.Writes.Err())
 		}
 		if o.mirrors() {
-			selects, err := c.writesOf(o, ours)
+			selects, err := c.writesOf(o, ours, func(string) bool { return true })
 			if err != nil {
 				r.Unmade(o.Name, fmt.Errorf("cannot tell which topics it copies: %w", err))
 				continue
@@ -244,8 +244,8 @@ func doubleWriter(c *Case, s *Surroundings, r *Reporter) {
 }
 
 // writesOf returns the given topic names that another MirrorSourceConnector would write to,
-// if the matching topics exist on its source.
-func (c *Case) writesOf(o OtherConnector, names map[string]bool) ([]string, error) {
+// from the topics on its source for which exists is true.
+func (c *Case) writesOf(o OtherConnector, names map[string]bool, exists func(source string) bool) ([]string, error) {
 	mm2, err := c.Facts.MirrorVersion()
 	if err != nil {
 		return nil, err
@@ -261,8 +261,8 @@ func (c *Case) writesOf(o OtherConnector, names map[string]bool) ([]string, erro
 	}
 	var out []string
 	for name := range names {
-		for _, from := range []string{name, strings.TrimPrefix(name, policy.SourceAlias+policy.Separator)} {
-			if policy.Target(from) == name && selects.Select(from).Copied {
+		for _, from := range policy.Sources(name) {
+			if exists(from) && selects.Select(from).Copied {
 				out = append(out, name)
 			}
 		}
@@ -282,12 +282,9 @@ func reverseFlow(c *Case, s *Surroundings, r *Reporter) {
 	if !ok {
 		return
 	}
-	// A record loops only if its copy returns under the name of a topic that is copied.
-	ours := map[string]bool{}
+	ours, copies := map[string]bool{}, map[string]bool{}
 	for _, t := range c.Facts.Topics {
-		if policy.Target(t) == t {
-			ours[t] = true
-		}
+		ours[t], copies[policy.Target(t)] = true, true
 	}
 	for _, o := range others {
 		writes, knownWrites := o.Writes.Get()
@@ -295,7 +292,8 @@ func reverseFlow(c *Case, s *Surroundings, r *Reporter) {
 		if !o.mirrors() || knownWrites && writes != source.ClusterID || knownReads && reads != target.ClusterID {
 			continue
 		}
-		back, err := c.writesOf(o, ours)
+		// A record loops only if its copy returns under the name of a topic that is copied.
+		back, err := c.writesOf(o, ours, func(from string) bool { return copies[from] })
 		switch {
 		case err != nil:
 			r.Unmade(o.Name, fmt.Errorf("cannot tell which topics it copies: %w", err))

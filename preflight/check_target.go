@@ -50,7 +50,7 @@ func targetChecks() []Check {
 		Acceptable: offsetmap.ByScope,
 		Looks:      "the target cluster's metadata for each topic name that the replication policy produces",
 		Why:        "The Flink job wrote to an existing topic. If the connector uses a different name, consumers will not see the copies. MirrorMaker 2 creates a missing topic with the source's configs and replication.factor 2, and waits forever if it lacks the permission.",
-		Remedy:     "Create the topic with the same number of partitions as on the source (`kafka-topics.sh --bootstrap-server <TARGET> --create --topic <TARGET-TOPIC> --partitions <PARTITIONS>`), or correct replication.policy.class and replication.policy.separator.",
+		Remedy:     "Create the topic with the same number of partitions as on the source (`kafka-topics.sh --bootstrap-server <TARGET> --create --topic <TARGET-TOPIC> --partitions <PARTITIONS>`), or correct replication.policy.class and replication.policy.separator. If the job wrote to a topic of another name, set rename: {SOURCE: TARGET} in the migration file.",
 		Judge:      targetMissing,
 	}, {
 		ID:         "target/partition-count",
@@ -58,8 +58,8 @@ func targetChecks() []Check {
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.ByScope,
 		Looks:      "the partition count of each topic on both clusters",
-		Why:        "MirrorMaker 2 writes to the partition with the same number as on the source. If the target has fewer partitions, MirrorMaker 2 adds some, which changes the key placement for every other producer. If the target has more, keys that the Flink job placed by hash move to other partitions, and their order breaks at the cutover.",
-		Remedy:     "Make the partition counts equal before the start. Or accept the topic if no consumer depends on the order within a key.",
+		Why:        "MirrorMaker 2 writes to the partition with the same number as on the source. If the target has fewer partitions, MirrorMaker 2 adds some, which changes the key placement for every other producer. If the target has more, keys that the Flink job placed by hash move to other partitions, and their order breaks at the cutover. A connector that renames topics adds no partitions, and stalls if one is missing.",
+		Remedy:     "Make the partition counts equal before the start (`kafka-topics.sh --bootstrap-server <TARGET> --alter --topic <TARGET-TOPIC> --partitions <PARTITIONS>`). Or waive the finding for the topic if no consumer depends on the order within a key. Missing partitions cannot be waived if the connector renames topics.",
 		Judge:      partitionCount,
 	}, {
 		ID:         "target/name-collision",
@@ -113,6 +113,7 @@ func (c *Case) eachTarget(f func(source, target Topic, name string)) {
 func targetMissing(c *Case, r *Reporter) {
 	c.eachTarget(func(source, target Topic, name string) {
 		switch {
+		case absent(target) && c.reportStall(source, target, name, r):
 		case absent(target):
 			r.Block(name, "the target has no topic %s, which is the destination of source topic %s", name, source.Name)
 		case target.Err != nil:
@@ -127,6 +128,7 @@ func partitionCount(c *Case, r *Reporter) {
 			return // target/topic-missing
 		}
 		switch s, t := len(source.Partitions), len(target.Partitions); {
+		case t < s && c.reportStall(source, target, name, r):
 		case t < s:
 			r.Block(name, "%s has %d partitions, %s on the source has %d: MirrorMaker 2 would add %d to it", name, t, source.Name, s, s-t)
 		case t > s:

@@ -197,10 +197,12 @@ func CopyingOf(config connectrest.Config) (Copying, error) {
 	level, _, errLevel := s.Consumer(mm2config.KeyIsolation)
 	syncs, errSyncs := placeOffsetSyncs(p, s, connectrest.Version{})
 	errs := []error{errPolicy, errLevel, errSyncs}
-	for _, must := range [][2]string{{"transforms", ""}, {"errors.tolerance", "none"}} {
-		if v, err := s.GetOr(must[0], must[1]); err != nil || !strings.EqualFold(v, must[1]) {
-			errs = append(errs, fmt.Errorf("%s is set, so the target may not hold every record unchanged", must[0]))
-		}
+	tolerance, err := s.GetOr("errors.tolerance", "none")
+	if err != nil || !strings.EqualFold(tolerance, "none") {
+		errs = append(errs, errors.New("errors.tolerance is set, so the target may not hold every record unchanged"))
+	}
+	if p.Opaque != nil {
+		errs = append(errs, errors.New("transforms is set, so the target may not hold every record unchanged"))
 	}
 	if err := errors.Join(errs...); err != nil {
 		return Copying{}, err
@@ -219,6 +221,8 @@ var ErrPolicy = mm2config.ErrPolicy
 // TargetTopic returns the target name of a source topic under a MirrorSourceConnector's config.
 // IdentityReplicationPolicy keeps the name, unless it ends in "heartbeats".
 // DefaultReplicationPolicy, the default, prefixes it with the source alias and the separator.
+// RegexRouter transforms, such as those of [Renamed], then apply. They are ignored if the
+// connector also has a transform that the check config/transforms blocks.
 //
 // The error wraps [ErrPolicy] for any other policy, and [offsetmap.ErrTopicName] if the result
 // is not a valid topic name.

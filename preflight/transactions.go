@@ -451,8 +451,12 @@ func (c *Case) bootstrap(otherwise string, clients ...mm2config.Client) string {
 	if !ok {
 		return otherwise
 	}
+	return bootstrapOf(info.Config, otherwise, clients...)
+}
+
+func bootstrapOf(config map[string]string, otherwise string, clients ...mm2config.Client) string {
 	for _, client := range clients {
-		v, _ := mm2config.Settings{Config: info.Config}.Bootstrap(client)
+		v, _ := mm2config.Settings{Config: config}.Bootstrap(client)
 		if v = strings.TrimSpace(v); addresses.MatchString(v) {
 			return v
 		}

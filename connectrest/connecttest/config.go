@@ -265,10 +265,8 @@ func (o *options) validateConfig(c config) []keyReport {
 			complain(key, "Null value can not be supplied as the configuration value.")
 		}
 	}
-	for _, key := range []string{"transforms", "predicates"} {
-		if s, _ := c.get(key); len(splitList(s)) > 0 {
-			complain(key, fmt.Sprintf("connecttest runs no %s, so it refuses %s=%s", key, key, s))
-		}
+	if _, err := readTransforms(c); err != nil {
+		complain("transforms", err.Error())
 	}
 	return reports
 }
@@ -510,6 +508,7 @@ type mirrorConfig struct {
 	syncsReplication         int16
 	offsetLagMax             int64
 	toleratesErrors          bool
+	transforms               []transform
 	consumer                 map[string]string
 }
 
@@ -554,6 +553,9 @@ func (o *options) readMirrorConfig(name string, c config) (*mirrorConfig, error)
 		return nil, err
 	}
 	if m.configExclude, err = compileList(v("config.properties.exclude")); err != nil {
+		return nil, err
+	}
+	if m.transforms, err = readTransforms(c); err != nil {
 		return nil, err
 	}
 	m.policy = replicationPolicy{

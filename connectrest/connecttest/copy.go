@@ -142,7 +142,11 @@ func (t *task) reset(lost map[topicPartition]bool) error {
 // prepare converts a source record into the records to write, and applies any fault.
 func (t *task) prepare(r *kgo.Record) ([]*outgoing, error) {
 	tp := topicPartition{r.Topic, r.Partition}
-	out, err := t.convert(r)
+	topic, kept := t.mirror.destination(r.Topic)
+	if !kept {
+		return nil, nil // Connect commits no offset for a filtered record
+	}
+	out, err := t.convert(r, topic)
 	switch {
 	case err != nil && t.mirror.toleratesErrors:
 		// It is left out, and its offset is not committed by itself.
@@ -182,9 +186,9 @@ func (t *task) prepare(r *kgo.Record) ([]*outgoing, error) {
 }
 
 // convert is MirrorSourceTask.convertRecord and the converters behind it.
-func (t *task) convert(r *kgo.Record) (*kgo.Record, error) {
+func (t *task) convert(r *kgo.Record, topic string) (*kgo.Record, error) {
 	out := &kgo.Record{
-		Topic:     t.mirror.policy.remoteTopic(r.Topic),
+		Topic:     topic,
 		Partition: r.Partition,
 		Timestamp: r.Timestamp,
 	}

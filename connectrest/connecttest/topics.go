@@ -310,6 +310,10 @@ func (inst *instance) createRemotePartitions(ctx context.Context) error {
 	}
 	for _, topic := range missing {
 		remote := inst.mirror.policy.remoteTopic(topic)
+		if !legalTopic.MatchString(remote) { // a real broker refuses the name, but kfake does not
+			inst.log.WarnContext(ctx, "could not create topic", "topic", remote, "error", kerr.InvalidTopicException)
+			continue
+		}
 		resp, err := admin.CreateTopic(ctx, int32(want[topic]), inst.mirror.replicationFactor, configs[topic], remote)
 		if err = firstError(err, resp.Err); err != nil {
 			inst.log.WarnContext(ctx, "could not create topic", "topic", remote, "error", err)
@@ -319,6 +323,8 @@ func (inst *instance) createRemotePartitions(ctx context.Context) error {
 	}
 	return nil
 }
+
+var legalTopic = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
 
 func firstError(errs ...error) error {
 	for _, err := range errs {

@@ -139,6 +139,10 @@ func (a *app) openShadow(ctx context.Context, s *session, name shadow.Name, from
 		if err != nil {
 			return nil, err
 		}
+		// The shadow connector would add the missing partitions, but the real one would stall.
+		if text := preflight.MissingPartitions(s.Config, topic, len(source.Topics[topic].Partitions), len(target.Topics[model].Partitions)); text != "" {
+			return nil, &blockedError{err: errors.New(text)}
+		}
 		like, err := topicLike(ctx, kadm.NewClient(s.targetClient), model)
 		if err != nil {
 			return nil, fmt.Errorf("read target topic %s, whose settings the scratch topic copies: %w", model, err)

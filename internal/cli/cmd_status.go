@@ -454,6 +454,11 @@ func (a *app) toolRights() (source, target []preflight.ToolRight) {
 	if len(needs.Topics) == 0 {
 		needs.Topics = plainTopics(m.Config["topics"])
 	}
+	for topic := range needs.Topics {
+		if target, err := preflight.TargetTopic(m.Config, topic); err == nil {
+			needs.Topics[topic] = target
+		}
+	}
 	for _, topic := range []string{m.Connect.Topics.Config, m.Connect.Topics.Offset, m.Connect.Topics.Status} {
 		if topic != "" {
 			needs.ConnectTopics = append(needs.ConnectTopics, topic)

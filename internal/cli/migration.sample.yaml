@@ -162,7 +162,7 @@ attest:
     # The ids of the clusters that the job used (kafka-cluster.sh cluster-id --bootstrap-server
     # SERVERS), and the topics. The ids are compared with what the brokers report.
     clustersAndTopics: {value: "", by: "", reason: ""}
-    # same (IdentityReplicationPolicy) or prefixed. It is compared with the connector's config.
+    # same (IdentityReplicationPolicy), prefixed or renamed. It is compared with the connector's config.
     targetNames: {value: same, by: "", reason: ""}
     # Kafka artifact, image by digest, resources, number of workers, and the replication
     # factor of the three internal topics.

@@ -12,12 +12,17 @@ import (
 var ErrPolicy = errors.New("target names are not known")
 
 // Policy names topics as Kafka's DefaultReplicationPolicy and
-// IdentityReplicationPolicy do (connect-mirror-client 3.7 to 4.3).
+// IdentityReplicationPolicy do (connect-mirror-client 3.7 to 4.3), followed by the
+// connector's transforms.
 type Policy struct {
 	SourceAlias, TargetAlias string // source.cluster.alias and target.cluster.alias
 	Separator                string
 	InternalSeparator        string // the separator inside the names of MM2's own topics
 	Identity                 bool
+	// Opaque says why the connector's transforms may do more than choose the target topic.
+	// It is nil if there are none, or if all are understood.
+	Opaque error
+	routes []route
 }
 
 // Names of Kafka's classes and topics.
@@ -68,14 +73,16 @@ func PolicyOf(s Settings) (Policy, error) {
 			p.InternalSeparator = "." // Boolean.parseBoolean: whatever is not true is false
 		}
 	}
+	p.routes, p.Opaque = routesOf(s)
 	return p, nil
 }
 
 // LooksLikeHeartbeat reports whether a name ends in "heartbeats".
 func (p Policy) LooksLikeHeartbeat(topic string) bool { return strings.HasSuffix(topic, heartbeats) }
 
-// Target returns the target name of a source topic (ReplicationPolicy.formatRemoteTopic).
-func (p Policy) Target(topic string) string {
+// Remote returns the name of a source topic before any transform
+// (ReplicationPolicy.formatRemoteTopic). MirrorMaker 2 creates this topic on the target.
+func (p Policy) Remote(topic string) string {
 	if p.Identity && !p.LooksLikeHeartbeat(topic) {
 		return topic
 	}

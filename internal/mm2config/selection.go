@@ -100,7 +100,10 @@ type Verdict struct {
 func (s *Selector) Select(topic string) Verdict {
 	included, excluded := s.include.Matches(topic), s.exclude.Matches(topic)
 	heartbeat := s.heartbeats && s.policy.isHeartbeats(topic)
+	_, dropped := s.policy.follow(topic)
 	switch {
+	case dropped:
+		return Verdict{false, "a Filter transform drops its records"}
 	case s.policy.IsInternal(topic, !s.version.AtLeast(4, 0)):
 		return Verdict{false, fmt.Sprintf("MirrorMaker 2 %s treats it as an internal topic and never copies it, regardless of topics and topics.exclude", s.version)}
 	case s.policy.IsCycle(topic) && s.policy.SourceAlias == s.policy.TargetAlias:

@@ -69,6 +69,7 @@ func (m *Migration) check() error {
 	m.checkWindow(&p)
 	m.checkFlink(&p)
 	m.checkConnector(&p)
+	m.checkRename(&p)
 	if !m.NoPositions {
 		m.CheckPositions(&p)
 		m.CheckPredecessor(&p)
@@ -206,6 +207,29 @@ func (m *Migration) checkConnector(p *Problems) {
 	}
 	if name, ok := m.Config["name"]; ok && name != m.Connector.Name {
 		p.Add("connector.name", "is %q, but the connector's config has the name %q; make them equal", m.Connector.Name, name)
+	}
+}
+
+// checkRename adds the settings for rename to the connector's config.
+func (m *Migration) checkRename(p *Problems) {
+	if m.Config == nil {
+		return // checkConnector has reported it
+	}
+	config, err := preflight.Renamed(m.Config, m.Rename)
+	if err != nil {
+		for line := range strings.SplitSeq(err.Error(), "\n") {
+			p.Add("rename", "%s", line)
+		}
+		return
+	}
+	m.Config = config
+	if len(m.Topics) == 0 || len(m.Earlier) > 0 {
+		return // preflight knows the topics of the savepoint and of earlier waves
+	}
+	for _, topic := range slices.Sorted(maps.Keys(m.Rename)) {
+		if !slices.Contains(m.Topics, topic) {
+			p.Add("rename", "%s is not listed in topics; write each entry as SOURCE: TARGET, or add the topic to topics", topic)
+		}
 	}
 }
 

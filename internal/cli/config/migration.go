@@ -34,6 +34,8 @@ type File struct {
 	// Window is how long both clusters are observed before a plan. The default is 5s.
 	Window durationText `json:"window"`
 	Topics []string     `json:"topics"`
+	// Rename maps source topics to target topics of another name.
+	Rename map[string]string `json:"rename"`
 	// Earlier are the files of the plans of earlier waves under the connector, in order.
 	Earlier []string               `json:"earlier"`
 	State   StateSection           `json:"state"`
@@ -112,7 +114,7 @@ type Migration struct {
 	ObservationWindow *time.Duration // nil unless the file has one
 	Calm              time.Duration
 	Bounds            preflight.DeliveryBounds
-	Config            connectrest.Config
+	Config            connectrest.Config // including the settings for Rename
 	SourceCluster     Cluster
 	TargetCluster     Cluster
 	NoPositions       bool // the command needs none
@@ -227,7 +229,7 @@ func (m *Migration) Names(topics map[string]string) preflight.Names {
 	if topics == nil {
 		n.Topics = map[string]string{}
 		for _, topic := range m.Topics {
-			n.Topics[topic] = "" // the connector's policy names it
+			n.Topics[topic] = m.Rename[topic] // if empty, the connector's policy names it
 		}
 	}
 	return n
@@ -236,6 +238,9 @@ func (m *Migration) Names(topics map[string]string) preflight.Names {
 // HoldCommand returns the command that sets the connector's config to that of
 // migration.yaml. A STOPPED connector stays STOPPED.
 func (m *Migration) HoldCommand() string {
+	if len(m.Rename) > 0 { // no file has the settings for rename
+		return "curl -X DELETE " + escape.Argument(m.ConnectorURL()) + " and then " + program.Name + " -f " + escape.Argument(m.Path) + " create"
+	}
 	file := "FILE, with connector.config in FILE as one JSON object"
 	if filepath.Ext(m.Connector.File) == ".json" {
 		file = escape.Argument(m.Connector.File)

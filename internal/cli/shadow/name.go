@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 )
 
 // Prefix begins every Name, so that one prefixed ACL serves all rehearsals. SyncsPrefix does
@@ -59,12 +60,16 @@ func (n Name) Config(original connectrest.Config, topics []string, v connectrest
 	if !connectrest.IsMirrorSource(strings.TrimSpace(original["connector.class"])) {
 		return nil, errors.New("connector.class is not MirrorSourceConnector, so the connector cannot be confined to scratch topics")
 	}
+	config := maps.Clone(original)
+	if p, err := mm2config.PolicyOf(mm2config.Settings{Config: original}); err == nil && p.HasRoutes() {
+		// These transforms only choose the target topics, which the scratch topics replace.
+		maps.DeleteFunc(config, func(key, _ string) bool { return mm2config.IsNamingKey(key) })
+	}
 	for _, key := range slices.Sorted(maps.Keys(unconfined)) {
-		if strings.TrimSpace(original[key]) != "" {
+		if strings.TrimSpace(config[key]) != "" {
 			return nil, fmt.Errorf("the connector's config has %s, and cannot be confined to scratch topics: %s", key, unconfined[key])
 		}
 	}
-	config := maps.Clone(original)
 	maps.DeleteFunc(config, func(key, _ string) bool {
 		return slices.Contains([]string{"name", "offsets.storage.topic", "topic.filter.class"}, key) ||
 			strings.HasPrefix(key, "replication.policy.") || v.AtLeast(3, 9) && strings.HasPrefix(key, "offset-syncs.")

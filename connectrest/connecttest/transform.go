@@ -1,0 +1,71 @@
+package connecttest
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+const transformsPackage = "org.apache.kafka.connect.transforms."
+
+// transform is a RegexRouter, or a Filter with the predicate TopicNameMatches.
+type transform struct {
+	whole, first *regexp.Regexp // Matcher.matches and Matcher.find
+	replacement  string
+	drops        bool
+}
+
+var javaGroup = regexp.MustCompile(`\$(\d)`)
+
+// readTransforms reads the connector's transformation chain.
+func readTransforms(c config) ([]transform, error) {
+	get := func(key string) string {
+		v, _ := c.get(key)
+		return strings.TrimSpace(v)
+	}
+	var chain []transform
+	for _, alias := range splitList(get("transforms")) {
+		prefix := "transforms." + alias + "."
+		class, predicate := get(prefix+"type"), get(prefix+"predicate")
+		var t transform
+		var regex string
+		switch {
+		case class == transformsPackage+"RegexRouter" && predicate == "":
+			regex, t.replacement = get(prefix+"regex"), javaGroup.ReplaceAllString(get(prefix+"replacement"), "$${$1}")
+		case class == transformsPackage+"Filter" && !strings.EqualFold(get(prefix+"negate"), "true") &&
+			get("predicates."+predicate+".type") == transformsPackage+"predicates.TopicNameMatches":
+			regex, t.drops = get("predicates."+predicate+".pattern"), true
+		default:
+			return nil, fmt.Errorf("connecttest runs only RegexRouter, and Filter with TopicNameMatches, so it refuses the transform %s", alias)
+		}
+		if err := checkJavaPattern(regex); err != nil {
+			return nil, err
+		}
+		var err error
+		if t.first, err = regexp.Compile(regex); err != nil {
+			return nil, patternError(regex, err)
+		}
+		if t.whole, err = regexp.Compile(`\A(?:` + regex + `)\z`); err != nil {
+			return nil, patternError(regex, err)
+		}
+		chain = append(chain, t)
+	}
+	return chain, nil
+}
+
+// destination returns the topic that the records of a source topic are sent to, or false if a
+// Filter drops them. The connector itself creates and grows only the policy's topic.
+func (m *mirrorConfig) destination(source string) (string, bool) {
+	topic := m.policy.remoteTopic(source)
+	for _, t := range m.transforms {
+		switch {
+		case !t.whole.MatchString(topic):
+		case t.drops:
+			return "", false
+		default:
+			at := t.first.FindStringSubmatchIndex(topic)
+			topic = topic[:at[0]] + string(t.first.ExpandString(nil, t.replacement, topic, at)) + topic[at[1]:]
+		}
+	}
+	return topic, true
+}
