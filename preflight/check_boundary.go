@@ -131,6 +131,8 @@ type Delivery struct {
 	// NotCarried lists the record fields that no copy in the topic preserved:
 	// "timestamp", "headers", "key".
 	NotCarried []string
+	// Reencoded means that copies in the topic equal their originals as JSON, but not as bytes.
+	Reencoded bool
 	// Changed is the number of missing records for which the target has a record with the
 	// same key and timestamp but a different value.
 	Changed int64

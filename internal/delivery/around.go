@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -20,11 +19,15 @@ const (
 	// firstStep is the number of offsets before C that are read first. Each further step is
 	// stepFactor times as long.
 	firstStep, stepFactor = 8, 8
+	// firstTwoSteps is where the one fetch begins that usually covers both sides of C.
+	firstTwoSteps = firstStep + firstStep*stepFactor
 )
 
 // sample is a source record to search for on the target.
 type sample struct {
 	content
+	raw      digest // of the value's bytes
+	json     bool   // the value looks like JSON
 	offset   int64
 	size     int64                     // of key and value
 	revealed *preflight.DeliverySample // nil unless the caller asked to see samples
@@ -35,11 +38,9 @@ type part struct {
 	tp            offsetmap.TopicPartition
 	c             int64
 	before, after []sample // the last records before C, and the first from C on
-	// seen counts every readable record before C that was read, including those in before.
-	seen map[content]int
-	// since is the timestamp of the first record that was read. whole is true if no record
-	// precedes it.
-	since int64
+	// seen holds every readable record before C that was read. It ends with those in before.
+	seen []sample
+	// whole is true if no record precedes those in seen.
 	whole bool
 	// skipped holds the offsets of markers and aborted records among those read before C.
 	skipped []int64
@@ -48,6 +49,7 @@ type part struct {
 	compacted bool
 	// more says that the source has records beyond those in after.
 	more bool
+	next int64 // the first offset from C on that was not read
 
 	nothing preflight.DeliveryOutcome // why no record before C is searched for
 	reason  string
@@ -57,18 +59,10 @@ type part struct {
 // around reads the records around each position.
 func (l *look) around(ctx context.Context, t *topic, positions []offsetmap.Position) []*part {
 	parts := make([]*part, len(positions))
-	for i, p := range positions {
-		parts[i] = &part{tp: p.TopicPartition, seen: map[content]int{}}
-	}
-	type one struct {
-		*part
-		position offsetmap.Position
-	}
-	all := make([]one, len(positions))
-	for i := range positions {
-		all[i] = one{parts[i], positions[i]}
-	}
-	inParallel(all, func(o one) { o.part.read(ctx, l, t, o.position) })
+	inParallel(len(parts), func(i int) {
+		parts[i] = &part{tp: positions[i].TopicPartition}
+		parts[i].read(ctx, l, t, positions[i])
+	})
 	return parts
 }
 
@@ -102,14 +96,14 @@ func (p *part) read(ctx context.Context, l *look, t *topic, position offsetmap.P
 		return
 	}
 	compacted := l.request.SourceMayBeCompacted(p.tp.Topic)
-	hash := newHasher(l.key)
+	p.next = p.c
 	from, bound := l.request.From[p.tp].Value()
 	if bound = bound && from > start; bound {
 		start = from
 	}
 	p.compacted = compacted && start > 0 // unless readBefore finds that no record near C is gone
 	if p.c > start && p.nothing == "" {
-		if p.err = p.readBefore(ctx, l, t, hash, start, compacted); p.err != nil {
+		if p.err = p.readBefore(ctx, l, t, start, end, compacted); p.err != nil {
 			return
 		}
 	}
@@ -122,67 +116,90 @@ func (p *part) read(ctx context.Context, l *look, t *topic, position offsetmap.P
 	default:
 		p.nothing, p.reason = preflight.CannotTell, fmt.Sprintf("the source has no readable record between its log start %d and the cutover offset C = %d", start, p.c)
 	}
-	p.err = p.readAfter(ctx, l, t, neighbours)
+	if !l.request.Running {
+		p.err = p.readAfter(ctx, l, t, neighbours)
+	}
+}
+
+// readNear reads from..to-1 with one fetch. It keeps the records only if that fetch reaches C,
+// which it does unless they are large.
+func (p *part) readNear(ctx context.Context, l *look, t *topic, from, to int64, compacted bool) (reached bool, err error) {
+	near := make([]sample, 0, to-from)
+	var skipped []int64
+	before := 0
+	read, err := t.read(ctx, p.tp.Partition, from, to, reading{most: glance, compacted: compacted, once: true, skipped: func(offset int64) {
+		if offset < p.c {
+			skipped = append(skipped, offset)
+		}
+	}}, func(r *kgo.Record) bool {
+		if near = append(near, l.sample(r, r.Offset < p.c)); r.Offset < p.c {
+			before++
+		}
+		return true
+	})
+	if err != nil || read < p.c {
+		return false, err
+	}
+	p.seen, p.after, p.skipped, p.next = near[:before:before], near[before:], skipped, read
+	return true, nil
 }
 
 // readBefore reads backward in growing steps, until it has enough records.
-func (p *part) readBefore(ctx context.Context, l *look, t *topic, hash hasher, start int64, compacted bool) error {
-	var found [][]*kgo.Record // the steps, the nearest to C first
-	n, size := 0, int64(0)
-	skip := func(offset int64) { p.skipped = append(p.skipped, offset) }
-	for to, step := p.c, int64(firstStep); to > start; step *= stepFactor {
+func (p *part) readBefore(ctx context.Context, l *look, t *topic, start, end int64, compacted bool) error {
+	if l.request.Running {
+		end = p.c
+	}
+	to, step := max(start, p.c-firstTwoSteps), int64(firstStep*stepFactor*stepFactor)
+	reached, err := p.readNear(ctx, l, t, to, min(end, p.c+neighbours), compacted)
+	if err != nil {
+		return err
+	}
+	if !reached {
+		to, step = p.c, firstStep
+	}
+	how := reading{most: glance, compacted: compacted, skipped: func(offset int64) { p.skipped = append(p.skipped, offset) }}
+	for ; to > start && (len(p.seen) < l.samples || len(p.seen) < neighbours && sizeOf(p.seen) < neighbourBytes); step *= stepFactor {
 		from := max(start, to-step)
-		var records []*kgo.Record
-		if _, err := t.read(ctx, p.tp.Partition, from, to, glance, compacted, skip, func(r *kgo.Record) bool {
-			records = append(records, r)
-			size += int64(len(r.Key) + len(r.Value))
+		var earlier []sample
+		if _, err := t.read(ctx, p.tp.Partition, from, to, how, func(r *kgo.Record) bool {
+			earlier = append(earlier, l.sample(r, true))
 			return true
 		}); err != nil {
 			return err
 		}
-		found = append(found, records)
-		n += len(records)
-		to = from
-		p.compacted = int64(n+len(p.skipped)) < p.c-from || compacted && from == start && start > 0
-		p.whole = to == start && start == 0
-		if n >= max(neighbours, l.samples) || n >= l.samples && size >= neighbourBytes {
-			break
-		}
+		p.seen, to = append(earlier, p.seen...), from
 	}
-	slices.Reverse(found)
-	all := slices.Concat(found...)
-	for i, r := range all {
-		c := hash.content(r, hash.bytes(r.Value))
-		p.seen[c]++
-		if i >= len(all)-l.samples {
-			p.before = append(p.before, l.sample(r, c, true))
-		}
-	}
-	if len(all) > 0 {
-		p.since = all[0].Timestamp.UnixMilli()
-	}
+	p.compacted = int64(len(p.seen)+len(p.skipped)) < p.c-to || compacted && to == start && start > 0
+	p.whole = to == 0
+	first := max(0, len(p.seen)-l.samples)
+	p.before = p.seen[first:]
+	conceal(p.seen[:first])
 	return nil
 }
 
-// readAfter reads up to most records from C onward, or fewer if they are large.
-func (p *part) readAfter(ctx context.Context, l *look, t *topic, most int) error {
-	var size int64
-	mostSize := neighbourBytes * int64(most/neighbours)
+// readAfter reads on until it has most records from C onward, or fewer if they are large.
+func (p *part) readAfter(ctx context.Context, l *look, t *topic, most int) (err error) {
+	size, mostSize := sizeOf(p.after), neighbourBytes*int64(most/neighbours)
 	end, _ := t.readable(t.ranges[p.tp.Partition])
-	hash, compacted := newHasher(l.key), l.request.SourceMayBeCompacted(p.tp.Topic)
-	p.after = nil
-	read, err := t.read(ctx, p.tp.Partition, p.c, end, glance, compacted, nil, func(r *kgo.Record) bool {
-		one := l.sample(r, hash.content(r, hash.bytes(r.Value)), false)
-		if len(p.after) >= l.samples {
-			one.revealed = nil
-		}
-		p.after = append(p.after, one)
-		size += one.size
-		return len(p.after) < most && size < mostSize
-	})
-	p.more = read < end
+	wanted := func() bool { return len(p.after) < most && size < mostSize }
+	if wanted() {
+		p.next, err = t.read(ctx, p.tp.Partition, p.next, end, reading{most: glance, compacted: l.request.SourceMayBeCompacted(p.tp.Topic)}, func(r *kgo.Record) bool {
+			one := l.sample(r, false)
+			p.after, size = append(p.after, one), size+one.size
+			return wanted()
+		})
+	}
+	p.more = p.next < end
+	conceal(p.after[min(l.samples, len(p.after)):])
 	if errors.Is(err, errBound) && len(p.after) > 0 {
 		return nil // fewer are looked for
 	}
 	return err
+}
+
+func sizeOf(samples []sample) (size int64) {
+	for i := range samples {
+		size += samples[i].size
+	}
+	return size
 }

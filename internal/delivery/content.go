@@ -1,67 +1,68 @@
 package delivery
 
 import (
-	"crypto/hmac"
+	"bytes"
 	"crypto/rand"
 	"crypto/sha256"
-	"encoding/binary"
 	"encoding/hex"
-	"hash"
+	"fmt"
+	"hash/maphash"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/internal/jsoneq"
 )
 
-// digest is a keyed hash, with a new key for each run. Null and empty values have different
-// digests.
-type digest [16]byte
+// digest is a hash with a random seed for each run. Null has the digest 0.
+type digest uint64
 
-// String returns the first 64 bits, for reports.
-func (d digest) String() string { return hex.EncodeToString(d[:8]) }
-
-// hasher makes keyed digests, so that a short key or value cannot be found by brute force.
-// It is not safe for concurrent use.
-type hasher struct{ mac hash.Hash }
-
-func newKey() []byte {
-	key := make([]byte, sha256.Size)
-	_, _ = rand.Read(key) // never returns an error; a failure crashes the program
-	return key
+// hasher makes digests.
+type hasher struct {
+	seed   maphash.Seed
+	secret string
+	// asJSON gives values that are equal as JSON the same digest.
+	asJSON bool
 }
 
-func newHasher(key []byte) hasher { return hasher{hmac.New(sha256.New, key)} }
+func newHasher() hasher { return hasher{seed: maphash.MakeSeed(), secret: rand.Text()} }
 
-func (h hasher) sum() (d digest) {
-	var full [sha256.Size]byte
-	copy(d[:], h.mac.Sum(full[:0]))
-	return d
+// show returns a name for a digest from which a short key cannot be found by brute force.
+func (h hasher) show(d digest) string {
+	sum := sha256.Sum256(fmt.Append(nil, h.secret, d))
+	return hex.EncodeToString(sum[:8])
 }
 
 func (h hasher) bytes(b []byte) digest {
-	h.mac.Reset()
-	h.write(b)
-	return h.sum()
-}
-
-// write prefixes b with its length, or -1 for null, so that different lists never hash the
-// same bytes.
-func (h hasher) write(b []byte) {
-	var n [8]byte
-	length := int64(len(b))
 	if b == nil {
-		length = -1
+		return 0
 	}
-	binary.BigEndian.PutUint64(n[:], uint64(length))
-	h.mac.Write(n[:])
-	h.mac.Write(b)
+	return digest(maphash.Bytes(h.seed, b))
 }
 
-func (h hasher) headers(hs []kgo.RecordHeader) digest {
-	h.mac.Reset()
-	for i := range hs {
-		h.write([]byte(hs[i].Key))
-		h.write(hs[i].Value)
+// value returns the digest by which a value is compared, and the digest of its bytes.
+func (h hasher) value(b []byte) (compared, raw digest) {
+	raw = h.bytes(b)
+	if h.asJSON && looksLikeJSON(b) {
+		if canonical, ok := jsoneq.Canonical(b); ok {
+			return ^h.bytes(canonical), raw // inverted, because another value may have these very bytes
+		}
 	}
-	return h.sum()
+	return raw, raw
+}
+
+// looksLikeJSON reports whether b begins like a JSON object or array.
+func looksLikeJSON(b []byte) bool {
+	if len(b) > 0 && b[0] <= ' ' {
+		b = bytes.TrimLeft(b, " \t\r\n")
+	}
+	return len(b) > 0 && (b[0] == '{' || b[0] == '[')
+}
+
+func (h hasher) headers(hs []kgo.RecordHeader) (d digest) {
+	for i := range hs {
+		d = digest(maphash.Comparable(h.seed, [...]digest{d, digest(maphash.String(h.seed, hs[i].Key)), h.bytes(hs[i].Value)}))
+	}
+	return d
 }
 
 // content identifies a record by its hashed parts. It is used as a map key.
@@ -88,19 +89,10 @@ func (c content) class(by carry) content {
 		c.time = -1
 	}
 	if !by.key {
-		c.key, c.withKey = digest{}, false
+		c.key, c.withKey = 0, false
 	}
 	if !by.headers {
-		c.headers, c.withHeaders = digest{}, false
+		c.headers, c.withHeaders = 0, false
 	}
 	return c
-}
-
-// classes counts contents by class.
-func classes(counts map[content]int, by carry) map[content]int {
-	out := make(map[content]int, len(counts))
-	for c, n := range counts {
-		out[c.class(by)] += n
-	}
-	return out
 }

@@ -17,12 +17,8 @@ const countStep = 8
 // changes only the duplicate counts of the first search.
 func (l *look) countOn(ctx context.Context, source, target *cluster) {
 	for _, p := range l.sought { // the first search has already revealed the samples
-		for i := range p.before {
-			p.before[i].revealed = nil
-		}
-		for i := range p.after {
-			p.after[i].revealed = nil
-		}
+		conceal(p.before)
+		conceal(p.after)
 	}
 	l.request.Sample = nil
 	var records, bytes int64 // read before the last search
@@ -64,18 +60,16 @@ func (l *look) beyondOf(ctx context.Context, source, target *cluster, on []*part
 		return nil, err
 	}
 	errs := make([]error, len(on))
-	at := map[*part]int{}
-	for i, p := range on {
-		at[p] = i
-	}
-	inParallel(on, func(p *part) { errs[at[p]] = p.readAfter(ctx, l, from, most) })
+	inParallel(len(on), func(i int) { errs[i] = on[i].readAfter(ctx, l, from, most) })
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
-	s, err := l.search(ctx, target, l.request.TargetTopic(l.name), l.parts, l.sought)
+	s, err := l.newSearch(ctx, target)
 	if err != nil {
 		return nil, err
 	}
+	s.start(ctx)
+	s.finish(ctx)
 	out := map[offsetmap.TopicPartition]preflight.Delivery{}
 	for _, p := range l.sought {
 		if d := s.judge(p); l.found[p.tp].BeyondAtLeast {

@@ -23,6 +23,12 @@
 // belongs to a record before C. If that position is unknown too, these records give no
 // result.
 //
+// # Re-encoded values
+//
+// Values are compared as bytes first. If that leaves JSON records unexplained, the topic is
+// searched again, with limits of its own, for values that are equal as JSON. The second result
+// counts only if it finds a copy whose bytes differ from the source's.
+//
 // # Results
 //
 // A record is reported as missing only after the target was read from ten minutes before

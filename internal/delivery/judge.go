@@ -25,7 +25,7 @@ func (s *search) judge(p *part) preflight.Delivery {
 			from := s.from(b.time)
 			unread, cut, repeated = unread || !s.readSince(from), cut || s.places[from].cut, 0
 			d.Missing++
-			if b.withKey && b.time >= 0 && s.changed[keyAndTime(b.content)] {
+			if b.withKey && b.time >= 0 && s.changed[stamp{b.key, b.time}] {
 				d.Changed++
 			}
 		case preflight.CannotTell:
@@ -81,15 +81,14 @@ func (s *search) missing(d *preflight.Delivery, cut bool) (preflight.DeliveryOut
 
 // copied says whether a record before C is on the target.
 func (s *search) copied(c content) preflight.DeliveryOutcome {
-	by := s.level(c)
-	class := c.class(by)
-	have, need := s.found[by][class], s.before[by][class]
+	t := s.tally(c)
+	have, need := len(t.copies), t.before
 	switch {
 	case have == 0:
 		return preflight.NotDelivered
-	case need+s.after[by][class] == 1:
+	case need+t.after == 1:
 		return preflight.Delivered
-	case !s.isCounted(class):
+	case !s.isCounted(c):
 		return preflight.CannotTell
 	case have < need:
 		return preflight.NotDelivered
@@ -104,10 +103,11 @@ func (s *search) beyond(p *part, order order, d *preflight.Delivery) (uncounted 
 	for i, a := range p.after {
 		by := s.level(a.content)
 		class := a.class(by)
-		have, before := s.found[by][class], s.before[by][class]
+		t := s.tally(a.content)
+		have, before := len(t.copies), t.before
 		there := false
 		if have > 0 {
-			earlier, later := order.split(a, by, s.copies[by][class])
+			earlier, later := order.split(a, by, t.copies)
 			switch unknown := before > 0 && !s.isCounted(class); {
 			case unknown && order.exact:
 				there = taken[class] < later
@@ -116,7 +116,7 @@ func (s *search) beyond(p *part, order order, d *preflight.Delivery) (uncounted 
 				s.reveal(a, preflight.SampleUnclear)
 				continue
 			default:
-				there = s.taken[class] < min(have-max(before, earlier), s.after[by][class])
+				there = s.taken[class] < min(have-max(before, earlier), t.after)
 			}
 		}
 		if !there {
@@ -138,11 +138,11 @@ func (s *search) keyOrder(p *part, c content, d *preflight.Delivery) {
 	if !c.withKey {
 		return
 	}
-	by := s.level(c)
 	d.Keyed++
-	key := c.key.String()
-	inPlace := slices.ContainsFunc(s.copies[by][c.class(by)], func(at location) bool { return at.partition == p.tp.Partition })
-	if !inPlace && !slices.Contains(d.Moved, key) {
+	if slices.ContainsFunc(s.tally(c).copies, func(at location) bool { return at.partition == p.tp.Partition }) {
+		return
+	}
+	if key := s.hash.show(c.key); !slices.Contains(d.Moved, key) {
 		d.Moved = append(d.Moved, key)
 	}
 }

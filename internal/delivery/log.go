@@ -15,8 +15,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// atATime is how many partitions of a topic are read at once.
-const atATime = 8
+// atATime is how many partitions of a cluster are read at once. Their fetches share requests.
+const atATime = 512
 
 // errBound is returned when a topic's read limit is reached.
 var errBound = errors.New("the read limit was reached")
@@ -29,17 +29,18 @@ type cluster struct {
 	admin     *kadm.Client
 	isolation kgo.IsolationLevel
 	fetcher   *kafkaread.Fetcher
+	slots     chan struct{} // one for each read in progress
 	described map[string]kafkaread.Topic
 	ranges    map[offsetmap.TopicPartition]offsetmap.Range
 }
 
 func open(side string, opts []kgo.Opt, isolation offsetmap.Isolation) (*cluster, error) {
 	// The caller's options must not turn this client into a consumer.
-	client, err := kgo.NewClient(append(append([]kgo.Opt{}, opts...), kgo.ConsumeTopics())...)
+	client, err := kgo.NewClient(append(append([]kgo.Opt{}, opts...), kgo.ConsumeTopics(), kgo.DisableClientMetrics())...)
 	if err != nil {
 		return nil, fmt.Errorf("%s client: %w", side, err)
 	}
-	c := &cluster{side: side, client: client, admin: kadm.NewClient(client), fetcher: kafkaread.NewFetcher(client), isolation: kgo.ReadUncommitted()}
+	c := &cluster{side: side, client: client, admin: kadm.NewClient(client), fetcher: kafkaread.NewFetcher(client), isolation: kgo.ReadUncommitted(), slots: make(chan struct{}, atATime)}
 	if isolation == offsetmap.ReadCommitted {
 		c.isolation = kgo.ReadCommitted()
 	}
@@ -57,9 +58,10 @@ func (c *cluster) readable(r offsetmap.Range) (int64, bool) {
 // topic is one topic of a cluster, as it was measured.
 type topic struct {
 	*cluster
-	name   string
-	ranges map[int32]offsetmap.Range
-	budget *budget
+	name       string
+	partitions []int32 // sorted
+	ranges     map[int32]offsetmap.Range
+	budget     *budget
 }
 
 // budget bounds what is read of a topic, on both sides.
@@ -92,6 +94,17 @@ func (c *cluster) describe(ctx context.Context, names []string) error {
 	return nil
 }
 
+// measure reads the bounds of every described partition. A partition that fails has none.
+func (c *cluster) measure(ctx context.Context) {
+	var all []offsetmap.TopicPartition
+	for name, t := range c.described {
+		for _, partition := range t.Partitions {
+			all = append(all, offsetmap.TopicPartition{Topic: name, Partition: partition})
+		}
+	}
+	c.ranges = kafkaread.Bounds(ctx, c.client, all...)
+}
+
 func (c *cluster) topic(name string, b *budget) (*topic, error) {
 	d, told := c.described[name]
 	switch {
@@ -100,7 +113,7 @@ func (c *cluster) topic(name string, b *budget) (*topic, error) {
 	case d.Err != nil:
 		return nil, fmt.Errorf("%s topic %s: %w", c.side, name, d.Err)
 	}
-	t := &topic{cluster: c, name: name, budget: b, ranges: map[int32]offsetmap.Range{}}
+	t := &topic{cluster: c, name: name, budget: b, partitions: d.Partitions, ranges: make(map[int32]offsetmap.Range, len(d.Partitions))}
 	for _, partition := range d.Partitions {
 		t.ranges[partition] = c.ranges[offsetmap.TopicPartition{Topic: name, Partition: partition}]
 	}
@@ -110,40 +123,69 @@ func (c *cluster) topic(name string, b *budget) (*topic, error) {
 // mostBytes is the size of one fetch, which always returns at least one batch.
 const mostBytes = 1 << 20
 
+// reading says how a range is read.
+type reading struct {
+	most      int32 // bytes of one fetch
+	compacted bool
+	once      bool        // the read ends after one fetch
+	skipped   func(int64) // see [kafkaread.Reading]
+	free      func() bool // if not nil, whether the read is now exempt from the limits on records and bytes
+}
+
+var errFetchedOnce = errors.New("one fetch was made")
+
 // read calls each with the readable records of from..to-1, in order, until each returns
 // false. It returns the offset up to which everything was read, and the error that stopped
-// it, if any. For skipped, see [kafkaread.Reading].
-func (t *topic) read(ctx context.Context, partition int32, from, to int64, most int32, compacted bool, skipped func(int64), each func(*kgo.Record) bool) (int64, error) {
-	tp := offsetmap.TopicPartition{Topic: t.name, Partition: partition}
-	reading := kafkaread.Reading{
-		Isolation: t.isolation, Compacted: compacted, Bytes: most, Skipped: skipped,
+// it, if any.
+func (t *topic) read(ctx context.Context, partition int32, from, to int64, how reading, each func(*kgo.Record) bool) (int64, error) {
+	t.slots <- struct{}{}
+	defer func() { <-t.slots }()
+	charged := func() bool { return how.free == nil || !how.free() }
+	var records int64
+	fetched := false
+	charge := func() { t.budget.usedRecords.Add(records); records = 0 }
+	defer charge()
+	at, err := t.fetcher.Read(ctx, offsetmap.TopicPartition{Topic: t.name, Partition: partition}, from, to, kafkaread.Reading{
+		Isolation: t.isolation, Compacted: how.compacted, Bytes: how.most, Skipped: how.skipped,
 		Ahead: func() error {
-			if !t.budget.left() {
+			charge()
+			switch {
+			case how.once && fetched:
+				return errFetchedOnce
+			case charged() && !t.budget.left():
 				return errBound
 			}
 			return nil
 		},
-		Fetched: func(bytes int) { t.budget.usedBytes.Add(int64(bytes)) },
-	}
-	at, err := t.fetcher.Read(ctx, tp, from, to, reading, func(r *kgo.Record) bool {
-		t.budget.usedRecords.Add(1)
+		Fetched: func(bytes int) {
+			if fetched = true; charged() {
+				t.budget.usedBytes.Add(int64(bytes))
+			}
+		},
+	}, func(r *kgo.Record) bool {
+		if charged() {
+			records++
+		}
 		return each(r)
 	})
-	if err != nil && !errors.Is(err, errBound) {
-		err = fmt.Errorf("%s %w", t.side, err)
+	switch {
+	case err == nil, errors.Is(err, errFetchedOnce):
+		return at, nil
+	case errors.Is(err, errBound):
+		return at, err
 	}
-	return at, err
+	return at, fmt.Errorf("%s %w", t.side, err)
 }
 
-// inParallel calls do for each item, a few at a time, and returns when all are done.
-func inParallel[T any](items []T, do func(T)) {
+// inParallel calls do for 0..n-1, many at a time, and returns when all are done.
+func inParallel(n int, do func(i int)) {
 	var wg sync.WaitGroup
-	slots := make(chan struct{}, atATime)
-	for _, item := range items {
-		slots <- struct{}{}
+	var next atomic.Int64
+	for range min(n, atATime) {
 		wg.Go(func() {
-			defer func() { <-slots }()
-			do(item)
+			for i := int(next.Add(1)) - 1; i < n; i = int(next.Add(1)) - 1 {
+				do(i)
+			}
 		})
 	}
 	wg.Wait()

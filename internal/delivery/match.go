@@ -1,6 +1,9 @@
 package delivery
 
-import "slices"
+import (
+	"math"
+	"slices"
+)
 
 // level returns the parts by which a record is matched: those that the sink preserves,
 // without the timestamp if the record has none.
@@ -10,51 +13,101 @@ func (s *search) level(c content) carry {
 	return by
 }
 
-// levels returns the two sets of parts by which the topic's records are matched.
-func (s *search) levels() [2]carry {
-	timed := s.carried
-	timeless := timed
-	timeless.time = false
-	return [2]carry{timed, timeless}
+// tally counts the records of one class.
+type tally struct {
+	before, after int // on the source, among the records that were read
+	copies        []location
+}
+
+// tally returns the counts of a record's class. Unless compaction has changed the source, they
+// are zero for a value that has no copy.
+func (s *search) tally(c content) tally {
+	if t := s.classes[c.class(s.carried)]; t != nil {
+		return *t
+	}
+	return tally{}
 }
 
 // compare determines which parts the sink preserves, then counts the source records and
 // their copies by those parts.
 func (s *search) compare() {
-	carried := s.whatIsCarried()
-	if s.before == nil || carried != s.carried {
-		s.carried = carried
-		s.count()
+	if s.compared {
+		return
 	}
-	counts := make(map[content]int, len(s.hits))
-	for c, h := range s.hits {
-		counts[c] = h.count
-	}
-	s.found, s.copies = map[carry]map[content]int{}, map[carry]map[content][]location{}
-	for _, by := range s.levels() {
-		s.found[by] = classes(counts, by)
-		copies := map[content][]location{}
-		for c, h := range s.hits {
-			copies[c.class(by)] = append(copies[c.class(by)], h.at...)
+	s.compared, s.carried, s.classes = true, s.whatIsCarried(), make(map[content]*tally, len(s.hits))
+	// A sample without a timestamp matches records with any timestamp.
+	timeless := func(one sample) bool { return one.time < 0 }
+	both := s.carried.time && slices.ContainsFunc(s.sought, func(p *part) bool {
+		return slices.ContainsFunc(p.before, timeless) || slices.ContainsFunc(p.after, timeless)
+	})
+	count := func(c content, add func(*tally)) {
+		add(s.tallyFor(c))
+		if both && c.time >= 0 {
+			c.time = -1
+			add(s.tallyFor(c))
 		}
-		s.copies[by] = copies
+	}
+	copied := make(map[digest]bool, len(s.hits))
+	for c, h := range s.hits {
+		copied[c.value] = true
+		count(c, func(t *tally) { t.copies = append(t.copies, h.at...) })
+	}
+	countAll := func(samples []sample, add func(*tally)) {
+		for i := range samples {
+			if copied[samples[i].value] || len(s.compactedKeys) > 0 {
+				count(samples[i].content, add)
+			}
+		}
+	}
+	s.countedAfter = -1
+	for _, p := range s.parts {
+		countAll(p.seen, func(t *tally) { t.before++ })
+		countAll(p.after, func(t *tally) { t.after++ })
+		switch partial := p.c > 0 && !p.whole; {
+		case p.err != nil, partial && len(p.seen) == 0:
+			s.countedAfter = math.MaxInt64
+		case partial:
+			s.countedAfter = max(s.countedAfter, p.seen[0].time)
+		}
+	}
+	s.findChanged()
+}
+
+func (s *search) tallyFor(c content) *tally {
+	class := c.class(s.carried)
+	t := s.classes[class]
+	if t == nil {
+		t = &tally{}
+		s.classes[class] = t
+	}
+	return t
+}
+
+// findChanged leaves out the lookalikes that are copies of other source records.
+func (s *search) findChanged() {
+	foreign := map[digest]bool{}
+	for _, values := range s.lookalikes {
+		for _, value := range values {
+			foreign[value] = true
+		}
+	}
+	s.dropSourceValues(foreign)
+	s.changed = map[stamp]bool{}
+	for at, values := range s.lookalikes {
+		s.changed[at] = slices.ContainsFunc(values, func(value digest) bool { return foreign[value] })
 	}
 }
 
-// count counts the records of the source.
-func (s *search) count() {
-	s.before, s.after = map[carry]map[content]int{}, map[carry]map[content]int{}
-	for _, by := range s.levels() {
-		before, after := map[content]int{}, map[content]int{}
-		for _, p := range s.parts {
-			for c, n := range p.seen {
-				before[c.class(by)] += n
-			}
-			for _, a := range p.after {
-				after[a.class(by)]++
+// dropSourceValues deletes the digests of the values that were read from the source, as
+// compared and as bytes.
+func (l *look) dropSourceValues(values map[digest]bool) {
+	for _, p := range l.parts {
+		for _, samples := range [][]sample{p.seen, p.after} {
+			for i := 0; i < len(samples) && len(values) > 0; i++ {
+				delete(values, samples[i].value)
+				delete(values, samples[i].raw)
 			}
 		}
-		s.before[by], s.after[by] = before, after
 	}
 }
 
@@ -72,6 +125,9 @@ func (s *search) whatIsCarried() carry {
 			samples = append(samples, b.content)
 		}
 	}
+	if s.allIdentical(samples) {
+		return carry{time: true, key: true, headers: true}
+	}
 	by := carry{} // the parts in which what was found agrees so far
 	// An equal value under another key may be the copy of a record that compaction has
 	// removed, so it does not show that the sink changes keys.
@@ -87,7 +143,7 @@ func (s *search) whatIsCarried() carry {
 		{carry{headers: true}, func(c content) bool { return c.withHeaders }},
 	} {
 		with := merge(by, part.carry)
-		alike, agreeing := map[content]bool{}, map[content]bool{}
+		alike, agreeing := make(map[content]bool, len(s.hits)), make(map[content]bool, len(s.hits))
 		for c := range s.hits {
 			alike[c.class(by)], agreeing[c.class(with)] = true, true
 		}
@@ -116,6 +172,11 @@ func (s *search) whatIsCarried() carry {
 	return by
 }
 
+// allIdentical reports whether each sample has a copy that equals it in every part.
+func (s *search) allIdentical(samples []content) bool {
+	return !slices.ContainsFunc(samples, func(c content) bool { return s.hits[c] == nil })
+}
+
 func merge(a, b carry) carry {
 	return carry{time: a.time || b.time, key: a.key || b.key, headers: a.headers || b.headers}
 }
@@ -138,7 +199,5 @@ func (c carry) notCarried() []string {
 // unread records are older than the class's timestamp. Only then is the number of equal
 // records known.
 func (s *search) isCounted(c content) bool {
-	return s.carried.time && c.time >= 0 && !slices.ContainsFunc(s.parts, func(p *part) bool {
-		return p.err != nil || p.c > 0 && !p.whole && (len(p.seen) == 0 || p.since >= c.time)
-	})
+	return s.carried.time && c.time > s.countedAfter
 }

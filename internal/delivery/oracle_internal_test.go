@@ -2,6 +2,7 @@ package delivery
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -12,7 +13,7 @@ import (
 
 // letter returns the content of a record that may repeat. Each letter has its own timestamp.
 func letter(i int) content {
-	return content{value: digest{byte(i)}, key: digest{1, byte(i)}, withKey: true, time: int64(1000 + i)}
+	return content{value: digest(1 + i), key: digest(100 + i), withKey: true, time: int64(1000 + i)}
 }
 
 // A log made of few letters has equal records everywhere. Small logs are fully known, so
@@ -25,14 +26,14 @@ func TestAnyFewLettersAreJudgedAsCountingDoes(t *testing.T) {
 		s := &search{
 			look:   &look{samples: samples, request: preflight.DeliveryRequest{MayBeCompacted: func(string) bool { return false }}},
 			target: &topic{cluster: &cluster{}}, places: []*place{{since: 0}},
-			hits: map[content]*hit{}, changed: map[content]bool{}, taken: map[content]int{},
+			hits: map[content]*hit{}, taken: map[content]int{},
 		}
 		before, after, have := map[int]int{}, map[int]int{}, map[int]int{}
 		last := map[int32][]int{}
 		for n := range int32(rapid.IntRange(1, 3).Draw(t, "partitions")) {
 			log := logOf.Draw(t, fmt.Sprintf("source %d", n))
 			c := rapid.IntRange(0, len(log)).Draw(t, fmt.Sprintf("C of %d", n))
-			p := &part{tp: offsetmap.TopicPartition{Topic: "t", Partition: n}, c: int64(c), seen: map[content]int{}, whole: true}
+			p := &part{tp: offsetmap.TopicPartition{Topic: "t", Partition: n}, c: int64(c), whole: true}
 			for i, l := range log {
 				switch one := (sample{content: letter(l), size: 1}); {
 				case i >= c:
@@ -44,7 +45,7 @@ func TestAnyFewLettersAreJudgedAsCountingDoes(t *testing.T) {
 					fallthrough
 				default:
 					before[l]++
-					p.seen[letter(l)]++
+					p.seen = append(p.seen, one)
 				}
 			}
 			if c == 0 {
@@ -54,7 +55,7 @@ func TestAnyFewLettersAreJudgedAsCountingDoes(t *testing.T) {
 		}
 		for _, l := range logOf.Draw(t, "target") {
 			have[l]++
-			s.hits[letter(l)] = &hit{count: have[l]}
+			s.hits[letter(l)] = &hit{at: slices.Repeat([]location{{partition: -1}}, have[l])}
 		}
 		s.compare()
 

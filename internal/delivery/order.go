@@ -31,11 +31,9 @@ func (s *search) order(p *part) order {
 	// An anchor is a sample that occurs once on each side. Each target partition keeps its last.
 	anchor, moved := -1, false
 	for i, b := range p.before {
-		by := s.level(b.content)
-		class := b.class(by)
-		if copies := s.copiesOf(b); len(copies) == 1 && s.before[by][class]+s.after[by][class] == 1 {
-			o.cut[copies[0].partition] = copies[0].offset + 1
-			anchor, moved = i, moved || copies[0].partition != home
+		if t := s.tally(b.content); len(t.copies) == 1 && t.before+t.after == 1 {
+			o.cut[t.copies[0].partition] = t.copies[0].offset + 1
+			anchor, moved = i, moved || t.copies[0].partition != home
 		}
 	}
 	if moved { // the sink has repartitioned, so distances on the source mean nothing here
@@ -66,10 +64,7 @@ func (s *search) order(p *part) order {
 	return o
 }
 
-func (s *search) copiesOf(one sample) []location {
-	by := s.level(one.content)
-	return s.copies[by][one.class(by)]
-}
+func (s *search) copiesOf(one sample) []location { return s.tally(one.content).copies }
 
 // distance counts the records that a reader saw in from..to-1 before any compaction.
 func (p *part) distance(from, to int64) int64 {
@@ -139,11 +134,16 @@ func (s *search) noteVersion(c content, r *kgo.Record) {
 // that compaction has removed from the source. Such a sample was not delivered: the copy
 // that was found belongs to an older, equal record.
 func (s *search) lostUpdates(p *part) (n int64) {
+	if !p.compacted {
+		return 0
+	}
 	for _, b := range p.before {
-		by := s.level(b.content)
 		latest, some := s.latest[partitionKey{p.tp.Partition, b.key}]
-		class := latest.class(by)
-		if some && p.compacted && s.before[by][class]+s.after[by][class] == 0 && (!by.time || latest.time == b.time) {
+		timed := s.level(b.content).time
+		if !timed {
+			latest.time = -1
+		}
+		if t := s.tally(latest.content); some && t.before+t.after == 0 && (!timed || latest.time == b.time) {
 			n++
 		}
 	}

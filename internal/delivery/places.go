@@ -3,6 +3,7 @@ package delivery
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"sort"
 	"time"
@@ -27,19 +28,22 @@ const (
 // place is a search range: the target offsets, in each partition, of the copies from one
 // period. It ends where the next place begins.
 type place struct {
-	since int64   // the oldest timestamp of the period
-	spans []*span // the spans that are not fully read yet
-	cut   bool    // the log of a partition starts here, or later, and has lost records
+	since   int64   // the oldest timestamp of the period
+	spans   []*span // the spans that are not fully read yet
+	cut     bool    // the log of a partition starts here, or later, and has lost records
+	pending bool    // the spans are not known yet
 }
 
 // span is an offset range of one target partition. [read, to) is not read yet.
 type span struct {
 	partition int32
 	read, to  int64
+	place     *place
+	newer     bool // a record was read that is newer than every sample
 }
 
 func (p *place) complete() bool {
-	return len(p.spans) == 0
+	return !p.pending && len(p.spans) == 0
 }
 
 // dropRead forgets the spans that were read to their end.
@@ -97,31 +101,62 @@ func (s *search) readSince(i int) bool {
 	return !slices.ContainsFunc(s.places[i:], func(p *place) bool { return !p.complete() })
 }
 
-// offsets returns each partition's first offset with a timestamp at or after since, or the
-// log end if there is none. For time 0 it returns the log start, because negative
-// timestamps have special meanings in ListOffsets.
-func (s *search) offsets(ctx context.Context, since int64) (map[int32]int64, error) {
-	out := map[int32]int64{}
-	if since <= 0 {
-		for partition, r := range s.target.ranges {
-			out[partition], _ = r.Start.Value()
+// locate finds the spans of consecutive places. The last one ends at the given offsets, in the
+// order of the target's partitions. It returns the offsets at which the first one begins.
+func (s *search) locate(ctx context.Context, places []*place, end []int64) ([]int64, error) {
+	firsts := make([]first, len(s.target.partitions))
+	from := make([][]int64, len(places))
+	for i, p := range places {
+		if err := s.advanceTo(ctx, p.since, firsts); err != nil {
+			return nil, err
 		}
-		return out, nil
+		from[i] = make([]int64, len(firsts))
+		for n, f := range firsts {
+			from[i][n] = f.offset
+		}
 	}
-	var partitions []offsetmap.TopicPartition
-	for partition := range s.target.ranges {
-		partitions = append(partitions, offsetmap.TopicPartition{Topic: s.target.name, Partition: partition})
+	for i, p := range slices.Backward(places) {
+		for n, partition := range s.target.partitions {
+			r := s.target.ranges[partition]
+			start, _ := r.Start.Value()
+			readable, _ := s.target.readable(r)
+			if to := min(readable, end[n]); from[i][n] < to {
+				p.spans = append(p.spans, &span{place: p, partition: partition, read: from[i][n], to: to})
+			}
+			p.cut = p.cut || start > 0 && from[i][n] <= start
+		}
+		p.pending, end = false, from[i]
 	}
-	listed, err := kafkaread.Since(ctx, s.target.client, since, partitions...)
+	return end, nil
+}
+
+// first is a partition's first record at or after some time, or its log end if there is none.
+type first struct{ offset, time int64 }
+
+// advanceTo moves each partition's first record on to a later time. It asks the brokers only
+// about partitions whose record is older than that time. Time 0 stands for the log start, because
+// negative timestamps have special meanings in ListOffsets.
+func (s *search) advanceTo(ctx context.Context, since int64, firsts []first) error {
+	var ask []offsetmap.TopicPartition
+	for n, partition := range s.target.partitions {
+		if since <= 0 {
+			firsts[n].offset, _ = s.target.ranges[partition].Start.Value()
+		} else if firsts[n].time < since {
+			ask = append(ask, offsetmap.TopicPartition{Topic: s.target.name, Partition: partition})
+		}
+	}
+	listed, err := kafkaread.Since(ctx, s.target.client, since, ask...)
 	if err != nil {
-		return nil, fmt.Errorf("list target offsets by timestamp: %w", err)
+		return fmt.Errorf("list target offsets by timestamp: %w", err)
 	}
-	for tp, first := range listed {
-		at, some := first.Offset.Value()
-		if !some { // records written after the end offsets were measured are ignored
-			at, _ = s.target.ranges[tp.Partition].End.Value()
+	for tp, found := range listed {
+		n, _ := slices.BinarySearch(s.target.partitions, tp.Partition)
+		if at, some := found.Offset.Value(); some {
+			firsts[n] = first{at, found.Timestamp}
+		} else { // records written after the end offsets were measured are ignored
+			end, _ := s.target.ranges[tp.Partition].End.Value()
+			firsts[n] = first{end, math.MaxInt64}
 		}
-		out[tp.Partition] = at
 	}
-	return out, nil
+	return nil
 }

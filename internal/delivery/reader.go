@@ -5,12 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -24,6 +27,9 @@ const (
 	leastRecords, recordsPerPartition = 100_000, 2_000
 	leastBytes, bytesPerPartition     = 256 << 20, 4 << 20
 	leastWithin                       = 5 * time.Minute
+
+	// inFlight is how long a running job is given to deliver more of the records that it has read.
+	inFlight = time.Second
 )
 
 var errTime = errors.New("the time limit for the search was reached")
@@ -65,7 +71,7 @@ func (r *Reader) budget(partitions int, until time.Time) *budget {
 	return b
 }
 
-// Deliveries checks one topic at a time. It closes its clients before it returns.
+// Deliveries checks the topics concurrently. It closes its clients before it returns.
 func (r *Reader) Deliveries(ctx context.Context, req preflight.DeliveryRequest) (map[offsetmap.TopicPartition]preflight.Delivery, error) {
 	until := time.Now().Add(r.within(len(req.Positions)))
 	bounded, cancel := context.WithDeadline(ctx, until)
@@ -75,13 +81,16 @@ func (r *Reader) Deliveries(ctx context.Context, req preflight.DeliveryRequest) 
 		return nil, err
 	}
 	defer source.client.Close()
-	target, err := open("target", r.target, offsetmap.ReadCommitted)
+	isolation := offsetmap.ReadCommitted
+	if req.Running { // an exactly-once sink commits at its next checkpoint
+		isolation = offsetmap.ReadUncommitted
+	}
+	target, err := open("target", r.target, isolation)
 	if err != nil {
 		return nil, err
 	}
 	defer target.client.Close()
 
-	key := newKey()
 	out := map[offsetmap.TopicPartition]preflight.Delivery{}
 	byTopic := map[string][]offsetmap.Position{}
 	targets := map[string]bool{}
@@ -93,24 +102,39 @@ func (r *Reader) Deliveries(ctx context.Context, req preflight.DeliveryRequest) 
 		return out, nil
 	}
 	topics := slices.Sorted(maps.Keys(byTopic))
-	if err := errors.Join(source.describe(bounded, topics), target.describe(bounded, slices.Sorted(maps.Keys(targets)))); err != nil {
+	var wg sync.WaitGroup
+	var targetErr error
+	wg.Go(func() {
+		if targetErr = target.describe(bounded, slices.Sorted(maps.Keys(targets))); targetErr == nil {
+			target.measure(bounded)
+		}
+	})
+	err = source.describe(bounded, topics)
+	wg.Wait()
+	if err := errors.Join(err, targetErr); err != nil {
 		if ctx.Err() == nil && bounded.Err() != nil {
 			err = errTime
 		}
 		return nil, err
 	}
 	source.ranges = req.Ranges
-	// The error can be ignored: a partition that failed has no bounds, and is reported for
-	// that.
-	target.ranges, _ = kafkaread.Ranges(bounded, target.admin, slices.Sorted(maps.Keys(targets))...)
-	var looks []*look
-	for _, name := range topics {
-		l := &look{
-			request: req, samples: r.bounds.Samples, key: key, name: name,
-			budget: r.budget(max(len(byTopic[name]), len(target.described[req.TargetTopic(name)].Partitions)), until),
-		}
-		l.found = l.topic(bounded, source, target, name, byTopic[name])
-		looks = append(looks, l)
+	looks, hash := make([]*look, len(topics)), newHasher()
+	check := func(i int) {
+		name := topics[i]
+		partitions := max(len(byTopic[name]), len(target.described[req.TargetTopic(name)].Partitions))
+		looks[i] = searchTopic(bounded, func(asJSON bool) *look {
+			l := &look{request: req, samples: r.bounds.Samples, hash: hash, name: name, positions: byTopic[name], budget: r.budget(partitions, until)}
+			l.hash.asJSON = asJSON
+			l.start(bounded, source, target)
+			return l
+		})
+	}
+	inParallel(len(looks), check)
+	if req.Running {
+		awaitInFlight(bounded, target, looks, check)
+	}
+	for _, l := range looks { // one at a time, because this calls req.Sample
+		l.found = l.results(bounded)
 	}
 	for _, l := range looks { // with the time that is left after every topic was checked
 		l.countOn(bounded, source, target)
@@ -121,35 +145,87 @@ func (r *Reader) Deliveries(ctx context.Context, req preflight.DeliveryRequest) 
 	for _, l := range looks {
 		for tp, d := range l.found {
 			d.ReadRecords, d.ReadBytes = l.budget.usedRecords.Load(), l.budget.usedBytes.Load()
+			d.Reencoded = l.reencoded
 			out[tp] = d
 		}
 	}
 	return out, nil
 }
 
-// look is the check of one topic.
-type look struct {
-	request preflight.DeliveryRequest
-	samples int
-	key     []byte
-	budget  *budget
-
-	name          string // of the topic on the source
-	parts, sought []*part
-	found         map[offsetmap.TopicPartition]preflight.Delivery
+// awaitInFlight checks a topic with missing records again, for as long as their number falls.
+// A running job may have read records that its sink has not written yet.
+func awaitInFlight(ctx context.Context, target *cluster, looks []*look, check func(i int)) {
+	missing := slices.Repeat([]int{math.MaxInt}, len(looks))
+	for {
+		var again []int
+		for i, l := range looks {
+			if l.search == nil || l.search.err != nil {
+				continue
+			}
+			if n := len(l.search.unfound()); n > 0 && n < missing[i] {
+				again, missing[i] = append(again, i), n
+			}
+		}
+		if len(again) == 0 || ctxtime.Sleep(ctx, inFlight) != nil {
+			return
+		}
+		target.measure(ctx)
+		inParallel(len(again), func(i int) { check(again[i]) })
+	}
 }
 
-// topic checks the positions of one topic. Errors are reported for each partition.
-func (l *look) topic(ctx context.Context, source, target *cluster, name string, positions []offsetmap.Position) map[offsetmap.TopicPartition]preflight.Delivery {
-	out := map[offsetmap.TopicPartition]preflight.Delivery{}
-	from, err := source.topic(name, l.budget)
+// look is the check of one topic, with one way to compare values.
+type look struct {
+	request   preflight.DeliveryRequest
+	samples   int
+	hash      hasher
+	budget    *budget
+	name      string // of the topic on the source
+	positions []offsetmap.Position
+
+	parts     []*part // every partition of the topic, even those without samples
+	sought    []*part
+	search    *search // nil if nothing is sought, or if failure is set
+	failure   error
+	reencoded bool
+	found     map[offsetmap.TopicPartition]preflight.Delivery
+}
+
+// start reads the source around each C, and begins the search on the target.
+func (l *look) start(ctx context.Context, source, target *cluster) {
+	from, err := source.topic(l.name, l.budget)
 	if err != nil {
-		for _, p := range positions {
-			out[p.TopicPartition] = l.unproven(ctx, err)
+		for _, p := range l.positions {
+			l.parts = append(l.parts, &part{tp: p.TopicPartition, err: err})
 		}
-		return out
+		return
 	}
-	l.parts = l.around(ctx, from, positions)
+	l.parts = l.around(ctx, from, l.positions)
+	for _, p := range l.parts {
+		if p.err == nil && len(p.before)+len(p.after) > 0 {
+			l.sought = append(l.sought, p)
+		}
+	}
+	if len(l.sought) == 0 {
+		return
+	}
+	s, err := l.newSearch(ctx, target)
+	if l.failure = err; err == nil {
+		l.search = s
+		s.start(ctx)
+	}
+}
+
+// finish completes the search, if there is one.
+func (l *look) finish(ctx context.Context) {
+	if l.search != nil {
+		l.search.finish(ctx)
+	}
+}
+
+// results returns the result of each partition, including any error.
+func (l *look) results(ctx context.Context) map[offsetmap.TopicPartition]preflight.Delivery {
+	out := make(map[offsetmap.TopicPartition]preflight.Delivery, len(l.parts))
 	for _, p := range l.parts {
 		switch {
 		case p.err != nil:
@@ -157,14 +233,8 @@ func (l *look) topic(ctx context.Context, source, target *cluster, name string, 
 		case p.nothing != "":
 			out[p.tp] = preflight.Delivery{Outcome: p.nothing, Reason: p.reason}
 		}
-		if p.err == nil && len(p.before)+len(p.after) > 0 {
-			l.sought = append(l.sought, p)
-		}
 	}
-	if len(l.sought) == 0 {
-		return out
-	}
-	s, err := l.search(ctx, target, l.request.TargetTopic(name), l.parts, l.sought)
+	s, err := l.search, l.failure
 	for _, p := range l.sought {
 		switch {
 		case errors.Is(err, kerr.UnknownTopicOrPartition) && p.nothing == "":

@@ -11,8 +11,9 @@ import (
 
 // sample makes a sample of a record. It includes the contents only if the caller asked for
 // them.
-func (l *look) sample(r *kgo.Record, c content, before bool) sample {
-	s := sample{content: c, offset: r.Offset, size: int64(len(r.Key) + len(r.Value))}
+func (l *look) sample(r *kgo.Record, before bool) sample {
+	value, raw := l.hash.value(r.Value)
+	s := sample{content: l.hash.content(r, value), raw: raw, json: looksLikeJSON(r.Value), offset: r.Offset, size: int64(len(r.Key) + len(r.Value))}
 	if l.request.Sample == nil {
 		return s
 	}
@@ -25,6 +26,13 @@ func (l *look) sample(r *kgo.Record, c content, before bool) sample {
 		Key: cut(r.Key), Value: cut(r.Value), KeySize: len(r.Key), ValueSize: len(r.Value),
 	}
 	return s
+}
+
+// conceal drops the contents of samples that the caller is not shown.
+func conceal(samples []sample) {
+	for i := range samples {
+		samples[i].revealed = nil
+	}
 }
 
 // cut copies the start of b, so that the batch that contains b can be freed.

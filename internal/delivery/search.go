@@ -1,11 +1,13 @@
 package delivery
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"maps"
+	"math"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -18,8 +20,8 @@ const glance = 128 << 10
 
 // hit is where a content was found.
 type hit struct {
-	count int
-	at    []location
+	at   []location
+	raws []digest // of the values' bytes, if values are compared as JSON
 }
 
 // location is where a record is on the target.
@@ -32,20 +34,23 @@ type location struct {
 type search struct {
 	*look
 	target *topic
-	parts  []*part // every partition of the topic, even those without samples
-	sought []*part
 
 	places []*place // by time, the oldest first
+	begin  []int64  // the offsets at which the places begin that are not pending
 	hidden []string // partitions of the target with an open transaction
 
-	values map[digest]bool  // of the records that are looked for
-	known  map[digest]bool  // of all records of the source that were read
-	want   map[content]bool // key and time of the records before C
+	values map[digest]bool // of the records that are looked for
+	want   map[stamp]bool  // of the records before C
+	newest int64           // the latest timestamp of a record that is looked for
+	// arrived is set when the newest place has shown a copy.
+	arrived atomic.Bool
 
 	mu   sync.Mutex
 	hits map[content]*hit
-	// changed holds the entries of want that match a target record with an unknown value.
-	changed map[content]bool
+	// lookalikes holds the values of target records that match an entry of want and no sample.
+	lookalikes map[stamp][]digest
+	// tails holds the last record that was read of each target partition.
+	tails map[int32]tail
 	// skipped holds the offsets of markers and aborted records that were passed, by partition.
 	skipped map[int32][]int64
 	// latest holds the last record that was read of each key in compactedKeys.
@@ -53,62 +58,70 @@ type search struct {
 	compactedKeys map[digest]bool // of the samples from before C of partitions that compaction has changed
 	err           error           // the first error from reading the target
 
-	carried carry
-	found   map[carry]map[content]int // classes on the target, with and without a time
-	before  map[carry]map[content]int // classes of the records before C that were read
-	after   map[carry]map[content]int
-	copies  map[carry]map[content][]location
-	taken   map[content]int // classes of copies that were counted as beyond
+	compared bool // the following fields cover everything that was read
+	carried  carry
+	classes  map[content]*tally
+	changed  map[stamp]bool // the entries of lookalikes with a value that the source does not have
+	// countedAfter is the timestamp after which every source record before C was read.
+	countedAfter int64
+
+	taken map[content]int // classes of copies that were counted as beyond
 }
 
-// keyAndTime returns the parts of a record that stay the same when its value is changed.
-func keyAndTime(c content) content { return content{key: c.key, withKey: true, time: c.time} }
+// stamp holds the parts of a record that stay the same when its value is changed.
+type stamp struct {
+	key  digest
+	time int64
+}
 
-// search looks for the samples of the sought partitions in all of the target topic.
-func (l *look) search(ctx context.Context, target *cluster, name string, parts, sought []*part) (*search, error) {
-	t, err := target.topic(name, l.budget)
+// newSearch prepares the search for the samples in all of the target topic.
+func (l *look) newSearch(ctx context.Context, target *cluster) (*search, error) {
+	t, err := target.topic(l.request.TargetTopic(l.name), l.budget)
 	if err != nil {
 		return nil, err
 	}
+	n := 0
+	for _, p := range l.sought {
+		n += len(p.before) + len(p.after)
+	}
 	s := &search{
-		look: l, target: t, parts: parts, sought: sought,
-		taken: map[content]int{}, values: map[digest]bool{}, known: map[digest]bool{}, want: map[content]bool{}, hits: map[content]*hit{}, changed: map[content]bool{},
-		skipped: map[int32][]int64{}, latest: map[partitionKey]version{}, compactedKeys: map[digest]bool{},
+		look: l, target: t,
+		taken: map[content]int{}, values: make(map[digest]bool, n), want: map[stamp]bool{}, hits: map[content]*hit{}, lookalikes: map[stamp][]digest{},
+		tails: map[int32]tail{}, skipped: map[int32][]int64{}, latest: map[partitionKey]version{}, compactedKeys: map[digest]bool{},
 	}
-	for _, p := range parts {
-		for c := range p.seen {
-			s.known[c.value] = true
-		}
-	}
-	var times []int64
-	for _, p := range sought {
-		for _, one := range slices.Concat(p.before, p.after) {
-			s.values[one.value] = true
-			times = append(times, max(one.time, 0))
+	times := make([]int64, 0, n)
+	for _, p := range l.sought {
+		for _, samples := range [][]sample{p.before, p.after} {
+			for _, one := range samples {
+				s.values[one.value] = true
+				times = append(times, max(one.time, 0))
+			}
 		}
 		for _, one := range p.before {
-			if one.withKey && p.compacted {
+			// While the job runs, a key's latest copy may be of a record from C onward.
+			if one.withKey && p.compacted && !l.request.Running {
 				s.compactedKeys[one.key] = true
 			}
 			if one.withKey && one.time >= 0 {
-				s.want[keyAndTime(one.content)] = true
+				s.want[stamp{one.key, one.time}] = true
 			}
 		}
 	}
 	if err := s.measure(); err != nil {
 		return nil, err
 	}
-	if err := s.place(ctx, sinces(times)); err != nil {
-		return nil, err
+	for _, since := range sinces(times) {
+		s.places = append(s.places, &place{since: since, pending: true})
 	}
-	s.run(ctx)
-	s.compare()
-	return s, nil
+	s.newest = slices.Max(times)
+	// The place before the oldest sample is needed only if a record is missing.
+	s.begin, err = s.locate(ctx, s.places[s.home(slices.Min(times)):], slices.Repeat([]int64{math.MaxInt64}, len(t.partitions)))
+	return s, err
 }
 
 // measure checks that the bounds of each target partition are known.
 func (s *search) measure() error {
-	for _, partition := range slices.Sorted(maps.Keys(s.target.ranges)) {
+	for _, partition := range s.target.partitions {
 		tp := offsetmap.TopicPartition{Topic: s.target.name, Partition: partition}
 		r := s.target.ranges[partition]
 		_, start := r.Start.Value()
@@ -117,60 +130,64 @@ func (s *search) measure() error {
 		if !start || !measured || !measuredStable {
 			return fmt.Errorf("could not read the log start and end of %s on the target", tp)
 		}
-		if stable < end {
+		if stable < end && !s.request.Running {
 			s.hidden = append(s.hidden, tp.String())
 		}
 	}
 	return nil
 }
 
-// place finds the offsets of the places.
-func (s *search) place(ctx context.Context, since []int64) error {
-	var next map[int32]int64 // where the place that follows begins
-	for _, t := range slices.Backward(since) {
-		from, err := s.offsets(ctx, t)
-		if err != nil {
-			return err
-		}
-		p := &place{since: t}
-		for _, partition := range slices.Sorted(maps.Keys(s.target.ranges)) {
-			r := s.target.ranges[partition]
-			start, _ := r.Start.Value()
-			to, _ := s.target.readable(r)
-			if next != nil {
-				to = min(to, next[partition])
+// start reads where copies are most likely: the beginning of each place that is home to a record
+// before C, and then the newest place if it is still needed.
+func (s *search) start(ctx context.Context) {
+	var spans []*span
+	home := map[int]bool{}
+	for _, p := range s.sought {
+		for _, b := range p.before {
+			if i := s.home(b.time); !home[i] {
+				spans, home[i] = append(spans, s.places[i].spans...), true
 			}
-			p.spans = append(p.spans, &span{partition: partition, read: min(from[partition], to), to: to})
-			p.cut = p.cut || start > 0 && from[partition] <= start
 		}
-		p.dropRead()
-		s.places = append(s.places, p)
-		next = from
 	}
-	slices.Reverse(s.places)
-	return nil
+	s.read(ctx, spans, glance)
+	if last := len(s.places) - 1; s.err == nil && !s.places[last].complete() && s.next() == last {
+		s.readOn(ctx, last)
+	}
+	s.compare()
 }
 
-// run reads until all records before C are found and the copies from C on are counted, or
+// finish reads until all records before C are found and the copies from C on are counted, or
 // until nothing more can be read.
-func (s *search) run(ctx context.Context) {
-	for i, p := range s.places {
-		if s.err == nil && slices.ContainsFunc(s.unfound(), func(b sample) bool { return s.home(b.time) == i }) {
-			s.read(ctx, p, glance)
-		}
-	}
+func (s *search) finish(ctx context.Context) {
 	for s.err == nil {
 		next := s.next()
 		if next < 0 {
+			break
+		}
+		s.readOn(ctx, next)
+	}
+	s.compare()
+}
+
+// readOn reads a place to its end. While the job runs, it reads only the next part, because the
+// place goes on with records from C onward.
+func (s *search) readOn(ctx context.Context, i int) {
+	if s.places[i].pending {
+		if _, s.err = s.locate(ctx, s.places[:i+1], s.begin); s.err != nil {
 			return
 		}
-		s.read(ctx, s.places[next], 0)
 	}
+	var most int32
+	if s.request.Running {
+		most = mostBytes
+	}
+	s.read(ctx, s.places[i].spans, most)
 }
 
 // next returns the next place to read to its end, or -1. The newest places come first,
 // because copies are more likely there. Places before a record's timestamp come last.
 func (s *search) next() int {
+	unfound := s.unfound()
 	home, from := len(s.places), len(s.places)
 	for _, p := range s.sought {
 		if len(p.after) > 0 {
@@ -180,7 +197,7 @@ func (s *search) next() int {
 			home = min(home, s.homeOf(p.before))
 		}
 	}
-	for _, b := range s.unfound() {
+	for _, b := range unfound {
 		home, from = min(home, s.home(b.time)), min(from, s.from(b.time))
 	}
 	for _, first := range []int{home, from} {
@@ -207,46 +224,52 @@ func (s *search) unfound() []sample {
 	return out
 }
 
-// read reads each span of a place to its end, or up to the given number of bytes.
-func (s *search) read(ctx context.Context, p *place, most int32) {
+// read reads each span to its end, or up to the given number of bytes.
+func (s *search) read(ctx context.Context, spans []*span, most int32) {
 	compacted := s.request.MayBeCompacted(s.target.name)
-	defer p.dropRead()
-	inParallel(p.spans, func(one *span) {
-		hash := newHasher(s.key)
-		ask, to := int32(mostBytes), one.to
+	inParallel(len(spans), func(i int) {
+		one := spans[i]
 		var size int64
-		if most > 0 {
-			ask = most
+		var skipped []int64
+		last := tail{offset: -1}
+		how := reading{most: cmp.Or(most, mostBytes), compacted: compacted, skipped: func(offset int64) { skipped = append(skipped, offset) }}
+		if s.request.Running { // the search after the stop will not meet the records that follow the copies
+			how.free = func() bool { return one.newer && s.arrived.Load() }
 		}
-		skip := func(offset int64) {
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			s.skipped[one.partition] = append(s.skipped[one.partition], offset)
-		}
-		read, err := s.target.read(ctx, one.partition, one.read, to, ask, compacted, skip, func(r *kgo.Record) bool {
-			s.take(hash, r)
+		read, err := s.target.read(ctx, one.partition, one.read, one.to, how, func(r *kgo.Record) bool {
+			value, raw := s.hash.value(r.Value)
+			if s.take(r, value, raw) && one.place == s.places[len(s.places)-1] {
+				s.arrived.Store(true)
+			}
+			one.newer = one.newer || r.Timestamp.UnixMilli() > s.newest
+			last = tail{r.Offset, value, looksLikeJSON(r.Value)}
 			size += int64(len(r.Key) + len(r.Value))
 			return most == 0 || size < int64(most)
 		})
 		one.read = read
-		if err != nil {
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			if s.err == nil {
-				s.err = err
-			}
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.err = cmp.Or(s.err, err)
+		if len(skipped) > 0 {
+			s.skipped[one.partition] = append(s.skipped[one.partition], skipped...)
+		}
+		if last.offset >= s.tails[one.partition].offset {
+			s.tails[one.partition] = last
 		}
 	})
+	for _, p := range s.places {
+		p.dropRead()
+	}
 }
 
-// take notes a record of the target.
-func (s *search) take(hash hasher, r *kgo.Record) {
-	value := hash.bytes(r.Value)
-	if len(s.compactedKeys) > 0 && s.compactedKeys[hash.bytes(r.Key)] {
-		s.noteVersion(hash.content(r, value), r)
+// take notes a record of the target. It reports whether the record may be the copy of a sample.
+func (s *search) take(r *kgo.Record, value, raw digest) bool {
+	key := s.hash.bytes(r.Key)
+	if s.compactedKeys[key] {
+		s.noteVersion(s.hash.content(r, value), r)
 	}
 	if s.values[value] {
-		c := hash.content(r, value)
+		c := s.hash.content(r, value)
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		h := s.hits[c]
@@ -254,16 +277,17 @@ func (s *search) take(hash hasher, r *kgo.Record) {
 			h = &hit{}
 			s.hits[c] = h
 		}
-		h.count++
-		h.at = append(h.at, location{r.Partition, r.Offset})
-		return
+		h.at, s.compared = append(h.at, location{r.Partition, r.Offset}), false
+		if value != raw {
+			h.raws = append(h.raws, raw)
+		}
+		return true
 	}
-	if len(s.want) == 0 || r.Key == nil || s.known[value] {
-		return
-	}
-	if c := keyAndTime(content{key: hash.bytes(r.Key), time: r.Timestamp.UnixMilli()}); s.want[c] {
+	if at := (stamp{key, r.Timestamp.UnixMilli()}); r.Key != nil && s.want[at] {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.changed[c] = true
+		s.lookalikes[at], s.compared = append(s.lookalikes[at], value), false
+		return true
 	}
+	return false
 }

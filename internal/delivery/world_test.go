@@ -23,23 +23,24 @@ const orders = "orders"
 
 // side is one cluster in memory.
 type side struct {
-	t      *testing.T
+	t      testing.TB
 	fake   *kfake.Cluster
 	client *kgo.Client
 }
 
 // world is two clusters, and what an old job has done between them.
 type world struct {
-	t              *testing.T
+	t              testing.TB
 	source, target *side
 	bounds         preflight.DeliveryBounds
 	isolation      offsetmap.Isolation
+	running        bool
 	compacted      bool // of both sides
 	sample         func(preflight.DeliverySample)
 	from           map[offsetmap.TopicPartition]offsetmap.NextOffset
 }
 
-func newWorld(t *testing.T, partitions int32) *world {
+func newWorld(t testing.TB, partitions int32) *world {
 	t.Helper()
 	w := &world{t: t, source: newSide(t), target: newSide(t), isolation: offsetmap.ReadUncommitted}
 	w.source.create(partitions, nil)
@@ -47,7 +48,7 @@ func newWorld(t *testing.T, partitions int32) *world {
 	return w
 }
 
-func newSide(t *testing.T) *side {
+func newSide(t testing.TB) *side {
 	t.Helper()
 	c, err := fakekafka.NewCluster(kfake.NumBrokers(2))
 	if err != nil {
@@ -135,7 +136,7 @@ func tp(partition int32) offsetmap.TopicPartition {
 	return offsetmap.TopicPartition{Topic: orders, Partition: partition}
 }
 
-func at(t *testing.T, partition int32, c int64) offsetmap.Position {
+func at(t testing.TB, partition int32, c int64) offsetmap.Position {
 	t.Helper()
 	next, err := offsetmap.Next(c)
 	if err != nil {
@@ -154,7 +155,7 @@ func (w *world) look(positions ...offsetmap.Position) map[offsetmap.TopicPartiti
 	}
 	got, err := delivery.New(w.source.options(), w.target.options(), w.bounds).Deliveries(w.t.Context(), preflight.DeliveryRequest{
 		Positions: positions, Ranges: ranges, From: w.from, TargetTopic: func(topic string) string { return topic }, Isolation: w.isolation,
-		MayBeCompacted: compacted, SourceMayBeCompacted: compacted, Sample: w.sample,
+		MayBeCompacted: compacted, SourceMayBeCompacted: compacted, Sample: w.sample, Running: w.running,
 	})
 	if err != nil {
 		w.t.Fatal(err)

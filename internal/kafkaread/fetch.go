@@ -28,12 +28,16 @@ var (
 //
 // Like a consumer, it waits out quotas for as long as the context allows. It follows leader
 // changes, and it retries broken connections and failed logins for the client's
-// [kgo.RetryTimeout]. It is safe for concurrent use.
+// [kgo.RetryTimeout]. It is safe for concurrent use, and concurrent fetches from one broker
+// share a request.
 type Fetcher struct {
-	client    *kgo.Client
-	retryWait time.Duration
+	client       *kgo.Client
+	retryWait    time.Duration
+	decompressor kgo.Decompressor
+	lookingUp    chan struct{} // held while a missing route is looked up
 
 	mu     sync.Mutex
+	queues map[lane]*queue
 	routes map[offsetmap.TopicPartition]route
 	ids    map[string][16]byte // the first id that each topic was seen with
 }
@@ -49,6 +53,7 @@ func NewFetcher(client *kgo.Client) *Fetcher {
 	wait, _ := client.OptValue(kgo.RetryTimeout).(time.Duration)
 	return &Fetcher{
 		client: client, retryWait: cmp.Or(wait, failoverWait),
+		decompressor: kgo.DefaultDecompressor(), lookingUp: make(chan struct{}, 1), queues: map[lane]*queue{},
 		routes: map[offsetmap.TopicPartition]route{}, ids: map[string][16]byte{},
 	}
 }
@@ -104,6 +109,16 @@ func (f *Fetcher) lookUp(ctx context.Context, topics ...string) (map[offsetmap.T
 }
 
 func (f *Fetcher) route(ctx context.Context, tp offsetmap.TopicPartition) (route, error) {
+	if r, known := f.knownRoute(tp); known {
+		return r, nil
+	}
+	// A failed request leaves many partitions without a route. One lookup serves all of a topic.
+	select {
+	case f.lookingUp <- struct{}{}:
+		defer func() { <-f.lookingUp }()
+	case <-ctx.Done():
+		return route{}, fmt.Errorf("read metadata: %w", ctx.Err())
+	}
 	if r, known := f.knownRoute(tp); known {
 		return r, nil
 	}
@@ -170,13 +185,7 @@ func (f *Fetcher) fetchOnce(ctx context.Context, tp offsetmap.TopicPartition, fr
 	if err != nil {
 		return nil, err
 	}
-	var got *kmsg.FetchResponseTopicPartition
-	resp, err := f.client.Broker(int(to.broker)).Request(ctx, fetchRequest(to, tp, from, maxBytes, isolation))
-	if err != nil {
-		err = fmt.Errorf("broker %d: fetch: %w", to.broker, err)
-	} else if fetched, is := resp.(*kmsg.FetchResponse); is {
-		got, err = partitionOf(fetched, tp.Partition)
-	}
+	got, err := f.submit(ctx, &call{route: to, tp: tp, from: from, maxBytes: maxBytes}, isolation)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch {
@@ -187,57 +196,4 @@ func (f *Fetcher) fetchOnce(ctx context.Context, tp offsetmap.TopicPartition, fr
 		delete(f.routes, tp)
 	}
 	return got, err
-}
-
-// fetchByName is a Fetch request of a version that names topics. Later versions carry
-// only topic ids.
-type fetchByName struct{ *kmsg.FetchRequest }
-
-func (fetchByName) MaxVersion() int16 { return 12 }
-
-func fetchRequest(to route, tp offsetmap.TopicPartition, from int64, maxBytes int32, isolation kgo.IsolationLevel) kmsg.Request {
-	req := kmsg.NewPtrFetchRequest()
-	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = 0, 0, maxBytes
-	req.SessionEpoch = -1 // no session
-	if isolation == kgo.ReadCommitted() {
-		req.IsolationLevel = 1
-	}
-	topic := kmsg.NewFetchRequestTopic()
-	topic.Topic, topic.TopicID = tp.Topic, to.topicID
-	part := kmsg.NewFetchRequestTopicPartition()
-	part.Partition, part.FetchOffset, part.PartitionMaxBytes = tp.Partition, from, maxBytes
-	part.CurrentLeaderEpoch = to.epoch // without it, a former leader would answer as a follower
-	topic.Partitions = append(topic.Partitions, part)
-	req.Topics = append(req.Topics, topic)
-	if to.topicID == [16]byte{} {
-		return fetchByName{req}
-	}
-	return req
-}
-
-// partitionOf returns a partition's part of a response. The error is nil only if that part
-// reflects the contents of the log.
-func partitionOf(resp *kmsg.FetchResponse, partition int32) (*kmsg.FetchResponseTopicPartition, error) {
-	var got *kmsg.FetchResponseTopicPartition
-	for _, t := range resp.Topics {
-		for i := range t.Partitions {
-			if t.Partitions[i].Partition == partition {
-				got = &t.Partitions[i]
-			}
-		}
-	}
-	switch {
-	case resp.ErrorCode != 0:
-		return nil, kerr.ErrorForCode(resp.ErrorCode)
-	case got != nil && (got.ErrorCode != 0 || len(got.RecordBatches) > 0):
-		return got, kerr.ErrorForCode(got.ErrorCode)
-	case resp.ThrottleMillis > 0:
-		return nil, errThrottled
-	case got == nil:
-		return nil, errNotAnswered
-	case got.PreferredReadReplica >= 0:
-		return got, errRedirected
-	default:
-		return got, nil
-	}
 }

@@ -67,7 +67,8 @@ func (f *Fetcher) Read(ctx context.Context, tp offsetmap.TopicPartition, from, t
 		if len(got.RecordBatches) == 0 {
 			return to, nil
 		}
-		readable, stored, next, err := r.decode(tp, from, got)
+		got.RecordBatches = batchesBelow(got.RecordBatches, to)
+		readable, stored, next, err := r.decode(tp, from, got, f.decompressor)
 		if err != nil {
 			return from, fmt.Errorf("%s from offset %d: %w", tp, from, err)
 		}
@@ -93,14 +94,14 @@ func (f *Fetcher) Read(ctx context.Context, tp offsetmap.TopicPartition, from, t
 
 // decode returns the readable records of a response and the offset to fetch next. Stored
 // holds the same records, and also markers and aborted records if Skipped is set.
-func (r Reading) decode(tp offsetmap.TopicPartition, from int64, got *kmsg.FetchResponseTopicPartition) (readable, stored []*kgo.Record, next int64, err error) {
+func (r Reading) decode(tp offsetmap.TopicPartition, from int64, got *kmsg.FetchResponseTopicPartition, with kgo.Decompressor) (readable, stored []*kgo.Record, next int64, err error) {
 	opts := kgo.ProcessFetchPartitionOpts{Offset: from, IsolationLevel: r.Isolation, Topic: tp.Topic, Partition: tp.Partition}
-	shown, next := kgo.ProcessFetchPartition(opts, got, kgo.DefaultDecompressor(), nil)
+	shown, next := kgo.ProcessFetchPartition(opts, got, with, nil)
 	if shown.Err != nil || r.Skipped == nil || int64(len(shown.Records)) == next-from {
 		return shown.Records, shown.Records, next, shown.Err
 	}
 	opts.KeepControlRecords, opts.IsolationLevel = true, kgo.ReadUncommitted()
-	all, _ := kgo.ProcessFetchPartition(opts, got, kgo.DefaultDecompressor(), nil)
+	all, _ := kgo.ProcessFetchPartition(opts, got, with, nil)
 	return shown.Records, all.Records, next, all.Err
 }
 

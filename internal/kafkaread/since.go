@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -26,16 +27,43 @@ type Sharder interface {
 // A partition that could not be read is not in the map, and the error, an
 // [*UnmeasuredError], says why.
 func Since(ctx context.Context, client Sharder, moment int64, partitions ...offsetmap.TopicPartition) (map[offsetmap.TopicPartition]Listed, error) {
+	if moment >= 0 || len(partitions) == 0 {
+		return listAt(ctx, client, moment, kgo.ReadUncommitted(), partitions)
+	}
+	// Negative values request special offsets, such as the log start or end.
+	failed := UnmeasuredError{Partitions: map[offsetmap.TopicPartition]error{}}
+	for _, tp := range partitions {
+		failed.Partitions[tp] = fmt.Errorf("invalid timestamp %d", moment)
+	}
+	return map[offsetmap.TopicPartition]Listed{}, &failed
+}
+
+// Bounds is [Ranges] for a caller that knows the partitions, so it needs no Metadata requests.
+// A partition that could not be measured is not in the map.
+func Bounds(ctx context.Context, client Sharder, partitions ...offsetmap.TopicPartition) map[offsetmap.TopicPartition]offsetmap.Range {
+	const earliest, latest = -2, -1
+	partitions = slices.Clone(partitions)
+	list := func(moment int64, isolation kgo.IsolationLevel) map[offsetmap.TopicPartition]Listed {
+		listed, _ := listAt(ctx, client, moment, isolation, partitions)
+		partitions = slices.DeleteFunc(partitions, func(tp offsetmap.TopicPartition) bool { return listed[tp].Offset.IsNone() })
+		return listed
+	}
+	// This order keeps stable <= end, although both can grow between the requests.
+	start, stable, end := list(earliest, kgo.ReadUncommitted()), list(latest, kgo.ReadCommitted()), list(latest, kgo.ReadUncommitted())
+	out := make(map[offsetmap.TopicPartition]offsetmap.Range, len(partitions))
+	for _, tp := range partitions {
+		out[tp] = offsetmap.Range{Start: start[tp].Offset, Stable: stable[tp].Offset, End: end[tp].Offset}
+	}
+	return out
+}
+
+func listAt(ctx context.Context, client Sharder, moment int64, isolation kgo.IsolationLevel, partitions []offsetmap.TopicPartition) (map[offsetmap.TopicPartition]Listed, error) {
 	failed := UnmeasuredError{Partitions: map[offsetmap.TopicPartition]error{}}
 	out := make(map[offsetmap.TopicPartition]Listed, len(partitions))
-	if moment < 0 { // negative values request special offsets, such as the log start or end
-		for _, tp := range partitions {
-			failed.Partitions[tp] = fmt.Errorf("invalid timestamp %d", moment)
-		}
-	} else if len(partitions) > 0 {
+	if len(partitions) > 0 {
 		retry(ctx, func() (wait time.Duration) {
 			reasons := map[offsetmap.TopicPartition]error{}
-			for _, shard := range client.RequestSharded(ctx, sinceRequest(moment, partitions)) {
+			for _, shard := range client.RequestSharded(ctx, sinceRequest(moment, isolation, partitions)) {
 				takeSince(shard, out, reasons)
 			}
 			var left []offsetmap.TopicPartition
@@ -57,8 +85,11 @@ func Since(ctx context.Context, client Sharder, moment int64, partitions ...offs
 	return out, nil
 }
 
-func sinceRequest(moment int64, partitions []offsetmap.TopicPartition) *kmsg.ListOffsetsRequest {
+func sinceRequest(moment int64, isolation kgo.IsolationLevel, partitions []offsetmap.TopicPartition) *kmsg.ListOffsetsRequest {
 	req := kmsg.NewPtrListOffsetsRequest()
+	if isolation == kgo.ReadCommitted() {
+		req.IsolationLevel = 1
+	}
 	at := map[string]int{}
 	for _, tp := range partitions {
 		i, there := at[tp.Topic]
