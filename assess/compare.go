@@ -38,10 +38,13 @@ type comparison struct {
 	// missing counts the originals without a copy that lie between two with a copy. Neither lag
 	// nor the job's starting offset explains them.
 	missing, missingTombstones int
-	// pending counts the other originals without a copy, except those that may precede the
-	// job's starting offset. overdue counts those of them that the job has read.
+	// early counts the originals without a copy that may precede the job's starting offset.
+	early int
+	// pending counts all other originals without a copy. overdue counts those of them that
+	// the job has read.
 	pending, overdue int
-	// strangers counts the target records of the sampled period that copy no original.
+	// strangers counts the target records that copy no original. It leaves out the first half
+	// of the period in which copies were found, because their originals can precede the sample.
 	strangers int
 	// partial means that a missing copy may only be missing from the sample.
 	partial bool
@@ -95,7 +98,7 @@ func (s *study) compare(copies sample) comparison {
 		c.isolation = offsetmap.ReadCommitted
 	}
 	for _, r := range copies.records {
-		if len(originals[r.value]) == 0 && r.timestamp >= s.moment {
+		if len(originals[r.value]) == 0 && r.timestamp >= s.moment+(c.newestCopy-s.moment)/2 {
 			c.strangers++
 		}
 	}
@@ -114,6 +117,7 @@ func (s *study) countGap(c *comparison, gap []record, before, after bool) (skips
 		case before && after:
 			c.missing++
 		case !before && r.timestamp < s.jobStart && r.offset < s.next[r.partition]:
+			c.early++
 		default:
 			if c.pending++; r.offset < s.next[r.partition] {
 				c.overdue++

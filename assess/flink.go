@@ -233,6 +233,14 @@ func (j *flinkJob) otherSources() []string {
 	return other
 }
 
+func (j *flinkJob) sources() int {
+	n := 0
+	for _, v := range j.Vertices {
+		n += len(matching(v.Operators(), func(name string) bool { return strings.HasPrefix(name, "Source: ") }))
+	}
+	return n
+}
+
 // sinks counts the operators that write. A committer belongs to a writer.
 func (j *flinkJob) sinks() int {
 	n := 0

@@ -20,6 +20,8 @@ const (
 	readTime = time.Minute
 	// wanted is the number of source records to compare for each topic.
 	wanted = 1000
+	// depth is the least number of records that are probed in a partition.
+	depth = 8
 	// maxCandidates limits the target topics that are searched for one source topic.
 	maxCandidates = 500
 	// rereads is how often the target is read again, after rereadPause, for copies that the
@@ -42,7 +44,7 @@ type study struct {
 	moment    int64
 	window    window
 	originals sample
-	// candidates lists the target topics that hold copies, if there are several.
+	// candidates lists the topics that may be the target, if there are several.
 	candidates []string
 	// unsearched counts the target topics that the search skipped or could not read.
 	unsearched int
@@ -158,18 +160,27 @@ func (s *study) readOriginals(ctx context.Context) error {
 	}
 	last := slices.Clone(spread(read, 32))
 	for i := range last {
-		last[i].from = max(last[i].from, last[i].to-int64(max(wanted/len(read), 8)))
+		last[i].from = max(last[i].from, last[i].to-int64(max(2*wanted/len(read), depth)))
 	}
 	probe, err := s.source.read(ctx, s.Source, last)
 	if err != nil || len(probe.records) == 0 {
 		return err
 	}
-	// The newer half, so that one idle partition does not stretch the sample over days.
 	slices.SortFunc(probe.records, func(a, b record) int { return cmp.Compare(b.timestamp, a.timestamp) })
-	s.moment = probe.records[min(max(wanted*len(last)/len(read)/2, 2), len(probe.records)-1)].timestamp
-
-	if s.window, err = s.source.window(ctx, s.Source, s.moment); err != nil {
-		return err
+	// A few records of each partition are needed to tell filtering from lag. The period is
+	// shortened if idle partitions have stretched it too far for the busy ones.
+	for n := min(max(wanted*len(last)/len(read), depth/2*len(last)), len(probe.records)-1); ; n /= 4 {
+		s.moment = probe.records[n].timestamp
+		if s.window, err = s.source.window(ctx, s.Source, s.moment); err != nil {
+			return err
+		}
+		var size int64
+		for p, next := range s.next {
+			size += max(next-s.window.since[p], 0)
+		}
+		if n == 0 || size <= int64(max(10*wanted, depth*len(read))) {
+			break
+		}
 	}
 	var spans []span
 	for p, next := range s.next {
@@ -189,13 +200,14 @@ func (s *study) findTarget(ctx context.Context, attempt int) error {
 		return err
 	}
 	values := index(s.originals.records)
-	holdsCopies := func(ctx context.Context, topic string) (bool, error) {
+	holdsCopies := func(ctx context.Context, topic string) (found, active bool, err error) {
 		w, err := s.target.window(ctx, topic, s.moment)
 		if err != nil {
-			return false, err
+			return false, false, err
 		}
 		var spans []span
 		for p, b := range w.bounds {
+			active = active || w.since[p] < b.end
 			if from := max(min(w.since[p], b.end-int64(attempt)*20), b.start); from < b.end {
 				spans = append(spans, span{int32(p), from, b.end})
 			}
@@ -209,19 +221,22 @@ func (s *study) findTarget(ctx context.Context, attempt int) error {
 			}
 		}
 		// Unrelated topics can share a few trivial values.
-		return copies > 0 && copies*20 >= len(got.records), err
+		return copies > 0 && copies*20 >= len(got.records), active, err
 	}
+	namesakeIsActive := false
 	if len(s.target.Topics[s.Source].Partitions) > 0 {
-		if found, err := holdsCopies(ctx, s.Source); err != nil || found {
+		found, active, err := holdsCopies(ctx, s.Source)
+		if err != nil || found {
 			s.Target = s.Source
 			return err
 		}
+		namesakeIsActive = active
 	}
 	others := s.otherTopics()
 	searched := others[:min(len(others), maxCandidates)]
 	found, failed := make([]bool, len(searched)), make([]error, len(searched))
 	if err := inParallel(ctx, len(searched), readers, func(ctx context.Context, i int) error {
-		found[i], failed[i] = holdsCopies(ctx, searched[i])
+		found[i], _, failed[i] = holdsCopies(ctx, searched[i])
 		return nil
 	}); err != nil {
 		return err
@@ -233,6 +248,11 @@ func (s *study) findTarget(ctx context.Context, attempt int) error {
 		} else if found[i] {
 			s.candidates = append(s.candidates, topic)
 		}
+	}
+	// The job may transform the records into the topic with the same name, while another
+	// program copies them.
+	if len(s.candidates) > 0 && namesakeIsActive {
+		s.candidates = append(s.candidates, s.Source)
 	}
 	if len(s.candidates) == 1 {
 		s.Target, s.candidates = s.candidates[0], nil
@@ -305,7 +325,7 @@ func (s *study) suspects(copies sample) []record {
 // findForeign counts the suspects that the job cannot have written.
 func (s *study) findForeign(ctx context.Context, copies sample) error {
 	suspects := s.suspects(copies)
-	if len(suspects) == 0 || s.found == 0 {
+	if len(suspects) == 0 || s.found == 0 || s.missing > 0 {
 		return nil
 	}
 	// The original of a suspect arrived after the source was sampled, or precedes the sample. It
@@ -322,7 +342,7 @@ func (s *study) findForeign(ctx context.Context, copies sample) error {
 		earlier = append(earlier, span{int32(p), max(from, all[p].start), min(s.window.since[p], next)})
 		later = append(later, span{int32(p), s.window.bounds[p].end, all[p].end})
 	}
-	certain := !expired && !s.originals.partial && !copies.partial && len(all) == len(s.next) && s.missing == 0 && s.pending == 0
+	certain := !expired && !s.originals.partial && !copies.partial && len(all) == len(s.next) && s.pending == 0
 	var arrived []record
 	for i, spans := range [][]span{later, earlier} {
 		more, err := s.source.read(ctx, s.Source, spans)

@@ -84,7 +84,8 @@ func (s *study) describe() {
 	s.ChangesPartitions = s.partitions.differs() || s.MovesKeys
 	if !s.partial {
 		s.DropsTombstones = s.missingTombstones > 0
-		s.Transforms = s.missing > 0 && s.unexplained*4 >= s.missing || s.found == 0 && s.overdue > 0 && s.strangers*2 >= s.overdue
+		read := s.overdue + s.early
+		s.Transforms = s.missing > 0 && s.strangers*4 >= s.missing || s.found == 0 && read > 0 && s.strangers*2 >= read
 		s.Filters = s.missing > 0 && !s.Transforms
 	}
 	for _, change := range []struct {
@@ -157,7 +158,7 @@ func (r *Result) judgeTopic(s *study) {
 	case len(s.originals.records) == 0:
 		decide(readCode+" Check that it writes to topic "+s.Target+".", "Topic %s has no records that the job has read, so nothing was compared.", s.Source)
 	case len(s.candidates) > 0:
-		decide(nameTarget, "Several target topics hold the records of topic %s: %s.", s.Source, escape.Few(s.candidates))
+		decide(nameTarget, "The job may write the records of topic %s to any of these topics: %s.", s.Source, escape.Few(s.candidates))
 	case s.Transforms && s.found == 0:
 		refuse("The job transforms values: topic %s on the target has %d recent records, and none has the value of a record that the job read from topic %s.", s.Target, s.strangers, s.Source)
 	case s.Transforms:
@@ -219,7 +220,7 @@ func (r *Result) judgeJob(job *flinkJob) {
 	}
 	for _, op := range r.Operators {
 		// The two counters are not read at the same instant, and an operator may buffer records.
-		switch tolerance := 100 + op.RecordsIn/1000; {
+		switch tolerance := 2 + min(op.RecordsIn/20, 100) + op.RecordsIn/1000; {
 		case r.Verdict == CannotBeReplaced: // one cause is enough
 		case op.RecordsIn-op.RecordsOut > tolerance:
 			r.refuse("", fmt.Sprintf("The job filters records: operator %q has received %d and emitted %d.", op.Name, op.RecordsIn, op.RecordsOut))
@@ -232,6 +233,9 @@ func (r *Result) judgeJob(job *flinkJob) {
 	}
 	if other := job.otherSources(); len(other) > 0 {
 		r.decide("", fmt.Sprintf("The job also has a source that is not Kafka: %s.", escape.Few(other)), "Check that nothing depends on that source, because the cutover stops the whole job.")
+	} else if sources := job.sources(); sources > 1 {
+		r.decide("", fmt.Sprintf("The job has %d Kafka sources. One migration transfers the offsets of one source, but the cutover stops the whole job.", sources),
+			"Write a migration file for each source, with positions.operator and that source's topics, and plan all of them from the same savepoint.")
 	}
 	if sinks := job.sinks(); sinks > len(r.Topics) {
 		r.decide("", fmt.Sprintf("The job has more sinks (%d) than source topics (%d).", sinks, len(r.Topics)), "Check that nothing depends on the other sinks, because the cutover stops the whole job.")

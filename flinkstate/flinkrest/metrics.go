@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/url"
+	"slices"
 	"strings"
 )
 
@@ -42,10 +43,12 @@ func (c *Client) MetricNames(ctx context.Context, id JobID, vertex string) ([]st
 func (c *Client) Metrics(ctx context.Context, id JobID, vertex string, names ...string) (map[string]Metric, error) {
 	metrics := make(map[string]Metric, len(names))
 	for len(names) > 0 {
-		query := "?agg=max,sum&get=" + url.QueryEscape(names[0])
-		for names = names[1:]; len(names) > 0 && len(query) < maxQuery; names = names[1:] {
-			query += "," + url.QueryEscape(names[0])
+		var escaped []string
+		for size := 0; len(escaped) < len(names) && size < maxQuery; size += len(escaped[len(escaped)-1]) + 1 {
+			escaped = append(escaped, url.QueryEscape(names[len(escaped)]))
 		}
+		query, requested := "?agg=max,sum&get="+strings.Join(escaped, ","), names[:len(escaped)]
+		names = names[len(escaped):]
 		var out []struct {
 			ID  string  `json:"id"`
 			Max float64 `json:"max"`
@@ -58,7 +61,9 @@ func (c *Client) Metrics(ctx context.Context, id JobID, vertex string, names ...
 			return nil, err
 		}
 		for _, metric := range out {
-			metrics[metric.ID] = Metric{Max: metric.Max, Sum: metric.Sum}
+			if slices.Contains(requested, metric.ID) {
+				metrics[metric.ID] = Metric{Max: metric.Max, Sum: metric.Sum}
+			}
 		}
 	}
 	return metrics, nil
