@@ -4,7 +4,6 @@ package jsoneq
 import (
 	"bytes"
 	"encoding/json"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,51 +24,117 @@ func Canonical(value []byte) (canonical []byte, ok bool) {
 	if !json.Valid(value) || !utf8.Valid(value) {
 		return nil, false
 	}
-	decoder := json.NewDecoder(bytes.NewReader(value))
-	decoder.UseNumber()
-	var parsed any
-	if err := decoder.Decode(&parsed); err != nil {
+	w := writer{rest: value, out: make([]byte, 0, 2*len(value)+16)}
+	if !w.value(0) {
 		return nil, false
 	}
-	return appendValue(make([]byte, 0, len(value)), parsed, 0)
+	return w.out, true
 }
 
-func appendValue(out []byte, value any, depth int) (_ []byte, ok bool) {
+// writer turns valid JSON into its canonical form in one pass. Decoding it into maps takes
+// several times as long, and the delivery check calls it during the pause of a cutover.
+type writer struct{ rest, out []byte }
+
+// next skips white space and separators, and returns the first byte of the next token.
+func (w *writer) next() byte {
+	for w.rest[0] <= ' ' || w.rest[0] == ',' || w.rest[0] == ':' {
+		w.rest = w.rest[1:]
+	}
+	return w.rest[0]
+}
+
+// pass copies n bytes unchanged.
+func (w *writer) pass(n int) {
+	w.out, w.rest = append(w.out, w.rest[:n]...), w.rest[n:]
+}
+
+func (w *writer) value(depth int) (ok bool) {
 	if depth > maxDepth {
-		return nil, false
+		return false
 	}
-	switch v := value.(type) {
-	case map[string]any:
-		out = append(out, '{')
-		for _, name := range slices.Sorted(maps.Keys(v)) {
-			if v[name] == nil {
-				continue
+	switch w.next() {
+	case '{':
+		return w.object(depth)
+	case '[':
+		for w.pass(1); w.next() != ']'; w.out = append(w.out, ',') {
+			if !w.value(depth + 1) {
+				return false
 			}
-			out = append(strconv.AppendQuote(out, name), ':')
-			if out, ok = appendValue(out, v[name], depth+1); !ok {
-				return nil, false
-			}
-			out = append(out, ',')
 		}
-		return append(out, '}'), true
-	case []any:
-		out = append(out, '[')
-		for _, element := range v {
-			if out, ok = appendValue(out, element, depth+1); !ok {
-				return nil, false
-			}
-			out = append(out, ',')
-		}
-		return append(out, ']'), true
-	case json.Number:
-		return appendNumber(out, string(v))
-	case string:
-		return strconv.AppendQuote(out, v), true
-	case bool:
-		return strconv.AppendBool(out, v), true
+		w.pass(1)
+	case '"':
+		return w.text()
+	case 't', 'n':
+		w.pass(len("true"))
+	case 'f':
+		w.pass(len("false"))
 	default:
-		return append(out, "null"...), true
+		n := 0
+		for n < len(w.rest) && strings.IndexByte("0123456789.-+eE", w.rest[n]) >= 0 {
+			n++
+		}
+		w.out, ok = appendNumber(w.out, string(w.rest[:n]))
+		w.rest = w.rest[n:]
+		return ok
 	}
+	return true
+}
+
+// object writes the members as they come, appends them again in order, and keeps only that copy.
+func (w *writer) object(depth int) bool {
+	type member struct{ name, value, end int } // positions in out
+	members := make([]member, 0, 16)
+	w.pass(1)
+	begin := len(w.out)
+	for w.next() != '}' {
+		name := len(w.out)
+		if !w.text() {
+			return false
+		}
+		value := len(w.out)
+		if !w.value(depth + 1) {
+			return false
+		}
+		members = append(members, member{name, value, len(w.out)})
+	}
+	byName := func(a, b member) int { return bytes.Compare(w.out[a.name:a.value], w.out[b.name:b.value]) }
+	slices.SortStableFunc(members, byName)
+	sorted := len(w.out)
+	for i, m := range members {
+		if replaced := i+1 < len(members) && byName(m, members[i+1]) == 0; !replaced && w.out[m.value] != 'n' {
+			w.out = append(append(w.out, w.out[m.name:m.end]...), ',')
+		}
+	}
+	w.out = append(w.out[:begin], w.out[sorted:]...)
+	w.pass(1)
+	return true
+}
+
+// text writes a string in which only quotes and backslashes are escaped.
+func (w *writer) text() bool {
+	n, escaped := 1, false
+	for ; w.rest[n] != '"'; n++ {
+		if w.rest[n] == '\\' {
+			n, escaped = n+1, true
+		}
+	}
+	if !escaped {
+		w.pass(n + 1)
+		return true
+	}
+	var decoded string
+	if json.Unmarshal(w.rest[:n+1], &decoded) != nil {
+		return false
+	}
+	w.out, w.rest = append(w.out, '"'), w.rest[n+1:]
+	for _, c := range []byte(decoded) {
+		if c == '"' || c == '\\' {
+			w.out = append(w.out, '\\')
+		}
+		w.out = append(w.out, c)
+	}
+	w.out = append(w.out, '"')
+	return true
 }
 
 // appendNumber writes the significant digits and a power of ten. It never expands the exponent.

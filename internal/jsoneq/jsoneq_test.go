@@ -12,7 +12,7 @@ func TestValuesAreEqualOnlyWithinTheirGroup(t *testing.T) {
 	groups := [][]string{
 		{`{"a":1,"b":"é/"}`, ` { "b" : "\u00e9\/", "a" : 1.0 } `, `{"a":10E-1,"c":null,"b":"é/"}`, `{"a":2,"a":1,"b":"é/"}`},
 		{`{"a":"1","b":"é/"}`},
-		{`{}`, `{"a":null}`},
+		{`{}`, `{"a":null}`, `{"a":1,"a":null}`},
 		{`{"a":{}}`, `{"a":{"b":null}}`},
 		{`[]`},
 		{`[null]`},
@@ -25,6 +25,9 @@ func TestValuesAreEqualOnlyWithinTheirGroup(t *testing.T) {
 		{`9007199254740992`},
 		{`9007199254740993`},
 		{`1e2000000000`, `10e1999999999`},
+		{`["a\",\"b"]`, `["a\u0022,\u0022b"]`},
+		{`["a","b"]`},
+		{`{"z":[{"y":false,"x":"\\"}],"":-1}`, "{\n\t\"\": -1, \"\\u007a\": [ {\"x\": \"\\u005c\", \"y\": false } ]\n}"},
 		{`true`},
 		{`"true"`},
 		{`null`},
