@@ -138,6 +138,11 @@ type Migration struct {
 	delivery       preflight.DeliveryReader
 	deliveryGiven  bool
 	deliveryBounds preflight.DeliveryBounds
+
+	// These are set only in the copy that a cutover works with.
+	recent        *recentFacts
+	surveyed      *preflight.Facts // from just before the stop
+	approvedDraft string           // the digest whose approval covers the start
 }
 
 // New returns a Migration for cfg. It does not contact the clusters. It returns an error

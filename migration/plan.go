@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
@@ -45,6 +46,16 @@ type PlanRequest struct {
 	Source string
 	// Attestations are the operator's statements about the Flink job.
 	Attestations offsetmap.Attestations
+	// Observe completes Attestations with what the clusters and Flink show, and with a checklist
+	// that the approval confirms: see [preflight.Facts.Attest].
+	Observe bool
+	// Running tells [Migration.Preflight] that the job has not been stopped yet. It then reports
+	// what would block the plan after the stop, and the connector need not exist. Snapshot can be
+	// any recent savepoint. [Migration.MakePlan] refuses such a request.
+	Running bool
+	// Assessment is used with Running. By default, it is made through the server of [WithFlink].
+	// If Snapshot is nil, its positions are used, and the checks of the job's state are skipped.
+	Assessment *assess.Result
 	// Acceptances are waivers, each for a named finding.
 	Acceptances []offsetmap.Acceptance
 	// Earlier holds the plans of earlier waves that use the same connector.
@@ -85,6 +96,9 @@ func (m *Migration) MakePlan(ctx context.Context, req PlanRequest) (*offsetmap.P
 }
 
 func (m *Migration) makePlan(ctx context.Context, req PlanRequest) (*offsetmap.Plan, error) {
+	if req.Running {
+		return nil, errors.New("plan: the job must have stopped; only a preflight can be run while it is running")
+	}
 	from, facts, report, err := m.preflight(ctx, req)
 	if err != nil {
 		return nil, fmt.Errorf("plan: %w", err)
@@ -131,7 +145,11 @@ func (m *Migration) preflight(ctx context.Context, req PlanRequest) (stood, pref
 			topics = append(topics, p.Topic)
 		}
 	}
+	if req.Observe {
+		req.Attestations = req.Attestations.WithChecklist() // the rollback window decides what is measured
+	}
 	probe := m.probe(topics)
+	probe.Running = req.Running
 	for topic := range offsetmap.EarlierTopics(earlier(req.Earlier, preflight.Facts{})) {
 		if !slices.Contains(topics, topic) {
 			probe.Earlier = append(probe.Earlier, topic)
@@ -140,7 +158,7 @@ func (m *Migration) preflight(ctx context.Context, req PlanRequest) (stood, pref
 	probe.Group, probe.GroupLook = req.Group, m.looksAtGroup(req, from)
 	probe.Window, probe.Sleep = max(m.window, from.still), m.awaitsSecondLook
 	probe.Predecessor = m.predecessor
-	probe.Flink, probe.FlinkJob = m.flink, m.flinkJob
+	probe.Flink, probe.FlinkJob = m.flinkServer(), m.flinkJob
 	probe.Sinks = from.question.Sinks
 	probe.Config = m.given
 	probe.Spans = []time.Duration{m.planLifetime()}
@@ -154,7 +172,20 @@ func (m *Migration) preflight(ctx context.Context, req PlanRequest) (stood, pref
 		probe.Isolation = a.Value
 	}
 	acts := m.othersActs(ctx)
-	facts := probe.Survey(ctx)
+	entries, _ := m.cfg.Journal.Read(ctx) // notHandedBack reports the error
+	var assessed []offsetmap.Finding
+	if req.Running && m.surveyed == nil {
+		assessed = m.assessed(ctx, req, topics)
+	}
+	var facts preflight.Facts
+	if m.surveyed != nil {
+		facts = probe.Resurvey(ctx, *m.surveyed)
+	} else {
+		facts = probe.Survey(ctx)
+	}
+	if !req.Running {
+		m.recent.keep(facts, m.now(), len(entries))
+	}
 	if err := m.sameClusters(ctx, facts); err != nil {
 		return from, facts, none, err
 	}
@@ -165,6 +196,14 @@ func (m *Migration) preflight(ctx context.Context, req PlanRequest) (stood, pref
 	question.Config, question.Attestations, question.Acceptances, question.Earlier = m.given, req.Attestations, req.Acceptances, earlier(req.Earlier, facts)
 	question.EarlierFindings = m.earlierFindings(ctx, req.Earlier, facts)
 	question.OtherActs = acts(ctx)
+	question.Running, question.Assessed = req.Running, assessed
+	if req.Observe {
+		question.Attestations = facts.Attest(question)
+		if a := question.Attestations.FlinkStopped; (a == nil || a.By == "") && !req.Running && m.stopOf(entries, question.Location) != nil {
+			question.Attestations.FlinkStopped = offsetmap.Attest(offsetmap.StoppedWithSavepoint, offsetmap.ByObservation, "the journal records the stop with this savepoint")
+		}
+	}
+	from.question = question
 	report := preflight.Judge(facts, question, m.checks...)
 	more := append(m.notHandedBack(ctx, from.savepoint), m.shortLife(facts.At, report)...)
 	return from, facts, withFindings(report, more), nil
@@ -298,7 +337,7 @@ func (m *Migration) body(req PlanRequest, at stood, f preflight.Facts, report pr
 		Predecessor:  at.predecessor,
 		Group:        report.Group,
 		Isolation:    req.Attestations.Isolation.Value,
-		Attestations: req.Attestations,
+		Attestations: at.question.Attestations,
 		Acceptances:  req.Acceptances,
 		Findings:     report.Findings,
 		Earlier:      earlier(req.Earlier, f),

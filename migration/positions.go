@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -75,6 +76,9 @@ func (m *Migration) stood(ctx context.Context, req PlanRequest) (stood, error) {
 }
 
 func inSavepoint(req PlanRequest) (stood, error) {
+	if req.Snapshot == nil && req.Running && req.Assessment != nil {
+		return stood{question: preflight.Question{Origin: offsetmap.FromSavepoint, Positions: req.Assessment.Positions}}, nil
+	}
 	if req.Snapshot == nil {
 		return stood{}, errors.New("no snapshot was given")
 	}
@@ -86,11 +90,18 @@ func inSavepoint(req PlanRequest) (stood, error) {
 		return stood{}, err
 	}
 	s := req.Snapshot
+	warnings := s.Warnings
+	if req.Running && source.Kind == flinkstate.FlinkKafkaConsumer && s.Kind == flinkstate.KindSavepoint {
+		warnings = append(slices.Clone(warnings), flinkstate.Warning{
+			Code: flinkstate.OffsetsMayBeStale, OperatorID: source.OperatorID, UID: source.UID, Name: source.Name,
+			Text: "the stop will cancel this FlinkKafkaConsumer before its state is written, so the final savepoint may have the offsets of the last checkpoint",
+		})
+	}
 	return stood{
 		question: preflight.Question{
 			Origin:          offsetmap.FromSavepoint,
 			Positions:       source.Partitions,
-			Warnings:        s.Warnings,
+			Warnings:        warnings,
 			Kind:            s.Kind,
 			KindReason:      s.KindReason,
 			MetadataVersion: s.MetadataVersion,

@@ -156,6 +156,9 @@ func (m *Migration) walk(ctx context.Context, goal engine.Goal, plan *offsetmap.
 				return m.awaitGone(ctx)
 			})
 		}
+		if d.Act != engine.RecordStart {
+			m.recent.forget()
+		}
 		switch {
 		case errors.Is(err, ErrConflict):
 			r.acts, r.written = acts, written // it was not done
@@ -279,7 +282,7 @@ func (m *Migration) recordStart(ctx context.Context, plan *offsetmap.Plan, seen 
 	if _, ok := seen.Measured.Get(); !ok {
 		return errors.New("the target end offsets could not be read")
 	}
-	return m.journal(ctx, journal.Entry{Act: journal.OpStart, Phase: journal.PhaseDone, Plan: plan.Digest, Approved: approvedBy, Ends: targetEnds(plan, seen), Baseline: m.baseline(ctx, plan), OtherTopics: m.otherTopics(ctx, plan)})
+	return m.journal(ctx, journal.Entry{Act: journal.OpStart, Phase: journal.PhaseDone, Plan: plan.Digest, Approved: approvedBy, Draft: m.approvedDraft, Ends: targetEnds(plan, seen), Baseline: m.baseline(ctx, plan), OtherTopics: m.otherTopics(ctx, plan)})
 }
 
 // targetEnds returns the observed target end offsets of the plan's partitions.
@@ -378,13 +381,14 @@ func (o *observer) world(ctx context.Context) engine.Observed {
 	}
 	// Only a start depends on the group. A rollback must not wait for a transaction that
 	// blocks the group's offsets.
-	if g := o.plan.Body.Group; g != nil && o.goal == engine.Start {
+	starts := o.goal == engine.Start || o.m.recent != nil // a cutover shares its observations with the start
+	if g := o.plan.Body.Group; g != nil && starts {
 		probe.Group, probe.GroupLook.Sleep = g.ID, o.m.sleep
 	}
-	if o.goal == engine.Start || o.goal == engine.Continue || o.goal.HandsBack() { // a rollback must not wait for Flink
-		probe.Flink, probe.FlinkJob, probe.Predecessor = o.m.flink, o.m.flinkJob, o.m.predecessor
+	if starts || o.goal == engine.Continue || o.goal.HandsBack() { // a rollback must not wait for Flink
+		probe.Flink, probe.FlinkJob, probe.Predecessor = o.m.flinkServer(), o.m.flinkJob, o.m.predecessor
 	}
-	facts := probe.Observe(ctx)
+	facts := o.m.observe(ctx, probe)
 	o.facts, o.againstWave = facts, facts.AgainstWave(o.plan)
 	clusterID := func(c preflight.Cluster) (string, error) { return c.ClusterID, nil }
 	return engine.Observed{

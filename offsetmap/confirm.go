@@ -53,6 +53,10 @@ func (a Attestations) open() []Finding {
 	})
 	confirm(&out, "image", c.Image, "the worker's build, the number of workers, and how the internal topics are replicated", said)
 	confirm(&out, "kubernetes", c.Kubernetes, "how the workers are deployed, get their secrets and are monitored", said)
+	if c.Limits != nil && c.Limits.By == ByApprover && a.RollbackWindow != nil && a.MaxDuplicates == nil {
+		out.add("max-duplicates", "not attested; a person must state how many duplicates the consumers tolerate")
+		return out
+	}
 	confirm(&out, "limits", c.Limits, "the pause and the retention that the cutover assumes", func(v string) string {
 		var without []string
 		if a.RollbackWindow == nil {
@@ -91,4 +95,38 @@ func said(v string) string {
 		return "the value is empty"
 	}
 	return ""
+}
+
+// These are the authors of attestations that no named person has made.
+const (
+	// ByObservation marks a fact that an API or the data showed. Reason gives the evidence.
+	ByObservation = "observation"
+	// ByApprover marks a point of the checklist. Whoever approves the plan confirms it, and the
+	// journal records that person's name.
+	ByApprover = "the approver"
+)
+
+// WithChecklist returns a with each open point that has no author put on the checklist that
+// the approval confirms. The rollback window is 72 hours unless a has one.
+func (a Attestations) WithChecklist() Attestations {
+	const reason = "on the checklist that the approval confirms"
+	for _, point := range []struct {
+		answer **Attestation[string]
+		value  string
+	}{
+		{&a.RollbackWindow, "72h"},
+		{&a.Confirm.Image, "The workers run a pinned image with enough resources, and their internal topics are replicated."},
+		{&a.Confirm.Kubernetes, "The workers' secrets, network policies, logs and alerts are in place."},
+		{&a.Confirm.Limits, "Consumers tolerate the pause, and nobody changes the topics or the workers during the cutover."},
+	} {
+		if given := *point.answer; given == nil || given.Value == "" {
+			*point.answer = Attest(point.value, ByApprover, reason)
+		} else if given.By == "" {
+			*point.answer = Attest(given.Value, ByApprover, reason)
+		}
+	}
+	if a.CopyOnly == nil || a.CopyOnly.By == "" && a.CopyOnly.Value {
+		a.CopyOnly = Attest(true, ByApprover, reason)
+	}
+	return a
 }

@@ -199,7 +199,7 @@ func builtIn() []Check {
 // runs, the rules of package offsetmap, the checks of [Lint] and [LintDriver], and the
 // checks of the steps after planning.
 func Checks() []Check {
-	all := slices.Concat(builtIn(), lintOnlyChecks(), driverChecks(), ruleChecks(), stepChecks())
+	all := slices.Concat(builtIn(), lintOnlyChecks(), driverChecks(), ruleChecks(), stepChecks(), []Check{notACopyCheck()})
 	slices.SortFunc(all, func(a, b Check) int { return strings.Compare(a.ID, b.ID) })
 	return all
 }
@@ -341,7 +341,7 @@ func ruleChecks() []Check {
 
 // attestation shows the complete entry, because a value on its own is not accepted.
 func attestation(field, value string) string {
-	return "Under \"attest\" in the migration file, write " + field + ": {value: " + value + ", by: WHO, reason: WHY}."
+	return "Under \"attest\" in the migration file, write " + field + ": {value: " + value + ", by: WHO, reason: WHY}. If attest.by has your name, the value is enough."
 }
 
 // waveChecks describes what is reported when topics are moved in several plans under one

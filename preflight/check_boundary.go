@@ -180,7 +180,7 @@ func (p Probe) deliverySurvey(ctx context.Context, f Facts, s *Surroundings) {
 		there = append(there, at)
 	}
 	s.Delivery = fact(p.Delivery.Deliveries(ctx, DeliveryRequest{
-		Positions: there, Ranges: f.Ranges, TargetTopic: func(topic string) string { return names[topic] }, Isolation: p.Isolation, Sample: p.Sample,
+		Positions: there, Ranges: f.Ranges, TargetTopic: func(topic string) string { return names[topic] }, Isolation: p.Isolation, Sample: p.Sample, Running: p.Running,
 		MayBeCompacted: mayBeCompacted(s.TargetConfigs), SourceMayBeCompacted: mayBeCompacted(s.SourceConfigs),
 	}))
 }
@@ -500,6 +500,10 @@ func keyOrder(_ *Case, all []delivery, r *Reporter) {
 func (c *Case) answersSinkNone(findings []offsetmap.Finding) {
 	i := slices.IndexFunc(findings, func(f offsetmap.Finding) bool { return f.Check == offsetmap.CheckSinkNone })
 	if i < 0 || !c.allDelivered() {
+		return
+	}
+	if c.Question.Attestations.SinkGuarantee.By == offsetmap.ByObservation {
+		findings[i].Severity, findings[i].Detail = offsetmap.Info, "Flink does not show the sink's delivery guarantee, but the last records before each cutover offset were found on the target"
 		return
 	}
 	findings[i].Severity = offsetmap.Warn

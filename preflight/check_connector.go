@@ -335,7 +335,7 @@ type OtherAct struct {
 // lookAtConnectorAgain reads the connector a second time, after the survey's waits. It
 // returns an absent fact if the survey does not wait.
 func (p Probe) lookAtConnectorAgain(ctx context.Context, f Facts) offsetmap.Fact[ConnectorLook] {
-	if p.Calm <= 0 && p.window() <= 0 || f.Connector.Err() != nil || f.Status.Err() != nil { // connector/unknown, connector/state
+	if p.Calm <= 0 && p.window() <= 0 || f.assumed || f.Connector.Err() != nil || f.Status.Err() != nil { // connector/unknown, connector/state
 		return offsetmap.Absent[ConnectorLook]()
 	}
 	look := ConnectorLook{Connector: connectorFact(p.Connect.Connector(ctx, p.Connector)), Status: offsetmap.Absent[connectrest.Status]()}

@@ -339,7 +339,10 @@ func checkpointText(cp flinkrest.CompletedCheckpoint) string {
 	if !ok {
 		path = "path unknown"
 	}
-	return fmt.Sprintf("%s %d, %s", what, cp.ID, offsetmap.RedactSetting("location", path))
+	if cp.ID != flinkrest.UnknownCheckpoint {
+		what = fmt.Sprintf("%s %d", what, cp.ID)
+	}
+	return what + ", " + offsetmap.RedactSetting("location", path)
 }
 
 func savepointNotLast(c *Case, r *Reporter) {
@@ -361,6 +364,9 @@ func savepointNotLast(c *Case, r *Reporter) {
 	case !known:
 		r.Unmade(string(job.ID), fmt.Errorf("the last checkpoint of %s: %w", described(job), f.Err()))
 		return
+	}
+	if cp.ID == flinkrest.UnknownCheckpoint { // the paths decide
+		cp.ID = q.CheckpointID
 	}
 	scope := fmt.Sprintf("checkpoint-%d", cp.ID)
 	path, addressed := cp.Path.Get()

@@ -134,7 +134,7 @@ func (c *Case) sizeCountdown(s *Surroundings, topic string, limit int64, r *Repo
 // record expires within planMargin.
 func (c *Case) countdown(s *Surroundings, topic string, rule cleanup, r *Reporter) (left, soon string) {
 	retention := rule.ms
-	if _, ends := before(c.Facts.At, retention); !ends {
+	if _, ends := before(c.Facts.surveyedAt(), retention); !ends {
 		return "", ""
 	}
 	least := len(margins)
@@ -143,7 +143,7 @@ func (c *Case) countdown(s *Surroundings, topic string, rule cleanup, r *Reporte
 		if !at.unread() {
 			continue
 		}
-		step, until, err := s.ages.expiry(c.Facts.At, retention, at)
+		step, until, err := s.ages.expiry(c.Facts.surveyedAt(), retention, at)
 		if err != nil {
 			r.Unmade(at.String(), err)
 			continue
@@ -312,7 +312,7 @@ func compacted(c *Case, s *Surroundings, r *Reporter) {
 
 // tombstones reports the partitions in which a tombstone may already have been deleted.
 func (c *Case) tombstones(s *Surroundings, topic string, keeps int64, r *Reporter) error {
-	moment, ends := before(c.Facts.At, keeps)
+	moment, ends := before(c.Facts.surveyedAt(), keeps)
 	if !ends {
 		return nil
 	}
@@ -473,7 +473,7 @@ func rollbackUntil(c *Case, _ *Surroundings, r *Reporter) {
 	if err != nil {
 		return // attest/rollback-window
 	}
-	over := c.Facts.At.Add(window)
+	over := c.Facts.surveyedAt().Add(window)
 	unknown := d.Unknown
 	if err := until.Err(); err != nil {
 		unknown = oneLine(err.Error())

@@ -319,7 +319,7 @@ func targetRetention(c *Case, s *Surroundings, p pair, r *Reporter) error {
 	if err != nil || stamped {
 		return err
 	}
-	limit, ends := before(c.Facts.At, to.ms)
+	limit, ends := before(c.Facts.surveyedAt(), to.ms)
 	if !ends {
 		return nil
 	}
@@ -385,8 +385,8 @@ func timestampLimits(c *Case, s *Surroundings, p pair, r *Reporter) error {
 		return nil
 	}
 	r.Saw(p.scope(), "accepts timestamps from %s before to %s after the broker's clock", orAny(past), orAny(future))
-	earliest, early := before(c.Facts.At, past)
-	latest, late := after(c.Facts.At, future)
+	earliest, early := before(c.Facts.surveyedAt(), past)
+	latest, late := after(c.Facts.surveyedAt(), future)
 	for _, at := range c.places(p.source.Name) {
 		if !at.unread() {
 			continue

@@ -116,7 +116,7 @@ func (p Probe) countDown(ctx context.Context, reader *ageReader, f Facts, s *Sur
 // span.
 func (c *Case) goes(ages recordAges, retention map[string]int64, span time.Duration) bool {
 	for topic, ms := range retention {
-		moment, ok := before(c.Facts.At.Add(span), ms)
+		moment, ok := before(c.Facts.surveyedAt().Add(span), ms)
 		if !ok {
 			continue
 		}
@@ -163,7 +163,7 @@ func (c *Case) addRecords(d *deadlines, topics []string) {
 }
 
 func (c *Case) addTopic(d *deadlines, s *Surroundings, topic string, rule cleanup) {
-	now := c.Facts.At
+	now := c.Facts.surveyedAt()
 	_, ends := before(now, rule.ms)
 	if ends && rule.delete {
 		d.add(now.Add(time.Duration(rule.ms)*time.Millisecond), topic, fmt.Sprintf("%s is %s, also for records that are written from now on", keyRetention, spell(rule.ms)), false)

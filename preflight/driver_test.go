@@ -318,7 +318,7 @@ func TestDedicatedModeAsThePreviousReplicator(t *testing.T) {
 		"config provider":               oneFlow("B.group.id", "${env:G}"),
 		"two topics":                    oneFlow("A->B.offsets.storage.topic", "own"),
 		"differs from the source alias": oneFlow("A->B.source.cluster.alias", "C"),
-		"no replication flow":                       oneFlow("clusters", "A,C"),
+		"no replication flow":           oneFlow("clusters", "A,C"),
 	} {
 		flow, err := preflight.DriverPredecessor(properties, "A->B")
 		got := flow.OffsetsTopic + " " + flow.Group

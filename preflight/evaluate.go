@@ -23,6 +23,12 @@ type Question struct {
 	Predecessor offsetmap.Predecessor
 	// PredecessorRan means that the predecessor was running when Positions were read.
 	PredecessorRan bool
+	// Running means that the job has not been stopped yet, and Positions are from a recent
+	// savepoint or from its metrics. Judge then omits the findings that the stop will resolve,
+	// such as flink/job-running, and reports those that the stop will not.
+	Running bool
+	// Assessed holds the findings of a comparison of the running job's input and output.
+	Assessed []offsetmap.Finding
 	// Positions holds the Flink job's offsets.
 	Positions []offsetmap.Position
 	// Warnings are those of the snapshot that the positions come from.
@@ -153,7 +159,10 @@ func Judge(f Facts, q Question, own ...Check) Report {
 	}
 	findings = append(findings, misnamed(own)...)
 
-	findings = offsetmap.Accept(append(findings, c.endsMayMove()...), q.Acceptances)
+	if q.Running {
+		findings = append(q.whileRunning(findings), q.Assessed...)
+	}
+	findings = offsetmap.Accept(append(findings, c.endsMayMove()...), q.acceptances(findings))
 	report := Report{Rows: c.Rows, Forecast: c.forecast(), Topics: c.topicNames(), Findings: slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return f.Check == checkEndsMoved })}
 	report.remedies = remedies
 	report.LatestStart, report.LatestRollback = c.latestStart(), c.latestRollback()

@@ -82,6 +82,7 @@ type Facts struct {
 
 	unmeasured, unended *kafkaread.UnmeasuredError
 	given               connectrest.Config // see config
+	assumed             bool               // the connector does not exist yet: see assumeConnector
 	noGroup             error              // why Group is absent
 	measuredAt          time.Time          // when the end offsets were read
 }

@@ -71,6 +71,9 @@ type Probe struct {
 	// Config is the connector's intended config. It provides the target topic names if the
 	// connector does not exist yet.
 	Config connectrest.Config
+	// Running means that the job has not been stopped yet: see [Question.Running]. A connector
+	// that does not exist yet is then checked as if it had Config.
+	Running bool
 	// Topics are the source topics of the migration.
 	Topics []string
 	// Earlier lists the source topics of the connector's earlier plans, which also resume.
@@ -180,6 +183,7 @@ func (p Probe) observeConnect(ctx context.Context, f *Facts) {
 	// Offsets remain after their connector is deleted, but a worker shows them only for a
 	// connector that exists.
 	f.Stored = connectorFact(p.Connect.AwaitStableOffsets(ctx, p.Connector, stableQuiet, stableWithin))
+	p.assumeConnector(f)
 	c, ok := f.Connector.Get()
 	if !ok {
 		// The clusters that the connector's config points to are unknown for the same reason.
@@ -328,6 +332,7 @@ type Surroundings struct {
 	// past the end of the log. It is absent if the target was not searched.
 	Delivery offsetmap.Fact[map[offsetmap.TopicPartition]Delivery]
 
+	at           time.Time // when the survey began
 	ages         recordAges
 	spans        []time.Duration // the future times for which record ages are known, ascending
 	growthSince  int64           // the moment from which growth is measured
@@ -347,7 +352,7 @@ func (p Probe) Survey(ctx context.Context) Facts {
 	first := p
 	first.Predecessor = nil // it is read once the window is over
 	f := first.Observe(ctx)
-	var s Surroundings
+	s := Surroundings{at: f.At}
 	calmAt, lookAgain := p.workersSurvey(ctx, f, &s)
 	p.surveyBrokers(ctx, f, &s)
 	due := f.measuredAt.Add(p.window())

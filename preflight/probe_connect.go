@@ -102,7 +102,7 @@ func (p Probe) otherConnectors(ctx context.Context, f Facts, report connectrest.
 	}
 	all := report.Workers[i].Connectors
 	_, there := f.Connector.Get()
-	if _, listed := all[p.Connector]; there && !listed {
+	if _, listed := all[p.Connector]; there && !listed && !f.assumed {
 		return offsetmap.NotKnown[[]OtherConnector](fmt.Errorf("GET %s/connectors does not list connector %s, which the worker has", report.Workers[i].URL, p.Connector))
 	}
 	target, _ := f.Target.Get()

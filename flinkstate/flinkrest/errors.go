@@ -1,6 +1,7 @@
 package flinkrest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -52,6 +53,7 @@ type Error struct {
 	// Hint says how to fix the problem. It may be empty.
 	Hint string
 
+	method  string
 	meaning error
 	cause   error
 }
@@ -59,7 +61,7 @@ type Error struct {
 // Error returns the sentinel error, the request, the response, the cause and the hint.
 func (e *Error) Error() string {
 	return fmt.Sprintf("%v: %v", e.meaning, restapi.Failure{
-		Method: http.MethodGet, URL: e.URL, Status: e.StatusCode, Message: e.Message, Cause: e.cause, Attempts: e.Attempts, Hint: e.Hint,
+		Method: cmp.Or(e.method, http.MethodGet), URL: e.URL, Status: e.StatusCode, Message: e.Message, Cause: e.cause, Attempts: e.Attempts, Hint: e.Hint,
 	})
 }
 

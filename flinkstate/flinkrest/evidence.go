@@ -64,6 +64,8 @@ type Server struct {
 	FlinkVersion string
 	// Refresh is the maximum age of a cached response about a job.
 	Refresh time.Duration
+	// NoSubmission is true if the server does not accept new jobs, as in application mode.
+	NoSubmission bool
 }
 
 // Evidence holds what a Flink server reports about a job. A value that could not be determined
@@ -344,6 +346,7 @@ func (c *Client) Server(ctx context.Context) (Server, error) {
 		Refresh  *int64 `json:"refresh-interval"`
 		Features *struct {
 			History *bool `json:"web-history"`
+			Submit  *bool `json:"web-submit"`
 		} `json:"features"`
 	}
 	var s Server
@@ -363,7 +366,7 @@ func (c *Client) Server(ctx context.Context) (Server, error) {
 	case out.Features != nil && out.Features.History != nil && *out.Features.History:
 		s.Kind = HistoryServer
 	case out.Features != nil && out.Features.History != nil:
-		s.Kind = JobManager
+		s.Kind, s.NoSubmission = JobManager, out.Features.Submit != nil && !*out.Features.Submit
 	default:
 		s.Kind, err = c.olderKind(ctx)
 	}

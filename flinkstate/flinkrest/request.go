@@ -21,18 +21,27 @@ const maxAnswer = 64 << 20
 // get reads path into out. path begins with a slash and needs no escaping. valid
 // validates the decoded response.
 func (c *Client) get(ctx context.Context, path string, out any, valid func() error) error {
-	k := &call{client: c, url: c.base + path}
+	return c.send(ctx, http.MethodGet, path, nil, out, valid)
+}
+
+// send is get with another method, and a JSON body. The request may be repeated.
+func (c *Client) send(ctx context.Context, method, path string, body []byte, out any, valid func() error) error {
+	k := &call{client: c, method: method, url: c.base + path}
 	k.sender = restapi.Sender{
 		HTTP: c.http, Policy: restapi.Policy(c.retry), Sleep: c.clock.Sleep, Jitter: c.jitter,
 		Check:  k.check,
 		Decode: func(resp *http.Response) error { return restapi.Decode(resp, maxAnswer, out, valid) },
 	}
 	if err := ctx.Err(); err != nil {
-		return fmt.Errorf("GET %s: %w", k.url, err)
+		return fmt.Errorf("%s %s: %w", method, k.url, err)
 	}
-	req, err := retryablehttp.NewRequestWithContext(ctx, http.MethodGet, k.url, nil)
+	req, err := retryablehttp.NewRequestWithContext(ctx, method, k.url, nil)
+	if err == nil && body != nil {
+		req.Header.Set("Content-Type", "application/json")
+		err = req.SetBody(body)
+	}
 	if err != nil {
-		return fmt.Errorf("GET %s: %w", k.url, err)
+		return fmt.Errorf("%s %s: %w", method, k.url, err)
 	}
 	req.Header.Set("Accept", "application/json")
 	req.Header.Set("User-Agent", "flinkmm2-flinkrest")
@@ -53,6 +62,7 @@ func (c *Client) get(ctx context.Context, path string, out any, valid func() err
 // call holds the state of one request across its attempts.
 type call struct {
 	client *Client
+	method string
 	url    string
 	sender restapi.Sender
 	failed *Error // the last attempt's, nil once one succeeded
@@ -61,7 +71,7 @@ type call struct {
 // check is the [restapi.Sender.Check] of the call.
 func (k *call) check(ctx context.Context, resp *http.Response, err error) bool {
 	var a answer
-	e := &Error{URL: k.url, Attempts: k.sender.Attempt()}
+	e := &Error{URL: k.url, Attempts: k.sender.Attempt(), method: k.method}
 	var asked time.Duration
 	switch {
 	case err != nil:
@@ -70,7 +80,7 @@ func (k *call) check(ctx context.Context, resp *http.Response, err error) bool {
 		if resp != nil {
 			e.StatusCode = resp.StatusCode
 		}
-	case resp.StatusCode == http.StatusOK:
+	case resp.StatusCode == http.StatusOK, resp.StatusCode == http.StatusAccepted && k.method == http.MethodPost:
 		k.failed = nil
 		return false
 	default:

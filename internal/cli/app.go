@@ -51,15 +51,15 @@ const longHelp = `flinkmm2 performs the cutover from a Flink job that copies Kaf
 MirrorMaker 2. It transfers the job's offsets, proves that no record was lost, and
 can roll back.
 
-A first migration needs four commands. demo shows a cutover on embedded clusters,
-init writes migration.yaml, rehearse tries the cutover with scratch topics, and run
-guides you through the real one. run calls the cutover commands below, which are
-listed in order. You can also call them yourself, and repeat any of them.
+A migration needs two commands: init writes migration.yaml for a running job, and
+cutover replaces that job. Before that, assess shows what a job really does, and
+demo shows a cutover on embedded clusters. You can also run the steps of a cutover
+one by one, and repeat any of them.
 
-Only start, continue, run, rehearse and drill make a connector copy records. All
-but rehearse require the digest of a plan as your approval; rehearse copies into
-scratch topics with a connector of its own. On Kafka 3.6, create briefly runs the
-connector with a config that copies nothing.
+Only cutover, run, start, continue, rehearse and drill make a connector copy records.
+All but rehearse require a digest as your approval; rehearse copies into scratch
+topics with a connector of its own. On Kafka 3.6, create briefly runs the connector
+with a config that copies nothing.
 
 C is a partition's cutover offset: the next offset that the old job would have read.
 M = C - 1 is the offset that Connect stores, so that MirrorMaker 2 starts at C.
@@ -144,7 +144,7 @@ func (a *app) root() *cobra.Command {
 			root.AddCommand(cmd)
 		}
 	}
-	group("guided", "Start here:", a.demoCommand(), a.initCommand(), a.rehearseCommand(), a.runCommand())
+	group("guided", "Start here:", a.demoCommand(), a.initCommand(), a.cutoverCommand(), a.rehearseCommand(), a.runCommand())
 	group("steps", "Cut over step by step, in this order:",
 		a.offsetsCommand(), a.createCommand(), a.preflightCommand(), a.planCommand(), a.showCommand(),
 		a.applyCommand(), a.verifyCommand(), a.startCommand(), a.watchCommand(), a.acceptCommand())
@@ -303,6 +303,7 @@ var flagWords = map[string][]string{
 	"isolation":     {"read_committed", "read_uncommitted"},
 	"naming":        {"keep", "alias"},
 	"until":         {"end", "boundary", "caught-up"},
+	"approve":       nil,
 	"digest":        nil, // an approval is copied from the plan that was read
 	"by":            nil,
 	"reason":        nil,

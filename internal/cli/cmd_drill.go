@@ -158,7 +158,7 @@ func (a *app) drillSite(ctx context.Context, file string, site *drill.Site) (*co
 	s.close() // the drill has Kafka clients of its own
 	*site = drill.Site{
 		Client: m.SourceCluster.Options(m.Source.Bootstrap), Connect: s.connect, Connector: m.Connector.Name, Config: m.Config,
-		Attestations: m.Attest, Options: s.options,
+		Attestations: m.Attest.Attestations, Options: s.options,
 		Acceptances: m.Accepted(func(a offsetmap.Acceptance) bool { return !config.OfRollback(a) && !config.OfRestore(a) }),
 	}
 	return m, nil

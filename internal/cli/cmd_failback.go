@@ -290,7 +290,7 @@ func (a *app) handForm(ctx context.Context, s *session, plan *offsetmap.Plan, to
 			return to.groupInstead(plan)
 		}
 		// Read it before the rollback. If that fails, the library reports a finding.
-		snapshot, err := readSavepoint(ctx, cmp.Or(to.from, s.Positions.Savepoint), s.Positions.PathMap, "", flinkstate.WithSinkFiles())
+		snapshot, err := readSavepoint(ctx, cmp.Or(to.from, s.Positions.Savepoint, plannedSavepoint(plan)), s.Positions.PathMap, "", flinkstate.WithSinkFiles())
 		if err != nil {
 			a.note("the savepoint of the plan could not be read: %v", err)
 		}

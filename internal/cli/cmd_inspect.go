@@ -97,7 +97,10 @@ func (a *app) inspect(ctx context.Context, savepoint string, pathMap []string) e
 		if err != nil {
 			return err
 		}
-		if savepoint, mapped = m.Positions.Savepoint, m.Positions.PathMap; savepoint == "" {
+		if savepoint, err = a.savepointIn(ctx, m); err != nil {
+			return err
+		}
+		if mapped = m.Positions.PathMap; savepoint == "" {
 			return usagef("%s: positions.savepoint is not set, so there is nothing to inspect", a.file)
 		}
 	}

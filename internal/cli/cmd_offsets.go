@@ -127,7 +127,7 @@ func (a *app) offsets(ctx context.Context, o offsetsFlags) error {
 	if err := o.check(a.file); err != nil {
 		return err
 	}
-	w, err := a.wanted(o)
+	w, err := a.wanted(ctx, o)
 	if err != nil {
 		return err
 	}
@@ -143,7 +143,7 @@ func (a *app) offsets(ctx context.Context, o offsetsFlags) error {
 	}
 }
 
-func (a *app) wanted(o offsetsFlags) (wanted, error) {
+func (a *app) wanted(ctx context.Context, o offsetsFlags) (wanted, error) {
 	if a.file == "" {
 		mapped, err := parsePathMap(o.pathMap)
 		if err != nil {
@@ -179,6 +179,9 @@ func (a *app) wanted(o offsetsFlags) (wanted, error) {
 	}
 	dir, err := m.OpenState()
 	if err != nil {
+		return wanted{}, err
+	}
+	if m.Positions.Savepoint, err = a.savepointIn(ctx, m); err != nil {
 		return wanted{}, err
 	}
 	w := wanted{

@@ -335,7 +335,17 @@ func attestationRows(w io.Writer, a offsetmap.Attestations) {
 }
 
 func attested[T any](w io.Writer, name string, a *offsetmap.Attestation[T]) {
-	if a != nil {
+	switch {
+	case a == nil:
+	case a.By == offsetmap.ByObservation:
+		line(w, "observed", fmt.Sprintf("%s: %v (%s)", name, a.Value, a.Reason))
+	case a.By == offsetmap.ByApprover && name == "copyOnly":
+		line(w, "checklist", "The job only copies. A sample cannot show a filter that rarely applies.")
+	case a.By == offsetmap.ByApprover && name == "rollbackWindow":
+		line(w, "checklist", fmt.Sprintf("A rollback must remain possible for %v.", a.Value))
+	case a.By == offsetmap.ByApprover:
+		line(w, "checklist", a.Value)
+	default:
 		line(w, "attested", fmt.Sprintf("%s: %v, by %s: %s", name, a.Value, a.By, strings.TrimSpace(a.Reason)))
 	}
 }

@@ -70,7 +70,7 @@ whether the target has them. These records go only to stdout, never to a file.`,
 				return err
 			}
 			defer s.close()
-			request, err := s.request(ctx)
+			request, err := s.earlyRequest(ctx)
 			if err != nil {
 				return err
 			}
@@ -94,6 +94,11 @@ whether the target has them. These records go only to stdout, never to a file.`,
 			}
 			if blocked := report.Err(); blocked != nil {
 				return shownError{fmt.Errorf("preflight: %w", blocked)}
+			}
+			if request.Running {
+				a.note("note: the job has not been stopped, so the checks of its stop were left for later")
+				a.next("cutover", "--dry-run")
+				return nil
 			}
 			a.next("plan")
 			return nil

@@ -230,8 +230,13 @@ func boundaryRows(w io.Writer, back *migration.RolledBack) (copied, lost int64) 
 }
 
 func savepointOf(plan *offsetmap.Plan) string {
+	return cmp.Or(plannedSavepoint(plan), "the one it was stopped with")
+}
+
+// plannedSavepoint returns the directory of the plan's savepoint, or "" if it has none.
+func plannedSavepoint(plan *offsetmap.Plan) string {
 	if plan.Body.Savepoint == nil {
-		return "the one it was stopped with"
+		return ""
 	}
 	return strings.TrimSuffix(plan.Body.Savepoint.Location, "/_metadata")
 }
@@ -478,7 +483,7 @@ func (h *handBack) askedForSavepoint() []string {
 // run first, before the rollback changes anything.
 func (a *app) rewriteSavepoint(ctx context.Context, s *session, plan *offsetmap.Plan, to handBack) error {
 	request := migration.SavepointFailback{
-		From: cmp.Or(to.from, s.Positions.Savepoint), To: to.savepoint, Acceptances: s.AcceptedBack(),
+		From: cmp.Or(to.from, s.Positions.Savepoint, plannedSavepoint(plan)), To: to.savepoint, Acceptances: s.AcceptedBack(),
 		Read:                []flinkstate.Option{flinkstate.WithPathMap(s.Positions.PathMap)},
 		WithoutCommittables: to.withoutCommittables, Cluster: s.Positions.Cluster,
 		FlinkStopped: to.attested(),

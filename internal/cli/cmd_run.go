@@ -427,7 +427,7 @@ type commandError struct {
 }
 
 func (e *commandError) Error() string {
-	return fmt.Sprintf("run: %s exited with status %d", e.name, e.status)
+	return fmt.Sprintf("%s exited with status %d", e.name, e.status)
 }
 
 // do prints a single command and runs it.

@@ -48,7 +48,7 @@ type session struct {
 
 // open reads migration.yaml and creates the clients. It tests the connection to each cluster
 // that has a properties file.
-func (a *app) open(ctx context.Context) (*session, error) {
+func (a *app) open(ctx context.Context, more ...migration.Option) (*session, error) {
 	m, err := config.Read(a.file, func(m *config.Migration) { m.GoingBack = a.goingBack })
 	if err != nil {
 		return nil, err
@@ -57,7 +57,7 @@ func (a *app) open(ctx context.Context) (*session, error) {
 	if rehearsalLeft(m) {
 		a.note("warning: a rehearsal is running, or was killed and may still be copying: %s removes what it left", a.command("rehearse", "--cleanup"))
 	}
-	return a.openMigration(ctx, m)
+	return a.openMigration(ctx, m, more...)
 }
 
 // openMigration is open for a migration that was read.
@@ -143,29 +143,97 @@ func (a *app) openMigration(ctx context.Context, m *config.Migration, more ...mi
 
 // request returns the inputs of a plan, other than the clusters.
 func (s *session) request(ctx context.Context) (migration.PlanRequest, error) {
+	request, err := s.statedRequest()
+	if err != nil || s.Positions.From != "savepoint" {
+		return request, err
+	}
+	if err := s.findSavepoint(ctx); err != nil {
+		return request, err
+	}
+	if request.Snapshot, err = s.readSavepoint(ctx, s.Positions.Savepoint); err != nil {
+		return request, fmt.Errorf("%s: %w", cmp.Or(s.SavepointFlag, "positions.savepoint"), err)
+	}
+	return request, nil
+}
+
+// earlyRequest is like request, but also works while the job runs. If the migration file has no
+// savepoint, Flink takes one.
+func (s *session) earlyRequest(ctx context.Context) (migration.PlanRequest, error) {
+	if s.Positions.From != "savepoint" || s.StopAttested() {
+		return s.request(ctx)
+	}
+	state, unknown := s.steps.JobState(ctx) // the checks report why it is unknown
+	if s.Positions.Savepoint == "" {
+		var err error
+		if s.Positions.Savepoint = state.Savepoint; state.Running {
+			s.Positions.Savepoint, err = s.steps.TakeSavepoint(ctx, state.Job, s.Flink.SavepointDir)
+		}
+		if err := cmp.Or(unknown, err); err != nil {
+			return migration.PlanRequest{}, err
+		}
+	}
+	request, err := s.request(ctx)
+	if err == nil {
+		kind := request.Snapshot.Kind
+		request.Running = state.Running || s.Flink.REST == "" && (kind == flinkstate.KindSavepoint || kind == flinkstate.KindCheckpoint)
+	}
+	return request, err
+}
+
+// findSavepoint fills in positions.savepoint with the savepoint that stopped the job, if it is empty.
+func (s *session) findSavepoint(ctx context.Context) error {
+	if s.Positions.Savepoint != "" {
+		return nil
+	}
+	switch state, err := s.steps.JobState(ctx); {
+	case err != nil:
+		return err
+	case state.Running:
+		return &blockedError{err: fmt.Errorf("job %s is still running, so there is no final savepoint yet", state.Job), next: []string{"cutover", "--dry-run"}}
+	case state.Savepoint == "":
+		return config.InFile(s.Path, errors.New("positions.savepoint: missing: the job ended without a stop with savepoint, so give its last checkpoint"))
+	default:
+		s.Positions.Savepoint = state.Savepoint
+		return nil
+	}
+}
+
+// savepointIn returns the savepoint that a migration file names, or else the one that stopped
+// its job.
+func (a *app) savepointIn(ctx context.Context, m *config.Migration) (string, error) {
+	if m.Positions.Savepoint != "" || m.Positions.From != "savepoint" {
+		return m.Positions.Savepoint, nil
+	}
+	s, err := a.openMigration(ctx, m)
+	if err != nil {
+		return "", err
+	}
+	defer s.close()
+	err = s.findSavepoint(ctx)
+	return s.Positions.Savepoint, err
+}
+
+// statedRequest returns the inputs of a plan that the migration file states.
+func (s *session) statedRequest() (migration.PlanRequest, error) {
 	if wrong := s.Misspelled(); wrong != nil {
 		return migration.PlanRequest{}, config.InFile(s.Path, errors.Join(wrong...))
 	}
 	p := s.Positions
-	request := migration.PlanRequest{Group: p.Group, Source: p.Operator, Attestations: s.Attest}
+	request := migration.PlanRequest{Group: p.Group, Source: p.Operator, Attestations: s.Attest.Attestations, Observe: s.Attest.By != nil}
 	if p.OfPredecessor() {
 		request.Group = "" // it is the predecessor's, not that of a Flink job
 	} else if p.From == "group" {
 		request.Origin = offsetmap.FromGroup
-	} else {
-		snapshot, err := readSavepoint(ctx, p.Savepoint, p.PathMap, p.Cluster, flinkstate.WithSinkFiles())
-		if err != nil {
-			return migration.PlanRequest{}, fmt.Errorf("%s: %w", cmp.Or(s.SavepointFlag, "positions.savepoint"), err)
-		}
-		request.Snapshot = snapshot
 	}
-	earlier, err := s.earlierPlans()
-	if err != nil {
-		return migration.PlanRequest{}, err
-	}
-	request.Earlier = earlier
 	request.Acceptances = s.Accepted(func(a offsetmap.Acceptance) bool { return !config.OfRollback(a) && !config.OfRestore(a) })
-	return request, nil
+	var err error
+	request.Earlier, err = s.earlierPlans()
+	return request, err
+}
+
+// readSavepoint reads a savepoint of the job, with the file's path map and cluster.
+func (s *session) readSavepoint(ctx context.Context, at string) (*flinkstate.Snapshot, error) {
+	return readSavepoint(ctx, at, s.Positions.PathMap, s.Positions.Cluster, flinkstate.WithSinkFiles())
 }
 
 // The files in state.dir. Operators, retried Jobs and later steps all rely on these names.

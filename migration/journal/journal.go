@@ -93,6 +93,13 @@ type Entry struct {
 	Detail   string              `json:"detail,omitempty"`
 	Ends     []PartitionEnd      `json:"targetEnds,omitempty"` // the target end offsets; start: before the first resume; widen: while stopped; the end of a rollback: those of earlier waves, while stopped
 	Baseline *Baseline           `json:"baseline,omitempty"`   // start: the synced state before the first resume
+	// Draft is the digest of a cutover's draft. It is set by the draft's own entry, by the stop
+	// of the job, and by a start that the draft's approval authorized.
+	Draft string `json:"draft,omitempty"`
+	// Stop describes the Flink job and its stop. It is set by [OpStopJob].
+	Stop *JobStop `json:"stop,omitempty"`
+	// Pause is set by [OpFirstCopy].
+	Pause *Pause `json:"pause,omitempty"`
 	// From holds Connect's offsets at the final check before a stopped wave was resumed.
 	From      []PartitionOffset `json:"from,omitempty"`
 	AfterTorn bool              `json:"afterTorn,omitempty"` // a crash truncated the previous line
@@ -120,6 +127,38 @@ const (
 	PhaseFailed  Phase = "failed"  // the operation was refused, or failed with the error in Detail; for a hand-back, nothing took effect or will
 	PhaseUnknown Phase = "unknown" // the response was lost and the result could not be read back; for a hand-back, part of it took effect or still may
 )
+
+// A JobStop describes the stop of a Flink job by a cutover. The fields about the job and its
+// cluster are empty if no Flink server is configured.
+type JobStop struct {
+	// ID identifies the stop. For a stop through Flink's REST API, it is the trigger id.
+	ID string `json:"id"`
+	// REST is true if the stop was requested through Flink's REST API.
+	REST bool `json:"rest"`
+	// Directory is where Flink was told to write the savepoint, if REST is true.
+	Directory string `json:"directory,omitempty"`
+	// Savepoint is the location of the final savepoint. It is set when the stop is done.
+	Savepoint string `json:"savepoint,omitempty"`
+
+	Job          string    `json:"job,omitempty"`
+	Name         string    `json:"name,omitempty"`
+	Submitted    time.Time `json:"submitted,omitzero"`
+	FlinkVersion string    `json:"flinkVersion,omitempty"`
+	// Vertices maps the id of each of the job's vertices to its name.
+	Vertices map[string]string `json:"vertices,omitempty"`
+	// Application is true if the cluster exits with the job.
+	Application bool `json:"application,omitempty"`
+}
+
+// A Pause is the time in which no records were copied. It ends when the first record that
+// MirrorMaker 2 copied was read from the target.
+type Pause struct {
+	// From is when the stop was requested. If AtLeast is set, the job was not stopped through
+	// Flink's REST API, and From is when the stop was known to be done.
+	From    time.Time `json:"from"`
+	To      time.Time `json:"to"`
+	AtLeast bool      `json:"atLeast"`
+}
 
 // PartitionOffset is the Connect offset of one partition.
 type PartitionOffset struct {
@@ -224,6 +263,12 @@ const (
 	// OpConflict records that the check after a resume found a concurrent change
 	// (start/overtaken).
 	OpConflict = "overtaken"
+	// OpDraft records that a cutover checked everything while the Flink job was running.
+	OpDraft = "draft"
+	// OpStopJob is the stop of the Flink job with a savepoint.
+	OpStopJob = "stop-job"
+	// OpFirstCopy records that the first record copied by MirrorMaker 2 is on the target.
+	OpFirstCopy = "first-copy"
 )
 
 // Older journals use these operations in place of [OpFailback].

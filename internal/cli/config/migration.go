@@ -40,7 +40,7 @@ type File struct {
 	Earlier []string               `json:"earlier"`
 	State   StateSection           `json:"state"`
 	Lock    LockSection            `json:"lock"`
-	Attest  offsetmap.Attestations `json:"attest"`
+	Attest  AttestSection          `json:"attest"`
 	Accept  []offsetmap.Acceptance `json:"accept"`
 	// Acceptance holds the attestations for the accept command, by criterion.
 	Acceptance acceptanceSection `json:"acceptance"`
@@ -147,6 +147,7 @@ func Read(path string, adjust ...func(*Migration)) (*Migration, error) {
 		return nil, err
 	}
 	m.resolve(filepath.Dir(abs))
+	m.sign()
 	for _, do := range adjust {
 		do(m)
 	}

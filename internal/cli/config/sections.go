@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/cli/program"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -21,6 +23,42 @@ import (
 
 // PlanFile is the name of the plan in state.dir.
 const PlanFile = "plan.json"
+
+// AttestSection holds the attestations.
+type AttestSection struct {
+	// By is the author of every attestation and waiver that names none. If the field is present,
+	// the missing attestations are observed, or put on the checklist that the approval confirms.
+	By *string `json:"by"`
+	offsetmap.Attestations
+}
+
+// sign gives the name in attest.by to the attestations and waivers that have none.
+func (m *Migration) sign() {
+	if m.Attest.By == nil || strings.TrimSpace(*m.Attest.By) == "" {
+		return
+	}
+	by, a, c := *m.Attest.By, m.Attest.Attestations, m.Attest.Confirm
+	for _, one := range []*offsetmap.Attestation[bool]{a.CopyOnly, a.AutoRestartOff, a.PredecessorStopped} {
+		signed(one, by)
+	}
+	for _, one := range []*offsetmap.Attestation[string]{a.Checkpointing, a.RollbackWindow, c.FlinkVersions, c.SinkEvidence, c.ClustersAndTopics, c.Image, c.Kubernetes, c.Limits} {
+		signed(one, by)
+	}
+	signed(a.FlinkStopped, by)
+	signed(a.SinkGuarantee, by)
+	signed(a.Isolation, by)
+	signed(a.MaxDuplicates, by)
+	signed(c.TargetNames, by)
+	for i := range m.Accept {
+		m.Accept[i].By = cmp.Or(m.Accept[i].By, by)
+	}
+}
+
+func signed[T any](a *offsetmap.Attestation[T], by string) {
+	if a != nil && fmt.Sprint(a.Value) != "" {
+		a.By, a.Reason = cmp.Or(a.By, by), cmp.Or(a.Reason, "stated in the migration file")
+	}
+}
 
 // checkAttest refuses invalid values only until a plan exists. A plan has its own
 // attestations, and a typo in the file must not block its rollback. session.request
@@ -86,12 +124,37 @@ type FlinkSection struct {
 	Job  string `json:"job"`
 	Name string `json:"name"`
 	Access
+	// SavepointDir is where Flink writes the savepoints that are requested through REST.
+	SavepointDir string `json:"savepointDir"`
+	// Stop is rest or manual. StopCommand replaces it with a program and its arguments.
+	Stop        string   `json:"stop"`
+	StopCommand []string `json:"stopCommand"`
+}
+
+// StopManually is the value of flink.stop with which cutover waits for the user to stop the job.
+const StopManually = "manual"
+
+func (f FlinkSection) checkStop(p *Problems) {
+	switch {
+	case f.Stop != "" && f.StopCommand != nil:
+		p.Add("flink.stop", "flink.stopCommand is there too; keep one of them")
+	case f.Stop != "" && f.Stop != "rest" && f.Stop != StopManually:
+		p.Add("flink.stop", "%q is neither rest nor manual; to stop the job with a command, set flink.stopCommand", f.Stop)
+	case f.StopCommand != nil && (len(f.StopCommand) == 0 || f.StopCommand[0] == ""):
+		p.Add("flink.stopCommand", "missing: a program and its arguments, such as [./stop-job.sh]")
+	}
+	if restapi.HoldsCredentials(f.SavepointDir) {
+		p.Add("flink.savepointDir", "contains credentials, which the journal would store: configure them in Flink instead")
+	} else if f.SavepointDir != "" && !strings.HasPrefix(f.SavepointDir, "/") && !strings.Contains(f.SavepointDir, ":/") {
+		p.Add("flink.savepointDir", "%q is relative: give a URI as Flink sees it, such as s3://bucket/savepoints or file:///savepoints", f.SavepointDir)
+	}
 }
 
 // checkFlink validates the section. A job that has the form of an id is taken as an id.
 func (m *Migration) checkFlink(p *Problems) {
 	f := m.Flink
-	if f == (FlinkSection{}) {
+	f.checkStop(p)
+	if f.REST+f.Job+f.Name+f.SavepointDir == "" && f.Access == (Access{}) && f.Stop != "rest" {
 		return
 	}
 	if f.REST == "" {

@@ -229,7 +229,10 @@ func Predecessor(b offsetmap.Body) string {
 
 // ReadOnlyOps change nothing outside the journal, so they never conflict with another
 // operation.
-var ReadOnlyOps = map[string]bool{journal.OpPositions: true, journal.OpPlan: true, journal.OpVerify: true, journal.OpWatch: true, journal.OpAcknowledge: true}
+var ReadOnlyOps = map[string]bool{
+	journal.OpPositions: true, journal.OpPlan: true, journal.OpVerify: true, journal.OpWatch: true, journal.OpAcknowledge: true,
+	journal.OpDraft: true, journal.OpFirstCopy: true,
+}
 
 // WithBody adds the digest of the request's body.
 func WithBody(r *journal.Request, body any, partitions int) (*journal.Request, error) {

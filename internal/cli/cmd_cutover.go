@@ -1,0 +1,352 @@
+package cli
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"maps"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/flinkmm2/flinkmm2/internal/cli/program"
+	"github.com/flinkmm2/flinkmm2/internal/cli/term"
+	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+type cutoverFlags struct {
+	approve, by, savepoint string
+	dryRun, noStart        bool
+	within                 time.Duration
+	in                     *bufio.Reader // nil unless a person can answer
+}
+
+func (a *app) cutoverCommand() *cobra.Command {
+	f := cutoverFlags{by: osuser.Name()}
+	var cmd *cobra.Command
+	cmd = a.step("cutover", "Stop the Flink job, start MirrorMaker 2, and prove that no record was lost",
+		`cutover replaces the running Flink job. While the job runs, it takes a trial savepoint,
+runs every check, prints a draft of the plan, and creates the connector STOPPED. It then
+stops the job with a savepoint, writes the offsets to Connect and reads them back. After a
+person's approval it starts the connector, compares the records, and writes the report and
+the evidence to state.dir.
+
+There are two ways to approve:
+
+  before the stop  cutover --dry-run prints the draft and its digest. Pass that digest to
+                   --approve. The connector starts without a halt if the final plan differs
+                   only in offsets that moved forward, and has no new finding.
+  after the stop   Without --approve, cutover halts after the read-back and prints the
+                   plan. Nothing is copied until you pass the plan's digest to --approve.
+
+On a terminal, cutover asks for these digests. Elsewhere it exits with status 3 at the halt.
+
+The job is stopped through Flink's REST API, unless the migration file sets
+flink.stopCommand, or flink.stop: manual.
+
+You can interrupt cutover at any point and run it again. It continues from the journal,
+and never sends a second, different stop. If it cannot continue after the stop, it prints
+how to restart the job.`,
+		"keep the savepoint and state.dir until the rollback window has passed",
+		func(ctx context.Context) error {
+			if in, _ := cmd.InOrStdin().(io.Writer); term.IsTerminal(in) && a.output == "table" {
+				f.in = bufio.NewReader(cmd.InOrStdin())
+			}
+			return a.cutover(ctx, f)
+		})
+	cmd.Example = "  flinkmm2 -f migration.yaml cutover --dry-run\n  flinkmm2 -f migration.yaml cutover --approve sha256:..."
+	flags := cmd.Flags()
+	flags.BoolVar(&f.dryRun, "dry-run", false, "only run the checks and print the draft; the job keeps running")
+	flags.StringVar(&f.approve, "approve", "", "the digest of the draft or the plan that you approve")
+	flags.StringVar(&f.by, "by", f.by, "who approves")
+	flags.BoolVar(&f.noStart, "no-start", false, "exit with status 0 after the read-back, for a Kubernetes Job that runs up to the approval")
+	flags.StringVar(&f.savepoint, "savepoint", "", "the final savepoint, if you have stopped the job yourself")
+	flags.DurationVar(&f.within, "within", 10*time.Minute, "how long the proof waits for all records")
+	cmd.MarkFlagsMutuallyExclusive("dry-run", "approve", "no-start")
+	cmd.MarkFlagsMutuallyExclusive("dry-run", "savepoint")
+	return cmd
+}
+
+// cutoverLog prints each change that the cutover makes, in addition to its waits.
+type cutoverLog struct{ waits }
+
+var cutoverActs = map[string]string{
+	"savepoint":       "taking a trial savepoint; the job keeps running",
+	journal.OpCreate:  "creating the connector, STOPPED",
+	journal.OpStopJob: "stopping the Flink job; copying pauses",
+	journal.OpApply:   "writing the offsets to Connect",
+	journal.OpResume:  "starting MirrorMaker 2",
+}
+
+// Handle prints a change, or passes the record on.
+func (l cutoverLog) Handle(ctx context.Context, r slog.Record) error {
+	r.Attrs(func(a slog.Attr) bool {
+		if text := cutoverActs[a.Value.String()]; r.Message == migration.LogAct && a.Key == "name" && text != "" {
+			term.Tell(l.to, text)
+		}
+		return true
+	})
+	return l.waits.Handle(ctx, r)
+}
+
+// cutoverDocument is the JSON output of cutover.
+type cutoverDocument struct {
+	Stage       migration.Stage  `json:"stage"`
+	Draft       *migration.Draft `json:"draft,omitempty"` // only with --dry-run
+	Savepoint   string           `json:"savepoint,omitempty"`
+	Plan        string           `json:"plan,omitempty"`
+	Unapproved  string           `json:"unapproved,omitempty"`
+	PauseMillis int64            `json:"pauseMillis,omitempty"`
+}
+
+func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
+	switch {
+	case f.within <= 0:
+		return usagef("--within %s: want a duration above 0", f.within)
+	case f.approve != "" && !digestForm.MatchString(f.approve):
+		return usagef("--approve %q: give the full digest of the draft or the plan (sha256: and 64 hex digits)", f.approve)
+	case strings.TrimSpace(f.by) == "" && (f.approve != "" || f.in != nil):
+		return usagef("--by is required: give the approver's name")
+	}
+	signal.Ignore(syscall.SIGPIPE, syscall.SIGHUP) // a lost terminal must not prolong the pause
+	s, err := a.open(ctx, migration.WithLogger(slog.New(cutoverLog{waits{a.asides()}})))
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	done, err := a.cutOver(ctx, s, f)
+	if err == nil && done.Stage == migration.StageApplied {
+		done, err = a.awaitApproval(ctx, s, f, done)
+	}
+	if err != nil {
+		return a.cutoverFailure(ctx, f, done, err)
+	}
+	document := cutoverDocument{Stage: done.Stage, Savepoint: done.Savepoint, Unapproved: done.Unapproved}
+	if done.Stage == migration.StageDrafted {
+		document.Draft = done.Draft
+		if err := a.printValue(document, func(w io.Writer) { draftPage(w, s, done.Draft) }); err != nil {
+			return err
+		}
+		a.next("cutover", "--approve", done.Draft.Digest)
+		return nil
+	}
+	document.Plan = done.Plan.Digest
+	if done.Stage == migration.StageApplied {
+		if err := a.printValue(document, func(io.Writer) {}); err != nil || f.noStart {
+			a.note("the Flink job is stopped, and nothing is copied until the plan is approved")
+			a.next("cutover", "--approve", done.Plan.Digest)
+			return err
+		}
+		return a.cutoverFailure(ctx, f, done, &migration.StoppedError{Savepoint: done.Savepoint, Err: errUnapproved})
+	}
+
+	a.note("note: connector %s is RUNNING, and Flink must stay stopped", s.Connector.Name)
+	proof := a.subcommand(ctx, "watch", "--within", f.within.String())
+	if proof == nil {
+		document.Stage = migration.StageProven
+	}
+	if ctx.Err() == nil {
+		err = errors.Join(a.subcommand(ctx, "report"), a.subcommand(ctx, "evidence"))
+	}
+	return cmp.Or(proof, err, a.printValue(withPause(document, done), func(w io.Writer) {
+		if proof == nil {
+			fmt.Fprintf(w, "\nThe cutover is done and proven.%s\nKeep %s and the final savepoint until the rollback window has passed.\n", pauseText(done), s.dir)
+		}
+	}))
+}
+
+var errUnapproved = &blockedError{err: errors.New("the plan needs a person's approval")}
+
+func withPause(d cutoverDocument, done *migration.CutoverResult) cutoverDocument {
+	if p := done.Pause; p != nil {
+		d.PauseMillis = p.To.Sub(p.From).Milliseconds()
+	}
+	return d
+}
+
+func pauseText(done *migration.CutoverResult) string {
+	switch p := done.Pause; {
+	case p == nil:
+		return ""
+	case p.AtLeast:
+		return fmt.Sprintf(" Copying paused for at least %.1f s.", p.To.Sub(p.From).Seconds())
+	default:
+		return fmt.Sprintf(" Copying paused for %.1f s.", p.To.Sub(p.From).Seconds())
+	}
+}
+
+// cutOver takes the cutover as far as the flags allow, up to the start of the connector.
+func (a *app) cutOver(ctx context.Context, s *session, f cutoverFlags) (*migration.CutoverResult, error) {
+	request := migration.CutoverRequest{
+		Dir: s.dir, SavepointDir: s.Flink.SavepointDir, StoppedAt: f.savepoint, Read: s.readSavepoint, Until: migration.StageStarted,
+	}
+	var err error
+	if request.Stopper, err = a.stopper(s, f.in); err != nil {
+		return nil, err
+	}
+	if request.PlanRequest, err = s.statedRequest(); err != nil {
+		return nil, err
+	}
+	// A stop through the REST API takes its own trial savepoint.
+	if at := s.Positions.Savepoint; s.Positions.From == "savepoint" && at != "" && f.savepoint == "" && (request.Stopper != nil || s.StopAttested()) {
+		if request.Snapshot, err = s.readSavepoint(ctx, at); err != nil {
+			return nil, fmt.Errorf("positions.savepoint: %w", err)
+		}
+	}
+	var unsaved error
+	request.Judged = func(r preflight.Report) { unsaved = keepPreflight(s.dir, findingsOf(s.Migration, r)) }
+	if f.dryRun {
+		request.Until = migration.StageDrafted
+	}
+	if f.approve != "" {
+		request.Approval = migration.Approval{Digest: f.approve, By: f.by}
+	}
+	request.Confirm = func(ctx context.Context, d *migration.Draft) (migration.Approval, error) {
+		if a.output == "table" {
+			if err := a.print(nil, func(w io.Writer) { draftPage(w, s, d) }); err != nil || f.in == nil {
+				return migration.Approval{}, err
+			}
+		}
+		return a.confirmDraft(ctx, f, d)
+	}
+	done, err := s.steps.Cutover(ctx, request)
+	if unsaved != nil {
+		a.note("warning: the results of the checks could not be saved: %v", unsaved)
+	}
+	return done, err
+}
+
+// confirmDraft asks whether to stop the job, if a person can answer.
+func (a *app) confirmDraft(ctx context.Context, f cutoverFlags, d *migration.Draft) (migration.Approval, error) {
+	if f.in == nil {
+		return migration.Approval{}, nil
+	}
+	question, wanted := "\nTo stop Flink and then review the final plan while copying pauses, type stop", []string{"stop"}
+	if !f.noStart {
+		question, wanted = question+".\nTo stop Flink and start MirrorMaker 2 at once, type the draft's digest", append(wanted, d.Digest)
+	}
+	switch answer := a.answer(ctx, f.in, question); {
+	case !slices.Contains(wanted, answer):
+		return migration.Approval{}, &blockedError{err: errors.New("the job keeps running, because that is not one of the requested answers"), next: []string{"cutover"}}
+	case answer == d.Digest:
+		return migration.Approval{Digest: answer, By: f.by}, nil
+	}
+	return migration.Approval{}, nil
+}
+
+// awaitApproval prints the plan at the halt, and continues if a person types its digest.
+func (a *app) awaitApproval(ctx context.Context, s *session, f cutoverFlags, done *migration.CutoverResult) (*migration.CutoverResult, error) {
+	if a.output == "table" {
+		if err := a.print(nil, func(w io.Writer) { showTable(w, done.Plan) }); err != nil {
+			return done, err
+		}
+	}
+	if done.Unapproved != "" {
+		a.note("warning: the approval does not cover this plan: %s", done.Unapproved)
+	}
+	if f.in == nil || f.noStart {
+		return done, nil
+	}
+	if f.approve = a.answer(ctx, f.in, "\nFlink is stopped, and copying has paused. To start MirrorMaker 2, type the plan's digest"); f.approve != done.Plan.Digest {
+		return done, nil
+	}
+	return a.cutOver(ctx, s, f)
+}
+
+// answer reads one line. It returns "" if the input ends or the context is canceled first.
+func (a *app) answer(ctx context.Context, in *bufio.Reader, question string) string {
+	fmt.Fprintf(a.errs, "%s: ", question)
+	read := make(chan string, 1)
+	go func() { // a read of standard input cannot be canceled; it ends with the process
+		text, err := in.ReadString('\n')
+		if err != nil {
+			text = ""
+		}
+		read <- strings.TrimSpace(text)
+	}()
+	select {
+	case <-ctx.Done():
+		return ""
+	case text := <-read:
+		return text
+	}
+}
+
+// cutoverFailure gives an error the hint that continues the cutover, and not a single step.
+func (a *app) cutoverFailure(ctx context.Context, f cutoverFlags, done *migration.CutoverResult, err error) error {
+	next, when := []string{"cutover"}, ", after you fix the cause"
+	if f.dryRun {
+		next = append(next, "--dry-run")
+	} else if f.approve != "" {
+		next = append(next, "--approve", f.approve)
+	}
+	_, stopped := errors.AsType[*migration.StoppedError](err)
+	_, asked := errors.AsType[*blockedError](err)
+	refusal, _ := errors.AsType[*migration.RefusedError](err)
+	switch {
+	case errors.Is(err, errUnapproved):
+		next, when = []string{"cutover", "--approve", done.Plan.Digest}, ", after you have reviewed the plan"
+	case done == nil, asked && ctx.Err() == nil, done.Plan != nil && !stopped && ctx.Err() == nil:
+		return err // these have their own hints
+	case ctx.Err() != nil, errors.Is(err, migration.ErrOutcomeUnknown):
+		when = ", which continues where this run ended"
+	case errors.Is(err, migration.ErrApproval):
+		next, when = []string{"cutover", "--dry-run"}, ", which prints a new draft"
+	case refusal != nil && errors.Is(err, migration.ErrDrift):
+		next, when = []string{"cutover"}, ", after you fix the cause and run "+a.command("plan", "--replace")
+	}
+	return &hintedError{err: err, next: next, when: when}
+}
+
+// subcommand runs another command of the program. That command prints its own errors.
+func (a *app) subcommand(ctx context.Context, args ...string) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	out := a.out
+	if a.output != "table" {
+		out = io.Discard // the output is one document
+	}
+	single := &app{out: out, errs: a.errs, typed: append(a.globalFlags(), args...), guided: true}
+	if status := single.execute(ctx); status != 0 {
+		return &commandError{args[0], status}
+	}
+	return nil
+}
+
+// draftPage prints everything that the approval of a draft covers.
+func draftPage(w io.Writer, s *session, d *migration.Draft) {
+	b := d.Body
+	if s.Flink.REST != "" {
+		line(w, "job", s.Job)
+	}
+	line(w, "connector", fmt.Sprintf("%s on MirrorMaker 2 of Kafka %s", b.Connector.Name, b.Worker.PluginVersion))
+	targets, partitions := map[string]string{}, map[string]int{}
+	for _, r := range b.Rows {
+		targets[r.Topic] = r.TargetTopic
+		partitions[r.Topic]++
+	}
+	for _, topic := range slices.Sorted(maps.Keys(targets)) {
+		line(w, "topic", fmt.Sprintf("%s -> %s (partitions: %d)", topic, targets[topic], partitions[topic]))
+	}
+	attestationRows(w, b.Attestations)
+	fmt.Fprintln(w)
+	warnings := slices.DeleteFunc(slices.Clone(b.Findings), func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info })
+	foldedTable(w, warnings)
+	if len(warnings) > 0 {
+		fmt.Fprintf(w, "%s explain CHECK describes a finding.\n", program.Name)
+	}
+	fmt.Fprintf(w, "\nNothing blocks the cutover. An approval confirms the checklist, and accepts the warnings.\ndraft %s\nexpires %s\n", d.Digest, b.ExpiresAt)
+}

@@ -1,0 +1,112 @@
+package cli
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/cli/config"
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/migration"
+)
+
+// stopper returns the way in which the migration file stops the job. It returns nil for Flink's
+// REST API. in is nil unless a person can answer.
+func (a *app) stopper(s *session, in *bufio.Reader) (migration.Stopper, error) {
+	wait := func(ctx context.Context, req migration.StopRequest) (string, error) {
+		return a.awaitStop(ctx, s, in, req)
+	}
+	argv := s.Flink.StopCommand
+	switch {
+	case len(argv) == 0 && s.Flink.REST != "" && s.Flink.Stop != config.StopManually:
+		return nil, nil //nolint:nilnil // nil selects the default
+	case len(argv) == 0:
+		return migration.StopFunc(wait), nil
+	}
+	dir, name := filepath.Dir(s.Path), argv[0]
+	if strings.ContainsRune(name, '/') && !filepath.IsAbs(name) {
+		name, _ = filepath.Abs(filepath.Join(dir, name))
+	}
+	if _, err := exec.LookPath(name); err != nil {
+		return nil, config.InFile(s.Path, fmt.Errorf("flink.stopCommand: %w", err))
+	}
+	return migration.StopFunc(func(ctx context.Context, req migration.StopRequest) (string, error) {
+		if req.Repeated {
+			return wait(ctx, req)
+		}
+		cmd := exec.CommandContext(ctx, name, argv[1:]...) //nolint:gosec // the user's own command
+		cmd.Dir, cmd.WaitDelay = dir, time.Second
+		cmd.Env = append(os.Environ(), "FLINK_JOB_ID="+string(req.Job.ID))
+		var printed bytes.Buffer
+		both := io.MultiWriter(&printed, a.asides())
+		cmd.Stdout, cmd.Stderr = both, both
+		if err := cmd.Run(); err != nil {
+			return s.afterFailedCommand(ctx, req, fmt.Errorf("flink.stopCommand failed: %w", err))
+		}
+		if found := savepointPath.FindAll(printed.Bytes(), -1); found != nil {
+			return string(found[len(found)-1]), nil
+		}
+		req.Repeated = true
+		return wait(ctx, req)
+	}), nil
+}
+
+// savepointPath matches the location of a savepoint in the output of a command.
+var savepointPath = regexp.MustCompile(`[^\s"'=]*/savepoint-[0-9a-f]{6}-[0-9a-f]{12}`)
+
+// awaitStop waits until somebody else has stopped the job, and returns the savepoint.
+func (a *app) awaitStop(ctx context.Context, s *session, in *bufio.Reader, req migration.StopRequest) (string, error) {
+	how := "stop the job now: " + strings.Trim(a.names().Fill("`flink stop --savepointPath <DIR> <JOB>`"), "`")
+	if req.Repeated {
+		how = "waiting for the job to stop; if no stop is in progress, " + how
+	}
+	a.note("%s", how)
+	if s.Flink.REST == "" {
+		if in == nil {
+			return "", errors.New("without flink.rest, this program cannot see when the job stops")
+		}
+		return a.answer(ctx, in, "When the job has stopped, type the path of its final savepoint"), ctx.Err()
+	}
+	for {
+		if state, err := s.steps.JobState(ctx); err != nil || !state.Running {
+			return state.Savepoint, err
+		}
+		if err := ctxtime.Sleep(ctx, 200*time.Millisecond); err != nil {
+			return "", err
+		}
+	}
+}
+
+// afterFailedCommand asks Flink what a failed stop command did. The command may have given up
+// while the savepoint was still being written.
+func (s *session) afterFailedCommand(ctx context.Context, req migration.StopRequest, failure error) (string, error) {
+	client, err := s.Flink.FlinkClient(s.Flink.REST)
+	if s.Flink.REST == "" || err != nil {
+		return "", failure
+	}
+	for {
+		server, err := client.Server(ctx)
+		if err != nil || ctxtime.Sleep(ctx, server.Refresh) != nil { // older answers are cached
+			return "", failure
+		}
+		checkpoints, err := client.Checkpoints(ctx, req.Job.ID)
+		state, unknown := s.steps.JobState(ctx)
+		switch {
+		case state.Savepoint != "":
+			return state.Savepoint, nil
+		case err != nil || unknown != nil || !state.Running:
+			return "", failure
+		case checkpoints.InProgress == 0:
+			return "", fmt.Errorf("%w: job %s is still running: %w", migration.ErrNotStopped, req.Job, failure)
+		}
+	}
+}

@@ -1,0 +1,50 @@
+package migration
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/flinkmm2/flinkmm2/assess"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// assessed compares the input and the output of the running job, and returns the findings that
+// only this comparison can give before the stop. It needs a Flink server that reports metrics.
+func (m *Migration) assessed(ctx context.Context, req PlanRequest, topics []string) []offsetmap.Finding {
+	result := req.Assessment
+	if server, ok := m.flink.(assess.Flink); result == nil && ok {
+		names := map[string]string{}
+		for _, topic := range topics {
+			if name, err := preflight.TargetTopic(m.given, topic); err == nil {
+				names[topic] = name
+			}
+		}
+		var err error
+		result, err = assess.Job(ctx, assess.Request{Flink: server, Job: m.flinkJob, Source: m.cfg.Source.Options, Target: m.cfg.Target.Options, Topics: names})
+		if err != nil {
+			return []offsetmap.Finding{{
+				Check: preflight.CheckNotACopy, Severity: offsetmap.Warn, Acceptable: offsetmap.Never,
+				Detail: fmt.Sprintf("not proven: the job's input and output could not be compared: %v", err),
+			}}
+		}
+	}
+	if result == nil {
+		return nil
+	}
+	var found []offsetmap.Finding
+	block := func(check, scope, detail string) {
+		found = append(found, offsetmap.Finding{Check: check, Severity: offsetmap.Block, Acceptable: offsetmap.Exact, Scope: scope, Detail: detail})
+	}
+	for _, t := range result.Topics {
+		switch {
+		case t.Transforms:
+			block(preflight.CheckNotACopy, t.Source, fmt.Sprintf("the job changes the values that it copies from %s to %s", t.Source, t.Target))
+		case t.Filters:
+			block(preflight.CheckNotACopy, t.Source, fmt.Sprintf("the job drops some records of %s instead of copying them to %s", t.Source, t.Target))
+		case t.Foreign > 0:
+			block("target/other-writers", t.Target, fmt.Sprintf("%d recent records of %s are not copies of records of %s, so another producer writes to it", t.Foreign, t.Target, t.Source))
+		}
+	}
+	return found
+}

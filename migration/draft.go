@@ -1,0 +1,146 @@
+package migration
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// DraftKind is the kind of a [Draft] file.
+const DraftKind = "Draft"
+
+// A Draft is the plan that a cutover would make if the job had stopped at its last savepoint.
+// A person can approve it before the stop. It cannot be applied.
+type Draft struct {
+	APIVersion string         `json:"apiVersion"`
+	Kind       string         `json:"kind"`
+	Digest     string         `json:"digest"` // of the canonical body
+	Body       offsetmap.Body `json:"body"`
+}
+
+func sealDraft(body offsetmap.Body) (*Draft, error) {
+	body.Acceptances, body.Findings, body.Earlier = listOf(body.Acceptances), listOf(body.Findings), listOf(body.Earlier)
+	text, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	digest, err := offsetmap.Digest(text)
+	return &Draft{APIVersion: offsetmap.APIVersion, Kind: DraftKind, Digest: digest, Body: body}, err
+}
+
+// listOf returns a copy that is never nil, so that it is never null in JSON.
+func listOf[T any](list []T) []T { return append([]T{}, list...) }
+
+// DraftFile returns the name under which [Migration.Cutover] stores the draft with the digest.
+func DraftFile(digest string) string {
+	hex := strings.TrimPrefix(digest, "sha256:")
+	return "draft-" + filepath.Base(hex[:min(len(hex), 12)]) + ".json"
+}
+
+// Encode returns the draft as the content of its file.
+func (d *Draft) Encode() ([]byte, error) { return jsonfile.Encode(d) }
+
+// ReadDraft reads a draft file. The error wraps [offsetmap.ErrPlan] if the file is not a draft,
+// and [offsetmap.ErrEdited] if its content does not match its digest.
+func ReadDraft(path string) (*Draft, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, fmt.Errorf("read draft: %w", err)
+	}
+	var d Draft
+	if err := json.Unmarshal(text, &d); err != nil || d.APIVersion != offsetmap.APIVersion || d.Kind != DraftKind {
+		return nil, fmt.Errorf("%w: %s is not the draft of a cutover", offsetmap.ErrPlan, path)
+	}
+	if sealed, err := sealDraft(d.Body); err != nil || sealed.Digest != d.Digest {
+		return nil, fmt.Errorf("%w: the content of %s does not match its digest", offsetmap.ErrEdited, path)
+	}
+	return &d, nil
+}
+
+// Difference says how a later plan differs from the draft. It returns "" if the only differences
+// are offsets that moved forward and what was observed about the stop, and the plan has no
+// warning that the draft lacks. Only then does the draft's approval cover the plan.
+func (d *Draft) Difference(plan offsetmap.Body) string {
+	was := d.Body
+	for _, part := range []struct {
+		what string
+		same bool
+	}{
+		{"the source or target cluster", was.Source == plan.Source && was.Target == plan.Target},
+		{"the connector or its config", reflect.DeepEqual(was.Connector, plan.Connector) || sameButUntracked(was.Connector, plan.Connector)},
+		{"the workers' version or cluster", was.Worker == plan.Worker},
+		{"the Flink job", askedOf(was) == askedOf(plan)},
+		{"the job's source operator", was.Savepoint != nil && plan.Savepoint != nil && was.Savepoint.OperatorID == plan.Savepoint.OperatorID},
+		{"the consumer group", groupName(was.Group) == groupName(plan.Group)},
+		{"an attestation", reflect.DeepEqual(stated(was.Attestations), stated(plan.Attestations))},
+		{"a waiver", slices.Equal(was.Acceptances, plan.Acceptances)},
+		{"the number of partitions", len(was.Rows) == len(plan.Rows)},
+	} {
+		if !part.same {
+			return part.what + " has changed since the draft"
+		}
+	}
+	for i, now := range plan.Rows {
+		switch r := was.Rows[i]; {
+		case r.TopicPartition != now.TopicPartition || r.TopicID != now.TopicID || r.TargetTopic != now.TargetTopic:
+			return fmt.Sprintf("topic %s was recreated, or is copied to another topic than in the draft", now.Topic)
+		case now.Next.Compare(r.Next) < 0:
+			return fmt.Sprintf("the cutover offset of %s is %s, which is below the draft's %s", now.TopicPartition, now.Next, r.Next)
+		case now.Lost != 0 && now.Lost != r.Lost:
+			return fmt.Sprintf("%d offsets of %s have expired, and the draft has %d", now.Lost, now.TopicPartition, r.Lost)
+		}
+	}
+	approved := map[[2]string]bool{}
+	for _, f := range was.Findings {
+		approved[subjectOf(f)] = approved[subjectOf(f)] || f.Severity != offsetmap.Info
+	}
+	for _, f := range plan.Findings {
+		if f.Severity != offsetmap.Info && !approved[subjectOf(f)] && !expected(f) {
+			return "there is a new finding: " + f.String()
+		}
+	}
+	return ""
+}
+
+// sameButUntracked compares a connector that did not exist yet with one whose worker does not
+// track topics.
+func sameButUntracked(was, now offsetmap.Connector) bool {
+	return was.Name == now.Name && was.SourceAlias == now.SourceAlias && was.Config == now.Config && len(was.ActiveTopics)+len(now.ActiveTopics) == 0
+}
+
+// expected reports whether a warning needs no new approval: the draft already has its waiver,
+// it is about such a waiver, or it names a transaction that happened to be open on the source.
+func expected(f offsetmap.Finding) bool {
+	return f.Accepted != nil || f.Check == "plan/acceptance-unused" || f.Check == "source/open-transaction"
+}
+
+// subjectOf identifies a finding by its check and topic. Counts and partitions vary with the load.
+func subjectOf(f offsetmap.Finding) [2]string {
+	scope, _, _ := strings.Cut(f.Scope, ":")
+	if tp, err := offsetmap.ParseTopicPartition(scope); err == nil {
+		scope = tp.Topic
+	}
+	return [2]string{f.Check, scope}
+}
+
+// stated returns the attestations without those that were observed.
+func stated(a offsetmap.Attestations) offsetmap.Attestations {
+	unlessObserved(&a.FlinkStopped)
+	unlessObserved(&a.SinkGuarantee)
+	unlessObserved(&a.Confirm.FlinkVersions)
+	unlessObserved(&a.Confirm.SinkEvidence)
+	return a
+}
+
+func unlessObserved[T any](a **offsetmap.Attestation[T]) {
+	if *a != nil && ((*a).By == offsetmap.ByObservation || (*a).By == "") {
+		*a = nil
+	}
+}

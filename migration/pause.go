@@ -1,0 +1,154 @@
+package migration
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/migration/internal/history"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// This file keeps the pause of a cutover short, and measures it.
+
+// recentFacts lets consecutive steps of a cutover share one observation. Planning and the check
+// before the write share one. The read-back and the final check before the resume share another.
+// A nil *recentFacts shares nothing.
+type recentFacts struct {
+	facts   *preflight.Facts
+	until   time.Time // when the facts become too old
+	entries int       // the length of the journal before they were read
+}
+
+// sharedFor is how long an observation is shared.
+const sharedFor = time.Second
+
+func (r *recentFacts) keep(facts preflight.Facts, now time.Time, entries int) {
+	if r != nil {
+		*r = recentFacts{&facts, now.Add(sharedFor), entries}
+	}
+}
+
+func (r *recentFacts) forget() {
+	if r != nil {
+		r.facts = nil
+	}
+}
+
+// observe returns the recent facts if the journal shows no change since, and otherwise new ones.
+func (m *Migration) observe(ctx context.Context, probe preflight.Probe) preflight.Facts {
+	r := m.recent
+	if r == nil {
+		return probe.Observe(ctx)
+	}
+	entries, err := m.cfg.Journal.Read(ctx)
+	changed := slices.ContainsFunc(gainedSince(entries, r.entries), func(e journal.Entry) bool { return !history.ReadOnlyOps[e.Act] && e.Act != journal.OpStart })
+	if err != nil || changed || r.facts == nil || m.now().After(r.until) {
+		facts := probe.Observe(ctx)
+		r.keep(facts, m.now(), len(entries))
+	}
+	return *r.facts
+}
+
+// rememberingConnect confirms offsets with one read if they equal those of the previous read.
+// Two equal reads are what [connectrest.Client.AwaitStableOffsets] requires too.
+type rememberingConnect struct {
+	Connect
+	last []connectrest.Offset
+	read bool
+}
+
+func (c *rememberingConnect) AwaitOffsets(ctx context.Context, name string, want func([]connectrest.Offset) error, within time.Duration) ([]connectrest.Offset, error) {
+	all, err := c.Connect.AwaitOffsets(ctx, name, want, within)
+	c.last, c.read = all, err == nil
+	return all, err
+}
+
+func (c *rememberingConnect) AwaitStableOffsets(ctx context.Context, name string, quiet, within time.Duration) ([]connectrest.Offset, error) {
+	if c.read {
+		all, err := c.Connect.AwaitOffsets(ctx, name, func([]connectrest.Offset) error { return nil }, within)
+		if err == nil && connectrest.DiffOffsets(c.last, all) == nil {
+			return all, nil
+		}
+	}
+	all, err := c.Connect.AwaitStableOffsets(ctx, name, quiet, within)
+	c.last, c.read = all, err == nil
+	return all, err
+}
+
+// firstCopy waits for the first record that the connector writes to the target.
+type firstCopy struct {
+	cancel   context.CancelFunc
+	done     chan struct{}
+	at       time.Time     // zero unless a record was seen; set when done is closed
+	patience time.Duration // how long to wait once the connector is RUNNING
+}
+
+// watchedPartitions limits the target partitions in which the first record is awaited.
+const watchedPartitions = 64
+
+// awaitFirstCopy reads the target from the plan's end offsets, in the partitions with the most lag.
+func (m *Migration) awaitFirstCopy(ctx context.Context, plan *offsetmap.Plan) *firstCopy {
+	lag := func(r offsetmap.Row) int64 { n, _ := r.LogEnd.Sub(r.Next); return n }
+	rows := slices.SortedFunc(slices.Values(plan.Body.Rows), func(a, b offsetmap.Row) int { return cmp.Compare(lag(b), lag(a)) })
+	from := map[string]map[int32]kgo.Offset{}
+	for _, r := range rows[:min(len(rows), watchedPartitions)] {
+		if from[r.TargetTopic] == nil {
+			from[r.TargetTopic] = map[int32]kgo.Offset{}
+		}
+		end, _ := r.TargetEnd.Value()
+		from[r.TargetTopic][r.Partition] = kgo.NewOffset().At(end)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	f := &firstCopy{cancel: cancel, done: make(chan struct{}), patience: 2 * time.Second}
+	if lag(rows[0]) > 0 {
+		f.patience = 15 * time.Second
+	}
+	go func() {
+		defer close(f.done)
+		if slices.ContainsFunc(plan.Body.Acceptances, func(a offsetmap.Acceptance) bool { return a.Check == "target/ends-moved" }) {
+			return // the first record may be another producer's
+		}
+		client, err := kgo.NewClient(append(slices.Clone(m.cfg.Target.Options), kgo.ConsumePartitions(from))...)
+		if err != nil {
+			return
+		}
+		defer client.Close()
+		for ctx.Err() == nil {
+			if client.PollRecords(ctx, 1).NumRecords() > 0 {
+				f.at = m.now()
+				return
+			}
+		}
+	}()
+	return f
+}
+
+func (f *firstCopy) stop() {
+	f.cancel()
+	<-f.done
+}
+
+// pause returns the time from the stop to the first record, or nil if either is not known.
+func (f *firstCopy) pause(entries []journal.Entry, stop *journal.Entry) *journal.Pause {
+	if f == nil || stop == nil {
+		return nil
+	}
+	defer time.AfterFunc(f.patience, f.cancel).Stop()
+	if <-f.done; f.at.IsZero() {
+		return nil
+	}
+	p := &journal.Pause{From: stop.At, To: f.at.UTC().Truncate(time.Microsecond), AtLeast: true}
+	for _, e := range entries {
+		if stop.Stop.REST && e.Phase == journal.PhaseBegin && e.Stop != nil && e.Stop.ID == stop.Stop.ID {
+			p.From, p.AtLeast = e.At, false
+		}
+	}
+	return p
+}

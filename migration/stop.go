@@ -1,0 +1,317 @@
+package migration
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/migration/internal/history"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// A Stopper stops a Flink job with a savepoint, for [Migration.Cutover]. Implement it if the job
+// must be stopped through YARN, a Kubernetes operator or your own platform.
+type Stopper interface {
+	// Stop returns the location of the final savepoint once the job has finished. Its error
+	// must wrap [ErrNotStopped] only if the job is certain to keep running. After any other
+	// error, the next cutover calls Stop with Repeated set.
+	Stop(ctx context.Context, req StopRequest) (savepoint string, err error)
+}
+
+// StopFunc is a function that implements [Stopper].
+type StopFunc func(context.Context, StopRequest) (string, error)
+
+// Stop calls f.
+func (f StopFunc) Stop(ctx context.Context, req StopRequest) (string, error) { return f(ctx, req) }
+
+// A StopRequest tells a [Stopper] what to stop.
+type StopRequest struct {
+	// ID identifies the stop with 32 hex digits. It stays the same when Repeated is set.
+	ID string
+	// Job is empty without [WithFlink].
+	Job flinkrest.Job
+	// Repeated means that an earlier call was interrupted. Wait for the result of that call. Do
+	// not send another stop, because two concurrent stops both fail and restart the job.
+	Repeated bool
+}
+
+// ErrNotStopped means that the stop of the Flink job failed, so there was no cutover.
+var ErrNotStopped = errors.New("the Flink job was not stopped")
+
+// A StoppedError means that a cutover could not continue after the Flink job had stopped, and
+// that the connector was not resumed. Nothing copies records until the cutover is run again,
+// or the job is restarted from Savepoint.
+type StoppedError struct {
+	Savepoint string
+	Err       error
+}
+
+// Error says first how to restart the job, and then why the cutover could not continue.
+func (e *StoppedError) Error() string {
+	return fmt.Sprintf("the Flink job is stopped, and nothing is being copied. To resume copying with Flink, restart the job from its savepoint:\n"+
+		"  flink run --fromSavepoint %s JOB.jar\nThe cutover could not continue: %v", withoutUser(e.Savepoint), e.Err)
+}
+
+// Unwrap returns the reason why the cutover could not continue.
+func (e *StoppedError) Unwrap() error { return e.Err }
+
+// jobManager is the part of [*flinkrest.Client] that a cutover needs beyond [preflight.Flink].
+type jobManager interface {
+	Savepoint(context.Context, flinkrest.SavepointRequest) (string, error)
+	SavepointDirectory(context.Context) (string, error)
+	Stop(context.Context, flinkrest.SavepointRequest) (string, error)
+	StopResult(context.Context, flinkrest.SavepointRequest) (string, error)
+	EvidenceAfter(context.Context, flinkrest.Stopped) (flinkrest.Evidence, error)
+	Jobs(context.Context) ([]flinkrest.JobSummary, error)
+}
+
+// lastStop returns the journal's last entry about a stop of the job, or nil.
+func (m *Migration) lastStop(entries []journal.Entry) *journal.Entry {
+	for _, e := range slices.Backward(entries) {
+		if e.Act == journal.OpStopJob && e.Connector == m.cfg.Connector && e.Stop != nil {
+			return &e
+		}
+	}
+	return nil
+}
+
+// stopOf returns the journal's last stop if it is done and wrote the savepoint, or nil.
+func (m *Migration) stopOf(entries []journal.Entry, savepoint string) *journal.Entry {
+	e := m.lastStop(entries)
+	if e == nil || e.Phase != journal.PhaseDone || flinkrest.MatchLocation(e.Stop.Savepoint, savepoint) == flinkrest.MatchNone {
+		return nil
+	}
+	return e
+}
+
+// afterLastFailback returns the entries since the topics were last returned to Flink.
+func afterLastFailback(entries []journal.Entry) []journal.Entry {
+	if sent := history.HandBacks(entries); len(sent) > 0 {
+		return entries[sent[len(sent)-1]:]
+	}
+	return entries
+}
+
+// flinkServer returns what the checks ask about the job, or nil without [WithFlink].
+func (m *Migration) flinkServer() preflight.Flink {
+	if m.flink == nil {
+		return nil
+	}
+	return journaledFlink{m}
+}
+
+// journaledFlink answers from the journal's record of a stop where it can. Flink's own answers
+// are stale for seconds after a stop, and an application cluster gives none at all.
+type journaledFlink struct{ m *Migration }
+
+func (f journaledFlink) Evidence(ctx context.Context, job flinkrest.Job) (flinkrest.Evidence, error) {
+	entries, _ := f.m.cfg.Journal.Read(ctx) // journal/unreadable blocks
+	e := f.m.lastStop(entries)
+	if e == nil || e.Phase != journal.PhaseDone || e.Stop.Job == "" || job.ID != "" && string(job.ID) != e.Stop.Job || job.Name != "" && job.Name != e.Stop.Name {
+		return f.m.flink.Evidence(ctx, job)
+	}
+	s := e.Stop
+	job = flinkrest.Job{ID: flinkrest.JobID(s.Job), Name: s.Name}
+	server, ok := f.m.flink.(jobManager)
+	if !ok || !s.REST && !s.Application { // only Flink can confirm a savepoint that somebody else reported
+		return f.m.flink.Evidence(ctx, job)
+	}
+	stopped := flinkrest.Stopped{
+		Job:       flinkrest.JobSummary{ID: job.ID, Name: job.Name, State: flinkrest.Finished, Start: s.Submitted, End: offsetmap.Known(e.At)},
+		Server:    flinkrest.Server{Kind: flinkrest.JobManager, FlinkVersion: s.FlinkVersion},
+		Savepoint: s.Savepoint, Application: s.Application,
+	}
+	for _, id := range slices.Sorted(maps.Keys(s.Vertices)) {
+		stopped.Vertices = append(stopped.Vertices, flinkrest.Vertex{ID: id, Name: s.Vertices[id]})
+	}
+	return server.EvidenceAfter(ctx, stopped)
+}
+
+// A JobState says whether the Flink job runs. If Running is false and Savepoint is empty, the
+// job ended without a savepoint, or its state is not known.
+type JobState struct {
+	Running bool
+	// Job identifies the running job.
+	Job flinkrest.Job
+	// Savepoint is the location of the savepoint with which the job was stopped.
+	Savepoint string
+}
+
+// JobState asks the journal and the server of [WithFlink] whether the job runs. It fails if
+// a configured server does not answer or does not know the job, or if the job was restarted
+// with another id than the configured one.
+func (m *Migration) JobState(ctx context.Context) (JobState, error) {
+	if m.flink == nil {
+		entries, err := m.cfg.Journal.Read(ctx)
+		if e := m.lastStop(afterLastFailback(entries)); e != nil && e.Phase == journal.PhaseDone {
+			return JobState{Savepoint: e.Stop.Savepoint}, err
+		}
+		return JobState{}, err
+	}
+	e, err := m.flinkServer().Evidence(ctx, m.flinkJob)
+	if err != nil {
+		return JobState{}, err
+	}
+	job, found := e.Job.Get()
+	switch running, _ := e.Running().Get(); {
+	case found && !job.State.Ended():
+		return JobState{Running: true, Job: flinkrest.Job{ID: job.ID, Name: job.Name}}, nil
+	case len(running) == 1 && m.flinkJob.ID == "":
+		return JobState{Running: true, Job: flinkrest.Job{ID: running[0].ID, Name: running[0].Name}}, nil
+	case len(running) == 1:
+		return JobState{}, fmt.Errorf("job %s is not running, but job %s with the same name is: if that is the restarted job, set flink.job to %[2]s", m.flinkJob.ID, running[0].ID)
+	case e.Job.IsAbsent():
+		return JobState{}, fmt.Errorf("the Flink server at %s does not know job %s: correct flink.rest or flink.job", e.From, m.flinkJob)
+	case !found:
+		return JobState{}, fmt.Errorf("the state of Flink job %s %w: %w", m.flinkJob, ErrNotKnown, e.Job.Err())
+	}
+	savepoint, _ := e.StoppedWithSavepoint().Get()
+	path, _ := savepoint.Path.Get()
+	return JobState{Savepoint: path}, nil
+}
+
+// TakeSavepoint takes a savepoint of a running job, which keeps running, and returns its
+// location. If dir is empty, the cluster's savepoint directory is used. It needs [WithFlink]
+// with a [*flinkrest.Client].
+func (m *Migration) TakeSavepoint(ctx context.Context, job flinkrest.Job, dir string) (string, error) {
+	server, dir, err := m.savepointsIn(ctx, dir)
+	if err != nil {
+		return "", err
+	}
+	m.log.InfoContext(ctx, LogAct, "name", "savepoint", "connector", m.cfg.Connector, "plan", "", "detail", "job "+job.String())
+	location, err := server.Savepoint(ctx, flinkrest.SavepointRequest{Job: job.ID, Directory: dir})
+	if err != nil {
+		return "", fmt.Errorf("job %s keeps running, but a trial savepoint in %s could not be taken: %w; check that Flink can write to that directory, or set flink.savepointDir", job, withoutUser(dir), err)
+	}
+	return location, nil
+}
+
+// savepointsIn returns the JobManager and the directory for its savepoints.
+func (m *Migration) savepointsIn(ctx context.Context, dir string) (jobManager, string, error) {
+	server, ok := m.flink.(jobManager)
+	if !ok {
+		return nil, "", errors.New("a savepoint of the job is needed: configure Flink's REST API (flink.rest), or give a recent savepoint (positions.savepoint)")
+	}
+	if dir != "" {
+		return server, dir, nil
+	}
+	dir, err := server.SavepointDirectory(ctx)
+	if err == nil && dir == "" {
+		err = errors.New("the Flink cluster has no default savepoint directory: set flink.savepointDir to a directory that Flink can write and this program can read")
+	}
+	return server, dir, err
+}
+
+// describeStop returns a new stop of the job that the evidence is about.
+func (m *Migration) describeStop(ctx context.Context, e flinkrest.Evidence) *journal.JobStop {
+	s := &journal.JobStop{ID: flinkrest.NewTriggerID()}
+	job, found := e.Job.Get()
+	if !found {
+		return s
+	}
+	server, _ := e.Server.Get()
+	s.Job, s.Name, s.Submitted, s.FlinkVersion = string(job.ID), job.Name, job.Start, server.FlinkVersion
+	vertices, _ := e.Vertices.Get()
+	s.Vertices = map[string]string{}
+	for _, v := range vertices {
+		s.Vertices[v.ID] = v.Name
+	}
+	if manager, ok := m.flink.(jobManager); ok && server.NoSubmission {
+		jobs, err := manager.Jobs(ctx)
+		s.Application = err == nil && len(jobs) == 1
+	}
+	return s
+}
+
+// repeatsStops reports whether a Flink version recognizes a repeated stop request.
+func repeatsStops(version string) bool {
+	parts := strings.SplitN(version, ".", 3)
+	if len(parts) < 2 || parts[0] != "1" {
+		return true
+	}
+	minor, err := strconv.Atoi(parts[1])
+	return err != nil || minor >= 15
+}
+
+// sendStop stops the job, or waits for the result of an earlier attempt, and sets s.Savepoint.
+// An error wraps ErrNotStopped, ErrOutcomeUnknown or flinkrest.ErrNoSuchStop.
+func (m *Migration) sendStop(ctx context.Context, s *journal.JobStop, stopper Stopper, repeated bool) (err error) {
+	job := flinkrest.Job{ID: flinkrest.JobID(s.Job), Name: s.Name}
+	request := flinkrest.SavepointRequest{Job: job.ID, Directory: s.Directory, TriggerID: s.ID}
+	switch server, ok := m.flink.(jobManager); {
+	case s.REST && ok && repeated:
+		if s.Savepoint = lastSavepointIn(s.Directory); s.Savepoint == "" || !s.Application || answers(ctx, server) {
+			s.Savepoint, err = server.StopResult(ctx, request)
+		}
+	case s.REST && ok:
+		s.Savepoint, err = server.Stop(ctx, request)
+	case s.REST || stopper == nil:
+		err = errors.New("the way in which the stop was begun is no longer configured")
+	default:
+		s.Savepoint, err = stopper.Stop(ctx, StopRequest{ID: s.ID, Job: job, Repeated: repeated})
+	}
+	s.Savepoint = withoutUser(strings.TrimSpace(s.Savepoint))
+	switch {
+	case errors.Is(err, flinkrest.ErrSavepointFailed):
+		return fmt.Errorf("%w: %s: %w", ErrNotStopped, m.afterFailedStop(ctx, job), err)
+	case errors.Is(err, ErrNotStopped), errors.Is(err, flinkrest.ErrNoSuchStop), err == nil && s.Savepoint != "":
+		return err
+	case err == nil:
+		err = errors.New("no savepoint location was reported")
+	}
+	where := ""
+	if s.REST {
+		where = ", which is in " + withoutUser(s.Directory)
+	}
+	return fmt.Errorf("%w: the Flink job may have stopped: %w\nRun the cutover again to wait for the result. If the job has stopped and Flink no longer answers, pass the final savepoint with --savepoint%s", ErrOutcomeUnknown, err, where)
+}
+
+// answers reports whether the JobManager still exists.
+func answers(ctx context.Context, server jobManager) bool {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	_, err := server.Jobs(ctx)
+	return err == nil
+}
+
+// lastSavepointIn returns the only complete savepoint in a stop's own directory, if that
+// directory is local. An application cluster reports the location only once.
+func lastSavepointIn(dir string) string {
+	path := dir
+	if localfs.IsURI(dir) {
+		path, _ = localfs.FromURI(dir)
+	}
+	if found, _ := filepath.Glob(filepath.Join(path, "savepoint-*", "_metadata")); filepath.IsAbs(path) && len(found) == 1 {
+		return dir + "/" + filepath.Base(filepath.Dir(found[0]))
+	}
+	return ""
+}
+
+// afterFailedStop says whether the job is copying. A failed savepoint can restart the job.
+func (m *Migration) afterFailedStop(ctx context.Context, job flinkrest.Job) string {
+	state := flinkrest.State("not reported by Flink")
+	server, ok := m.flink.(jobManager)
+	for deadline := m.now().Add(15 * time.Second); ok && m.sleep(ctx, 250*time.Millisecond) == nil; {
+		jobs, _ := server.Jobs(ctx)
+		if i := slices.IndexFunc(jobs, func(j flinkrest.JobSummary) bool { return j.ID == job.ID }); i >= 0 {
+			state = jobs[i].State
+		}
+		if state == flinkrest.Running {
+			return fmt.Sprintf("job %s is RUNNING and still copies records", job)
+		}
+		if state.Ended() || !m.now().Before(deadline) {
+			break
+		}
+	}
+	return fmt.Sprintf("check job %s now, because its state is %s and it may not be copying", job, state)
+}

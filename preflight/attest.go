@@ -1,0 +1,69 @@
+package preflight
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// Attest completes q.Attestations. It adds what the facts show, with [offsetmap.ByObservation]
+// as the author, and the checklist that the approval confirms, with [offsetmap.ByApprover].
+// It never replaces an attestation that has an author.
+//
+// A person must still attest Isolation, AutoRestartOff and MaxDuplicates. Without a Flink
+// server, a person must also attest how the job ended.
+func (f Facts) Attest(q Question) offsetmap.Attestations {
+	a := q.Attestations.WithChecklist()
+	source, _ := f.Source.Get()
+	target, _ := f.Target.Get()
+	observe(&a.Confirm.ClustersAndTopics, fmt.Sprintf("from cluster %s to cluster %s: %s", source.ClusterID, target.ClusterID, strings.Join(f.Topics, ", ")), "the brokers' metadata")
+	observe(&a.Confirm.TargetNames, f.targetNames(), "the connector's config")
+	if q.Origin == offsetmap.FromPredecessor {
+		return a
+	}
+
+	e, _ := f.Flink.Get()
+	versions := fmt.Sprintf("savepoint metadata version %d", q.MetadataVersion)
+	if server, ok := e.Server.Get(); ok {
+		versions = "Flink " + server.FlinkVersion + ", " + versions
+	}
+	observe(&a.Confirm.FlinkVersions, versions, "Flink's REST API and the savepoint")
+	if slices.ContainsFunc(q.Sinks, func(s flinkstate.Sink) bool { return transactional(s) != "" }) {
+		observe(&a.SinkGuarantee, offsetmap.SinkExactlyOnce, "the savepoint holds the sink's transactions")
+	} else {
+		observe(&a.SinkGuarantee, offsetmap.SinkNone, "Flink does not show whether the sink is at-least-once, so no guarantee is assumed")
+	}
+	if q.Running {
+		return a
+	}
+
+	job, _ := e.Job.Get()
+	for end, state := range endState {
+		// The check flink/end-contradicted blocks if a FINISHED job has no savepoint.
+		if job.State == state {
+			observe(&a.FlinkStopped, end, fmt.Sprintf("Flink at %s reports job %s as %s", e.From, job.ID, state))
+		}
+	}
+	if s := f.Surroundings; s != nil && !s.Delivery.IsAbsent() {
+		observe(&a.Confirm.SinkEvidence, "the target was searched for the last records before each cutover offset, and for open transactions", "the boundary/ checks and target/open-transaction")
+	}
+	return a
+}
+
+func (f Facts) targetNames() offsetmap.TargetNames {
+	policy, _ := (&Case{Facts: f}).namingPolicy().Get()
+	if policy.Identity {
+		return offsetmap.SameNames
+	}
+	return offsetmap.PrefixedNames
+}
+
+// observe sets an attestation unless a person has made it.
+func observe[T any](a **offsetmap.Attestation[T], value T, evidence string) {
+	if *a == nil || (*a).By == "" {
+		*a = offsetmap.Attest(value, offsetmap.ByObservation, evidence)
+	}
+}

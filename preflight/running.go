@@ -1,0 +1,115 @@
+package preflight
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// afterStop lists the checks that a running job fails only because it is running.
+var afterStop = []string{
+	"attest/flink-stopped", "confirm/sink-evidence",
+	checkJobRunning, "flink/stop-contradicted", "flink/unclean-stop", "flink/sink-transactions", "flink/sink-transactions-open",
+	"source/group-ahead", "source/group-moved", "boundary/delivered-beyond", checkTargetOpen, "target/other-writers",
+}
+
+// needSavepoint lists the checks that the positions in Flink's metrics cannot answer.
+var needSavepoint = []string{
+	"flink/state-beyond-copying", "flink/sink-guarantee-contradicted", "source/unread", "source/unread-earliest", "source/position-missing", offsetmap.CheckSinkNone,
+}
+
+// CheckNotACopy is the id of the finding that a job filters or transforms records.
+const CheckNotACopy = "flink/not-a-copy"
+
+// causedByNotACopy lists the checks that such a job fails too.
+var causedByNotACopy = []string{"flink/vertices-beyond-copying", "boundary/not-delivered", "boundary/content-changed", offsetmap.CheckSinkNone}
+
+func notACopyCheck() Check {
+	return Check{
+		ID: CheckNotACopy, Title: "The running job neither filters nor transforms records", Severity: offsetmap.Block, Acceptable: offsetmap.Exact,
+		Looks:  "recent records of each source topic, compared with their copies on the target while the job runs. The scope is the source topic",
+		Why:    "MirrorMaker 2 copies every record unchanged. Consumers would receive the records that the job drops, or values in another form.",
+		Remedy: "Run `flinkmm2 -f <MIGRATION> assess` to see the details. Keep the Flink job, unless the consumers can handle every source record as it is. In that case, accept the finding for the topic.",
+	}
+}
+
+// whileRunning removes the findings that the stop of the job will resolve. It keeps those about
+// a check that could not run, and about a transaction that will never end.
+func (q Question) whileRunning(findings []offsetmap.Finding) []offsetmap.Finding {
+	if q.Location == "" {
+		findings = slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return slices.Contains(needSavepoint, f.Check) })
+	}
+	if offsetmap.Blocked(offsetmap.Accept(slices.DeleteFunc(slices.Clone(q.Assessed), func(f offsetmap.Finding) bool { return f.Check != CheckNotACopy }), q.Acceptances)) != nil {
+		findings = slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return slices.Contains(causedByNotACopy, f.Check) })
+	}
+	hanging := map[string]bool{}
+	for _, f := range findings {
+		if f.Check == "target/hanging-transaction" {
+			hanging[f.Scope] = true
+		}
+	}
+	return slices.DeleteFunc(findings, func(f offsetmap.Finding) bool {
+		stays := f.Unmade || f.Check == checkTargetOpen && hanging[f.Scope] || f.Check == "target/other-writers" && f.Scope == ""
+		return !stays && slices.Contains(afterStop, f.Check)
+	})
+}
+
+// acceptances returns the waivers to apply to the findings. While the job runs, a waiver for a
+// check that is left for later is not reported as unused.
+func (q Question) acceptances(findings []offsetmap.Finding) []offsetmap.Acceptance {
+	if !q.Running {
+		return q.Acceptances
+	}
+	found := map[string]bool{}
+	for _, f := range findings {
+		found[f.Check] = true
+	}
+	return slices.DeleteFunc(slices.Clone(q.Acceptances), func(a offsetmap.Acceptance) bool {
+		return slices.Contains(afterStop, a.Check) && !found[a.Check]
+	})
+}
+
+// assumeConnector replaces a missing connector with the one that the migration will create, so
+// that every check of its config can run.
+func (p Probe) assumeConnector(f *Facts) {
+	if !p.Running || p.Config == nil || !f.Connector.IsAbsent() {
+		return
+	}
+	f.assumed = true
+	f.Connector = offsetmap.Known(connectrest.ConnectorInfo{Name: p.Connector, Config: p.Config})
+	status := connectrest.Status{Name: p.Connector}
+	status.Connector.State = connectrest.StateStopped
+	f.Status, f.Active, f.Stored = offsetmap.Known(status), offsetmap.Known([]string{}), offsetmap.Known([]connectrest.Offset{})
+}
+
+// Resurvey is like [Probe.Survey], but does not wait for an observation window. Call it just
+// after the job has stopped, with the facts from just before. It keeps what those say about the
+// settings, ACLs and workers, and reads everything else again. While [Probe.Running] is set,
+// it also keeps the result of the search for delivered records.
+func (p Probe) Resurvey(ctx context.Context, before Facts) Facts {
+	if before.Surroundings == nil {
+		return p.Survey(ctx)
+	}
+	f, s := p.Observe(ctx), *before.Surroundings
+	s.SourceOwners = describeOwners(ctx, p.Source, f.Open, f.At)
+	s.TargetOwners = describeOwners(ctx, p.Target, f.TargetOpen, f.At)
+	s.ConnectorLater = offsetmap.Absent[ConnectorLook]()
+	if !p.Running {
+		p.sinkSurvey(ctx, &s)
+		p.deliverySurvey(ctx, f, &s)
+		s.Movement = p.move(ctx, f, time.Time{})
+	}
+	f.Surroundings = &s
+	return f
+}
+
+// surveyedAt returns the time to which the ages of records refer.
+func (f Facts) surveyedAt() time.Time {
+	if s := f.Surroundings; s != nil && !s.at.IsZero() {
+		return s.at
+	}
+	return f.At
+}
