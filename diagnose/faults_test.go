@@ -17,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/testing/flowstage"
 	"github.com/flinkmm2/flinkmm2/loops"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // faults share a stage, so those that leave traces come last.
@@ -28,6 +29,7 @@ var faults = []struct {
 	{"pattern without a match", patternWithoutMatch},
 	{"wrong cluster", wrongCluster},
 	{"prefix", prefix},
+	{"renamed topic without a target partition", targetPartitionMissing},
 	{"failed", failed},
 	{"source recreated", sourceRecreated},
 	{"records expired", recordsExpired},
@@ -53,6 +55,21 @@ func noNewData(s *stage) {
 func patternWithoutMatch(s *stage) {
 	s.mirror("users", "topics", "user*")
 	s.expect(diagnose.Options{}, diagnose.NoNewData, diagnose.Found, "the flow copies no topic of a (topics=user*)", diagnose.TopicsExploding)
+}
+
+func targetPartitionMissing(s *stage) {
+	s.a.Create(s, "pay")
+	s.b.Create(s, "pay_dr")
+	s.a.Write(s, "pay", s.records...)
+	c := flowstage.Connector(s.a, s.b, "name", "pay", "topics", "pay")
+	var err error
+	c.Config, err = preflight.Renamed(c.Config, map[string]string{"pay": "pay_dr"})
+	flowstage.Must(s, err)
+	s.create(c, connectrest.StateRunning)
+	s.expect(diagnose.Options{}, diagnose.PrefixedNames, diagnose.Clear, "no copy has a prefix")
+	_, err = s.a.Admin.UpdatePartitions(s.Context(), 2, "pay")
+	flowstage.Must(s, err)
+	s.expect(diagnose.Options{}, diagnose.Stalled, diagnose.Found, "--alter --topic pay_dr --partitions 2", diagnose.NoNewData, diagnose.GrowingDelay)
 }
 
 func wrongCluster(s *stage) {

@@ -409,6 +409,7 @@ func (t *task) sendAll(batch []*outgoing) error {
 		// KafkaProducer.send waits for a partition that is not there for
 		// max.block.ms, which Connect sets to the largest long.
 		t.log.Warn("target partition does not exist, waiting", "topic", batch[0].out.Topic, "partition", batch[0].out.Partition)
+		t.data.ForceMetadataRefresh() // as KafkaProducer.waitOnMetadata does
 		if err := ctxtime.Sleep(t.writing, retryPause); err != nil {
 			return err
 		}

@@ -69,7 +69,7 @@ func TestEmbedded(t *testing.T) {
 		for _, name := range []string{
 			"the line", "back to the group", "shapes at the boundary, read committed", "transaction open across C, read uncommitted",
 			"back before the start", "plan edited in memory", "lock by a transactional id", "records deleted before start",
-			"duplicates of a killed worker are acknowledged",
+			"duplicates of a killed worker are acknowledged", "renamed topic",
 		} {
 			scenarios = append(scenarios, scenario(t, name))
 		}

@@ -37,6 +37,7 @@ func Scenarios() []Scenario {
 		{Name: "back to an older offset", run: backToAnOlderOffset},
 		{Name: "from another connector, and back", run: fromAnotherConnector},
 		{Name: "two waves under load", run: twoWaves},
+		{Name: "renamed topic", run: renamedTopic},
 		{Name: "backup put back", run: backupPutBack},
 		{Name: "nothing copied", run: nothingCopied},
 		{Name: "lock by a transactional id", run: lockedByKafka},

@@ -57,6 +57,7 @@ type world struct {
 	client    migration.Connect   // what migrations use; connect, unless a bug is planted in it
 	options   []migration.Option  // of migrations, after those of the stage
 	selects   []string            // the connector's topics if a migration covers only some of them; else nil
+	rename    map[string]string   // of migrations
 	scenario  string              // its name in the figures
 	isolation offsetmap.Isolation // of the old job, and so of the connector
 	kill      func()
@@ -137,6 +138,7 @@ func (w *world) build(connect migration.Connect, journal journal.Journal, reader
 		Connect:         connect,
 		Connector:       w.connector,
 		ConnectorConfig: w.config(selected),
+		Rename:          w.rename,
 		Topics:          topics,
 		Journal:         journal,
 	}, append([]migration.Option{
