@@ -40,7 +40,7 @@ func recordConfigChecks() []Check {
 		Acceptable: offsetmap.Exact,
 		Looks:      "transforms and predicates. RegexRouter, and Filter with TopicNameMatches, are evaluated for each topic. Any other transform blocks",
 		Why:        "The proof requires every record to be copied unchanged, and each source topic to have its own target topic.",
-		Remedy:     `Remove "transforms" and "predicates". To write a topic under another name, set rename: {SOURCE: TARGET} in the migration file.`,
+		Remedy:     `Remove "transforms" and "predicates". To write a topic under another name, set rename in the migration file, as in rename: {pay: pay_dr}.`,
 		Judge:      withConfig(transforms),
 	}, {
 		ID:         "config/interceptors",

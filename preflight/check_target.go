@@ -50,7 +50,7 @@ func targetChecks() []Check {
 		Acceptable: offsetmap.ByScope,
 		Looks:      "the target cluster's metadata for each topic name that the replication policy produces",
 		Why:        "The Flink job wrote to an existing topic. If the connector uses a different name, consumers will not see the copies. MirrorMaker 2 creates a missing topic with the source's configs and replication.factor 2, and waits forever if it lacks the permission.",
-		Remedy:     "Create the topic with the same number of partitions as on the source (`kafka-topics.sh --bootstrap-server <TARGET> --create --topic <TARGET-TOPIC> --partitions <PARTITIONS>`), or correct replication.policy.class and replication.policy.separator. If the job wrote to a topic of another name, set rename: {SOURCE: TARGET} in the migration file.",
+		Remedy:     "Create the topic with the same number of partitions as on the source (`kafka-topics.sh --bootstrap-server <TARGET> --create --topic <TARGET-TOPIC> --partitions <PARTITIONS>`), or correct replication.policy.class and replication.policy.separator. If the job wrote to a topic of another name, set rename in the migration file, as in rename: {pay: pay_dr}.",
 		Judge:      targetMissing,
 	}, {
 		ID:         "target/partition-count",

@@ -64,7 +64,7 @@ var sampleScripts = []string{
 //
 //	stage [worker-on-source]     two clusters and a worker: $SOURCE, $TARGET, $CONNECT
 //	topic TOPIC PARTITIONS       on both clusters
-//	copied TOPIC-N ALL C         ALL records on the source, those before C on the target
+//	copied TOPIC-N ALL C [AS]    ALL records on the source, those before C on the target, in the topic AS
 //	delivered TOPIC-N C          the source's records before C on the target, as the job reads them
 //	produce TOPIC-N COUNT        so many more on the source
 //	expire TOPIC-N OFFSET        retention takes the source's records before OFFSET
@@ -229,14 +229,18 @@ func topicCommand(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 func copiedCommand(ts *testscript.TestScript, neg bool, args []string) {
-	usage(ts, neg, len(args) == 3, "copied TOPIC-PARTITION ALL C")
+	usage(ts, neg, len(args) == 3 || len(args) == 4, "copied TOPIC-PARTITION ALL C [TARGET-TOPIC]")
 	topic, p := partition(ts, args[0])
+	into := topic
+	if len(args) == 4 {
+		into = args[3]
+	}
 	ctx, cancel := within()
 	defer cancel()
 	s := stageOf(ts)
 	ts.Check(errors.Join(
 		s.source.produce(ctx, topic, p, 0, number(ts, args[1])),
-		s.target.produce(ctx, topic, p, 0, number(ts, args[2])),
+		s.target.produceInto(ctx, into, topic, p, 0, number(ts, args[2])),
 	))
 }
 

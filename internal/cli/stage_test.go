@@ -168,10 +168,15 @@ func (s *stage) recreateTopic(ctx context.Context, topic string, partitions int3
 }
 
 func (c *side) produce(ctx context.Context, topic string, partition int32, from, to int) error {
+	return c.produceInto(ctx, topic, topic, partition, from, to)
+}
+
+// produceInto writes the records of a topic to the topic named into.
+func (c *side) produceInto(ctx context.Context, into, topic string, partition int32, from, to int) error {
 	var batch []*kgo.Record
 	for n := from; n < to; n++ {
 		batch = append(batch, &kgo.Record{
-			Topic: topic, Partition: partition, Key: fmt.Appendf(nil, "key-%d", n), Value: fmt.Appendf(nil, "%s-%d/%d", topic, partition, n),
+			Topic: into, Partition: partition, Key: fmt.Appendf(nil, "key-%d", n), Value: fmt.Appendf(nil, "%s-%d/%d", topic, partition, n),
 			Timestamp: time.UnixMilli(1_790_000_000_000 + int64(n)),
 		})
 	}
