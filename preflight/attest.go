@@ -55,10 +55,7 @@ func (f Facts) Attest(q Question) offsetmap.Attestations {
 
 func (f Facts) targetNames() offsetmap.TargetNames {
 	policy, _ := (&Case{Facts: f}).namingPolicy().Get()
-	if policy.Identity {
-		return offsetmap.SameNames
-	}
-	return offsetmap.PrefixedNames
+	return targetNames(policy, f.Topics)
 }
 
 // observe sets an attestation unless a person has made it.

@@ -144,3 +144,38 @@ func TestPreflightFollowsRenamedTopics(t *testing.T) {
 		t.Error("two topics may be written to one")
 	}
 }
+
+func TestOtherConnectorsAreJudgedByTheirRenamedTopics(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, setup{})
+	var err error
+	l.config, err = preflight.Renamed(l.config, stringMap{"orders": "copy"})
+	l.must(err)
+	l.create(l.target, "copy", 2)
+	l.put()
+	facts := l.observe()
+	for _, c := range []struct {
+		check, reads, writes, topics string
+		rename                       stringMap
+		want                         bool
+	}{
+		{"connector/double-writer", "third-1", "target-1", "x", stringMap{"x": "copy"}, true},
+		{"connector/double-writer", "third-1", "target-1", "x,payments", stringMap{"x": "y"}, true},
+		{"connector/double-writer", "third-1", "target-1", "copy", stringMap{"copy": "y"}, false},
+		{"connector/double-writer", "third-1", "target-1", "orders", nil, false},
+		{"connector/reverse-flow", "target-1", "source-1", "copy", stringMap{"copy": "orders"}, true},
+		{"connector/reverse-flow", "target-1", "source-1", "copy", nil, false},
+	} {
+		config, err := preflight.Renamed(plainConfig(stringMap{"connector.class": l.config["connector.class"], "topics": c.topics}), c.rename)
+		l.must(err)
+		f, around := facts, *facts.Surroundings
+		f.Surroundings = &around
+		around.Connectors = offsetmap.Known([]preflight.OtherConnector{{
+			Name: "other", Type: "source", Config: config, Reads: offsetmap.Known(c.reads), Writes: offsetmap.Known(c.writes), Active: offsetmap.Known([]string{}),
+			Status: connectrest.Status{Connector: connectrest.ConnectorStatus{State: connectrest.StateRunning}},
+		}})
+		if got := found(preflight.Judge(f, l.question), c.check); (len(got) > 0) != c.want {
+			t.Errorf("%+v: %v", c, got)
+		}
+	}
+}
