@@ -45,6 +45,8 @@ type Result struct {
 	JobID        flinkrest.JobID `json:"jobId"`
 	JobName      string          `json:"jobName"`
 	FlinkVersion string          `json:"flinkVersion"`
+	// Sources is the number of source operators. One migration transfers the offsets of one.
+	Sources int `json:"sources"`
 	// Parallelism is the highest parallelism of the job's Kafka sources.
 	Parallelism int `json:"parallelism"`
 	// CheckpointInterval is zero if the job takes no periodic checkpoints.

@@ -122,6 +122,15 @@ func TestLagAndAStartingOffsetAreNotFiltering(t *testing.T) {
 	}
 }
 
+func TestCopiesOfLaterRecordsDoNotTurnAFilterIntoATransform(t *testing.T) {
+	t.Parallel()
+	s := newStage(t)
+	s.topic("orders", 3)
+	s.run(s.records("orders", 3, 300), func(i int, _ *kgo.Record) bool { return i%10 != 5 })
+	s.target.write(s.records("orders", 3, 300)...) // their originals arrive after the source is sampled
+	s.expect(assess.CannotBeReplaced, "filters records")
+}
+
 func TestIdlePartitionsDoNotStretchTheSample(t *testing.T) {
 	t.Parallel()
 	s := newStage(t)
@@ -279,6 +288,8 @@ func TestOperatorsAreJudgedWithoutBrokers(t *testing.T) {
 		{"Source: Kafka -> my step -> Sink: Writer", 20000, assess.CannotBeReplaced, []string{unseen, "adds records"}},
 		{"Source: Kafka -> my step -> Sink: Writer", 9990, assess.NeedsDecision, []string{unseen, `Operator "my step"`}},
 		{"Source: Kafka -> ConstraintEnforcer[2] -> t[2]: Writer -> t[2]: Committer", 0, assess.NeedsDecision, []string{unseen}},
+		{"Source: Kafka -> Source: Kafka -> Sink: Writer", 0, assess.NeedsDecision, []string{unseen, "2 Kafka sources"}},
+		{"Source: Kafka -> Source: Files -> Sink: Writer", 0, assess.NeedsDecision, []string{unseen, "not Kafka: Source: Files"}},
 		{"Source: Kafka -> (Sink: Writer, Sink: Print)", 0, assess.NeedsDecision, []string{unseen, "more sinks (2)"}},
 	} {
 		s := newStage(t)

@@ -43,8 +43,9 @@ type comparison struct {
 	// pending counts all other originals without a copy. overdue counts those of them that
 	// the job has read.
 	pending, overdue int
-	// strangers counts the target records that copy no original. It leaves out the first half
-	// of the period in which copies were found, because their originals can precede the sample.
+	// strangers counts the target records that copy no original. It covers only the second
+	// half of the period in which copies were found: the originals of earlier records can
+	// precede the sample, and those of later records can have arrived since.
 	strangers int
 	// partial means that a missing copy may only be missing from the sample.
 	partial bool
@@ -98,7 +99,7 @@ func (s *study) compare(copies sample) comparison {
 		c.isolation = offsetmap.ReadCommitted
 	}
 	for _, r := range copies.records {
-		if len(originals[r.value]) == 0 && r.timestamp >= s.moment+(c.newestCopy-s.moment)/2 {
+		if len(originals[r.value]) == 0 && r.timestamp >= s.moment+(c.newestCopy-s.moment)/2 && (c.found == 0 || r.timestamp < c.newestCopy) {
 			c.strangers++
 		}
 	}

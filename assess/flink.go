@@ -66,6 +66,7 @@ func (r *Result) readJob(ctx context.Context, flink Flink, which flinkrest.Job) 
 		return nil, err
 	}
 	r.JobID, r.JobName, r.FlinkVersion = id, job.Name, server.FlinkVersion
+	r.Sources = job.sources()
 	if job.where, err = flink.WhereClauses(ctx, id); err != nil {
 		return nil, err
 	}

@@ -342,7 +342,7 @@ func (s *study) findForeign(ctx context.Context, copies sample) error {
 		earlier = append(earlier, span{int32(p), max(from, all[p].start), min(s.window.since[p], next)})
 		later = append(later, span{int32(p), s.window.bounds[p].end, all[p].end})
 	}
-	certain := !expired && !s.originals.partial && !copies.partial && len(all) == len(s.next) && s.pending == 0
+	certain := !expired && !s.originals.partial && !copies.partial && len(all) == len(s.next) && s.early+s.pending+s.missingTombstones == 0
 	var arrived []record
 	for i, spans := range [][]span{later, earlier} {
 		more, err := s.source.read(ctx, s.Source, spans)

@@ -233,9 +233,9 @@ func (r *Result) judgeJob(job *flinkJob) {
 	}
 	if other := job.otherSources(); len(other) > 0 {
 		r.decide("", fmt.Sprintf("The job also has a source that is not Kafka: %s.", escape.Few(other)), "Check that nothing depends on that source, because the cutover stops the whole job.")
-	} else if sources := job.sources(); sources > 1 {
-		r.decide("", fmt.Sprintf("The job has %d Kafka sources. One migration transfers the offsets of one source, but the cutover stops the whole job.", sources),
-			"Write a migration file for each source, with positions.operator and that source's topics, and plan all of them from the same savepoint.")
+	} else if r.Sources > 1 {
+		r.decide("", fmt.Sprintf("The job has %d Kafka sources. One migration transfers the offsets of one source, but the cutover stops the whole job.", r.Sources),
+			"Write a migration file for each source with init --savepoint and --operator. Stop the job once, and plan each migration from that savepoint.")
 	}
 	if sinks := job.sinks(); sinks > len(r.Topics) {
 		r.decide("", fmt.Sprintf("The job has more sinks (%d) than source topics (%d).", sinks, len(r.Topics)), "Check that nothing depends on the other sinks, because the cutover stops the whole job.")

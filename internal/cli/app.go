@@ -144,7 +144,7 @@ func (a *app) root() *cobra.Command {
 			root.AddCommand(cmd)
 		}
 	}
-	group("guided", "Start here:", a.demoCommand(), a.initCommand(), a.cutoverCommand(), a.rehearseCommand(), a.runCommand())
+	group("guided", "Start here:", a.demoCommand(), a.assessCommand(), a.initCommand(), a.cutoverCommand(), a.rehearseCommand(), a.runCommand())
 	group("steps", "Cut over step by step, in this order:",
 		a.offsetsCommand(), a.createCommand(), a.preflightCommand(), a.planCommand(), a.showCommand(),
 		a.applyCommand(), a.verifyCommand(), a.startCommand(), a.watchCommand(), a.acceptCommand())

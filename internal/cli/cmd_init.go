@@ -22,6 +22,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/cli/config"
@@ -42,6 +43,7 @@ type initFlags struct {
 	file      config.File
 	connector generateFlags
 	pathMap   []string
+	rename    []string
 
 	workersOnSource bool
 }
@@ -54,6 +56,8 @@ type draft struct {
 	Topics    []draftTopic        `json:"topics"`
 	Connector usableConfig        `json:"connector"`
 	Findings  []offsetmap.Finding `json:"findings"`
+	// Assessment is nil without --flink.
+	Assessment *assess.Result `json:"assessment,omitempty"`
 }
 
 type draftTopic struct {
@@ -66,18 +70,21 @@ type draftTopic struct {
 func (a *app) initCommand() *cobra.Command {
 	var f initFlags
 	cmd := a.step("init", "Generate migration.yaml and the connector config from your clusters",
-		`init reads both clusters, the workers and a savepoint of the job. The job may still be
-running. init writes a commented migration file (-f, by default migration.yaml), and
-connector.json next to it. The connector config is generated for the workers' version,
-validated by the workers, and linted. The migration file explains each key.
+		`init writes a migration file (-f, by default migration.yaml), and connector.json next to it.
+The connector config is generated for the workers' version, validated by the workers, and
+linted. The job keeps running.
 
-The topics and the number of tasks come from the savepoint. The topic naming comes from
-the topics on the target. Flink does not store the isolation level, so you must give it.
-init attests nothing: you fill in the attest section.
+With --flink and --job, init runs assess, and takes the topics, their target names and the
+number of tasks from the result. It refuses a job that MirrorMaker 2 cannot replace. You
+then fill in three lines of the attest section, and run cutover.
 
-Without a savepoint, give --tasks, and the job's --group or --topics. init refuses if
-source and target look swapped. A password in --connect is not written to the file. The
-file refers to the variable CONNECT_PASSWORD instead (then CONNECT_PASSWORD_2, and so on).
+Without access to Flink, give --isolation and any savepoint of the job. The topic naming
+then comes from the topics on the target, and you fill in the whole attest section. Without
+a savepoint, give --tasks, and the job's --group or --topics.
+
+init refuses if source and target look swapped. A password in --connect or --flink is not
+written to the file. The file refers to the variable CONNECT_PASSWORD (then
+CONNECT_PASSWORD_2, and so on) or FLINK_PASSWORD instead.
 
 --source-properties and --target-properties configure how this program connects to the
 brokers. The connector has its own login: set it with --source-security and
@@ -85,15 +92,17 @@ brokers. The connector has its own login: set it with --source-security and
 the SASL mechanism and the Kerberos service name are copied from the properties.
 
 init changes nothing on the clusters and overwrites no file.`,
-		"flinkmm2 -f migration.yaml rehearse",
+		"flinkmm2 -f migration.yaml cutover",
 		func(ctx context.Context) error { return a.initialize(ctx, f) })
-	cmd.Example = "  flinkmm2 init --source-bootstrap kafka-a:9092 --target-bootstrap kafka-b:9092 --connect http://connect-1:8083 \\\n" +
-		"    --savepoint /savepoints/savepoint-1b4098-816b420504c2 --isolation read_committed"
+	cmd.Example = "  flinkmm2 init --flink http://jobmanager:8081 --job copy-orders --connect http://connect-1:8083 \\\n" +
+		"    --source-bootstrap kafka-a:9092 --target-bootstrap kafka-b:9092"
 	flags := cmd.Flags()
+	flags.StringVar(&f.file.Flink.REST, "flink", "", "the URL of the JobManager's REST API")
+	jobFlags(flags, &f.file.Flink, &f.rename)
+	flags.StringVar(&f.file.Flink.SavepointDir, "savepoint-dir", "", "where Flink writes the savepoint of the cutover (default the Flink cluster's savepoint directory)")
 	for i, section := range []*config.ClusterSection{&f.file.Source, &f.file.Target} {
 		side := []string{"source", "target"}[i]
-		flags.StringSliceVar(&section.Bootstrap, side+"-bootstrap", nil, "brokers of the "+side+", HOST:PORT (default bootstrap.servers of its properties)")
-		flags.StringVar(&section.Properties, side+"-properties", "", "a Java client's properties file for the "+side+", as for --command-config")
+		clusterFlags(flags, side, section)
 		flags.StringArrayVar(&f.connector.securityOf[i], side+"-security", nil, "how the connector connects to the "+side+": security.protocol, ssl.* or sasl.*, as KEY=VALUE (repeatable)")
 	}
 	flags.StringSliceVar(&f.file.Connect.URLs, "connect", nil, "URLs of the workers of one Connect cluster (required)")
@@ -111,8 +120,8 @@ init changes nothing on the clusters and overwrites no file.`,
 	flags.StringVar(&f.file.Positions.Cluster, "cluster", "", "which cluster of a DynamicKafkaSource")
 	flags.StringArrayVar(&f.pathMap, "path-map", nil, "FROM=TO: read the state files under the absolute path FROM from TO instead (repeatable)")
 	flags.StringVar(&f.file.Positions.Group, "group", "", "the job's consumer group: compared with the savepoint, or read instead of one")
-	flags.StringVar(&f.file.Connector.Name, "name", "flink-to-mm2", "the connector's name")
-	flags.StringVar(&f.connector.isolation, "isolation", "", "the job's isolation.level: read_committed or read_uncommitted (required)")
+	flags.StringVar(&f.file.Connector.Name, "name", "", "the connector's name (default derived from the name of --job, or "+defaultConnector+")")
+	flags.StringVar(&f.connector.isolation, "isolation", "", "the job's isolation.level: read_committed or read_uncommitted (required without --flink)")
 	flags.StringVar(&f.connector.naming, "naming", "", "keep or alias: how topics are named on the target (default detected from the target's topics)")
 	flags.StringVar(&f.connector.sourceAlias, "source-alias", "source", "the source cluster's alias, which is part of the key of every stored offset")
 	flags.IntVar(&f.connector.tasks, "tasks", 0, "how many tasks share the partitions (default the parallelism of the job's source)")
@@ -137,10 +146,18 @@ func (a *app) initialize(ctx context.Context, f initFlags) error {
 		return err
 	}
 	a.file = "" // until the file is written, hints must refer to flags
+	var assessment *assess.Result
+	if m.Flink.REST != "" {
+		if assessment, err = a.fromRunningJob(ctx, m, &t, f); err != nil {
+			return fmt.Errorf("init: %w", err)
+		}
+	}
 	d, err := a.survey(ctx, m, &t, f)
 	if err != nil {
 		return fmt.Errorf("init: %w", err)
 	}
+	d.Assessment = assessment
+	m.Flink.REST = config.WithoutFlinkPassword(m.Flink.REST)
 	var variables []string
 	m.Connect.URLs, variables = config.WithoutPasswords(f.file.Connect.URLs)
 	if err := writeDraft(path, beside, m, t, d); err != nil {
@@ -150,16 +167,26 @@ func (a *app) initialize(ctx context.Context, f initFlags) error {
 	if err := a.printValue(d, d.table); err != nil {
 		return err
 	}
-	a.note("written: %s, %s; review both, and fill in the attest section", path, beside)
+	if assessment != nil {
+		a.tellEdits(m, d, beside)
+	} else {
+		a.note("written: %s, %s; review both, and fill in the attest section", path, beside)
+	}
+	if m.Flink.REST != f.file.Flink.REST {
+		a.note("warning: Flink's password was not written: export it as %s for the commands that follow", config.FlinkPasswordVariable)
+	}
 	if len(variables) == 1 {
 		a.note("warning: the workers' password was not written: export it as %s for the commands that follow", variables[0])
 	} else if len(variables) > 1 {
 		a.note("warning: the workers' passwords were not written: export them, in the order of --connect, as %s for the commands that follow", strings.Join(variables, ", "))
 	}
-	if m.NoPositions {
+	switch {
+	case assessment != nil:
+		a.next("cutover")
+	case m.NoPositions:
 		a.note("note: positions.savepoint is empty; flink savepoint JOB takes a savepoint without stopping the job")
 		a.next("rehearse", "--savepoint", "FOLDER")
-	} else {
+	default:
 		a.next("rehearse")
 	}
 	return nil
@@ -185,9 +212,14 @@ func (f initFlags) checked(path string) (*config.Migration, preflight.Template, 
 	if len(m.Connect.URLs) == 0 {
 		p.Add("--connect", "missing: a worker, such as http://connect-1:8083")
 	}
-	f.checkJob(m, &p)
-	p.Require("--isolation", f.connector.isolation, "isolation.level of the job's source; read_uncommitted if the job does not set it")
-	if err := connectrest.CheckName(m.Connector.Name); err != nil {
+	if m.Flink.REST != "" {
+		f.checkRunningJob(m, &p)
+	} else {
+		m.Connector.Name = cmp.Or(m.Connector.Name, defaultConnector)
+		f.checkJob(m, &p)
+		p.Require("--isolation", f.connector.isolation, "isolation.level of the job's source; read_uncommitted if the job does not set it")
+	}
+	if err := connectrest.CheckName(cmp.Or(m.Connector.Name, defaultConnector)); err != nil {
 		p.Add("--name", "%w", err)
 	}
 	if len(p) == 0 {
@@ -225,6 +257,14 @@ func forConnector(c config.Cluster, typed connectrest.Config, p *config.Problems
 }
 
 func (d *draft) table(w io.Writer) {
+	if d.Assessment != nil {
+		assessmentPage(w, d.Assessment)
+		if slices.ContainsFunc(d.Findings, func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Warn }) {
+			fmt.Fprintln(w, "\nFindings about the connector config:")
+			findingsTable(w, d.Findings)
+		}
+		return
+	}
 	line(w, "source", "cluster "+d.SourceID)
 	line(w, "target", "cluster "+d.TargetID)
 	line(w, "workers", "MirrorMaker 2 of Kafka "+d.Kafka)
@@ -262,7 +302,11 @@ func writeDraft(path, beside string, m *config.Migration, t preflight.Template, 
 		return err
 	}
 	var text bytes.Buffer
-	if err := form.Execute(&text, map[string]any{"File": m.File, "Found": d, "Rest": restOfSample(t)}); err != nil {
+	name, values := "migration", map[string]any{"File": m.File, "Found": d, "Rest": restOfSample(t)}
+	if d.Assessment != nil {
+		name, values["Isolation"], values["Waivers"] = "running job", t.Isolation, proposedWaivers(d.Assessment)
+	}
+	if err := form.ExecuteTemplate(&text, name, values); err != nil {
 		return err
 	}
 	config, err := json.MarshalIndent(d.Connector.Config, "", "  ")
@@ -312,6 +356,10 @@ func restOfSample(t preflight.Template) string {
 func (f initFlags) checkJob(m *config.Migration, p *config.Problems) {
 	s := &m.Positions
 	s.From = "savepoint"
+	if m.Flink.Job+m.Flink.SavepointDir != "" || m.Flink.Access != (config.Access{}) || len(f.rename) > 0 {
+		p.Add("--flink", "missing: --job, --rename, --savepoint-dir and the --flink-* flags need the URL of the JobManager")
+		return
+	}
 	locations := []string{s.Savepoint}
 	for from, to := range s.PathMap {
 		locations = append(locations, strings.Replace(from, offsetmap.SecretMark+"@", "", 1), to)
@@ -330,7 +378,7 @@ func (f initFlags) checkJob(m *config.Migration, p *config.Problems) {
 	case len(m.Topics) > 0:
 		m.NoPositions = true
 	default:
-		p.Add("--savepoint", "missing: give any savepoint of the job (flink savepoint JOB takes one without stopping it), or --group, or --topics")
+		p.Add("--savepoint", "missing: give --flink and --job, or any savepoint of the job (flink savepoint JOB takes one without stopping it), or --group, or --topics")
 		return
 	}
 	m.Topics = slices.Compact(slices.Sorted(slices.Values(m.Topics)))
@@ -462,8 +510,9 @@ func (a *app) survey(ctx context.Context, m *config.Migration, t *preflight.Temp
 		if err != nil {
 			return nil, err
 		}
+		name = cmp.Or(m.Rename[topic], name)
 		one := draftTopic{topic, len(source.Topics[topic].Partitions), name, len(target.Topics[name].Partitions)}
-		if one.Partitions != one.TargetPartitions {
+		if one.Partitions != one.TargetPartitions && m.Flink.REST == "" { // assess reports it
 			a.note("warning: %s needs %d partitions on the target, but has %d: the plan command refuses until you fix that", name, one.Partitions, one.TargetPartitions)
 		}
 		d.Topics = append(d.Topics, one)
@@ -579,7 +628,11 @@ func (a *app) reviewed(ctx context.Context, m *config.Migration, t *preflight.Te
 		return &config.UsageError{Err: err}
 	}
 	d.Connector = usable(generated)
-	config := withName(d.Connector.Config, m.Connector.Name)
+	renamed, err := preflight.Renamed(d.Connector.Config, m.Rename)
+	if err != nil {
+		return err
+	}
+	config := withName(renamed, m.Connector.Name)
 	validation, err := workers.Validate(ctx, config["connector.class"], config)
 	if err != nil {
 		return err

@@ -55,7 +55,7 @@ func TestMain(m *testing.M) {
 // sampleScripts are the scripts of the default tier, chosen to cover the commands.
 // The tag slow adds the other scripts.
 var sampleScripts = []string{
-	"accepted", "back-to-the-group-before-the-start", "backup-put-back", "c-below-the-log-start", "config-generate", "demo", "drill",
+	"accepted", "assess", "back-to-the-group-before-the-start", "backup-put-back", "c-below-the-log-start", "config-generate", "demo", "drill",
 	"evidence", "field-unknown", "from-the-driver", "init", "inspect", "lint", "locks", "plan-edited", "program-name", "record-dropped", "rehearse",
 	"run", "slips-of-the-hand", "topics", "translate", "usage", "watch-metrics", "waves",
 }
@@ -65,6 +65,7 @@ var sampleScripts = []string{
 //	stage [worker-on-source]     two clusters and a worker: $SOURCE, $TARGET, $CONNECT
 //	topic TOPIC PARTITIONS       on both clusters
 //	copied TOPIC-N ALL C [AS]    ALL records on the source, those before C on the target, in the topic AS
+//	renamed TOPIC-N ALL TO P     ALL records on the source, and their copies in partition P of the target topic TO
 //	delivered TOPIC-N C          the source's records before C on the target, as the job reads them
 //	produce TOPIC-N COUNT        so many more on the source
 //	expire TOPIC-N OFFSET        retention takes the source's records before OFFSET
@@ -136,7 +137,7 @@ func runScripts(t *testing.T, names []string) {
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"answers": answersCommand, "attest": attestCommand, "world": worldCommand, "signaled": signaledCommand,
 
-			"stage": startStage, "topic": topicCommand, "copied": copiedCommand, "delivered": deliveredCommand, "produce": produceCommand, "expire": expireCommand,
+			"stage": startStage, "topic": topicCommand, "copied": copiedCommand, "renamed": renamedCommand, "delivered": deliveredCommand, "produce": produceCommand, "expire": expireCommand,
 			"recreate": recreateCommand, "connector": connectorCommand, "config": configCommand, "sets": setsCommand, "commit": commitCommand, "locked": lockedCommand, "moves": movesCommand, "transacted": transactedCommand, "holds": holdsCommand, "join": joinCommand, "lost": lostCommand, "opened": openedCommand, "fault": faultCommand, "bucket": bucketCommand, "flink": flinkCommand, "fill": fillCommand, "edit": editCommand, "stored": storedCommand, "respell": respellCommand,
 			"gateway": gatewayCommand, "record": recordCommand, "forget": forgetCommand, "oldworkers": oldWorkersCommand, "withoutflink": withoutFlinkCommand,
 			"runbook": runbookCommand, "scraped": scrapedCommand, "status": statusCommand, "writes": writesCommand, "interrupted": interruptedCommand,
@@ -242,6 +243,18 @@ func copiedCommand(ts *testscript.TestScript, neg bool, args []string) {
 		s.source.produce(ctx, topic, p, 0, number(ts, args[1])),
 		s.target.produceInto(ctx, into, topic, p, 0, number(ts, args[2])),
 	))
+}
+
+func renamedCommand(ts *testscript.TestScript, neg bool, args []string) {
+	usage(ts, neg, len(args) == 4, "renamed TOPIC-PARTITION ALL TO PARTITION")
+	topic, p := partition(ts, args[0])
+	ctx, cancel := within()
+	defer cancel()
+	s, copies := stageOf(ts), numberedRecords(args[2], topic, p, 0, number(ts, args[1]))
+	for _, r := range copies {
+		r.Partition = int32(number(ts, args[3]))
+	}
+	ts.Check(errors.Join(s.source.produce(ctx, topic, p, 0, len(copies)), s.target.client.ProduceSync(ctx, copies...).FirstErr()))
 }
 
 func deliveredCommand(ts *testscript.TestScript, neg bool, args []string) {

@@ -173,6 +173,10 @@ func (c *side) produce(ctx context.Context, topic string, partition int32, from,
 
 // produceInto writes the records of a topic to the topic named into.
 func (c *side) produceInto(ctx context.Context, into, topic string, partition int32, from, to int) error {
+	return c.client.ProduceSync(ctx, numberedRecords(into, topic, partition, from, to)...).FirstErr()
+}
+
+func numberedRecords(into, topic string, partition int32, from, to int) []*kgo.Record {
 	var batch []*kgo.Record
 	for n := from; n < to; n++ {
 		batch = append(batch, &kgo.Record{
@@ -180,7 +184,7 @@ func (c *side) produceInto(ctx context.Context, into, topic string, partition in
 			Timestamp: time.UnixMilli(1_790_000_000_000 + int64(n)),
 		})
 	}
-	return c.client.ProduceSync(ctx, batch...).FirstErr()
+	return batch
 }
 
 // deliver writes to the target what the old job reads of a source partition before C.

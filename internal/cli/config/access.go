@@ -291,3 +291,15 @@ func WithoutPasswords(urls []string) (out, variables []string) {
 	}
 	return out, variables
 }
+
+// FlinkPasswordVariable is like [PasswordVariable], for Flink's REST API.
+const FlinkPasswordVariable = "FLINK_PASSWORD"
+
+// WithoutFlinkPassword replaces a password in the URL with a reference to [FlinkPasswordVariable].
+func WithoutFlinkPassword(u string) string {
+	before, password, after := cutPassword(u)
+	if password == "" || envReference.MatchString(password) {
+		return u
+	}
+	return before + "${env:" + FlinkPasswordVariable + "}" + after
+}

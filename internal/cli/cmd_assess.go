@@ -1,0 +1,410 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/flinkmm2/flinkmm2/assess"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/cli/config"
+	"github.com/flinkmm2/flinkmm2/internal/cli/program"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// assessFlags describe the jobs to assess if there is no migration file.
+type assessFlags struct {
+	urls   []string
+	file   config.File
+	rename []string
+}
+
+// An assessedJob is one row of the list of jobs. It has either a result or an error.
+type assessedJob struct {
+	Flink string `json:"flink"`
+	*assess.Result
+	Error string `json:"error,omitempty"`
+
+	client *flinkrest.Client
+	job    flinkrest.JobSummary
+}
+
+func (a *app) assessCommand() *cobra.Command {
+	var f assessFlags
+	cmd := a.step("assess", "Show what a running Flink job does, and whether MirrorMaker 2 can replace it",
+		`assess reads Flink's REST API and about 1,000 recent records of each topic on both
+clusters. It changes nothing, and the job keeps running.
+
+It shows what the job does to records, what consumers will see change under MirrorMaker 2,
+and a verdict: ready, needs a decision, or cannot be replaced. The exit status is 3 if a
+job cannot be replaced, and 0 for the other two verdicts.
+
+Without --job, assess lists the running jobs of every --flink address, one row each.
+Without brokers, it reports only what Flink shows. With -f, it takes the job and the
+clusters from the migration file.
+
+Flink does not show which topic a job writes, so assess finds it by its records. If it
+finds none or several, name the topic with --rename.`,
+		"flinkmm2 init --flink URL --job NAME ...",
+		func(ctx context.Context) error { return a.assess(ctx, f) })
+	cmd.Example = "  flinkmm2 assess --flink http://flink-a:8081 --flink http://flink-b:8081\n" +
+		"  flinkmm2 assess --flink http://flink-a:8081 --job copy-orders \\\n" +
+		"    --source-bootstrap kafka-a:9092 --target-bootstrap kafka-b:9092"
+	flags := cmd.Flags()
+	flags.StringArrayVar(&f.urls, "flink", nil, "the URL of a JobManager's REST API (repeatable)")
+	jobFlags(flags, &f.file.Flink, &f.rename)
+	clusterFlags(flags, "source", &f.file.Source)
+	clusterFlags(flags, "target", &f.file.Target)
+	return cmd
+}
+
+// jobFlags adds the flags that assess and init take with --flink.
+func jobFlags(flags *pflag.FlagSet, flink *config.FlinkSection, rename *[]string) {
+	flags.StringVar(&flink.Job, "job", "", "the name or id of a running job")
+	flags.StringSliceVar(rename, "rename", nil, "SOURCE=TARGET: the topic that the job copies a topic to (default found by its records)")
+	flags.StringVar(&flink.User, "flink-user", "", "the user name for basic authentication with Flink")
+	flags.StringVar(&flink.PasswordFile, "flink-password-file", "", "a file with that user's password")
+	flags.StringVar(&flink.TokenFile, "flink-token-file", "", "a file with a bearer token for Flink")
+	flags.StringVar(&flink.CAFile, "flink-ca-file", "", "the CAs of Flink's certificate, in PEM (default the system's)")
+	flags.StringVar(&flink.CertFile, "flink-cert-file", "", "a client certificate for Flink, in PEM")
+	flags.StringVar(&flink.KeyFile, "flink-key-file", "", "that certificate's key, in PEM")
+}
+
+func clusterFlags(flags *pflag.FlagSet, side string, section *config.ClusterSection) {
+	flags.StringSliceVar(&section.Bootstrap, side+"-bootstrap", nil, "brokers of the "+side+", HOST:PORT (default bootstrap.servers of its properties)")
+	flags.StringVar(&section.Properties, side+"-properties", "", "a Java client's properties file for the "+side+", as for --command-config")
+}
+
+// parseRename parses the values of --rename.
+func parseRename(pairs []string) (map[string]string, error) {
+	rename := map[string]string{}
+	for _, pair := range pairs {
+		source, target, _ := strings.Cut(pair, "=")
+		if offsetmap.ValidateTopic(source) != nil || offsetmap.ValidateTopic(target) != nil {
+			return nil, usagef("--rename %q: want two topic names, as in pay=pay_dr", pair)
+		}
+		if _, twice := rename[source]; twice {
+			return nil, usagef("--rename names source topic %s twice", source)
+		}
+		rename[source] = target
+	}
+	return rename, nil
+}
+
+// typedJob takes text that has the form of a job id as an id, and any other text as a name.
+func typedJob(text string) flinkrest.Job {
+	if id, err := flinkrest.ParseJobID(text); err == nil {
+		return flinkrest.Job{ID: id}
+	}
+	return flinkrest.Job{Name: text}
+}
+
+func (a *app) assess(ctx context.Context, f assessFlags) error {
+	typedBrokers := len(f.file.Source.Bootstrap)+len(f.file.Target.Bootstrap) > 0 || f.file.Source.Properties+f.file.Target.Properties != ""
+	switch {
+	case a.file != "" && (len(f.urls) > 0 || typedBrokers || len(f.rename) > 0 || f.file.Flink.Job != "" || f.file.Flink.Access != config.Access{}):
+		return usagef("-f names the job and the clusters: leave out either -f or the other flags")
+	case a.file != "":
+		return a.assessFile(ctx)
+	case len(f.urls) == 0:
+		return usagef("--flink: missing: the URL of a JobManager, such as http://jobmanager:8081; or give a migration file with -f")
+	case len(f.rename) > 0 && (f.file.Flink.Job == "" || !typedBrokers):
+		return usagef("--rename needs --job and the brokers of both clusters")
+	}
+	var req assess.Request
+	var err error
+	if req.Topics, err = parseRename(f.rename); err != nil {
+		return err
+	}
+	if typedBrokers {
+		m := &config.Migration{File: f.file}
+		var p config.Problems
+		m.SourceCluster, m.TargetCluster = config.CheckCluster(&m.Source, "source", &p), config.CheckCluster(&m.Target, "target", &p)
+		if len(p) > 0 {
+			return &config.UsageError{Err: errors.Join(p.OfFlags()...)}
+		}
+		if err := a.withBrokers(ctx, m, &req); err != nil {
+			return err
+		}
+	}
+	var jobs []*assessedJob
+	for _, url := range f.urls {
+		client, err := a.flinkClient(f.file.Flink.Access, url)
+		if err != nil {
+			return usagef("--flink: %w", err)
+		}
+		defer client.CloseIdleConnections()
+		if !slices.ContainsFunc(jobs, func(j *assessedJob) bool { return j.Flink == client.String() }) {
+			jobs = append(jobs, &assessedJob{Flink: client.String(), client: client})
+		}
+	}
+	if f.file.Flink.Job == "" {
+		return a.assessAll(ctx, jobs, req)
+	}
+	req.Job = typedJob(f.file.Flink.Job)
+	if req.Flink, err = clusterOfJob(ctx, jobs, req.Job); err != nil {
+		return err
+	}
+	result, err := assessJob(ctx, req)
+	if err != nil {
+		return err
+	}
+	if err := a.printAssessment(result); err != nil {
+		return err
+	}
+	if typedBrokers {
+		a.note("next: %s init with the same flags, and --connect URL", program.Name)
+	}
+	return nil
+}
+
+func (a *app) flinkClient(access config.Access, url string) (*flinkrest.Client, error) {
+	return access.FlinkClient(url, flinkrest.WithLogger(slog.New(newPatience(a.errs, time.Now))))
+}
+
+// withBrokers adds the clusters to a request, after it has tested their TLS and SASL settings.
+func (a *app) withBrokers(ctx context.Context, m *config.Migration, req *assess.Request) error {
+	req.Source, req.Target = m.SourceCluster.Options(m.Source.Bootstrap), m.TargetCluster.Options(m.Target.Bootstrap)
+	reached := func(*kadm.Client) error { return nil }
+	return errors.Join(askCluster(ctx, m.SourceCluster, m.Source.Bootstrap, reached), askCluster(ctx, m.TargetCluster, m.Target.Bootstrap, reached))
+}
+
+// assessFile assesses the job of the migration file.
+func (a *app) assessFile(ctx context.Context) error {
+	m, err := config.Read(a.file, func(m *config.Migration) { m.NoPositions = true })
+	if err != nil {
+		return err
+	}
+	a.read = m
+	if m.Flink.REST == "" {
+		return config.InFile(m.Path, errors.New("flink.rest: missing: assess needs the URL of the JobManager, and flink.job"))
+	}
+	known := map[string]string{}
+	for _, topic := range m.Topics {
+		if known[topic], err = preflight.TargetTopic(m.Config, topic); err != nil {
+			return err
+		}
+	}
+	if len(known) == 0 {
+		known = m.Rename
+	}
+	result, err := a.assessMigration(ctx, m, known)
+	if err != nil {
+		return err
+	}
+	return a.printAssessment(result)
+}
+
+// assessMigration assesses the job of a migration. known maps source topics to their targets.
+func (a *app) assessMigration(ctx context.Context, m *config.Migration, known map[string]string) (*assess.Result, error) {
+	client, err := a.flinkClient(m.Flink.Access, m.Flink.REST)
+	if err != nil {
+		return nil, usagef("flink: %w", err)
+	}
+	defer client.CloseIdleConnections()
+	req := assess.Request{Flink: client, Job: m.Job, Topics: known}
+	if err := a.withBrokers(ctx, m, &req); err != nil {
+		return nil, err
+	}
+	return assessJob(ctx, req)
+}
+
+// assessJob is assess.Job with errors that say what to type instead.
+func assessJob(ctx context.Context, req assess.Request) (*assess.Result, error) {
+	result, err := assess.Job(ctx, req)
+	switch {
+	case errors.Is(err, flinkrest.ErrJobNotFound):
+		return nil, fmt.Errorf("%w\n  -> %s assess --flink URL lists the running jobs", err, program.Name)
+	case errors.Is(err, flinkrest.ErrAmbiguous), errors.Is(err, assess.ErrSameCluster):
+		return nil, &config.UsageError{Err: err}
+	}
+	return result, err
+}
+
+// clusterOfJob returns the one Flink cluster that runs the job. If none does, it returns the first.
+func clusterOfJob(ctx context.Context, clusters []*assessedJob, job flinkrest.Job) (*flinkrest.Client, error) {
+	found := clusters[:1]
+	if len(clusters) > 1 {
+		found = nil
+		for _, c := range clusters {
+			jobs, err := c.client.Jobs(ctx)
+			if err != nil {
+				return nil, err
+			}
+			if slices.ContainsFunc(jobs, func(j flinkrest.JobSummary) bool {
+				return !j.State.Ended() && (j.ID == job.ID || job.ID == "" && j.Name == job.Name)
+			}) {
+				found = append(found, c)
+			}
+		}
+	}
+	if len(found) > 1 {
+		return nil, usagef("job %s runs at both %s and %s: give only one --flink", job, found[0].Flink, found[1].Flink)
+	}
+	return append(found, clusters[0])[0].client, nil
+}
+
+// assessAll prints a row for each job that has not ended, and for each cluster that fails.
+func (a *app) assessAll(ctx context.Context, clusters []*assessedJob, req assess.Request) error {
+	rows := []*assessedJob{}
+	for _, c := range clusters {
+		jobs, err := c.client.Jobs(ctx)
+		if err != nil {
+			rows = append(rows, &assessedJob{Flink: c.Flink, Error: err.Error()})
+		}
+		slices.SortStableFunc(jobs, func(x, y flinkrest.JobSummary) int { return cmp.Compare(x.Name, y.Name) })
+		for _, job := range jobs {
+			if !job.State.Ended() {
+				rows = append(rows, &assessedJob{Flink: c.Flink, client: c.client, job: job})
+			}
+		}
+	}
+	var running sync.WaitGroup
+	slots := make(chan struct{}, 4)
+	for _, row := range rows {
+		if row.client == nil {
+			continue
+		}
+		slots <- struct{}{}
+		running.Go(func() {
+			defer func() { <-slots }()
+			one := req
+			one.Flink, one.Job = row.client, flinkrest.Job{ID: row.job.ID, Name: row.job.Name}
+			var err error
+			if row.Result, err = assess.Job(ctx, one); err != nil {
+				row.Error = err.Error()
+			}
+		})
+	}
+	running.Wait()
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if err := a.printValue(rows, func(w io.Writer) { jobsTable(w, rows) }); err != nil {
+		return err
+	}
+	if len(req.Source) == 0 {
+		a.note("note: no records were compared, and the target topics are unknown: add --source-bootstrap and --target-bootstrap")
+	}
+	a.note("hint: add --job NAME for the reasons and the details of one job")
+	var failed []error
+	refused := 0
+	for _, row := range rows {
+		if row.Result == nil {
+			failed = append(failed, errors.New(row.Error))
+		} else if row.Verdict == assess.CannotBeReplaced {
+			refused++
+		}
+	}
+	if len(failed) == 0 && refused > 0 {
+		return &blockedError{err: fmt.Errorf("MirrorMaker 2 cannot replace %d of the %d jobs", refused, len(rows))}
+	}
+	return errors.Join(failed...)
+}
+
+func jobsTable(w io.Writer, rows []*assessedJob) {
+	wideLine(w, []any{"FLINK", "JOB", "TOPICS", "THE JOB", "VERDICT"}, "ID", "FIRST REASON")
+	for _, row := range rows {
+		if row.Result == nil {
+			wideLine(w, []any{row.Flink, named(row.job.Name), "-", "-", "not assessed"}, dash(row.job.ID), row.Error)
+			continue
+		}
+		var topics, effects []string
+		for _, t := range row.Topics {
+			if topics = append(topics, t.Source); t.Renames {
+				topics[len(topics)-1] += " -> " + t.Target
+			}
+			for _, effect := range t.Effects() {
+				if !slices.Contains(effects, effect) {
+					effects = append(effects, effect)
+				}
+			}
+		}
+		reason := "-"
+		if i := slices.IndexFunc(row.Reasons, func(r assess.Reason) bool { return r.Verdict == row.Verdict }); i >= 0 {
+			reason = row.Reasons[i].Text
+		}
+		wideLine(w, []any{row.Flink, named(row.JobName), dash(escape.Few(topics)), dash(strings.Join(effects, ", ")), row.Verdict}, row.JobID, reason)
+	}
+}
+
+// printAssessment prints the page of one job. It fails if the job cannot be replaced.
+func (a *app) printAssessment(r *assess.Result) error {
+	if err := a.printValue(r, func(w io.Writer) { assessmentPage(w, r) }); err != nil {
+		return err
+	}
+	if r.Verdict == assess.CannotBeReplaced {
+		return &blockedError{err: fmt.Errorf("MirrorMaker 2 cannot replace job %q", r.JobName)}
+	}
+	return nil
+}
+
+func assessmentPage(w io.Writer, r *assess.Result) {
+	checkpoints, sink := "no checkpoints seen", "not exactly-once"
+	if r.CheckpointInterval > 0 {
+		checkpoints = "checkpoints every " + r.CheckpointInterval.String()
+	}
+	if r.ExactlyOnce {
+		sink = "exactly-once"
+	}
+	line(w, "job", fmt.Sprintf("%s (%s)", escape.Name(r.JobName), r.JobID))
+	line(w, "Flink", fmt.Sprintf("%s, parallelism %d, %s", r.FlinkVersion, r.Parallelism, checkpoints))
+	line(w, "savepoints", cmp.Or(r.SavepointDirectory, "no default directory: the cutover needs flink.savepointDir"))
+	line(w, "sink", sink)
+	line(w, "isolation", cmp.Or(string(r.Isolation), "not observed; Flink's default is read_uncommitted"))
+
+	var changes []string
+	affected := map[string][]string{}
+	if len(r.Topics) > 0 {
+		fmt.Fprintln(w)
+		line(w, "SOURCE TOPIC", "PARTITIONS", "TARGET TOPIC", "PARTITIONS", "COMPARED", "THE JOB")
+	}
+	for _, t := range r.Topics {
+		line(w, t.Source, dash(t.SourcePartitions), dash(t.Target), dash(t.TargetPartitions), t.Compared, dash(strings.Join(t.Effects(), ", ")))
+		for _, change := range t.Changes {
+			if affected[change] = append(affected[change], t.Target); len(affected[change]) == 1 {
+				changes = append(changes, change)
+			}
+		}
+	}
+	if r.Verdict != assess.CannotBeReplaced && slices.ContainsFunc(r.Topics, func(t assess.Topic) bool { return t.Compared > 0 }) {
+		fmt.Fprintln(w, "\nWhat consumers will see change under MirrorMaker 2:")
+		if len(changes) == 0 {
+			fmt.Fprintln(w, "  Nothing, for the records that were compared.")
+		}
+		for _, change := range changes {
+			if len(affected[change]) < len(r.Topics) {
+				change = escape.Few(affected[change]) + ": " + change
+			}
+			line(w, "  - "+change)
+		}
+	}
+	if len(r.Notes) > 0 {
+		fmt.Fprintln(w, "\nNotes:")
+	}
+	for _, note := range r.Notes {
+		line(w, "  - "+note)
+	}
+	fmt.Fprintf(w, "\nVerdict: %s\n", r.Verdict)
+	for _, reason := range r.Reasons {
+		if reason.Verdict != r.Verdict { // decisions are moot for a job that cannot be replaced
+			continue
+		}
+		if line(w, "  - "+reason.Text); reason.Fix != "" {
+			line(w, "    -> "+reason.Fix)
+		}
+	}
+}
