@@ -452,7 +452,7 @@ func asBefore(f acceptanceFacts, j *judgement) {
 		case found.Check == "boundary/delivered-evidence":
 			looked = true
 			j.saw("before the start %s", found.Detail)
-		case found.Check == "boundary/not-carried":
+		case found.Check == "boundary/not-carried", found.Check == "boundary/re-encoded":
 			j.lacks("the record format changes at the cutover offset: topic %s: %s", found.Scope, found.Detail)
 		case found.Accepted != nil && slices.Contains([]string{"boundary/key-order", "boundary/content-changed"}, found.Check):
 			j.saw("%s accepted %s %s: %s", found.Accepted.By, found.Check, found.Scope, found.Detail)

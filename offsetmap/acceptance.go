@@ -29,6 +29,15 @@ func (a Acceptance) problems() []string {
 	return out
 }
 
+// TopicScope returns the scope that stands for all partitions of a topic. That is the topic's name,
+// with "-*" added if the name looks like a partition.
+func TopicScope(topic string) string {
+	if _, err := ParseTopicPartition(topic); err == nil {
+		return topic + "-*"
+	}
+	return topic
+}
+
 // scopes lists the scopes under which f can be accepted.
 func (f Finding) scopes() []string {
 	switch f.Acceptable {
@@ -37,9 +46,7 @@ func (f Finding) scopes() []string {
 	case ByScope:
 		out := []string{f.Scope, "*"}
 		if tp, err := ParseTopicPartition(f.Scope); err == nil {
-			if _, err := ParseTopicPartition(tp.Topic); err != nil {
-				out = append(out, tp.Topic)
-			}
+			out = append(out, TopicScope(tp.Topic))
 		}
 		return out
 	default:
@@ -109,6 +116,7 @@ func Accept(findings []Finding, acceptances []Acceptance) []Finding {
 		}
 		out = append(out, f)
 	}
+	nearest := nearestFinding(out)
 	for i, a := range acceptances {
 		bad := a.problems()
 		switch {
@@ -120,10 +128,45 @@ func Accept(findings []Finding, acceptances []Acceptance) []Finding {
 		case !used[i]:
 			out = append(out, Finding{
 				Check: checkAcceptanceUnused, Severity: Warn, Scope: a.Scope, Acceptable: Never,
-				Detail: fmt.Sprintf("the acceptance of %s for %q by %s matches no finding", a.Check, a.Scope, a.By),
+				Detail: fmt.Sprintf("the acceptance of %s for %q by %s matches no finding", a.Check, a.Scope, a.By) + nearest(a),
 			})
 		}
 	}
 	slices.SortStableFunc(out, Finding.Compare)
 	return out
+}
+
+// nearestFinding returns a function that names the blocking finding that an unused acceptance
+// was probably meant for, or returns "".
+func nearestFinding(findings []Finding) func(Acceptance) string {
+	scopes, checks := map[string][]string{}, map[string]string{} // by check, and by scope
+	for _, f := range findings {
+		if f.Severity == Block && len(f.scopes()) > 0 {
+			scopes[f.Check], checks[f.Scope] = append(scopes[f.Check], f.Scope), max(checks[f.Scope], f.Check)
+		}
+	}
+	for _, list := range scopes {
+		slices.Sort(list)
+	}
+	return func(a Acceptance) string {
+		check, scope := checks[a.Scope], a.Scope
+		if list := scopes[a.Check]; len(list) > 0 {
+			i, _ := slices.BinarySearch(list, a.Scope)
+			if i == len(list) || i > 0 && commonPrefix(list[i-1], a.Scope) >= commonPrefix(list[i], a.Scope) {
+				i--
+			}
+			check, scope = a.Check, list[i]
+		}
+		if check == "" {
+			return ""
+		}
+		return fmt.Sprintf("; the nearest finding is %s with scope %q", check, scope)
+	}
+}
+
+func commonPrefix(a, b string) (n int) {
+	for n < min(len(a), len(b)) && a[n] == b[n] {
+		n++
+	}
+	return n
 }

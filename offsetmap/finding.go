@@ -29,8 +29,7 @@ const (
 	// Exact means that the acceptance must repeat the finding's whole scope, including any
 	// count. A finding that can lose records can be waived only in this way.
 	Exact Acceptable = "exact"
-	// ByScope means that the acceptance may name the scope, its topic, or "*". A topic whose
-	// name looks like a partition cannot be named: "orders-0" means partition 0 of orders.
+	// ByScope means that the acceptance may name the scope, its topic (see [TopicScope]), or "*".
 	ByScope Acceptable = "scope"
 )
 
@@ -98,6 +97,8 @@ type BlockedError struct {
 	Findings []Finding // sorted, all of Severity Block
 	// Remedies maps a check id to its fix. It may be nil.
 	Remedies map[string]string
+	// Unused holds the warnings about acceptances that match no finding. It may be nil.
+	Unused []Finding
 }
 
 // Blocked returns a [*BlockedError] with the blocking findings, or nil if there are none.
@@ -115,11 +116,14 @@ func Blocked(findings []Finding) error {
 	return &BlockedError{Findings: blocks}
 }
 
-// Error returns the number of findings, followed by [BlockedError.List].
+// Error returns the number of findings, followed by [BlockedError.List] and the unused acceptances.
 func (e *BlockedError) Error() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "blocked by %d %s", len(e.Findings), plural(len(e.Findings), "finding"))
 	b.WriteString(e.List())
+	for _, f := range e.Unused {
+		b.WriteString("\n  " + f.String())
+	}
 	return b.String()
 }
 

@@ -32,8 +32,8 @@ type DeliveryRequest struct {
 	From map[offsetmap.TopicPartition]offsetmap.NextOffset
 	// TargetTopic gives each source topic its name on the target.
 	TargetTopic func(topic string) string
-	// Isolation is the level at which the Flink job read the source. The target is always
-	// read with read_committed, because an uncommitted record was not delivered.
+	// Isolation is the level at which the Flink job read the source. Unless Running is set, the
+	// target is read with read_committed, because an uncommitted record was not delivered.
 	Isolation offsetmap.Isolation
 	// MayBeCompacted reports whether compaction may remove records from a target topic.
 	// It returns true if the topic's cleanup policy is unknown.
@@ -82,7 +82,7 @@ type DeliveryBounds struct {
 	// Samples is the number of readable records to search for before each C. The default is 5.
 	Samples int
 	// Records and Bytes (wire size) limit how much is read for each topic, from both
-	// clusters together. One fetch may exceed the limit. Records from C onward that are
+	// clusters together. The fetches in progress may exceed the limit. Records from C onward that are
 	// already on the target are counted only within these limits. The defaults are 2,000
 	// records and 4 MiB for each partition, but at least 100,000 records and 256 MiB.
 	Records, Bytes int64
@@ -233,8 +233,8 @@ const boundaryArea = "boundary/"
 func boundaryChecks() []Check {
 	const (
 		looks = "the last readable records before each cutover offset and the first records from that offset onward, which are searched for by timestamp in all partitions of the target topic"
-		scope = ". The scope is the source partition"
-		count = ". The scope is PARTITION:COUNT"
+		scope = ". The scope is the source topic. A waiver may also name a single partition"
+		count = ". The scope is PARTITION:COUNT, or TOPIC:COUNT if several partitions are affected"
 	)
 	return []Check{{
 		ID:         boundaryArea + "not-looked-at",
@@ -267,7 +267,7 @@ func boundaryChecks() []Check {
 		Why:        "MirrorMaker 2 starts at the cutover offset, so earlier records that the job read but did not deliver are never copied. The causes are a sink without a delivery guarantee, a canceled job, an aborted transaction, or a savepoint from another job.",
 		Remedy: "Check that the source, target, topic and savepoint belong to the same job. Then restore the job from the savepoint, let it deliver the records, stop it with a new savepoint (`flink stop --savepointPath <DIR> <JOB>`), and plan from the new savepoint. " +
 			"Or plan from an earlier checkpoint, which duplicates records instead of losing them. If the previous replicator is not Flink, rewind its positions to before the first missing record and plan again. If the records were deleted from the target on purpose, accept <PARTITION>:<COUNT>.",
-		Judge: boundary(notDelivered),
+		Judge: boundary(byTopic(notDelivered)),
 	}, {
 		ID:         boundaryArea + "delivered-beyond",
 		Title:      "No record from the cutover offset onward is already on the target",
@@ -276,7 +276,7 @@ func boundaryChecks() []Check {
 		Looks:      looks + ", and the number of duplicates that the attestation maxDuplicates allows" + count,
 		Why:        "MirrorMaker 2 copies from the cutover offset onward, so these records will be duplicated on the target. They come from a job that is still running, or from a job that was canceled or failed after its last checkpoint.",
 		Remedy:     "Check that the job has ended. If it wrote a later savepoint, plan from that savepoint. If consumers can tolerate the duplicates, attest maxDuplicates as a total for all partitions. It is compared with the sum of the counts or, if the search reached its limits, with the most records that the source can have from the cutover offset onward. Otherwise accept <PARTITION>:<COUNT>.",
-		Judge:      boundary(deliveredBeyond),
+		Judge:      boundary(byTopic(deliveredBeyond)),
 	}, {
 		ID:         boundaryArea + "unproven",
 		Title:      "Enough records were read to determine what was delivered",
@@ -284,8 +284,8 @@ func boundaryChecks() []Check {
 		Acceptable: offsetmap.Exact,
 		Looks:      looks + ", within the limits on records, bytes and time" + scope,
 		Why:        "A record that was not found may be in the part that was not read. So there is no evidence that the job delivered everything before the cutover offset and nothing from that offset onward.",
-		Remedy:     "Fix the cause that the finding names: raise the limit that was reached (under \"boundary\" in the migration file), grant Read on the topics of both clusters, or end the open transaction that hides records. Then run the preflight command again. Otherwise accept the partition by name.",
-		Judge:      boundary(unproven),
+		Remedy:     "Fix the cause that the finding names: raise the limit that was reached (under \"boundary\" in the migration file), grant Read on the topics of both clusters, or end the open transaction that hides records. Then run the preflight command again. Otherwise accept the topic or each affected partition.",
+		Judge:      boundary(byTopic(unproven)),
 	}, {
 		ID:         boundaryArea + "cannot-tell",
 		Title:      "The records around the cutover offset show what was delivered",
@@ -293,8 +293,8 @@ func boundaryChecks() []Check {
 		Acceptable: offsetmap.Exact,
 		Looks:      looks + scope,
 		Why:        "The target cannot show whether the job delivered everything in three cases: the source no longer has a readable record before the cutover offset; the records are identical in every field that the sink copies; or the target has deleted or compacted the records from that time.",
-		Remedy:     "Verify delivery in another way, for example with the metrics of the job's sink. Then accept the partition by name.",
-		Judge:      boundary(cannotTell),
+		Remedy:     "Verify delivery in another way, for example with the metrics of the job's sink. Then accept the topic or each affected partition.",
+		Judge:      boundary(byTopic(cannotTell)),
 	}, {
 		ID:         boundaryArea + "content-changed",
 		Title:      "The Flink job copied values unchanged",
@@ -302,8 +302,17 @@ func boundaryChecks() []Check {
 		Acceptable: offsetmap.Exact,
 		Looks:      looks + ". For each missing record, the check looks for a target record with the same key and timestamp but a different value" + scope,
 		Why:        "A changed value contradicts the attestation copyOnly. MirrorMaker 2 copies values unchanged, so it cannot replace a job that changes them. Consumers would see a different format from the cutover offset onward.",
-		Remedy:     "Review what the job does between source and sink, and compare one record on both clusters. Accept the partition by name only if the difference does not affect consumers, such as another serialization of the same data.",
-		Judge:      boundary(contentChanged),
+		Remedy:     "Review what the job does between source and sink, and compare one record on both clusters. Accept the topic or each affected partition only if the difference does not affect consumers, such as another serialization of the same data.",
+		Judge:      boundary(byTopic(contentChanged)),
+	}, {
+		ID:         boundaryArea + "re-encoded",
+		Title:      "The Flink job preserved the bytes of JSON values",
+		Severity:   offsetmap.Warn,
+		Acceptable: offsetmap.Never,
+		Looks:      "whether copies on the target equal their originals as JSON, but not as bytes. The scope is the topic",
+		Why:        "Flink SQL's json format parses each value and writes it again. That changes the order of members, white space, escapes and the notation of numbers, and writes null for an absent member. MirrorMaker 2 copies the bytes, so consumers will see the source's encoding from the cutover offset onward.",
+		Remedy:     "No action is needed if the consumers parse the values as JSON. If a consumer compares or hashes the bytes, or requires members that the source omits, update it first.",
+		Judge:      boundary(reencoded),
 	}, {
 		ID:         boundaryArea + "not-carried",
 		Title:      "The Flink job preserved timestamps, keys and headers",
@@ -456,6 +465,16 @@ func blockOutcome(all []delivery, outcome DeliveryOutcome, r *Reporter) {
 	for _, d := range all {
 		if d.Outcome == outcome {
 			r.Block(d.String(), "%s", d.Reason)
+		}
+	}
+}
+
+func reencoded(_ *Case, all []delivery, r *Reporter) {
+	warned := map[string]bool{}
+	for _, d := range all {
+		if d.Reencoded && !warned[d.Topic] {
+			warned[d.Topic] = true
+			r.Warn(d.Topic, "the Flink job re-encodes the values of %s: its copies are equal as JSON, but not as bytes; under MirrorMaker 2, consumers will see the source's bytes", d.Topic)
 		}
 	}
 }

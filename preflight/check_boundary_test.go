@@ -3,6 +3,8 @@ package preflight_test
 import (
 	"context"
 	"errors"
+	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -74,6 +76,17 @@ func boundaryBreakages() map[string]breakage {
 			l.deliver("orders", 0, 5, 10)
 			l.deliver("orders", 0, 10, 12, func(r *kgo.Record) { r.Value = append([]byte("enriched "), r.Value...) })
 			return func() { l.deliver("orders", 0, 10, 12) }
+		},
+		"boundary/re-encoded": func(l *lab) func() {
+			l.produce("orders", 0, 2, func(r *kgo.Record) { r.Value = fmt.Appendf(nil, `{"id": %q}`, r.Value) })
+			l.stand(12)
+			l.deliver("orders", 0, 5, 10)
+			l.deliver("orders", 0, 10, 12, func(r *kgo.Record) { r.Value = append([]byte(" "), r.Value...) })
+			return func() {
+				l.produce("orders", 0, 5, keyed)
+				l.deliver("orders", 0, 12, 17)
+				l.stand(17)
+			}
 		},
 		"boundary/not-carried": func(l *lab) func() {
 			l.produce("orders", 0, 5, keyed)
@@ -164,7 +177,7 @@ func TestWhatAReaderDoesNotSayIsUnproven(t *testing.T) {
 	l.probe.Delivery = reading{found: map[offsetmap.TopicPartition]preflight.Delivery{
 		tp("orders", 0): {Outcome: preflight.Delivered, Looked: 5}, tp("orders", 1): {Outcome: "probably"},
 	}}
-	l.want(l.judge(), "block boundary/unproven orders-1", "block boundary/unproven payments-0")
+	l.want(l.judge(), "block boundary/unproven orders", "block boundary/unproven payments")
 }
 
 // The rules reject a position beyond the log end, so the target is not searched for it.
@@ -185,7 +198,7 @@ func TestCopiesAreLookedForUnderTheTargetsName(t *testing.T) {
 	l.create(l.target, "source.orders", 2)
 	l.create(l.target, "source.payments", 1)
 	l.set("replication.policy.class", "org.apache.kafka.connect.mirror.DefaultReplicationPolicy")
-	if got := found(l.whole(), "boundary/not-delivered"); len(got) != 2 {
+	if got := found(l.whole(), "boundary/not-delivered"); len(got) != 1 || got[0].Scope != "orders:10" {
 		t.Errorf("got %v", got)
 	}
 }
@@ -282,9 +295,9 @@ func TestAnImpossiblePositionIsNotSearchedFor(t *testing.T) {
 		q.Attestations.Isolation = attest(c.isolation)
 		var got []string
 		for _, f := range found(preflight.Judge(facts, q), "boundary/unproven") {
-			got = append(got, f.Scope)
+			got = append(got, regexp.MustCompile(`\w+-\d`).FindAllString(f.Detail, -1)...)
 		}
-		if !slices.Equal(got, c.want) {
+		if slices.Sort(got); !slices.Equal(slices.Compact(got), c.want) {
 			t.Errorf("%s, stable up to %d: %q, want %q", c.isolation, c.stable, got, c.want)
 		}
 	}

@@ -108,6 +108,7 @@ type Report struct {
 func (r Report) Err() error {
 	err := Blocked(r.Findings)
 	if blocked, ok := errors.AsType[*offsetmap.BlockedError](err); ok {
+		blocked.Unused = slices.DeleteFunc(slices.Clone(r.Findings), func(f offsetmap.Finding) bool { return f.Check != "plan/acceptance-unused" })
 		for _, f := range blocked.Findings {
 			if own, has := r.remedies[f.Check]; has {
 				blocked.Remedies[f.Check] = cmp.Or(blocked.Remedies[f.Check], own)

@@ -97,9 +97,41 @@ func exitStatus(err error) int {
 // command.
 func (a *app) report(w io.Writer, command string, err error) {
 	term.Tell(w, program.Name+": "+a.fitted(err))
+	a.printWaivers(w, err)
 	if hint := a.hint(command, err); hint != "" {
 		term.Tell(w, "hint: "+escape.Line(hint))
 	}
+}
+
+// blocking returns the findings for which a step was refused.
+func blocking(err error) []offsetmap.Finding {
+	if blocked, ok := errors.AsType[*offsetmap.BlockedError](err); ok {
+		return blocked.Findings
+	}
+	if refused, ok := errors.AsType[*migration.RefusedError](err); ok {
+		return refused.Findings
+	}
+	return nil
+}
+
+// printWaivers prints the YAML that waives an error's findings. Checks outside the catalog are
+// left out, because their commands may take waivers as flags.
+func (a *app) printWaivers(w io.Writer, err error) {
+	findings := slices.DeleteFunc(slices.Clone(blocking(err)), func(f offsetmap.Finding) bool {
+		_, known := preflight.Explain(f.Check)
+		return !known
+	})
+	if a.read == nil || len(findings) == 0 {
+		return
+	}
+	items := preflight.Waivers(findings, a.names())
+	if len(items) == 0 {
+		return
+	}
+	if more := len(items) - mostOfACheck; more > 0 && !a.wide {
+		items = append(items[:mostOfACheck], fmt.Sprintf("# and %d more: -o wide lists all", more))
+	}
+	term.Tell(w, `to accept a finding instead of fixing it, add its line to the migration file and fill in "by" and "reason":`+"\naccept:\n  "+strings.Join(items, "\n  "))
 }
 
 // hint returns the command to run next, or where to look.
@@ -430,12 +462,7 @@ func about(scopes []string) string {
 // findings of one check need different commands, the part that differs stays a placeholder.
 func (a *app) filled(err error) string {
 	text := err.Error()
-	var findings []offsetmap.Finding
-	if blocked, ok := errors.AsType[*offsetmap.BlockedError](err); ok {
-		findings = blocked.Findings
-	} else if refused, ok := errors.AsType[*migration.RefusedError](err); ok {
-		findings = refused.Findings
-	}
+	findings := blocking(err)
 	if duplicates, ok := errors.AsType[*migration.DuplicatesError](err); ok {
 		command := program.Default + " " + strings.Join(duplicates.Command(), " ")
 		text = strings.Replace(text, command, program.In(command), 1)

@@ -179,11 +179,8 @@ func savepointAndCancel(t *testing.T, w *world, version string) {
 	slices.Sort(prepared)
 	prepared = slices.Compact(prepared)
 	must(t, check(len(prepared) > 0, "the savepoint names no prepared transaction"))
-	var hidden []string // what the open transactions may hold is not proven either way
-	for _, tp := range both {
-		hidden = append(hidden, "boundary/unproven "+tp.String())
-	}
-	prepared = append(hidden, prepared...)
+	// What the open transactions may hold is not proven either way.
+	prepared = append([]string{"boundary/unproven " + offsetmap.TopicScope(both[0].Topic)}, prepared...)
 	silent, damaged := *snap, *snap // silent as files of before metadata version 4 are
 	silent.Kind, silent.MetadataVersion = flinkstate.KindUnknown, 3
 	damaged.Kind = flinkstate.KindUnknown
