@@ -1,0 +1,74 @@
+package fakeflink
+
+import (
+	"encoding/binary"
+	"encoding/hex"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// vertexID identifies the job's only vertex, and its source operator.
+const vertexID = "cbc357ccb763df2852fee8c4fc7d55f2"
+
+// These are the CheckpointProperties of a Flink 1.20 savepoint, as Java serializes them, up to
+// the name of the savepoint's type and from there to its action.
+const (
+	beforeName = "\xac\xed\x00\x05sr\x008org.apache.flink.runtime.checkpoint.CheckpointProperties\x00\x00\x00\x00\x00\x00\x00\x02\x02\x00\x08Z\x00\x10discardCance" +
+		"lledZ\x00\x0ddiscardFailedZ\x00\x0fdiscardFinishedZ\x00\x0fdiscardSubsumedZ\x00\x10discardSuspendedZ\x00\x06forcedZ\x00\x09unc" +
+		"laimedL\x00\x0echeckpointTypet\x002Lorg/apache/flink/runtime/checkpoint/SnapshotType;xp\x00\x00\x00\x00\x00\x01\x00sr\x001o" +
+		"rg.apache.flink.runtime.checkpoint.SavepointType\xa0\x87\xd3\x08\xa4X\x14\xb8\x02\x00\x03L\x00\x0aformatTypet\x005Lorg/apache/fli" +
+		"nk/core/execution/SavepointFormatType;L\x00\x04namet\x00\x12Ljava/lang/String;L\x00\x14postCheckpointActiont" +
+		"\x00HLorg/apache/flink/runtime/checkpoint/SavepointType$PostCheckpointAction;xp~r\x003org.apache" +
+		".flink.core.execution.SavepointFormatType\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00xr\x00\x0ejava.lang.Enum\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00xpt\x00\x09CANO" +
+		"NICALt"
+	beforeAction = "~r\x00Forg.apache.flink.runtime.checkpoint.SavepointType$PostCheckpointAction\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00xq\x00~\x00" +
+		"\x09t"
+)
+
+// metadata returns the _metadata file of a job with one KafkaSource, whose sink has no state.
+func metadata(id int64, next offsets, stop bool) []byte {
+	const state = "SourceReaderState"
+	stream := encode(6, false, int16(1), state, 0, 1, "OPERATOR_STATE_DISTRIBUTION_MODE", "SPLIT_DISTRIBUTE", 1, "VALUE_SERIALIZER", []byte("snapshot"), int16(0))
+	var assigned, starts []byte
+	for _, tp := range slices.SortedFunc(maps.Keys(next), offsetmap.TopicPartition.Compare) {
+		assigned = encode(assigned, tp.Topic, tp.Partition, 0)
+		starts = encode(starts, int64(len(stream)))
+		stream = encode(stream, sized(0, sized(tp.Topic, tp.Partition, next[tp], int64(math.MinInt64))))
+	}
+	enumerator := inline(encode(1, 2, sized(len(next), assigned, true)))
+	reader := encode(int8(4), 1, state, int8(0), len(next), starts, inline(stream))
+	subtask := encode(0, 1, reader, 0, int8(0), int8(0), 0, 0)
+	name, action := "Savepoint", "NONE"
+	if stop {
+		name, action = "Suspend Savepoint", "SUSPEND"
+	}
+	operator, _ := hex.DecodeString(vertexID)
+	return encode(0x4960672d, 4, id, 0, 1, operator, 1, 128, enumerator, 1, subtask, []byte(beforeName), name, []byte(beforeAction), action)
+}
+
+func inline(b []byte) []byte { return encode(int8(1), "file:/inline", sized(b)) }
+
+func sized(values ...any) []byte {
+	b := encode(values...)
+	return encode(len(b), b)
+}
+
+// encode writes as java.io.DataOutput does. An int has 32 bits.
+func encode(values ...any) (b []byte) {
+	for _, value := range values {
+		switch v := value.(type) {
+		case string:
+			value = encode(int16(len(v)), []byte(v)) //nolint:gosec // names are short
+		case int:
+			value = int32(v) //nolint:gosec // so are lists
+		}
+		var err error
+		if b, err = binary.Append(b, binary.BigEndian, value); err != nil {
+			panic(err)
+		}
+	}
+	return b
+}

@@ -1,0 +1,227 @@
+package fakeflink
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+)
+
+type object = map[string]any
+
+const vertexName = "Source: Kafka -> Sink: Writer -> Sink: Committer"
+
+// An operation is a savepoint or a stop that was requested through the REST API.
+type operation struct {
+	stop              bool
+	location, failure string
+}
+
+func (op *operation) completed() bool { return op.location != "" || op.failure != "" }
+
+type cached struct {
+	body  any
+	until time.Time
+}
+
+// refusal is an answer with an error status.
+type refusal struct {
+	status int
+	text   string
+}
+
+func (c *Cluster) handler() http.Handler {
+	mux := http.NewServeMux()
+	// The job is nil unless the path names one.
+	route := func(pattern string, answer func(*job, *http.Request) any) {
+		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			if c.exited {
+				panic(http.ErrAbortHandler)
+			}
+			var body any
+			id := r.PathValue("job")
+			switch i := slices.IndexFunc(c.jobs, func(j *job) bool { return j.id == id }); {
+			case i >= 0:
+				body = answer(c.jobs[i], r)
+			case id == "":
+				body = answer(nil, r)
+			default:
+				body = refusal{http.StatusNotFound, "org.apache.flink.runtime.rest.NotFoundException: Job " + id + " not found"}
+			}
+			w.Header().Set("Content-Type", "application/json; charset=UTF-8")
+			if refused, ok := body.(refusal); ok {
+				w.WriteHeader(refused.status)
+				body = object{"errors": []string{refused.text}}
+			} else if r.Method == http.MethodPost {
+				w.WriteHeader(http.StatusAccepted)
+			}
+			_ = json.NewEncoder(w).Encode(body) // the client may have gone
+		})
+	}
+	fixed := func(pattern string, body any) { route(pattern, func(*job, *http.Request) any { return body }) }
+
+	fixed("/", refusal{http.StatusNotFound, "Not found"})
+	fixed("GET /config", object{
+		"flink-version": c.cfg.Version, "refresh-interval": c.cfg.Refresh.Milliseconds(),
+		"features": object{"web-submit": !c.cfg.Application, "web-history": false},
+	})
+	settings := []object{}
+	if c.cfg.SavepointDir != "" {
+		settings = append(settings, object{"key": "state.savepoints.dir", "value": c.cfg.SavepointDir})
+	}
+	fixed("GET /jobmanager/config", settings)
+	fixed("GET /jobs/{job}/config", object{"execution-config": object{"restart-strategy": "Cluster level default restart strategy"}})
+	fixed("GET /jobs/{job}/checkpoints/config", object{"mode": "exactly_once", "interval": 60000})
+	fixed("GET /jobs/{job}/plan", object{"plan": object{"nodes": []object{{"id": vertexID, "description": "Source: Kafka<br/>+- Sink: Writer<br/>   +- Sink: Committer<br/>"}}}})
+	route("GET /jobs/overview", func(*job, *http.Request) any {
+		jobs := []object{}
+		for _, j := range c.jobs {
+			jobs = append(jobs, j.summary())
+		}
+		return object{"jobs": jobs}
+	})
+	route("GET /jobs/{job}", c.caching(func(j *job) any {
+		details := j.summary()
+		details["now"], details["vertices"] = time.Now().UnixMilli(), []object{{"id": vertexID, "name": vertexName, "parallelism": 1}}
+		return details
+	}))
+	route("GET /jobs/{job}/checkpoints", c.caching(func(j *job) any {
+		inProgress := 0
+		if j.stopping != nil {
+			inProgress = 1
+		}
+		return object{"counts": object{"in_progress": inProgress}, "latest": object{"savepoint": j.last}}
+	}))
+	route("GET /jobs/{job}/vertices/{vertex}/subtasks/metrics", (*job).metrics)
+	route("POST /jobs/{job}/savepoints", c.trigger)
+	route("POST /jobs/{job}/stop", c.trigger)
+	route("GET /jobs/{job}/savepoints/{trigger}", c.result)
+	return mux
+}
+
+func (c *Cluster) caching(answer func(*job) any) func(*job, *http.Request) any {
+	return func(j *job, r *http.Request) any {
+		if now := time.Now(); now.After(c.cache[r.URL.Path].until) {
+			c.cache[r.URL.Path] = cached{answer(j), now.Add(c.cfg.Refresh)}
+		}
+		return c.cache[r.URL.Path].body
+	}
+}
+
+func (j *job) summary() object {
+	end := int64(-1)
+	if j.state != running {
+		end = j.end.UnixMilli()
+	}
+	return object{"jid": j.id, "name": JobName, "state": j.state, "start-time": j.start.UnixMilli(), "end-time": end}
+}
+
+func (j *job) metrics(r *http.Request) any {
+	values := map[string]int64{}
+	for tp, next := range j.positions() {
+		prefix := fmt.Sprintf("Source__Kafka.KafkaSourceReader.topic.%s.partition.%d.", strings.ReplaceAll(tp.Topic, ".", "_"), tp.Partition)
+		values[prefix+"currentOffset"], values[prefix+"committedOffset"] = max(next-1, -1), -1
+	}
+	names := slices.Sorted(maps.Keys(values))
+	if get := r.URL.Query().Get("get"); get != "" {
+		names = strings.Split(get, ",")
+	}
+	answer := []object{}
+	for _, name := range names {
+		value, known := values[name]
+		if !known {
+			return []object{}
+		}
+		answer = append(answer, object{"id": name, "max": value, "sum": value})
+	}
+	return answer
+}
+
+// trigger begins a savepoint or a stop.
+func (c *Cluster) trigger(j *job, r *http.Request) any {
+	var req struct {
+		SavepointDir string `json:"target-directory"`
+		StopDir      string `json:"targetDirectory"`
+		ID           string `json:"triggerId"`
+	}
+	err := json.NewDecoder(r.Body).Decode(&req)
+	op, id, dir := &operation{stop: strings.HasSuffix(r.URL.Path, "/stop")}, cmp.Or(req.ID, randomHex(16)), req.SavepointDir
+	if op.stop {
+		dir = req.StopDir
+	}
+	accepted := object{"request-id": id}
+	switch dir = cmp.Or(dir, c.cfg.SavepointDir); {
+	case err != nil || len(id) != 32 || strings.Trim(id, "0123456789abcdef") != "":
+		return refusal{http.StatusBadRequest, "Request did not match expected format."}
+	case dir == "":
+		return refusal{http.StatusBadRequest, "Config key [execution.checkpointing.savepoint-dir] is not set. Property [targetDirectory] must be provided."}
+	case c.operations[id] != nil:
+		return accepted
+	}
+	c.operations[id] = op
+	if op.stop && !slices.Contains(c.stops, id) {
+		c.stops = append(c.stops, id)
+	}
+	if j.stopping != nil {
+		op.failure = "org.apache.flink.runtime.checkpoint.CheckpointException: Checkpoint Coordinator is suspending."
+		if op.stop {
+			j.stopping.failure, j.stopping = op.failure, nil
+		}
+		return accepted
+	}
+	held := c.held
+	if op.stop {
+		j.stopping = op
+	}
+	c.tasks.Go(func() {
+		if op.stop {
+			select {
+			case <-held:
+			case <-c.tb.Context().Done():
+				return
+			}
+		}
+		c.complete(j, op, dir)
+	})
+	return accepted
+}
+
+func (c *Cluster) complete(j *job, op *operation, dir string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if op.completed() { // another stop has made it fail
+		return
+	}
+	if op.stop {
+		j.stopping = nil
+	}
+	if op.stop && c.failStop {
+		c.failStop, op.failure = false, "java.io.IOException: No space left on device"
+		return
+	}
+	var err error
+	if op.location, err = j.savepoint(dir, op.stop); err != nil {
+		op.failure = err.Error()
+	}
+}
+
+func (c *Cluster) result(j *job, r *http.Request) any {
+	op, completed := c.operations[r.PathValue("trigger")], object{"id": "COMPLETED"}
+	switch {
+	case op == nil:
+		return refusal{http.StatusNotFound, fmt.Sprintf("There is no savepoint operation with triggerId=%s for job %s.", r.PathValue("trigger"), j.id)}
+	case !op.completed():
+		return object{"status": object{"id": "IN_PROGRESS"}, "operation": nil}
+	case op.failure != "":
+		trace := "java.util.concurrent.CompletionException: The savepoint could not be completed.\n\tat java.base/java.lang.Thread.run(Thread.java:840)\nCaused by: " + op.failure + "\n\t... 3 more\n"
+		return object{"status": completed, "operation": object{"failure-cause": object{"class": "java.util.concurrent.CompletionException", "stack-trace": trace}}}
+	}
+	c.exited = c.cfg.Application && op.stop
+	return object{"status": completed, "operation": object{"location": op.location}}
+}
