@@ -55,7 +55,7 @@ func WithLifetime(d time.Duration) Option { return func(m *Migration) { m.lifeti
 // WithFlushTimeout sets how long a stopped task may still commit an offset. Set it to
 // the worker's offset.flush.timeout.ms, which the REST API does not report. If the
 // connector may have run, its offsets are final only after they have stayed unchanged
-// for longer than d.
+// for longer than d. The journal records that, so only one step waits after each stop.
 // By default, 30 seconds.
 func WithFlushTimeout(d time.Duration) Option { return func(m *Migration) { m.flushTimeout = d } }
 

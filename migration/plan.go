@@ -194,6 +194,7 @@ func (m *Migration) preflight(ctx context.Context, req PlanRequest) (stood, pref
 	}
 	question := from.question
 	question.Config, question.Attestations, question.Acceptances, question.Earlier = m.given, req.Attestations, req.Acceptances, earlier(req.Earlier, facts)
+	question.OwnRuns = m.ownRuns(ctx, facts)
 	question.EarlierFindings = m.earlierFindings(ctx, req.Earlier, facts)
 	question.OtherActs = acts(ctx)
 	question.Running, question.Assessed = req.Running, assessed

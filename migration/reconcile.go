@@ -124,9 +124,12 @@ func (m *Migration) walk(ctx context.Context, goal engine.Goal, plan *offsetmap.
 			if kept, err = m.backUp(ctx, goal, plan, r.seen, o.facts); err != nil {
 				break
 			}
+			intent, want := writeIntent(goal, plan, kept, approvedBy), changedBy(before.Offsets, d.Writes)
+			if goal != engine.Rollback { // other goals write only to a connector that has settled or never ran
+				intent.Settled = settledAt(want, r.seen.Active)
+			}
 			r.seen, o.facts = engine.Observed{}, preflight.Facts{} // as above
-			intent := writeIntent(goal, plan, kept, approvedBy)
-			err = m.write(ctx, intent, plan, o, before, d.Writes)
+			err = m.write(ctx, intent, plan, o, want, d.Writes)
 			r.before = before.Offsets
 			r.written = append(r.written, d.Writes...)
 		case engine.RecordStart:
@@ -214,19 +217,24 @@ func (m *Migration) awaitGone(ctx context.Context) error {
 	}
 }
 
+// changedBy returns the offsets as they will be after the changes.
+func changedBy(before history.Offsets, changes []engine.Change) history.Offsets {
+	after := maps.Clone(before)
+	for _, c := range changes {
+		if v := c.Write.Result(); v.IsNone() {
+			delete(after, c.TopicPartition)
+		} else {
+			after[c.TopicPartition] = v
+		}
+	}
+	return after
+}
+
 // write alters the stored offsets in batches and reads all of them back. A failed batch
 // ends it with a *connectrest.PartsError. A partial write is safe: Start requires every
 // offset of the plan, and the next call writes the remaining ones.
-func (m *Migration) write(ctx context.Context, intent journal.Entry, plan *offsetmap.Plan, o *observer, before engine.Stored, changes []engine.Change) error {
+func (m *Migration) write(ctx context.Context, intent journal.Entry, plan *offsetmap.Plan, o *observer, want history.Offsets, changes []engine.Change) error {
 	intent.Detail = fmt.Sprintf("%d partitions", len(changes))
-	want := maps.Clone(before.Offsets)
-	for _, c := range changes {
-		if v := c.Write.Result(); v.IsNone() {
-			delete(want, c.TopicPartition)
-		} else {
-			want[c.TopicPartition] = v
-		}
-	}
 	alias := plan.Body.Connector.SourceAlias
 	all := make(map[offsetmap.TopicPartition]offsetmap.Write, len(changes))
 	for _, c := range changes {
@@ -341,6 +349,8 @@ type observer struct {
 	stored  history.Offsets
 	ends    history.Ends
 	moved   []string // the most recent changes that were observed
+
+	sawTasks bool // an observation showed the connector with tasks, or not STOPPED
 }
 
 // look reads the journal and the live state once. It never fails: a fact that cannot be
@@ -355,7 +365,8 @@ func (o *observer) look(ctx context.Context) engine.Observed {
 		seen.Earlier = history.EarlierHistories(entries, o.m.cfg.Connector, o.plan.Body.Earlier)
 	}
 	seen.Wanted, seen.GivenUp, seen.Acceptances = o.wave.wanted, o.wave.givenUp.Topics(), o.wave.acceptances
-	seen.Settled = o.settled(seen)
+	waited, recorded := o.settled(seen), o.settledEarlier(entries, seen)
+	seen.Settled = waited || recorded && err == nil
 	seen.StoodStill = o.stoodStill(seen)
 	return seen
 }

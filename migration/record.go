@@ -172,7 +172,7 @@ func (m *Migration) actAfter(ctx context.Context, entries int, e journal.Entry, 
 		m.log.InfoContext(ctx, LogAct, "name", e.Act, "connector", m.cfg.Connector, "plan", e.Plan, "detail", e.Detail)
 		err = do(ctx)
 	}
-	e.Phase, e.Request, e.From = journal.PhaseDone, nil, nil
+	e.Phase, e.Request, e.From, e.Settled = journal.PhaseDone, nil, nil, nil
 	if err != nil {
 		e.Phase, e.Detail = journal.PhaseFailed, err.Error()
 		if unclear(err) {

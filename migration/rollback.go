@@ -107,7 +107,7 @@ func (m *Migration) rollbackLocked(ctx context.Context, plan *offsetmap.Plan, o 
 	if r.seen.Settled { // even if no rollback offsets were computed
 		stored, _ := r.seen.Stored.Get()
 		end.Stood, end.Ends = stoodAt(engine.EarlierTopics(plan), stored.Offsets), earlierEnds(r.seen)
-		end.CameTo = cameTo(end.Ends, stored.Offsets)
+		end.CameTo, end.Settled = cameTo(end.Ends, stored.Offsets), settledAt(stored.Offsets, r.seen.Active)
 	}
 	if err == nil && out.Started {
 		end.CameTo = append(end.CameTo, out.Boundary.cameTo(r.seen)...)

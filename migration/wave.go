@@ -236,6 +236,7 @@ func (m *Migration) putConfig(ctx context.Context, plan *offsetmap.Plan, o *obse
 		Act: journal.OpReconfigure, Plan: plan.Digest, Detail: "config " + o.wave.wanted, Request: m.request(http.MethodPut, "/config"),
 		Accepted: slices.Concat(o.wave.accepted, accepted),
 		Stood:    stoodAt(engine.WaveTopics(plan), stored.Offsets), Ends: ends, CameTo: cameTo(ends, stored.Offsets),
+		Settled: settledAt(stored.Offsets, seen.Active),
 	}
 	return m.actAfter(ctx, o.entries, intent, func(ctx context.Context) error {
 		if _, err := m.cfg.Connect.ReplaceConfig(ctx, m.cfg.Connector, m.given); err != nil {

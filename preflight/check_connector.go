@@ -67,7 +67,7 @@ func connectorChecks() []Check {
 		Title:      "The connector has not copied anything yet",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
-		Looks:      "GET /connectors/NAME/topics (KIP-558)",
+		Looks:      "GET /connectors/NAME/topics (KIP-558), except the topics of runs that the journal records",
 		Why:        "A connector that has run has written records and may have stored its own offsets. An abandoned task can still commit for up to the worker's offset.flush.timeout.ms.",
 		Remedy:     "Find out what the connector copied, and make a new plan. To start over, reset the connector while it is STOPPED: `curl -X PUT <WORKER>/connectors/<CONNECTOR>/topics/reset`, and " + deleteAll + ".",
 		Judge:      withConfig(activeTopics),
@@ -101,12 +101,15 @@ func connectorState(c *Case, _ mm2config.Settings, r *Reporter) {
 }
 
 func activeTopics(c *Case, _ mm2config.Settings, r *Reporter) {
-	topics, ok := needs(r, "", c.Facts.Active)
+	active, ok := needs(r, "", c.Facts.Active)
+	topics := slices.DeleteFunc(slices.Clone(active), func(topic string) bool { return slices.Contains(c.Question.OwnRuns.ActiveTopics, topic) })
 	switch {
 	case !ok && c.Facts.Active.IsAbsent():
 		r.Info("", "the worker does not track the topics that a connector writes to, so it is not known whether this connector has run")
 	case len(topics) > 0:
 		r.Warn("", "the connector has already run: it has written to %q since it was created or reset", topics[:min(len(topics), 10)])
+	case len(active) > 0:
+		r.Saw("", "the connector has written to %d topics, all in runs that the journal records", len(active))
 	}
 }
 

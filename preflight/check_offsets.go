@@ -73,7 +73,7 @@ func offsetChecks() []Check {
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
 		Looks:      "each stored Connect offset, compared with the cutover offset minus 1",
-		Why:        "The connector or an earlier plan stopped before the cutover offset. Applying the plan skips the records in between, which only the old job can have copied.",
+		Why:        "The connector or an earlier plan stopped before the cutover offset. Applying the plan skips the records in between, which only the old job can have copied. Offsets that the journal's own rollback or unstarted plan left do not block, because the boundary checks verify the job's copies.",
 		Remedy:     "Make sure that the old job copied those records (the target has the record before the cutover offset). Then accept <PARTITION>:<COUNT>.",
 		Judge:      offsetsSkip,
 	}}
@@ -200,9 +200,18 @@ func offsetsRewind(c *Case, r *Reporter) {
 	})
 }
 
+// offsetsSkip lets the offsets of an earlier attempt move forward if the target was searched. The
+// boundary checks then block unless the records before each C were found.
 func offsetsSkip(c *Case, r *Reporter) {
+	searched := c.Facts.Surroundings != nil && !c.Facts.Surroundings.Delivery.IsAbsent()
+	reported := map[string]bool{}
 	c.eachMoved(func(tp offsetmap.TopicPartition, m offsetmap.SourceOffset, next offsetmap.NextOffset, by int64) {
-		if by > 0 {
+		switch {
+		case by < 0 || reported[tp.Topic]:
+		case searched && slices.Contains(c.Question.OwnRuns.Offsets, tp.Topic):
+			reported[tp.Topic] = true
+			r.Info(tp.Topic, "the stored Connect offsets are from an earlier attempt in the journal; the plan moves them past the records that the old job has read since")
+		default:
 			r.Block(fmt.Sprintf("%s:%d", tp, by), "the stored Connect offset is %s and the plan's cutover offset is %s: the connector would skip %d offsets", m, next, by)
 		}
 	})

@@ -66,6 +66,18 @@ type Question struct {
 	Earlier []offsetmap.EarlierPlan
 	// EarlierFindings are the findings about Earlier from the caller's journal.
 	EarlierFindings []offsetmap.Finding
+	// OwnRuns is what the caller's journal explains about the connector's past.
+	OwnRuns OwnRuns
+}
+
+// OwnRuns describes what the migration's earlier attempts have left in the connector. The zero
+// value explains nothing.
+type OwnRuns struct {
+	// Offsets lists the source topics whose stored offsets were left by a rollback, or written
+	// for a plan that was not started. Moving them forward needs no waiver of offsets/skip.
+	Offsets []string
+	// ActiveTopics lists the target topics that the connector wrote in those attempts.
+	ActiveTopics []string
 }
 
 func (q Question) isolation() offsetmap.Isolation {

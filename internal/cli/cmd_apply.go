@@ -241,10 +241,12 @@ the backup's full digest with --digest.
 Use restore to repair damaged offsets. To undo a plan, use rollback, which knows what
 the plan wrote and how far the connector has copied.
 
-The connector must be STOPPED, and nothing may change for connect.flushTimeout plus one
-second. An offset that is rewound or removed causes duplicates (restore/rewind). An
-offset that moves forward skips records (restore/skip). Each such offset needs its own
-waiver under accept in the migration file.
+The connector must be STOPPED. Unless the journal shows that its offsets have settled,
+nothing may change for connect.flushTimeout plus one second.
+
+An offset that is rewound or removed causes duplicates (restore/rewind). An offset that
+moves forward skips records (restore/skip). Each such offset needs its own waiver
+under accept in the migration file.
 
 restore writes the offsets to Connect, reads them back, and records that in
 state.dir/journal.jsonl. It can be run again, and does not start the connector.

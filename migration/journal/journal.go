@@ -83,6 +83,9 @@ type Entry struct {
 	// earlier waves. An overtaken entry records the earlier waves' topics that another client
 	// changed. A restore-backup records the contents of the backup.
 	Stood map[string]string `json:"stood,omitempty"`
+	// Settled is set by a step that found the connector stopped, with no task left that could
+	// commit an offset. For a write, it has the offsets after the write. Older journals lack it.
+	Settled *Settled `json:"settled,omitempty"`
 	// CameTo is each partition's progress. It is set by a widen and by the end of a rollback.
 	CameTo  []offsetmap.CameTo `json:"cameTo,omitempty"`
 	Earlier []string           `json:"earlier,omitempty"` // plan: the digests of its earlier waves
@@ -106,6 +109,16 @@ type Entry struct {
 	// Prev is "sha256:" and the SHA-256 of all bytes before this entry's line. [File] sets and
 	// verifies it.
 	Prev string `json:"prev,omitempty"`
+}
+
+// Settled is the state of a stopped connector whose tasks can no longer commit an offset. Later
+// steps do not wait for late commits while the connector is in this state and was not resumed.
+type Settled struct {
+	// Offsets maps each source topic to a digest of its Connect offsets.
+	Offsets map[string]string `json:"offsets,omitempty"`
+	// ActiveTopics lists the target topics that the connector has written, sorted. It is empty
+	// if the worker does not track them.
+	ActiveTopics []string `json:"activeTopics,omitempty"`
 }
 
 // A Request describes what an operation sends to change something. Only a digest of the

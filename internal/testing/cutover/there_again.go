@@ -75,17 +75,7 @@ func thereBackAndThereAgain(ctx context.Context, w *world) error {
 
 // startedAndProven plans from a savepoint, applies, starts, and proves what was copied.
 func (w *world) startedAndProven(ctx context.Context, mig *migration.Migration, from *flinkstate.Snapshot) (*offsetmap.Plan, error) {
-	req := request(from)
-	plan, err := planWhenCalm(ctx, mig, req)
-	if blocked, ok := errors.AsType[*offsetmap.BlockedError](err); ok { // the connector still has the first run's offsets, which Flink has since passed
-		for _, f := range blocked.Findings {
-			if f.Check != "offsets/skip" {
-				return nil, err
-			}
-			req.Acceptances = append(req.Acceptances, offsetmap.Acceptance{Check: f.Check, Scope: f.Scope, By: "suite", Reason: "Flink has copied these"})
-		}
-		plan, err = planWhenCalm(ctx, mig, req)
-	}
+	plan, err := planWhenCalm(ctx, mig, request(from))
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,82 @@
+package migration
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/migration/internal/history"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// A stopped connector has settled when none of its tasks can commit an offset any more. Only
+// waiting shows that, so the step that has waited records it in the journal for the later steps.
+
+// settledAt returns the journal's record of a settled connector with the given offsets.
+func settledAt(offsets history.Offsets, active offsetmap.Fact[[]string]) *journal.Settled {
+	topics, _ := active.Get()
+	return &journal.Settled{Offsets: engine.StoodAt(offsets), ActiveTopics: slices.Sorted(slices.Values(topics))}
+}
+
+// stillSettled reports whether the journal records the connector as settled, with the offsets
+// and active topics that it has now.
+func stillSettled(entries []journal.Entry, connector string, offsets history.Offsets, active offsetmap.Fact[[]string]) bool {
+	recorded := history.Settled(entries, connector)
+	if len(recorded) == 0 || active.Err() != nil {
+		return false
+	}
+	now := settledAt(offsets, active)
+	return slices.ContainsFunc(recorded, func(was journal.Settled) bool {
+		isNew := func(topic string) bool { return !slices.Contains(was.ActiveTopics, topic) }
+		return maps.Equal(was.Offsets, now.Offsets) && !slices.ContainsFunc(now.ActiveTopics, isNew)
+	})
+}
+
+// settledEarlier reports whether the journal makes the wait for late commits unnecessary.
+func (o *observer) settledEarlier(entries []journal.Entry, seen engine.Observed) bool {
+	c, exists := seen.Connector.Get()
+	if exists && (c.State != string(connectrest.StateStopped) || c.Tasks > 0) {
+		o.sawTasks = true
+	}
+	stored, read := seen.Stored.Get()
+	measured, known := seen.Measured.Get()
+	if !exists || !read || !known || o.sawTasks || o.goal == engine.Rollback { // a rollback stops the connector itself
+		return false
+	}
+	// For these goals the wait also reveals another writer, such as a restarted Flink job. It is
+	// needed if Flink was given offsets, or if the target has changed since the connector stopped.
+	if o.goal.HandsBack() || o.goal == engine.Continue {
+		h, _ := seen.History.Get()
+		if h.GaveBack {
+			return false
+		}
+		for tp, end := range fixedEnds(o.plan, measured) {
+			if end.IsNone() || end != h.CameTo[tp].TargetEnd {
+				return false
+			}
+		}
+	}
+	return stillSettled(entries, o.m.cfg.Connector, stored.Offsets, seen.Active)
+}
+
+// ownRuns returns what the journal explains about the connector's offsets and active topics.
+func (m *Migration) ownRuns(ctx context.Context, f preflight.Facts) preflight.OwnRuns {
+	entries, _ := m.cfg.Journal.Read(ctx) // notHandedBack reports the error
+	return preflight.OwnRuns{
+		Offsets:      history.OwnOffsets(entries, m.cfg.Connector, engine.StoodAt(storedIn(f))),
+		ActiveTopics: history.OwnActiveTopics(entries, m.cfg.Connector),
+	}
+}
+
+// storedIn returns the offsets of the connector's source alias. It returns none if they are
+// unknown, which the check offsets/unknown reports.
+func storedIn(f preflight.Facts) history.Offsets {
+	connector, _ := f.Connector.Get()
+	all, _ := f.Stored.Get()
+	stored, _ := mirrorOffsets(connector.Config["source.cluster.alias"], all)
+	return stored.Offsets
+}
