@@ -350,6 +350,9 @@ func (c *cutover) createAndRecheck(ctx context.Context, running PlanRequest, fac
 			return fmt.Errorf("the job keeps running: %w", err)
 		}
 	}
+	if err := m.settleBeforeStop(ctx, c.Draft.Body); err != nil {
+		return fmt.Errorf("the job keeps running: %w", err)
+	}
 	if m.now().Sub(facts.At) < freshFor {
 		m.surveyed = &facts
 	}

@@ -117,7 +117,7 @@ func (m *Migration) walk(ctx context.Context, goal engine.Goal, plan *offsetmap.
 			if settles++; goal.HandsBack() && settles > maxSettles {
 				return r, fmt.Errorf("%s: %w", goal, preflight.Blocked(o.unsettled()))
 			}
-			err = m.wait(ctx, "late offset commits from stopped tasks (the flush timeout plus one second)", m.flushTimeout+time.Second)
+			err = m.awaitLateCommits(ctx)
 		case engine.Write:
 			before, _ := r.seen.Stored.Get()
 			var kept string

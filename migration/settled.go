@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
@@ -15,6 +16,37 @@ import (
 
 // A stopped connector has settled when none of its tasks can commit an offset any more. Only
 // waiting shows that, so the step that has waited records it in the journal for the later steps.
+
+func (m *Migration) awaitLateCommits(ctx context.Context) error {
+	return m.wait(ctx, "late offset commits from stopped tasks (the flush timeout plus one second)", m.flushTimeout+time.Second)
+}
+
+// settleBeforeStop waits while Flink still runs, if the connector may have run and the journal
+// does not show that it has settled. Otherwise that wait would be part of the pause. If the
+// connector does not settle, nothing is recorded, and the checks or the apply step deal with it.
+func (m *Migration) settleBeforeStop(ctx context.Context, draft offsetmap.Body) error {
+	defer m.recent.forget()
+	o := &observer{m: m, plan: &offsetmap.Plan{Body: draft}, goal: engine.Apply}
+	idle := func(seen engine.Observed) (history.Offsets, bool) {
+		_, exists := seen.Connector.Get()
+		stored, read := seen.Stored.Get()
+		return stored.Offsets, exists && read && !o.sawTasks
+	}
+	first := o.look(ctx)
+	before, ok := idle(first)
+	active, tracked := first.Active.Get()
+	if neverRan := tracked && len(active)+len(before) == 0; !ok || neverRan || first.Settled {
+		return nil
+	}
+	if err := m.awaitLateCommits(ctx); err != nil {
+		return err
+	}
+	second := o.look(ctx)
+	if after, ok := idle(second); !ok || !maps.Equal(before, after) {
+		return nil
+	}
+	return m.record(ctx, journal.Entry{Act: journal.OpSettle, Settled: settledAt(before, second.Active)}, nil)
+}
 
 // settledAt returns the journal's record of a settled connector with the given offsets.
 func settledAt(offsets history.Offsets, active offsetmap.Fact[[]string]) *journal.Settled {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -169,4 +170,54 @@ func TestWithoutTopicTrackingOnlyAConnectorOfUnknownOriginIsWaitedFor(t *testing
 			w.expectWaits(want, "apply and start", func() { w.applyAndStart("ana") })
 		})
 	}
+}
+
+// cutOver runs a cutover of a job that stops with orders-0 at offset c. It returns how often the
+// cutover waited for late offset commits before the stop, and after it.
+func (w *wayBack) cutOver(c string, waivers ...offsetmap.Acceptance) (before, after int) {
+	w.Helper()
+	w.options = []migration.Option{migration.WithObservationWindow(time.Second)} // too short to be counted
+	w.steps = w.migration(w.source.admin)
+	req := migration.CutoverRequest{PlanRequest: w.requestFrom(c, "32"), Dir: w.TempDir(), Until: migration.StageStarted}
+	req.Attestations.FlinkStopped, req.Acceptances = nil, waivers
+	req.Confirm = func(_ context.Context, d *migration.Draft) (migration.Approval, error) {
+		return migration.Approval{Digest: d.Digest, By: "ana"}, nil
+	}
+	waits := &before
+	req.Stopper = migration.StopFunc(func(context.Context, migration.StopRequest) (string, error) {
+		waits = &after
+		return req.Snapshot.Location, nil
+	})
+	var count func()
+	count = func() { *waits++; w.whenIdle = count }
+	w.whenIdle = count
+	if out, err := w.steps.Cutover(w.Context(), req); err != nil || out.Stage != migration.StageStarted {
+		w.Fatalf("the cutover reached the stage %q (%s): %v", out.Stage, out.Unapproved, err)
+	}
+	return before, after
+}
+
+func TestACutoverNeverWaitsForLateCommitsAfterTheStop(t *testing.T) {
+	t.Parallel()
+	t.Run("after a rollback", func(t *testing.T) {
+		t.Parallel()
+		w := rolledBack(t)
+		w.returnToFlink()
+		w.flinkCopies(10)
+		w.source.produce(t, 0, 5)
+		if before, after := w.cutOver("60"); before != 0 || after != 0 {
+			t.Errorf("waited %d times before the stop and %d times after it, want no wait", before, after)
+		}
+	})
+	t.Run("over another client's offset", func(t *testing.T) {
+		t.Parallel()
+		w := prepared(t)
+		if _, err := w.steps.Create(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		w.alter(0, 9)
+		if before, after := w.cutOver("20", accept("offsets/skip", "orders-0:10")); before != 1 || after != 0 {
+			t.Errorf("waited %d times before the stop and %d times after it, want once before it", before, after)
+		}
+	})
 }

@@ -278,6 +278,9 @@ const (
 	OpConflict = "overtaken"
 	// OpDraft records that a cutover checked everything while the Flink job was running.
 	OpDraft = "draft"
+	// OpSettle records that a cutover waited for the connector's late offset commits while the
+	// Flink job was running.
+	OpSettle = "settle"
 	// OpStopJob is the stop of the Flink job with a savepoint.
 	OpStopJob = "stop-job"
 	// OpFirstCopy records that the first record copied by MirrorMaker 2 is on the target.

@@ -231,7 +231,7 @@ func Predecessor(b offsetmap.Body) string {
 // operation.
 var ReadOnlyOps = map[string]bool{
 	journal.OpPositions: true, journal.OpPlan: true, journal.OpVerify: true, journal.OpWatch: true, journal.OpAcknowledge: true,
-	journal.OpDraft: true, journal.OpFirstCopy: true,
+	journal.OpDraft: true, journal.OpSettle: true, journal.OpFirstCopy: true,
 }
 
 // WithBody adds the digest of the request's body.
