@@ -64,3 +64,16 @@ func TestLagOfPartsAddsUpAtEachTime(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+func TestAMergedLagIsMeasuredOnlyIfEveryShardIs(t *testing.T) {
+	t.Parallel()
+	measured := func(second int, lag int64) LagPoint {
+		p := lagAt(second, lag)
+		p.MeasuredAt = p.At.Time
+		return p
+	}
+	got := mergeLag([][]LagPoint{{measured(1, 10)}, {measured(2, 100)}})
+	if len(got) != 2 || got[0] != lagAt(1, 10) || got[1] != measured(2, 110) {
+		t.Errorf("%+v", got)
+	}
+}

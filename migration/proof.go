@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
@@ -36,8 +37,7 @@ type Proof struct {
 	// they are not compared.
 	Lost       int64            `json:"lost"`
 	Partitions []PartitionProof `json:"partitions"` // sorted
-	// Lag is the lag during the watch, oldest first, in at most 512 points. The last point
-	// is from the end of the watch.
+	// Lag is the replication lag during the watch, oldest first, in at most 512 points.
 	Lag []LagPoint `json:"lag"`
 	// Bearable is the limit on duplicates. It is nil in proofs from versions without a limit.
 	Bearable *DuplicateLimit `json:"bearable"`
@@ -328,10 +328,16 @@ func (u Until) proof() proof.Until {
 // A LagPoint is the total lag of all partitions at one time during [Migration.Watch].
 type LagPoint struct {
 	At offsetmap.Time `json:"at"`
-	// Lag and Unread are the sums of [PartitionProof.Lag] and [PartitionProof.Unread].
-	Lag    int64 `json:"lag"`
-	Unread int64 `json:"unread"`
-	Copied int64 `json:"copied"` // source records that the target had
+	// MeasuredAt is the exact time at which the end offsets of both clusters were read. Lag is
+	// then the number of source records that were not on the target, and Unread is 0.
+	//
+	// If MeasuredAt is zero, the point is not the replication lag. In a merged proof, it lacks a
+	// shard. In a proof of the first release, it shows the progress of the comparison: the sums
+	// of [PartitionProof.Lag] and [PartitionProof.Unread].
+	MeasuredAt time.Time `json:"measuredAt,omitzero"`
+	Lag        int64     `json:"lag"`
+	Unread     int64     `json:"unread"`
+	Copied     int64     `json:"copied"` // source records that the comparison had found on the target
 }
 
 // maxLagPoints bounds the points of a Proof.
@@ -375,7 +381,7 @@ func (s *lagSeries) add(p LagPoint) {
 }
 
 // mergeLag sums the lag series of shards. At the time of each point, it adds the latest
-// point of every series.
+// point of every series. A sum is measured only if every series has a measured point for it.
 func mergeLag(parts [][]LagPoint) []LagPoint {
 	var out lagSeries
 	at := make([]int, len(parts))
@@ -389,7 +395,7 @@ func mergeLag(parts [][]LagPoint) []LagPoint {
 		if next == nil {
 			return append([]LagPoint{}, out.points...)
 		}
-		sum := LagPoint{At: next.At}
+		sum, measured := LagPoint{At: next.At}, 0
 		for i, points := range parts {
 			for at[i] < len(points) && !points[at[i]].At.After(sum.At.Time) {
 				at[i]++
@@ -397,7 +403,16 @@ func mergeLag(parts [][]LagPoint) []LagPoint {
 			if at[i] > 0 {
 				last := points[at[i]-1]
 				sum.Lag, sum.Unread, sum.Copied = sum.Lag+last.Lag, sum.Unread+last.Unread, sum.Copied+last.Copied
+				if !last.MeasuredAt.IsZero() {
+					measured++
+				}
+				if last.MeasuredAt.After(sum.MeasuredAt) {
+					sum.MeasuredAt = last.MeasuredAt
+				}
 			}
+		}
+		if measured < len(parts) {
+			sum.MeasuredAt = time.Time{}
 		}
 		out.add(sum)
 	}

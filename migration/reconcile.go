@@ -290,7 +290,22 @@ func (m *Migration) recordStart(ctx context.Context, plan *offsetmap.Plan, seen 
 	if _, ok := seen.Measured.Get(); !ok {
 		return errors.New("the target end offsets could not be read")
 	}
-	return m.journal(ctx, journal.Entry{Act: journal.OpStart, Phase: journal.PhaseDone, Plan: plan.Digest, Approved: approvedBy, Draft: m.approvedDraft, Ends: targetEnds(plan, seen), Baseline: m.baseline(ctx, plan), OtherTopics: m.otherTopics(ctx, plan)})
+	return m.journal(ctx, journal.Entry{Act: journal.OpStart, Phase: journal.PhaseDone, Plan: plan.Digest, Approved: approvedBy, Draft: m.approvedDraft, Ends: targetEnds(plan, seen), Lag: lagBeforeStart(plan, seen), Baseline: m.baseline(ctx, plan), OtherTopics: m.otherTopics(ctx, plan)})
+}
+
+// lagBeforeStart counts the source offsets that the connector has to copy.
+func lagBeforeStart(plan *offsetmap.Plan, seen engine.Observed) *int64 {
+	measured, _ := seen.Measured.Get()
+	var total int64
+	for _, r := range plan.Body.Rows {
+		end := measured[r.TopicPartition].Range.End
+		if plan.Body.Isolation == offsetmap.ReadCommitted {
+			end = measured[r.TopicPartition].Range.Stable
+		}
+		offsets, _ := end.Sub(r.Next)
+		total += max(0, offsets)
+	}
+	return &total
 }
 
 // targetEnds returns the observed target end offsets of the plan's partitions.

@@ -331,7 +331,10 @@ func (w *watcher) options(ctx context.Context, partitions []proof.Partition, wit
 		Quiet:      max(0, w.o.Quiet),
 		Window:     w.o.Window,
 		Progress: func(p proof.Progress) {
-			w.lag.add(LagPoint{At: offsetmap.At(m.now()), Lag: p.Lag, Unread: p.Unread, Copied: copied + p.Counts.Copied})
+			if p.Measured && p.Partitions == len(w.partitions) { // a later run has only the added partitions
+				now := m.now().UTC().Truncate(time.Millisecond)
+				w.lag.add(LagPoint{At: offsetmap.At(now), MeasuredAt: now, Lag: p.ReplicationLag, Copied: copied + p.Counts.Copied})
+			}
 			if w.o.Progress != nil {
 				w.o.Progress(WatchProgress{Partitions: p.Partitions, Decided: p.Decided, Unread: p.Unread, ProofCounts: countsOf(p.Counts)})
 			}
@@ -358,12 +361,9 @@ func (w *watcher) conclude(ctx context.Context, act string, r proof.Report) (*Pr
 	if shard := w.o.Shard; shard.Of > 0 {
 		out.Shard = &shard
 	}
-	last := LagPoint{At: out.CreatedAt, Copied: r.Total.Copied}
-	for _, p := range r.Partitions {
-		last.Lag, last.Unread = last.Lag+p.Lag, last.Unread+p.Unread
+	if out.Lag = listOf(w.lag.points); len(out.Lag) > 0 {
+		out.Lag[len(out.Lag)-1].Copied = r.Total.Copied
 	}
-	w.lag.add(last)
-	out.Lag = slices.Clone(w.lag.points)
 	if unsure {
 		return out, fmt.Errorf("%s: %w: the compared partitions are complete, but there may be others: %w", act, ErrNotProven, w.incomplete)
 	}

@@ -135,6 +135,7 @@ func (p *partition) goal(w which) int64 {
 // decide ends the comparison.
 func (p *partition) decide(o *Options) {
 	p.noteMark()
+	p.lastShift = p.shift()
 	moved := p.cmp.Moved()
 	p.report = p.reportOf(o, p.cmp.Result(), moved)
 	p.decided = true

@@ -47,6 +47,8 @@ type partition struct {
 	complete bool // nothing more needs to be read
 	decided  bool
 	report   PartitionReport
+	// lastShift is the result of shift when the partition was decided.
+	lastShift int64
 }
 
 // logSide is how far one side of a partition was read.

@@ -110,6 +110,10 @@ type Progress struct {
 	Counts     Counts
 	// Lag and Unread are the totals over all partitions; see [PartitionReport].
 	Lag, Unread int64
+	// ReplicationLag counts the source records that are not on the target yet, whether or not
+	// the run has read them. It is valid only if Measured is true.
+	ReplicationLag int64
+	Measured       bool
 }
 
 // Count returns how many partitions have the outcome.

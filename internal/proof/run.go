@@ -183,12 +183,12 @@ func (r *runner) watch(ctx context.Context) error {
 	}
 }
 
-// measure reads the log end offsets, the target's first: see barrier. It does not query the
+// measure reads the log end offsets, the target's first: see barrier. It seldom queries the
 // brokers while no partition needs them. It discards the earlier end offsets, so that no
 // decision uses stale values.
 func (r *runner) measure(ctx context.Context) {
 	r.ranges = [2]map[offsetmap.TopicPartition]offsetmap.Range{}
-	if slices.ContainsFunc(r.parts, (*partition).wantsEnds) {
+	if r.lagIsDue() || slices.ContainsFunc(r.parts, (*partition).wantsEnds) {
 		r.measureAll(ctx)
 	}
 }
@@ -250,6 +250,7 @@ func (r *runner) look() (done bool) {
 	}
 	r.judged = progress.Counts.Source - progress.Counts.Pending
 	if r.Progress != nil {
+		progress.ReplicationLag, progress.Measured = r.replicationLag()
 		r.Progress(progress)
 	}
 	return progress.Decided == len(r.parts)
