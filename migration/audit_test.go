@@ -270,11 +270,11 @@ func TestAuditOfARollbackAndOfShards(t *testing.T) {
 	}
 	p := &packed{t, files}
 	report, err := p.evidence().Audit()
-	if !errors.Is(err, migration.ErrNotProven) { // no positions, no report
+	if !errors.Is(err, migration.ErrNotProven) { // no report
 		t.Error(err)
 	}
 	want := map[evidence.AuditID]evidence.AuditState{
-		evidence.AuditJournal: evidence.AuditShown, evidence.AuditStory: evidence.AuditShown, evidence.AuditPositions: evidence.AuditNotShown,
+		evidence.AuditJournal: evidence.AuditShown, evidence.AuditStory: evidence.AuditShown, evidence.AuditPositions: evidence.AuditNotReached,
 		evidence.AuditBackup: evidence.AuditShown, evidence.AuditWrites: evidence.AuditShown, evidence.AuditStart: evidence.AuditShown,
 		evidence.AuditProof: evidence.AuditShown, evidence.AuditAcceptance: evidence.AuditNotReached, evidence.AuditBoundary: evidence.AuditShown,
 		evidence.AuditReports: evidence.AuditNotShown,

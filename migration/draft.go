@@ -54,12 +54,21 @@ func ReadDraft(path string) (*Draft, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read draft: %w", err)
 	}
+	d, err := DecodeDraft(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return d, nil
+}
+
+// DecodeDraft is like [ReadDraft], for the content of a draft file.
+func DecodeDraft(text []byte) (*Draft, error) {
 	var d Draft
 	if err := json.Unmarshal(text, &d); err != nil || d.APIVersion != offsetmap.APIVersion || d.Kind != DraftKind {
-		return nil, fmt.Errorf("%w: %s is not the draft of a cutover", offsetmap.ErrPlan, path)
+		return nil, fmt.Errorf("%w: the file is not the draft of a cutover", offsetmap.ErrPlan)
 	}
 	if sealed, err := sealDraft(d.Body); err != nil || sealed.Digest != d.Digest {
-		return nil, fmt.Errorf("%w: the content of %s does not match its digest", offsetmap.ErrEdited, path)
+		return nil, fmt.Errorf("%w: the content of the draft does not match its digest", offsetmap.ErrEdited)
 	}
 	return &d, nil
 }

@@ -70,7 +70,7 @@ func accepted(t *testing.T) *packed {
 	return &packed{t, map[string][]byte{
 		"plan.json": encoded(t, w.plan), "positions.json": positions, "journal.jsonl": raw, "backup.json": backup(),
 		"proof.json": encoded(t, proof), "acceptance.json": encoded(t, list), "report.html": []byte("<p>" + w.plan.Digest),
-		"report.json": []byte(`{"apiVersion":"flinkmm2/v1","kind":"Report","plan":{"digest":"` + w.plan.Digest + `"}}`),
+		"report.json": []byte(`{"apiVersion":"flinkmm2/v1","kind":"Report","acceptance":{},"plan":{"digest":"` + w.plan.Digest + `"}}`),
 	}}
 }
 

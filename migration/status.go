@@ -138,6 +138,10 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 	s.Why, s.Against, s.Unknown = append(s.Why, stands.Why...), append(s.Against, stands.Against...), append(s.Unknown, unseen(plan, seen)...)
 	s.Next = nextStep(plan, stands)
 	s.amongWaves(plan, seen, stands)
+	if s.Stage == StageRolledBack || s.Stage == StageHandedBack {
+		entries, _ := m.cfg.Journal.Read(look) // Status.Unknown reports an error
+		s.unplannedCutover(entries)
+	}
 	m.failures(look, s, plan, o.facts)
 	s.Earlier = append(s.Earlier, earlierDigests(plan)...)
 	m.until(look, s, plan, o.facts, seen)
@@ -258,6 +262,35 @@ func (m *Migration) unplanned(ctx context.Context, s *Status) {
 			s.Why = append(s.Why, fmt.Sprintf("the journal has plan %s (last operation: %s at %s); the plan file is needed to show its progress", e.Plan, e.Act, offsetmap.At(e.At)))
 			break
 		}
+	}
+	if s.Stage != StageUnknown {
+		s.unplannedCutover(entries)
+	}
+}
+
+// unplannedCutover reports a cutover that has begun since the last operation of any plan.
+func (s *Status) unplannedCutover(entries []journal.Entry) {
+	for _, e := range slices.Backward(entries) {
+		var why, next string
+		switch at := offsetmap.At(e.At); {
+		case e.Connector != s.Connector:
+			continue
+		case e.Plan != "":
+			return
+		case e.Act == journal.OpDraft:
+			why, next = fmt.Sprintf("draft %s was made at %s, while the Flink job was running", e.Draft, at), "to stop the job and switch to the connector"
+		case e.Act != journal.OpStopJob || e.Stop == nil:
+			continue
+		case e.Phase == journal.PhaseDone:
+			why = fmt.Sprintf("the Flink job was stopped at %s with savepoint %s, and the connector has not been started", at, e.Stop.Savepoint)
+			next = "to continue, because nothing is being copied; or restart the Flink job from that savepoint"
+		case e.Phase == journal.PhaseFailed:
+			why, next = fmt.Sprintf("the stop of the Flink job failed at %s: %s", at, e.Detail), "to try again, after you fix the cause"
+		default:
+			why, next = fmt.Sprintf("the Flink job may have stopped: the journal has no result of the stop at %s", at), "to wait for the result of that stop"
+		}
+		s.Why, s.Next = append(s.Why, why), NextStep{[]string{"cutover"}, next}
+		return
 	}
 }
 

@@ -27,7 +27,7 @@ func history(plan *offsetmap.Plan, journal []journal.Entry) ([]Act, Stage, *Appr
 		}
 		planned = true
 		if e.Act == "start" && approval == nil { // once per plan: a second start reuses the first record
-			approval = &Approval{By: clean(e.Approved), At: offsetmap.At(e.At)}
+			approval = &Approval{By: clean(e.Approved), At: offsetmap.At(e.At), Draft: clean(e.Draft)}
 		}
 		course.see(e)
 	}

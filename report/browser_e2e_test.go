@@ -107,7 +107,7 @@ func TestTheBrowserShowsThePlansFigures(t *testing.T) {
 		t.Errorf("the console says %s", strings.Join(console, "\n"))
 	}
 	for id, want := range map[string]string{
-		"digest": s.Plan.Digest, "summary": d.Summary, "topics": "2", "partition-count": "5", "set": "4", "cleared": "1", "to-copy": "2,260", "lost": "200",
+		"digest": s.Plan.Digest, "summary": d.Summary, "topics": "orders, payments.eu", "pause": "not measured", "set": "4", "cleared": "1", "to-copy": "2,260", "lost": "200",
 		"duplicates":      "at least 4071 records (60001 bytes) and at most 5113, in 1 partitions, are already on the target and will be duplicated",
 		"latest-start":    "2026-03-03T12:00:00Z, orders-0: the records from C = 1000000000000 reach the age of retention.ms = 3 d",
 		"latest-rollback": "not known: when the old job ended is not known: Flink's REST API was not asked, or did not answer",
@@ -118,8 +118,8 @@ func TestTheBrowserShowsThePlansFigures(t *testing.T) {
 		}
 	}
 	line := regexp.MustCompile(`<polyline points="([^"]*)"`).FindStringSubmatch(dom)
-	if line == nil || len(strings.Fields(line[1])) != len(s.Proof.Lag) || !strings.Contains(dom, lagSentence) {
-		t.Errorf("the lag is not drawn with its %d points, or not said: %q", len(s.Proof.Lag), line)
+	if line == nil || len(strings.Fields(line[1])) != len(d.Lag) || !strings.Contains(dom, lagSentence) {
+		t.Errorf("the lag is not drawn with its %d points, or not said: %q", len(d.Lag), line)
 	}
 	rows := rowsOf(dom)
 	for _, r := range s.Plan.Body.Rows {

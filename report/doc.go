@@ -1,6 +1,6 @@
-// Package report makes one document about a migration, for approval and audit. It shows the
-// decision for each partition and its source state, the findings and who accepted them,
-// who started the connector, and the result of the proof.
+// Package report makes one document about a migration, for approval and audit. It begins with
+// the job, the topics, the verdict and the measured pause, a timeline and the replication lag.
+// It then shows the proof, the approval, the findings and the decision for each partition.
 //
 // Most callers need [New] and [Document.WriteHTML]. New combines a plan with the journal,
 // the proof and the migration's other files. [Document.WriteMarkdown] and

@@ -36,9 +36,18 @@ type Document struct {
 	Kind       string         `json:"kind"`
 	CreatedAt  offsetmap.Time `json:"createdAt"`
 	Tool       offsetmap.Tool `json:"tool"` // the program that made the report
-	Stage      Stage          `json:"stage"`
-	Summary    string         `json:"summary"` // the migration's status, in a sentence or two
-	Plan       Plan           `json:"plan"`
+	// Job is nil if no Flink server was configured.
+	Job    *FlinkJob `json:"job,omitempty"`
+	Topics []Topic   `json:"topics,omitempty"` // sorted by source name
+	// Verdict is the proof's outcome if Stage is [Started], or "not-proven" without a proof.
+	// In any other stage, it is the stage.
+	Verdict string `json:"verdict,omitempty"`
+	// Pause is nil if it was not measured. Only [migration.Migration.Cutover] measures it.
+	Pause    *Pause  `json:"pause,omitempty"`
+	Stage    Stage   `json:"stage"`
+	Summary  string  `json:"summary"`            // the verdict, in a sentence or two
+	Timeline []Event `json:"timeline,omitempty"` // oldest first
+	Plan     Plan    `json:"plan"`
 	// Approval says who approved the start. It is null until the plan is started.
 	Approval *Approval `json:"approval"`
 	Totals   Totals    `json:"totals"`
@@ -100,7 +109,9 @@ type Savepoint struct {
 // Approval says who approved a start, and when.
 type Approval struct {
 	By string         `json:"by"`
-	At offsetmap.Time `json:"at"`
+	At offsetmap.Time `json:"at"` // when the start was recorded
+	// Draft is the digest that was approved, if that was a draft's and not the plan's.
+	Draft string `json:"draft,omitempty"`
 }
 
 // Totals holds the plan's counts, summed over all partitions.
@@ -140,14 +151,6 @@ type AddedPartition struct {
 type OutcomeCount struct {
 	Outcome    string `json:"outcome"`
 	Partitions int    `json:"partitions"`
-}
-
-// An Attestation is a fact about the old job, confirmed by a named person.
-type Attestation struct {
-	Name   string `json:"name"` // as in a plan, such as "copyOnly" and "confirm.image"
-	Value  string `json:"value"`
-	By     string `json:"by"`
-	Reason string `json:"reason"`
 }
 
 // Checks are the checks of one preflight.
@@ -216,19 +219,6 @@ func (a Act) Tells() string {
 	}
 	return strings.Join(parts, "; ")
 }
-
-// A LagPoint is the target's lag at one time.
-type LagPoint struct {
-	At offsetmap.Time `json:"at"`
-	// Lag counts readable source records, of all partitions, that the target had not
-	// reached.
-	Lag int64 `json:"lag"`
-	// Unread is the number of source offsets that had not been read. The real lag is at most
-	// Lag + Unread.
-	Unread int64 `json:"unread"`
-}
-
-func (p LagPoint) most() int64 { return p.Lag + p.Unread }
 
 // Return summarizes the offsets at which Flink resumes after a rollback.
 type Return struct {

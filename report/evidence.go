@@ -91,30 +91,6 @@ func (s Sources) checkBoundary() error {
 	return nil
 }
 
-func (s Sources) checkLag() error {
-	for i, p := range s.Lag {
-		switch {
-		case p.Lag < 0 || p.Unread < 0:
-			return fmt.Errorf("%w: lag[%d]: %d records, %d offsets", ErrSources, i, p.Lag, p.Unread)
-		case i > 0 && p.At.Before(s.Lag[i-1].At.Time):
-			return fmt.Errorf("%w: lag[%d]: %s is earlier than the previous point, %s", ErrSources, i, p.At, s.Lag[i-1].At)
-		}
-	}
-	return nil
-}
-
-// lagOf returns a proof's lag over time.
-func lagOf(p *migration.Proof) []LagPoint {
-	if p == nil {
-		return nil
-	}
-	out := make([]LagPoint, 0, len(p.Lag))
-	for _, l := range p.Lag {
-		out = append(out, LagPoint{At: l.At, Lag: l.Lag, Unread: l.Unread})
-	}
-	return out
-}
-
 func proofsOf(p *migration.Proof) map[offsetmap.TopicPartition]*PartitionProof {
 	out := map[offsetmap.TopicPartition]*PartitionProof{}
 	if p == nil {

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"html/template"
 	"io"
-	"strings"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -55,11 +54,13 @@ func groupAny(n any) (string, error) {
 type page struct {
 	*Document
 	Title         string
+	Headlines     []headline
+	Events        []shownEvent
+	Statements    []statements
 	Policy        string
 	CSS           template.CSS
 	Script        template.JS
 	Tone          tone
-	ProofTone     tone
 	Table         table
 	First         []shownTopic
 	Columns       int
@@ -84,17 +85,14 @@ type filter struct {
 func pageOf(d *Document) page {
 	t := tableOf(d)
 	p := page{
-		Document: d, Title: "Migration of " + d.Plan.Connector,
+		Document: d, Title: d.title(), Headlines: d.headlines(), Events: shownEvents(d.Timeline), Statements: statementsOf(d),
 		// Both texts are embedded in this package, and the policy allows no others.
 		CSS: template.CSS(styleText), Script: template.JS(scriptText), //nolint:gosec // not a text of anybody else
 		Policy: fmt.Sprintf("default-src 'none'; style-src 'sha256-%s'; script-src 'sha256-%s'; base-uri 'none'; form-action 'none'", hashOf(styleText), hashOf(scriptText)),
-		Tone:   d.tone(), Table: t, First: t.first(), Columns: t.columns(), FindingGroups: findingGroups(d.Findings), Areas: areasOf(d.Checks), Chart: chartOf(d.Lag), Points: pointsOf(d.Acceptance),
+		Tone:   d.tone(), Table: t, First: t.first(), Columns: t.columns(), FindingGroups: findingGroups(d.Findings), Areas: areasOf(d.Checks), Chart: chartOf(d), Points: pointsOf(d.Acceptance),
 	}
 	p.Duplicates = d.duplicates()
 	p.Twice, p.TwiceLeft = twiceOf(d.Forecast)
-	if d.Proof != nil {
-		p.ProofTone = toneOf(d.Proof.Outcome)
-	}
 	p.Faults, p.FaultsLeft = faultsOf(d.compared())
 	counts := t.flagCounts()
 	for _, f := range []filter{{Name: "not proven", Flag: flagNotProven}, {Name: "with offsets lost", Flag: flagLost}, {Name: "with a finding", Flag: flagFinding}, {Name: "cleared, C = 0", Flag: flagCleared}} {
@@ -188,34 +186,4 @@ func orDash(o interface {
 		return "–"
 	}
 	return o.String()
-}
-
-// chart is the lag over time, drawn into the box of the template.
-type chart struct {
-	Most          int64
-	From, To      offsetmap.Time
-	Points, Label string
-}
-
-// chartOf returns nil if there are too few points for a line.
-func chartOf(lag []LagPoint) *chart {
-	if len(lag) < 2 {
-		return nil
-	}
-	c := &chart{From: lag[0].At, To: lag[len(lag)-1].At}
-	for _, p := range lag {
-		c.Most = max(c.Most, p.most())
-	}
-	const left, width, bottom, height = 60, 570, 150, 140
-	span := max(1, c.To.Sub(c.From.Time).Seconds())
-	var points strings.Builder
-	for i, p := range lag {
-		if i > 0 {
-			points.WriteByte(' ')
-		}
-		fmt.Fprintf(&points, "%.1f,%.1f", left+width*p.At.Sub(c.From.Time).Seconds()/span, bottom-height*float64(p.most())/float64(max(1, c.Most)))
-	}
-	c.Points = points.String()
-	c.Label = fmt.Sprintf("Lag in records from %s to %s: at most %s, at the end %s", c.From, c.To, group(c.Most), group(lag[len(lag)-1].most()))
-	return c
 }

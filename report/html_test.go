@@ -59,6 +59,7 @@ func spoiled(t testing.TB, say string) *report.Document {
 	s.Acceptance.Points[2].Attested = offsetmap.Attest(say, say, say)
 	s.Journal = journalOf(s)
 	s.Journal[3].Detail, s.Journal[3].By, s.Journal[5].Approved = say, say, say
+	s.Journal = append(stoppedSaying(s, say), s.Journal...)
 	return newDocument(t, s)
 }
 
@@ -125,6 +126,7 @@ func TestNoSecretIsInAReport(t *testing.T) {
 	s.Acceptance.Points[2].Attested = offsetmap.Attest(address, address, address)
 	s.Journal = journalOf(s)
 	s.Journal[3].Detail, s.Journal[3].By, s.Journal[5].Approved = address, address, address
+	s.Journal = append(stoppedSaying(s, address), s.Journal...)
 	d := newDocument(t, s)
 	for name, text := range map[string]string{"html": written(t, d.WriteHTML), "markdown": written(t, d.WriteMarkdown), "json": written(t, d.WriteJSON)} {
 		if strings.Contains(text, secret) {

@@ -24,6 +24,7 @@ func everyKind(t testing.TB) map[string]*report.Document {
 	started.Journal, started.Proof = journalOf(started), proofOf(started.Plan)
 	return map[string]*report.Document{
 		"planned": newDocument(t, bare), "whole": newDocument(t, whole(t)), "rolled back": newDocument(t, back), "proven": newDocument(t, started),
+		"cutover": newDocument(t, cutOver(t)),
 	}
 }
 

@@ -14,25 +14,40 @@ import (
 // It includes every partition.
 func (d *Document) WriteMarkdown(w io.Writer) error {
 	m := &markdown{w: bufio.NewWriterSize(w, 1<<16)}
-	m.text("# Migration of %s", m.esc(d.Plan.Connector))
+	m.text("# %s", m.esc(d.title()))
 	m.text("**%s**", m.esc(d.Summary))
-	m.text("Report created at %s. All times are UTC. C is the next offset to read. M = C − 1 is the last offset handled, which Connect stores.", d.CreatedAt)
-	m.approval(d)
-	m.proof(d)
-	m.acceptance(d)
-	m.findings(d)
-	m.checks(d)
-	m.heading("Attestations")
-	m.table("Attested", "Value", "By", "Reason")
-	for _, a := range d.Attestations {
-		m.row(a.Name, a.Value, a.By, a.Reason)
+	for _, h := range d.headlines() {
+		if h.Note != "" {
+			h.Note = " (" + h.Note + ")"
+		}
+		_, _ = fmt.Fprintf(m.w, "- %s: **%s**%s\n", h.Label, m.esc(h.Value), m.esc(h.Note))
 	}
+	m.timeline(d)
+	m.proof(d)
+	m.approval(d)
+	m.heading("Attestations")
+	for _, s := range statementsOf(d) {
+		m.text("### %s", m.esc(s.Title))
+		m.table(s.Columns...)
+		for _, row := range s.Rows {
+			cells := make([]any, len(row))
+			for i, cell := range row {
+				cells[i] = cell
+			}
+			m.row(cells...)
+		}
+		_ = m.w.WriteByte('\n')
+	}
+	m.findings(d)
+	m.acceptance(d)
+	m.checks(d)
 	m.heading("Journal")
 	m.table("Time", "Operation", "Phase", "By", "Host", "Approved by", "Detail")
 	for _, a := range d.Acts {
 		m.row(a.At, a.Act, a.Phase, a.By, a.Where(), a.Approved, a.Tells())
 	}
 	m.partitions(d)
+	m.text("\nReport created at %s. All times are UTC.", d.CreatedAt)
 	if err := m.w.Flush(); err != nil {
 		return fmt.Errorf("report: %w", err)
 	}
@@ -75,17 +90,30 @@ func (m *markdown) row(cells ...any) {
 	_, _ = m.w.WriteString("|\n")
 }
 
+func (m *markdown) timeline(d *Document) {
+	m.heading("Timeline")
+	m.table("Time (UTC)", "Since the stop", "Event")
+	for _, e := range shownEvents(d.Timeline) {
+		m.row(e.Time, cmp.Or(e.Since, "–"), strings.TrimSuffix(e.What+": "+e.Digest, ": "))
+	}
+	if c := chartOf(d); c != nil {
+		m.text("\n%s", c.Label)
+	}
+}
+
 func (m *markdown) approval(d *Document) {
 	m.heading("Approval")
-	if a := d.Approval; a != nil {
+	if a := d.Approval; a != nil && a.Draft != "" {
+		m.text("Approved by **%s** as draft %s. At %s, that approval started the plan with this digest:", m.esc(a.By), m.esc(a.Draft), a.At)
+	} else if a != nil {
 		m.text("Approved by **%s** at %s, for the plan with this digest:", m.esc(a.By), a.At)
 	} else {
 		m.text("Not approved: this plan has not been started. Starting it requires this digest:")
 	}
 	m.text("    %s", d.Plan.Digest)
+	m.text("C is the next offset to read. M = C − 1 is the last offset handled, which Connect stores.")
 	m.table("Fact", "Value")
 	t, p := d.Totals, d.Plan
-	m.row("topics, partitions", fmt.Sprintf("%s, %s", group(int64(t.Topics)), group(int64(t.Partitions))))
 	m.row("set to M, cleared (C = 0)", fmt.Sprintf("%s, %s", group(int64(t.Set)), group(int64(t.Cleared))))
 	m.row("offsets from C to the log end, when planned", group(t.ToCopy))
 	m.row("offsets accepted as lost", group(t.Lost))
@@ -134,10 +162,9 @@ func (m *markdown) proof(d *Document) {
 		m.text("There is no proof yet.")
 	} else {
 		m.text("**%s**, verified at %s.", m.esc(p.Outcome), p.CreatedAt)
-		m.table("Records from C on", "Copied", "Missing", "Altered", "Out of order", "From before C", "Pending", "Unprovable", "Duplicates", "From other producers", "Not counted", "Lag", "Offsets not read")
+		m.table("Records since the cutover", "Copied", "Missing", "Altered", "Out of order", "From before the cutover", "Pending", "Unprovable", "Duplicates", "From other producers", "Not counted", "Lag", "Offsets not read")
 		m.row(group(p.Records), group(p.Copied), group(p.Missing), group(p.Altered), group(p.OutOfOrder), group(p.Early), group(p.Pending), group(p.Unprovable), group(p.Repeated), group(p.Foreign), group(p.Older), group(p.Lag), group(p.Unread))
 	}
-	m.lag(d.Lag)
 	if r := d.Return; r != nil {
 		m.text("\nRolled back at %s: %s offsets were copied from the cutover offsets (C) to the rollback offsets (C'), %s had expired.", r.CreatedAt, group(r.Copied), group(r.Lost))
 		for _, a := range r.Added {
@@ -174,19 +201,6 @@ func (m *markdown) acceptance(d *Document) {
 	for _, p := range pointsOf(a) {
 		m.row(p.ID, p.Word, p.Title, strings.Join(p.Seen, "; "))
 	}
-}
-
-// lag gives in numbers what the HTML page draws as a chart.
-func (m *markdown) lag(points []LagPoint) {
-	if len(points) < 2 {
-		return
-	}
-	first, last := points[0], points[len(points)-1]
-	least, most := first.most(), first.most()
-	for _, p := range points {
-		least, most = min(least, p.most()), max(most, p.most())
-	}
-	m.text("\nLag from %s to %s: minimum %s, maximum %s, final %s records. Offsets that had not been read yet count as records.", first.At, last.At, group(least), group(most), group(last.most()))
 }
 
 func (m *markdown) findings(d *Document) {

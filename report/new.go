@@ -35,7 +35,8 @@ type Sources struct {
 	// Names supplies the names in remedies that the plan does not have, such as broker
 	// addresses. Names that the plan has are taken from the plan.
 	Names preflight.Names
-	// Lag is the target's lag during the watch, oldest first. It defaults to the lag in Proof.
+	// Lag is the replication lag over time, oldest first. By default, it comes from the plan, the
+	// journal and Proof.
 	Lag []LagPoint
 }
 
@@ -57,9 +58,6 @@ func New(s Sources) (*Document, error) {
 	if s.At.IsZero() {
 		return nil, fmt.Errorf("report: %w: the time of the report is not given", ErrSources)
 	}
-	if s.Lag == nil {
-		s.Lag = lagOf(s.Proof)
-	}
 	if err := s.Plan.Check(); err != nil {
 		return nil, fmt.Errorf("report: %w", err)
 	}
@@ -69,11 +67,13 @@ func New(s Sources) (*Document, error) {
 	s.Proof = s.Proof.WithJournal(s.Plan, s.Journal)
 	b := s.Plan.Body
 	acts, stage, approval := history(s.Plan, s.Journal)
+	c := cutoverOf(s.Plan, s.Journal)
 	d := &Document{
 		APIVersion: offsetmap.APIVersion, Kind: Kind, CreatedAt: offsetmap.At(s.At), Tool: s.Tool,
+		Job: jobOf(s.Plan, c.stop), Topics: topicsOf(b.Rows), Pause: pauseOf(c.entries), Timeline: c.timeline(),
 		Stage: stage, Approval: approval, Acts: acts,
 		Plan: headOf(s.Plan), Attestations: attestationsOf(b.Attestations), Findings: findingsOf(b.Findings, s.names()),
-		Forecast: forecastOf(s.Preflight), Checks: checksOf(s.Preflight), LatestStart: latestOf(s.Preflight, start), LatestRollback: latestOf(s.Preflight, rollback), Lag: append([]LagPoint{}, s.Lag...),
+		Forecast: forecastOf(s.Preflight), Checks: checksOf(s.Preflight), LatestStart: latestOf(s.Preflight, start), LatestRollback: latestOf(s.Preflight, rollback), Lag: s.lag(c),
 		Partitions: make([]Partition, 0, len(b.Rows)),
 	}
 	proofs := proofsOf(s.Proof)
@@ -87,7 +87,7 @@ func New(s Sources) (*Document, error) {
 	d.Return = returnOf(s.Boundary, d.Partitions)
 	d.Totals = totalsOf(d)
 	d.Proof, d.Acceptance = proofOf(s.Proof), acceptanceOf(s.Acceptance)
-	d.Summary = d.summary()
+	d.Verdict, d.Summary = d.verdict(), d.summary()
 	return d, nil
 }
 
@@ -120,33 +120,6 @@ func headOf(p *offsetmap.Plan) Plan {
 		out.Earlier = append(out.Earlier, e.Digest)
 	}
 	return out
-}
-
-func attestationsOf(a offsetmap.Attestations) []Attestation {
-	out, c := []Attestation{}, a.Confirm
-	attested(&out, "copyOnly", a.CopyOnly)
-	attested(&out, "flinkStopped", a.FlinkStopped)
-	attested(&out, "autoRestartOff", a.AutoRestartOff)
-	attested(&out, "sinkGuarantee", a.SinkGuarantee)
-	attested(&out, "isolation", a.Isolation)
-	attested(&out, "checkpointing", a.Checkpointing)
-	attested(&out, "rollbackWindow", a.RollbackWindow)
-	attested(&out, "maxDuplicates", a.MaxDuplicates)
-	attested(&out, "predecessorStopped", a.PredecessorStopped)
-	attested(&out, "confirm.flinkVersions", c.FlinkVersions)
-	attested(&out, "confirm.sinkEvidence", c.SinkEvidence)
-	attested(&out, "confirm.clustersAndTopics", c.ClustersAndTopics)
-	attested(&out, "confirm.targetNames", c.TargetNames)
-	attested(&out, "confirm.image", c.Image)
-	attested(&out, "confirm.kubernetes", c.Kubernetes)
-	attested(&out, "confirm.limits", c.Limits)
-	return out
-}
-
-func attested[T any](out *[]Attestation, name string, a *offsetmap.Attestation[T]) {
-	if a != nil {
-		*out = append(*out, Attestation{Name: name, Value: clean(fmt.Sprint(a.Value)), By: clean(a.By), Reason: clean(a.Reason)})
-	}
 }
 
 // catalogue holds the checks by id, for documents that have many findings.

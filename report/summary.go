@@ -78,7 +78,7 @@ func (d *Document) summary() string {
 	case Started:
 		s = "Started. Nothing is proven yet: there is no proof of this plan."
 		if d.Proof != nil {
-			s = "Started. " + d.Proof.sentence()
+			s = d.Proof.sentence()
 		}
 	case GoingBack:
 		s = "A rollback has begun, but the journal does not show that it completed."

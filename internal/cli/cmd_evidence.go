@@ -204,9 +204,9 @@ func (a *app) reportCommand() *cobra.Command {
 	out := ""
 	cmd := a.step("report", "Write an HTML, Markdown and JSON report of the migration",
 		`report combines the files in state.dir into one document for approvers and auditors. It
-contains the plan, the check results, the attestations and waivers with their authors, the
-journal with the approval of the start, the proof, the acceptance list, and the rollback
-offsets after a rollback.
+begins with the job, the topics, the verdict and the measured pause, a timeline and a chart
+of the replication lag. It then has the proof, the approval, the attestations and waivers
+with their authors, the plan, the check results and the journal.
 
 It writes report.html, report.md and report.json into state.dir, or into the directory
 given by --out. The HTML page is a single printable file that needs no network and can
@@ -342,10 +342,10 @@ func keepPreflight(dir string, d findingsDocument) error {
 func (a *app) evidenceCommand() *cobra.Command {
 	out := ""
 	cmd := a.step("evidence", "Pack all files of the migration into one archive",
-		`evidence packs the plan's files in state.dir into one archive: the plan, positions,
-journal, offset backup, proof, acceptance list, rollback offsets, report and earlier plans.
-It skips other files, and lists them. The savepoint is not packed; the plan holds the
-SHA-256 of its files.
+		`evidence packs the plan's files in state.dir into one archive: the plan, drafts,
+positions, journal, offset backup, proof, acceptance list, rollback offsets, report and
+earlier plans. It skips other files, and lists them. The savepoint is not packed; the plan
+holds the SHA-256 of its files.
 
 It writes state.dir/evidence.tar, or the file given by --out, and changes nothing else.
 The same files always give the same archive. If a different archive exists at that path,
@@ -445,7 +445,9 @@ func (a *app) auditCommand() *cobra.Command {
 		`audit checks an archive that evidence packed. It checks that the journal is unmodified
 and its operations are in a valid order. It checks that the positions, backup, requests,
 start, proof, acceptance list, rollback offsets and report agree with the plan and with
-each other. It lists who did what, when, and with whose approval.
+each other. If a draft was approved, it checks that the approval covers the final plan. It
+lists who did what, when, and with whose approval. The offsets and accept commands are
+optional: if one was not run, its point is not-reached.
 
 audit refuses an archive in which any byte was changed. With --digest, it also refuses any
 archive other than the one whose digest you recorded. It cannot detect a wrong clock, or a

@@ -29,6 +29,12 @@ func (a *audit) named(f *finding, role Role, content []byte) bool {
 func (a *audit) positionsPoint() AuditPoint {
 	f := about(AuditPositions, "every partition's cutover offset matches the old job's positions")
 	content := a.file(RolePositions)
+	exported := slices.ContainsFunc(a.entries, func(e journal.Entry) bool {
+		return e.Act == journal.OpPositions && e.Connector == a.plan.Body.Connector.Name
+	})
+	if content == nil && a.story.planned != nil && !exported {
+		return f.notReached("the positions were not exported, so only the plan records them")
+	}
 	if content == nil {
 		f.open("the bundle has no positions")
 		return f.done()

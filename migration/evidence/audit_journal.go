@@ -22,6 +22,7 @@ type journalStory struct {
 	began                                  *journal.Entry // the first resume; a later one resumes the stopped wave
 	halted                                 bool           // stopped for another wave since the last resume
 	restored                               *journal.Entry // a backup was restored, which supersedes the plan
+	laterStop                              *journal.Entry // the job was stopped with another savepoint after the plan was made
 	still                                  history.Stopped
 	writes                                 []journal.Entry
 	sent                                   map[string]string // operations whose last entry has no outcome
@@ -88,6 +89,9 @@ func (a *audit) storyPoint() AuditPoint {
 			s.restored = e // even a failed restore may have written some offsets
 		}
 		s.still.See(*e)
+		if e.Act == journal.OpStopJob {
+			s.seeStop(f, a.plan, i+1, e)
+		}
 		if e.Plan == a.plan.Digest {
 			s.see(f, a.plan, i+1, e)
 		} else if e.Act == journal.OpResume && e.Phase != journal.PhaseFailed && s.planned != nil && s.resumed == nil && s.back == nil {
@@ -102,6 +106,7 @@ func (a *audit) storyPoint() AuditPoint {
 	} else if want := history.SavepointID(a.plan.Body.Savepoint); s.planned.Savepoint != want {
 		f.against("the journal says that the plan was made from savepoint %q, but the plan says %q", s.planned.Savepoint, want)
 	}
+	a.stops(f)
 	for _, step := range []struct {
 		what string
 		e    *journal.Entry
@@ -133,6 +138,9 @@ func (s *journalStory) see(f *finding, plan *offsetmap.Plan, n int, e *journal.E
 	if e.Act == journal.OpConflict {
 		f.against("entry %d: the check after the resume found that another client had written first: %s", n, e.Detail)
 	}
+	if e.Act == journal.OpFirstCopy && s.resumed == nil {
+		f.against("entry %d: the first copied record was seen before the connector was resumed", n)
+	}
 	if history.ReadOnlyOps[e.Act] && e.Act != journal.OpPlan || e.Phase == journal.PhaseFailed {
 		return
 	}
@@ -144,6 +152,8 @@ func (s *journalStory) see(f *finding, plan *offsetmap.Plan, n int, e *journal.E
 		f.against("entry %d: %s after the rollback began at %s", n, e.Act, offsetmap.At(s.back.At))
 	case forward && s.restored != nil:
 		f.against("entry %d: %s after a backup was restored at %s", n, e.Act, offsetmap.At(s.restored.At))
+	case forward && s.laterStop != nil:
+		f.against("entry %d: %s, although the Flink job ran until %s, after the plan was made", n, e.Act, offsetmap.At(s.laterStop.At))
 	case forward && e.Phase == journal.PhaseBegin && !s.goesOn(e) && !e.At.Before(plan.Body.ExpiresAt.Add(auditSkew)):
 		f.against("entry %d: %s at %s, but the plan expired at %s", n, e.Act, offsetmap.At(e.At), plan.Body.ExpiresAt)
 	case e.Act == journal.OpApply && s.resumed != nil:
@@ -159,7 +169,7 @@ func (s *journalStory) see(f *finding, plan *offsetmap.Plan, n int, e *journal.E
 	}
 	switch e.Act {
 	case journal.OpPlan:
-		s.planned = e
+		s.planned, s.laterStop = e, nil
 	case journal.OpApply:
 		switch e.Phase {
 		case journal.PhaseBegin:

@@ -33,6 +33,9 @@ func (a *audit) startPoint() AuditPoint {
 			f.shown("%s at %s by %s", e.Act, offsetmap.At(e.At), journal.Actor(e))
 		}
 	}
+	if s.start != nil && s.start.Draft != "" {
+		a.coveredByDraft(f)
+	}
 	if s.start != nil {
 		ends := history.EndsOf(s.start.Ends)
 		for _, row := range a.plan.Body.Rows {
@@ -163,6 +166,9 @@ func (a *audit) acceptancePoint() AuditPoint {
 	if a.story.back != nil && a.file(RoleAcceptance) == nil {
 		return f.notReached("the migration was rolled back")
 	}
+	if a.file(RoleAcceptance) == nil && !a.reportHasAcceptance() {
+		return f.notReached("the bundle has no acceptance list, so it does not show a sign-off; the accept command makes one")
+	}
 	list := read[migration.AcceptanceList](a, f, RoleAcceptance, migration.AcceptanceListKind)
 	if list == nil || !a.of(f, RoleAcceptance, list.Plan, list.Connector) {
 		return f.done()
@@ -179,6 +185,17 @@ func (a *audit) acceptancePoint() AuditPoint {
 		}
 	}
 	return f.done()
+}
+
+// reportHasAcceptance reports whether a JSON report shows that an acceptance list was made.
+// The journal does not record that step.
+func (a *audit) reportHasAcceptance() bool {
+	return slices.ContainsFunc(a.Body.Files, func(m Member) bool {
+		var r struct {
+			Acceptance *struct{} `json:"acceptance"`
+		}
+		return m.Role == RoleReport && json.Unmarshal(a.contents[m.Name], &r) == nil && r.Acceptance != nil
+	})
 }
 
 // boundaryPoint compares the rollback offsets with the plan and the journal.

@@ -69,6 +69,7 @@ const (
 	RoleReport       Role = "report"
 	RoleShardProof   Role = "shard-proof"
 	RoleOtherPlan    Role = "other-plan" // an earlier wave, or a plan that was replaced
+	RoleDraft        Role = "draft"      // made by a cutover while the job was running
 )
 
 // File is a file to pack.
@@ -131,7 +132,7 @@ func New(tool offsetmap.Tool, files ...File) (*Bundle, error) {
 
 func (r Role) single() bool {
 	switch r {
-	case RoleBackup, RolePreflight, RoleReport, RoleShardProof, RoleOtherPlan:
+	case RoleBackup, RolePreflight, RoleReport, RoleShardProof, RoleOtherPlan, RoleDraft:
 		return false
 	default:
 		return true
@@ -167,6 +168,7 @@ func evidenceRole(f File) (Role, error) {
 	role, ok := map[string]Role{
 		offsetmap.PlanKind: RoleOtherPlan, migration.PositionsKind: RolePositions, migration.OffsetsBackupKind: RoleBackup, migration.BoundaryKind: RoleBoundary, migration.ProofKind: RoleProof,
 		migration.RestartMarkKind: RoleRestartMark, migration.AcceptanceListKind: RoleAcceptance, preflightKind: RolePreflight, reportKind: RoleReport,
+		migration.DraftKind: RoleDraft,
 	}[is.Kind]
 	switch {
 	case !ok:

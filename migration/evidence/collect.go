@@ -20,7 +20,7 @@ type Skipped struct {
 
 // Collect reads the files in dir that belong in the bundle for plan.json. It reports as
 // skipped the files that belong to another plan, such as a replaced one, and those that are
-// not evidence. All plan files are collected, because earlier waves and replaced plans are
+// not evidence. All plans and drafts are collected, because earlier waves and replaced plans are
 // part of the history. Directories, links and hidden files are ignored.
 //
 // It returns an error if plan.json is not a valid plan, or if a file cannot be read.

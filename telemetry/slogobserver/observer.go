@@ -47,6 +47,12 @@ func (o *Observer) Journaled(ctx context.Context, e journal.Entry) {
 	if e.Approved != "" {
 		args = append(args, "approvedBy", e.Approved)
 	}
+	if e.Draft != "" {
+		args = append(args, "draft", e.Draft)
+	}
+	if p := e.Pause; p != nil {
+		args = append(args, "pause", p.To.Sub(p.From), "atLeast", p.AtLeast)
+	}
 	o.about(e.Connector, e.Plan).Log(ctx, level, "journaled", args...)
 }
 

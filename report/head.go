@@ -1,0 +1,139 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// FlinkJob is the job that the migration replaces.
+type FlinkJob struct {
+	ID   string `json:"id"`
+	Name string `json:"name"`
+}
+
+// Topic is a source topic of the plan, with its name on the target.
+type Topic struct {
+	Source     string `json:"source"`
+	Target     string `json:"target"`
+	Partitions int    `json:"partitions"`
+}
+
+// Pause is the measured time in which no records were copied.
+type Pause struct {
+	journal.Pause
+	Milliseconds int64 `json:"milliseconds"`
+}
+
+// jobOf returns the job that the cutover stopped, or else the job that the plan's checks asked
+// Flink about. It returns nil if no Flink server was configured.
+func jobOf(plan *offsetmap.Plan, stop *journal.Entry) *FlinkJob {
+	if stop != nil && stop.Stop.Job != "" {
+		return &FlinkJob{ID: clean(stop.Stop.Job), Name: clean(stop.Stop.Name)}
+	}
+	for _, f := range plan.Body.Findings {
+		if f.Check == "flink/job-evidence" { // its wording is part of the stored format
+			_, rest, _ := strings.Cut(f.Detail, "says of "+f.Scope+" (")
+			quoted, _ := strconv.QuotedPrefix(rest)
+			name, _ := strconv.Unquote(quoted)
+			return &FlinkJob{ID: clean(f.Scope), Name: clean(name)}
+		}
+	}
+	return nil
+}
+
+func topicsOf(rows []offsetmap.Row) (out []Topic) {
+	for i, r := range rows {
+		if i == 0 || rows[i-1].Topic != r.Topic {
+			out = append(out, Topic{Source: r.Topic, Target: r.TargetTopic})
+		}
+		out[len(out)-1].Partitions++
+	}
+	return out
+}
+
+// pauseOf returns the plan's pause, or nil if none was measured. The stop and the start can run
+// on different machines, so a pause that is not positive is a difference between their clocks.
+func pauseOf(entries []journal.Entry) *Pause {
+	for _, e := range entries {
+		if p := e.Pause; e.Act == journal.OpFirstCopy && p != nil && p.To.After(p.From) {
+			return &Pause{Pause: *p, Milliseconds: p.To.Sub(p.From).Milliseconds()}
+		}
+	}
+	return nil
+}
+
+// verdict returns the value of [Document.Verdict].
+func (d *Document) verdict() string {
+	switch {
+	case d.Stage != Started:
+		return string(d.Stage)
+	case d.Proof == nil:
+		return "not-proven"
+	}
+	return d.Proof.Outcome
+}
+
+// headline is one of the facts with which a report begins.
+type headline struct{ ID, Label, Value, Note string }
+
+func (d *Document) title() string {
+	if d.Job != nil && d.Job.Name != "" {
+		return "Migration of " + d.Job.Name
+	}
+	return "Migration to connector " + d.Plan.Connector
+}
+
+func (d *Document) headlines() []headline {
+	job := headline{"job", "Flink job", "not recorded", "no Flink server was configured"}
+	switch {
+	case d.Plan.Predecessor != "":
+		job.Label, job.Value, job.Note = "Previous replicator", d.Plan.Predecessor, ""
+	case d.Job != nil:
+		job.Value, job.Note = cmp.Or(d.Job.Name, "without a name"), d.Job.ID
+	}
+	topics := headline{"topics", "Topics", d.topicNames(), count(int64(d.Totals.Topics), "topic") + ", " + count(int64(d.Totals.Partitions), "partition")}
+	pause := headline{"pause", "Pause", "not measured", "the journal does not record the first copied record"}
+	if p := d.Pause; p != nil {
+		pause.Value, pause.Note = seconds(p.To.Sub(p.From)), "from the stop request to the first record on the target"
+		if p.AtLeast {
+			pause.Value, pause.Note = "at least "+pause.Value, "from when the stop was reported to the first record on the target"
+		}
+	}
+	return []headline{job, topics, pause}
+}
+
+// topicNames lists the first topics. Renamed topics come first, because consumers must know them.
+func (d *Document) topicNames() string {
+	const most = 5
+	var renamed, same []string
+	for _, t := range d.Topics {
+		if t.Source == t.Target {
+			same = append(same, t.Source)
+		} else {
+			renamed = append(renamed, t.Source+" → "+t.Target)
+		}
+	}
+	names := slices.Concat(renamed, same)
+	if len(names) > most {
+		return fmt.Sprintf("%s and %s more", strings.Join(names[:most], ", "), group(int64(len(names)-most)))
+	}
+	return strings.Join(names, ", ")
+}
+
+// seconds formats a duration to about three significant digits.
+func seconds(d time.Duration) string {
+	switch {
+	case d.Abs() < 10*time.Second:
+		return fmt.Sprintf("%.2f s", d.Seconds())
+	case d.Abs() < 100*time.Second:
+		return fmt.Sprintf("%.1f s", d.Seconds())
+	}
+	return d.Round(time.Second).String()
+}

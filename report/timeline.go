@@ -1,0 +1,162 @@
+package report
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// An Event is one step of the cutover, from the journal.
+type Event struct {
+	At    time.Time     `json:"at"`
+	Act   string        `json:"act"` // the journal's operation
+	Phase journal.Phase `json:"phase"`
+	What  string        `json:"what"`
+	// Digest is that of the draft or the plan that the event made. A start has the digest of the
+	// approved draft, if that draft is not on the timeline.
+	Digest string `json:"digest,omitempty"`
+}
+
+// cutover is the part of a journal that led to one plan, and the plan's own entries.
+type cutover struct {
+	entries []journal.Entry
+	stop    *journal.Entry // the end of the stop that wrote the plan's savepoint; nil if there is none
+}
+
+// cutoverOf leaves out earlier and later cutovers of the same connector. Their drafts and stops
+// have no plan digest, so they are told apart by the savepoint.
+func cutoverOf(plan *offsetmap.Plan, all []journal.Entry) (c cutover) {
+	all = slices.DeleteFunc(slices.Clone(all), func(e journal.Entry) bool { return e.Connector != plan.Body.Connector.Name })
+	first := slices.IndexFunc(all, func(e journal.Entry) bool { return e.Plan == plan.Digest })
+	created, stopped := -1, -1
+	for i, e := range all {
+		switch {
+		case e.Phase != journal.PhaseDone:
+		case e.Act == journal.OpCreate && (first < 0 || i < first):
+			created = i
+		case e.Act == journal.OpStopJob && e.Stop != nil && plan.Body.Savepoint != nil &&
+			flinkrest.MatchLocation(e.Stop.Savepoint, plan.Body.Savepoint.Location) != flinkrest.MatchNone:
+			stopped, c.stop = i, &all[i]
+		}
+	}
+	for i, e := range all {
+		led := i <= stopped && (e.Stop != nil && e.Stop.ID == c.stop.Stop.ID || e.Draft != "" && e.Draft == c.stop.Draft)
+		if i == created || e.Plan == plan.Digest || e.Plan == "" && led {
+			c.entries = append(c.entries, e)
+		}
+	}
+	return c
+}
+
+// steps has the name of each operation on the timeline, and what it means when it is done.
+var steps = map[string]struct{ name, done string }{
+	journal.OpDraft:            {"The draft", "Draft made while the Flink job was running"},
+	journal.OpCreate:           {"Creating the connector", "Connector created, stopped"},
+	journal.OpStopJob:          {"The stop of the Flink job", "Flink job stopped with a savepoint"},
+	journal.OpPlan:             {"The plan", "Plan made"},
+	journal.OpApply:            {"Writing the offsets", "Offsets written to Connect and read back"},
+	journal.OpStart:            {"The start", "Start approved by "},
+	journal.OpResume:           {"Resuming the connector", "Connector resumed"},
+	journal.OpFirstCopy:        {"The first copy", "First copied record seen on the target"},
+	journal.OpConflict:         {"The check after the resume", "Another client changed the offsets just before the resume"},
+	journal.OpReconfigureStop:  {"Stopping the connector", "Connector stopped for another wave"},
+	journal.OpRollback:         {"The rollback", "Rolled back"},
+	journal.OpFailback:         {"Returning the offsets", "Rollback offsets returned"},
+	journal.OpCommitBoundary:   {"Returning the offsets", "Rollback offsets returned"},
+	journal.OpRewriteSavepoint: {"Returning the offsets", "Rollback offsets returned"},
+}
+
+// timeline returns the main events. Of repeated proofs, it has those that changed the outcome.
+func (c cutover) timeline() (out []Event) {
+	outcome := ""
+	for _, e := range c.entries {
+		event := Event{At: e.At.UTC(), Act: e.Act, Phase: e.Phase, What: describe(e)}
+		switch {
+		case e.Act == journal.OpWatch && e.Shard == "" && e.ProofOutcome() != outcome:
+			outcome = e.ProofOutcome()
+			event.What = "Records compared: " + outcome
+		case e.Act == journal.OpDraft, e.Act == journal.OpStart && (c.stop == nil || c.stop.Draft != e.Draft):
+			event.Digest = clean(e.Draft)
+		case e.Act == journal.OpPlan:
+			event.Digest = e.Plan
+		}
+		if event.What = clean(event.What); event.What == "" {
+			continue
+		}
+		at := len(out)
+		if e.Pause != nil { // a record can arrive before the resume is confirmed
+			if event.At = e.Pause.To.UTC(); at > 0 && out[at-1].Act == journal.OpResume && out[at-1].At.After(event.At) {
+				at--
+			}
+		}
+		out = slices.Insert(out, at, event)
+	}
+	return out
+}
+
+// describe returns "" for an entry that is not on the timeline.
+func describe(e journal.Entry) string {
+	step, shown := steps[e.Act]
+	switch {
+	case !shown:
+		return ""
+	case e.Phase == journal.PhaseFailed:
+		return step.name + " failed: " + e.Detail
+	case e.Phase == journal.PhaseUnknown:
+		return step.name + " has an unknown outcome: " + e.Detail
+	case e.Phase == journal.PhaseBegin && e.Act == journal.OpStopJob:
+		return "Stop of the Flink job requested"
+	case e.Phase == journal.PhaseBegin && e.Act == journal.OpRollback:
+		return "Rollback begun"
+	case e.Phase == journal.PhaseBegin:
+		return ""
+	case e.Act == journal.OpStart && e.Draft != "":
+		return "Plan covered by the draft that " + e.Approved + " approved"
+	case e.Act == journal.OpStart:
+		return step.done + e.Approved
+	}
+	return step.done
+}
+
+// stopTime returns when the successful stop was requested, or else when it was reported. It
+// returns the zero time if the timeline has no stop.
+func stopTime(events []Event) (at time.Time) {
+	var requested time.Time
+	for _, e := range events {
+		switch {
+		case e.Act != journal.OpStopJob:
+		case e.Phase == journal.PhaseBegin:
+			requested = e.At
+		case e.Phase == journal.PhaseFailed:
+			requested = time.Time{}
+		case e.Phase == journal.PhaseDone:
+			at = cmp.Or(requested, e.At)
+		}
+	}
+	return at
+}
+
+// shownEvent is an event prepared for display. Since is empty if the timeline has no stop.
+type shownEvent struct {
+	Event
+	Time, Since string
+}
+
+func shownEvents(events []Event) []shownEvent {
+	stop := stopTime(events)
+	out := make([]shownEvent, 0, len(events))
+	for _, e := range events {
+		one := shownEvent{Event: e, Time: e.At.Format("2006-01-02 15:04:05.000")}
+		if !stop.IsZero() {
+			if one.Since = seconds(e.At.Sub(stop)); e.At.After(stop) {
+				one.Since = "+" + one.Since
+			}
+		}
+		out = append(out, one)
+	}
+	return out
+}
