@@ -239,7 +239,7 @@ func TestHelpLeadsWithAFirstMigrationAndListsTheStepsInOrder(t *testing.T) {
 	for _, cmd := range root.Commands() {
 		groups[cmd.GroupID] = append(groups[cmd.GroupID], cmd.Name())
 	}
-	for i, want := range []string{"demo init rehearse run", "offsets create preflight plan show apply verify start watch accept"} {
+	for i, want := range []string{"demo assess init cutover rehearse run", "offsets create preflight plan show apply verify start watch accept"} {
 		if got := strings.Join(groups[root.Groups()[i].ID], " "); got != want {
 			t.Errorf("group %d lists %q, want %q", i, got, want)
 		}
