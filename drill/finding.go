@@ -38,7 +38,7 @@ func (r *run) judgeBy(accepted []offsetmap.Acceptance, findings []offsetmap.Find
 		from, to := "the "+r.from.name, "the "+r.to.name
 		b.Remedies = map[string]string{
 			checkOrder:       "Finish the failover first: run the drill without --back.",
-			checkConnector:   "Resume or stop the connector, but never let both connectors run: records would loop.",
+			checkConnector:   "Put the connector into the state that the finding names. Never run the connectors of both directions at the same time, because records would loop.",
 			checkWriting:     "Stop the producers. Start them on " + to + " only after the drill has passed the step copy-stopped.",
 			checkLateWrites:  "Stop that producer. Its records exist only on " + from + ", and no group will read them: publish them again on " + to + ", then accept the finding.",
 			checkUnprovable:  "Accept the finding if retention or compaction explains it.",

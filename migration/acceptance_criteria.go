@@ -400,11 +400,11 @@ func afterRestart(f acceptanceFacts, j *judgement) {
 	case still.N > 0 && len(r.Open) == 0:
 		j.lacks("tasks are not shown to have been restarted: %s", &still)
 	case tasks.N > 0:
-		j.saw("restarted since the restart mark of %s: task %s", r.MarkedAt, &tasks)
+		j.saw("restarted since the state before the restart was recorded at %s: task %s", r.MarkedAt, &tasks)
 	case len(r.Open) == 0:
 		j.lacks("no task runs after the restart")
 	}
-	j.saw("%d records were copied since the restart mark, none missing; %d duplicates (up to %d expected from the restart)", r.Copied, r.Repeated, r.Allowed)
+	j.saw("%d records were copied since the last check before the restart, none missing; %d duplicates (up to %d expected from the restart)", r.Copied, r.Repeated, r.Allowed)
 }
 
 func noCompanions(f acceptanceFacts, j *judgement) {

@@ -190,8 +190,9 @@ func topicFilter(plan *offsetmap.Plan, config connectrest.Config, copied map[str
 	return func(topic string) bool { return copied[topic] }
 }
 
-// HasPlanned reports whether the proof has exactly the given rows of a plan, each from
-// its cutover offset, and otherwise only added partitions, each from offset 0.
+// HasPlanned reports whether the proof compared each of the plan's partitions in rows, starting
+// at its cutover offset. The only other partitions that the proof may have are those created
+// after the start, and they must start at offset 0.
 func (p *Proof) HasPlanned(rows []offsetmap.Row) bool {
 	planned := slices.DeleteFunc(slices.Clone(p.Partitions), func(one PartitionProof) bool {
 		return one.Added && one.Next == firstOffset() && one.Lost == 0

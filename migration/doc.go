@@ -8,9 +8,14 @@
 // stores for the partition: the last offset that was copied. The cutover writes
 // M = C - 1. A rollback returns the offsets C' = M + 1 to Flink.
 //
+// # Cutover
+//
+// [New] returns a [Migration]. [Migration.Cutover] checks everything while the job runs, stops
+// the job, and runs the steps below.
+//
 // # Steps
 //
-// [New] returns a [Migration], which has one method for each step of the cutover.
+// A Migration also has one method for each step of the cutover.
 // Every step can be run again.
 //
 //  1. [Migration.Create] creates the connector in the STOPPED state.
@@ -49,7 +54,7 @@
 //     stored offsets, config, topic IDs, partitions and log ranges match the plan.
 //   - If the response to a write is lost, the outcome is unknown until it is read back.
 //
-// The package does not stop or start Flink, create topics, produce records, or write to
+// The package does not start Flink, create topics, produce records, or write to
 // Connect's internal topics.
 //
 // # Errors

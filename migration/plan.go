@@ -72,8 +72,8 @@ type PlanRequest struct {
 // Preflight runs every check and computes the offset of every partition. It writes
 // nothing. Blocking findings are returned in the report, not as an error.
 //
-// One check reads the journal. After a plan's topics were, or may have been, returned to
-// Flink, that check rejects the savepoints of all plans made before that return.
+// After a rollback has returned the topics to Flink, a savepoint from before that rollback
+// is a blocking finding.
 func (m *Migration) Preflight(ctx context.Context, req PlanRequest) (preflight.Report, error) {
 	ctx, end := m.beginStep(ctx, "preflight", nil)
 	_, _, report, err := m.preflight(ctx, req)

@@ -106,7 +106,7 @@ func (m *Migration) MarkRestart(ctx context.Context, plan *offsetmap.Plan, o Wat
 
 // AfterRestart proves that copying resumed from Connect's offsets after the workers were
 // restarted. It watches until the target has caught up. In addition to the usual proof,
-// it requires that since the mark:
+// it requires that since [Migration.MarkRestart] recorded the state before the restart:
 //
 //   - every task has moved to another worker or a new process, and is RUNNING;
 //   - records were copied;
@@ -133,7 +133,7 @@ func (w *watcher) afterRestart(ctx context.Context, mark *RestartMark) (*Proof, 
 	case w.o.Shard != (Shard{}):
 		return nil, errors.New("after restart: a restart affects all shards: watch the whole plan")
 	case mark.Plan != plan.Digest || mark.Connector != plan.Body.Connector.Name:
-		return nil, fmt.Errorf("after restart: %w: the restart mark is for plan %s and connector %q, not for plan %s and connector %q", ErrDrift, mark.Plan, mark.Connector, plan.Digest, plan.Body.Connector.Name)
+		return nil, fmt.Errorf("after restart: %w: the state recorded before the restart is for plan %s and connector %q, not for plan %s and connector %q", ErrDrift, mark.Plan, mark.Connector, plan.Digest, plan.Body.Connector.Name)
 	}
 	if err := mark.of(plan); err != nil {
 		return nil, fmt.Errorf("after restart: %w", err)
@@ -155,7 +155,7 @@ func (w *watcher) afterRestart(ctx context.Context, mark *RestartMark) (*Proof, 
 		for _, was := range mark.Partitions {
 			before, some := was.Stored.Value()
 			if now, still := stored[was.TopicPartition].Value(); some && (!still || now < before) {
-				lacks = append(lacks, fmt.Sprintf("%s: Connect stores offset %s, but stored %s at the restart mark", was.TopicPartition, stored[was.TopicPartition], was.Stored))
+				lacks = append(lacks, fmt.Sprintf("%s: Connect stores offset %s, but stored %s at the last check before the restart", was.TopicPartition, stored[was.TopicPartition], was.Stored))
 			}
 		}
 	}
@@ -189,11 +189,11 @@ func (r *RestartMark) holdTo(p *Proof) (lacks []string) {
 		repeated := one.Repeated - was.Repeated
 		out.Copied, out.Repeated, out.Allowed = out.Copied+one.Copied-was.Copied, out.Repeated+repeated, out.Allowed+allowed
 		if repeated > allowed {
-			lacks = append(lacks, fmt.Sprintf("%s: %d duplicates since the restart mark (up to %d expected from one restart): the task did not resume from Connect's offset, or was restarted more than once", one.TopicPartition, repeated, allowed))
+			lacks = append(lacks, fmt.Sprintf("%s: %d duplicates since the last check before the restart (up to %d expected from one restart): the task did not resume from Connect's offset, or was restarted more than once", one.TopicPartition, repeated, allowed))
 		}
 	}
 	if out.Copied <= 0 {
-		lacks = append(lacks, "no record was copied since the restart mark, so it is not proven that copying resumed: wait for new records on the source")
+		lacks = append(lacks, "no record was copied since the last check before the restart, so it is not proven that copying resumed: wait for new records on the source")
 	}
 	return lacks
 }
@@ -212,7 +212,7 @@ func (r *RestartMark) restarted(now []MarkedTask, out *RestartProof) (lacks []st
 			case was.Member == "" || t.Member == "":
 				lacks = append(lacks, fmt.Sprintf("task %d still runs on worker %s, and it is unknown whether that worker restarted, because the worker group cannot be read", t.ID, t.Worker))
 			default:
-				lacks = append(lacks, fmt.Sprintf("task %d still runs on worker %s, in the same process as at the restart mark", t.ID, t.Worker))
+				lacks = append(lacks, fmt.Sprintf("task %d still runs on worker %s, in the same process as at the last check before the restart", t.ID, t.Worker))
 			}
 		} else {
 			one.Restarted = true // it did not run at the mark
@@ -263,7 +263,7 @@ func (m *Migration) members(ctx context.Context, plan *offsetmap.Plan, status co
 func (r *RestartMark) of(plan *offsetmap.Plan) error {
 	planned := slices.DeleteFunc(slices.Clone(r.Partitions), func(p MarkedPartition) bool { return p.Added })
 	if !slices.EqualFunc(planned, plan.Body.Rows, func(a MarkedPartition, b offsetmap.Row) bool { return a.TopicPartition == b.TopicPartition }) {
-		return fmt.Errorf("%w: the restart mark does not have the plan's partitions", ErrDrift)
+		return fmt.Errorf("%w: the state recorded before the restart does not have the plan's partitions", ErrDrift)
 	}
 	for _, p := range r.Partitions {
 		if p.Copied < 0 || p.Repeated < 0 {

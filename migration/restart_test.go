@@ -98,7 +98,7 @@ func TestARestartIsShownByANewProcess(t *testing.T) {
 	// The same process keeps running.
 	w.source.produce(t, 0, 5)
 	p, err := w.steps.AfterRestart(t.Context(), w.plan, mark, o)
-	if !errors.Is(err, migration.ErrNotProven) || !strings.Contains(err.Error(), "in the same process as at the restart mark") || p.Restart.Copied != 5 {
+	if !errors.Is(err, migration.ErrNotProven) || !strings.Contains(err.Error(), "in the same process as at the last check before the restart") || p.Restart.Copied != 5 {
 		t.Errorf("%v, %+v", err, p)
 	}
 
@@ -197,7 +197,7 @@ func TestWhatDoesNotShowARestart(t *testing.T) {
 		return &m
 	}
 	none := moved(func(*migration.RestartMark) {})
-	if _, err := w.steps.AfterRestart(t.Context(), w.plan, none, o); !errors.Is(err, migration.ErrNotProven) || !strings.Contains(err.Error(), "no record was copied since the restart mark") {
+	if _, err := w.steps.AfterRestart(t.Context(), w.plan, none, o); !errors.Is(err, migration.ErrNotProven) || !strings.Contains(err.Error(), "no record was copied since the last check before the restart") {
 		t.Errorf("no record: %v", err)
 	}
 	w.source.produce(t, 0, 5)
@@ -214,11 +214,11 @@ func TestWhatDoesNotShowARestart(t *testing.T) {
 		kind error
 	}{
 		{"the worker group cannot be read", mark, migration.ErrNotProven},
-		{"but stored 1000 at the restart mark", moved(func(m *migration.RestartMark) { m.Partitions[0].Stored = far }), migration.ErrNotProven},
-		{"duplicates since the restart mark (up to", moved(func(m *migration.RestartMark) {
+		{"but stored 1000 at the last check before the restart", moved(func(m *migration.RestartMark) { m.Partitions[0].Stored = far }), migration.ErrNotProven},
+		{"duplicates since the last check before the restart (up to", moved(func(m *migration.RestartMark) {
 			m.Partitions[0].Stored = far
 		}), migration.ErrNotProven},
-		{"the restart mark is for plan sha256:0", moved(func(m *migration.RestartMark) { m.Plan = "sha256:0" }), migration.ErrDrift},
+		{"the state recorded before the restart is for plan sha256:0", moved(func(m *migration.RestartMark) { m.Plan = "sha256:0" }), migration.ErrDrift},
 		{"does not have the plan's partitions", moved(func(m *migration.RestartMark) { m.Partitions = m.Partitions[:1] }), migration.ErrDrift},
 	} {
 		if strings.HasPrefix(tt.say, "duplicates since") {

@@ -60,7 +60,8 @@ type Return struct {
 }
 
 // Reverse converts the offsets of a stopped connector into the offsets at which Flink
-// resumes. Each rollback offset, C', is the Connect offset M plus 1. C is the cutover offset.
+// resumes. Each of these rollback offsets is the last offset that Connect copied, plus 1.
+// Below, C' is the rollback offset, M is Connect's offset, and C is the cutover offset.
 //
 //   - A partition that was added to one of the plan's topics is included. It was copied
 //     from offset 0, and its target partition began at 0.
