@@ -3,6 +3,9 @@ package migration
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -36,13 +39,17 @@ func (m *Migration) assessed(ctx context.Context, req PlanRequest, topics []stri
 	block := func(check, scope, detail string) {
 		found = append(found, offsetmap.Finding{Check: check, Severity: offsetmap.Block, Acceptable: offsetmap.Exact, Scope: scope, Detail: detail})
 	}
+	reasons := map[string][]string{} // by source topic, or "" for the whole job
+	for _, r := range result.Reasons {
+		if r.Verdict == assess.CannotBeReplaced {
+			reasons[r.Topic] = append(reasons[r.Topic], r.Text)
+		}
+	}
+	for _, topic := range slices.Sorted(maps.Keys(reasons)) {
+		block(preflight.CheckNotACopy, topic, strings.Join(reasons[topic], "; "))
+	}
 	for _, t := range result.Topics {
-		switch {
-		case t.Transforms:
-			block(preflight.CheckNotACopy, t.Source, fmt.Sprintf("the job changes the values that it copies from %s to %s", t.Source, t.Target))
-		case t.Filters:
-			block(preflight.CheckNotACopy, t.Source, fmt.Sprintf("the job drops some records of %s instead of copying them to %s", t.Source, t.Target))
-		case t.Foreign > 0:
+		if t.Foreign > 0 && len(reasons) == 0 {
 			block("target/other-writers", t.Target, fmt.Sprintf("%d recent records of %s are not copies of records of %s, so another producer writes to it", t.Foreign, t.Target, t.Source))
 		}
 	}

@@ -30,9 +30,9 @@ var causedByNotACopy = []string{"flink/vertices-beyond-copying", "boundary/not-d
 func notACopyCheck() Check {
 	return Check{
 		ID: CheckNotACopy, Title: "The running job neither filters nor transforms records", Severity: offsetmap.Block, Acceptable: offsetmap.Exact,
-		Looks:  "recent records of each source topic, compared with their copies on the target while the job runs. The scope is the source topic",
+		Looks:  "recent records of each source topic, compared with their copies on the target while the job runs, and the job's operators. The scope is the source topic, or empty for the whole job",
 		Why:    "MirrorMaker 2 copies every record unchanged. Consumers would receive the records that the job drops, or values in another form.",
-		Remedy: "Run `flinkmm2 -f <MIGRATION> assess` to see the details. Keep the Flink job, unless the consumers can handle every source record as it is. In that case, accept the finding for the topic.",
+		Remedy: "Run `flinkmm2 -f <MIGRATION> assess` to see the details. Keep the Flink job, unless the consumers can handle every source record as it is. In that case, accept the finding.",
 	}
 }
 
