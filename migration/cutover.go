@@ -18,6 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -87,7 +88,7 @@ type CutoverResult struct {
 // Cutover can be interrupted at any point and called again. It continues from the journal, and
 // never sends a second, different stop. It does not migrate later waves.
 //
-// The error is a [*StoppedError] if the job has stopped and the connector has not started. It
+// The error is a [*StoppedError] if the job has stopped and nothing has copied records since. It
 // wraps [ErrNotStopped] if the stop failed, and [ErrOutcomeUnknown] if the job may have stopped.
 // Other errors are those of the single steps.
 func (m *Migration) Cutover(ctx context.Context, req CutoverRequest) (*CutoverResult, error) {
@@ -107,7 +108,7 @@ func (m *Migration) Cutover(ctx context.Context, req CutoverRequest) (*CutoverRe
 			c.Stage = StageProven
 		}
 	}
-	if err != nil && c.Savepoint != "" && !c.mayCopy(context.WithoutCancel(ctx)) {
+	if err != nil && c.Savepoint != "" && !c.mayCopy(context.WithoutCancel(ctx), err) {
 		err = &StoppedError{Savepoint: c.Savepoint, Err: err}
 	}
 	return &c.CutoverResult, err
@@ -118,6 +119,9 @@ type cutover struct {
 	CutoverResult
 	m   *Migration // a copy, whose job and windows the cutover changes
 	req CutoverRequest
+
+	held    heldLocks
+	release func() // nil until the locks are held
 }
 
 func (c *cutover) run(ctx context.Context) error {
@@ -131,6 +135,11 @@ func (c *cutover) run(ctx context.Context) error {
 	case req.Approval != Approval{} && strings.TrimSpace(req.Approval.By) == "":
 		return fmt.Errorf("%w: the approval has no name", ErrApproval)
 	}
+	defer func() {
+		if c.release != nil {
+			c.release()
+		}
+	}()
 	stored, err := ReadPlan(filepath.Join(c.req.Dir, planFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -138,7 +147,7 @@ func (c *cutover) run(ctx context.Context) error {
 	begun := false
 	if stored != nil {
 		h, _ := c.m.history(ctx, stored.Digest).Get()
-		begun = (h.StartEnds != nil || h.Resumed) && !h.RolledBack
+		begun = h.Resumed && !h.RolledBack
 	}
 	if begun {
 		if c.Plan = stored; stored.Body.Savepoint != nil {
@@ -151,24 +160,56 @@ func (c *cutover) run(ctx context.Context) error {
 		c.Savepoint = "" // nothing went wrong after the stop
 		return errors.New("there is no draft to make, because the job has already stopped: run the cutover to continue")
 	}
-	_, err = locked(ctx, c.m, "cutover", func(ctx context.Context) (struct{}, error) {
-		if !begun {
-			if err := c.apply(ctx, stored); err != nil {
-				return struct{}{}, err
-			}
+	if ctx, err = c.lock(ctx); err != nil {
+		return err
+	}
+	if !begun {
+		if err := c.apply(ctx, stored); err != nil {
+			return err
 		}
-		return struct{}{}, c.start(ctx)
-	})
-	return err
+	}
+	return c.start(ctx)
 }
 
-// mayCopy reports whether the connector may have been resumed, so that Flink must stay stopped.
-func (c *cutover) mayCopy(ctx context.Context) bool {
-	if c.Plan == nil {
-		return false
+// lock takes the locks, unless the cutover has them. They are kept from before the stop until
+// the start, so that the pause includes no wait for a lock.
+func (c *cutover) lock(ctx context.Context) (_ context.Context, err error) {
+	if c.release != nil {
+		return context.WithValue(ctx, heldKey{c.m}, c.held), nil
 	}
-	h, read := c.m.history(ctx, c.Plan.Digest).Get()
-	return !read || h.Resumed
+	if ctx, c.release, err = c.m.lock(ctx); err != nil {
+		return ctx, fmt.Errorf("cutover: %w", err)
+	}
+	c.held, _ = ctx.Value(heldKey{c.m}).(heldLocks)
+	return ctx, nil
+}
+
+// mayCopy reports whether anything may have copied records since the stop, or may be about to.
+// A job that is restarted from the savepoint would then duplicate them.
+func (c *cutover) mayCopy(ctx context.Context, failure error) bool {
+	var found []offsetmap.Finding
+	if blocked, ok := errors.AsType[*offsetmap.BlockedError](failure); ok {
+		found = blocked.Findings
+	} else if refusal, ok := errors.AsType[*RefusedError](failure); ok {
+		found = refusal.Findings
+	}
+	copies := func(f offsetmap.Finding) bool {
+		return preflight.JobRuns(f) || !f.Unmade && (f.Check == "connector/state" || f.Check == "journal/handed-back")
+	}
+	entries, err := c.m.cfg.Journal.Read(ctx)
+	if err != nil || slices.ContainsFunc(found, copies) || errors.Is(failure, lock.ErrLocked) || errors.Is(failure, lock.ErrLost) || errors.Is(failure, ErrConflict) {
+		return true
+	}
+	for _, e := range slices.Backward(entries) {
+		switch {
+		case e.Connector != c.m.cfg.Connector:
+		case e.Act == journal.OpResume && history.Replay(entries, e.Connector, e.Plan, false).Resumed:
+			return true
+		case e.Act == journal.OpStopJob && e.Phase == journal.PhaseBegin:
+			return false
+		}
+	}
+	return false
 }
 
 // stopJob returns when the job has stopped, or when there is a draft and only that was wanted.
@@ -187,17 +228,12 @@ func (c *cutover) stopJob(ctx context.Context) error {
 		return c.adopt(ctx, last, pending)
 	}
 	var id string
-	if pending {
+	if pending && (last.Stop.REST || req.Until != StageDrafted) { // a Stopper may ask a person to stop the job
 		stop := *last.Stop
-		switch err := m.sendStop(ctx, &stop, req.Stopper, true); {
-		case errors.Is(err, flinkrest.ErrNoSuchStop):
-			id = stop.ID // the earlier request may still arrive
-		case err != nil && !errors.Is(err, ErrNotStopped):
-			return err
-		default:
-			c.Savepoint = stop.Savepoint
-			return m.record(ctx, journal.Entry{Act: journal.OpStopJob, Draft: last.Draft, Stop: &stop}, err)
+		if err := m.sendStop(ctx, &stop, req.Stopper, true); !errors.Is(err, flinkrest.ErrNoSuchStop) {
+			return c.endStop(ctx, journal.Entry{Act: journal.OpStopJob, Draft: last.Draft, Stop: &stop}, err)
 		}
+		id = stop.ID // the earlier request may still arrive
 	}
 	state, err := m.JobState(ctx)
 	attested := req.Attestations.FlinkStopped != nil && req.Attestations.FlinkStopped.By != ""
@@ -217,7 +253,34 @@ func (c *cutover) stopJob(ctx context.Context) error {
 	case req.Stopper == nil:
 		return errors.New("the cutover cannot stop the job: configure Flink's REST API, or give it another way to stop the job")
 	}
-	return c.prepareAndStop(ctx, id)
+	return c.prepareAndStop(ctx, entries, id)
+}
+
+// endStop records the result of a stop that an earlier cutover began. If the job has been
+// submitted again since then, the cutover starts over with the new job.
+func (c *cutover) endStop(ctx context.Context, e journal.Entry, result error) error {
+	m := c.m
+	if errors.Is(result, ErrNotStopped) {
+		return m.record(ctx, e, result)
+	}
+	if result == nil {
+		if err := m.record(ctx, e, nil); err != nil {
+			return err
+		}
+	}
+	switch state, _ := m.JobState(ctx); { // the plan's checks report a failure
+	case !state.Running || e.Stop.Job == "" || string(state.Job.ID) == e.Stop.Job:
+		if result == nil {
+			c.Savepoint = e.Stop.Savepoint
+		}
+		return result
+	case result != nil:
+		e.Phase, e.Detail = journal.PhaseFailed, fmt.Sprintf("job %s has replaced the job", state.Job.ID)
+		if err := m.journal(ctx, e); err != nil {
+			return err
+		}
+	}
+	return c.stopJob(ctx)
 }
 
 // adopt records a stop that the user made.
@@ -245,14 +308,10 @@ func (c *cutover) adopt(ctx context.Context, last *journal.Entry, pending bool) 
 // freshFor is how long the checks of a draft stand in for those that are skipped after the stop.
 const freshFor = 5 * time.Minute
 
-// prepareAndStop makes the draft, creates the connector and stops the job. If id is not empty,
-// the stop gets that id.
-func (c *cutover) prepareAndStop(ctx context.Context, id string) error {
+// prepareAndStop makes the draft, creates the connector and stops the job. The journal had
+// the entries before when the job was found running. If id is not empty, the stop gets that id.
+func (c *cutover) prepareAndStop(ctx context.Context, before []journal.Entry, id string) (err error) {
 	m := c.m
-	before, err := m.cfg.Journal.Read(ctx)
-	if err != nil {
-		return err
-	}
 	var approved *Draft
 	if digest := c.req.Approval.Digest; digest != "" {
 		if approved, err = c.approvedDraft(before, digest, ""); err != nil {
@@ -309,23 +368,25 @@ func (c *cutover) prepareAndStop(ctx context.Context, id string) error {
 			}
 		}
 	}
-	_, err = locked(ctx, m, "cutover", func(ctx context.Context) (struct{}, error) {
-		if err := c.createAndRecheck(ctx, running, facts); err != nil {
-			return struct{}{}, err
+	if ctx, err = c.lock(ctx); err != nil {
+		return err
+	}
+	unfit := c.createAndRecheck(ctx, running, facts)
+	entries, err := m.cfg.Journal.Read(ctx)
+	if m.lastStop(gainedSince(entries, len(before))) != nil { // the job may not keep running, as unfit says
+		return fmt.Errorf("%w: another cutover has begun to stop the job", ErrConflict)
+	}
+	if err := cmp.Or(unfit, err); err != nil {
+		return err
+	}
+	intent := journal.Entry{Act: journal.OpStopJob, Draft: c.Draft.Digest, Stop: stop, Approved: c.req.Approval.By}
+	return m.actAfter(ctx, len(entries), intent, func(ctx context.Context) error {
+		err := m.sendStop(ctx, stop, c.req.Stopper, false)
+		if err == nil {
+			c.Savepoint = stop.Savepoint
 		}
-		entries, err := m.cfg.Journal.Read(ctx)
-		if err != nil {
-			return struct{}{}, err
-		}
-		if m.lastStop(gainedSince(entries, len(before))) != nil {
-			return struct{}{}, fmt.Errorf("%w: another cutover has begun to stop the job", ErrConflict)
-		}
-		intent := journal.Entry{Act: journal.OpStopJob, Draft: c.Draft.Digest, Stop: stop, Approved: c.req.Approval.By}
-		err = m.actAfter(ctx, len(entries), intent, func(ctx context.Context) error { return m.sendStop(ctx, stop, c.req.Stopper, false) })
-		c.Savepoint = stop.Savepoint
-		return struct{}{}, err
+		return err
 	})
-	return err
 }
 
 // draft runs the checks for a running job, and returns the body of the plan that they allow.
@@ -434,6 +495,8 @@ func (c *cutover) apply(ctx context.Context, stored *offsetmap.Plan) error {
 		if c.Plan, err = c.plan(ctx); err != nil {
 			return err
 		}
+	} else if history.Replay(entries, m.cfg.Connector, stored.Digest, false).StartEnds != nil {
+		return nil // the start has begun, and checks the offsets itself
 	}
 	m.calm = min(m.calm, time.Millisecond) // the plan has waited for it
 	if _, err := m.Apply(ctx, c.Plan); err != nil {
@@ -463,6 +526,11 @@ var settling = []string{
 // plan makes and stores the plan.
 func (c *cutover) plan(ctx context.Context) (plan *offsetmap.Plan, err error) {
 	m, req := c.m, c.req.PlanRequest
+	if m.surveyed == nil && m.given != nil { // somebody else has stopped the job, or a rollback has deleted the connector
+		if _, err := m.Create(ctx); err != nil {
+			return nil, err
+		}
+	}
 	if c.Savepoint != "" {
 		if req.Snapshot == nil || req.Snapshot.Location != c.Savepoint {
 			if req.Snapshot, err = c.req.Read(ctx, c.Savepoint); err != nil {
@@ -542,14 +610,20 @@ func (c *cutover) start(ctx context.Context) error {
 			m.approvedDraft, approval.Digest = draft.Digest, c.Plan.Digest
 		}
 	}
-	if approval.Digest != c.Plan.Digest {
-		if resumed {
-			c.Stage, c.Unapproved = StageStarted, ""
-		}
+	sent := history.Replay(entries, m.cfg.Connector, c.Plan.Digest, false).Resumed
+	switch {
+	case approval.Digest == c.Plan.Digest:
+	case resumed:
+		c.Stage, c.Unapproved = StageStarted, ""
+		return nil
+	case sent: // the connector may be copying, so finish the start that was approved earlier
+		i := slices.IndexFunc(entries, func(e journal.Entry) bool { return e.Act == journal.OpResume && e.Plan == c.Plan.Digest })
+		approval, c.Unapproved = Approval{Digest: c.Plan.Digest, By: entries[i].Approved}, ""
+	default:
 		return nil
 	}
 	var first *firstCopy
-	if !history.Replay(entries, m.cfg.Connector, c.Plan.Digest, false).Resumed {
+	if !sent {
 		first = m.awaitFirstCopy(ctx, c.Plan)
 		defer first.stop()
 	}

@@ -49,11 +49,16 @@ func (m *Migration) observe(ctx context.Context, probe preflight.Probe) prefligh
 	}
 	entries, err := m.cfg.Journal.Read(ctx)
 	changed := slices.ContainsFunc(gainedSince(entries, r.entries), func(e journal.Entry) bool { return !history.ReadOnlyOps[e.Act] && e.Act != journal.OpStart })
-	if err != nil || changed || r.facts == nil || m.now().After(r.until) {
-		facts := probe.Observe(ctx)
+	if err == nil && !changed && r.facts != nil && !m.now().After(r.until) {
+		return *r.facts
+	}
+	facts := probe.Observe(ctx)
+	r.forget()
+	// The offsets of a running connector soon exceed the end offsets of an earlier observation.
+	if status, _ := facts.Status.Get(); status.Connector.State == connectrest.StateStopped {
 		r.keep(facts, m.now(), len(entries))
 	}
-	return *r.facts
+	return facts
 }
 
 // rememberingConnect confirms offsets with one read if they equal those of the previous read.

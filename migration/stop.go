@@ -159,6 +159,9 @@ func (m *Migration) JobState(ctx context.Context) (JobState, error) {
 		return JobState{}, err
 	}
 	e, err := m.flinkServer().Evidence(ctx, m.flinkJob)
+	if errors.Is(e.Checkpoints.Err(), flinkrest.ErrContradiction) { // the job ended between two requests
+		e, err = m.flinkServer().Evidence(ctx, m.flinkJob)
+	}
 	if err != nil {
 		return JobState{}, err
 	}
@@ -175,7 +178,11 @@ func (m *Migration) JobState(ctx context.Context) (JobState, error) {
 	case !found:
 		return JobState{}, fmt.Errorf("the state of Flink job %s %w: %w", m.flinkJob, ErrNotKnown, e.Job.Err())
 	}
-	savepoint, _ := e.StoppedWithSavepoint().Get()
+	stopped := e.StoppedWithSavepoint()
+	if err := stopped.Err(); err != nil {
+		return JobState{}, fmt.Errorf("job %s has ended, but its final savepoint %w: %w", job.ID, ErrNotKnown, err)
+	}
+	savepoint, _ := stopped.Get()
 	path, _ := savepoint.Path.Get()
 	return JobState{Savepoint: path}, nil
 }

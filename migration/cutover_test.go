@@ -1,0 +1,475 @@
+package migration_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakeflink"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/migration/lock"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+const (
+	beforeStop  = "before Flink POST /jobs/ID/stop #1"
+	afterStop   = "after Flink POST /jobs/ID/stop #1"
+	afterResume = "after Connect PUT /connectors/mm2/resume #1"
+)
+
+func TestCutoverHaltsUntilThePlanIsApproved(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	j.load()
+	halted := j.process().reach(migration.StageApplied, "")
+	if j.flink.Running() || j.connectorState() != connectrest.StateStopped {
+		t.Fatalf("at the halt, Flink runs: %t, and the connector is %s", j.flink.Running(), j.connectorState())
+	}
+	wrong := j.process().reach(migration.StageApplied, "sha256:"+strings.Repeat("0", 64))
+	if wrong.Plan.Digest != halted.Plan.Digest || !strings.Contains(wrong.Unapproved, "is not the digest of a draft") {
+		t.Errorf("with a wrong digest, the plan is %s, want %s; unapproved: %q", wrong.Plan.Digest, halted.Plan.Digest, wrong.Unapproved)
+	}
+	_, err := j.process().cutover("", until(migration.StageDrafted))
+	j.wantError(err, nil, "the job has already stopped")
+
+	j.process().reach(migration.StageProven, halted.Plan.Digest)
+	if starts := j.entries(journal.OpStart, journal.PhaseDone); len(starts) != 1 || starts[0].Approved != "ana" || starts[0].Draft != "" {
+		t.Errorf("the journal's starts: %+v", starts)
+	}
+	j.process().reach(migration.StageStarted, "", until(migration.StageStarted))
+	j.wantExactCopy(1)
+}
+
+func TestCutoverWithAnApprovedDraftNeitherHaltsNorSleeps(t *testing.T) {
+	t.Parallel()
+	for name, mode := range map[string]func(*fakeflink.Config){
+		"session":     func(cfg *fakeflink.Config) { cfg.Refresh = time.Minute }, // no step may wait for the cache
+		"application": applicationMode,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			j := newRunningJob(t, mode)
+			j.load()
+			draft := j.draft()
+			if j.wantUntouched(0); j.connectorState() != "" {
+				t.Fatal("the draft has created the connector")
+			}
+			var paused atomic.Bool
+			var slept atomic.Int64
+			p := j.process(migration.WithRebalanceWindow(10*time.Second), migration.WithClock(nil, func(ctx context.Context, d time.Duration) error {
+				if paused.Load() {
+					slept.Add(int64(d))
+				}
+				return j.sleep(ctx, d)
+			}))
+			p.on(beforeStop, func() { paused.Store(true) }).on(afterResume, func() { paused.Store(false) })
+			done := p.reach(migration.StageProven, draft)
+			if d := time.Duration(slept.Load()); d > 5*time.Millisecond {
+				t.Errorf("the cutover slept for %s between the stop and the resume", d)
+			}
+			stop, start := j.entries(journal.OpStopJob, journal.PhaseBegin)[0], j.entries(journal.OpStart, journal.PhaseDone)[0]
+			if stop.Draft != draft || start.Draft != draft || start.Plan != done.Plan.Digest || start.Approved != "ana" {
+				t.Errorf("want the draft %s and the plan %s in the journal:\n%+v\n%+v", draft, done.Plan.Digest, stop, start)
+			}
+			if p := done.Pause; p == nil || p.AtLeast || !p.From.Equal(stop.At) || !p.To.After(p.From) || len(j.entries(journal.OpFirstCopy, journal.PhaseDone)) != 1 {
+				t.Errorf("the pause is %+v, and the stop began at %s", p, stop.At)
+			}
+			j.wantExactCopy(1)
+		})
+	}
+}
+
+func TestCutoverRefusesBeforeTheStop(t *testing.T) {
+	t.Parallel()
+	declined := errors.New("declined")
+	for name, c := range map[string]struct {
+		flink func(*fakeflink.Config)
+		// arrange returns the digest to approve.
+		arrange func(*runningJob) string
+		is      error
+		text    string
+	}{
+		"another config than the draft's": {is: migration.ErrApproval, text: "the job keeps running, because the connector or its config has changed", arrange: func(j *runningJob) string {
+			defer func() { j.changes = map[string]string{"tasks.max": "1"} }()
+			return j.draft()
+		}},
+		"an edited draft": {is: offsetmap.ErrEdited, text: "does not match its digest", arrange: func(j *runningJob) string {
+			digest := j.draft()
+			path := filepath.Join(j.request.Dir, migration.DraftFile(digest))
+			text, err := os.ReadFile(path)
+			j.must(errors.Join(err, os.WriteFile(path, bytes.ReplaceAll(text, []byte(`"72h"`), []byte(`"1h"`)), 0o600)))
+			return digest
+		}},
+		"an expired draft": {is: migration.ErrApproval, text: "expired at", arrange: func(j *runningJob) string {
+			defer func() { j.ahead += offsetmap.DefaultLifetime }()
+			return j.draft()
+		}},
+		"an unknown draft": {is: migration.ErrApproval, text: "is not the digest of a draft", arrange: func(*runningJob) string { return "sha256:12" }},
+		"a declined draft": {is: declined, arrange: func(j *runningJob) string {
+			j.request.Confirm = func(context.Context, *migration.Draft) (migration.Approval, error) {
+				return migration.Approval{}, declined
+			}
+			return ""
+		}},
+		"a missing attestation": {text: "attest/", arrange: func(j *runningJob) string {
+			j.request.Attestations.AutoRestartOff = nil
+			return ""
+		}},
+		"a job that filters": {text: "flink/not-a-copy orders", flink: func(cfg *fakeflink.Config) {
+			cfg.Change = func(r *kgo.Record) bool { return !bytes.ContainsAny(r.Value, "357") }
+		}},
+		"no savepoint directory":  {text: "set flink.savepointDir", flink: func(cfg *fakeflink.Config) { cfg.SavepointDir = "" }},
+		"an unwritable directory": {text: "keeps running, but a trial savepoint", flink: func(cfg *fakeflink.Config) { cfg.SavepointDir = "nowhere://savepoints" }},
+		"an unreadable savepoint": {is: os.ErrPermission, text: "the job keeps running", arrange: func(j *runningJob) string {
+			j.request.Read = func(context.Context, string) (*flinkstate.Snapshot, error) { return nil, os.ErrPermission }
+			return ""
+		}},
+		"Flink 1.14": {text: "cannot be repeated safely on Flink 1.14.6", flink: func(cfg *fakeflink.Config) { cfg.Version = "1.14.6" }},
+		"a savepoint that did not stop the job": {text: "does not stop the job", arrange: func(j *runningJob) string {
+			var err error
+			j.request.StoppedAt, err = j.flink.Savepoint(j.savepoints)
+			j.must(err)
+			return ""
+		}},
+		"no way to stop the job": {text: "cannot stop the job", arrange: func(j *runningJob) string { j.noREST = true; return "" }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			if c.flink == nil {
+				c.flink = func(*fakeflink.Config) {}
+			}
+			j, digest := newRunningJob(t, c.flink), ""
+			if c.arrange != nil {
+				digest = c.arrange(j)
+			}
+			_, err := j.process().cutover(digest)
+			j.wantError(err, c.is, c.text)
+			j.wantNoRestartAdvice(err)
+			j.wantUntouched(0)
+		})
+	}
+}
+
+// onceStopped is a check that reports a finding after the job has stopped, while on is set.
+func (j *runningJob) onceStopped(severity offsetmap.Severity, on *atomic.Bool) migration.Option {
+	return migration.WithChecks(preflight.Check{
+		ID: "acme/freeze", Title: "No change freeze", Severity: severity, Acceptable: offsetmap.Never, Looks: "the calendar", Why: "Policy.", Remedy: "Wait.",
+		Judge: func(_ *preflight.Case, r *preflight.Reporter) {
+			switch {
+			case j.flink.Running() || !on.Load():
+			case severity == offsetmap.Block:
+				r.Block("", "a freeze has begun")
+			default:
+				r.Warn("", "a freeze has begun")
+			}
+		},
+	})
+}
+
+func TestCutoverHaltsAtAFindingThatTheDraftLacks(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	var frozen atomic.Bool
+	frozen.Store(true)
+	j.options = append(j.options, j.onceStopped(offsetmap.Warn, &frozen))
+	draft := j.draft()
+	halted := j.process().reach(migration.StageApplied, draft)
+	if !strings.Contains(halted.Unapproved, "new finding") || !strings.Contains(halted.Unapproved, "acme/freeze") || j.connectorState() != connectrest.StateStopped {
+		t.Fatalf("unapproved: %q; the connector is %s", halted.Unapproved, j.connectorState())
+	}
+	j.process().reach(migration.StageApplied, draft)
+	j.source.produce(t, 0, 1)
+	j.process().reach(migration.StageProven, halted.Plan.Digest)
+	j.wantExactCopy(1)
+}
+
+func TestARefusalAfterTheStopSaysFirstHowToRestartFlink(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	j.load()
+	var frozen atomic.Bool
+	frozen.Store(true)
+	j.options = append(j.options, j.onceStopped(offsetmap.Block, &frozen))
+	draft := j.draft()
+	done, err := j.process().cutover(draft)
+	stopped, ok := errors.AsType[*migration.StoppedError](err)
+	if !ok || stopped.Savepoint != done.Savepoint || migration.ExitStatus(err) != migration.ExitBlocked {
+		t.Fatalf("got %v, want a StoppedError that blocks", err)
+	}
+	if how, why := strings.Index(err.Error(), "flink run --fromSavepoint "+done.Savepoint), strings.Index(err.Error(), "acme/freeze"); how < 0 || why < how {
+		t.Errorf("the error does not begin with the restart:\n%v", err)
+	}
+
+	frozen.Store(false)
+	j.flink.Restore(stopped.Savepoint)
+	_, err = j.process().cutover(draft)
+	j.wantError(err, migration.ErrApproval, "belongs to an earlier cutover")
+	j.wantUntouched(1)
+	j.process().reach(migration.StageProven, j.draft())
+	j.wantExactCopy(2)
+}
+
+func TestAFailedStopLeavesTheJobCopying(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	j.load()
+	draft := j.draft()
+	j.flink.FailNextStop()
+	_, err := j.process().cutover(draft)
+	j.wantError(err, migration.ErrNotStopped, "is RUNNING and still copies records", "No space left on device")
+	j.wantNoRestartAdvice(err)
+	j.wantUntouched(1)
+	j.process().reach(migration.StageProven, draft)
+	j.wantExactCopy(2)
+}
+
+func TestCutoverWithAStopper(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	j.load()
+	var got []migration.StopRequest
+	j.request.Stopper = migration.StopFunc(func(context.Context, migration.StopRequest) (string, error) { return "", nil })
+	draft, stop := j.draft(), j.flinkStop()
+	j.request.Stopper = migration.StopFunc(func(ctx context.Context, req migration.StopRequest) (string, error) {
+		switch got = append(got, req); len(got) {
+		case 1:
+			return "", fmt.Errorf("%w: the platform refused", migration.ErrNotStopped)
+		case 2:
+			return "", errors.New("the platform did not answer")
+		}
+		return stop.Stop(ctx, req)
+	})
+	_, err := j.process().cutover(draft)
+	j.wantError(err, migration.ErrNotStopped, "the platform refused")
+	_, err = j.process().cutover(draft)
+	j.wantError(err, migration.ErrOutcomeUnknown, "may have stopped", "the platform did not answer")
+	j.wantNoRestartAdvice(err)
+	j.draft() // must not call the Stopper
+	j.wantUntouched(0)
+	done := j.process().reach(migration.StageProven, draft)
+	if len(got) != 3 || got[0].ID == got[1].ID || got[1].ID != got[2].ID || got[1].Repeated || !got[2].Repeated || string(got[2].Job.ID) != j.flink.JobID() {
+		t.Errorf("the Stopper has received %+v", got)
+	}
+	if done.Pause == nil || !done.Pause.AtLeast {
+		t.Errorf("the pause is %+v, want a lower bound", done.Pause)
+	}
+	j.wantExactCopy(1)
+}
+
+func TestCutoverWithoutFlinksREST(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	j.load()
+	recent, err := j.flink.Savepoint(j.savepoints)
+	j.must(err)
+	j.request.Snapshot, err = flinkstate.ReadDir(recent)
+	j.must(err)
+	j.noREST, j.request.Stopper = true, j.flinkStop()
+	j.process().reach(migration.StageProven, j.draft())
+	j.wantExactCopy(1)
+}
+
+func TestCutoverOfAJobThatTheUserHasStopped(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ given, noREST bool }{
+		"Flink names the savepoint": {},
+		"the user names it":         {given: true},
+		"only the user names it":    {given: true, noREST: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			j := newRunningJob(t)
+			final, err := j.flink.Stop(j.savepoints)
+			j.must(err)
+			j.source.produce(t, 0, 3)
+			j.noREST = c.noREST
+			halted := j.process().reach(migration.StageApplied, "", func(r *migration.CutoverRequest) {
+				if c.given {
+					r.StoppedAt = final
+				}
+			})
+			if halted.Savepoint != final || halted.Draft != nil {
+				t.Errorf("got the savepoint %s and the draft %v, want %s and none", halted.Savepoint, halted.Draft, final)
+			}
+			j.process().reach(migration.StageProven, halted.Plan.Digest)
+			j.wantExactCopy(1)
+		})
+	}
+}
+
+func TestCutoverOfACanceledJobSaysWhatIsMissing(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	j.flink.Cancel()
+	_, err := j.process().cutover("")
+	j.wantError(err, nil, "has ended without a savepoint")
+}
+
+func TestJobStateSeesAStopThatEndsWhileFlinkIsAsked(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	var final string
+	p := j.process().on("after Flink GET /jobs/ID/checkpoints #1", func() { final, _ = j.flink.Stop(j.savepoints) })
+	if state, err := p.JobState(t.Context()); err != nil || final == "" || state != (migration.JobState{Savepoint: final}) {
+		t.Errorf("got %+v and %v, want the savepoint %s", state, err, final)
+	}
+}
+
+func TestCutoverAgainAfterARollback(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	j.load()
+	draft := j.draft()
+	first := j.process().reach(migration.StageProven, draft)
+	back, err := j.process().Rollback(t.Context(), first.Plan, migration.RollbackOptions{})
+	j.must(err)
+	returned, err := j.process().Failback(t.Context(), first.Plan, back.Boundary, migration.Failback{
+		Form: journal.FormInitializer, FlinkStopped: offsetmap.Attest(offsetmap.StoppedWithSavepoint, "ana", "flink list is empty"),
+	})
+	j.must(err)
+
+	// The old savepoint would duplicate everything that the connector has copied.
+	_, err = j.process().cutover(draft)
+	j.wantNoRestartAdvice(err)
+
+	from := map[offsetmap.TopicPartition]int64{}
+	for _, p := range returned.Partitions {
+		from[p.TopicPartition], _ = p.Next.Value()
+	}
+	j.flink.Submit(from)
+	j.flink.CatchUp()
+	for _, old := range []string{draft, first.Plan.Digest} {
+		_, err = j.process().cutover(old)
+		j.wantError(err, migration.ErrApproval)
+		j.wantUntouched(1)
+	}
+	if second := j.process().reach(migration.StageProven, j.draft()); second.Savepoint == first.Savepoint {
+		t.Errorf("both cutovers used %s", first.Savepoint)
+	}
+	j.wantExactCopy(2)
+}
+
+func TestARollbackAtTheHaltEndsTheDraftsApproval(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	halted := j.process().reach(migration.StageApplied, "")
+	_, err := j.process().Rollback(t.Context(), halted.Plan, migration.RollbackOptions{})
+	j.must(err)
+	again := j.process().reach(migration.StageApplied, halted.Draft.Digest)
+	if again.Plan.Digest == halted.Plan.Digest || !strings.Contains(again.Unapproved, "belongs to an earlier cutover") {
+		t.Fatalf("the plans are %s and %s; unapproved: %q", halted.Plan.Digest, again.Plan.Digest, again.Unapproved)
+	}
+	j.source.produce(t, 0, 1)
+	j.process().reach(migration.StageProven, again.Plan.Digest)
+	j.wantExactCopy(1)
+}
+
+func TestCutoverNeverAdvisesASecondWriter(t *testing.T) {
+	t.Parallel()
+	t.Run("the job runs again", func(t *testing.T) {
+		t.Parallel()
+		j := newRunningJob(t)
+		old, err := j.flink.Stop(j.savepoints)
+		j.must(err)
+		j.flink.Restore(old)
+		_, err = j.process().cutover("", func(r *migration.CutoverRequest) { r.StoppedAt = old })
+		j.wantNoRestartAdvice(err)
+		j.wantUntouched(1)
+	})
+	t.Run("the connector runs, and its files are lost", func(t *testing.T) {
+		t.Parallel()
+		j := newRunningJob(t)
+		j.load()
+		j.process().reach(migration.StageStarted, j.draft(), until(migration.StageStarted))
+		j.request.Dir = t.TempDir()
+		_, err := j.process().cutover("")
+		j.wantNoRestartAdvice(err)
+		j.journal = journal.NewFile(filepath.Join(j.request.Dir, "journal.jsonl"))
+		_, err = j.process().cutover("")
+		j.wantNoRestartAdvice(err)
+		j.wantExactCopy(1)
+	})
+	t.Run("another cutover holds the lock", func(t *testing.T) {
+		t.Parallel()
+		j := newRunningJob(t)
+		j.load()
+		j.options = append(j.options, migration.WithLock(lock.NewFile(filepath.Join(j.request.Dir, "lock"))))
+		draft := j.draft()
+		var second error
+		j.process().on("after journal apply done #1", func() { _, second = j.process().cutover(draft) }).reach(migration.StageProven, draft)
+		j.wantError(second, lock.ErrLocked)
+		j.wantNoRestartAdvice(second)
+		j.wantExactCopy(1)
+	})
+}
+
+// Without locks, only the journal keeps two cutovers apart.
+func TestTwoCutoversSendOneStop(t *testing.T) {
+	t.Parallel()
+	for _, point := range []string{"before Flink GET /config #1", "after Flink POST /jobs/ID/savepoints #1", "before journal stop-job begin #1"} {
+		t.Run(point, func(t *testing.T) {
+			t.Parallel()
+			j := newRunningJob(t)
+			j.load()
+			draft, release := j.draft(), j.flink.HoldStops()
+			first := j.process().killedAt(afterStop)
+			second := j.process().on(point, func() { _, _ = first.cutover(draft) })
+			_, err := second.killedAt(afterStop).cutover(draft)
+			if j.wantNoRestartAdvice(err); !first.dead() || second.dead() {
+				t.Fatalf("only the first cutover may send its stop; the second ended with: %v", err)
+			}
+			release()
+			j.process().reach(migration.StageProven, draft)
+			j.wantExactCopy(1)
+		})
+	}
+}
+
+func TestTwoCutoversAtOnce(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	j.load()
+	draft := j.draft()
+	j.options = append(j.options, migration.WithLock(lock.NewFile(filepath.Join(j.request.Dir, "lock"))))
+	var both sync.WaitGroup
+	for _, p := range []*process{j.process(), j.process()} {
+		both.Go(func() {
+			_, err := p.cutover(draft, until(migration.StageStarted))
+			if _, stopped := errors.AsType[*migration.StoppedError](err); stopped {
+				t.Errorf("a cutover advises restarting Flink: %v", err)
+			}
+		})
+	}
+	both.Wait()
+	j.process().reach(migration.StageProven, draft)
+	j.wantExactCopy(1)
+}
+
+func TestCutoverChecksItsRequest(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	for text, change := range map[string]func(*migration.CutoverRequest){
+		"needs a directory":        func(r *migration.CutoverRequest) { r.Dir = "" },
+		"a later wave":             func(r *migration.CutoverRequest) { r.Earlier = []*offsetmap.Plan{{}} },
+		"cannot end at the stage":  until(migration.StageApplied),
+		"the approval has no name": func(r *migration.CutoverRequest) { r.Approval.Digest = "sha256:12" },
+	} {
+		_, err := j.process().cutover("", change)
+		j.wantError(err, nil, text)
+	}
+	j.wantUntouched(0)
+}
