@@ -632,7 +632,7 @@ func (c *cutover) start(ctx context.Context) error {
 	}
 	c.Stage = StageStarted
 	if c.Pause = first.pause(entries, m.stopOf(entries, c.Savepoint)); c.Pause != nil {
-		return m.record(ctx, journal.Entry{Act: journal.OpFirstCopy, Plan: c.Plan.Digest, Pause: c.Pause}, nil)
+		return m.record(ctx, journal.Entry{Act: journal.OpFirstCopy, Plan: c.Plan.Digest, Pause: c.Pause, Lag: first.lag}, nil)
 	}
 	return nil
 }

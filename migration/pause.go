@@ -3,12 +3,15 @@ package migration
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -92,6 +95,7 @@ type firstCopy struct {
 	cancel   context.CancelFunc
 	done     chan struct{}
 	at       time.Time     // zero unless a record was seen; set when done is closed
+	lag      *int64        // the source offsets from C on at that time; nil if they could not be read
 	patience time.Duration // how long to wait once the connector is RUNNING
 }
 
@@ -128,11 +132,37 @@ func (m *Migration) awaitFirstCopy(ctx context.Context, plan *offsetmap.Plan) *f
 		for ctx.Err() == nil {
 			if client.PollRecords(ctx, 1).NumRecords() > 0 {
 				f.at = m.now()
+				f.lag = m.currentBacklog(ctx, plan)
 				return
 			}
 		}
 	}()
 	return f
+}
+
+// currentBacklog reads the source's end offsets for [backlog].
+func (m *Migration) currentBacklog(ctx context.Context, plan *offsetmap.Plan) *int64 {
+	tails, _ := kafkaread.Tails(ctx, m.cfg.Source.Admin, slices.Sorted(maps.Keys(engine.WaveTopics(plan)))...)
+	return backlog(plan, func(tp offsetmap.TopicPartition) offsetmap.Range {
+		return offsetmap.Range{Stable: tails[tp].Stable, End: tails[tp].End}
+	})
+}
+
+// backlog counts the readable source offsets from C on. It returns nil if an end is not known.
+func backlog(plan *offsetmap.Plan, source func(offsetmap.TopicPartition) offsetmap.Range) *int64 {
+	var total int64
+	for _, r := range plan.Body.Rows {
+		end := source(r.TopicPartition).End
+		if plan.Body.Isolation == offsetmap.ReadCommitted {
+			end = source(r.TopicPartition).Stable
+		}
+		if end.IsNone() {
+			return nil
+		}
+		offsets, _ := end.Sub(r.Next)
+		total += max(0, offsets)
+	}
+	return &total
 }
 
 func (f *firstCopy) stop() {

@@ -296,16 +296,7 @@ func (m *Migration) recordStart(ctx context.Context, plan *offsetmap.Plan, seen 
 // lagBeforeStart counts the source offsets that the connector has to copy.
 func lagBeforeStart(plan *offsetmap.Plan, seen engine.Observed) *int64 {
 	measured, _ := seen.Measured.Get()
-	var total int64
-	for _, r := range plan.Body.Rows {
-		end := measured[r.TopicPartition].Range.End
-		if plan.Body.Isolation == offsetmap.ReadCommitted {
-			end = measured[r.TopicPartition].Range.Stable
-		}
-		offsets, _ := end.Sub(r.Next)
-		total += max(0, offsets)
-	}
-	return &total
+	return backlog(plan, func(tp offsetmap.TopicPartition) offsetmap.Range { return measured[tp].Range })
 }
 
 // targetEnds returns the observed target end offsets of the plan's partitions.

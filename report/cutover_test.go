@@ -68,9 +68,9 @@ func cutOver(t testing.TB) report.Sources {
 		return e
 	}
 	draft, start, first, watch := at(-60_000, "draft", "done"), at(800, "start", "done"), at(1400, "first-copy", "done"), at(4300, "watch", "done")
-	failed, lag := stopEntry(s, -29_000, "a", "failed"), int64(3000)
+	failed, lag, peak := stopEntry(s, -29_000, "a", "failed"), int64(2400), int64(3000)
 	draft.Plan, draft.Draft, start.Draft, start.Lag, watch.Outcome, failed.Detail = "", draftDigest, draftDigest, &lag, "proven", "the disk is full"
-	first.Pause = &journal.Pause{From: made, To: after(1250)}
+	first.Pause, first.Lag = &journal.Pause{From: made, To: after(1250)}, &peak
 	s.Journal = []journal.Entry{
 		draft, at(-31_000, "create", "begin"), at(-30_500, "create", "done"), stopEntry(s, -30_000, "a", "begin"), failed,
 		stopEntry(s, 0, "b", "begin"), stopEntry(s, 150, "b", "done"), at(500, "plan", "done"), at(550, "apply", "begin"), at(700, "apply", "done"), at(750, "verify", "done"),

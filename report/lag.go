@@ -38,7 +38,7 @@ func (s Sources) checkLag() error {
 }
 
 // lag returns s.Lag if it was given. Otherwise it returns what was measured for the plan, before
-// the resume and during the watch.
+// the resume, at the first copy and during the watch.
 func (s Sources) lag(c cutover) []LagPoint {
 	out := []LagPoint{}
 	if s.Lag != nil {
@@ -67,8 +67,17 @@ func (s Sources) lag(c cutover) []LagPoint {
 		planned = slices.MinFunc([]time.Time{c.entries[i].At, planned.Add(time.Second)}, time.Time.Compare)
 	}
 	add(planned, waiting)
-	if i := slices.IndexFunc(c.entries, func(e journal.Entry) bool { return e.Act == journal.OpStart }); i >= 0 && c.entries[i].Lag != nil {
-		add(c.entries[i].At, *c.entries[i].Lag)
+	resumed := false
+	for _, e := range c.entries {
+		switch {
+		case e.Act == journal.OpResume && e.Phase != journal.PhaseFailed:
+			resumed = true
+		case e.Lag == nil:
+		case e.Pause != nil:
+			add(e.Pause.To, *e.Lag)
+		case !resumed:
+			add(e.At, *e.Lag)
+		}
 	}
 	if s.Proof != nil {
 		for _, p := range s.Proof.Lag {

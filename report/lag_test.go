@@ -40,12 +40,12 @@ func TestTheChartBeginsAtTheStop(t *testing.T) {
 	for _, p := range d.Lag {
 		got = append(got, p.Lag)
 	}
-	if diff := cmp.Diff([]int64{2260, 3000, 1500, 0}, got); diff != "" {
-		t.Errorf("the plan, the start and the watch (-want +got)\n%s", diff)
+	if diff := cmp.Diff([]int64{2260, 2400, 3000, 1500, 0}, got); diff != "" {
+		t.Errorf("the plan, the start, the first copy and the watch (-want +got)\n%s", diff)
 	}
 	// The axis has 4.2 s in 420 pixels from x = 70, and 3,000 records in 170 pixels from y = 190.
 	page := written(t, d.WriteHTML)
-	for _, want := range []string{`<polyline points="120.0,61.9 150.0,20.0 290.0,105.0 490.0,190.0">`, `<rect class="pause" x="70.0" y="20" width="125.0"`} {
+	for _, want := range []string{`<polyline points="120.0,61.9 150.0,54.0 195.0,20.0 290.0,105.0 490.0,190.0">`, `<rect class="pause" x="70.0" y="20" width="125.0"`} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page has no %s", want)
 		}

@@ -101,7 +101,8 @@ type Entry struct {
 	Draft string `json:"draft,omitempty"`
 	// Stop describes the Flink job and its stop. It is set by [OpStopJob].
 	Stop *JobStop `json:"stop,omitempty"`
-	// Lag is set by a start. It counts the source offsets from C on, just before the first resume.
+	// Lag counts the source offsets from C on. It is set by a start, just before the first resume,
+	// and by [OpFirstCopy], at the end of the pause.
 	Lag *int64 `json:"lag,omitempty"`
 	// Pause is set by [OpFirstCopy].
 	Pause *Pause `json:"pause,omitempty"`
