@@ -80,17 +80,21 @@ func benchmarkJobs(b *testing.B, sourceOpts, targetOpts []kgo.Opt, partitions in
 		b.Run(job.name, func(b *testing.B) {
 			fill(targetOpts, name+job.name, c, job.copy)
 			request.TargetTopic = func(string) string { return name + job.name }
+			fastest := time.Hour // on a busy machine, this says more than the mean
 			for b.Loop() {
+				begin := time.Now()
 				found, err := delivery.New(sourceOpts, targetOpts, preflight.DeliveryBounds{}).Deliveries(b.Context(), request)
 				if err != nil {
 					b.Fatal(err)
 				}
+				fastest = min(fastest, time.Since(begin))
 				for tp := range ranges {
 					if d := found[tp]; d.Outcome != preflight.Delivered || d.Beyond != 0 {
 						b.Fatalf("%s: %+v", tp, d)
 					}
 				}
 			}
+			b.ReportMetric(fastest.Seconds()*1000, "fastest-ms")
 		})
 	}
 }
