@@ -157,6 +157,9 @@ func (m *Migration) preflight(ctx context.Context, req PlanRequest) (stood, pref
 	}
 	probe.Group, probe.GroupLook = req.Group, m.looksAtGroup(req, from)
 	probe.Window, probe.Sleep = max(m.window, from.still), m.awaitsSecondLook
+	if req.Running && req.Origin != offsetmap.FromGroup { // the old job's offsets are expected to move
+		probe.Window, probe.GroupLook.Window = m.window, 0
+	}
 	probe.Predecessor = m.predecessor
 	probe.Flink, probe.FlinkJob = m.flinkServer(), m.flinkJob
 	probe.Sinks = from.question.Sinks

@@ -14,6 +14,7 @@ var afterStop = []string{
 	"attest/flink-stopped", "confirm/sink-evidence",
 	checkJobRunning, "flink/stop-contradicted", "flink/unclean-stop", "flink/sink-transactions", "flink/sink-transactions-open",
 	"source/group-ahead", "source/group-moved", "boundary/delivered-beyond", checkTargetOpen, "target/other-writers",
+	"attest/predecessor-stopped", checkPredecessorRunning, "predecessor/moved",
 }
 
 // needSavepoint lists the checks that the positions in Flink's metrics cannot answer.
@@ -53,7 +54,8 @@ func (q Question) whileRunning(findings []offsetmap.Finding) []offsetmap.Finding
 	}
 	return slices.DeleteFunc(findings, func(f offsetmap.Finding) bool {
 		stays := f.Unmade || f.Check == checkTargetOpen && hanging[f.Scope] || f.Check == "target/other-writers" && f.Scope == ""
-		return !stays && slices.Contains(afterStop, f.Check)
+		replaced := f.Check == "connector/double-writer" && q.Origin == offsetmap.FromPredecessor && f.Scope == q.Predecessor.Name
+		return !stays && (replaced || slices.Contains(afterStop, f.Check))
 	})
 }
 

@@ -29,6 +29,7 @@ import (
 type cutoverFlags struct {
 	approve, by, savepoint string
 	dryRun, noStart        bool
+	neverStop              bool // fail instead of stopping a running job
 	within                 time.Duration
 	in                     *bufio.Reader // nil unless a person can answer
 }
@@ -214,6 +215,9 @@ func (a *app) cutOver(ctx context.Context, s *session, f cutoverFlags) (*migrati
 		request.Approval = migration.Approval{Digest: f.approve, By: f.by}
 	}
 	request.Confirm = func(ctx context.Context, d *migration.Draft) (migration.Approval, error) {
+		if f.neverStop {
+			return migration.Approval{}, &blockedError{err: errors.New("the job is not known to have stopped: stop it with a savepoint"), next: []string{"run"}}
+		}
 		if a.output == "table" {
 			if err := a.print(nil, func(w io.Writer) { draftPage(w, s, d) }); err != nil || f.in == nil {
 				return migration.Approval{}, err
@@ -221,11 +225,22 @@ func (a *app) cutOver(ctx context.Context, s *session, f cutoverFlags) (*migrati
 		}
 		return a.confirmDraft(ctx, f, d)
 	}
+	if s.Positions.From != "savepoint" && !f.dryRun && !s.hasLivePlan(ctx) { // the library exports only a savepoint
+		if err := a.subcommand(ctx, "offsets"); err != nil {
+			return nil, err
+		}
+	}
 	done, err := s.steps.Cutover(ctx, request)
 	if unsaved != nil {
 		a.note("warning: the results of the checks could not be saved: %v", unsaved)
 	}
 	return done, err
+}
+
+// hasLivePlan reports whether there is a plan that was started, or that can still be started.
+func (s *session) hasLivePlan(ctx context.Context) bool {
+	plan, err := readPlan(s.dir)
+	return err == nil && s.steps.CheckApplicable(ctx, plan) == nil && (plan.CheckExpiry(time.Now()) == nil || journaledOf(s.dir, plan.Digest).started)
 }
 
 // confirmDraft asks whether to stop the job, if a person can answer.

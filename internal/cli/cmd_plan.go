@@ -71,18 +71,14 @@ func (a *app) plan(ctx context.Context, replace bool) error {
 	if err != nil {
 		return err
 	}
-	if before != nil {
-		name := filepath.Join(s.dir, "plan-"+short(before)+".json")
-		if err := migration.WriteFile(name, before); err != nil {
-			return err
-		}
-		a.note("the previous plan is saved as %s", name)
-	}
 	if err := keepPreflight(s.dir, judged); err != nil {
 		return err
 	}
-	if err := migration.WritePlan(path, plan); err != nil {
+	if err := migration.ReplacePlan(path, plan); err != nil {
 		return err
+	}
+	if before != nil {
+		a.note("the previous plan is saved as %s", filepath.Join(s.dir, "plan-"+short(before)+".json"))
 	}
 	return a.planned(plan, path, "written")
 }

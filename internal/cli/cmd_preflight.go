@@ -16,7 +16,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/internal/cli/config"
+	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -55,12 +57,17 @@ It prints a summary for each area, every finding with its fix, and the expected 
 of duplicates. -o json also shows what each check observed. flinkmm2 explain ID
 describes a check.
 
-preflight writes nothing to the clusters or to state.dir. It exits with status 3 if a
+While the job runs, preflight reports what would block the plan after the stop, and the
+connector need not exist. If the migration file has flink.rest and no positions.savepoint,
+preflight makes Flink take a savepoint. The job keeps running, and the savepoint is not
+deleted. assess -f runs most of the same checks without a savepoint.
+
+preflight writes nothing to Kafka, Connect or state.dir. It exits with status 3 if a
 finding blocks.
 
 With --show-records it also prints the keys and values of the records around each C, and
 whether the target has them. These records go only to stdout, never to a file.`,
-		"flinkmm2 -f migration.yaml plan",
+		"flinkmm2 -f migration.yaml cutover; or plan, if you run the steps one by one",
 		func(ctx context.Context) error {
 			if show && a.output != "table" {
 				return usagef("--show-records prints a table, and does not support -o %s", a.output)
@@ -105,6 +112,48 @@ whether the target has them. These records go only to stdout, never to a file.`,
 		})
 	cmd.Flags().BoolVar(&show, "show-records", false, "print records around each cutover offset, with their keys and values")
 	return cmd
+}
+
+// These attestations matter only once the job has stopped.
+const (
+	checkAutoRestart   = "attest/auto-restart-off"
+	checkCheckpointing = "attest/checkpointing"
+)
+
+// foresee returns the findings that would remain after the stop of the old job, whether or not it
+// has already stopped. The connector need not exist.
+func (a *app) foresee(ctx context.Context, s *session, request migration.PlanRequest) ([]offsetmap.Finding, error) {
+	if !request.Running && request.Snapshot != nil {
+		request.Assessment = &assess.Result{} // a stopped job has no metrics to assess
+	}
+	request.Running = true
+	report, err := s.steps.Preflight(ctx, request)
+	if err != nil {
+		return nil, fmt.Errorf("preflight: %w", err)
+	}
+	a.topics = report.Topics
+	return report.Findings, nil
+}
+
+// foreseeUnattested is like foresee, but does not report the attestations that are still missing.
+// It omits findings that are only informational.
+func (a *app) foreseeUnattested(ctx context.Context, s *session, request migration.PlanRequest) ([]offsetmap.Finding, error) {
+	if len(request.Earlier) > 0 {
+		return nil, nil // the connector still copies the earlier waves, which the checks would refuse
+	}
+	assumed, err := standIns(s.Migration, "", "")
+	if err != nil {
+		return nil, &blockedError{err: err}
+	}
+	stated := &request.Attestations
+	request.Observe, stated.Isolation, stated.MaxDuplicates = true, assumed.Isolation, assumed.MaxDuplicates
+	found, err := a.foresee(ctx, s, request)
+	return slices.DeleteFunc(without(found, checkAutoRestart, checkCheckpointing), func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info }), err
+}
+
+// without removes the findings of the given checks.
+func without(findings []offsetmap.Finding, checks ...string) []offsetmap.Finding {
+	return slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return slices.Contains(checks, f.Check) })
 }
 
 // findingsOf returns the JSON document of a new report.

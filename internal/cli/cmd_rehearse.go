@@ -267,8 +267,12 @@ workers. It uses a temporary connector and source alias, flinkmm2-rehearsal-ID, 
 copies into scratch topics on the target whose names begin the same way. It prints the
 proof, and how long consumers would have waited.
 
+rehearse also runs the checks of preflight for the real topics. It does not pass while a
+finding would block the real plan after the stop.
+
 The old job may keep running, and you do not have to attest anything yet. Any savepoint
-of the job works, but use a recent one: all records after it are copied.
+of the job works, but use a recent one: all records after it are copied. If the migration
+file has flink.rest and no savepoint, Flink takes one.
 
 rehearse writes nothing to the source, the real target topics, the real connector or the
 migration's journal. Its files are in state.dir/rehearsal.
@@ -276,7 +280,7 @@ migration's journal. Its files are in state.dir/rehearsal.
 At the end it deletes its connector, offsets and topics, even after a failure or Ctrl-C.
 It never deletes anything that it did not create. If it is killed, the next rehearse
 cleans up first; --cleanup only cleans up. flinkmm2 acls lists the ACLs that it needs.`,
-		"flinkmm2 -f migration.yaml run",
+		"flinkmm2 -f migration.yaml cutover",
 		func(ctx context.Context) error { return a.rehearse(ctx, f) })
 	flags := cmd.Flags()
 	flags.StringVar(&f.savepoint, "savepoint", "", "rehearse from this savepoint instead of positions.savepoint")
@@ -340,8 +344,17 @@ func (a *app) rehearse(ctx context.Context, f rehearseFlags) error {
 	if err := r.keep(m); err != nil {
 		return err
 	}
-	a.next("run")
+	a.next(cutoverOf(m))
 	return nil
+}
+
+// cutoverOf returns the command that leads through the cutover. The cutover command can stop a job
+// only with a savepoint.
+func cutoverOf(m *config.Migration) string {
+	if m.Positions.From == "savepoint" {
+		return "cutover"
+	}
+	return "run"
 }
 
 // rehearsalFailure gives an error its own hint. The usual hints, such as to roll back, would
@@ -440,6 +453,8 @@ type rehearsal struct {
 	PauseMillis    int64            `json:"pauseMillis,omitempty"`
 	CaughtUpMillis int64            `json:"caughtUpMillis,omitempty"`
 	Proof          *migration.Proof `json:"proof"`
+	// Findings are the warnings and blocking findings about the real migration.
+	Findings []offsetmap.Finding `json:"findings,omitempty"`
 }
 
 type timedStep struct {
@@ -456,6 +471,10 @@ func setupOf(m *config.Migration) string {
 // rehearseSteps takes the shadow through the steps of a migration, and times each.
 func (a *app) rehearseSteps(ctx context.Context, s *session, r *rehearsal, within time.Duration) error {
 	r.APIVersion, r.Kind, r.CreatedAt, r.Setup = offsetmap.APIVersion, "Rehearsal", offsetmap.At(time.Now()), setupOf(s.Migration)
+	request, err := s.earlyRequest(ctx)
+	if err != nil {
+		return err
+	}
 	began := time.Now()
 	from, err := s.rehearsalStart(ctx)
 	if err != nil {
@@ -466,6 +485,15 @@ func (a *app) rehearseSteps(ctx context.Context, s *session, r *rehearsal, withi
 		return err
 	}
 	r.Steps = []timedStep{{"offsets", time.Since(began).Milliseconds()}}
+	a.note("checking the real migration")
+	if r.Findings, err = a.foreseeUnattested(ctx, s, request); err != nil {
+		return err
+	}
+	if a.output == "table" && len(r.Findings) > 0 {
+		if err := a.print(nil, func(w io.Writer) { foldedTable(w, r.Findings); fmt.Fprintln(w) }); err != nil {
+			return err
+		}
+	}
 	twin, err := a.openShadow(ctx, s, r.Connector, from)
 	if err != nil {
 		return err
@@ -525,6 +553,9 @@ func (a *app) rehearseSteps(ctx context.Context, s *session, r *rehearsal, withi
 		r.PauseMillis += step.Millis
 	}
 	r.CaughtUpMillis = r.Steps[last].Millis
+	if err := preflight.Blocked(r.Findings); err != nil {
+		return fmt.Errorf("the scratch topics were copied, but the real cutover would be %w", err)
+	}
 	return nil
 }
 

@@ -3,13 +3,13 @@ package cli
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,8 +18,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/cli/config"
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -32,73 +34,62 @@ type guidedStep struct {
 	Title    string `json:"title"`
 	Commands string `json:"commands"`
 	Person   string `json:"person"` // what a person does
-	do       func(*guide, context.Context) error
+	// do is nil if the previous step includes this one.
+	do func(*guide, context.Context) error
 }
 
 // The numbers of the steps at which a run can resume.
 const (
-	stepExport   = 6
-	stepImport   = 8
-	stepReadBack = 9
-	stepStart    = 10
+	stepExport = 6
+	stepStart  = 10
 )
 
 func twelveSteps() []guidedStep {
+	const prepare = "cutover --no-start"
 	return []guidedStep{
 		{"run the early checks", "preflight", "confirms that the job only copies", (*guide).precheck},
-		{"deploy the workers", "preflight, lint", "deploys them", (*guide).deployed},
+		{"deploy the workers", "preflight", "deploys them", (*guide).deployed},
 		{"rehearse", "rehearse", "allows it, or skips it", (*guide).rehearseOrSkip},
 		{"freeze changes", "", "freezes topics and workers", (*guide).freeze},
-		{"stop Flink", "", "stops the job with a savepoint, and attests it", (*guide).stopJob},
-		unattended("export the positions", "offsets"),
-		unattended("create the connector, STOPPED", "create"),
-		unattended("convert and import", "plan", "apply"),
-		unattended("read back", "verify"),
-		{"start MirrorMaker 2", "show, start --digest DIGEST, watch", "reads the plan, and types its digest", (*guide).startAndProve},
+		{"stop Flink", "", "stops the job with a savepoint", (*guide).stopJob},
+		{"export the positions", prepare, "", (*guide).prepare},
+		{"create the connector, STOPPED", prepare, "", nil},
+		{"convert and import", prepare, "", nil},
+		{"read back", prepare, "", nil},
+		{"start MirrorMaker 2", "show, cutover --approve DIGEST", "reads the plan, and types its digest", (*guide).startAndProve},
 		{"prove a restart", "watch --mark-restart, watch --after-restart", "restarts the workers one by one", (*guide).proveRestart},
 		{"finish", "watch --until caught-up, accept, report, evidence", "lifts the freeze, and keeps the files", (*guide).finish},
 	}
 }
 
-// unattended is a step that needs no decision.
-func unattended(title string, commands ...string) guidedStep {
-	return guidedStep{Title: title, Commands: strings.Join(commands, ", "), do: func(g *guide, ctx context.Context) error {
-		for _, command := range commands {
-			if err := g.do(ctx, command); err != nil {
-				return err
-			}
-		}
+// lookAhead runs the checks for a running job, unless this run has already done so. It fails if
+// a finding would block the plan after the stop.
+func (g *guide) lookAhead(ctx context.Context) error {
+	if g.checked {
 		return nil
-	}}
-}
-
-// lookAhead shows the preflight findings whose check ids have one of the prefixes, and fails
-// if any of them blocks. The other checks cannot pass while the job runs, and are left to plan.
-func (g *guide) lookAhead(ctx context.Context, checks ...string) error {
-	if g.findings == nil {
-		g.say("$ %s  # only the checks that can pass while the job runs", g.command("preflight"))
-		s, err := g.open(ctx)
-		if err != nil {
-			return err
-		}
-		defer s.close()
-		request, err := s.request(ctx)
-		if err != nil {
-			return err
-		}
-		report, err := s.steps.Preflight(ctx, request)
-		if err != nil {
-			return fmt.Errorf("preflight: %w", err)
-		}
-		g.topics, g.findings = report.Topics, append([]offsetmap.Finding{}, report.Findings...)
 	}
-	found := slices.DeleteFunc(slices.Clone(g.findings), func(f offsetmap.Finding) bool {
-		return !slices.ContainsFunc(checks, func(prefix string) bool { return strings.HasPrefix(f.Check, prefix) })
-	})
+	g.say("$ %s", g.command("preflight"))
+	s, err := g.open(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	request, err := s.earlyRequest(ctx)
+	if err != nil {
+		return err
+	}
+	found, err := g.foresee(ctx, s, request)
+	if err != nil {
+		return err
+	}
+	if !stopObserved(s.Migration) { // the operator attests these at step 5, with the stop
+		found = without(found, checkAutoRestart, checkCheckpointing)
+	}
 	if err := g.blockedBy(found); err != nil {
 		return err
 	}
-	return g.print(nil, func(w io.Writer) { findingsTable(w, found) })
+	g.checked = true
+	return g.print(nil, func(w io.Writer) { foldedTable(w, found) })
 }
 
 func (g *guide) blockedBy(findings []offsetmap.Finding) error {
@@ -108,20 +99,8 @@ func (g *guide) blockedBy(findings []offsetmap.Finding) error {
 	return nil
 }
 
-// earlyChecks are the checks of the first step. A check that fails now would also fail after the
-// job has stopped, when consumers are waiting.
-var earlyChecks = []string{
-	"attest/copy-only", "attest/isolation", "attest/sink-guarantee", "attest/rollback-window", "attest/max-duplicates", "attest/checkpointing",
-	"confirm/flink-versions", "confirm/clusters-and-topics", "confirm/target-names", "confirm/limits",
-	"flink/state-beyond-copying", "flink/vertices-beyond-copying", "flink/sink-guarantee-contradicted",
-	"source/unknown", "source/topic-missing", "source/partition-leaderless", "source/rights", "source/retention", "source/compacted",
-	"target/unknown", "target/same-cluster", "target/topic-missing", "target/partition-", "target/rights", "target/retention",
-	"target/cleanup-policy", "target/max-message-bytes", "target/min-insync-replicas", "target/timestamp-",
-	"config/isolation", "worker/unknown",
-}
-
 func (g *guide) precheck(ctx context.Context) error {
-	if err := g.lookAhead(ctx, earlyChecks...); err != nil {
+	if err := g.lookAhead(ctx); err != nil {
 		return err
 	}
 	var mapping []string
@@ -134,19 +113,9 @@ func (g *guide) precheck(ctx context.Context) error {
 }
 
 func (g *guide) deployed(ctx context.Context) error {
-	checks := []string{"worker/", "confirm/image", "confirm/kubernetes", "connector/checkpoint", "connector/heartbeat", "connector/reverse-flow"}
-	if !g.read.Positions.OfPredecessor() { // a predecessor may be a connector, and is still running
-		checks = append(checks, "connector/double-writer")
-	}
-	if err := g.lookAhead(ctx, checks...); err != nil {
+	if err := g.lookAhead(ctx); err != nil {
 		return err
 	}
-	g.say("$ %s  # without the findings that the migration file accepts", g.command("lint"))
-	findings, kafka, err := g.linted(ctx, g.read, g.read.Topics)
-	if err := cmp.Or(err, g.blockedBy(findings)); err != nil {
-		return err
-	}
-	g.say("the config has no blocking findings for MirrorMaker 2 of Kafka %s", kafka)
 	return g.confirm(ctx, "Do the workers run a pinned image, with their secrets and monitoring in place?")
 }
 
@@ -172,20 +141,26 @@ func (g *guide) freeze(ctx context.Context) error {
 }
 
 func (g *guide) stopJob(ctx context.Context) error {
-	origin := offsetmap.FromSavepoint
-	if g.read.Positions.OfPredecessor() {
-		origin = offsetmap.FromPredecessor
+	question := "Is the job stopped, and the file saved? Type yes"
+	stop := "Copying pauses from here. Disable anything that restarts the job, stop the job, and wait until its sink has committed:\n  " +
+		strings.Trim(g.names().Fill("`flink stop --savepointPath <DIR> <JOB>`"), "`")
+	switch m := g.read; {
+	case m.Positions.OfPredecessor():
 		g.say("Copying pauses from here. Stop the previous replicator, and disable anything that restarts it. If its offsets come from a file, export them again.")
 		g.say("Then attest predecessorStopped and autoRestartOff in %s.", g.file)
-	} else {
-		g.say("Copying pauses from here. Disable anything that restarts the job, stop the job, and wait until its sink has committed:\n  %s",
-			strings.Trim(g.names().Fill("`flink stop --savepointPath <DIR> <JOB>`"), "`"))
-		g.say("Then, in %s, set positions.savepoint to the final savepoint, and attest flinkStopped, autoRestartOff and confirm.sinkEvidence.", g.file)
-		if g.read.Positions.From == "group" {
-			g.say("Also change positions.from to savepoint. Otherwise the plan uses the group's offsets.")
-		}
+	case stopObserved(m):
+		g.say("%s", stop)
+		g.say("Flink's REST API must still answer after the stop. If the cluster exits with the job, as in application mode, do not stop the job: run %s instead.", g.command("cutover"))
+		question = "Is the job stopped? Type yes"
+	case m.Attest.By != nil:
+		g.say("%s\nThen, in %s, set positions.savepoint to the final savepoint, and attest flinkStopped and autoRestartOff.", stop, g.file)
+	default:
+		g.say("%s\nThen, in %s, set positions.savepoint to the final savepoint, and attest flinkStopped, autoRestartOff and confirm.sinkEvidence.", stop, g.file)
 	}
-	answer, err := g.ask(ctx, "Is the job stopped, and the file saved? Type yes", "yes")
+	if g.read.Positions.From == "group" && !stopObserved(g.read) {
+		g.say("Also change positions.from to savepoint. Otherwise the plan uses the group's offsets.")
+	}
+	answer, err := g.ask(ctx, question, "yes")
 	if err != nil {
 		return err
 	}
@@ -197,11 +172,68 @@ func (g *guide) stopJob(ctx context.Context) error {
 		return &blockedError{err: fmt.Errorf("run: the clusters, topics, connector or state.dir in %s have changed since they were checked", g.file), next: []string{"run"}}
 	}
 	g.read = m
-	// plan evaluates a sink without a delivery guarantee, using the records on the target.
-	if err := g.blockedBy(slices.DeleteFunc(m.Attest.CheckFor(origin), func(f offsetmap.Finding) bool { return f.Check == offsetmap.CheckSinkNone })); err != nil {
+	origin := offsetmap.FromSavepoint
+	if m.Positions.OfPredecessor() {
+		origin = offsetmap.FromPredecessor
+	}
+	// The plan evaluates a sink without a delivery guarantee, using the records on the target.
+	missing := without(m.Attest.CheckFor(origin), offsetmap.CheckSinkNone)
+	if m.Attest.By != nil { // the plan observes the other attestations
+		missing = slices.DeleteFunc(missing, func(f offsetmap.Finding) bool {
+			return stopObserved(m) || !slices.Contains([]string{"attest/flink-stopped", "attest/predecessor-stopped", checkAutoRestart}, f.Check)
+		})
+	}
+	if err := g.blockedBy(missing); err != nil {
 		return err
 	}
 	return g.keep(answer)
+}
+
+// stopObserved reports whether Flink shows how the job ended, so that the migration file needs
+// no edit after the stop.
+func stopObserved(m *config.Migration) bool { return m.Attest.By != nil && m.Flink.REST != "" }
+
+// prepare takes the cutover from the stopped job to the read-back.
+func (g *guide) prepare(ctx context.Context) error {
+	g.say("$ %s  # for a job that has stopped", g.command("cutover", "--no-start"))
+	done, err := g.advance(ctx, "")
+	if err != nil {
+		return err
+	}
+	g.say("the offsets in Connect match the plan: %d partitions, the connector has not started", len(done.Plan.Body.Rows))
+	return nil
+}
+
+// advance continues the cutover of a stopped job. With the plan's digest, it starts the connector.
+func (g *guide) advance(ctx context.Context, digest string) (*migration.CutoverResult, error) {
+	s, err := g.open(ctx, migration.WithLogger(slog.New(cutoverLog{waits{g.asides()}})))
+	if err != nil {
+		return nil, err
+	}
+	defer s.close()
+	if job, running := s.stillRunning(ctx); running {
+		err := fmt.Errorf("run: step %d: job %s is running, and the run command never stops it: stop it with a savepoint", g.at, job)
+		if digest != "" {
+			return nil, &hintedError{err: fmt.Errorf("%w: %w", migration.ErrDrift, err), next: []string{"run"}, when: ", after the job has stopped"}
+		}
+		return nil, &blockedError{err: err, next: []string{"run"}}
+	}
+	done, err := g.cutOver(ctx, s, cutoverFlags{approve: digest, by: g.by, neverStop: true})
+	if err == nil && digest != "" && done.Stage != migration.StageStarted {
+		err = &hintedError{err: fmt.Errorf("run: %w: the plan was replaced while you reviewed it", migration.ErrApproval), next: []string{"run"}, when: ", which prints the new plan"}
+	}
+	return done, err
+}
+
+// stillRunning reports whether Flink says that the job runs. It asks for a few seconds, because
+// Flink caches its answers. The plan's checks report a state that is unknown.
+func (s *session) stillRunning(ctx context.Context) (flinkrest.Job, bool) {
+	for deadline := time.Now().Add(4 * time.Second); ; {
+		state, _ := s.steps.JobState(ctx)
+		if !state.Running || time.Now().After(deadline) || ctxtime.Sleep(ctx, 200*time.Millisecond) != nil {
+			return state.Job, state.Running
+		}
+	}
 }
 
 // proofIn returns the proof in a file of state.dir if it covers the whole plan and has passed.
@@ -232,9 +264,11 @@ func (g *guide) startAndProve(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := g.do(ctx, "start", "--digest", digest, "--by", g.by); err != nil {
+		g.say("$ %s  # up to the start", g.command("cutover", "--approve", digest, "--by", g.by))
+		if _, err := g.advance(ctx, digest); err != nil {
 			return err
 		}
+		g.say("connector %s is RUNNING, started by %s; no record is verified yet", g.read.Connector.Name, g.by)
 	}
 	return g.do(ctx, "watch", "--within", g.within.String())
 }
@@ -278,8 +312,8 @@ func (g *guide) finish(ctx context.Context) error {
 	return nil
 }
 
-// guide leads the operator through the twelve steps. It changes nothing by itself: it prints
-// the individual commands and runs them.
+// guide leads the operator through the twelve steps. It asks the questions, and leaves every
+// change to the cutover and to other commands.
 type guide struct {
 	*app
 	in              *bufio.Reader
@@ -287,17 +321,19 @@ type guide struct {
 	by              string
 	within, between time.Duration
 
-	at       int // the number of the current step
-	stage    migration.Stage
-	findings []offsetmap.Finding // set by lookAhead
+	at      int // the number of the current step
+	stage   migration.Stage
+	checked bool // lookAhead has passed
 }
 
 func (a *app) runCommand() *cobra.Command {
 	g, list := &guide{app: a}, false
 	var cmd *cobra.Command
-	cmd = a.step("run", "Perform the whole cutover, with guidance at each step",
-		`run guides you through the twelve steps of a cutover (--list shows them). It prints each
-command before running it, and waits whenever you have to act or decide.
+	cmd = a.step("run", "Perform the whole migration, with guidance at each step",
+		`run guides you through the twelve steps of a migration (--list shows them). It adds a
+rehearsal, a change freeze and a restart of the workers to the cutover command, and you
+stop the job yourself. It waits whenever you have to act or decide. For the shortest
+pause, use the cutover command.
 
 run reads your answers from standard input. Any answer other than the requested one, an
 empty line or the end of the input stops it with exit status 3. The connector starts
@@ -308,8 +344,9 @@ continues from the stage that status reports. Answers are saved in
 state.dir/run/answers.jsonl. They stay valid for a day, unless the clusters, topics or
 connector change. The digest is never saved.
 
-If a command fails, run exits with that command's status. run never replaces a plan,
-rolls back, stops Flink or restarts a worker.`,
+If a command fails, run exits with that command's status. run never stops Flink, rolls
+back or restarts a worker. It replaces a plan that was not started if the savepoint or the
+waivers have changed, and then asks for the new plan's digest.`,
 		"keep the savepoint and state.dir until the rollback window has passed",
 		func(ctx context.Context) error {
 			if list {
@@ -356,7 +393,14 @@ func (g *guide) walk(ctx context.Context) error {
 	steps := twelveSteps()
 	for g.at = first; g.at <= len(steps); g.at++ {
 		step := steps[g.at-1]
-		g.say("\nStep %d of %d: %s", g.at, len(steps), step.Title)
+		switch {
+		case step.do == nil:
+			continue
+		case g.at == stepExport:
+			g.say("\nSteps %d to %d of %d: export the positions, create the connector, write its offsets and read them back", stepExport, stepStart-1, len(steps))
+		default:
+			g.say("\nStep %d of %d: %s", g.at, len(steps), step.Title)
+		}
 		before, err := g.answered()
 		if err != nil {
 			return err
@@ -398,10 +442,8 @@ func (g *guide) resume(ctx context.Context) (int, error) {
 	g.stage = status.Stage
 	g.say("There is a plan, and its stage is %s: %s.", status.Stage, strings.Join(status.Why, "; "))
 	switch status.Stage {
-	case migration.StagePlanned, migration.StageApplying:
-		return stepImport, nil
-	case migration.StageApplied:
-		return stepReadBack, nil
+	case migration.StagePlanned, migration.StageApplying, migration.StageApplied:
+		return stepExport, nil
 	case migration.StageStarted, migration.StageRunning, migration.StageProven:
 		return stepStart, nil
 	}
@@ -432,15 +474,8 @@ func (e *commandError) Error() string {
 
 // do prints a single command and runs it.
 func (g *guide) do(ctx context.Context, args ...string) error {
-	if err := ctx.Err(); err != nil {
-		return err
-	}
 	g.say("$ %s", g.command(args...))
-	single := &app{out: g.out, errs: g.errs, typed: append(g.globalFlags(), args...), guided: true}
-	if status := single.execute(ctx); status != 0 {
-		return &commandError{args[0], status}
-	}
-	return nil
+	return g.subcommand(ctx, args...)
 }
 
 // answersFile records who confirmed the steps before the plan, which no cluster shows. It has
@@ -458,20 +493,7 @@ type keptAnswer struct {
 // ask returns one of the wanted answers. Any other input stops the run, including a line that
 // has no line end. A wrong answer is not echoed: it may be a password typed in the wrong window.
 func (g *guide) ask(ctx context.Context, question string, wanted ...string) (string, error) {
-	fmt.Fprintf(g.errs, "%s: ", question)
-	read := make(chan string, 1)
-	go func() { // a read of standard input cannot be canceled; it ends with the process
-		text, err := g.in.ReadString('\n')
-		if err != nil {
-			text = ""
-		}
-		read <- strings.TrimSpace(text)
-	}()
-	var answer string
-	select {
-	case <-ctx.Done():
-	case answer = <-read:
-	}
+	answer := g.answer(ctx, g.in, question)
 	why := "that is not the requested answer"
 	switch {
 	case ctx.Err() != nil:

@@ -191,7 +191,7 @@ func (a *app) tellTopics(look preflight.ConnectTopicsLook, missing []preflight.I
 		}
 		return &blockedError{err: fmt.Errorf("topics: missing: %s", strings.Join(names, ", ")), next: []string{"topics", "--create"}}
 	}
-	a.next("offsets")
+	a.next(cutoverOf(a.read))
 	return nil
 }
 
@@ -255,7 +255,7 @@ or a task is FAILED.`,
 // beforeTheStop returns the next step while the old job still runs, which the library cannot know.
 func beforeTheStop(m *config.Migration) migration.NextStep {
 	if _, passed := rehearsed(m); passed {
-		return migration.NextStep{Command: []string{"run"}, Why: "the rehearsal has passed; fill in the attest section first"}
+		return migration.NextStep{Command: []string{cutoverOf(m)}, Why: "the rehearsal has passed; fill in the attest section first"}
 	}
 	return migration.NextStep{Command: []string{"rehearse"}, Why: "a rehearsal tries the migration while the old job runs"}
 }

@@ -318,7 +318,7 @@ func (a *app) holdHint() string {
 
 // resumable lists the commands that detect what an earlier run has done. verify cannot check
 // their results.
-var resumable = []string{"widen", "continue", "restore", "rollback"}
+var resumable = []string{"widen", "continue", "restore", "rollback", "run"}
 
 // again returns the command as it was typed, for a retry that needs the same flags.
 func (a *app) again(command string) string {
