@@ -148,11 +148,11 @@ func (a *app) foreseeUnattested(ctx context.Context, s *session, request migrati
 	stated := &request.Attestations
 	request.Observe, stated.Isolation, stated.MaxDuplicates = true, assumed.Isolation, assumed.MaxDuplicates
 	found, err := a.foresee(ctx, s, request)
-	return slices.DeleteFunc(without(found, checkAutoRestart, checkCheckpointing), func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info }), err
+	return slices.DeleteFunc(exceptChecks(found, checkAutoRestart, checkCheckpointing), func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info }), err
 }
 
-// without removes the findings of the given checks.
-func without(findings []offsetmap.Finding, checks ...string) []offsetmap.Finding {
+// exceptChecks removes the findings of the given checks.
+func exceptChecks(findings []offsetmap.Finding, checks ...string) []offsetmap.Finding {
 	return slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return slices.Contains(checks, f.Check) })
 }
 

@@ -372,6 +372,7 @@ func (a *app) rehearsalFailure(ctx context.Context, r *rehearsal, savepoint stri
 		err, when = fmt.Errorf("interrupted: %w", ctx.Err()), ""
 	case savepoint != "" && len(r.Steps) == 0 && (errors.Is(err, flinkstate.ErrNoMetadata) || errors.Is(err, fs.ErrNotExist)):
 		next, when = []string{"rehearse", "--savepoint", "FOLDER"}, ", where FOLDER holds _metadata and the files that it names"
+	case r.PauseMillis > 0: // the findings are about the real migration
 	case r.Proof != nil && r.Proof.Records == 0:
 		when = ", when the source has records after these offsets, or with an older --savepoint"
 	case unauthorized(err), strings.Contains(err.Error(), "target/rights"):

@@ -83,7 +83,7 @@ func (g *guide) lookAhead(ctx context.Context) error {
 		return err
 	}
 	if !stopObserved(s.Migration) { // the operator attests these at step 5, with the stop
-		found = without(found, checkAutoRestart, checkCheckpointing)
+		found = exceptChecks(found, checkAutoRestart, checkCheckpointing)
 	}
 	if err := g.blockedBy(found); err != nil {
 		return err
@@ -177,7 +177,7 @@ func (g *guide) stopJob(ctx context.Context) error {
 		origin = offsetmap.FromPredecessor
 	}
 	// The plan evaluates a sink without a delivery guarantee, using the records on the target.
-	missing := without(m.Attest.CheckFor(origin), offsetmap.CheckSinkNone)
+	missing := exceptChecks(m.Attest.CheckFor(origin), offsetmap.CheckSinkNone)
 	if m.Attest.By != nil { // the plan observes the other attestations
 		missing = slices.DeleteFunc(missing, func(f offsetmap.Finding) bool {
 			return stopObserved(m) || !slices.Contains([]string{"attest/flink-stopped", "attest/predecessor-stopped", checkAutoRestart}, f.Check)

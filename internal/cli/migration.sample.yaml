@@ -1,5 +1,6 @@
 # A migration from a Flink job that copies topics to MirrorMaker 2.
-# Use: flinkmm2 -f migration.yaml COMMAND
+# Use: flinkmm2 -f migration.yaml cutover
+# flinkmm2 init --flink URL --job NAME writes a much shorter file for a running job.
 #
 # docs/configuration.md lists every field. An unknown field is an error. Relative paths are
 # relative to this file. Quote strings that look like numbers or booleans: "3", "true".
@@ -39,9 +40,10 @@ connect:
   # principal: User:mm2
   # sourcePrincipal: User:mm2-reader
 
-# Flink's REST API or history server. preflight, plan and start use it to check that the job
-# ended with this savepoint and is not running again. The server must know the job, unless
-# you waive flink/job-unknown. Without this section, plan prints a warning.
+# Flink's REST API. cutover uses it to stop the job with a savepoint. The checks use it to see
+# that the job ended with that savepoint and is not running again; a history server is enough
+# for them. The server must know the job, unless you waive flink/job-unknown. Without this
+# section, you stop the job yourself, and the plan has a warning.
 # flink:
 #   # Include the path of a reverse proxy, if there is one. Credentials are set as in connect.
 #   rest: http://jobmanager:8081
@@ -49,6 +51,13 @@ connect:
 #   # A JobManager forgets a job an hour after it ends. If job is an id, also give the name,
 #   # so that start can still check that the job is not running.
 #   name: copy orders
+#   # Where Flink writes the savepoints, which this program must be able to read. By default,
+#   # the cluster's savepoint directory.
+#   savepointDir: s3://bucket/savepoints
+#   # How cutover stops the job: rest (the default), or manual, which waits until you stop it.
+#   stop: rest
+#   # Instead of stop: a program that stops the job with a savepoint, for YARN or an operator.
+#   # stopCommand: [./stop-job.sh]
 
 # How long to observe both clusters before a plan. If a target topic grows in that time,
 # something else writes to it, and target/other-writers blocks the plan. calm and groupWindow
@@ -88,6 +97,7 @@ positions: # where to read the job's next offsets, C
   # A directory, or s3://bucket/path, gs://bucket/path, webhdfs://namenode:9870/path.
   # Credentials and endpoints come from the environment: AWS_*,
   # GOOGLE_APPLICATION_CREDENTIALS, HADOOP_USER_NAME.
+  # With flink.rest, leave it out: the savepoint that stops the job is used.
   savepoint: savepoints/savepoint-1b4098-816b420504c2
   # If the job has several Kafka sources, choose one by operator id, uid or name.
   # operator: orders-source
@@ -114,6 +124,9 @@ positions: # where to read the job's next offsets, C
 
 topics: [orders, payments.eu] # by default, the topics in the savepoint
 
+# Topics that have another name on the target: see docs/renamed-topics.md.
+# rename: {orders: orders_dr}
+
 # The plans of earlier waves of the same connector, in order: see docs/waves.md.
 earlier: []
 #  - state/plan-0123456789ab.json
@@ -131,6 +144,11 @@ state:
 # are required. Each blocks the plan until you fill in value, by and reason, for example
 # {value: true, by: li, reason: "read CopyJob.java, commit 4f1c2aa"}.
 attest:
+  # The short form: give your name here, and keep only the values of isolation, autoRestartOff
+  # and maxDuplicates. Without flink.rest, also keep flinkStopped. Delete the other lines: they
+  # are then observed, or put on a checklist that the approval confirms.
+  # by: li
+
   # The job neither filters nor changes records. Check in its code that it copies key, value,
   # headers and timestamp, and does nothing else.
   copyOnly: {value: true, by: "", reason: ""}
