@@ -7,11 +7,8 @@ resources:
   - state.yaml
   - network.yaml
   - steps/topics
-  - steps/export
-  - steps/create
-  - steps/preflight
-  - steps/plan
-  - steps/apply
+  - steps/draft
+  - steps/cutover
   - steps/prove
   - steps/merge
   - steps/mark

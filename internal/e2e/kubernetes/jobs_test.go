@@ -211,7 +211,7 @@ func TestTheProgramReadsTheMigrationAndPassesTheConnector(t *testing.T) {
 
 // steps are the Jobs that are applied, each with the arguments after the file.
 var steps = map[string]string{
-	"topics": "topics --create", "export": "offsets", "create": "create", "preflight": "preflight", "plan": "plan", "apply": "apply --verify",
+	"topics": "topics --create", "draft": "cutover --dry-run", "cutover": "cutover --no-start",
 	"prove": "watch --shard auto/4 --resume --within 30m", "merge": "proof merge", "follow": "watch --follow --metrics-addr :9464 --resume",
 	"mark": "watch --mark-restart", "restarted": "watch --after-restart", "accept": "accept", "report": "report", "evidence": "evidence",
 }
@@ -251,13 +251,14 @@ func TestTheStepsAreSuspendedAndDoWhatTheySay(t *testing.T) {
 // refused while nobody has filled in whose word on which plan it is.
 func TestStartAndRollbackArePeoplesActs(t *testing.T) {
 	t.Parallel()
-	forbidden := []string{"start", "rollback", "continue", "widen", "restore"}
+	forbidden := []string{"start", "--approve", "run", "rollback", "continue", "widen", "restore"}
+	commands := map[string]string{"start": "cutover --approve ", "rollback": "rollback"}
 	for _, overlay := range overlays {
 		for _, part := range builds {
 			for _, j := range of[*batch.Job](build(t, "overlays/"+overlay+"/"+part)) {
 				args := j.Spec.Template.Spec.Containers[0].Args
 				if slices.Contains(manual, part) {
-					if args[2] != part {
+					if !strings.HasPrefix(strings.Join(args[2:], " "), commands[part]) {
 						t.Errorf("%s: %s runs %v", overlay, j.Name, args)
 					}
 					if *j.Spec.BackoffLimit != 0 || j.Spec.PodFailurePolicy != nil || *j.Spec.Suspend {
@@ -272,7 +273,7 @@ func TestStartAndRollbackArePeoplesActs(t *testing.T) {
 			t.Errorf("%s: %s is applied with the workers", overlay, jobs[0].Name)
 		}
 		args := of[*batch.Job](build(t, "overlays/"+overlay+"/start"))[0].Spec.Template.Spec.Containers[0].Args
-		if out, err := run(t, overlay, append([]string{"-f", "migration.yaml"}, args[2:]...)...); err == nil || !strings.Contains(out, "--digest") {
+		if out, err := run(t, overlay, append([]string{"-f", "migration.yaml"}, args[2:]...)...); err == nil || !strings.Contains(out, `--approve "THE_DIGEST_OF_THE_PLAN"`) {
 			t.Errorf("%s: start without a digest: %v\n%s", overlay, err, out)
 		}
 	}
@@ -349,7 +350,7 @@ func TestThePageReleasesTheSteps(t *testing.T) {
 	t.Parallel()
 	page := read(t, "README.md")
 	at := -1
-	for _, step := range []string{"topics", "export", "create", "preflight", "plan", "apply", "prove", "merge", "mark", "restarted", "accept", "report", "evidence", "follow"} {
+	for _, step := range []string{"topics", "draft", "cutover", "prove", "merge", "mark", "restarted", "accept", "report", "evidence", "follow"} {
 		if steps[step] == "" {
 			t.Errorf("there is no step %s", step)
 		}

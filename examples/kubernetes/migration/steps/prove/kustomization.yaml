@@ -1,4 +1,4 @@
-# Runs the proof in four parallel shards. A retried shard resumes from its checkpoint.
+# Runs the proof in four parallel shards, if one pod is too slow. A retried shard resumes from its checkpoint.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [../../job]

@@ -34,7 +34,7 @@ spec:
         - ipBlock: {cidr: 198.51.100.64/26}
       ports:
         - {protocol: TCP, port: 443}
-    - to: # Flink's REST API or history server
+    - to: # Flink's REST API, through which the cutover stops the job
         - ipBlock: {cidr: 203.0.113.0/26}
       ports:
         - {protocol: TCP, port: 8081}

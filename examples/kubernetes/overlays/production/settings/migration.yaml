@@ -11,33 +11,24 @@ connect:
   flushTimeout: 30s
   calm: 30s
   topics: {config: flink-mm2-connect-configs, offset: flink-mm2-connect-offsets, status: flink-mm2-connect-status}
+flink:
+  rest: http://flink-jobmanager.example.com:8081
+  job: copy-orders # the job's name or id
+  savepointDir: s3://flink-savepoints.example/copy-orders
 connector:
   name: flink-to-mm2-source
   file: connector.json
 positions:
   from: savepoint
-  savepoint: s3://flink-savepoints.example/savepoint-1b4098-816b420504c2
   group: copy-orders
-  groupWindow: 90s
 topics: [orders, payments]
 state:
   dir: /state/flink-to-mm2-source # use a separate directory for each migration
 lock:
   lease: flink-mm2/flink-mm2-migration-lock
-attest:
-  copyOnly: {value: true, by: "", reason: ""}
-  flinkStopped: {value: "", by: "", reason: ""}
-  autoRestartOff: {value: true, by: "", reason: ""}
-  sinkGuarantee: {value: "", by: "", reason: ""}
-  isolation: {value: "", by: "", reason: ""}
-  rollbackWindow: {value: 72h, by: "", reason: ""}
-  # maxDuplicates: {value: RECORDS, by: "", reason: ""} # required; a worker crash causes duplicates
-  confirm:
-    flinkVersions: {value: "", by: "", reason: ""}
-    sinkEvidence: {value: "", by: "", reason: ""}
-    clustersAndTopics: {value: "", by: "", reason: ""}
-    targetNames: {value: same, by: "", reason: ""}
-    image: {value: "", by: "", reason: ""}
-    kubernetes: {value: "", by: "", reason: ""}
-    limits: {value: "", by: "", reason: ""}
+attest: # what no API shows; the cutover does not stop the job until these are filled in
+  by: "" # your name
+  isolation: {value: ""} # read_uncommitted or read_committed, as in the job and in connector.json
+  autoRestartOff: {value: false} # true, if no operator or scheduler will restart the job
+  # maxDuplicates: {value: RECORDS} # how many duplicates consumers tolerate after a worker crash
 accept: []
