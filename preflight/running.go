@@ -47,9 +47,12 @@ func (q Question) whileRunning(findings []offsetmap.Finding) []offsetmap.Finding
 		findings = slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return slices.Contains(causedByNotACopy, f.Check) })
 	}
 	hanging := map[string]bool{}
-	for _, f := range findings {
-		if f.Check == "target/hanging-transaction" {
+	for i, f := range findings {
+		switch f.Check {
+		case "target/hanging-transaction":
 			hanging[f.Scope] = true
+		case "source/group-unproven": // the job can still be stopped with a savepoint, which then replaces the group
+			findings[i].Severity = offsetmap.Warn
 		}
 	}
 	return slices.DeleteFunc(findings, func(f offsetmap.Finding) bool {

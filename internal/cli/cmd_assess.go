@@ -54,7 +54,8 @@ job cannot be replaced, and 0 for the other two verdicts.
 
 Without --job, assess lists the running jobs of every --flink address, one row each.
 Without brokers, it reports only what Flink shows. With -f, it takes the job and the
-clusters from the migration file.
+clusters from the migration file. It then also runs the checks of preflight, except those
+that need a savepoint or a missing attestation, and exits with status 3 if a finding blocks.
 
 Flink does not show which topic a job writes, so assess finds it by its records. If it
 finds none or several, name the topic with --rename.`,
@@ -205,7 +206,45 @@ func (a *app) assessFile(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return a.printAssessment(result)
+	if result.Verdict == assess.CannotBeReplaced {
+		return a.printAssessment(result)
+	}
+	return a.printWithFindings(ctx, m, result)
+}
+
+// printWithFindings prints the page of a job, and the findings that would remain after its stop.
+// It takes no savepoint.
+func (a *app) printWithFindings(ctx context.Context, m *config.Migration, result *assess.Result) error {
+	s, err := a.openMigration(ctx, m)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	request, err := s.statedRequest()
+	if err != nil {
+		return err
+	}
+	request.Running, request.Assessment = true, result
+	found, err := a.foreseeUnattested(ctx, s, request)
+	if err != nil {
+		return err
+	}
+	document := struct {
+		*assess.Result
+		Findings []offsetmap.Finding `json:"findings"`
+	}{result, append([]offsetmap.Finding{}, found...)}
+	if err := a.printValue(document, func(w io.Writer) {
+		assessmentPage(w, result)
+		fmt.Fprintln(w, "\nChecks of the clusters, the workers and the connector config:")
+		foldedTable(w, found)
+	}); err != nil {
+		return err
+	}
+	if err := preflight.Blocked(found); err != nil {
+		return fmt.Errorf("assess: the cutover would be %w", err)
+	}
+	a.next(cutoverOf(m))
+	return nil
 }
 
 // assessMigration assesses the job of a migration. known maps source topics to their targets.

@@ -475,7 +475,10 @@ func (e *commandError) Error() string {
 // do prints a single command and runs it.
 func (g *guide) do(ctx context.Context, args ...string) error {
 	g.say("$ %s", g.command(args...))
-	return g.subcommand(ctx, args...)
+	if err := g.subcommand(ctx, args...); err != nil {
+		return fmt.Errorf("run: %w", err)
+	}
+	return nil
 }
 
 // answersFile records who confirmed the steps before the plan, which no cluster shows. It has
