@@ -518,15 +518,15 @@ func keyOrder(_ *Case, all []delivery, r *Reporter) {
 // if the last records before each C were found on the target.
 func (c *Case) answersSinkNone(findings []offsetmap.Finding) {
 	i := slices.IndexFunc(findings, func(f offsetmap.Finding) bool { return f.Check == offsetmap.CheckSinkNone })
-	if i < 0 || !c.allDelivered() {
-		return
+	switch s := c.Facts.Surroundings; {
+	case i < 0 || s == nil || s.Delivery.IsAbsent():
+	case c.Question.Attestations.SinkGuarantee.By == offsetmap.ByObservation:
+		// The guarantee is unknown, not none. The search blocks for each partition in doubt.
+		findings[i].Severity, findings[i].Detail = offsetmap.Info, "Flink does not show the sink's delivery guarantee, so the boundary/ checks decide whether the job delivered its last records"
+	case c.allDelivered():
+		findings[i].Severity = offsetmap.Warn
+		findings[i].Detail = "the sink has no delivery guarantee, but the last records before each cutover offset were found on the target"
 	}
-	if c.Question.Attestations.SinkGuarantee.By == offsetmap.ByObservation {
-		findings[i].Severity, findings[i].Detail = offsetmap.Info, "Flink does not show the sink's delivery guarantee, but the last records before each cutover offset were found on the target"
-		return
-	}
-	findings[i].Severity = offsetmap.Warn
-	findings[i].Detail = "the sink has no delivery guarantee, but the last records before each cutover offset were found on the target"
 }
 
 // allDelivered reports whether every partition of the migration was searched and no
