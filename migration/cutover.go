@@ -541,11 +541,6 @@ func (c *cutover) plan(ctx context.Context) (plan *offsetmap.Plan, err error) {
 			return nil, err
 		}
 	}
-	if m.given != nil && m.surveyed == nil { // this call did not prepare the stop
-		if _, err := m.Create(ctx); err != nil {
-			return nil, err
-		}
-	}
 	deadline := m.now().Add(30 * time.Second)
 	for pause := 10 * time.Millisecond; ; pause = min(2*pause, time.Second) {
 		patient := m.surveyed != nil && m.now().Before(deadline)
