@@ -181,7 +181,7 @@ func causes(trace string) string {
 	const cause = "\nCaused by: "
 	text := firstLine(trace)
 	if i := strings.LastIndex(trace, cause); i >= 0 {
-		text += ": " + firstLine(trace[i+len(cause):])
+		text = strings.TrimSuffix(text, ".") + ": " + firstLine(trace[i+len(cause):])
 	}
 	return text
 }

@@ -1,0 +1,245 @@
+package flinkrest
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakeflink"
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// idleJob returns a cluster whose job has nothing to copy, and a request to stop that job.
+func idleJob(t *testing.T, cfg fakeflink.Config, opts ...Option) (*fakeflink.Cluster, *Client, SavepointRequest) {
+	t.Helper()
+	kafka, err := fakekafka.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "orders"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(kafka.Close)
+	cfg.Source, cfg.Target, cfg.Topics = kafka.ListenAddrs(), kafka.ListenAddrs(), []string{"orders"}
+	flink := fakeflink.Start(t, cfg)
+	c, err := New(flink.URL, append(opts, WithRetry(RetryPolicy{MinPause: time.Millisecond, Budget: 20 * time.Millisecond}))...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.CloseIdleConnections)
+	return flink, c, SavepointRequest{Job: JobID(flink.JobID()), Directory: t.TempDir(), TriggerID: NewTriggerID()}
+}
+
+func wantKind(t *testing.T, location string, err error, want flinkstate.SnapshotKind) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s, err := flinkstate.ReadDir(location); err != nil || s.Kind != want {
+		t.Fatalf("%s is %+v, want a %s: %v", location, s, want, err)
+	}
+}
+
+// afterPost calls do when Flink has accepted a POST. An error from do replaces the answer.
+type afterPost func() error
+
+func (do afterPost) RoundTrip(req *http.Request) (*http.Response, error) {
+	req = req.Clone(req.Context())
+	req.Close = true
+	resp, err := http.DefaultTransport.RoundTrip(req)
+	if err == nil && req.Method == http.MethodPost {
+		if err := do(); err != nil {
+			return nil, errors.Join(err, resp.Body.Close())
+		}
+	}
+	return resp, err
+}
+
+func TestASavepointLeavesTheJobRunning(t *testing.T) {
+	t.Parallel()
+	flink, c, req := idleJob(t, fakeflink.Config{})
+	location, err := c.Savepoint(t.Context(), req)
+	wantKind(t, location, err, flinkstate.KindSavepoint)
+	if !strings.Contains(location, req.Directory) || !flink.Running() {
+		t.Errorf("the savepoint is %s, and the job runs: %t", location, flink.Running())
+	}
+}
+
+func TestAStopCanBeRepeated(t *testing.T) {
+	t.Parallel()
+	flink, c, req := idleJob(t, fakeflink.Config{})
+	if _, err := c.StopResult(t.Context(), req); !errors.Is(err, ErrNoSuchStop) || len(flink.Stops()) > 0 {
+		t.Fatalf("before the stop, got %v and the stops %q", err, flink.Stops())
+	}
+	location, err := c.Stop(t.Context(), req)
+	wantKind(t, location, err, flinkstate.KindStopWithSavepoint)
+	for _, when := range []string{"Flink knows the result", "the result has expired"} {
+		for _, again := range []func(context.Context, SavepointRequest) (string, error){c.Stop, c.StopResult} {
+			if got, err := again(t.Context(), req); got != location || err != nil {
+				t.Errorf("when %s, got %q and %v, want %s", when, got, err, location)
+			}
+		}
+		flink.ExpireResults()
+	}
+	if got := flink.Stops(); len(got) != 1 || got[0] != req.TriggerID || flink.Running() {
+		t.Errorf("Flink has received the stops %q, want only %s", got, req.TriggerID)
+	}
+}
+
+func TestAStopWhoseAnswerIsLostKeepsItsTriggerID(t *testing.T) {
+	t.Parallel()
+	posts := 0
+	flink, c, req := idleJob(t, fakeflink.Config{}, WithTransport(afterPost(func() error {
+		if posts++; posts == 1 {
+			return errors.New("connection reset")
+		}
+		return nil
+	})))
+	location, err := c.Stop(t.Context(), req)
+	wantKind(t, location, err, flinkstate.KindStopWithSavepoint)
+	if posts != 2 || len(flink.Stops()) != 1 {
+		t.Errorf("%d requests have caused the stops %q", posts, flink.Stops())
+	}
+}
+
+func TestAFailedStopIsNotTakenForACompletedOne(t *testing.T) {
+	t.Parallel()
+	for text, arrange := range map[string]func(*fakeflink.Cluster, *SavepointRequest){
+		"could not be completed: java.io.IOException: No space left on device": func(f *fakeflink.Cluster, _ *SavepointRequest) { f.FailNextStop() },
+		"Failed to create savepoint directory":                                 func(_ *fakeflink.Cluster, r *SavepointRequest) { r.Directory = "nowhere://x" },
+		"[targetDirectory] must be provided":                                   func(_ *fakeflink.Cluster, r *SavepointRequest) { r.Directory = "" },
+	} {
+		flink, c, req := idleJob(t, fakeflink.Config{})
+		arrange(flink, &req)
+		for range 2 {
+			if _, err := c.Stop(t.Context(), req); !errors.Is(err, ErrSavepointFailed) || !strings.Contains(err.Error(), text) || strings.Contains(err.Error(), "\n") || !flink.Running() {
+				t.Errorf("got %v, want one line with %q", err, text)
+			}
+		}
+	}
+}
+
+func TestTwoDifferentStopsBothFail(t *testing.T) {
+	t.Parallel()
+	var other func() error
+	flink, c, req := idleJob(t, fakeflink.Config{}, WithTransport(afterPost(func() error { return other() })))
+	defer flink.HoldStops()()
+	var second error
+	other = func() error {
+		other = func() error { return nil }
+		_, second = c.Stop(t.Context(), SavepointRequest{Job: req.Job, Directory: req.Directory, TriggerID: NewTriggerID()})
+		return nil
+	}
+	if _, first := c.Stop(t.Context(), req); !errors.Is(first, ErrSavepointFailed) || !errors.Is(second, ErrSavepointFailed) || !flink.Running() {
+		t.Errorf("got %v and %v", first, second)
+	}
+}
+
+func TestAStopWithAnUnknownOutcomeHasNotFailed(t *testing.T) {
+	t.Parallel()
+	for name, arrange := range map[string]func(*fakeflink.Cluster, *SavepointRequest){
+		"ended without a stop with savepoint": func(f *fakeflink.Cluster, _ *SavepointRequest) { f.Cancel() },
+		"job not found":                       func(_ *fakeflink.Cluster, r *SavepointRequest) { r.Job = JobID(NewTriggerID()) },
+		"is not 32 hex digits":                func(_ *fakeflink.Cluster, r *SavepointRequest) { r.TriggerID = "" },
+		"deadline exceeded":                   func(f *fakeflink.Cluster, _ *SavepointRequest) { f.HoldStops() },
+	} {
+		flink, c, req := idleJob(t, fakeflink.Config{})
+		arrange(flink, &req)
+		within := time.Minute
+		if name == "deadline exceeded" {
+			within = 100 * time.Millisecond
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), within)
+		if _, err := c.Stop(ctx, req); err == nil || errors.Is(err, ErrSavepointFailed) || errors.Is(err, ErrNoSuchStop) || !strings.Contains(err.Error(), name) {
+			t.Errorf("got %v, want %q", err, name)
+		}
+		cancel()
+	}
+}
+
+func TestAProxyThatRefusesPOSTIsNamed(t *testing.T) {
+	t.Parallel()
+	running := load(t, "2.2.1-running")
+	s := serve(t, running)
+	s.with = func(w http.ResponseWriter, r *http.Request) bool {
+		if r.Method == http.MethodPost {
+			w.WriteHeader(http.StatusMethodNotAllowed)
+		}
+		return r.Method == http.MethodPost
+	}
+	c, _ := connect(t, s.URL)
+	_, err := c.Stop(t.Context(), SavepointRequest{Job: running.job(t), TriggerID: NewTriggerID()})
+	if !errors.Is(err, ErrSavepointFailed) || !strings.Contains(err.Error(), "use the JobManager's own address") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestEvidenceAfterAStop(t *testing.T) {
+	t.Parallel()
+	for name, application := range map[string]bool{"session": false, "application": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			// Evidence would wait for this cache to expire.
+			flink, c, req := idleJob(t, fakeflink.Config{Application: application, Refresh: time.Hour})
+			before := ask(t, c, Job{ID: req.Job})
+			s := Stopped{Application: application}
+			s.Job, _ = before.Job.Get()
+			s.Server, _ = before.Server.Get()
+			if s.Server.NoSubmission != application {
+				t.Errorf("the server is %+v", s.Server)
+			}
+			s.Job.State, s.Job.End = Finished, offsetmap.Known(time.Now())
+			after := func() (savepoint string, running []JobSummary) {
+				e, err := c.EvidenceAfter(t.Context(), s)
+				running, known := e.Running().Get()
+				if err != nil || !known {
+					t.Fatal(err, e.Running().Err())
+				}
+				stopped, _ := e.StoppedWithSavepoint().Get()
+				savepoint, _ = stopped.Path.Get()
+				return savepoint, running
+			}
+
+			s.Savepoint = "file:/claimed"
+			if savepoint, running := after(); savepoint != "" || len(running) != 1 {
+				t.Errorf("a job that Flink lists as running has the savepoint %q; running: %v", savepoint, running)
+			}
+			var err error
+			if s.Savepoint, err = c.Stop(t.Context(), req); err != nil {
+				t.Fatal(err)
+			}
+			if savepoint, running := after(); savepoint != s.Savepoint || len(running) != 0 {
+				t.Errorf("after the stop, the savepoint is %q; running: %v", savepoint, running)
+			}
+			flink.Restore(s.Savepoint)
+			if _, running := after(); len(running) != 1 || string(running[0].ID) != flink.JobID() {
+				t.Errorf("the restored job is not among %v", running)
+			}
+		})
+	}
+}
+
+func TestOnlyAnApplicationClusterMayBeSilentAfterAStop(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		status             int
+		application, known bool
+	}{
+		{http.StatusBadGateway, true, true},
+		{http.StatusBadGateway, false, false},
+		{http.StatusUnauthorized, true, false},
+	} {
+		s := serve(t, nil)
+		s.with = func(w http.ResponseWriter, _ *http.Request) bool { w.WriteHeader(c.status); return true }
+		client, _ := connect(t, s.URL)
+		job := JobSummary{ID: JobID(NewTriggerID()), Name: "copy", State: Finished}
+		e, err := client.EvidenceAfter(t.Context(), Stopped{Job: job, Server: Server{Kind: JobManager}, Savepoint: "file:/s", Application: c.application})
+		if _, known := e.Running().Get(); err != nil || known != c.known {
+			t.Errorf("%+v: whether the job runs again is known: %t; %v", c, known, err)
+		}
+	}
+}
