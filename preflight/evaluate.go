@@ -178,6 +178,9 @@ func Judge(f Facts, q Question, own ...Check) Report {
 	findings = offsetmap.Accept(append(findings, c.endsMayMove()...), q.acceptances(findings))
 	report := Report{Rows: c.Rows, Forecast: c.forecast(), Topics: c.topicNames(), Findings: slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return f.Check == checkEndsMoved })}
 	report.remedies = remedies
+	if q.Running { // the final cutover offsets will be after the records that the job has copied since
+		report.Forecast = nil
+	}
 	report.LatestStart, report.LatestRollback = c.latestStart(), c.latestRollback()
 	report.Results = settle(append(results, c.ruleResults()...), report.Findings)
 	if report.Err() != nil {
