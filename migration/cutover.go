@@ -108,7 +108,7 @@ func (m *Migration) Cutover(ctx context.Context, req CutoverRequest) (*CutoverRe
 			c.Stage = StageProven
 		}
 	}
-	if err != nil && c.Savepoint != "" && !c.mayCopy(context.WithoutCancel(ctx), err) {
+	if err != nil && c.Savepoint != "" && req.Until != StageDrafted && !c.mayCopy(context.WithoutCancel(ctx), err) {
 		err = &StoppedError{Savepoint: c.Savepoint, Err: err}
 	}
 	return &c.CutoverResult, err
@@ -157,7 +157,6 @@ func (c *cutover) run(ctx context.Context) error {
 		return err
 	}
 	if c.req.Until == StageDrafted {
-		c.Savepoint = "" // nothing went wrong after the stop
 		return errors.New("there is no draft to make, because the job has already stopped: run the cutover to continue")
 	}
 	if ctx, err = c.lock(ctx); err != nil {

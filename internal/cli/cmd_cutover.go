@@ -150,16 +150,22 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 			a.next("cutover", "--approve", done.Plan.Digest)
 			return err
 		}
-		return a.cutoverFailure(ctx, f, done, &migration.StoppedError{Savepoint: done.Savepoint, Err: errUnapproved})
+		return a.cutoverFailure(ctx, f, done, halted(done.Savepoint))
 	}
 
-	a.note("note: connector %s is RUNNING, and Flink must stay stopped", s.Connector.Name)
+	a.note("note: connector %s has been started, and Flink must stay stopped", s.Connector.Name)
 	proof := a.subcommand(ctx, "watch", "--within", f.within.String())
 	if proof == nil {
 		document.Stage = migration.StageProven
 	}
 	if ctx.Err() == nil {
 		err = errors.Join(a.subcommand(ctx, "report"), a.subcommand(ctx, "evidence"))
+	}
+	if proof != nil && exitStatus(proof) == migration.ExitNotProven {
+		proof = &hintedError{
+			err:  fmt.Errorf("MirrorMaker 2 has replaced the job, but the cutover is not proven yet: %w", proof),
+			next: []string{"cutover"}, when: ", which repeats the proof and updates the report",
+		}
 	}
 	return cmp.Or(proof, err, a.printValue(withPause(document, done), func(w io.Writer) {
 		if proof == nil {
@@ -169,6 +175,15 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 }
 
 var errUnapproved = &blockedError{err: errors.New("the plan needs a person's approval")}
+
+// halted describes the halt for an approval. The savepoint is empty if the offsets have another origin.
+func halted(savepoint string) error {
+	back := ""
+	if savepoint != "" {
+		back = fmt.Sprintf("\nTo abandon the cutover instead, restart the job from its savepoint:\n  flink run --fromSavepoint %s JOB.jar", offsetmap.RedactSetting("location", savepoint))
+	}
+	return fmt.Errorf("%w. The job is stopped, and nothing is copied until then.%s", errUnapproved, back)
+}
 
 func withPause(d cutoverDocument, done *migration.CutoverResult) cutoverDocument {
 	if p := done.Pause; p != nil {
@@ -313,8 +328,12 @@ func (a *app) cutoverFailure(ctx context.Context, f cutoverFlags, done *migratio
 	switch {
 	case errors.Is(err, errUnapproved):
 		next, when = []string{"cutover", "--approve", done.Plan.Digest}, ", after you have reviewed the plan"
+	case errors.Is(err, errStopUnseen):
+		err, next, when = errStopUnseen, append(next, "--savepoint", "PATH"), ", with the path that flink stop prints"
 	case done == nil, asked && ctx.Err() == nil, done.Plan != nil && !stopped && ctx.Err() == nil:
 		return err // these have their own hints
+	case f.dryRun && done.Savepoint != "":
+		next, when = []string{"cutover"}, ""
 	case ctx.Err() != nil, errors.Is(err, migration.ErrOutcomeUnknown):
 		when = ", which continues where this run ended"
 	case errors.Is(err, migration.ErrApproval):

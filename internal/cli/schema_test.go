@@ -45,6 +45,12 @@ func followSchemas(dir string, before map[string]string) error {
 		if err := json.Unmarshal(raw, &head); err != nil {
 			return fmt.Errorf("%s: %w", file, err)
 		}
+		if head.Kind == migration.DraftKind { // its body is a plan's, but lacks what only the stop can show
+			if _, err := migration.ReadDraft(file); err != nil {
+				return err
+			}
+			continue
+		}
 		schema, known := map[string]func() []byte{
 			migration.PositionsKind:      migration.PositionsSchema,
 			migration.BoundaryKind:       migration.BoundarySchema,

@@ -26,6 +26,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/cli/config"
 	"github.com/flinkmm2/flinkmm2/internal/cli/program"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakeflink"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -45,6 +46,7 @@ func TestMain(m *testing.M) {
 	program.Name = program.Earlier
 	testscript.Main(m, map[string]func(){
 		program.Default: func() { Main(Release{}) },
+		"flink-stop":    flinkStop,
 		theProgram: func() {
 			os.Args[0] = program.Earlier
 			Main(Release{})
@@ -55,7 +57,7 @@ func TestMain(m *testing.M) {
 // sampleScripts are the scripts of the default tier, chosen to cover the commands.
 // The tag slow adds the other scripts.
 var sampleScripts = []string{
-	"accepted", "assess", "back-to-the-group-before-the-start", "backup-put-back", "c-below-the-log-start", "config-generate", "demo", "drill",
+	"accepted", "assess", "back-to-the-group-before-the-start", "backup-put-back", "c-below-the-log-start", "config-generate", "cutover", "cutover-halts", "demo", "drill",
 	"evidence", "field-unknown", "from-the-driver", "init", "inspect", "lint", "locks", "plan-edited", "program-name", "record-dropped", "rehearse",
 	"run", "slips-of-the-hand", "topics", "translate", "usage", "watch-metrics", "waves",
 }
@@ -87,6 +89,7 @@ var sampleScripts = []string{
 //	stored DIR TOPIC-N NUMBER    what the savepoint in DIR stores for the partition
 //	respell FILE OLD NEW         a text of a binary file in another spelling of its length, both as Go quotes them
 //	flink RECORDING SAVEPOINT    Flink's REST API as it was recorded, with SAVEPOINT as the job's last; its URL is in FLINK
+//	job ...                      a Flink job that really copies: see jobCommand
 //	flink forgets                it knows no job any more
 //	record TOPIC KEY VALUE       one record on the target, in partition 0
 //	gateway NAME URL HEADER      mutual TLS before URL, and this Authorization: $NAME, NAME-ca.pem, NAME-client.pem
@@ -99,7 +102,7 @@ var sampleScripts = []string{
 //	fill FILE...                 puts the values of $NAMES into a file
 //	edit FILE OLD NEW            replaces a text that must be there; \n in NEW ends a line
 //	sets NAME ALIAS TOPIC-N M    the connector's stored offset, past the program; - clears it
-//	[!] runbook ARGS...          runs the program; $DIGEST is the last plan's that it printed, $BACKUP the last backup's that it kept
+//	[!] runbook ARGS...          runs the program; $DIGEST is the last plan's or draft's that it printed, $BACKUP the last backup's that it kept
 //	runbook ? ARGS...            runs it where success depends on who is faster
 //	interrupted METHOD PATH ARGS...  runs it, and sends SIGINT when the worker has carried out that request
 //	status N                     the exit status that it ended with
@@ -135,7 +138,7 @@ func runScripts(t *testing.T, names []string) {
 			return usualMigration(e, own)
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"answers": answersCommand, "attest": attestCommand, "world": worldCommand, "signaled": signaledCommand,
+			"job": jobCommand, "answers": answersCommand, "attest": attestCommand, "world": worldCommand, "signaled": signaledCommand,
 
 			"stage": startStage, "topic": topicCommand, "copied": copiedCommand, "renamed": renamedCommand, "delivered": deliveredCommand, "produce": produceCommand, "expire": expireCommand,
 			"recreate": recreateCommand, "connector": connectorCommand, "config": configCommand, "sets": setsCommand, "commit": commitCommand, "locked": lockedCommand, "moves": movesCommand, "transacted": transactedCommand, "holds": holdsCommand, "join": joinCommand, "lost": lostCommand, "opened": openedCommand, "fault": faultCommand, "bucket": bucketCommand, "flink": flinkCommand, "fill": fillCommand, "edit": editCommand, "stored": storedCommand, "respell": respellCommand,
@@ -168,6 +171,7 @@ type story struct {
 	stage   *stage // nil before it is started
 	status  int    // of the last run of the program
 	flink   *flinkServer
+	job     *fakeflink.Cluster
 	program string    // the executable to run, if it is not theProgram
 	answers string    // for the next run
 	shown   io.Writer // gets what the program prints, as it comes; may be nil
@@ -449,7 +453,7 @@ func lookPath(ts *testscript.TestScript, name string) (string, error) {
 }
 
 var (
-	planDigest = regexp.MustCompile(`(?m)^plan +(sha256:[0-9a-f]{64})$`)
+	planDigest = regexp.MustCompile(`(?m)^(?:plan|draft) +(sha256:[0-9a-f]{64})$`)
 	backupKept = regexp.MustCompile(`saved in (/.*offsets-[0-9a-f]{12}\.json)`)
 	varying    = []struct {
 		form *regexp.Regexp

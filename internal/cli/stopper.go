@@ -3,6 +3,7 @@ package cli
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -63,16 +64,18 @@ func (a *app) stopper(s *session, in *bufio.Reader) (migration.Stopper, error) {
 // savepointPath matches the location of a savepoint in the output of a command.
 var savepointPath = regexp.MustCompile(`[^\s"'=]*/savepoint-[0-9a-f]{6}-[0-9a-f]{12}`)
 
+var errStopUnseen = &blockedError{err: errors.New("without flink.rest, this program cannot see when the job stops")}
+
 // awaitStop waits until somebody else has stopped the job, and returns the savepoint.
 func (a *app) awaitStop(ctx context.Context, s *session, in *bufio.Reader, req migration.StopRequest) (string, error) {
-	how := "stop the job now: " + strings.Trim(a.names().Fill("`flink stop --savepointPath <DIR> <JOB>`"), "`")
+	how := fmt.Sprintf("stop the job now: flink stop --savepointPath %s %s", cmp.Or(s.Flink.SavepointDir, "<DIR>"), cmp.Or(req.Job.ID, "<JOB>"))
 	if req.Repeated {
 		how = "waiting for the job to stop; if no stop is in progress, " + how
 	}
 	a.note("%s", how)
 	if s.Flink.REST == "" {
 		if in == nil {
-			return "", errors.New("without flink.rest, this program cannot see when the job stops")
+			return "", errStopUnseen
 		}
 		return a.answer(ctx, in, "When the job has stopped, type the path of its final savepoint"), ctx.Err()
 	}

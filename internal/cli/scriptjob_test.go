@@ -1,0 +1,101 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakeflink"
+)
+
+// jobCommand controls a Flink job that really copies the topic orders.
+//
+//	job start [application]  starts it, and waits until it has copied everything: $FLINK, $SAVEPOINTS, $JOB
+//	job load                 from now on, records arrive in orders-1
+//	job savepoint|stop       as the flink program does: $SAVEPOINT
+//	job stop-when-asked      stops it once the program has begun to wait for that
+//	job fail-next-stop       the savepoint of the next stop fails
+//	[!] job running N        it is running, and has received N different stops
+func jobCommand(ts *testscript.TestScript, neg bool, args []string) {
+	usage(ts, false, len(args) > 0 && (!neg || args[0] == "running"), "job start|load|savepoint|stop|stop-when-asked|fail-next-stop|running")
+	s, dir := storyOf(ts), ts.MkAbs("savepoints")
+	switch args[0] {
+	case "start":
+		s.job = fakeflink.Start(s.t, fakeflink.Config{
+			Source: stageOf(ts).source.ListenAddrs(), Target: stageOf(ts).target.ListenAddrs(), Topics: []string{"orders"},
+			SavepointDir: "file://" + dir, Application: len(args) > 1,
+		})
+		ts.Defer(s.job.Cancel) // before the brokers close
+		s.job.CatchUp()
+		ts.Setenv("FLINK", s.job.URL)
+		ts.Setenv("SAVEPOINTS", dir)
+		ts.Setenv("JOB", s.job.JobID())
+	case "savepoint", "stop":
+		take := s.job.Savepoint
+		if args[0] == "stop" {
+			take = s.job.Stop
+		}
+		location, err := take(dir)
+		ts.Check(err)
+		ts.Setenv("SAVEPOINT", location)
+	case "load":
+		n := 1000
+		repeat(ts, func(ctx context.Context) bool { n++; return s.stage.source.produce(ctx, "orders", 1, n, n+1) == nil })
+	case "stop-when-asked":
+		path := ts.MkAbs("state/" + journalFile)
+		repeat(ts, func(context.Context) bool {
+			text, _ := os.ReadFile(path)
+			if !bytes.Contains(text, []byte(`"stop-job"`)) {
+				return true
+			}
+			_, _ = s.job.Stop(dir) // after a failure, the program keeps waiting and the script fails
+			return false
+		})
+	case "fail-next-stop":
+		s.job.FailNextStop()
+	case "running":
+		usage(ts, false, len(args) == 2, "[!] job running STOPS")
+		if s.job.Running() == neg || len(s.job.Stops()) != number(ts, args[1]) {
+			ts.Fatalf("the job runs: %t, after the stops %q", s.job.Running(), s.job.Stops())
+		}
+	default:
+		ts.Fatalf("unknown: job %s", args[0])
+	}
+}
+
+// repeat calls do in the background, until it returns false or the script ends.
+func repeat(ts *testscript.TestScript, do func(context.Context) bool) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var background sync.WaitGroup
+	ts.Defer(func() { cancel(); background.Wait() })
+	background.Go(func() {
+		for ctxtime.Sleep(ctx, 20*time.Millisecond) == nil {
+			if !do(ctx) {
+				return
+			}
+		}
+	})
+}
+
+// flinkStop is a program for flink.stopCommand. Its arguments are a URL and a directory, and it
+// prints what `flink stop` does.
+func flinkStop() {
+	client, err := flinkrest.New(os.Args[1])
+	location := ""
+	if err == nil {
+		request := flinkrest.SavepointRequest{Job: flinkrest.JobID(os.Getenv("FLINK_JOB_ID")), Directory: os.Args[2], TriggerID: flinkrest.NewTriggerID()}
+		location, err = client.Stop(context.Background(), request)
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "Could not stop with a savepoint:", err)
+		os.Exit(1)
+	}
+	fmt.Println("Savepoint completed. Path:", location)
+}
