@@ -193,7 +193,7 @@ func (c *cutover) mayCopy(ctx context.Context, failure error) bool {
 		found = refusal.Findings
 	}
 	copies := func(f offsetmap.Finding) bool {
-		return preflight.JobRuns(f) || !f.Unmade && (f.Check == "connector/state" || f.Check == "journal/handed-back")
+		return preflight.JobRuns(f) || !f.Unmade && slices.Contains([]string{"connector/state", "journal/handed-back", "flink/stop-contradicted"}, f.Check)
 	}
 	entries, err := c.m.cfg.Journal.Read(ctx)
 	if err != nil || slices.ContainsFunc(found, copies) || errors.Is(failure, lock.ErrLocked) || errors.Is(failure, lock.ErrLost) || errors.Is(failure, ErrConflict) {
@@ -315,6 +315,12 @@ func (c *cutover) prepareAndStop(ctx context.Context, before []journal.Entry, id
 	if digest := c.req.Approval.Digest; digest != "" {
 		if approved, err = c.approvedDraft(before, digest, ""); err != nil {
 			return err
+		}
+	}
+	// After an interrupted create, the connector may have no status yet, or a temporary config.
+	if n := len(before); n > 0 && before[n-1].Act == journal.OpCreate && before[n-1].Connector == m.cfg.Connector && m.given != nil && c.req.Until != StageDrafted {
+		if _, err := m.Create(ctx); err != nil {
+			return fmt.Errorf("the job keeps running: %w", err)
 		}
 	}
 	m.groupWindow = 0 // a running job always commits
@@ -487,11 +493,16 @@ func (c *cutover) apply(ctx context.Context, stored *offsetmap.Plan) error {
 	if err != nil {
 		return err
 	}
-	if stop := m.stopOf(entries, c.Savepoint); stop != nil && stop.Draft != "" { // the windows have passed before the stop
+	if m.surveyed != nil && m.now().Sub(m.surveyed.At) >= freshFor { // the stop has taken long
+		m.surveyed = nil
+	}
+	stop := m.stopOf(entries, c.Savepoint)
+	justStopped := stop != nil && stop.Draft != "" && m.now().Sub(stop.At) < freshFor
+	if justStopped { // the windows have passed before the stop
 		m.window, m.groupWindow, m.calm = min(m.window, time.Millisecond), 0, min(m.calm, time.Millisecond)
 	}
 	if c.Plan = stored; !c.stillGood(ctx, stored) {
-		if c.Plan, err = c.plan(ctx); err != nil {
+		if c.Plan, err = c.plan(ctx, justStopped); err != nil {
 			return err
 		}
 	} else if history.Replay(entries, m.cfg.Connector, stored.Digest, false).StartEnds != nil {
@@ -522,8 +533,8 @@ var settling = []string{
 	"target/open-transaction", "target/other-writers", "source/offset-above-stable", "boundary/unproven", "attest/flink-stopped", "attest/sink-none",
 }
 
-// plan makes and stores the plan.
-func (c *cutover) plan(ctx context.Context) (plan *offsetmap.Plan, err error) {
+// plan makes and stores the plan. Just after the stop, it waits for the settling findings to end.
+func (c *cutover) plan(ctx context.Context, justStopped bool) (plan *offsetmap.Plan, err error) {
 	m, req := c.m, c.req.PlanRequest
 	if m.surveyed == nil && m.given != nil { // somebody else has stopped the job, or a rollback has deleted the connector
 		if _, err := m.Create(ctx); err != nil {
@@ -542,7 +553,7 @@ func (c *cutover) plan(ctx context.Context) (plan *offsetmap.Plan, err error) {
 	}
 	deadline := m.now().Add(30 * time.Second)
 	for pause := 10 * time.Millisecond; ; pause = min(2*pause, time.Second) {
-		patient := m.surveyed != nil && m.now().Before(deadline)
+		patient := justStopped && m.now().Before(deadline)
 		// This is much faster than a plan, so an exactly-once sink does not cost a second one.
 		if err = nil; patient {
 			err = offsetmap.Blocked(preflight.Probe{Target: m.cfg.Target.Admin, Sinks: req.Snapshot.Sinks}.SinksCommitted(ctx))

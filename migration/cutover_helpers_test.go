@@ -39,11 +39,16 @@ type runningJob struct {
 
 func newRunningJob(t *testing.T, changes ...func(*fakeflink.Config)) *runningJob {
 	t.Helper()
+	return newRunningJobOn(t, newestWorker, changes...)
+}
+
+func newRunningJobOn(t *testing.T, workerVersion string, changes ...func(*fakeflink.Config)) *runningJob {
+	t.Helper()
 	w := &wayBack{T: t, clock: &clock{}, source: newSide(t, "the-source"), target: newSide(t, "the-target")}
 	w.source.produce(t, 0, 20)
 	w.source.produce(t, 1, 12)
 	var err error
-	if w.worker, err = connecttest.NewWorker(t.Context(), w.target.ListenAddrs(), connecttest.WithOffsetFlushInterval(500*time.Millisecond)); err != nil {
+	if w.worker, err = connecttest.NewWorker(t.Context(), w.target.ListenAddrs(), connecttest.WithVersion(workerVersion), connecttest.WithOffsetFlushInterval(500*time.Millisecond)); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(w.worker.Close)

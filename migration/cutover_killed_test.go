@@ -74,6 +74,21 @@ func TestCutoverIsKilledAndRunAgain(t *testing.T) {
 	}
 }
 
+// Kafka 3.6 creates a connector in three requests, of which the first has a temporary config.
+func TestCutoverFinishesAnInterruptedCreate(t *testing.T) {
+	t.Parallel()
+	j := newRunningJobOn(t, withoutInitialStates)
+	j.changes = map[string]string{"emit.offset-syncs.enabled": "", "offset-syncs.topic.location": "target", "offset-syncs.topic.replication.factor": "1"}
+	j.load()
+	draft := j.draft()
+	first := j.process().killedAt("after Connect PUT /connectors/mm2/stop #1")
+	if _, err := first.cutover(draft); !first.dead() {
+		t.Fatalf("the cutover ended before it was killed: %v", err)
+	}
+	j.process().reach(migration.StageProven, draft)
+	j.wantExactCopy(1)
+}
+
 // awaitStop waits until a stop that was sent has taken effect.
 func (j *runningJob) awaitStop() {
 	j.Helper()

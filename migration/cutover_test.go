@@ -13,10 +13,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/delivery"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakeflink"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -270,17 +272,93 @@ func TestCutoverWithAStopper(t *testing.T) {
 	j.wantExactCopy(1)
 }
 
-func TestCutoverWithoutFlinksREST(t *testing.T) {
-	t.Parallel()
-	j := newRunningJob(t)
-	j.load()
+// withoutREST gives the cutover a recent savepoint in place of Flink's REST API.
+func (j *runningJob) withoutREST() {
+	j.Helper()
 	recent, err := j.flink.Savepoint(j.savepoints)
 	j.must(err)
 	j.request.Snapshot, err = flinkstate.ReadDir(recent)
 	j.must(err)
-	j.noREST, j.request.Stopper = true, j.flinkStop()
+	j.noREST = true
+}
+
+func TestCutoverWithoutFlinksREST(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	j.load()
+	j.withoutREST()
+	j.request.Stopper = j.flinkStop()
 	j.process().reach(migration.StageProven, j.draft())
 	j.wantExactCopy(1)
+}
+
+// Flink does not commit the offsets of its final savepoint.
+func TestAGroupThatFallsBehindDoesNotHaltTheCutover(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	j.commit(oldGroup, 20, 12)
+	j.request.Group = oldGroup
+	draft := j.draft()
+	j.process().on(beforeStop, func() {
+		j.source.produce(t, 0, 5)
+		j.flink.CatchUp()
+		j.load()
+	}).reach(migration.StageProven, draft)
+	j.wantExactCopy(1)
+}
+
+func TestCutoverChecksEverythingAgainAfterASlowStop(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	stop := j.flinkStop()
+	j.request.Stopper = migration.StopFunc(func(ctx context.Context, req migration.StopRequest) (string, error) {
+		_, err := j.source.admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Name: "retention.ms", Value: new("60000")}}, "orders")
+		j.must(errors.Join(err, j.sleep(ctx, 10*time.Minute)))
+		return stop.Stop(ctx, req)
+	})
+	_, err := j.process().cutover(j.draft())
+	j.wantError(err, nil, "flink run --fromSavepoint", "retention.ms is 1m0s")
+}
+
+// An exactly-once sink commits its last transaction moments after the stop.
+func TestCutoverWaitsForTheSinksLastCommit(t *testing.T) {
+	t.Parallel()
+	for _, killed := range []bool{false, true} {
+		t.Run(fmt.Sprint("killed=", killed), func(t *testing.T) {
+			t.Parallel()
+			j := newRunningJob(t)
+			j.load()
+			var open atomic.Bool
+			open.Store(true)
+			j.options = append(j.options, migration.WithDeliveryReader(lateCommit{j, delivery.New(j.source.client.Opts(), j.target.client.Opts(), preflight.DeliveryBounds{}), &open}))
+			draft := j.draft()
+			if killed {
+				_, _ = j.process().killedAt("after journal stop-job done #1").cutover(draft)
+			}
+			j.process().reach(migration.StageProven, draft)
+			if open.Load() {
+				t.Error("the target was not searched after the stop")
+			}
+			j.wantExactCopy(1)
+		})
+	}
+}
+
+// lateCommit cannot tell what was delivered in its first search after the stop.
+type lateCommit struct {
+	job *runningJob
+	preflight.DeliveryReader
+	open *atomic.Bool
+}
+
+func (l lateCommit) Deliveries(ctx context.Context, req preflight.DeliveryRequest) (map[offsetmap.TopicPartition]preflight.Delivery, error) {
+	found, err := l.DeliveryReader.Deliveries(ctx, req)
+	if !l.job.flink.Running() && l.open.Swap(false) {
+		for tp := range found {
+			found[tp] = preflight.Delivery{Outcome: preflight.Unproven, Reason: "a transaction is open"}
+		}
+	}
+	return found, err
 }
 
 func TestCutoverOfAJobThatTheUserHasStopped(t *testing.T) {
@@ -389,6 +467,16 @@ func TestCutoverNeverAdvisesASecondWriter(t *testing.T) {
 		_, err = j.process().cutover("", func(r *migration.CutoverRequest) { r.StoppedAt = old })
 		j.wantNoRestartAdvice(err)
 		j.wantUntouched(1)
+	})
+	t.Run("the Stopper only takes a savepoint", func(t *testing.T) {
+		t.Parallel()
+		j := newRunningJob(t)
+		j.withoutREST()
+		j.request.Stopper = migration.StopFunc(func(context.Context, migration.StopRequest) (string, error) { return j.flink.Savepoint(j.savepoints) })
+		_, err := j.process().cutover(j.draft())
+		j.wantError(err, nil, "flink/stop-contradicted")
+		j.wantNoRestartAdvice(err)
+		j.wantUntouched(0)
 	})
 	t.Run("the connector runs, and its files are lost", func(t *testing.T) {
 		t.Parallel()
