@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"sync"
 	"time"
 
@@ -21,6 +22,7 @@ import (
 //	job load                 from now on, records arrive in orders-1
 //	job savepoint|stop       as the flink program does: $SAVEPOINT
 //	job stop-when-asked      stops it once the program has begun to wait for that
+//	job produce-after-savepoint  five records arrive once the job has written a savepoint
 //	job fail-next-stop       the savepoint of the next stop fails
 //	[!] job running N        it is running, and has received N different stops
 func jobCommand(ts *testscript.TestScript, neg bool, args []string) {
@@ -57,6 +59,19 @@ func jobCommand(ts *testscript.TestScript, neg bool, args []string) {
 			}
 			_, _ = s.job.Stop(dir) // after a failure, the program keeps waiting and the script fails
 			return false
+		})
+	case "produce-after-savepoint":
+		ctx, cancel := context.WithCancel(context.Background())
+		var producer sync.WaitGroup
+		ts.Defer(func() { cancel(); producer.Wait() })
+		source := stageOf(ts).source
+		producer.Go(func() {
+			for ctxtime.Sleep(ctx, 20*time.Millisecond) == nil {
+				if saved, _ := filepath.Glob(filepath.Join(dir, "*", "_metadata")); saved != nil {
+					_ = source.produce(ctx, "orders", 0, 1000, 1005) // the script counts these records
+					return
+				}
+			}
 		})
 	case "fail-next-stop":
 		s.job.FailNextStop()
