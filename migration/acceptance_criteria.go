@@ -400,7 +400,7 @@ func afterRestart(f acceptanceFacts, j *judgement) {
 	case still.N > 0 && len(r.Open) == 0:
 		j.lacks("tasks are not shown to have been restarted: %s", &still)
 	case tasks.N > 0:
-		j.saw("restarted since the state before the restart was recorded at %s: task %s", r.MarkedAt, &tasks)
+		j.saw("these tasks were restarted after %s: %s", r.MarkedAt, &tasks)
 	case len(r.Open) == 0:
 		j.lacks("no task runs after the restart")
 	}

@@ -433,7 +433,7 @@ func formChoices(plan *offsetmap.Plan, partitions []PartitionChoice, measured me
 		}
 		for _, other := range earlier.Others {
 			if other.Form != form {
-				c.Possible, c.Why = false, "the plan was already returned to Flink, to resume "+other.String()+": see rollback/another-form"
+				c.Possible, c.Why = false, "Flink was already told to resume "+other.String()+": see rollback/another-form"
 			}
 		}
 		out = append(out, c)

@@ -69,8 +69,8 @@ type Diff struct {
 }
 
 // Diff compares the offsets that Connect stores for the plan's connector and alias with the
-// plan. It omits the other topics of earlier waves if their offsets have not changed since
-// this plan was made.
+// plan. Topics that only an earlier plan of the connector covers are omitted, unless their
+// offsets have changed since this plan was made.
 func (p *Plan) Diff(stored map[TopicPartition]SourceOffset) Diff {
 	rest := maps.Clone(stored)
 	rows := make([]DiffRow, 0, len(p.Body.Rows))

@@ -5,8 +5,7 @@ import "fmt"
 // A Position is the old job's position in one partition, as its state records it. It has
 // either a next offset or the reason why there is none.
 //
-// Its JSON omits the fields that are none. The JSON of [Found] and [Write], which plans and
-// Connect use, never omits a field.
+// Its JSON omits the fields that have no value.
 type Position struct {
 	TopicPartition
 

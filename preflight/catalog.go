@@ -28,7 +28,7 @@ func stepChecks() []Check {
 	return slices.Concat(groupChecks(step), restoreChecks(step), waveChecks(step), []Check{
 		{
 			ID: offsetmap.CheckPlanLifetime, Title: "Source retention does not shorten the plan's lifetime", Severity: offsetmap.Info, Acceptable: never,
-			Looks:  "the latest start time that source/retention allows, compared with the normal lifetime of a plan. The scope is the partition or topic whose records expire first",
+			Looks:  "the time until the source's retention deletes records that the connector must copy, compared with the 24 hours for which a plan is normally valid. The scope is the partition or topic whose records expire first",
 			Why:    "A plan that stays valid longer than its records are retained could be approved and started after the records have expired.",
 			Remedy: "Start before the plan expires. Or increase the retention (see source/retention) and make a new plan.",
 		},

@@ -359,7 +359,7 @@ func workersCalmChecks() []Check {
 		Title:      "The workers are not rebalancing",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      "the state, members, leader, assignment and scheduled rebalance of the workers' group, read twice, connect.calm apart; also UNASSIGNED connectors and tasks. The scope is the connector, or empty",
+		Looks:      "whether the workers' group rebalances during the time that connect.calm sets, and whether any connector or task is UNASSIGNED. The scope is the connector, or empty",
 		Why:        "During a rebalance, the REST API returns conflicts, and a stopped task may still run on a worker that is leaving. A change may also take effect although its response is lost.",
 		Remedy:     "Wait for any rolling restart or autoscaling to finish. Set connect.calm in the migration file to how long the workers must run without a rebalance. `kafka-consumer-groups.sh --bootstrap-server <WORKERS-CLUSTER> --describe --group <CONNECT-GROUP> --state` shows the group.",
 		Judge:      aroundWorkers(rebalancing),

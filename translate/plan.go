@@ -83,7 +83,7 @@ func (o PlanOptions) selects(group string) bool {
 	return len(o.Groups) == 0 || slices.Contains(o.Groups, group)
 }
 
-// MakePlan translates a recording's offsets. It reads only the target, and writes nothing.
+// MakePlan translates the recorded offsets of source groups into offsets on the target. It reads only the target, and writes nothing.
 //
 // It never returns a partial plan: an [*offsetmap.BlockedError] lists every blocking finding.
 // The error wraps [ErrMoved] if the target cluster or a topic differs from the recording.

@@ -182,7 +182,7 @@ func halted(savepoint string) error {
 	if savepoint != "" {
 		back = fmt.Sprintf("\nTo abandon the cutover instead, restart the job from its savepoint:\n  flink run --fromSavepoint %s JOB.jar", offsetmap.RedactSetting("location", savepoint))
 	}
-	return fmt.Errorf("%w. The job is stopped, and nothing is copied until then.%s", errUnapproved, back)
+	return fmt.Errorf("%w. The job is stopped, and nothing is copied until the plan is approved.%s", errUnapproved, back)
 }
 
 func withPause(d cutoverDocument, done *migration.CutoverResult) cutoverDocument {

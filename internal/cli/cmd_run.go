@@ -330,13 +330,12 @@ func (a *app) runCommand() *cobra.Command {
 	g, list := &guide{app: a}, false
 	var cmd *cobra.Command
 	cmd = a.step("run", "Perform the whole migration, with guidance at each step",
-		`run guides you through the twelve steps of a migration (--list shows them). It adds a
-rehearsal, a change freeze and a restart of the workers to the cutover command, and you
-stop the job yourself. It waits whenever you have to act or decide. For the shortest
-pause, use the cutover command.
+		`run guides you through the twelve steps of a migration (--list shows them). It tells
+you when to freeze changes, stop the job and restart the workers, and waits until you have
+done so. For the shortest pause, use the cutover command instead.
 
-run reads your answers from standard input. Any answer other than the requested one, an
-empty line or the end of the input stops it with exit status 3. The connector starts
+run reads your answers from standard input. If it does not get the requested answer, it
+exits with status 3. The connector starts
 only after you type the plan's full digest; no flag replaces that.
 
 You can stop run at any point and repeat it, even after using individual commands. It

@@ -267,7 +267,7 @@ func proofTable(w io.Writer, p *migration.Proof, most int) {
 		fmt.Fprintf(w, "and %d more partitions (unproven ones are listed first): -o wide lists all\n", more)
 	}
 	if r := p.Restart; r != nil {
-		fmt.Fprintf(w, "\nsince the state before the restart was recorded at %s: %d records copied, %d duplicates (up to %d expected from the restart)\n", r.MarkedAt, r.Copied, r.Repeated, r.Allowed)
+		fmt.Fprintf(w, "\nsince the last check before the restart, at %s: %d records copied, %d duplicates (up to %d expected from the restart)\n", r.MarkedAt, r.Copied, r.Repeated, r.Allowed)
 		for _, t := range r.Tasks {
 			how := "restarted"
 			if !t.Restarted {

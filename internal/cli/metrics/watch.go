@@ -65,7 +65,7 @@ func NewWatch(now func() time.Time) *Watch {
 		stored:     gauges("stored_offset", "Source offset that Connect stores as the last one copied.", "topic", "partition"),
 		storedAge:  gauges("stored_offset_age_seconds", "Time since the stored offset was last seen to change, or since it was first seen.", "topic", "partition"),
 		lag:        gauges("lag_records", "Readable source records that had not reached the target in the last proof.", "topic", "partition"),
-		unread:     gauges("unread_offsets", "Source offsets that the last proof did not read, in addition to the lag.", "topic", "partition"),
+		unread:     gauges("unread_offsets", "Number of source offsets that the last comparison did not read. They are not included in the lag.", "topic", "partition"),
 		lastProof:  gauges("proof_timestamp_seconds", "When the last proof, or round of --follow, was made."),
 		lastLook:   gauges("stored_offset_timestamp_seconds", "When Connect last answered with its stored offsets."),
 		plan:       gauges("plan_partitions", "Partitions of the plan that are watched."),
