@@ -131,9 +131,6 @@ func TestCutoverRefusesBeforeTheStop(t *testing.T) {
 			j.request.Attestations.AutoRestartOff = nil
 			return ""
 		}},
-		"a job that filters": {text: "flink/not-a-copy orders", flink: func(cfg *fakeflink.Config) {
-			cfg.Change = func(r *kgo.Record) bool { return !bytes.ContainsAny(r.Value, "357") }
-		}},
 		"no savepoint directory":  {text: "set flink.savepointDir", flink: func(cfg *fakeflink.Config) { cfg.SavepointDir = "" }},
 		"an unwritable directory": {text: "keeps running, but a trial savepoint", flink: func(cfg *fakeflink.Config) { cfg.SavepointDir = "nowhere://savepoints" }},
 		"an unreadable savepoint": {is: os.ErrPermission, text: "the job keeps running", arrange: func(j *runningJob) string {
@@ -164,6 +161,18 @@ func TestCutoverRefusesBeforeTheStop(t *testing.T) {
 			j.wantUntouched(0)
 		})
 	}
+}
+
+func TestCutoverRefusesAJobThatFilters(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t, func(cfg *fakeflink.Config) {
+		cfg.Change = func(r *kgo.Record) bool { return !bytes.ContainsAny(r.Value, "357") }
+	})
+	_, err := j.process().cutover("")
+	if blocked, ok := errors.AsType[*offsetmap.BlockedError](err); !ok || len(blocked.Findings) != 1 || blocked.Findings[0].Check != "flink/not-a-copy" {
+		t.Errorf("got %v, want one finding about the filter", err)
+	}
+	j.wantUntouched(0)
 }
 
 // onceStopped is a check that reports a finding after the job has stopped, while on is set.

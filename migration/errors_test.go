@@ -25,6 +25,7 @@ func TestThePageOnEmbeddingHasEveryErrorWithItsStatus(t *testing.T) {
 		"journal.ErrInconsistent":        journal.ErrInconsistent,
 		"journal.ErrAltered":             journal.ErrAltered,
 		"ErrNotKnown":                    migration.ErrNotKnown,
+		"ErrNotStopped":                  migration.ErrNotStopped,
 		"ErrConflict":                    migration.ErrConflict,
 		"ErrPartlyCommitted":             migration.ErrPartlyCommitted,
 		"ErrDrift":                       migration.ErrDrift,

@@ -171,7 +171,7 @@ func later(t *testing.T) map[string]bool {
 	delete(rules, offsetmap.CheckPlanLifetime) // named there for an error, and reported by package migration
 	out := map[string]bool{}
 	for _, c := range preflight.Checks() {
-		if c.Judge == nil && (!rules[c.ID] || strings.HasPrefix(c.ID, "rollback/")) && c.ID != "plan/check-invalid" {
+		if c.Judge == nil && (!rules[c.ID] || strings.HasPrefix(c.ID, "rollback/")) && c.ID != "plan/check-invalid" && c.ID != preflight.CheckNotACopy {
 			out[c.ID] = true
 		}
 	}
@@ -181,6 +181,7 @@ func later(t *testing.T) map[string]bool {
 func TestEveryIDThatIsReportedIsExplained(t *testing.T) {
 	t.Parallel()
 	reported := idsIn(t, ".", []string{"recheck.go"}) // other files here name the ids of steps only to explain them
+	reported[preflight.CheckNotACopy] = strings.Contains(sourceTexts(t, "../migration")["../migration/assess.go"], "preflight.CheckNotACopy")
 	for dir, least := range reporting {
 		ids := reportedIDs(t, dir)
 		if len(ids) < least {
@@ -318,6 +319,7 @@ var elsewhere = map[string]shownBy{
 	"target/ends-moved":        {beforeStart, beforeStart},
 
 	"continue/predecessor-moved": {movedOn, movedOn},
+	"flink/not-a-copy":           {"migration.TestCutoverRefusesAJobThatFilters", "migration.TestCutoverHaltsUntilThePlanIsApproved"},
 
 	"rollback/another-form":           {"migration.TestRollbackOffsetsAreCommittedToOnlyOneGroup", "migration.TestRollbackOffsetsAreCommittedToOnlyOneGroup"},
 	"rollback/savepoint-expired":      {"migration.TestTheOldSavepointIsHandedBack", "migration.TestTheOldSavepointIsHandedBack"},

@@ -33,6 +33,7 @@ func breakages() map[string]breakage {
 // outside are the ids of the rules that Judge cannot report, with the reason.
 // What only later steps report has no test here either.
 var outside = map[string]string{
+	"flink/not-a-copy":              "package migration reports it, from an assessment of the running job",
 	"driver/clusters":               "Lint alone reports it, of a file of the driver: see TestLintDriver",
 	"driver/flow":                   "Lint alone reports it, of a file of the driver: see TestLintDriver",
 	"driver/loop":                   "Lint alone reports it, of a file of the driver: see TestLintDriver",
@@ -290,6 +291,7 @@ func TestASoundMigrationHasAResultForEachCheck(t *testing.T) {
 		case steps[check.ID] && made:
 			t.Errorf("%s has a result, which only a later step can have", check.ID)
 		case steps[check.ID], strings.HasPrefix(outside[check.ID], "Lint alone"):
+		case check.ID == preflight.CheckNotACopy: // only a running job is assessed
 		case !made:
 			t.Errorf("%s has no result", check.ID)
 		case got.State == preflight.NotMade:
