@@ -187,6 +187,21 @@ func TestRollbackSeesThatTheConnectorRan(t *testing.T) {
 	}
 }
 
+// A broker restart leaves a stopped connector UNASSIGNED for a moment. A stop would make this a
+// rollback after the start, which refuses the offsets that it has already restored.
+func TestRollbackBeforeTheStartWaitsForAnUnassignedConnector(t *testing.T) {
+	p := plan(t, offsetmap.SourceOffset{})
+	for _, w := range []Observed{applied(t, p), world(t, p)} {
+		w.Connector = offsetmap.Known(Connector{State: "UNASSIGNED"})
+		act(t, Next(Rollback, p, w), AwaitTasks)
+		w.Connector = offsetmap.Known(Connector{State: "UNASSIGNED", Tasks: 1})
+		act(t, Next(Rollback, p, w), Stop)
+		w.Connector = offsetmap.Known(Connector{State: "UNASSIGNED"})
+		history(&w, func(h *History) { h.Resumed = true })
+		act(t, Next(Rollback, p, w), Stop)
+	}
+}
+
 // An offset above the plan's shows that a client wrote it, not that anything was copied.
 func TestRollbackDoesNotTakeAHandWrittenOffsetForARun(t *testing.T) {
 	p := plan(t, offsetmap.SourceOffset{})

@@ -183,7 +183,7 @@ type Act string
 
 const (
 	Done        Act = "done"         // the goal is reached
-	AwaitTasks  Act = "await-tasks"  // STOPPED, but tasks are still there
+	AwaitTasks  Act = "await-tasks"  // STOPPED, but tasks are still there, or no worker has it
 	AwaitResume Act = "await-resume" // a resume that was begun may still take effect
 	Settle      Act = "settle"       // wait for stragglers: see Observed.Settled
 	Write       Act = "write"        // alter the Connect offsets of Decision.Writes

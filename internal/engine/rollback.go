@@ -33,7 +33,10 @@ func (d *decider) rollback() Decision {
 	if wentOn {
 		return d.besideEarlier(c, h)
 	}
-	if h.Resumed || h.Stopped || c.State != "STOPPED" || d.moved() {
+	// A stopped connector is UNASSIGNED while its worker rejoins the group. Without tasks,
+	// that is no sign of a run.
+	idle := c.State == "STOPPED" || c.State == "UNASSIGNED" && c.Tasks == 0
+	if h.Resumed || h.Stopped || !idle || d.moved() {
 		return d.afterStart(c, h)
 	}
 	return d.beforeStart(c, h)
@@ -70,7 +73,7 @@ func (d *decider) beforeStart(c Connector, h History) Decision {
 	if d.refused() || !read {
 		return d.refusal()
 	}
-	if c.Tasks > 0 {
+	if c.State != "STOPPED" || c.Tasks > 0 {
 		return Decision{Act: AwaitTasks}
 	}
 	switch writes := undo(diff, h); {
