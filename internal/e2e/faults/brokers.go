@@ -26,7 +26,7 @@ func brokersFail() []Cell {
 			{"start", request{"PUT /connectors/{name}/resume", 1}},
 			{"rollback before the start", request{"PATCH /connectors/{name}/offsets", 1}},
 			{"rollback after the start", request{"PUT /connectors/{name}/stop", 1}},
-			{"hand back to a group", request{"GET /", 3}},
+			{"hand back to a group", request{"GET /", 2}}, // the group has its offsets, and the connector is checked again
 		} {
 			if side == "source" && !asksSource(w.step) {
 				continue

@@ -25,8 +25,12 @@ var look = []string{
 	"GET /connectors/{name}/offsets", "GET /connectors/{name}/offsets",
 }
 
-// resuming are the requests of a step that has the connector run.
-var resuming = slices.Concat(look, look, []string{"PUT /connectors/{name}/resume", "GET /connectors/{name}/status", "GET /connectors/{name}", "GET /connectors/{name}/offsets"})
+// lookBack are the requests by which a step on the way back sees where a started migration
+// stands. The first two find the topics that were added since the plan.
+var lookBack = slices.Concat([]string{"GET /connectors/{name}/offsets", "GET /connectors/{name}"}, look)
+
+// resuming are the requests that resume the connector and confirm that it runs.
+var resuming = []string{"PUT /connectors/{name}/resume", "GET /connectors/{name}/status", "GET /connectors/{name}", "GET /connectors/{name}/offsets"}
 
 // made are the requests that each step makes where nothing goes wrong. How often it looks
 // while it waits depends on the worker: then the least is here.
@@ -41,20 +45,20 @@ var made = map[string][]string{
 	}),
 	"apply":  slices.Concat(look, []string{"PATCH /connectors/{name}/offsets", "GET /connectors/{name}/offsets"}, look),
 	"verify": look,
-	"start":  resuming,
+	"start":  slices.Concat(look, look, resuming),
 	"rollback before the start": slices.Concat(
 		look, look, []string{"PATCH /connectors/{name}/offsets", "GET /connectors/{name}/offsets"}, look,
 		[]string{"DELETE /connectors/{name}", "GET /connectors/{name}", "GET /", "GET /connector-plugins", "GET /connectors/{name}", "GET /connectors/{name}/offsets"},
 	),
 	"rollback after the start": slices.Concat(look, look, []string{"PUT /connectors/{name}/stop"}, look, look),
-	"hand back to a group":     slices.Concat(look, look, look),
-	"rewrite the savepoint":    slices.Concat(look, look, look),
-	"restore":                  slices.Concat(look, look, []string{"PATCH /connectors/{name}/offsets", "GET /connectors/{name}/offsets"}, look),
+	"hand back to a group":     slices.Concat(lookBack, lookBack),
+	"rewrite the savepoint":    slices.Concat(lookBack, lookBack),
+	"restore":                  slices.Concat(look, []string{"PATCH /connectors/{name}/offsets", "GET /connectors/{name}/offsets"}, look),
 	"widen": slices.Concat(
 		look, look, []string{"PUT /connectors/{name}/stop"}, look, look,
 		[]string{"GET /connectors/{name}", "PUT /connectors/{name}/config", "GET /connectors/{name}", "GET /connectors/{name}/status"}, look,
 	),
-	"continue": resuming,
+	"continue": slices.Concat(look, resuming),
 }
 
 // waits says whether a step may make more requests of a kind than are listed.
