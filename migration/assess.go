@@ -48,7 +48,15 @@ func (m *Migration) assessed(ctx context.Context, req PlanRequest, topics []stri
 	for _, topic := range slices.Sorted(maps.Keys(reasons)) {
 		block(preflight.CheckNotACopy, topic, strings.Join(reasons[topic], "; "))
 	}
+	warn := func(scope, detail string) {
+		found = append(found, offsetmap.Finding{Check: preflight.CheckNotACopy, Severity: offsetmap.Warn, Acceptable: offsetmap.Never, Scope: scope, Detail: detail})
+	}
 	for _, t := range result.Topics {
+		if !slices.Contains(topics, t.Source) {
+			warn(t.Source, fmt.Sprintf("the job also reads %s, which is not in this migration; nothing will copy that topic after the job has stopped", t.Source))
+		} else if t.DropsTombstones && len(reasons) == 0 {
+			warn(t.Source, fmt.Sprintf("the job drops the tombstones of %s, but MirrorMaker 2 will copy them, so consumers will receive null values", t.Source))
+		}
 		if t.Foreign > 0 && len(reasons) == 0 {
 			block("target/other-writers", t.Target, fmt.Sprintf("%d recent records of %s are not copies of records of %s, so another producer writes to it", t.Foreign, t.Target, t.Source))
 		}

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
@@ -72,6 +73,8 @@ type CutoverResult struct {
 	Plan      *offsetmap.Plan
 	// Unapproved says why the approval of a draft does not cover Plan.
 	Unapproved string
+	// Doubts are those of [Started], if this call started the connector.
+	Doubts []offsetmap.Finding
 	// Pause is nil unless this call started the connector, and saw it copy a record.
 	Pause *journal.Pause
 	Proof *Proof
@@ -227,6 +230,12 @@ func (c *cutover) stopJob(ctx context.Context) error {
 		return c.adopt(ctx, last, pending)
 	}
 	var id string
+	if pending && !last.Stop.REST && req.Stopper != nil && m.now().Sub(last.At) >= freshFor {
+		if state, _ := m.JobState(ctx); state.Running { // check again before anybody is asked to stop it
+			m.flinkJob = state.Job
+			return c.prepareAndStop(ctx, entries, last.Stop.ID)
+		}
+	}
 	if pending && (last.Stop.REST || req.Until != StageDrafted) { // a Stopper may ask a person to stop the job
 		stop := *last.Stop
 		if err := m.sendStop(ctx, &stop, req.Stopper, true); !errors.Is(err, flinkrest.ErrNoSuchStop) {
@@ -308,7 +317,7 @@ func (c *cutover) adopt(ctx context.Context, last *journal.Entry, pending bool) 
 const freshFor = 5 * time.Minute
 
 // prepareAndStop makes the draft, creates the connector and stops the job. The journal had
-// the entries before when the job was found running. If id is not empty, the stop gets that id.
+// the entries before when the job was found running. If id is not empty, it identifies a stop that was begun earlier.
 func (c *cutover) prepareAndStop(ctx context.Context, before []journal.Entry, id string) (err error) {
 	m := c.m
 	var approved *Draft
@@ -334,6 +343,9 @@ func (c *cutover) prepareAndStop(ctx context.Context, before []journal.Entry, id
 		if running.Snapshot, err = c.req.Read(ctx, location); err != nil {
 			return fmt.Errorf("the job keeps running, because its trial savepoint %s cannot be read from here: %w", withoutUser(location), err)
 		}
+	}
+	if err := recordable(running.Snapshot.Location); err != nil {
+		return err
 	}
 	body, facts, err := m.draft(ctx, running)
 	if err != nil {
@@ -386,7 +398,7 @@ func (c *cutover) prepareAndStop(ctx context.Context, before []journal.Entry, id
 	}
 	intent := journal.Entry{Act: journal.OpStopJob, Draft: c.Draft.Digest, Stop: stop, Approved: c.req.Approval.By}
 	return m.actAfter(ctx, len(entries), intent, func(ctx context.Context) error {
-		err := m.sendStop(ctx, stop, c.req.Stopper, false)
+		err := m.sendStop(ctx, stop, c.req.Stopper, id != "" && !stop.REST)
 		if err == nil {
 			c.Savepoint = stop.Savepoint
 		}
@@ -502,6 +514,11 @@ func (c *cutover) apply(ctx context.Context, stored *offsetmap.Plan) error {
 		m.window, m.groupWindow, m.calm = min(m.window, time.Millisecond), 0, min(m.calm, time.Millisecond)
 	}
 	if c.Plan = stored; !c.stillGood(ctx, stored) {
+		if stop != nil && m.flink == nil && m.now().Sub(stop.At) >= freshFor && c.req.StoppedAt == "" {
+			c.Savepoint = "" // the job may be copying
+			return fmt.Errorf("the job was stopped at %s, and without flink.rest this program cannot see whether it was restarted since. "+
+				"If it is still stopped, pass --savepoint %s. Otherwise stop it, and pass its new savepoint", offsetmap.At(stop.At), stop.Stop.Savepoint)
+		}
 		if c.Plan, err = c.plan(ctx, justStopped); err != nil {
 			return err
 		}
@@ -601,6 +618,11 @@ func ReplacePlan(path string, plan *offsetmap.Plan) error {
 	return WritePlan(path, plan)
 }
 
+func (c *cutover) connectorRuns(ctx context.Context) bool {
+	status, _ := c.m.cfg.Connect.Status(ctx, c.m.cfg.Connector)
+	return status.Connector.State == connectrest.StateRunning
+}
+
 // start resumes the connector if the approval covers the plan.
 func (c *cutover) start(ctx context.Context) error {
 	m, approval := c.m, c.req.Approval
@@ -626,7 +648,7 @@ func (c *cutover) start(ctx context.Context) error {
 	case resumed:
 		c.Stage, c.Unapproved = StageStarted, ""
 		return nil
-	case sent: // the connector may be copying, so finish the start that was approved earlier
+	case sent && c.connectorRuns(ctx): // only the checks after the resume are left of the approved start
 		i := slices.IndexFunc(entries, func(e journal.Entry) bool { return e.Act == journal.OpResume && e.Plan == c.Plan.Digest })
 		approval, c.Unapproved = Approval{Digest: c.Plan.Digest, By: entries[i].Approved}, ""
 	default:
@@ -637,10 +659,11 @@ func (c *cutover) start(ctx context.Context) error {
 		first = m.awaitFirstCopy(ctx, c.Plan)
 		defer first.stop()
 	}
-	if _, err := m.Start(ctx, c.Plan, approval); err != nil {
+	started, err := m.Start(ctx, c.Plan, approval)
+	if err != nil {
 		return err
 	}
-	c.Stage = StageStarted
+	c.Stage, c.Doubts = StageStarted, started.Doubts
 	if c.Pause = first.pause(entries, m.stopOf(entries, c.Savepoint)); c.Pause != nil {
 		return m.record(ctx, journal.Entry{Act: journal.OpFirstCopy, Plan: c.Plan.Digest, Pause: c.Pause, Lag: first.lag}, nil)
 	}

@@ -570,3 +570,47 @@ func TestCutoverChecksItsRequest(t *testing.T) {
 	}
 	j.wantUntouched(0)
 }
+
+func TestCutoverDoesNotTrustAnOldStopThatItCannotSee(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	j.withoutREST()
+	j.request.Stopper = j.flinkStop()
+	j.request.Read = func(context.Context, string) (*flinkstate.Snapshot, error) { return nil, errors.New("no access") }
+	_, err := j.process().cutover("")
+	j.wantError(err, nil, "flink run --fromSavepoint", "no access")
+	j.request.Read = nil
+	j.must(j.sleep(t.Context(), time.Hour))
+	_, err = j.process().cutover("")
+	j.wantError(err, nil, "cannot see whether it was restarted", "--savepoint")
+	j.wantNoRestartAdvice(err)
+}
+
+func TestCutoverChecksAgainBeforeItRepeatsAnOldStop(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	calls := 0
+	j.request.Stopper = migration.StopFunc(func(context.Context, migration.StopRequest) (string, error) {
+		calls++
+		return "", errors.New("interrupted")
+	})
+	draft := j.draft()
+	_, err := j.process().cutover(draft)
+	j.wantError(err, migration.ErrOutcomeUnknown)
+	j.must(j.sleep(t.Context(), 48*time.Hour))
+	_, err = j.process().cutover(draft)
+	if j.wantError(err, migration.ErrApproval, "expired"); calls != 1 {
+		t.Errorf("the Stopper was called %d times, want 1", calls)
+	}
+}
+
+func TestCutoverRefusesASavepointDirectoryWithAPassword(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	j.request.SavepointDir = "s3://key:hunter2@bucket/savepoints"
+	_, err := j.process().cutover("")
+	if j.wantError(err, nil, "contains a user name or password"); strings.Contains(err.Error(), "hunter2") {
+		t.Errorf("the password is in %q", err)
+	}
+	j.wantUntouched(0)
+}

@@ -209,14 +209,24 @@ func (m *Migration) savepointsIn(ctx context.Context, dir string) (jobManager, s
 	if !ok {
 		return nil, "", errors.New("a savepoint of the job is needed: configure Flink's REST API (flink.rest), or give a recent savepoint (positions.savepoint)")
 	}
-	if dir != "" {
-		return server, dir, nil
+	if dir == "" {
+		var err error
+		if dir, err = server.SavepointDirectory(ctx); err != nil {
+			return nil, "", err
+		}
 	}
-	dir, err := server.SavepointDirectory(ctx)
-	if err == nil && dir == "" {
-		err = errors.New("the Flink cluster has no default savepoint directory: set flink.savepointDir to a directory that Flink can write and this program can read")
+	if dir == "" {
+		return nil, "", errors.New("the Flink cluster has no default savepoint directory: set flink.savepointDir to a directory that Flink can write and this program can read")
 	}
-	return server, dir, err
+	return server, dir, recordable(dir)
+}
+
+// recordable refuses a savepoint location that the journal could store only in redacted form.
+func recordable(location string) error {
+	if withoutUser(location) != location {
+		return fmt.Errorf("the savepoint location %s contains a user name or password, so the journal cannot store it: use a location without one (flink.savepointDir)", withoutUser(location))
+	}
+	return nil
 }
 
 // describeStop returns a new stop of the job that the evidence is about.

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"strings"
 	"time"
@@ -227,7 +228,11 @@ func (c *Client) EvidenceAfter(ctx context.Context, s Stopped) (Evidence, error)
 	}, nil
 }
 
-// jobsAfter lists the jobs. An application cluster that does not answer has exited, and has none.
+// exitsWithin is how long an application cluster may take to exit after its job has finished.
+const exitsWithin = time.Minute
+
+// jobsAfter lists the jobs. An application cluster has none if it refuses connections, or if it
+// fails to answer while it is exiting. A later failure may come from a restarted cluster.
 func (c *Client) jobsAfter(ctx context.Context, s Stopped) ([]JobSummary, error) {
 	if !s.Application {
 		return c.Jobs(ctx)
@@ -237,7 +242,10 @@ func (c *Client) jobsAfter(ctx context.Context, s Stopped) ([]JobSummary, error)
 	brief, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	jobs, err := once.Jobs(brief)
-	if ctx.Err() == nil && !errors.Is(err, ErrUnauthorized) {
+	end, _ := s.Job.End.Get()
+	dial, failed := errors.AsType[*net.OpError](err)
+	gone := failed && dial.Op == "dial" || c.clock.Now().Sub(end) < exitsWithin && !errors.Is(err, ErrUnauthorized)
+	if gone && ctx.Err() == nil {
 		return jobs, nil
 	}
 	return jobs, err

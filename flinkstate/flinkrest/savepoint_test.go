@@ -227,16 +227,18 @@ func TestOnlyAnApplicationClusterMayBeSilentAfterAStop(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		status             int
+		since              time.Duration
 		application, known bool
 	}{
-		{http.StatusBadGateway, true, true},
-		{http.StatusBadGateway, false, false},
-		{http.StatusUnauthorized, true, false},
+		{http.StatusBadGateway, time.Second, true, true},
+		{http.StatusBadGateway, time.Hour, true, false}, // a restarted cluster may be electing a leader
+		{http.StatusBadGateway, time.Second, false, false},
+		{http.StatusUnauthorized, time.Second, true, false},
 	} {
 		s := serve(t, nil)
 		s.with = func(w http.ResponseWriter, _ *http.Request) bool { w.WriteHeader(c.status); return true }
 		client, _ := connect(t, s.URL)
-		job := JobSummary{ID: JobID(NewTriggerID()), Name: "copy", State: Finished}
+		job := JobSummary{ID: JobID(NewTriggerID()), Name: "copy", State: Finished, End: offsetmap.Known(client.clock.Now().Add(-c.since))}
 		e, err := client.EvidenceAfter(t.Context(), Stopped{Job: job, Server: Server{Kind: JobManager}, Savepoint: "file:/s", Application: c.application})
 		if _, known := e.Running().Get(); err != nil || known != c.known {
 			t.Errorf("%+v: whether the job runs again is known: %t; %v", c, known, err)

@@ -246,6 +246,9 @@ func (a *app) cutOver(ctx context.Context, s *session, f cutoverFlags) (*migrati
 		}
 	}
 	done, err := s.steps.Cutover(ctx, request)
+	for _, doubt := range done.Doubts {
+		a.note("%s", doubt)
+	}
 	if unsaved != nil {
 		a.note("warning: the results of the checks could not be saved: %v", unsaved)
 	}
@@ -376,11 +379,14 @@ func draftPage(w io.Writer, s *session, d *migration.Draft) {
 		line(w, "topic", fmt.Sprintf("%s -> %s (partitions: %d)", topic, targets[topic], partitions[topic]))
 	}
 	attestationRows(w, b.Attestations)
+	for _, a := range b.Acceptances { // some match a finding only after the stop
+		line(w, "waiver", fmt.Sprintf("%s for %s, by %s: %s", a.Check, dash(a.Scope), a.By, a.Reason))
+	}
 	fmt.Fprintln(w)
 	warnings := slices.DeleteFunc(slices.Clone(b.Findings), func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info })
 	foldedTable(w, warnings)
 	if len(warnings) > 0 {
 		fmt.Fprintf(w, "%s explain CHECK describes a finding.\n", program.Name)
 	}
-	fmt.Fprintf(w, "\nNothing blocks the cutover. An approval confirms the checklist, and accepts the warnings.\ndraft %s\nexpires %s\n", d.Digest, b.ExpiresAt)
+	fmt.Fprintf(w, "\nNothing blocks the cutover. An approval confirms the checklist, and accepts the waivers and the warnings.\ndraft %s\nexpires %s\n", d.Digest, b.ExpiresAt)
 }

@@ -51,7 +51,11 @@ func (a *app) stopper(s *session, in *bufio.Reader) (migration.Stopper, error) {
 		both := io.MultiWriter(&printed, a.asides())
 		cmd.Stdout, cmd.Stderr = both, both
 		if err := cmd.Run(); err != nil {
-			return s.afterFailedCommand(ctx, req, fmt.Errorf("flink.stopCommand failed: %w", err))
+			err = fmt.Errorf("flink.stopCommand failed: %w", err)
+			if status := cmd.ProcessState.ExitCode(); cmd.Process == nil || status == 126 || status == 127 { // a shell could not run it
+				return "", fmt.Errorf("%w: %w", migration.ErrNotStopped, err)
+			}
+			return s.afterFailedCommand(ctx, req, bytes.Contains(printed.Bytes(), []byte(flinkGaveUp)), err)
 		}
 		if found := savepointPath.FindAll(printed.Bytes(), -1); found != nil {
 			return string(found[len(found)-1]), nil
@@ -61,8 +65,11 @@ func (a *app) stopper(s *session, in *bufio.Reader) (migration.Stopper, error) {
 	}), nil
 }
 
+// flinkGaveUp is what flink stop prints when it fails or times out.
+const flinkGaveUp = "Could not stop with a savepoint"
+
 // savepointPath matches the location of a savepoint in the output of a command.
-var savepointPath = regexp.MustCompile(`[^\s"'=]*/savepoint-[0-9a-f]{6}-[0-9a-f]{12}`)
+var savepointPath = regexp.MustCompile(`(?:[a-z][a-z0-9+.-]*:)?/[^\s"']*/savepoint-[0-9a-f]{6}-[0-9a-f]{12}`)
 
 var errStopUnseen = &blockedError{err: errors.New("without flink.rest, this program cannot see when the job stops")}
 
@@ -90,8 +97,9 @@ func (a *app) awaitStop(ctx context.Context, s *session, in *bufio.Reader, req m
 }
 
 // afterFailedCommand asks Flink what a failed stop command did. The command may have given up
-// while the savepoint was still being written.
-func (s *session) afterFailedCommand(ctx context.Context, req migration.StopRequest, failure error) (string, error) {
+// while the savepoint was being written. Unless it asked Flink directly, an operator may also
+// stop the job later.
+func (s *session) afterFailedCommand(ctx context.Context, req migration.StopRequest, direct bool, failure error) (string, error) {
 	client, err := s.Flink.FlinkClient(s.Flink.REST)
 	if s.Flink.REST == "" || err != nil {
 		return "", failure
@@ -108,8 +116,10 @@ func (s *session) afterFailedCommand(ctx context.Context, req migration.StopRequ
 			return state.Savepoint, nil
 		case err != nil || unknown != nil || !state.Running:
 			return "", failure
-		case checkpoints.InProgress == 0:
+		case checkpoints.InProgress == 0 && direct:
 			return "", fmt.Errorf("%w: job %s is still running: %w", migration.ErrNotStopped, req.Job, failure)
+		case checkpoints.InProgress == 0:
+			return "", fmt.Errorf("%w; job %s is still running at the moment", failure, req.Job)
 		}
 	}
 }
