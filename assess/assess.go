@@ -5,6 +5,22 @@
 // topics that it writes. [Job] therefore reads the records that the job has read last, looks
 // for their values on the target, and compares the copies with the originals. The result
 // describes that sample: it cannot show what the job does to records of another kind.
+//
+// # Evidence
+//
+//   - The source topics and offsets come from Flink's metrics.
+//   - The target topic is the one that holds the source's values: the topic with the same name,
+//     or else one of up to 500 others. If there is none or more than one, the caller must name
+//     it.
+//   - The sample has about 1,000 of the records that the job read last, or about four for each
+//     partition if that is more.
+//   - Filtering shows as a record without a copy between two records with a copy, as a SQL
+//     WHERE, or as an operator that emits fewer records than it receives. Lag and the sink's
+//     open transactions do not count.
+//   - The isolation level shows in whether aborted source records were copied, if the sample
+//     has any.
+//
+// Reading ends after one minute for each job.
 package assess
 
 import (

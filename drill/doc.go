@@ -24,4 +24,17 @@
 // The two connectors never run at the same time: topics keep their names, so records would
 // loop. Both clusters must be available; if the source is lost, use package [translate].
 // The drill does not start or stop applications.
+//
+// # Late writes
+//
+// Brokers cannot show a connected but idle producer. Before [CopyStopped], a late record
+// reopens the earlier gates. Before [CopyReversed], it is the finding drill/late-writes. After
+// that, the failback reports it as a foreign record.
+//
+// # What is compared
+//
+// The failover's proof compares every record from the last offset sync before the slowest
+// group. A recording of package [translate] keeps the syncs that shorten it. Without such a
+// sync, the proof compares the whole partition. The failback's proof compares everything that
+// was written on the standby.
 package drill

@@ -6,7 +6,8 @@
 // C is the next offset that the stopped Flink job would have read from a partition.
 // Package [flinkstate] reads C from a savepoint. M is the offset that Kafka Connect
 // stores for the partition: the last offset that was copied. The cutover writes
-// M = C - 1. A rollback returns the offsets C' = M + 1 to Flink.
+// M = C - 1. A rollback returns the offsets C' to Flink. C' is M + 1, or higher
+// if the target already has later records.
 //
 // # Cutover
 //
@@ -33,6 +34,31 @@
 // current stage and the next step. Topics can be moved to one connector in several
 // waves, each with its own plan; see [Migration.Reconfigure].
 //
+// # Attestations
+//
+// [Migration.MakePlan] lists missing attestations by their YAML names: attest.confirm.image is
+// Attestations.Confirm.Image. Confirm.ClustersAndTopics must contain each cluster's id, such as
+// MkU3OEVBNTcwNTJENDM2Qk, and not an alias.
+//
+// # Partitions added after the start
+//
+// [Migration.Watch] compares every current partition of the planned topics, and every topic
+// that the connector has begun to select. This includes those that appear while Watch runs.
+// They have "added": true in the proof, and are compared from offset 0 on both clusters. With
+// shards, an added partition is assigned to a shard by its name.
+//
+// A topic may have existed at the start and been selected later. Its partitions are compared
+// from their log start offset, if the target begins with that record. This needs topic ids
+// (Kafka 2.8).
+//
+//   - If the target does not have the partition yet, the outcome is nothing-to-copy for an
+//     empty partition, and pending otherwise.
+//   - If retention deleted the first records before they were compared, the outcome is
+//     unprovable, and the rest is compared. "watch --follow --resume" avoids this, unless the
+//     records expired before MirrorMaker 2 read them.
+//   - If the connector copied a topic that the login cannot list on the source, the topic has
+//     no outcome. The proof is not-proven, and names the topic.
+//
 // # Rollback
 //
 // Before the start, [Migration.Rollback] restores the offsets that Connect had before
@@ -44,6 +70,42 @@
 //   - [Migration.Failback] returns them as starting offsets.
 //
 // [Migration.RollbackChoices] counts in advance how many duplicates each choice causes.
+//
+// # How C' is found
+//
+// A killed worker leaves records on the target that Connect has not committed. Rollback
+// therefore compares the end of the target with the source:
+//
+//   - If the target has no source record from M + 1 onward, C' is M + 1.
+//   - If it has the records from M + 1 to n - 1, C' is n. If it also has k records after the
+//     missing record n, those k are duplicated.
+//   - If a record could be the copy of either of two identical records, C' is that record's
+//     offset. If records may be copies of expired source records, C' is M + 1. In both cases
+//     the count of duplicates is a lower bound, as it is with compacted or expired records or
+//     an open transaction.
+//   - With new writes, an unreadable log or more than the search limit, C' is M + 1 and the
+//     number of duplicates is unknown.
+//
+// The search limit is 1,000,000 records or 256 MiB for each partition. The time limit is 200 ms
+// for each partition, and at least five minutes in total. Timestamps narrow the search. With
+// LogAppendTime on the target, everything since C is read.
+//
+// boundary.json stores M + 1 under "partitions" and C' under "delivered". Both are computed
+// again before Flink gets them, and a difference is refused (rollback/boundary-changed).
+//
+// # The wait for late commits
+//
+// After it stops the connector, Rollback waits until the offsets have settled, and records them
+// in the journal. Later steps do not wait again while all of these hold:
+//
+//   - The journal has no later resume or stop, and the connector is STOPPED with no tasks.
+//   - Connect's offsets are the recorded ones, or those that Apply has written since.
+//   - The connector has no new active topic.
+//
+// A connector that Create made and that was never resumed needs no wait either. For any other
+// connector that may have run, Cutover waits before it stops Flink. Returning the topics to
+// Flink waits again only if Flink may be running: the target has changed since the rollback, or
+// Flink was already given offsets.
 //
 // # Guarantees
 //
@@ -68,4 +130,16 @@
 // The program in examples/quickstart/demo runs a whole migration in one process and
 // needs only Go. The program in examples/embed adds custom checks with [WithChecks] and
 // telemetry with [WithObserver].
+//
+// # Testing your own tool
+//
+// Copy ExampleMigration. It uses franz-go's kfake as the clusters, and package connecttest as a
+// worker that really copies.
+//
+//   - Copy its savepoint, flinkstate/testdata/savepoints/flink-1.20-stop-p2/savepoint, into
+//     your test data.
+//   - Write the records that the job has read to both clusters. MakePlan looks for them on the
+//     target.
+//   - Shorten [WithObservationWindow]. By default MakePlan watches for other writers for 5
+//     seconds.
 package migration

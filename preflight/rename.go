@@ -24,6 +24,18 @@ import (
 // creates a target topic nor adds partitions to one, and it does not copy the topic heartbeats.
 // No rule applies to the result of another, so {a: b, b: c} writes a to b, and b to c.
 //
+// For the source alias old, IdentityReplicationPolicy and {pay: pay_dr}, these settings are
+// added:
+//
+//   - DefaultReplicationPolicy with the separator ":". Brokers reject old:pay, so the target
+//     gets no stray topic. The worker logs one warning for this at each topic refresh.
+//   - replication.policy.internal.topic.separator.enabled=false, which keeps the name of the
+//     offset-syncs topic valid.
+//   - A RegexRouter for each entry, which turns old:pay into pay_dr.
+//   - A Filter for old:heartbeats, unless rename lists that topic. MirrorMaker 2 reads
+//     heartbeats even if the topics setting does not select it.
+//   - A last RegexRouter, which turns old:orders back into orders.
+//
 // It fails if a name is invalid, if two topics would have the same target, if the topics
 // setting does not select a renamed topic, if config has transforms or predicates, or if its
 // replication policy is unknown ([ErrPolicy]).

@@ -8,4 +8,10 @@
 // It knows the Confluent wire format: a zero byte and a four-byte id, or an id or GUID in
 // the headers __key_schema_id and __value_schema_id. An id that is in no sampled record is
 // not checked. Nothing is written.
+//
+// Half of the sample comes from the end of each partition, and half is spread over its log.
+//
+// Like Confluent's deserializers, Check looks up an id with the subject TOPIC-key or
+// TOPIC-value, using each cluster's topic name, and then without a subject. The subject selects
+// the schema context. "make registries" tests against two instances of Apicurio.
 package schemaids

@@ -24,6 +24,36 @@
 //     This happens if a restarted task has not caught up, or an earlier copier moved records.
 //  6. Any other case blocks the plan. No group is ever reset to "latest".
 //
+// # Special cases
+//
+//   - Identical records are counted from the sync. Of several candidates, the first is the
+//     result.
+//   - With LogAppendTime, or without timestamps, records are compared without timestamps.
+//   - Transaction markers, and records that the isolation level hides, are ignored.
+//   - After compaction, the next surviving source record is translated. If its copy may be
+//     gone, the result is the first gap where the copy could have been.
+//   - After a task has restarted, the result is the last copy that a sync leads to. Until the
+//     task catches up, it is the first copy.
+//   - If an earlier copier changed the order or the partition, the group resumes in each
+//     partition no later than its first unread record.
+//   - A group at the end resumes after the copy of the last record.
+//   - A group that is ahead of the connector resumes at its record, if the record has arrived.
+//     Otherwise it resumes at or before the target's recorded end offset.
+//   - If the record has expired on the source, the group resumes just after the sync. The plan
+//     is blocked if a copy could precede that offset. Evenly spaced syncs are not trusted here,
+//     because gaps and extra records can cancel out.
+//
+// "make translation" tests these results on real brokers:
+//
+//   - With identical records, LogAppendTime, compaction or transactions, and at the end of the
+//     log, a group receives exactly its unread records.
+//   - The same holds after a restarted task has caught up. A group before the restart point
+//     also gets the duplicates.
+//   - If a restarted task failed halfway and no sync shows the restart, the group receives all
+//     first copies of its unread records, and then the duplicates.
+//   - A group ahead of the connector receives the records from the target's end offset, and the
+//     plan states the repeats.
+//
 // # Why nothing is skipped
 //
 // Finding a group's next record says nothing about later records, so each recording accounts
@@ -63,4 +93,24 @@
 // source, provided that the connector copies every record unchanged. The package does not prove
 // that condition, and cannot recover records that were not copied when the source was lost.
 // docs/failover.md lists the remaining limits.
+//
+// # Limits of detection
+//
+//   - Identical records are counted, not distinguished: a group gets at least as many as it had
+//     not read. While the connector lags, an earlier one can look like a first copy, which
+//     gives a lower bound.
+//   - An earlier copier must have stopped before the recording, and must not have taken over
+//     between two syncs. If it changed records, that is detected only in an uncompacted
+//     partition with a sync.
+//   - A copy that expired on the target before the recording can go unreported if no sync leads
+//     to it: on a compacted topic, if an identical record remains, or if no later record shows
+//     that it was copied. For a partition without a commit, records that expired after a sync
+//     are not reported either.
+//   - A task that lags beyond the source's retention loses records. If that happens after the
+//     recording, a group that was ahead of the connector can be moved to a later, identical
+//     record.
+//   - A recording keeps about 4,096 syncs per partition, and always those around a group's
+//     offset.
+//   - With [PlanOptions.TimestampOnly], the accuracy depends on the lag, equal or unordered
+//     timestamps, LogAppendTime and the age of the commits.
 package translate

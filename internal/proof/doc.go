@@ -74,6 +74,9 @@
 // records by their number; see duplicatesAfterCompaction. Once the target has a compacted
 // offset, every record that it lacks is unprovable.
 //
+// If the target has exactly one extra record for each offset removed from the source, the copy
+// counts as correct. With any other number, every possible duplicate is counted as a duplicate.
+//
 // If the target holds anything but the source's sequence, a recheck also compares the
 // latest value of every key. The partition is proven only if they all agree.
 //

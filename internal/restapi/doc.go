@@ -3,4 +3,12 @@
 // [Sender] retries a request within the limits of a [Policy].
 //
 // Each client decides what a response means and whether a request is safe to retry.
+//
+// # Credential files
+//
+//   - A credential file is limited to 16 MiB. It may be a pipe, which is read only once.
+//   - A damaged certificate in caFile is an error.
+//   - certFile and keyFile may be one file, and are read again for each connection.
+//   - passwordFile has one line and no byte order mark.
+//   - For Connect, tokenFile is read again for each request.
 package restapi

@@ -9,4 +9,13 @@
 // ledger does not list. A topic must also carry the name and still have the id that it was
 // created with; the connector must have the name as its alias. The package has no client of
 // the source.
+//
+// # What a rehearsal may write and delete
+//
+// A rehearsal always refuses a config that could write elsewhere: another connector class,
+// transforms, producer interceptors, a fixed transactional id or a forwarding admin class.
+// Transforms that only rename topics are left out of the rehearsal instead.
+//
+// The ledger is state.dir/rehearsal/ledger.json. A topic is deleted only on the cluster where it
+// was created. If its id was never recorded, the topic must never have had a record.
 package shadow
