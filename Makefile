@@ -82,6 +82,13 @@ bench-connect: ## time offset writes: compared with curl, and in batches of seve
 	@go run ./internal/bench/connect $(BENCHFLAGS)
 	@go test -tags slow,e2e ./internal/bench/connect -run '^$$' -bench '^BenchmarkRealWorker$$' -benchtime 1x -timeout 60m -worker $(CONNECT_WORKER) $(WORKERFLAGS)
 
+.PHONY: bench-pause ordinary-jobs
+bench-pause: ## compare the pause of flinkmm2 cutover with that of a bare script, on real brokers, a real worker and Flink
+	@go test -C internal/testing/onecommand -tags slow,e2e -run '^$$' -bench '^BenchmarkPause$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)
+
+ordinary-jobs: ## run init and cutover on every kind of job, on both Flink 1.20 and Flink 2
+	@go test -tags slow,e2e ./internal/testing/onecommand -count=1 -v -timeout 30m -onecommand.all $(TESTFLAGS)
+
 bench-rebalance: ## measure how long tasks pause when one of three workers is replaced, for each rebalance delay (Docker)
 	@go test -C internal/e2e ./docker -run '^$$' -bench '^BenchmarkRebalanceDelay$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)
 

@@ -1,0 +1,104 @@
+//go:build e2e
+
+package onecommand
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
+)
+
+// This file uses plain consumers, and none of the product's code.
+
+// An order is the value of a record of a [load].
+type order struct {
+	ID     int
+	Name   string
+	Amount float64
+}
+
+func ends(t testing.TB, broker *lab.Broker, topic string) map[int32]int64 {
+	t.Helper()
+	c := client(t, broker)
+	defer c.Close()
+	listed, err := kadm.NewClient(c).ListEndOffsets(t.Context(), topic)
+	must(t, err)
+	must(t, listed.Error())
+	out := map[int32]int64{}
+	listed.Each(func(o kadm.ListedOffset) { out[o.Partition] = o.Offset })
+	return out
+}
+
+// orders counts the committed values in a topic, up to its current end offsets.
+func orders(t testing.TB, broker *lab.Broker, topic string) map[order]int {
+	t.Helper()
+	unread := ends(t, broker, topic)
+	c := client(t, broker, kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords())
+	defer c.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	counts := map[order]int{}
+	for len(unread) > 0 {
+		fetches := c.PollFetches(ctx)
+		must(t, fetches.Err())
+		for _, r := range fetches.Records() {
+			if !r.Attrs.IsControl() {
+				counts[decode[order](t, r.Value)]++
+			}
+			if r.Offset+1 >= unread[r.Partition] {
+				delete(unread, r.Partition)
+			}
+		}
+	}
+	return counts
+}
+
+// compare checks that the target has each source record exactly once. The load must have stopped.
+func (m *migration) compare() {
+	m.t.Helper()
+	source := orders(m.t, m.Source, m.job.From)
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(500 * time.Millisecond) {
+		target, missing, extra := orders(m.t, m.Target, m.job.To), 0, 0
+		for value := range source {
+			if target[value] == 0 {
+				missing++
+			}
+		}
+		for value, n := range target {
+			extra += n - source[value]
+		}
+		if missing == 0 || time.Now().After(deadline) {
+			m.t.Logf("independent comparison: %d records, %d missing, %d duplicated or foreign", len(source), missing, extra)
+			if missing+extra > 0 {
+				m.t.Error("the target does not have each record exactly once")
+			}
+			return
+		}
+	}
+}
+
+// awaitCopying waits until a record that is written after this call reaches the target.
+func (m *migration) awaitCopying() {
+	m.t.Helper()
+	var written int
+	for _, end := range ends(m.t, m.Source, m.job.From) {
+		written += int(end)
+	}
+	c := client(m.t, m.Target, kgo.ConsumeTopics(m.job.To), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+	defer c.Close()
+	ctx, cancel := context.WithTimeout(m.t.Context(), patience)
+	defer cancel()
+	for ctx.Err() == nil {
+		for _, r := range c.PollFetches(ctx).Records() {
+			if decode[order](m.t, r.Value).ID > written {
+				return
+			}
+		}
+	}
+	m.t.Fatalf("nothing is being copied to %s", m.job.To)
+}

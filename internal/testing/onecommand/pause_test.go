@@ -1,0 +1,242 @@
+//go:build e2e
+
+package onecommand
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/bench/stats"
+	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
+)
+
+var (
+	sizes  = flag.String("pause.partitions", "6,1000,5000", "the numbers of partitions at which the pause is measured")
+	trials = flag.Int("pause.trials", 3, "how often each way is measured at each number of partitions")
+)
+
+// BenchmarkPause compares the pause of cutover with that of a script without any check.
+func BenchmarkPause(b *testing.B) {
+	s := newStage(b)
+	session := flinklab.StartSession(b, flinklab.Flink1Tables)
+	table := "| Partitions | flinkmm2 cutover | Bare script | Target | Reached |\n|---:|---|---|---|---|\n"
+	for i, size := range strings.Split(*sizes, ",") {
+		partitions, err := strconv.Atoi(size)
+		must(b, err)
+		p := &pauses{stage: s, b: b, session: session, topic: "orders-" + size}
+		createTopic(b, s.Source, p.topic, partitions)
+		createTopic(b, s.Target, p.topic, partitions)
+		// The backlog is more than the delivery check reads of each partition.
+		stopLoad := load{topic: p.topic, partitions: partitions, backlog: 80, perSecond: 1000}.start(b, s.Source)
+		if i == 0 {
+			p.measure("warm-up", p.byProgram)
+		}
+		var program, script []float64
+		for range *trials {
+			program, script = append(program, p.measure("cutover", p.byProgram)), append(script, p.measure("script", p.byScript))
+		}
+		stopLoad()
+		target := max(2*stats.Median(script), stats.Median(script)+1)
+		table += fmt.Sprintf("| %d | %s | %s | %.2f s | %t |\n", partitions, spread(program), spread(script), target, stats.Median(program) <= target)
+	}
+	fmt.Printf("\nMedian (least to most) of %d trials:\n\n%s\n", *trials, table)
+	b.ReportMetric(0, "ns/op")
+}
+
+func spread(seconds []float64) string {
+	return fmt.Sprintf("%.2f s (%.2f to %.2f)", stats.Median(seconds), slices.Min(seconds), slices.Max(seconds))
+}
+
+// pauses measures one topic. Each trial restores the job from the savepoint of the previous one.
+type pauses struct {
+	*stage
+	b         *testing.B
+	session   *flinklab.Session
+	topic     string
+	jobs      int
+	savepoint string
+	config    map[string]string // of the connector, as init generated it
+}
+
+// measure starts a job, has it replaced by a connector of the same name, and returns the pause in seconds.
+func (p *pauses) measure(way string, replace func(name, id string)) float64 {
+	began := time.Now()
+	p.jobs++
+	name := fmt.Sprintf("copy-%s-%d", p.topic, p.jobs)
+	seen := p.observe()
+	defer seen.stop()
+	id := p.session.Submit(p.b, flinklab.Copy{
+		Name: name, Source: p.Source.Bootstrap, Target: p.Target.Bootstrap, From: p.topic, Restore: p.savepoint, CheckpointInterval: time.Minute,
+	})
+	await(p.b, "the job to catch up", seen.caughtUp)
+	flink := seen.producers()
+	replace(name, id)
+	await(p.b, "a record from MirrorMaker 2", func() bool { return len(seen.producers()) > len(flink) })
+
+	var lastOfFlink, firstOfMM2 time.Time
+	for id, w := range seen.producers() {
+		if _, ofFlink := flink[id]; ofFlink && w.last.After(lastOfFlink) {
+			lastOfFlink = w.last
+		} else if !ofFlink && (firstOfMM2.IsZero() || w.first.Before(firstOfMM2)) {
+			firstOfMM2 = w.first
+		}
+	}
+	pause := firstOfMM2.Sub(lastOfFlink).Seconds()
+	if pause <= 0 {
+		p.b.Fatalf("%s: Flink and MirrorMaker 2 wrote at the same time, for %.3f s", way, -pause)
+	}
+	p.remove(name)
+	fmt.Printf("%s, %s: %.2f s (the trial took %.0f s)\n", p.topic, way, pause, time.Since(began).Seconds())
+	return pause
+}
+
+// remove deletes a connector, and waits until its tasks have stopped writing.
+func (p *pauses) remove(connector string) {
+	p.call(http.MethodDelete, p.Worker.RESTURL+"/connectors/"+connector, nil)
+	await(p.b, "the tasks to stop", func() bool {
+		before := ends(p.b, p.Target, p.topic)
+		time.Sleep(time.Second)
+		return maps.Equal(before, ends(p.b, p.Target, p.topic))
+	})
+}
+
+func (p *pauses) byProgram(name, _ string) {
+	u := p.user(p.b)
+	u.initialize(p.session.URL, name)
+	done := u.run(0, cutover("-o", "json", "--approve", u.digest(u.run(0, cutover("--dry-run")...)))...)
+	p.savepoint = decode[struct{ Savepoint string }](p.b, []byte(done.stdout)).Savepoint
+	config, err := os.ReadFile(filepath.Join(u.dir, "connector.json"))
+	must(p.b, err)
+	p.config = decode[map[string]string](p.b, config)
+}
+
+// byScript does the least that a cutover needs. It runs in this process, so it is faster than
+// a shell script, which would start curl and a savepoint reader during the pause.
+func (p *pauses) byScript(name, id string) {
+	type object = map[string]any
+	connector, job := p.Worker.RESTURL+"/connectors/"+name, p.session.URL+"/jobs/"+id
+	delete(p.config, "name")
+	p.call(http.MethodPost, p.Worker.RESTURL+"/connectors", object{"name": name, "config": p.config, "initial_state": "STOPPED"})
+	time.Sleep(2 * time.Second) // the workers' rebalance is not part of the pause
+
+	trigger := decode[map[string]string](p.b, p.call(http.MethodPost, job+"/stop", object{}))["request-id"]
+	for p.savepoint = ""; p.savepoint == ""; {
+		time.Sleep(10 * time.Millisecond)
+		body := p.call(http.MethodGet, job+"/savepoints/"+trigger, nil)
+		if bytes.Contains(body, []byte("failure-cause")) {
+			p.b.Fatalf("the stop failed: %s", body)
+		}
+		p.savepoint = decode[struct{ Operation struct{ Location string } }](p.b, body).Operation.Location
+	}
+	snapshot, err := flinkstate.ReadDir(p.savepoint, flinkstate.WithoutHashes())
+	must(p.b, err)
+	source, err := snapshot.Source("")
+	must(p.b, err)
+	var offsets []object
+	for _, at := range source.Partitions {
+		next, _ := at.Next.Value()
+		offsets = append(offsets, object{
+			"partition": object{"cluster": p.config["source.cluster.alias"], "topic": at.Topic, "partition": at.Partition},
+			"offset":    object{"offset": next - 1},
+		})
+	}
+	p.call(http.MethodPatch, connector+"/offsets", object{"offsets": offsets})
+	p.call(http.MethodPut, connector+"/resume", nil)
+}
+
+// call sends a request, which must succeed, and returns the body of the response.
+func (p *pauses) call(method, url string, body any) []byte {
+	p.b.Helper()
+	var text bytes.Buffer
+	if body != nil {
+		must(p.b, json.NewEncoder(&text).Encode(body))
+	}
+	req, err := http.NewRequestWithContext(p.b.Context(), method, url, &text)
+	must(p.b, err)
+	req.Header.Set("Content-Type", "application/json")
+	resp, err := http.DefaultClient.Do(req)
+	must(p.b, err)
+	defer resp.Body.Close()
+	answer, err := io.ReadAll(resp.Body)
+	if err != nil || resp.StatusCode/100 != 2 {
+		p.b.Fatalf("%s %s: %s: %s (%v)", method, url, resp.Status, answer, err)
+	}
+	return answer
+}
+
+// An observer is a plain consumer of the target. It notes when each producer's records arrive.
+type observer struct {
+	stop func()
+
+	mu      sync.Mutex
+	writers map[int64]writer // by producer id
+	behind  time.Time        // when the last record arrived that was over a second old
+}
+
+type writer struct{ first, last time.Time }
+
+func (p *pauses) observe() *observer {
+	from := map[int32]kgo.Offset{}
+	for partition, end := range ends(p.b, p.Target, p.topic) {
+		from[partition] = kgo.NewOffset().At(end)
+	}
+	c := client(p.b, p.Target, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{p.topic: from}))
+	ctx, cancel := context.WithCancel(p.b.Context())
+	var wg sync.WaitGroup
+	o := &observer{writers: map[int64]writer{}, stop: func() { cancel(); wg.Wait(); c.Close() }}
+	wg.Go(func() {
+		for ctx.Err() == nil {
+			records, now := c.PollFetches(ctx).Records(), time.Now()
+			o.mu.Lock()
+			for _, r := range records {
+				w, known := o.writers[r.ProducerID]
+				if !known {
+					w.first = now
+				}
+				w.last = now
+				o.writers[r.ProducerID] = w
+				if !known || now.Sub(r.Timestamp) > time.Second {
+					o.behind = now
+				}
+			}
+			o.mu.Unlock()
+		}
+	})
+	return o
+}
+
+// caughtUp reports whether both of the job's subtasks write, and have had no lag for a second.
+func (o *observer) caughtUp() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	current := 0
+	for _, w := range o.writers {
+		if w.last.Sub(o.behind) > time.Second {
+			current++
+		}
+	}
+	return current == 2
+}
+
+func (o *observer) producers() map[int64]writer {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return maps.Clone(o.writers)
+}

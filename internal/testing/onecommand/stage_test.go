@@ -1,0 +1,227 @@
+//go:build e2e
+
+package onecommand
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
+)
+
+// patience limits every wait for Kafka, Flink or the program.
+const patience = 3 * time.Minute
+
+// stage holds the servers and the program.
+type stage struct {
+	*lab.Lab
+	program string
+}
+
+func newStage(t testing.TB) *stage {
+	t.Helper()
+	program := filepath.Join(t.TempDir(), "flinkmm2")
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "../../../cmd/flinkmm2").CombinedOutput(); err != nil {
+		t.Fatalf("go build: %v\n%s", err, out)
+	}
+	return &stage{lab.Start(t, lab.Options{}), program}
+}
+
+func client(t testing.TB, broker *lab.Broker, opts ...kgo.Opt) *kgo.Client {
+	t.Helper()
+	c, err := kgo.NewClient(append(opts, kgo.SeedBrokers(broker.Bootstrap))...)
+	must(t, err)
+	return c
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func await(t testing.TB, what string, done func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(patience); !done(); time.Sleep(100 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("waited %s for %s", patience, what)
+		}
+	}
+}
+
+// createTopic returns when every partition has a leader.
+func createTopic(t testing.TB, broker *lab.Broker, topic string, partitions int) {
+	t.Helper()
+	c := client(t, broker)
+	defer c.Close()
+	admin := kadm.NewClient(c)
+	_, err := admin.CreateTopic(t.Context(), int32(partitions), 1, nil, topic)
+	must(t, err)
+	await(t, "topic "+topic, func() bool {
+		ends, err := admin.ListEndOffsets(t.Context(), topic)
+		return err == nil && ends.Error() == nil && len(ends[topic]) == partitions
+	})
+}
+
+// A load describes the records that are written to a source topic.
+type load struct {
+	topic      string
+	partitions int
+	backlog    int // records in each partition before the steady load begins
+	perSecond  int
+}
+
+// start writes the backlog, and then keeps writing until stop is called or the test ends. Each
+// value is unique. Every tenth contains "drop", and a JSON job re-encodes them all.
+func (l load) start(t testing.TB, source *lab.Broker) (stop func()) {
+	t.Helper()
+	c := client(t, source, kgo.DefaultProduceTopic(l.topic), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0))
+	ctx := context.WithoutCancel(t.Context())
+	id := 0
+	write := func(partition int) {
+		name := l.topic
+		if id%10 == 3 {
+			name += " drop"
+		}
+		c.Produce(ctx, &kgo.Record{
+			Partition: int32(partition), Key: fmt.Appendf(nil, "customer-%d", partition),
+			Value: fmt.Appendf(nil, `{"id": %d, "name": %q, "amount": %d.50}`, id, name, id%1000),
+		}, func(_ *kgo.Record, err error) {
+			if err != nil {
+				t.Errorf("produce: %v", err)
+			}
+		})
+		id++
+	}
+	for i := range l.partitions * l.backlog {
+		write(i / l.backlog)
+	}
+	must(t, c.Flush(ctx))
+
+	var wg sync.WaitGroup
+	running, cancel := context.WithCancel(ctx)
+	wg.Go(func() {
+		for began, written := time.Now(), 0; running.Err() == nil; time.Sleep(20 * time.Millisecond) {
+			for due := int(time.Since(began).Seconds() * float64(l.perSecond)); written < due; written++ {
+				write(written % l.partitions)
+			}
+		}
+	})
+	stop = sync.OnceFunc(func() {
+		cancel()
+		wg.Wait()
+		defer c.Close()
+		must(t, c.Flush(ctx))
+	})
+	t.Cleanup(stop)
+	return stop
+}
+
+// A user runs the program in a directory of their own.
+type user struct {
+	*stage
+	t   testing.TB
+	dir string
+}
+
+func (s *stage) user(t testing.TB) *user { return &user{s, t, t.TempDir()} }
+
+// An output is what one run of the program printed.
+type output struct{ stdout, stderr string }
+
+// run runs the program, and fails the test unless it exits with the status.
+func (u *user) run(status int, args ...string) output {
+	u.t.Helper()
+	return u.runUntil(u.t.Context(), status, args...)
+}
+
+// killed is the exit status of a process that was ended by a signal.
+const killed = -1
+
+// runUntil is like run, and sends SIGKILL when the context ends.
+func (u *user) runUntil(ctx context.Context, status int, args ...string) output {
+	u.t.Helper()
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	var stdout, stderr bytes.Buffer
+	cmd := exec.CommandContext(ctx, u.program, args...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = u.dir, &stdout, &stderr
+	began := time.Now()
+	err := cmd.Run()
+	if _, exited := errors.AsType[*exec.ExitError](err); !exited {
+		must(u.t, err)
+	}
+	transcript := fmt.Sprintf("$ flinkmm2 %s (%.1f s)\n%s%s", strings.Join(args, " "), time.Since(began).Seconds(), &stdout, &stderr)
+	if got := cmd.ProcessState.ExitCode(); got != status {
+		u.t.Fatalf("exit status %d, want %d\n%s", got, status, transcript)
+	}
+	if _, isTest := u.t.(*testing.T); isTest { // a benchmark always prints its log
+		u.t.Log(transcript)
+	}
+	return output{stdout.String(), stderr.String()}
+}
+
+// jobFlags identify a job and its clusters for assess and init.
+func (u *user) jobFlags(flink, job string) []string {
+	return []string{"--flink", flink, "--job", job, "--source-bootstrap", u.Source.Bootstrap, "--target-bootstrap", u.Target.Bootstrap}
+}
+
+// initialize runs init, and edits only what the file's TODO comments ask for.
+func (u *user) initialize(flink, job string) {
+	u.t.Helper()
+	u.run(0, append([]string{"init", "--connect", u.Worker.RESTURL}, u.jobFlags(flink, job)...)...)
+	path := filepath.Join(u.dir, "migration.yaml")
+	text, err := os.ReadFile(path)
+	must(u.t, err)
+	fillIn := strings.NewReplacer(`by: ""`, "by: li", "autoRestartOff: {value: false}", "autoRestartOff: {value: true}",
+		"# maxDuplicates:", "maxDuplicates:", "# accept:", "accept:")
+	lines, edited := strings.Split(string(text), "\n"), 0
+	for i, line := range lines {
+		if lines[i] = fillIn.Replace(line); lines[i] != line {
+			edited++
+		}
+	}
+	if edited > 5 {
+		u.t.Errorf("%d lines had to be edited, want at most 5:\n%s", edited, text)
+	}
+	must(u.t, os.WriteFile(path, []byte(strings.Join(lines, "\n")), 0o600))
+}
+
+func cutover(args ...string) []string {
+	return append([]string{"-f", "migration.yaml", "cutover", "--by", "li"}, args...)
+}
+
+var approvalHint = regexp.MustCompile(`cutover --approve (sha256:[0-9a-f]{64})`)
+
+// digest returns the digest that the program asks the user to approve.
+func (u *user) digest(o output) string {
+	u.t.Helper()
+	found := approvalHint.FindStringSubmatch(o.stderr)
+	if found == nil {
+		u.t.Fatalf("the program does not say what to approve:\n%s", o.stderr)
+	}
+	return found[1]
+}
+
+func decode[T any](t testing.TB, text []byte) (value T) {
+	t.Helper()
+	if err := json.Unmarshal(text, &value); err != nil {
+		t.Fatalf("%v: %s", err, text)
+	}
+	return value
+}
