@@ -123,6 +123,16 @@ func TestCountingDoesNotRevealSamplesAgain(t *testing.T) {
 	}
 }
 
+func TestNoKeyMovesIfTheSinkDropsKeys(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 3)
+	w.source.write(records(0, 0, 20)...)
+	w.target.write(changed(records(0, 0, 12), func(r *kgo.Record) { r.Partition, r.Key = 2, nil })...)
+	if d := w.one(12); d.Outcome != preflight.Delivered || !slices.Equal(d.NotCarried, []string{"key"}) || len(d.Moved) != 0 {
+		t.Errorf("got %+v", d)
+	}
+}
+
 // Flink's sink lets the producer choose by the hash of the key.
 func TestCopiesInOtherPartitionsAreFound(t *testing.T) {
 	t.Parallel()

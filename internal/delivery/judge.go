@@ -133,9 +133,10 @@ func (s *search) beyond(p *part, order order, d *preflight.Delivery) (uncounted 
 	return uncounted
 }
 
-// keyOrder records whether the copy of a keyed record is in another partition.
+// keyOrder records whether the copy of a keyed record is in another partition. If the sink
+// drops keys, the target has no order within a key that the cutover could break.
 func (s *search) keyOrder(p *part, c content, d *preflight.Delivery) {
-	if !c.withKey {
+	if !c.withKey || slices.Contains(d.NotCarried, "key") {
 		return
 	}
 	d.Keyed++
