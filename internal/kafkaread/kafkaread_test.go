@@ -265,7 +265,7 @@ func TestOneBoundThatFailsIsNoneWithItsReason(t *testing.T) {
 
 // A producer that keeps writing between the two listings must not look like an open
 // transaction.
-func TestTailsDoNotMistakeAnActiveWriterForAnOpenTransaction(t *testing.T) {
+func TestAnActiveWriterIsNotMistakenForAnOpenTransaction(t *testing.T) {
 	c, cl, admin := cluster(t)
 	create(t, c, "orders", 1)
 	produce(t, cl, "orders", 0, 4)
@@ -276,6 +276,10 @@ func TestTailsDoNotMistakeAnActiveWriterForAnOpenTransaction(t *testing.T) {
 	got := tails[tp("orders", 0)]
 	if n, known := got.End.Sub(got.Stable); !known || n > 0 {
 		t.Errorf("end %s, last stable offset %s: the end lies above it", got.End, got.Stable)
+	}
+	ranges, err := kafkaread.Ranges(t.Context(), writing{admin, func() { produce(t, cl, "orders", 0, 2) }}, "orders")
+	if r := ranges[tp("orders", 0)]; err != nil || r.Stable != r.End {
+		t.Errorf("end %s, last stable offset %s (%v): want them equal", r.End, r.Stable, err)
 	}
 }
 

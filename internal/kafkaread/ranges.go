@@ -70,10 +70,14 @@ func (e *UnmeasuredError) Unwrap() []error {
 func Ranges(ctx context.Context, admin Admin, topics ...string) (map[offsetmap.TopicPartition]offsetmap.Range, error) {
 	m := newMeasuring(topics)
 	m.known(ctx, admin)
-	// This order keeps stable <= end, although both can grow between the requests.
 	m.list(ctx, "log start", admin.ListStartOffsets, func(r *offsetmap.Range, o offsetmap.NextOffset) { r.Start = o })
-	m.list(ctx, "last stable offset", admin.ListCommittedOffsets, func(r *offsetmap.Range, o offsetmap.NextOffset) { r.Stable = o })
 	m.list(ctx, "high watermark", admin.ListEndOffsets, func(r *offsetmap.Range, o offsetmap.NextOffset) { r.End = o })
+	// In the opposite order, a record written between the requests would look like an open transaction.
+	m.list(ctx, "last stable offset", admin.ListCommittedOffsets, func(r *offsetmap.Range, o offsetmap.NextOffset) {
+		if r.Stable = o; !r.End.IsNone() && o.Compare(r.End) > 0 {
+			r.Stable = r.End
+		}
+	})
 	return m.ranges, m.err()
 }
 
