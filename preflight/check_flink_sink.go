@@ -160,6 +160,12 @@ func sinkPrepared(c *Case, s *Surroundings, r *Reporter) {
 			unknown = append(unknown, t.TransactionalID)
 			continue
 		}
+		// With transaction version 2 (Flink 2 on Kafka 4), the commit itself bumps the epoch. A job
+		// that has stopped with this savepoint has not reused the id.
+		if c.Question.Kind == flinkstate.KindStopWithSavepoint && d.State == transactionCommitted && d.ProducerID == t.ProducerID && t.Epoch >= 0 && d.ProducerEpoch == t.Epoch+1 {
+			r.Saw(t.TransactionalID, "producer %d committed epoch %d, which bumped the epoch to %d", t.ProducerID, t.Epoch, d.ProducerEpoch)
+			continue
+		}
 		judgePrepared(t, d, r)
 	}
 	if len(unknown) > 0 {

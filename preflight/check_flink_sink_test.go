@@ -133,15 +133,17 @@ func TestAPreparedTransactionIsHeldAgainstItsCoordinator(t *testing.T) {
 		want string // severity, id and a part of the detail
 		say  string
 	}{
-		"open":                      {func(*sinkWriter) {}, blocks, "is Ongoing"},
-		"committed":                 {func(w *sinkWriter) { w.ends(kgo.TryCommit, 0) }, "", ""},
-		"committed, epoch raised":   {func(w *sinkWriter) { w.ends(kgo.TryCommit, 1) }, warns, "now CompleteCommit"},
-		"aborted":                   {func(w *sinkWriter) { w.ends(kgo.TryAbort, 0) }, blocks, "was aborted"},
-		"aborted, epoch raised":     {func(w *sinkWriter) { w.ends(kgo.TryAbort, 1) }, blocks, "was aborted"},
-		"aborted, of an id alone":   {func(w *sinkWriter) { w.ends(kgo.TryAbort, 0); w.idAlone() }, blocks, "was aborted"},
-		"committed, of an id alone": {func(w *sinkWriter) { w.ends(kgo.TryCommit, 0); w.idAlone() }, "", ""},
-		"begun anew":                {func(w *sinkWriter) { w.end(kgo.TryCommit); w.begin(1) }, blocks, "is Ongoing"},
-		"ended, how is not told":    {func(w *sinkWriter) { w.end(kgo.TryAbort) }, warns, "now Empty"},
+		"open":                          {func(*sinkWriter) {}, blocks, "is Ongoing"},
+		"committed":                     {func(w *sinkWriter) { w.ends(kgo.TryCommit, 0) }, "", ""},
+		"committed, epoch raised":       {func(w *sinkWriter) { w.ends(kgo.TryCommit, 1) }, "", ""},
+		"committed, epoch raised twice": {func(w *sinkWriter) { w.ends(kgo.TryCommit, 2) }, warns, "now CompleteCommit"},
+		"epoch raised, job ran on":      {func(w *sinkWriter) { w.ends(kgo.TryCommit, 1); w.l.question.Kind = flinkstate.KindCheckpoint }, warns, "now CompleteCommit"},
+		"aborted":                       {func(w *sinkWriter) { w.ends(kgo.TryAbort, 0) }, blocks, "was aborted"},
+		"aborted, epoch raised":         {func(w *sinkWriter) { w.ends(kgo.TryAbort, 1) }, blocks, "was aborted"},
+		"aborted, of an id alone":       {func(w *sinkWriter) { w.ends(kgo.TryAbort, 0); w.idAlone() }, blocks, "was aborted"},
+		"committed, of an id alone":     {func(w *sinkWriter) { w.ends(kgo.TryCommit, 0); w.idAlone() }, "", ""},
+		"begun anew":                    {func(w *sinkWriter) { w.end(kgo.TryCommit); w.begin(1) }, blocks, "is Ongoing"},
+		"ended, how is not told":        {func(w *sinkWriter) { w.end(kgo.TryAbort) }, warns, "now Empty"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -379,8 +379,11 @@ func (c *Case) latestRollback() offsetmap.Fact[Deadline] {
 	return d.fact()
 }
 
-// jobEnd is when the old job ended.
+// jobEnd is when the old job ended. For a running job, it is the earliest time at which it can end.
 func (c *Case) jobEnd() (time.Time, error) {
+	if c.Question.Running {
+		return c.Facts.At, nil
+	}
 	evidence, asked := c.Facts.Flink.Get()
 	if !asked {
 		return time.Time{}, errors.New("the job's end time is needed, but Flink's REST API is not configured or did not answer")
