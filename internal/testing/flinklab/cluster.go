@@ -56,7 +56,8 @@ func (s *Session) Submit(t testing.TB, c Copy) (jobID string) {
 	}
 	s.submitting.Lock()
 	defer s.submitting.Unlock()
-	return s.awaitRunning(t, s.talk.ask(t, strings.Join(args, "\t"), "JOB"))
+	s.talk.process.Tell(t, strings.Join(args, "\t"))
+	return s.awaitRunning(t, s.talk.await(t, 3*answerWithin, "JOB")) // the first SQL job loads the planner
 }
 
 // Application is a cluster in application mode. After a stop by REST, the JVM exits as soon as the
@@ -99,6 +100,9 @@ func startCluster(t testing.TB, version, mode string, job []string, options []Cl
 		option(&c)
 	}
 	args := append(flags(dir, "Cluster"), mode, "execution.checkpointing.dir=file://"+t.TempDir())
+	// The defaults are too short for a JVM that starts on a busy machine.
+	args = append(args, "pekko.ask.timeout=2min", "pekko.lookup.timeout=2min")
+	args = append([]string{"-Dpekko.remote.classic.startup-timeout=120s"}, args...)
 	if c.SavepointDir != "" {
 		// /jobmanager/config shows the key as it was set, so use the key that is usual in each line.
 		key := "execution.checkpointing.savepoint-dir"
