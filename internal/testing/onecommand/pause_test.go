@@ -25,6 +25,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/bench/stats"
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
 )
 
 var (
@@ -73,12 +74,20 @@ type pauses struct {
 	jobs      int
 	savepoint string
 	config    map[string]string // of the connector, as init generated it
+	steps     []step            // of the current trial; the first is the stop request
 }
+
+type step struct {
+	name string
+	done time.Time
+}
+
+func (p *pauses) done(name string) { p.steps = append(p.steps, step{name, time.Now()}) }
 
 // measure starts a job, has it replaced by a connector of the same name, and returns the pause in seconds.
 func (p *pauses) measure(way string, replace func(name, id string)) float64 {
 	began := time.Now()
-	p.jobs++
+	p.jobs, p.steps = p.jobs+1, nil
 	name := fmt.Sprintf("copy-%s-%d", p.topic, p.jobs)
 	seen := p.observe()
 	defer seen.stop()
@@ -103,7 +112,11 @@ func (p *pauses) measure(way string, replace func(name, id string)) float64 {
 		p.b.Fatalf("%s: Flink and MirrorMaker 2 wrote at the same time, for %.3f s", way, -pause)
 	}
 	p.remove(name)
-	fmt.Printf("%s, %s: %.2f s (the trial took %.0f s)\n", p.topic, way, pause, time.Since(began).Seconds())
+	fmt.Printf("%s, %s: %.2f s in a trial of %.0f s; ms for each step:", p.topic, way, pause, time.Since(began).Seconds())
+	for i, s := range append(p.steps[1:], step{"first record", firstOfMM2}) {
+		fmt.Printf(" %s %d", s.name, s.done.Sub(p.steps[i].done).Milliseconds())
+	}
+	fmt.Println()
 	return pause
 }
 
@@ -125,6 +138,16 @@ func (p *pauses) byProgram(name, _ string) {
 	config, err := os.ReadFile(filepath.Join(u.dir, "connector.json"))
 	must(p.b, err)
 	p.config = decode[map[string]string](p.b, config)
+	entries, err := journal.NewFile(filepath.Join(u.dir, "state", "journal.jsonl")).Read(p.b.Context())
+	must(p.b, err)
+	for _, e := range entries {
+		if e.Act == journal.OpStopJob || len(p.steps) > 0 && e.Phase == journal.PhaseDone {
+			p.steps = append(p.steps, step{e.Act, e.At})
+		}
+		if e.Act == journal.OpResume && e.Phase == journal.PhaseDone {
+			break
+		}
+	}
 }
 
 // byScript does the least that a cutover needs. It runs in this process, so it is faster than
@@ -136,6 +159,7 @@ func (p *pauses) byScript(name, id string) {
 	p.call(http.MethodPost, p.Worker.RESTURL+"/connectors", object{"name": name, "config": p.config, "initial_state": "STOPPED"})
 	time.Sleep(2 * time.Second) // the workers' rebalance is not part of the pause
 
+	p.done("create")
 	trigger := decode[map[string]string](p.b, p.call(http.MethodPost, job+"/stop", object{}))["request-id"]
 	for p.savepoint = ""; p.savepoint == ""; {
 		time.Sleep(10 * time.Millisecond)
@@ -145,6 +169,7 @@ func (p *pauses) byScript(name, id string) {
 		}
 		p.savepoint = decode[struct{ Operation struct{ Location string } }](p.b, body).Operation.Location
 	}
+	p.done(journal.OpStopJob)
 	snapshot, err := flinkstate.ReadDir(p.savepoint, flinkstate.WithoutHashes())
 	must(p.b, err)
 	source, err := snapshot.Source("")
@@ -158,7 +183,9 @@ func (p *pauses) byScript(name, id string) {
 		})
 	}
 	p.call(http.MethodPatch, connector+"/offsets", object{"offsets": offsets})
+	p.done(journal.OpApply)
 	p.call(http.MethodPut, connector+"/resume", nil)
+	p.done(journal.OpResume)
 }
 
 // call sends a request, which must succeed, and returns the body of the response.
