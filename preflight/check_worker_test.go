@@ -447,6 +447,14 @@ func TestRebalancingWorkersAreReported(t *testing.T) {
 		}, blocks, "its leader was"},
 		"a rebalance is under way":  {func(l *lab) { l.during(func() { l.leftInRebalance("http://10.0.0.8:8083/") }) }, blocks, "changed within 30s: it was Stable and is PreparingRebalance"},
 		"a rebalance was under way": {func(l *lab) { l.leftInRebalance("http://10.0.0.8:8083/") }, blocks, "group connect-cluster is PreparingRebalance"},
+		"a brief rebalance is awaited": {func(l *lab) {
+			l.probe.Calm = 0
+			l.target.ControlKey(kmsg.DescribeGroups.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) { // answers once
+				resp := req.ResponseKind().(*kmsg.DescribeGroupsResponse)
+				resp.Groups = []kmsg.DescribeGroupsResponseGroup{{Group: "connect-cluster", State: "CompletingRebalance"}}
+				return resp, nil, true
+			})
+		}, warns, "was read only once, and was Stable"},
 		"a rebalance is scheduled": {func(l *lab) {
 			l.workerMember.assigned.ScheduledDelay = 290_000
 			l.grow()

@@ -170,6 +170,10 @@ type ConnectGroup struct {
 	Members []ConnectMember
 }
 
+func (g ConnectGroup) rebalancing() bool {
+	return g.State == "PreparingRebalance" || g.State == "CompletingRebalance"
+}
+
 // ConnectMember describes a Connect worker as a member of its [ConnectGroup].
 type ConnectMember struct {
 	ID string
@@ -206,6 +210,12 @@ var errNoConnectGroup = fmt.Errorf("%w: no visible Connect group has a member at
 // takes the second reading.
 func (p Probe) lookAtGroup(ctx context.Context, admin Admin, addresses map[string]bool) (looks ConnectLooks, due time.Time, again func() (ConnectLooks, error), err error) {
 	first, err := findGroup(ctx, admin, addresses)
+	// Every connector that is created or started causes a brief rebalance.
+	for waited := time.Duration(0); err == nil && first.rebalancing() && p.Calm == 0 && waited < givenWithin; waited += givenPause {
+		if err = p.wait(ctx, givenPause); err == nil {
+			first, err = findGroup(ctx, admin, addresses)
+		}
+	}
 	due = p.clock()().Add(p.Calm)
 	return ConnectLooks{First: first}, due, func() (ConnectLooks, error) {
 		if rest := due.Sub(p.clock()()); rest > 0 {
@@ -269,7 +279,7 @@ func findGroup(ctx context.Context, admin Admin, addresses map[string]bool) (Con
 		if slices.ContainsFunc(g.Members, func(m ConnectMember) bool { return addresses[hostPort(m.URL)] }) {
 			return g, nil
 		}
-		if slices.Contains([]string{"PreparingRebalance", "CompletingRebalance"}, g.State) {
+		if g.rebalancing() {
 			moving = append(moving, g)
 		}
 	}
