@@ -78,6 +78,9 @@ func createTopic(t testing.TB, broker *lab.Broker, topic string, partitions int)
 	})
 }
 
+// perBurst is how many records a load writes at once.
+const perBurst = 20
+
 // A load describes the records that are written to a source topic.
 type load struct {
 	topic      string
@@ -116,7 +119,7 @@ func (l load) start(t testing.TB, source *lab.Broker) (stop func()) {
 	var wg sync.WaitGroup
 	running, cancel := context.WithCancel(ctx)
 	wg.Go(func() {
-		for began, written := time.Now(), 0; running.Err() == nil; time.Sleep(20 * time.Millisecond) {
+		for began, written := time.Now(), 0; running.Err() == nil; time.Sleep(perBurst * time.Second / time.Duration(l.perSecond)) {
 			for due := int(time.Since(began).Seconds() * float64(l.perSecond)); written < due; written++ {
 				write(written % l.partitions)
 			}
