@@ -29,7 +29,7 @@ func (t *tally) add(has, changed bool) {
 
 // differs tolerates a few changes, because a record can be paired with the copy of an older
 // record that has the same value.
-func (t tally) differs() bool { return t.changed*20 > t.of }
+func (t *tally) differs() bool { return t.changed*20 > t.of }
 
 // A comparison is the result of looking for a source sample in a target sample.
 type comparison struct {
@@ -58,7 +58,7 @@ type comparison struct {
 }
 
 // behind reports whether too many of the records that the job has read have no copy yet.
-func (c comparison) behind() bool { return c.overdue > c.found }
+func (c *comparison) behind() bool { return c.overdue > c.found }
 
 func (s *study) compare(copies sample) comparison {
 	c := comparison{partial: copies.partial, oldestCopy: math.MaxInt64, newestCopy: s.moment}

@@ -107,7 +107,7 @@ func (j *runningJob) load() {
 type process struct {
 	*migration.Migration
 	job *runningJob
-	ctx context.Context
+	ctx context.Context //nolint:containedctx // it ends when the process is killed
 	// at is called at each point, such as "after journal stop-job begin #1".
 	at func(point string)
 
@@ -291,7 +291,7 @@ func (j *runningJob) entries(act string, phase journal.Phase) []journal.Entry {
 	return slices.DeleteFunc(all, func(e journal.Entry) bool { return e.Act != act || e.Phase != phase })
 }
 
-// wantError checks an error's identity, unless is is nil, and parts of its text.
+// wantError checks an error's identity, if one is given, and parts of its text.
 func (j *runningJob) wantError(err, is error, parts ...string) {
 	j.Helper()
 	if err == nil || is != nil && !errors.Is(err, is) || slices.ContainsFunc(parts, func(p string) bool { return !strings.Contains(err.Error(), p) }) {

@@ -12,8 +12,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// An Observer receives the events of a [Migration], for logs, traces and metrics. Module
-// github.com/flinkmm2/flinkmm2/telemetry has observers for slog, OpenTelemetry and
+// An Observer receives the events of a [Migration], for logs, traces and metrics. The
+// packages under telemetry have observers for slog, OpenTelemetry and
 // Prometheus. An observer cannot refuse a plan; use [WithChecks] for that.
 //
 // Observers are called synchronously, even between a step's final check and its write, so

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -291,7 +292,7 @@ func (w *watcher) findStalls(ctx context.Context, partitions []coveredPartition,
 			continue
 		}
 		if w.stalls[topic] = text; text != before[topic] {
-			w.m.log.WarnContext(ctx, text, "connector", w.m.cfg.Connector)
+			w.m.log.WarnContext(ctx, "the target lacks partitions", "connector", w.m.cfg.Connector, "detail", text)
 		}
 	}
 }
@@ -459,9 +460,7 @@ func (m *Migration) verdict(ctx context.Context, act string, p *Proof, stalls ..
 			said = fmt.Sprintf("\n  connector %s and its tasks are RUNNING, but Connect also reports RUNNING when the worker cannot read the source. Search the worker's log for authentication, authorization or TLS warnings (check source.security.protocol, source.sasl.*, source.ssl.* and the topic ACLs)", m.cfg.Connector)
 		}
 	}
-	for _, text := range stalls {
-		said += "\n  " + text
-	}
+	said = strings.Join(append([]string{said}, stalls...), "\n  ")
 	return fmt.Errorf("%s: %w%s", act, err, said)
 }
 

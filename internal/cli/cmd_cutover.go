@@ -48,7 +48,7 @@ There are two ways to approve:
 
   before the stop  cutover --dry-run prints the draft and its digest. Pass that digest to
                    --approve. The connector starts without a halt if the final plan differs
-                   only in offsets that moved forward, and has no new finding.
+                   only in offsets that moved forward, and has no new warning.
   after the stop   Without --approve, cutover halts after the read-back and prints the
                    plan. Nothing is copied until you pass the plan's digest to --approve.
 

@@ -2,6 +2,7 @@ package delivery_test
 
 import (
 	"fmt"
+	"strconv"
 	"testing"
 	"time"
 
@@ -16,7 +17,7 @@ import (
 
 func BenchmarkSearch(b *testing.B) {
 	for _, partitions := range []int32{6, 1000, 5000} {
-		b.Run(fmt.Sprint(partitions), func(b *testing.B) {
+		b.Run(strconv.Itoa(partitions), func(b *testing.B) {
 			source, target := newSide(b), newSide(b)
 			benchmarkJobs(b, source.options(), target.options(), partitions)
 		})

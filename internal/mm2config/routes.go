@@ -3,6 +3,7 @@ package mm2config
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -183,8 +184,7 @@ func (p Policy) Named() []string {
 // others if a RegexRouter is neither a literal name nor of the form PREFIX(.*).
 func (p Policy) Sources(target string) (topics []string) {
 	names := []string{target} // what the name may have been before each route
-	for i := len(p.routes) - 1; i >= 0; i-- {
-		r := p.routes[i]
+	for _, r := range slices.Backward(p.routes) {
 		switch {
 		case r.drops:
 		case r.name.whole == nil:

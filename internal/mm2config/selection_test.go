@@ -132,7 +132,7 @@ func TestSettingsThatThePolicyCannotDoWithout(t *testing.T) {
 		"a referred separator": {KeySourceAlias: "source", "replication.policy.separator": "${env:SEPARATOR}"},
 		"a referred target":    {KeySourceAlias: "source", KeyTargetAlias: "${env:ALIAS}"},
 	} {
-		if p, err := PolicyOf(Settings{Config: config}); !errors.Is(err, ErrPolicy) || !reflect.DeepEqual(p, Policy{}) {
+		if p, err := PolicyOf(Settings{Config: config}); !errors.Is(err, ErrPolicy) || !reflect.ValueOf(p).IsZero() {
 			t.Errorf("%s: %+v, %v", name, p, err)
 		}
 	}

@@ -61,9 +61,9 @@ func encode(values ...any) (b []byte) {
 	for _, value := range values {
 		switch v := value.(type) {
 		case string:
-			value = encode(int16(len(v)), []byte(v)) //nolint:gosec // names are short
+			value = encode(int16(len(v)), []byte(v))
 		case int:
-			value = int32(v) //nolint:gosec // so are lists
+			value = int32(v)
 		}
 		var err error
 		if b, err = binary.Append(b, binary.BigEndian, value); err != nil {
