@@ -18,6 +18,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -67,7 +68,7 @@ func TestInitAndCutover(t *testing.T) {
 					m.job.Source, m.job.Target = s.Source.Bootstrap, s.Target.Bootstrap
 					createTopic(t, s.Source, m.job.From, 6)
 					createTopic(t, s.Target, m.job.To, 6)
-					m.stopLoad = load{topic: topic, partitions: 6, backlog: 100, perSecond: 100}.start(t, s.Source)
+					m.stopLoad = load{topic: topic, partitions: 6, backlog: 100, perSecond: 100, every: 200 * time.Millisecond}.start(t, s.Source)
 					if c.application {
 						m.flink = flinklab.StartApplication(t, version, m.job).URL
 					} else {

@@ -44,8 +44,10 @@ func BenchmarkPause(b *testing.B) {
 		p := &pauses{stage: s, b: b, session: session, topic: "orders-" + size}
 		createTopic(b, s.Source, p.topic, partitions)
 		createTopic(b, s.Target, p.topic, partitions)
-		// The backlog is more than the delivery check reads of each partition.
-		stopLoad := load{topic: p.topic, partitions: partitions, backlog: 80, perSecond: 1000}.start(b, s.Source)
+		// The backlog is more than the delivery check reads of each partition. Each burst causes
+		// a fetch of all partitions, so frequent bursts on a wide topic would saturate the machine.
+		every := max(20*time.Millisecond, time.Duration(partitions)*50*time.Microsecond)
+		stopLoad := load{topic: p.topic, partitions: partitions, backlog: 80, perSecond: 1000, every: every}.start(b, s.Source)
 		if i == 0 {
 			p.measure("warm-up", p.byProgram)
 		}

@@ -78,15 +78,13 @@ func createTopic(t testing.TB, broker *lab.Broker, topic string, partitions int)
 	})
 }
 
-// perBurst is how many records a load writes at once.
-const perBurst = 20
-
 // A load describes the records that are written to a source topic.
 type load struct {
 	topic      string
 	partitions int
 	backlog    int // records in each partition before the steady load begins
 	perSecond  int
+	every      time.Duration // between two bursts
 }
 
 // start writes the backlog, and then keeps writing until stop is called or the test ends. Each
@@ -119,7 +117,7 @@ func (l load) start(t testing.TB, source *lab.Broker) (stop func()) {
 	var wg sync.WaitGroup
 	running, cancel := context.WithCancel(ctx)
 	wg.Go(func() {
-		for began, written := time.Now(), 0; running.Err() == nil; time.Sleep(perBurst * time.Second / time.Duration(l.perSecond)) {
+		for began, written := time.Now(), 0; running.Err() == nil; time.Sleep(l.every) {
 			for due := int(time.Since(began).Seconds() * float64(l.perSecond)); written < due; written++ {
 				write(written % l.partitions)
 			}
