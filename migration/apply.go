@@ -30,7 +30,7 @@ func (m *Migration) Apply(ctx context.Context, plan *offsetmap.Plan) (*Applied, 
 }
 
 func (m *Migration) applyLocked(ctx context.Context, plan *offsetmap.Plan) (*Applied, error) {
-	if err := plan.Check(); err != nil {
+	if err := m.unmodified(plan); err != nil {
 		return nil, fmt.Errorf("%s: %w", engine.Apply, err)
 	}
 	if err := m.workersCalm(ctx, plan); err != nil {
@@ -57,7 +57,7 @@ func (m *Migration) Verify(ctx context.Context, plan *offsetmap.Plan) (*Applied,
 
 func (m *Migration) verify(ctx context.Context, plan *offsetmap.Plan) (*Applied, error) {
 	_, err := m.reach(ctx, engine.Verify, plan, "")
-	if plan.Check() == nil && m.ofThisConnector(plan) == nil {
+	if m.usable(plan) == nil {
 		err = m.record(ctx, journal.Entry{Act: journal.OpVerify, Plan: plan.Digest}, err)
 	}
 	if err != nil {
@@ -115,10 +115,18 @@ func (m *Migration) CheckApplicable(ctx context.Context, plan *offsetmap.Plan) e
 
 // usable checks that the plan is unmodified and is for this connector.
 func (m *Migration) usable(plan *offsetmap.Plan) error {
-	if err := plan.Check(); err != nil {
+	if err := m.unmodified(plan); err != nil {
 		return err
 	}
 	return m.ofThisConnector(plan)
+}
+
+// unmodified checks the plan against its digest, unless the running cutover has just sealed it.
+func (m *Migration) unmodified(plan *offsetmap.Plan) error {
+	if plan != nil && plan == m.sealed {
+		return nil
+	}
+	return plan.Check()
 }
 
 // ofThisConnector checks that the plan is for the migration's connector.

@@ -123,6 +123,7 @@ type cutover struct {
 	m   *Migration // a copy, whose job and windows the cutover changes
 	req CutoverRequest
 
+	checked *Draft // read before the stop, so that the pause does not include the read
 	held    heldLocks
 	release func() // nil until the locks are held
 }
@@ -483,7 +484,12 @@ func (c *cutover) approvedDraft(entries []journal.Entry, digest, savepoint strin
 			return nil, fmt.Errorf("%w: draft %s belongs to an earlier cutover", ErrApproval, digest)
 		}
 	}
-	draft, err := ReadDraft(filepath.Join(c.req.Dir, DraftFile(digest)))
+	var err error
+	draft := c.checked
+	if draft == nil || draft.Digest != digest {
+		draft, err = ReadDraft(filepath.Join(c.req.Dir, DraftFile(digest)))
+		c.checked = draft
+	}
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", ErrApproval, err)
@@ -590,6 +596,7 @@ func (c *cutover) plan(ctx context.Context, justStopped bool) (plan *offsetmap.P
 	if err != nil {
 		return nil, err
 	}
+	m.sealed = plan
 	return plan, ReplacePlan(filepath.Join(c.req.Dir, planFile), plan)
 }
 

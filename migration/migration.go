@@ -141,6 +141,7 @@ type Migration struct {
 
 	// These are set only in the copy that a cutover works with.
 	recent        *recentFacts
+	sealed        *offsetmap.Plan  // made by the cutover, whose caller cannot have changed it yet
 	surveyed      *preflight.Facts // from just before the stop
 	approvedDraft string           // the digest whose approval covers the start
 }
