@@ -520,6 +520,12 @@ func (c *cutover) apply(ctx context.Context, stored *offsetmap.Plan) error {
 		m.window, m.groupWindow, m.calm = min(m.window, time.Millisecond), 0, min(m.calm, time.Millisecond)
 	}
 	if c.Plan = stored; !c.stillGood(ctx, stored) {
+		// A plan from the same second could have the digest of the one that it replaces.
+		if now := m.now(); stored != nil && stored.Body.CreatedAt.Equal(offsetmap.At(now).Time) {
+			if err := m.sleep(ctx, stored.Body.CreatedAt.Add(time.Second).Sub(now)); err != nil {
+				return err
+			}
+		}
 		if stop != nil && m.flink == nil && m.now().Sub(stop.At) >= freshFor && c.req.StoppedAt == "" {
 			c.Savepoint = "" // the job may be copying
 			return fmt.Errorf("the job was stopped at %s, and without flink.rest this program cannot see whether it was restarted since. "+
