@@ -17,7 +17,7 @@ import (
 
 func BenchmarkSearch(b *testing.B) {
 	for _, partitions := range []int32{6, 1000, 5000} {
-		b.Run(strconv.Itoa(partitions), func(b *testing.B) {
+		b.Run(strconv.Itoa(int(partitions)), func(b *testing.B) {
 			source, target := newSide(b), newSide(b)
 			benchmarkJobs(b, source.options(), target.options(), partitions)
 		})
