@@ -14,7 +14,7 @@ import (
 func BenchmarkOnRealBrokers(b *testing.B) {
 	l := lab.Start(b, lab.Options{BrokersOnly: true})
 	for _, partitions := range []int32{6, 1000, 5000} {
-		b.Run(strconv.Itoa(partitions), func(b *testing.B) {
+		b.Run(strconv.Itoa(int(partitions)), func(b *testing.B) {
 			benchmarkJobs(b, []kgo.Opt{kgo.SeedBrokers(l.Source.Bootstrap)}, []kgo.Opt{kgo.SeedBrokers(l.Target.Bootstrap)}, partitions)
 		})
 	}
