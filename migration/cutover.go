@@ -333,6 +333,9 @@ func (c *cutover) prepareAndStop(ctx context.Context, before []journal.Entry, id
 			return fmt.Errorf("the job keeps running: %w", err)
 		}
 	}
+	if c.connectorRuns(ctx) && !slices.ContainsFunc(before, func(e journal.Entry) bool { return e.Act == journal.OpCreate && e.Connector == m.cfg.Connector }) {
+		return fmt.Errorf("connector %s is already RUNNING, and this migration did not create it: choose another connector.name", m.cfg.Connector)
+	}
 	m.groupWindow = 0 // a running job always commits
 	running := c.req.PlanRequest
 	running.Running, running.Judged = true, nil

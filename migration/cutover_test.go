@@ -614,3 +614,19 @@ func TestCutoverRefusesASavepointDirectoryWithAPassword(t *testing.T) {
 	}
 	j.wantUntouched(0)
 }
+
+func TestCutoverLeavesAnotherMigrationsConnectorAlone(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	config := j.config()
+	config["topics"] = "other"
+	_, err := j.connect.Create(t.Context(), connectrest.CreateRequest{Name: "mm2", Config: config})
+	j.must(err)
+	for status := (connectrest.Status{}); status.Connector.State != connectrest.StateRunning; time.Sleep(10 * time.Millisecond) {
+		status, _ = j.connect.Status(t.Context(), "mm2") // there is no status at first
+	}
+	_, err = j.process().cutover("")
+	if j.wantError(err, nil, "choose another connector.name"); !j.flink.Running() {
+		t.Error("the job was stopped")
+	}
+}

@@ -182,7 +182,8 @@ func (p Probe) observeConnect(ctx context.Context, f *Facts) {
 	}
 	// Offsets remain after their connector is deleted, but a worker shows them only for a
 	// connector that exists.
-	f.Stored = connectorFact(p.Connect.AwaitStableOffsets(ctx, p.Connector, stableQuiet, stableWithin))
+	status, _ := f.Status.Get()
+	f.Stored = connectorFact(p.storedOffsets(ctx, status.Connector.State == connectrest.StateRunning))
 	p.assumeConnector(f)
 	c, ok := f.Connector.Get()
 	if !ok {
@@ -209,6 +210,22 @@ func (p Probe) observeConnect(ctx context.Context, f *Facts) {
 	default:
 		f.ProducerReached = offsetmap.Known(w.KafkaClusterID)
 	}
+}
+
+// storedOffsets reads the offsets until two responses are equal. The offsets of a running
+// connector may never stop changing, so the latest of several responses is enough for one.
+func (p Probe) storedOffsets(ctx context.Context, running bool) ([]connectrest.Offset, error) {
+	if running {
+		latest, err := p.Connect.AwaitStableOffsets(ctx, p.Connector, stableQuiet, 2*time.Second)
+		moving, timedOut := errors.AsType[*connectrest.ReadBackError](err)
+		if !timedOut || ctx.Err() != nil {
+			return latest, err
+		}
+		if moving.Reads > 2 {
+			return latest, nil
+		}
+	}
+	return p.Connect.AwaitStableOffsets(ctx, p.Connector, stableQuiet, stableWithin)
 }
 
 // resolveSource finds the cluster at the effective addresses of a source client.

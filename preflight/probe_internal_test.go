@@ -301,3 +301,25 @@ func TestASurveyOfWorkersKeepsItsBounds(t *testing.T) {
 		t.Errorf("the last that is asked: %v; the next: %v", last, beyond)
 	}
 }
+
+// busyConnect has offsets that never stop changing.
+type busyConnect struct {
+	Connect
+	waited time.Duration
+}
+
+func (c *busyConnect) AwaitStableOffsets(_ context.Context, name string, quiet, within time.Duration) ([]connectrest.Offset, error) {
+	c.waited += within
+	return []connectrest.Offset{{}}, &connectrest.ReadBackError{Name: name, Reads: int(within / quiet), Err: errors.New("the offsets are still changing")}
+}
+
+func TestOnlyARunningConnectorsOffsetsMayKeepChanging(t *testing.T) {
+	t.Parallel()
+	worker := &busyConnect{}
+	if all, err := (Probe{Connect: worker}).storedOffsets(t.Context(), true); err != nil || len(all) != 1 || worker.waited > 5*time.Second {
+		t.Errorf("running: got %v, %v after %s", all, err, worker.waited)
+	}
+	if _, err := (Probe{Connect: worker}).storedOffsets(t.Context(), false); !errors.Is(err, connectrest.ErrReadBack) {
+		t.Errorf("stopped: got %v, want ErrReadBack", err)
+	}
+}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/flinkmm2/flinkmm2/internal/cli/config"
 	"github.com/flinkmm2/flinkmm2/internal/cli/program"
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
@@ -127,6 +128,9 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 		return err
 	}
 	defer s.close()
+	if by := s.Attest.By; by != nil && strings.TrimSpace(*by) == "" {
+		return config.InFile(s.Path, errors.New("attest.by: missing: your name; also check the values of isolation, autoRestartOff and maxDuplicates under attest"))
+	}
 	done, err := a.cutOver(ctx, s, f)
 	if err == nil && done.Stage == migration.StageApplied {
 		done, err = a.awaitApproval(ctx, s, f, done)
@@ -169,7 +173,8 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 	}
 	return cmp.Or(proof, err, a.printValue(withPause(document, done), func(w io.Writer) {
 		if proof == nil {
-			fmt.Fprintf(w, "\nThe cutover is done and proven.%s\nKeep %s and the final savepoint until the rollback window has passed.\n", pauseText(done), s.dir)
+			fmt.Fprintf(w, "\nThe cutover is done and proven.%s\nTo be able to roll back, keep %s and the final savepoint %s\n", pauseText(done), s.dir, done.Savepoint)
+			fmt.Fprintf(w, "To keep verifying new records, run: %s\nTo prove that the workers survive a restart, begin with: %s\n", a.command("watch", "--follow"), a.command("watch", "--mark-restart"))
 		}
 	}))
 }
