@@ -108,6 +108,9 @@ func (s *search) beyond(p *part, order order, d *preflight.Delivery) (uncounted 
 		there := false
 		if have > 0 {
 			earlier, later := order.split(a, by, t.copies)
+			if earlier > before && !slices.ContainsFunc(s.parts, func(q *part) bool { return !q.whole || q.compacted }) {
+				earlier = before // every record before C was read, so the count is exact
+			}
 			switch unknown := before > 0 && !s.isCounted(class); {
 			case unknown && order.exact:
 				there = taken[class] < later
