@@ -26,7 +26,7 @@ var markerTexts = []string{"", "earliest", "latest", "committed", "unset", "unkn
 // AssignmentState is what a source's enumerator knows about a partition that is not
 // assigned to a reader.
 //
-// The zero value is none, and its text is empty: the partition is assigned to a reader.
+// The zero value means that the partition is assigned to a reader. Its String is empty.
 type AssignmentState uint8
 
 const (

@@ -14,7 +14,7 @@ type Standstill struct {
 	Stored map[TopicPartition]SourceOffset
 }
 
-// EarlierTopics returns the topics of plans, in the form of [Standstill.Topics].
+// EarlierTopics returns the id of each topic in the given earlier plans, by topic name.
 func EarlierTopics(plans []EarlierPlan) map[string]TopicID {
 	out := map[string]TopicID{}
 	for _, e := range plans {

@@ -96,7 +96,7 @@ func flinkJobChecks() []Check {
 		Title:      "The job ended as attested",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
-		Looks:      looks + ", compared with the attestation flinkStopped. The scope is the job id. A finding can be waived only if the check could not run",
+		Looks:      looks + ", compared with the attestation flinkStopped. The scope is the job id",
 		Why:        "The checks of the savepoint and of the sink's transactions depend on how the job ended.",
 		Remedy:     "Correct the attestation to match the finding, and fix any findings that then block. Or restore the job and stop it with a savepoint: `flink stop --savepointPath <DIR> <JOB>`.",
 		Judge:      endContradicted,

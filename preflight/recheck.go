@@ -91,7 +91,7 @@ func saysOf(id flinkrest.JobID, name string) string {
 	return fmt.Sprintf("says of %s: ", described(flinkrest.JobSummary{ID: id, Name: name}))
 }
 
-// AgainstWave is like [Facts.AgainstPlan], for a started plan that is about to resume. Flink
+// AgainstWave returns the findings that forbid resuming a connector that has run before. Flink
 // may have forgotten the old job long ago. AgainstWave therefore reports only an old replicator
 // that is running, may be running or has run since the plan, and a connector that reads from
 // a cluster other than the source.

@@ -245,7 +245,7 @@ func textOf(c preflight.Check) checkText {
 // acceptanceText says whether a finding of the check can be waived, and how to write the
 // waiver in the migration file.
 func acceptanceText(c preflight.Check) string {
-	scope := "the finding's whole scope, its count included"
+	scope := "the scope exactly as the finding prints it"
 	switch c.Acceptable {
 	case "exact":
 	case "scope":
