@@ -37,7 +37,8 @@ var (
 func BenchmarkPause(b *testing.B) {
 	s := newStage(b)
 	session := flinklab.StartSession(b, flinklab.Flink1Tables)
-	table := "| Partitions | flinkmm2 cutover | Bare script | Target | Reached |\n|---:|---|---|---|---|\n"
+	var table strings.Builder
+	table.WriteString("| Partitions | flinkmm2 cutover | Bare script | Target | Reached |\n|---:|---|---|---|---|\n")
 	for i, size := range strings.Split(*sizes, ",") {
 		partitions, err := strconv.Atoi(size)
 		must(b, err)
@@ -57,9 +58,9 @@ func BenchmarkPause(b *testing.B) {
 		}
 		stopLoad()
 		target := max(2*stats.Median(script), stats.Median(script)+1)
-		table += fmt.Sprintf("| %d | %s | %s | %.2f s | %t |\n", partitions, spread(program), spread(script), target, stats.Median(program) <= target)
+		fmt.Fprintf(&table, "| %d | %s | %s | %.2f s | %t |\n", partitions, spread(program), spread(script), target, stats.Median(program) <= target)
 	}
-	fmt.Printf("\nMedian (least to most) of %d trials:\n\n%s\n", *trials, table)
+	fmt.Printf("\nMedian (least to most) of %d trials:\n\n%s\n", *trials, table.String())
 	b.ReportMetric(0, "ns/op")
 }
 
