@@ -170,7 +170,7 @@ func (s *search) finish(ctx context.Context) {
 }
 
 // readOn reads a place to its end. While the job runs, it reads only the next part, because the
-// place goes on with records from C onward.
+// target keeps receiving the records from C onward.
 func (s *search) readOn(ctx context.Context, i int) {
 	if s.places[i].pending {
 		if _, s.err = s.locate(ctx, s.places[:i+1], s.begin); s.err != nil {
