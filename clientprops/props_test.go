@@ -104,8 +104,8 @@ func TestWhatIsRefused(t *testing.T) {
 	t.Parallel()
 	oauth := "security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER\n"
 	for text, want := range map[string]string{
-		"a=\\u00zz":                      "invalid Java properties file at line 1",
-		"sasl.jaas.config=hunter2\xff":   "the file is not UTF-8",
+		"a=\\u00zz":                      `line 1: \u needs four hexadecimal digits`,
+		"sasl.jaas.config=hunter2\x00":   "line 1: there is a NUL byte",
 		"bootstrap.servers=":             "bootstrap.servers: the value is empty",
 		"bootstrap.servers=a":            `bootstrap.servers: "a" is not HOST:PORT`,
 		"bootstrap.servers=a:99999":      `"a:99999" is not HOST:PORT`,

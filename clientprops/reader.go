@@ -1,7 +1,6 @@
 package clientprops
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -11,11 +10,10 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
-	"github.com/magiconair/properties"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -30,26 +28,19 @@ type reader struct {
 	out      Props
 }
 
-var lineNumber = regexp.MustCompile(`Line (\d+)`)
-
 func newReader(text []byte, opts []Option) (*reader, error) {
-	r := &reader{values: map[string]string{}, taken: map[string]bool{}, literal: map[string]bool{}, lookup: os.LookupEnv, now: time.Now}
+	r := &reader{taken: map[string]bool{}, literal: map[string]bool{}, lookup: os.LookupEnv, now: time.Now}
 	for _, o := range opts {
 		o(r)
 	}
-	if !utf8.Valid(text) {
-		return nil, errors.New("the file is not UTF-8")
+	file, err := userfile.Properties(text)
+	if err != nil {
+		return nil, err
 	}
-	loader := properties.Loader{Encoding: properties.UTF8, DisableExpansion: true}
-	p, err := loader.LoadBytes(text)
-	if err != nil { // whose text may hold a part of a secret
-		where := ""
-		if m := lineNumber.FindStringSubmatch(err.Error()); m != nil {
-			where = " at line " + m[1]
-		}
-		return nil, fmt.Errorf(`invalid Java properties file%s: a backslash starts an invalid escape (\u needs four digits)`, where)
+	r.values = file.Values
+	for _, w := range file.Warnings {
+		r.warn(w.Key, "%s", w)
 	}
-	maps.Copy(r.values, p.Map())
 	r.expand()
 	return r, nil
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/cli/config"
 	"github.com/flinkmm2/flinkmm2/internal/cli/strictyaml"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -506,8 +507,15 @@ func readLinted(path string) (settings connectrest.Config, driver map[string]str
 	}
 	if filepath.Ext(path) != ".properties" {
 		settings, err = parseConnector(text)
-	} else if settings, err = config.ParseProperties(string(text)); err == nil && len(settings) == 0 {
-		err = config.ErrNoConfig
+	} else {
+		var file userfile.PropertyFile
+		if file, err = userfile.Properties(text); err == nil && len(file.Values) == 0 {
+			err = config.ErrNoConfig
+		}
+		for _, w := range file.Warnings {
+			err = errors.Join(err, errors.New(w.String()))
+		}
+		settings = file.Values
 	}
 	switch {
 	case err != nil:

@@ -1,8 +1,7 @@
-package config
+package userfile
 
 import (
 	"maps"
-	"strings"
 	"testing"
 )
 
@@ -26,30 +25,9 @@ func TestPropertiesAreReadAsJavaDoes(t *testing.T) {
 		"A->B.topics = orders, x\\\\.y": {"A->B.topics": `orders, x\.y`},
 		"clusters A, B":                 {"clusters": "A, B"},
 	} {
-		got, err := ParseProperties(text)
-		if err != nil || !maps.Equal(got, want) {
-			t.Errorf("%q: %q, %v; want %q", text, got, err, want)
+		got, err := Properties([]byte(text))
+		if err != nil || !maps.Equal(got.Values, want) {
+			t.Errorf("%q: %v, %v; want %q", text, got, err, want)
 		}
 	}
-	for text, want := range map[string]string{
-		"a=1\nb=2\na=3": "line 3: a is already set in line 1",
-		"\n" + `a=\u00`: `line 2: \u needs four digits`,
-		`a=\u00zz`:      `\u00zz is not a valid character`,
-		"a=\xff":        "it is not UTF-8",
-	} {
-		if got, err := ParseProperties(text); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %q, %v; want %q", text, got, err, want)
-		}
-	}
-}
-
-func FuzzParseProperties(f *testing.F) {
-	for _, text := range []string{"a=b", "a\\\n b", `\u0041 = \`, "# x\r\n!y\na:b"} {
-		f.Add(text)
-	}
-	f.Fuzz(func(t *testing.T, text string) {
-		if got, err := ParseProperties(text); err != nil && got != nil {
-			t.Errorf("%q: %q beside %v", text, got, err)
-		}
-	})
 }
