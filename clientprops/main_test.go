@@ -4,6 +4,11 @@ import (
 	"testing"
 
 	"go.uber.org/goleak"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakeaws"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	fakeaws.Isolate()
+	goleak.VerifyTestMain(m)
+}

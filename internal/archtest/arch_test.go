@@ -27,13 +27,13 @@ var layers = []string{
 	"internal/peek",
 	"internal/proof flinkstate flinkstate/flinkrest connectrest mm2record internal/engine",
 	"internal/kafkaread internal/restapi internal/mm2config",
-	"offsetmap internal/credfile internal/ctxtime internal/escape internal/jaas internal/jsoneq internal/jsonfile internal/localfs internal/osuser",
+	"offsetmap internal/awscreds internal/credfile internal/ctxtime internal/escape internal/jaas internal/jsoneq internal/jsonfile internal/localfs internal/osuser",
 	"internal/userfile",
 }
 
 // Adapters exist to wrap other modules. The rest of the library imports only coreModules.
 var (
-	adapters    = []string{"clientprops", "stores", "telemetry/otelobserver", "telemetry/promobserver"}
+	adapters    = []string{"clientprops", "internal/awscreds", "stores", "telemetry/otelobserver", "telemetry/promobserver"}
 	coreModules = []string{"github.com/twmb/franz-go", "github.com/hashicorp/go-retryablehttp", "github.com/klauspost/compress"}
 )
 
@@ -74,7 +74,7 @@ func TestImportsPointOneWay(t *testing.T) {
 			imported, ours := strings.CutPrefix(path, module+"/")
 			host, _, _ := strings.Cut(path, "/")
 			switch {
-			case ours && (layerOf(imported) <= layerOf(name) || slices.Contains(adapters, imported)):
+			case ours && (layerOf(imported) <= layerOf(name) || slices.Contains(adapters, imported) && !slices.Contains(adapters, name)):
 				t.Errorf("%s imports %s, which is an adapter or not in a lower layer", name, imported)
 			case !ours && strings.Contains(host, ".") && !slices.Contains(adapters, name) && !under(path, coreModules...):
 				t.Errorf("%s imports %s, which only an adapter may", name, path)

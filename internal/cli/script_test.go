@@ -26,6 +26,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/cli/config"
 	"github.com/flinkmm2/flinkmm2/internal/cli/program"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakeaws"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakeflink"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -42,6 +43,9 @@ func TestMain(m *testing.M) {
 	// and override this.
 	if err := flag.Set("test.parallel", strconv.Itoa(max(8, runtime.GOMAXPROCS(0)))); err != nil {
 		panic(err)
+	}
+	if strings.HasSuffix(os.Args[0], ".test") { // not when a script runs this binary as a program
+		fakeaws.Isolate()
 	}
 	program.Name = program.Earlier
 	testscript.Main(m, map[string]func(){
@@ -132,6 +136,7 @@ func runScripts(t *testing.T, names []string) {
 		RequireUniqueNames:  true,
 		RequireExplicitExec: true,
 		Setup: func(e *testscript.Env) error {
+			e.Vars = append(e.Vars, fakeaws.Env()...)
 			e.Setenv("FIXTURES", fixtures)
 			e.Setenv("TESTDATA", own)
 			e.Values[key] = &story{t: e.T().(testing.TB)}
