@@ -10,6 +10,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/internal/krb5"
 )
 
 // Explain returns a hint for an error from a client that uses these properties: which
@@ -23,14 +25,14 @@ func (p Props) Explain(err error) string {
 	var alert *net.OpError
 	var first *kgo.ErrFirstReadEOF
 	var token *TokenError
-	var kerberos *kerberosError
+	var kerberos *krb5.Error
 	switch {
 	case err == nil:
 		return ""
 	case errors.As(err, &token):
 		return explainToken(token)
 	case errors.As(err, &kerberos):
-		return kerberos.hint
+		return kerberos.Hint
 	case errors.Is(err, errNoCredentials):
 		return "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
 	case errors.Is(err, kerr.SaslAuthenticationFailed):

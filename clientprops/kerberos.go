@@ -2,14 +2,19 @@ package clientprops
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
+	"net"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sasl/kerberos"
+
+	"github.com/flinkmm2/flinkmm2/internal/krb5"
 )
 
 const keyService = "sasl.kerberos.service.name"
@@ -30,7 +35,7 @@ func (r *reader) kerberos(options map[string]string) sasl.Mechanism {
 	}
 	delete(r.literal, keyJAAS) // it names files and a user
 	r.out.service = r.serviceName(options["serviceName"])
-	login := &tickets{service: r.out.service, now: r.now, held: map[string]heldTicket{}}
+	login := &krb5.Login{Now: r.now, Settings: kerberosSettings}
 	byKeytab, byCache := r.flag(options, "useKeyTab"), r.flag(options, "useTicketCache")
 	if !byKeytab && !byCache {
 		r.fail(keyJAAS, "set useKeyTab=true or useTicketCache=true: this client does not prompt for a password")
@@ -43,22 +48,22 @@ func (r *reader) kerberos(options map[string]string) sasl.Mechanism {
 		r.warn(keyJAAS, "the option keyTab has no effect without useKeyTab=true")
 	}
 	if byCache {
-		login.cache = r.ticketCache(options)
+		login.Cache = r.ticketCache(options)
 	}
 	files, _ := r.lookup("KRB5_CONFIG")
 	var err error
-	if login.conf, err = readKrb5Conf(cmp.Or(files, "/etc/krb5.conf")); err != nil {
+	if login.Conf, err = krb5.ReadConf(cmp.Or(files, "/etc/krb5.conf")); err != nil {
 		r.fail(keyMechanism, "GSSAPI needs a krb5.conf, at the path in KRB5_CONFIG or else at /etc/krb5.conf: %w", err)
 		return nil
 	}
 	if name := options["principal"]; name != "" {
 		name, realm, _ := strings.Cut(name, "@")
-		login.user = principal{name, cmp.Or(realm, login.conf.defaultRealm())}
-		switch login.user.realm {
+		login.User = krb5.Principal{Name: name, Realm: cmp.Or(realm, login.Conf.DefaultRealm())}
+		switch login.User.Realm {
 		case "":
-			r.fail(keyJAAS, "the option principal has no realm, and %s has no default_realm: write the principal as NAME@REALM", login.conf.files)
+			r.fail(keyJAAS, "the option principal has no realm, and %s has no default_realm: write the principal as NAME@REALM", login.Conf.Files)
 			return nil
-		case login.conf.defaultRealm(): // of others, only the brokers' sasl.kerberos.principal.to.local.rules tell
+		case login.Conf.DefaultRealm(): // of others, only the brokers' sasl.kerberos.principal.to.local.rules tell
 			short, _, _ := strings.Cut(name, "/")
 			r.out.principal = "User:" + short
 		}
@@ -66,7 +71,34 @@ func (r *reader) kerberos(options map[string]string) sasl.Mechanism {
 	if byKeytab {
 		r.keytab(login, strings.TrimPrefix(options["keyTab"], "FILE:"))
 	}
-	return login
+	return gssapiLogin{login, r.out.service}
+}
+
+var kerberosSettings = krb5.Settings{
+	Principal: "the principal in " + keyJAAS, Keytab: "the keyTab in " + keyJAAS, Cache: "useTicketCache in " + keyJAAS,
+	Service: "compare " + keyService + " with the brokers' principal; the host is taken literally from bootstrap.servers or advertised.listeners",
+}
+
+// gssapiLogin is the SASL mechanism GSSAPI.
+type gssapiLogin struct {
+	login   *krb5.Login
+	service string
+}
+
+func (gssapiLogin) Name() string { return gssapi }
+
+func (g gssapiLogin) Authenticate(ctx context.Context, address string) (sasl.Session, []byte, error) {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, nil, err
+	}
+	host = strings.ToLower(strings.TrimSuffix(host, ".")) // RFC 4120, section 6.2.1
+	holder, err := g.login.Client(ctx, g.service+"/"+host)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer holder.Destroy() // the session has its key by then
+	return kerberos.Auth{Client: holder, Service: g.service}.AsMechanism().Authenticate(ctx, net.JoinHostPort(host, port))
 }
 
 func (r *reader) knownOptions(options map[string]string) bool {
@@ -110,17 +142,17 @@ func (r *reader) serviceName(option string) string {
 	return cmp.Or(name, option)
 }
 
-func (r *reader) keytab(login *tickets, file string) {
-	if file == "" || login.user.name == "" {
+func (r *reader) keytab(login *krb5.Login, file string) {
+	if file == "" || login.User.Name == "" {
 		r.fail(keyJAAS, "useKeyTab=true needs the options keyTab and principal")
 		return
 	}
 	if r.isContent("the option keyTab", file) {
 		return
 	}
-	login.keytab = file
+	login.Keytab = file
 	// If both are configured, the keytab may be missing as long as the cache has a ticket.
-	if _, _, err := readKeytab(&login.files, file, login.user); err != nil && login.cache == "" {
+	if err := login.CheckKeytab(); err != nil && login.Cache == "" {
 		r.fail(keyJAAS, "option keyTab: %w", err)
 	}
 	if info, err := os.Stat(file); err == nil && info.Mode().Perm()&0o004 != 0 {
@@ -155,7 +187,7 @@ func (r *reader) ticketCache(options map[string]string) string {
 	}
 	if m := cacheType.FindStringSubmatch(name); m != nil {
 		if !strings.EqualFold(m[1], "FILE") {
-			r.fail(keyJAAS, "%s names a ticket cache of type %s, but only FILE is supported: run %s, and %s", from, m[1], kinit(byDefault, options["principal"]), remedy)
+			r.fail(keyJAAS, "%s names a ticket cache of type %s, but only FILE is supported: run %s, and %s", from, m[1], krb5.Kinit(byDefault, options["principal"]), remedy)
 		}
 		name = name[len(m[0]):]
 	}

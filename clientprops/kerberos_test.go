@@ -24,6 +24,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 
 	"github.com/flinkmm2/flinkmm2/clientprops"
+	"github.com/flinkmm2/flinkmm2/internal/testing/krb5test"
 )
 
 const aes128 = etypeID.AES128_CTS_HMAC_SHA1_96
@@ -208,14 +209,14 @@ func TestAReplyOfAKDCWithItsCipherCutShort(t *testing.T) {
 	t.Parallel()
 	for _, size := range []int{0, 4} {
 		reply := messages.KDCRepFields{
-			PVNO: 5, CRealm: "A.TEST", CName: types.NewPrincipalName(1, "me"), Ticket: clientprops.SomeTGT(),
+			PVNO: 5, CRealm: "A.TEST", CName: types.NewPrincipalName(1, "me"), Ticket: krb5test.TGT(),
 			EncPart: types.EncryptedData{EType: aes128, Cipher: make([]byte, size)},
 		}
 		as, tgs := messages.ASRep{KDCRepFields: reply}, messages.TGSRep{KDCRepFields: reply}
 		as.MsgType, tgs.MsgType = msgtype.KRB_AS_REP, msgtype.KRB_TGS_REP
 		for options, marshal := range map[string]func() ([]byte, error){
-			byKeytab(writeKeytab(t, "me@A.TEST", aes128), "me"):                              as.Marshal,
-			byCache(writeTemp(t, string(clientprops.CacheOf(t, time.Now().Add(time.Hour))))): tgs.Marshal,
+			byKeytab(writeKeytab(t, "me@A.TEST", aes128), "me"):                         as.Marshal,
+			byCache(writeTemp(t, string(krb5test.Cache(t, time.Now().Add(time.Hour))))): tgs.Marshal,
 		} {
 			answer, err := marshal()
 			if err != nil {
@@ -230,7 +231,7 @@ func TestAReplyOfAKDCWithItsCipherCutShort(t *testing.T) {
 func TestTheContentOfAKeytabInThePlaceOfItsPath(t *testing.T) {
 	t.Parallel()
 	here := env(map[string]string{"KRB5_CONFIG": realmAt(t, "127.0.0.1:1")})
-	for _, content := range [][]byte{[]byte(keytabOf(t, "me@A.TEST", aes128)), clientprops.CacheOf(t, time.Now())} {
+	for _, content := range [][]byte{[]byte(keytabOf(t, "me@A.TEST", aes128)), krb5test.Cache(t, time.Now())} {
 		encoded := base64.StdEncoding.EncodeToString(content)
 		for _, value := range []string{encoded, "base64:" + encoded, "FILE:" + encoded, hex.EncodeToString(content)} {
 			for _, options := range []string{byKeytab(value, "me"), byCache(value), byCache("/nowhere") + " " + byKeytab(value, "me")} {

@@ -24,7 +24,7 @@ var layers = []string{
 	"migration/lock migration/internal/history internal/delivery flow",
 	"assess migration/journal preflight",
 	"predecessor stores clientprops connectrest/connecttest",
-	"internal/peek",
+	"internal/krb5 internal/peek",
 	"internal/proof flinkstate flinkstate/flinkrest connectrest mm2record internal/engine",
 	"internal/kafkaread internal/restapi internal/mm2config",
 	"offsetmap internal/awscreds internal/credfile internal/ctxtime internal/escape internal/jaas internal/jsoneq internal/jsonfile internal/localfs internal/osuser",
@@ -33,7 +33,7 @@ var layers = []string{
 
 // Adapters exist to wrap other modules. The rest of the library imports only coreModules.
 var (
-	adapters    = []string{"clientprops", "internal/awscreds", "stores", "telemetry/otelobserver", "telemetry/promobserver"}
+	adapters    = []string{"clientprops", "internal/awscreds", "internal/krb5", "stores", "telemetry/otelobserver", "telemetry/promobserver"}
 	coreModules = []string{"github.com/twmb/franz-go", "github.com/hashicorp/go-retryablehttp", "github.com/klauspost/compress"}
 )
 

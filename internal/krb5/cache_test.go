@@ -1,4 +1,4 @@
-package clientprops
+package krb5
 
 import (
 	"bytes"
@@ -8,11 +8,13 @@ import (
 	"time"
 
 	"github.com/jcmturner/gokrb5/v8/credentials"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/krb5test"
 )
 
 func TestACacheIsReadAsGokrb5ReadsIt(t *testing.T) {
 	t.Parallel()
-	data := CacheOf(t, time.Unix(2e9, 0))
+	data := krb5test.Cache(t, time.Unix(2e9, 0))
 	var theirs credentials.CCache
 	if err := theirs.Unmarshal(data); err != nil {
 		t.Fatal(err)
@@ -34,7 +36,7 @@ func TestACacheIsReadAsGokrb5ReadsIt(t *testing.T) {
 }
 
 func TestACountInACacheAllocatesNothing(t *testing.T) {
-	sound := CacheOf(t, time.Unix(2e9, 0))
+	sound := krb5test.Cache(t, time.Unix(2e9, 0))
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	for i := range sound {
@@ -50,7 +52,7 @@ func TestACountInACacheAllocatesNothing(t *testing.T) {
 
 // FuzzCache: what is read of a cache is no larger than the cache.
 func FuzzCache(f *testing.F) {
-	sound := CacheOf(f, time.Unix(2e9, 0))
+	sound := krb5test.Cache(f, time.Unix(2e9, 0))
 	f.Add(sound)
 	for version := range byte(3) {
 		f.Add(append([]byte{5, version + 1}, sound[16:]...))

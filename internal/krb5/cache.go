@@ -1,4 +1,4 @@
-package clientprops
+package krb5
 
 import (
 	byteorder "encoding/binary"
@@ -10,7 +10,7 @@ import (
 
 // cachedTicket is an entry of a ticket cache.
 type cachedTicket struct {
-	server  principal
+	server  Principal
 	key     types.EncryptionKey
 	end     time.Time
 	encoded []byte
@@ -19,9 +19,9 @@ type cachedTicket struct {
 // parseCache reads a ticket cache of the versions 1 to 4
 // (https://web.mit.edu/kerberos/krb5-latest/doc/formats/ccache_file_format.html). The parser of
 // gokrb5 is not used: it allocates by the counts in the file, gigabytes for one wrong byte.
-func parseCache(data []byte) (user principal, all []cachedTicket, ok bool) {
+func parseCache(data []byte) (user Principal, all []cachedTicket, ok bool) {
 	if len(data) < 2 || data[0] != 5 || data[1] < 1 || data[1] > 4 {
-		return principal{}, nil, false
+		return Principal{}, nil, false
 	}
 	r := &cacheReader{rest: data[2:], version: data[1], order: byteorder.BigEndian}
 	switch r.version {
@@ -70,7 +70,7 @@ func (r *cacheReader) uint32() uint32 {
 
 func (r *cacheReader) data() []byte { return r.take(r.uint32()) }
 
-func (r *cacheReader) principal() principal {
+func (r *cacheReader) principal() Principal {
 	if r.version > 1 {
 		r.uint32() // the type of the name
 	}
@@ -83,7 +83,7 @@ func (r *cacheReader) principal() principal {
 	for ; n > 0 && !r.short; n-- {
 		parts = append(parts, string(r.data()))
 	}
-	return principal{strings.Join(parts, "/"), realm}
+	return Principal{strings.Join(parts, "/"), realm}
 }
 
 func (r *cacheReader) ticket() (t cachedTicket) {

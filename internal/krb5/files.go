@@ -1,4 +1,4 @@
-package clientprops
+package krb5
 
 import (
 	"fmt"
@@ -22,18 +22,19 @@ var aesTypes = []int32{
 	etypeID.AES256_CTS_HMAC_SHA384_192, etypeID.AES128_CTS_HMAC_SHA256_128,
 }
 
-// principal is a user or a service of a realm.
-type principal struct{ name, realm string }
+// Principal is a user or a service of a realm.
+type Principal struct{ Name, Realm string }
 
-func (p principal) String() string {
-	if p.name == "" {
+// String returns NAME@REALM, or "" without a name.
+func (p Principal) String() string {
+	if p.Name == "" {
 		return ""
 	}
-	return p.name + "@" + p.realm
+	return p.Name + "@" + p.Realm
 }
 
-func (p principal) parts() types.PrincipalName {
-	return types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, p.name)
+func (p Principal) parts() types.PrincipalName {
+	return types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, p.Name)
 }
 
 // ticket is a Kerberos ticket with its session key.
@@ -52,7 +53,7 @@ func decodes(unmarshal func([]byte) error, data []byte) (ok bool) {
 
 // readKeytab returns the newest keys of a user, and their types: the KDC may answer with any
 // type that is offered.
-func readKeytab(files *credfile.Rereader, file string, user principal) (*keytab.Keytab, []int32, error) {
+func readKeytab(files *credfile.Rereader, file string, user Principal) (*keytab.Keytab, []int32, error) {
 	data, err := files.Read(file)
 	if err != nil {
 		return nil, nil, err
@@ -72,7 +73,7 @@ func readKeytab(files *credfile.Rereader, file string, user principal) (*keytab.
 		own.Entries = append(own.Entries, e)
 	}
 	offered := slices.DeleteFunc(slices.Clone(aesTypes), func(id int32) bool {
-		_, _, err := own.GetEncryptionKey(user.parts(), user.realm, 0, id)
+		_, _, err := own.GetEncryptionKey(user.parts(), user.Realm, 0, id)
 		return err != nil
 	})
 	if len(offered) == 0 {
@@ -82,25 +83,25 @@ func readKeytab(files *credfile.Rereader, file string, user principal) (*keytab.
 }
 
 // readCache returns the owner of a ticket cache and its ticket-granting ticket (TGT).
-func readCache(files *credfile.Rereader, file string, now time.Time) (principal, ticket, error) {
+func readCache(files *credfile.Rereader, file string, now time.Time) (Principal, ticket, error) {
 	data, err := files.Read(file)
 	if err != nil {
-		return principal{}, ticket{}, err
+		return Principal{}, ticket{}, err
 	}
 	user, all, ok := parseCache(data)
 	if !ok {
-		return principal{}, ticket{}, fmt.Errorf("%s is not a ticket cache, or is truncated", file)
+		return Principal{}, ticket{}, fmt.Errorf("%s is not a ticket cache, or is truncated", file)
 	}
 	var last ticket
 	for _, c := range all {
 		one := ticket{key: c.key, end: c.end}
-		if c.server.name == "krbtgt/"+user.realm && one.end.After(last.end) && decodes(one.Unmarshal, c.encoded) {
+		if c.server.Name == "krbtgt/"+user.Realm && one.end.After(last.end) && decodes(one.Unmarshal, c.encoded) {
 			last = one
 		}
 	}
 	switch {
 	case last.end.IsZero():
-		err = fmt.Errorf("%s has no ticket for krbtgt/%s", file, user.realm)
+		err = fmt.Errorf("%s has no ticket for krbtgt/%s", file, user.Realm)
 	case !now.Before(last.end):
 		err = fmt.Errorf("the ticket of %s in %s expired at %s", user, file, last.end.UTC().Format(time.RFC3339))
 	}

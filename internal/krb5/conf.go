@@ -1,4 +1,4 @@
-package clientprops
+package krb5
 
 import (
 	"cmp"
@@ -15,11 +15,11 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/credfile"
 )
 
-// krb5Conf holds the parts of krb5.conf(5) that a login needs. gokrb5's parser is not used: it
+// Conf holds the parts of krb5.conf(5) that a login needs. gokrb5's parser is not used: it
 // ignores includes, keeps only the last [realms], rejects values that distributions ship
 // (dns_canonicalize_hostname = fallback) and panics on a block inside a realm.
-type krb5Conf struct {
-	files    string            // as KRB5_CONFIG names them
+type Conf struct {
+	Files    string            // as KRB5_CONFIG names them
 	defaults map[string]string // [libdefaults]
 	domains  map[string]string // [domain_realm]
 	kdcs     map[string][]string
@@ -28,9 +28,9 @@ type krb5Conf struct {
 // maxIncludes limits the depth of includes, which may be circular.
 const maxIncludes = 8
 
-// readKrb5Conf reads a list of files. Some may be missing, as in MIT's library.
-func readKrb5Conf(files string) (*krb5Conf, error) {
-	c := &krb5Conf{files: files, defaults: map[string]string{}, domains: map[string]string{}, kdcs: map[string][]string{}}
+// ReadConf reads a list of files. Some may be missing, as in MIT's library.
+func ReadConf(files string) (*Conf, error) {
+	c := &Conf{Files: files, defaults: map[string]string{}, domains: map[string]string{}, kdcs: map[string][]string{}}
 	all := filepath.SplitList(files)
 	there := slices.DeleteFunc(slices.Clone(all), func(file string) bool {
 		_, err := os.Stat(file)
@@ -53,7 +53,7 @@ var (
 )
 
 // read never quotes a line in an error, because the path may name a keytab by mistake.
-func (c *krb5Conf) read(file string, depth int) error {
+func (c *Conf) read(file string, depth int) error {
 	if depth > maxIncludes {
 		return fmt.Errorf("%s: the files include each other in a cycle", file)
 	}
@@ -107,7 +107,7 @@ func firstWord(value string) string {
 }
 
 // readDir ignores a missing directory, which is common when only krb5.conf is mounted into a container.
-func (c *krb5Conf) readDir(dir string, depth int) error {
+func (c *Conf) readDir(dir string, depth int) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil && !os.IsNotExist(err) {
 		return err
@@ -125,7 +125,7 @@ func (c *krb5Conf) readDir(dir string, depth int) error {
 }
 
 // take keeps the first value of a setting, and all KDCs.
-func (c *krb5Conf) take(section string, blocks []string, name, value string) {
+func (c *Conf) take(section string, blocks []string, name, value string) {
 	switch {
 	case section == "libdefaults" && len(blocks) == 0:
 		c.defaults[name] = cmp.Or(c.defaults[name], value)
@@ -143,16 +143,17 @@ func (c *krb5Conf) take(section string, blocks []string, name, value string) {
 	}
 }
 
-func (c *krb5Conf) defaultRealm() string { return c.defaults["default_realm"] }
+// DefaultRealm returns default_realm, which may be empty.
+func (c *Conf) DefaultRealm() string { return c.defaults["default_realm"] }
 
 // config returns a new value each time, because gokrb5 modifies the list of KDCs.
-func (c *krb5Conf) config() *config.Config {
+func (c *Conf) config() *config.Config {
 	out := config.New()
 	out.DomainRealm = c.domains
 	for realm, kdcs := range c.kdcs {
 		out.Realms = append(out.Realms, config.Realm{Realm: realm, KDC: slices.Clone(kdcs)})
 	}
-	out.LibDefaults.DefaultRealm = c.defaultRealm()
+	out.LibDefaults.DefaultRealm = c.DefaultRealm()
 	out.LibDefaults.DefaultTGSEnctypeIDs = aesTypes
 	// On by default, as in Java and with MIT.
 	out.LibDefaults.DNSLookupKDC = !slices.Contains([]string{"false", "no", "n", "off", "0"}, strings.ToLower(c.defaults["dns_lookup_kdc"]))

@@ -1,4 +1,4 @@
-package clientprops
+package krb5
 
 import (
 	"os"
@@ -45,17 +45,17 @@ include DIR/more
 			t.Fatal(err)
 		}
 	}
-	c, err := readKrb5Conf(filepath.Join(dir, "absent") + string(filepath.ListSeparator) + filepath.Join(dir, "krb5.conf"))
+	c, err := ReadConf(filepath.Join(dir, "absent") + string(filepath.ListSeparator) + filepath.Join(dir, "krb5.conf"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(map[string][]string{"A.TEST": {"one:88", "[::1]:88"}, "B.TEST": {"two:750"}}, c.kdcs); diff != "" {
 		t.Errorf("KDCs (-want +got):\n%s", diff)
 	}
-	if got := c.config(); c.defaultRealm() != "A.TEST" || !got.LibDefaults.DNSLookupKDC || got.ResolveRealm("kafka.b.example") != "B.TEST" {
+	if got := c.config(); c.DefaultRealm() != "A.TEST" || !got.LibDefaults.DNSLookupKDC || got.ResolveRealm("kafka.b.example") != "B.TEST" {
 		t.Errorf("defaults %v, domains %v", c.defaults, c.domains)
 	}
-	if _, err := readKrb5Conf(filepath.Join(dir, "circle")); err == nil || !strings.Contains(err.Error(), "in a cycle") {
+	if _, err := ReadConf(filepath.Join(dir, "circle")); err == nil || !strings.Contains(err.Error(), "in a cycle") {
 		t.Errorf("a file that includes itself: %v", err)
 	}
 }
