@@ -90,9 +90,7 @@ func TestEveryProblemNamesFileAndField(t *testing.T) {
 		"TLS":                             {source, source + "\n  tls: {ca: ca.pem}", "source.tls: unknown field; source has: bootstrap, properties (put TLS and SASL settings in a Java client properties file, and name that file in properties)"},
 		"field inside a list":             {"accept: []", "accept: [{check: source/offset-expired, scop: orders-0:1, reason: r, by: b}]", "accept[0].scop: unknown field"},
 		"field of an attestation":         {`copyOnly: {value: true, by: "", reason: ""}`, `copyOnly: {value: true, because: it is so}`, "attest.copyOnly.because: unknown field; attest.copyOnly has: value, by, reason"},
-		"number as a setting":             {`tasks.max: "4"`, `tasks.max: 4`, `connector.config["tasks.max"]: want a text, found a number: put it in quotes`},
-		"word that YAML takes for a bool": {`refresh.topics.enabled: "true"`, `refresh.topics.enabled: yes`, `connector.config["refresh.topics.enabled"]: want a text, found true or false: put it in quotes`},
-		"field twice":                     {"topics: [orders, payments.eu]", "topics: [orders]\ntopics: [payments.eu]", `"topics" already set in map`},
+		"field twice":                     {"topics: [orders, payments.eu]", "topics: [orders]\ntopics: [payments.eu]", `"topics" is repeated with another value`},
 		"bool as text":                    {"copyOnly: {value: true", `copyOnly: {value: "true"`, "attest.copyOnly.value: want true or false, found a text"},
 		"one broker for a list":           {source, "  bootstrap: kafka-source-1:9092", "source.bootstrap: want a list, found a text"},
 		"no port":                         {source, "  bootstrap: [kafka-source-1]", `source.bootstrap[0]: "kafka-source-1" is not HOST:PORT`},
@@ -120,7 +118,7 @@ func TestEveryProblemNamesFileAndField(t *testing.T) {
 		"no state":                        {"  dir: state #", "  # ", "state.dir: missing"},
 		"unknown check":                   {"accept: []", "accept: [{check: source/expired, scope: orders-0:1, reason: r, by: b}]", `accept[0].check: there is no check "source/expired"`},
 		"acceptance without a name":       {"accept: []", "accept: [{check: source/offset-expired, scope: orders-0:1, reason: r}]", "accept[0].by: missing"},
-		"not YAML":                        {"topics: [orders, payments.eu]", "topics: [orders", "yaml: line"},
+		"not YAML":                        {"topics: [orders, payments.eu]", "topics: [orders", "invalid YAML in or after this line"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -8,3 +8,7 @@ var (
 	// CredentialFile far exceeds a bundle of all public CAs, or a ticket cache for a thousand hosts.
 	CredentialFile = Limit{"a credential file", 16 << 20}
 )
+
+// ConfigValues limits the values and lines of a YAML or JSON [ConfigFile], which take far more
+// memory than bytes.
+const ConfigValues = 500_000

@@ -1,123 +1,164 @@
-// Package strictyaml decodes one YAML document and reports every unknown or mistyped
-// field with its path.
+// Package strictyaml decodes one YAML or JSON document and reports every unknown or mistyped
+// field with its path. The decoders of the standard library and of YAML name only the field,
+// and stop at the first problem.
 package strictyaml
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"reflect"
+	"regexp"
 	"slices"
-	"sort"
 	"strings"
 
-	"sigs.k8s.io/yaml"
-	goyaml "sigs.k8s.io/yaml/goyaml.v2"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
-// Unmarshal reads a YAML or JSON text into v, which points to a struct. Every
-// problem is named with the path of its field: the decoders of the standard
-// library and of YAML name only the field, and stop at the first problem.
-func Unmarshal(text []byte, v any) error {
-	if err := oneDocument(text); err != nil {
-		return err
+// Unmarshal reads a document into the value that v points to. Fields are named by their json
+// tags. A list with the tag commas:"true" may also be one text with commas. Where a text is
+// wanted, an unquoted value is taken as it is written. A [json.RawMessage] takes any value.
+// A key that is repeated with another value is an error.
+func Unmarshal(data []byte, v any) error {
+	repeated, err := UnmarshalLast(data, v)
+	for _, w := range repeated {
+		err = errors.Join(err, fmt.Errorf("line %d: %q is repeated with another value: remove one of the two", w.Line, w.Key))
 	}
-	raw, err := yaml.YAMLToJSONStrict(text)
-	if err != nil {
-		return errors.New(strings.TrimPrefix(strings.Join(strings.Fields(err.Error()), " "), "error converting YAML to JSON: "))
-	}
-	var found []error
-	decode("", raw, reflect.ValueOf(v).Elem(), &found)
-	return errors.Join(found...)
+	return err
 }
 
-// decode fills v from raw. Structs are taken apart field by field, everything
-// else goes to encoding/json.
-func decode(path string, raw json.RawMessage, v reflect.Value, found *[]error) {
-	null := bytes.Equal(bytes.TrimSpace(raw), []byte("null"))
-	switch v.Kind() {
-	case reflect.Pointer:
-		if null {
-			return
+// UnmarshalLast is like [Unmarshal], but takes the last value of a repeated key, as a Connect
+// worker does, and returns a warning about it.
+func UnmarshalLast(data []byte, v any) ([]userfile.Warning, error) {
+	root, repeated, err := parse(data)
+	if err != nil {
+		return nil, err
+	}
+	var d decoder
+	d.decode("", root, reflect.ValueOf(v).Elem())
+	return repeated, errors.Join(d.problems...)
+}
+
+const maxProblems = 100
+
+type decoder struct{ problems []error }
+
+func (d *decoder) mismatch(path, want string, n *node) {
+	problem := fmt.Errorf("%s: want %s, found %s", orTop(path), want, n.kind)
+	if odd := userfile.Lookalike(n.text); odd != "" {
+		problem = fmt.Errorf("%w: line %d has %s", problem, n.line, odd)
+	} else if n.plain && tightColon.MatchString(n.text) {
+		problem = fmt.Errorf("%w: line %d needs a space after the colon", problem, n.line)
+	}
+	d.problems = append(d.problems, problem)
+}
+
+func (d *decoder) decode(path string, n *node, v reflect.Value) {
+	switch k := v.Kind(); {
+	case len(d.problems) >= maxProblems:
+	case v.Type() == reflect.TypeFor[json.RawMessage]():
+		v.SetBytes(n.appendJSON(nil))
+	case k == reflect.Interface:
+		if err := json.Unmarshal(n.appendJSON(nil), v.Addr().Interface()); err != nil {
+			d.mismatch(path, "a smaller number", n)
 		}
+	case n.kind == null && (k == reflect.Pointer || k == reflect.Struct): // an empty section
+	case k == reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
-		decode(path, raw, v.Elem(), found)
-	case reflect.Struct:
-		if !null { // an empty section
-			decodeStruct(path, raw, v, found)
-		}
-	case reflect.Slice:
-		var parts []json.RawMessage
-		if err := json.Unmarshal(raw, &parts); err != nil {
-			*found = append(*found, fmt.Errorf("%s: want a list, found %s", path, kindOf(raw)))
+		d.decode(path, n, v.Elem())
+	case k == reflect.Slice:
+		if n.kind != list && n.kind != null {
+			d.mismatch(path, string(list), n)
 			return
 		}
-		v.Set(reflect.MakeSlice(v.Type(), len(parts), len(parts)))
-		for i, part := range parts {
-			decode(fmt.Sprintf("%s[%d]", path, i), part, v.Index(i), found)
+		v.Set(reflect.MakeSlice(v.Type(), len(n.items), len(n.items)))
+		for i, item := range n.items {
+			d.decode(fmt.Sprintf("%s[%d]", path, i), item, v.Index(i))
 		}
-	case reflect.Map:
-		var parts map[string]json.RawMessage
-		if err := json.Unmarshal(raw, &parts); err != nil {
-			*found = append(*found, fmt.Errorf("%s: want a mapping, found %s", path, kindOf(raw)))
-			return
-		}
+	case (k == reflect.Struct || k == reflect.Map) && n.kind != mapping && n.kind != null:
+		d.mismatch(path, string(mapping), n)
+	case k == reflect.Struct:
+		d.decodeStruct(path, n, v)
+	case k == reflect.Map:
 		v.Set(reflect.MakeMap(v.Type()))
-		for _, key := range slices.Sorted(maps.Keys(parts)) {
+		for _, key := range slices.Sorted(maps.Keys(n.members)) {
 			one := reflect.New(v.Type().Elem()).Elem()
-			decode(fmt.Sprintf("%s[%q]", path, key), parts[key], one, found)
+			d.decode(fmt.Sprintf("%s[%.300q]", path, key), n.members[key], one)
 			v.SetMapIndex(reflect.ValueOf(key).Convert(v.Type().Key()), one)
 		}
 	default:
-		decodeScalar(path, raw, v, found)
+		d.decodeScalar(path, n, v)
 	}
 }
 
-func decodeStruct(path string, raw json.RawMessage, v reflect.Value, found *[]error) {
-	var parts map[string]json.RawMessage
-	if err := json.Unmarshal(raw, &parts); err != nil {
-		*found = append(*found, fmt.Errorf("%s: want a mapping, found %s", orTop(path), kindOf(raw)))
-		return
-	}
+// answer matches the words that answer a question. Where a field wants a statement, such as
+// an attestation, an unquoted "no" must not count as one.
+var answer = regexp.MustCompile(`^(?i:true|false|yes|no|y|n)$`)
+
+func (d *decoder) decodeStruct(path string, n *node, v reflect.Value) {
 	var known []string
-	fields := map[string]reflect.Value{}
+	fields := map[string]reflect.StructField{}
 	for _, f := range reflect.VisibleFields(v.Type()) {
 		if !f.Anonymous {
 			name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-			known, fields[name] = append(known, name), v.FieldByIndex(f.Index)
+			known, fields[name] = append(known, name), f
 		}
 	}
-	for _, key := range slices.Sorted(maps.Keys(parts)) {
-		at := strings.TrimPrefix(path+"."+key, ".")
-		if field, ok := fields[key]; ok {
-			decode(at, parts[key], field, found)
-			continue
+	for _, key := range slices.Sorted(maps.Keys(n.members)) {
+		at, member := strings.TrimPrefix(path+"."+key, "."), n.members[key]
+		switch f, ok := fields[key]; {
+		case len(d.problems) >= maxProblems:
+		case !ok:
+			problem := fmt.Errorf("%.300s: unknown field; %s has: %s", at, orTop(path), strings.Join(known, ", "))
+			if odd := userfile.Lookalike(key); odd != "" {
+				problem = fmt.Errorf("%.300s: unknown field: line %d has %s", at, member.keyLine, odd)
+			} else if noted, ok := reflect.TypeAssert[interface{ Note() string }](v); ok {
+				problem = fmt.Errorf("%w (%s)", problem, noted.Note())
+			}
+			d.problems = append(d.problems, problem)
+		case member.kind == text && f.Tag.Get("commas") != "":
+			v.FieldByIndex(f.Index).Set(reflect.ValueOf(strings.Split(member.text, ",")))
+		case member.plain && answer.MatchString(member.text) && isText(f.Type):
+			d.problems = append(d.problems, fmt.Errorf("%s: want a text, found true or false: put it in quotes", at))
+		default:
+			d.decode(at, member, v.FieldByIndex(f.Index))
 		}
-		problem := fmt.Errorf("%s: unknown field; %s has: %s", at, orTop(path), strings.Join(known, ", "))
-		if n, ok := reflect.TypeAssert[interface{ Note() string }](v); ok {
-			problem = fmt.Errorf("%w (%s)", problem, n.Note())
-		}
-		*found = append(*found, problem)
 	}
 }
 
-func decodeScalar(path string, raw json.RawMessage, v reflect.Value, found *[]error) {
-	if err := json.Unmarshal(raw, v.Addr().Interface()); err == nil && !bytes.Equal(bytes.TrimSpace(raw), []byte("null")) {
+func isText(t reflect.Type) bool {
+	return t.Kind() == reflect.String || t.Kind() == reflect.Pointer && isText(t.Elem())
+}
+
+var leadingZero = regexp.MustCompile(`^[-+]?0[0-9_]`)
+
+func (d *decoder) decodeScalar(path string, n *node, v reflect.Value) {
+	if w, ok := reflect.TypeAssert[interface{ Want() string }](v); ok && n.kind != text {
+		d.mismatch(path, w.Want(), n)
 		return
 	}
-	if w, ok := reflect.TypeAssert[interface{ Want() string }](v); ok {
-		*found = append(*found, fmt.Errorf("%s: want %s, found %s", path, w.Want(), kindOf(raw)))
-		return
+	scalar := yaml.Node{Kind: yaml.ScalarNode, Value: n.text}
+	switch {
+	case v.Kind() == reflect.String:
+		if n.kind != text && n.kind != number && n.kind != boolean {
+			d.mismatch(path, string(text), n)
+		}
+		v.SetString(n.text)
+	case v.Kind() == reflect.Bool: // YAML's library also knows yes, no, on and off
+		if !n.plain || n.kind == null || scalar.Decode(v.Addr().Interface()) != nil {
+			d.mismatch(path, string(boolean), n)
+		}
+	case n.kind == number && leadingZero.MatchString(n.text): // YAML reads 010 as 8
+		d.mismatch(path, "a whole number without a leading zero", n)
+	default:
+		var exact float64 // the library drops a fraction
+		if n.kind != number || scalar.Decode(&exact) != nil || scalar.Decode(v.Addr().Interface()) != nil || v.Convert(reflect.TypeOf(exact)).Float() != exact {
+			d.mismatch(path, "a whole number", n)
+		}
 	}
-	problem := fmt.Errorf("%s: want %s, found %s", path, kindName(v.Kind()), kindOf(raw))
-	if v.Kind() == reflect.String && !bytes.ContainsAny(raw[:1], `{["n`) {
-		// YAML reads yes as true and 010 as 8, so the original text is lost.
-		problem = fmt.Errorf("%w: put it in quotes", problem)
-	}
-	*found = append(*found, problem)
 }
 
 func orTop(path string) string {
@@ -125,56 +166,4 @@ func orTop(path string) string {
 		return "the file"
 	}
 	return path
-}
-
-func kindName(k reflect.Kind) string {
-	switch k {
-	case reflect.String:
-		return "a text"
-	case reflect.Bool:
-		return "true or false"
-	default:
-		return "a whole number"
-	}
-}
-
-// kindOf describes a value only by its kind, because the value may be a misplaced secret.
-func kindOf(raw json.RawMessage) string {
-	switch raw = bytes.TrimSpace(raw); {
-	case len(raw) == 0 || raw[0] == 'n':
-		return "nothing"
-	case raw[0] == '{':
-		return "a mapping"
-	case raw[0] == '[':
-		return "a list"
-	case raw[0] == '"':
-		return "a text"
-	case raw[0] == 't' || raw[0] == 'f':
-		return "true or false"
-	default:
-		return "a number"
-	}
-}
-
-// oneDocument refuses text after the first YAML document. The decoder would silently ignore
-// that text and any settings in it. Such text begins after --- or ..., or after a first
-// document that ends by itself, such as {}.
-func oneDocument(text []byte) error {
-	if !goesOn(text) {
-		return nil
-	}
-	lines := bytes.SplitAfter(text, []byte("\n"))
-	begins := sort.Search(len(lines), func(i int) bool { return goesOn(bytes.Join(lines[:i+1], nil)) })
-	return fmt.Errorf("line %d: there is text after the first YAML document; the file must contain only one document", begins+1)
-}
-
-// goesOn reports whether anything but comments follows the first document. An invalid first
-// document is left for the strict decoder to report.
-func goesOn(text []byte) bool {
-	d := goyaml.NewDecoder(bytes.NewReader(text))
-	var document any
-	if err := d.Decode(&document); err != nil {
-		return false
-	}
-	return !errors.Is(d.Decode(&document), io.EOF)
 }

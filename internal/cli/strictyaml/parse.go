@@ -1,0 +1,274 @@
+package strictyaml
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
+)
+
+// A kind is all that an error says about a value, because the value may be a misplaced secret.
+type kind string
+
+const (
+	null    kind = "nothing"
+	mapping kind = "a mapping"
+	list    kind = "a list"
+	text    kind = "a text"
+	number  kind = "a number"
+	boolean kind = "true or false"
+)
+
+var kindOfTag = map[string]kind{
+	"!!null": null, "!!map": mapping, "!!seq": list, "!!bool": boolean, "!!int": number, "!!float": number,
+	"!!str": text, "!!timestamp": text, "!!merge": text,
+}
+
+// A node is a value of a document. Aliases and merge keys are expanded.
+type node struct {
+	kind          kind
+	text          string // of a scalar, as it is written
+	plain         bool   // a scalar without quotes
+	line, keyLine int
+	items         []*node
+	members       map[string]*node
+}
+
+// maxDepth also ends an alias that contains itself.
+const maxDepth = 100
+
+var errTooManyValues = fmt.Errorf("%w: the limit for %s is %d values and lines", userfile.ErrTooLarge, userfile.ConfigFile.What, userfile.ConfigValues)
+
+// A parser builds the nodes of one document within the limits of a configuration file.
+type parser struct {
+	values   int
+	bytes    int64
+	encoding error // set if the file is not UTF-8, which only its comments may be
+	repeated []userfile.Warning
+}
+
+func parse(data []byte) (*node, []userfile.Warning, error) {
+	if err := userfile.ConfigFile.Check(int64(len(data))); err != nil {
+		return nil, nil, err
+	}
+	source, err := userfile.Decode(data)
+	if err != nil {
+		return nil, nil, err
+	}
+	// YAML's library builds its whole tree first, at some 200 bytes for each value.
+	separators := 0
+	for _, s := range []string{"\n", "\u0085", "\u2028", "\u2029", ",", "[", "{", "- ", "? "} {
+		separators += strings.Count(source, s)
+	}
+	if separators > userfile.ConfigValues {
+		return nil, nil, errTooManyValues
+	}
+	var p parser
+	if _, p.encoding = userfile.Text(data); p.encoding != nil {
+		source = strings.Map(func(r rune) rune { // some pairs of GBK are UTF-8 by chance
+			if r >= utf8.RuneSelf {
+				return utf8.RuneError
+			}
+			return r
+		}, source)
+	}
+	var document *yaml.Node
+	if json.Valid([]byte(source)) { // YAML does not have all escapes of JSON
+		document, err = newJSONReader(source).value(0)
+	} else if document, err = yamlDocument(source); err != nil && !errors.Is(err, errSecondDocument) {
+		if err = explain(source, err); p.encoding != nil {
+			err = errors.Join(err, p.encoding)
+		}
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	root, err := p.build(document, 0)
+	return root, p.repeated, err
+}
+
+var errSecondDocument = errors.New("there is text after the first YAML document; the file must contain only one document")
+
+// yamlDocument returns the only document that is not empty. Other decoders silently ignore
+// the settings after ---, after ..., or after a document that ends by itself, such as {}.
+func yamlDocument(source string) (*yaml.Node, error) {
+	d := yaml.NewDecoder(strings.NewReader(source))
+	var first *yaml.Node
+	for {
+		var next yaml.Node
+		switch err := d.Decode(&next); {
+		case errors.Is(err, io.EOF):
+			return cmp.Or(first, &yaml.Node{Kind: yaml.ScalarNode}), nil
+		case err != nil && first != nil:
+			line, _ := locate(err)
+			return nil, fmt.Errorf("line %d: %w", line, errSecondDocument)
+		case err != nil:
+			return nil, err
+		case next.Content[0].ShortTag() == "!!null":
+		case first != nil:
+			return nil, fmt.Errorf("line %d: %w", next.Line, errSecondDocument)
+		default:
+			first = next.Content[0]
+		}
+	}
+}
+
+func (p *parser) build(from *yaml.Node, depth int) (*node, error) {
+	if from.Kind == yaml.AliasNode {
+		from = from.Alias
+	}
+	n := &node{kind: kindOfTag[from.ShortTag()], text: from.Value, line: from.Line}
+	n.plain = from.Kind == yaml.ScalarNode && from.Style&^yaml.TaggedStyle == 0
+	p.values, p.bytes = p.values+1, p.bytes+int64(len(from.Value))
+	switch err := userfile.ConfigFile.Check(p.bytes); {
+	case err != nil:
+		return nil, fmt.Errorf("with its aliases expanded, the file is %w", err)
+	case p.values > 2*userfile.ConfigValues: // keys count here
+		return nil, fmt.Errorf("with its aliases expanded, the file is %w", errTooManyValues)
+	case depth > maxDepth:
+		return nil, tooDeep(from.Line)
+	case p.encoding != nil && strings.ContainsRune(from.Value, utf8.RuneError):
+		return nil, p.encoding
+	case n.kind == "" || (n.kind == mapping) != (from.Kind == yaml.MappingNode) || (n.kind == list) != (from.Kind == yaml.SequenceNode):
+		return nil, fmt.Errorf("line %d: a value begins with !, which YAML reads as a tag: put the value in quotes", from.Line)
+	}
+	for _, child := range from.Content {
+		item, err := p.build(child, depth+1)
+		if err != nil {
+			return nil, err
+		}
+		n.items = append(n.items, item)
+	}
+	if n.kind == mapping {
+		return n, p.pair(n)
+	}
+	return n, nil
+}
+
+func tooDeep(line int) error {
+	return fmt.Errorf("line %d: values are nested more than %d levels deep", line, maxDepth)
+}
+
+// pair turns the items of a mapping, which are keys and values in turn, into its members.
+func (p *parser) pair(n *node) error {
+	n.members = make(map[string]*node, len(n.items)/2)
+	var merged []*node
+	for pair := range slices.Chunk(n.items, 2) {
+		key, value := pair[0], pair[1]
+		value.keyLine = key.line
+		switch before := n.members[key.text]; {
+		case key.kind == mapping || key.kind == list:
+			return fmt.Errorf("line %d: a key is %s: fill in a placeholder such as {{name}}, or put it in quotes", key.line, key.kind)
+		case key.plain && key.text == "<<" && value.kind == list:
+			merged = append(merged, value.items...)
+			continue
+		case key.plain && key.text == "<<":
+			merged = append(merged, value)
+			continue
+		case before != nil && len(p.repeated) < maxProblems && !bytes.Equal(before.appendJSON(nil), value.appendJSON(nil)):
+			p.repeated = append(p.repeated, userfile.Warning{
+				Kind: userfile.Repeated, Line: key.line, Key: key.text,
+				Text: fmt.Sprintf("the key has another value in line %d; the last value counts, as on a Connect worker", before.keyLine),
+			})
+		}
+		n.members[key.text] = value
+	}
+	for _, other := range merged {
+		if other.kind != mapping {
+			return fmt.Errorf("line %d: << merges a mapping, not %s", other.line, other.kind)
+		}
+		for key, value := range other.members {
+			n.members[key] = cmp.Or(n.members[key], value)
+		}
+	}
+	n.items = nil
+	return nil
+}
+
+// appendJSON writes a number that JSON does not have, such as 010, as a text.
+func (n *node) appendJSON(out []byte) []byte {
+	switch {
+	case n.kind == null:
+		return append(out, "null"...)
+	case n.kind == list:
+		out = append(out, '[')
+		for _, item := range n.items {
+			out = append(item.appendJSON(out), ',')
+		}
+		return append(bytes.TrimSuffix(out, []byte(",")), ']')
+	case n.kind == mapping:
+		out = append(out, '{')
+		for _, key := range slices.Sorted(maps.Keys(n.members)) {
+			out = append(n.members[key].appendJSON(append(appendString(out, key), ':')), ',')
+		}
+		return append(bytes.TrimSuffix(out, []byte(",")), '}')
+	case n.kind != text && json.Valid([]byte(n.text)):
+		return append(out, n.text...)
+	}
+	return appendString(out, n.text)
+}
+
+// appendString does not escape HTML, which would make a text up to six times as long.
+func appendString(out []byte, s string) []byte {
+	b := bytes.NewBuffer(out)
+	e := json.NewEncoder(b)
+	e.SetEscapeHTML(false)
+	_ = e.Encode(s) //nolint:errchkjson // a string always encodes
+	return b.Bytes()[:b.Len()-1]
+}
+
+// A jsonReader reads valid JSON into the tree of YAML's library.
+type jsonReader struct {
+	tokens *json.Decoder
+	source string
+	offset int64
+	line   int
+}
+
+func newJSONReader(source string) *jsonReader {
+	r := &jsonReader{tokens: json.NewDecoder(strings.NewReader(source)), source: source, line: 1}
+	r.tokens.UseNumber()
+	return r
+}
+
+func (r *jsonReader) value(depth int) (*yaml.Node, error) {
+	token, err := r.tokens.Token()
+	if err != nil {
+		return nil, err
+	}
+	r.line += strings.Count(r.source[r.offset:r.tokens.InputOffset()], "\n")
+	r.offset = r.tokens.InputOffset()
+	n := &yaml.Node{Kind: yaml.ScalarNode, Line: r.line}
+	switch token := token.(type) {
+	case string:
+		n.Value, n.Style = token, yaml.DoubleQuotedStyle
+	case json.Number, bool:
+		n.Value = fmt.Sprint(token)
+	case json.Delim:
+		if depth > maxDepth {
+			return nil, tooDeep(r.line)
+		}
+		if n.Kind = yaml.SequenceNode; token == '{' {
+			n.Kind = yaml.MappingNode
+		}
+		for r.tokens.More() {
+			child, err := r.value(depth + 1)
+			if err != nil {
+				return nil, err
+			}
+			n.Content = append(n.Content, child)
+		}
+		_, err = r.tokens.Token()
+	}
+	return n, err
+}
