@@ -58,10 +58,10 @@ var exports = map[string]string{
 	"g,t,0,5\n":                 "t-0=5",
 	"\n":                        "!no position",
 	"t,0,12":                    "!may be truncated",
-	"t,0,1\n\nt,0,2\n":          "!line 3: t-0 is listed twice",
-	"t,0,1\ng,t,1,1\n":          "!line 2",
+	"t,0,1\n\nt,0,2\n":          "!line 3: t-0 is listed twice: line 1 also has it",
+	"t,0,1\ng,t,1,1\n":          "!line 2: 4 fields, but line 1 has 3",
 	",t,0,1\n":                  "!line 1: want",
-	"topic,partition,offset\n":  "!must not have a header",
+	"topic,partition,offset\n":  "!no position",
 	"t,-1,1\n":                  "!the partition",
 	"t,2147483648,1\n":          "!the partition",
 	"t,0,-1\n":                  "!the offset",
@@ -72,6 +72,44 @@ var exports = map[string]string{
 	"a b,0,1\n":                 "!line 1",
 	"password=hunter2\n":        "!line 1: want",
 	"\nError: the group is not inactive, but Stable.\nt,0,1\n": "!line 2: want",
+
+	// What spreadsheets and PowerShell make of an export.
+	"\xff\xfet\x00,\x000\x00,\x005\x00\r\x00\n\x00": "t-0=5",
+	"t,0,5\rt,1,6\r":                          "t-0=5 t-1=6",
+	"sep=;\nt;0;5\n;;\n":                      "t-0=5",
+	"g\tt\t0\t5\n":                            "t-0=5",
+	"t|0|5\n":                                 "t-0=5",
+	"a;b;c;1;d,t,0,5\n":                       "t-0=5",
+	",,\n \nt, 0, 5 \n,,\n":                   "t-0=5",
+	"t,0,5,,\nt,1,6,,\n":                      "t-0=5 t-1=6",
+	"Offset,Partition,Topic,Note\n5,0,t,\n":   "t-0=5",
+	"topic,partition,offset\nt,0,1,234\n":     "!line 2: 4 fields, but line 1 has 3",
+	"t;0;1,234\n":                             "!line 1: the offset",
+	"t,0,5\noffset,partition,topic\n":         "!line 2: the header does not match the columns of line 1",
+	"topic,partition,log-end-offset\nt,0,5\n": "!line 1: the header must have exactly one",
+	"topic,partition,offset,current-offset\n": "!line 1: the header must have exactly one",
+	"name,number,position\nt,0,5\n":           "!line 1: the partition",
+	"t,0,x\nt,1,5\nt,2,\"y\nt,3,4\n":          "!plain digits\nline 3: want",
+	strings.Repeat("t,0,1\n", 20):             "!line 1 also has it\nline 12 is also invalid",
+	"t:0:5\n":                                 "!line 1: want", // kafka-get-offsets.sh prints end offsets
+	"t 0 5\n":                                 "!line 1: want",
+
+	// kafka-consumer-groups.sh --describe
+	"\nConsumer group 'g' has no active members.\n" + described + "g  t  0  41  50  9  -  -  -\ng  t  1  7  7  0  -  -  - \n": "t-0=41 t-1=7",
+	described + "g  t  0  41  50  9  c-1  /10.0.0.1  c\ng  t  1  -  7  -  c-1  /10.0.0.1  c\n":                                "!active member (line 3, line 4)",
+	described + "g  t  0  -  50  -  -  -  -\n": "!line 3: the offset",
+	described + "g  t  0  4\n":                 "!line 3: 4 fields, but line 2 has 9",
+	"Warning: Consumer group 'g' is rebalancing.\n" + described + "g  t  0  41  50  9  -  -  -\n": "!line 1: want",
+}
+
+const described = "\nGROUP  TOPIC  PARTITION  CURRENT-OFFSET  LOG-END-OFFSET  LAG  CONSUMER-ID  HOST  CLIENT-ID\n"
+
+func TestAnActiveGroupDoesNotBlockAnotherOfTheTable(t *testing.T) {
+	table := described + "a  t  0  41  50  9  c-1  /10.0.0.1  c\n" + described + "b  t  0  7  50  43  -  -  -\n"
+	for group, want := range map[string]string{"a": "!active member (line 3)", "b": "t-0=7", "": "!has 2 groups"} {
+		at, err := predecessor.ParseCSV([]byte(table), group)
+		expect(t, at, err, want)
+	}
 }
 
 func TestParseCSV(t *testing.T) {
@@ -103,8 +141,9 @@ func FuzzParseCSV(f *testing.F) {
 		if err != nil {
 			return
 		}
+		digits := strings.ReplaceAll(string(text), "\x00", "") // the text may be UTF-16
 		for _, p := range at {
-			if p.Validate() != nil || !strings.Contains(string(text), p.Next.String()) {
+			if p.Validate() != nil || !strings.Contains(digits, p.Next.String()) {
 				t.Fatalf("%s = %s is not of the text", p, p.Next)
 			}
 		}

@@ -92,6 +92,15 @@ func (a *app) predecessorOffsets(ctx context.Context) error {
 		return fmt.Errorf("offsets: %w", err)
 	}
 	at := now.In(s.Topics)
+	var others escape.List
+	for _, p := range now.Positions {
+		if _, kept := slices.BinarySearchFunc(at, p, func(a, b offsetmap.Position) int { return a.Compare(b.TopicPartition) }); !kept {
+			others.Add("%s", p.TopicPartition)
+		}
+	}
+	if others.N > 0 {
+		a.note("warning: offsets outside the migration's topics are left out: %s", &others)
+	}
 	if len(at) == 0 {
 		return fmt.Errorf("offsets: %s has %w in the migration's topics", now.Of, predecessor.ErrNoPosition)
 	}

@@ -56,15 +56,12 @@ func Read(path string, l Limit) ([]byte, error) {
 // ReadAll is like [io.ReadAll], but fails with [ErrTooLarge] beyond the limit. If r is a
 // regular [fs.File], its size is checked first.
 func ReadAll(r io.Reader, l Limit) ([]byte, error) {
-	var data bytes.Buffer
-	if f, ok := r.(fs.File); ok {
-		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
-			if err := l.Check(info.Size()); err != nil {
-				return nil, err
-			}
-			data.Grow(int(max(info.Size(), 0)) + bytes.MinRead)
-		}
+	size := Size(r)
+	if err := l.Check(size); err != nil {
+		return nil, err
 	}
+	var data bytes.Buffer
+	data.Grow(int(size) + bytes.MinRead)
 	n, err := data.ReadFrom(io.LimitReader(r, l.Bytes+1))
 	if err == nil {
 		err = l.Check(n)
@@ -73,4 +70,14 @@ func ReadAll(r io.Reader, l Limit) ([]byte, error) {
 		return nil, err
 	}
 	return data.Bytes(), nil
+}
+
+// Size returns the size of r if it is a regular [fs.File], and 0 otherwise.
+func Size(r io.Reader) int64 {
+	if f, ok := r.(fs.File); ok {
+		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
+			return max(info.Size(), 0)
+		}
+	}
+	return 0
 }
