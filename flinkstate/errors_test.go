@@ -115,7 +115,7 @@ func TestCorruptErrorsSayWhere(t *testing.T) {
 		want []string // parts of the error
 	}{
 		{"empty", nil, []string{"byte 0", "magic number", "4 bytes are needed and 0 are left"}},
-		{"another file", []byte("PK\x03\x04 something"), []string{"byte 0", "magic number", "0x504b0304"}},
+		{"another file", []byte("%PDF something"), []string{"byte 0", "magic number", "0x25504446"}},
 		{"negative checkpoint id", put(0x4960672d, 4, int64(-1), 0, 0), []string{"byte 8", "checkpoint id", "-1"}},
 		{"count of operators", put(0x4960672d, 4, int64(1), 0, 1<<30), []string{"byte 20", "operators", "1073741824", "0 bytes that are left"}},
 		{"count of master states", put(0x4960672d, 4, int64(1), -5, 0), []string{"byte 16", "master states", "-5"}},

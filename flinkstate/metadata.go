@@ -1,11 +1,15 @@
 package flinkstate
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/binary"
 	"encoding/hex"
 	"fmt"
 	"math"
 	"slices"
+
+	"github.com/flinkmm2/flinkmm2/internal/escape"
 )
 
 const (
@@ -39,6 +43,39 @@ type operator struct {
 	sinks         []stateHandle // states that a Kafka sink may have stored
 	raw           bool          // raw operator state
 	channels      int
+}
+
+// headSize is one tar block, which is enough to recognize every format of archives.
+const headSize = 512
+
+// archives are the formats in which people pass a savepoint around.
+var archives = []struct {
+	name  string
+	at    int
+	magic string
+}{
+	{"gzip", 0, "\x1f\x8b"},
+	{"zip", 0, "PK\x03\x04"},
+	{"bzip2", 0, "BZh"},
+	{"xz", 0, "\xfd7zXZ\x00"},
+	{"zstd", 0, "\x28\xb5\x2f\xfd"},
+	{"7z", 0, "7z\xbc\xaf\x27\x1c"},
+	{"rar", 0, "Rar!\x1a\x07"},
+	{"tar", 257, "ustar"},
+}
+
+// checkMagic returns an error unless head is the beginning of a metadata file.
+func checkMagic(file string, head []byte) error {
+	if len(head) < 4 || binary.BigEndian.Uint32(head) == metadataMagic {
+		return nil // parseMetadata reports a file that is too short
+	}
+	for _, a := range archives {
+		if len(head) > a.at && bytes.HasPrefix(head[a.at:], []byte(a.magic)) {
+			return fmt.Errorf("%w: %s is an archive (%s): unpack it, and use the directory that contains %s", ErrUnsupported, escape.Name(file), a.name, metadataName)
+		}
+	}
+	_, err := parseMetadata(file, head)
+	return err
 }
 
 // parseMetadata reads the bytes of a whole metadata file

@@ -225,7 +225,10 @@ func read(s *store, name string) (*Snapshot, []byte, error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", name, err)
 	}
-	b, err := slurp(f, nil, s.maxBytes)
+	b, err := slurp(f, nil, s.maxBytes, func(head []byte) error { return checkMagic(f.path, head) })
+	if errors.Is(err, ErrCorrupt) || errors.Is(err, ErrUnsupported) {
+		return nil, nil, err
+	}
 	if err != nil {
 		return nil, nil, s.noMetadata(f, err)
 	}

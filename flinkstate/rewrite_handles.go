@@ -45,7 +45,7 @@ func (w *rewriting) streamOf(s *rewrittenState) (bytesAt, error) {
 	if err != nil {
 		return bytesAt{}, fmt.Errorf("state file %s: %w", escape.Name(st.path), err)
 	}
-	b, err := slurp(f, nil, w.store.maxBytes)
+	b, err := slurp(f, nil, w.store.maxBytes, nil)
 	if err != nil {
 		return bytesAt{}, fmt.Errorf("state file %s: %w", f.path, err)
 	}

@@ -1,6 +1,7 @@
 package flinkstate
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
@@ -72,8 +73,9 @@ func (s *store) done() []File {
 	return files
 }
 
-// slurp reads a whole file into buf, or into a new slice when that is too small.
-func slurp(f file, buf []byte, most int64) (b []byte, err error) {
+// slurp reads a whole file into buf, or into a new slice when that is too small. If
+// checkHead is not nil, it can refuse the file by its first bytes, whatever its size.
+func slurp(f file, buf []byte, most int64, checkHead func(head []byte) error) (b []byte, err error) {
 	in, err := f.fsys.Open(f.name)
 	if err != nil {
 		return nil, err
@@ -89,12 +91,24 @@ func slurp(f file, buf []byte, most int64) (b []byte, err error) {
 		return nil, fmt.Errorf("it is not a regular file (mode %v)", info.Mode())
 	case info.Size() < 0:
 		return nil, fmt.Errorf("the file's size is %d", info.Size())
-	case info.Size() > most:
+	}
+	var whole io.Reader = in
+	if checkHead != nil {
+		head, err := readUpTo(in, int(min(headSize-1, info.Size())+1), nil)
+		if err == nil {
+			err = checkHead(head)
+		}
+		if err != nil {
+			return nil, err
+		}
+		whole = io.MultiReader(bytes.NewReader(head), in)
+	}
+	if info.Size() > most {
 		return nil, fmt.Errorf("%d bytes are more than the limit of %d (WithMaxFileSize)", info.Size(), most)
 	}
 	n := int(info.Size())
 	// Read one extra byte, to detect a file that is longer than expected.
-	switch b, err = readUpTo(in, n+1, buf); {
+	switch b, err = readUpTo(whole, n+1, buf); {
 	case err != nil:
 		return nil, err
 	case len(b) > n:

@@ -1,8 +1,13 @@
 package flinkstate_test
 
 import (
+	"archive/tar"
+	"archive/zip"
+	"bytes"
+	"compress/gzip"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -328,5 +333,26 @@ func TestSymbolicLinksDoNotEscape(t *testing.T) {
 	want := []offsetmap.Position{{TopicPartition: offsetmap.TopicPartition{Topic: "orders"}, Next: next(t, 5)}}
 	if d := gocmp.Diff(want, snap.Sources[0].Partitions, offsets); d != "" {
 		t.Errorf("(-want +got):\n%s", d)
+	}
+}
+
+func TestAnArchiveIsCalledAnArchiveWhateverItsSize(t *testing.T) {
+	for format, newArchive := range map[string]func(io.Writer) error{
+		"gzip": func(w io.Writer) error { return gzip.NewWriter(w).Close() },
+		"tar":  func(w io.Writer) error { return tar.NewWriter(w).WriteHeader(&tar.Header{Name: "sp/_metadata"}) },
+		"zip": func(w io.Writer) error {
+			z := zip.NewWriter(w)
+			_, err := z.Create("sp/_metadata")
+			return errors.Join(err, z.Close())
+		},
+	} {
+		var archive bytes.Buffer
+		if err := newArchive(&archive); err != nil {
+			t.Fatal(err)
+		}
+		_, err := flinkstate.Read(fstest.MapFS{"sp": {Data: archive.Bytes()}}, "sp", flinkstate.WithMaxFileSize(8))
+		if !errors.Is(err, flinkstate.ErrUnsupported) || !strings.Contains(err.Error(), "sp is an archive ("+format+"): unpack it") {
+			t.Errorf("%s: %v", format, err)
+		}
 	}
 }
