@@ -9,6 +9,7 @@ import (
 	"html/template"
 	"io"
 
+	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -31,13 +32,24 @@ func (d *Document) WriteHTML(w io.Writer) error {
 		return fmt.Errorf("report: %w", err)
 	}
 	out := bufio.NewWriterSize(w, 1<<16) // the template writes each small part separately
-	if err := t.Execute(out, pageOf(d)); err != nil {
+	if err := t.Execute(inert{out}, pageOf(d)); err != nil {
 		return fmt.Errorf("report: %w", err)
 	}
 	if err := out.Flush(); err != nil {
 		return fmt.Errorf("report: %w", err)
 	}
 	return nil
+}
+
+// inert escapes control characters and bidirectional text marks, which html/template keeps.
+// The template writes each value whole, so no character is split between two writes.
+type inert struct{ to io.Writer }
+
+func (w inert) Write(p []byte) (int, error) {
+	if _, err := w.to.Write(escape.JSON(p)); err != nil {
+		return 0, err
+	}
+	return len(p), nil
 }
 
 func groupAny(n any) (string, error) {

@@ -34,7 +34,7 @@ func TestThePageLoadsNothingFromTheNetwork(t *testing.T) {
 
 // hostile holds texts from people, brokers and workers that would be interpreted by a page, a
 // table or a terminal.
-var hostile = []string{`</script><script>alert(1)</script>`, `<img src=x onerror=alert(1)>`, `" onmouseover="alert(1)`, "a | b\n| c |", "[x](javascript:alert(1))", "\x1b[31mred", "<!--", "`code`", "${x} {{.}}"}
+var hostile = []string{`</script><script>alert(1)</script>`, `<img src=x onerror=alert(1)>`, `" onmouseover="alert(1)`, "a | b\n| c |", "[x](javascript:alert(1))", "\x1b[31mred", "li\rwang \u202egnaw\u009b", "<!--", "`code`", "${x} {{.}}"}
 
 // spoiled is a migration in which every untrusted text is the given one.
 func spoiled(t testing.TB, say string) *report.Document {
@@ -67,13 +67,25 @@ func TestNoTextActsInAPage(t *testing.T) {
 	t.Parallel()
 	skeleton := regexp.MustCompile(`<[a-z!/][^>]*>`) // what a browser parses as a tag
 	want := skeleton.FindAllString(written(t, spoiled(t, "plain").WriteHTML), -1)
+	shown := strings.NewReplacer("\x1b", `\u001b`, "\r", `\u000d`, "\u202e", `\u202e`, "\u009b", `\u009b`)
 	for _, say := range hostile {
 		page := written(t, spoiled(t, say).WriteHTML)
 		if got := skeleton.FindAllString(page, -1); len(got) != len(want) {
 			t.Errorf("%q: %d tags, want %d", say, len(got), len(want))
 		}
-		if !strings.Contains(html.UnescapeString(page), strings.ReplaceAll(say, "\x1b", "\x1b")) {
+		if !strings.Contains(html.UnescapeString(page), shown.Replace(say)) {
 			t.Errorf("%q is not on the page", say)
+		}
+	}
+}
+
+func TestNoFormatKeepsAControlCharacter(t *testing.T) {
+	t.Parallel()
+	const controls = "\x1b\r\x07\x7f\u009b\u202e\u2066"
+	d := spoiled(t, "li"+controls+"wang")
+	for format, text := range map[string]string{"HTML": written(t, d.WriteHTML), "Markdown": written(t, d.WriteMarkdown), "JSON": written(t, d.WriteJSON)} {
+		if i := strings.IndexAny(text, controls); i >= 0 || !strings.Contains(text, "wang") {
+			t.Errorf("%s: the text is missing, or has a control character at byte %d", format, i)
 		}
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+
+	"github.com/flinkmm2/flinkmm2/internal/escape"
 )
 
 //go:embed schema.json
@@ -31,7 +33,7 @@ func (d *Document) WriteJSON(w io.Writer) error {
 		return errors.New("report: the partitions are not the last field of the JSON document")
 	}
 	out := bufio.NewWriterSize(w, 1<<16)
-	_, _ = out.Write(before) // Flush reports any error
+	_, _ = out.Write(escape.JSON(before)) // Flush reports any error
 	_ = out.WriteByte('[')
 	for i, p := range d.Partitions {
 		row, err := json.Marshal(p)
@@ -42,7 +44,7 @@ func (d *Document) WriteJSON(w io.Writer) error {
 			_ = out.WriteByte(',')
 		}
 		_, _ = out.WriteString("\n    ")
-		_, _ = out.Write(row)
+		_, _ = out.Write(escape.JSON(row))
 	}
 	_, _ = out.WriteString("\n  ]\n}\n")
 	if err := out.Flush(); err != nil {

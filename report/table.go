@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -82,7 +83,7 @@ func tableOf(d *Document) table {
 		}
 		if p.Proof != nil {
 			tone := toneOf(p.Proof.Outcome)
-			row.Outcome, row.Note = index(&t.Outcomes, outcome{p.Proof.Outcome, tone, tone.Sign()}), p.Proof.note()
+			row.Outcome, row.Note = index(&t.Outcomes, outcome{p.Proof.Outcome, tone, tone.Sign()}), escape.Line(p.Proof.note())
 			if tone == bad || tone == open {
 				row.Flags |= flagNotProven
 			}

@@ -64,12 +64,13 @@ func escaped(s string, lines bool) string {
 }
 
 // JSON escapes the terminal controls that encoding/json does not: DEL, the C1 controls,
-// and the bidirectional text marks. In JSON, these can occur only in strings.
+// and the bidirectional text marks. In JSON, these can occur only in strings. It also escapes
+// the C0 controls other than tab and newline, so it suits an HTML page as well.
 func JSON(document []byte) []byte {
 	var out []byte
 	from := 0
 	for i, b := range document {
-		if b <= '~' {
+		if b <= '~' && (b >= ' ' || b == '\n' || b == '\t') {
 			continue
 		}
 		if r, size := utf8.DecodeRune(document[i:]); unicode.In(r, unicode.Cc, unicode.Bidi_Control) {
