@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/translate"
 )
@@ -50,7 +50,7 @@ func (r *run) groupsTranslated(ctx context.Context) (string, error) {
 		}
 		return "", r.ask(&ApprovalError{Digest: plan.Digest, Groups: plan}, plan)
 	}
-	raw, err := os.ReadFile(r.planPath(r.leg.Pending))
+	raw, err := userfile.ReadStored(r.planPath(r.leg.Pending))
 	if err != nil {
 		return "", err
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -94,7 +94,7 @@ func (l *Leg) Has(g Gate) bool {
 // there is no report.
 func ReadReport(dir string) (*Report, error) {
 	path := filepath.Join(dir, reportFile)
-	raw, err := os.ReadFile(path)
+	raw, err := userfile.ReadStored(path)
 	if err != nil {
 		return nil, err
 	}

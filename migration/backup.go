@@ -8,12 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -176,7 +176,7 @@ func (b *OffsetsBackup) Encode() ([]byte, error) {
 // ReadOffsetsBackup reads an [OffsetsBackup] file. It returns an error for missing, repeated
 // or unknown fields, and if [OffsetsBackup.Check] fails.
 func ReadOffsetsBackup(path string) (*OffsetsBackup, error) {
-	raw, err := os.ReadFile(path)
+	raw, err := userfile.ReadStored(path)
 	if err != nil {
 		return nil, fmt.Errorf("read backup: %w", err)
 	}

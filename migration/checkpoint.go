@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"os"
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -34,7 +34,9 @@ func FileCheckpoint(path string) CheckpointStore { return fileCheckpoint(path) }
 
 type fileCheckpoint string
 
-func (f fileCheckpoint) Load(context.Context) ([]byte, error) { return os.ReadFile(string(f)) }
+func (f fileCheckpoint) Load(context.Context) ([]byte, error) {
+	return userfile.ReadStored(string(f))
+}
 
 func (f fileCheckpoint) Save(_ context.Context, checkpoint []byte) error {
 	return WriteFile(string(f), checkpoint)

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
@@ -623,7 +623,7 @@ func (c *cutover) keepPositions(ctx context.Context, s *flinkstate.Snapshot) err
 // ReplacePlan is like [WritePlan], but keeps the plan that it replaces in the same directory, as
 // plan-HASH.json. That plan holds the backup of the offsets that it overwrote in Connect.
 func ReplacePlan(path string, plan *offsetmap.Plan) error {
-	before, err := os.ReadFile(path)
+	before, err := userfile.ReadStored(path)
 	if err == nil {
 		sum := sha256.Sum256(before)
 		err = WriteFile(filepath.Join(filepath.Dir(path), fmt.Sprintf("plan-%x.json", sum[:6])), before)

@@ -3,13 +3,13 @@ package migration
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -50,7 +50,7 @@ func (d *Draft) Encode() ([]byte, error) { return jsonfile.Encode(d) }
 // ReadDraft reads a draft file. The error wraps [offsetmap.ErrPlan] if the file is not a draft,
 // and [offsetmap.ErrEdited] if its content does not match its digest.
 func ReadDraft(path string) (*Draft, error) {
-	text, err := os.ReadFile(path)
+	text, err := userfile.ReadStored(path)
 	if err != nil {
 		return nil, fmt.Errorf("read draft: %w", err)
 	}

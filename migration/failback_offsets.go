@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -232,7 +232,7 @@ func (b *FailbackOffsets) Encode() ([]byte, error) { return jsonfile.Encode(b) }
 // unique and each have a rollback offset. The file has no digest: each failback method
 // compares its contents with the clusters.
 func ReadFailbackOffsets(path string) (*FailbackOffsets, error) {
-	raw, err := os.ReadFile(path)
+	raw, err := userfile.ReadStored(path)
 	if err != nil {
 		return nil, fmt.Errorf("read boundary: %w", err)
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -580,7 +581,7 @@ func WritePlan(path string, p *offsetmap.Plan) error {
 
 // ReadPlan reads and validates a plan file; see [offsetmap.ReadPlan].
 func ReadPlan(path string) (*offsetmap.Plan, error) {
-	raw, err := os.ReadFile(path)
+	raw, err := userfile.ReadStored(path)
 	if err != nil {
 		return nil, fmt.Errorf("read plan: %w", err)
 	}

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -278,7 +278,7 @@ func (r *RestartMark) Encode() ([]byte, error) { return jsonfile.Encode(r) }
 
 // ReadRestartMark reads a [RestartMark] file. Unknown or missing fields are an error.
 func ReadRestartMark(path string) (*RestartMark, error) {
-	text, err := os.ReadFile(path)
+	text, err := userfile.ReadStored(path)
 	if err != nil {
 		return nil, err
 	}

@@ -4,12 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -89,7 +89,7 @@ func (s Shard) hasAdded(tp offsetmap.TopicPartition) bool {
 // ReadProof reads a proof file. It returns an error for unknown or missing fields, and
 // if [Proof.Validate] fails.
 func ReadProof(path string) (*Proof, error) {
-	text, err := os.ReadFile(path)
+	text, err := userfile.ReadStored(path)
 	if err != nil {
 		return nil, err
 	}

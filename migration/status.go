@@ -197,7 +197,7 @@ func (m *Migration) failures(ctx context.Context, s *Status, plan *offsetmap.Pla
 		fail(FailureConnector, trace, NextStep{[]string{"watch"}, "first fix the cause and restart what failed with `curl -X POST <WORKER>/connectors/<CONNECTOR>/restart?includeTasks=true&onlyFailed=true`; or roll back"})
 	}
 	if excess := excessDuplicates(proofs, plan); excess != nil {
-		fail(FailureDuplicates, fmt.Sprintf("%d duplicates were counted, and %s allowed %d", excess.Counted, excess.Limit.By, excess.Limit.MaxDuplicates),
+		fail(FailureDuplicates, fmt.Sprintf("%d duplicates were counted, and %s allowed %d", excess.Counted, escape.Line(excess.Limit.By), excess.Limit.MaxDuplicates),
 			NextStep{excess.Command(), "if the consumers tolerate the duplicates; otherwise roll back"})
 	}
 	if s.Stage != StageFailed {
@@ -479,7 +479,7 @@ func (m *Migration) attestedWindow(ctx context.Context, plan *offsetmap.Plan) []
 		return nil // attest/rollback-window has reported the error
 	}
 	end := offsetmap.At(entries[i].At.Add(window))
-	return []RollbackPath{{"rollbackWindow", preflight.Latest{At: &end, Why: fmt.Sprintf("the end of the window of %s that %s attested, counted from the resume", word.Value, word.By)}}}
+	return []RollbackPath{{"rollbackWindow", preflight.Latest{At: &end, Why: fmt.Sprintf("the end of the window of %s that %s attested, counted from the resume", word.Value, escape.Line(word.By))}}}
 }
 
 // groupsUntil returns when the offsets C' may expire in each group that they were committed to.

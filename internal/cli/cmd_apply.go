@@ -155,7 +155,7 @@ proof needs them. A RUNNING connector does not prove that records arrive: run wa
 					return err
 				}
 				if err := a.printValue(started, func(w io.Writer) {
-					fmt.Fprintf(w, "connector %s is RUNNING with %s; no record is verified yet\nplan %s, started by %s\n", s.Connector.Name, taskCount(started.Tasks), started.Digest, by)
+					fmt.Fprintf(w, "connector %s is RUNNING with %s; no record is verified yet\nplan %s, started by %s\n", s.Connector.Name, taskCount(started.Tasks), started.Digest, escape.Line(by))
 					for _, f := range started.Doubts {
 						fmt.Fprintln(w, escape.Line(f.String()))
 					}

@@ -303,16 +303,20 @@ func (a *app) awaitApproval(ctx context.Context, s *session, f cutoverFlags, don
 	return a.cutOver(ctx, s, f)
 }
 
-// answer reads one line. It returns "" if the input ends or the context is canceled first.
+// answer reads one line. It returns "" if the line is too long, or if the input ends or the
+// context is canceled first.
 func (a *app) answer(ctx context.Context, in *bufio.Reader, question string) string {
 	fmt.Fprintf(a.errs, "%s: ", question)
 	read := make(chan string, 1)
 	go func() { // a read of standard input cannot be canceled; it ends with the process
-		text, err := in.ReadString('\n')
-		if err != nil {
-			text = ""
+		text, err := in.ReadSlice('\n')
+		if errors.Is(err, bufio.ErrBufferFull) {
+			a.note("\nwarning: standard input: the limit for an answer is %d bytes", in.Size())
 		}
-		read <- strings.TrimSpace(text)
+		if err != nil {
+			text = nil
+		}
+		read <- strings.TrimSpace(string(text))
 	}()
 	select {
 	case <-ctx.Done():

@@ -21,6 +21,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/cli/program"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/evidence"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -250,7 +251,7 @@ func (a *app) writeReport(m *config.Migration, out string) error {
 		paths, document = append(paths, path), text.Bytes()
 	}
 	if err := a.print(document, func(w io.Writer) {
-		fmt.Fprintln(w, d.Summary)
+		fmt.Fprintln(w, escape.Line(d.Summary))
 		fmt.Fprintf(w, "plan %s\n", d.Plan.Digest)
 	}); err != nil {
 		return err
@@ -316,7 +317,7 @@ func (a *app) isOf(plan *offsetmap.Plan, digest, name string) bool {
 
 // readKind reads a file of one kind strictly; nil when there is none.
 func readKind[T any](path, kind string) (*T, error) {
-	raw, err := os.ReadFile(path)
+	raw, err := userfile.ReadStored(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil //nolint:nilnil // no file is no failure
 	}
@@ -422,7 +423,7 @@ func (a *app) keepArchive(path string, next []byte) error {
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !there.Mode().IsRegular() {
 		return nil
 	}
-	before, err := os.ReadFile(path)
+	before, err := userfile.Read(path, userfile.EvidenceArchive)
 	if err != nil || bytes.Equal(before, next) {
 		return err
 	}

@@ -182,7 +182,7 @@ func handBackTable(w io.Writer, c *migration.CommittedBoundary, last string) {
 	for _, f := range c.Findings {
 		fmt.Fprintln(w, f)
 	}
-	fmt.Fprintf(w, "Flink %s, attested by %s: %s\n%s\n", c.FlinkStopped.Value, c.FlinkStopped.By, c.FlinkStopped.Reason, expiryText(c.Expiry))
+	fmt.Fprintf(w, "Flink %s, attested by %s: %s\n%s\n", c.FlinkStopped.Value, escape.Line(c.FlinkStopped.By), escape.Line(c.FlinkStopped.Reason), expiryText(c.Expiry))
 	fmt.Fprintf(w, `
 in Flink, start the job without a savepoint, with group.id %s, and
   - DataStream: OffsetsInitializer.committedOffsets(), without a reset strategy,
@@ -374,7 +374,7 @@ func handedFormTable(w io.Writer, h handedForm) {
 
 // howToGoOn says how to use the printed offsets in Flink.
 func howToGoOn(h handedForm, plan *offsetmap.Plan, b *migration.FailbackOffsets, last string) string {
-	out := fmt.Sprintf("recorded in the journal at %s; Flink %s, attested by %s: %s\n", h.Since, h.FlinkStopped.Value, h.FlinkStopped.By, h.FlinkStopped.Reason)
+	out := fmt.Sprintf("recorded in the journal at %s; Flink %s, attested by %s: %s\n", h.Since, h.FlinkStopped.Value, escape.Line(h.FlinkStopped.By), escape.Line(h.FlinkStopped.Reason))
 	switch h.Form {
 	case journal.FormInitializer:
 		out += `save the printed code as FlinkMM2Boundary.java, and give the job's KafkaSource

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/cli/config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -54,7 +54,7 @@ func (a *app) plan(ctx context.Context, replace bool) error {
 		return err
 	}
 	path := filepath.Join(s.dir, planFile)
-	before, err := os.ReadFile(path)
+	before, err := userfile.ReadStored(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

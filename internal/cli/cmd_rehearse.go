@@ -31,6 +31,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/predecessor"
@@ -587,7 +588,7 @@ func (r *rehearsal) keep(m *config.Migration) error {
 // rehearsed returns when the migration, as it is set up now, passed its last rehearsal.
 func rehearsed(m *config.Migration) (at offsetmap.Time, passed bool) {
 	var r rehearsal
-	text, err := os.ReadFile(rehearsalFile(m, rehearsalResult))
+	text, err := userfile.ReadStored(rehearsalFile(m, rehearsalResult))
 	passed = err == nil && json.Unmarshal(text, &r) == nil && r.Setup == setupOf(m)
 	return r.CreatedAt, passed
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/predecessor"
@@ -151,7 +152,7 @@ func boundaryBefore(path string, plan *offsetmap.Plan) ([]byte, error) {
 	if is, err := os.Stat(path); err == nil && is.IsDir() {
 		return nil, &hintedError{err: fmt.Errorf("nothing was changed: %s is a directory, but the rollback offsets must be written to a file of that name", path), next: []string{"rollback"}, when: ", after you move the directory away"}
 	}
-	before, err := os.ReadFile(path)
+	before, err := userfile.Read(path, userfile.StateFile)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(before) == 0 {
 		return nil, nil
 	}

@@ -24,6 +24,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -526,7 +527,7 @@ func (g *guide) confirm(ctx context.Context, question string) error {
 
 func (g *guide) answers() (path string, text []byte, err error) {
 	path = filepath.Join(g.read.State.Dir, answersFile)
-	if text, err = os.ReadFile(path); errors.Is(err, fs.ErrNotExist) {
+	if text, err = userfile.ReadStored(path); errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
 	return path, text, err

@@ -19,6 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
@@ -388,7 +389,7 @@ func (t *translation) record(ctx context.Context, groups []string, previous *tra
 // lastRecording returns nil if there is no recording.
 func (t *translation) lastRecording() (*translate.Recording, error) {
 	path := filepath.Join(t.dir, recordingFile)
-	raw, err := os.ReadFile(path)
+	raw, err := userfile.ReadStored(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	} else if err != nil {
@@ -403,7 +404,7 @@ func (t *translation) lastRecording() (*translate.Recording, error) {
 
 func (t *translation) readPlan(name string) (*translate.Plan, error) {
 	path := filepath.Join(t.dir, name)
-	raw, err := os.ReadFile(path)
+	raw, err := userfile.ReadStored(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, &blockedError{err: fmt.Errorf("there is no translation plan %s", path), next: []string{"translate"}}
 	} else if err != nil {

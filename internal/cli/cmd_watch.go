@@ -17,7 +17,9 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/cli/config"
 	"github.com/flinkmm2/flinkmm2/internal/cli/metrics"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -103,7 +105,7 @@ func (a *app) watch(ctx context.Context, f watchFlags) error {
 			if err := s.steps.AcknowledgeDuplicates(ctx, plan, f.duplicates); err != nil {
 				return err
 			}
-			a.note("recorded in the journal: %s acknowledges %d duplicates", f.duplicates.By, f.duplicates.Value)
+			a.note("recorded in the journal: %s acknowledges %d duplicates", escape.Line(f.duplicates.By), f.duplicates.Value)
 		}
 		p := a.progress()
 		o.Progress = p.Show
@@ -492,7 +494,7 @@ func (a *app) keepProof(path string, proof *migration.Proof) (to string, stays *
 // keepGoodProof only warns if it fails, so that a failed proof is always written.
 func (a *app) keepGoodProof(path string) {
 	kept := ""
-	text, err := os.ReadFile(path) // the journal refers to these exact bytes
+	text, err := userfile.ReadStored(path) // the journal refers to these exact bytes
 	if err == nil {
 		kept, err = writeAside(path, "last-proven-", text)
 	}

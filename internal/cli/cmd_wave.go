@@ -7,7 +7,6 @@ import (
 	"io"
 	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,7 +15,9 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/cli/config"
 	"github.com/flinkmm2/flinkmm2/internal/cli/program"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -93,7 +94,7 @@ func (a *app) widen(ctx context.Context, s *session) error {
 	case len(s.Earlier) > 0:
 		a.next("plan", "--replace")
 	default:
-		content, err := os.ReadFile(file)
+		content, err := userfile.ReadStored(file)
 		if err != nil {
 			return err
 		}
@@ -166,7 +167,7 @@ func (a *app) goOn(ctx context.Context, s *session, word migration.Approval) err
 		return err
 	}
 	return a.printValue(started, func(w io.Writer) {
-		fmt.Fprintf(w, "connector %s is RUNNING with %s; no new record is verified yet\nplan %s, continued by %s\n", s.Connector.Name, taskCount(started.Tasks), started.Digest, word.By)
+		fmt.Fprintf(w, "connector %s is RUNNING with %s; no new record is verified yet\nplan %s, continued by %s\n", s.Connector.Name, taskCount(started.Tasks), started.Digest, escape.Line(word.By))
 	})
 }
 

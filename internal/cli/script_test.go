@@ -63,7 +63,7 @@ func TestMain(m *testing.M) {
 var sampleScripts = []string{
 	"accepted", "assess", "back-to-the-group-before-the-start", "backup-put-back", "c-below-the-log-start", "config-generate", "cutover", "cutover-halts", "demo", "drill",
 	"evidence", "field-unknown", "from-the-driver", "init", "inspect", "lint", "locks", "plan-edited", "program-name", "record-dropped", "rehearse",
-	"run", "slips-of-the-hand", "topics", "translate", "usage", "watch-metrics", "waves",
+	"run", "slips-of-the-hand", "state-converted", "topics", "translate", "usage", "watch-metrics", "waves",
 }
 
 // TestScripts runs a sample of the stories of testdata/script. Each has a stage of its own.
@@ -105,6 +105,8 @@ var sampleScripts = []string{
 //	signaled int|kill TEXT ARGS...  runs the program, and sends it the signal once it has said the text
 //	fill FILE...                 puts the values of $NAMES into a file
 //	edit FILE OLD NEW            replaces a text that must be there; \n in NEW ends a line
+//	crlf DIR                     gives its text files CRLF line ends and a byte order mark
+//	setquoted NAME LITERAL       sets a variable to a Go string literal
 //	sets NAME ALIAS TOPIC-N M    the connector's stored offset, past the program; - clears it
 //	[!] runbook ARGS...          runs the program; $DIGEST is the last plan's or draft's that it printed, $BACKUP the last backup's that it kept
 //	runbook ? ARGS...            runs it where success depends on who is faster
@@ -147,7 +149,7 @@ func runScripts(t *testing.T, names []string) {
 
 			"stage": startStage, "topic": topicCommand, "copied": copiedCommand, "renamed": renamedCommand, "delivered": deliveredCommand, "produce": produceCommand, "expire": expireCommand,
 			"recreate": recreateCommand, "connector": connectorCommand, "config": configCommand, "sets": setsCommand, "commit": commitCommand, "locked": lockedCommand, "moves": movesCommand, "transacted": transactedCommand, "holds": holdsCommand, "join": joinCommand, "lost": lostCommand, "opened": openedCommand, "fault": faultCommand, "bucket": bucketCommand, "flink": flinkCommand, "fill": fillCommand, "edit": editCommand, "stored": storedCommand, "respell": respellCommand,
-			"gateway": gatewayCommand, "record": recordCommand, "forget": forgetCommand, "oldworkers": oldWorkersCommand, "withoutflink": withoutFlinkCommand,
+			"crlf": crlfCommand, "setquoted": setQuotedCommand, "gateway": gatewayCommand, "record": recordCommand, "forget": forgetCommand, "oldworkers": oldWorkersCommand, "withoutflink": withoutFlinkCommand,
 			"runbook": runbookCommand, "scraped": scrapedCommand, "status": statusCommand, "writes": writesCommand, "interrupted": interruptedCommand,
 		},
 	})
@@ -383,6 +385,27 @@ func editCommand(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("%s does not contain %q:\n%s", args[0], args[1], before)
 	}
 	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(strings.Replace(before, args[1], strings.ReplaceAll(args[2], `\n`, "\n"), 1)), 0o600))
+}
+
+// crlfCommand gives the text files of a directory CRLF line ends and a byte order mark.
+func crlfCommand(ts *testscript.TestScript, neg bool, args []string) {
+	usage(ts, neg, len(args) == 1, "crlf DIRECTORY")
+	entries, err := os.ReadDir(ts.MkAbs(args[0]))
+	ts.Check(err)
+	for _, e := range entries {
+		if path := ts.MkAbs(args[0] + "/" + e.Name()); !e.IsDir() && !strings.HasSuffix(path, ".tar") {
+			text := strings.NewReplacer("\uFEFF", "", "\r\n", "\r\n", "\n", "\r\n").Replace(ts.ReadFile(path))
+			ts.Check(os.WriteFile(path, []byte("\uFEFF"+text), 0o600))
+		}
+	}
+}
+
+// setQuotedCommand sets a variable to the value of a Go string literal.
+func setQuotedCommand(ts *testscript.TestScript, neg bool, args []string) {
+	usage(ts, neg, len(args) == 2, "setquoted NAME LITERAL")
+	value, err := strconv.Unquote(args[1])
+	ts.Check(err)
+	ts.Setenv(args[0], value)
 }
 
 // programOf returns the command that runs the program in a script's directory.

@@ -13,13 +13,10 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
-
-// maxArchive is the largest archive that Read accepts, in bytes. A plan of 100,000
-// partitions takes about 60 MB, and its report and proof about the same.
-const maxArchive = 2 << 30
 
 // Encode writes the bundle as an uncompressed USTAR archive. The manifest, evidence.json,
 // comes first, and the other files follow in name order. The same files always give the
@@ -61,36 +58,61 @@ func (e *Bundle) Encode(w io.Writer) error {
 //
 // The error wraps [migration.ErrEvidence] if a file has a different content, size, order or
 // attribute, if a file is extra or missing, or if the archive has a link, a path or
-// non-empty padding.
+// non-empty padding. An archive may have up to 2 GiB. Any other kind of file is refused
+// by its first block.
 func Read(r io.Reader) (*Bundle, error) {
-	raw, err := io.ReadAll(io.LimitReader(r, maxArchive+1))
-	if err != nil {
-		return nil, fmt.Errorf("read evidence: %w", err)
+	in := &recorder{r: io.LimitReader(r, userfile.EvidenceArchive.Bytes+1)}
+	var e *Bundle
+	err := userfile.EvidenceArchive.Check(userfile.Size(r))
+	if err == nil {
+		e, err = decodeEvidence(in)
 	}
-	if len(raw) > maxArchive {
-		return nil, fmt.Errorf("read evidence: %w: more than %d bytes", migration.ErrEvidence, maxArchive)
-	}
-	e, err := decodeEvidence(raw)
-	if err != nil {
+	switch {
+	case in.err != nil:
+		return nil, fmt.Errorf("read evidence: %w", in.err)
+	case err != nil:
 		return nil, fmt.Errorf("read evidence: %w: %w", migration.ErrEvidence, err)
 	}
 	return e, nil
 }
 
-func decodeEvidence(raw []byte) (*Bundle, error) {
+// recorder keeps the bytes that were read, and the reader's own failure.
+type recorder struct {
+	r    io.Reader
+	read bytes.Buffer
+	err  error
+}
+
+func (r *recorder) Read(p []byte) (int, error) {
+	n, err := r.r.Read(p)
+	r.read.Write(p[:n])
+	if err != nil && !errors.Is(err, io.EOF) {
+		r.err = err
+	}
+	return n, err
+}
+
+func decodeEvidence(in *recorder) (*Bundle, error) {
 	said := &Bundle{}
 	var files []File
 	var total int64
-	for t := tar.NewReader(bytes.NewReader(raw)); ; {
+	for t := tar.NewReader(in); ; {
 		h, err := t.Next()
+		if said.Kind == "" && (err != nil || h.Name != evidenceHead) {
+			return nil, fmt.Errorf("the file is not a tar archive that begins with %s: give the archive as it was packed, and decompress it if it was compressed", evidenceHead)
+		}
 		if errors.Is(err, io.EOF) {
 			break
 		}
 		if err != nil {
 			return nil, err
 		}
-		if total += h.Size; h.Typeflag != tar.TypeReg || h.Format != tar.FormatUSTAR || total > int64(len(raw)) {
+		if h.Typeflag != tar.TypeReg || h.Format != tar.FormatUSTAR {
 			return nil, fmt.Errorf("%q in the archive is not a regular file", h.Name) // a sparse file could be larger than the archive
+		}
+		total += h.Size
+		if err := userfile.EvidenceArchive.Check(total); err != nil {
+			return nil, err
 		}
 		if len(files) > maxEvidence {
 			return nil, fmt.Errorf("more than %d files", maxEvidence)
@@ -103,15 +125,12 @@ func decodeEvidence(raw []byte) (*Bundle, error) {
 			files = append(files, File{h.Name, content})
 			continue
 		}
-		if said.Kind != "" || len(files) > 0 {
-			return nil, fmt.Errorf("%s is not the first file", evidenceHead)
+		if said.Kind != "" {
+			return nil, fmt.Errorf("%s is in the archive twice", evidenceHead)
 		}
 		if err := offsetmap.DecodeKind(content, Kind, said); err != nil {
 			return nil, fmt.Errorf("%s: %w", evidenceHead, err)
 		}
-	}
-	if said.Kind == "" {
-		return nil, fmt.Errorf("there is no %s", evidenceHead)
 	}
 	listed := map[string]Member{}
 	for _, f := range said.Body.Files {
@@ -137,12 +156,12 @@ func decodeEvidence(raw []byte) (*Bundle, error) {
 	if is.Digest != said.Digest {
 		return nil, fmt.Errorf("the content has the digest %s, but the manifest says %s", is.Digest, said.Digest)
 	}
-	again := &sameBytes{want: raw}
+	again := &sameBytes{want: in.read.Bytes()}
 	if err := is.Encode(again); err != nil {
 		return nil, err
 	}
-	if len(again.want) > 0 {
-		return nil, fmt.Errorf("%d extra bytes follow the archive", len(again.want))
+	if _, _ = io.CopyN(io.Discard, in, 1); in.read.Len() > again.at { // in keeps its error
+		return nil, errors.New("extra bytes follow the archive")
 	}
 	return is, nil
 }

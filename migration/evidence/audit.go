@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -91,10 +92,10 @@ func (r *AuditReport) err() error {
 	var open, against strings.Builder
 	for _, p := range r.Points {
 		if len(p.Against) > 0 {
-			fmt.Fprintf(&against, "\n  %s: %s", p.ID, strings.Join(p.Against, "; "))
+			fmt.Fprintf(&against, "\n  %s: %s", p.ID, escape.Line(strings.Join(p.Against, "; ")))
 		}
 		if p.State == AuditNotShown {
-			fmt.Fprintf(&open, "\n  %s: %s", p.ID, strings.Join(p.Open, "; "))
+			fmt.Fprintf(&open, "\n  %s: %s", p.ID, escape.Line(strings.Join(p.Open, "; ")))
 		}
 	}
 	switch {

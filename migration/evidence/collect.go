@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -21,11 +22,12 @@ type Skipped struct {
 // Collect reads the files in dir that belong in the bundle for plan.json. It reports as
 // skipped the files that belong to another plan, such as a replaced one, and those that are
 // not evidence. All plans and drafts are collected, because earlier waves and replaced plans are
-// part of the history. Directories, links and hidden files are ignored.
+// part of the history. Directories, links and hidden files are ignored. A byte order mark and
+// CRLF line ends, which git or an editor may have added, are removed.
 //
 // It returns an error if plan.json is not a valid plan, or if a file cannot be read.
 func Collect(dir string) (files []File, left []Skipped, err error) {
-	raw, err := os.ReadFile(filepath.Join(dir, evidencePlan))
+	raw, err := userfile.ReadStored(filepath.Join(dir, evidencePlan))
 	if err != nil {
 		return nil, nil, fmt.Errorf("collect evidence: %w", err)
 	}
@@ -48,7 +50,7 @@ func Collect(dir string) (files []File, left []Skipped, err error) {
 			left = append(left, Skipped{f.Name, "not an evidence file"})
 			continue
 		}
-		if f.Content, err = os.ReadFile(filepath.Join(dir, f.Name)); err != nil {
+		if f.Content, err = userfile.ReadStored(filepath.Join(dir, f.Name)); err != nil {
 			return nil, nil, fmt.Errorf("collect evidence: %w", err)
 		}
 		role, err := evidenceRole(f)

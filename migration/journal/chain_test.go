@@ -3,7 +3,10 @@ package journal
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -152,5 +155,60 @@ func TestWaitForALockedJournalTimesOut(t *testing.T) {
 	}
 	if raw, err := os.ReadFile(path); err != nil || len(raw) > 0 {
 		t.Errorf("%q was written without the lock, %v", raw, err)
+	}
+}
+
+func TestAConvertedJournalIsReadAndContinued(t *testing.T) {
+	crlf := func(s string) string { return strings.ReplaceAll(strings.ReplaceAll(s, "\r\n", "\n"), "\n", "\r\n") }
+	for name, convert := range map[string]func(string) string{
+		"CRLF":             crlf,
+		"byte order mark":  func(s string) string { return "\uFEFF" + s },
+		"both, torn":       func(s string) string { return "\uFEFF" + crlf(s) + `{"at":` },
+		"torn inside CRLF": func(s string) string { return strings.TrimSuffix(crlf(s), "\n") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			path := filepath.Join(t.TempDir(), "journal")
+			written := string(bytes.Join(chained(t, path, "create", "plan"), nil))
+			if err := readRaw(t, path, []byte(convert(written))); err != nil {
+				t.Fatal(err)
+			}
+			mixed := string(bytes.Join(chained(t, path, "apply", "start"), nil))
+			for _, text := range []string{mixed, crlf(mixed), strings.ReplaceAll(mixed, "\r\n", "\n")} {
+				if entries, err := Parse([]byte(text)); err != nil || len(entries) != 4 {
+					t.Errorf("%q: %d entries, %v", text, len(entries), err)
+				}
+				for _, edit := range [][2]string{{`"plan"`, `"stop"`}, {`"plan"`, "\r\"plan\""}} {
+					if _, err := Parse([]byte(strings.Replace(text, edit[0], edit[1], 1))); !errors.Is(err, ErrAltered) {
+						t.Errorf("%q: %v, want ErrAltered", edit, err)
+					}
+				}
+			}
+		})
+	}
+}
+
+func TestADigestOfConvertedLinesIsStillAccepted(t *testing.T) {
+	first := bytes.ReplaceAll(chained(t, filepath.Join(t.TempDir(), "journal"), "create")[0], []byte("\n"), []byte("\r\n"))
+	e := entry("plan")
+	e.Prev = fmt.Sprintf("sha256:%x", sha256.Sum256(first)) // as the first release appended it
+	second, err := json.Marshal(e)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if entries, err := Parse(slices.Concat(first, second, []byte("\n"))); err != nil || len(entries) != 2 {
+		t.Errorf("%d entries, %v", len(entries), err)
+	}
+}
+
+func TestAJournalInUTF16IsNotTakenForEmpty(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "journal")
+	wide := []byte("\xff\xfe")
+	for _, b := range chained(t, path, "start")[0] {
+		wide = append(wide, b, 0)
+	}
+	for _, err := range []error{readRaw(t, path, wide), NewFile(path).Append(t.Context(), entry("stop"))} {
+		if !errors.Is(err, errUTF16) {
+			t.Errorf("got %v", err)
+		}
 	}
 }

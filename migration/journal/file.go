@@ -16,18 +16,22 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
-	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
 // ErrAltered is returned when lines of a journal were altered, removed or inserted after
 // they were written.
 var ErrAltered = errors.New("the journal was altered")
 
+// errUTF16 keeps a journal in UTF-16 from being read as truncated lines, and so as empty.
+var errUTF16 = errors.New("the file was converted to UTF-16: save it as UTF-8")
+
 // File is a [Journal] stored in one file with mode 0600. Each entry is one line of JSON,
 // and is synced to disk. Each line has a digest of all preceding lines, so the next line
 // reveals an altered or removed one. The digests cannot reveal that the last lines were
-// removed, or that the whole file was rewritten.
+// removed, or that the whole file was rewritten. They ignore a byte order mark and CRLF line
+// ends, which git or an editor may add.
 //
 // Several processes may append to one file. Each holds the file lock (flock) while it
 // appends, on systems that have such locks.
@@ -62,15 +66,22 @@ func (j *File) Append(ctx context.Context, e Entry) (err error) {
 			return fmt.Errorf("journal %s: %w", j.path, err)
 		}
 	}
-	before, err := os.ReadFile(j.path)
+	before, err := userfile.Read(j.path, userfile.StateFile)
 	if err != nil {
 		return fmt.Errorf("journal: %w", err)
 	}
+	if userfile.IsUTF16(before) {
+		return fmt.Errorf("journal %s: %w", j.path, errUTF16)
+	}
 	var line []byte
-	if e.AfterTorn = len(before) > 0 && before[len(before)-1] != '\n'; e.AfterTorn {
+	if e.AfterTorn = len(userfile.AsWritten(before)) > 0 && before[len(before)-1] != '\n'; e.AfterTorn {
 		line, before = append(line, '\n'), append(before, '\n')
 	}
-	e.Prev = jsonfile.SumText(sha256.Sum256(before))
+	written := sha256.New()
+	for stored := range bytes.Lines(before) {
+		written.Write(userfile.AsWritten(stored))
+	}
+	e.Prev = digest(written)
 	text, err := json.Marshal(e)
 	if err != nil {
 		return fmt.Errorf("journal: %w", err)
@@ -115,7 +126,7 @@ func lockFile(ctx context.Context, f *os.File, within time.Duration) error {
 func (j *File) Read(context.Context) ([]Entry, error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	raw, err := os.ReadFile(j.path)
+	raw, err := userfile.Read(j.path, userfile.StateFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -131,13 +142,16 @@ func (j *File) Read(context.Context) ([]Entry, error) {
 
 // Parse parses the contents of a [File], with the same rules and errors as [File.Read].
 func Parse(raw []byte) ([]Entry, error) {
-	if len(raw) == 0 {
-		return nil, nil
+	if userfile.IsUTF16(raw) {
+		return nil, errUTF16
 	}
 	var entries []Entry
 	var torn error // the first of unreadable lines, which must be the last or be explained by the next entry
-	held := chain{before: sha256.New()}
-	for n, line := range bytes.Split(bytes.TrimSuffix(raw, []byte("\n")), []byte("\n")) {
+	held := chain{written: sha256.New(), stored: sha256.New()}
+	n := 0
+	for stored := range bytes.Lines(raw) {
+		n++
+		line := userfile.AsWritten(stored)
 		var e Entry
 		d := json.NewDecoder(bytes.NewReader(line))
 		d.DisallowUnknownFields()
@@ -149,16 +163,17 @@ func Parse(raw []byte) ([]Entry, error) {
 		case torn != nil && bad == nil && !e.AfterTorn:
 			return nil, torn
 		case bad != nil && torn == nil: // a full disk can truncate several lines in a row
-			torn = fmt.Errorf("line %d: %w", n+1, bad)
+			torn = fmt.Errorf("line %d: %w", n, bad)
 		case bad != nil:
 		default:
 			torn = nil
-			if err := held.hold(n+1, e.Prev); err != nil {
+			if err := held.hold(n, e.Prev); err != nil {
 				return nil, err
 			}
 			entries = append(entries, e)
 		}
-		held.add(line)
+		held.written.Write(line)
+		held.stored.Write(stored)
 	}
 	if torn != nil && raw[len(raw)-1] == '\n' {
 		return nil, torn
@@ -168,14 +183,12 @@ func Parse(raw []byte) ([]Entry, error) {
 
 // chain checks each line's digest of the preceding lines.
 type chain struct {
-	before hash.Hash
-	held   int // the last line with a correct digest; all lines before it are verified
+	written hash.Hash // of the lines as they were written
+	stored  hash.Hash // of the lines as they are now; the first release appended that digest to a converted file
+	held    int       // the last line with a correct digest; all lines before it are verified
 }
 
-func (c *chain) add(line []byte) {
-	c.before.Write(line)
-	c.before.Write([]byte{'\n'})
-}
+func digest(h hash.Hash) string { return "sha256:" + hex.EncodeToString(h.Sum(nil)) }
 
 func (c *chain) hold(n int, prev string) error {
 	switch {
@@ -183,7 +196,7 @@ func (c *chain) hold(n int, prev string) error {
 		return nil
 	case prev == "":
 		return fmt.Errorf("%w: line %d has no digest of the preceding lines, but line %d has one", ErrAltered, n, c.held)
-	case prev != "sha256:"+hex.EncodeToString(c.before.Sum(nil)):
+	case prev != digest(c.written) && prev != digest(c.stored):
 		what := "an earlier line was altered, removed or inserted"
 		if c.held > 0 {
 			what = fmt.Sprintf("line %d was altered, or a line after it was altered, removed or inserted", c.held)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -297,7 +298,7 @@ const (
 )
 
 // Actor describes who performed and who approved an entry's operation, with the host and
-// Job.
+// Job. Control characters are escaped.
 func Actor(e *Entry) string {
 	out := e.By
 	if e.Host != "" {
@@ -312,5 +313,5 @@ func Actor(e *Entry) string {
 	if e.Approved != "" {
 		out += ", approved by " + e.Approved
 	}
-	return out
+	return escape.Line(out)
 }

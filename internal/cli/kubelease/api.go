@@ -10,10 +10,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
 var (
@@ -37,7 +38,7 @@ func inCluster(getenv func(string) string, dir string) (*kubeAPI, error) {
 	if host == "" || port == "" {
 		return nil, errors.New("a Lease can only be used inside a pod: KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not set")
 	}
-	ca, err := os.ReadFile(filepath.Join(dir, "ca.crt"))
+	ca, err := userfile.Read(filepath.Join(dir, "ca.crt"), userfile.CredentialFile)
 	if err != nil {
 		return nil, fmt.Errorf("the service account: %w", err)
 	}
@@ -51,7 +52,7 @@ func inCluster(getenv func(string) string, dir string) (*kubeAPI, error) {
 	return &kubeAPI{
 		base: "https://" + host + ":" + port,
 		token: func() (string, error) {
-			text, err := os.ReadFile(filepath.Join(dir, "token"))
+			text, err := userfile.Read(filepath.Join(dir, "token"), userfile.CredentialFile)
 			return strings.TrimSpace(string(text)), err
 		},
 		client: &http.Client{

@@ -3,8 +3,8 @@ package shadow
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -38,7 +38,7 @@ func (l *ledger) write(path string) error {
 
 // readLedger validates every name in the file, so that an edit cannot make it delete other topics.
 func readLedger(path string) (*ledger, error) {
-	text, err := os.ReadFile(path)
+	text, err := userfile.ReadStored(path)
 	if err != nil {
 		return nil, err
 	}
