@@ -26,7 +26,7 @@ func TestAFileWithoutAnEndIsRefused(t *testing.T) {
 		"include":     parse(kerberosFile("useTicketCache=true"), writeTemp(t, "include "+zero)),
 		"truststore":  parse("security.protocol=SSL\nssl.truststore.location="+zero, ""),
 	} {
-		if err == nil || !strings.Contains(err.Error(), "larger than 16 MiB") {
+		if err == nil || !strings.Contains(err.Error(), "is 16 MiB") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -238,7 +238,7 @@ func WithBearerTokenFile(path string) Option {
 		if err != nil {
 			return "", fmt.Errorf("token file: %w", err)
 		}
-		token := string(bytes.TrimSpace(b))
+		token := string(bytes.TrimSpace(credfile.Text(b)))
 		if err := restapi.CheckToken(token); err != nil {
 			return "", fmt.Errorf("token file %s: %w", path, err)
 		}

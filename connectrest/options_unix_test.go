@@ -12,7 +12,7 @@ import (
 func TestAFileWithoutAnEndIsRefused(t *testing.T) {
 	const zero = "/dev/zero"
 	for i, option := range []connectrest.Option{connectrest.WithBearerTokenFile(zero), connectrest.WithCAFile(zero), connectrest.WithClientCertificate(zero, zero)} {
-		if _, err := connectrest.New("https://w", option); err == nil || !strings.Contains(err.Error(), "larger than 16 MiB") {
+		if _, err := connectrest.New("https://w", option); err == nil || !strings.Contains(err.Error(), "is 16 MiB") {
 			t.Errorf("option %d: %v", i, err)
 		}
 	}

@@ -127,6 +127,11 @@ func (a *app) generate(ctx context.Context, f generateFlags) error {
 	if !t.Version.Known() {
 		return usagef("the Kafka version is not known: give --kafka VERSION, or -f with a migration file that names the workers")
 	}
+	for _, list := range []*[]string{&t.SourceBootstrap, &t.TargetBootstrap, &t.ProducerBootstrap} {
+		if *list, err = userfile.Brokers(*list...); err != nil {
+			return usagef("bootstrap: %w", err)
+		}
+	}
 	g, err := preflight.GenerateConfig(t)
 	if err != nil {
 		return &config.UsageError{Err: err}
@@ -170,7 +175,7 @@ func (f generateFlags) template() (preflight.Template, error) {
 // fromDraft fills in the values that no flag set. The migration file may be incomplete, because
 // its connector config is being generated.
 func (a *app) fromDraft(ctx context.Context, t *preflight.Template) error {
-	text, err := os.ReadFile(a.file)
+	text, err := userfile.Read(a.file, userfile.ConfigFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return usagef("%s: there is no such file", a.file)
 	} else if err != nil {

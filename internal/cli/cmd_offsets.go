@@ -158,7 +158,7 @@ func (a *app) wanted(ctx context.Context, o offsetsFlags) (wanted, error) {
 		}
 		if o.group != "" {
 			var p config.Problems
-			p.Bootstrap("--bootstrap", o.bootstrap)
+			o.bootstrap = p.Bootstrap("--bootstrap", o.bootstrap)
 			if err := migration.CheckGroup(o.group); err != nil {
 				p.Add("--group", "%w", err)
 			}

@@ -92,7 +92,7 @@ func TestEveryProblemNamesFileAndField(t *testing.T) {
 		"field of an attestation":         {`copyOnly: {value: true, by: "", reason: ""}`, `copyOnly: {value: true, because: it is so}`, "attest.copyOnly.because: unknown field; attest.copyOnly has: value, by, reason"},
 		"field twice":                     {"topics: [orders, payments.eu]", "topics: [orders]\ntopics: [payments.eu]", `"topics" is repeated with another value`},
 		"bool as text":                    {"copyOnly: {value: true", `copyOnly: {value: "true"`, "attest.copyOnly.value: want true or false, found a text"},
-		"one broker for a list":           {source, "  bootstrap: kafka-source-1:9092", "source.bootstrap: want a list, found a text"},
+		"full-width comma":                {source, "  bootstrap: a:9092，b:9092", "the full-width character U+FF0C in place of ','"},
 		"no port":                         {source, "  bootstrap: [kafka-source-1]", `source.bootstrap[0]: "kafka-source-1" is not HOST:PORT`},
 		"no brokers":                      {source, "", "source.bootstrap: missing"},
 		"no file of properties":           {source, source + "\n  properties: none.properties", "source.properties: "},

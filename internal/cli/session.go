@@ -76,6 +76,9 @@ func (a *app) openMigration(ctx context.Context, m *config.Migration, more ...mi
 		return nil, fmt.Errorf("target.bootstrap: %w", err)
 	}
 	s := &session{Migration: m, dir: dir, sourceClient: source, targetClient: target, close: func() { source.Close(); target.Close() }}
+	for _, w := range m.Warnings {
+		a.note("warning: %s", w)
+	}
 	a.tellProperties(m.SourceCluster, m.TargetCluster)
 	if err := errors.Join(m.SourceCluster.Reach(ctx, source), m.TargetCluster.Reach(ctx, target)); err != nil {
 		s.close()

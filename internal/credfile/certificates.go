@@ -29,6 +29,7 @@ func Authorities(text []byte) ([]*x509.Certificate, error) {
 }
 
 func certificates(text []byte, leaveOut func(der []byte) bool) (all []*x509.Certificate, err error) {
+	text = Text(text)
 	var left []error
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type != "CERTIFICATE" {

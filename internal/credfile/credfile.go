@@ -4,29 +4,27 @@
 package credfile
 
 import (
-	"fmt"
-	"io"
 	"io/fs"
 	"os"
+	"strings"
 	"sync"
+
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
-// MostBytes is the size limit. It far exceeds a bundle of all public CAs, or a ticket cache for a thousand hosts.
-const MostBytes = 16 << 20
+// Read is [userfile.Read] with the limit for credentials. It accepts pipes, such as a shell's
+// <(vault read …).
+func Read(path string) ([]byte, error) { return userfile.Read(path, userfile.CredentialFile) }
 
-// Read is like [os.ReadFile], limited to [MostBytes]. It accepts pipes, such as a shell's
-// <(vault read …). Errors are of type [*fs.PathError].
-func Read(path string) ([]byte, error) {
-	f, err := os.Open(path)
+// Text returns a password, a token or PEM as [userfile.Decode] reads it, whatever editor saved
+// it. It returns binary data unchanged.
+func Text(data []byte) []byte {
+	text, err := userfile.Decode(data)
 	if err != nil {
-		return nil, err
+		return data
 	}
-	defer f.Close() //nolint:errcheck // it was only read
-	data, err := io.ReadAll(io.LimitReader(f, MostBytes+1))
-	if len(data) > MostBytes {
-		return nil, &fs.PathError{Op: "read", Path: path, Err: fmt.Errorf("the file is larger than %d MiB", MostBytes>>20)}
-	}
-	return data, err
+	// Joined PEM files keep their byte order marks.
+	return []byte(strings.ReplaceAll(text, "\uFEFF-----BEGIN ", "-----BEGIN "))
 }
 
 // A Rereader reads files that may be renewed between reads. It caches the content of a pipe,

@@ -9,6 +9,6 @@
 //   - A credential file is limited to 16 MiB. It may be a pipe, which is read only once.
 //   - A damaged certificate in caFile is an error.
 //   - certFile and keyFile may be one file, and are read again for each connection.
-//   - passwordFile has one line and no byte order mark.
+//   - passwordFile has one line.
 //   - For Connect, tokenFile is read again for each request.
 package restapi

@@ -24,16 +24,13 @@ func CheckToken(token string) error {
 // contains the text. Basic authentication allows no control character (RFC 7617,
 // section 2).
 func CheckPassword(text string) error {
-	begins := func(prefix string) bool { return strings.HasPrefix(text, prefix) }
 	switch {
-	case begins("\xef\xbb\xbf"), begins("\xff\xfe"), begins("\xfe\xff"):
-		return errors.New("it begins with a byte order mark: save it as UTF-8 without one")
 	case strings.Contains(text, "-----BEGIN "):
 		return errors.New("it contains a key or a certificate, not a password")
 	case strings.ContainsAny(text, "\r\n"):
 		return errors.New("it has more than one line")
 	case strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r == 0x7f }):
-		return errors.New("it contains a control character (it may be UTF-16): save only the password, as UTF-8")
+		return errors.New("it contains a control character: save only the password, as UTF-8")
 	}
 	return nil
 }

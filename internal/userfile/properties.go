@@ -14,14 +14,14 @@ import (
 type PropertyFile struct {
 	Values   map[string]string
 	Lines    map[string]int // where each value begins, counted from 1
-	Warnings []Warning      // in the order of the lines; the caller must show them
+	Warnings []Warning      // the first 1,000, in the order of the lines; the caller must show them
 }
 
 // A Warning is about a line that Kafka's tools do not read as its author probably meant it.
 type Warning struct {
 	Kind WarningKind
 	Line int
-	Key  string // empty for InUTF16
+	Key  string // empty if the warning is about the whole file
 	Text string // never contains a value
 }
 
@@ -39,11 +39,15 @@ const (
 	InUTF16                          // Java reads no setting of this file
 )
 
-const blanks = " \t\f"
+const (
+	blanks      = " \t\f"
+	maxWarnings = 1000
+)
 
 // Properties reads a file as java.util.Properties.load reads an InputStream, which is how
 // Kafka's tools read theirs. Comments may have any encoding. The result differs from Java's
-// only where a [Warning] says so. It fails for a binary file and for an invalid \u escape.
+// only where a [Warning] says so. It fails for a binary file, for an invalid \u escape
+// and beyond [PropertyKeys].
 func Properties(data []byte) (PropertyFile, error) {
 	text, err := Decode(data)
 	if err != nil {
@@ -54,6 +58,20 @@ func Properties(data []byte) (PropertyFile, error) {
 	if wide {
 		f.warn(InUTF16, 1, "", "the file is UTF-16, which Kafka's own tools cannot read: save it as UTF-8 without a byte order mark")
 	}
+	marked := 0 // the lines that Java joins to the byte order mark, even if the first is a comment
+	if hasUTF8Mark(data) {
+		for line := range strings.SplitSeq(text, "\n") {
+			if marked++; !isContinued(line) {
+				break
+			}
+		}
+		for _, line := range logicalLines(byteOrderMark + text) {
+			if _, _, err := parseProperty(line); err != nil {
+				f.warn(AfterMark, 1, "", "Kafka's own tools refuse this file, because its byte order mark turns this comment into a setting: save the file without the mark")
+			}
+			break
+		}
+	}
 	for number, line := range logicalLines(text) {
 		isUTF8 := utf8.ValidString(line)
 		if !isUTF8 {
@@ -63,7 +81,7 @@ func Properties(data []byte) (PropertyFile, error) {
 		if err != nil {
 			return PropertyFile{}, fmt.Errorf("line %d: %w", number, err)
 		}
-		if number == 1 && hasUTF8Mark(data) {
+		if number <= marked {
 			f.warn(AfterMark, number, key, "Kafka's own tools ignore this setting, because they take the file's byte order mark as part of the key: save the file without the mark")
 		}
 		if isUTF8 && !wide && utf8.RuneCountInString(line) < len(line) {
@@ -72,13 +90,17 @@ func Properties(data []byte) (PropertyFile, error) {
 		if before, set := f.Values[key]; set && before != value {
 			f.warn(Repeated, number, key, fmt.Sprintf("the key has another value in line %d; the last value counts, as in Kafka's own tools", f.Lines[key]))
 		}
-		f.Values[key], f.Lines[key] = value, number
+		if f.Values[key], f.Lines[key] = value, number; len(f.Values) > PropertyKeys {
+			return PropertyFile{}, fmt.Errorf("%w: the limit for a properties file is %d keys", ErrTooLarge, PropertyKeys)
+		}
 	}
 	return f, nil
 }
 
 func (f *PropertyFile) warn(kind WarningKind, line int, key, text string) {
-	f.Warnings = append(f.Warnings, Warning{kind, line, key, text})
+	if len(f.Warnings) < maxWarnings {
+		f.Warnings = append(f.Warnings, Warning{kind, line, key, text})
+	}
 }
 
 // logicalLines joins continued lines and skips comments. It yields each line with the number
@@ -97,7 +119,7 @@ func logicalLines(text string) iter.Seq2[int, string] {
 				first = number
 			}
 			joined = append(joined, line...)
-			if backslashes := len(line) - len(strings.TrimRight(line, `\`)); backslashes%2 == 1 {
+			if isContinued(line) {
 				joined = joined[:len(joined)-1]
 				continue
 			}
@@ -110,6 +132,11 @@ func logicalLines(text string) iter.Seq2[int, string] {
 			yield(first, string(joined))
 		}
 	}
+}
+
+// isContinued reports whether a line ends with a backslash that nothing escapes.
+func isContinued(line string) bool {
+	return (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1
 }
 
 func fromLatin1(s string) string {

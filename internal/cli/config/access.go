@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/url"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -35,15 +34,6 @@ type Access struct { //nolint:recvcheck // resolve alone changes one, while its 
 // Resolve makes the relative paths of x relative to dir.
 func (x *Access) Resolve(dir string) {
 	resolveIn(dir, &x.PasswordFile, &x.TokenFile, &x.CAFile, &x.CertFile, &x.KeyFile)
-}
-
-// resolveIn puts dir before each path that is relative.
-func resolveIn(dir string, files ...*string) {
-	for _, file := range files {
-		if *file != "" && !filepath.IsAbs(*file) {
-			*file = filepath.Join(dir, *file)
-		}
-	}
 }
 
 // check reports fields that conflict with each other or with the URLs. It reads no file.
@@ -103,7 +93,7 @@ func readField(field, path string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", field, errors.Unwrap(err))
 	}
-	return text, nil
+	return credfile.Text(text), nil
 }
 
 func (x Access) tls() (*tls.Config, error) {

@@ -50,9 +50,9 @@ func TestAPasswordFileThatHoldsMoreThanAPassword(t *testing.T) {
 	x := Access{User: "li", PasswordFile: filepath.Join(t.TempDir(), "password")}
 	privateKey := lab.NewAuthority(t, "ca").Issue(t, "li").Key
 	for text, want := range map[string]string{
-		"\xef\xbb\xbfhunter2": "byte order mark",
-		"\xff\xfeh\x00u\x00":  "byte order mark",
-		"h\x00u\x00":          "UTF-16",
+		"\ufeff h\u00fcnter 2 ": "",
+		"\xff\xfe \x00h\x00\xfc\x00n\x00t\x00e\x00r\x00 \x002\x00 \x00\r\x00\n\x00": "",
+		"hunter2\x00":         "a control character",
 		"hunter2\nhunter2\n":  "more than one line",
 		privateKey:            "a key or a certificate",
 		" h\u00fcnter 2 \r\n": "",
@@ -75,8 +75,9 @@ func TestADamagedCertificateBesideGoodOnes(t *testing.T) {
 	lines := strings.SplitAfter(good, "\n")
 	half := strings.Join(lines[:3], "")
 	for text, sound := range map[string]bool{
-		good + half: false,
-		half + good: false,
+		good + half:                       false,
+		"\ufeff" + good + "\ufeff" + good: true,
+		half + good:                       false,
 		good + half + "-----END CERTIFICATE-----\n":           false,
 		good + "# " + strings.Join(lines, "# ") + "\n" + good: true,
 	} {

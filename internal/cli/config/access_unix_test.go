@@ -15,7 +15,7 @@ func TestAFileWithoutAnEndIsRefused(t *testing.T) {
 	t.Parallel()
 	const zero = "/dev/zero"
 	for _, x := range []Access{{TokenFile: zero}, {User: "li", PasswordFile: zero}, {CAFile: zero}, {CertFile: zero, KeyFile: zero}} {
-		if _, _, err := x.load("https://w"); err == nil || !strings.Contains(err.Error(), "File: the file is larger than 16 MiB") {
+		if _, _, err := x.load("https://w"); err == nil || !strings.Contains(err.Error(), "File: too large: the limit for a credential file is 16 MiB") {
 			t.Errorf("%+v: %v", x, err)
 		}
 	}

@@ -4,16 +4,15 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/cli/program"
 	"github.com/flinkmm2/flinkmm2/internal/cli/strictyaml"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -122,20 +121,23 @@ func (m *Migration) Accepted(kind func(offsetmap.Acceptance) bool) []offsetmap.A
 	return out
 }
 
-// Bootstrap records the problems of a list of brokers.
-func (p *Problems) Bootstrap(field string, servers []string) {
-	if len(servers) == 0 {
+// Bootstrap returns a list of brokers as HOST:PORT, and records its problems.
+func (p *Problems) Bootstrap(field string, servers []string) (brokers []string) {
+	before := len(*p)
+	for i, s := range servers {
+		if strings.LastIndex(s, ":") == 0 { // as in Go, a port alone is on this machine
+			s = "localhost" + s
+		}
+		some, err := userfile.Brokers(s)
+		if err != nil {
+			p.Add(fmt.Sprintf("%s[%d]", field, i), "%w", err)
+		}
+		brokers = append(brokers, some...)
+	}
+	if len(brokers) == 0 && len(*p) == before {
 		p.Add(field, `missing: a list of brokers, such as ["kafka-1:9092"]`)
 	}
-	for i, s := range servers {
-		_, port, err := net.SplitHostPort(s)
-		if err == nil {
-			_, err = strconv.ParseUint(port, 10, 16)
-		}
-		if err != nil {
-			p.Add(fmt.Sprintf("%s[%d]", field, i), "%q is not HOST:PORT", s)
-		}
-	}
+	return brokers
 }
 
 // CheckConnect adds the problems of the connect section to p.

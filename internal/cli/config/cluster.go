@@ -13,7 +13,7 @@ import (
 // ClusterSection says how the brokers of a cluster are reached.
 type ClusterSection struct {
 	// Bootstrap wins over bootstrap.servers of Properties.
-	Bootstrap []string `json:"bootstrap"`
+	Bootstrap []string `commas:"true" json:"bootstrap"`
 	// Properties is the file that Kafka's own tools take with --command-config. Without
 	// it the brokers are reached in PLAINTEXT.
 	Properties string `json:"properties"`
@@ -53,7 +53,7 @@ func CheckCluster(c *ClusterSection, side string, p *Problems) Cluster {
 			return out
 		}
 	}
-	p.Bootstrap(side+".bootstrap", c.Bootstrap)
+	c.Bootstrap = p.Bootstrap(side+".bootstrap", c.Bootstrap)
 	return out
 }
 

@@ -2,21 +2,21 @@ package config
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"net/http"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/sr"
-	"sigs.k8s.io/yaml"
 
 	"github.com/flinkmm2/flinkmm2/internal/cli/strictyaml"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -30,7 +30,7 @@ type FlowsFile struct {
 }
 
 type flowsCluster struct {
-	Bootstrap  []string `json:"bootstrap"`
+	Bootstrap  []string `commas:"true" json:"bootstrap"`
 	Properties string   `json:"properties"`
 	// Addresses are further names that connector configs have for the cluster.
 	Addresses []string        `json:"addresses"`
@@ -62,12 +62,15 @@ func ReadFlows(path string) (FlowsFile, error) {
 	if path == "" {
 		return f, &UsageError{Err: errors.New("no file: name clusters and workers with -f flows.yaml")}
 	}
-	text, err := os.ReadFile(path)
+	text, err := userfile.Read(path, userfile.ConfigFile)
 	if err != nil {
 		return f, NotRead(path, errors.Unwrap(err))
 	}
-	var members map[string]any
-	if yaml.Unmarshal(text, &members) == nil && members["source"] != nil {
+	var members map[string]json.RawMessage
+	if err := strictyaml.Unmarshal(text, &members); err != nil {
+		return f, NotRead(path, err)
+	}
+	if members["source"] != nil {
 		m, err := Read(path)
 		if err != nil {
 			return f, err

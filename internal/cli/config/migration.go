@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -18,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/cli/program"
 	"github.com/flinkmm2/flinkmm2/internal/cli/strictyaml"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -120,7 +120,8 @@ type Migration struct {
 	NoPositions       bool // the command needs none
 	GoingBack         bool // the command is rollback or restore, which ignore attest
 
-	SavepointFlag string // the flag that has replaced positions.savepoint, for messages
+	Warnings      []string // about the file, for the user
+	SavepointFlag string   // the flag that has replaced positions.savepoint, for messages
 }
 
 // ErrNoMigration is returned when no migration file is given, or the file does not exist.
@@ -132,9 +133,11 @@ func Read(path string, adjust ...func(*Migration)) (*Migration, error) {
 	if path == "" {
 		return nil, &UsageError{Err: fmt.Errorf("%w: give it with -f FILE before or after the subcommand", ErrNoMigration)}
 	}
-	text, err := os.ReadFile(path)
+	text, err := userfile.Read(path, userfile.ConfigFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, &UsageError{Err: fmt.Errorf("%w: %s does not exist", ErrNoMigration, path)}
+	} else if errors.Is(err, userfile.ErrTooLarge) {
+		return nil, NotRead(path, errors.Unwrap(err))
 	} else if err != nil {
 		return nil, err
 	}
@@ -146,7 +149,9 @@ func Read(path string, adjust ...func(*Migration)) (*Migration, error) {
 	if err != nil {
 		return nil, err
 	}
-	m.resolve(filepath.Dir(abs))
+	if err := m.resolve(filepath.Dir(abs)); err != nil {
+		return nil, InFile(path, err)
+	}
 	m.sign()
 	for _, do := range adjust {
 		do(m)
@@ -164,38 +169,6 @@ func InFile(path string, err error) error {
 		lines = append(lines, path+": "+line)
 	}
 	return &UsageError{Err: errors.New(strings.Join(lines, "\n  ")), InFile: true}
-}
-
-// resolve makes the file's paths absolute. They are relative to its directory.
-func (m *Migration) resolve(dir string) {
-	from := func(path string) string {
-		if !strings.HasPrefix(path, "file:") {
-			resolveIn(dir, &path)
-		}
-		return path
-	}
-	m.Connect.Resolve(dir)
-	m.Flink.Resolve(dir)
-	m.Positions.Resolve(dir)
-	m.State.Dir = from(m.State.Dir)
-	m.Source.Properties, m.Target.Properties = from(m.Source.Properties), from(m.Target.Properties)
-	for i, file := range m.Earlier {
-		m.Earlier[i] = from(file)
-	}
-	m.Connector.File = from(m.Connector.File)
-	m.Positions.File = from(m.Positions.File)
-	location := func(at string) string {
-		if strings.Contains(at, "://") {
-			return at
-		}
-		return from(at)
-	}
-	m.Positions.Savepoint = location(m.Positions.Savepoint)
-	mapped := make(map[string]string, len(m.Positions.PathMap))
-	for prefix, folder := range maps.All(m.Positions.PathMap) {
-		mapped[prefix] = location(folder)
-	}
-	m.Positions.PathMap = mapped
 }
 
 // NotRead reports a problem in a file other than migration.yaml.

@@ -23,7 +23,8 @@ const schemaFile = "../../../docs/migration.schema.json"
 type schemaNode struct {
 	Schema      string                 `json:"$schema,omitempty"`
 	Description string                 `json:"description,omitempty"`
-	Type        string                 `json:"type"`
+	Type        string                 `json:"type,omitempty"`
+	AnyOf       []*schemaNode          `json:"anyOf,omitempty"`
 	Items       *schemaNode            `json:"items,omitempty"`
 	Properties  map[string]*schemaNode `json:"properties,omitempty"`
 	Additional  json.RawMessage        `json:"additionalProperties,omitempty"`
@@ -74,6 +75,9 @@ func (b *schemaBuilder) node(path string, typ reflect.Type, described bool) *sch
 		for _, f := range reflect.VisibleFields(typ) {
 			if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); name != "" {
 				n.Properties[name] = b.node(strings.TrimPrefix(path+"."+name, "."), f.Type, described)
+				if field := n.Properties[name]; f.Tag.Get("commas") != "" {
+					field.Type, field.AnyOf = "", []*schemaNode{{Type: "array"}, {Type: "string"}}
+				}
 			}
 		}
 		return n
