@@ -113,6 +113,9 @@ func newJavaStores(t *testing.T, authority *lab.Authority, own lab.Certificate) 
 		keytool("-importkeystore", "-srckeystore", s.at("bundle.p12"), "-srcstoretype", "pkcs12", "-srcstorepass", storePassword,
 			"-destkeystore", s.at("own."+kind), "-deststoretype", kind, "-deststorepass", storePassword)
 	}
+	// The CA is imported first, so its certificate precedes the key's.
+	keytool("-importcert", "-alias", "ca", "-file", s.at("ca.pem"), "-storetype", "pkcs12", "-keystore", s.at("both.pkcs12"), "-storepass", storePassword)
+	keytool("-importkeystore", "-srckeystore", s.at("bundle.p12"), "-srcstorepass", storePassword, "-destkeystore", s.at("both.pkcs12"), "-deststorepass", storePassword)
 	return s
 }
 
@@ -182,6 +185,8 @@ func TestRealBrokers(t *testing.T) {
 		"SSL, TLS 1.2 alone":           {to("TLS"), overSSL + trustPEM + "ssl.enabled.protocols=TLSv1.2\n"},
 		"both sides, PEM":              {to("MUTUAL"), overSSL + trustPEM + ownPEM},
 		"both sides, PKCS12":           {to("MUTUAL"), overSSL + trustPKCS12 + ownPKCS12},
+		"SSL, JKS without a password":  {to("TLS"), overSSL + "ssl.truststore.location=" + stores.at("trust.jks")},
+		"both sides, one PKCS12":       {to("MUTUAL"), overSSL + strings.NewReplacer("trust.pkcs12", "both.pkcs12", "own.pkcs12", "both.pkcs12").Replace(trustPKCS12+ownPKCS12)},
 		"both sides, JKS":              {to("MUTUAL"), overSSL + trustJKS + ownJKS},
 		"another host, unchecked":      {to("ELSEWHERE"), overSSL + trustPEM + "ssl.endpoint.identification.algorithm=\n"},
 		"SASL_SSL PLAIN":               {to("SECURE"), saslSSL + trustJKS + login("PLAIN", "me", secret)},
@@ -206,7 +211,7 @@ func TestRealBrokers(t *testing.T) {
 		"an unknown user":                 {to("OPEN"), saslOpen + login("SCRAM-SHA-512", "you", secret), "SASL_AUTHENTICATION_FAILED", "the broker rejected you with SCRAM-SHA-512"},
 		"another secret of the client":    {to("OPEN"), saslOpen + oauthProperties(tokens.URL, "x"+secret, "kafka"), "token endpoint " + tokens.URL + ": status 401 Unauthorized, invalid_client", "clientId or clientSecret"},
 		"another scope":                   {to("OPEN"), saslOpen + oauthProperties(tokens.URL, secret, "all"), "400 Bad Request, invalid_scope", "the server does not grant the scope"},
-		"no server of tokens":             {to("OPEN"), saslOpen + oauthProperties("http://127.0.0.1:1/", secret, "kafka"), "token endpoint http://127.0.0.1:1/: dial tcp", "no OAuth token: check sasl.oauthbearer.token.endpoint.url"},
+		"no server of tokens":             {to("OPEN"), saslOpen + "sasl.login.retry.backoff.max.ms=200\n" + oauthProperties("http://127.0.0.1:1/", secret, "kafka"), "token endpoint http://127.0.0.1:1/: dial tcp", "no OAuth token: check sasl.oauthbearer.token.endpoint.url"},
 		"another mechanism":               {to("SCRAM"), saslOpen + login("PLAIN", "me", secret), "UNSUPPORTED_SASL_MECHANISM", "the listener does not accept sasl.mechanism PLAIN"},
 		"another authority":               {to("TLS"), overSSL + trustOther, "certificate signed by unknown authority", "ssl.truststore.* does not contain the CA"},
 		"authorities of the machine":      {to("TLS"), overSSL, "certificate signed by unknown authority", "ssl.truststore.* does not contain the CA"},

@@ -13,19 +13,24 @@
 //     socket.connection.setup.timeout.ms and connections.max.idle.ms.
 //   - security.protocol: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL.
 //   - ssl.truststore.*, ssl.keystore.* and ssl.key.password, for PEM (a file or inline),
-//     PKCS12 and JKS. A PEM key must be PKCS #8, and may be encrypted.
+//     PKCS12 and JKS. A PEM key must be PKCS #8, and may be encrypted with PBES2 or
+//     PBE-SHA1-3DES. A JKS truststore needs no password.
 //   - ssl.endpoint.identification.algorithm, ssl.enabled.protocols and ssl.protocol.
 //   - sasl.mechanism: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, AWS_MSK_IAM or GSSAPI,
-//     with one matching login module in sasl.jaas.config.
+//     with one matching login module in sasl.jaas.config. Without that setting, the module
+//     comes from the entry KafkaClient of the file that -Djava.security.auth.login.config
+//     names in KAFKA_OPTS or JAVA_TOOL_OPTIONS. Shaded class names are accepted.
 //   - For OAUTHBEARER, client credentials (RFC 6749, section 4.4), with Kafka's own callback
-//     handler and the sasl.oauthbearer.* settings. The ssl.truststore.* options of the JAAS
-//     config apply to the token endpoint, as in Java.
-//   - For AWS_MSK_IAM, credentials from the environment.
+//     handler, sasl.oauthbearer.* and sasl.login.retry.*. As in Java, a setting wins over
+//     the JAAS option that it replaces, and the ssl.truststore.* options of the JAAS config
+//     apply to the token endpoint.
+//   - For AWS_MSK_IAM, the AWS SDK's default credential chain, and the options
+//     awsProfileName, awsStsRegion and awsRole*.
 //   - ${env:NAME} in any value. An unset variable is an error.
 //
 // An absent setting has the Java default. A valid Java setting that has no meaning here,
-// such as acks, is reported as a [Note]. Any other setting is an error that names it,
-// because an ignored setting might be the one that says whom to trust.
+// such as acks, is reported as a [Note]. An unknown key is a warning, or an error if it
+// resembles a TLS or SASL setting that the file lacks. Values are trimmed, including passwords.
 //
 // # Kerberos
 //
@@ -34,7 +39,8 @@
 // is KRB5CCNAME, or else /tmp/krb5cc_UID. The options storeKey, doNotPrompt,
 // refreshKrb5Config, debug, renewTGT, renewTicket, client and isInitiator=true have no effect.
 //
-// krb5.conf is the file that KRB5_CONFIG names, or else /etc/krb5.conf, with its includes.
+// krb5.conf is the file that KRB5_CONFIG names, or else -Djava.security.krb5.conf in
+// KAFKA_OPTS, or else /etc/krb5.conf, with its includes.
 // Only default_realm, dns_lookup_kdc, udp_preference_limit = 1, each realm's kdc and
 // the domain_realm section are used. Keys must be AES, and another realm needs a direct trust.
 //

@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/awscreds"
+
 	"github.com/flinkmm2/flinkmm2/internal/krb5"
 )
 
@@ -33,8 +35,8 @@ func (p Props) Explain(err error) string {
 		return explainToken(token)
 	case errors.As(err, &kerberos):
 		return kerberos.Hint
-	case errors.Is(err, errNoCredentials):
-		return "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
+	case errors.Is(err, awscreds.ErrFailed):
+		return "AWS_MSK_IAM needs AWS credentials: test them with `aws sts get-caller-identity`, and check awsProfileName and awsRoleArn in sasl.jaas.config"
 	case errors.Is(err, kerr.SaslAuthenticationFailed):
 		return p.explainLogin()
 	case errors.Is(err, kerr.UnsupportedSaslMechanism):
@@ -76,7 +78,7 @@ func (p Props) explainLogin() string {
 	case gssapi:
 		return fmt.Sprintf("the broker rejected the ticket that the KDC issued for %s/HOST: compare %s with the listener's principal, and check the clocks; otherwise the broker's keytab is out of date, or its sasl.kerberos.principal.to.local.rules have no rule for the user", p.service, keyService)
 	case awsIAM:
-		return "the broker rejected the AWS credentials from the environment: they need kafka-cluster:Connect on the cluster, and must not have expired"
+		return "the broker rejected the AWS credentials: they need kafka-cluster:Connect on the cluster, and must not have expired"
 	case "":
 		return "the broker rejected the login"
 	default:

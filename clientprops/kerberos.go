@@ -50,9 +50,8 @@ func (r *reader) kerberos(options map[string]string) sasl.Mechanism {
 	if byCache {
 		login.Cache = r.ticketCache(options)
 	}
-	files, _ := r.lookup("KRB5_CONFIG")
 	var err error
-	if login.Conf, err = krb5.ReadConf(cmp.Or(files, "/etc/krb5.conf")); err != nil {
+	if login.Conf, err = krb5.ReadConf(cmp.Or(r.env("KRB5_CONFIG"), r.systemProperty("java.security.krb5.conf"), "/etc/krb5.conf")); err != nil {
 		r.fail(keyMechanism, "GSSAPI needs a krb5.conf, at the path in KRB5_CONFIG or else at /etc/krb5.conf: %w", err)
 		return nil
 	}

@@ -81,7 +81,7 @@ func TestKerberosIsRead(t *testing.T) {
 		"the default realm":      {kerberosFile(byKeytab(mine, "me/host") + idle), "User:me", "[]"},
 		"another realm":          {kerberosFile(byKeytab(writeKeytab(t, "me@B.TEST", aes128), "me@B.TEST")), "", "[]"},
 		"a cache, absent as yet": {kerberosFile(byCache("FILE:/nowhere")), "", "[]"},
-		"serviceName":            {kerberosFile("useTicketCache=true serviceName=kafka") + "sasl.kerberos.service.name=", "", "[]"},
+		"serviceName":            {strings.Replace(kerberosFile("useTicketCache=true serviceName=kafka"), "service.name=kafka", "service.name=", 1), "", "[]"},
 		"settings of a JVM":      {kerberosFile("useTicketCache=true") + "sasl.kerberos.kinit.cmd=/bin/kinit", "", "[sasl.kerberos.kinit.cmd: ignored by this client]"},
 		"a keytab that all read": {kerberosFile(byKeytab(open, "me")), "User:me", "[sasl.jaas.config: every user of this machine can read the keytab " + open + ": restrict it with chmod o-r]"},
 	} {

@@ -1,12 +1,16 @@
 package clientprops
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
 // refusedKeys maps unsupported connection settings to their error messages.
@@ -26,6 +30,7 @@ var foreignPrefixes = []string{"schema.registry.", "basic.auth.", "bearer.auth."
 // rest checks the keys that no other step has read.
 func (r *reader) rest() {
 	known := clientKeys()
+	var unknown []string
 	for _, key := range slices.Sorted(maps.Keys(r.values)) {
 		if r.taken[key] {
 			continue
@@ -46,22 +51,92 @@ func (r *reader) rest() {
 		case slices.ContainsFunc(foreignPrefixes, func(p string) bool { return strings.HasPrefix(key, p) }):
 			r.note(key, "ignored: the setting belongs to a serializer or another program")
 		default:
-			r.unknown(key, known)
+			unknown = append(unknown, key)
 		}
+	}
+	if len(unknown) > mostUnknown {
+		r.fail(r.name(unknown[0]), "this and %d other keys are unknown: the file is not the properties file of a Kafka client", len(unknown)-1)
+		return
+	}
+	for _, key := range unknown {
+		r.unknown(key)
 	}
 }
 
-func (r *reader) unknown(key string, known map[string]bool) {
-	near := mm2config.Suggest(key, slices.Collect(maps.Keys(known)))
-	if len(near) == 0 {
-		r.fail(key, "unknown client setting (not a consumer, producer or admin client setting of Kafka %s)", mm2config.Newest())
+// mostUnknown is far more than a job adds to its client's settings.
+const mostUnknown = 1000
+
+var (
+	ordinaryKey = regexp.MustCompile(`^[A-Za-z][\w.-]{0,200}$`)
+	separators  = regexp.MustCompile(`[^a-z0-9]+`)
+	// secureValue matches a protocol other than PLAINTEXT at the end of a line in any syntax.
+	secureValue = regexp.MustCompile(`(?i)(^|[\s=:'"])(ssl|sasl_ssl|sasl_plaintext)\W*$`)
+)
+
+// printable returns the key, or "" if it may be part of a secret: the rest of a broken line,
+// or a whole line whose "=" is missing or is another character.
+func (r *reader) printable(key string) string {
+	if !ordinaryKey.MatchString(key) || strings.Trim(r.values[key], "= ") == "" && !clientKeys()[key] {
+		return ""
+	}
+	return key
+}
+
+func (r *reader) name(key string) string {
+	return cmp.Or(r.printable(key), fmt.Sprintf("line %d", r.lines[key]))
+}
+
+// unknown ignores a key as Java does, unless the connection might then be less secure than
+// its author meant.
+func (r *reader) unknown(key string) {
+	what := "unknown client setting"
+	if odd := userfile.Lookalike(key); odd != "" {
+		what += " with " + odd
+	}
+	if key == "KafkaClient" || key == "KafkaClient{" {
+		r.fail("KafkaClient", "this is an entry of a JAAS file: put the text between its braces into %s, or set KAFKA_OPTS=-D%s=FILE", keyJAAS, propertyJAAS)
 		return
 	}
-	names := make([]string, len(near))
-	for i, n := range near {
-		names[i] = n.Key
+	if meant := r.missedSecurityKey(key); meant != "" {
+		r.fail(r.name(key), "%s: did you mean %s?", what, meant)
+		return
 	}
-	r.fail(key, "unknown client setting: did you mean %s?", strings.Join(names, ", or "))
+	if meant := misspelled(r.printable(key), slices.Collect(maps.Keys(clientKeys()))); meant != "" {
+		r.warn(key, "%s, ignored: did you mean %s?", what, meant)
+		return
+	}
+	r.warn(r.name(key), "%s, ignored", what)
+}
+
+// missedSecurityKey returns a TLS or SASL setting that the file lacks, and that an unknown key
+// resembles: misspelled, in another style, or after a prefix such as Flink SQL's "properties.".
+func (r *reader) missedSecurityKey(key string) string {
+	var missing []string
+	for known := range clientKeys() {
+		_, set := r.values[known]
+		if group, _, _ := strings.Cut(known, "."); !set && (known == keyProtocol || group == "ssl" || group == "sasl") {
+			missing = append(missing, known)
+		}
+	}
+	if slices.Contains(missing, keyProtocol) && secureValue.MatchString(r.values[key]) {
+		return keyProtocol
+	}
+	slices.Sort(missing)
+	dotted := strings.Trim(separators.ReplaceAllString(strings.ToLower(key[:min(len(key), 200)]), "."), ".")
+	for _, known := range missing {
+		if strings.HasSuffix("."+dotted, "."+known) || !ordinaryKey.MatchString(key) && strings.Contains(dotted, known) {
+			return known
+		}
+	}
+	return misspelled(dotted, missing)
+}
+
+// misspelled returns the candidate that differs from a key only by typos or in style, if any.
+func misspelled(key string, candidates []string) string {
+	if near := mm2config.Suggest(key, candidates); len(near) > 0 && (near[0].Typos <= mm2config.MostTypos || near[0].Words == 0) {
+		return near[0].Key
+	}
+	return ""
 }
 
 // clientKeys are the keys of all Java clients, in every release that was examined.

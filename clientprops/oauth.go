@@ -14,11 +14,13 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
+
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
 const (
@@ -46,21 +48,23 @@ func (r *reader) bearer(options map[string]string) sasl.Mechanism {
 		r.fail(keyJAAS, "the unsecuredLogin... options create an unsigned token, which is not supported: set %s, %s and the options clientId and clientSecret", keyTokenURL, keyLogin)
 		r.passOver("sasl.")
 		return nil
-	case hasHandler && !slices.Contains(loginHandlers, handler):
+	case hasHandler && !slices.Contains(loginHandlers, unshaded(handler)):
 		r.fail(keyLogin, "a custom class cannot be loaded: only client credentials are supported, with %s", loginHandlers[0])
-	case hasRetriever && !slices.Contains(retrievers, retriever):
+	case hasRetriever && !slices.Contains(retrievers, unshaded(retriever)):
 		r.fail(keyRetriever, "only client credentials are supported: use %s", retrievers[1])
 	case !hasHandler && !hasURL:
 		r.fail(keyLogin, "missing: without a handler Java creates an unsigned token, which is not supported: set it to %s, and set %s", loginHandlers[0], keyTokenURL)
 		r.passOver("sasl.")
 		return nil
 	}
-	source := &tokens{endpoint: r.endpoint()}
+	source := &tokens{endpoint: r.endpoint(), turn: make(chan struct{}, 1), backoff: 100 * time.Millisecond, retryFor: 10 * time.Second}
 	source.id, source.secret = r.credential(options, "clientId", keyClientID), r.credential(options, "clientSecret", keySecret)
-	if source.scope = options["scope"]; source.scope == "" {
-		source.scope, _ = r.get(keyScope)
-	} else {
-		r.get(keyScope)
+	source.scope = r.keyOrOption(options, "scope", keyScope)
+	if d, ok := r.millis("sasl.login.retry.backoff.ms", time.Millisecond, time.Hour); ok {
+		source.backoff = d
+	}
+	if d, ok := r.millis("sasl.login.retry.backoff.max.ms", 0, time.Hour); ok {
+		source.retryFor = d
 	}
 	source.encode = r.choice(keyEncode, "false", "true", "false") == "true"
 	source.client = &http.Client{
@@ -84,12 +88,24 @@ func (r *reader) bearer(options map[string]string) sasl.Mechanism {
 	})
 }
 
-func (r *reader) credential(options map[string]string, option, key string) string {
-	value, _ := r.secret(key)
-	if own := options[option]; own != "" {
-		return own
+// keyOrOption prefers the key to the JAAS option that it replaces, as Kafka's ConfigOrJaas does.
+func (r *reader) keyOrOption(options map[string]string, option, key string) string {
+	value, set := r.get(key)
+	old, hasOption := options[option]
+	if old = userfile.Trim(old); !set {
+		return old
 	}
-	if value == "" {
+	if hasOption && old != value {
+		r.warn(keyJAAS, "the option %s is ignored, because %s is set", option, key)
+	}
+	return value
+}
+
+func (r *reader) credential(options map[string]string, option, key string) string {
+	value := r.keyOrOption(options, option, key)
+	if _, set := r.values[key]; set && value == "" {
+		r.fail(key, "the value is empty")
+	} else if value == "" {
 		r.fail(keyJAAS, "the option %s is missing, and %s is not set", option, key)
 	}
 	return value
@@ -168,30 +184,53 @@ type tokens struct {
 	endpoint, id, secret, scope string
 	encode                      bool
 	client                      *http.Client
+	backoff, retryFor           time.Duration // the first pause, which doubles, and the time for all attempts
 
-	mu    sync.Mutex
+	turn  chan struct{} // a lock for the fields below, whose waiters can be canceled
 	token string
 	until time.Time
 }
 
 func (s *tokens) get(ctx context.Context) (string, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	select {
+	case s.turn <- struct{}{}:
+		defer func() { <-s.turn }()
+	case <-ctx.Done():
+		return "", &TokenError{URL: s.endpoint, Err: ctx.Err()}
+	}
 	if s.token != "" && time.Now().Before(s.until) {
 		return s.token, nil
 	}
-	asked := time.Now()
-	token, lasts, err := s.ask(ctx)
-	if err != nil {
-		return "", err
+	end := time.Now().Add(s.retryFor)
+	for pause := s.backoff; ; pause *= 2 {
+		asked := time.Now()
+		token, lasts, err := s.ask(ctx)
+		if err == nil {
+			s.token, s.until = token, asked.Add(lasts*4/5)
+			return token, nil
+		}
+		if left := time.Until(end); left <= 0 || !err.temporary() || ctxtime.Sleep(ctx, min(pause, left)) != nil {
+			return "", err
+		}
 	}
-	s.token, s.until = token, asked.Add(lasts*4/5)
-	return token, nil
+}
+
+// temporary reports whether another attempt may succeed.
+func (e *TokenError) temporary() bool {
+	switch e.Status {
+	case 0:
+		_, untrusted := errors.AsType[*tls.CertificateVerificationError](e.Err)
+		return !untrusted
+	case http.StatusNotImplemented, http.StatusHTTPVersionNotSupported:
+		return false
+	default:
+		return e.Status >= 500 || e.Status == http.StatusRequestTimeout || e.Status == http.StatusTooManyRequests
+	}
 }
 
 var errorCode = regexp.MustCompile(`^(invalid_request|invalid_client|invalid_grant|unauthorized_client|unsupported_grant_type|invalid_scope|server_error|temporarily_unavailable)$`)
 
-func (s *tokens) ask(ctx context.Context) (token string, lasts time.Duration, err error) {
+func (s *tokens) ask(ctx context.Context) (string, time.Duration, *TokenError) {
 	form := url.Values{"grant_type": {"client_credentials"}}
 	if s.scope != "" {
 		form.Set("scope", s.scope)
@@ -225,7 +264,7 @@ func (s *tokens) ask(ctx context.Context) (token string, lasts time.Duration, er
 		err = json.Unmarshal(body, &answer)
 	}
 	switch code := errorCode.FindString(answer.Error); {
-	case resp.StatusCode != http.StatusOK:
+	case resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusCreated:
 		return "", 0, &TokenError{URL: s.endpoint, Status: resp.StatusCode, Code: code}
 	case err != nil:
 		return "", 0, &TokenError{URL: s.endpoint, Status: resp.StatusCode, Err: errors.New("the response is not a JSON object with an access_token")}

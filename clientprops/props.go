@@ -45,7 +45,7 @@ func (n Note) String() string {
 
 // A KeyError reports a setting that is invalid, missing or not supported.
 type KeyError struct {
-	Key string
+	Key string // "line N" if the key is malformed and might contain a secret
 	Err error
 }
 
@@ -58,8 +58,9 @@ func (e *KeyError) Unwrap() error { return e.Err }
 // Option changes how properties are read.
 type Option func(*reader)
 
-// WithEnv sets the lookup function for ${env:NAME}, the AWS_MSK_IAM credentials,
-// KRB5_CONFIG and KRB5CCNAME. The default is the process's environment.
+// WithEnv sets the lookup function for ${env:NAME}, KAFKA_OPTS, JAVA_TOOL_OPTIONS, KRB5_CONFIG,
+// KRB5CCNAME and an AWS access key. The default is the process's environment, which the other
+// providers of AWS credentials always read.
 func WithEnv(lookup func(name string) (value string, found bool)) Option {
 	return func(r *reader) { r.lookup = lookup }
 }
@@ -71,7 +72,11 @@ func Read(path string, opts ...Option) (*Props, error) {
 	if err != nil {
 		return nil, err
 	}
-	return parse(text, opts, func(r *reader) { r.heed(path) })
+	return parse(text, opts, func(r *reader) {
+		if len(r.literal) > 0 {
+			r.heed(path)
+		}
+	})
 }
 
 // Parse is like [Read], but takes the file's content and so cannot warn about file permissions.

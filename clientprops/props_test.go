@@ -25,6 +25,7 @@ const (
 	oauthModule = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule"
 	iamModule   = "software.amazon.msk.auth.iam.IAMLoginModule"
 	krb5Module  = "com.sun.security.auth.module.Krb5LoginModule"
+	shaded      = "org.apache.flink.kafka.shaded."
 	saslPlain   = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n"
 	oauthURL    = "sasl.oauthbearer.token.endpoint.url=https://auth/token\n"
 	oauthClass  = "sasl.login.callback.handler.class=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler\n"
@@ -45,18 +46,24 @@ func TestWhatIsRead(t *testing.T) {
 		notes      string
 		env        clientprops.Option
 	}{
-		"nothing":                  {text: "# no setting\n", want: "PLAINTEXT"},
-		"bootstrap":                {text: "bootstrap.servers = a:1 , [::1]:2\n", want: "PLAINTEXT to a:1,[::1]:2"},
-		"in small letters":         {text: "security.protocol=ssl", want: "SSL"},
-		"PLAIN":                    {text: saslPlain + login, want: "SASL_PLAINTEXT PLAIN as User:me"},
-		"on several lines":         {text: saslPlain + "sasl.jaas.config=" + plainModule + " required \\\n  username=\"me\" \\\n  password=\"hunter2\";\n", want: "SASL_PLAINTEXT PLAIN as User:me"},
-		"SCRAM":                    {text: "security.protocol=SASL_SSL\nsasl.mechanism=scram-sha-512\nsasl.jaas.config=" + scramModule + " required username='me' password='hunter2';", want: "SASL_SSL SCRAM-SHA-512 as User:me"},
-		"a delegation token":       {text: "security.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-256\nsasl.jaas.config=" + scramModule + " required username=id password=x tokenauth=true;", want: "SASL_SSL SCRAM-SHA-256"},
-		"OAUTHBEARER":              {text: "security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER\n" + oauthURL + oauthClass + "sasl.jaas.config=" + oauthModule + ` required clientId="a" clientSecret="hunter2" scope="s" extension_logicalCluster="c";`, want: "SASL_SSL OAUTHBEARER"},
-		"OAUTHBEARER of Kafka 4.1": {text: "security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER\n" + oauthURL + "sasl.oauthbearer.jwt.retriever.class=org.apache.kafka.common.security.oauthbearer.ClientCredentialsJwtRetriever\nsasl.oauthbearer.client.credentials.client.id=a\nsasl.oauthbearer.client.credentials.client.secret=hunter2\nsasl.oauthbearer.scope=s\n", want: "SASL_SSL OAUTHBEARER"},
-		"over HTTP":                {text: "security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER\nsasl.oauthbearer.token.endpoint.url=http://auth/t\n" + oauthClass + "sasl.jaas.config=" + oauthModule + ` required clientId="a" clientSecret="hunter2";`, want: "SASL_SSL OAUTHBEARER", notes: "! sasl.oauthbearer.token.endpoint.url: clientSecret is sent to this URL unencrypted"},
-		"AWS_MSK_IAM":              {text: "security.protocol=SASL_SSL\nsasl.mechanism=AWS_MSK_IAM\nsasl.jaas.config=" + iamModule + " required;\nsasl.client.callback.handler.class=software.amazon.msk.auth.iam.IAMClientCallbackHandler\n", want: "SASL_SSL AWS_MSK_IAM", env: aws},
-		"a variable":               {text: saslPlain + "sasl.jaas.config=" + plainModule + ` required username="${env:KAFKA_USER}" password="${env:P}";`, want: "SASL_PLAINTEXT PLAIN as User:me", env: env(map[string]string{"KAFKA_USER": "me", "P": secret})},
+		"nothing":                   {text: "# no setting\n", want: "PLAINTEXT"},
+		"bootstrap":                 {text: "bootstrap.servers = a:1 , [::1]:2\n", want: "PLAINTEXT to a:1,[::1]:2"},
+		"a protocol prefix":         {text: "bootstrap.servers=PLAINTEXT://a:1,b:2", want: "PLAINTEXT to a:1,b:2"},
+		"another protocol's prefix": {text: "bootstrap.servers=SSL://a:1", want: "PLAINTEXT to a:1", notes: "! bootstrap.servers: the prefix SSL:// is ignored, as in Kafka's own tools: security.protocol is PLAINTEXT"},
+		"saved on Windows":          {text: "# \xc6\xbd\r\n" + strings.ReplaceAll(saslPlain, "\n", "\r\n") + strings.Replace(login, "required", "required \\\r\n", 1), want: "SASL_PLAINTEXT PLAIN as User:me"},
+		"shaded":                    {text: saslPlain + strings.Replace(login, "=", "="+shaded, 1), want: "SASL_PLAINTEXT PLAIN as User:me", notes: "! sasl.jaas.config: the shaded login module is read as " + plainModule + "; only the job's jar has the shaded class, so use Kafka's name in the connector's config"},
+		"never idle":                {text: "connections.max.idle.ms=-1", want: "PLAINTEXT", notes: "! connections.max.idle.ms: -1 is outside the supported range of 1000 to 900000 milliseconds: 900000 is used"},
+		"a short timeout":           {text: "request.timeout.ms=1", want: "PLAINTEXT", notes: "! request.timeout.ms: 1 is outside the supported range of 100 to 900000 milliseconds: 100 is used"},
+		"in small letters":          {text: "security.protocol=ssl", want: "SSL"},
+		"PLAIN":                     {text: saslPlain + login, want: "SASL_PLAINTEXT PLAIN as User:me"},
+		"on several lines":          {text: saslPlain + "sasl.jaas.config=" + plainModule + " required \\\n  username=\"me\" \\\n  password=\"hunter2\";\n", want: "SASL_PLAINTEXT PLAIN as User:me"},
+		"SCRAM":                     {text: "security.protocol=SASL_SSL\nsasl.mechanism=scram-sha-512\nsasl.jaas.config=" + scramModule + " required username='me' password='hunter2';", want: "SASL_SSL SCRAM-SHA-512 as User:me"},
+		"a delegation token":        {text: "security.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-256\nsasl.jaas.config=" + scramModule + " required username=id password=x tokenauth=true;", want: "SASL_SSL SCRAM-SHA-256"},
+		"OAUTHBEARER":               {text: "security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER\n" + oauthURL + oauthClass + "sasl.jaas.config=" + oauthModule + ` required clientId="a" clientSecret="hunter2" scope="s" extension_logicalCluster="c";`, want: "SASL_SSL OAUTHBEARER"},
+		"OAUTHBEARER of Kafka 4.1":  {text: "security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER\n" + oauthURL + "sasl.oauthbearer.jwt.retriever.class=org.apache.kafka.common.security.oauthbearer.ClientCredentialsJwtRetriever\nsasl.oauthbearer.client.credentials.client.id=a\nsasl.oauthbearer.client.credentials.client.secret=hunter2\nsasl.oauthbearer.scope=s\n", want: "SASL_SSL OAUTHBEARER"},
+		"over HTTP":                 {text: "security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER\nsasl.oauthbearer.token.endpoint.url=http://auth/t\n" + oauthClass + "sasl.jaas.config=" + oauthModule + ` required clientId="a" clientSecret="hunter2";`, want: "SASL_SSL OAUTHBEARER", notes: "! sasl.oauthbearer.token.endpoint.url: clientSecret is sent to this URL unencrypted"},
+		"AWS_MSK_IAM":               {text: "security.protocol=SASL_SSL\nsasl.mechanism=AWS_MSK_IAM\nsasl.jaas.config=" + iamModule + " required;\nsasl.client.callback.handler.class=software.amazon.msk.auth.iam.IAMClientCallbackHandler\n", want: "SASL_SSL AWS_MSK_IAM", env: aws},
+		"a variable":                {text: saslPlain + "sasl.jaas.config=" + plainModule + ` required username="${env:KAFKA_USER}" password="${env:P}";`, want: "SASL_PLAINTEXT PLAIN as User:me", env: env(map[string]string{"KAFKA_USER": "me", "P": secret})},
 		"the provider of variables": {
 			text: "config.providers=env\nconfig.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider\nbootstrap.servers=${env:B}\n",
 			want: "PLAINTEXT to a:1", env: env(map[string]string{"B": "a:1"}),
@@ -104,24 +111,26 @@ func TestWhatIsRefused(t *testing.T) {
 	t.Parallel()
 	oauth := "security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER\n"
 	for text, want := range map[string]string{
-		"a=\\u00zz":                      `line 1: \u needs four hexadecimal digits`,
-		"sasl.jaas.config=hunter2\x00":   "line 1: there is a NUL byte",
-		"bootstrap.servers=":             "bootstrap.servers: the value is empty",
-		"bootstrap.servers=a":            `bootstrap.servers: "a" is not HOST:PORT`,
-		"bootstrap.servers=a:99999":      `"a:99999" is not HOST:PORT`,
-		"bootstrap.controllers=a:1":      "bootstrap.controllers: connecting to controllers is not supported",
-		"security.protocl=SSL":           "security.protocl: unknown client setting: did you mean security.protocol?",
-		"our.own=hunter2":                "our.own: unknown client setting (not a consumer, producer or admin client setting of Kafka 4.",
-		"security.protocol=TLS\nssl.x=1": `security.protocol: "TLS" is not one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL`,
-		"request.timeout.ms=soon":        `request.timeout.ms: "soon" is not a number of milliseconds`,
-		"request.timeout.ms=1":           "request.timeout.ms: 1 is outside the supported range of 100 to 900000 milliseconds",
+		"a=\\u00zz":                                                  `line 1: \u needs four hexadecimal digits`,
+		"sasl.jaas.config=hunter2\x00":                               "line 1: there is a NUL byte",
+		"bootstrap.servers=":                                         "bootstrap.servers: the value is empty",
+		"security.protocol=SSL # ours":                               "put a comment on a line of its own",
+		"security.protocol=SSL\u3000":                                "U+3000",
+		"security.protocol='SSL'":                                    "remove the quotes",
+		"KafkaClient {\n};":                                          "KafkaClient: this is an entry of a JAAS file",
+		"bootstrap.servers=a":                                        `bootstrap.servers: "a" is not HOST:PORT`,
+		"bootstrap.servers=a:99999":                                  `"a:99999" is not HOST:PORT`,
+		"bootstrap.controllers=a:1":                                  "bootstrap.controllers: connecting to controllers is not supported",
+		"security.protocl=SSL":                                       "security.protocl: unknown client setting: did you mean security.protocol?",
+		"security.protocol=TLS\nssl.x=1":                             `security.protocol: "TLS" is not one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL`,
+		"request.timeout.ms=soon":                                    `request.timeout.ms: "soon" is not a number of milliseconds`,
 		"client.dns.lookup=resolve_canonical_bootstrap_servers_only": "client.dns.lookup: reverse DNS lookup is not supported",
-		"a=${file:/x:hunter2}":                           `a: the config provider "file" is not supported: use ${env:NAME}`,
-		"client.id=${hunter 2:x}":                        `client.id: the config provider "..."`,
-		"client.id=${env:GONE}":                          "client.id: the environment variable GONE is not set",
-		"client.id=${env:/p:K}":                          "client.id: a reference does not have the form ${env:NAME}",
-		"config.providers=vault":                         `config.providers: the provider "vault" is listed, but config.providers.vault.class is not set`,
-		"config.providers=v\nconfig.providers.v.class=X": "config.providers.v.class: only org.apache.kafka.common.config.provider.EnvVarConfigProvider is supported",
+		"client.id=${file:/x:hunter2}":                               `client.id: the config provider "file" is not supported: use ${env:NAME}`,
+		"client.id=${hunter 2:x}":                                    `client.id: the config provider "..."`,
+		"client.id=${env:GONE}":                                      "client.id: the environment variable GONE is not set",
+		"client.id=${env:/p:K}":                                      "client.id: a reference does not have the form ${env:NAME}",
+		"config.providers=vault":                                     `config.providers: the provider "vault" is listed, but config.providers.vault.class is not set`,
+		"config.providers=v\nconfig.providers.v.class=X":             "config.providers.v.class: only org.apache.kafka.common.config.provider.EnvVarConfigProvider is supported",
 
 		"security.protocol=SSL\nssl.enabled.protocols=":                      "ssl.enabled.protocols: the value is empty",
 		"security.protocol=SSL\nssl.enabled.protocols=SSLv3":                 `ssl.enabled.protocols: "SSLv3" is not one of TLSv1, TLSv1.1, TLSv1.2, TLSv1.3`,
@@ -142,6 +151,7 @@ func TestWhatIsRefused(t *testing.T) {
 		saslPlain + "sasl.jaas.config=" + plainModule + ` required password="hunter2";`:                                          "sasl.jaas.config: the option username is missing",
 		saslPlain + "sasl.jaas.config=" + scramModule + ` required username="me" password="hunter2";`:                            "sasl.jaas.config: " + scramModule + " does not match sasl.mechanism PLAIN",
 		saslPlain + "sasl.jaas.config=" + `hunter2 required username="me" password="x";`:                                         "sasl.jaas.config: the login module does not match",
+		saslPlain + "sasl.jaas.config=KafkaClient { " + plainModule + " required; };":                                            "keep only the text between the braces",
 		saslPlain + "sasl.login.class=X\nsasl.jaas.config=" + plainModule + ` required username=a password=b;`:                   "sasl.login.class: a Java class cannot be loaded",
 		saslPlain + oauthClass + "sasl.jaas.config=" + plainModule + ` required username=a password=b;`:                          "sasl.login.callback.handler.class: a Java class cannot be loaded, and PLAIN needs none",
 		saslPlain + "sasl.client.callback.handler.class=X\nsasl.jaas.config=" + plainModule + ` required username=a password=b;`: "sasl.client.callback.handler.class: a Java class cannot be loaded",
@@ -157,8 +167,7 @@ func TestWhatIsRefused(t *testing.T) {
 		oauth + oauthClass + oauthURL + "sasl.jaas.config=" + oauthModule + ` required clientId=a clientSecret=b ssl.truststore.location="/nowhere";`:                                                             "sasl.jaas.config: option ssl.truststore.location: open /nowhere",
 		oauth + oauthURL + "sasl.oauthbearer.assertion.file=x\nsasl.jaas.config=" + oauthModule + ` required clientId=a clientSecret=b;`:                                                                          "sasl.oauthbearer.assertion.file: assertions",
 
-		"security.protocol=SASL_SSL\nsasl.mechanism=AWS_MSK_IAM\nsasl.jaas.config=" + iamModule + " required;":                          "sasl.mechanism: AWS_MSK_IAM: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are not set",
-		"security.protocol=SASL_SSL\nsasl.mechanism=AWS_MSK_IAM\nsasl.jaas.config=" + iamModule + ` required awsProfileName="hunter2";`: "sasl.jaas.config: the option awsProfileName is not supported",
+		"security.protocol=SASL_SSL\nsasl.mechanism=AWS_MSK_IAM\nsasl.jaas.config=" + iamModule + ` required awsRoleSecretAccessKey="hunter2";`: "awsRoleArn must be set together",
 	} {
 		p, err := clientprops.Parse([]byte(text), noEnv)
 		if err == nil || p != nil || !strings.Contains(err.Error(), want) {
@@ -173,13 +182,13 @@ func TestWhatIsRefused(t *testing.T) {
 // All problems are reported at once, by key.
 func TestAllProblemsAreReported(t *testing.T) {
 	t.Parallel()
-	_, err := clientprops.Parse([]byte("zz=1\nsecurity.protocol=SSL\nssl.truststore.location=/nowhere\nbootstrap.servers=a\n"), noEnv)
+	_, err := clientprops.Parse([]byte("request.timeout.ms=x\nsecurity.protocol=SSL\nssl.truststore.location=/nowhere\nbootstrap.servers=a\n"), noEnv)
 	var keys []string
 	for line := range strings.SplitSeq(fmt.Sprint(err), "\n") {
 		key, _, _ := strings.Cut(line, ":")
 		keys = append(keys, key)
 	}
-	if want := []string{"bootstrap.servers", "ssl.truststore.location", "zz"}; !slices.Equal(keys, want) {
+	if want := []string{"bootstrap.servers", "request.timeout.ms", "ssl.truststore.location"}; !slices.Equal(keys, want) {
 		t.Errorf("%v; want %q", err, want)
 	}
 }

@@ -3,7 +3,6 @@ package clientprops
 import (
 	"fmt"
 	"maps"
-	"net"
 	"os"
 	"regexp"
 	"slices"
@@ -20,6 +19,7 @@ import (
 // reader reads settings one by one, and tracks which keys were not read.
 type reader struct {
 	values   map[string]string
+	lines    map[string]int
 	taken    map[string]bool
 	lookup   func(string) (string, bool)
 	now      func() time.Time
@@ -37,9 +37,9 @@ func newReader(text []byte, opts []Option) (*reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.values = file.Values
+	r.values, r.lines = file.Values, file.Lines
 	for _, w := range file.Warnings {
-		r.warn(w.Key, "%s", w)
+		r.warn(r.printable(w.Key), "%s", w)
 	}
 	r.expand()
 	return r, nil
@@ -47,11 +47,11 @@ func newReader(text []byte, opts []Option) (*reader, error) {
 
 // read reads all settings, each one before those that depend on it.
 func (r *reader) read() {
-	r.bootstrap()
 	if id, set := r.get("client.id"); set && id != "" {
 		r.opt(kgo.ClientID(id))
 	}
 	r.security()
+	r.bootstrap()
 	r.times()
 	r.rest()
 }
@@ -72,19 +72,17 @@ func (r *reader) warn(key, format string, args ...any) {
 	r.out.notes = append(r.out.notes, Note{Key: key, Text: fmt.Sprintf(format, args...), Warning: true})
 }
 
-// get returns a setting without the white space around it, as Java's ConfigDef does for
-// all but passwords.
+// get returns a setting without the blanks around it. Kafka's ConfigDef trims every value,
+// including passwords.
 func (r *reader) get(key string) (string, bool) {
 	r.taken[key] = true
 	v, set := r.values[key]
-	return strings.TrimSpace(v), set
+	return userfile.Trim(v), set
 }
 
-// secret returns a password as it is.
-func (r *reader) secret(key string) (string, bool) {
-	r.taken[key] = true
-	v, set := r.values[key]
-	return v, set
+func (r *reader) env(name string) string {
+	value, _ := r.lookup(name)
+	return value
 }
 
 // choice returns the allowed value that a setting matches, in its canonical spelling. It returns
@@ -99,52 +97,72 @@ func (r *reader) choice(key, byDefault string, of ...string) string {
 			return one
 		}
 	}
-	r.fail(key, "%q is not one of %s", v, strings.Join(of, ", "))
+	r.fail(key, "%q is not one of %s%s", v, strings.Join(of, ", "), slip(v))
 	return ""
+}
+
+// slip names a common cause of an invalid value, as a suffix for the error.
+func slip(value string) string {
+	switch odd := userfile.Lookalike(value); {
+	case odd != "":
+		return ": it contains " + odd
+	case strings.Contains(value, "#"):
+		return ": put a comment on a line of its own"
+	case strings.ContainsAny(value, `"'`):
+		return ": remove the quotes"
+	default:
+		return ""
+	}
 }
 
 func (r *reader) list(key string) (all []string, set bool) {
 	v, set := r.get(key)
 	for one := range strings.SplitSeq(v, ",") {
-		if one = strings.TrimSpace(one); one != "" {
+		if one = userfile.Trim(one); one != "" {
 			all = append(all, one)
 		}
 	}
 	return all, set
 }
 
-// millis returns a timeout, and whether it is set and valid.
+// millis returns a duration, and whether it is set and valid. Java has no upper limits, so a
+// value outside the range is replaced by the nearest one.
 func (r *reader) millis(key string, least, most time.Duration) (time.Duration, bool) {
 	v, set := r.get(key)
 	if !set {
 		return 0, false
 	}
-	n, err := strconv.ParseInt(v, 10, 32)
-	switch d := time.Duration(n) * time.Millisecond; {
-	case err != nil:
-		r.fail(key, "%q is not a number of milliseconds", v)
+	n, err := strconv.ParseInt(v, 10, 64)
+	if err != nil || n < 0 && key != keyIdle {
+		r.fail(key, "%q is not a number of milliseconds%s", v, slip(v))
 		return 0, false
-	case d < least || d > most:
-		r.fail(key, "%d is outside the supported range of %d to %d milliseconds", n, least.Milliseconds(), most.Milliseconds())
-		return 0, false
-	default:
-		return d, true
 	}
+	used := min(max(n, least.Milliseconds()), most.Milliseconds())
+	if n < 0 { // never close an idle connection
+		used = most.Milliseconds()
+	}
+	if used != n {
+		r.warn(key, "%d is outside the supported range of %d to %d milliseconds: %d is used", n, least.Milliseconds(), most.Milliseconds(), used)
+	}
+	return time.Duration(used) * time.Millisecond, true
 }
 
+const keyIdle = "connections.max.idle.ms"
+
+// bootstrap runs after the protocol is known.
 func (r *reader) bootstrap() {
 	const key = "bootstrap.servers"
-	all, set := r.list(key)
-	if set && len(all) == 0 {
+	value, set := r.get(key)
+	var err error
+	if r.out.bootstrap, err = userfile.Brokers(value); err != nil {
+		r.fail(key, "%w", err)
+	} else if set && len(r.out.bootstrap) == 0 {
 		r.fail(key, "the value is empty")
 	}
-	for _, one := range all {
-		host, port, err := net.SplitHostPort(one)
-		if n, errPort := strconv.Atoi(port); err != nil || errPort != nil || host == "" || n < 1 || n > 65535 {
-			r.fail(key, "%q is not HOST:PORT, such as kafka-1:9092", one)
-		}
+	prefix, _, has := strings.Cut(strings.ToUpper(value), "://")
+	if has && prefix != r.out.protocol && (overTLS(prefix) || withLogin(prefix)) {
+		r.warn(key, "the prefix %s:// is ignored, as in Kafka's own tools: %s is %s", prefix, keyProtocol, r.out.protocol)
 	}
-	r.out.bootstrap = all
 }
 
 // times reads the timeouts that franz-go also has. Other limits, such as retries, are left
@@ -160,15 +178,15 @@ func (r *reader) times() {
 	if d, ok := r.millis("socket.connection.setup.timeout.ms", time.Millisecond, 15*time.Minute); ok {
 		r.opt(kgo.DialTimeout(d))
 	}
-	if d, ok := r.millis("connections.max.idle.ms", time.Second, 15*time.Minute); ok {
+	if d, ok := r.millis(keyIdle, time.Second, 15*time.Minute); ok {
 		r.opt(kgo.ConnIdleTimeout(d))
 	}
 }
 
-// heed warns if a file that contains a secret is world-readable.
+// heed warns if a file, which contains a secret, is world-readable.
 func (r *reader) heed(path string) {
 	info, err := os.Stat(path)
-	if err != nil || len(r.literal) == 0 || info.Mode().Perm()&0o004 == 0 {
+	if err != nil || info.Mode().Perm()&0o004 == 0 {
 		return
 	}
 	r.warn("", "%s contains a secret, and every user of this machine can read it: restrict it with chmod o-r", path)
@@ -194,7 +212,9 @@ func (r *reader) expand() {
 	}
 	for _, key := range slices.Sorted(maps.Keys(r.values)) {
 		value := r.values[key]
-		r.values[key] = reference.ReplaceAllStringFunc(value, func(ref string) string { return r.resolve(key, ref) })
+		if clientKeys()[key] { // other keys are ignored, and may use another program's references
+			r.values[key] = reference.ReplaceAllStringFunc(value, func(ref string) string { return r.resolve(key, ref) })
+		}
 		if offsetmap.IsSecretSetting(key) && reference.ReplaceAllString(value, "") == value {
 			r.literal[key] = true
 		}

@@ -1,15 +1,12 @@
 package clientprops
 
 import (
-	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
-	"github.com/twmb/franz-go/pkg/sasl/aws"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
@@ -48,25 +45,13 @@ func (r *reader) login() {
 		return
 	}
 	r.out.mechanism = mechanism
-	line, set := r.secret(keyJAAS)
-	if !set && mechanism != oauthBearer {
-		r.fail(keyJAAS, "missing: %s needs a JAAS config such as %s", r.called(mechanism), sampleLine(mechanism))
+	module, ok := r.module(mechanism)
+	if !ok {
 		r.passOver("sasl.")
 		return
-	}
-	module := jaas.Login{Options: map[string]string{}, Module: modules[mechanism]}
-	if set {
-		var err error
-		if module, err = jaas.Parse(line); err != nil {
-			r.fail(keyJAAS, "%w", err)
-			r.passOver("sasl.")
-			return
-		}
 	}
 	if module.Module != modules[mechanism] {
-		r.wrongModule(mechanism, module.Module)
-		r.passOver("sasl.")
-		return
+		r.warn(keyJAAS, "the shaded login module is read as %s; only the job's jar has the shaded class, so use Kafka's name in the connector's config", modules[mechanism])
 	}
 	if own := r.mechanism(mechanism, module.Options); own != nil {
 		r.opt(kgo.SASL(own))
@@ -74,10 +59,54 @@ func (r *reader) login() {
 	r.classes(mechanism)
 }
 
+// module returns the mechanism's login module, from sasl.jaas.config or else from a JAAS file.
+func (r *reader) module(mechanism string) (jaas.Login, bool) {
+	if line, set := r.get(keyJAAS); set {
+		module, err := jaas.Parse(line)
+		switch {
+		case err != nil:
+			r.fail(keyJAAS, "%w", err)
+		case unshaded(module.Module) != modules[mechanism]:
+			r.wrongModule(mechanism, unshaded(module.Module))
+		default:
+			return module, true
+		}
+		return module, false
+	}
+	_, selfContained := r.values[keyClientID]
+	selfContained = selfContained && mechanism == oauthBearer
+	if file := r.jaasFile(); file != "" {
+		module, err := r.loginInFile(file, mechanism)
+		if err == nil {
+			r.warn(keyJAAS, "not set, so the login comes from the JAAS file %s (-D%s)", file, propertyJAAS)
+			return module, true
+		}
+		if !selfContained {
+			r.fail(keyJAAS, "not set, and the JAAS file %s (-D%s) cannot be used: %w", file, propertyJAAS, err)
+			return module, false
+		}
+	}
+	if mechanism != oauthBearer {
+		r.fail(keyJAAS, "missing: %s needs a JAAS config such as %s or a JAAS file in KAFKA_OPTS=-D%s=FILE", r.called(mechanism), sampleLine(mechanism), propertyJAAS)
+	}
+	return jaas.Login{Module: modules[mechanism]}, mechanism == oauthBearer
+}
+
+// unshaded removes the prefix that a job's jar gives to Kafka's classes, such as
+// org.apache.flink.kafka.shaded.
+func unshaded(class string) string {
+	for _, root := range []string{".org.apache.kafka.", ".software.amazon.msk."} {
+		if at := strings.LastIndex(class, root); at >= 0 {
+			return class[at+1:]
+		}
+	}
+	return class
+}
+
 // passOver marks keys as read when an earlier problem prevents checking them.
 func (r *reader) passOver(prefixes ...string) {
 	for key := range r.values {
-		if slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(key, p) }) {
+		if clientKeys()[key] && slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(key, p) }) {
 			r.taken[key] = true
 		}
 	}
@@ -132,6 +161,9 @@ func (r *reader) mechanism(name string, options map[string]string) sasl.Mechanis
 		r.fail(keyJAAS, "the option password is missing")
 		return nil
 	}
+	if strings.HasPrefix(user, "“") || strings.HasPrefix(password, "“") {
+		r.warn(keyJAAS, `a value begins with a typographic quote, which is sent as part of it: use " instead`)
+	}
 	isToken := strings.EqualFold(options["tokenauth"], "true")
 	r.others(options, "username", "password", "tokenauth")
 	if !isToken || name == plainLogin {
@@ -171,36 +203,7 @@ func (r *reader) classes(mechanism string) {
 	if class, set := r.get(keyLogin); set && mechanism != oauthBearer && class != "" {
 		r.fail(keyLogin, "a Java class cannot be loaded, and %s needs none: remove this setting", mechanism)
 	}
-	if class, set := r.get(keyClient); set && class != "" && (mechanism != awsIAM || class != iamHandler) {
+	if class, set := r.get(keyClient); set && class != "" && (mechanism != awsIAM || unshaded(class) != iamHandler) {
 		r.fail(keyClient, "a Java class cannot be loaded, and only %s with %s is supported: remove this setting", iamHandler, awsIAM)
 	}
-}
-
-// iamOptions select credentials other than the environment's.
-var iamOptions = []string{"awsProfileName", "awsRoleArn", "awsRoleSessionName", "awsStsRegion", "awsRoleExternalId", "awsRoleAccessKeyId", "awsRoleSecretAccessKey", "awsRoleSessionToken"}
-
-var errNoCredentials = errors.New("AWS_MSK_IAM: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are not set (a role also needs AWS_SESSION_TOKEN): run `eval \"$(aws configure export-credentials --format env)\"` to export the credentials of a profile, a role or a pod")
-
-// iam signs with the credentials of the environment, which are looked up whenever a
-// connection is made.
-func (r *reader) iam(options map[string]string) sasl.Mechanism {
-	for _, name := range iamOptions {
-		if _, set := options[name]; set {
-			r.fail(keyJAAS, "the option %s is not supported: AWS_MSK_IAM reads credentials from the environment; run `eval \"$(aws configure export-credentials --format env)\"` to export the credentials of a profile or a role", name)
-		}
-	}
-	r.others(options, append([]string{"awsDebugCreds", "awsMaxRetries", "awsMaxBackOffTimeMs"}, iamOptions...)...)
-	credentials := func() (aws.Auth, error) {
-		id, _ := r.lookup("AWS_ACCESS_KEY_ID")
-		secret, _ := r.lookup("AWS_SECRET_ACCESS_KEY")
-		token, _ := r.lookup("AWS_SESSION_TOKEN")
-		if id == "" || secret == "" {
-			return aws.Auth{}, errNoCredentials
-		}
-		return aws.Auth{AccessKey: id, SecretKey: secret, SessionToken: token}, nil
-	}
-	if _, err := credentials(); err != nil {
-		r.fail(keyMechanism, "%w", err)
-	}
-	return aws.ManagedStreamingIAM(func(context.Context) (aws.Auth, error) { return credentials() })
 }

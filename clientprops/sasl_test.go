@@ -21,6 +21,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 
 	"github.com/flinkmm2/flinkmm2/clientprops"
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakeaws"
 )
 
 // mechanism is the one that a client with the properties uses.
@@ -71,6 +72,38 @@ func TestAWSCredentialsAreOfTheEnvironment(t *testing.T) {
 	delete(now, "AWS_SECRET_ACCESS_KEY")
 	if _, _, err := m.Authenticate(t.Context(), host+":9198"); err == nil || (clientprops.Props{}).Explain(err) == "" {
 		t.Errorf("without a secret: %v", err)
+	}
+}
+
+func TestMSKLoginsUseProfilesAndRolesAndRefresh(t *testing.T) {
+	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", privateFile(t, "[default]\naws_access_key_id=DEFAULT\naws_secret_access_key=a\n[msk]\naws_access_key_id=MSK\naws_secret_access_key=b\n"))
+	keys := env(map[string]string{"AWS_ACCESS_KEY_ID": "ENV", "AWS_SECRET_ACCESS_KEY": secret})
+	const role = `awsRoleArn="arn:aws:iam::123456789012:role/mm2" awsRoleSessionName=ours awsRoleExternalId=outside awsStsRegion=eu-west-1 `
+	for _, c := range []struct {
+		options        string
+		env            clientprops.Option
+		logins, caller string
+	}{
+		{"", noEnv, "DEFAULT DEFAULT", ""},
+		{"awsProfileName=msk", keys, "MSK MSK", ""},
+		{role, keys, "KEY1 KEY2", "ENV"},
+		{role + "awsProfileName=msk", keys, "KEY1 KEY2", "MSK"},
+		{role + "awsRoleAccessKeyId=GIVEN awsRoleSecretAccessKey=c", keys, "KEY1 KEY2", "GIVEN"},
+	} {
+		sts := fakeaws.Start(t, time.Minute)
+		m := mechanism(t, "security.protocol=SASL_SSL\nsasl.mechanism=AWS_MSK_IAM\nsasl.jaas.config="+iamModule+" required "+c.options+";", c.env)
+		for want := range strings.FieldsSeq(c.logins) {
+			_, sent, err := m.Authenticate(t.Context(), "b-1.mine.abc123.c2.kafka.eu-west-1.amazonaws.com:9198") // only signs
+			if err != nil || !strings.Contains(string(sent), `"x-amz-credential":"`+want+"/") {
+				t.Errorf("%s: sent %s, %v; want the access key %s", c.options, sent, err, want)
+			}
+		}
+		for _, got := range sts.Requests() {
+			if signed := got.Get("Authorization"); !strings.Contains(signed, "Credential="+c.caller+"/") || !strings.Contains(signed, "/eu-west-1/sts/") ||
+				got.Get("RoleSessionName") != "ours" || got.Get("ExternalId") != "outside" {
+				t.Errorf("%s: STS got %v", c.options, got)
+			}
+		}
 	}
 }
 
@@ -162,7 +195,7 @@ func TestAnswersThatAreNoToken(t *testing.T) {
 			fmt.Fprint(w, c.body)
 		}))
 		t.Cleanup(server.Close)
-		m := mechanism(t, "security.protocol=SASL_PLAINTEXT\n"+oauthProperties(server.URL, secret, "kafka"), noEnv)
+		m := mechanism(t, "security.protocol=SASL_PLAINTEXT\nsasl.login.retry.backoff.max.ms=10\n"+oauthProperties(server.URL, secret, "kafka"), noEnv)
 		_, err := sentToken(t, m)
 		refused, is := errors.AsType[*clientprops.TokenError](err)
 		if !is || refused.Status != c.status || !strings.Contains(err.Error(), c.want) || strings.Contains(fmt.Sprintf("%v %+v", err, err), secret) {
@@ -170,6 +203,42 @@ func TestAnswersThatAreNoToken(t *testing.T) {
 		}
 		if hint := (clientprops.Props{}).Explain(err); !strings.Contains(hint, c.hints) {
 			t.Errorf("%s: %s", name, hint)
+		}
+	}
+}
+
+func TestOnlyTemporaryFailuresOfTheTokenEndpointAreRetried(t *testing.T) {
+	t.Parallel()
+	const hangUp = 0
+	for status, want := range map[int]int32{hangUp: 3, 429: 3, 500: 3, 503: 3, 401: 1, 404: 1, 501: 1} {
+		var asked atomic.Int32
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			switch {
+			case asked.Add(1) == 3:
+				fmt.Fprint(w, `{"access_token":"t"}`)
+			case status == hangUp:
+				panic(http.ErrAbortHandler)
+			default:
+				w.WriteHeader(status)
+			}
+		}))
+		t.Cleanup(server.Close)
+		token, err := sentToken(t, mechanism(t, "security.protocol=SASL_PLAINTEXT\nsasl.login.retry.backoff.ms=1\n"+oauthProperties(server.URL, secret, "kafka"), noEnv))
+		if asked.Load() != want || (token == "t") != (want == 3) {
+			t.Errorf("status %d: %d requests, want %d; token %q, %v", status, asked.Load(), want, token, err)
+		}
+	}
+}
+
+func TestOAuthKeysWinOverJAASOptionsAndBothAreTrimmed(t *testing.T) {
+	t.Parallel()
+	server := newTokenServer(t, "me", time.Hour)
+	for _, text := range []string{
+		oauthProperties(server.URL, "old", "old") + "sasl.oauthbearer.client.credentials.client.secret=hunter2 \nsasl.oauthbearer.scope=kafka",
+		oauthProperties(server.URL, secret+" ", " kafka"),
+	} {
+		if _, err := sentToken(t, mechanism(t, "security.protocol=SASL_PLAINTEXT\n"+text, noEnv)); err != nil {
+			t.Errorf("%q: %v", text, err)
 		}
 	}
 }

@@ -11,6 +11,8 @@ import (
 )
 
 const (
+	keyProtocol = "security.protocol"
+
 	plaintext     = "PLAINTEXT"
 	ssl           = "SSL"
 	saslPlaintext = "SASL_PLAINTEXT"
@@ -21,7 +23,7 @@ func overTLS(protocol string) bool   { return protocol == ssl || protocol == sas
 func withLogin(protocol string) bool { return protocol == saslPlaintext || protocol == saslSSL }
 
 func (r *reader) security() {
-	r.out.protocol = r.choice("security.protocol", plaintext, plaintext, ssl, saslPlaintext, saslSSL)
+	r.out.protocol = r.choice(keyProtocol, plaintext, plaintext, ssl, saslPlaintext, saslSSL)
 	if r.out.protocol == "" {
 		r.passOver("ssl.", "sasl.")
 	}
@@ -46,9 +48,7 @@ var tlsVersions = []struct {
 func (r *reader) tls() *tls.Config {
 	config := &tls.Config{RootCAs: r.trusted(), MinVersion: tls.VersionTLS12}
 	r.versions(config)
-	if own := r.own(); own != nil {
-		config.Certificates = []tls.Certificate{*own}
-	}
+	config.Certificates = r.own()
 	for _, harmless := range []string{"ssl.keymanager.algorithm", "ssl.trustmanager.algorithm", "ssl.secure.random.implementation"} {
 		if _, set := r.get(harmless); set {
 			r.note(harmless, "ignored: the setting applies only to a JVM")

@@ -2,14 +2,14 @@ package clientprops
 
 import (
 	"bytes"
+	"crypto"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
-	"github.com/pavlo-v-chernykh/keystore-go/v4"
-	"github.com/youmark/pkcs8"
 	"software.sslmate.com/src/go-pkcs12"
 
 	"github.com/flinkmm2/flinkmm2/internal/credfile"
@@ -28,8 +28,8 @@ func (r *reader) trusted() *x509.CertPool {
 	const location, inline, password = "ssl.truststore.location", "ssl.truststore.certificates", "ssl.truststore.password" //nolint:gosec // names
 	kind := r.choice("ssl.truststore.type", storeJKS, storePEM, storePKCS12, storeJKS)
 	path, fromFile := r.get(location)
-	text, fromText := r.secret(inline)
-	secret, hasSecret := r.secret(password)
+	text, fromText := r.get(inline)
+	secret, hasSecret := r.get(password)
 	var all []*x509.Certificate
 	var err error
 	key := location
@@ -49,7 +49,7 @@ func (r *reader) trusted() *x509.CertPool {
 		return nil
 	case fromText:
 		key = inline
-		all, err = credfile.Authorities([]byte(text))
+		all, err = credfile.Authorities(unfold([]byte(text)))
 	default:
 		var data []byte
 		if data, err = readStore(path); err == nil {
@@ -84,7 +84,11 @@ func readStore(path string) ([]byte, error) {
 	return data, nil
 }
 
-var errNoPassword = errors.New("the store needs a password, but none is set (ssl.truststore.password, ssl.keystore.password)")
+var (
+	errNoPassword    = errors.New("the store needs a password, but none is set (ssl.truststore.password, ssl.keystore.password)")
+	errWrongPassword = errors.New("the password is wrong, or the store is damaged")
+	errNoKey         = errors.New("the store contains no key: is it the trust store?")
+)
 
 // binary detects whether a binary store is PKCS12 or JKS.
 func binary(data []byte) (string, error) {
@@ -93,6 +97,10 @@ func binary(data []byte) (string, error) {
 		return storeJKS, nil
 	case bytes.HasPrefix(data, []byte{0xce, 0xce, 0xce, 0xce}):
 		return "", errors.New("JCEKS stores are not supported: convert the store to PKCS12 with keytool -importkeystore")
+	case bytes.HasPrefix(data, []byte("/u3+7Q")), bytes.HasPrefix(data, []byte("MI")):
+		return "", errors.New("the file is in base64: decode it with base64 -d")
+	case bytes.Contains(data[:min(len(data), 8)], []byte("\uFFFD")):
+		return "", errors.New("the store was damaged by a conversion to UTF-8, such as Maven's resource filtering: copy the original file")
 	case data[0] == 0x30:
 		return storePKCS12, nil
 	case bytes.Contains(data, []byte("-----BEGIN")):
@@ -104,68 +112,74 @@ func binary(data []byte) (string, error) {
 
 func trustedIn(data []byte, kind, password string, hasPassword bool) ([]*x509.Certificate, error) {
 	if kind == storePEM {
-		return credfile.Authorities(data)
+		return credfile.Authorities(unfold(data))
 	}
 	kind, err := binary(data)
 	if err != nil {
 		return nil, err
 	}
-	if kind == storePKCS12 {
-		all, err := pkcs12.DecodeTrustStore(data, password)
+	if kind == storeJKS {
+		store, err := loadJKS(data, password, hasPassword)
+		if err != nil {
+			return nil, err
+		}
+		return trustedInJKS(store)
+	}
+	all, err := pkcs12.DecodeTrustStore(data, password)
+	if err == nil || errors.Is(err, pkcs12.ErrIncorrectPassword) {
 		return all, storeError(err, hasPassword)
 	}
-	if !hasPassword {
-		return nil, errNoPassword
+	if strings.Contains(err.Error(), "no MAC") { // Java ignores the password of such a store, which cacerts is since Java 18
+		all, err = pkcs12.DecodeTrustStore(data, "")
+		return all, storeError(err, hasPassword)
 	}
-	store := keystore.New(keystore.WithOrderedAliases(), keystore.WithCaseExactAliases())
-	if err := store.Load(bytes.NewReader(data), []byte(password)); err != nil {
-		return nil, storeError(err, true)
+	// A store with a key. go-pkcs12 does not tell which of its certificates are marked as trusted.
+	_, first, others, errKey := pkcs12.DecodeChain(data, password)
+	if errKey == nil {
+		return append(others, first), nil
 	}
-	var all []*x509.Certificate
-	for _, alias := range store.Aliases() {
-		if !store.IsTrustedCertificateEntry(alias) {
-			continue
-		}
-		entry, err := store.GetTrustedCertificateEntry(alias)
-		if err != nil {
-			return nil, err
-		}
-		c, err := x509.ParseCertificate(entry.Certificate.Content)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, c)
+	if !strings.Contains(errKey.Error(), "private key missing") {
+		err = errKey
 	}
-	return all, nil
+	return nil, storeError(err, hasPassword)
 }
 
+// storeError matches texts, because go-pkcs12 has no names for most of its errors.
 func storeError(err error, hasPassword bool) error {
 	switch {
 	case err == nil:
 		return nil
 	case errors.Is(err, pkcs12.ErrIncorrectPassword) && !hasPassword:
 		return errNoPassword
-	case errors.Is(err, pkcs12.ErrIncorrectPassword), err.Error() == "got invalid digest": // which has no name in keystore-go
-		return errors.New("the password is wrong, or the store is damaged")
+	case errors.Is(err, pkcs12.ErrIncorrectPassword):
+		return errWrongPassword
+	case strings.Contains(err.Error(), "private key missing"):
+		return errNoKey
+	case strings.Contains(err.Error(), "exactly one key bag"):
+		return errors.New("a PKCS12 store with several keys is not supported: convert it with keytool -importkeystore -deststoretype JKS")
+	case strings.Contains(err.Error(), "not marked as trusted"):
+		return errors.New("a certificate is not marked as trusted, so Java ignores it too: import it with keytool -importcert, or use a PEM store")
+	case strings.Contains(err.Error(), "error reading P12 data"):
+		return errors.New("the file is not a PKCS12 store in DER encoding, or is truncated: rewrite it with keytool -importkeystore")
 	default:
 		return fmt.Errorf("the store cannot be read: %w", err)
 	}
 }
 
-// own returns the client certificate, or nil if there is none.
-func (r *reader) own() *tls.Certificate {
+// own returns the client's certificates, if any.
+func (r *reader) own() []tls.Certificate {
 	const location, password, keyPassword = "ssl.keystore.location", "ssl.keystore.password", "ssl.key.password" //nolint:gosec // names
 	const inlineKey, inlineChain = "ssl.keystore.key", "ssl.keystore.certificate.chain"
 	kind := r.choice("ssl.keystore.type", storeJKS, storePEM, storePKCS12, storeJKS)
 	path, fromFile := r.get(location)
-	key, hasKey := r.secret(inlineKey)
-	chain, hasChain := r.secret(inlineChain)
-	storeSecret, hasSecret := r.secret(password)
-	keySecret, hasKeySecret := r.secret(keyPassword)
+	key, hasKey := r.get(inlineKey)
+	chain, hasChain := r.get(inlineChain)
+	storeSecret, hasSecret := r.get(password)
+	keySecret, hasKeySecret := r.get(keyPassword)
 	if !hasKeySecret {
 		keySecret = storeSecret
 	}
-	var own *tls.Certificate
+	var own []tls.Certificate
 	var err error
 	at := location
 	switch {
@@ -201,7 +215,7 @@ func (r *reader) own() *tls.Certificate {
 	return own
 }
 
-func ownIn(data []byte, kind, password, keyPassword string, hasPassword bool) (*tls.Certificate, error) {
+func ownIn(data []byte, kind, password, keyPassword string, hasPassword bool) ([]tls.Certificate, error) {
 	if kind == storePEM {
 		return fromPEM(data, data, keyPassword)
 	}
@@ -213,74 +227,39 @@ func ownIn(data []byte, kind, password, keyPassword string, hasPassword bool) (*
 		return nil, errNoPassword
 	}
 	if kind == storeJKS {
-		return fromJKS(data, password, keyPassword)
-	}
-	key, leaf, between, err := pkcs12.DecodeChain(data, password)
-	if err != nil {
-		return nil, storeError(err, true)
-	}
-	own := &tls.Certificate{PrivateKey: key, Leaf: leaf, Certificate: [][]byte{leaf.Raw}}
-	for _, c := range between {
-		own.Certificate = append(own.Certificate, c.Raw)
-	}
-	return own, nil
-}
-
-// fromJKS takes the first key, by alias.
-func fromJKS(data []byte, password, keyPassword string) (*tls.Certificate, error) {
-	store := keystore.New(keystore.WithOrderedAliases(), keystore.WithCaseExactAliases())
-	if err := store.Load(bytes.NewReader(data), []byte(password)); err != nil {
-		return nil, storeError(err, true)
-	}
-	for _, alias := range store.Aliases() {
-		if !store.IsPrivateKeyEntry(alias) {
-			continue
-		}
-		entry, err := store.GetPrivateKeyEntry(alias, []byte(keyPassword))
+		store, err := loadJKS(data, password, true)
 		if err != nil {
-			return nil, errors.New("the key's password is wrong (ssl.key.password)")
+			return nil, err
 		}
-		own := &tls.Certificate{}
-		if own.PrivateKey, err = x509.ParsePKCS8PrivateKey(entry.PrivateKey); err != nil {
-			return nil, fmt.Errorf("the key cannot be read: %w", err)
-		}
-		for _, c := range entry.CertificateChain {
-			own.Certificate = append(own.Certificate, c.Content)
-		}
-		return own, nil
+		return ownInJKS(store, keyPassword)
 	}
-	return nil, errors.New("the store contains no key: is it the trust store?")
+	key, first, others, err := pkcs12.DecodeChain(data, password)
+	if err != nil {
+		return nil, storeError(err, true)
+	}
+	return identity(key, slices.Insert(others, 0, first))
 }
 
-// fromPEM reads a key, which may be encrypted, and the chain of its certificate.
-func fromPEM(keyText, chainText []byte, password string) (*tls.Certificate, error) {
-	chain, err := credfile.Certificates(chainText)
-	if err != nil {
-		return nil, err
+// identity pairs a key with its certificate and that certificate's issuers. A store may list
+// them in any order, and among unrelated certificates.
+func identity(key any, all []*x509.Certificate) ([]tls.Certificate, error) {
+	signer, canSign := key.(crypto.Signer)
+	at := slices.IndexFunc(all, func(c *x509.Certificate) bool {
+		public, ok := c.PublicKey.(interface{ Equal(x crypto.PublicKey) bool })
+		return ok && canSign && public.Equal(signer.Public())
+	})
+	if at < 0 {
+		return nil, errors.New("no certificate in the store belongs to the private key")
 	}
-	for block, rest := pem.Decode(keyText); block != nil; block, rest = pem.Decode(rest) {
-		var key any
-		switch block.Type {
-		case "PRIVATE KEY":
-			key, err = x509.ParsePKCS8PrivateKey(block.Bytes)
-		case "ENCRYPTED PRIVATE KEY":
-			if password == "" {
-				return nil, errors.New("the key is encrypted, but ssl.key.password is not set")
-			}
-			key, err = pkcs8.ParsePKCS8PrivateKey(block.Bytes, []byte(password))
-		case "RSA PRIVATE KEY", "EC PRIVATE KEY":
-			return nil, fmt.Errorf("the key is not PKCS #8, which Java requires (%s): convert it with openssl pkcs8 -topk8", block.Type)
-		default:
-			continue
-		}
-		if err != nil { // the text is not helpful, and the cause may be a wrong password
-			return nil, errors.New("the key cannot be read: ssl.key.password is wrong, or the key is damaged")
-		}
-		own := &tls.Certificate{PrivateKey: key, Leaf: chain[0]}
-		for _, c := range chain {
-			own.Certificate = append(own.Certificate, c.Raw)
-		}
-		return own, nil
+	own := tls.Certificate{PrivateKey: key, Leaf: all[at]}
+	for at >= 0 {
+		last := all[at]
+		own.Certificate = append(own.Certificate, last.Raw)
+		all = slices.DeleteFunc(all, last.Equal)
+		at = slices.IndexFunc(all, func(c *x509.Certificate) bool {
+			return bytes.Equal(c.RawSubject, last.RawIssuer) &&
+				(len(c.SubjectKeyId) == 0 || len(last.AuthorityKeyId) == 0 || bytes.Equal(c.SubjectKeyId, last.AuthorityKeyId))
+		})
 	}
-	return nil, errors.New("no PEM private key found (-----BEGIN PRIVATE KEY-----)")
+	return []tls.Certificate{own}, nil
 }

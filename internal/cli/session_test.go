@@ -229,8 +229,8 @@ func TestProblemsOfPropertiesNameFileAndKey(t *testing.T) {
 	t.Parallel()
 	for properties, want := range map[string][]string{
 		"client.id=me\n": {"source.bootstrap: missing: list the brokers here, or in bootstrap.servers of "},
-		"bootstrap.servers=b:2\nsecurity.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=hunter2\nsecurity.protocl=x\n": {
-			"source.properties: ", "source.properties: sasl.jaas.config: a control flag", "source.properties: security.protocl: unknown client setting: did you mean security.protocol?",
+		"bootstrap.servers=b:2\nsecurity.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=hunter2\nssl.trustore.location=x\n": {
+			"source.properties: ", "source.properties: sasl.jaas.config: a control flag", "source.properties: ssl.trustore.location: unknown client setting: did you mean ssl.truststore.location?",
 		},
 	} {
 		path := withProperties(t, "", properties)

@@ -1,11 +1,14 @@
-// Package jaas parses sasl.jaas.config as Kafka's JaasConfig does, with the tokens of
-// Java's StreamTokenizer.
+// Package jaas parses sasl.jaas.config as Kafka's JaasConfig does, and JAAS files, with the
+// tokens of Java's StreamTokenizer.
 package jaas
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
 // Login is a login module with its options.
@@ -22,63 +25,54 @@ func (l Login) Name() string { return l.Module[strings.LastIndexByte(l.Module, '
 func Parse(line string) (Login, error) {
 	s := &scanner{line: line}
 	module := s.next()
-	switch {
-	case s.err != nil:
-		return Login{}, s.err
-	case module.kind == end:
+	if s.err == nil && module.kind == end {
 		return Login{}, errors.New("the JAAS config is empty: a login module is expected")
-	case module.kind != word:
-		return Login{}, module.wrong("a login module is expected")
 	}
-	login := Login{Module: module.text, Options: map[string]string{}}
-	flag := s.next()
-	switch login.Flag = strings.ToLower(flag.text); {
-	case s.err != nil:
-		return Login{}, s.err
-	case flag.kind != word || login.Flag != "required" && login.Flag != "requisite" && login.Flag != "sufficient" && login.Flag != "optional":
-		return Login{}, flag.wrong(`a control flag such as "required" is expected after the login module`)
-	}
-	if err := s.options(login.Options); err != nil {
+	login, err := s.login(module)
+	if err != nil {
 		return Login{}, err
 	}
-	if behind := s.next(); s.err != nil {
-		return Login{}, s.err
-	} else if behind.kind != end {
-		return Login{}, behind.wrong(`unexpected text after the ";": only one login module is allowed`)
+	if behind := s.next(); s.err != nil || behind.kind != end {
+		return Login{}, s.wrong(behind, `unexpected text after the ";": only one login module is allowed`)
 	}
 	return login, nil
 }
 
-// options reads up to the ";".
-func (s *scanner) options(into map[string]string) error {
-	for {
-		key := s.next()
+// login reads what follows a module's name, up to the ";".
+func (s *scanner) login(module token) (Login, error) {
+	if module.kind != word {
+		return Login{}, s.wrong(module, "a login module is expected")
+	}
+	flag := s.next()
+	login := Login{Module: module.text, Flag: strings.ToLower(flag.text), Options: map[string]string{}}
+	switch {
+	case flag.is("{") && !s.file:
+		return Login{}, s.wrong(flag, "this is the syntax of a JAAS file: keep only the text between the braces")
+	case flag.kind != word || login.Flag != "required" && login.Flag != "requisite" && login.Flag != "sufficient" && login.Flag != "optional":
+		return Login{}, s.wrong(flag, `a control flag such as "required" is expected after the login module`)
+	}
+	for key := s.next(); !key.is(";"); key = s.next() {
 		switch {
-		case s.err != nil:
-			return s.err
-		case key.kind == end:
-			return errors.New(`the JAAS config does not end with ";"`)
-		case key.kind == other && key.text == ";":
-			return nil
+		case key.kind == end && s.err == nil && s.odd == "" && !s.file:
+			return Login{}, errors.New(`the JAAS config does not end with ";" (a continued line must end with a backslash, without a blank after it)`)
+		case key.is("}"):
+			return Login{}, s.wrong(key, `";" is expected after the last option`)
 		case key.kind != word:
-			return key.wrong("the name of an option is expected")
+			return Login{}, s.wrong(key, "the name of an option is expected")
 		}
-		equals := s.next()
-		if s.err == nil && (equals.kind != other || equals.text != "=") {
-			return equals.wrong(`"=" is expected: an option is written as KEY="VALUE"`)
+		if equals := s.next(); !equals.is("=") {
+			return Login{}, s.wrong(equals, `"=" is expected: an option is written as KEY="VALUE"`)
 		}
 		value := s.next()
-		switch {
-		case s.err != nil:
-			return s.err
-		case value.kind != word:
-			return value.wrong("a value is expected: quote a value that begins with a digit or contains characters other than letters, digits, dots, - and _")
+		if value.kind != word {
+			return Login{}, s.wrong(value, "a value is expected: quote a value that begins with a digit or contains characters other than letters, digits, dots, - and _")
 		}
-		if _, twice := into[key.text]; twice {
-			return key.wrong("an option is given twice")
+		if before, twice := login.Options[key.text]; twice && before != value.text {
+			return Login{}, s.wrong(key, "an option is given twice")
 		}
-		into[key.text] = value.text
+		login.Options[key.text] = value.text
 	}
+	return login, nil
 }
 
 type kind int
@@ -96,21 +90,39 @@ type token struct {
 	at   int // the first byte
 }
 
-func (t token) wrong(what string) error {
-	if t.kind == end {
-		return fmt.Errorf(`%s, but the JAAS config ends here (it does not end with ";")`, what)
-	}
-	return fmt.Errorf("character %d: %s", t.at+1, what)
-}
+func (t token) is(mark string) bool { return t.kind == other && t.text == mark }
 
 type scanner struct {
 	line string
+	file bool // a JAAS file, in which positions are lines and * is part of a word
 	at   int
 	err  error
+	odd  string // the first invisible or full-width character outside quotes, described
+}
+
+// wrong returns the error for an unexpected token, unless the scanner has failed before.
+func (s *scanner) wrong(t token, what string) error {
+	switch {
+	case s.err != nil:
+		return s.err
+	case s.odd != "":
+		what += "; the text contains " + s.odd
+	}
+	if t.kind == end {
+		return fmt.Errorf(`%s, but the JAAS config ends here (it does not end with ";")`, what)
+	}
+	return s.errorAt(t.at, what)
+}
+
+func (s *scanner) errorAt(at int, what string) error {
+	if s.file {
+		return fmt.Errorf("line %d: %s", strings.Count(s.line[:at], "\n")+1, what)
+	}
+	return fmt.Errorf("character %d: %s", at+1, what)
 }
 
 func isWord(c byte) bool {
-	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= 0xa0 || c == '_' || c == '$' || c == '-'
+	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= 0x80 || c == '_' || c == '$' || c == '-'
 }
 
 func isDigit(c byte) bool { return c >= '0' && c <= '9' || c == '.' }
@@ -126,9 +138,14 @@ func (s *scanner) next() token {
 	from := s.at
 	switch c := s.line[from]; {
 	case c == '"' || c == '\'':
-		return token{word, s.quoted(c), from}
-	case isWord(c) && c != '-': // '-' begins a number, or is a token of its own
-		return token{word, s.while(func(c byte) bool { return isWord(c) || isDigit(c) }), from}
+		if text := s.quoted(c); s.err == nil {
+			return token{word, text, from}
+		}
+		return token{kind: end}
+	case isWord(c) && c != '-', s.file && c == '*': // '-' begins a number, or is a token of its own
+		text := s.while(func(c byte) bool { return isWord(c) || isDigit(c) || s.file && c == '*' })
+		s.odd = cmp.Or(s.odd, userfile.Lookalike(text))
+		return token{word, text, from}
 	case isDigit(c):
 		return token{number, s.while(isDigit), from}
 	default:
@@ -155,7 +172,7 @@ func (s *scanner) blank() {
 		case strings.HasPrefix(s.line[s.at:], "/*"):
 			length := strings.Index(s.line[s.at+2:], "*/")
 			if length < 0 {
-				s.err = fmt.Errorf("character %d: a comment is not closed", s.at+1)
+				s.err = s.errorAt(s.at, "a comment is not closed")
 				return
 			}
 			s.at += 2 + length + 2
@@ -177,7 +194,7 @@ func (s *scanner) quoted(quote byte) string {
 			s.at++
 			return b.String()
 		case '\n', '\r':
-			s.err = fmt.Errorf("character %d: a quote is not closed on its line", from+1)
+			s.err = s.errorAt(from, "a quote is not closed on its line")
 			return ""
 		case '\\':
 			s.escaped(&b)
@@ -185,7 +202,7 @@ func (s *scanner) quoted(quote byte) string {
 			b.WriteByte(c)
 		}
 	}
-	s.err = fmt.Errorf("character %d: a quote is not closed", from+1)
+	s.err = s.errorAt(from, "a quote is not closed")
 	return ""
 }
 

@@ -1,0 +1,105 @@
+package clientprops
+
+import (
+	"bytes"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+
+	"github.com/pavlo-v-chernykh/keystore-go/v4"
+	"golang.org/x/crypto/cryptobyte"
+
+	"github.com/flinkmm2/flinkmm2/internal/credfile"
+)
+
+// loadJKS checks the store's digest only if there is a password, as Java does.
+func loadJKS(data []byte, password string, hasPassword bool) (keystore.KeyStore, error) {
+	store := keystore.New(keystore.WithOrderedAliases(), keystore.WithCaseExactAliases())
+	if !wholeJKS(data) {
+		return store, errors.New("the JKS store is truncated or damaged")
+	}
+	err := store.Load(bytes.NewReader(data), []byte(password))
+	if err != nil && err.Error() == "got invalid digest" { // keystore-go has no name for it, and has read every entry by then
+		if !hasPassword {
+			return store, nil
+		}
+		return store, errWrongPassword
+	}
+	return store, storeError(err, hasPassword)
+}
+
+// wholeJKS reports whether every length in a store fits into the file. keystore-go allocates
+// whatever a length says, which for a damaged store is gigabytes.
+func wholeJKS(s cryptobyte.String) bool {
+	const keyEntry, timestamp, digest = 1, 8, 20
+	var version, entries, tag, size uint32
+	var name cryptobyte.String
+	blob := func() bool { return s.ReadUint32(&size) && s.Skip(int(size)) }
+	ok := s.Skip(4) && s.ReadUint32(&version) && s.ReadUint32(&entries)
+	for ; ok && entries > 0; entries-- {
+		certificates := uint32(1)
+		ok = s.ReadUint32(&tag) && s.ReadUint16LengthPrefixed(&name) && s.Skip(timestamp) &&
+			(tag != keyEntry || blob() && s.ReadUint32(&certificates))
+		for ; ok && certificates > 0; certificates-- {
+			ok = (version == 1 || s.ReadUint16LengthPrefixed(&name)) && blob()
+		}
+	}
+	return ok && s.Skip(digest)
+}
+
+// trustedInJKS returns what Java trusts: the trusted entries, and each key's own certificate.
+func trustedInJKS(store keystore.KeyStore) ([]*x509.Certificate, error) {
+	var bundle []byte
+	for _, alias := range store.Aliases() {
+		entry, err := store.GetTrustedCertificateEntry(alias)
+		if err != nil {
+			chain, _ := store.GetPrivateKeyEntryCertificateChain(alias)
+			if len(chain) == 0 {
+				continue
+			}
+			entry.Certificate = chain[0]
+		}
+		bundle = append(bundle, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: entry.Certificate.Content})...)
+	}
+	if bundle == nil {
+		return nil, errors.New("the store contains no trusted certificate")
+	}
+	return credfile.Authorities(bundle) // a copy of cacerts has roots that Go rejects
+}
+
+// ownInJKS returns every usable key. The handshake picks one whose CA the broker accepts, as in Java.
+func ownInJKS(store keystore.KeyStore, password string) ([]tls.Certificate, error) {
+	var all []tls.Certificate
+	problem := errNoKey
+	for _, alias := range store.Aliases() {
+		if !store.IsPrivateKeyEntry(alias) {
+			continue
+		}
+		own, err := keyInJKS(store, alias, password)
+		if all = append(all, own...); err != nil {
+			problem = err
+		}
+	}
+	if len(all) == 0 {
+		return nil, problem
+	}
+	return all, nil
+}
+
+func keyInJKS(store keystore.KeyStore, alias, password string) ([]tls.Certificate, error) {
+	entry, err := store.GetPrivateKeyEntry(alias, []byte(password))
+	if err != nil {
+		return nil, errors.New("the key's password is wrong (ssl.key.password)")
+	}
+	key, err := x509.ParsePKCS8PrivateKey(entry.PrivateKey)
+	if err != nil {
+		return nil, fmt.Errorf("the key cannot be read: %w", err)
+	}
+	own := tls.Certificate{PrivateKey: key}
+	for _, c := range entry.CertificateChain {
+		own.Certificate = append(own.Certificate, c.Content)
+	}
+	return []tls.Certificate{own}, nil
+}
