@@ -3,7 +3,7 @@
 # flinkmm2 init --flink URL --job NAME writes a much shorter file for a running job.
 #
 # docs/configuration.md lists every field. An unknown field is an error. Relative paths are
-# relative to this file. Quote strings that look like numbers or booleans: "3", "true".
+# relative to this file.
 
 source: # the cluster that the job reads
   bootstrap: ["kafka-source-1:9092", "kafka-source-2:9092"]

@@ -44,6 +44,19 @@ func TestTheSampleIsAMigration(t *testing.T) {
 	}
 }
 
+func TestBrokersAreTakenAsKafkaTakesThem(t *testing.T) {
+	t.Parallel()
+	for _, written := range []string{"a:1, b:2", `["SASL_SSL://a:1", "b:2"]`, `["a:1,b:2,"]`} {
+		m, err := config.Read(edited(t, `["kafka-source-1:9092", "kafka-source-2:9092"]`, written))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !slices.Equal(m.Source.Bootstrap, []string{"a:1", "b:2"}) {
+			t.Errorf("%s is read as %q", written, m.Source.Bootstrap)
+		}
+	}
+}
+
 // attestsNothing checks that a copied migration file attests nothing on the operator's behalf:
 // every required attestation blocks until it is filled in.
 func attestsNothing(t *testing.T, m *config.Migration) {

@@ -21,7 +21,7 @@ var (
 
 // ConfigValues limits the values and lines of a YAML or JSON [ConfigFile], which take far more
 // memory than bytes.
-const ConfigValues = 500_000
+const ConfigValues = 250_000
 
 // PropertyKeys limits the distinct keys of a properties file.
 const PropertyKeys = 50_000

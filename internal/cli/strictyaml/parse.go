@@ -85,7 +85,7 @@ func parse(data []byte) (*node, []userfile.Warning, error) {
 	var document *yaml.Node
 	if json.Valid([]byte(source)) { // YAML does not have all escapes of JSON
 		document, err = newJSONReader(source).value(0)
-	} else if document, err = yamlDocument(source); err != nil && !errors.Is(err, errSecondDocument) {
+	} else if document, err = yamlDocument(source); err != nil {
 		if err = explain(source, err); p.encoding != nil {
 			err = errors.Join(err, p.encoding)
 		}

@@ -42,7 +42,10 @@ func UnmarshalLast(data []byte, v any) ([]userfile.Warning, error) {
 	return repeated, errors.Join(d.problems...)
 }
 
-const maxProblems = 100
+const (
+	maxProblems = 100
+	wholeNumber = "a whole number"
+)
 
 type decoder struct{ problems []error }
 
@@ -52,6 +55,8 @@ func (d *decoder) mismatch(path, want string, n *node) {
 		problem = fmt.Errorf("%w: line %d has %s", problem, n.line, odd)
 	} else if n.plain && tightColon.MatchString(n.text) {
 		problem = fmt.Errorf("%w: line %d needs a space after the colon", problem, n.line)
+	} else if n.kind == text && !n.plain && (want == string(boolean) || want == wholeNumber) {
+		problem = fmt.Errorf("%w: write it without quotes", problem)
 	}
 	d.problems = append(d.problems, problem)
 }
@@ -156,7 +161,7 @@ func (d *decoder) decodeScalar(path string, n *node, v reflect.Value) {
 	default:
 		var exact float64 // the library drops a fraction
 		if n.kind != number || scalar.Decode(&exact) != nil || scalar.Decode(v.Addr().Interface()) != nil || v.Convert(reflect.TypeOf(exact)).Float() != exact {
-			d.mismatch(path, "a whole number", n)
+			d.mismatch(path, wholeNumber, n)
 		}
 	}
 }

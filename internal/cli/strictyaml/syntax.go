@@ -32,6 +32,7 @@ var slips = []struct {
 	{regexp.MustCompile(`(?m)^( *)[\x{A0}\x{3000}][ \x{A0}\x{3000}]*`), "$1  ", ""},
 	{regexp.MustCompile(`(?m)(["'] *)，`), "$1,", ""},
 	{regexp.MustCompile(`(?m)^( *[A-Za-z][\w.-]*):([^\s:])`), "$1: $2", "a space is missing after the colon"},
+	{regexp.MustCompile("(?m)^```.*"), "", "this is a code fence of Markdown: remove it"},
 }
 
 // explain returns a syntax error with its line and, if possible, its cause.
@@ -40,7 +41,7 @@ func explain(source string, err error) error {
 	if at := strings.IndexFunc(source, func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }); at >= 0 {
 		return fmt.Errorf("line %d: there is the control character %U: remove it", lineAt(at), []rune(source[at:min(at+2, len(source))])[0])
 	}
-	if jsonObject.MatchString(source) {
+	if jsonObject.MatchString(source) && !errors.Is(err, errSecondDocument) {
 		if e, ok := errors.AsType[*json.SyntaxError](json.Unmarshal([]byte(source), new(json.RawMessage))); ok {
 			at := max(int(e.Offset)-1, 0)
 			cause := "check the commas, quotes, brackets and backslashes up to here; JSON has no comments"
@@ -59,6 +60,9 @@ func explain(source string, err error) error {
 		if _, after := yamlDocument(source[:at[0]] + slip.pattern.ReplaceAllString(found, slip.repair) + source[at[1]:]); after == nil || after.Error() != err.Error() {
 			return fmt.Errorf("line %d: %s", lineAt(at[0]), cmp.Or(slip.cause, "there is "+userfile.Lookalike(found)))
 		}
+	}
+	if errors.Is(err, errSecondDocument) {
+		return err
 	}
 	line, problem := locate(err)
 	if m := unknownAnchor.FindStringSubmatch(problem); m != nil { // the name may be a password
