@@ -56,10 +56,20 @@ func (f ForeignOffset) String() string {
 // It fails if alias is empty, and returns [ErrDuplicatePartition] if a partition
 // appears twice.
 func MirrorSourceOffsets(alias string, offsets []Offset) (MirrorOffsets, error) {
-	m := MirrorOffsets{Stored: make(map[offsetmap.TopicPartition]offsetmap.SourceOffset, len(offsets))}
 	if alias == "" {
-		return m, fmt.Errorf("offsets of a MirrorSourceConnector: %w", errNoAlias)
+		return MirrorOffsets{Stored: map[offsetmap.TopicPartition]offsetmap.SourceOffset{}}, fmt.Errorf("offsets of a MirrorSourceConnector: %w", errNoAlias)
 	}
+	return mirrorSourceOffsets(alias, offsets)
+}
+
+// EmptyAliasOffsets is [MirrorSourceOffsets] for a connector whose source.cluster.alias is
+// known to be set to "", which a worker accepts.
+func EmptyAliasOffsets(offsets []Offset) (MirrorOffsets, error) {
+	return mirrorSourceOffsets("", offsets)
+}
+
+func mirrorSourceOffsets(alias string, offsets []Offset) (MirrorOffsets, error) {
+	m := MirrorOffsets{Stored: make(map[offsetmap.TopicPartition]offsetmap.SourceOffset, len(offsets))}
 	seen := make(map[mirrorKey]bool, len(offsets))
 	var others []Offset // entries whose partition is not this mirror's
 	for i, o := range offsets {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/mm2record"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -46,7 +47,7 @@ func (c Connector) Transforms() string {
 	if p, err := mm2config.PolicyOf(mm2config.Settings{Config: c.Config}); err == nil && p.HasRoutes() {
 		return ""
 	}
-	return strings.TrimSpace(c.Config["transforms"])
+	return userfile.Trim(c.Config["transforms"])
 }
 
 // Offsets are the source offsets that a flow has stored.
@@ -95,6 +96,10 @@ func New(c Connector, source, target *Cluster) (*Flow, error) {
 			all, err := c.Connect.Offsets(ctx, c.Name)
 			if err != nil {
 				return nil, err
+			}
+			if from == "" {
+				view, err := connectrest.EmptyAliasOffsets(all)
+				return view.Stored, err
 			}
 			view, err := connectrest.MirrorSourceOffsets(from, all)
 			return view.Stored, err

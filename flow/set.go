@@ -9,6 +9,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -99,7 +100,7 @@ func (s *Set) AddDriver(properties map[string]string, version connectrest.Versio
 func (s *Set) Add(c Connector) { s.add(c, "") }
 
 func (s *Set) add(c Connector, workerCluster string) {
-	class := strings.TrimSpace(c.Config["connector.class"])
+	class := userfile.Trim(c.Config["connector.class"])
 	into := &s.Flows
 	switch companion, is := preflight.Companion(c.Config); {
 	case connectrest.IsMirrorSource(class):
@@ -165,7 +166,7 @@ func (s *Set) place(c Connector, workerCluster string) (*Flow, error) {
 func (s *Set) ClusterAt(config connectrest.Config, key string) (*Cluster, error) {
 	var found *Cluster
 	for address := range strings.SplitSeq(config[key], ",") {
-		address = strings.TrimSpace(address)
+		address = userfile.Trim(address)
 		_, bare, prefixed := strings.Cut(address, "://") // Java clients accept SSL://host:port
 		for _, c := range s.Clusters {
 			if !slices.Contains(c.Addresses, address) && (!prefixed || !slices.Contains(c.Addresses, bare)) {

@@ -36,6 +36,28 @@ func TestAConnectorThatIsNotUnderstoodIsUnread(t *testing.T) {
 	}
 }
 
+func TestAFlowWithAnEmptyAliasIsRead(t *testing.T) {
+	a, b, _ := twoSites()
+	worker := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprint(w, `{"offsets":[{"partition":{"cluster":"","topic":"orders","partition":0},"offset":{"offset":19}}]}`)
+	}))
+	defer worker.Close()
+	f := flowstage.Connector(a, b, "source.cluster.alias", "", "replication.policy.separator", "")
+	delete(f.Config, flowstage.Policy)
+	var err error
+	f.Connect, err = connectrest.New(worker.URL)
+	flowstage.Must(t, err)
+	read, err := flow.New(f, a.Cluster, b.Cluster)
+	flowstage.Must(t, err)
+	name, errName := read.TargetTopic("orders")
+	stored, errStored := read.Stored(t.Context())
+	flowstage.Must(t, errName, errStored)
+	if copied, _ := read.Copies("orders"); !copied || name != "orders" || len(stored) != 1 {
+		t.Errorf("copied %t to %q, with the offsets %v", copied, name, stored)
+	}
+}
+
 func TestAMistypedFlowOfTheDriverIsUnread(t *testing.T) {
 	_, _, set := twoSites()
 	set.AddDriver(map[string]string{

@@ -8,6 +8,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flow"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -120,7 +121,7 @@ func Check(ctx context.Context, s flow.Set) []offsetmap.Finding {
 func named(s flow.Set) (nodes []node) {
 	for _, f := range s.Flows {
 		for entry := range strings.FieldsFuncSeq(f.Config["topics"], func(r rune) bool { return r == ',' || r == '|' }) {
-			if topic := strings.ReplaceAll(strings.TrimSpace(entry), `\.`, "."); offsetmap.ValidateTopic(topic) == nil {
+			if topic := strings.ReplaceAll(userfile.Trim(entry), `\.`, "."); offsetmap.ValidateTopic(topic) == nil {
 				nodes = append(nodes, node{f.Source.ID, topic})
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -78,7 +79,7 @@ func readConnector(ctx context.Context, r *Reading, workers Connect, decode deco
 // isClass accepts the same class aliases as a worker: the name without the package, and the name
 // without the word Connector.
 func isClass(config connectrest.Config, want string) error {
-	class := strings.TrimSpace(config["connector.class"])
+	class := userfile.Trim(config["connector.class"])
 	if simple := class[strings.LastIndex(class, ".")+1:]; simple != want && simple+"Connector" != want {
 		return fmt.Errorf("connector.class is %q, not a %s, so its offsets cannot be interpreted", class, want)
 	}
@@ -89,7 +90,7 @@ func ofMirror(r *Reading, config connectrest.Config, stored []connectrest.Offset
 	if err := isClass(config, "MirrorSourceConnector"); err != nil {
 		return err
 	}
-	r.Config, r.Of.SourceAlias = config, strings.TrimSpace(config["source.cluster.alias"])
+	r.Config, r.Of.SourceAlias = config, userfile.Trim(config["source.cluster.alias"])
 	r.Positions, err = mirrorPositions(r.Of.SourceAlias, stored)
 	return err
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/jaas"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -200,7 +201,7 @@ var (
 // under any prefix.
 func (of clientOf) setting(s mm2config.Settings, name string) (value, key string) {
 	if key, set := of.client.Key(s.Config, name); set {
-		return strings.TrimSpace(s.Config[key]), key
+		return userfile.Trim(s.Config[key]), key
 	}
 	return "", ""
 }

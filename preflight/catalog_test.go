@@ -269,6 +269,7 @@ type shownBy struct{ fires, passes string }
 // elsewhere lists the ids that Judge does not report: those of the steps after planning, those
 // of the linter only, and those of rules that no facts can trigger.
 var elsewhere = map[string]shownBy{
+	"config/checkpoints":            {"preflight.TestLintKeepsTheOffsetSyncsOfAFlowThatSyncsGroups", "preflight.TestLintKeepsTheOffsetSyncsOfAFlowThatSyncsGroups"},
 	"config/heartbeats-replication": {"preflight.TestLintOneByOne", "preflight.TestLintOneByOne"},
 	"config/identity-loop":          {"preflight.TestLintSaysThatALoopCannotBeSeen", "preflight.TestLintSaysThatALoopCannotBeSeen"},
 	"config/refused":                {"preflight.TestLintReportsWhatTheWorkerRefuses", "preflight.TestLintReportsWhatTheWorkerRefuses"},

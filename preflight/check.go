@@ -44,6 +44,10 @@ type Case struct {
 	own     int     // the number of custom checks
 	offline bool    // only the config is checked: clusters and positions are unknown
 
+	// Set only by Lint: see LintOptions.
+	mirror, checkpointsByDefault bool
+	checkpoints                  connectrest.Config
+
 	// Values that several checks need, computed once.
 	policy    offsetmap.Fact[mm2config.Policy]
 	defined   offsetmap.Fact[mm2config.DefinedKeys]

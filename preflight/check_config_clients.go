@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -19,7 +19,7 @@ func clusterConfigChecks() []Check {
 		Acceptable: offsetmap.Never,
 		Looks:      mm2config.KeySourceAlias,
 		Why:        "The alias is the \"cluster\" field of every stored offset. With a different alias, MirrorMaker 2 finds no stored offsets and starts according to auto.offset.reset.",
-		Remedy:     `Set "source.cluster.alias", and never change it afterwards.`,
+		Remedy:     `Set "source.cluster.alias" before the connector first runs. Do not change it afterwards: the connector would copy every topic again.`,
 		Judge:      withConfig(sourceAlias),
 	}, {
 		ID:         "config/equal-aliases",
@@ -48,21 +48,30 @@ func clusterConfigChecks() []Check {
 		Why:        "The policy determines the target topic names. The plan, the partition count check and the proof all need those names.",
 		Remedy:     `Set "replication.policy.class" to org.apache.kafka.connect.mirror.IdentityReplicationPolicy (same names) or DefaultReplicationPolicy (names prefixed with the source alias).`,
 		Judge: withConfig(func(c *Case, _ mm2config.Settings, r *Reporter) {
-			if _, ok := c.policy.Get(); !ok {
+			if p, ok := c.policy.Get(); !ok {
 				r.Unknown("replication.policy.class", c.policy.Err())
+			} else if p.Separator == "" && p.SourceAlias != "" { // config/source-alias reports an empty alias
+				r.Block("replication.policy.class", "replication.policy.separator is empty")
 			}
 		}),
 	}}
 }
 
-func sourceAlias(_ *Case, s mm2config.Settings, r *Reporter) {
-	switch alias, _, err := s.Get(mm2config.KeySourceAlias); {
+func sourceAlias(c *Case, s mm2config.Settings, r *Reporter) {
+	report := r.Block
+	if c.mirror { // the connector runs, and another alias would discard its offsets
+		report = r.Warn
+	}
+	switch alias, set, err := s.Get(mm2config.KeySourceAlias); {
+	case err != nil && c.mirror: // only a plan needs the value
 	case err != nil:
 		r.Unknown(mm2config.KeySourceAlias, err)
-	case alias == "":
+	case !set:
 		r.Block(mm2config.KeySourceAlias, "%s is not set", mm2config.KeySourceAlias)
+	case alias == "":
+		report(mm2config.KeySourceAlias, "%s is empty; to keep the topic names, use an alias and IdentityReplicationPolicy", mm2config.KeySourceAlias)
 	case alias != s.Config[mm2config.KeySourceAlias]:
-		r.Block(mm2config.KeySourceAlias, "%s is %q, with leading or trailing white space; only some parts of MirrorMaker 2 trim it", mm2config.KeySourceAlias, s.Config[mm2config.KeySourceAlias])
+		report(mm2config.KeySourceAlias, "%s is %q, with leading or trailing white space; only some parts of MirrorMaker 2 trim it", mm2config.KeySourceAlias, s.Config[mm2config.KeySourceAlias])
 	}
 }
 
@@ -75,7 +84,7 @@ func equalAliases(c *Case, _ mm2config.Settings, r *Reporter) {
 func sourceBootstrap(_ *Case, s mm2config.Settings, r *Reporter) {
 	var empty []string
 	for _, client := range []mm2config.Client{mm2config.SourceConsumer, mm2config.SourceAdmin, mm2config.SourceSyncsProducer} {
-		if addresses, key := s.Bootstrap(client); strings.TrimSpace(addresses) == "" && !slices.Contains(empty, key) {
+		if addresses, key := s.Bootstrap(client); userfile.Trim(addresses) == "" && !slices.Contains(empty, key) {
 			empty = append(empty, key)
 			r.Block(key, "%s is not set", key)
 		}
@@ -105,7 +114,7 @@ func sourceCluster(c *Case, s mm2config.Settings, r *Reporter) {
 	}
 	compare := func(client mm2config.Client, reached offsetmap.Fact[string]) {
 		addresses, key := s.Bootstrap(client)
-		if strings.TrimSpace(addresses) == "" {
+		if userfile.Trim(addresses) == "" {
 			return // config/source-bootstrap
 		}
 		if id, known := needs(r, key, reached); known && id != source.ClusterID {

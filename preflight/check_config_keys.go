@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -213,6 +214,7 @@ func unknownKeys(c *Case, s mm2config.Settings, r *Reporter) {
 				what += ", though other versions have it"
 			}
 		}
+		what += lookalike(key)
 		if own := foreignClasses(s); len(own) > 0 {
 			what += ", unless " + strings.Join(own, " or ") + " reads it"
 		}
@@ -458,7 +460,7 @@ func foreignClasses(s mm2config.Settings) []string {
 		out = append(out, fmt.Sprintf("%s (%s)", c.name, c.key))
 	}
 	const policy = "replication.policy.class"
-	if v := strings.TrimSpace(s.Config[policy]); v != "" && !strings.HasPrefix(v, mm2config.PolicyPackage) {
+	if v := userfile.Trim(s.Config[policy]); v != "" && !strings.HasPrefix(v, mm2config.PolicyPackage) {
 		out = append(out, fmt.Sprintf("%s (%s)", v, policy))
 	}
 	return out

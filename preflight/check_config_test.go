@@ -108,6 +108,7 @@ func lintBreakages() map[string]breakage {
 		"config/action-reload":        change("producer.override.ssl.key.password", "${vault:mm2:key}"),
 		"config/admin-timeout":        change("admin.timeout.ms", "5000"),
 		"config/poll-timeout":         change("consumer.poll.timeout.ms", "30000"),
+		"config/malformed-value":      change("target.cluster.alias", "target\u3000"),
 		"config/separator":            change("replication.policy.separator", "/"),
 		"config/topics-wide":          change("topics", ".*"),
 		"config/topics-unquoted-dot":  change("topics", "orders|payments|ab.c"),

@@ -1,13 +1,16 @@
 package preflight
 
 import (
+	"errors"
 	"regexp"
+	"regexp/syntax"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -34,7 +37,17 @@ func topicConfigChecks() []Check {
 	}}
 }
 
-func topicsUnselected(c *Case, _ mm2config.Settings, r *Reporter) {
+func topicsUnselected(c *Case, s mm2config.Settings, r *Reporter) {
+	if _, named := c.policy.Get(); named && c.offline && c.selection.Err() != nil {
+		_, invalid := errors.AsType[*syntax.Error](c.selection.Err())
+		switch {
+		case slices.ContainsFunc(topicLists(), func(key string) bool { return malformed(key, userfile.Trim(s.Config[key])) != "" }):
+			return // config/malformed-value
+		case c.mirror && !invalid: // Java may well accept it, and only a plan needs the selection
+			r.Info("topics", "the topic selection was not checked: %v", c.selection.Err())
+			return
+		}
+	}
 	selection, ok := c.selected(r, "topics")
 	if !ok {
 		return
@@ -303,15 +316,19 @@ func heartbeatsSuffix(c *Case, _ mm2config.Settings, r *Reporter) {
 	}
 }
 
-func topicsRefresh(_ *Case, s mm2config.Settings, r *Reporter) {
+func topicsRefresh(c *Case, s mm2config.Settings, r *Reporter) {
 	const enabled, interval = "refresh.topics.enabled", "refresh.topics.interval.seconds"
 	on, err := s.Flag(enabled, "true")
 	if err != nil {
 		r.Unmade(enabled, err)
 		return
 	}
+	report := r.Block
+	if c.mirror {
+		report = r.Warn
+	}
 	if !on {
-		r.Block(enabled, "%s is %s", enabled, s.Config[enabled])
+		report(enabled, "%s is %s", enabled, s.Config[enabled])
 		return
 	}
 	v, err := s.GetOr(interval, "600")
@@ -321,8 +338,10 @@ func topicsRefresh(_ *Case, s mm2config.Settings, r *Reporter) {
 	}
 	switch n, err := strconv.ParseInt(v, 10, 64); {
 	case err != nil: // config/invalid-value
-	case n <= 0:
-		r.Block(interval, "%s is %d", interval, n)
+	case n == 0:
+		r.Block(interval, "%s is 0", interval)
+	case n < 0:
+		report(interval, "%s is %d", interval, n)
 	case n > int64(time.Hour/time.Second):
 		r.Warn(interval, "%s is %d, more than an hour", interval, n)
 	}

@@ -208,7 +208,7 @@ func switchConfigChecks() []Check {
 		Acceptable: offsetmap.Exact,
 		Looks:      "in 3.9 and later, emit.offset-syncs.enabled (KIP-1031). Before 3.9, offset-syncs.topic.location, and offset-syncs.topic.replication.factor compared with the number of target brokers",
 		Why:        "Offset syncs are written from the data producer's callback. If their topic cannot be created, replication stalls while the connector shows RUNNING with no error. Typical causes are missing write permission on the source, or a replication factor of 3 with fewer brokers. Versions before 3.9 silently ignore emit.offset-syncs.enabled.",
-		Remedy:     `In 3.9 and later, set "emit.offset-syncs.enabled": "false" and remove every key that begins with offset-syncs. Before 3.9, set "offset-syncs.topic.location": "target", and set "offset-syncs.topic.replication.factor" to at most the number of target brokers.`,
+		Remedy:     `If consumer groups will fail over, keep the offset syncs: accept the finding, or run lint with --mirror. Otherwise, in 3.9 and later, set "emit.offset-syncs.enabled": "false" and remove every key that begins with offset-syncs. Before 3.9, set "offset-syncs.topic.location": "target", and set "offset-syncs.topic.replication.factor" to at most the number of target brokers.`,
 		Judge:      withConfig(offsetSyncs),
 	}, {
 		ID:         "config/offset-syncs-unavoidable",
@@ -286,7 +286,7 @@ func lintValueChecks() []Check {
 		Why:        "A worker rejects a config with an invalid value (HTTP 400).",
 		Remedy:     "Correct the value.",
 		Judge:      withConfig(invalidValues),
-	}, {
+	}, malformedValueCheck(), {
 		ID:         "config/errors-log-messages",
 		Title:      "Records are not written to the worker's log",
 		Severity:   offsetmap.Warn,
@@ -302,7 +302,7 @@ func lintValueChecks() []Check {
 		Acceptable: offsetmap.Never,
 		Looks:      "offsets.storage.topic, and producer.override.bootstrap.servers with exactly-once",
 		Why:        "With exactly-once, the connector's offsets are stored in offsets.storage.topic on the producer's cluster (KIP-618). The worker's topic is used only for offsets that are missing there. A backup of the worker's topic may therefore be incomplete.",
-		Remedy:     `Remove "offsets.storage.topic", unless you store the offsets separately on purpose.`,
+		Remedy:     `Remove "offsets.storage.topic", unless the connector has already stored offsets there.`,
 		Judge:      withConfig(exactlyOnceOffsets),
 	}, {
 		ID:         "config/exactly-once-worker",
@@ -370,7 +370,7 @@ func invalidValues(c *Case, s mm2config.Settings, r *Reporter) {
 		case err != nil: // only the worker resolves it
 		case set:
 			if want := k.Wants(v); want != "" {
-				r.Block(k.Name, "%s is %s, want %s", k.Name, strconv.Quote(offsetmap.RedactSetting(k.Name, v)), want)
+				r.Block(k.Name, "%s is %s, want %s%s", k.Name, strconv.Quote(offsetmap.RedactSetting(k.Name, v)), want, stray(v))
 			}
 		case k.Required && k.Name != "name" && k.Name != "connector.class" && k.Name != mm2config.KeySourceAlias: // connector/class, config/source-alias
 			r.Block(k.Name, "%s is not set, and has no default", k.Name)
@@ -440,7 +440,7 @@ var topicText = regexp.MustCompile(`^[a-zA-Z0-9._-]+$`)
 func separator(c *Case, s mm2config.Settings, r *Reporter) {
 	const key = "replication.policy.separator"
 	p, ok := c.policy.Get()
-	if !ok {
+	if !ok || p.Separator == "" {
 		return // config/replication-policy
 	}
 	if !topicText.MatchString(p.Separator) {
@@ -494,7 +494,7 @@ func lintOnlyChecks() []Check {
 		Why:        "A worker validates a config only when the config is submitted. After an upgrade or a change to the worker's properties, an existing config can become invalid. The connector may then fail when it starts, or config changes may be rejected.",
 		Remedy:     "Fix the errors that the worker reports. If a producer.override.* key is rejected, set connector.client.config.override.policy=All in the worker's properties file. All is the default since 3.0.",
 		Judge:      refusedConfig,
-	}}
+	}, checkpointsCheck()}
 }
 
 func heartbeatsReplication(c *Case, s mm2config.Settings, r *Reporter) {
@@ -518,7 +518,7 @@ func orDefault(s mm2config.Settings, key, text string) string {
 func identityLoop(c *Case, r *Reporter) {
 	if p, ok := c.policy.Get(); ok && p.HasRoutes() {
 		r.Info("transforms", "transforms choose the target topic names, so a mirror in the opposite direction may copy the records back")
-	} else if ok && p.Identity {
+	} else if ok && p.KeepsNames() {
 		r.Info("replication.policy.class", "topic names are kept, so a mirror in the opposite direction would copy the records back")
 	}
 }

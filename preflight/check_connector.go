@@ -14,6 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -177,7 +178,7 @@ func companionCheck(name, class, why string) Check {
 // simpleClass returns the class name without its package. It expands an alias such as
 // MirrorCheckpoint, which workers also accept (PluginUtils.simpleName, prunedName).
 func simpleClass(class string) string {
-	class = strings.TrimSpace(class[strings.LastIndex(class, ".")+1:])
+	class = userfile.Trim(class[strings.LastIndex(class, ".")+1:])
 	if class != "" && !strings.HasSuffix(class, "Connector") {
 		class += "Connector"
 	}

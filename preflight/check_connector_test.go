@@ -38,6 +38,12 @@ func TestOtherMirrorsOfTheWorker(t *testing.T) {
 		"other names": {running, func(*lab) []string {
 			return []string{"replication.policy.class", prefixing, "source.cluster.alias", "east"}
 		}, ""},
+		"an empty alias, other topics": {running, func(*lab) []string {
+			return []string{"replication.policy.class", prefixing, "source.cluster.alias", "", "replication.policy.separator", "", "topics", "refunds"}
+		}, ""},
+		"an empty alias, the same topics": {running, func(*lab) []string {
+			return []string{"replication.policy.class", prefixing, "source.cluster.alias", "", "replication.policy.separator", ""}
+		}, "block " + double},
 		"to another cluster": {running, func(l *lab) []string {
 			return []string{"producer.override.bootstrap.servers", strings.Join(brokers(l.t, "third-1").ListenAddrs(), ",")}
 		}, ""},

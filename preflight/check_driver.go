@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -54,19 +56,19 @@ func driverChecks() []Check {
 		Acceptable: offsetmap.Never,
 		Looks:      "emit.heartbeats.enabled and emit.checkpoints.enabled, which are true by default",
 		Why:        "By default, dedicated mode runs a heartbeat connector for each pair of clusters, even without an enabled flow, and a checkpoint connector for each flow. These connectors create topics on the clusters.",
-		Remedy:     "To copy only records, set emit.heartbeats.enabled=false and emit.checkpoints.enabled=false.",
+		Remedy:     "If no consumer group will fail over and nothing monitors the heartbeats, set emit.heartbeats.enabled=false and emit.checkpoints.enabled=false.",
 		Judge:      ofDriver(driverDefaults),
 	}, {
 		ID:         "driver/no-rest",
 		Title:      "Starting offsets can be set",
-		Severity:   offsetmap.Warn,
+		Severity:   offsetmap.Info,
 		Acceptable: offsetmap.Never,
 		Looks:      "whether the connectors run in dedicated mode",
 		Why:        "Dedicated mode has no public REST API, so you cannot create a STOPPED connector or alter its offsets. A new flow starts at the first record of every partition.",
-		Remedy:     "Run MirrorSourceConnector on a Connect cluster. `flinkmm2 config generate` creates its config.",
+		Remedy:     "To set offsets, run the flow on a Connect cluster. `flinkmm2 config convert` creates the connector configs.",
 		Judge: ofDriver(func(d *driver, _ *Case, r *Reporter) {
 			if slices.ContainsFunc(d.running, func(f DriverFlow) bool { return f.Enabled }) {
-				r.Warn("", "dedicated mode has no API for setting offsets")
+				r.Info("", "dedicated mode has no API for setting offsets; this matters only in a migration")
 			}
 		}),
 	}}
@@ -93,8 +95,8 @@ func driverClusters(d *driver, _ *Case, r *Reporter) {
 	for i, alias := range d.clusters {
 		if slices.Contains(d.clusters[:i], alias) {
 			r.Block(alias, "%s has the alias %s twice", key, alias)
-		} else if strings.TrimSpace(d.properties[alias+".bootstrap.servers"]) == "" {
-			r.Block(alias+".bootstrap.servers", "the cluster %s has no bootstrap servers", alias)
+		} else if userfile.Trim(d.properties[alias+".bootstrap.servers"]) == "" {
+			r.Block(alias+".bootstrap.servers", "the cluster %s has no bootstrap servers%s", escape.Name(alias), stray(d.properties[key]))
 		}
 	}
 }
@@ -132,14 +134,16 @@ func driverFlowKeys(d *driver, _ *Case, r *Reporter) {
 			r.Block(key, "nothing reads %s; did you mean %s?", key, meant)
 			continue
 		}
-		if source, target, _, ok := flowKey(key); ok {
-			switch {
+		if source, target, name, ok := flowKey(key); ok {
+			switch value := d.properties[key]; {
 			case !slices.Contains(d.clusters, source):
 				r.Block(key, "nothing reads %s: clusters has no %q", key, source)
 			case !slices.Contains(d.clusters, target):
 				r.Block(key, "nothing reads %s: clusters has no %q", key, target)
 			case source == target:
 				r.Block(key, "nothing reads %s: a replication flow needs two different clusters", key)
+			case name == "enabled" && !d.isOn(key, "") && !strings.EqualFold(userfile.Trim(value), "false"):
+				r.Block(key, "%s is %q, and only exactly \"true\" enables a flow%s", key, value, stray(value))
 			}
 		}
 	}
@@ -157,7 +161,7 @@ func driverLoop(d *driver, _ *Case, r *Reporter) {
 			scope := there.Source + "->" + there.Target
 			p, errThere := mm2config.PolicyOf(mm2config.Settings{Config: there.Copying})
 			q, errBack := mm2config.PolicyOf(mm2config.Settings{Config: back.Copying})
-			if errThere != nil || errBack != nil || !p.Identity || !q.Identity {
+			if errThere != nil || errBack != nil || !p.KeepsNames() || !q.KeepsNames() {
 				continue // names change, or config/replication-policy says that they are not known
 			}
 			switch topic, common, err := d.common(there, back, p, q); {
@@ -248,7 +252,7 @@ func driverUnknownKeys(d *driver, c *Case, r *Reporter) {
 				r.Warn(key, "nothing reads %s; %s", key, strings.ReplaceAll(meant(near), "did you mean ", "did you mean "+strings.TrimSuffix(key, name)))
 				continue
 			}
-			r.Warn(key, "nothing reads %s", key)
+			r.Warn(key, "nothing reads %s%s", key, lookalike(key))
 		}
 	}
 }

@@ -82,6 +82,9 @@ func offsetChecks() []Check {
 // mirrorOffsets reads the stored offsets as the connector would.
 func (c *Case) mirrorOffsets() offsetmap.Fact[connectrest.MirrorOffsets] {
 	return derive(c.policy, c.Facts.Stored, func(p mm2config.Policy, all []connectrest.Offset) (connectrest.MirrorOffsets, error) {
+		if p.SourceAlias == "" { // config/source-alias blocks
+			return connectrest.EmptyAliasOffsets(all)
+		}
 		return connectrest.MirrorSourceOffsets(p.SourceAlias, all)
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/predecessor"
 )
@@ -183,7 +184,7 @@ func predecessorContradicted(c *Case, now predecessor.Reading, r *Reporter) {
 	case level != string(attested):
 		r.Block(mm2config.KeyIsolation, "%s uses %s, but the attested level is %s", now.Of, level, attested)
 	}
-	if names := strings.TrimSpace(now.Config["transforms"]); names != "" {
+	if names := userfile.Trim(now.Config["transforms"]); names != "" {
 		r.Block("transforms", "%s has the transforms %s, so it does more than copy", now.Of, names)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/predecessor"
 )
@@ -27,8 +28,8 @@ type DriverFlow struct {
 
 // LintDriver checks the properties of MirrorMaker 2 in dedicated mode (mm2.properties). It
 // returns the flows that would run, sorted, and the findings. The driver/ findings are about
-// the file itself. The others come from running [Lint] on each enabled flow, and their scope
-// is the key prefixed with the flow, as in "A->B.topics".
+// the file itself. The others come from running [Lint] on each enabled flow as an ordinary
+// mirror, and their scope is the key prefixed with the flow, as in "A->B.topics".
 //
 // Dedicated mode has no REST API for setting offsets, so it cannot be the destination of a
 // migration. The findings are useful when converting the file with [ConvertFlow].
@@ -45,7 +46,7 @@ func LintDriver(properties map[string]string, v connectrest.Version) ([]DriverFl
 		if !f.Enabled {
 			continue
 		}
-		for _, finding := range Lint(d.asRun(f.Copying), LintOptions{Version: v}) {
+		for _, finding := range Lint(d.asRun(f.Copying), LintOptions{Version: v, Mirror: true, Checkpoints: f.Checkpoints, checkpointsByDefault: !MentionsGroups(f.Checkpoints)}) {
 			flow := f.Source + "->" + f.Target + "."
 			if d.ofConnect(flow, finding) {
 				continue
@@ -246,8 +247,8 @@ type ConvertedFlow struct {
 
 // ConvertFlow converts one flow of a dedicated-mode properties file, such as "A->B", into
 // connector configs for workers of version v. The converters and producer settings that
-// dedicated mode sets on its workers become part of the configs. Plaintext secrets are omitted
-// and listed in [GeneratedConfig.Left]. The flow's behavior is kept, including any mistakes:
+// dedicated mode sets on its workers become part of the configs. [GeneratedConfig.Left] lists
+// plaintext secrets and every other property that is omitted. The flow's behavior is kept, including any mistakes:
 // use [Lint] to check the result. ConvertFlow fails if the properties define no such flow.
 func ConvertFlow(properties map[string]string, flow string, v connectrest.Version) (ConvertedFlow, error) {
 	c := driverCase(properties, v)
@@ -281,8 +282,8 @@ func DriverPredecessor(properties map[string]string, flow string) (predecessor.F
 	worker := d.cluster(f.Target)
 	out := predecessor.Flow{
 		Source: f.Source, Target: f.Target, Config: f.Copying,
-		OffsetsTopic: strings.TrimSpace(cmp.Or(properties[topicKey], worker[topicKey], "mm2-offsets."+f.Source+".internal")),
-		Group:        strings.TrimSpace(cmp.Or(worker[mm2config.KeyGroup], f.Source+"-mm2")),
+		OffsetsTopic: userfile.Trim(cmp.Or(properties[topicKey], worker[topicKey], "mm2-offsets."+f.Source+".internal")),
+		Group:        userfile.Trim(cmp.Or(worker[mm2config.KeyGroup], f.Source+"-mm2")),
 	}
 	switch ref := mm2config.Reference(out.OffsetsTopic + out.Group); {
 	case ref != "":
@@ -304,6 +305,9 @@ func (d *driver) flow(name string) (DriverFlow, error) {
 		}
 		names = append(names, is)
 	}
+	if clusters := d.properties["clusters"]; stray(clusters) != "" {
+		return DriverFlow{}, fmt.Errorf("the properties define no replication flow %q, because clusters is %q%s", name, clusters, stray(clusters))
+	}
 	return DriverFlow{}, fmt.Errorf("the properties define no replication flow %q; the flows are %q", name, names)
 }
 
@@ -324,10 +328,19 @@ func (d *driver) convert(f DriverFlow, config connectrest.Config) GeneratedConfi
 		case strings.HasPrefix(key, "config.providers"):
 			g.Left[key] = "it belongs in the workers' properties file"
 		case strings.HasPrefix(key, "target.producer.") && worker[strings.TrimPrefix(key, "target.")] == value: // already converted to an override
+			override := mm2config.ProducerPrefix + strings.TrimPrefix(key, "target.producer.")
+			if own, set := config[override]; set && own != value {
+				g.Left[key] = override + " overrides it"
+			}
 		case unread(key) != "":
 			g.Left[key] = unread(key)
 		default:
 			g.set(key, value, "the same value as in dedicated mode")
+		}
+	}
+	for key := range d.properties {
+		if why := d.dropped(f, config, key); why != "" {
+			g.Left[key] = why
 		}
 	}
 	for key, value := range g.Config {
@@ -340,6 +353,37 @@ func (d *driver) convert(f DriverFlow, config connectrest.Config) GeneratedConfi
 		}
 	}
 	return g
+}
+
+// dropped says why a property does not reach a connector of a flow, or returns "" if it does.
+func (d *driver) dropped(f DriverFlow, config connectrest.Config, key string) string {
+	flow := f.Source + "->" + f.Target + "."
+	has := func(prefix string) bool { return strings.HasPrefix(key, prefix) }
+	source, target, _, ofFlow := flowKey(key)
+	value, passed := config[key]
+	_, overridden := d.properties[flow+key]
+	switch {
+	case key == "name", key == flow+"name":
+		return "the connector gets its name when it is created"
+	case key == "clusters", has(flow), has(f.Source + "."), has(f.Target + "."):
+		return ""
+	case passed && value == d.properties[key]:
+		return ""
+	case d.ofEveryClient(key):
+		if d.cluster(f.Source)[key] == d.properties[key] || d.cluster(f.Target)[key] == d.properties[key] {
+			return ""
+		}
+		return "both clusters override it"
+	case overridden:
+		return flow + key + " overrides it"
+	case ofFlow && slices.Contains(d.clusters, source) && slices.Contains(d.clusters, target):
+		return "it belongs to another flow"
+	case slices.ContainsFunc(d.clusters, func(alias string) bool { return has(alias + ".") }):
+		return "it belongs to another cluster"
+	case !ofFlow && d.reads(d.defined, key):
+		return "it configures dedicated mode or its workers, not a connector"
+	}
+	return "dedicated mode does not read it either" + lookalike(key)
 }
 
 // repeatsCluster reports whether a key, such as source.admin.bootstrap.servers, repeats the

@@ -65,32 +65,33 @@ func TestLintDriver(t *testing.T) {
 		"no flow, and nothing is said":       {[]string{"clusters", "A", "A->B.enabled", "", "A->B.topics", "", "A->B.emit.offset-syncs.enabled", "", "emit.heartbeats.enabled", "", "emit.checkpoints.enabled", ""}, []string{"block driver/clusters clusters", "warn driver/unknown-key B.bootstrap.servers", "warn driver/unknown-key B.producer.compression.type", "none"}},
 		"a setting that no consumer has":     {[]string{"A->B.source.consumer.zzzz.qqqq", "1"}, []string{"warn driver/unknown-key A->B.source.consumer.zzzz.qqqq"}},
 		"a flow to itself":                   {[]string{"A->A.enabled", "true"}, []string{"block driver/flow A->A.enabled"}},
-		"nothing enabled":                    {[]string{"A->B.enabled", "yes"}, []string{"block driver/flow", "none"}},
+		"nothing enabled":                    {[]string{"A->B.enabled", "yes"}, []string{"block driver/flow", "block driver/flow A->B.enabled", "none"}},
+		"a space after true":                 {[]string{"B->A.enabled", "true "}, []string{"block driver/flow B->A.enabled"}},
 		"a loop":                             {[]string{"B->A.enabled", "true", "B->A.topics", "orders", "B->A.emit.offset-syncs.enabled", "false"}, []string{"block driver/loop A->B"}},
 		"a loop by regexes": {[]string{"A->B.topics", "order.*", "B->A.enabled", "true", "B->A.topics", "ord.*", "B->A.emit.offset-syncs.enabled", "false"}, []string{
 			"block driver/loop A->B", "info config/topics-wide A->B.topics", "info config/topics-wide B->A.topics",
 		}},
 		"both directions, no topic in common": {[]string{"B->A.enabled", "true", "B->A.topics", "refunds", "B->A.emit.offset-syncs.enabled", "false"}, []string{"warn driver/loop A->B"}},
 		"both directions, other names":        {[]string{"replication.policy.class", "", "B->A.enabled", "true", "B->A.topics", "orders", "B->A.emit.offset-syncs.enabled", "false"}, nil},
-		"what is on by default":               {[]string{"emit.heartbeats.enabled", "", "emit.checkpoints.enabled", ""}, []string{"info driver/default-on emit.checkpoints.enabled", "info driver/default-on emit.heartbeats.enabled"}},
+		"what is on by default":               {[]string{"emit.heartbeats.enabled", "", "emit.checkpoints.enabled", ""}, []string{"info driver/default-on emit.checkpoints.enabled", "info driver/default-on emit.heartbeats.enabled", "warn config/checkpoints A->B.emit.offset-syncs.enabled"}},
 		"keys that do not exist": {[]string{"refresh.topics.interval.ms", "1", "emit.checkpoints.interval.ms", "1", "default.replication.factor", "3", "A->B.tpoics", "x", "A.auto.offset.reset", "latest", "our.note", "x"}, []string{
 			"warn driver/unknown-key A->B.tpoics", "warn driver/unknown-key A.auto.offset.reset", "warn driver/unknown-key default.replication.factor", "warn driver/unknown-key emit.checkpoints.interval.ms",
 			"warn driver/unknown-key our.note", "warn driver/unknown-key refresh.topics.interval.ms",
 		}},
 		"a client without an alias": {[]string{"producer.linger.ms", "100"}, []string{"warn driver/unknown-key producer.linger.ms"}},
-		"keys of the two others":    {[]string{"A->B.groups", "g", "sync.group.offsets.enabled", "true", "heartbeats.topic.replication.factor", "1", "B.offset.flush.timeout.ms", "1", "A.sasl.mechanism", "PLAIN", "security.protocol", "SASL_SSL"}, nil},
+		"keys of the two others":    {[]string{"A->B.groups", "g", "sync.group.offsets.enabled", "false", "heartbeats.topic.replication.factor", "1", "B.offset.flush.timeout.ms", "1", "A.sasl.mechanism", "PLAIN", "security.protocol", "SASL_SSL"}, nil},
 		"keys of the workers":       {[]string{"task.shutdown.graceful.timeout.ms", "1", "worker.sync.timeout.ms", "1"}, nil},
-		"a flow that skips":         {[]string{"A->B.consumer.auto.offset.reset", "latest"}, []string{"block config/reset-rule A->B.consumer.auto.offset.reset"}},
-		"the consumer of a cluster": {[]string{"A.consumer.auto.offset.reset", "latest"}, []string{"block config/reset-rule A->B.source.consumer.auto.offset.reset"}},
+		"a flow that skips":         {[]string{"A->B.consumer.auto.offset.reset", "latest"}, []string{"warn config/reset-rule A->B.consumer.auto.offset.reset"}},
+		"the consumer of a cluster": {[]string{"A.consumer.auto.offset.reset", "latest"}, []string{"warn config/reset-rule A->B.source.consumer.auto.offset.reset"}},
 		"a prefix that is not read": {[]string{"A->B.producer.acks", "1"}, []string{"warn config/unread-prefix A->B.producer.acks"}},
-		"syncs on":                  {[]string{"sync.topic.acls.enabled", ""}, []string{"block config/acl-sync A->B.sync.topic.acls.enabled"}},
+		"syncs on":                  {[]string{"sync.topic.acls.enabled", ""}, []string{"info config/acl-sync A->B.sync.topic.acls.enabled"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			want := []string{"warn driver/no-rest"}
+			want := []string{"info driver/no-rest"}
 			for _, w := range c.want {
 				if w == "none" { // no flow copies
-					want = slices.DeleteFunc(want, func(s string) bool { return s == "warn driver/no-rest" })
+					want = slices.DeleteFunc(want, func(s string) bool { return s == "info driver/no-rest" })
 				} else {
 					want = append(want, w)
 				}
@@ -294,7 +295,7 @@ func TestAFlowIsConverted(t *testing.T) {
 		t.Error(diff)
 	}
 	if diff := cmp.Diff([]string{
-		"config.providers", "groups", "source.cluster.client.rack", "source.cluster.ssl.key.password", "target.cluster.header.converter", "target.producer.retries",
+		"config.providers", "groups", "source.cluster.client.rack", "source.cluster.ssl.key.password", "target.cluster.header.converter", "target.producer.acks", "target.producer.retries",
 	}, slices.Sorted(maps.Keys(got.Copying.Left))); diff != "" {
 		t.Error(diff)
 	}
@@ -342,5 +343,29 @@ func TestALoginThatIsNotUnderstoodIsLeftOut(t *testing.T) {
 		if _, kept := got.Copying.Config["source.cluster.sasl.jaas.config"]; err != nil || kept == strings.Contains(options, "hunter2") {
 			t.Errorf("%s: kept is %t, error %v", options, kept, err)
 		}
+	}
+}
+
+func TestConvertListsEveryPropertyThatItDrops(t *testing.T) {
+	t.Parallel()
+	want := map[string]string{
+		"\ufeffA->B.topics":    "dedicated mode does not read it either: it contains the invisible character U+FEFF",
+		"producer.linger.ms":   "dedicated mode does not read it either",
+		"A->C.topics":          "it belongs to another flow",
+		"C.bootstrap.servers":  "it belongs to another cluster",
+		"offset.storage.topic": "it configures dedicated mode or its workers, not a connector",
+		"bootstrap.servers":    "both clusters override it",
+		"tasks.max":            "A->B.tasks.max overrides it",
+	}
+	properties := oneFlow("clusters", "A,B,C", "A->B.tasks.max", "2", "replication.factor", "3")
+	for key := range want {
+		properties[key] = "1"
+	}
+	got, err := preflight.ConvertFlow(properties, "A->B", version("4.3.1"))
+	if diff := cmp.Diff(want, got.Copying.Left); err != nil || diff != "" {
+		t.Errorf("%v\n%s", err, diff)
+	}
+	if _, err := preflight.ConvertFlow(oneFlow("clusters", `"A,B"`), "A->B", version("4.3.1")); err == nil || !strings.Contains(err.Error(), "the quotes are part of the value") {
+		t.Errorf("clusters in quotes: %v", err)
 	}
 }

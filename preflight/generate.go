@@ -12,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -343,7 +344,7 @@ var onlyReferences = regexp.MustCompile(`^(?:\$\{[^}:]+:[^}]*\})+$`)
 // cannot be parsed, or if an option that may be secret is not a reference. Any other secret
 // setting does unless its whole value is a reference.
 func hasSecret(key, value string) bool {
-	value = strings.TrimSpace(value)
+	value = userfile.Trim(value)
 	if !offsetmap.IsSecretSetting(key) {
 		return offsetmap.RedactSetting(key, value) != value
 	}

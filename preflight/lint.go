@@ -3,9 +3,9 @@ package preflight
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -26,6 +26,15 @@ type LintOptions struct {
 	// Topics are the topics that the connector must copy. If Topics is nil, Lint checks only
 	// that the topic selection can be evaluated.
 	Topics []string
+	// Mirror judges the config as that of an ordinary mirror, which may sync ACLs, topic configs
+	// and consumer groups, select topics by pattern, and transform records. The config may then
+	// be that of any of the three connectors. If Mirror is false, the connector must only copy,
+	// as in a migration.
+	Mirror bool
+	// Checkpoints is the config of the flow's MirrorCheckpointConnector, or nil if none is known.
+	Checkpoints connectrest.Config
+
+	checkpointsByDefault bool // dedicated mode runs that connector without being asked
 }
 
 // Lint checks a connector's config without a cluster. It runs all config/ checks,
@@ -45,18 +54,23 @@ func Lint(config connectrest.Config, o LintOptions) []offsetmap.Finding {
 	if o.Keys != nil {
 		f.Surroundings.KnownKeys = offsetmap.Known(o.Keys)
 	}
-	c := &Case{Facts: f, offline: true}
+	c := &Case{Facts: f, offline: true, mirror: o.Mirror, checkpoints: o.Checkpoints, checkpointsByDefault: o.checkpointsByDefault}
 	c.policy = c.namingPolicy()
 	c.defined = fact(c.definedKeys())
 	c.selection = c.selector()
 	var findings []offsetmap.Finding
 	for _, check := range append(builtIn(), lintOnlyChecks()...) {
-		if check.Judge == nil || !strings.HasPrefix(check.ID, "config/") && check.ID != "connector/class" && check.ID != "worker/version" {
+		if check.Judge == nil || !o.applies(check.ID, config) {
 			continue
 		}
 		r := Reporter{check: check}
 		check.Judge(c, &r)
-		findings = append(findings, r.findings...)
+		for _, f := range r.findings {
+			if o.Mirror {
+				f = forMirror(f)
+			}
+			findings = append(findings, f)
+		}
 	}
 	slices.SortStableFunc(findings, offsetmap.Finding.Compare)
 	return findings
@@ -67,7 +81,7 @@ func Lint(config connectrest.Config, o LintOptions) []offsetmap.Finding {
 // the config when the connector was created.
 func (p Probe) lintSurvey(ctx context.Context, f Facts, s *Surroundings) {
 	s.KnownKeys = offsetmap.Absent[[]connectrest.ConfigKey]()
-	if info, _ := f.Connector.Get(); connectrest.IsMirrorSource(strings.TrimSpace(info.Config["connector.class"])) {
+	if info, _ := f.Connector.Get(); connectrest.IsMirrorSource(userfile.Trim(info.Config["connector.class"])) {
 		s.KnownKeys = fact(p.Connect.PluginConfig(ctx, mirrorSource))
 	}
 }

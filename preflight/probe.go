@@ -16,6 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/predecessor"
 )
@@ -434,7 +435,10 @@ func ReachedBy(key string, opts ...kgo.Opt) Resolver {
 		case !set:
 			return "", fmt.Errorf("%s is not set", key)
 		}
-		seeds := strings.FieldsFunc(value, func(r rune) bool { return r == ',' || r == ' ' })
+		seeds, err := userfile.Brokers(value)
+		if err != nil {
+			return "", fmt.Errorf("%s: %w", key, err)
+		}
 		// The last SeedBrokers option takes precedence.
 		id, err := ClusterID(ctx, append(append([]kgo.Opt{}, opts...), kgo.SeedBrokers(seeds...))...)
 		if err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -45,13 +46,16 @@ func Renamed(config connectrest.Config, rename map[string]string) (connectrest.C
 	}
 	s := mm2config.Settings{Config: config}
 	for _, key := range []string{"transforms", "predicates"} {
-		if v := strings.TrimSpace(config[key]); v != "" {
+		if v := userfile.Trim(config[key]); v != "" {
 			return nil, fmt.Errorf("the connector's config already has %s=%s, and rename sets that key; remove %s and its settings from the config", key, v, key)
 		}
 	}
 	plain, err := mm2config.PolicyOf(s)
 	if err != nil {
 		return nil, err
+	}
+	if plain.SourceAlias == "" || plain.Separator == "" {
+		return nil, fmt.Errorf("%w: rename needs a source alias and a separator that are not empty", ErrPolicy)
 	}
 	if err := checkRename(s, plain, rename); err != nil {
 		return nil, err
@@ -158,12 +162,12 @@ func transforms(c *Case, s mm2config.Settings, r *Reporter) {
 	const key = "transforms"
 	p, named := c.policy.Get()
 	if !p.HasRoutes() {
-		if v := strings.TrimSpace(s.Config[key]); v != "" && p.Opaque != nil {
+		if v := userfile.Trim(s.Config[key]); v != "" && p.Opaque != nil {
 			r.Block(key, "%s is %q: %v", key, v, p.Opaque)
 		} else if v != "" && !named {
 			r.Block(key, "%s is %q", key, v)
 		}
-		if v := strings.TrimSpace(s.Config["predicates"]); v != "" {
+		if v := userfile.Trim(s.Config["predicates"]); v != "" {
 			r.Block("predicates", "predicates is %q", v)
 		}
 		return

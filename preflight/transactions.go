@@ -15,6 +15,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -457,7 +458,7 @@ func (c *Case) bootstrap(otherwise string, clients ...mm2config.Client) string {
 func bootstrapOf(config map[string]string, otherwise string, clients ...mm2config.Client) string {
 	for _, client := range clients {
 		v, _ := mm2config.Settings{Config: config}.Bootstrap(client)
-		if v = strings.TrimSpace(v); addresses.MatchString(v) {
+		if v = userfile.Trim(v); addresses.MatchString(v) {
 			return v
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
 // config is a connector's configuration as it was sent. A nil value is JSON
@@ -84,7 +85,7 @@ func (v version) configKeys() ([]configKey, error) {
 // value returns what key is set to, or its default in this version, or "".
 func (o *options) value(c config, key string) string {
 	if s, ok := c.get(key); ok {
-		return strings.TrimSpace(s)
+		return userfile.Trim(s)
 	}
 	for _, k := range o.keys {
 		if k.name == key && k.fallback != nil {
@@ -97,7 +98,7 @@ func (o *options) value(c config, key string) string {
 // parse returns ConfigDef's error message for a value of this kind. nullAfter
 // reports that the value counts as null for the validators that follow.
 func (k configKey) parse(s string) (message string, nullAfter bool) {
-	trimmed := strings.TrimSpace(s)
+	trimmed := userfile.Trim(s)
 	bits := 0
 	switch k.kind {
 	case "BOOLEAN":
@@ -133,13 +134,13 @@ func (k configKey) invalid(value, why string) string {
 
 // splitList is ConfigDef's parsing of a LIST.
 func splitList(s string) []string {
-	s = strings.TrimSpace(s)
+	s = userfile.Trim(s)
 	if s == "" {
 		return nil
 	}
 	parts := strings.Split(s, ",")
 	for i := range parts {
-		parts[i] = strings.TrimSpace(parts[i])
+		parts[i] = userfile.Trim(parts[i])
 	}
 	return parts
 }
@@ -207,7 +208,7 @@ func (o *options) checkConverters(c config) []keyReport {
 				own[setting] = v
 			}
 		}
-		for _, k := range o.converterKeys(strings.TrimSpace(class)) {
+		for _, k := range o.converterKeys(userfile.Trim(class)) {
 			r := o.checkKey(k, own)
 			r.name = prefix + k.name
 			reports = append(reports, r)
@@ -317,7 +318,7 @@ func (o *options) validateValue(k configKey, value *string, present bool) string
 		if value == nil {
 			return k.invalid("null", "Value must be non-null")
 		}
-		if n, err := strconv.Atoi(strings.TrimSpace(*value)); err == nil && n < 1 {
+		if n, err := strconv.Atoi(userfile.Trim(*value)); err == nil && n < 1 {
 			return k.invalid(*value, "Value must be at least 1")
 		}
 	}

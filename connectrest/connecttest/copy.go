@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
 // copy polls and writes until the task is asked to stop. What was polled is
@@ -221,11 +222,11 @@ func readConverters(c config) (converters, error) {
 	read := func(key, fallback string) (converter, error) {
 		class := fallback
 		if s, ok := c.get(key); ok {
-			class = strings.TrimSpace(s)
+			class = userfile.Trim(s)
 		}
 		conv := converter{class: class, schemas: true}
 		if s, ok := c.get(key + ".schemas.enable"); ok {
-			s = strings.TrimSpace(s)
+			s = userfile.Trim(s)
 			conv.schemas = strings.EqualFold(s, "true")
 			if class == jsonConverter && !conv.schemas && !strings.EqualFold(s, "false") {
 				return conv, configException("Invalid value %s for configuration schemas.enable: Expected value to be either true or false", s)
@@ -302,7 +303,7 @@ func producerOptions(overrides map[string]string) ([]kgo.Opt, error) {
 	maxRequest := int64(1 << 20)
 	codec := kgo.NoCompression()
 	if s, ok := overrides["max.request.size"]; ok {
-		n, err := strconv.ParseInt(strings.TrimSpace(s), 10, 32)
+		n, err := strconv.ParseInt(userfile.Trim(s), 10, 32)
 		if err != nil || n < 1024 {
 			return nil, configException("Invalid value %s for configuration max.request.size: connecttest needs at least 1024", s)
 		}

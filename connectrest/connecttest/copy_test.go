@@ -304,6 +304,17 @@ func TestRefreshDisabled(t *testing.T) {
 	}
 }
 
+// Java trims only up to U+0020, so the pattern keeps an ideographic space.
+func TestANonASCIISpaceIsPartOfTheTopicsPattern(t *testing.T) {
+	t.Parallel()
+	s, _ := embedded(t)
+	topic(t, s.source, "orders", 1)
+	s.create(t, "wide", "", s.config(conf{"topics": "orders\u3000"}))
+	s.create(t, "plain", "", s.config(conf{"topics": "orders "}))
+	s.awaitStates(t, "plain", "RUNNING/RUNNING")
+	s.awaitStates(t, "wide", "RUNNING")
+}
+
 // New topics inherit the source's settings, with some exceptions.
 func TestNewTopicsInheritConfigs(t *testing.T) {
 	t.Parallel()

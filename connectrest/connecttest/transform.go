@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
 const transformsPackage = "org.apache.kafka.connect.transforms."
@@ -21,7 +23,7 @@ var javaGroup = regexp.MustCompile(`\$(\d)`)
 func readTransforms(c config) ([]transform, error) {
 	get := func(key string) string {
 		v, _ := c.get(key)
-		return strings.TrimSpace(v)
+		return userfile.Trim(v)
 	}
 	var chain []transform
 	for _, alias := range splitList(get("transforms")) {

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -11,15 +10,14 @@ import (
 	"io/fs"
 	"log/slog"
 	"maps"
-	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	"sigs.k8s.io/yaml"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/cli/config"
@@ -214,12 +212,23 @@ func (a *app) fromDraft(ctx context.Context, t *preflight.Template) error {
 func generatedYAML(w io.Writer, d generatedDocument) {
 	fmt.Fprintf(w, "# %s of MirrorMaker 2 %s\n", escape.Line(strings.TrimPrefix(d.Config["connector.class"], "org.apache.kafka.connect.mirror.")), d.Kafka)
 	for _, key := range slices.Sorted(maps.Keys(d.Config)) {
-		fmt.Fprintf(w, "\n# %s\n%s: %s\n", d.Reasons[key], escape.Name(key), strconv.Quote(d.Config[key]))
+		fmt.Fprintf(w, "\n# %s\n%s: %s\n", d.Reasons[key], yamlKey(key), strconv.Quote(d.Config[key]))
 	}
 	fmt.Fprint(w, "\n# Left out:\n")
 	for _, key := range slices.Sorted(maps.Keys(d.Left)) {
 		fmt.Fprintf(w, "#   %s: %s\n", escape.Line(key), escape.Line(d.Left[key]))
 	}
+}
+
+// plainKey matches keys that YAML reads as text without quotes. Words such as "no", "null" and
+// "false" are too short to match.
+var plainKey = regexp.MustCompile(`^[a-zA-Z][\w.-]{5,}$`)
+
+func yamlKey(key string) string {
+	if plainKey.MatchString(key) {
+		return key
+	}
+	return strconv.Quote(key)
 }
 
 func (a *app) convertCommand() *cobra.Command {
@@ -256,17 +265,25 @@ func (a *app) convert(file, kafka, flow, kind string) error {
 	if err != nil {
 		return usagef("--kafka: %w", err)
 	}
-	properties, err := readDriver(file)
+	f, err := a.readConnectors(file)
+	if err == nil && f.Form != config.Dedicated {
+		err = errNotDedicated
+	}
 	if err != nil {
 		return config.NotRead(file, err)
 	}
-	all, err := preflight.ConvertFlow(properties, flow, v)
+	all, err := preflight.ConvertFlow(f.Configs[0], flow, v)
 	if err != nil {
 		return config.NotRead(file, err)
 	}
 	g, known := map[string]preflight.GeneratedConfig{"source": all.Copying, "checkpoint": all.Checkpoints, "heartbeat": all.Heartbeats}[kind]
 	if !known {
 		return usagef("--kind %q: want source, checkpoint or heartbeat", kind)
+	}
+	if kind == "checkpoint" {
+		for _, finding := range preflight.Lint(g.Config, preflight.LintOptions{Version: v, Mirror: true, Checkpoints: g.Config}) {
+			a.note("warning: %s", escape.Line(finding.Detail))
+		}
 	}
 	d := generatedDocument{APIVersion: offsetmap.APIVersion, Kind: "ConnectorConfig", Kafka: v.String(), usableConfig: usable(g)}
 	document, err := json.MarshalIndent(d, "", "  ")
@@ -276,13 +293,7 @@ func (a *app) convert(file, kafka, flow, kind string) error {
 	return a.printAligned(append(document, '\n'), func(w io.Writer) { generatedYAML(w, d) })
 }
 
-func readDriver(path string) (map[string]string, error) {
-	_, properties, err := readLinted(path)
-	if err == nil && properties == nil {
-		err = errors.New("this is not a properties file for connect-mirror-maker.sh: it names no clusters")
-	}
-	return properties, err
-}
+var errNotDedicated = errors.New("this is not a properties file for connect-mirror-maker.sh: it names no clusters")
 
 // lintDocument is what lint prints as JSON.
 type lintDocument struct {
@@ -308,6 +319,7 @@ type flowText struct {
 
 func (a *app) lintCommand() *cobra.Command {
 	var kafka string
+	var mirror bool
 	cmd := &cobra.Command{
 		Use:   "lint [FILE]",
 		Short: "Check a connector config for mistakes",
@@ -315,10 +327,15 @@ func (a *app) lintCommand() *cobra.Command {
 intended one), values that a worker rejects, and settings that would lose, duplicate,
 misroute or stall records.
 
-FILE is a flat JSON or YAML mapping, the body of POST /connectors, the response of
-GET /connectors/NAME, or a properties file. A properties file may describe one connector,
-or be the mm2.properties of connect-mirror-maker.sh; then each flow is checked. Without
-FILE, lint checks the config in the migration file.
+FILE is a connector config (JSON, YAML or properties), the body of POST /connectors, the
+response of GET /connectors/NAME, Strimzi's KafkaConnector or KafkaMirrorMaker2, or the
+mm2.properties of connect-mirror-maker.sh. Without FILE, lint checks the config in the
+migration file.
+
+The connector of a migration must only copy records. An ordinary mirror may also sync ACLs,
+topic configs and consumer groups, and transform records. lint checks mm2.properties and
+Strimzi's resources as ordinary mirrors. Without -f, it does the same for a checkpoint or
+heartbeat connector, and for a config that mentions consumer groups. Otherwise use --mirror.
 
 With --kafka it works offline, from a built-in table of that version's keys. Otherwise it
 asks the workers in the migration file to validate the config, using
@@ -330,19 +347,22 @@ preflight checks what depends on the clusters, such as which topics exist.`,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			a.reached = true
-			return a.lint(cmd.Context(), strings.Join(args, ""), kafka)
+			return a.lint(cmd.Context(), strings.Join(args, ""), kafka, mirror)
 		},
 	}
 	cmd.Flags().StringVar(&kafka, "kafka", "", "the version of MirrorMaker 2, such as 4.3")
+	cmd.Flags().BoolVar(&mirror, "mirror", false, "check FILE as an ordinary mirror, not as the connector of a migration")
 	return cmd
 }
 
-func (a *app) lint(ctx context.Context, file, kafka string) error {
+func (a *app) lint(ctx context.Context, file, kafka string, mirror bool) error {
 	var o preflight.LintOptions
 	var m *config.Migration
 	switch {
 	case file == "" && a.file == "":
 		return usagef("nothing to check: give a FILE, or a migration file with -f")
+	case file == "" && mirror:
+		return usagef("--mirror needs a FILE: the migration file describes a migration")
 	case kafka == "" && a.file == "":
 		return usagef("the Kafka version is not known: give --kafka VERSION, or -f with a migration file that names the workers")
 	}
@@ -361,30 +381,48 @@ func (a *app) lint(ctx context.Context, file, kafka string) error {
 		o.Topics = m.Topics
 	}
 	d := lintDocument{APIVersion: offsetmap.APIVersion, Kind: "Lint", Of: file, JudgedBy: "table"}
-	var settings connectrest.Config
-	var driver map[string]string
+	var f config.ConnectorFile
 	if file == "" {
-		d.Of, settings = a.file, withName(m.Config, m.Connector.Name)
+		d.Of, f.Configs = a.file, []connectrest.Config{withName(m.Config, m.Connector.Name)}
 	} else {
 		var err error
-		if settings, driver, err = readLinted(file); err != nil {
+		if f, err = a.readConnectors(file); err != nil {
 			return config.NotRead(file, err)
 		}
 	}
-	if kafka == "" {
-		if err := a.askWorker(ctx, m.Connect, settings, &o); err != nil {
-			return fmt.Errorf("lint: %w", err)
+	_, companion := preflight.Companion(f.Configs[0])
+	o.Mirror = mirror || f.Form == config.Dedicated || f.Form == config.Strimzi || m == nil && (companion || preflight.MentionsGroups(f.Configs[0]))
+	if o.Mirror {
+		o.Topics = nil
+	}
+	d.Findings = []offsetmap.Finding{}
+	for _, c := range f.Configs {
+		if kafka == "" {
+			o.Keys = nil
+			if err := a.askWorker(ctx, m.Connect, withName(c, "lint"), &o); err != nil {
+				return fmt.Errorf("lint: %w", err)
+			}
 		}
-		d.JudgedBy = "worker"
+		if f.Form == config.Dedicated { // a worker validates only one connector
+			flows, findings := preflight.LintDriver(c, o.Version)
+			d.Flows, d.Findings = flowTexts(flows), append(d.Findings, findings...)
+			break
+		}
+		if kafka == "" {
+			d.JudgedBy = "worker"
+		}
+		if o.Mirror {
+			o.Checkpoints = checkpointsOf(c, f.Configs)
+		}
+		for _, finding := range preflight.Lint(withName(c, "lint"), o) {
+			if len(f.Configs) > 1 {
+				finding.Scope = strings.TrimSuffix(c["name"]+"."+finding.Scope, ".")
+			}
+			d.Findings = append(d.Findings, finding)
+		}
 	}
+	slices.SortStableFunc(d.Findings, offsetmap.Finding.Compare)
 	d.Kafka = o.Version.String()
-	if driver != nil {
-		d.JudgedBy = "table" // a worker validates only one connector
-		flows, findings := preflight.LintDriver(driver, o.Version)
-		d.Flows, d.Findings = flowTexts(flows), append([]offsetmap.Finding{}, findings...)
-	} else {
-		d.Findings = append([]offsetmap.Finding{}, preflight.Lint(settings, o)...)
-	}
 	var names preflight.Names
 	if m != nil {
 		names = m.Names(nil)
@@ -396,9 +434,35 @@ func (a *app) lint(ctx context.Context, file, kafka string) error {
 		return err
 	}
 	if blocked != nil {
+		if m == nil && !o.Mirror && blocksLessAsMirror(f.Configs[0], o) {
+			a.note("note: checked as the connector of a migration, which must only copy; for an ordinary mirror, add --mirror")
+		}
 		return shownError{fmt.Errorf("lint: %w", blocked)}
 	}
 	return nil
+}
+
+// checkpointsOf returns the config of the MirrorCheckpointConnector that belongs to a
+// connector's flow, or nil if the file does not show that there is one.
+func checkpointsOf(c connectrest.Config, all []connectrest.Config) connectrest.Config {
+	const source, target = "source.cluster.alias", "target.cluster.alias"
+	for _, other := range all {
+		if class, _ := preflight.Companion(other); class == "MirrorCheckpointConnector" && other[source] == c[source] && other[target] == c[target] {
+			return other
+		}
+	}
+	if preflight.MentionsGroups(c) {
+		return c
+	}
+	return nil
+}
+
+func blocksLessAsMirror(c connectrest.Config, o preflight.LintOptions) bool {
+	blocking := func(mirror bool) int {
+		o.Mirror = mirror
+		return len(slices.DeleteFunc(preflight.Lint(c, o), func(f offsetmap.Finding) bool { return f.Severity != offsetmap.Block }))
+	}
+	return blocking(true) < blocking(false)
 }
 
 func lintTable(w io.Writer, d lintDocument) {
@@ -438,7 +502,7 @@ func (a *app) askWorker(ctx context.Context, c config.ConnectSection, config con
 	if o.Version, err = facts.MirrorVersion(); err != nil {
 		return fmt.Errorf("%w: give --kafka VERSION", err)
 	}
-	class := strings.TrimSpace(config["connector.class"])
+	class := userfile.Trim(config["connector.class"])
 	if !connectrest.IsMirrorSource(class) {
 		return nil // connector/class blocks, and a worker would validate against another class
 	}
@@ -491,75 +555,11 @@ func flowTexts(flows []preflight.DriverFlow) []flowText {
 	return out
 }
 
-// connectorFile is a saved connector: the body of POST /connectors, or the response of GET
-// /connectors/NAME.
-type connectorFile struct {
-	Name         string            `json:"name"`
-	Config       map[string]string `json:"config"`
-	InitialState string            `json:"initial_state"`
-	Tasks        json.RawMessage   `json:"tasks"`
-	Type         string            `json:"type"`
-}
-
-// readLinted reads the input of lint: a connector config in any supported form, or the
-// properties of connect-mirror-maker.sh.
-func readLinted(path string) (settings connectrest.Config, driver map[string]string, err error) {
-	text, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil, errors.New("there is no such file")
-	} else if err != nil {
-		return nil, nil, errors.Unwrap(err)
+// readConnectors reads a connector config or mm2.properties, and shows the warnings about it.
+func (a *app) readConnectors(path string) (config.ConnectorFile, error) {
+	f, err := config.ReadConnectors(path)
+	for _, w := range f.Warnings {
+		a.note("warning: %s: %s", escape.Line(path), w)
 	}
-	if filepath.Ext(path) != ".properties" {
-		settings, err = parseConnector(text)
-	} else {
-		var file userfile.PropertyFile
-		if file, err = userfile.Properties(text); err == nil && len(file.Values) == 0 {
-			err = config.ErrNoConfig
-		}
-		for _, w := range file.Warnings {
-			err = errors.Join(err, errors.New(w.String()))
-		}
-		settings = file.Values
-	}
-	switch {
-	case err != nil:
-		return nil, nil, err
-	case isDriver(settings):
-		return nil, settings, nil
-	case settings["name"] == "":
-		return withName(settings, "lint"), nil, nil // a worker requires a name
-	}
-	return settings, nil, nil
+	return f, err
 }
-
-// isDriver reports whether properties are for dedicated mode (connect-mirror-maker.sh). Such
-// properties name clusters or flows, and no connector class.
-func isDriver(properties map[string]string) bool {
-	_, class := properties["connector.class"]
-	_, clusters := properties["clusters"]
-	return !class && (clusters || slices.ContainsFunc(slices.Collect(maps.Keys(properties)), func(key string) bool { return strings.Contains(key, "->") }))
-}
-
-func parseConnector(text []byte) (connectrest.Config, error) {
-	var members map[string]json.RawMessage
-	if raw, err := yaml.YAMLToJSON(text); err == nil && json.Unmarshal(raw, &members) == nil && isMapping(members["config"]) {
-		var f connectorFile
-		if err := strictyaml.Unmarshal(text, &f); err != nil {
-			return nil, err
-		}
-		if own, there := f.Config["name"]; there && f.Name != "" && own != f.Name {
-			return nil, fmt.Errorf("name: %q, but its config has name %q", f.Name, own)
-		}
-		if len(f.Config) == 0 {
-			return nil, config.ErrNoConfig
-		}
-		if f.Name != "" {
-			return withName(f.Config, f.Name), nil
-		}
-		return f.Config, nil
-	}
-	return config.FlatConfig(text)
-}
-
-func isMapping(raw json.RawMessage) bool { return bytes.HasPrefix(bytes.TrimSpace(raw), []byte("{")) }

@@ -22,6 +22,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flow"
 	"github.com/flinkmm2/flinkmm2/internal/cli/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/loops"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/schemaids"
@@ -647,7 +648,7 @@ func (a *app) openFlows(path string) (*flowSources, error) {
 		s.workers = append(s.workers, client)
 	}
 	for i, c := range f.Configs {
-		s.configs = append(s.configs, readFlowsConfig(c, fmt.Sprintf("configs[%d]", i), &p))
+		s.configs = append(s.configs, a.readFlowsConfig(c, fmt.Sprintf("configs[%d]", i), &p))
 	}
 	for i, c := range f.Copiers {
 		c.Check(fmt.Sprintf("copiers[%d]", i), f, &p)
@@ -660,22 +661,30 @@ func (a *app) openFlows(path string) (*flowSources, error) {
 }
 
 // readFlowsConfig returns a function that adds the file's flows to a set.
-func readFlowsConfig(c config.FlowsConfig, field string, p *config.Problems) func(*flow.Set) {
+func (a *app) readFlowsConfig(c config.FlowsConfig, field string, p *config.Problems) func(*flow.Set) {
 	version, err := connectrest.ParseVersion(c.Kafka)
 	if err != nil {
 		p.Add(field+".kafka", `want the version of MirrorMaker 2, such as "4.3": %w`, err)
 	}
-	config, driver, err := readLinted(c.File)
+	f, err := a.readConnectors(c.File)
 	switch {
 	case err != nil:
 		p.Add(field+".file", "%s: %w", c.File, err)
-	case driver != nil:
-		return func(s *flow.Set) { s.AddDriver(driver, version) }
-	case !connectrest.IsMirrorSource(strings.TrimSpace(config["connector.class"])):
+	case f.Form == config.Dedicated:
+		return func(s *flow.Set) { s.AddDriver(f.Configs[0], version) }
+	case !slices.ContainsFunc(f.Configs, func(c connectrest.Config) bool {
+		return connectrest.IsMirrorSource(userfile.Trim(c["connector.class"]))
+	}):
 		p.Add(field+".file", "%s is neither the config of a MirrorSourceConnector nor mm2.properties", c.File)
 	}
 	return func(s *flow.Set) {
-		s.Add(flow.Connector{Name: filepath.Base(c.File), Config: config, Version: version})
+		for _, settings := range f.Configs {
+			name := filepath.Base(c.File)
+			if f.Form == config.Strimzi {
+				name = settings["name"]
+			}
+			s.Add(flow.Connector{Name: name, Config: settings, Version: version})
+		}
 	}
 }
 

@@ -54,12 +54,18 @@ func openPredecessor(m *config.Migration, source, target *kgo.Client, opts ...co
 // driverOf reads the properties on each call, so that watch and rollback do not need the file.
 func driverOf(target *kgo.Client, file, name string) predecessor.Reader {
 	return func(ctx context.Context) (predecessor.Reading, error) {
-		properties, err := readDriver(file)
+		f, err := config.ReadConnectors(file)
+		if err == nil && f.Form != config.Dedicated {
+			err = errNotDedicated
+		}
 		if err != nil {
 			return predecessor.Reading{}, fmt.Errorf("positions.file: %s: %w", file, err)
 		}
-		flow, err := preflight.DriverPredecessor(properties, name)
+		flow, err := preflight.DriverPredecessor(f.Configs[0], name)
 		if err != nil {
+			for _, w := range f.Warnings { // one of them may be the cause
+				err = fmt.Errorf("%w; %s", err, w)
+			}
 			return predecessor.Reading{}, fmt.Errorf("positions.flow: %s: %w", file, err)
 		}
 		return predecessor.Driver(target, flow)(ctx)

@@ -20,6 +20,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/cli/config"
 	"github.com/flinkmm2/flinkmm2/internal/cli/program"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -475,7 +476,7 @@ func (a *app) toolRights() (source, target []preflight.ToolRight) {
 func plainTopics(patterns string) map[string]string {
 	out := map[string]string{}
 	for one := range strings.SplitSeq(patterns, ",") {
-		name := strings.ReplaceAll(strings.TrimSpace(one), `\.`, ".")
+		name := strings.ReplaceAll(userfile.Trim(one), `\.`, ".")
 		if offsetmap.ValidateTopic(name) != nil {
 			name = "<TOPIC>"
 		}

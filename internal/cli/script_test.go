@@ -62,7 +62,7 @@ func TestMain(m *testing.M) {
 // The tag slow adds the other scripts.
 var sampleScripts = []string{
 	"accepted", "assess", "back-to-the-group-before-the-start", "backup-put-back", "c-below-the-log-start", "config-generate", "cutover", "cutover-halts", "demo", "drill",
-	"evidence", "field-unknown", "from-the-driver", "init", "inspect", "lint", "locks", "plan-edited", "program-name", "record-dropped", "rehearse",
+	"evidence", "field-unknown", "from-the-driver", "init", "inspect", "lint", "lint-mirror", "locks", "plan-edited", "program-name", "record-dropped", "rehearse",
 	"run", "slips-of-the-hand", "state-converted", "topics", "translate", "usage", "watch-metrics", "waves",
 }
 

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
 // JavaList is a LIST setting of Java regexes as MirrorMaker 2 uses it
@@ -47,7 +49,7 @@ func (l JavaList) Matches(name string) bool {
 // the white space around them. Empty entries stay; a comma inside a quantifier
 // splits too.
 func SplitList(value string) []string {
-	value = strings.TrimFunc(value, func(r rune) bool { return r <= ' ' }) // String.trim
+	value = userfile.Trim(value)
 	if value == "" {
 		return nil
 	}

@@ -51,7 +51,7 @@ func PolicyOf(s Settings) (Policy, error) {
 	if p.SourceAlias, set, err = s.Get(KeySourceAlias); err != nil {
 		return fail(err)
 	}
-	if !set || p.SourceAlias == "" {
+	if !set {
 		return fail(fmt.Errorf("%s is not set", KeySourceAlias))
 	}
 	if p.TargetAlias, err = s.GetOr(KeyTargetAlias, "target"); err != nil {
@@ -65,9 +65,6 @@ func PolicyOf(s Settings) (Policy, error) {
 	if set {
 		// The policy reads it from the raw map, so it is not trimmed.
 		p.Separator = s.Config[key]
-		if p.Separator == "" {
-			return fail(fmt.Errorf("%s is empty", key))
-		}
 		p.InternalSeparator = p.Separator
 		if raw, there := s.Config["replication.policy.internal.topic.separator.enabled"]; there && !strings.EqualFold(raw, "true") {
 			p.InternalSeparator = "." // Boolean.parseBoolean: whatever is not true is false
@@ -76,6 +73,10 @@ func PolicyOf(s Settings) (Policy, error) {
 	p.routes, p.Opaque = routesOf(s)
 	return p, nil
 }
+
+// KeepsNames reports whether the policy adds no prefix. Before IdentityReplicationPolicy
+// existed, people achieved that with an empty source alias and an empty separator.
+func (p Policy) KeepsNames() bool { return p.Identity || p.SourceAlias+p.Separator == "" }
 
 // LooksLikeHeartbeat reports whether a name ends in "heartbeats".
 func (p Policy) LooksLikeHeartbeat(topic string) bool { return strings.HasSuffix(topic, heartbeats) }
@@ -94,6 +95,10 @@ func (p Policy) Remote(topic string) string {
 func (p Policy) upstream(topic string) (alias, rest string, remote bool) {
 	if p.Identity && !p.LooksLikeHeartbeat(topic) {
 		return p.SourceAlias, topic, true
+	}
+	if p.Separator == "" { // Java splits the name after every character
+		first := min(len(topic), 1)
+		return topic[:first], topic[first:], len(topic) > 1
 	}
 	alias, rest, remote = strings.Cut(topic, p.Separator)
 	// Java's split drops trailing empty strings: "a." and "a.." have one part.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -96,7 +97,7 @@ func routesOf(s Settings) ([]route, error) {
 
 // routeOf reads one transform.
 func routeOf(config map[string]string, prefix string) (route, error) {
-	get := func(key string) string { return strings.TrimSpace(config[key]) }
+	get := func(key string) string { return userfile.Trim(config[key]) }
 	class, predicate := get(prefix+"type"), get(prefix+"predicate")
 	if negate := get(prefix + "negate"); negate != "" && !strings.EqualFold(negate, "false") {
 		return route{}, fmt.Errorf("%snegate is not supported", prefix)

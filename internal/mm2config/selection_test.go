@@ -127,8 +127,6 @@ func TestEveryVerdictHasAReason(t *testing.T) {
 func TestSettingsThatThePolicyCannotDoWithout(t *testing.T) {
 	for name, config := range map[string]connectrest.Config{
 		"no alias":             {},
-		"an empty alias":       {KeySourceAlias: " "},
-		"an empty separator":   {KeySourceAlias: "source", "replication.policy.separator": ""},
 		"a referred separator": {KeySourceAlias: "source", "replication.policy.separator": "${env:SEPARATOR}"},
 		"a referred target":    {KeySourceAlias: "source", KeyTargetAlias: "${env:ALIAS}"},
 	} {

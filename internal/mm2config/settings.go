@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -48,7 +49,7 @@ func (s Settings) Get(key string) (string, bool, error) {
 	if ref := Reference(v); ref != "" {
 		return "", true, fmt.Errorf("%s refers to a config provider (%s), which only the worker resolves", key, ref)
 	}
-	return strings.TrimSpace(v), set, nil
+	return userfile.Trim(v), set, nil
 }
 
 // GetOr returns the value of a key, or its default when the key is not there.

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
 // Key is one key of MirrorSourceConnector's ConfigDef, including the keys that the Connect
@@ -78,7 +80,7 @@ func parseSource(table string) ([]Key, error) {
 // Wants describes the values that the key accepts, or returns "" if the given value is valid.
 // It checks the key's type and its allowed values. It does not check classes or lists.
 func (k Key) Wants(value string) string {
-	value = strings.TrimSpace(value)
+	value = userfile.Trim(value)
 	bits := 0
 	switch k.Kind {
 	case "BOOLEAN":

@@ -4,14 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/cli/program"
-	"github.com/flinkmm2/flinkmm2/internal/cli/strictyaml"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -201,11 +199,9 @@ func (m *Migration) checkConnector(p *Problems) {
 	case m.Connector.File == "":
 		p.Add("connector.config", "missing: the connector's settings, here or in connector.file")
 	default:
-		config, err := readConfig(m.Connector.File)
-		if err != nil {
+		if err := m.readConnectorFile(); err != nil {
 			p.Add("connector.file", "%s: %w", m.Connector.File, err)
 		}
-		m.Config = config
 	}
 	if name, ok := m.Config["name"]; ok && name != m.Connector.Name {
 		p.Add("connector.name", "is %q, but the connector's config has the name %q; make them equal", m.Connector.Name, name)
@@ -233,27 +229,6 @@ func (m *Migration) checkRename(p *Problems) {
 			p.Add("rename", "%s is not listed in topics; write each entry as SOURCE: TARGET, or add the topic to topics", topic)
 		}
 	}
-}
-
-// readConfig reads a flat YAML or JSON mapping of settings.
-func readConfig(path string) (connectrest.Config, error) {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return nil, errors.Unwrap(err)
-	}
-	return FlatConfig(text)
-}
-
-// FlatConfig reads a connector config in the flat form of GET /connectors/NAME/config.
-func FlatConfig(text []byte) (connectrest.Config, error) {
-	var config map[string]string
-	if err := strictyaml.Unmarshal(text, &config); err != nil {
-		return nil, err
-	}
-	if len(config) == 0 {
-		return nil, ErrNoConfig
-	}
-	return config, nil
 }
 
 // CheckPositions adds the problems of the positions section to p.
@@ -297,9 +272,6 @@ func (m *Migration) CheckPositions(p *Problems) {
 		}
 	}
 }
-
-// ErrNoConfig is returned for a connector config without settings.
-var ErrNoConfig = errors.New("there are no settings in it")
 
 // AcceptedBack returns the waivers that apply to a rollback.
 func (m *Migration) AcceptedBack() []offsetmap.Acceptance {

@@ -122,6 +122,8 @@ type Migration struct {
 
 	Warnings      []string // about the file, for the user
 	SavepointFlag string   // the flag that has replaced positions.savepoint, for messages
+
+	connectorForm Form // of connector.file
 }
 
 // ErrNoMigration is returned when no migration file is given, or the file does not exist.
@@ -216,7 +218,7 @@ func (m *Migration) HoldCommand() string {
 		return "curl -X DELETE " + escape.Argument(m.ConnectorURL()) + " and then " + program.Name + " -f " + escape.Argument(m.Path) + " create"
 	}
 	file := "FILE, with connector.config in FILE as one JSON object"
-	if filepath.Ext(m.Connector.File) == ".json" {
+	if m.connectorForm == FlatJSON {
 		file = escape.Argument(m.Connector.File)
 	}
 	return "curl -X PUT -H 'Content-Type: application/json' " + escape.Argument(m.ConnectorURL()+"/config") + " -d @" + file

@@ -12,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
 // Prefix begins every Name, so that one prefixed ACL serves all rehearsals. SyncsPrefix does
@@ -57,7 +58,7 @@ var unconfined = map[string]string{
 // as it would with the original, but writes only to scratch topics. It refuses a config for
 // which that cannot be guaranteed.
 func (n Name) Config(original connectrest.Config, topics []string, v connectrest.Version) (connectrest.Config, error) {
-	if !connectrest.IsMirrorSource(strings.TrimSpace(original["connector.class"])) {
+	if !connectrest.IsMirrorSource(userfile.Trim(original["connector.class"])) {
 		return nil, errors.New("connector.class is not MirrorSourceConnector, so the connector cannot be confined to scratch topics")
 	}
 	config := maps.Clone(original)
@@ -66,7 +67,7 @@ func (n Name) Config(original connectrest.Config, topics []string, v connectrest
 		maps.DeleteFunc(config, func(key, _ string) bool { return mm2config.IsNamingKey(key) })
 	}
 	for _, key := range slices.Sorted(maps.Keys(unconfined)) {
-		if strings.TrimSpace(config[key]) != "" {
+		if userfile.Trim(config[key]) != "" {
 			return nil, fmt.Errorf("the connector's config has %s, and cannot be confined to scratch topics: %s", key, unconfined[key])
 		}
 	}

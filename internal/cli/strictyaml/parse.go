@@ -57,7 +57,7 @@ type parser struct {
 	repeated []userfile.Warning
 }
 
-func parse(data []byte) (*node, []userfile.Warning, error) {
+func parse(data []byte, readYAML func(string) (*yaml.Node, error)) (*node, []userfile.Warning, error) {
 	if err := userfile.ConfigFile.Check(int64(len(data))); err != nil {
 		return nil, nil, err
 	}
@@ -85,7 +85,7 @@ func parse(data []byte) (*node, []userfile.Warning, error) {
 	var document *yaml.Node
 	if json.Valid([]byte(source)) { // YAML does not have all escapes of JSON
 		document, err = newJSONReader(source).value(0)
-	} else if document, err = yamlDocument(source); err != nil {
+	} else if document, err = readYAML(source); err != nil {
 		if err = explain(source, err); p.encoding != nil {
 			err = errors.Join(err, p.encoding)
 		}
@@ -120,6 +120,20 @@ func yamlDocument(source string) (*yaml.Node, error) {
 		default:
 			first = next.Content[0]
 		}
+	}
+}
+
+// yamlDocuments returns all documents as one list.
+func yamlDocuments(source string) (*yaml.Node, error) {
+	all := &yaml.Node{Kind: yaml.SequenceNode}
+	for d := yaml.NewDecoder(strings.NewReader(source)); ; {
+		var next yaml.Node
+		if err := d.Decode(&next); errors.Is(err, io.EOF) {
+			return all, nil
+		} else if err != nil {
+			return nil, err
+		}
+		all.Content = append(all.Content, next.Content[0])
 	}
 }
 

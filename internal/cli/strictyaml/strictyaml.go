@@ -33,13 +33,30 @@ func Unmarshal(data []byte, v any) error {
 // UnmarshalLast is like [Unmarshal], but takes the last value of a repeated key, as a Connect
 // worker does, and returns a warning about it.
 func UnmarshalLast(data []byte, v any) ([]userfile.Warning, error) {
-	root, repeated, err := parse(data)
+	root, repeated, err := parse(data, yamlDocument)
 	if err != nil {
 		return nil, err
 	}
 	var d decoder
 	d.decode("", root, reflect.ValueOf(v).Elem())
 	return repeated, errors.Join(d.problems...)
+}
+
+// Documents returns each document of a Kubernetes manifest as JSON. Repeated keys are read as
+// by [UnmarshalLast].
+func Documents(data []byte) ([]json.RawMessage, []userfile.Warning, error) {
+	root, repeated, err := parse(data, yamlDocuments)
+	if err != nil {
+		return nil, nil, err
+	}
+	if root.kind != list { // a JSON object
+		root.items = []*node{root}
+	}
+	documents := make([]json.RawMessage, len(root.items))
+	for i, item := range root.items {
+		documents[i] = item.appendJSON(nil)
+	}
+	return documents, repeated, nil
 }
 
 const (

@@ -1,0 +1,166 @@
+package config
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/cli/strictyaml"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
+)
+
+// A Form is one of the ways in which people keep the config of MirrorMaker 2.
+type Form int
+
+// The forms that [ReadConnectors] tells apart.
+const (
+	FlatJSON  Form = iota + 1 // the body of PUT /connectors/NAME/config
+	Connector                 // YAML, properties, the body of POST /connectors, or the response of GET /connectors/NAME
+	Dedicated                 // the properties of connect-mirror-maker.sh
+	Strimzi                   // KafkaConnector or KafkaMirrorMaker2 resources
+)
+
+// A ConnectorFile is what [ReadConnectors] found in a file.
+type ConnectorFile struct {
+	Form Form
+	// Configs has at least one element, and more only for [Strimzi]. For [Dedicated], the
+	// element holds the properties.
+	Configs  []connectrest.Config
+	Warnings []userfile.Warning
+}
+
+var errNoConfig = errors.New("there are no settings in it")
+
+// ReadConnectors reads a connector config or mm2.properties. The content decides the form.
+// Errors do not repeat the path.
+func ReadConnectors(path string) (ConnectorFile, error) {
+	data, err := userfile.Read(path, userfile.ConfigFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return ConnectorFile{}, errors.New("there is no such file")
+	} else if err != nil {
+		return ConnectorFile{}, errors.Unwrap(err)
+	}
+	text, err := userfile.Decode(data)
+	if err != nil {
+		return ConnectorFile{}, err
+	}
+	var f ConnectorFile
+	named := strings.EqualFold(filepath.Ext(path), ".properties")
+	switch {
+	case strimziAPI.MatchString(text):
+		f, err = readStrimzi(text)
+	case isProperties(text, named):
+		f, err = readProperties(data, named)
+	default:
+		f, err = readDocument(data)
+	}
+	switch {
+	case err != nil:
+		return ConnectorFile{}, err
+	case len(f.Configs[0]) == 0:
+		return ConnectorFile{}, errNoConfig
+	case isDedicated(f.Configs[0]):
+		f.Form = Dedicated
+	}
+	return f, nil
+}
+
+var (
+	onlyDocument = regexp.MustCompile(`\A(\s*#.*\n)*\s*[{\[]|(?m)^(---|config:)[ \t]*$`)
+	withEquals   = regexp.MustCompile(`(?m)^[^\s:#!"'=]+[ \t]*=`)
+	withColon    = regexp.MustCompile(`(?m)^[ \t]*[^\s:#!=]+[ \t]*:(\s|$)`)
+)
+
+// isProperties tells properties from JSON and YAML. Lines such as "key: value" are valid in
+// both, with different rules for quotes and backslashes. Only then does the extension decide.
+func isProperties(text string, named bool) bool {
+	return !onlyDocument.MatchString(text) && (named || withEquals.MatchString(text) || !withColon.MatchString(text))
+}
+
+func readProperties(data []byte, named bool) (ConnectorFile, error) {
+	p, err := userfile.Properties(data)
+	if err != nil {
+		return ConnectorFile{}, err
+	}
+	dedicated := isDedicated(p.Values)
+	if _, class := p.Values["connector.class"]; !named && !class && !dedicated && len(p.Values) > 0 { // any text is valid as properties
+		return ConnectorFile{}, errors.New("it is neither JSON, nor YAML, nor properties that set connector.class or clusters")
+	}
+	for _, w := range p.Warnings {
+		if dedicated && w.Kind == userfile.AfterMark && p.Lines[w.Key] == w.Line { // only Kafka runs this file, so its reading counts
+			p.Values["\uFEFF"+w.Key] = p.Values[w.Key]
+			delete(p.Values, w.Key)
+		}
+	}
+	return ConnectorFile{Form: Connector, Configs: []connectrest.Config{p.Values}, Warnings: p.Warnings}, nil
+}
+
+// isDedicated reports whether properties name clusters or flows, and no connector class.
+func isDedicated(properties map[string]string) bool {
+	_, class := properties["connector.class"]
+	return !class && slices.ContainsFunc(slices.Collect(maps.Keys(properties)), func(key string) bool {
+		return key == "clusters" || strings.Contains(key, "->")
+	})
+}
+
+func readDocument(data []byte) (ConnectorFile, error) {
+	var members map[string]json.RawMessage
+	warnings, err := strictyaml.UnmarshalLast(data, &members)
+	if err != nil {
+		return ConnectorFile{}, err
+	}
+	f := ConnectorFile{Form: Connector, Configs: make([]connectrest.Config, 1), Warnings: warnings}
+	if !bytes.HasPrefix(members["config"], []byte("{")) {
+		if json.Valid(data) {
+			f.Form = FlatJSON
+		}
+		_, err = strictyaml.UnmarshalLast(data, &f.Configs[0])
+		return f, err
+	}
+	var body struct {
+		Name         string             `json:"name"`
+		Config       connectrest.Config `json:"config"`
+		InitialState json.RawMessage    `json:"initial_state"`
+		Tasks        json.RawMessage    `json:"tasks"`
+		Type         json.RawMessage    `json:"type"`
+	}
+	if _, err := strictyaml.UnmarshalLast(data, &body); err != nil {
+		return ConnectorFile{}, err
+	}
+	if body.Name != "" && len(body.Config) > 0 {
+		if own, set := body.Config["name"]; set && own != body.Name {
+			return ConnectorFile{}, fmt.Errorf("name: %q, but its config has name %q", body.Name, own)
+		}
+		body.Config["name"] = body.Name
+	}
+	f.Configs[0] = body.Config
+	return f, nil
+}
+
+// readConnectorFile reads connector.file. A migration does not guess which of two values is meant.
+func (m *Migration) readConnectorFile() error {
+	f, err := ReadConnectors(m.Connector.File)
+	switch {
+	case err != nil:
+		return err
+	case f.Form == Dedicated:
+		return errors.New("this is a file for connect-mirror-maker.sh: make a connector config from it with the command config convert")
+	case f.Form == Strimzi:
+		return errors.New("this is a resource of Strimzi, whose operator would undo what a migration does through the REST API: give the connector's settings alone")
+	}
+	for _, w := range f.Warnings {
+		if w.Kind == userfile.Repeated {
+			return fmt.Errorf("line %d: %q is repeated with another value: remove one of the two", w.Line, w.Key)
+		}
+	}
+	m.Config, m.connectorForm = f.Configs[0], f.Form
+	return nil
+}

@@ -1,0 +1,95 @@
+package config
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+)
+
+func connectorFileOf(t *testing.T, name, text string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), name)
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+const kafkaConnector = "apiVersion: kafka.strimzi.io/v1beta2\nkind: KafkaConnector\nmetadata: {name: copy}\nspec:\n  class: MirrorSource\n  tasksMax: 2\n  config: {enabled: true}\n"
+
+func TestEveryFormOfAConnectorGivesTheSameConfig(t *testing.T) {
+	t.Parallel()
+	const flat = `{"name": "copy", "connector.class": "MirrorSource", "tasks.max": 2, "enabled": true}`
+	want := []connectrest.Config{{"name": "copy", "connector.class": "MirrorSource", "tasks.max": "2", "enabled": "true"}}
+	for text, form := range map[string]Form{
+		flat: FlatJSON,
+		`{"name": "copy", "config": {"connector.class": "MirrorSource", "tasks.max": "2", "enabled": "true"}}`:    Connector,
+		`{"name": "copy", "config": ` + flat + `, "tasks": [{"connector": "copy", "task": 0}], "type": "source"}`: Connector,
+		"# a=b\nname: copy\nconnector.class: MirrorSource\ntasks.max: 2\nenabled: true\n":                         Connector,
+		"name: copy\nconfig:\n  connector.class: MirrorSource\n  tasks.max: 2\n  enabled: true\n":                 Connector,
+		"\ufeffname: copy\r\nconnector.class = MirrorSource\r\ntasks.max 2\r\nenabled=true\r\n":                   Connector,
+		kafkaConnector: Strimzi,
+		"kind: Secret\nspec: [a]\n---\n" + kafkaConnector + "---\n":                 Strimzi,
+		"kind: List\nitems:\n- " + strings.ReplaceAll(kafkaConnector, "\n", "\n  "): Strimzi,
+	} {
+		for _, name := range []string{"c.json", "c.PROPERTIES", "c"} {
+			f, err := ReadConnectors(connectorFileOf(t, name, text))
+			if diff := cmp.Diff(want, f.Configs); err != nil || diff != "" || f.Form != form {
+				t.Errorf("%s with %q: form %d, error %v\n%s", name, text, f.Form, err, diff)
+			}
+		}
+	}
+}
+
+func TestAKafkaMirrorMaker2GivesItsConnectors(t *testing.T) {
+	t.Parallel()
+	const (
+		head       = "apiVersion: kafka.strimzi.io/v1\nkind: KafkaMirrorMaker2\nspec:\n"
+		source     = `{alias: a, bootstrapServers: "a:1"}`
+		target     = `{alias: b, bootstrapServers: "b:1", config: {offset.storage.replication.factor: -1}}`
+		connectors = "topicsPattern: orders, groupsPattern: g, sourceConnector: {config: {topics: unread}}, checkpointConnector: {}"
+		bytes      = "org.apache.kafka.connect.converters.ByteArrayConverter"
+	)
+	copying := connectrest.Config{
+		"name": "a->b.MirrorSourceConnector", "connector.class": "org.apache.kafka.connect.mirror.MirrorSourceConnector", "topics": "orders",
+		"source.cluster.alias": "a", "source.cluster.bootstrap.servers": "a:1", "target.cluster.alias": "b", "target.cluster.bootstrap.servers": "b:1",
+		"key.converter": bytes, "value.converter": bytes, "header.converter": bytes,
+	}
+	checkpoints := maps.Clone(copying)
+	maps.Copy(checkpoints, connectrest.Config{"name": "a->b.MirrorCheckpointConnector", "connector.class": "org.apache.kafka.connect.mirror.MirrorCheckpointConnector", "groups": "g"})
+	for _, spec := range []string{
+		"  clusters: [" + source + ", " + target + "]\n  mirrors: [{sourceCluster: a, targetCluster: b, " + connectors + "}]\n",
+		"  target: " + target + "\n  mirrors: [{source: " + source + ", " + connectors + "}]\n",
+	} {
+		f, err := ReadConnectors(connectorFileOf(t, "mm2.yaml", head+spec))
+		if diff := cmp.Diff([]connectrest.Config{copying, checkpoints}, f.Configs); err != nil || diff != "" {
+			t.Errorf("%s: %v\n%s", spec, err, diff)
+		}
+	}
+}
+
+func TestAMigrationRefusesAFileThatIsNotOneClearConfig(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		"":                             "no settings",
+		"topic,partition\na,0\n":       "neither JSON, nor YAML, nor properties",
+		"```json\n{\n\"a\": 1}\n```\n": "line 1: a Markdown fence",
+		"clusters = a, b\n":            "config convert",
+		kafkaConnector:                 "Strimzi",
+		"topics: a\ntopics: b\n":       `line 2: "topics" is repeated`,
+		"apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\n":                                               "run no MirrorMaker 2 connector",
+		"apiVersion: kafka.strimzi.io/v1\nkind: KafkaMirrorMaker2\nspec: {mirrors: [{sourceCluster: a}]}\n": `mirrors[0]: clusters has no alias "a"`,
+	} {
+		var m Migration
+		m.Connector.File = connectorFileOf(t, "connector", text)
+		if err := m.readConnectorFile(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %q", text, err, want)
+		}
+	}
+}
