@@ -13,11 +13,15 @@ import (
 
 const propertyJAAS = "java.security.auth.login.config"
 
-// systemProperty returns a -D option of the JVM that Kafka's scripts would start. They split
-// the variables at blanks, and the last option counts.
+var (
+	jvmOption = regexp.MustCompile(`(?:"[^"]*"|'[^']*'|\S)+`)
+	unquote   = strings.NewReplacer(`"`, "", "'", "")
+)
+
+// systemProperty returns a -D option of the JVM that Kafka's scripts would start. The last one counts.
 func (r *reader) systemProperty(name string) (value string) {
-	for option := range strings.FieldsSeq(r.env("JAVA_TOOL_OPTIONS") + " " + r.env("KAFKA_OPTS")) {
-		if after, is := strings.CutPrefix(option, "-D"+name+"="); is {
+	for _, option := range jvmOption.FindAllString(r.env("JAVA_TOOL_OPTIONS")+" "+r.env("KAFKA_OPTS"), -1) {
+		if after, is := strings.CutPrefix(unquote.Replace(option), "-D"+name+"="); is {
 			value = after
 		}
 	}

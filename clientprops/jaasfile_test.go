@@ -16,7 +16,7 @@ const jaasOption = "-Djava.security.auth.login.config="
 
 func privateFile(t *testing.T, text string) string {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "file")
+	path := filepath.Join(t.TempDir(), "a file")
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +36,7 @@ func TestTheLoginComesFromTheJAASFileOfKafkaOpts(t *testing.T) {
 		"a system property":   {file: strings.Replace(usual, `"me"`, `"${login}"`, 1)},
 		"the key wins":        {file: "broken", properties: "sasl.jaas.config=" + plainModule + " required username=me password=hunter2;"},
 	} {
-		opts := "-Xmx1g " + jaasOption + "/earlier " + jaasOption + c.before + privateFile(t, c.file) + " -Dlogin=me"
+		opts := "-Xmx1g " + jaasOption + "/earlier " + jaasOption + c.before + `"` + privateFile(t, c.file) + `" -Dlogin=me`
 		m := mechanism(t, saslPlain+c.properties, env(map[string]string{"KAFKA_OPTS": opts}))
 		if _, sent, err := m.Authenticate(t.Context(), "broker:9092"); err != nil || string(sent) != "\x00me\x00"+secret {
 			t.Errorf("%s: sent %q, %v", name, sent, err)
@@ -61,7 +61,7 @@ func TestAFaultInAJAASFileIsNamed(t *testing.T) {
 		"KafkaClient { " + scramModule + " required a=b; };/": "PLAIN needs an entry such as KafkaClient { " + plainModule,
 	} {
 		path := privateFile(t, file)
-		_, err := clientprops.Parse([]byte(saslPlain), env(map[string]string{"KAFKA_OPTS": jaasOption + path}))
+		_, err := clientprops.Parse([]byte(saslPlain), env(map[string]string{"KAFKA_OPTS": "'" + jaasOption + path + "'"}))
 		if text := fmt.Sprint(err); !strings.Contains(text, want) || !strings.Contains(text, path) || strings.Contains(text, secret) {
 			t.Errorf("%q: %v; want %s", file, err, want)
 		}
@@ -83,7 +83,7 @@ func TestOversizedFilesAreRefusedUnread(t *testing.T) {
 		"JAAS file":  saslPlain,
 		"keytab":     "security.protocol=SASL_PLAINTEXT\nsasl.jaas.config=" + krb5Module + ` required serviceName=kafka useKeyTab=true principal="me@A" keyTab="` + huge + `";`,
 	} {
-		_, err := clientprops.Parse([]byte(text), env(map[string]string{"KAFKA_OPTS": jaasOption + huge + " -Djava.security.krb5.conf=" + os.DevNull}))
+		_, err := clientprops.Parse([]byte(text), env(map[string]string{"KAFKA_OPTS": jaasOption + "'" + huge + "' -Djava.security.krb5.conf=" + os.DevNull}))
 		if !errors.Is(err, userfile.ErrTooLarge) {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -56,6 +56,14 @@ func TestOtherUnknownKeysAreIgnoredWithAWarning(t *testing.T) {
 	}
 }
 
+func TestAnEmptyFileGivesAWarning(t *testing.T) {
+	t.Parallel()
+	p, err := clientprops.Read(privateFile(t, ""), noEnv)
+	if err != nil || !strings.Contains(fmt.Sprint(p.Notes()), "has no settings, so the connection uses PLAINTEXT") {
+		t.Errorf("got %v, %v", p, err)
+	}
+}
+
 func TestAFileOfUnknownKeysIsRefused(t *testing.T) {
 	t.Parallel()
 	var text []byte

@@ -73,6 +73,9 @@ func Read(path string, opts ...Option) (*Props, error) {
 		return nil, err
 	}
 	return parse(text, opts, func(r *reader) {
+		if len(r.values) == 0 {
+			r.warn("", "%s has no settings, so the connection uses PLAINTEXT", path)
+		}
 		if len(r.literal) > 0 {
 			r.heed(path)
 		}

@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -60,7 +61,7 @@ func (r *reader) trusted() *x509.CertPool {
 		err = errors.New("the store contains no trusted certificate")
 	}
 	if err != nil {
-		r.fail(key, "%w", err)
+		r.fail(key, "%w", withPasswordSlip(err, secret))
 		return nil
 	}
 	pool := x509.NewCertPool()
@@ -89,6 +90,16 @@ var (
 	errWrongPassword = errors.New("the password is wrong, or the store is damaged")
 	errNoKey         = errors.New("the store contains no key: is it the trust store?")
 )
+
+var passwordSlip = regexp.MustCompile(`^["'].*["']$|\s#|^[\pZ\p{Cf}]|[\pZ\p{Cf}]$`)
+
+// withPasswordSlip adds a likely cause to the error for a wrong password.
+func withPasswordSlip(err error, password string) error {
+	if errors.Is(err, errWrongPassword) && passwordSlip.MatchString(password) {
+		return fmt.Errorf("%w: quotes, a # comment and invisible characters on the line are part of the password", err)
+	}
+	return err
+}
 
 // binary detects whether a binary store is PKCS12 or JKS.
 func binary(data []byte) (string, error) {
@@ -209,7 +220,7 @@ func (r *reader) own() []tls.Certificate {
 		}
 	}
 	if err != nil {
-		r.fail(at, "%w", err)
+		r.fail(at, "%w", withPasswordSlip(err, storeSecret))
 		return nil
 	}
 	return own

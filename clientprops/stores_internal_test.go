@@ -169,6 +169,8 @@ func TestStoresThatAreRefused(t *testing.T) {
 		own + "own-3des.pem\nssl.keystore.type=PEM\nssl.key.password=hunter2":                                                         "ssl.key.password is wrong",
 		own + "trust.pkcs12\nssl.keystore.password=changeit":                                                                          "the store contains no key",
 		"ssl.keystore.type=PEM\nssl.keystore.key=" + inline(t, "own.pem") + "\nssl.keystore.certificate.chain=" + inline(t, "ca.pem"): "no certificate in the store belongs to the private key",
+		trust + "trust.jks\nssl.truststore.password=hunter2\u00a0":                                                                    "invisible characters on the line are part of the password",
+		own + "own.pkcs12\nssl.keystore.password='hunter2'":                                                                           "quotes, a # comment",
 		own + "own-sec1.pem\nssl.keystore.type=PEM":                                                                                   "the key is not PKCS #8, which Java requires (EC PRIVATE KEY)",
 		own + "ca.pem\nssl.keystore.type=PEM":                                                                                         "no PEM private key found",
 		own + "own.pem\nssl.keystore.type=PEM\nssl.keystore.key=x":                                                                    "ssl.keystore.key: ssl.keystore.location is also set",
