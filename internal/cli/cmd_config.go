@@ -378,6 +378,7 @@ func (a *app) lint(ctx context.Context, file, kafka string, mirror bool) error {
 			return err
 		}
 		a.read = m
+		a.tellProperties(m.SourceCluster, m.TargetCluster)
 		o.Topics = m.Topics
 	}
 	d := lintDocument{APIVersion: offsetmap.APIVersion, Kind: "Lint", Of: file, JudgedBy: "table"}

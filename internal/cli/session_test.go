@@ -225,6 +225,16 @@ func TestBootstrapOfTheFileWinsOverThatOfTheProperties(t *testing.T) {
 	}
 }
 
+func TestLintShowsUnknownClientProperties(t *testing.T) {
+	t.Parallel()
+	path := withProperties(t, "", "bootstrap.servers=b:2\npartition.discovery.interval.ms=1000\n")
+	var out, errs bytes.Buffer
+	run(t.Context(), []string{"-f", path, "lint", "--kafka", "4.3"}, &out, &errs)
+	if want := "warning: source.properties: partition.discovery.interval.ms: unknown client setting, ignored"; !strings.Contains(errs.String(), want) {
+		t.Errorf("it does not say %q: %s", want, errs.String())
+	}
+}
+
 func TestProblemsOfPropertiesNameFileAndKey(t *testing.T) {
 	t.Parallel()
 	for properties, want := range map[string][]string{
