@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/flinkmm2/flinkmm2/flow"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/loops"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -95,7 +95,7 @@ func (r *run) allFlows(ctx context.Context) (all flow.Set, err error) {
 		}
 		// Add the addresses that the workers use for the cluster. Preflight validates them.
 		for _, list := range []string{s.Config["source.cluster.bootstrap.servers"], other.Config["target.cluster.bootstrap.servers"], other.Config["producer.override.bootstrap.servers"]} {
-			c.Addresses = append(c.Addresses, strings.Fields(strings.ReplaceAll(list, ",", " "))...)
+			c.Addresses = append(c.Addresses, mm2config.SplitList(list)...)
 		}
 		all.Clusters = append(all.Clusters, c)
 	}

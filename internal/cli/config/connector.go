@@ -74,15 +74,22 @@ func ReadConnectors(path string) (ConnectorFile, error) {
 }
 
 var (
-	onlyDocument = regexp.MustCompile(`\A(\s*#.*\n)*\s*[{\[]|(?m)^(---|config:)[ \t]*$`)
-	withEquals   = regexp.MustCompile(`(?m)^[^\s:#!"'=]+[ \t]*=`)
-	withColon    = regexp.MustCompile(`(?m)^[ \t]*[^\s:#!=]+[ \t]*:(\s|$)`)
+	inBraces   = regexp.MustCompile(`\A(\s*#.*\n)*\s*(\{|\[\s*[{"])`)
+	onlyYAML   = regexp.MustCompile(`(?m)^(---|config:)[ \t]*$`)
+	withEquals = regexp.MustCompile(`(?m)^[^\s:#!"'=]+[ \t]*=`)
+	withColon  = regexp.MustCompile(`(?m)^[ \t]*[^\s:#!=]+[ \t]*:(\s|$)`)
 )
 
 // isProperties tells properties from JSON and YAML. Lines such as "key: value" are valid in
 // both, with different rules for quotes and backslashes. Only then does the extension decide.
 func isProperties(text string, named bool) bool {
-	return !onlyDocument.MatchString(text) && (named || withEquals.MatchString(text) || !withColon.MatchString(text))
+	switch {
+	case inBraces.MatchString(text):
+		return false
+	case withEquals.MatchString(text):
+		return true
+	}
+	return !onlyYAML.MatchString(text) && (named || !withColon.MatchString(text))
 }
 
 func readProperties(data []byte, named bool) (ConnectorFile, error) {

@@ -77,12 +77,12 @@ func TestAKafkaMirrorMaker2GivesItsConnectors(t *testing.T) {
 func TestAMigrationRefusesAFileThatIsNotOneClearConfig(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"":                             "no settings",
-		"topic,partition\na,0\n":       "neither JSON, nor YAML, nor properties",
-		"```json\n{\n\"a\": 1}\n```\n": "line 1: a Markdown fence",
-		"clusters = a, b\n":            "config convert",
-		kafkaConnector:                 "Strimzi",
-		"topics: a\ntopics: b\n":       `line 2: "topics" is repeated`,
+		"":                                 "no settings",
+		"topic,partition\na,0\n":           "neither JSON, nor YAML, nor properties",
+		"```json\n{\n\"a\": 1}\n```\n":     "line 1: a Markdown fence",
+		"[mirror]\n---\nclusters = a, b\n": "config convert",
+		kafkaConnector:                     "Strimzi",
+		"topics: a\ntopics: b\n":           `line 2: "topics" is repeated`,
 		"apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\n":                                               "run no MirrorMaker 2 connector",
 		"apiVersion: kafka.strimzi.io/v1\nkind: KafkaMirrorMaker2\nspec: {mirrors: [{sourceCluster: a}]}\n": `mirrors[0]: clusters has no alias "a"`,
 	} {
