@@ -215,7 +215,7 @@ func judgeAnswer(status int, isConnect bool, text string, r request) answer {
 		return answer{meanings: []error{ErrForbidden}, effect: nothing, hint: "the server accepted the credentials, but they lack the permission for this request"}
 	case status == http.StatusNotFound:
 		return judgeNotFound(isConnect, text, r)
-	case status == http.StatusMethodNotAllowed:
+	case status == http.StatusMethodNotAllowed && isConnect:
 		return refused(ErrUnsupported)
 	case status == http.StatusConflict && isConnect:
 		return judgeConflict(has)
@@ -228,7 +228,7 @@ func judgeAnswer(status int, isConnect bool, text string, r request) answer {
 		return refused(ErrBadRequest)
 	case status == http.StatusTooManyRequests:
 		return answer{meanings: []error{ErrNotReady}, effect: nothing, again: restapi.Patiently, elsewhere: true}
-	case status == http.StatusMovedPermanently, status == http.StatusFound,
+	case status == http.StatusMethodNotAllowed, status == http.StatusMovedPermanently, status == http.StatusFound,
 		status == http.StatusTemporaryRedirect, status == http.StatusPermanentRedirect:
 		return refused(ErrUnexpected)
 	case status == http.StatusInternalServerError && isConnect:
@@ -320,15 +320,6 @@ func judgeServerError(text string, has func(...string) bool) answer {
 	default:
 		return answer{meanings: []error{ErrUnexpected}, again: restapi.Quickly}
 	}
-}
-
-// withoutQuery removes the parts of a Location header that may contain a secret.
-func withoutQuery(location string) string {
-	u, err := url.Parse(location)
-	if err != nil {
-		return "a URL that cannot be parsed"
-	}
-	return (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}).String()
 }
 
 // proxyError is an HTTP proxy's rejection of a CONNECT request.

@@ -328,7 +328,7 @@ func (k *call) check(ctx context.Context, resp *http.Response, err error) bool {
 		a = judgeFailure(ctx, err, resp != nil || k.connected.Load() || !k.client.traced)
 		e.cause = scrubError(restapi.WithoutURL(err), k.scrub)
 		if resp != nil {
-			e.StatusCode = resp.StatusCode
+			e.StatusCode, e.Hint = resp.StatusCode, restapi.ProxyHint(resp, "worker", k.scrub)
 			if resp.StatusCode/100 != 2 {
 				// The status is in alsoOK, but the body could not be decoded.
 				a = judgeAnswer(resp.StatusCode, false, "", k.request)
@@ -342,8 +342,11 @@ func (k *call) check(ctx context.Context, resp *http.Response, err error) bool {
 		// Classify before redacting, because a secret may equal a word of the message.
 		a = judgeAnswer(resp.StatusCode, isConnect, text, k.request)
 		e.StatusCode, e.Code, e.Message = resp.StatusCode, body.Code, k.message(isConnect, text)
-		if location := resp.Header.Get("Location"); location != "" && resp.StatusCode/100 == 3 {
-			e.Hint = "the response redirects to " + restapi.Line(k.scrub(withoutQuery(location)), 512) + ", and the client does not follow it: if that is the worker's address, use it as the base URL"
+		if resp.StatusCode/100 == 3 {
+			e.Message = "" // the body repeats the address with its query
+		}
+		if !isConnect {
+			e.Hint = restapi.ProxyHint(resp, "worker", k.scrub)
 		}
 		asked = restapi.RetryAfter(resp)
 	}

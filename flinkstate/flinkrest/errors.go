@@ -120,8 +120,6 @@ func judgeAnswer(status int, isFlink bool, text string) answer {
 	case status == http.StatusServiceUnavailable, status == http.StatusBadGateway,
 		status == http.StatusGatewayTimeout, status == http.StatusTooManyRequests:
 		return answer{meaning: ErrNotReady, again: restapi.Patiently}
-	case status/100 == 3:
-		return answer{meaning: ErrUnexpected, hint: "redirects are followed only within the scheme and host of the base URL: if the other address is correct, use it as the base URL"}
 	case status >= 500:
 		return answer{meaning: ErrUnexpected, again: restapi.Quickly}
 	default:

@@ -1,6 +1,7 @@
 package flinkrest
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -78,7 +79,7 @@ func (k *call) check(ctx context.Context, resp *http.Response, err error) bool {
 		a = judgeFailure(ctx, err)
 		e.cause = scrubError(restapi.WithoutURL(err), k.client.scrub)
 		if resp != nil {
-			e.StatusCode = resp.StatusCode
+			e.StatusCode, e.Hint = resp.StatusCode, restapi.ProxyHint(resp, "JobManager", k.client.scrub)
 		}
 	case resp.StatusCode == http.StatusOK, resp.StatusCode == http.StatusAccepted && k.method == http.MethodPost:
 		k.failed = nil
@@ -87,9 +88,15 @@ func (k *call) check(ctx context.Context, resp *http.Response, err error) bool {
 		text, isFlink := refusal(k.sender.ReadError(resp))
 		a = judgeAnswer(resp.StatusCode, isFlink, text)
 		e.StatusCode, e.Message = resp.StatusCode, plainText(k.client.scrub(text))
+		if resp.StatusCode/100 == 3 {
+			e.Message = "" // the body repeats the address with its query
+		}
+		if !isFlink {
+			e.Hint = restapi.ProxyHint(resp, "JobManager", k.client.scrub)
+		}
 		asked = restapi.RetryAfter(resp)
 	}
-	e.meaning, e.Hint = a.meaning, a.hint
+	e.meaning, e.Hint = a.meaning, cmp.Or(e.Hint, a.hint)
 	k.failed = e
 	if ctx.Err() != nil {
 		return false

@@ -289,3 +289,30 @@ func TestAUserWithoutAPasswordIsASecret(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestAGatewayIsNamedAsTheCause(t *testing.T) {
+	t.Parallel()
+	for want, gateway := range map[string]http.HandlerFunc{
+		"/login, which is probably the login page of a gateway: use the JobManager's own address": func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path != "/login" {
+				http.Redirect(w, r, "/login?ticket=hidden", http.StatusFound)
+				return
+			}
+			_, _ = w.Write([]byte("<html>Sign in</html>"))
+		},
+		"redirects to https://127.0.0.1:1/login, and the client does not follow it": func(w http.ResponseWriter, r *http.Request) {
+			http.Redirect(w, r, "https://127.0.0.1:1/login?ticket=hidden", http.StatusFound)
+		},
+		"SPNEGO": func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("WWW-Authenticate", "Negotiate")
+			w.WriteHeader(http.StatusUnauthorized)
+		},
+	} {
+		server := httptest.NewServer(gateway)
+		t.Cleanup(server.Close)
+		c, _ := connect(t, server.URL)
+		if _, err := c.Jobs(t.Context()); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hidden") {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}

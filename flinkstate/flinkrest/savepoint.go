@@ -133,9 +133,6 @@ func (c *Client) trigger(ctx context.Context, id JobID, below string, request an
 	})
 	// After a retry, the first attempt may still have arrived.
 	if e, ok := errors.AsType[*Error](err); ok && e.StatusCode/100 == 4 && e.Attempts == 1 {
-		if e.StatusCode == http.StatusMethodNotAllowed {
-			e.Hint = "a proxy, such as YARN's, does not pass POST requests: use the JobManager's own address"
-		}
 		return "", fmt.Errorf("%w: %w", ErrSavepointFailed, err)
 	}
 	return out.ID, err
