@@ -363,7 +363,7 @@ func localPath(s string) (string, error) {
 		return p, nil
 	}
 	if sc := scheme(s); sc != "" {
-		return "", fmt.Errorf("%w: %q: only local paths and file: URIs can be read here, not %s: (make a local copy; in Go, package stores opens s3:, gs: and webhdfs:, and Read takes any fs.FS)", ErrUnsupported, s, sc)
+		return "", fmt.Errorf("%w: %q: only local paths and file: URIs can be read here, not %s: (make a local copy; in Go, package stores opens HDFS and object stores, and Read takes any fs.FS)", ErrUnsupported, s, sc)
 	}
 	return filepath.Clean(s), nil
 }

@@ -1,5 +1,5 @@
-// Package stores reads Flink savepoints and checkpoints from local directories, S3
-// and S3-compatible stores, Google Cloud Storage, and HDFS through WebHDFS.
+// Package stores reads Flink savepoints and checkpoints from local directories, HDFS,
+// S3 and S3-compatible stores, and Google Cloud Storage.
 //
 // Most callers need only [ReadSavepoint] or [Open]:
 //
@@ -16,8 +16,8 @@
 //   - s3://bucket/key; s3a, s3p and s3n, which Flink and Hadoop use, mean the same;
 //   - gs://bucket/object;
 //   - webhdfs://namenode:9870/path, or swebhdfs for HTTPS;
-//   - hdfs://…, only with [WithWebHDFS], because the port of an hdfs URI is not the
-//     WebHDFS port.
+//   - hdfs://nameservice/path, hdfs://namenode:8020/path, and hdfs:/path in fs.defaultFS;
+//   - oss://, cosn:// and obs://bucket/key, through the vendors' S3 endpoints.
 //
 // A location is a directory, and may end in a slash or /_metadata. It may be written
 // as Flink prints it, or percent-encoded. If both forms exist, the literal one is
@@ -28,10 +28,12 @@
 // Credentials come from the same places as for each store's own clients. Errors never
 // contain credentials.
 //
-//   - S3: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN; then the
-//     AWS_PROFILE in AWS_SHARED_CREDENTIALS_FILE or ~/.aws/credentials; then the role
-//     of the machine or pod. AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL and AWS_REGION
-//     select the endpoint.
+//   - S3: the AWS SDK's default credential chain. AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL
+//     and AWS_REGION select the endpoint.
+//   - OSS, COS and OBS: the vendor's variables, such as OSS_ENDPOINT; then keys such as
+//     fs.oss.endpoint in FLINK_CONF_DIR; then the same keys in HADOOP_CONF_DIR.
+//   - HDFS: the configuration in HADOOP_CONF_DIR, and HADOOP_USER_NAME. With Kerberos,
+//     the ticket cache in KRB5CCNAME, or KRB5KEYTAB and KRB5PRINCIPAL.
 //   - GCS: application default credentials, including GOOGLE_APPLICATION_CREDENTIALS.
 //     STORAGE_EMULATOR_HOST selects an emulator, which gets no credentials.
 //   - WebHDFS: the user name in HADOOP_USER_NAME, or [WithWebHDFSToken].
@@ -40,17 +42,19 @@
 //
 //   - The package never writes, and reads only the requested files. Files are
 //     streamed from the requested offset, and [io.ReaderAt] uses range requests.
-//   - On S3 and GCS, a read fails if the object is replaced while it is open.
+//   - Except on WebHDFS, a read fails if the object is replaced while it is open.
 //   - An interrupted stream is resumed at the same offset.
 //   - A missing file returns [fs.ErrNotExist], and denied access [fs.ErrPermission].
-//   - The context passed to [Open] applies to every read. No goroutine outlives a call.
+//   - The context passed to [Open] applies to every read. No goroutine outlives a Store.
 //
 // # Limits
 //
-// The tests use in-memory servers: third-party emulators of S3 and GCS, and a WebHDFS
-// server written from Hadoop's documentation. The same reads were also run once against
-// the S3 of moto 5, and against a NameNode and DataNode of Hadoop 3.4.1. They were not
-// run against AWS or Google Cloud.
+// HDFS is tested against Hadoop's minicluster, with HA and Kerberos. The cloud stores and
+// their logins are tested only against local mocks.
+//
+// An hdfs location cannot be in an encryption zone or erasure-coded, and data in transit
+// can be protected only with AES. A request to a Kerberos KDC
+// ends by its own timeout, not with the context.
 //
 // WebHDFS with Kerberos (SPNEGO) is not supported: use a delegation token or a gateway.
 package stores

@@ -20,6 +20,9 @@ func FuzzLocation(f *testing.F) {
 		if err != nil || l.isLocal() {
 			return
 		}
+		if l.authority == "" { // a Store fills in fs.defaultFS
+			l.authority = "default"
+		}
 		name := l.name()
 		if !fs.ValidPath(name) {
 			t.Errorf("%q has the path %q", s, name)

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"os"
 	"path"
 	"strconv"
 	"strings"
@@ -17,13 +18,19 @@ import (
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 	"go.uber.org/goleak"
 
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakeaws"
 	"github.com/flinkmm2/flinkmm2/internal/testing/storetest"
 	"github.com/flinkmm2/flinkmm2/stores"
 )
 
 const fixtures = "../flinkstate/testdata/savepoints/"
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	fakeaws.Isolate()
+	// Google's chain has no switch for its metadata service, but does not ask it if this is set.
+	_ = os.Setenv("GOOGLE_APPLICATION_CREDENTIALS", os.DevNull)
+	goleak.VerifyTestMain(m)
+}
 
 // noEnv hides the machine's own credentials and endpoints.
 func noEnv(string) string { return "" }

@@ -16,8 +16,8 @@ import (
 
 // location is a directory or file in a store or on the local disk.
 type location struct {
-	scheme    string // s3, gs, hdfs, webhdfs, swebhdfs; "" for local
-	authority string // bucket or host
+	scheme    string // s3, gs, oss, cosn, obs, hdfs, webhdfs, swebhdfs; "" for local
+	authority string // bucket, host or nameservice; "" for the default HDFS
 	path      string // without leading and trailing slashes; the full path if local
 }
 
@@ -44,9 +44,9 @@ func parseLocation(s string) (location, error) {
 	switch {
 	case slices.Contains(s3Schemes, l.scheme):
 		l.scheme = "s3"
-	case l.scheme == "gs", l.scheme == "hdfs", l.scheme == "webhdfs", l.scheme == "swebhdfs":
+	case l.isBucket(), l.scheme == "hdfs", l.scheme == "webhdfs", l.scheme == "swebhdfs":
 	default:
-		return location{}, fmt.Errorf("%w: savepoints are read from local paths, file:, s3:, gs:, webhdfs: and hdfs: locations, not from %s: (make a local copy, or give flinkstate.Read an fs.FS)", flinkstate.ErrUnsupported, l.scheme)
+		return location{}, fmt.Errorf("%w: savepoints are read from local paths and from file:, hdfs:, webhdfs:, s3:, gs:, oss:, cosn: and obs: locations, not from %s:; make a local copy with `hadoop fs -get` or the store's own tool, and give its path (in Go, flinkstate.Read takes any fs.FS)", flinkstate.ErrUnsupported, l.scheme)
 	}
 	if restapi.HoldsCredentials(s) {
 		return location{}, fmt.Errorf("%s: the location must not contain credentials (its text is withheld); in a path, write @ as %%40 and ? as %%3F", l.scheme)
@@ -56,10 +56,13 @@ func parseLocation(s string) (location, error) {
 
 // at fills in authority and path from the part of the URI s after the scheme.
 func (l location) at(s, rest string) (location, error) {
+	if l.scheme == "hdfs" && strings.HasPrefix(rest, "/") && !strings.HasPrefix(rest, "//") {
+		rest = "//" + rest // Flink prints hdfs:///path as hdfs:/path
+	}
 	rest, ok := strings.CutPrefix(rest, "//")
 	l.authority, l.path, _ = strings.Cut(rest, "/")
 	switch {
-	case !ok || l.authority == "" || l.authority == "." || l.authority == "..":
+	case !ok || l.authority == "" && (l.scheme != "hdfs" || rest == "") || l.authority == "." || l.authority == "..":
 		return location{}, fmt.Errorf("%q: want %s://%s/path", s, l.scheme, map[bool]string{true: "bucket", false: "host"}[l.isBucket()])
 	case l.isBucket() && strings.ContainsAny(l.authority, `:\?#%`):
 		return location{}, fmt.Errorf("%q: %q is not the name of a bucket", s, l.authority)
@@ -82,8 +85,12 @@ func (l location) at(s, rest string) (location, error) {
 	return l, nil
 }
 
-func (l location) isLocal() bool  { return l.scheme == "" }
-func (l location) isBucket() bool { return l.scheme == "s3" || l.scheme == "gs" }
+func (l location) isLocal() bool { return l.scheme == "" }
+
+func (l location) isBucket() bool {
+	_, ofVendor := vendors[l.scheme]
+	return ofVendor || l.scheme == "s3" || l.scheme == "gs"
+}
 
 // mount returns the path at which the location's store is mounted in a Store.
 func (l location) mount() string { return l.scheme + ":/" + l.authority }

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"os"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
@@ -26,6 +27,7 @@ type options struct {
 	gcsEndpoint  string
 	gcsAnonymous bool
 
+	hadoop    func() (*hadoopConf, error)
 	hdfs      []*url.URL
 	hdfsUser  string
 	hdfsToken string
@@ -38,10 +40,11 @@ func newOptions(opts []Option) (*options, error) {
 			return nil, err
 		}
 	}
+	o.hadoop = sync.OnceValues(func() (*hadoopConf, error) { return readHadoopConf(o.getenv) })
 	return o, nil
 }
 
-// WithTransport sends all requests through t, for example to set a TLS configuration or
+// WithTransport sends all HTTP requests through t, for example to set a TLS configuration or
 // a proxy. The default is a clone of [http.DefaultTransport], which takes HTTP proxies
 // from the environment.
 func WithTransport(t http.RoundTripper) Option {
@@ -55,7 +58,7 @@ func WithTransport(t http.RoundTripper) Option {
 }
 
 // WithEnv sets the lookup function for environment variables. The default is [os.Getenv].
-// The AWS and Google credential files are always located through the process's environment.
+// The credential chains of AWS and Google always use the process's environment.
 func WithEnv(getenv func(string) string) Option {
 	return func(o *options) error {
 		if getenv == nil {
@@ -128,8 +131,8 @@ func WithGCSAnonymous() Option {
 // WithWebHDFS sets the WebHDFS endpoints for all hdfs locations, such as
 // "http://namenode:9870" or the gateway "https://knox.example/gateway/default". Given
 // several NameNodes of one cluster, the first active one is used. A user and password in
-// the URL are sent as basic authentication. Without this option, hdfs locations are
-// rejected. A webhdfs location names its own host.
+// the URL are sent as basic authentication. Without this option, hdfs locations are read
+// with the protocol of the NameNode. A webhdfs location names its own host.
 func WithWebHDFS(endpoints ...string) Option {
 	return func(o *options) error {
 		if len(endpoints) == 0 {

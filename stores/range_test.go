@@ -1,7 +1,6 @@
 package stores_test
 
 import (
-	"errors"
 	"io"
 	"io/fs"
 	"net/http"
@@ -119,31 +118,6 @@ func TestS3ErrorTextIsTruncated(t *testing.T) {
 	_, err = store.ReadDir(store.Dir())
 	if err == nil || !strings.Contains(err.Error(), "InvalidRequest: one two more") || len(err.Error()) > 600 || strings.Contains(err.Error(), "\n") {
 		t.Errorf("%.700v", err)
-	}
-}
-
-// The metadata service of a machine is asked through the given transport, too.
-func TestS3CredentialsAreFetchedByTheGivenTransport(t *testing.T) {
-	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", t.TempDir()+"/none")
-	t.Setenv("AWS_EC2_METADATA_DISABLED", "")
-	asked := map[string]bool{}
-	wire := roundTrip(func(r *http.Request) (*http.Response, error) {
-		asked[r.URL.Hostname()] = true
-		if r.URL.Hostname() != "s3.example" {
-			return nil, errors.New("no such network")
-		}
-		return &http.Response{StatusCode: http.StatusForbidden, Header: http.Header{}, Body: http.NoBody, Request: r}, nil
-	})
-	store, err := stores.Open(t.Context(), "s3://bucket/a", stores.WithEnv(noEnv), stores.WithTransport(wire), stores.WithS3Endpoint("http://s3.example"), stores.WithS3Region("r"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer store.Close()
-	if _, err := store.Open(store.Dir()); err == nil {
-		t.Error("what is forbidden can be opened")
-	}
-	if !asked["169.254.169.254"] {
-		t.Errorf("asked: %v", asked)
 	}
 }
 

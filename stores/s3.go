@@ -17,8 +17,21 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 )
 
-// s3Bucket is one bucket of S3, by minio-go.
+// s3Service is a store with the S3 API, and the login to it.
+type s3Service struct {
+	scheme, endpoint, region string
+	// regionSetting is the setting that selects the region, for hints.
+	regionSetting string
+	// virtualHost is set for the stores that accept a bucket only in the host name.
+	virtualHost bool
+	creds       *credentials.Credentials
+	secret      string         // of creds, if it is fixed
+	chain       *chainProvider // of creds, if they come from the AWS chain
+}
+
+// s3Bucket is one bucket of an s3Service, by minio-go.
 type s3Bucket struct {
+	s3Service
 	core  minio.Core
 	name  string
 	scrub func(text string) string
@@ -27,47 +40,65 @@ type s3Bucket struct {
 // s3Attempts bounds how often minio-go sends one request, with growing pauses.
 const s3Attempts = 4
 
-func newS3(o *options, bucket string) (objects, func(), error) {
-	endpoint := cmp.Or(o.s3Endpoint, o.getenv("AWS_ENDPOINT_URL_S3"), o.getenv("AWS_ENDPOINT_URL"), "https://s3.amazonaws.com")
-	u, err := endpointURL("S3", endpoint)
+func newS3(o *options, s s3Service, bucket string) (objects, func(), error) {
+	of := strings.ToUpper(s.scheme)
+	u, err := endpointURL(of, s.endpoint)
 	if err != nil {
 		return nil, nil, err
 	}
 	if u.Path != "" || u.User != nil {
-		return nil, nil, fmt.Errorf("S3 endpoint: %s: the URL must not contain a path or credentials", u.Host)
+		return nil, nil, fmt.Errorf("%s endpoint: %s: the URL must not contain a path or credentials", of, u.Host)
 	}
 	transport, closeIdle, err := o.httpTransport()
 	if err != nil {
 		return nil, nil, err
 	}
-	known := newSecrets(transport, o.s3Secret, o.getenv("AWS_SECRET_ACCESS_KEY"))
-	c, err := minio.New(u.Host, &minio.Options{
-		Creds: o.s3Credentials(transport), Secure: u.Scheme == "https", Transport: known, MaxRetries: s3Attempts,
-		Region: cmp.Or(o.s3Region, o.getenv("AWS_REGION"), o.getenv("AWS_DEFAULT_REGION")),
-	})
+	known := newSecrets(transport, s.secret, o.getenv("AWS_SECRET_ACCESS_KEY"))
+	opts := &minio.Options{Creds: s.creds, Secure: u.Scheme == "https", Transport: proxyCheck{known}, MaxRetries: s3Attempts, Region: s.region}
+	if s.virtualHost {
+		// The consoles show the endpoint with the bucket in front, too.
+		opts.BucketLookup, u.Host = minio.BucketLookupDNS, strings.TrimPrefix(u.Host, bucket+".")
+	}
+	c, err := minio.New(u.Host, opts)
 	if err != nil {
 		closeIdle()
-		return nil, nil, fmt.Errorf("S3 endpoint: %w", err)
+		return nil, nil, fmt.Errorf("%s endpoint: %w", of, err)
 	}
-	return &s3Bucket{minio.Core{Client: c}, bucket, known.scrub}, closeIdle, nil
+	return &s3Bucket{s, minio.Core{Client: c}, bucket, known.scrub}, closeIdle, nil
 }
 
-func (o *options) s3Credentials(transport http.RoundTripper) *credentials.Credentials {
-	if o.s3Access != "" {
-		return credentials.NewStaticV4(o.s3Access, o.s3Secret, "")
+// proxyCheck turns a proxy's response into an error, because minio-go drops the headers that show it.
+type proxyCheck struct{ in *secrets }
+
+func (p proxyCheck) RoundTrip(r *http.Request) (*http.Response, error) {
+	resp, err := p.in.RoundTrip(r)
+	if err != nil {
+		return nil, err
 	}
-	if access, secret := o.getenv("AWS_ACCESS_KEY_ID"), o.getenv("AWS_SECRET_ACCESS_KEY"); access != "" && secret != "" {
-		return credentials.NewStaticV4(access, secret, o.getenv("AWS_SESSION_TOKEN"))
+	for _, own := range []string{"X-Amz-Request-Id", "X-Amz-Bucket-Region", "X-Oss-Request-Id", "X-Cos-Request-Id", "X-Obs-Request-Id"} {
+		if resp.Header.Get(own) != "" {
+			return resp, nil
+		}
 	}
-	return credentials.NewChainCredentials([]credentials.Provider{
-		&credentials.FileAWSCredentials{},
-		// Without a metadata service, requests to its address may get no response at all.
-		&credentials.IAM{Client: &http.Client{Timeout: 5 * time.Second, Transport: transport}},
-	})
+	// A store without request ids may label an object as a web page.
+	isContent := resp.StatusCode/100 == 2 && resp.Header.Get("ETag") != ""
+	if hint := restapi.ProxyHint(resp, "store", p.in.scrub); hint != "" && !isContent {
+		_ = resp.Body.Close()
+		return nil, fmt.Errorf("%s %s://%s: status %d: %s", r.Method, r.URL.Scheme, r.URL.Host, resp.StatusCode, hint)
+	}
+	return resp, nil
 }
 
 func (b *s3Bucket) stat(ctx context.Context, key string) (object, error) {
 	info, err := b.core.StatObject(ctx, b.name, key, minio.StatObjectOptions{})
+	if r := minio.ToErrorResponse(err); r.StatusCode >= 300 && r.StatusCode < 500 && r.StatusCode != http.StatusNotFound {
+		// The response to HEAD has no body, so only a GET shows the cause.
+		body, _, _, cause := b.core.GetObject(ctx, b.name, key, minio.GetObjectOptions{})
+		if cause == nil {
+			_ = body.Close()
+		}
+		err = cmp.Or(cause, err)
+	}
 	if err != nil {
 		return object{}, b.fail(err)
 	}
@@ -118,7 +149,8 @@ func (b *s3Bucket) list(ctx context.Context, key string, limit int) ([]object, e
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var all []object
-	for c := range b.core.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: prefix, MaxKeys: min(limit, 1000)}) {
+	// Not every vendor has the second version of the call.
+	for c := range b.core.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: prefix, MaxKeys: min(limit, 1000), UseV1: b.virtualHost}) {
 		switch {
 		case c.Err != nil:
 			return nil, b.fail(c.Err)
@@ -144,15 +176,28 @@ func (b *s3Bucket) fail(err error) error {
 	if !ok {
 		return restapi.WithoutURL(err)
 	}
-	text := fmt.Errorf("s3 says %s: %s", oneLine([]byte(b.scrub(r.Code))), oneLine([]byte(b.scrub(r.Message))))
+	text := fmt.Errorf("%s says %s: %s", b.scheme, oneLine([]byte(b.scrub(r.Code))), oneLine([]byte(b.scrub(r.Message))))
 	switch {
+	case r.Region != "" && b.region != "" && r.Region != b.region && r.StatusCode != http.StatusNotFound && !b.virtualHost:
+		region := oneLine([]byte(b.scrub(r.Region)))
+		return fmt.Errorf("the bucket %s is in the region %s, not in %s: set %s=%[2]s (%[5]w)", b.name, region, b.region, b.regionSetting, text)
+	case r.StatusCode == http.StatusMovedPermanently, strings.Contains(r.Message, "using the specified endpoint"):
+		return fmt.Errorf("the bucket %s is in another region than %s: correct %s (%w)", b.name, b.core.EndpointURL().Host, b.regionSetting, text)
+	case r.Code == "NoSuchBucket" && b.virtualHost:
+		return fmt.Errorf("%s has no bucket %s: if the bucket is in another region, correct %s", b.core.EndpointURL().Host, b.name, b.regionSetting)
 	case r.Code == "NoSuchBucket":
 		// Not an fs.ErrNotExist: it is not the file that is missing.
 		return fmt.Errorf("s3 has no bucket %s", b.name)
 	case r.Code == "NoSuchKey", r.StatusCode == http.StatusNotFound:
 		return fmt.Errorf("%w: %w", fs.ErrNotExist, text)
 	case r.StatusCode == http.StatusForbidden, r.StatusCode == http.StatusUnauthorized:
-		return fmt.Errorf("%w: %w; without permission to list the bucket, S3 also returns this error for a missing object", fs.ErrPermission, text)
+		if b.chain != nil && b.chain.anonymous.Load() != nil {
+			return fmt.Errorf("%w: %w; the request was anonymous: %w", fs.ErrPermission, text, *b.chain.anonymous.Load())
+		}
+		if r.Code != "AccessDenied" { // such as a wrong key or an expired token
+			return fmt.Errorf("%w: %w", fs.ErrPermission, text)
+		}
+		return fmt.Errorf("%w: %w; without permission to list the bucket, a missing object gives this error too", fs.ErrPermission, text)
 	case r.StatusCode == http.StatusPreconditionFailed:
 		return errReplaced
 	default:

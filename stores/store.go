@@ -93,6 +93,15 @@ func (s *Store) mount(at string) (string, location, error) {
 		dir, err := s.mountLocal(l.path)
 		return dir, l, err
 	}
+	if l.authority == "" {
+		conf, err := s.opts.hadoop()
+		if err == nil {
+			l.authority, err = conf.defaultAuthority()
+		}
+		if err != nil {
+			return "", l, fmt.Errorf("%s: %w", l, err)
+		}
+	}
 	if s.find(l.mount()) == nil {
 		in, closeIt, err := s.connect(l)
 		if err != nil {
@@ -105,11 +114,19 @@ func (s *Store) mount(at string) (string, location, error) {
 }
 
 func (s *Store) connect(l location) (objects, func(), error) {
-	switch l.scheme {
-	case "s3":
-		return newS3(s.opts, l.authority)
-	case "gs":
+	switch {
+	case l.scheme == "s3":
+		return newS3(s.opts, awsService(s.ctx, s.opts), l.authority)
+	case l.scheme == "gs":
 		return newGCS(s.ctx, s.opts, l.authority)
+	case l.isBucket():
+		service, err := vendorService(s.opts, l.scheme)
+		if err != nil {
+			return nil, nil, err
+		}
+		return newS3(s.opts, service, l.authority)
+	case l.scheme == "hdfs" && len(s.opts.hdfs) == 0:
+		return newHDFS(s.ctx, s.opts, l.authority)
 	default:
 		return newWebHDFS(s.opts, l)
 	}
@@ -272,6 +289,11 @@ func ReadSavepoint(ctx context.Context, at string, pathMap map[string]string, op
 		for _, scheme := range s.home.aliases() {
 			mapped[scheme+"://"+s.home.authority] = s.home.mount()
 		}
+	}
+	if top, _, _ := strings.Cut(s.home.path, "/"); s.home.scheme == "hdfs" && top != "" {
+		// A job that writes to hdfs:///path names its files hdfs:/path. The prefix hdfs:/ alone
+		// would also match the files of other clusters.
+		mapped["hdfs:/"+top] = path.Join(s.home.mount(), top)
 	}
 	for _, from := range slices.Sorted(maps.Keys(pathMap)) {
 		dir, err := s.Mount(pathMap[from])

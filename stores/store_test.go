@@ -56,7 +56,7 @@ func TestMissingLocationIsReported(t *testing.T) {
 func TestInvalidLocations(t *testing.T) {
 	for at, want := range map[string]string{
 		"":                                   "empty",
-		"oss://bucket/a":                     "not supported",
+		"oss://bucket/a":                     "the endpoint is not known",
 		"abfs://c@account/a":                 "not supported",
 		"http://host/a":                      "not supported",
 		"s3:/bucket/a":                       "want s3://bucket/path",
@@ -71,7 +71,7 @@ func TestInvalidLocations(t *testing.T) {
 		"s3:/key:hunter2@bucket/a":           "must not contain credentials",
 		"webhdfs://li:12/hunter2@nn/a":       "must not contain credentials",
 		"webhdfs://nn/a?delegation=hunter2":  "must not contain credentials",
-		"hdfs://nn:8020/a":                   "webhdfs://NAMENODE:9870",
+		"hdfs:a":                             "want hdfs://host/path",
 		"webhdfs://nn:port/a":                "WebHDFS endpoint",
 		"file://elsewhere/a":                 "not a file: URI of an absolute local path",
 		filepath.Join(t.TempDir(), "a", "b"): "no such file",
@@ -84,7 +84,7 @@ func TestInvalidLocations(t *testing.T) {
 			t.Errorf("%q: %v, want %q", at, err, want)
 		}
 	}
-	if _, err := stores.Open(t.Context(), "oss://b/a"); !errors.Is(err, flinkstate.ErrUnsupported) {
+	if _, err := stores.Open(t.Context(), "abfss://c@account/a"); !errors.Is(err, flinkstate.ErrUnsupported) {
 		t.Error(err)
 	}
 }
@@ -189,8 +189,8 @@ func TestCommonSpellingsOfSavepointPathsAreRead(t *testing.T) {
 			storetest.LacksMetadata(t, at, filepath.Join(dir, folder))
 		}
 	})
-	_, err = stores.ReadSavepoint(t.Context(), "oss://bucket/"+encoded, nil)
-	for _, part := range []string{"local paths", "file:", "s3:", "gs:", "webhdfs:", "hdfs:", "oss:", "local copy", "fs.FS"} {
+	_, err = stores.ReadSavepoint(t.Context(), "abfss://c@account/"+encoded, nil)
+	for _, part := range []string{"local paths", "file:", "s3:", "gs:", "webhdfs:", "hdfs:", "oss:", "not from abfss:", "local copy", "fs.FS"} {
 		if !errors.Is(err, flinkstate.ErrUnsupported) || !strings.Contains(err.Error(), part) {
 			t.Errorf("got %v, want an ErrUnsupported that says %q", err, part)
 		}

@@ -19,9 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 )
 
-// webHDFS reads one HDFS through WebHDFS (org.apache.hadoop.hdfs.web). The maintained Go
-// clients use the name node's own protocol instead, which needs access to the ports of
-// all data nodes.
+// webHDFS reads one HDFS through WebHDFS (org.apache.hadoop.hdfs.web), which also works through a gateway.
 type webHDFS struct {
 	rest  rest
 	bases []*url.URL
@@ -33,16 +31,13 @@ type webHDFS struct {
 
 func newWebHDFS(o *options, l location) (objects, func(), error) {
 	bases := o.hdfs
-	switch {
-	case l.scheme != "hdfs":
+	if l.scheme != "hdfs" {
 		scheme := map[string]string{"webhdfs": "http", "swebhdfs": "https"}[l.scheme]
 		u, err := endpointURL("WebHDFS", scheme+"://"+l.authority)
 		if err != nil {
 			return nil, nil, err
 		}
 		bases = []*url.URL{u}
-	case len(bases) == 0:
-		return nil, nil, errors.New("an hdfs: location does not give the WebHDFS port: use webhdfs://NAMENODE:9870/path instead (swebhdfs for HTTPS), or WithWebHDFS in Go")
 	}
 	transport, closeIdle, err := o.httpTransport()
 	if err != nil {

@@ -90,7 +90,7 @@ func TestIdentitySentToWebHDFS(t *testing.T) {
 func TestAnswersThatAreNotWebHDFS(t *testing.T) {
 	for body, want := range map[string]string{
 		`{}`:                                "has no FileStatus",
-		`<html>login</html>`:                "invalid character",
+		`<html>login</html>`:                "the response is a web page",
 		`{"FileStatus":{"type"`:             "unexpected EOF",
 		`{"FileStatus":{"type":"SYMLINK"}}`: `has the unsupported type "SYMLINK"`,
 		`{"FileStatus":{"type":"FILE","length":-1}}`:     "invalid length -1",

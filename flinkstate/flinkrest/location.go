@@ -3,6 +3,7 @@ package flinkrest
 import (
 	"net/url"
 	"path"
+	"regexp"
 	"strings"
 )
 
@@ -20,11 +21,19 @@ const (
 	MatchPath Match = "path"
 )
 
+var (
+	defaultHDFS   = regexp.MustCompile(`^hdfs:(/|///)[^/]`)
+	hdfsAuthority = regexp.MustCompile(`^hdfs://[^/]*`)
+)
+
 // MatchLocation compares a savepoint path that Flink reports with a location that the
 // user gave. The location may be a plain path, a file: URI or the URI of another store,
 // and may end with a slash or /_metadata. The schemes s3, s3a, s3n and s3p are treated
-// as equal.
+// as equal, and hdfs:/path matches that path under any NameNode.
 func MatchLocation(flink, location string) Match {
+	if defaultHDFS.MatchString(flink) || defaultHDFS.MatchString(location) {
+		flink, location = hdfsAuthority.ReplaceAllString(flink, "hdfs:"), hdfsAuthority.ReplaceAllString(location, "hdfs:")
+	}
 	a, b := canonical(flink), canonical(location)
 	switch {
 	case a == "" || b == "":

@@ -24,6 +24,9 @@ func TestMatchLocation(t *testing.T) {
 		{"s3://bucket/a/savepoint-1-2", "s3://other/a/savepoint-1-2", MatchName},
 		{"s3://bucket/a b/savepoint-1-2", "s3://bucket/a%20b/savepoint-1-2", MatchPath},
 		{"hdfs://nn:8020/a/savepoint-1-2", "hdfs://nn:8020/a/savepoint-1-2", MatchPath},
+		{"hdfs:/a/chk-7", "hdfs://prod/a/chk-7/_metadata", MatchPath},
+		{"hdfs:/a/chk-7", "hdfs://prod/b/chk-7", MatchNone},
+		{"hdfs://test/a/chk-7", "hdfs://prod/a/chk-7", MatchNone},
 		// Two jobs both have a chk-7.
 		{"file:/a/chk-7", "/b/chk-7", MatchNone},
 		{"file:/a/chk-7", "/a/chk-7", MatchPath},

@@ -16,6 +16,7 @@ import (
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/aws-sdk-go-v2/credentials/endpointcreds"
 	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"github.com/aws/smithy-go/logging"
@@ -29,6 +30,9 @@ var (
 	ErrNotConfigured = errors.New("no access key, web identity token, profile or container endpoint is configured")
 )
 
+// Timeout limits one request of a provider.
+const Timeout = 10 * time.Second
+
 // A Chain caches credentials, and refreshes them five minutes before they expire. The zero
 // value is the default chain. A Chain is safe for concurrent use, and must not be copied or
 // changed after its first use.
@@ -38,6 +42,9 @@ type Chain struct {
 
 	// RoleARN is a role to assume with the credentials found. The other fields are optional.
 	RoleARN, RoleSessionName, RoleExternalID, STSRegion string
+
+	// HTTP, if not nil, sends the requests of the providers.
+	HTTP aws.HTTPClient
 
 	once     sync.Once
 	provider aws.CredentialsProvider
@@ -74,8 +81,11 @@ func (c *Chain) load(ctx context.Context) error {
 		config.WithRegion(c.STSRegion),
 		config.WithDefaultRegion("aws-global"),
 		config.WithCredentialsCacheOptions(early),
-		config.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(10 * time.Second)),
+		config.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(Timeout)),
 		config.WithLogger(logging.Nop{}),
+	}
+	if c.HTTP != nil {
+		opts = append(opts, config.WithHTTPClient(c.HTTP), config.WithEndpointCredentialOptions(func(o *endpointcreds.Options) { o.HTTPClient = c.HTTP }))
 	}
 	if c.Keys.HasKeys() {
 		opts = append(opts, config.WithCredentialsProvider(credentials.StaticCredentialsProvider{Value: c.Keys}))

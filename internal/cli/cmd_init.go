@@ -113,7 +113,7 @@ init changes nothing on the clusters and overwrites no file.`,
 	flags.StringVar(&f.file.Connect.CertFile, "connect-cert-file", "", "a client certificate for the workers, in PEM")
 	flags.StringVar(&f.file.Connect.KeyFile, "connect-key-file", "", "that certificate's key, in PEM")
 	flags.StringVar(&f.file.Connect.Principal, "connect-principal", "", "the Kafka principal of the workers and the connector, such as User:mm2")
-	flags.StringVar(&f.file.Positions.Savepoint, "savepoint", "", "a savepoint of the job: a directory, s3://, gs:// or webhdfs://")
+	flags.StringVar(&f.file.Positions.Savepoint, "savepoint", "", "a savepoint of the job: a directory, or a URI such as hdfs:// or s3://")
 	flags.StringSliceVar(&f.file.Topics, "topics", nil, "the topics that the job copies, if there is no savepoint (default the topics of --group)")
 	flags.BoolVar(&f.workersOnSource, "workers-on-source", false, "confirm that the workers' internal topics are on the source, and the clusters are not swapped")
 	flags.StringVar(&f.file.Positions.Operator, "operator", "", "the Flink source to read, if the job has several: operator id, uid or name")
@@ -327,7 +327,7 @@ func writeDraft(path, beside string, m *config.Migration, t preflight.Template, 
 
 // seenFrom returns a typed path relative to dir.
 func seenFrom(dir, typed string) (string, error) {
-	if typed == "" || filepath.IsAbs(typed) || strings.Contains(typed, "://") || localfs.IsURI(typed) {
+	if typed == "" || filepath.IsAbs(typed) || localfs.HasScheme(typed) || localfs.IsURI(typed) {
 		return typed, nil
 	}
 	abs, err := filepath.Abs(typed)

@@ -76,7 +76,7 @@ savepoint without any Kafka offsets, which the offsets and plan commands refuse.
   flinkmm2 inspect --savepoint s3://bucket/flink/savepoint-1b4098-816b420504c2 -o json
   flinkmm2 -f migration.yaml inspect`
 	f := cmd.Flags()
-	f.StringVar(&savepoint, "savepoint", "", "a savepoint or retained checkpoint: a directory, s3://, gs:// or webhdfs://")
+	f.StringVar(&savepoint, "savepoint", "", "a savepoint or retained checkpoint: a directory, or a URI such as hdfs:// or s3://")
 	f.StringArrayVar(&pathMap, "path-map", nil, "FROM=TO: read the state files under the absolute path FROM from TO instead (repeatable)")
 	return cmd
 }

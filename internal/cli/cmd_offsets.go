@@ -59,9 +59,9 @@ With -f, offsets reads what the positions section of the migration file names. I
 writes state.dir/positions.json and one line in state.dir/journal.jsonl, and nothing else.
 Its warnings show what would block a plan.
 
-The endpoints and credentials for s3:, gs: and webhdfs: locations come from the
-environment: AWS_ENDPOINT_URL, AWS_REGION, AWS_ACCESS_KEY_ID, AWS_PROFILE and so
-on; GOOGLE_APPLICATION_CREDENTIALS; HADOOP_USER_NAME.`,
+A savepoint may be at an hdfs:, webhdfs:, s3:, gs:, oss:, cosn: or obs: location.
+Endpoints and credentials come from the environment, as for each store's own clients:
+HADOOP_CONF_DIR, AWS_PROFILE, GOOGLE_APPLICATION_CREDENTIALS, OSS_ENDPOINT and so on.`,
 		"flinkmm2 -f migration.yaml create",
 		func(ctx context.Context) error { return a.offsets(ctx, o) })
 	cmd.Example = `  flinkmm2 offsets --savepoint /savepoints/savepoint-1b4098-816b420504c2
@@ -73,7 +73,7 @@ on; GOOGLE_APPLICATION_CREDENTIALS; HADOOP_USER_NAME.`,
   flinkmm2 -f migration.yaml offsets`
 	f := cmd.Flags()
 	cmd.PreRun = func(cmd *cobra.Command, _ []string) { o.topicsGiven = cmd.Flags().Changed("topic") }
-	f.StringVar(&o.savepoint, "savepoint", "", "a savepoint or retained checkpoint: a directory, s3://, gs:// or webhdfs://")
+	f.StringVar(&o.savepoint, "savepoint", "", "a savepoint or retained checkpoint: a directory, or a URI such as hdfs:// or s3://")
 	f.StringVar(&o.operator, "operator", "", "show one source: its operator id, uid or name")
 	f.StringVar(&o.cluster, "cluster", "", "show one cluster of a DynamicKafkaSource, as the job calls it")
 	f.StringArrayVar(&o.pathMap, "path-map", nil, "FROM=TO: read the state files under the absolute path FROM from TO instead (repeatable)")

@@ -94,9 +94,9 @@ positions: # where to read the job's next offsets, C
   # and the target must hold the records before each C.
   # To replace a replicator other than Flink, see docs/other-replicators.md.
   from: savepoint # or group
-  # A directory, or s3://bucket/path, gs://bucket/path, webhdfs://namenode:9870/path.
-  # Credentials and endpoints come from the environment: AWS_*,
-  # GOOGLE_APPLICATION_CREDENTIALS, HADOOP_USER_NAME.
+  # A directory, or an hdfs:, webhdfs:, s3:, gs:, oss:, cosn: or obs: location.
+  # Credentials and endpoints come from the environment: HADOOP_CONF_DIR, AWS_*,
+  # GOOGLE_APPLICATION_CREDENTIALS, OSS_* and so on.
   # With flink.rest, leave it out: the savepoint that stops the job is used.
   savepoint: savepoints/savepoint-1b4098-816b420504c2
   # If the job has several Kafka sources, choose one by operator id, uid or name.

@@ -4,8 +4,14 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 )
+
+var scheme = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+.-]+:/`)
+
+// HasScheme reports whether s begins like s3://bucket or hdfs:/path. A single letter is a Windows drive.
+func HasScheme(s string) bool { return scheme.MatchString(s) }
 
 // IsURI reports whether s is a file: URI.
 func IsURI(s string) bool { return len(s) >= 5 && strings.EqualFold(s[:5], "file:") }

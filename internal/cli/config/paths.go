@@ -13,7 +13,6 @@ import (
 
 var (
 	homePrefix = regexp.MustCompile(`^(?:~|\$HOME|\$\{HOME\}|\$\{env:HOME\})(?:/|$)`)
-	uriPrefix  = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+.-]+:/`)
 	variable   = regexp.MustCompile(`^~|\$[{(A-Za-z_]|%[A-Za-z_]{3,}%`)
 )
 
@@ -69,7 +68,7 @@ func (m *Migration) resolve(dir string) error {
 		resolveIn(dir, &argv[0])
 	}
 	location := func(at string) string {
-		if !uriPrefix.MatchString(at) && !localfs.IsURI(at) {
+		if !localfs.HasScheme(at) && !localfs.IsURI(at) {
 			resolveIn(dir, &at)
 		}
 		return at
@@ -94,7 +93,7 @@ func (m *Migration) resolveState(dir string) error {
 	expanded, err := expand(written)
 	switch {
 	case err != nil:
-	case expanded == written && uriPrefix.MatchString(written):
+	case expanded == written && localfs.HasScheme(written):
 		err = errors.New("it must be a local directory, not a URL")
 	case !localfs.IsURI(written) && variable.MatchString(homePrefix.ReplaceAllString(written, "/")):
 		err = errors.New("only a leading ~/ or $HOME/ is expanded: write the full path")
