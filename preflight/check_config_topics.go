@@ -292,14 +292,15 @@ func topicsList(c *Case, s mm2config.Settings, r *Reporter) {
 		if err != nil {
 			continue
 		}
-		entries := mm2config.SplitList(text)
-		for i, e := range entries {
+		seen := map[string]bool{}
+		for _, e := range mm2config.SplitList(text) {
 			switch {
 			case e == "":
 				r.Block(key, "an entry of %s is empty", key)
-			case slices.Contains(entries[:i], e):
+			case seen[e]:
 				r.Block(key, "the entry %q of %s is listed twice", e, key)
 			}
+			seen[e] = true
 		}
 	}
 }

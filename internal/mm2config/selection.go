@@ -2,7 +2,6 @@ package mm2config
 
 import (
 	"fmt"
-	"slices"
 )
 
 // Selector decides which source topics a MirrorSourceConnector copies, as
@@ -77,14 +76,15 @@ func NewSelector(s Settings, p Policy, mm2 Release) (*Selector, error) {
 // and duplicate entries (ValidList.anyNonDuplicateValues).
 func CompileFor(mm2 Release, value string) (JavaList, error) {
 	if mm2.AtLeast(4, 2) {
-		entries := SplitList(value)
-		for i, e := range entries {
+		seen := map[string]bool{}
+		for _, e := range SplitList(value) {
 			switch {
 			case e == "":
 				return JavaList{}, fmt.Errorf("an entry of %q is empty, which MirrorMaker 2 %s refuses", value, mm2)
-			case slices.Contains(entries[:i], e):
+			case seen[e]:
 				return JavaList{}, fmt.Errorf("the entry %q is listed twice, which MirrorMaker 2 %s refuses", e, mm2)
 			}
+			seen[e] = true
 		}
 	}
 	return CompileJavaList(value)
