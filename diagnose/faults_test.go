@@ -27,6 +27,7 @@ var faults = []struct {
 }{
 	{"no new data", noNewData},
 	{"pattern without a match", patternWithoutMatch},
+	{"empty alias", emptyAlias},
 	{"wrong cluster", wrongCluster},
 	{"prefix", prefix},
 	{"renamed topic without a target partition", targetPartitionMissing},
@@ -55,6 +56,13 @@ func noNewData(s *stage) {
 func patternWithoutMatch(s *stage) {
 	s.mirror("users", "topics", "user*")
 	s.expect(diagnose.Options{}, diagnose.NoNewData, diagnose.Found, "the flow copies no topic of a (topics=user*)", diagnose.TopicsExploding)
+}
+
+// An empty alias and an empty separator keep the topic names, which is not a fault.
+func emptyAlias(s *stage) {
+	s.mirror("legacy", flowstage.Policy, "org.apache.kafka.connect.mirror.DefaultReplicationPolicy", "source.cluster.alias", "", "replication.policy.separator", "", "target.cluster.alias", "target")
+	s.b.Await(s, "legacy", 5)
+	s.expect(diagnose.Options{}, diagnose.NoNewData, diagnose.Clear, "the source has nothing new in legacy")
 }
 
 func targetPartitionMissing(s *stage) {
