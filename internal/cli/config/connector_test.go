@@ -79,7 +79,8 @@ func TestAMigrationRefusesAFileThatIsNotOneClearConfig(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                 "no settings",
 		"topic,partition\na,0\n":           "neither JSON, nor YAML, nor properties",
-		"```json\n{\n\"a\": 1}\n```\n":     "line 1: a Markdown fence",
+		"```json\n{\n\"a\": 1}\n```\n":     "line 1: this is a code fence",
+		"// ours\n{\n\"a\": 1}\n":          "line 1: a // comment",
 		"[mirror]\n---\nclusters = a, b\n": "config convert",
 		kafkaConnector:                     "Strimzi",
 		"topics: a\ntopics: b\n":           `line 2: "topics" is repeated`,

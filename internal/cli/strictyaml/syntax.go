@@ -18,7 +18,7 @@ var (
 	parserProblem = regexp.MustCompile(`^did not find expected (<document start>|node content|key|'-' indicator|',' or '[]}]')`)
 	unknownAnchor = regexp.MustCompile(`^unknown anchor '(.*)' referenced`)
 	jsonObject    = regexp.MustCompile(`^\s*\{\s*"`)
-	foreignLine   = regexp.MustCompile("(?m)^(```|// )")
+	slashComment  = regexp.MustCompile(`(?m)^// `)
 	tightColon    = regexp.MustCompile(`^[A-Za-z][\w.-]*:[^\s/]`)
 )
 
@@ -42,8 +42,8 @@ func explain(source string, err error) error {
 	if at := strings.IndexFunc(source, func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }); at >= 0 {
 		return fmt.Errorf("line %d: there is the control character %U: remove it", lineAt(at), []rune(source[at:min(at+2, len(source))])[0])
 	}
-	if at := foreignLine.FindStringIndex(source); at != nil {
-		return fmt.Errorf("line %d: a Markdown fence or a // comment is neither JSON nor YAML: remove the line", lineAt(at[0]))
+	if at := slashComment.FindStringIndex(source); at != nil {
+		return fmt.Errorf("line %d: a // comment is neither JSON nor YAML: remove the line", lineAt(at[0]))
 	}
 	if jsonObject.MatchString(source) && !errors.Is(err, errSecondDocument) {
 		if e, ok := errors.AsType[*json.SyntaxError](json.Unmarshal([]byte(source), new(json.RawMessage))); ok {
