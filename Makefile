@@ -82,7 +82,10 @@ bench-connect: ## time offset writes: compared with curl, and in batches of seve
 	@go run ./internal/bench/connect $(BENCHFLAGS)
 	@go test -tags slow,e2e ./internal/bench/connect -run '^$$' -bench '^BenchmarkRealWorker$$' -benchtime 1x -timeout 60m -worker $(CONNECT_WORKER) $(WORKERFLAGS)
 
-.PHONY: bench-pause ordinary-jobs
+.PHONY: bench-inputs bench-pause ordinary-jobs
+bench-inputs: ## time and peak memory of the program for each kind of input: usual, ten times that, and oversized (Linux)
+	@go test -tags slow ./internal/bench/inputs -run '^$$' -bench . -benchtime 3x $(BENCHFLAGS)
+
 bench-pause: ## compare the pause of flinkmm2 cutover with that of a bare script, on real brokers, a real worker and Flink
 	@go test -C internal/testing/onecommand -tags slow,e2e -run '^$$' -bench '^BenchmarkPause$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)
 

@@ -85,7 +85,7 @@ func (e *export) add(line int, fields []string) error {
 		}
 	}
 	if e.first > 0 && len(fields) != e.columns.count {
-		return fmt.Errorf("%d fields, but line %d has %d", len(fields), e.first, e.columns.count)
+		return fmt.Errorf("the number of fields is %d, but line %d has %d", len(fields), e.first, e.columns.count)
 	}
 	err := e.addRow(line, fields, c)
 	if err == nil && e.first == 0 {
@@ -112,8 +112,10 @@ func (e *export) addRow(line int, fields []string, c columns) error {
 		return nil
 	}
 	partition, err := strconv.ParseUint(field(c.partition), 10, 31)
-	if err != nil {
-		return errors.New("the partition is not a non-negative 32-bit integer; a header must name the columns topic, partition and offset")
+	if err != nil && e.first == 0 && !strings.ContainsAny(field(c.partition), "0123456789") {
+		return errors.New("the partition is not a number: remove any title, and in a header name the columns topic, partition and offset")
+	} else if err != nil {
+		return errors.New("the partition is not a non-negative 32-bit integer in plain digits")
 	}
 	var next offsetmap.NextOffset
 	if err := next.UnmarshalJSON([]byte(field(c.offset))); err != nil || next.IsNone() {

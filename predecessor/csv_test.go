@@ -59,7 +59,7 @@ var exports = map[string]string{
 	"\n":                        "!no position",
 	"t,0,12":                    "!may be truncated",
 	"t,0,1\n\nt,0,2\n":          "!line 3: t-0 is listed twice: line 1 also has it",
-	"t,0,1\ng,t,1,1\n":          "!line 2: 4 fields, but line 1 has 3",
+	"t,0,1\ng,t,1,1\n":          "!line 2: the number of fields is 4, but line 1 has 3",
 	",t,0,1\n":                  "!line 1: want",
 	"topic,partition,offset\n":  "!no position",
 	"t,-1,1\n":                  "!the partition",
@@ -83,7 +83,7 @@ var exports = map[string]string{
 	",,\n \nt, 0, 5 \n,,\n":                   "t-0=5",
 	"t,0,5,,\nt,1,6,,\n":                      "t-0=5 t-1=6",
 	"Offset,Partition,Topic,Note\n5,0,t,\n":   "t-0=5",
-	"topic,partition,offset\nt,0,1,234\n":     "!line 2: 4 fields, but line 1 has 3",
+	"topic,partition,offset\nt,0,1,234\n":     "!line 2: the number of fields is 4, but line 1 has 3",
 	"t;0;1,234\n":                             "!line 1: the offset",
 	"t,0,5\noffset,partition,topic\n":         "!line 2: the header does not match the columns of line 1",
 	"topic,partition,log-end-offset\nt,0,5\n": "!line 1: the header must have exactly one",
@@ -98,7 +98,7 @@ var exports = map[string]string{
 	"\nConsumer group 'g' has no active members.\n" + described + "g  t  0  41  50  9  -  -  -\ng  t  1  7  7  0  -  -  - \n": "t-0=41 t-1=7",
 	described + "g  t  0  41  50  9  c-1  /10.0.0.1  c\ng  t  1  -  7  -  c-1  /10.0.0.1  c\n":                                "!active member (line 3, line 4)",
 	described + "g  t  0  -  50  -  -  -  -\n": "!line 3: the offset",
-	described + "g  t  0  4\n":                 "!line 3: 4 fields, but line 2 has 9",
+	described + "g  t  0  4\n":                 "!line 3: the number of fields is 4, but line 2 has 9",
 	"Warning: Consumer group 'g' is rebalancing.\n" + described + "g  t  0  41  50  9  -  -  -\n": "!line 1: want",
 }
 

@@ -141,7 +141,7 @@ func (j *job) savepoint(dir string, stop bool) (string, error) {
 	path := filepath.Join(strings.TrimPrefix(dir, "file:"), "savepoint-"+j.id[:6]+"-"+randomHex(6))
 	err := errors.New("no file system for this location")
 	if filepath.IsAbs(path) {
-		err = errors.Join(os.MkdirAll(path, 0o700), os.WriteFile(filepath.Join(path, "_metadata"), metadata(j.taken+1, j.next, stop), 0o600))
+		err = errors.Join(os.MkdirAll(path, 0o700), os.WriteFile(filepath.Join(path, "_metadata"), Metadata(j.taken+1, j.next, stop), 0o600))
 	}
 	if err != nil {
 		return "", fmt.Errorf("java.io.IOException: Failed to create savepoint directory at %s: %w", dir, err)

@@ -28,15 +28,15 @@ const (
 		"\x09t"
 )
 
-// metadata returns the _metadata file of a job with one KafkaSource, whose sink has no state.
-func metadata(id int64, next offsets, stop bool) []byte {
+// Metadata returns the _metadata file of a job with one KafkaSource, whose sink has no state.
+func Metadata(id int64, next map[offsetmap.TopicPartition]int64, stop bool) []byte {
 	const state = "SourceReaderState"
 	stream := encode(6, false, int16(1), state, 0, 1, "OPERATOR_STATE_DISTRIBUTION_MODE", "SPLIT_DISTRIBUTE", 1, "VALUE_SERIALIZER", []byte("snapshot"), int16(0))
 	var assigned, starts []byte
 	for _, tp := range slices.SortedFunc(maps.Keys(next), offsetmap.TopicPartition.Compare) {
-		assigned = encode(assigned, tp.Topic, tp.Partition, 0)
-		starts = encode(starts, int64(len(stream)))
-		stream = encode(stream, sized(0, sized(tp.Topic, tp.Partition, next[tp], int64(math.MinInt64))))
+		assigned = append(assigned, encode(tp.Topic, tp.Partition, 0)...)
+		starts = append(starts, encode(int64(len(stream)))...)
+		stream = append(stream, sized(0, sized(tp.Topic, tp.Partition, next[tp], int64(math.MinInt64)))...)
 	}
 	enumerator := inline(encode(1, 2, sized(len(next), assigned, true)))
 	reader := encode(int8(4), 1, state, int8(0), len(next), starts, inline(stream))
