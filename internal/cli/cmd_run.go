@@ -269,7 +269,7 @@ func (g *guide) startAndProve(ctx context.Context) error {
 		if _, err := g.advance(ctx, digest); err != nil {
 			return err
 		}
-		g.say("connector %s is RUNNING, started by %s; no record is verified yet", g.read.Connector.Name, g.by)
+		g.say("connector %s is RUNNING, started by %s; no record is verified yet", g.read.Connector.Name, escape.Line(g.by))
 	}
 	return g.do(ctx, "watch", "--within", g.within.String())
 }
@@ -284,7 +284,7 @@ func (g *guide) proveRestart(ctx context.Context) error {
 		return nil
 	}
 	if word, attested := g.read.Acceptance[migration.AcceptRestart]; attested {
-		g.say("attested by %s: %s", word.By, word.Value)
+		g.say("attested by %s: %s", escape.Line(word.By), escape.Line(word.Value))
 		return nil
 	}
 	// A second mark would hide a restart that has happened since the first.
@@ -406,7 +406,7 @@ func (g *guide) walk(ctx context.Context) error {
 			return err
 		}
 		if before != nil {
-			g.say("answered %q by %s at %s", before.Answer, before.By, before.At)
+			g.say("answered %q by %s at %s", before.Answer, escape.Line(before.By), before.At)
 		} else if err := step.do(g, ctx); err != nil {
 			return err
 		}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
 	"log/slog"
@@ -63,5 +64,15 @@ func TestOneTaskIsNoPlural(t *testing.T) {
 	t.Parallel()
 	if got := taskCount(1) + ", " + taskCount(2); got != "1 task, 2 tasks" {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestAnEndlessAnswerIsRefused(t *testing.T) {
+	t.Parallel()
+	var errs strings.Builder
+	in := strings.NewReader("yes" + strings.Repeat(" ", 1<<20) + "\n")
+	answer := (&app{errs: &errs}).answer(t.Context(), bufio.NewReader(in), "Type yes")
+	if answer != "" || in.Len() == 0 || !strings.Contains(errs.String(), "the limit for an answer is 4096 bytes") {
+		t.Errorf("answer %q, %d bytes unread, message %q", answer, in.Len(), &errs)
 	}
 }
