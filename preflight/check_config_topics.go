@@ -292,15 +292,14 @@ func topicsList(c *Case, s mm2config.Settings, r *Reporter) {
 		if err != nil {
 			continue
 		}
-		seen := map[string]bool{}
+		seen := map[string]int{}
 		for _, e := range mm2config.SplitList(text) {
-			switch {
-			case e == "":
+			switch seen[e]++; {
+			case e == "" && seen[e] == 1:
 				r.Block(key, "an entry of %s is empty", key)
-			case seen[e]:
+			case e != "" && seen[e] == 2:
 				r.Block(key, "the entry %q of %s is listed twice", e, key)
 			}
-			seen[e] = true
 		}
 	}
 }
