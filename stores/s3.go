@@ -67,8 +67,11 @@ func newS3(o *options, s s3Service, bucket string) (objects, func(), error) {
 	return &s3Bucket{s, minio.Core{Client: c}, bucket, known.scrub}, closeIdle, nil
 }
 
-// proxyCheck turns a proxy's response into an error, because minio-go drops the headers that show it.
+// proxyCheck turns a proxy's response into an S3 error with the code codeProxy. minio-go would
+// drop the headers that show the proxy, and would retry after an error of the transport.
 type proxyCheck struct{ in *secrets }
+
+const codeProxy = "ProxyResponse"
 
 func (p proxyCheck) RoundTrip(r *http.Request) (*http.Response, error) {
 	resp, err := p.in.RoundTrip(r)
@@ -84,7 +87,10 @@ func (p proxyCheck) RoundTrip(r *http.Request) (*http.Response, error) {
 	isContent := resp.StatusCode/100 == 2 && resp.Header.Get("ETag") != ""
 	if hint := restapi.ProxyHint(resp, "store", p.in.scrub); hint != "" && !isContent {
 		_ = resp.Body.Close()
-		return nil, fmt.Errorf("%s %s://%s: status %d: %s", r.Method, r.URL.Scheme, r.URL.Host, resp.StatusCode, hint)
+		return &http.Response{StatusCode: http.StatusBadRequest, Body: http.NoBody, Request: r, Header: http.Header{
+			"X-Minio-Error-Code": {codeProxy},
+			"X-Minio-Error-Desc": {fmt.Sprintf("%s://%s: status %d: %s", r.URL.Scheme, r.URL.Host, resp.StatusCode, hint)},
+		}}, nil
 	}
 	return resp, nil
 }
@@ -178,6 +184,8 @@ func (b *s3Bucket) fail(err error) error {
 	}
 	text := fmt.Errorf("%s says %s: %s", b.scheme, oneLine([]byte(b.scrub(r.Code))), oneLine([]byte(b.scrub(r.Message))))
 	switch {
+	case r.Code == codeProxy:
+		return errors.New(restapi.Line(b.scrub(r.Message), 1<<10))
 	case r.Region != "" && b.region != "" && r.Region != b.region && r.StatusCode != http.StatusNotFound && !b.virtualHost:
 		region := oneLine([]byte(b.scrub(r.Region)))
 		return fmt.Errorf("the bucket %s is in the region %s, not in %s: set %s=%[2]s (%[5]w)", b.name, region, b.region, b.regionSetting, text)
