@@ -1,6 +1,7 @@
 package stores_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/flinkmm2/flinkmm2/internal/testing/storetest"
 	"github.com/flinkmm2/flinkmm2/stores"
 )
 
@@ -117,6 +119,21 @@ func TestProblemsOfTheHadoopConfigurationAreNamed(t *testing.T) {
 	says(t, err, "hdfs:///flink/sp", "set HADOOP_CONF_DIR", "hdfs dfs -get")
 }
 
+// A job that writes to hdfs:///path names its state files without an authority.
+func TestStateFilesInTheDefaultHDFSNeedNoPathMap(t *testing.T) {
+	const fixture, top = "flink-1.20-checkpoint-s3-entropy", "same-len" // as s3://my-bucket, so the metadata stays valid
+	h, nameNode := newHDFS(t)
+	(&storetest.Stage{Put: func(t testing.TB, key string, content []byte) {
+		h.put(t, key, bytes.ReplaceAll(content, []byte("s3://my-bucket"), []byte("hdfs:/"+top)))
+	}}).Upload(t, fixtures+fixture+"/state", top+"/flink/"+fixture)
+	env := withEnv(map[string]string{"HADOOP_CONF_DIR": dirWith(t, "core-site.xml", site("fs.defaultFS=hdfs://prod"))})
+	at := "hdfs:/" + top + "/flink/" + fixture + "/checkpoints/3c8a4a5485be4302371a62c817c1dc2d/chk-1"
+	snap, err := stores.ReadSavepoint(t.Context(), at, nil, env, stores.WithWebHDFS(nameNode))
+	if err != nil || len(snap.Files) < 2 {
+		t.Errorf("got %v, %v", snap, err)
+	}
+}
+
 func TestTheWebPortOfANameNodeIsNamed(t *testing.T) {
 	web := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(web.Close)
@@ -125,7 +142,7 @@ func TestTheWebPortOfANameNodeIsNamed(t *testing.T) {
 }
 
 func TestTheContextEndsTheWaitForASilentNameNode(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}

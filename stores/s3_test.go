@@ -95,6 +95,7 @@ func TestMissingSettingsOfAVendorAreNamed(t *testing.T) {
 }
 
 func TestCausesOfARefusalAreNamed(t *testing.T) {
+	t.Parallel()
 	env := withEnv(map[string]string{
 		"AWS_REGION": "us-east-1", "AWS_ACCESS_KEY_ID": "a", "AWS_SECRET_ACCESS_KEY": "sesame",
 		"OSS_REGION": "cn-hangzhou", "OSS_ACCESS_KEY_ID": "a", "OSS_ACCESS_KEY_SECRET": "sesame",
