@@ -307,14 +307,13 @@ func (h *hdfsCluster) list(ctx context.Context, key string, limit int) (all []ob
 
 func (h *hdfsCluster) open(ctx context.Context, o object, offset, _ int64) (io.ReadCloser, error) {
 	var f *hdfs.FileReader
-	var refused error
 	var first [1]byte
 	err := h.do(ctx, func(c *hdfs.Client) (err error) {
 		if f, err = c.Open("/" + o.key); err != nil {
 			return err
 		}
-		if refused = readable(o, f.Stat()); refused != nil {
-			return nil
+		if err := readable(o, f.Stat()); err != nil {
+			return err
 		}
 		// The first read asks the NameNode for the blocks, and checks the permission.
 		if _, err = f.ReadAt(first[:], offset); err == nil {
@@ -333,7 +332,7 @@ func (h *hdfsCluster) open(ctx context.Context, o object, offset, _ int64) (io.R
 		}
 		return err
 	})
-	if err = cmp.Or(err, refused); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	return &hdfsStream{h, f, io.MultiReader(strings.NewReader(string(first[:])), f)}, nil

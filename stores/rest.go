@@ -63,7 +63,7 @@ func (r rest) get(ctx context.Context, u *url.URL, header http.Header) (*http.Re
 	if err != nil {
 		return nil, fmt.Errorf("GET %s: %w", shown, restapi.WithoutURL(err))
 	}
-	// An object in Google Cloud Storage may be labelled as a web page.
+	// An object in Google Cloud Storage may be marked as a web page.
 	if hint := restapi.ProxyHint(resp, "store", r.scrub); hint != "" && resp.Header.Get("X-Goog-Generation") == "" {
 		_ = resp.Body.Close()
 		if err = errors.New(hint); resp.StatusCode != http.StatusNotFound { // a proxy's 404 does not prove that a file is missing
