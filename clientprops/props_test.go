@@ -111,7 +111,8 @@ func TestWhatIsRefused(t *testing.T) {
 	t.Parallel()
 	oauth := "security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER\n"
 	for text, want := range map[string]string{
-		"a=\\u00zz":                                                  `line 1: \u needs four hexadecimal digits`,
+		"a=\\u00zz": `line 1: \u needs four hexadecimal digits`,
+
 		"sasl.jaas.config=hunter2\x00":                               "line 1: there is a NUL byte",
 		"bootstrap.servers=":                                         "bootstrap.servers: the value is empty",
 		"security.protocol=SSL # ours":                               "put a comment on a line of its own",

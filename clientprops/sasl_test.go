@@ -84,8 +84,8 @@ func TestMSKLoginsUseProfilesAndRolesAndRefresh(t *testing.T) {
 		env            clientprops.Option
 		logins, caller string
 	}{
-		{"", noEnv, "DEFAULT DEFAULT", ""},
-		{"awsProfileName=msk", keys, "MSK MSK", ""},
+		{"", noEnv, "DEFAULT DEFAULT", ""},          //nolint:dupword // the key of two logins
+		{"awsProfileName=msk", keys, "MSK MSK", ""}, //nolint:dupword // the key of two logins
 		{role, keys, "KEY1 KEY2", "ENV"},
 		{role + "awsProfileName=msk", keys, "KEY1 KEY2", "MSK"},
 		{role + "awsRoleAccessKeyId=GIVEN awsRoleSecretAccessKey=c", keys, "KEY1 KEY2", "GIVEN"},

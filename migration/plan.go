@@ -552,7 +552,7 @@ func WriteFile(path string, data []byte) (err error) {
 	}
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("write %s: %w", path, errors.Join(err, f.Close(), os.Remove(f.Name()))) //nolint:gosec // the caller chooses the path
+			err = fmt.Errorf("write %s: %w", path, errors.Join(err, f.Close(), os.Remove(f.Name())))
 		}
 	}()
 	if _, err := f.Write(data); err != nil {
@@ -564,7 +564,7 @@ func WriteFile(path string, data []byte) (err error) {
 	if err := f.Close(); err != nil {
 		return err
 	}
-	if err := os.Rename(f.Name(), path); err != nil { //nolint:gosec // the caller chooses the path
+	if err := os.Rename(f.Name(), path); err != nil {
 		return err
 	}
 	return localfs.SyncDir(filepath.Dir(path))

@@ -97,8 +97,10 @@ var exports = map[string]string{
 	// kafka-consumer-groups.sh --describe
 	"\nConsumer group 'g' has no active members.\n" + described + "g  t  0  41  50  9  -  -  -\ng  t  1  7  7  0  -  -  - \n": "t-0=41 t-1=7",
 	described + "g  t  0  41  50  9  c-1  /10.0.0.1  c\ng  t  1  -  7  -  c-1  /10.0.0.1  c\n":                                "!active member (line 3, line 4)",
+
 	described + "g  t  0  -  50  -  -  -  -\n": "!line 3: the offset",
 	described + "g  t  0  4\n":                 "!line 3: the number of fields is 4, but line 2 has 9",
+
 	"Warning: Consumer group 'g' is rebalancing.\n" + described + "g  t  0  41  50  9  -  -  -\n": "!line 1: want",
 }
 

@@ -109,7 +109,7 @@ func (c *Chain) load(ctx context.Context) error {
 	return nil
 }
 
-var providers = map[aws.CredentialSource]string{ //nolint:gosec // names of providers, no credentials
+var providers = map[aws.CredentialSource]string{
 	aws.CredentialSourceCode:                 "the configured access key",
 	aws.CredentialSourceEnvVars:              "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
 	aws.CredentialSourceEnvVarsSTSWebIDToken: "the web identity token (AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN)",

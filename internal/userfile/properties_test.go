@@ -30,7 +30,7 @@ func TestPropertiesAreReadAsJavaDoes(t *testing.T) {
 		"a=b\\\r\n c\\\r\n\r\nd=e":      {"a": "bc", "d": "e"},
 		"# \xd6\xd0\x95\\\na=caf\xe9":   {"a": "café"},
 		`a=\ud83d\ude00`:                {"a": "😀"},
-		"\ufeff# a\nb=c\nb=c":           {"b": "c"},
+		"\ufeff# a\nb=c\nb=c":           {"b": "c"}, //nolint:dupword // a repeated key
 		"clusters A, B":                 {"clusters": "A, B"},
 	} {
 		got, err := Properties([]byte(text))

@@ -51,7 +51,7 @@ func TestAPasswordFileThatHoldsMoreThanAPassword(t *testing.T) {
 	privateKey := lab.NewAuthority(t, "ca").Issue(t, "li").Key
 	for text, want := range map[string]string{
 		"\ufeff h\u00fcnter 2 ": "",
-		"\xff\xfe \x00h\x00\xfc\x00n\x00t\x00e\x00r\x00 \x002\x00 \x00\r\x00\n\x00": "",
+		"\xff\xfe \x00h\x00\xfc\x00n\x00t\x00e\x00r\x00 \x002\x00 \x00\r\x00\n\x00": "", //nolint:dupword // UTF-16
 		"hunter2\x00":         "a control character",
 		"hunter2\nhunter2\n":  "more than one line",
 		privateKey:            "a key or a certificate",

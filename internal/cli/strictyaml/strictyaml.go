@@ -177,7 +177,7 @@ func (d *decoder) decodeScalar(path string, n *node, v reflect.Value) {
 		d.mismatch(path, "a whole number without a leading zero", n)
 	default:
 		var exact float64 // the library drops a fraction
-		if n.kind != number || scalar.Decode(&exact) != nil || scalar.Decode(v.Addr().Interface()) != nil || v.Convert(reflect.TypeOf(exact)).Float() != exact {
+		if n.kind != number || scalar.Decode(&exact) != nil || scalar.Decode(v.Addr().Interface()) != nil || v.Convert(reflect.TypeFor[float64]()).Float() != exact {
 			d.mismatch(path, wholeNumber, n)
 		}
 	}
