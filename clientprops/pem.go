@@ -25,7 +25,9 @@ var pemBlock = regexp.MustCompile(`(-----BEGIN [A-Z ]+-----)\s*([A-Za-z0-9+/=\s]
 
 // unfold puts the markers of PEM blocks on lines of their own. Kafka needs no line ends, and
 // a value that is continued with backslashes has none.
-func unfold(text []byte) []byte { return pemBlock.ReplaceAll(text, []byte("\n$1\n$2\n$3\n")) }
+func unfold(text []byte) []byte {
+	return pemBlock.ReplaceAll(credfile.Text(text), []byte("\n$1\n$2\n$3\n"))
+}
 
 // fromPEM reads a key, which may be encrypted, and the chain of its certificate.
 func fromPEM(keyText, chainText []byte, password string) ([]tls.Certificate, error) {

@@ -144,15 +144,43 @@ func trustedIn(data []byte, kind, password string, hasPassword bool) ([]*x509.Ce
 		all, err = pkcs12.DecodeTrustStore(data, "")
 		return all, storeError(err, hasPassword)
 	}
-	// A store with a key. go-pkcs12 does not tell which of its certificates are marked as trusted.
-	_, first, others, errKey := pkcs12.DecodeChain(data, password)
+	key, first, others, errKey := pkcs12.DecodeChain(data, password)
 	if errKey == nil {
-		return append(others, first), nil
+		return trustedBesideKey(key, slices.Insert(others, 0, first), hasTrustMark(data, password))
 	}
 	if !strings.Contains(errKey.Error(), "private key missing") {
 		err = errKey
 	}
 	return nil, storeError(err, hasPassword)
+}
+
+// hasTrustMark reports whether a PKCS12 store has a certificate with keytool's attribute for
+// trusted entries. go-pkcs12 shows the attribute only in this error.
+func hasTrustMark(data []byte, password string) bool {
+	_, err := pkcs12.ToPEM(data, password) //nolint:staticcheck // the blocks are not used
+	return err != nil && strings.Contains(err.Error(), "2.16.840.1.113894.746875.1.1")
+}
+
+// trustedBesideKey returns what Java trusts in a PKCS12 store with a key: the key's own
+// certificate and the marked ones, but not the key's issuers. go-pkcs12 does not tell which are
+// marked. keytool writes the issuers directly after the key's certificate, and writes a second
+// copy of one that is also trusted.
+func trustedBesideKey(key any, all []*x509.Certificate, marked bool) ([]*x509.Certificate, error) {
+	own, err := indexOfKey(key, all)
+	if err != nil {
+		return nil, err
+	}
+	if !marked {
+		return all[own : own+1], nil
+	}
+	end := own + 1
+	for end < len(all) && issued(all[end], all[end-1]) && !issued(all[end-1], all[end-1]) {
+		end++
+	}
+	if own == 0 && end == len(all) && end > 1 { // no other entry is left to have the mark
+		end--
+	}
+	return slices.Delete(all, own+1, end), nil
 }
 
 // storeError matches texts, because go-pkcs12 has no names for most of its errors.
@@ -254,23 +282,34 @@ func ownIn(data []byte, kind, password, keyPassword string, hasPassword bool) ([
 // identity pairs a key with its certificate and that certificate's issuers. A store may list
 // them in any order, and among unrelated certificates.
 func identity(key any, all []*x509.Certificate) ([]tls.Certificate, error) {
-	signer, canSign := key.(crypto.Signer)
-	at := slices.IndexFunc(all, func(c *x509.Certificate) bool {
-		public, ok := c.PublicKey.(interface{ Equal(x crypto.PublicKey) bool })
-		return ok && canSign && public.Equal(signer.Public())
-	})
-	if at < 0 {
-		return nil, errors.New("no certificate in the store belongs to the private key")
+	at, err := indexOfKey(key, all)
+	if err != nil {
+		return nil, err
 	}
 	own := tls.Certificate{PrivateKey: key, Leaf: all[at]}
 	for at >= 0 {
 		last := all[at]
 		own.Certificate = append(own.Certificate, last.Raw)
 		all = slices.DeleteFunc(all, last.Equal)
-		at = slices.IndexFunc(all, func(c *x509.Certificate) bool {
-			return bytes.Equal(c.RawSubject, last.RawIssuer) &&
-				(len(c.SubjectKeyId) == 0 || len(last.AuthorityKeyId) == 0 || bytes.Equal(c.SubjectKeyId, last.AuthorityKeyId))
-		})
+		at = slices.IndexFunc(all, func(c *x509.Certificate) bool { return issued(c, last) })
 	}
 	return []tls.Certificate{own}, nil
+}
+
+func indexOfKey(key any, all []*x509.Certificate) (int, error) {
+	signer, canSign := key.(crypto.Signer)
+	at := slices.IndexFunc(all, func(c *x509.Certificate) bool {
+		public, ok := c.PublicKey.(interface{ Equal(x crypto.PublicKey) bool })
+		return ok && canSign && public.Equal(signer.Public())
+	})
+	if at < 0 {
+		return 0, errors.New("no certificate in the store belongs to the private key")
+	}
+	return at, nil
+}
+
+// issued reports whether c names ca as its issuer.
+func issued(ca, c *x509.Certificate) bool {
+	return bytes.Equal(ca.RawSubject, c.RawIssuer) &&
+		(len(ca.SubjectKeyId) == 0 || len(c.AuthorityKeyId) == 0 || bytes.Equal(ca.SubjectKeyId, c.AuthorityKeyId))
 }

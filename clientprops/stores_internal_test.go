@@ -4,7 +4,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -108,11 +107,39 @@ func TestStoresThatKeytoolAndOpensslWrite(t *testing.T) {
 	}
 }
 
-func TestTheCAInTheChainOfAJKSKeyIsNotTrusted(t *testing.T) {
+func TestTheCAInTheChainOfAKeyIsTrustedOnlyIfItWasImported(t *testing.T) {
 	t.Parallel()
-	_, err := handshake(t, "ssl.truststore.location=testdata/stores/own.jks")
-	if _, is := errors.AsType[x509.UnknownAuthorityError](err); !is {
-		t.Errorf("got %v, want an unknown authority", err)
+	for file, want := range map[string]string{
+		"own.jks":                 "me",
+		"own.pkcs12":              "me",
+		"own-openssl.pkcs12":      "me",
+		"own-trusts-other.pkcs12": "me other",
+		"own-trusts-ca.pkcs12":    "me ca",
+		"both.pkcs12":             "ca other me",
+	} {
+		data, err := os.ReadFile("testdata/stores/" + file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		all, err := trustedIn(data, storeJKS, "changeit", true)
+		var names []string
+		for _, c := range all {
+			names = append(names, c.Subject.CommonName)
+		}
+		if got := strings.Join(names, " "); err != nil || got != want {
+			t.Errorf("%s: trusts %q, %v; want %q", file, got, err, want)
+		}
+	}
+}
+
+func TestAPEMKeystoreInUTF16IsRead(t *testing.T) {
+	t.Parallel()
+	wide := []byte{0xff, 0xfe}
+	for _, c := range []byte(strings.ReplaceAll(inline(t, "own.pem"), `\n`, "\r\n")) {
+		wide = append(wide, c, 0)
+	}
+	if own, err := fromPEM(wide, wide, ""); err != nil || own[0].Leaf.Subject.CommonName != "me" {
+		t.Errorf("got %v, want the certificate of me", err)
 	}
 }
 
