@@ -140,6 +140,8 @@ func TestLintOneByOne(t *testing.T) {
 		"a comma in a quantifier":         {set: []string{"topics", "a{1,2}"}, want: []string{"block config/topics-comma topics", "block config/topics-unselected topics"}},
 		"an open quantifier with a comma": {set: []string{"topics.exclude", "a{1,}"}, want: []string{"block config/topics-comma topics.exclude", "block config/topics-unselected topics"}},
 		"an entry twice":                  {set: []string{"topics", "a,b,a"}, want: []string{"block config/topics-list topics", "block config/topics-unselected topics"}},
+		"an entry three times":            {set: []string{"config.properties.exclude", "a,a,a"}, want: []string{"block config/topics-list config.properties.exclude"}},
+		"two empty entries":               {set: []string{"config.properties.exclude", "a,,b,,c"}, want: []string{"block config/topics-list config.properties.exclude"}},
 		"an entry twice, before 4.2":      {version: "4.1", set: []string{"topics", "a,b,a"}},
 		"an empty entry":                  {set: []string{"config.properties.exclude", "a,,b"}, want: []string{"block config/topics-list config.properties.exclude"}},
 		"heartbeats":                      {set: []string{"heartbeats.replication.enabled", ""}, want: []string{"info config/heartbeats-replication heartbeats.replication.enabled"}},
