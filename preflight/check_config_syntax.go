@@ -35,7 +35,8 @@ func malformedValues(c *Case, s mm2config.Settings, r *Reporter) {
 		_, _, ofClient := mm2config.ClientSetting(key)
 		_, ofCheckpoints := defined.Clients[mm2config.Checkpoint][key]
 		switch {
-		case key == "name", !ofClient && !ofCheckpoints && !defined.Has(key), repeatsCluster(s.Config, key):
+		case key == "name", strings.HasSuffix(key, "client.id"): // any text is valid
+		case !ofClient && !ofCheckpoints && !defined.Has(key), repeatsCluster(s.Config, key):
 		case slices.ContainsFunc(table, func(k mm2config.Key) bool { return k.Name == key && k.Wants(value) != "" }): // config/invalid-value
 		default:
 			if why := malformed(key, value); why != "" {
@@ -61,7 +62,11 @@ func malformed(key, value string) string {
 			return fmt.Sprintf("%s: %v", key, err)
 		}
 	case stray(value) != "":
-		return fmt.Sprintf("%s is %q%s", key, offsetmap.RedactSetting(key, value), stray(value))
+		shown := offsetmap.RedactSetting(key, value)
+		if at := trailingComment.FindStringIndex(shown); at != nil { // a comment may hold a password
+			shown = shown[:at[1]] + " ..."
+		}
+		return fmt.Sprintf("%s is %q%s", key, shown, stray(value))
 	}
 	return ""
 }

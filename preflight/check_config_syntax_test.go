@@ -27,6 +27,8 @@ func TestAMalformedValueIsNamedOnce(t *testing.T) {
 		{"topics.exclude", "secret # private", "a comment"},
 		{"target.cluster.alias", "new\u3000", "U+3000"},
 		{"source.consumer.isolation.level", "read_committed # as before", "a comment"},
+		{"source.cluster.sasl.mechanism", "PLAIN # mm2/" + password, `is "PLAIN # ...": a comment`},
+		{"source.consumer.client.id", "orders \u2013 copy", ""},
 		{"tasks.max", "2\u00a0", "U+00A0"},
 		{brokers, "a\uff1a9092", "U+FF1A"},
 		{brokers, "a:9092;b:9092", "with commas"},

@@ -392,7 +392,11 @@ func (a *app) lint(ctx context.Context, file, kafka string, mirror bool) error {
 		}
 	}
 	_, companion := preflight.Companion(f.Configs[0])
-	o.Mirror = mirror || f.Form == config.Dedicated || f.Form == config.Strimzi || m == nil && (companion || preflight.MentionsGroups(f.Configs[0]))
+	o.Mirror = mirror || f.Form == config.Dedicated || f.Form == config.Strimzi || m == nil && companion
+	if !o.Mirror && m == nil && preflight.MentionsGroups(f.Configs[0]) {
+		o.Mirror = true
+		a.note("note: checked as an ordinary mirror, because the config mentions consumer groups; for the connector of a migration, remove those settings or add -f")
+	}
 	if o.Mirror {
 		o.Topics = nil
 	}

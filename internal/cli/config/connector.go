@@ -15,6 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/cli/strictyaml"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // A Form is one of the ways in which people keep the config of MirrorMaker 2.
@@ -107,7 +108,34 @@ func readProperties(data []byte, named bool) (ConnectorFile, error) {
 			delete(p.Values, w.Key)
 		}
 	}
+	if dedicated {
+		withholdSecretKeys(p)
+	}
 	return ConnectorFile{Form: Connector, Configs: []connectrest.Config{p.Values}, Warnings: p.Warnings}, nil
+}
+
+var (
+	base64Line    = regexp.MustCompile(`^[a-z]*[A-Z0-9+/][A-Za-z0-9+/]*$`)
+	wideSeparator = regexp.MustCompile(`^(.+?[：＝]).`)
+)
+
+// withholdSecretKeys renames the keys that Java makes of a secret: a line of PEM after a
+// missing backslash, or a password after a full-width separator. Kafka reads no such key, but
+// lint and config convert would print it.
+func withholdSecretKeys(p userfile.PropertyFile) {
+	for key, line := range p.Lines {
+		var name string
+		switch m := wideSeparator.FindStringSubmatch(key); {
+		case m != nil && offsetmap.IsSecretSetting(m[1]):
+			name = m[1] + offsetmap.SecretMark
+		case base64Line.MatchString(key) && strings.Trim(p.Values[key], "= ") == "":
+			name = fmt.Sprintf("<line %d>", line)
+		default:
+			continue
+		}
+		delete(p.Values, key)
+		p.Values[name] = ""
+	}
 }
 
 // isDedicated reports whether properties name clusters or flows, and no connector class.
