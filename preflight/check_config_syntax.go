@@ -22,7 +22,7 @@ func malformedValueCheck() Check {
 		Acceptable: offsetmap.Exact,
 		Looks:      "entries of topics and topics.exclude that no topic name can match, addresses that are not HOST:PORT, Flink's shaded class names, and comments, quotes or invisible characters inside a value",
 		Why:        "Kafka removes only ASCII white space around a value. Anything else is part of the value. A worker accepts such a config, and the connector then fails, or shows RUNNING and copies nothing.",
-		Remedy:     "Type the value again, without what the finding names. Separate the entries of a list with commas.",
+		Remedy:     "Correct the value. Use ASCII punctuation, no quotes around the value, and commas between the entries of a list. Put a comment on a line of its own.",
 		Judge:      withConfig(malformedValues),
 	}
 }
@@ -107,6 +107,9 @@ func unmatchable(key, list string) string {
 		return fmt.Sprintf("%s is %q, which matches only names of one character: remove the brackets", key, list)
 	}
 	for _, entry := range mm2config.SplitList(list) {
+		if mm2config.IsPlainName(entry) {
+			continue
+		}
 		re, err := syntax.Parse(entry, syntax.Perl)
 		if cutQuantifier.MatchString(entry) {
 			break // config/topics-comma

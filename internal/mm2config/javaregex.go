@@ -3,6 +3,7 @@ package mm2config
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -13,15 +14,24 @@ import (
 // pattern that must match the whole name.
 //
 // The zero value is the empty list, which matches nothing.
-type JavaList struct{ re *regexp.Regexp }
+type JavaList struct {
+	re    *regexp.Regexp
+	names []string // sorted; replaces re if every entry is a plain name, as in most long lists
+}
+
+// IsPlainName reports whether an entry is a topic name that, as a regex, matches only itself.
+func IsPlainName(entry string) bool {
+	return entry != "" && strings.Trim(entry, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-") == ""
+}
 
 // CompileJavaList compiles the value of a LIST setting. Java and Go interpret some regexes
 // differently, so only syntax that is known to mean the same in both is compiled. For any
 // other syntax, the error gives the position.
 func CompileJavaList(value string) (JavaList, error) {
 	entries := SplitList(value)
-	if len(entries) == 0 {
-		return JavaList{}, nil
+	if !slices.ContainsFunc(entries, func(e string) bool { return !IsPlainName(e) }) {
+		slices.Sort(entries)
+		return JavaList{names: entries}, nil
 	}
 	joined := strings.Join(entries, "|")
 	if err := portable(joined); err != nil {
@@ -32,14 +42,15 @@ func CompileJavaList(value string) (JavaList, error) {
 		return JavaList{}, fmt.Errorf("the regex %q cannot be evaluated here: %w", joined, err)
 	}
 	re.Longest()
-	return JavaList{re}, nil
+	return JavaList{re: re}, nil
 }
 
 // Matches reports whether the whole name matches, as Java's Matcher.matches does. The
 // leftmost-longest match is the whole name exactly when some match is.
 func (l JavaList) Matches(name string) bool {
 	if l.re == nil {
-		return false
+		_, found := slices.BinarySearch(l.names, name)
+		return found
 	}
 	at := l.re.FindStringIndex(name)
 	return at != nil && at[0] == 0 && at[1] == len(name)

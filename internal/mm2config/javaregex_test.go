@@ -103,8 +103,8 @@ func FuzzCompileJavaList(f *testing.F) {
 		}
 		got := l.Matches(name)
 		if l.re == nil {
-			if got {
-				t.Fatalf("the empty list %q matches %q", list, name)
+			if got != slices.Contains(SplitList(list), name) {
+				t.Fatalf("the list of names %q matches %q: %t", list, name, got)
 			}
 			return
 		}
@@ -128,4 +128,19 @@ func FuzzCompileJavaList(f *testing.F) {
 			t.Fatalf("%q and %q: the list says %t, its entries %t", list, name, got, some)
 		}
 	})
+}
+
+func TestAListOfPlainNamesMatchesAsItsRegexDoes(t *testing.T) {
+	t.Parallel()
+	for _, value := range []string{"pay_1, orders-eu", "pay_1, (orders-eu)"} {
+		list, err := CompileJavaList(value)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for name, want := range map[string]bool{"pay_1": true, "orders-eu": true, "orders": false, "pay_10": false, "PAY_1": false, "": false} {
+			if list.Matches(name) != want {
+				t.Errorf("%q matches %q: want %t", value, name, want)
+			}
+		}
+	}
 }

@@ -66,7 +66,7 @@ func (p namePattern) matches(name string) bool {
 	if p.whole == nil {
 		return name == p.literal
 	}
-	return JavaList{p.whole}.Matches(name)
+	return JavaList{re: p.whole}.Matches(name)
 }
 
 // replace is Matcher.replaceFirst, which RegexRouter calls for a name that matches.
