@@ -86,7 +86,7 @@ func parseMetadata(file string, b []byte) (*metadata, error) { return visitMetad
 func visitMetadata(file string, b []byte, visit func(handlePlace)) (*metadata, error) {
 	c := newCursor(file, 0, b)
 	if m := c.i32("magic number"); m != metadataMagic {
-		c.corrupt(0, "magic number", "%#08x, but a metadata file starts with %#08x", uint32(m), metadataMagic)
+		c.corrupt(0, "magic number", "%#08x, but a metadata file starts with %#08x: this is not the _metadata file of a savepoint, or it is damaged", uint32(m), metadataMagic)
 	}
 	m := &metadata{version: c.i32("version")}
 	switch {

@@ -118,7 +118,11 @@ func (e *export) addRow(line int, fields []string, c columns) error {
 		return errors.New("the partition is not a non-negative 32-bit integer in plain digits")
 	}
 	var next offsetmap.NextOffset
-	if err := next.UnmarshalJSON([]byte(field(c.offset))); err != nil || next.IsNone() {
+	if field(c.offset) == "-" {
+		return errors.New("the offset is -, because the group has committed none for this partition: remove the line")
+	} else if strings.Contains(field(c.offset), "E+") {
+		return errors.New("the offset has an exponent, so a spreadsheet may have rounded it: export the offsets again")
+	} else if err := next.UnmarshalJSON([]byte(field(c.offset))); err != nil || next.IsNone() {
 		return errors.New("the offset is not a non-negative 64-bit integer in plain digits")
 	}
 	tp := offsetmap.TopicPartition{Topic: field(c.topic), Partition: int32(partition)}

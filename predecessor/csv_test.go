@@ -86,6 +86,8 @@ var exports = map[string]string{
 	"topic,partition,offset\nt,0,1,234\n":     "!line 2: the number of fields is 4, but line 1 has 3",
 	"t;0;1,234\n":                             "!line 1: the offset",
 	"t,0,5\noffset,partition,topic\n":         "!line 2: the header does not match the columns of line 1",
+	"t,0,5\nt,1,-\n":                          "!line 2: the offset is -, because",
+	"t,0,1.23457E+11\n":                       "!line 1: the offset has an exponent",
 	"topic,partition,log-end-offset\nt,0,5\n": "!line 1: the header must have exactly one",
 	"topic,partition,offset,current-offset\n": "!line 1: the header must have exactly one",
 	"name,number,position\nt,0,5\n":           "!line 1: the partition",

@@ -46,7 +46,7 @@ func checkpointsNeedSyncs(c *Case, s mm2config.Settings, r *Reporter) {
 		r.Warn(key, text+"; emit.checkpoints.enabled is true by default", key)
 		return
 	}
-	r.Block(key, text, key)
+	r.Block(key, text+", and a MirrorCheckpointConnector cannot run", key)
 }
 
 // MentionsGroups reports whether a config asks for the offsets of consumer groups to be

@@ -45,3 +45,15 @@ func TestAMalformedValueIsNamedOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestAStarThatIsMeantAsAWildcardGetsAWarning(t *testing.T) {
+	t.Parallel()
+	for topics, want := range map[string]bool{"orders*": true, "orders.*": false, "orders[0-9]*": false} {
+		_, findings := lint(t, soundConfig("topics", topics), preflight.LintOptions{Version: version("4.3")})
+		if got := slices.ContainsFunc(findings, func(f offsetmap.Finding) bool {
+			return f.Severity == offsetmap.Warn && strings.HasSuffix(f.Detail, "write orders.*")
+		}); got != want {
+			t.Errorf("%s: %v", topics, findings)
+		}
+	}
+}

@@ -190,7 +190,9 @@ func topicsWide(_ *Case, s mm2config.Settings, r *Reporter) {
 		return
 	}
 	for _, entry := range mm2config.SplitList(v) {
-		if open := openEnded(entry); open != "" {
+		if prefix, star := strings.CutSuffix(entry, "*"); star && mm2config.IsPlainName(prefix) {
+			r.Warn(key, "the entry %q of %s is a regex, in which * only repeats the last character; for all topics that begin with %s, write %s.*", entry, key, prefix, prefix)
+		} else if open := openEnded(entry); open != "" {
 			r.Info(key, "the entry %q of %s has %s: topics that are created later may match", entry, key, open)
 		}
 	}

@@ -416,7 +416,7 @@ func actionReload(_ *Case, s mm2config.Settings, r *Reporter) {
 		}
 	}
 	if n > 0 {
-		r.Info(key, "%d values refer to config providers, and the connector restarts when one of them expires", n)
+		r.Info(key, "the connector restarts when a value from a config provider expires, and the config has %d of them", n)
 	}
 }
 

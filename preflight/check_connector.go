@@ -80,6 +80,8 @@ func connectorClass(_ *Case, s mm2config.Settings, r *Reporter) {
 	switch {
 	case err != nil:
 		r.Unmade("connector.class", err)
+	case class == "":
+		r.Block("connector.class", "connector.class is not set")
 	case !connectrest.IsMirrorSource(class):
 		r.Block("connector.class", "connector.class is %q", class)
 	}

@@ -128,10 +128,19 @@ func (d *driver) lostArrow(key string) (meant string, ok bool) {
 	return "", false
 }
 
+// spacedArrow reports whether a key is what Java reads from a line such as "A -> B.topics = t".
+func (d *driver) spacedArrow(key string) bool {
+	return slices.Contains(d.clusters, key) && strings.HasPrefix(d.properties[key], "->")
+}
+
 func driverFlowKeys(d *driver, _ *Case, r *Reporter) {
 	for _, key := range slices.Sorted(maps.Keys(d.properties)) {
 		if meant, ok := d.lostArrow(key); ok {
 			r.Block(key, "nothing reads %s; did you mean %s?", key, meant)
+			continue
+		}
+		if d.spacedArrow(key) {
+			r.Block(key, "a space ends the key after %s: write the flow without spaces around the arrow", key)
 			continue
 		}
 		if source, target, name, ok := flowKey(key); ok {
@@ -228,7 +237,7 @@ func driverUnknownKeys(d *driver, c *Case, r *Reporter) {
 		return
 	}
 	for _, key := range slices.Sorted(maps.Keys(d.properties)) {
-		if _, lost := d.lostArrow(key); lost || d.reads(defined, key) {
+		if _, lost := d.lostArrow(key); lost || d.spacedArrow(key) || d.reads(defined, key) {
 			continue
 		}
 		_, _, name, isFlow := flowKey(key)

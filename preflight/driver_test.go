@@ -369,3 +369,12 @@ func TestConvertListsEveryPropertyThatItDrops(t *testing.T) {
 		t.Errorf("clusters in quotes: %v", err)
 	}
 }
+
+func TestSpacesAroundTheArrowAreNamed(t *testing.T) {
+	t.Parallel()
+	_, findings := preflight.LintDriver(oneFlow("A", "-> B.topics = orders"), connectrest.KafkaVersion(4, 3))
+	findings = slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return f.Scope != "A" })
+	if len(findings) != 1 || findings[0].Severity != offsetmap.Block || !strings.Contains(findings[0].Detail, "without spaces around the arrow") {
+		t.Errorf("findings: %v", findings)
+	}
+}

@@ -214,7 +214,9 @@ func generatedYAML(w io.Writer, d generatedDocument) {
 	for _, key := range slices.Sorted(maps.Keys(d.Config)) {
 		fmt.Fprintf(w, "\n# %s\n%s: %s\n", d.Reasons[key], yamlKey(key), strconv.Quote(d.Config[key]))
 	}
-	fmt.Fprint(w, "\n# Left out:\n")
+	if len(d.Left) > 0 {
+		fmt.Fprint(w, "\n# Left out:\n")
+	}
 	for _, key := range slices.Sorted(maps.Keys(d.Left)) {
 		fmt.Fprintf(w, "#   %s: %s\n", escape.Line(key), escape.Line(d.Left[key]))
 	}

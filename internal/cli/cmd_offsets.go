@@ -416,7 +416,7 @@ func (a *app) noPositionHint() string {
 	return a.command("inspect") + ", which shows what is stored"
 }
 
-var positionHeads = []any{"PARTITION", "NEXT (C)", "WHY NOT", "STOPS AT"}
+var positionHeads = []any{"PARTITION", "NEXT (C)", "COMMENT", "STOPS AT"}
 
 // positionRows writes positions in columns. It avoids tabwriter, which holds every cell in memory.
 // With hundreds of thousands of partitions, tabwriter takes longer than reading the savepoint.
@@ -576,7 +576,7 @@ func orDash(c offsetmap.NextOffset) any {
 
 // commandConfig reads the file of the flag --command-config.
 func commandConfig(file string) (config.Cluster, error) {
-	out := config.Cluster{Side: "source", File: file}
+	out := config.Cluster{Side: "source", File: file, Flag: "--command-config"}
 	if file == "" {
 		return out, nil
 	}

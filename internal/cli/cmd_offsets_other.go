@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -355,6 +356,8 @@ func (e *unreadGroupError) hint() string {
 		return ""
 	case errors.Is(e.err, kerr.UnknownTopicOrPartition):
 		return "`kafka-topics.sh --bootstrap-server <SOURCE> --list`; if the topic is not listed, it was deleted or these brokers belong to another cluster"
+	case errors.As(e.err, new(*net.OpError)):
+		return "the same command, after you check the brokers' addresses, and security.protocol in the client properties"
 	default:
 		return program.Name + " explain source/group-unknown"
 	}

@@ -160,7 +160,7 @@ func (a *app) hint(command string, err error) string {
 	case errors.Is(err, config.ErrNoMigration):
 		return program.Name + " init --help, if you have no migration file yet"
 	case errors.As(err, &usage) && usage.InFile:
-		return a.command(command) + ", after you fix the file; migration.sample.yaml explains each field"
+		return a.command(command) + ", after you fix the file; docs/configuration.md explains each field"
 	case errors.As(err, &usage):
 		return strings.TrimSpace(program.Name+" "+command) + " --help"
 	case errors.As(err, &waits):

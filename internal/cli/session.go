@@ -402,16 +402,17 @@ func kafkaLock(m *config.Migration) (*lock.Kafka, error) {
 // tellProperties prints warnings about the client properties files, and lists the ignored keys.
 func (a *app) tellProperties(all ...config.Cluster) {
 	for _, c := range all {
+		from := cmp.Or(c.Flag, c.Side+".properties")
 		var idle []string
 		for _, n := range c.Props.Notes() {
 			if n.Warning {
-				a.note("warning: %s.properties: %s", c.Side, n)
+				a.note("warning: %s: %s", from, n)
 			} else if !slices.Contains(idle, n.Key) {
 				idle = append(idle, n.Key)
 			}
 		}
 		if len(idle) > 0 {
-			a.note("note: %s.properties: these keys are ignored: %s", c.Side, strings.Join(idle, ", "))
+			a.note("note: %s: these keys are ignored: %s", from, strings.Join(idle, ", "))
 		}
 	}
 }

@@ -37,6 +37,7 @@ const (
 	AfterMark                        // Java takes the byte order mark as part of this key, so Kafka ignores the setting
 	InUTF8                           // Java reads the setting's UTF-8 as ISO-8859-1
 	InUTF16                          // Java reads no setting of this file
+	NotJSON                          // the file is valid only as YAML, so a Connect worker refuses it
 )
 
 const (

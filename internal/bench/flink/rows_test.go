@@ -14,7 +14,7 @@ const (
 	runbookPrinted = `savepoint /sp/_metadata, metadata version 4, checkpoint 1, written for a savepoint
 
 KafkaSource 30198ea1e33432d6307d761dd131f28a, uid source-0, 3 partitions
-PARTITION    NEXT (C)  WHY NOT                           STOPS AT
+PARTITION    NEXT (C)  COMMENT                           STOPS AT
 orders-0     17        -                                 -
 orders-1     5         -                                 9
 orders-eu-1  -         not read yet, starts at earliest  -

@@ -28,6 +28,7 @@ func (ClusterSection) Note() string {
 type Cluster struct {
 	Side  string // source or target
 	File  string // of properties, empty without one
+	Flag  string // the flag that named File, if no section did
 	Props clientprops.Props
 }
 

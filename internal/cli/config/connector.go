@@ -56,12 +56,15 @@ func ReadConnectors(path string) (ConnectorFile, error) {
 	var f ConnectorFile
 	named := strings.EqualFold(filepath.Ext(path), ".properties")
 	switch {
+	case strings.HasPrefix(text, "HTTP/"):
+		err = errors.New("the file begins with HTTP headers: save the response again, without curl's option -i")
 	case strimziAPI.MatchString(text):
 		f, err = readStrimzi(text)
 	case isProperties(text, named):
 		f, err = readProperties(data, named)
 	default:
 		f, err = readDocument(data)
+		f.Warnings = append(f.Warnings, notJSON(text)...)
 	}
 	switch {
 	case err != nil:
@@ -152,6 +155,9 @@ func readDocument(data []byte) (ConnectorFile, error) {
 	if err != nil {
 		return ConnectorFile{}, err
 	}
+	if what := otherDocument(members); what != "" {
+		return ConnectorFile{}, errors.New("this is not a connector config, but " + what)
+	}
 	f := ConnectorFile{Form: Connector, Configs: make([]connectrest.Config, 1), Warnings: warnings}
 	if !bytes.HasPrefix(members["config"], []byte("{")) {
 		if json.Valid(data) {
@@ -178,6 +184,41 @@ func readDocument(data []byte) (ConnectorFile, error) {
 	}
 	f.Configs[0] = body.Config
 	return f, nil
+}
+
+// otherDocument describes a document that is easily mistaken for a config, or returns "".
+func otherDocument(members map[string]json.RawMessage) string {
+	const instead = ": save the response of GET /connectors/NAME"
+	switch {
+	case members["connector.class"] != nil, members["config"] != nil:
+		return ""
+	case members["error_code"] != nil:
+		return "an error response of Kafka Connect: check the connector's name, and save the response again"
+	case members["connector"] != nil && members["tasks"] != nil:
+		return "a connector's status" + instead
+	case members["apiVersion"] != nil && members["metadata"] != nil:
+		return "a Kubernetes resource other than Strimzi's: save the config that it contains in a file of its own"
+	}
+	for _, member := range members {
+		if bytes.HasPrefix(member, []byte(`{"info":`)) || bytes.HasPrefix(member, []byte(`{"status":`)) {
+			return "a list of connectors" + instead
+		}
+	}
+	return ""
+}
+
+var likeJSON = regexp.MustCompile(`\A\s*\{\s*"`)
+
+// notJSON warns about a file that looks like JSON and is valid only as YAML.
+func notJSON(text string) []userfile.Warning {
+	bad, ok := errors.AsType[*json.SyntaxError](json.Unmarshal([]byte(text), new(json.RawMessage)))
+	if !ok || !likeJSON.MatchString(text) {
+		return nil
+	}
+	return []userfile.Warning{{
+		Kind: userfile.NotJSON, Line: 1 + strings.Count(text[:bad.Offset-1], "\n"),
+		Text: "invalid JSON, which is read as YAML here and which a Connect worker refuses: check the commas, quotes and comments up to this line",
+	}}
 }
 
 // readConnectorFile reads connector.file. A migration does not guess which of two values is meant.

@@ -77,20 +77,38 @@ func TestAKafkaMirrorMaker2GivesItsConnectors(t *testing.T) {
 func TestAMigrationRefusesAFileThatIsNotOneClearConfig(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"":                                 "no settings",
-		"topic,partition\na,0\n":           "neither JSON, nor YAML, nor properties",
-		"```json\n{\n\"a\": 1}\n```\n":     "line 1: this is a code fence",
-		"// ours\n{\n\"a\": 1}\n":          "line 1: a // comment",
-		"[mirror]\n---\nclusters = a, b\n": "config convert",
-		kafkaConnector:                     "Strimzi",
-		"topics: a\ntopics: b\n":           `line 2: "topics" is repeated`,
-		"apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\n":                                               "run no MirrorMaker 2 connector",
+		"":                             "no settings",
+		"topic,partition\na,0\n":       "neither JSON, nor YAML, nor properties",
+		"```json\n{\n\"a\": 1}\n```\n": "line 1: this is a code fence",
+		"{\n  // ours\n  \"a\": 1}\n":  "line 2: a // comment",
+		"HTTP/1.1 200 OK\r\n\r\n{}":    "HTTP headers",
+		`{"error_code": 404, "message": "not found"}`:         "an error response",
+		`{"name": "a", "connector": {}, "tasks": []}`:         "a connector's status",
+		`{"a": {"status": {}, "info": {}}}`:                   "a list of connectors",
+		"apiVersion: v1\nmetadata: {}\ndata: {}\n":            "a Kubernetes resource",
+		`{"topics": ["a", "b"]}`:                              `one text, as in "a,b"`,
+		"name: a\ntopics: \"a\\.b\"\n":                        "line 2: in double quotes, a backslash",
+		"// ours\n{\n\"a\": 1}\n":                             "line 1: a // comment",
+		"[mirror]\n---\nclusters = a, b\n":                    "config convert",
+		kafkaConnector:                                        "Strimzi",
+		"topics: a\ntopics: b\n":                              `line 2: "topics" is repeated`,
+		"apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\n": "run no MirrorMaker 2 connector",
 		"apiVersion: kafka.strimzi.io/v1\nkind: KafkaMirrorMaker2\nspec: {mirrors: [{sourceCluster: a}]}\n": `mirrors[0]: clusters has no alias "a"`,
 	} {
 		var m Migration
 		m.Connector.File = connectorFileOf(t, "connector", text)
 		if err := m.readConnectorFile(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", text, err, want)
+		}
+	}
+}
+
+func TestJSONThatAWorkerRefusesGetsAWarning(t *testing.T) {
+	t.Parallel()
+	for text, line := range map[string]int{"{\n\"a\": \"b\",\n}\n": 3, "\ufeff{\"a\": \"b\"}": 0, "{a: b}": 0} {
+		f, err := ReadConnectors(connectorFileOf(t, "c.json", text))
+		if err != nil || f.Configs[0]["a"] != "b" || len(f.Warnings) != min(line, 1) || line > 0 && f.Warnings[0].Line != line {
+			t.Errorf("%q: %+v, %v; want a warning about line %d", text, f, err, line)
 		}
 	}
 }

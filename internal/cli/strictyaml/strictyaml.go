@@ -74,6 +74,10 @@ func (d *decoder) mismatch(path, want string, n *node) {
 		problem = fmt.Errorf("%w: line %d needs a space after the colon", problem, n.line)
 	} else if n.kind == text && !n.plain && (want == string(boolean) || want == wholeNumber) {
 		problem = fmt.Errorf("%w: write it without quotes", problem)
+	} else if n.kind == text && want == string(list) {
+		problem = fmt.Errorf("%w: put the entries in brackets, as in [a, b]", problem)
+	} else if n.kind == list && want == string(text) && strings.HasSuffix(path, `"]`) {
+		problem = fmt.Errorf(`%w: Kafka takes a list as one text, as in "a,b"`, problem)
 	}
 	d.problems = append(d.problems, problem)
 }
@@ -137,6 +141,8 @@ func (d *decoder) decodeStruct(path string, n *node, v reflect.Value) {
 			problem := fmt.Errorf("%.300s: unknown field; %s has: %s", at, orTop(path), strings.Join(known, ", "))
 			if odd := userfile.Lookalike(key); odd != "" {
 				problem = fmt.Errorf("%.300s: unknown field: line %d has %s", at, member.keyLine, odd)
+			} else if section, field, dotted := strings.Cut(key, "."); dotted && path == "" && slices.Contains(known, section) {
+				problem = fmt.Errorf("%.300s: unknown field: write %.300s on an indented line below \"%s:\"", at, field, section)
 			} else if noted, ok := reflect.TypeAssert[interface{ Note() string }](v); ok {
 				problem = fmt.Errorf("%w (%s)", problem, noted.Note())
 			}

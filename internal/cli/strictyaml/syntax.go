@@ -17,8 +17,9 @@ var (
 	yamlError     = regexp.MustCompile(`(?s)^yaml: (?:line (\d+): )?(.*)`)
 	parserProblem = regexp.MustCompile(`^did not find expected (<document start>|node content|key|'-' indicator|',' or '[]}]')`)
 	unknownAnchor = regexp.MustCompile(`^unknown anchor '(.*)' referenced`)
+	badEscape     = regexp.MustCompile(`^(found unknown escape character|did not find expected hexdecimal number)`)
 	jsonObject    = regexp.MustCompile(`^\s*\{\s*"`)
-	slashComment  = regexp.MustCompile(`(?m)^// `)
+	slashComment  = regexp.MustCompile(`(?m)^[ \t]*// `)
 	tightColon    = regexp.MustCompile(`^[A-Za-z][\w.-]*:[^\s/]`)
 )
 
@@ -40,7 +41,7 @@ var slips = []struct {
 func explain(source string, err error) error {
 	lineAt := func(offset int) int { return strings.Count(source[:min(max(offset, 0), len(source))], "\n") + 1 }
 	if at := strings.IndexFunc(source, func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }); at >= 0 {
-		return fmt.Errorf("line %d: there is the control character %U: remove it", lineAt(at), []rune(source[at:min(at+2, len(source))])[0])
+		return fmt.Errorf("line %d: remove the control character %U", lineAt(at), []rune(source[at:min(at+2, len(source))])[0])
 	}
 	if at := slashComment.FindStringIndex(source); at != nil {
 		return fmt.Errorf("line %d: a // comment is neither JSON nor YAML: remove the line", lineAt(at[0]))
@@ -50,7 +51,7 @@ func explain(source string, err error) error {
 			at := max(int(e.Offset)-1, 0)
 			cause := "check the commas, quotes, brackets and backslashes up to here; JSON has no comments"
 			if odd := userfile.Lookalike(source[max(at-2, 0):min(at+3, len(source))]); odd != "" {
-				cause = "there is " + odd
+				cause = "found " + odd
 			}
 			return fmt.Errorf("line %d: invalid JSON: %s", lineAt(at), cause)
 		}
@@ -62,7 +63,7 @@ func explain(source string, err error) error {
 		}
 		found := source[at[0]:at[1]]
 		if _, after := yamlDocument(source[:at[0]] + slip.pattern.ReplaceAllString(found, slip.repair) + source[at[1]:]); after == nil || after.Error() != err.Error() {
-			return fmt.Errorf("line %d: %s", lineAt(at[0]), cmp.Or(slip.cause, "there is "+userfile.Lookalike(found)))
+			return fmt.Errorf("line %d: %s", lineAt(at[0]), cmp.Or(slip.cause, "found "+userfile.Lookalike(found)))
 		}
 	}
 	if errors.Is(err, errSecondDocument) {
@@ -71,6 +72,9 @@ func explain(source string, err error) error {
 	line, problem := locate(err)
 	if m := unknownAnchor.FindStringSubmatch(problem); m != nil { // the name may be a password
 		return fmt.Errorf("line %d: a value begins with *, but is not the alias of an anchor: put it in quotes", lineAt(strings.Index(source, "*"+m[1])))
+	}
+	if badEscape.MatchString(problem) {
+		return fmt.Errorf("line %d: in double quotes, a backslash begins an escape: double the backslash, or use single quotes", line)
 	}
 	return fmt.Errorf("line %d: invalid YAML in or after this line: %s", line, problem)
 }
