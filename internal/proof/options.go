@@ -91,6 +91,9 @@ type Options struct {
 	Source, Target Cluster
 	Partitions     []Partition
 
+	// Ignore names the parts of a record that the copy need not keep.
+	Ignore Ignore
+
 	// Until says how far the run goes. Zero is each partition's End.
 	Until Until
 

@@ -44,15 +44,25 @@ const (
 //
 // A Digester is not safe for concurrent use; use Clone for each goroutine.
 type Digester struct {
-	a, b maphash.Seed
-	buf  []byte
+	a, b   maphash.Seed
+	ignore Ignore
+	buf    []byte
 }
 
-// NewDigester returns a Digester with seeds of its own.
-func NewDigester() *Digester { return &Digester{a: maphash.MakeSeed(), b: maphash.MakeSeed()} }
+// Ignore names the parts of a record that are not compared. An ignored part counts as null.
+type Ignore struct{ Key, Headers bool }
+
+// NewDigester returns a Digester with seeds of its own, which leaves out the ignored parts.
+func NewDigester(ignore ...Ignore) *Digester {
+	d := &Digester{a: maphash.MakeSeed(), b: maphash.MakeSeed()}
+	for _, i := range ignore {
+		d.ignore = Ignore{d.ignore.Key || i.Key, d.ignore.Headers || i.Headers}
+	}
+	return d
+}
 
 // Clone returns a Digester for another goroutine, whose prints equal d's.
-func (d *Digester) Clone() *Digester { return &Digester{a: d.a, b: d.b} }
+func (d *Digester) Clone() *Digester { return &Digester{a: d.a, b: d.b, ignore: d.ignore} }
 
 // Timestamps says whether a partition's timestamps are compared.
 type Timestamps uint8
@@ -68,6 +78,15 @@ const (
 // Print digests key, value, headers in their order, and the timestamp when it
 // is kept. Null differs from empty in keys, values and header values.
 func (d *Digester) Print(r *kgo.Record, ts Timestamps) Print {
+	if d.ignore != (Ignore{}) {
+		kept := *r
+		if r = &kept; d.ignore.Key {
+			r.Key = nil
+		}
+		if d.ignore.Headers {
+			r.Headers = nil
+		}
+	}
 	p := Print{offset: r.Offset, parts: parts{time: untimed}}
 	if ts == Kept {
 		p.parts.time = r.Timestamp.UnixMilli()

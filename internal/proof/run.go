@@ -107,7 +107,7 @@ func prepare(ctx context.Context, o *Options) (*runner, error) {
 		}
 	}
 	r.pace = newPace(o.BytesPerSecond)
-	digester := NewDigester()
+	digester := NewDigester(o.Ignore)
 	var read []*partition
 	for _, spec := range o.Partitions {
 		p := newPartition(spec, o, policies[sourceSide][spec.Source.Topic], policies[targetSide][spec.Target.Topic])
