@@ -114,6 +114,7 @@ type Comparer struct {
 	first    First
 	waits    offsetmap.NextOffset
 	examples examples
+	missing  []OffsetRun
 }
 
 // other is a foreign record. An older one may be a duplicate of a record outside the window.

@@ -138,6 +138,9 @@ func (p *partition) decide(o *Options) {
 	p.lastShift = p.shift()
 	moved := p.cmp.Moved()
 	p.report = p.reportOf(o, p.cmp.Result(), moved)
+	if p.report.Counts.Missing > 0 {
+		p.report.Missing = p.cmp.missing
+	}
 	p.decided = true
 	p.cmp = nil // frees what was remembered
 }

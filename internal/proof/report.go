@@ -101,6 +101,26 @@ type PartitionReport struct {
 	First    First     `json:"first"`
 	Counts   Counts    `json:"counts"`
 	Examples []Example `json:"examples,omitempty"`
+	// Missing lists the offsets of the missing records that this run has read, in order. It has
+	// at most 65,536 runs, and is set only in a final report.
+	Missing []OffsetRun `json:"-"`
+}
+
+// OffsetRun is the offsets From..To-1.
+type OffsetRun struct{ From, To int64 }
+
+// maxMissingRuns bounds the memory for a partition that has lost scattered records.
+const maxMissingRuns = 1 << 16
+
+// withOffset appends an offset to runs, unless they are full.
+func withOffset(runs []OffsetRun, offset int64) []OffsetRun {
+	switch n := len(runs); {
+	case n > 0 && runs[n-1].To == offset:
+		runs[n-1].To++
+	case n < maxMissingRuns:
+		runs = append(runs, OffsetRun{offset, offset + 1})
+	}
+	return runs
 }
 
 // Progress says how far a run is.

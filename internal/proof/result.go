@@ -168,6 +168,7 @@ func (c *Comparer) conclude(id int32) {
 	switch p.state {
 	case gap:
 		c.name(Missing, p.record(), unknownOffset)
+		c.missing = withOffset(c.missing, p.offset)
 	case hidden:
 		c.name(Unprovable, p.record(), unknownOffset)
 	}

@@ -10,7 +10,7 @@ import (
 func (c *Comparer) Snapshot() Result {
 	s := *c
 	s.src = c.src.clone()
-	s.gaps = c.gaps.clone()
+	s.gaps, s.missing = c.gaps.clone(), nil
 	s.examples.named = make(map[Fault][]Example, len(c.examples.named))
 	for f, named := range c.examples.named {
 		s.examples.named[f] = slices.Clone(named)
