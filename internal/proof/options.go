@@ -94,6 +94,9 @@ type Options struct {
 	// Ignore names the parts of a record that the copy need not keep.
 	Ignore Ignore
 
+	// OtherWriters is [Partition.OtherWriters] for every group of [RunUnordered].
+	OtherWriters bool
+
 	// Until says how far the run goes. Zero is each partition's End.
 	Until Until
 

@@ -1,0 +1,322 @@
+package proof
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+)
+
+// findings is what one pass over the entries found for a source partition.
+type findings struct {
+	Counts
+	arrived   int64     // records below the end that have a copy; unlike keys, they show all progress
+	orphans   int64     // keys with a value on the target and no record on the source
+	ambiguous bool      // a key, or a record that lacks a copy, is also in another partition
+	witnesses []witness // the highest source offsets, in descending order
+	waits     []int64   // the lowest pending offset, if any
+	missing   map[int64]uint64
+	examples  map[Fault][]Example
+}
+
+// A witness is a source record that has a copy, and equals no record before it or in another
+// partition. It shows that the copier has passed the records before it.
+type witness struct {
+	offset int64
+	copied entry // the last copy
+}
+
+// maxWitnesses is the number of witnesses that no coincidence explains.
+const maxWitnesses = 64
+
+// occurrences summarizes the entries of one digest or key on one side.
+type occurrences struct {
+	n      int64
+	last   entry
+	spread bool // over several partitions
+}
+
+func (o *occurrences) add(e entry) {
+	o.spread = o.spread || o.n > 0 && o.last.log != e.log
+	o.n, o.last = o.n+1, e
+}
+
+// match is everything known about one digest or key of a group. Its size does not depend on
+// the number of entries.
+type match struct {
+	source, target occurrences
+	first          int64 // the offset of the first source entry
+	required       int64 // source entries below the end
+	newest         entry // the last of them
+	passed         int64 // of the required, those that the copier has passed and that are not classified yet
+	used           int64 // copies that are assigned to a required record
+	updated        bool  // the target's latest record is one that was written after the end
+}
+
+type matchID struct {
+	group *groupState
+	sum   sum
+	key   uint64
+}
+
+// matching is one pass over the entries of the undecided groups.
+type matching struct {
+	*unordered
+	// final makes faults of the pending records that the previous pass has witnesses for.
+	final bool
+	found []findings // by log
+}
+
+// compare replaces the findings of the undecided groups, unless it fails.
+func (u *unordered) compare(ctx context.Context, final bool) error {
+	m := matching{u, final, make([]findings, len(u.logs))}
+	index := map[matchID]int{}
+	var matches []match
+	err := u.entries.eachBucket(func(scan entryScan) error {
+		clear(index)
+		matches = matches[:0]
+		for _, step := range []func(*match, entry){m.collect, m.classify} {
+			err := scan(func(e entry) {
+				id := matchID{group: u.logs[e.log].group, key: e.key}
+				if id.group.decided {
+					return
+				}
+				if e.key == null {
+					id.sum = e.sum
+				}
+				i, known := index[id]
+				if !known {
+					i = len(matches)
+					index[id], matches = i, append(matches, match{})
+				}
+				step(&matches[i], e)
+			})
+			if err != nil {
+				return err
+			}
+		}
+		for id, i := range index {
+			if id.key == null {
+				m.concludeDigest(&matches[i])
+			} else {
+				m.concludeKey(&matches[i], id.group)
+			}
+		}
+		return ctx.Err()
+	})
+	if err != nil {
+		return err
+	}
+	for i, l := range u.logs {
+		if !l.group.decided {
+			l.found = m.found[i]
+		}
+	}
+	return nil
+}
+
+func (m matching) collect(x *match, e entry) {
+	l := m.logs[e.log]
+	if l.side == targetSide {
+		x.target.add(e)
+		return
+	}
+	if x.source.add(e); x.source.n == 1 {
+		x.first = e.offset
+	}
+	if e.offset < l.end {
+		x.required, x.newest = x.required+1, e
+		if m.passed(e, nil) {
+			x.passed++
+		}
+	}
+}
+
+// classify sees each entry again, once its match is complete.
+func (m matching) classify(x *match, e entry) {
+	l, f := m.logs[e.log], &m.found[e.log]
+	switch {
+	case l.side == targetSide:
+	case e.key != null && e.offset >= l.end:
+		x.updated = x.updated || x.agrees(e, l.group)
+	case e.key != null:
+		f.ambiguous = f.ambiguous || x.source.spread || x.target.spread
+	case e.offset < l.end:
+		// Among equal records, the copies go first to those that the copier has passed.
+		passed := m.passed(e, nil)
+		copied := x.target.n-x.used > x.passed || passed && x.target.n > x.used
+		if passed {
+			x.passed--
+		}
+		if copied {
+			x.used++
+			f.arrived++
+		}
+		if e.superseded {
+			return
+		}
+		f.Source++
+		f.ambiguous = f.ambiguous || x.source.spread && x.target.n < x.required
+		if copied {
+			f.Copied++
+		} else {
+			m.lacks(e, nil, l.group.any(targetSide, (*logState).compacted))
+		}
+	}
+}
+
+// agrees reports whether the target's latest record of a key is the source record e.
+func (x *match) agrees(e entry, g *groupState) bool {
+	if x.target.n == 0 {
+		// The part of the target that is not read may still have a value.
+		return e.tombstone && !g.any(targetSide, (*logState).partial)
+	}
+	return e.sum == x.target.last.sum || e.tombstone && x.target.last.tombstone
+}
+
+func (m matching) concludeDigest(x *match) {
+	if x.target.n == 0 {
+		return
+	}
+	t := x.target.last
+	if x.source.n == 0 {
+		if !t.superseded {
+			m.foreign(t, x.target.n)
+		}
+		return
+	}
+	f := &m.found[x.source.last.log]
+	f.Later += max(0, min(x.target.n, x.source.n)-x.required)
+	if surplus := x.target.n - x.source.n; surplus > 0 {
+		f.Repeated += surplus
+		m.name(f, Example{Fault: Repeated, Source: place(x.source.last.offset), Target: place(t.offset), TargetDigest: t.sum.String()})
+	}
+	if !x.source.spread {
+		f.witnesses = keepLeast(f.witnesses, witness{x.first, t}, maxWitnesses, func(a, b witness) int { return cmp.Compare(b.offset, a.offset) })
+	}
+}
+
+func (m matching) concludeKey(x *match, g *groupState) {
+	s, t := x.newest, x.target.last
+	if x.required == 0 {
+		if x.target.n == 0 || x.updated || t.tombstone && !x.target.spread {
+			return
+		}
+		m.foreign(t, 1)
+		if !m.OtherWriters && !g.any(sourceSide, (*logState).partial) {
+			m.found[m.logs[t.log].peer.index].orphans++
+		}
+		return
+	}
+	f := &m.found[s.log]
+	f.Source++
+	switch {
+	case x.source.spread || x.target.spread:
+		f.Unprovable++
+		m.name(f, Example{Fault: Unprovable, Source: place(s.offset), SourceDigest: s.sum.String()})
+	case x.updated || x.agrees(s, g):
+		f.Copied++
+	case x.target.n == 0:
+		m.lacks(s, nil, s.tombstone && g.any(targetSide, (*logState).compacted))
+	default:
+		m.lacks(s, &t, m.OtherWriters)
+	}
+}
+
+func (m matching) foreign(t entry, n int64) {
+	f := &m.found[m.logs[t.log].peer.index]
+	f.Foreign += n
+	m.name(f, Example{Fault: Foreign, Target: place(t.offset), TargetDigest: t.sum.String()})
+}
+
+// lacks counts a source record without a copy. The target has the record "instead" for its
+// key, if that is not nil. Excused says that the copy may have been removed or overwritten.
+func (m matching) lacks(s entry, instead *entry, excused bool) {
+	l, f := m.logs[s.log], &m.found[s.log]
+	example := Example{Fault: Missing}
+	switch {
+	case m.final && (l.expired > 0 || l.group.any(targetSide, (*logState).hasExpired) || excused):
+		f.Unprovable++
+		example.Fault = Unprovable
+	case !m.passed(s, instead):
+		f.Pending++
+		f.waits = keepLeast(f.waits, s.offset, 1, cmp.Compare)
+		return
+	case instead == nil:
+		f.Missing++
+	default:
+		f.Altered++
+		example.Fault = Altered
+	}
+	if example.Fault != Unprovable {
+		if f.missing == nil {
+			f.missing = map[int64]uint64{}
+		}
+		f.missing[s.offset/64] |= 1 << (s.offset % 64)
+	}
+	example.Source, example.SourceDigest = place(s.offset), s.sum.String()
+	if instead != nil {
+		example.Target, example.TargetDigest = place(instead.offset), instead.sum.String()
+	}
+	m.name(f, example)
+}
+
+// passed reports whether the copier has certainly gone beyond the source record s. If the
+// target has another record for the key, the copier must have done so after writing that
+// record, which may be part of an unfinished replay.
+func (m matching) passed(s entry, instead *entry) bool {
+	l := m.logs[s.log]
+	if !m.final || !l.group.settled {
+		return false
+	}
+	// A false witness is the copy of an equal record that compaction has removed from before s,
+	// or another writer's equal record. Without timestamps, such records are common.
+	need := int64(1)
+	if l.compacted() && s.offset > l.firstRemoved {
+		need += l.removed
+	}
+	if l.group.timed {
+		need = min(need, maxWitnesses)
+	} else if m.OtherWriters {
+		need = max(need, maxWitnesses)
+	}
+	for _, w := range l.found.witnesses {
+		if w.offset > s.offset && (instead == nil || w.copied.log != instead.log || w.copied.offset > instead.offset) {
+			if need--; need == 0 {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (m matching) name(f *findings, e Example) {
+	if f.examples == nil {
+		f.examples = map[Fault][]Example{}
+	}
+	f.examples[e.Fault] = keepLeast(f.examples[e.Fault], e, m.Examples, func(a, b Example) int {
+		return cmp.Or(a.Source.Compare(b.Source), a.Target.Compare(b.Target))
+	})
+}
+
+// keepLeast inserts v into a sorted list of at most n elements.
+func keepLeast[T any](list []T, v T, n int, compare func(a, b T) int) []T {
+	i, _ := slices.BinarySearchFunc(list, v, compare)
+	if i >= n {
+		return list
+	}
+	return slices.Insert(list[:min(len(list), n-1)], i, v)
+}
+
+// missingRuns converts the set of missing offsets, which has one bit for each.
+func (f *findings) missingRuns() []OffsetRun {
+	var runs []OffsetRun
+	for _, word := range slices.Sorted(maps.Keys(f.missing)) {
+		for bit := range int64(64) {
+			if f.missing[word]>>bit&1 != 0 {
+				runs = withOffset(runs, word*64+bit)
+			}
+		}
+	}
+	return runs
+}
