@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"hash/maphash"
 	"slices"
-	"sync"
 	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/jsoneq"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -151,7 +151,7 @@ func (c *cluster) read(ctx context.Context, topic string, spans []span) (sample,
 	parts := make([][]record, len(spans))
 	var fetched atomic.Int64
 	var incomplete atomic.Bool
-	err := inParallel(ctx, len(spans), readers, func(ctx context.Context, i int) error {
+	err := parallel.Try(ctx, len(spans), readers, func(ctx context.Context, i int) error {
 		s := spans[i]
 		unseen := s.to - s.from
 		reading := readingOf(s, kgo.ReadUncommitted(), func(int64) { unseen-- })
@@ -199,7 +199,7 @@ func (c *cluster) markAborted(ctx context.Context, topic string, records []recor
 			from = to
 		}
 	}
-	return inParallel(ctx, len(runs), readers, func(ctx context.Context, i int) error {
+	return parallel.Try(ctx, len(runs), readers, func(ctx context.Context, i int) error {
 		run, skipped := runs[i], map[int64]bool{}
 		s := span{run[0].partition, run[0].offset, min(run[len(run)-1].offset+1, all[run[0].partition].stable)}
 		reading := readingOf(s, kgo.ReadCommitted(), func(offset int64) { skipped[offset] = true })
@@ -231,25 +231,6 @@ func (c *cluster) hashed(r *kgo.Record) record {
 		out.headers += maphash.Comparable(c.seed, [2]uint64{maphash.String(c.seed, h.Key), hash(h.Value)})
 	}
 	return out
-}
-
-// inParallel calls do for 0..n-1 in a limited number of goroutines, until a call fails.
-func inParallel(ctx context.Context, n, limit int, do func(ctx context.Context, i int) error) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	var next atomic.Int64
-	var workers sync.WaitGroup
-	for range min(n, limit) {
-		workers.Go(func() {
-			for i := int(next.Add(1)) - 1; i < n && ctx.Err() == nil; i = int(next.Add(1)) - 1 {
-				if err := do(ctx, i); err != nil {
-					cancel(err)
-				}
-			}
-		})
-	}
-	workers.Wait()
-	return context.Cause(ctx)
 }
 
 // spread returns at most n evenly spaced elements.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -92,7 +93,7 @@ func (r *Result) compareTopics(ctx context.Context, req Request, job *flinkJob) 
 		})
 	}
 	// A failure or the time limit is reported for each topic that it affects.
-	_ = inParallel(reading, len(studies), 4, func(ctx context.Context, i int) error {
+	_ = parallel.Try(reading, len(studies), 4, func(ctx context.Context, i int) error {
 		studies[i].err = studies[i].run(ctx)
 		return nil
 	})
@@ -235,7 +236,7 @@ func (s *study) findTarget(ctx context.Context, attempt int) error {
 	others := s.otherTopics()
 	searched := others[:min(len(others), maxCandidates)]
 	found, failed := make([]bool, len(searched)), make([]error, len(searched))
-	if err := inParallel(ctx, len(searched), readers, func(ctx context.Context, i int) error {
+	if err := parallel.Try(ctx, len(searched), readers, func(ctx context.Context, i int) error {
 		found[i], _, failed[i] = holdsCopies(ctx, searched[i])
 		return nil
 	}); err != nil {

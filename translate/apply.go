@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -73,7 +74,7 @@ func (p *Plan) move(ctx context.Context, client *kgo.Client, from, to func(Row) 
 	}
 	// One group's failure does not cancel the others, because that would leave commits in flight.
 	counts, failures := make([]int, len(groups)), make([]error, len(groups))
-	err = inParallel(ctx, len(groups), func(ctx context.Context, i int) error {
+	err = parallel.Try(ctx, len(groups), atATime, func(ctx context.Context, i int) error {
 		counts[i], failures[i] = groups[i].write(ctx, kadm.NewClient(client), to)
 		return nil
 	})

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -40,7 +41,7 @@ func lookAtGroups(ctx context.Context, client *kgo.Client, rows []Row) ([]*group
 		}
 		groups, rows = append(groups, &group{name: rows[0].TargetGroup, rows: rows[:n]}), rows[n:]
 	}
-	return groups, inParallel(ctx, len(groups), func(ctx context.Context, i int) error { return groups[i].look(ctx, kadm.NewClient(client)) })
+	return groups, parallel.Try(ctx, len(groups), atATime, func(ctx context.Context, i int) error { return groups[i].look(ctx, kadm.NewClient(client)) })
 }
 
 func (g *group) look(ctx context.Context, admin *kadm.Client) error {

@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"sync"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -14,6 +13,9 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
+
+// atATime is how many groups or partitions are handled at once.
+const atATime = 8
 
 // fingerprint identifies one record.
 type fingerprint struct {
@@ -132,23 +134,4 @@ func number(o offsetmap.NextOffset) int64 {
 func place(n int64) offsetmap.NextOffset {
 	o, _ := offsetmap.Next(n)
 	return o
-}
-
-// inParallel calls do for 0..n-1, eight at a time, and stops at the first error.
-func inParallel(ctx context.Context, n int, do func(ctx context.Context, i int) error) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	var running sync.WaitGroup
-	slots := make(chan struct{}, 8)
-	for i := 0; i < n && ctx.Err() == nil; i++ {
-		slots <- struct{}{}
-		running.Go(func() {
-			defer func() { <-slots }()
-			if err := do(ctx, i); err != nil {
-				cancel(err)
-			}
-		})
-	}
-	running.Wait()
-	return context.Cause(ctx)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/mm2record"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -130,7 +131,7 @@ func (b *Body) translate(ctx context.Context, client *kgo.Client, r recorded, o 
 		return err
 	}
 	parts := make([]Body, len(r.Partitions))
-	err = inParallel(ctx, len(parts), func(ctx context.Context, i int) error {
+	err = parallel.Try(ctx, len(parts), atATime, func(ctx context.Context, i int) error {
 		part := &r.Partitions[i]
 		tp := r.Flow.target(part.TopicPartition)
 		if s.Topics[tp.Topic].ID != part.TargetID {

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/mm2record"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -212,7 +213,7 @@ func (r *recorded) survey(ctx context.Context, from, to *site, committed map[off
 	}
 	shared := &round{serial: r.Serial, partitions: len(r.Partitions)}
 	left := make([][]*unsynced, len(r.Partitions))
-	if err := inParallel(ctx, len(left), func(ctx context.Context, i int) (err error) {
+	if err := parallel.Try(ctx, len(left), atATime, func(ctx context.Context, i int) (err error) {
 		tp := r.Partitions[i].TopicPartition
 		there := r.Flow.target(tp)
 		left[i], err = r.Partitions[i].survey(from.log(ctx, tp, sources[tp.Topic]), to.log(ctx, there, targets[there.Topic]), committed[tp], shared)
@@ -220,7 +221,7 @@ func (r *recorded) survey(ctx context.Context, from, to *site, committed map[off
 	}); err != nil {
 		return err
 	}
-	return inParallel(ctx, len(names), func(ctx context.Context, i int) error {
+	return parallel.Try(ctx, len(names), atATime, func(ctx context.Context, i int) error {
 		var t topicCopy
 		var missing []*unsynced
 		for n := range r.Partitions {

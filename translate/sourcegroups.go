@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -29,7 +30,7 @@ func (r *recorded) readGroups(ctx context.Context, client *kgo.Client, named []s
 	}
 	reader := flinkstate.NewGroupReader(admin, flinkstate.WithRequestor(client))
 	groups, absent := make([]*flinkstate.Group, len(names)), make([]error, len(names))
-	if err := inParallel(ctx, len(names), func(ctx context.Context, i int) error {
+	if err := parallel.Try(ctx, len(names), atATime, func(ctx context.Context, i int) error {
 		g, err := reader.Read(ctx, names[i], r.Flow.sources()...)
 		if errors.Is(err, flinkstate.ErrNoGroup) || errors.Is(err, flinkstate.ErrNoCommit) || errors.Is(err, flinkstate.ErrNotConsumerGroup) {
 			absent[i], err = err, nil

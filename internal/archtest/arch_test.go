@@ -27,7 +27,7 @@ var layers = []string{
 	"internal/krb5 internal/peek",
 	"internal/proof flinkstate flinkstate/flinkrest connectrest mm2record internal/engine",
 	"internal/kafkaread internal/restapi internal/mm2config",
-	"offsetmap internal/awscreds internal/credfile internal/ctxtime internal/escape internal/jaas internal/jsoneq internal/jsonfile internal/localfs internal/osuser",
+	"offsetmap internal/awscreds internal/credfile internal/ctxtime internal/escape internal/jaas internal/jsoneq internal/jsonfile internal/localfs internal/osuser internal/parallel",
 	"internal/userfile",
 }
 

@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -21,6 +20,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/cli/config"
 	"github.com/flinkmm2/flinkmm2/internal/cli/program"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -311,24 +311,18 @@ func (a *app) assessAll(ctx context.Context, clusters []*assessedJob, req assess
 			}
 		}
 	}
-	var running sync.WaitGroup
-	slots := make(chan struct{}, 4)
-	for _, row := range rows {
+	parallel.Each(len(rows), 4, func(i int) {
+		row := rows[i]
 		if row.client == nil {
-			continue
+			return
 		}
-		slots <- struct{}{}
-		running.Go(func() {
-			defer func() { <-slots }()
-			one := req
-			one.Flink, one.Job = row.client, flinkrest.Job{ID: row.job.ID, Name: row.job.Name}
-			var err error
-			if row.Result, err = assess.Job(ctx, one); err != nil {
-				row.Error = err.Error()
-			}
-		})
-	}
-	running.Wait()
+		one := req
+		one.Flink, one.Job = row.client, flinkrest.Job{ID: row.job.ID, Name: row.job.Name}
+		var err error
+		if row.Result, err = assess.Job(ctx, one); err != nil {
+			row.Error = err.Error()
+		}
+	})
 	if err := ctx.Err(); err != nil {
 		return err
 	}

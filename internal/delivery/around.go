@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -59,7 +60,7 @@ type part struct {
 // around reads the records around each position.
 func (l *look) around(ctx context.Context, t *topic, positions []offsetmap.Position) []*part {
 	parts := make([]*part, len(positions))
-	inParallel(len(parts), func(i int) {
+	parallel.Each(len(parts), atATime, func(i int) {
 		parts[i] = &part{tp: positions[i].TopicPartition}
 		parts[i].read(ctx, l, t, positions[i])
 	})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -60,7 +61,7 @@ func (l *look) beyondOf(ctx context.Context, source, target *cluster, on []*part
 		return nil, err
 	}
 	errs := make([]error, len(on))
-	inParallel(len(on), func(i int) { errs[i] = on[i].readAfter(ctx, l, from, most) })
+	parallel.Each(len(on), atATime, func(i int) { errs[i] = on[i].readAfter(ctx, l, from, most) })
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -175,18 +174,4 @@ func (t *topic) read(ctx context.Context, partition int32, from, to int64, how r
 		return at, err
 	}
 	return at, fmt.Errorf("%s %w", t.side, err)
-}
-
-// inParallel calls do for 0..n-1, many at a time, and returns when all are done.
-func inParallel(n int, do func(i int)) {
-	var wg sync.WaitGroup
-	var next atomic.Int64
-	for range min(n, atATime) {
-		wg.Go(func() {
-			for i := int(next.Add(1)) - 1; i < n; i = int(next.Add(1)) - 1 {
-				do(i)
-			}
-		})
-	}
-	wg.Wait()
 }

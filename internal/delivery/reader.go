@@ -15,6 +15,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -129,7 +130,7 @@ func (r *Reader) Deliveries(ctx context.Context, req preflight.DeliveryRequest) 
 			return l
 		})
 	}
-	inParallel(len(looks), check)
+	parallel.Each(len(looks), atATime, check)
 	if req.Running {
 		awaitInFlight(bounded, target, looks, check)
 	}
@@ -170,7 +171,7 @@ func awaitInFlight(ctx context.Context, target *cluster, looks []*look, check fu
 			return
 		}
 		target.measure(ctx)
-		inParallel(len(again), func(i int) { check(again[i]) })
+		parallel.Each(len(again), atATime, func(i int) { check(again[i]) })
 	}
 }
 

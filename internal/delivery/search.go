@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -227,7 +228,7 @@ func (s *search) unfound() []sample {
 // read reads each span to its end, or up to the given number of bytes.
 func (s *search) read(ctx context.Context, spans []*span, most int32) {
 	compacted := s.request.MayBeCompacted(s.target.name)
-	inParallel(len(spans), func(i int) {
+	parallel.Each(len(spans), atATime, func(i int) {
 		one := spans[i]
 		var size int64
 		var skipped []int64

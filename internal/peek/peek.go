@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"sync"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -196,15 +196,4 @@ func (l Log) Since(ctx context.Context, r *kgo.Record) (int64, error) {
 func Stamped(r *kgo.Record) bool { return r.Attrs.TimestampType() == 1 }
 
 // Each calls do with 0..n-1, a few at a time, and waits for all of them.
-func Each(n int, do func(i int)) {
-	var running sync.WaitGroup
-	slots := make(chan struct{}, readers)
-	for i := range n {
-		slots <- struct{}{}
-		running.Go(func() {
-			defer func() { <-slots }()
-			do(i)
-		})
-	}
-	running.Wait()
-}
+func Each(n int, do func(i int)) { parallel.Each(n, readers, do) }

@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -58,16 +58,7 @@ func Count(ctx context.Context, c Cluster, spans []Span, bounds CountBounds) ([]
 	}
 	defer side.client.Close()
 	out := make([]Counted, len(spans))
-	var wg sync.WaitGroup
-	slots := make(chan struct{}, deliveredAtATime)
-	for i, s := range spans {
-		slots <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-slots }()
-			out[i] = side.count(reading, s, bounds)
-		})
-	}
-	wg.Wait()
+	parallel.Each(len(spans), deliveredAtATime, func(i int) { out[i] = side.count(reading, spans[i], bounds) })
 	return out, ctx.Err()
 }
 

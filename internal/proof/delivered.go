@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -95,16 +95,7 @@ func Delivered(ctx context.Context, o DeliveredOptions) ([]Delivery, error) {
 		}
 	}
 	out := make([]Delivery, len(o.Partitions))
-	var wg sync.WaitGroup
-	slots := make(chan struct{}, deliveredAtATime)
-	for i, p := range o.Partitions {
-		slots <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-slots }()
-			out[i] = l.look(bounded, p)
-		})
-	}
-	wg.Wait()
+	parallel.Each(len(out), deliveredAtATime, func(i int) { out[i] = l.look(bounded, o.Partitions[i]) })
 	l.heldStill(ctx, out)
 	if err := ctx.Err(); err != nil {
 		return nil, err

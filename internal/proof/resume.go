@@ -4,10 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 )
 
 // noteMark saves the partition's progress.
@@ -44,22 +45,16 @@ const (
 // readAgain reads the records that a resumed partition needs and that its reader will not
 // fetch: those before C, and the skipped records before the window.
 func (r *runner) readAgain(ctx context.Context) error {
-	slots := make(chan struct{}, readAgainAtATime)
 	errs := make([]error, len(r.parts))
-	var wg sync.WaitGroup
-	for i, p := range r.parts {
+	parallel.Each(len(r.parts), readAgainAtATime, func(i int) {
+		p := r.parts[i]
 		if p.From == nil || p.source.fatal != nil || p.target.fatal != nil {
-			continue
+			return
 		}
-		slots <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-slots }()
-			if err := r.readers[sourceSide].readAgain(ctx, p); err != nil {
-				errs[i] = fmt.Errorf("source %s: reread the records of the earlier run: %w", p.Source, err)
-			}
-		})
-	}
-	wg.Wait()
+		if err := r.readers[sourceSide].readAgain(ctx, p); err != nil {
+			errs[i] = fmt.Errorf("source %s: reread the records of the earlier run: %w", p.Source, err)
+		}
+	})
 	return errors.Join(errs...)
 }
 
