@@ -4,16 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/maphash"
 	"slices"
 	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/flinkmm2/flinkmm2/internal/jsoneq"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -61,16 +60,16 @@ type cluster struct {
 	client  *kgo.Client
 	admin   *kadm.Client
 	fetcher *kafkaread.Fetcher
-	seed    maphash.Seed
+	hash    proof.Hasher
 }
 
 // connect lists a cluster's topics. The caller closes the client.
-func connect(ctx context.Context, side string, opts []kgo.Opt, seed maphash.Seed) (*cluster, error) {
+func connect(ctx context.Context, side string, opts []kgo.Opt, hash proof.Hasher) (*cluster, error) {
 	client, err := kgo.NewClient(opts...)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", side, err)
 	}
-	c := &cluster{side: side, client: client, admin: kadm.NewClient(client), fetcher: kafkaread.NewFetcher(client), seed: seed}
+	c := &cluster{side: side, client: client, admin: kadm.NewClient(client), fetcher: kafkaread.NewFetcher(client), hash: hash}
 	if c.Cluster, err = kafkaread.Topics(ctx, c.admin); err != nil {
 		client.Close()
 		return nil, fmt.Errorf("%s: %w", side, err)
@@ -214,21 +213,16 @@ func (c *cluster) markAborted(ctx context.Context, topic string, records []recor
 }
 
 func (c *cluster) hashed(r *kgo.Record) record {
-	hash := func(b []byte) uint64 {
-		if b == nil {
-			return 0
-		}
-		return maphash.Bytes(c.seed, b) | 1
-	}
 	out := record{
 		partition: r.Partition, offset: r.Offset, timestamp: r.Timestamp.UnixMilli(),
-		value: hash(r.Value), bytes: hash(r.Value), key: hash(r.Key), transactional: r.Attrs.IsTransactional(),
+		bytes: c.hash.Bytes(r.Value), key: c.hash.Bytes(r.Key), transactional: r.Attrs.IsTransactional(),
 	}
-	if canonical, ok := jsoneq.Canonical(r.Value); ok {
-		out.value = hash(canonical)
+	var isJSON bool
+	if out.value, isJSON = c.hash.JSON(r.Value); !isJSON {
+		out.value = out.bytes
 	}
-	for _, h := range r.Headers { // a sum, because Flink SQL keeps headers in a map
-		out.headers += maphash.Comparable(c.seed, [2]uint64{maphash.String(c.seed, h.Key), hash(h.Value)})
+	for i := range r.Headers { // a sum, because Flink SQL keeps headers in a map
+		out.headers += c.hash.Headers(r.Headers[i : i+1])
 	}
 	return out
 }

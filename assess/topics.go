@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/maphash"
 	"maps"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -60,13 +60,13 @@ type study struct {
 func (r *Result) compareTopics(ctx context.Context, req Request, job *flinkJob) error {
 	reading, cancel := context.WithTimeout(ctx, readTime)
 	defer cancel()
-	seed := maphash.MakeSeed()
-	source, err := connect(reading, "source", req.Source, seed)
+	hash := proof.NewHasher()
+	source, err := connect(reading, "source", req.Source, hash)
 	if err != nil {
 		return err
 	}
 	defer source.client.Close()
-	target, err := connect(reading, "target", req.Target, seed)
+	target, err := connect(reading, "target", req.Target, hash)
 	if err != nil {
 		return err
 	}

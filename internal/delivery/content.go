@@ -6,25 +6,24 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"hash/maphash"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/flinkmm2/flinkmm2/internal/jsoneq"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
 )
 
-// digest is a hash with a random seed for each run. Null has the digest 0.
-type digest uint64
+// digest is a hash with a random seed for each run. Only null has the digest 0.
+type digest = uint64
 
 // hasher makes digests.
 type hasher struct {
-	seed   maphash.Seed
+	proof.Hasher
 	secret string
 	// asJSON gives values that are equal as JSON the same digest.
 	asJSON bool
 }
 
-func newHasher() hasher { return hasher{seed: maphash.MakeSeed(), secret: rand.Text()} }
+func newHasher() hasher { return hasher{Hasher: proof.NewHasher(), secret: rand.Text()} }
 
 // show returns a name for a digest from which a short key cannot be found by brute force.
 func (h hasher) show(d digest) string {
@@ -32,19 +31,12 @@ func (h hasher) show(d digest) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-func (h hasher) bytes(b []byte) digest {
-	if b == nil {
-		return 0
-	}
-	return digest(maphash.Bytes(h.seed, b))
-}
-
 // value returns the digest by which a value is compared, and the digest of its bytes.
 func (h hasher) value(b []byte) (compared, raw digest) {
-	raw = h.bytes(b)
+	raw = h.Bytes(b)
 	if h.asJSON && looksLikeJSON(b) {
-		if canonical, ok := jsoneq.Canonical(b); ok {
-			return ^h.bytes(canonical), raw // inverted, because another value may have these very bytes
+		if asJSON, ok := h.JSON(b); ok {
+			return asJSON, raw
 		}
 	}
 	return raw, raw
@@ -58,25 +50,14 @@ func looksLikeJSON(b []byte) bool {
 	return len(b) > 0 && (b[0] == '{' || b[0] == '[')
 }
 
-func (h hasher) headers(hs []kgo.RecordHeader) (d digest) {
-	for i := range hs {
-		d = digest(maphash.Comparable(h.seed, [...]digest{d, digest(maphash.String(h.seed, hs[i].Key)), h.bytes(hs[i].Value)}))
-	}
-	return d
-}
-
 // content identifies a record by its hashed parts. It is used as a map key.
 type content struct {
-	value, key, headers  digest
-	time                 int64 // milliseconds; negative: the record has none
-	withKey, withHeaders bool
+	value, key, headers digest
+	time                int64 // milliseconds; negative: the record has none
 }
 
 func (h hasher) content(r *kgo.Record, value digest) content {
-	return content{
-		value: value, key: h.bytes(r.Key), headers: h.headers(r.Headers), time: r.Timestamp.UnixMilli(),
-		withKey: r.Key != nil, withHeaders: len(r.Headers) > 0,
-	}
+	return content{value: value, key: h.Bytes(r.Key), headers: h.Headers(r.Headers), time: r.Timestamp.UnixMilli()}
 }
 
 // carry says which parts of a record the sink preserves, besides the value.
@@ -89,10 +70,10 @@ func (c content) class(by carry) content {
 		c.time = -1
 	}
 	if !by.key {
-		c.key, c.withKey = 0, false
+		c.key = 0
 	}
 	if !by.headers {
-		c.headers, c.withHeaders = 0, false
+		c.headers = 0
 	}
 	return c
 }

@@ -25,7 +25,7 @@ func (s *search) judge(p *part) preflight.Delivery {
 			from := s.from(b.time)
 			unread, cut, repeated = unread || !s.readSince(from), cut || s.places[from].cut, 0
 			d.Missing++
-			if b.withKey && b.time >= 0 && s.changed[stamp{b.key, b.time}] {
+			if b.key != 0 && b.time >= 0 && s.changed[stamp{b.key, b.time}] {
 				d.Changed++
 			}
 		case preflight.CannotTell:
@@ -139,7 +139,7 @@ func (s *search) beyond(p *part, order order, d *preflight.Delivery) (uncounted 
 // keyOrder records whether the copy of a keyed record is in another partition. If the sink
 // drops keys, the target has no order within a key that the cutover could break.
 func (s *search) keyOrder(p *part, c content, d *preflight.Delivery) {
-	if !c.withKey || slices.Contains(d.NotCarried, "key") {
+	if c.key == 0 || slices.Contains(d.NotCarried, "key") {
 		return
 	}
 	d.Keyed++

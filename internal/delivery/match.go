@@ -132,15 +132,15 @@ func (s *search) whatIsCarried() carry {
 	// An equal value under another key may be the copy of a record that compaction has
 	// removed, so it does not show that the sink changes keys.
 	for c := range s.hits {
-		by.key = by.key || compacted && c.withKey
+		by.key = by.key || compacted && c.key != 0
 	}
 	for _, part := range []struct {
 		carry
 		has func(content) bool
 	}{
 		{carry{time: true}, func(c content) bool { return c.time >= 0 }},
-		{carry{key: true}, func(c content) bool { return c.withKey }},
-		{carry{headers: true}, func(c content) bool { return c.withHeaders }},
+		{carry{key: true}, func(c content) bool { return c.key != 0 }},
+		{carry{headers: true}, func(c content) bool { return c.headers != 0 }},
 	} {
 		with := merge(by, part.carry)
 		alike, agreeing := make(map[content]bool, len(s.hits)), make(map[content]bool, len(s.hits))

@@ -13,7 +13,7 @@ import (
 
 // letter returns the content of a record that may repeat. Each letter has its own timestamp.
 func letter(i int) content {
-	return content{value: digest(1 + i), key: digest(100 + i), withKey: true, time: int64(1000 + i)}
+	return content{value: digest(1 + i), key: digest(100 + i), time: int64(1000 + i)}
 }
 
 // A log made of few letters has equal records everywhere. Small logs are fully known, so

@@ -100,10 +100,10 @@ func (l *look) newSearch(ctx context.Context, target *cluster) (*search, error) 
 		}
 		for _, one := range p.before {
 			// While the job runs, a key's latest copy may be of a record from C onward.
-			if one.withKey && p.compacted && !l.request.Running {
+			if one.key != 0 && p.compacted && !l.request.Running {
 				s.compactedKeys[one.key] = true
 			}
-			if one.withKey && one.time >= 0 {
+			if one.key != 0 && one.time >= 0 {
 				s.want[stamp{one.key, one.time}] = true
 			}
 		}
@@ -265,7 +265,7 @@ func (s *search) read(ctx context.Context, spans []*span, most int32) {
 
 // take notes a record of the target. It reports whether the record may be the copy of a sample.
 func (s *search) take(r *kgo.Record, value, raw digest) bool {
-	key := s.hash.bytes(r.Key)
+	key := s.hash.Bytes(r.Key)
 	if s.compactedKeys[key] {
 		s.noteVersion(s.hash.content(r, value), r)
 	}
