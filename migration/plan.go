@@ -545,30 +545,7 @@ func groupName(g *offsetmap.Group) string {
 
 // WriteFile writes data to path atomically, with mode 0600. It writes and syncs a
 // temporary file in the same directory, and then renames that file to path.
-func WriteFile(path string, data []byte) (err error) {
-	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
-	if err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
-	}
-	defer func() {
-		if err != nil {
-			err = fmt.Errorf("write %s: %w", path, errors.Join(err, f.Close(), os.Remove(f.Name())))
-		}
-	}()
-	if _, err := f.Write(data); err != nil {
-		return err
-	}
-	if err := f.Sync(); err != nil {
-		return err
-	}
-	if err := f.Close(); err != nil {
-		return err
-	}
-	if err := os.Rename(f.Name(), path); err != nil {
-		return err
-	}
-	return localfs.SyncDir(filepath.Dir(path))
-}
+func WriteFile(path string, data []byte) (err error) { return localfs.WriteFile(path, data) }
 
 // WritePlan writes a plan atomically; see [WriteFile].
 func WritePlan(path string, p *offsetmap.Plan) error {

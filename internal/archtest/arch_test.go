@@ -22,7 +22,7 @@ var layers = []string{
 	"drill report telemetry/otelobserver telemetry/promobserver telemetry/slogobserver migration/evidence diagnose",
 	"migration delay loops schemaids translate",
 	"migration/lock migration/internal/history internal/delivery flow",
-	"assess migration/journal preflight",
+	"assess compare migration/journal preflight",
 	"predecessor stores clientprops connectrest/connecttest",
 	"internal/krb5 internal/peek",
 	"internal/proof flinkstate flinkstate/flinkrest connectrest mm2record internal/engine",

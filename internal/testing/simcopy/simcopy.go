@@ -124,6 +124,8 @@ type Verdict struct {
 	Duplicates     int64
 	// SmallWindow says that the proof could not hold the whole source in memory.
 	SmallWindow bool
+	// LatestValues says that only the latest value of each key was compared.
+	LatestValues bool
 }
 
 // Check returns an error if the verdict is wrong for the records that both logs hold now.
@@ -132,13 +134,13 @@ func (h History) Check(source, target []Record, v Verdict) error {
 	switch {
 	case v.Failed && !h.Lost:
 		return errors.New("failed, but no record was lost")
-	case v.Proven && !h.holdsAll(source, target):
+	case v.Proven && !v.LatestValues && !h.holdsAll(source, target):
 		return errors.New("proven, but the target lacks a record")
 	case v.Proven && (h.SourceCompacted || h.TargetCompacted) && !h.latestAgree(source, target):
 		return errors.New("proven, but the latest value of a key differs")
 	case h.Lost || h.Lagging:
 		return nil
-	case v.Proven && intact && !h.SecondWriter && v.Duplicates != h.Duplicates:
+	case v.Proven && intact && !h.SecondWriter && !v.LatestValues && v.Duplicates != h.Duplicates:
 		return fmt.Errorf("%d duplicates are counted, and there are %d", v.Duplicates, h.Duplicates)
 	case !v.Proven && len(target) == len(h.Target) && !h.SecondWriter && (!v.SmallWindow || h.Duplicates <= 0):
 		return errors.New("not proven, but the copy is complete")

@@ -1,0 +1,112 @@
+package compare
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// Run compares the topics once, up to the source's current end offsets. It waits for a
+// lagging copy as long as that copy makes progress.
+//
+// The error is nil only if the copy is proven. With a report, the error is [Report.Err], joined
+// with the cause if the comparison ended early or its checkpoint could not be saved. Without a
+// report nothing was compared: the options are invalid, a cluster is unreachable, a source
+// topic does not exist, or the checkpoint is for another comparison.
+func Run(ctx context.Context, o Options) (*Report, error) {
+	c, err := open(o)
+	if err != nil {
+		return nil, err
+	}
+	defer c.close()
+	return verdict(c.round(ctx))
+}
+
+// Follow is like [Run], but starts a new round at every interval, and calls round, if it is
+// not nil, after each. A round continues where the previous one ended, and includes new
+// partitions.
+//
+// Follow ends when a round fails or cannot begin, when round returns an error, or when ctx is
+// done. It returns the last complete report, if there is one. At ctx's deadline, the error is
+// that report's [Report.Err].
+func Follow(ctx context.Context, o Options, every time.Duration, round func(*Report) error) (*Report, error) {
+	if every <= 0 {
+		return nil, fmt.Errorf("the interval %s is not positive", every)
+	}
+	o.Wait = min(cmp.Or(o.Wait, defaultWait), every)
+	c, err := open(o)
+	if err != nil {
+		return nil, err
+	}
+	defer c.close()
+	var last *Report
+	for err == nil {
+		next := time.Now().Add(every)
+		var r *Report
+		if r, err = c.round(ctx); err == nil || last == nil || r != nil && r.Outcome == Failed {
+			last = r
+		}
+		if err == nil && round != nil {
+			err = round(r)
+		}
+		if err != nil || r.Outcome == Failed {
+			break
+		}
+		err = ctxtime.Sleep(ctx, time.Until(next))
+	}
+	if last != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) && errors.Is(err, ctx.Err()) {
+		err = nil
+	}
+	return verdict(last, err)
+}
+
+func verdict(r *Report, err error) (*Report, error) {
+	if r == nil {
+		return nil, err
+	}
+	if r.Outcome == Proven && errors.Is(err, context.DeadlineExceeded) {
+		err = nil // the deadline passed just after the last record
+	}
+	return r, errors.Join(r.Err(), err)
+}
+
+// comparison is the state of one Run or Follow.
+type comparison struct {
+	Options
+	source, target *cluster
+	progress       *checkpoint
+}
+
+func open(o Options) (*comparison, error) {
+	err := o.validate()
+	if err != nil {
+		return nil, err
+	}
+	c := &comparison{Options: o}
+	if c.progress, err = openCheckpoint(&o); err != nil {
+		return nil, err
+	}
+	c.Since, c.Wait = c.progress.since(), cmp.Or(o.Wait, defaultWait)
+	isolation := offsetmap.ReadCommitted
+	if o.ReadUncommitted {
+		isolation = offsetmap.ReadUncommitted
+	}
+	if c.source, err = connect("source", o.Source, isolation); err != nil {
+		return nil, err
+	}
+	if c.target, err = connect("target", o.Target, offsetmap.ReadCommitted); err != nil {
+		c.source.client.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+func (c *comparison) close() {
+	c.source.client.Close()
+	c.target.client.Close()
+}

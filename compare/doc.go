@@ -1,0 +1,27 @@
+// Package compare verifies that Kafka topics are copies of others, record by record.
+//
+//	report, err := compare.Run(ctx, compare.Options{
+//		Source: []kgo.Opt{kgo.SeedBrokers("source:9092")},
+//		Target: []kgo.Opt{kgo.SeedBrokers("target:9092")},
+//		Topics: map[string]string{"orders": "orders_dr"},
+//	})
+//
+// It works with any replicator, because it finds the start of the copy by content and not by
+// offset. It writes nothing to either cluster and joins no consumer group. Its clients need
+// the Read and DescribeConfigs ACLs on the topics.
+//
+// # What is proven
+//
+// A partition is proven when the target has every source record, unaltered and in order, up
+// to the end offset that the source had when the comparison began. Duplicates and records of
+// other producers are counted, but are not faults. A record is missing only if a later record
+// of its partition is on the target; otherwise it is pending, and the result is not proven.
+// The result is also not proven if retention may have removed a record's copy.
+//
+// If either topic is compacted, the latest value of each key is compared instead. With
+// [IgnorePartition], the records of a whole topic are compared, and their order is not. Both
+// methods keep digests in temporary files, and read everything again in each run.
+//
+// Records that are equal in every compared part cannot be told apart. With [IgnoreTimestamp],
+// the copy of an expired record can therefore stand in for a later record that equals it.
+package compare

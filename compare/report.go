@@ -1,0 +1,193 @@
+package compare
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+var (
+	// ErrFailed means that records are missing, altered or reordered on the target.
+	ErrFailed = errors.New("the copy differs from the source")
+	// ErrNotProven means that no fault was found, but not every record could be compared.
+	ErrNotProven = errors.New("not proven")
+)
+
+// Outcome is the result of comparing a partition, or all of them.
+type Outcome string
+
+// The outcomes.
+const (
+	Proven    Outcome = "proven"
+	Failed    Outcome = "failed"
+	NotProven Outcome = "not-proven"
+	// Empty is a source partition without a record to compare. If all are, the report is not proven.
+	Empty Outcome = "empty"
+)
+
+// Method says how a partition was compared.
+type Method string
+
+// The methods.
+const (
+	// InOrder compares the sequences of records.
+	InOrder Method = "in-order"
+	// LatestValue compares the latest value of each key. Its counts are keys.
+	LatestValue Method = "latest-value"
+	// AnyPartition looks for each record in all partitions of the target topic.
+	AnyPartition Method = "any-partition"
+)
+
+// Report is the result of a comparison. It has offsets and counts, but no record contents.
+type Report struct {
+	Outcome Outcome   `json:"outcome"`
+	Since   time.Time `json:"since,omitzero"` // after a resume, that of the first run
+	Shard   int       `json:"shard"`
+	Shards  int       `json:"shards"` // 1 if everything was compared
+	Counts
+	Partitions []Partition `json:"partitions"` // sorted
+}
+
+// Counts classifies records. Records = Copied + Missing + Altered + Pending + Unprovable.
+type Counts struct {
+	Records    int64 `json:"records"`    // source records that were read
+	Copied     int64 `json:"copied"`     // on the target
+	Missing    int64 `json:"missing"`    // not on the target, although a later record is
+	Altered    int64 `json:"altered"`    // replaced on the target by a different record
+	Pending    int64 `json:"pending"`    // not on the target yet
+	Unprovable int64 `json:"unprovable"` // not on the target, where retention may have removed them
+	Reordered  int64 `json:"reordered"`  // copied, but after a later record
+	Duplicates int64 `json:"duplicates"` // further copies of copied records
+	Extra      int64 `json:"extra"`      // target records that equal no compared source record
+	Unread     int64 `json:"unread"`     // source offsets that were not read
+}
+
+// Partition is the result for one source partition.
+type Partition struct {
+	Topic       string  `json:"topic"`
+	Partition   int32   `json:"partition"`
+	TargetTopic string  `json:"targetTopic"`
+	Outcome     Outcome `json:"outcome"`
+	Reason      string  `json:"reason,omitempty"` // why it failed or is not proven
+	Method      Method  `json:"method"`
+	Ignored     Ignore  `json:"ignored,omitzero"`
+	// From..To-1 are the source offsets that the outcome covers.
+	From int64 `json:"from"`
+	To   int64 `json:"to"`
+	// TargetFrom is the first target offset that was compared in order, or -1.
+	TargetFrom int64 `json:"targetFrom"`
+	Counts
+	// Faults names the first ten records of each kind.
+	Faults []Fault `json:"faults,omitempty"`
+
+	missing []proof.OffsetRun
+	topicID offsetmap.TopicID
+}
+
+// A Fault names one record by its offsets. An offset is -1 if there is none, or it is not known.
+type Fault struct {
+	// Kind is "missing", "altered", "reordered", "unprovable" or "duplicate". Only the first
+	// three fail a comparison.
+	Kind   string `json:"kind"`
+	Source int64  `json:"sourceOffset"`
+	Target int64  `json:"targetOffset"`
+	// Differs lists the parts of an altered record that differ.
+	Differs []string `json:"differs,omitempty"`
+}
+
+var faultKinds = map[proof.Fault]string{
+	proof.Missing: "missing", proof.Altered: "altered", proof.OutOfOrder: "reordered",
+	proof.Unprovable: "unprovable", proof.Repeated: "duplicate",
+}
+
+func offsetOf(o offsetmap.NextOffset) int64 {
+	v, _ := o.Value() // -1 for none
+	return v
+}
+
+func countsOf(c proof.Counts, unread int64) Counts {
+	return Counts{
+		Records: c.Source, Copied: c.Copied, Missing: c.Missing, Altered: c.Altered, Pending: c.Pending, Unprovable: c.Unprovable,
+		Reordered: c.OutOfOrder, Duplicates: c.Repeated, Extra: c.Foreign + c.Older, Unread: unread,
+	}
+}
+
+func (c Counts) plus(o Counts) Counts {
+	return Counts{
+		c.Records + o.Records, c.Copied + o.Copied, c.Missing + o.Missing, c.Altered + o.Altered, c.Pending + o.Pending,
+		c.Unprovable + o.Unprovable, c.Reordered + o.Reordered, c.Duplicates + o.Duplicates, c.Extra + o.Extra, c.Unread + o.Unread,
+	}
+}
+
+// faults lists the counts that fail a comparison.
+func (c Counts) faults() string {
+	var parts []string
+	for i, n := range []int64{c.Missing, c.Altered, c.Reordered} {
+		if n > 0 {
+			parts = append(parts, fmt.Sprint(n, " ", [...]string{"missing", "altered", "reordered"}[i]))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+// take records the engine's result.
+func (p *Partition) take(r proof.PartitionReport) {
+	p.Counts, p.Reason, p.missing = countsOf(r.Counts, r.Unread), r.Reason, r.Missing
+	switch r.Outcome {
+	case proof.PartitionProven:
+		p.Outcome = Proven
+	case proof.PartitionNothingToCopy:
+		p.Outcome = Empty
+	case proof.PartitionFailed:
+		p.Outcome, p.Reason = Failed, p.faults()
+	default:
+		p.Outcome = NotProven
+	}
+	for _, e := range r.Examples {
+		if kind := faultKinds[e.Fault]; kind != "" {
+			p.Faults = append(p.Faults, Fault{kind, offsetOf(e.Source), offsetOf(e.Target), e.Differs})
+		}
+	}
+}
+
+// conclude sets the totals and the outcome.
+func (r *Report) conclude() {
+	has := map[Outcome]bool{}
+	for _, p := range r.Partitions {
+		r.Counts, has[p.Outcome] = r.plus(p.Counts), true
+	}
+	switch {
+	case has[Failed]:
+		r.Outcome = Failed
+	case has[Proven] && !has[NotProven]:
+		r.Outcome = Proven
+	default:
+		r.Outcome = NotProven
+	}
+}
+
+// Err returns nil if the report is proven. Otherwise it returns an error that wraps
+// [ErrFailed] or [ErrNotProven], and names the first partition with that outcome.
+func (r *Report) Err() error {
+	if r.Outcome == Proven {
+		return nil
+	}
+	first := slices.IndexFunc(r.Partitions, func(p Partition) bool { return p.Outcome == r.Outcome })
+	if first < 0 {
+		return fmt.Errorf("%w: the source has no record to compare", ErrNotProven)
+	}
+	p := r.Partitions[first]
+	if r.Outcome == NotProven {
+		return fmt.Errorf("%w: %s-%d: %s", ErrNotProven, p.Topic, p.Partition, p.Reason)
+	}
+	where := ""
+	if len(p.Faults) > 0 {
+		where = fmt.Sprintf(" at source offset %d", p.Faults[0].Source)
+	}
+	return fmt.Errorf("%w: %s; see %s-%d%s", ErrFailed, r.faults(), p.Topic, p.Partition, where)
+}

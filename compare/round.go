@@ -1,0 +1,303 @@
+package compare
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+const (
+	// window is how many source records the engine remembers, over all partitions.
+	window = 1 << 19
+	// unbounded leaves the time limit to the context.
+	unbounded = 10 * 365 * 24 * time.Hour
+)
+
+// round is one comparison up to the source's end offsets.
+type round struct {
+	*comparison
+	report  *Report
+	results map[offsetmap.TopicPartition]*Partition // the elements of report.Partitions
+
+	ordered []proof.Unaligned
+	groups  []proof.Group
+}
+
+// round returns a report unless nothing could be compared. With a report, an error says why the
+// round is incomplete.
+func (c *comparison) round(ctx context.Context) (*Report, error) {
+	r := &round{comparison: c, report: &Report{Since: c.Since, Shard: c.Shard, Shards: max(c.Shards, 1)}}
+	if err := r.survey(ctx); err != nil {
+		return nil, err
+	}
+	r.divide()
+	err := r.compareInOrder(ctx)
+	if err == nil && len(r.groups) > 0 {
+		var found proof.Report
+		found, err = proof.RunUnordered(ctx, r.engineOptions(r.unorderedSources()), r.groups)
+		r.take(found)
+	}
+	r.report.conclude()
+	return r.report, err
+}
+
+// survey describes and measures both clusters, and lists the source partitions.
+func (r *round) survey(ctx context.Context) error {
+	topics := slices.Sorted(maps.Keys(r.Topics))
+	described := make(chan error)
+	go func() {
+		described <- r.target.describe(ctx, slices.Sorted(maps.Values(r.Topics)), proof.DescribeTarget)
+	}()
+	if err := errors.Join(r.source.describe(ctx, topics, proof.DescribeSource), <-described); err != nil {
+		return err
+	}
+	for _, topic := range topics {
+		if err := r.list(topic); err != nil {
+			return err
+		}
+	}
+	if len(r.report.Partitions) == 0 {
+		return fmt.Errorf("shard %d of %d has no partition: use fewer shards", r.Shard, r.Shards)
+	}
+	// In this order, every target record that was measured has its original below the source's end.
+	if err := r.target.measure(ctx, r.Since); err != nil {
+		return err
+	}
+	return r.source.measure(ctx, r.Since)
+}
+
+// list adds the shard's partitions of a source topic to the report, as not compared.
+func (r *round) list(topic string) error {
+	target, t := r.Topics[topic], r.source.Topics[topic]
+	switch {
+	case t.Missing():
+		return fmt.Errorf("the source has no topic %s", topic)
+	case r.source.identity(topic) == r.target.identity(target):
+		return fmt.Errorf("the source and the target are the same topic %s of the same cluster", topic)
+	}
+	p := Partition{Topic: topic, TargetTopic: target, Ignored: r.Ignore, Method: InOrder, TargetFrom: -1, Outcome: NotProven, topicID: t.ID}
+	settings, exists := r.target.engine.Topics[target]
+	if exists && (r.Ignore&IgnoreTimestamp != 0 || settings.Timestamps == proof.Stamped) {
+		settings.Timestamps, p.Ignored = proof.Stamped, p.Ignored|IgnoreTimestamp
+		r.target.engine.Topics[target] = settings
+	}
+	switch {
+	case (settings.Compacted || r.source.engine.Topics[topic].Compacted) && r.Ignore&IgnoreKey == 0:
+		p.Method = LatestValue
+	case r.Ignore&IgnorePartition != 0:
+		p.Method = AnyPartition
+	}
+	for _, p.Partition = range t.Partitions {
+		if r.selects(p.source()) {
+			r.report.Partitions = append(r.report.Partitions, p)
+		}
+	}
+	if !exists {
+		return nil
+	}
+	return r.progress.attach(topic, r.source.identity(topic), r.target.identity(target), len(t.Partitions))
+}
+
+func (p *Partition) source() offsetmap.TopicPartition {
+	return offsetmap.TopicPartition{Topic: p.Topic, Partition: p.Partition}
+}
+
+func (p *Partition) target() offsetmap.TopicPartition {
+	return offsetmap.TopicPartition{Topic: p.TargetTopic, Partition: p.Partition}
+}
+
+// divide assigns each partition to its method. One that cannot be compared gets the reason.
+func (r *round) divide() {
+	r.results = make(map[offsetmap.TopicPartition]*Partition, len(r.report.Partitions))
+	for i := range r.report.Partitions {
+		p := &r.report.Partitions[i]
+		r.results[p.source()] = p
+		p.Reason = "the comparison ended before this partition was read"
+		if err := r.assign(p); err != nil {
+			p.Reason = err.Error()
+		}
+	}
+}
+
+func (r *round) assign(p *Partition) error {
+	source, err := r.source.log(p.source())
+	if err != nil {
+		return err
+	}
+	p.From, p.To, p.Unread = source.from, source.end, source.end-source.from
+	wholeTopic := r.Ignore&IgnorePartition != 0
+	targets := []int32{p.Partition}
+	if all := r.target.Topics[p.TargetTopic].Partitions; wholeTopic && len(all) > 0 {
+		targets = all
+	}
+	sources := []proof.Span{{TopicPartition: p.source(), From: nextOffset(source.from), To: nextOffset(source.end)}}
+	if last := len(r.groups) - 1; wholeTopic && last >= 0 && r.groups[last].Source[0].Topic == p.Topic {
+		r.groups[last].Source = append(r.groups[last].Source, sources...)
+		return nil
+	}
+	group := proof.Group{Source: sources, Latest: p.Method == LatestValue}
+	for _, number := range targets {
+		tp := offsetmap.TopicPartition{Topic: p.TargetTopic, Partition: number}
+		target, err := r.target.log(tp)
+		switch {
+		case err != nil && source.end == 0:
+			p.Outcome, p.Reason = Empty, ""
+			return nil
+		case err != nil:
+			return err
+		case p.Method == InOrder:
+			r.ordered = append(r.ordered, proof.Unaligned{
+				Source: p.source(), SourceStart: source.start, From: source.from, End: source.end,
+				Target: tp, TargetStart: target.start, TargetEnd: target.end,
+			})
+			return nil
+		}
+		group.Target = append(group.Target, proof.Span{TopicPartition: tp, From: nextOffset(unorderedStart(target, p.Ignored))})
+	}
+	r.groups = append(r.groups, group)
+	return nil
+}
+
+// unorderedStart returns the first target offset that a comparison without order reads.
+func unorderedStart(target span, ignored Ignore) int64 {
+	switch {
+	case target.from == target.start:
+		return 0 // copies may have expired below the log start
+	case ignored&IgnoreTimestamp != 0:
+		return target.from // an earlier record could equal one that is missing
+	default:
+		return target.start // timestamps can be out of order, so a copy can be anywhere
+	}
+}
+
+func nextOffset(offset int64) offsetmap.NextOffset {
+	next, _ := offsetmap.Next(offset) // none for a negative offset, which the engine refuses
+	return next
+}
+
+func (r *round) unorderedSources() (sources []offsetmap.TopicPartition) {
+	for _, g := range r.groups {
+		for _, s := range g.Source {
+			sources = append(sources, s.TopicPartition)
+		}
+	}
+	return sources
+}
+
+// engineOptions returns the options for comparing some of the partitions. The reported
+// progress covers all of them.
+func (r *round) engineOptions(sources []offsetmap.TopicPartition) proof.Options {
+	o := proof.Options{
+		Source: r.source.engine, Target: r.target.engine, Bound: unbounded, Quiet: r.Wait, Window: window, Lookback: -1,
+		Ignore:         proof.Ignore{Key: r.Ignore&IgnoreKey != 0, Headers: r.Ignore&IgnoreHeaders != 0},
+		BytesPerSecond: r.BytesPerSecond, OtherWriters: r.OtherWriters,
+	}
+	if r.Progress == nil {
+		return o
+	}
+	others := Progress{Partitions: len(r.results)}
+	for _, p := range r.results {
+		others.Total += p.To - p.From
+		others.Counts = others.plus(p.Counts)
+		if p.Unread == 0 {
+			others.Decided++
+		}
+	}
+	for _, tp := range sources {
+		if others.Unread -= r.results[tp].Unread; r.results[tp].Unread == 0 {
+			others.Decided--
+		}
+	}
+	o.Progress = func(now proof.Progress) {
+		all := others
+		all.Counts, all.Decided = all.plus(countsOf(now.Counts, now.Unread)), all.Decided+now.Decided
+		all.Done = max(0, all.Total-all.Unread-all.Pending)
+		r.Progress(all)
+	}
+	return o
+}
+
+func (r *round) take(found proof.Report) {
+	for _, p := range found.Partitions {
+		r.results[p.Source].take(p)
+	}
+}
+
+// saved returns the place of a partition's progress in the checkpoint.
+func (r *round) saved(tp offsetmap.TopicPartition) **partitionProgress {
+	return &r.progress.Topics[tp.Topic].Partitions[tp.Partition]
+}
+
+// align finds the start of the partitions that no earlier round has aligned.
+func (r *round) align(ctx context.Context) error {
+	fresh := slices.DeleteFunc(slices.Clone(r.ordered), func(p proof.Unaligned) bool { return *r.saved(p.Source) != nil })
+	if len(fresh) == 0 {
+		return nil
+	}
+	starts, errs, err := proof.Align(ctx, r.engineOptions(nil), fresh)
+	if err != nil {
+		return err
+	}
+	for i, p := range fresh {
+		if errs[i] != nil {
+			r.results[p.Source].Reason = errs[i].Error()
+		} else {
+			*r.saved(p.Source) = &partitionProgress{Start: starts[i]}
+		}
+	}
+	return nil
+}
+
+func (r *round) compareInOrder(ctx context.Context) error {
+	if err := r.align(ctx); err != nil {
+		return err
+	}
+	var partitions []proof.Partition
+	var sources []offsetmap.TopicPartition
+	for _, p := range r.ordered {
+		if at := *r.saved(p.Source); at != nil {
+			result := r.results[p.Source]
+			result.From, result.TargetFrom = at.Start.Source, max(at.Start.Target, 0)
+			sources = append(sources, p.Source)
+			partitions = append(partitions, proof.Partition{
+				Source: p.Source, Next: nextOffset(at.Start.Source), End: nextOffset(p.End),
+				Target: p.Target, TargetEnd: nextOffset(at.Start.Target), OtherWriters: r.OtherWriters, From: at.Mark,
+			})
+		}
+	}
+	if len(partitions) == 0 {
+		return nil
+	}
+	var unsaved error
+	o := r.engineOptions(sources)
+	o.Partitions, o.Marks = partitions, func(marks []proof.PartitionMark) {
+		r.progress.note(marks)
+		unsaved = r.progress.save()
+	}
+	found, err := proof.Run(ctx, o)
+	r.take(found)
+	for _, p := range found.Partitions {
+		r.results[p.Source].explainStart((*r.saved(p.Source)).Start, p.First)
+	}
+	return errors.Join(err, unsaved)
+}
+
+// explainStart adds what the alignment shows to a partition's result.
+func (p *Partition) explainStart(start proof.Alignment, first proof.First) {
+	late := offsetOf(first.Source) > p.From && (first.Fault == proof.TooLate || p.Unprovable > 0)
+	switch begins, known := start.BeginsAt(); {
+	case start.Ambiguous && (p.Outcome == Proven || p.Outcome == Failed):
+		p.Outcome = NotProven
+		p.Reason = "the source has equal records and its oldest records have expired, so the start of the copy cannot be found without timestamps"
+	case late && known:
+		p.Reason += fmt.Sprintf("; the target begins at source offset %s, so compare the records since %s if that is expected", first.Source, begins.Format(time.RFC3339Nano))
+	case late:
+		p.Reason += fmt.Sprintf("; the target begins at source offset %s, so compare only the records since then if that is expected", first.Source)
+	}
+}

@@ -1,0 +1,213 @@
+package proof
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// Unaligned is a partition for which it is not known where the copy begins on the target.
+type Unaligned struct {
+	Source, Target offsetmap.TopicPartition
+	// From..End-1 are the source offsets to compare. SourceStart is the log start.
+	SourceStart, From, End int64
+	// TargetStart and TargetEnd bound the readable target log. They were measured before End.
+	TargetStart, TargetEnd int64
+}
+
+// Alignment is a pair of offsets from which both logs can be compared.
+type Alignment struct {
+	// Source is the partition's From. If timestamps are not compared and an earlier source
+	// record equals the first one, it is the offset of that record, whose copy could
+	// otherwise be taken for the first one's.
+	Source int64 `json:"source"`
+	// Target is below the log start if copies may have expired.
+	Target int64 `json:"target"`
+	// Ambiguous says that copies of expired source records may equal later ones.
+	Ambiguous bool `json:"ambiguous"`
+	// Begins is the time of the target's first record, in milliseconds, if that is later than
+	// the first source record and the latter was not found. Otherwise it is zero.
+	Begins int64 `json:"begins"`
+}
+
+const (
+	alignAtATime = 64
+	// alignSample is how many of the first source records are looked for on the target.
+	alignSample = 64
+	// alignReach is how many target records are searched from the sample's timestamp on.
+	alignReach = 1024
+	alignBytes = 16 << 10
+)
+
+// Align finds the copy of each partition's first records on the target, by their content. It
+// uses the clusters, Ignore and BytesPerSecond of o. Both clusters must have their Topics.
+// A partition that could not be read has its error in the second result.
+//
+// Aligning only leaves out a prefix of the target, so it cannot hide a missing record.
+func Align(ctx context.Context, o Options, partitions []Unaligned) ([]Alignment, []error, error) {
+	a := aligner{Options: &o, pace: newPace(o.BytesPerSecond)}
+	for w, c := range []Cluster{sourceSide: o.Source, targetSide: o.Target} {
+		client, err := kgo.NewClient(append(a.pace.options(), c.Options...)...)
+		if err != nil {
+			return nil, nil, fmt.Errorf("%s client: %w", which(w), err)
+		}
+		defer client.Close()
+		a.clusters[w], a.clients[w], a.fetchers[w] = c, client, kafkaread.NewFetcher(client)
+	}
+	found, errs := make([]Alignment, len(partitions)), make([]error, len(partitions))
+	slots := make(chan struct{}, alignAtATime)
+	var wg sync.WaitGroup
+	for i, p := range partitions {
+		slots <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-slots }()
+			found[i], errs[i] = a.align(ctx, p)
+		})
+	}
+	wg.Wait()
+	return found, errs, ctx.Err()
+}
+
+type aligner struct {
+	*Options
+	pace     *pace
+	clusters [2]Cluster
+	clients  [2]*kgo.Client
+	fetchers [2]*kafkaread.Fetcher
+}
+
+// scanFunc calls each with the readable records at from..to-1, until each returns false.
+type scanFunc func(w which, from, to int64, fetchBytes int32, each func(Print) bool) error
+
+func (a *aligner) scanner(ctx context.Context, p Unaligned, timestamps Timestamps) scanFunc {
+	digester := NewDigester(a.Ignore)
+	return func(w which, from, to int64, fetchBytes int32, each func(Print) bool) error {
+		tp, c := [...]offsetmap.TopicPartition{sourceSide: p.Source, targetSide: p.Target}[w], a.clusters[w]
+		_, err := a.fetchers[w].Read(ctx, tp, from, to, kafkaread.Reading{
+			Isolation: isolation(c.Isolation), Compacted: c.Topics[tp.Topic].Compacted, Bytes: fetchBytes,
+			Ahead: func() error {
+				a.pace.wait(ctx)
+				return ctx.Err()
+			},
+		}, func(r *kgo.Record) bool { return each(digester.Print(r, timestamps)) })
+		if err != nil {
+			return fmt.Errorf("%s: %w", w, err)
+		}
+		return nil
+	}
+}
+
+// sample holds the first source records.
+type sample struct {
+	index  map[sum]int64 // the position of the first record with each sum
+	first  sum
+	size   int64
+	oldest int64 // the lowest timestamp
+}
+
+func readSample(scan scanFunc, from, to int64) (sample, error) {
+	s := sample{index: map[sum]int64{}}
+	err := scan(sourceSide, from, to, alignBytes, func(r Print) bool {
+		if s.size == 0 {
+			s.first, s.oldest = r.sum, r.parts.time
+		}
+		if _, seen := s.index[r.sum]; !seen {
+			s.index[r.sum] = s.size
+		}
+		s.oldest = min(s.oldest, r.parts.time)
+		s.size++
+		return s.size < alignSample
+	})
+	return s, err
+}
+
+func (a *aligner) align(ctx context.Context, p Unaligned) (Alignment, error) {
+	timestamps := a.Target.Topics[p.Target.Topic].Timestamps
+	scan := a.scanner(ctx, p, timestamps)
+	s, err := readSample(scan, p.From, p.End)
+	switch {
+	case err != nil || s.size == 0:
+		return Alignment{Source: p.From, Target: p.TargetEnd}, err
+	case timestamps == Stamped:
+		return alignUntimed(scan, p, s)
+	}
+	// A copy keeps its timestamp, so the target's time index leads close to it.
+	out, from, begins := Alignment{Source: p.From}, p.TargetStart, s.oldest
+	err = scan(targetSide, from, p.TargetEnd, alignBytes, func(r Print) bool {
+		begins = r.parts.time
+		if r.sum == s.first {
+			out.Target, from = r.offset, p.TargetEnd
+		}
+		return false
+	})
+	switch {
+	case err != nil || from == p.TargetEnd:
+		return out, err
+	case begins > s.oldest:
+		out.Begins = begins
+	case begins < s.oldest && s.oldest >= 0:
+		at, err := kafkaread.FirstSince(ctx, a.clients[targetSide], p.Target, s.oldest)
+		if err != nil {
+			return out, fmt.Errorf("target: %w", err)
+		}
+		if from = p.TargetEnd; !at.IsNone() {
+			first, _ := at.Value()
+			from = min(from, first)
+		}
+		out.Target = from
+	}
+	read := 0
+	err = scan(targetSide, from, p.TargetEnd, alignBytes, func(r Print) bool {
+		position, found := s.index[r.sum]
+		if found { // the records before it may be altered copies
+			out.Target = max(0, r.offset-position)
+		}
+		if found && position == 0 {
+			out.Begins = 0
+		}
+		read++
+		return !found && read < alignReach
+	})
+	return out, err
+}
+
+// alignUntimed searches the whole target, because timestamps neither locate a copy nor
+// distinguish equal records.
+func alignUntimed(scan scanFunc, p Unaligned, s sample) (Alignment, error) {
+	out := Alignment{Source: p.From}
+	err := scan(sourceSide, p.SourceStart, p.From, tailBytes, func(r Print) bool {
+		if r.sum == s.first {
+			out.Source = r.offset
+		}
+		return r.sum != s.first
+	})
+	if err == nil && out.Source < p.From {
+		s, err = readSample(scan, out.Source, p.End)
+	}
+	if err != nil {
+		return out, err
+	}
+	out.Ambiguous = p.SourceStart > 0 && int64(len(s.index)) < s.size
+	matched := false
+	err = scan(targetSide, p.TargetStart, p.TargetEnd, tailBytes, func(r Print) bool {
+		position, found := s.index[r.sum]
+		if found && (!matched || position == 0) {
+			out.Target, matched = max(0, r.offset-position), true
+		}
+		// Only the first record is known to equal no earlier source record.
+		return !found || position > 0 && out.Source > 0
+	})
+	return out, err
+}
+
+// BeginsAt returns the time from which the target has every copy that it ever received, or
+// false if Begins is not known.
+func (a Alignment) BeginsAt() (time.Time, bool) {
+	return time.UnixMilli(a.Begins + 1).UTC(), a.Begins > 0
+}
