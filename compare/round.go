@@ -196,7 +196,7 @@ func (r *round) engineOptions(sources []offsetmap.TopicPartition) proof.Options 
 	o := proof.Options{
 		Source: r.source.engine, Target: r.target.engine, Bound: unbounded, Quiet: r.Wait, Window: window, Lookback: -1,
 		Ignore:         proof.Ignore{Key: r.Ignore&IgnoreKey != 0, Headers: r.Ignore&IgnoreHeaders != 0},
-		BytesPerSecond: r.BytesPerSecond, OtherWriters: r.OtherWriters,
+		BytesPerSecond: r.BytesPerSecond, OtherWriters: r.OtherWriters, Interval: min(time.Second, max(r.Wait/4, 10*time.Millisecond)),
 	}
 	if r.Progress == nil {
 		return o

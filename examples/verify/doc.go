@@ -3,8 +3,8 @@
 //
 //	go test ./examples/verify -v
 //
-// The test passes only if every record from Flink's last position on is on the target,
-// in order and unaltered. By default it runs against clusters and a Connect worker in
-// memory. The comment in TestEveryRecordIsOnTheTarget shows what to change for real
-// clusters.
+// One test proves a migration from its plan and journal. The other compares two topics and
+// needs only the brokers' addresses. Both pass only if every record is on the target, in order
+// and unaltered. By default they run against clusters and a Connect worker in memory. The
+// comment in TestEveryRecordIsOnTheTarget shows what to change for real clusters.
 package verify

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/compare"
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -37,6 +38,22 @@ func TestEveryRecordIsOnTheTarget(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Logf("%s: %d records in %d partitions, %d duplicates", proof.Outcome, proof.Records, len(proof.Partitions), proof.Repeated)
+}
+
+// The package compare needs no plan, journal or connector, and works with any replicator. It
+// also covers the records that Flink copied.
+func TestTheTargetIsACopyOfTheSource(t *testing.T) {
+	env := startInMemory(t)
+
+	report, err := compare.Run(t.Context(), compare.Options{
+		Source: []kgo.Opt{kgo.SeedBrokers(env.source)},
+		Target: []kgo.Opt{kgo.SeedBrokers(env.target)},
+		Topics: map[string]string{"orders": "orders"},
+	})
+	if err != nil { // A record is missing, altered or reordered, or the copy is still behind.
+		t.Fatal(err)
+	}
+	t.Logf("%s: %d records, %d duplicates", report.Outcome, report.Records, report.Duplicates)
 }
 
 func (e environment) config(t *testing.T) migration.Config {
