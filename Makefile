@@ -75,8 +75,8 @@ bench: ## every benchmark, with allocations
 bench-flink: ## compare the savepoint reader's speed with Flink's (Java 17, Maven)
 	@go run ./internal/bench/flink $(BENCHFLAGS)
 
-bench-proof: ## compare the proof with a plain consumer on in-memory brokers, to detect regressions; fails below 80 %
-	@go run ./internal/bench/proof $(BENCHFLAGS)
+bench-proof: ## time and peak memory of flinkmm2 compare, a plain consumer and kcat on real brokers (Linux, kcat)
+	@go test -C internal/bench/proof -tags slow,e2e -run '^$$' -bench '^BenchmarkCompare$$' -benchtime 1x -timeout 60m $(BENCHFLAGS)
 
 bench-connect: ## time offset writes: compared with curl, and in batches of several sizes on a real worker
 	@go run ./internal/bench/connect $(BENCHFLAGS)

@@ -1,11 +1,9 @@
 package proof
 
 import (
-	"context"
 	"encoding/binary"
 	"fmt"
 	"runtime"
-	"sync"
 	"testing"
 	"time"
 
@@ -137,64 +135,4 @@ func heapNow() uint64 {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return m.HeapAlloc
-}
-
-// BenchmarkRun compares the proof with a plain consumer of the same topics on the same
-// brokers, alternating between the two.
-func BenchmarkRun(b *testing.B) {
-	const partitions, each = 8, 100_000
-	c := startClusters(b)
-	c.topic("orders", partitions, nil)
-	var parts []Partition
-	for p := range int32(partitions) {
-		for first := 0; first < each; first += 10_000 {
-			rs := records("orders", p, first, 10_000)
-			for _, r := range rs {
-				r.Value = append(make([]byte, 0, 200), r.Value...)
-				r.Value = r.Value[:200]
-			}
-			c.source.write(b, rs...)
-			c.target.write(b, copyOf(rs...)...)
-		}
-		parts = append(parts, c.from("orders", p, 0, each, 0))
-	}
-	var bare, proof time.Duration
-	for b.Loop() {
-		start := time.Now()
-		consume(b, c, partitions, 2*partitions*each)
-		bare += time.Since(start)
-		start = time.Now()
-		o := c.proof(parts...)
-		o.Interval = 100 * time.Millisecond
-		if r := mustRun(b, o); r.Outcome != Proven || r.Total.Copied != partitions*each {
-			b.Fatal(r.Outcome, r.Total)
-		}
-		proof += time.Since(start)
-	}
-	records := float64(b.N) * 2 * partitions * each
-	b.ReportMetric(records/bare.Seconds(), "bare-records/s")
-	b.ReportMetric(records/proof.Seconds(), "proof-records/s")
-	b.ReportMetric(bare.Seconds()/proof.Seconds(), "proof/bare")
-}
-
-// consume reads all partitions of both clusters and does nothing with them.
-func consume(b *testing.B, c *clusters, partitions int32, total int) {
-	from := map[int32]kgo.Offset{}
-	for p := range partitions {
-		from[p] = kgo.NewOffset().At(0)
-	}
-	var wg sync.WaitGroup
-	for _, side := range []*brokers{c.source, c.target} {
-		cl, err := kgo.NewClient(side.options(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{"orders": from}))...)
-		if err != nil {
-			b.Fatal(err)
-		}
-		wg.Go(func() {
-			defer cl.Close()
-			for n := 0; n < total/2; {
-				n += cl.PollFetches(context.Background()).NumRecords()
-			}
-		})
-	}
-	wg.Wait()
 }

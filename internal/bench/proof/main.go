@@ -1,90 +1,87 @@
-// Benchproof compares the proof, which checks every record of two clusters, with a bare consumer
-// that only reads the same topics. It prints the results as Markdown. It fails if the proof reads
-// less than 80% of the consumer's records per second.
+//go:build linux
+
+// Proof holds the child processes of BenchmarkCompare (make bench-proof), which measures
+// flinkmm2 compare on two real brokers.
 //
-//	go run ./internal/bench/proof [-partitions 8] [-records 300000] [-bytes 200] [-rounds 7]
+//	proof floor|consumer TOPIC RECORDS ADDRESS...
 //
-// The brokers run in a separate process, so their work counts toward neither side. The two sides
-// alternate, and neither always runs first. The consumer is franz-go with its defaults. Like the
-// proof, it reads both clusters at once, with one client for each. The proof is timed from its
-// call to its report. It checks for completion ten times a second, so polling adds little.
+// reads RECORDS records from each cluster, all clusters at once, and prints how many it read.
+//
+//	proof measure FILE PROGRAM ARGUMENT...
+//
+// runs a program and writes its times and its peak memory to FILE.
 package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
-	"slices"
+	"os/exec"
+	"strconv"
+	"sync"
+	"syscall"
+	"time"
 )
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	err := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
-	stop()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "benchproof:", err)
+	if err := run(context.Background(), os.Args[1:], os.Stdout); err != nil {
+		fmt.Fprintln(os.Stderr, "proof:", err)
 		os.Exit(1)
 	}
 }
 
-// least is the proof's minimum throughput, relative to the bare consumer's.
-const least = 0.8
-
-// size is what is read.
-type size struct {
-	partitions     int
-	records, bytes int // records per partition, bytes per value
-}
-
-func (s size) total() int { return 2 * s.partitions * s.records }
-
-func run(ctx context.Context, args []string, out, progress io.Writer) error {
-	flags := flag.NewFlagSet("benchproof", flag.ContinueOnError)
-	var s size
-	flags.IntVar(&s.partitions, "partitions", 8, "partitions of the topic")
-	flags.IntVar(&s.records, "records", 300_000, "records of a partition, on either side")
-	flags.IntVar(&s.bytes, "bytes", 200, "bytes of a value")
-	rounds := flags.Int("rounds", 7, "how often each is run")
-	serve := flags.Bool("serve", false, "be the brokers")
-	if err := flags.Parse(args); err != nil {
-		return err
+func run(ctx context.Context, args []string, out io.Writer) error {
+	if len(args) >= 3 && args[0] == "measure" {
+		return measure(ctx, args[1], args[2:], out)
 	}
-	if s.partitions < 1 || s.records < 1 || s.bytes < 8 || *rounds < 1 || flags.NArg() > 0 {
-		return fmt.Errorf("at least one partition, record and round, 8 bytes, and no arguments but flags are wanted; got %+v, -rounds %d and %q", s, *rounds, flags.Args())
+	if len(args) < 4 || readers[args[0]] == nil {
+		return errors.New("this program is a part of a benchmark; run make bench-proof")
 	}
-	if *serve {
-		return brokers(ctx, s, out)
-	}
-	b, err := prepare(ctx, s)
+	want, err := strconv.ParseInt(args[2], 10, 64)
 	if err != nil {
 		return err
 	}
-	all, err := b.measure(ctx, *rounds, progress)
-	if err := errors.Join(err, b.end()); err != nil {
+	addresses := args[3:]
+	counts, errs := make([]int64, len(addresses)), make([]error, len(addresses))
+	var wg sync.WaitGroup
+	for i, address := range addresses {
+		wg.Go(func() { counts[i], errs[i] = readers[args[0]](ctx, address, args[1], want) })
+	}
+	wg.Wait()
+	if err := errors.Join(errs...); err != nil {
 		return err
 	}
-	report(out, s, all)
-	if r := median(all, round.ratio); r < least {
-		return fmt.Errorf("the proof reads %.1f %% of the bare consumer's records a second, less than %.0f %%", 100*r, 100*least)
-	}
-	return nil
+	return json.NewEncoder(out).Encode(counts)
 }
 
-// round is what one round took, in seconds.
-type round struct{ bare, proof float64 }
+// usage is what a process took.
+type usage struct {
+	Wall, CPU float64 // seconds
+	Peak      float64 // resident MiB
+}
 
-func (r round) ratio() float64 { return r.bare / r.proof }
-
-func median(all []round, of func(round) float64) float64 {
-	values := make([]float64, len(all))
-	for i, r := range all {
-		values[i] = of(r)
+// measure exists because Linux counts a parent's peak memory toward its child's. The benchmark's
+// process is large after it has written the records, and this one is smaller than any reader.
+func measure(ctx context.Context, file string, argv []string, out io.Writer) error {
+	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
+	cmd.Stdout, cmd.Stderr = out, os.Stderr
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	began := time.Now()
+	if err := cmd.Run(); err != nil {
+		return fmt.Errorf("%s: %w", argv[0], err)
 	}
-	slices.Sort(values)
-	n := len(values)
-	return (values[(n-1)/2] + values[n/2]) / 2
+	u := usage{Wall: time.Since(began).Seconds(), CPU: (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds()}
+	rusage, ok := cmd.ProcessState.SysUsage().(*syscall.Rusage)
+	if !ok {
+		return errors.New("the system does not report peak memory")
+	}
+	u.Peak = float64(rusage.Maxrss) / 1024
+	text, err := json.Marshal(u)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(file, text, 0o600)
 }
