@@ -80,6 +80,12 @@
 // If the target holds anything but the source's sequence, a recheck also compares the
 // latest value of every key. The partition is proven only if they all agree.
 //
+// # Without order
+//
+// [RunUnordered] compares a copy that is partitioned differently as a multiset of digests, and
+// a compacted copy by the latest record of each key. It files every digest in a hash bucket,
+// on disk if necessary, and judges one bucket at a time. It has no window and no marks.
+//
 // # Resuming an earlier run
 //
 // A [Mark] is the saved progress of a comparison: the offsets reached in both logs, the

@@ -257,8 +257,14 @@ func (u *unordered) readAll(ctx context.Context) error {
 			}
 		}
 	}
-	for _, l := range u.logs {
-		if l.group.decided || l.err != nil || l.at.Load() >= l.readable || ctx.Err() != nil {
+	var logs []*logState
+	for _, g := range u.groups {
+		if !g.decided && g.failure() == nil {
+			logs = append(logs, slices.Concat(g.logs[:]...)...)
+		}
+	}
+	for _, l := range logs {
+		if l.at.Load() >= l.readable || ctx.Err() != nil {
 			continue
 		}
 		waitFor(unorderedReaders - 1)
