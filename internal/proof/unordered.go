@@ -15,6 +15,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -244,38 +245,26 @@ const (
 func (u *unordered) readAll(ctx context.Context) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	tick := time.NewTicker(u.Interval)
-	defer tick.Stop()
-	finished, running := make(chan struct{}), 0
-	waitFor := func(most int) {
-		for running > most {
-			select {
-			case <-finished:
-				running--
-			case <-tick.C:
-				u.progress()
-			}
-		}
-	}
 	var logs []*logState
 	for _, g := range u.groups {
 		if !g.decided && g.failure() == nil {
 			logs = append(logs, slices.Concat(g.logs[:]...)...)
 		}
 	}
-	for _, l := range logs {
-		if l.at.Load() >= l.readable || ctx.Err() != nil {
-			continue
+	logs = slices.DeleteFunc(logs, func(l *logState) bool { return l.at.Load() >= l.readable })
+	finished := make(chan struct{})
+	go func() {
+		defer close(finished)
+		parallel.Each(len(logs), unorderedReaders, func(i int) { u.read(ctx, logs[i], stop) })
+	}()
+	for {
+		select {
+		case <-finished:
+			return context.Cause(ctx)
+		case <-time.After(u.Interval):
+			u.progress()
 		}
-		waitFor(unorderedReaders - 1)
-		running++
-		go func() {
-			u.read(ctx, l, stop)
-			finished <- struct{}{}
-		}()
 	}
-	waitFor(0)
-	return context.Cause(ctx)
 }
 
 // read stores the entries of one log. It calls fail if they cannot be stored.
