@@ -150,6 +150,7 @@ func (a *app) root() *cobra.Command {
 		a.applyCommand(), a.verifyCommand(), a.startCommand(), a.watchCommand(), a.acceptCommand())
 	group("recover", "Troubleshoot and roll back:", a.statusCommand(), a.explainCommand(), a.rollbackCommand(), a.restoreCommand(), a.unlockCommand())
 	group("prepare", "Prepare the job, the workers and the connector:", a.inspectCommand(), a.aclsCommand(), a.topicsCommand(), a.configCommand(), a.lintCommand())
+	group("compare", "Verify any copy of a topic:", a.compareCommand())
 	group("evidence", "Keep evidence:", a.proofCommand(), a.reportCommand(), a.evidenceCommand(), a.auditCommand())
 	group("waves", "Migrate topics in waves:", a.widenCommand(), a.continueCommand())
 	group("failover", "Fail over to another cluster:", a.translateCommand(), a.drillCommand())

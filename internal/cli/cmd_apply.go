@@ -174,12 +174,7 @@ proof needs them. A RUNNING connector does not prove that records arrive: run wa
 	return cmd
 }
 
-func taskCount(n int) string {
-	if n == 1 {
-		return "1 task"
-	}
-	return fmt.Sprintf("%d tasks", n)
-}
+func taskCount(n int) string { return quantity(n, "task") }
 
 func (a *app) createCommand() *cobra.Command {
 	return a.step("create", "Create the connector in the STOPPED state",

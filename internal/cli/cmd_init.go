@@ -19,6 +19,7 @@ import (
 	"text/template"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -106,12 +107,7 @@ init changes nothing on the clusters and overwrites no file.`,
 		flags.StringArrayVar(&f.connector.securityOf[i], side+"-security", nil, "how the connector connects to the "+side+": security.protocol, ssl.* or sasl.*, as KEY=VALUE (repeatable)")
 	}
 	flags.StringSliceVar(&f.file.Connect.URLs, "connect", nil, "URLs of the workers of one Connect cluster (required)")
-	flags.StringVar(&f.file.Connect.User, "connect-user", "", "the user name for basic authentication with the workers")
-	flags.StringVar(&f.file.Connect.PasswordFile, "connect-password-file", "", "a file with that user's password")
-	flags.StringVar(&f.file.Connect.TokenFile, "connect-token-file", "", "a file with a bearer token for the workers")
-	flags.StringVar(&f.file.Connect.CAFile, "connect-ca-file", "", "the CAs of the workers' certificates, in PEM (default the system's)")
-	flags.StringVar(&f.file.Connect.CertFile, "connect-cert-file", "", "a client certificate for the workers, in PEM")
-	flags.StringVar(&f.file.Connect.KeyFile, "connect-key-file", "", "that certificate's key, in PEM")
+	connectLoginFlags(flags, &f.file.Connect.Access)
 	flags.StringVar(&f.file.Connect.Principal, "connect-principal", "", "the Kafka principal of the workers and the connector, such as User:mm2")
 	flags.StringVar(&f.file.Positions.Savepoint, "savepoint", "", "a savepoint of the job: a directory, or a URI such as hdfs:// or s3://")
 	flags.StringSliceVar(&f.file.Topics, "topics", nil, "the topics that the job copies, if there is no savepoint (default the topics of --group)")
@@ -126,6 +122,16 @@ init changes nothing on the clusters and overwrites no file.`,
 	flags.StringVar(&f.connector.sourceAlias, "source-alias", "source", "the source cluster's alias, which is part of the key of every stored offset")
 	flags.IntVar(&f.connector.tasks, "tasks", 0, "how many tasks share the partitions (default the parallelism of the job's source)")
 	return cmd
+}
+
+// connectLoginFlags defines the flags for the workers' TLS settings and credentials.
+func connectLoginFlags(flags *pflag.FlagSet, x *config.Access) {
+	flags.StringVar(&x.User, "connect-user", "", "the user name for basic authentication with the workers")
+	flags.StringVar(&x.PasswordFile, "connect-password-file", "", "a file with that user's password")
+	flags.StringVar(&x.TokenFile, "connect-token-file", "", "a file with a bearer token for the workers")
+	flags.StringVar(&x.CAFile, "connect-ca-file", "", "the CAs of the workers' certificates, in PEM (default the system's)")
+	flags.StringVar(&x.CertFile, "connect-cert-file", "", "a client certificate for the workers, in PEM")
+	flags.StringVar(&x.KeyFile, "connect-key-file", "", "that certificate's key, in PEM")
 }
 
 func (a *app) initialize(ctx context.Context, f initFlags) error {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/flinkmm2/flinkmm2/internal/cli/config"
 	"github.com/flinkmm2/flinkmm2/internal/cli/metrics"
@@ -125,8 +126,7 @@ func (a *app) watch(ctx context.Context, f watchFlags) error {
 		p.End()
 		if a.metrics != nil && proof != nil {
 			a.metrics.Proof(proof)
-			a.note("waiting up to %s for a final scrape of the metrics", metrics.LastScrape)
-			a.metrics.Settle(ctx, metrics.LastScrape)
+			a.awaitScrape(ctx, a.metrics.Comparison)
 		}
 		switch {
 		case proof != nil:
@@ -294,34 +294,58 @@ func proofTable(w io.Writer, p *migration.Proof, most int) {
 
 // watchFlags are the flags of watch.
 type watchFlags struct {
-	within       time.Duration
-	until, shard string
-	metricsAddr  string
-	resume       bool
-	follow       followFlags
-	mark, after  bool                         // of a restart
-	duplicates   offsetmap.Attestation[int64] // to acknowledge; none if the value is 0
+	runFlags
+	within      time.Duration
+	until       string
+	resume      bool
+	mark, after bool                         // of a restart
+	duplicates  offsetmap.Attestation[int64] // to acknowledge; none if the value is 0
 }
 
-// followFlags are the flags that only apply with --follow.
+// runFlags are the flags that watch and compare share.
+type runFlags struct {
+	shard, metricsAddr string
+	follow             followFlags
+}
+
+// followFlags are --follow and the flags that pace it.
 type followFlags struct {
 	on             bool
 	every, length  time.Duration
 	bytesPerSecond int64
 }
 
+// add defines the flags that both commands describe in the same words.
+func (f *runFlags) add(flags *pflag.FlagSet) {
+	flags.StringVar(&f.shard, "shard", "", "compare one share of the partitions, as INDEX/COUNT with INDEX from 0; auto/COUNT takes the index from JOB_COMPLETION_INDEX, which an Indexed Job sets")
+	flags.DurationVar(&f.follow.every, "every", time.Minute, "with --follow, the time from one round to the next")
+	flags.StringVar(&f.metricsAddr, "metrics-addr", "", "serve metrics for Prometheus at this address during the comparison, such as :9464 or 127.0.0.1:9464")
+}
+
+// check returns a usage error for an invalid value, or for a flag that needs or excludes --follow.
+func (f followFlags) check(changed func(flag string) bool, with, without []string) error {
+	if i := slices.IndexFunc(without, changed); f.on && i >= 0 {
+		return usagef("--%s cannot be combined with --follow: use --for to set the duration; each round reads to the source's end offset", without[i])
+	}
+	if i := slices.IndexFunc(with, changed); !f.on && i >= 0 {
+		return usagef("--%s requires --follow", with[i])
+	}
+	if changed("every") && f.every <= 0 || changed("for") && f.length <= 0 || changed("bytes-per-second") && f.bytesPerSecond <= 0 {
+		return usagef("--every, --for and --bytes-per-second: want a value above 0")
+	}
+	return nil
+}
+
 func (f *watchFlags) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.DurationVar(&f.within, "within", f.within, "how long to wait for all records")
 	flags.StringVar(&f.until, "until", f.until, "where to stop: end (the source's current end offset), boundary or boundary=N (the first N records of each partition), records=N (N records in total), caught-up (when the lag is zero)")
-	flags.StringVar(&f.shard, "shard", "", "compare one share of the plan's partitions, as INDEX/COUNT with INDEX from 0; auto/COUNT takes the index from JOB_COMPLETION_INDEX, which an Indexed Job sets")
+	f.runFlags.add(flags)
 	flags.BoolVar(&f.follow.on, "follow", false, "keep verifying, in rounds, until the rollback window has passed")
-	flags.DurationVar(&f.follow.every, "every", time.Minute, "with --follow, the time from one round to the next")
 	flags.DurationVar(&f.follow.length, "for", 0, "with --follow, how long (default until the attested rollbackWindow has passed since the start)")
 	flags.Int64Var(&f.follow.bytesPerSecond, "bytes-per-second", 0, "with --follow, the read limit for both clusters together (default no limit)")
 	flags.BoolVar(&f.mark, "mark-restart", false, "before a planned restart of the workers: watch until the lag is zero, then save the task assignments and Connect's offsets in restart.json")
 	flags.BoolVar(&f.after, "after-restart", false, "after the restart: prove that all tasks are running again and resumed from the saved offsets")
-	flags.StringVar(&f.metricsAddr, "metrics-addr", "", "serve metrics for Prometheus at this address during the comparison, such as :9464 or 127.0.0.1:9464")
 	flags.BoolVar(&f.resume, "resume", false, "continue where the last watch --resume of this plan stopped, instead of at the cutover offsets")
 	flags.Int64Var(&f.duplicates.Value, "acknowledge-duplicates", 0, "first record in the journal that consumers tolerate this many duplicates, the number that the watch command has counted")
 	flags.StringVar(&f.duplicates.Reason, "reason", "", "with --acknowledge-duplicates, why consumers tolerate them")
@@ -351,23 +375,7 @@ func (f *watchFlags) foreign(changed func(flag string) bool) error {
 		}
 		return nil
 	}
-	if f.follow.on {
-		for _, name := range without {
-			if changed(name) {
-				return usagef("--%s cannot be combined with --follow: use --for to set the duration; each round reads to the source's end offset", name)
-			}
-		}
-	} else {
-		for _, name := range with {
-			if changed(name) {
-				return usagef("--%s requires --follow", name)
-			}
-		}
-	}
-	if changed("every") && f.follow.every <= 0 || changed("for") && f.follow.length <= 0 || changed("bytes-per-second") && f.follow.bytesPerSecond <= 0 {
-		return usagef("--every, --for and --bytes-per-second: want a value above 0")
-	}
-	return nil
+	return f.follow.check(changed, with, without)
 }
 
 // options converts the flags to the library's options.
@@ -379,21 +387,33 @@ func (f *watchFlags) options() (o migration.WatchOptions, err error) {
 	if o.Until, err = migration.ParseUntil(f.until); err != nil {
 		return o, usagef("--%v", err)
 	}
+	o.Shard, err = f.parseShard()
+	return o, err
+}
+
+// parseShard returns the zero Shard without --shard.
+func (f *runFlags) parseShard() (s migration.Shard, err error) {
 	if f.shard == "" {
-		return o, nil
+		return s, nil
 	}
 	text := f.shard
 	if of, auto := strings.CutPrefix(text, "auto/"); auto {
 		index, set := os.LookupEnv(indexVariable)
 		if !set {
-			return o, usagef("--shard %s: %s is not set (only the pods of an Indexed Job have it); give the index, such as 0/%s", text, indexVariable, of)
+			return s, usagef("--shard %s: %s is not set (only the pods of an Indexed Job have it); give the index, such as 0/%s", text, indexVariable, of)
 		}
 		text = index + "/" + of
 	}
-	if o.Shard, err = migration.ParseShard(text); err != nil {
-		return o, usagef("--shard %s: %v", f.shard, err)
+	if s, err = migration.ParseShard(text); err != nil {
+		return s, usagef("--shard %s: %v", f.shard, err)
 	}
-	return o, nil
+	return s, nil
+}
+
+// awaitScrape keeps the metrics up until Prometheus has read the final result.
+func (a *app) awaitScrape(ctx context.Context, m *metrics.Comparison) {
+	a.note("waiting up to %s for a final scrape of the metrics", metrics.LastScrape)
+	m.Settle(ctx, metrics.LastScrape)
 }
 
 // indexVariable holds a pod's index in a Kubernetes Indexed Job.

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/compare"
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
@@ -82,6 +83,10 @@ func exitStatus(err error) int {
 		return exitUsage
 	case errors.As(err, &blocked):
 		return migration.ExitBlocked
+	case errors.Is(err, compare.ErrFailed):
+		return migration.ExitProof
+	case errors.Is(err, compare.ErrNotProven):
+		return migration.ExitNotProven
 	case errors.Is(err, report.ErrSources):
 		return migration.ExitDrift
 	case errors.Is(err, translate.ErrIncomplete):
@@ -163,6 +168,8 @@ func (a *app) hint(command string, err error) string {
 		return a.command(command) + ", after you fix the file; docs/configuration.md explains each field"
 	case errors.As(err, &usage):
 		return strings.TrimSpace(program.Name+" "+command) + " --help"
+	case command == "compare":
+		return compareHint(err)
 	case errors.As(err, &waits):
 		if waits.next == nil {
 			return ""
@@ -515,7 +522,7 @@ func accessHint(command string, err error) string {
 	default:
 		return ""
 	}
-	if command == "init" {
+	if command == "init" || command == "compare" {
 		return what + ": " + flags
 	}
 	return what + " next to connect.urls, or wherever the migration file names this worker: " + fields

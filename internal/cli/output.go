@@ -131,6 +131,14 @@ func named(name string) any {
 	return escape.Name(name)
 }
 
+// quantity returns a number with its noun, whose plural must end in s.
+func quantity[N int | int64](n N, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
+
 // dash returns "-" for the zero value, and v otherwise.
 func dash[T comparable](v T) any {
 	var zero T

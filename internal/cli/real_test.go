@@ -34,16 +34,20 @@ type newcomer struct {
 	t              testing.TB
 	screen         io.Writer
 	source, target *securedCluster
+	lab            *lab.Lab
 	worker         *lab.Worker
+	li             string // the operator's certificate and key, in PEM
 	mounted        string // the directory of the worker's secrets
 }
 
 // TestAWholeMigrationOverSASLSSL runs a newcomer's session against real brokers and a real worker.
 // The program and the worker reach both clusters only by SASL_SSL. The program has only the ACLs
-// that it asked for. In addition to the commands of TestScripts, the script has:
+// that it asked for. A second script then runs compare on another connector's copy. In addition
+// to the commands of TestScripts, the scripts have:
 //
 //	say TEXT  a heading of the transcript
 //	grant     runs the kafka-acls.sh commands that the program has printed
+//	allow     runs kafka-acls.sh --add with these arguments on both clusters
 //	restart   stops the worker, starts it, and waits for the connector's tasks
 func TestAWholeMigrationOverSASLSSL(t *testing.T) {
 	lab.Require(t, lab.JVM)
@@ -52,21 +56,26 @@ func TestAWholeMigrationOverSASLSSL(t *testing.T) {
 		n.screen = os.Stdout
 	}
 	fmt.Fprintf(n.screen, "Starting two brokers and a Connect worker of Kafka %s, with SASL_SSL and ACLs. The first run fetches their jars.\n", lab.DefaultVersion)
-	testscript.Run(t, testscript.Params{
-		Files: []string{"testdata/newcomer.txtar"}, RequireExplicitExec: true, Setup: n.setup,
-		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"topic": topicCommand, "copied": copiedCommand, "produce": produceCommand, "world": worldCommand, "stored": storedCommand,
-			"fill": fillCommand, "edit": editCommand, "attest": attestCommand, "answers": answersCommand, "status": statusCommand,
-			"runbook": n.runbook, "grant": n.grant, "restart": n.restart,
-			"say": func(_ *testscript.TestScript, _ bool, args []string) {
-				fmt.Fprintf(n.screen, "\n\n=== %s\n", strings.Join(args, " "))
-			},
+	n.start(t)
+	commands := map[string]func(*testscript.TestScript, bool, []string){
+		"topic": topicCommand, "copied": copiedCommand, "produce": produceCommand, "world": worldCommand, "stored": storedCommand,
+		"fill": fillCommand, "edit": editCommand, "attest": attestCommand, "answers": answersCommand, "status": statusCommand,
+		"expire": expireCommand, "planted": plantedCommand, "mirror": mirrorCommand, "connector": connectorCommand, "sets": setsCommand,
+		"runbook": n.runbook, "grant": n.grant, "allow": n.allow, "restart": n.restart,
+		"say": func(_ *testscript.TestScript, _ bool, args []string) {
+			fmt.Fprintf(n.screen, "\n\n=== %s\n", strings.Join(args, " "))
 		},
-	})
+	}
+	for _, name := range []string{"newcomer", "compare-real"} { // one after the other, on the same JVMs
+		t.Run(name, func(t *testing.T) {
+			testscript.Run(t, testscript.Params{Files: []string{"testdata/" + name + ".txtar"}, RequireExplicitExec: true, Setup: n.setup, Cmds: commands})
+		})
+		n.screen = io.Discard // the transcript shows only the migration
+	}
 }
 
-func (n *newcomer) setup(e *testscript.Env) error {
-	t := e.T().(testing.TB)
+func (n *newcomer) start(t *testing.T) {
+	t.Helper()
 	authority := lab.NewAuthority(t, "authority")
 	listener := authority.TLS(authority.Issue(t, "broker", "127.0.0.1"))
 	listener["sasl.enabled.mechanisms"] = "SCRAM-SHA-512"
@@ -75,16 +84,25 @@ func (n *newcomer) setup(e *testscript.Env) error {
 	l := lab.Start(t, lab.Options{Listeners: []lab.Listener{{Name: "SECURE", Protocol: "SASL_SSL", Properties: listener}}, Source: guarded, Target: guarded, BrokersOnly: true})
 	n.t, n.source, n.target, n.mounted = t, openSecured(t, l.Source), openSecured(t, l.Target), t.TempDir()
 	li := authority.Issue(t, "li")
-	fixtures, err := filepath.Abs("../../flinkstate/testdata/savepoints")
-	if err := errors.Join(err,
+	n.lab, n.li = l, li.Cert+li.Key
+	if err := errors.Join(
 		os.WriteFile(filepath.Join(n.mounted, "ca.pem"), []byte(authority.PEM), 0o600),
 		os.WriteFile(filepath.Join(n.mounted, "worker.secrets"), []byte("password="+workerSecret+"\n"), 0o600),
-		os.WriteFile(filepath.Join(e.WorkDir, "li.pem"), []byte(li.Cert+li.Key), 0o600),
+	); err != nil {
+		t.Fatal(err)
+	}
+	n.worker = securedWorker(t, l, n.mounted, authority)
+}
+
+func (n *newcomer) setup(e *testscript.Env) error {
+	l := n.lab
+	fixtures, err := filepath.Abs("../../flinkstate/testdata/savepoints")
+	if err := errors.Join(err,
+		os.WriteFile(filepath.Join(e.WorkDir, "li.pem"), []byte(n.li), 0o600),
 		os.CopyFS(filepath.Join(e.WorkDir, "savepoint"), os.DirFS(filepath.Join(fixtures, "flink-1.20-stop-p2", "savepoint"))),
 	); err != nil {
 		return err
 	}
-	n.worker = securedWorker(t, l, n.mounted, authority)
 	for name, value := range map[string]string{
 		"FIXTURES": fixtures, "TESTDATA": fixtures, "CONNECT": n.worker.RESTURL, "WORKER": n.worker.HTTPSURL, "SOURCE": l.Source.Listeners["SECURE"], "TARGET": l.Target.Listeners["SECURE"],
 		"SOURCE_ID": lab.SourceClusterID, "TARGET_ID": lab.TargetClusterID, "PASSWORD": loginSecret,
@@ -94,6 +112,7 @@ func (n *newcomer) setup(e *testscript.Env) error {
 	}
 	e.Values[key] = &story{stage: &stage{
 		source: &side{client: n.source.client, admin: n.source.admin}, target: &side{client: n.target.client, admin: n.target.admin},
+		workerURL: n.worker.RESTURL,
 	}}
 	return nil
 }
@@ -141,6 +160,12 @@ func (n *newcomer) grant(ts *testscript.TestScript, neg bool, args []string) {
 			on.grant(n.t, strings.ReplaceAll(command, "<CONNECT-GROUP>", "secured"))
 		}
 	}
+}
+
+func (n *newcomer) allow(ts *testscript.TestScript, neg bool, args []string) {
+	usage(ts, neg, len(args) > 0, "allow ARGS...")
+	n.source.grant(n.t, strings.Join(args, " "))
+	n.target.grant(n.t, strings.Join(args, " "))
 }
 
 func (n *newcomer) restart(ts *testscript.TestScript, neg bool, args []string) {

@@ -61,7 +61,7 @@ func TestMain(m *testing.M) {
 // sampleScripts are the scripts of the default tier, chosen to cover the commands.
 // The tag slow adds the other scripts.
 var sampleScripts = []string{
-	"accepted", "assess", "back-to-the-group-before-the-start", "backup-put-back", "c-below-the-log-start", "config-generate", "cutover", "cutover-halts", "demo", "drill",
+	"accepted", "assess", "back-to-the-group-before-the-start", "backup-put-back", "c-below-the-log-start", "compare", "config-generate", "cutover", "cutover-halts", "demo", "drill",
 	"evidence", "field-unknown", "from-the-driver", "init", "inspect", "lint", "lint-mirror", "locks", "plan-edited", "program-name", "record-dropped", "rehearse",
 	"run", "slips-of-the-hand", "state-converted", "topics", "translate", "usage", "watch-metrics", "waves",
 }
@@ -73,6 +73,9 @@ var sampleScripts = []string{
 //	copied TOPIC-N ALL C [AS]    ALL records on the source, those before C on the target, in the topic AS
 //	renamed TOPIC-N ALL TO P     ALL records on the source, and their copies in partition P of the target topic TO
 //	delivered TOPIC-N C          the source's records before C on the target, as the job reads them
+//	planted TOPIC-N AS N[=VALUE]...  copies of these records in the target topic AS, in this order, optionally with another value
+//	mirror NAME FILE             creates a running connector from a file of KEY=VALUE lines, past the program
+//	readonly ARGS...             runs the program, and fails if a broker gets a request that is not a read
 //	produce TOPIC-N COUNT        so many more on the source
 //	expire TOPIC-N OFFSET        retention takes the source's records before OFFSET
 //	recreate TOPIC PARTITIONS    the source's topic is deleted and made again
@@ -150,6 +153,7 @@ func runScripts(t *testing.T, names []string) {
 			"stage": startStage, "topic": topicCommand, "copied": copiedCommand, "renamed": renamedCommand, "delivered": deliveredCommand, "produce": produceCommand, "expire": expireCommand,
 			"recreate": recreateCommand, "connector": connectorCommand, "config": configCommand, "sets": setsCommand, "commit": commitCommand, "locked": lockedCommand, "moves": movesCommand, "transacted": transactedCommand, "holds": holdsCommand, "join": joinCommand, "lost": lostCommand, "opened": openedCommand, "fault": faultCommand, "bucket": bucketCommand, "flink": flinkCommand, "fill": fillCommand, "edit": editCommand, "stored": storedCommand, "respell": respellCommand,
 			"crlf": crlfCommand, "setquoted": setQuotedCommand, "gateway": gatewayCommand, "record": recordCommand, "forget": forgetCommand, "oldworkers": oldWorkersCommand, "withoutflink": withoutFlinkCommand,
+			"planted": plantedCommand, "mirror": mirrorCommand, "readonly": readOnlyCommand,
 			"runbook": runbookCommand, "scraped": scrapedCommand, "status": statusCommand, "writes": writesCommand, "interrupted": interruptedCommand,
 		},
 	})
@@ -327,7 +331,7 @@ func setsCommand(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	entries, err := connectrest.MirrorSourceWrites(args[1], map[offsetmap.TopicPartition]offsetmap.Write{tp: m.Restore()})
 	ts.Check(err)
-	client, err := connectrest.New(stageOf(ts).worker.URL)
+	client, err := connectrest.New(stageOf(ts).workerURL)
 	ts.Check(err)
 	ctx, cancel := within()
 	defer cancel()

@@ -37,6 +37,7 @@ import (
 type stage struct {
 	source, target *side
 	worker         *connecttest.Worker
+	workerURL      string // bypasses the proxy; a real worker has only this
 	proxy          *httptest.Server
 
 	mu     sync.Mutex
@@ -93,7 +94,8 @@ func newStage(ctx context.Context, workerOnSource bool) (*stage, error) {
 	if err != nil {
 		return nil, err
 	}
-	to, err := url.Parse(s.worker.URL)
+	s.workerURL = s.worker.URL
+	to, err := url.Parse(s.workerURL)
 	if err != nil {
 		return nil, err
 	}
@@ -260,7 +262,7 @@ func (s *stage) expire(ctx context.Context, topic string, partition int32, befor
 
 // configure sets one key of the connector's config, bypassing the proxy.
 func (s *stage) configure(ctx context.Context, connector, key, value string) error {
-	client, err := connectrest.New(s.worker.URL)
+	client, err := connectrest.New(s.workerURL)
 	if err != nil {
 		return err
 	}
@@ -277,7 +279,7 @@ func (s *stage) configure(ctx context.Context, connector, key, value string) err
 }
 
 func (s *stage) put(ctx context.Context, connector, path string, body []byte) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPut, s.worker.URL+"/connectors/"+connector+"/"+path, bytes.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPut, s.workerURL+"/connectors/"+connector+"/"+path, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
@@ -301,7 +303,7 @@ func (s *stage) set(ctx context.Context, connector, act string, want connectrest
 			return err
 		}
 	}
-	client, err := connectrest.New(s.worker.URL)
+	client, err := connectrest.New(s.workerURL)
 	if err != nil {
 		return err
 	}

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	dto "github.com/prometheus/client_model/go"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -27,21 +26,15 @@ const (
 	LastScrape = 2 * time.Minute
 )
 
-// Watch holds the Prometheus metrics that the watch command serves. They contain topic
-// names, offsets and counts, and nothing from a record or a config.
+// Watch holds the metrics of the watch command: those of a comparison, of the plan and of Connect.
 type Watch struct {
-	registry *prometheus.Registry
-	now      func() time.Time
+	*Comparison
 
-	records, partitions                *prometheus.GaugeVec // by state, by outcome
-	boundary, first, stored            *prometheus.GaugeVec // by topic and partition
-	lag, unread, storedAge             *prometheus.GaugeVec
-	lastProof, lastLook, plan, decided *prometheus.GaugeVec   // without labels: not served until they are known
-	bearable                           *prometheus.GaugeVec   // likewise
-	errors                             *prometheus.CounterVec // by meaning
+	boundary, first, stored  *prometheus.GaugeVec // by topic and partition
+	lag, unread, storedAge   *prometheus.GaugeVec
+	lastLook, plan, bearable *prometheus.GaugeVec   // without labels: not served until they are known
+	errors                   *prometheus.CounterVec // by meaning
 
-	mu    sync.Mutex // makes related updates and reads atomic
-	read  bool       // scraped since the last proof
 	moved map[offsetmap.TopicPartition]storedSince
 }
 
@@ -53,24 +46,17 @@ type storedSince struct {
 
 // NewWatch returns the metrics for a comparison that has not begun.
 func NewWatch(now func() time.Time) *Watch {
-	gauges := func(name, help string, labels ...string) *prometheus.GaugeVec {
-		return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "flinkmm2_" + name, Help: help}, labels)
-	}
 	m := &Watch{
-		registry: prometheus.NewRegistry(), now: now, moved: map[offsetmap.TopicPartition]storedSince{},
-		records:    gauges("proof_records", "Records in the proof, by state.", "state"),
-		partitions: gauges("proof_partitions", "Partitions of the last proof by outcome.", "outcome"),
-		boundary:   gauges("boundary_offset", "The cutover offset: the first source offset that the connector has to copy.", "topic", "partition"),
-		first:      gauges("first_copied_offset", "Source offset of the first record that the target has from the cutover offset on.", "topic", "partition"),
-		stored:     gauges("stored_offset", "Source offset that Connect stores as the last one copied.", "topic", "partition"),
-		storedAge:  gauges("stored_offset_age_seconds", "Time since the stored offset was last seen to change, or since it was first seen.", "topic", "partition"),
-		lag:        gauges("lag_records", "Readable source records that had not reached the target in the last proof.", "topic", "partition"),
-		unread:     gauges("unread_offsets", "Number of source offsets that the last comparison did not read. They are not included in the lag.", "topic", "partition"),
-		lastProof:  gauges("proof_timestamp_seconds", "When the last proof, or round of --follow, was made."),
-		lastLook:   gauges("stored_offset_timestamp_seconds", "When Connect last answered with its stored offsets."),
-		plan:       gauges("plan_partitions", "Partitions of the plan that are watched."),
-		bearable:   gauges("max_duplicates", "Number of duplicates that the plan's attestation allows."),
-		decided:    gauges("decided_partitions", "Partitions that need no more reading."),
+		Comparison: NewComparison(now), moved: map[offsetmap.TopicPartition]storedSince{},
+		boundary:  gauges("boundary_offset", "The cutover offset: the first source offset that the connector has to copy.", "topic", "partition"),
+		first:     gauges("first_copied_offset", "Source offset of the first record that the target has from the cutover offset on.", "topic", "partition"),
+		stored:    gauges("stored_offset", "Source offset that Connect stores as the last one copied.", "topic", "partition"),
+		storedAge: gauges("stored_offset_age_seconds", "Time since the stored offset was last seen to change, or since it was first seen.", "topic", "partition"),
+		lag:       gauges("lag_records", "Readable source records that had not reached the target in the last proof.", "topic", "partition"),
+		unread:    gauges("unread_offsets", "Number of source offsets that the last comparison did not read. They are not included in the lag.", "topic", "partition"),
+		lastLook:  gauges("stored_offset_timestamp_seconds", "When Connect last answered with its stored offsets."),
+		plan:      gauges("plan_partitions", "Partitions of the plan that are watched."),
+		bearable:  gauges("max_duplicates", "Number of duplicates that the plan's attestation allows."),
 		errors: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "flinkmm2_connect_request_errors_total", Help: "Failed request attempts to Kafka Connect, by cause.",
 		}, []string{"meaning"}),
@@ -78,7 +64,7 @@ func NewWatch(now func() time.Time) *Watch {
 	for _, one := range meanings {
 		m.errors.WithLabelValues(one.name) // start at 0, so that the first increase is visible
 	}
-	m.registry.MustRegister(m.records, m.partitions, m.boundary, m.first, m.stored, m.storedAge, m.lag, m.unread, m.lastProof, m.lastLook, m.plan, m.decided, m.bearable, m.errors)
+	m.registry.MustRegister(m.boundary, m.first, m.stored, m.storedAge, m.lag, m.unread, m.lastLook, m.plan, m.bearable, m.errors)
 	return m
 }
 
@@ -180,38 +166,9 @@ func (m *Watch) look(ctx context.Context, connect *connectrest.Client, plan *off
 	return nil
 }
 
-// gather reads all metrics as of one moment.
-func (m *Watch) gather() ([]*dto.MetricFamily, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.read = true
-	return m.registry.Gather()
-}
-
-// Settle waits until the last proof has been scraped, or the time limit has passed.
-func (m *Watch) Settle(ctx context.Context, within time.Duration) {
-	ctx, cancel := context.WithTimeout(ctx, within)
-	defer cancel()
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		m.mu.Lock()
-		read := m.read
-		m.mu.Unlock()
-		if read {
-			return
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-	}
-}
-
 // Serve serves the metrics and polls the stored offsets until stop is called.
 func (m *Watch) Serve(ctx context.Context, address string, connect *connectrest.Client, plan *offsetmap.Plan, connector string) (at net.Addr, stop func(), err error) {
-	at, stopServing, err := Serve(ctx, address, m.gather)
+	at, stopServing, err := m.Comparison.Serve(ctx, address)
 	if err != nil {
 		return nil, nil, err
 	}

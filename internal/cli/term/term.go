@@ -191,7 +191,10 @@ func TellPart(w io.Writer, what string, done, total int64) {
 type Progress struct {
 	to   io.Writer
 	now  func() time.Time
-	last time.Time
+	last time.Time // of the last log line
+
+	began time.Time // the start of the estimate
+	from  int64     // the work that was done by then
 }
 
 // logEvery is the interval between log lines.
@@ -206,15 +209,45 @@ func (p *Progress) Show(w migration.WatchProgress) {
 		t.Show(fmt.Sprintf("%d copied, %d missing, %d of %d partitions decided", w.Copied, w.Missing, w.Decided, w.Partitions), w.Copied, w.Records+w.Unread)
 		return
 	}
-	now := p.now()
-	if p.last.IsZero() {
-		p.last = now
-	}
-	if now.Sub(p.last) >= logEvery {
-		p.last = now
+	if p.due() {
 		fmt.Fprintf(p.to, "watching: %d of %d partitions decided, %d of %d records copied, missing %d\n", w.Decided, w.Partitions, w.Copied, w.Records, w.Missing)
 	}
 }
 
-// End removes the bar.
-func (p *Progress) End() { Of(p.to).Clear() }
+// due reports whether it is time for the next log line.
+func (p *Progress) due() bool {
+	now := p.now()
+	if p.last.IsZero() {
+		p.last = now
+	}
+	if now.Sub(p.last) < logEvery {
+		return false
+	}
+	p.last = now
+	return true
+}
+
+// Estimate reports progress with the time that is left at the average rate so far. Work that
+// was done before the first call, as in a resumed run, does not count towards the rate.
+func (p *Progress) Estimate(text string, done, total int64) {
+	now := p.now()
+	if p.began.IsZero() || done < p.from {
+		p.began, p.from = now, done
+	}
+	if spent := now.Sub(p.began); spent >= time.Second && p.from < done && done < total {
+		const most = 1000 * time.Hour // far below the overflow of a Duration
+		left := time.Duration(min(float64(spent)*float64(total-done)/float64(done-p.from), float64(most)))
+		text = fmt.Sprintf("about %s left, %s", max(left.Round(time.Second), time.Second), text)
+	}
+	if t := Of(p.to); t != nil {
+		t.Show(text, done, total)
+	} else if p.due() {
+		fmt.Fprintf(p.to, "%d%%: %s\n", 100*done/max(total, 1), text)
+	}
+}
+
+// End removes the bar, and resets the estimate.
+func (p *Progress) End() {
+	p.began, p.last = time.Time{}, time.Time{}
+	Of(p.to).Clear()
+}

@@ -113,6 +113,20 @@ func TestProgressOfAWatch(t *testing.T) {
 	})
 }
 
+func TestAnEstimateLeavesOutResumedWork(t *testing.T) {
+	t.Parallel()
+	w, seen := screenOf(80)
+	now := time.Date(2026, 3, 4, 10, 0, 0, 0, time.UTC)
+	p := &Progress{to: w, now: func() time.Time { return now }}
+	if p.Estimate("resumed", 500, 1000); strings.Contains(seen(), "left") {
+		t.Errorf("an estimate without a rate: %q", seen())
+	}
+	now = now.Add(20 * time.Second)
+	if p.Estimate("running", 600, 1000); !strings.HasPrefix(seen(), "60% [") || !strings.HasSuffix(seen(), "about 1m20s left, running") {
+		t.Errorf("100 of the remaining 500 took 20s, and the bar is %q", seen())
+	}
+}
+
 func TestAFileIsNoTerminal(t *testing.T) {
 	t.Parallel()
 	f, err := os.Create(t.TempDir() + "/log")

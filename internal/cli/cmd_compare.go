@@ -1,0 +1,377 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/flinkmm2/flinkmm2/compare"
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/cli/metrics"
+	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// compareFlags are the flags of compare.
+type compareFlags struct {
+	copyFlags
+	runFlags
+	since, isolation string
+	ignore           []string
+	otherWriters     bool
+	wait, within     time.Duration
+	resume, export   string
+}
+
+func (a *app) compareCommand() *cobra.Command {
+	var f compareFlags
+	cmd := a.step("compare", "Compare topics with their copies record by record, whatever made the copy",
+		`compare verifies that the target has every record of the source topics, unaltered and in
+order, up to the source's current end offsets. It finds the start of the copy by content,
+so the offsets may differ. Compacted topics are compared by the latest value of each key.
+
+It needs no migration file, and writes nothing to the clusters. It exits with status 0 only
+if everything is proven, 7 if records are missing, altered or reordered, and 8 if it could
+not decide. Duplicates are counted, but are not faults.
+
+With --connect and --connector, the brokers, the topics, their target names and the
+isolation level come from a MirrorSourceConnector's config. Other flags override them.
+The connector's Kafka credentials are never used.`, "", nil)
+	cmd.Example = "  flinkmm2 compare --source kafka-a:9092 --target kafka-b:9092 --topic orders=orders_dr\n" +
+		"  flinkmm2 compare --connect http://connect-1:8083 --connector mirror --since 24h"
+	flags := cmd.Flags()
+	flags.StringSliceVar(&f.source.Bootstrap, "source", nil, "brokers of the source, HOST:PORT (default bootstrap.servers of --source-config)")
+	flags.StringSliceVar(&f.target.Bootstrap, "target", nil, "brokers of the target, HOST:PORT (default bootstrap.servers of --target-config)")
+	flags.StringVar(&f.source.Properties, "source-config", "", "a Java client's properties file for the source, as for --command-config")
+	flags.StringVar(&f.target.Properties, "target-config", "", "a Java client's properties file for the target, as for --command-config")
+	flags.StringSliceVar(&f.topics, "topic", nil, "a source topic, or SOURCE=TARGET if its copy has another name (repeatable)")
+	flags.StringVar(&f.pattern, "topic-pattern", "", "a regular expression for whole names of source topics; internal topics are left out")
+	flags.StringVar(&f.prefix, "target-prefix", "", "what the target's topic names begin with, such as source. with its dot")
+	flags.StringSliceVar(&f.connect.URLs, "connect", nil, "URLs of the workers that run --connector")
+	flags.StringVar(&f.connector, "connector", "", "the MirrorSourceConnector that makes the copy")
+	connectLoginFlags(flags, &f.connect.Access)
+	flags.StringVar(&f.since, "since", "", "compare the records since a time, such as 2026-03-01T00:00:00Z, or of the last period, such as 24h (default all)")
+	flags.StringSliceVar(&f.ignore, "ignore", nil, "what the copy does not keep: key, headers, timestamp, partition")
+	flags.StringVar(&f.isolation, "isolation", "", "the replicator's isolation.level: read_uncommitted also requires aborted records (default the connector's, or read_committed)")
+	flags.BoolVar(&f.otherWriters, "other-writers", false, "other producers also write to the target topics")
+	flags.DurationVar(&f.wait, "wait", 30*time.Second, "how long to wait for a lagging copy that makes no progress")
+	flags.DurationVar(&f.within, "within", 0, "the time limit of the comparison (default no limit)")
+	flags.StringVar(&f.resume, "resume", "", "save progress in this file, and continue from it if it exists")
+	flags.StringVar(&f.export, "export-missing", "", "write the missing records to this file as JSON lines; only you can read it")
+	f.add(flags)
+	flags.BoolVar(&f.follow.on, "follow", false, "keep comparing new records, in rounds, until a round fails")
+	flags.DurationVar(&f.follow.length, "for", 0, "with --follow, how long (default no limit)")
+	flags.Int64Var(&f.follow.bytesPerSecond, "bytes-per-second", 0, "the read limit for both clusters together (default no limit)")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		a.reached = true
+		o, err := f.options(cmd.Flags().Changed, time.Now())
+		if err != nil {
+			return err
+		}
+		if err := a.locate(cmd.Context(), &f.copyFlags, &o); err != nil {
+			return err
+		}
+		if f.isolation != "" {
+			o.ReadUncommitted = f.isolation == string(offsetmap.ReadUncommitted)
+		}
+		return a.compare(cmd.Context(), &f, o)
+	}
+	return cmd
+}
+
+// options converts the flags that say how to compare.
+func (f *compareFlags) options(changed func(flag string) bool, now time.Time) (o compare.Options, err error) {
+	if err := f.follow.check(changed, []string{"every", "for"}, []string{"within"}); err != nil {
+		return o, err
+	}
+	switch {
+	case f.wait <= 0 || changed("within") && f.within <= 0:
+		return o, usagef("--wait and --within: want a duration above 0")
+	case f.isolation != "" && !slices.Contains(flagWords["isolation"], f.isolation):
+		return o, usagef("--isolation %s: want read_committed or read_uncommitted", f.isolation)
+	}
+	shard, err := f.parseShard()
+	if err != nil {
+		return o, err
+	}
+	o = compare.Options{
+		OtherWriters: f.otherWriters, Wait: f.wait, Shard: shard.Index, Shards: shard.Of,
+		Checkpoint: f.resume, BytesPerSecond: f.follow.bytesPerSecond,
+	}
+	if o.Ignore, err = compare.ParseIgnore(strings.Join(f.ignore, ",")); err != nil {
+		return o, usagef("--ignore: %v", err)
+	}
+	if o.Since, err = parseSince(f.since, now); err != nil {
+		return o, err
+	}
+	return o, f.checkExport()
+}
+
+// parseSince returns the zero time for an empty text.
+func parseSince(text string, now time.Time) (time.Time, error) {
+	if text == "" {
+		return time.Time{}, nil
+	}
+	since, err := time.Parse(time.RFC3339, text)
+	if ago, notDuration := time.ParseDuration(text); notDuration == nil {
+		since, err = now.Add(-ago), nil
+	}
+	switch {
+	case err != nil:
+		return since, usagef("--since %s: want a duration such as 90m or 168h, or a time with its zone such as 2026-03-01T00:00:00Z", text)
+	case since.After(now) || since.Unix() < 0:
+		return since, usagef("--since %s: want a time between 1970 and now", text)
+	}
+	return since, nil
+}
+
+// checkExport refuses an unusable path now, and not after hours of comparing.
+func (f *compareFlags) checkExport() error {
+	if f.export == "" {
+		return nil
+	}
+	for _, other := range []string{f.resume, f.source.Properties, f.target.Properties} {
+		if filepath.Clean(other) == filepath.Clean(f.export) {
+			return usagef("--export-missing %s: another flag names the same file; choose a new one", f.export)
+		}
+	}
+	if info, err := os.Lstat(f.export); err == nil && !info.Mode().IsRegular() {
+		return usagef("--export-missing %s: want a regular file, which is replaced", f.export)
+	}
+	trial, err := os.CreateTemp(filepath.Dir(f.export), ".export-*")
+	if err != nil {
+		return usagef("--export-missing %s: no file can be created in its directory: %v", f.export, errors.Unwrap(err))
+	}
+	return errors.Join(trial.Close(), os.Remove(trial.Name()))
+}
+
+func (a *app) compare(ctx context.Context, f *compareFlags, o compare.Options) error {
+	m := metrics.NewComparison(time.Now)
+	if f.metricsAddr != "" {
+		at, stop, err := m.Serve(ctx, f.metricsAddr)
+		if err != nil {
+			return err
+		}
+		defer stop()
+		a.note("metrics: http://%s/metrics", at)
+	}
+	r, verdict := a.compared(ctx, f, o, m)
+	if r == nil {
+		return verdict
+	}
+	m.Report(r)
+	if err := a.printValue(r, func(w io.Writer) { comparisonTable(w, r) }); err != nil {
+		return errors.Join(verdict, err)
+	}
+	if r.Extra > 0 && !o.ReadUncommitted && r.Outcome != compare.Proven {
+		a.note("note: the target has extra records; if the replicator copies aborted records, as MirrorMaker 2 does by default, add --isolation read_uncommitted")
+	}
+	if f.export != "" {
+		verdict = errors.Join(verdict, a.exportMissing(ctx, f.export, r, o))
+	}
+	if f.metricsAddr != "" {
+		a.awaitScrape(ctx, m)
+	}
+	return verdict
+}
+
+// compared runs one comparison, or follows, within the time limit.
+func (a *app) compared(ctx context.Context, f *compareFlags, o compare.Options, m *metrics.Comparison) (r *compare.Report, err error) {
+	limit := cmp.Or(f.within, f.follow.length)
+	if limit > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, limit)
+		defer cancel()
+	}
+	bar := a.progress()
+	defer bar.End()
+	o.Progress = func(p compare.Progress) {
+		m.Running(p)
+		bar.Estimate(fmt.Sprintf("%d copied, %d missing, %d of %s decided", p.Copied, p.Missing, p.Decided, quantity(p.Partitions, "partition")), p.Done, p.Total)
+	}
+	if f.follow.on {
+		r, err = compare.Follow(ctx, o, f.follow.every, func(r *compare.Report) error {
+			m.Report(r)
+			bar.End()
+			a.note("%s %s", time.Now().UTC().Format(time.RFC3339), verdictLine(r))
+			return nil
+		})
+	} else {
+		r, err = compare.Run(ctx, o)
+	}
+	switch {
+	case err == nil || ctx.Err() == nil || !errors.Is(err, ctx.Err()):
+		return r, err
+	case errors.Is(err, context.DeadlineExceeded) && r == nil:
+		return nil, fmt.Errorf("%w: the time limit of %s passed before the comparison began: %w", compare.ErrNotProven, limit, err)
+	case errors.Is(err, context.DeadlineExceeded):
+		return r, fmt.Errorf("the time limit of %s has passed: %w", limit, cmp.Or(r.Err(), err))
+	case r == nil:
+		return nil, err
+	}
+	return r, cmp.Or(r.Err(), errors.New("the result covers only the rounds that were completed"))
+}
+
+// exportMissing also writes an empty file, so that an earlier export is not mistaken for this one.
+func (a *app) exportMissing(ctx context.Context, path string, r *compare.Report, o compare.Options) error {
+	if ctx.Err() != nil {
+		a.note("warning: %s was not written", path)
+		return nil
+	}
+	var written int64
+	if err := localfs.Replace(path, func(w io.Writer) (err error) {
+		written, err = r.WriteMissing(ctx, w, o.Source)
+		return err
+	}); err != nil {
+		return fmt.Errorf("--export-missing: %w", err)
+	}
+	a.note("written: %s, %s", path, quantity(written, "record"))
+	if written < r.Missing {
+		a.note("warning: the export lacks %s: the source no longer has them, or a partition has too many gaps to list", quantity(r.Missing-written, "missing record"))
+	}
+	return nil
+}
+
+// compareHint returns the next step after an error. It does not repeat the command, which may
+// hold a password.
+func compareHint(err error) string {
+	switch {
+	case errors.Is(err, compare.ErrFailed):
+		return "--export-missing FILE saves the missing records; if the copy is meant to differ, use --ignore, --since or --other-writers"
+	case errors.Is(err, errInterrupted):
+		return "run the same command again; with --resume FILE, a run continues where the last one stopped"
+	case unauthorized(err):
+		return "grant the Read, Describe and DescribeConfigs ACLs on the topics of both clusters, then run the same command again"
+	case errors.Is(err, compare.ErrNotProven):
+		return "if the copy lags, run the same command with more time (--wait, --within); if old records have expired, add --since"
+	case accessHint("compare", err) != "":
+		return accessHint("compare", err)
+	case errors.Is(err, connectrest.ErrUnreachable):
+		return "check --connect and the network, then run the same command again"
+	case errors.Is(err, fs.ErrPermission), errors.Is(err, fs.ErrNotExist):
+		return "check that the file's directory exists and is writable, then run the same command again"
+	default:
+		return "fix the cause and run the same command again; TLS and SASL settings go in --source-config and --target-config"
+	}
+}
+
+// comparisonTable lists what needs attention, and ends with the verdict. -o wide lists every partition.
+func comparisonTable(w io.Writer, r *compare.Report) {
+	if _, wide := w.(wideTable); wide {
+		line(w, "PARTITION", "TARGET TOPIC", "FROM", "TO", "TARGET FROM", "RECORDS", "COPIED", "MISSING", "ALTERED", "REORDERED", "DUPLICATES", "PENDING", "UNPROVABLE", "EXTRA", "OUTCOME")
+		for _, p := range r.Partitions {
+			line(w, partitionName(p), p.TargetTopic, p.From, p.To, offsetCell(p.TargetFrom), p.Records, p.Copied, p.Missing, p.Altered, p.Reordered, p.Duplicates, p.Pending, p.Unprovable, p.Extra, p.Outcome)
+		}
+		fmt.Fprintln(w)
+	}
+	var faults, lesser, failed, undecided [][]any
+	for _, p := range r.Partitions {
+		for _, f := range p.Faults {
+			row := []any{partitionName(p), f.Kind, offsetCell(f.Source), offsetCell(f.Target), dash(strings.Join(f.Differs, ","))}
+			if f.Kind == "duplicate" || f.Kind == "unprovable" {
+				lesser = append(lesser, row)
+			} else {
+				faults = append(faults, row)
+			}
+		}
+		if p.Outcome == compare.Failed {
+			failed = append(failed, []any{partitionName(p), p.Outcome, p.Reason})
+		} else if p.Outcome == compare.NotProven {
+			undecided = append(undecided, []any{partitionName(p), p.Outcome, p.Reason})
+		}
+	}
+	screenOfRows(w, []any{"PARTITION", "RECORD", "SOURCE OFFSET", "TARGET OFFSET", "DIFFERS"}, append(faults, lesser...))
+	screenOfRows(w, []any{"PARTITION", "OUTCOME", "REASON"}, append(failed, undecided...))
+	for _, text := range caveats(r) {
+		line(w, text)
+	}
+	line(w, verdictLine(r))
+}
+
+// screenOfRows prints a table of at most one screen, or nothing if it has no rows.
+func screenOfRows(w io.Writer, header []any, rows [][]any) {
+	if len(rows) == 0 {
+		return
+	}
+	line(w, header...)
+	shown := min(len(rows), bound(w, screenRows))
+	for _, row := range rows[:shown] {
+		line(w, row...)
+	}
+	if shown < len(rows) {
+		fmt.Fprintf(w, "and %d more: -o wide lists them\n", len(rows)-shown)
+	}
+	fmt.Fprintln(w)
+}
+
+func partitionName(p compare.Partition) string { return fmt.Sprintf("%s-%d", p.Topic, p.Partition) }
+
+func offsetCell(offset int64) any {
+	if offset < 0 {
+		return "-"
+	}
+	return offset
+}
+
+// caveats names the topics for which the verdict means less than an exact copy.
+func caveats(r *compare.Report) (lines []string) {
+	topics := map[string][]string{}
+	add := func(caveat, topic string) { topics[caveat] = append(topics[caveat], topic) }
+	for _, p := range r.Partitions {
+		if p.Ignored != 0 {
+			add("ignored "+p.Ignored.String(), p.Topic)
+		}
+		switch p.Method {
+		case compare.LatestValue:
+			add("compared by the latest value of each key, so keys are counted", p.Topic)
+		case compare.AnyPartition:
+			add("compared without regard to order", p.Topic)
+		case compare.InOrder:
+		}
+	}
+	for _, caveat := range slices.Sorted(maps.Keys(topics)) {
+		lines = append(lines, caveat+": "+about(slices.Compact(topics[caveat])))
+	}
+	return lines
+}
+
+// verdictLine gives the outcome, what it covers, and every count that is not zero.
+func verdictLine(r *compare.Report) string {
+	var parts []string
+	if r.Shards > 1 {
+		parts = append(parts, fmt.Sprintf("shard %d/%d", r.Shard, r.Shards))
+	}
+	if !r.Since.IsZero() {
+		parts = append(parts, "since "+r.Since.UTC().Format(time.RFC3339))
+	}
+	parts = append(parts, quantity(len(r.Partitions), "partition"), quantity(r.Records, "record"), fmt.Sprint(r.Copied, " copied"))
+	for _, count := range []struct {
+		n    int64
+		text string
+	}{
+		{r.Missing, fmt.Sprint(r.Missing, " missing")},
+		{r.Altered, fmt.Sprint(r.Altered, " altered")},
+		{r.Reordered, fmt.Sprint(r.Reordered, " reordered")},
+		{r.Duplicates, quantity(r.Duplicates, "duplicate")},
+		{r.Pending, fmt.Sprint(r.Pending, " pending")},
+		{r.Unprovable, fmt.Sprint(r.Unprovable, " unprovable")},
+		{r.Extra, fmt.Sprint(r.Extra, " extra on the target")},
+		{r.Unread, quantity(r.Unread, "offset") + " not read"},
+	} {
+		if count.n > 0 {
+			parts = append(parts, count.text)
+		}
+	}
+	return fmt.Sprintf("%s: %s", r.Outcome, strings.Join(parts, ", "))
+}

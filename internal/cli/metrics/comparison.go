@@ -1,0 +1,108 @@
+package metrics
+
+import (
+	"context"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	dto "github.com/prometheus/client_model/go"
+
+	"github.com/flinkmm2/flinkmm2/compare"
+)
+
+// Comparison holds the metrics that the compare and watch commands both serve. They contain
+// nothing from a record or a config.
+type Comparison struct {
+	registry *prometheus.Registry
+	now      func() time.Time
+
+	records, partitions *prometheus.GaugeVec // by state, by outcome
+	lastProof, decided  *prometheus.GaugeVec // without labels: not served until they are known
+
+	mu   sync.Mutex // makes related updates and reads atomic
+	read bool       // scraped since the last proof
+}
+
+func gauges(name, help string, labels ...string) *prometheus.GaugeVec {
+	return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "flinkmm2_" + name, Help: help}, labels)
+}
+
+// NewComparison returns the metrics for a comparison that has not begun.
+func NewComparison(now func() time.Time) *Comparison {
+	m := &Comparison{
+		registry: prometheus.NewRegistry(), now: now,
+		records:    gauges("proof_records", "Records in the proof, by state.", "state"),
+		partitions: gauges("proof_partitions", "Partitions of the last proof by outcome.", "outcome"),
+		lastProof:  gauges("proof_timestamp_seconds", "When the last proof, or round of --follow, was made."),
+		decided:    gauges("decided_partitions", "Partitions that need no more reading."),
+	}
+	m.registry.MustRegister(m.records, m.partitions, m.lastProof, m.decided)
+	return m
+}
+
+// Running records the totals of a running comparison.
+func (m *Comparison) Running(p compare.Progress) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.decided.WithLabelValues().Set(float64(p.Decided))
+	m.total(p.Counts)
+}
+
+// Report records a final report, or the report of one round.
+func (m *Comparison) Report(r *compare.Report) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.read = false
+	m.total(r.Counts)
+	m.lastProof.WithLabelValues().Set(float64(m.now().Unix()))
+	m.partitions.Reset()
+	for _, p := range r.Partitions {
+		m.partitions.WithLabelValues(string(p.Outcome)).Inc()
+	}
+}
+
+// total uses the states of the watch command, so that the same alerts work for both commands.
+func (m *Comparison) total(c compare.Counts) {
+	for state, n := range map[string]int64{
+		"readable": c.Records, "copied": c.Copied, "missing": c.Missing, "altered": c.Altered, "out-of-order": c.Reordered,
+		"pending": c.Pending, "unprovable": c.Unprovable, "repeated": c.Duplicates, "foreign": c.Extra,
+	} {
+		m.records.WithLabelValues(state).Set(float64(n))
+	}
+}
+
+// Serve serves the metrics until stop is called.
+func (m *Comparison) Serve(ctx context.Context, address string) (at net.Addr, stop func(), err error) {
+	return Serve(ctx, address, m.gather)
+}
+
+// gather reads all metrics as of one moment.
+func (m *Comparison) gather() ([]*dto.MetricFamily, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.read = true
+	return m.registry.Gather()
+}
+
+// Settle waits until the last proof has been scraped, or the time limit has passed.
+func (m *Comparison) Settle(ctx context.Context, within time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, within)
+	defer cancel()
+	tick := time.NewTicker(50 * time.Millisecond)
+	defer tick.Stop()
+	for {
+		m.mu.Lock()
+		read := m.read
+		m.mu.Unlock()
+		if read {
+			return
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+	}
+}
