@@ -1,11 +1,13 @@
 package kafkaread
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"fmt"
 	"runtime"
 	"sync"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -22,6 +24,10 @@ type lane struct {
 	broker    int32
 	isolation kgo.IsolationLevel
 	byName    bool // the brokers have no topic ids
+}
+
+func (r route) lane(isolation kgo.IsolationLevel) lane {
+	return lane{broker: r.broker, isolation: isolation, byName: r.topicID == [16]byte{}}
 }
 
 // call is one fetch of one partition.
@@ -88,7 +94,7 @@ func (f *Fetcher) queue(l lane) *queue {
 
 // submit fetches a partition, in one request with the other calls that wait for the same broker.
 func (f *Fetcher) submit(ctx context.Context, c *call, isolation kgo.IsolationLevel) (*kmsg.FetchResponseTopicPartition, error) {
-	l := lane{broker: c.broker, isolation: isolation, byName: c.topicID == [16]byte{}}
+	l := c.lane(isolation)
 	c.answered, c.gaveUp = make(chan answer, 1), ctx.Done()
 	q := f.queue(l)
 	q.add(c)
@@ -117,7 +123,11 @@ func (f *Fetcher) send(ctx context.Context, l lane, calls []*call) (again []*cal
 	if len(calls) == 0 {
 		return nil
 	}
-	raw, err := f.client.Broker(int(l.broker)).Request(ctx, l.request(calls))
+	most := int32(sharedBytes)
+	if len(calls) == 1 {
+		most = calls[0].maxBytes
+	}
+	raw, err := f.client.Broker(int(l.broker)).Request(ctx, l.request(calls, most, 0))
 	if err != nil && ctx.Err() != nil {
 		return calls // only the sender has given up
 	}
@@ -130,10 +140,7 @@ func (f *Fetcher) send(ctx context.Context, l lane, calls []*call) (again []*cal
 	}
 	parts, size := partitionsOf(resp)
 	for _, c := range calls {
-		got := parts[partitionKey{id: c.topicID, partition: c.tp.Partition}]
-		if got == nil {
-			got = parts[partitionKey{name: c.tp.Topic, partition: c.tp.Partition}]
-		}
+		got := parts.of(c)
 		err := failure(resp, got)
 		switch {
 		case err != nil || len(calls) == 1 || batchSize(got.RecordBatches) > 0:
@@ -155,12 +162,9 @@ type fetchByName struct{ *kmsg.FetchRequest }
 
 func (fetchByName) MaxVersion() int16 { return 12 }
 
-func (l lane) request(calls []*call) kmsg.Request {
+func (l lane) request(calls []*call, maxBytes int32, maxWait time.Duration) kmsg.Request {
 	req := kmsg.NewPtrFetchRequest()
-	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = 0, 0, sharedBytes
-	if len(calls) == 1 {
-		req.MaxBytes = calls[0].maxBytes
-	}
+	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = int32(maxWait.Milliseconds()), 0, maxBytes
 	req.SessionEpoch = -1 // no session
 	if l.isolation == kgo.ReadCommitted() {
 		req.IsolationLevel = 1
@@ -193,9 +197,16 @@ type partitionKey struct {
 	partition int32
 }
 
+type partitions map[partitionKey]*kmsg.FetchResponseTopicPartition
+
+// of returns the answer to a call, or nil.
+func (p partitions) of(c *call) *kmsg.FetchResponseTopicPartition {
+	return cmp.Or(p[partitionKey{id: c.topicID, partition: c.tp.Partition}], p[partitionKey{name: c.tp.Topic, partition: c.tp.Partition}])
+}
+
 // partitionsOf returns the partitions of a response and the size of their batches.
-func partitionsOf(resp *kmsg.FetchResponse) (parts map[partitionKey]*kmsg.FetchResponseTopicPartition, size int) {
-	parts = map[partitionKey]*kmsg.FetchResponseTopicPartition{}
+func partitionsOf(resp *kmsg.FetchResponse) (parts partitions, size int) {
+	parts = partitions{}
 	for _, t := range resp.Topics {
 		key := partitionKey{name: t.Topic}
 		if t.Topic == "" {

@@ -126,7 +126,17 @@ func (f *Fetcher) route(ctx context.Context, tp offsetmap.TopicPartition) (route
 	if r, known := f.knownRoute(tp); known {
 		return r, nil
 	}
-	return route{}, cmp.Or[error](err, failed[offsetmap.TopicPartition{Topic: tp.Topic, Partition: -1}], failed[tp], kerr.UnknownTopicOrPartition)
+	return route{}, cmp.Or(err, whyNoRoute(failed, tp))
+}
+
+func whyNoRoute(failed map[offsetmap.TopicPartition]error, tp offsetmap.TopicPartition) error {
+	return cmp.Or[error](failed[offsetmap.TopicPartition{Topic: tp.Topic, Partition: -1}], failed[tp], kerr.UnknownTopicOrPartition)
+}
+
+func (f *Fetcher) forget(tp offsetmap.TopicPartition) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	delete(f.routes, tp)
 }
 
 func (f *Fetcher) knownRoute(tp offsetmap.TopicPartition) (route, bool) {
@@ -170,7 +180,7 @@ func (f *Fetcher) fetch(ctx context.Context, tp offsetmap.TopicPartition, from i
 // fetchWait says for how long a failed fetch is repeated.
 func (f *Fetcher) fetchWait(err error) time.Duration {
 	switch {
-	case err == nil, errors.Is(err, errThrottled), errors.Is(err, errRecreated), errors.Is(err, kgo.ErrClientClosed), isBrokerError(err) && !Transient(err):
+	case err == nil, errors.Is(err, errThrottled), errors.Is(err, kgo.ErrClientClosed), lasting(err):
 		return 0
 	case errors.Is(err, ErrNoBatch), errors.Is(err, kerr.UnknownTopicOrPartition):
 		return briefWait

@@ -70,12 +70,12 @@ func answerEmpty(c *kfake.Cluster, n int, change func(*kmsg.FetchResponse)) {
 	})
 }
 
-func TestAReadSurvivesTheSameFailuresAsAConsumer(t *testing.T) {
-	t.Parallel()
+// disturbances returns the failures that a consumer of orders-0 on broker 1 survives.
+func disturbances() map[string]func(*kfake.Cluster) error {
 	empty := func(change func(*kmsg.FetchResponse)) func(*kfake.Cluster) error {
 		return func(c *kfake.Cluster) error { answerEmpty(c, 2, change); return nil }
 	}
-	for name, disturb := range map[string]func(*kfake.Cluster) error{
+	return map[string]func(*kfake.Cluster) error{
 		"throttled without the partition":   empty(func(r *kmsg.FetchResponse) { r.ThrottleMillis, r.Topics = 5, nil }),
 		"throttled with an empty partition": empty(func(r *kmsg.FetchResponse) { r.ThrottleMillis = 5 }),
 		"a new leader that is catching up":  empty(func(r *kmsg.FetchResponse) { r.Topics[0].Partitions[0].HighWatermark = 5 }),
@@ -86,15 +86,15 @@ func TestAReadSurvivesTheSameFailuresAsAConsumer(t *testing.T) {
 			c.ControlKey(int16(kmsg.Fetch), func(kmsg.Request) (kmsg.Response, error, bool) { return nil, errors.New("restart"), true })
 			return nil
 		},
-	} {
+	}
+}
+
+func TestAReadSurvivesTheSameFailuresAsAConsumer(t *testing.T) {
+	t.Parallel()
+	for name, disturb := range disturbances() {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c, cl, _ := cluster(t)
-			create(t, c, "orders", 1)
-			if err := c.MoveTopicPartition("orders", 0, 1); err != nil {
-				t.Fatal(err)
-			}
-			produce(t, cl, "orders", 0, 10)
+			c := orders(t)
 			expectAllOrders(t, connect(t, c), func() {
 				if err := disturb(c); err != nil {
 					t.Error(err)

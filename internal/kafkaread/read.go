@@ -46,7 +46,7 @@ func (f *Fetcher) Read(ctx context.Context, tp offsetmap.TopicPartition, from, t
 	// the broker has the whole range. Otherwise a new leader is still catching up, or tiered
 	// storage was slow.
 	check := func(got *kmsg.FetchResponseTopicPartition) error {
-		if len(got.RecordBatches) > 0 || r.Compacted && r.readableEnd(got) >= to {
+		if len(got.RecordBatches) > 0 || r.Compacted && readableEnd(got, r.Isolation) >= to {
 			return nil
 		}
 		return fmt.Errorf("%w below offset %d", ErrNoBatch, to)
@@ -105,8 +105,8 @@ func (r Reading) decode(tp offsetmap.TopicPartition, from int64, got *kmsg.Fetch
 	return shown.Records, all.Records, next, all.Err
 }
 
-func (r Reading) readableEnd(p *kmsg.FetchResponseTopicPartition) int64 {
-	if r.Isolation == kgo.ReadCommitted() {
+func readableEnd(p *kmsg.FetchResponseTopicPartition, isolation kgo.IsolationLevel) int64 {
+	if isolation == kgo.ReadCommitted() {
 		return p.LastStableOffset
 	}
 	return p.HighWatermark

@@ -8,8 +8,9 @@
 //		Bound:      10 * time.Minute,
 //	})
 //
-// [Run] reads all partitions concurrently, with one client for each cluster. It feeds
-// each partition to a [Comparer], which compares the two sequences by digest and does no I/O.
+// [Run] reads the partitions concurrently, a bounded number at a time, with one client for each
+// cluster. It digests the records inside the fetch responses, and feeds each partition to a
+// [Comparer], which compares the two sequences by digest and does no I/O.
 //
 // # What is proven
 //
@@ -102,7 +103,8 @@
 //
 // # Where a run ends
 //
-// By default each partition has a fixed end offset. With UntilFirst and UntilRecords, a
+// By default each partition has a fixed end offset. It is decided by the fetch that completes
+// it, if nothing is left to explain, and otherwise after the next measurement. With UntilFirst and UntilRecords, a
 // partition is decided at the last required record. The rest of the target is not read, so
 // a later duplicate or a later record from before C is not detected. With UntilCaughtUp
 // and with rounds, [Comparer.Extend] moves the end offset and the comparison continues;

@@ -79,6 +79,25 @@ func (p *partition) look(o *Options, target, source offsetmap.Range) bool {
 	return b.final && p.rechecked(true) && p.finish(o)
 }
 
+// isFinished reports whether a partition with a fixed end can be decided without a barrier. The
+// end offset in a fetch response serves as one: if the target was read up to it and has every
+// required record, it was measured after the last of them was written. The source's end offset
+// is not needed while no target record waits to be classified.
+func (p *partition) isFinished(o *Options) bool {
+	c := p.cmp
+	switch {
+	case p.moving, !p.ended, c.head < c.end, p.source.fatal != nil, p.target.fatal != nil:
+		return false
+	case c.paused, p.stands.searching, c.needsRecheck():
+		return false
+	case p.over():
+		return true
+	}
+	// A new leader can report a lower end offset than its predecessor did.
+	measured, known := readable(p.targetRange, o.Target.Isolation)
+	return p.target.last && c.Waiting() == 0 && known && p.target.position >= measured && !p.sourceRange.End.IsNone()
+}
+
 // finish notes that the target has every required record, and reports whether that
 // decided the partition.
 func (p *partition) finish(o *Options) bool {
@@ -118,20 +137,6 @@ func (p *partition) wantsEnds() bool {
 	return !p.decided && (p.barrier == nil && (p.ended || p.source.held) || p.source.outOfRange || p.target.outOfRange)
 }
 
-// goal returns the offset up to which a side must be read next.
-func (p *partition) goal(w which) int64 {
-	switch {
-	case w == sourceSide && p.barrier != nil:
-		return max(p.end, p.barrier.source)
-	case w == sourceSide:
-		return p.end
-	case p.barrier != nil:
-		return p.barrier.target
-	default:
-		return p.target.position
-	}
-}
-
 // decide ends the comparison.
 func (p *partition) decide(o *Options) {
 	p.noteMark()
@@ -143,6 +148,9 @@ func (p *partition) decide(o *Options) {
 	}
 	p.decided = true
 	p.cmp = nil // frees what was remembered
+	for _, cursor := range p.cursors {
+		cursor.Close()
+	}
 }
 
 // asItStands returns the current report without ending the comparison.

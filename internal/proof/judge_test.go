@@ -44,9 +44,6 @@ func TestASourceThatGoesOnIsReadUpToWhatTheTargetMayHave(t *testing.T) {
 	if p.look(o, logRange(0, targetFrom+2), logRange(0, sourceFrom+2)) {
 		t.Fatal("decided before the source was read up to where the target may have copied it")
 	}
-	if got := p.goal(sourceSide); got != sourceFrom+2 {
-		t.Errorf("goal %d", got)
-	}
 	p.take(sourceSide, fetch("B", sourceFrom+1, 0))
 	if !p.look(o, logRange(0, targetFrom+9), logRange(0, sourceFrom+9)) {
 		t.Fatal("not decided by the ends that were measured first")
@@ -97,7 +94,7 @@ func TestWhatComesAfterTheDecisionIsLeft(t *testing.T) {
 	before := p.report
 	p.take(sourceSide, fetch("A", sourceFrom, 0))
 	p.take(targetSide, fetch("A", targetFrom, 0))
-	p.probed(sourceSide, sourceFrom+9, errors.New("ill"))
+	p.failedToRead(sourceSide, errors.New("ill"), false)
 	p.outOfRange(targetSide)
 	if _, ok := p.resolve(targetSide, logRange(0, targetFrom+9)); ok {
 		t.Error("read on after the decision")

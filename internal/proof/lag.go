@@ -9,7 +9,11 @@ import "time"
 const lagIntervals = 5
 
 // lagIsDue reports whether the log ends must be measured although no partition needs them.
+// A run that ends does not leave an outdated lag as its last.
 func (r *runner) lagIsDue() bool {
+	if r.undecided.Load() == 0 {
+		return r.lagged
+	}
 	return r.Progress != nil && time.Since(r.measuredAt) >= lagIntervals*r.Interval
 }
 

@@ -3,7 +3,6 @@ package proof
 import (
 	"context"
 	"sync"
-	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -18,7 +17,7 @@ import (
 const searchesAtATime = 2
 
 // searchBytes is how much a search asks for at a time.
-const searchBytes = 4 << 20
+const searchBytes = 1 << 20
 
 // standsLooks is how many checks must find a partition stalled before the source is
 // searched for a few unmatched records at the target's end. The next records usually
@@ -31,7 +30,6 @@ type stands struct {
 	looks     int
 	upTo      int64 // the source's end to search to; 0 when no search is due
 	searching bool
-	seen      atomic.Int64 // source records that searches have read
 }
 
 // stand is called at a barrier while target records wait. No search is needed if more of
@@ -75,6 +73,7 @@ func (p *partition) found(x *Search, complete bool, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.stands.searching = false
+	p.backlog.finished(err)
 	if p.decided {
 		return
 	}
@@ -114,7 +113,6 @@ func (r *runner) search(ctx context.Context, wg *sync.WaitGroup, slots chan stru
 func (r *reader) search(ctx context.Context, p *partition, x *Search, from, to int64) (complete bool, err error) {
 	digester := r.digester.Clone()
 	err = r.scan(ctx, p.Source, from, to, searchBytes, p.source.compacted, func(rec *kgo.Record) (over bool) {
-		p.stands.seen.Add(1)
 		return x.See(digester.Print(rec, p.timestamps))
 	})
 	return err == nil, err

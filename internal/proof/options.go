@@ -24,9 +24,8 @@ type Admin interface {
 
 // Cluster configures access to the source or the target.
 type Cluster struct {
-	// Options are the client options: seed brokers, TLS, SASL and fetch limits. Run adds
-	// the partitions and offsets. It uses no consumer group, commits nothing, and
-	// disables automatic offset resets.
+	// Options are the client options: seed brokers, TLS, SASL and fetch limits. Run uses no
+	// consumer group, commits nothing, and never resets an offset.
 	Options []kgo.Opt
 
 	// Isolation decides which records are readable. On the source it must match the
@@ -114,12 +113,13 @@ type Options struct {
 	// over a few seconds. Zero means no limit.
 	BytesPerSecond int64
 
-	// Quiet ends the run early if, for this long, no source record reached the target
-	// in any partition and no source records were left to read. Zero waits until Bound.
+	// Quiet ends the run early if, for this long, no source record reached the target in any
+	// partition, and the records that existed before were all dealt with or cannot be read.
+	// Zero waits until Bound.
 	Quiet time.Duration
 
-	// Interval is the time between two measurements of log ends, which is when
-	// partitions are decided. Zero is one second.
+	// Interval is the time between two measurements of log ends, which is when the
+	// partitions are decided that a fetch does not decide. Zero is one second.
 	Interval time.Duration
 
 	// Lookback is how many offsets before Next are read from the source, to detect
@@ -141,7 +141,7 @@ type Options struct {
 	Marks        func([]PartitionMark)
 	MarkInterval time.Duration
 
-	// Progress is called after each measurement, always from one goroutine.
+	// Progress is called about once in each Interval and at the end, always from one goroutine.
 	Progress func(Progress)
 }
 

@@ -14,8 +14,8 @@ import (
 var _ kgo.HookBrokerRead = (*pace)(nil)
 
 // pace limits the bytes per second that all clients fetch together. The clients report the
-// bytes that their connections read. After each poll, a reader waits until those bytes fit
-// the rate. A client fetches only what it can buffer, so it stops while it is not polled.
+// bytes that their connections read. Before each fetch, a reader waits until those bytes fit
+// the rate.
 type pace struct {
 	limit int64
 
@@ -45,7 +45,7 @@ func (p *pace) options() []kgo.Opt {
 		return nil
 	}
 	most := int32(min(max(p.limit/2, leastFetch), mostFetch))
-	return []kgo.Opt{kgo.WithHooks(p), kgo.MaxConcurrentFetches(1), kgo.FetchMaxBytes(most), kgo.FetchMaxPartitionBytes(most)}
+	return []kgo.Opt{kgo.WithHooks(p), kgo.FetchMaxBytes(most), kgo.FetchMaxPartitionBytes(most)}
 }
 
 // OnBrokerRead counts the bytes of fetch responses.

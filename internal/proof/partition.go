@@ -3,8 +3,8 @@ package proof
 import (
 	"fmt"
 	"sync"
-	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -22,6 +22,8 @@ type partition struct {
 	limit         int
 	window        extent
 	hold, release func(which)
+	cursors       []*kafkaread.Cursor // by side
+	weight        int64               // see admission
 
 	mu       sync.Mutex
 	cmp      *Comparer
@@ -32,6 +34,8 @@ type partition struct {
 	barrier  *barrier
 	stands   stands
 	rechecks rechecks
+	backlog  backlog
+	admitted bool // the partition takes room in the admission
 	// lookback is the first offset that is read before C.
 	lookback int64
 	mark     *Mark
@@ -53,10 +57,11 @@ type partition struct {
 
 // logSide is how far one side of a partition was read.
 type logSide struct {
-	position   int64     // every readable record below was fed
-	came       time.Time // when records last arrived
-	outOfRange bool      // the broker does not have the position
-	held       bool      // reading is paused until the other side advances
+	position   int64 // every readable record below was fed
+	last       bool  // the latest fetch found nothing readable after the position
+	failing    bool  // the latest fetch failed
+	outOfRange bool  // the broker does not have the position
+	held       bool  // reading is paused until the other side advances
 	compacted  bool
 	err        error // the last transient error
 	fatal      error // an error after which reading cannot continue
@@ -83,8 +88,8 @@ func newPartition(spec Partition, o *Options, source, target Topic) *partition {
 		window:     window,
 		limit:      max(minWaiting, window.ahead),
 		cmp:        NewComparer(opts...),
-		source:     logSide{compacted: source.Compacted, came: time.Now()},
-		target:     logSide{compacted: target.Compacted, came: time.Now()},
+		source:     logSide{compacted: source.Compacted},
+		target:     logSide{compacted: target.Compacted},
 	}
 	p.next, _ = spec.Next.Value() // an absent offset was rejected earlier
 	p.end, _ = spec.End.Value()
@@ -201,7 +206,8 @@ func (p *partition) compactedAway(w which, from, to int64) {
 // fetched is the result of one fetch for one partition.
 type fetched struct {
 	prints   []Print // readable records, no control records
-	next     int64   // the offset after the last record of any kind
+	next     int64   // every offset below was read
+	last     bool    // nothing was readable after next
 	markers  int64   // control records
 	logStart int64
 }
@@ -214,7 +220,10 @@ func (p *partition) take(w which, f fetched) {
 	if p.decided || s.fatal != nil || p.over() {
 		return
 	}
-	s.came, s.err = time.Now(), nil
+	if s.failing || f.next > s.position {
+		s.err = nil
+	}
+	s.last, s.failing = f.last, false
 	first := f.next
 	if len(f.prints) > 0 {
 		first = f.prints[0].offset
@@ -324,7 +333,7 @@ func (p *partition) resolve(w which, r offsetmap.Range) (from int64, ok bool) {
 	if p.decided || s.fatal != nil || !s.outOfRange || !measured || !measuredEnd {
 		return 0, false
 	}
-	s.outOfRange, s.held = false, false // reading resumes here, even if it was paused
+	s.outOfRange, s.last = false, false
 	if end < s.position {
 		s.fatal = fmt.Errorf("the log ends at %d but was read up to %d: the log was truncated, or the topic was recreated", end, s.position)
 		return 0, false
@@ -334,28 +343,4 @@ func (p *partition) resolve(w which, r offsetmap.Range) (from int64, ok bool) {
 		p.advance(w, start)
 	}
 	return s.position, true
-}
-
-// stuck returns the position and goal of a side that is receiving no records.
-func (p *partition) stuck(w which) (from, goal int64, stuck bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s := p.side(w)
-	goal = p.goal(w)
-	stuck = !p.decided && s.fatal == nil && !s.outOfRange && s.position < goal && !s.held && time.Since(s.came) > probeAfter
-	return s.position, goal, stuck
-}
-
-// probed notes that nothing is readable below an offset.
-func (p *partition) probed(w which, to int64, err error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.decided {
-		return
-	}
-	if err != nil {
-		p.side(w).err = err
-	}
-	p.compactedAway(w, p.side(w).position, to)
-	p.advance(w, to)
 }

@@ -1,15 +1,10 @@
 package proof
 
 import (
-	"errors"
-	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -164,7 +159,6 @@ func TestAControlRecordFromBeforeTakesNothingBack(t *testing.T) {
 	p, _ := alone(t, sourceFrom, sourceFrom+9)
 	p.take(sourceSide, fetch("ABC", sourceFrom, 0))
 	p.take(sourceSide, fetched{next: sourceFrom + 1})
-	p.probed(sourceSide, sourceFrom+2, nil)
 	if p.source.position != sourceFrom+3 || p.source.fatal != nil {
 		t.Errorf("position %d, %v", p.source.position, p.source.fatal)
 	}
@@ -216,44 +210,6 @@ func TestExpiryCountsFromTheCutoverOffsetToTheEnd(t *testing.T) {
 	}
 }
 
-func TestOnlyASideThatStandsStillIsProbed(t *testing.T) {
-	p, o := alone(t, sourceFrom, sourceFrom+2)
-	stuck := func(w which) bool { _, _, stuck := p.stuck(w); return stuck }
-	long := time.Now().Add(-2 * probeAfter)
-	if stuck(sourceSide) {
-		t.Error("records may still come")
-	}
-	p.source.came, p.target.came = long, long
-	if !stuck(sourceSide) || stuck(targetSide) {
-		t.Error("want the source probed, which has two offsets to go, and not the target, which has no goal yet")
-	}
-	p.source.outOfRange = true
-	if stuck(sourceSide) {
-		t.Error("its position is gone")
-	}
-	p.source.outOfRange = false
-	p.advance(sourceSide, sourceFrom+2)
-	p.look(o, logRange(0, targetFrom+1), logRange(0, sourceFrom+4))
-	from, goal, _ := p.stuck(sourceSide)
-	if from != sourceFrom+2 || goal != sourceFrom+4 || !stuck(sourceSide) || !stuck(targetSide) {
-		t.Errorf("from %d to %d: what the target may have of the source is to be read", from, goal)
-	}
-	p.target.held = true
-	if !stuck(sourceSide) || stuck(targetSide) {
-		t.Error("a target that is held back is not probed, and its source is")
-	}
-	p.target.held = false
-	p.fail(targetSide, errors.New("ill"), true)
-	if stuck(targetSide) {
-		t.Error("it cannot be read")
-	}
-	p.target.fatal = nil
-	p.decided = true
-	if stuck(sourceSide) || stuck(targetSide) {
-		t.Error("it is decided")
-	}
-}
-
 func TestCompactionOnEitherSideCounts(t *testing.T) {
 	for _, tt := range []struct{ source, target, want bool }{{false, false, false}, {true, false, true}, {false, true, true}} {
 		tp := offsetmap.TopicPartition{Topic: "orders"}
@@ -262,41 +218,5 @@ func TestCompactionOnEitherSideCounts(t *testing.T) {
 		if p.cmp.compacted != tt.want || p.source.compacted != tt.source || p.target.compacted != tt.target {
 			t.Errorf("%+v: compared as compacted: %t", tt, p.cmp.compacted)
 		}
-	}
-}
-
-func TestErrorsOfReadingAreSorted(t *testing.T) {
-	for _, tt := range []struct {
-		name  string
-		err   error
-		fatal bool
-		lost  bool
-	}{
-		{"passes", kerr.NotLeaderForPartition, false, false},
-		{"passes, wrapped", fmt.Errorf("broker 1: %w", kerr.UnknownTopicOrPartition), false, false},
-		{"no right", kerr.TopicAuthorizationFailed, true, false},
-		{"cannot be decoded, and would be skipped", errors.New("unknown magic 9"), true, false},
-		{"truncated", &kgo.ErrDataLoss{Topic: "orders", ConsumedTo: 9, ResetTo: 5}, true, false},
-		{"gone", kerr.OffsetOutOfRange, false, true},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			p, _ := alone(t, 0, 1)
-			cl, err := kgo.NewClient(kgo.SeedBrokers("127.0.0.1:1"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer cl.Close()
-			r := &reader{side: targetSide, client: cl}
-			r.failed(p, tt.err)
-			if got := p.target.fatal != nil; got != tt.fatal {
-				t.Errorf("fatal %t", got)
-			}
-			if p.target.outOfRange != tt.lost {
-				t.Errorf("out of range %t", p.target.outOfRange)
-			}
-			if paused := len(cl.PauseFetchPartitions(nil)["orders"]) > 0; paused != (tt.fatal || tt.lost) {
-				t.Errorf("paused %t: what fails again at once must not be asked for again", paused)
-			}
-		})
 	}
 }

@@ -1,12 +1,14 @@
 package proof
 
 import (
-	"encoding/binary"
 	"fmt"
 	"hash/maphash"
 	"math"
+	"math/bits"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 )
 
 // Print is the fingerprint of one record: its offset, a digest of everything that a copy
@@ -44,9 +46,19 @@ const (
 //
 // A Digester is not safe for concurrent use; use Clone for each goroutine.
 type Digester struct {
-	a, b   maphash.Seed
+	a, b   seeds
 	ignore Ignore
 	buf    []byte
+}
+
+// seeds is the key of one half of a sum.
+type seeds struct {
+	key, value, headers maphash.Seed
+	time                uint64 // odd
+}
+
+func newSeeds() seeds {
+	return seeds{maphash.MakeSeed(), maphash.MakeSeed(), maphash.MakeSeed(), maphash.String(maphash.MakeSeed(), "time") | 1}
 }
 
 // Ignore names the parts of a record that are not compared. An ignored part counts as null.
@@ -54,7 +66,7 @@ type Ignore struct{ Key, Headers bool }
 
 // NewDigester returns a Digester with seeds of its own, which leaves out the ignored parts.
 func NewDigester(ignore ...Ignore) *Digester {
-	d := &Digester{a: maphash.MakeSeed(), b: maphash.MakeSeed()}
+	d := &Digester{a: newSeeds(), b: newSeeds()}
 	for _, i := range ignore {
 		d.ignore = Ignore{d.ignore.Key || i.Key, d.ignore.Headers || i.Headers}
 	}
@@ -78,44 +90,31 @@ const (
 // Print digests key, value, headers in their order, and the timestamp when it
 // is kept. Null differs from empty in keys, values and header values.
 func (d *Digester) Print(r *kgo.Record, ts Timestamps) Print {
-	if d.ignore != (Ignore{}) {
-		kept := *r
-		if r = &kept; d.ignore.Key {
-			r.Key = nil
-		}
-		if d.ignore.Headers {
-			r.Headers = nil
-		}
+	raw := kafkaread.RecordOf(r, d.buf)
+	if raw.Headers != nil {
+		d.buf = raw.Headers
 	}
-	p := Print{offset: r.Offset, parts: parts{time: untimed}}
-	if ts == Kept {
-		p.parts.time = r.Timestamp.UnixMilli()
-	}
-	buf := appendHeaders(d.buf[:0], r.Headers)
-	headers := len(buf)
-	key, value := hash(d.a, r.Key), hash(d.a, r.Value)
-	p.parts.key, p.parts.value, p.parts.headers = key, narrow(value), null
-	var header uint64 = null
-	if headers > 0 {
-		header = hash(d.a, buf)
-		p.parts.headers = narrow(header)
-	}
-	p.sum.a = join(d.a, key, value, header, p.parts.time)
-	// The second half is independent of the first. It hashes all bytes again, but includes
-	// the value by its hash to avoid copying it. Everything after the key has a fixed
-	// length, so no two records have the same encoding.
-	keyLength := uint32(len(r.Key))
-	if r.Key == nil {
-		keyLength = math.MaxUint32
-	}
-	buf = append(buf, r.Key...)
-	buf = binary.LittleEndian.AppendUint32(buf, keyLength)
-	buf = binary.LittleEndian.AppendUint32(buf, uint32(headers))
-	buf = binary.LittleEndian.AppendUint64(buf, hash(d.b, r.Value))
-	buf = binary.LittleEndian.AppendUint64(buf, uint64(p.parts.time))
-	p.sum.b = maphash.Bytes(d.b, buf)
-	d.buf = buf
+	var p Print
+	d.digest(&p, &raw, ts)
 	return p
+}
+
+func (d *Digester) digest(p *Print, r *kafkaread.Record, ts Timestamps) {
+	var key, headers sum // null
+	if r.Key != nil && !d.ignore.Key {
+		key = sum{hash(d.a.key, r.Key), hash(d.b.key, r.Key)}
+	}
+	if r.Headers != nil && !d.ignore.Headers {
+		headers = sum{hash(d.a.headers, r.Headers), hash(d.b.headers, r.Headers)}
+	}
+	value := sum{hash(d.a.value, r.Value), hash(d.b.value, r.Value)}
+	time := int64(untimed)
+	if ts == Kept {
+		time = r.Timestamp
+	}
+	p.offset = r.Offset
+	p.sum = sum{join(key.a, value.a, headers.a, uint64(time)*d.a.time), join(key.b, value.b, headers.b, uint64(time)*d.b.time)}
+	p.parts = parts{key: key.a, value: narrow(value.a), headers: narrow(headers.a), time: time}
 }
 
 func hash(seed maphash.Seed, b []byte) uint64 {
@@ -128,29 +127,14 @@ func hash(seed maphash.Seed, b []byte) uint64 {
 	return max(maphash.Bytes(seed, b), empty+1)
 }
 
-// appendHeaders writes lengths, and -1 for null, so that no two lists of headers
-// have the same encoding. An empty list adds no bytes.
-func appendHeaders(b []byte, hs []kgo.RecordHeader) []byte {
-	for i := range hs {
-		b = binary.LittleEndian.AppendUint32(b, uint32(len(hs[i].Key)))
-		b = append(b, hs[i].Key...)
-		if hs[i].Value == nil {
-			b = binary.LittleEndian.AppendUint32(b, math.MaxUint32)
-			continue
-		}
-		b = binary.LittleEndian.AppendUint32(b, uint32(len(hs[i].Value)))
-		b = append(b, hs[i].Value...)
-	}
-	return b
-}
-
-func join(seed maphash.Seed, key, value, headers uint64, time int64) uint64 {
-	var b [32]byte
-	binary.LittleEndian.PutUint64(b[0:], key)
-	binary.LittleEndian.PutUint64(b[8:], value)
-	binary.LittleEndian.PutUint64(b[16:], headers)
-	binary.LittleEndian.PutUint64(b[24:], uint64(time))
-	return maphash.Bytes(seed, b[:])
+// join combines the hashes of a record's parts. Their seeds are independent, so XOR loses
+// nothing; the rotations keep null and empty in different parts apart. The rest is
+// SplitMix64's finalizer, a bijection after which sums of related records are unrelated.
+func join(key, value, headers, time uint64) uint64 {
+	h := key ^ bits.RotateLeft64(value, 16) ^ bits.RotateLeft64(headers, 32) ^ time
+	h = (h ^ h>>30) * 0xbf58476d1ce4e5b9
+	h = (h ^ h>>27) * 0x94d049bb133111eb
+	return h ^ h>>31
 }
 
 func narrow(h uint64) uint32 {

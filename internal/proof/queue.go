@@ -35,3 +35,6 @@ func (q *queue) pop() {
 		q.items, q.from = q.items[:n], 0
 	}
 }
+
+// trim frees the memory that no waiting item uses.
+func (q *queue) trim() { q.items, q.from = append([]item(nil), q.items[q.from:]...), 0 }

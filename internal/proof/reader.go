@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -16,55 +16,46 @@ import (
 
 // reader reads one side of all partitions with one client.
 type reader struct {
-	side      which
 	client    *kgo.Client
 	fetcher   *kafkaread.Fetcher
+	stream    *kafkaread.Stream
 	isolation kgo.IsolationLevel
-	parts     map[string]map[int32]*partition
 	digester  *Digester
-	scratch   []Print
-	pace      *pace
-
-	mu      sync.Mutex
-	sighted map[offsetmap.TopicPartition]sighting // by probes
 }
 
-// fetchWait is how long a broker holds a fetch that finds nothing, unless the
-// caller's options say otherwise. Pausing or adding a partition takes effect only with
-// the next fetch.
-const fetchWait = 500 * time.Millisecond
+const (
+	// fetchRecords is about how many records of a partition are fetched at a time. They may
+	// all have to wait for the other side.
+	fetchRecords = 1 << 12
+	// A log that was read to its end is polled pollsPerInterval times in each Interval, and
+	// at least once in slowestPoll.
+	pollsPerInterval = 4
+	slowestPoll      = 250 * time.Millisecond
+)
 
-func newReader(side which, c Cluster, parts []*partition, d *Digester, limit *pace) (*reader, error) {
-	r := &reader{side: side, isolation: isolation(c.Isolation), parts: map[string]map[int32]*partition{}, digester: d, pace: limit}
-	r.sighted = map[offsetmap.TopicPartition]sighting{}
-	from := map[string]map[int32]kgo.Offset{}
-	for _, p := range parts {
-		tp := p.name(side)
-		if r.parts[tp.Topic] == nil {
-			r.parts[tp.Topic] = map[int32]*partition{}
-			from[tp.Topic] = map[int32]kgo.Offset{}
-		}
-		r.parts[tp.Topic][tp.Partition] = p
-		from[tp.Topic][tp.Partition] = kgo.NewOffset().At(p.side(side).position)
+func (r *runner) newReader(w which, d *Digester) (*reader, error) {
+	c := r.cluster(w)
+	client, err := kgo.NewClient(slices.Concat(c.Options, []kgo.Opt{kgo.ConsumeTopics()}, r.pace.options())...)
+	if err == nil && client.OptValue(kgo.ConsumerGroup) != "" {
+		client.Close()
+		err = errors.New("the options name a consumer group, but a proof joins none")
 	}
-	opts := append([]kgo.Opt{kgo.FetchMaxWait(fetchWait)}, c.Options...)
-	opts = append(
-		opts,
-		kgo.ConsumeTopics(), // none but the partitions
-		kgo.ConsumePartitions(from),
-		kgo.ConsumeResetOffset(kgo.NoResetOffset()), // an offset that is gone is an error, never another offset
-		kgo.FetchIsolationLevel(r.isolation),
-		kgo.KeepControlRecords(), // they say how far a log was read
-		kgo.KeepRetryableFetchErrors(),
-		kgo.WithPools(new(pool)),
-	)
-	opts = append(opts, limit.options()...)
-	var err error
-	if r.client, err = kgo.NewClient(opts...); err != nil {
-		return nil, fmt.Errorf("%s client: %w", side, err)
+	if err != nil {
+		return nil, fmt.Errorf("%s client: %w", w, err)
 	}
-	r.fetcher = kafkaread.NewFetcher(r.client)
-	return r, nil
+	o := kafkaread.Streaming{
+		Isolation: isolation(c.Isolation), Records: fetchRecords, Poll: min(r.Interval/pollsPerInterval, slowestPoll),
+		Taker: func() func(int, *kafkaread.Piece) { return r.taker(w, d.Clone()) },
+		Failed: func(id int, err error, stopped bool) {
+			r.parts[id].failedToRead(w, err, stopped)
+			r.update(r.parts[id])
+		},
+	}
+	if r.pace != nil {
+		o.Wait = r.pace.wait
+	}
+	fetcher := kafkaread.NewFetcher(client)
+	return &reader{client: client, fetcher: fetcher, stream: fetcher.Stream(o), isolation: o.Isolation, digester: d}, nil
 }
 
 func isolation(i offsetmap.Isolation) kgo.IsolationLevel {
@@ -74,99 +65,37 @@ func isolation(i offsetmap.Isolation) kgo.IsolationLevel {
 	return kgo.ReadUncommitted()
 }
 
-// run feeds the partitions until the context ends.
-func (r *reader) run(ctx context.Context) {
-	for {
-		fetches := r.client.PollFetches(ctx)
-		if ctx.Err() != nil || fetches.IsClientClosed() {
-			return
+// taker returns a function that feeds one side of the partitions, for one goroutine.
+func (r *runner) taker(w which, d *Digester) func(int, *kafkaread.Piece) {
+	var prints []Print
+	return func(id int, piece *kafkaread.Piece) {
+		p := r.parts[id]
+		prints = slices.Grow(prints[:0], len(piece.Records))[:len(piece.Records)]
+		for i := range piece.Records {
+			d.digest(&prints[i], &piece.Records[i], p.timestamps)
 		}
-		for _, f := range fetches {
-			for _, t := range f.Topics {
-				for i := range t.Partitions {
-					r.handle(t.Topic, &t.Partitions[i])
-				}
-			}
-		}
-		r.pace.wait(ctx)
+		p.take(w, fetched{prints: prints, next: piece.Next, markers: piece.Markers, logStart: piece.LogStart, last: piece.Last})
+		r.update(p)
 	}
 }
 
-func (r *reader) handle(topic string, f *kgo.FetchPartition) {
-	if f.Partition < 0 { // an error of the whole client
-		for _, ps := range r.parts {
-			for _, p := range ps {
-				p.fail(r.side, f.Err, false)
-			}
-		}
+// failedToRead notes a stream's error. An out-of-range offset is checked against fresh bounds.
+// Any other error that stops the stream ends the partition.
+func (p *partition) failedToRead(w which, err error, stopped bool) {
+	if errors.Is(err, kerr.OffsetOutOfRange) {
+		p.outOfRange(w)
 		return
 	}
-	p := r.parts[topic][f.Partition]
-	if p == nil {
-		return
-	}
-	if len(f.Records) > 0 {
-		r.take(p, f)
-	}
-	_, fromBroker := errors.AsType[*kerr.Error](f.Err)
-	_, truncated := errors.AsType[*kgo.ErrDataLoss](f.Err)
-	switch {
-	case f.Err == nil:
-	case !fromBroker && !truncated && f.HighWatermark == 0:
-		// Without a high watermark, the error is not from decoding a response. The client could
-		// not connect or get a token while it validated its position, and it tries again.
-		p.fail(r.side, f.Err, false)
-	default:
-		r.failed(p, f.Err)
-	}
+	p.fail(w, err, stopped)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.side(w).failing = true
 }
 
-func (r *reader) take(p *partition, f *kgo.FetchPartition) {
-	r.scratch = r.scratch[:0]
-	next := f.Records[len(f.Records)-1].Offset + 1
-	for _, rec := range f.Records {
-		if !rec.Attrs.IsControl() {
-			r.scratch = append(r.scratch, r.digester.Print(rec, p.timestamps))
-		}
-		rec.Recycle()
-	}
-	p.take(r.side, fetched{prints: r.scratch, next: next, markers: int64(len(f.Records) - len(r.scratch)), logStart: f.LogStartOffset})
-}
-
-func one(tp offsetmap.TopicPartition) map[string][]int32 {
-	return map[string][]int32{tp.Topic: {tp.Partition}}
-}
-
-// failed classifies an error. A transient error is remembered. An out-of-range offset is
-// checked against fresh bounds. Any other error ends the partition: a client skips what it
-// cannot decode, so continuing would hide those records.
-func (r *reader) failed(p *partition, err error) {
-	var loss *kgo.ErrDataLoss
-	stop := true
-	switch {
-	case errors.As(err, &loss):
-		p.fail(r.side, fmt.Errorf("the log was truncated from %d to %d while it was read", loss.ConsumedTo, loss.ResetTo), true)
-	case errors.Is(err, kerr.OffsetOutOfRange):
-		p.outOfRange(r.side)
-	case kafkaread.Transient(err):
-		p.fail(r.side, err, false)
-		stop = false
-	default:
-		p.fail(r.side, err, true)
-	}
-	if stop { // otherwise the client would retry in a tight loop
-		r.client.PauseFetchPartitions(one(p.name(r.side)))
-	}
-}
-
-// goOn makes the client resume partitions at the given offsets.
-func (r *reader) goOn(from map[string]map[int32]kgo.EpochOffset) {
-	r.client.SetOffsets(from)
-	resume := map[string][]int32{}
-	for topic, ps := range from {
-		for p := range ps {
-			resume[topic] = append(resume[topic], p)
-		}
-	}
-	r.client.ResumeFetchPartitions(resume)
+// scan calls fn with each readable record of [from, to), in order, until fn asks to stop.
+// Each fetch is limited to the given number of bytes.
+func (r *reader) scan(ctx context.Context, tp offsetmap.TopicPartition, from, to int64, most int32, compacted bool, fn func(*kgo.Record) (over bool)) error {
+	reading := kafkaread.Reading{Isolation: r.isolation, Compacted: compacted, Bytes: most}
+	_, err := r.fetcher.Read(ctx, tp, from, to, reading, func(rec *kgo.Record) bool { return !fn(rec) })
+	return err
 }

@@ -337,6 +337,7 @@ func (p *partition) recheckDone(r *recheck, took time.Duration, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	c, s := p.cmp, &p.rechecks
+	p.backlog.finished(err)
 	if s.running = nil; p.decided {
 		return
 	}
@@ -423,7 +424,6 @@ func (l brokerLogs) scan(ctx context.Context, w which, from, to int64, fn func(P
 	reader := l.readers[w]
 	digester := reader.digester.Clone()
 	return reader.scan(ctx, l.p.name(w), from, to, searchBytes, l.p.side(w).compacted, func(rec *kgo.Record) bool {
-		l.p.stands.seen.Add(1)
 		l.pace.wait(ctx)
 		return fn(digester.Print(rec, l.p.timestamps))
 	})

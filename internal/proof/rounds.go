@@ -5,6 +5,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 )
 
 // rounds is a runner's state for end offsets that advance during the run.
@@ -121,21 +123,14 @@ func (r *runner) rest(ctx context.Context, pause time.Duration) bool {
 	if pause <= 0 {
 		return ctx.Err() == nil
 	}
-	for w, reader := range r.readers {
-		reader.client.PauseFetchTopics(r.topics[w]...)
+	for _, reader := range r.readers {
+		reader.stream.Pause(true)
 	}
-	wake := time.NewTimer(pause)
-	defer wake.Stop()
-	select {
-	case <-ctx.Done():
+	if ctxtime.Sleep(ctx, pause) != nil {
 		return false
-	case <-wake.C:
 	}
-	for _, p := range r.parts {
-		p.wake()
-	}
-	for w, reader := range r.readers {
-		reader.client.ResumeFetchTopics(r.topics[w]...)
+	for _, reader := range r.readers {
+		reader.stream.Pause(false)
 	}
 	return true
 }
@@ -152,12 +147,4 @@ func (p *partition) isDecided() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.decided
-}
-
-// wake notes that reading was paused, so no record could arrive before now.
-func (p *partition) wake() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	now := time.Now()
-	p.source.came, p.target.came = now, now
 }

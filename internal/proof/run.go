@@ -6,9 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -75,7 +74,10 @@ type runner struct {
 	readers        [2]*reader
 	topics         [2][]string
 	ranges         [2]map[offsetmap.TopicPartition]offsetmap.Range
-	probeFrom      int // where the next probes begin, so that each partition gets its turn
+	admission      admission
+	undecided      atomic.Int64
+	finished       chan struct{} // closed when every partition is decided
+	lagged         bool          // the latest replication lag was not zero
 	progressed     int64
 	lastProgressed time.Time
 	pace           *pace
@@ -91,7 +93,7 @@ func (r *runner) cluster(w which) Cluster {
 
 // prepare reads the log offsets, describes the topics and creates the clients.
 func prepare(ctx context.Context, o *Options) (*runner, error) {
-	r := &runner{Options: o, lastProgressed: time.Now()}
+	r := &runner{Options: o, lastProgressed: time.Now(), progressed: -1, finished: make(chan struct{})}
 	r.topics[sourceSide] = topicsOf(o.Partitions, func(p Partition) offsetmap.TopicPartition { return p.Source })
 	r.topics[targetSide] = topicsOf(o.Partitions, func(p Partition) offsetmap.TopicPartition { return p.Target })
 	var policies [2]map[string]Topic
@@ -108,27 +110,28 @@ func prepare(ctx context.Context, o *Options) (*runner, error) {
 	}
 	r.pace = newPace(o.BytesPerSecond)
 	digester := NewDigester(o.Ignore)
-	var read []*partition
 	for _, spec := range o.Partitions {
 		p := newPartition(spec, o, policies[sourceSide][spec.Source.Topic], policies[targetSide][spec.Target.Topic])
 		p.begin(r.ranges[sourceSide][p.Source], r.ranges[targetSide][p.Target], o.Lookback)
 		r.parts = append(r.parts, p)
-		if p.source.fatal == nil && p.target.fatal == nil {
-			read = append(read, p)
-		}
 	}
 	for _, w := range []which{sourceSide, targetSide} {
 		r.note(w, unmeasured[w])
 		var err error
-		if r.readers[w], err = newReader(w, r.cluster(w), read, digester.Clone(), r.pace); err != nil {
+		if r.readers[w], err = r.newReader(w, digester); err != nil {
 			r.close()
 			return nil, err
 		}
 	}
-	for _, p := range r.parts {
-		p.hold = func(w which) { r.readers[w].client.PauseFetchPartitions(one(p.name(w))) }
-		p.release = func(w which) { r.readers[w].client.ResumeFetchPartitions(one(p.name(w))) }
+	for id, p := range r.parts {
+		for w, reader := range r.readers {
+			p.cursors = append(p.cursors, reader.stream.Add(id, p.name(which(w)), p.side(which(w)).compacted))
+		}
+		p.hold = func(w which) { p.cursors[w].Pause() }
+		p.release = func(w which) { p.cursors[w].Resume() }
+		r.admission.enqueue(p)
 	}
+	r.undecided.Store(int64(len(r.parts)))
 	return r, nil
 }
 
@@ -146,7 +149,7 @@ func (r *runner) watch(ctx context.Context) error {
 	reading, stop := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	for _, reader := range r.readers {
-		wg.Go(func() { reader.run(reading) })
+		wg.Go(func() { reader.stream.Run(reading) })
 	}
 	searches, rechecks := make(chan struct{}, searchesAtATime), make(chan struct{}, rechecksAtATime)
 	defer func() {
@@ -158,21 +161,22 @@ func (r *runner) watch(ctx context.Context) error {
 	r.measuredAt = marked
 	tick := time.NewTicker(r.Interval)
 	defer tick.Stop()
-	for {
+	for room := int64(admittedRecords); ; room = 0 {
 		done := r.look()
 		if r.isQuiet() || done {
 			return nil
 		}
+		r.admission.admit(room)
 		if done, err := r.goOn(reading); done || err != nil {
 			return err
 		}
 		r.resolve()
-		r.probe(reading)
 		r.search(reading, &wg, searches)
 		r.recheck(reading, &wg, rechecks)
 		select {
 		case <-ctx.Done():
 			return nil
+		case <-r.finished:
 		case <-tick.C:
 		}
 		if r.Marks != nil && time.Since(marked) >= r.MarkInterval {
@@ -218,21 +222,37 @@ func (r *runner) note(w which, err error) {
 	}
 }
 
+// update decides a partition that is finished, and passes on the room that it no longer needs.
+// The readers call it too, so that neither waits for the next measurement.
+func (r *runner) update(p *partition) {
+	p.mu.Lock()
+	decided := !p.decided && p.isFinished(r.Options) && p.finish(r.Options)
+	room := p.leave()
+	p.mu.Unlock()
+	if room > 0 {
+		r.admission.admit(room)
+	}
+	if decided {
+		r.noteDecided()
+	}
+}
+
+func (r *runner) noteDecided() {
+	if r.undecided.Add(-1) == 0 {
+		close(r.finished)
+	}
+}
+
 // look decides every partition that can be decided, and reports whether all are.
 func (r *runner) look() (done bool) {
-	var now [2]map[string][]int32
-	now[sourceSide], now[targetSide] = map[string][]int32{}, map[string][]int32{}
 	progress := Progress{Partitions: len(r.parts)}
 	var progressed int64
 	for _, p := range r.parts {
 		if p.look(r.Options, r.ranges[targetSide][p.Target], r.ranges[sourceSide][p.Source]) {
-			for w := range now {
-				tp := p.name(which(w))
-				now[w][tp.Topic] = append(now[w][tp.Topic], tp.Partition)
-			}
+			r.noteDecided()
 		}
+		r.update(p)
 		s := p.standing()
-		progressed += p.stands.seen.Load()
 		progress.Counts = progress.Counts.Plus(s.counts)
 		progress.Lag, progress.Unread = progress.Lag+s.lag, progress.Unread+s.unread
 		progressed += s.counts.Copied + s.counts.Altered + s.counts.Repeated + s.counts.Early + s.read
@@ -240,17 +260,17 @@ func (r *runner) look() (done bool) {
 			progress.Decided++
 		}
 	}
-	for w, ps := range now {
-		if len(ps) > 0 {
-			r.readers[w].client.PauseFetchPartitions(ps)
-		}
+	works := progressed != r.progressed
+	for _, p := range r.parts {
+		works = p.works(r.Options, progressed != r.progressed) || works
 	}
-	if progressed != r.progressed {
+	if works {
 		r.progressed, r.lastProgressed = progressed, time.Now()
 	}
 	r.judged = progress.Counts.Source - progress.Counts.Pending
 	if r.Progress != nil {
 		progress.ReplicationLag, progress.Measured = r.replicationLag()
+		r.lagged = progress.ReplicationLag > 0 || r.lagged && !progress.Measured
 		r.Progress(progress)
 	}
 	return progress.Decided == len(r.parts)
@@ -262,59 +282,11 @@ func (r *runner) isQuiet() bool {
 
 // resolve resumes the partitions whose position is out of range.
 func (r *runner) resolve() {
-	for w, reader := range r.readers {
-		from := map[string]map[int32]kgo.EpochOffset{}
-		for _, p := range r.parts {
-			tp := p.name(which(w))
-			at, ok := p.resolve(which(w), r.ranges[w][tp])
-			if !ok {
-				continue
+	for _, p := range r.parts {
+		for w, cursor := range p.cursors {
+			if at, ok := p.resolve(which(w), r.ranges[w][p.name(which(w))]); ok {
+				cursor.Start(at)
 			}
-			if from[tp.Topic] == nil {
-				from[tp.Topic] = map[int32]kgo.EpochOffset{}
-			}
-			from[tp.Topic][tp.Partition] = kgo.EpochOffset{Epoch: -1, Offset: at}
-		}
-		if len(from) > 0 {
-			reader.goOn(from)
 		}
 	}
-}
-
-// Limits on the probes after one call of look.
-const (
-	maxProbes      = 64
-	probesAtATime  = 8
-	probesDeadline = 5 * time.Second
-)
-
-// probe sends explicit fetch requests for partitions that have received no records for a while.
-func (r *runner) probe(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, probesDeadline)
-	defer cancel()
-	var wg sync.WaitGroup
-	slots := make(chan struct{}, probesAtATime)
-	n := 0
-	for i := range r.parts {
-		p := r.parts[(r.probeFrom+i)%len(r.parts)]
-		for w, reader := range r.readers {
-			w := which(w)
-			from, goal, stuck := p.stuck(w)
-			if !stuck || n == maxProbes {
-				continue
-			}
-			n++
-			slots <- struct{}{}
-			wg.Go(func() {
-				defer func() { <-slots }()
-				to, err := reader.probe(ctx, p.name(w), from, goal, p.side(w).compacted)
-				if ctx.Err() != nil {
-					err = nil // the run ends, which says nothing about the log
-				}
-				p.probed(w, to, err)
-			})
-		}
-	}
-	wg.Wait()
-	r.probeFrom += n
 }

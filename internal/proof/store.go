@@ -53,7 +53,7 @@ type list[T any] struct {
 	spare  []T // the memory of the chunk that was dropped last
 }
 
-const chunk = 4096
+const chunk = 512
 
 func (l *list[T]) push(v T) {
 	last := len(l.chunks) - 1
@@ -87,11 +87,13 @@ func (l *list[T]) drop(below int) {
 
 // startAt empties the list and sets its first position.
 func (l *list[T]) startAt(position int) {
-	c := l.spare
-	if c == nil {
+	var c []T
+	if len(l.chunks) > 0 && cap(l.chunks[0]) >= chunk {
+		c = l.chunks[0]
+	} else {
 		c = make([]T, 0, chunk)
 	}
-	l.spare = nil
+	clear(l.chunks)
 	l.chunks = append(l.chunks[:0], c[:position%chunk])
 	l.first, l.n = position/chunk, position
 }

@@ -1,0 +1,322 @@
+package kafkaread
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Record is a readable record whose bytes still belong to the response that it came in.
+type Record struct {
+	Offset     int64
+	Timestamp  int64  // in milliseconds, as [kgo.Record] reports it
+	Key, Value []byte // nil if null
+	Headers    []byte // as [AppendHeaders] encodes them; nil if there are none
+}
+
+// RecordOf converts a decoded record. It writes the headers to the start of buf.
+func RecordOf(r *kgo.Record, buf []byte) Record {
+	out := Record{Offset: r.Offset, Timestamp: r.Timestamp.UnixMilli(), Key: r.Key, Value: r.Value}
+	if len(r.Headers) > 0 {
+		out.Headers = AppendHeaders(buf[:0], r.Headers)
+	}
+	return out
+}
+
+// AppendHeaders encodes headers as a record batch does, with the shortest varints and
+// without their number. Two lists are equal exactly when their encodings are.
+func AppendHeaders(b []byte, headers []kgo.RecordHeader) []byte {
+	for _, h := range headers {
+		b = append(binary.AppendVarint(b, int64(len(h.Key))), h.Key...)
+		if h.Value == nil {
+			b = binary.AppendVarint(b, -1)
+		} else {
+			b = append(binary.AppendVarint(b, int64(len(h.Value))), h.Value...)
+		}
+	}
+	return b
+}
+
+// Piece is a range of a log that directly follows the previous Piece. It is valid only
+// during the call that receives it.
+type Piece struct {
+	Records  []Record
+	Markers  int64 // transaction markers in the range
+	Next     int64 // the offset after the range
+	LogStart int64
+	// Last says that the log had nothing readable after the range when the broker answered.
+	Last bool
+}
+
+// The layout of a record batch (message format 2), after the fields that all formats share.
+const (
+	epochAt, crcAt, attributesAt, lastDeltaAt = 12, 17, 21, 23
+	firstTimeAt, maxTimeAt, producerAt        = 27, 35, 43
+	countAt, recordsAt                        = 57, 61
+
+	codecBits, appendTimeBit, transactionalBit, controlBit = 0x07, 0x08, 0x10, 0x20
+)
+
+const (
+	// smallestMessage is the size of an empty message of format 0.
+	smallestMessage = 26
+	// pieceRecords keeps a Piece and its bytes in the processor's cache.
+	pieceRecords = 256
+	// keptBuffer is the largest decompression buffer that is reused.
+	keptBuffer = 16 << 20
+)
+
+var errMalformed = errors.New("the batch is malformed")
+
+// position is how far a log was read.
+type position struct {
+	next int64
+	// The leader epoch of the last batch, or -1, and the offset after that batch.
+	epoch    int32
+	epochEnd int64
+}
+
+// decoder reads record batches in place. Decoding them into [kgo.Record] values would take
+// several times as long as fetching them.
+type decoder struct {
+	decompressor kgo.Decompressor
+	buf          []byte // the records of the current batch, if it is compressed
+	castagnoli   *crc32.Table
+
+	piece   Piece
+	take    func(*Piece)
+	count   int               // the records of the current response, readable or not
+	aborted map[int64][]int64 // the first offsets of each producer's aborted transactions
+}
+
+func newDecoder() *decoder {
+	d := &decoder{castagnoli: crc32.MakeTable(crc32.Castagnoli), aborted: map[int64][]int64{}}
+	d.decompressor = kgo.DefaultDecompressor(d)
+	return d
+}
+
+// GetDecompressBytes implements [kgo.PoolDecompressBytes].
+func (d *decoder) GetDecompressBytes([]byte, kgo.CompressionCodecType) []byte { return d.buf }
+
+// PutDecompressBytes implements [kgo.PoolDecompressBytes].
+func (*decoder) PutDecompressBytes([]byte) {}
+
+// decode passes the whole batches of a response to take, and advances at. It begins no batch
+// after most records. It returns the number of bytes and records that it has read. After an
+// error, everything below at was passed.
+func (d *decoder) decode(got *kmsg.FetchResponseTopicPartition, isolation kgo.IsolationLevel, at *position, most int, take func(*Piece)) (bytes, records int, err error) {
+	d.piece = Piece{Records: d.piece.Records[:0], Next: at.next, LogStart: got.LogStartOffset}
+	d.take, d.count = take, 0
+	clear(d.aborted)
+	if isolation == kgo.ReadCommitted() {
+		for _, t := range got.AbortedTransactions {
+			d.aborted[t.ProducerID] = append(d.aborted[t.ProducerID], t.FirstOffset)
+		}
+		for _, offsets := range d.aborted {
+			slices.Sort(offsets)
+		}
+	}
+	for d.count < most && err == nil {
+		rest := got.RecordBatches[bytes:]
+		size := batchSize(rest)
+		if size == 0 {
+			break
+		}
+		before := d.piece.Next
+		switch batch := rest[:size]; {
+		case size < smallestMessage:
+			err = errMalformed
+		case batch[magicAt] != 2:
+			err = d.messages(batch)
+		default:
+			if err = d.batch(batch); d.piece.Next > before {
+				at.epoch, at.epochEnd = int32(binary.BigEndian.Uint32(batch[epochAt:])), d.piece.Next
+			}
+		}
+		if bytes += size; err != nil {
+			err = fmt.Errorf("decode the batch at offset %d: %w", int64At(rest, 0), err)
+		}
+	}
+	at.next = d.piece.Next
+	d.piece.Last = err == nil && at.next >= readableEnd(got, isolation)
+	d.flush()
+	clear(d.piece.Records[:cap(d.piece.Records)]) // they would keep the response in memory
+	return bytes, d.count, err
+}
+
+func (d *decoder) flush() {
+	d.take(&d.piece)
+	d.piece.Records, d.piece.Markers = d.piece.Records[:0], 0
+}
+
+// messages reads a message of the formats before Kafka 0.11, which may wrap several others.
+func (d *decoder) messages(b []byte) error {
+	opts := kgo.ProcessFetchPartitionOpts{Offset: d.piece.Next}
+	got, next := kgo.ProcessFetchPartition(opts, &kmsg.FetchResponseTopicPartition{RecordBatches: b}, d.decompressor, nil)
+	if got.Err != nil {
+		return got.Err
+	}
+	for _, r := range got.Records {
+		d.piece.Records = append(d.piece.Records, RecordOf(r, nil))
+	}
+	d.count += len(got.Records)
+	d.piece.Next = next
+	d.flush()
+	return nil
+}
+
+func int64At(b []byte, at int) int64 { return int64(binary.BigEndian.Uint64(b[at:])) }
+
+func int32At(b []byte, at int) int64 { return int64(int32(binary.BigEndian.Uint32(b[at:]))) }
+
+func (d *decoder) batch(b []byte) error {
+	if len(b) < recordsAt {
+		return errMalformed
+	}
+	if stored, computed := binary.BigEndian.Uint32(b[crcAt:]), crc32.Checksum(b[attributesAt:], d.castagnoli); stored != computed {
+		return fmt.Errorf("its checksum is %08x, but its contents give %08x", stored, computed)
+	}
+	end := int64At(b, 0) + int32At(b, lastDeltaAt) + 1
+	if end <= d.piece.Next {
+		return nil
+	}
+	records, codec := b[recordsAt:], kgo.CompressionCodecType(b[attributesAt+1]&codecBits)
+	if codec != kgo.CodecNone {
+		var err error
+		if records, err = d.decompressor.Decompress(records, codec); err != nil {
+			return fmt.Errorf("decompress: %w", err)
+		}
+		if cap(records) <= keptBuffer {
+			d.buf = records
+		}
+	}
+	if err := d.records(b, records); err != nil {
+		return err
+	}
+	d.piece.Next = max(d.piece.Next, end) // compaction may have removed the last records
+	if codec != kgo.CodecNone {
+		d.flush() // the next batch overwrites the buffer
+	}
+	return nil
+}
+
+// records reads the uncompressed records of the batch with the given header.
+func (d *decoder) records(header, in []byte) error {
+	attributes, producer, count := header[attributesAt+1], int64At(header, producerAt), int32At(header, countAt)
+	firstOffset, firstTime, maxTime := int64At(header, 0), int64At(header, firstTimeAt), int64At(header, maxTimeAt)
+	open := d.aborted[producer]
+	aborted := attributes&transactionalBit != 0 && len(open) > 0 && firstOffset >= open[0]
+	if count < 0 {
+		return errMalformed
+	}
+	d.count += int(count)
+	p := &d.piece
+	for at := 0; count > 0; count-- {
+		if len(p.Records) >= pieceRecords {
+			d.flush()
+		}
+		var body []byte
+		if body, at = field(in, at); body == nil {
+			return errMalformed
+		}
+		timeDelta, i := varint(body, 1) // after the unused attributes
+		offsetDelta, i := varint(body, i)
+		key, i := field(body, i)
+		value, i := field(body, i)
+		n, i := varint(body, i)
+		var headers []byte
+		if n > 0 {
+			headers, i = headersAt(body, i, n)
+		}
+		if i > len(body) || offsetDelta != int64(int32(offsetDelta)) {
+			return errMalformed
+		}
+		offset := firstOffset + offsetDelta
+		switch {
+		case attributes&controlBit != 0:
+			if aborted && len(key) >= 4 && key[2] == 0 && key[3] == 0 { // an abort marker
+				d.aborted[producer] = open[1:]
+			}
+			if offset >= p.Next {
+				p.Markers++
+			}
+		case !aborted && offset >= p.Next:
+			millis := firstTime + timeDelta
+			if attributes&appendTimeBit != 0 {
+				millis = maxTime
+			}
+			if most := int64(math.MaxInt64 / time.Millisecond); millis > most || millis < -most {
+				millis = time.Unix(0, millis*int64(time.Millisecond)).UnixMilli() // overflows as in franz-go
+			}
+			p.Records = append(p.Records, Record{})
+			r := &p.Records[len(p.Records)-1]
+			r.Offset, r.Timestamp, r.Key, r.Value, r.Headers = offset, millis, key, value, headers
+		}
+		p.Next = max(p.Next, offset+1)
+	}
+	return nil
+}
+
+// invalid is the index that follows a malformed field. Reading at it returns it again.
+const invalid = math.MaxInt32
+
+// varint returns the varint at an index, and the index after it.
+func varint(b []byte, at int) (int64, int) {
+	var u uint64
+	for shift := uint(0); uint(at) < uint(len(b)) && shift < 64; shift += 7 {
+		c := b[at]
+		at++
+		if u |= uint64(c&0x7f) << shift; c < 0x80 {
+			return int64(u>>1) ^ -int64(u&1), at
+		}
+	}
+	return 0, invalid
+}
+
+// field returns the bytes whose length is at an index, and the index after them.
+func field(b []byte, at int) ([]byte, int) {
+	n, at := varint(b, at)
+	switch {
+	case n < 0:
+		return nil, at
+	case n > int64(len(b)-at):
+		return nil, invalid
+	}
+	return b[at : at+int(n)], at + int(n)
+}
+
+// headersAt returns the n headers at an index as [AppendHeaders] encodes them, and the index
+// after them. That is how producers encode them too, so a copy is seldom needed.
+func headersAt(b []byte, from int, n int64) ([]byte, int) {
+	if n > int64(len(b)) {
+		return nil, invalid
+	}
+	at, usual := from, true
+	for i := range 2 * n {
+		length, start := varint(b, at)
+		if length > int64(len(b)-start) || start > len(b) {
+			return nil, invalid
+		}
+		padded := start > at+1 && (b[start-1] == 0 || start > at+binary.MaxVarintLen32)
+		usual = usual && !padded && (length >= 0 || length == -1 && i%2 == 1)
+		at = start + int(max(length, 0))
+	}
+	if usual {
+		return b[from:at], at
+	}
+	headers := make([]kgo.RecordHeader, n)
+	for i := range headers {
+		var key []byte
+		key, from = field(b, from)
+		headers[i].Key = string(key)
+		headers[i].Value, from = field(b, from)
+	}
+	return AppendHeaders(nil, headers), at
+}

@@ -1,0 +1,48 @@
+package proof
+
+// A run is quiet when it only waits for the copier. It is not quiet while it works through
+// records that existed when the copy last made progress. Records that arrive later do not
+// count, because another writer could otherwise keep the run alive for ever.
+
+// backlog is the work that keeps a partition from being quiet.
+type backlog struct {
+	ends [2]int64 // the readable end offsets when the copy last made progress
+	done int64    // grows as the records below them are read and classified
+	jobs int      // searches and rechecks that have finished since then
+}
+
+// backlogJobs is how many searches and rechecks in a row count as work.
+const backlogJobs = 3
+
+// finished notes the end of a search or recheck. The attempts after a failure are not work.
+func (b *backlog) finished(err error) {
+	if b.jobs++; err != nil {
+		b.jobs = backlogJobs
+	}
+}
+
+// works reports whether the partition is working through its backlog, or did so since the last
+// call. Progressed says that the copy has made progress in any partition.
+func (p *partition) works(o *Options, progressed bool) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.decided {
+		return false
+	}
+	b := &p.backlog
+	if progressed {
+		b.ends[sourceSide], b.jobs = p.sourceEnd, 0
+		b.ends[targetSide], _ = readable(p.targetRange, o.Target.Isolation)
+	}
+	done, reads := min(p.cmp.judgedTo, b.ends[targetSide]), false
+	for w, end := range b.ends {
+		s := p.side(which(w))
+		done += min(s.position, end)
+		reads = reads || s.position < end && s.flows()
+	}
+	if done != b.done {
+		b.done, b.jobs = done, 0
+		return true
+	}
+	return reads || (p.stands.searching || p.rechecks.running != nil) && b.jobs < backlogJobs
+}
