@@ -2,7 +2,8 @@
 // topics with MirrorMaker 2, without losing a record, and proves it.
 //
 // Start with package [github.com/flinkmm2/flinkmm2/migration], which runs the steps of a
-// migration. The program is cmd/flinkmm2.
+// migration. Package [github.com/flinkmm2/flinkmm2/compare] verifies any copy of a topic. The
+// program is cmd/flinkmm2.
 //
 // This package holds only the earlier names of that API, so that existing programs keep
 // working. Each name says what replaces it.
