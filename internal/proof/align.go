@@ -3,12 +3,12 @@ package proof
 import (
 	"context"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -61,16 +61,7 @@ func Align(ctx context.Context, o Options, partitions []Unaligned) ([]Alignment,
 		a.clusters[w], a.clients[w], a.fetchers[w] = c, client, kafkaread.NewFetcher(client)
 	}
 	found, errs := make([]Alignment, len(partitions)), make([]error, len(partitions))
-	slots := make(chan struct{}, alignAtATime)
-	var wg sync.WaitGroup
-	for i, p := range partitions {
-		slots <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-slots }()
-			found[i], errs[i] = a.align(ctx, p)
-		})
-	}
-	wg.Wait()
+	parallel.Each(len(partitions), alignAtATime, func(i int) { found[i], errs[i] = a.align(ctx, partitions[i]) })
 	return found, errs, ctx.Err()
 }
 
