@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"maps"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -246,6 +247,7 @@ func (a *app) exportMissing(ctx context.Context, path string, r *compare.Report,
 // compareHint returns the next step after an error. It does not repeat the command, which may
 // hold a password.
 func compareHint(err error) string {
+	network, _ := errors.AsType[*net.OpError](err)
 	switch {
 	case errors.Is(err, compare.ErrFailed):
 		return "--export-missing FILE saves the missing records; if the copy is meant to differ, use --ignore, --since or --other-writers"
@@ -259,6 +261,8 @@ func compareHint(err error) string {
 		return accessHint("compare", err)
 	case errors.Is(err, connectrest.ErrUnreachable):
 		return "check --connect and the network, then run the same command again"
+	case network != nil && network.Op == "dial":
+		return "check that address and the network; if it is not the one that you gave, it comes from the connector or from advertised.listeners"
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, fs.ErrNotExist):
 		return "check that the file's directory exists and is writable, then run the same command again"
 	default:

@@ -10,12 +10,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/compare"
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flow"
 	"github.com/flinkmm2/flinkmm2/internal/cli/config"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -111,14 +113,49 @@ func (a *app) locate(ctx context.Context, f *copyFlags, o *compare.Options) erro
 		if err != nil {
 			return err
 		}
-		list = func(ctx context.Context) ([]string, error) { return copying.Topics(ctx) }
+		list = func(ctx context.Context) ([]string, error) { return copiedTopics(ctx, copying) }
 		targetOf = copying.TargetTopic
 		o.ReadUncommitted = copying.Isolation != kgo.ReadCommitted()
 	}
 	if o.Topics, err = choice.selected(ctx, list); err != nil {
 		return err
 	}
+	if len(o.Topics) > len(choice.named) {
+		a.note("note: comparing %s: %s", quantity(len(o.Topics), "topic"), about(slices.Sorted(maps.Keys(o.Topics))))
+	}
 	return nameTargets(o.Topics, targetOf)
+}
+
+// copiedTopics lists the topics of a connector. A listing omits topics without the Describe ACL,
+// and a verdict must not silently leave those out. Topics that the connector's config or offsets
+// name are therefore included unless the brokers say that they do not exist.
+func copiedTopics(ctx context.Context, f *flow.Flow) ([]string, error) {
+	topics, err := f.Topics(ctx)
+	if err != nil {
+		return nil, err
+	}
+	unlisted := map[string]bool{}
+	for _, entry := range mm2config.SplitList(f.Config["topics"]) {
+		unlisted[entry] = true
+	}
+	stored, _ := f.Stored(ctx) // workers before Kafka 3.5 do not serve offsets
+	for tp := range stored {
+		unlisted[tp.Topic] = true
+	}
+	maps.DeleteFunc(unlisted, func(topic string, _ bool) bool {
+		_, listed := slices.BinarySearch(topics, topic)
+		copied, _ := f.Copies(topic)
+		return listed || !copied || offsetmap.ValidateTopic(topic) != nil
+	})
+	if len(unlisted) == 0 {
+		return topics, nil
+	}
+	names := slices.Sorted(maps.Keys(unlisted))
+	found, err := kafkaread.Topics(ctx, kadm.NewClient(f.Source.Client), names...)
+	if err != nil && !unauthorized(err) {
+		return nil, fmt.Errorf("source: %w", err)
+	}
+	return append(topics, slices.DeleteFunc(names, func(topic string) bool { return found.Topics[topic].Missing() })...), nil
 }
 
 // nameTargets fills in the target topics that were not typed.
