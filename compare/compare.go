@@ -24,7 +24,11 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 		return nil, err
 	}
 	defer c.close()
-	return verdict(c.round(ctx))
+	r, err := c.round(ctx)
+	if r != nil && r.Outcome == Proven && timedOut(ctx, err) {
+		err = nil // the deadline passed just after the last record
+	}
+	return verdict(r, err)
 }
 
 // Follow is like [Run], but starts a new round at every interval, and calls round, if it is
@@ -59,18 +63,20 @@ func Follow(ctx context.Context, o Options, every time.Duration, round func(*Rep
 		}
 		err = ctxtime.Sleep(ctx, time.Until(next))
 	}
-	if last != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) && errors.Is(err, ctx.Err()) {
+	if last != nil && timedOut(ctx, err) {
 		err = nil
 	}
 	return verdict(last, err)
 }
 
+// timedOut reports whether err is due to ctx's deadline, and not to the timeout of a request.
+func timedOut(ctx context.Context, err error) bool {
+	return errors.Is(ctx.Err(), context.DeadlineExceeded) && errors.Is(err, context.DeadlineExceeded)
+}
+
 func verdict(r *Report, err error) (*Report, error) {
 	if r == nil {
 		return nil, err
-	}
-	if r.Outcome == Proven && errors.Is(err, context.DeadlineExceeded) {
-		err = nil // the deadline passed just after the last record
 	}
 	return r, errors.Join(r.Err(), err)
 }

@@ -110,6 +110,9 @@ func options(source, target *cluster) compare.Options {
 
 func run(t *testing.T, o compare.Options, want compare.Outcome) *compare.Report {
 	t.Helper()
+	if want == compare.Proven {
+		o.Wait = time.Minute // a good copy does not wait, and a loaded machine must not end it early
+	}
 	r, err := compare.Run(t.Context(), o)
 	if r == nil {
 		t.Fatal(err)

@@ -13,15 +13,17 @@
 // # What is proven
 //
 // A partition is proven when the target has every source record, unaltered and in order, up
-// to the end offset that the source had when the comparison began. Duplicates and records of
-// other producers are counted, but are not faults. A record is missing only if a later record
-// of its partition is on the target; otherwise it is pending, and the result is not proven.
-// The result is also not proven if retention may have removed a record's copy.
+// to the end offset that the source had when the comparison began. Without ReadUncommitted,
+// that is the last stable offset. Duplicates and records of other producers are counted, but
+// are not faults. A record is missing only if a later record of its partition is on the
+// target; otherwise it is pending, and the result is not proven. The result is also not
+// proven if retention may have removed a record's copy.
 //
 // If either topic is compacted, the latest value of each key is compared instead. With
 // [IgnorePartition], the records of a whole topic are compared, and their order is not. Both
 // methods keep digests in temporary files, and read everything again in each run.
 //
 // Records that are equal in every compared part cannot be told apart. With [IgnoreTimestamp],
-// the copy of an expired record can therefore stand in for a later record that equals it.
+// a duplicate, or the copy of an expired record, can therefore stand in for a later record
+// that equals it.
 package compare

@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -158,22 +159,19 @@ func (r *round) assign(p *Partition) error {
 			})
 			return nil
 		}
-		group.Target = append(group.Target, proof.Span{TopicPartition: tp, From: nextOffset(unorderedStart(target, p.Ignored))})
+		group.Target = append(group.Target, proof.Span{TopicPartition: tp, From: nextOffset(unorderedStart(target))})
 	}
 	r.groups = append(r.groups, group)
 	return nil
 }
 
-// unorderedStart returns the first target offset that a comparison without order reads.
-func unorderedStart(target span, ignored Ignore) int64 {
-	switch {
-	case target.from == target.start:
+// unorderedStart returns the first target offset that a comparison without order needs. A copy
+// can be anywhere, because timestamps can be out of order or come from another clock.
+func unorderedStart(target span) int64 {
+	if target.from == target.start {
 		return 0 // copies may have expired below the log start
-	case ignored&IgnoreTimestamp != 0:
-		return target.from // an earlier record could equal one that is missing
-	default:
-		return target.start // timestamps can be out of order, so a copy can be anywhere
 	}
+	return target.start
 }
 
 func nextOffset(offset int64) offsetmap.NextOffset {
@@ -234,9 +232,20 @@ func (r *round) saved(tp offsetmap.TopicPartition) **partitionProgress {
 	return &r.progress.Topics[tp.Topic].Partitions[tp.Partition]
 }
 
-// align finds the start of the partitions that no earlier round has aligned.
+// align finds the start of the partitions without a mark, and drops those that cannot be read.
+// A partition keeps the source offset of an earlier round, so that records that have expired
+// since are not left out.
 func (r *round) align(ctx context.Context) error {
-	fresh := slices.DeleteFunc(slices.Clone(r.ordered), func(p proof.Unaligned) bool { return *r.saved(p.Source) != nil })
+	var fresh []proof.Unaligned
+	for _, p := range r.ordered {
+		at := *r.saved(p.Source)
+		if at != nil {
+			p.From = at.Start.Source
+		}
+		if at == nil || at.Mark == nil {
+			fresh = append(fresh, p)
+		}
+	}
 	if len(fresh) == 0 {
 		return nil
 	}
@@ -245,11 +254,12 @@ func (r *round) align(ctx context.Context) error {
 		return err
 	}
 	for i, p := range fresh {
-		if errs[i] != nil {
-			r.results[p.Source].Reason = errs[i].Error()
-		} else {
+		if errs[i] == nil {
 			*r.saved(p.Source) = &partitionProgress{Start: starts[i]}
+			continue
 		}
+		r.results[p.Source].Reason = errs[i].Error()
+		r.ordered = slices.DeleteFunc(r.ordered, func(other proof.Unaligned) bool { return other.Source == p.Source })
 	}
 	return nil
 }
@@ -261,15 +271,13 @@ func (r *round) compareInOrder(ctx context.Context) error {
 	var partitions []proof.Partition
 	var sources []offsetmap.TopicPartition
 	for _, p := range r.ordered {
-		if at := *r.saved(p.Source); at != nil {
-			result := r.results[p.Source]
-			result.From, result.TargetFrom = at.Start.Source, max(at.Start.Target, 0)
-			sources = append(sources, p.Source)
-			partitions = append(partitions, proof.Partition{
-				Source: p.Source, Next: nextOffset(at.Start.Source), End: nextOffset(p.End),
-				Target: p.Target, TargetEnd: nextOffset(at.Start.Target), OtherWriters: r.OtherWriters, From: at.Mark,
-			})
-		}
+		at, result := *r.saved(p.Source), r.results[p.Source]
+		result.From, result.TargetFrom = at.Start.Source, max(at.Start.Target, 0)
+		sources = append(sources, p.Source)
+		partitions = append(partitions, proof.Partition{
+			Source: p.Source, Next: nextOffset(at.Start.Source), End: nextOffset(p.End),
+			Target: p.Target, TargetEnd: nextOffset(at.Start.Target), OtherWriters: r.OtherWriters, From: at.Mark,
+		})
 	}
 	if len(partitions) == 0 {
 		return nil
@@ -283,18 +291,22 @@ func (r *round) compareInOrder(ctx context.Context) error {
 	found, err := proof.Run(ctx, o)
 	r.take(found)
 	for _, p := range found.Partitions {
-		r.results[p.Source].explainStart((*r.saved(p.Source)).Start, p.First)
+		r.results[p.Source].explainStart(*r.saved(p.Source), p.First)
 	}
-	return errors.Join(err, unsaved)
+	return cmp.Or(unsaved, err) // a deadline must not hide the failure to save
 }
 
 // explainStart adds what the alignment shows to a partition's result.
-func (p *Partition) explainStart(start proof.Alignment, first proof.First) {
+func (p *Partition) explainStart(at *partitionProgress, first proof.First) {
+	start := at.Start
 	late := offsetOf(first.Source) > p.From && (first.Fault == proof.TooLate || p.Unprovable > 0)
 	switch begins, known := start.BeginsAt(); {
 	case start.Ambiguous && (p.Outcome == Proven || p.Outcome == Failed):
 		p.Outcome = NotProven
 		p.Reason = "the source has equal records and its oldest records have expired, so the start of the copy cannot be found without timestamps"
+	case start.Guessed && at.Mark == nil && p.Outcome == Failed:
+		p.Outcome = NotProven
+		p.Reason += ", but the first records are not on the target, and without timestamps these faults may be due to copies of earlier records"
 	case late && known:
 		p.Reason += fmt.Sprintf("; the target begins at source offset %s, so compare the records since %s if that is expected", first.Source, begins.Format(time.RFC3339Nano))
 	case late:

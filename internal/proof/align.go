@@ -15,7 +15,8 @@ import (
 // Unaligned is a partition for which it is not known where the copy begins on the target.
 type Unaligned struct {
 	Source, Target offsetmap.TopicPartition
-	// From..End-1 are the source offsets to compare. SourceStart is the log start.
+	// From..End-1 are the source offsets to compare. SourceStart is the log start, which
+	// may have passed From.
 	SourceStart, From, End int64
 	// TargetStart and TargetEnd bound the readable target log. They were measured before End.
 	TargetStart, TargetEnd int64
@@ -31,6 +32,9 @@ type Alignment struct {
 	Target int64 `json:"target"`
 	// Ambiguous says that copies of expired source records may equal later ones.
 	Ambiguous bool `json:"ambiguous"`
+	// Guessed says that timestamps are not compared and the first records were not found, so
+	// copies of earlier source records may look like faults.
+	Guessed bool `json:"guessed"`
 	// Begins is the time of the target's first record, in milliseconds, if that is later than
 	// the first source record and the latter was not found. Otherwise it is zero.
 	Begins int64 `json:"begins"`
@@ -121,7 +125,7 @@ func readSample(scan scanFunc, from, to int64) (sample, error) {
 func (a *aligner) align(ctx context.Context, p Unaligned) (Alignment, error) {
 	timestamps := a.Target.Topics[p.Target.Topic].Timestamps
 	scan := a.scanner(ctx, p, timestamps)
-	s, err := readSample(scan, p.From, p.End)
+	s, err := readSample(scan, max(p.From, p.SourceStart), p.End)
 	switch {
 	case err != nil || s.size == 0:
 		return Alignment{Source: p.From, Target: p.TargetEnd}, err
@@ -129,41 +133,49 @@ func (a *aligner) align(ctx context.Context, p Unaligned) (Alignment, error) {
 		return alignUntimed(scan, p, s)
 	}
 	// A copy keeps its timestamp, so the target's time index leads close to it.
-	out, from, begins := Alignment{Source: p.From}, p.TargetStart, s.oldest
+	out, from := Alignment{Source: p.From}, p.TargetStart
+	var first *Print
 	err = scan(targetSide, from, p.TargetEnd, alignBytes, func(r Print) bool {
-		begins = r.parts.time
-		if r.sum == s.first {
-			out.Target, from = r.offset, p.TargetEnd
-		}
+		first = &r
 		return false
 	})
 	switch {
-	case err != nil || from == p.TargetEnd:
+	case err != nil || first == nil:
 		return out, err
-	case begins > s.oldest:
-		out.Begins = begins
-	case begins < s.oldest && s.oldest >= 0:
+	case first.parts.time > s.oldest:
+		out.Begins = first.parts.time
+	case first.parts.time < s.oldest && s.oldest >= 0:
 		at, err := kafkaread.FirstSince(ctx, a.clients[targetSide], p.Target, s.oldest)
 		if err != nil {
 			return out, fmt.Errorf("target: %w", err)
 		}
 		if from = p.TargetEnd; !at.IsNone() {
-			first, _ := at.Value()
-			from = min(from, first)
+			offset, _ := at.Value()
+			from = min(from, offset)
 		}
 		out.Target = from
 	}
-	read := 0
+	read, found := 0, false
 	err = scan(targetSide, from, p.TargetEnd, alignBytes, func(r Print) bool {
-		position, found := s.index[r.sum]
-		if found { // the records before it may be altered copies
-			out.Target = max(0, r.offset-position)
-		}
-		if found && position == 0 {
-			out.Begins = 0
+		var position int64
+		if position, found = s.index[r.sum]; found && position == 0 {
+			out.Target, out.Begins = r.offset, 0
+		} else if found { // the copies of the records before it may be altered, or may have expired
+			out.Target = max(0, from-position)
 		}
 		read++
 		return !found && read < alignReach
+	})
+	if err != nil || found || out.Target == 0 || p.TargetStart == 0 {
+		return out, err
+	}
+	// The target's first record is older than the sample. It may still be the copy of a later
+	// source record, and then the copies of the sample may have expired.
+	err = scan(sourceSide, max(p.From, p.SourceStart), p.End, tailBytes, func(r Print) bool {
+		if r.sum == first.sum {
+			out.Target = 0
+		}
+		return out.Target > 0
 	})
 	return out, err
 }
@@ -185,15 +197,38 @@ func alignUntimed(scan scanFunc, p Unaligned, s sample) (Alignment, error) {
 		return out, err
 	}
 	out.Ambiguous = p.SourceStart > 0 && int64(len(s.index)) < s.size
+	// The first record equals no earlier one that the source still has. If it may equal an
+	// expired one, the second record must follow it.
+	need := int64(1)
+	if p.SourceStart > 0 && !out.Ambiguous {
+		need = min(2, s.size)
+	}
+	var run, runFrom int64
 	matched := false
 	err = scan(targetSide, p.TargetStart, p.TargetEnd, tailBytes, func(r Print) bool {
 		position, found := s.index[r.sum]
-		if found && (!matched || position == 0) {
-			out.Target, matched = max(0, r.offset-position), true
+		switch {
+		case !found:
+			return true
+		case position == 0:
+			run, runFrom = 1, r.offset
+		case position == run:
+			run++
+		default:
+			run = 0
 		}
-		// Only the first record is known to equal no earlier source record.
-		return !found || position > 0 && out.Source > 0
+		switch {
+		case run == need:
+			out.Target = runFrom
+		case !matched && position == 0:
+			out.Target = r.offset
+		case !matched:
+			out.Target = max(0, p.TargetStart-position)
+		}
+		matched = true
+		return run < need && out.Source > 0
 	})
+	out.Guessed = run < need && out.Source > 0
 	return out, err
 }
 

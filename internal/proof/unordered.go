@@ -31,7 +31,8 @@ type Group struct {
 
 // RunUnordered compares groups of partitions without regard to the order of their records,
 // and returns a report for each source span. Of the options, it uses the clusters, Ignore,
-// OtherWriters, Quiet, Interval, BytesPerSecond, Examples and Progress.
+// OtherWriters, Quiet, Interval, BytesPerSecond, Examples and Progress. If Target.Topics says
+// that timestamps are not compared, it also reads the source records before each span.
 //
 // It reads both sides in rounds until nothing is pending, or until nothing has improved for
 // Quiet. Only then is a record missing, and only if a later record of its source partition
@@ -100,6 +101,7 @@ type logState struct {
 	group *groupState
 	peer  *logState // the partition of the other side that shares a report with this one
 
+	from     int64        // the start of the span
 	end      int64        // the fixed end of a source partition
 	at       atomic.Int64 // the next offset to read
 	readable int64        // the end of the current round
@@ -119,7 +121,7 @@ func (l *logState) partial() bool    { return l.skipsStart }
 func (l *logState) hasExpired() bool { return l.expired > 0 }
 func (l *logState) compacted() bool  { return l.removed > 0 }
 func (l *logState) hidden() bool     { return l.at.Load() < l.awaited }
-func (l *logState) unread() int64    { return max(0, l.end-l.at.Load()) }
+func (l *logState) unread() int64    { return max(0, l.end-max(l.from, l.at.Load())) }
 
 func newUnordered(o Options, groups []Group) (*unordered, error) {
 	o.setDefaults()
@@ -137,9 +139,13 @@ func newUnordered(o Options, groups []Group) (*unordered, error) {
 			for _, s := range spans {
 				l := &logState{Span: s, side: which(w), index: uint32(len(u.logs)), group: g}
 				from, known := s.From.Value()
-				if l.at.Store(from); known && l.side == sourceSide {
+				if l.from = from; known && l.side == sourceSide {
 					l.end, known = s.To.Value()
+					if !g.latest && len(group.Target) > 0 && o.Target.Topics[group.Target[0].Topic].Timestamps == Stamped {
+						from = 0 // see match.earlier
+					}
 				}
+				l.at.Store(from)
 				if !known {
 					return nil, fmt.Errorf("%s %s: no start or end offset", l.side, s.TopicPartition)
 				}
@@ -226,9 +232,11 @@ func (u *unordered) measure(ctx context.Context, w which) {
 		case l.written < max(at, l.end):
 			l.err = fmt.Errorf("the log ends at offset %d, below offset %d, so it was truncated or recreated", l.written, max(at, l.end))
 		case start > at:
-			if l.expired += start - at; w == sourceSide {
-				l.expired -= start - min(start, max(at, l.end)) // offsets beyond the end are not required
+			to := start
+			if w == sourceSide {
+				to = min(start, l.end) // offsets beyond the end are not required
 			}
+			l.expired += max(0, to-max(at, l.from))
 			l.at.Store(start)
 		}
 		l.skipsStart = l.skipsStart || l.From.Compare(r.Start) > 0
@@ -456,6 +464,8 @@ func (l *logState) outcome(err error, orphans bool) (PartitionOutcome, string) {
 		return PartitionUnprovable, fmt.Sprintf("%d source offsets expired before they were read", l.expired)
 	case f.ambiguous && g.latest:
 		return PartitionUnprovable, "a key is in several partitions of one cluster, so it has no defined latest value"
+	case f.equalsEarlier:
+		return PartitionUnprovable, "some records equal records from before the start, and without timestamps their copies cannot be told apart"
 	case f.Unprovable > 0:
 		return PartitionUnprovable, fmt.Sprintf("%d %s have no copy, but retention, compaction or another writer may have removed it", f.Unprovable, unit)
 	case f.ambiguous:

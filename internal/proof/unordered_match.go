@@ -17,6 +17,8 @@ type findings struct {
 	waits     []int64   // the lowest pending offset, if any
 	missing   map[int64]uint64
 	examples  map[Fault][]Example
+
+	equalsEarlier bool // a record may lack a copy only because of match.earlier
 }
 
 // A witness is a source record that has a copy, and equals no record before it or in another
@@ -51,6 +53,9 @@ type match struct {
 	passed         int64 // of the required, those that the copier has passed and that are not classified yet
 	used           int64 // copies that are assigned to a required record
 	updated        bool  // the target's latest record is one that was written after the end
+	// earlier counts the equal source records before the span, whose copies may be among those
+	// that were read. Timestamps rule that out, so these records are read only without them.
+	earlier int64
 }
 
 type matchID struct {
@@ -121,6 +126,10 @@ func (m matching) collect(x *match, e entry) {
 		x.target.add(e)
 		return
 	}
+	if e.offset < l.from {
+		x.earlier++
+		return
+	}
 	if x.source.add(e); x.source.n == 1 {
 		x.first = e.offset
 	}
@@ -136,7 +145,7 @@ func (m matching) collect(x *match, e entry) {
 func (m matching) classify(x *match, e entry) {
 	l, f := m.logs[e.log], &m.found[e.log]
 	switch {
-	case l.side == targetSide:
+	case l.side == targetSide, e.offset < l.from:
 	case e.key != null && e.offset >= l.end:
 		x.updated = x.updated || x.agrees(e, l.group)
 	case e.key != null:
@@ -144,7 +153,8 @@ func (m matching) classify(x *match, e entry) {
 	case e.offset < l.end:
 		// Among equal records, the copies go first to those that the copier has passed.
 		passed := m.passed(e, nil)
-		copied := x.target.n-x.used > x.passed || passed && x.target.n > x.used
+		unused := x.target.n - x.earlier - x.used
+		copied := unused > x.passed || passed && unused > 0
 		if passed {
 			x.passed--
 		}
@@ -160,7 +170,9 @@ func (m matching) classify(x *match, e entry) {
 		if copied {
 			f.Copied++
 		} else {
-			m.lacks(e, nil, l.group.any(targetSide, (*logState).compacted))
+			unsure := x.earlier > 0 && x.target.n > 0
+			f.equalsEarlier = f.equalsEarlier || unsure
+			m.lacks(e, nil, unsure || l.group.any(targetSide, (*logState).compacted))
 		}
 	}
 }
@@ -187,11 +199,11 @@ func (m matching) concludeDigest(x *match) {
 	}
 	f := &m.found[x.source.last.log]
 	f.Later += max(0, min(x.target.n, x.source.n)-x.required)
-	if surplus := x.target.n - x.source.n; surplus > 0 {
+	if surplus := x.target.n - x.source.n - x.earlier; surplus > 0 {
 		f.Repeated += surplus
 		m.name(f, Example{Fault: Repeated, Source: place(x.source.last.offset), Target: place(t.offset), TargetDigest: t.sum.String()})
 	}
-	if !x.source.spread {
+	if !x.source.spread && x.earlier == 0 {
 		f.witnesses = keepLeast(f.witnesses, witness{x.first, t}, maxWitnesses, func(a, b witness) int { return cmp.Compare(b.offset, a.offset) })
 	}
 }
