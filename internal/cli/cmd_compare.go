@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"maps"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -247,7 +246,7 @@ func (a *app) exportMissing(ctx context.Context, path string, r *compare.Report,
 // compareHint returns the next step after an error. It does not repeat the command, which may
 // hold a password.
 func compareHint(err error) string {
-	network, _ := errors.AsType[*net.OpError](err)
+	_, unreached := errors.AsType[unreachedError](err)
 	switch {
 	case errors.Is(err, compare.ErrFailed):
 		return "--export-missing FILE saves the missing records; if the copy is meant to differ, use --ignore, --since or --other-writers"
@@ -255,18 +254,22 @@ func compareHint(err error) string {
 		return "run the same command again; with --resume FILE, a run continues where the last one stopped"
 	case unauthorized(err):
 		return "grant the Read, Describe and DescribeConfigs ACLs on the topics of both clusters, then run the same command again"
+	case strings.Contains(err.Error(), " has no topic "):
+		return "check the topic's name; if the copy has another name, use --topic SOURCE=TARGET or --target-prefix"
+	case strings.Contains(err.Error(), " has no record "):
+		return "check --source and the topics, or give an earlier --since"
 	case errors.Is(err, compare.ErrNotProven):
 		return "if the copy lags, run the same command with more time (--wait, --within); if old records have expired, add --since"
 	case accessHint("compare", err) != "":
 		return accessHint("compare", err)
 	case errors.Is(err, connectrest.ErrUnreachable):
 		return "check --connect and the network, then run the same command again"
-	case network != nil && network.Op == "dial":
-		return "check that address and the network; if it is not the one that you gave, it comes from the connector or from advertised.listeners"
+	case unreached:
+		return "check the brokers' addresses (--source, --target), and their TLS and SASL settings (--source-config, --target-config)"
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, fs.ErrNotExist):
 		return "check that the file's directory exists and is writable, then run the same command again"
 	default:
-		return "fix the cause and run the same command again; TLS and SASL settings go in --source-config and --target-config"
+		return "fix the cause, then run the same command again"
 	}
 }
 

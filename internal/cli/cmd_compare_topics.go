@@ -252,8 +252,13 @@ func (s comparedSide) open(ctx context.Context) (*flow.Cluster, error) {
 	if hint := s.Props.Explain(err); hint != "" && s.File != "" {
 		return nil, &config.ConnectError{Cluster: s.Cluster, Err: errors.Unwrap(err), Hint: hint}
 	}
-	return nil, err
+	return nil, unreachedError{err}
 }
+
+// unreachedError reports that the first request to a cluster failed.
+type unreachedError struct{ error }
+
+func (e unreachedError) Unwrap() error { return e.error }
 
 // readConnector reads the config of the MirrorSourceConnector that --connector names.
 func (a *app) readConnector(ctx context.Context, f *copyFlags) (c flow.Connector, err error) {
