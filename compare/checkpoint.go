@@ -70,6 +70,11 @@ func openCheckpoint(o *Options) (*checkpoint, error) {
 	case saved.Since > c.Since:
 		return nil, c.outdated("it covers only the records since " + saved.since().Format(time.RFC3339))
 	}
+	for name, t := range saved.Topics {
+		if t != nil && slices.ContainsFunc(t.Partitions, func(p *partitionProgress) bool { return p != nil && p.Mark != nil && hasFaults(p.Mark) }) {
+			return nil, c.outdated("its counts for the topic " + name + " are damaged")
+		}
+	}
 	if c.Since = saved.Since; saved.Topics != nil {
 		c.Topics = saved.Topics
 	}
@@ -108,12 +113,14 @@ func (c *checkpoint) attach(topic, source, target string, partitions int) error 
 // duplicates at once. A replay from further back costs a second read of the logs.
 const rereadOffsets = 1024
 
+func hasFaults(m *proof.Mark) bool { return max(m.Missing, m.Altered, m.OutOfOrder, m.Early) > 0 }
+
 // note keeps the marks without faults. A later run therefore finds each fault again, and can
 // list the missing records.
 func (c *checkpoint) note(marks []proof.PartitionMark) {
 	for _, p := range marks {
 		m := p.Mark
-		if m.Missing+m.Altered+m.OutOfOrder > 0 {
+		if hasFaults(&m) {
 			continue
 		}
 		m.Window = max(m.Window, m.Source-rereadOffsets)

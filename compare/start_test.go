@@ -166,3 +166,14 @@ func TestTheTargetsClockDoesNotHideACopy(t *testing.T) {
 	o.Ignore, o.Since = compare.IgnoreTimestamp|compare.IgnorePartition, at(10)
 	run(t, o, compare.Proven)
 }
+
+func TestALateEventAtTheTargetsStartShowsNoLossWithoutOrder(t *testing.T) {
+	t.Parallel()
+	log := orders(0, 200)
+	log[150].Timestamp = at(-1000)
+	target := start(t, 1).write(log)
+	target.expire(150)
+	o := options(start(t, 1).write(log), target)
+	o.Ignore, o.Since = compare.IgnorePartition, at(100)
+	run(t, o, compare.NotProven)
+}

@@ -109,7 +109,7 @@ type logState struct {
 	awaited  int64        // the high watermark at the last improvement
 	err      error
 
-	records               int64
+	records, first        int64 // how many were read, and the offset of the first
 	skipsStart            bool  // the span begins above the log start
 	expired               int64 // offsets that retention removed before they were read
 	removed, firstRemoved int64 // offsets that compaction removed
@@ -118,7 +118,7 @@ type logState struct {
 }
 
 func (l *logState) partial() bool    { return l.skipsStart }
-func (l *logState) hasExpired() bool { return l.expired > 0 }
+func (l *logState) hasExpired() bool { return l.expired > 0 || l.found.beginsLate }
 func (l *logState) compacted() bool  { return l.removed > 0 }
 func (l *logState) hidden() bool     { return l.at.Load() < l.awaited }
 func (l *logState) unread() int64    { return max(0, l.end-max(l.from, l.at.Load())) }
@@ -339,7 +339,9 @@ func (l *logState) noteRemoved(from, to int64) {
 
 // appendEntries files a record by its digest, and also by its key if latest values are compared.
 func (l *logState) appendEntries(to []entry, p Print) []entry {
-	l.records++
+	if l.records++; l.records == 1 {
+		l.first = p.offset
+	}
 	byKey := l.group.latest && p.parts.key != null
 	if byKey {
 		to = append(to, entry{sum: p.sum, key: p.parts.key, offset: p.offset, log: l.index, tombstone: p.parts.value == null})

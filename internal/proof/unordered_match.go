@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// findings is what one pass over the entries found for a source partition.
+// findings is what one pass over the entries found for a partition.
 type findings struct {
 	Counts
 	arrived   int64     // records below the end that have a copy; unlike keys, they show all progress
@@ -19,6 +19,9 @@ type findings struct {
 	examples  map[Fault][]Example
 
 	equalsEarlier bool // a record may lack a copy only because of match.earlier
+	// beginsLate is for a target partition. Its oldest remaining record is the copy of one in a
+	// source span, so other such copies may have expired.
+	beginsLate bool
 }
 
 // A witness is a source record that has a copy, and equals no record before it or in another
@@ -145,7 +148,11 @@ func (m matching) collect(x *match, e entry) {
 func (m matching) classify(x *match, e entry) {
 	l, f := m.logs[e.log], &m.found[e.log]
 	switch {
-	case l.side == targetSide, e.offset < l.from:
+	case l.side == targetSide:
+		if e.offset == l.first && e.key == null {
+			f.beginsLate = l.from > 0 && !l.partial() && x.source.n > 0
+		}
+	case e.offset < l.from:
 	case e.key != null && e.offset >= l.end:
 		x.updated = x.updated || x.agrees(e, l.group)
 	case e.key != null:
