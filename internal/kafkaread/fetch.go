@@ -34,6 +34,7 @@ type Fetcher struct {
 	client       *kgo.Client
 	retryWait    time.Duration
 	decompressor kgo.Decompressor
+	decoders     sync.Pool
 	lookingUp    chan struct{} // held while a missing route is looked up
 
 	mu     sync.Mutex
@@ -55,6 +56,7 @@ func NewFetcher(client *kgo.Client) *Fetcher {
 		client: client, retryWait: cmp.Or(wait, failoverWait),
 		decompressor: kgo.DefaultDecompressor(), lookingUp: make(chan struct{}, 1), queues: map[lane]*queue{},
 		routes: map[offsetmap.TopicPartition]route{}, ids: map[string][16]byte{},
+		decoders: sync.Pool{New: func() any { return newDecoder() }},
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -42,6 +43,49 @@ type Reading struct {
 // until that function returns false. It returns the offset up to which everything was read, and
 // the error that ended the read early, if any.
 func (f *Fetcher) Read(ctx context.Context, tp offsetmap.TopicPartition, from, to int64, r Reading, each func(*kgo.Record) bool) (int64, error) {
+	return f.read(ctx, tp, from, to, r, func(from int64, got *kmsg.FetchResponseTopicPartition) (int64, bool, error) {
+		readable, stored, next, err := r.decode(tp, from, got, f.decompressor)
+		if err != nil {
+			return from, true, err
+		}
+		for _, record := range stored {
+			switch {
+			case record.Offset >= to:
+				return to, true, nil
+			case len(readable) == 0 || readable[0].Offset != record.Offset:
+				r.Skipped(record.Offset)
+			case !each(readable[0]):
+				return record.Offset + 1, true, nil
+			default:
+				readable = readable[1:]
+			}
+		}
+		return next, false, nil
+	})
+}
+
+// Scan is a faster [Fetcher.Read] whose records are valid only during the call of each. It does
+// not call Skipped.
+func (f *Fetcher) Scan(ctx context.Context, tp offsetmap.TopicPartition, from, to int64, r Reading, each func(*Record) bool) (int64, error) {
+	return f.read(ctx, tp, from, to, r, func(from int64, got *kmsg.FetchResponseTopicPartition) (next int64, over bool, err error) {
+		d, _ := f.decoders.Get().(*decoder)
+		defer f.decoders.Put(d)
+		_, err = d.decode(got, r.Isolation, &position{next: from}, math.MaxInt, func(p *Piece) bool {
+			for i := range p.Records {
+				if record := &p.Records[i]; record.Offset >= to || !each(record) {
+					next, over = min(record.Offset+1, to), true
+					return false
+				}
+			}
+			next = p.Next
+			return true
+		})
+		return next, over, err
+	})
+}
+
+// read passes each response to take, which returns how far it has read and whether that is enough.
+func (f *Fetcher) read(ctx context.Context, tp offsetmap.TopicPartition, from, to int64, r Reading, take func(from int64, got *kmsg.FetchResponseTopicPartition) (next int64, over bool, err error)) (int64, error) {
 	// An empty response ends a read only if compaction can have removed the last batches and
 	// the broker has the whole range. Otherwise a new leader is still catching up, or tiered
 	// storage was slow.
@@ -68,21 +112,12 @@ func (f *Fetcher) Read(ctx context.Context, tp offsetmap.TopicPartition, from, t
 			return to, nil
 		}
 		got.RecordBatches = batchesBelow(got.RecordBatches, to)
-		readable, stored, next, err := r.decode(tp, from, got, f.decompressor)
+		next, over, err := take(from, got)
 		if err != nil {
-			return from, fmt.Errorf("%s from offset %d: %w", tp, from, err)
+			return min(next, to), fmt.Errorf("%s from offset %d: %w", tp, from, err)
 		}
-		for _, record := range stored {
-			switch {
-			case record.Offset >= to:
-				return to, nil
-			case len(readable) == 0 || readable[0].Offset != record.Offset:
-				r.Skipped(record.Offset)
-			case !each(readable[0]):
-				return record.Offset + 1, nil
-			default:
-				readable = readable[1:]
-			}
+		if over {
+			return next, nil
 		}
 		if next <= from {
 			return from, fmt.Errorf("%s from offset %d: %w below offset %d", tp, from, ErrNoBatch, to)

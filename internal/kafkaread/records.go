@@ -69,6 +69,8 @@ const (
 	smallestMessage = 26
 	// pieceRecords keeps a Piece and its bytes in the processor's cache.
 	pieceRecords = 256
+	// usualRatio is how much room a batch is first given to decompress into.
+	usualRatio = 4
 	// keptBuffer is the largest decompression buffer that is reused.
 	keptBuffer = 16 << 20
 )
@@ -91,8 +93,9 @@ type decoder struct {
 	castagnoli   *crc32.Table
 
 	piece   Piece
-	take    func(*Piece)
-	count   int               // the records of the current response, readable or not
+	take    func(*Piece) bool
+	stopped bool // take wants no more
+	read    amount
 	aborted map[int64][]int64 // the first offsets of each producer's aborted transactions
 }
 
@@ -108,12 +111,14 @@ func (d *decoder) GetDecompressBytes([]byte, kgo.CompressionCodecType) []byte { 
 // PutDecompressBytes implements [kgo.PoolDecompressBytes].
 func (*decoder) PutDecompressBytes([]byte) {}
 
-// decode passes the whole batches of a response to take, and advances at. It begins no batch
-// after most records. It returns the number of bytes and records that it has read. After an
-// error, everything below at was passed.
-func (d *decoder) decode(got *kmsg.FetchResponseTopicPartition, isolation kgo.IsolationLevel, at *position, most int, take func(*Piece)) (bytes, records int, err error) {
+// amount is how much of a response was read. Records counts those that are not readable too.
+type amount struct{ bytes, batches, records int }
+
+// decode passes the whole batches of a response to take, until take returns false, and advances
+// at. It begins no batch after most records. After an error, everything below at was passed.
+func (d *decoder) decode(got *kmsg.FetchResponseTopicPartition, isolation kgo.IsolationLevel, at *position, most int, take func(*Piece) bool) (_ amount, err error) {
 	d.piece = Piece{Records: d.piece.Records[:0], Next: at.next, LogStart: got.LogStartOffset}
-	d.take, d.count = take, 0
+	d.take, d.stopped, d.read = take, false, amount{}
 	clear(d.aborted)
 	if isolation == kgo.ReadCommitted() {
 		for _, t := range got.AbortedTransactions {
@@ -123,8 +128,8 @@ func (d *decoder) decode(got *kmsg.FetchResponseTopicPartition, isolation kgo.Is
 			slices.Sort(offsets)
 		}
 	}
-	for d.count < most && err == nil {
-		rest := got.RecordBatches[bytes:]
+	for d.read.records < most && err == nil && !d.stopped {
+		rest := got.RecordBatches[d.read.bytes:]
 		size := batchSize(rest)
 		if size == 0 {
 			break
@@ -140,7 +145,8 @@ func (d *decoder) decode(got *kmsg.FetchResponseTopicPartition, isolation kgo.Is
 				at.epoch, at.epochEnd = int32(binary.BigEndian.Uint32(batch[epochAt:])), d.piece.Next
 			}
 		}
-		if bytes += size; err != nil {
+		d.read.batches++
+		if d.read.bytes += size; err != nil {
 			err = fmt.Errorf("decode the batch at offset %d: %w", int64At(rest, 0), err)
 		}
 	}
@@ -148,11 +154,11 @@ func (d *decoder) decode(got *kmsg.FetchResponseTopicPartition, isolation kgo.Is
 	d.piece.Last = err == nil && at.next >= readableEnd(got, isolation)
 	d.flush()
 	clear(d.piece.Records[:cap(d.piece.Records)]) // they would keep the response in memory
-	return bytes, d.count, err
+	return d.read, err
 }
 
 func (d *decoder) flush() {
-	d.take(&d.piece)
+	d.stopped = d.stopped || !d.take(&d.piece)
 	d.piece.Records, d.piece.Markers = d.piece.Records[:0], 0
 }
 
@@ -166,7 +172,7 @@ func (d *decoder) messages(b []byte) error {
 	for _, r := range got.Records {
 		d.piece.Records = append(d.piece.Records, RecordOf(r, nil))
 	}
-	d.count += len(got.Records)
+	d.read.records += len(got.Records)
 	d.piece.Next = next
 	d.flush()
 	return nil
@@ -190,7 +196,7 @@ func (d *decoder) batch(b []byte) error {
 	records, codec := b[recordsAt:], kgo.CompressionCodecType(b[attributesAt+1]&codecBits)
 	if codec != kgo.CodecNone {
 		var err error
-		if records, err = d.decompressor.Decompress(records, codec); err != nil {
+		if records, err = d.decompress(records, codec); err != nil {
 			return fmt.Errorf("decompress: %w", err)
 		}
 		if cap(records) <= keptBuffer {
@@ -207,6 +213,16 @@ func (d *decoder) batch(b []byte) error {
 	return nil
 }
 
+func (d *decoder) decompress(in []byte, codec kgo.CompressionCodecType) ([]byte, error) {
+	if codec == kgo.CodecLz4 {
+		d.buf = slices.Grow(d.buf[:0], usualRatio*len(in))
+		if out, ok := unlz4(d.buf, in); ok {
+			return out, nil
+		}
+	}
+	return d.decompressor.Decompress(in, codec)
+}
+
 // records reads the uncompressed records of the batch with the given header.
 func (d *decoder) records(header, in []byte) error {
 	attributes, producer, count := header[attributesAt+1], int64At(header, producerAt), int32At(header, countAt)
@@ -216,11 +232,13 @@ func (d *decoder) records(header, in []byte) error {
 	if count < 0 {
 		return errMalformed
 	}
-	d.count += int(count)
+	d.read.records += int(count)
 	p := &d.piece
 	for at := 0; count > 0; count-- {
 		if len(p.Records) >= pieceRecords {
-			d.flush()
+			if d.flush(); d.stopped {
+				return nil
+			}
 		}
 		var body []byte
 		if body, at = field(in, at); body == nil {
@@ -273,7 +291,7 @@ func varint(b []byte, at int) (int64, int) {
 	for shift := uint(0); uint(at) < uint(len(b)) && shift < 64; shift += 7 {
 		c := b[at]
 		at++
-		if u |= uint64(c&0x7f) << shift; c < 0x80 {
+		if u |= uint64(c&0x7f) << (shift & 63); c < 0x80 {
 			return int64(u>>1) ^ -int64(u&1), at
 		}
 	}

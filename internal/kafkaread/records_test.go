@@ -130,11 +130,12 @@ type decoded struct {
 }
 
 func decodeAll(d *decoder, got *kmsg.FetchResponseTopicPartition, from int64, isolation kgo.IsolationLevel) (out decoded, err error) {
-	_, _, err = d.decode(got, isolation, &position{next: from}, math.MaxInt, func(p *Piece) {
+	_, err = d.decode(got, isolation, &position{next: from}, math.MaxInt, func(p *Piece) bool {
 		for _, r := range p.Records {
 			out.records = append(out.records, Record{r.Offset, r.Timestamp, bytes.Clone(r.Key), bytes.Clone(r.Value), bytes.Clone(r.Headers)})
 		}
 		out.markers, out.next = out.markers+p.Markers, p.Next
+		return true
 	})
 	return out, err
 }

@@ -20,7 +20,7 @@ import (
 
 const (
 	// responseBytes limits one response, and streamBytes those of all brokers together.
-	responseBytes, streamBytes = 4 << 20, 32 << 20
+	responseBytes, streamBytes = 2 << 20, 32 << 20
 	// workersPerBroker lets one response be decoded while the next is fetched.
 	workersPerBroker = 2
 	// pollPerPartition slows the polls of many idle partitions, which are all named in each request.
@@ -67,8 +67,8 @@ type Stream struct {
 	brokers map[lane]*broker
 	fresh   []*broker // those without workers
 	paused  bool
-	clock   int64   // counts the answers with records
-	density float64 // bytes per record in the latest answer
+	clock   int64 // counts the answers with records
+	ask     int32 // of the cursor that had the latest answer, for those without one
 }
 
 // broker holds the cursors of one lane.
@@ -91,11 +91,11 @@ type Cursor struct {
 	// The worker that has taken the cursor owns these fields.
 	position
 	route
-	checked int32   // the leader epoch under which the position is known to be valid
-	density float64 // bytes per record
-	served  int64   // the Stream's clock when records last arrived
-	idle    bool    // the log was read to its end
-	alone   bool    // the next request must name no other partition
+	checked int32 // the leader epoch under which the position is known to be valid
+	ask     int32 // the size limit of the next fetch
+	served  int64 // the Stream's clock when records last arrived
+	idle    bool  // the log was read to its end
+	alone   bool  // the next request must name no other partition
 
 	// The Stream's mutex guards these.
 	broker                *broker
@@ -310,7 +310,7 @@ func (s *Stream) take(b *broker) (cursors []*Cursor, pollAt time.Time) {
 		b.pollAt = now.Add(s.Poll + time.Duration(idle)*pollPerPartition)
 	}
 	for _, c := range cursors {
-		c.taken, c.density = true, cmp.Or(c.density, s.density)
+		c.taken, c.ask = true, cmp.Or(c.ask, s.ask, s.partBytes)
 	}
 	b.fetching = true
 	return cursors, time.Time{}
@@ -363,16 +363,20 @@ func (s *Stream) fetch(ctx context.Context, b *broker, cursors []*Cursor) (answe
 	if cursors = s.checkEpochs(ctx, b, cursors); len(cursors) == 0 {
 		return nil
 	}
-	calls := make([]*call, len(cursors))
+	s.mu.Lock()
+	limit := min(s.maxBytes, responseBytes, int32(streamBytes/workersPerBroker/len(s.brokers)))
+	s.mu.Unlock()
+	// The response ends where a partition's limit does, because a batch that is cut off is wasted.
+	calls, most, full := make([]*call, len(cursors)), int32(0), false
 	for i, c := range cursors {
-		calls[i] = &call{route: c.route, tp: c.tp, from: c.next, maxBytes: s.partBytes}
-		if c.density > 0 {
-			calls[i].maxBytes = int32(min(float64(s.partBytes), c.density*float64(s.Records)))
+		calls[i] = &call{route: c.route, tp: c.tp, from: c.next, maxBytes: c.ask}
+		if full = full || c.ask > limit-most; !full && !c.idle {
+			most += c.ask
 		}
 	}
-	s.mu.Lock()
-	most := min(s.maxBytes, responseBytes, int32(streamBytes/workersPerBroker/len(s.brokers)))
-	s.mu.Unlock()
+	if !full || most == 0 {
+		most = limit
+	}
 	raw, ok := s.request(ctx, b, cursors, b.request(calls, most, remoteWait))
 	resp, _ := raw.(*kmsg.FetchResponse)
 	if !ok {
@@ -405,7 +409,10 @@ func (s *Stream) fetch(ctx context.Context, b *broker, cursors []*Cursor) (answe
 
 func (s *Stream) deliver(d *decoder, c *Cursor, got *kmsg.FetchResponseTopicPartition, take func(int, *Piece)) {
 	from := c.next
-	bytes, records, err := d.decode(got, s.Isolation, &c.position, 2*s.Records, func(p *Piece) { take(c.id, p) })
+	read, err := d.decode(got, s.Isolation, &c.position, 2*s.Records, func(p *Piece) bool {
+		take(c.id, p)
+		return true
+	})
 	c.idle, c.alone = d.piece.Last, false
 	switch {
 	case err != nil:
@@ -418,12 +425,20 @@ func (s *Stream) deliver(d *decoder, c *Cursor, got *kmsg.FetchResponseTopicPart
 				s.clock++
 				c.served = s.clock
 			}
-			if records > 0 {
-				c.density = float64(bytes) / float64(records)
-				s.density = c.density
+			if read.records > 0 {
+				c.ask = s.askAfter(read)
+				s.ask = c.ask
 			}
 		})
 	}
+}
+
+// askAfter returns the size of as many whole batches as hold about the wanted number of records,
+// if they are like those that were just read.
+func (s *Stream) askAfter(read amount) int32 {
+	batch, most := int64(read.bytes/read.batches), int64(s.partBytes)
+	batches := max(1, min(int64(s.Records)*int64(read.batches)/int64(read.records), most/batch))
+	return int32(min(batches*batch+batch/16, most))
 }
 
 // checkEpochs asks a new leader whether it has all that was read from the previous one

@@ -212,3 +212,32 @@ func TestAFullResponseEndsNoCompactedLog(t *testing.T) {
 		t.Errorf("%d records in %d partitions", records, ended)
 	}
 }
+
+func TestAScanEndsWhereAReadDoes(t *testing.T) {
+	t.Parallel()
+	c, cl, _ := cluster(t)
+	create(t, c, "orders", 1)
+	const n = 1000
+	records := make([]*kgo.Record, n)
+	for i := range records {
+		records[i] = &kgo.Record{Topic: "orders", Value: []byte("v")}
+	}
+	if err := cl.ProduceSync(t.Context(), records...).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+	f, reading := kafkaread.NewFetcher(cl), kafkaread.Reading{Bytes: 1}
+	for _, tt := range []struct{ from, to, last int64 }{{0, n, n}, {3, 700, n}, {3, 700, 300}, {3, 700, 699}, {5, 5, n}} {
+		var read, scanned []int64
+		want, readErr := f.Read(t.Context(), tp("orders", 0), tt.from, tt.to, reading, func(r *kgo.Record) bool {
+			read = append(read, r.Offset)
+			return r.Offset < tt.last
+		})
+		got, err := f.Scan(t.Context(), tp("orders", 0), tt.from, tt.to, reading, func(r *kafkaread.Record) bool {
+			scanned = append(scanned, r.Offset)
+			return r.Offset < tt.last
+		})
+		if got != want || !slices.Equal(scanned, read) || err != nil || readErr != nil {
+			t.Errorf("%+v: %d records up to %d (%v), want %d up to %d (%v)", tt, len(scanned), got, err, len(read), want, readErr)
+		}
+	}
+}

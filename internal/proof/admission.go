@@ -16,7 +16,7 @@ type admission struct {
 
 const (
 	// admittedRecords is the room for all partitions, and leastWeight what the smallest takes.
-	admittedRecords = 32 * fetchRecords
+	admittedRecords = 16 * fetchRecords
 	leastWeight     = 64
 )
 

@@ -84,13 +84,13 @@ func (a *aligner) scanner(ctx context.Context, p Unaligned, timestamps Timestamp
 	digester := NewDigester(a.Ignore)
 	return func(w which, from, to int64, fetchBytes int32, each func(Print) bool) error {
 		tp, c := [...]offsetmap.TopicPartition{sourceSide: p.Source, targetSide: p.Target}[w], a.clusters[w]
-		_, err := a.fetchers[w].Read(ctx, tp, from, to, kafkaread.Reading{
+		_, err := a.fetchers[w].Scan(ctx, tp, from, to, kafkaread.Reading{
 			Isolation: isolation(c.Isolation), Compacted: c.Topics[tp.Topic].Compacted, Bytes: fetchBytes,
 			Ahead: func() error {
 				a.pace.wait(ctx)
 				return ctx.Err()
 			},
-		}, func(r *kgo.Record) bool { return each(digester.Print(r, timestamps)) })
+		}, func(r *kafkaread.Record) bool { return each(digester.printOf(r, timestamps)) })
 		if err != nil {
 			return fmt.Errorf("%s: %w", w, err)
 		}

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -74,7 +72,7 @@ func (s *tailSide) count(ctx context.Context, span Span, bounds CountBounds) Cou
 		from = min(max(from, start), max(from, to))
 	}
 	var bytes int64
-	at, err := s.fetcher.Read(ctx, span.TopicPartition, from, to, kafkaread.Reading{
+	at, err := s.fetcher.Scan(ctx, span.TopicPartition, from, to, kafkaread.Reading{
 		Isolation: s.isolation, Compacted: s.topics[span.Topic].Compacted, Bytes: tailBytes,
 		Ahead: func() error {
 			if bytes >= bounds.Bytes {
@@ -83,7 +81,7 @@ func (s *tailSide) count(ctx context.Context, span Span, bounds CountBounds) Cou
 			return ctx.Err()
 		},
 		Fetched: func(n int) { bytes += int64(n) },
-	}, func(*kgo.Record) bool {
+	}, func(*kafkaread.Record) bool {
 		out.Records++
 		return out.Records < bounds.Records
 	})

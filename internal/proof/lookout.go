@@ -3,8 +3,6 @@ package proof
 import (
 	"context"
 	"sync"
-
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // When the target continues with records that are not in the window, a search reads the
@@ -99,21 +97,12 @@ func (r *runner) search(ctx context.Context, wg *sync.WaitGroup, slots chan stru
 		}
 		wg.Go(func() {
 			defer func() { <-slots }()
-			complete, err := r.readers[sourceSide].search(ctx, p, x, from, to)
+			err := r.scan(ctx, p, sourceSide, from, to, searchBytes, x.See)
+			complete := err == nil
 			if ctx.Err() != nil {
 				err = nil // the run ends, which says nothing about the log
 			}
 			p.found(x, complete, err)
 		})
 	}
-}
-
-// search compares the readable records of [from, to) with the records searched for, and
-// reports whether it read all the relevant ones.
-func (r *reader) search(ctx context.Context, p *partition, x *Search, from, to int64) (complete bool, err error) {
-	digester := r.digester.Clone()
-	err = r.scan(ctx, p.Source, from, to, searchBytes, p.source.compacted, func(rec *kgo.Record) (over bool) {
-		return x.See(digester.Print(rec, p.timestamps))
-	})
-	return err == nil, err
 }

@@ -155,9 +155,8 @@ const (
 	minBehind = 1 << 10
 	minAhead  = 1 << 8
 
-	// minWaiting is how many target records of a partition may wait for the source
-	// to be read, at least; otherwise as many as its window holds ahead.
-	minWaiting = 1 << 10
+	// maxWaiting is how many target records of a partition may wait for the source to be read.
+	maxWaiting = 1 << 10
 )
 
 func (o *Options) setDefaults() {

@@ -86,7 +86,7 @@ func newPartition(spec Partition, o *Options, source, target Topic) *partition {
 		Partition:  spec,
 		timestamps: target.Timestamps,
 		window:     window,
-		limit:      max(minWaiting, window.ahead),
+		limit:      maxWaiting,
 		cmp:        NewComparer(opts...),
 		source:     logSide{compacted: source.Compacted},
 		target:     logSide{compacted: target.Compacted},
@@ -235,6 +235,9 @@ func (p *partition) take(w which, f fetched) {
 	p.lose(w, s.position, min(first, f.logStart))
 	at := max(s.position, min(first, f.logStart))
 	holes := f.next-at > int64(len(f.prints))+f.markers
+	if w == targetSide && (p.cmp.queue.len() > 0 || p.cmp.Ahead() == 0) {
+		p.cmp.queue.reserve(len(f.prints))
+	}
 	for _, r := range f.prints {
 		if holes {
 			p.compactedAway(w, at, r.offset)
@@ -273,7 +276,8 @@ func (p *partition) throttle() {
 	n, ahead := p.cmp.queue.records, p.cmp.Ahead()
 	stands := p.cmp.Blocked() || p.cmp.paused || p.olderFull() && p.cmp.needsRecheck()
 	p.holdIf(targetSide, n > p.limit || stands, n <= p.limit/2 && !stands)
-	p.holdIf(sourceSide, ahead >= 2*p.window.ahead, 2*ahead < 3*p.window.ahead)
+	beyond, slack := ahead-p.window.ahead, min(p.window.ahead, 2*fetchRecords)
+	p.holdIf(sourceSide, beyond >= slack, 2*beyond < slack)
 }
 
 func (p *partition) holdIf(w which, hold, release bool) {

@@ -94,11 +94,16 @@ func (d *Digester) Print(r *kgo.Record, ts Timestamps) Print {
 	if raw.Headers != nil {
 		d.buf = raw.Headers
 	}
-	var p Print
-	d.digest(&p, &raw, ts)
+	return d.printOf(&raw, ts)
+}
+
+// printOf is Print for a record that was read in place. It is safe for concurrent use.
+func (d *Digester) printOf(r *kafkaread.Record, ts Timestamps) (p Print) {
+	d.digest(&p, r, ts)
 	return p
 }
 
+// digest is printOf without a copy of the result.
 func (d *Digester) digest(p *Print, r *kafkaread.Record, ts Timestamps) {
 	var key, headers sum // null
 	if r.Key != nil && !d.ignore.Key {

@@ -1,5 +1,7 @@
 package proof
 
+import "slices"
+
 // queue holds target records that cannot be classified yet, and the holes between
 // them, in order.
 type queue struct {
@@ -21,6 +23,13 @@ func (q *queue) push(it item) {
 	q.items = append(q.items, it)
 	if it.hole == 0 {
 		q.records++
+	}
+}
+
+// reserve makes room for more items at once, so that the queue is not copied again and again.
+func (q *queue) reserve(more int) {
+	if len(q.items)+more > cap(q.items) {
+		q.items = slices.Grow(q.items, max(more, len(q.items)))
 	}
 }
 

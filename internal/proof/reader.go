@@ -16,11 +16,9 @@ import (
 
 // reader reads one side of all partitions with one client.
 type reader struct {
-	client    *kgo.Client
-	fetcher   *kafkaread.Fetcher
-	stream    *kafkaread.Stream
-	isolation kgo.IsolationLevel
-	digester  *Digester
+	client  *kgo.Client
+	fetcher *kafkaread.Fetcher
+	stream  *kafkaread.Stream
 }
 
 const (
@@ -33,7 +31,7 @@ const (
 	slowestPoll      = 250 * time.Millisecond
 )
 
-func (r *runner) newReader(w which, d *Digester) (*reader, error) {
+func (r *runner) newReader(w which) (*reader, error) {
 	c := r.cluster(w)
 	client, err := kgo.NewClient(slices.Concat(c.Options, []kgo.Opt{kgo.ConsumeTopics()}, r.pace.options())...)
 	if err == nil && client.OptValue(kgo.ConsumerGroup) != "" {
@@ -45,7 +43,7 @@ func (r *runner) newReader(w which, d *Digester) (*reader, error) {
 	}
 	o := kafkaread.Streaming{
 		Isolation: isolation(c.Isolation), Records: fetchRecords, Poll: min(r.Interval/pollsPerInterval, slowestPoll),
-		Taker: func() func(int, *kafkaread.Piece) { return r.taker(w, d.Clone()) },
+		Taker: func() func(int, *kafkaread.Piece) { return r.taker(w) },
 		Failed: func(id int, err error, stopped bool) {
 			r.parts[id].failedToRead(w, err, stopped)
 			r.update(r.parts[id])
@@ -55,7 +53,7 @@ func (r *runner) newReader(w which, d *Digester) (*reader, error) {
 		o.Wait = r.pace.wait
 	}
 	fetcher := kafkaread.NewFetcher(client)
-	return &reader{client: client, fetcher: fetcher, stream: fetcher.Stream(o), isolation: o.Isolation, digester: d}, nil
+	return &reader{client: client, fetcher: fetcher, stream: fetcher.Stream(o)}, nil
 }
 
 func isolation(i offsetmap.Isolation) kgo.IsolationLevel {
@@ -66,13 +64,13 @@ func isolation(i offsetmap.Isolation) kgo.IsolationLevel {
 }
 
 // taker returns a function that feeds one side of the partitions, for one goroutine.
-func (r *runner) taker(w which, d *Digester) func(int, *kafkaread.Piece) {
+func (r *runner) taker(w which) func(int, *kafkaread.Piece) {
 	var prints []Print
 	return func(id int, piece *kafkaread.Piece) {
 		p := r.parts[id]
 		prints = slices.Grow(prints[:0], len(piece.Records))[:len(piece.Records)]
 		for i := range piece.Records {
-			d.digest(&prints[i], &piece.Records[i], p.timestamps)
+			r.digester.digest(&prints[i], &piece.Records[i], p.timestamps)
 		}
 		p.take(w, fetched{prints: prints, next: piece.Next, markers: piece.Markers, logStart: piece.LogStart, last: piece.Last})
 		r.update(p)
@@ -92,10 +90,15 @@ func (p *partition) failedToRead(w which, err error, stopped bool) {
 	p.side(w).failing = true
 }
 
-// scan calls fn with each readable record of [from, to), in order, until fn asks to stop.
-// Each fetch is limited to the given number of bytes.
-func (r *reader) scan(ctx context.Context, tp offsetmap.TopicPartition, from, to int64, most int32, compacted bool, fn func(*kgo.Record) (over bool)) error {
-	reading := kafkaread.Reading{Isolation: r.isolation, Compacted: compacted, Bytes: most}
-	_, err := r.fetcher.Read(ctx, tp, from, to, reading, func(rec *kgo.Record) bool { return !fn(rec) })
+// scan calls fn with each readable record of one side at [from, to), in order, until fn asks to
+// stop. Each fetch is limited to the given number of bytes.
+func (r *runner) scan(ctx context.Context, p *partition, w which, from, to int64, most int32, fn func(Print) (over bool)) error {
+	_, err := r.readers[w].fetcher.Scan(ctx, p.name(w), from, to, kafkaread.Reading{
+		Isolation: isolation(r.cluster(w).Isolation), Compacted: p.side(w).compacted, Bytes: most,
+		Ahead: func() error {
+			r.pace.wait(ctx)
+			return ctx.Err()
+		},
+	}, func(rec *kafkaread.Record) bool { return !fn(r.digester.printOf(rec, p.timestamps)) })
 	return err
 }

@@ -7,8 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 )
 
@@ -418,15 +416,7 @@ type brokerLogs struct {
 }
 
 func (l brokerLogs) scan(ctx context.Context, w which, from, to int64, fn func(Print) bool) error {
-	if from >= to {
-		return nil
-	}
-	reader := l.readers[w]
-	digester := reader.digester.Clone()
-	return reader.scan(ctx, l.p.name(w), from, to, searchBytes, l.p.side(w).compacted, func(rec *kgo.Record) bool {
-		l.pace.wait(ctx)
-		return fn(digester.Print(rec, l.p.timestamps))
-	})
+	return l.runner.scan(ctx, l.p, w, from, to, searchBytes, fn)
 }
 
 func (l brokerLogs) since(ctx context.Context, timestamp int64) (int64, bool, error) {

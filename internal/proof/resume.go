@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 )
@@ -51,27 +50,23 @@ func (r *runner) readAgain(ctx context.Context) error {
 		if p.From == nil || p.source.fatal != nil || p.target.fatal != nil {
 			return
 		}
-		if err := r.readers[sourceSide].readAgain(ctx, p); err != nil {
+		if err := r.readKnown(ctx, p); err != nil {
 			errs[i] = fmt.Errorf("source %s: reread the records of the earlier run: %w", p.Source, err)
 		}
 	})
 	return errors.Join(errs...)
 }
 
-func (r *reader) readAgain(ctx context.Context, p *partition) error {
-	digester := r.digester.Clone()
-	feed := func(to func(Print)) func(*kgo.Record) bool {
-		return func(rec *kgo.Record) bool {
-			to(digester.Print(rec, p.timestamps))
-			return false
-		}
-	}
+func (r *runner) readKnown(ctx context.Context, p *partition) error {
 	read := func(from, below int64, to func(Print)) error {
 		from = max(from, p.lookback) // lower offsets were removed, or are not needed
 		if from >= below {
 			return nil
 		}
-		err := r.scan(ctx, p.Source, from, below, readAgainBytes, p.source.compacted, feed(to))
+		err := r.scan(ctx, p, sourceSide, from, below, readAgainBytes, func(record Print) (over bool) {
+			to(record)
+			return false
+		})
 		if errors.Is(err, kerr.OffsetOutOfRange) {
 			return nil // the records were removed in the meantime
 		}

@@ -81,6 +81,7 @@ type runner struct {
 	progressed     int64
 	lastProgressed time.Time
 	pace           *pace
+	digester       *Digester
 	rounds
 }
 
@@ -109,7 +110,7 @@ func prepare(ctx context.Context, o *Options) (*runner, error) {
 		}
 	}
 	r.pace = newPace(o.BytesPerSecond)
-	digester := NewDigester(o.Ignore)
+	r.digester = NewDigester(o.Ignore)
 	for _, spec := range o.Partitions {
 		p := newPartition(spec, o, policies[sourceSide][spec.Source.Topic], policies[targetSide][spec.Target.Topic])
 		p.begin(r.ranges[sourceSide][p.Source], r.ranges[targetSide][p.Target], o.Lookback)
@@ -118,7 +119,7 @@ func prepare(ctx context.Context, o *Options) (*runner, error) {
 	for _, w := range []which{sourceSide, targetSide} {
 		r.note(w, unmeasured[w])
 		var err error
-		if r.readers[w], err = r.newReader(w, digester); err != nil {
+		if r.readers[w], err = r.newReader(w); err != nil {
 			r.close()
 			return nil, err
 		}
