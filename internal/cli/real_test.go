@@ -48,6 +48,7 @@ type newcomer struct {
 //	say TEXT  a heading of the transcript
 //	grant     runs the kafka-acls.sh commands that the program has printed
 //	allow     runs kafka-acls.sh --add with these arguments on both clusters
+//	drained   waits until a stopped connector has no task left
 //	restart   stops the worker, starts it, and waits for the connector's tasks
 func TestAWholeMigrationOverSASLSSL(t *testing.T) {
 	lab.Require(t, lab.JVM)
@@ -61,7 +62,7 @@ func TestAWholeMigrationOverSASLSSL(t *testing.T) {
 		"topic": topicCommand, "copied": copiedCommand, "produce": produceCommand, "world": worldCommand, "stored": storedCommand,
 		"fill": fillCommand, "edit": editCommand, "attest": attestCommand, "answers": answersCommand, "status": statusCommand,
 		"expire": expireCommand, "planted": plantedCommand, "mirror": mirrorCommand, "connector": connectorCommand, "sets": setsCommand,
-		"runbook": n.runbook, "grant": n.grant, "allow": n.allow, "restart": n.restart,
+		"runbook": n.runbook, "grant": n.grant, "allow": n.allow, "restart": n.restart, "drained": n.drained,
 		"say": func(_ *testscript.TestScript, _ bool, args []string) {
 			fmt.Fprintf(n.screen, "\n\n=== %s\n", strings.Join(args, " "))
 		},
@@ -166,6 +167,22 @@ func (n *newcomer) allow(ts *testscript.TestScript, neg bool, args []string) {
 	usage(ts, neg, len(args) > 0, "allow ARGS...")
 	n.source.grant(n.t, strings.Join(args, " "))
 	n.target.grant(n.t, strings.Join(args, " "))
+}
+
+// drained is needed because tasks still copy for a moment after their connector reports STOPPED.
+func (n *newcomer) drained(ts *testscript.TestScript, neg bool, args []string) {
+	usage(ts, neg, len(args) == 1, "drained CONNECTOR")
+	workers, err := connectrest.New(n.worker.RESTURL)
+	ts.Check(err)
+	defer workers.CloseIdleConnections()
+	ctx, cancel := within()
+	defer cancel()
+	for ; ; time.Sleep(50 * time.Millisecond) {
+		status, err := workers.Status(ctx, args[0])
+		if ts.Check(err); len(status.Tasks) == 0 {
+			return
+		}
+	}
 }
 
 func (n *newcomer) restart(ts *testscript.TestScript, neg bool, args []string) {
