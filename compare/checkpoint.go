@@ -64,7 +64,7 @@ func openCheckpoint(o *Options) (*checkpoint, error) {
 	var saved checkpoint
 	switch err := offsetmap.DecodeKind(text, checkpointKind, &saved); {
 	case err != nil:
-		return nil, fmt.Errorf("%s is not a checkpoint of a comparison: %w", c.path, err)
+		return nil, invalidf("%s is not a checkpoint of a comparison: %w", c.path, err)
 	case saved.Ignore != c.Ignore || saved.ReadUncommitted != c.ReadUncommitted:
 		return nil, c.outdated("it was written with other ignored parts or another isolation level")
 	case saved.Since > c.Since:
@@ -83,9 +83,9 @@ func openCheckpoint(o *Options) (*checkpoint, error) {
 
 func (c *checkpoint) outdated(why string) error {
 	if c.path == "" {
-		return errors.New(why)
+		return invalidf("%s", why)
 	}
-	return fmt.Errorf("the checkpoint %s cannot be used, because %s: delete the file to start again", c.path, why)
+	return invalidf("the checkpoint %s cannot be used, because %s: delete the file to start again", c.path, why)
 }
 
 func (c *checkpoint) since() time.Time {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
@@ -14,10 +13,9 @@ import (
 // Run compares the topics once, up to the source's current end offsets. It waits for a
 // lagging copy as long as that copy makes progress.
 //
-// The error is nil only if the copy is proven. With a report, the error is [Report.Err], joined
-// with the cause if the comparison ended early or its checkpoint could not be saved. Without a
-// report nothing was compared: the options are invalid, a cluster is unreachable, a source
-// topic does not exist, or the checkpoint is for another comparison.
+// With a report, the error is [Report.Err], joined with the cause if the comparison ended
+// early or its checkpoint could not be saved. Without a report nothing was compared: the error
+// wraps [ErrInvalid], or a cluster could not be read.
 func Run(ctx context.Context, o Options) (*Report, error) {
 	c, err := open(o)
 	if err != nil {
@@ -33,14 +31,15 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 
 // Follow is like [Run], but starts a new round at every interval, and calls round, if it is
 // not nil, after each. A round continues where the previous one ended, and includes new
-// partitions.
+// partitions. It waits for a stalled copy no longer than the interval. After the first round,
+// an unreachable cluster only makes a round not proven.
 //
-// Follow ends when a round fails or cannot begin, when round returns an error, or when ctx is
+// Follow ends when a round fails, when round returns an error, at [ErrInvalid], or when ctx is
 // done. It returns the last complete report, if there is one. At ctx's deadline, the error is
 // that report's [Report.Err].
 func Follow(ctx context.Context, o Options, every time.Duration, round func(*Report) error) (*Report, error) {
 	if every <= 0 {
-		return nil, fmt.Errorf("the interval %s is not positive", every)
+		return nil, invalidf("the interval %s is not positive", every)
 	}
 	o.Wait = min(cmp.Or(o.Wait, defaultWait), every)
 	c, err := open(o)
@@ -52,13 +51,16 @@ func Follow(ctx context.Context, o Options, every time.Duration, round func(*Rep
 	for err == nil {
 		next := time.Now().Add(every)
 		var r *Report
-		if r, err = c.round(ctx); err == nil || last == nil || r != nil && r.Outcome == Failed {
+		switch r, err = c.round(ctx); {
+		case err == nil, last == nil, r != nil && r.Outcome == Failed:
 			last = r
+		case ctx.Err() == nil && !errors.Is(err, ErrInvalid):
+			last, err = last.interrupted(err), nil
 		}
 		if err == nil && round != nil {
-			err = round(r)
+			err = round(last)
 		}
-		if err != nil || r.Outcome == Failed {
+		if err != nil || last.Outcome == Failed {
 			break
 		}
 		err = ctxtime.Sleep(ctx, time.Until(next))
@@ -91,7 +93,7 @@ type comparison struct {
 func open(o Options) (*comparison, error) {
 	err := o.validate()
 	if err != nil {
-		return nil, err
+		return nil, invalidError{err}
 	}
 	c := &comparison{Options: o}
 	if c.progress, err = openCheckpoint(&o); err != nil {

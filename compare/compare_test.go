@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/goleak"
 
 	"github.com/flinkmm2/flinkmm2/compare"
@@ -117,7 +118,7 @@ func run(t *testing.T, o compare.Options, want compare.Outcome) *compare.Report 
 	if r == nil {
 		t.Fatal(err)
 	}
-	wantErr := map[compare.Outcome]error{compare.Failed: compare.ErrFailed, compare.NotProven: compare.ErrNotProven}[want]
+	wantErr := map[compare.Outcome]error{compare.Failed: compare.ErrFailed, compare.NotProven: compare.ErrNotProven, compare.Empty: compare.ErrNotProven}[want]
 	if r.Outcome != want || !errors.Is(err, wantErr) {
 		t.Fatalf("%s with the error %v, want %s: %+v", r.Outcome, err, want, r.Partitions)
 	}
@@ -166,11 +167,11 @@ func TestCopies(t *testing.T) {
 		},
 		{
 			name: "the first record is altered", source: orders(0, 100), target: join(orders(-5, 0), rewritten(orders(0, 1)), orders(1, 100)),
-			outcome: compare.Failed, copied: 99, faults: []compare.Fault{{Kind: "altered", Source: 0, Target: 5, Differs: []string{"value"}}},
+			outcome: compare.Failed, copied: 99, faults: []compare.Fault{{Kind: "altered", Source: 0, Target: 5, Differs: []string{"value"}}, {Kind: "extra", Source: -1, Target: 4}},
 		},
 		{
-			name: "the first two records are swapped", source: orders(0, 100), target: restamped(join(orders(-5, 0), orders(1, 2), orders(0, 1), orders(2, 100))),
-			ignore: compare.IgnoreTimestamp, outcome: compare.Failed, copied: 100, faults: []compare.Fault{{Kind: "reordered", Source: 0, Target: 6}},
+			name: "the first two records are swapped", source: orders(0, 100), target: restamped(join(orders(-1, 0), orders(1, 2), orders(0, 1), orders(2, 100))),
+			ignore: compare.IgnoreTimestamp, outcome: compare.Failed, copied: 100, faults: []compare.Fault{{Kind: "reordered", Source: 0, Target: 2}, {Kind: "extra", Source: -1, Target: 0}},
 		},
 		{name: "new timestamps", source: orders(0, 100), target: restamped(orders(0, 100)), outcome: compare.Failed, reason: "altered"},
 		{name: "new timestamps, ignored", source: orders(0, 100), target: restamped(orders(-3000, 100)), since: 20, ignore: compare.IgnoreTimestamp, outcome: compare.Proven, copied: 80},
@@ -180,7 +181,7 @@ func TestCopies(t *testing.T) {
 			name: "keys and headers are dropped", source: orders(0, 100), ignore: compare.IgnoreKey | compare.IgnoreHeaders, outcome: compare.Proven, copied: 100,
 			target: changed(orders(0, 100), func(_ int, r *kgo.Record) { r.Key, r.Headers = nil, nil }),
 		},
-		{name: "an empty source proves nothing", target: orders(0, 5), outcome: compare.NotProven},
+		{name: "an empty source proves nothing", target: orders(0, 5), outcome: compare.Empty},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -235,6 +236,17 @@ func TestShardsCoverEachPartitionOnce(t *testing.T) {
 	}
 	if slices.Sort(seen); !slices.Equal(seen, []int32{0, 1, 2, 3, 4, 5, 6}) {
 		t.Errorf("the shards have the partitions %v", seen)
+	}
+	empty := 0
+	for o.Shard, o.Shards = 0, 8; o.Shard < o.Shards; o.Shard++ {
+		r, err := compare.Run(t.Context(), o)
+		check(t, err)
+		if r.Outcome == compare.Empty {
+			empty++
+		}
+	}
+	if empty != 1 {
+		t.Errorf("%d of 8 shards are empty, want 1", empty)
 	}
 }
 
@@ -337,6 +349,27 @@ func TestFollowContinuesUntilAFault(t *testing.T) {
 	})
 	if !errors.Is(err, compare.ErrFailed) || r.Missing != 1 || !slices.Equal(copied, []int64{10, 20, 29}) {
 		t.Errorf("the rounds copied %v and ended with %v", copied, err)
+	}
+}
+
+func TestFollowOutlastsAnOutage(t *testing.T) {
+	t.Parallel()
+	target := start(t, 1).write(orders(0, 10))
+	var outcomes []compare.Outcome
+	enough := errors.New("enough")
+	_, err := compare.Follow(t.Context(), options(start(t, 1).write(orders(0, 10)), target), 100*time.Millisecond, func(r *compare.Report) error {
+		switch outcomes = append(outcomes, r.Outcome); len(outcomes) {
+		case 1:
+			target.broker.ControlKey(int16(kmsg.DescribeConfigs), func(req kmsg.Request) (kmsg.Response, error, bool) {
+				return req.ResponseKind(), nil, true // once, without the topic
+			})
+		case 3:
+			return enough
+		}
+		return nil
+	})
+	if want := []compare.Outcome{compare.Proven, compare.NotProven, compare.Proven}; !errors.Is(err, enough) || !slices.Equal(outcomes, want) {
+		t.Errorf("the rounds were %v and ended with %v, want %v", outcomes, err, want)
 	}
 }
 

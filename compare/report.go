@@ -16,7 +16,16 @@ var (
 	ErrFailed = errors.New("the copy differs from the source")
 	// ErrNotProven means that no fault was found, but not every record could be compared.
 	ErrNotProven = errors.New("not proven")
+	// ErrInvalid means that the options are wrong, or do not fit the clusters or the checkpoint.
+	ErrInvalid = errors.New("invalid comparison")
 )
+
+// invalidError matches [ErrInvalid], and keeps its own message.
+type invalidError struct{ error }
+
+func (e invalidError) Unwrap() []error { return []error{e.error, ErrInvalid} }
+
+func invalidf(format string, args ...any) error { return invalidError{fmt.Errorf(format, args...)} }
 
 // Outcome is the result of comparing a partition, or all of them.
 type Outcome string
@@ -26,7 +35,7 @@ const (
 	Proven    Outcome = "proven"
 	Failed    Outcome = "failed"
 	NotProven Outcome = "not-proven"
-	// Empty is a source partition without a record to compare. If all are, the report is not proven.
+	// Empty means that the source has no record to compare.
 	Empty Outcome = "empty"
 )
 
@@ -91,8 +100,8 @@ type Partition struct {
 
 // A Fault names one record by its offsets. An offset is -1 if there is none, or it is not known.
 type Fault struct {
-	// Kind is "missing", "altered", "reordered", "unprovable" or "duplicate". Only the first
-	// three fail a comparison.
+	// Kind is "missing", "altered", "reordered", "unprovable", "duplicate" or "extra". Only the
+	// first three fail a comparison.
 	Kind   string `json:"kind"`
 	Source int64  `json:"sourceOffset"`
 	Target int64  `json:"targetOffset"`
@@ -102,7 +111,7 @@ type Fault struct {
 
 var faultKinds = map[proof.Fault]string{
 	proof.Missing: "missing", proof.Altered: "altered", proof.OutOfOrder: "reordered",
-	proof.Unprovable: "unprovable", proof.Repeated: "duplicate",
+	proof.Unprovable: "unprovable", proof.Repeated: "duplicate", proof.Foreign: "extra", proof.Older: "extra",
 }
 
 func offsetOf(o offsetmap.NextOffset) int64 {
@@ -164,21 +173,34 @@ func (r *Report) conclude() {
 	switch {
 	case has[Failed]:
 		r.Outcome = Failed
-	case has[Proven] && !has[NotProven]:
+	case has[NotProven]:
+		r.Outcome = NotProven
+	case has[Proven]:
 		r.Outcome = Proven
 	default:
-		r.Outcome = NotProven
+		r.Outcome = Empty
 	}
 }
 
-// Err returns nil if the report is proven. Otherwise it returns an error that wraps
-// [ErrFailed] or [ErrNotProven], and names the first partition with that outcome.
+// interrupted returns the report of a later round that an error has ended.
+func (r *Report) interrupted(err error) *Report {
+	out := *r
+	out.Outcome, out.Partitions = NotProven, slices.Clone(r.Partitions)
+	for i := range out.Partitions {
+		out.Partitions[i].Outcome, out.Partitions[i].Reason = NotProven, err.Error()
+	}
+	return &out
+}
+
+// Err returns nil if the report is proven, or if it is one of several shards and is empty.
+// Otherwise it returns an error that wraps [ErrFailed] or [ErrNotProven], and names the first
+// partition with that outcome.
 func (r *Report) Err() error {
-	if r.Outcome == Proven {
+	if r.Outcome == Proven || r.Outcome == Empty && r.Shards > 1 {
 		return nil
 	}
 	first := slices.IndexFunc(r.Partitions, func(p Partition) bool { return p.Outcome == r.Outcome })
-	if first < 0 {
+	if first < 0 || r.Outcome == Empty {
 		return fmt.Errorf("%w: the source has no record to compare", ErrNotProven)
 	}
 	p := r.Partitions[first]

@@ -33,7 +33,7 @@ type round struct {
 // round returns a report unless nothing could be compared. With a report, an error says why the
 // round is incomplete.
 func (c *comparison) round(ctx context.Context) (*Report, error) {
-	r := &round{comparison: c, report: &Report{Since: c.Since, Shard: c.Shard, Shards: max(c.Shards, 1)}}
+	r := &round{comparison: c, report: &Report{Since: c.Since, Shard: c.Shard, Shards: max(c.Shards, 1), Partitions: []Partition{}}}
 	if err := r.survey(ctx); err != nil {
 		return nil, err
 	}
@@ -63,9 +63,6 @@ func (r *round) survey(ctx context.Context) error {
 			return err
 		}
 	}
-	if len(r.report.Partitions) == 0 {
-		return fmt.Errorf("shard %d of %d has no partition: use fewer shards", r.Shard, r.Shards)
-	}
 	// In this order, every target record that was measured has its original below the source's end.
 	if err := r.target.measure(ctx, r.Since); err != nil {
 		return err
@@ -78,9 +75,9 @@ func (r *round) list(topic string) error {
 	target, t := r.Topics[topic], r.source.Topics[topic]
 	switch {
 	case t.Missing():
-		return fmt.Errorf("the source has no topic %s", topic)
+		return invalidf("the source has no topic %s", topic)
 	case r.source.identity(topic) == r.target.identity(target):
-		return fmt.Errorf("the source and the target are the same topic %s of the same cluster", topic)
+		return invalidf("the source and the target are the same topic %s of the same cluster", topic)
 	}
 	p := Partition{Topic: topic, TargetTopic: target, Ignored: r.Ignore, Method: InOrder, TargetFrom: -1, Outcome: NotProven, topicID: t.ID}
 	settings, exists := r.target.engine.Topics[target]

@@ -51,10 +51,10 @@ The connector's Kafka credentials are never used.`, "", nil)
 	cmd.Example = "  flinkmm2 compare --source kafka-a:9092 --target kafka-b:9092 --topic orders=orders_dr\n" +
 		"  flinkmm2 compare --connect http://connect-1:8083 --connector mirror --since 24h"
 	flags := cmd.Flags()
-	flags.StringSliceVar(&f.source.Bootstrap, "source", nil, "brokers of the source, HOST:PORT (default bootstrap.servers of --source-config)")
-	flags.StringSliceVar(&f.target.Bootstrap, "target", nil, "brokers of the target, HOST:PORT (default bootstrap.servers of --target-config)")
-	flags.StringVar(&f.source.Properties, "source-config", "", "a Java client's properties file for the source, as for --command-config")
-	flags.StringVar(&f.target.Properties, "target-config", "", "a Java client's properties file for the target, as for --command-config")
+	flags.StringSliceVar(&f.source.Bootstrap, "source", nil, "brokers of the source, HOST:PORT (default bootstrap.servers of --source-properties)")
+	flags.StringSliceVar(&f.target.Bootstrap, "target", nil, "brokers of the target, HOST:PORT (default bootstrap.servers of --target-properties)")
+	flags.StringVar(&f.source.Properties, "source-properties", "", "a Java client's properties file for the source, as for --command-config")
+	flags.StringVar(&f.target.Properties, "target-properties", "", "a Java client's properties file for the target, as for --command-config")
 	flags.StringSliceVar(&f.topics, "topic", nil, "a source topic, or SOURCE=TARGET if its copy has another name (repeatable)")
 	flags.StringVar(&f.pattern, "topic-pattern", "", "a regular expression for whole names of source topics; internal topics are left out")
 	flags.StringVar(&f.prefix, "target-prefix", "", "what the target's topic names begin with, such as source. with its dot")
@@ -167,6 +167,9 @@ func (a *app) compare(ctx context.Context, f *compareFlags, o compare.Options) e
 		a.note("metrics: http://%s/metrics", at)
 	}
 	r, verdict := a.compared(ctx, f, o, m)
+	if errors.Is(verdict, compare.ErrInvalid) && r == nil {
+		return usagef("%v", verdict)
+	}
 	if r == nil {
 		return verdict
 	}
@@ -265,7 +268,7 @@ func compareHint(err error) string {
 	case errors.Is(err, connectrest.ErrUnreachable):
 		return "check --connect and the network, then run the same command again"
 	case unreached:
-		return "check the brokers' addresses (--source, --target), and their TLS and SASL settings (--source-config, --target-config)"
+		return "check the brokers' addresses (--source, --target), and their TLS and SASL settings (--source-properties, --target-properties)"
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, fs.ErrNotExist):
 		return "check that the file's directory exists and is writable, then run the same command again"
 	default:
@@ -286,7 +289,7 @@ func comparisonTable(w io.Writer, r *compare.Report) {
 	for _, p := range r.Partitions {
 		for _, f := range p.Faults {
 			row := []any{partitionName(p), f.Kind, offsetCell(f.Source), offsetCell(f.Target), dash(strings.Join(f.Differs, ","))}
-			if f.Kind == "duplicate" || f.Kind == "unprovable" {
+			if f.Kind == "duplicate" || f.Kind == "unprovable" || f.Kind == "extra" {
 				lesser = append(lesser, row)
 			} else {
 				faults = append(faults, row)

@@ -212,7 +212,7 @@ type comparedSide struct {
 
 // compareSide takes the brokers from the flag, else from the properties, else from the connector.
 func (a *app) compareSide(side string, typed config.ClusterSection, ofConnector string) (comparedSide, error) {
-	c := config.Cluster{Side: side, File: typed.Properties, Flag: "--" + side + "-config"}
+	c := config.Cluster{Side: side, File: typed.Properties, Flag: "--" + side + "-properties"}
 	if c.File != "" {
 		props, problems := config.ReadProperties(c.File)
 		if problems != nil {
