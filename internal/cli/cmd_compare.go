@@ -197,6 +197,7 @@ func (a *app) compared(ctx context.Context, f *compareFlags, o compare.Options, 
 		ctx, cancel = context.WithTimeout(ctx, limit)
 		defer cancel()
 	}
+	collectGarbageAt(collectStreamAt)
 	bar := a.progress()
 	defer bar.End()
 	o.Progress = func(p compare.Progress) {

@@ -19,12 +19,20 @@ import (
 // run. It costs no memory, because the buffers stay in use until the program exits.
 const collectAt = 200
 
+// collectStreamAt is the default GOGC of a command that discards what it fetches, and would
+// fill any room with garbage.
+const collectStreamAt = 125
+
+func collectGarbageAt(percent int) {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(percent)
+	}
+}
+
 // Main runs the program with the process's arguments, and exits with its status.
 func Main(r Release) {
 	release, program.Name = r, program.NameOf(os.Args[0])
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(collectAt)
-	}
+	collectGarbageAt(collectAt)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	// After a signal, a step may still read back a write and release its locks. A second signal
 	// ends that too. A signal that follows at once is a copy sent to the whole process group.

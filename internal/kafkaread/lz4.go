@@ -15,7 +15,7 @@ const (
 )
 
 // unlz4 decompresses a usual LZ4 frame into the capacity of buf. It returns false for anything
-// else, and if buf is too small. It takes a quarter of the time of [lz4.Reader], which copies
+// else, and if buf is too small. It is much faster than [lz4.Reader], which copies
 // every block and computes a checksum that the batch's own makes redundant.
 func unlz4(buf, in []byte) ([]byte, bool) {
 	const flagsAt, shortHeader = 4, 7

@@ -20,7 +20,7 @@ import (
 
 const (
 	// responseBytes limits one response, and streamBytes those of all brokers together.
-	responseBytes, streamBytes = 2 << 20, 32 << 20
+	responseBytes, streamBytes = 4 << 20, 32 << 20
 	// workersPerBroker lets one response be decoded while the next is fetched.
 	workersPerBroker = 2
 	// pollPerPartition slows the polls of many idle partitions, which are all named in each request.

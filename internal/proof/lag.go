@@ -9,7 +9,7 @@ import "time"
 const lagIntervals = 5
 
 // lagIsDue reports whether the log ends must be measured although no partition needs them.
-// A run that ends does not leave an outdated lag as its last.
+// A run that ends measures once more, unless the last lag that it reported was zero.
 func (r *runner) lagIsDue() bool {
 	if r.undecided.Load() == 0 {
 		return r.lagged
