@@ -305,8 +305,8 @@ func (p *Partition) explainStart(at *partitionProgress, first proof.First) {
 		p.Outcome = NotProven
 		p.Reason += ", but the first records are not on the target, and without timestamps these faults may be due to copies of earlier records"
 	case late && known:
-		p.Reason += fmt.Sprintf("; the target begins at source offset %s, so compare the records since %s if that is expected", first.Source, begins.Format(time.RFC3339Nano))
+		p.Reason += fmt.Sprintf("; the target begins at source offset %s: if that is expected, compare the records since %s", first.Source, begins.Format(time.RFC3339Nano))
 	case late:
-		p.Reason += fmt.Sprintf("; the target begins at source offset %s, so compare only the records since then if that is expected", first.Source)
+		p.Reason += fmt.Sprintf("; the target begins at source offset %s: if that is expected, compare only the later records", first.Source)
 	}
 }

@@ -186,7 +186,37 @@ func (a *app) compare(ctx context.Context, f *compareFlags, o compare.Options) e
 	if f.metricsAddr != "" {
 		a.awaitScrape(ctx, m)
 	}
+	if r.Outcome == compare.Failed {
+		return differsError{verdict, differsHint(r, f.export != "")}
+	}
 	return verdict
+}
+
+// differsError is the verdict of a failed comparison, with a hint that fits its faults.
+type differsError struct {
+	error
+	hint string
+}
+
+func (e differsError) Unwrap() error { return e.error }
+
+// differsHint names the flags that could explain the faults of a failed comparison.
+func differsHint(r *compare.Report, exported bool) string {
+	var parts []string
+	for _, p := range r.Partitions {
+		for _, f := range p.Faults {
+			parts = append(parts, f.Differs...)
+		}
+	}
+	slices.Sort(parts)
+	const meant = "if the copy is meant to differ, add --since (it began later), --ignore partition (it repartitions records) or --other-writers"
+	switch {
+	case r.Missing > 0 && !exported:
+		return "--export-missing FILE saves the missing records; " + meant
+	case r.Missing == 0 && len(parts) > 0 && !slices.Contains(parts, "value"):
+		return "if the copy is meant to differ, add --ignore " + strings.Join(slices.Compact(parts), ",")
+	}
+	return meant
 }
 
 // compared runs one comparison, or follows, within the time limit.
@@ -251,15 +281,18 @@ func (a *app) exportMissing(ctx context.Context, path string, r *compare.Report,
 // hold a password.
 func compareHint(err error) string {
 	_, unreached := errors.AsType[unreachedError](err)
+	differs, failed := errors.AsType[differsError](err)
 	switch {
-	case errors.Is(err, compare.ErrFailed):
-		return "--export-missing FILE saves the missing records; if the copy is meant to differ, use --ignore, --since or --other-writers"
+	case failed:
+		return differs.hint
 	case errors.Is(err, errInterrupted):
 		return "run the same command again; with --resume FILE, a run continues where the last one stopped"
 	case unauthorized(err):
 		return "grant the Read, Describe and DescribeConfigs ACLs on the topics of both clusters, then run the same command again"
 	case strings.Contains(err.Error(), " has no topic "):
 		return "check the topic's name; if the copy has another name, use --topic SOURCE=TARGET or --target-prefix"
+	case strings.Contains(err.Error(), " has no partition "):
+		return "if the copy repartitions records, add --ignore partition"
 	case strings.Contains(err.Error(), " has no record "):
 		return "check --source and the topics, or give an earlier --since"
 	case errors.Is(err, compare.ErrNotProven):
@@ -341,13 +374,13 @@ func caveats(r *compare.Report) (lines []string) {
 	add := func(caveat, topic string) { topics[caveat] = append(topics[caveat], topic) }
 	for _, p := range r.Partitions {
 		if p.Ignored != 0 {
-			add("ignored "+p.Ignored.String(), p.Topic)
+			add("compared without "+p.Ignored.String(), p.Topic)
 		}
 		switch p.Method {
 		case compare.LatestValue:
-			add("compared by the latest value of each key, so keys are counted", p.Topic)
+			add("compared by the latest value of each key, so each key counts as one record", p.Topic)
 		case compare.AnyPartition:
-			add("compared without regard to order", p.Topic)
+			add("compared in any order", p.Topic)
 		case compare.InOrder:
 		}
 	}
