@@ -34,7 +34,7 @@ var layers = []string{
 // Adapters exist to wrap other modules. The rest of the library imports only coreModules.
 var (
 	adapters    = []string{"clientprops", "internal/awscreds", "internal/krb5", "stores", "telemetry/otelobserver", "telemetry/promobserver"}
-	coreModules = []string{"github.com/twmb/franz-go", "github.com/hashicorp/go-retryablehttp", "github.com/klauspost/compress"}
+	coreModules = []string{"github.com/twmb/franz-go", "github.com/hashicorp/go-retryablehttp", "github.com/klauspost/compress", "github.com/pierrec/lz4"}
 )
 
 // layerOf returns -1 for a package that is in no layer.

@@ -2,9 +2,8 @@ package kafkaread
 
 import (
 	"encoding/binary"
-	"slices"
 
-	"github.com/klauspost/compress/s2"
+	"github.com/pierrec/lz4/v4"
 )
 
 // The parts of an LZ4 frame that Kafka's producers use.
@@ -15,17 +14,17 @@ const (
 	lz4Stored                            = 1 << 31 // in a block's size
 )
 
-// unlz4 decompresses a usual LZ4 frame into the decoder's buffer, and returns false for anything
-// else. It takes half the time of franz-go's decompressor, which holds two buffers of up to 4 MiB
-// and computes a checksum that the batch's own makes redundant.
-func (d *decoder) unlz4(in []byte) ([]byte, bool) {
+// unlz4 decompresses a usual LZ4 frame into the capacity of buf. It returns false for anything
+// else, and if buf is too small. It is much faster than [lz4.Reader], which copies
+// every block and computes a checksum that the batch's own makes redundant.
+func unlz4(buf, in []byte) ([]byte, bool) {
 	const flagsAt, shortHeader = 4, 7
 	if len(in) < shortHeader || binary.LittleEndian.Uint32(in) != lz4Magic || in[flagsAt]&^(lz4HasSize|lz4HasChecksum) != lz4Flags {
 		return nil, false
 	}
 	// Each of the two flags happens to equal the size of its field.
 	at, trailer := shortHeader+int(in[flagsAt]&lz4HasSize), int(in[flagsAt]&lz4HasChecksum)
-	for buf := d.buf[:0]; at+4 <= len(in); {
+	for buf = buf[:0]; at+4 <= len(in); {
 		word := binary.LittleEndian.Uint32(in[at:])
 		size := int(word &^ lz4Stored)
 		if at += 4; word == 0 {
@@ -39,27 +38,11 @@ func (d *decoder) unlz4(in []byte) ([]byte, bool) {
 			buf = append(buf, block...)
 			continue
 		}
-		var ok bool
-		if buf, ok = d.appendLZ4Block(buf, block); !ok {
+		n, err := lz4.UncompressBlock(block, buf[len(buf):cap(buf)])
+		if err != nil {
 			break
 		}
+		buf = buf[:len(buf)+n]
 	}
 	return nil, false
-}
-
-// appendLZ4Block decompresses a block by converting it to S2, whose blocks begin with their size.
-func (d *decoder) appendLZ4Block(buf, block []byte) ([]byte, bool) {
-	const sizeRoom, largest = binary.MaxVarintLen64, 4 << 20
-	d.converted = slices.Grow(d.converted[:0], sizeRoom+2*len(block)+64)
-	out, n, err := new(s2.LZ4Converter).ConvertBlock(d.converted[:sizeRoom], block)
-	if err != nil || n > largest {
-		return nil, false
-	}
-	var size [sizeRoom]byte
-	length := binary.PutUvarint(size[:], uint64(n))
-	out = out[sizeRoom-length:]
-	copy(out, size[:length])
-	buf = slices.Grow(buf, n)
-	_, err = s2.Decode(buf[len(buf):len(buf)+n], out)
-	return buf[:len(buf)+n], err == nil
 }

@@ -31,14 +31,15 @@ func TestEveryKindOfLZ4FrameIsDecompressed(t *testing.T) {
 		if _, err := w.Write(want); err != nil || w.Close() != nil {
 			t.Fatal(err)
 		}
-		in, d := frame.Bytes(), newDecoder()
-		if got, ok := d.unlz4(in); ok != tt.usual || ok && !bytes.Equal(got, want) {
+		in, room := frame.Bytes(), make([]byte, len(want))
+		if got, ok := unlz4(room, in); ok != tt.usual || ok && !bytes.Equal(got, want) {
 			t.Errorf("%s: %d bytes, %t", name, len(got), ok)
 		}
-		if _, ok := d.unlz4(in[:len(in)-1]); ok {
+		if _, ok := unlz4(room, in[:len(in)-1]); ok {
 			t.Errorf("%s: a frame that is cut off was accepted", name)
 		}
-		if got, err := d.decompress(in, kgo.CodecLz4); err != nil || !bytes.Equal(got, want) {
+		// The first buffer is too small for this ratio.
+		if got, err := newDecoder().decompress(in, kgo.CodecLz4); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%s: %d bytes: %v", name, len(got), err)
 		}
 	}

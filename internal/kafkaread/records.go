@@ -69,6 +69,8 @@ const (
 	smallestMessage = 26
 	// pieceRecords keeps a Piece and its bytes in the processor's cache.
 	pieceRecords = 256
+	// usualRatio is how much room a batch is first given to decompress into.
+	usualRatio = 4
 	// keptBuffer is the largest decompression buffer that is reused.
 	keptBuffer = 16 << 20
 )
@@ -88,7 +90,6 @@ type position struct {
 type decoder struct {
 	decompressor kgo.Decompressor
 	buf          []byte // the records of the current batch, if it is compressed
-	converted    []byte // see appendLZ4Block
 	castagnoli   *crc32.Table
 
 	piece   Piece
@@ -214,7 +215,8 @@ func (d *decoder) batch(b []byte) error {
 
 func (d *decoder) decompress(in []byte, codec kgo.CompressionCodecType) ([]byte, error) {
 	if codec == kgo.CodecLz4 {
-		if out, ok := d.unlz4(in); ok {
+		d.buf = slices.Grow(d.buf[:0], usualRatio*len(in))
+		if out, ok := unlz4(d.buf, in); ok {
 			return out, nil
 		}
 	}
