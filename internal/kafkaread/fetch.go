@@ -141,6 +141,14 @@ func (f *Fetcher) forget(tp offsetmap.TopicPartition) {
 	delete(f.routes, tp)
 }
 
+// redirect routes a partition to the replica that its leader prefers.
+func (f *Fetcher) redirect(tp offsetmap.TopicPartition, r route, replica int32) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	r.broker = replica
+	f.routes[tp] = r
+}
+
 func (f *Fetcher) knownRoute(tp offsetmap.TopicPartition) (route, bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -198,14 +206,11 @@ func (f *Fetcher) fetchOnce(ctx context.Context, tp offsetmap.TopicPartition, fr
 		return nil, err
 	}
 	got, err := f.submit(ctx, &call{route: to, tp: tp, from: from, maxBytes: maxBytes}, isolation)
-	f.mu.Lock()
-	defer f.mu.Unlock()
 	switch {
 	case errors.Is(err, errRedirected):
-		to.broker = got.PreferredReadReplica
-		f.routes[tp] = to
+		f.redirect(tp, to, got.PreferredReadReplica)
 	case err != nil && !errors.Is(err, errThrottled):
-		delete(f.routes, tp)
+		f.forget(tp)
 	}
 	return got, err
 }

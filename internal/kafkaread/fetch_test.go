@@ -60,14 +60,19 @@ func answerEmpty(c *kfake.Cluster, n int, change func(*kmsg.FetchResponse)) {
 		} else {
 			c.DropControl()
 		}
-		req := r.(*kmsg.FetchRequest)
-		resp := req.ResponseKind().(*kmsg.FetchResponse)
-		part := kmsg.NewFetchResponseTopicPartition()
-		part.HighWatermark, part.LastStableOffset = 10, 10
-		resp.Topics = []kmsg.FetchResponseTopic{{Topic: req.Topics[0].Topic, TopicID: req.Topics[0].TopicID, Partitions: []kmsg.FetchResponseTopicPartition{part}}}
+		resp := emptyAnswer(r)
 		change(resp)
 		return resp, nil, true
 	})
+}
+
+func emptyAnswer(r kmsg.Request) *kmsg.FetchResponse {
+	req := r.(*kmsg.FetchRequest)
+	resp := req.ResponseKind().(*kmsg.FetchResponse)
+	part := kmsg.NewFetchResponseTopicPartition()
+	part.HighWatermark, part.LastStableOffset = 10, 10
+	resp.Topics = []kmsg.FetchResponseTopic{{Topic: req.Topics[0].Topic, TopicID: req.Topics[0].TopicID, Partitions: []kmsg.FetchResponseTopicPartition{part}}}
+	return resp
 }
 
 // disturbances returns the failures that a consumer of orders-0 on broker 1 survives.
@@ -80,6 +85,8 @@ func disturbances() map[string]func(*kfake.Cluster) error {
 		"throttled with an empty partition": empty(func(r *kmsg.FetchResponse) { r.ThrottleMillis = 5 }),
 		"a new leader that is catching up":  empty(func(r *kmsg.FetchResponse) { r.Topics[0].Partitions[0].HighWatermark = 5 }),
 		"a preferred read replica":          empty(func(r *kmsg.FetchResponse) { r.Topics[0].Partitions[0].PreferredReadReplica = 1 }),
+		"an empty answer that passes":       empty(func(*kmsg.FetchResponse) {}),
+		"a leader that always redirects":    redirectToBroker0,
 		"a leader change":                   func(c *kfake.Cluster) error { return c.MoveTopicPartition("orders", 0, 0) },
 		"a leader that is gone":             func(c *kfake.Cluster) error { return c.RemoveNode(1) },
 		"a broken connection": func(c *kfake.Cluster) error {
@@ -87,6 +94,17 @@ func disturbances() map[string]func(*kfake.Cluster) error {
 			return nil
 		},
 	}
+}
+
+func redirectToBroker0(c *kfake.Cluster) error {
+	c.SetFollowers("orders", 0, []int32{0})
+	c.ControlKey(int16(kmsg.Fetch), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		c.KeepControl()
+		resp := emptyAnswer(r)
+		resp.Topics[0].Partitions[0].PreferredReadReplica = 0
+		return resp, nil, c.CurrentNode() == 1
+	})
+	return nil
 }
 
 func TestAReadSurvivesTheSameFailuresAsAConsumer(t *testing.T) {
@@ -108,7 +126,7 @@ func TestOnlyAnUnthrottledEmptyResponseEndsACompactedLog(t *testing.T) {
 	c, cl, _ := cluster(t)
 	create(t, c, "orders", 1)
 	produce(t, cl, "orders", 0, 10)
-	if _, at, err := readOrders(t.Context(), cl, func() { answerEmpty(c, 1, func(*kmsg.FetchResponse) {}) }); at != 10 || err != nil {
+	if _, at, err := readOrders(t.Context(), cl, func() { answerEmpty(c, 3, func(*kmsg.FetchResponse) {}) }); at != 10 || err != nil {
 		t.Errorf("not throttled: read up to %d: %v", at, err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())

@@ -16,6 +16,10 @@ import (
 // ErrNoBatch says that the broker returned no batch at an offset below the end of a read.
 var ErrNoBatch = errors.New("the broker returned no batch")
 
+// emptyAnswers is how many empty answers show that compaction has removed the last batches of a
+// log. A single one may only mean that the broker could not serve them at that moment.
+const emptyAnswers = 3
+
 // TimeFor returns the default time limit for reading around one offset in each of the given
 // number of partitions. The limit is 200 ms for each partition, with the argument "least" as
 // its minimum.
@@ -89,9 +93,16 @@ func (f *Fetcher) read(ctx context.Context, tp offsetmap.TopicPartition, from, t
 	// An empty response ends a read only if compaction can have removed the last batches and
 	// the broker has the whole range. Otherwise a new leader is still catching up, or tiered
 	// storage was slow.
+	empty := 0
 	check := func(got *kmsg.FetchResponseTopicPartition) error {
-		if len(got.RecordBatches) > 0 || r.Compacted && readableEnd(got, r.Isolation) >= to {
+		if len(got.RecordBatches) > 0 {
+			empty = 0
 			return nil
+		}
+		if r.Compacted && readableEnd(got, r.Isolation) >= to {
+			if empty++; empty >= emptyAnswers {
+				return nil
+			}
 		}
 		return fmt.Errorf("%w below offset %d", ErrNoBatch, to)
 	}

@@ -95,6 +95,7 @@ type Cursor struct {
 	ask     int32 // the size limit of the next fetch
 	served  int64 // the Stream's clock when records last arrived
 	idle    bool  // the log was read to its end
+	empty   int   // the empty answers at this position, below the end of the log
 	alone   bool  // the next request must name no other partition
 
 	// The Stream's mutex guards these.
@@ -122,7 +123,7 @@ func (s *Stream) Add(id int, tp offsetmap.TopicPartition, compacted bool) *Curso
 // Start reads from an offset on. The cursor must be stopped.
 func (c *Cursor) Start(offset int64) {
 	c.change(func() {
-		c.position, c.idle = position{next: offset, epoch: -1}, false
+		c.position, c.idle, c.empty = position{next: offset, epoch: -1}, false, 0
 		c.stream.place(c)
 	})
 }
@@ -319,13 +320,16 @@ func (s *Stream) take(b *broker) (cursors []*Cursor, pollAt time.Time) {
 // putBack makes a taken cursor available for the next request.
 func (c *Cursor) putBack() { c.change(func() { c.taken = false }) }
 
+// leave takes a taken cursor from its broker. The Stream's mutex must be held.
+func (c *Cursor) leave() {
+	c.broker.cursors = slices.DeleteFunc(c.broker.cursors, func(o *Cursor) bool { return o == c })
+	c.broker, c.taken, c.alone = nil, false, false
+}
+
 // fail takes a cursor from its broker. Unless it is stopped, its leader is looked up again.
 func (s *Stream) fail(c *Cursor, err error, stop bool) {
 	s.fetcher.forget(c.tp)
-	c.change(func() {
-		c.broker.cursors = slices.DeleteFunc(c.broker.cursors, func(o *Cursor) bool { return o == c })
-		c.broker, c.taken, c.alone = nil, false, false
-	})
+	c.change(c.leave)
 	if s.Failed(c.id, err, stop); !stop {
 		c.change(func() { s.place(c) })
 	}
@@ -383,21 +387,33 @@ func (s *Stream) fetch(ctx context.Context, b *broker, cursors []*Cursor) (answe
 		return nil
 	}
 	parts, size := partitionsOf(resp)
+	longest := true // no cursor with something to read has waited longer
 	for i, c := range cursors {
 		got := parts.of(calls[i])
 		switch err := failure(resp, got); {
 		case errors.Is(err, errThrottled): // franz-go holds the next request back
 			c.putBack()
+		case errors.Is(err, errRedirected) && got.PreferredReadReplica != b.broker:
+			s.fetcher.redirect(c.tp, c.route, got.PreferredReadReplica)
+			c.change(func() {
+				c.leave()
+				s.place(c)
+			})
 		case err != nil && !errors.Is(err, errNotAnswered):
 			s.fail(c, err, lasting(err))
 		case err == nil && (batchSize(got.RecordBatches) > 0 || c.next >= readableEnd(got, s.Isolation)):
-			answers = append(answers, delivery{c, got})
+			answers, longest = append(answers, delivery{c, got}), longest && len(got.RecordBatches) == 0
 		// A broker exceeds the size limits only for the first batch of a response. Only a
 		// request for one partition therefore shows that a log has no batch.
 		case len(cursors) > 1:
-			c.alone, c.idle = i == 0 || size == 0, false
+			c.alone, c.idle, longest = longest || size == 0, false, false
 			c.putBack()
 		case err == nil && c.compacted && len(got.RecordBatches) == 0:
+			if c.empty++; c.empty < emptyAnswers {
+				c.alone, c.idle = false, true // the next poll asks again
+				c.putBack()
+				continue
+			}
 			c.next = readableEnd(got, s.Isolation)
 			answers = append(answers, delivery{c, got})
 		default:
@@ -413,7 +429,7 @@ func (s *Stream) deliver(d *decoder, c *Cursor, got *kmsg.FetchResponseTopicPart
 		take(c.id, p)
 		return true
 	})
-	c.idle, c.alone = d.piece.Last, false
+	c.idle, c.alone, c.empty = d.piece.Last, false, 0
 	switch {
 	case err != nil:
 		s.fail(c, err, true)

@@ -3,6 +3,7 @@ package kafkaread_test
 import (
 	"context"
 	"errors"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -18,6 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // streamed is what a Stream passed on for orders-0.
@@ -169,7 +171,7 @@ func TestAnEmptyAnswerEndsOnlyACompactedLog(t *testing.T) {
 	for compacted, want := range map[bool]int64{true: 10, false: 5} {
 		c := orders(t)
 		noBatch := func(err error) bool { return errors.Is(err, kafkaread.ErrNoBatch) }
-		got := streamOrders(t, c, compacted, func() { answerEmpty(c, 1, func(*kmsg.FetchResponse) {}) }, noBatch)
+		got := streamOrders(t, c, compacted, func() { answerEmpty(c, 3, func(*kmsg.FetchResponse) {}) }, noBatch)
 		if got.next != want || len(got.offsets) != 5 || noBatch(got.passing) == compacted {
 			t.Errorf("compacted %t: %+v", compacted, got)
 		}
@@ -210,6 +212,51 @@ func TestAFullResponseEndsNoCompactedLog(t *testing.T) {
 	}
 	if s.Run(ctx); records != partitions*each || ended != partitions {
 		t.Errorf("%d records in %d partitions", records, ended)
+	}
+}
+
+// A request groups its partitions by topic, so an idle partition takes its busy sibling to the
+// front. With one processor, the second worker never fetches in between.
+func TestABusyTopicDoesNotStarveAnother(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	const backlog = 30
+	c, cl, _ := cluster(t)
+	create(t, c, "busy", 2)
+	create(t, c, "other", 1)
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	var busy, before atomic.Int64
+	before.Store(backlog)
+	f := kafkaread.NewFetcher(connect(t, c, kgo.FetchMaxBytes(1), kgo.FetchMaxPartitionBytes(1)))
+	s := f.Stream(kafkaread.Streaming{
+		Records: 1,
+		Wait:    func(context.Context) { time.Sleep(2 * time.Millisecond) }, // a poll is always due
+		Failed:  func(_ int, err error, _ bool) { t.Error(err) },
+		Taker: func() func(int, *kafkaread.Piece) {
+			return func(id int, p *kafkaread.Piece) {
+				if id == 1 {
+					busy.Store(p.Next)
+				} else if len(p.Records) > 0 {
+					before.Store(busy.Load())
+					cancel()
+				}
+			}
+		},
+	})
+	all := []offsetmap.TopicPartition{tp("busy", 0), tp("busy", 1), tp("other", 0)}
+	for _, p := range all {
+		if err := c.MoveTopicPartition(p.Topic, p.Partition, 1); err != nil {
+			t.Fatal(err)
+		}
+	}
+	produce(t, cl, "busy", 1, backlog)
+	produce(t, cl, "other", 0, 1)
+	f.Prepare(ctx, "busy", "other")
+	for id, p := range all {
+		s.Add(id, p, false).Start(0)
+	}
+	if s.Run(ctx); before.Load() > backlog/3 {
+		t.Errorf("%d batches of the busy topic came first", before.Load())
 	}
 }
 
