@@ -85,6 +85,19 @@ func TestWhatIsNotThereYetIsSaidWithItsReason(t *testing.T) {
 	}
 }
 
+func TestAReasonSpeaksOfOneRecordInTheSingular(t *testing.T) {
+	p, o := alone(t, sourceFrom, sourceFrom+1)
+	p.take(sourceSide, fetch("A", sourceFrom, 0))
+	p.expired = 1
+	_, pending := p.verdict(o, Counts{Pending: 1}, true)
+	if want := "1 record is not on the target yet"; pending != want {
+		t.Errorf("%q, want %q", pending, want)
+	}
+	if got, want := p.gone(Counts{Unprovable: 1}), "retention or compaction may have removed 1 record; 1 source offset expired before it was read"; got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+}
+
 func TestWhatComesAfterTheDecisionIsLeft(t *testing.T) {
 	p, o := alone(t, sourceFrom, sourceFrom)
 	p.begin(logRange(0, sourceFrom), logRange(0, targetFrom), 0)

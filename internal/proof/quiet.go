@@ -38,7 +38,7 @@ func (p *partition) works(o *Options, progressed bool) bool {
 	for w, end := range b.ends {
 		s := p.side(which(w))
 		done += min(s.position, end)
-		reads = reads || s.position < end && s.flows()
+		reads = reads || s.position < end && s.flows() && !p.over()
 	}
 	if done != b.done {
 		b.done, b.jobs = done, 0

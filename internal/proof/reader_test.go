@@ -174,6 +174,18 @@ func TestAnotherWriterDoesNotKeepARunAlive(t *testing.T) {
 	}
 }
 
+// Its read positions no longer advance, so they say nothing about a backlog.
+func TestAPartitionThatHasAllItsRecordsDoesNotKeepARunAlive(t *testing.T) {
+	p, o := alone(t, sourceFrom, sourceFrom+3)
+	p.limitTo(1)
+	p.look(o, logRange(0, targetFrom+3), logRange(0, sourceFrom+3))
+	p.take(sourceSide, fetch("ABC", sourceFrom, 0))
+	p.take(targetSide, fetch("ABC", targetFrom, 0))
+	if p.works(o, true); !p.over() || p.works(o, false) {
+		t.Errorf("over: %t; target: %+v", p.over(), p.target)
+	}
+}
+
 func TestAPassingErrorIsForgottenByTheNextFetch(t *testing.T) {
 	p, _ := alone(t, sourceFrom, sourceFrom+1)
 	p.failedToRead(targetSide, errors.New("the token endpoint is down"), false)

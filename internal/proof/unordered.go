@@ -463,7 +463,7 @@ func (l *logState) outcome(err error, orphans bool) (PartitionOutcome, string) {
 	case l.unread() > 0:
 		return PartitionPending, fmt.Sprintf("an open transaction on the source hides %d offsets", l.unread())
 	case l.expired > 0:
-		return PartitionUnprovable, fmt.Sprintf("%d source offsets expired before they were read", l.expired)
+		return PartitionUnprovable, expiredReason(l.expired)
 	case f.ambiguous && g.latest:
 		return PartitionUnprovable, "a key is in several partitions of one cluster, so it has no defined latest value"
 	case f.equalsEarlier:
