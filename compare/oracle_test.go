@@ -16,9 +16,9 @@ import (
 // histories is the number of partitions for each setup. Each holds one generated history.
 const histories = 200
 
-func TestTheVerdictAgreesWithTheOracle(t *testing.T) { //nolint:tparallel // the subtests mostly wait, so all run at once
+func TestTheVerdictAgreesWithTheOracle(t *testing.T) {
 	t.Parallel()
-	var all sync.WaitGroup
+	var all sync.WaitGroup // the subtests mostly wait, so all run at once
 	for i, setup := range simcopy.Setups() {
 		all.Go(func() {
 			t.Run(fmt.Sprintf("%+v", setup), func(t *testing.T) { checkVerdicts(t, setup, rand.New(rand.NewPCG(1, uint64(i)))) })

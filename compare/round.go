@@ -106,10 +106,6 @@ func (p *Partition) source() offsetmap.TopicPartition {
 	return offsetmap.TopicPartition{Topic: p.Topic, Partition: p.Partition}
 }
 
-func (p *Partition) target() offsetmap.TopicPartition {
-	return offsetmap.TopicPartition{Topic: p.TargetTopic, Partition: p.Partition}
-}
-
 // divide assigns each partition to its method. One that cannot be compared gets the reason.
 func (r *round) divide() {
 	r.results = make(map[offsetmap.TopicPartition]*Partition, len(r.report.Partitions))

@@ -259,7 +259,7 @@ func (a *app) compared(ctx context.Context, f *compareFlags, o compare.Options, 
 
 // exportMissing also writes an empty file, so that an earlier export is not mistaken for this one.
 func (a *app) exportMissing(ctx context.Context, path string, r *compare.Report, o compare.Options) error {
-	if ctx.Err() != nil {
+	if interrupted := ctx.Err() != nil; interrupted {
 		a.note("warning: %s was not written", path)
 		return nil
 	}
@@ -329,10 +329,12 @@ func comparisonTable(w io.Writer, r *compare.Report) {
 				faults = append(faults, row)
 			}
 		}
-		if p.Outcome == compare.Failed {
-			failed = append(failed, []any{partitionName(p), p.Outcome, p.Reason})
-		} else if p.Outcome == compare.NotProven {
-			undecided = append(undecided, []any{partitionName(p), p.Outcome, p.Reason})
+		switch row := []any{partitionName(p), p.Outcome, p.Reason}; p.Outcome {
+		case compare.Failed:
+			failed = append(failed, row)
+		case compare.NotProven:
+			undecided = append(undecided, row)
+		case compare.Proven, compare.Empty:
 		}
 	}
 	screenOfRows(w, []any{"PARTITION", "RECORD", "SOURCE OFFSET", "TARGET OFFSET", "DIFFERS"}, append(faults, lesser...))

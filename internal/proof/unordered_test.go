@@ -1,3 +1,4 @@
+//nolint:dupword // the logs of these tests have equal records
 package proof
 
 import (
@@ -248,10 +249,11 @@ func TestUnorderedVerdicts(t *testing.T) {
 	}
 	for _, tt := range tests {
 		p := report.Partitions[slices.IndexFunc(report.Partitions, func(p PartitionReport) bool { return p.Source.Topic == tt.name })]
-		got := fmt.Sprintf("%s %v", p.Outcome, p.Missing)
+		words := []string{fmt.Sprintf("%s %v", p.Outcome, p.Missing)}
 		for _, e := range p.Examples {
-			got += " " + string(e.Fault)
+			words = append(words, string(e.Fault))
 		}
+		got := strings.Join(words, " ")
 		if !slices.Contains(strings.Split(tt.want, "|"), got) {
 			t.Errorf("%s: got %q (%s), want %q", tt.name, got, p.Reason, tt.want)
 		}

@@ -57,6 +57,7 @@ func BenchmarkCompare(b *testing.B) {
 	s.source, s.target = l.Source.Bootstrap, l.Target.Bootstrap
 	table := "| Case | Reader | Time | Range | CPU time | Peak memory |\n|---|---|---:|---:|---:|---:|\n"
 	var verdicts []string
+	var body []string
 	for _, t := range chosen {
 		fmt.Fprintf(os.Stderr, "%s: writing %d records in %d partitions to each cluster\n", t.name, t.records(), t.partitions)
 		if err := t.fill(ctx, s.source, s.target); err != nil {
@@ -69,7 +70,7 @@ func BenchmarkCompare(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		table += rows(t, results)
+		body = append(body, rows(t, results))
 		verdicts = append(verdicts, verdict(t, results))
 	}
 	if *keep {
@@ -77,7 +78,7 @@ func BenchmarkCompare(b *testing.B) {
 		<-ctx.Done()
 		return
 	}
-	fmt.Printf("\nKafka %s, %d pairs of %d bytes, medians of %d rounds.\n\n%s\n%s\n\n", l.Version, *pairs, valueBytes, *rounds, table, strings.Join(verdicts, "\n"))
+	fmt.Printf("\nKafka %s, %d pairs of %d bytes, medians of %d rounds.\n\n%s\n%s\n\n", l.Version, *pairs, valueBytes, *rounds, table+strings.Join(body, ""), strings.Join(verdicts, "\n"))
 }
 
 // choose returns the topics that the flags name, if this machine can run them.

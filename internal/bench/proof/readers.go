@@ -87,7 +87,7 @@ func floor(ctx context.Context, address, topic string, want int64) (n int64, err
 	return n, nil
 }
 
-// countBatches counts the offsets from from on in the complete batches of a fetch, and returns
+// countBatches counts the offsets at or above from in the complete batches of a fetch, and returns
 // the offset to fetch next. The benchmark's topics have a record at every offset.
 func countBatches(b []byte, from int64) (records, next int64) {
 	const lengthAt, lengthEnd, lastDeltaAt = 8, 12, 23 // positions in a record batch

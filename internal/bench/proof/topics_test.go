@@ -79,7 +79,7 @@ func (t topic) write(ctx context.Context, address string, oldest time.Time, batc
 	if err := t.skip(ctx, client, admin, oldest, start); err != nil {
 		return fmt.Errorf("moving the start of %s: %w", t.name, err)
 	}
-	random := rand.New(rand.NewPCG(1, 2)) //nolint:gosec // to be repeated, not to be guessed
+	random := rand.New(rand.NewPCG(1, 2))
 	each := t.perPartition()
 	for p := range t.partitions {
 		for first := 0; first < each; first += batchRecords {
