@@ -171,7 +171,7 @@ func TestConfigsOneByOne(t *testing.T) {
 		"an alias with spaces":                {[]string{"source.cluster.alias", " source"}, []string{"block config/source-alias source.cluster.alias"}},
 		"no class":                            {[]string{"connector.class", ""}, []string{"block connector/class connector.class"}},
 		"no topics means all":                 {[]string{"topics", "", "topics.exclude", "refunds"}, []string{"block config/topics-unplanned orders-archive", "warn config/replication-factor replication.factor", "warn config/topics-wide topics"}},
-		"topics is empty":                     {[]string{"topics", " "}, []string{"block config/topics-unselected orders", "block config/topics-unselected payments"}},
+		"topics is empty":                     {[]string{"topics", " "}, []string{"block config/malformed-value topics", "block config/topics-unselected orders", "block config/topics-unselected payments"}},
 		"topics from a provider":              {[]string{"topics", "${file:/etc/mm2:topics}"}, []string{"block config/topics-unplanned topics", "block config/topics-unselected topics", "info config/action-reload config.action.reload"}},
 		"a filter of one's own":               {[]string{"topic.filter.class", "com.example.Filter"}, []string{"block config/topics-unplanned topics", "block config/topics-unselected topics", "warn config/foreign-class topic.filter.class"}},
 		"a star alone is no regex":            {[]string{"topics", "*"}, []string{"block config/topics-unplanned topics", "block config/topics-unselected topics", "warn config/replication-factor replication.factor"}},

@@ -259,9 +259,9 @@ func (a *app) compared(ctx context.Context, f *compareFlags, o compare.Options, 
 
 // exportMissing also writes an empty file, so that an earlier export is not mistaken for this one.
 func (a *app) exportMissing(ctx context.Context, path string, r *compare.Report, o compare.Options) error {
-	if interrupted := ctx.Err() != nil; interrupted {
+	if ctx.Err() != nil {
 		a.note("warning: %s was not written", path)
-		return nil
+		return nil //nolint:nilerr // the verdict already reports the interrupt
 	}
 	var written int64
 	if err := localfs.Replace(path, func(w io.Writer) (err error) {
