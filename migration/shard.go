@@ -23,14 +23,14 @@ type Shard struct {
 	Of    int `json:"of"`
 }
 
-// ParseShard reads "INDEX/OF", such as "0/4" to "3/4".
+// ParseShard reads "INDEX/COUNT", such as "0/4" to "3/4".
 func ParseShard(text string) (Shard, error) {
 	index, of, some := strings.Cut(text, "/")
 	i, err := strconv.Atoi(index)
 	n, errOf := strconv.Atoi(of)
 	s := Shard{i, n}
 	if !some || err != nil || errOf != nil || s.validate() != nil || n == 0 {
-		return Shard{}, fmt.Errorf("shard %q: want INDEX/OF with INDEX from 0 to OF-1, such as 0/4", text)
+		return Shard{}, fmt.Errorf("shard %q: want INDEX/COUNT with INDEX from 0 to COUNT-1, such as 0/4", text)
 	}
 	return s, nil
 }

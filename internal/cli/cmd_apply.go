@@ -155,7 +155,7 @@ proof needs them. A RUNNING connector does not prove that records arrive: run wa
 					return err
 				}
 				if err := a.printValue(started, func(w io.Writer) {
-					fmt.Fprintf(w, "connector %s is RUNNING with %s; no record is verified yet\nplan %s, started by %s\n", s.Connector.Name, taskCount(started.Tasks), started.Digest, escape.Line(by))
+					fmt.Fprintf(w, "connector %s is RUNNING with %s; no record is verified yet\nplan %s, started by %s\n", s.Connector.Name, quantity(started.Tasks, "task"), started.Digest, escape.Line(by))
 					for _, f := range started.Doubts {
 						fmt.Fprintln(w, escape.Line(f.String()))
 					}
@@ -173,8 +173,6 @@ proof needs them. A RUNNING connector does not prove that records arrive: run wa
 	}
 	return cmd
 }
-
-func taskCount(n int) string { return quantity(n, "task") }
 
 func (a *app) createCommand() *cobra.Command {
 	return a.step("create", "Create the connector in the STOPPED state",

@@ -48,7 +48,7 @@ func (f *copyFlags) choice() (c topicChoice, err error) {
 	case f.connector != "" && f.prefix != "":
 		return c, usagef("--target-prefix cannot be combined with --connector, whose config names the target topics")
 	case f.prefix != "" && offsetmap.ValidateTopic(f.prefix+"a") != nil:
-		return c, usagef("--target-prefix %q: want the beginning of a topic name, such as source. with its dot", f.prefix)
+		return c, usagef("--target-prefix %q: want only letters, digits, dots, - and _", f.prefix)
 	}
 	c.named = map[string]string{}
 	for _, typed := range f.topics {

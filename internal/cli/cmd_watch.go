@@ -204,7 +204,7 @@ func (a *app) markRestart(ctx context.Context, s *session, plan *offsetmap.Plan,
 	if err := migration.WriteFile(path, document); err != nil {
 		return proof, err
 	}
-	a.note("written: %s, %s; now restart the workers one by one", path, taskCount(len(mark.Tasks)))
+	a.note("written: %s, %s; now restart the workers one by one", path, quantity(len(mark.Tasks), "task"))
 	a.next("watch", "--after-restart")
 	return proof, nil
 }

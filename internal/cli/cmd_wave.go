@@ -167,7 +167,7 @@ func (a *app) goOn(ctx context.Context, s *session, word migration.Approval) err
 		return err
 	}
 	return a.printValue(started, func(w io.Writer) {
-		fmt.Fprintf(w, "connector %s is RUNNING with %s; no new record is verified yet\nplan %s, continued by %s\n", s.Connector.Name, taskCount(started.Tasks), started.Digest, escape.Line(word.By))
+		fmt.Fprintf(w, "connector %s is RUNNING with %s; no new record is verified yet\nplan %s, continued by %s\n", s.Connector.Name, quantity(started.Tasks, "task"), started.Digest, escape.Line(word.By))
 	})
 }
 

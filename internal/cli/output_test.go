@@ -62,7 +62,7 @@ func TestAWaitIsNotToldToTheNanosecond(t *testing.T) {
 
 func TestOneTaskIsNoPlural(t *testing.T) {
 	t.Parallel()
-	if got := taskCount(1) + ", " + taskCount(2); got != "1 task, 2 tasks" {
+	if got := quantity(1, "task") + ", " + quantity(2, "task"); got != "1 task, 2 tasks" {
 		t.Errorf("got %q", got)
 	}
 }

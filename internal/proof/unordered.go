@@ -445,9 +445,9 @@ func (u *unordered) report() Report {
 
 // outcome judges a source partition. The arguments describe its whole group.
 func (l *logState) outcome(err error, orphans bool) (PartitionOutcome, string) {
-	f, g, unit := &l.found, l.group, "records"
+	f, g, unit := &l.found, l.group, "record"
 	if g.latest {
-		unit = "keys"
+		unit = "key"
 	}
 	switch {
 	case f.Faults() > 0:
@@ -457,9 +457,9 @@ func (l *logState) outcome(err error, orphans bool) (PartitionOutcome, string) {
 	case !g.decided:
 		return PartitionPending, "the comparison ended before the partition was decided"
 	case f.Pending > 0 && g.any(targetSide, (*logState).hidden):
-		return PartitionHidden, fmt.Sprintf("%d %s are pending, and an open transaction on the target hides later records", f.Pending, unit)
+		return PartitionHidden, plural(f.Pending, unit+" is", unit+"s are") + " pending, and an open transaction on the target hides later records"
 	case f.Pending > 0:
-		return PartitionPending, fmt.Sprintf("the target is behind by %d %s, from source offset %d; no later record shows whether this is lag or loss", f.Pending, unit, f.waits[0])
+		return PartitionPending, fmt.Sprintf("the target is behind by %s, from source offset %d; no later record shows whether this is lag or loss", plural(f.Pending, unit, unit+"s"), f.waits[0])
 	case l.unread() > 0:
 		return PartitionPending, fmt.Sprintf("an open transaction on the source hides %d offsets", l.unread())
 	case l.expired > 0:
@@ -467,13 +467,13 @@ func (l *logState) outcome(err error, orphans bool) (PartitionOutcome, string) {
 	case f.ambiguous && g.latest:
 		return PartitionUnprovable, "a key is in several partitions of one cluster, so it has no defined latest value"
 	case f.equalsEarlier:
-		return PartitionUnprovable, "some records equal records from before the start, and without timestamps their copies cannot be told apart"
+		return PartitionUnprovable, "the source has equal records before and after the start of the comparison, and without timestamps their copies cannot be told apart"
 	case f.Unprovable > 0:
-		return PartitionUnprovable, fmt.Sprintf("%d %s have no copy, but retention, compaction or another writer may have removed it", f.Unprovable, unit)
+		return PartitionUnprovable, "the target lacks " + plural(f.Unprovable, unit, unit+"s") + ", which retention, compaction or another writer may have removed"
 	case f.ambiguous:
 		return PartitionUnprovable, "several partitions have equal records, and the target has too few copies of them"
 	case orphans:
-		return PartitionUnprovable, "the target has values for keys that the source does not have, so a tombstone may be lost; the foreign records are examples"
+		return PartitionUnprovable, "the target has values for keys that the source does not have, so a tombstone may be lost"
 	case f.Source == 0:
 		return PartitionNothingToCopy, ""
 	}

@@ -30,10 +30,10 @@ const (
 type Watch struct {
 	*Comparison
 
-	boundary, first, stored  *prometheus.GaugeVec // by topic and partition
-	lag, unread, storedAge   *prometheus.GaugeVec
-	lastLook, plan, bearable *prometheus.GaugeVec   // without labels: not served until they are known
-	errors                   *prometheus.CounterVec // by meaning
+	boundary, first, stored       *prometheus.GaugeVec // by topic and partition
+	lag, unread, storedAge        *prometheus.GaugeVec
+	lastLook, plan, maxDuplicates *prometheus.GaugeVec   // without labels: not served until they are known
+	errors                        *prometheus.CounterVec // by meaning
 
 	moved map[offsetmap.TopicPartition]storedSince
 }
@@ -48,15 +48,15 @@ type storedSince struct {
 func NewWatch(now func() time.Time) *Watch {
 	m := &Watch{
 		Comparison: NewComparison(now), moved: map[offsetmap.TopicPartition]storedSince{},
-		boundary:  gauges("boundary_offset", "The cutover offset: the first source offset that the connector has to copy.", "topic", "partition"),
-		first:     gauges("first_copied_offset", "Source offset of the first record that the target has from the cutover offset on.", "topic", "partition"),
-		stored:    gauges("stored_offset", "Source offset that Connect stores as the last one copied.", "topic", "partition"),
-		storedAge: gauges("stored_offset_age_seconds", "Time since the stored offset was last seen to change, or since it was first seen.", "topic", "partition"),
-		lag:       gauges("lag_records", "Readable source records that had not reached the target in the last proof.", "topic", "partition"),
-		unread:    gauges("unread_offsets", "Number of source offsets that the last comparison did not read. They are not included in the lag.", "topic", "partition"),
-		lastLook:  gauges("stored_offset_timestamp_seconds", "When Connect last answered with its stored offsets."),
-		plan:      gauges("plan_partitions", "Partitions of the plan that are watched."),
-		bearable:  gauges("max_duplicates", "Number of duplicates that the plan's attestation allows."),
+		boundary:      gauges("boundary_offset", "The cutover offset: the first source offset that the connector has to copy.", "topic", "partition"),
+		first:         gauges("first_copied_offset", "Source offset of the first record that the target has from the cutover offset on.", "topic", "partition"),
+		stored:        gauges("stored_offset", "Source offset that Connect stores as the last one copied.", "topic", "partition"),
+		storedAge:     gauges("stored_offset_age_seconds", "Time since the stored offset was last seen to change, or since it was first seen.", "topic", "partition"),
+		lag:           gauges("lag_records", "Readable source records that had not reached the target in the last proof.", "topic", "partition"),
+		unread:        gauges("unread_offsets", "Number of source offsets that the last comparison did not read. They are not included in the lag.", "topic", "partition"),
+		lastLook:      gauges("stored_offset_timestamp_seconds", "When Connect last answered with its stored offsets."),
+		plan:          gauges("plan_partitions", "Partitions of the plan that are watched."),
+		maxDuplicates: gauges("max_duplicates", "Number of duplicates that the plan's attestation allows."),
 		errors: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "flinkmm2_connect_request_errors_total", Help: "Failed request attempts to Kafka Connect, by cause.",
 		}, []string{"meaning"}),
@@ -64,7 +64,7 @@ func NewWatch(now func() time.Time) *Watch {
 	for _, one := range meanings {
 		m.errors.WithLabelValues(one.name) // start at 0, so that the first increase is visible
 	}
-	m.registry.MustRegister(m.boundary, m.first, m.stored, m.storedAge, m.lag, m.unread, m.lastLook, m.plan, m.bearable, m.errors)
+	m.registry.MustRegister(m.boundary, m.first, m.stored, m.storedAge, m.lag, m.unread, m.lastLook, m.plan, m.maxDuplicates, m.errors)
 	return m
 }
 
@@ -93,7 +93,7 @@ func (m *Watch) Proof(p *migration.Proof) {
 	m.read = false
 	m.count(p.ProofCounts)
 	if p.Bearable != nil {
-		m.bearable.WithLabelValues().Set(float64(p.Bearable.MaxDuplicates))
+		m.maxDuplicates.WithLabelValues().Set(float64(p.Bearable.MaxDuplicates))
 	}
 	m.lastProof.WithLabelValues().Set(float64(p.CreatedAt.Unix()))
 	m.plan.WithLabelValues().Set(float64(len(p.Partitions)))

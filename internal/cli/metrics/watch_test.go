@@ -150,7 +150,7 @@ func TestServedMetricsAreThoseOfTheList(t *testing.T) {
 	m.Proof(proofOfMany(1))
 	m.Progress(migration.WatchProgress{})
 	m.lastLook.WithLabelValues()
-	m.bearable.WithLabelValues()
+	m.maxDuplicates.WithLabelValues()
 	m.first.WithLabelValues("orders", "0")
 	m.stored.WithLabelValues("orders", "0")
 	m.storedAge.WithLabelValues("orders", "0")
