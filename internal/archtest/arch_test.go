@@ -19,6 +19,7 @@ const (
 // layers lists the library from the top. A package may import only packages of later
 // lines. Programs and test support are above all of them.
 var layers = []string{
+	"internal/config internal/shadow internal/kubelease",
 	"drill report telemetry/otelobserver telemetry/promobserver telemetry/slogobserver migration/evidence diagnose",
 	"migration delay loops schemaids translate",
 	"migration/lock migration/internal/history internal/delivery flow",
@@ -27,13 +28,13 @@ var layers = []string{
 	"internal/krb5 internal/peek",
 	"internal/proof flinkstate flinkstate/flinkrest connectrest mm2record internal/engine",
 	"internal/kafkaread internal/restapi internal/mm2config",
-	"offsetmap internal/awscreds internal/credfile internal/ctxtime internal/escape internal/jaas internal/jsoneq internal/jsonfile internal/localfs internal/osuser internal/parallel",
+	"offsetmap internal/awscreds internal/credfile internal/ctxtime internal/escape internal/jaas internal/jsoneq internal/jsonfile internal/localfs internal/osuser internal/parallel internal/program internal/strictyaml",
 	"internal/userfile",
 }
 
 // Adapters exist to wrap other modules. The rest of the library imports only coreModules.
 var (
-	adapters    = []string{"clientprops", "internal/awscreds", "internal/krb5", "stores", "telemetry/otelobserver", "telemetry/promobserver"}
+	adapters    = []string{"clientprops", "internal/awscreds", "internal/config", "internal/krb5", "internal/strictyaml", "stores", "telemetry/otelobserver", "telemetry/promobserver"}
 	coreModules = []string{"github.com/twmb/franz-go", "github.com/hashicorp/go-retryablehttp", "github.com/klauspost/compress", "github.com/pierrec/lz4"}
 )
 

@@ -25,7 +25,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/delay"
-	"github.com/flinkmm2/flinkmm2/internal/cli/config"
+	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/testing/flowstage"
 	"github.com/flinkmm2/flinkmm2/internal/testing/schematest"
 )

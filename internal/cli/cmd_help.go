@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/flinkmm2/flinkmm2/examples/quickstart/demo"
-	"github.com/flinkmm2/flinkmm2/internal/cli/config"
-	"github.com/flinkmm2/flinkmm2/internal/cli/program"
+	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/assess"
-	"github.com/flinkmm2/flinkmm2/internal/cli/config"
+	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"

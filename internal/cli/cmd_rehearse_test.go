@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/flinkmm2/flinkmm2/internal/cli/config"
+	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/flinkmm2/flinkmm2/internal/cli/program"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 )
 
 // collectAt is the default GOGC. Collecting less often saves a sixth of the time of a short

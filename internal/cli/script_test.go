@@ -23,9 +23,9 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
-	"github.com/flinkmm2/flinkmm2/internal/cli/config"
-	"github.com/flinkmm2/flinkmm2/internal/cli/program"
+	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakeaws"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakeflink"
 	"github.com/flinkmm2/flinkmm2/migration"

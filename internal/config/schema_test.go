@@ -18,7 +18,7 @@ import (
 
 var update = flag.Bool("update", false, "write docs/migration.schema.json")
 
-const schemaFile = "../../../docs/migration.schema.json"
+const schemaFile = "../../docs/migration.schema.json"
 
 type schemaNode struct {
 	Schema      string                 `json:"$schema,omitempty"`
@@ -33,7 +33,7 @@ type schemaNode struct {
 // fieldTable returns the meaning of each field that the manual lists.
 func fieldTable(t *testing.T) map[string]string {
 	t.Helper()
-	page, err := os.ReadFile("../../../docs/configuration.md")
+	page, err := os.ReadFile("../../docs/configuration.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,7 +122,7 @@ func TestTheManualAndTheSchemaHaveEveryField(t *testing.T) {
 
 func TestTheSchemaAcceptsTheSampleAndRefusesAnUnknownField(t *testing.T) {
 	schema, schemaErr := os.ReadFile(schemaFile)
-	sample, sampleErr := os.ReadFile("../migration.sample.yaml")
+	sample, sampleErr := os.ReadFile("../cli/migration.sample.yaml")
 	if schemaErr != nil || sampleErr != nil {
 		t.Fatal(schemaErr, sampleErr)
 	}

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/cli/strictyaml"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
 )
 
 var strimziAPI = regexp.MustCompile(`(?m)^[^#\n]*\bapiVersion"?\s*:\s*["']?kafka\.strimzi\.io\\?/`)
