@@ -361,9 +361,9 @@ func TestDocsCommandsRun(t *testing.T) {
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"page": openDocPage, "next": nextDocCommand, "omit": omitDocCommand, "shown": shownInDocs,
-			"stage": startStage, "topic": topicCommand, "copied": copiedCommand, "produce": produceCommand, "holds": holdsCommand, "stored": storedCommand,
+			"stage": startStage, "topic": topicCommand, "copied": copiedCommand, "produce": produceCommand, "committed": committedCommand, "stored": storedCommand,
 			"fill": fillCommand, "edit": editCommand, "runbook": runbookCommand, "status": statusCommand, "writes": writesCommand,
-			"commit": commitCommand, "fault": faultCommand, "connector": connectorCommand, "record": recordCommand, "world": worldCommand,
+			"commit": commitCommand, "fault": faultCommand, "connector": connectorCommand, "record": recordCommand, "clusterstate": clusterStateCommand,
 		},
 	})
 }

@@ -59,9 +59,9 @@ func TestAWholeMigrationOverSASLSSL(t *testing.T) {
 	fmt.Fprintf(n.screen, "Starting two brokers and a Connect worker of Kafka %s, with SASL_SSL and ACLs. The first run fetches their jars.\n", lab.DefaultVersion)
 	n.start(t)
 	commands := map[string]func(*testscript.TestScript, bool, []string){
-		"topic": topicCommand, "copied": copiedCommand, "produce": produceCommand, "world": worldCommand, "stored": storedCommand,
+		"topic": topicCommand, "copied": copiedCommand, "produce": produceCommand, "clusterstate": clusterStateCommand, "stored": storedCommand,
 		"fill": fillCommand, "edit": editCommand, "attest": attestCommand, "answers": answersCommand, "status": statusCommand,
-		"expire": expireCommand, "planted": plantedCommand, "mirror": mirrorCommand, "connector": connectorCommand, "sets": setsCommand,
+		"expire": expireCommand, "planted": plantedCommand, "mirror": mirrorCommand, "connector": connectorCommand, "setoffset": setOffsetCommand,
 		"runbook": n.runbook, "grant": n.grant, "allow": n.allow, "restart": n.restart, "drained": n.drained,
 		"say": func(_ *testscript.TestScript, _ bool, args []string) {
 			fmt.Fprintf(n.screen, "\n\n=== %s\n", strings.Join(args, " "))

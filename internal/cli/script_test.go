@@ -61,9 +61,9 @@ func TestMain(m *testing.M) {
 // sampleScripts are the scripts of the default tier, chosen to cover the commands.
 // The tag slow adds the other scripts.
 var sampleScripts = []string{
-	"accepted", "assess", "back-to-the-group-before-the-start", "backup-put-back", "c-below-the-log-start", "compare", "config-generate", "cutover", "cutover-halts", "demo", "drill",
+	"accepted", "assess", "rollback-to-group-before-start", "backup-restored", "c-below-the-log-start", "compare", "config-generate", "cutover", "cutover-halts", "demo", "drill",
 	"evidence", "field-unknown", "from-the-driver", "init", "inspect", "lint", "lint-mirror", "locks", "plan-edited", "program-name", "record-dropped", "rehearse",
-	"run", "slips-of-the-hand", "state-converted", "topics", "translate", "usage", "watch-metrics", "waves",
+	"run", "typing-errors", "state-converted", "topics", "translate", "usage", "watch-metrics", "waves",
 }
 
 // TestScripts runs a sample of the stories of testdata/script. Each has a stage of its own.
@@ -87,14 +87,14 @@ var sampleScripts = []string{
 //	forget GROUP                 the source's group is deleted
 //	transacted TOPIC-N COUNT     so many more on the source, in a transaction that ends
 //	opened TOPIC-N COUNT         so many more on the target, in a transaction that stays open
-//	holds GROUP TOPIC OFFSET...  what it has committed, from partition 0 on; - where nothing
+//	committed GROUP TOPIC OFFSET...  checks what the group has committed, from partition 0 on; - where nothing
 //	join GROUP TOPIC             a consumer joins it, and stays
 //	lost group GROUP             its next commit is done; neither the answer nor what it holds then comes back
 //	lost offsets                 the same with the next write of Connect's offsets
 //	lost nothing                 ends both
 //	bucket NAME DIR KEY          an S3 with a bucket that holds the files of DIR below KEY; its address and keys are in AWS_*
 //	stored DIR TOPIC-N NUMBER    what the savepoint in DIR stores for the partition
-//	respell FILE OLD NEW         a text of a binary file in another spelling of its length, both as Go quotes them
+//	replacebytes FILE OLD NEW    replaces a text in a binary file with another of the same length, both quoted as in Go
 //	flink RECORDING SAVEPOINT    Flink's REST API as it was recorded, with SAVEPOINT as the job's last; its URL is in FLINK
 //	job ...                      a Flink job that really copies: see jobCommand
 //	flink forgets                it knows no job any more
@@ -104,13 +104,13 @@ var sampleScripts = []string{
 //	withoutflink FILE POSITIONS  gives a migration file these positions, and the attestations of a predecessor
 //	attest NAME VALUE            fills in an attestation of migration.yaml as init has left it
 //	answers LINE...              standard input of the next run of the program; a last line that ends with ... is cut off there
-//	world                        prints the topics of both clusters with their ends, and the connectors
+//	clusterstate                 prints the topics of both clusters with their ends, and the connectors
 //	signaled int|kill TEXT ARGS...  runs the program, and sends it the signal once it has said the text
 //	fill FILE...                 puts the values of $NAMES into a file
 //	edit FILE OLD NEW            replaces a text that must be there; \n in NEW ends a line
 //	crlf DIR                     gives its text files CRLF line ends and a byte order mark
 //	setquoted NAME LITERAL       sets a variable to a Go string literal
-//	sets NAME ALIAS TOPIC-N M    the connector's stored offset, past the program; - clears it
+//	setoffset NAME ALIAS TOPIC-N M  the connector's stored offset, past the program; - clears it
 //	[!] runbook ARGS...          runs the program; $DIGEST is the last plan's or draft's that it printed, $BACKUP the last backup's that it kept
 //	runbook ? ARGS...            runs it where success depends on who is faster
 //	interrupted METHOD PATH ARGS...  runs it, and sends SIGINT when the worker has carried out that request
@@ -148,10 +148,10 @@ func runScripts(t *testing.T, names []string) {
 			return usualMigration(e, own)
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"job": jobCommand, "answers": answersCommand, "attest": attestCommand, "world": worldCommand, "signaled": signaledCommand,
+			"job": jobCommand, "answers": answersCommand, "attest": attestCommand, "clusterstate": clusterStateCommand, "signaled": signaledCommand,
 
 			"stage": startStage, "topic": topicCommand, "copied": copiedCommand, "renamed": renamedCommand, "delivered": deliveredCommand, "produce": produceCommand, "expire": expireCommand,
-			"recreate": recreateCommand, "connector": connectorCommand, "config": configCommand, "sets": setsCommand, "commit": commitCommand, "locked": lockedCommand, "moves": movesCommand, "transacted": transactedCommand, "holds": holdsCommand, "join": joinCommand, "lost": lostCommand, "opened": openedCommand, "fault": faultCommand, "bucket": bucketCommand, "flink": flinkCommand, "fill": fillCommand, "edit": editCommand, "stored": storedCommand, "respell": respellCommand,
+			"recreate": recreateCommand, "connector": connectorCommand, "config": configCommand, "setoffset": setOffsetCommand, "commit": commitCommand, "locked": lockedCommand, "moves": movesCommand, "transacted": transactedCommand, "committed": committedCommand, "join": joinCommand, "lost": lostCommand, "opened": openedCommand, "fault": faultCommand, "bucket": bucketCommand, "flink": flinkCommand, "fill": fillCommand, "edit": editCommand, "stored": storedCommand, "replacebytes": replaceBytesCommand,
 			"crlf": crlfCommand, "setquoted": setQuotedCommand, "gateway": gatewayCommand, "record": recordCommand, "forget": forgetCommand, "oldworkers": oldWorkersCommand, "withoutflink": withoutFlinkCommand,
 			"planted": plantedCommand, "mirror": mirrorCommand, "readonly": readOnlyCommand,
 			"runbook": runbookCommand, "scraped": scrapedCommand, "status": statusCommand, "writes": writesCommand, "interrupted": interruptedCommand,
@@ -320,8 +320,8 @@ func configCommand(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(stageOf(ts).configure(ctx, args[0], args[1], args[2]))
 }
 
-func setsCommand(ts *testscript.TestScript, neg bool, args []string) {
-	usage(ts, neg, len(args) == 4, "sets NAME ALIAS TOPIC-PARTITION M|-")
+func setOffsetCommand(ts *testscript.TestScript, neg bool, args []string) {
+	usage(ts, neg, len(args) == 4, "setoffset NAME ALIAS TOPIC-PARTITION M|-")
 	tp, err := offsetmap.ParseTopicPartition(args[2])
 	ts.Check(err)
 	var m offsetmap.SourceOffset

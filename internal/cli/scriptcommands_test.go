@@ -90,10 +90,10 @@ func afterKryo(b []byte, topic string, p int32) int {
 	return i + len(key)
 }
 
-// respellCommand replaces every occurrence of a text in a binary file with another of the same
+// replaceBytesCommand replaces every occurrence of a text in a binary file with another of the same
 // length. Both are quoted as in Go.
-func respellCommand(ts *testscript.TestScript, neg bool, args []string) {
-	usage(ts, neg, len(args) == 3, "respell FILE OLD NEW")
+func replaceBytesCommand(ts *testscript.TestScript, neg bool, args []string) {
+	usage(ts, neg, len(args) == 3, "replacebytes FILE OLD NEW")
 	spelled := func(s string) []byte {
 		text, err := strconv.Unquote(`"` + s + `"`)
 		ts.Check(err)
@@ -122,9 +122,9 @@ func attestCommand(ts *testscript.TestScript, neg bool, args []string) {
 	editCommand(ts, false, []string{"migration.yaml", open, fmt.Sprintf("%s: {value: %s, by: li, reason: looked it up}", args[0], args[1])})
 }
 
-// worldCommand leaves out the topics in which brokers and workers keep their own state.
-func worldCommand(ts *testscript.TestScript, neg bool, args []string) {
-	usage(ts, neg, len(args) == 0, "world")
+// clusterStateCommand leaves out the topics in which brokers and workers keep their own state.
+func clusterStateCommand(ts *testscript.TestScript, neg bool, args []string) {
+	usage(ts, neg, len(args) == 0, "clusterstate")
 	ctx, cancel := within()
 	defer cancel()
 	var lines []string
