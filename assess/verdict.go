@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -129,7 +129,7 @@ func (r *Result) judgeTopics(studies []*study, job *flinkJob) {
 	for _, s := range studies {
 		merged := sources[s.Target]
 		if len(merged) > 1 && merged[0] == s.Source {
-			r.refuse(s.Source, fmt.Sprintf("The job merges topics %s into topic %s. Each source topic needs a target topic of its own.", escape.Few(merged), s.Target))
+			r.refuse(s.Source, fmt.Sprintf("The job merges topics %s into topic %s. Each source topic needs a target topic of its own.", english.Few(merged), s.Target))
 		}
 		if len(merged) > 1 {
 			s.Foreign, s.unexplained = 0, 0
@@ -158,7 +158,7 @@ func (r *Result) judgeTopic(s *study) {
 	case len(s.originals.records) == 0:
 		decide(readCode+" Check that it writes to topic "+s.Target+".", "Topic %s has no records that the job has read, so nothing was compared.", s.Source)
 	case len(s.candidates) > 0:
-		decide(nameTarget, "The job may write the records of topic %s to any of these topics: %s.", s.Source, escape.Few(s.candidates))
+		decide(nameTarget, "The job may write the records of topic %s to any of these topics: %s.", s.Source, english.Few(s.candidates))
 	case s.Transforms && s.found == 0:
 		refuse("The job transforms values: topic %s on the target has %d recent records, and none has the value of a record that the job read from topic %s.", s.Target, s.strangers, s.Source)
 	case s.Transforms:
@@ -209,7 +209,7 @@ func (op Operator) isPlumbing() bool {
 func (r *Result) judgeJob(job *flinkJob) {
 	if len(r.Positions) == 0 {
 		if other := job.otherSources(); len(other) > 0 && r.hasMetrics(job) {
-			r.refuse("", fmt.Sprintf("The job reads no Kafka topic: %s has no Kafka metrics.", escape.Few(other)))
+			r.refuse("", fmt.Sprintf("The job reads no Kafka topic: %s has no Kafka metrics.", english.Few(other)))
 		} else {
 			r.decide("", "Flink's metrics show no Kafka partition of the job.", "Check that the job's tasks are running, and assess the job again.")
 		}
@@ -232,7 +232,7 @@ func (r *Result) judgeJob(job *flinkJob) {
 		}
 	}
 	if other := job.otherSources(); len(other) > 0 {
-		r.decide("", fmt.Sprintf("The job also has a source that is not Kafka: %s.", escape.Few(other)), "Check that nothing depends on that source, because the cutover stops the whole job.")
+		r.decide("", fmt.Sprintf("The job also has a source that is not Kafka: %s.", english.Few(other)), "Check that nothing depends on that source, because the cutover stops the whole job.")
 	} else if r.Sources > 1 {
 		r.decide("", fmt.Sprintf("The job has %d Kafka sources. One migration transfers the offsets of one source, but the cutover stops the whole job.", r.Sources),
 			"Write a migration file for each source with init --savepoint and --operator. Stop the job once, and plan each migration from that savepoint.")

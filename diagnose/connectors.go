@@ -10,7 +10,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/delay"
 	"github.com/flinkmm2/flinkmm2/flow"
-	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -107,7 +107,7 @@ func (r *run) copying(ctx context.Context, f *flow.Flow, d delay.Report) map[off
 		}
 	}
 	if len(doubtful) > 0 {
-		row.unknown(f.Name, "it is not known whether a task copies "+escape.Few(doubtful))
+		row.unknown(f.Name, "it is not known whether a task copies "+english.Few(doubtful))
 	}
 	if tolerance, err := preflight.ConfigValue(f.Config, "errors.tolerance", "none"); err != nil || !strings.EqualFold(tolerance, "none") {
 		row.add(Noted, f.Name, "Set errors.tolerance=none.", "with %s, records that the target rejects may be dropped, and this report cannot detect that", setting(f.Connector, "errors.tolerance", ""))
@@ -121,7 +121,7 @@ func (r *run) copying(ctx context.Context, f *flow.Flow, d delay.Report) map[off
 		}
 		detail := fmt.Sprintf("topics selected: %d", len(d.Topics))
 		if len(quiet) > 0 {
-			detail += "; the source has nothing new in " + escape.Few(quiet)
+			detail += "; the source has nothing new in " + english.Few(quiet)
 		}
 		row.add(Clear, f.Name, "", "%s", detail)
 	}
@@ -162,11 +162,11 @@ func (r *run) withoutTask(ctx context.Context, f *flow.Flow, d delay.Report) (ma
 		return out, nil
 	}
 	if len(down) > 0 {
-		row.add(Found, f.Name, "See GET "+path(f.Connector)+"/status. An UNASSIGNED task waits for scheduled.rebalance.max.delay.ms.", "the task of %s is not RUNNING", escape.Few(down))
+		row.add(Found, f.Name, "See GET "+path(f.Connector)+"/status. An UNASSIGNED task waits for scheduled.rebalance.max.delay.ms.", "the task of %s is not RUNNING", english.Few(down))
 	}
 	if len(unassigned) > 0 {
 		row.add(Found, f.Name, "Wait for the next topic refresh, or POST "+path(f.Connector)+"/restart. If that does not help, the worker's log says why it cannot list or create the topics.",
-			"selected, but not assigned to any task: %s (%s, %s)", escape.Few(unassigned), setting(f.Connector, "refresh.topics.enabled", "true"), setting(f.Connector, "refresh.topics.interval.seconds", "600"))
+			"selected, but not assigned to any task: %s (%s, %s)", english.Few(unassigned), setting(f.Connector, "refresh.topics.enabled", "true"), setting(f.Connector, "refresh.topics.interval.seconds", "600"))
 	}
 	return out, nil
 }

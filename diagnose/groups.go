@@ -13,7 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/delay"
 	"github.com/flinkmm2/flinkmm2/flow"
-	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/peek"
 	"github.com/flinkmm2/flinkmm2/mm2record"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -70,7 +70,7 @@ func (r *run) groups(ctx context.Context, f *flow.Flow, d delay.Report) {
 		groups[e], r.groupSeen[names[i]] = append(groups[e], names[i]), true
 	}
 	for _, e := range kinds {
-		row.add(e.Verdict, f.Name, e.Remedy, "group %s: %s", escape.Few(groups[e]), e.Detail)
+		row.add(e.Verdict, f.Name, e.Remedy, "group %s: %s", english.Few(groups[e]), e.Detail)
 	}
 	if len(kinds) == 0 {
 		row.add(Clear, f.Name, "", "no group to sync")
@@ -167,17 +167,17 @@ func (r *run) group(ctx context.Context, f *flow.Flow, name string, targets map[
 	switch {
 	case len(untranslated) > 0:
 		return evidence(Found, "Wait for the group refresh interval and the checkpoint interval. A group never gets a checkpoint if its offset is before the oldest offset sync, or the partition is empty: use flinkmm2 translate for such a group.",
-			"no checkpoint for %s (%s: %s, %s, %s)", escape.Few(untranslated), c.Name, setting(c.Connector, "topics", ".*"),
+			"no checkpoint for %s (%s: %s, %s, %s)", english.Few(untranslated), c.Name, setting(c.Connector, "topics", ".*"),
 			setting(c.Connector, "refresh.groups.interval.seconds", "600"), setting(c.Connector, "emit.checkpoints.interval.seconds", "60")), nil
 	case !syncs:
 		return evidence(unasked, "Set sync.group.offsets.enabled=true, or commit the translated offsets during failover.", "the group has checkpoints, but %s does not commit them: sync.group.offsets.enabled is false", c.Name), err
 	case len(absent) > 0:
-		return evidence(Found, members, "the group has checkpoints, but no offset on %s for %s (%s)", f.Target.Name, escape.Few(absent), interval), nil
+		return evidence(Found, members, "the group has checkpoints, but no offset on %s for %s (%s)", f.Target.Name, english.Few(absent), interval), nil
 	case len(ahead) > 0:
 		return evidence(doubtful, "MirrorMaker 2 never rewinds a group, so offsets from a failover test or from before a reset remain on the target. Unless the group has already failed over, use flinkmm2 translate.",
-			"the group's offsets on %s are not backed by a checkpoint, so the group may skip records there: %s", f.Target.Name, escape.Few(ahead)), nil
+			"the group's offsets on %s are not backed by a checkpoint, so the group may skip records there: %s", f.Target.Name, english.Few(ahead)), nil
 	case len(behind) > 0:
-		return evidence(Noted, members, "behind its checkpoints on %s: %s (%s)", f.Target.Name, escape.Few(behind), interval), nil
+		return evidence(Noted, members, "behind its checkpoints on %s: %s (%s)", f.Target.Name, english.Few(behind), interval), nil
 	case since > 0:
 		return evidence(Noted, "", "synced, but the group has read up to %d offsets of a partition since its checkpoints", since), nil
 	}

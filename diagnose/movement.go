@@ -13,7 +13,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/delay"
 	"github.com/flinkmm2/flinkmm2/flow"
-	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -67,8 +67,8 @@ func (r *run) movement(ctx context.Context, f *flow.Flow, d delay.Report, window
 			}
 		}
 		if len(unknown) > 0 {
-			stalled.unknown(f.Name, escape.Few(unknown))
-			growing.unknown(f.Name, escape.Few(unknown))
+			stalled.unknown(f.Name, english.Few(unknown))
+			growing.unknown(f.Name, english.Few(unknown))
 		}
 		if len(still) > 0 && !short[t.Topic] {
 			facts := []string{rates(still, window), fmt.Sprintf("%s is stuck at offset %s", still[0].TopicPartition, still[0].Next)}
@@ -144,7 +144,7 @@ func (r *run) recreated(f *flow.Flow, d delay.Report) {
 		}
 	}
 	if len(unknown) > 0 {
-		row.unknown(f.Name, escape.Few(unknown))
+		row.unknown(f.Name, english.Few(unknown))
 	}
 }
 
@@ -176,7 +176,7 @@ func (r *run) held(ctx context.Context, f *flow.Flow, partitions []delay.Partiti
 	}
 	for _, verdict := range slices.Sorted(maps.Keys(by)) {
 		r.rows[Stalled].add(verdict, f.Name, "If the transaction does not end, find its producer with kafka-transactions.sh describe-producers and find-hanging.",
-			"an open transaction on %s has held up %s", f.Source.Name, escape.Few(by[verdict]))
+			"an open transaction on %s has held up %s", f.Source.Name, english.Few(by[verdict]))
 	}
 }
 
@@ -190,7 +190,7 @@ func rates(partitions []delay.Partition, window time.Duration) string {
 			ages = append(ages, *p.Seconds)
 		}
 	}
-	text := fmt.Sprintf("%s: in %s, %d offsets written and %d copied, %d waiting", escape.Few(names), window, written, copied, backlog)
+	text := fmt.Sprintf("%s: in %s, %d offsets written and %d copied, %d waiting", english.Few(names), window, written, copied, backlog)
 	if len(ages) > 0 {
 		text += fmt.Sprintf(" for up to %.0f s", slices.Max(ages))
 	}
@@ -229,7 +229,7 @@ func targetHealth(ctx context.Context, c *flow.Cluster, name string) string {
 	if len(faults) == 0 {
 		return fmt.Sprintf("%s/%s has leaders and all replicas in sync", c.Name, name)
 	}
-	return "on " + c.Name + ", " + escape.Few(faults)
+	return "on " + c.Name + ", " + english.Few(faults)
 }
 
 // minInSync is 0 where the setting cannot be read: it only adds to the evidence.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/delay"
 	"github.com/flinkmm2/flinkmm2/flow"
-	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/loops"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -32,7 +32,7 @@ func (r *run) prefixes(f *flow.Flow, d delay.Report) {
 	}
 	r.rows[PrefixedNames].add(Noted, f.Name,
 		"Subscribe to the prefixed names, or use IdentityReplicationPolicy after checking for loops. Stored offsets survive that change, so the new topics get only new records unless the offsets are reset.",
-		"it writes %s (%s)", escape.Few(renamed), setting(f.Connector, "replication.policy.class", "DefaultReplicationPolicy"))
+		"it writes %s (%s)", english.Few(renamed), setting(f.Connector, "replication.policy.class", "DefaultReplicationPolicy"))
 }
 
 func (r *run) loops(findings []offsetmap.Finding) {
@@ -73,7 +73,7 @@ func (r *run) repeatedPrefixes(ctx context.Context) {
 			}
 		}
 		if len(made) > 0 {
-			row.add(Found, f.Name, loops.Remedy(loops.GrowingNames), "%d of the %d topics of %s were copied by this flow more than once: %s", len(made), len(topics), f.Target.Name, escape.Few(made))
+			row.add(Found, f.Name, loops.Remedy(loops.GrowingNames), "%d of the %d topics of %s were copied by this flow more than once: %s", len(made), len(topics), f.Target.Name, english.Few(made))
 		} else {
 			row.add(Clear, f.Name, "", "no topic of %s has this flow's topic prefix twice", f.Target.Name)
 		}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/flow"
-	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -103,7 +103,7 @@ func Check(ctx context.Context, s flow.Set) []offsetmap.Finding {
 		if r.check == GrowingNames {
 			what = "each pass through the loop creates new topics"
 		}
-		g.add(r.check, offsetmap.Block, r.flows, "%s: %s (topics: %s)", what, g.example[r], escape.Few(topics))
+		g.add(r.check, offsetmap.Block, r.flows, "%s: %s (topics: %s)", what, g.example[r], english.Few(topics))
 	}
 	for _, e := range g.edges {
 		if flow.OnlyHeartbeats(slices.Collect(maps.Keys(e.copied))) {

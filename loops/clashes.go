@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/flow"
-	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -25,10 +25,10 @@ func (g *graph) sharedTargets() {
 		}
 	}
 	for flows, topics := range twice {
-		g.add(SharedTarget, offsetmap.Block, flows, "the same records arrive twice in %s", escape.Few(topics))
+		g.add(SharedTarget, offsetmap.Block, flows, "the same records arrive twice in %s", english.Few(topics))
 	}
 	for flows, topics := range mixed {
-		g.add(SharedTarget, offsetmap.Warn, flows, "the records of these flows are mixed in %s, so offsets there cannot be translated exactly", escape.Few(topics))
+		g.add(SharedTarget, offsetmap.Warn, flows, "the records of these flows are mixed in %s, so offsets there cannot be translated exactly", english.Few(topics))
 	}
 }
 
@@ -71,7 +71,7 @@ func (g *graph) sharedSyncs(flows []*flow.Flow) {
 			both := slices.DeleteFunc(slices.Collect(maps.Keys(e.copied)), func(t string) bool { return !other.copied[t] || flow.IsHeartbeats(t) })
 			scope := flowsOf([]hop{{by: e}, {by: other}})
 			if len(both) > 0 {
-				g.add(SharedSyncs, offsetmap.Block, scope, "both flows write %s/%s and overwrite each other's syncs of %s: translated offsets can skip records", cluster.Name, topic, escape.Few(both))
+				g.add(SharedSyncs, offsetmap.Block, scope, "both flows write %s/%s and overwrite each other's syncs of %s: translated offsets can skip records", cluster.Name, topic, english.Few(both))
 			} else {
 				g.add(SharedSyncs, offsetmap.Warn, scope, "both flows write %s/%s, which is safe only while they copy different topics", cluster.Name, topic)
 			}
@@ -97,12 +97,12 @@ func (g *graph) aliases(flows []*flow.Flow) {
 	}
 	for alias, all := range clusters {
 		if len(all) > 1 {
-			g.add(Alias, offsetmap.Warn, alias, "the alias is used for different clusters: %s", escape.Few(all))
+			g.add(Alias, offsetmap.Warn, alias, "the alias is used for different clusters: %s", english.Few(all))
 		}
 	}
 	for id, all := range aliases {
 		if len(all) > 1 {
-			g.add(Alias, offsetmap.Warn, names[id], "the cluster has several aliases (%s), so MirrorMaker 2 cannot recognize topics that came from it", escape.Few(all))
+			g.add(Alias, offsetmap.Warn, names[id], "the cluster has several aliases (%s), so MirrorMaker 2 cannot recognize topics that came from it", english.Few(all))
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/flow"
-	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -39,7 +39,7 @@ func (f *findings) provenance(on *flow.Cluster, records []*kgo.Record) {
 		}
 	}
 	if len(origins) > 0 { // one finding, since any producer can write any number of headers
-		found.add(Provenance, offsetmap.Warn, scope, "Replicator copied records from %s", escape.Few(origins))
+		found.add(Provenance, offsetmap.Warn, scope, "Replicator copied records from %s", english.Few(origins))
 	}
 	*f = append(*f, found.sorted()...)
 }

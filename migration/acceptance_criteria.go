@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -26,7 +26,7 @@ type judgement struct {
 	evidence, open []string
 	against        bool // an observation contradicts the criterion, so it cannot be attested
 	attested       *offsetmap.Attestation[string]
-	idle           escape.List // idle partitions that an attestation covers
+	idle           english.ListBuilder // idle partitions that an attestation covers
 }
 
 func (j *judgement) saw(format string, args ...any) {
@@ -110,7 +110,7 @@ func imported(f acceptanceFacts, j *judgement) {
 		j.lacks("Connect's current offsets are not known: %v", f.later.stored.Err())
 		return
 	}
-	var wrong escape.List
+	var wrong english.ListBuilder
 	for _, r := range f.plan.Body.Rows {
 		if is := stored[r.TopicPartition]; below(is, r.Write.Result()) {
 			wrong.Add("%s (%s, planned %s)", r.TopicPartition, is, r.Write.Result())
@@ -132,7 +132,7 @@ func (f acceptanceFacts) proofOf(j *judgement) *Proof {
 	if !f.whole(f.proof, j) {
 		return nil
 	}
-	var added escape.List
+	var added english.ListBuilder
 	for _, p := range f.covered {
 		if _, compared := f.proof.Partition(p.TopicPartition); p.Added && !compared {
 			added.Add("%s", p.TopicPartition)
@@ -155,7 +155,7 @@ func (f acceptanceFacts) whole(p *Proof, j *judgement) bool {
 	for _, p := range p.Partitions {
 		got[p.TopicPartition] = p.Next
 	}
-	var lack escape.List
+	var lack english.ListBuilder
 	for _, r := range f.plan.Body.Rows {
 		if next, there := got[r.TopicPartition]; !there || next != r.Next {
 			lack.Add("%s", r.TopicPartition)
@@ -182,7 +182,7 @@ func firstRecord(f acceptanceFacts, j *judgement) {
 	if p == nil {
 		return
 	}
-	var right, quiet, wrong, open escape.List
+	var right, quiet, wrong, open english.ListBuilder
 	for _, one := range p.Partitions {
 		switch {
 		case one.Early > 0:
@@ -273,7 +273,7 @@ func isRunning(f acceptanceFacts, j *judgement) {
 	for _, one := range p.Partitions {
 		copied[one.TopicPartition] = one.Copied > 0
 	}
-	var backwards, still escape.List
+	var backwards, still english.ListBuilder
 	advanced := 0
 	for _, r := range f.plan.Body.Rows {
 		was, is, planned := before[r.TopicPartition], after[r.TopicPartition], r.Write.Result()
@@ -321,7 +321,7 @@ func caughtUp(p *Proof, j *judgement) {
 }
 
 func taskStates(s connectrest.Status) string {
-	var all escape.List
+	var all english.ListBuilder
 	for _, t := range s.Tasks {
 		all.Add("%d %s", t.ID, t.State)
 	}
@@ -388,7 +388,7 @@ func afterRestart(f acceptanceFacts, j *judgement) {
 	for _, open := range r.Open {
 		j.lacks("%s", open)
 	}
-	var tasks, still escape.List
+	var tasks, still english.ListBuilder
 	for _, t := range r.Tasks {
 		if t.Restarted {
 			tasks.Add("%d on %s", t.ID, t.After)
@@ -417,7 +417,7 @@ func noCompanions(f acceptanceFacts, j *judgement) {
 		j.lacks("the workers list %d connectors, but not the plan's connector", len(others))
 		return
 	}
-	var all escape.List
+	var all english.ListBuilder
 	for name, c := range others.Sorted() {
 		all.Add("%s", name)
 		class, is := preflight.Companion(c.Info.Config)
@@ -473,7 +473,7 @@ func asBefore(f acceptanceFacts, j *judgement) {
 // samePartitions compares the target's partitions with the plan's and with the source's
 // current ones. MirrorMaker 2 creates the partitions that were added to the source.
 func samePartitions(plan *offsetmap.Plan, source, target map[string][]int32, j *judgement) {
-	var lack, differ escape.List
+	var lack, differ english.ListBuilder
 	topics := map[string]bool{}
 	for _, r := range plan.Body.Rows {
 		if !slices.Contains(target[r.TargetTopic], r.Partition) {

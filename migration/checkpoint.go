@@ -9,7 +9,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -106,7 +106,7 @@ func (m *Migration) loadMarks(ctx context.Context, plan *offsetmap.Plan, store C
 	if name := plan.Body.Connector.Name; old.Plan != plan.Digest || old.Connector != name {
 		return nil, fmt.Errorf("the file is for plan %s and connector %q, not for plan %s and connector %q", old.Plan, old.Connector, plan.Digest, name)
 	}
-	var names escape.List
+	var names english.ListBuilder
 	for _, t := range old.TargetTopics {
 		k.targets[t.Topic] = t.ID
 		names.Add("%s", t.Topic)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -206,7 +207,7 @@ func (m *Migration) failures(ctx context.Context, s *Status, plan *offsetmap.Pla
 		s.Why = why // saying that the connector is RUNNING would mislead
 	}
 	if copying && s.Failure == "" && len(proofs.Unprovable) > 0 {
-		var where escape.List
+		var where english.ListBuilder
 		for _, tp := range history.Unproven(proofs.Unprovable) {
 			where.Add("%s", tp)
 		}
@@ -221,7 +222,7 @@ func (m *Migration) failures(ctx context.Context, s *Status, plan *offsetmap.Pla
 		s.Unknown = append(s.Unknown, unseenFact("source/range-unknown", "whether partitions were added", err))
 		slices.SortStableFunc(s.Unknown, offsetmap.Finding.Compare)
 	}
-	var added escape.List
+	var added english.ListBuilder
 	for _, p := range covered {
 		if _, proven := proofs.ProvenEnd(p.TopicPartition, p.TopicID); p.Added && !proven {
 			added.Add("%s", p.TopicPartition)

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -26,7 +26,7 @@ var harmless = regexp.MustCompile(`^(sep=.?|Consumer group '.*' has no active me
 type exported struct {
 	next    nextByPartition
 	lines   map[offsetmap.TopicPartition]int
-	members escape.List // the lines that show an active member
+	members english.ListBuilder // the lines that show an active member
 }
 
 // export collects the rows of a file. Its errors never quote an invalid line, because the file

@@ -29,7 +29,7 @@ var layers = []string{
 	"internal/proof flinkstate flinkstate/flinkrest connectrest mm2record internal/engine",
 	"internal/kafkaread internal/restapi internal/mm2config",
 	"offsetmap internal/awscreds internal/credfile internal/ctxtime internal/escape internal/jaas internal/jsoneq internal/jsonfile internal/localfs internal/osuser internal/parallel internal/program internal/strictyaml",
-	"internal/userfile",
+	"internal/english internal/userfile",
 }
 
 // Adapters exist to wrap other modules. The rest of the library imports only coreModules.

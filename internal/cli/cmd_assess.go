@@ -18,6 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/program"
@@ -370,7 +371,7 @@ func jobsTable(w io.Writer, rows []*assessedJob) {
 		if i := slices.IndexFunc(row.Reasons, func(r assess.Reason) bool { return r.Verdict == row.Verdict }); i >= 0 {
 			reason = row.Reasons[i].Text
 		}
-		wideLine(w, []any{row.Flink, named(row.JobName), dash(escape.Few(topics)), dash(strings.Join(effects, ", ")), row.Verdict}, row.JobID, reason)
+		wideLine(w, []any{row.Flink, named(row.JobName), dash(english.Few(topics)), dash(strings.Join(effects, ", ")), row.Verdict}, row.JobID, reason)
 	}
 }
 
@@ -420,7 +421,7 @@ func assessmentPage(w io.Writer, r *assess.Result) {
 		}
 		for _, change := range changes {
 			if len(affected[change]) < len(r.Topics) {
-				change = escape.Few(affected[change]) + ": " + change
+				change = english.Few(affected[change]) + ": " + change
 			}
 			line(w, "  - "+change)
 		}

@@ -21,7 +21,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/diagnose"
 	"github.com/flinkmm2/flinkmm2/flow"
 	"github.com/flinkmm2/flinkmm2/internal/config"
-	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/loops"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -148,7 +148,7 @@ func (a *app) showDelay(ctx context.Context, c flowChoice, f delayFlags) error {
 		}
 	}
 	if len(wrong) > 0 {
-		return &blockedError{errors.New(escape.Few(wrong)), []string{"diagnose"}}
+		return &blockedError{errors.New(english.Few(wrong)), []string{"diagnose"}}
 	}
 	return nil
 }
@@ -180,7 +180,7 @@ func (d delayDocument) table(w io.Writer) {
 			}
 		}
 		for _, note := range slices.Sorted(maps.Keys(notes)) {
-			line(w, escape.Few(notes[note])+": "+note)
+			line(w, english.Few(notes[note])+": "+note)
 		}
 		line(w, "by heartbeats: "+withNote(f.Delay.Heartbeat))
 		line(w)
@@ -396,7 +396,7 @@ func (a *app) findLoops(ctx context.Context, c flowChoice, o loops.WatchOptions)
 	if err := a.printValue(d, d.table); err != nil || len(blocking) == 0 {
 		return err
 	}
-	return &blockedError{err: errors.New("blocked by " + escape.Few(blocking))}
+	return &blockedError{err: errors.New("blocked by " + english.Few(blocking))}
 }
 
 func (d loopsDocument) table(w io.Writer) {
@@ -560,7 +560,7 @@ func (a *app) compareSchemas(ctx context.Context, c flowChoice, o schemaids.Opti
 	if err := a.printValue(d, d.table); err != nil || len(wrong) == 0 {
 		return err
 	}
-	return &blockedError{err: fmt.Errorf("consumers on the target may fail to decode %s; the target registry needs the source's schemas under the same ids", escape.Few(wrong))}
+	return &blockedError{err: fmt.Errorf("consumers on the target may fail to decode %s; the target registry needs the source's schemas under the same ids", english.Few(wrong))}
 }
 
 func (a *app) schemasOf(ctx context.Context, c flowChoice, f *flow.Flow, o schemaids.Options) ([]schemaids.Topic, error) {

@@ -20,6 +20,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -99,7 +100,7 @@ func (a *app) predecessorOffsets(ctx context.Context) error {
 		return fmt.Errorf("offsets: %w", err)
 	}
 	at := now.In(s.Topics)
-	var others escape.List
+	var others english.ListBuilder
 	for _, p := range now.Positions {
 		if _, kept := slices.BinarySearchFunc(at, p, func(a, b offsetmap.Position) int { return a.Compare(b.TopicPartition) }); !kept {
 			others.Add("%s", p.TopicPartition)

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
@@ -95,7 +95,7 @@ func (a *audit) proofPoint() AuditPoint {
 
 // addedBeyond lists the added partitions that the journal or the boundary names and that
 // the proof does not have.
-func (a *audit) addedBeyond(p *migration.Proof) *escape.List {
+func (a *audit) addedBeyond(p *migration.Proof) *english.ListBuilder {
 	known := history.ProofsIn(a.entries, p.Connector, p.Plan).Added
 	if b, err := migration.DecodeFailbackOffsets(a.file(RoleBoundary)); err == nil { // boundaryPoint reports an error
 		for _, r := range b.Partitions {
@@ -104,7 +104,7 @@ func (a *audit) addedBeyond(p *migration.Proof) *escape.List {
 			}
 		}
 	}
-	lacking := new(escape.List)
+	lacking := new(english.ListBuilder)
 	for _, tp := range slices.SortedFunc(maps.Keys(known), offsetmap.TopicPartition.Compare) {
 		if _, compared := p.Partition(tp); !compared {
 			lacking.Add("%s", tp)

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -123,7 +123,7 @@ func (h Proofs) Counted() (most int64) {
 // ProofFailure describes the last failed proof. There must be one.
 func ProofFailure(h Proofs) string {
 	e := h.Failed[len(h.Failed)-1]
-	var where escape.List
+	var where english.ListBuilder
 	for _, p := range e.Faults {
 		where.Add("%s", p.TopicPartition)
 	}
