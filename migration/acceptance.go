@@ -106,7 +106,7 @@ type AcceptanceRequest struct {
 	Between time.Duration
 }
 
-const defaultBetween = 10 * time.Second
+const defaultSampleInterval = 10 * time.Second
 
 // AcceptanceList evaluates the sign-off criteria of a started migration. It changes nothing.
 // It compares topic configs, ACLs and group offsets with the values that
@@ -123,7 +123,7 @@ func (m *Migration) acceptanceList(ctx context.Context, plan *offsetmap.Plan, r 
 	if err := plan.Check(); err != nil {
 		return fail(err)
 	}
-	if err := m.ofThisConnector(plan); err != nil {
+	if err := m.checkPlanConnector(plan); err != nil {
 		return fail(err)
 	}
 	if err := r.check(plan); err != nil {
@@ -133,11 +133,11 @@ func (m *Migration) acceptanceList(ctx context.Context, plan *offsetmap.Plan, r 
 	if err != nil {
 		return fail(fmt.Errorf("the journal could not be read: %w", err))
 	}
-	start := startedBy(entries, m.cfg.Connector, plan.Digest)
+	start := findStartEntries(entries, m.cfg.Connector, plan.Digest)
 	if u := start.undone; u != nil {
 		return fail(fmt.Errorf("%w: plan %s was rolled back (%s, %s): there is nothing to accept", ErrDrift, plan.Digest, u.Act, offsetmap.At(u.At)))
 	}
-	seen := m.lookForAcceptance(ctx, plan, r, entries, start)
+	seen := m.readAcceptanceFacts(ctx, plan, r, entries, start)
 	if err := ctx.Err(); err != nil {
 		return fail(err)
 	}
@@ -146,8 +146,8 @@ func (m *Migration) acceptanceList(ctx context.Context, plan *offsetmap.Plan, r 
 		Plan: plan.Digest, Connector: plan.Body.Connector.Name, Complete: true, Points: []Criterion{},
 	}
 	var open []string
-	for _, p := range acceptancePoints() {
-		point := p.judge(seen, r)
+	for _, p := range criteria() {
+		point := p.evaluate(seen, r)
 		list.Points = append(list.Points, point)
 		if point.State == NotProven {
 			list.Complete = false
@@ -170,10 +170,10 @@ func (r AcceptanceRequest) check(plan *offsetmap.Plan) error {
 	if r.AfterRestart != nil && r.AfterRestart.Restart == nil {
 		return errors.New("the proof given as the restart proof does not cover a restart")
 	}
-	known := acceptancePoints()
+	known := criteria()
 	for id, a := range r.Attested {
 		switch {
-		case !slices.ContainsFunc(known, func(p acceptancePoint) bool { return p.id == id }):
+		case !slices.ContainsFunc(known, func(p criterion) bool { return p.id == id }):
 			return fmt.Errorf("there is no criterion %q to attest", id)
 		case !id.Attestable():
 			return fmt.Errorf("criterion %s cannot be attested: it must be verified by observation", id)
@@ -191,15 +191,15 @@ func (r AcceptanceRequest) check(plan *offsetmap.Plan) error {
 // Encode returns the list as JSON, in the format of an acceptance list file.
 func (l *AcceptanceList) Encode() ([]byte, error) { return jsonfile.Encode(l) }
 
-// journalStart holds the journal entries about a plan's start.
-type journalStart struct {
+// startEntries holds the journal entries about a plan's start.
+type startEntries struct {
 	record  *journal.Entry // the first; nil when there is none
 	applied *journal.Entry // the last apply that was read back
 	undone  *journal.Entry // the last rollback or failback operation
 }
 
-// startedBy looks for a plan's start.
-func startedBy(entries []journal.Entry, connector, digest string) (s journalStart) {
+// findStartEntries looks for a plan's start.
+func findStartEntries(entries []journal.Entry, connector, digest string) (s startEntries) {
 	for i := range entries {
 		e := &entries[i]
 		if e.Connector != connector || e.Plan != digest {
@@ -226,70 +226,70 @@ type acceptanceFacts struct {
 	plan    *offsetmap.Plan
 	proof   *Proof
 	restart *Proof // after a restart
-	journal journalStart
+	journal startEntries
 
 	covered      []coveredPartition
 	incomplete   error          // why covered may lack partitions
 	acknowledged *journal.Entry // the last acknowledgement of duplicates, or nil
 
 	// first and later are the two samples of the connector, and between is the time between them.
-	first, later connectorLook
-	between      time.Duration
-	connector    offsetmap.Fact[connectrest.ConnectorInfo]
-	others       offsetmap.Fact[connectrest.ConnectorList]
-	standing     standing
-	source       offsetmap.Fact[map[string][]int32] // partitions of the source's topics
-	target       offsetmap.Fact[map[string][]int32] // of the target's
+	first, later   connectorSample
+	sampleInterval time.Duration
+	connector      offsetmap.Fact[connectrest.ConnectorInfo]
+	others         offsetmap.Fact[connectrest.ConnectorList]
+	current        baselineValues
+	source         offsetmap.Fact[map[string][]int32] // partitions of the source's topics
+	target         offsetmap.Fact[map[string][]int32] // of the target's
 }
 
-// connectorLook is one sample of the connector.
-type connectorLook struct {
+// connectorSample is one sample of the connector.
+type connectorSample struct {
 	status offsetmap.Fact[connectrest.Status]
 	stored offsetmap.Fact[history.Offsets]
 }
 
-// lookForAcceptance reads everything that the criteria need. It never fails: a fact that
+// readAcceptanceFacts reads everything that the criteria need. It never fails: a fact that
 // cannot be read is unknown.
-func (m *Migration) lookForAcceptance(ctx context.Context, plan *offsetmap.Plan, r AcceptanceRequest, entries []journal.Entry, start journalStart) acceptanceFacts {
-	f := acceptanceFacts{plan: plan, proof: r.Proof.WithJournal(plan, entries), restart: r.AfterRestart.WithJournal(plan, entries), journal: start, between: cmp.Or(max(r.Between, 0), defaultBetween)}
+func (m *Migration) readAcceptanceFacts(ctx context.Context, plan *offsetmap.Plan, r AcceptanceRequest, entries []journal.Entry, start startEntries) acceptanceFacts {
+	f := acceptanceFacts{plan: plan, proof: r.Proof.WithJournal(plan, entries), restart: r.AfterRestart.WithJournal(plan, entries), journal: start, sampleInterval: cmp.Or(max(r.Between, 0), defaultSampleInterval)}
 	if f.restart == nil && f.proof != nil && f.proof.Restart != nil {
 		f.restart = f.proof
 	}
-	f.first = m.lookAtConnector(ctx, plan)
-	looked := m.now()
+	f.first = m.sampleConnector(ctx, plan)
+	sampledAt := m.now()
 	f.connector = factOf(m.cfg.Connect.Connector(ctx, m.cfg.Connector))
 	f.others = factOf(m.cfg.Connect.ListConnectors(ctx, connectrest.ExpandInfo)) // expanding the status would omit connectors that have none
-	f.standing = m.standing(ctx, plan)
+	f.current = m.readBaselineValues(ctx, plan)
 	sources := map[string]bool{}
 	for _, row := range plan.Body.Rows {
 		sources[row.Topic] = true
 	}
 	f.source = partitionsOf(ctx, m.cfg.Source.Admin, plan.Body.Source.ID, slices.Sorted(maps.Keys(sources)))
 	f.target = partitionsOf(ctx, m.cfg.Target.Admin, plan.Body.Target.ID, targetTopics(plan))
-	if rest := f.between - m.now().Sub(looked); rest > 0 {
+	if rest := f.sampleInterval - m.now().Sub(sampledAt); rest > 0 {
 		// Omit the connector attribute, which would mean that the connector is STOPPED.
 		m.log.InfoContext(ctx, LogWait, "for", "a second sample of the running connector", "duration", rest)
 		if err := m.sleep(ctx, rest); err != nil {
 			return f // the caller has canceled
 		}
 	}
-	f.covered, f.incomplete = m.covered(ctx, plan, entries)
+	f.covered, f.incomplete = m.coveredPartitions(ctx, plan, entries)
 	f.acknowledged = history.ProofsIn(entries, m.cfg.Connector, plan.Digest).Acknowledged
-	f.later = m.lookAtConnector(ctx, plan)
+	f.later = m.sampleConnector(ctx, plan)
 	return f
 }
 
-func (m *Migration) lookAtConnector(ctx context.Context, plan *offsetmap.Plan) connectorLook {
-	return connectorLook{
+func (m *Migration) sampleConnector(ctx context.Context, plan *offsetmap.Plan) connectorSample {
+	return connectorSample{
 		status: factOf(m.cfg.Connect.Status(ctx, m.cfg.Connector)),
-		stored: factOf(m.storedUpTo(ctx, plan)),
+		stored: factOf(m.awaitPlannedOffsets(ctx, plan)),
 	}
 }
 
-// storedUpTo returns the connector's offsets. A worker's first response may be incomplete,
+// awaitPlannedOffsets returns the connector's offsets. A worker's first response may be incomplete,
 // so it retries until every offset is at least the planned one. After a timeout it returns
 // the last response.
-func (m *Migration) storedUpTo(ctx context.Context, plan *offsetmap.Plan) (history.Offsets, error) {
+func (m *Migration) awaitPlannedOffsets(ctx context.Context, plan *offsetmap.Plan) (history.Offsets, error) {
 	var last history.Offsets
 	_, err := m.cfg.Connect.AwaitOffsets(ctx, m.cfg.Connector, func(all []connectrest.Offset) error {
 		stored, err := mirrorOffsets(plan.Body.Connector.SourceAlias, all)
@@ -298,21 +298,21 @@ func (m *Migration) storedUpTo(ctx context.Context, plan *offsetmap.Plan) (histo
 		}
 		last = stored.Offsets
 		for _, r := range plan.Body.Rows {
-			if below(last[r.TopicPartition], r.Write.Result()) {
+			if isBelowPlanned(last[r.TopicPartition], r.Write.Result()) {
 				return fmt.Errorf("%s is not as planned", r.TopicPartition)
 			}
 		}
 		return nil
-	}, min(storedWithin, m.readBack))
+	}, min(storedOffsetsTimeout, m.readBack))
 	if last != nil {
 		return last, nil
 	}
 	return nil, err
 }
 
-// below reports whether the stored offset is lower than the planned one. If the plan cleared
+// isBelowPlanned reports whether the stored offset is lower than the planned one. If the plan cleared
 // the offset, any value is valid.
-func below(stored, planned offsetmap.SourceOffset) bool {
+func isBelowPlanned(stored, planned offsetmap.SourceOffset) bool {
 	want, given := planned.Value()
 	is, some := stored.Value()
 	return given && (!some || is < want)

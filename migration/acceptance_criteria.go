@@ -14,59 +14,61 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// acceptancePoint defines a criterion and how it is evaluated.
-type acceptancePoint struct {
+// criterion is one entry of the acceptance list, and how it is evaluated.
+type criterion struct {
 	id          AcceptanceID
 	title, next string
-	sees        func(acceptanceFacts, *judgement)
+	check       func(acceptanceFacts, *evaluation)
 }
 
-// judgement collects the observations for and against a criterion.
-type judgement struct {
-	evidence, open []string
-	against        bool // an observation contradicts the criterion, so it cannot be attested
-	attested       *offsetmap.Attestation[string]
-	idle           english.ListBuilder // idle partitions that an attestation covers
+// evaluation collects the observations for and against a criterion.
+type evaluation struct {
+	evidence, unverified []string
+	violated             bool // an observation contradicts the criterion, so it cannot be attested
+	attested             *offsetmap.Attestation[string]
+	idle                 english.ListBuilder // idle partitions that an attestation covers
 }
 
-func (j *judgement) saw(format string, args ...any) {
-	j.evidence = append(j.evidence, text(format, args))
+func (j *evaluation) addEvidence(format string, args ...any) {
+	j.evidence = append(j.evidence, redactedf(format, args))
 }
 
-// lacks notes what could not be seen.
-func (j *judgement) lacks(format string, args ...any) { j.open = append(j.open, text(format, args)) }
-
-// denies notes an observation that contradicts the criterion.
-func (j *judgement) denies(format string, args ...any) {
-	j.lacks(format, args...)
-	j.against = true
+// addUnknown notes what could not be seen.
+func (j *evaluation) addUnknown(format string, args ...any) {
+	j.unverified = append(j.unverified, redactedf(format, args))
 }
 
-// text formats a message and redacts the credentials in any URLs.
-func text(format string, args []any) string {
+// addViolation notes an observation that contradicts the criterion.
+func (j *evaluation) addViolation(format string, args ...any) {
+	j.addUnknown(format, args...)
+	j.violated = true
+}
+
+// redactedf formats a message and redacts the credentials in any URLs.
+func redactedf(format string, args []any) string {
 	return offsetmap.RedactSetting("text", fmt.Sprintf(format, args...))
 }
 
-func (p acceptancePoint) judge(f acceptanceFacts, r AcceptanceRequest) Criterion {
-	var j judgement
-	p.sees(f, &j)
+func (p criterion) evaluate(f acceptanceFacts, r AcceptanceRequest) Criterion {
+	var j evaluation
+	p.check(f, &j)
 	if a, given := r.Attested[p.id]; given {
 		j.attested = &a
 	}
-	out := Criterion{ID: p.id, Title: p.title, State: Verified, Evidence: append([]string{}, j.evidence...), Open: append([]string{}, j.open...)}
+	out := Criterion{ID: p.id, Title: p.title, State: Verified, Evidence: append([]string{}, j.evidence...), Open: append([]string{}, j.unverified...)}
 	switch {
-	case len(j.open) == 0:
+	case len(j.unverified) == 0:
 		return out
-	case j.attested != nil && !j.against:
+	case j.attested != nil && !j.violated:
 		out.State, out.Attested = Attested, j.attested
 		if j.idle.N > 1 { // the attestation is free text, and may mention fewer partitions
-			out.Open = append(out.Open, text("the attestation by %s applies to all of these %d partitions, even if it names others: %s", []any{j.attested.By, j.idle.N, &j.idle}))
+			out.Open = append(out.Open, redactedf("the attestation by %s applies to all of these %d partitions, even if it names others: %s", []any{j.attested.By, j.idle.N, &j.idle}))
 		} else if j.idle.N == 1 {
-			out.Open = append(out.Open, text("the attestation by %s applies to %s, even if it names another partition", []any{j.attested.By, &j.idle}))
+			out.Open = append(out.Open, redactedf("the attestation by %s applies to %s, even if it names another partition", []any{j.attested.By, &j.idle}))
 		}
 		return out
 	case j.attested != nil:
-		out.Open = append(out.Open, text("the attestation by %s cannot override what was observed", []any{j.attested.By}))
+		out.Open = append(out.Open, redactedf("the attestation by %s cannot override what was observed", []any{j.attested.By}))
 	}
 	out.State, out.Next = NotProven, p.next
 	if next, final := f.proof.Next(); final && slices.Contains([]AcceptanceID{AcceptFirstRecord, AcceptNothingMissing, AcceptRunning}, p.id) {
@@ -75,61 +77,61 @@ func (p acceptancePoint) judge(f acceptanceFacts, r AcceptanceRequest) Criterion
 	return out
 }
 
-func acceptancePoints() []acceptancePoint {
+func criteria() []criterion {
 	const (
 		watch = "Compare again until everything is proven: `flinkmm2 -f <MIGRATION> watch --until caught-up`"
 		back  = "; otherwise roll back: `flinkmm2 -f <MIGRATION> rollback`"
 	)
-	return []acceptancePoint{
-		{AcceptImported, "The offset of every planned partition was written to Connect and read back", "Start the plan, or find out who has changed the connector's offsets: `curl <WORKER>/connectors/<CONNECTOR>/offsets`" + back, imported},
-		{AcceptFirstRecord, "MirrorMaker 2 reads each partition from the cutover offset, or from the first visible record after it", watch + ". If a partition receives no records, attest this criterion", firstRecord},
-		{AcceptNothingMissing, "No record after the cutover offset is missing", watch + back, nothingMissing},
-		{AcceptRunning, "The connector and its tasks are RUNNING, the source offsets advance, and the lag reaches zero", "Read the worker's log, and `curl <WORKER>/connectors/<CONNECTOR>/status`. Compare again: `flinkmm2 -f <MIGRATION> watch --until caught-up`" + back, isRunning},
-		{AcceptImage, "The workers run the agreed image: non-root, advertising the pod's address, logging to stdout", "No API reports this. Attest it with attest.confirm.image and attest.confirm.kubernetes before planning, or attest the criterion image now", imageAsAgreed},
-		{AcceptRestart, "After a restart of the workers, copying resumes from Connect's offsets", "Run `flinkmm2 -f <MIGRATION> watch --mark-restart`, restart the workers one by one, then run `flinkmm2 -f <MIGRATION> watch --after-restart`. If the workers were already restarted without a mark, attest what you observed", afterRestart},
-		{AcceptNoCompanions, "There is no MirrorCheckpointConnector and no MirrorHeartbeatConnector", "Delete the other connector: `curl -X DELETE <WORKER>/connectors/<OTHER>`", noCompanions},
-		{AcceptNoSynchronisation, "No offset-sync, group offset, topic config or ACL was synchronised since the start", "Find out who made the change: `kafka-configs.sh --bootstrap-server <TARGET> --describe --topic <NAME>`, `kafka-acls.sh --bootstrap-server <TARGET> --list --topic <NAME>`, `kafka-consumer-groups.sh --bootstrap-server <TARGET> --describe --group <CONSUMER-GROUP>`. Then attest what you found", noSynchronisation},
-		{AcceptAsBefore, "The target's topics, partitions and record format are the same as with the old job", "Compare a record from before the cutover offset with one from after it, inform the consumers' owners, and attest what you found", asBefore},
+	return []criterion{
+		{AcceptImported, "The offset of every planned partition was written to Connect and read back", "Start the plan, or find out who has changed the connector's offsets: `curl <WORKER>/connectors/<CONNECTOR>/offsets`" + back, checkOffsetsImported},
+		{AcceptFirstRecord, "MirrorMaker 2 reads each partition from the cutover offset, or from the first visible record after it", watch + ". If a partition receives no records, attest this criterion", checkFirstRecord},
+		{AcceptNothingMissing, "No record after the cutover offset is missing", watch + back, checkNothingMissing},
+		{AcceptRunning, "The connector and its tasks are RUNNING, the source offsets advance, and the lag reaches zero", "Read the worker's log, and `curl <WORKER>/connectors/<CONNECTOR>/status`. Compare again: `flinkmm2 -f <MIGRATION> watch --until caught-up`" + back, checkRunning},
+		{AcceptImage, "The workers run the agreed image: non-root, advertising the pod's address, logging to stdout", "No API reports this. Attest it with attest.confirm.image and attest.confirm.kubernetes before planning, or attest the criterion image now", checkImage},
+		{AcceptRestart, "After a restart of the workers, copying resumes from Connect's offsets", "Run `flinkmm2 -f <MIGRATION> watch --mark-restart`, restart the workers one by one, then run `flinkmm2 -f <MIGRATION> watch --after-restart`. If the workers were already restarted without a mark, attest what you observed", checkRestart},
+		{AcceptNoCompanions, "There is no MirrorCheckpointConnector and no MirrorHeartbeatConnector", "Delete the other connector: `curl -X DELETE <WORKER>/connectors/<OTHER>`", checkNoCompanions},
+		{AcceptNoSynchronisation, "No offset-sync, group offset, topic config or ACL was synchronised since the start", "Find out who made the change: `kafka-configs.sh --bootstrap-server <TARGET> --describe --topic <NAME>`, `kafka-acls.sh --bootstrap-server <TARGET> --list --topic <NAME>`, `kafka-consumer-groups.sh --bootstrap-server <TARGET> --describe --group <CONSUMER-GROUP>`. Then attest what you found", checkNoSync},
+		{AcceptAsBefore, "The target's topics, partitions and record format are the same as with the old job", "Compare a record from before the cutover offset with one from after it, inform the consumers' owners, and attest what you found", checkTopicLayout},
 	}
 }
 
-// imported relies on the start record: Start reads back every planned offset just before it
+// checkOffsetsImported relies on the start record: Start reads back every planned offset just before it
 // writes that record.
-func imported(f acceptanceFacts, j *judgement) {
+func checkOffsetsImported(f acceptanceFacts, j *evaluation) {
 	start := f.journal.record
 	if start == nil {
-		j.lacks("the journal has no start record of the plan")
+		j.addUnknown("the journal has no start record of the plan")
 		return
 	}
 	if a := f.journal.applied; a != nil {
-		j.saw("the apply command wrote the offsets to Connect and read them back at %s: %s", offsetmap.At(a.At), a.Detail)
+		j.addEvidence("the apply command wrote the offsets to Connect and read them back at %s: %s", offsetmap.At(a.At), a.Detail)
 	}
-	j.saw("the offsets of %d partitions matched the plan just before the start at %s, which %s approved", len(f.plan.Body.Rows), offsetmap.At(start.At), start.Approved)
+	j.addEvidence("the offsets of %d partitions matched the plan just before the start at %s, which %s approved", len(f.plan.Body.Rows), offsetmap.At(start.At), start.Approved)
 	stored, ok := f.later.stored.Get()
 	if !ok {
-		j.lacks("Connect's current offsets are not known: %v", f.later.stored.Err())
+		j.addUnknown("Connect's current offsets are not known: %v", f.later.stored.Err())
 		return
 	}
 	var wrong english.ListBuilder
 	for _, r := range f.plan.Body.Rows {
-		if is := stored[r.TopicPartition]; below(is, r.Write.Result()) {
+		if is := stored[r.TopicPartition]; isBelowPlanned(is, r.Write.Result()) {
 			wrong.Add("%s (%s, planned %s)", r.TopicPartition, is, r.Write.Result())
 		}
 	}
 	if wrong.N > 0 {
-		j.denies("Connect's offset is below the planned offset in %d partitions: %s", wrong.N, &wrong)
+		j.addViolation("Connect's offset is below the planned offset in %d partitions: %s", wrong.N, &wrong)
 		return
 	}
-	j.saw("Connect's offset is at or after the planned offset in every partition")
+	j.addEvidence("Connect's offset is at or after the planned offset in every partition")
 }
 
 // proofOf returns the proof if it has every partition that the migration covers now.
-func (f acceptanceFacts) proofOf(j *judgement) *Proof {
+func (f acceptanceFacts) proofOf(j *evaluation) *Proof {
 	if f.proof == nil {
-		j.lacks("there is no proof of the plan")
+		j.addUnknown("there is no proof of the plan")
 		return nil
 	}
-	if !f.whole(f.proof, j) {
+	if !f.coversPlan(f.proof, j) {
 		return nil
 	}
 	var added english.ListBuilder
@@ -140,44 +142,44 @@ func (f acceptanceFacts) proofOf(j *judgement) *Proof {
 	}
 	switch {
 	case added.N > 0:
-		j.denies("the proof of %s has not compared %d partitions that were added after the start: %s", f.proof.CreatedAt, added.N, &added)
+		j.addViolation("the proof of %s has not compared %d partitions that were added after the start: %s", f.proof.CreatedAt, added.N, &added)
 		return nil
 	case f.incomplete != nil:
-		j.denies("it is not known whether partitions were added after the start: %v", f.incomplete)
+		j.addViolation("it is not known whether partitions were added after the start: %v", f.incomplete)
 		return nil
 	}
 	return f.proof
 }
 
-// whole reports whether a proof covers all partitions of the plan.
-func (f acceptanceFacts) whole(p *Proof, j *judgement) bool {
+// coversPlan reports whether a proof covers all partitions of the plan.
+func (f acceptanceFacts) coversPlan(p *Proof, j *evaluation) bool {
 	got := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
 	for _, p := range p.Partitions {
 		got[p.TopicPartition] = p.Next
 	}
 	var lack english.ListBuilder
 	for _, r := range f.plan.Body.Rows {
-		if next, there := got[r.TopicPartition]; !there || next != r.Next {
+		if next, found := got[r.TopicPartition]; !found || next != r.Next {
 			lack.Add("%s", r.TopicPartition)
 		}
 	}
 	if lack.N > 0 {
-		j.lacks("the proof of %s omits %d partitions of the plan, or has a different cutover offset for them: %s", p.CreatedAt, lack.N, &lack)
+		j.addUnknown("the proof of %s omits %d partitions of the plan, or has a different cutover offset for them: %s", p.CreatedAt, lack.N, &lack)
 	}
 	return lack.N == 0
 }
 
-// toTheEnd reports whether a proof reaches the source's end offsets. A proof that is limited
+// reachesSourceEnd reports whether a proof reaches the source's end offsets. A proof that is limited
 // to a number of records does not.
-func toTheEnd(p *Proof, j *judgement) bool {
+func reachesSourceEnd(p *Proof, j *evaluation) bool {
 	if p.reachesEnd() {
 		return true
 	}
-	j.lacks("the proof of %s was limited by --until %s, and does not cover later records", p.CreatedAt, p.Until)
+	j.addUnknown("the proof of %s was limited by --until %s, and does not cover later records", p.CreatedAt, p.Until)
 	return false
 }
 
-func firstRecord(f acceptanceFacts, j *judgement) {
+func checkFirstRecord(f acceptanceFacts, j *evaluation) {
 	p := f.proofOf(j)
 	if p == nil {
 		return
@@ -197,72 +199,72 @@ func firstRecord(f acceptanceFacts, j *judgement) {
 		}
 	}
 	if right.N > 0 {
-		j.saw("the proof of %s shows that the first copied record is the first visible record from the cutover offset onward, in %d partitions: %s", p.CreatedAt, right.N, &right)
+		j.addEvidence("the proof of %s shows that the first copied record is the first visible record from the cutover offset onward, in %d partitions: %s", p.CreatedAt, right.N, &right)
 	}
 	if wrong.N > 0 {
-		j.denies("records from before the cutover offset were copied to the target, in %d partitions: %s", wrong.N, &wrong)
+		j.addViolation("records from before the cutover offset were copied to the target, in %d partitions: %s", wrong.N, &wrong)
 	}
 	if open.N > 0 {
-		j.denies("%d partitions are not proven: %s", open.N, &open)
+		j.addViolation("%d partitions are not proven: %s", open.N, &open)
 	}
 	if quiet.N > 0 {
 		j.idle = quiet
-		j.lacks("%d partitions have had no records since the cutover offset, so their starting offset cannot be verified: %s", quiet.N, &quiet)
+		j.addUnknown("%d partitions have had no records since the cutover offset, so their starting offset cannot be verified: %s", quiet.N, &quiet)
 	}
 }
 
-func nothingMissing(f acceptanceFacts, j *judgement) {
+func checkNothingMissing(f acceptanceFacts, j *evaluation) {
 	p := f.proofOf(j)
 	if p == nil {
 		return
 	}
 	if p.Outcome == history.OutcomeTooManyRepeated {
-		j.denies("the proof of %s ended with %s: %v", p.CreatedAt, p.Outcome, &DuplicatesError{Counted: p.Repeated, Limit: *cmp.Or(p.Bearable, &DuplicateLimit{By: "the plan"})})
+		j.addViolation("the proof of %s ended with %s: %v", p.CreatedAt, p.Outcome, &DuplicatesError{Counted: p.Repeated, Limit: *cmp.Or(p.Bearable, &DuplicateLimit{By: "the plan"})})
 		return
 	}
 	if !p.ShowsEveryRecord() {
-		j.denies("the proof of %s ended with %s: %d missing, %d altered, %d out of order, %d duplicates, %d pending, %d unprovable", p.CreatedAt, p.Outcome, p.Missing, p.Altered, p.OutOfOrder, p.Repeated, p.Pending, p.Unprovable)
+		j.addViolation("the proof of %s ended with %s: %d missing, %d altered, %d out of order, %d duplicates, %d pending, %d unprovable", p.CreatedAt, p.Outcome, p.Missing, p.Altered, p.OutOfOrder, p.Repeated, p.Pending, p.Unprovable)
 		return
 	}
-	if !toTheEnd(p, j) {
+	if !reachesSourceEnd(p, j) {
 		return
 	}
-	j.saw("the proof of %s compared %d records from the cutover offsets to the source's end offsets and found %d on the target: none missing, altered or out of order; %d duplicates", p.CreatedAt, p.Records, p.Copied, p.Repeated)
+	j.addEvidence("the proof of %s compared %d records from the cutover offsets to the source's end offsets and found %d on the target: none missing, altered or out of order; %d duplicates", p.CreatedAt, p.Records, p.Copied, p.Repeated)
 	if a := f.acknowledged; a != nil {
-		j.saw("at %s %s acknowledged %s", offsetmap.At(a.At), a.Approved, a.Detail)
+		j.addEvidence("at %s %s acknowledged %s", offsetmap.At(a.At), a.Approved, a.Detail)
 	}
 	if p.Lost > 0 {
-		j.saw("the loss of %d offsets before the cutover offset was accepted in the plan", p.Lost)
+		j.addEvidence("the loss of %d offsets before the cutover offset was accepted in the plan", p.Lost)
 	}
 }
 
 // AcceptanceIDs returns the id of every criterion of an [AcceptanceList], in order.
 func AcceptanceIDs() []AcceptanceID {
 	var ids []AcceptanceID
-	for _, p := range acceptancePoints() {
+	for _, p := range criteria() {
 		ids = append(ids, p.id)
 	}
 	return ids
 }
 
-func isRunning(f acceptanceFacts, j *judgement) {
-	for _, look := range []connectorLook{f.first, f.later} {
-		s, ok := look.status.Get()
+func checkRunning(f acceptanceFacts, j *evaluation) {
+	for _, sample := range []connectorSample{f.first, f.later} {
+		s, ok := sample.status.Get()
 		switch {
 		case !ok:
-			j.lacks("the connector's status is not known: %v", look.status.Err())
+			j.addUnknown("the connector's status is not known: %v", sample.status.Err())
 			return
-		case !running(s):
-			j.denies("the connector is %s with the tasks %s", s.Connector.State, taskStates(s))
+		case !allRunning(s):
+			j.addViolation("the connector is %s with the tasks %s", s.Connector.State, taskStates(s))
 			return
 		}
 	}
 	now, _ := f.later.status.Get()
-	j.saw("the connector and %d tasks were RUNNING in two samples, %s apart", len(now.Tasks), f.between)
+	j.addEvidence("the connector and %d tasks were RUNNING in two samples, %s apart", len(now.Tasks), f.sampleInterval)
 	before, ok := f.first.stored.Get()
 	after, ok2 := f.later.stored.Get()
 	if !ok || !ok2 {
-		j.lacks("Connect's offsets could not be read in one or both samples")
+		j.addUnknown("Connect's offsets could not be read in one or both samples")
 		return
 	}
 	p := f.proofOf(j)
@@ -278,7 +280,7 @@ func isRunning(f acceptanceFacts, j *judgement) {
 	for _, r := range f.plan.Body.Rows {
 		was, is, planned := before[r.TopicPartition], after[r.TopicPartition], r.Write.Result()
 		switch {
-		case below(is, was):
+		case isBelowPlanned(is, was):
 			backwards.Add("%s (%s after %s)", r.TopicPartition, is, was)
 		case is != planned && !is.IsNone():
 			advanced++
@@ -287,36 +289,36 @@ func isRunning(f acceptanceFacts, j *judgement) {
 		}
 	}
 	if backwards.N > 0 {
-		j.denies("the offsets of %d partitions were rewound between the two samples: %s", backwards.N, &backwards)
+		j.addViolation("the offsets of %d partitions were rewound between the two samples: %s", backwards.N, &backwards)
 	}
 	if still.N > 0 {
-		j.lacks("records of %d partitions were copied, but Connect still has the planned offsets (it stores offsets every offset.flush.interval.ms): %s", still.N, &still)
+		j.addUnknown("records of %d partitions were copied, but Connect still has the planned offsets (it stores offsets every offset.flush.interval.ms): %s", still.N, &still)
 	}
 	if advanced > 0 {
-		j.saw("Connect's offsets of %d of %d partitions have advanced beyond the plan", advanced, len(f.plan.Body.Rows))
+		j.addEvidence("Connect's offsets of %d of %d partitions have advanced beyond the plan", advanced, len(f.plan.Body.Rows))
 	} else {
-		j.lacks("no offset has advanced beyond the plan")
+		j.addUnknown("no offset has advanced beyond the plan")
 	}
-	caughtUp(p, j)
+	checkCaughtUp(p, j)
 }
 
-// caughtUp checks that the lag reached zero: the target had every record up to a source end
+// checkCaughtUp checks that the lag reached zero: the target had every record up to a source end
 // offset that was still current, or nearly so.
-func caughtUp(p *Proof, j *judgement) {
+func checkCaughtUp(p *Proof, j *evaluation) {
 	var lag int64
 	for _, one := range p.Partitions {
 		lag += one.Lag + one.Unread
 	}
 	switch {
 	case !p.ShowsEveryRecord():
-		j.lacks("the proof of %s ended with %s, so it does not show that the lag reached zero", p.CreatedAt, p.Outcome)
+		j.addUnknown("the proof of %s ended with %s, so it does not show that the lag reached zero", p.CreatedAt, p.Outcome)
 	case p.Until == UntilCaughtUp():
-		j.saw("the proof of %s shows no lag: the target caught up with the source", p.CreatedAt)
-	case !toTheEnd(p, j):
+		j.addEvidence("the proof of %s shows no lag: the target caught up with the source", p.CreatedAt)
+	case !reachesSourceEnd(p, j):
 	case lag > 0:
-		j.lacks("the proof of %s reached its end offsets, but the lag was then %d records: run `flinkmm2 watch --until caught-up`", p.CreatedAt, lag)
+		j.addUnknown("the proof of %s reached its end offsets, but the lag was then %d records: run `flinkmm2 watch --until caught-up`", p.CreatedAt, lag)
 	default:
-		j.saw("the proof of %s shows no lag: no records were pending when it ended", p.CreatedAt)
+		j.addEvidence("the proof of %s shows no lag: no records were pending when it ended", p.CreatedAt)
 	}
 }
 
@@ -331,9 +333,9 @@ func taskStates(s connectrest.Status) string {
 	return all.String()
 }
 
-func imageAsAgreed(f acceptanceFacts, j *judgement) {
+func checkImage(f acceptanceFacts, j *evaluation) {
 	if s, ok := f.later.status.Get(); ok {
-		for _, a := range addresses(s) {
+		for _, a := range workerAddresses(s) {
 			host, _, err := net.SplitHostPort(a)
 			is := "a name"
 			if ip := net.ParseIP(host); err == nil && ip != nil {
@@ -342,27 +344,27 @@ func imageAsAgreed(f acceptanceFacts, j *judgement) {
 					is = "a loopback address, which other pods cannot reach"
 				}
 			}
-			j.saw("a worker that runs the connector or its tasks advertises %s: %s", a, is)
+			j.addEvidence("a worker that runs the connector or its tasks advertises %s: %s", a, is)
 		}
 	}
 	c := f.plan.Body.Attestations.Confirm
 	for _, one := range []struct {
-		name string
-		word *offsetmap.Attestation[string]
+		name        string
+		attestation *offsetmap.Attestation[string]
 	}{{"confirm.image", c.Image}, {"confirm.kubernetes", c.Kubernetes}} {
-		if one.word == nil {
+		if one.attestation == nil {
 			continue
 		}
-		j.saw("%s of the plan, by %s: %s", one.name, one.word.By, one.word.Value)
+		j.addEvidence("%s of the plan, by %s: %s", one.name, one.attestation.By, one.attestation.Value)
 	}
 	if c.Image != nil && c.Kubernetes != nil {
 		j.attested = c.Image
 	}
-	j.lacks("no API reports which user a worker runs as, or where it logs to")
+	j.addUnknown("no API reports which user a worker runs as, or where it logs to")
 }
 
-// addresses are the workers of a connector and its tasks, sorted.
-func addresses(s connectrest.Status) []string {
+// workerAddresses are the workers of a connector and its tasks, sorted.
+func workerAddresses(s connectrest.Status) []string {
 	all := []string{s.Connector.WorkerID}
 	for _, t := range s.Tasks {
 		all = append(all, t.WorkerID)
@@ -371,22 +373,22 @@ func addresses(s connectrest.Status) []string {
 	return slices.DeleteFunc(slices.Compact(all), func(a string) bool { return a == "" })
 }
 
-// afterRestart evaluates the proof from AfterRestart.
-func afterRestart(f acceptanceFacts, j *judgement) {
+// checkRestart evaluates the proof from AfterRestart.
+func checkRestart(f acceptanceFacts, j *evaluation) {
 	p := f.restart
 	switch {
 	case p == nil:
-		j.lacks("nothing was recorded before and after a restart")
+		j.addUnknown("nothing was recorded before and after a restart")
 		return
-	case !f.whole(p, j):
+	case !f.coversPlan(p, j):
 		return
 	case !p.ShowsEveryRecord():
-		j.denies("the proof of %s, after the restart, ended with %s", p.CreatedAt, p.Outcome)
+		j.addViolation("the proof of %s, after the restart, ended with %s", p.CreatedAt, p.Outcome)
 		return
 	}
 	r := p.Restart
 	for _, open := range r.Open {
-		j.lacks("%s", open)
+		j.addUnknown("%s", open)
 	}
 	var tasks, still english.ListBuilder
 	for _, t := range r.Tasks {
@@ -398,23 +400,23 @@ func afterRestart(f acceptanceFacts, j *judgement) {
 	}
 	switch {
 	case still.N > 0 && len(r.Open) == 0:
-		j.lacks("tasks are not shown to have been restarted: %s", &still)
+		j.addUnknown("tasks are not shown to have been restarted: %s", &still)
 	case tasks.N > 0:
-		j.saw("these tasks were restarted after %s: %s", r.MarkedAt, &tasks)
+		j.addEvidence("these tasks were restarted after %s: %s", r.MarkedAt, &tasks)
 	case len(r.Open) == 0:
-		j.lacks("no task runs after the restart")
+		j.addUnknown("no task runs after the restart")
 	}
-	j.saw("%d records were copied since the last check before the restart, none missing; %d duplicates (up to %d expected from the restart)", r.Copied, r.Repeated, r.Allowed)
+	j.addEvidence("%d records were copied since the last check before the restart, none missing; %d duplicates (up to %d expected from the restart)", r.Copied, r.Repeated, r.Allowed)
 }
 
-func noCompanions(f acceptanceFacts, j *judgement) {
+func checkNoCompanions(f acceptanceFacts, j *evaluation) {
 	others, ok := f.others.Get()
 	if !ok {
-		j.lacks("the connectors of the workers are not known: %v", f.others.Err())
+		j.addUnknown("the connectors of the workers are not known: %v", f.others.Err())
 		return
 	}
-	if _, there := others[f.plan.Body.Connector.Name]; !there {
-		j.lacks("the workers list %d connectors, but not the plan's connector", len(others))
+	if _, found := others[f.plan.Body.Connector.Name]; !found {
+		j.addUnknown("the workers list %d connectors, but not the plan's connector", len(others))
 		return
 	}
 	var all english.ListBuilder
@@ -427,52 +429,52 @@ func noCompanions(f acceptanceFacts, j *judgement) {
 		switch {
 		case !is:
 		case a < 0:
-			j.denies("connector %s is a %s", name, class)
+			j.addViolation("connector %s is a %s", name, class)
 		default: // the plan's waiver says that it belongs to another flow
-			j.saw("connector %s is a %s, which %s accepted in the plan: %s", name, class, f.plan.Body.Acceptances[a].By, f.plan.Body.Acceptances[a].Reason)
+			j.addEvidence("connector %s is a %s, which %s accepted in the plan: %s", name, class, f.plan.Body.Acceptances[a].By, f.plan.Body.Acceptances[a].Reason)
 		}
 	}
-	j.saw("these workers have %d connectors: %s. Other Connect clusters were not checked", all.N, &all)
+	j.addEvidence("these workers have %d connectors: %s. Other Connect clusters were not checked", all.N, &all)
 }
 
-func asBefore(f acceptanceFacts, j *judgement) {
+func checkTopicLayout(f acceptanceFacts, j *evaluation) {
 	source, ok := f.source.Get()
 	target, ok2 := f.target.Get()
 	switch {
 	case !ok:
-		j.lacks("the source's topics are not known: %v", f.source.Err())
+		j.addUnknown("the source's topics are not known: %v", f.source.Err())
 	case !ok2:
-		j.lacks("the target's topics are not known: %v", f.target.Err())
+		j.addUnknown("the target's topics are not known: %v", f.target.Err())
 	default:
 		samePartitions(f.plan, source, target, j)
 	}
-	looked := false
+	checked := false
 	for _, found := range f.plan.Body.Findings {
 		switch {
 		case found.Check == "boundary/delivered-evidence":
-			looked = true
-			j.saw("before the start %s", found.Detail)
+			checked = true
+			j.addEvidence("before the start %s", found.Detail)
 		case found.Check == "boundary/not-carried", found.Check == "boundary/re-encoded":
-			j.lacks("the record format changes at the cutover offset: topic %s: %s", found.Scope, found.Detail)
+			j.addUnknown("the record format changes at the cutover offset: topic %s: %s", found.Scope, found.Detail)
 		case found.Accepted != nil && slices.Contains([]string{"boundary/key-order", "boundary/content-changed"}, found.Check):
-			j.saw("%s accepted %s %s: %s", found.Accepted.By, found.Check, found.Scope, found.Detail)
+			j.addEvidence("%s accepted %s %s: %s", found.Accepted.By, found.Check, found.Scope, found.Detail)
 		}
 	}
-	if !looked {
-		j.lacks("no record from the old job was checked before the start")
+	if !checked {
+		j.addUnknown("no record from the old job was checked before the start")
 	}
 	if p := f.proofOf(j); p != nil {
 		if p.Altered > 0 || !p.ShowsEveryRecord() {
-			j.denies("the proof of %s ended with %s, %d records altered", p.CreatedAt, p.Outcome, p.Altered)
-		} else if toTheEnd(p, j) {
-			j.saw("the proof of %s shows that the %d records from the cutover offset onward have the same keys, values, headers and order as on the source", p.CreatedAt, p.Copied)
+			j.addViolation("the proof of %s ended with %s, %d records altered", p.CreatedAt, p.Outcome, p.Altered)
+		} else if reachesSourceEnd(p, j) {
+			j.addEvidence("the proof of %s shows that the %d records from the cutover offset onward have the same keys, values, headers and order as on the source", p.CreatedAt, p.Copied)
 		}
 	}
 }
 
 // samePartitions compares the target's partitions with the plan's and with the source's
 // current ones. MirrorMaker 2 creates the partitions that were added to the source.
-func samePartitions(plan *offsetmap.Plan, source, target map[string][]int32, j *judgement) {
+func samePartitions(plan *offsetmap.Plan, source, target map[string][]int32, j *evaluation) {
 	var lack, differ english.ListBuilder
 	topics := map[string]bool{}
 	for _, r := range plan.Body.Rows {
@@ -485,18 +487,18 @@ func samePartitions(plan *offsetmap.Plan, source, target map[string][]int32, j *
 		topics[r.Topic] = true
 	}
 	if lack.N > 0 {
-		j.denies("the target lacks %d partitions of the plan: %s", lack.N, &lack)
+		j.addViolation("the target lacks %d partitions of the plan: %s", lack.N, &lack)
 	}
 	if differ.N > 0 {
-		j.lacks("the number of partitions differs in %d topics: %s", differ.N, &differ)
+		j.addUnknown("the number of partitions differs in %d topics: %s", differ.N, &differ)
 	}
 	if lack.N == 0 && differ.N == 0 {
-		j.saw("the %d target topics have the plan's %d partitions, and as many as the source", len(topics), len(plan.Body.Rows))
+		j.addEvidence("the %d target topics have the plan's %d partitions, and as many as the source", len(topics), len(plan.Body.Rows))
 	}
 }
 
-// switches lists the settings that make MirrorSourceConnector sync more than records.
-func switches(config connectrest.Config) string {
+// syncSettings lists the settings that make MirrorSourceConnector sync more than records.
+func syncSettings(config connectrest.Config) string {
 	var all []string
 	for _, key := range []string{"emit.offset-syncs.enabled", "sync.topic.configs.enabled", "sync.topic.acls.enabled"} {
 		value := "not set"

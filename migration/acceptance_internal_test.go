@@ -17,7 +17,7 @@ func TestCriterionRemediesHaveTheirPlaceholdersFilled(t *testing.T) {
 		Source: preflight.Brokers{Servers: "source:9092"}, Target: preflight.Brokers{Servers: "target:9092"},
 		Worker: "http://connect:8083", Connector: "mm2", Migration: "migration.yaml",
 	}
-	for _, p := range acceptancePoints() {
+	for _, p := range criteria() {
 		got := names.Fill(p.next)
 		for _, left := range regexp.MustCompile(`<[^>]*>`).FindAllString(got, -1) {
 			if !slices.Contains([]string{"<NAME>", "<OTHER>", "<CONSUMER-GROUP>"}, left) {
@@ -37,15 +37,15 @@ func TestCriterionRemediesHaveTheirPlaceholdersFilled(t *testing.T) {
 func TestACompanionThatThePlanAcceptsIsNamed(t *testing.T) {
 	t.Parallel()
 	list := connectrest.ConnectorList{"mm2": {}, "dr-checkpoints": {Info: connectrest.ConnectorInfo{Config: connectrest.Config{"connector.class": "MirrorCheckpoint"}}}}
-	for scope, against := range map[string]bool{"dr-checkpoints": false, "dr": true, "*": true} {
+	for scope, blockers := range map[string]bool{"dr-checkpoints": false, "dr": true, "*": true} {
 		f := acceptanceFacts{others: offsetmap.Known(list), plan: &offsetmap.Plan{Body: offsetmap.Body{
 			Connector:   offsetmap.Connector{Name: "mm2"},
 			Acceptances: []offsetmap.Acceptance{{Check: "connector/checkpoint", Scope: scope, By: "ana", Reason: "it is the way back's"}},
 		}}}
-		var j judgement
-		noCompanions(f, &j)
-		if j.against != against || !against && !strings.Contains(strings.Join(j.evidence, "\n"), "which ana accepted in the plan: it is the way back's") {
-			t.Errorf("accepted for %s: seen %q, open %q", scope, j.evidence, j.open)
+		var j evaluation
+		checkNoCompanions(f, &j)
+		if j.violated != blockers || !blockers && !strings.Contains(strings.Join(j.evidence, "\n"), "which ana accepted in the plan: it is the way back's") {
+			t.Errorf("accepted for %s: seen %q, open %q", scope, j.evidence, j.unverified)
 		}
 	}
 }

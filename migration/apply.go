@@ -30,13 +30,13 @@ func (m *Migration) Apply(ctx context.Context, plan *offsetmap.Plan) (*Applied, 
 }
 
 func (m *Migration) applyLocked(ctx context.Context, plan *offsetmap.Plan) (*Applied, error) {
-	if err := m.unmodified(plan); err != nil {
+	if err := m.checkPlanDigest(plan); err != nil {
 		return nil, fmt.Errorf("%s: %w", engine.Apply, err)
 	}
-	if err := m.workersCalm(ctx, plan); err != nil {
+	if err := m.checkNoRebalance(ctx, plan); err != nil {
 		return nil, fmt.Errorf("%s: %w", engine.Apply, err)
 	}
-	r, err := m.reach(ctx, engine.Apply, plan, "")
+	r, err := m.reachGoal(ctx, engine.Apply, plan, "")
 	if err != nil {
 		return nil, err
 	}
@@ -56,8 +56,8 @@ func (m *Migration) Verify(ctx context.Context, plan *offsetmap.Plan) (*Applied,
 }
 
 func (m *Migration) verify(ctx context.Context, plan *offsetmap.Plan) (*Applied, error) {
-	_, err := m.reach(ctx, engine.Verify, plan, "")
-	if m.usable(plan) == nil {
+	_, err := m.reachGoal(ctx, engine.Verify, plan, "")
+	if m.checkPlan(plan) == nil {
 		err = m.record(ctx, journal.Entry{Act: journal.OpVerify, Plan: plan.Digest}, err)
 	}
 	if err != nil {
@@ -78,11 +78,11 @@ func (a Approval) check(plan *offsetmap.Plan) error {
 	if plan == nil {
 		return plan.Check()
 	}
-	return a.of("plan", plan.Digest)
+	return a.checkDigest("plan", plan.Digest)
 }
 
-// of checks that the approval has a name and is for digest.
-func (a Approval) of(what, digest string) error {
+// checkDigest checks that the approval has a name and is for digest.
+func (a Approval) checkDigest(what, digest string) error {
 	switch {
 	case strings.TrimSpace(a.By) == "":
 		return fmt.Errorf("%w: the approval has no name", ErrApproval)
@@ -103,34 +103,34 @@ func (a Approval) of(what, digest string) error {
 // It does not contact the clusters or the worker, so Apply or Start may still refuse. It
 // does not check expiry; see [offsetmap.Plan.CheckExpiry].
 func (m *Migration) CheckApplicable(ctx context.Context, plan *offsetmap.Plan) error {
-	if err := m.usable(plan); err != nil {
+	if err := m.checkPlan(plan); err != nil {
 		return err
 	}
 	history := m.history(ctx, plan.Digest)
 	if r := engine.Spent(history); r != nil {
-		return refused(engine.Apply, r, nil)
+		return newRefusedError(engine.Apply, r, nil)
 	}
 	return nil
 }
 
-// usable checks that the plan is unmodified and is for this connector.
-func (m *Migration) usable(plan *offsetmap.Plan) error {
-	if err := m.unmodified(plan); err != nil {
+// checkPlan checks that the plan is unmodified and is for this connector.
+func (m *Migration) checkPlan(plan *offsetmap.Plan) error {
+	if err := m.checkPlanDigest(plan); err != nil {
 		return err
 	}
-	return m.ofThisConnector(plan)
+	return m.checkPlanConnector(plan)
 }
 
-// unmodified checks the plan against its digest, unless the running cutover has just sealed it.
-func (m *Migration) unmodified(plan *offsetmap.Plan) error {
+// checkPlanDigest checks the plan against its digest, unless the running cutover has just sealed it.
+func (m *Migration) checkPlanDigest(plan *offsetmap.Plan) error {
 	if plan != nil && plan == m.sealed {
 		return nil
 	}
 	return plan.Check()
 }
 
-// ofThisConnector checks that the plan is for the migration's connector.
-func (m *Migration) ofThisConnector(plan *offsetmap.Plan) error {
+// checkPlanConnector checks that the plan is for the migration's connector.
+func (m *Migration) checkPlanConnector(plan *offsetmap.Plan) error {
 	if is := plan.Body.Connector.Name; is != m.cfg.Connector {
 		return fmt.Errorf("%w: the plan is for connector %q, this migration is for %q", ErrDrift, is, m.cfg.Connector)
 	}

@@ -12,14 +12,14 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// assessed compares the input and the output of the running job, and returns the findings that
+// assessRunningJob compares the input and the output of the running job, and returns the findings that
 // only this comparison can give before the stop. It needs a Flink server that reports metrics.
-func (m *Migration) assessed(ctx context.Context, req PlanRequest, topics []string) []offsetmap.Finding {
+func (m *Migration) assessRunningJob(ctx context.Context, req PlanRequest, topics []string) []offsetmap.Finding {
 	result := req.Assessment
 	if server, ok := m.flink.(assess.Flink); result == nil && ok {
 		names := map[string]string{}
 		for _, topic := range topics {
-			if name, err := preflight.TargetTopic(m.given, topic); err == nil {
+			if name, err := preflight.TargetTopic(m.connectorConfig, topic); err == nil {
 				names[topic] = name
 			}
 		}

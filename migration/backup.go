@@ -58,18 +58,18 @@ type BackupTopic struct {
 // was written, keep is called again, and may retain the first backup.
 // By default, no backup is stored, and only the plan's rows record the previous offsets.
 func WithBackup(keep func(context.Context, *OffsetsBackup) error) Option {
-	return func(m *Migration) { m.keepBackup = keep }
+	return func(m *Migration) { m.saveBackup = keep }
 }
 
-// backUp passes the observed offsets to keepBackup and returns the backup's digest. It returns
+// backUp passes the observed offsets to saveBackup and returns the backup's digest. It returns
 // "" if no backup is configured, or if the plan has already written offsets.
 func (m *Migration) backUp(ctx context.Context, goal engine.Goal, plan *offsetmap.Plan, seen engine.Observed, f preflight.Facts) (string, error) {
-	if h, _ := seen.History.Get(); goal != engine.Apply || m.keepBackup == nil || h.Written {
+	if h, _ := seen.History.Get(); goal != engine.Apply || m.saveBackup == nil || h.Written {
 		return "", nil
 	}
 	b, err := m.backupOf(plan, f)
 	if err == nil {
-		err = m.keepBackup(ctx, b)
+		err = m.saveBackup(ctx, b)
 	}
 	if err != nil {
 		return "", fmt.Errorf("nothing was written, because the current offsets could not be backed up: %w", err)
@@ -287,7 +287,7 @@ func (m *Migration) Restore(ctx context.Context, b *OffsetsBackup, o RestoreOpti
 }
 
 func (m *Migration) restoreLocked(ctx context.Context, b *OffsetsBackup, o RestoreOptions) (*Restored, error) {
-	if err := m.mayRestore(b, o); err != nil {
+	if err := m.checkRestore(b, o); err != nil {
 		return nil, fmt.Errorf("%s: %w", engine.Restore, err)
 	}
 	plan, err := b.asPlan(o.Acceptances)
@@ -305,14 +305,14 @@ func (m *Migration) restoreLocked(ctx context.Context, b *OffsetsBackup, o Resto
 	return out, nil
 }
 
-func (m *Migration) mayRestore(b *OffsetsBackup, o RestoreOptions) error {
+func (m *Migration) checkRestore(b *OffsetsBackup, o RestoreOptions) error {
 	switch err := b.Check(); {
 	case err != nil:
 		return err
 	case b.Body.Connector != m.cfg.Connector:
 		return fmt.Errorf("%w: the backup is for connector %q, but this migration is for %q", ErrDrift, b.Body.Connector, m.cfg.Connector)
 	default:
-		return o.Approval.of("backup", b.Digest)
+		return o.Approval.checkDigest("backup", b.Digest)
 	}
 }
 

@@ -24,49 +24,49 @@ import (
 )
 
 const (
-	// baselineWithin limits how long a start waits for its baseline. Anything not read by
+	// baselineTimeout limits how long a start waits for its baseline. Anything not read by
 	// then is unknown.
-	baselineWithin = time.Minute
+	baselineTimeout = time.Minute
 	// groupsAtOnce is how many groups' offsets one request asks for.
 	groupsAtOnce = 200
 )
 
-// standing holds the current values of everything that a Baseline covers, by name.
-type standing struct {
+// baselineValues holds the current values of everything that a Baseline covers, by name.
+type baselineValues struct {
 	topicConfigs, acls, groups, sourceFlowTopics, targetFlowTopics offsetmap.Fact[map[string]string]
 }
 
-// part pairs one part of a Baseline with its current values.
-type part struct {
-	was *journal.Fingerprints
-	is  offsetmap.Fact[map[string]string]
+// baselinePart pairs one part of a Baseline with its current values.
+type baselinePart struct {
+	recorded *journal.Fingerprints
+	current  offsetmap.Fact[map[string]string]
 }
 
-func baselineParts(b *journal.Baseline, s standing) []part {
-	return []part{{&b.TopicConfigs, s.topicConfigs}, {&b.ACLs, s.acls}, {&b.Groups, s.groups}, {&b.SourceFlowTopics, s.sourceFlowTopics}, {&b.TargetFlowTopics, s.targetFlowTopics}}
+func baselineParts(b *journal.Baseline, s baselineValues) []baselinePart {
+	return []baselinePart{{&b.TopicConfigs, s.topicConfigs}, {&b.ACLs, s.acls}, {&b.Groups, s.groups}, {&b.SourceFlowTopics, s.sourceFlowTopics}, {&b.TargetFlowTopics, s.targetFlowTopics}}
 }
 
 // baseline captures the baseline of a plan. It never fails: a part that cannot be read
 // records the reason.
 func (m *Migration) baseline(ctx context.Context, plan *offsetmap.Plan) *journal.Baseline {
 	b := &journal.Baseline{}
-	for _, p := range baselineParts(b, m.standing(ctx, plan)) {
-		contents, ok := p.is.Get()
+	for _, p := range baselineParts(b, m.readBaselineValues(ctx, plan)) {
+		contents, ok := p.current.Get()
 		if !ok {
-			*p.was = journal.Fingerprints{Of: map[string]string{}, Unknown: offsetmap.RedactSetting("text", p.is.Err().Error())}
+			*p.recorded = journal.Fingerprints{Of: map[string]string{}, Unknown: offsetmap.RedactSetting("text", p.current.Err().Error())}
 			continue
 		}
-		*p.was = newFingerprints(contents, len(contents) > mostFingerprints)
+		*p.recorded = newFingerprints(contents, len(contents) > mostFingerprints)
 	}
 	return b
 }
 
-func (m *Migration) standing(ctx context.Context, plan *offsetmap.Plan) standing {
-	ctx, cancel := context.WithTimeout(ctx, baselineWithin)
+func (m *Migration) readBaselineValues(ctx context.Context, plan *offsetmap.Plan) baselineValues {
+	ctx, cancel := context.WithTimeout(ctx, baselineTimeout)
 	defer cancel()
 	topics := targetTopics(plan)
 	source, target := m.cfg.Source.Admin, m.cfg.Target.Admin
-	return standing{
+	return baselineValues{
 		topicConfigs:     factOf(topicConfigs(ctx, target, topics)),
 		acls:             factOf(topicACLs(ctx, target, topics)),
 		groups:           factOf(idleGroups(ctx, target)),
@@ -106,7 +106,7 @@ func topicConfigs(ctx context.Context, admin Admin, topics []string) (map[string
 		out[d.Name] = strings.Join(own, "\n")
 	}
 	for _, name := range topics {
-		if _, told := out[name]; !told {
+		if _, listed := out[name]; !listed {
 			return nil, fmt.Errorf("settings of topic %s: the brokers returned none", name)
 		}
 	}
@@ -138,9 +138,9 @@ func topicACLs(ctx context.Context, admin Admin, topics []string) (map[string]st
 		}
 	}
 	out := make(map[string]string, len(topics))
-	for name, rights := range wanted {
-		slices.Sort(rights)
-		out[name] = strings.Join(rights, "\n")
+	for name, acls := range wanted {
+		slices.Sort(acls)
+		out[name] = strings.Join(acls, "\n")
 	}
 	return out, nil
 }
@@ -289,17 +289,17 @@ func someOf(names []string) string {
 	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
 }
 
-// noSynchronisation compares topic configs, ACLs, group offsets and internal topics with the
+// checkNoSync compares topic configs, ACLs, group offsets and internal topics with the
 // baseline. It attributes a change to this flow only if nothing else could have made it.
-func noSynchronisation(f acceptanceFacts, j *judgement) {
-	config := configNow(f, j)
+func checkNoSync(f acceptanceFacts, j *evaluation) {
+	config := plannedConfig(f, j)
 	if f.journal.record == nil {
-		j.lacks("the journal has no start record of the plan")
+		j.addUnknown("the journal has no start record of the plan")
 		return
 	}
 	base := f.journal.record.Baseline
 	if base == nil {
-		j.lacks("the start record of %s was written by an earlier version and has no snapshot of topic configs, ACLs and group offsets, so changes since the start are unknown", offsetmap.At(f.journal.record.At))
+		j.addUnknown("the start record of %s was written by an earlier version and has no snapshot of topic configs, ACLs and group offsets, so changes since the start are unknown", offsetmap.At(f.journal.record.At))
 		return
 	}
 	since := offsetmap.At(f.journal.record.At)
@@ -307,14 +307,14 @@ func noSynchronisation(f acceptanceFacts, j *judgement) {
 		now, ok := is.Get()
 		switch {
 		case was.Unknown != "":
-			j.lacks("%s at the start are not known: %s", what, was.Unknown)
+			j.addUnknown("%s at the start are not known: %s", what, was.Unknown)
 			return nil, false
 		case !ok:
-			j.lacks("%s could not be read now: %v", what, is.Err())
+			j.addUnknown("%s could not be read now: %v", what, is.Err())
 			return nil, false
 		}
 		if names = changedSince(was, now); len(names) == 0 {
-			j.saw("%s are unchanged since the start at %s", what, since)
+			j.addEvidence("%s are unchanged since the start at %s", what, since)
 		}
 		return names, true
 	}
@@ -326,8 +326,8 @@ func noSynchronisation(f acceptanceFacts, j *judgement) {
 		is   offsetmap.Fact[map[string]string]
 		own  []string
 	}{
-		{"the end offsets of the offset-syncs and checkpoints topics on the source", base.SourceFlowTopics, f.standing.sourceFlowTopics, []string{own.SyncsOnSource}},
-		{"the end offsets of the offset-syncs and checkpoints topics on the target", base.TargetFlowTopics, f.standing.targetFlowTopics, []string{own.SyncsOnTarget, own.Checkpoints}},
+		{"the end offsets of the offset-syncs and checkpoints topics on the source", base.SourceFlowTopics, f.current.sourceFlowTopics, []string{own.SyncsOnSource}},
+		{"the end offsets of the offset-syncs and checkpoints topics on the target", base.TargetFlowTopics, f.current.targetFlowTopics, []string{own.SyncsOnTarget, own.Checkpoints}},
 	} {
 		names, known := moved(side.what, side.was, side.is)
 		checkpoints = checkpoints || !known
@@ -335,31 +335,31 @@ func noSynchronisation(f acceptanceFacts, j *judgement) {
 			expected := offsetSyncsExpected(f.plan)
 			switch {
 			case name == own.SyncsOnTarget && expected != "":
-				j.lacks("%s: this replication flow's topic %s has changed since the start, as the plan predicted: %s", side.what, name, expected)
+				j.addUnknown("%s: this replication flow's topic %s has changed since the start, as the plan predicted: %s", side.what, name, expected)
 			case slices.Contains(side.own, name):
-				j.denies("%s: this replication flow's topic %s has changed since the start", side.what, name)
+				j.addViolation("%s: this replication flow's topic %s has changed since the start", side.what, name)
 				checkpoints = true
 			case config == nil, side.was.Grouped:
-				j.lacks("%s: %s has changed, and it is unknown whether that topic belongs to this replication flow", side.what, name)
+				j.addUnknown("%s: %s has changed, and it is unknown whether that topic belongs to this replication flow", side.what, name)
 				checkpoints = true
 			default:
-				j.saw("%s: %s has changed since the start, but belongs to another replication flow", side.what, name)
+				j.addEvidence("%s: %s has changed since the start, but belongs to another replication flow", side.what, name)
 			}
 		}
 	}
-	if names, _ := moved("the settings of the target topics", base.TopicConfigs, f.standing.topicConfigs); len(names) > 0 {
-		j.lacks("the settings of %d target topics have changed since the start at %s, and it is unknown who changed them: %s", len(names), since, someOf(names))
+	if names, _ := moved("the settings of the target topics", base.TopicConfigs, f.current.topicConfigs); len(names) > 0 {
+		j.addUnknown("the settings of %d target topics have changed since the start at %s, and it is unknown who changed them: %s", len(names), since, someOf(names))
 	}
-	if names, _ := moved("the ACLs of the target topics", base.ACLs, f.standing.acls); len(names) > 0 {
-		j.lacks("the ACLs of %d target topics have changed since the start at %s, and it is unknown who changed them: %s", len(names), since, someOf(names))
+	if names, _ := moved("the ACLs of the target topics", base.ACLs, f.current.acls); len(names) > 0 {
+		j.addUnknown("the ACLs of %d target topics have changed since the start at %s, and it is unknown who changed them: %s", len(names), since, someOf(names))
 	}
-	names, _ := moved("the offsets of the target's empty groups", base.Groups, f.standing.groups)
+	names, _ := moved("the offsets of the target's empty groups", base.Groups, f.current.groups)
 	switch {
 	case len(names) == 0:
 	case checkpoints || hasCompanion(f):
-		j.lacks("the offsets of %d empty groups have changed since the start at %s: %s", len(names), since, someOf(names))
+		j.addUnknown("the offsets of %d empty groups have changed since the start at %s: %s", len(names), since, someOf(names))
 	default:
-		j.saw("the offsets of %d empty groups have changed since the start at %s: %s. This replication flow did not change them, because it has no checkpoints and there is no MirrorCheckpointConnector; a consumer may have joined and left", len(names), since, someOf(names))
+		j.addEvidence("the offsets of %d empty groups have changed since the start at %s: %s. This replication flow did not change them, because it has no checkpoints and there is no MirrorCheckpointConnector; a consumer may have joined and left", len(names), since, someOf(names))
 	}
 }
 
@@ -372,23 +372,23 @@ func offsetSyncsExpected(plan *offsetmap.Plan) string {
 		case found.Check == "config/offset-syncs-unavoidable":
 			return found.Detail
 		case found.Check == "config/offset-syncs" && found.Accepted != nil:
-			return text("%s accepted that %s", []any{found.Accepted.By, found.Detail})
+			return redactedf("%s accepted that %s", []any{found.Accepted.By, found.Detail})
 		}
 	}
 	return ""
 }
 
-// configNow returns the connector's config when it is the plan's.
-func configNow(f acceptanceFacts, j *judgement) map[string]string {
+// plannedConfig returns the connector's config when it is the plan's.
+func plannedConfig(f acceptanceFacts, j *evaluation) map[string]string {
 	info, ok := f.connector.Get()
 	if !ok {
-		j.lacks("the connector's config is not known: %v", f.connector.Err())
+		j.addUnknown("the connector's config is not known: %v", f.connector.Err())
 		return nil
 	}
 	if digest, err := offsetmap.ConfigDigest(info.Config); err != nil || digest != f.plan.Body.Connector.Config {
-		j.lacks("the connector's config no longer matches the plan: %s", switches(info.Config))
+		j.addUnknown("the connector's config no longer matches the plan: %s", syncSettings(info.Config))
 	} else {
-		j.saw("the connector's config matches the plan: %s", switches(info.Config))
+		j.addEvidence("the connector's config matches the plan: %s", syncSettings(info.Config))
 	}
 	return info.Config
 }

@@ -67,9 +67,9 @@ type partitionCheckpoint struct {
 	proof.Mark
 }
 
-// marks records how far each partition has been compared. The marks last across the runs
+// progressMarks records how far each partition has been compared. The marks last across the runs
 // of one watch and, if there is a store, across watches.
-type marks struct {
+type progressMarks struct {
 	m     *Migration
 	plan  *offsetmap.Plan
 	store CheckpointStore // may be nil
@@ -78,8 +78,8 @@ type marks struct {
 	sources, targets map[string]offsetmap.TopicID // the topics that the marks refer to
 }
 
-func (m *Migration) newMarks(plan *offsetmap.Plan, store CheckpointStore) *marks {
-	return &marks{
+func (m *Migration) newMarks(plan *offsetmap.Plan, store CheckpointStore) *progressMarks {
+	return &progressMarks{
 		m: m, plan: plan, store: store, at: map[offsetmap.TopicPartition]proof.Mark{},
 		sources: map[string]offsetmap.TopicID{}, targets: map[string]offsetmap.TopicID{},
 	}
@@ -87,7 +87,7 @@ func (m *Migration) newMarks(plan *offsetmap.Plan, store CheckpointStore) *marks
 
 // loadMarks reads a store, and returns nil if none is given. A checkpoint of another plan
 // or shard is an error: to start at C again, give an empty store.
-func (m *Migration) loadMarks(ctx context.Context, plan *offsetmap.Plan, store CheckpointStore, partitions []coveredPartition) (*marks, error) {
+func (m *Migration) loadMarks(ctx context.Context, plan *offsetmap.Plan, store CheckpointStore, partitions []coveredPartition) (*progressMarks, error) {
 	if store == nil {
 		return nil, nil
 	}
@@ -122,8 +122,8 @@ func (m *Migration) loadMarks(ctx context.Context, plan *offsetmap.Plan, store C
 		}
 	}
 	for _, p := range old.Partitions {
-		_, twice := k.at[p.TopicPartition]
-		if _, added := k.sources[p.Topic]; twice || !planned[p.TopicPartition] && !added {
+		_, duplicate := k.at[p.TopicPartition]
+		if _, added := k.sources[p.Topic]; duplicate || !planned[p.TopicPartition] && !added {
 			return nil, fmt.Errorf("%s is not a partition of the plan, or is listed twice", p.TopicPartition)
 		}
 		k.at[p.TopicPartition] = p.Mark
@@ -132,7 +132,7 @@ func (m *Migration) loadMarks(ctx context.Context, plan *offsetmap.Plan, store C
 }
 
 // attach makes a run resume from the marks, and update them.
-func (k *marks) attach(ctx context.Context, o *proof.Options, covered []coveredPartition) error {
+func (k *progressMarks) attach(ctx context.Context, o *proof.Options, covered []coveredPartition) error {
 	if err := k.checkTargets(ctx, o.Partitions); err != nil {
 		return err
 	}
@@ -163,7 +163,7 @@ func (k *marks) attach(ctx context.Context, o *proof.Options, covered []coveredP
 }
 
 // checkTargets records the ids of the target topics, and fails if one was recreated.
-func (k *marks) checkTargets(ctx context.Context, partitions []proof.Partition) error {
+func (k *progressMarks) checkTargets(ctx context.Context, partitions []proof.Partition) error {
 	names := map[string]bool{}
 	for _, p := range partitions {
 		names[p.Target.Topic] = true
@@ -186,7 +186,7 @@ func (k *marks) checkTargets(ctx context.Context, partitions []proof.Partition) 
 	return nil
 }
 
-func (k *marks) save(ctx context.Context) error {
+func (k *progressMarks) save(ctx context.Context) error {
 	if k.store == nil {
 		return nil
 	}

@@ -37,11 +37,11 @@ func (p coveredPartition) target() offsetmap.TopicPartition {
 	return offsetmap.TopicPartition{Topic: p.TargetTopic, Partition: p.Partition}
 }
 
-// covered returns the partitions that a started migration covers now, sorted: those of
+// coveredPartitions returns the partitions that a started migration covers now, sorted: those of
 // the plan, those that were added to its topics, and those of topics that the connector
 // has begun to select. An error means that the list may be incomplete. The list always
 // has the plan's partitions.
-func (m *Migration) covered(ctx context.Context, plan *offsetmap.Plan, entries []journal.Entry) ([]coveredPartition, error) {
+func (m *Migration) coveredPartitions(ctx context.Context, plan *offsetmap.Plan, entries []journal.Entry) ([]coveredPartition, error) {
 	out := make([]coveredPartition, 0, len(plan.Body.Rows))
 	planned := make(map[offsetmap.TopicPartition]bool, len(plan.Body.Rows))
 	targets := map[string]string{}
@@ -61,7 +61,7 @@ func (m *Migration) covered(ctx context.Context, plan *offsetmap.Plan, entries [
 		maps.Copy(targets, selected)
 	}
 	var old map[string]int
-	if start := startedBy(entries, m.cfg.Connector, plan.Digest).record; start != nil {
+	if start := findStartEntries(entries, m.cfg.Connector, plan.Digest).record; start != nil {
 		old = start.OtherTopics
 	}
 	for name, target := range targets {
@@ -83,7 +83,7 @@ func (m *Migration) covered(ctx context.Context, plan *offsetmap.Plan, entries [
 // have, by topic id. A topic that it cannot list or identify later counts as a new one,
 // which is the stricter case, so an error does not stop the start.
 func (m *Migration) otherTopics(ctx context.Context, plan *offsetmap.Plan) map[string]int {
-	ctx, cancel := context.WithTimeout(ctx, baselineWithin)
+	ctx, cancel := context.WithTimeout(ctx, baselineTimeout)
 	defer cancel()
 	source, _ := kafkaread.Topics(ctx, m.cfg.Source.Admin)
 	planned := engine.WaveTopics(plan)
@@ -121,11 +121,11 @@ func (m *Migration) newlySelected(ctx context.Context, plan *offsetmap.Plan, sou
 			known[f.Scope] = true
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, storedWithin)
+	ctx, cancel := context.WithTimeout(ctx, storedOffsetsTimeout)
 	defer cancel()
-	stored, err := m.stored(ctx, plan)
+	stored, err := m.storedOffsets(ctx, plan)
 	if err != nil {
-		return nil, unlessDeleted(err)
+		return nil, ignoreDeleted(err)
 	}
 	copied, others := map[string]bool{}, map[string]bool{}
 	for tp := range stored {
@@ -140,7 +140,7 @@ func (m *Migration) newlySelected(ctx context.Context, plan *offsetmap.Plan, sou
 	}
 	info, err := m.cfg.Connect.Connector(ctx, m.cfg.Connector)
 	if err != nil {
-		return nil, unlessDeleted(err)
+		return nil, ignoreDeleted(err)
 	}
 	selects := topicFilter(plan, info.Config, copied)
 	out := map[string]string{}
@@ -161,8 +161,8 @@ func (m *Migration) newlySelected(ctx context.Context, plan *offsetmap.Plan, sou
 	return out, nil
 }
 
-// unlessDeleted drops the error of a deleted connector, which selects no topic.
-func unlessDeleted(err error) error {
+// ignoreDeleted drops the error of a deleted connector, which selects no topic.
+func ignoreDeleted(err error) error {
 	if errors.Is(err, connectrest.ErrNotFound) {
 		return nil
 	}

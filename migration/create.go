@@ -43,7 +43,7 @@ func (m *Migration) Create(ctx context.Context) (*Created, error) {
 }
 
 func (m *Migration) createLocked(ctx context.Context) (*Created, error) {
-	config := m.given
+	config := m.connectorConfig
 	if config == nil {
 		return nil, errors.New("create: no connector config was given")
 	}
@@ -51,32 +51,32 @@ func (m *Migration) createLocked(ctx context.Context) (*Created, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create: %w", err)
 	}
-	if err := m.canBeAltered(ctx); err != nil {
+	if err := m.checkCanAlterOffsets(ctx); err != nil {
 		return nil, fmt.Errorf("create: %w", err)
 	}
 	out := &Created{Name: m.cfg.Connector, ConfigDigest: want}
 
 	info, err := m.cfg.Connect.Connector(ctx, m.cfg.Connector)
 	switch {
-	case err == nil && !leftIdle(config, info.Config):
+	case err == nil && !hasIdleConfig(config, info.Config):
 		out.Existed = true
 	case err != nil && !errors.Is(err, connectrest.ErrNotFound):
 		return nil, fmt.Errorf("create: %w", err)
 	default:
-		err = m.act(ctx, journal.Entry{Act: journal.OpCreate, Detail: want, Request: &journal.Request{Method: http.MethodPost, Path: "/connectors", BodyDigest: want}}, func(ctx context.Context) error { return m.createStopped(ctx, config) })
+		err = m.perform(ctx, journal.Entry{Act: journal.OpCreate, Detail: want, Request: &journal.Request{Method: http.MethodPost, Path: "/connectors", BodyDigest: want}}, func(ctx context.Context) error { return m.createStopped(ctx, config) })
 		if err != nil {
 			return nil, fmt.Errorf("create: %w", err)
 		}
 	}
-	if err := m.provenStopped(ctx, config, out.Existed); err != nil {
+	if err := m.confirmStopped(ctx, config, out.Existed); err != nil {
 		return nil, fmt.Errorf("create: %w", err)
 	}
 	return out, nil
 }
 
-// canBeAltered blocks if the worker's version cannot alter offsets. An unrecognized
+// checkCanAlterOffsets blocks if the worker's version cannot alter offsets. An unrecognized
 // version is left to the client to handle.
-func (m *Migration) canBeAltered(ctx context.Context) error {
+func (m *Migration) checkCanAlterOffsets(ctx context.Context) error {
 	worker, err := m.cfg.Connect.Info(ctx)
 	if err != nil {
 		return err
@@ -97,22 +97,22 @@ func (m *Migration) createStopped(ctx context.Context, config connectrest.Config
 	return err
 }
 
-// leftIdle reports whether a connector has the idle config, which means that
+// hasIdleConfig reports whether a connector has the idle config, which means that
 // createStopped was interrupted.
-func leftIdle(config, has connectrest.Config) bool {
+func hasIdleConfig(config, has connectrest.Config) bool {
 	idle := connectrest.MirrorSourceIdle(config)
 	return connectrest.IsMirrorSource(config["connector.class"]) && maps.Equal(idle, has) && !maps.Equal(idle, config)
 }
 
-// provenStopped reads back that the connector is STOPPED, has no task, and has
+// confirmStopped reads back that the connector is STOPPED, has no task, and has
 // the config.
-func (m *Migration) provenStopped(ctx context.Context, config connectrest.Config, existed bool) error {
+func (m *Migration) confirmStopped(ctx context.Context, config connectrest.Config, existed bool) error {
 	if !existed {
 		if err := m.awaitStopped(ctx); err != nil {
 			return err
 		}
 	}
-	status, err := m.firstStatus(ctx)
+	status, err := m.awaitFirstStatus(ctx)
 	if err != nil {
 		return err
 	}
@@ -127,15 +127,15 @@ func (m *Migration) provenStopped(ctx context.Context, config connectrest.Config
 			Detail: fmt.Sprintf("connector %s already exists and is %s with %d tasks; it must be STOPPED with no tasks", m.cfg.Connector, s, len(status.Tasks)),
 		})
 		if s == connectrest.StateRunning {
-			found = append(found, m.startedAlready(ctx)...)
+			found = append(found, m.checkNotStarted(ctx)...)
 		}
 	}
 	slices.SortFunc(found, offsetmap.Finding.Compare)
 	return preflight.Blocked(found)
 }
 
-// startedAlready returns a finding if the journal shows that a plan started the connector.
-func (m *Migration) startedAlready(ctx context.Context) []offsetmap.Finding {
+// checkNotStarted returns a finding if the journal shows that a plan started the connector.
+func (m *Migration) checkNotStarted(ctx context.Context) []offsetmap.Finding {
 	entries, _ := m.cfg.Journal.Read(ctx) // connector/state blocks even if the journal is unreadable
 	for _, e := range slices.Backward(entries) {
 		if e.Act != journal.OpResume || e.Connector != m.cfg.Connector {
@@ -152,10 +152,10 @@ func (m *Migration) startedAlready(ctx context.Context) []offsetmap.Finding {
 	return nil
 }
 
-// firstStatus waits for the status of a connector that was just created or reconfigured.
+// awaitFirstStatus waits for the status of a connector that was just created or reconfigured.
 // The connector has no status until the worker reads the status topic, and is UNASSIGNED
 // until the worker applies the new config.
-func (m *Migration) firstStatus(ctx context.Context) (connectrest.Status, error) {
+func (m *Migration) awaitFirstStatus(ctx context.Context) (connectrest.Status, error) {
 	const pause = 100 * time.Millisecond
 	for deadline := m.now().Add(m.readBack); ; {
 		status, err := m.cfg.Connect.Status(ctx, m.cfg.Connector)
@@ -169,10 +169,10 @@ func (m *Migration) firstStatus(ctx context.Context) (connectrest.Status, error)
 	}
 }
 
-// otherConfig says how the connector differs from the config that was given.
-func (m *Migration) otherConfig(f preflight.Facts) []offsetmap.Finding {
-	if m.given == nil {
+// configMismatch says how the connector differs from the config that was given.
+func (m *Migration) configMismatch(f preflight.Facts) []offsetmap.Finding {
+	if m.connectorConfig == nil {
 		return nil
 	}
-	return f.OtherConfig(m.given)
+	return f.OtherConfig(m.connectorConfig)
 }

@@ -328,7 +328,7 @@ func (c *cutover) prepareAndStop(ctx context.Context, before []journal.Entry, id
 		}
 	}
 	// After an interrupted create, the connector may have no status yet, or a temporary config.
-	if n := len(before); n > 0 && before[n-1].Act == journal.OpCreate && before[n-1].Connector == m.cfg.Connector && m.given != nil && c.req.Until != StageDrafted {
+	if n := len(before); n > 0 && before[n-1].Act == journal.OpCreate && before[n-1].Connector == m.cfg.Connector && m.connectorConfig != nil && c.req.Until != StageDrafted {
 		if _, err := m.Create(ctx); err != nil {
 			return fmt.Errorf("the job keeps running: %w", err)
 		}
@@ -348,7 +348,7 @@ func (c *cutover) prepareAndStop(ctx context.Context, before []journal.Entry, id
 			return fmt.Errorf("the job keeps running, because its trial savepoint %s cannot be read from here: %w", withoutUser(location), err)
 		}
 	}
-	if err := recordable(running.Snapshot.Location); err != nil {
+	if err := checkRecordable(running.Snapshot.Location); err != nil {
 		return err
 	}
 	body, facts, err := m.draft(ctx, running)
@@ -368,11 +368,11 @@ func (c *cutover) prepareAndStop(ctx context.Context, before []journal.Entry, id
 		stop.Directory = strings.TrimSuffix(dir, "/") + "/flinkmm2-" + stop.ID[:8]
 	}
 	if c.Draft = approved; approved == nil {
-		if c.Draft, err = c.keepDraft(ctx, body); err != nil {
+		if c.Draft, err = c.saveDraft(ctx, body); err != nil {
 			return err
 		}
 	}
-	if err := c.stillAsDrafted(body); err != nil {
+	if err := c.checkMatchesDraft(body); err != nil {
 		return err
 	}
 	if c.req.Until == StageDrafted {
@@ -384,7 +384,7 @@ func (c *cutover) prepareAndStop(ctx context.Context, before []journal.Entry, id
 			return err
 		}
 		if c.req.Approval != (Approval{}) {
-			if err := c.req.Approval.of("draft", c.Draft.Digest); err != nil {
+			if err := c.req.Approval.checkDigest("draft", c.Draft.Digest); err != nil {
 				return err
 			}
 		}
@@ -392,16 +392,16 @@ func (c *cutover) prepareAndStop(ctx context.Context, before []journal.Entry, id
 	if ctx, err = c.lock(ctx); err != nil {
 		return err
 	}
-	unfit := c.createAndRecheck(ctx, running, facts)
+	recheckErr := c.createAndRecheck(ctx, running, facts)
 	entries, err := m.cfg.Journal.Read(ctx)
-	if m.lastStop(gainedSince(entries, len(before))) != nil { // the job may not keep running, as unfit says
+	if m.lastStop(entriesAfter(entries, len(before))) != nil { // the job may not keep running, as unfit says
 		return fmt.Errorf("%w: another cutover has begun to stop the job", ErrConflict)
 	}
-	if err := cmp.Or(unfit, err); err != nil {
+	if err := cmp.Or(recheckErr, err); err != nil {
 		return err
 	}
 	intent := journal.Entry{Act: journal.OpStopJob, Draft: c.Draft.Digest, Stop: stop, Approved: c.req.Approval.By}
-	return m.actAfter(ctx, len(entries), intent, func(ctx context.Context) error {
+	return m.performAfter(ctx, len(entries), intent, func(ctx context.Context) error {
 		err := m.sendStop(ctx, stop, c.req.Stopper, id != "" && !stop.REST)
 		if err == nil {
 			c.Savepoint = stop.Savepoint
@@ -418,7 +418,7 @@ func (m *Migration) draft(ctx context.Context, req PlanRequest) (offsetmap.Body,
 		end(err)
 		return offsetmap.Body{}, facts, fmt.Errorf("the job keeps running, because the cutover would fail: %w", err)
 	}
-	body, err := m.body(req, from, facts, report)
+	body, err := m.planBody(req, from, facts, report)
 	end(err)
 	return body, facts, err
 }
@@ -427,7 +427,7 @@ func (m *Migration) draft(ctx context.Context, req PlanRequest) (offsetmap.Body,
 // the offsets that a deleted connector of the same name has left.
 func (c *cutover) createAndRecheck(ctx context.Context, running PlanRequest, facts preflight.Facts) error {
 	m := c.m
-	if m.given != nil {
+	if m.connectorConfig != nil {
 		if _, err := m.Create(ctx); err != nil {
 			return fmt.Errorf("the job keeps running: %w", err)
 		}
@@ -436,25 +436,25 @@ func (c *cutover) createAndRecheck(ctx context.Context, running PlanRequest, fac
 		return fmt.Errorf("the job keeps running: %w", err)
 	}
 	if m.now().Sub(facts.At) < freshFor {
-		m.surveyed = &facts
+		m.factsBeforeStop = &facts
 	}
 	body, facts, err := m.draft(ctx, running)
 	if err != nil {
 		return err
 	}
-	m.surveyed = &facts
-	return c.stillAsDrafted(body)
+	m.factsBeforeStop = &facts
+	return c.checkMatchesDraft(body)
 }
 
-// stillAsDrafted refuses before the stop if the approval would not cover the final plan.
-func (c *cutover) stillAsDrafted(now offsetmap.Body) error {
+// checkMatchesDraft refuses before the stop if the approval would not cover the final plan.
+func (c *cutover) checkMatchesDraft(now offsetmap.Body) error {
 	if differs := c.Draft.Difference(now); differs != "" && c.req.Approval.Digest != "" {
 		return fmt.Errorf("%w: the job keeps running, because %s: make and approve a new draft", ErrApproval, differs)
 	}
 	return nil
 }
 
-func (c *cutover) keepDraft(ctx context.Context, body offsetmap.Body) (*Draft, error) {
+func (c *cutover) saveDraft(ctx context.Context, body offsetmap.Body) (*Draft, error) {
 	draft, err := sealDraft(body)
 	if err != nil {
 		return nil, err
@@ -499,7 +499,7 @@ func (c *cutover) approvedDraft(entries []journal.Entry, digest, savepoint strin
 	case !c.m.now().Before(draft.Body.ExpiresAt.Time):
 		return nil, fmt.Errorf("%w: draft %s expired at %s", ErrApproval, digest, draft.Body.ExpiresAt)
 	}
-	return draft, c.req.Approval.of("draft", draft.Digest)
+	return draft, c.req.Approval.checkDigest("draft", draft.Digest)
 }
 
 const (
@@ -514,15 +514,15 @@ func (c *cutover) apply(ctx context.Context, stored *offsetmap.Plan) error {
 	if err != nil {
 		return err
 	}
-	if m.surveyed != nil && m.now().Sub(m.surveyed.At) >= freshFor { // the stop has taken long
-		m.surveyed = nil
+	if m.factsBeforeStop != nil && m.now().Sub(m.factsBeforeStop.At) >= freshFor { // the stop has taken long
+		m.factsBeforeStop = nil
 	}
 	stop := m.stopOf(entries, c.Savepoint)
 	justStopped := stop != nil && stop.Draft != "" && m.now().Sub(stop.At) < freshFor
 	if justStopped { // the windows have passed before the stop
-		m.window, m.groupWindow, m.calm = min(m.window, time.Millisecond), 0, min(m.calm, time.Millisecond)
+		m.window, m.groupWindow, m.rebalanceWindow = min(m.window, time.Millisecond), 0, min(m.rebalanceWindow, time.Millisecond)
 	}
-	if c.Plan = stored; !c.stillGood(ctx, stored) {
+	if c.Plan = stored; !c.isPlanReusable(ctx, stored) {
 		// A plan from the same second could have the digest of the one that it replaces.
 		if now := m.now(); stored != nil && stored.Body.CreatedAt.Equal(offsetmap.At(now).Time) {
 			if err := m.sleep(ctx, stored.Body.CreatedAt.Add(time.Second).Sub(now)); err != nil {
@@ -540,7 +540,7 @@ func (c *cutover) apply(ctx context.Context, stored *offsetmap.Plan) error {
 	} else if history.Replay(entries, m.cfg.Connector, stored.Digest, false).StartEnds != nil {
 		return nil // the start has begun, and checks the offsets itself
 	}
-	m.calm = min(m.calm, time.Millisecond) // the plan has waited for it
+	m.rebalanceWindow = min(m.rebalanceWindow, time.Millisecond) // the plan has waited for it
 	if _, err := m.Apply(ctx, c.Plan); err != nil {
 		return err
 	}
@@ -548,8 +548,8 @@ func (c *cutover) apply(ctx context.Context, stored *offsetmap.Plan) error {
 	return err
 }
 
-// stillGood reports whether a stored plan is for this stop of the job, and may still be applied.
-func (c *cutover) stillGood(ctx context.Context, plan *offsetmap.Plan) bool {
+// isPlanReusable reports whether a stored plan is for this stop of the job, and may still be applied.
+func (c *cutover) isPlanReusable(ctx context.Context, plan *offsetmap.Plan) bool {
 	if plan == nil || plan.CheckExpiry(c.m.now()) != nil || !slices.Equal(plan.Body.Acceptances, c.req.Acceptances) {
 		return false
 	}
@@ -559,8 +559,8 @@ func (c *cutover) stillGood(ctx context.Context, plan *offsetmap.Plan) bool {
 	return !errors.Is(c.m.CheckApplicable(ctx, plan), ErrDrift)
 }
 
-// settling lists the findings that a job which has just stopped resolves within moments.
-var settling = []string{
+// transientAfterStop lists the findings that a job which has just stopped resolves within moments.
+var transientAfterStop = []string{
 	"flink/job-running", "flink/sink-transactions", "flink/sink-transactions-open",
 	"target/open-transaction", "target/other-writers", "source/offset-above-stable", "boundary/unproven", "attest/flink-stopped", "attest/sink-none",
 }
@@ -568,7 +568,7 @@ var settling = []string{
 // plan makes and stores the plan. Just after the stop, it waits for the settling findings to end.
 func (c *cutover) plan(ctx context.Context, justStopped bool) (plan *offsetmap.Plan, err error) {
 	m, req := c.m, c.req.PlanRequest
-	if m.surveyed == nil && m.given != nil { // somebody else has stopped the job, or a rollback has deleted the connector
+	if m.factsBeforeStop == nil && m.connectorConfig != nil { // somebody else has stopped the job, or a rollback has deleted the connector
 		if _, err := m.Create(ctx); err != nil {
 			return nil, err
 		}
@@ -579,22 +579,22 @@ func (c *cutover) plan(ctx context.Context, justStopped bool) (plan *offsetmap.P
 				return nil, fmt.Errorf("the final savepoint: %w", err)
 			}
 		}
-		if err := c.keepPositions(ctx, req.Snapshot); err != nil {
+		if err := c.savePositions(ctx, req.Snapshot); err != nil {
 			return nil, err
 		}
 	}
 	deadline := m.now().Add(30 * time.Second)
 	for pause := 10 * time.Millisecond; ; pause = min(2*pause, time.Second) {
-		patient := justStopped && m.now().Before(deadline)
+		mayWait := justStopped && m.now().Before(deadline)
 		// This is much faster than a plan, so an exactly-once sink does not cost a second one.
-		if err = nil; patient {
+		if err = nil; mayWait {
 			err = offsetmap.Blocked(preflight.Probe{Target: m.cfg.Target.Admin, Sinks: req.Snapshot.Sinks}.SinksCommitted(ctx))
 		}
 		if err == nil {
 			plan, err = m.MakePlan(ctx, req)
 		}
 		blocked, _ := errors.AsType[*offsetmap.BlockedError](err)
-		if blocked == nil || !patient || slices.ContainsFunc(blocked.Findings, func(f offsetmap.Finding) bool { return !slices.Contains(settling, f.Check) }) {
+		if blocked == nil || !mayWait || slices.ContainsFunc(blocked.Findings, func(f offsetmap.Finding) bool { return !slices.Contains(transientAfterStop, f.Check) }) {
 			break
 		}
 		m.log.DebugContext(ctx, "waiting for the stopped job to settle", "reason", blocked)
@@ -609,7 +609,7 @@ func (c *cutover) plan(ctx context.Context, justStopped bool) (plan *offsetmap.P
 	return plan, ReplacePlan(filepath.Join(c.req.Dir, planFile), plan)
 }
 
-func (c *cutover) keepPositions(ctx context.Context, s *flinkstate.Snapshot) error {
+func (c *cutover) savePositions(ctx context.Context, s *flinkstate.Snapshot) error {
 	text, err := Export(s).Encode()
 	if err != nil {
 		return err

@@ -26,7 +26,7 @@ type Draft struct {
 }
 
 func sealDraft(body offsetmap.Body) (*Draft, error) {
-	body.Acceptances, body.Findings, body.Earlier = listOf(body.Acceptances), listOf(body.Findings), listOf(body.Earlier)
+	body.Acceptances, body.Findings, body.Earlier = nonNilCopy(body.Acceptances), nonNilCopy(body.Findings), nonNilCopy(body.Earlier)
 	text, err := json.Marshal(body)
 	if err != nil {
 		return nil, err
@@ -35,8 +35,8 @@ func sealDraft(body offsetmap.Body) (*Draft, error) {
 	return &Draft{APIVersion: offsetmap.APIVersion, Kind: DraftKind, Digest: digest, Body: body}, err
 }
 
-// listOf returns a copy that is never nil, so that it is never null in JSON.
-func listOf[T any](list []T) []T { return append([]T{}, list...) }
+// nonNilCopy returns a copy that is never nil, so that it is never null in JSON.
+func nonNilCopy[T any](list []T) []T { return append([]T{}, list...) }
 
 // DraftFile returns the name under which [Migration.Cutover] stores the draft with the digest.
 func DraftFile(digest string) string {
@@ -85,10 +85,10 @@ func (d *Draft) Difference(plan offsetmap.Body) string {
 		{"the source or target cluster", was.Source == plan.Source && was.Target == plan.Target},
 		{"the connector or its config", reflect.DeepEqual(was.Connector, plan.Connector) || sameButUntracked(was.Connector, plan.Connector)},
 		{"the workers' version or cluster", was.Worker == plan.Worker},
-		{"the Flink job", askedOf(was) == askedOf(plan)},
+		{"the Flink job", checkedJobs(was) == checkedJobs(plan)},
 		{"the job's source operator", was.Savepoint != nil && plan.Savepoint != nil && was.Savepoint.OperatorID == plan.Savepoint.OperatorID},
 		{"the consumer group", groupName(was.Group) == groupName(plan.Group)},
-		{"an attestation", reflect.DeepEqual(stated(was.Attestations), stated(plan.Attestations))},
+		{"an attestation", reflect.DeepEqual(statedAttestations(was.Attestations), statedAttestations(plan.Attestations))},
 		{"a waiver", slices.Equal(was.Acceptances, plan.Acceptances)},
 		{"the number of partitions", len(was.Rows) == len(plan.Rows)},
 	} {
@@ -111,7 +111,7 @@ func (d *Draft) Difference(plan offsetmap.Body) string {
 		approved[subjectOf(f)] = approved[subjectOf(f)] || f.Severity != offsetmap.Info
 	}
 	for _, f := range plan.Findings {
-		if f.Severity != offsetmap.Info && !approved[subjectOf(f)] && !expected(f) {
+		if f.Severity != offsetmap.Info && !approved[subjectOf(f)] && !needsNoApproval(f) {
 			return "there is a new finding: " + f.String()
 		}
 	}
@@ -124,9 +124,9 @@ func sameButUntracked(was, now offsetmap.Connector) bool {
 	return was.Name == now.Name && was.SourceAlias == now.SourceAlias && was.Config == now.Config && len(was.ActiveTopics)+len(now.ActiveTopics) == 0
 }
 
-// expected reports whether a warning needs no new approval: the draft already has its waiver,
+// needsNoApproval reports whether a warning needs no new approval: the draft already has its waiver,
 // it is about such a waiver, or it names a transaction that happened to be open on the source.
-func expected(f offsetmap.Finding) bool {
+func needsNoApproval(f offsetmap.Finding) bool {
 	return f.Accepted != nil || f.Check == "plan/acceptance-unused" || f.Check == "source/open-transaction"
 }
 
@@ -139,8 +139,8 @@ func subjectOf(f offsetmap.Finding) [2]string {
 	return [2]string{f.Check, scope}
 }
 
-// stated returns the attestations without those that were observed.
-func stated(a offsetmap.Attestations) offsetmap.Attestations {
+// statedAttestations returns the attestations without those that were observed.
+func statedAttestations(a offsetmap.Attestations) offsetmap.Attestations {
 	unlessObserved(&a.FlinkStopped)
 	unlessObserved(&a.SinkGuarantee)
 	unlessObserved(&a.Confirm.FlinkVersions)

@@ -50,7 +50,7 @@ func acknowledgeCommand(counted int64) []string {
 // number, the error is a [DuplicatesError], or an [ErrNotProven] if no proof has counted
 // more duplicates than the limit.
 func (m *Migration) AcknowledgeDuplicates(ctx context.Context, plan *offsetmap.Plan, counted offsetmap.Attestation[int64]) error {
-	if err := errors.Join(plan.Check(), m.ofThisConnector(plan), counted.Check()); err != nil {
+	if err := errors.Join(plan.Check(), m.checkPlanConnector(plan), counted.Check()); err != nil {
 		return fmt.Errorf("acknowledge duplicates: %w", err)
 	}
 	entries, err := m.cfg.Journal.Read(ctx)

@@ -80,7 +80,7 @@ func (e *RefusedError) Error() string {
 // Unwrap returns the sentinel error that classifies the refusal.
 func (e *RefusedError) Unwrap() error { return e.kind }
 
-func refused(goal engine.Goal, r *engine.Refusal, before []string) error {
+func newRefusedError(goal engine.Goal, r *engine.Refusal, before []string) error {
 	if r.Reason == engine.Blocked {
 		return fmt.Errorf("%s: %w", goal, preflight.Blocked(r.Findings))
 	}

@@ -38,9 +38,9 @@ func TestExitStatusOfEveryError(t *testing.T) {
 		{"expired plan", offsetmap.ErrExpired, ExitDrift},
 		{"not a plan", offsetmap.ErrPlan, ExitDrift},
 		{"another plan approved", ErrApproval, ExitDrift},
-		{"refused by the world", refused(engine.Apply, &engine.Refusal{Reason: engine.Moved, Findings: blocking}, nil), ExitDrift},
-		{"refused for want of facts", refused(engine.Apply, &engine.Refusal{Reason: engine.Unknown, Findings: blocking}, nil), ExitFailed},
-		{"refused by the plan", refused(engine.Apply, &engine.Refusal{Reason: engine.Blocked, Findings: blocking}, nil), ExitBlocked},
+		{"refused by the world", newRefusedError(engine.Apply, &engine.Refusal{Reason: engine.Moved, Findings: blocking}, nil), ExitDrift},
+		{"refused for want of facts", newRefusedError(engine.Apply, &engine.Refusal{Reason: engine.Unknown, Findings: blocking}, nil), ExitFailed},
+		{"refused by the plan", newRefusedError(engine.Apply, &engine.Refusal{Reason: engine.Blocked, Findings: blocking}, nil), ExitBlocked},
 		{"written, read-back never equal", connectrest.ErrReadBack, ExitUnknown},
 		{"answer lost", connectrest.ErrOutcomeUnknown, ExitUnknown},
 		{"no progress", ErrNoProgress, ExitNoProgress},
@@ -66,7 +66,7 @@ func wrap(err error) error {
 }
 
 func TestRefusalListsEveryReason(t *testing.T) {
-	err := refused(engine.Start, &engine.Refusal{Reason: engine.Moved, Findings: []offsetmap.Finding{
+	err := newRefusedError(engine.Start, &engine.Refusal{Reason: engine.Moved, Findings: []offsetmap.Finding{
 		{Check: "source/offset-expired", Severity: offsetmap.Block, Scope: "orders-0", Detail: "200 offsets are gone"},
 		{Check: "connector/state", Severity: offsetmap.Block, Detail: "PAUSED"},
 	}}, nil)
@@ -78,7 +78,7 @@ func TestRefusalListsEveryReason(t *testing.T) {
 }
 
 func TestRefusalAfterAWriteDoesNotDenyIt(t *testing.T) {
-	err := refused(engine.Rollback, &engine.Refusal{Reason: engine.Moved, Findings: []offsetmap.Finding{
+	err := newRefusedError(engine.Rollback, &engine.Refusal{Reason: engine.Moved, Findings: []offsetmap.Finding{
 		{Check: "offsets/changed", Severity: offsetmap.Block, Scope: "orders-0", Detail: "d"},
 	}}, []string{"stop"})
 	if text := err.Error(); strings.Contains(text, "nothing was written") || !strings.Contains(text, "rollback refused after stop") {

@@ -40,7 +40,7 @@ func (h Failback) Check() error {
 	if !slices.Contains([]journal.FailbackMode{journal.FormInitializer, journal.FormLegacy, journal.FormSQL, journal.FormOldSavepoint}, h.Form) {
 		return fmt.Errorf("unsupported failback form %q: want %s, %s, %s or %s", h.Form, journal.FormInitializer, journal.FormLegacy, journal.FormSQL, journal.FormOldSavepoint)
 	}
-	return preflight.Blocked(flinkEnded(h.FlinkStopped))
+	return preflight.Blocked(checkFlinkEnded(h.FlinkStopped))
 }
 
 func (h Failback) goal() engine.Goal {
@@ -99,59 +99,59 @@ type StartingOffset struct {
 // Unmet conditions are listed in an [*offsetmap.BlockedError]. The error wraps [ErrDrift]
 // if the clusters or the connector changed since the rollback.
 func (m *Migration) Failback(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, h Failback) (*FailbackResult, error) {
-	return lockedStep(ctx, m, "hand-back", plan, func(ctx context.Context) (*FailbackResult, error) { return m.handBackLocked(ctx, plan, b, h) })
+	return lockedStep(ctx, m, "hand-back", plan, func(ctx context.Context) (*FailbackResult, error) { return m.failbackLocked(ctx, plan, b, h) })
 }
 
-func (m *Migration) handBackLocked(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, h Failback) (*FailbackResult, error) {
-	out, err := m.handBack(ctx, plan, b, h)
-	if _, says := errors.AsType[*RefusedError](err); err != nil && !says {
+func (m *Migration) failbackLocked(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, h Failback) (*FailbackResult, error) {
+	out, err := m.failback(ctx, plan, b, h)
+	if _, isRefusal := errors.AsType[*RefusedError](err); err != nil && !isRefusal {
 		return nil, fmt.Errorf("%s: %w", h.goal(), err)
 	}
 	return out, err
 }
 
-func (m *Migration) handBack(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, h Failback) (*FailbackResult, error) {
+func (m *Migration) failback(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, h Failback) (*FailbackResult, error) {
 	goal, to := h.goal(), history.Destination{Form: h.Form}
 	if err := h.Check(); err != nil {
 		return nil, err
 	}
-	var back []offsetmap.Reverse
+	var offsets []offsetmap.Reverse
 	var kept []offsetmap.Finding
 	if h.Form == journal.FormOldSavepoint {
-		if err := ofFlink(plan); err != nil {
+		if err := checkFlinkPlan(plan); err != nil {
 			return nil, err
 		}
 		var err error
-		if kept, err = m.restorable(ctx, plan, h.Savepoint, h.Cluster); err != nil {
+		if kept, err = m.checkSavepointRestorable(ctx, plan, h.Savepoint, h.Cluster); err != nil {
 			return nil, err
 		}
 	} else {
-		if err := ofABoundary(plan, b); err != nil {
+		if err := checkRollbackOffsets(plan, b); err != nil {
 			return nil, err
 		}
-		back = b.back()
+		offsets = b.flinkOffsets()
 	}
-	first, err := m.lookForJob(ctx, goal, plan, back, to)
+	first, err := m.sampleJob(ctx, goal, plan, offsets, to)
 	if err != nil {
 		return nil, err
 	}
 	if err := preflight.Blocked(offsetmap.Accept(slices.Concat(first.findings, kept), h.Acceptances)); err != nil {
 		return nil, err
 	}
-	way, err := m.reach(ctx, goal, plan, "")
+	result, err := m.reachGoal(ctx, goal, plan, "")
 	if err != nil {
 		return nil, err
 	}
-	second, err := m.lookForJob(ctx, goal, plan, back, to)
+	second, err := m.sampleJob(ctx, goal, plan, offsets, to)
 	if err != nil {
 		return nil, err
 	}
 	out := &FailbackResult{Digest: plan.Digest, Form: h.Form, FlinkStopped: *h.FlinkStopped, Partitions: make([]StartingOffset, 0, len(plan.Body.Rows))}
-	out.ResumePending = way.resumePending()
-	found := slices.Concat(second.findings, kept, first.movedTo(second))
+	out.ResumePending = result.resumePending()
+	found := slices.Concat(second.findings, kept, first.changesUntil(second))
 	var moved []offsetmap.Finding
 	if h.Form == journal.FormOldSavepoint {
-		measured, _ := way.seen.Measured.Get()
+		measured, _ := result.seen.Measured.Get()
 		found = append(found, expiredSince(plan, measured)...)
 		if plan.Body.Savepoint != nil {
 			out.Savepoint = plan.Body.Savepoint.Location
@@ -160,12 +160,12 @@ func (m *Migration) handBack(ctx context.Context, plan *offsetmap.Plan, b *Failb
 			out.Partitions = append(out.Partitions, StartingOffset{row.TopicPartition, row.Next})
 		}
 	} else {
-		rows, against := reversed(plan, way.seen, h.Acceptances)
+		rows, blockers := reverseOffsets(plan, result.seen, h.Acceptances)
 		if rows != nil {
-			moved = m.against(ctx, plan, b, rows, way.seen)
+			moved = m.checkOffsetsCurrent(ctx, plan, b, rows, result.seen)
 		}
-		found = slices.Concat(found, against, moved)
-		for _, p := range back {
+		found = slices.Concat(found, blockers, moved)
+		for _, p := range offsets {
 			out.Partitions = append(out.Partitions, StartingOffset{p.TopicPartition, p.Next})
 		}
 	}
@@ -176,7 +176,7 @@ func (m *Migration) handBack(ctx context.Context, plan *offsetmap.Plan, b *Failb
 		}
 		return nil, err
 	}
-	since, err := m.journalHandBack(ctx, plan, h, way.entries, second.earlier.Since)
+	since, err := m.journalFailback(ctx, plan, h, result.entries, second.earlier.Since)
 	if err != nil {
 		return nil, err
 	}
@@ -184,17 +184,17 @@ func (m *Migration) handBack(ctx context.Context, plan *offsetmap.Plan, b *Failb
 	if h.Form == journal.FormOldSavepoint {
 		return out, nil // the connector cannot make C out of date, and the plan never starts again
 	}
-	return out, m.stayedStopped(ctx, plan, way.seen, handedWords{string(goal), "the journal records that Flink resumes " + to.String()}, nil)
+	return out, m.checkStillStopped(ctx, plan, result.seen, failbackWording{string(goal), "the journal records that Flink resumes " + to.String()}, nil)
 }
 
-// journalHandBack records the failback, unless another process wrote to the journal after
+// journalFailback records the failback, unless another process wrote to the journal after
 // it was validated. It returns when the failback was first recorded.
-func (m *Migration) journalHandBack(ctx context.Context, plan *offsetmap.Plan, h Failback, entries int, since time.Time) (time.Time, error) {
+func (m *Migration) journalFailback(ctx context.Context, plan *offsetmap.Plan, h Failback, entries int, since time.Time) (time.Time, error) {
 	if !since.IsZero() {
 		return since, nil
 	}
 	since = m.now()
-	err := m.actAfter(ctx, entries, journal.Entry{
+	err := m.performAfter(ctx, entries, journal.Entry{
 		Act: journal.OpFailback, Form: h.Form, Plan: plan.Digest, Savepoint: history.SavepointID(plan.Body.Savepoint), Approved: h.FlinkStopped.By,
 		Detail: fmt.Sprintf("Flink attested %s: %s", h.FlinkStopped.Value, h.FlinkStopped.Reason),
 	}, func(context.Context) error { return nil })
@@ -204,36 +204,36 @@ func (m *Migration) journalHandBack(ctx context.Context, plan *offsetmap.Plan, h
 	return since, err
 }
 
-// jobLook is a sample of the Flink job's activity before a failback.
-type jobLook struct {
-	group    *groupLook // nil where the plan knows no group of the job
+// jobSample is a sample of the Flink job's activity before a failback.
+type jobSample struct {
+	group    *groupSample // nil where the plan knows no group of the job
 	earlier  history.Failbacks
 	findings []offsetmap.Finding
 }
 
-func (m *Migration) lookForJob(ctx context.Context, goal engine.Goal, plan *offsetmap.Plan, back []offsetmap.Reverse, to history.Destination) (jobLook, error) {
-	var look jobLook
+func (m *Migration) sampleJob(ctx context.Context, goal engine.Goal, plan *offsetmap.Plan, offsets []offsetmap.Reverse, to history.Destination) (jobSample, error) {
+	var sample jobSample
 	var err error
-	if look.earlier, err = m.handedTo(ctx, plan.Digest, to); err != nil {
-		return look, &RefusedError{Act: string(goal), Findings: []offsetmap.Finding{unreadable(err)}, kind: ErrNotKnown}
+	if sample.earlier, err = m.failbackDestination(ctx, plan.Digest, to); err != nil {
+		return sample, &RefusedError{Act: string(goal), Findings: []offsetmap.Finding{unreadableJournalFinding(err)}, kind: ErrNotKnown}
 	}
-	look.findings = look.earlier.Findings(to)
+	sample.findings = sample.earlier.Findings(to)
 	if own := plan.Body.Group; own != nil {
-		group := m.lookAtGroup(ctx, own.ID, topicsOf(plan))
-		look.group = &group
-		look.findings = append(look.findings, group.stoodStill(plan, back, look.earlier)...)
+		group := m.sampleGroup(ctx, own.ID, topicsOf(plan))
+		sample.group = &group
+		sample.findings = append(sample.findings, group.checkNoNewCommits(plan, offsets, sample.earlier)...)
 	}
-	return look, ctx.Err()
+	return sample, ctx.Err()
 }
 
-func (l jobLook) movedTo(later jobLook) []offsetmap.Finding {
+func (l jobSample) changesUntil(later jobSample) []offsetmap.Finding {
 	if l.group == nil || later.group == nil {
 		return nil
 	}
-	return l.group.movedTo(*later.group)
+	return l.group.changesUntil(*later.group)
 }
 
-func (m *Migration) handedTo(ctx context.Context, digest string, to history.Destination) (h history.Failbacks, err error) {
+func (m *Migration) failbackDestination(ctx context.Context, digest string, to history.Destination) (h history.Failbacks, err error) {
 	entries, err := m.cfg.Journal.Read(ctx)
 	if err != nil {
 		return h, err
@@ -241,9 +241,9 @@ func (m *Migration) handedTo(ctx context.Context, digest string, to history.Dest
 	return history.FailbacksOf(entries, m.cfg.Connector, digest, to), nil
 }
 
-// restorable returns the findings against restoring the plan's savepoint that do not depend
+// checkSavepointRestorable returns the findings against restoring the plan's savepoint that do not depend
 // on the clusters. A restored job reads every partition of the savepoint from its old offset.
-func (m *Migration) restorable(ctx context.Context, plan *offsetmap.Plan, snap *flinkstate.Snapshot, cluster string) ([]offsetmap.Finding, error) {
+func (m *Migration) checkSavepointRestorable(ctx context.Context, plan *offsetmap.Plan, snap *flinkstate.Snapshot, cluster string) ([]offsetmap.Finding, error) {
 	if plan.Body.Savepoint == nil {
 		return nil, preflight.Blocked([]offsetmap.Finding{{
 			Check: "rollback/savepoint-changed", Severity: offsetmap.Block, Acceptable: offsetmap.Never,
@@ -257,7 +257,7 @@ func (m *Migration) restorable(ctx context.Context, plan *offsetmap.Plan, snap *
 	if snap == nil {
 		unread := partitionKept(history.SavepointID(plan.Body.Savepoint), "the savepoint was not read, so it is unknown whether the restored job would read partitions that are not in the plan")
 		unread.Unmade = true
-		return append(sorted(kept), unread), nil
+		return append(sortedFindings(kept), unread), nil
 	}
 	src, others, err := plannedSource(engine.OldSavepoint, plan, snap, cluster)
 	if err != nil {
@@ -268,14 +268,14 @@ func (m *Migration) restorable(ctx context.Context, plan *offsetmap.Plan, snap *
 		named[r.TopicPartition] = true
 	}
 	for _, p := range src.Partitions {
-		if _, told := kept[p.TopicPartition]; !told && !named[p.TopicPartition] {
+		if _, listed := kept[p.TopicPartition]; !listed && !named[p.TopicPartition] {
 			kept[p.TopicPartition] = partitionKept(p.String(), "the partition is in the savepoint but not in the plan: the restored job reads it from the savepoint's offset, and duplicates any records that were copied since")
 		}
 	}
-	return append(sorted(kept), others...), nil
+	return append(sortedFindings(kept), others...), nil
 }
 
-func sorted(found map[offsetmap.TopicPartition]offsetmap.Finding) []offsetmap.Finding {
+func sortedFindings(found map[offsetmap.TopicPartition]offsetmap.Finding) []offsetmap.Finding {
 	return slices.SortedFunc(maps.Values(found), offsetmap.Finding.Compare)
 }
 
@@ -284,7 +284,7 @@ func sorted(found map[offsetmap.TopicPartition]offsetmap.Finding) []offsetmap.Fi
 func (m *Migration) startedFrom(ctx context.Context, plan *offsetmap.Plan) (map[offsetmap.TopicPartition]offsetmap.Finding, error) {
 	entries, err := m.cfg.Journal.Read(ctx)
 	if err != nil {
-		return nil, preflight.Blocked([]offsetmap.Finding{unreadable(err)})
+		return nil, preflight.Blocked([]offsetmap.Finding{unreadableJournalFinding(err)})
 	}
 	same, found := map[string]bool{}, map[offsetmap.TopicPartition]offsetmap.Finding{}
 	for _, e := range entries {
@@ -314,20 +314,20 @@ func partitionKept(scope, detail string) offsetmap.Finding {
 func expiredSince(plan *offsetmap.Plan, measured measuredByPartition) []offsetmap.Finding {
 	var out []offsetmap.Finding
 	for _, row := range plan.Body.Rows {
-		now, there := measured[row.TopicPartition]
+		now, found := measured[row.TopicPartition]
 		f := offsetmap.Finding{Check: "rollback/savepoint-expired", Severity: offsetmap.Block, Scope: row.String(), Acceptable: offsetmap.Never}
-		expired, cut, known := goneSince(row, now.Range)
+		expired, truncated, known := countUnreadable(row, now.Range)
 		switch {
-		case !there || now.TopicID != row.TopicID:
+		case !found || now.TopicID != row.TopicID:
 			f.Detail = "the partition was deleted, or its topic was recreated, so the savepoint's offset is no longer valid"
 		case !known:
 			f.Detail, f.Unmade = "the log start offset or the end offset could not be read", true
 		case expired > 0:
 			f.Scope, f.Acceptable = fmt.Sprintf("%s:%d", row, expired), offsetmap.Exact
 			f.Detail = fmt.Sprintf("the savepoint is at offset %s, but the log starts at %s: %d offsets have expired, and the target has only those that MirrorMaker 2 copied", row.Next, now.Range.Start, expired)
-		case cut > 0:
-			f.Scope, f.Acceptable = fmt.Sprintf("%s:%d", row, cut), offsetmap.Exact
-			f.Detail = fmt.Sprintf("the savepoint is at offset %s, but the log ends at %s: the log was truncated, and the job would skip the next %d offsets that are written", row.Next, now.Range.End, cut)
+		case truncated > 0:
+			f.Scope, f.Acceptable = fmt.Sprintf("%s:%d", row, truncated), offsetmap.Exact
+			f.Detail = fmt.Sprintf("the savepoint is at offset %s, but the log ends at %s: the log was truncated, and the job would skip the next %d offsets that are written", row.Next, now.Range.End, truncated)
 		default:
 			continue
 		}
@@ -336,10 +336,10 @@ func expiredSince(plan *offsetmap.Plan, measured measuredByPartition) []offsetma
 	return out
 }
 
-// goneSince counts the expired offsets from C onward, and the offsets between the end of a
+// countUnreadable counts the expired offsets from C onward, and the offsets between the end of a
 // truncated log and C. A job that resumes at C skips both.
-func goneSince(row offsetmap.Row, log offsetmap.Range) (expired, cut int64, known bool) {
+func countUnreadable(row offsetmap.Row, log offsetmap.Range) (expired, truncated int64, known bool) {
 	expired, begins := log.Start.Sub(row.Next)
-	cut, ends := row.Next.Sub(log.End)
-	return max(0, expired), max(0, cut), begins && ends
+	truncated, ends := row.Next.Sub(log.End)
+	return max(0, expired), max(0, truncated), begins && ends
 }

@@ -32,7 +32,7 @@ func (m *Migration) commit(ctx context.Context, plan *offsetmap.Plan, r GroupFai
 		Detail:  fmt.Sprintf("%d partitions; Flink attested %s: %s", len(want), r.FlinkStopped.Value, r.FlinkStopped.Reason),
 	}
 	sent := false
-	err := m.actAfter(ctx, entries, intent, func(ctx context.Context) error {
+	err := m.performAfter(ctx, entries, intent, func(ctx context.Context) error {
 		sent = true
 		offsets := kadm.Offsets{}
 		for tp, next := range want {
@@ -40,7 +40,7 @@ func (m *Migration) commit(ctx context.Context, plan *offsetmap.Plan, r GroupFai
 			offsets.Add(kadm.Offset{Topic: tp.Topic, Partition: tp.Partition, At: at, LeaderEpoch: -1, Metadata: note})
 		}
 		answer, lost := m.cfg.Source.Admin.CommitOffsets(ctx, r.Group, offsets)
-		return m.readBackGroup(ctx, sentCommit{group: r.Group, before: before, want: want, lost: lost, refused: refusedBy(answer)})
+		return m.readBackGroup(ctx, sentCommit{group: r.Group, before: before, want: want, lost: lost, refused: groupRefusals(answer)})
 	})
 	switch {
 	case errors.Is(err, ErrConflict):
@@ -63,43 +63,43 @@ type sentCommit struct {
 // readBackGroup determines the outcome of a commit by reading the group. It does not trust
 // the response, even a successful one.
 func (m *Migration) readBackGroup(ctx context.Context, c sentCommit) error {
-	open := errors.Join(c.lost, c.refused.open) // why it may still arrive
+	open := errors.Join(c.lost, c.refused.uncertain) // why it may still arrive
 	topics := map[string]bool{}
 	for tp := range c.want {
 		topics[tp.Topic] = true
 	}
 	for deadline := m.now().Add(m.readBack); ; {
-		committed, err := m.committed(ctx, c.group, slices.Sorted(maps.Keys(topics)))
-		if err == nil && holds(committed, c.want) {
+		committed, err := m.committedOffsets(ctx, c.group, slices.Sorted(maps.Keys(topics)))
+		if err == nil && hasCommitted(committed, c.want) {
 			return nil
 		}
-		final := !m.now().Before(deadline) || ctx.Err() != nil || forGood(err)
-		stand, taken := 0, 0
+		final := !m.now().Before(deadline) || ctx.Err() != nil || isPermanentRefusal(err)
+		matching, taken := 0, 0
 		for tp, next := range c.want {
 			if committed[tp] == next {
-				stand++
+				matching++
 				if c.before[tp] != next {
 					taken++
 				}
 			}
 		}
-		stands := fmt.Sprintf("group %s has the rollback offsets of %d of %d partitions", c.group, stand, len(c.want))
+		stage := fmt.Sprintf("group %s has the rollback offsets of %d of %d partitions", c.group, matching, len(c.want))
 		switch {
 		case !final && (err != nil || open != nil || c.refused.n == 0):
 		case err != nil:
 			return fmt.Errorf("%w: the offsets of group %s could not be read back: %w", ErrOutcomeUnknown, c.group, errors.Join(open, err))
 		case c.lost != nil:
-			return fmt.Errorf("%w: the response to the commit was lost, and %s; the rest may still be committed: %w", ErrOutcomeUnknown, stands, open)
+			return fmt.Errorf("%w: the response to the commit was lost, and %s; the rest may still be committed: %w", ErrOutcomeUnknown, stage, open)
 		case open != nil:
-			return fmt.Errorf("%w: the brokers neither confirmed nor rejected the commit, and %s; the rest may still be committed: %w", ErrOutcomeUnknown, stands, open)
+			return fmt.Errorf("%w: the brokers neither confirmed nor rejected the commit, and %s; the rest may still be committed: %w", ErrOutcomeUnknown, stage, open)
 		case c.refused.n == len(c.want) && taken == 0:
-			return fmt.Errorf("the brokers refused the commit, and nothing was changed: %w", c.refused.forGood)
+			return fmt.Errorf("the brokers refused the commit, and nothing was changed: %w", c.refused.permanent)
 		case c.refused.n > 0:
-			return &sentError{fmt.Errorf("%w: the brokers refused some offsets; %s, so do not start Flink from this group: %w", ErrPartlyCommitted, stands, c.refused.forGood)}
+			return &sentError{fmt.Errorf("%w: the brokers refused some offsets; %s, so do not start Flink from this group: %w", ErrPartlyCommitted, stage, c.refused.permanent)}
 		default:
 			return &sentError{&RefusedError{Act: string(engine.CommitBoundary), Before: []string{"commit"}, kind: ErrDrift, Findings: []offsetmap.Finding{{
 				Check: "rollback/group-active", Severity: offsetmap.Block, Acceptable: offsetmap.Never,
-				Detail: fmt.Sprintf("the brokers accepted the commit, but %s later %s: another client is committing to the group", m.readBack, stands),
+				Detail: fmt.Sprintf("the brokers accepted the commit, but %s later %s: another client is committing to the group", m.readBack, stage),
 			}}}}
 		}
 		if err := m.sleep(ctx, readBackPause); err != nil {
@@ -114,26 +114,26 @@ type sentError struct{ error }
 
 func (e *sentError) Unwrap() error { return e.error }
 
-// forGood reports whether err is a permanent refusal: a retry cannot succeed, and the
+// isPermanentRefusal reports whether err is a permanent refusal: a retry cannot succeed, and the
 // request cannot take effect later.
-func forGood(err error) bool {
+func isPermanentRefusal(err error) bool {
 	refusal, ok := errors.AsType[*kerr.Error](err)
 	return ok && !refusal.Retriable && !errors.Is(err, kerr.UnknownServerError)
 }
 
 // refusals describes the n partitions that a response refuses.
 type refusals struct {
-	n       int
-	forGood error // permanent refusals, by reason
-	// open has the refusals whose outcome is uncertain. A coordinator returns these if it
+	n         int
+	permanent error // permanent refusals, by reason
+	// uncertain has the refusals whose outcome is uncertain. A coordinator returns these if it
 	// could not replicate its write in time, and the write may still have taken effect
 	// (GroupCoordinator turns NOT_ENOUGH_REPLICAS_AFTER_APPEND into
 	// COORDINATOR_NOT_AVAILABLE, and a storage error into NOT_COORDINATOR).
-	open error
+	uncertain error
 }
 
-// refusedBy groups the refused partitions by reason. Usually all have the same reason.
-func refusedBy(answer kadm.OffsetResponses) (r refusals) {
+// groupRefusals groups the refused partitions by reason. Usually all have the same reason.
+func groupRefusals(answer kadm.OffsetResponses) (r refusals) {
 	var reasons []error
 	of := map[string][]string{}
 	for _, o := range answer.Sorted() {
@@ -148,39 +148,39 @@ func refusedBy(answer kadm.OffsetResponses) (r refusals) {
 	}
 	for _, reason := range reasons {
 		named := fmt.Errorf("%s: %w", strings.Join(of[reason.Error()], ", "), reason)
-		if forGood(reason) {
-			r.forGood = errors.Join(r.forGood, named)
+		if isPermanentRefusal(reason) {
+			r.permanent = errors.Join(r.permanent, named)
 		} else {
-			r.open = errors.Join(r.open, named)
+			r.uncertain = errors.Join(r.uncertain, named)
 		}
 	}
 	return r
 }
 
-// handedWords describes one failback mode in messages.
-type handedWords struct{ act, has string }
+// failbackWording describes one failback mode in messages.
+type failbackWording struct{ operation, result string }
 
 var (
-	handedGroup     = handedWords{string(engine.CommitBoundary), "the rollback offsets are committed to the group"}
-	handedSavepoint = handedWords{string(engine.RewriteSavepoint), "the savepoint with the rollback offsets is written"}
+	groupFailbackWording     = failbackWording{string(engine.CommitBoundary), "the rollback offsets are committed to the group"}
+	savepointFailbackWording = failbackWording{string(engine.RewriteSavepoint), "the savepoint with the rollback offsets is written"}
 )
 
-// stayedStopped checks the connector again after a failback, because Connect has no lock.
+// checkStillStopped checks the connector again after a failback, because Connect has no lock.
 // A connector that was resumed in between would be a second producer. If it was also
 // stopped again, the rollback offsets are out of date. The error says what Flink has now.
-func (m *Migration) stayedStopped(ctx context.Context, plan *offsetmap.Plan, before engine.Observed, form handedWords, done []string) error {
-	now := (&observer{m: m, plan: plan, goal: engine.Rollback}).look(ctx) // so that added topics are measured too
+func (m *Migration) checkStillStopped(ctx context.Context, plan *offsetmap.Plan, before engine.Observed, form failbackWording, done []string) error {
+	now := (&observer{m: m, plan: plan, goal: engine.Rollback}).observe(ctx) // so that added topics are measured too
 	var moved, unknown []offsetmap.Finding
 	find := func(check, format string, args ...any) {
 		moved = append(moved, offsetmap.Finding{
 			Check: check, Severity: offsetmap.Block, Acceptable: offsetmap.Never,
-			Detail: form.has + ", but " + fmt.Sprintf(format, args...) + ": do not start Flink, stop the connector and roll back again",
+			Detail: form.result + ", but " + fmt.Sprintf(format, args...) + ": do not start Flink, stop the connector and roll back again",
 		})
 	}
 	miss := func(check, what string, err error) {
 		unknown = append(unknown, offsetmap.Finding{
 			Check: check, Severity: offsetmap.Block, Acceptable: offsetmap.Never, Unmade: true,
-			Detail: fmt.Sprintf(form.has+", but %s could not be determined; do not start Flink until this is known: %v", what, err),
+			Detail: fmt.Sprintf(form.result+", but %s could not be determined; do not start Flink until this is known: %v", what, err),
 		})
 	}
 	if c, ok := now.Connector.Get(); !ok {
@@ -188,10 +188,10 @@ func (m *Migration) stayedStopped(ctx context.Context, plan *offsetmap.Plan, bef
 	} else if c.State != string(connectrest.StateStopped) || c.Tasks > 0 {
 		find("connector/state", "connector %s is %s now, with %d tasks", m.cfg.Connector, c.State, c.Tasks)
 	}
-	stood, _ := before.Stored.Get()
+	previous, _ := before.Stored.Get()
 	if stored, ok := now.Stored.Get(); !ok {
 		miss("offsets/unknown", "whether the connector's offsets are unchanged", now.Stored.Err())
-	} else if d := differences("Connect's offset", stood.Offsets, stored.Offsets); len(d) > 0 {
+	} else if d := differences("Connect's offset", previous.Offsets, stored.Offsets); len(d) > 0 {
 		find("rollback/boundary-changed", "the connector has run, or another process wrote its offsets: %s", strings.Join(d, ", "))
 	}
 	ended, _ := before.Measured.Get()
@@ -214,7 +214,7 @@ func (m *Migration) stayedStopped(ctx context.Context, plan *offsetmap.Plan, bef
 	if len(moved)+len(unknown) == 0 {
 		return nil
 	}
-	refusal := &RefusedError{Act: form.act, Findings: append(moved, unknown...), Before: done, kind: ErrDrift}
+	refusal := &RefusedError{Act: form.operation, Findings: append(moved, unknown...), Before: done, kind: ErrDrift}
 	if len(moved) == 0 {
 		refusal.kind = ErrNotKnown
 	}
@@ -222,8 +222,8 @@ func (m *Migration) stayedStopped(ctx context.Context, plan *offsetmap.Plan, bef
 	return refusal
 }
 
-// groupLook is one sample of a consumer group.
-type groupLook struct {
+// groupSample is one sample of a consumer group.
+type groupSample struct {
 	id        string
 	committed history.Ends
 	state     string // empty: the brokers know no such group
@@ -234,27 +234,27 @@ type groupLook struct {
 	err     error    // why the rest is not known
 }
 
-func (m *Migration) lookAtGroup(ctx context.Context, group string, topics []string) groupLook {
-	look := groupLook{id: group}
+func (m *Migration) sampleGroup(ctx context.Context, group string, topics []string) groupSample {
+	sample := groupSample{id: group}
 	read, err := m.groups().Read(ctx, group, topics...)
 	switch {
 	case errors.Is(err, flinkstate.ErrNoGroup):
-		return look
+		return sample
 	case err != nil && !errors.Is(err, flinkstate.ErrNoCommit):
-		look.err = err
-		return look
+		sample.err = err
+		return sample
 	}
-	look.committed = read.Committed()
-	look.state, look.joined = read.State, read.Type == flinkstate.ClassicGroup && read.ProtocolType != ""
+	sample.committed = read.Committed()
+	sample.state, sample.joined = read.State, read.Type == flinkstate.ClassicGroup && read.ProtocolType != ""
 	for _, member := range read.Members {
-		look.members = append(look.members, member.String())
+		sample.members = append(sample.members, member.String())
 	}
-	return look
+	return sample
 }
 
-// committed reads the group's offsets for the topics. It does not wait for open
+// committedOffsets reads the group's offsets for the topics. It does not wait for open
 // transactions, because the caller has its own timeout.
-func (m *Migration) committed(ctx context.Context, group string, topics []string) (history.Ends, error) {
+func (m *Migration) committedOffsets(ctx context.Context, group string, topics []string) (history.Ends, error) {
 	read, err := m.groups(flinkstate.WithStableTimeout(0)).Read(ctx, group, topics...)
 	switch {
 	case errors.Is(err, flinkstate.ErrNoGroup), errors.Is(err, flinkstate.ErrNoCommit):
@@ -269,7 +269,7 @@ func (m *Migration) committed(ctx context.Context, group string, topics []string
 // findings checks that the group looks like that of a stopped job: no members, and the
 // offsets that the plan recorded. An offset at C' is valid only if an earlier commit of this
 // plan may have written it, because an idle running job commits the same offset.
-func (g groupLook) findings(plan *offsetmap.Plan, back []offsetmap.Reverse, earlier history.Failbacks) []offsetmap.Finding {
+func (g groupSample) findings(plan *offsetmap.Plan, offsets []offsetmap.Reverse, earlier history.Failbacks) []offsetmap.Finding {
 	var out []offsetmap.Finding
 	find := func(check, scope string, a offsetmap.Acceptable, format string, args ...any) {
 		out = append(out, offsetmap.Finding{Check: check, Severity: offsetmap.Block, Scope: scope, Detail: fmt.Sprintf(format, args...), Acceptable: a})
@@ -281,21 +281,21 @@ func (g groupLook) findings(plan *offsetmap.Plan, back []offsetmap.Reverse, earl
 	}
 	switch {
 	case g.state != "" && g.state != "Empty", len(g.members) > 0:
-		find("rollback/group-active", "", offsetmap.Never, "group %s is %s: %s", g.id, g.state, g.whose())
+		find("rollback/group-active", "", offsetmap.Never, "group %s is %s: %s", g.id, g.state, g.describeMembers())
 	case g.joined:
 		find("rollback/group-expiring", "", offsetmap.Never,
 			"group %s has had members, so its offsets expire counting from when the last member left, not from the commit. No API reports that time, so the offsets could expire within minutes", g.id)
 	}
-	recorded, saw := recordedOffsets(plan, g.id)
-	for _, p := range back {
-		now, then := g.committed[p.TopicPartition], recorded[p.TopicPartition]
+	recorded, wasRecorded := recordedOffsets(plan, g.id)
+	for _, p := range offsets {
+		now, planned := g.committed[p.TopicPartition], recorded[p.TopicPartition]
 		n, _ := now.Sub(p.Next)
-		held := fmt.Sprintf("the plan recorded %s", then)
-		if !saw {
+		held := fmt.Sprintf("the plan recorded %s", planned)
+		if !wasRecorded {
 			held = "the plan recorded no offsets of this group"
 		}
 		switch {
-		case now.IsNone() || saw && now == then && n <= 0:
+		case now.IsNone() || wasRecorded && now == planned && n <= 0:
 		case n == 0 && earlier.Sent:
 		case n == 0:
 			find("rollback/group-moved", p.String()+":0", offsetmap.Exact,
@@ -303,7 +303,7 @@ func (g groupLook) findings(plan *offsetmap.Plan, back []offsetmap.Reverse, earl
 		case n > 0:
 			find("rollback/group-ahead", fmt.Sprintf("%s:%d", p, n), offsetmap.Exact,
 				"group %s is at %s, which is %d after the rollback offset %s: a consumer has read further, and the commit makes the group read those records again", g.id, now, n, p.Next)
-		case !saw:
+		case !wasRecorded:
 			find("rollback/group-moved", fmt.Sprintf("%s:%d", p, -n), offsetmap.Exact,
 				"group %s is at %s, and %s; committing the rollback offset %s advances the group by %d", g.id, now, held, p.Next, -n)
 		default:
@@ -314,49 +314,49 @@ func (g groupLook) findings(plan *offsetmap.Plan, back []offsetmap.Reverse, earl
 	return out
 }
 
-func (g groupLook) whose() string {
+func (g groupSample) describeMembers() string {
 	if len(g.members) == 0 {
 		return "it has members, or members are joining"
 	}
 	return "its members are " + strings.Join(g.members, ", ")
 }
 
-// groupLooks has the samples of the groups before the rollback offsets are committed.
-type groupLooks struct {
-	to groupLook
+// groupSamples has the samples of the groups before the rollback offsets are committed.
+type groupSamples struct {
+	destination groupSample
 	// job is the Flink job's own group, if C' is committed to a different group.
-	job *groupLook
+	job *groupSample
 }
 
-func (m *Migration) lookAtGroups(ctx context.Context, group string, plan *offsetmap.Plan, b *FailbackOffsets) groupLooks {
-	out := groupLooks{to: m.lookAtGroup(ctx, group, b.Topics())}
+func (m *Migration) sampleGroups(ctx context.Context, group string, plan *offsetmap.Plan, b *FailbackOffsets) groupSamples {
+	out := groupSamples{destination: m.sampleGroup(ctx, group, b.Topics())}
 	if own := plan.Body.Group; own != nil && own.ID != group {
-		look := m.lookAtGroup(ctx, own.ID, topicsOf(plan))
-		out.job = &look
+		sample := m.sampleGroup(ctx, own.ID, topicsOf(plan))
+		out.job = &sample
 	}
 	return out
 }
 
-func (g groupLooks) findings(plan *offsetmap.Plan, back []offsetmap.Reverse, earlier history.Failbacks) []offsetmap.Finding {
-	out := g.to.findings(plan, back, earlier)
+func (g groupSamples) findings(plan *offsetmap.Plan, offsets []offsetmap.Reverse, earlier history.Failbacks) []offsetmap.Finding {
+	out := g.destination.findings(plan, offsets, earlier)
 	if g.job != nil {
-		out = append(out, g.job.stoodStill(plan, back, earlier)...)
+		out = append(out, g.job.checkNoNewCommits(plan, offsets, earlier)...)
 	}
 	return out
 }
 
-func (g groupLooks) movedTo(later groupLooks) []offsetmap.Finding {
-	out := g.to.movedTo(later.to)
+func (g groupSamples) changesUntil(later groupSamples) []offsetmap.Finding {
+	out := g.destination.changesUntil(later.destination)
 	if g.job != nil && later.job != nil {
-		out = append(out, g.job.movedTo(*later.job)...)
+		out = append(out, g.job.changesUntil(*later.job)...)
 	}
 	return out
 }
 
-// stoodStill compares the Flink job's own group with the plan. A new commit means that the
+// checkNoNewCommits compares the Flink job's own group with the plan. A new commit means that the
 // job is running or ran alongside MirrorMaker 2, unless a failback wrote that commit. An
 // expired commit is ignored.
-func (g groupLook) stoodStill(plan *offsetmap.Plan, back []offsetmap.Reverse, earlier history.Failbacks) []offsetmap.Finding {
+func (g groupSample) checkNoNewCommits(plan *offsetmap.Plan, offsets []offsetmap.Reverse, earlier history.Failbacks) []offsetmap.Finding {
 	var out []offsetmap.Finding
 	find := func(check, scope string, a offsetmap.Acceptable, format string, args ...any) {
 		out = append(out, offsetmap.Finding{Check: check, Severity: offsetmap.Block, Scope: scope, Detail: fmt.Sprintf(format, args...), Acceptable: a})
@@ -367,27 +367,27 @@ func (g groupLook) stoodStill(plan *offsetmap.Plan, back []offsetmap.Reverse, ea
 		return out
 	}
 	if g.state != "" && g.state != "Empty" || len(g.members) > 0 {
-		find("rollback/group-active", g.id, offsetmap.Never, "the Flink job's own group %s is %s: %s", g.id, g.state, g.whose())
+		find("rollback/group-active", g.id, offsetmap.Never, "the Flink job's own group %s is %s: %s", g.id, g.state, g.describeMembers())
 	}
 	recorded, _ := recordedOffsets(plan, g.id)
 	ours := history.Ends{}
 	if earlier.ToGroup(g.id) {
-		for _, p := range back {
+		for _, p := range offsets {
 			ours[p.TopicPartition] = p.Next
 		}
 	}
 	for _, row := range plan.Body.Rows {
-		now, then := g.committed[row.TopicPartition], recorded[row.TopicPartition]
-		if !now.IsNone() && now != then && now != ours[row.TopicPartition] {
+		now, planned := g.committed[row.TopicPartition], recorded[row.TopicPartition]
+		if !now.IsNone() && now != planned && now != ours[row.TopicPartition] {
 			find("rollback/group-moved", fmt.Sprintf("%s:%s:%s", g.id, row.TopicPartition, now), offsetmap.Exact,
-				"the Flink job's own group %s is at %s, but the plan recorded %s: a client has committed since, possibly the job", g.id, now, then)
+				"the Flink job's own group %s is at %s, but the plan recorded %s: a client has committed since, possibly the job", g.id, now, planned)
 		}
 	}
 	return out
 }
 
-// movedTo compares two samples of the group.
-func (g groupLook) movedTo(later groupLook) []offsetmap.Finding {
+// changesUntil compares two samples of the group.
+func (g groupSample) changesUntil(later groupSample) []offsetmap.Finding {
 	if g.err != nil || later.err != nil {
 		return nil // another finding reports the error
 	}

@@ -43,12 +43,12 @@ func (r GroupFailback) form() history.Destination {
 	return history.Destination{Form: journal.FormGroup, Group: r.Group}
 }
 
-func (r GroupFailback) findings() []offsetmap.Finding { return flinkEnded(r.FlinkStopped) }
+func (r GroupFailback) findings() []offsetmap.Finding { return checkFlinkEnded(r.FlinkStopped) }
 
-// flinkEnded validates the attestation that the Flink job has stopped.
-func flinkEnded(word *offsetmap.Attestation[offsetmap.FlinkEnd]) []offsetmap.Finding {
+// checkFlinkEnded validates the attestation that the Flink job has stopped.
+func checkFlinkEnded(attestation *offsetmap.Attestation[offsetmap.FlinkEnd]) []offsetmap.Finding {
 	var out []offsetmap.Finding
-	for _, f := range (offsetmap.Attestations{FlinkStopped: word}).Check() {
+	for _, f := range (offsetmap.Attestations{FlinkStopped: attestation}).Check() {
 		if f.Check == "attest/flink-stopped" {
 			f.Check = "rollback/flink-end"
 			out = append(out, f)
@@ -116,69 +116,71 @@ type CommittedOffset struct {
 // The journal records a commit as failed only if every partition was permanently refused.
 // After any other outcome, later steps assume that Flink may be running.
 func (m *Migration) CommitBoundary(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, r GroupFailback) (*CommittedBoundary, error) {
-	return lockedStep(ctx, m, "commit-boundary", plan, func(ctx context.Context) (*CommittedBoundary, error) { return m.commitBoundaryLocked(ctx, plan, b, r) })
+	return lockedStep(ctx, m, "commit-boundary", plan, func(ctx context.Context) (*CommittedBoundary, error) {
+		return m.commitRollbackOffsetsLocked(ctx, plan, b, r)
+	})
 }
 
-func (m *Migration) commitBoundaryLocked(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, r GroupFailback) (*CommittedBoundary, error) {
-	first, err := m.mayCommit(ctx, plan, b, r)
+func (m *Migration) commitRollbackOffsetsLocked(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, r GroupFailback) (*CommittedBoundary, error) {
+	first, err := m.checkBeforeCommit(ctx, plan, b, r)
 	if err != nil {
-		return nil, ofCommit(err)
+		return nil, wrapCommitError(err)
 	}
-	way, err := m.reach(ctx, engine.CommitBoundary, plan, "")
+	result, err := m.reachGoal(ctx, engine.CommitBoundary, plan, "")
 	if err != nil {
 		return nil, err
 	}
-	out, err := m.committedBoundary(ctx, plan, b, r, way, first)
+	out, err := m.recheckAndCommit(ctx, plan, b, r, result, first)
 	if err != nil {
-		return nil, ofCommit(err)
+		return nil, wrapCommitError(err)
 	}
 	return out, nil
 }
 
-// ofCommit prefixes an error with the operation's name, unless the error already has it.
-func ofCommit(err error) error {
-	if _, says := errors.AsType[*RefusedError](err); says {
+// wrapCommitError prefixes an error with the operation's name, unless the error already has it.
+func wrapCommitError(err error) error {
+	if _, isRefusal := errors.AsType[*RefusedError](err); isRefusal {
 		return err
 	}
 	return fmt.Errorf("%s: %w", engine.CommitBoundary, err)
 }
 
-// mayCommit runs the checks that need no wait, and returns the first sample of the groups.
-func (m *Migration) mayCommit(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, r GroupFailback) (groupLooks, error) {
+// checkBeforeCommit runs the checks that need no wait, and returns the first sample of the groups.
+func (m *Migration) checkBeforeCommit(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, r GroupFailback) (groupSamples, error) {
 	if err := CheckGroup(r.Group); err != nil {
-		return groupLooks{}, err
+		return groupSamples{}, err
 	}
-	if err := ofABoundary(plan, b); err != nil {
-		return groupLooks{}, err
+	if err := checkRollbackOffsets(plan, b); err != nil {
+		return groupSamples{}, err
 	}
-	earlier, err := m.handedTo(ctx, plan.Digest, r.form())
+	earlier, err := m.failbackDestination(ctx, plan.Digest, r.form())
 	if err != nil {
-		return groupLooks{}, &RefusedError{Act: string(engine.CommitBoundary), Findings: []offsetmap.Finding{unreadable(err)}, kind: ErrNotKnown}
+		return groupSamples{}, &RefusedError{Act: string(engine.CommitBoundary), Findings: []offsetmap.Finding{unreadableJournalFinding(err)}, kind: ErrNotKnown}
 	}
-	look := m.lookAtGroups(ctx, r.Group, plan, b)
+	sample := m.sampleGroups(ctx, r.Group, plan, b)
 	if err := ctx.Err(); err != nil { // report the cancellation, not the reads that it broke
-		return look, err
+		return sample, err
 	}
-	findings := slices.Concat(r.findings(), look.findings(plan, b.back(), earlier), earlier.Findings(r.form()))
-	return look, preflight.Blocked(offsetmap.Accept(findings, r.Acceptances))
+	findings := slices.Concat(r.findings(), sample.findings(plan, b.flinkOffsets(), earlier), earlier.Findings(r.form()))
+	return sample, preflight.Blocked(offsetmap.Accept(findings, r.Acceptances))
 }
 
-// committedBoundary samples the groups again after the offsets were stable, and commits.
-func (m *Migration) committedBoundary(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, r GroupFailback, way reached, first groupLooks) (*CommittedBoundary, error) {
-	earlier, err := m.handedTo(ctx, plan.Digest, r.form())
+// recheckAndCommit samples the groups again after the offsets were stable, and commits.
+func (m *Migration) recheckAndCommit(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, r GroupFailback, result goalResult, first groupSamples) (*CommittedBoundary, error) {
+	earlier, err := m.failbackDestination(ctx, plan.Digest, r.form())
 	if err != nil {
 		return nil, err
 	}
-	second := m.lookAtGroups(ctx, r.Group, plan, b)
+	second := m.sampleGroups(ctx, r.Group, plan, b)
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	rows, back := reversed(plan, way.seen, r.Acceptances)
+	rows, blockers := reverseOffsets(plan, result.seen, r.Acceptances)
 	var moved []offsetmap.Finding
 	if rows != nil {
-		moved = m.against(ctx, plan, b, rows, way.seen)
+		moved = m.checkOffsetsCurrent(ctx, plan, b, rows, result.seen)
 	}
-	findings := slices.Concat(r.findings(), second.findings(plan, b.back(), earlier), earlier.Findings(r.form()), first.movedTo(second), back, moved)
+	findings := slices.Concat(r.findings(), second.findings(plan, b.flinkOffsets(), earlier), earlier.Findings(r.form()), first.changesUntil(second), blockers, moved)
 	findings = offsetmap.Accept(findings, r.Acceptances)
 	if err := preflight.Blocked(findings); err != nil {
 		if len(moved) > 0 {
@@ -188,16 +190,16 @@ func (m *Migration) committedBoundary(ctx context.Context, plan *offsetmap.Plan,
 	}
 	out := &CommittedBoundary{Digest: plan.Digest, Group: r.Group, FlinkStopped: *r.FlinkStopped, Findings: findings, Partitions: make([]CommittedOffset, 0, len(rows))}
 	want := make(history.Ends, len(rows))
-	for _, row := range b.back() {
+	for _, row := range b.flinkOffsets() {
 		want[row.TopicPartition] = row.Next
-		out.Partitions = append(out.Partitions, CommittedOffset{row.TopicPartition, row.Next, second.to.committed[row.TopicPartition]})
+		out.Partitions = append(out.Partitions, CommittedOffset{row.TopicPartition, row.Next, second.destination.committed[row.TopicPartition]})
 	}
-	out.ResumePending = way.resumePending()
+	out.ResumePending = result.resumePending()
 	settings := m.offsetSettings(ctx)
 	since := earlier.Since
-	if since.IsZero() || !holds(second.to.committed, want) {
+	if since.IsZero() || !hasCommitted(second.destination.committed, want) {
 		since, out.Written = m.now(), true
-		if err := m.commit(ctx, plan, r, way.entries, settings.note(plan.Digest), second.to.committed, want); err != nil {
+		if err := m.commit(ctx, plan, r, result.entries, settings.commitMetadata(plan.Digest), second.destination.committed, want); err != nil {
 			return nil, err
 		}
 	}
@@ -206,28 +208,28 @@ func (m *Migration) committedBoundary(ctx context.Context, plan *offsetmap.Plan,
 	if out.Written {
 		done = []string{"commit"}
 	}
-	if err := m.stayedStopped(ctx, plan, way.seen, handedGroup, done); err != nil {
+	if err := m.checkStillStopped(ctx, plan, result.seen, groupFailbackWording, done); err != nil {
 		return nil, err
 	}
 	return out, nil
 }
 
-// ofABoundary checks that the plan and the rollback offsets are valid and belong together.
-func ofABoundary(plan *offsetmap.Plan, b *FailbackOffsets) error {
+// checkRollbackOffsets checks that the plan and the rollback offsets are valid and belong together.
+func checkRollbackOffsets(plan *offsetmap.Plan, b *FailbackOffsets) error {
 	if b == nil {
 		return errors.New("no rollback offsets were given: a rollback before the start has none, so restore Flink from its savepoint")
 	}
-	if err := ofFlink(plan); err != nil {
+	if err := checkFlinkPlan(plan); err != nil {
 		return err
 	}
 	if err := b.check(); err != nil {
 		return fmt.Errorf("boundary: %w", err)
 	}
-	return b.of(plan)
+	return b.checkPlan(plan)
 }
 
-// of checks that the rollback offsets belong to the plan.
-func (b *FailbackOffsets) of(plan *offsetmap.Plan) error {
+// checkPlan checks that the rollback offsets belong to the plan.
+func (b *FailbackOffsets) checkPlan(plan *offsetmap.Plan) error {
 	for _, c := range []struct{ what, have, want string }{
 		{"plan", b.Plan, plan.Digest},
 		{"source cluster", b.SourceID, plan.Body.Source.ID},
@@ -235,38 +237,38 @@ func (b *FailbackOffsets) of(plan *offsetmap.Plan) error {
 	} {
 		if c.have != c.want {
 			return &RefusedError{Act: string(engine.CommitBoundary), kind: ErrDrift, Findings: []offsetmap.Finding{
-				changed("", "the rollback offsets are for %s %q, but this plan has %q", c.what, c.have, c.want),
+				offsetsChangedFinding("", "the rollback offsets are for %s %q, but this plan has %q", c.what, c.have, c.want),
 			}}
 		}
 	}
 	return nil
 }
 
-// against compares the rollback offsets with those that a rollback computes now.
-func (b *FailbackOffsets) against(rows []offsetmap.Reverse) []offsetmap.Finding {
+// compareWith compares the rollback offsets with those that a rollback computes now.
+func (b *FailbackOffsets) compareWith(rows []offsetmap.Reverse) []offsetmap.Finding {
 	var out []offsetmap.Finding
 	had := make(map[offsetmap.TopicPartition]offsetmap.Reverse, len(b.Partitions))
 	for _, p := range b.Partitions {
 		had[p.TopicPartition] = p
 	}
 	for _, row := range rows {
-		p, there := had[row.TopicPartition]
+		p, found := had[row.TopicPartition]
 		delete(had, row.TopicPartition)
 		switch {
-		case !there:
-			out = append(out, changed(row.String(), "the partition is missing from the rollback offsets; its rollback offset is %s", row.Next))
+		case !found:
+			out = append(out, offsetsChangedFinding(row.String(), "the partition is missing from the rollback offsets; its rollback offset is %s", row.Next))
 		case p != row:
-			out = append(out, changed(row.String(), "the given rollback offset is %s (Connect offset %s, lost %d), but it is now %s (Connect offset %s, lost %d): the connector has run since, another process wrote its offsets, or the file was edited",
+			out = append(out, offsetsChangedFinding(row.String(), "the given rollback offset is %s (Connect offset %s, lost %d), but it is now %s (Connect offset %s, lost %d): the connector has run since, another process wrote its offsets, or the file was edited",
 				p.Next, p.Stored, p.Lost, row.Next, row.Stored, row.Lost))
 		}
 	}
 	for tp := range had {
-		out = append(out, changed(tp.String(), "the partition is in the rollback offsets but not in the plan's topics"))
+		out = append(out, offsetsChangedFinding(tp.String(), "the partition is in the rollback offsets but not in the plan's topics"))
 	}
 	return out
 }
 
-func changed(scope, format string, args ...any) offsetmap.Finding {
+func offsetsChangedFinding(scope, format string, args ...any) offsetmap.Finding {
 	return offsetmap.Finding{
 		Check: "rollback/boundary-changed", Severity: offsetmap.Block, Scope: scope,
 		Detail: fmt.Sprintf(format, args...), Acceptable: offsetmap.Never,
@@ -277,8 +279,8 @@ func blocking(findings []offsetmap.Finding) []offsetmap.Finding {
 	return slices.DeleteFunc(slices.Clone(findings), func(f offsetmap.Finding) bool { return f.Severity != offsetmap.Block })
 }
 
-// holds reports whether all wanted offsets are committed.
-func holds(committed, want history.Ends) bool {
+// hasCommitted reports whether all wanted offsets are committed.
+func hasCommitted(committed, want history.Ends) bool {
 	for tp, next := range want {
 		if committed[tp] != next {
 			return false
@@ -322,10 +324,10 @@ func (m *Migration) offsetSettings(ctx context.Context) offsetSettings {
 		err = fmt.Errorf("the source: %w", err)
 		return offsetSettings{retention: offsetmap.NotKnown[int64](err), maxMetadata: offsetmap.NotKnown[int64](err)}
 	}
-	return settingsOfOffsets(brokers)
+	return parseOffsetSettings(brokers)
 }
 
-func settingsOfOffsets(brokers map[int32]preflight.Settings) offsetSettings {
+func parseOffsetSettings(brokers map[int32]preflight.Settings) offsetSettings {
 	least := func(key string) offsetmap.Fact[int64] {
 		v, err := preflight.SmallestSetting(brokers, key)
 		if err != nil {
@@ -336,9 +338,9 @@ func settingsOfOffsets(brokers map[int32]preflight.Settings) offsetSettings {
 	return offsetSettings{retention: least(preflight.KeyOffsetsRetention), maxMetadata: least("offset.metadata.max.bytes")}
 }
 
-// note returns the commit metadata that identifies the plan, or "" if the brokers might
+// commitMetadata returns the commit metadata that identifies the plan, or "" if the brokers might
 // refuse it as too long.
-func (s offsetSettings) note(digest string) string {
+func (s offsetSettings) commitMetadata(digest string) string {
 	note := "flinkmm2 " + digest[:min(len(digest), len("sha256:")+12)]
 	if most, known := s.maxMetadata.Get(); !known || most < int64(len(note)) {
 		return ""

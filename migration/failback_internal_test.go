@@ -26,9 +26,9 @@ type kept []journal.Entry
 
 func (k *kept) Append(_ context.Context, e journal.Entry) error { *k = append(*k, e); return nil }
 func (k *kept) Read(context.Context) ([]journal.Entry, error)   { return *k, nil }
-func lines(acts ...string) *kept {
+func lines(performed ...string) *kept {
 	out := &kept{}
-	for i, a := range acts {
+	for i, a := range performed {
 		part := []string{3: "", 4: "mm2"} // plan, act, phase, savepoint, connector
 		copy(part, strings.Split(a, " "))
 		*out = append(*out, journal.Entry{
@@ -41,35 +41,35 @@ func lines(acts ...string) *kept {
 // The journal distinguishes a finished rollback from one that another run has superseded.
 func TestTheJournalKnowsWhetherARollbackStillApplies(t *testing.T) {
 	for _, c := range []struct {
-		name   string
-		acts   []string
-		done   bool
-		handed string
+		name      string
+		performed []string
+		done      bool
+		handed    string
 	}{
-		{name: "begun", acts: []string{"a plan done", "a resume begin", "a resume done", "a rollback begin"}},
-		{name: "failed", acts: []string{"a rollback begin", "a rollback failed"}},
-		{name: "done", acts: []string{"a resume begin", "a resume done", "a rollback begin", "a rollback done"}, done: true},
-		{name: "begun again", acts: []string{"a rollback done", "a rollback begin"}},
-		{name: "another was planned", acts: []string{"a rollback done", "b plan done"}, done: true},
-		{name: "another was resumed", acts: []string{"a rollback done", "b resume begin"}},
-		{name: "another was resumed and is back", acts: []string{"a rollback done", "b resume begin", "b resume done", "b rollback begin", "b rollback done"}},
-		{name: "another was handed back before the plan", acts: []string{"b plan done s1", "b commit-boundary begin s1", "b commit-boundary done s1", "a plan done s2"}},
-		{name: "the savepoint was handed back by another connector", acts: []string{"b plan done s1 other", "a plan done s1", "b commit-boundary begin s1 other"}, handed: "b"},
-		{name: "another savepoint was handed back by another connector", acts: []string{"b plan done s1 other", "b commit-boundary begin s1 other", "a plan done s2"}},
-		{name: "another was handed back while the plan was made", acts: []string{"b plan done s1", "b commit-boundary begin s1", "b commit-boundary done s1", "a plan done s1"}, handed: "b"},
-		{name: "the plan is from a savepoint that was planned from before", acts: []string{"c plan done s0", "b plan done s1", "b commit-boundary begin s1", "a plan done s0"}, handed: "b"},
-		{name: "handing back failed while the plan was made", acts: []string{"b plan done s1", "b commit-boundary begin s1", "b commit-boundary failed s1", "a plan done s1"}},
-		{name: "an older hand-back stands when a later one failed", acts: []string{"b commit-boundary begin s1", "c commit-boundary begin s2", "c commit-boundary failed s2", "a plan done s1"}, handed: "b"},
-		{name: "from which savepoint another was handed back is not told", acts: []string{"b commit-boundary begin", "b commit-boundary done", "a plan done s2"}, handed: "b"},
-		{name: "from which savepoint the plan was made is not told", acts: []string{"b commit-boundary begin s1", "b commit-boundary done s1", "a plan done"}, handed: "b"},
-		{name: "another was handed back", acts: []string{"a plan done", "b commit-boundary begin", "b commit-boundary done"}, handed: "b"},
-		{name: "another may have been handed back", acts: []string{"a plan done", "b commit-boundary begin", "b commit-boundary unknown"}, handed: "b"},
-		{name: "the tool was killed while it handed back", acts: []string{"a plan done", "b commit-boundary begin"}, handed: "b"},
-		{name: "handing back failed", acts: []string{"a plan done", "b commit-boundary begin", "b commit-boundary failed"}},
-		{name: "its own", acts: []string{"a plan done", "a commit-boundary begin", "a commit-boundary done"}},
+		{name: "begun", performed: []string{"a plan done", "a resume begin", "a resume done", "a rollback begin"}},
+		{name: "failed", performed: []string{"a rollback begin", "a rollback failed"}},
+		{name: "done", performed: []string{"a resume begin", "a resume done", "a rollback begin", "a rollback done"}, done: true},
+		{name: "begun again", performed: []string{"a rollback done", "a rollback begin"}},
+		{name: "another was planned", performed: []string{"a rollback done", "b plan done"}, done: true},
+		{name: "another was resumed", performed: []string{"a rollback done", "b resume begin"}},
+		{name: "another was resumed and is back", performed: []string{"a rollback done", "b resume begin", "b resume done", "b rollback begin", "b rollback done"}},
+		{name: "another was handed back before the plan", performed: []string{"b plan done s1", "b commit-boundary begin s1", "b commit-boundary done s1", "a plan done s2"}},
+		{name: "the savepoint was handed back by another connector", performed: []string{"b plan done s1 other", "a plan done s1", "b commit-boundary begin s1 other"}, handed: "b"},
+		{name: "another savepoint was handed back by another connector", performed: []string{"b plan done s1 other", "b commit-boundary begin s1 other", "a plan done s2"}},
+		{name: "another was handed back while the plan was made", performed: []string{"b plan done s1", "b commit-boundary begin s1", "b commit-boundary done s1", "a plan done s1"}, handed: "b"},
+		{name: "the plan is from a savepoint that was planned from before", performed: []string{"c plan done s0", "b plan done s1", "b commit-boundary begin s1", "a plan done s0"}, handed: "b"},
+		{name: "handing back failed while the plan was made", performed: []string{"b plan done s1", "b commit-boundary begin s1", "b commit-boundary failed s1", "a plan done s1"}},
+		{name: "an older hand-back stands when a later one failed", performed: []string{"b commit-boundary begin s1", "c commit-boundary begin s2", "c commit-boundary failed s2", "a plan done s1"}, handed: "b"},
+		{name: "from which savepoint another was handed back is not told", performed: []string{"b commit-boundary begin", "b commit-boundary done", "a plan done s2"}, handed: "b"},
+		{name: "from which savepoint the plan was made is not told", performed: []string{"b commit-boundary begin s1", "b commit-boundary done s1", "a plan done"}, handed: "b"},
+		{name: "another was handed back", performed: []string{"a plan done", "b commit-boundary begin", "b commit-boundary done"}, handed: "b"},
+		{name: "another may have been handed back", performed: []string{"a plan done", "b commit-boundary begin", "b commit-boundary unknown"}, handed: "b"},
+		{name: "the tool was killed while it handed back", performed: []string{"a plan done", "b commit-boundary begin"}, handed: "b"},
+		{name: "handing back failed", performed: []string{"a plan done", "b commit-boundary begin", "b commit-boundary failed"}},
+		{name: "its own", performed: []string{"a plan done", "a commit-boundary begin", "a commit-boundary done"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			m := &Migration{cfg: Config{Connector: "mm2", Journal: lines(c.acts...)}}
+			m := &Migration{cfg: Config{Connector: "mm2", Journal: lines(c.performed...)}}
 			fact := m.history(t.Context(), "a")
 			h, known := fact.Get()
 			if want := (engine.History{RollbackDone: c.done, HandedBack: c.handed}); !known || h.RollbackDone != want.RollbackDone || h.HandedBack != want.HandedBack {
@@ -83,8 +83,8 @@ func TestTheJournalKnowsWhetherARollbackStillApplies(t *testing.T) {
 // commit that may not have arrived.
 func TestSinceWhenTheGroupHoldsTheRollbackOffsets(t *testing.T) {
 	for _, c := range []struct {
-		acts []string
-		want int64
+		performed []string
+		want      int64
 	}{
 		{[]string{"a rollback done"}, -1},
 		{[]string{"a rollback done", "a commit-boundary begin"}, -1},
@@ -93,12 +93,12 @@ func TestSinceWhenTheGroupHoldsTheRollbackOffsets(t *testing.T) {
 		{[]string{"b commit-boundary begin", "b commit-boundary done"}, -1},
 		{[]string{"a commit-boundary begin", "a commit-boundary done", "a rollback done", "a commit-boundary begin", "a commit-boundary done"}, 3},
 	} {
-		m := &Migration{cfg: Config{Connector: "mm2", Journal: lines(c.acts...)}}
+		m := &Migration{cfg: Config{Connector: "mm2", Journal: lines(c.performed...)}}
 		for group, want := range map[string]int64{"g": c.want, "another": -1} {
-			h, err := m.handedTo(t.Context(), "a", history.Destination{Form: journal.FormGroup, Group: group})
+			h, err := m.failbackDestination(t.Context(), "a", history.Destination{Form: journal.FormGroup, Group: group})
 			at := h.Since
 			if err != nil || (want < 0) != at.IsZero() || want >= 0 && at.Unix() != want {
-				t.Errorf("%v: group %s since %v, %v, want %d", c.acts, group, at, err, want)
+				t.Errorf("%v: group %s since %v, %v, want %d", c.performed, group, at, err, want)
 			}
 		}
 	}
@@ -125,7 +125,7 @@ func TestTheDayIsThatOfTheStrictestBroker(t *testing.T) {
 		{"negative", brokers{1: {key: "1"}, 2: {key: "-1"}}, "", "broker 2 has offsets.retention.minutes = -1"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			e := settingsOfOffsets(c.brokers).expiry(at)
+			e := parseOffsetSettings(c.brokers).expiry(at)
 			day := ""
 			if e.Earliest != nil {
 				day = e.Earliest.String()
@@ -145,7 +145,7 @@ func TestTheNoteFitsWhatBrokersTake(t *testing.T) {
 		offsetmap.Known[int64](27):   "",
 		{}:                           "",
 	} {
-		if got := (offsetSettings{maxMetadata: most}).note(digest); got != want {
+		if got := (offsetSettings{maxMetadata: most}).commitMetadata(digest); got != want {
 			t.Errorf("%v: %q, want %q", most, got, want)
 		}
 	}
@@ -172,7 +172,7 @@ func TestTheOtherSavepointIsSeenBehindTheSameMetadata(t *testing.T) {
 	m := &Migration{cfg: Config{Journal: j, Connector: "mm2"}}
 	for content, other := range map[string]int{"sha256:1": 0, "sha256:2": 1} {
 		to := history.Destination{Form: journal.FormSavepoint, Savepoint: "sha256:m", Content: content}
-		h, err := m.handedTo(t.Context(), "a", to)
+		h, err := m.failbackDestination(t.Context(), "a", to)
 		if err != nil || h.Sent != (other == 0) || len(h.Findings(to)) != other {
 			t.Errorf("%s: %+v, %v", content, h, err)
 		}

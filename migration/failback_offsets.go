@@ -54,9 +54,9 @@ func (b TailBounds) check() error {
 	return nil
 }
 
-// delivered compares the stable end of the target with the source, from each C' onward.
+// readDelivered compares the stable end of the target with the source, from each C' onward.
 // Errors are reported as doubts, because they must not block a rollback.
-func (m *Migration) delivered(ctx context.Context, plan *offsetmap.Plan, rows []offsetmap.Reverse, seen engine.Observed, bounds TailBounds) []DeliveredPartition {
+func (m *Migration) readDelivered(ctx context.Context, plan *offsetmap.Plan, rows []offsetmap.Reverse, seen engine.Observed, bounds TailBounds) []DeliveredPartition {
 	measured, _ := seen.Measured.Get()
 	ends := startEnds(plan, seen)
 	begin := history.Ends{}
@@ -97,16 +97,16 @@ func (m *Migration) delivered(ctx context.Context, plan *offsetmap.Plan, rows []
 	return out
 }
 
-// against compares the rollback offsets with the current state: M of every partition, and
+// checkOffsetsCurrent compares the rollback offsets with the current state: M of every partition, and
 // how far the target shows that MirrorMaker 2 copied after M.
-func (m *Migration) against(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, rows []offsetmap.Reverse, seen engine.Observed) []offsetmap.Finding {
+func (m *Migration) checkOffsetsCurrent(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, rows []offsetmap.Reverse, seen engine.Observed) []offsetmap.Finding {
 	// A topic that was created since the rollback changes nothing unless it was copied.
 	known := map[string]bool{}
 	for _, p := range b.Partitions {
 		known[p.Topic] = true
 	}
 	rows = slices.DeleteFunc(slices.Clone(rows), func(r offsetmap.Reverse) bool { return r.Added && !known[r.Topic] && r.Stored.IsNone() })
-	out := b.against(rows)
+	out := b.compareWith(rows)
 	if len(out) > 0 || b.Delivered == nil {
 		return out
 	}
@@ -115,19 +115,19 @@ func (m *Migration) against(ctx context.Context, plan *offsetmap.Plan, b *Failba
 	beyond := history.Ends{}
 	for i, had := range b.Delivered { // check and b.against have verified that these match rows
 		if end := measured[had.TopicPartition].TargetEnd; had.TargetEnd != end && !engine.MayMove(plan, had.String()) {
-			out = append(out, changed(had.String(), "the target end offset was %s and is now %s: a producer is writing to the target", had.TargetEnd, end))
+			out = append(out, offsetsChangedFinding(had.String(), "the target end offset was %s and is now %s: a producer is writing to the target", had.TargetEnd, end))
 		}
 		if had.Next != rows[i].Next {
 			claimed, beyond[had.TopicPartition] = append(claimed, rows[i]), had.Next
 		}
 	}
 	// Read without limits, to cover whatever the rollback read.
-	for _, now := range m.delivered(ctx, plan, claimed, seen, TailBounds{Records: math.MaxInt64, Bytes: math.MaxInt64, Within: math.MaxInt64}) {
+	for _, now := range m.readDelivered(ctx, plan, claimed, seen, TailBounds{Records: math.MaxInt64, Bytes: math.MaxInt64, Within: math.MaxInt64}) {
 		switch had := beyond[now.TopicPartition]; {
 		case had.Compare(now.Next) > 0 && now.Doubt != "":
-			out = append(out, changed(now.String(), "the rollback offsets say that the target has all records before %s, but that cannot be confirmed now: %s", had, now.Doubt))
+			out = append(out, offsetsChangedFinding(now.String(), "the rollback offsets say that the target has all records before %s, but that cannot be confirmed now: %s", had, now.Doubt))
 		case had.Compare(now.Next) > 0:
-			out = append(out, changed(now.String(), "the rollback offsets say that the target has all records before %s, but only those before %s are confirmed", had, now.Next))
+			out = append(out, offsetsChangedFinding(now.String(), "the rollback offsets say that the target has all records before %s, but only those before %s are confirmed", had, now.Next))
 		}
 	}
 	return out
@@ -189,8 +189,8 @@ func (b *FailbackOffsets) Repeated() (records int64, doubts []string) {
 	return records, doubts
 }
 
-// back returns the offsets to give to Flink.
-func (b *FailbackOffsets) back() []offsetmap.Reverse {
+// flinkOffsets returns the offsets to give to Flink.
+func (b *FailbackOffsets) flinkOffsets() []offsetmap.Reverse {
 	out := slices.Clone(b.Partitions)
 	for i := range out {
 		out[i].Next = b.Next(out[i].TopicPartition)
@@ -270,10 +270,10 @@ func (b *FailbackOffsets) check() error {
 	return b.checkDelivered()
 }
 
-// partitionsAClass limits the partitions in one Java class. A method has at most 64 KiB of
+// partitionsPerClass limits the partitions in one Java class. A method has at most 64 KiB of
 // code, and a class at most 65,535 constants (The Java Virtual Machine Specification,
 // 4.7.3 and 4.1).
-const partitionsAClass = 1000
+const partitionsPerClass = 1000
 
 // OffsetsInitializer writes the Java class FlinkMM2Boundary. Its offsets() method returns an
 // OffsetsInitializer that starts a KafkaSource at the rollback offset in every
@@ -372,11 +372,11 @@ func (b *FailbackOffsets) java(w io.Writer, f javaForm) error {
 public final class FlinkMM2Boundary {
     private FlinkMM2Boundary() {}
 
-%s`, comment(b.SourceID), comment(b.Plan), f.method)
+%s`, javaCommentText(b.SourceID), javaCommentText(b.Plan), f.method)
 	if f.method != "" {
 		fmt.Fprintln(&out)
 	}
-	chunks := slices.Collect(slices.Chunk(b.Partitions, partitionsAClass))
+	chunks := slices.Collect(slices.Chunk(b.Partitions, partitionsPerClass))
 	fmt.Fprintf(&out, "    public static Map<%[1]s, Long> next() {\n        Map<%[1]s, Long> next = new HashMap<>();\n", f.key)
 	for i := range chunks {
 		fmt.Fprintf(&out, "        Part%d.put(next);\n", i)
@@ -394,8 +394,8 @@ public final class FlinkMM2Boundary {
 	return err
 }
 
-// comment replaces the characters that could end a Java comment or start a Java escape.
-func comment(s string) string {
+// javaCommentText replaces the characters that could end a Java comment or start a Java escape.
+func javaCommentText(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r > '~' || r == '*' || r == '\\' {
 			return '?'

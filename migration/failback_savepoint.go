@@ -49,7 +49,7 @@ func (r SavepointFailback) Check() error {
 	if r.To == "" {
 		return errors.New("no directory was given for the new savepoint")
 	}
-	return preflight.Blocked(flinkEnded(r.FlinkStopped))
+	return preflight.Blocked(checkFlinkEnded(r.FlinkStopped))
 }
 
 // RewrittenSavepoint is the result of [Migration.RewriteSavepoint].
@@ -107,24 +107,24 @@ func (m *Migration) RewriteSavepoint(ctx context.Context, plan *offsetmap.Plan, 
 
 func (m *Migration) rewriteSavepointLocked(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, r SavepointFailback) (*RewrittenSavepoint, error) {
 	out, err := m.rewriteSavepoint(ctx, plan, b, r)
-	if _, says := errors.AsType[*RefusedError](err); err != nil && !says {
+	if _, isRefusal := errors.AsType[*RefusedError](err); err != nil && !isRefusal {
 		return nil, fmt.Errorf("%s: %w", engine.RewriteSavepoint, err)
 	}
 	return out, err
 }
 
 func (m *Migration) rewriteSavepoint(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, r SavepointFailback) (*RewrittenSavepoint, error) {
-	if err := errors.Join(r.Check(), ofABoundary(plan, b)); err != nil {
+	if err := errors.Join(r.Check(), checkRollbackOffsets(plan, b)); err != nil {
 		return nil, err
 	}
-	r.To = folder(r.To)
+	r.To = absoluteDirectory(r.To)
 	// Run the checks that need no wait first.
 	p, kept, err := prepareSavepoint(plan, b, r)
 	if err != nil {
 		return nil, err
 	}
 	to := history.Destination{Form: journal.FormSavepoint, Savepoint: "sha256:" + p.SHA256(), Content: "sha256:" + p.Digest()}
-	first, err := m.lookForJob(ctx, engine.RewriteSavepoint, plan, b.back(), to)
+	first, err := m.sampleJob(ctx, engine.RewriteSavepoint, plan, b.flinkOffsets(), to)
 	if err != nil {
 		return nil, err
 	}
@@ -136,20 +136,20 @@ func (m *Migration) rewriteSavepoint(ctx context.Context, plan *offsetmap.Plan, 
 	if err := preflight.Blocked(offsetmap.Accept(slices.Concat(first.findings, kept), r.Acceptances)); err != nil {
 		return nil, err
 	}
-	way, err := m.reach(ctx, engine.RewriteSavepoint, plan, "")
+	result, err := m.reachGoal(ctx, engine.RewriteSavepoint, plan, "")
 	if err != nil {
 		return nil, err
 	}
-	second, err := m.lookForJob(ctx, engine.RewriteSavepoint, plan, b.back(), to)
+	second, err := m.sampleJob(ctx, engine.RewriteSavepoint, plan, b.flinkOffsets(), to)
 	if err != nil {
 		return nil, err
 	}
-	rows, back := reversed(plan, way.seen, r.Acceptances)
+	rows, blockers := reverseOffsets(plan, result.seen, r.Acceptances)
 	var moved []offsetmap.Finding
 	if rows != nil {
-		moved = m.against(ctx, plan, b, rows, way.seen)
+		moved = m.checkOffsetsCurrent(ctx, plan, b, rows, result.seen)
 	}
-	findings := offsetmap.Accept(slices.Concat(second.findings, kept, first.movedTo(second), back, moved), r.Acceptances)
+	findings := offsetmap.Accept(slices.Concat(second.findings, kept, first.changesUntil(second), blockers, moved), r.Acceptances)
 	if err := preflight.Blocked(findings); err != nil {
 		if len(moved) > 0 {
 			return nil, &RefusedError{Act: string(engine.RewriteSavepoint), Findings: blocking(findings), kind: ErrDrift}
@@ -157,13 +157,13 @@ func (m *Migration) rewriteSavepoint(ctx context.Context, plan *offsetmap.Plan, 
 		return nil, err
 	}
 	out := &RewrittenSavepoint{
-		SourceID: b.SourceID, ResumePending: way.resumePending(),
+		SourceID: b.SourceID, ResumePending: result.resumePending(),
 		Digest: plan.Digest, Location: r.To, Savepoint: to.Savepoint, FlinkStopped: *r.FlinkStopped,
 		Splits: p.Changes(), Findings: findings, Committables: append([]flinkstate.Transaction{}, p.Committables()...),
 	}
 	if !second.earlier.Sent || p.Check(ctx, r.To) != nil {
 		out.Written = true
-		if err := m.writeSavepoint(ctx, plan, r, way.entries, to, p); err != nil {
+		if err := m.writeSavepoint(ctx, plan, r, result.entries, to, p); err != nil {
 			return nil, err
 		}
 	}
@@ -171,7 +171,7 @@ func (m *Migration) rewriteSavepoint(ctx context.Context, plan *offsetmap.Plan, 
 	if out.Written {
 		done = []string{"write"}
 	}
-	return out, m.stayedStopped(ctx, plan, way.seen, handedSavepoint, done)
+	return out, m.checkStillStopped(ctx, plan, result.seen, savepointFailbackWording, done)
 }
 
 // prepareSavepoint computes the new savepoint. It returns a finding for each partition that
@@ -198,7 +198,7 @@ func prepareSavepoint(plan *offsetmap.Plan, b *FailbackOffsets, r SavepointFailb
 	}
 	rewrite := flinkstate.Rewrite{Source: src.OperatorID, Cluster: r.Cluster, WithoutCommittables: r.WithoutCommittables, Next: map[offsetmap.TopicPartition]offsetmap.NextOffset{}}
 	missing := map[offsetmap.TopicPartition]bool{}
-	for _, p := range b.back() {
+	for _, p := range b.flinkOffsets() {
 		rewrite.Next[p.TopicPartition], missing[p.TopicPartition] = p.Next, true
 	}
 	for _, p := range src.Partitions {
@@ -226,9 +226,9 @@ func sameSavepoint(goal engine.Goal, plan *offsetmap.Plan, files []flinkstate.Fi
 	}
 	var out []offsetmap.Finding
 	for _, f := range plan.Body.Savepoint.Files {
-		if sum, there := have[f.Name]; sum != f.SHA256 {
+		if sum, found := have[f.Name]; sum != f.SHA256 {
 			detail := fmt.Sprintf("file %s had SHA-256 %s when the plan was made, and now has %s", f.Name, f.SHA256, sum)
-			if !there {
+			if !found {
 				detail = fmt.Sprintf("the plan was made from file %s, which is not part of this savepoint", f.Name)
 			}
 			out = append(out, offsetmap.Finding{Check: "rollback/savepoint-changed", Severity: offsetmap.Block, Scope: f.Name, Detail: detail, Acceptable: offsetmap.Never})
@@ -248,7 +248,7 @@ func (m *Migration) writeSavepoint(ctx context.Context, plan *offsetmap.Plan, r 
 		Detail: fmt.Sprintf("into %s; Flink attested %s: %s", r.To, r.FlinkStopped.Value, r.FlinkStopped.Reason),
 	}
 	written := false
-	err := m.actAfter(ctx, entries, intent, func(ctx context.Context) error {
+	err := m.performAfter(ctx, entries, intent, func(ctx context.Context) error {
 		_, err := p.WriteDir(ctx, r.To)
 		written = err == nil
 		return err
@@ -265,9 +265,9 @@ func (m *Migration) writeSavepoint(ctx context.Context, plan *offsetmap.Plan, r 
 	}
 }
 
-// folder converts a local path or file: URI to an absolute path, because the journal's
+// absoluteDirectory converts a local path or file: URI to an absolute path, because the journal's
 // readers and Flink have other working directories.
-func folder(dir string) string {
+func absoluteDirectory(dir string) string {
 	if localfs.IsURI(dir) {
 		if path, ok := localfs.FromURI(dir); ok {
 			return path

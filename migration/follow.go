@@ -34,8 +34,8 @@ type FollowOptions struct {
 }
 
 const (
-	defaultEvery  = time.Minute
-	looksOfARound = 10 // the minimum number of polls in a round
+	defaultEvery     = time.Minute
+	minPollsPerRound = 10 // the minimum number of polls in a round
 )
 
 // Follow proves repeatedly that the target has every source record from the cutover
@@ -69,7 +69,7 @@ func (m *Migration) follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 	if w.marks == nil {
 		w.marks = m.newMarks(plan, nil)
 	}
-	length, err := m.followFor(ctx, plan, o.For)
+	length, err := m.followDuration(ctx, plan, o.For)
 	if err != nil {
 		return nil, fmt.Errorf("follow: %w", err)
 	}
@@ -86,7 +86,7 @@ func (m *Migration) follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 		w.incomplete = errors.Join(w.incomplete, err)
 		before := last
 		last, verdict = w.conclude(ctx, "follow", joinReports(r.Partitions, waiting, notCompared(ready)))
-		m.tellProof(ctx, last)
+		m.notifyProof(ctx, last)
 		if before != entered && before.Outcome == history.OutcomeProven && last.Outcome != history.OutcomeProven {
 			// This proof may be the one that is kept, for example after a rollback. An audit
 			// accepts only proofs that the journal records.
@@ -137,7 +137,7 @@ func (w *watcher) rounds(ctx context.Context, o FollowOptions, length time.Durat
 		return err
 	}
 	options.Every, options.BytesPerSecond = cmp.Or(o.Every, defaultEvery), o.BytesPerSecond
-	options.Interval = min(time.Second, max(options.Every, 0)/looksOfARound, length/looksOfARound)
+	options.Interval = min(time.Second, max(options.Every, 0)/minPollsPerRound, length/minPollsPerRound)
 	reported := false
 	options.Round = func(r proof.Report) error {
 		reported = true
@@ -162,8 +162,8 @@ var errAdded = errors.New("partitions were added")
 // errFault ends the rounds; the verdict says why.
 var errFault = errors.New("a round found a fault")
 
-// followFor is how long to follow from now on.
-func (m *Migration) followFor(ctx context.Context, plan *offsetmap.Plan, given time.Duration) (time.Duration, error) {
+// followDuration is how long to follow from now on.
+func (m *Migration) followDuration(ctx context.Context, plan *offsetmap.Plan, given time.Duration) (time.Duration, error) {
 	switch {
 	case given < 0:
 		return 0, fmt.Errorf("for %s: want a duration above 0", given)

@@ -101,49 +101,49 @@ type Config struct {
 // Every step can be run again. A Migration keeps no state between steps: each step
 // reads the clusters, the worker and the journal again.
 type Migration struct {
-	cfg   Config
-	given connectrest.Config // as the worker shows it; nil when none was given
+	cfg             Config
+	connectorConfig connectrest.Config // as the worker shows it; nil when none was given
 
-	log           *slog.Logger
-	now           func() time.Time
-	sleep         func(context.Context, time.Duration) error
-	by            string
-	host          string
-	job           *journal.JobIdentity
-	locks         []lock.Locker
-	observers     []Observer
-	toolName      string
-	toolVersion   string
-	lifetime      time.Duration
-	flushTimeout  time.Duration
-	readBack      time.Duration
-	stopWait      time.Duration
-	startWait     time.Duration
-	groupWindow   time.Duration
-	window        time.Duration
-	calm          time.Duration
-	principals    preflight.Principals
-	connectTopics preflight.ConnectTopics
-	producer      preflight.Resolver
-	source        preflight.Resolver
-	flink         preflight.Flink
-	flinkJob      flinkrest.Job
-	predecessor   predecessor.Reader
-	checks        []preflight.Check
-	keepBackup    func(context.Context, *OffsetsBackup) error
+	log             *slog.Logger
+	now             func() time.Time
+	sleep           func(context.Context, time.Duration) error
+	actor           string
+	host            string
+	job             *journal.JobIdentity
+	locks           []lock.Locker
+	observers       []Observer
+	toolName        string
+	toolVersion     string
+	lifetime        time.Duration
+	flushTimeout    time.Duration
+	readBack        time.Duration
+	stopWait        time.Duration
+	startWait       time.Duration
+	groupWindow     time.Duration
+	window          time.Duration
+	rebalanceWindow time.Duration
+	principals      preflight.Principals
+	connectTopics   preflight.ConnectTopics
+	producer        preflight.Resolver
+	source          preflight.Resolver
+	flink           preflight.Flink
+	flinkJob        flinkrest.Job
+	predecessor     predecessor.Reader
+	checks          []preflight.Check
+	saveBackup      func(context.Context, *OffsetsBackup) error
 
-	see          func(context.Context, *observer) engine.Observed // reads the live state
+	readState    func(context.Context, *observer) engine.Observed // reads the live state
 	configDigest func(map[string]string) (string, error)
 
 	delivery       preflight.DeliveryReader
-	deliveryGiven  bool
+	deliverySet    bool
 	deliveryBounds preflight.DeliveryBounds
 
 	// These are set only in the copy that a cutover works with.
-	recent        *recentFacts
-	sealed        *offsetmap.Plan  // made by the cutover, whose caller cannot have changed it yet
-	surveyed      *preflight.Facts // from just before the stop
-	approvedDraft string           // the digest whose approval covers the start
+	recent          *recentFacts
+	sealed          *offsetmap.Plan  // made by the cutover, whose caller cannot have changed it yet
+	factsBeforeStop *preflight.Facts // from just before the stop
+	approvedDraft   string           // the digest whose approval covers the start
 }
 
 // New returns a Migration for cfg. It does not contact the clusters. It returns an error
@@ -179,25 +179,25 @@ func New(cfg Config, opts ...Option) (*Migration, error) {
 		return nil, fmt.Errorf("new migration: %w", errors.Join(errs...))
 	}
 	m := &Migration{
-		cfg:          cfg,
-		given:        given,
-		log:          slog.New(slog.DiscardHandler),
-		now:          time.Now,
-		sleep:        ctxtime.Sleep,
-		by:           defaultActor(),
-		host:         hostname(),
-		toolName:     "flinkmm2",
-		toolVersion:  "devel",
-		lifetime:     0,
-		flushTimeout: 30 * time.Second,
-		readBack:     time.Minute,
-		stopWait:     2 * time.Minute,
-		startWait:    time.Minute,
-		window:       defaultWindow,
-		see:          func(ctx context.Context, o *observer) engine.Observed { return o.world(ctx) },
-		configDigest: offsetmap.ConfigDigest,
-		producer:     preflight.ReachedBy("producer.override.bootstrap.servers", cfg.Target.Options...),
-		source:       preflight.ReachedBy("source.cluster.bootstrap.servers", cfg.Source.Options...),
+		cfg:             cfg,
+		connectorConfig: given,
+		log:             slog.New(slog.DiscardHandler),
+		now:             time.Now,
+		sleep:           ctxtime.Sleep,
+		actor:           defaultActor(),
+		host:            hostname(),
+		toolName:        "flinkmm2",
+		toolVersion:     "devel",
+		lifetime:        0,
+		flushTimeout:    30 * time.Second,
+		readBack:        time.Minute,
+		stopWait:        2 * time.Minute,
+		startWait:       time.Minute,
+		window:          defaultWindow,
+		readState:       func(ctx context.Context, o *observer) engine.Observed { return o.readClusterState(ctx) },
+		configDigest:    offsetmap.ConfigDigest,
+		producer:        preflight.ReachedBy("producer.override.bootstrap.servers", cfg.Target.Options...),
+		source:          preflight.ReachedBy("source.cluster.bootstrap.servers", cfg.Source.Options...),
 	}
 	for _, o := range opts {
 		if o != nil {
@@ -211,10 +211,10 @@ func New(cfg Config, opts ...Option) (*Migration, error) {
 	if m.flink != nil && jsonfile.IsNil(m.flink) {
 		return nil, errors.New("new migration: the server passed to WithFlink is nil")
 	}
-	if strings.TrimSpace(m.by) == "" {
+	if strings.TrimSpace(m.actor) == "" {
 		return nil, errors.New("new migration: the name passed to WithActor is blank")
 	}
-	if !m.deliveryGiven {
+	if !m.deliverySet {
 		m.delivery = delivery.New(cfg.Source.Options, cfg.Target.Options, m.deliveryBounds)
 	}
 	if m.flink != nil {
@@ -222,7 +222,7 @@ func New(cfg Config, opts ...Option) (*Migration, error) {
 			return nil, fmt.Errorf("new migration: the job passed to WithFlink: %w", err)
 		}
 	}
-	if err := errors.Join(m.checkGroupWindow(), m.checkWindow(), m.checkCalm(), m.principals.Check(), m.connectTopics.Check()); err != nil {
+	if err := errors.Join(m.checkGroupWindow(), m.checkWindow(), m.checkRebalanceWindow(), m.principals.Check(), m.connectTopics.Check()); err != nil {
 		return nil, fmt.Errorf("new migration: %w", err)
 	}
 	return m, nil

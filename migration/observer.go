@@ -139,7 +139,7 @@ func (m *Migration) appendEntry(ctx context.Context, e journal.Entry) error {
 	return nil
 }
 
-func (m *Migration) tellProof(ctx context.Context, p *Proof) {
+func (m *Migration) notifyProof(ctx context.Context, p *Proof) {
 	if p == nil {
 		return // nothing was compared
 	}

@@ -36,7 +36,7 @@ func WithLogger(l *slog.Logger) Option { return func(m *Migration) { m.log = cmp
 
 // WithActor sets the operator's name for the journal. [New] rejects a blank name.
 // By default, it is the name of the operating system user.
-func WithActor(by string) Option { return func(m *Migration) { m.by = by } }
+func WithActor(by string) Option { return func(m *Migration) { m.actor = by } }
 
 // WithJob records the Kubernetes Job in each journal entry; see [journal.JobFromEnv].
 // By default, or with nil, no Job is recorded.
@@ -108,7 +108,7 @@ func WithDeliveryBounds(b preflight.DeliveryBounds) Option {
 // then has the warning boundary/not-looked-at, because the Flink job's output was not checked.
 // By default, records are read with the client options of [Config.Source] and [Config.Target].
 func WithDeliveryReader(r preflight.DeliveryReader) Option {
-	return func(m *Migration) { m.delivery, m.deliveryGiven = r, true }
+	return func(m *Migration) { m.delivery, m.deliverySet = r, true }
 }
 
 // WithChecks adds custom checks to those of package [preflight]. They run in Preflight
@@ -139,22 +139,22 @@ func WithClock(now func() time.Time, sleep func(context.Context, time.Duration) 
 // as worker/rebalancing. The migration file spells this setting connect.calm.
 // By default, planning takes one sample, which cannot detect a rebalance between samples,
 // and Apply takes none.
-func WithRebalanceWindow(d time.Duration) Option { return func(m *Migration) { m.calm = d } }
+func WithRebalanceWindow(d time.Duration) Option { return func(m *Migration) { m.rebalanceWindow = d } }
 
-func (m *Migration) checkCalm() error {
+func (m *Migration) checkRebalanceWindow() error {
 	switch {
-	case m.calm < 0:
-		return fmt.Errorf("the duration passed to WithRebalanceWindow is negative: %s", m.calm)
-	case m.calm > 0 && m.calm >= m.planLifetime():
-		return fmt.Errorf("the rebalance window (%s) must be shorter than the plan lifetime (%s), or the plan expires before it can be applied", m.calm, m.planLifetime())
+	case m.rebalanceWindow < 0:
+		return fmt.Errorf("the duration passed to WithRebalanceWindow is negative: %s", m.rebalanceWindow)
+	case m.rebalanceWindow > 0 && m.rebalanceWindow >= m.planLifetime():
+		return fmt.Errorf("the rebalance window (%s) must be shorter than the plan lifetime (%s), or the plan expires before it can be applied", m.rebalanceWindow, m.planLifetime())
 	default:
 		return nil
 	}
 }
 
-// workersCalm returns an error if the workers are rebalancing, unless the plan waives that.
-func (m *Migration) workersCalm(ctx context.Context, plan *offsetmap.Plan) error {
-	if m.calm == 0 {
+// checkNoRebalance returns an error if the workers are rebalancing, unless the plan waives that.
+func (m *Migration) checkNoRebalance(ctx context.Context, plan *offsetmap.Plan) error {
+	if m.rebalanceWindow == 0 {
 		return nil
 	}
 	probe := m.probe(nil)
@@ -195,9 +195,9 @@ func (m *Migration) checkWindow() error {
 	}
 }
 
-// awaitsSecondLook waits until the second sample of the clusters and the workers is due.
+// awaitSecondSample waits until the second sample of the clusters and the workers is due.
 // It logs only waits of a second or more.
-func (m *Migration) awaitsSecondLook(ctx context.Context, d time.Duration) error {
+func (m *Migration) awaitSecondSample(ctx context.Context, d time.Duration) error {
 	if d >= time.Second {
 		m.log.InfoContext(ctx, LogWait, "for", "a second sample of both clusters and the workers", "duration", d)
 	}

@@ -44,14 +44,14 @@ func (r *recentFacts) forget() {
 	}
 }
 
-// observe returns the recent facts if the journal shows no change since, and otherwise new ones.
-func (m *Migration) observe(ctx context.Context, probe preflight.Probe) preflight.Facts {
+// gatherFacts returns the recent facts if the journal shows no change since, and otherwise new ones.
+func (m *Migration) gatherFacts(ctx context.Context, probe preflight.Probe) preflight.Facts {
 	r := m.recent
 	if r == nil {
 		return probe.Observe(ctx)
 	}
 	entries, err := m.cfg.Journal.Read(ctx)
-	changed := slices.ContainsFunc(gainedSince(entries, r.entries), func(e journal.Entry) bool { return !history.ReadOnlyOps[e.Act] && e.Act != journal.OpStart })
+	changed := slices.ContainsFunc(entriesAfter(entries, r.entries), func(e journal.Entry) bool { return !history.ReadOnlyOps[e.Act] && e.Act != journal.OpStart })
 	if err == nil && !changed && r.facts != nil && !m.now().After(r.until) {
 		return *r.facts
 	}

@@ -108,7 +108,7 @@ func (m *Migration) makePlan(ctx context.Context, req PlanRequest) (*offsetmap.P
 	if req.Judged != nil {
 		req.Judged(report)
 	}
-	body, err := m.body(req, from, facts, report)
+	body, err := m.planBody(req, from, facts, report)
 	if err != nil {
 		return nil, fmt.Errorf("plan: %w", err)
 	}
@@ -122,19 +122,19 @@ func (m *Migration) makePlan(ctx context.Context, req PlanRequest) (*offsetmap.P
 	return plan, nil
 }
 
-func (m *Migration) preflight(ctx context.Context, req PlanRequest) (stood, preflight.Facts, preflight.Report, error) {
+func (m *Migration) preflight(ctx context.Context, req PlanRequest) (oldOffsets, preflight.Facts, preflight.Report, error) {
 	var none preflight.Report
 	if req.Group != "" {
 		if err := CheckGroup(req.Group); err != nil {
-			return stood{}, preflight.Facts{}, none, err
+			return oldOffsets{}, preflight.Facts{}, none, err
 		}
 	}
 	for _, p := range req.Earlier {
-		if err := m.usable(p); err != nil {
-			return stood{}, preflight.Facts{}, none, fmt.Errorf("an earlier plan: %w", err)
+		if err := m.checkPlan(p); err != nil {
+			return oldOffsets{}, preflight.Facts{}, none, fmt.Errorf("an earlier plan: %w", err)
 		}
 	}
-	from, err := m.stood(ctx, req)
+	from, err := m.readOldOffsets(ctx, req)
 	if err != nil {
 		return from, preflight.Facts{}, none, err
 	}
@@ -149,20 +149,20 @@ func (m *Migration) preflight(ctx context.Context, req PlanRequest) (stood, pref
 	}
 	probe := m.probe(topics)
 	probe.Running = req.Running
-	for topic := range offsetmap.EarlierTopics(earlier(req.Earlier, preflight.Facts{})) {
+	for topic := range offsetmap.EarlierTopics(earlierWaves(req.Earlier, preflight.Facts{})) {
 		if !slices.Contains(topics, topic) {
 			probe.Earlier = append(probe.Earlier, topic)
 		}
 	}
-	probe.Group, probe.GroupLook = req.Group, m.looksAtGroup(req, from)
-	probe.Window, probe.Sleep = max(m.window, from.still), m.awaitsSecondLook
+	probe.Group, probe.GroupLook = req.Group, m.groupSampling(req, from)
+	probe.Window, probe.Sleep = max(m.window, from.stableFor), m.awaitSecondSample
 	if req.Running && req.Origin != offsetmap.FromGroup { // the old job's offsets are expected to move
 		probe.Window, probe.GroupLook.Window = m.window, 0
 	}
 	probe.Predecessor = m.predecessor
 	probe.Flink, probe.FlinkJob = m.flinkServer(), m.flinkJob
 	probe.Sinks = from.question.Sinks
-	probe.Config = m.given
+	probe.Config = m.connectorConfig
 	probe.Spans = []time.Duration{m.planLifetime()}
 	if a := req.Attestations.RollbackWindow; a != nil {
 		if window, err := time.ParseDuration(a.Value); err == nil { // attest/rollback-window reports an invalid value
@@ -173,32 +173,32 @@ func (m *Migration) preflight(ctx context.Context, req PlanRequest) (stood, pref
 	if a := req.Attestations.Isolation; a != nil {
 		probe.Isolation = a.Value
 	}
-	acts := m.othersActs(ctx)
-	entries, _ := m.cfg.Journal.Read(ctx) // notHandedBack reports the error
+	otherActions := m.trackOtherOperators(ctx)
+	entries, _ := m.cfg.Journal.Read(ctx) // checkNoLaterFailback reports the error
 	var assessed []offsetmap.Finding
-	if req.Running && m.surveyed == nil {
-		assessed = m.assessed(ctx, req, topics)
+	if req.Running && m.factsBeforeStop == nil {
+		assessed = m.assessRunningJob(ctx, req, topics)
 	}
 	var facts preflight.Facts
-	if m.surveyed != nil {
-		facts = probe.Resurvey(ctx, *m.surveyed)
+	if m.factsBeforeStop != nil {
+		facts = probe.Resurvey(ctx, *m.factsBeforeStop)
 	} else {
 		facts = probe.Survey(ctx)
 	}
 	if !req.Running {
 		m.recent.keep(facts, m.now(), len(entries))
 	}
-	if err := m.sameClusters(ctx, facts); err != nil {
+	if err := m.checkSameClusters(ctx, facts); err != nil {
 		return from, facts, none, err
 	}
 	if err := ctx.Err(); err != nil {
 		return from, facts, none, err
 	}
 	question := from.question
-	question.Config, question.Attestations, question.Acceptances, question.Earlier = m.given, req.Attestations, req.Acceptances, earlier(req.Earlier, facts)
+	question.Config, question.Attestations, question.Acceptances, question.Earlier = m.connectorConfig, req.Attestations, req.Acceptances, earlierWaves(req.Earlier, facts)
 	question.OwnRuns = m.ownRuns(ctx, facts)
 	question.EarlierFindings = m.earlierFindings(ctx, req.Earlier, facts)
-	question.OtherActs = acts(ctx)
+	question.OtherActs = otherActions(ctx)
 	question.Running, question.Assessed = req.Running, assessed
 	if req.Observe {
 		question.Attestations = facts.Attest(question)
@@ -208,7 +208,7 @@ func (m *Migration) preflight(ctx context.Context, req PlanRequest) (stood, pref
 	}
 	from.question = question
 	report := preflight.Judge(facts, question, m.checks...)
-	more := append(m.notHandedBack(ctx, from.savepoint), m.shortLife(facts.At, report)...)
+	more := append(m.checkNoLaterFailback(ctx, from.savepoint), m.shortLifetimeFindings(facts.At, report)...)
 	return from, facts, withFindings(report, more), nil
 }
 
@@ -235,9 +235,9 @@ func (m *Migration) earlierFindings(ctx context.Context, plans []*offsetmap.Plan
 	}
 	entries, err := m.cfg.Journal.Read(ctx)
 	if err != nil {
-		return nil // notHandedBack reports the error
+		return nil // checkNoLaterFailback reports the error
 	}
-	waves := earlier(plans, f)
+	waves := earlierWaves(plans, f)
 	histories := history.EarlierHistories(entries, m.cfg.Connector, waves)
 	found := engine.EarlierStanding(waves, histories)
 	if measured, ok := f.Earlier.Get(); ok { // else source/range-unknown
@@ -274,8 +274,8 @@ func (m *Migration) expiry(now time.Time, report preflight.Report) time.Time {
 	return end
 }
 
-// shortLife returns a finding if the plan expires before its configured lifetime.
-func (m *Migration) shortLife(now time.Time, report preflight.Report) []offsetmap.Finding {
+// shortLifetimeFindings returns a finding if the plan expires before its configured lifetime.
+func (m *Migration) shortLifetimeFindings(now time.Time, report preflight.Report) []offsetmap.Finding {
 	end := m.expiry(now, report)
 	if !end.Before(now.Add(m.planLifetime())) {
 		return nil
@@ -287,9 +287,9 @@ func (m *Migration) shortLife(now time.Time, report preflight.Report) []offsetma
 	}}
 }
 
-// earlier returns the plans of earlier waves with their current Connect offsets. Another
+// earlierWaves returns the plans of earlier waves with their current Connect offsets. Another
 // check blocks if those offsets are unknown.
-func earlier(plans []*offsetmap.Plan, f preflight.Facts) []offsetmap.EarlierPlan {
+func earlierWaves(plans []*offsetmap.Plan, f preflight.Facts) []offsetmap.EarlierPlan {
 	stored, _ := f.Stored.Get()
 	now, _ := f.Earlier.Get()
 	var out []offsetmap.EarlierPlan
@@ -300,9 +300,9 @@ func earlier(plans []*offsetmap.Plan, f preflight.Facts) []offsetmap.EarlierPlan
 	return out
 }
 
-// body builds the plan from the observed facts. A missing fact is an error here, because
+// planBody builds the plan from the observed facts. A missing fact is an error here, because
 // the report should already have blocked on it.
-func (m *Migration) body(req PlanRequest, at stood, f preflight.Facts, report preflight.Report) (offsetmap.Body, error) {
+func (m *Migration) planBody(req PlanRequest, at oldOffsets, f preflight.Facts, report preflight.Report) (offsetmap.Body, error) {
 	from, known := f.Source.Get()
 	to, known2 := f.Target.Get()
 	worker, known3 := f.Worker.Get()
@@ -343,18 +343,18 @@ func (m *Migration) body(req PlanRequest, at stood, f preflight.Facts, report pr
 		Attestations: at.question.Attestations,
 		Acceptances:  req.Acceptances,
 		Findings:     report.Findings,
-		Earlier:      earlier(req.Earlier, f),
+		Earlier:      earlierWaves(req.Earlier, f),
 		Rows:         report.Rows,
 	}, nil
 }
 
-// notHandedBack blocks a plan from a savepoint that predates a failback in the journal.
+// checkNoLaterFailback blocks a plan from a savepoint that predates a failback in the journal.
 // The attestation that Flink has stopped cannot override this, because the attestation
 // may predate the failback too.
-func (m *Migration) notHandedBack(ctx context.Context, s *offsetmap.Savepoint) []offsetmap.Finding {
+func (m *Migration) checkNoLaterFailback(ctx context.Context, s *offsetmap.Savepoint) []offsetmap.Finding {
 	entries, err := m.cfg.Journal.Read(ctx)
 	if err != nil {
-		return []offsetmap.Finding{unreadable(err)}
+		return []offsetmap.Finding{unreadableJournalFinding(err)}
 	}
 	h := history.LastFailback(entries)
 	if !h.Forbids(history.SavepointID(s)) {
@@ -372,7 +372,7 @@ func (m *Migration) notHandedBack(ctx context.Context, s *offsetmap.Savepoint) [
 	}}
 }
 
-func unreadable(err error) offsetmap.Finding {
+func unreadableJournalFinding(err error) offsetmap.Finding {
 	return offsetmap.Finding{
 		Check: "journal/unreadable", Severity: offsetmap.Block, Acceptable: offsetmap.Never, Unmade: true,
 		Detail: fmt.Sprintf("the journal could not be read: %v", err),
@@ -399,7 +399,7 @@ func (m *Migration) DiffPlan(ctx context.Context, plan *offsetmap.Plan, req Plan
 	if err := plan.Check(); err != nil {
 		return "", err
 	}
-	if err := m.ofThisConnector(plan); err != nil {
+	if err := m.checkPlanConnector(plan); err != nil {
 		return "", err
 	}
 	from, facts, report, err := m.preflight(ctx, req)
@@ -409,7 +409,7 @@ func (m *Migration) DiffPlan(ctx context.Context, plan *offsetmap.Plan, req Plan
 	if err != nil {
 		return "", fmt.Errorf("plan: %w", err)
 	}
-	now, err := m.body(req, from, facts, report)
+	now, err := m.planBody(req, from, facts, report)
 	if err != nil {
 		return "", fmt.Errorf("plan: %w", err)
 	}
@@ -444,7 +444,7 @@ func difference(was, now offsetmap.Body) string {
 	if was, now := groupName(was.Group), groupName(now.Group); was != now {
 		return fmt.Sprintf("the plan was compared with %s, and would now be compared with %s", was, now)
 	}
-	if was, now := askedOf(was), askedOf(now); was != now {
+	if was, now := checkedJobs(was), checkedJobs(now); was != now {
 		return fmt.Sprintf("the plan checked %s in Flink, and would now check %s", was, now)
 	}
 	if !slices.EqualFunc(was.Earlier, now.Earlier, func(a, b offsetmap.EarlierPlan) bool { return a.Digest == b.Digest }) {
@@ -504,8 +504,8 @@ func evidence(b offsetmap.Body, check string) []offsetmap.Finding {
 	return out
 }
 
-// askedOf names the Flink jobs that the plan checked.
-func askedOf(b offsetmap.Body) string {
+// checkedJobs names the Flink jobs that the plan checked.
+func checkedJobs(b offsetmap.Body) string {
 	var jobs []string
 	for _, f := range evidence(b, checkJobEvidence) {
 		jobs = append(jobs, "job "+f.Scope)

@@ -51,43 +51,43 @@ func Export(s *flinkstate.Snapshot) *Positions {
 // Encode returns the positions as JSON, in the format of a positions file.
 func (p *Positions) Encode() ([]byte, error) { return jsonfile.Encode(p) }
 
-// stood holds the old job's offsets and their origin.
-type stood struct {
+// oldOffsets holds the old job's offsets and their origin.
+type oldOffsets struct {
 	question  preflight.Question   // the preflight input about the job
 	savepoint *offsetmap.Savepoint // nil when there is none
 
 	predecessor *offsetmap.Predecessor // nil when it is Flink
-	still       time.Duration          // how long the predecessor's offsets must be stable
+	stableFor   time.Duration          // how long the predecessor's offsets must be stable
 }
 
-// stood reads the old job's offsets.
-func (m *Migration) stood(ctx context.Context, req PlanRequest) (stood, error) {
+// readOldOffsets reads the old job's offsets.
+func (m *Migration) readOldOffsets(ctx context.Context, req PlanRequest) (oldOffsets, error) {
 	if m.predecessor != nil || req.Origin == offsetmap.FromPredecessor {
-		return m.inPredecessor(ctx, req)
+		return m.offsetsFromPredecessor(ctx, req)
 	}
 	switch req.Origin {
 	case "", offsetmap.FromSavepoint:
-		return inSavepoint(req)
+		return offsetsFromSavepoint(req)
 	case offsetmap.FromGroup:
-		return m.inGroup(ctx, req)
+		return m.offsetsFromGroup(ctx, req)
 	default:
-		return stood{}, fmt.Errorf("unknown origin of positions %q, want %q or %q", req.Origin, offsetmap.FromSavepoint, offsetmap.FromGroup)
+		return oldOffsets{}, fmt.Errorf("unknown origin of positions %q, want %q or %q", req.Origin, offsetmap.FromSavepoint, offsetmap.FromGroup)
 	}
 }
 
-func inSavepoint(req PlanRequest) (stood, error) {
+func offsetsFromSavepoint(req PlanRequest) (oldOffsets, error) {
 	if req.Snapshot == nil && req.Running && req.Assessment != nil {
-		return stood{question: preflight.Question{Origin: offsetmap.FromSavepoint, Positions: req.Assessment.Positions}}, nil
+		return oldOffsets{question: preflight.Question{Origin: offsetmap.FromSavepoint, Positions: req.Assessment.Positions}}, nil
 	}
 	if req.Snapshot == nil {
-		return stood{}, errors.New("no snapshot was given")
+		return oldOffsets{}, errors.New("no snapshot was given")
 	}
-	if err := hashed(req.Snapshot); err != nil {
-		return stood{}, err
+	if err := checkHashed(req.Snapshot); err != nil {
+		return oldOffsets{}, err
 	}
 	source, err := req.Snapshot.Source(req.Source)
 	if err != nil {
-		return stood{}, err
+		return oldOffsets{}, err
 	}
 	s := req.Snapshot
 	warnings := s.Warnings
@@ -97,7 +97,7 @@ func inSavepoint(req PlanRequest) (stood, error) {
 			Text: "the stop will cancel this FlinkKafkaConsumer before its state is written, so the final savepoint may have the offsets of the last checkpoint",
 		})
 	}
-	return stood{
+	return oldOffsets{
 		question: preflight.Question{
 			Origin:          offsetmap.FromSavepoint,
 			Positions:       source.Partitions,
@@ -114,20 +114,20 @@ func inSavepoint(req PlanRequest) (stood, error) {
 	}, nil
 }
 
-// inGroup uses the group's committed offsets as the positions. The checks compare them with
+// offsetsFromGroup uses the group's committed offsets as the positions. The checks compare them with
 // later samples of the group.
-func (m *Migration) inGroup(ctx context.Context, req PlanRequest) (stood, error) {
+func (m *Migration) offsetsFromGroup(ctx context.Context, req PlanRequest) (oldOffsets, error) {
 	switch {
 	case req.Snapshot != nil, req.Source != "":
-		return stood{}, errors.New("a plan from a consumer group takes no snapshot or source: if you have a snapshot, plan from it, and the group is compared with it")
+		return oldOffsets{}, errors.New("a plan from a consumer group takes no snapshot or source: if you have a snapshot, plan from it, and the group is compared with it")
 	case req.Group == "":
-		return stood{}, errors.New("no consumer group was named to plan from")
+		return oldOffsets{}, errors.New("no consumer group was named to plan from")
 	}
 	group, err := m.groups().Read(ctx, req.Group, m.cfg.Topics...)
 	if err != nil {
-		return stood{}, err
+		return oldOffsets{}, err
 	}
-	return stood{question: preflight.Question{Origin: offsetmap.FromGroup, Positions: group.Positions}}, nil
+	return oldOffsets{question: preflight.Question{Origin: offsetmap.FromGroup, Positions: group.Positions}}, nil
 }
 
 // savepointOf is what a plan records of the snapshot.
@@ -145,9 +145,9 @@ func savepointOf(s *flinkstate.Snapshot, source flinkstate.Source) *offsetmap.Sa
 // withoutUser drops user and password from a URI that Flink has stored.
 func withoutUser(location string) string { return offsetmap.RedactSetting("location", location) }
 
-// hashed returns an error if the snapshot has no file hashes. Plans and the journal identify
+// checkHashed returns an error if the snapshot has no file hashes. Plans and the journal identify
 // a savepoint by those hashes.
-func hashed(s *flinkstate.Snapshot) error {
+func checkHashed(s *flinkstate.Snapshot) error {
 	for _, f := range s.Files {
 		if f.SHA256 == "" {
 			return fmt.Errorf("snapshot %q: the plan needs the SHA-256 of %q: read the snapshot without flinkstate.WithoutHashes",
@@ -185,9 +185,9 @@ func (m *Migration) groups(opts ...flinkstate.GroupOption) *flinkstate.GroupRead
 	return flinkstate.NewGroupReader(m.cfg.Source.Admin, append(opts, flinkstate.WithGroupClock(m.now, m.sleep))...)
 }
 
-// looksAtGroup configures how the group is sampled before planning.
-func (m *Migration) looksAtGroup(req PlanRequest, from stood) preflight.GroupLook {
-	look := preflight.GroupLook{
+// groupSampling configures how the group is sampled before planning.
+func (m *Migration) groupSampling(req PlanRequest, from oldOffsets) preflight.GroupLook {
+	sampling := preflight.GroupLook{
 		Window: m.groupWindow, Options: m.cfg.Source.Options, Positions: from.question.Positions,
 		Sleep: func(ctx context.Context, d time.Duration) error {
 			if d != m.groupWindow {
@@ -199,9 +199,9 @@ func (m *Migration) looksAtGroup(req PlanRequest, from stood) preflight.GroupLoo
 		},
 	}
 	if isolation := req.Attestations.Isolation; isolation != nil {
-		look.Isolation = isolation.Value
+		sampling.Isolation = isolation.Value
 	}
-	return look
+	return sampling
 }
 
 // maxGroupName limits a group name, in bytes. Brokers accept up to 32,767, but such a name
@@ -257,43 +257,43 @@ func WithPredecessor(read predecessor.Reader) Option {
 	return func(m *Migration) { m.predecessor = read }
 }
 
-// inPredecessor takes the first sample. The checks compare it with one after the window.
-func (m *Migration) inPredecessor(ctx context.Context, req PlanRequest) (stood, error) {
+// offsetsFromPredecessor takes the first sample. The checks compare it with one after the window.
+func (m *Migration) offsetsFromPredecessor(ctx context.Context, req PlanRequest) (oldOffsets, error) {
 	switch {
 	case m.predecessor == nil:
-		return stood{}, errors.New("no predecessor was given: see WithPredecessor")
+		return oldOffsets{}, errors.New("no predecessor was given: see WithPredecessor")
 	case req.Snapshot != nil, req.Source != "", req.Group != "", m.flink != nil, req.Origin != "" && req.Origin != offsetmap.FromPredecessor:
-		return stood{}, errors.New("with WithPredecessor, the positions come only from the previous replicator: leave out Origin, Snapshot, Source, Group and WithFlink")
+		return oldOffsets{}, errors.New("with WithPredecessor, the positions come only from the previous replicator: leave out Origin, Snapshot, Source, Group and WithFlink")
 	}
 	first, err := m.predecessor(ctx)
 	if err != nil {
-		return stood{}, err
+		return oldOffsets{}, err
 	}
 	if err := first.Running.Err(); err != nil {
-		return stood{}, fmt.Errorf("whether %s runs %w: %w", first.Of, ErrNotKnown, err)
+		return oldOffsets{}, fmt.Errorf("whether %s runs %w: %w", first.Of, ErrNotKnown, err)
 	}
 	ran, _ := first.Running.Get()
 	at := first.In(m.cfg.Topics)
 	if len(at) == 0 {
-		return stood{}, fmt.Errorf("%s has %w in the migration's topics, and %d in others", first.Of, predecessor.ErrNoPosition, len(first.Positions))
+		return oldOffsets{}, fmt.Errorf("%s has %w in the migration's topics, and %d in others", first.Of, predecessor.ErrNoPosition, len(first.Positions))
 	}
-	return stood{
+	return oldOffsets{
 		question:    preflight.Question{Origin: offsetmap.FromPredecessor, Predecessor: first.Of, PredecessorRan: ran, Positions: at},
-		predecessor: &first.Of, still: m.stillFor(first.Of.Kind),
+		predecessor: &first.Of, stableFor: m.predecessorWindow(first.Of.Kind),
 	}, nil
 }
 
-// stillFor returns how long a predecessor's offsets must be stable. A stopped task may
+// predecessorWindow returns how long a predecessor's offsets must be stable. A stopped task may
 // commit until the flush timeout has passed.
-func (m *Migration) stillFor(kind offsetmap.PredecessorKind) time.Duration {
+func (m *Migration) predecessorWindow(kind offsetmap.PredecessorKind) time.Duration {
 	if kind == offsetmap.PredecessorConnector || kind == offsetmap.PredecessorReplicator {
 		return max(m.groupWindow, m.flushTimeout)
 	}
 	return m.groupWindow
 }
 
-// ofFlink checks that the plan is valid and took over from a Flink job.
-func ofFlink(plan *offsetmap.Plan) error {
+// checkFlinkPlan checks that the plan is valid and took over from a Flink job.
+func checkFlinkPlan(plan *offsetmap.Plan) error {
 	if err := plan.Check(); err != nil {
 		return err
 	}
@@ -307,7 +307,7 @@ func ofFlink(plan *offsetmap.Plan) error {
 // previous replicator. See [predecessor.EncodeCSV] and [predecessor.ConnectOffsets].
 func (b *FailbackOffsets) Positions() []offsetmap.Position {
 	out := make([]offsetmap.Position, 0, len(b.Partitions))
-	for _, r := range b.back() {
+	for _, r := range b.flinkOffsets() {
 		out = append(out, offsetmap.Position{TopicPartition: r.TopicPartition, Next: r.Next})
 	}
 	return out

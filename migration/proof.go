@@ -162,8 +162,8 @@ func (p *Proof) ShowsEveryRecord() bool {
 // reachesEnd reports whether the watch was to compare up to the source's end.
 func (p *Proof) reachesEnd() bool { return p.Until == (Until{}) || p.Until == UntilCaughtUp() }
 
-// afterUnprovable is what an operator can do about an unprovable partition.
-func afterUnprovable() NextStep {
+// unprovableAdvice is what an operator can do about an unprovable partition.
+func unprovableAdvice() NextStep {
 	return NextStep{[]string{"report"}, "another comparison cannot check records that are gone, unless it resumes from a checkpoint that has them (watch --resume); " +
 		"check the unprovable partitions against the consumers' or producers' own data and keep the connector running without a proof, or roll back"}
 }
@@ -179,7 +179,7 @@ func (p *Proof) Next() (NextStep, bool) {
 	case p.Outcome == history.OutcomeTooManyRepeated:
 		return NextStep{acknowledgeCommand(p.Repeated), "if the consumers tolerate the duplicates; otherwise roll back"}, true
 	case slices.ContainsFunc(p.Partitions, func(one PartitionProof) bool { return one.Outcome == string(proof.PartitionUnprovable) }):
-		return afterUnprovable(), true
+		return unprovableAdvice(), true
 	}
 	return NextStep{}, false
 }

@@ -26,31 +26,31 @@ const maxSteps = 24
 // at the rollback, so any change now comes from another process.
 const maxSettles = 3
 
-// reached is the result of working towards a goal.
-type reached struct {
-	seen    engine.Observed // what the last decision was made from
-	last    engine.Act
-	written []engine.Change
-	before  history.Offsets // what was stored before the last write
-	acts    []string        // the operations that changed something
-	begun   bool            // the journal records that a rollback began
-	entries int             // length of the journal at the last decision
+// goalResult is the result of working towards a goal.
+type goalResult struct {
+	seen          engine.Observed // what the last decision was made from
+	lastAction    engine.Act
+	written       []engine.Change
+	before        history.Offsets // what was stored before the last write
+	performed     []string        // the operations that changed something
+	rollbackBegun bool            // the journal records that a rollback began
+	entries       int             // length of the journal at the last decision
 	// untouched has the target end offsets that matched the plan, from the last observation
 	// that had any. The target topics are unknown once the connector is deleted.
 	untouched []journal.PartitionEnd
 }
 
 // did reports whether the operation a was performed.
-func (r reached) did(a engine.Act) bool { return slices.Contains(r.acts, string(a)) }
+func (r goalResult) did(a engine.Act) bool { return slices.Contains(r.performed, string(a)) }
 
 // resumePending returns RolledBack.ResumePending from the last read of the journal.
-func (r reached) resumePending() bool {
+func (r goalResult) resumePending() bool {
 	history, _ := r.seen.History.Get()
 	return history.ResumePending
 }
 
-// changes reports whether an operation changes anything outside the journal.
-func changes(a engine.Act) bool {
+// changesState reports whether an operation changes anything outside the journal.
+func changesState(a engine.Act) bool {
 	switch a {
 	case engine.Write, engine.Resume, engine.Stop, engine.Delete, engine.PutConfig:
 		return true
@@ -59,28 +59,28 @@ func changes(a engine.Act) bool {
 	}
 }
 
-// reach repeatedly observes the live state, asks the engine for the next operation and
+// reachGoal repeatedly observes the live state, asks the engine for the next operation and
 // performs it, until the goal is reached or refused.
-func (m *Migration) reach(ctx context.Context, goal engine.Goal, plan *offsetmap.Plan, approvedBy string) (reached, error) {
-	var r reached
-	if err := m.usable(plan); err != nil {
+func (m *Migration) reachGoal(ctx context.Context, goal engine.Goal, plan *offsetmap.Plan, approvedBy string) (goalResult, error) {
+	var r goalResult
+	if err := m.checkPlan(plan); err != nil {
 		return r, fmt.Errorf("%s: %w", goal, err)
 	}
 	return m.walk(ctx, goal, plan, approvedBy, wave{})
 }
 
-// walk is like reach, but does not validate the plan, which may represent a backup.
-func (m *Migration) walk(ctx context.Context, goal engine.Goal, plan *offsetmap.Plan, approvedBy string, w wave) (reached, error) {
-	var r reached
+// walk is like reachGoal, but does not validate the plan, which may represent a backup.
+func (m *Migration) walk(ctx context.Context, goal engine.Goal, plan *offsetmap.Plan, approvedBy string, w wave) (goalResult, error) {
+	var r goalResult
 	o := &observer{m: m, plan: plan, goal: goal, wave: w}
 	settles, stops := 0, 0
 	for range maxSteps {
 		// Free the previous observation first: with 100,000 partitions it is large.
 		r.seen, o.facts = engine.Observed{}, preflight.Facts{}
-		r.seen = o.look(ctx)
+		r.seen = o.observe(ctx)
 		r.entries = o.entries
 		if goal == engine.Rollback {
-			if ends := untouched(plan, r.seen); len(ends) > 0 {
+			if ends := unchangedTargetEnds(plan, r.seen); len(ends) > 0 {
 				r.untouched = ends
 			}
 		}
@@ -90,19 +90,19 @@ func (m *Migration) walk(ctx context.Context, goal engine.Goal, plan *offsetmap.
 		d := engine.Next(goal, plan, r.seen)
 		if d.Refusal != nil {
 			o.facts.Explain(d.Refusal.Findings, func(topic string) string { return o.targets[topic] })
-			return r, refused(goal, d.Refusal, r.acts)
+			return r, newRefusedError(goal, d.Refusal, r.performed)
 		}
-		r.last = d.Act
-		if goal == engine.Rollback && (changes(d.Act) || d.Act == engine.Done || d.Act == engine.Reverse) && !r.begun {
+		r.lastAction = d.Act
+		if goal == engine.Rollback && (changesState(d.Act) || d.Act == engine.Done || d.Act == engine.Reverse) && !r.rollbackBegun {
 			if err := m.journal(ctx, journal.Entry{Act: journal.OpRollback, Phase: journal.PhaseBegin, Plan: plan.Digest}); err != nil {
 				return r, fmt.Errorf("%s: %w", goal, err)
 			}
-			r.begun = true
+			r.rollbackBegun = true
 			continue // a concurrent start either sees this entry, or appears in the next observation
 		}
-		acts, written := r.acts, r.written
-		if changes(d.Act) {
-			r.acts = append(r.acts, string(d.Act))
+		performed, written := r.performed, r.written
+		if changesState(d.Act) {
+			r.performed = append(r.performed, string(d.Act))
 		}
 		m.log.DebugContext(ctx, "next act", "goal", goal, "act", d.Act, "writes", len(d.Writes))
 		var err error
@@ -124,12 +124,12 @@ func (m *Migration) walk(ctx context.Context, goal engine.Goal, plan *offsetmap.
 			if kept, err = m.backUp(ctx, goal, plan, r.seen, o.facts); err != nil {
 				break
 			}
-			intent, want := writeIntent(goal, plan, kept, approvedBy), changedBy(before.Offsets, d.Writes)
+			intent, want := writeIntent(goal, plan, kept, approvedBy), applyChanges(before.Offsets, d.Writes)
 			if goal != engine.Rollback { // other goals write only to a connector that has settled or never ran
 				intent.Settled = settledAt(want, r.seen.Active)
 			}
 			r.seen, o.facts = engine.Observed{}, preflight.Facts{} // as above
-			err = m.write(ctx, intent, plan, o, want, d.Writes)
+			err = m.writeOffsets(ctx, intent, plan, o, want, d.Writes)
 			r.before = before.Offsets
 			r.written = append(r.written, d.Writes...)
 		case engine.RecordStart:
@@ -143,16 +143,16 @@ func (m *Migration) walk(ctx context.Context, goal engine.Goal, plan *offsetmap.
 		case engine.Stop:
 			if stops++; stops > 1 {
 				// The worker accepted the stop, but the status does not show it yet.
-				if err = m.awaitStopShows(ctx, stops); err != nil {
+				if err = m.backOffBeforeStop(ctx, stops); err != nil {
 					break
 				}
 			}
-			err = m.actAfter(ctx, o.entries, m.stopIntent(goal, plan, r.seen), func(ctx context.Context) error { return m.cfg.Connect.Stop(ctx, m.cfg.Connector) })
-			o.halted, o.stored = err == nil, nil // stability before the stop does not count
+			err = m.performAfter(ctx, o.entries, m.stopIntent(goal, plan, r.seen), func(ctx context.Context) error { return m.cfg.Connect.Stop(ctx, m.cfg.Connector) })
+			o.stopAccepted, o.stored = err == nil, nil // stability before the stop does not count
 		case engine.PutConfig:
 			err = m.putConfig(ctx, plan, o, r.seen, d.Accepted)
 		case engine.Delete:
-			err = m.actAfter(ctx, o.entries, journal.Entry{Act: journal.OpDelete, Plan: plan.Digest, Request: m.request(http.MethodDelete, "")}, func(ctx context.Context) error {
+			err = m.performAfter(ctx, o.entries, journal.Entry{Act: journal.OpDelete, Plan: plan.Digest, Request: m.request(http.MethodDelete, "")}, func(ctx context.Context) error {
 				if err := m.cfg.Connect.Delete(ctx, m.cfg.Connector); err != nil {
 					return err
 				}
@@ -164,22 +164,22 @@ func (m *Migration) walk(ctx context.Context, goal engine.Goal, plan *offsetmap.
 		}
 		switch {
 		case errors.Is(err, ErrConflict):
-			r.acts, r.written = acts, written // it was not done
+			r.performed, r.written = performed, written // it was not done
 		case err != nil:
 			return r, fmt.Errorf("%s: %w", goal, err)
 		}
 	}
-	if r.last == engine.Stop {
+	if r.lastAction == engine.Stop {
 		return r, fmt.Errorf("%w: %s: the worker accepted %d stop requests, but connector %s is still not STOPPED. If a worker was lost, Connect reassigns its connectors after scheduled.rebalance.max.delay.ms (5 minutes by default); run the command again after that",
 			ErrOutcomeUnknown, goal, stops, m.cfg.Connector)
 	}
 	return r, fmt.Errorf("%w: %s did not finish within %d operations: another process is changing connector %s", ErrOutcomeUnknown, goal, maxSteps, m.cfg.Connector)
 }
 
-// awaitStopShows waits before the nth stop request. Over maxSteps, the waits add up to more
+// backOffBeforeStop waits before the nth stop request. Over maxSteps, the waits add up to more
 // than the default scheduled.rebalance.max.delay.ms, during which a dead worker's connectors
 // are unassigned. Short waits are not logged.
-func (m *Migration) awaitStopShows(ctx context.Context, n int) error {
+func (m *Migration) backOffBeforeStop(ctx context.Context, n int) error {
 	d := min(100*time.Millisecond<<(n-2), 20*time.Second)
 	if d < 3*time.Second {
 		return m.sleep(ctx, d)
@@ -217,8 +217,8 @@ func (m *Migration) awaitGone(ctx context.Context) error {
 	}
 }
 
-// changedBy returns the offsets as they will be after the changes.
-func changedBy(before history.Offsets, changes []engine.Change) history.Offsets {
+// applyChanges returns the offsets as they will be after the changes.
+func applyChanges(before history.Offsets, changes []engine.Change) history.Offsets {
 	after := maps.Clone(before)
 	for _, c := range changes {
 		if v := c.Write.Result(); v.IsNone() {
@@ -230,10 +230,10 @@ func changedBy(before history.Offsets, changes []engine.Change) history.Offsets 
 	return after
 }
 
-// write alters the stored offsets in batches and reads all of them back. A failed batch
+// writeOffsets alters the stored offsets in batches and reads all of them back. A failed batch
 // ends it with a *connectrest.PartsError. A partial write is safe: Start requires every
 // offset of the plan, and the next call writes the remaining ones.
-func (m *Migration) write(ctx context.Context, intent journal.Entry, plan *offsetmap.Plan, o *observer, want history.Offsets, changes []engine.Change) error {
+func (m *Migration) writeOffsets(ctx context.Context, intent journal.Entry, plan *offsetmap.Plan, o *observer, want history.Offsets, changes []engine.Change) error {
 	intent.Detail = fmt.Sprintf("%d partitions", len(changes))
 	alias := plan.Body.Connector.SourceAlias
 	all := make(map[offsetmap.TopicPartition]offsetmap.Write, len(changes))
@@ -249,8 +249,8 @@ func (m *Migration) write(ctx context.Context, intent journal.Entry, plan *offse
 		return err
 	}
 	intent.Request = request
-	return m.actAfter(ctx, o.entries, intent, func(ctx context.Context) error {
-		err := m.cfg.Connect.AlterOffsetsInParts(ctx, m.cfg.Connector, entries, connectrest.WithoutPartsReadBack(), connectrest.WithPartsProgress(m.progress(ctx)))
+	return m.performAfter(ctx, o.entries, intent, func(ctx context.Context) error {
+		err := m.cfg.Connect.AlterOffsetsInParts(ctx, m.cfg.Connector, entries, connectrest.WithoutPartsReadBack(), connectrest.WithPartsProgress(m.writeProgressLogger(ctx)))
 		if err != nil {
 			return err
 		}
@@ -260,7 +260,7 @@ func (m *Migration) write(ctx context.Context, intent journal.Entry, plan *offse
 			case err != nil:
 				return err
 			case !maps.Equal(s.Offsets, want):
-				return fmt.Errorf("only %d of %d offsets match what was written", same(s.Offsets, want), len(want))
+				return fmt.Errorf("only %d of %d offsets match what was written", countEqual(s.Offsets, want), len(want))
 			}
 			return nil
 		}, m.readBack)
@@ -268,8 +268,8 @@ func (m *Migration) write(ctx context.Context, intent journal.Entry, plan *offse
 	})
 }
 
-// progress returns a function that logs the progress of a write with several batches.
-func (m *Migration) progress(ctx context.Context) func(connectrest.PartsProgress) {
+// writeProgressLogger returns a function that logs the progress of a write with several batches.
+func (m *Migration) writeProgressLogger(ctx context.Context) func(connectrest.PartsProgress) {
 	return func(p connectrest.PartsProgress) {
 		if p.Part.Of > 1 {
 			m.log.InfoContext(ctx, LogProgress, "what", "offsets written", "done", p.Written, "total", p.Total, "connector", m.cfg.Connector)
@@ -277,7 +277,7 @@ func (m *Migration) progress(ctx context.Context) func(connectrest.PartsProgress
 	}
 }
 
-func same(a, b history.Offsets) (n int) {
+func countEqual(a, b history.Offsets) (n int) {
 	for tp, v := range b {
 		if a[tp] == v {
 			n++
@@ -317,7 +317,7 @@ func (m *Migration) resume(ctx context.Context, plan *offsetmap.Plan, o *observe
 			intent.From = append(intent.From, journal.PartitionOffset{TopicPartition: tp, Offset: stored.Offsets[tp]})
 		}
 	}
-	return m.actAfter(ctx, o.entries, intent, func(ctx context.Context) error { return m.cfg.Connect.Resume(ctx, m.cfg.Connector) })
+	return m.performAfter(ctx, o.entries, intent, func(ctx context.Context) error { return m.cfg.Connect.Resume(ctx, m.cfg.Connector) })
 }
 
 type measuredByPartition = map[offsetmap.TopicPartition]offsetmap.Measured
@@ -328,7 +328,7 @@ func (m *Migration) probe(topics []string) preflight.Probe {
 		Source: m.cfg.Source.Admin, Target: m.cfg.Target.Admin, Connect: m.cfg.Connect,
 		SourceOptions: m.cfg.Source.Options,
 		Connector:     m.cfg.Connector, Topics: topics,
-		ResolveProducer: m.producer, ResolveSource: m.source, Now: m.now, Calm: m.calm, Principals: m.principals, ConnectTopics: m.connectTopics,
+		ResolveProducer: m.producer, ResolveSource: m.source, Now: m.now, Calm: m.rebalanceWindow, Principals: m.principals, ConnectTopics: m.connectTopics,
 	}
 }
 
@@ -342,48 +342,48 @@ type observer struct {
 
 	facts   preflight.Facts   // from the last observation
 	targets map[string]string // the name of each source topic on the target
-	// againstWave is the result of flink for the goal Continue. It is always computed, because
+	// waveFindings is the result of flinkFindings for the goal Continue. It is always computed, because
 	// Status learns only from the observation that Continue is the next step.
-	againstWave []offsetmap.Finding
+	waveFindings []offsetmap.Finding
 
 	// Times are taken at the end of an observation and compared with the beginning of a later
 	// one. An observation can take as long as the wait, and reads each fact at an unknown time.
-	stopped time.Time // when the connector was first seen STOPPED; zero if it is not STOPPED
-	entries int       // length of the journal at the last observation
-	halted  bool      // the worker accepted a stop request for this goal
-	since   time.Time
-	stored  history.Offsets
-	ends    history.Ends
-	moved   []string // the most recent changes that were observed
+	stoppedSince time.Time // when the connector was first seen STOPPED; zero if it is not STOPPED
+	entries      int       // length of the journal at the last observation
+	stopAccepted bool      // the worker accepted a stop request for this goal
+	stableSince  time.Time
+	stored       history.Offsets
+	ends         history.Ends
+	lastChanges  []string // the most recent changes that were observed
 
 	sawTasks bool // an observation showed the connector with tasks, or not STOPPED
 }
 
-// look reads the journal and the live state once. It never fails: a fact that cannot be
+// observe reads the journal and the live state once. It never fails: a fact that cannot be
 // read is unknown, with the reason.
-func (o *observer) look(ctx context.Context) engine.Observed {
+func (o *observer) observe(ctx context.Context) engine.Observed {
 	// Read the journal first, so that any later entry invalidates this observation.
 	entries, err := o.m.cfg.Journal.Read(ctx)
 	o.entries = len(entries)
-	seen := o.m.see(ctx, o)
+	seen := o.m.readState(ctx, o)
 	if seen.History = offsetmap.NotKnown[engine.History](err); err == nil {
-		seen.History = offsetmap.Known(history.Replay(entries, o.m.cfg.Connector, o.plan.Digest, o.halted, o.wave.givenUp.Digests()...))
+		seen.History = offsetmap.Known(history.Replay(entries, o.m.cfg.Connector, o.plan.Digest, o.stopAccepted, o.wave.aborted.Digests()...))
 		seen.Earlier = history.EarlierHistories(entries, o.m.cfg.Connector, o.plan.Body.Earlier)
 	}
-	seen.Wanted, seen.GivenUp, seen.Acceptances = o.wave.wanted, o.wave.givenUp.Topics(), o.wave.acceptances
+	seen.Wanted, seen.GivenUp, seen.Acceptances = o.wave.wantedConfig, o.wave.aborted.Topics(), o.wave.acceptances
 	waited, recorded := o.settled(seen), o.settledEarlier(entries, seen)
 	seen.Settled = waited || recorded && err == nil
-	seen.StoodStill = o.stoodStill(seen)
+	seen.StoodStill = o.stayedStopped(seen)
 	return seen
 }
 
 // measured returns the current ranges of the partitions of the plan and of earlier waves.
 func (o *observer) measured(ctx context.Context) offsetmap.Fact[measuredByPartition] {
-	return engine.MeasuredWaves(o.plan, o.m.see(ctx, o))
+	return engine.MeasuredWaves(o.plan, o.m.readState(ctx, o))
 }
 
-// world reads the clusters, the worker and Flink. It does not fill in History.
-func (o *observer) world(ctx context.Context) engine.Observed {
+// readClusterState reads the clusters, the worker and Flink. It does not fill in History.
+func (o *observer) readClusterState(ctx context.Context) engine.Observed {
 	targetOf := map[string]string{}
 	o.targets = targetOf
 	for _, r := range o.plan.Body.Rows {
@@ -393,7 +393,7 @@ func (o *observer) world(ctx context.Context) engine.Observed {
 		maps.Copy(targetOf, o.addedTopics(ctx))
 	}
 	probe := o.m.probe(slices.Sorted(maps.Keys(targetOf)))
-	if o.lookAtEarlier() {
+	if o.needsEarlierWaves() {
 		probe.Earlier = slices.Sorted(maps.Keys(engine.EarlierStandstill(o.plan).Topics))
 	}
 	// Only a start depends on the group. A rollback must not wait for a transaction that
@@ -405,8 +405,8 @@ func (o *observer) world(ctx context.Context) engine.Observed {
 	if starts || o.goal == engine.Continue || o.goal.HandsBack() { // a rollback must not wait for Flink
 		probe.Flink, probe.FlinkJob, probe.Predecessor = o.m.flinkServer(), o.m.flinkJob, o.m.predecessor
 	}
-	facts := o.m.observe(ctx, probe)
-	o.facts, o.againstWave = facts, facts.AgainstWave(o.plan)
+	facts := o.m.gatherFacts(ctx, probe)
+	o.facts, o.waveFindings = facts, facts.AgainstWave(o.plan)
 	clusterID := func(c preflight.Cluster) (string, error) { return c.ClusterID, nil }
 	return engine.Observed{
 		Now:        facts.At,
@@ -426,11 +426,11 @@ func (o *observer) world(ctx context.Context) engine.Observed {
 		Stored: mapFact(facts.Stored, func(all []connectrest.Offset) (engine.Stored, error) {
 			return mirrorOffsets(o.plan.Body.Connector.SourceAlias, all)
 		}),
-		OtherConfig: o.m.otherConfig(facts),
+		OtherConfig: o.m.configMismatch(facts),
 		Active:      facts.Active,
 		Open:        facts.OpenOnTarget(),
 		Group:       facts.Group,
-		Flink:       o.flink(),
+		Flink:       o.flinkFindings(),
 		Measured: mapFact(facts.Source, func(preflight.Cluster) (measuredByPartition, error) {
 			return facts.Measured(func(topic string) string { return targetOf[topic] })
 		}),
@@ -443,10 +443,10 @@ func (o *observer) world(ctx context.Context) engine.Observed {
 // reports the offsets of such topics as rollback/unplanned.
 func (o *observer) addedTopics(ctx context.Context) map[string]string {
 	entries, err := o.m.cfg.Journal.Read(ctx)
-	if err != nil || startedBy(entries, o.m.cfg.Connector, o.plan.Digest).record == nil {
+	if err != nil || findStartEntries(entries, o.m.cfg.Connector, o.plan.Digest).record == nil {
 		return nil
 	}
-	covered, _ := o.m.covered(ctx, o.plan, entries)
+	covered, _ := o.m.coveredPartitions(ctx, o.plan, entries)
 	out := map[string]string{}
 	for _, p := range covered {
 		if p.Added {
@@ -456,12 +456,12 @@ func (o *observer) addedTopics(ctx context.Context) map[string]string {
 	return out
 }
 
-// lookAtEarlier reports whether the goal needs the state of the earlier waves' topics. A
+// needsEarlierWaves reports whether the goal needs the state of the earlier waves' topics. A
 // restore or failback does not. A rollback records that state after it has sent the stop.
-func (o *observer) lookAtEarlier() bool {
+func (o *observer) needsEarlierWaves() bool {
 	switch o.goal {
 	case engine.Rollback:
-		return o.halted
+		return o.stopAccepted
 	case engine.Restore:
 		return false
 	default:
@@ -469,11 +469,11 @@ func (o *observer) lookAtEarlier() bool {
 	}
 }
 
-// flink returns the findings about Flink or the predecessor. For a failback, only a running
+// flinkFindings returns the findings about Flink or the predecessor. For a failback, only a running
 // job blocks, because Flink may have dropped the old job from its history.
-func (o *observer) flink() []offsetmap.Finding {
+func (o *observer) flinkFindings() []offsetmap.Finding {
 	if o.goal == engine.Continue {
-		return o.againstWave
+		return o.waveFindings
 	}
 	found := o.facts.AgainstPlan(o.plan)
 	if o.goal.HandsBack() {
@@ -497,12 +497,12 @@ func (o *observer) settled(seen engine.Observed) bool {
 	ends := fixedEnds(o.plan, measured)
 	if o.stored == nil || !maps.Equal(o.stored, stored.Offsets) || !maps.Equal(o.ends, ends) {
 		if o.stored != nil {
-			o.moved = slices.Concat(differences("Connect's offset", o.stored, stored.Offsets), differences("the target end offset", o.ends, ends))
+			o.lastChanges = slices.Concat(differences("Connect's offset", o.stored, stored.Offsets), differences("the target end offset", o.ends, ends))
 		}
-		o.since, o.stored, o.ends = o.m.now(), stored.Offsets, ends
+		o.stableSince, o.stored, o.ends = o.m.now(), stored.Offsets, ends
 		return false
 	}
-	return seen.Now.Sub(o.since) > o.m.flushTimeout
+	return seen.Now.Sub(o.stableSince) > o.m.flushTimeout
 }
 
 // fixedEnds returns the target end offsets, except where the plan waives other producers.
@@ -520,7 +520,7 @@ func fixedEnds(plan *offsetmap.Plan, measured measuredByPartition) history.Ends 
 func differences[V fmt.Stringer](what string, before, after map[offsetmap.TopicPartition]V) []string {
 	all := maps.Clone(after)
 	for tp, v := range before {
-		if now, there := after[tp]; there && any(now) == any(v) {
+		if now, found := after[tp]; found && any(now) == any(v) {
 			delete(all, tp)
 		} else {
 			all[tp] = now
@@ -536,23 +536,23 @@ func differences[V fmt.Stringer](what string, before, after map[offsetmap.TopicP
 // unsettled returns the finding that offsets are still changing.
 func (o *observer) unsettled() []offsetmap.Finding {
 	detail := "the connector's offsets and the target end offsets did not stay unchanged for longer than the flush timeout"
-	if len(o.moved) > 0 {
-		detail += "; most recently, " + strings.Join(o.moved, ", ")
+	if len(o.lastChanges) > 0 {
+		detail += "; most recently, " + strings.Join(o.lastChanges, ", ")
 	}
 	return []offsetmap.Finding{{Check: "rollback/not-settled", Severity: offsetmap.Block, Detail: detail, Acceptable: offsetmap.Never}}
 }
 
-// stoodStill reports whether every observation has shown the connector STOPPED for longer
+// stayedStopped reports whether every observation has shown the connector STOPPED for longer
 // than a resume needs to take effect.
-func (o *observer) stoodStill(seen engine.Observed) bool {
+func (o *observer) stayedStopped(seen engine.Observed) bool {
 	if c, ok := seen.Connector.Get(); !ok || c.State != string(connectrest.StateStopped) {
-		o.stopped = time.Time{}
+		o.stoppedSince = time.Time{}
 		return false
 	}
-	if o.stopped.IsZero() {
-		o.stopped = o.m.now()
+	if o.stoppedSince.IsZero() {
+		o.stoppedSince = o.m.now()
 	}
-	return seen.Now.Sub(o.stopped) > o.m.startWait
+	return seen.Now.Sub(o.stoppedSince) > o.m.startWait
 }
 
 // mirrorOffsets splits Connect's offsets into those of the alias and all others.

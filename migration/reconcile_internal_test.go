@@ -20,7 +20,7 @@ func TestTimeSpentObservingDoesNotCountAsStable(t *testing.T) {
 		m:    &Migration{now: func() time.Time { return now }, flushTimeout: timeout, startWait: timeout},
 		plan: &offsetmap.Plan{},
 	}
-	for _, look := range []struct {
+	for _, sample := range []struct {
 		from, to time.Duration
 		want     bool
 	}{
@@ -29,18 +29,18 @@ func TestTimeSpentObservingDoesNotCountAsStable(t *testing.T) {
 		{70 * time.Second, 70 * time.Second, false}, // not longer than the timeout
 		{70*time.Second + time.Millisecond, 90 * time.Second, true},
 	} {
-		now = began.Add(look.to)
+		now = began.Add(sample.to)
 		seen := engine.Observed{
-			Now:       began.Add(look.from),
+			Now:       began.Add(sample.from),
 			Connector: offsetmap.Known(engine.Connector{State: "STOPPED"}),
 			Stored:    offsetmap.Known(engine.Stored{Offsets: history.Offsets{}}),
 			Measured:  offsetmap.Known(measuredByPartition{}),
 		}
-		if got := o.settled(seen); got != look.want {
-			t.Errorf("settled at the look from %s to %s: %v", look.from, look.to, got)
+		if got := o.settled(seen); got != sample.want {
+			t.Errorf("settled at the look from %s to %s: %v", sample.from, sample.to, got)
 		}
-		if got := o.stoodStill(seen); got != look.want {
-			t.Errorf("stood still at the look from %s to %s: %v", look.from, look.to, got)
+		if got := o.stayedStopped(seen); got != sample.want {
+			t.Errorf("stood still at the look from %s to %s: %v", sample.from, sample.to, got)
 		}
 	}
 }

@@ -131,20 +131,20 @@ func (p *Proof) supersedes(failed journal.Entry) bool {
 // stamp sets the fields common to all entries. The time has microsecond precision, which
 // databases can store.
 func (m *Migration) stamp(e journal.Entry) journal.Entry {
-	e.At, e.Connector, e.By, e.Host, e.Job = m.now().UTC().Truncate(time.Microsecond), m.cfg.Connector, m.by, m.host, m.job
+	e.At, e.Connector, e.By, e.Host, e.Job = m.now().UTC().Truncate(time.Microsecond), m.cfg.Connector, m.actor, m.host, m.job
 	e.Tool = &offsetmap.Tool{Name: m.toolName, Version: m.toolVersion}
 	return e
 }
 
-// act journals the intent e, performs the operation, and journals its outcome, which may
+// perform journals the intent e, performs the operation, and journals its outcome, which may
 // be unknown.
-func (m *Migration) act(ctx context.Context, e journal.Entry, do func(context.Context) error) error {
-	return m.actAfter(ctx, -1, e, do)
+func (m *Migration) perform(ctx context.Context, e journal.Entry, do func(context.Context) error) error {
+	return m.performAfter(ctx, -1, e, do)
 }
 
-// actAfter is act for an operation that was validated when the journal had the given number
+// performAfter is perform for an operation that was validated when the journal had the given number
 // of entries. Among concurrent processes, only the first to write its intent proceeds.
-func (m *Migration) actAfter(ctx context.Context, entries int, e journal.Entry, do func(context.Context) error) error {
+func (m *Migration) performAfter(ctx context.Context, entries int, e journal.Entry, do func(context.Context) error) error {
 	ctx, release, err := m.lock(ctx)
 	if err != nil {
 		return err
@@ -159,14 +159,14 @@ func (m *Migration) actAfter(ctx context.Context, entries int, e journal.Entry, 
 	had := len(before)
 	// Check before appending too, so that a late process does not write an entry that would
 	// make others conflict.
-	if err := notOvertaken(before, entries, begin); err != nil {
+	if err := checkNoConflict(before, entries, begin); err != nil {
 		return err
 	}
 	if err := m.appendEntry(ctx, begin); err != nil {
 		return err
 	}
-	if err = m.cameFirst(ctx, had, entries, begin); err == nil {
-		err = m.stillLocked(ctx)
+	if err = m.checkIntentIsFirst(ctx, had, entries, begin); err == nil {
+		err = m.checkLocksHeld(ctx)
 	}
 	if err == nil {
 		m.log.InfoContext(ctx, LogAct, "name", e.Act, "connector", m.cfg.Connector, "plan", e.Plan, "detail", e.Detail)
@@ -175,33 +175,33 @@ func (m *Migration) actAfter(ctx context.Context, entries int, e journal.Entry, 
 	e.Phase, e.Request, e.From, e.Settled = journal.PhaseDone, nil, nil, nil
 	if err != nil {
 		e.Phase, e.Detail = journal.PhaseFailed, err.Error()
-		if unclear(err) {
+		if isOutcomeUnknown(err) {
 			e.Phase = journal.PhaseUnknown
 		}
 	}
 	return errors.Join(err, m.journalEnd(ctx, e))
 }
 
-// cameFirst checks that the intent was appended after the first had entries, and that no
+// checkIntentIsFirst checks that the intent was appended after the first had entries, and that no
 // conflicting entry precedes it.
-func (m *Migration) cameFirst(ctx context.Context, had, entries int, intent journal.Entry) error {
+func (m *Migration) checkIntentIsFirst(ctx context.Context, had, entries int, intent journal.Entry) error {
 	all, err := m.cfg.Journal.Read(ctx)
 	if err != nil {
 		return err
 	}
-	place, err := placeOf(intent, gainedSince(all, had))
+	place, err := indexOfAppended(intent, entriesAfter(all, had))
 	if err != nil {
 		return err
 	}
-	return notOvertaken(all[:had+place], entries, intent)
+	return checkNoConflict(all[:had+place], entries, intent)
 }
 
-// notOvertaken returns ErrConflict if another operation began after the given number of entries.
-func notOvertaken(all []journal.Entry, entries int, intent journal.Entry) error {
+// checkNoConflict returns ErrConflict if another operation began after the given number of entries.
+func checkNoConflict(all []journal.Entry, entries int, intent journal.Entry) error {
 	if entries < 0 {
 		return nil
 	}
-	for _, e := range gainedSince(all, entries) {
+	for _, e := range entriesAfter(all, entries) {
 		if (e.Connector == intent.Connector || history.IsFailback(e.Act)) && e.Phase != journal.PhaseFailed && !history.ReadOnlyOps[e.Act] {
 			return ErrConflict
 		}
@@ -209,7 +209,7 @@ func notOvertaken(all []journal.Entry, entries int, intent journal.Entry) error 
 	return nil
 }
 
-func unclear(err error) bool {
+func isOutcomeUnknown(err error) bool {
 	if _, sent := errors.AsType[*sentError](err); sent {
 		return true
 	}
@@ -227,21 +227,21 @@ func (m *Migration) journal(ctx context.Context, e journal.Entry) error {
 		return err
 	}
 	if all, err := m.cfg.Journal.Read(ctx); err == nil && unread == nil {
-		_, err := placeOf(e, gainedSince(all, entries))
+		_, err := indexOfAppended(e, entriesAfter(all, entries))
 		return err
 	}
 	return nil
 }
 
-// gainedSince returns the entries after the given number of entries.
-func gainedSince(all []journal.Entry, entries int) []journal.Entry {
+// entriesAfter returns the entries after the given number of entries.
+func entriesAfter(all []journal.Entry, entries int) []journal.Entry {
 	return all[min(entries, len(all)):]
 }
 
-// placeOf finds a just appended entry among the new entries. Two runs by one operator can
+// indexOfAppended finds a just appended entry among the new entries. Two runs by one operator can
 // write identical entries. It takes the last match, so that no run wrongly concludes that
 // it was first.
-func placeOf(e journal.Entry, gained []journal.Entry) (int, error) {
+func indexOfAppended(e journal.Entry, gained []journal.Entry) (int, error) {
 	want, err := fieldsOf(e)
 	if err != nil {
 		return 0, err
@@ -298,7 +298,7 @@ func (m *Migration) journalEnd(ctx context.Context, end journal.Entry) error {
 	if cause == nil {
 		return nil
 	}
-	did, next := m.did(end)
+	did, next := m.describeEffect(end)
 	switch end.Phase {
 	case journal.PhaseDone:
 	case journal.PhaseUnknown:
@@ -312,8 +312,8 @@ func (m *Migration) journalEnd(ctx context.Context, end journal.Entry) error {
 	return fmt.Errorf("%s, but %w: %s: %w", did, ErrNotJournaled, next, cause)
 }
 
-// did describes what an operation changed, and what to do if its outcome was not journaled.
-func (m *Migration) did(e journal.Entry) (did, next string) {
+// describeEffect describes what an operation changed, and what to do if its outcome was not journaled.
+func (m *Migration) describeEffect(e journal.Entry) (describeEffect, next string) {
 	const again, beforeFlink = "run this again once the journal can be written", "run this again before Flink starts"
 	connector := "connector " + m.cfg.Connector
 	switch e.Act {
@@ -352,11 +352,11 @@ func (m *Migration) did(e journal.Entry) (did, next string) {
 	}
 }
 
-// othersActs reads the journal, and returns a function that reads it again and lists other
+// trackOtherOperators reads the journal, and returns a function that reads it again and lists other
 // operators' changes to the connector. These are all changes between the two reads, and
 // the earlier changes since this operator's last one. If the journal cannot be read,
-// notHandedBack blocks.
-func (m *Migration) othersActs(ctx context.Context) func(context.Context) []preflight.OtherAct {
+// checkNoLaterFailback blocks.
+func (m *Migration) trackOtherOperators(ctx context.Context) func(context.Context) []preflight.OtherAct {
 	before, err := m.cfg.Journal.Read(ctx)
 	return func(ctx context.Context) []preflight.OtherAct {
 		all, again := m.cfg.Journal.Read(ctx)
@@ -369,7 +369,7 @@ func (m *Migration) othersActs(ctx context.Context) func(context.Context) []pref
 			changes := !history.ReadOnlyOps[e.Act] && e.Phase != journal.PhaseFailed && (meanwhile || e.Act != journal.OpStart && e.Phase != journal.PhaseBegin)
 			switch {
 			case e.Connector != m.cfg.Connector || !changes:
-			case !meanwhile && e.By == m.by:
+			case !meanwhile && e.By == m.actor:
 				out = nil
 			default:
 				out = append(out, preflight.OtherAct{Act: e.Act, By: e.By, At: e.At, Meanwhile: meanwhile})
@@ -417,9 +417,9 @@ func (m *Migration) lock(ctx context.Context) (context.Context, func(), error) {
 			}
 		}
 	}
-	who := lock.Owner{Connector: m.cfg.Connector, By: m.by, Host: m.host, Job: m.job, Since: offsetmap.At(m.now())}
+	owner := lock.Owner{Connector: m.cfg.Connector, By: m.actor, Host: m.host, Job: m.job, Since: offsetmap.At(m.now())}
 	for _, l := range m.locks {
-		held, err := l.Acquire(ctx, who)
+		held, err := l.Acquire(ctx, owner)
 		if err != nil {
 			release()
 			return ctx, nil, fmt.Errorf("nothing was done: %w", err)
@@ -429,8 +429,8 @@ func (m *Migration) lock(ctx context.Context) (context.Context, func(), error) {
 	return context.WithValue(ctx, heldKey{m}, all), release, nil
 }
 
-// stillLocked checks that the call still holds all of its locks.
-func (m *Migration) stillLocked(ctx context.Context) error {
+// checkLocksHeld checks that the call still holds all of its locks.
+func (m *Migration) checkLocksHeld(ctx context.Context) error {
 	all, _ := ctx.Value(heldKey{m}).(heldLocks)
 	for _, held := range all {
 		if err := held.Check(ctx); err != nil {

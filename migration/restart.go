@@ -90,7 +90,7 @@ func (m *Migration) MarkRestart(ctx context.Context, plan *offsetmap.Plan, o Wat
 	if err != nil {
 		return nil, p, fmt.Errorf("mark restart: %w", err)
 	}
-	stored, err := m.stored(ctx, plan)
+	stored, err := m.storedOffsets(ctx, plan)
 	if err != nil {
 		return nil, p, fmt.Errorf("mark restart: %w: the stored offsets: %w", ErrNotKnown, err)
 	}
@@ -120,7 +120,7 @@ func (m *Migration) AfterRestart(ctx context.Context, plan *offsetmap.Plan, mark
 		o.Until = UntilCaughtUp()
 		w := &watcher{m: m, plan: plan, o: o}
 		p, err := w.afterRestart(ctx, mark)
-		m.tellProof(ctx, p)
+		m.notifyProof(ctx, p)
 		return p, w.record(ctx, p, err)
 	})
 }
@@ -135,26 +135,26 @@ func (w *watcher) afterRestart(ctx context.Context, mark *RestartMark) (*Proof, 
 	case mark.Plan != plan.Digest || mark.Connector != plan.Body.Connector.Name:
 		return nil, fmt.Errorf("after restart: %w: the state recorded before the restart is for plan %s and connector %q, not for plan %s and connector %q", ErrDrift, mark.Plan, mark.Connector, plan.Digest, plan.Body.Connector.Name)
 	}
-	if err := mark.of(plan); err != nil {
+	if err := mark.checkPartitions(plan); err != nil {
 		return nil, fmt.Errorf("after restart: %w", err)
 	}
 	p, err := w.watch(ctx)
 	if p == nil {
 		return nil, fmt.Errorf("after restart: %w", err)
 	}
-	lacks := mark.holdTo(p)
+	lacks := mark.compareWith(p)
 	tasks, running := m.runningTasks(ctx, plan)
 	if running != nil {
 		lacks = append(lacks, running.Error())
 	}
 	lacks = append(lacks, mark.restarted(tasks, p.Restart)...)
-	stored, unread := m.stored(ctx, plan)
+	stored, unread := m.storedOffsets(ctx, plan)
 	if unread != nil {
 		lacks = append(lacks, fmt.Sprintf("the stored offsets are not known: %v", unread))
 	} else {
 		for _, was := range mark.Partitions {
 			before, some := was.Stored.Value()
-			if now, still := stored[was.TopicPartition].Value(); some && (!still || now < before) {
+			if now, isStored := stored[was.TopicPartition].Value(); some && (!isStored || now < before) {
 				lacks = append(lacks, fmt.Sprintf("%s: Connect stores offset %s, but stored %s at the last check before the restart", was.TopicPartition, stored[was.TopicPartition], was.Stored))
 			}
 		}
@@ -170,8 +170,8 @@ func (w *watcher) afterRestart(ctx context.Context, mark *RestartMark) (*Proof, 
 	return p, nil
 }
 
-// holdTo fills in p.Restart, and returns the conditions that are not met.
-func (r *RestartMark) holdTo(p *Proof) (lacks []string) {
+// compareWith fills in p.Restart, and returns the conditions that are not met.
+func (r *RestartMark) compareWith(p *Proof) (lacks []string) {
 	out := &RestartProof{MarkedAt: r.CreatedAt, Tasks: []RestartedTask{}, Open: []string{}}
 	p.Restart = out
 	marked := make(map[offsetmap.TopicPartition]MarkedPartition, len(r.Partitions))
@@ -228,7 +228,7 @@ func (m *Migration) runningTasks(ctx context.Context, plan *offsetmap.Plan) ([]M
 	if err != nil {
 		return nil, fmt.Errorf("%w: the status of connector %s: %w", ErrNotKnown, m.cfg.Connector, err)
 	}
-	if !running(status) {
+	if !allRunning(status) {
 		return nil, fmt.Errorf("%w: connector %s is %s, and not all of its %d tasks are RUNNING", ErrNotProven, m.cfg.Connector, status.Connector.State, len(status.Tasks))
 	}
 	members := m.members(ctx, plan, status)
@@ -251,7 +251,7 @@ func (m *Migration) members(ctx context.Context, plan *offsetmap.Plan, status co
 	default:
 		return nil
 	}
-	group, err := preflight.FindConnectGroup(ctx, admin, addresses(status)...)
+	group, err := preflight.FindConnectGroup(ctx, admin, workerAddresses(status)...)
 	if err != nil {
 		m.log.DebugContext(ctx, "the worker group cannot be read", "connector", m.cfg.Connector, "error", err)
 		return nil
@@ -259,8 +259,8 @@ func (m *Migration) members(ctx context.Context, plan *offsetmap.Plan, status co
 	return group.MemberIDs()
 }
 
-// of checks that the mark has the plan's partitions.
-func (r *RestartMark) of(plan *offsetmap.Plan) error {
+// checkPartitions checks that the mark has the plan's partitions.
+func (r *RestartMark) checkPartitions(plan *offsetmap.Plan) error {
 	planned := slices.DeleteFunc(slices.Clone(r.Partitions), func(p MarkedPartition) bool { return p.Added })
 	if !slices.EqualFunc(planned, plan.Body.Rows, func(a MarkedPartition, b offsetmap.Row) bool { return a.TopicPartition == b.TopicPartition }) {
 		return fmt.Errorf("%w: the state recorded before the restart does not have the plan's partitions", ErrDrift)

@@ -95,22 +95,22 @@ func (m *Migration) rollbackLocked(ctx context.Context, plan *offsetmap.Plan, o 
 	if err := o.Tail.check(); err != nil {
 		return nil, fmt.Errorf("rollback: %w", err)
 	}
-	r, err := m.reach(ctx, engine.Rollback, plan, "")
+	r, err := m.reachGoal(ctx, engine.Rollback, plan, "")
 	var out *RolledBack
 	if err == nil {
 		out, err = m.rolledBack(ctx, plan, r, o)
 	}
-	if !r.begun {
+	if !r.rollbackBegun {
 		return nil, err
 	}
 	end := journal.Entry{Act: journal.OpRollback, Phase: journal.PhaseDone, Plan: plan.Digest}
 	if r.seen.Settled { // even if no rollback offsets were computed
 		stored, _ := r.seen.Stored.Get()
-		end.Stood, end.Ends = stoodAt(engine.EarlierTopics(plan), stored.Offsets), earlierEnds(r.seen)
-		end.CameTo, end.Settled = cameTo(end.Ends, stored.Offsets), settledAt(stored.Offsets, r.seen.Active)
+		end.Stood, end.Ends = topicOffsets(engine.EarlierTopics(plan), stored.Offsets), earlierEnds(r.seen)
+		end.CameTo, end.Settled = progressOf(end.Ends, stored.Offsets), settledAt(stored.Offsets, r.seen.Active)
 	}
 	if err == nil && out.Started {
-		end.CameTo = append(end.CameTo, out.Boundary.cameTo(r.seen)...)
+		end.CameTo = append(end.CameTo, out.Boundary.progress(r.seen)...)
 		for _, p := range out.Boundary.Partitions {
 			if p.Added && !p.Stored.IsNone() {
 				end.Added = append(end.Added, journal.AddedPartition{TopicPartition: p.TopicPartition, TopicID: p.TopicID})
@@ -137,20 +137,20 @@ type RollbackOptions struct {
 	Tail TailBounds
 }
 
-func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r reached, o RollbackOptions) (*RolledBack, error) {
+func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goalResult, o RollbackOptions) (*RolledBack, error) {
 	out := &RolledBack{Digest: plan.Digest, Restored: []offsetmap.TopicPartition{}, Halted: append([]string{}, slices.Sorted(maps.Keys(engine.EarlierTopics(plan)))...)}
 	for _, c := range r.written {
 		out.Restored = append(out.Restored, c.TopicPartition)
 	}
 	past, _ := r.seen.History.Get()
-	if r.last != engine.Reverse {
+	if r.lastAction != engine.Reverse {
 		if out.Deleted = past.Deleted; out.Deleted {
 			out.Halted = []string{}
 		}
 		out.Untouched = append([]journal.PartitionEnd{}, r.untouched...)
 		return out, nil
 	}
-	rows, findings := reversed(plan, r.seen, o.Acceptances)
+	rows, findings := reverseOffsets(plan, r.seen, o.Acceptances)
 	if err := preflight.Blocked(findings); err != nil {
 		return nil, fmt.Errorf("rollback: the connector is STOPPED: %w", err)
 	}
@@ -158,7 +158,7 @@ func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r reac
 	out.Boundary = &FailbackOffsets{
 		APIVersion: offsetmap.APIVersion, Kind: BoundaryKind, CreatedAt: offsetmap.At(m.now()),
 		Plan: plan.Digest, SourceID: plan.Body.Source.ID, Connector: plan.Body.Connector.Name, Partitions: rows,
-		Delivered: m.delivered(ctx, plan, rows, r.seen, o.Tail),
+		Delivered: m.readDelivered(ctx, plan, rows, r.seen, o.Tail),
 	}
 	entries, err := m.cfg.Journal.Read(context.WithoutCancel(ctx))
 	if err != nil {
@@ -177,8 +177,8 @@ func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r reac
 	return out, nil
 }
 
-// untouched lists the target end offsets that have not changed since planning.
-func untouched(plan *offsetmap.Plan, seen engine.Observed) []journal.PartitionEnd {
+// unchangedTargetEnds lists the target end offsets that have not changed since planning.
+func unchangedTargetEnds(plan *offsetmap.Plan, seen engine.Observed) []journal.PartitionEnd {
 	var out []journal.PartitionEnd
 	measured, _ := seen.Measured.Get()
 	for _, row := range plan.Body.Rows {
@@ -189,8 +189,8 @@ func untouched(plan *offsetmap.Plan, seen engine.Observed) []journal.PartitionEn
 	return out
 }
 
-// reversed computes C' from offsets that are stable.
-func reversed(plan *offsetmap.Plan, seen engine.Observed, acceptances []offsetmap.Acceptance) ([]offsetmap.Reverse, []offsetmap.Finding) {
+// reverseOffsets computes C' from offsets that are stable.
+func reverseOffsets(plan *offsetmap.Plan, seen engine.Observed, acceptances []offsetmap.Acceptance) ([]offsetmap.Reverse, []offsetmap.Finding) {
 	past, _ := seen.History.Get()
 	stored, _ := seen.Stored.Get()
 	measured, _ := seen.Measured.Get()
@@ -292,13 +292,13 @@ func (m *Migration) rollbackChoices(ctx context.Context, plan *offsetmap.Plan, o
 	if err := plan.Check(); err != nil {
 		return nil, err
 	}
-	if err := m.ofThisConnector(plan); err != nil {
+	if err := m.checkPlanConnector(plan); err != nil {
 		return nil, err
 	}
 	if err := o.Tail.check(); err != nil {
 		return nil, err
 	}
-	seen := (&observer{m: m, plan: plan, goal: engine.Rollback}).look(ctx)
+	seen := (&observer{m: m, plan: plan, goal: engine.Rollback}).observe(ctx)
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -312,22 +312,22 @@ func (m *Migration) rollbackChoices(ctx context.Context, plan *offsetmap.Plan, o
 		return nil, fmt.Errorf("the connector's progress %w: connector %s does not exist", ErrNotKnown, m.cfg.Connector)
 	}
 	out := &RollbackChoices{Digest: plan.Digest, At: offsetmap.At(m.now()), State: c.State, Partitions: []PartitionChoice{}}
-	rows, findings := reversed(plan, seen, nil)
+	rows, findings := reverseOffsets(plan, seen, nil)
 	out.Findings = append([]offsetmap.Finding{}, findings...)
 	if rows == nil { // the counts help to decide whether to waive the findings
-		rows, _ = reversed(plan, seen, acceptanceOf(findings))
+		rows, _ = reverseOffsets(plan, seen, acceptanceOf(findings))
 	}
 	if rows != nil {
 		var tail []DeliveredPartition
 		if c.State == string(connectrest.StateStopped) && c.Tasks == 0 {
-			tail = m.delivered(ctx, plan, rows, seen, o.Tail)
+			tail = m.readDelivered(ctx, plan, rows, seen, o.Tail)
 		}
 		var err error
 		if out.Partitions, err = m.countChoices(ctx, plan, rows, tail, measured, o); err != nil {
 			return nil, err
 		}
 	}
-	earlier, err := m.handedTo(ctx, plan.Digest, history.Destination{})
+	earlier, err := m.failbackDestination(ctx, plan.Digest, history.Destination{})
 	if err != nil {
 		return nil, fmt.Errorf("%w: the journal: %w", ErrNotKnown, err)
 	}
@@ -410,8 +410,8 @@ func formChoices(plan *offsetmap.Plan, partitions []PartitionChoice, measured me
 		}
 		if form == journal.FormOldSavepoint {
 			for _, row := range plan.Body.Rows {
-				expired, cut, _ := goneSince(row, measured[row.TopicPartition].Range)
-				c.Lost += expired + cut
+				expired, truncated, _ := countUnreadable(row, measured[row.TopicPartition].Range)
+				c.Lost += expired + truncated
 			}
 		}
 		switch {
@@ -441,16 +441,16 @@ func formChoices(plan *offsetmap.Plan, partitions []PartitionChoice, measured me
 	return out
 }
 
-// cameTo returns the progress of each partition from the offsets of a stopped connector.
-func cameTo(ends []journal.PartitionEnd, stored history.Offsets) (out []offsetmap.CameTo) {
+// progressOf returns the progress of each partition from the offsets of a stopped connector.
+func progressOf(ends []journal.PartitionEnd, stored history.Offsets) (out []offsetmap.CameTo) {
 	for _, e := range ends {
 		out = append(out, offsetmap.CameTo{TopicPartition: e.TopicPartition, Offset: stored[e.TopicPartition], TargetEnd: e.End})
 	}
 	return out
 }
 
-// cameTo returns the progress of each partition from C', which can be ahead of Connect's offsets.
-func (b *FailbackOffsets) cameTo(seen engine.Observed) (out []offsetmap.CameTo) {
+// progress returns the progress of each partition from C', which can be ahead of Connect's offsets.
+func (b *FailbackOffsets) progress(seen engine.Observed) (out []offsetmap.CameTo) {
 	measured, _ := seen.Measured.Get()
 	for _, p := range b.Partitions {
 		tp := p.TopicPartition

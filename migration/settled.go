@@ -32,7 +32,7 @@ func (m *Migration) settleBeforeStop(ctx context.Context, draft offsetmap.Body) 
 		stored, read := seen.Stored.Get()
 		return stored.Offsets, exists && read && !o.sawTasks
 	}
-	first := o.look(ctx)
+	first := o.observe(ctx)
 	before, ok := idle(first)
 	active, tracked := first.Active.Get()
 	if neverRan := tracked && len(active)+len(before) == 0; !ok || neverRan || first.Settled {
@@ -41,7 +41,7 @@ func (m *Migration) settleBeforeStop(ctx context.Context, draft offsetmap.Body) 
 	if err := m.awaitLateCommits(ctx); err != nil {
 		return err
 	}
-	second := o.look(ctx)
+	second := o.observe(ctx)
 	if after, ok := idle(second); !ok || !maps.Equal(before, after) {
 		return nil
 	}
@@ -97,7 +97,7 @@ func (o *observer) settledEarlier(entries []journal.Entry, seen engine.Observed)
 
 // ownRuns returns what the journal explains about the connector's offsets and active topics.
 func (m *Migration) ownRuns(ctx context.Context, f preflight.Facts) preflight.OwnRuns {
-	entries, _ := m.cfg.Journal.Read(ctx) // notHandedBack reports the error
+	entries, _ := m.cfg.Journal.Read(ctx) // checkNoLaterFailback reports the error
 	return preflight.OwnRuns{
 		Offsets:      history.OwnOffsets(entries, m.cfg.Connector, engine.StoodAt(storedIn(f))),
 		ActiveTopics: history.OwnActiveTopics(entries, m.cfg.Connector),

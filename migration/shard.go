@@ -158,7 +158,7 @@ func MergeProofs(plan *offsetmap.Plan, parts ...*Proof) (*Proof, error) {
 		out.Partitions = append(out.Partitions, p.Partitions...)
 		lags = append(lags, p.Lag)
 	}
-	if err := errors.Join(partsOf(plan, parts)...); err != nil {
+	if err := errors.Join(checkShardParts(plan, parts)...); err != nil {
 		return nil, fmt.Errorf("merge proofs: %w", err)
 	}
 	slices.SortFunc(out.Partitions, func(a, b PartitionProof) int { return a.Compare(b.TopicPartition) })
@@ -167,8 +167,8 @@ func MergeProofs(plan *offsetmap.Plan, parts ...*Proof) (*Proof, error) {
 	return out.HeldTo(plan), nil
 }
 
-// partsOf returns every reason why the parts are not the shards of the plan.
-func partsOf(plan *offsetmap.Plan, parts []*Proof) (errs []error) {
+// checkShardParts returns every reason why the parts are not the shards of the plan.
+func checkShardParts(plan *offsetmap.Plan, parts []*Proof) (errs []error) {
 	bad := func(format string, args ...any) {
 		errs = append(errs, fmt.Errorf("%w: %s", ErrShardMismatch, fmt.Sprintf(format, args...)))
 	}

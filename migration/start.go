@@ -53,20 +53,20 @@ func (m *Migration) startLocked(ctx context.Context, plan *offsetmap.Plan, appro
 	if err := approval.check(plan); err != nil {
 		return nil, fmt.Errorf("start: %w", err)
 	}
-	r, err := m.reach(ctx, engine.Start, plan, approval.By)
+	r, err := m.reachGoal(ctx, engine.Start, plan, approval.By)
 	if err != nil {
 		return nil, err
 	}
-	return m.runs(ctx, resumed{goal: engine.Start, plan: plan, now: r.did(engine.Resume)})
+	return m.confirmRunning(ctx, resumeCheck{goal: engine.Start, plan: plan, sentByThisCall: r.did(engine.Resume)})
 }
 
-// runs waits until the connector is running, and checks the offsets that it resumed from.
-func (m *Migration) runs(ctx context.Context, r resumed) (*Started, error) {
+// confirmRunning waits until the connector is running, and checks the offsets that it resumed from.
+func (m *Migration) confirmRunning(ctx context.Context, r resumeCheck) (*Started, error) {
 	status, err := m.awaitRunning(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", r.goal, err)
 	}
-	doubts, err := m.overtakenSinceResume(ctx, r)
+	doubts, err := m.checkAfterResume(ctx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func (m *Migration) awaitRunning(ctx context.Context) (connectrest.Status, error
 	deadline := m.now().Add(m.startWait)
 	for {
 		status, err := m.cfg.Connect.Status(ctx, m.cfg.Connector)
-		if err == nil && running(status) {
+		if err == nil && allRunning(status) {
 			return status, nil
 		}
 		if trace := m.failure(ctx, status); err == nil && trace != "" {
@@ -97,7 +97,7 @@ func (m *Migration) awaitRunning(ctx context.Context) (connectrest.Status, error
 	}
 }
 
-func running(s connectrest.Status) bool {
+func allRunning(s connectrest.Status) bool {
 	for _, t := range s.Tasks {
 		if t.State != connectrest.StateRunning {
 			return false
@@ -147,31 +147,31 @@ const (
 	// firstCopied is how many offsets from C onward are checked, to confirm that the
 	// connector started at C.
 	firstCopied = 5
-	// copiedWithin limits how long those records are read.
-	copiedWithin = time.Minute
+	// copiedReadTimeout limits how long those records are read.
+	copiedReadTimeout = time.Minute
 )
 
-// resumed describes the expected state of a connector, for the check after the resume.
-type resumed struct {
+// resumeCheck describes the expected state of a connector, for the check after the resume.
+type resumeCheck struct {
 	goal engine.Goal // Start or Continue
 	plan *offsetmap.Plan
 	from history.Offsets // Connect's offsets at the final check; nil means the plan's offsets
-	// now is true if this call sent the resume request, and not an earlier call. Any
+	// sentByThisCall is true if this call sent the resume request, and not an earlier call. Any
 	// difference then arose after the final check, and not while the connector was running.
-	now bool
+	sentByThisCall bool
 }
 
-// judge evaluates Connect's offsets after the resume.
-func (r resumed) judge(stored engine.Stored) (found []offsetmap.Finding, ahead history.Offsets) {
+// evaluate evaluates Connect's offsets after the resume.
+func (r resumeCheck) evaluate(stored engine.Stored) (found []offsetmap.Finding, ahead history.Offsets) {
 	if r.from == nil {
 		return engine.SinceResume(r.plan, stored)
 	}
 	return engine.SinceContinued(r.plan, r.from, stored)
 }
 
-// began returns the next offset to read of each partition that had one. Added partitions
+// startOffsets returns the next offset to read of each partition that had one. Added partitions
 // and partitions without an offset start at 0.
-func (r resumed) began() history.Ends {
+func (r resumeCheck) startOffsets() history.Ends {
 	out := history.Ends{}
 	if r.from == nil {
 		for tp, at := range offsetmap.EarlierOffsets(r.plan.Body.Earlier) {
@@ -189,10 +189,10 @@ func (r resumed) began() history.Ends {
 	return out
 }
 
-// stood summarizes the offsets, at the final check, of the earlier waves' topics that
+// earlierTopicOffsets summarizes the offsets, at the final check, of the earlier waves' topics that
 // differed after the resume. A finding without a partition selects all topics. After the
 // plan's rollback, those topics can resume only if these offsets are restored.
-func (r resumed) stood(found []offsetmap.Finding) map[string]string {
+func (r resumeCheck) earlierTopicOffsets(found []offsetmap.Finding) map[string]string {
 	held := history.Offsets{}
 	for tp, at := range offsetmap.EarlierOffsets(r.plan.Body.Earlier) {
 		if !at.IsNone() {
@@ -210,17 +210,17 @@ func (r resumed) stood(found []offsetmap.Finding) map[string]string {
 		})
 	}
 	maps.DeleteFunc(topics, func(_ string, changed bool) bool { return !changed })
-	return stoodAt(topics, held)
+	return topicOffsets(topics, held)
 }
 
-// overtakenSinceResume checks offsets and config again after the resume. Connect has no
+// checkAfterResume checks offsets and config again after the resume. Connect has no
 // lock, so another process with another journal may have written in between. In that case
 // the error is a *RefusedError, and the journal records it. Doubts are inconclusive checks.
-func (m *Migration) overtakenSinceResume(ctx context.Context, r resumed) (doubts []offsetmap.Finding, err error) {
+func (m *Migration) checkAfterResume(ctx context.Context, r resumeCheck) (doubts []offsetmap.Finding, err error) {
 	var ahead history.Offsets
 	config, found, err := m.configSinceResume(ctx, r)
 	if err != nil {
-		return nil, m.notSeen(ctx, r, err)
+		return nil, m.unknownAfterResumeError(ctx, r, err)
 	}
 	other := len(found)
 	_, err = m.cfg.Connect.AwaitOffsets(ctx, m.cfg.Connector, func(all []connectrest.Offset) error {
@@ -229,7 +229,7 @@ func (m *Migration) overtakenSinceResume(ctx context.Context, r resumed) (doubts
 			return err
 		}
 		var offsets []offsetmap.Finding
-		offsets, ahead = r.judge(stored)
+		offsets, ahead = r.evaluate(stored)
 		found = append(found[:other:other], offsets...)
 		if len(offsets) > 0 {
 			return fmt.Errorf("%d offsets have changed", len(offsets))
@@ -238,9 +238,9 @@ func (m *Migration) overtakenSinceResume(ctx context.Context, r resumed) (doubts
 	}, min(m.readBack, staleFor))
 	switch {
 	case len(found) == 0 && err != nil:
-		return nil, m.notSeen(ctx, r, err)
+		return nil, m.unknownAfterResumeError(ctx, r, err)
 	case len(ahead) > 0:
-		written, open := m.written(ctx, r, config, ahead)
+		written, open := m.checkForeignWrites(ctx, r, config, ahead)
 		found, doubts = append(found, written...), open
 	}
 	if len(found) == 0 {
@@ -251,30 +251,30 @@ func (m *Migration) overtakenSinceResume(ctx context.Context, r resumed) (doubts
 	for _, f := range found[:min(len(found), 20)] {
 		texts = append(texts, strings.TrimSpace(f.Scope+" "+f.Detail))
 	}
-	refusal := &RefusedError{Act: string(r.goal), Findings: found, Before: behindResume(), kind: ErrDrift}
+	refusal := &RefusedError{Act: string(r.goal), Findings: found, Before: actionsAfterResume(), kind: ErrDrift}
 	if !slices.ContainsFunc(found, func(f offsetmap.Finding) bool { return f.Check == engine.Overtaken }) {
 		return nil, refusal
 	}
-	noted := m.journalEnd(ctx, journal.Entry{Act: journal.OpConflict, Phase: journal.PhaseDone, Plan: r.plan.Digest, Stood: r.stood(found), Detail: strings.Join(texts, "\n")})
+	noted := m.journalEnd(ctx, journal.Entry{Act: journal.OpConflict, Phase: journal.PhaseDone, Plan: r.plan.Digest, Stood: r.earlierTopicOffsets(found), Detail: strings.Join(texts, "\n")})
 	return nil, errors.Join(refusal, noted)
 }
 
-// behindResume returns RefusedError.Before for a refusal after the resume.
-func behindResume() []string { return []string{string(engine.Resume)} }
+// actionsAfterResume returns RefusedError.Before for a refusal after the resume.
+func actionsAfterResume() []string { return []string{string(engine.Resume)} }
 
-func (m *Migration) notSeen(ctx context.Context, r resumed, err error) error {
+func (m *Migration) unknownAfterResumeError(ctx context.Context, r resumeCheck, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	return &RefusedError{Act: string(r.goal), kind: ErrNotKnown, Before: behindResume(), Findings: []offsetmap.Finding{
-		undecided("", "the connector is running, but it could not be confirmed that it resumed with the offsets and config of the final check: "+err.Error()),
+	return &RefusedError{Act: string(r.goal), kind: ErrNotKnown, Before: actionsAfterResume(), Findings: []offsetmap.Finding{
+		undecidedWriteFinding("", "the connector is running, but it could not be confirmed that it resumed with the offsets and config of the final check: "+err.Error()),
 	}}
 }
 
 // configSinceResume compares the config with the plan's. If an earlier call sent the
 // resume request, the config may have been changed while the connector was running. Such
 // a difference blocks only for as long as it lasts.
-func (m *Migration) configSinceResume(ctx context.Context, r resumed) (connectrest.Config, []offsetmap.Finding, error) {
+func (m *Migration) configSinceResume(ctx context.Context, r resumeCheck) (connectrest.Config, []offsetmap.Finding, error) {
 	info, err := m.cfg.Connect.Connector(ctx, m.cfg.Connector)
 	if err != nil {
 		return nil, nil, err
@@ -284,21 +284,21 @@ func (m *Migration) configSinceResume(ctx context.Context, r resumed) (connectre
 		return info.Config, nil, err
 	}
 	detail := fmt.Sprintf("the connector is running with config digest %s, but the plan has %s", digest, r.plan.Body.Connector.Config)
-	if r.now {
+	if r.sentByThisCall {
 		return info.Config, []offsetmap.Finding{engine.OvertakenAt(r.goal, "", detail)}, nil
 	}
 	return info.Config, []offsetmap.Finding{{Check: "connector/config", Severity: offsetmap.Block, Detail: detail, Acceptable: offsetmap.Never}}, nil
 }
 
-// written distinguishes offsets that another process wrote from offsets that MirrorMaker 2
+// checkForeignWrites distinguishes offsets that another process wrote from offsets that MirrorMaker 2
 // committed. MirrorMaker 2 commits only acknowledged records, so the target must have the
 // records from C up to such an offset.
-func (m *Migration) written(ctx context.Context, r resumed, config connectrest.Config, ahead history.Offsets) (found, doubts []offsetmap.Finding) {
-	ctx, cancel := context.WithTimeout(ctx, copiedWithin)
+func (m *Migration) checkForeignWrites(ctx context.Context, r resumeCheck, config connectrest.Config, ahead history.Offsets) (found, doubts []offsetmap.Finding) {
+	ctx, cancel := context.WithTimeout(ctx, copiedReadTimeout)
 	defer cancel()
 	request, err := m.copiedRequest(ctx, r, config)
 	doubt := func(tp offsetmap.TopicPartition, why string) {
-		doubts = append(doubts, undecided(tp.String(), fmt.Sprintf("Connect already stores offset %s; it is unknown whether MirrorMaker 2 copied that far or another process wrote the offset: %s", ahead[tp], why)))
+		doubts = append(doubts, undecidedWriteFinding(tp.String(), fmt.Sprintf("Connect already stores offset %s; it is unknown whether MirrorMaker 2 copied that far or another process wrote the offset: %s", ahead[tp], why)))
 	}
 	if err == nil && m.delivery == nil {
 		err = errors.New("no delivery reader is configured")
@@ -354,7 +354,7 @@ func (m *Migration) written(ctx context.Context, r resumed, config connectrest.C
 
 // copiedRequest builds a request for the records that the connector copied since the
 // resume. Earlier records came from another producer and may have another format.
-func (m *Migration) copiedRequest(ctx context.Context, r resumed, config connectrest.Config) (preflight.DeliveryRequest, error) {
+func (m *Migration) copiedRequest(ctx context.Context, r resumeCheck, config connectrest.Config) (preflight.DeliveryRequest, error) {
 	targetOf, sources := map[string]string{}, map[string]bool{}
 	for topic := range engine.WaveTopics(r.plan) {
 		if name, err := preflight.TargetTopic(config, topic); err == nil {
@@ -373,7 +373,7 @@ func (m *Migration) copiedRequest(ctx context.Context, r resumed, config connect
 		ranges[tp] = p.Range
 	}
 	return preflight.DeliveryRequest{
-		Ranges: ranges, From: r.began(), TargetTopic: func(topic string) string { return targetOf[topic] }, Isolation: r.plan.Body.Isolation,
+		Ranges: ranges, From: r.startOffsets(), TargetTopic: func(topic string) string { return targetOf[topic] }, Isolation: r.plan.Body.Isolation,
 		MayBeCompacted:       compacted(ctx, m.cfg.Target.Admin, slices.Sorted(maps.Values(targetOf))),
 		SourceMayBeCompacted: compacted(ctx, m.cfg.Source.Admin, slices.Sorted(maps.Keys(sources))),
 	}, nil
@@ -390,6 +390,6 @@ func compacted(ctx context.Context, admin Admin, topics []string) func(string) b
 	return func(topic string) bool { return !keeps[topic] }
 }
 
-func undecided(scope, detail string) offsetmap.Finding {
+func undecidedWriteFinding(scope, detail string) offsetmap.Finding {
 	return offsetmap.Finding{Check: engine.Overtaken, Severity: offsetmap.Warn, Scope: scope, Detail: detail, Acceptable: offsetmap.Never, Unmade: true}
 }

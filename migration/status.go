@@ -23,8 +23,8 @@ import (
 // StatusKind is the kind of a Status document.
 const StatusKind = "Status"
 
-// seenWithin limits how long Status reads. Anything not read by then is unknown.
-const seenWithin = 2 * time.Minute
+// statusTimeout limits how long Status reads. Anything not read by then is unknown.
+const statusTimeout = 2 * time.Minute
 
 // A Stage says how far a migration has progressed.
 type Stage string
@@ -123,29 +123,29 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 		Why: []string{}, Next: NextStep{Command: []string{}}, Against: []offsetmap.Finding{}, Unknown: []offsetmap.Finding{}, LatestRollback: []RollbackPath{}, Earlier: []string{},
 	}
 	if plan == nil {
-		look, cancel := context.WithTimeout(ctx, seenWithin)
+		readCtx, cancel := context.WithTimeout(ctx, statusTimeout)
 		defer cancel()
-		m.unplanned(look, s)
+		m.fillUnplanned(readCtx, s)
 		return s, ctx.Err()
 	}
-	if err := errors.Join(plan.Check(), m.ofThisConnector(plan)); err != nil {
+	if err := errors.Join(plan.Check(), m.checkPlanConnector(plan)); err != nil {
 		return nil, fmt.Errorf("status: %w", err)
 	}
-	look, cancel := context.WithTimeout(ctx, seenWithin)
+	readCtx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	o := &observer{m: m, plan: plan, goal: engine.Start} // this goal reads every fact
-	seen, stands := o.standing(look)
-	s.Plan, s.Stage = plan.Digest, Stage(stands.Stage)
-	s.Why, s.Against, s.Unknown = append(s.Why, stands.Why...), append(s.Against, stands.Against...), append(s.Unknown, unseen(plan, seen)...)
-	s.Next = nextStep(plan, stands)
-	s.amongWaves(plan, seen, stands)
+	seen, stage := o.readStage(readCtx)
+	s.Plan, s.Stage = plan.Digest, Stage(stage.Stage)
+	s.Why, s.Against, s.Unknown = append(s.Why, stage.Why...), append(s.Against, stage.Against...), append(s.Unknown, unknownFindings(plan, seen)...)
+	s.Next = nextStep(plan, stage)
+	s.adjustForWaves(plan, seen, stage)
 	if s.Stage == StageRolledBack || s.Stage == StageHandedBack {
-		entries, _ := m.cfg.Journal.Read(look) // Status.Unknown reports an error
+		entries, _ := m.cfg.Journal.Read(readCtx) // Status.Unknown reports an error
 		s.unplannedCutover(entries)
 	}
-	m.failures(look, s, plan, o.facts)
+	m.addFailures(readCtx, s, plan, o.facts)
 	s.Earlier = append(s.Earlier, earlierDigests(plan)...)
-	m.until(look, s, plan, o.facts, seen)
+	m.fillDeadlines(readCtx, s, plan, o.facts, seen)
 	return s, ctx.Err()
 }
 
@@ -156,7 +156,7 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 //   - [ErrProofFailed], [ErrNoProgress] or [ErrTooManyDuplicates] in [StageFailed].
 func (s *Status) Err() error {
 	why := strings.Join(s.Why, "; ")
-	unmade := !slices.ContainsFunc(s.Against, func(f offsetmap.Finding) bool { return !f.Unmade })
+	onlyUnchecked := !slices.ContainsFunc(s.Against, func(f offsetmap.Finding) bool { return !f.Unmade })
 	switch {
 	case s.Failure == FailureProof:
 		return fmt.Errorf("%w: %s", ErrProofFailed, why)
@@ -168,7 +168,7 @@ func (s *Status) Err() error {
 		return fmt.Errorf("the stage of the migration %w: %s", ErrNotKnown, why)
 	case s.Stage == StageSuperseded || s.Stage == StageDrifted || s.Stage == StageConflict:
 		return fmt.Errorf("the live state %w: %s", ErrDrift, why)
-	case len(s.Against) > 0 && unmade:
+	case len(s.Against) > 0 && onlyUnchecked:
 		return fmt.Errorf("the state that the next step must check %w (findings: %d)", ErrNotKnown, len(s.Against))
 	case len(s.Against) > 0:
 		return fmt.Errorf("the live state %w: the next step would be refused (findings: %d)", ErrDrift, len(s.Against))
@@ -177,9 +177,9 @@ func (s *Status) Err() error {
 	}
 }
 
-// failures adds what has failed since the start, and what to do about it. It also withdraws
+// addFailures adds what has failed since the start, and what to do about it. It also withdraws
 // StageProven if partitions are unprovable, or were added and not compared.
-func (m *Migration) failures(ctx context.Context, s *Status, plan *offsetmap.Plan, facts preflight.Facts) {
+func (m *Migration) addFailures(ctx context.Context, s *Status, plan *offsetmap.Plan, facts preflight.Facts) {
 	entries, _ := m.cfg.Journal.Read(ctx) // Status.Unknown reports an error
 	proofs := history.ProofsIn(entries, m.cfg.Connector, plan.Digest)
 	copying := s.Stage == StageRunning || s.Stage == StageProven
@@ -211,15 +211,15 @@ func (m *Migration) failures(ctx context.Context, s *Status, plan *offsetmap.Pla
 		for _, tp := range history.Unproven(proofs.Unprovable) {
 			where.Add("%s", tp)
 		}
-		s.Stage, s.Next = StageRunning, afterUnprovable()
+		s.Stage, s.Next = StageRunning, unprovableAdvice()
 		s.Why = []string{"the connector is RUNNING, and these partitions are unprovable: " + where.String()}
 	}
 	if s.Stage != StageProven {
 		return
 	}
-	covered, err := m.covered(ctx, plan, entries)
+	covered, err := m.coveredPartitions(ctx, plan, entries)
 	if err != nil {
-		s.Unknown = append(s.Unknown, unseenFact("source/range-unknown", "whether partitions were added", err))
+		s.Unknown = append(s.Unknown, unknownFactFinding("source/range-unknown", "whether partitions were added", err))
 		slices.SortStableFunc(s.Unknown, offsetmap.Finding.Compare)
 	}
 	var added english.ListBuilder
@@ -234,8 +234,8 @@ func (m *Migration) failures(ctx context.Context, s *Status, plan *offsetmap.Pla
 	}
 }
 
-// unplanned fills in the status of a migration that has no plan.
-func (m *Migration) unplanned(ctx context.Context, s *Status) {
+// fillUnplanned fills in the status of a migration that has no plan.
+func (m *Migration) fillUnplanned(ctx context.Context, s *Status) {
 	_, err := m.cfg.Connect.Connector(ctx, m.cfg.Connector) // a new connector has no status yet
 	var status connectrest.Status
 	if err == nil {
@@ -247,15 +247,15 @@ func (m *Migration) unplanned(ctx context.Context, s *Status) {
 		s.Next = NextStep{[]string{"create"}, "to create the connector in the STOPPED state"}
 	case err != nil:
 		s.Stage, s.Why = StageUnknown, []string{fmt.Sprintf("the state of the connector could not be determined: %v", err)}
-		s.Unknown = []offsetmap.Finding{unseenFact("connector/state", "connector "+m.cfg.Connector, err)}
-		s.Next = again
+		s.Unknown = []offsetmap.Finding{unknownFactFinding("connector/state", "connector "+m.cfg.Connector, err)}
+		s.Next = nextStepRetry
 	default:
 		s.Stage, s.Why = StageCreated, []string{fmt.Sprintf("connector %s is %s, tasks: %d", m.cfg.Connector, status.Connector.State, len(status.Tasks))}
 		s.Next = NextStep{[]string{"plan"}, "there is no plan yet"}
 	}
 	entries, err := m.cfg.Journal.Read(ctx)
 	if err != nil {
-		s.Unknown = append(s.Unknown, unreadable(err))
+		s.Unknown = append(s.Unknown, unreadableJournalFinding(err))
 		slices.SortStableFunc(s.Unknown, offsetmap.Finding.Compare)
 	}
 	for _, e := range slices.Backward(entries) {
@@ -295,8 +295,8 @@ func (s *Status) unplannedCutover(entries []journal.Entry) {
 	}
 }
 
-// again is the next step while the stage is unknown.
-var again = NextStep{[]string{"status"}, "after you fix the cause of the read errors"}
+// nextStepRetry is the next step while the stage is unknown.
+var nextStepRetry = NextStep{[]string{"status"}, "after you fix the cause of the read errors"}
 
 // nextStep returns the step to run in a stage.
 func nextStep(plan *offsetmap.Plan, s engine.Standing) NextStep {
@@ -310,14 +310,14 @@ func nextStep(plan *offsetmap.Plan, s engine.Standing) NextStep {
 			return NextStep{otherwise, fmt.Sprintf("%s would be refused: fix the findings, or make a new plan", step[0])}
 		}
 	}
-	anew := []string{"plan", "--replace"}
+	replan := []string{"plan", "--replace"}
 	switch s.Stage {
 	case engine.StageNoConnector:
 		return NextStep{[]string{"create"}, "then run \"flinkmm2 plan --replace\", because the plan's connector no longer exists"}
 	case engine.StagePlanned, engine.StageApplying:
-		return refused([]string{"apply"}, anew, "to write the remaining offsets")
+		return refused([]string{"apply"}, replan, "to write the remaining offsets")
 	case engine.StageApplied, engine.StageStarted:
-		return refused([]string{"start", "--digest", plan.Digest}, anew, "everything matches the plan; the start needs your approval")
+		return refused([]string{"start", "--digest", plan.Digest}, replan, "everything matches the plan; the start needs your approval")
 	case engine.StageRunning:
 		return NextStep{[]string{"watch"}, "the connector is running, but the copy is not proven yet"}
 	case engine.StageProven:
@@ -329,7 +329,7 @@ func nextStep(plan *offsetmap.Plan, s engine.Standing) NextStep {
 	case engine.StageCarried:
 		return NextStep{[]string{"watch"}, "to prove this plan's records; for other steps, see the status of the later plan"}
 	case engine.StageHalted:
-		return refused([]string{"continue", "--digest", plan.Digest}, anew, "only if you abort the next wave of topics; otherwise plan that wave (docs/waves.md)")
+		return refused([]string{"continue", "--digest", plan.Digest}, replan, "only if you abort the next wave of topics; otherwise plan that wave (docs/waves.md)")
 	case engine.StageRollingBack:
 		return refused([]string{"rollback"}, []string{"rollback"}, "to finish the interrupted rollback")
 	case engine.StageRolledBack:
@@ -340,23 +340,23 @@ func nextStep(plan *offsetmap.Plan, s engine.Standing) NextStep {
 	case engine.StageHandedBack:
 		return NextStep{[]string{}, "the offsets were returned to Flink; to migrate again, stop the job with a savepoint and make a new plan"}
 	case engine.StageSpent:
-		return NextStep{anew, "the plan can no longer be applied or started"}
+		return NextStep{replan, "the plan can no longer be applied or started"}
 	case engine.StageAstray:
 		if s.Next == engine.Rollback {
 			return refused([]string{"rollback"}, []string{"rollback"}, "to stop the connector and show how to resume "+history.Predecessor(plan.Body)+"; first find out who resumed the connector or is writing to the target")
 		}
-		return NextStep{anew, "first find out who made the change"}
+		return NextStep{replan, "first find out who made the change"}
 	default:
-		return again
+		return nextStepRetry
 	}
 }
 
-// unseen lists the facts that could not be read, each under the id of its check.
-func unseen(plan *offsetmap.Plan, seen engine.Observed) []offsetmap.Finding {
+// unknownFindings lists the facts that could not be read, each under the id of its check.
+func unknownFindings(plan *offsetmap.Plan, seen engine.Observed) []offsetmap.Finding {
 	var out []offsetmap.Finding
 	add := func(check, what string, err error) {
 		if err != nil {
-			out = append(out, unseenFact(check, what, err))
+			out = append(out, unknownFactFinding(check, what, err))
 		}
 	}
 	add("source/cluster", "the id of the source cluster", seen.SourceID.Err())
@@ -381,57 +381,57 @@ func unseen(plan *offsetmap.Plan, seen engine.Observed) []offsetmap.Finding {
 	return out
 }
 
-func unseenFact(check, what string, err error) offsetmap.Finding {
+func unknownFactFinding(check, what string, err error) offsetmap.Finding {
 	return offsetmap.Finding{
 		Check: check, Severity: offsetmap.Warn, Acceptable: offsetmap.Never, Unmade: true,
 		Detail: strings.TrimSpace(fmt.Sprintf("%s could not be determined: %v", what, err)),
 	}
 }
 
-// until fills in the deadlines for the start and for each rollback path.
-func (m *Migration) until(ctx context.Context, s *Status, plan *offsetmap.Plan, facts preflight.Facts, seen engine.Observed) {
+// fillDeadlines fills in the deadlines for the start and for each rollback path.
+func (m *Migration) fillDeadlines(ctx context.Context, s *Status, plan *offsetmap.Plan, facts preflight.Facts, seen engine.Observed) {
 	probe := m.probe(facts.Topics)
 	at := make([]offsetmap.Position, 0, len(plan.Body.Rows))
 	for _, r := range plan.Body.Rows {
 		at = append(at, offsetmap.Position{TopicPartition: r.TopicPartition, Next: r.Next})
 	}
 	question := preflight.Question{Origin: plan.Body.Origin(), Positions: at, Attestations: plan.Body.Attestations}
-	way := "savepoint"
+	result := "savepoint"
 	if plan.Body.Savepoint == nil {
-		way = "committed offsets"
+		result = "committed offsets"
 	}
 	start, rollback := probe.Deadlines(ctx, facts, question)
 	switch s.Stage {
 	case StagePlanned, StageApplying, StageApplied, StageStarted:
-		latest := sooner(preflight.LatestOf(start), plan.Body.ExpiresAt, "the plan expires")
+		latest := earlierDeadline(preflight.LatestOf(start), plan.Body.ExpiresAt, "the plan expires")
 		s.LatestStart = &latest
 	case StageUnknown:
 		latest := preflight.Latest{Unknown: "it is unknown whether the plan was started"}
 		s.LatestStart = &latest
 	}
-	s.LatestRollback = append(s.LatestRollback, RollbackPath{way, preflight.LatestOf(rollback)})
+	s.LatestRollback = append(s.LatestRollback, RollbackPath{result, preflight.LatestOf(rollback)})
 	switch s.Stage {
 	case StageRunning, StageProven, StageFailed, StageStopped, StageAdopted, StageHalted, StageRollingBack, StageRolledBack, StageHandedBack, StageConflict:
-		if back, ran := boundaryNow(plan, seen); ran {
-			records, _ := probe.Deadlines(ctx, facts, preflight.Question{Origin: offsetmap.FromSavepoint, Positions: back})
+		if offsets, ran := currentRollbackOffsets(plan, seen); ran {
+			records, _ := probe.Deadlines(ctx, facts, preflight.Question{Origin: offsetmap.FromSavepoint, Positions: offsets})
 			s.LatestRollback = append(s.LatestRollback, RollbackPath{"boundary", preflight.LatestOf(records)})
 		}
 		s.LatestRollback = append(s.LatestRollback, m.attestedWindow(ctx, plan)...)
-		s.LatestRollback = append(s.LatestRollback, m.groupsUntil(ctx, plan)...)
+		s.LatestRollback = append(s.LatestRollback, m.groupOffsetsExpiry(ctx, plan)...)
 	}
-	slices.SortStableFunc(s.LatestRollback, nearest)
+	slices.SortStableFunc(s.LatestRollback, compareDeadlines)
 }
 
-// sooner is the earlier of a deadline and a moment.
-func sooner(l preflight.Latest, at offsetmap.Time, why string) preflight.Latest {
+// earlierDeadline is the earlier of a deadline and a moment.
+func earlierDeadline(l preflight.Latest, at offsetmap.Time, why string) preflight.Latest {
 	if l.At != nil && l.At.Before(at.Time) {
 		return l
 	}
 	return preflight.Latest{At: &at, Why: why, Unknown: l.Unknown}
 }
 
-// nearest orders rollback paths: by deadline, then unknown deadlines, then no deadline.
-func nearest(a, b RollbackPath) int {
+// compareDeadlines orders rollback paths: by deadline, then unknown deadlines, then no deadline.
+func compareDeadlines(a, b RollbackPath) int {
 	rank := func(w RollbackPath) int {
 		switch {
 		case w.At != nil:
@@ -448,8 +448,8 @@ func nearest(a, b RollbackPath) int {
 	return cmp.Compare(rank(a), rank(b))
 }
 
-// boundaryNow computes C' from Connect's current offsets, if the connector has run.
-func boundaryNow(plan *offsetmap.Plan, seen engine.Observed) (at []offsetmap.Position, ran bool) {
+// currentRollbackOffsets computes C' from Connect's current offsets, if the connector has run.
+func currentRollbackOffsets(plan *offsetmap.Plan, seen engine.Observed) (at []offsetmap.Position, ran bool) {
 	history, _ := seen.History.Get()
 	stored, ok := seen.Stored.Get()
 	if !ok || !history.Resumed && !history.Stopped {
@@ -457,7 +457,7 @@ func boundaryNow(plan *offsetmap.Plan, seen engine.Observed) (at []offsetmap.Pos
 	}
 	for _, r := range plan.Body.Rows {
 		next := r.Next
-		if m, there := stored.Offsets[r.TopicPartition]; there {
+		if m, found := stored.Offsets[r.TopicPartition]; found {
 			next = m.Next()
 		}
 		at = append(at, offsetmap.Position{TopicPartition: r.TopicPartition, Next: next})
@@ -471,23 +471,23 @@ func (m *Migration) attestedWindow(ctx context.Context, plan *offsetmap.Plan) []
 	i := slices.IndexFunc(entries, func(e journal.Entry) bool {
 		return e.Act == journal.OpResume && e.Phase == journal.PhaseBegin && e.Plan == plan.Digest && e.Connector == m.cfg.Connector
 	})
-	word := plan.Body.Attestations.RollbackWindow
-	if i < 0 || word == nil {
+	attestation := plan.Body.Attestations.RollbackWindow
+	if i < 0 || attestation == nil {
 		return nil
 	}
-	window, err := time.ParseDuration(word.Value)
+	window, err := time.ParseDuration(attestation.Value)
 	if err != nil {
 		return nil // attest/rollback-window has reported the error
 	}
 	end := offsetmap.At(entries[i].At.Add(window))
-	return []RollbackPath{{"rollbackWindow", preflight.Latest{At: &end, Why: fmt.Sprintf("the end of the window of %s that %s attested, counted from the resume", word.Value, escape.Line(word.By))}}}
+	return []RollbackPath{{"rollbackWindow", preflight.Latest{At: &end, Why: fmt.Sprintf("the end of the window of %s that %s attested, counted from the resume", attestation.Value, escape.Line(attestation.By))}}}
 }
 
-// groupsUntil returns when the offsets C' may expire in each group that they were committed to.
-func (m *Migration) groupsUntil(ctx context.Context, plan *offsetmap.Plan) []RollbackPath {
+// groupOffsetsExpiry returns when the offsets C' may expire in each group that they were committed to.
+func (m *Migration) groupOffsetsExpiry(ctx context.Context, plan *offsetmap.Plan) []RollbackPath {
 	entries, _ := m.cfg.Journal.Read(ctx)
 	since := map[string]time.Time{}
-	for _, i := range history.HandBacks(entries) {
+	for _, i := range history.SentFailbacks(entries) {
 		if e := entries[i]; e.Plan == plan.Digest && e.Connector == m.cfg.Connector && e.Group != "" {
 			since[e.Group] = e.At
 		}
@@ -505,33 +505,33 @@ func (m *Migration) groupsUntil(ctx context.Context, plan *offsetmap.Plan) []Rol
 		}
 		out = append(out, w)
 	}
-	slices.SortFunc(out, func(a, b RollbackPath) int { return cmp.Or(nearest(a, b), cmp.Compare(a.Way, b.Way)) })
+	slices.SortFunc(out, func(a, b RollbackPath) int { return cmp.Or(compareDeadlines(a, b), cmp.Compare(a.Way, b.Way)) })
 	return out
 }
 
-// standing determines the plan's stage. It takes aborted later waves into account, as
+// readStage determines the plan's stage. It takes aborted later waves into account, as
 // ResumeWave does.
-func (o *observer) standing(ctx context.Context) (engine.Observed, engine.Standing) {
+func (o *observer) readStage(ctx context.Context) (engine.Observed, engine.Standing) {
 	entries, _ := o.m.cfg.Journal.Read(ctx) // look reports an error
-	o.wave.givenUp = history.AbortedAfter(entries, o.m.cfg.Connector, o.plan.Digest, slices.Sorted(maps.Keys(engine.WaveTopics(o.plan))))
-	seen := o.look(ctx)
-	stands := engine.StageOf(o.plan, seen)
-	if stands.Next == engine.Continue {
-		seen.Flink = o.againstWave
-		stands = engine.StageOf(o.plan, seen)
+	o.wave.aborted = history.AbortedAfter(entries, o.m.cfg.Connector, o.plan.Digest, slices.Sorted(maps.Keys(engine.WaveTopics(o.plan))))
+	seen := o.observe(ctx)
+	stage := engine.StageOf(o.plan, seen)
+	if stage.Next == engine.Continue {
+		seen.Flink = o.waveFindings
+		stage = engine.StageOf(o.plan, seen)
 	}
-	return seen, stands
+	return seen, stage
 }
 
-// amongWaves replaces the next step if it depends on other waves of the connector.
-func (s *Status) amongWaves(plan *offsetmap.Plan, seen engine.Observed, stands engine.Standing) {
+// adjustForWaves replaces the next step if it depends on other waves of the connector.
+func (s *Status) adjustForWaves(plan *offsetmap.Plan, seen engine.Observed, stage engine.Standing) {
 	h, _ := seen.History.Get()
 	c, _ := seen.Connector.Get()
 	config, known := seen.Config.Get()
 	switch {
 	case s.Stage == StageHalted && len(seen.GivenUp) > 0 && known && config != plan.Body.Connector.Config:
 		s.Next = NextStep{[]string{"widen"}, "a later wave of topics was aborted: use this wave's config, then run \"flinkmm2 continue\"; or plan the later wave again (docs/waves.md)"}
-	case s.Stage == StageRolledBack && h.Other != "" && stands.Next == "" && !engine.EarlierWentOn(plan, h):
+	case s.Stage == StageRolledBack && h.Other != "" && stage.Next == "" && !engine.EarlierWentOn(plan, h):
 		s.Next = NextStep{[]string{}, "for the next step, see the status of plan " + h.Other}
 	case s.Stage == StageHandedBack && len(plan.Body.Earlier) > 0 && c.State == string(connectrest.StateStopped):
 		s.Next = NextStep{[]string{"widen"}, "this wave of topics was returned to Flink, and the earlier waves are stopped: use the previous wave's config, then run \"flinkmm2 continue\""}

@@ -96,7 +96,7 @@ func (m *Migration) stopOf(entries []journal.Entry, savepoint string) *journal.E
 
 // afterLastFailback returns the entries since the topics were last returned to Flink.
 func afterLastFailback(entries []journal.Entry) []journal.Entry {
-	if sent := history.HandBacks(entries); len(sent) > 0 {
+	if sent := history.SentFailbacks(entries); len(sent) > 0 {
 		return entries[sent[len(sent)-1]:]
 	}
 	return entries
@@ -218,11 +218,11 @@ func (m *Migration) savepointsIn(ctx context.Context, dir string) (jobManager, s
 	if dir == "" {
 		return nil, "", errors.New("the Flink cluster has no default savepoint directory: set flink.savepointDir to a directory that Flink can write and this program can read")
 	}
-	return server, dir, recordable(dir)
+	return server, dir, checkRecordable(dir)
 }
 
-// recordable refuses a savepoint location that the journal could store only in redacted form.
-func recordable(location string) error {
+// checkRecordable refuses a savepoint location that the journal could store only in redacted form.
+func checkRecordable(location string) error {
 	if withoutUser(location) != location {
 		return fmt.Errorf("the savepoint location %s contains a user name or password, so the journal cannot store it: use a location without one (flink.savepointDir)", withoutUser(location))
 	}
@@ -267,7 +267,7 @@ func (m *Migration) sendStop(ctx context.Context, s *journal.JobStop, stopper St
 	request := flinkrest.SavepointRequest{Job: job.ID, Directory: s.Directory, TriggerID: s.ID}
 	switch server, ok := m.flink.(jobManager); {
 	case s.REST && ok && repeated:
-		if s.Savepoint = lastSavepointIn(s.Directory); s.Savepoint == "" || !s.Application || answers(ctx, server) {
+		if s.Savepoint = lastSavepointIn(s.Directory); s.Savepoint == "" || !s.Application || isReachable(ctx, server) {
 			s.Savepoint, err = server.StopResult(ctx, request)
 		}
 	case s.REST && ok:
@@ -293,8 +293,8 @@ func (m *Migration) sendStop(ctx context.Context, s *journal.JobStop, stopper St
 	return fmt.Errorf("%w: the Flink job may have stopped: %w\nRun the cutover again to wait for the result. If the job has stopped and Flink no longer answers, pass the final savepoint with --savepoint%s", ErrOutcomeUnknown, err, where)
 }
 
-// answers reports whether the JobManager still exists.
-func answers(ctx context.Context, server jobManager) bool {
+// isReachable reports whether the JobManager still exists.
+func isReachable(ctx context.Context, server jobManager) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	_, err := server.Jobs(ctx)

@@ -125,28 +125,28 @@ func tell(t *testing.T, text string) string {
 func (s *story) tellStage() {
 	for _, name := range slices.Sorted(maps.Keys(s.plans)) {
 		p := s.plans[name]
-		stands := s.standing(p)
-		text := fmt.Sprintf("%s is %s", name, stands.Stage)
-		if stands.Next != "" {
-			text += ", next " + string(stands.Next)
+		stage := s.standing(p)
+		text := fmt.Sprintf("%s is %s", name, stage.Stage)
+		if stage.Next != "" {
+			text += ", next " + string(stage.Next)
 		}
-		var against []string
-		for _, f := range stands.Against {
-			against = append(against, strings.TrimSpace(f.Check+" "+f.Scope))
+		var blockers []string
+		for _, f := range stage.Against {
+			blockers = append(blockers, strings.TrimSpace(f.Check+" "+f.Scope))
 		}
-		if len(against) > 0 {
-			text += ", against it " + strings.Join(against, ", ")
+		if len(blockers) > 0 {
+			text += ", against it " + strings.Join(blockers, ", ")
 		}
 		if s.stages[name] != text {
 			s.stages[name] = text
-			s.say("  %s (%s)", text, strings.Join(stands.Why, "; "))
+			s.say("  %s (%s)", text, strings.Join(stage.Why, "; "))
 		}
 	}
 }
 
 func (s *story) standing(p *offsetmap.Plan) engine.Standing {
-	_, stands := (&observer{m: s.migration(), plan: p}).standing(s.t.Context())
-	return stands
+	_, stage := (&observer{m: s.migration(), plan: p}).readStage(s.t.Context())
+	return stage
 }
 
 func (s *story) say(format string, args ...any) {
@@ -333,7 +333,7 @@ func (s *story) migration() *Migration {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	m.given = storyMirrors()
+	m.connectorConfig = storyMirrors()
 	m.configDigest = func(map[string]string) (string, error) {
 		digest, ok := s.world.Config.Get()
 		if !ok {
@@ -341,9 +341,9 @@ func (s *story) migration() *Migration {
 		}
 		return digest, nil
 	}
-	m.see = func(_ context.Context, o *observer) engine.Observed {
+	m.readState = func(_ context.Context, o *observer) engine.Observed {
 		seen := s.seenBy(o)
-		o.againstWave = seen.Flink // a story's Flink job is or may be running, which also blocks a wave
+		o.waveFindings = seen.Flink // a story's Flink job is or may be running, which also blocks a wave
 		return seen
 	}
 	return m
@@ -426,13 +426,13 @@ func sortedOffsets[V fmt.Stringer](all map[offsetmap.TopicPartition]V) string {
 // The stories cover every decision, refusal and stage of the engine.
 func TestEveryDecisionOfTheEngineIsInAStory(t *testing.T) {
 	t.Parallel()
-	told := told(t)
+	listed := told(t)
 	find := func(kind, name string, form string) {
-		if !regexp.MustCompile(form).MatchString(told) {
+		if !regexp.MustCompile(form).MatchString(listed) {
 			t.Errorf("%s %s is in no story", kind, name)
 		}
 	}
-	acts, goals, stages, checks := 0, 0, 0, 0
+	performed, goals, stages, checks := 0, 0, 0, 0
 	for _, file := range engineFiles(t) {
 		ast.Inspect(file, func(n ast.Node) bool {
 			spec, ok := n.(*ast.ValueSpec)
@@ -450,7 +450,7 @@ func TestEveryDecisionOfTheEngineIsInAStory(t *testing.T) {
 			}
 			switch kind.Name {
 			case "Act":
-				acts++
+				performed++
 				find("act", name, `(?m)^ +next `+name+`$`)
 			case "Goal":
 				goals++
@@ -473,8 +473,8 @@ func TestEveryDecisionOfTheEngineIsInAStory(t *testing.T) {
 			return true
 		})
 	}
-	if acts < 10 || goals < 7 || stages < 14 || checks < 25 {
-		t.Errorf("%d acts, %d goals, %d stages and %d checks were found: the engine is not read", acts, goals, stages, checks)
+	if performed < 10 || goals < 7 || stages < 14 || checks < 25 {
+		t.Errorf("%d acts, %d goals, %d stages and %d checks were found: the engine is not read", performed, goals, stages, checks)
 	}
 }
 

@@ -81,7 +81,7 @@ func (s *story) append(e journal.Entry) {
 }
 
 func (s *story) create([]string) {
-	err := s.migration().act(s.t.Context(), journal.Entry{Act: journal.OpCreate}, func(context.Context) error {
+	err := s.migration().perform(s.t.Context(), journal.Entry{Act: journal.OpCreate}, func(context.Context) error {
 		return storyWorker{s: s}.call("create", "POST connector", func(w *engine.Observed) {
 			w.Connector, w.Config = offsetmap.Known(engine.Connector{State: "STOPPED"}), offsetmap.Known(storyConfig)
 			if !known(w.Stored) {
@@ -160,10 +160,10 @@ func (s *story) oldSavepoint(args []string) {
 
 func (s *story) handBack(goal engine.Goal, p *offsetmap.Plan, e journal.Entry) {
 	m := s.migration()
-	way, err := m.reach(s.t.Context(), goal, p, "")
+	result, err := m.reachGoal(s.t.Context(), goal, p, "")
 	if err == nil {
 		e.Act, e.Plan, e.Savepoint = journal.OpFailback, p.Digest, history.SavepointID(p.Body.Savepoint)
-		err = m.actAfter(s.t.Context(), way.entries, e, func(context.Context) error {
+		err = m.performAfter(s.t.Context(), result.entries, e, func(context.Context) error {
 			return storyWorker{s: s}.call("hand-back", "Flink is given "+string(e.Form), func(*engine.Observed) {})
 		})
 	}
@@ -172,7 +172,7 @@ func (s *story) handBack(goal engine.Goal, p *offsetmap.Plan, e journal.Entry) {
 
 // launch is not an engine goal.
 func (s *story) launch(args []string) {
-	_, err := s.migration().reach(s.t.Context(), "launch", s.named(args), "")
+	_, err := s.migration().reachGoal(s.t.Context(), "launch", s.named(args), "")
 	s.outcome(err, "")
 }
 
@@ -565,10 +565,10 @@ func (s *story) beside(args []string) (o ReconfigureOptions) {
 func (s *story) widen(args []string) {
 	m, p, o := s.migration(), s.named(args), s.beside(args[2:])
 	s.wanted = "sha256:" + strings.Repeat(args[1], 32)
-	err := m.gaveUp(s.t.Context(), p, o.GivenUp)
+	err := m.checkAborted(s.t.Context(), p, o.GivenUp)
 	var done *ReconfigureResult
 	if err == nil {
-		done, err = m.widenTo(s.t.Context(), p, wave{wanted: s.wanted, givenUp: o.givenUp(), acceptances: o.Acceptances}, nil)
+		done, err = m.widenTo(s.t.Context(), p, wave{wantedConfig: s.wanted, aborted: o.abortedWaves(), acceptances: o.Acceptances}, nil)
 	}
 	how := ""
 	if err == nil {

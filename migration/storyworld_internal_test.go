@@ -102,8 +102,8 @@ func storyTP(s string) offsetmap.TopicPartition {
 func measure(w *engine.Observed, tp offsetmap.TopicPartition, change func(*offsetmap.Measured)) {
 	all, _ := w.Measured.Get()
 	all = maps.Clone(all)
-	m, there := all[tp]
-	if !there {
+	m, found := all[tp]
+	if !found {
 		m = storyMeasured(tp.Partition)
 		m.TopicPartition, m.TargetTopic = tp, tp.Topic
 	}
@@ -136,7 +136,7 @@ func (s *story) seenBy(o *observer) engine.Observed {
 	earlier := engine.EarlierStandstill(o.plan).Topics
 	out.MeasuredEarlier = offsetmap.Absent[measuredByPartition]()
 	all, ok := out.Measured.Get()
-	if asks := o.lookAtEarlier() && len(earlier) > 0; asks && !ok {
+	if asks := o.needsEarlierWaves() && len(earlier) > 0; asks && !ok {
 		out.MeasuredEarlier = out.Measured
 	} else if asks {
 		out.MeasuredEarlier = offsetmap.Known(parts(all, func(topic string) bool { _, its := earlier[topic]; return its }))

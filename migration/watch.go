@@ -53,7 +53,7 @@ type WatchProgress struct {
 	ProofCounts
 }
 
-const defaultWithin = 10 * time.Minute
+const defaultWatchTimeout = 10 * time.Minute
 
 // Watch proves that the target has every source record from the cutover offset C onward.
 // For each partition, it reads the source from C to the current end offset, or as far as
@@ -87,7 +87,7 @@ func (m *Migration) Watch(ctx context.Context, plan *offsetmap.Plan, o WatchOpti
 	return observedStep(ctx, m, "watch", plan, func(ctx context.Context) (*Proof, error) {
 		w := &watcher{m: m, plan: plan, o: o}
 		p, err := w.watch(ctx)
-		m.tellProof(ctx, p)
+		m.notifyProof(ctx, p)
 		return p, w.record(ctx, p, err)
 	})
 }
@@ -102,7 +102,7 @@ type watcher struct {
 	failed    []journal.Entry              // the failed and unprovable proofs that this one may supersede
 	topicIDs  map[string]offsetmap.TopicID // of added partitions, when they were first measured
 	stalls    map[string]string            // by source topic: why its target stalls the connector; set by remaining
-	marks     *marks
+	marks     *progressMarks
 	lag       lagSeries
 
 	// The fields below are set by refresh.
@@ -136,7 +136,7 @@ func (w *watcher) compareAll(ctx context.Context) (proof.Report, error) {
 		report := joinReports(compared, waiting, notCompared(ready))
 		left := time.Until(deadline)
 		if deadline.IsZero() {
-			left = cmp.Or(max(w.o.Within, 0), defaultWithin)
+			left = cmp.Or(max(w.o.Within, 0), defaultWatchTimeout)
 			deadline = time.Now().Add(left)
 		}
 		quiet := w.o.Quiet > 0 && len(ready) == 0 && time.Since(lastRun) >= w.o.Quiet
@@ -148,7 +148,7 @@ func (w *watcher) compareAll(ctx context.Context) (proof.Report, error) {
 			return report, nil
 		}
 		if len(ready) == 0 {
-			if err := pause(ctx, refreshInterval); err != nil {
+			if err := sleepRealTime(ctx, refreshInterval); err != nil {
 				return proof.Report{}, err
 			}
 		} else {
@@ -170,8 +170,8 @@ func (w *watcher) compareAll(ctx context.Context) (proof.Report, error) {
 // refreshInterval is how often a watch asks whether the target has an added partition.
 const refreshInterval = time.Second
 
-// pause waits in real time, as the comparison does, whatever clock the migration has.
-func pause(ctx context.Context, d time.Duration) error {
+// sleepRealTime waits in real time, as the comparison does, whatever clock the migration has.
+func sleepRealTime(ctx context.Context, d time.Duration) error {
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
@@ -194,8 +194,8 @@ func (w *watcher) begin(ctx context.Context) error {
 		return fmt.Errorf("%w: the journal has no start record of plan %s, so the target's end offsets before the start are unknown; either the plan was not started yet, or it was started with another journal (connector %q)", ErrNotProven, plan.Digest, m.cfg.Connector)
 	}
 	if err := errors.Join(
-		m.readsFrom(ctx, "source", m.cfg.Source, plan.Body.Source.ID),
-		m.readsFrom(ctx, "target", m.cfg.Target, plan.Body.Target.ID),
+		m.checkClusterID(ctx, "source", m.cfg.Source, plan.Body.Source.ID),
+		m.checkClusterID(ctx, "target", m.cfg.Target, plan.Body.Target.ID),
 	); err != nil {
 		return err
 	}
@@ -219,7 +219,7 @@ func (w *watcher) refresh(ctx context.Context) {
 	if entries, err := w.m.cfg.Journal.Read(ctx); err == nil { // else recording the proof reports the error
 		w.entries = entries
 	}
-	all, err := w.m.covered(ctx, w.plan, w.entries)
+	all, err := w.m.coveredPartitions(ctx, w.plan, w.entries)
 	w.partitions, w.incomplete = w.o.Shard.partitions(all), err
 }
 
@@ -250,15 +250,15 @@ func (w *watcher) remaining(ctx context.Context, compared []proof.PartitionRepor
 	for i, p := range measured {
 		switch added := rest[i].Added; {
 		case added && p.End.IsNone():
-			waiting = append(waiting, unread(p, "the end offset of this added partition could not be read"))
+			waiting = append(waiting, uncomparedReport(p, "the end offset of this added partition could not be read"))
 		case !added || target.Topics[p.Target.Topic].Has(p.Target.Partition):
 			ready = append(ready, p)
 		case p.End == p.Next:
 			waiting = append(waiting, proof.PartitionReport{Source: p.Source, Target: p.Target, Next: p.Next, End: p.End, Outcome: proof.PartitionNothingToCopy})
 		case w.stalls[p.Source.Topic] != "":
-			waiting = append(waiting, unread(p, fmt.Sprintf("the target has no partition %s, and the connector does not create it", p.Target)))
+			waiting = append(waiting, uncomparedReport(p, fmt.Sprintf("the target has no partition %s, and the connector does not create it", p.Target)))
 		default:
-			waiting = append(waiting, unread(p, fmt.Sprintf("the target does not list %s yet; MirrorMaker 2 creates it within refresh.topics.interval.seconds (600 by default)", p.Target)))
+			waiting = append(waiting, uncomparedReport(p, fmt.Sprintf("the target does not list %s yet; MirrorMaker 2 creates it within refresh.topics.interval.seconds (600 by default)", p.Target)))
 		}
 	}
 	return ready, waiting, nil
@@ -297,8 +297,8 @@ func (w *watcher) findStalls(ctx context.Context, partitions []coveredPartition,
 	}
 }
 
-// unread is the report of a partition that was not compared.
-func unread(p proof.Partition, reason string) proof.PartitionReport {
+// uncomparedReport is the report of a partition that was not compared.
+func uncomparedReport(p proof.Partition, reason string) proof.PartitionReport {
 	offsets, _ := p.End.Sub(p.Next)
 	return proof.PartitionReport{Source: p.Source, Target: p.Target, Next: p.Next, End: p.End, Outcome: proof.PartitionPending, Reason: reason, Unread: max(0, offsets)}
 }
@@ -306,7 +306,7 @@ func unread(p proof.Partition, reason string) proof.PartitionReport {
 func notCompared(ready []proof.Partition) []proof.PartitionReport {
 	out := make([]proof.PartitionReport, 0, len(ready))
 	for _, p := range ready {
-		out = append(out, unread(p, "the partition appeared while the comparison was running, and has not been compared yet"))
+		out = append(out, uncomparedReport(p, "the partition appeared while the comparison was running, and has not been compared yet"))
 	}
 	return out
 }
@@ -350,7 +350,7 @@ func (w *watcher) options(ctx context.Context, partitions []proof.Partition, wit
 }
 
 // conclude returns the proof of a report that was made just now, and its verdict.
-func (w *watcher) conclude(ctx context.Context, act string, r proof.Report) (*Proof, error) {
+func (w *watcher) conclude(ctx context.Context, operation string, r proof.Report) (*Proof, error) {
 	m := w.m
 	m.progressWithoutRecords(ctx, w.plan, &r)
 	unsure := w.incomplete != nil && (r.Outcome == proof.Proven || r.Outcome == proof.NothingToCopy)
@@ -362,13 +362,13 @@ func (w *watcher) conclude(ctx context.Context, act string, r proof.Report) (*Pr
 	if shard := w.o.Shard; shard.Of > 0 {
 		out.Shard = &shard
 	}
-	if out.Lag = listOf(w.lag.points); len(out.Lag) > 0 {
+	if out.Lag = nonNilCopy(w.lag.points); len(out.Lag) > 0 {
 		out.Lag[len(out.Lag)-1].Copied = r.Total.Copied
 	}
 	if unsure {
-		return out, fmt.Errorf("%s: %w: the compared partitions are complete, but there may be others: %w", act, ErrNotProven, w.incomplete)
+		return out, fmt.Errorf("%s: %w: the compared partitions are complete, but there may be others: %w", operation, ErrNotProven, w.incomplete)
 	}
-	return out, m.verdict(ctx, act, out, slices.Sorted(maps.Values(w.stalls))...)
+	return out, m.verdict(ctx, operation, out, slices.Sorted(maps.Values(w.stalls))...)
 }
 
 // record writes a proof's outcome and digest to the journal, and returns the verdict.
@@ -442,10 +442,10 @@ func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([
 }
 
 // verdict returns the proof's error, with the connector's status and the known stalls added.
-func (m *Migration) verdict(ctx context.Context, act string, p *Proof, stalls ...string) error {
+func (m *Migration) verdict(ctx context.Context, operation string, p *Proof, stalls ...string) error {
 	err := p.Err()
 	if err == nil || p.Outcome == string(proof.NothingToCopy) {
-		return prefixed(act, err)
+		return prefixed(operation, err)
 	}
 	stalled := slices.ContainsFunc(p.Partitions, func(one PartitionProof) bool {
 		return one.Outcome == string(proof.PartitionPending) && one.Pending > 0 && one.First.IsNone()
@@ -454,26 +454,26 @@ func (m *Migration) verdict(ctx context.Context, act string, p *Proof, stalls ..
 	if status, err := m.cfg.Connect.Status(ctx, m.cfg.Connector); err == nil {
 		if trace := m.failure(ctx, status); trace != "" {
 			said = "\n  " + trace
-		} else if !running(status) {
+		} else if !allRunning(status) {
 			said = fmt.Sprintf("\n  connector %s is %s with %d tasks", m.cfg.Connector, status.Connector.State, len(status.Tasks))
 		} else if stalled && len(stalls) == 0 {
 			said = fmt.Sprintf("\n  connector %s and its tasks are RUNNING, but Connect also reports RUNNING when the worker cannot read the source. Search the worker's log for authentication, authorization or TLS warnings (check source.security.protocol, source.sasl.*, source.ssl.* and the topic ACLs)", m.cfg.Connector)
 		}
 	}
 	said = strings.Join(append([]string{said}, stalls...), "\n  ")
-	return fmt.Errorf("%s: %w%s", act, err, said)
+	return fmt.Errorf("%s: %w%s", operation, err, said)
 }
 
-func prefixed(act string, err error) error {
+func prefixed(operation string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("%s: %w", act, err)
+	return fmt.Errorf("%s: %w", operation, err)
 }
 
-// sameClusters checks that Cluster.Options and Cluster.Admin connect to the same cluster.
+// checkSameClusters checks that Cluster.Options and Cluster.Admin connect to the same cluster.
 // If the target's options led to the source, the proof would compare the source with itself.
-func (m *Migration) sameClusters(ctx context.Context, f preflight.Facts) error {
+func (m *Migration) checkSameClusters(ctx context.Context, f preflight.Facts) error {
 	for _, side := range []struct {
 		name    string
 		cluster Cluster
@@ -483,15 +483,15 @@ func (m *Migration) sameClusters(ctx context.Context, f preflight.Facts) error {
 		if !ok {
 			continue // a separate finding reports this
 		}
-		if err := m.readsFrom(ctx, side.name, side.cluster, admin.ClusterID); err != nil {
+		if err := m.checkClusterID(ctx, side.name, side.cluster, admin.ClusterID); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// readsFrom checks that a cluster's client options connect to the cluster ID want.
-func (m *Migration) readsFrom(ctx context.Context, side string, c Cluster, want string) error {
+// checkClusterID checks that a cluster's client options connect to the cluster ID want.
+func (m *Migration) checkClusterID(ctx context.Context, side string, c Cluster, want string) error {
 	id, err := preflight.ClusterID(ctx, c.Options...)
 	switch {
 	case err != nil:
@@ -502,13 +502,13 @@ func (m *Migration) readsFrom(ctx context.Context, side string, c Cluster, want 
 	return nil
 }
 
-// storedWithin limits the wait for the stored offsets, which help to explain an
+// storedOffsetsTimeout limits the wait for the stored offsets, which help to explain an
 // incomplete proof.
-const storedWithin = 10 * time.Second
+const storedOffsetsTimeout = 10 * time.Second
 
-// stored returns the current Connect offsets of the plan's connector.
-func (m *Migration) stored(ctx context.Context, plan *offsetmap.Plan) (map[offsetmap.TopicPartition]offsetmap.SourceOffset, error) {
-	all, err := m.cfg.Connect.AwaitOffsets(ctx, m.cfg.Connector, func([]connectrest.Offset) error { return nil }, storedWithin)
+// storedOffsets returns the current Connect offsets of the plan's connector.
+func (m *Migration) storedOffsets(ctx context.Context, plan *offsetmap.Plan) (map[offsetmap.TopicPartition]offsetmap.SourceOffset, error) {
+	all, err := m.cfg.Connect.AwaitOffsets(ctx, m.cfg.Connector, func([]connectrest.Offset) error { return nil }, storedOffsetsTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -535,7 +535,7 @@ func (m *Migration) progressWithoutRecords(ctx context.Context, plan *offsetmap.
 	if len(topics) == 0 {
 		return
 	}
-	stored, err := m.stored(ctx, plan)
+	stored, err := m.storedOffsets(ctx, plan)
 	if err != nil {
 		m.log.DebugContext(ctx, "the stored offsets are not known", "connector", m.cfg.Connector, "error", err)
 		return

@@ -20,10 +20,10 @@ import (
 
 // wave holds the extra inputs of a step on a connector that has several waves.
 type wave struct {
-	wanted      string // digest of the config to put
-	givenUp     history.Aborted
-	acceptances []offsetmap.Acceptance
-	accepted    []offsetmap.Finding // waived findings about the new config
+	wantedConfig string // digest of the config to put
+	aborted      history.Aborted
+	acceptances  []offsetmap.Acceptance
+	accepted     []offsetmap.Finding // waived findings about the new config
 }
 
 // ReconfigureOptions configures [Migration.Reconfigure] and [Migration.ResumeWave].
@@ -39,7 +39,7 @@ type ReconfigureOptions struct {
 	Acceptances []offsetmap.Acceptance
 }
 
-func (o ReconfigureOptions) givenUp() history.Aborted {
+func (o ReconfigureOptions) abortedWaves() history.Aborted {
 	out := history.Aborted{}
 	for _, p := range o.GivenUp {
 		out[p.Digest] = topicsOf(p)
@@ -81,28 +81,28 @@ func (m *Migration) Reconfigure(ctx context.Context, plan *offsetmap.Plan, o Rec
 
 func (m *Migration) widenLocked(ctx context.Context, plan *offsetmap.Plan, o ReconfigureOptions) (*ReconfigureResult, error) {
 	out, err := m.widen(ctx, plan, o)
-	if _, says := errors.AsType[*RefusedError](err); err != nil && !says {
+	if _, isRefusal := errors.AsType[*RefusedError](err); err != nil && !isRefusal {
 		return nil, fmt.Errorf("%s: %w", engine.Widen, err)
 	}
 	return out, err
 }
 
 func (m *Migration) widen(ctx context.Context, plan *offsetmap.Plan, o ReconfigureOptions) (*ReconfigureResult, error) {
-	if m.given == nil {
+	if m.connectorConfig == nil {
 		return nil, errors.New("no connector config was given")
 	}
-	wanted, err := offsetmap.ConfigDigest(m.given)
+	wanted, err := offsetmap.ConfigDigest(m.connectorConfig)
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(m.usable(plan), m.gaveUp(ctx, plan, o.GivenUp)); err != nil {
+	if err := errors.Join(m.checkPlan(plan), m.checkAborted(ctx, plan, o.GivenUp)); err != nil {
 		return nil, err
 	}
-	added, accepted, err := m.mayBeGiven(ctx, plan, o.Acceptances)
+	added, accepted, err := m.checkNewConfig(ctx, plan, o.Acceptances)
 	if err != nil {
 		return nil, err
 	}
-	w := wave{wanted: wanted, givenUp: o.givenUp(), acceptances: o.Acceptances, accepted: accepted}
+	w := wave{wantedConfig: wanted, aborted: o.abortedWaves(), acceptances: o.Acceptances, accepted: accepted}
 	return m.widenTo(ctx, plan, w, added)
 }
 
@@ -111,23 +111,23 @@ func (m *Migration) widenTo(ctx context.Context, plan *offsetmap.Plan, w wave, a
 	if err != nil {
 		return nil, err
 	}
-	out := &ReconfigureResult{Digest: plan.Digest, ConfigDigest: w.wanted, Put: r.did(engine.PutConfig), Added: append([]string{}, added...), Halted: []string{}}
+	out := &ReconfigureResult{Digest: plan.Digest, ConfigDigest: w.wantedConfig, Put: r.did(engine.PutConfig), Added: append([]string{}, added...), Halted: []string{}}
 	if c, _ := r.seen.Connector.Get(); c.State == string(connectrest.StateStopped) {
 		out.Halted = slices.Sorted(maps.Keys(engine.WaveTopics(plan)))
 	}
 	return out, nil
 }
 
-// gaveUp checks that the later plans are for this connector, were rolled back, and have
+// checkAborted checks that the later plans are for this connector, were rolled back, and have
 // other topics.
-func (m *Migration) gaveUp(ctx context.Context, plan *offsetmap.Plan, later []*offsetmap.Plan) error {
+func (m *Migration) checkAborted(ctx context.Context, plan *offsetmap.Plan, later []*offsetmap.Plan) error {
 	topics := engine.WaveTopics(plan)
 	entries, err := m.cfg.Journal.Read(ctx)
 	if err != nil {
-		return preflight.Blocked([]offsetmap.Finding{unreadable(err)})
+		return preflight.Blocked([]offsetmap.Finding{unreadableJournalFinding(err)})
 	}
 	for _, p := range later {
-		if err := m.usable(p); err != nil {
+		if err := m.checkPlan(p); err != nil {
 			return fmt.Errorf("the plan of an aborted wave: %w", err)
 		}
 		if !history.RolledBack(entries, m.cfg.Connector, p.Digest) {
@@ -145,9 +145,9 @@ func (m *Migration) gaveUp(ctx context.Context, plan *offsetmap.Plan, later []*o
 	return nil
 }
 
-// mayBeGiven validates the new config before the connector is stopped. It returns the topics
+// checkNewConfig validates the new config before the connector is stopped. It returns the topics
 // that the config adds, and the findings that the caller has waived.
-func (m *Migration) mayBeGiven(ctx context.Context, plan *offsetmap.Plan, acceptances []offsetmap.Acceptance) (added []string, accepted []offsetmap.Finding, err error) {
+func (m *Migration) checkNewConfig(ctx context.Context, plan *offsetmap.Plan, acceptances []offsetmap.Acceptance) (added []string, accepted []offsetmap.Finding, err error) {
 	topics := engine.WaveTopics(plan)
 	for _, t := range m.cfg.Topics {
 		topics[t] = true
@@ -161,23 +161,23 @@ func (m *Migration) mayBeGiven(ctx context.Context, plan *offsetmap.Plan, accept
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: the version of MirrorMaker 2: %w", ErrNotKnown, err)
 	}
-	for _, f := range preflight.Lint(m.given, preflight.LintOptions{Version: version, Topics: slices.Sorted(maps.Keys(topics))}) {
+	for _, f := range preflight.Lint(m.connectorConfig, preflight.LintOptions{Version: version, Topics: slices.Sorted(maps.Keys(topics))}) {
 		if !f.Unmade { // the next preflight runs the checks that need a cluster
 			findings = append(findings, f)
 		}
 	}
-	differences := facts.OtherConfig(m.given)
-	if info, ok := facts.Connector.Get(); ok && keepsTargets(plan, info.Config, m.given) {
+	differences := facts.OtherConfig(m.connectorConfig)
+	if info, ok := facts.Connector.Get(); ok && keepsTargets(plan, info.Config, m.connectorConfig) {
 		differences = slices.DeleteFunc(differences, func(d offsetmap.Finding) bool { return mm2config.IsNamingKey(d.Scope) })
 	}
 	findings = append(findings, otherSettings(differences)...)
-	if alias := m.given["source.cluster.alias"]; alias != plan.Body.Connector.SourceAlias {
+	if alias := m.connectorConfig["source.cluster.alias"]; alias != plan.Body.Connector.SourceAlias {
 		findings = append(findings, offsetmap.Finding{
 			Check: "offsets/foreign", Severity: offsetmap.Block, Scope: alias, Acceptable: offsetmap.Never,
 			Detail: fmt.Sprintf("the config has source.cluster.alias %q, but Connect's offsets are stored under %q, so no task would read them", alias, plan.Body.Connector.SourceAlias),
 		})
 	}
-	added, err = facts.NewlyCopied(m.given)
+	added, err = facts.NewlyCopied(m.connectorConfig)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: which topics the config selects: %w", ErrNotKnown, err)
 	}
@@ -233,19 +233,19 @@ func (m *Migration) putConfig(ctx context.Context, plan *offsetmap.Plan, o *obse
 	ends := append(targetEnds(plan, seen), earlierEnds(seen)...)
 	stored, _ := seen.Stored.Get()
 	intent := journal.Entry{
-		Act: journal.OpReconfigure, Plan: plan.Digest, Detail: "config " + o.wave.wanted, Request: m.request(http.MethodPut, "/config"),
+		Act: journal.OpReconfigure, Plan: plan.Digest, Detail: "config " + o.wave.wantedConfig, Request: m.request(http.MethodPut, "/config"),
 		Accepted: slices.Concat(o.wave.accepted, accepted),
-		Stood:    stoodAt(engine.WaveTopics(plan), stored.Offsets), Ends: ends, CameTo: cameTo(ends, stored.Offsets),
+		Stood:    topicOffsets(engine.WaveTopics(plan), stored.Offsets), Ends: ends, CameTo: progressOf(ends, stored.Offsets),
 		Settled: settledAt(stored.Offsets, seen.Active),
 	}
-	return m.actAfter(ctx, o.entries, intent, func(ctx context.Context) error {
-		if _, err := m.cfg.Connect.ReplaceConfig(ctx, m.cfg.Connector, m.given); err != nil {
+	return m.performAfter(ctx, o.entries, intent, func(ctx context.Context) error {
+		if _, err := m.cfg.Connect.ReplaceConfig(ctx, m.cfg.Connector, m.connectorConfig); err != nil {
 			return err
 		}
 		if err := m.awaitConfig(ctx); err != nil {
 			return err
 		}
-		status, err := m.firstStatus(ctx)
+		status, err := m.awaitFirstStatus(ctx)
 		switch {
 		case err != nil:
 			return fmt.Errorf("%w: whether connector %s is still STOPPED: %w", ErrOutcomeUnknown, m.cfg.Connector, err)
@@ -271,7 +271,7 @@ func (m *Migration) awaitConfig(ctx context.Context) error {
 	const pause = 100 * time.Millisecond
 	for deadline := m.now().Add(m.readBack); ; {
 		info, err := m.cfg.Connect.Connector(ctx, m.cfg.Connector)
-		if err == nil && maps.Equal(info.Config.Redacted(), m.given.Redacted()) {
+		if err == nil && maps.Equal(info.Config.Redacted(), m.connectorConfig.Redacted()) {
 			return nil
 		}
 		if !m.now().Before(deadline) {
@@ -294,8 +294,8 @@ func earlierEnds(seen engine.Observed) (ends []journal.PartitionEnd) {
 	return ends
 }
 
-// stoodAt summarizes Connect's offsets for each topic, including topics without offsets.
-func stoodAt(topics map[string]bool, stored history.Offsets) map[string]string {
+// topicOffsets summarizes Connect's offsets for each topic, including topics without offsets.
+func topicOffsets(topics map[string]bool, stored history.Offsets) map[string]string {
 	all, out := engine.StoodAt(stored), make(map[string]string, len(topics))
 	for t := range topics {
 		out[t] = all[t]
@@ -331,27 +331,27 @@ func (m *Migration) ResumeWave(ctx context.Context, plan *offsetmap.Plan, approv
 }
 
 func (m *Migration) continueWave(ctx context.Context, plan *offsetmap.Plan, approval Approval, o ReconfigureOptions) (*Started, error) {
-	if err := errors.Join(approval.check(plan), m.usable(plan)); err != nil {
+	if err := errors.Join(approval.check(plan), m.checkPlan(plan)); err != nil {
 		return nil, fmt.Errorf("%s: %w", engine.Continue, err)
 	}
-	if err := m.gaveUp(ctx, plan, o.GivenUp); err != nil {
+	if err := m.checkAborted(ctx, plan, o.GivenUp); err != nil {
 		return nil, fmt.Errorf("%s: %w", engine.Continue, err)
 	}
 	return locked(ctx, m, string(engine.Continue), func(ctx context.Context) (*Started, error) { return m.continueLocked(ctx, plan, approval, o) })
 }
 
 func (m *Migration) continueLocked(ctx context.Context, plan *offsetmap.Plan, approval Approval, o ReconfigureOptions) (*Started, error) {
-	r, err := m.walk(ctx, engine.Continue, plan, approval.By, wave{givenUp: o.givenUp(), acceptances: o.Acceptances})
+	r, err := m.walk(ctx, engine.Continue, plan, approval.By, wave{aborted: o.abortedWaves(), acceptances: o.Acceptances})
 	if err != nil {
 		return nil, err
 	}
-	behind := resumed{goal: engine.Continue, plan: plan, now: r.did(engine.Resume)}
-	if behind.now {
+	check := resumeCheck{goal: engine.Continue, plan: plan, sentByThisCall: r.did(engine.Resume)}
+	if check.sentByThisCall {
 		stored, _ := r.seen.Stored.Get()
-		behind.from = stored.Offsets
+		check.from = stored.Offsets
 	} else {
 		history, _ := r.seen.History.Get()
-		behind.from = history.From
+		check.from = history.From
 	}
-	return m.runs(ctx, behind)
+	return m.confirmRunning(ctx, check)
 }

@@ -36,7 +36,7 @@ type Failback struct {
 // LastFailback returns the last failback. It reads the entries of every connector, because
 // a savepoint is outdated for all of them.
 func LastFailback(entries []journal.Entry) Failback {
-	sent := HandBacks(entries)
+	sent := SentFailbacks(entries)
 	if len(sent) == 0 {
 		return Failback{}
 	}
@@ -55,9 +55,9 @@ func LastFailback(entries []journal.Entry) Failback {
 	return h
 }
 
-// HandBacks returns the indexes of the entries that began a failback, except those that
+// SentFailbacks returns the indexes of the entries that began a failback, except those that
 // certainly failed.
-func HandBacks(entries []journal.Entry) []int {
+func SentFailbacks(entries []journal.Entry) []int {
 	var sent []int
 	for i, e := range entries {
 		switch {
@@ -153,7 +153,7 @@ type Failbacks struct {
 func FailbacksOf(entries []journal.Entry, connector, digest string, to Destination) (h Failbacks) {
 	h.Plans = HandedByOthers(entries, digest, to)
 	ours := func(e journal.Entry) bool { return IsFailback(e.Act) && e.Plan == digest && e.Connector == connector }
-	for _, i := range HandBacks(entries) {
+	for _, i := range SentFailbacks(entries) {
 		switch e := entries[i]; {
 		case !ours(e):
 		case formOf(e) == to:

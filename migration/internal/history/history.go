@@ -125,7 +125,7 @@ func Replay(entries []journal.Entry, connector, digest string, halted bool, give
 	if last := LastFailback(entries); h.Planned && last.Plan != digest && last.Forbids(savepoint) {
 		handed = last.Plan
 	}
-	h.GaveBack = slices.ContainsFunc(HandBacks(entries), func(i int) bool { return entries[i].Plan == digest && entries[i].Connector == connector })
+	h.GaveBack = slices.ContainsFunc(SentFailbacks(entries), func(i int) bool { return entries[i].Plan == digest && entries[i].Connector == connector })
 	proofs := ProofsIn(entries, connector, digest)
 	h.ProofFailed, h.TopicIDs = len(proofs.Failed) > 0, proofs.TopicIDs
 	h.Proven = h.Proven && !h.ProofFailed

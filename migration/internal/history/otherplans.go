@@ -39,7 +39,7 @@ func HandedByOthers(entries []journal.Entry, digest string, to Destination) map[
 		return journal.Entry{}
 	}
 	own, out := planned(digest), map[string]Destination{}
-	for _, i := range HandBacks(entries) {
+	for _, i := range SentFailbacks(entries) {
 		e := entries[i]
 		if e.Plan == digest || i < made[digest] {
 			continue
