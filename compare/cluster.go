@@ -96,9 +96,9 @@ func (c *cluster) log(tp offsetmap.TopicPartition) (span, error) {
 	case measured:
 		return s, nil
 	case t.Missing():
-		return s, fmt.Errorf("the %s has no topic %s", c.side, tp.Topic)
+		return s, fmt.Errorf("the %s has %w %s", c.side, ErrNoTopic, tp.Topic)
 	case !t.Has(tp.Partition):
-		return s, fmt.Errorf("the %s has no partition %s; if the copy repartitions records, ignore partition numbers", c.side, tp)
+		return s, fmt.Errorf("the %s has %w %s; if the copy repartitions records, ignore partition numbers", c.side, ErrNoPartition, tp)
 	}
 	return s, fmt.Errorf("the %s offsets of %s could not be read: %w", c.side, tp, cmp.Or(c.unmeasured.Reason(tp), errNoOffsets))
 }

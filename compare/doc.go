@@ -10,6 +10,8 @@
 // offset. It writes nothing to either cluster and joins no consumer group. Its clients need
 // the Read and DescribeConfigs ACLs on the topics.
 //
+// [Options.Select] chooses the topics by a pattern, or from a MirrorSourceConnector.
+//
 // # What is proven
 //
 // A partition is proven when the target has every source record, unaltered and in order, up

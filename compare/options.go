@@ -18,7 +18,7 @@ import (
 type Options struct {
 	// Source and Target are the client options of each cluster: seed brokers, TLS and SASL.
 	Source, Target []kgo.Opt
-	// Topics maps each source topic to the name of its copy.
+	// Topics maps each source topic to the name of its copy. [Options.Select] can fill it in.
 	Topics map[string]string
 
 	// Since starts each partition at its first record with this timestamp or a later one. By
@@ -74,7 +74,7 @@ func (o *Options) validate() error {
 		if err := errors.Join(offsetmap.ValidateTopic(source), offsetmap.ValidateTopic(target)); err != nil {
 			bad("topic %q and its copy %q: %w", source, target, err)
 		} else if other, taken := sourceOf[target]; taken {
-			bad("the topics %s and %s have the same target %s: compare them one at a time", other, source, target)
+			bad("the topics %s and %s have the same target %s: compare them one at a time, and allow other writers", other, source, target)
 		}
 		sourceOf[target] = source
 	}

@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -18,6 +19,10 @@ var (
 	ErrNotProven = errors.New("not proven")
 	// ErrInvalid means that the options are wrong, or do not fit the clusters or the checkpoint.
 	ErrInvalid = errors.New("invalid comparison")
+	// ErrNoTopic and ErrNoPartition accompany [ErrNotProven] if the target lacks the topic or
+	// the partition of a copy.
+	ErrNoTopic     = errors.New("no topic")
+	ErrNoPartition = errors.New("no partition")
 )
 
 // invalidError matches [ErrInvalid], and keeps its own message.
@@ -96,6 +101,7 @@ type Partition struct {
 
 	missing []proof.OffsetRun
 	topicID offsetmap.TopicID
+	skipped error // why the partition could not be compared at all
 }
 
 // A Fault names one record by its offsets. An offset is -1 if there is none, or it is not known.
@@ -187,7 +193,8 @@ func (r *Report) interrupted(err error) *Report {
 	out := *r
 	out.Outcome, out.Partitions = NotProven, slices.Clone(r.Partitions)
 	for i := range out.Partitions {
-		out.Partitions[i].Outcome, out.Partitions[i].Reason = NotProven, err.Error()
+		p := &out.Partitions[i]
+		p.Outcome, p.Reason, p.skipped = NotProven, err.Error(), nil
 	}
 	return &out
 }
@@ -205,7 +212,7 @@ func (r *Report) Err() error {
 	}
 	p := r.Partitions[first]
 	if r.Outcome == NotProven {
-		return fmt.Errorf("%w: %s-%d: %s", ErrNotProven, p.Topic, p.Partition, p.Reason)
+		return fmt.Errorf("%w: %s-%d: %w", ErrNotProven, p.Topic, p.Partition, cmp.Or(p.skipped, errors.New(p.Reason)))
 	}
 	where := ""
 	if len(p.Faults) > 0 {

@@ -114,7 +114,7 @@ func (r *round) divide() {
 		r.results[p.source()] = p
 		p.Reason = "the comparison ended before this partition was read"
 		if err := r.assign(p); err != nil {
-			p.Reason = err.Error()
+			p.Reason, p.skipped = err.Error(), err
 		}
 	}
 }

@@ -21,9 +21,9 @@ const (
 var layers = []string{
 	"internal/config internal/shadow internal/kubelease",
 	"drill report telemetry/otelobserver telemetry/promobserver telemetry/slogobserver migration/evidence diagnose",
-	"migration delay loops schemaids translate",
+	"compare migration delay loops schemaids translate",
 	"migration/lock migration/internal/history internal/delivery flow",
-	"assess compare migration/journal preflight",
+	"assess migration/journal preflight",
 	"predecessor stores clientprops connectrest/connecttest",
 	"internal/krb5 internal/peek",
 	"internal/proof flinkstate flinkstate/flinkrest connectrest mm2record internal/engine",

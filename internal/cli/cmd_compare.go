@@ -19,6 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/compare"
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/cli/metrics"
+	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -79,8 +80,8 @@ The connector's Kafka credentials are never used.`, "", nil)
 		if err != nil {
 			return err
 		}
-		if err := a.locate(cmd.Context(), &f.copyFlags, &o); err != nil {
-			return err
+		if err := a.selectCopy(cmd.Context(), &f.copyFlags, &o); err != nil {
+			return invalidAsUsage(err)
 		}
 		if f.isolation != "" {
 			o.ReadUncommitted = f.isolation == string(offsetmap.ReadUncommitted)
@@ -167,11 +168,8 @@ func (a *app) compare(ctx context.Context, f *compareFlags, o compare.Options) e
 		a.note("metrics: http://%s/metrics", at)
 	}
 	r, verdict := a.compared(ctx, f, o, m)
-	if errors.Is(verdict, compare.ErrInvalid) && r == nil {
-		return usagef("%v", verdict)
-	}
 	if r == nil {
-		return verdict
+		return invalidAsUsage(verdict)
 	}
 	m.Report(r)
 	if err := a.printValue(r, func(w io.Writer) { comparisonTable(w, r) }); err != nil {
@@ -186,19 +184,29 @@ func (a *app) compare(ctx context.Context, f *compareFlags, o compare.Options) e
 	if f.metricsAddr != "" {
 		a.awaitScrape(ctx, m)
 	}
-	if r.Outcome == compare.Failed {
-		return differsError{verdict, differsHint(r, f.export != "")}
+	switch {
+	case r.Outcome == compare.Empty && errors.Is(verdict, compare.ErrNotProven) && ctx.Err() == nil:
+		return verdictError{verdict, "check --source and the topics, or give an earlier --since"}
+	case r.Outcome == compare.Failed:
+		return verdictError{verdict, differsHint(r, f.export != "")}
 	}
 	return verdict
 }
 
-// differsError is the verdict of a failed comparison, with a hint that fits its faults.
-type differsError struct {
+func invalidAsUsage(err error) error {
+	if errors.Is(err, compare.ErrInvalid) {
+		return &config.UsageError{Err: err}
+	}
+	return err
+}
+
+// verdictError is the verdict of a comparison, with a hint that fits its report.
+type verdictError struct {
 	error
 	hint string
 }
 
-func (e differsError) Unwrap() error { return e.error }
+func (e verdictError) Unwrap() error { return e.error }
 
 // differsHint names the flags that could explain the faults of a failed comparison.
 func differsHint(r *compare.Report, exported bool) string {
@@ -280,21 +288,19 @@ func (a *app) exportMissing(ctx context.Context, path string, r *compare.Report,
 // compareHint returns the next step after an error. It does not repeat the command, which may
 // hold a password.
 func compareHint(err error) string {
-	_, unreached := errors.AsType[unreachedError](err)
-	differs, failed := errors.AsType[differsError](err)
+	_, unreached := errors.AsType[*compare.ClusterError](err)
+	verdict, hinted := errors.AsType[verdictError](err)
 	switch {
-	case failed:
-		return differs.hint
+	case hinted:
+		return verdict.hint
 	case errors.Is(err, errInterrupted):
 		return "run the same command again; with --resume FILE, a run continues where the last one stopped"
 	case unauthorized(err):
 		return "grant the Read, Describe and DescribeConfigs ACLs on the topics of both clusters, then run the same command again"
-	case strings.Contains(err.Error(), " has no topic "):
+	case errors.Is(err, compare.ErrNoTopic):
 		return "check the topic's name; if the copy has another name, use --topic SOURCE=TARGET or --target-prefix"
-	case strings.Contains(err.Error(), " has no partition "):
+	case errors.Is(err, compare.ErrNoPartition):
 		return "if the copy repartitions records, add --ignore partition"
-	case strings.Contains(err.Error(), " has no record "):
-		return "check --source and the topics, or give an earlier --since"
 	case errors.Is(err, compare.ErrNotProven):
 		return "if the copy lags, run the same command with more time (--wait, --within); if old records have expired, add --since"
 	case accessHint("compare", err) != "":

@@ -1,0 +1,144 @@
+package compare
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/flow"
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// Connector is the MirrorSourceConnector that makes a copy. Make one with [ReadConnector].
+type Connector struct {
+	// Source and Target are the bootstrap.servers of each cluster in the connector's config, as
+	// comma-separated lists. Each is empty if the config has none, or refers to a config
+	// provider. [Options.Select] does not connect to them, and uses no credentials of the config.
+	Source, Target string
+
+	connector flow.Connector
+	// The connector writes to workerCluster, unless its producer has its own brokers.
+	workerCluster string
+	ownProducer   bool
+}
+
+// ReadConnector reads a connector for [Selection]. It fails if the workers do not answer the
+// first request within ten seconds. The error wraps [ErrInvalid] if the connector does not
+// exist, or is not a MirrorSourceConnector.
+func ReadConnector(ctx context.Context, connect *connectrest.Client, name string) (*Connector, error) {
+	if connect == nil {
+		return nil, invalidf("the Connect client is nil")
+	}
+	first, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	names, err := connect.Connectors(first)
+	if err != nil {
+		return nil, err
+	}
+	if !slices.Contains(names, name) {
+		return nil, invalidf("there is no connector %q; the workers have %s", name, cmp.Or(english.Few(names), "none"))
+	}
+	config, err := connect.Config(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	if !connectrest.IsMirrorSource(strings.TrimSpace(config["connector.class"])) {
+		return nil, invalidf("connector %s is not a MirrorSourceConnector"+withoutConnector, name)
+	}
+	plugins, err := connect.Plugins(ctx)
+	if err != nil {
+		return nil, err
+	}
+	version, err := preflight.Facts{Plugins: offsetmap.Known(plugins)}.MirrorVersion()
+	if err != nil {
+		return nil, err
+	}
+	worker, err := connect.Info(ctx)
+	if err != nil {
+		return nil, err
+	}
+	settings := mm2config.Settings{Config: config}
+	reads, _ := settings.Bootstrap(mm2config.SourceConsumer)
+	writes, _ := settings.Bootstrap(mm2config.DataProducer)
+	creates, _ := settings.Bootstrap(mm2config.TargetAdmin)
+	return &Connector{
+		Source: literal(reads), Target: literal(cmp.Or(writes, creates)),
+		connector:     flow.Connector{Name: name, Config: config, Version: version, Connect: connect},
+		workerCluster: worker.KafkaClusterID, ownProducer: writes != "",
+	}, nil
+}
+
+const withoutConnector = "; name the clusters and the topics instead"
+
+// literal returns a setting's value, or "" if the value refers to a config provider.
+func literal(value string) string {
+	if mm2config.Reference(value) != "" {
+		return ""
+	}
+	return value
+}
+
+func (c *Connector) flow(source, target *flow.Cluster) (*flow.Flow, error) {
+	if c.connector.Connect == nil {
+		return nil, invalidf("the connector was not read by ReadConnector")
+	}
+	f, err := flow.New(c.connector, source, target)
+	if err != nil {
+		return nil, invalidf("connector %s: %s"+withoutConnector, c.connector.Name, c.connector.Config.Scrub(err.Error()))
+	}
+	return f, nil
+}
+
+func (c *Connector) warnings(target *flow.Cluster) (all []string) {
+	if !c.ownProducer && c.workerCluster != target.ID {
+		all = append(all, fmt.Sprintf("the connector writes to its workers' cluster %s, but the target is cluster %s: check the target's brokers", c.workerCluster, target.ID))
+	}
+	if transforms := c.connector.Transforms(); transforms != "" {
+		all = append(all, fmt.Sprintf("the connector has transforms (%s): records that they change or drop count as faults", transforms))
+	}
+	return all
+}
+
+// copiedTopics lists the topics of a connector. A listing omits topics without the Describe ACL,
+// and a verdict must not silently leave those out. Topics that the connector's config or offsets
+// name are therefore included unless the brokers say that they do not exist.
+func copiedTopics(ctx context.Context, f *flow.Flow) ([]string, error) {
+	topics, err := f.Topics(ctx)
+	if err != nil {
+		return nil, err
+	}
+	unlisted := map[string]bool{}
+	for _, entry := range mm2config.SplitList(f.Config["topics"]) {
+		unlisted[entry] = true
+	}
+	stored, _ := f.Stored(ctx) // workers before Kafka 3.5 do not serve offsets
+	for tp := range stored {
+		unlisted[tp.Topic] = true
+	}
+	maps.DeleteFunc(unlisted, func(topic string, _ bool) bool {
+		_, listed := slices.BinarySearch(topics, topic)
+		copied, _ := f.Copies(topic)
+		return listed || !copied || offsetmap.ValidateTopic(topic) != nil
+	})
+	if len(unlisted) == 0 {
+		return topics, nil
+	}
+	names := slices.Sorted(maps.Keys(unlisted))
+	found, err := kafkaread.Topics(ctx, kadm.NewClient(f.Source.Client), names...)
+	if _, denied := errors.AsType[*kadm.AuthError](err); err != nil && !denied {
+		return nil, fmt.Errorf("source: %w", err)
+	}
+	return append(topics, slices.DeleteFunc(names, func(topic string) bool { return found.Topics[topic].Missing() })...), nil
+}

@@ -1,0 +1,128 @@
+package compare_test
+
+import (
+	"errors"
+	"maps"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/compare"
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
+)
+
+type topics = map[string]string
+
+func withTopics(t *testing.T, names ...string) *cluster {
+	t.Helper()
+	c := start(t, 1)
+	created, err := c.admin.CreateTopics(t.Context(), 1, 1, nil, names...)
+	check(t, errors.Join(err, created.Error()))
+	return c
+}
+
+func TestSelectByPattern(t *testing.T) {
+	t.Parallel()
+	source, target := withTopics(t, "orders-eu", "payments", "mm2-offsets.eu.internal"), start(t, 1)
+	for name, c := range map[string]struct {
+		named     topics
+		selection compare.Selection
+		want      topics
+		refusal   string
+	}{
+		"whole names only":       {selection: compare.Selection{Pattern: "orders|pay"}, want: topics{"orders": "orders"}},
+		"no internal topic":      {selection: compare.Selection{Pattern: "mm2.*|payments"}, want: topics{"payments": "payments"}},
+		"a given name is kept":   {named: topics{"orders": "dr"}, selection: compare.Selection{Pattern: "orders.*", Prefix: "eu."}, want: topics{"orders": "dr", "orders-eu": "eu.orders-eu"}},
+		"an empty name is set":   {named: topics{"orders": ""}, selection: compare.Selection{Prefix: "eu."}, want: topics{"orders": "eu.orders"}},
+		"no match":               {named: topics{"orders": ""}, selection: compare.Selection{Pattern: "order"}, refusal: "matches no whole topic name"},
+		"invalid pattern":        {selection: compare.Selection{Pattern: "a)|(b"}, refusal: "`a)|(b`"},
+		"invalid prefix":         {selection: compare.Selection{Prefix: "eu/"}, refusal: `"eu/"`},
+		"prefix and a connector": {selection: compare.Selection{Prefix: "eu.", Connector: &compare.Connector{}}, refusal: "cannot be combined"},
+		"zero connector":         {selection: compare.Selection{Connector: &compare.Connector{}}, refusal: "ReadConnector"},
+	} {
+		o := compare.Options{Source: source.options, Target: target.options, Topics: maps.Clone(c.named)}
+		_, err := o.Select(t.Context(), c.selection)
+		switch {
+		case c.refusal == "" && (err != nil || !maps.Equal(o.Topics, c.want)):
+			t.Errorf("%s: got %v and %v, want %v", name, o.Topics, err, c.want)
+		case c.refusal != "" && (!errors.Is(err, compare.ErrInvalid) || !strings.Contains(err.Error(), c.refusal) || !maps.Equal(o.Topics, c.named)):
+			t.Errorf("%s: got %v and %v, want unchanged topics and ErrInvalid with %q", name, o.Topics, err, c.refusal)
+		}
+	}
+}
+
+func TestSelectFromAConnector(t *testing.T) {
+	t.Parallel()
+	source, target := withTopics(t, "payments", "audit"), start(t, 1)
+	worker, err := connecttest.NewWorker(t.Context(), target.broker.ListenAddrs())
+	check(t, err)
+	defer worker.Close()
+	connect, err := connectrest.New(worker.URL)
+	check(t, err)
+	defer connect.CloseIdleConnections()
+	from, to := source.broker.ListenAddrs()[0], target.broker.ListenAddrs()[0]
+	_, err = connect.Create(t.Context(), connectrest.CreateRequest{Name: "dr", InitialState: connectrest.StateStopped, Config: connectrest.Config{
+		"connector.class": "org.apache.kafka.connect.mirror.MirrorSourceConnector", "topics": "orders,payments,refunds",
+		"source.cluster.alias": "eu", "source.cluster.bootstrap.servers": from, "target.cluster.bootstrap.servers": to,
+	}})
+	check(t, err)
+
+	if _, err := compare.ReadConnector(t.Context(), connect, "other"); !errors.Is(err, compare.ErrInvalid) {
+		t.Errorf("an unknown connector: got %v, want ErrInvalid", err)
+	}
+	connector, err := compare.ReadConnector(t.Context(), connect, "dr")
+	check(t, err)
+	if connector.Source != from || connector.Target != to {
+		t.Errorf("got the brokers %s and %s, want %s and %s", connector.Source, connector.Target, from, to)
+	}
+	for _, c := range []struct {
+		named   topics
+		pattern string
+		want    topics
+	}{
+		{want: topics{"orders": "eu.orders", "payments": "eu.payments"}},
+		{pattern: "audit|pay.*", want: topics{"payments": "eu.payments"}},
+		{named: topics{"orders": ""}, want: topics{"orders": "eu.orders"}},
+	} {
+		o := compare.Options{Source: source.options, Target: target.options, Topics: c.named}
+		warnings, err := o.Select(t.Context(), compare.Selection{Connector: connector, Pattern: c.pattern})
+		if err != nil || warnings != nil || !maps.Equal(o.Topics, c.want) || !o.ReadUncommitted {
+			t.Errorf("%v, %q: got %v, %q, %v and ReadUncommitted %t, want %v uncommitted", c.named, c.pattern, o.Topics, warnings, err, o.ReadUncommitted, c.want)
+		}
+	}
+	other, err := fakekafka.NewCluster(kfake.NumBrokers(1), kfake.ClusterID("other"))
+	check(t, err)
+	defer other.Close()
+	o := compare.Options{Source: source.options, Target: []kgo.Opt{kgo.SeedBrokers(other.ListenAddrs()...)}}
+	if warnings, err := o.Select(t.Context(), compare.Selection{Connector: connector}); err != nil || len(warnings) != 1 || !strings.Contains(warnings[0], "workers' cluster") {
+		t.Errorf("another target: got %q and %v, want a warning about the workers' cluster", warnings, err)
+	}
+}
+
+func TestSelectNamesTheClusterThatDoesNotAnswer(t *testing.T) {
+	t.Parallel()
+	source, target := start(t, 1), start(t, 1)
+	target.broker.Close()
+	o := compare.Options{Source: source.options, Target: append(target.options, kgo.RequestRetries(0))}
+	_, err := o.Select(t.Context(), compare.Selection{Pattern: ".*"})
+	if failed, ok := errors.AsType[*compare.ClusterError](err); !ok || failed.Side != "target" {
+		t.Errorf("got %v, want a ClusterError of the target", err)
+	}
+}
+
+func TestRunReportsWhatTheTargetLacks(t *testing.T) {
+	t.Parallel()
+	source := start(t, 2).write(changed(orders(0, 1), func(_ int, r *kgo.Record) { r.Partition = 1 }))
+	o := options(source, start(t, 1))
+	if err := run(t, o, compare.NotProven).Err(); !errors.Is(err, compare.ErrNoPartition) || errors.Is(err, compare.ErrNoTopic) {
+		t.Errorf("got %v, want ErrNoPartition only", err)
+	}
+	o.Topics["orders"] = "absent"
+	if err := run(t, o, compare.NotProven).Err(); !errors.Is(err, compare.ErrNoTopic) {
+		t.Errorf("got %v, want ErrNoTopic", err)
+	}
+}
