@@ -18,7 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
-	"github.com/flinkmm2/flinkmm2/internal/testing/fakeflink"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -27,7 +27,7 @@ import (
 // runningJob is a Flink job that copies orders-0 and orders-1, and a worker without a connector.
 type runningJob struct {
 	*wayBack
-	flink      *fakeflink.Cluster
+	flink      *flinktest.Cluster
 	savepoints string
 	request    migration.CutoverRequest
 	noREST     bool // the migration is not told about Flink's REST API
@@ -37,12 +37,12 @@ type runningJob struct {
 	endLoad func()
 }
 
-func newRunningJob(t *testing.T, changes ...func(*fakeflink.Config)) *runningJob {
+func newRunningJob(t *testing.T, changes ...func(*flinktest.Config)) *runningJob {
 	t.Helper()
 	return newRunningJobOn(t, newestWorker, changes...)
 }
 
-func newRunningJobOn(t *testing.T, workerVersion string, changes ...func(*fakeflink.Config)) *runningJob {
+func newRunningJobOn(t *testing.T, workerVersion string, changes ...func(*flinktest.Config)) *runningJob {
 	t.Helper()
 	w := &wayBack{T: t, clock: &clock{}, source: newSide(t, "the-source"), target: newSide(t, "the-target")}
 	w.source.produce(t, 0, 20)
@@ -62,16 +62,16 @@ func newRunningJobOn(t *testing.T, workerVersion string, changes ...func(*fakefl
 		MaxDuplicates:  offsetmap.Attest(int64(0), "li", "agreed"),
 	}
 	w.journal = journal.NewFile(filepath.Join(j.request.Dir, "journal.jsonl"))
-	cfg := fakeflink.Config{Source: w.source.ListenAddrs(), Target: w.target.ListenAddrs(), Topics: []string{"orders"}, SavepointDir: "file://" + j.savepoints}
+	cfg := flinktest.Config{Source: w.source.ListenAddrs(), Target: w.target.ListenAddrs(), Topics: []string{"orders"}, SavepointDir: "file://" + j.savepoints}
 	for _, change := range changes {
 		change(&cfg)
 	}
-	j.flink = fakeflink.Start(t, cfg)
+	j.flink = flinktest.Start(t, cfg)
 	j.flink.CatchUp()
 	return j
 }
 
-func applicationMode(cfg *fakeflink.Config) { cfg.Application = true }
+func applicationMode(cfg *flinktest.Config) { cfg.Application = true }
 
 func (j *runningJob) must(err error) {
 	j.Helper()
@@ -136,7 +136,7 @@ func (j *runningJob) process(options ...migration.Option) *process {
 		w.beside = j.wrap(w.beside)
 	}
 	if !j.noREST {
-		w.options = append(w.options, migration.WithFlink(flink, flinkrest.Job{Name: fakeflink.JobName}))
+		w.options = append(w.options, migration.WithFlink(flink, flinkrest.Job{Name: flinktest.JobName}))
 	}
 	p.Migration = w.over(j.source.admin, mortalJournal{j.journal, p})
 	return p

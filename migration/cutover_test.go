@@ -18,8 +18,8 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/delivery"
-	"github.com/flinkmm2/flinkmm2/internal/testing/fakeflink"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
@@ -58,8 +58,8 @@ func TestCutoverHaltsUntilThePlanIsApproved(t *testing.T) {
 
 func TestCutoverWithAnApprovedDraftNeitherHaltsNorSleeps(t *testing.T) {
 	t.Parallel()
-	for name, mode := range map[string]func(*fakeflink.Config){
-		"session":     func(cfg *fakeflink.Config) { cfg.Refresh = time.Minute }, // no step may wait for the cache
+	for name, mode := range map[string]func(*flinktest.Config){
+		"session":     func(cfg *flinktest.Config) { cfg.Refresh = time.Minute }, // no step may wait for the cache
 		"application": applicationMode,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -99,7 +99,7 @@ func TestCutoverRefusesBeforeTheStop(t *testing.T) {
 	t.Parallel()
 	declined := errors.New("declined")
 	for name, c := range map[string]struct {
-		flink func(*fakeflink.Config)
+		flink func(*flinktest.Config)
 		// arrange returns the digest to approve.
 		arrange func(*runningJob) string
 		is      error
@@ -131,13 +131,13 @@ func TestCutoverRefusesBeforeTheStop(t *testing.T) {
 			j.request.Attestations.AutoRestartOff = nil
 			return ""
 		}},
-		"no savepoint directory":  {text: "set flink.savepointDir", flink: func(cfg *fakeflink.Config) { cfg.SavepointDir = "" }},
-		"an unwritable directory": {text: "keeps running, but a trial savepoint", flink: func(cfg *fakeflink.Config) { cfg.SavepointDir = "nowhere://savepoints" }},
+		"no savepoint directory":  {text: "set flink.savepointDir", flink: func(cfg *flinktest.Config) { cfg.SavepointDir = "" }},
+		"an unwritable directory": {text: "keeps running, but a trial savepoint", flink: func(cfg *flinktest.Config) { cfg.SavepointDir = "nowhere://savepoints" }},
 		"an unreadable savepoint": {is: os.ErrPermission, text: "the job keeps running", arrange: func(j *runningJob) string {
 			j.request.Read = func(context.Context, string) (*flinkstate.Snapshot, error) { return nil, os.ErrPermission }
 			return ""
 		}},
-		"Flink 1.14": {text: "cannot be repeated safely on Flink 1.14.6", flink: func(cfg *fakeflink.Config) { cfg.Version = "1.14.6" }},
+		"Flink 1.14": {text: "cannot be repeated safely on Flink 1.14.6", flink: func(cfg *flinktest.Config) { cfg.Version = "1.14.6" }},
 		"a savepoint that did not stop the job": {text: "does not stop the job", arrange: func(j *runningJob) string {
 			var err error
 			j.request.StoppedAt, err = j.flink.Savepoint(j.savepoints)
@@ -149,7 +149,7 @@ func TestCutoverRefusesBeforeTheStop(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			if c.flink == nil {
-				c.flink = func(*fakeflink.Config) {}
+				c.flink = func(*flinktest.Config) {}
 			}
 			j, digest := newRunningJob(t, c.flink), ""
 			if c.arrange != nil {
@@ -165,7 +165,7 @@ func TestCutoverRefusesBeforeTheStop(t *testing.T) {
 
 func TestCutoverRefusesAJobThatFilters(t *testing.T) {
 	t.Parallel()
-	j := newRunningJob(t, func(cfg *fakeflink.Config) {
+	j := newRunningJob(t, func(cfg *flinktest.Config) {
 		cfg.Change = func(r *kgo.Record) bool { return !bytes.ContainsAny(r.Value, "357") }
 	})
 	_, err := j.process().cutover("")

@@ -11,13 +11,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
-	"github.com/flinkmm2/flinkmm2/internal/testing/fakeflink"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // idleJob returns a cluster whose job has nothing to copy, and a request to stop that job.
-func idleJob(t *testing.T, cfg fakeflink.Config, opts ...Option) (*fakeflink.Cluster, *Client, SavepointRequest) {
+func idleJob(t *testing.T, cfg flinktest.Config, opts ...Option) (*flinktest.Cluster, *Client, SavepointRequest) {
 	t.Helper()
 	kafka, err := fakekafka.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "orders"))
 	if err != nil {
@@ -25,7 +25,7 @@ func idleJob(t *testing.T, cfg fakeflink.Config, opts ...Option) (*fakeflink.Clu
 	}
 	t.Cleanup(kafka.Close)
 	cfg.Source, cfg.Target, cfg.Topics = kafka.ListenAddrs(), kafka.ListenAddrs(), []string{"orders"}
-	flink := fakeflink.Start(t, cfg)
+	flink := flinktest.Start(t, cfg)
 	c, err := New(flink.URL, append(opts, WithRetry(RetryPolicy{MinPause: time.Millisecond, Budget: 20 * time.Millisecond}))...)
 	if err != nil {
 		t.Fatal(err)
@@ -61,7 +61,7 @@ func (do afterPost) RoundTrip(req *http.Request) (*http.Response, error) {
 
 func TestASavepointLeavesTheJobRunning(t *testing.T) {
 	t.Parallel()
-	flink, c, req := idleJob(t, fakeflink.Config{})
+	flink, c, req := idleJob(t, flinktest.Config{})
 	location, err := c.Savepoint(t.Context(), req)
 	wantKind(t, location, err, flinkstate.KindSavepoint)
 	if !strings.Contains(location, req.Directory) || !flink.Running() {
@@ -71,7 +71,7 @@ func TestASavepointLeavesTheJobRunning(t *testing.T) {
 
 func TestAStopCanBeRepeated(t *testing.T) {
 	t.Parallel()
-	flink, c, req := idleJob(t, fakeflink.Config{})
+	flink, c, req := idleJob(t, flinktest.Config{})
 	if _, err := c.StopResult(t.Context(), req); !errors.Is(err, ErrNoSuchStop) || len(flink.Stops()) > 0 {
 		t.Fatalf("before the stop, got %v and the stops %q", err, flink.Stops())
 	}
@@ -93,7 +93,7 @@ func TestAStopCanBeRepeated(t *testing.T) {
 func TestAStopWhoseAnswerIsLostKeepsItsTriggerID(t *testing.T) {
 	t.Parallel()
 	posts := 0
-	flink, c, req := idleJob(t, fakeflink.Config{}, WithTransport(afterPost(func() error {
+	flink, c, req := idleJob(t, flinktest.Config{}, WithTransport(afterPost(func() error {
 		if posts++; posts == 1 {
 			return errors.New("connection reset")
 		}
@@ -108,12 +108,12 @@ func TestAStopWhoseAnswerIsLostKeepsItsTriggerID(t *testing.T) {
 
 func TestAFailedStopIsNotTakenForACompletedOne(t *testing.T) {
 	t.Parallel()
-	for text, arrange := range map[string]func(*fakeflink.Cluster, *SavepointRequest){
-		"could not be completed: java.io.IOException: No space left on device": func(f *fakeflink.Cluster, _ *SavepointRequest) { f.FailNextStop() },
-		"Failed to create savepoint directory":                                 func(_ *fakeflink.Cluster, r *SavepointRequest) { r.Directory = "nowhere://x" },
-		"[targetDirectory] must be provided":                                   func(_ *fakeflink.Cluster, r *SavepointRequest) { r.Directory = "" },
+	for text, arrange := range map[string]func(*flinktest.Cluster, *SavepointRequest){
+		"could not be completed: java.io.IOException: No space left on device": func(f *flinktest.Cluster, _ *SavepointRequest) { f.FailNextStop() },
+		"Failed to create savepoint directory":                                 func(_ *flinktest.Cluster, r *SavepointRequest) { r.Directory = "nowhere://x" },
+		"[targetDirectory] must be provided":                                   func(_ *flinktest.Cluster, r *SavepointRequest) { r.Directory = "" },
 	} {
-		flink, c, req := idleJob(t, fakeflink.Config{})
+		flink, c, req := idleJob(t, flinktest.Config{})
 		arrange(flink, &req)
 		for range 2 {
 			if _, err := c.Stop(t.Context(), req); !errors.Is(err, ErrSavepointFailed) || !strings.Contains(err.Error(), text) || strings.Contains(err.Error(), "\n") || !flink.Running() {
@@ -126,7 +126,7 @@ func TestAFailedStopIsNotTakenForACompletedOne(t *testing.T) {
 func TestTwoDifferentStopsBothFail(t *testing.T) {
 	t.Parallel()
 	var other func() error
-	flink, c, req := idleJob(t, fakeflink.Config{}, WithTransport(afterPost(func() error { return other() })))
+	flink, c, req := idleJob(t, flinktest.Config{}, WithTransport(afterPost(func() error { return other() })))
 	defer flink.HoldStops()()
 	var second error
 	other = func() error {
@@ -141,13 +141,13 @@ func TestTwoDifferentStopsBothFail(t *testing.T) {
 
 func TestAStopWithAnUnknownOutcomeHasNotFailed(t *testing.T) {
 	t.Parallel()
-	for name, arrange := range map[string]func(*fakeflink.Cluster, *SavepointRequest){
-		"ended without a stop with savepoint": func(f *fakeflink.Cluster, _ *SavepointRequest) { f.Cancel() },
-		"job not found":                       func(_ *fakeflink.Cluster, r *SavepointRequest) { r.Job = JobID(NewTriggerID()) },
-		"is not 32 hex digits":                func(_ *fakeflink.Cluster, r *SavepointRequest) { r.TriggerID = "" },
-		"deadline exceeded":                   func(f *fakeflink.Cluster, _ *SavepointRequest) { f.HoldStops() },
+	for name, arrange := range map[string]func(*flinktest.Cluster, *SavepointRequest){
+		"ended without a stop with savepoint": func(f *flinktest.Cluster, _ *SavepointRequest) { f.Cancel() },
+		"job not found":                       func(_ *flinktest.Cluster, r *SavepointRequest) { r.Job = JobID(NewTriggerID()) },
+		"is not 32 hex digits":                func(_ *flinktest.Cluster, r *SavepointRequest) { r.TriggerID = "" },
+		"deadline exceeded":                   func(f *flinktest.Cluster, _ *SavepointRequest) { f.HoldStops() },
 	} {
-		flink, c, req := idleJob(t, fakeflink.Config{})
+		flink, c, req := idleJob(t, flinktest.Config{})
 		arrange(flink, &req)
 		within := time.Minute
 		if name == "deadline exceeded" {
@@ -184,7 +184,7 @@ func TestEvidenceAfterAStop(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			// Evidence would wait for this cache to expire.
-			flink, c, req := idleJob(t, fakeflink.Config{Application: application, Refresh: time.Hour})
+			flink, c, req := idleJob(t, flinktest.Config{Application: application, Refresh: time.Hour})
 			before := ask(t, c, Job{ID: req.Job})
 			s := Stopped{Application: application}
 			s.Job, _ = before.Job.Get()

@@ -24,7 +24,7 @@ var layers = []string{
 	"compare migration delay loops schemaids translate",
 	"migration/lock migration/internal/history internal/delivery flow",
 	"assess migration/journal preflight",
-	"predecessor stores clientprops connectrest/connecttest",
+	"predecessor stores clientprops connectrest/connecttest flinkstate/flinkrest/flinktest",
 	"internal/krb5 internal/peek",
 	"internal/proof flinkstate flinkstate/flinkrest connectrest mm2record internal/engine",
 	"internal/kafkaread internal/restapi internal/mm2config",

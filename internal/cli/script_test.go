@@ -23,11 +23,11 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakeaws"
-	"github.com/flinkmm2/flinkmm2/internal/testing/fakeflink"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -182,7 +182,7 @@ type story struct {
 	stage   *stage // nil before it is started
 	status  int    // of the last run of the program
 	flink   *flinkServer
-	job     *fakeflink.Cluster
+	job     *flinktest.Cluster
 	program string    // the executable to run, if it is not theProgram
 	answers string    // for the next run
 	shown   io.Writer // gets what the program prints, as it comes; may be nil

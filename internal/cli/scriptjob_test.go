@@ -12,8 +12,8 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
-	"github.com/flinkmm2/flinkmm2/internal/testing/fakeflink"
 )
 
 // jobCommand controls a Flink job that really copies the topic orders.
@@ -30,7 +30,7 @@ func jobCommand(ts *testscript.TestScript, neg bool, args []string) {
 	s, dir := storyOf(ts), ts.MkAbs("savepoints")
 	switch args[0] {
 	case "start":
-		s.job = fakeflink.Start(s.t, fakeflink.Config{
+		s.job = flinktest.Start(s.t, flinktest.Config{
 			Source: stageOf(ts).source.ListenAddrs(), Target: stageOf(ts).target.ListenAddrs(), Topics: []string{"orders"},
 			SavepointDir: "file://" + dir, Application: len(args) > 1,
 		})

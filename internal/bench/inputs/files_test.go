@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
-	"github.com/flinkmm2/flinkmm2/internal/testing/fakeflink"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/evidence"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -91,7 +91,7 @@ func savepoint(_ testing.TB, partitions int) []byte {
 	for i := range partitions {
 		next[partition(i)] = 1_000_003 * int64(i)
 	}
-	return fakeflink.Metadata(1, next, true)
+	return flinktest.Metadata(1, next, true)
 }
 
 func plan(t testing.TB, partitions int) []byte {

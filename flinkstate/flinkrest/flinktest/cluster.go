@@ -1,4 +1,4 @@
-// Package fakeflink runs a Flink cluster in memory. Its job really copies records between two
+// Package flinktest runs a Flink cluster in memory. Its job really copies records between two
 // Kafka clusters, and writes savepoints that package flinkstate reads. Its REST API answers as
 // that of Flink 1.20 was measured to:
 //
@@ -7,7 +7,7 @@
 //   - A failed savepoint is reported as COMPLETED.
 //   - A job's details and checkpoints are cached.
 //   - An application cluster exits when the result of the stop has been read once.
-package fakeflink
+package flinktest
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package fakeflink
+package flinktest
 
 import (
 	"encoding/binary"
