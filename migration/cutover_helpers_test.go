@@ -66,9 +66,18 @@ func newRunningJobOn(t *testing.T, workerVersion string, changes ...func(*flinkt
 	for _, change := range changes {
 		change(&cfg)
 	}
-	j.flink = flinktest.Start(t, cfg)
-	j.flink.CatchUp()
+	j.flink, err = flinktest.NewCluster(t.Context(), cfg)
+	j.must(err)
+	t.Cleanup(func() { j.flink.Close(); j.must(j.flink.Err()) })
+	j.catchUp()
 	return j
+}
+
+func (j *runningJob) catchUp() {
+	j.Helper()
+	ctx, cancel := context.WithTimeout(j.Context(), time.Minute)
+	defer cancel()
+	j.must(j.flink.CatchUp(ctx))
 }
 
 func applicationMode(cfg *flinktest.Config) { cfg.Application = true }

@@ -140,9 +140,9 @@ func TestCutoverOfANewJobAfterAnInterruption(t *testing.T) {
 			if j.flink.Running() {
 				j.flink.Cancel()
 			}
-			j.flink.Submit(j.copied())
+			j.must(j.flink.Submit(j.Context(), j.copied()))
 			j.load()
-			j.flink.CatchUp()
+			j.catchUp()
 			j.process().reach(migration.StageProven, j.draft())
 			j.wantExactCopy(c.stops)
 		})

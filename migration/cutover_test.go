@@ -226,7 +226,7 @@ func TestARefusalAfterTheStopSaysFirstHowToRestartFlink(t *testing.T) {
 	}
 
 	frozen.Store(false)
-	j.flink.Restore(stopped.Savepoint)
+	j.must(j.flink.Restore(j.Context(), stopped.Savepoint))
 	_, err = j.process().cutover(draft)
 	j.wantError(err, migration.ErrApproval, "belongs to an earlier cutover")
 	j.wantUntouched(1)
@@ -310,7 +310,7 @@ func TestAGroupThatFallsBehindDoesNotHaltTheCutover(t *testing.T) {
 	draft := j.draft()
 	j.process().on(beforeStop, func() {
 		j.source.produce(t, 0, 5)
-		j.flink.CatchUp()
+		j.catchUp()
 		j.load()
 	}).reach(migration.StageProven, draft)
 	j.wantExactCopy(1)
@@ -437,8 +437,8 @@ func TestCutoverAgainAfterARollback(t *testing.T) {
 	for _, p := range returned.Partitions {
 		from[p.TopicPartition], _ = p.Next.Value()
 	}
-	j.flink.Submit(from)
-	j.flink.CatchUp()
+	j.must(j.flink.Submit(j.Context(), from))
+	j.catchUp()
 	for _, old := range []string{draft, first.Plan.Digest} {
 		_, err = j.process().cutover(old)
 		j.wantError(err, migration.ErrApproval)
@@ -472,7 +472,7 @@ func TestCutoverNeverAdvisesASecondWriter(t *testing.T) {
 		j := newRunningJob(t)
 		old, err := j.flink.Stop(j.savepoints)
 		j.must(err)
-		j.flink.Restore(old)
+		j.must(j.flink.Restore(j.Context(), old))
 		_, err = j.process().cutover("", func(r *migration.CutoverRequest) { r.StoppedAt = old })
 		j.wantNoRestartAdvice(err)
 		j.wantUntouched(1)

@@ -25,7 +25,11 @@ func idleJob(t *testing.T, cfg flinktest.Config, opts ...Option) (*flinktest.Clu
 	}
 	t.Cleanup(kafka.Close)
 	cfg.Source, cfg.Target, cfg.Topics = kafka.ListenAddrs(), kafka.ListenAddrs(), []string{"orders"}
-	flink := flinktest.Start(t, cfg)
+	flink, err := flinktest.NewCluster(t.Context(), cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(flink.Close)
 	c, err := New(flink.URL, append(opts, WithRetry(RetryPolicy{MinPause: time.Millisecond, Budget: 20 * time.Millisecond}))...)
 	if err != nil {
 		t.Fatal(err)
@@ -215,7 +219,9 @@ func TestEvidenceAfterAStop(t *testing.T) {
 			if savepoint, running := after(); savepoint != s.Savepoint || len(running) != 0 {
 				t.Errorf("after the stop, the savepoint is %q; running: %v", savepoint, running)
 			}
-			flink.Restore(s.Savepoint)
+			if err := flink.Restore(t.Context(), s.Savepoint); err != nil {
+				t.Fatal(err)
+			}
 			if _, running := after(); len(running) != 1 || string(running[0].ID) != flink.JobID() {
 				t.Errorf("the restored job is not among %v", running)
 			}

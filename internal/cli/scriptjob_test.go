@@ -30,12 +30,20 @@ func jobCommand(ts *testscript.TestScript, neg bool, args []string) {
 	s, dir := storyOf(ts), ts.MkAbs("savepoints")
 	switch args[0] {
 	case "start":
-		s.job = flinktest.Start(s.t, flinktest.Config{
+		ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
+		defer cancel()
+		var err error
+		s.job, err = flinktest.NewCluster(ctx, flinktest.Config{
 			Source: stageOf(ts).source.ListenAddrs(), Target: stageOf(ts).target.ListenAddrs(), Topics: []string{"orders"},
 			SavepointDir: "file://" + dir, Application: len(args) > 1,
 		})
-		ts.Defer(s.job.Cancel) // before the brokers close
-		s.job.CatchUp()
+		ts.Check(err)
+		ts.Defer(func() { // before the brokers close
+			if s.job.Close(); s.job.Err() != nil {
+				s.t.Error(s.job.Err())
+			}
+		})
+		ts.Check(s.job.CatchUp(ctx))
 		ts.Setenv("FLINK", s.job.URL)
 		ts.Setenv("SAVEPOINTS", dir)
 		ts.Setenv("JOB", s.job.JobID())

@@ -1,26 +1,21 @@
-// Package flinktest runs a Flink cluster in memory. Its job really copies records between two
-// Kafka clusters, and writes savepoints that package flinkstate reads. Its REST API answers as
-// that of Flink 1.20 was measured to:
-//
-//   - A stop that repeats a trigger id has the result of the first one.
-//   - A second, different stop makes both fail, and restarts the job.
-//   - A failed savepoint is reported as COMPLETED.
-//   - A job's details and checkpoints are cached.
-//   - An application cluster exits when the result of the stop has been read once.
 package flinktest
 
 import (
 	"cmp"
 	"context"
-	"net/http/httptest"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
 	"slices"
 	"sync"
-	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -29,21 +24,22 @@ const JobName = "copy-orders"
 
 // Config describes a cluster and its job.
 type Config struct {
-	// Source and Target are the addresses of the brokers.
+	// Source and Target are the brokers of each Kafka cluster, as HOST:PORT. Both are required.
 	Source, Target []string
-	// Topics are the source topics. They must exist on both clusters.
+	// Topics are the source topics. At least one is required, and each must exist on both clusters.
 	Topics []string
 	// Change may alter a copy or its topic, and reports whether it is written. By default,
 	// copies are exact.
 	Change func(*kgo.Record) bool
 
-	// SavepointDir is the cluster's default directory. By default, there is none.
+	// SavepointDir is the cluster's default savepoint directory, as an absolute path or a
+	// file: URI. By default, there is none.
 	SavepointDir string
 	// Application selects application mode. By default, the cluster is a session cluster.
 	Application bool
-	// Version is "1.20.3" by default.
+	// Version is the version that the cluster reports. It changes nothing else. By default, 1.20.3.
 	Version string
-	// Refresh is how long answers are cached: 20 ms by default.
+	// Refresh is web.refresh-interval, how long responses are cached. By default, 20 ms.
 	Refresh time.Duration
 }
 
@@ -53,79 +49,141 @@ type Cluster struct {
 	// connection without an answer, but keeps the port, so that no other test can get it.
 	URL string
 
-	tb    testing.TB
-	cfg   Config
-	tasks sync.WaitGroup
+	cfg    Config
+	server *http.Server
+	tasks  sync.WaitGroup
+	closed chan struct{}
 
 	mu         sync.Mutex
-	jobs       []*job // oldest first
+	jobs       []*job // oldest first; never empty once NewCluster has returned
 	operations map[string]*operation
 	cache      map[string]cached
 	stops      []string
 	held       chan struct{} // closed unless stops are held
 	failStop   bool
 	exited     bool
+	failure    error
 }
 
-// Start starts a cluster whose job copies from the earliest offsets. Both end with the test.
-func Start(tb testing.TB, cfg Config) *Cluster {
-	tb.Helper()
+// NewCluster starts a cluster whose job copies from the earliest offsets. It fails if the source
+// is unreachable or lacks a topic. ctx limits only the start. The caller must call [Cluster.Close].
+func NewCluster(ctx context.Context, cfg Config) (*Cluster, error) {
+	if len(cfg.Source) == 0 || len(cfg.Target) == 0 || len(cfg.Topics) == 0 {
+		return nil, errors.New("flinktest: Config.Source, Config.Target and Config.Topics are required")
+	}
 	cfg.Version, cfg.Refresh = cmp.Or(cfg.Version, "1.20.3"), cmp.Or(cfg.Refresh, 20*time.Millisecond)
-	c := &Cluster{tb: tb, cfg: cfg, operations: map[string]*operation{}, cache: map[string]cached{}, held: make(chan struct{})}
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, fmt.Errorf("flinktest: %w", err)
+	}
+	c := &Cluster{
+		URL: "http://" + listener.Addr().String(), cfg: cfg, closed: make(chan struct{}),
+		operations: map[string]*operation{}, cache: map[string]cached{}, held: make(chan struct{}),
+	}
 	close(c.held)
-	server := httptest.NewServer(c.handler())
-	c.URL = server.URL
-	tb.Cleanup(func() {
-		server.Close()
-		c.tasks.Wait() // they end with the test's context
-	})
-	c.Submit(nil)
-	return c
+	if err := c.Submit(ctx, nil); err != nil {
+		return nil, errors.Join(err, listener.Close())
+	}
+	c.server = &http.Server{Handler: c.handler(), ReadHeaderTimeout: time.Minute}
+	c.tasks.Go(func() { _ = c.server.Serve(listener) }) // it returns when the server is closed
+	return c, nil
+}
+
+// Close cancels the job and shuts the cluster down. It deletes no savepoint. Close the cluster
+// before its brokers. A second call does nothing.
+func (c *Cluster) Close() {
+	c.mu.Lock()
+	if !c.isClosed() {
+		close(c.closed)
+		c.exited = true
+		c.latest().finish(canceled)
+	}
+	c.mu.Unlock()
+	_ = c.server.Close() // the only error is that of closing the listener
+	c.tasks.Wait()
+}
+
+func (c *Cluster) isClosed() bool {
+	select {
+	case <-c.closed:
+		return true
+	default:
+		return false
+	}
 }
 
 // Submit starts a new job with a new id, at the given next offsets. Other partitions start at
-// their earliest offset. The previous job must have ended.
-func (c *Cluster) Submit(from map[offsetmap.TopicPartition]int64) {
-	c.tb.Helper()
-	if c.Running() {
-		c.tb.Fatal("a Flink job is already running")
-	}
-	j, err := c.newJob(from)
+// their earliest offset. Submit fails if a job is running, or if the source lacks a topic.
+func (c *Cluster) Submit(ctx context.Context, from map[offsetmap.TopicPartition]int64) error {
+	ends, err := c.endOffsets(ctx)
 	if err != nil {
-		c.tb.Fatalf("submit the Flink job: %v", err)
+		return err
+	}
+	next := offsets{}
+	for tp := range ends {
+		next[tp] = earliest
+		if offset, restored := from[tp]; restored {
+			next[tp] = offset
+		}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	switch {
+	case c.isClosed():
+		return errors.New("flinktest: the cluster is closed")
+	case len(c.jobs) > 0 && c.latest().state == running:
+		return errors.New("flinktest: a job is already running")
+	}
+	j, err := c.startJob(ctx, next)
+	if err != nil {
+		return fmt.Errorf("flinktest: start the job: %w", err)
+	}
 	if c.cfg.Application {
 		c.jobs, c.exited = nil, false
 		clear(c.operations)
 	}
 	c.jobs = append(c.jobs, j)
+	return nil
 }
 
-// Restore is like Submit, with the offsets of a savepoint.
-func (c *Cluster) Restore(savepoint string) {
-	c.tb.Helper()
+// Restore is like [Cluster.Submit], with the offsets of a savepoint. It does what
+// `flink run --fromSavepoint` does.
+func (c *Cluster) Restore(ctx context.Context, savepoint string) error {
 	snapshot, err := flinkstate.ReadDir(savepoint)
 	if err != nil {
-		c.tb.Fatal(err)
+		return fmt.Errorf("flinktest: %w", err)
 	}
-	from := map[offsetmap.TopicPartition]int64{}
-	for _, p := range snapshot.Sources[0].Partitions {
-		if next, ok := p.Next.Value(); ok {
-			from[p.TopicPartition] = next
+	from := offsets{}
+	for _, source := range snapshot.Sources {
+		for _, p := range source.Partitions {
+			if next, ok := p.Next.Value(); ok {
+				from[p.TopicPartition] = next
+			}
 		}
 	}
-	c.Submit(from)
+	return c.Submit(ctx, from)
 }
 
-// latest returns the latest job, or nil. The caller holds c.mu.
-func (c *Cluster) latest() *job {
-	if len(c.jobs) == 0 {
-		return nil
+// endOffsets returns the end offsets of the job's topics on the source.
+func (c *Cluster) endOffsets(ctx context.Context) (offsets, error) {
+	admin, err := kadm.NewOptClient(kgo.SeedBrokers(c.cfg.Source...))
+	if err != nil {
+		return nil, fmt.Errorf("flinktest: %w", err)
 	}
-	return c.jobs[len(c.jobs)-1]
+	defer admin.Close()
+	listed, err := admin.ListEndOffsets(ctx, c.cfg.Topics...)
+	if err := errors.Join(err, listed.Error()); err != nil {
+		return nil, fmt.Errorf("flinktest: list the end offsets of %q on the source: %w", c.cfg.Topics, err)
+	}
+	ends := offsets{}
+	listed.Each(func(o kadm.ListedOffset) {
+		ends[offsetmap.TopicPartition{Topic: o.Topic, Partition: o.Partition}] = o.Offset
+	})
+	return ends, nil
 }
+
+// latest returns the latest job. The caller holds c.mu.
+func (c *Cluster) latest() *job { return c.jobs[len(c.jobs)-1] }
 
 // JobID returns the id of the latest job.
 func (c *Cluster) JobID() string {
@@ -138,30 +196,50 @@ func (c *Cluster) JobID() string {
 func (c *Cluster) Running() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.latest() != nil && c.latest().state == running
+	return c.latest().state == running
 }
 
-// CatchUp waits until the job has copied the records that the source has now.
-func (c *Cluster) CatchUp() {
-	c.tb.Helper()
+// Err returns the error of the first job that failed to write to the target, or nil.
+// Such a job is in the state FAILED.
+func (c *Cluster) Err() error {
 	c.mu.Lock()
-	j := c.latest()
-	c.mu.Unlock()
-	ctx, cancel := context.WithTimeout(c.tb.Context(), time.Minute)
-	defer cancel()
-	if err := j.catchUp(ctx); err != nil {
-		c.tb.Fatalf("the Flink job has not caught up: %v", err)
+	defer c.mu.Unlock()
+	return c.failure
+}
+
+// CatchUp waits until the job has copied the records that the source has now. It fails if the
+// job ends first.
+func (c *Cluster) CatchUp(ctx context.Context) error {
+	ends, err := c.endOffsets(ctx)
+	if err != nil {
+		return err
+	}
+	for {
+		c.mu.Lock()
+		j := c.latest()
+		state := j.state
+		c.mu.Unlock()
+		switch {
+		case j.reached(ends):
+			return nil
+		case state != running:
+			return errors.Join(fmt.Errorf("flinktest: the job is %s, and has not copied every record", state), c.Err())
+		}
+		if err := ctxtime.Sleep(ctx, 2*time.Millisecond); err != nil {
+			return fmt.Errorf("flinktest: wait for the job to catch up: %w", err)
+		}
 	}
 }
 
-// Savepoint does what `flink savepoint` does, and returns the location.
+// Savepoint does what `flink savepoint` does, and returns the location. dir is an absolute path
+// or a file: URI. Savepoint fails if no job is running, or if it cannot write to dir.
 func (c *Cluster) Savepoint(dir string) (string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.latest().savepoint(dir, false)
 }
 
-// Stop does what `flink stop` does, and returns the location of the savepoint.
+// Stop does what `flink stop` does: it is like [Cluster.Savepoint], and also ends the job.
 func (c *Cluster) Stop(dir string) (string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -171,22 +249,22 @@ func (c *Cluster) Stop(dir string) (string, error) {
 	return location, err
 }
 
-// Cancel ends the job without a savepoint.
+// Cancel ends the job without a savepoint. It does not change the state of a job that has ended.
 func (c *Cluster) Cancel() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.latest().finish("CANCELED")
+	c.latest().finish(canceled)
 	c.exited = c.cfg.Application
 }
 
-// Stops returns the different trigger ids of all stops so far.
+// Stops returns the distinct trigger ids of all stops so far, including those that failed.
 func (c *Cluster) Stops() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clone(c.stops)
 }
 
-// FailNextStop makes the savepoint of the next stop through the REST API fail. The job runs on.
+// FailNextStop makes the savepoint of the next stop through the REST API fail. The job keeps running.
 func (c *Cluster) FailNextStop() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -13,14 +13,17 @@ import (
 	"sync"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 const (
-	running = "RUNNING"
+	running  = "RUNNING"
+	finished = "FINISHED"
+	canceled = "CANCELED"
+	failed   = "FAILED"
+
 	// earliest is the marker of a partition from which nothing has been read.
 	earliest = -2
 )
@@ -31,8 +34,6 @@ type offsets = map[offsetmap.TopicPartition]int64
 type job struct {
 	id     string
 	start  time.Time
-	topics []string
-	source *kgo.Client
 	cancel context.CancelFunc
 
 	state    string
@@ -51,41 +52,45 @@ func randomHex(bytes int) string {
 	return hex.EncodeToString(id)
 }
 
-func (c *Cluster) newJob(from offsets) (*job, error) {
+// startJob starts a job that copies from the given offsets until it is finished.
+func (c *Cluster) startJob(ctx context.Context, next offsets) (*job, error) {
 	source, err := kgo.NewClient(kgo.SeedBrokers(c.cfg.Source...), kgo.FetchMaxWait(100*time.Millisecond))
 	if err != nil {
 		return nil, err
 	}
-	c.tb.Cleanup(source.Close)
 	target, err := kgo.NewClient(kgo.SeedBrokers(c.cfg.Target...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ProducerLinger(0), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	if err != nil {
+		source.Close()
 		return nil, err
 	}
-	c.tb.Cleanup(target.Close)
-	ends, err := kadm.NewClient(source).ListEndOffsets(c.tb.Context(), c.cfg.Topics...)
-	if err := errors.Join(err, ends.Error()); err != nil {
-		return nil, err
+	for tp, offset := range next {
+		source.AddConsumePartitions(map[string]map[int32]kgo.Offset{tp.Topic: {tp.Partition: kgo.NewOffset().At(offset)}})
 	}
-	ctx, cancel := context.WithCancel(c.tb.Context())
-	j := &job{id: randomHex(16), start: time.Now(), topics: c.cfg.Topics, source: source, cancel: cancel, state: running, next: offsets{}}
-	ends.Each(func(o kadm.ListedOffset) {
-		tp := offsetmap.TopicPartition{Topic: o.Topic, Partition: o.Partition}
-		next, restored := from[tp]
-		if !restored {
-			next = earliest
-		}
-		j.next[tp] = next
-		source.AddConsumePartitions(map[string]map[int32]kgo.Offset{o.Topic: {o.Partition: kgo.NewOffset().At(next)}})
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	j := &job{id: randomHex(16), start: time.Now(), cancel: cancel, state: running, next: next}
+	c.tasks.Go(func() {
+		<-ctx.Done()
+		source.Close()
+		target.Close() // this also ends a write that waits for a broker
 	})
 	c.tasks.Go(func() {
 		for ctx.Err() == nil {
 			if err := j.write(ctx, source.PollFetches(ctx).Records(), target, c.cfg.Change); err != nil && ctx.Err() == nil {
-				c.tb.Errorf("the Flink job cannot write to the target: %v", err)
+				c.fail(j, err)
 			}
 		}
 	})
 	return j, nil
+}
+
+func (c *Cluster) fail(j *job, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	j.finish(failed)
+	if c.failure == nil {
+		c.failure = fmt.Errorf("flinktest: the job cannot write to the target: %w", err)
+	}
 }
 
 func (j *job) write(ctx context.Context, read []*kgo.Record, target *kgo.Client, change func(*kgo.Record) bool) error {
@@ -96,13 +101,18 @@ func (j *job) write(ctx context.Context, read []*kgo.Record, target *kgo.Client,
 	}
 	var copies []*kgo.Record
 	for _, r := range read {
-		j.next[offsetmap.TopicPartition{Topic: r.Topic, Partition: r.Partition}] = r.Offset + 1
 		copied := &kgo.Record{Topic: r.Topic, Partition: r.Partition, Key: r.Key, Value: r.Value, Headers: r.Headers, Timestamp: r.Timestamp}
 		if change == nil || change(copied) {
 			copies = append(copies, copied)
 		}
 	}
-	return target.ProduceSync(ctx, copies...).FirstErr()
+	if err := target.ProduceSync(ctx, copies...).FirstErr(); err != nil {
+		return err
+	}
+	for _, r := range read {
+		j.next[offsetmap.TopicPartition{Topic: r.Topic, Partition: r.Partition}] = r.Offset + 1
+	}
+	return nil
 }
 
 func (j *job) positions() offsets {
@@ -111,24 +121,22 @@ func (j *job) positions() offsets {
 	return maps.Clone(j.next)
 }
 
-func (j *job) catchUp(ctx context.Context) error {
-	ends, err := kadm.NewClient(j.source).ListEndOffsets(ctx, j.topics...)
-	if err := errors.Join(err, ends.Error()); err != nil {
-		return err
-	}
-	for tp := range j.positions() {
-		for end, _ := ends.Lookup(tp.Topic, tp.Partition); max(j.positions()[tp], 0) < end.Offset; time.Sleep(2 * time.Millisecond) {
-			if err := ctx.Err(); err != nil {
-				return err
-			}
+// reached reports whether the job has copied its partitions up to the end offsets.
+func (j *job) reached(ends offsets) bool {
+	for tp, next := range j.positions() {
+		if max(next, 0) < ends[tp] {
+			return false
 		}
 	}
-	return nil
+	return true
 }
 
+// finish ends the job, unless it has already ended.
 func (j *job) finish(state string) {
-	j.cancel()
-	j.state, j.end = state, time.Now()
+	if j.state == running {
+		j.cancel()
+		j.state, j.end = state, time.Now()
+	}
 }
 
 // savepoint writes a savepoint below dir, which is a local path or a file: URI.
@@ -141,7 +149,7 @@ func (j *job) savepoint(dir string, stop bool) (string, error) {
 	path := filepath.Join(strings.TrimPrefix(dir, "file:"), "savepoint-"+j.id[:6]+"-"+randomHex(6))
 	err := errors.New("no file system for this location")
 	if filepath.IsAbs(path) {
-		err = errors.Join(os.MkdirAll(path, 0o700), os.WriteFile(filepath.Join(path, "_metadata"), Metadata(j.taken+1, j.next, stop), 0o600))
+		err = errors.Join(os.MkdirAll(path, 0o700), os.WriteFile(filepath.Join(path, "_metadata"), metadata(j.taken+1, j.next, stop), 0o600))
 	}
 	if err != nil {
 		return "", fmt.Errorf("java.io.IOException: Failed to create savepoint directory at %s: %w", dir, err)
@@ -154,7 +162,7 @@ func (j *job) savepoint(dir string, stop bool) (string, error) {
 	}
 	if stop {
 		j.last["checkpoint_type"] = "SYNC_SAVEPOINT"
-		j.finish("FINISHED")
+		j.finish(finished)
 	}
 	return "file:" + path, nil
 }

@@ -28,8 +28,12 @@ const (
 		"\x09t"
 )
 
-// Metadata returns the _metadata file of a job with one KafkaSource, whose sink has no state.
-func Metadata(id int64, next map[offsetmap.TopicPartition]int64, stop bool) []byte {
+// Metadata returns the _metadata file of a job that was stopped with a savepoint at the given
+// next offsets. The job has one KafkaSource, and its sink has no state. Write the file to a
+// directory to get a savepoint without running a job.
+func Metadata(next map[offsetmap.TopicPartition]int64) []byte { return metadata(1, next, true) }
+
+func metadata(id int64, next offsets, stop bool) []byte {
 	const state = "SourceReaderState"
 	stream := encode(6, false, int16(1), state, 0, 1, "OPERATOR_STATE_DISTRIBUTION_MODE", "SPLIT_DISTRIBUTE", 1, "VALUE_SERIALIZER", []byte("snapshot"), int16(0))
 	var assigned, starts []byte

@@ -183,7 +183,7 @@ func (c *Cluster) trigger(j *job, r *http.Request) any {
 		if op.stop {
 			select {
 			case <-held:
-			case <-c.tb.Context().Done():
+			case <-c.closed:
 				return
 			}
 		}

@@ -91,7 +91,7 @@ func savepoint(_ testing.TB, partitions int) []byte {
 	for i := range partitions {
 		next[partition(i)] = 1_000_003 * int64(i)
 	}
-	return flinktest.Metadata(1, next, true)
+	return flinktest.Metadata(next)
 }
 
 func plan(t testing.TB, partitions int) []byte {

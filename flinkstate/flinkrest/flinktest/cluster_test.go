@@ -1,0 +1,86 @@
+package flinktest_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
+)
+
+// The tests of package flinkrest cover the REST API.
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func wantError(t *testing.T, err error, text string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), text) {
+		t.Errorf("got the error %v, want one with %q", err, text)
+	}
+}
+
+// config returns a job between two new clusters. The source has one record.
+func config(t *testing.T) flinktest.Config {
+	t.Helper()
+	kafka := func() []string {
+		c, err := fakekafka.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "orders"))
+		must(t, err)
+		t.Cleanup(c.Close)
+		return c.ListenAddrs()
+	}
+	cfg := flinktest.Config{Source: kafka(), Target: kafka(), Topics: []string{"orders"}}
+	producer, err := kgo.NewClient(kgo.SeedBrokers(cfg.Source...))
+	must(t, err)
+	defer producer.Close()
+	must(t, producer.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr())
+	return cfg
+}
+
+func TestNewCluster_RefusesAJobThatCannotRun(t *testing.T) {
+	t.Parallel()
+	_, err := flinktest.NewCluster(t.Context(), flinktest.Config{})
+	wantError(t, err, "are required")
+	cfg := config(t)
+	cfg.Topics = []string{"typo"}
+	_, err = flinktest.NewCluster(t.Context(), cfg)
+	wantError(t, err, "UNKNOWN_TOPIC")
+}
+
+func TestCluster_RunsOneJobAtATime(t *testing.T) {
+	t.Parallel()
+	flink, err := flinktest.NewCluster(t.Context(), config(t))
+	must(t, err)
+	defer flink.Close()
+	must(t, flink.CatchUp(t.Context()))
+	wantError(t, flink.Submit(t.Context(), nil), "already running")
+
+	first := flink.JobID()
+	savepoint, err := flink.Stop(t.TempDir())
+	must(t, err)
+	must(t, flink.Restore(t.Context(), savepoint))
+	if !flink.Running() || flink.JobID() == first {
+		t.Errorf("job %s is running: %t; want a new job that is running", flink.JobID(), flink.Running())
+	}
+	flink.Close()
+	wantError(t, flink.Submit(t.Context(), nil), "closed")
+	must(t, flink.Err())
+}
+
+func TestCluster_ReportsAJobThatCannotWrite(t *testing.T) {
+	t.Parallel()
+	cfg := config(t)
+	cfg.Change = func(r *kgo.Record) bool { r.Partition = 7; return true }
+	flink, err := flinktest.NewCluster(t.Context(), cfg)
+	must(t, err)
+	defer flink.Close()
+	wantError(t, flink.CatchUp(t.Context()), "the job is FAILED")
+	wantError(t, flink.Err(), "cannot write to the target")
+}

@@ -1,0 +1,32 @@
+// Package flinktest runs an in-memory Flink cluster for tests, as net/http/httptest does for
+// HTTP servers.
+//
+//	flink, err := flinktest.NewCluster(ctx, flinktest.Config{Source: a, Target: b, Topics: topics})
+//	...
+//	defer flink.Close()
+//	client, err := flinkrest.New(flink.URL)
+//
+// The cluster's job really copies records between two Kafka clusters, and writes savepoints that
+// package flinkstate reads. Any broker works; github.com/twmb/franz-go/pkg/kfake needs no
+// installation. Package workspace/workspacetest starts the brokers, the job and a Connect worker
+// in one call.
+//
+// # The REST API
+//
+// The cluster serves the endpoints that package flinkrest calls. They respond as those of
+// Flink 1.20 were measured to:
+//
+//   - A stop that repeats a trigger id has the result of the first one.
+//   - Two different stops that overlap both fail, and the job keeps running.
+//   - A failed savepoint is reported as COMPLETED.
+//   - A job's details and checkpoints are cached.
+//   - An application cluster exits when the result of the stop has been read once.
+//
+// # Limits
+//
+//   - One job runs at a time. It has one KafkaSource and parallelism 1.
+//   - The job reads uncommitted records, commits no offsets and takes no checkpoints.
+//   - The job does not discover partitions that are added after it has started.
+//   - Savepoints are written to the local file system only. Flink cannot restore them.
+//   - Neither the REST API nor the Kafka clients use TLS or authentication.
+package flinktest
