@@ -63,7 +63,7 @@ func TestImportsPointOneWay(t *testing.T) {
 	for _, line := range goList(t, "-f", `{{.ImportPath}} {{join .Imports " "}}`, "./...") {
 		paths := strings.Fields(line)
 		name, below := strings.CutPrefix(paths[0], module+"/")
-		if !below || under(name, "cmd", "examples", "flow/flowtest", "internal/cli", "internal/testing", "internal/bench", "internal/tools", "internal/archtest", "internal/compat") {
+		if !below || under(name, "cmd", "examples", "flow/flowtest", "workspace/workspacetest", "internal/cli", "internal/testing", "internal/bench", "internal/tools", "internal/archtest", "internal/compat") {
 			continue
 		}
 		if layerOf(name) < 0 {
