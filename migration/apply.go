@@ -107,7 +107,7 @@ func (m *Migration) CheckApplicable(ctx context.Context, plan *offsetmap.Plan) e
 		return err
 	}
 	history := m.history(ctx, plan.Digest)
-	if r := engine.Spent(history); r != nil {
+	if r := engine.JournalRefusal(history); r != nil {
 		return newRefusedError(engine.Apply, r, nil)
 	}
 	return nil

@@ -141,7 +141,7 @@ func (m *Migration) checkNotStarted(ctx context.Context) []offsetmap.Finding {
 		if e.Act != journal.OpResume || e.Connector != m.cfg.Connector {
 			continue
 		}
-		if h := history.Replay(entries, m.cfg.Connector, e.Plan, false); !h.Again || h.RolledBack || h.Overtaken || h.HandedBack != "" {
+		if h := history.Replay(entries, m.cfg.Connector, e.Plan, false); !h.ResumedSinceStop || h.RolledBack || h.StartConflict || h.OtherReturned != "" {
 			return nil
 		}
 		return []offsetmap.Finding{{

@@ -47,7 +47,7 @@ func (h Failback) goal() engine.Goal {
 	if h.Form == journal.FormOldSavepoint {
 		return engine.OldSavepoint
 	}
-	return engine.HandBack
+	return engine.ManualFailback
 }
 
 // FailbackResult is the result of [Migration.Failback].

@@ -97,7 +97,7 @@ func (m *Migration) readBackGroup(ctx context.Context, c sentCommit) error {
 		case c.refused.n > 0:
 			return &sentError{fmt.Errorf("%w: the brokers refused some offsets; %s, so do not start Flink from this group: %w", ErrPartlyCommitted, stage, c.refused.permanent)}
 		default:
-			return &sentError{&RefusedError{Act: string(engine.CommitBoundary), Before: []string{"commit"}, kind: ErrDrift, Findings: []offsetmap.Finding{{
+			return &sentError{&RefusedError{Act: string(engine.CommitToGroup), Before: []string{"commit"}, kind: ErrDrift, Findings: []offsetmap.Finding{{
 				Check: "rollback/group-active", Severity: offsetmap.Block, Acceptable: offsetmap.Never,
 				Detail: fmt.Sprintf("the brokers accepted the commit, but %s later %s: another client is committing to the group", m.readBack, stage),
 			}}}}
@@ -161,7 +161,7 @@ func groupRefusals(answer kadm.OffsetResponses) (r refusals) {
 type failbackWording struct{ operation, result string }
 
 var (
-	groupFailbackWording     = failbackWording{string(engine.CommitBoundary), "the rollback offsets are committed to the group"}
+	groupFailbackWording     = failbackWording{string(engine.CommitToGroup), "the rollback offsets are committed to the group"}
 	savepointFailbackWording = failbackWording{string(engine.RewriteSavepoint), "the savepoint with the rollback offsets is written"}
 )
 

@@ -126,7 +126,7 @@ func (m *Migration) commitRollbackOffsetsLocked(ctx context.Context, plan *offse
 	if err != nil {
 		return nil, wrapCommitError(err)
 	}
-	result, err := m.reachGoal(ctx, engine.CommitBoundary, plan, "")
+	result, err := m.reachGoal(ctx, engine.CommitToGroup, plan, "")
 	if err != nil {
 		return nil, err
 	}
@@ -142,7 +142,7 @@ func wrapCommitError(err error) error {
 	if _, isRefusal := errors.AsType[*RefusedError](err); isRefusal {
 		return err
 	}
-	return fmt.Errorf("%s: %w", engine.CommitBoundary, err)
+	return fmt.Errorf("%s: %w", engine.CommitToGroup, err)
 }
 
 // checkBeforeCommit runs the checks that need no wait, and returns the first sample of the groups.
@@ -155,7 +155,7 @@ func (m *Migration) checkBeforeCommit(ctx context.Context, plan *offsetmap.Plan,
 	}
 	earlier, err := m.failbackDestination(ctx, plan.Digest, r.form())
 	if err != nil {
-		return groupSamples{}, &RefusedError{Act: string(engine.CommitBoundary), Findings: []offsetmap.Finding{unreadableJournalFinding(err)}, kind: ErrNotKnown}
+		return groupSamples{}, &RefusedError{Act: string(engine.CommitToGroup), Findings: []offsetmap.Finding{unreadableJournalFinding(err)}, kind: ErrNotKnown}
 	}
 	sample := m.sampleGroups(ctx, r.Group, plan, b)
 	if err := ctx.Err(); err != nil { // report the cancellation, not the reads that it broke
@@ -184,7 +184,7 @@ func (m *Migration) recheckAndCommit(ctx context.Context, plan *offsetmap.Plan, 
 	findings = offsetmap.Accept(findings, r.Acceptances)
 	if err := preflight.Blocked(findings); err != nil {
 		if len(moved) > 0 {
-			return nil, &RefusedError{Act: string(engine.CommitBoundary), Findings: blocking(findings), kind: ErrDrift}
+			return nil, &RefusedError{Act: string(engine.CommitToGroup), Findings: blocking(findings), kind: ErrDrift}
 		}
 		return nil, err
 	}
@@ -236,7 +236,7 @@ func (b *FailbackOffsets) checkPlan(plan *offsetmap.Plan) error {
 		{"connector", b.Connector, plan.Body.Connector.Name},
 	} {
 		if c.have != c.want {
-			return &RefusedError{Act: string(engine.CommitBoundary), kind: ErrDrift, Findings: []offsetmap.Finding{
+			return &RefusedError{Act: string(engine.CommitToGroup), kind: ErrDrift, Findings: []offsetmap.Finding{
 				offsetsChangedFinding("", "the rollback offsets are for %s %q, but this plan has %q", c.what, c.have, c.want),
 			}}
 		}

@@ -72,7 +72,7 @@ func TestTheJournalKnowsWhetherARollbackStillApplies(t *testing.T) {
 			m := &Migration{cfg: Config{Connector: "mm2", Journal: lines(c.performed...)}}
 			fact := m.history(t.Context(), "a")
 			h, known := fact.Get()
-			if want := (engine.History{RollbackDone: c.done, HandedBack: c.handed}); !known || h.RollbackDone != want.RollbackDone || h.HandedBack != want.HandedBack {
+			if want := (engine.History{RollbackDone: c.done, OtherReturned: c.handed}); !known || h.RollbackDone != want.RollbackDone || h.OtherReturned != want.OtherReturned {
 				t.Errorf("%+v, want done %v, handed back %q", h, c.done, c.handed)
 			}
 		})

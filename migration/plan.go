@@ -239,9 +239,9 @@ func (m *Migration) earlierFindings(ctx context.Context, plans []*offsetmap.Plan
 	}
 	waves := earlierWaves(plans, f)
 	histories := history.EarlierHistories(entries, m.cfg.Connector, waves)
-	found := engine.EarlierStanding(waves, histories)
+	found := engine.CheckEarlierHistories(waves, histories)
 	if measured, ok := f.Earlier.Get(); ok { // else source/range-unknown
-		found = append(found, engine.EarlierWritten(waves, histories, measured)...)
+		found = append(found, engine.CheckEarlierTargetEnds(waves, histories, measured)...)
 	}
 	stored, ok := f.Stored.Get()
 	view, err := connectrest.MirrorSourceOffsets(plans[0].Body.Connector.SourceAlias, stored)
@@ -252,7 +252,7 @@ func (m *Migration) earlierFindings(ctx context.Context, plans []*offsetmap.Plan
 	for _, own := range f.Topics {
 		delete(topics, own)
 	}
-	return append(found, engine.EarlierChanged(waves, topics, histories, view.Stored)...)
+	return append(found, engine.CheckEarlierOffsets(waves, topics, histories, view.Stored)...)
 }
 
 func (m *Migration) planLifetime() time.Duration {
@@ -363,12 +363,12 @@ func (m *Migration) checkNoLaterFailback(ctx context.Context, s *offsetmap.Savep
 	why := "this savepoint was taken before that rollback"
 	if s == nil {
 		why = "the group's offsets may be from before that rollback; plan from a savepoint that Flink took after it"
-	} else if h.Unsaid {
+	} else if h.SavepointUnknown {
 		why = "the journal does not show which savepoints were taken before that rollback"
 	}
 	return []offsetmap.Finding{{
 		Check: "journal/handed-back", Severity: offsetmap.Block, Acceptable: offsetmap.Never,
-		Detail: fmt.Sprintf("plan %s was returned to Flink, to resume %s, so Flink may be running; %s", h.Plan, h.Form, why),
+		Detail: fmt.Sprintf("plan %s was returned to Flink, to resume %s, so Flink may be running; %s", h.Plan, h.Destination, why),
 	}}
 }
 

@@ -29,7 +29,7 @@ const maxSettles = 3
 // goalResult is the result of working towards a goal.
 type goalResult struct {
 	seen          engine.Observed // what the last decision was made from
-	lastAction    engine.Act
+	lastAction    engine.Action
 	written       []engine.Change
 	before        history.Offsets // what was stored before the last write
 	performed     []string        // the operations that changed something
@@ -41,7 +41,7 @@ type goalResult struct {
 }
 
 // did reports whether the operation a was performed.
-func (r goalResult) did(a engine.Act) bool { return slices.Contains(r.performed, string(a)) }
+func (r goalResult) did(a engine.Action) bool { return slices.Contains(r.performed, string(a)) }
 
 // resumePending returns RolledBack.ResumePending from the last read of the journal.
 func (r goalResult) resumePending() bool {
@@ -50,7 +50,7 @@ func (r goalResult) resumePending() bool {
 }
 
 // changesState reports whether an operation changes anything outside the journal.
-func changesState(a engine.Act) bool {
+func changesState(a engine.Action) bool {
 	switch a {
 	case engine.Write, engine.Resume, engine.Stop, engine.Delete, engine.PutConfig:
 		return true
@@ -92,8 +92,8 @@ func (m *Migration) walk(ctx context.Context, goal engine.Goal, plan *offsetmap.
 			o.facts.Explain(d.Refusal.Findings, func(topic string) string { return o.targets[topic] })
 			return r, newRefusedError(goal, d.Refusal, r.performed)
 		}
-		r.lastAction = d.Act
-		if goal == engine.Rollback && (changesState(d.Act) || d.Act == engine.Done || d.Act == engine.Reverse) && !r.rollbackBegun {
+		r.lastAction = d.Action
+		if goal == engine.Rollback && (changesState(d.Action) || d.Action == engine.Done || d.Action == engine.Reverse) && !r.rollbackBegun {
 			if err := m.journal(ctx, journal.Entry{Act: journal.OpRollback, Phase: journal.PhaseBegin, Plan: plan.Digest}); err != nil {
 				return r, fmt.Errorf("%s: %w", goal, err)
 			}
@@ -101,12 +101,12 @@ func (m *Migration) walk(ctx context.Context, goal engine.Goal, plan *offsetmap.
 			continue // a concurrent start either sees this entry, or appears in the next observation
 		}
 		performed, written := r.performed, r.written
-		if changesState(d.Act) {
-			r.performed = append(r.performed, string(d.Act))
+		if changesState(d.Action) {
+			r.performed = append(r.performed, string(d.Action))
 		}
-		m.log.DebugContext(ctx, "next act", "goal", goal, "act", d.Act, "writes", len(d.Writes))
+		m.log.DebugContext(ctx, "next act", "goal", goal, "act", d.Action, "writes", len(d.Writes))
 		var err error
-		switch d.Act {
+		switch d.Action {
 		case engine.Done, engine.Reverse:
 			return r, nil
 		case engine.AwaitTasks:
@@ -114,7 +114,7 @@ func (m *Migration) walk(ctx context.Context, goal engine.Goal, plan *offsetmap.
 		case engine.AwaitResume:
 			err = m.wait(ctx, "the resume request in the journal to take effect", m.startWait/4+time.Millisecond)
 		case engine.Settle:
-			if settles++; goal.HandsBack() && settles > maxSettles {
+			if settles++; goal.IsFailback() && settles > maxSettles {
 				return r, fmt.Errorf("%s: %w", goal, preflight.Blocked(o.unsettled()))
 			}
 			err = m.awaitLateCommits(ctx)
@@ -159,7 +159,7 @@ func (m *Migration) walk(ctx context.Context, goal engine.Goal, plan *offsetmap.
 				return m.awaitGone(ctx)
 			})
 		}
-		if d.Act != engine.RecordStart {
+		if d.Action != engine.RecordStart {
 			m.recent.forget()
 		}
 		switch {
@@ -370,10 +370,10 @@ func (o *observer) observe(ctx context.Context) engine.Observed {
 		seen.History = offsetmap.Known(history.Replay(entries, o.m.cfg.Connector, o.plan.Digest, o.stopAccepted, o.wave.aborted.Digests()...))
 		seen.Earlier = history.EarlierHistories(entries, o.m.cfg.Connector, o.plan.Body.Earlier)
 	}
-	seen.Wanted, seen.GivenUp, seen.Acceptances = o.wave.wantedConfig, o.wave.aborted.Topics(), o.wave.acceptances
+	seen.WantedConfig, seen.AbortedTopics, seen.Acceptances = o.wave.wantedConfig, o.wave.aborted.Topics(), o.wave.acceptances
 	waited, recorded := o.settled(seen), o.settledEarlier(entries, seen)
 	seen.Settled = waited || recorded && err == nil
-	seen.StoodStill = o.stayedStopped(seen)
+	seen.StayedStopped = o.stayedStopped(seen)
 	return seen
 }
 
@@ -389,12 +389,12 @@ func (o *observer) readClusterState(ctx context.Context) engine.Observed {
 	for _, r := range o.plan.Body.Rows {
 		targetOf[r.Topic] = r.TargetTopic
 	}
-	if o.goal == engine.Rollback || o.goal.HandsBack() {
+	if o.goal == engine.Rollback || o.goal.IsFailback() {
 		maps.Copy(targetOf, o.addedTopics(ctx))
 	}
 	probe := o.m.probe(slices.Sorted(maps.Keys(targetOf)))
 	if o.needsEarlierWaves() {
-		probe.Earlier = slices.Sorted(maps.Keys(engine.EarlierStandstill(o.plan).Topics))
+		probe.Earlier = slices.Sorted(maps.Keys(engine.EarlierResumePoints(o.plan).Topics))
 	}
 	// Only a start depends on the group. A rollback must not wait for a transaction that
 	// blocks the group's offsets.
@@ -402,7 +402,7 @@ func (o *observer) readClusterState(ctx context.Context) engine.Observed {
 	if g := o.plan.Body.Group; g != nil && starts {
 		probe.Group, probe.GroupLook.Sleep = g.ID, o.m.sleep
 	}
-	if starts || o.goal == engine.Continue || o.goal.HandsBack() { // a rollback must not wait for Flink
+	if starts || o.goal == engine.Continue || o.goal.IsFailback() { // a rollback must not wait for Flink
 		probe.Flink, probe.FlinkJob, probe.Predecessor = o.m.flinkServer(), o.m.flinkJob, o.m.predecessor
 	}
 	facts := o.m.gatherFacts(ctx, probe)
@@ -465,7 +465,7 @@ func (o *observer) needsEarlierWaves() bool {
 	case engine.Restore:
 		return false
 	default:
-		return !o.goal.HandsBack()
+		return !o.goal.IsFailback()
 	}
 }
 
@@ -476,7 +476,7 @@ func (o *observer) flinkFindings() []offsetmap.Finding {
 		return o.waveFindings
 	}
 	found := o.facts.AgainstPlan(o.plan)
-	if o.goal.HandsBack() {
+	if o.goal.IsFailback() {
 		found = slices.DeleteFunc(found, func(f offsetmap.Finding) bool { return !preflight.JobRuns(f) })
 	}
 	return found
@@ -590,8 +590,8 @@ func (m *Migration) stopIntent(goal engine.Goal, plan *offsetmap.Plan, seen engi
 	switch h, _ := seen.History.Get(); {
 	case goal == engine.Widen:
 		e.Act = journal.OpReconfigureStop
-	case engine.EarlierWentOn(plan, h):
-		e.Act, e.Plan, e.Detail = journal.OpReconfigureStop, h.Other, "for the rollback of plan "+plan.Digest
+	case engine.EarlierResumed(plan, h):
+		e.Act, e.Plan, e.Detail = journal.OpReconfigureStop, h.OtherStarted, "for the rollback of plan "+plan.Digest
 	}
 	return e
 }
@@ -606,7 +606,7 @@ func writeIntent(goal engine.Goal, plan *offsetmap.Plan, kept, approvedBy string
 		for _, r := range plan.Body.Rows {
 			held[r.TopicPartition] = r.Write.Result()
 		}
-		return journal.Entry{Act: journal.OpRestoreBackup, Backup: plan.Digest, Approved: approvedBy, Stood: engine.StoodAt(held)}
+		return journal.Entry{Act: journal.OpRestoreBackup, Backup: plan.Digest, Approved: approvedBy, Stood: engine.DigestByTopic(held)}
 	default:
 		return journal.Entry{Act: journal.OpApply, Plan: plan.Digest, Backup: kept}
 	}

@@ -154,7 +154,7 @@ func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goal
 	if err := preflight.Blocked(findings); err != nil {
 		return nil, fmt.Errorf("rollback: the connector is STOPPED: %w", err)
 	}
-	out.Started, out.ResumePending = true, past.ResumePending || r.seen.Earlier[past.Other].ResumePending
+	out.Started, out.ResumePending = true, past.ResumePending || r.seen.Earlier[past.OtherStarted].ResumePending
 	out.Boundary = &FailbackOffsets{
 		APIVersion: offsetmap.APIVersion, Kind: BoundaryKind, CreatedAt: offsetmap.At(m.now()),
 		Plan: plan.Digest, SourceID: plan.Body.Source.ID, Connector: plan.Body.Connector.Name, Partitions: rows,
@@ -199,8 +199,8 @@ func reverseOffsets(plan *offsetmap.Plan, seen engine.Observed, acceptances []of
 		selected[tp.Topic] = cmp.Or(past.TopicIDs[tp.Topic], m.TopicID)
 	}
 	return plan.Reverse(offsetmap.Return{
-		Stored: stored.Offsets, Measured: measured, Selected: selected, Ends: startEnds(plan, seen), CameTo: past.CameTo,
-		Overtaken: past.Overtaken, ProofFailed: past.ProofFailed, Unrecorded: past.StartEnds == nil, Acceptances: acceptances,
+		Stored: stored.Offsets, Measured: measured, Selected: selected, Ends: startEnds(plan, seen), CameTo: past.Progress,
+		Overtaken: past.StartConflict, ProofFailed: past.ProofFailed, Unrecorded: past.StartEnds == nil, Acceptances: acceptances,
 	})
 }
 

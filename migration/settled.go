@@ -51,7 +51,7 @@ func (m *Migration) settleBeforeStop(ctx context.Context, draft offsetmap.Body) 
 // settledAt returns the journal's record of a settled connector with the given offsets.
 func settledAt(offsets history.Offsets, active offsetmap.Fact[[]string]) *journal.Settled {
 	topics, _ := active.Get()
-	return &journal.Settled{Offsets: engine.StoodAt(offsets), ActiveTopics: slices.Sorted(slices.Values(topics))}
+	return &journal.Settled{Offsets: engine.DigestByTopic(offsets), ActiveTopics: slices.Sorted(slices.Values(topics))}
 }
 
 // stillSettled reports whether the journal records the connector as settled, with the offsets
@@ -81,13 +81,13 @@ func (o *observer) settledEarlier(entries []journal.Entry, seen engine.Observed)
 	}
 	// For these goals the wait also reveals another writer, such as a restarted Flink job. It is
 	// needed if Flink was given offsets, or if the target has changed since the connector stopped.
-	if o.goal.HandsBack() || o.goal == engine.Continue {
+	if o.goal.IsFailback() || o.goal == engine.Continue {
 		h, _ := seen.History.Get()
-		if h.GaveBack {
+		if h.ReturnedToFlink {
 			return false
 		}
 		for tp, end := range fixedEnds(o.plan, measured) {
-			if end.IsNone() || end != h.CameTo[tp].TargetEnd {
+			if end.IsNone() || end != h.Progress[tp].TargetEnd {
 				return false
 			}
 		}
@@ -99,7 +99,7 @@ func (o *observer) settledEarlier(entries []journal.Entry, seen engine.Observed)
 func (m *Migration) ownRuns(ctx context.Context, f preflight.Facts) preflight.OwnRuns {
 	entries, _ := m.cfg.Journal.Read(ctx) // checkNoLaterFailback reports the error
 	return preflight.OwnRuns{
-		Offsets:      history.OwnOffsets(entries, m.cfg.Connector, engine.StoodAt(storedIn(f))),
+		Offsets:      history.OwnOffsets(entries, m.cfg.Connector, engine.DigestByTopic(storedIn(f))),
 		ActiveTopics: history.OwnActiveTopics(entries, m.cfg.Connector),
 	}
 }

@@ -164,9 +164,9 @@ type resumeCheck struct {
 // evaluate evaluates Connect's offsets after the resume.
 func (r resumeCheck) evaluate(stored engine.Stored) (found []offsetmap.Finding, ahead history.Offsets) {
 	if r.from == nil {
-		return engine.SinceResume(r.plan, stored)
+		return engine.CheckSinceResume(r.plan, stored)
 	}
-	return engine.SinceContinued(r.plan, r.from, stored)
+	return engine.CheckSinceWaveResume(r.plan, r.from, stored)
 }
 
 // startOffsets returns the next offset to read of each partition that had one. Added partitions
@@ -203,7 +203,7 @@ func (r resumeCheck) earlierTopicOffsets(found []offsetmap.Finding) map[string]s
 		held = r.from
 	}
 	topics := map[string]bool{}
-	for earlier := range engine.EarlierStandstill(r.plan).Topics {
+	for earlier := range engine.EarlierResumePoints(r.plan).Topics {
 		topics[earlier] = slices.ContainsFunc(found, func(f offsetmap.Finding) bool {
 			topic, _, partition := cutLast(f.Scope, "-")
 			return !partition || topic == earlier
@@ -252,7 +252,7 @@ func (m *Migration) checkAfterResume(ctx context.Context, r resumeCheck) (doubts
 		texts = append(texts, strings.TrimSpace(f.Scope+" "+f.Detail))
 	}
 	refusal := &RefusedError{Act: string(r.goal), Findings: found, Before: actionsAfterResume(), kind: ErrDrift}
-	if !slices.ContainsFunc(found, func(f offsetmap.Finding) bool { return f.Check == engine.Overtaken }) {
+	if !slices.ContainsFunc(found, func(f offsetmap.Finding) bool { return f.Check == engine.CheckStartConflict }) {
 		return nil, refusal
 	}
 	noted := m.journalEnd(ctx, journal.Entry{Act: journal.OpConflict, Phase: journal.PhaseDone, Plan: r.plan.Digest, Stood: r.earlierTopicOffsets(found), Detail: strings.Join(texts, "\n")})
@@ -285,7 +285,7 @@ func (m *Migration) configSinceResume(ctx context.Context, r resumeCheck) (conne
 	}
 	detail := fmt.Sprintf("the connector is running with config digest %s, but the plan has %s", digest, r.plan.Body.Connector.Config)
 	if r.sentByThisCall {
-		return info.Config, []offsetmap.Finding{engine.OvertakenAt(r.goal, "", detail)}, nil
+		return info.Config, []offsetmap.Finding{engine.StartConflict(r.goal, "", detail)}, nil
 	}
 	return info.Config, []offsetmap.Finding{{Check: "connector/config", Severity: offsetmap.Block, Detail: detail, Acceptable: offsetmap.Never}}, nil
 }
@@ -306,7 +306,7 @@ func (m *Migration) checkForeignWrites(ctx context.Context, r resumeCheck, confi
 	first, last := history.Ends{}, history.Ends{}
 	for tp, stored := range ahead {
 		if end := request.Ranges[tp].End; !end.IsNone() && stored.Next().Compare(end) > 0 {
-			found = append(found, engine.OvertakenAt(r.goal, tp.String(), fmt.Sprintf("Connect stores offset %s, but the source end offset is %s", stored, end)))
+			found = append(found, engine.StartConflict(r.goal, tp.String(), fmt.Sprintf("Connect stores offset %s, but the source end offset is %s", stored, end)))
 			continue
 		}
 		if request.TargetTopic != nil && request.TargetTopic(tp.Topic) == "" {
@@ -336,7 +336,7 @@ func (m *Migration) checkForeignWrites(ctx context.Context, r resumeCheck, confi
 			switch d := held[tp]; d.Outcome {
 			case preflight.Delivered, preflight.NothingBefore:
 			case preflight.NotDelivered:
-				found = append(found, engine.OvertakenAt(r.goal, tp.String(), fmt.Sprintf("Connect stores offset %s, but of the %d records before offset %s, %d are missing on the target", ahead[tp], d.Looked, upTo[tp], d.Missing)))
+				found = append(found, engine.StartConflict(r.goal, tp.String(), fmt.Sprintf("Connect stores offset %s, but of the %d records before offset %s, %d are missing on the target", ahead[tp], d.Looked, upTo[tp], d.Missing)))
 				delete(last, tp)
 			default:
 				doubt(tp, d.Reason)
@@ -391,5 +391,5 @@ func compacted(ctx context.Context, admin Admin, topics []string) func(string) b
 }
 
 func undecidedWriteFinding(scope, detail string) offsetmap.Finding {
-	return offsetmap.Finding{Check: engine.Overtaken, Severity: offsetmap.Warn, Scope: scope, Detail: detail, Acceptable: offsetmap.Never, Unmade: true}
+	return offsetmap.Finding{Check: engine.CheckStartConflict, Severity: offsetmap.Warn, Scope: scope, Detail: detail, Acceptable: offsetmap.Never, Unmade: true}
 }

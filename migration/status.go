@@ -136,7 +136,7 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 	o := &observer{m: m, plan: plan, goal: engine.Start} // this goal reads every fact
 	seen, stage := o.readStage(readCtx)
 	s.Plan, s.Stage = plan.Digest, Stage(stage.Stage)
-	s.Why, s.Against, s.Unknown = append(s.Why, stage.Why...), append(s.Against, stage.Against...), append(s.Unknown, unknownFindings(plan, seen)...)
+	s.Why, s.Against, s.Unknown = append(s.Why, stage.Reasons...), append(s.Against, stage.Blockers...), append(s.Unknown, unknownFindings(plan, seen)...)
 	s.Next = nextStep(plan, stage)
 	s.adjustForWaves(plan, seen, stage)
 	if s.Stage == StageRolledBack || s.Stage == StageHandedBack {
@@ -299,12 +299,12 @@ func (s *Status) unplannedCutover(entries []journal.Entry) {
 var nextStepRetry = NextStep{[]string{"status"}, "after you fix the cause of the read errors"}
 
 // nextStep returns the step to run in a stage.
-func nextStep(plan *offsetmap.Plan, s engine.Standing) NextStep {
+func nextStep(plan *offsetmap.Plan, s engine.Status) NextStep {
 	refused := func(step, otherwise []string, why string) NextStep {
 		switch {
-		case len(s.Against) == 0:
+		case len(s.Blockers) == 0:
 			return NextStep{step, why}
-		case !slices.ContainsFunc(s.Against, func(f offsetmap.Finding) bool { return !f.Unmade }):
+		case !slices.ContainsFunc(s.Blockers, func(f offsetmap.Finding) bool { return !f.Unmade }):
 			return NextStep{[]string{"status"}, fmt.Sprintf("after you fix the checks that could not run; until then %s would be refused", step[0])}
 		default:
 			return NextStep{otherwise, fmt.Sprintf("%s would be refused: fix the findings, or make a new plan", step[0])}
@@ -511,7 +511,7 @@ func (m *Migration) groupOffsetsExpiry(ctx context.Context, plan *offsetmap.Plan
 
 // readStage determines the plan's stage. It takes aborted later waves into account, as
 // ResumeWave does.
-func (o *observer) readStage(ctx context.Context) (engine.Observed, engine.Standing) {
+func (o *observer) readStage(ctx context.Context) (engine.Observed, engine.Status) {
 	entries, _ := o.m.cfg.Journal.Read(ctx) // look reports an error
 	o.wave.aborted = history.AbortedAfter(entries, o.m.cfg.Connector, o.plan.Digest, slices.Sorted(maps.Keys(engine.WaveTopics(o.plan))))
 	seen := o.observe(ctx)
@@ -524,15 +524,15 @@ func (o *observer) readStage(ctx context.Context) (engine.Observed, engine.Stand
 }
 
 // adjustForWaves replaces the next step if it depends on other waves of the connector.
-func (s *Status) adjustForWaves(plan *offsetmap.Plan, seen engine.Observed, stage engine.Standing) {
+func (s *Status) adjustForWaves(plan *offsetmap.Plan, seen engine.Observed, stage engine.Status) {
 	h, _ := seen.History.Get()
 	c, _ := seen.Connector.Get()
 	config, known := seen.Config.Get()
 	switch {
-	case s.Stage == StageHalted && len(seen.GivenUp) > 0 && known && config != plan.Body.Connector.Config:
+	case s.Stage == StageHalted && len(seen.AbortedTopics) > 0 && known && config != plan.Body.Connector.Config:
 		s.Next = NextStep{[]string{"widen"}, "a later wave of topics was aborted: use this wave's config, then run \"flinkmm2 continue\"; or plan the later wave again (docs/waves.md)"}
-	case s.Stage == StageRolledBack && h.Other != "" && stage.Next == "" && !engine.EarlierWentOn(plan, h):
-		s.Next = NextStep{[]string{}, "for the next step, see the status of plan " + h.Other}
+	case s.Stage == StageRolledBack && h.OtherStarted != "" && stage.Next == "" && !engine.EarlierResumed(plan, h):
+		s.Next = NextStep{[]string{}, "for the next step, see the status of plan " + h.OtherStarted}
 	case s.Stage == StageHandedBack && len(plan.Body.Earlier) > 0 && c.State == string(connectrest.StateStopped):
 		s.Next = NextStep{[]string{"widen"}, "this wave of topics was returned to Flink, and the earlier waves are stopped: use the previous wave's config, then run \"flinkmm2 continue\""}
 	}

@@ -53,7 +53,7 @@ type story struct {
 
 	out    strings.Builder
 	depth  int
-	act    engine.Act // the last one decided
+	act    engine.Action // the last one decided
 	acts   []string
 	waits  bool     // the program is waiting on purpose
 	events []string // of the step that runs
@@ -131,7 +131,7 @@ func (s *story) tellStage() {
 			text += ", next " + string(stage.Next)
 		}
 		var blockers []string
-		for _, f := range stage.Against {
+		for _, f := range stage.Blockers {
 			blockers = append(blockers, strings.TrimSpace(f.Check+" "+f.Scope))
 		}
 		if len(blockers) > 0 {
@@ -139,12 +139,12 @@ func (s *story) tellStage() {
 		}
 		if s.stages[name] != text {
 			s.stages[name] = text
-			s.say("  %s (%s)", text, strings.Join(stage.Why, "; "))
+			s.say("  %s (%s)", text, strings.Join(stage.Reasons, "; "))
 		}
 	}
 }
 
-func (s *story) standing(p *offsetmap.Plan) engine.Standing {
+func (s *story) standing(p *offsetmap.Plan) engine.Status {
 	_, stage := (&observer{m: s.migration(), plan: p}).readStage(s.t.Context())
 	return stage
 }
@@ -374,7 +374,7 @@ func (l storyLog) Handle(_ context.Context, r slog.Record) error {
 	case "next act":
 		r.Attrs(func(a slog.Attr) bool {
 			if a.Key == "act" {
-				l.s.act = engine.Act(a.Value.String())
+				l.s.act = engine.Action(a.Value.String())
 			}
 			return true
 		})

@@ -141,7 +141,7 @@ func (s *story) rollback(args []string) {
 // commitBoundary runs the decision and the journaling of CommitBoundary. Stories do not
 // simulate the group itself.
 func (s *story) commitBoundary(args []string) {
-	s.handBack(engine.CommitBoundary, s.named(args), journal.Entry{Form: journal.FormGroup, Group: "copy"})
+	s.handBack(engine.CommitToGroup, s.named(args), journal.Entry{Form: journal.FormGroup, Group: "copy"})
 }
 
 func (s *story) rewriteSavepoint(args []string) {
@@ -151,7 +151,7 @@ func (s *story) rewriteSavepoint(args []string) {
 // handBackOffsets is the same for starting offsets, and oldSavepoint for the savepoint
 // that the plan was made from.
 func (s *story) handBackOffsets(args []string) {
-	s.handBack(engine.HandBack, s.named(args), journal.Entry{Form: journal.FormInitializer})
+	s.handBack(engine.ManualFailback, s.named(args), journal.Entry{Form: journal.FormInitializer})
 }
 
 func (s *story) oldSavepoint(args []string) {

@@ -133,7 +133,7 @@ func (s *story) seenBy(o *observer) engine.Observed {
 		topics[r.Topic] = true
 	}
 	out := s.world
-	earlier := engine.EarlierStandstill(o.plan).Topics
+	earlier := engine.EarlierResumePoints(o.plan).Topics
 	out.MeasuredEarlier = offsetmap.Absent[measuredByPartition]()
 	all, ok := out.Measured.Get()
 	if asks := o.needsEarlierWaves() && len(earlier) > 0; asks && !ok {

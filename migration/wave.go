@@ -296,7 +296,7 @@ func earlierEnds(seen engine.Observed) (ends []journal.PartitionEnd) {
 
 // topicOffsets summarizes Connect's offsets for each topic, including topics without offsets.
 func topicOffsets(topics map[string]bool, stored history.Offsets) map[string]string {
-	all, out := engine.StoodAt(stored), make(map[string]string, len(topics))
+	all, out := engine.DigestByTopic(stored), make(map[string]string, len(topics))
 	for t := range topics {
 		out[t] = all[t]
 	}
@@ -351,7 +351,7 @@ func (m *Migration) continueLocked(ctx context.Context, plan *offsetmap.Plan, ap
 		check.from = stored.Offsets
 	} else {
 		history, _ := r.seen.History.Get()
-		check.from = history.From
+		check.from = history.ResumedFrom
 	}
 	return m.confirmRunning(ctx, check)
 }

@@ -71,7 +71,7 @@ func TestStartAfterALostResume(t *testing.T) {
 	w := applied(t, p)
 	history(&w, func(h *History) { h.StartEnds, h.Resumed = ends(t, p), true })
 	act(t, Next(Start, p, w), AwaitResume) // it may have been sent, and show in a moment
-	w.StoodStill = true
+	w.StayedStopped = true
 	act(t, Next(Start, p, w), Resume)
 	store(&w, 0, source(t, 450)) // it did run, and another client stopped it
 	refuse(t, Next(Start, p, w), Moved, "offsets/changed")
@@ -146,7 +146,7 @@ func TestRollbackAfterTheStartOfWhatIsNotThePlansStopsNothing(t *testing.T) {
 	}{
 		"another source":  {func(w *Observed) { w.SourceID = offsetmap.Known("x") }, "source/cluster"},
 		"another target":  {func(w *Observed) { w.TargetID = offsetmap.Known("x") }, "target/cluster"},
-		"another plan":    {func(w *Observed) { history(w, func(h *History) { h.Other = "sha256:other" }) }, "journal/other-plan"},
+		"another plan":    {func(w *Observed) { history(w, func(h *History) { h.OtherStarted = "sha256:other" }) }, "journal/other-plan"},
 		"another cluster": {func(w *Observed) { w.ProducerID = offsetmap.Known("source-id") }, "worker/producer-cluster"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -10,40 +10,40 @@ import (
 // keeps those that already equal the plan, and refuses any other.
 func (d *decider) apply(goal Goal) Decision {
 	if goal == Apply {
-		d.expiry()
+		d.checkExpiry()
 	}
 	h, journal := known(d, d.seen.History, "journal/unreadable", "journal")
 	switch {
 	case !journal:
-	case d.rolledBack(h):
+	case d.refuseIfRolledBack(h):
 	case h.StartEnds != nil || h.Resumed:
 		d.find(Moved, "journal/started", "", "the plan was already started; applying it again would rewind the connector's offsets")
 	}
 	if journal {
-		d.alone(h)
+		d.checkNoOtherPlan(h)
 	}
-	d.clusters()
-	d.versions()
-	d.config()
-	tasks := d.stopped()
-	d.partitions()
-	diff, read := d.stored()
-	d.earlierWaves()
+	d.checkClusters()
+	d.checkVersions()
+	d.checkConfig()
+	tasks := d.checkStopped()
+	d.checkPartitions()
+	diff, read := d.checkStoredOffsets()
+	d.checkEarlierWaves()
 	if journal && !h.Planned {
 		// Only the plan's own journal can show that the plan was not started. A connector that ran
 		// with C = log end leaves no trace in the offsets.
-		d.ends("when the plan was made", func(r offsetmap.Row) offsetmap.NextOffset { return r.TargetEnd })
-		d.inactive()
+		d.checkTargetEnds("when the plan was made", func(r offsetmap.Row) offsetmap.NextOffset { return r.TargetEnd })
+		d.checkNoNewActiveTopics()
 		d.dropAccepted()
 	}
 	if d.refused() || !read {
 		return d.refusal()
 	}
 	if tasks > 0 {
-		return Decision{Act: AwaitTasks}
+		return Decision{Action: AwaitTasks}
 	}
 	if diff.Equal() {
-		return Decision{Act: Done}
+		return Decision{Action: Done}
 	}
 	if goal == Verify {
 		for _, r := range diff.Only(offsetmap.AsBackup) {
@@ -52,19 +52,19 @@ func (d *decider) apply(goal Goal) Decision {
 		return d.refusal()
 	}
 	if d.everRan() && !d.seen.Settled {
-		return Decision{Act: Settle}
+		return Decision{Action: Settle}
 	}
 	writes := make([]Change, 0, len(d.plan.Body.Rows))
 	at := rowsByPartition(d.plan)
 	for _, r := range diff.Only(offsetmap.AsBackup) {
 		writes = append(writes, Change{r.TopicPartition, at[r.TopicPartition].Write})
 	}
-	return Decision{Act: Write, Writes: writes}
+	return Decision{Action: Write, Writes: writes}
 }
 
-// inactive requires that the connector has written to no new topic since the plan was made,
+// checkNoNewActiveTopics requires that the connector has written to no new topic since the plan was made,
 // if the worker tracks active topics.
-func (d *decider) inactive() {
+func (d *decider) checkNoNewActiveTopics() {
 	fresh, unknown := d.newlyActive()
 	switch {
 	case unknown != nil:

@@ -1,23 +1,23 @@
 package engine
 
-// handBack decides for CommitBoundary, RewriteSavepoint and HandBack whether Flink may be
+// failback decides for CommitToGroup, RewriteSavepoint and ManualFailback whether Flink may be
 // given the rollback offsets. It changes nothing and never stops the connector. A running
 // connector has moved past those offsets, and needs another rollback.
-func (d *decider) handBack() Decision {
+func (d *decider) failback() Decision {
 	h, journal := known(d, d.seen.History, "journal/unreadable", "journal")
 	switch {
-	case !journal || d.restored(h) || d.passedOver(h):
+	case !journal || d.refuseIfRestored(h) || d.refuseIfSuperseded(h):
 	case !h.RollbackDone:
 		d.find(Blocked, "rollback/not-done", "", "the journal has no completed rollback since the plan was last started, so the rollback offsets for Flink are not known")
 	case !h.Stopped:
 		d.find(Blocked, "rollback/nothing-started", "", "the plan was rolled back before it was started: nothing was copied, so there are no rollback offsets for Flink")
 	}
-	d.flinkRuns()
-	d.clusters()
-	tasks := d.stopped()
+	d.checkFlinkForFailback()
+	d.checkClusters()
+	tasks := d.checkStopped()
 	known(d, d.seen.Stored, "offsets/unknown", "Connect offsets of connector "+d.plan.Body.Connector.Name)
 	known(d, d.seen.Measured, "source/range-unknown", "measurement of source and target")
-	return d.onceStill(tasks, Reverse)
+	return d.onceSettled(tasks, Reverse)
 }
 
 // oldSavepoint decides whether Flink may restore the plan's savepoint. Everything copied
@@ -26,29 +26,29 @@ func (d *decider) handBack() Decision {
 func (d *decider) oldSavepoint() Decision {
 	h, journal := known(d, d.seen.History, "journal/unreadable", "journal")
 	switch {
-	case !journal || d.passedOver(h):
+	case !journal || d.refuseIfSuperseded(h):
 	case !h.RolledBack || h.Resumed && !h.Stopped:
 		d.find(Blocked, "rollback/not-done", "", "the journal has no rollback since the plan was last started, so the connector could be started again while Flink runs")
 	}
-	d.flinkRuns()
+	d.checkFlinkForFailback()
 	tasks := 0
 	if !d.seen.Connector.IsAbsent() || !h.Deleted { // a deleted connector has no config to find the producer's cluster from
-		d.clusters()
-		tasks = d.stopped()
+		d.checkClusters()
+		tasks = d.checkStopped()
 	}
 	known(d, d.seen.Measured, "source/range-unknown", "measurement of source and target")
 	switch {
 	case d.refused():
 		return d.refusal()
 	case tasks > 0:
-		return Decision{Act: AwaitTasks}
+		return Decision{Action: AwaitTasks}
 	default:
-		return Decision{Act: Done}
+		return Decision{Action: Done}
 	}
 }
 
-// flinkRuns adds Flink's findings about running jobs.
-func (d *decider) flinkRuns() {
+// checkFlinkForFailback adds Flink's findings about running jobs.
+func (d *decider) checkFlinkForFailback() {
 	for _, f := range d.seen.Flink {
 		if !accepts(d.plan, f) {
 			d.add(Blocked, f)

@@ -19,9 +19,9 @@ func rolledBack(t *testing.T, p *offsetmap.Plan) Observed {
 
 func TestRollbackOffsetsAreCommittedOnlyAfterAValidRollback(t *testing.T) {
 	p := plan(t, offsetmap.SourceOffset{})
-	act(t, Next(CommitBoundary, p, rolledBack(t, p)), Reverse)
+	act(t, Next(CommitToGroup, p, rolledBack(t, p)), Reverse)
 	act(t, Next(RewriteSavepoint, p, rolledBack(t, p)), Reverse)
-	act(t, Next(HandBack, p, rolledBack(t, p)), Reverse)
+	act(t, Next(ManualFailback, p, rolledBack(t, p)), Reverse)
 	for _, c := range []struct {
 		name   string
 		change func(w *Observed)
@@ -30,7 +30,7 @@ func TestRollbackOffsetsAreCommittedOnlyAfterAValidRollback(t *testing.T) {
 	}{
 		{"not rolled back", func(w *Observed) { history(w, func(h *History) { h.RollbackDone = false }) }, Blocked, "rollback/not-done"},
 		{"never started", func(w *Observed) { history(w, func(h *History) { h.Stopped = false }) }, Blocked, "rollback/nothing-started"},
-		{"another plan started since", func(w *Observed) { history(w, func(h *History) { h.Other = "sha256:other" }) }, Moved, "journal/other-plan"},
+		{"another plan started since", func(w *Observed) { history(w, func(h *History) { h.OtherStarted = "sha256:other" }) }, Moved, "journal/other-plan"},
 		{"journal unreadable", func(w *Observed) { w.History = offsetmap.NotKnown[History](errLost) }, Unknown, "journal/unreadable"},
 		{"other source cluster", func(w *Observed) { w.SourceID = offsetmap.Known("x") }, Moved, "source/cluster"},
 		{"other target cluster", func(w *Observed) { w.TargetID = offsetmap.Known("x") }, Moved, "target/cluster"},
@@ -46,17 +46,17 @@ func TestRollbackOffsetsAreCommittedOnlyAfterAValidRollback(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			w := rolledBack(t, p)
 			c.change(&w)
-			refuse(t, Next(CommitBoundary, p, w), c.reason, c.check)
+			refuse(t, Next(CommitToGroup, p, w), c.reason, c.check)
 			refuse(t, Next(RewriteSavepoint, p, w), c.reason, c.check)
-			refuse(t, Next(HandBack, p, w), c.reason, c.check)
+			refuse(t, Next(ManualFailback, p, w), c.reason, c.check)
 		})
 	}
 
 	w := rolledBack(t, p)
 	w.Settled = false
-	act(t, Next(CommitBoundary, p, w), Settle)
+	act(t, Next(CommitToGroup, p, w), Settle)
 	w.Connector = offsetmap.Known(Connector{State: "STOPPED", Tasks: 1})
-	act(t, Next(CommitBoundary, p, w), AwaitTasks)
+	act(t, Next(CommitToGroup, p, w), AwaitTasks)
 }
 
 // An operator who committed another plan's boundary was about to start Flink.
@@ -64,15 +64,15 @@ func TestNoPlanGoesForwardOnceFlinkHasTheRollbackOffsetsOfAnother(t *testing.T) 
 	p := plan(t, offsetmap.SourceOffset{})
 	for _, goal := range []Goal{Apply, Verify, Start} {
 		w := applied(t, p)
-		history(&w, func(h *History) { h.HandedBack = "sha256:other" })
+		history(&w, func(h *History) { h.OtherReturned = "sha256:other" })
 		refuse(t, Next(goal, p, w), Moved, "journal/handed-back")
 	}
 }
 
 // Only the goals that give Flink the boundary return the topics to Flink.
 func TestGoalsThatHandBack(t *testing.T) {
-	for goal, want := range map[Goal]bool{CommitBoundary: true, RewriteSavepoint: true, Apply: false, Verify: false, Start: false, Rollback: false, "": false} {
-		if goal.HandsBack() != want {
+	for goal, want := range map[Goal]bool{CommitToGroup: true, RewriteSavepoint: true, Apply: false, Verify: false, Start: false, Rollback: false, "": false} {
+		if goal.IsFailback() != want {
 			t.Errorf("%s: hands back is %t", goal, !want)
 		}
 	}
@@ -106,7 +106,7 @@ func TestTheOldSavepointNeedsNoRollbackOffsets(t *testing.T) {
 	}{
 		{"not rolled back", func(w *Observed) { history(w, func(h *History) { h.RolledBack = false }) }, Blocked, "rollback/not-done"},
 		{"a resume may be on its way", func(w *Observed) { history(w, func(h *History) { h.Stopped = false }) }, Blocked, "rollback/not-done"},
-		{"another plan started since", func(w *Observed) { history(w, func(h *History) { h.Other = "sha256:other" }) }, Moved, "journal/other-plan"},
+		{"another plan started since", func(w *Observed) { history(w, func(h *History) { h.OtherStarted = "sha256:other" }) }, Moved, "journal/other-plan"},
 		{"journal unreadable", func(w *Observed) { w.History = offsetmap.NotKnown[History](errLost) }, Unknown, "journal/unreadable"},
 		{"running", func(w *Observed) { w.Connector = offsetmap.Known(Connector{State: "RUNNING", Tasks: 1}) }, Moved, "connector/state"},
 		{"gone, by somebody else", func(w *Observed) { w.Connector = offsetmap.Absent[Connector]() }, Moved, "connector/state"},

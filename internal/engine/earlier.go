@@ -8,30 +8,30 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// earlierWaves checks that the plan's earlier waves can resume, because starting the plan
+// checkEarlierWaves checks that the plan's earlier waves can resume, because starting the plan
 // resumes them too. Each must have been started and not returned to Flink. Its offsets must
 // be unchanged since the plan was made, and the source must still have the records after
 // them.
-func (d *decider) earlierWaves() {
+func (d *decider) checkEarlierWaves() {
 	if len(d.plan.Body.Earlier) == 0 {
 		return
 	}
-	standstill := EarlierStandstill(d.plan)
+	resumePoints := EarlierResumePoints(d.plan)
 	if _, journal := d.seen.History.Get(); journal { // otherwise already reported
-		d.hold(EarlierStanding(d.plan.Body.Earlier, d.seen.Earlier))
+		d.addAllUnlessAccepted(CheckEarlierHistories(d.plan.Body.Earlier, d.seen.Earlier))
 	}
 	if s, ok := d.seen.Stored.Get(); ok {
-		d.hold(EarlierChanged(d.plan.Body.Earlier, standstill.Topics, d.seen.Earlier, s.Offsets))
+		d.addAllUnlessAccepted(CheckEarlierOffsets(d.plan.Body.Earlier, resumePoints.Topics, d.seen.Earlier, s.Offsets))
 		for _, r := range d.plan.Diff(s.Offsets).Only(offsetmap.Raised) {
 			d.find(Moved, "offsets/earlier-raised", r.TopicPartition.String(), "%s", r)
 		}
 	}
-	if len(standstill.Topics) == 0 {
+	if len(resumePoints.Topics) == 0 {
 		return
 	}
 	if now, ok := known(d, d.seen.MeasuredEarlier, "source/range-unknown", "measurement of the topics of earlier waves"); ok {
-		d.hold(standstill.Recheck("earlier/other-log", "earlier/offset-expired", now))
-		d.hold(EarlierWritten(d.plan.Body.Earlier, d.seen.Earlier, now))
+		d.addAllUnlessAccepted(resumePoints.Recheck("earlier/other-log", "earlier/offset-expired", now))
+		d.addAllUnlessAccepted(CheckEarlierTargetEnds(d.plan.Body.Earlier, d.seen.Earlier, now))
 		d.dropRewoundOfOtherLogs()
 	}
 }
@@ -48,8 +48,8 @@ func (d *decider) dropRewoundOfOtherLogs() {
 	d.findings = slices.DeleteFunc(d.findings, func(f reasoned) bool { return f.Check == "offsets/earlier-rewound" && other[f.Scope] })
 }
 
-// unlessAccepted adds a finding unless the plan accepts it.
-func (d *decider) unlessAccepted(f offsetmap.Finding) {
+// addUnlessAccepted adds a finding unless the plan accepts it.
+func (d *decider) addUnlessAccepted(f offsetmap.Finding) {
 	switch {
 	case accepts(d.plan, f):
 	case f.Unmade:
@@ -59,9 +59,9 @@ func (d *decider) unlessAccepted(f offsetmap.Finding) {
 	}
 }
 
-// EarlierStandstill returns the offsets from which earlier waves (topics that earlier
+// EarlierResumePoints returns the offsets from which earlier waves (topics that earlier
 // plans moved to the connector) resume when the plan starts. It omits the plan's own topics.
-func EarlierStandstill(plan *offsetmap.Plan) offsetmap.Standstill {
+func EarlierResumePoints(plan *offsetmap.Plan) offsetmap.Standstill {
 	out := offsetmap.Standstill{Topics: offsetmap.EarlierTopics(plan.Body.Earlier), Stored: offsetmap.EarlierOffsets(plan.Body.Earlier)}
 	for _, r := range plan.Body.Rows {
 		delete(out.Topics, r.Topic)
@@ -69,42 +69,42 @@ func EarlierStandstill(plan *offsetmap.Plan) offsetmap.Standstill {
 	return out
 }
 
-// EarlierStanding returns the journal's findings against the earlier plans. histories has
+// CheckEarlierHistories returns the journal's findings against the earlier plans. histories has
 // the history of each plan, by digest. A history includes another plan's operations only if
 // they gave Flink the savepoint that the plan was made from.
-func EarlierStanding(earlier []offsetmap.EarlierPlan, histories map[string]History) []offsetmap.Finding {
+func CheckEarlierHistories(earlier []offsetmap.EarlierPlan, histories map[string]History) []offsetmap.Finding {
 	var out []offsetmap.Finding
 	for _, e := range earlier {
 		find := func(check string, a offsetmap.Acceptable, format string, args ...any) {
 			out = append(out, offsetmap.Finding{Check: check, Severity: offsetmap.Block, Scope: e.Digest, Acceptable: a, Detail: fmt.Sprintf(format, args...)})
 		}
 		switch h := histories[e.Digest]; {
-		case !h.Planned && !h.Resumed && !h.RolledBack && !h.GaveBack && h.StartEnds == nil:
+		case !h.Planned && !h.Resumed && !h.RolledBack && !h.ReturnedToFlink && h.StartEnds == nil:
 			find("earlier/journal-missing", offsetmap.Exact, "the journal has no entry for this plan, so it cannot show that MirrorMaker 2, and not Flink, copies the plan's topics")
-		case h.RolledBack || h.GaveBack:
+		case h.RolledBack || h.ReturnedToFlink:
 			find("earlier/gone-back", offsetmap.Never, "the plan was rolled back or returned to Flink: resuming the connector would give the plan's topics two writers")
-		case h.HandedBack != "":
-			find("earlier/gone-back", offsetmap.Never, "plan %s gave Flink the savepoint that this plan was made from, or a rewritten copy; that savepoint includes this plan's topics, so they would have two writers", h.HandedBack)
+		case h.OtherReturned != "":
+			find("earlier/gone-back", offsetmap.Never, "plan %s gave Flink the savepoint that this plan was made from, or a rewritten copy; that savepoint includes this plan's topics, so they would have two writers", h.OtherReturned)
 		case h.StartEnds == nil || !h.Resumed:
 			find("earlier/not-started", offsetmap.Never, "the plan was never started: starting another plan would copy this plan's topics for the first time, without a proof for them")
-		case h.Overtaken:
-			out = append(out, OvertakenAt(Start, e.Digest, "the check after this plan's resume found a conflict"))
+		case h.StartConflict:
+			out = append(out, StartConflict(Start, e.Digest, "the check after this plan's resume found a conflict"))
 		}
 	}
 	return out
 }
 
-// EarlierChanged compares the Connect offsets of earlier waves with those that the journal
+// CheckEarlierOffsets compares the Connect offsets of earlier waves with those that the journal
 // recorded at the stop. An offset that was moved forward skips records, even if that
 // happened before the later plan was made.
-func EarlierChanged(earlier []offsetmap.EarlierPlan, topics map[string]offsetmap.TopicID, histories map[string]History, stored map[offsetmap.TopicPartition]offsetmap.SourceOffset) []offsetmap.Finding {
-	is, seen := StoodAt(stored), map[string]bool{}
+func CheckEarlierOffsets(earlier []offsetmap.EarlierPlan, topics map[string]offsetmap.TopicID, histories map[string]History, stored map[offsetmap.TopicPartition]offsetmap.SourceOffset) []offsetmap.Finding {
+	is, seen := DigestByTopic(stored), map[string]bool{}
 	var out []offsetmap.Finding
 	for _, e := range earlier {
 		for _, p := range e.Partitions {
-			was, recorded := histories[e.Digest].Stood[p.Topic]
-			_, goesOn := topics[p.Topic]
-			if !recorded || !goesOn || seen[p.Topic] || was == is[p.Topic] {
+			was, recorded := histories[e.Digest].OffsetsAtStop[p.Topic]
+			_, resumes := topics[p.Topic]
+			if !recorded || !resumes || seen[p.Topic] || was == is[p.Topic] {
 				continue
 			}
 			seen[p.Topic] = true
@@ -117,21 +117,21 @@ func EarlierChanged(earlier []offsetmap.EarlierPlan, topics map[string]offsetmap
 	return out
 }
 
-// EarlierWritten compares the target end offsets of earlier waves with those recorded when
+// CheckEarlierTargetEnds compares the target end offsets of earlier waves with those recorded when
 // the connector stopped. A change may come from Flink, after a rollback in another journal.
 // The findings are sorted.
-func EarlierWritten(earlier []offsetmap.EarlierPlan, histories map[string]History, now map[offsetmap.TopicPartition]offsetmap.Measured) []offsetmap.Finding {
+func CheckEarlierTargetEnds(earlier []offsetmap.EarlierPlan, histories map[string]History, now map[offsetmap.TopicPartition]offsetmap.Measured) []offsetmap.Finding {
 	const check = "earlier/target-moved"
-	stood := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
+	endsAtStop := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
 	for _, e := range earlier {
-		maps.Copy(stood, histories[e.Digest].StoodEnds)
+		maps.Copy(endsAtStop, histories[e.Digest].EndsAtStop)
 	}
 	var out []offsetmap.Finding
-	for tp, was := range stood {
-		m, there := now[tp]
+	for tp, was := range endsAtStop {
+		m, exists := now[tp]
 		f := offsetmap.Finding{Check: check, Severity: offsetmap.Block, Scope: tp.String(), Acceptable: offsetmap.ByScope}
 		switch {
-		case !there || was.IsNone() || m.TargetEnd == was:
+		case !exists || was.IsNone() || m.TargetEnd == was:
 			continue
 		case m.TargetEnd.IsNone():
 			f.Unmade, f.Detail = true, fmt.Sprintf("could not read the target end offset of %s", tp)
@@ -149,7 +149,7 @@ func MeasuredWaves(plan *offsetmap.Plan, seen Observed) offsetmap.Fact[map[offse
 	own, ok := seen.Measured.Get()
 	earlier, also := seen.MeasuredEarlier.Get()
 	switch {
-	case !ok || len(EarlierStandstill(plan).Topics) == 0:
+	case !ok || len(EarlierResumePoints(plan).Topics) == 0:
 		return seen.Measured
 	case !also:
 		return seen.MeasuredEarlier

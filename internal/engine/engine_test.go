@@ -178,13 +178,13 @@ func history(w *Observed, f func(*History)) {
 }
 
 // act expects an act; refuse expects a refusal that names every check.
-func act(t *testing.T, d Decision, want Act) Decision {
+func act(t *testing.T, d Decision, want Action) Decision {
 	t.Helper()
 	if d.Refusal != nil {
 		t.Fatalf("want %s, refused (%s): %v", want, d.Refusal.Reason, d.Refusal.Findings)
 	}
-	if d.Act != want {
-		t.Fatalf("want %s, got %s", want, d.Act)
+	if d.Action != want {
+		t.Fatalf("want %s, got %s", want, d.Action)
 	}
 	return d
 }
@@ -192,10 +192,10 @@ func act(t *testing.T, d Decision, want Act) Decision {
 func refuse(t *testing.T, d Decision, reason Reason, checks ...string) {
 	t.Helper()
 	if d.Refusal == nil {
-		t.Fatalf("want a refusal for %v, got %s", checks, d.Act)
+		t.Fatalf("want a refusal for %v, got %s", checks, d.Action)
 	}
-	if d.Act != "" || d.Writes != nil {
-		t.Errorf("a refusal with the act %q and writes %v", d.Act, d.Writes)
+	if d.Action != "" || d.Writes != nil {
+		t.Errorf("a refusal with the act %q and writes %v", d.Action, d.Writes)
 	}
 	var got []string
 	for _, f := range d.Refusal.Findings {

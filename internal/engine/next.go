@@ -12,8 +12,8 @@ import (
 func Next(goal Goal, plan *offsetmap.Plan, seen Observed) Decision {
 	d := &decider{plan: plan, seen: seen}
 	out := d.next(goal)
-	slices.SortStableFunc(d.let, offsetmap.Finding.Compare)
-	out.Accepted = d.let
+	slices.SortStableFunc(d.waived, offsetmap.Finding.Compare)
+	out.Accepted = d.waived
 	return out
 }
 
@@ -31,8 +31,8 @@ func (d *decider) next(goal Goal) Decision {
 		return d.widen()
 	case Continue:
 		return d.resumeWave()
-	case CommitBoundary, RewriteSavepoint, HandBack:
-		return d.handBack()
+	case CommitToGroup, RewriteSavepoint, ManualFailback:
+		return d.failback()
 	case OldSavepoint:
 		return d.oldSavepoint()
 	default:
@@ -47,7 +47,7 @@ type decider struct {
 	plan     *offsetmap.Plan
 	seen     Observed
 	findings []reasoned
-	let      []offsetmap.Finding // waived by the caller's acceptances
+	waived   []offsetmap.Finding // waived by the caller's acceptances
 }
 
 type reasoned struct {
@@ -83,17 +83,17 @@ func (d *decider) refusal() Decision {
 	return Decision{Refusal: r}
 }
 
-// onceStill returns act if nothing refuses, no task is left and the offsets have settled.
-func (d *decider) onceStill(tasks int, act Act) Decision {
+// onceSettled returns act if nothing refuses, no task is left and the offsets have settled.
+func (d *decider) onceSettled(tasks int, action Action) Decision {
 	switch {
 	case d.refused():
 		return d.refusal()
 	case tasks > 0:
-		return Decision{Act: AwaitTasks}
+		return Decision{Action: AwaitTasks}
 	case !d.seen.Settled:
-		return Decision{Act: Settle}
+		return Decision{Action: Settle}
 	default:
-		return Decision{Act: act}
+		return Decision{Action: action}
 	}
 }
 
@@ -110,30 +110,30 @@ func known[T any](d *decider, f offsetmap.Fact[T], check, what string) (T, bool)
 	return v, ok
 }
 
-// alone requires that no other plan is in progress on the connector. An operation also
+// checkNoOtherPlan requires that no other plan is in progress on the connector. An operation also
 // begins only if the journal has not changed since the decision. Together these make two
 // plans with one journal mutually exclusive.
-func (d *decider) alone(h History) {
-	d.restored(h)
-	if h.Other != "" {
-		d.find(Moved, "journal/other-plan", "", "plan %s was started on the connector after this plan was made", h.Other)
+func (d *decider) checkNoOtherPlan(h History) {
+	d.refuseIfRestored(h)
+	if h.OtherStarted != "" {
+		d.find(Moved, "journal/other-plan", "", "plan %s was started on the connector after this plan was made", h.OtherStarted)
 	}
-	if h.Writing != "" {
-		d.find(Moved, "journal/other-plan", "", "plan %s began an offset write that may still take effect: apply that plan again, roll it back, or make a new plan", h.Writing)
+	if h.OtherWriting != "" {
+		d.find(Moved, "journal/other-plan", "", "plan %s began an offset write that may still take effect: apply that plan again, roll it back, or make a new plan", h.OtherWriting)
 	}
-	if h.HandedBack != "" {
-		d.find(Moved, "journal/handed-back", "", "plan %s was returned to Flink after this plan or its savepoint was made, so Flink may be running: the target could have two writers, and the cutover offsets may be out of date", h.HandedBack)
+	if h.OtherReturned != "" {
+		d.find(Moved, "journal/handed-back", "", "plan %s was returned to Flink after this plan or its savepoint was made, so Flink may be running: the target could have two writers, and the cutover offsets may be out of date", h.OtherReturned)
 	}
 }
 
-func (d *decider) expiry() {
+func (d *decider) checkExpiry() {
 	if err := d.plan.CheckExpiry(d.seen.Now); err != nil {
 		d.find(Moved, "plan/expired", "", "%v", err)
 	}
 }
 
-// clusters compares the three cluster ids with the plan.
-func (d *decider) clusters() {
+// checkClusters compares the three cluster ids with the plan.
+func (d *decider) checkClusters() {
 	b := d.plan.Body
 	for _, c := range []struct {
 		check, what, want string
@@ -149,9 +149,9 @@ func (d *decider) clusters() {
 	}
 }
 
-// versions compares the worker and plugin versions with the plan. The version affects which
+// checkVersions compares the worker and plugin versions with the plan. The version affects which
 // topics a config selects, and where a partition without an offset starts.
-func (d *decider) versions() {
+func (d *decider) checkVersions() {
 	v, ok := known(d, d.seen.Worker, "worker/version", "the versions of worker and plugin")
 	want := Versions{Worker: d.plan.Body.Worker.Version, Plugin: d.plan.Body.Worker.PluginVersion}
 	if ok && v != want {
@@ -159,7 +159,7 @@ func (d *decider) versions() {
 	}
 }
 
-func (d *decider) config() {
+func (d *decider) checkConfig() {
 	if digest, ok := known(d, d.seen.Config, "connector/config", "config of connector "+d.plan.Body.Connector.Name); ok && digest != d.plan.Body.Connector.Config {
 		d.find(Moved, "connector/config", "", "the connector's config has changed: its digest is %s, but the plan has %s", digest, d.plan.Body.Connector.Config)
 	}
@@ -168,8 +168,8 @@ func (d *decider) config() {
 	}
 }
 
-// stopped requires the connector to be STOPPED, and returns the number of remaining tasks.
-func (d *decider) stopped() (tasks int) {
+// checkStopped requires the connector to be STOPPED, and returns the number of remaining tasks.
+func (d *decider) checkStopped() (tasks int) {
 	c, ok := known(d, d.seen.Connector, "connector/state", "connector "+d.plan.Body.Connector.Name)
 	if ok && c.State != "STOPPED" {
 		d.find(Moved, "connector/state", "", "connector %s is %s, but must be STOPPED (PAUSED is not enough)", d.plan.Body.Connector.Name, c.State)
@@ -177,17 +177,17 @@ func (d *decider) stopped() (tasks int) {
 	return c.Tasks
 }
 
-// partitions checks the current source against the plan. It must have the same topics and
+// checkPartitions checks the current source against the plan. It must have the same topics and
 // partitions, and each partition must still be readable at C.
-func (d *decider) partitions() {
+func (d *decider) checkPartitions() {
 	now, ok := known(d, d.seen.Measured, "source/range-unknown", "measurement of the source")
 	if !ok {
 		return
 	}
 	rest := maps.Clone(now)
 	for _, r := range d.plan.Body.Rows {
-		m, there := rest[r.TopicPartition]
-		if !there {
+		m, exists := rest[r.TopicPartition]
+		if !exists {
 			d.find(Moved, "source/partition-missing", r.String(), "the partition no longer exists: the topic was deleted or recreated after the plan was made")
 			continue
 		}
@@ -205,18 +205,18 @@ func (d *decider) partitions() {
 	}
 }
 
-// ends compares the target end offsets with want. A change means that another producer,
+// checkTargetEnds compares the target end offsets with want. A change means that another producer,
 // perhaps Flink, is writing, or that the connector has run.
-func (d *decider) ends(since string, want func(offsetmap.Row) offsetmap.NextOffset) {
+func (d *decider) checkTargetEnds(since string, want func(offsetmap.Row) offsetmap.NextOffset) {
 	now, ok := d.seen.Measured.Get()
 	if !ok {
-		return // partitions has reported it
+		return // checkPartitions has reported it
 	}
 	for _, r := range d.plan.Body.Rows {
-		m, there := now[r.TopicPartition]
+		m, exists := now[r.TopicPartition]
 		w := want(r)
 		switch {
-		case !there || m.TargetEnd == w:
+		case !exists || m.TargetEnd == w:
 		case m.TargetEnd.IsNone():
 			d.find(Unknown, OtherWriters, r.String(), "could not read the end offset of target partition %s-%d", r.TargetTopic, r.Partition)
 		default:
@@ -225,9 +225,9 @@ func (d *decider) ends(since string, want func(offsetmap.Row) offsetmap.NextOffs
 	}
 }
 
-// stored compares Connect's offsets with the plan, and adds a finding for each entry that
+// checkStoredOffsets compares Connect's offsets with the plan, and adds a finding for each entry that
 // the plan cannot explain.
-func (d *decider) stored() (offsetmap.Diff, bool) {
+func (d *decider) checkStoredOffsets() (offsetmap.Diff, bool) {
 	s, ok := known(d, d.seen.Stored, "offsets/unknown", "Connect offsets of connector "+d.plan.Body.Connector.Name)
 	if !ok {
 		return offsetmap.Diff{}, false

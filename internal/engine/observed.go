@@ -17,20 +17,20 @@ const (
 	Restore  Goal = "restore"  // Connect holds what a backup holds; the connector stays STOPPED
 	Widen    Goal = "widen"    // the connector has the config of another wave, STOPPED
 	Continue Goal = "continue" // a wave that was stopped for another wave runs again
-	// CommitBoundary checks that C' may be committed to Flink's group. It performs no
+	// CommitToGroup checks that C' may be committed to Flink's group. It performs no
 	// operation.
-	CommitBoundary Goal = "commit-boundary"
+	CommitToGroup Goal = "commit-boundary"
 	// RewriteSavepoint checks that C' may be written to a savepoint.
 	RewriteSavepoint Goal = "rewrite-savepoint"
-	// HandBack checks that an operator may give C' to Flink manually.
-	HandBack Goal = "hand-back"
+	// ManualFailback checks that an operator may give C' to Flink manually.
+	ManualFailback Goal = "hand-back"
 	// OldSavepoint checks that Flink may restore the plan's savepoint. It needs no C'.
 	OldSavepoint Goal = "old-savepoint"
 )
 
-// HandsBack reports whether the goal returns the topics to Flink.
-func (g Goal) HandsBack() bool {
-	return g == CommitBoundary || g == RewriteSavepoint || g == HandBack || g == OldSavepoint
+// IsFailback reports whether the goal returns the topics to Flink.
+func (g Goal) IsFailback() bool {
+	return g == CommitToGroup || g == RewriteSavepoint || g == ManualFailback || g == OldSavepoint
 }
 
 // Observed is the live state at one time.
@@ -53,16 +53,16 @@ type Observed struct {
 	// offsets that other writers may move (OtherWriters) are ignored. It is also true if the
 	// journal shows that the connector had settled earlier, and nothing has changed since.
 	Settled bool
-	// StoodStill is true if the connector has been STOPPED for longer than a resume takes to
+	// StayedStopped is true if the connector has been STOPPED for longer than a resume takes to
 	// become visible.
-	StoodStill bool
+	StayedStopped bool
 
 	// Measured holds every partition of the plan's topics, measured freshly.
 	Measured offsetmap.Fact[map[offsetmap.TopicPartition]offsetmap.Measured]
 	// MeasuredEarlier holds the partitions of the plan's earlier waves. It is absent if those
 	// waves have no topics other than the plan's own.
 	MeasuredEarlier offsetmap.Fact[map[offsetmap.TopicPartition]offsetmap.Measured]
-	// Earlier holds the history of each earlier wave, by digest: see [EarlierStanding]. It is
+	// Earlier holds the history of each earlier wave, by digest: see [CheckEarlierHistories]. It is
 	// read with History, and is meaningless if History is unknown.
 	Earlier map[string]History
 	// Open has a finding for each target partition that has an open transaction, or that
@@ -81,9 +81,9 @@ type Observed struct {
 
 	// The caller's input for Widen and Continue: the digest of the wanted config, the topics of
 	// aborted waves, and acceptances in addition to the plan's.
-	Wanted      string
-	GivenUp     []string
-	Acceptances []offsetmap.Acceptance
+	WantedConfig  string
+	AbortedTopics []string
+	Acceptances   []offsetmap.Acceptance
 
 	History offsetmap.Fact[History] // what the journal holds of this plan
 }
@@ -129,11 +129,11 @@ type History struct {
 	// Proven: since the last resume, a proof completed and found every record on the target,
 	// and no proof has failed.
 	Proven bool
-	// GaveBack: this plan was, or may have been, returned to Flink.
-	GaveBack bool
-	// Overtaken: the check after the resume found that another client had changed the offsets,
+	// ReturnedToFlink: this plan was, or may have been, returned to Flink.
+	ReturnedToFlink bool
+	// StartConflict: the check after the resume found that another client had changed the offsets,
 	// so the connector may not have started at C.
-	Overtaken bool
+	StartConflict bool
 	// ProofFailed: a proof found a fault on the target. Only a later proof that compares
 	// the same records again, and finds all of them, clears it.
 	ProofFailed bool
@@ -147,61 +147,61 @@ type History struct {
 	// Restored: a restore of an offsets backup began after this plan was made. A restore that
 	// only returns the wave to the offsets at which it stopped does not count.
 	Restored bool
-	// Halted: the connector was stopped for another wave, or was about to be, and not
+	// StoppedForWave: the connector was stopped for another wave, or was about to be, and not
 	// resumed for this plan since.
-	Halted bool
-	// Again: a resume of the plan was sent, or was about to be, since the connector was
+	StoppedForWave bool
+	// ResumedSinceStop: a resume of the plan was sent, or was about to be, since the connector was
 	// last stopped for another wave or a rollback.
-	Again bool
-	// From holds Connect's offsets at the final check before the resume that Again refers to.
+	ResumedSinceStop bool
+	// ResumedFrom holds Connect's offsets at the final check before the resume that ResumedSinceStop refers to.
 	// It is nil if that resume was a start.
-	From map[offsetmap.TopicPartition]offsetmap.SourceOffset
-	// Stood holds each topic's [StoodAt] digest from the connector's last stop. It omits topics
+	ResumedFrom map[offsetmap.TopicPartition]offsetmap.SourceOffset
+	// OffsetsAtStop holds each topic's [DigestByTopic] digest from the connector's last stop. It omits topics
 	// for which the journal has none.
-	Stood map[string]string
-	// StoodEnds holds the target end offsets that the first widen or rollback recorded after
+	OffsetsAtStop map[string]string
+	// EndsAtStop holds the target end offsets that the first widen or rollback recorded after
 	// the connector last ran. It is nil if the journal has none.
-	StoodEnds map[offsetmap.TopicPartition]offsetmap.NextOffset
-	// CameTo holds the progress recorded at stops since the plan was made. A later resume does
+	EndsAtStop map[offsetmap.TopicPartition]offsetmap.NextOffset
+	// Progress holds the progress recorded at stops since the plan was made. A later resume does
 	// not clear it.
-	CameTo map[offsetmap.TopicPartition]offsetmap.CameTo
-	// Other is the digest of another plan that was started on the connector since
+	Progress map[offsetmap.TopicPartition]offsetmap.CameTo
+	// OtherStarted is the digest of another plan that was started on the connector since
 	// this one was made, and not rolled back; empty when there is none.
-	Other string
-	// Carried says that the plan in Other lists this plan as an earlier wave.
-	Carried bool
-	// Writing is the digest of another plan that began to write offsets after this plan was
+	OtherStarted string
+	// OtherIncludesPlan says that the plan in OtherStarted lists this plan as an earlier wave.
+	OtherIncludesPlan bool
+	// OtherWriting is the digest of another plan that began to write offsets after this plan was
 	// made, if that write may still be in flight. It is empty if there is none.
-	Writing string
-	// HandedBack is the digest of another plan that was, or may have been, returned to Flink
+	OtherWriting string
+	// OtherReturned is the digest of another plan that was, or may have been, returned to Flink
 	// after this plan or its savepoint was made. It is empty if there is none.
-	HandedBack string
+	OtherReturned string
 }
 
-// An Act is one operation for the caller to perform.
-type Act string
+// An Action is one operation for the caller to perform.
+type Action string
 
 const (
-	Done        Act = "done"         // the goal is reached
-	AwaitTasks  Act = "await-tasks"  // STOPPED, but tasks are still there, or no worker has it
-	AwaitResume Act = "await-resume" // a resume that was begun may still take effect
-	Settle      Act = "settle"       // wait for stragglers: see Observed.Settled
-	Write       Act = "write"        // alter the Connect offsets of Decision.Writes
-	RecordStart Act = "record-start" // write the target's ends to the journal
-	Resume      Act = "resume"       // resume the connector, once
-	Stop        Act = "stop"         // stop the connector
-	PutConfig   Act = "put-config"   // give the STOPPED connector the wanted config
-	Delete      Act = "delete"       // delete the connector that this migration created
-	Reverse     Act = "reverse"      // read C' from the settled offsets
+	Done        Action = "done"         // the goal is reached
+	AwaitTasks  Action = "await-tasks"  // STOPPED, but tasks are still there, or no worker has it
+	AwaitResume Action = "await-resume" // a resume that was begun may still take effect
+	Settle      Action = "settle"       // wait for stragglers: see Observed.Settled
+	Write       Action = "write"        // alter the Connect offsets of Decision.Writes
+	RecordStart Action = "record-start" // write the target's ends to the journal
+	Resume      Action = "resume"       // resume the connector, once
+	Stop        Action = "stop"         // stop the connector
+	PutConfig   Action = "put-config"   // give the STOPPED connector the wanted config
+	Delete      Action = "delete"       // delete the connector that this migration created
+	Reverse     Action = "reverse"      // read C' from the settled offsets
 )
 
 // A Decision is one operation or a refusal.
 type Decision struct {
-	Act    Act
+	Action Action
 	Writes []Change // for Write, sorted
 	// Accepted lists the findings that Observed.Acceptances waived, sorted.
 	Accepted []offsetmap.Finding
-	// Refusal says why no operation is allowed. If it is set, Act is empty.
+	// Refusal says why no operation is allowed. If it is set, Action is empty.
 	Refusal *Refusal
 }
 

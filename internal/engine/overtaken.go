@@ -8,25 +8,25 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// Overtaken is the id of the check that Connect's offsets did not change between a start's
+// CheckStartConflict is the id of the check that Connect's offsets did not change between a start's
 // final check and its resume. Connect has no conditional write, and plans with separate
 // journals cannot see each other. Only the offsets at which the connector started can
 // reveal a conflict.
-const Overtaken = "start/overtaken"
+const CheckStartConflict = "start/overtaken"
 
-// SinceResume checks the offsets of a connector that a start has just resumed. MirrorMaker
+// CheckSinceResume checks the offsets of a connector that a start has just resumed. MirrorMaker
 // 2 only advances from the Connect offset that the plan wrote, so a lower or absent
 // offset is a finding. A higher offset, or one for a partition that is not in the plan,
 // may be legitimate. Those are returned in ahead, and the caller checks whether the
 // records were copied.
-func SinceResume(plan *offsetmap.Plan, stored Stored) (found []offsetmap.Finding, ahead map[offsetmap.TopicPartition]offsetmap.SourceOffset) {
+func CheckSinceResume(plan *offsetmap.Plan, stored Stored) (found []offsetmap.Finding, ahead map[offsetmap.TopicPartition]offsetmap.SourceOffset) {
 	ahead = map[offsetmap.TopicPartition]offsetmap.SourceOffset{}
 	found = foreignSince(Start, plan, stored)
 	for _, r := range plan.Diff(stored.Offsets).Rows {
 		switch {
 		case r.Standing == offsetmap.AsPlanned:
 		case r.Standing == offsetmap.Rewound, r.Stored.Compare(r.Planned) < 0:
-			found = append(found, OvertakenAt(Start, r.TopicPartition.String(), fmt.Sprintf("the Connect offset is %s, but the plan wrote %s", r.Stored, r.Planned)))
+			found = append(found, StartConflict(Start, r.TopicPartition.String(), fmt.Sprintf("the Connect offset is %s, but the plan wrote %s", r.Stored, r.Planned)))
 		default:
 			ahead[r.TopicPartition] = r.Stored
 		}
@@ -35,9 +35,9 @@ func SinceResume(plan *offsetmap.Plan, stored Stored) (found []offsetmap.Finding
 	return found, ahead
 }
 
-// SinceContinued is like [SinceResume] for a resumed wave. It compares with was, the
+// CheckSinceWaveResume is like [CheckSinceResume] for a resumed wave. It compares with was, the
 // offsets at the final check.
-func SinceContinued(plan *offsetmap.Plan, was map[offsetmap.TopicPartition]offsetmap.SourceOffset, stored Stored) (found []offsetmap.Finding, ahead map[offsetmap.TopicPartition]offsetmap.SourceOffset) {
+func CheckSinceWaveResume(plan *offsetmap.Plan, was map[offsetmap.TopicPartition]offsetmap.SourceOffset, stored Stored) (found []offsetmap.Finding, ahead map[offsetmap.TopicPartition]offsetmap.SourceOffset) {
 	ahead = maps.Clone(stored.Offsets)
 	found = foreignSince(Continue, plan, stored)
 	for tp, before := range was {
@@ -46,7 +46,7 @@ func SinceContinued(plan *offsetmap.Plan, was map[offsetmap.TopicPartition]offse
 			delete(ahead, tp)
 		case now.Compare(before) < 0:
 			delete(ahead, tp)
-			found = append(found, OvertakenAt(Continue, tp.String(), fmt.Sprintf("the Connect offset is %s, but was %s at the final check", now, before)))
+			found = append(found, StartConflict(Continue, tp.String(), fmt.Sprintf("the Connect offset is %s, but was %s at the final check", now, before)))
 		}
 	}
 	slices.SortStableFunc(found, offsetmap.Finding.Compare)
@@ -55,19 +55,19 @@ func SinceContinued(plan *offsetmap.Plan, was map[offsetmap.TopicPartition]offse
 
 func foreignSince(goal Goal, plan *offsetmap.Plan, stored Stored) (found []offsetmap.Finding) {
 	for _, f := range stored.Foreign {
-		found = append(found, OvertakenAt(goal, "", fmt.Sprintf("Connect stores an offset entry that does not belong to source alias %q: %s", plan.Body.Connector.SourceAlias, f)))
+		found = append(found, StartConflict(goal, "", fmt.Sprintf("Connect stores an offset entry that does not belong to source alias %q: %s", plan.Body.Connector.SourceAlias, f)))
 	}
 	return found
 }
 
-// OvertakenAt returns the [Overtaken] finding. The scope is a partition, or empty.
-func OvertakenAt(goal Goal, scope, detail string) offsetmap.Finding {
+// StartConflict returns the [CheckStartConflict] finding. The scope is a partition, or empty.
+func StartConflict(goal Goal, scope, detail string) offsetmap.Finding {
 	where := "have started at C"
 	if goal == Continue {
 		where = "have resumed where it stopped"
 	}
 	return offsetmap.Finding{
-		Check: Overtaken, Severity: offsetmap.Block, Scope: scope, Acceptable: offsetmap.Never,
+		Check: CheckStartConflict, Severity: offsetmap.Block, Scope: scope, Acceptable: offsetmap.Never,
 		Detail: fmt.Sprintf("%s: the connector may not %s, which happens when another client writes between the final check and the resume; stop the connector now", detail, where),
 	}
 }

@@ -42,10 +42,10 @@ func TestOffsetsAreCheckedAfterTheResume(t *testing.T) {
 			s := Stored{Offsets: plannedOffsets(p)}
 			s.Offsets[tp("audit", 0)] = source(t, 40)
 			c.change(&s)
-			found, ahead := SinceResume(p, s)
+			found, ahead := CheckSinceResume(p, s)
 			var scopes []string
 			for _, f := range found {
-				if f.Check != Overtaken || f.Severity != offsetmap.Block || f.Unmade {
+				if f.Check != CheckStartConflict || f.Severity != offsetmap.Block || f.Unmade {
 					t.Errorf("%+v", f)
 				}
 				scopes = append(scopes, f.Scope)
@@ -89,10 +89,10 @@ func TestOffsetsAreCheckedAfterTheResumeOfAWave(t *testing.T) {
 		"another's entry":  {now: was, foreign: []string{`{"cluster":"other"}`}, found: []string{""}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			found, ahead := SinceContinued(p, was, Stored{Offsets: c.now, Foreign: c.foreign})
+			found, ahead := CheckSinceWaveResume(p, was, Stored{Offsets: c.now, Foreign: c.foreign})
 			var scopes []string
 			for _, f := range found {
-				if f.Check != Overtaken || f.Severity != offsetmap.Block {
+				if f.Check != CheckStartConflict || f.Severity != offsetmap.Block {
 					t.Errorf("%+v", f)
 				}
 				scopes = append(scopes, f.Scope)
@@ -108,14 +108,14 @@ func TestOffsetsAreCheckedAfterTheResumeOfAWave(t *testing.T) {
 func TestAConflictAtTheStartIsRemembered(t *testing.T) {
 	p := plan(t, offsetmap.SourceOffset{})
 	w := applied(t, p)
-	history(&w, func(h *History) { h.StartEnds, h.Resumed, h.Overtaken = ends(t, p), true, true })
+	history(&w, func(h *History) { h.StartEnds, h.Resumed, h.StartConflict = ends(t, p), true, true })
 	w.Connector = offsetmap.Known(Connector{State: "RUNNING", Tasks: 1})
-	refuse(t, Next(Start, p, w), Moved, Overtaken)
+	refuse(t, Next(Start, p, w), Moved, CheckStartConflict)
 	act(t, Next(Rollback, p, w), Stop)
 	for _, goal := range []Goal{Widen, Continue} {
-		w.Connector, w.Settled, w.StoodStill = offsetmap.Known(Connector{State: "STOPPED"}), true, true
+		w.Connector, w.Settled, w.StayedStopped = offsetmap.Known(Connector{State: "STOPPED"}), true, true
 		d := Next(goal, p, w)
-		if d.Refusal == nil || !slices.ContainsFunc(d.Refusal.Findings, func(f offsetmap.Finding) bool { return f.Check == Overtaken }) {
+		if d.Refusal == nil || !slices.ContainsFunc(d.Refusal.Findings, func(f offsetmap.Finding) bool { return f.Check == CheckStartConflict }) {
 			t.Errorf("%s: %+v", goal, d)
 		}
 	}

@@ -80,7 +80,7 @@ func TestDriftIsRefused(t *testing.T) {
 		{"offsets unknown", []Goal{Apply, Verify, Start, Rollback}, func(_ *testing.T, w *Observed) { w.Stored = offsetmap.NotKnown[Stored](errLost) }, Unknown, "offsets/unknown"},
 		{"active topics unknown", []Goal{Rollback}, func(_ *testing.T, w *Observed) { w.Active = offsetmap.NotKnown[[]string](errLost) }, Unknown, "connector/active-topics"},
 		{"another plan was started since", []Goal{Rollback}, func(_ *testing.T, w *Observed) {
-			history(w, func(h *History) { h.Other = "sha256:other" })
+			history(w, func(h *History) { h.OtherStarted = "sha256:other" })
 		}, Moved, "journal/other-plan"},
 		{"journal unreadable", []Goal{Apply, Verify, Start, Rollback}, func(_ *testing.T, w *Observed) { w.History = offsetmap.NotKnown[History](errLost) }, Unknown, "journal/unreadable"},
 		{"rolled back", []Goal{Apply, Verify, Start}, func(_ *testing.T, w *Observed) { history(w, func(h *History) { h.RolledBack = true }) }, Moved, "journal/rolled-back"},
@@ -223,8 +223,8 @@ func TestOtherWritersNeedAnAcceptance(t *testing.T) {
 // equals both.
 func TestAnotherPlanAtWork(t *testing.T) {
 	for name, change := range map[string]func(h *History){
-		"started": func(h *History) { h.Other = "sha256:other" },
-		"writing": func(h *History) { h.Writing = "sha256:other" },
+		"started": func(h *History) { h.OtherStarted = "sha256:other" },
+		"writing": func(h *History) { h.OtherWriting = "sha256:other" },
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := plan(t, offsetmap.SourceOffset{})
@@ -242,10 +242,10 @@ func TestAnotherPlanAtWork(t *testing.T) {
 func TestStartedByAnotherPlan(t *testing.T) {
 	p := plan(t, offsetmap.SourceOffset{})
 	w := applied(t, p)
-	history(&w, func(h *History) { h.StartEnds, h.Resumed, h.Writing = ends(t, p), true, "sha256:other" })
+	history(&w, func(h *History) { h.StartEnds, h.Resumed, h.OtherWriting = ends(t, p), true, "sha256:other" })
 	w.Connector = offsetmap.Known(Connector{State: "RUNNING", Tasks: 2})
 	act(t, Next(Start, p, w), Done)
-	history(&w, func(h *History) { h.Other = "sha256:other" })
+	history(&w, func(h *History) { h.OtherStarted = "sha256:other" })
 	refuse(t, Next(Start, p, w), Moved, "connector/state", "journal/other-plan")
 }
 
@@ -281,10 +281,10 @@ func TestATransactionThatIsOpenAtTheStartIsRefused(t *testing.T) {
 			w.Open = []offsetmap.Finding{c.open}
 			if d := Next(Start, p, w); c.want != "" {
 				refuse(t, d, c.want, open.Check)
-			} else if d.Act != RecordStart {
+			} else if d.Action != RecordStart {
 				t.Errorf("%+v", d)
 			}
-			if d := Next(Verify, p, w); d.Act != Done { // nothing is started
+			if d := Next(Verify, p, w); d.Action != Done { // nothing is started
 				t.Errorf("verify: %+v", d)
 			}
 		})
@@ -335,7 +335,7 @@ func TestAGroupThatHasMovedOnRefusesTheStart(t *testing.T) {
 			w.Group = c.group
 			if d := Next(Start, p, w); c.want != "" {
 				refuse(t, d, c.want, c.check)
-			} else if d.Act != RecordStart {
+			} else if d.Action != RecordStart {
 				t.Errorf("%+v", d)
 			}
 		})

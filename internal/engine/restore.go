@@ -16,9 +16,9 @@ import (
 // duplicates records and moving it forward skips records, whoever changed it last.
 func (d *decider) restore() Decision {
 	_, journal := known(d, d.seen.History, "journal/unreadable", "journal")
-	d.clusters()
-	tasks := d.stopped()
-	stored, read := d.entries()
+	d.checkClusters()
+	tasks := d.checkStopped()
+	stored, read := d.storedOffsets()
 	if d.refused() || !journal || !read {
 		return d.refusal()
 	}
@@ -30,15 +30,15 @@ func (d *decider) restore() Decision {
 	}
 	switch {
 	case tasks > 0:
-		return Decision{Act: AwaitTasks}
+		return Decision{Action: AwaitTasks}
 	case d.refused():
 		return d.refusal()
 	case len(writes) == 0:
-		return Decision{Act: Done}
+		return Decision{Action: Done}
 	case !d.seen.Settled:
-		return Decision{Act: Settle}
+		return Decision{Action: Settle}
 	default:
-		return Decision{Act: Write, Writes: writes}
+		return Decision{Action: Write, Writes: writes}
 	}
 }
 
@@ -55,22 +55,22 @@ func (d *decider) changesTo(stored map[offsetmap.TopicPartition]offsetmap.Source
 			continue
 		}
 		writes = append(writes, Change{r.TopicPartition, r.Write})
-		d.backTo(r.TopicPartition, was, r.Write.Result())
-		if measured && d.sameLog(r, now) {
-			d.onTo(r.TopicPartition, was, r.Write.Result(), now[r.TopicPartition].Range.Start)
+		d.checkRewind(r.TopicPartition, was, r.Write.Result())
+		if measured && d.checkSameLog(r, now) {
+			d.checkSkip(r.TopicPartition, was, r.Write.Result(), now[r.TopicPartition].Range.Start)
 		}
 	}
 	var absent offsetmap.SourceOffset
 	for tp, was := range rest {
 		writes = append(writes, Change{tp, absent.Restore()})
-		d.backTo(tp, was, absent)
+		d.checkRewind(tp, was, absent)
 	}
 	slices.SortFunc(writes, func(a, b Change) int { return a.Compare(b.TopicPartition) })
 	return writes
 }
 
-// entries returns the stored offsets, and adds a finding for each entry of another alias.
-func (d *decider) entries() (map[offsetmap.TopicPartition]offsetmap.SourceOffset, bool) {
+// storedOffsets returns the stored offsets, and adds a finding for each entry of another alias.
+func (d *decider) storedOffsets() (map[offsetmap.TopicPartition]offsetmap.SourceOffset, bool) {
 	s, ok := known(d, d.seen.Stored, "offsets/unknown", "Connect offsets of connector "+d.plan.Body.Connector.Name)
 	for _, f := range s.Foreign {
 		d.find(Moved, "offsets/foreign", "", "Connect stores an offset entry that does not belong to source alias %q: %s", d.plan.Body.Connector.SourceAlias, f)
@@ -78,16 +78,16 @@ func (d *decider) entries() (map[offsetmap.TopicPartition]offsetmap.SourceOffset
 	return s.Offsets, ok
 }
 
-// backTo reports an offset that would be rewound. A cleared offset rewinds to the first
+// checkRewind reports an offset that would be rewound. A cleared offset rewinds to the first
 // record.
-func (d *decider) backTo(tp offsetmap.TopicPartition, from, to offsetmap.SourceOffset) {
+func (d *decider) checkRewind(tp offsetmap.TopicPartition, from, to offsetmap.SourceOffset) {
 	if from.Compare(to) <= 0 {
 		return
 	}
 	m, _ := from.Value()
 	by := uint64(m) + 1 // also for M = 2^63 - 1
 	where := "no offset, so the connector would start at the first record"
-	if v, there := to.Value(); there {
+	if v, exists := to.Value(); exists {
 		by, where = uint64(m-v), fmt.Sprintf("M = %d", v)
 	}
 	f := offsetmap.Finding{
@@ -99,12 +99,12 @@ func (d *decider) backTo(tp offsetmap.TopicPartition, from, to offsetmap.SourceO
 	}
 }
 
-// onTo reports an offset that would be moved forward over records that the source still
+// checkSkip reports an offset that would be moved forward over records that the source still
 // has, which would never be copied. An absent offset counts as the first record.
-func (d *decider) onTo(tp offsetmap.TopicPartition, from, to offsetmap.SourceOffset, start offsetmap.NextOffset) {
+func (d *decider) checkSkip(tp offsetmap.TopicPartition, from, to offsetmap.SourceOffset, start offsetmap.NextOffset) {
 	next, _ := offsetmap.Next(0)
 	where := "no offset, so the connector starts at the first record"
-	if m, there := from.Value(); there {
+	if m, exists := from.Value(); exists {
 		next, where = from.Next(), fmt.Sprintf("M = %d", m)
 	}
 	skipped, known := to.Next().Sub(next)
@@ -114,28 +114,28 @@ func (d *decider) onTo(tp offsetmap.TopicPartition, from, to offsetmap.SourceOff
 	}
 	f := offsetmap.Finding{
 		Check: "restore/skip", Severity: offsetmap.Block, Scope: fmt.Sprintf("%s:%d", tp, skipped), Acceptable: offsetmap.Exact,
-		Detail: fmt.Sprintf("Connect stores %s, but the backup has offset %s: %d offsets would be skipped, of which the source still has %s", where, to, skipped, atMost(left, skipped, measured)),
+		Detail: fmt.Sprintf("Connect stores %s, but the backup has offset %s: %d offsets would be skipped, of which the source still has %s", where, to, skipped, formatRemaining(left, skipped, measured)),
 	}
 	if !accepts(d.plan, f) {
 		d.add(Blocked, f)
 	}
 }
 
-func atMost(left, all int64, measured bool) string {
+func formatRemaining(left, all int64, measured bool) string {
 	if !measured {
 		return "an unknown number"
 	}
 	return strconv.FormatInt(min(left, all), 10)
 }
 
-// sameLog reports whether an offset to restore belongs to the current log, and adds a
+// checkSameLog reports whether an offset to restore belongs to the current log, and adds a
 // finding if not.
-func (d *decider) sameLog(r offsetmap.Row, now map[offsetmap.TopicPartition]offsetmap.Measured) bool {
+func (d *decider) checkSameLog(r offsetmap.Row, now map[offsetmap.TopicPartition]offsetmap.Measured) bool {
 	const check = "restore/other-log"
-	m, there := now[r.TopicPartition]
+	m, exists := now[r.TopicPartition]
 	next := r.Write.Result().Next()
 	switch {
-	case !there:
+	case !exists:
 		d.find(Moved, check, r.String(), "the partition no longer exists on the source, so the Connect offset %s cannot be restored", r.Write.Result())
 	case m.TopicID != r.TopicID:
 		d.find(Moved, check, r.String(), "the topic was recreated after the backup: its id is %s but was %s, and the Connect offset %s belongs to the old topic", m.TopicID, r.TopicID, r.Write.Result())
@@ -149,9 +149,9 @@ func (d *decider) sameLog(r offsetmap.Row, now map[offsetmap.TopicPartition]offs
 	return false
 }
 
-// restored refuses a plan that was made before a backup was restored, and reports whether
+// refuseIfRestored refuses a plan that was made before a backup was restored, and reports whether
 // it did.
-func (d *decider) restored(h History) bool {
+func (d *decider) refuseIfRestored(h History) bool {
 	if h.Restored {
 		d.find(Moved, "journal/restored", "", "a backup of the connector's offsets was restored, perhaps only in part, after the plan was made: the plan is out of date")
 	}

@@ -184,7 +184,7 @@ func TestNothingGoesBackByAPlanFromBeforeARestore(t *testing.T) {
 	p := plan(t, none)
 	w := applied(t, p)
 	history(&w, func(h *History) { h.Resumed, h.Stopped, h.RollbackDone, h.Restored = true, true, true, true })
-	for _, goal := range []Goal{Rollback, CommitBoundary, RewriteSavepoint} {
+	for _, goal := range []Goal{Rollback, CommitToGroup, RewriteSavepoint} {
 		refuse(t, Next(goal, p, w), Moved, "journal/restored")
 	}
 }

@@ -14,47 +14,47 @@ func (d *decider) rollback() Decision {
 	if !journal {
 		return d.refusal()
 	}
-	if d.restored(h) {
+	if d.refuseIfRestored(h) {
 		return d.refusal()
 	}
-	wentOn := EarlierWentOn(d.plan, h)
-	if h.Other != "" && !wentOn {
-		d.find(Moved, "journal/other-plan", "", "plan %s was started on the connector later; roll back that plan instead", h.Other)
+	earlierResumed := EarlierResumed(d.plan, h)
+	if h.OtherStarted != "" && !earlierResumed {
+		d.find(Moved, "journal/other-plan", "", "plan %s was started on the connector later; roll back that plan instead", h.OtherStarted)
 	}
-	d.clusters()
+	d.checkClusters()
 	if d.seen.Connector.IsAbsent() && h.Deleted {
 		d.findings = nil // a deleted connector has no config to find the producer's cluster from
-		return Decision{Act: Done}
+		return Decision{Action: Done}
 	}
 	c, ok := known(d, d.seen.Connector, "connector/state", "connector "+d.plan.Body.Connector.Name+" (the rollback needs its offsets)")
 	if !ok || d.refused() {
 		return d.refusal()
 	}
-	if wentOn {
-		return d.besideEarlier(c, h)
+	if earlierResumed {
+		return d.rollbackWithEarlierWave(c, h)
 	}
 	// A stopped connector is UNASSIGNED while its worker rejoins the group. Without tasks,
 	// that is no sign of a run.
 	idle := c.State == "STOPPED" || c.State == "UNASSIGNED" && c.Tasks == 0
-	if h.Resumed || h.Stopped || !idle || d.moved() {
-		return d.afterStart(c, h)
+	if h.Resumed || h.Stopped || !idle || d.wroteSincePlan() {
+		return d.rollbackAfterStart(c, h)
 	}
-	return d.beforeStart(c, h)
+	return d.rollbackBeforeStart(c, h)
 }
 
-// moved reports whether the target or the active topics show that something was
+// wroteSincePlan reports whether the target or the active topics show that something was
 // written since the plan was made. It adds a finding for each required fact that is unknown.
-func (d *decider) moved() bool {
+func (d *decider) wroteSincePlan() bool {
 	now, ok := known(d, d.seen.Measured, "source/range-unknown", "measurement of source and target")
 	if !ok {
 		return false
 	}
 	moved := false
 	for _, r := range d.plan.Body.Rows {
-		m, there := now[r.TopicPartition]
+		m, exists := now[r.TopicPartition]
 		switch {
 		case MayMove(d.plan, r.String()):
-		case !there || m.TargetEnd.IsNone():
+		case !exists || m.TargetEnd.IsNone():
 			d.find(Unknown, OtherWriters, r.String(), "could not read the end offset of target partition %s-%d", r.TargetTopic, r.Partition)
 		case m.TargetEnd != r.TargetEnd:
 			moved = true
@@ -67,35 +67,35 @@ func (d *decider) moved() bool {
 	return moved || len(fresh) > 0
 }
 
-// beforeStart restores the offsets, and deletes the connector if this migration created it.
-func (d *decider) beforeStart(c Connector, h History) Decision {
-	diff, read := d.stored()
+// rollbackBeforeStart restores the offsets, and deletes the connector if this migration created it.
+func (d *decider) rollbackBeforeStart(c Connector, h History) Decision {
+	diff, read := d.checkStoredOffsets()
 	if d.refused() || !read {
 		return d.refusal()
 	}
 	if c.State != "STOPPED" || c.Tasks > 0 {
-		return Decision{Act: AwaitTasks}
+		return Decision{Action: AwaitTasks}
 	}
-	switch writes := undo(diff, h); {
+	switch writes := undoWrites(diff, h); {
 	case len(writes) > 0:
-		return Decision{Act: Write, Writes: writes}
+		return Decision{Action: Write, Writes: writes}
 	case h.Created:
-		return Decision{Act: Delete}
+		return Decision{Action: Delete}
 	default:
-		return Decision{Act: Done}
+		return Decision{Action: Done}
 	}
 }
 
-// undo lists the writes that restore the backup of the plan's partitions.
-func undo(diff offsetmap.Diff, h History) []Change {
+// undoWrites lists the writes that restore the backup of the plan's partitions.
+func undoWrites(diff offsetmap.Diff, h History) []Change {
 	var writes []Change
-	back := []offsetmap.Standing{offsetmap.AsPlanned}
+	toRestore := []offsetmap.Standing{offsetmap.AsPlanned}
 	if h.Written {
 		// A worker's response may be older than the write. So written offsets are restored once,
 		// whatever the response shows, because offsets outlive the connector.
-		back = append(back, offsetmap.AsBackup)
+		toRestore = append(toRestore, offsetmap.AsBackup)
 	}
-	for _, r := range diff.Only(back...) {
+	for _, r := range diff.Only(toRestore...) {
 		if r.Planned != r.Backup {
 			writes = append(writes, Change{r.TopicPartition, r.Backup.Restore()})
 		}
@@ -103,15 +103,15 @@ func undo(diff offsetmap.Diff, h History) []Change {
 	return writes
 }
 
-// afterStart stops the connector, waits for its tasks, and then computes C'. It sends the
+// rollbackAfterStart stops the connector, waits for its tasks, and then computes C'. It sends the
 // stop even if the connector shows STOPPED. An accepted resume may still be pending (16
 // seconds were measured with a hanging source), and only a later stop overrides it.
-func (d *decider) afterStart(c Connector, h History) Decision {
+func (d *decider) rollbackAfterStart(c Connector, h History) Decision {
 	d.findings = nil // these findings matter only for a rollback before the start
 	if !h.StoppedNow || c.State != "STOPPED" {
-		return Decision{Act: Stop}
+		return Decision{Action: Stop}
 	}
 	known(d, d.seen.Stored, "offsets/unknown", "Connect offsets of connector "+d.plan.Body.Connector.Name)
 	known(d, d.seen.Measured, "source/range-unknown", "measurement of source and target")
-	return d.onceStill(c.Tasks, Reverse)
+	return d.onceSettled(c.Tasks, Reverse)
 }

@@ -2,13 +2,13 @@ package engine
 
 import "github.com/flinkmm2/flinkmm2/offsetmap"
 
-// Spent returns the refusal that the journal alone causes for the goals [Apply] and
+// JournalRefusal returns the refusal that the journal alone causes for the goals [Apply] and
 // [Start]. It ignores the clusters and the worker. It returns nil if there is none.
-func Spent(history offsetmap.Fact[History]) *Refusal {
+func JournalRefusal(history offsetmap.Fact[History]) *Refusal {
 	d := &decider{seen: Observed{History: history}}
 	if h, ok := known(d, history, "journal/unreadable", "journal"); ok {
-		d.rolledBack(h)
-		d.alone(h)
+		d.refuseIfRolledBack(h)
+		d.checkNoOtherPlan(h)
 	}
 	if !d.refused() {
 		return nil
@@ -16,8 +16,8 @@ func Spent(history offsetmap.Fact[History]) *Refusal {
 	return d.refusal().Refusal
 }
 
-// rolledBack refuses a plan that was rolled back, and reports whether it did.
-func (d *decider) rolledBack(h History) bool {
+// refuseIfRolledBack refuses a plan that was rolled back, and reports whether it did.
+func (d *decider) refuseIfRolledBack(h History) bool {
 	if h.RolledBack {
 		d.find(Moved, "journal/rolled-back", "", "the plan was rolled back; another cutover needs a new plan")
 	}

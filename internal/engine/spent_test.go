@@ -20,16 +20,16 @@ func TestAPlanIsSupersededIfTheJournalForbidsApplyAndStart(t *testing.T) {
 		"started":                         {func(h *History) { h.Written, h.Resumed, h.Stopped = true, true, true }, ""},
 		"a rollback was begun":            {func(h *History) { h.RolledBack = true }, "journal/rolled-back"},
 		"rolled back":                     {func(h *History) { h.RolledBack, h.RollbackDone = true, true }, "journal/rolled-back"},
-		"another was started since":       {func(h *History) { h.Other = other }, "journal/other-plan"},
-		"another may be written yet":      {func(h *History) { h.Writing = other }, "journal/other-plan"},
+		"another was started since":       {func(h *History) { h.OtherStarted = other }, "journal/other-plan"},
+		"another may be written yet":      {func(h *History) { h.OtherWriting = other }, "journal/other-plan"},
 		"a backup was restored since":     {func(h *History) { h.Restored = true }, "journal/restored"},
-		"a boundary was committed before": {func(h *History) { h.HandedBack = other }, "journal/handed-back"},
+		"a boundary was committed before": {func(h *History) { h.OtherReturned = other }, "journal/handed-back"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := plan(t, offsetmap.SourceOffset{})
 			w := applied(t, p)
 			history(&w, c.change)
-			got := Spent(w.History)
+			got := JournalRefusal(w.History)
 			if c.want == "" {
 				if got != nil {
 					t.Errorf("refused: %+v", got)
@@ -44,7 +44,7 @@ func TestAPlanIsSupersededIfTheJournalForbidsApplyAndStart(t *testing.T) {
 			refuse(t, Next(Start, p, w), Moved, c.want)
 		})
 	}
-	unread := Spent(offsetmap.NotKnown[History](errors.New("input/output error")))
+	unread := JournalRefusal(offsetmap.NotKnown[History](errors.New("input/output error")))
 	if unread == nil {
 		t.Fatal("a journal that cannot be read lets it go forward")
 	}

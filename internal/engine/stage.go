@@ -31,130 +31,132 @@ const (
 	StageUnknown     Stage = "unknown"
 )
 
-// Standing is a plan's status.
-type Standing struct {
-	Stage Stage
-	Why   []string // the observations that show the stage
+// Status is a plan's status.
+type Status struct {
+	Stage   Stage
+	Reasons []string // the observations that show the stage
 	// Next is the next goal, or empty if there is none.
 	Next Goal
-	// Against lists the findings that would refuse Next now, sorted.
-	Against []offsetmap.Finding
+	// Blockers lists the findings that would refuse Next now, sorted.
+	Blockers []offsetmap.Finding
 }
 
 // StageOf returns a plan's status from the observed state. The journal is one observation,
 // and does not override the others. StageOf never refuses.
-func StageOf(plan *offsetmap.Plan, seen Observed) Standing {
-	s := standing(plan, seen)
+func StageOf(plan *offsetmap.Plan, seen Observed) Status {
+	s := planStatus(plan, seen)
 	if s.Next != "" {
 		if r := Next(s.Next, plan, seen).Refusal; r != nil {
-			s.Against = r.Findings
+			s.Blockers = r.Findings
 		}
 	}
 	return s
 }
 
-func standing(plan *offsetmap.Plan, seen Observed) Standing {
+func planStatus(plan *offsetmap.Plan, seen Observed) Status {
 	h, journal := seen.History.Get()
-	c, there := seen.Connector.Get()
+	c, exists := seen.Connector.Get()
 	switch {
 	case !journal:
-		return unclear("the journal could not be read: %v", seen.History.Err())
-	case !there && !seen.Connector.IsAbsent():
-		return unclear("could not read the connector's state: %v", seen.Connector.Err())
-	case h.Other != "" && h.RolledBack && h.GaveBack:
-		return at(StageHandedBack, "", "%s, and the connector was later resumed for plan %s", gaveBack, h.Other)
-	case h.RollbackDone && EarlierWentOn(plan, h):
-		return backwards(c, h)
-	case h.RolledBack && EarlierWentOn(plan, h):
-		return at(StageRolledBack, Rollback, "the plan has not been returned to Flink yet, and an earlier wave of topics (plan %s) was resumed: stop that wave, return this plan to Flink, then resume that wave", h.Other)
-	case h.Other != "" && h.RolledBack:
-		return at(StageRolledBack, "", "the plan was rolled back, and the connector was later resumed for plan %s", h.Other)
-	case h.Other != "" && h.Carried && h.Resumed:
-		return at(StageCarried, "", "plan %s, which lists this plan as an earlier wave of topics, was started later; the connector is %s", h.Other, c.State)
-	case h.Other != "":
-		return at(StageSpent, "", "plan %s was started on the connector later", h.Other)
-	case !there && h.Deleted && h.RolledBack && h.GaveBack:
-		return at(StageHandedBack, "", gaveBack)
-	case !there && h.Deleted && h.RolledBack:
-		return at(StageRolledBack, "", "the rollback deleted the connector that was created for the plan")
-	case !there:
-		return at(StageNoConnector, "", "the worker has no connector %s", plan.Body.Connector.Name)
+		return unknownStatus("the journal could not be read: %v", seen.History.Err())
+	case !exists && !seen.Connector.IsAbsent():
+		return unknownStatus("could not read the connector's state: %v", seen.Connector.Err())
+	case h.OtherStarted != "" && h.RolledBack && h.ReturnedToFlink:
+		return newStatus(StageHandedBack, "", "%s, and the connector was later resumed for plan %s", returnedToFlink, h.OtherStarted)
+	case h.RollbackDone && EarlierResumed(plan, h):
+		return rolledBackStatus(c, h)
+	case h.RolledBack && EarlierResumed(plan, h):
+		return newStatus(StageRolledBack, Rollback, "the plan has not been returned to Flink yet, and an earlier wave of topics (plan %s) was resumed: stop that wave, return this plan to Flink, then resume that wave", h.OtherStarted)
+	case h.OtherStarted != "" && h.RolledBack:
+		return newStatus(StageRolledBack, "", "the plan was rolled back, and the connector was later resumed for plan %s", h.OtherStarted)
+	case h.OtherStarted != "" && h.OtherIncludesPlan && h.Resumed:
+		return newStatus(StageCarried, "", "plan %s, which lists this plan as an earlier wave of topics, was started later; the connector is %s", h.OtherStarted, c.State)
+	case h.OtherStarted != "":
+		return newStatus(StageSpent, "", "plan %s was started on the connector later", h.OtherStarted)
+	case !exists && h.Deleted && h.RolledBack && h.ReturnedToFlink:
+		return newStatus(StageHandedBack, "", returnedToFlink)
+	case !exists && h.Deleted && h.RolledBack:
+		return newStatus(StageRolledBack, "", "the rollback deleted the connector that was created for the plan")
+	case !exists:
+		return newStatus(StageNoConnector, "", "the worker has no connector %s", plan.Body.Connector.Name)
 	case h.RolledBack:
-		return backwards(c, h)
+		return rolledBackStatus(c, h)
 	case h.Restored:
-		return at(StageSpent, "", "a backup of the connector's offsets was restored later, perhaps only in part")
-	case h.Overtaken:
-		return at(StageOvertaken, Rollback, "the connector is %s, and another client changed its offsets before it was resumed", c.State)
+		return newStatus(StageSpent, "", "a backup of the connector's offsets was restored later, perhaps only in part")
+	case h.StartConflict:
+		return newStatus(StageOvertaken, Rollback, "the connector is %s, and another client changed its offsets before it was resumed", c.State)
 	case h.Resumed:
-		return resumed(plan, seen, c, h)
-	case c.State != stopped:
-		return at(StageAstray, Rollback, "the connector is %s, but the journal has no resume of the plan", c.State)
+		return resumedStatus(plan, seen, c, h)
+	case c.State != stateStopped:
+		return newStatus(StageAstray, Rollback, "the connector is %s, but the journal has no resume of the plan", c.State)
 	}
 	d := &decider{plan: plan, seen: seen}
-	d.alone(h)
+	d.checkNoOtherPlan(h)
 	if d.refused() {
-		s := Standing{Stage: StageSpent}
+		s := Status{Stage: StageSpent}
 		for _, f := range d.findings {
-			s.Why = append(s.Why, f.Detail)
+			s.Reasons = append(s.Reasons, f.Detail)
 		}
 		return s
 	}
-	return forwards(plan, seen, h)
+	return notResumedStatus(plan, seen, h)
 }
 
 const (
-	stopped  = "STOPPED"
-	gaveBack = "the plan was, or may have been, returned to Flink"
+	stateStopped    = "STOPPED"
+	returnedToFlink = "the plan was, or may have been, returned to Flink"
 )
 
-func at(stage Stage, next Goal, format string, args ...any) Standing {
-	return Standing{Stage: stage, Why: []string{fmt.Sprintf(format, args...)}, Next: next}
+func newStatus(stage Stage, next Goal, format string, args ...any) Status {
+	return Status{Stage: stage, Reasons: []string{fmt.Sprintf(format, args...)}, Next: next}
 }
 
-func unclear(format string, args ...any) Standing { return at(StageUnknown, "", format, args...) }
+func unknownStatus(format string, args ...any) Status {
+	return newStatus(StageUnknown, "", format, args...)
+}
 
-// backwards returns the status of a plan that was rolled back.
-func backwards(c Connector, h History) Standing {
+// rolledBackStatus returns the status of a plan that was rolled back.
+func rolledBackStatus(c Connector, h History) Status {
 	switch {
-	case c.State != stopped && h.GaveBack:
-		return at(StageAstray, Rollback, gaveBack+", but the connector is %s: the target may have two writers", c.State)
-	case c.State != stopped:
-		return at(StageAstray, Rollback, "the plan was rolled back, but the connector is %s", c.State)
-	case h.GaveBack:
-		return at(StageHandedBack, "", gaveBack)
+	case c.State != stateStopped && h.ReturnedToFlink:
+		return newStatus(StageAstray, Rollback, returnedToFlink+", but the connector is %s: the target may have two writers", c.State)
+	case c.State != stateStopped:
+		return newStatus(StageAstray, Rollback, "the plan was rolled back, but the connector is %s", c.State)
+	case h.ReturnedToFlink:
+		return newStatus(StageHandedBack, "", returnedToFlink)
 	case !h.RollbackDone:
-		return at(StageRollingBack, Rollback, "a rollback began, but the journal does not show that it completed")
+		return newStatus(StageRollingBack, Rollback, "a rollback began, but the journal does not show that it completed")
 	case h.Stopped:
-		return at(StageRolledBack, "", "the connector ran and is now STOPPED; the journal does not show that the rollback offsets were handed over")
+		return newStatus(StageRolledBack, "", "the connector ran and is now STOPPED; the journal does not show that the rollback offsets were handed over")
 	default:
-		return at(StageRolledBack, "", "Connect's offsets are as they were before the plan")
+		return newStatus(StageRolledBack, "", "Connect's offsets are as they were before the plan")
 	}
 }
 
-// resumed returns the status of a plan whose resume was, or was about to be, sent.
-func resumed(plan *offsetmap.Plan, seen Observed, c Connector, h History) Standing {
+// resumedStatus returns the status of a plan whose resume was, or was about to be, sent.
+func resumedStatus(plan *offsetmap.Plan, seen Observed, c Connector, h History) Status {
 	switch {
 	case c.State == "RUNNING" && c.Tasks > 0 && h.Proven:
-		return at(StageProven, "", "the connector is RUNNING, tasks: %d, and a proof after the resume found every record on the target", c.Tasks)
+		return newStatus(StageProven, "", "the connector is RUNNING, tasks: %d, and a proof after the resume found every record on the target", c.Tasks)
 	case c.State == "RUNNING" && c.Tasks > 0:
-		return at(StageRunning, "", "the connector is RUNNING, tasks: %d", c.Tasks)
-	case c.State != stopped:
-		return at(StageRunning, "", "the connector is %s, tasks: %d: it may not be copying", c.State, c.Tasks)
+		return newStatus(StageRunning, "", "the connector is RUNNING, tasks: %d", c.Tasks)
+	case c.State != stateStopped:
+		return newStatus(StageRunning, "", "the connector is %s, tasks: %d: it may not be copying", c.State, c.Tasks)
 	case h.Stopped:
-		return at(StageStopped, Rollback, "a stop was sent, and the connector is STOPPED")
-	case h.Halted:
-		return at(StageHalted, Continue, "the connector was stopped to add another wave of topics, and is STOPPED")
-	case h.Again && h.From != nil:
-		return at(StageHalted, Continue, "this plan's topics were to be resumed, but the connector is still STOPPED for another wave of topics: the resume request may not have arrived")
+		return newStatus(StageStopped, Rollback, "a stop was sent, and the connector is STOPPED")
+	case h.StoppedForWave:
+		return newStatus(StageHalted, Continue, "the connector was stopped to add another wave of topics, and is STOPPED")
+	case h.ResumedSinceStop && h.ResumedFrom != nil:
+		return newStatus(StageHalted, Continue, "this plan's topics were to be resumed, but the connector is still STOPPED for another wave of topics: the resume request may not have arrived")
 	}
 	ran, err := ranSince(plan, seen, h)
 	switch {
 	case err != nil:
-		return unclear("a resume began and the connector is STOPPED; could not determine whether it ran: %v", err)
+		return unknownStatus("a resume began and the connector is STOPPED; could not determine whether it ran: %v", err)
 	case ran != "":
-		return at(StageStopped, Rollback, "a resume began and the connector is STOPPED: %s", ran)
+		return newStatus(StageStopped, Rollback, "a resume began and the connector is STOPPED: %s", ran)
 	default:
-		return at(StageStarted, Start, "a resume began and the connector is STOPPED; there is no sign that it ran")
+		return newStatus(StageStarted, Start, "a resume began and the connector is STOPPED; there is no sign that it ran")
 	}
 }
 
@@ -171,7 +173,7 @@ func ranSince(plan *offsetmap.Plan, seen Observed, h History) (string, error) {
 		}
 	}
 	return grownSince(plan, seen, func(r offsetmap.Row) offsetmap.NextOffset {
-		if end, there := h.StartEnds[r.TopicPartition]; there {
+		if end, exists := h.StartEnds[r.TopicPartition]; exists {
 			return end
 		}
 		return r.TargetEnd
@@ -191,9 +193,9 @@ func grownSince(plan *offsetmap.Plan, seen Observed, was func(offsetmap.Row) off
 		return "", fmt.Errorf("the connector's active topics: %w", err)
 	}
 	for _, r := range plan.Body.Rows {
-		m, there := now[r.TopicPartition]
+		m, exists := now[r.TopicPartition]
 		switch {
-		case !there || m.TargetEnd == was(r) || MayMove(plan, r.String()):
+		case !exists || m.TargetEnd == was(r) || MayMove(plan, r.String()):
 		case m.TargetEnd.IsNone():
 			return "", fmt.Errorf("could not read the end offset of target partition %s-%d", r.TargetTopic, r.Partition)
 		default:
@@ -213,23 +215,23 @@ func unknownOr[T any](f offsetmap.Fact[T]) error {
 	return f.Err()
 }
 
-// forwards returns the status of a plan that has not been resumed.
-func forwards(plan *offsetmap.Plan, seen Observed, h History) Standing {
+// notResumedStatus returns the status of a plan that has not been resumed.
+func notResumedStatus(plan *offsetmap.Plan, seen Observed, h History) Status {
 	stored, ok := seen.Stored.Get()
 	if !ok {
-		return unclear("could not read the connector's offsets: %v", unknownOr(seen.Stored))
+		return unknownStatus("could not read the connector's offsets: %v", unknownOr(seen.Stored))
 	}
 	if len(stored.Foreign) > 0 {
-		return at(StageAstray, "", "Connect stores an offset entry that does not belong to source alias %q: %s", plan.Body.Connector.SourceAlias, stored.Foreign[0])
+		return newStatus(StageAstray, "", "Connect stores an offset entry that does not belong to source alias %q: %s", plan.Body.Connector.SourceAlias, stored.Foreign[0])
 	}
 	grown, err := grownSince(plan, seen, func(r offsetmap.Row) offsetmap.NextOffset {
-		if end, there := h.StartEnds[r.TopicPartition]; there {
+		if end, exists := h.StartEnds[r.TopicPartition]; exists {
 			return end
 		}
 		return r.TargetEnd
 	})
 	if grown != "" {
-		return at(StageAstray, Rollback, "%s; the journal has no resume of the plan", grown)
+		return newStatus(StageAstray, Rollback, "%s; the journal has no resume of the plan", grown)
 	}
 	written, left := 0, 0
 	for _, r := range plan.Diff(stored.Offsets).Rows {
@@ -237,7 +239,7 @@ func forwards(plan *offsetmap.Plan, seen Observed, h History) Standing {
 		case r.Standing == offsetmap.AsBackup:
 			left++
 		case r.Standing != offsetmap.AsPlanned:
-			return at(StageAstray, "", "%s", r)
+			return newStatus(StageAstray, "", "%s", r)
 		case r.Planned != r.Backup:
 			written++
 		}
@@ -245,14 +247,14 @@ func forwards(plan *offsetmap.Plan, seen Observed, h History) Standing {
 	of := fmt.Sprintf("%d of %d offsets that the plan changes are written", written, written+left)
 	switch {
 	case err != nil:
-		return unclear("%s; could not determine whether the target has new records: %v", of, err)
+		return unknownStatus("%s; could not determine whether the target has new records: %v", of, err)
 	case h.StartEnds != nil:
-		return at(StageStarted, Start, "a start was recorded, but no resume began; %s", of)
+		return newStatus(StageStarted, Start, "a start was recorded, but no resume began; %s", of)
 	case left == 0:
-		return at(StageApplied, Start, "%s", of)
+		return newStatus(StageApplied, Start, "%s", of)
 	case written > 0 || h.Written:
-		return at(StageApplying, Apply, "%s", of)
+		return newStatus(StageApplying, Apply, "%s", of)
 	default:
-		return at(StagePlanned, Apply, "%s", of)
+		return newStatus(StagePlanned, Apply, "%s", of)
 	}
 }

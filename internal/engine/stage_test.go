@@ -59,12 +59,12 @@ func TestStageOf(t *testing.T) {
 		{"running, no task", []func(*Observed){resumed, is("RUNNING", 0), did(func(h *History) { h.Proven = true })}, StageRunning, "", "may not be copying"},
 		{"paused", []func(*Observed){resumed, is("PAUSED", 2)}, StageRunning, "", "PAUSED"},
 		{"proven", []func(*Observed){resumed, is("RUNNING", 2), did(func(h *History) { h.Proven = true })}, StageProven, "", "proof"},
-		{"overtaken", []func(*Observed){resumed, is("RUNNING", 2), did(func(h *History) { h.Overtaken = true })}, StageOvertaken, Rollback, ""},
+		{"overtaken", []func(*Observed){resumed, is("RUNNING", 2), did(func(h *History) { h.StartConflict = true })}, StageOvertaken, Rollback, ""},
 		{"resumed, nothing ran", []func(*Observed){resumed}, StageStarted, Start, "no sign that it ran"},
 		{"resumed, ran", []func(*Observed){resumed, grown}, StageStopped, Rollback, "orders-1 is 71"},
 		{"resumed, committed", []func(*Observed){resumed, func(w *Observed) { store(w, 0, source(t, 400)) }}, StageStopped, Rollback, "stored 400"},
 		{"resumed, offsets unknown", []func(*Observed){resumed, func(w *Observed) { w.Stored = offsetmap.NotKnown[Stored](errLost) }}, StageUnknown, "", "could not determine whether it ran"},
-		{"resumed, stopped for another wave", []func(*Observed){resumed, grown, did(func(h *History) { h.Halted = true })}, StageHalted, Continue, "to add another wave"},
+		{"resumed, stopped for another wave", []func(*Observed){resumed, grown, did(func(h *History) { h.StoppedForWave = true })}, StageHalted, Continue, "to add another wave"},
 		{"resumed, restored over", []func(*Observed){resumed, did(func(h *History) { h.Restored = true })}, StageSpent, "", "a backup"},
 		{"resumed, a stop was sent", []func(*Observed){resumed, did(func(h *History) { h.Stopped = true })}, StageStopped, Rollback, "a stop was sent"},
 		{"resumed, deleted by somebody", []func(*Observed){resumed, func(w *Observed) { w.Connector = offsetmap.Absent[Connector]() }}, StageNoConnector, "", "no connector mm2"},
@@ -74,12 +74,12 @@ func TestStageOf(t *testing.T) {
 		{"rolled back, connector deleted", []func(*Observed){back, did(func(h *History) { h.Deleted = true }), func(w *Observed) { w.Connector = offsetmap.Absent[Connector]() }}, StageRolledBack, "", "deleted the connector"},
 		{"rollback begun", []func(*Observed){back, did(func(h *History) { h.RollbackDone = false })}, StageRollingBack, Rollback, ""},
 		{"rolled back, and running", []func(*Observed){back, is("RUNNING", 1)}, StageAstray, Rollback, "RUNNING"},
-		{"handed back", []func(*Observed){back, did(func(h *History) { h.GaveBack = true })}, StageHandedBack, "", ""},
-		{"handed back, and running", []func(*Observed){back, is("RUNNING", 1), did(func(h *History) { h.GaveBack = true })}, StageAstray, Rollback, "may have two writers"},
+		{"handed back", []func(*Observed){back, did(func(h *History) { h.ReturnedToFlink = true })}, StageHandedBack, "", ""},
+		{"handed back, and running", []func(*Observed){back, is("RUNNING", 1), did(func(h *History) { h.ReturnedToFlink = true })}, StageAstray, Rollback, "may have two writers"},
 
-		{"another started", []func(*Observed){resumed, did(func(h *History) { h.Other = "sha256:other" })}, StageSpent, "", "sha256:other"},
-		{"another writes", []func(*Observed){did(func(h *History) { h.Writing = "sha256:other" })}, StageSpent, "", "sha256:other"},
-		{"another writes, this one runs", []func(*Observed){resumed, is("RUNNING", 1), did(func(h *History) { h.Writing = "sha256:other" })}, StageRunning, "", ""},
+		{"another started", []func(*Observed){resumed, did(func(h *History) { h.OtherStarted = "sha256:other" })}, StageSpent, "", "sha256:other"},
+		{"another writes", []func(*Observed){did(func(h *History) { h.OtherWriting = "sha256:other" })}, StageSpent, "", "sha256:other"},
+		{"another writes, this one runs", []func(*Observed){resumed, is("RUNNING", 1), did(func(h *History) { h.OtherWriting = "sha256:other" })}, StageRunning, "", ""},
 		{"a backup was restored", []func(*Observed){did(func(h *History) { h.Restored = true })}, StageSpent, "", "backup"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -90,9 +90,9 @@ func TestStageOf(t *testing.T) {
 			}
 			got := StageOf(p, w)
 			if got.Stage != c.want || got.Next != c.next {
-				t.Errorf("%s, next %q; want %s, next %q: %v", got.Stage, got.Next, c.want, c.next, got.Why)
+				t.Errorf("%s, next %q; want %s, next %q: %v", got.Stage, got.Next, c.want, c.next, got.Reasons)
 			}
-			if why := strings.Join(got.Why, "; "); why == "" || !strings.Contains(why, c.why) || strings.Contains(why, "%!") {
+			if why := strings.Join(got.Reasons, "; "); why == "" || !strings.Contains(why, c.why) || strings.Contains(why, "%!") {
 				t.Errorf("why %q, want %q in it", why, c.why)
 			}
 		})
@@ -107,7 +107,7 @@ func TestAStageListsWhatBlocksItsNextStep(t *testing.T) {
 	w.Now = made.Add(2 * 60 * 60 * 1e9)
 	got := StageOf(p, w)
 	var checks []string
-	for _, f := range got.Against {
+	for _, f := range got.Blockers {
 		checks = append(checks, f.Check)
 	}
 	if got.Stage != StageApplied || strings.Join(checks, " ") != "connector/config plan/expired" {

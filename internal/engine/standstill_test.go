@@ -26,9 +26,9 @@ func TestEachOperationOfAnEarlierPlanCountsByItself(t *testing.T) {
 		{History{Resumed: true}, "earlier/not-started"},
 		{History{StartEnds: targetEnds{}}, "earlier/not-started"},
 		{History{RolledBack: true}, "earlier/gone-back"},
-		{History{GaveBack: true}, "earlier/gone-back"},
+		{History{ReturnedToFlink: true}, "earlier/gone-back"},
 	} {
-		if got := EarlierStanding(ofOrders(), map[string]History{"first": c.h}); len(got) != 1 || got[0].Check != c.want {
+		if got := CheckEarlierHistories(ofOrders(), map[string]History{"first": c.h}); len(got) != 1 || got[0].Check != c.want {
 			t.Errorf("%+v: %v, want %s", c.h, got, c.want)
 		}
 	}
@@ -38,33 +38,33 @@ func TestEarlierOffsetsAreComparedWithThoseAtTheStop(t *testing.T) {
 	held := func(m int64) map[offsetmap.TopicPartition]offsetmap.SourceOffset {
 		return map[offsetmap.TopicPartition]offsetmap.SourceOffset{tp("orders", 0): source(t, m)}
 	}
-	histories := map[string]History{"first": {Stood: StoodAt(held(7))}}
+	histories := map[string]History{"first": {OffsetsAtStop: DigestByTopic(held(7))}}
 	for m, want := range map[int64]int{7: 0, 8: 1} {
-		if got := EarlierChanged(ofOrders(), map[string]offsetmap.TopicID{"orders": topicID}, histories, held(m)); len(got) != want {
+		if got := CheckEarlierOffsets(ofOrders(), map[string]offsetmap.TopicID{"orders": topicID}, histories, held(m)); len(got) != want {
 			t.Errorf("M = %d: %v", m, got)
 		}
 	}
 }
 
 func TestEarlierEndOffsetsAreComparedWithTheRecordedOnes(t *testing.T) {
-	stood := targetEnds{tp("orders", 0): next(t, 70), tp("orders", 1): next(t, 69), tp("orders", 2): {}, tp("orders", 3): next(t, 1)}
+	endsAtStop := targetEnds{tp("orders", 0): next(t, 70), tp("orders", 1): next(t, 69), tp("orders", 2): {}, tp("orders", 3): next(t, 1)}
 	now := measurements{}
 	for p := range int32(3) {
 		now[tp("orders", p)] = measured(t, p)
 	}
-	if got := EarlierWritten(ofOrders(), map[string]History{"first": {StoodEnds: stood}}, now); len(got) != 1 || got[0].Scope != "orders-1" {
+	if got := CheckEarlierTargetEnds(ofOrders(), map[string]History{"first": {EndsAtStop: endsAtStop}}, now); len(got) != 1 || got[0].Scope != "orders-1" {
 		t.Error(got)
 	}
 	p := plan(t, none)
 	w := halted(t, p)
-	history(&w, func(h *History) { h.StoodEnds = targetEnds{tp("orders", 0): {}} })
+	history(&w, func(h *History) { h.EndsAtStop = targetEnds{tp("orders", 0): {}} })
 	act(t, Next(Continue, p, w), Resume)
 }
 
 func TestAResumeIsAwaitedOnlyOfAStoppedConnector(t *testing.T) {
 	p := plan(t, none)
 	w := halted(t, p)
-	history(&w, func(h *History) { h.Again = true })
+	history(&w, func(h *History) { h.ResumedSinceStop = true })
 	w.Connector = offsetmap.Known(Connector{State: "PAUSED"})
 	refuse(t, Next(Continue, p, w), Moved, "connector/state")
 }
@@ -92,7 +92,7 @@ func TestARestoreWithNothingToWriteNeedsNoSource(t *testing.T) {
 
 func TestAConflictNamesTheExpectedStartingPoint(t *testing.T) {
 	for goal, want := range map[Goal]string{Start: "started at C", Continue: "resumed where it stopped"} {
-		if f := OvertakenAt(goal, "", "so"); !strings.Contains(f.Detail, want) {
+		if f := StartConflict(goal, "", "so"); !strings.Contains(f.Detail, want) {
 			t.Errorf("%s: %s", goal, f)
 		}
 	}
@@ -106,10 +106,10 @@ func TestStagesOfWavesAndOfAConnectorThatIsGone(t *testing.T) {
 		h         History
 		want      Stage
 	}{
-		{still, History{Resumed: true, Other: "later", Carried: true}, StageCarried},
-		{still, History{Resumed: true, Again: true, From: plannedOffsets(p)}, StageHalted},
-		{still, History{Resumed: true, Again: true, StartEnds: ends(t, p)}, StageStarted},
-		{gone, History{RolledBack: true, GaveBack: true}, StageNoConnector}, // another client has deleted it
+		{still, History{Resumed: true, OtherStarted: "later", OtherIncludesPlan: true}, StageCarried},
+		{still, History{Resumed: true, ResumedSinceStop: true, ResumedFrom: plannedOffsets(p)}, StageHalted},
+		{still, History{Resumed: true, ResumedSinceStop: true, StartEnds: ends(t, p)}, StageStarted},
+		{gone, History{RolledBack: true, ReturnedToFlink: true}, StageNoConnector}, // another client has deleted it
 	} {
 		w := applied(t, p)
 		w.Connector, w.History = c.connector, offsetmap.Known(c.h)

@@ -10,32 +10,32 @@ const OtherWriters = "target/ends-moved"
 // and not a lock, ensures that at most one plan starts.
 func (d *decider) start() Decision {
 	h, journal := known(d, d.seen.History, "journal/unreadable", "journal")
-	if journal && d.rolledBack(h) {
+	if journal && d.refuseIfRolledBack(h) {
 		return d.refusal()
 	}
-	if h.Overtaken {
-		d.add(Moved, OvertakenAt(Start, "", "the check after the resume found a conflict"))
+	if h.StartConflict {
+		d.add(Moved, StartConflict(Start, "", "the check after the resume found a conflict"))
 		return d.refusal()
 	}
-	if c, ok := d.seen.Connector.Get(); ok && journal && h.Other == "" && h.Resumed && h.StartEnds != nil {
+	if c, ok := d.seen.Connector.Get(); ok && journal && h.OtherStarted == "" && h.Resumed && h.StartEnds != nil {
 		switch {
 		case c.State == "RUNNING":
-			return Decision{Act: Done}
-		case c.State == "STOPPED" && !d.seen.StoodStill:
-			return Decision{Act: AwaitResume}
+			return Decision{Action: Done}
+		case c.State == "STOPPED" && !d.seen.StayedStopped:
+			return Decision{Action: AwaitResume}
 		}
 	}
 	if journal {
-		d.alone(h)
+		d.checkNoOtherPlan(h)
 	}
-	d.expiry()
-	d.clusters()
-	d.versions()
-	d.config()
-	tasks := d.stopped()
-	d.partitions()
-	diff, read := d.stored()
-	d.earlierWaves()
+	d.checkExpiry()
+	d.checkClusters()
+	d.checkVersions()
+	d.checkConfig()
+	tasks := d.checkStopped()
+	d.checkPartitions()
+	diff, read := d.checkStoredOffsets()
+	d.checkEarlierWaves()
 	if read {
 		for _, r := range diff.Only(offsetmap.AsBackup) {
 			d.find(Moved, "offsets/not-applied", r.TopicPartition.String(), "%s; the plan is not applied", r)
@@ -44,28 +44,28 @@ func (d *decider) start() Decision {
 	switch {
 	case !journal:
 	case h.StartEnds != nil:
-		d.ends("when the start was recorded", func(r offsetmap.Row) offsetmap.NextOffset { return h.StartEnds[r.TopicPartition] })
+		d.checkTargetEnds("when the start was recorded", func(r offsetmap.Row) offsetmap.NextOffset { return h.StartEnds[r.TopicPartition] })
 	default:
-		d.ends("when the plan was made", func(r offsetmap.Row) offsetmap.NextOffset { return r.TargetEnd })
+		d.checkTargetEnds("when the plan was made", func(r offsetmap.Row) offsetmap.NextOffset { return r.TargetEnd })
 		if !h.Planned {
-			d.inactive()
+			d.checkNoNewActiveTopics()
 		}
 	}
 	d.dropAccepted()
-	d.hold(d.seen.Open)
-	d.hold(d.seen.Flink)
-	d.group()
+	d.addAllUnlessAccepted(d.seen.Open)
+	d.addAllUnlessAccepted(d.seen.Flink)
+	d.checkGroup()
 	switch {
 	case d.refused() || !read:
 		return d.refusal()
 	case tasks > 0:
-		return Decision{Act: AwaitTasks}
+		return Decision{Action: AwaitTasks}
 	case d.everRan() && !d.seen.Settled:
-		return Decision{Act: Settle}
+		return Decision{Action: Settle}
 	case h.StartEnds == nil:
-		return Decision{Act: RecordStart}
+		return Decision{Action: RecordStart}
 	default:
-		return Decision{Act: Resume}
+		return Decision{Action: Resume}
 	}
 }
 
@@ -81,19 +81,19 @@ func (d *decider) dropAccepted() {
 	d.findings = kept
 }
 
-// hold adds the findings that the plan does not accept. These checks are repeated at the
+// addAllUnlessAccepted adds the findings that the plan does not accept. These checks are repeated at the
 // start because nothing else detects their problems. A new open transaction is invisible
 // where target end offsets may move, and only Flink knows of a restarted job that has not
 // copied yet.
-func (d *decider) hold(findings []offsetmap.Finding) {
+func (d *decider) addAllUnlessAccepted(findings []offsetmap.Finding) {
 	for _, f := range findings {
-		d.unlessAccepted(f)
+		d.addUnlessAccepted(f)
 	}
 }
 
-// group requires that the old job's group has not committed since the plan was made,
+// checkGroup requires that the old job's group has not committed since the plan was made,
 // because a commit means that a consumer is reading. A missing offset has only expired.
-func (d *decider) group() {
+func (d *decider) checkGroup() {
 	if d.plan.Body.Group == nil || d.seen.Group.IsAbsent() {
 		return
 	}
@@ -118,10 +118,10 @@ func MayMove(plan *offsetmap.Plan, scope string) bool {
 
 // accepts reports whether the plan's acceptances waive the finding.
 func accepts(plan *offsetmap.Plan, f offsetmap.Finding) bool {
-	return covered(plan.Body.Acceptances, f)
+	return isWaived(plan.Body.Acceptances, f)
 }
 
-func covered(acceptances []offsetmap.Acceptance, f offsetmap.Finding) bool {
+func isWaived(acceptances []offsetmap.Acceptance, f offsetmap.Finding) bool {
 	var accepted []offsetmap.Acceptance
 	for _, a := range acceptances {
 		if a.Check == f.Check {

@@ -14,7 +14,7 @@ var wider = "sha256:" + "c1"
 func copying(t testing.TB, p *offsetmap.Plan) Observed {
 	w := applied(t, p)
 	w.Connector = offsetmap.Known(Connector{State: "RUNNING", Tasks: 1})
-	w.Wanted = wider
+	w.WantedConfig = wider
 	store(&w, 0, source(t, 450))
 	history(&w, func(h *History) { h.Written, h.Resumed, h.StartEnds = true, true, ends(t, p) })
 	return w
@@ -26,11 +26,13 @@ func halted(t testing.TB, p *offsetmap.Plan) Observed {
 	w.Connector, w.Settled = offsetmap.Known(Connector{State: "STOPPED"}), true
 	s, _ := w.Stored.Get()
 	now, _ := w.Measured.Get()
-	stood := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
+	endsAtStop := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
 	for at, m := range now {
-		stood[at] = m.TargetEnd
+		endsAtStop[at] = m.TargetEnd
 	}
-	history(&w, func(h *History) { h.StoppedNow, h.Stood, h.StoodEnds = true, StoodAt(s.Offsets), stood })
+	history(&w, func(h *History) {
+		h.StoppedNow, h.OffsetsAtStop, h.EndsAtStop = true, DigestByTopic(s.Offsets), endsAtStop
+	})
 	return w
 }
 
@@ -59,7 +61,7 @@ func TestAConfigIsPutOnlyToAStoppedConnector(t *testing.T) {
 	act(t, Next(Widen, p, w), Done)
 
 	w = copying(t, p)
-	w.Wanted = configDigest // the plan's own: nothing to do
+	w.WantedConfig = configDigest // the plan's own: nothing to do
 	act(t, Next(Widen, p, w), Done)
 }
 
@@ -74,8 +76,8 @@ func TestAWaveIsAddedOnlyToAStartedOne(t *testing.T) {
 		"recorded and not resumed": {func(h *History) { h.Resumed = false }, Blocked, "widen/not-started"},
 		"rolled back":              {func(h *History) { h.RolledBack = true }, Moved, "journal/rolled-back"},
 		"restored over":            {func(h *History) { h.Restored = true }, Moved, "journal/restored"},
-		"another was started":      {func(h *History) { h.Other = "sha256:other" }, Moved, "journal/other-plan"},
-		"another is written":       {func(h *History) { h.Writing = "sha256:other" }, Moved, "journal/other-plan"},
+		"another was started":      {func(h *History) { h.OtherStarted = "sha256:other" }, Moved, "journal/other-plan"},
+		"another is written":       {func(h *History) { h.OtherWriting = "sha256:other" }, Moved, "journal/other-plan"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := copying(t, p)
@@ -101,11 +103,11 @@ func TestAWaveResumesWhereItStopped(t *testing.T) {
 	act(t, Next(Continue, p, w), AwaitTasks)
 	runs := copying(t, p)
 	refuse(t, Next(Continue, p, runs), Moved, "connector/state") // resumed without a journal entry
-	history(&runs, func(h *History) { h.Again = true })
+	history(&runs, func(h *History) { h.ResumedSinceStop = true })
 	act(t, Next(Continue, p, runs), Done)
-	history(&w, func(h *History) { h.Again = true })
+	history(&w, func(h *History) { h.ResumedSinceStop = true })
 	act(t, Next(Continue, p, w), AwaitResume)
-	w.StoodStill, w.Settled = true, true
+	w.StayedStopped, w.Settled = true, true
 	w.Connector = offsetmap.Known(Connector{State: "STOPPED"})
 	act(t, Next(Continue, p, w), Resume)
 }
@@ -149,7 +151,7 @@ func TestAWaveDoesNotResumeFromOtherOffsets(t *testing.T) {
 	edit(&w, 0, func(m *offsetmap.Measured) { m.Range.Start = next(t, 452) })
 	for scope, passes := range map[string]bool{"orders-0:1": true, "orders-0:2": false, "*": false} {
 		w.Acceptances = []offsetmap.Acceptance{{Check: "continue/offset-expired", Scope: scope, By: "test", Reason: "so"}}
-		if d := Next(Continue, p, w); (d.Act == Resume) != passes {
+		if d := Next(Continue, p, w); (d.Action == Resume) != passes {
 			t.Errorf("accepted for %s: %+v", scope, d)
 		}
 	}
@@ -164,12 +166,12 @@ func TestAWaveDoesNotResumeFromOtherOffsets(t *testing.T) {
 	w.Flink = nil
 	others := plan(t, none, offsetmap.Acceptance{Check: OtherWriters, Scope: "orders", By: "test", Reason: "audit writes too"})
 	act(t, Next(Continue, others, w), Resume)
-	history(&w, func(h *History) { h.StoodEnds = nil })
+	history(&w, func(h *History) { h.EndsAtStop = nil })
 	act(t, Next(Continue, p, w), Resume)
 
 	w = halted(t, p)
 	storeTopic(&w, tp("pay", 0), source(t, 7))
-	w.GivenUp = []string{"pay"}
+	w.AbortedTopics = []string{"pay"}
 	act(t, Next(Continue, p, w), Resume)
 	storeTopic(&w, tp("refunds", 0), source(t, 7))
 	refuse(t, Next(Continue, p, w), Moved, "offsets/unplanned")
@@ -190,17 +192,17 @@ func storeTopic(w *Observed, at offsetmap.TopicPartition, m offsetmap.SourceOffs
 
 func TestStoredOffsetsAreDigestedByTopic(t *testing.T) {
 	stored := map[offsetmap.TopicPartition]offsetmap.SourceOffset{tp("orders", 0): source(t, 1), tp("orders", 1): source(t, 2), tp("pay", 0): source(t, 3)}
-	before := StoodAt(stored)
+	before := DigestByTopic(stored)
 	if len(before) != 2 || before["orders"] == before["pay"] {
 		t.Fatalf("%v", before)
 	}
 	stored[tp("orders", 1)] = source(t, 3)
-	after := StoodAt(stored)
+	after := DigestByTopic(stored)
 	if after["orders"] == before["orders"] || after["pay"] != before["pay"] {
 		t.Errorf("%v, then %v", before, after)
 	}
 	delete(stored, tp("orders", 1))
-	if sum := StoodAt(stored)["orders"]; sum == before["orders"] || sum == after["orders"] {
+	if sum := DigestByTopic(stored)["orders"]; sum == before["orders"] || sum == after["orders"] {
 		t.Error("what is absent counts as what was there")
 	}
 }

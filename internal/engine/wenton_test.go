@@ -21,7 +21,7 @@ func behind(t *testing.T, topic string, acceptances ...offsetmap.Acceptance) *of
 func wentOn(t *testing.T, p *offsetmap.Plan) Observed {
 	w := rolledBack(t, p)
 	w.Connector = offsetmap.Known(Connector{State: "RUNNING", Tasks: 1})
-	history(&w, func(h *History) { h.Other, h.RollbackDone = firstWave, false })
+	history(&w, func(h *History) { h.OtherStarted, h.RollbackDone = firstWave, false })
 	noteEnds(&w)
 	return w
 }
@@ -30,9 +30,9 @@ func wentOn(t *testing.T, p *offsetmap.Plan) Observed {
 func noteEnds(w *Observed) {
 	now, _ := w.Measured.Get()
 	history(w, func(h *History) {
-		h.CameTo = map[offsetmap.TopicPartition]offsetmap.CameTo{}
+		h.Progress = map[offsetmap.TopicPartition]offsetmap.CameTo{}
 		for tp, m := range now {
-			h.CameTo[tp] = offsetmap.CameTo{TopicPartition: tp, TargetEnd: m.TargetEnd}
+			h.Progress[tp] = offsetmap.CameTo{TopicPartition: tp, TargetEnd: m.TargetEnd}
 		}
 	})
 }
@@ -48,14 +48,14 @@ func TestAResumedPlanIsRecognizedAsAnEarlierWaveOfOtherTopics(t *testing.T) {
 		h     History
 		want  bool
 	}{
-		"rolled back":     {"audit", History{Other: firstWave, Resumed: true, RolledBack: true}, true},
-		"never started":   {"audit", History{Other: firstWave}, true},
-		"not rolled back": {"audit", History{Other: firstWave, Resumed: true}, false},
-		"a stranger":      {"audit", History{Other: "sha256:other"}, false},
+		"rolled back":     {"audit", History{OtherStarted: firstWave, Resumed: true, RolledBack: true}, true},
+		"never started":   {"audit", History{OtherStarted: firstWave}, true},
+		"not rolled back": {"audit", History{OtherStarted: firstWave, Resumed: true}, false},
+		"a stranger":      {"audit", History{OtherStarted: "sha256:other"}, false},
 		"nobody":          {"audit", History{}, false},
-		"the same topic":  {"orders", History{Other: firstWave}, false},
+		"the same topic":  {"orders", History{OtherStarted: firstWave}, false},
 	} {
-		if EarlierWentOn(behind(t, c.topic), c.h) != c.want {
+		if EarlierResumed(behind(t, c.topic), c.h) != c.want {
 			t.Errorf("%s: want %t", name, c.want)
 		}
 	}
@@ -70,19 +70,19 @@ func TestAnEarlierWaveIsHaltedForAHandBack(t *testing.T) {
 	if s := StageOf(p, w); s.Stage != StageRolledBack || s.Next != Rollback {
 		t.Errorf("%+v", s)
 	}
-	refuse(t, Next(HandBack, p, w), Moved, "connector/state", "rollback/not-done")
+	refuse(t, Next(ManualFailback, p, w), Moved, "connector/state", "rollback/not-done")
 	refuse(t, Next(OldSavepoint, p, w), Moved, "connector/state", "rollback/not-done")
 	act(t, Next(Rollback, p, w), Stop)
 	haltAgain(&w)
 	act(t, Next(Rollback, p, w), Reverse)
-	refuse(t, Next(HandBack, p, w), Blocked, "rollback/not-done")
+	refuse(t, Next(ManualFailback, p, w), Blocked, "rollback/not-done")
 	history(&w, func(h *History) { h.RollbackDone = true })
-	act(t, Next(HandBack, p, w), Reverse)
+	act(t, Next(ManualFailback, p, w), Reverse)
 	act(t, Next(OldSavepoint, p, w), Done)
 	if s := StageOf(p, w); s.Stage != StageRolledBack || s.Next != "" {
 		t.Errorf("%+v", s)
 	}
-	w.Earlier = map[string]History{firstWave: {Again: true}}
+	w.Earlier = map[string]History{firstWave: {ResumedSinceStop: true}}
 	refuse(t, Next(OldSavepoint, p, w), Blocked, "rollback/not-done")
 	history(&w, func(h *History) { h.Resumed = false }) // it was resumed by hand
 	act(t, Next(Rollback, p, w), Reverse)
@@ -94,7 +94,7 @@ func TestAnEarlierWaveIsHaltedForAHandBack(t *testing.T) {
 
 func TestAnEarlierWaveIsNotHaltedInVain(t *testing.T) {
 	p := behind(t, "audit")
-	for _, handed := range []func(*History){func(h *History) { h.GaveBack = true }, func(h *History) { h.HandedBack = "sha256:other" }} {
+	for _, handed := range []func(*History){func(h *History) { h.ReturnedToFlink = true }, func(h *History) { h.OtherReturned = "sha256:other" }} {
 		w := wentOn(t, p)
 		history(&w, handed)
 		refuse(t, Next(Rollback, p, w), Moved, "journal/other-plan")

@@ -15,66 +15,66 @@ import (
 func (d *decider) widen() Decision {
 	h, journal := known(d, d.seen.History, "journal/unreadable", "journal")
 	if journal {
-		d.wave(h, "widen/not-started", "the plan was never started, so a second wave of topics cannot be added to it: make one plan for all topics")
+		d.checkWaveStarted(h, "widen/not-started", "the plan was never started, so a second wave of topics cannot be added to it: make one plan for all topics")
 	}
-	d.clusters()
+	d.checkClusters()
 	has, configured := known(d, d.seen.Config, "connector/config", "config of connector "+d.plan.Body.Connector.Name)
-	c, there := known(d, d.seen.Connector, "connector/state", "connector "+d.plan.Body.Connector.Name)
-	if d.refused() || !configured || !there {
+	c, exists := known(d, d.seen.Connector, "connector/state", "connector "+d.plan.Body.Connector.Name)
+	if d.refused() || !configured || !exists {
 		return d.refusal()
 	}
-	if has == d.seen.Wanted {
+	if has == d.seen.WantedConfig {
 		switch {
 		case has == d.plan.Body.Connector.Config:
 		case c.State != "STOPPED":
 			d.find(Moved, "connector/topics-widened", "", "the connector already has the new config and is %s: topics that are not in the plan may now be copied from their first record; stop the connector immediately", c.State)
 			return d.refusal()
 		case c.Tasks > 0:
-			return Decision{Act: AwaitTasks}
+			return Decision{Action: AwaitTasks}
 		}
-		return Decision{Act: Done}
+		return Decision{Action: Done}
 	}
-	d.holdsItsWaves()
+	d.checkWaveOffsets()
 	switch {
 	case d.refused():
 		return d.refusal()
 	case !h.StoppedNow || c.State != "STOPPED":
-		return Decision{Act: Stop}
+		return Decision{Action: Stop}
 	case c.Tasks > 0:
-		return Decision{Act: AwaitTasks}
+		return Decision{Action: AwaitTasks}
 	}
 	if _, ok := known(d, d.seen.Measured, "source/range-unknown", "measurement of source and target"); !ok {
 		return d.refusal() // without it nothing settles
 	}
 	if !d.seen.Settled {
-		return Decision{Act: Settle}
+		return Decision{Action: Settle}
 	}
-	return Decision{Act: PutConfig}
+	return Decision{Action: PutConfig}
 }
 
-// wave checks that the plan and its earlier waves were started and not rolled back, and
+// checkWaveStarted checks that the plan and its earlier waves were started and not rolled back, and
 // that no other plan is in progress on the connector. It refuses a plan with a start
 // conflict, which may have skipped records that no later run copies.
-func (d *decider) wave(h History, check, notStarted string) {
-	if h.Overtaken {
-		d.add(Moved, OvertakenAt(Start, "", "the check after the resume found a conflict"))
+func (d *decider) checkWaveStarted(h History, check, notStarted string) {
+	if h.StartConflict {
+		d.add(Moved, StartConflict(Start, "", "the check after the resume found a conflict"))
 	}
-	d.rolledBack(h)
-	d.alone(h)
+	d.refuseIfRolledBack(h)
+	d.checkNoOtherPlan(h)
 	if h.StartEnds == nil || !h.Resumed {
 		d.find(Blocked, check, "", "%s", notStarted)
 	}
-	for _, f := range EarlierStanding(d.plan.Body.Earlier, d.seen.Earlier) {
-		if !d.lets(f) {
-			d.unlessAccepted(f)
+	for _, f := range CheckEarlierHistories(d.plan.Body.Earlier, d.seen.Earlier) {
+		if !d.waive(f) {
+			d.addUnlessAccepted(f)
 		}
 	}
 }
 
-// holdsItsWaves checks Connect's offsets against the wave and its earlier waves. No offset
+// checkWaveOffsets checks Connect's offsets against the wave and its earlier waves. No offset
 // may be rewound, and any other offset must belong to an aborted wave.
-func (d *decider) holdsItsWaves() {
-	stored, ok := d.entries()
+func (d *decider) checkWaveOffsets() {
+	stored, ok := d.storedOffsets()
 	if !ok {
 		return
 	}
@@ -89,7 +89,7 @@ func (d *decider) holdsItsWaves() {
 		d.find(Moved, "offsets/earlier-rewound", r.TopicPartition.String(), "%s", r)
 	}
 	for _, r := range diff.Only(offsetmap.Unplanned) {
-		if !slices.Contains(d.seen.GivenUp, r.Topic) {
+		if !slices.Contains(d.seen.AbortedTopics, r.Topic) {
 			d.find(Moved, "offsets/unplanned", r.TopicPartition.String(), "%s", r)
 		}
 	}

@@ -82,7 +82,7 @@ func (e *Bundle) Audit() (*AuditReport, error) {
 	journal := a.journalPoint()
 	out := &AuditReport{APIVersion: offsetmap.APIVersion, Kind: AuditKind, Evidence: e.Digest, Plan: plan.Digest, Connector: plan.Body.Connector.Name}
 	out.Points = []AuditPoint{
-		journal, a.storyPoint(), a.positionsPoint(), a.backupPoint(), a.writesPoint(), a.startPoint(),
+		journal, a.orderPoint(), a.positionsPoint(), a.backupPoint(), a.writesPoint(), a.startPoint(),
 		a.proofPoint(), a.acceptancePoint(), a.boundaryPoint(), a.reportPoint(),
 	}
 	return out, out.err()
@@ -113,27 +113,27 @@ func (r *AuditReport) Encode() ([]byte, error) { return jsonfile.Encode(r) }
 // audit holds the input for evaluating the points.
 type audit struct {
 	*Bundle
-	plan    *offsetmap.Plan
-	entries []journal.Entry // nil if the journal cannot be parsed
-	story   journalStory
+	plan     *offsetmap.Plan
+	entries  []journal.Entry // nil if the journal cannot be parsed
+	timeline timeline
 }
 
 // finding collects the results for one point.
 type finding struct{ point AuditPoint }
 
-func about(id AuditID, title string) *finding {
+func newFinding(id AuditID, title string) *finding {
 	return &finding{AuditPoint{ID: id, Title: title, Evidence: []string{}, Open: []string{}, Against: []string{}}}
 }
 
-func (f *finding) shown(format string, args ...any) {
+func (f *finding) addEvidence(format string, args ...any) {
 	f.point.Evidence = append(f.point.Evidence, fmt.Sprintf(format, args...))
 }
 
-func (f *finding) open(format string, args ...any) {
+func (f *finding) addUnknown(format string, args ...any) {
 	f.point.Open = append(f.point.Open, fmt.Sprintf(format, args...))
 }
 
-func (f *finding) against(format string, args ...any) {
+func (f *finding) addViolation(format string, args ...any) {
 	f.point.Against = append(f.point.Against, fmt.Sprintf(format, args...))
 }
 
@@ -152,7 +152,7 @@ func (f *finding) done() AuditPoint {
 
 // notReached closes a point whose step was not performed.
 func (f *finding) notReached(why string) AuditPoint {
-	f.shown("%s", why)
+	f.addEvidence("%s", why)
 	p := f.done()
 	if p.State == AuditShown {
 		p.State = AuditNotReached
@@ -166,21 +166,21 @@ func (f *finding) notReached(why string) AuditPoint {
 func read[T any](a *audit, f *finding, role Role, kind string) *T {
 	content := a.file(role)
 	if content == nil {
-		f.open("the bundle has no %s", role)
+		f.addUnknown("the bundle has no %s", role)
 		return nil
 	}
 	v := new(T)
 	if err := offsetmap.DecodeKind(content, kind, v); err != nil {
-		f.against("cannot parse the %s: %v", role, err)
+		f.addViolation("cannot parse the %s: %v", role, err)
 		return nil
 	}
 	return v
 }
 
-// of checks that a file belongs to the plan and its connector.
-func (a *audit) of(f *finding, role Role, plan, connector string) bool {
+// checkBelongsToPlan checks that a file belongs to the plan and its connector.
+func (a *audit) checkBelongsToPlan(f *finding, role Role, plan, connector string) bool {
 	if plan != a.plan.Digest || connector != a.plan.Body.Connector.Name {
-		f.against("the %s belongs to plan %s and connector %q, but the bundle has plan %s and connector %q", role, plan, connector, a.plan.Digest, a.plan.Body.Connector.Name)
+		f.addViolation("the %s belongs to plan %s and connector %q, but the bundle has plan %s and connector %q", role, plan, connector, a.plan.Digest, a.plan.Body.Connector.Name)
 		return false
 	}
 	return true

@@ -13,28 +13,28 @@ func otherStop(plan *offsetmap.Plan, e *journal.Entry) bool {
 		flinkrest.MatchLocation(e.Stop.Savepoint, plan.Body.Savepoint.Location) == flinkrest.MatchNone
 }
 
-// seeStop checks that the job did not run between the plan and its rollback.
-func (s *journalStory) seeStop(f *finding, plan *offsetmap.Plan, n int, e *journal.Entry) {
+// addStop checks that the job did not run between the plan and its rollback.
+func (s *timeline) addStop(f *finding, plan *offsetmap.Plan, n int, e *journal.Entry) {
 	switch {
 	case e.Stop == nil:
-		f.against("entry %d: %s does not say which job was stopped", n, e.Act)
-	case s.planned == nil || s.back != nil || !otherStop(plan, e):
+		f.addViolation("entry %d: %s does not say which job was stopped", n, e.Act)
+	case s.planned == nil || s.rollback != nil || !otherStop(plan, e):
 	case s.resumed != nil:
-		f.against("entry %d: the Flink job ran until %s, although the connector was resumed at %s", n, offsetmap.At(e.At), offsetmap.At(s.resumed.At))
+		f.addViolation("entry %d: the Flink job ran until %s, although the connector was resumed at %s", n, offsetmap.At(e.At), offsetmap.At(s.resumed.At))
 	default:
 		s.laterStop = e
 	}
 }
 
-// stops lists each attempt to stop the job before the plan was made. An interrupted attempt is
+// checkStops lists each attempt to stop the job before the plan was made. An interrupted attempt is
 // repeated with the same id, and a failed one with a new id. Neither leaves the point open,
 // because the plan's own checks require that the job has ended.
-func (a *audit) stops(f *finding) {
+func (a *audit) checkStops(f *finding) {
 	var ids []string
 	last := map[string]*journal.Entry{}
 	for i := range a.entries {
 		e := &a.entries[i]
-		if e == a.story.planned {
+		if e == a.timeline.planned {
 			break
 		}
 		if e.Act != journal.OpStopJob || e.Stop == nil || e.Connector != a.plan.Body.Connector.Name {
@@ -48,19 +48,19 @@ func (a *audit) stops(f *finding) {
 	for _, id := range ids {
 		switch e := last[id]; e.Phase {
 		case journal.PhaseDone:
-			f.shown("the Flink job was stopped with savepoint %s at %s by %s", e.Stop.Savepoint, offsetmap.At(e.At), journal.Actor(e))
+			f.addEvidence("the Flink job was stopped with savepoint %s at %s by %s", e.Stop.Savepoint, offsetmap.At(e.At), journal.Actor(e))
 		case journal.PhaseFailed:
-			f.shown("a stop of the Flink job failed at %s: %s", offsetmap.At(e.At), e.Detail)
+			f.addEvidence("a stop of the Flink job failed at %s: %s", offsetmap.At(e.At), e.Detail)
 		case journal.PhaseBegin, journal.PhaseUnknown:
-			f.shown("a stop of the Flink job at %s has no recorded result; the plan records how the job ended", offsetmap.At(e.At))
+			f.addEvidence("a stop of the Flink job at %s has no recorded result; the plan records how the job ended", offsetmap.At(e.At))
 		}
 	}
 }
 
-// coveredByDraft checks a start that was authorized by the approval of a draft. It repeats the
+// checkCoveredByDraft checks a start that was authorized by the approval of a draft. It repeats the
 // checks of [migration.Migration.Cutover].
-func (a *audit) coveredByDraft(f *finding) {
-	start, made := a.story.start, false
+func (a *audit) checkCoveredByDraft(f *finding) {
+	start, made := a.timeline.start, false
 	var spent *journal.Entry // what ended the draft's validity
 	for i := 0; &a.entries[i] != start; i++ {
 		switch e := &a.entries[i]; {
@@ -73,22 +73,22 @@ func (a *audit) coveredByDraft(f *finding) {
 	}
 	switch {
 	case !made:
-		f.against("the start refers to draft %s, but the journal does not record that this draft was made", start.Draft)
+		f.addViolation("the start refers to draft %s, but the journal does not record that this draft was made", start.Draft)
 	case spent != nil:
-		f.against("draft %s belongs to an earlier cutover, which has a %s at %s", start.Draft, spent.Act, offsetmap.At(spent.At))
+		f.addViolation("draft %s belongs to an earlier cutover, which has a %s at %s", start.Draft, spent.Act, offsetmap.At(spent.At))
 	}
 	draft := a.draft(f, start.Draft)
 	if draft == nil {
 		return
 	}
 	if expires := draft.Body.ExpiresAt; !start.At.Before(expires.Add(auditSkew)) {
-		f.against("the start was at %s, but draft %s expired at %s", offsetmap.At(start.At), draft.Digest, expires)
+		f.addViolation("the start was at %s, but draft %s expired at %s", offsetmap.At(start.At), draft.Digest, expires)
 	}
 	if differs := draft.Difference(a.plan.Body); differs != "" {
-		f.against("the approval of draft %s does not cover the plan: %s", draft.Digest, differs)
+		f.addViolation("the approval of draft %s does not cover the plan: %s", draft.Digest, differs)
 	}
 	if len(f.point.Against) == 0 {
-		f.shown("%s approved draft %s, which covers the plan: only the offsets have moved forward, and there is no new finding", start.Approved, draft.Digest)
+		f.addEvidence("%s approved draft %s, which covers the plan: only the offsets have moved forward, and there is no new finding", start.Approved, draft.Digest)
 	}
 }
 
@@ -100,12 +100,12 @@ func (a *audit) draft(f *finding, digest string) *migration.Draft {
 		}
 		switch draft, err := migration.DecodeDraft(a.contents[m.Name]); {
 		case err != nil && m.Name == migration.DraftFile(digest):
-			f.against("%s: %v", m.Name, err)
+			f.addViolation("%s: %v", m.Name, err)
 			return nil
 		case err == nil && draft.Digest == digest:
 			return draft
 		}
 	}
-	f.open("the bundle has no %s, which is the approved draft", migration.DraftFile(digest))
+	f.addUnknown("the bundle has no %s, which is the approved draft", migration.DraftFile(digest))
 	return nil
 }

@@ -16,27 +16,27 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// named reports whether a journal entry has the hash of the file's content.
-func (a *audit) named(f *finding, role Role, content []byte) bool {
-	ok := a.story.found[jsonfile.SumText(sha256.Sum256(content))]
+// checkNamedInJournal reports whether a journal entry has the hash of the file's content.
+func (a *audit) checkNamedInJournal(f *finding, role Role, content []byte) bool {
+	ok := a.timeline.fileHashes[jsonfile.SumText(sha256.Sum256(content))]
 	if !ok {
-		f.open("no journal entry has the SHA-256 of the %s", role)
+		f.addUnknown("no journal entry has the SHA-256 of the %s", role)
 	}
 	return ok
 }
 
 // positionsPoint compares each C in the plan with the positions file.
 func (a *audit) positionsPoint() AuditPoint {
-	f := about(AuditPositions, "every partition's cutover offset matches the old job's positions")
+	f := newFinding(AuditPositions, "every partition's cutover offset matches the old job's positions")
 	content := a.file(RolePositions)
 	exported := slices.ContainsFunc(a.entries, func(e journal.Entry) bool {
 		return e.Act == journal.OpPositions && e.Connector == a.plan.Body.Connector.Name
 	})
-	if content == nil && a.story.planned != nil && !exported {
+	if content == nil && a.timeline.planned != nil && !exported {
 		return f.notReached("the positions were not exported, so only the plan records them")
 	}
 	if content == nil {
-		f.open("the bundle has no positions")
+		f.addUnknown("the bundle has no positions")
 		return f.done()
 	}
 	// Files from a group and from a savepoint have different fields, but the same positions.
@@ -49,12 +49,12 @@ func (a *audit) positionsPoint() AuditPoint {
 		} `json:"sources"`
 	}
 	if err := json.Unmarshal(content, &p); err != nil {
-		f.against("cannot parse the positions: %v", err)
+		f.addViolation("cannot parse the positions: %v", err)
 		return f.done()
 	}
 	body := a.plan.Body
 	if s := body.Savepoint; s != nil && (s.Location != p.Location || s.CheckpointID != p.CheckpointID) {
-		f.against("the positions come from checkpoint %d at %s, but the plan was made from %d at %s", p.CheckpointID, p.Location, s.CheckpointID, s.Location)
+		f.addViolation("the positions come from checkpoint %d at %s, but the plan was made from %d at %s", p.CheckpointID, p.Location, s.CheckpointID, s.Location)
 		return f.done()
 	}
 	at := map[offsetmap.TopicPartition]offsetmap.Position{}
@@ -63,8 +63,8 @@ func (a *audit) positionsPoint() AuditPoint {
 			continue
 		}
 		for _, one := range s.Partitions {
-			if _, twice := at[one.TopicPartition]; twice {
-				f.open("the positions list %s twice, for several clusters or sources", one.TopicPartition)
+			if _, duplicate := at[one.TopicPartition]; duplicate {
+				f.addUnknown("the positions list %s twice, for several clusters or sources", one.TopicPartition)
 			}
 			at[one.TopicPartition] = one
 		}
@@ -79,24 +79,24 @@ func (a *audit) positionsPoint() AuditPoint {
 		case row.Found == nil && !ok:
 			rest++
 		case !ok:
-			f.against("%s: the plan has a position, but the positions file has none", row.TopicPartition)
+			f.addViolation("%s: the plan has a position, but the positions file has none", row.TopicPartition)
 		case row.Found == nil || row.Found.Next != one.Next || row.Found.Unread != one.Unread || row.Found.State != one.State:
-			f.against("%s: the plan's position differs from the positions file, which has offset %s", row.TopicPartition, one.Next)
+			f.addViolation("%s: the plan's position differs from the positions file, which has offset %s", row.TopicPartition, one.Next)
 		default:
 			equal++
 		}
 	}
 	for _, tp := range slices.SortedFunc(maps.Keys(at), offsetmap.TopicPartition.Compare) {
 		if topics[tp.Topic] {
-			f.against("%s: the partition is in the positions file, but not in the plan", tp)
+			f.addViolation("%s: the partition is in the positions file, but not in the plan", tp)
 		}
 	}
-	if a.named(f, RolePositions, content) && len(f.point.Against) == 0 {
-		f.shown("%d partitions match the positions file; %d are not listed in it", equal, rest)
+	if a.checkNamedInJournal(f, RolePositions, content) && len(f.point.Against) == 0 {
+		f.addEvidence("%d partitions match the positions file; %d are not listed in it", equal, rest)
 	}
 	if s := body.Savepoint; s != nil {
 		for _, file := range s.Files {
-			f.shown("savepoint file %s has SHA-256 %s", file.Name, file.SHA256)
+			f.addEvidence("savepoint file %s has SHA-256 %s", file.Name, file.SHA256)
 		}
 	}
 	return f.done()
@@ -104,26 +104,26 @@ func (a *audit) positionsPoint() AuditPoint {
 
 // backupPoint compares the backup from before the first write with the plan.
 func (a *audit) backupPoint() AuditPoint {
-	f := about(AuditBackup, "the Connect offsets were backed up before the first write")
-	if len(a.story.writes) == 0 {
+	f := newFinding(AuditBackup, "the Connect offsets were backed up before the first write")
+	if len(a.timeline.writes) == 0 {
 		return f.notReached("nothing was written")
 	}
-	b := a.backup(f, a.story.writes[0].Backup)
-	if b == nil || !a.of(f, RoleBackup, b.Body.Plan, b.Body.Connector) {
+	b := a.backup(f, a.timeline.writes[0].Backup)
+	if b == nil || !a.checkBelongsToPlan(f, RoleBackup, b.Body.Plan, b.Body.Connector) {
 		return f.done()
 	}
 	stored, err := b.Stored()
 	if err != nil {
-		f.against("%v", err)
+		f.addViolation("%v", err)
 		return f.done()
 	}
 	for _, row := range a.plan.Body.Rows {
 		if stored[row.TopicPartition] != row.Backup {
-			f.against("%s: the backup has %s, but the plan recorded %s", row.TopicPartition, stored[row.TopicPartition], row.Backup)
+			f.addViolation("%s: the backup has %s, but the plan recorded %s", row.TopicPartition, stored[row.TopicPartition], row.Backup)
 		}
 	}
 	if len(f.point.Against) == 0 {
-		f.shown("%d entries with digest %s, saved before the write at %s", len(b.Body.Offsets), b.Digest, offsetmap.At(a.story.writes[0].At))
+		f.addEvidence("%d entries with digest %s, saved before the write at %s", len(b.Body.Offsets), b.Digest, offsetmap.At(a.timeline.writes[0].At))
 	}
 	return f.done()
 }
@@ -137,11 +137,11 @@ func (a *audit) backup(f *finding, digest string) *migration.OffsetsBackup {
 		}
 		b := new(migration.OffsetsBackup)
 		if err := offsetmap.DecodeKind(a.contents[m.Name], migration.OffsetsBackupKind, b); err != nil {
-			f.against("cannot parse %s: %v", m.Name, err)
+			f.addViolation("cannot parse %s: %v", m.Name, err)
 			continue
 		}
 		if err := b.Check(); err != nil {
-			f.against("%s: %v", m.Name, err)
+			f.addViolation("%s: %v", m.Name, err)
 			continue
 		}
 		if b.Digest == digest {
@@ -152,53 +152,53 @@ func (a *audit) backup(f *finding, digest string) *migration.OffsetsBackup {
 	switch {
 	case len(f.point.Against) > 0:
 	case len(is) == 0:
-		f.open("the bundle has no backup")
+		f.addUnknown("the bundle has no backup")
 	default:
-		f.against("the first write refers to the backup %q, but the bundle has %s", digest, strings.Join(is, ", "))
+		f.addViolation("the first write refers to the backup %q, but the bundle has %s", digest, strings.Join(is, ", "))
 	}
 	return nil
 }
 
 // writesPoint compares the requests in the journal with the plan.
 func (a *audit) writesPoint() AuditPoint {
-	f := about(AuditWrites, "the offsets written to Connect match the plan")
-	if len(a.story.writes) == 0 {
+	f := newFinding(AuditWrites, "the offsets written to Connect match the plan")
+	if len(a.timeline.writes) == 0 {
 		return f.notReached("nothing was written")
 	}
-	entries, err := connectrest.MirrorSourceWrites(a.plan.Body.Connector.SourceAlias, changedBy(a.plan))
+	entries, err := connectrest.MirrorSourceWrites(a.plan.Body.Connector.SourceAlias, changingWrites(a.plan))
 	if err != nil {
-		f.against("the plan's writes: %v", err)
+		f.addViolation("the plan's writes: %v", err)
 		return f.done()
 	}
 	want, err := history.WithBody(new(journal.Request), connectrest.OffsetsBody{Offsets: entries}, len(entries))
 	if err != nil {
-		f.against("the plan's writes: %v", err)
+		f.addViolation("the plan's writes: %v", err)
 		return f.done()
 	}
 	whole := false
-	for _, e := range a.story.writes {
+	for _, e := range a.timeline.writes {
 		switch r := e.Request; {
 		case r == nil:
-			f.open("the journal does not record the request of the write at %s", offsetmap.At(e.At))
+			f.addUnknown("the journal does not record the request of the write at %s", offsetmap.At(e.At))
 		case r.BodyDigest == want.BodyDigest && r.Partitions == want.Partitions:
 			whole = true
-			f.shown("%s %s at %s with all %d offsets that the plan changes, digest %s", r.Method, r.Path, offsetmap.At(e.At), r.Partitions, r.BodyDigest)
+			f.addEvidence("%s %s at %s with all %d offsets that the plan changes, digest %s", r.Method, r.Path, offsetmap.At(e.At), r.Partitions, r.BodyDigest)
 		case r.Partitions < want.Partitions && whole: // the rest of an earlier, partial write
-			f.shown("%s %s at %s with %d of the planned offsets again", r.Method, r.Path, offsetmap.At(e.At), r.Partitions)
+			f.addEvidence("%s %s at %s with %d of the planned offsets again", r.Method, r.Path, offsetmap.At(e.At), r.Partitions)
 		default:
-			f.against("%s %s at %s with %d offsets and digest %s does not match the plan, which changes %d offsets with digest %s", r.Method, r.Path, offsetmap.At(e.At), r.Partitions, r.BodyDigest, want.Partitions, want.BodyDigest)
+			f.addViolation("%s %s at %s with %d offsets and digest %s does not match the plan, which changes %d offsets with digest %s", r.Method, r.Path, offsetmap.At(e.At), r.Partitions, r.BodyDigest, want.Partitions, want.BodyDigest)
 		}
 	}
-	if readBack := cmp.Or(a.story.applied, a.story.start); readBack == nil {
-		f.open("no apply completed with all offsets read back")
+	if readBack := cmp.Or(a.timeline.applied, a.timeline.start); readBack == nil {
+		f.addUnknown("no apply completed with all offsets read back")
 	} else {
-		f.shown("all offsets were read back at %s", offsetmap.At(readBack.At))
+		f.addEvidence("all offsets were read back at %s", offsetmap.At(readBack.At))
 	}
 	return f.done()
 }
 
-// changedBy returns the plan's writes that change a Connect offset.
-func changedBy(plan *offsetmap.Plan) map[offsetmap.TopicPartition]offsetmap.Write {
+// changingWrites returns the plan's writes that change a Connect offset.
+func changingWrites(plan *offsetmap.Plan) map[offsetmap.TopicPartition]offsetmap.Write {
 	all := map[offsetmap.TopicPartition]offsetmap.Write{}
 	for _, row := range plan.Body.Rows {
 		if row.Write.Result() != row.Backup {

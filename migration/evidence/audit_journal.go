@@ -14,34 +14,34 @@ import (
 // auditSkew is how far the clocks of a journal's writers may differ.
 const auditSkew = 5 * time.Minute
 
-// journalStory is the plan's history according to the journal.
-type journalStory struct {
+// timeline is the plan's history according to the journal.
+type timeline struct {
 	// Each is the last such entry, except start, which is the first. Each is nil if there was
 	// none.
-	planned, start, applied, resumed, back *journal.Entry
-	began                                  *journal.Entry // the first resume; a later one resumes the stopped wave
-	halted                                 bool           // stopped for another wave since the last resume
-	restored                               *journal.Entry // a backup was restored, which supersedes the plan
-	laterStop                              *journal.Entry // the job was stopped with another savepoint after the plan was made
-	still                                  history.Stopped
-	writes                                 []journal.Entry
-	sent                                   map[string]string // operations whose last entry has no outcome
-	startedBefore                          bool              // the rollback began after a resume
-	found                                  map[string]bool   // SHA-256 of files that entries name
-	boundary                               string            // the hash of the last rollback's file
+	planned, start, applied, resumed, rollback *journal.Entry
+	firstResume                                *journal.Entry // the first resume; a later one resumes the stopped wave
+	stoppedForWave                             bool           // stopped for another wave since the last resume
+	restored                                   *journal.Entry // a backup was restored, which supersedes the plan
+	laterStop                                  *journal.Entry // the job was stopped with another savepoint after the plan was made
+	stopRecord                                 history.StopRecord
+	writes                                     []journal.Entry
+	unfinished                                 map[string]string // operations whose last entry has no outcome
+	startedBefore                              bool              // the rollback began after a resume
+	fileHashes                                 map[string]bool   // SHA-256 of files that entries name
+	rollbackFile                               string            // the hash of the last rollback's file
 }
 
 // journalPoint reads the journal.
 func (a *audit) journalPoint() AuditPoint {
-	f := about(AuditJournal, "no line of the journal was altered")
+	f := newFinding(AuditJournal, "no line of the journal was altered")
 	content := a.file(RoleJournal)
 	if content == nil {
-		f.open("the bundle has no journal")
+		f.addUnknown("the bundle has no journal")
 		return f.done()
 	}
 	entries, err := journal.Parse(content)
 	if err != nil {
-		f.against("%v", err)
+		f.addViolation("%v", err)
 		return f.done()
 	}
 	a.entries = entries
@@ -51,95 +51,95 @@ func (a *audit) journalPoint() AuditPoint {
 			unchained++
 		}
 		if i > 0 && entries[i-1].At.Sub(e.At) > auditSkew {
-			f.open("journal entry %d is %s earlier than the one before it: a clock was wrong", i+1, entries[i-1].At.Sub(e.At).Round(time.Second))
+			f.addUnknown("journal entry %d is %s earlier than the one before it: a clock was wrong", i+1, entries[i-1].At.Sub(e.At).Round(time.Second))
 		}
 	}
 	switch {
 	case len(entries) == 0:
-		f.open("the journal has no entry")
+		f.addUnknown("the journal has no entry")
 	case unchained > 0:
-		f.open("the first %d of %d entries cannot be verified: they have no digest of the preceding lines", unchained, len(entries))
+		f.addUnknown("the first %d of %d entries cannot be verified: they have no digest of the preceding lines", unchained, len(entries))
 	default:
-		f.shown("%d entries from %s to %s, each with the digest of all preceding lines", len(entries), offsetmap.At(entries[0].At), offsetmap.At(entries[len(entries)-1].At))
+		f.addEvidence("%d entries from %s to %s, each with the digest of all preceding lines", len(entries), offsetmap.At(entries[0].At), offsetmap.At(entries[len(entries)-1].At))
 	}
 	if len(content) > 0 && content[len(content)-1] != '\n' {
-		f.open("the journal's last line was truncated by a crash")
+		f.addUnknown("the journal's last line was truncated by a crash")
 	}
 	return f.done()
 }
 
-// storyPoint checks that the plan's operations ran in an order that the engine allows.
-func (a *audit) storyPoint() AuditPoint {
-	f := about(AuditStory, "the operations ran in a valid order from plan to start, and the cutover did not continue after a rollback began")
-	s := &a.story
-	s.sent, s.found = map[string]string{}, map[string]bool{}
+// orderPoint checks that the plan's operations ran in an order that the engine allows.
+func (a *audit) orderPoint() AuditPoint {
+	f := newFinding(AuditStory, "the operations ran in a valid order from plan to start, and the cutover did not continue after a rollback began")
+	s := &a.timeline
+	s.unfinished, s.fileHashes = map[string]string{}, map[string]bool{}
 	for i := range a.entries {
 		e := &a.entries[i]
 		if e.Connector != a.plan.Body.Connector.Name {
 			continue
 		}
 		if e.Act == journal.OpRollback && e.Plan == a.plan.Digest && e.File != "" {
-			delete(s.found, s.boundary) // a later rollback may have found another C'
-			s.boundary = e.File
+			delete(s.fileHashes, s.rollbackFile) // a later rollback may have found another C'
+			s.rollbackFile = e.File
 		}
 		if e.File != "" {
-			s.found[e.File] = true
+			s.fileHashes[e.File] = true
 		}
-		if e.Act == journal.OpRestoreBackup && s.planned != nil && (s.start == nil || !s.still.Mends(*e, history.EndsOf(s.start.Ends))) {
+		if e.Act == journal.OpRestoreBackup && s.planned != nil && (s.start == nil || !s.stopRecord.KeepsPlanValid(*e, history.EndsOf(s.start.Ends))) {
 			s.restored = e // even a failed restore may have written some offsets
 		}
-		s.still.See(*e)
+		s.stopRecord.Add(*e)
 		if e.Act == journal.OpStopJob {
-			s.seeStop(f, a.plan, i+1, e)
+			s.addStop(f, a.plan, i+1, e)
 		}
 		if e.Plan == a.plan.Digest {
-			s.see(f, a.plan, i+1, e)
-		} else if e.Act == journal.OpResume && e.Phase != journal.PhaseFailed && s.planned != nil && s.resumed == nil && s.back == nil {
-			f.open("journal entry %d resumed the connector for plan %s after this plan was made, so this plan cannot be started", i+1, e.Plan)
+			s.add(f, a.plan, i+1, e)
+		} else if e.Act == journal.OpResume && e.Phase != journal.PhaseFailed && s.planned != nil && s.resumed == nil && s.rollback == nil {
+			f.addUnknown("journal entry %d resumed the connector for plan %s after this plan was made, so this plan cannot be started", i+1, e.Plan)
 		}
 	}
-	for _, act := range slices.Sorted(maps.Keys(s.sent)) {
-		f.open("%s: %s", act, s.sent[act])
+	for _, op := range slices.Sorted(maps.Keys(s.unfinished)) {
+		f.addUnknown("%s: %s", op, s.unfinished[op])
 	}
 	if s.planned == nil {
-		f.open("the journal does not record that the plan was made")
+		f.addUnknown("the journal does not record that the plan was made")
 	} else if want := history.SavepointID(a.plan.Body.Savepoint); s.planned.Savepoint != want {
-		f.against("the journal says that the plan was made from savepoint %q, but the plan says %q", s.planned.Savepoint, want)
+		f.addViolation("the journal says that the plan was made from savepoint %q, but the plan says %q", s.planned.Savepoint, want)
 	}
-	a.stops(f)
+	a.checkStops(f)
 	for _, step := range []struct {
 		what string
 		e    *journal.Entry
-	}{{"planned", s.planned}, {"applied", s.applied}, {"target end offsets recorded", s.start}, {"resumed", s.began}, {"rolled back", s.back}} {
+	}{{"planned", s.planned}, {"applied", s.applied}, {"target end offsets recorded", s.start}, {"resumed", s.firstResume}, {"rolled back", s.rollback}} {
 		if step.e != nil {
-			f.shown("%s at %s by %s", step.what, offsetmap.At(step.e.At), journal.Actor(step.e))
+			f.addEvidence("%s at %s by %s", step.what, offsetmap.At(step.e.At), journal.Actor(step.e))
 		}
 	}
 	return f.done()
 }
 
-// see checks the next operation against the earlier ones.
-func (s *journalStory) see(f *finding, plan *offsetmap.Plan, n int, e *journal.Entry) {
+// add checks the next operation against the earlier ones.
+func (s *timeline) add(f *finding, plan *offsetmap.Plan, n int, e *journal.Entry) {
 	switch e.Phase {
 	case journal.PhaseBegin:
-		s.sent[e.Act] = fmt.Sprintf("journal entry %d begins the operation, but no entry records its outcome", n)
+		s.unfinished[e.Act] = fmt.Sprintf("journal entry %d begins the operation, but no entry records its outcome", n)
 	case journal.PhaseUnknown:
-		s.sent[e.Act] = fmt.Sprintf("journal entry %d says that the outcome is unknown", n)
+		s.unfinished[e.Act] = fmt.Sprintf("journal entry %d says that the outcome is unknown", n)
 	default:
-		delete(s.sent, e.Act)
+		delete(s.unfinished, e.Act)
 	}
 	for _, accepted := range e.Accepted {
 		if accepted.Accepted == nil {
-			f.against("entry %d: %s despite %s %s, with no record of who accepted it", n, e.Act, accepted.Check, accepted.Scope)
+			f.addViolation("entry %d: %s despite %s %s, with no record of who accepted it", n, e.Act, accepted.Check, accepted.Scope)
 			continue
 		}
-		f.shown("entry %d: %s at %s despite %s %s, accepted by %s: %s", n, e.Act, offsetmap.At(e.At), accepted.Check, accepted.Scope, accepted.Accepted.By, accepted.Accepted.Reason)
+		f.addEvidence("entry %d: %s at %s despite %s %s, accepted by %s: %s", n, e.Act, offsetmap.At(e.At), accepted.Check, accepted.Scope, accepted.Accepted.By, accepted.Accepted.Reason)
 	}
 	if e.Act == journal.OpConflict {
-		f.against("entry %d: the check after the resume found that another client had written first: %s", n, e.Detail)
+		f.addViolation("entry %d: the check after the resume found that another client had written first: %s", n, e.Detail)
 	}
 	if e.Act == journal.OpFirstCopy && s.resumed == nil {
-		f.against("entry %d: the first copied record was seen before the connector was resumed", n)
+		f.addViolation("entry %d: the first copied record was seen before the connector was resumed", n)
 	}
 	if history.ReadOnlyOps[e.Act] && e.Act != journal.OpPlan || e.Phase == journal.PhaseFailed {
 		return
@@ -147,25 +147,25 @@ func (s *journalStory) see(f *finding, plan *offsetmap.Plan, n int, e *journal.E
 	forward := e.Act == journal.OpApply || e.Act == journal.OpStart || e.Act == journal.OpResume
 	switch {
 	case e.Act != journal.OpPlan && s.planned == nil:
-		f.against("entry %d: %s before the plan was made", n, e.Act)
-	case forward && s.back != nil:
-		f.against("entry %d: %s after the rollback began at %s", n, e.Act, offsetmap.At(s.back.At))
+		f.addViolation("entry %d: %s before the plan was made", n, e.Act)
+	case forward && s.rollback != nil:
+		f.addViolation("entry %d: %s after the rollback began at %s", n, e.Act, offsetmap.At(s.rollback.At))
 	case forward && s.restored != nil:
-		f.against("entry %d: %s after a backup was restored at %s", n, e.Act, offsetmap.At(s.restored.At))
+		f.addViolation("entry %d: %s after a backup was restored at %s", n, e.Act, offsetmap.At(s.restored.At))
 	case forward && s.laterStop != nil:
-		f.against("entry %d: %s, although the Flink job ran until %s, after the plan was made", n, e.Act, offsetmap.At(s.laterStop.At))
-	case forward && e.Phase == journal.PhaseBegin && !s.goesOn(e) && !e.At.Before(plan.Body.ExpiresAt.Add(auditSkew)):
-		f.against("entry %d: %s at %s, but the plan expired at %s", n, e.Act, offsetmap.At(e.At), plan.Body.ExpiresAt)
+		f.addViolation("entry %d: %s, although the Flink job ran until %s, after the plan was made", n, e.Act, offsetmap.At(s.laterStop.At))
+	case forward && e.Phase == journal.PhaseBegin && !s.resumesStoppedWave(e) && !e.At.Before(plan.Body.ExpiresAt.Add(auditSkew)):
+		f.addViolation("entry %d: %s at %s, but the plan expired at %s", n, e.Act, offsetmap.At(e.At), plan.Body.ExpiresAt)
 	case e.Act == journal.OpApply && s.resumed != nil:
-		f.against("entry %d: the plan was applied after the start at %s", n, offsetmap.At(s.resumed.At))
-	case e.Act == journal.OpStart && len(s.writes) == 0 && len(changedBy(plan)) > 0:
-		f.against("entry %d: the connector was started before the plan was applied", n)
+		f.addViolation("entry %d: the plan was applied after the start at %s", n, offsetmap.At(s.resumed.At))
+	case e.Act == journal.OpStart && len(s.writes) == 0 && len(changingWrites(plan)) > 0:
+		f.addViolation("entry %d: the connector was started before the plan was applied", n)
 	case e.Act == journal.OpResume && s.start == nil:
-		f.against("entry %d: the connector was resumed before the target end offsets were recorded", n)
-	case (e.Act == journal.OpRestore || e.Act == journal.OpDelete) && s.back == nil:
-		f.against("entry %d: %s without a rollback", n, e.Act)
-	case history.IsFailback(e.Act) && (s.back == nil || s.back.Phase != journal.PhaseDone && e.Form != journal.FormOldSavepoint):
-		f.against("entry %d: %s before the rollback completed", n, e.Act)
+		f.addViolation("entry %d: the connector was resumed before the target end offsets were recorded", n)
+	case (e.Act == journal.OpRestore || e.Act == journal.OpDelete) && s.rollback == nil:
+		f.addViolation("entry %d: %s without a rollback", n, e.Act)
+	case history.IsFailback(e.Act) && (s.rollback == nil || s.rollback.Phase != journal.PhaseDone && e.Form != journal.FormOldSavepoint):
+		f.addViolation("entry %d: %s before the rollback completed", n, e.Act)
 	}
 	switch e.Act {
 	case journal.OpPlan:
@@ -181,26 +181,26 @@ func (s *journalStory) see(f *finding, plan *offsetmap.Plan, n int, e *journal.E
 		if s.start == nil { // a second start reuses the first record
 			s.start = e
 		}
-		delete(s.sent, journal.OpApply) // a start requires that Connect stores the plan's offsets
+		delete(s.unfinished, journal.OpApply) // a start requires that Connect stores the plan's offsets
 	case journal.OpStop: // also for a connector that another client resumed
 		s.startedBefore = true
 	case journal.OpResume:
-		if s.began == nil {
-			s.began = e
+		if s.firstResume == nil {
+			s.firstResume = e
 		}
-		s.resumed, s.halted = e, s.halted && e.Phase == journal.PhaseBegin
+		s.resumed, s.stoppedForWave = e, s.stoppedForWave && e.Phase == journal.PhaseBegin
 	case journal.OpReconfigureStop, journal.OpReconfigure:
-		s.halted = true
+		s.stoppedForWave = true
 	case journal.OpRollback:
-		if s.back == nil {
+		if s.rollback == nil {
 			s.startedBefore = s.resumed != nil
 		}
-		s.back = e
+		s.rollback = e
 	}
 }
 
-// goesOn reports whether an entry resumes a stopped wave. The plan's expiry does not apply
+// resumesStoppedWave reports whether an entry resumes a stopped wave. The plan's expiry does not apply
 // then, because the wave has already run.
-func (s *journalStory) goesOn(e *journal.Entry) bool {
-	return e.Act == journal.OpResume && s.began != nil && (s.halted || len(e.From) > 0)
+func (s *timeline) resumesStoppedWave(e *journal.Entry) bool {
+	return e.Act == journal.OpResume && s.firstResume != nil && (s.stoppedForWave || len(e.From) > 0)
 }

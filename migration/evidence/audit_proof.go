@@ -18,29 +18,29 @@ import (
 
 // startPoint checks the start record and its approval.
 func (a *audit) startPoint() AuditPoint {
-	f := about(AuditStart, "a person approved the start of this plan, and the target end offsets were recorded first")
-	s := a.story
+	f := newFinding(AuditStart, "a person approved the start of this plan, and the target end offsets were recorded first")
+	s := a.timeline
 	if s.start == nil && s.resumed == nil {
 		return f.notReached("the connector was not resumed")
 	}
 	for _, e := range []*journal.Entry{s.start, s.resumed} {
 		switch {
 		case e == nil:
-			f.open("the start was recorded, but the connector was not resumed")
+			f.addUnknown("the start was recorded, but the connector was not resumed")
 		case strings.TrimSpace(e.Approved) == "":
-			f.against("the %s at %s has no approver", e.Act, offsetmap.At(e.At))
+			f.addViolation("the %s at %s has no approver", e.Act, offsetmap.At(e.At))
 		default:
-			f.shown("%s at %s by %s", e.Act, offsetmap.At(e.At), journal.Actor(e))
+			f.addEvidence("%s at %s by %s", e.Act, offsetmap.At(e.At), journal.Actor(e))
 		}
 	}
 	if s.start != nil && s.start.Draft != "" {
-		a.coveredByDraft(f)
+		a.checkCoveredByDraft(f)
 	}
 	if s.start != nil {
 		ends := history.EndsOf(s.start.Ends)
 		for _, row := range a.plan.Body.Rows {
 			if end, ok := ends[row.TopicPartition]; !ok || end.IsNone() {
-				f.against("%s: the start record has no target end offset", row.TopicPartition)
+				f.addViolation("%s: the start record has no target end offset", row.TopicPartition)
 			}
 		}
 	}
@@ -49,10 +49,10 @@ func (a *audit) startPoint() AuditPoint {
 
 // proofPoint compares the proof with the plan and the journal.
 func (a *audit) proofPoint() AuditPoint {
-	f := about(AuditProof, "a proof of this plan covers every partition from the cutover offset onward")
-	if a.story.resumed == nil {
+	f := newFinding(AuditProof, "a proof of this plan covers every partition from the cutover offset onward")
+	if a.timeline.resumed == nil {
 		if a.file(RoleProof) != nil {
-			f.open("the bundle has a proof, but the journal shows no resume of the connector")
+			f.addUnknown("the bundle has a proof, but the journal shows no resume of the connector")
 		}
 		return f.notReached("the connector was not resumed")
 	}
@@ -61,41 +61,41 @@ func (a *audit) proofPoint() AuditPoint {
 		return f.done()
 	}
 	if err := p.Validate(); err != nil {
-		f.against("the proof: %v", err)
+		f.addViolation("the proof: %v", err)
 		return f.done()
 	}
-	if !a.of(f, RoleProof, p.Plan, p.Connector) {
+	if !a.checkBelongsToPlan(f, RoleProof, p.Plan, p.Connector) {
 		return f.done()
 	}
 	same := p.HasPlanned(a.plan.Body.Rows)
 	if !same {
-		f.against("the proof does not cover each of the plan's partitions from its cutover offset onward")
+		f.addViolation("the proof does not cover each of the plan's partitions from its cutover offset onward")
 	}
-	if began := a.story.began.At; p.CreatedAt.Before(began.Add(-auditSkew)) {
-		f.against("the proof was made at %s, but the connector was resumed at %s", p.CreatedAt, offsetmap.At(began))
+	if began := a.timeline.firstResume.At; p.CreatedAt.Before(began.Add(-auditSkew)) {
+		f.addViolation("the proof was made at %s, but the connector was resumed at %s", p.CreatedAt, offsetmap.At(began))
 	}
 	limited := p.WithJournal(a.plan, a.entries)
 	if p.ShowsEveryRecord() && !limited.ShowsEveryRecord() {
-		f.against("the proof says %s, but it counted %d duplicates, and %s attested a limit of %d", p.Outcome, p.Repeated, limited.Bearable.By, limited.Bearable.MaxDuplicates)
+		f.addViolation("the proof says %s, but it counted %d duplicates, and %s attested a limit of %d", p.Outcome, p.Repeated, limited.Bearable.By, limited.Bearable.MaxDuplicates)
 	}
 	if !p.ShowsEveryRecord() && !limited.ShowsEveryRecord() { // the restart is a criterion of the acceptance list
-		f.open("the proof's outcome is %s", p.Outcome)
+		f.addUnknown("the proof's outcome is %s", p.Outcome)
 	}
 	if e := history.ProofsIn(a.entries, p.Connector, p.Plan).Acknowledged; e != nil {
-		f.shown("at %s %s acknowledged %s", offsetmap.At(e.At), e.Approved, e.Detail)
+		f.addEvidence("at %s %s acknowledged %s", offsetmap.At(e.At), e.Approved, e.Detail)
 	}
-	if lacking := a.addedBeyond(p); lacking.N > 0 {
-		f.open("the proof has not compared %d partitions that were added after the start: %s", lacking.N, lacking)
+	if lacking := a.addedNotInProof(p); lacking.N > 0 {
+		f.addUnknown("the proof has not compared %d partitions that were added after the start: %s", lacking.N, lacking)
 	}
-	if !a.merged(f, p) && a.named(f, RoleProof, a.file(RoleProof)) && same {
-		f.shown("%s at %s: %d of %d records copied, %d duplicates", p.Outcome, p.CreatedAt, p.Copied, p.Records, p.Repeated)
+	if !a.checkMerged(f, p) && a.checkNamedInJournal(f, RoleProof, a.file(RoleProof)) && same {
+		f.addEvidence("%s at %s: %d of %d records copied, %d duplicates", p.Outcome, p.CreatedAt, p.Copied, p.Records, p.Repeated)
 	}
 	return f.done()
 }
 
-// addedBeyond lists the added partitions that the journal or the boundary names and that
+// addedNotInProof lists the added partitions that the journal or the boundary names and that
 // the proof does not have.
-func (a *audit) addedBeyond(p *migration.Proof) *english.ListBuilder {
+func (a *audit) addedNotInProof(p *migration.Proof) *english.ListBuilder {
 	known := history.ProofsIn(a.entries, p.Connector, p.Plan).Added
 	if b, err := migration.DecodeFailbackOffsets(a.file(RoleBoundary)); err == nil { // boundaryPoint reports an error
 		for _, r := range b.Partitions {
@@ -113,8 +113,8 @@ func (a *audit) addedBeyond(p *migration.Proof) *english.ListBuilder {
 	return lacking
 }
 
-// merged reports whether the proof comes from shard proofs, and compares it with them.
-func (a *audit) merged(f *finding, whole *migration.Proof) bool {
+// checkMerged reports whether the proof comes from shard proofs, and compares it with them.
+func (a *audit) checkMerged(f *finding, whole *migration.Proof) bool {
 	var parts []*migration.Proof
 	for _, m := range a.Body.Files {
 		if m.Role != RoleShardProof {
@@ -122,26 +122,26 @@ func (a *audit) merged(f *finding, whole *migration.Proof) bool {
 		}
 		p := new(migration.Proof)
 		if err := offsetmap.DecodeKind(a.contents[m.Name], migration.ProofKind, p); err != nil {
-			f.against("cannot parse %s: %v", m.Name, err)
+			f.addViolation("cannot parse %s: %v", m.Name, err)
 			return true
 		}
 		if err := p.Validate(); err != nil {
-			f.against("%s: %v", m.Name, err)
+			f.addViolation("%s: %v", m.Name, err)
 			return true
 		}
 		parts = append(parts, p)
 	}
-	if len(parts) == 0 || a.story.found[jsonfile.SumText(sha256.Sum256(a.file(RoleProof)))] {
+	if len(parts) == 0 || a.timeline.fileHashes[jsonfile.SumText(sha256.Sum256(a.file(RoleProof)))] {
 		return false
 	}
 	for _, m := range a.Body.Files {
 		if m.Role == RoleShardProof {
-			a.named(f, RoleShardProof, a.contents[m.Name])
+			a.checkNamedInJournal(f, RoleShardProof, a.contents[m.Name])
 		}
 	}
 	joined, err := migration.MergeProofs(a.plan, parts...)
 	if err != nil {
-		f.against("%v", err)
+		f.addViolation("%v", err)
 		return true
 	}
 	// proofPoint has checked the limit on duplicates, and the outcome that follows from it.
@@ -150,38 +150,38 @@ func (a *audit) merged(f *finding, whole *migration.Proof) bool {
 	}
 	text, err := joined.Encode()
 	if err != nil || !bytes.Equal(text, a.file(RoleProof)) {
-		f.against("the proof does not match the merged proofs of its %d shards", len(parts))
+		f.addViolation("the proof does not match the merged proofs of its %d shards", len(parts))
 		return true
 	}
-	f.shown("merged from %d shards: %s, %d of %d records copied, %d duplicates", len(parts), whole.Outcome, whole.Copied, whole.Records, whole.Repeated)
+	f.addEvidence("merged from %d shards: %s, %d of %d records copied, %d duplicates", len(parts), whole.Outcome, whole.Copied, whole.Records, whole.Repeated)
 	return true
 }
 
 // acceptancePoint checks the plan's acceptance list.
 func (a *audit) acceptancePoint() AuditPoint {
-	f := about(AuditAcceptance, "every acceptance criterion is verified or attested")
-	if a.story.resumed == nil {
+	f := newFinding(AuditAcceptance, "every acceptance criterion is verified or attested")
+	if a.timeline.resumed == nil {
 		return f.notReached("the connector was not resumed")
 	}
-	if a.story.back != nil && a.file(RoleAcceptance) == nil {
+	if a.timeline.rollback != nil && a.file(RoleAcceptance) == nil {
 		return f.notReached("the migration was rolled back")
 	}
 	if a.file(RoleAcceptance) == nil && !a.reportHasAcceptance() {
 		return f.notReached("the bundle has no acceptance list, so it does not show a sign-off; the accept command makes one")
 	}
 	list := read[migration.AcceptanceList](a, f, RoleAcceptance, migration.AcceptanceListKind)
-	if list == nil || !a.of(f, RoleAcceptance, list.Plan, list.Connector) {
+	if list == nil || !a.checkBelongsToPlan(f, RoleAcceptance, list.Plan, list.Connector) {
 		return f.done()
 	}
 	for _, want := range migration.AcceptanceIDs() {
 		i := slices.IndexFunc(list.Points, func(p migration.Criterion) bool { return p.ID == want })
 		switch {
 		case i < 0:
-			f.against("the acceptance list has no criterion %s", want)
+			f.addViolation("the acceptance list has no criterion %s", want)
 		case list.Points[i].State == migration.NotProven:
-			f.open("%s: %s", want, strings.Join(list.Points[i].Open, "; "))
+			f.addUnknown("%s: %s", want, strings.Join(list.Points[i].Open, "; "))
 		default:
-			f.shown("%s: %s", want, list.Points[i].State)
+			f.addEvidence("%s: %s", want, list.Points[i].State)
 		}
 	}
 	return f.done()
@@ -200,14 +200,14 @@ func (a *audit) reportHasAcceptance() bool {
 
 // boundaryPoint compares the rollback offsets with the plan and the journal.
 func (a *audit) boundaryPoint() AuditPoint {
-	f := about(AuditBoundary, "the offsets at which "+history.Predecessor(a.plan.Body)+" resumes after a rollback are recorded")
-	switch back := a.story.back; {
+	f := newFinding(AuditBoundary, "the offsets at which "+history.Predecessor(a.plan.Body)+" resumes after a rollback are recorded")
+	switch back := a.timeline.rollback; {
 	case back == nil:
 		if a.file(RoleBoundary) != nil {
-			f.open("the bundle has rollback offsets, but the journal shows no rollback")
+			f.addUnknown("the bundle has rollback offsets, but the journal shows no rollback")
 		}
 		return f.notReached("the migration was not rolled back")
-	case !a.story.startedBefore:
+	case !a.timeline.startedBefore:
 		if a.plan.Body.Predecessor != nil {
 			return f.notReached("the plan was rolled back before it was started: the previous replicator keeps its positions")
 		}
@@ -215,19 +215,19 @@ func (a *audit) boundaryPoint() AuditPoint {
 	}
 	raw := a.file(RoleBoundary)
 	if raw == nil {
-		f.open("the bundle has no rollback offsets (boundary.json)")
+		f.addUnknown("the bundle has no rollback offsets (boundary.json)")
 		return f.done()
 	}
 	b, err := migration.DecodeFailbackOffsets(raw)
 	if err != nil {
-		f.against("cannot parse the rollback offsets: %v", err)
+		f.addViolation("cannot parse the rollback offsets: %v", err)
 		return f.done()
 	}
-	if !a.of(f, RoleBoundary, b.Plan, b.Connector) {
+	if !a.checkBelongsToPlan(f, RoleBoundary, b.Plan, b.Connector) {
 		return f.done()
 	}
 	if b.SourceID != a.plan.Body.Source.ID {
-		f.against("the rollback offsets belong to source cluster %s, but the plan has %s", b.SourceID, a.plan.Body.Source.ID)
+		f.addViolation("the rollback offsets belong to source cluster %s, but the plan has %s", b.SourceID, a.plan.Body.Source.ID)
 	}
 	var of []offsetmap.TopicPartition
 	for _, p := range b.Partitions {
@@ -236,13 +236,13 @@ func (a *audit) boundaryPoint() AuditPoint {
 		}
 	}
 	if !slices.EqualFunc(of, a.plan.Body.Rows, func(tp offsetmap.TopicPartition, r offsetmap.Row) bool { return tp == r.TopicPartition }) {
-		f.against("the rollback offsets do not cover exactly the plan's partitions")
+		f.addViolation("the rollback offsets do not cover exactly the plan's partitions")
 	}
-	if a.story.resumed != nil && b.CreatedAt.Before(a.story.resumed.At.Add(-auditSkew)) {
-		f.against("the rollback offsets were computed at %s, but the connector was resumed at %s", b.CreatedAt, offsetmap.At(a.story.resumed.At))
+	if a.timeline.resumed != nil && b.CreatedAt.Before(a.timeline.resumed.At.Add(-auditSkew)) {
+		f.addViolation("the rollback offsets were computed at %s, but the connector was resumed at %s", b.CreatedAt, offsetmap.At(a.timeline.resumed.At))
 	}
-	if len(f.point.Against) == 0 && a.named(f, RoleBoundary, raw) {
-		f.shown("C' of %d partitions at %s", len(b.Partitions), b.CreatedAt)
+	if len(f.point.Against) == 0 && a.checkNamedInJournal(f, RoleBoundary, raw) {
+		f.addEvidence("C' of %d partitions at %s", len(b.Partitions), b.CreatedAt)
 	}
 	return f.done()
 }
@@ -250,7 +250,7 @@ func (a *audit) boundaryPoint() AuditPoint {
 // reportPoint checks that the JSON report belongs to the plan. HTML and Markdown reports
 // are only listed with their digests.
 func (a *audit) reportPoint() AuditPoint {
-	f := about(AuditReports, "the report belongs to this plan")
+	f := newFinding(AuditReports, "the report belongs to this plan")
 	for _, m := range a.Body.Files {
 		if m.Role != RoleReport {
 			continue
@@ -262,17 +262,17 @@ func (a *audit) reportPoint() AuditPoint {
 		}
 		switch err := json.Unmarshal(a.contents[m.Name], &r); {
 		case !strings.HasSuffix(m.Name, ".json"):
-			f.shown("%s has SHA-256 %s", m.Name, m.SHA256)
+			f.addEvidence("%s has SHA-256 %s", m.Name, m.SHA256)
 		case err != nil:
-			f.against("cannot parse %s: %v", m.Name, err)
+			f.addViolation("cannot parse %s: %v", m.Name, err)
 		case r.Plan.Digest != a.plan.Digest:
-			f.against("%s belongs to plan %s", m.Name, r.Plan.Digest)
+			f.addViolation("%s belongs to plan %s", m.Name, r.Plan.Digest)
 		default:
-			f.shown("%s belongs to plan %s", m.Name, r.Plan.Digest)
+			f.addEvidence("%s belongs to plan %s", m.Name, r.Plan.Digest)
 		}
 	}
 	if len(f.point.Evidence)+len(f.point.Against) == 0 {
-		f.open("the bundle has no report")
+		f.addUnknown("the bundle has no report")
 	}
 	return f.done()
 }

@@ -102,10 +102,10 @@ func New(tool offsetmap.Tool, files ...File) (*Bundle, error) {
 		if err != nil {
 			return nil, fmt.Errorf("evidence: %s: %w", f.Name, err)
 		}
-		if _, twice := e.contents[f.Name]; twice {
+		if _, duplicate := e.contents[f.Name]; duplicate {
 			return nil, fmt.Errorf("evidence: %s is given twice", f.Name)
 		}
-		if other, twice := only[role]; twice {
+		if other, duplicate := only[role]; duplicate {
 			return nil, fmt.Errorf("evidence: %s and %s are both a %s, but a bundle can have only one", other, f.Name, role)
 		}
 		if role.single() {

@@ -100,8 +100,8 @@ func (j *File) Append(ctx context.Context, e Entry) (err error) {
 }
 
 // lockFile waits for the lock of an open file.
-func lockFile(ctx context.Context, f *os.File, within time.Duration) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, within, fmt.Errorf("another process has held the file lock for %s", within))
+func lockFile(ctx context.Context, f *os.File, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("another process has held the file lock for %s", timeout))
 	defer cancel()
 	for {
 		if ok, err := localfs.TryLock(f); ok || err != nil {
@@ -167,7 +167,7 @@ func Parse(raw []byte) ([]Entry, error) {
 		case bad != nil:
 		default:
 			torn = nil
-			if err := held.hold(n, e.Prev); err != nil {
+			if err := held.verify(n, e.Prev); err != nil {
 				return nil, err
 			}
 			entries = append(entries, e)
@@ -183,26 +183,26 @@ func Parse(raw []byte) ([]Entry, error) {
 
 // chain checks each line's digest of the preceding lines.
 type chain struct {
-	written hash.Hash // of the lines as they were written
-	stored  hash.Hash // of the lines as they are now; the first release appended that digest to a converted file
-	held    int       // the last line with a correct digest; all lines before it are verified
+	written  hash.Hash // of the lines as they were written
+	stored   hash.Hash // of the lines as they are now; the first release appended that digest to a converted file
+	verified int       // the last line with a correct digest; all lines before it are verified
 }
 
 func digest(h hash.Hash) string { return "sha256:" + hex.EncodeToString(h.Sum(nil)) }
 
-func (c *chain) hold(n int, prev string) error {
+func (c *chain) verify(n int, prev string) error {
 	switch {
-	case prev == "" && c.held == 0: // written by a version without digests
+	case prev == "" && c.verified == 0: // written by a version without digests
 		return nil
 	case prev == "":
-		return fmt.Errorf("%w: line %d has no digest of the preceding lines, but line %d has one", ErrAltered, n, c.held)
+		return fmt.Errorf("%w: line %d has no digest of the preceding lines, but line %d has one", ErrAltered, n, c.verified)
 	case prev != digest(c.written) && prev != digest(c.stored):
 		what := "an earlier line was altered, removed or inserted"
-		if c.held > 0 {
-			what = fmt.Sprintf("line %d was altered, or a line after it was altered, removed or inserted", c.held)
+		if c.verified > 0 {
+			what = fmt.Sprintf("line %d was altered, or a line after it was altered, removed or inserted", c.verified)
 		}
 		return fmt.Errorf("%w: the digest in line %d does not match the preceding lines: %s; restore the file from a copy", ErrAltered, n, what)
 	}
-	c.held = n
+	c.verified = n
 	return nil
 }

@@ -274,7 +274,7 @@ const (
 	OpRestoreBackup   = "restore-backup"
 	OpReconfigureStop = "widen-stop"
 	OpReconfigure     = "widen"
-	OpFailback        = string(engine.HandBack)
+	OpFailback        = string(engine.ManualFailback)
 	// OpAcknowledge is an acknowledgement of counted duplicates.
 	OpAcknowledge = "acknowledge-duplicates"
 	// OpConflict records that the check after a resume found a concurrent change

@@ -23,7 +23,7 @@ func NewFile(path string) *File { return &File{path} }
 
 // Acquire takes the lock and writes the owner to the file. It returns a [*LockedError] if
 // another process holds the lock.
-func (l *File) Acquire(_ context.Context, who Owner) (Handle, error) {
+func (l *File) Acquire(_ context.Context, owner Owner) (Handle, error) {
 	if err := os.MkdirAll(filepath.Dir(l.path), 0o700); err != nil {
 		return nil, fmt.Errorf("lock: %w", err)
 	}
@@ -32,7 +32,7 @@ func (l *File) Acquire(_ context.Context, who Owner) (Handle, error) {
 		return nil, fmt.Errorf("lock: %w", err)
 	}
 	h := &heldFile{f, l.path}
-	if err := h.take(who); err != nil {
+	if err := h.acquire(owner); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
 	return h, nil
@@ -43,7 +43,7 @@ type heldFile struct {
 	path string
 }
 
-func (h *heldFile) take(who Owner) error {
+func (h *heldFile) acquire(owner Owner) error {
 	ok, err := localfs.TryLock(h.File)
 	if err != nil {
 		return fmt.Errorf("lock: %w", err)
@@ -56,7 +56,7 @@ func (h *heldFile) take(who Owner) error {
 		}
 		return locked
 	}
-	text, err := json.Marshal(who)
+	text, err := json.Marshal(owner)
 	if err != nil {
 		return fmt.Errorf("lock: %w", err)
 	}

@@ -73,7 +73,7 @@ func (l *Kafka) Acquire(ctx context.Context, _ Owner) (Handle, error) {
 		return nil, fmt.Errorf("kafka lock: %w", err)
 	}
 	h := &heldKafka{l, client, producerEpoch{}}
-	if h.at, err = h.take(ctx); err != nil {
+	if h.at, err = h.acquire(ctx); err != nil {
 		client.Close()
 		return nil, err
 	}
@@ -89,7 +89,7 @@ type heldKafka struct {
 // maxRaises bounds how often the epoch is raised to leave it odd.
 const maxRaises = 4
 
-func (h *heldKafka) take(ctx context.Context) (producerEpoch, error) {
+func (h *heldKafka) acquire(ctx context.Context) (producerEpoch, error) {
 	before, err := h.describe(ctx)
 	if err != nil {
 		return before, err
@@ -109,11 +109,11 @@ func (h *heldKafka) take(ctx context.Context) (producerEpoch, error) {
 	}
 	// Other processes raised the epoch at the same time. They are now fenced, so no process
 	// holds the lock.
-	return at, errors.Join(locked("another process that acquired it at the same time"), h.free(ctx, at))
+	return at, errors.Join(locked("another process that acquired it at the same time"), h.release(ctx, at))
 }
 
-// free raises the epoch until it is odd.
-func (h *heldKafka) free(ctx context.Context, at producerEpoch) (err error) {
+// release raises the epoch until it is odd.
+func (h *heldKafka) release(ctx context.Context, at producerEpoch) (err error) {
 	for range maxRaises {
 		if !at.held() {
 			return nil
@@ -147,7 +147,7 @@ func (h *heldKafka) Release() error {
 	} else if err != nil {
 		return err
 	}
-	return h.free(ctx, h.at)
+	return h.release(ctx, h.at)
 }
 
 // Break releases a lock left by a killed process, and reports whether the lock was held. A
@@ -164,14 +164,14 @@ func (l *Kafka) Break(ctx context.Context) (bool, error) {
 	if err != nil || !at.held() {
 		return false, err
 	}
-	return true, h.free(ctx, at)
+	return true, h.release(ctx, at)
 }
 
 // describe asks the coordinator for the epoch (KIP-664).
 func (h *heldKafka) describe(ctx context.Context) (at producerEpoch, err error) {
 	req := kmsg.NewPtrDescribeTransactionsRequest()
 	req.TransactionalIDs = []string{h.id}
-	err = settled(ctx, func(ctx context.Context) error {
+	err = retryWhileUnavailable(ctx, func(ctx context.Context) error {
 		resp, err := req.RequestWith(ctx, h.client)
 		if err != nil {
 			return err
@@ -198,7 +198,7 @@ func (h *heldKafka) raise(ctx context.Context) (at producerEpoch, err error) {
 	req := kmsg.NewPtrInitProducerIDRequest()
 	req.TransactionalID = &h.id
 	req.TransactionTimeoutMillis = 60_000 // unused, because no transaction is begun
-	err = settled(ctx, func(ctx context.Context) error {
+	err = retryWhileUnavailable(ctx, func(ctx context.Context) error {
 		resp, err := req.RequestWith(ctx, h.client)
 		if err != nil {
 			return err
@@ -215,9 +215,9 @@ func (h *heldKafka) raise(ctx context.Context) (at producerEpoch, err error) {
 // retryPause is the time between two requests to a coordinator that is not ready.
 const retryPause = 200 * time.Millisecond
 
-// settled retries a request for up to lockTimeout while the coordinator is being
+// retryWhileUnavailable retries a request for up to lockTimeout while the coordinator is being
 // discovered, is loading its partition, or is handling a concurrent request.
-func settled(ctx context.Context, ask func(context.Context) error) error {
+func retryWhileUnavailable(ctx context.Context, ask func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
 	defer cancel()
 	for {

@@ -28,7 +28,7 @@ var (
 type Locker interface {
 	// Acquire takes the lock, or returns a [*LockedError] if another process holds it. It does
 	// not wait, and never takes a lock that another process may still hold.
-	Acquire(ctx context.Context, who Owner) (Handle, error)
+	Acquire(ctx context.Context, owner Owner) (Handle, error)
 }
 
 // A Handle is an acquired lock.

@@ -16,21 +16,21 @@ import (
 )
 
 // IsFailback reports whether an operation returns the topics to Flink.
-func IsFailback(act string) bool {
-	return act == journal.OpFailback || act == journal.OpCommitBoundary || act == journal.OpRewriteSavepoint
+func IsFailback(op string) bool {
+	return op == journal.OpFailback || op == journal.OpCommitBoundary || op == journal.OpRewriteSavepoint
 }
 
 // Failback is the last failback that was, or may have been, sent. Flink may be running
 // since then.
 type Failback struct {
-	Plan string // digest; empty when there was none
-	Form Destination
-	// spent holds the savepoints that plans had used by then. A job that ran later cannot have
+	Plan        string // digest; empty when there was none
+	Destination Destination
+	// usedSavepoints holds the savepoints that plans had used by then. A job that ran later cannot have
 	// written any of them.
-	spent map[string]bool
-	// Unsaid is true if the journal does not record the plan's savepoint, so any savepoint may
+	usedSavepoints map[string]bool
+	// SavepointUnknown is true if the journal does not record the plan's savepoint, so any savepoint may
 	// be outdated.
-	Unsaid bool
+	SavepointUnknown bool
 }
 
 // LastFailback returns the last failback. It reads the entries of every connector, because
@@ -41,14 +41,14 @@ func LastFailback(entries []journal.Entry) Failback {
 		return Failback{}
 	}
 	last := sent[len(sent)-1]
-	h := Failback{Plan: entries[last].Plan, Form: formOf(entries[last]), spent: map[string]bool{}}
+	h := Failback{Plan: entries[last].Plan, Destination: destinationOf(entries[last]), usedSavepoints: map[string]bool{}}
 	for _, i := range sent {
-		h.Unsaid = h.Unsaid || entries[i].Savepoint == ""
+		h.SavepointUnknown = h.SavepointUnknown || entries[i].Savepoint == ""
 	}
 	for _, e := range entries[:last+1] {
 		for _, id := range []string{e.Savepoint, e.Rewritten} {
 			if id != "" {
-				h.spent[id] = true
+				h.usedSavepoints[id] = true
 			}
 		}
 	}
@@ -66,7 +66,7 @@ func SentFailbacks(entries []journal.Entry) []int {
 			sent = append(sent, i)
 		case e.Phase == journal.PhaseFailed:
 			same := func(i int) bool {
-				return entries[i].Plan == e.Plan && formOf(entries[i]) == formOf(e) && entries[i].Connector == e.Connector
+				return entries[i].Plan == e.Plan && destinationOf(entries[i]) == destinationOf(e) && entries[i].Connector == e.Connector
 			}
 			if at := slices.IndexFunc(sent, same); at >= 0 {
 				sent = slices.Delete(sent, at, at+1)
@@ -84,8 +84,8 @@ type Destination struct {
 	Group, Savepoint, Content string
 }
 
-// formOf returns what a failback entry gave to Flink.
-func formOf(e journal.Entry) Destination {
+// destinationOf returns what a failback entry gave to Flink.
+func destinationOf(e journal.Entry) Destination {
 	f := Destination{e.Form, e.Group, e.Rewritten, e.Content}
 	switch e.Act {
 	case journal.OpCommitBoundary:
@@ -146,20 +146,20 @@ type Failbacks struct {
 	Since  time.Time
 	Sent   bool                   // a failback to the requested destination was, or may have been, sent
 	Others []Destination          // the other such destinations, sorted, each once
-	Plans  map[string]Destination // see HandedByOthers
+	Plans  map[string]Destination // see OverlappingFailbacks
 }
 
 // FailbacksOf returns what the entries say about the failbacks of one plan.
 func FailbacksOf(entries []journal.Entry, connector, digest string, to Destination) (h Failbacks) {
-	h.Plans = HandedByOthers(entries, digest, to)
+	h.Plans = OverlappingFailbacks(entries, digest, to)
 	ours := func(e journal.Entry) bool { return IsFailback(e.Act) && e.Plan == digest && e.Connector == connector }
 	for _, i := range SentFailbacks(entries) {
 		switch e := entries[i]; {
 		case !ours(e):
-		case formOf(e) == to:
+		case destinationOf(e) == to:
 			h.Sent = true
 		default:
-			h.Others = append(h.Others, formOf(e))
+			h.Others = append(h.Others, destinationOf(e))
 		}
 	}
 	slices.SortFunc(h.Others, func(a, b Destination) int {
@@ -168,7 +168,7 @@ func FailbacksOf(entries []journal.Entry, connector, digest string, to Destinati
 	h.Others = slices.CompactFunc(h.Others, func(a, b Destination) bool { return a.scope() == b.scope() })
 	var begun time.Time
 	for _, e := range entries {
-		if !ours(e) || formOf(e) != to {
+		if !ours(e) || destinationOf(e) != to {
 			continue
 		}
 		switch e.Phase {
@@ -209,7 +209,7 @@ func (h Failbacks) Findings(to Destination) []offsetmap.Finding {
 // Forbids reports whether a plan made from the savepoint could start a second writer.
 // Pass "" if the savepoint is not known.
 func (h Failback) Forbids(savepoint string) bool {
-	return h.Plan != "" && (h.Unsaid || savepoint == "" || h.spent[savepoint])
+	return h.Plan != "" && (h.SavepointUnknown || savepoint == "" || h.usedSavepoints[savepoint])
 }
 
 // SavepointID identifies a savepoint by its content, not its location. The id is the

@@ -12,7 +12,7 @@ import (
 )
 
 // EarlierHistories replays the journal for each earlier wave, as input for
-// [engine.EarlierStanding].
+// [engine.CheckEarlierHistories].
 func EarlierHistories(entries []journal.Entry, connector string, earlier []offsetmap.EarlierPlan) map[string]engine.History {
 	out := make(map[string]engine.History, len(earlier))
 	for _, e := range earlier {
@@ -28,18 +28,18 @@ func EarlierHistories(entries []journal.Entry, connector string, earlier []offse
 }
 
 // Replay returns one plan's history from the journal's entries.
-func Replay(entries []journal.Entry, connector, digest string, halted bool, givenUp ...string) engine.History {
-	h := engine.History{StoppedNow: halted}
+func Replay(entries []journal.Entry, connector, digest string, stopAccepted bool, aborted ...string) engine.History {
+	h := engine.History{StoppedNow: stopAccepted}
 	// An aborted wave's failback does not affect this plan, unless it used this plan's
 	// savepoint. A restored job reads every partition in its savepoint.
 	own := plannedFrom(entries, digest)
 	entries = slices.DeleteFunc(slices.Clone(entries), func(e journal.Entry) bool {
-		return IsFailback(e.Act) && slices.Contains(givenUp, e.Plan) && (!formOf(e).restores() || e.Savepoint != "" && e.Savepoint != own)
+		return IsFailback(e.Act) && slices.Contains(aborted, e.Plan) && (!destinationOf(e).restores() || e.Savepoint != "" && e.Savepoint != own)
 	})
 	var others otherPlans
 	names := map[string]bool{} // the plans that name this one as earlier
-	var still Stopped
-	came := notedProgress{}
+	var still StopRecord
+	came := progressRecord{}
 	begun := 0 // resumes without an end entry
 	lost := 0  // resumes with an unknown outcome
 	created, used := false, false
@@ -55,29 +55,29 @@ func Replay(entries []journal.Entry, connector, digest string, halted bool, give
 		case e.Act == journal.OpDelete && e.Phase == journal.PhaseDone:
 			created = false
 		}
-		if e.Act == journal.OpRestoreBackup && !still.Mends(e, h.StartEnds) { // even a failed restore may have written some offsets
+		if e.Act == journal.OpRestoreBackup && !still.KeepsPlanValid(e, h.StartEnds) { // even a failed restore may have written some offsets
 			h.Restored, h.RollbackDone = true, false
 		}
-		still.See(e)
-		came.see(e)
+		still.Add(e)
+		came.add(e)
 		switch {
 		case e.Act == journal.OpResume && e.Phase == journal.PhaseFailed:
-			h.Again = false
+			h.ResumedSinceStop = false
 		case e.Act == journal.OpResume:
-			h.Again = e.Plan == digest
-			if h.Again && e.Phase == journal.PhaseBegin {
-				h.From = wentOnFrom(e.From)
+			h.ResumedSinceStop = e.Plan == digest
+			if h.ResumedSinceStop && e.Phase == journal.PhaseBegin {
+				h.ResumedFrom = offsetsOf(e.From)
 			}
 		case e.Act == journal.OpStop, e.Act == journal.OpReconfigureStop:
-			h.Again = false
+			h.ResumedSinceStop = false
 		}
 		if e.Plan == digest && e.Phase != journal.PhaseFailed && (e.Act == journal.OpReconfigureStop || e.Act == journal.OpResume) {
-			h.Halted = e.Act == journal.OpReconfigureStop
+			h.StoppedForWave = e.Act == journal.OpReconfigureStop
 		}
 		if e.Plan != digest {
 			names[e.Plan] = names[e.Plan] || e.Act == journal.OpPlan && slices.Contains(e.Earlier, digest)
 			if e.Plan != "" {
-				others.see(e)
+				others.add(e)
 			}
 			h.RollbackDone = h.RollbackDone && (e.Act != journal.OpResume || e.Phase == journal.PhaseFailed)
 			used = used || e.Plan != "" && (e.Act == journal.OpStart || e.Act == journal.OpResume || e.Act == journal.OpApply)
@@ -113,7 +113,7 @@ func Replay(entries []journal.Entry, connector, digest string, halted bool, give
 		case journal.OpStop:
 			h.Stopped = true
 		case journal.OpConflict:
-			h.Overtaken = true
+			h.StartConflict = true
 		case journal.OpDelete:
 			h.Deleted = true
 		case journal.OpRollback:
@@ -125,18 +125,18 @@ func Replay(entries []journal.Entry, connector, digest string, halted bool, give
 	if last := LastFailback(entries); h.Planned && last.Plan != digest && last.Forbids(savepoint) {
 		handed = last.Plan
 	}
-	h.GaveBack = slices.ContainsFunc(SentFailbacks(entries), func(i int) bool { return entries[i].Plan == digest && entries[i].Connector == connector })
+	h.ReturnedToFlink = slices.ContainsFunc(SentFailbacks(entries), func(i int) bool { return entries[i].Plan == digest && entries[i].Connector == connector })
 	proofs := ProofsIn(entries, connector, digest)
 	h.ProofFailed, h.TopicIDs = len(proofs.Failed) > 0, proofs.TopicIDs
 	h.Proven = h.Proven && !h.ProofFailed
 	h.Created = created && !used
 	h.Resumed, h.ResumePending = h.Resumed || begun > 0, begun+lost > 0
-	h.Other, h.Writing, h.HandedBack = others.resumes.last(), others.writes.last(), cmp.Or(others.handBacks.last(), handed)
-	h.Stood, h.StoodEnds = still.stored, still.ends
+	h.OtherStarted, h.OtherWriting, h.OtherReturned = others.resumes.last(), others.writes.last(), cmp.Or(others.failbacks.last(), handed)
+	h.OffsetsAtStop, h.EndsAtStop = still.stored, still.ends
 	if len(came) > 0 {
-		h.CameTo = came
+		h.Progress = came
 	}
-	h.Carried = names[h.Other]
+	h.OtherIncludesPlan = names[h.OtherStarted]
 	return h
 }
 
@@ -144,20 +144,20 @@ func Replay(entries []journal.Entry, connector, digest string, halted bool, give
 type otherPlans struct {
 	resumes   pendingOps // never closed by an end entry: a resumed connector has run
 	writes    pendingOps
-	handBacks pendingOps // never closed: Flink may run from then on
+	failbacks pendingOps // never closed: Flink may run from then on
 }
 
-func (r *otherPlans) see(e journal.Entry) {
+func (r *otherPlans) add(e journal.Entry) {
 	switch e.Act {
 	case journal.OpResume:
-		r.resumes.see(e)
+		r.resumes.add(e)
 	case journal.OpApply, journal.OpRestore:
-		r.writes.see(e)
+		r.writes.add(e)
 		if e.Phase == journal.PhaseDone { // all that the plan writes was read back
 			r.writes.close(e.Plan)
 		}
 	case journal.OpFailback, journal.OpCommitBoundary, journal.OpRewriteSavepoint:
-		r.handBacks.see(e)
+		r.failbacks.add(e)
 	case journal.OpRollback:
 		if e.Phase == journal.PhaseDone {
 			r.resumes.close(e.Plan)
@@ -170,7 +170,7 @@ func (r *otherPlans) see(e journal.Entry) {
 // which they began. Several processes may have begun the same operation.
 type pendingOps []string
 
-func (o *pendingOps) see(e journal.Entry) {
+func (o *pendingOps) add(e journal.Entry) {
 	switch e.Phase {
 	case journal.PhaseBegin:
 		*o = append(*o, e.Plan)
@@ -193,7 +193,7 @@ func (o *pendingOps) last() string {
 	return (*o)[len(*o)-1]
 }
 
-func wentOnFrom(list []journal.PartitionOffset) Offsets {
+func offsetsOf(list []journal.PartitionOffset) Offsets {
 	if list == nil {
 		return nil
 	}

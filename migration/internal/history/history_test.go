@@ -60,7 +60,7 @@ func TestWhichHandBackOfAnotherPlanCounts(t *testing.T) {
 		"one savepoint, restored now":  {[]journal.Entry{own, plan("b", "1", "pay"), handed(journal.FormSQL, "1", journal.PhaseBegin)}, journal.FormSavepoint, true},
 		"one savepoint, restored then": {[]journal.Entry{own, plan("b", "1", "pay"), handed(journal.FormOldSavepoint, "1", journal.PhaseBegin)}, journal.FormSQL, true},
 	} {
-		if got := history.HandedByOthers(c.entries, "a", history.Destination{Form: c.to}); (len(got) > 0) != c.counts {
+		if got := history.OverlappingFailbacks(c.entries, "a", history.Destination{Form: c.to}); (len(got) > 0) != c.counts {
 			t.Errorf("%s: %v", name, got)
 		}
 	}

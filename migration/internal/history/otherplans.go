@@ -27,13 +27,13 @@ func mayShareTopics(a, b journal.Entry) bool {
 	})
 }
 
-// HandedByOthers returns, by digest, the failbacks of other plans that share a topic
+// OverlappingFailbacks returns, by digest, the failbacks of other plans that share a topic
 // with a failback to the given destination. Failbacks from before this plan was made do
 // not count, because the plan's savepoint ended those jobs (journal/handed-back).
-func HandedByOthers(entries []journal.Entry, digest string, to Destination) map[string]Destination {
+func OverlappingFailbacks(entries []journal.Entry, digest string, to Destination) map[string]Destination {
 	made := planEntries(entries)
 	planned := func(digest string) journal.Entry {
-		if i, there := made[digest]; there {
+		if i, found := made[digest]; found {
 			return entries[i]
 		}
 		return journal.Entry{}
@@ -45,9 +45,9 @@ func HandedByOthers(entries []journal.Entry, digest string, to Destination) map[
 			continue
 		}
 		// A restored job reads every partition of its savepoint, regardless of the plan.
-		whole := (to.restores() || formOf(e).restores()) && e.Savepoint == own.Savepoint
+		whole := (to.restores() || destinationOf(e).restores()) && e.Savepoint == own.Savepoint
 		if whole || mayShareTopics(own, planned(e.Plan)) {
-			out[e.Plan] = formOf(e)
+			out[e.Plan] = destinationOf(e)
 		}
 	}
 	return out
@@ -75,15 +75,15 @@ func AbortedAfter(entries []journal.Entry, connector, digest string, topics []st
 }
 
 // RolledBack reports whether the plan was rolled back successfully and not resumed since.
-func RolledBack(entries []journal.Entry, connector, digest string) (back bool) {
+func RolledBack(entries []journal.Entry, connector, digest string) (rolledBack bool) {
 	for _, e := range entries {
 		switch {
 		case e.Connector != connector || e.Plan != digest || e.Phase == journal.PhaseFailed:
 		case e.Act == journal.OpRollback:
-			back = back || e.Phase == journal.PhaseDone // a failed rerun does not undo a finished rollback
+			rolledBack = rolledBack || e.Phase == journal.PhaseDone // a failed rerun does not undo a finished rollback
 		case e.Act == journal.OpResume:
-			back = false
+			rolledBack = false
 		}
 	}
-	return back
+	return rolledBack
 }

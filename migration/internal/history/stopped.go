@@ -7,40 +7,40 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// Stopped tracks the offsets that the journal recorded since the connector last ran. The
+// StopRecord tracks the offsets that the journal recorded since the connector last ran. The
 // first record for each topic and partition counts, because any later change came from
 // another client.
-type Stopped struct {
-	noted
-	beforeResume noted // of a resume that may turn out not to have been sent
+type StopRecord struct {
+	snapshot
+	beforeResume snapshot // of a resume that may turn out not to have been sent
 }
 
-type noted struct {
+type snapshot struct {
 	stored map[string]string // as Entry.Stood
 	ends   Ends              // of the target
 }
 
-// See processes the connector's next journal entry.
-func (s *Stopped) See(e journal.Entry) {
+// Add processes the connector's next journal entry.
+func (s *StopRecord) Add(e journal.Entry) {
 	switch {
 	case e.Act == journal.OpRestoreBackup:
-		if e.Phase == journal.PhaseDone && !s.putsBack(e) {
+		if e.Phase == journal.PhaseDone && !s.restoresRecorded(e) {
 			s.stored = nil // the offsets that it changed were waived by name
 		}
 	case e.Act == journal.OpResume && e.Phase == journal.PhaseBegin:
-		s.noted, s.beforeResume = noted{}, s.beforeResume.then(s.noted)
+		s.snapshot, s.beforeResume = snapshot{}, s.beforeResume.fillFrom(s.snapshot)
 	case e.Act == journal.OpResume && e.Phase == journal.PhaseFailed:
-		s.noted, s.beforeResume = s.beforeResume.then(s.noted), noted{}
+		s.snapshot, s.beforeResume = s.beforeResume.fillFrom(s.snapshot), snapshot{}
 	case e.Act == journal.OpResume:
-		*s = Stopped{}
+		*s = StopRecord{}
 	case e.Act == journal.OpReconfigure, e.Act == journal.OpRollback, e.Act == journal.OpConflict:
-		s.noted = s.then(noted{e.Stood, EndsOf(e.Ends)})
+		s.snapshot = s.fillFrom(snapshot{e.Stood, EndsOf(e.Ends)})
 	}
 }
 
-// putsBack reports whether a restore writes exactly the recorded offsets of each stopped
+// restoresRecorded reports whether a restore writes exactly the recorded offsets of each stopped
 // topic.
-func (s *Stopped) putsBack(restore journal.Entry) bool {
+func (s *StopRecord) restoresRecorded(restore journal.Entry) bool {
 	for topic, was := range s.stored {
 		if restore.Stood[topic] != was {
 			return false
@@ -49,20 +49,20 @@ func (s *Stopped) putsBack(restore journal.Entry) bool {
 	return true
 }
 
-// Mends reports whether a restore, even a partial one, only resets the partitions of a
+// KeepsPlanValid reports whether a restore, even a partial one, only resets the partitions of a
 // started plan to their offsets at the connector's stop. The started plan then stays valid.
-func (s *Stopped) Mends(restore journal.Entry, started Ends) bool {
+func (s *StopRecord) KeepsPlanValid(restore journal.Entry, started Ends) bool {
 	for tp := range started {
-		if _, stands := s.stored[tp.Topic]; !stands {
+		if _, recorded := s.stored[tp.Topic]; !recorded {
 			return false
 		}
 	}
-	return len(started) > 0 && s.putsBack(restore)
+	return len(started) > 0 && s.restoresRecorded(restore)
 }
 
-// then adds the values that only the later record has.
-func (n noted) then(later noted) noted {
-	return noted{firstWins(n.stored, later.stored), firstWins(n.ends, later.ends)}
+// fillFrom adds the values that only the later record has.
+func (n snapshot) fillFrom(later snapshot) snapshot {
+	return snapshot{firstWins(n.stored, later.stored), firstWins(n.ends, later.ends)}
 }
 
 func firstWins[K comparable, V any](first, later map[K]V) map[K]V {
@@ -74,11 +74,11 @@ func firstWins[K comparable, V any](first, later map[K]V) map[K]V {
 	return out
 }
 
-// notedProgress keeps each partition's first record since its target end offset last moved.
+// progressRecord keeps each partition's first record since its target end offset last moved.
 // A later record may have an offset that another client wrote.
-type notedProgress map[offsetmap.TopicPartition]offsetmap.CameTo
+type progressRecord map[offsetmap.TopicPartition]offsetmap.CameTo
 
-func (p notedProgress) see(e journal.Entry) {
+func (p progressRecord) add(e journal.Entry) {
 	for _, c := range e.CameTo {
 		if !c.TargetEnd.IsNone() && c.TargetEnd != p[c.TopicPartition].TargetEnd {
 			p[c.TopicPartition] = c
