@@ -1,15 +1,16 @@
-// Package compat tests the promises of docs/library.md against the released commit
-// 544b173: its Go API, its commands and flags, and the files that it stored.
+// Package compat tests the promises of docs/library.md against the released commits 544b173 and
+// 55ed8d94: their Go API, their commands and flags, and the files that they stored.
 //
-// CI runs "go test -tags slow,e2e ./internal/compat". The tests do the following:
+// The tests do the following, all of them with "go test -tags slow,e2e ./internal/compat":
 //
 //   - They compile one use of every released function, type, field, method and interface, and
 //     compare every constant's value.
 //   - They ask both programs for every released command and flag.
-//   - They open one file of every kind that 544b173 wrote, and write it back byte for byte.
-//     Kinds without an exported type are opened by the tests of the packages that read them.
+//   - They open one file of every kind, and write it back byte for byte. Kinds without an exported
+//     type are opened by the tests of the packages that read them.
+//   - They audit stored evidence, replay a stored journal and resume a stored comparison.
 //   - They build 544b173 and start a migration with it. The current program then watches, rolls
 //     back and audits that migration.
 //
-// The files in testdata/544b173 were written by that commit. Never regenerate them.
+// The files in each directory of testdata were written by that commit. Never regenerate them.
 package compat

@@ -5,6 +5,7 @@ package compat_test
 import (
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -23,9 +24,13 @@ func build(t *testing.T, dir string) string {
 
 func TestReleasedCommandsAndFlagsAreStillKnown(t *testing.T) {
 	t.Parallel()
+	var commands []byte
+	for _, release := range releases {
+		commands = append(commands, read(t, "testdata/"+release+"/commands.txt")...)
+	}
 	for _, dir := range []string{"../../cmd/flinkmm2", "../../examples/runbook"} {
 		program := build(t, dir)
-		for line := range strings.Lines(string(read(t, released+"/commands.txt"))) {
+		for line := range strings.Lines(string(commands)) {
 			command, flags, _ := strings.Cut(line, "|")
 			words := strings.Fields(command)
 			out, err := exec.CommandContext(t.Context(), program, append(words, "--help")...).CombinedOutput()
@@ -36,6 +41,9 @@ func TestReleasedCommandsAndFlagsAreStillKnown(t *testing.T) {
 				continue
 			}
 			for flag := range strings.FieldsSeq(flags) {
+				if regexp.MustCompile(`(?m)^  (-., |    )` + flag + ` `).MatchString(usage) {
+					continue
+				}
 				// A flag that help hides is still known, so the program itself is asked.
 				out, _ := exec.CommandContext(t.Context(), program, append(words, flag+"=1", "--help")...).CombinedOutput()
 				if strings.Contains(string(out), "unknown flag") {

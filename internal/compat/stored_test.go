@@ -20,7 +20,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/translate"
 )
 
-const released = "testdata/544b173"
+// releases are the released commits. Each has a directory in testdata.
+var releases = []string{"544b173", "55ed8d94"}
 
 func read(t *testing.T, path string) []byte {
 	t.Helper()
@@ -82,11 +83,13 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// The checkpoint, the preflight findings and the files of a rehearsal have no exported
-// type, so the packages that read them test them.
+// Opening a draft, a plan, a journal or evidence verifies its digests. The checkpoint of a proof,
+// the preflight findings and the files of a rehearsal have no exported type, so the packages that
+// read them test them.
 func TestStoredFilesOpenAndAreWrittenBackUnchanged(t *testing.T) {
 	for name, rewrite := range map[string]rewriter{
 		"plan.json":                  fromPath(migration.ReadPlan),
+		"draft.json":                 fromPath(migration.ReadDraft),
 		"offsets.json":               fromPath(migration.ReadOffsetsBackup),
 		"proof.json":                 fromPath(migration.ReadProof),
 		"restart-proof.json":         fromPath(migration.ReadProof),
@@ -127,30 +130,31 @@ func TestStoredFilesOpenAndAreWrittenBackUnchanged(t *testing.T) {
 			return out.Bytes(), err
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
-			path := filepath.Join(released, name)
-			raw := read(t, path)
-			got, err := rewrite(path, raw)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if diff := cmp.Diff(strings.Split(string(raw), "\n"), strings.Split(string(got), "\n")); diff != "" {
-				t.Errorf("(-stored +written back):\n%s", diff)
-			}
-		})
+		paths := must(filepath.Glob(filepath.Join("testdata", "*", name)))
+		if len(paths) == 0 {
+			t.Errorf("no release has a %s in testdata", name)
+		}
+		for _, path := range paths {
+			t.Run(path, func(t *testing.T) {
+				raw := read(t, path)
+				got, err := rewrite(path, raw)
+				if err != nil {
+					t.Fatal(err)
+				}
+				wantUnchanged(t, raw, got)
+			})
+		}
+	}
+}
+
+func wantUnchanged(t *testing.T, stored, got []byte) {
+	t.Helper()
+	if diff := cmp.Diff(strings.Split(string(stored), "\n"), strings.Split(string(got), "\n")); diff != "" {
+		t.Errorf("(-stored +written back):\n%s", diff)
 	}
 }
 
 func TestStoredEvidenceGetsTheSameAudit(t *testing.T) {
-	bundle := must(evidence.Read(bytes.NewReader(read(t, released+"/evidence.tar"))))
-	got, err := bundle.Audit()
-	if err != nil {
-		t.Fatal(err)
-	}
-	var want evidence.AuditReport
-	if err := json.Unmarshal(read(t, released+"/audit.json"), &want); err != nil {
-		t.Fatal(err)
-	}
 	verdicts := func(r *evidence.AuditReport) []string {
 		out := []string{r.Evidence, r.Plan}
 		for _, p := range r.Points {
@@ -158,7 +162,16 @@ func TestStoredEvidenceGetsTheSameAudit(t *testing.T) {
 		}
 		return out
 	}
-	if diff := cmp.Diff(verdicts(&want), verdicts(got)); diff != "" {
-		t.Errorf("(-released +now):\n%s", diff)
+	for _, release := range releases {
+		t.Run(release, func(t *testing.T) {
+			bundle := must(evidence.Read(bytes.NewReader(read(t, "testdata/"+release+"/evidence.tar"))))
+			var want evidence.AuditReport
+			if err := json.Unmarshal(read(t, "testdata/"+release+"/audit.json"), &want); err != nil {
+				t.Fatal(err)
+			}
+			if diff := cmp.Diff(verdicts(&want), verdicts(must(bundle.Audit()))); diff != "" {
+				t.Errorf("(-released +now):\n%s", diff)
+			}
+		})
 	}
 }

@@ -3,7 +3,6 @@
 package compat_test
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,31 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kfake"
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
-	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 	"github.com/flinkmm2/flinkmm2/migration"
 )
-
-// cluster starts a broker whose topic orders has five partitions, and returns a function
-// that writes the records from..to-1 to one of them.
-func cluster(t *testing.T, id string, stamp time.Time) (address string, produce func(partition int32, from, to int)) {
-	t.Helper()
-	c := must(fakekafka.NewCluster(kfake.NumBrokers(1), kfake.ClusterID(id), kfake.SeedTopics(5, "orders")))
-	t.Cleanup(c.Close)
-	client := must(kgo.NewClient(kgo.SeedBrokers(c.ListenAddrs()...), kgo.RecordPartitioner(kgo.ManualPartitioner())))
-	t.Cleanup(client.Close)
-	return c.ListenAddrs()[0], func(partition int32, from, to int) {
-		for n := from; n < to; n++ {
-			r := &kgo.Record{Topic: "orders", Partition: partition, Value: fmt.Appendf(nil, "order %d-%d", partition, n), Timestamp: stamp}
-			if err := client.ProduceSync(t.Context(), r).FirstErr(); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
-}
 
 func TestAMigrationStartedByTheReleaseIsFinishedByThisProgram(t *testing.T) {
 	t.Parallel()
@@ -48,8 +25,8 @@ func TestAMigrationStartedByTheReleaseIsFinishedByThisProgram(t *testing.T) {
 
 	// The savepoint's job has read orders-0 up to 20 and orders-1 up to 32.
 	stamp := time.Now()
-	source, toSource := cluster(t, "the-source", stamp)
-	target, toTarget := cluster(t, "the-target", stamp)
+	source, toSource := cluster(t, "the-source", 5, stamp)
+	target, toTarget := cluster(t, "the-target", 5, stamp)
 	toSource(0, 0, 50)
 	toSource(1, 0, 32)
 	toTarget(0, 0, 20)
@@ -61,7 +38,7 @@ func TestAMigrationStartedByTheReleaseIsFinishedByThisProgram(t *testing.T) {
 	config := strings.NewReplacer(
 		"$SOURCE", source, "$TARGET", target, "$CONNECT", worker.URL,
 		"$SAVEPOINT", must(filepath.Abs("../../flinkstate/testdata/savepoints/flink-1.20-stop-p2/savepoint")),
-	).Replace(string(read(t, released+"/migration.yaml")))
+	).Replace(string(read(t, "testdata/544b173/migration.yaml")))
 	if err := os.WriteFile(filepath.Join(dir, "migration.yaml"), []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
