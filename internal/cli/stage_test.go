@@ -320,9 +320,9 @@ func (s *stage) set(ctx context.Context, connector, act string, want connectrest
 	}
 }
 
-// holdsCommand checks a group's committed offsets: "50 40 - 3", with - for no offset.
-func holdsCommand(ts *testscript.TestScript, neg bool, args []string) {
-	usage(ts, neg, len(args) > 2, "holds GROUP TOPIC OFFSET...")
+// committedCommand checks a group's committed offsets: "50 40 - 3", with - for no offset.
+func committedCommand(ts *testscript.TestScript, neg bool, args []string) {
+	usage(ts, neg, len(args) > 2, "committed GROUP TOPIC OFFSET...")
 	ctx, cancel := within()
 	defer cancel()
 	fetched, err := stageOf(ts).source.admin.FetchOffsets(ctx, args[0])
