@@ -19,6 +19,7 @@ const (
 // layers lists the library from the top. A package may import only packages of later
 // lines. Programs and test support are above all of them.
 var layers = []string{
+	"internal/session",
 	"internal/config internal/shadow internal/kubelease",
 	"drill report telemetry/otelobserver telemetry/promobserver telemetry/slogobserver migration/evidence diagnose",
 	"compare migration delay loops schemaids translate",
@@ -27,14 +28,14 @@ var layers = []string{
 	"predecessor stores clientprops connectrest/connecttest flinkstate/flinkrest/flinktest",
 	"internal/krb5 internal/peek",
 	"internal/proof flinkstate flinkstate/flinkrest connectrest mm2record internal/engine",
-	"internal/kafkaread internal/restapi internal/mm2config",
-	"offsetmap internal/awscreds internal/credfile internal/ctxtime internal/escape internal/jaas internal/jsoneq internal/jsonfile internal/localfs internal/osuser internal/parallel internal/program internal/strictyaml",
+	"internal/kafkaread internal/statedir internal/restapi internal/mm2config",
+	"offsetmap internal/awscreds internal/credfile internal/ctxtime internal/escape internal/hint internal/jaas internal/jsoneq internal/jsonfile internal/localfs internal/osuser internal/parallel internal/program internal/strictyaml",
 	"internal/english internal/userfile",
 }
 
 // Adapters exist to wrap other modules. The rest of the library imports only coreModules.
 var (
-	adapters    = []string{"clientprops", "internal/awscreds", "internal/config", "internal/krb5", "internal/strictyaml", "stores", "telemetry/otelobserver", "telemetry/promobserver"}
+	adapters    = []string{"clientprops", "internal/awscreds", "internal/config", "internal/krb5", "internal/session", "internal/strictyaml", "stores", "telemetry/otelobserver", "telemetry/promobserver"}
 	coreModules = []string{"github.com/twmb/franz-go", "github.com/hashicorp/go-retryablehttp", "github.com/klauspost/compress", "github.com/pierrec/lz4"}
 )
 

@@ -37,7 +37,6 @@ type app struct {
 	wide      bool              // -o wide
 	quiet     bool              // --quiet
 	read      *config.Migration // the migration file that was read, for hints
-	backup    string            // the file in which apply saved Connect's previous offsets
 	// topics maps each source topic that preflight checked to its name on the target.
 	topics  map[string]string
 	metrics *metrics.Watch // served while watch runs; nil without --metrics-addr

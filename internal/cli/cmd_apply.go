@@ -17,19 +17,21 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // withPlan opens the migration and its plan for a step.
-func (a *app) withPlan(ctx context.Context, do func(s *session, plan *offsetmap.Plan) error) error {
+func (a *app) withPlan(ctx context.Context, do func(s *session.Session, plan *offsetmap.Plan) error) error {
 	s, err := a.open(ctx)
 	if err != nil {
 		return err
 	}
-	defer s.close()
-	plan, err := readPlan(s.dir)
+	defer s.Close()
+	plan, err := session.ReadPlan(s.Dir)
 	if err != nil {
 		return err
 	}
@@ -54,13 +56,13 @@ connector.
 With --verify it then runs verify, for a Job that does both.`,
 		"flinkmm2 -f migration.yaml verify",
 		func(ctx context.Context) error {
-			return a.withPlan(ctx, func(s *session, plan *offsetmap.Plan) error {
-				applied, err := s.steps.Apply(ctx, plan)
+			return a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) error {
+				applied, err := s.Steps.Apply(ctx, plan)
 				if err != nil {
 					return err
 				}
-				if a.backup != "" {
-					a.note("Connect's previous offsets are saved in %s", a.backup)
+				if backup := lastBackup(ctx, s, plan); backup != "" && len(applied.Written) > 0 {
+					a.note("Connect's previous offsets are saved in %s", backup)
 				}
 				said := func(w io.Writer) {
 					fmt.Fprintf(w, "%d of %d partitions written, all read back\nplan %s\n", len(applied.Written), applied.Partitions, applied.Digest)
@@ -84,6 +86,17 @@ With --verify it then runs verify, for a Job that does both.`,
 	return cmd
 }
 
+// lastBackup returns the file in which apply has saved Connect's previous offsets, or "".
+func lastBackup(ctx context.Context, s *session.Session, plan *offsetmap.Plan) string {
+	entries, _ := s.Journal().Read(ctx)
+	for _, e := range slices.Backward(entries) {
+		if e.Plan == plan.Digest && e.Backup != "" {
+			return s.PathOf(statedir.Backup(e.Backup))
+		}
+	}
+	return ""
+}
+
 func (a *app) verifyCommand() *cobra.Command {
 	return a.step("verify", "Check that the offsets in Connect match the plan",
 		`verify checks that Connect stores exactly the plan's offsets, that the connector is
@@ -93,7 +106,7 @@ cutover offsets on. It does not compare records: watch does that after the start
 It writes only one line, to state.dir/journal.jsonl.`,
 		"flinkmm2 -f migration.yaml show, to review the plan; then start --digest DIGEST",
 		func(ctx context.Context) error {
-			return a.withPlan(ctx, func(s *session, plan *offsetmap.Plan) error {
+			return a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) error {
 				return a.verify(ctx, s, plan, func(verified *migration.Applied) any { return verified }, func(io.Writer) {})
 			})
 		})
@@ -101,8 +114,8 @@ It writes only one line, to state.dir/journal.jsonl.`,
 
 // verify reads the offsets back and prints the result. document builds the JSON output, and
 // before prints the text that precedes the result.
-func (a *app) verify(ctx context.Context, s *session, plan *offsetmap.Plan, document func(*migration.Applied) any, before func(io.Writer)) error {
-	verified, err := s.steps.Verify(ctx, plan)
+func (a *app) verify(ctx context.Context, s *session.Session, plan *offsetmap.Plan, document func(*migration.Applied) any, before func(io.Writer)) error {
+	verified, err := s.Steps.Verify(ctx, plan)
 	if err != nil {
 		return err
 	}
@@ -149,8 +162,8 @@ proof needs them. A RUNNING connector does not prove that records arrive: run wa
 			if err != nil {
 				return err
 			}
-			return a.withPlan(ctx, func(s *session, plan *offsetmap.Plan) error {
-				started, err := s.steps.Start(ctx, plan, approval)
+			return a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) error {
+				started, err := s.Steps.Start(ctx, plan, approval)
 				if err != nil {
 					return err
 				}
@@ -192,8 +205,8 @@ it, and then sets the real config. If that is interrupted, run create again.`,
 			if err != nil {
 				return err
 			}
-			defer s.close()
-			created, err := s.steps.Create(ctx)
+			defer s.Close()
+			created, err := s.Steps.Create(ctx)
 			if err != nil {
 				return err
 			}
@@ -209,18 +222,6 @@ it, and then sets the real config. If that is interrupted, run create again.`,
 			a.next("preflight")
 			return nil
 		})
-}
-
-// keepBackup returns the function that saves apply's backup in dir.
-func (a *app) keepBackup(dir string) func(context.Context, *migration.OffsetsBackup) error {
-	return func(_ context.Context, b *migration.OffsetsBackup) error {
-		document, err := b.Encode()
-		if err != nil {
-			return err
-		}
-		a.backup = filepath.Join(dir, backupFile(b.Digest))
-		return migration.WriteFile(a.backup, document)
-	}
 }
 
 func (a *app) restoreCommand() *cobra.Command {
@@ -268,12 +269,12 @@ func (a *app) restore(ctx context.Context, word migration.Approval) error {
 	if err != nil {
 		return err
 	}
-	defer s.close()
-	backup, err := findBackup(s.dir, word.Digest)
+	defer s.Close()
+	backup, err := findBackup(s.Dir, word.Digest)
 	if err != nil {
 		return err
 	}
-	done, err := s.steps.Restore(ctx, backup, migration.RestoreOptions{Approval: word, Acceptances: s.Accepted(config.OfRestore)})
+	done, err := s.Steps.Restore(ctx, backup, migration.RestoreOptions{Approval: word, Acceptances: s.Accepted(config.OfRestore)})
 	if err != nil {
 		return err
 	}
@@ -295,7 +296,7 @@ func (a *app) restore(ctx context.Context, word migration.Approval) error {
 
 // findBackup reads the backup with the digest. Its error lists the backups that exist.
 func findBackup(dir, digest string) (*migration.OffsetsBackup, error) {
-	b, err := migration.ReadOffsetsBackup(filepath.Join(dir, backupFile(digest)))
+	b, err := migration.ReadOffsetsBackup(filepath.Join(dir, statedir.Backup(digest)))
 	switch {
 	case err == nil && b.Digest == digest:
 		return b, nil
@@ -317,9 +318,9 @@ func findBackup(dir, digest string) (*migration.OffsetsBackup, error) {
 		have = append(have, fmt.Sprintf("%s, taken at %s before plan %s", b.Digest, b.Body.CreatedAt, b.Body.Plan))
 	}
 	if len(have) == 0 {
-		return nil, &blockedError{err: fmt.Errorf("there is no backup in %s: the apply command makes one before it writes offsets", dir)}
+		return nil, &blockedError{Err: fmt.Errorf("there is no backup in %s: the apply command makes one before it writes offsets", dir)}
 	}
-	return nil, &blockedError{err: fmt.Errorf("there is no backup %s in %s; these backups exist:\n  %s", digest, dir, strings.Join(have, "\n  "))}
+	return nil, &blockedError{Err: fmt.Errorf("there is no backup %s in %s; these backups exist:\n  %s", digest, dir, strings.Join(have, "\n  "))}
 }
 
 func (a *app) unlockCommand() *cobra.Command {
@@ -342,7 +343,7 @@ exits, and a Kubernetes Lease 70 seconds after its last renewal.`,
 			if !m.Lock.Kafka {
 				return usagef("%s: lock.kafka is not set, and all other locks are released automatically", a.file)
 			}
-			l, err := kafkaLock(m)
+			l, err := session.KafkaLock(m)
 			if err != nil {
 				return err
 			}

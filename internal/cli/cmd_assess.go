@@ -6,14 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
@@ -22,6 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -106,14 +104,6 @@ func parseRename(pairs []string) (map[string]string, error) {
 	return rename, nil
 }
 
-// typedJob takes text that has the form of a job id as an id, and any other text as a name.
-func typedJob(text string) flinkrest.Job {
-	if id, err := flinkrest.ParseJobID(text); err == nil {
-		return flinkrest.Job{ID: id}
-	}
-	return flinkrest.Job{Name: text}
-}
-
 func (a *app) assess(ctx context.Context, f assessFlags) error {
 	typedBrokers := len(f.file.Source.Bootstrap)+len(f.file.Target.Bootstrap) > 0 || f.file.Source.Properties+f.file.Target.Properties != ""
 	switch {
@@ -138,13 +128,13 @@ func (a *app) assess(ctx context.Context, f assessFlags) error {
 		if len(p) > 0 {
 			return &config.UsageError{Err: errors.Join(p.OfFlags()...)}
 		}
-		if err := a.withBrokers(ctx, m, &req); err != nil {
+		if err := session.AddBrokers(ctx, m, &req); err != nil {
 			return err
 		}
 	}
 	var jobs []*assessedJob
 	for _, url := range f.urls {
-		client, err := a.flinkClient(f.file.Flink.Access, url)
+		client, err := a.options().FlinkClient(f.file.Flink.Access, url)
 		if err != nil {
 			return usagef("--flink: %w", err)
 		}
@@ -156,13 +146,13 @@ func (a *app) assess(ctx context.Context, f assessFlags) error {
 	if f.file.Flink.Job == "" {
 		return a.assessAll(ctx, jobs, req)
 	}
-	req.Job = typedJob(f.file.Flink.Job)
+	req.Job = session.JobNamed(f.file.Flink.Job)
 	if req.Flink, err = clusterOfJob(ctx, jobs, req.Job); err != nil {
 		return err
 	}
-	result, err := assessJob(ctx, req)
+	result, err := assess.Job(ctx, req)
 	if err != nil {
-		return err
+		return assessFailure(err)
 	}
 	if err := a.printAssessment(result); err != nil {
 		return err
@@ -171,17 +161,6 @@ func (a *app) assess(ctx context.Context, f assessFlags) error {
 		a.note("next: %s init with the same flags, and --connect URL", program.Name)
 	}
 	return nil
-}
-
-func (a *app) flinkClient(access config.Access, url string) (*flinkrest.Client, error) {
-	return access.FlinkClient(url, flinkrest.WithLogger(slog.New(newPatience(a.errs, time.Now))))
-}
-
-// withBrokers adds the clusters to a request, after it has tested their TLS and SASL settings.
-func (a *app) withBrokers(ctx context.Context, m *config.Migration, req *assess.Request) error {
-	req.Source, req.Target = m.SourceCluster.Options(m.Source.Bootstrap), m.TargetCluster.Options(m.Target.Bootstrap)
-	reached := func(*kadm.Client) error { return nil }
-	return errors.Join(askCluster(ctx, m.SourceCluster, m.Source.Bootstrap, reached), askCluster(ctx, m.TargetCluster, m.Target.Bootstrap, reached))
 }
 
 // assessFile assesses the job of the migration file.
@@ -203,9 +182,9 @@ func (a *app) assessFile(ctx context.Context) error {
 	if len(known) == 0 {
 		known = m.Rename
 	}
-	result, err := a.assessMigration(ctx, m, known)
+	result, err := a.options().Assess(ctx, m, known)
 	if err != nil {
-		return err
+		return assessFailure(err)
 	}
 	if result.Verdict == assess.CannotBeReplaced {
 		return a.printAssessment(result)
@@ -216,17 +195,17 @@ func (a *app) assessFile(ctx context.Context) error {
 // printWithFindings prints the page of a job, and the findings that would remain after its stop.
 // It takes no savepoint.
 func (a *app) printWithFindings(ctx context.Context, m *config.Migration, result *assess.Result) error {
-	s, err := a.openMigration(ctx, m)
+	s, err := session.Open(ctx, m, a.options())
 	if err != nil {
 		return err
 	}
-	defer s.close()
-	request, err := s.statedRequest()
+	defer s.Close()
+	request, err := s.StatedRequest()
 	if err != nil {
 		return err
 	}
 	request.Running, request.Assessment = true, result
-	found, err := a.foreseeUnattested(ctx, s, request)
+	found, err := s.ForeseeUnattested(ctx, request)
 	if err != nil {
 		return err
 	}
@@ -248,30 +227,15 @@ func (a *app) printWithFindings(ctx context.Context, m *config.Migration, result
 	return nil
 }
 
-// assessMigration assesses the job of a migration. known maps source topics to their targets.
-func (a *app) assessMigration(ctx context.Context, m *config.Migration, known map[string]string) (*assess.Result, error) {
-	client, err := a.flinkClient(m.Flink.Access, m.Flink.REST)
-	if err != nil {
-		return nil, usagef("flink: %w", err)
-	}
-	defer client.CloseIdleConnections()
-	req := assess.Request{Flink: client, Job: m.Job, Topics: known}
-	if err := a.withBrokers(ctx, m, &req); err != nil {
-		return nil, err
-	}
-	return assessJob(ctx, req)
-}
-
-// assessJob is assess.Job with errors that say what to type instead.
-func assessJob(ctx context.Context, req assess.Request) (*assess.Result, error) {
-	result, err := assess.Job(ctx, req)
+// assessFailure says what to type instead, if the job could not be assessed because of the flags.
+func assessFailure(err error) error {
 	switch {
 	case errors.Is(err, flinkrest.ErrJobNotFound):
-		return nil, fmt.Errorf("%w\n  -> %s assess --flink URL lists the running jobs", err, program.Name)
+		return fmt.Errorf("%w\n  -> %s assess --flink URL lists the running jobs", err, program.Name)
 	case errors.Is(err, flinkrest.ErrAmbiguous), errors.Is(err, assess.ErrSameCluster):
-		return nil, &config.UsageError{Err: err}
+		return &config.UsageError{Err: err}
 	}
-	return result, err
+	return err
 }
 
 // clusterOfJob returns the one Flink cluster that runs the job. If none does, it returns the first.
@@ -344,7 +308,7 @@ func (a *app) assessAll(ctx context.Context, clusters []*assessedJob, req assess
 		}
 	}
 	if len(failed) == 0 && refused > 0 {
-		return &blockedError{err: fmt.Errorf("MirrorMaker 2 cannot replace %d of the %d jobs", refused, len(rows))}
+		return &blockedError{Err: fmt.Errorf("MirrorMaker 2 cannot replace %d of the %d jobs", refused, len(rows))}
 	}
 	return errors.Join(failed...)
 }
@@ -381,7 +345,7 @@ func (a *app) printAssessment(r *assess.Result) error {
 		return err
 	}
 	if r.Verdict == assess.CannotBeReplaced {
-		return &blockedError{err: fmt.Errorf("MirrorMaker 2 cannot replace job %q", r.JobName)}
+		return &blockedError{Err: fmt.Errorf("MirrorMaker 2 cannot replace job %q", r.JobName)}
 	}
 	return nil
 }

@@ -89,7 +89,7 @@ func (a *app) comparedCluster(side string, typed config.ClusterSection, ofConnec
 	if err != nil {
 		return c, err
 	}
-	a.tellProperties(c)
+	a.options().LogProperties(c)
 	brokers := typed.Bootstrap
 	if len(brokers) == 0 {
 		brokers = c.Props.Bootstrap()
@@ -130,7 +130,7 @@ func (a *app) readConnector(ctx context.Context, f *copyFlags) (*compare.Connect
 	if f.connect.CheckWorkers("connect", f.connect.URLs, &p); len(p) > 0 {
 		return nil, &config.UsageError{Err: errors.Join(p.OfFlags()...)}
 	}
-	connect, err := a.workers(f.connect)
+	connect, err := a.options().ImpatientWorkers(f.connect)
 	if err != nil {
 		return nil, err
 	}

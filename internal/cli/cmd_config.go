@@ -8,20 +8,19 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"log/slog"
 	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -200,7 +199,7 @@ func (a *app) fromDraft(ctx context.Context, t *preflight.Template) error {
 		return config.InFile(a.file, errors.Join(p...))
 	}
 	var o preflight.LintOptions
-	if err := a.askWorker(ctx, m.Connect, nil, &o); err != nil {
+	if err := a.options().AskWorker(ctx, m.Connect, nil, &o); err != nil {
 		return fmt.Errorf("config generate: %w", err)
 	}
 	t.Version = o.Version
@@ -269,7 +268,7 @@ func (a *app) convert(file, kafka, flow, kind string) error {
 	}
 	f, err := a.readConnectors(file)
 	if err == nil && f.Form != config.Dedicated {
-		err = errNotDedicated
+		err = config.ErrNotDedicated
 	}
 	if err != nil {
 		return config.NotRead(file, err)
@@ -294,8 +293,6 @@ func (a *app) convert(file, kafka, flow, kind string) error {
 	}
 	return a.printAligned(append(document, '\n'), func(w io.Writer) { generatedYAML(w, d) })
 }
-
-var errNotDedicated = errors.New("this is not a properties file for connect-mirror-maker.sh: it names no clusters")
 
 // lintDocument is what lint prints as JSON.
 type lintDocument struct {
@@ -380,13 +377,13 @@ func (a *app) lint(ctx context.Context, file, kafka string, mirror bool) error {
 			return err
 		}
 		a.read = m
-		a.tellProperties(m.SourceCluster, m.TargetCluster)
+		a.options().LogProperties(m.SourceCluster, m.TargetCluster)
 		o.Topics = m.Topics
 	}
 	d := lintDocument{APIVersion: offsetmap.APIVersion, Kind: "Lint", Of: file, JudgedBy: "table"}
 	var f config.ConnectorFile
 	if file == "" {
-		d.Of, f.Configs = a.file, []connectrest.Config{withName(m.Config, m.Connector.Name)}
+		d.Of, f.Configs = a.file, []connectrest.Config{session.WithName(m.Config, m.Connector.Name)}
 	} else {
 		var err error
 		if f, err = a.readConnectors(file); err != nil {
@@ -406,7 +403,7 @@ func (a *app) lint(ctx context.Context, file, kafka string, mirror bool) error {
 	for _, c := range f.Configs {
 		if kafka == "" {
 			o.Keys = nil
-			if err := a.askWorker(ctx, m.Connect, withName(c, "lint"), &o); err != nil {
+			if err := a.options().AskWorker(ctx, m.Connect, session.WithName(c, "lint"), &o); err != nil {
 				return fmt.Errorf("lint: %w", err)
 			}
 		}
@@ -421,7 +418,7 @@ func (a *app) lint(ctx context.Context, file, kafka string, mirror bool) error {
 		if o.Mirror {
 			o.Checkpoints = checkpointsOf(c, f.Configs)
 		}
-		for _, finding := range preflight.Lint(withName(c, "lint"), o) {
+		for _, finding := range preflight.Lint(session.WithName(c, "lint"), o) {
 			if len(f.Configs) > 1 {
 				finding.Scope = strings.TrimSuffix(c["name"]+"."+finding.Scope, ".")
 			}
@@ -491,67 +488,6 @@ func lintTable(w io.Writer, d lintDocument) {
 	}
 	findingsTable(w, d.Findings)
 	remediesTable(w, d.Remedies)
-}
-
-// askWorker fills in the workers' version and their validation of a config.
-func (a *app) askWorker(ctx context.Context, c config.ConnectSection, config connectrest.Config, o *preflight.LintOptions) error {
-	client, err := a.workers(c)
-	if err != nil {
-		return err
-	}
-	first, cancel := context.WithTimeout(ctx, firstAnswer)
-	defer cancel()
-	plugins, err := client.Plugins(first)
-	if err != nil {
-		return err
-	}
-	facts := preflight.Facts{Plugins: offsetmap.Known(plugins)}
-	if o.Version, err = facts.MirrorVersion(); err != nil {
-		return fmt.Errorf("%w: give --kafka VERSION", err)
-	}
-	class := userfile.Trim(config["connector.class"])
-	if !connectrest.IsMirrorSource(class) {
-		return nil // connector/class blocks, and a worker would validate against another class
-	}
-	validation, err := client.Validate(ctx, class, config)
-	if err != nil {
-		return err
-	}
-	o.Keys = validation.Keys
-	return nil
-}
-
-// Read-only commands fail early instead of retrying for long: the address may be wrong.
-const (
-	askingPauses = 7 * time.Second  // total for one request
-	firstAnswer  = 10 * time.Second // also where packets are dropped, not refused
-)
-
-// workers returns a Connect client for a read-only command that opens no migration.
-func (a *app) workers(c config.ConnectSection) (*connectrest.Client, error) {
-	client, err := c.ConnectClient(c.URLs, connectrest.WithRetry(connectrest.RetryPolicy{Budget: askingPauses, MaxPause: time.Second}),
-		connectrest.WithLogger(slog.New(newPatience(a.errs, time.Now))))
-	if err != nil {
-		return nil, fmt.Errorf("connect: %w", err)
-	}
-	return client, nil
-}
-
-// linted returns the lint findings of a migration's config with its waivers applied, and the
-// version that was checked.
-func (a *app) linted(ctx context.Context, m *config.Migration, topics []string) ([]offsetmap.Finding, connectrest.Version, error) {
-	config, o := withName(m.Config, m.Connector.Name), preflight.LintOptions{Topics: topics}
-	if err := a.askWorker(ctx, m.Connect, config, &o); err != nil {
-		return nil, o.Version, err
-	}
-	return offsetmap.Accept(preflight.Lint(config, o), m.Accept), o.Version, nil
-}
-
-// withName returns the config with the connector's name, which a worker requires.
-func withName(config connectrest.Config, name string) connectrest.Config {
-	out := connectrest.Config{"name": name}
-	maps.Copy(out, config)
-	return out
 }
 
 func flowTexts(flows []preflight.DriverFlow) []flowText {

@@ -21,6 +21,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -127,7 +128,7 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 	if err != nil {
 		return err
 	}
-	defer s.close()
+	defer s.Close()
 	if by := s.Attest.By; by != nil && strings.TrimSpace(*by) == "" {
 		return config.InFile(s.Path, errors.New("attest.by: missing: your name; also check the values of isolation, autoRestartOff and maxDuplicates under attest"))
 	}
@@ -167,19 +168,19 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 	}
 	if proof != nil && exitStatus(proof) == migration.ExitNotProven {
 		proof = &hintedError{
-			err:  fmt.Errorf("MirrorMaker 2 has replaced the job, but the cutover is not proven yet: %w", proof),
-			next: []string{"cutover"}, when: ", which repeats the proof and updates the report",
+			Err:  fmt.Errorf("MirrorMaker 2 has replaced the job, but the cutover is not proven yet: %w", proof),
+			Next: []string{"cutover"}, When: ", which repeats the proof and updates the report",
 		}
 	}
 	return cmp.Or(proof, err, a.printValue(withPause(document, done), func(w io.Writer) {
 		if proof == nil {
-			fmt.Fprintf(w, "\nThe cutover is done and proven.%s\nTo be able to roll back, keep %s and the final savepoint %s\n", pauseText(done), s.dir, done.Savepoint)
+			fmt.Fprintf(w, "\nThe cutover is done and proven.%s\nTo be able to roll back, keep %s and the final savepoint %s\n", pauseText(done), s.Dir, done.Savepoint)
 			fmt.Fprintf(w, "To keep verifying new records, run: %s\nTo prove that the workers survive a restart, begin with: %s\n", a.command("watch", "--follow"), a.command("watch", "--mark-restart"))
 		}
 	}))
 }
 
-var errUnapproved = &blockedError{err: errors.New("the plan needs a person's approval")}
+var errUnapproved = &blockedError{Err: errors.New("the plan needs a person's approval")}
 
 // halted describes the halt for an approval. The savepoint is empty if the offsets have another origin.
 func halted(savepoint string) error {
@@ -209,25 +210,25 @@ func pauseText(done *migration.CutoverResult) string {
 }
 
 // cutOver takes the cutover as far as the flags allow, up to the start of the connector.
-func (a *app) cutOver(ctx context.Context, s *session, f cutoverFlags) (*migration.CutoverResult, error) {
+func (a *app) cutOver(ctx context.Context, s *session.Session, f cutoverFlags) (*migration.CutoverResult, error) {
 	request := migration.CutoverRequest{
-		Dir: s.dir, SavepointDir: s.Flink.SavepointDir, StoppedAt: f.savepoint, Read: s.readSavepoint, Until: migration.StageStarted,
+		Dir: s.Dir, SavepointDir: s.Flink.SavepointDir, StoppedAt: f.savepoint, Read: s.ReadSavepoint, Until: migration.StageStarted,
 	}
 	var err error
 	if request.Stopper, err = a.stopper(s, f.in); err != nil {
 		return nil, err
 	}
-	if request.PlanRequest, err = s.statedRequest(); err != nil {
+	if request.PlanRequest, err = s.StatedRequest(); err != nil {
 		return nil, err
 	}
 	// A stop through the REST API takes its own trial savepoint.
 	if at := s.Positions.Savepoint; s.Positions.From == "savepoint" && at != "" && f.savepoint == "" && (request.Stopper != nil || s.StopAttested()) {
-		if request.Snapshot, err = s.readSavepoint(ctx, at); err != nil {
+		if request.Snapshot, err = s.ReadSavepoint(ctx, at); err != nil {
 			return nil, fmt.Errorf("positions.savepoint: %w", err)
 		}
 	}
 	var unsaved error
-	request.Judged = func(r preflight.Report) { unsaved = keepPreflight(s.dir, findingsOf(s.Migration, r)) }
+	request.Judged = func(r preflight.Report) { unsaved = keepPreflight(s.Dir, r.Document(time.Now(), s.Names(nil))) }
 	if f.dryRun {
 		request.Until = migration.StageDrafted
 	}
@@ -236,7 +237,7 @@ func (a *app) cutOver(ctx context.Context, s *session, f cutoverFlags) (*migrati
 	}
 	request.Confirm = func(ctx context.Context, d *migration.Draft) (migration.Approval, error) {
 		if f.neverStop {
-			return migration.Approval{}, &blockedError{err: errors.New("the job is not known to have stopped: stop it with a savepoint"), next: []string{"run"}}
+			return migration.Approval{}, &blockedError{Err: errors.New("the job is not known to have stopped: stop it with a savepoint"), Next: []string{"run"}}
 		}
 		if a.output == "table" {
 			if err := a.print(nil, func(w io.Writer) { draftPage(w, s, d) }); err != nil || f.in == nil {
@@ -245,12 +246,12 @@ func (a *app) cutOver(ctx context.Context, s *session, f cutoverFlags) (*migrati
 		}
 		return a.confirmDraft(ctx, f, d)
 	}
-	if s.Positions.From != "savepoint" && !f.dryRun && !s.hasLivePlan(ctx) { // the library exports only a savepoint
-		if err := a.subcommand(ctx, "offsets"); err != nil {
+	if s.Positions.From != "savepoint" && !f.dryRun && !hasLivePlan(ctx, s) { // the library exports only a savepoint
+		if err := s.ExportPositions(ctx); err != nil {
 			return nil, err
 		}
 	}
-	done, err := s.steps.Cutover(ctx, request)
+	done, err := s.Steps.Cutover(ctx, request)
 	for _, doubt := range done.Doubts {
 		a.note("%s", doubt)
 	}
@@ -261,9 +262,9 @@ func (a *app) cutOver(ctx context.Context, s *session, f cutoverFlags) (*migrati
 }
 
 // hasLivePlan reports whether there is a plan that was started, or that can still be started.
-func (s *session) hasLivePlan(ctx context.Context) bool {
-	plan, err := readPlan(s.dir)
-	return err == nil && s.steps.CheckApplicable(ctx, plan) == nil && (plan.CheckExpiry(time.Now()) == nil || journaledOf(s.dir, plan.Digest).started)
+func hasLivePlan(ctx context.Context, s *session.Session) bool {
+	plan, err := session.ReadPlan(s.Dir)
+	return err == nil && s.Steps.CheckApplicable(ctx, plan) == nil && (plan.CheckExpiry(time.Now()) == nil || session.JournaledOf(s.Dir, plan.Digest).Started)
 }
 
 // confirmDraft asks whether to stop the job, if a person can answer.
@@ -277,7 +278,7 @@ func (a *app) confirmDraft(ctx context.Context, f cutoverFlags, d *migration.Dra
 	}
 	switch answer := a.answer(ctx, f.in, question); {
 	case !slices.Contains(wanted, answer):
-		return migration.Approval{}, &blockedError{err: errors.New("the job keeps running, because that is not one of the requested answers"), next: []string{"cutover"}}
+		return migration.Approval{}, &blockedError{Err: errors.New("the job keeps running, because that is not one of the requested answers"), Next: []string{"cutover"}}
 	case answer == d.Digest:
 		return migration.Approval{Digest: answer, By: f.by}, nil
 	}
@@ -285,7 +286,7 @@ func (a *app) confirmDraft(ctx context.Context, f cutoverFlags, d *migration.Dra
 }
 
 // awaitApproval prints the plan at the halt, and continues if a person types its digest.
-func (a *app) awaitApproval(ctx context.Context, s *session, f cutoverFlags, done *migration.CutoverResult) (*migration.CutoverResult, error) {
+func (a *app) awaitApproval(ctx context.Context, s *session.Session, f cutoverFlags, done *migration.CutoverResult) (*migration.CutoverResult, error) {
 	if a.output == "table" {
 		if err := a.print(nil, func(w io.Writer) { showTable(w, done.Plan) }); err != nil {
 			return done, err
@@ -353,7 +354,7 @@ func (a *app) cutoverFailure(ctx context.Context, f cutoverFlags, done *migratio
 	case refusal != nil && errors.Is(err, migration.ErrDrift):
 		next, when = []string{"cutover"}, ", after you fix the cause and run "+a.command("plan", "--replace")
 	}
-	return &hintedError{err: err, next: next, when: when}
+	return &hintedError{Err: err, Next: next, When: when}
 }
 
 // subcommand runs another command of the program. That command prints its own errors.
@@ -373,7 +374,7 @@ func (a *app) subcommand(ctx context.Context, args ...string) error {
 }
 
 // draftPage prints everything that the approval of a draft covers.
-func draftPage(w io.Writer, s *session, d *migration.Draft) {
+func draftPage(w io.Writer, s *session.Session, d *migration.Draft) {
 	b := d.Body
 	if s.Flink.REST != "" {
 		line(w, "job", s.Job)

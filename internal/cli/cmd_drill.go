@@ -13,8 +13,8 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/drill"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 const drillHelp = `drill fails topics and consumer groups over from the source (the primary) to the target
@@ -68,7 +68,7 @@ func (a *app) drillCommand() *cobra.Command {
 			}
 			report, err := drill.ReadReport(filepath.Join(m.State.Dir, drillFolder))
 			if errors.Is(err, fs.ErrNotExist) {
-				return &blockedError{err: fmt.Errorf("no drill has been started in %s", m.State.Dir), next: []string{"drill", "--help"}}
+				return &blockedError{Err: fmt.Errorf("no drill has been started in %s", m.State.Dir), Next: []string{"drill", "--help"}}
 			} else if err != nil {
 				return err
 			}
@@ -151,15 +151,15 @@ func (a *app) drillSite(ctx context.Context, file string, site *drill.Site) (*co
 	if _, err := translatedFlow(m); err != nil {
 		return nil, err
 	}
-	s, err := a.openMigration(ctx, m)
+	s, err := session.Open(ctx, m, a.options())
 	if err != nil {
 		return nil, err
 	}
-	s.close() // the drill has Kafka clients of its own
+	s.Close() // the drill has Kafka clients of its own
 	*site = drill.Site{
-		Client: m.SourceCluster.Options(m.Source.Bootstrap), Connect: s.connect, Connector: m.Connector.Name, Config: m.Config,
-		Attestations: m.Attest.Attestations, Options: s.options,
-		Acceptances: m.Accepted(func(a offsetmap.Acceptance) bool { return !config.OfRollback(a) && !config.OfRestore(a) }),
+		Client: m.SourceCluster.Options(m.Source.Bootstrap), Connect: s.Workers, Connector: m.Connector.Name, Config: m.Config,
+		Attestations: m.Attest.Attestations, Options: s.StepOptions,
+		Acceptances: m.Accepted(config.OfCutover),
 	}
 	return m, nil
 }
@@ -205,9 +205,9 @@ func (a *app) tellDrill(o *drillFlags, report *drill.Report, outcome error) erro
 	}
 	switch {
 	case waits:
-		return &blockedError{err: outcome, next: append(o.again(), "--digest", asked.Digest)}
+		return &blockedError{Err: outcome, Next: append(o.again(), "--digest", asked.Digest)}
 	case errors.Is(outcome, drill.ErrFlowsLeftOut):
-		return &blockedError{err: outcome, next: append(o.again(), "--flows", "FILE")}
+		return &blockedError{Err: outcome, Next: append(o.again(), "--flows", "FILE")}
 	case errors.Is(outcome, migration.ErrProofFailed):
 		return &hintedError{outcome, []string{"drill", "report"}, "; do not fail over, and restart the applications on their original cluster"}
 	case outcome != nil:

@@ -21,6 +21,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/evidence"
@@ -55,42 +57,42 @@ status 8 if any criterion is not proven.`,
 			if between <= 0 {
 				return usagef("--between %s: want a duration above 0", between)
 			}
-			return a.withPlan(ctx, func(s *session, plan *offsetmap.Plan) error {
+			return a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) error {
 				path := proofPath
 				if path == "" {
-					path = filepath.Join(s.dir, proofFile)
+					path = filepath.Join(s.Dir, statedir.Proof)
 				}
 				proof, err := migration.ReadProof(path)
 				switch {
 				case errors.Is(err, fs.ErrNotExist) && proofPath == "": // nothing was watched
 				case err != nil:
 					return err
-				case proofPath == "" && !a.isOf(plan, proof.Plan, proofFile):
+				case proofPath == "" && !a.isOf(plan, proof.Plan, statedir.Proof):
 					proof = nil
 				case proof.Plan != plan.Digest:
 					return &hintedError{
-						err:  fmt.Errorf("accept: --proof %s belongs to plan %s, not to %s", path, proof.Plan, plan.Digest),
-						next: watchAgain, when: ", then accept without --proof",
+						Err:  fmt.Errorf("accept: --proof %s belongs to plan %s, not to %s", path, proof.Plan, plan.Digest),
+						Next: watchAgain, When: ", then accept without --proof",
 					}
 				}
-				after, err := migration.ReadProof(filepath.Join(s.dir, afterRestartFile))
+				after, err := migration.ReadProof(filepath.Join(s.Dir, statedir.RestartProof))
 				switch {
 				case errors.Is(err, fs.ErrNotExist): // no restart was proven
 				case err != nil:
 					return err
-				case !a.isOf(plan, after.Plan, afterRestartFile):
+				case !a.isOf(plan, after.Plan, statedir.RestartProof):
 					after = nil
 				}
-				list, verdict := s.steps.AcceptanceList(ctx, plan, migration.AcceptanceRequest{Proof: proof, AfterRestart: after, Attested: s.Acceptance, Between: between})
+				list, verdict := s.Steps.AcceptanceList(ctx, plan, migration.AcceptanceRequest{Proof: proof, AfterRestart: after, Attested: s.Acceptance, Between: between})
 				if list == nil {
 					return verdict
 				}
-				err = a.accepted(filepath.Join(s.dir, acceptanceFile), list, verdict)
-				if next, final := withJournal(s.dir, plan, proof).Next(); final && errors.Is(err, migration.ErrNotProven) {
+				err = a.accepted(filepath.Join(s.Dir, statedir.Acceptance), list, verdict)
+				if next, final := session.WithJournal(s.Dir, plan, proof).Next(); final && errors.Is(err, migration.ErrNotProven) {
 					return hintedAt(next, err)
 				}
-				if errors.Is(err, migration.ErrNotProven) && slices.Contains(notProven(list), migration.AcceptFirstRecord) && s.wokeSince(ctx, proof) {
-					return &hintedError{err: err, next: watchAgain, when: ": partitions that were idle during the proof have received records since"}
+				if errors.Is(err, migration.ErrNotProven) && slices.Contains(notProven(list), migration.AcceptFirstRecord) && wokeSince(ctx, s, proof) {
+					return &hintedError{Err: err, Next: watchAgain, When: ": partitions that were idle during the proof have received records since"}
 				}
 				return err
 			})
@@ -104,7 +106,7 @@ var watchAgain = []string{"watch", "--until", "caught-up"}
 
 // wokeSince reports whether a partition that was idle in the proof has records now. A new proof
 // then makes an attestation unnecessary.
-func (s *session) wokeSince(ctx context.Context, proof *migration.Proof) bool {
+func wokeSince(ctx context.Context, s *session.Session, proof *migration.Proof) bool {
 	if proof == nil {
 		return false
 	}
@@ -117,7 +119,7 @@ func (s *session) wokeSince(ctx context.Context, proof *migration.Proof) bool {
 	if len(idle) == 0 {
 		return false
 	}
-	now, err := kafkaread.Ranges(ctx, kadm.NewClient(s.sourceClient), topicsAt(idle)...)
+	now, err := kafkaread.Ranges(ctx, kadm.NewClient(s.SourceClient), session.TopicsOf(idle)...)
 	return err == nil && slices.ContainsFunc(idle, func(p offsetmap.Position) bool { return now[p.TopicPartition].Stable.Compare(p.Next) > 0 })
 }
 
@@ -171,13 +173,13 @@ func acceptanceHint(list *migration.AcceptanceList, err error) error {
 	case first.ID == migration.AcceptImported && len(first.Evidence) == 0:
 		return notStarted(err)
 	case slices.Contains(open, migration.AcceptNothingMissing), slices.Contains(open, migration.AcceptRunning):
-		return &hintedError{err: err, next: watchAgain}
+		return &hintedError{Err: err, Next: watchAgain}
 	case len(open) == 1 && open[0] == migration.AcceptRestart:
-		return &hintedError{err: err, next: []string{"watch", "--mark-restart"}, when: ", then restart the workers and run watch --after-restart; or attest the restart under acceptance.restart"}
+		return &hintedError{Err: err, Next: []string{"watch", "--mark-restart"}, When: ", then restart the workers and run watch --after-restart; or attest the restart under acceptance.restart"}
 	case len(words) == len(open):
-		return &hintedError{err: err, next: []string{"accept"}, when: ", after you attest these criteria under acceptance in the migration file: " + strings.Join(words, ", ")}
+		return &hintedError{Err: err, Next: []string{"accept"}, When: ", after you attest these criteria under acceptance in the migration file: " + strings.Join(words, ", ")}
 	default:
-		return &hintedError{err: err, next: []string{"accept"}, when: ", after you do the next steps listed above"}
+		return &hintedError{Err: err, Next: []string{"accept"}, When: ", after you do the next steps listed above"}
 	}
 }
 
@@ -266,36 +268,36 @@ func (a *app) writeReport(m *config.Migration, out string) error {
 // other files are missing until their steps have run.
 func (a *app) documentOf(m *config.Migration) (*report.Document, error) {
 	dir := m.State.Dir
-	plan, err := readPlan(dir)
+	plan, err := session.ReadPlan(dir)
 	if err != nil {
 		return nil, err
 	}
 	s := report.Sources{Plan: plan, Names: m.Names(nil), At: time.Now(), Tool: offsetmap.Tool{Name: program.Earlier, Version: version()}}
-	if s.Journal, err = journal.NewFile(filepath.Join(dir, journalFile)).Read(context.Background()); err != nil {
+	if s.Journal, err = journal.NewFile(filepath.Join(dir, statedir.Journal)).Read(context.Background()); err != nil {
 		return nil, err
 	}
-	proof, err := readKind[migration.Proof](filepath.Join(dir, proofFile), migration.ProofKind)
+	proof, err := statedir.Read[migration.Proof](filepath.Join(dir, statedir.Proof), migration.ProofKind)
 	if err != nil {
 		return nil, err
 	}
-	if proof != nil && a.isOf(plan, proof.Plan, proofFile) {
+	if proof != nil && a.isOf(plan, proof.Plan, statedir.Proof) {
 		s.Proof = proof
 	}
-	boundary, err := migration.ReadFailbackOffsets(filepath.Join(dir, boundaryFile))
+	boundary, err := migration.ReadFailbackOffsets(filepath.Join(dir, statedir.Boundary))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	if err == nil && a.isOf(plan, boundary.Plan, boundaryFile) {
+	if err == nil && a.isOf(plan, boundary.Plan, statedir.Boundary) {
 		s.Boundary = boundary
 	}
-	list, err := readKind[migration.AcceptanceList](filepath.Join(dir, acceptanceFile), migration.AcceptanceListKind)
+	list, err := statedir.Read[migration.AcceptanceList](filepath.Join(dir, statedir.Acceptance), migration.AcceptanceListKind)
 	if err != nil {
 		return nil, err
 	}
-	if list != nil && a.isOf(plan, list.Plan, acceptanceFile) {
+	if list != nil && a.isOf(plan, list.Plan, statedir.Acceptance) {
 		s.Acceptance = list
 	}
-	kept, err := readKind[findingsDocument](filepath.Join(dir, preflightFile), preflightKind)
+	kept, err := statedir.Read[preflight.Document](filepath.Join(dir, statedir.Preflight), preflight.DocumentKind)
 	if err != nil {
 		return nil, err
 	}
@@ -315,29 +317,13 @@ func (a *app) isOf(plan *offsetmap.Plan, digest, name string) bool {
 	return false
 }
 
-// readKind reads a file of one kind strictly; nil when there is none.
-func readKind[T any](path, kind string) (*T, error) {
-	raw, err := userfile.ReadStored(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil //nolint:nilnil // no file is no failure
-	}
-	if err != nil {
-		return nil, err
-	}
-	v := new(T)
-	if err := offsetmap.DecodeKind(raw, kind, v); err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return v, nil
-}
-
 // keepPreflight saves the check results next to the plan.
-func keepPreflight(dir string, d findingsDocument) error {
+func keepPreflight(dir string, d preflight.Document) error {
 	text, err := json.MarshalIndent(d, "", "  ")
 	if err != nil {
 		return err
 	}
-	return migration.WriteFile(filepath.Join(dir, preflightFile), append(text, '\n'))
+	return migration.WriteFile(filepath.Join(dir, statedir.Preflight), append(text, '\n'))
 }
 
 func (a *app) evidenceCommand() *cobra.Command {
@@ -362,7 +348,7 @@ audit can detect a substituted archive.`,
 			}
 			a.read = m
 			if out == "" {
-				out = filepath.Join(m.State.Dir, evidenceFile)
+				out = filepath.Join(m.State.Dir, statedir.Evidence)
 			}
 			return a.packEvidence(m.State.Dir, out)
 		})
@@ -371,7 +357,7 @@ audit can detect a substituted archive.`,
 }
 
 func (a *app) packEvidence(dir, out string) error {
-	if _, err := readPlan(dir); err != nil { // says what to do when there is none
+	if _, err := session.ReadPlan(dir); err != nil { // says what to do when there is none
 		return err
 	}
 	files, left, err := evidence.Collect(dir)
@@ -427,7 +413,7 @@ func (a *app) keepArchive(path string, next []byte) error {
 	if err != nil || bytes.Equal(before, next) {
 		return err
 	}
-	what, id := "the previous file", short(before)
+	what, id := "the previous file", statedir.Hash(before)
 	if e, err := evidence.Read(bytes.NewReader(before)); err == nil {
 		what, id = "the previous archive, evidence "+e.Digest+",", strings.TrimPrefix(e.Digest, "sha256:")[:len(id)]
 	}

@@ -14,8 +14,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -83,8 +86,8 @@ func (h *handBack) check() error {
 	return nil
 }
 
-func (h *handBack) request(s *session) migration.GroupFailback {
-	return migration.GroupFailback{Group: h.group, FlinkStopped: h.attested(), Acceptances: s.AcceptedBack()}
+func (h *handBack) request(s *session.Session) migration.GroupFailback {
+	return migration.GroupFailback{Group: h.group, FlinkStopped: h.attested(), Acceptances: s.Accepted(config.OfRollback)}
 }
 
 // attested returns the attestation, or nil if none was given.
@@ -102,36 +105,36 @@ func (h *handBack) args() []string {
 
 // handBack commits the rollback offsets to a group. Checks that need no cluster run first,
 // before the rollback changes anything.
-func (a *app) handBack(ctx context.Context, s *session, plan *offsetmap.Plan, to handBack) error {
+func (a *app) handBack(ctx context.Context, s *session.Session, plan *offsetmap.Plan, to handBack) error {
 	request := to.request(s)
 	if err := request.Check(); err != nil {
-		return &hintedError{err: fmt.Errorf("rollback refused, nothing was changed: %w", err), next: to.asked()}
+		return &hintedError{Err: fmt.Errorf("rollback refused, nothing was changed: %w", err), Next: to.asked()}
 	}
 	boundary, err := a.boundaryOf(ctx, s, plan)
 	if err != nil {
 		return err
 	}
 	if boundary == nil {
-		return &blockedError{err: fmt.Errorf("the rollback is done, and nothing was committed to group %s: the connector never ran, so there are no rollback offsets; start Flink from its savepoint, and not from its group", to.group)}
+		return &blockedError{Err: fmt.Errorf("the rollback is done, and nothing was committed to group %s: the connector never ran, so there are no rollback offsets; start Flink from its savepoint, and not from its group", to.group)}
 	}
-	committed, err := s.steps.CommitBoundary(ctx, plan, boundary, request)
+	committed, err := s.Steps.CommitBoundary(ctx, plan, boundary, request)
 	if err != nil {
-		return s.handBackAgain(err, to.args())
+		return handBackAgain(s, err, to.args())
 	}
 	return a.printValue(committed, func(w io.Writer) { handBackTable(w, committed, a.twoWouldWrite(plan, committed.ResumePending)) })
 }
 
 // handBackAgain adds a hint to a failback error: when to repeat the command with these arguments.
-func (s *session) handBackAgain(err error, args []string) error {
+func handBackAgain(s *session.Session, err error, args []string) error {
 	switch {
 	case errors.Is(err, migration.ErrOutcomeUnknown), errors.Is(err, migration.ErrNotJournaled): // a retry reads back first, and sends only what is missing
-		return &hintedError{err: err, next: args}
+		return &hintedError{Err: err, Next: args}
 	case errors.Is(err, migration.ErrPartlyCommitted):
-		return &hintedError{err: err, next: args, when: ", when the brokers accept the remaining partitions; do not start Flink before that"}
+		return &hintedError{Err: err, Next: args, When: ", when the brokers accept the remaining partitions; do not start Flink before that"}
 	case errors.Is(err, migration.ErrConflict):
-		return &hintedError{err: err, next: args, when: ", after you check " + filepath.Join(s.dir, journalFile) + " to see who else is working on this migration"}
+		return &hintedError{Err: err, Next: args, When: ", after you check " + filepath.Join(s.Dir, statedir.Journal) + " to see who else is working on this migration"}
 	case errors.Is(err, migration.ErrNotKnown):
-		return &hintedError{err: err, next: args, when: ", after you fix the cause of the failed read"}
+		return &hintedError{Err: err, Next: args, When: ", after you fix the cause of the failed read"}
 	default:
 		return err
 	}
@@ -140,8 +143,8 @@ func (s *session) handBackAgain(err error, args []string) error {
 // boundaryOf returns the rollback offsets that an earlier rollback of the plan wrote, which the
 // operator may have reviewed. If there are none, it rolls back now. It returns nil if the
 // connector was never started.
-func (a *app) boundaryOf(ctx context.Context, s *session, plan *offsetmap.Plan) (*migration.FailbackOffsets, error) {
-	path := filepath.Join(s.dir, boundaryFile)
+func (a *app) boundaryOf(ctx context.Context, s *session.Session, plan *offsetmap.Plan) (*migration.FailbackOffsets, error) {
+	path := filepath.Join(s.Dir, statedir.Boundary)
 	if _, err := boundaryBefore(path, plan); err != nil {
 		return nil, err
 	}
@@ -153,7 +156,7 @@ func (a *app) boundaryOf(ctx context.Context, s *session, plan *offsetmap.Plan) 
 	case err == nil:
 		a.note("ignoring %s, which belongs to plan %s", path, written.Plan)
 	case !errors.Is(err, fs.ErrNotExist):
-		return nil, &hintedError{err: fmt.Errorf("nothing was changed: %w", err), next: []string{"rollback"}, when: ", which writes the rollback offsets again; then repeat this command"}
+		return nil, &hintedError{Err: fmt.Errorf("nothing was changed: %w", err), Next: []string{"rollback"}, When: ", which writes the rollback offsets again; then repeat this command"}
 	}
 	quiet := *a // stdout gets only the commit's document
 	quiet.out = io.Discard
@@ -246,12 +249,12 @@ func (h *handBack) word() []string {
 
 // handBackArgs returns the arguments of the command that commits C', with placeholders for the
 // operator to fill in.
-func (a *app) handBackArgs(s *session) []string {
+func (a *app) handBackArgs(s *session.Session) []string {
 	to := handBack{group: cmp.Or(s.Positions.Group, "GROUP")}
 	return to.asked()
 }
 
-func (a *app) handBackCommand(s *session) string { return a.command(a.handBackArgs(s)...) }
+func (a *app) handBackCommand(s *session.Session) string { return a.command(a.handBackArgs(s)...) }
 
 // theForms lists the values of --form.
 var theForms = []string{string(journal.FormInitializer), string(journal.FormLegacy), string(journal.FormSQL), string(journal.FormOldSavepoint)}
@@ -280,17 +283,17 @@ type handedForm struct {
 
 // handForm prints the offsets at which Flink resumes. Checks that need no cluster run first,
 // before the rollback changes anything.
-func (a *app) handForm(ctx context.Context, s *session, plan *offsetmap.Plan, to handBack) error {
-	request := migration.Failback{Form: journal.FailbackMode(to.form), FlinkStopped: to.attested(), Acceptances: s.AcceptedBack()}
+func (a *app) handForm(ctx context.Context, s *session.Session, plan *offsetmap.Plan, to handBack) error {
+	request := migration.Failback{Form: journal.FailbackMode(to.form), FlinkStopped: to.attested(), Acceptances: s.Accepted(config.OfRollback)}
 	if err := request.Check(); err != nil {
-		return &hintedError{err: fmt.Errorf("rollback refused, nothing was changed: %w", err), next: to.askedForForm()}
+		return &hintedError{Err: fmt.Errorf("rollback refused, nothing was changed: %w", err), Next: to.askedForForm()}
 	}
 	if request.Form == journal.FormOldSavepoint {
 		if plan.Body.Savepoint == nil {
 			return to.groupInstead(plan)
 		}
 		// Read it before the rollback. If that fails, the library reports a finding.
-		snapshot, err := readSavepoint(ctx, cmp.Or(to.from, s.Positions.Savepoint, plannedSavepoint(plan)), s.Positions.PathMap, "", flinkstate.WithSinkFiles())
+		snapshot, err := session.ReadSavepoint(ctx, cmp.Or(to.from, s.Positions.Savepoint, plannedSavepoint(plan)), s.Positions.PathMap, "", flinkstate.WithSinkFiles())
 		if err != nil {
 			a.note("the savepoint of the plan could not be read: %v", err)
 		}
@@ -301,11 +304,11 @@ func (a *app) handForm(ctx context.Context, s *session, plan *offsetmap.Plan, to
 		return err
 	}
 	if boundary == nil && request.Form != journal.FormOldSavepoint {
-		return &blockedError{err: errors.New("the rollback is done, and there are no starting offsets: the connector never ran, so there are no rollback offsets; start Flink from its savepoint")}
+		return &blockedError{Err: errors.New("the rollback is done, and there are no starting offsets: the connector never ran, so there are no rollback offsets; start Flink from its savepoint")}
 	}
-	out, err := s.steps.Failback(ctx, plan, boundary, request)
+	out, err := s.Steps.Failback(ctx, plan, boundary, request)
 	if err != nil {
-		return s.handBackAgain(err, to.askedForForm())
+		return handBackAgain(s, err, to.askedForForm())
 	}
 	handed := handedForm{FailbackResult: out}
 	if handed.Text, err = startText(boundary, request.Form); err != nil {
@@ -323,11 +326,11 @@ func (a *app) handForm(ctx context.Context, s *session, plan *offsetmap.Plan, to
 
 // boundaryFor is like boundaryOf, except for the old savepoint. That form needs no rollback
 // offsets, and needs a rollback only if none was begun.
-func (a *app) boundaryFor(ctx context.Context, s *session, plan *offsetmap.Plan, to handBack) (*migration.FailbackOffsets, error) {
+func (a *app) boundaryFor(ctx context.Context, s *session.Session, plan *offsetmap.Plan, to handBack) (*migration.FailbackOffsets, error) {
 	if journal.FailbackMode(to.form) != journal.FormOldSavepoint {
 		return a.boundaryOf(ctx, s, plan)
 	}
-	entries, err := journal.NewFile(filepath.Join(s.dir, journalFile)).Read(ctx)
+	entries, err := journal.NewFile(filepath.Join(s.Dir, statedir.Journal)).Read(ctx)
 	if err != nil {
 		return nil, err
 	}

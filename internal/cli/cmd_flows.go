@@ -396,7 +396,7 @@ func (a *app) findLoops(ctx context.Context, c flowChoice, o loops.WatchOptions)
 	if err := a.printValue(d, d.table); err != nil || len(blocking) == 0 {
 		return err
 	}
-	return &blockedError{err: errors.New("blocked by " + english.Few(blocking))}
+	return &blockedError{Err: errors.New("blocked by " + english.Few(blocking))}
 }
 
 func (d loopsDocument) table(w io.Writer) {
@@ -463,7 +463,7 @@ func (a *app) diagnoseFlows(ctx context.Context, c flowChoice, o diagnose.Option
 			names = append(names, string(s))
 		}
 		if len(names) > 0 {
-			return &blockedError{err: fmt.Errorf("%s: %s", v, strings.Join(names, ", "))}
+			return &blockedError{Err: fmt.Errorf("%s: %s", v, strings.Join(names, ", "))}
 		}
 	}
 	return nil
@@ -560,7 +560,7 @@ func (a *app) compareSchemas(ctx context.Context, c flowChoice, o schemaids.Opti
 	if err := a.printValue(d, d.table); err != nil || len(wrong) == 0 {
 		return err
 	}
-	return &blockedError{err: fmt.Errorf("consumers on the target may fail to decode %s; the target registry needs the source's schemas under the same ids", english.Few(wrong))}
+	return &blockedError{Err: fmt.Errorf("consumers on the target may fail to decode %s; the target registry needs the source's schemas under the same ids", english.Few(wrong))}
 }
 
 func (a *app) schemasOf(ctx context.Context, c flowChoice, f *flow.Flow, o schemaids.Options) ([]schemaids.Topic, error) {
@@ -626,7 +626,7 @@ func (a *app) openFlows(path string) (*flowSources, error) {
 		if s.reached[name] = config.CheckCluster(&section, "clusters."+name, &p); len(p) > 0 {
 			continue
 		}
-		a.tellProperties(s.reached[name])
+		a.options().LogProperties(s.reached[name])
 		if client, err := kgo.NewClient(s.reached[name].Options(section.Bootstrap)...); err != nil {
 			p.Add("clusters."+name, "%w", err)
 		} else {

@@ -21,7 +21,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -31,6 +30,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -399,7 +399,7 @@ func savedJob(ctx context.Context, m *config.Migration, t *preflight.Template) (
 	if p.Savepoint == "" {
 		return nil, nil
 	}
-	snapshot, err := readSavepoint(ctx, p.Savepoint, p.PathMap, p.Cluster, flinkstate.WithoutHashes())
+	snapshot, err := session.ReadSavepoint(ctx, p.Savepoint, p.PathMap, p.Cluster, flinkstate.WithoutHashes())
 	if err != nil {
 		return nil, fmt.Errorf("--savepoint: %w", err)
 	}
@@ -407,7 +407,7 @@ func savedJob(ctx context.Context, m *config.Migration, t *preflight.Template) (
 	if err != nil {
 		return nil, err
 	}
-	if m.Topics = topicsAt(job.Partitions); len(m.Topics) == 0 {
+	if m.Topics = session.TopicsOf(job.Partitions); len(m.Topics) == 0 {
 		return nil, flinkstate.ErrNoPosition
 	}
 	t.Tasks = cmp.Or(t.Tasks, min(job.Parallelism, len(job.Partitions)))
@@ -424,12 +424,12 @@ func committedJob(ctx context.Context, m *config.Migration) ([]offsetmap.Positio
 		group, err = flinkstate.NewGroupReader(admin).Read(ctx, m.Positions.Group, m.Topics...)
 		return err
 	}
-	switch err := askCluster(ctx, m.SourceCluster, m.Source.Bootstrap, read); {
+	switch err := session.AskCluster(ctx, m.SourceCluster, m.Source.Bootstrap, read); {
 	case err == nil:
 		return group.Positions, nil
 	case !errors.Is(err, flinkstate.ErrNoGroup) && !errors.Is(err, flinkstate.ErrNoCommit):
 		return nil, err
-	case askCluster(ctx, m.TargetCluster, m.Target.Bootstrap, read) == nil:
+	case session.AskCluster(ctx, m.TargetCluster, m.Target.Bootstrap, read) == nil:
 		return nil, swapped("group "+m.Positions.Group+" has committed offsets on the target, but not on the source", "; or, if that is not the job's group, without --group")
 	case m.Positions.From == "group":
 		return nil, err
@@ -453,11 +453,11 @@ func checkDirection(ctx context.Context, m *config.Migration, positions []offset
 		})
 		return err
 	}
-	if err := askCluster(ctx, m.SourceCluster, m.Source.Bootstrap, measure); err != nil || beyond < 0 {
+	if err := session.AskCluster(ctx, m.SourceCluster, m.Source.Bootstrap, measure); err != nil || beyond < 0 {
 		return err
 	}
 	p := positions[beyond]
-	if fits := askCluster(ctx, m.TargetCluster, m.Target.Bootstrap, measure) == nil && beyond < 0; fits {
+	if fits := session.AskCluster(ctx, m.TargetCluster, m.Target.Bootstrap, measure) == nil && beyond < 0; fits {
 		return swapped(fmt.Sprintf("the job has read %s up to offset %s, which exists on the target but not on the source", p.TopicPartition, p.Next), "")
 	}
 	return nil
@@ -466,7 +466,7 @@ func checkDirection(ctx context.Context, m *config.Migration, positions []offset
 // swapped reports that source and target are swapped. It does not repeat the command, which may
 // hold a password.
 func swapped(evidence, otherwise string) error {
-	return &blockedError{err: fmt.Errorf("source and target look swapped: %s\n  -> run it again with the --source-* and --target-* flags exchanged%s", evidence, otherwise)}
+	return &blockedError{Err: fmt.Errorf("source and target look swapped: %s\n  -> run it again with the --source-* and --target-* flags exchanged%s", evidence, otherwise)}
 }
 
 // survey completes the template from the savepoint, the clusters and the workers, and
@@ -477,25 +477,25 @@ func (a *app) survey(ctx context.Context, m *config.Migration, t *preflight.Temp
 		return nil, err
 	}
 	a.read = m // so that an authorization failure lists the missing ACLs
-	a.tellProperties(m.SourceCluster, m.TargetCluster)
+	a.options().LogProperties(m.SourceCluster, m.TargetCluster)
 
 	committed, err := committedJob(ctx, m)
 	if err != nil {
 		return nil, err
 	}
 	if len(m.Topics) == 0 {
-		m.Topics = topicsAt(committed)
+		m.Topics = session.TopicsOf(committed)
 	}
 	t.Topics = m.Topics
 
 	var source, target kafkaread.Cluster
-	if err := askCluster(ctx, m.SourceCluster, m.Source.Bootstrap, func(admin *kadm.Client) (err error) {
+	if err := session.AskCluster(ctx, m.SourceCluster, m.Source.Bootstrap, func(admin *kadm.Client) (err error) {
 		source, err = surveySource(ctx, admin, t)
 		return err
 	}); err != nil {
 		return nil, err
 	}
-	if err := askCluster(ctx, m.TargetCluster, m.Target.Bootstrap, func(admin *kadm.Client) (err error) {
+	if err := session.AskCluster(ctx, m.TargetCluster, m.Target.Bootstrap, func(admin *kadm.Client) (err error) {
 		target, err = surveyTarget(ctx, admin, t)
 		return err
 	}); err != nil {
@@ -524,22 +524,6 @@ func (a *app) survey(ctx context.Context, m *config.Migration, t *preflight.Temp
 		d.Topics = append(d.Topics, one)
 	}
 	return d, nil
-}
-
-// askCluster calls do with a temporary client of the cluster.
-func askCluster(ctx context.Context, c config.Cluster, bootstrap []string, do func(*kadm.Client) error) error {
-	client, err := kgo.NewClient(c.Options(bootstrap)...)
-	if err != nil {
-		return fmt.Errorf("%s: %w", c.Side, err)
-	}
-	defer client.Close()
-	if err := c.Reach(ctx, client); err != nil {
-		return err
-	}
-	if err := do(kadm.NewClient(client)); err != nil {
-		return fmt.Errorf("%s: %w", c.Side, err)
-	}
-	return nil
 }
 
 // usualBatch is the default max.message.bytes, which matches the producer's default limit.
@@ -599,11 +583,11 @@ func surveyTarget(ctx context.Context, admin *kadm.Client, t *preflight.Template
 
 // reviewed generates the config for the workers, and validates it with the workers and lint.
 func (a *app) reviewed(ctx context.Context, m *config.Migration, t *preflight.Template, d *draft, f initFlags) error {
-	workers, err := a.workers(m.Connect)
+	workers, err := a.options().ImpatientWorkers(m.Connect)
 	if err != nil {
 		return err
 	}
-	first, cancel := context.WithTimeout(ctx, firstAnswer)
+	first, cancel := context.WithTimeout(ctx, session.FirstAnswer)
 	defer cancel()
 	info, err := workers.Info(first)
 	if err != nil {
@@ -638,7 +622,7 @@ func (a *app) reviewed(ctx context.Context, m *config.Migration, t *preflight.Te
 	if err != nil {
 		return err
 	}
-	config := withName(renamed, m.Connector.Name)
+	config := session.WithName(renamed, m.Connector.Name)
 	validation, err := workers.Validate(ctx, config["connector.class"], config)
 	if err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -20,7 +21,7 @@ const defaultConnector = "flink-to-mm2"
 
 // checkRunningJob validates the flags that go with --flink.
 func (f initFlags) checkRunningJob(m *config.Migration, p *config.Problems) {
-	m.Positions.From, m.NoPositions, m.Job = "savepoint", true, typedJob(m.Flink.Job)
+	m.Positions.From, m.NoPositions, m.Job = "savepoint", true, session.JobNamed(m.Flink.Job)
 	p.Require("--job", m.Flink.Job, "the name or id of the running job")
 	if _, err := m.Flink.FlinkClient(m.Flink.REST); err != nil {
 		p.Add("--flink", "%w", err)
@@ -41,17 +42,17 @@ func (a *app) fromRunningJob(ctx context.Context, m *config.Migration, t *prefli
 	if err != nil {
 		return nil, err
 	}
-	r, err := a.assessMigration(ctx, m, known)
+	r, err := a.options().Assess(ctx, m, known)
 	if err != nil {
-		return nil, err
+		return nil, assessFailure(err)
 	}
 	lost := func(t assess.Topic) bool { return t.Target == "" || t.TargetPartitions == 0 }
 	if r.Verdict == assess.CannotBeReplaced || len(r.Topics) == 0 || slices.ContainsFunc(r.Topics, lost) {
 		err := a.printAssessment(r)
-		return nil, cmp.Or[error](err, &blockedError{err: errors.New("the job's topics are not all known, so no file was written: see the verdict above")})
+		return nil, cmp.Or[error](err, &blockedError{Err: errors.New("the job's topics are not all known, so no file was written: see the verdict above")})
 	}
 	if r.Sources > 1 {
-		return nil, &blockedError{err: fmt.Errorf("job %q has %d sources, and one migration transfers the offsets of one\n"+
+		return nil, &blockedError{Err: fmt.Errorf("job %q has %d sources, and one migration transfers the offsets of one\n"+
 			"  -> run init for each Kafka source, with --savepoint, --operator and --isolation instead of --flink", r.JobName, r.Sources)}
 	}
 	if t.Isolation != "" && r.Isolation != "" && t.Isolation != r.Isolation {

@@ -20,9 +20,10 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
-	"github.com/flinkmm2/flinkmm2/stores"
 )
 
 type offsetsFlags struct {
@@ -186,7 +187,7 @@ func (a *app) wanted(ctx context.Context, o offsetsFlags) (wanted, error) {
 	}
 	w := wanted{
 		savepoint: m.Positions.Savepoint, operator: m.Positions.Operator, cluster: m.Positions.Cluster, pathMap: m.Positions.PathMap,
-		group: m.Positions.Group, bootstrap: m.Source.Bootstrap, via: m.SourceCluster, topics: m.Topics, into: filepath.Join(dir, positionsFile),
+		group: m.Positions.Group, bootstrap: m.Source.Bootstrap, via: m.SourceCluster, topics: m.Topics, into: filepath.Join(dir, statedir.Positions),
 	}
 	// Assume read_uncommitted until the level is attested: it sees every record that read_committed
 	// sees.
@@ -229,7 +230,7 @@ func parsePathMap(entries []string) (map[string]string, error) {
 // operator is named.
 func (a *app) savepointOffsets(ctx context.Context, want wanted) error {
 	// Positions name no hash.
-	snapshot, err := readSavepoint(ctx, want.savepoint, want.pathMap, want.cluster, flinkstate.WithoutHashes())
+	snapshot, err := session.ReadSavepoint(ctx, want.savepoint, want.pathMap, want.cluster, flinkstate.WithoutHashes())
 	if err != nil {
 		return fmt.Errorf("offsets: %w", err)
 	}
@@ -261,18 +262,14 @@ func (a *app) keepPositions(ctx context.Context, document []byte, into string) e
 	if into == "" {
 		return nil
 	}
-	if err := migration.WriteFile(into, document); err != nil {
-		return err
-	}
 	s, err := a.open(ctx)
 	if err != nil {
 		return err
 	}
-	defer s.close()
-	if err := s.steps.RecordPositions(ctx, document); err != nil {
+	defer s.Close()
+	if err := s.KeepPositions(ctx, document); err != nil {
 		return err
 	}
-	a.note("written: %s", into)
 	a.next("create")
 	return nil
 }
@@ -304,16 +301,6 @@ func sourceHead(w io.Writer, s flinkstate.Source) {
 		fmt.Fprintf(w, ", name %s", escape.Name(s.Name))
 	}
 	fmt.Fprintf(w, ", %d partitions\n", len(s.Partitions))
-}
-
-// readSavepoint reads the positions in a savepoint. If a cluster is named, only that cluster of
-// each DynamicKafkaSource is read.
-func readSavepoint(ctx context.Context, at string, pathMap map[string]string, cluster string, opts ...flinkstate.Option) (*flinkstate.Snapshot, error) {
-	snapshot, err := stores.ReadSavepoint(ctx, at, pathMap, stores.WithReadOptions(opts...))
-	if err != nil || cluster == "" {
-		return snapshot, err
-	}
-	return snapshot.InCluster(cluster)
 }
 
 // missingFilesHint says how to continue when state files of a savepoint are missing. It offers

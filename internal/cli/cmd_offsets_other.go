@@ -1,13 +1,13 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -16,77 +16,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
-	"github.com/flinkmm2/flinkmm2/internal/config"
-	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
-	"github.com/flinkmm2/flinkmm2/predecessor"
-	"github.com/flinkmm2/flinkmm2/preflight"
 )
-
-// openPredecessor returns nil if the positions come from Flink.
-func openPredecessor(m *config.Migration, source, target *kgo.Client, opts ...connectrest.Option) predecessor.Reader {
-	switch s := m.Positions; s.Kind() {
-	case offsetmap.PredecessorCSV:
-		return predecessor.CSV(s.File, s.Group)
-	case offsetmap.PredecessorGroup:
-		return predecessor.Group(kadm.NewClient(source), s.Group)
-	case offsetmap.PredecessorDriver:
-		return driverOf(target, s.File, s.Flow)
-	case offsetmap.PredecessorConnector, offsetmap.PredecessorReplicator:
-		workers, err := m.OpenOldWorkers(opts)
-		if err != nil { // the old workers' credentials may be gone, and watch and rollback do not need them
-			return func(context.Context) (predecessor.Reading, error) { return predecessor.Reading{}, err }
-		}
-		location := strings.Join(config.PlainURLs(m.OldWorkers()), ",")
-		if s.Kind() == offsetmap.PredecessorReplicator {
-			return predecessor.Replicator(workers, s.Connector, location)
-		}
-		return predecessor.Connector(workers, s.Connector, location)
-	default:
-		return nil
-	}
-}
-
-// driverOf reads the properties on each call, so that watch and rollback do not need the file.
-func driverOf(target *kgo.Client, file, name string) predecessor.Reader {
-	return func(ctx context.Context) (predecessor.Reading, error) {
-		f, err := config.ReadConnectors(file)
-		if err == nil && f.Form != config.Dedicated {
-			err = errNotDedicated
-		}
-		if err != nil {
-			return predecessor.Reading{}, fmt.Errorf("positions.file: %s: %w", file, err)
-		}
-		flow, err := preflight.DriverPredecessor(f.Configs[0], name)
-		if err != nil {
-			for _, w := range f.Warnings { // one of them may be the cause
-				err = fmt.Errorf("%w; %s", err, w)
-			}
-			return predecessor.Reading{}, fmt.Errorf("positions.flow: %s: %w", file, err)
-		}
-		return predecessor.Driver(target, flow)(ctx)
-	}
-}
-
-// predecessorPositions is the Positions document of a predecessor.
-type predecessorPositions struct {
-	APIVersion  string                `json:"apiVersion"`
-	Kind        string                `json:"kind"`
-	From        offsetmap.Origin      `json:"from"`
-	Predecessor offsetmap.Predecessor `json:"predecessor"`
-	State       string                `json:"state"`
-	Sources     []predecessorSource   `json:"sources"`
-}
-
-type predecessorSource struct {
-	Partitions []offsetmap.Position `json:"partitions"`
-}
 
 // predecessorOffsets prints the previous replicator's offsets, and saves them unless it is running.
 func (a *app) predecessorOffsets(ctx context.Context) error {
@@ -94,60 +32,23 @@ func (a *app) predecessorOffsets(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer s.close()
-	now, err := s.predecessor(ctx)
-	if err != nil {
-		return fmt.Errorf("offsets: %w", err)
+	defer s.Close()
+	p, running := s.ReadPredecessor(ctx)
+	if p == nil {
+		return running
 	}
-	at := now.In(s.Topics)
-	var others english.ListBuilder
-	for _, p := range now.Positions {
-		if _, kept := slices.BinarySearchFunc(at, p, func(a, b offsetmap.Position) int { return a.Compare(b.TopicPartition) }); !kept {
-			others.Add("%s", p.TopicPartition)
-		}
-	}
-	if others.N > 0 {
-		a.note("warning: offsets outside the migration's topics are left out: %s", &others)
-	}
-	if len(at) == 0 {
-		return fmt.Errorf("offsets: %s has %w in the migration's topics", now.Of, predecessor.ErrNoPosition)
-	}
-	document, err := json.MarshalIndent(predecessorPositions{
-		APIVersion: offsetmap.APIVersion, Kind: migration.PositionsKind, From: offsetmap.FromPredecessor,
-		Predecessor: now.Of, State: now.State, Sources: []predecessorSource{{at}},
-	}, "", "  ")
+	document, err := p.Encode()
 	if err != nil {
 		return err
 	}
-	document = append(document, '\n')
 	if err := a.print(document, func(w io.Writer) {
-		fmt.Fprintf(w, "%s, %d partitions\n%s\n", escape.Line(now.Of.String()), len(at), escape.Line(now.State))
+		at := p.Sources[0].Partitions
+		fmt.Fprintf(w, "%s, %d partitions\n%s\n", escape.Line(p.Predecessor.String()), len(at), escape.Line(p.State))
 		positionRows(w, at)
-	}); err != nil {
-		return err
+	}); err != nil || running != nil {
+		return cmp.Or(err, running)
 	}
-	if runs, _ := now.Running.Get(); runs {
-		return &blockedError{err: fmt.Errorf("offsets: %s has not stopped, so these offsets are not final: stop it, and run the offsets command again", now.Of)}
-	}
-	return a.keepPositions(ctx, document, filepath.Join(s.dir, positionsFile))
-}
-
-// groupPositions is the Positions document of a consumer group. It has no
-// metadata version, no checkpoint and no operators.
-type groupPositions struct {
-	APIVersion string               `json:"apiVersion"`
-	Kind       string               `json:"kind"`
-	From       offsetmap.Origin     `json:"from"`
-	Location   string               `json:"location"`
-	Sources    []groupSource        `json:"sources"`
-	Movement   movement             `json:"movement"`
-	Warnings   []flinkstate.Warning `json:"warnings"`
-}
-
-type groupSource struct {
-	flinkstate.GroupDescription
-	Kind       string               `json:"kind"`
-	Partitions []offsetmap.Position `json:"partitions"`
+	return a.keepPositions(ctx, document, s.PathOf(statedir.Positions))
 }
 
 // groupOffsets prints what a group has committed.
@@ -161,18 +62,11 @@ func (a *app) groupOffsets(ctx context.Context, want wanted) error {
 	if err != nil {
 		return &unreadGroupError{err}
 	}
-	p := groupPositions{
-		APIVersion: offsetmap.APIVersion, Kind: migration.PositionsKind, From: offsetmap.FromGroup,
-		Location: strings.Join(want.bootstrap, ","),
-		Sources:  []groupSource{{GroupDescription: read.GroupDescription, Kind: "ConsumerGroup", Partitions: read.Positions}},
-		Movement: movementOf(activity),
-		Warnings: read.Warnings,
-	}
-	document, err := json.MarshalIndent(p, "", "  ")
+	p := session.PositionsOfGroup(read, activity, want.bootstrap)
+	document, err := p.Encode()
 	if err != nil {
 		return err
 	}
-	document = append(document, '\n')
 	if err := a.print(document, func(w io.Writer) {
 		fmt.Fprintf(w, "group %s on %s, %d partitions\n", want.group, p.Location, len(read.Positions))
 		groupLines(w, read.GroupDescription, activity)
@@ -181,7 +75,7 @@ func (a *app) groupOffsets(ctx context.Context, want wanted) error {
 	}); err != nil {
 		return err
 	}
-	if err := moving(want.group, activity); err != nil {
+	if err := session.StillMoving(want.group, activity); err != nil {
 		return err
 	}
 	return a.keepPositions(ctx, document, want.into)
@@ -200,7 +94,7 @@ type groupComparison struct {
 	Type       flinkstate.GroupType  `json:"type,omitempty"` // empty if the group does not exist
 	State      string                `json:"state,omitempty"`
 	Partitions flinkstate.Comparison `json:"partitions"`
-	Movement   movement              `json:"movement"`
+	Movement   session.Movement      `json:"movement"`
 	Warnings   []flinkstate.Warning  `json:"warnings"`
 }
 
@@ -208,7 +102,7 @@ type groupComparison struct {
 // offsets. If the group does not exist or has no offsets, every partition is reported as
 // missing, with a warning.
 func (a *app) comparedOffsets(ctx context.Context, want wanted) error {
-	snapshot, err := readSavepoint(ctx, want.savepoint, want.pathMap, want.cluster)
+	snapshot, err := session.ReadSavepoint(ctx, want.savepoint, want.pathMap, want.cluster)
 	if err != nil {
 		return fmt.Errorf("offsets: %w", err)
 	}
@@ -242,7 +136,7 @@ func (a *app) comparedOffsets(ctx context.Context, want wanted) error {
 	case err != nil:
 		return &unreadGroupError{err}
 	}
-	p.Comparison.Type, p.Comparison.State, p.Comparison.Movement = read.Type, read.State, movementOf(activity)
+	p.Comparison.Type, p.Comparison.State, p.Comparison.Movement = read.Type, read.State, session.MovementOf(activity)
 	compared, err := flinkstate.Compare(source.Partitions, read.Committed()).Explain(ctx, client.client, want.isolation)
 	if err != nil {
 		warn(flinkstate.DifferenceUnexplained, "%v", err)
@@ -265,7 +159,7 @@ func (a *app) comparedOffsets(ctx context.Context, want wanted) error {
 		return err
 	}
 	a.explainWarnings(p.Warnings)
-	if err := moving(want.group, activity); err != nil {
+	if err := session.StillMoving(want.group, activity); err != nil {
 		return err
 	}
 	return a.keepPositions(ctx, document, want.into)
@@ -327,7 +221,7 @@ func (a *app) openGroup(ctx context.Context, want wanted) (*groupClient, error) 
 	if err != nil {
 		return nil, usagef("--bootstrap: %w", err)
 	}
-	a.tellProperties(want.via)
+	a.options().LogProperties(want.via)
 	if err := want.via.Reach(ctx, client); err != nil {
 		client.Close()
 		return nil, err
@@ -364,45 +258,12 @@ func (e *unreadGroupError) hint() string {
 	}
 }
 
-// movement is the JSON form of a group's offset changes during a window.
-type movement struct {
-	Verdict flinkstate.Stillness       `json:"verdict"`
-	Reason  string                     `json:"reason,omitempty"`
-	Window  string                     `json:"window"`
-	Moved   []move                     `json:"moved,omitempty"`
-	Gone    []offsetmap.TopicPartition `json:"gone,omitempty"`
-}
-
-type move struct {
-	offsetmap.TopicPartition
-	From   offsetmap.NextOffset `json:"from,omitzero"`
-	To     offsetmap.NextOffset `json:"to"`
-	FromAt offsetmap.Time       `json:"fromAt"`
-	ToAt   offsetmap.Time       `json:"toAt"`
-}
-
-func movementOf(m flinkstate.Movement) movement {
-	out := movement{Verdict: m.Verdict, Reason: m.Reason, Window: m.Window.String(), Gone: m.Gone}
-	for _, one := range m.Moved {
-		out.Moved = append(out.Moved, move{one.TopicPartition, one.From, one.To, offsetmap.At(one.FromAt), offsetmap.At(one.ToAt)})
-	}
-	return out
-}
-
 // groupLines prints the group's type, and whether its offsets changed.
 func groupLines(w io.Writer, d flinkstate.GroupDescription, m flinkstate.Movement) {
 	if d.Type != "" {
 		fmt.Fprintln(w, d)
 	}
 	fmt.Fprintln(w, m)
-}
-
-// moving returns an error if the group's offsets are still changing.
-func moving(group string, m flinkstate.Movement) error {
-	if m.Verdict != flinkstate.Moving {
-		return nil
-	}
-	return &blockedError{err: fmt.Errorf("offsets: the offsets of group %s changed within %s, so the job is running, whatever the group's state; stop the job, and run the offsets command again: %s", group, m.Window, m)}
 }
 
 // lacking warns about partitions that have an offset in the savepoint but none in the group.

@@ -3,8 +3,6 @@ package cli
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +15,8 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -48,12 +48,12 @@ func (a *app) plan(ctx context.Context, replace bool) error {
 	if err != nil {
 		return err
 	}
-	defer s.close()
-	request, err := s.request(ctx)
+	defer s.Close()
+	request, err := s.Request(ctx)
 	if err != nil {
 		return err
 	}
-	path := filepath.Join(s.dir, planFile)
+	path := filepath.Join(s.Dir, statedir.Plan)
 	before, err := userfile.ReadStored(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -65,28 +65,22 @@ func (a *app) plan(ctx context.Context, replace bool) error {
 		}
 		return a.planned(kept, path, "kept")
 	}
-	var judged findingsDocument
-	request.Judged = func(r preflight.Report) { judged = findingsOf(s.Migration, r) }
-	plan, err := s.steps.MakePlan(ctx, request)
+	var judged preflight.Document
+	request.Judged = func(r preflight.Report) { judged = r.Document(time.Now(), s.Names(nil)) }
+	plan, err := s.Steps.MakePlan(ctx, request)
 	if err != nil {
 		return err
 	}
-	if err := keepPreflight(s.dir, judged); err != nil {
+	if err := keepPreflight(s.Dir, judged); err != nil {
 		return err
 	}
 	if err := migration.ReplacePlan(path, plan); err != nil {
 		return err
 	}
 	if before != nil {
-		a.note("the previous plan is saved as %s", filepath.Join(s.dir, "plan-"+short(before)+".json"))
+		a.note("the previous plan is saved as %s", filepath.Join(s.Dir, "plan-"+statedir.Hash(before)+".json"))
 	}
 	return a.planned(plan, path, "written")
-}
-
-// short returns a short hash of a file's content.
-func short(content []byte) string {
-	sum := sha256.Sum256(content)
-	return hex.EncodeToString(sum[:6])
 }
 
 func (a *app) planned(plan *offsetmap.Plan, path, how string) error {
@@ -112,9 +106,9 @@ func (a *app) planned(plan *offsetmap.Plan, path, how string) error {
 
 // stillRight returns the plan in the file if a new plan would be the same. Any other plan
 // blocks.
-func (a *app) stillRight(ctx context.Context, s *session, path string, request migration.PlanRequest) (*offsetmap.Plan, error) {
+func (a *app) stillRight(ctx context.Context, s *session.Session, path string, request migration.PlanRequest) (*offsetmap.Plan, error) {
 	inTheWay := func(format string, args ...any) error {
-		return &blockedError{err: fmt.Errorf("%s: %w", path, fmt.Errorf(format, args...)), next: []string{"plan", "--replace"}}
+		return &blockedError{Err: fmt.Errorf("%s: %w", path, fmt.Errorf(format, args...)), Next: []string{"plan", "--replace"}}
 	}
 	old, err := migration.ReadPlan(path)
 	if err == nil {
@@ -123,13 +117,13 @@ func (a *app) stillRight(ctx context.Context, s *session, path string, request m
 	if err != nil {
 		return nil, inTheWay("a plan already exists, but it is no longer usable: %w", err)
 	}
-	switch err := s.steps.CheckApplicable(ctx, old); {
+	switch err := s.Steps.CheckApplicable(ctx, old); {
 	case errors.Is(err, migration.ErrDrift):
 		return nil, inTheWay("a plan already exists, but it can no longer be applied or started: %w", reasonsOf(err))
 	case err != nil:
 		return nil, fmt.Errorf("plan: %w", err)
 	}
-	switch differs, err := s.steps.DiffPlan(ctx, old, request); {
+	switch differs, err := s.Steps.DiffPlan(ctx, old, request); {
 	case err != nil:
 		return nil, err
 	case differs != "":
@@ -161,7 +155,7 @@ show writes nothing and contacts no cluster.`,
 			if err != nil {
 				return err
 			}
-			plan, err := readPlan(m.State.Dir)
+			plan, err := session.ReadPlan(m.State.Dir)
 			if err != nil {
 				return err
 			}
@@ -188,19 +182,19 @@ show writes nothing and contacts no cluster.`,
 			if err != nil {
 				return err
 			}
-			defer s.close()
-			a.nextOf(plan, journaledOf(s.dir, plan.Digest), s.steps.CheckApplicable(ctx, plan))
+			defer s.Close()
+			a.nextOf(plan, session.JournaledOf(s.Dir, plan.Digest), s.Steps.CheckApplicable(ctx, plan))
 			return nil
 		})
 }
 
 // nextOf prints the next step for a plan. err is the result of CheckApplicable.
-func (a *app) nextOf(plan *offsetmap.Plan, j journaled, err error) {
+func (a *app) nextOf(plan *offsetmap.Plan, j session.Journaled, err error) {
 	var refused *migration.RefusedError
 	switch {
-	case err == nil && j.started:
+	case err == nil && j.Started:
 		a.next("status")
-	case err == nil && j.applied:
+	case err == nil && j.Applied:
 		a.next("start", "--digest", plan.Digest)
 	case err == nil:
 		a.next("apply")
@@ -233,18 +227,6 @@ func (e reasonsError) Error() string {
 }
 
 func (e reasonsError) Unwrap() error { return e.refused }
-
-var errNoPlan = errors.New("there is no plan yet")
-
-// readPlan reads the plan in a state directory. If there is none, the error points to the
-// plan command.
-func readPlan(dir string) (*offsetmap.Plan, error) {
-	plan, err := migration.ReadPlan(filepath.Join(dir, planFile))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, &blockedError{err: fmt.Errorf("%w: %w", errNoPlan, err), next: []string{"plan"}}
-	}
-	return plan, err
-}
 
 func planTable(w io.Writer, plan *offsetmap.Plan) {
 	rowsTable(w, plan.Body.Rows, plan.Body.Group != nil)

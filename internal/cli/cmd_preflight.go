@@ -16,35 +16,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/flinkmm2/flinkmm2/assess"
-	"github.com/flinkmm2/flinkmm2/internal/config"
-	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
-
-// preflightKind is the kind of a findingsDocument.
-const preflightKind = "Preflight"
-
-// findingsDocument is the JSON output of preflight. plan saves one as preflight.json.
-type findingsDocument struct {
-	APIVersion string              `json:"apiVersion"`
-	Kind       string              `json:"kind"`
-	CreatedAt  offsetmap.Time      `json:"createdAt"`
-	Blocked    bool                `json:"blocked"`
-	Findings   []offsetmap.Finding `json:"findings"`
-	Rows       []offsetmap.Row     `json:"rows"` // empty when anything blocks
-	// Results holds each check that ran, sorted by id.
-	Results []preflight.Result `json:"results"`
-	// Forecast is the expected number of duplicates; null if they were not counted.
-	Forecast *preflight.Forecast `json:"forecast"`
-	// Remedies holds the fixes of all findings that are not merely informational.
-	Remedies []preflight.Remedy `json:"remedies"`
-	// LatestStart is the deadline for starting MirrorMaker 2 without loss. LatestRollback is
-	// the deadline for restoring the old job at its offsets.
-	LatestStart    preflight.Latest `json:"latestStart"`
-	LatestRollback preflight.Latest `json:"latestRollback"`
-}
 
 func (a *app) preflightCommand() *cobra.Command {
 	show := false
@@ -76,8 +51,8 @@ whether the target has them. These records go only to stdout, never to a file.`,
 			if err != nil {
 				return err
 			}
-			defer s.close()
-			request, err := s.earlyRequest(ctx)
+			defer s.Close()
+			request, err := s.EarlyRequest(ctx)
 			if err != nil {
 				return err
 			}
@@ -85,12 +60,12 @@ whether the target has them. These records go only to stdout, never to a file.`,
 			if show {
 				request.Sample = records.take
 			}
-			report, err := s.steps.Preflight(ctx, request)
+			report, err := s.Steps.Preflight(ctx, request)
 			if err != nil {
 				return fmt.Errorf("preflight: %w", err)
 			}
 			a.topics = report.Topics
-			d := findingsOf(s.Migration, report)
+			d := report.Document(time.Now(), s.Names(nil))
 			if err := a.printValue(d, func(w io.Writer) {
 				preflightTable(w, d, report.Group != nil)
 				if show {
@@ -114,56 +89,9 @@ whether the target has them. These records go only to stdout, never to a file.`,
 	return cmd
 }
 
-// These attestations matter only once the job has stopped.
-const (
-	checkAutoRestart   = "attest/auto-restart-off"
-	checkCheckpointing = "attest/checkpointing"
-)
-
-// foresee returns the findings that would remain after the stop of the old job, whether or not it
-// has already stopped. The connector need not exist.
-func (a *app) foresee(ctx context.Context, s *session, request migration.PlanRequest) ([]offsetmap.Finding, error) {
-	if !request.Running && request.Snapshot != nil {
-		request.Assessment = &assess.Result{} // a stopped job has no metrics to assess
-	}
-	request.Running = true
-	report, err := s.steps.Preflight(ctx, request)
-	if err != nil {
-		return nil, fmt.Errorf("preflight: %w", err)
-	}
-	a.topics = report.Topics
-	return report.Findings, nil
-}
-
-// foreseeUnattested is like foresee, but does not report the attestations that are still missing.
-// It omits findings that are only informational.
-func (a *app) foreseeUnattested(ctx context.Context, s *session, request migration.PlanRequest) ([]offsetmap.Finding, error) {
-	if len(request.Earlier) > 0 {
-		return nil, nil // the connector still copies the earlier waves, which the checks would refuse
-	}
-	assumed, err := standIns(s.Migration, "", "")
-	if err != nil {
-		return nil, &blockedError{err: err}
-	}
-	stated := &request.Attestations
-	request.Observe, stated.Isolation, stated.MaxDuplicates = true, assumed.Isolation, assumed.MaxDuplicates
-	found, err := a.foresee(ctx, s, request)
-	return slices.DeleteFunc(exceptChecks(found, checkAutoRestart, checkCheckpointing), func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info }), err
-}
-
 // exceptChecks removes the findings of the given checks.
 func exceptChecks(findings []offsetmap.Finding, checks ...string) []offsetmap.Finding {
 	return slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return slices.Contains(checks, f.Check) })
-}
-
-// findingsOf returns the JSON document of a new report.
-func findingsOf(m *config.Migration, r preflight.Report) findingsDocument {
-	return findingsDocument{
-		APIVersion: offsetmap.APIVersion, Kind: preflightKind, CreatedAt: offsetmap.At(time.Now()), Blocked: r.Err() != nil,
-		Findings: append([]offsetmap.Finding{}, r.Findings...), Rows: append([]offsetmap.Row{}, r.Rows...),
-		Results: append([]preflight.Result{}, r.Results...), Forecast: r.Forecast, Remedies: remedies(r.Findings, m.Names(r.Topics)),
-		LatestStart: preflight.LatestOf(r.LatestStart), LatestRollback: preflight.LatestOf(r.LatestRollback),
-	}
 }
 
 func findingsTable(w io.Writer, findings []offsetmap.Finding) {
@@ -185,7 +113,7 @@ func findingsTable(w io.Writer, findings []offsetmap.Finding) {
 // have a finding.
 const mostOfACheck = 10
 
-func preflightTable(w io.Writer, d findingsDocument, group bool) {
+func preflightTable(w io.Writer, d preflight.Document, group bool) {
 	if len(d.Rows) > 0 {
 		rowsTable(w, d.Rows, group)
 		fmt.Fprintln(w)
@@ -346,20 +274,20 @@ func forecastText(w io.Writer, f *preflight.Forecast) {
 
 // plannedOutlook prints the deadlines and expected duplicates that were saved with a plan.
 func plannedOutlook(w io.Writer, dir string, plan *offsetmap.Plan) error {
-	kept, err := readKind[findingsDocument](filepath.Join(dir, preflightFile), preflightKind)
+	kept, err := statedir.Read[preflight.Document](filepath.Join(dir, statedir.Preflight), preflight.DocumentKind)
 	if err != nil {
 		return err
 	}
 	why := ""
 	if kept == nil {
-		why = preflightFile + " is missing"
+		why = statedir.Preflight + " is missing"
 	} else {
 		same, err := sameRows(kept.Rows, plan.Body.Rows)
 		if err != nil {
 			return err
 		}
 		if !same {
-			why = preflightFile + " belongs to another plan"
+			why = statedir.Preflight + " belongs to another plan"
 		}
 	}
 	fmt.Fprintln(w)

@@ -12,7 +12,7 @@ import (
 
 // Of 10,000 partitions each may have a finding: the table shows a few, and says so.
 func TestPreflightTableFoldsFindingsOfOneCheck(t *testing.T) {
-	d := findingsDocument{Results: []preflight.Result{
+	d := preflight.Document{Results: []preflight.Result{
 		{Check: "own/thing", State: preflight.Passed},
 		{Check: "source/offset-expired", State: preflight.Found},
 		{Check: "source/compacted", State: preflight.NotAsked},

@@ -30,8 +30,9 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/shadow"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/predecessor"
@@ -54,8 +55,8 @@ type shadowStart struct {
 
 // rehearsalStart returns the migration's positions without the evidence that the old job has
 // stopped. The job may keep running and committing to its group.
-func (s *session) rehearsalStart(ctx context.Context) (*shadowStart, error) {
-	original, err := s.request(ctx)
+func rehearsalStart(ctx context.Context, s *session.Session) (*shadowStart, error) {
+	original, err := s.Request(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +67,7 @@ func (s *session) rehearsalStart(ctx context.Context) (*shadowStart, error) {
 		from, err := request.Snapshot.Source(request.Source)
 		return &shadowStart{request, from.Partitions, nil}, err
 	}
-	positions, err := s.positionsNow(ctx)
+	positions, err := positionsNow(ctx, s)
 	next := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
 	for _, p := range positions {
 		next[p.TopicPartition] = p.Next
@@ -75,64 +76,60 @@ func (s *session) rehearsalStart(ctx context.Context) (*shadowStart, error) {
 }
 
 // positionsNow reads the current positions when there is no savepoint.
-func (s *session) positionsNow(ctx context.Context) ([]offsetmap.Position, error) {
-	if s.predecessor != nil {
-		seen, err := s.predecessor(ctx)
+func positionsNow(ctx context.Context, s *session.Session) ([]offsetmap.Position, error) {
+	if s.Predecessor != nil {
+		seen, err := s.Predecessor(ctx)
 		if err != nil {
 			return nil, err
 		}
 		return seen.In(s.Topics), nil
 	}
-	group, err := flinkstate.NewGroupReader(kadm.NewClient(s.sourceClient)).Read(ctx, s.Positions.Group, s.Topics...)
+	group, err := flinkstate.NewGroupReader(kadm.NewClient(s.SourceClient)).Read(ctx, s.Positions.Group, s.Topics...)
 	if err != nil {
 		return nil, err
 	}
 	return group.Positions, nil
 }
 
-// topicsAt are the topics that positions name, sorted.
-func topicsAt(positions []offsetmap.Position) []string {
-	seen := map[string]bool{}
-	for _, p := range positions {
-		seen[p.Topic] = true
-	}
-	return slices.Sorted(maps.Keys(seen))
-}
-
 // openShadow creates the scratch topics, completes the request, and returns a migration into
 // those topics. It shares no name, journal or lock with the real migration.
-func (a *app) openShadow(ctx context.Context, s *session, name shadow.Name, from *shadowStart) (*session, error) {
+func (a *app) openShadow(ctx context.Context, s *session.Session, name shadow.Name, from *shadowStart) (*session.Session, error) {
 	twin, request := *s.Migration, &from.request
 	twin.Connector, twin.State.Dir = config.ConnectorSection{Name: string(name)}, rehearsalFile(s.Migration, string(name))
 	twin.Positions, twin.Flink, twin.Lock, twin.GroupWindow = config.PositionsSection{}, config.FlinkSection{}, config.LockSection{}, 0
 	if len(twin.Topics) == 0 {
-		twin.Topics = topicsAt(from.positions)
+		twin.Topics = session.TopicsOf(from.positions)
 	}
 	if len(twin.Topics) == 0 {
 		return nil, flinkstate.ErrNoPosition
 	}
 	// Check the original config. The shadow's config replaces some keys, which would hide their
 	// errors.
-	findings, kafka, err := a.linted(ctx, s.Migration, twin.Topics)
-	if err := cmp.Or(err, preflight.Blocked(findings)); err != nil {
+	original, lint := session.WithName(s.Config, s.Connector.Name), preflight.LintOptions{Topics: twin.Topics}
+	if err := s.AskWorker(ctx, s.Connect, original, &lint); err != nil {
 		return nil, err
 	}
-	if twin.Config, err = name.Config(s.Config, twin.Topics, kafka); err != nil {
-		return nil, &blockedError{err: err}
+	if err := preflight.Blocked(offsetmap.Accept(preflight.Lint(original, lint), s.Accept)); err != nil {
+		return nil, err
 	}
-	source, err := kafkaread.Topics(ctx, kadm.NewClient(s.sourceClient))
+	kafka := lint.Version
+	var err error
+	if twin.Config, err = name.Config(s.Config, twin.Topics, kafka); err != nil {
+		return nil, &blockedError{Err: err}
+	}
+	source, err := kafkaread.Topics(ctx, kadm.NewClient(s.SourceClient))
 	if err != nil {
 		return nil, fmt.Errorf("source: %w", err)
 	}
-	target, err := kafkaread.Topics(ctx, kadm.NewClient(s.targetClient))
+	target, err := kafkaread.Topics(ctx, kadm.NewClient(s.TargetClient))
 	if err != nil {
 		return nil, fmt.Errorf("target: %w", err)
 	}
 	if source.ClusterID == target.ClusterID {
-		return nil, &blockedError{err: fmt.Errorf("source and target are the same cluster, %s", source.ClusterID)}
+		return nil, &blockedError{Err: fmt.Errorf("source and target are the same cluster, %s", source.ClusterID)}
 	}
 	if request.Attestations, err = standIns(s.Migration, source.ClusterID, target.ClusterID); err != nil {
-		return nil, &blockedError{err: err}
+		return nil, &blockedError{Err: err}
 	}
 	scratch := unaskedTopics(name, kafka, source, twin.Topics)
 	for _, topic := range twin.Topics {
@@ -142,9 +139,9 @@ func (a *app) openShadow(ctx context.Context, s *session, name shadow.Name, from
 		}
 		// The shadow connector would add the missing partitions, but the real one would stall.
 		if text := preflight.MissingPartitions(s.Config, topic, len(source.Topics[topic].Partitions), len(target.Topics[model].Partitions)); text != "" {
-			return nil, &blockedError{err: errors.New(text)}
+			return nil, &blockedError{Err: errors.New(text)}
 		}
-		like, err := topicLike(ctx, kadm.NewClient(s.targetClient), model)
+		like, err := topicLike(ctx, kadm.NewClient(s.TargetClient), model)
 		if err != nil {
 			return nil, fmt.Errorf("read target topic %s, whose settings the scratch topic copies: %w", model, err)
 		}
@@ -156,10 +153,10 @@ func (a *app) openShadow(ctx context.Context, s *session, name shadow.Name, from
 		return nil, err
 	}
 	a.note("rehearsing with connector %s and the scratch topics %s on the target", name, name.Topic("*"))
-	if err := s.rehearsalSite().Create(ctx, name, scratch); err != nil {
+	if err := rehearsalSite(s).Create(ctx, name, scratch); err != nil {
 		return nil, err
 	}
-	return a.openMigration(ctx, &twin, migration.WithDeliveryReader(nil), migration.WithPredecessor(from.given))
+	return session.Open(ctx, &twin, a.options(migration.WithDeliveryReader(nil), migration.WithPredecessor(from.given)))
 }
 
 // topicLike returns the partitions, replicas and config of a topic, so that a rehearsal has
@@ -214,37 +211,26 @@ func acceptedAs(all []offsetmap.Acceptance, topic, scratch string) (out []offset
 // standIns returns the attestations of a rehearsal. The isolation level and the duplicate limit
 // affect the proof, so they come from the migration file.
 func standIns(m *config.Migration, sourceID, targetID string) (offsetmap.Attestations, error) {
-	level, err := preflight.ConsumerValue(m.Config, "isolation.level")
-	isolation := cmp.Or(offsetmap.Isolation(level), offsetmap.ReadUncommitted)
-	if given := m.Attest.Isolation; given != nil && given.Value != "" {
-		isolation = given.Value
-	} else if err != nil {
-		return offsetmap.Attestations{}, fmt.Errorf("the proof needs the isolation level, so give attest.isolation a value: %w", err)
+	proof, err := session.ProofStandIns(m)
+	if err != nil {
+		return proof, err
 	}
-	var duplicates int64
-	if given := m.Attest.MaxDuplicates; given != nil {
-		duplicates = given.Value
-	}
-	open := standInFor("not rehearsed")
+	open := session.StandIn("not rehearsed")
 	all := offsetmap.Attestations{
-		CopyOnly: standInFor(true), AutoRestartOff: standInFor(true),
-		Isolation: standInFor(isolation), MaxDuplicates: standInFor(duplicates), RollbackWindow: standInFor("1s"),
+		CopyOnly: session.StandIn(true), AutoRestartOff: session.StandIn(true),
+		Isolation: proof.Isolation, MaxDuplicates: proof.MaxDuplicates, RollbackWindow: session.StandIn("1s"),
 		Confirm: offsetmap.Confirmations{
-			ClustersAndTopics: standInFor(sourceID + " to " + targetID), TargetNames: standInFor(offsetmap.PrefixedNames),
+			ClustersAndTopics: session.StandIn(sourceID + " to " + targetID), TargetNames: session.StandIn(offsetmap.PrefixedNames),
 			Image: open, Kubernetes: open, Limits: open,
 		},
 	}
 	if m.Positions.From == "savepoint" {
-		all.FlinkStopped, all.SinkGuarantee = standInFor(offsetmap.Canceled), standInFor(offsetmap.SinkAtLeastOnce)
+		all.FlinkStopped, all.SinkGuarantee = session.StandIn(offsetmap.Canceled), session.StandIn(offsetmap.SinkAtLeastOnce)
 		all.Confirm.FlinkVersions, all.Confirm.SinkEvidence = open, open
 	} else {
-		all.PredecessorStopped = standInFor(true)
+		all.PredecessorStopped = session.StandIn(true)
 	}
 	return all, nil
-}
-
-func standInFor[T any](value T) *offsetmap.Attestation[T] {
-	return offsetmap.Attest(value, standIn, standInReason)
 }
 
 // Rehearsals keep their files in a subdirectory of state.dir.
@@ -311,18 +297,18 @@ func (a *app) rehearse(ctx context.Context, f rehearseFlags) error {
 	if f.savepoint != "" {
 		m.Positions.From, m.Positions.Savepoint, m.SavepointFlag = "savepoint", f.savepoint, "--savepoint"
 	}
-	s, err := a.openMigration(ctx, m)
+	s, err := session.Open(ctx, m, a.options())
 	if err != nil {
 		return err
 	}
-	defer s.close()
-	release, err := lockFolder(ctx, filepath.Join(m.State.Dir, rehearsalDir), m.Connector.Name)
+	defer s.Close()
+	release, err := session.LockDir(ctx, filepath.Join(m.State.Dir, rehearsalDir), m.Connector.Name)
 	if err != nil {
-		return &hintedError{err: fmt.Errorf("rehearse: %w", err), next: []string{"rehearse"}, when: ", after the other rehearsal has finished"}
+		return &hintedError{Err: fmt.Errorf("rehearse: %w", err), Next: []string{"rehearse"}, When: ", after the other rehearsal has finished"}
 	}
 	defer release()
-	if !localfs.Locks && rehearsalLeft(m) && !f.cleanup {
-		return &blockedError{err: errors.New("rehearse: another rehearsal is running, or was killed"), next: []string{"rehearse", "--cleanup"}}
+	if !localfs.Locks && session.RehearsalLeft(m) && !f.cleanup {
+		return &blockedError{Err: errors.New("rehearse: another rehearsal is running, or was killed"), Next: []string{"rehearse", "--cleanup"}}
 	}
 	removed, err := a.removeRehearsal(ctx, s)
 	if err != nil {
@@ -381,18 +367,18 @@ func (a *app) rehearsalFailure(ctx context.Context, r *rehearsal, savepoint stri
 			a.note("a rehearsal needs this ACL on the target: %s: %s", right.Right, right.Command)
 		}
 	}
-	return &hintedError{err: fmt.Errorf("rehearse: %w", err), next: next, when: when}
+	return &hintedError{Err: fmt.Errorf("rehearse: %w", err), Next: next, When: when}
 }
 
 // removeRehearsal cleans up even if the context is canceled.
-func (a *app) removeRehearsal(ctx context.Context, s *session) (shadow.Name, error) {
-	site := s.rehearsalSite()
-	if rehearsalLeft(s.Migration) {
+func (a *app) removeRehearsal(ctx context.Context, s *session.Session) (shadow.Name, error) {
+	site := rehearsalSite(s)
+	if session.RehearsalLeft(s.Migration) {
 		a.note("cleaning up; this includes a wait of %s for the stopped tasks' last offset commit", site.FlushTimeout)
 	}
 	name, err := site.Remove(context.WithoutCancel(ctx))
 	if err != nil {
-		return name, &hintedError{err: fmt.Errorf("rehearse: the cleanup failed: %w", err), next: []string{"rehearse", "--cleanup"}, when: ", after you fix the cause"}
+		return name, &hintedError{Err: fmt.Errorf("rehearse: the cleanup failed: %w", err), Next: []string{"rehearse", "--cleanup"}, When: ", after you fix the cause"}
 	}
 	if name != "" {
 		a.note("removed: connector, offsets and topics of %s", name)
@@ -400,8 +386,8 @@ func (a *app) removeRehearsal(ctx context.Context, s *session) (shadow.Name, err
 	return name, nil
 }
 
-func (s *session) rehearsalSite() shadow.Site {
-	site := shadow.Site{Ledger: rehearsalFile(s.Migration, rehearsalLedger), Target: s.targetClient, Connect: s.connect, FlushTimeout: cmp.Or(s.FlushTimeout, 30*time.Second)}
+func rehearsalSite(s *session.Session) shadow.Site {
+	site := shadow.Site{Ledger: rehearsalFile(s.Migration, rehearsalLedger), Target: s.TargetClient, Connect: s.Workers, FlushTimeout: cmp.Or(s.FlushTimeout, 30*time.Second)}
 	for _, url := range s.Connect.URLs {
 		site.Workers = append(site.Workers, offsetmap.RedactSetting("location", url))
 	}
@@ -410,12 +396,6 @@ func (s *session) rehearsalSite() shadow.Site {
 
 func rehearsalFile(m *config.Migration, name string) string {
 	return filepath.Join(m.State.Dir, rehearsalDir, name)
-}
-
-// rehearsalLeft reports whether a rehearsal may have anything on the clusters.
-func rehearsalLeft(m *config.Migration) bool {
-	_, err := os.Stat(rehearsalFile(m, rehearsalLedger))
-	return err == nil
 }
 
 // rehearsalRights returns the ACLs for the scratch topics. They are prefixed ACLs, because the
@@ -464,21 +444,15 @@ type timedStep struct {
 	Millis int64  `json:"millis"`
 }
 
-// setupOf hashes what a rehearsal or an answer depends on: the clusters, the workers, the topics
-// and the connector. It omits the savepoint and the attestations, which change during a cutover.
-func setupOf(m *config.Migration) string {
-	return short(fmt.Appendf(nil, "%q %q %q %q %q", m.Source.Bootstrap, m.Target.Bootstrap, m.ConnectorURL(), m.Topics, map[string]string(m.Config.Redacted())))
-}
-
 // rehearseSteps takes the shadow through the steps of a migration, and times each.
-func (a *app) rehearseSteps(ctx context.Context, s *session, r *rehearsal, within time.Duration) error {
-	r.APIVersion, r.Kind, r.CreatedAt, r.Setup = offsetmap.APIVersion, "Rehearsal", offsetmap.At(time.Now()), setupOf(s.Migration)
-	request, err := s.earlyRequest(ctx)
+func (a *app) rehearseSteps(ctx context.Context, s *session.Session, r *rehearsal, within time.Duration) error {
+	r.APIVersion, r.Kind, r.CreatedAt, r.Setup = offsetmap.APIVersion, "Rehearsal", offsetmap.At(time.Now()), session.SetupOf(s.Migration)
+	request, err := s.EarlyRequest(ctx)
 	if err != nil {
 		return err
 	}
 	began := time.Now()
-	from, err := s.rehearsalStart(ctx)
+	from, err := rehearsalStart(ctx, s)
 	if err != nil {
 		return err
 	}
@@ -488,7 +462,7 @@ func (a *app) rehearseSteps(ctx context.Context, s *session, r *rehearsal, withi
 	}
 	r.Steps = []timedStep{{"offsets", time.Since(began).Milliseconds()}}
 	a.note("checking the real migration")
-	if r.Findings, err = a.foreseeUnattested(ctx, s, request); err != nil {
+	if r.Findings, err = s.ForeseeUnattested(ctx, request); err != nil {
 		return err
 	}
 	if a.output == "table" && len(r.Findings) > 0 {
@@ -500,13 +474,13 @@ func (a *app) rehearseSteps(ctx context.Context, s *session, r *rehearsal, withi
 	if err != nil {
 		return err
 	}
-	defer twin.close()
+	defer twin.Close()
 
 	var plan *offsetmap.Plan
 	watch := func(until migration.Until) (err error) {
 		p := a.progress()
 		defer p.End()
-		r.Proof, err = twin.steps.Watch(ctx, plan, migration.WatchOptions{Until: until, Within: within, Progress: p.Show})
+		r.Proof, err = twin.Steps.Watch(ctx, plan, migration.WatchOptions{Until: until, Within: within, Progress: p.Show})
 		if r.Proof == nil {
 			return err
 		}
@@ -514,7 +488,7 @@ func (a *app) rehearseSteps(ctx context.Context, s *session, r *rehearsal, withi
 		if unencoded != nil {
 			return errors.Join(err, unencoded)
 		}
-		return errors.Join(err, migration.WriteFile(filepath.Join(twin.dir, proofFile), document))
+		return errors.Join(err, migration.WriteFile(filepath.Join(twin.Dir, statedir.Proof), document))
 	}
 	for _, step := range []struct {
 		name string
@@ -522,19 +496,19 @@ func (a *app) rehearseSteps(ctx context.Context, s *session, r *rehearsal, withi
 	}{
 		{"create", func() error {
 			// A request that is abandoned could create the connector after the cleanup.
-			_, err := twin.steps.Create(context.WithoutCancel(ctx))
+			_, err := twin.Steps.Create(context.WithoutCancel(ctx))
 			return err
 		}},
 		{"plan", func() (err error) {
-			if plan, err = twin.steps.MakePlan(ctx, from.request); err != nil {
+			if plan, err = twin.Steps.MakePlan(ctx, from.request); err != nil {
 				return err
 			}
-			return migration.WritePlan(filepath.Join(twin.dir, planFile), plan)
+			return migration.WritePlan(filepath.Join(twin.Dir, statedir.Plan), plan)
 		}},
-		{"apply", func() error { _, err := twin.steps.Apply(ctx, plan); return err }},
-		{"verify", func() error { _, err := twin.steps.Verify(ctx, plan); return err }},
+		{"apply", func() error { _, err := twin.Steps.Apply(ctx, plan); return err }},
+		{"verify", func() error { _, err := twin.Steps.Verify(ctx, plan); return err }},
 		{"start", func() error {
-			_, err := twin.steps.Start(ctx, plan, migration.Approval{Digest: plan.Digest, By: cmp.Or(osuser.Name(), standIn)})
+			_, err := twin.Steps.Start(ctx, plan, migration.Approval{Digest: plan.Digest, By: cmp.Or(osuser.Name(), standIn)})
 			return err
 		}},
 		{"first records", func() error { return watch(migration.UntilFirst(1)) }},
@@ -583,12 +557,4 @@ func (r *rehearsal) keep(m *config.Migration) error {
 		return err
 	}
 	return migration.WriteFile(rehearsalFile(m, rehearsalResult), append(document, '\n'))
-}
-
-// rehearsed returns when the migration, as it is set up now, passed its last rehearsal.
-func rehearsed(m *config.Migration) (at offsetmap.Time, passed bool) {
-	var r rehearsal
-	text, err := userfile.ReadStored(rehearsalFile(m, rehearsalResult))
-	passed = err == nil && json.Unmarshal(text, &r) == nil && r.Setup == setupOf(m)
-	return r.CreatedAt, passed
 }

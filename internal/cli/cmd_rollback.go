@@ -20,7 +20,10 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -80,7 +83,7 @@ started again. Only waivers of checks that begin with rollback/ apply here.`,
 				return err
 			}
 			a.goingBack = true
-			err := a.withPlan(ctx, func(s *session, plan *offsetmap.Plan) error {
+			err := a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) error {
 				switch {
 				case plan.Body.Predecessor != nil && (to.choices || to.group+to.savepoint+to.form != ""):
 					return usagef("these flags only apply to a rollback to Flink, but this plan replaced %s: run rollback without them to see how to resume it", plan.Body.Predecessor)
@@ -96,7 +99,7 @@ started again. Only waivers of checks that begin with rollback/ apply here.`,
 				_, err := a.rollback(ctx, s, plan)
 				return err
 			})
-			if errors.Is(err, errNoPlan) {
+			if errors.Is(err, session.ErrNoPlan) {
 				return a.noWayBack(err)
 			}
 			return err
@@ -108,24 +111,24 @@ started again. Only waivers of checks that begin with rollback/ apply here.`,
 // noWayBack tells an operator who has lost the plan or its directory what to do. A new plan
 // would not help.
 func (a *app) noWayBack(err error) error {
-	return &blockedError{err: fmt.Errorf("%w; a rollback needs the state.dir in which the plan was made: run rollback on that machine, or copy the directory here. "+
+	return &blockedError{Err: fmt.Errorf("%w; a rollback needs the state.dir in which the plan was made: run rollback on that machine, or copy the directory here. "+
 		"If the directory is lost, stop the connector, wait until it is STOPPED with no tasks, and restore the job from its savepoint. That duplicates everything copied since the cutover, and loses nothing that the source still has. To stop the connector: curl -X PUT %s", err, escape.Argument(a.read.ConnectorURL()+"/stop"))}
 }
 
 // rollback rolls the plan back, and writes the rollback offsets if there are any.
-func (a *app) rollback(ctx context.Context, s *session, plan *offsetmap.Plan) (*migration.RolledBack, error) {
-	path := filepath.Join(s.dir, boundaryFile)
+func (a *app) rollback(ctx context.Context, s *session.Session, plan *offsetmap.Plan) (*migration.RolledBack, error) {
+	path := filepath.Join(s.Dir, statedir.Boundary)
 	before, err := boundaryBefore(path, plan)
 	if err != nil {
 		return nil, err
 	}
-	back, err := s.steps.Rollback(ctx, plan, migration.RollbackOptions{Acceptances: s.AcceptedBack()})
+	back, err := s.Steps.Rollback(ctx, plan, migration.RollbackOptions{Acceptances: s.Accepted(config.OfRollback)})
 	if err != nil {
 		return nil, err
 	}
 	if back.Boundary != nil {
 		if before != nil {
-			name := filepath.Join(s.dir, "boundary-"+short(before)+".json")
+			name := filepath.Join(s.Dir, "boundary-"+statedir.Hash(before)+".json")
 			if err := migration.WriteFile(name, before); err != nil {
 				return nil, err
 			}
@@ -150,7 +153,7 @@ func (a *app) rollback(ctx context.Context, s *session, plan *offsetmap.Plan) (*
 // this plan's rollback offsets, which may be overwritten.
 func boundaryBefore(path string, plan *offsetmap.Plan) ([]byte, error) {
 	if is, err := os.Stat(path); err == nil && is.IsDir() {
-		return nil, &hintedError{err: fmt.Errorf("nothing was changed: %s is a directory, but the rollback offsets must be written to a file of that name", path), next: []string{"rollback"}, when: ", after you move the directory away"}
+		return nil, &hintedError{Err: fmt.Errorf("nothing was changed: %s is a directory, but the rollback offsets must be written to a file of that name", path), Next: []string{"rollback"}, When: ", after you move the directory away"}
 	}
 	before, err := userfile.Read(path, userfile.StateFile)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(before) == 0 {
@@ -165,7 +168,7 @@ func boundaryBefore(path string, plan *offsetmap.Plan) ([]byte, error) {
 	return before, nil
 }
 
-func (a *app) rollbackTable(w io.Writer, s *session, plan *offsetmap.Plan, back *migration.RolledBack) {
+func (a *app) rollbackTable(w io.Writer, s *session.Session, plan *offsetmap.Plan, back *migration.RolledBack) {
 	name := plan.Body.Connector.Name
 	if !back.Started {
 		notStartedText(w, plan, back)
@@ -301,8 +304,8 @@ func withDuplicates(out string, b *migration.FailbackOffsets) string {
 }
 
 // choices prints the duplicates and losses of each rollback method. It changes nothing.
-func (a *app) choices(ctx context.Context, s *session, plan *offsetmap.Plan) error {
-	found, err := s.steps.RollbackChoices(ctx, plan, migration.ChoicesOptions{})
+func (a *app) choices(ctx context.Context, s *session.Session, plan *offsetmap.Plan) error {
+	found, err := s.Steps.RollbackChoices(ctx, plan, migration.ChoicesOptions{})
 	if err != nil {
 		return err
 	}
@@ -352,7 +355,7 @@ func atLeast(n int64, more bool) string {
 }
 
 // backToPredecessor prints how to resume the previous replicator after a rollback.
-func (a *app) backToPredecessor(s *session, plan *offsetmap.Plan, back *migration.RolledBack) error {
+func (a *app) backToPredecessor(s *session.Session, plan *offsetmap.Plan, back *migration.RolledBack) error {
 	old := *plan.Body.Predecessor
 	name := escape.Line(old.String())
 	if earlier := slices.Sorted(maps.Keys(offsetmap.EarlierTopics(plan.Body.Earlier))); len(earlier) > 0 {
@@ -366,7 +369,7 @@ func (a *app) backToPredecessor(s *session, plan *offsetmap.Plan, back *migratio
 		})
 	}
 	at := back.Boundary.Positions()
-	commands, err := s.writeWayBack(old, at)
+	commands, err := writeWayBack(s, old, at)
 	if err != nil {
 		return err
 	}
@@ -395,25 +398,25 @@ func (a *app) backToPredecessor(s *session, plan *offsetmap.Plan, back *migratio
 
 // writeWayBack writes C' in the format of the predecessor's own tools, and returns the commands
 // that use the file. It returns no commands if there is no such format.
-func (s *session) writeWayBack(old offsetmap.Predecessor, at []offsetmap.Position) (string, error) {
+func writeWayBack(s *session.Session, old offsetmap.Predecessor, at []offsetmap.Position) (string, error) {
 	switch old.Kind {
 	case offsetmap.PredecessorCSV:
-		return s.backToGroup("<GROUP>", at)
+		return backToGroup(s, "<GROUP>", at)
 	case offsetmap.PredecessorGroup:
-		return s.backToGroup(escape.Argument(old.Name), at)
+		return backToGroup(s, escape.Argument(old.Name), at)
 	case offsetmap.PredecessorConnector:
-		return s.backToConnector(old, at)
+		return backToConnector(s, old, at)
 	default:
 		return "", nil
 	}
 }
 
-func (s *session) backToGroup(group string, at []offsetmap.Position) (string, error) {
+func backToGroup(s *session.Session, group string, at []offsetmap.Position) (string, error) {
 	text, err := predecessor.EncodeCSV(at)
 	if err != nil {
 		return "", err
 	}
-	path := filepath.Join(s.dir, "way-back.csv")
+	path := filepath.Join(s.Dir, "way-back.csv")
 	command := "kafka-consumer-groups.sh --bootstrap-server " + escape.Argument(strings.Join(s.Source.Bootstrap, ","))
 	if s.Source.Properties != "" {
 		command += " --command-config " + escape.Argument(s.Source.Properties)
@@ -421,7 +424,7 @@ func (s *session) backToGroup(group string, at []offsetmap.Position) (string, er
 	return fmt.Sprintf("%s --group %s --reset-offsets --from-file %s --execute", command, group, escape.Argument(path)), migration.WriteFile(path, text)
 }
 
-func (s *session) backToConnector(old offsetmap.Predecessor, at []offsetmap.Position) (string, error) {
+func backToConnector(s *session.Session, old offsetmap.Predecessor, at []offsetmap.Position) (string, error) {
 	offsets, err := predecessor.ConnectOffsets(old, at)
 	if err != nil {
 		return "", err
@@ -430,7 +433,7 @@ func (s *session) backToConnector(old offsetmap.Predecessor, at []offsetmap.Posi
 	if err != nil {
 		return "", err
 	}
-	path := filepath.Join(s.dir, "way-back.json")
+	path := filepath.Join(s.Dir, "way-back.json")
 	worker, _, _ := strings.Cut(old.Location, ",")
 	base := worker + "/connectors/" + url.PathEscape(old.Name)
 	return fmt.Sprintf("curl -f -X PATCH -H 'Content-Type: application/json' %s -d @%s &&\n    curl -f -X PUT %s",
@@ -482,9 +485,9 @@ func (h *handBack) askedForSavepoint() []string {
 
 // rewriteSavepoint writes the rollback offsets into a savepoint. Checks that need no cluster
 // run first, before the rollback changes anything.
-func (a *app) rewriteSavepoint(ctx context.Context, s *session, plan *offsetmap.Plan, to handBack) error {
+func (a *app) rewriteSavepoint(ctx context.Context, s *session.Session, plan *offsetmap.Plan, to handBack) error {
 	request := migration.SavepointFailback{
-		From: cmp.Or(to.from, s.Positions.Savepoint, plannedSavepoint(plan)), To: to.savepoint, Acceptances: s.AcceptedBack(),
+		From: cmp.Or(to.from, s.Positions.Savepoint, plannedSavepoint(plan)), To: to.savepoint, Acceptances: s.Accepted(config.OfRollback),
 		Read:                []flinkstate.Option{flinkstate.WithPathMap(s.Positions.PathMap)},
 		WithoutCommittables: to.withoutCommittables, Cluster: s.Positions.Cluster,
 		FlinkStopped: to.attested(),
@@ -494,22 +497,22 @@ func (a *app) rewriteSavepoint(ctx context.Context, s *session, plan *offsetmap.
 	}
 	again := to.askedForSavepoint()
 	if err := request.Check(); err != nil {
-		return &hintedError{err: fmt.Errorf("rollback refused, nothing was changed: %w", err), next: again}
+		return &hintedError{Err: fmt.Errorf("rollback refused, nothing was changed: %w", err), Next: again}
 	}
 	if inAStore(request.From) {
 		to.from = "FOLDER"
-		return &hintedError{err: fmt.Errorf("nothing was changed: only a local savepoint can be rewritten; copy all files of %s to a local directory", escape.Argument(request.From)), next: to.askedForSavepoint()}
+		return &hintedError{Err: fmt.Errorf("nothing was changed: only a local savepoint can be rewritten; copy all files of %s to a local directory", escape.Argument(request.From)), Next: to.askedForSavepoint()}
 	}
 	boundary, err := a.boundaryOf(ctx, s, plan)
 	if err != nil {
 		return err
 	}
 	if boundary == nil {
-		return &blockedError{err: errors.New("the rollback is done, and no savepoint was written: the connector never ran, so there are no rollback offsets; start Flink from the savepoint as it is")}
+		return &blockedError{Err: errors.New("the rollback is done, and no savepoint was written: the connector never ran, so there are no rollback offsets; start Flink from the savepoint as it is")}
 	}
-	written, err := s.steps.RewriteSavepoint(ctx, plan, boundary, request)
+	written, err := s.Steps.RewriteSavepoint(ctx, plan, boundary, request)
 	if err != nil {
-		return s.handBackAgain(err, again)
+		return handBackAgain(s, err, again)
 	}
 	return a.printValue(written, func(w io.Writer) { rewrittenTable(w, written, a.twoWouldWrite(plan, written.ResumePending)) })
 }
@@ -517,9 +520,9 @@ func (a *app) rewriteSavepoint(ctx context.Context, s *session, plan *offsetmap.
 // groupInstead points to --commit-group, for a plan that has no savepoint.
 func (h *handBack) groupInstead(plan *offsetmap.Plan) error {
 	return &hintedError{
-		err:  &blockedError{err: errors.New("rollback refused, nothing was changed: the plan was made from a consumer group, so the job's savepoint is not known")},
-		next: (&handBack{group: plan.Body.Group.ID, flinkStopped: h.flinkStopped, reason: h.reason, by: h.by, cmd: h.cmd}).asked(),
-		when: ", to commit the rollback offsets to that group",
+		Err:  &blockedError{Err: errors.New("rollback refused, nothing was changed: the plan was made from a consumer group, so the job's savepoint is not known")},
+		Next: (&handBack{group: plan.Body.Group.ID, flinkStopped: h.flinkStopped, reason: h.reason, by: h.by, cmd: h.cmd}).asked(),
+		When: ", to commit the rollback offsets to that group",
 	}
 }
 

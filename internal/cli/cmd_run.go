@@ -24,6 +24,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -74,17 +76,19 @@ func (g *guide) lookAhead(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer s.close()
-	request, err := s.earlyRequest(ctx)
+	defer s.Close()
+	request, err := s.EarlyRequest(ctx)
 	if err != nil {
 		return err
 	}
-	found, err := g.foresee(ctx, s, request)
+	report, err := s.Foresee(ctx, request)
 	if err != nil {
 		return err
 	}
+	found := report.Findings
+	g.topics = report.Topics
 	if !stopObserved(s.Migration) { // the operator attests these at step 5, with the stop
-		found = exceptChecks(found, checkAutoRestart, checkCheckpointing)
+		found = exceptChecks(found, session.CheckAutoRestart, session.CheckCheckpointing)
 	}
 	if err := g.blockedBy(found); err != nil {
 		return err
@@ -95,7 +99,7 @@ func (g *guide) lookAhead(ctx context.Context) error {
 
 func (g *guide) blockedBy(findings []offsetmap.Finding) error {
 	if err := preflight.Blocked(findings); err != nil {
-		return &hintedError{err: fmt.Errorf("run: step %d: %w", g.at, err), next: []string{"run"}, when: ", after you fix the findings"}
+		return &hintedError{Err: fmt.Errorf("run: step %d: %w", g.at, err), Next: []string{"run"}, When: ", after you fix the findings"}
 	}
 	return nil
 }
@@ -121,7 +125,7 @@ func (g *guide) deployed(ctx context.Context) error {
 }
 
 func (g *guide) rehearseOrSkip(ctx context.Context) error {
-	if at, passed := rehearsed(g.read); passed {
+	if at, passed := session.Rehearsed(g.read); passed {
 		g.say("passed at %s, with these clusters and this config", at)
 		return nil
 	}
@@ -169,8 +173,8 @@ func (g *guide) stopJob(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if setupOf(m) != setupOf(g.read) || m.State.Dir != g.read.State.Dir {
-		return &blockedError{err: fmt.Errorf("run: the clusters, topics, connector or state.dir in %s have changed since they were checked", g.file), next: []string{"run"}}
+	if session.SetupOf(m) != session.SetupOf(g.read) || m.State.Dir != g.read.State.Dir {
+		return &blockedError{Err: fmt.Errorf("run: the clusters, topics, connector or state.dir in %s have changed since they were checked", g.file), Next: []string{"run"}}
 	}
 	g.read = m
 	origin := offsetmap.FromSavepoint
@@ -181,7 +185,7 @@ func (g *guide) stopJob(ctx context.Context) error {
 	missing := exceptChecks(m.Attest.CheckFor(origin), offsetmap.CheckSinkNone)
 	if m.Attest.By != nil { // the plan observes the other attestations
 		missing = slices.DeleteFunc(missing, func(f offsetmap.Finding) bool {
-			return stopObserved(m) || !slices.Contains([]string{"attest/flink-stopped", "attest/predecessor-stopped", checkAutoRestart}, f.Check)
+			return stopObserved(m) || !slices.Contains([]string{"attest/flink-stopped", "attest/predecessor-stopped", session.CheckAutoRestart}, f.Check)
 		})
 	}
 	if err := g.blockedBy(missing); err != nil {
@@ -211,26 +215,26 @@ func (g *guide) advance(ctx context.Context, digest string) (*migration.CutoverR
 	if err != nil {
 		return nil, err
 	}
-	defer s.close()
-	if job, running := s.stillRunning(ctx); running {
+	defer s.Close()
+	if job, running := stillRunning(ctx, s); running {
 		err := fmt.Errorf("run: step %d: job %s is running, and the run command never stops it: stop it with a savepoint", g.at, job)
 		if digest != "" {
-			return nil, &hintedError{err: fmt.Errorf("%w: %w", migration.ErrDrift, err), next: []string{"run"}, when: ", after the job has stopped"}
+			return nil, &hintedError{Err: fmt.Errorf("%w: %w", migration.ErrDrift, err), Next: []string{"run"}, When: ", after the job has stopped"}
 		}
-		return nil, &blockedError{err: err, next: []string{"run"}}
+		return nil, &blockedError{Err: err, Next: []string{"run"}}
 	}
 	done, err := g.cutOver(ctx, s, cutoverFlags{approve: digest, by: g.by, neverStop: true})
 	if err == nil && digest != "" && done.Stage != migration.StageStarted {
-		err = &hintedError{err: fmt.Errorf("run: %w: the plan was replaced while you reviewed it", migration.ErrApproval), next: []string{"run"}, when: ", which prints the new plan"}
+		err = &hintedError{Err: fmt.Errorf("run: %w: the plan was replaced while you reviewed it", migration.ErrApproval), Next: []string{"run"}, When: ", which prints the new plan"}
 	}
 	return done, err
 }
 
 // stillRunning reports whether Flink says that the job runs. It asks for a few seconds, because
 // Flink caches its answers. The plan's checks report a state that is unknown.
-func (s *session) stillRunning(ctx context.Context) (flinkrest.Job, bool) {
+func stillRunning(ctx context.Context, s *session.Session) (flinkrest.Job, bool) {
 	for deadline := time.Now().Add(4 * time.Second); ; {
-		state, _ := s.steps.JobState(ctx)
+		state, _ := s.Steps.JobState(ctx)
 		if !state.Running || time.Now().After(deadline) || ctxtime.Sleep(ctx, 200*time.Millisecond) != nil {
 			return state.Job, state.Running
 		}
@@ -248,11 +252,11 @@ func (g *guide) proofIn(file string, plan *offsetmap.Plan) *migration.Proof {
 }
 
 func (g *guide) startAndProve(ctx context.Context) error {
-	plan, err := readPlan(g.read.State.Dir)
+	plan, err := session.ReadPlan(g.read.State.Dir)
 	if err != nil {
 		return err
 	}
-	if p := g.proofIn(proofFile, plan); p != nil && g.stage == migration.StageProven {
+	if p := g.proofIn(statedir.Proof, plan); p != nil && g.stage == migration.StageProven {
 		g.say("proven at %s: %d records", p.CreatedAt, p.Records)
 		return nil
 	}
@@ -275,11 +279,11 @@ func (g *guide) startAndProve(ctx context.Context) error {
 }
 
 func (g *guide) proveRestart(ctx context.Context) error {
-	plan, err := readPlan(g.read.State.Dir)
+	plan, err := session.ReadPlan(g.read.State.Dir)
 	if err != nil {
 		return err
 	}
-	if p := g.proofIn(afterRestartFile, plan); p != nil && p.Restart != nil && len(p.Restart.Open) == 0 {
+	if p := g.proofIn(statedir.RestartProof, plan); p != nil && p.Restart != nil && len(p.Restart.Open) == 0 {
 		g.say("proven at %s", p.CreatedAt)
 		return nil
 	}
@@ -288,7 +292,7 @@ func (g *guide) proveRestart(ctx context.Context) error {
 		return nil
 	}
 	// A second mark would hide a restart that has happened since the first.
-	if mark, err := migration.ReadRestartMark(filepath.Join(g.read.State.Dir, restartFile)); err == nil && mark.Plan == plan.Digest {
+	if mark, err := migration.ReadRestartMark(filepath.Join(g.read.State.Dir, statedir.RestartMark)); err == nil && mark.Plan == plan.Digest {
 		g.say("marked at %s", mark.CreatedAt)
 	} else if err := g.do(ctx, "watch", "--mark-restart", "--within", g.within.String()); err != nil {
 		return err
@@ -420,22 +424,22 @@ func (g *guide) resume(ctx context.Context) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	defer s.close()
+	defer s.Close()
 	if len(s.Earlier) > 0 {
-		return 0, &blockedError{err: errors.New("run: only the first wave of topics is guided; docs/waves.md describes the steps of a later wave"), next: []string{"status"}}
+		return 0, &blockedError{Err: errors.New("run: only the first wave of topics is guided; docs/waves.md describes the steps of a later wave"), Next: []string{"status"}}
 	}
-	if rehearsalLeft(s.Migration) {
+	if session.RehearsalLeft(s.Migration) {
 		if err := g.do(ctx, "rehearse", "--cleanup"); err != nil {
 			return 0, err
 		}
 	}
-	plan, err := readPlan(s.dir)
-	if errors.Is(err, errNoPlan) {
+	plan, err := session.ReadPlan(s.Dir)
+	if errors.Is(err, session.ErrNoPlan) {
 		return 1, nil
 	} else if err != nil {
 		return 0, err
 	}
-	status, err := s.steps.Status(ctx, plan)
+	status, err := s.Steps.Status(ctx, plan)
 	if err != nil {
 		return 0, err
 	}
@@ -448,13 +452,13 @@ func (g *guide) resume(ctx context.Context) (int, error) {
 		return stepStart, nil
 	}
 	if status.Stage == migration.StageFailed {
-		return 0, &hintedError{err: fmt.Errorf("run: %w", status.Err()), next: []string{"status"}, when: ", which says what to do"}
+		return 0, &hintedError{Err: fmt.Errorf("run: %w", status.Err()), Next: []string{"status"}, When: ", which says what to do"}
 	}
 	err = fmt.Errorf("run: cannot continue from the stage %s", status.Stage)
 	if why := status.Err(); why != nil {
-		return 0, &hintedError{err: fmt.Errorf("%w: %w", err, why), next: []string{"status"}}
+		return 0, &hintedError{Err: fmt.Errorf("%w: %w", err, why), Next: []string{"status"}}
 	}
-	return 0, &blockedError{err: err, next: []string{"status"}}
+	return 0, &blockedError{Err: err, Next: []string{"status"}}
 }
 
 // say prints part of the dialogue. Unlike a note, it is never suppressed by --quiet.
@@ -501,7 +505,7 @@ func (g *guide) ask(ctx context.Context, question string, wanted ...string) (str
 	switch {
 	case ctx.Err() != nil:
 		g.say("")
-		return "", &hintedError{err: fmt.Errorf("run: stopped at step %d: %w", g.at, ctx.Err()), next: []string{"run"}}
+		return "", &hintedError{Err: fmt.Errorf("run: stopped at step %d: %w", g.at, ctx.Err()), Next: []string{"run"}}
 	case answer == "":
 		why = "no answer"
 	case slices.Contains(wanted, "sha256:"+answer):
@@ -513,7 +517,7 @@ func (g *guide) ask(ctx context.Context, question string, wanted ...string) (str
 		return answer, nil
 	}
 	g.say("")
-	return "", &blockedError{err: fmt.Errorf("run: stopped at step %d: %s", g.at, why), next: []string{"run"}}
+	return "", &blockedError{Err: fmt.Errorf("run: stopped at step %d: %s", g.at, why), Next: []string{"run"}}
 }
 
 // confirm asks for a yes, and saves the answer.
@@ -538,7 +542,7 @@ func (g *guide) keep(answer string) error {
 	if err != nil {
 		return err
 	}
-	text, err := json.Marshal(keptAnswer{g.at, answer, g.by, offsetmap.At(time.Now()), setupOf(g.read)})
+	text, err := json.Marshal(keptAnswer{g.at, answer, g.by, offsetmap.At(time.Now()), session.SetupOf(g.read)})
 	if err := errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o700)); err != nil {
 		return err
 	}
@@ -555,7 +559,7 @@ func (g *guide) answered() (found *keptAnswer, _ error) {
 	if err != nil {
 		return nil, err
 	}
-	setup := setupOf(g.read)
+	setup := session.SetupOf(g.read)
 	for one := range bytes.Lines(text) {
 		var a keptAnswer
 		if err := json.Unmarshal(one, &a); err != nil {

@@ -20,6 +20,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
@@ -91,7 +93,7 @@ func (a *app) connectTopics(ctx context.Context, f topicsFlags) error {
 		return fmt.Errorf("target.bootstrap: %w", err)
 	}
 	defer client.Close()
-	a.tellProperties(m.TargetCluster)
+	a.options().LogProperties(m.TargetCluster)
 	if err := m.TargetCluster.Reach(ctx, client); err != nil {
 		return err
 	}
@@ -190,7 +192,7 @@ func (a *app) tellTopics(look preflight.ConnectTopicsLook, missing []preflight.I
 		for _, t := range missing {
 			names = append(names, t.Name)
 		}
-		return &blockedError{err: fmt.Errorf("topics: missing: %s", strings.Join(names, ", ")), next: []string{"topics", "--create"}}
+		return &blockedError{Err: fmt.Errorf("topics: missing: %s", strings.Join(names, ", ")), Next: []string{"topics", "--create"}}
 	}
 	a.next(cutoverOf(a.read))
 	return nil
@@ -218,12 +220,12 @@ or a task is FAILED.`,
 			if err != nil {
 				return err
 			}
-			defer s.close()
-			plan, err := readPlan(s.dir)
-			if err != nil && !errors.Is(err, errNoPlan) {
+			defer s.Close()
+			plan, err := session.ReadPlan(s.Dir)
+			if err != nil && !errors.Is(err, session.ErrNoPlan) {
 				return err
 			}
-			status, err := s.steps.Status(ctx, plan)
+			status, err := s.Steps.Status(ctx, plan)
 			if err != nil {
 				return err
 			}
@@ -234,8 +236,8 @@ or a task is FAILED.`,
 				status.Next = migration.NextStep{Command: []string{"show"}, Why: readFirst}
 			}
 			if status.Stage == migration.StageProven {
-				open := journaledOf(s.dir, status.Plan).open
-				status.Next = s.afterTheProof(plan, status, open)
+				open := session.JournaledOf(s.Dir, status.Plan).Open
+				status.Next = afterTheProof(s, plan, status, open)
 				if len(open) > 0 {
 					status.Stage, status.Why = migration.StageRunning, []string{"the connector is RUNNING; an earlier proof found every record, but the last proof did not"}
 				}
@@ -255,7 +257,7 @@ or a task is FAILED.`,
 
 // beforeTheStop returns the next step while the old job still runs, which the library cannot know.
 func beforeTheStop(m *config.Migration) migration.NextStep {
-	if _, passed := rehearsed(m); passed {
+	if _, passed := session.Rehearsed(m); passed {
 		return migration.NextStep{Command: []string{cutoverOf(m)}, Why: "the rehearsal has passed; fill in the attest section first"}
 	}
 	return migration.NextStep{Command: []string{"rehearse"}, Why: "a rehearsal tries the migration while the old job runs"}
@@ -263,16 +265,16 @@ func beforeTheStop(m *config.Migration) migration.NextStep {
 
 // afterTheProof returns the next step after a proof, using files that the library does not
 // know. An unreadable file counts as absent: the step that needs it reports the error.
-func (s *session) afterTheProof(plan *offsetmap.Plan, status *migration.Status, open map[string]string) migration.NextStep {
-	restart, err := migration.ReadProof(filepath.Join(s.dir, afterRestartFile))
+func afterTheProof(s *session.Session, plan *offsetmap.Plan, status *migration.Status, open map[string]string) migration.NextStep {
+	restart, err := migration.ReadProof(filepath.Join(s.Dir, statedir.RestartProof))
 	if err != nil || restart.Plan != status.Plan {
 		restart = nil
 	}
-	restart = withJournal(s.dir, plan, restart)
-	mark, err := migration.ReadRestartMark(filepath.Join(s.dir, restartFile))
+	restart = session.WithJournal(s.Dir, plan, restart)
+	mark, err := migration.ReadRestartMark(filepath.Join(s.Dir, statedir.RestartMark))
 	marked := err == nil && mark.Plan == status.Plan
 	_, attested := s.Acceptance[migration.AcceptRestart]
-	list, _ := readKind[migration.AcceptanceList](filepath.Join(s.dir, acceptanceFile), migration.AcceptanceListKind)
+	list, _ := statedir.Read[migration.AcceptanceList](filepath.Join(s.Dir, statedir.Acceptance), migration.AcceptanceListKind)
 	again := []string{"watch", "--after-restart"}
 	switch {
 	case restart != nil && !restart.ShowsEveryRecord():
@@ -430,7 +432,7 @@ func (a *app) acls(ctx context.Context, missing bool) error {
 		}
 	}
 	if err == nil && missing && n > 0 {
-		return &blockedError{err: fmt.Errorf("acls: %d ACLs are missing", n), next: []string{"acls", "--missing"}}
+		return &blockedError{Err: fmt.Errorf("acls: %d ACLs are missing", n), Next: []string{"acls", "--missing"}}
 	}
 	return err
 }

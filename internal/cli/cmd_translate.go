@@ -16,9 +16,10 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
-	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -91,7 +92,7 @@ func (a *app) translateCommand() *cobra.Command {
 			case err != nil:
 				return err
 			case recording == nil:
-				return &blockedError{err: fmt.Errorf("there is no recording in %s; a recording can only be made while the source is available", t.dir), next: []string{"translate", "--record"}}
+				return &blockedError{Err: fmt.Errorf("there is no recording in %s; a recording can only be made while the source is available", t.dir), Next: []string{"translate", "--record"}}
 			}
 			return a.planTranslation(ctx, t, recording, o)
 		}))
@@ -123,7 +124,7 @@ func (a *app) keepRecording(ctx context.Context, t *translation, groups []string
 		}
 		s := last.Summary()
 		if s.Offsets == 0 {
-			return &blockedError{err: errors.New("nothing was recorded: none of the selected groups has a committed offset for the topics")}
+			return &blockedError{Err: errors.New("nothing was recorded: none of the selected groups has a committed offset for the topics")}
 		}
 		if err := t.write(last, recordingFile); err != nil {
 			return err
@@ -151,7 +152,7 @@ func (a *app) planTranslation(ctx context.Context, t *translation, recording *tr
 		return err
 	}
 	// Each plan is also kept under its digest, since it holds a backup.
-	if err := t.write(plan, translationFile(plan.Digest), planFile); err != nil {
+	if err := t.write(plan, translationFile(plan.Digest), statedir.Plan); err != nil {
 		return err
 	}
 	if err := t.journal(ctx, journal.Entry{Act: "translate", Phase: journal.PhaseDone, Plan: plan.Digest}); err != nil {
@@ -200,7 +201,7 @@ func (a *app) translationSteps() []*cobra.Command {
 		a.step("show", "Print the last translation plan", "show prints state.dir/translate/plan.json for review. It does not contact any cluster.",
 			"flinkmm2 -f migration.yaml translate apply --digest DIGEST",
 			a.translating(func(_ context.Context, t *translation) error {
-				plan, err := t.readPlan(planFile)
+				plan, err := t.readPlan(statedir.Plan)
 				if err != nil {
 					return err
 				}
@@ -220,7 +221,7 @@ consumers on the target first. Also stop any MirrorCheckpointConnector that sync
 		a.step("verify", "Check that the target's groups have the plan's offsets", "verify checks that the target's groups have exactly the offsets of the last plan. It writes nothing.",
 			"start the consumers on the target",
 			a.translating(func(ctx context.Context, t *translation) error {
-				plan, err := t.readPlan(planFile)
+				plan, err := t.readPlan(statedir.Plan)
 				if err == nil {
 					err = translate.Verify(ctx, t.to, plan)
 				}
@@ -251,7 +252,7 @@ func (a *app) groupsStep(name, short, long, next, held string, write func(contex
 		if plan.Digest != digest {
 			return fmt.Errorf("%w: the plan's digest is %s", migration.ErrApproval, plan.Digest)
 		}
-		release, err := lockFolder(ctx, t.dir, t.Connector.Name)
+		release, err := session.LockDir(ctx, t.dir, t.Connector.Name)
 		if err != nil {
 			return err
 		}
@@ -320,7 +321,7 @@ func (a *app) translating(do func(context.Context, *translation) error) func(con
 			return err
 		}
 		a.read = m
-		a.tellProperties(m.SourceCluster, m.TargetCluster)
+		a.options().LogProperties(m.SourceCluster, m.TargetCluster)
 		t := newTranslation(m)
 		if t.from, err = kgo.NewClient(m.SourceCluster.Options(m.Source.Bootstrap)...); err != nil {
 			return fmt.Errorf("source.bootstrap: %w", err)
@@ -406,7 +407,7 @@ func (t *translation) readPlan(name string) (*translate.Plan, error) {
 	path := filepath.Join(t.dir, name)
 	raw, err := userfile.ReadStored(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, &blockedError{err: fmt.Errorf("there is no translation plan %s", path), next: []string{"translate"}}
+		return nil, &blockedError{Err: fmt.Errorf("there is no translation plan %s", path), Next: []string{"translate"}}
 	} else if err != nil {
 		return nil, err
 	}
@@ -434,16 +435,5 @@ func (t *translation) write(document interface{ Encode() ([]byte, error) }, name
 // affects the migration's steps.
 func (t *translation) journal(ctx context.Context, e journal.Entry) error {
 	e.At, e.Connector, e.By, e.Tool = time.Now().UTC(), t.Connector.Name, osuser.Name(), &offsetmap.Tool{Name: program.Earlier, Version: version()}
-	return journal.NewFile(filepath.Join(t.dir, journalFile)).Append(ctx, e)
-}
-
-func lockFolder(ctx context.Context, dir, connector string) (release func(), _ error) {
-	if !localfs.Locks {
-		return func() {}, nil
-	}
-	held, err := lock.NewFile(filepath.Join(dir, lockFile)).Acquire(ctx, lock.Owner{Connector: connector, By: osuser.Name(), Since: offsetmap.At(time.Now())})
-	if err != nil {
-		return nil, err
-	}
-	return func() { _ = held.Release() }, nil // the lock is released at exit anyway
+	return journal.NewFile(filepath.Join(t.dir, statedir.Journal)).Append(ctx, e)
 }

@@ -20,6 +20,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -101,9 +103,9 @@ func (a *app) watch(ctx context.Context, f watchFlags) error {
 	if f.metricsAddr != "" {
 		a.metrics = metrics.NewWatch(time.Now)
 	}
-	return a.withPlan(ctx, func(s *session, plan *offsetmap.Plan) error {
+	return a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) error {
 		if f.duplicates.Value > 0 {
-			if err := s.steps.AcknowledgeDuplicates(ctx, plan, f.duplicates); err != nil {
+			if err := s.Steps.AcknowledgeDuplicates(ctx, plan, f.duplicates); err != nil {
 				return err
 			}
 			a.note("recorded in the journal: %s acknowledges %d duplicates", escape.Line(f.duplicates.By), f.duplicates.Value)
@@ -111,7 +113,7 @@ func (a *app) watch(ctx context.Context, f watchFlags) error {
 		p := a.progress()
 		o.Progress = p.Show
 		if a.metrics != nil {
-			at, stop, err := a.metrics.Serve(ctx, f.metricsAddr, s.connect, plan, s.Connector.Name)
+			at, stop, err := a.metrics.Serve(ctx, f.metricsAddr, s.Workers, plan, s.Connector.Name)
 			if err != nil {
 				return err
 			}
@@ -120,7 +122,7 @@ func (a *app) watch(ctx context.Context, f watchFlags) error {
 			o.Progress = func(w migration.WatchProgress) { a.metrics.Progress(w); p.Show(w) }
 		}
 		if f.resume {
-			o.Checkpoint = migration.FileCheckpoint(filepath.Join(s.dir, shardFile(checkpointFile, o.Shard)))
+			o.Checkpoint = migration.FileCheckpoint(filepath.Join(s.Dir, shardFile(statedir.Checkpoint, o.Shard)))
 		}
 		proof, err := a.watched(ctx, s, plan, o, f)
 		p.End()
@@ -135,8 +137,8 @@ func (a *app) watch(ctx context.Context, f watchFlags) error {
 		default: // the journal records no start
 			return notStarted(err)
 		}
-		err = a.proven(filepath.Join(s.dir, shardFile(proofFile, o.Shard)), proof, err)
-		if journaledOf(s.dir, plan.Digest).wentBack {
+		err = a.proven(filepath.Join(s.Dir, shardFile(statedir.Proof, o.Shard)), proof, err)
+		if session.JournaledOf(s.Dir, plan.Digest).RolledBack {
 			return afterRollback(err)
 		}
 		if err == nil && proof.Shard == nil && !f.mark {
@@ -148,31 +150,31 @@ func (a *app) watch(ctx context.Context, f watchFlags) error {
 
 // watched runs one watch, or follows. After each round it replaces proof.json and prints a
 // summary line.
-func (a *app) watched(ctx context.Context, s *session, plan *offsetmap.Plan, o migration.WatchOptions, all watchFlags) (*migration.Proof, error) {
+func (a *app) watched(ctx context.Context, s *session.Session, plan *offsetmap.Plan, o migration.WatchOptions, all watchFlags) (*migration.Proof, error) {
 	f := all.follow
 	switch {
 	case all.mark:
 		return a.markRestart(ctx, s, plan, o)
 	case all.after:
-		mark, err := migration.ReadRestartMark(filepath.Join(s.dir, restartFile))
+		mark, err := migration.ReadRestartMark(filepath.Join(s.Dir, statedir.RestartMark))
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, &hintedError{err: fmt.Errorf("watch --mark-restart was not run before the restart: %w", err), next: []string{"watch", "--mark-restart"}}
+			return nil, &hintedError{Err: fmt.Errorf("watch --mark-restart was not run before the restart: %w", err), Next: []string{"watch", "--mark-restart"}}
 		}
 		if err != nil {
 			return nil, err
 		}
-		proof, err := s.steps.AfterRestart(ctx, plan, mark, o)
+		proof, err := s.Steps.AfterRestart(ctx, plan, mark, o)
 		if proof == nil {
 			return nil, err
 		}
-		_, _, lost := a.keepProof(filepath.Join(s.dir, afterRestartFile), proof) // for the acceptance list
+		_, _, lost := a.keepProof(filepath.Join(s.Dir, statedir.RestartProof), proof) // for the acceptance list
 		return proof, errors.Join(err, lost)
 	case !f.on:
-		return s.steps.Watch(ctx, plan, o)
+		return s.Steps.Watch(ctx, plan, o)
 	}
-	path := filepath.Join(s.dir, shardFile(proofFile, o.Shard))
+	path := filepath.Join(s.Dir, shardFile(statedir.Proof, o.Shard))
 	last := path
-	proof, err := s.steps.Follow(ctx, plan, migration.FollowOptions{
+	proof, err := s.Steps.Follow(ctx, plan, migration.FollowOptions{
 		Every: f.every, For: f.length, BytesPerSecond: f.bytesPerSecond, Shard: o.Shard, Checkpoint: o.Checkpoint,
 		Round: func(p *migration.Proof, _ error) error {
 			if a.metrics != nil {
@@ -191,8 +193,8 @@ func (a *app) watched(ctx context.Context, s *session, plan *offsetmap.Plan, o m
 }
 
 // markRestart saves the state before a planned restart.
-func (a *app) markRestart(ctx context.Context, s *session, plan *offsetmap.Plan, o migration.WatchOptions) (*migration.Proof, error) {
-	mark, proof, err := s.steps.MarkRestart(ctx, plan, o)
+func (a *app) markRestart(ctx context.Context, s *session.Session, plan *offsetmap.Plan, o migration.WatchOptions) (*migration.Proof, error) {
+	mark, proof, err := s.Steps.MarkRestart(ctx, plan, o)
 	if err != nil {
 		return proof, err
 	}
@@ -200,7 +202,7 @@ func (a *app) markRestart(ctx context.Context, s *session, plan *offsetmap.Plan,
 	if err != nil {
 		return proof, err
 	}
-	path := filepath.Join(s.dir, restartFile)
+	path := filepath.Join(s.Dir, statedir.RestartMark)
 	if err := migration.WriteFile(path, document); err != nil {
 		return proof, err
 	}
@@ -239,7 +241,7 @@ func (a *app) proven(path string, proof *migration.Proof, verdict error) error {
 
 // hintedAt gives an error the library's next step as its hint.
 func hintedAt(next migration.NextStep, err error) error {
-	return &hintedError{err: err, next: next.Command, when: ": " + next.Why}
+	return &hintedError{Err: err, Next: next.Command, When: ": " + next.Why}
 }
 
 // screenRows is how many partitions leave room on a screen for what follows them.
@@ -455,7 +457,7 @@ func (a *app) mergeProofs(files []string) error {
 		return err
 	}
 	a.read = m
-	plan, err := readPlan(m.State.Dir)
+	plan, err := session.ReadPlan(m.State.Dir)
 	if err != nil {
 		return err
 	}
@@ -480,8 +482,8 @@ func (a *app) mergeProofs(files []string) error {
 	if err != nil {
 		return err
 	}
-	whole = withJournal(m.State.Dir, plan, whole)
-	return a.proven(filepath.Join(m.State.Dir, proofFile), whole, whole.Err())
+	whole = session.WithJournal(m.State.Dir, plan, whole)
+	return a.proven(filepath.Join(m.State.Dir, statedir.Proof), whole, whole.Err())
 }
 
 // asideFolder holds the proofs other than the current one. Next to proof.json, evidence and
@@ -501,7 +503,7 @@ func (a *app) keepProof(path string, proof *migration.Proof) (to string, stays *
 	if err != nil || before.Plan != proof.Plan { // no earlier proof of this plan exists
 		return path, nil, migration.WriteFile(path, document)
 	}
-	if outweighs(before, proof) && journaledOf(filepath.Dir(path), proof.Plan).wentBack {
+	if outweighs(before, proof) && session.JournaledOf(filepath.Dir(path), proof.Plan).RolledBack {
 		to, err = writeAside(path, "after-rollback-", document)
 		return to, before, err
 	}
@@ -558,5 +560,5 @@ func afterRollback(verdict error) error {
 	if status := migration.ExitStatus(verdict); status != migration.ExitNotProven && status != migration.ExitNoProgress {
 		return verdict
 	}
-	return &hintedError{err: verdict, next: []string{"status"}, when: ", which shows whether the connector is still stopped: the plan was rolled back"}
+	return &hintedError{Err: verdict, Next: []string{"status"}, When: ", which shows whether the connector is still stopped: the plan was rolled back"}
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -17,6 +16,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -47,29 +48,29 @@ start the connector.`,
 			if err != nil {
 				return err
 			}
-			defer s.close()
+			defer s.Close()
 			return a.widen(ctx, s)
 		})
 }
 
-func (a *app) widen(ctx context.Context, s *session) error {
-	known, err := s.plans()
+func (a *app) widen(ctx context.Context, s *session.Session) error {
+	known, err := plans(s)
 	if err != nil {
 		return err
 	}
-	file := filepath.Join(s.dir, planFile)
+	file := filepath.Join(s.Dir, statedir.Plan)
 	if n := len(s.Earlier); n > 0 {
 		file = s.Earlier[n-1]
 	}
 	plan := known[file]
 	if plan == nil {
-		return &blockedError{err: fmt.Errorf("%w: %s", errNoPlan, file), next: []string{"plan"}}
+		return &blockedError{Err: fmt.Errorf("%w: %s", session.ErrNoPlan, file), Next: []string{"plan"}}
 	}
-	beside, err := s.beside(ctx, plan, known)
+	beside, err := beside(ctx, s, plan, known)
 	if err != nil {
 		return err
 	}
-	done, err := s.steps.Reconfigure(ctx, plan, beside)
+	done, err := s.Steps.Reconfigure(ctx, plan, beside)
 	if err != nil {
 		return err
 	}
@@ -98,7 +99,7 @@ func (a *app) widen(ctx context.Context, s *session) error {
 		if err != nil {
 			return err
 		}
-		kept := filepath.Join(s.dir, "plan-"+short(content)+".json")
+		kept := filepath.Join(s.Dir, "plan-"+statedir.Hash(content)+".json")
 		if err := migration.WriteFile(kept, content); err != nil {
 			return err
 		}
@@ -133,7 +134,7 @@ state.dir/plan.json: it compares from the start of the wave.`,
 			if err != nil {
 				return err
 			}
-			defer s.close()
+			defer s.Close()
 			return a.goOn(ctx, s, approval)
 		})
 	cmd.Flags().StringVar(&digest, "digest", "", "digest of the plan to resume (required)")
@@ -144,8 +145,8 @@ state.dir/plan.json: it compares from the start of the wave.`,
 	return cmd
 }
 
-func (a *app) goOn(ctx context.Context, s *session, word migration.Approval) error {
-	known, err := s.plans()
+func (a *app) goOn(ctx context.Context, s *session.Session, word migration.Approval) error {
+	known, err := plans(s)
 	if err != nil {
 		return err
 	}
@@ -156,13 +157,13 @@ func (a *app) goOn(ctx context.Context, s *session, word migration.Approval) err
 		}
 	}
 	if plan == nil {
-		return &blockedError{err: fmt.Errorf("no plan in %s or in the migration file's earlier section has the digest %s", s.dir, word.Digest)}
+		return &blockedError{Err: fmt.Errorf("no plan in %s or in the migration file's earlier section has the digest %s", s.Dir, word.Digest)}
 	}
-	beside, err := s.beside(ctx, plan, known)
+	beside, err := beside(ctx, s, plan, known)
 	if err != nil {
 		return err
 	}
-	started, err := s.steps.ResumeWave(ctx, plan, word, beside)
+	started, err := s.Steps.ResumeWave(ctx, plan, word, beside)
 	if err != nil {
 		return err
 	}
@@ -172,8 +173,8 @@ func (a *app) goOn(ctx context.Context, s *session, word migration.Approval) err
 }
 
 // plans reads every plan in the state directory and under earlier, keyed by file.
-func (s *session) plans() (map[string]*offsetmap.Plan, error) {
-	files, err := filepath.Glob(filepath.Join(s.dir, "plan*.json"))
+func plans(s *session.Session) (map[string]*offsetmap.Plan, error) {
+	files, err := filepath.Glob(filepath.Join(s.Dir, "plan*.json"))
 	if err != nil {
 		return nil, err
 	}
@@ -188,27 +189,11 @@ func (s *session) plans() (map[string]*offsetmap.Plan, error) {
 	return out, nil
 }
 
-// earlierPlans reads the plans that the file names.
-func (s *session) earlierPlans() ([]*offsetmap.Plan, error) {
-	var out []*offsetmap.Plan
-	for i, file := range s.Earlier {
-		plan, err := migration.ReadPlan(file)
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil, usagef("earlier[%d]: there is no file %s", i, file)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("earlier[%d]: %w", i, err)
-		}
-		out = append(out, plan)
-	}
-	return out, nil
-}
-
 // beside returns the options for a step on the plan's wave: the waivers, and the plans of later
 // waves that were rolled back. The library validates those plans against the journal.
-func (s *session) beside(ctx context.Context, plan *offsetmap.Plan, known map[string]*offsetmap.Plan) (migration.ReconfigureOptions, error) {
-	o := migration.ReconfigureOptions{Acceptances: s.Accepted(func(a offsetmap.Acceptance) bool { return !config.OfRollback(a) && !config.OfRestore(a) })}
-	entries, err := journal.NewFile(filepath.Join(s.dir, journalFile)).Read(ctx)
+func beside(ctx context.Context, s *session.Session, plan *offsetmap.Plan, known map[string]*offsetmap.Plan) (migration.ReconfigureOptions, error) {
+	o := migration.ReconfigureOptions{Acceptances: s.Accepted(config.OfCutover)}
+	entries, err := journal.NewFile(filepath.Join(s.Dir, statedir.Journal)).Read(ctx)
 	if err != nil {
 		return o, err
 	}

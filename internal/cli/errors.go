@@ -21,8 +21,11 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -39,30 +42,15 @@ func usagef(format string, args ...any) error {
 	return &config.UsageError{Err: fmt.Errorf(format, args...)}
 }
 
-// blockedError reports that a step needs something else first, such as an earlier step or
-// the operator's decision. It holds the command to run next.
-type blockedError struct {
-	err  error
-	next []string // arguments of the next command; nil when there is none
-}
-
-func (e *blockedError) Error() string { return e.err.Error() }
-func (e *blockedError) Unwrap() error { return e.err }
-
-// hintedError is an error with the command to run next.
-type hintedError struct {
-	err  error
-	next []string // its arguments
-	when string   // what to do before, or what it does; empty when nothing
-}
-
-func (e *hintedError) Error() string { return e.err.Error() }
-func (e *hintedError) Unwrap() error { return e.err }
+type (
+	blockedError = hint.BlockedError
+	hintedError  = hint.NextError
+)
 
 // notStarted points to show, not to a start command that could be pasted. Typing the digest
 // confirms that the operator has reviewed the plan.
 func notStarted(err error) error {
-	return &hintedError{err: err, next: []string{"show"}, when: ": " + readFirst}
+	return &hintedError{Err: err, Next: []string{"show"}, When: ": " + readFirst}
 }
 
 const readFirst = "review the plan, then start it with the digest that the show command prints"
@@ -103,8 +91,8 @@ func exitStatus(err error) int {
 func (a *app) report(w io.Writer, command string, err error) {
 	term.Tell(w, program.Name+": "+a.fitted(err))
 	a.printWaivers(w, err)
-	if hint := a.hint(command, err); hint != "" {
-		term.Tell(w, "hint: "+escape.Line(hint))
+	if next := a.hint(command, err); next != "" {
+		term.Tell(w, "hint: "+escape.Line(next))
 	}
 }
 
@@ -161,7 +149,7 @@ func (a *app) hint(command string, err error) string {
 	case errors.As(err, &again):
 		return a.asTyped() + again.when
 	case errors.As(err, &hinted):
-		return a.command(hinted.next...) + hinted.when
+		return a.command(hinted.Next...) + hinted.When
 	case errors.Is(err, config.ErrNoMigration):
 		return program.Name + " init --help, if you have no migration file yet"
 	case errors.As(err, &usage) && usage.InFile:
@@ -171,10 +159,12 @@ func (a *app) hint(command string, err error) string {
 	case command == "compare":
 		return compareHint(err)
 	case errors.As(err, &waits):
-		if waits.next == nil {
+		if waits.Next == nil {
 			return ""
 		}
-		return a.command(waits.next...)
+		return a.command(waits.Next...)
+	case errors.Is(err, session.ErrNoVersion) && command == "lint":
+		return "the same command with --kafka VERSION"
 	case errors.As(err, &selector):
 		return a.selectorHint(command, selector)
 	case errors.As(err, &missing):
@@ -288,7 +278,7 @@ func (a *app) refusalHint(command string, e *migration.RefusedError) string {
 	case runs != "":
 		return program.Name + " explain " + runs
 	case has["journal/other-plan"] && slices.Contains([]string{"rollback", "commit-boundary", "hand-back", "old-savepoint"}, e.Act):
-		return a.command("rollback") + ", after you swap " + filepath.Join(a.read.State.Dir, planFile) + " with the plan that the finding names; plan --replace keeps replaced plans in the same directory"
+		return a.command("rollback") + ", after you swap " + filepath.Join(a.read.State.Dir, statedir.Plan) + " with the plan that the finding names; plan --replace keeps replaced plans in the same directory"
 	case e.Act == "commit-boundary":
 		return a.command("rollback") + ", which computes the rollback offsets again; then commit the new offsets"
 	case e.Act == "hand-back":
@@ -406,7 +396,7 @@ func (a *app) names() preflight.Names {
 		return preflight.Names{Program: program.Name}
 	}
 	if a.topics == nil {
-		if plan, err := readPlan(a.read.State.Dir); err == nil { // otherwise use the migration file's names
+		if plan, err := session.ReadPlan(a.read.State.Dir); err == nil { // otherwise use the migration file's names
 			a.topics = map[string]string{}
 			for _, r := range plan.Body.Rows {
 				a.topics[r.Topic] = r.TargetTopic

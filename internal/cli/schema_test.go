@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/testing/schematest"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -59,7 +60,7 @@ func followSchemas(dir string, before map[string]string) error {
 			migration.RestartMarkKind:    migration.RestartMarkSchema,
 			migration.CheckpointKind:     migration.CheckpointSchema,
 			migration.AcceptanceListKind: migration.AcceptanceListSchema,
-			preflightKind:                migration.PreflightSchema,
+			preflight.DocumentKind:       migration.PreflightSchema,
 			translate.PlanKind:           migration.TranslationPlanSchema,
 			translate.RecordingKind:      migration.TranslationRecordingSchema,
 			report.Kind:                  report.Schema,
@@ -76,13 +77,13 @@ func followSchemas(dir string, before map[string]string) error {
 
 func TestPositionsThatThisProgramWritesHaveTheMembersOfTheirSchema(t *testing.T) {
 	s := schematest.New(t, migration.PositionsSchema())
-	s.SameMembers(t, "group", reflect.TypeFor[groupPositions](), s.Def("ofGroup"))
+	s.SameMembers(t, "group", reflect.TypeFor[session.GroupPositions](), s.Def("ofGroup"))
 	s.SameMembers(t, "compared", reflect.TypeFor[comparedPositions](), s.Def("compared"))
 }
 
 func TestAPreflightHasTheMembersOfItsSchema(t *testing.T) {
 	s := schematest.New(t, migration.PreflightSchema())
-	s.SameMembers(t, "preflight", reflect.TypeFor[findingsDocument](), s.Root)
+	s.SameMembers(t, "preflight", reflect.TypeFor[preflight.Document](), s.Root)
 	s.SameMembers(t, "latest", reflect.TypeFor[preflight.Latest](), s.Def("latest"))
 	s.SameMembers(t, "remedy", reflect.TypeFor[preflight.Remedy](), s.Def("remedy"))
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 )
 
 // jobCommand controls a Flink job that really copies the topic orders.
@@ -59,7 +60,7 @@ func jobCommand(ts *testscript.TestScript, neg bool, args []string) {
 		n := 1000
 		repeat(ts, func(ctx context.Context) bool { n++; return s.stage.source.produce(ctx, "orders", 1, n, n+1) == nil })
 	case "stop-when-asked":
-		path := ts.MkAbs("state/" + journalFile)
+		path := ts.MkAbs("state/" + statedir.Journal)
 		repeat(ts, func(context.Context) bool {
 			text, _ := os.ReadFile(path)
 			if !bytes.Contains(text, []byte(`"stop-job"`)) {

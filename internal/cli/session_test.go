@@ -26,6 +26,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 )
@@ -320,10 +322,10 @@ func TestAnUnfinishedRollbackDoesNotCount(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for _, phase := range []journal.Phase{journal.PhaseBegin, journal.PhaseDone, journal.PhaseBegin, journal.PhaseFailed} {
-		if err := journal.NewFile(filepath.Join(dir, journalFile)).Append(t.Context(), journal.Entry{Act: "rollback", Phase: phase, Plan: "a"}); err != nil {
+		if err := journal.NewFile(filepath.Join(dir, statedir.Journal)).Append(t.Context(), journal.Entry{Act: "rollback", Phase: phase, Plan: "a"}); err != nil {
 			t.Fatal(err)
 		}
-		if got := journaledOf(dir, "a").wentBack; got != (phase == journal.PhaseDone) {
+		if got := session.JournaledOf(dir, "a").RolledBack; got != (phase == journal.PhaseDone) {
 			t.Errorf("after %s it has gone back: %t", phase, got)
 		}
 	}
@@ -334,10 +336,10 @@ func TestAnOlderJournalTellsOpenWatchesByTheirDetail(t *testing.T) {
 	for outcome, want := range map[string]string{"restart-not-proven": "", "failed": "failed"} {
 		dir := t.TempDir()
 		e := journal.Entry{Act: "watch", Phase: journal.PhaseFailed, Plan: "a", Detail: outcome + ": 3 of 3 records copied"}
-		if err := journal.NewFile(filepath.Join(dir, journalFile)).Append(t.Context(), e); err != nil {
+		if err := journal.NewFile(filepath.Join(dir, statedir.Journal)).Append(t.Context(), e); err != nil {
 			t.Fatal(err)
 		}
-		if got := journaledOf(dir, "a").open[""]; got != want {
+		if got := session.JournaledOf(dir, "a").Open[""]; got != want {
 			t.Errorf("after a watch that was %s, open is %q, want %q", outcome, got, want)
 		}
 	}

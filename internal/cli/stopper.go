@@ -17,12 +17,13 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
 )
 
 // stopper returns the way in which the migration file stops the job. It returns nil for Flink's
 // REST API. in is nil unless a person can answer.
-func (a *app) stopper(s *session, in *bufio.Reader) (migration.Stopper, error) {
+func (a *app) stopper(s *session.Session, in *bufio.Reader) (migration.Stopper, error) {
 	wait := func(ctx context.Context, req migration.StopRequest) (string, error) {
 		return a.awaitStop(ctx, s, in, req)
 	}
@@ -55,7 +56,7 @@ func (a *app) stopper(s *session, in *bufio.Reader) (migration.Stopper, error) {
 			if status := cmd.ProcessState.ExitCode(); cmd.Process == nil || status == 126 || status == 127 { // a shell could not run it
 				return "", fmt.Errorf("%w: %w", migration.ErrNotStopped, err)
 			}
-			return s.afterFailedCommand(ctx, req, bytes.Contains(printed.Bytes(), []byte(flinkGaveUp)), err)
+			return afterFailedCommand(ctx, s, req, bytes.Contains(printed.Bytes(), []byte(flinkGaveUp)), err)
 		}
 		if found := savepointPath.FindAll(printed.Bytes(), -1); found != nil {
 			return string(found[len(found)-1]), nil
@@ -71,10 +72,10 @@ const flinkGaveUp = "Could not stop with a savepoint"
 // savepointPath matches the location of a savepoint in the output of a command.
 var savepointPath = regexp.MustCompile(`(?:[a-z][a-z0-9+.-]*:)?/[^\s"']*/savepoint-[0-9a-f]{6}-[0-9a-f]{12}`)
 
-var errStopUnseen = &blockedError{err: errors.New("without flink.rest, this program cannot see when the job stops")}
+var errStopUnseen = &blockedError{Err: errors.New("without flink.rest, this program cannot see when the job stops")}
 
 // awaitStop waits until somebody else has stopped the job, and returns the savepoint.
-func (a *app) awaitStop(ctx context.Context, s *session, in *bufio.Reader, req migration.StopRequest) (string, error) {
+func (a *app) awaitStop(ctx context.Context, s *session.Session, in *bufio.Reader, req migration.StopRequest) (string, error) {
 	how := fmt.Sprintf("stop the job now: flink stop --savepointPath %s %s", cmp.Or(s.Flink.SavepointDir, "<DIR>"), cmp.Or(req.Job.ID, "<JOB>"))
 	if req.Repeated {
 		how = "waiting for the job to stop; if no stop is in progress, " + how
@@ -87,7 +88,7 @@ func (a *app) awaitStop(ctx context.Context, s *session, in *bufio.Reader, req m
 		return a.answer(ctx, in, "When the job has stopped, type the path of its final savepoint"), ctx.Err()
 	}
 	for {
-		if state, err := s.steps.JobState(ctx); err != nil || !state.Running {
+		if state, err := s.Steps.JobState(ctx); err != nil || !state.Running {
 			return state.Savepoint, err
 		}
 		if err := ctxtime.Sleep(ctx, 200*time.Millisecond); err != nil {
@@ -99,7 +100,7 @@ func (a *app) awaitStop(ctx context.Context, s *session, in *bufio.Reader, req m
 // afterFailedCommand asks Flink what a failed stop command did. The command may have given up
 // while the savepoint was being written. Unless it asked Flink directly, an operator may also
 // stop the job later.
-func (s *session) afterFailedCommand(ctx context.Context, req migration.StopRequest, direct bool, failure error) (string, error) {
+func afterFailedCommand(ctx context.Context, s *session.Session, req migration.StopRequest, direct bool, failure error) (string, error) {
 	client, err := s.Flink.FlinkClient(s.Flink.REST)
 	if s.Flink.REST == "" || err != nil {
 		return "", failure
@@ -110,7 +111,7 @@ func (s *session) afterFailedCommand(ctx context.Context, req migration.StopRequ
 			return "", failure
 		}
 		checkpoints, err := client.Checkpoints(ctx, req.Job.ID)
-		state, unknown := s.steps.JobState(ctx)
+		state, unknown := s.Steps.JobState(ctx)
 		switch {
 		case state.Savepoint != "":
 			return state.Savepoint, nil

@@ -5,10 +5,13 @@ import (
 	"encoding/json"
 	"os"
 	"testing"
+
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 func TestFilesOfTheReleaseOpenWhole(t *testing.T) {
-	opensWhole[findingsDocument](t, "preflight.json", preflightKind)
+	opensWhole[preflight.Document](t, "preflight.json", preflight.DocumentKind)
 	opensWhole[rehearsal](t, "rehearsal-result.json", "Rehearsal")
 }
 
@@ -19,7 +22,7 @@ func opensWhole[T any](t *testing.T, name, kind string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := readKind[T](path, kind)
+	v, err := statedir.Read[T](path, kind)
 	if err != nil {
 		t.Fatal(err)
 	}

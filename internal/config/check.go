@@ -273,7 +273,5 @@ func (m *Migration) CheckPositions(p *Problems) {
 	}
 }
 
-// AcceptedBack returns the waivers that apply to a rollback.
-func (m *Migration) AcceptedBack() []offsetmap.Acceptance {
-	return m.Accepted(OfRollback)
-}
+// OfCutover reports whether a waiver applies to the plan and its start.
+func OfCutover(a offsetmap.Acceptance) bool { return !OfRollback(a) && !OfRestore(a) }

@@ -38,6 +38,9 @@ type ConnectorFile struct {
 	Warnings []userfile.Warning
 }
 
+// ErrNotDedicated is the error about a file that should have the form [Dedicated].
+var ErrNotDedicated = errors.New("this is not a properties file for connect-mirror-maker.sh: it names no clusters")
+
 var errNoConfig = errors.New("there are no settings in it")
 
 // ReadConnectors reads a connector config or mm2.properties. The content decides the form.

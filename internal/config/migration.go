@@ -15,6 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -184,16 +185,6 @@ func (m *Migration) StopAttested() bool {
 	return flink != nil && flink.Check() == nil || other != nil && other.Check() == nil
 }
 
-// UsageError reports a wrong command line or, if InFile is set, a wrong migration.yaml.
-type UsageError struct {
-	Err    error
-	InFile bool
-}
-
-func (e *UsageError) Error() string { return e.Err.Error() }
-
-func (e *UsageError) Unwrap() error { return e.Err }
-
 // Names returns the values for the placeholders of remedies. If topics is nil, the file's
 // topics are used.
 func (m *Migration) Names(topics map[string]string) preflight.Names {
@@ -236,3 +227,6 @@ func (m *Migration) OpenState() (string, error) {
 	}
 	return m.State.Dir, nil
 }
+
+// UsageError is the error about a wrong setting.
+type UsageError = hint.UsageError

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 )
 
 var (
@@ -111,7 +112,7 @@ func (m *Migration) resolveState(dir string) error {
 		if entries, _ := os.ReadDir(literal); len(entries) == 0 {
 			continue
 		}
-		if err == nil && exists(filepath.Join(expanded, PlanFile)) {
+		if err == nil && exists(filepath.Join(expanded, statedir.Plan)) {
 			return fmt.Errorf("%s has a plan, but there are also files in %s, where an earlier release kept them: set state.dir to the absolute path of the one to use", expanded, literal)
 		}
 		m.State.Dir = literal

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 )
 
 func touch(t *testing.T, elements ...string) {
@@ -56,12 +58,12 @@ func TestAStateDirectoryUnderItsLiteralNameStaysInUse(t *testing.T) {
 	t.Setenv("HOME", home)
 	t.Chdir(working)
 	for written, parent := range map[string]string{"~/a": dir, "$STATE/a": dir, "s3://b/a": dir, "file://" + home + "/b": working} {
-		touch(t, parent, written, PlanFile)
+		touch(t, parent, written, statedir.Plan)
 		if m, err := withState(dir, written); err != nil || m.State.Dir != filepath.Join(parent, written) || len(m.Warnings) != 1 {
 			t.Errorf("%s: %s, %q, %v", written, m.State.Dir, m.Warnings, err)
 		}
 	}
-	touch(t, home, "a", PlanFile)
+	touch(t, home, "a", statedir.Plan)
 	if _, err := withState(dir, "~/a"); err == nil || !strings.Contains(err.Error(), home+"/a has a plan, but there are also files in "+dir+"/~/a") {
 		t.Errorf("with a plan in both: %v", err)
 	}

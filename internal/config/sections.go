@@ -16,13 +16,11 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
-
-// PlanFile is the name of the plan in state.dir.
-const PlanFile = "plan.json"
 
 // AttestSection holds the attestations.
 type AttestSection struct {
@@ -61,10 +59,10 @@ func signed[T any](a *offsetmap.Attestation[T], by string) {
 }
 
 // checkAttest refuses invalid values only until a plan exists. A plan has its own
-// attestations, and a typo in the file must not block its rollback. session.request
-// validates them again for a new plan.
+// attestations, and a typo in the file must not block its rollback. They are
+// validated again for a new plan.
 func (m *Migration) checkAttest(p *Problems) {
-	if _, err := os.Stat(filepath.Join(m.State.Dir, PlanFile)); errors.Is(err, fs.ErrNotExist) && !m.NoPositions && !m.GoingBack {
+	if _, err := os.Stat(filepath.Join(m.State.Dir, statedir.Plan)); errors.Is(err, fs.ErrNotExist) && !m.NoPositions && !m.GoingBack {
 		*p = append(*p, m.Misspelled()...)
 	}
 }

@@ -1,0 +1,123 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/assess"
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// AskCluster calls do with a temporary client of the cluster.
+func AskCluster(ctx context.Context, c config.Cluster, bootstrap []string, do func(*kadm.Client) error) error {
+	client, err := kgo.NewClient(c.Options(bootstrap)...)
+	if err != nil {
+		return fmt.Errorf("%s: %w", c.Side, err)
+	}
+	defer client.Close()
+	if err := c.Reach(ctx, client); err != nil {
+		return err
+	}
+	if err := do(kadm.NewClient(client)); err != nil {
+		return fmt.Errorf("%s: %w", c.Side, err)
+	}
+	return nil
+}
+
+// ImpatientWorkers returns a Connect client that fails early instead of retrying for long. It is
+// for reads from an address that may be wrong.
+func (o Options) ImpatientWorkers(c config.ConnectSection) (*connectrest.Client, error) {
+	client, err := c.ConnectClient(c.URLs, connectrest.WithRetry(connectrest.RetryPolicy{Budget: 7 * time.Second, MaxPause: time.Second}),
+		connectrest.WithLogger(o.loggerOf(FromConnect)))
+	if err != nil {
+		return nil, fmt.Errorf("connect: %w", err)
+	}
+	return client, nil
+}
+
+// AskWorker fills in the workers' version and their validation of a config.
+func (o Options) AskWorker(ctx context.Context, c config.ConnectSection, config connectrest.Config, into *preflight.LintOptions) error {
+	client, err := o.ImpatientWorkers(c)
+	if err != nil {
+		return err
+	}
+	first, cancel := context.WithTimeout(ctx, FirstAnswer)
+	defer cancel()
+	plugins, err := client.Plugins(first)
+	if err != nil {
+		return err
+	}
+	facts := preflight.Facts{Plugins: offsetmap.Known(plugins)}
+	if into.Version, err = facts.MirrorVersion(); err != nil {
+		return fmt.Errorf("%w: %w", ErrNoVersion, err)
+	}
+	class := userfile.Trim(config["connector.class"])
+	if !connectrest.IsMirrorSource(class) {
+		return nil // connector/class blocks, and a worker would validate against another class
+	}
+	validation, err := client.Validate(ctx, class, config)
+	if err != nil {
+		return err
+	}
+	into.Keys = validation.Keys
+	return nil
+}
+
+// WithName returns the config with the connector's name, which a worker requires.
+func WithName(config connectrest.Config, name string) connectrest.Config {
+	out := connectrest.Config{"name": name}
+	maps.Copy(out, config)
+	return out
+}
+
+// ErrNoVersion means that the workers' plugins do not show the version of MirrorMaker 2.
+var ErrNoVersion = errors.New("the version of MirrorMaker 2 is not known")
+
+// FirstAnswer limits the first request to a worker, also where packets are dropped instead of refused.
+const FirstAnswer = 10 * time.Second
+
+// FlinkClient returns a client of a JobManager or a history server.
+func (o Options) FlinkClient(access config.Access, url string) (*flinkrest.Client, error) {
+	return access.FlinkClient(url, flinkrest.WithLogger(o.loggerOf(FromFlink)))
+}
+
+// AddBrokers adds both clusters to a request, after it has tested their TLS and SASL settings.
+func AddBrokers(ctx context.Context, m *config.Migration, req *assess.Request) error {
+	req.Source, req.Target = m.SourceCluster.Options(m.Source.Bootstrap), m.TargetCluster.Options(m.Target.Bootstrap)
+	reached := func(*kadm.Client) error { return nil }
+	return errors.Join(AskCluster(ctx, m.SourceCluster, m.Source.Bootstrap, reached), AskCluster(ctx, m.TargetCluster, m.Target.Bootstrap, reached))
+}
+
+// Assess assesses the job of a migration. known maps source topics to their targets.
+func (o Options) Assess(ctx context.Context, m *config.Migration, known map[string]string) (*assess.Result, error) {
+	client, err := o.FlinkClient(m.Flink.Access, m.Flink.REST)
+	if err != nil {
+		return nil, hint.Usagef("flink: %w", err)
+	}
+	defer client.CloseIdleConnections()
+	req := assess.Request{Flink: client, Job: m.Job, Topics: known}
+	if err := AddBrokers(ctx, m, &req); err != nil {
+		return nil, err
+	}
+	return assess.Job(ctx, req)
+}
+
+// JobNamed takes text that has the form of a job id as an id, and any other text as a name.
+func JobNamed(text string) flinkrest.Job {
+	if id, err := flinkrest.ParseJobID(text); err == nil {
+		return flinkrest.Job{ID: id}
+	}
+	return flinkrest.Job{Name: text}
+}

@@ -1,0 +1,123 @@
+package session
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+
+	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// PathOf returns the path of a file in the state directory.
+func (s *Session) PathOf(name string) string { return filepath.Join(s.Dir, name) }
+
+// Journal returns the migration's journal.
+func (s *Session) Journal() *journal.File { return journal.NewFile(s.PathOf(statedir.Journal)) }
+
+// A Document is a stored file that encodes itself.
+type Document interface{ Encode() ([]byte, error) }
+
+// Save writes a document to the state directory.
+func (s *Session) Save(name string, d Document) error {
+	text, err := d.Encode()
+	if err != nil {
+		return err
+	}
+	return migration.WriteFile(s.PathOf(name), text)
+}
+
+// ErrNoPlan means that the state directory has no plan.
+var ErrNoPlan = errors.New("there is no plan yet")
+
+// ReadPlan reads the plan in a state directory. If there is none, the error wraps [ErrNoPlan].
+func ReadPlan(dir string) (*offsetmap.Plan, error) {
+	plan, err := migration.ReadPlan(filepath.Join(dir, statedir.Plan))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, &hint.BlockedError{Err: fmt.Errorf("%w: %w", ErrNoPlan, err), Next: []string{"plan"}}
+	}
+	return plan, err
+}
+
+// Journaled is what the journal records about a plan. It only selects hints and file names.
+// Package migration decides whether a step is allowed.
+type Journaled struct {
+	Applied    bool // its offsets were read back
+	Started    bool // a start was begun
+	RolledBack bool // the last rollback completed
+	// Open holds, by shard, the outcome of each watch that did not find every record, unless a later
+	// watch did.
+	Open map[string]string
+}
+
+// JournaledOf returns an empty result if the journal cannot be read. Each step reports that itself.
+func JournaledOf(dir, digest string) (j Journaled) {
+	j.Open = map[string]string{}
+	for _, e := range entriesIn(dir) {
+		switch {
+		case e.Plan != digest:
+		case (e.Act == "apply" || e.Act == "verify") && e.Phase == journal.PhaseDone:
+			j.Applied = true
+		case e.Act == "start":
+			j.Started = true
+		case e.Act == "rollback":
+			j.RolledBack = e.Phase == journal.PhaseDone
+		case e.Act == "acknowledge-duplicates":
+			maps.DeleteFunc(j.Open, func(_, outcome string) bool { return outcome == "too-many-repeated" })
+		case e.Act != "watch":
+		case e.Phase != journal.PhaseDone && !(&migration.Proof{Outcome: e.ProofOutcome()}).ShowsEveryRecord():
+			j.Open[e.Shard] = cmp.Or(e.ProofOutcome(), "an error")
+		case e.Shard == "":
+			clear(j.Open)
+		default:
+			delete(j.Open, e.Shard)
+		}
+	}
+	return j
+}
+
+// WithJournal applies the duplicates that the journal acknowledges to a proof, which may be
+// nil. If the journal cannot be read, the plan's limit applies.
+func WithJournal(dir string, plan *offsetmap.Plan, p *migration.Proof) *migration.Proof {
+	return p.WithJournal(plan, entriesIn(dir))
+}
+
+// entriesIn reads the journal even after an interrupt, when the last round of a watch is saved.
+func entriesIn(dir string) []journal.Entry {
+	entries, _ := journal.NewFile(filepath.Join(dir, statedir.Journal)).Read(context.Background())
+	return entries
+}
+
+// RehearsalLeft reports whether a rehearsal may have anything on the clusters.
+func RehearsalLeft(m *config.Migration) bool {
+	_, err := os.Stat(filepath.Join(m.State.Dir, statedir.RehearsalLedger))
+	return err == nil
+}
+
+// Rehearsed returns when the migration, as it is set up now, passed its last rehearsal.
+func Rehearsed(m *config.Migration) (at offsetmap.Time, passed bool) {
+	var r struct {
+		CreatedAt offsetmap.Time `json:"createdAt"`
+		Setup     string         `json:"setup"`
+	}
+	text, err := userfile.ReadStored(filepath.Join(m.State.Dir, statedir.RehearsalResult))
+	passed = err == nil && json.Unmarshal(text, &r) == nil && r.Setup == SetupOf(m)
+	return r.CreatedAt, passed
+}
+
+// SetupOf hashes what a rehearsal or an answer depends on: the clusters, the workers, the topics
+// and the connector. It omits the savepoint and the attestations, which change during a cutover.
+func SetupOf(m *config.Migration) string {
+	return statedir.Hash(fmt.Appendf(nil, "%q %q %q %q %q", m.Source.Bootstrap, m.Target.Bootstrap, m.ConnectorURL(), m.Topics, map[string]string(m.Config.Redacted())))
+}

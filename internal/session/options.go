@@ -1,0 +1,75 @@
+package session
+
+import (
+	"cmp"
+	"fmt"
+	"log/slog"
+	"path"
+	"runtime/debug"
+	"slices"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// Options hold what the migration file does not say.
+type Options struct {
+	Logger    *slog.Logger   // nil logs nothing
+	Tool      offsetmap.Tool // see Program
+	StepsWith []migration.Option
+}
+
+// From is the key of the attribute that says which part has logged a record. The steps of package
+// migration log without it.
+const From = "from"
+
+// These are the values of [From].
+const (
+	FromWorkspace = "workspace" // the message is a sentence for the operator
+	FromConnect   = "connect"
+	FromFlink     = "flink"
+)
+
+func (o Options) loggerOf(part string) *slog.Logger {
+	return cmp.Or(o.Logger, slog.New(slog.DiscardHandler)).With(From, part)
+}
+
+// Notef logs a sentence for the operator.
+func (o Options) Notef(format string, args ...any) {
+	o.loggerOf(FromWorkspace).Info(fmt.Sprintf(format, args...)) //nolint:sloglint // see FromWorkspace
+}
+
+// Warnf logs a warning for the operator.
+func (o Options) Warnf(format string, args ...any) {
+	o.loggerOf(FromWorkspace).Warn(fmt.Sprintf(format, args...)) //nolint:sloglint // see FromWorkspace
+}
+
+// Program returns the name and version that stored files record. By default, they are those of the
+// program's main package.
+func (o Options) Program() offsetmap.Tool {
+	name, version := "flinkmm2", ""
+	if info, ok := debug.ReadBuildInfo(); ok && info.Path != "" {
+		name, version = path.Base(info.Path), strings.Trim(info.Main.Version, "()")
+	}
+	return offsetmap.Tool{Name: cmp.Or(o.Tool.Name, name), Version: cmp.Or(o.Tool.Version, version, "devel")}
+}
+
+// LogProperties logs the warnings about client properties files, and lists the ignored keys.
+func (o Options) LogProperties(all ...config.Cluster) {
+	for _, c := range all {
+		from := cmp.Or(c.Flag, c.Side+".properties")
+		var ignored []string
+		for _, n := range c.Props.Notes() {
+			if n.Warning {
+				o.Warnf("%s: %s", from, n)
+			} else if !slices.Contains(ignored, n.Key) {
+				ignored = append(ignored, n.Key)
+			}
+		}
+		if len(ignored) > 0 {
+			o.Notef("note: %s: these keys are ignored: %s", from, strings.Join(ignored, ", "))
+		}
+	}
+}

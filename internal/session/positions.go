@@ -1,0 +1,235 @@
+package session
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/predecessor"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// openPredecessor returns nil if the positions come from Flink.
+func (s *Session) openPredecessor(opts ...connectrest.Option) predecessor.Reader {
+	switch p := s.Positions; p.Kind() {
+	case offsetmap.PredecessorCSV:
+		return predecessor.CSV(p.File, p.Group)
+	case offsetmap.PredecessorGroup:
+		return predecessor.Group(kadm.NewClient(s.SourceClient), p.Group)
+	case offsetmap.PredecessorDriver:
+		return driverOf(s.TargetClient, p.File, p.Flow)
+	case offsetmap.PredecessorConnector, offsetmap.PredecessorReplicator:
+		workers, err := s.OpenOldWorkers(opts)
+		if err != nil { // the old workers' credentials may be gone, and watch and rollback do not need them
+			return func(context.Context) (predecessor.Reading, error) { return predecessor.Reading{}, err }
+		}
+		location := strings.Join(config.PlainURLs(s.OldWorkers()), ",")
+		if p.Kind() == offsetmap.PredecessorReplicator {
+			return predecessor.Replicator(workers, p.Connector, location)
+		}
+		return predecessor.Connector(workers, p.Connector, location)
+	default:
+		return nil
+	}
+}
+
+// driverOf reads the properties on each call, so that watch and rollback do not need the file.
+func driverOf(target *kgo.Client, file, name string) predecessor.Reader {
+	return func(ctx context.Context) (predecessor.Reading, error) {
+		f, err := config.ReadConnectors(file)
+		if err == nil && f.Form != config.Dedicated {
+			err = config.ErrNotDedicated
+		}
+		if err != nil {
+			return predecessor.Reading{}, fmt.Errorf("positions.file: %s: %w", file, err)
+		}
+		flow, err := preflight.DriverPredecessor(f.Configs[0], name)
+		if err != nil {
+			for _, w := range f.Warnings { // one of them may be the cause
+				err = fmt.Errorf("%w; %s", err, w)
+			}
+			return predecessor.Reading{}, fmt.Errorf("positions.flow: %s: %w", file, err)
+		}
+		return predecessor.Driver(target, flow)(ctx)
+	}
+}
+
+// PredecessorPositions is the Positions document of a predecessor.
+type PredecessorPositions struct {
+	APIVersion  string                `json:"apiVersion"`
+	Kind        string                `json:"kind"`
+	From        offsetmap.Origin      `json:"from"`
+	Predecessor offsetmap.Predecessor `json:"predecessor"`
+	State       string                `json:"state"`
+	Sources     []PredecessorSource   `json:"sources"`
+}
+
+// A PredecessorSource holds the offsets of a predecessor.
+type PredecessorSource struct {
+	Partitions []offsetmap.Position `json:"partitions"`
+}
+
+// GroupPositions is the Positions document of a consumer group. It has no
+// metadata version, no checkpoint and no operators.
+type GroupPositions struct {
+	APIVersion string               `json:"apiVersion"`
+	Kind       string               `json:"kind"`
+	From       offsetmap.Origin     `json:"from"`
+	Location   string               `json:"location"`
+	Sources    []GroupSource        `json:"sources"`
+	Movement   Movement             `json:"movement"`
+	Warnings   []flinkstate.Warning `json:"warnings"`
+}
+
+// A GroupSource holds the offsets of a group.
+type GroupSource struct {
+	flinkstate.GroupDescription
+	Kind       string               `json:"kind"`
+	Partitions []offsetmap.Position `json:"partitions"`
+}
+
+// Movement is the JSON form of a group's offset changes during a window.
+type Movement struct {
+	Verdict flinkstate.Stillness       `json:"verdict"`
+	Reason  string                     `json:"reason,omitempty"`
+	Window  string                     `json:"window"`
+	Moved   []move                     `json:"moved,omitempty"`
+	Gone    []offsetmap.TopicPartition `json:"gone,omitempty"`
+}
+
+type move struct {
+	offsetmap.TopicPartition
+	From   offsetmap.NextOffset `json:"from,omitzero"`
+	To     offsetmap.NextOffset `json:"to"`
+	FromAt offsetmap.Time       `json:"fromAt"`
+	ToAt   offsetmap.Time       `json:"toAt"`
+}
+
+// MovementOf returns the JSON form of m.
+func MovementOf(m flinkstate.Movement) Movement {
+	out := Movement{Verdict: m.Verdict, Reason: m.Reason, Window: m.Window.String(), Gone: m.Gone}
+	for _, one := range m.Moved {
+		out.Moved = append(out.Moved, move{one.TopicPartition, one.From, one.To, offsetmap.At(one.FromAt), offsetmap.At(one.ToAt)})
+	}
+	return out
+}
+
+// StillMoving returns an error if the group's offsets are still changing.
+func StillMoving(group string, m flinkstate.Movement) error {
+	if m.Verdict != flinkstate.Moving {
+		return nil
+	}
+	return &hint.BlockedError{Err: fmt.Errorf("offsets: the offsets of group %s changed within %s, so the job is running, whatever the group's state; stop the job first: %s", group, m.Window, m)}
+}
+
+// Encode returns the content of positions.json.
+func (p *PredecessorPositions) Encode() ([]byte, error) { return jsonfile.Encode(p) }
+
+// Encode returns the content of positions.json.
+func (p *GroupPositions) Encode() ([]byte, error) { return jsonfile.Encode(p) }
+
+// PositionsOfGroup returns the document of a group's offsets on the given brokers.
+func PositionsOfGroup(g *flinkstate.Group, m flinkstate.Movement, bootstrap []string) *GroupPositions {
+	return &GroupPositions{
+		APIVersion: offsetmap.APIVersion, Kind: migration.PositionsKind, From: offsetmap.FromGroup, Location: strings.Join(bootstrap, ","),
+		Sources:  []GroupSource{{GroupDescription: g.GroupDescription, Kind: "ConsumerGroup", Partitions: g.Positions}},
+		Movement: MovementOf(m), Warnings: g.Warnings,
+	}
+}
+
+// ReadPredecessor reads the previous replicator's offsets in the migration's topics. If that
+// replicator is still running, it returns the offsets with an error.
+func (s *Session) ReadPredecessor(ctx context.Context) (*PredecessorPositions, error) {
+	now, err := s.Predecessor(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("offsets: %w", err)
+	}
+	at := now.In(s.Topics)
+	var others english.ListBuilder
+	for _, p := range now.Positions {
+		if _, kept := slices.BinarySearchFunc(at, p, func(a, b offsetmap.Position) int { return a.Compare(b.TopicPartition) }); !kept {
+			others.Add("%s", p.TopicPartition)
+		}
+	}
+	if others.N > 0 {
+		s.Warnf("offsets outside the migration's topics are left out: %s", &others)
+	}
+	if len(at) == 0 {
+		return nil, fmt.Errorf("offsets: %s has %w in the migration's topics", now.Of, predecessor.ErrNoPosition)
+	}
+	p := &PredecessorPositions{
+		APIVersion: offsetmap.APIVersion, Kind: migration.PositionsKind, From: offsetmap.FromPredecessor,
+		Predecessor: now.Of, State: now.State, Sources: []PredecessorSource{{at}},
+	}
+	if runs, _ := now.Running.Get(); runs {
+		return p, &hint.BlockedError{Err: fmt.Errorf("offsets: %s has not stopped, so these offsets are not final: stop it first", now.Of)}
+	}
+	return p, nil
+}
+
+// ExportPositions saves the final offsets of a group or a predecessor. A cutover exports those of
+// a savepoint itself.
+func (s *Session) ExportPositions(ctx context.Context) error {
+	var positions Document
+	var err error
+	if s.Predecessor != nil {
+		positions, err = s.ReadPredecessor(ctx)
+	} else {
+		positions, err = s.readGroup(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	text, err := positions.Encode()
+	if err != nil {
+		return err
+	}
+	return s.KeepPositions(ctx, text)
+}
+
+func (s *Session) readGroup(ctx context.Context) (*GroupPositions, error) {
+	if s.GroupWindow > 0 {
+		s.Notef("note: reading group %s twice, %s apart", s.Positions.Group, s.GroupWindow)
+	}
+	reader := flinkstate.NewGroupReader(kadm.NewClient(s.SourceClient), flinkstate.WithRequestor(s.SourceClient))
+	group, movement, err := reader.Watch(ctx, s.GroupWindow, s.Positions.Group, s.Topics...)
+	if err != nil {
+		return nil, fmt.Errorf("offsets: %w", err)
+	}
+	return PositionsOfGroup(group, movement, s.Source.Bootstrap), StillMoving(s.Positions.Group, movement)
+}
+
+// KeepPositions writes positions.json, and records it in the journal.
+func (s *Session) KeepPositions(ctx context.Context, document []byte) error {
+	if err := migration.WriteFile(s.PathOf(statedir.Positions), document); err != nil {
+		return err
+	}
+	if err := s.Steps.RecordPositions(ctx, document); err != nil {
+		return err
+	}
+	s.Notef("written: %s", s.PathOf(statedir.Positions))
+	return nil
+}
+
+// TopicsOf returns the topics of the positions, sorted.
+func TopicsOf(positions []offsetmap.Position) []string {
+	seen := map[string]bool{}
+	for _, p := range positions {
+		seen[p.Topic] = true
+	}
+	return slices.Sorted(maps.Keys(seen))
+}

@@ -1,0 +1,189 @@
+package session
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+
+	"github.com/flinkmm2/flinkmm2/assess"
+	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+	"github.com/flinkmm2/flinkmm2/stores"
+)
+
+// Request returns the inputs of a plan, other than the clusters.
+func (s *Session) Request(ctx context.Context) (migration.PlanRequest, error) {
+	request, err := s.StatedRequest()
+	if err != nil || s.Positions.From != "savepoint" {
+		return request, err
+	}
+	if err := s.FindSavepoint(ctx); err != nil {
+		return request, err
+	}
+	if request.Snapshot, err = s.ReadSavepoint(ctx, s.Positions.Savepoint); err != nil {
+		return request, fmt.Errorf("%s: %w", cmp.Or(s.SavepointFlag, "positions.savepoint"), err)
+	}
+	return request, nil
+}
+
+// EarlyRequest is like Request, but also works while the job runs. If the migration file has no
+// savepoint, Flink takes one.
+func (s *Session) EarlyRequest(ctx context.Context) (migration.PlanRequest, error) {
+	if s.Positions.From != "savepoint" || s.StopAttested() {
+		return s.Request(ctx)
+	}
+	state, unknown := s.Steps.JobState(ctx) // the checks report why it is unknown
+	if s.Positions.Savepoint == "" {
+		var err error
+		if s.Positions.Savepoint = state.Savepoint; state.Running {
+			s.Positions.Savepoint, err = s.Steps.TakeSavepoint(ctx, state.Job, s.Flink.SavepointDir)
+		}
+		if err := cmp.Or(unknown, err); err != nil {
+			return migration.PlanRequest{}, err
+		}
+	}
+	request, err := s.Request(ctx)
+	if err == nil {
+		kind := request.Snapshot.Kind
+		request.Running = state.Running || s.Flink.REST == "" && (kind == flinkstate.KindSavepoint || kind == flinkstate.KindCheckpoint)
+	}
+	return request, err
+}
+
+// FindSavepoint fills in positions.savepoint with the savepoint that stopped the job, if it is empty.
+func (s *Session) FindSavepoint(ctx context.Context) error {
+	if s.Positions.Savepoint != "" {
+		return nil
+	}
+	switch state, err := s.Steps.JobState(ctx); {
+	case err != nil:
+		return err
+	case state.Running:
+		return &hint.BlockedError{Err: fmt.Errorf("job %s is still running, so there is no final savepoint yet", state.Job), Next: []string{"cutover", "--dry-run"}}
+	case state.Savepoint == "":
+		return config.InFile(s.Path, errors.New("positions.savepoint: missing: the job ended without a stop with savepoint, so give its last checkpoint"))
+	default:
+		s.Positions.Savepoint = state.Savepoint
+		return nil
+	}
+}
+
+// StatedRequest returns the inputs of a plan that the migration file states.
+func (s *Session) StatedRequest() (migration.PlanRequest, error) {
+	if wrong := s.Misspelled(); wrong != nil {
+		return migration.PlanRequest{}, config.InFile(s.Path, errors.Join(wrong...))
+	}
+	p := s.Positions
+	request := migration.PlanRequest{Group: p.Group, Source: p.Operator, Attestations: s.Attest.Attestations, Observe: s.Attest.By != nil}
+	if p.OfPredecessor() {
+		request.Group = "" // it is the predecessor's, not that of a Flink job
+	} else if p.From == "group" {
+		request.Origin = offsetmap.FromGroup
+	}
+	request.Acceptances = s.Accepted(config.OfCutover)
+	var err error
+	request.Earlier, err = s.earlierPlans()
+	return request, err
+}
+
+// ReadSavepoint reads a savepoint of the job, with the file's path map and cluster.
+func (s *Session) ReadSavepoint(ctx context.Context, at string) (*flinkstate.Snapshot, error) {
+	return ReadSavepoint(ctx, at, s.Positions.PathMap, s.Positions.Cluster, flinkstate.WithSinkFiles())
+}
+
+// ReadSavepoint reads the positions in a savepoint. If a cluster is named, only that cluster of
+// each DynamicKafkaSource is read.
+func ReadSavepoint(ctx context.Context, at string, pathMap map[string]string, cluster string, opts ...flinkstate.Option) (*flinkstate.Snapshot, error) {
+	snapshot, err := stores.ReadSavepoint(ctx, at, pathMap, stores.WithReadOptions(opts...))
+	if err != nil || cluster == "" {
+		return snapshot, err
+	}
+	return snapshot.InCluster(cluster)
+}
+
+// earlierPlans reads the plans that the file names.
+func (s *Session) earlierPlans() ([]*offsetmap.Plan, error) {
+	var out []*offsetmap.Plan
+	for i, file := range s.Earlier {
+		plan, err := migration.ReadPlan(file)
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil, hint.Usagef("earlier[%d]: there is no file %s", i, file)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("earlier[%d]: %w", i, err)
+		}
+		out = append(out, plan)
+	}
+	return out, nil
+}
+
+// These attestations matter only once the job has stopped.
+const (
+	CheckAutoRestart   = "attest/auto-restart-off"
+	CheckCheckpointing = "attest/checkpointing"
+)
+
+// Foresee returns the report that a preflight would give after the stop of the old job, whether or
+// not the job has already stopped. The connector need not exist.
+func (s *Session) Foresee(ctx context.Context, request migration.PlanRequest) (preflight.Report, error) {
+	if !request.Running && request.Snapshot != nil {
+		request.Assessment = &assess.Result{} // a stopped job has no metrics to assess
+	}
+	request.Running = true
+	report, err := s.Steps.Preflight(ctx, request)
+	if err != nil {
+		return report, fmt.Errorf("preflight: %w", err)
+	}
+	return report, nil
+}
+
+// ForeseeUnattested returns the warnings and blocking findings of [Session.Foresee], except those
+// about attestations that are still missing.
+func (s *Session) ForeseeUnattested(ctx context.Context, request migration.PlanRequest) ([]offsetmap.Finding, error) {
+	if len(request.Earlier) > 0 {
+		return nil, nil // the connector still copies the earlier waves, which the checks would refuse
+	}
+	assumed, err := ProofStandIns(s.Migration)
+	if err != nil {
+		return nil, err
+	}
+	stated := &request.Attestations
+	request.Observe, stated.Isolation, stated.MaxDuplicates = true, assumed.Isolation, assumed.MaxDuplicates
+	report, err := s.Foresee(ctx, request)
+	return slices.DeleteFunc(report.Findings, func(f offsetmap.Finding) bool {
+		return f.Severity == offsetmap.Info || f.Check == CheckAutoRestart || f.Check == CheckCheckpointing
+	}), err
+}
+
+// ProofStandIns returns the two attestations that affect a proof: the isolation level and the
+// duplicate limit. Their values come from the migration file, even if nobody has signed them yet.
+func ProofStandIns(m *config.Migration) (offsetmap.Attestations, error) {
+	level, err := preflight.ConsumerValue(m.Config, "isolation.level")
+	isolation := cmp.Or(offsetmap.Isolation(level), offsetmap.ReadUncommitted)
+	if given := m.Attest.Isolation; given != nil && given.Value != "" {
+		isolation = given.Value
+	} else if err != nil {
+		return offsetmap.Attestations{}, &hint.BlockedError{Err: fmt.Errorf("the proof needs the isolation level, and attest.isolation has no value: %w", err)}
+	}
+	var duplicates int64
+	if given := m.Attest.MaxDuplicates; given != nil {
+		duplicates = given.Value
+	}
+	return offsetmap.Attestations{Isolation: StandIn(isolation), MaxDuplicates: StandIn(duplicates)}, nil
+}
+
+// StandInName signs the attestations and the approval of a rehearsal, in place of a person's name.
+const StandInName = program.Earlier + " rehearse"
+
+// StandIn returns an attestation that is valid only for a rehearsal.
+func StandIn[T any](value T) *offsetmap.Attestation[T] {
+	return offsetmap.Attest(value, StandInName, "a stand-in: the old job does not write to scratch topics")
+}

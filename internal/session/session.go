@@ -1,0 +1,204 @@
+// Package session opens the clients, the locks and the state directory that a migration file
+// describes. Package workspace runs whole operations on a Session, and the program runs single steps on it.
+package session
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/kubelease"
+	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/migration/lock"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/predecessor"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// A Session is a migration file with open clients.
+type Session struct {
+	*config.Migration
+	Options
+	Dir          string // state.dir, which exists
+	Steps        *migration.Migration
+	StepOptions  []migration.Option // the options that Steps was created with
+	Workers      *connectrest.Client
+	Predecessor  predecessor.Reader // nil if the offsets are Flink's
+	SourceClient *kgo.Client
+	TargetClient *kgo.Client
+}
+
+// A Handle holds a Session, and shows nothing of it. The public type Workspace is defined as a
+// Handle, so that the program can use a Session and a Workspace as two views of one migration.
+type Handle struct{ s *Session }
+
+// HandleOf returns a handle of s.
+func HandleOf(s *Session) *Handle { return &Handle{s} }
+
+// Of returns the Session in a handle.
+func Of(h *Handle) *Session { return h.s }
+
+// Open creates the state directory and the clients. It tests the connection to each cluster that
+// has a properties file.
+func Open(ctx context.Context, m *config.Migration, o Options) (*Session, error) {
+	dir, err := m.OpenState()
+	if err != nil {
+		return nil, err
+	}
+	s := &Session{Migration: m, Options: o, Dir: dir}
+	if s.SourceClient, err = kgo.NewClient(m.SourceCluster.Options(m.Source.Bootstrap)...); err != nil {
+		return nil, fmt.Errorf("source.bootstrap: %w", err)
+	}
+	if s.TargetClient, err = kgo.NewClient(m.TargetCluster.Options(m.Target.Bootstrap)...); err != nil {
+		s.SourceClient.Close()
+		return nil, fmt.Errorf("target.bootstrap: %w", err)
+	}
+	if err := s.connect(ctx); err != nil {
+		s.Close()
+		return nil, err
+	}
+	return s, nil
+}
+
+// Close closes the Kafka clients.
+func (s *Session) Close() {
+	s.SourceClient.Close()
+	s.TargetClient.Close()
+}
+
+func (s *Session) connect(ctx context.Context) (err error) {
+	for _, w := range s.Warnings {
+		s.Warnf("%s", w)
+	}
+	s.LogProperties(s.SourceCluster, s.TargetCluster)
+	if err := errors.Join(s.SourceCluster.Reach(ctx, s.SourceClient), s.TargetCluster.Reach(ctx, s.TargetClient)); err != nil {
+		return err
+	}
+	logged := connectrest.WithLogger(s.loggerOf(FromConnect))
+	if s.Workers, err = s.Connect.ConnectClient(s.Connect.URLs, logged); err != nil {
+		return fmt.Errorf("connect: %w", err)
+	}
+	s.Predecessor = s.openPredecessor(logged)
+	if s.StepOptions, err = s.stepOptions(); err != nil {
+		return err
+	}
+	s.Steps, err = migration.New(migration.Config{
+		Source:          migration.Cluster{Admin: kadm.NewClient(s.SourceClient), Options: s.SourceCluster.Options(s.Source.Bootstrap)},
+		Target:          migration.Cluster{Admin: kadm.NewClient(s.TargetClient), Options: s.TargetCluster.Options(s.Target.Bootstrap)},
+		Connect:         s.Workers,
+		Connector:       s.Connector.Name,
+		ConnectorConfig: s.Config,
+		Topics:          s.Topics,
+		Journal:         s.Journal(),
+	}, s.StepOptions...)
+	return err
+}
+
+// stepOptions translates the migration file into options. The caller's own options come last, and win.
+func (s *Session) stepOptions() ([]migration.Option, error) {
+	job, err := journal.JobFromEnv(os.Getenv)
+	if err != nil {
+		return nil, err
+	}
+	locks, err := s.locks()
+	if err != nil {
+		return nil, err
+	}
+	tool := s.Program()
+	options := []migration.Option{
+		migration.WithJob(job), migration.WithLock(locks...), migration.WithTool(tool.Name, tool.Version), migration.WithLogger(s.Logger),
+		migration.WithDeliveryBounds(s.Bounds), migration.WithRebalanceWindow(s.Calm), migration.WithPredecessor(s.Predecessor),
+		migration.WithPrincipals(preflight.Principals{Source: cmp.Or(s.Connect.SourcePrincipal, s.Connect.Principal), Target: s.Connect.Principal}),
+		migration.WithConnectTopics(preflight.ConnectTopics(s.Connect.Topics)),
+		migration.WithBackup(func(_ context.Context, b *migration.OffsetsBackup) error { return s.Save(statedir.Backup(b.Digest), b) }),
+	}
+	if s.FlushTimeout > 0 {
+		options = append(options, migration.WithFlushTimeout(s.FlushTimeout))
+	}
+	if s.ObservationWindow != nil {
+		options = append(options, migration.WithObservationWindow(*s.ObservationWindow))
+	}
+	if s.GroupWindow > 0 {
+		options = append(options, migration.WithGroupWindow(s.GroupWindow))
+	}
+	if s.Flink.REST != "" {
+		options = append(options, migration.WithFlink(s.openFlink(), s.Job))
+	}
+	return append(options, s.StepsWith...), nil
+}
+
+// openFlink never fails. Flink's credentials may be gone with the job, and that must not block
+// a rollback. A step that needs Flink gets the error when it queries Flink.
+func (s *Session) openFlink() preflight.Flink {
+	client, err := s.FlinkClient(s.Flink.Access, s.Flink.REST)
+	if err != nil {
+		s.Warnf("Flink cannot be queried: flink: %v", err)
+		return noFlink{fmt.Errorf("flink: %w", err)}
+	}
+	return client
+}
+
+type noFlink struct{ why error }
+
+func (f noFlink) Evidence(context.Context, flinkrest.Job) (flinkrest.Evidence, error) {
+	return flinkrest.Evidence{}, f.why
+}
+
+// locks returns the migration's locks, the cheapest first.
+func (s *Session) locks() (all []lock.Locker, err error) {
+	if localfs.Locks {
+		all = append(all, lock.NewFile(s.PathOf(statedir.Lock)))
+	}
+	if s.Lock.Lease != "" {
+		namespace, name, _ := strings.Cut(s.Lock.Lease, "/")
+		l, err := kubelease.New(namespace, name)
+		if err != nil {
+			return nil, fmt.Errorf("lock.lease: %w", err)
+		}
+		all = append(all, l)
+	}
+	if s.Lock.Kafka {
+		kafka, err := KafkaLock(s.Migration)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, kafka)
+	}
+	return all, nil
+}
+
+// KafkaLock returns the migration's lock on the target.
+func KafkaLock(m *config.Migration) (*lock.Kafka, error) {
+	l, err := lock.NewKafka(m.Connector.Name, m.TargetCluster.Options(m.Target.Bootstrap)...)
+	if err != nil {
+		return nil, fmt.Errorf("lock.kafka: %w", err)
+	}
+	return l, nil
+}
+
+// LockDir takes the lock of a directory, where the operating system has file locks.
+func LockDir(ctx context.Context, dir, connector string) (release func(), _ error) {
+	if !localfs.Locks {
+		return func() {}, nil
+	}
+	held, err := lock.NewFile(filepath.Join(dir, statedir.Lock)).Acquire(ctx, lock.Owner{Connector: connector, By: osuser.Name(), Since: offsetmap.At(time.Now())})
+	if err != nil {
+		return nil, err
+	}
+	return func() { _ = held.Release() }, nil // the lock is released at exit anyway
+}

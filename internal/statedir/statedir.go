@@ -1,0 +1,68 @@
+// Package statedir names the files in a migration's state directory. Operators, retried Jobs and
+// later releases all rely on these names.
+package statedir
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// These are the files of a migration.
+const (
+	Journal      = "journal.jsonl"
+	Plan         = "plan.json"
+	Positions    = "positions.json"
+	Preflight    = "preflight.json"
+	Proof        = "proof.json"
+	Checkpoint   = "proof.checkpoint.json" // the progress of a proof that can be resumed
+	RestartMark  = "restart.json"          // the state before a restart of the workers
+	RestartProof = "restart-proof.json"    // the proof after that restart, which a later watch does not replace
+	Boundary     = "boundary.json"         // the rollback offsets
+	Acceptance   = "acceptance.json"
+	Evidence     = "evidence.tar"
+	Lock         = "lock" // held while a step changes something
+
+	// OtherProofs is the directory of the proofs other than the current one. Next to proof.json,
+	// they would be mistaken for additional proofs.
+	OtherProofs = "proofs"
+	// Rehearsal is the directory of the rehearsals' files.
+	Rehearsal       = "rehearsal"
+	RehearsalLedger = Rehearsal + "/ledger.json" // what is still to be removed
+	RehearsalResult = Rehearsal + "/result.json" // of the last rehearsal, if it passed
+)
+
+// Backup returns the name of the offset backup with the digest: offsets-0123456789ab.json.
+// There may be one for each plan that was applied, and none replaces another.
+func Backup(digest string) string {
+	digits := strings.TrimPrefix(digest, "sha256:")
+	return "offsets-" + digits[:min(len(digits), 12)] + ".json"
+}
+
+// Hash returns the short hash of a file's content, which names a copy of that file.
+func Hash(content []byte) string {
+	sum := sha256.Sum256(content)
+	return hex.EncodeToString(sum[:6])
+}
+
+// Read reads a file of one kind strictly. It returns nil if there is no such file.
+func Read[T any](path, kind string) (*T, error) {
+	raw, err := userfile.ReadStored(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil //nolint:nilnil // a missing file is not a failure
+	}
+	if err != nil {
+		return nil, err
+	}
+	v := new(T)
+	if err := offsetmap.DecodeKind(raw, kind, v); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return v, nil
+}
