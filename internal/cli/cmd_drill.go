@@ -35,7 +35,7 @@ migration file of the reverse connector, with source and target swapped. Both fi
 list the same topics; positions is optional. The report, plans and journals are stored in
 state.dir/drill.`
 
-const drillFolder = "drill"
+const drillDir = "drill"
 
 type drillFlags struct {
 	reverse, flows, digest string
@@ -66,7 +66,7 @@ func (a *app) drillCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			report, err := drill.ReadReport(filepath.Join(m.State.Dir, drillFolder))
+			report, err := drill.ReadReport(filepath.Join(m.State.Dir, drillDir))
 			if errors.Is(err, fs.ErrNotExist) {
 				return &blockedError{Err: fmt.Errorf("no drill has been started in %s", m.State.Dir), Next: []string{"drill", "--help"}}
 			} else if err != nil {
@@ -92,12 +92,12 @@ func (a *app) drill(ctx context.Context, o *drillFlags) error {
 		return err
 	}
 	if o.flows != "" {
-		sources, err := a.openFlows(o.flows)
+		flows, err := a.openFlows(o.flows)
 		if err != nil {
 			return err
 		}
-		defer sources.close()
-		o.config.Flows = flowChoice{flowSources: sources}.find
+		defer flows.Close()
+		o.config.Flows = flows.Find
 	}
 	d, err := a.openDrill(ctx, o)
 	if err != nil {
@@ -113,7 +113,7 @@ func (a *app) drill(ctx context.Context, o *drillFlags) error {
 	default:
 		report, err = d.Switch(ctx, drill.There, consent)
 	}
-	return a.tellDrill(o, report, err)
+	return a.printDrill(o, report, err)
 }
 
 func (a *app) openDrill(ctx context.Context, o *drillFlags) (*drill.Drill, error) {
@@ -129,9 +129,9 @@ func (a *app) openDrill(ctx context.Context, o *drillFlags) (*drill.Drill, error
 	if !slices.Equal(slices.Sorted(slices.Values(forward.Topics)), slices.Sorted(slices.Values(reverse.Topics))) {
 		return nil, usagef("%s and %s must list the same topics", a.file, o.reverse)
 	}
-	c.Topics, c.Dir = forward.Topics, filepath.Join(forward.State.Dir, drillFolder)
+	c.Topics, c.Dir = forward.Topics, filepath.Join(forward.State.Dir, drillDir)
 	c.Progress = func(g drill.Gate) { a.note("note: checking gate %s", g) }
-	if c.Recording, err = newTranslation(forward).lastRecording(); err != nil {
+	if c.Recording, err = translationStore(forward).Recording(); err != nil {
 		return nil, err
 	}
 	d, err := drill.New(*c)
@@ -187,17 +187,17 @@ func (o *drillFlags) again() []string {
 	return args
 }
 
-func (a *app) tellDrill(o *drillFlags, report *drill.Report, outcome error) error {
-	asked, waits := errors.AsType[*drill.ApprovalError](outcome)
+func (a *app) printDrill(o *drillFlags, report *drill.Report, outcome error) error {
+	approval, waits := errors.AsType[*drill.ApprovalError](outcome)
 	if report != nil {
 		if err := a.printValue(report, func(w io.Writer) {
 			drillTable(w, report)
-			if waits && asked.Groups != nil {
+			if waits && approval.Groups != nil {
 				line(w)
-				translationTable(w, asked.Groups)
+				translationTable(w, approval.Groups)
 			} else if waits {
 				line(w)
-				showTable(w, asked.Offsets)
+				showTable(w, approval.Offsets)
 			}
 		}); err != nil {
 			return errors.Join(outcome, err)
@@ -205,7 +205,7 @@ func (a *app) tellDrill(o *drillFlags, report *drill.Report, outcome error) erro
 	}
 	switch {
 	case waits:
-		return &blockedError{Err: outcome, Next: append(o.again(), "--digest", asked.Digest)}
+		return &blockedError{Err: outcome, Next: append(o.again(), "--digest", approval.Digest)}
 	case errors.Is(outcome, drill.ErrFlowsLeftOut):
 		return &blockedError{Err: outcome, Next: append(o.again(), "--flows", "FILE")}
 	case errors.Is(outcome, migration.ErrProofFailed):

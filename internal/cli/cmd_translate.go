@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -18,11 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/program"
-	"github.com/flinkmm2/flinkmm2/internal/session"
-	"github.com/flinkmm2/flinkmm2/internal/statedir"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
-	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/translate"
@@ -84,7 +78,7 @@ func (a *app) translateCommand() *cobra.Command {
 			if record {
 				return a.keepRecording(ctx, t, o.Groups, every)
 			}
-			recording, err := t.lastRecording()
+			recording, err := t.store.Recording()
 			if err == nil && !recorded {
 				recording, err = t.record(ctx, o.Groups, recording)
 			}
@@ -92,7 +86,7 @@ func (a *app) translateCommand() *cobra.Command {
 			case err != nil:
 				return err
 			case recording == nil:
-				return &blockedError{Err: fmt.Errorf("there is no recording in %s; a recording can only be made while the source is available", t.dir), Next: []string{"translate", "--record"}}
+				return &blockedError{Err: fmt.Errorf("there is no recording in %s; a recording can only be made while the source is available", t.store.Dir), Next: []string{"translate", "--record"}}
 			}
 			return a.planTranslation(ctx, t, recording, o)
 		}))
@@ -114,7 +108,7 @@ func (a *app) translateCommand() *cobra.Command {
 // keepRecording stops at the first failure and keeps the last good recording. A recorder
 // that failed silently would be noticed only after the source is lost.
 func (a *app) keepRecording(ctx context.Context, t *translation, groups []string, every time.Duration) error {
-	last, err := t.lastRecording()
+	last, err := t.store.Recording()
 	if err != nil {
 		return err
 	}
@@ -126,7 +120,7 @@ func (a *app) keepRecording(ctx context.Context, t *translation, groups []string
 		if s.Offsets == 0 {
 			return &blockedError{Err: errors.New("nothing was recorded: none of the selected groups has a committed offset for the topics")}
 		}
-		if err := t.write(last, recordingFile); err != nil {
+		if err := t.store.SaveRecording(last); err != nil {
 			return err
 		}
 		for _, f := range s.Findings {
@@ -151,11 +145,7 @@ func (a *app) planTranslation(ctx context.Context, t *translation, recording *tr
 	if err != nil {
 		return err
 	}
-	// Each plan is also kept under its digest, since it holds a backup.
-	if err := t.write(plan, translationFile(plan.Digest), statedir.Plan); err != nil {
-		return err
-	}
-	if err := t.journal(ctx, journal.Entry{Act: "translate", Phase: journal.PhaseDone, Plan: plan.Digest}); err != nil {
+	if err := t.store.SavePlan(ctx, plan); err != nil {
 		return err
 	}
 	return a.showTranslation(plan)
@@ -201,7 +191,7 @@ func (a *app) translationSteps() []*cobra.Command {
 		a.step("show", "Print the last translation plan", "show prints state.dir/translate/plan.json for review. It does not contact any cluster.",
 			"flinkmm2 -f migration.yaml translate apply --digest DIGEST",
 			a.translating(func(_ context.Context, t *translation) error {
-				plan, err := t.readPlan(statedir.Plan)
+				plan, err := t.store.Plan()
 				if err != nil {
 					return err
 				}
@@ -214,98 +204,64 @@ or if the topics no longer match the plan. It is safe to rerun, and does not con
 
 Brokers cannot see consumers that assign partitions themselves, such as Flink's. Stop those
 consumers on the target first. Also stop any MirrorCheckpointConnector that syncs group offsets.`,
-			"start the consumers on the target", "the plan's offsets",
-			func(ctx context.Context, target *kgo.Client, plan *translate.Plan) (int, error) {
-				return translate.Apply(ctx, target, plan, time.Now())
-			}),
+			"start the consumers on the target", "the plan's offsets", translate.Store.Apply),
 		a.step("verify", "Check that the target's groups have the plan's offsets", "verify checks that the target's groups have exactly the offsets of the last plan. It writes nothing.",
 			"start the consumers on the target",
 			a.translating(func(ctx context.Context, t *translation) error {
-				plan, err := t.readPlan(statedir.Plan)
+				plan, err := t.store.Plan()
 				if err == nil {
 					err = translate.Verify(ctx, t.to, plan)
 				}
 				if err != nil {
 					return err
 				}
-				return a.printHeld(plan, "the plan's offsets", 0)
+				return a.printCommitted(plan, "the plan's offsets", 0)
 			})),
 		a.groupsStep("restore", "Restore the group offsets that the target had before a plan",
 			`restore resets the target's groups to the backup in the plan, and deletes offsets that did not
 exist before. It writes nothing if a group has members or has committed since apply.`,
-			"flinkmm2 -f migration.yaml translate", "the backup", translate.Restore),
+			"flinkmm2 -f migration.yaml translate", "the backup", translate.Store.Restore),
 	}
 }
 
-// groupsStep returns a command that writes group offsets after approval, and journals the
-// start and the result.
-func (a *app) groupsStep(name, short, long, next, held string, write func(context.Context, *kgo.Client, *translate.Plan) (int, error)) *cobra.Command {
+// groupsStep returns a command that writes group offsets after approval.
+func (a *app) groupsStep(name, short, long, next, which string, write func(translate.Store, context.Context, *kgo.Client, string, string) (*translate.Plan, int, error)) *cobra.Command {
 	var digest, by string
 	cmd := a.step(name, short, long, next, a.translating(func(ctx context.Context, t *translation) error {
 		if _, err := approvalOf("plan", digest, by, "translate show prints it"); err != nil {
 			return err
 		}
-		plan, err := t.readPlan(translationFile(digest))
+		plan, written, err := write(t.store, ctx, t.to, digest, by)
 		if err != nil {
 			return err
 		}
-		if plan.Digest != digest {
-			return fmt.Errorf("%w: the plan's digest is %s", migration.ErrApproval, plan.Digest)
-		}
-		release, err := session.LockDir(ctx, t.dir, t.Connector.Name)
-		if err != nil {
-			return err
-		}
-		defer release()
-		entry := journal.Entry{Act: "translate-" + name, Phase: journal.PhaseBegin, Plan: digest, Approved: by}
-		if err := t.journal(ctx, entry); err != nil {
-			return err
-		}
-		written, err := write(ctx, t.to, plan)
-		switch {
-		case errors.Is(err, translate.ErrIncomplete):
-			entry.Phase, entry.Detail = journal.PhaseUnknown, err.Error()
-		case err != nil:
-			entry.Phase, entry.Detail = journal.PhaseFailed, err.Error()
-		default:
-			entry.Phase = journal.PhaseDone
-		}
-		if err := errors.Join(err, t.journal(context.WithoutCancel(ctx), entry)); err != nil {
-			return err
-		}
-		return a.printHeld(plan, held, written)
+		return a.printCommitted(plan, which, written)
 	}))
 	cmd.Flags().StringVar(&digest, "digest", "", "digest of the plan that was reviewed (required)")
 	cmd.Flags().StringVar(&by, "by", osuser.Name(), "name of the person who approves")
 	return cmd
 }
 
-func (a *app) printHeld(plan *translate.Plan, held string, written int) error {
+func (a *app) printCommitted(plan *translate.Plan, which string, written int) error {
 	return a.printValue(struct {
 		Plan    string `json:"plan"`
 		Offsets int    `json:"offsets"`
 		Written int    `json:"written"`
 	}{plan.Digest, len(plan.Body.Rows), written}, func(w io.Writer) {
-		fmt.Fprintf(w, "the target's groups hold %s: %d read back, %d written\n", held, len(plan.Body.Rows), written)
+		fmt.Fprintf(w, "the target's groups hold %s: %d read back, %d written\n", which, len(plan.Body.Rows), written)
 	})
-}
-
-const recordingFile = "recording.json"
-
-func translationFile(digest string) string {
-	return fmt.Sprintf("plan-%.12s.json", strings.TrimPrefix(digest, "sha256:"))
 }
 
 // translation is a migration whose groups are moved. Its clients connect only when they
 // are used, since the source may be gone.
 type translation struct {
 	*config.Migration
-	dir      string // state.dir/translate
+	store    translate.Store
 	from, to *kgo.Client
 }
 
-func newTranslation(m *config.Migration) *translation {
-	return &translation{Migration: m, dir: filepath.Join(m.State.Dir, "translate")}
+func translationStore(m *config.Migration) translate.Store {
+	return translate.Store{Dir: filepath.Join(m.State.Dir, "translate"), Connector: m.Connector.Name, Tool: &offsetmap.Tool{Name: program.Earlier, Version: version()}}
 }
 
 // errNotRecorded marks a failure after which an earlier recording can still be used.
@@ -322,7 +278,7 @@ func (a *app) translating(do func(context.Context, *translation) error) func(con
 		}
 		a.read = m
 		a.options().LogProperties(m.SourceCluster, m.TargetCluster)
-		t := newTranslation(m)
+		t := &translation{Migration: m, store: translationStore(m)}
 		if t.from, err = kgo.NewClient(m.SourceCluster.Options(m.Source.Bootstrap)...); err != nil {
 			return fmt.Errorf("source.bootstrap: %w", err)
 		}
@@ -339,6 +295,8 @@ func (a *app) translating(do func(context.Context, *translation) error) func(con
 func hintTranslation(err error) error {
 	_, blocked := errors.AsType[*offsetmap.BlockedError](err)
 	switch {
+	case errors.Is(err, translate.ErrNoPlan):
+		return &blockedError{Err: err, Next: []string{"translate"}}
 	case errors.Is(err, translate.ErrIncomplete):
 		return &againError{err, ", which writes the missing offsets; keep the consumers stopped until it succeeds"}
 	case errors.Is(err, lock.ErrLocked):
@@ -385,55 +343,4 @@ func (t *translation) record(ctx context.Context, groups []string, previous *tra
 		return nil, fmt.Errorf("%w: %w", errNotRecorded, err)
 	}
 	return r, nil
-}
-
-// lastRecording returns nil if there is no recording.
-func (t *translation) lastRecording() (*translate.Recording, error) {
-	path := filepath.Join(t.dir, recordingFile)
-	raw, err := userfile.ReadStored(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	} else if err != nil {
-		return nil, err
-	}
-	r, err := translate.ReadRecording(raw)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w; move the file away to start a new recording", path, err)
-	}
-	return r, nil
-}
-
-func (t *translation) readPlan(name string) (*translate.Plan, error) {
-	path := filepath.Join(t.dir, name)
-	raw, err := userfile.ReadStored(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, &blockedError{Err: fmt.Errorf("there is no translation plan %s", path), Next: []string{"translate"}}
-	} else if err != nil {
-		return nil, err
-	}
-	plan, err := translate.ReadPlan(raw)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return plan, nil
-}
-
-func (t *translation) write(document interface{ Encode() ([]byte, error) }, names ...string) error {
-	raw, err := document.Encode()
-	if err := errors.Join(err, os.MkdirAll(t.dir, 0o700)); err != nil {
-		return err
-	}
-	for _, name := range names {
-		if err := migration.WriteFile(filepath.Join(t.dir, name), raw); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// journal appends to a separate journal, because every entry in the migration's journal
-// affects the migration's steps.
-func (t *translation) journal(ctx context.Context, e journal.Entry) error {
-	e.At, e.Connector, e.By, e.Tool = time.Now().UTC(), t.Connector.Name, osuser.Name(), &offsetmap.Tool{Name: program.Earlier, Version: version()}
-	return journal.NewFile(filepath.Join(t.dir, statedir.Journal)).Append(ctx, e)
 }

@@ -12,12 +12,13 @@ import (
 	"github.com/flinkmm2/flinkmm2/delay"
 	"github.com/flinkmm2/flinkmm2/flow"
 	"github.com/flinkmm2/flinkmm2/internal/cli/metrics"
+	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 )
 
 // delayMetrics returns the metrics of one sample. A value that could not be measured has no
 // series, because a stale value or a zero would look healthy.
-func delayMetrics(d delayDocument, at time.Time) *prometheus.Registry {
+func delayMetrics(d delay.Sample, at time.Time) *prometheus.Registry {
 	registry := prometheus.NewRegistry()
 	gauges := func(name, help string, labels ...string) func(*float64, ...string) {
 		v := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "flinkmm2_delay_" + name, Help: help}, labels)
@@ -51,8 +52,8 @@ func delayMetrics(d delayDocument, at time.Time) *prometheus.Registry {
 }
 
 // serveDelay takes one sample per window until ctx ends. Only an error in the first sample stops it.
-func (a *app) serveDelay(ctx context.Context, c flowChoice, f delayFlags) error {
-	d, err := lookAtDelay(ctx, c, f, delayDocument{})
+func (a *app) serveDelay(ctx context.Context, flows *config.Flows, f delayFlags) error {
+	d, err := f.sample(ctx, flows, delay.Sample{})
 	if err != nil {
 		return err
 	}
@@ -64,18 +65,18 @@ func (a *app) serveDelay(ctx context.Context, c flowChoice, f delayFlags) error 
 	}
 	defer stop()
 	a.note("metrics: http://%s/metrics", at)
-	var told []flow.Unread
+	var reported []flow.Unread
 	for {
 		for _, u := range d.Unread {
-			if !slices.Contains(told, u) {
+			if !slices.Contains(reported, u) {
 				a.note("warning: not read: %s: %s", u.Name, u.Reason)
 			}
 		}
-		told = d.Unread
+		reported = d.Unread
 		if ctxtime.Sleep(ctx, f.window) != nil {
 			return nil // A signal is the normal end.
 		}
-		if d, err = lookAtDelay(ctx, c, f, d); err != nil {
+		if d, err = f.sample(ctx, flows, d); err != nil {
 			d.Unread = []flow.Unread{{Name: a.file, Reason: err.Error()}}
 		}
 		last.Store(delayMetrics(d, time.Now()))

@@ -20,7 +20,16 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
+
+// header begins each JSON document that has a schema.
+type header struct {
+	APIVersion string `json:"apiVersion"`
+	Kind       string `json:"kind"`
+}
+
+func headerOf(kind string) header { return header{offsetmap.APIVersion, kind} }
 
 // print writes a document to stdout as JSON, as YAML, or as a table whose cells end with tabs.
 func (a *app) print(document []byte, table func(w io.Writer)) error {

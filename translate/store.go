@@ -1,0 +1,155 @@
+package translate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/migration/lock"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// ErrNoPlan means that a [Store] does not have the requested plan.
+var ErrNoPlan = errors.New("there is no translation plan")
+
+// A Store is a directory with the last recording, all plans, and a journal of the writes to the
+// target's groups. The directory is created by the first save. Do not use the directory of a
+// migration, because every entry in a migration's journal affects its steps.
+type Store struct {
+	Dir string
+	// Connector and Tool are recorded in the journal. Tool may be nil.
+	Connector string
+	Tool      *offsetmap.Tool
+}
+
+const (
+	recordingFile = "recording.json"
+	lastPlanFile  = "plan.json"
+)
+
+func planFile(digest string) string {
+	return fmt.Sprintf("plan-%.12s.json", strings.TrimPrefix(digest, "sha256:"))
+}
+
+// Recording returns the last recording, or nil if there is none.
+func (s Store) Recording() (*Recording, error) {
+	path := filepath.Join(s.Dir, recordingFile)
+	raw, err := userfile.ReadStored(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	r, err := ReadRecording(raw)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w; move the file away to start a new recording", path, err)
+	}
+	return r, nil
+}
+
+// SaveRecording replaces the last recording atomically.
+func (s Store) SaveRecording(r *Recording) error { return s.write(r, recordingFile) }
+
+// Plan returns the plan that was saved last. It fails with [ErrNoPlan], or as [ReadPlan] does.
+func (s Store) Plan() (*Plan, error) { return s.readPlan(lastPlanFile) }
+
+// SavePlan saves a plan. Earlier plans are kept, since each holds a backup.
+func (s Store) SavePlan(ctx context.Context, p *Plan) error {
+	if err := p.check(); err != nil {
+		return err
+	}
+	if err := s.write(p, planFile(p.Digest), lastPlanFile); err != nil {
+		return err
+	}
+	return s.journal(ctx, journal.Entry{Act: "translate", Phase: journal.PhaseDone, Plan: p.Digest})
+}
+
+// Apply calls [Apply] for the saved plan with the digest that a person has approved. It holds the
+// directory's lock, and journals the start and the result. In addition to the errors of Apply and
+// [Store.Plan], it can fail with [lock.ErrLocked].
+func (s Store) Apply(ctx context.Context, target *kgo.Client, digest, by string) (_ *Plan, written int, _ error) {
+	return s.commit(ctx, "translate-apply", digest, by, func(p *Plan) (int, error) { return Apply(ctx, target, p, time.Now()) })
+}
+
+// Restore is like [Store.Apply], but calls [Restore].
+func (s Store) Restore(ctx context.Context, target *kgo.Client, digest, by string) (_ *Plan, written int, _ error) {
+	return s.commit(ctx, "translate-restore", digest, by, func(p *Plan) (int, error) { return Restore(ctx, target, p) })
+}
+
+func (s Store) commit(ctx context.Context, action, digest, by string, write func(*Plan) (int, error)) (*Plan, int, error) {
+	if strings.TrimSpace(by) == "" || strings.ContainsAny(digest, `/\`) {
+		return nil, 0, errors.New("an approval needs the plan's digest and the name of a person")
+	}
+	plan, err := s.readPlan(planFile(digest))
+	if err != nil {
+		return nil, 0, err
+	}
+	if plan.Digest != digest {
+		return nil, 0, fmt.Errorf("not approved: %w: its digest is %s", offsetmap.ErrPlan, plan.Digest)
+	}
+	if localfs.Locks {
+		held, err := lock.NewFile(filepath.Join(s.Dir, "lock")).Acquire(ctx, lock.Owner{Connector: s.Connector, By: osuser.Name(), Since: offsetmap.At(time.Now())})
+		if err != nil {
+			return nil, 0, err
+		}
+		defer func() { _ = held.Release() }() // the lock is released at exit anyway
+	}
+	entry := journal.Entry{Act: action, Phase: journal.PhaseBegin, Plan: digest, Approved: by}
+	if err := s.journal(ctx, entry); err != nil {
+		return nil, 0, err
+	}
+	written, err := write(plan)
+	switch {
+	case errors.Is(err, ErrIncomplete):
+		entry.Phase, entry.Detail = journal.PhaseUnknown, err.Error()
+	case err != nil:
+		entry.Phase, entry.Detail = journal.PhaseFailed, err.Error()
+	default:
+		entry.Phase = journal.PhaseDone
+	}
+	return plan, written, errors.Join(err, s.journal(context.WithoutCancel(ctx), entry))
+}
+
+func (s Store) readPlan(name string) (*Plan, error) {
+	path := filepath.Join(s.Dir, name)
+	raw, err := userfile.ReadStored(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%w %s", ErrNoPlan, path)
+	} else if err != nil {
+		return nil, err
+	}
+	plan, err := ReadPlan(raw)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return plan, nil
+}
+
+func (s Store) write(document interface{ Encode() ([]byte, error) }, names ...string) error {
+	raw, err := document.Encode()
+	if err := errors.Join(err, os.MkdirAll(s.Dir, 0o700)); err != nil {
+		return err
+	}
+	for _, name := range names {
+		if err := localfs.WriteFile(filepath.Join(s.Dir, name), raw); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s Store) journal(ctx context.Context, e journal.Entry) error {
+	e.At, e.Connector, e.By, e.Tool = time.Now().UTC(), s.Connector, osuser.Name(), s.Tool
+	return journal.NewFile(filepath.Join(s.Dir, "journal.jsonl")).Append(ctx, e)
+}
