@@ -65,7 +65,7 @@ func (m *Migration) AcknowledgeDuplicates(ctx context.Context, plan *offsetmap.P
 	case excess == nil && h.Acknowledged != nil && h.Acknowledged.Duplicates == counted.Value:
 		return nil
 	case excess == nil:
-		return fmt.Errorf("acknowledge duplicates: %w: the journal has no proof that found every record and more duplicates than the limit; run \"flinkmm2 watch\" to count them", ErrNotProven)
+		return fmt.Errorf("acknowledge duplicates: %w: the journal has no proof that found every record and more duplicates than the limit; watch the plan to count them", ErrNotProven)
 	case excess.Counted != counted.Value:
 		return fmt.Errorf("acknowledge duplicates: %d is not the number that was counted: %w", counted.Value, excess)
 	}

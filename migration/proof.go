@@ -128,7 +128,7 @@ func (p *Proof) Err() error {
 	case proof.ProgressWithoutRecords:
 		kind = ErrProgressWithoutRecords
 	case proof.NothingToCopy:
-		return fmt.Errorf("%w: there is nothing to copy yet; run \"flinkmm2 watch\" again when the source has new records", ErrNotProven)
+		return fmt.Errorf("%w: there is nothing to copy yet; watch again when the source has new records", ErrNotProven)
 	default:
 		kind = ErrNotProven
 	}

@@ -170,7 +170,7 @@ func (m *Migration) walk(ctx context.Context, goal engine.Goal, plan *offsetmap.
 		}
 	}
 	if r.lastAction == engine.Stop {
-		return r, fmt.Errorf("%w: %s: the worker accepted %d stop requests, but connector %s is still not STOPPED. If a worker was lost, Connect reassigns its connectors after scheduled.rebalance.max.delay.ms (5 minutes by default); run the command again after that",
+		return r, fmt.Errorf("%w: %s: the worker accepted %d stop requests, but connector %s is still not STOPPED. If a worker was lost, Connect reassigns its connectors after scheduled.rebalance.max.delay.ms (5 minutes by default); run the step again after that",
 			ErrOutcomeUnknown, goal, stops, m.cfg.Connector)
 	}
 	return r, fmt.Errorf("%w: %s did not finish within %d operations: another process is changing connector %s", ErrOutcomeUnknown, goal, maxSteps, m.cfg.Connector)

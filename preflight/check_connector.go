@@ -542,11 +542,11 @@ func (f Facts) reportOtherConfig(r *Reporter, given connectrest.Config) {
 		w, wanted := want[key]
 		switch {
 		case !there:
-			r.Block(key, "not set on the connector, but %q in the migration file", w)
+			r.Block(key, "not set on the connector, but %q in the migration's config", w)
 		case !wanted:
-			r.Block(key, "%q on the connector, but not set in the migration file", h)
+			r.Block(key, "%q on the connector, but not set in the migration's config", h)
 		case h != w:
-			r.Block(key, "%q on the connector, but %q in the migration file", h, w)
+			r.Block(key, "%q on the connector, but %q in the migration's config", h, w)
 		}
 	}
 }

@@ -474,10 +474,10 @@ func TestEachSettingOfAnotherConfigIsNamed(t *testing.T) {
 		got = append(got, f.Scope+": "+f.Detail)
 	}
 	want := []string{
-		`header.converter: not set on the connector, but "X" in the migration file`,
-		`source.cluster.sasl.jaas.config: not set on the connector, but "<secret>" in the migration file`,
-		`tasks.max: "1" on the connector, but not set in the migration file`,
-		`topics: "orders" on the connector, but "payments" in the migration file`,
+		`header.converter: not set on the connector, but "X" in the migration's config`,
+		`source.cluster.sasl.jaas.config: not set on the connector, but "<secret>" in the migration's config`,
+		`tasks.max: "1" on the connector, but not set in the migration's config`,
+		`topics: "orders" on the connector, but "payments" in the migration's config`,
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)

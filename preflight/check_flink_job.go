@@ -61,7 +61,7 @@ func flinkJobChecks() []Check {
 		Acceptable: offsetmap.Exact,
 		Looks:      looks + ". The scope is the job id, or the job name if no id is given",
 		Why:        "If a server does not know the job, that does not prove that the job has ended. The JobManager forgets an ended job (after jobstore.expiration-time, one hour by default), but the job may also be running on another cluster.",
-		Remedy: "If the server is unreachable or denies access, fix the network, the address (flink.rest), the credentials (flink.user, flink.tokenFile) or the certificates (flink.caFile, flink.certFile). If the server does not know the job, correct the job id or name, or use the history server. " +
+		Remedy: "If no server is configured, set flink.rest and flink.job in the migration file. If the server is unreachable or denies access, fix the network, the address (flink.rest), the credentials (flink.user, flink.tokenFile) or the certificates (flink.caFile, flink.certFile). If the server does not know the job, correct the job id or name, or use the history server. " +
 			"If several jobs have the same name, give the id of the job that wrote the savepoint. If the server knew the job when the plan was made and is still reachable, setting both flink.job and flink.name is enough for a start. Otherwise accept the check with the scope of the finding, and make a new plan.",
 		Judge: jobUnknown,
 	}, {
@@ -172,7 +172,7 @@ func jobUnknown(c *Case, r *Reporter) {
 	switch {
 	case c.Facts.Flink.IsAbsent():
 		if c.madeOn.job != "" { // else rest-not-asked
-			r.Unmade(string(c.madeOn.job), errors.New("the plan relies on what Flink reported about this job, but no Flink server is configured now; set flink.rest in the migration file"))
+			r.Unmade(string(c.madeOn.job), errors.New("the plan relies on what Flink reported about this job, but no Flink server is configured now"))
 		}
 	case !asked:
 		r.Unmade(scope, c.Facts.Flink.Err())

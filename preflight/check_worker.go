@@ -514,7 +514,7 @@ func internalTopicChecks() []Check {
 func (t InternalTopic) judge(r *Reporter) {
 	switch {
 	case t.Missing():
-		r.Block(t.Name, "the topic does not exist on the worker's cluster, but connect.topics names it as the %s", t.Key)
+		r.Block(t.Name, "the topic does not exist on the worker's cluster, but it was given as the %s", t.Key)
 		return
 	case t.Err != nil:
 		r.Unmade(t.Name, t.Err)

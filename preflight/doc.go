@@ -24,7 +24,9 @@
 //
 // A remedy contains commands between backticks, with placeholders such as <TOPIC>.
 // [RemedyFor] fills the placeholders from a finding and from the migration's [Names], so
-// that the command can be pasted. A placeholder stays if its value is unknown.
+// that the command can be pasted. A placeholder stays if its value is unknown. An error
+// prints the wording of [Remedies], which names Go methods and options in place of the
+// program's commands and YAML.
 //
 // A check that could not run produces a blocking finding with Unmade set. A waiver for
 // such a finding must name the check id and the full scope. The values that the plan

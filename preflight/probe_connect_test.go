@@ -112,7 +112,7 @@ func TestTheWorkersTopicsKeepTheirState(t *testing.T) {
 		},
 		"named as what is not there": {
 			func(l *lab) { l.probe.ConnectTopics.Offset = "offsets" },
-			[]string{"block offsets: the topic does not exist on the worker's cluster, but connect.topics names it as the offset.storage.topic"},
+			[]string{"block offsets: the topic does not exist on the worker's cluster, but it was given as the offset.storage.topic"},
 		},
 		"deleted by time": {
 			func(l *lab) { l.alter(l.probe.Target, "connect-status", "cleanup.policy", "delete") },

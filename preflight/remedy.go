@@ -23,7 +23,10 @@ func Blocked(findings []offsetmap.Finding) error {
 	return err
 }
 
-// Remedies returns the remedies for the findings by check id, with placeholders unfilled.
+// Remedies returns the remedies for the findings by check id, with placeholders unfilled, as
+// the library's errors print them. They name Go methods and options, where [RemediesFor] names
+// the program's commands and the fields of its migration file.
+//
 // Some findings are normal after a plan was started. They get no remedy if
 // journal/started is the only finding about the journal.
 func Remedies(findings []offsetmap.Finding) map[string]string {
@@ -32,6 +35,9 @@ func Remedies(findings []offsetmap.Finding) map[string]string {
 		if text := template(f); text != "" && (out[f.Check] == "" || !f.Unmade) {
 			out[f.Check] = text
 		}
+	}
+	for check, text := range out {
+		out[check] = forLibrary(text)
 	}
 	return out
 }

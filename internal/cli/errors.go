@@ -455,34 +455,30 @@ func about(scopes []string) string {
 	return text
 }
 
-// filled returns an error's text with the migration's names filled into its commands. If the
-// findings of one check need different commands, the part that differs stays a placeholder.
+// filled returns an error's text with the program's remedies in place of the library's, and with
+// the migration's names filled into their commands. If the findings of one check need different
+// commands, the part that differs stays a placeholder.
 func (a *app) filled(err error) string {
-	text := err.Error()
-	findings := blocking(err)
-	if duplicates, ok := errors.AsType[*migration.DuplicatesError](err); ok {
-		command := program.Default + " " + strings.Join(duplicates.Command(), " ")
-		text = strings.Replace(text, command, program.In(command), 1)
+	findings, n := blocking(err), a.names()
+	library, own := preflight.Remedies(findings), map[string]string{}
+	for _, r := range preflight.RemediesFor(findings, n) {
+		if _, several := own[r.Check]; several {
+			r.Text = preflight.RemedyFor(offsetmap.Finding{Check: r.Check}, n)
+		}
+		own[r.Check] = r.Text
 	}
-	n := a.names()
-	all := preflight.RemediesFor(findings, n)
-	count := map[string]int{}
-	for _, r := range all {
-		count[r.Check]++
-	}
-	templates := preflight.Remedies(findings)
-	// Scan the text once per check, not once per finding: there may be 100,000 findings.
-	var pairs []string
-	for _, r := range all {
-		if count[r.Check] == 0 {
+	const arrow = "    -> "
+	lines := strings.Split(err.Error(), "\n")
+	for i := 1; i < len(lines); i++ {
+		if !strings.HasPrefix(lines[i], arrow) {
 			continue
 		}
-		if count[r.Check] > 1 {
-			r.Text = n.Fill(templates[r.Check])
+		if m := findingLine.FindStringSubmatch(lines[i-1]); m != nil {
+			lines[i] = strings.Replace(lines[i], arrow+library[m[1]], arrow+own[m[1]], 1)
 		}
-		count[r.Check] = 0
-		text = strings.ReplaceAll(text, "-> "+templates[r.Check], "-> "+r.Text)
 	}
+	text := strings.Join(lines, "\n")
+	var pairs []string
 	n.Program = "" // a detail offers no command of the program, and may quote a user's text
 	for _, f := range findings {
 		if !strings.Contains(f.Detail, "<") {

@@ -122,8 +122,19 @@ func TestAnErrorsCommandsHaveTheMigrationsNames(t *testing.T) {
 			t.Errorf("%s in\n%s", not, got)
 		}
 	}
-	if got := (&app{}).filled(err); got != err.Error() {
+	if got := (&app{}).filled(err); !strings.Contains(got, "-> Run `curl -X PUT <WORKER>/connectors/<CONNECTOR>/stop`, then") {
 		t.Errorf("without a migration: %s", got)
+	}
+}
+
+func TestFilledGivesTheProgramsRemedyForEveryCheck(t *testing.T) {
+	a := &app{}
+	for _, c := range preflight.Checks() {
+		f := offsetmap.Finding{Check: c.ID, Severity: offsetmap.Block, Detail: "found"}
+		got := a.filled(fmt.Errorf("plan: %w", preflight.Blocked([]offsetmap.Finding{f})))
+		if want := "\n    -> " + preflight.RemedyFor(f, a.names()); !strings.HasSuffix(got, want) {
+			t.Errorf("got %q, want it to end with %q", got, want)
+		}
 	}
 }
 
