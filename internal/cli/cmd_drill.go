@@ -209,9 +209,9 @@ func (a *app) printDrill(o *drillFlags, report *drill.Report, outcome error) err
 	case errors.Is(outcome, drill.ErrFlowsLeftOut):
 		return &blockedError{Err: outcome, Next: append(o.again(), "--flows", "FILE")}
 	case errors.Is(outcome, migration.ErrProofFailed):
-		return &hintedError{outcome, []string{"drill", "report"}, "; do not fail over, and restart the applications on their original cluster"}
+		return &hintedError{Err: outcome, Next: []string{"drill", "report"}, When: "; do not fail over, and restart the applications on their original cluster"}
 	case outcome != nil:
-		return &hintedError{outcome, o.again(), ", after you resolve this"}
+		return &hintedError{Err: outcome, Next: o.again(), When: ", after you resolve this"}
 	case o.back:
 		a.note("note: the drill is complete; archive the directory %s before the next drill", o.config.Dir)
 	case !o.dryRun:

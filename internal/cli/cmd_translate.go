@@ -304,9 +304,9 @@ func hintTranslation(err error) error {
 	case blocked:
 		return &againError{err, ", after you fix the findings; to waive one when planning, add --accept CHECK=SCOPE --reason TEXT"}
 	case errors.Is(err, errNotRecorded):
-		return &hintedError{err, []string{"translate", "--recorded"}, ", if the source is lost"}
+		return &hintedError{Err: err, Next: []string{"translate", "--recorded"}, When: ", if the source is lost"}
 	case exitStatus(err) == migration.ExitDrift:
-		return &hintedError{err, []string{"translate"}, ", for a new plan (with --recorded if the source is lost)"}
+		return &hintedError{Err: err, Next: []string{"translate"}, When: ", for a new plan (with --recorded if the source is lost)"}
 	}
 	return err
 }

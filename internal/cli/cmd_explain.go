@@ -1,0 +1,129 @@
+package cli
+
+import (
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// checkText is a check as explain shows it.
+type checkText struct {
+	ID         string `json:"id"`
+	Title      string `json:"title"`
+	Severity   string `json:"severity"`
+	Acceptable string `json:"acceptable"`
+	Looks      string `json:"looks"`
+	Why        string `json:"why"`
+	Remedy     string `json:"remedy"`
+}
+
+func (a *app) explainCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "explain [ID]",
+		Short: "Explain a check and how to fix its findings",
+		Long: `explain prints what a check examines, why that matters, and how to fix its findings.
+Without an ID it lists all checks. You can give only the part of an ID after the
+slash, if that part is unique. offsets and inspect name their warnings that way.
+
+A fix may contain placeholders between < and >. preflight and plan fill them in from
+their findings and the migration file. With -f, explain fills in those that the file
+defines. Without -f it reads no file. It never contacts a cluster.`,
+		Example: "  flinkmm2 explain source/offset-expired\n  flinkmm2 -f migration.yaml explain source/retention",
+		Args:    cobra.MaximumNArgs(1),
+
+		ValidArgsFunction: completeCheck,
+		RunE: func(_ *cobra.Command, args []string) error {
+			a.reached = true
+			if len(args) == 0 {
+				return a.listChecks()
+			}
+			c, err := checkNamed(args[0])
+			if err != nil {
+				return err
+			}
+			names := a.names()
+			if a.file != "" {
+				m, err := config.Read(a.file)
+				if err != nil {
+					return err
+				}
+				a.read, names = m, m.Names(nil)
+			}
+			c.Remedy = names.Fill(c.Remedy)
+			return a.printValue(textOf(c), func(w io.Writer) {
+				for _, part := range [][2]string{
+					{"check", c.ID},
+					{"requires", c.Title},
+					{"examines", c.Looks},
+					{"why", c.Why},
+					{"fix", c.Remedy},
+					{"severity", string(c.Severity)},
+					{"acceptance", acceptanceText(c)},
+				} {
+					if part[1] != "" {
+						line(w, part[0], part[1])
+					}
+				}
+			})
+		},
+	}
+}
+
+// checkNamed finds a check by its id. It also accepts the part after the slash, which is a
+// warning's code, if only one check matches.
+func checkNamed(name string) (preflight.Check, error) {
+	if c, known := preflight.Explain(name); known {
+		return c, nil
+	}
+	var all []preflight.Check
+	var ids []string
+	for _, c := range preflight.Checks() {
+		if _, code, _ := strings.Cut(c.ID, "/"); code == name {
+			all, ids = append(all, c), append(ids, c.ID)
+		}
+	}
+	switch len(all) {
+	case 0:
+		return preflight.Check{}, usagef("there is no check %q; %s explain lists them all", name, program.Name)
+	case 1:
+		return all[0], nil
+	default:
+		return preflight.Check{}, usagef("%q matches several checks: %s", name, strings.Join(ids, ", "))
+	}
+}
+
+func (a *app) listChecks() error {
+	var all []checkText
+	for _, c := range preflight.Checks() {
+		all = append(all, textOf(c))
+	}
+	return a.printValue(all, func(w io.Writer) {
+		wideLine(w, []any{"CHECK", "SEVERITY", "REQUIRES"}, "EXAMINES")
+		for _, c := range all {
+			wideLine(w, []any{c.ID, c.Severity, c.Title}, dash(c.Looks))
+		}
+	})
+}
+
+func textOf(c preflight.Check) checkText {
+	return checkText{c.ID, c.Title, string(c.Severity), string(c.Acceptable), c.Looks, c.Why, c.Remedy}
+}
+
+// acceptanceText says whether a finding of the check can be waived, and how to write the
+// waiver in the migration file.
+func acceptanceText(c preflight.Check) string {
+	scope := "the scope exactly as the finding prints it"
+	switch c.Acceptable {
+	case "exact":
+	case "scope":
+		scope = "the finding's scope, its topic, or *"
+	default:
+		return "cannot be waived"
+	}
+	return "to waive a finding, add {check: " + c.ID + ", scope: SCOPE, reason: WHY, by: WHO} under accept in the migration file, where SCOPE is " + scope
+}

@@ -1,0 +1,112 @@
+package cli
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/program"
+)
+
+// missingFilesHint says how to continue when state files of a savepoint are missing. It offers
+// path map entries that lead to files with the same names.
+func (a *app) missingFilesHint(command string, e *flinkstate.MissingFilesError) string {
+	const sure = ", after you have checked that those are the right files"
+	offers, mapped := map[string]string{}, true
+	for _, f := range e.Files {
+		if f.From != "" {
+			offers[f.From] = f.To
+		}
+		mapped = mapped && f.Path != ""
+	}
+	again := a.command(command)
+	if a.file == "" {
+		again = "the same command"
+	}
+	switch inFile := a.file != "" || strings.Contains(strings.Join(slices.Concat(slices.Collect(maps.Keys(offers)), slices.Collect(maps.Values(offers))), ""), "="); {
+	case mapped:
+		return again + ", after you put the files at the listed paths"
+	case len(offers) == 0 && a.file == "" && strings.Contains(sharedFolder(e.Files), "="):
+		return program.Name + " -f migration.yaml " + command + ", after you map " + escape.Argument(sharedFolder(e.Files)) + " to its current location in positions.pathMap"
+	case len(offers) == 0 && a.file == "":
+		return again + " with --path-map " + escape.Argument(sharedFolder(e.Files)+"=FOLDER") + ", where FOLDER is the current location of those files" + sure
+	case len(offers) == 0:
+		return again + ", after you map " + escape.Argument(sharedFolder(e.Files)) + " to its current location in positions.pathMap"
+	case inFile:
+		var lines []string
+		for _, from := range slices.Sorted(maps.Keys(offers)) {
+			lines = append(lines, strconv.Quote(from)+": "+strconv.Quote(offers[from]))
+		}
+		where := "a migration file"
+		if a.file != "" {
+			where = escape.Argument(a.file)
+		}
+		return "add to positions.pathMap of " + where + " " + strings.Join(lines, " and ") + sure + "; then " + again
+	default:
+		var flags strings.Builder
+		for _, from := range slices.Sorted(maps.Keys(offers)) {
+			flags.WriteString(" --path-map " + escape.Argument(from+"="+offers[from]))
+		}
+		return again + " with" + flags.String() + sure
+	}
+}
+
+// sharedFolder returns the deepest directory that contains all unmapped files, as the state
+// names them. Such files have usually moved together. It returns "FROM" if there is none.
+func sharedFolder(files []flinkstate.MissingFile) string {
+	shared, first := "", true
+	for _, f := range files {
+		if f.Path != "" {
+			continue
+		}
+		folder := f.Name[:strings.LastIndex(f.Name, "/")+1]
+		if first {
+			shared, first = folder, false
+		}
+		for !strings.HasPrefix(folder, shared) {
+			shared = shared[:strings.LastIndex(strings.TrimSuffix(shared, "/"), "/")+1]
+		}
+	}
+	shared = strings.TrimSuffix(shared, "/")
+	if shared == "" || strings.HasSuffix(shared, "/") || strings.HasSuffix(shared, ":") { // no more than a scheme
+		return "FROM"
+	}
+	return shared
+}
+
+// selectorHint says how to name one source, or its cluster.
+func (a *app) selectorHint(command string, e *flinkstate.SelectorError) string {
+	switch {
+	case len(e.Choices) == 0 && a.file == "":
+		return "the same command without --cluster"
+	case len(e.Choices) == 0:
+		return a.command(command) + ", after you remove positions.cluster"
+	case len(e.Clusters) > 0 && a.file == "":
+		return "the same command with --cluster and one of these"
+	case len(e.Clusters) > 0:
+		return a.command(command) + ", after you set positions.cluster to one of these"
+	case a.file == "":
+		return "the same command with --operator and one of these"
+	case command == "offsets":
+		return a.command(command) + ", after you set positions.operator to one of these"
+	default:
+		return a.command("offsets") + ", which shows what each source has read; then set positions.operator"
+	}
+}
+
+func (a *app) noMetadataHint(command string) string {
+	if a.file == "" {
+		return "the same command with the directory that contains _metadata"
+	}
+	return a.command(command) + ", after you set positions.savepoint to the directory that contains _metadata"
+}
+
+func (a *app) noPositionHint() string {
+	if a.file == "" {
+		return program.Name + " inspect with the same flags, which shows what is stored"
+	}
+	return a.command("inspect") + ", which shows what is stored"
+}
