@@ -257,7 +257,7 @@ func TestAnAmbiguousTargetIsSettledByNamingIt(t *testing.T) {
 	s.known = map[string]string{"pay": "pay_dr"}
 	s.expect(assess.Ready)
 	s.known = map[string]string{"pay": "small"}
-	s.expect(assess.NeedsDecision, "has 1 partitions on the target, but MirrorMaker 2 needs the source's 3")
+	s.expect(assess.NeedsDecision, "has 1 partition on the target, but MirrorMaker 2 needs the source's 3")
 	s.known = map[string]string{"pay": "typo", "other": "x"}
 	s.expect(assess.NeedsDecision, "do not show that the job reads topic other", "does not have topic typo")
 }

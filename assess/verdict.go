@@ -160,31 +160,37 @@ func (r *Result) judgeTopic(s *study) {
 	case len(s.candidates) > 0:
 		decide(nameTarget, "The job may write the records of topic %s to any of these topics: %s.", s.Source, english.Few(s.candidates))
 	case s.Transforms && s.found == 0:
-		refuse("The job transforms values: topic %s on the target has %d recent records, and none has the value of a record that the job read from topic %s.", s.Target, s.strangers, s.Source)
+		refuse("The job transforms values: topic %s on the target has %s, and none has the value of a record that the job read from topic %s.",
+			s.Target, english.Count(s.strangers, "recent record"), s.Source)
 	case s.Transforms:
-		refuse("The job transforms values: %d of %d records of topic %s have no copy, and topic %s on the target has other values instead.", s.missing, s.missing+s.found, s.Source, s.Target)
+		refuse("The job transforms values: %d of %s of topic %s %s no copy, and topic %s on the target has other values instead.",
+			s.missing, english.Count(s.missing+s.found, "record"), s.Source, english.Agree(s.missing, "has", "have"), s.Target)
 	case s.Filters:
-		refuse("The job filters records: %d of %d records of topic %s have no copy, although earlier and later records do.", s.missing, s.missing+s.found, s.Source)
+		refuse("The job filters records: %d of %s of topic %s %s no copy, although earlier and later records do.",
+			s.missing, english.Count(s.missing+s.found, "record"), s.Source, english.Agree(s.missing, "has", "have"))
 	case s.found == 0 && s.unsearched > 0:
-		decide(nameTarget, "No copy of a record of topic %s was found, but %d target topics were not searched.", s.Source, s.unsearched)
+		decide(nameTarget, "No copy of a record of topic %s was found, but %s not searched.", s.Source, english.Phrase(s.unsearched, "target topic was", "target topics were"))
 	case s.found == 0:
 		decide("Check that the job writes to this target. "+nameTarget, "No copy of a record of topic %s was found on the target. The job transforms the values, writes elsewhere, or is stalled.", s.Source)
 	case s.missing > 0:
-		decide(readCode, "No copy was found for %d of %d records of topic %s. The target topic is compacted, has expired records, or is too busy to be read completely.", s.missing, s.missing+s.found, s.Source)
+		decide(readCode, "No copy was found for %d of %s of topic %s. The target topic is compacted, has expired records, or is too busy to be read completely.",
+			s.missing, english.Count(s.missing+s.found, "record"), s.Source)
 	case s.behind():
-		decide("Check that the job is not stalled, and assess it again.", "No copy was found yet for %d of %d records that the job has read from topic %s.", s.overdue, s.overdue+s.found, s.Source)
+		decide("Check that the job is not stalled, and assess it again.", "No copy was found yet for %d of %s that the job has read from topic %s.", s.overdue, english.Count(s.overdue+s.found, "record"), s.Source)
 	}
 	if s.Filters || s.Transforms || s.err != nil {
 		return
 	}
 	if s.Foreign > 0 {
-		decide("Find that producer. Stop it before the cutover, or its records will fail the proof.", "Another producer writes to topic %s on the target: %d recent records are not on the source.", s.Target, s.Foreign)
+		decide("Find that producer. Stop it before the cutover, or its records will fail the proof.", "Another producer writes to topic %s on the target: %s not on the source.",
+			s.Target, english.Phrase(s.Foreign, "recent record is", "recent records are"))
 	} else if s.unexplained > 0 {
-		r.note("%d recent records of topic %s on the target were not found in the sample of the source. Check that no other producer writes to that topic.", s.unexplained, s.Target)
+		r.note("%s of topic %s on the target %s not found in the sample of the source. Check that no other producer writes to that topic.",
+			english.Count(s.unexplained, "recent record"), s.Target, english.Agree(s.unexplained, "was", "were"))
 	}
 	if s.Target != "" && s.TargetPartitions < s.SourcePartitions {
 		decide(fmt.Sprintf("Add partitions: kafka-topics.sh --bootstrap-server <TARGET> --alter --topic %s --partitions %d", s.Target, s.SourcePartitions),
-			"Topic %s has %d partitions on the target, but MirrorMaker 2 needs the source's %d.", s.Target, s.TargetPartitions, s.SourcePartitions)
+			"Topic %s has %s on the target, but MirrorMaker 2 needs the source's %d.", s.Target, english.Count(s.TargetPartitions, "partition"), s.SourcePartitions)
 	}
 	if s.MovesKeys {
 		decide("If consumers depend on the order within a key, let them reach the end of the topic before MirrorMaker 2 starts. Then waive boundary/key-order.",
@@ -194,7 +200,7 @@ func (r *Result) judgeTopic(s *study) {
 		decide("Check that the consumers can handle a null value.", "The job drops the tombstones of topic %s, and MirrorMaker 2 will copy them.", s.Source)
 	}
 	if unread := s.SourcePartitions - len(s.positions); unread > 0 {
-		decide("Enable partition discovery in the job, or check that these partitions need no copy.", "Flink's metrics do not show %d of the %d partitions of topic %s, so the job may not read them.", unread, s.SourcePartitions, s.Source)
+		decide("Enable partition discovery in the job, or check that these partitions need no copy.", "Flink's metrics do not show %d of the %s of topic %s, so the job may not read them.", unread, english.Count(s.SourcePartitions, "partition"), s.Source)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
@@ -55,7 +56,7 @@ func (r *reader) rest() {
 		}
 	}
 	if len(unknown) > mostUnknown {
-		r.fail(r.name(unknown[0]), "this and %d other keys are unknown: the file is not the properties file of a Kafka client", len(unknown)-1)
+		r.fail(r.name(unknown[0]), "this and %d other %s are unknown: the file is not the properties file of a Kafka client", len(unknown)-1, english.Agree(len(unknown)-1, "key", "keys"))
 		return
 	}
 	for _, key := range unknown {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 )
 
@@ -136,7 +137,7 @@ func (c *Client) ResetActiveTopics(ctx context.Context, name string) error {
 	}, func(ctx context.Context, _ time.Duration) error {
 		topics, err := c.ActiveTopics(ctx, name)
 		if err == nil && len(topics) > 0 {
-			err = fmt.Errorf("%w: %d topics are still listed", errNotSeen, len(topics))
+			err = fmt.Errorf("%w: %s still listed", errNotSeen, english.Phrase(len(topics), "topic is", "topics are"))
 		}
 		return err
 	})

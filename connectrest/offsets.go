@@ -8,8 +8,9 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
 // An Offset is one entry of a connector's offsets. Each connector defines its own JSON
@@ -217,7 +218,7 @@ func (c *Client) ResetOffsets(ctx context.Context, name string) error {
 	}, func(ctx context.Context, within time.Duration) error {
 		offsets, err := c.AwaitStableOffsets(ctx, name, resetQuiet, within)
 		if err == nil && slices.ContainsFunc(offsets, func(o Offset) bool { return !o.IsNull() }) {
-			err = fmt.Errorf("%w: %d offsets are still stored", errNotSeen, len(offsets))
+			err = fmt.Errorf("%w: %s still stored", errNotSeen, english.Phrase(len(offsets), "offset is", "offsets are"))
 		}
 		return err
 	})
@@ -245,7 +246,7 @@ type ReadBackError struct {
 
 // Error names the connector and says how its offsets differ from the expected ones.
 func (e *ReadBackError) Error() string {
-	return fmt.Sprintf("%v: connector %q after %d reads: %v", ErrReadBack, e.Name, e.Reads, e.Err)
+	return fmt.Sprintf("%v: connector %q after %s: %v", ErrReadBack, e.Name, english.Count(e.Reads, "read"), e.Err)
 }
 
 // Unwrap returns ErrReadBack and the reason.
@@ -397,14 +398,10 @@ const maxNamed = 3
 // 97 more".
 func namePartitions(offsets []Offset) string {
 	var names []string
-	for _, o := range offsets[:min(len(offsets), maxNamed)] {
+	for _, o := range offsets {
 		names = append(names, namePartition(o.Partition))
 	}
-	text := strings.Join(names, ", ")
-	if more := len(offsets) - len(names); more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
+	return english.List(names, maxNamed)
 }
 
 // namePartition is TOPIC-PARTITION where the partition is a

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 )
 
@@ -54,7 +55,8 @@ func (p Part) String() string {
 	case n == 0:
 		return fmt.Sprintf("part %d of %d", p.Number, p.Of)
 	default:
-		return fmt.Sprintf("part %d of %d (%d partitions, %s to %s)", p.Number, p.Of, n, namePartition(p.Offsets[0].Partition), namePartition(p.Offsets[n-1].Partition))
+		return fmt.Sprintf("part %d of %d (%s, %s to %s)",
+			p.Number, p.Of, english.Count(n, "partition"), namePartition(p.Offsets[0].Partition), namePartition(p.Offsets[n-1].Partition))
 	}
 }
 
@@ -146,7 +148,7 @@ func describeParts(parts []Part) string {
 	if len(parts) > 1 {
 		word = "parts"
 	}
-	return fmt.Sprintf("%s %s (%d partitions)", word, restapi.Bound(strings.Join(runs, ", "), 512), partitions)
+	return fmt.Sprintf("%s %s (%s)", word, restapi.Bound(strings.Join(runs, ", "), 512), english.Count(partitions, "partition"))
 }
 
 // PartsOption changes how [Client.AlterOffsetsInParts] works.

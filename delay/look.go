@@ -10,6 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flow"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/peek"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -133,7 +134,7 @@ func (l look) measure(ctx context.Context, p *Partition, topic peek.Topic, targe
 		p.TargetEnd = place(target.End)
 	}
 	if p.Held = source.High - source.End; p.Held > 0 {
-		p.note("an open transaction holds back %d offsets of the source", p.Held)
+		p.note("an open transaction holds back %s of the source", english.Count(p.Held, "offset"))
 	}
 	next, stored := l.stored[p.TopicPartition].Next().Value()
 	if next > source.High {
@@ -144,7 +145,8 @@ func (l look) measure(ctx context.Context, p *Partition, topic peek.Topic, targe
 		return err
 	}
 	if stored && reached < source.Start {
-		gone := fmt.Sprintf("%d offsets after the connector's stored offset were deleted from the source, and may never have been copied", source.Start-reached)
+		gone := fmt.Sprintf("%s after the connector's stored offset %s deleted from the source, and may never have been copied",
+			english.Count(source.Start-reached, "offset"), english.Agree(source.Start-reached, "was", "were"))
 		if !l.accepts(p, CheckExpired, fmt.Sprintf("%d-%d", reached, source.Start-1), gone, "if no record is missing on the target") {
 			p.Expired = source.Start - reached
 		}

@@ -100,7 +100,7 @@ func TestWhatIsWrongOrUnknownIsNotClear(t *testing.T) {
 			s.a.Write(s, "orders", kgo.Record{}, kgo.Record{})
 			_, err := s.a.Admin.DeleteRecords(s.Context(), orders(6))
 			flowstage.Must(s, err)
-		}, "{growing-delay unknown", "deleted 1 offsets"},
+		}, "{growing-delay unknown", "deleted 1 offset that is"},
 		"a source that ends before the stored offset": {func(s *sound) { s.a.Recreate(s, "orders") }, "{source-recreated unknown", "beyond the end"},
 		"two flows of one name": {func(s *sound) {
 			s.a.Create(s, "users")

@@ -179,7 +179,7 @@ func (r *run) group(ctx context.Context, f *flow.Flow, name string, targets map[
 	case len(behind) > 0:
 		return evidence(Noted, members, "behind its checkpoints on %s: %s (%s)", f.Target.Name, english.Few(behind), interval), nil
 	case since > 0:
-		return evidence(Noted, "", "synced, but the group has read up to %d offsets of a partition since its checkpoints", since), nil
+		return evidence(Noted, "", "synced, but the group has read up to %s of a partition since its checkpoints", english.Count(since, "offset")), nil
 	}
 	return evidence(Clear, "", "at its checkpoints on %s", f.Target.Name), nil
 }

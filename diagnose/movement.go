@@ -41,7 +41,8 @@ func (r *run) movement(ctx context.Context, f *flow.Flow, d delay.Report, window
 				growing.add(Noted, f.Name, "", "%s: %s", p.TopicPartition, strings.Join(p.Notes, "; "))
 			}
 			if p.Expired > 0 {
-				growing.add(Unknown, f.Name, "Raise the source's retention, and check the target for a gap.", "%s: the source has deleted %d offsets that are not known to be copied", p.TopicPartition, p.Expired)
+				growing.add(Unknown, f.Name, "Raise the source's retention, and check the target for a gap.", "%s: the source has deleted %s that %s not known to be copied",
+					p.TopicPartition, english.Count(p.Expired, "offset"), english.Agree(p.Expired, "is", "are"))
 			}
 			switch {
 			case explained[p.TopicPartition]:
@@ -83,7 +84,8 @@ func (r *run) movement(ctx context.Context, f *flow.Flow, d delay.Report, window
 		}
 		r.held(ctx, f, held, d.At)
 		if len(losing) > 0 {
-			growing.add(Found, f.Name, slowRemedy, "%s; the next record has %d bytes; %s; %s", rates(losing, window), losing[0].NextBytes, setting(f.Connector, "tasks.max", "1"), targetHealth(ctx, f.Target, t.Target))
+			growing.add(Found, f.Name, slowRemedy, "%s; the next record has %s; %s; %s",
+				rates(losing, window), english.Count(losing[0].NextBytes, "byte"), setting(f.Connector, "tasks.max", "1"), targetHealth(ctx, f.Target, t.Target))
 		}
 		if len(gaining) > 0 {
 			growing.add(Noted, f.Name, "", "lagging, but the lag is not growing: %s", rates(gaining, window))
@@ -190,7 +192,7 @@ func rates(partitions []delay.Partition, window time.Duration) string {
 			ages = append(ages, *p.Seconds)
 		}
 	}
-	text := fmt.Sprintf("%s: in %s, %d offsets written and %d copied, %d waiting", english.Few(names), window, written, copied, backlog)
+	text := fmt.Sprintf("%s: in %s, %s written and %d copied, %d waiting", english.Few(names), window, english.Count(written, "offset"), copied, backlog)
 	if len(ages) > 0 {
 		text += fmt.Sprintf(" for up to %.0f s", slices.Max(ages))
 	}

@@ -73,7 +73,8 @@ func (r *run) repeatedPrefixes(ctx context.Context) {
 			}
 		}
 		if len(made) > 0 {
-			row.add(Found, f.Name, loops.Remedy(loops.GrowingNames), "%d of the %d topics of %s were copied by this flow more than once: %s", len(made), len(topics), f.Target.Name, english.Few(made))
+			row.add(Found, f.Name, loops.Remedy(loops.GrowingNames), "%d of the %s of %s %s copied by this flow more than once: %s",
+				len(made), english.Count(len(topics), "topic"), f.Target.Name, english.Agree(len(made), "was", "were"), english.Few(made))
 		} else {
 			row.add(Clear, f.Name, "", "no topic of %s has this flow's topic prefix twice", f.Target.Name)
 		}

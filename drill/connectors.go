@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -47,7 +48,7 @@ func (r *run) expectRunning(ctx context.Context) error {
 		}
 	}
 	if status.Connector.State != connectrest.StateRunning || failed > 0 {
-		return r.judge(block(checkConnector, offsetmap.Never, r.from.Connector, "the connector must be copying, but is %s with %d of %d tasks FAILED", status.Connector.State, failed, len(status.Tasks)))
+		return r.judge(block(checkConnector, offsetmap.Never, r.from.Connector, "the connector must be copying, but is %s with %d of %s FAILED", status.Connector.State, failed, english.Count(len(status.Tasks), "task")))
 	}
 	return r.expectStopped(ctx, r.to)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/translate"
@@ -80,7 +81,7 @@ func (r *run) apply(ctx context.Context, plan *translate.Plan) (string, error) {
 	}
 	var methods []string
 	for _, m := range slices.Sorted(maps.Keys(offsets)) {
-		methods = append(methods, fmt.Sprintf("%d by %s (at most %d repeats)", offsets[m], m, repeats[m]))
+		methods = append(methods, fmt.Sprintf("%d by %s (at most %s)", offsets[m], m, english.Count(repeats[m], "repeat")))
 	}
 	return fmt.Sprintf("offsets committed and read back: %s; plan %s", strings.Join(methods, ", "), plan.Digest), nil
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -64,7 +65,7 @@ func (r *run) writesStopped(ctx context.Context) (string, error) {
 		return "", err
 	}
 	r.noteEnds(source)
-	return fmt.Sprintf("%d partitions of the %s had no writes for %s, and no open transaction", len(source), r.from.name, r.cfg.Window), nil
+	return fmt.Sprintf("%s of the %s had no writes for %s, and no open transaction", english.Count(len(source), "partition"), r.from.name, r.cfg.Window), nil
 }
 
 // lateWrites finds records written to the source since its end offsets were recorded.
@@ -160,7 +161,8 @@ func (r *run) prove(ctx context.Context) (string, error) {
 			fmt.Fprintf(&unproven, "\n  %s: %s: %s", p.Source, p.Outcome, p.Reason)
 		}
 		if n := p.Counts.Foreign + p.Counts.Older; n > 0 {
-			findings = append(findings, block(checkForeign, offsetmap.Exact, fmt.Sprintf("%s:%d", p.Source, n), "from offset %s on, the %s has %d records that are not copies of the compared records", p.TargetEnd, r.to.name, n))
+			findings = append(findings, block(checkForeign, offsetmap.Exact, fmt.Sprintf("%s:%d", p.Source, n), "from offset %s on, the %s has %s that %s of the compared records",
+				p.TargetEnd, r.to.name, english.Count(n, "record"), english.Agree(n, "is not a copy", "are not copies")))
 		}
 	}
 	switch {
@@ -176,7 +178,8 @@ func (r *run) prove(ctx context.Context) (string, error) {
 		r.leg.Ends[i].Target = p.TargetRead
 	}
 	t := report.Total
-	return fmt.Sprintf("%d of %d records are on the %s: %d missing, %d duplicates", t.Copied, t.Source, r.to.name, t.Missing, t.Repeated), nil
+	return fmt.Sprintf("%d of %s %s on the %s: %d missing, %s",
+		t.Copied, english.Count(t.Source, "record"), english.Agree(t.Copied, "is", "are"), r.to.name, t.Missing, english.Count(t.Repeated, "duplicate")), nil
 }
 
 func (r *run) toProve() ([]proof.Partition, error) {

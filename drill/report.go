@@ -122,6 +122,7 @@ func (r *run) load(ctx context.Context, way Way) error {
 			if t.Err != nil {
 				return fmt.Errorf("%s: topic %s: %w", s.name, name, t.Err)
 			}
+			// A resumed drill compares this text with the stored text, so its wording must not change.
 			r.report.Subject = append(r.report.Subject, fmt.Sprintf("%s: topic %s, id %s, %d partitions", s.name, name, t.ID, len(t.Partitions)))
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -284,7 +285,7 @@ func (e *UnexplainedError) Error() string {
 	}
 	text := "could not read the records between the Flink state's next offset and the group's committed offset: " + strings.Join(first, "; ")
 	if n := len(e.Reasons) - most; n > 0 {
-		text += fmt.Sprintf("; and %d more partitions", n)
+		text += "; and " + english.Count(n, "more partition")
 	}
 	return text
 }

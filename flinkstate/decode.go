@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"math/bits"
 	"unicode/utf8"
+
+	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
 // cursor reads big-endian values (java.io.DataOutput) from a slice. After the first
@@ -73,7 +75,7 @@ func (c *cursor) take(n int, what string) []byte {
 		return nil
 	}
 	if n < 0 || n > c.left() {
-		c.corrupt(c.off, what, "%d bytes are needed and %d are left", n, c.left())
+		c.corrupt(c.off, what, "%s needed and %d %s left", english.Phrase(n, "byte is", "bytes are"), c.left(), english.Agree(c.left(), "is", "are"))
 		return nil
 	}
 	b := c.buf[c.off : c.off+n : c.off+n]
@@ -114,7 +116,7 @@ func (c *cursor) count(size int, what string) int {
 	at := c.off
 	n := int(c.i32(what))
 	if c.err == nil && (n < 0 || n > c.left()/size) {
-		c.corrupt(at, what, "a count of %d does not fit into the %d bytes that are left", n, c.left())
+		c.corrupt(at, what, "a count of %d does not fit into the remaining %s", n, english.Count(c.left(), "byte"))
 	}
 	if c.err != nil {
 		return 0
@@ -127,7 +129,7 @@ func (c *cursor) sized(what string) []byte {
 	at := c.off
 	n := int(c.i32(what))
 	if c.err == nil && (n < 0 || n > c.left()) {
-		c.corrupt(at, what, "a length of %d does not fit into the %d bytes that are left", n, c.left())
+		c.corrupt(at, what, "a length of %d does not fit into the remaining %s", n, english.Count(c.left(), "byte"))
 	}
 	return c.take(n, what)
 }

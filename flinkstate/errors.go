@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 )
 
@@ -139,7 +140,7 @@ type NoPositionError struct {
 
 func (e *NoPositionError) Error() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%v in %s: none of its %d operators is a Kafka source with a partition", ErrNoPosition, escape.Name(e.Metadata), len(e.Operators))
+	fmt.Fprintf(&b, "%v in %s: it has %s, and no Kafka source with a partition", ErrNoPosition, escape.Name(e.Metadata), english.Count(len(e.Operators), "operator"))
 	fmt.Fprintf(&b, " (supported: %s, %s and %s of flink-connector-kafka, metadata versions %d to %d)", KafkaSource, DynamicKafkaSource, FlinkKafkaConsumer, oldestMetadata, newestMetadata)
 	for i, o := range e.Operators {
 		b.WriteString([]string{": ", "; "}[min(i, 1)])

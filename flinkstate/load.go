@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 )
 
@@ -161,7 +162,7 @@ func (w want) readInline(metadata string) (inFile bool, err error) {
 	case streamNull, streamEmptySegment:
 		return false, w.reader.fail(h, &CorruptError{
 			File: metadata, Offset: h.at, Structure: structure(w.op.ID, h.subtask, "", h.name),
-			Reason: fmt.Sprintf("%d elements, but the stream that should hold them is empty", h.count()),
+			Reason: fmt.Sprintf("%s, but the stream that should hold them is empty", english.Count(h.count(), "element")),
 		})
 	default:
 		return false, w.reader.fail(h, &UnsupportedError{
@@ -176,11 +177,11 @@ func (st *stream) part(b []byte) ([]byte, error) {
 	n := int64(len(b))
 	switch {
 	case st.kind != streamSegment && st.size != n:
-		return nil, fmt.Errorf("the file has %d bytes, the metadata says %d", n, st.size)
+		return nil, fmt.Errorf("the file has %s, the metadata says %d", english.Count(n, "byte"), st.size)
 	case st.kind != streamSegment:
 		return b, nil
 	case st.size > n-st.start: // also if it starts after the end
-		return nil, fmt.Errorf("the file has %d bytes, but the metadata refers to %d bytes starting at byte %d", n, st.size, st.start)
+		return nil, fmt.Errorf("the file has %s, but the metadata refers to %s starting at byte %d", english.Count(n, "byte"), english.Count(st.size, "byte"), st.start)
 	default:
 		return b[st.start : st.start+st.size : st.start+st.size], nil
 	}

@@ -9,6 +9,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 )
 
@@ -138,7 +139,7 @@ func (p *metadataParser) end() (kind SnapshotKind, reason string) {
 		kind, reason = snapshotKind(p.javaStream("checkpoint properties"))
 	}
 	if p.err == nil && p.left() > 0 {
-		p.corrupt(p.off, "end of the metadata", "%d unexpected bytes follow", p.left())
+		p.corrupt(p.off, "end of the metadata", "%s", english.Phrase(p.left(), "unexpected byte follows", "unexpected bytes follow"))
 	}
 	return kind, reason
 }
@@ -188,7 +189,7 @@ func (p *metadataParser) operatorState() operator {
 		}
 		return op
 	case n < 0 || n > p.left()/4:
-		p.corrupt(at, "number of subtasks", "%d do not fit into the %d bytes that are left", n, p.left())
+		p.corrupt(at, "number of subtasks", "%d %s not fit into the remaining %s", n, english.Agree(n, "does", "do"), english.Count(p.left(), "byte"))
 		return op
 	}
 	p.number++

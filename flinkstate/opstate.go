@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"slices"
 	"sort"
+
+	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
 // Versions of the operator state backend's format (OperatorBackendSerializationProxy). Flink 1.3
@@ -91,7 +93,7 @@ func (h *stateHandle) plain(c *cursor, each elementFunc) {
 	for i := range h.count() {
 		off := h.offset(i)
 		if off < int64(c.off) || off > int64(len(b)-4) {
-			c.corrupt(0, h.elementWhat(), "element %d starts at %d, outside the %d bytes of the stream", i, off, len(b))
+			c.corrupt(0, h.elementWhat(), "element %d starts at %d, outside the %s of the stream", i, off, english.Count(len(b), "byte"))
 			return
 		}
 		at := int(off)
@@ -101,14 +103,14 @@ func (h *stateHandle) plain(c *cursor, each elementFunc) {
 		}
 		n := int(int32(binary.BigEndian.Uint32(b[at:])))
 		if n < 0 || n > len(b)-at-4 {
-			c.corrupt(at, h.elementWhat(), "a length of %d does not fit into the %d bytes that are left", n, len(b)-at-4)
+			c.corrupt(at, h.elementWhat(), "a length of %d does not fit into the remaining %s", n, english.Count(len(b)-at-4, "byte"))
 			return
 		}
 		end = at + 4 + n
 		each(b[at+4:end:end], c.base+int64(at), i)
 	}
 	if len(h.others) == 0 && end != len(b) {
-		c.corrupt(end, h.elementWhat(), "%d bytes follow the last element", len(b)-end)
+		c.corrupt(end, h.elementWhat(), "%s the last element", english.Phrase(len(b)-end, "byte follows", "bytes follow"))
 	}
 }
 
@@ -190,13 +192,13 @@ func (h *stateHandle) chunks(c *cursor, each elementFunc) {
 			return
 		}
 		if n := binary.BigEndian.Uint32(b); len(b)-4 != int(n) {
-			c.corrupt(int(off), h.elementWhat(), "element %d is %d bytes long, but its chunks hold %d", i, n, len(b)-4)
+			c.corrupt(int(off), h.elementWhat(), "element %d is %s long, but its chunks hold %d", i, english.Count(n, "byte"), len(b)-4)
 			return
 		}
 		each(b[4:], c.base+off, i)
 	}
 	if len(h.others) == 0 && c.left() > 0 {
-		c.corrupt(c.off, h.elementWhat(), "%d bytes follow the last element", c.left())
+		c.corrupt(c.off, h.elementWhat(), "%s the last element", english.Phrase(c.left(), "byte follows", "bytes follow"))
 	}
 }
 
@@ -225,7 +227,7 @@ func (h *stateHandle) sequence(c *cursor, each elementFunc) {
 		b = b[n:]
 	}
 	if len(h.others) == 0 && len(b) > 0 {
-		c.corrupt(at, h.elementWhat(), "%d bytes follow the last of %d elements in the decompressed data", len(b), h.count())
+		c.corrupt(at, h.elementWhat(), "%s the last of %s in the decompressed data", english.Phrase(len(b), "byte follows", "bytes follow"), english.Count(h.count(), "element"))
 	}
 }
 
@@ -265,14 +267,14 @@ func (h *stateHandle) extents(c *cursor, each func(i, from, to int)) {
 	for i := range h.count() {
 		from := h.offset(i)
 		if from <= last || from >= int64(len(c.buf)) {
-			c.corrupt(0, h.elementWhat(), "element %d starts at %d, outside the %d bytes of the stream or before the previous element", i, from, len(c.buf))
+			c.corrupt(0, h.elementWhat(), "element %d starts at %d, outside the %s of the stream or before the previous element", i, from, english.Count(len(c.buf), "byte"))
 			return
 		}
 		last = from
 		next, _ := slices.BinarySearch(ends, from+1)
 		to := ends[next]
 		if to > int64(len(c.buf)) {
-			c.corrupt(int(from), h.elementWhat(), "the element after it starts at %d, outside the %d bytes of the stream", to, len(c.buf))
+			c.corrupt(int(from), h.elementWhat(), "the element after it starts at %d, outside the %s of the stream", to, english.Count(len(c.buf), "byte"))
 			return
 		}
 		if each(i, int(from), int(to)); c.err != nil {

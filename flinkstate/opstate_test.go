@@ -185,7 +185,7 @@ func TestDamagedCompressedStateIsCorrupt(t *testing.T) {
 	}
 
 	unflushed, states := unflushedStream(map[string][][]byte{readerState: elements}, readerState)
-	for n, want := range map[int]string{1: "bytes follow the last of 1 elements", 3: "inside element 2 of 3"} {
+	for n, want := range map[int]string{1: "bytes follow the last of 1 element in", 3: "inside element 2 of 3"} {
 		s := states[0]
 		s.offsets = []int64{s.offsets[0], s.offsets[0], s.offsets[0]}[:n]
 		if n == 1 {

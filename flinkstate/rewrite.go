@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -375,7 +376,7 @@ func (p *PreparedRewrite) compare(is *Snapshot, err error) ([]File, error) {
 	}
 	got := is.Sources[i].Partitions
 	if len(got) != len(want) {
-		return nil, fmt.Errorf("the source has %d partitions, not %d", len(got), len(want))
+		return nil, fmt.Errorf("the source has %s, not %d", english.Count(len(got), "partition"), len(want))
 	}
 	for i := range want {
 		if got[i] != want[i] {
@@ -416,7 +417,7 @@ func (p *PreparedRewrite) compareStates(is *Snapshot) error {
 		for _, s := range op.States {
 			k := key{op.ID, s.Name}
 			if n, there := want[k]; !there || n != s.Elements {
-				return fmt.Errorf("operator %s: state %q has %d elements, not %d", op.ID, s.Name, s.Elements, n)
+				return fmt.Errorf("operator %s: state %q has %s, not %d", op.ID, s.Name, english.Count(s.Elements, "element"), n)
 			}
 			delete(want, k)
 		}

@@ -12,6 +12,7 @@ import (
 	"sort"
 	"strconv"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -435,7 +436,7 @@ func (w *rewriting) rewriteSource() error {
 		}
 	}
 	if tps := w.unmet(); len(tps) > 0 && len(w.problems) == 0 {
-		return w.op.corrupt(fmt.Sprintf("%d of its partitions were missing when the state was read again; the first is %v", len(tps), tps[0]))
+		return w.op.corrupt(fmt.Sprintf("%d of its partitions %s missing when the state was read again; the first is %v", len(tps), english.Agree(len(tps), "was", "were"), tps[0]))
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"unicode/utf8"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 )
@@ -179,9 +180,9 @@ func (s *store) part(ctx context.Context, f copiedFile, known File) (in io.Reade
 		sum := hex.EncodeToString(part.sum.Sum(nil))
 		switch {
 		case part.n != f.stream.size:
-			return fmt.Errorf("only %d bytes could be read, but the metadata says %d", part.n, f.stream.size)
+			return fmt.Errorf("only %s could be read, but the metadata says %d", english.Count(part.n, "byte"), f.stream.size)
 		case f.stream.kind != streamSegment && more > 0: // Flink reads a file to its end
-			return fmt.Errorf("the file is longer than the %d bytes that the metadata says", f.stream.size)
+			return fmt.Errorf("the file is longer than the %s that the metadata says", english.Count(f.stream.size, "byte"))
 		case f.stream.kind != streamSegment && known.SHA256 != "" && known.SHA256 != sum:
 			return errors.New("the file has changed since the savepoint was read")
 		default:

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
 // SinkKind names the kind of a sink.
@@ -216,7 +218,7 @@ func parseSink(name string, c *cursor) sinkState {
 		c.flag("end of input")
 	}
 	if c.err == nil && c.left() > 0 {
-		c.corrupt(c.off, "end", "%d bytes follow", c.left())
+		c.corrupt(c.off, "end", "%s", english.Phrase(c.left(), "byte follows", "bytes follow"))
 	}
 	return s
 }
@@ -226,7 +228,7 @@ func (c *cursor) versioned(what string) int32 {
 	v := c.i32(what)
 	at := c.off
 	if n := int(c.i32(what)); c.err == nil && n != c.left() {
-		c.corrupt(at, what, "a length of %d, but %d bytes are left", n, c.left())
+		c.corrupt(at, what, "a length of %d, but %s left", n, english.Phrase(c.left(), "byte is", "bytes are"))
 	}
 	return v
 }
@@ -301,7 +303,7 @@ func (c *cursor) list(what string, newest int32, each func(version int32, c *cur
 			each(version, &in)
 		}
 		if in.err == nil && in.left() > 0 {
-			in.corrupt(in.off, what, "%d bytes follow", in.left())
+			in.corrupt(in.off, what, "%s", english.Phrase(in.left(), "byte follows", "bytes follow"))
 		}
 		if c.err = in.err; c.err != nil {
 			return

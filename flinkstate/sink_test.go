@@ -160,7 +160,7 @@ func TestSinkStateThatIsNotUnderstoodIsNamed(t *testing.T) {
 	}{
 		{"writer of the next version", writerState, sinkElement(3, "prefix"), "version 3"},
 		{"writer of another sink", writerState, sinkElement(1, []byte{0x1e, 0x76, 0x4b, 0x79, 1, 2}), "bytes"},
-		{"bytes behind the prefix", writerState, sinkElement(1, "prefix", int8(0)), "1 bytes follow"},
+		{"bytes behind the prefix", writerState, sinkElement(1, "prefix", int8(0)), "1 byte follows"},
 		{"empty prefix", writerState, sinkElement(1, ""), "empty"},
 		{"length that is wrong", writerState, put(1, 99, "prefix"), "99"},
 		{"wild number of transactions", writerState, sinkElement(2, "prefix", 0, 2, 0, 1<<30), "count"},

@@ -5,6 +5,8 @@ import (
 	"hash/crc32"
 
 	"github.com/klauspost/compress/snappy"
+
+	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
 const (
@@ -49,7 +51,7 @@ func (c *cursor) snappyChunk(dst []byte) []byte {
 		c.corrupt(at, chunkWhat, "type %#02x is not known and may not be skipped", kind)
 		return dst
 	case len(body) < 4:
-		c.corrupt(at, chunkWhat, "%d bytes are too few for the checksum", len(body))
+		c.corrupt(at, chunkWhat, "%s too few for the checksum", english.Phrase(len(body), "byte is", "bytes are"))
 		return dst
 	}
 	sum, body := binary.LittleEndian.Uint32(body), body[4:]
@@ -64,7 +66,7 @@ func (c *cursor) snappyChunk(dst []byte) []byte {
 		// The decoder would also accept S2's long repeats, which expand a few bytes into many.
 		n, err := snappy.DecodedLen(body)
 		if most := min(snappyBlock, snappyExpansion*len(body)); err != nil || n > most {
-			c.corrupt(at, chunkWhat, "a length of %d, but %d bytes hold at most %d", n, len(body), most)
+			c.corrupt(at, chunkWhat, "a length of %d, but %s at most %d", n, english.Phrase(len(body), "byte holds", "bytes hold"), most)
 			return dst
 		}
 		dst = append(dst, make([]byte, n)...)

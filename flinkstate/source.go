@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -40,9 +41,10 @@ func (r *sourceReader) source(m *metadata) (*Source, []Warning, error) {
 	kafka := r.splits.len() - r.dynamic
 	switch {
 	case kafka > 0 && r.dynamic+r.other > 0:
-		return nil, nil, r.first.corrupt(op, fmt.Sprintf("not a valid KafkaSource split, although %d other elements of the operator are", kafka))
+		return nil, nil, r.first.corrupt(op, fmt.Sprintf("not a valid KafkaSource split, although %s of the operator %s", english.Count(kafka, "other element"), english.Agree(kafka, "is", "are")))
 	case r.dynamic > 0 && r.other > 0:
-		return nil, nil, op.corrupt(fmt.Sprintf("%d of its splits are valid DynamicKafkaSource splits, but %d are not", r.dynamic, r.other))
+		return nil, nil, op.corrupt(fmt.Sprintf("%d of its splits %s, but %d %s not",
+			r.dynamic, english.Agree(r.dynamic, "is a valid DynamicKafkaSource split", "are valid DynamicKafkaSource splits"), r.other, english.Agree(r.other, "is", "are")))
 	}
 	ix, err := r.index()
 	if err != nil {
@@ -241,7 +243,7 @@ func parseEnumerator(c *cursor, topics *topicTable, known knownFunc, dynamic boo
 	// Version 0 has the state of Flink's own split assignment tracker at the
 	// end, which repeats what the readers hold.
 	if c.err == nil && serde == 1 && c.left() > 0 {
-		c.corrupt(c.off, "coordinator state", "%d bytes follow the enumerator state", c.left())
+		c.corrupt(c.off, "coordinator state", "%s the enumerator state", english.Phrase(c.left(), "byte follows", "bytes follow"))
 	}
 	if e.err = c.err; e.err != nil {
 		e.kind = enumOther
@@ -274,7 +276,7 @@ func kafkaEnumerator(c cursor, version int32, topics *topicTable, known knownFun
 	p := enumParser{cursor: &c, topics: topics, known: known, enum: &e}
 	p.state(version)
 	if p.err == nil && p.left() > 0 {
-		p.corrupt(p.off, "end", "%d bytes follow", p.left())
+		p.corrupt(p.off, "end", "%s", english.Phrase(p.left(), "byte follows", "bytes follow"))
 	}
 	switch e.err = p.err; {
 	case e.err != nil:
@@ -464,8 +466,8 @@ func sharedPartitions(sources []Source) []Warning {
 		for j := i + 1; j < len(sources); j++ {
 			a, b := &sources[i], &sources[j]
 			if n, first := commonPartitions(a.Partitions, b.Partitions); n > 0 {
-				ws = append(ws, a.warn(PartitionsShared, "the source shares %d partitions with operator %s (the first is %s); the two sources are not merged",
-					n, label(b.OperatorID, b.UID, b.Name), first))
+				ws = append(ws, a.warn(PartitionsShared, "the source shares %s with operator %s (the first is %s); the two sources are not merged",
+					english.Count(n, "partition"), label(b.OperatorID, b.UID, b.Name), first))
 			}
 		}
 	}

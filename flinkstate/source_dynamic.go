@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -51,7 +52,7 @@ func dynamicEnumerator(c cursor, version int32, topics *topicTable, known knownF
 		p.unsupported(0, "version", "state version %d of a DynamicKafkaSource's enumerator (1 and 2 are supported)", version)
 	}
 	if p.err == nil && p.left() > 0 {
-		p.corrupt(p.off, "end", "%d bytes follow", p.left())
+		p.corrupt(p.off, "end", "%s", english.Phrase(p.left(), "byte follows", "bytes follow"))
 	}
 	switch e.err = p.err; {
 	case e.err != nil:

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+
+	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
 // Numbers that the FlinkKafkaConsumer stores where it has no offset
@@ -217,9 +219,9 @@ func (r *sourceReader) legacySource(m *metadata) (*Source, []Warning, error) {
 	case len(op.readers) > 0:
 		return nil, nil, op.corrupt(fmt.Sprintf("the operator has both FlinkKafkaConsumer state (%s) and the state of another source (%s)", legacyState, readerState))
 	case op.legacyOld > 0:
-		return nil, nil, op.unsupported(fmt.Sprintf("offsets of a FlinkKafkaConsumer as Flink 1.2 stored them: %d elements of state %s", op.legacyOld, legacyOldState))
+		return nil, nil, op.unsupported(fmt.Sprintf("offsets of a FlinkKafkaConsumer as Flink 1.2 stored them: %s of state %s", english.Count(op.legacyOld, "element"), legacyOldState))
 	case held > 0 && r.other > 0:
-		return nil, nil, r.first.corrupt(op, fmt.Sprintf("not a valid FlinkKafkaConsumer offset, although %d other elements of the operator are", held))
+		return nil, nil, r.first.corrupt(op, fmt.Sprintf("not a valid FlinkKafkaConsumer offset, although %s of the operator %s", english.Count(held, "other element"), english.Agree(held, "is", "are")))
 	case r.other > 0:
 		op.Skipped = fmt.Sprintf(skippedNotLegacy, legacyState, r.first.at, r.first.file)
 		return nil, []Warning{op.warn(SourceUnidentified, "the operator "+op.Skipped)}, nil

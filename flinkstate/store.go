@@ -17,6 +17,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -114,7 +115,7 @@ func slurp(f file, buf []byte, most int64, checkHead func(head []byte) error) (b
 	case len(b) > n:
 		return nil, fmt.Errorf("the file's size is %d, but more bytes could be read", n)
 	case len(b) < n:
-		return nil, fmt.Errorf("the file's size is %d, but %d bytes could be read", n, len(b))
+		return nil, fmt.Errorf("the file's size is %d, but %s could be read", n, english.Count(len(b), "byte"))
 	}
 	return b, nil
 }
@@ -192,20 +193,17 @@ func (s *store) noMetadata(f file, err error) error {
 		return fmt.Errorf("%w: %s does not exist; a metadata file was found in the subdirectory %s", ErrNoMetadata, escape.Name(s.full(f.path)), strings.Join(escape.Names(hold), ", "))
 	}
 	var names []string
-	for _, e := range entries[:min(len(entries), mostListed)] {
+	for _, e := range entries {
 		name := e.Name()
 		if e.IsDir() {
 			name += "/"
 		}
 		names = append(names, escape.Name(name))
 	}
-	if len(entries) > mostListed {
-		names = append(names, fmt.Sprintf("and %d more", len(entries)-mostListed))
-	}
 	if len(names) == 0 {
 		names = []string{"nothing"}
 	}
-	return fmt.Errorf("%w: %s does not exist%s; the directory contains %s", ErrNoMetadata, escape.Name(s.full(f.path)), uncompleted(s.full(f.path)), strings.Join(names, ", "))
+	return fmt.Errorf("%w: %s does not exist%s; the directory contains %s", ErrNoMetadata, escape.Name(s.full(f.path)), uncompleted(s.full(f.path)), english.List(names, mostListed))
 }
 
 // uncompleted explains a checkpoint directory without metadata. Flink writes that file

@@ -6,6 +6,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -33,7 +34,7 @@ func (c *cursor) fail(format string, args ...any) {
 
 func (c *cursor) take(n int, what string) []byte {
 	if n > len(c.rest) {
-		c.fail("the %s needs %d bytes, %d are left", what, n, len(c.rest))
+		c.fail("the %s needs %s, %d %s left", what, english.Count(n, "byte"), len(c.rest), english.Agree(len(c.rest), "is", "are"))
 	}
 	if c.err != nil {
 		return nil
@@ -93,7 +94,7 @@ func (c *cursor) partition() offsetmap.TopicPartition {
 
 func (c *cursor) end() error {
 	if len(c.rest) > 0 {
-		c.fail("%d bytes are left over", len(c.rest))
+		c.fail("%s left over", english.Phrase(len(c.rest), "byte is", "bytes are"))
 	}
 	return c.err
 }

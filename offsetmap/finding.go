@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
 // Severity says what a finding means for the migration.
@@ -119,7 +121,7 @@ func Blocked(findings []Finding) error {
 // Error returns the number of findings, followed by [BlockedError.List] and the unused acceptances.
 func (e *BlockedError) Error() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "blocked by %d %s", len(e.Findings), plural(len(e.Findings), "finding"))
+	fmt.Fprintf(&b, "blocked by %s", english.Count(len(e.Findings), "finding"))
 	b.WriteString(e.List())
 	for _, f := range e.Unused {
 		b.WriteString("\n  " + f.String())
@@ -140,11 +142,4 @@ func (e *BlockedError) List() string {
 		}
 	}
 	return b.String()
-}
-
-func plural(n int, word string) string {
-	if n == 1 {
-		return word
-	}
-	return word + "s"
 }

@@ -3,6 +3,8 @@ package offsetmap
 import (
 	"fmt"
 	"slices"
+
+	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
 // Input is the input of [Resolve].
@@ -189,7 +191,7 @@ func (r *resolver) stored(row *Row) bool {
 	}
 	if n, _ := row.LogStart.Sub(c); n > 0 {
 		row.Rule, row.Next, row.Lost = RuleExpiredAccepted, row.LogStart, n
-		return r.ask(row, "the cutover offset C = %s is below the log start %s: %d offsets have expired and cannot be copied", c, row.LogStart, n)
+		return r.ask(row, "the cutover offset C = %s is below the log start %s: %s expired and cannot be copied", c, row.LogStart, english.Phrase(n, "offset has", "offsets have"))
 	}
 	if c.Compare(row.LastStable) > 0 {
 		if r.in.Isolation == ReadUncommitted {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
 // A Reverse is the rollback offset of one partition: the offset at which Flink must
@@ -232,7 +234,8 @@ func (r *reverser) row(b begun, next NextOffset, m SourceOffset, log Range) {
 	if n, _ := log.Start.Sub(next); n > 0 {
 		row.Next, row.Lost = log.Start, n
 		r.ask("rollback/offset-expired", fmt.Sprintf("%s:%d", b, n), Exact,
-			"the rollback offset %s is below the log start %s: %d offsets have expired, and Connect has no record that they were copied", next, log.Start, n)
+			"the rollback offset %s is below the log start %s: %s expired, and Connect has no record that %s copied",
+			next, log.Start, english.Phrase(n, "offset has", "offsets have"), english.Agree(n, "it was", "they were"))
 	}
 	r.rows = append(r.rows, row)
 }

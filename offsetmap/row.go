@@ -1,6 +1,10 @@
 package offsetmap
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/flinkmm2/flinkmm2/internal/english"
+)
 
 // Row is the decision for one partition: what was found and what will be
 // written.
@@ -98,7 +102,8 @@ func (r Row) Recheck(now Measured) []Finding {
 	}
 	if n, _ := rg.Start.Sub(r.Next); n > 0 {
 		last, _ := rg.Start.Value()
-		block(checkExpired, "%d offsets from the cutover offset %s to %d were deleted after the plan was made: the log start is %s, but was %s", n, r.Next, last-1, rg.Start, r.LogStart)
+		block(checkExpired, "%s from the cutover offset %s to %d %s deleted after the plan was made: the log start is %s, but was %s",
+			english.Count(n, "offset"), r.Next, last-1, english.Agree(n, "was", "were"), rg.Start, r.LogStart)
 	}
 	if rg.End.Compare(r.LogEnd) < 0 {
 		block(checkTruncated, "the log was truncated: the log end is %s, but was %s when the plan was made", rg.End, r.LogEnd)

@@ -29,12 +29,12 @@ func TestRecheck(t *testing.T) {
 		{"nothing moved", thousand, measured("orders-0", log(900, 2000)), nil, ""},
 		{"more was written", thousand, measured("orders-0", log(900, 9000)), nil, ""},
 		{"expired up to C", thousand, measured("orders-0", log(1000, 2000)), nil, ""},
-		{"one expired", thousand, measured("orders-0", log(1001, 2000)), []string{"block source/offset-expired orders-0 never"}, "1 offsets from the cutover offset 1000 to 1000 were deleted"},
+		{"one expired", thousand, measured("orders-0", log(1001, 2000)), []string{"block source/offset-expired orders-0 never"}, "1 offset from the cutover offset 1000 to 1000 was deleted"},
 		{"200 expired", thousand, measured("orders-0", log(1200, 2000)), []string{"block source/offset-expired orders-0 never"}, "200 offsets from the cutover offset 1000 to 1199 were deleted after the plan was made: the log start is 1200, but was 900"},
 		{"cut by one", thousand, measured("orders-0", log(900, 1999)), []string{"block source/log-truncated orders-0 never"}, "the log end is 1999, but was 2000"},
 		{"expired and cut", thousand, measured("orders-0", log(1200, 1300)), []string{"block source/offset-expired orders-0 never", "block source/log-truncated orders-0 never"}, ""},
 		{"C = 0, still at 0", row(0, log(0, 5)), measured("orders-0", log(0, 5)), nil, ""},
-		{"C = 0, no longer at 0", row(0, log(0, 5)), measured("orders-0", log(1, 5)), []string{"block source/offset-expired orders-0 never"}, "1 offsets from the cutover offset 0 to 0"},
+		{"C = 0, no longer at 0", row(0, log(0, 5)), measured("orders-0", log(1, 5)), []string{"block source/offset-expired orders-0 never"}, "1 offset from the cutover offset 0 to 0"},
 		{"at the end", row(2000, log(900, 2000)), measured("orders-0", log(2000, 2000)), nil, ""},
 		{"created again with C inside", thousand, func() offsetmap.Measured {
 			m := measured("orders-0", log(0, 8000))

@@ -3,6 +3,8 @@ package offsetmap
 import (
 	"fmt"
 	"slices"
+
+	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
 // A Standstill holds the offsets from which a stopped connector will resume the topics that
@@ -86,7 +88,8 @@ func (s Standstill) recheck(otherLog, expired string, tp TopicPartition, all map
 		n, _ := rg.Start.Sub(next)
 		return []Finding{{
 			Check: expired, Severity: Block, Scope: fmt.Sprintf("%s:%d", tp, n), Acceptable: Exact,
-			Detail: fmt.Sprintf("%d offsets from %s to the log start %s were deleted before they were copied: the connector would skip them", n, next, rg.Start),
+			Detail: fmt.Sprintf("%s from %s to the log start %s %s copied: the connector would skip %s",
+				english.Count(n, "offset"), next, rg.Start, english.Agree(n, "was deleted before it was", "were deleted before they were"), english.Agree(n, "it", "them")),
 		}}
 	}
 	return nil

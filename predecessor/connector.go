@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -72,7 +73,7 @@ func readConnector(ctx context.Context, r *Reading, workers Connect, decode deco
 	}
 	tasks := max(len(info.Tasks), len(status.Tasks))
 	r.Running = offsetmap.Known(status.Connector.State != connectrest.StateStopped || tasks > 0)
-	r.State = fmt.Sprintf("it is %s with %d tasks", status.Connector.State, tasks)
+	r.State = fmt.Sprintf("it is %s with %s", status.Connector.State, english.Count(tasks, "task"))
 	return decode(r, info.Config, stored)
 }
 

@@ -255,3 +255,6 @@ func settle(results []Result, findings []offsetmap.Finding) []Result {
 	slices.SortFunc(results, func(a, b Result) int { return cmp.Compare(a.Check, b.Check) })
 	return results
 }
+
+// maxListed is the number of names that a finding lists before it counts the rest.
+const maxListed = 5

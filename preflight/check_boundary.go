@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -374,10 +375,12 @@ func deliveredEvidence(_ *Case, all []delivery, r *Reporter) {
 		topics[d.Topic] = read{d.ReadRecords, d.ReadBytes}
 	}
 	for _, topic := range slices.Sorted(maps.Keys(topics)) {
-		r.Saw(topic, "read %d records (%d bytes) around the cutover offset from the source and the target", topics[topic].records, topics[topic].bytes)
+		r.Saw(topic, "read %s (%s) around the cutover offset from the source and the target",
+			english.Count(topics[topic].records, "record"), english.Count(topics[topic].bytes, "byte"))
 	}
 	if n[Delivered] > 0 {
-		r.Info("", "in %d of %d partitions, the last records before the cutover offset (%d in total) were found on the target; %d partitions have no record before that offset", n[Delivered], len(all), looked, n[NothingBefore])
+		r.Info("", "in %d of %s, the last records before the cutover offset (%d in total) were found on the target; %s no record before that offset",
+			n[Delivered], english.Count(len(all), "partition"), looked, english.Phrase(n[NothingBefore], "partition has", "partitions have"))
 	}
 }
 
@@ -390,7 +393,8 @@ func notDelivered(_ *Case, all []delivery, r *Reporter) {
 		if d.Reason != "" {
 			why = ": " + d.Reason
 		}
-		r.Block(withCount(d, d.Missing), "of the last %d records before the cutover offset in %s, %d are not on the target%s", d.Looked, d.TopicPartition, d.Missing, why)
+		r.Block(withCount(d, d.Missing), "of the last %s before the cutover offset in %s, %d %s not on the target%s",
+			english.Count(d.Looked, "record"), d.TopicPartition, d.Missing, english.Agree(d.Missing, "is", "are"), why)
 	}
 }
 
@@ -410,9 +414,9 @@ func deliveredBeyond(c *Case, all []delivery, r *Reporter) {
 		if d.Beyond == 0 {
 			continue
 		}
-		many := fmt.Sprintf("%d of the first %d records from the cutover offset onward (%d bytes)", d.Beyond, d.Ahead, d.BeyondBytes)
+		many := fmt.Sprintf("%d of the first %s from the cutover offset onward (%s)", d.Beyond, english.Count(d.Ahead, "record"), english.Count(d.BeyondBytes, "byte"))
 		if d.BeyondAtLeast {
-			many = fmt.Sprintf("at least the first %d records from the cutover offset onward (%d bytes)", d.Ahead, d.BeyondBytes)
+			many = fmt.Sprintf("at least the first %s from the cutover offset onward (%s)", english.Count(d.Ahead, "record"), english.Count(d.BeyondBytes, "byte"))
 		}
 		text := many + " of " + d.String() + " are already on the target and would be duplicated"
 		scope := withCount(d, d.Beyond)
@@ -492,7 +496,6 @@ func notCarried(_ *Case, all []delivery, r *Reporter) {
 }
 
 func keyOrder(_ *Case, all []delivery, r *Reporter) {
-	const most = 5
 	type moved struct {
 		keyed int64
 		keys  []string
@@ -507,9 +510,10 @@ func keyOrder(_ *Case, all []delivery, r *Reporter) {
 	for _, topic := range slices.Sorted(maps.Keys(topics)) {
 		m := topics[topic]
 		keys := sortedUnique(m.keys)
-		r.Saw(topic, "%d records with a key", m.keyed)
+		r.Saw(topic, "%s with a key", english.Count(m.keyed, "record"))
 		if len(keys) > 0 {
-			r.Block(topic, "among %d sampled records with a key, %d keys are in a different target partition than MirrorMaker 2 will use: %s", m.keyed, len(keys), strings.Join(keys[:min(most, len(keys))], ", "))
+			r.Block(topic, "among %s with a key, %s in a different target partition than MirrorMaker 2 will use: %s",
+				english.Count(m.keyed, "sampled record"), english.Phrase(len(keys), "key is", "keys are"), english.List(keys, maxListed))
 		}
 	}
 }

@@ -235,7 +235,7 @@ func TestRecordsFoundAroundTheCutoverOffsetAreCounted(t *testing.T) {
 		tp("orders", 1):   {Outcome: preflight.Delivered, Looked: 4, Keyed: 4},
 		tp("payments", 0): {Outcome: preflight.NothingBefore, Looked: 2},
 	})
-	if want := "boundary/delivered-evidence  in 2 of 3 partitions, the last records before the cutover offset (9 in total) were found on the target; 1 partitions have no record before that offset"; got != want {
+	if want := "boundary/delivered-evidence  in 2 of 3 partitions, the last records before the cutover offset (9 in total) were found on the target; 1 partition has no record before that offset"; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 	if saw := result(t, r, "boundary/key-order").Saw; !slices.Equal(saw, []string{"orders: 7 records with a key", "payments: 0 records with a key"}) {

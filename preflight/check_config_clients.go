@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -201,7 +202,7 @@ func (c *Case) unset(r *Reporter, key, format string, args ...any) {
 		return
 	}
 	if clears := c.clears(); len(clears) > 0 {
-		r.Block(key, "%s; %d partitions will have no stored offset: %s", what, len(clears), some(clears))
+		r.Block(key, "%s; %s will have no stored offset: %s", what, english.Count(len(clears), "partition"), english.List(clears, maxListed))
 		return
 	}
 	r.Warn(key, "%s; every partition will have a stored offset, but one that is added later will not", what)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -195,7 +196,7 @@ func unknownKeys(c *Case, s mm2config.Settings, r *Reporter) {
 	if !ok {
 		return
 	}
-	r.Saw("", "%d keys, %s", len(s.Config), d.ToldBy())
+	r.Saw("", "%s, %s", english.Count(len(s.Config), "key"), d.ToldBy())
 	if d.Unasked != nil { // the built-in table is used instead, and is less precise
 		r.Unmade("", d.Unasked)
 	}
@@ -490,7 +491,7 @@ func (c *Case) definedKeys() (mm2config.DefinedKeys, error) {
 				d.Worker[k.Name] = true
 			}
 			if !d.Worker[mm2config.KeySourceAlias] { // every version defines this key
-				d.Worker, d.Unasked = nil, fmt.Errorf("the worker lists %d keys of the plugin, without %s", len(keys), mm2config.KeySourceAlias)
+				d.Worker, d.Unasked = nil, fmt.Errorf("the worker lists %s of the plugin, without %s", english.Count(len(keys), "key"), mm2config.KeySourceAlias)
 			}
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -392,7 +393,7 @@ func tasksMax(c *Case, s mm2config.Settings, r *Reporter) {
 		return
 	}
 	partitions := len(c.measured)
-	r.Saw("", "%d tasks for %d partitions", n, partitions)
+	r.Saw("", "%s for %s", english.Count(n, "task"), english.Count(partitions, "partition"))
 	if n == 1 && partitions > manyPartitions {
 		r.Warn(key, "one task copies %d partitions", partitions)
 	}
@@ -415,7 +416,7 @@ func replicationFactor(c *Case, s mm2config.Settings, r *Reporter) {
 	target, known := c.Facts.Target.Get()
 	switch {
 	case known && n > len(target.Brokers):
-		r.Warn(key, "%s is %d, and the target has %d brokers: %s cannot be created", key, n, len(target.Brokers), created[0])
+		r.Warn(key, "%s is %d, and the target has %s: %s cannot be created", key, n, english.Count(len(target.Brokers), "broker"), created[0])
 	case n == 1 && (!known || len(target.Brokers) > 1):
 		r.Warn(key, "%s is 1: %s would have one replica", key, created[0])
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -271,7 +272,7 @@ func offsetSyncs(c *Case, s mm2config.Settings, r *Reporter) {
 	case err != nil:
 		r.Unmade(factor, err)
 	case ok && n > len(target.Brokers):
-		r.Block(factor, "%s is %d, but the target has %d brokers: the topic cannot be created, and replication would stall", factor, n, len(target.Brokers))
+		r.Block(factor, "%s is %d, but the target has %s: the topic cannot be created, and replication would stall", factor, n, english.Count(len(target.Brokers), "broker"))
 	}
 }
 

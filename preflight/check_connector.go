@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -95,11 +96,12 @@ func connectorState(c *Case, _ mm2config.Settings, r *Reporter) {
 		r.Block("", "the worker has no status for connector %s: it was just deleted", c.Facts.Name)
 	case !ok:
 	case status.Connector.State != connectrest.StateStopped:
-		r.Block("", "the connector is %s with %d tasks, want STOPPED with none", status.Connector.State, max(len(status.Tasks), len(info.Tasks)))
+		r.Block("", "the connector is %s with %s, want STOPPED with none", status.Connector.State, english.Count(max(len(status.Tasks), len(info.Tasks)), "task"))
 	case len(status.Tasks) > 0:
-		r.Block("", "the connector is STOPPED, but %d tasks still exist (the first, %d, is %s)", len(status.Tasks), status.Tasks[0].ID, status.Tasks[0].State)
+		r.Block("", "the connector is STOPPED, but %s (the first, %d, is %s)",
+			english.Phrase(len(status.Tasks), "task still exists", "tasks still exist"), status.Tasks[0].ID, status.Tasks[0].State)
 	case len(info.Tasks) > 0:
-		r.Block("", "the connector is STOPPED, but %d tasks are still configured", len(info.Tasks))
+		r.Block("", "the connector is STOPPED, but %s still configured", english.Phrase(len(info.Tasks), "task is", "tasks are"))
 	}
 }
 
@@ -112,7 +114,7 @@ func activeTopics(c *Case, _ mm2config.Settings, r *Reporter) {
 	case len(topics) > 0:
 		r.Warn("", "the connector has already run: it has written to %q since it was created or reset", topics[:min(len(topics), 10)])
 	case len(active) > 0:
-		r.Saw("", "the connector has written to %d topics, all in runs that the journal records", len(active))
+		r.Saw("", "the connector has written to %s, all in runs that the journal records", english.Count(len(active), "topic"))
 	}
 }
 
@@ -193,7 +195,7 @@ func (o OtherConnector) report(r *Reporter, what string) {
 		r.Warn(o.Name, "%s, and is %s", what, o.Status.Connector.State)
 		return
 	}
-	r.Block(o.Name, "%s, and is %s with %d tasks", what, o.Status.Connector.State, len(o.Status.Tasks))
+	r.Block(o.Name, "%s, and is %s with %s", what, o.Status.Connector.State, english.Count(len(o.Status.Tasks), "task"))
 }
 
 func doubleWriter(c *Case, s *Surroundings, r *Reporter) {
@@ -231,7 +233,7 @@ func doubleWriter(c *Case, s *Surroundings, r *Reporter) {
 				continue
 			}
 			if len(selects) > 0 {
-				o.report(r, fmt.Sprintf("it copies to %s%s", listed(selects), where))
+				o.report(r, fmt.Sprintf("it copies to %s%s", english.List(selects, maxListed), where))
 				continue
 			}
 		}
@@ -239,7 +241,7 @@ func doubleWriter(c *Case, s *Surroundings, r *Reporter) {
 		active = slices.DeleteFunc(slices.Clone(active), func(t string) bool { return !ours[t] })
 		switch {
 		case len(active) > 0:
-			o.report(r, fmt.Sprintf("it has written to %s%s", listed(active), where))
+			o.report(r, fmt.Sprintf("it has written to %s%s", english.List(active, maxListed), where))
 		case tracked || o.mirrors():
 		case o.Active.Err() != nil:
 			r.Unmade(o.Name, fmt.Errorf("cannot tell which topics the other connector has written to: %w", o.Active.Err()))
@@ -305,20 +307,11 @@ func reverseFlow(c *Case, s *Surroundings, r *Reporter) {
 			r.Unmade(o.Name, fmt.Errorf("cannot tell which topics it copies: %w", err))
 		case len(back) == 0:
 		case knownWrites && knownReads:
-			o.report(r, fmt.Sprintf("the other connector copies %s from the target to the source", listed(back)))
+			o.report(r, fmt.Sprintf("the other connector copies %s from the target to the source", english.List(back, maxListed)))
 		default:
-			o.report(r, fmt.Sprintf("the other connector copies %s under the same names between unknown clusters (%v)", listed(back), cmp.Or(o.Writes.Err(), o.Reads.Err())))
+			o.report(r, fmt.Sprintf("the other connector copies %s under the same names between unknown clusters (%v)", english.List(back, maxListed), cmp.Or(o.Writes.Err(), o.Reads.Err())))
 		}
 	}
-}
-
-// listed joins the first few topic names and counts the rest.
-func listed(names []string) string {
-	const most = 5
-	if len(names) <= most {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more topics", strings.Join(names[:most], ", "), len(names)-most)
 }
 
 // ConnectorLook is the connector's state and config, read a second time to detect
@@ -414,7 +407,7 @@ func (c *Case) connectorMoved(look ConnectorLook, r *Reporter) {
 		r.Block(name, "within %s, something else changed the connector: %s", over, strings.Join(changed, "; "))
 		return
 	}
-	r.Saw(name, "%s with %d tasks and the same config in two readings, %s apart", second.Connector.State, len(second.Tasks), over)
+	r.Saw(name, "%s with %s and the same config in two readings, %s apart", second.Connector.State, english.Count(len(second.Tasks), "task"), over)
 }
 
 // differentKeys returns the keys that have different values or are set in only one config.

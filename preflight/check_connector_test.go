@@ -97,7 +97,7 @@ func TestWhatOtherClassesHaveWritten(t *testing.T) {
 		kind, topics string // the body of GET /connectors/jdbc/topics
 		want         string
 	}{
-		"one of ours":    {"source", `{"jdbc":{"topics":["orders","invoices"]}}`, "block connector/double-writer: it has written to orders, and is RUNNING with 1 tasks"},
+		"one of ours":    {"source", `{"jdbc":{"topics":["orders","invoices"]}}`, "block connector/double-writer: it has written to orders, and is RUNNING with 1 task"},
 		"others":         {"source", `{"jdbc":{"topics":["invoices"]}}`, ""},
 		"a sink's":       {"sink", `{"jdbc":{"topics":["orders"]}}`, ""},
 		"not told":       {"source", "", "block connector/double-writer: could not be checked: cannot tell which topics the other connector has written to"},
@@ -287,8 +287,8 @@ func TestOfManyTopicsThatAreCopiedTwiceSomeAreNamed(t *testing.T) {
 	l := newLab(t, setup{})
 	for n, want := range map[int]string{
 		5: "t1, t2, t3, t4, t5",
-		6: "t1, t2, t3, t4, t5 and 1 more topics",
-		8: "t1, t2, t3, t4, t5 and 3 more topics",
+		6: "t1, t2, t3, t4, t5 and 1 more",
+		8: "t1, t2, t3, t4, t5 and 3 more",
 	} {
 		f := l.observe()
 		around := *f.Surroundings
@@ -303,7 +303,7 @@ func TestOfManyTopicsThatAreCopiedTwiceSomeAreNamed(t *testing.T) {
 		}})
 		f.Surroundings = &around
 		got := found(preflight.Judge(f, l.question), "connector/double-writer")
-		if len(got) != 1 || !strings.Contains(got[0].Detail, want) || strings.Contains(want, "more") != strings.Contains(got[0].Detail, "more topics") {
+		if len(got) != 1 || !strings.Contains(got[0].Detail, want) || strings.Contains(want, "more") != strings.Contains(got[0].Detail, " more") {
 			t.Errorf("%d topics: %v, want %q", n, got, want)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -169,8 +170,8 @@ func sinkPrepared(c *Case, s *Surroundings, r *Reporter) {
 		judgePrepared(t, d, r)
 	}
 	if len(unknown) > 0 {
-		r.Warn(strconv.Itoa(len(unknown)), "not proven: the sink prepared %d transactions, and the target's coordinators do not know %d of their ids, such as %s; the ids have expired (transactional.id.expiration.ms), or the job wrote to another cluster",
-			len(prepared), len(unknown), unknown[0])
+		r.Warn(strconv.Itoa(len(unknown)), "not proven: the sink prepared %s, and the target's coordinators do not know %d of their ids, such as %s; the ids have expired (transactional.id.expiration.ms), or the job wrote to another cluster",
+			english.Count(len(prepared), "transaction"), len(unknown), unknown[0])
 	}
 }
 
@@ -256,7 +257,8 @@ func sinkGuarantee(c *Case, r *Reporter) {
 		r.Warn("", "not proven: the sink is attested as exactly-once by %s, but %s", g.By, why)
 		return
 	}
-	r.Block("", "the sink is attested as exactly-once by %s, but none of the %d operators in the snapshot has the state of an exactly-once Kafka sink", g.By, len(q.Operators))
+	r.Block("", "the sink is attested as exactly-once by %s, but the snapshot has %s, and none has the state of an exactly-once Kafka sink",
+		g.By, english.Count(len(q.Operators), "operator"))
 }
 
 // transactional describes the state that only an exactly-once sink has, or returns "". A

@@ -291,7 +291,7 @@ func TestTheStateOfRealSinksIsHeldAgainstTheAttestedGuarantee(t *testing.T) {
 		}, "block " + sinkOf(t, pool) + ": ", "has a pool of transactional ids, such as "},
 		"nothing prepared":                 {exactly, idle, nil, "warn : ", "not proven: the sink is attested as exactly-once by ann, but the state has no prepared transaction"},
 		"nothing prepared, as attested":    {attested: least, dir: idle},
-		"no sink":                          {exactly, without, nil, "block : ", "the sink is attested as exactly-once by ann, but none of the 5 operators in the snapshot has the state of an exactly-once Kafka sink"},
+		"no sink":                          {exactly, without, nil, "block : ", "the sink is attested as exactly-once by ann, but the snapshot has 5 operators, and none has the state of an exactly-once Kafka sink"},
 		"no sink, as attested":             {attested: least, dir: without},
 		"no sink, and planned from groups": {exactly, without, group, "", ""},
 		"no sink among what was read":      {exactly, apart, nil, "warn : ", "but state \"writer_raw_states\" of operator sink is not known: the state is in a separate file, which was not opened"},

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -260,7 +261,7 @@ func stateEvidence(c *Case, r *Reporter) {
 	}
 	of := ""
 	if clusters := clustersOf(q.Positions); len(clusters) > 0 {
-		of = "; the positions belong to " + some(clusters) // migration.DiffPlan parses this
+		of = "; the positions belong to " + english.List(clusters, 5) // migration.DiffPlan compares this text with that of a stored plan
 	}
 	r.Info("", "checkpoint %d, metadata version %d, %s; %s%s", q.CheckpointID, q.MetadataVersion, kind, operatorsText(q.Operators), of)
 }
@@ -273,9 +274,9 @@ func operatorsText(all []flinkstate.Operator) string {
 			names = append(names, label(name))
 		}
 	}
-	text := fmt.Sprintf("%d operators", len(all))
+	text := english.Count(len(all), "operator")
 	if names != nil {
-		text += ": " + some(names)
+		text += ": " + english.List(names, maxListed)
 	}
 	return text
 }

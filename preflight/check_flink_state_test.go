@@ -302,7 +302,7 @@ func TestTheStateIsDescribedByWhatItHolds(t *testing.T) {
 		{flinkstate.KindUnknown, version - 1, operators, "snapshot type not stored; 3 operators"},
 		{flinkstate.KindUnknown, version, operators, "snapshot type unknown; 3 operators"},
 		{"", version + 1, operators, "snapshot type unknown; 3 operators"},
-		{flinkstate.KindSavepoint, version, operators[1:2], "written for a savepoint; 1 operators"},
+		{flinkstate.KindSavepoint, version, operators[1:2], "written for a savepoint; 1 operator"},
 	} {
 		q := l.question
 		q.Kind, q.MetadataVersion, q.Operators = c.kind, c.version, c.operators

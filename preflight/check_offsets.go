@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -198,7 +199,7 @@ func offsetsRewind(c *Case, r *Reporter) {
 	c.eachMoved(func(tp offsetmap.TopicPartition, m offsetmap.SourceOffset, next offsetmap.NextOffset, by int64) {
 		if by < 0 {
 			n := uint64(-by) // also correct for M = 2^63 - 1 and C = 0
-			r.Block(fmt.Sprintf("%s:%d", tp, n), "the stored Connect offset is %s and the plan's cutover offset is %s: %d offsets would be copied again", m, next, n)
+			r.Block(fmt.Sprintf("%s:%d", tp, n), "the stored Connect offset is %s and the plan's cutover offset is %s: %s would be copied again", m, next, english.Count(n, "offset"))
 		}
 	})
 }
@@ -215,7 +216,7 @@ func offsetsSkip(c *Case, r *Reporter) {
 			reported[tp.Topic] = true
 			r.Info(tp.Topic, "the stored Connect offsets are from an earlier attempt in the journal; the plan moves them past the records that the old job has read since")
 		default:
-			r.Block(fmt.Sprintf("%s:%d", tp, by), "the stored Connect offset is %s and the plan's cutover offset is %s: the connector would skip %d offsets", m, next, by)
+			r.Block(fmt.Sprintf("%s:%d", tp, by), "the stored Connect offset is %s and the plan's cutover offset is %s: the connector would skip %s", m, next, english.Count(by, "offset"))
 		}
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -119,7 +120,7 @@ func sawPredecessor(c *Case) string {
 	if err != nil {
 		return ""
 	}
-	return fmt.Sprintf("%s, %d positions: %s", now.Of, len(now.Positions), now.State)
+	return fmt.Sprintf("%s, %s: %s", now.Of, english.Count(len(now.Positions), "position"), now.State)
 }
 
 // lacks reports whether the check is about a Flink job, and the migration has none.
@@ -199,7 +200,7 @@ func topicsLeft(c *Case, now predecessor.Reading, r *Reporter) {
 		}
 	}
 	if left != nil {
-		r.Warn("", "%s also has offsets for %s, which this migration does not copy", now.Of, listed(sortedUnique(left)))
+		r.Warn("", "%s also has offsets for %s, which this migration does not copy", now.Of, english.List(sortedUnique(left), maxListed))
 	}
 }
 

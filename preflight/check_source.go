@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -67,24 +67,8 @@ func topicMissing(c *Case, r *Reporter) {
 // name.
 func absent(t Topic) bool { return t.Name == "" || t.Missing() }
 
-// some lists the first few of many names, so that a finding stays readable.
-func some[T fmt.Stringer](items []T) string {
-	const most = 5
-	var b strings.Builder
-	for i, item := range items[:min(most, len(items))] {
-		if i > 0 {
-			b.WriteString(", ")
-		}
-		b.WriteString(item.String())
-	}
-	if n := len(items) - most; n > 0 {
-		fmt.Fprintf(&b, " and %d more", n)
-	}
-	return b.String()
-}
-
 func stillWritten(m Movement, r *Reporter) {
-	r.Saw("", "source end offsets sampled twice, %s apart: %d partitions changed", m.Over.Round(time.Second), len(m.Source))
+	r.Saw("", "source end offsets sampled twice, %s apart: %s changed", m.Over.Round(time.Second), english.Count(len(m.Source), "partition"))
 	topics := grown(m.Source)
 	for _, name := range slices.Sorted(maps.Keys(topics)) {
 		g := topics[name]
@@ -92,18 +76,18 @@ func stillWritten(m Movement, r *Reporter) {
 		if m.Over > 0 {
 			rate = fmt.Sprintf(", %.1f per second", float64(g.offsets)/m.Over.Seconds())
 		}
-		r.Info(name, "the end offsets advanced by %d in %s%s: %s", g.offsets, m.Over.Round(time.Second), rate, some(g.partitions))
+		r.Info(name, "the end offsets advanced by %d in %s%s: %s", g.offsets, m.Over.Round(time.Second), rate, english.List(g.partitions, maxListed))
 	}
 }
 
 func partitionsMoved(m Movement, r *Reporter) {
-	r.Saw("", "source partitions listed twice, %s apart: %d were added", m.Over.Round(time.Second), len(m.Added))
+	r.Saw("", "source partitions listed twice, %s apart: %d %s added", m.Over.Round(time.Second), len(m.Added), english.Agree(len(m.Added), "was", "were"))
 	byTopic := map[string][]offsetmap.TopicPartition{}
 	for _, tp := range m.Added {
 		byTopic[tp.Topic] = append(byTopic[tp.Topic], tp)
 	}
 	for topic, added := range byTopic {
-		r.Block(topic, "%d partitions were added within %s: %s", len(added), m.Over.Round(time.Second), some(added))
+		r.Block(topic, "%s added within %s: %s", english.Phrase(len(added), "partition was", "partitions were"), m.Over.Round(time.Second), english.List(added, maxListed))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -290,7 +291,7 @@ func groupMissing(c *Case, r *Reporter) {
 	}
 	compared, _ := c.comparison()
 	if gone := compared.Lacking(); len(gone) > 0 {
-		r.Info(c.Facts.GroupID, "group %s has no offset for %d of the savepoint's partitions: %s; the offsets were never committed or have expired; the cutover offset comes from the savepoint", c.Facts.GroupID, len(gone), some(partitionsOf(gone)))
+		r.Info(c.Facts.GroupID, "group %s has no offset for %d of the savepoint's partitions: %s; the offsets were never committed or have expired; the cutover offset comes from the savepoint", c.Facts.GroupID, len(gone), english.List(partitionsOf(gone), maxListed))
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -124,7 +125,7 @@ func (c *Case) sizeCountdown(s *Surroundings, topic string, limit int64, r *Repo
 		r.Unmade(topic+scopeSize, fmt.Errorf("estimating when %s = %d deletes the records from the cutover offset onward: %w", keyRetentionBytes, limit, errs))
 	}
 	if len(first) > 0 {
-		soon = fmt.Sprintf("%s: %s", nearest.soon(planMargin), some(first))
+		soon = fmt.Sprintf("%s: %s", nearest.soon(planMargin), english.List(first, maxListed))
 	}
 	return soon
 }
@@ -160,7 +161,7 @@ func (c *Case) countdown(s *Surroundings, topic string, rule cleanup, r *Reporte
 		}
 	}
 	if len(first) > 0 {
-		soon = fmt.Sprintf("within %s the first records from the cutover offset onward reach the age of %s = %s: %s", spell(planMargin.Milliseconds()), keyRetention, spell(retention), some(first))
+		soon = fmt.Sprintf("within %s the first records from the cutover offset onward reach the age of %s = %s: %s", spell(planMargin.Milliseconds()), keyRetention, spell(retention), english.List(first, maxListed))
 	}
 	if least > 0 {
 		left = "the records from the cutover offset onward are retained for at least " + spell(margins[least-1].Milliseconds()) + " more"
@@ -261,7 +262,8 @@ func tiered(c *Case, s *Surroundings, r *Reporter) {
 		}
 		r.Saw(name, "%s is true; partitions whose cutover offset is only in remote storage: %d", keyRemote, len(remote))
 		if len(remote) > 0 {
-			r.Info(name, "the cutover offset is before the leader's local log start offset, so %d offsets in total will be read from remote storage: %s", records, some(remote))
+			r.Info(name, "the cutover offset is before the leader's local log start offset, so %s in total will be read from remote storage: %s",
+				english.Count(records, "offset"), english.List(remote, maxListed))
 		}
 		return nil
 	})

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -130,9 +131,9 @@ func partitionCount(c *Case, r *Reporter) {
 		switch s, t := len(source.Partitions), len(target.Partitions); {
 		case t < s && c.reportStall(source, target, name, r):
 		case t < s:
-			r.Block(name, "%s has %d partitions, %s on the source has %d: MirrorMaker 2 would add %d to it", name, t, source.Name, s, s-t)
+			r.Block(name, "%s has %s, %s on the source has %d: MirrorMaker 2 would add %d to it", name, english.Count(t, "partition"), source.Name, s, s-t)
 		case t > s:
-			r.Block(name, "%s has %d partitions, %s on the source has %d: nothing would be copied to the last %d", name, t, source.Name, s, t-s)
+			r.Block(name, "%s has %s, %s on the source has %d: nothing would be copied to the last %d", name, english.Count(t, "partition"), source.Name, s, t-s)
 		}
 	})
 }
@@ -173,7 +174,7 @@ const keyMinISR = "min.insync.replicas"
 // reportLeaderless blocks each partition without a leader, and names the offline brokers
 // that hold its replicas.
 func (c Cluster) reportLeaderless(t Topic, r *Reporter) {
-	r.Saw(t.Name, "%d partitions, %d without a leader", len(t.Partitions), len(t.Leaderless))
+	r.Saw(t.Name, "%s, %d without a leader", english.Count(len(t.Partitions), "partition"), len(t.Leaderless))
 	for _, p := range t.Leaderless {
 		tp := offsetmap.TopicPartition{Topic: t.Name, Partition: p}
 		replicas, inSync := t.replicas(p)
@@ -237,15 +238,15 @@ func (t Topic) enoughInSync(settings Settings, capped bool, r *Reporter) error {
 			away = append(away, tp)
 		}
 	}
-	r.Saw(t.Name, "%s is %d; the smallest ISR has %d replicas", keyMinISR, least, max(fewest, 0))
+	r.Saw(t.Name, "%s is %d; the smallest ISR has %s", keyMinISR, least, english.Count(max(fewest, 0), "replica"))
 	if len(few) > 0 {
 		replicas, _ := t.replicas(few[0].Partition)
-		r.Block(t.Name, "%s is %d, but of %d partitions, %d have fewer replicas; brokers before Kafka 3.7 refuse every write to them with acks=all: %s (the first has replicas %v)",
-			keyMinISR, least, len(t.Partitions), len(few), some(few), replicas)
+		r.Block(t.Name, "%s is %d, but of %s, %d %s fewer replicas; brokers before Kafka 3.7 refuse every write to them with acks=all: %s (the first has replicas %v)",
+			keyMinISR, least, english.Count(len(t.Partitions), "partition"), len(few), english.Agree(len(few), "has", "have"), english.List(few, maxListed), replicas)
 	} else if len(away) > 0 {
 		replicas, inSync := t.replicas(away[0].Partition)
-		r.Block(t.Name, "%s is %d, but of %d partitions, %d have fewer in-sync replicas: %s (the first has ISR %v and replicas %v)",
-			keyMinISR, least, len(t.Partitions), len(away), some(away), inSync, replicas)
+		r.Block(t.Name, "%s is %d, but of %s, %d %s fewer in-sync replicas: %s (the first has ISR %v and replicas %v)",
+			keyMinISR, least, english.Count(len(t.Partitions), "partition"), len(away), english.Agree(len(away), "has", "have"), english.List(away, maxListed), inSync, replicas)
 	}
 	return nil
 }

@@ -208,7 +208,7 @@ func TestOffsetsInRemoteStorageAloneAreCounted(t *testing.T) {
 		want  []string
 	}{
 		"all are local":        {map[offsetmap.TopicPartition]kafkaread.Listed{partition("a", 0): local(5), partition("a", 1): local(0)}, nil},
-		"one is below":         {map[offsetmap.TopicPartition]kafkaread.Listed{partition("a", 0): local(6), partition("a", 1): local(7)}, []string{"info a the cutover offset is before the leader's local log start offset, so 1 offsets in total will be read from remote storage: a-0"}},
+		"one is below":         {map[offsetmap.TopicPartition]kafkaread.Listed{partition("a", 0): local(6), partition("a", 1): local(7)}, []string{"info a the cutover offset is before the leader's local log start offset, so 1 offset in total will be read from remote storage: a-0"}},
 		"two are":              {map[offsetmap.TopicPartition]kafkaread.Listed{partition("a", 0): local(8), partition("a", 1): local(9)}, []string{"so 5 offsets in total will be read from remote storage: a-0, a-1"}},
 		"one was not told":     {map[offsetmap.TopicPartition]kafkaread.Listed{partition("a", 0): local(5)}, []string{"info a-1 remote.storage.enable is true, but the leader's local log start offset is unknown"}},
 		"one was told as none": {map[offsetmap.TopicPartition]kafkaread.Listed{partition("a", 0): local(-1), partition("a", 1): local(7)}, []string{"info a-0 remote.storage.enable is true, but the leader's local log start offset is unknown"}},

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -391,7 +392,7 @@ func reportGroup(looks ConnectLooks, err error, r *Reporter) {
 		return
 	}
 	g := looks.First
-	r.Saw("", "group %s is %s with %d members", g.ID, g.State, len(g.Members))
+	r.Saw("", "group %s is %s with %s", g.ID, g.State, english.Count(len(g.Members), "member"))
 	switch {
 	case g.State != groupStable:
 		r.Block("", "group %s is %s", g.ID, g.State)
@@ -529,14 +530,14 @@ func (t InternalTopic) judge(r *Reporter) {
 		return
 	}
 	fewest := t.fewestReplicas()
-	r.Saw(t.Name, "%s: %s %q, %d partitions, at least %d replicas", t.Key, keyCleanup, policy, len(t.Partitions), fewest)
+	r.Saw(t.Name, "%s: %s %q, %s, at least %s", t.Key, keyCleanup, policy, english.Count(len(t.Partitions), "partition"), english.Count(fewest, "replica"))
 	switch {
 	case !slices.Equal(mm2config.SplitList(policy), []string{onlyCompact}):
 		r.Block(t.Name, "%s is %q, but must be exactly compact for the %s: otherwise retention deletes old records", keyCleanup, policy, t.Key)
 	case t.Key == keyConfigTopic && len(t.Partitions) != 1:
-		r.Block(t.Name, "%s has %d partitions, and must have one", t.Key, len(t.Partitions))
+		r.Block(t.Name, "%s has %s, and must have one", t.Key, english.Count(len(t.Partitions), "partition"))
 	case len(t.Leaderless) > 0:
-		r.Block(t.Name, "%d of its %d partitions have no leader", len(t.Leaderless), len(t.Partitions))
+		r.Block(t.Name, "%d of its %s %s no leader", len(t.Leaderless), english.Count(len(t.Partitions), "partition"), english.Agree(len(t.Leaderless), "has", "have"))
 	case fewest == 0:
 		r.Unmade(t.Name, errors.New("the brokers did not report the topic's replicas"))
 	case fewest == 1 && t.Brokers > 1:

@@ -467,7 +467,7 @@ func TestStatesOfTheConnector(t *testing.T) {
 		says   string
 	}{
 		"paused":             {connectrest.Status{Name: connector, Connector: connectrest.ConnectorStatus{State: connectrest.StatePaused}, Tasks: []connectrest.TaskStatus{}}, "PAUSED with 0 tasks"},
-		"a task is left":     {connectrest.Status{Name: connector, Connector: stopped, Tasks: []connectrest.TaskStatus{{ID: 1, State: connectrest.StateRunning}}}, "STOPPED, but 1 tasks still exist (the first, 1, is RUNNING)"},
+		"a task is left":     {connectrest.Status{Name: connector, Connector: stopped, Tasks: []connectrest.TaskStatus{{ID: 1, State: connectrest.StateRunning}}}, "STOPPED, but 1 task still exists (the first, 1, is RUNNING)"},
 		"of a later version": {connectrest.Status{Name: connector, Connector: connectrest.ConnectorStatus{State: "SLEEPING"}, Tasks: []connectrest.TaskStatus{}}, "SLEEPING"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -55,9 +56,9 @@ func (c *Case) forecast() *Forecast {
 		case d.Outcome != Delivered && d.Outcome != NothingBefore:
 			one.AtLeast, one.Why = true, cmp.Or(d.Reason, string(d.Outcome))
 		case d.BeyondAtLeast:
-			one.AtLeast, one.Why = true, fmt.Sprintf("at least the first %d records from the cutover offset onward are on the target", d.Ahead)
+			one.AtLeast, one.Why = true, fmt.Sprintf("at least the first %s from the cutover offset onward %s on the target", english.Count(d.Ahead, "record"), english.Agree(d.Ahead, "is", "are"))
 		case d.Beyond > 0:
-			one.Why = fmt.Sprintf("of the first %d records from the cutover offset onward", d.Ahead)
+			one.Why = fmt.Sprintf("of the first %s from the cutover offset onward", english.Count(d.Ahead, "record"))
 		default:
 			continue
 		}
@@ -98,10 +99,13 @@ func (f *Forecast) String() string {
 	case f.AtMost == 0:
 		return "none; no record from the cutover offset onward is on the target"
 	case f.AtLeast && f.Records == 0:
-		return fmt.Sprintf("not known: at most %d records in %d partitions are already on the target and will be duplicated", f.AtMost, len(f.Partitions))
+		return fmt.Sprintf("not known: at most %s in %s %s already on the target and will be duplicated",
+			english.Count(f.AtMost, "record"), english.Count(len(f.Partitions), "partition"), english.Agree(f.AtMost, "is", "are"))
 	case f.AtLeast:
-		return fmt.Sprintf("at least %d records (%d bytes) and at most %d, in %d partitions, are already on the target and will be duplicated", f.Records, f.Bytes, f.AtMost, len(f.Partitions))
+		return fmt.Sprintf("at least %s (%s) and at most %d, in %s, are already on the target and will be duplicated",
+			english.Count(f.Records, "record"), english.Count(f.Bytes, "byte"), f.AtMost, english.Count(len(f.Partitions), "partition"))
 	default:
-		return fmt.Sprintf("%d records (%d bytes) in %d partitions are already on the target and will be duplicated", f.Records, f.Bytes, len(f.Partitions))
+		return fmt.Sprintf("%s (%s) in %s %s already on the target and will be duplicated",
+			english.Count(f.Records, "record"), english.Count(f.Bytes, "byte"), english.Count(len(f.Partitions), "partition"), english.Agree(f.Records, "is", "are"))
 	}
 }

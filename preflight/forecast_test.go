@@ -62,7 +62,7 @@ func TestAForecastOfWhatIsNotKnownSaysHowManyAtMost(t *testing.T) {
 	l := newLab(t, setup{})
 	l.probe.Delivery = reading{err: errors.New("the bucket is gone")}
 	f := l.judge().Forecast
-	if got := f.String(); got != "not known: at most 5 records in 1 partitions are already on the target and will be duplicated" {
+	if got := f.String(); got != "not known: at most 5 records in 1 partition are already on the target and will be duplicated" {
 		t.Error(got)
 	}
 	if f == nil || !f.AtLeast || f.Records != 0 || f.AtMost != 5 || len(f.Partitions) != 1 || f.Partitions[0].Why != "nothing is known: the bucket is gone" {

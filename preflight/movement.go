@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -206,11 +206,11 @@ type growth struct {
 }
 
 func movedOnTarget(m Movement, r *Reporter) {
-	r.Saw("", "target end offsets sampled twice, %s apart: %d partitions changed", m.Over.Round(time.Second), len(m.Target))
+	r.Saw("", "target end offsets sampled twice, %s apart: %s changed", m.Over.Round(time.Second), english.Count(len(m.Target), "partition"))
 	topics := grown(m.Target)
 	for _, name := range slices.Sorted(maps.Keys(topics)) {
 		g := topics[name]
-		r.Block(name, "the end offsets advanced by %d in %s, while the connector is STOPPED: %s; %s", g.offsets, m.Over.Round(time.Second), some(g.partitions), m.who(name))
+		r.Block(name, "the end offsets advanced by %d in %s, while the connector is STOPPED: %s; %s", g.offsets, m.Over.Round(time.Second), english.List(g.partitions, maxListed), m.who(name))
 	}
 }
 
@@ -220,7 +220,6 @@ func (m Movement) who(topic string) string {
 	if !ok {
 		return undescribed(m.Writers.Err())
 	}
-	const most = 5
 	var ids []string
 	for _, w := range all {
 		if id := fmt.Sprintf("%d (epoch %d)", w.ProducerID, w.Epoch); w.Topic == topic && !slices.Contains(ids, id) {
@@ -231,9 +230,5 @@ func (m Movement) who(topic string) string {
 		return "no producer is listed, so the writer is not idempotent"
 	}
 	slices.Sort(ids)
-	more := ""
-	if n := len(ids) - most; n > 0 {
-		ids, more = ids[:most], fmt.Sprintf(" and %d more", n)
-	}
-	return "the partition leaders list the producer ids " + strings.Join(ids, ", ") + more
+	return "the partition leaders list the producer ids " + english.List(ids, maxListed)
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -50,7 +51,7 @@ func (r *Reporter) sawSettings(s mm2config.Settings) {
 		}
 	}
 	if strings.HasPrefix(r.check.ID, "config/") { // else it is about the connector
-		r.sawAtLeast(fmt.Sprintf("%d keys of the connector's config", len(s.Config)))
+		r.sawAtLeast(fmt.Sprintf("%s of the connector's config", english.Count(len(s.Config), "key")))
 	}
 }
 
@@ -68,7 +69,7 @@ func sawSource(c *Case) string {
 	if !known {
 		return ""
 	}
-	return fmt.Sprintf("cluster %s: %s with %d partitions", source.ClusterID, topicsCounted(len(source.existing(c.Facts.Topics))), len(c.Facts.Ranges))
+	return fmt.Sprintf("cluster %s: %s with %s", source.ClusterID, topicsCounted(len(source.existing(c.Facts.Topics))), english.Count(len(c.Facts.Ranges), "partition"))
 }
 
 func sawTarget(c *Case) string {
@@ -76,10 +77,12 @@ func sawTarget(c *Case) string {
 	if !known {
 		return ""
 	}
-	return fmt.Sprintf("cluster %s: %s with %d partitions", target.ClusterID, topicsCounted(len(c.Facts.targetTopics())), len(c.Facts.TargetTails))
+	return fmt.Sprintf("cluster %s: %s with %s", target.ClusterID, topicsCounted(len(c.Facts.targetTopics())), english.Count(len(c.Facts.TargetTails), "partition"))
 }
 
-func topicsCounted(n int) string { return fmt.Sprintf("%d topics of the migration", n) }
+func topicsCounted(n int) string {
+	return fmt.Sprintf("%s of the migration", english.Count(n, "topic"))
+}
 
 func sawGroup(c *Case) string {
 	committed, read := c.Facts.Group.Get()
@@ -87,7 +90,7 @@ func sawGroup(c *Case) string {
 	case c.Facts.GroupID == "":
 		return ""
 	case read:
-		return fmt.Sprintf("group %s: offsets of %d partitions", c.Facts.GroupID, len(committed))
+		return fmt.Sprintf("group %s: offsets of %s", c.Facts.GroupID, english.Count(len(committed), "partition"))
 	case c.Facts.Group.IsAbsent():
 		return c.Facts.noCommit()
 	default:
@@ -118,7 +121,7 @@ func sawWorkers(c *Case) string {
 	if !known {
 		return ""
 	}
-	return fmt.Sprintf("%d workers, each sent the same requests", len(all.Workers))
+	return fmt.Sprintf("%s, each sent the same requests", english.Count(len(all.Workers), "worker"))
 }
 
 func sawOthers(c *Case) string {
@@ -129,7 +132,7 @@ func sawOthers(c *Case) string {
 	if !known {
 		return ""
 	}
-	return fmt.Sprintf("%d other connectors of the same workers", len(others))
+	return fmt.Sprintf("%s of the same workers", english.Count(len(others), "other connector"))
 }
 
 func sawConnector(c *Case) string {
@@ -141,9 +144,10 @@ func sawConnector(c *Case) string {
 	case !there:
 		return ""
 	case !told:
-		return fmt.Sprintf("connector %s: %d settings", c.Facts.Name, len(info.Config))
+		return fmt.Sprintf("connector %s: %s", c.Facts.Name, english.Count(len(info.Config), "setting"))
 	default:
-		return fmt.Sprintf("connector %s: %d settings, %s with %d tasks", c.Facts.Name, len(info.Config), status.Connector.State, len(status.Tasks))
+		return fmt.Sprintf("connector %s: %s, %s with %s",
+			c.Facts.Name, english.Count(len(info.Config), "setting"), status.Connector.State, english.Count(len(status.Tasks), "task"))
 	}
 }
 
@@ -153,7 +157,7 @@ func sawBothConfigs(c *Case) string {
 		return ""
 	}
 	if text := sawConnector(c); text != "" {
-		return fmt.Sprintf("%s; %d settings of the migration", text, len(c.Question.Config))
+		return fmt.Sprintf("%s; %s of the migration", text, english.Count(len(c.Question.Config), "setting"))
 	}
 	return ""
 }
@@ -163,7 +167,8 @@ func sawStored(c *Case) string {
 	if !known {
 		return ""
 	}
-	return fmt.Sprintf("%d stored offsets of connector %s, %d positions", len(stored.Stored)+len(stored.Foreign), c.Facts.Name, len(c.Question.Positions))
+	return fmt.Sprintf("%s of connector %s, %s",
+		english.Count(len(stored.Stored)+len(stored.Foreign), "stored offset"), c.Facts.Name, english.Count(len(c.Question.Positions), "position"))
 }
 
 // sawState describes the snapshot that the positions come from. A group has no snapshot.
@@ -172,7 +177,8 @@ func sawState(c *Case) string {
 	if q.Origin != offsetmap.FromSavepoint {
 		return ""
 	}
-	text := fmt.Sprintf("checkpoint %d, %s: %d operators, %d warnings", q.CheckpointID, offsetmap.RedactSetting("location", q.Location), len(q.Operators), len(q.Warnings))
+	text := fmt.Sprintf("checkpoint %d, %s: %s, %s",
+		q.CheckpointID, offsetmap.RedactSetting("location", q.Location), english.Count(len(q.Operators), "operator"), english.Count(len(q.Warnings), "warning"))
 	if end := q.Attestations.FlinkStopped; end != nil {
 		text += fmt.Sprintf("; attested to have ended as %s", end.Value)
 	}
@@ -203,13 +209,14 @@ func sawBoundary(c *Case) string {
 	for _, d := range found {
 		before, after = before+d.Looked, after+d.Ahead
 	}
-	return fmt.Sprintf("%d records before the cutover offset and %d from that offset onward, in %d partitions, searched for on the target", before, after, len(found))
+	return fmt.Sprintf("%s before the cutover offset and %d from that offset onward, in %s, searched for on the target",
+		english.Count(before, "record"), after, english.Count(len(found), "partition"))
 }
 
 // sawSinks describes the sinks in the snapshot.
 func sawSinks(c *Case) string {
 	q := c.Question
-	text := fmt.Sprintf("%d sinks in the state, with %d prepared transactions", len(q.Sinks), len(preparedBy(q.Sinks)))
+	text := fmt.Sprintf("%s in the state, with %s", english.Count(len(q.Sinks), "sink"), english.Count(len(preparedBy(q.Sinks)), "prepared transaction"))
 	if g := q.Attestations.SinkGuarantee; g != nil {
 		text += fmt.Sprintf("; attested as %s by %s", g.Value, brief(g.By))
 	}
@@ -227,24 +234,24 @@ func (c *Case) sawRule(check Check) string {
 	}
 	switch check.Looks {
 	case looksAtPositions:
-		return fmt.Sprintf("%d positions compared with %d source partitions", len(q.Positions), len(c.measured))
+		return fmt.Sprintf("%s compared with %s", english.Count(len(q.Positions), "position"), english.Count(len(c.measured), "source partition"))
 	case looksAtRanges:
-		return fmt.Sprintf("offset ranges of %d source partitions", len(c.measured))
+		return fmt.Sprintf("offset ranges of %s", english.Count(len(c.measured), "source partition"))
 	case looksAtEnds:
-		return fmt.Sprintf("end offsets of %d target partitions", len(c.Facts.TargetTails))
+		return fmt.Sprintf("end offsets of %s", english.Count(len(c.Facts.TargetTails), "target partition"))
 	case looksAtBoth, looksAtNames:
-		return fmt.Sprintf("%d partitions of %s", len(c.measured), topicsCounted(len(c.Facts.Topics)))
+		return fmt.Sprintf("%s of %s", english.Count(len(c.measured), "partition"), topicsCounted(len(c.Facts.Topics)))
 	case looksAtOrigin:
 		return fmt.Sprintf("positions from a %s", q.Origin)
 	case looksAtGiven:
-		return fmt.Sprintf("%d positions", len(q.Positions))
+		return english.Count(len(q.Positions), "position")
 	case looksAtAcceptances:
 		if n := len(q.Acceptances); n > 0 {
-			return fmt.Sprintf("%d waivers", n)
+			return english.Count(n, "waiver")
 		}
 	case looksAtOwnChecks:
 		if c.own > 0 {
-			return fmt.Sprintf("%d checks", c.own)
+			return english.Count(c.own, "check")
 		}
 	}
 	return "" // it needs a plan

@@ -34,9 +34,9 @@ func TestEachCheckThatPassesSaysWhatItLookedAt(t *testing.T) {
 		"connector/state":            "connector mm2: 22 settings, STOPPED with 0 tasks",
 		"connector/checkpoint":       "0 other connectors of the same workers",
 		"offsets/rewind":             "0 stored offsets of connector mm2, 3 positions",
-		"plan/acceptance-incomplete": "1 waivers",
+		"plan/acceptance-incomplete": "1 waiver",
 		"worker/producer-cluster":    "worker 4.3.1 of cluster target-1, plugin 4.3.1, its producer writes to target-1",
-		"worker/views-differ":        "1 workers, each sent the same requests",
+		"worker/views-differ":        "1 worker, each sent the same requests",
 		"flink/splits-finished":      ": 4 operators, 0 warnings; attested to have ended as stopped-with-savepoint",
 	} {
 		if !slices.ContainsFunc(saw[id], func(s string) bool { return strings.Contains(s, want) }) {

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -543,7 +544,8 @@ func (s *Surroundings) sizeOf(at place, limit int64) (sizeLeft, error) {
 	if err != nil {
 		return sizeLeft{}, err
 	}
-	text := fmt.Sprintf("%s is %d, and the %d offsets from the cutover offset %s onward take about %d bytes", keyRetentionBytes, limit, unread, at.next, int64(mean*float64(unread)))
+	text := fmt.Sprintf("%s is %d, and the %s from the cutover offset %s onward %s about %s",
+		keyRetentionBytes, limit, english.Count(unread, "offset"), at.next, english.Agree(unread, "takes", "take"), english.Count(int64(mean*float64(unread)), "byte"))
 	switch bytes := rate * mean; {
 	case left <= 0:
 		return sizeLeft{ends: true, text: text + ": they may be deleted at any moment"}, nil

@@ -141,9 +141,9 @@ func TestReplicasInSyncAreHeldAgainstWhatIsDemanded(t *testing.T) {
 		want, saw        string
 	}{
 		"enough":                {[][]int32{{1, 2, 3}, {2, 3}}, [][]int32{{1, 2, 3}, {2, 3}}, "", saw + "2 replicas"},
-		"fewer in sync":         {[][]int32{{1, 2, 3}, {2, 3}, {1, 2}}, [][]int32{{1, 2, 3}, {3}, {1, 2}}, "block a min.insync.replicas is 2, but of 3 partitions, 1 have fewer in-sync replicas: a-1 (the first has ISR [3] and replicas [2 3])", saw + "1 replicas"},
+		"fewer in sync":         {[][]int32{{1, 2, 3}, {2, 3}, {1, 2}}, [][]int32{{1, 2, 3}, {3}, {1, 2}}, "block a min.insync.replicas is 2, but of 3 partitions, 1 have fewer in-sync replicas: a-1 (the first has ISR [3] and replicas [2 3])", saw + "1 replica"},
 		"none in sync":          {[][]int32{{1, 2}, {2, 3}}, [][]int32{{}, {2, 3}}, "block a min.insync.replicas is 2, but of 2 partitions, 1 have fewer in-sync replicas: a-0 (the first has ISR [] and replicas [1 2])", saw + "0 replicas"},
-		"fewer replicas":        {[][]int32{{1}, {2, 3}}, [][]int32{{1}, {2, 3}}, "; brokers before Kafka 3.7 refuse every write to them with acks=all: a-0 (the first has replicas [1])", saw + "1 replicas"},
+		"fewer replicas":        {[][]int32{{1}, {2, 3}}, [][]int32{{1}, {2, 3}}, "; brokers before Kafka 3.7 refuse every write to them with acks=all: a-0 (the first has replicas [1])", saw + "1 replica"},
 		"replicas are not told": {[][]int32{{1, 2}}, [][]int32{{1, 2}}, "the brokers report no replicas for a-1", ""},
 	} {
 		topic := Topic{Name: "a", Replicas: c.replicas, InSync: c.inSync, Partitions: []int32{0, 1, 2}[:max(2, len(c.replicas))]}
@@ -247,19 +247,6 @@ func TestOfManyWritersSomeAreNamed(t *testing.T) {
 		}
 		if got := (Movement{Writers: offsetmap.Known(writers)}).who("a"); !strings.HasSuffix(got, want) {
 			t.Errorf("%d writers: %q, want %q", n, got, want)
-		}
-	}
-}
-
-type word string
-
-func (w word) String() string { return string(w) }
-
-func TestOfManyNamesSomeAreListed(t *testing.T) {
-	all := []word{"a", "b", "c", "d", "e", "f", "g"}
-	for n, want := range map[int]string{0: "", 1: "a", 5: "a, b, c, d, e", 6: "a, b, c, d, e and 1 more", 7: "a, b, c, d, e and 2 more"} {
-		if got := some(all[:n]); got != want {
-			t.Errorf("%d: %q, want %q", n, got, want)
 		}
 	}
 }

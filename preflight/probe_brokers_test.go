@@ -333,7 +333,7 @@ func TestTwoLooksAtTheEndsOfLogs(t *testing.T) {
 	l.want(r, "info source/still-written orders", "block target/other-writers payments")
 	l.says(found(r, "source/still-written")[0], "advanced by 120 in 1m0s, 2.0 per second: orders-0, orders-1")
 	l.says(found(r, "target/other-writers")[0], "advanced by 2 in 1m0s", "payments-0", "list the producer ids ", "(epoch 0)")
-	if saw := result(t, r, "target/other-writers").Saw; len(saw) != 1 || !strings.Contains(saw[0], "1m0s apart: 1 partitions changed") {
+	if saw := result(t, r, "target/other-writers").Saw; len(saw) != 1 || !strings.Contains(saw[0], "1m0s apart: 1 partition changed") {
 		t.Errorf("saw %q", saw)
 	}
 	if r.Err() == nil {

@@ -133,7 +133,7 @@ func TestTheWorkersTopicsKeepTheirState(t *testing.T) {
 				advertise(l.target, kversion.V3_6_0())
 				l.alter(l.probe.Target, "connect-configs", "min.insync.replicas", "2")
 			},
-			[]string{"block connect-configs: min.insync.replicas is 2, but of 1 partitions, 1 have fewer replicas; brokers before Kafka 3.7 refuse every write to them with acks=all: connect-configs-0 (the first has replicas [0])"},
+			[]string{"block connect-configs: min.insync.replicas is 2, but of 1 partition, 1 has fewer replicas; brokers before Kafka 3.7 refuse every write to them with acks=all: connect-configs-0 (the first has replicas [0])"},
 		},
 		"two named alike": {
 			func(l *lab) { l.probe.ConnectTopics.Offset = "connect-configs" },

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -189,7 +190,7 @@ func transforms(c *Case, s mm2config.Settings, r *Reporter) {
 		}
 	}
 	if len(stray) > 0 {
-		r.Warn(key, "MirrorMaker 2 also creates %s on the target, or adds partitions there, although the RegexRouter writes the records elsewhere; to avoid that, replace the transforms with rename in the migration file", listed(stray))
+		r.Warn(key, "MirrorMaker 2 also creates %s on the target, or adds partitions there, although the RegexRouter writes the records elsewhere; to avoid that, replace the transforms with rename in the migration file", english.List(stray, maxListed))
 	}
 	if c.offline { // the topics of earlier waves are unknown
 		return
@@ -218,9 +219,9 @@ func MissingPartitions(config connectrest.Config, topic string, onSource, onTarg
 	if onTarget == 0 {
 		has, does, flag = "does not exist", "create topics", "--create"
 	}
-	return fmt.Sprintf("source topic %s has %d partitions, but its target topic %s %s. A connector that renames topics does not %s. "+
+	return fmt.Sprintf("source topic %s has %s, but its target topic %s %s. A connector that renames topics does not %s. "+
 		"A record for a missing partition stalls its task, which still shows RUNNING. Run `kafka-topics.sh --bootstrap-server %s %s --topic %s --partitions %d`",
-		topic, onSource, name, has, does, servers, flag, name, onSource)
+		topic, english.Count(onSource, "partition"), name, has, does, servers, flag, name, onSource)
 }
 
 // reportStall blocks a target topic that would stall the connector, and reports whether it did.

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -140,7 +141,7 @@ func (on rightsOn) hold(all *acls, s mm2config.Settings, r *Reporter) {
 		lacking[scope] = on.add(lacking[scope], need, principal, p)
 	}
 	for _, who := range slices.Sorted(maps.Keys(counts)) {
-		r.Saw("", "%d permissions of %s", counts[who], who)
+		r.Saw("", "%s of %s", english.Count(counts[who], "permission"), who)
 	}
 	if on.unsure != nil {
 		nobody = append(nobody, on.unsure.Error())
@@ -332,7 +333,7 @@ func (on rightsOn) report(scope string, unnamed bool, lacking []lack, r *Reporte
 		}
 	}
 	if n := len(lacking) - most; n > 0 {
-		texts = append(texts, fmt.Sprintf("and the same for %d more resources", n))
+		texts = append(texts, fmt.Sprintf("and the same for %s", english.Count(n, "more resource")))
 	}
 	text := strings.Join(texts, "; ")
 	switch {

@@ -98,7 +98,7 @@ func TestThreeRightsThatLackAreTold(t *testing.T) {
 		return r.findings[0].Detail
 	}
 	nobody := permit{refused: []string{aclAny}}
-	for n, more := range map[int]string{1: "", 3: "", 4: "and the same for 1 more resources", 5: "and the same for 2 more resources"} {
+	for n, more := range map[int]string{1: "", 3: "", 4: "and the same for 1 more resource", 5: "and the same for 2 more resources"} {
 		got := text(n, nobody, false)
 		if strings.Count(got, "is not granted by any ACL") != min(n, 3) || strings.Contains(got, "more resources") != (more != "") || !strings.HasSuffix(got, more) {
 			t.Errorf("%d: %s", n, got)

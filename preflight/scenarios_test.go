@@ -198,7 +198,7 @@ func TestAPartitionWithoutAnOffsetDependsOnAutoOffsetReset(t *testing.T) {
 				for _, f := range found(r, "config/reset-rule") {
 					got = append(got, string(f.Severity)+" "+f.Scope)
 					if null && f.Severity == offsetmap.Block && !f.Unmade {
-						l.says(f, "1 partitions will have no stored offset: payments-0")
+						l.says(f, "1 partition will have no stored offset: payments-0")
 					}
 				}
 				if !slices.Equal(got, strings.FieldsFunc(want, func(r rune) bool { return r == '|' })) {

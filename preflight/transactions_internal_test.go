@@ -137,8 +137,8 @@ func TestOneTaskIsTooFewForMoreThanAHundredPartitions(t *testing.T) {
 		want       []string
 		saw        string
 	}{
-		{"1", 100, nil, "1 tasks for 100 partitions"},
-		{"1", 101, []string{"warn tasks.max one task copies 101 partitions"}, "1 tasks for 101 partitions"},
+		{"1", 100, nil, "1 task for 100 partitions"},
+		{"1", 101, []string{"warn tasks.max one task copies 101 partitions"}, "1 task for 101 partitions"},
 		{"2", 101, nil, "2 tasks for 101 partitions"},
 		{"2", 100, nil, "2 tasks for 100 partitions"},
 		{"0", 101, nil, ""},

@@ -33,7 +33,7 @@ func TestTheForecastIsInEachForm(t *testing.T) {
 	t.Parallel()
 	s := whole(t)
 	d := newDocument(t, s)
-	const sum, one = "at least 4071 records (60001 bytes) and at most 5113, in 1 partitions, are already on the target and will be duplicated", "all that were looked for <are> there"
+	const sum, one = "at least 4071 records (60001 bytes) and at most 5113, in 1 partition, are already on the target and will be duplicated", "all that were looked for <are> there"
 	for form, all := range map[string]string{"html": html.UnescapeString(written(t, d.WriteHTML)), "markdown": strings.ReplaceAll(written(t, d.WriteMarkdown), `\`, "")} {
 		if !strings.Contains(all, sum) || !strings.Contains(all, one) {
 			t.Errorf("%s does not say it", form)

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -27,7 +28,7 @@ func (s Sources) samePartitions(what string, got map[offsetmap.TopicPartition]of
 		planned[r.TopicPartition] = true
 		switch next, there := got[r.TopicPartition]; {
 		case !there:
-			return fmt.Errorf("%w: the %s has %d of the plan's %d partitions and lacks %s", ErrSources, what, len(got), len(s.Plan.Body.Rows), r.TopicPartition)
+			return fmt.Errorf("%w: the %s has %d of the plan's %s and lacks %s", ErrSources, what, len(got), english.Count(len(s.Plan.Body.Rows), "partition"), r.TopicPartition)
 		case next != r.Next:
 			return fmt.Errorf("%w: the %s has cutover offset %s for %s, but the plan has %s", ErrSources, what, next, r.TopicPartition, r.Next)
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -111,7 +112,6 @@ func (d *Document) headlines() []headline {
 
 // topicNames lists the first topics. Renamed topics come first, because consumers must know them.
 func (d *Document) topicNames() string {
-	const most = 5
 	var renamed, same []string
 	for _, t := range d.Topics {
 		if t.Source == t.Target {
@@ -120,11 +120,7 @@ func (d *Document) topicNames() string {
 			renamed = append(renamed, t.Source+" → "+t.Target)
 		}
 	}
-	names := slices.Concat(renamed, same)
-	if len(names) > most {
-		return fmt.Sprintf("%s and %s more", strings.Join(names[:most], ", "), group(int64(len(names)-most)))
-	}
-	return strings.Join(names, ", ")
+	return english.List(slices.Concat(renamed, same), 5)
 }
 
 // seconds formats a duration to about three significant digits.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -29,7 +30,7 @@ func (s Sources) checkLag() error {
 	for i, p := range s.Lag {
 		switch {
 		case p.Lag < 0 || p.Unread < 0:
-			return fmt.Errorf("%w: lag[%d]: %d records, %d offsets", ErrSources, i, p.Lag, p.Unread)
+			return fmt.Errorf("%w: lag[%d]: %s, %s", ErrSources, i, english.Count(p.Lag, "record"), english.Count(p.Unread, "offset"))
 		case i > 0 && p.At.Before(s.Lag[i-1].At.Time):
 			return fmt.Errorf("%w: lag[%d]: %s is earlier than the previous point, %s", ErrSources, i, p.At, s.Lag[i-1].At)
 		}

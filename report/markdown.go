@@ -7,6 +7,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 )
 
@@ -166,7 +167,8 @@ func (m *markdown) proof(d *Document) {
 		m.row(group(p.Records), group(p.Copied), group(p.Missing), group(p.Altered), group(p.OutOfOrder), group(p.Early), group(p.Pending), group(p.Unprovable), group(p.Repeated), group(p.Foreign), group(p.Older), group(p.Lag), group(p.Unread))
 	}
 	if r := d.Return; r != nil {
-		m.text("\nRolled back at %s: %s offsets were copied from the cutover offsets (C) to the rollback offsets (C'), %s had expired.", r.CreatedAt, group(r.Copied), group(r.Lost))
+		m.text("\nRolled back at %s: %s %s copied from the cutover offsets (C) to the rollback offsets (C'), %s had expired.",
+			r.CreatedAt, count(r.Copied, "offset"), english.Agree(r.Copied, "was", "were"), group(r.Lost))
 		for _, a := range r.Added {
 			m.text("%s was added after the start, and resumes at %s.", a.TopicPartition, a.Next)
 		}

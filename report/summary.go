@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
 // tone selects the symbol and color that mark a state.
@@ -100,15 +102,11 @@ func (d *Document) summary() string {
 
 // addedSentence names the first added partitions with their outcomes.
 func (p *Proof) addedSentence() string {
-	const most = 10
 	var names []string
-	for _, a := range p.Added[:min(most, len(p.Added))] {
+	for _, a := range p.Added {
 		names = append(names, fmt.Sprintf("%s (%s)", a.TopicPartition, a.Proof.Outcome))
 	}
-	if rest := len(p.Added) - most; rest > 0 {
-		names = append(names, fmt.Sprintf("and %d more", rest))
-	}
-	return fmt.Sprintf("The proof includes %s added after the start: %s.", count(int64(len(p.Added)), "partition"), strings.Join(names, ", "))
+	return fmt.Sprintf("The proof includes %s added after the start: %s.", count(int64(len(p.Added)), "partition"), english.List(names, 10))
 }
 
 func (p *Proof) sentence() string {
@@ -155,12 +153,9 @@ func (p *PartitionProof) note() string {
 	return strings.Join(all, "; ")
 }
 
-// count formats a number with its noun, adding an s for the plural.
+// count is [english.Count] with thousands separators.
 func count(n int64, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return group(n) + " " + noun + "s"
+	return group(n) + " " + english.Agree(n, noun, noun+"s")
 }
 
 // group formats a count with commas. Offsets are shown without commas, so that they can be

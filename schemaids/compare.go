@@ -16,6 +16,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 )
 
@@ -125,7 +126,7 @@ func (c *comparer) schemas(ctx context.Context, ours, theirs sr.Schema, targetEr
 	case ours.Type != theirs.Type || !sameText(ours.Schema, theirs.Schema):
 		return outcome{verdict: Different, detail: fmt.Sprintf("the schemas differ: %s on the source, %s on the target", describe(ours), describe(theirs))}
 	case len(ours.References) != len(theirs.References):
-		return outcome{verdict: Different, detail: fmt.Sprintf("%d references on the source, %d on the target", len(ours.References), len(theirs.References))}
+		return outcome{verdict: Different, detail: fmt.Sprintf("%s on the source, %d on the target", english.Count(len(ours.References), "reference"), len(theirs.References))}
 	}
 	for _, ref := range ours.References {
 		i := slices.IndexFunc(theirs.References, func(r sr.SchemaReference) bool { return r.Name == ref.Name })

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
 // Method says how an offset was translated.
@@ -96,7 +98,8 @@ func (part *partition) locate(p *position, target log) (answer, error) {
 		a = a.noting("the target uses LogAppendTime, so timestamps were not compared")
 	}
 	if p.Surplus > 0 {
-		a = a.noting("after the offset sync, the target has %d more offsets than the source; the group will read any duplicates that a restarted task wrote", p.Surplus)
+		a = a.noting("after the offset sync, the target has %s than the source; the group will read any duplicates that a restarted task wrote",
+			english.Count(p.Surplus, "more offset"))
 	}
 	// A reader of uncommitted records can be ahead of all that the connector may read yet.
 	if pending := p.Committed - part.Readable; pending > 0 {
@@ -175,7 +178,7 @@ func (p *position) judge(f found, r *probe, past int64) answer {
 func (part *partition) beyond(r *probe, p *position, a answer) answer {
 	if gap := p.Committed - r.Offset - 1; gap > 0 && part.Compacted {
 		a.method, a.repeats = LowerBound, a.repeats+gap
-		return a.noting("the last %d offsets before the group's offset have no record on the compacted source", gap)
+		return a.noting("the last %s before the group's offset %s no record on the compacted source", english.Count(gap, "offset"), english.Agree(gap, "has", "have"))
 	}
 	return a
 }
@@ -215,11 +218,11 @@ func (part *partition) timestampOnly(p *position, at int64, best answer, target 
 		}
 	}
 	if at > best.offset {
-		return answer{}.noting("the timestamp lookup gives offset %d, which may skip %d records", at, at-best.offset), nil
+		return answer{}.noting("the timestamp lookup gives offset %d, which may skip %s", at, english.Count(at-best.offset, "record")), nil
 	}
 	a := answer{ByTimestamp, at, best.offset - at + best.repeats, best.notes, best.doubt}
 	if at < best.offset {
-		a = a.noting("a record %d offsets earlier has the same timestamp or a later one", best.offset-at)
+		a = a.noting("a record %s earlier has the same timestamp or a later one", english.Count(best.offset-at, "offset"))
 	}
 	return a, nil
 }

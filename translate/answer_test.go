@@ -158,7 +158,7 @@ func TestTimestampOnlySaysWhatLimitsIt(t *testing.T) {
 		"the same timestamp or a later one": func(m *model) { m.foreign(1); m.mirror(0, 30, 0) },
 		"LogAppendTime":                     func(m *model) { m.target.stamped = true; m.mirror(0, 30, 0) },
 		// Without a sync, and with an older record after the group's next one.
-		"may skip 1 records": func(m *model) { m.source.entries[11].Timestamp = 3; m.mirror(11, 30) },
+		"may skip 1 record": func(m *model) { m.source.entries[11].Timestamp = 3; m.mirror(11, 30) },
 	} {
 		m := &model{}
 		m.distinct(30)

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/mm2record"
@@ -206,7 +207,8 @@ func (b *Body) addRows(part *partition, p *position, tp offsetmap.TopicPartition
 		if gone := target.start - a.offset; gone > 0 {
 			row.Method, row.Translated = LogStart, place(target.start)
 			b.Findings = append(b.Findings, block(CheckExpired, offsetmap.Exact, fmt.Sprintf("%s:%d", row.scope(), gone),
-				"the translated offset is %d, but the target's log starts at %d: up to %d unread records have expired there", a.offset, target.start, gone))
+				"the translated offset is %d, but the target's log starts at %d: up to %s expired there",
+				a.offset, target.start, english.Phrase(gone, "unread record has", "unread records have")))
 		}
 		b.Rows = append(b.Rows, row)
 	}

@@ -3,8 +3,8 @@ package delivery
 import (
 	"fmt"
 	"slices"
-	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
@@ -48,7 +48,7 @@ func (s *search) judge(p *part) preflight.Delivery {
 	case d.Missing > 0:
 		d.Outcome, d.Reason = s.missing(&d, cut)
 	case repeated > 0:
-		d.Outcome, d.Reason = preflight.CannotTell, fmt.Sprintf("the last %d records before the cutover offset cannot be told apart from other records by the fields that the sink copies", repeated)
+		d.Outcome, d.Reason = preflight.CannotTell, fmt.Sprintf("the last %s before the cutover offset cannot be told apart from other records by the fields that the sink copies", english.Count(repeated, "record"))
 	default:
 		d.Outcome = preflight.Delivered
 	}
@@ -68,13 +68,14 @@ func (s *search) judge(p *part) preflight.Delivery {
 func (s *search) missing(d *preflight.Delivery, cut bool) (preflight.DeliveryOutcome, string) {
 	switch {
 	case len(s.hidden) > 0:
-		return preflight.Unproven, fmt.Sprintf("an open transaction hides later records in %s", few(s.hidden))
+		return preflight.Unproven, fmt.Sprintf("an open transaction hides later records in %s", english.List(s.hidden, 5))
 	case 2*d.Changed > d.Missing:
-		return preflight.ContentChanged, fmt.Sprintf("for %d of %d missing records, the target has a record with the same key and timestamp but a different value", d.Changed, d.Missing)
+		return preflight.ContentChanged, fmt.Sprintf("for %d of %s, the target has a record with the same key and timestamp but a different value", d.Changed, english.Count(d.Missing, "missing record"))
 	case cut:
-		return preflight.CannotTell, fmt.Sprintf("%d records are not on the target, but the target has deleted records from that time", d.Missing)
+		return preflight.CannotTell, fmt.Sprintf("%s not on the target, but the target has deleted records from that time", english.Phrase(d.Missing, "record is", "records are"))
 	case s.request.MayBeCompacted(s.target.name):
-		return preflight.CannotTell, fmt.Sprintf("%d records are not on the target, but compaction may have removed them", d.Missing)
+		return preflight.CannotTell, fmt.Sprintf("%s not on the target, but compaction may have removed %s",
+			english.Phrase(d.Missing, "record is", "records are"), english.Agree(d.Missing, "it", "them"))
 	}
 	return preflight.NotDelivered, ""
 }
@@ -149,13 +150,4 @@ func (s *search) keyOrder(p *part, c content, d *preflight.Delivery) {
 	if key := s.hash.show(c.key); !slices.Contains(d.Moved, key) {
 		d.Moved = append(d.Moved, key)
 	}
-}
-
-// few lists only the first few names.
-func few(names []string) string {
-	const most = 5
-	if more := len(names) - most; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), more)
-	}
-	return strings.Join(names, ", ")
 }

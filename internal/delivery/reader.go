@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -264,7 +265,8 @@ func (l *look) unproven(ctx context.Context, err error) preflight.Delivery {
 	case ctx.Err() != nil || !time.Now().Before(l.budget.until):
 		err = errTime
 	case errors.Is(err, errBound):
-		err = fmt.Errorf("the topic's read limit was reached after %d records and %d bytes", l.budget.usedRecords.Load(), l.budget.usedBytes.Load())
+		err = fmt.Errorf("the topic's read limit was reached after %s and %s",
+			english.Count(l.budget.usedRecords.Load(), "record"), english.Count(l.budget.usedBytes.Load(), "byte"))
 	}
 	return preflight.Delivery{Outcome: preflight.Unproven, Reason: err.Error()}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -53,7 +54,7 @@ func (e *UnmeasuredError) Error() string {
 	if len(first) > most {
 		first, more = first[:most], fmt.Sprintf("; and %d more", len(first)-most)
 	}
-	return fmt.Sprintf("not measured, %d topics and %d partitions: %s%s", len(e.Topics), len(e.Partitions), strings.Join(first, "; "), more)
+	return fmt.Sprintf("not measured, %s and %s: %s%s", english.Count(len(e.Topics), "topic"), english.Count(len(e.Partitions), "partition"), strings.Join(first, "; "), more)
 }
 
 // Unwrap returns the reasons.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -233,17 +234,17 @@ func (p *partition) verdict(o *Options, c Counts, moved bool) (PartitionOutcome,
 	case !p.ended && !p.source.held:
 		return PartitionPending, fmt.Sprintf("the source has been read up to offset %d of %d%s", p.source.position, p.end, p.errors())
 	case c.Pending > 0 && o.Target.Isolation == offsetmap.ReadCommitted && knownStable && knownEnd && stable < end:
-		return PartitionHidden, fmt.Sprintf("%s not on the target yet, and an open transaction hides the target's records from offset %d to %d", plural(c.Pending, "record is", "records are"), stable, end)
+		return PartitionHidden, fmt.Sprintf("%s not on the target yet, and an open transaction hides the target's records from offset %d to %d", english.Phrase(c.Pending, "record is", "records are"), stable, end)
 	case c.Pending > 0 || !p.ended:
 		none := ""
 		if !moved {
 			none = ", and no record of this partition has arrived"
 		}
-		return PartitionPending, fmt.Sprintf("%s not on the target yet%s%s%s", plural(c.Pending, "record is", "records are"), none+p.unsure(c), p.unread(), p.errors())
+		return PartitionPending, fmt.Sprintf("%s not on the target yet%s%s%s", english.Phrase(c.Pending, "record is", "records are"), none+p.unsure(c), p.unread(), p.errors())
 	case latest.differing > 0:
-		return PartitionPending, fmt.Sprintf("the latest value of %s differs between source and target; the first is the key of source offset %d%s", plural(latest.differing, "key", "keys"), latest.first, p.errors())
+		return PartitionPending, fmt.Sprintf("the latest value of %s differs between source and target; the first is the key of source offset %d%s", english.Count(latest.differing, "key"), latest.first, p.errors())
 	case latest.orphans > 0:
-		return PartitionUnprovable, plural(latest.orphans,
+		return PartitionUnprovable, english.Phrase(latest.orphans,
 			"key has a value on the target and no record left on the compacted source: a tombstone was not copied, or another writer wrote it",
 			"keys have a value on the target and no record left on the compacted source: a tombstone was not copied, or another writer wrote them")
 	case p.cmp.needsRecheck():
@@ -251,11 +252,11 @@ func (p *partition) verdict(o *Options, c Counts, moved bool) (PartitionOutcome,
 	case !p.complete:
 		return PartitionPending, fmt.Sprintf("the target has been read only up to offset %d, and may have more records%s", p.target.position, p.errors())
 	case p.onlyAmbiguous():
-		return PartitionUnprovable, fmt.Sprintf("equal source records are further apart than the comparison window of %s, so a duplicate cannot be told from a loss: run the proof again with a larger window", plural(p.window.behind, "record", "records"))
+		return PartitionUnprovable, fmt.Sprintf("equal source records are further apart than the comparison window of %s, so a duplicate cannot be told from a loss: run the proof again with a larger window", english.Count(p.window.behind, "record"))
 	case c.Unprovable > 0 || p.expired > 0:
 		return PartitionUnprovable, p.gone(c)
 	case c.Older > 0:
-		return PartitionUnprovable, plural(c.Older, "target record could not be counted: it may be a duplicate of a record", "target records could not be counted: they may be duplicates of records") + " that retention or compaction has removed"
+		return PartitionUnprovable, english.Phrase(c.Older, "target record could not be counted: it may be a duplicate of a record", "target records could not be counted: they may be duplicates of records") + " that retention or compaction has removed"
 	case c.Source == 0 && p.heldBack(o):
 		s, _ := p.sourceRange.Stable.Value()
 		e, _ := p.sourceRange.End.Value()
@@ -271,7 +272,7 @@ func (p *partition) verdict(o *Options, c Counts, moved bool) (PartitionOutcome,
 func (p *partition) gone(c Counts) string {
 	var parts []string
 	if c.Unprovable > 0 {
-		parts = append(parts, "retention or compaction may have removed "+plural(c.Unprovable, "record", "records"))
+		parts = append(parts, "retention or compaction may have removed "+english.Count(c.Unprovable, "record"))
 	}
 	if p.expired > 0 {
 		parts = append(parts, expiredReason(p.expired))
@@ -280,15 +281,7 @@ func (p *partition) gone(c Counts) string {
 }
 
 func expiredReason(n int64) string {
-	return plural(n, "source offset expired before it was read", "source offsets expired before they were read")
-}
-
-// plural returns a number and the words that agree with it.
-func plural[N int | int64](n N, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
+	return english.Phrase(n, "source offset expired before it was read", "source offsets expired before they were read")
 }
 
 // unsure explains why later records on the target do not show a loss.
@@ -323,7 +316,7 @@ func (p *partition) beyondWindow(c Counts) string {
 	if c.Older == 0 {
 		return ""
 	}
-	return fmt.Sprintf("; %s nothing in the comparison window of %s, so the counts may be too high: a larger window makes them exact", plural(c.Older, "target record matches", "target records match"), plural(p.window.behind, "record", "records"))
+	return fmt.Sprintf("; %s nothing in the comparison window of %s, so the counts may be too high: a larger window makes them exact", english.Phrase(c.Older, "target record matches", "target records match"), english.Count(p.window.behind, "record"))
 }
 
 // unread says how far the source has been read, if it has not been read to the end.

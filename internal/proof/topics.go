@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -61,11 +62,7 @@ func describe(ctx context.Context, side which, c Cluster, names []string) (map[s
 
 // describeError explains a DescribeConfigs request that failed as a whole.
 func describeError(side which, names []string, err error) error {
-	const mostNamed = 10
-	list := strings.Join(names[:min(len(names), mostNamed)], ", ")
-	if more := len(names) - mostNamed; more > 0 {
-		list += fmt.Sprintf(" and %d more", more)
-	}
+	list := english.List(names, 10)
 	if !errors.Is(err, kerr.TopicAuthorizationFailed) {
 		return fmt.Errorf("describe the configs of the %s topics %s: %w", side, list, err)
 	}

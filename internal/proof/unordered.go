@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -457,11 +458,11 @@ func (l *logState) outcome(err error, orphans bool) (PartitionOutcome, string) {
 	case !g.decided:
 		return PartitionPending, "the comparison ended before the partition was decided"
 	case f.Pending > 0 && g.any(targetSide, (*logState).hidden):
-		return PartitionHidden, plural(f.Pending, unit+" is", unit+"s are") + " pending, and an open transaction on the target hides later records"
+		return PartitionHidden, english.Phrase(f.Pending, unit+" is", unit+"s are") + " pending, and an open transaction on the target hides later records"
 	case f.Pending > 0:
-		return PartitionPending, fmt.Sprintf("the target is behind by %s, from source offset %d; no later record shows whether this is lag or loss", plural(f.Pending, unit, unit+"s"), f.waits[0])
+		return PartitionPending, fmt.Sprintf("the target is behind by %s, from source offset %d; no later record shows whether this is lag or loss", english.Count(f.Pending, unit), f.waits[0])
 	case l.unread() > 0:
-		return PartitionPending, fmt.Sprintf("an open transaction on the source hides %d offsets", l.unread())
+		return PartitionPending, fmt.Sprintf("an open transaction on the source hides %s", english.Count(l.unread(), "offset"))
 	case l.expired > 0:
 		return PartitionUnprovable, expiredReason(l.expired)
 	case f.ambiguous && g.latest:
@@ -469,7 +470,7 @@ func (l *logState) outcome(err error, orphans bool) (PartitionOutcome, string) {
 	case f.equalsEarlier:
 		return PartitionUnprovable, "the source has equal records before and after the start of the comparison, and without timestamps their copies cannot be told apart"
 	case f.Unprovable > 0:
-		return PartitionUnprovable, "the target lacks " + plural(f.Unprovable, unit, unit+"s") + ", which retention, compaction or another writer may have removed"
+		return PartitionUnprovable, "the target lacks " + english.Count(f.Unprovable, unit) + ", which retention, compaction or another writer may have removed"
 	case f.ambiguous:
 		return PartitionUnprovable, "several partitions have equal records, and the target has too few copies of them"
 	case orphans:
