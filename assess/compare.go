@@ -43,10 +43,10 @@ type comparison struct {
 	// pending counts all other originals without a copy. overdue counts those of them that
 	// the job has read.
 	pending, overdue int
-	// strangers counts the target records that copy no original. It covers only the second
+	// unmatched counts the target records that copy no original. It covers only the second
 	// half of the period in which copies were found: the originals of earlier records can
 	// precede the sample, and those of later records can have arrived since.
-	strangers int
+	unmatched int
 	// partial means that a missing copy may only be missing from the sample.
 	partial bool
 
@@ -57,11 +57,11 @@ type comparison struct {
 	isolation                                              offsetmap.Isolation
 }
 
-// behind reports whether too many of the records that the job has read have no copy yet.
-func (c *comparison) behind() bool { return c.overdue > c.found }
+// lagging reports whether too many of the records that the job has read have no copy yet.
+func (c *comparison) lagging() bool { return c.overdue > c.found }
 
-func (s *study) compare(copies sample) comparison {
-	c := comparison{partial: copies.partial, oldestCopy: math.MaxInt64, newestCopy: s.moment}
+func (s *topicStudy) compare(copies sample) comparison {
+	c := comparison{partial: copies.partial, oldestCopy: math.MaxInt64, newestCopy: s.sampleStart}
 	originals, targets := index(s.originals.records), index(copies.records)
 	distinct := 0
 	for _, same := range originals {
@@ -99,8 +99,8 @@ func (s *study) compare(copies sample) comparison {
 		c.isolation = offsetmap.ReadCommitted
 	}
 	for _, r := range copies.records {
-		if len(originals[r.value]) == 0 && r.timestamp >= s.moment+(c.newestCopy-s.moment)/2 && (c.found == 0 || r.timestamp < c.newestCopy) {
-			c.strangers++
+		if len(originals[r.value]) == 0 && r.timestamp >= s.sampleStart+(c.newestCopy-s.sampleStart)/2 && (c.found == 0 || r.timestamp < c.newestCopy) {
+			c.unmatched++
 		}
 	}
 	return c
@@ -108,7 +108,7 @@ func (s *study) compare(copies sample) comparison {
 
 // countGap counts consecutive originals without a copy. before and after say whether a copied
 // record precedes and follows them. It reports whether the job has skipped an aborted record.
-func (s *study) countGap(c *comparison, gap []record, before, after bool) (skipsAborted bool) {
+func (s *topicStudy) countGap(c *comparison, gap []record, before, after bool) (skipsAborted bool) {
 	for _, r := range gap {
 		switch {
 		case r.aborted:
@@ -133,7 +133,7 @@ func (s *study) countGap(c *comparison, gap []record, before, after bool) (skips
 func (c *comparison) pair(r record, same []*record) {
 	var bytes, key, headers, timestamp, partition, keyed bool
 	newest := int64(math.MinInt64)
-	for _, t := range same[:min(len(same), 2*wanted)] {
+	for _, t := range same[:min(len(same), 2*sampleSize)] {
 		bytes, key, headers = bytes || t.bytes == r.bytes, key || t.key == r.key, headers || t.headers == r.headers
 		timestamp, partition = timestamp || t.timestamp == r.timestamp, partition || t.partition == r.partition
 		keyed, c.transactional = keyed || t.key != 0, c.transactional || t.transactional

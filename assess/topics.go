@@ -19,8 +19,8 @@ import (
 
 const (
 	readTime = time.Minute
-	// wanted is the number of source records to compare for each topic.
-	wanted = 1000
+	// sampleSize is the number of source records to compare for each topic.
+	sampleSize = 1000
 	// depth is the least number of records that are probed in a partition.
 	depth = 8
 	// maxCandidates limits the target topics that are searched for one source topic.
@@ -32,8 +32,8 @@ const (
 	recent = 15 * time.Minute
 )
 
-// A study collects what the samples of one source topic show.
-type study struct {
+// A topicStudy collects what the samples of one source topic show.
+type topicStudy struct {
 	Topic
 	source, target *cluster
 	jobStart       int64
@@ -41,10 +41,10 @@ type study struct {
 
 	// next holds the job's position in each partition, or the log start if it has none.
 	next []int64
-	// moment is the timestamp at which the samples begin.
-	moment    int64
-	window    window
-	originals sample
+	// sampleStart is the timestamp at which the samples begin.
+	sampleStart int64
+	window      window
+	originals   sample
 	// candidates lists the topics that may be the target, if there are several.
 	candidates []string
 	// unsearched counts the target topics that the search skipped or could not read.
@@ -84,9 +84,9 @@ func (r *Result) compareTopics(ctx context.Context, req Request, job *flinkJob) 
 		r.Positions[i].Topic = cmp.Or(names[p.Topic], p.Topic)
 	}
 	sortPositions(r.Positions)
-	var studies []*study
+	var studies []*topicStudy
 	for topic, positions := range byTopic(r.Positions) {
-		studies = append(studies, &study{
+		studies = append(studies, &topicStudy{
 			Topic:  Topic{Source: topic, Target: req.Topics[topic], SourcePartitions: len(source.Topics[topic].Partitions)},
 			source: source, target: target, jobStart: job.Start.UnixMilli(), positions: positions,
 			err: context.DeadlineExceeded, // until the topic gets its turn
@@ -101,7 +101,7 @@ func (r *Result) compareTopics(ctx context.Context, req Request, job *flinkJob) 
 		return err
 	}
 	for _, topic := range slices.Sorted(maps.Keys(req.Topics)) {
-		if !slices.ContainsFunc(studies, func(s *study) bool { return s.Source == topic }) {
+		if !slices.ContainsFunc(studies, func(s *topicStudy) bool { return s.Source == topic }) {
 			r.decide(topic, fmt.Sprintf("Flink's metrics do not show that the job reads topic %s.", escape.Name(topic)), "Check the topic's name.")
 		}
 	}
@@ -109,7 +109,7 @@ func (r *Result) compareTopics(ctx context.Context, req Request, job *flinkJob) 
 	return nil
 }
 
-func (s *study) run(ctx context.Context) error {
+func (s *topicStudy) run(ctx context.Context) error {
 	if s.SourcePartitions == 0 {
 		return errors.New("the source does not have the topic, or its ACLs hide the topic")
 	}
@@ -136,7 +136,7 @@ func (s *study) run(ctx context.Context) error {
 
 // readOriginals samples the source: every record from the moment at which about the last
 // wanted records that the job has read begin. It reads nothing if the job has read nothing.
-func (s *study) readOriginals(ctx context.Context) error {
+func (s *topicStudy) readOriginals(ctx context.Context) error {
 	all, err := s.source.bounds(ctx, s.Source)
 	if err != nil {
 		return err
@@ -161,7 +161,7 @@ func (s *study) readOriginals(ctx context.Context) error {
 	}
 	last := slices.Clone(spread(read, 32))
 	for i := range last {
-		last[i].from = max(last[i].from, last[i].to-int64(max(2*wanted/len(read), depth)))
+		last[i].from = max(last[i].from, last[i].to-int64(max(2*sampleSize/len(read), depth)))
 	}
 	probe, err := s.source.read(ctx, s.Source, last)
 	if err != nil || len(probe.records) == 0 {
@@ -170,16 +170,16 @@ func (s *study) readOriginals(ctx context.Context) error {
 	slices.SortFunc(probe.records, func(a, b record) int { return cmp.Compare(b.timestamp, a.timestamp) })
 	// A few records of each partition are needed to tell filtering from lag. The period is
 	// shortened if idle partitions have stretched it too far for the busy ones.
-	for n := min(max(wanted*len(last)/len(read), depth/2*len(last)), len(probe.records)-1); ; n /= 4 {
-		s.moment = probe.records[n].timestamp
-		if s.window, err = s.source.window(ctx, s.Source, s.moment); err != nil {
+	for n := min(max(sampleSize*len(last)/len(read), depth/2*len(last)), len(probe.records)-1); ; n /= 4 {
+		s.sampleStart = probe.records[n].timestamp
+		if s.window, err = s.source.window(ctx, s.Source, s.sampleStart); err != nil {
 			return err
 		}
 		var size int64
 		for p, next := range s.next {
 			size += max(next-s.window.since[p], 0)
 		}
-		if n == 0 || size <= int64(max(10*wanted, depth*len(read))) {
+		if n == 0 || size <= int64(max(10*sampleSize, depth*len(read))) {
 			break
 		}
 	}
@@ -196,13 +196,13 @@ func (s *study) readOriginals(ctx context.Context) error {
 // findTarget looks for the source's values in the topic with the same name, and then in the
 // other topics of the target. The second attempt waits for records in flight, and also reads
 // topics without a timestamp in the sampled period.
-func (s *study) findTarget(ctx context.Context, attempt int) error {
+func (s *topicStudy) findTarget(ctx context.Context, attempt int) error {
 	if err := ctxtime.Sleep(ctx, time.Duration(attempt)*rereadPause); err != nil {
 		return err
 	}
 	values := index(s.originals.records)
 	holdsCopies := func(ctx context.Context, topic string) (found, active bool, err error) {
-		w, err := s.target.window(ctx, topic, s.moment)
+		w, err := s.target.window(ctx, topic, s.sampleStart)
 		if err != nil {
 			return false, false, err
 		}
@@ -213,7 +213,7 @@ func (s *study) findTarget(ctx context.Context, attempt int) error {
 				spans = append(spans, span{int32(p), from, b.end})
 			}
 		}
-		spans, _ = limited(spread(spans, 16), wanted/2)
+		spans, _ = limited(spread(spans, 16), sampleSize/2)
 		got, err := s.target.read(ctx, topic, spans)
 		copies := 0
 		for _, r := range got.records {
@@ -224,14 +224,14 @@ func (s *study) findTarget(ctx context.Context, attempt int) error {
 		// Unrelated topics can share a few trivial values.
 		return copies > 0 && copies*20 >= len(got.records), active, err
 	}
-	namesakeIsActive := false
+	sameNameIsActive := false
 	if len(s.target.Topics[s.Source].Partitions) > 0 {
 		found, active, err := holdsCopies(ctx, s.Source)
 		if err != nil || found {
 			s.Target = s.Source
 			return err
 		}
-		namesakeIsActive = active
+		sameNameIsActive = active
 	}
 	others := s.otherTopics()
 	searched := others[:min(len(others), maxCandidates)]
@@ -252,7 +252,7 @@ func (s *study) findTarget(ctx context.Context, attempt int) error {
 	}
 	// The job may transform the records into the topic with the same name, while another
 	// program copies them.
-	if len(s.candidates) > 0 && namesakeIsActive {
+	if len(s.candidates) > 0 && sameNameIsActive {
 		s.candidates = append(s.candidates, s.Source)
 	}
 	if len(s.candidates) == 1 {
@@ -262,7 +262,7 @@ func (s *study) findTarget(ctx context.Context, attempt int) error {
 }
 
 // otherTopics lists the target's other topics. Names that resemble the source's come first.
-func (s *study) otherTopics() []string {
+func (s *topicStudy) otherTopics() []string {
 	var alike, rest []string
 	for _, name := range slices.Sorted(maps.Keys(s.target.Topics)) {
 		switch {
@@ -278,7 +278,7 @@ func (s *study) otherTopics() []string {
 
 // readCopies samples the target from moment on. It adds pad earlier records, for clocks that
 // differ and for jobs that take the timestamp from the value.
-func (s *study) readCopies(ctx context.Context, moment, pad int64) (sample, error) {
+func (s *topicStudy) readCopies(ctx context.Context, moment, pad int64) (sample, error) {
 	w, err := s.target.window(ctx, s.Target, moment)
 	if err != nil {
 		return sample{}, err
@@ -293,17 +293,17 @@ func (s *study) readCopies(ctx context.Context, moment, pad int64) (sample, erro
 	return copies, err
 }
 
-func (s *study) compareCopies(ctx context.Context) error {
-	first, err := s.readCopies(ctx, s.moment, wanted)
+func (s *topicStudy) compareCopies(ctx context.Context) error {
+	first, err := s.readCopies(ctx, s.sampleStart, sampleSize)
 	if err != nil {
 		return err
 	}
 	s.comparison = s.compare(first)
-	for attempt := 0; attempt < rereads && !s.partial && (s.missing > 0 || s.behind() || s.pending > 0 && len(s.suspects(first)) > 0); attempt++ {
+	for attempt := 0; attempt < rereads && !s.partial && (s.missing > 0 || s.lagging() || s.pending > 0 && len(s.suspects(first)) > 0); attempt++ {
 		if err := ctxtime.Sleep(ctx, rereadPause); err != nil {
 			return err
 		}
-		again, err := s.readCopies(ctx, min(s.moment, s.oldestCopy), 10*wanted)
+		again, err := s.readCopies(ctx, min(s.sampleStart, s.oldestCopy), 10*sampleSize)
 		if err != nil {
 			return err
 		}
@@ -314,9 +314,9 @@ func (s *study) compareCopies(ctx context.Context) error {
 
 // suspects returns the recent target records whose values are not in the source's sample. It
 // leaves out the older half of the period, whose originals can precede that sample.
-func (s *study) suspects(copies sample) []record {
+func (s *topicStudy) suspects(copies sample) []record {
 	values := index(s.originals.records)
-	from := max(s.moment+(s.newestCopy-s.moment)/2, s.jobStart, time.Now().Add(-recent).UnixMilli())
+	from := max(s.sampleStart+(s.newestCopy-s.sampleStart)/2, s.jobStart, time.Now().Add(-recent).UnixMilli())
 	return slices.DeleteFunc(slices.Clone(copies.records), func(r record) bool {
 		_, found := values[r.value]
 		return found || r.timestamp < from
@@ -324,7 +324,7 @@ func (s *study) suspects(copies sample) []record {
 }
 
 // findForeign counts the suspects that the job cannot have written.
-func (s *study) findForeign(ctx context.Context, copies sample) error {
+func (s *topicStudy) findForeign(ctx context.Context, copies sample) error {
 	suspects := s.suspects(copies)
 	if len(suspects) == 0 || s.found == 0 || s.missing > 0 {
 		return nil
@@ -338,7 +338,7 @@ func (s *study) findForeign(ctx context.Context, copies sample) error {
 	var earlier, later []span
 	expired := false
 	for p, next := range s.next {
-		from := min(next-int64(len(copies.records))-wanted, s.window.since[p])
+		from := min(next-int64(len(copies.records))-sampleSize, s.window.since[p])
 		expired = expired || all[p].start > max(from, 0)
 		earlier = append(earlier, span{int32(p), max(from, all[p].start), min(s.window.since[p], next)})
 		later = append(later, span{int32(p), s.window.bounds[p].end, all[p].end})
@@ -363,7 +363,7 @@ func (s *study) findForeign(ctx context.Context, copies sample) error {
 		if err := ctxtime.Sleep(ctx, rereadPause); err != nil {
 			return err
 		}
-		again, err := s.readCopies(ctx, s.moment, wanted)
+		again, err := s.readCopies(ctx, s.sampleStart, sampleSize)
 		if err != nil {
 			return err
 		}

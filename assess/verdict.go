@@ -77,7 +77,7 @@ func (t Topic) Effects() []string {
 }
 
 // describe turns the comparison into the fields of the topic.
-func (s *study) describe() {
+func (s *topicStudy) describe() {
 	s.Compared = s.found
 	s.DropsKeys, s.DropsHeaders, s.DropsTimestamps = s.keys.differs(), s.headers.differs(), s.timestamps.differs()
 	s.MovesKeys, s.Reencodes = s.keyedPartitions.differs(), s.reencoded
@@ -85,7 +85,7 @@ func (s *study) describe() {
 	if !s.partial {
 		s.DropsTombstones = s.missingTombstones > 0
 		read := s.overdue + s.early
-		s.Transforms = s.missing > 0 && s.strangers*4 >= s.missing || s.found == 0 && read > 0 && s.strangers*2 >= read
+		s.Transforms = s.missing > 0 && s.unmatched*4 >= s.missing || s.found == 0 && read > 0 && s.unmatched*2 >= read
 		s.Filters = s.missing > 0 && !s.Transforms
 	}
 	for _, change := range []struct {
@@ -108,9 +108,9 @@ func (s *study) describe() {
 	s.Exact = s.found > 0 && s.missing == 0 && !s.DropsKeys && !s.DropsHeaders && !s.DropsTimestamps && !s.DropsTombstones && !s.ChangesPartitions && !s.Reencodes
 }
 
-func (r *Result) judgeTopics(studies []*study, job *flinkJob) {
+func (r *Result) judgeTopics(studies []*topicStudy, job *flinkJob) {
 	// A record in one target may come from any source whose own copies were not found.
-	explained := len(job.otherSources()) == 0 && !slices.ContainsFunc(r.Operators, func(op Operator) bool { return !op.isPlumbing() })
+	explained := len(job.otherSources()) == 0 && !slices.ContainsFunc(r.Operators, func(op Operator) bool { return !op.isCopyOperator() })
 	sources := map[string][]string{}
 	levels := map[offsetmap.Isolation]bool{}
 	for _, s := range studies {
@@ -143,7 +143,7 @@ func (r *Result) judgeTopics(studies []*study, job *flinkJob) {
 	}
 }
 
-func (r *Result) judgeTopic(s *study) {
+func (r *Result) judgeTopic(s *topicStudy) {
 	decide := func(fix, format string, args ...any) { r.decide(s.Source, fmt.Sprintf(format, args...), fix) }
 	refuse := func(format string, args ...any) { r.refuse(s.Source, fmt.Sprintf(format, args...)) }
 	const readCode = "Check in the job's code that the job copies every record unchanged."
@@ -161,7 +161,7 @@ func (r *Result) judgeTopic(s *study) {
 		decide(nameTarget, "The job may write the records of topic %s to any of these topics: %s.", s.Source, english.Few(s.candidates))
 	case s.Transforms && s.found == 0:
 		refuse("The job transforms values: topic %s on the target has %s, and none has the value of a record that the job read from topic %s.",
-			s.Target, english.Count(s.strangers, "recent record"), s.Source)
+			s.Target, english.Count(s.unmatched, "recent record"), s.Source)
 	case s.Transforms:
 		refuse("The job transforms values: %d of %s of topic %s %s no copy, and topic %s on the target has other values instead.",
 			s.missing, english.Count(s.missing+s.found, "record"), s.Source, english.Agree(s.missing, "has", "have"), s.Target)
@@ -175,7 +175,7 @@ func (r *Result) judgeTopic(s *study) {
 	case s.missing > 0:
 		decide(readCode, "No copy was found for %d of %s of topic %s. The target topic is compacted, has expired records, or is too busy to be read completely.",
 			s.missing, english.Count(s.missing+s.found, "record"), s.Source)
-	case s.behind():
+	case s.lagging():
 		decide("Check that the job is not stalled, and assess it again.", "No copy was found yet for %d of %s that the job has read from topic %s.", s.overdue, english.Count(s.overdue+s.found, "record"), s.Source)
 	}
 	if s.Filters || s.Transforms || s.err != nil {
@@ -204,9 +204,9 @@ func (r *Result) judgeTopic(s *study) {
 	}
 }
 
-// isPlumbing reports whether Flink adds such an operator to a job that only copies. Calc also
+// isCopyOperator reports whether Flink adds such an operator to a job that only copies. Calc also
 // computes SQL expressions, whose results the samples show.
-func (op Operator) isPlumbing() bool {
+func (op Operator) isCopyOperator() bool {
 	kind, _, _ := strings.Cut(op.Name, "[")
 	return slices.Contains([]string{"Calc", "ConstraintEnforcer", "StreamRecordTimestampInserter", "WatermarkAssigner", "Timestamps/Watermarks"}, kind)
 }
@@ -232,7 +232,7 @@ func (r *Result) judgeJob(job *flinkJob) {
 			r.refuse("", fmt.Sprintf("The job filters records: operator %q has received %d and emitted %d.", op.Name, op.RecordsIn, op.RecordsOut))
 		case op.RecordsOut-op.RecordsIn > tolerance:
 			r.refuse("", fmt.Sprintf("The job adds records: operator %q has received %d and emitted %d.", op.Name, op.RecordsIn, op.RecordsOut))
-		case !op.isPlumbing():
+		case !op.isCopyOperator():
 			r.decide("", fmt.Sprintf("Operator %q runs between the source and the sink. A sample cannot show what it does to every record.", op.Name),
 				"Check in the job's code that the operator passes every record on unchanged.")
 		}

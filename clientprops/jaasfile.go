@@ -52,7 +52,7 @@ func (r *reader) loginInFile(path, mechanism string) (jaas.Login, error) {
 	logins := entries["KafkaClient"]
 	at := slices.IndexFunc(logins, func(l jaas.Login) bool { return unshaded(l.Module) == modules[mechanism] })
 	if at < 0 {
-		return jaas.Login{}, fmt.Errorf("%s needs an entry such as KafkaClient { %s };", r.called(mechanism), sampleLine(mechanism))
+		return jaas.Login{}, fmt.Errorf("%s needs an entry such as KafkaClient { %s };", r.describeMechanism(mechanism), sampleLine(mechanism))
 	}
 	login := logins[at]
 	for name, value := range login.Options {
@@ -69,7 +69,7 @@ func (r *reader) loginInFile(path, mechanism string) (jaas.Login, error) {
 		})
 	}
 	if login.Options["password"]+login.Options["clientSecret"] != "" {
-		r.heed(path)
+		r.warnIfWorldReadable(path)
 	}
 	return login, err
 }

@@ -69,8 +69,8 @@ func trustedInJKS(store keystore.KeyStore) ([]*x509.Certificate, error) {
 	return credfile.Authorities(bundle) // a copy of cacerts has roots that Go rejects
 }
 
-// ownInJKS returns every usable key. The handshake picks one whose CA the broker accepts, as in Java.
-func ownInJKS(store keystore.KeyStore, password string) ([]tls.Certificate, error) {
+// clientCertificatesInJKS returns every usable key. The handshake picks one whose CA the broker accepts, as in Java.
+func clientCertificatesInJKS(store keystore.KeyStore, password string) ([]tls.Certificate, error) {
 	var all []tls.Certificate
 	problem := errNoKey
 	for _, alias := range store.Aliases() {

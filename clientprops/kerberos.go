@@ -21,9 +21,9 @@ const keyService = "sasl.kerberos.service.name"
 
 var (
 	kerberosOptions = []string{"useKeyTab", "keyTab", "principal", "useTicketCache", "ticketCache", "serviceName"}
-	// idleOptions concern prompts, logs and JVM state. Java's module has no client or
+	// ignoredOptions concern prompts, logs and JVM state. Java's module has no client or
 	// renewTicket option, but vendors' guides use both.
-	idleOptions = []string{"storeKey", "doNotPrompt", "refreshKrb5Config", "debug", "renewTGT", "renewTicket", "isInitiator", "client"}
+	ignoredOptions = []string{"storeKey", "doNotPrompt", "refreshKrb5Config", "debug", "renewTGT", "renewTicket", "isInitiator", "client"}
 )
 
 // kerberos logs in as Java's Krb5LoginModule does without a prompt: with the ticket cache
@@ -107,7 +107,7 @@ func (r *reader) knownOptions(options map[string]string) bool {
 	}
 	known := true
 	for _, name := range slices.Sorted(maps.Keys(options)) {
-		if !slices.Contains(kerberosOptions, name) && !slices.Contains(idleOptions, name) {
+		if !slices.Contains(kerberosOptions, name) && !slices.Contains(ignoredOptions, name) {
 			r.fail(keyJAAS, "the option %q is not supported: the supported options are %s", name, strings.Join(kerberosOptions, ", "))
 			known = false
 		}

@@ -172,16 +172,16 @@ func answeringKDC(t *testing.T, answer []byte) string {
 func TestKerberosRefusalsAreExplained(t *testing.T) {
 	t.Parallel()
 	mine := byKeytab(writeKeytab(t, "me@A.TEST", aes128), "me")
-	const nobody = "127.0.0.1:1"
+	const unreachable = "127.0.0.1:1"
 	for _, c := range []struct{ options, kdc, err, hint string }{
-		{mine, nobody, nobody, "no KDC of the realm A.TEST responds"},
+		{mine, unreachable, unreachable, "no KDC of the realm A.TEST responds"},
 		{mine, refusingKDC(t, errorcode.KRB_AP_ERR_SKEW), "KRB_AP_ERR_SKEW", "the clocks of this machine and the KDC"},
 		{mine, refusingKDC(t, errorcode.KDC_ERR_CLIENT_REVOKED), "KDC_ERR_CLIENT_REVOKED", "locked or expired"},
 		{mine, refusingKDC(t, errorcode.KDC_ERR_ETYPE_NOSUPP), "KDC_ERR_ETYPE_NOSUPP", "only AES"},
 		{mine, refusingKDC(t, errorcode.KDC_ERR_POLICY), "KDC_ERR_POLICY", "see the KDC's log"},
-		{byCache("/nowhere") + " principal=me", nobody, "open /nowhere", "run `kinit -c FILE:/nowhere me@A.TEST`"},
-		{byCache(writeTemp(t, "")), nobody, "is not a ticket cache", "kinit -c"},
-		{byCache(writeTemp(t, "\x05\x04\x00\x00\x00")), nobody, "is not a ticket cache", "kinit -c"},
+		{byCache("/nowhere") + " principal=me", unreachable, "open /nowhere", "run `kinit -c FILE:/nowhere me@A.TEST`"},
+		{byCache(writeTemp(t, "")), unreachable, "is not a ticket cache", "kinit -c"},
+		{byCache(writeTemp(t, "\x05\x04\x00\x00\x00")), unreachable, "is not a ticket cache", "kinit -c"},
 	} {
 		p, err := logIn(t, c.options, c.kdc)
 		explained(t, p, err, c.err, c.hint)

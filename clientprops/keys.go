@@ -28,8 +28,8 @@ var refusedKeys = map[string]string{ //nolint:gosec // names of settings, no cre
 // foreignPrefixes match the keys of serializers and other programs, which appear in shared files.
 var foreignPrefixes = []string{"schema.registry.", "basic.auth.", "bearer.auth.", "confluent.", "key.", "value.", "auto.register.schemas", "use.latest.version", "specific.avro.reader"}
 
-// rest checks the keys that no other step has read.
-func (r *reader) rest() {
+// checkUnreadKeys checks the keys that no other step has read.
+func (r *reader) checkUnreadKeys() {
 	known := clientKeys()
 	var unknown []string
 	for _, key := range slices.Sorted(maps.Keys(r.values)) {
@@ -55,7 +55,7 @@ func (r *reader) rest() {
 			unknown = append(unknown, key)
 		}
 	}
-	if len(unknown) > mostUnknown {
+	if len(unknown) > maxUnknownKeys {
 		r.fail(r.name(unknown[0]), "this and %d other %s are unknown: the file is not the properties file of a Kafka client", len(unknown)-1, english.Agree(len(unknown)-1, "key", "keys"))
 		return
 	}
@@ -64,8 +64,8 @@ func (r *reader) rest() {
 	}
 }
 
-// mostUnknown is far more than a job adds to its client's settings.
-const mostUnknown = 1000
+// maxUnknownKeys is far more than a job adds to its client's settings.
+const maxUnknownKeys = 1000
 
 var (
 	ordinaryKey = regexp.MustCompile(`^[A-Za-z][\w.-]{0,200}$`)

@@ -46,7 +46,7 @@ func (r *reader) bearer(options map[string]string) sasl.Mechanism {
 	switch {
 	case slices.ContainsFunc(slices.Collect(maps.Keys(options)), func(o string) bool { return strings.HasPrefix(o, "unsecuredLogin") }):
 		r.fail(keyJAAS, "the unsecuredLogin... options create an unsigned token, which is not supported: set %s, %s and the options clientId and clientSecret", keyTokenURL, keyLogin)
-		r.passOver("sasl.")
+		r.markRead("sasl.")
 		return nil
 	case hasHandler && !slices.Contains(loginHandlers, unshaded(handler)):
 		r.fail(keyLogin, "a custom class cannot be loaded: only client credentials are supported, with %s", loginHandlers[0])
@@ -54,7 +54,7 @@ func (r *reader) bearer(options map[string]string) sasl.Mechanism {
 		r.fail(keyRetriever, "only client credentials are supported: use %s", retrievers[1])
 	case !hasHandler && !hasURL:
 		r.fail(keyLogin, "missing: without a handler Java creates an unsigned token, which is not supported: set it to %s, and set %s", loginHandlers[0], keyTokenURL)
-		r.passOver("sasl.")
+		r.markRead("sasl.")
 		return nil
 	}
 	source := &tokens{endpoint: r.endpoint(), turn: make(chan struct{}, 1), backoff: 100 * time.Millisecond, retryFor: 10 * time.Second}
@@ -138,7 +138,7 @@ func (r *reader) tokenTLS(options map[string]string) *tls.Config {
 		}
 	}
 	config := inner.tls()
-	inner.rest()
+	inner.checkUnreadKeys()
 	for _, p := range inner.problems {
 		r.fail(keyJAAS, "option %w", p)
 	}
@@ -271,12 +271,12 @@ func (s *tokens) ask(ctx context.Context) (string, time.Duration, *TokenError) {
 	case answer.Token == "":
 		return "", 0, &TokenError{URL: s.endpoint, Status: resp.StatusCode, Code: code, Err: errors.New("the response has no access_token")}
 	}
-	return answer.Token, holds(answer.Token, answer.Expires), nil
+	return answer.Token, lifetime(answer.Token, answer.Expires), nil
 }
 
-// holds returns a token's lifetime, from expires_in or else from the exp claim. It returns 0
+// lifetime returns a token's lifetime, from expires_in or else from the exp claim. It returns 0
 // if both are missing, and a new token is then requested for each login.
-func holds(token string, expires json.Number) time.Duration {
+func lifetime(token string, expires json.Number) time.Duration {
 	if n, err := expires.Int64(); err == nil && n > 0 && n < 1<<31 {
 		return time.Duration(n) * time.Second
 	}

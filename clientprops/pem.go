@@ -95,8 +95,8 @@ func decryptPBES2(der []byte, password string) (key any, err error) {
 	return pkcs8.ParsePKCS8PrivateKey(der, []byte(password))
 }
 
-// mostIterations is Java's limit for PKCS #12.
-const mostIterations = 5_000_000
+// maxIterations is Java's limit for PKCS #12.
+const maxIterations = 5_000_000
 
 // decrypt3DES implements pbeWithSHAAnd3-KeyTripleDES-CBC (RFC 7292, appendix C), which
 // go-pkcs12 has but does not export.
@@ -105,7 +105,7 @@ func decrypt3DES(data, parameters []byte, password string) (any, error) {
 		Salt       []byte
 		Iterations int
 	}
-	if _, err := asn1.Unmarshal(parameters, &p); err != nil || p.Iterations > mostIterations || len(data)%des.BlockSize != 0 {
+	if _, err := asn1.Unmarshal(parameters, &p); err != nil || p.Iterations > maxIterations || len(data)%des.BlockSize != 0 {
 		return nil, errors.New("invalid parameters")
 	}
 	block, err := des.NewTripleDESCipher(derive(1, 24, password, p.Salt, p.Iterations)) //nolint:gosec // to read existing keys

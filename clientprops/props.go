@@ -77,7 +77,7 @@ func Read(path string, opts ...Option) (*Props, error) {
 			r.warn("", "%s has no settings, so the connection uses PLAINTEXT", path)
 		}
 		if len(r.literal) > 0 {
-			r.heed(path)
+			r.warnIfWorldReadable(path)
 		}
 	})
 }

@@ -53,7 +53,7 @@ func (r *reader) read() {
 	r.security()
 	r.bootstrap()
 	r.times()
-	r.rest()
+	r.checkUnreadKeys()
 }
 
 func (r *reader) opt(o ...kgo.Opt) { r.out.opts = append(r.out.opts, o...) }
@@ -97,12 +97,12 @@ func (r *reader) choice(key, byDefault string, of ...string) string {
 			return one
 		}
 	}
-	r.fail(key, "%q is not one of %s%s", v, strings.Join(of, ", "), slip(v))
+	r.fail(key, "%q is not one of %s%s", v, strings.Join(of, ", "), likelyMistake(v))
 	return ""
 }
 
-// slip names a common cause of an invalid value, as a suffix for the error.
-func slip(value string) string {
+// likelyMistake names a common cause of an invalid value, as a suffix for the error.
+func likelyMistake(value string) string {
 	switch odd := userfile.Lookalike(value); {
 	case odd != "":
 		return ": it contains " + odd
@@ -134,7 +134,7 @@ func (r *reader) millis(key string, least, most time.Duration) (time.Duration, b
 	}
 	n, err := strconv.ParseInt(v, 10, 64)
 	if err != nil || n < 0 && key != keyIdle {
-		r.fail(key, "%q is not a number of milliseconds%s", v, slip(v))
+		r.fail(key, "%q is not a number of milliseconds%s", v, likelyMistake(v))
 		return 0, false
 	}
 	used := min(max(n, least.Milliseconds()), most.Milliseconds())
@@ -183,8 +183,8 @@ func (r *reader) times() {
 	}
 }
 
-// heed warns if a file, which contains a secret, is world-readable.
-func (r *reader) heed(path string) {
+// warnIfWorldReadable warns if a file, which contains a secret, is world-readable.
+func (r *reader) warnIfWorldReadable(path string) {
 	info, err := os.Stat(path)
 	if err != nil || info.Mode().Perm()&0o004 == 0 {
 		return

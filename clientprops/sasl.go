@@ -41,13 +41,13 @@ var modules = map[string]string{
 func (r *reader) login() {
 	mechanism := r.choice(keyMechanism, gssapi, plainLogin, scram256, scram512, oauthBearer, awsIAM, gssapi)
 	if mechanism == "" {
-		r.passOver("sasl.")
+		r.markRead("sasl.")
 		return
 	}
 	r.out.mechanism = mechanism
 	module, ok := r.module(mechanism)
 	if !ok {
-		r.passOver("sasl.")
+		r.markRead("sasl.")
 		return
 	}
 	if module.Module != modules[mechanism] {
@@ -87,7 +87,7 @@ func (r *reader) module(mechanism string) (jaas.Login, bool) {
 		}
 	}
 	if mechanism != oauthBearer {
-		r.fail(keyJAAS, "missing: %s needs a JAAS config such as %s or a JAAS file in KAFKA_OPTS=-D%s=FILE", r.called(mechanism), sampleLine(mechanism), propertyJAAS)
+		r.fail(keyJAAS, "missing: %s needs a JAAS config such as %s or a JAAS file in KAFKA_OPTS=-D%s=FILE", r.describeMechanism(mechanism), sampleLine(mechanism), propertyJAAS)
 	}
 	return jaas.Login{Module: modules[mechanism]}, mechanism == oauthBearer
 }
@@ -103,8 +103,8 @@ func unshaded(class string) string {
 	return class
 }
 
-// passOver marks keys as read when an earlier problem prevents checking them.
-func (r *reader) passOver(prefixes ...string) {
+// markRead marks keys as read when an earlier problem prevents checking them.
+func (r *reader) markRead(prefixes ...string) {
 	for key := range r.values {
 		if clientKeys()[key] && slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(key, p) }) {
 			r.taken[key] = true
@@ -112,8 +112,8 @@ func (r *reader) passOver(prefixes ...string) {
 	}
 }
 
-// called names the mechanism, and says so if GSSAPI was chosen only by default.
-func (r *reader) called(mechanism string) string {
+// describeMechanism names the mechanism, and says so if GSSAPI was chosen only by default.
+func (r *reader) describeMechanism(mechanism string) string {
 	if _, set := r.values[keyMechanism]; !set {
 		return mechanism + " (Java's default where " + keyMechanism + " is not set)"
 	}
@@ -140,7 +140,7 @@ func (r *reader) wrongModule(mechanism, module string) {
 	if slices.Contains(known, module) {
 		said = module
 	}
-	r.fail(keyJAAS, "%s does not match %s %s: use a JAAS config such as %s", said, keyMechanism, r.called(mechanism), sampleLine(mechanism))
+	r.fail(keyJAAS, "%s does not match %s %s: use a JAAS config such as %s", said, keyMechanism, r.describeMechanism(mechanism), sampleLine(mechanism))
 }
 
 func (r *reader) mechanism(name string, options map[string]string) sasl.Mechanism {

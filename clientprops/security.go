@@ -25,7 +25,7 @@ func withLogin(protocol string) bool { return protocol == saslPlaintext || proto
 func (r *reader) security() {
 	r.out.protocol = r.choice(keyProtocol, plaintext, plaintext, ssl, saslPlaintext, saslSSL)
 	if r.out.protocol == "" {
-		r.passOver("ssl.", "sasl.")
+		r.markRead("ssl.", "sasl.")
 	}
 	if overTLS(r.out.protocol) {
 		r.opt(kgo.DialTLSConfig(r.tls()))
@@ -48,7 +48,7 @@ var tlsVersions = []struct {
 func (r *reader) tls() *tls.Config {
 	config := &tls.Config{RootCAs: r.trusted(), MinVersion: tls.VersionTLS12}
 	r.versions(config)
-	config.Certificates = r.own()
+	config.Certificates = r.clientCertificates()
 	for _, harmless := range []string{"ssl.keymanager.algorithm", "ssl.trustmanager.algorithm", "ssl.secure.random.implementation"} {
 		if _, set := r.get(harmless); set {
 			r.note(harmless, "ignored: the setting applies only to a JVM")

@@ -61,7 +61,7 @@ func (r *reader) trusted() *x509.CertPool {
 		err = errors.New("the store contains no trusted certificate")
 	}
 	if err != nil {
-		r.fail(key, "%w", withPasswordSlip(err, secret))
+		r.fail(key, "%w", withPasswordHint(err, secret))
 		return nil
 	}
 	pool := x509.NewCertPool()
@@ -91,11 +91,11 @@ var (
 	errNoKey         = errors.New("the store contains no key: is it the trust store?")
 )
 
-var passwordSlip = regexp.MustCompile(`^["'].*["']$|\s#|^[\pZ\p{Cf}]|[\pZ\p{Cf}]$`)
+var passwordMistake = regexp.MustCompile(`^["'].*["']$|\s#|^[\pZ\p{Cf}]|[\pZ\p{Cf}]$`)
 
-// withPasswordSlip adds a likely cause to the error for a wrong password.
-func withPasswordSlip(err error, password string) error {
-	if errors.Is(err, errWrongPassword) && passwordSlip.MatchString(password) {
+// withPasswordHint adds a likely cause to the error for a wrong password.
+func withPasswordHint(err error, password string) error {
+	if errors.Is(err, errWrongPassword) && passwordMistake.MatchString(password) {
 		return fmt.Errorf("%w: quotes, a # comment and invisible characters on the line are part of the password", err)
 	}
 	return err
@@ -146,7 +146,7 @@ func trustedIn(data []byte, kind, password string, hasPassword bool) ([]*x509.Ce
 	}
 	key, first, others, errKey := pkcs12.DecodeChain(data, password)
 	if errKey == nil {
-		return trustedBesideKey(key, slices.Insert(others, 0, first), hasTrustMark(data, password))
+		return trustedInKeystore(key, slices.Insert(others, 0, first), hasTrustMark(data, password))
 	}
 	if !strings.Contains(errKey.Error(), "private key missing") {
 		err = errKey
@@ -161,11 +161,11 @@ func hasTrustMark(data []byte, password string) bool {
 	return err != nil && strings.Contains(err.Error(), "2.16.840.1.113894.746875.1.1")
 }
 
-// trustedBesideKey returns what Java trusts in a PKCS12 store with a key: the key's own
+// trustedInKeystore returns what Java trusts in a PKCS12 store with a key: the key's own
 // certificate and the marked ones, but not the key's issuers. go-pkcs12 does not tell which are
 // marked. keytool writes the issuers directly after the key's certificate, and writes a second
 // copy of one that is also trusted.
-func trustedBesideKey(key any, all []*x509.Certificate, marked bool) ([]*x509.Certificate, error) {
+func trustedInKeystore(key any, all []*x509.Certificate, marked bool) ([]*x509.Certificate, error) {
 	own, err := indexOfKey(key, all)
 	if err != nil {
 		return nil, err
@@ -205,8 +205,8 @@ func storeError(err error, hasPassword bool) error {
 	}
 }
 
-// own returns the client's certificates, if any.
-func (r *reader) own() []tls.Certificate {
+// clientCertificates returns the client's certificates, if any.
+func (r *reader) clientCertificates() []tls.Certificate {
 	const location, password, keyPassword = "ssl.keystore.location", "ssl.keystore.password", "ssl.key.password" //nolint:gosec // names
 	const inlineKey, inlineChain = "ssl.keystore.key", "ssl.keystore.certificate.chain"
 	kind := r.choice("ssl.keystore.type", storeJKS, storePEM, storePKCS12, storeJKS)
@@ -244,17 +244,17 @@ func (r *reader) own() []tls.Certificate {
 	default:
 		var data []byte
 		if data, err = readStore(path); err == nil {
-			own, err = ownIn(data, kind, storeSecret, keySecret, hasSecret)
+			own, err = clientCertificatesIn(data, kind, storeSecret, keySecret, hasSecret)
 		}
 	}
 	if err != nil {
-		r.fail(at, "%w", withPasswordSlip(err, storeSecret))
+		r.fail(at, "%w", withPasswordHint(err, storeSecret))
 		return nil
 	}
 	return own
 }
 
-func ownIn(data []byte, kind, password, keyPassword string, hasPassword bool) ([]tls.Certificate, error) {
+func clientCertificatesIn(data []byte, kind, password, keyPassword string, hasPassword bool) ([]tls.Certificate, error) {
 	if kind == storePEM {
 		return fromPEM(data, data, keyPassword)
 	}
@@ -270,7 +270,7 @@ func ownIn(data []byte, kind, password, keyPassword string, hasPassword bool) ([
 		if err != nil {
 			return nil, err
 		}
-		return ownInJKS(store, keyPassword)
+		return clientCertificatesInJKS(store, keyPassword)
 	}
 	key, first, others, err := pkcs12.DecodeChain(data, password)
 	if err != nil {

@@ -43,8 +43,8 @@ func (w *workers) current() (int64, *worker) {
 	return at, &w.list[at%int64(len(w.list))]
 }
 
-// leave switches to the next worker, unless another request has already done so.
-func (w *workers) leave(at int64) {
+// failOver switches to the next worker, unless another request has already done so.
+func (w *workers) failOver(at int64) {
 	if len(w.list) > 1 {
 		w.at.CompareAndSwap(at, at+1)
 	}
@@ -134,8 +134,8 @@ func (w *workers) String() string {
 	return strings.Join(all, ", ")
 }
 
-// answering returns a client that is pinned to a worker that currently responds.
-func (c *Client) answering(ctx context.Context) (*Client, error) {
+// pinToResponding returns a client that is pinned to a worker that currently responds.
+func (c *Client) pinToResponding(ctx context.Context) (*Client, error) {
 	if len(c.workers.list) == 1 {
 		return c, nil
 	}
@@ -143,11 +143,11 @@ func (c *Client) answering(ctx context.Context) (*Client, error) {
 		return nil, err
 	}
 	at, _ := c.workers.current()
-	return c.only(int(at % int64(len(c.workers.list)))), nil
+	return c.pinTo(int(at % int64(len(c.workers.list)))), nil
 }
 
-// only returns a client that uses only worker i.
-func (c *Client) only(i int) *Client {
+// pinTo returns a client that uses only worker i.
+func (c *Client) pinTo(i int) *Client {
 	one := *c
 	one.workers = &workers{list: c.workers.list[i : i+1]}
 	return &one
@@ -299,7 +299,7 @@ func (c *Client) probe(ctx context.Context, forward func(context.Context, *Clien
 	views := make([]WorkerView, len(c.workers.list))
 	clients := make([]*Client, len(views))
 	for i := range views {
-		clients[i] = c.only(i)
+		clients[i] = c.pinTo(i)
 		clients[i].retry.Budget = -1
 	}
 	each := func(do func(one *Client, v *WorkerView)) {

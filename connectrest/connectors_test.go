@@ -315,8 +315,8 @@ const (
 	noTopics    = `{"mm2":{"topics":[]}}`
 )
 
-// way is a 3.6 worker on which nothing goes wrong.
-func way(t *testing.T) *script {
+// healthyWorker36 is a 3.6 worker on which nothing goes wrong.
+func healthyWorker36(t *testing.T) *script {
 	return newScript(t).on("GET /", status(200, worker36)).
 		on("GET /connectors/mm2", refuse(404, absent), status(200, createdIdle)).
 		on("POST /connectors", status(201, createdIdle)).
@@ -331,7 +331,7 @@ func idle() connectrest.Config { return connectrest.MirrorSourceIdle(createMM2()
 // Kafka 3.6 has no initial state: the real configuration may come only once the
 // connector is STOPPED.
 func TestCreateThenStopWithoutInitialStates(t *testing.T) {
-	s := way(t)
+	s := healthyWorker36(t)
 	info, err := s.client().CreateThenStop(t.Context(), createMM2(), idle())
 	if err != nil || info.Config["topics"] != "orders" {
 		t.Fatalf("got %+v, %v", info, err)
@@ -376,7 +376,7 @@ func TestCreateThenStopContinuesAnEarlierCall(t *testing.T) {
 		"with its own configuration": {worker36, created, connectrest.ErrExists, nil},
 		"idle in another way":        {worker36, strings.Replace(createdIdle, `"topics":"/"`, `"topics":"orders"`, 1), connectrest.ErrExists, nil},
 	} {
-		s := way(t).on("GET /", status(200, tt.worker)).on("GET /connectors/mm2", status(200, tt.exists))
+		s := healthyWorker36(t).on("GET /", status(200, tt.worker)).on("GET /connectors/mm2", status(200, tt.exists))
 		info, err := s.client().CreateThenStop(t.Context(), createMM2(), idle())
 		if !errors.Is(err, tt.is) || err == nil && info.Config["topics"] != "orders" {
 			t.Errorf("%s: got %+v, %v", name, info, err)
@@ -391,7 +391,7 @@ func TestCreateThenStopContinuesAnEarlierCall(t *testing.T) {
 			t.Errorf("%s: writes (-want +got):\n%s", name, diff)
 		}
 	}
-	s := way(t).on("GET /connectors/mm2", status(200, createdIdle), refuse(403, "no"))
+	s := healthyWorker36(t).on("GET /connectors/mm2", status(200, createdIdle), refuse(403, "no"))
 	_, err := s.client().CreateThenStop(t.Context(), createMM2(), idle())
 	checkMeanings(t, err, connectrest.ErrExists, connectrest.ErrForbidden)
 }
@@ -451,7 +451,7 @@ func TestCreateThenStopFailures(t *testing.T) {
 		}, connectrest.ErrStartedAnyway, `records of topics "orders"`, 1},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			s := way(t)
+			s := healthyWorker36(t)
 			tt.change(s)
 			_, err := s.client().CreateThenStop(t.Context(), createMM2(), idle())
 			if !errors.Is(err, tt.is) || !strings.Contains(err.Error(), tt.says) {
@@ -465,7 +465,7 @@ func TestCreateThenStopFailures(t *testing.T) {
 }
 
 func TestCreateThenStopWithoutTopicTrackingChecksTasks(t *testing.T) {
-	s := way(t).on("GET /connectors/mm2/topics", refuse(403, "Topic tracking is disabled."))
+	s := healthyWorker36(t).on("GET /connectors/mm2/topics", refuse(403, "Topic tracking is disabled."))
 	if _, err := s.client().CreateThenStop(t.Context(), createMM2(), idle()); err != nil {
 		t.Error(err)
 	}

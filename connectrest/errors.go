@@ -90,7 +90,7 @@ type Error struct {
 
 	meanings []error
 	cause    error
-	again    restapi.Retry
+	retry    restapi.Retry
 }
 
 // Error returns the sentinel errors, the request, the response, the cause and the hint.
@@ -154,7 +154,7 @@ func (e *UnsupportedError) Unwrap() []error {
 // transient reports whether the same request may succeed a moment later.
 func transient(err error) bool {
 	e, ok := errors.AsType[*Error](err)
-	return ok && e.again != restapi.Never
+	return ok && e.retry != restapi.Never
 }
 
 // ErrorBody is the body with which a worker refuses a request
@@ -168,10 +168,10 @@ type ErrorBody struct {
 type answer struct {
 	meanings []error
 	effect   effect
-	again    restapi.Retry
+	retry    restapi.Retry
 	hint     string
-	// elsewhere means that another worker may succeed.
-	elsewhere bool
+	// tryOtherWorker means that another worker may succeed.
+	tryOtherWorker bool
 }
 
 // effect says what a request may have done.
@@ -227,7 +227,7 @@ func judgeAnswer(status int, isConnect bool, text string, r request) answer {
 		status == http.StatusRequestURITooLong, status == http.StatusUnsupportedMediaType, status == http.StatusUnprocessableEntity:
 		return refused(ErrBadRequest)
 	case status == http.StatusTooManyRequests:
-		return answer{meanings: []error{ErrNotReady}, effect: nothing, again: restapi.Patiently, elsewhere: true}
+		return answer{meanings: []error{ErrNotReady}, effect: nothing, retry: restapi.Patiently, tryOtherWorker: true}
 	case status == http.StatusMethodNotAllowed, status == http.StatusMovedPermanently, status == http.StatusFound,
 		status == http.StatusTemporaryRedirect, status == http.StatusPermanentRedirect:
 		return refused(ErrUnexpected)
@@ -236,9 +236,9 @@ func judgeAnswer(status int, isConnect bool, text string, r request) answer {
 	case status == http.StatusBadGateway, status == http.StatusServiceUnavailable, status == http.StatusGatewayTimeout,
 		status == http.StatusRequestTimeout:
 		// A gateway does not know whether the worker processed the request.
-		return answer{meanings: []error{ErrNotReady}, again: restapi.Patiently, elsewhere: true}
+		return answer{meanings: []error{ErrNotReady}, retry: restapi.Patiently, tryOtherWorker: true}
 	case status >= 500:
-		return answer{meanings: []error{ErrUnexpected}, again: restapi.Quickly}
+		return answer{meanings: []error{ErrUnexpected}, retry: restapi.Quickly}
 	default:
 		return answer{meanings: []error{ErrUnexpected}}
 	}
@@ -252,7 +252,7 @@ func judgeNotFound(isConnect bool, text string, r request) answer {
 	switch {
 	case !isConnect:
 		// While a worker starts, Jetty returns this for every path.
-		return answer{meanings: []error{ErrNotReady}, effect: nothing, again: restapi.Patiently, elsewhere: true, hint: hintBase}
+		return answer{meanings: []error{ErrNotReady}, effect: nothing, retry: restapi.Patiently, tryOtherWorker: true, hint: hintBase}
 	case about(r.connector, "Connector * not found", "Unknown connector *", "Unknown connector: *"),
 		about(r.part, "Unknown task: *", "Unknown task *", "Unknown plugin *.", "Logger * not found."):
 		return answer{meanings: []error{ErrNotFound}, effect: nothing}
@@ -277,9 +277,9 @@ func judgeConflict(has func(...string) bool) answer {
 	case has("already exists"):
 		return answer{meanings: []error{ErrExists}, effect: nothing}
 	case has("stale configuration"):
-		return answer{meanings: []error{ErrStaleConfig}, effect: nothing, again: restapi.UntilEnd}
+		return answer{meanings: []error{ErrStaleConfig}, effect: nothing, retry: restapi.UntilEnd}
 	case has("rebalance", "conflicting operation", "no known leader"):
-		return answer{meanings: []error{ErrRebalance}, effect: nothing, again: restapi.UntilEnd}
+		return answer{meanings: []error{ErrRebalance}, effect: nothing, retry: restapi.UntilEnd}
 	default:
 		return answer{meanings: []error{ErrUnexpected}}
 	}
@@ -292,20 +292,20 @@ func judgeServerError(text string, has func(...string) bool) answer {
 	switch {
 	case has("forward REST request", "handling forwarded request", "Failed to start RestClient"):
 		// The text does not reveal whether the request reached the leader.
-		return answer{meanings: []error{ErrForwarding}, again: restapi.Quickly, hint: hintAdvertised, elsewhere: true}
+		return answer{meanings: []error{ErrForwarding}, retry: restapi.Quickly, hint: hintAdvertised, tryOtherWorker: true}
 	case has("a rebalance is expected"):
 		// During a rebalance, reads of a connector get this response and writes get a
 		// 409 (RebalanceNeededException, seen from 3.5 on).
-		return answer{meanings: []error{ErrRebalance}, effect: nothing, again: restapi.UntilEnd}
+		return answer{meanings: []error{ErrRebalance}, effect: nothing, retry: restapi.UntilEnd}
 	case has("Request timed out"):
-		return answer{meanings: []error{ErrTimedOut}, again: restapi.Quickly}
+		return answer{meanings: []error{ErrTimedOut}, retry: restapi.Quickly}
 	case has("Request interrupted"):
-		return answer{meanings: []error{ErrNotReady}, again: restapi.Quickly, elsewhere: true}
+		return answer{meanings: []error{ErrNotReady}, retry: restapi.Quickly, tryOtherWorker: true}
 	case has("Failed to read to end of config topic"):
 		// The worker returns this before it writes anything.
-		return answer{meanings: []error{ErrNotReady}, effect: nothing, again: restapi.Patiently}
+		return answer{meanings: []error{ErrNotReady}, effect: nothing, retry: restapi.Patiently}
 	case has("Failed to retrieve offsets"):
-		return answer{meanings: []error{ErrNotReady}, again: restapi.Patiently}
+		return answer{meanings: []error{ErrNotReady}, retry: restapi.Patiently}
 	case has("external modification of offsets"):
 		return answer{meanings: []error{ErrUnsupported}, effect: nothing, hint: "the connector's class cannot alter offsets"}
 	case has(`Unrecognized field "initial_state"`):
@@ -318,7 +318,7 @@ func judgeServerError(text string, has func(...string) bool) answer {
 		// The first group are Jackson errors: the body was not fully parsed.
 		return refused(ErrBadRequest)
 	default:
-		return answer{meanings: []error{ErrUnexpected}, again: restapi.Quickly}
+		return answer{meanings: []error{ErrUnexpected}, retry: restapi.Quickly}
 	}
 }
 
@@ -345,28 +345,28 @@ func judgeFailure(ctx context.Context, err error, connected bool) answer {
 		return answer{meanings: []error{ErrUnexpected}, hint: hintBase}
 	}
 	if retry, hint, ok := restapi.NotConnected(err, "worker"); ok {
-		return answer{meanings: []error{ErrUnreachable}, effect: notSent, again: retry, hint: hint, elsewhere: retry != restapi.Never}
+		return answer{meanings: []error{ErrUnreachable}, effect: notSent, retry: retry, hint: hint, tryOtherWorker: retry != restapi.Never}
 	}
 	if proxy, ok := errors.AsType[*proxyError](err); ok {
 		if proxy.status == http.StatusProxyAuthRequired {
 			return answer{meanings: []error{ErrUnauthorized}, effect: notSent, hint: "the proxy requires credentials: give them in the URL of HTTPS_PROXY"}
 		}
-		a := answer{meanings: []error{ErrUnreachable}, effect: notSent, again: restapi.Quickly, elsewhere: true}
+		a := answer{meanings: []error{ErrUnreachable}, effect: notSent, retry: restapi.Quickly, tryOtherWorker: true}
 		if proxy.status >= 500 {
-			a.again = restapi.Patiently // it cannot reach the worker, which may start
+			a.retry = restapi.Patiently // it cannot reach the worker, which may start
 		}
 		return a
 	}
-	a := answer{meanings: []error{ErrNoAnswer}, again: restapi.Patiently, elsewhere: true}
+	a := answer{meanings: []error{ErrNoAnswer}, retry: restapi.Patiently, tryOtherWorker: true}
 	if !connected {
 		a.meanings, a.effect = []error{ErrUnreachable}, notSent
 	}
 	switch timeout, ok := errors.AsType[net.Error](err); {
 	case ctx.Err() != nil:
-		a.again, a.elsewhere = restapi.Never, false
+		a.retry, a.tryOtherWorker = restapi.Never, false
 	case ok && timeout.Timeout():
 		a.meanings = append([]error{ErrTimedOut}, a.meanings...)
-		a.again = restapi.Quickly
+		a.retry = restapi.Quickly
 		if errors.Is(err, context.DeadlineExceeded) { // and not a bound of the transport's own
 			a.hint = "the attempt timed out (WithAttemptTimeout)"
 		}

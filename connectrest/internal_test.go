@@ -272,14 +272,14 @@ func parsedKeys(s string) ([]string, bool) {
 func TestConcurrentFailuresSwitchWorkersOnce(t *testing.T) {
 	w := &workers{list: make([]worker, 3)}
 	at, first := w.current()
-	w.leave(at)
-	w.leave(at)
+	w.failOver(at)
+	w.failOver(at)
 	if _, next := w.current(); next != &w.list[1] || first != &w.list[0] {
 		t.Error("the worker after the next is asked")
 	}
 	for range 2 {
 		at, _ := w.current()
-		w.leave(at)
+		w.failOver(at)
 	}
 	if _, next := w.current(); next != &w.list[0] {
 		t.Error("after the last comes not the first")

@@ -58,7 +58,7 @@ func (c *Client) Resume(ctx context.Context, name string) error {
 		return err
 	}
 	return c.settle(ctx, 1, request{
-		method: http.MethodPut, path: []string{"connectors", name, "resume"}, mode: sendOnce, connector: name, unseen: true,
+		method: http.MethodPut, path: []string{"connectors", name, "resume"}, mode: sendOnce, connector: name, noReadBack: true,
 	}, c.stateSeen(name, started))
 }
 
@@ -165,7 +165,7 @@ func (c *Client) Restart(ctx context.Context, name string, r RestartRequest) (St
 	if err := CheckName(name); err != nil {
 		return Status{}, err
 	}
-	req := request{method: http.MethodPost, path: []string{"connectors", name, "restart"}, mode: write, connector: name, unseen: true}
+	req := request{method: http.MethodPost, path: []string{"connectors", name, "restart"}, mode: write, connector: name, noReadBack: true}
 	if r == (RestartRequest{}) {
 		return Status{}, c.do(ctx, req)
 	}
@@ -193,7 +193,7 @@ func (c *Client) RestartTask(ctx context.Context, name string, task int) error {
 	id := strconv.Itoa(task)
 	return c.do(ctx, request{
 		method: http.MethodPost, path: []string{"connectors", name, "tasks", id, "restart"}, mode: write,
-		connector: name, part: name + "-" + id, unseen: true,
+		connector: name, part: name + "-" + id, noReadBack: true,
 	})
 }
 
@@ -228,7 +228,7 @@ type Status struct {
 func cleanStatus(s *Status) func(scrub func(string) string) {
 	return func(scrub func(string) string) {
 		c := &s.Connector
-		c.State, c.WorkerID, c.Trace = State(word(scrub(string(c.State)))), word(c.WorkerID), scrub(c.Trace)
+		c.State, c.WorkerID, c.Trace = State(sanitizeValue(scrub(string(c.State)))), sanitizeValue(c.WorkerID), scrub(c.Trace)
 		for i := range s.Tasks {
 			s.Tasks[i].clean(scrub)
 		}
@@ -236,7 +236,7 @@ func cleanStatus(s *Status) func(scrub func(string) string) {
 }
 
 func (t *TaskStatus) clean(scrub func(string) string) {
-	t.State, t.WorkerID, t.Trace = State(word(scrub(string(t.State)))), word(t.WorkerID), scrub(t.Trace)
+	t.State, t.WorkerID, t.Trace = State(sanitizeValue(scrub(string(t.State)))), sanitizeValue(t.WorkerID), scrub(t.Trace)
 }
 
 // ConnectorStatus is the state of the connector itself.

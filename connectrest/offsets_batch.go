@@ -158,7 +158,7 @@ type partsSettings struct {
 	entries, bytes int
 	progress       func(PartsProgress)
 	within         time.Duration
-	leave          bool // the caller does the read-back
+	skipReadBack   bool // the caller does the read-back
 }
 
 // WithPartSize limits the number of partitions and the body size of one part. Both must
@@ -193,7 +193,7 @@ func WithPartsReadBack(within time.Duration) PartsOption {
 		if within <= 0 {
 			return fmt.Errorf("the read-back timeout is %v, it must be positive", within)
 		}
-		s.within, s.leave = within, false
+		s.within, s.skipReadBack = within, false
 		return nil
 	}
 }
@@ -202,7 +202,7 @@ func WithPartsReadBack(within time.Duration) PartsOption {
 // still read back.
 func WithoutPartsReadBack() PartsOption {
 	return func(s *partsSettings) error {
-		s.leave = true
+		s.skipReadBack = true
 		return nil
 	}
 }
@@ -365,7 +365,7 @@ func (c *Client) sendParts(ctx context.Context, e *PartsError, all []Offset, s p
 			s.progress(progress)
 		}
 	}
-	if s.leave {
+	if s.skipReadBack {
 		return nil
 	}
 	return c.readParts(ctx, e, all, s)

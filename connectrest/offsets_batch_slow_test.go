@@ -21,10 +21,10 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/testing/norace"
 )
 
-// burdened makes a worker's time grow faster than the body size, as when its heap fills up:
+// overloaded makes a worker's time grow faster than the body size, as when its heap fills up:
 // 1,000 partitions take 0.4 s, and 100,000 take more than an hour. A request times out after
 // 90 s, and none of it is stored.
-func burdened(c *clock) func(_ int, apply func(), w http.ResponseWriter, r *http.Request) bool {
+func overloaded(c *clock) func(_ int, apply func(), w http.ResponseWriter, r *http.Request) bool {
 	return func(_ int, apply func(), w http.ResponseWriter, r *http.Request) bool {
 		kilobytes := float64(r.ContentLength) / 1024
 		takes := time.Duration(kilobytes * kilobytes * float64(time.Second) / 25_000)
@@ -77,7 +77,7 @@ func TestVeryManyPartitionsAreWrittenInParts(t *testing.T) {
 			return
 		}
 		s, c := newStoringWorker(t), newClock()
-		s.patch, s.get = burdened(c), longRead(c)
+		s.patch, s.get = overloaded(c), longRead(c)
 		err := dial(t, s.URL, c, patiently).AlterOffsets(t.Context(), "mm2", list)
 		if !errors.Is(err, connectrest.ErrTimedOut) || !errors.Is(err, connectrest.ErrOutcomeUnknown) {
 			t.Errorf("got %v", err)
@@ -88,7 +88,7 @@ func TestVeryManyPartitionsAreWrittenInParts(t *testing.T) {
 			return
 		}
 		s, c := newStoringWorker(t), newClock()
-		s.patch = burdened(c)
+		s.patch = overloaded(c)
 		start, reports := c.Now(), 0
 		err := dial(t, s.URL, c).AlterOffsetsInParts(t.Context(), "mm2", list, connectrest.WithPartsProgress(func(connectrest.PartsProgress) { reports++ }))
 		if err == nil {
@@ -103,7 +103,7 @@ func TestVeryManyPartitionsAreWrittenInParts(t *testing.T) {
 			return
 		}
 		s, c := newStoringWorker(t), newClock()
-		healthy, down := burdened(c), true
+		healthy, down := overloaded(c), true
 		s.get = longRead(c)
 		s.patch = func(n int, apply func(), w http.ResponseWriter, r *http.Request) bool {
 			if n >= 7 && down {

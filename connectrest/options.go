@@ -320,8 +320,8 @@ type header struct {
 }
 
 const (
-	belongsToTransport = "the transport controls it"
-	methodStays        = "the header could turn a read request into a write request"
+	belongsToTransport   = "the transport controls it"
+	reasonMethodOverride = "the header could turn a read request into a write request"
 )
 
 // reserved headers are set by this package, or by net/http.
@@ -344,9 +344,9 @@ var reserved = map[string]string{
 	"Host":              "it follows from the base URL",
 	"Range":             "a partial response cannot be used",
 	// Gateways and filters of JAX-RS take the method from these.
-	"X-Http-Method":          methodStays,
-	"X-Http-Method-Override": methodStays,
-	"X-Method-Override":      methodStays,
+	"X-Http-Method":          reasonMethodOverride,
+	"X-Http-Method-Override": reasonMethodOverride,
+	"X-Method-Override":      reasonMethodOverride,
 	// With one of these headers, net/http resends a write by itself when a reused
 	// connection breaks (http.Request.isReplayable). Workers do not read these headers.
 	"Idempotency-Key":   "a write would be sent twice without a read-back",

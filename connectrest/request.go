@@ -61,8 +61,8 @@ type request struct {
 	list bool
 	// single disables retries. The caller handles them.
 	single bool
-	// unseen means that no read-back can confirm the outcome.
-	unseen bool
+	// noReadBack means that no read-back can confirm the outcome.
+	noReadBack bool
 }
 
 // mode says what sending a request twice would do.
@@ -106,7 +106,7 @@ func (c *Client) do(ctx context.Context, r request) error {
 		Sleep:  c.clock.Sleep, Jitter: c.jitter,
 		Check: k.check, Decode: k.decode, Prepare: k.prepare,
 	}
-	k.turn()
+	k.selectWorker()
 	var body any // retryablehttp takes bytes as they are and rewinds them by itself
 	switch b := r.body.(type) {
 	case nil:
@@ -133,10 +133,10 @@ func (c *Client) do(ctx context.Context, r request) error {
 		req.Header.Set("Content-Type", "application/json")
 	}
 	k.plain = req.Header
-	if err := k.equip(req.Request); err != nil {
+	if err := k.addCredentials(req.Request); err != nil {
 		return k.end(ctx, err)
 	}
-	if r.unseen {
+	if r.noReadBack {
 		// An idle connection may already be closed. Jetty 12 (Kafka 4.x) closes it after
 		// some responses, and a request sent on it is then silently lost.
 		c.http.CloseIdleConnections()
@@ -259,8 +259,8 @@ type call struct {
 	failed     *Error // the last attempt's, nil once one succeeded
 }
 
-// turn selects the worker for the next attempt.
-func (k *call) turn() {
+// selectWorker selects the worker for the next attempt.
+func (k *call) selectWorker() {
 	k.at, k.worker = k.client.workers.current()
 	if k.tried == nil {
 		k.tried = make(map[*worker]bool, 1)
@@ -288,9 +288,9 @@ func (k *call) target() string {
 	return k.url + "?" + k.query.Encode()
 }
 
-// equip adds the credentials to a request and records the secrets to redact. An error
+// addCredentials adds the credentials to a request and records the secrets to redact. An error
 // means that the credentials could not be obtained and nothing was sent.
-func (k *call) equip(req *http.Request) error {
+func (k *call) addCredentials(req *http.Request) error {
 	// A new map: the transport may still read the one of an earlier attempt.
 	req.Header = k.plain.Clone()
 	authorize := k.worker.authorize
@@ -309,7 +309,7 @@ func (k *call) equip(req *http.Request) error {
 		if err != nil {
 			k.failed = &Error{
 				Method: k.method, URL: k.url, Attempts: k.sender.Attempt() - 1,
-				meanings: []error{ErrUnauthorized}, cause: scrubError(err, k.scrub), again: restapi.Never,
+				meanings: []error{ErrUnauthorized}, cause: scrubError(err, k.scrub), retry: restapi.Never,
 				Hint: "the credentials could not be obtained, so this attempt was not sent",
 			}
 			return k.failed
@@ -350,7 +350,7 @@ func (k *call) check(ctx context.Context, resp *http.Response, err error) bool {
 		}
 		asked = restapi.RetryAfter(resp)
 	}
-	e.meanings, e.again = a.meanings, a.again
+	e.meanings, e.retry = a.meanings, a.retry
 	if e.Hint == "" {
 		e.Hint = a.hint
 		if a.hint == hintCredential && k.authorized {
@@ -361,24 +361,24 @@ func (k *call) check(ctx context.Context, resp *http.Response, err error) bool {
 		e.meanings = append([]error{ErrOutcomeUnknown}, e.meanings...)
 	}
 	k.failed = e
-	if a.elsewhere {
-		k.client.workers.leave(k.at)
+	if a.tryOtherWorker {
+		k.client.workers.failOver(k.at)
 	}
 	return ctx.Err() == nil && k.mayRepeat(ctx, a, asked)
 }
 
 func (k *call) mayRepeat(ctx context.Context, a answer, asked time.Duration) bool {
 	switch {
-	case k.single || a.again == restapi.Never || k.client.retry.Budget < 0:
+	case k.single || a.retry == restapi.Never || k.client.retry.Budget < 0:
 		return false
 	case k.mode == write && a.effect == unknown, k.mode == sendOnce && a.effect != notSent:
 		return false
 	}
 	var pause time.Duration
 	// There is no pause before trying another worker.
-	if _, next := k.client.workers.current(); !a.elsewhere || k.tried[next] {
+	if _, next := k.client.workers.current(); !a.tryOtherWorker || k.tried[next] {
 		var retry bool
-		if pause, retry = k.sender.Backoff(ctx, a.again, asked); !retry {
+		if pause, retry = k.sender.Backoff(ctx, a.retry, asked); !retry {
 			return false
 		}
 	}
@@ -389,13 +389,13 @@ func (k *call) mayRepeat(ctx context.Context, a answer, asked time.Duration) boo
 
 // prepare directs a retry to the worker whose turn it is.
 func (k *call) prepare(req *http.Request) error {
-	k.turn()
+	k.selectWorker()
 	u, err := url.Parse(k.target())
 	if err != nil {
 		return err
 	}
 	req.URL, req.Host = u, u.Host
-	return k.equip(req)
+	return k.addCredentials(req)
 }
 
 // end completes the last failure when the call ended because its context ended.
@@ -424,8 +424,8 @@ const (
 // plainText makes a worker's text fit for an error or a log line.
 func plainText(s string) string { return restapi.Text(s, maxMessage) }
 
-// word sanitizes a short value from a response, such as a version, state or address.
-func word(s string) string { return restapi.Line(s, 256) }
+// sanitizeValue sanitizes a short value from a response, such as a version, state or address.
+func sanitizeValue(s string) string { return restapi.Line(s, 256) }
 
 // scrubError redacts secrets in the text of err and keeps its identity.
 func scrubError(err error, scrub func(string) string) error {

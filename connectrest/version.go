@@ -132,8 +132,8 @@ func WithCapabilityQuestions() Option {
 	}
 }
 
-// errNoQuestion means that there is no probe for a feature.
-var errNoQuestion = errors.New("the worker cannot be probed for this feature")
+// errNoProbe means that there is no probe for a feature.
+var errNoProbe = errors.New("the worker cannot be probed for this feature")
 
 // capable probes the worker for f.
 func (c *Client) capable(ctx context.Context, f feature) (bool, error) {
@@ -156,7 +156,7 @@ func (c *Client) capable(ctx context.Context, f feature) (bool, error) {
 			return false, unclear(name, err)
 		}
 	default:
-		return false, errNoQuestion
+		return false, errNoProbe
 	}
 }
 

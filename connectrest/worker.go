@@ -60,7 +60,7 @@ func (c *Client) Info(ctx context.Context) (WorkerInfo, error) {
 		method: http.MethodGet, out: &out,
 		valid: func() error { return missing(out.Version.text == "", "version") },
 		// Error messages include this value.
-		clean: func(scrub func(string) string) { out.Version.text = word(scrub(out.Version.text)) },
+		clean: func(scrub func(string) string) { out.Version.text = sanitizeValue(scrub(out.Version.text)) },
 	})
 	return out, err
 }
@@ -250,7 +250,7 @@ func (c *Client) SetLogger(ctx context.Context, logger, level string, scope Logg
 	}
 	switch scope {
 	case ScopeWorker:
-		one, err := c.answering(ctx)
+		one, err := c.pinToResponding(ctx)
 		if err != nil {
 			return nil, err
 		}

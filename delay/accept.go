@@ -22,7 +22,7 @@ const (
 
 // accepts reports whether a finding about exactly these offsets is waived. It adds a note
 // with the finding, and with who waived it or how to waive it.
-func (l look) accepts(p *Partition, check, offsets, doubt, when string) bool {
+func (l sampler) accepts(p *Partition, check, offsets, doubt, when string) bool {
 	scope := fmt.Sprintf("%s/%s:%s", l.clusters, p.TopicPartition, offsets)
 	for _, f := range offsetmap.Accept([]offsetmap.Finding{{Check: check, Scope: scope, Severity: offsetmap.Block, Acceptable: offsetmap.Exact}}, l.acceptances) {
 		if f.Accepted != nil {

@@ -45,7 +45,7 @@ func Look(ctx context.Context, f *flow.Flow, o Options) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	l := look{transforms: f.Transforms() != "", clusters: f.Source.Name + "/" + f.Target.Name, acceptances: o.Acceptances, howToAccept: o.HowToAccept}
+	l := sampler{transforms: f.Transforms() != "", clusters: f.Source.Name + "/" + f.Target.Name, acceptances: o.Acceptances, howToAccept: o.HowToAccept}
 	if f.Stored != nil {
 		l.stored, err = f.Stored(ctx)
 		if err != nil && !errors.Is(err, connectrest.ErrUnsupported) {
@@ -100,7 +100,7 @@ func Look(ctx context.Context, f *flow.Flow, o Options) (Report, error) {
 	return r, ctx.Err()
 }
 
-type look struct {
+type sampler struct {
 	at          time.Time
 	stored      flow.Offsets
 	storedKnown bool
@@ -114,8 +114,8 @@ func (p *Partition) note(format string, args ...any) {
 	p.Notes = append(p.Notes, fmt.Sprintf(format, args...))
 }
 
-// place converts an offset that a broker gave, which is never negative.
-func place(offset int64) offsetmap.NextOffset {
+// offsetOf converts an offset that a broker gave, which is never negative.
+func offsetOf(offset int64) offsetmap.NextOffset {
 	c, _ := offsetmap.Next(offset)
 	return c
 }
@@ -124,14 +124,14 @@ func age(now, then time.Time) *float64 {
 	return new(float64(now.UnixMilli()-then.UnixMilli()) / 1000)
 }
 
-func (l look) measure(ctx context.Context, p *Partition, topic peek.Topic, target peek.Log) error {
+func (l sampler) measure(ctx context.Context, p *Partition, topic peek.Topic, target peek.Log) error {
 	source := topic.Log(p.Partition)
 	if source.Err != nil {
 		return source.Err
 	}
-	p.End = place(source.End)
+	p.End = offsetOf(source.End)
 	if target.Err == nil {
-		p.TargetEnd = place(target.End)
+		p.TargetEnd = offsetOf(target.End)
 	}
 	if p.Held = source.High - source.End; p.Held > 0 {
 		p.note("an open transaction holds back %s of the source", english.Count(p.Held, "offset"))
@@ -156,20 +156,20 @@ func (l look) measure(ctx context.Context, p *Partition, topic peek.Topic, targe
 	case err != nil:
 		return err
 	case first == nil:
-		return l.atTheEnd(ctx, p, source, target)
+		return l.caughtUp(ctx, p, source, target)
 	case doubt != nil && !l.storedKnown:
 		return fmt.Errorf("stored offsets are not available, and %w", doubt)
 	case doubt != nil:
 		p.note("the connector may be up to one offset.flush.interval.ms ahead of this position: %v", doubt)
 	}
-	p.State, p.Next, p.Backlog, p.NextBytes = Behind, place(first.Offset), source.End-first.Offset, len(first.Key)+len(first.Value)
+	p.State, p.Next, p.Backlog, p.NextBytes = Behind, offsetOf(first.Offset), source.End-first.Offset, len(first.Key)+len(first.Value)
 	p.waitsSince(l.at, first)
 	return nil
 }
 
-// atTheEnd evaluates a partition in which the flow has nothing left to read. That is also
+// caughtUp evaluates a partition in which the flow has nothing left to read. That is also
 // the case if the records were deleted on either side, or an open transaction hides them.
-func (l look) atTheEnd(ctx context.Context, p *Partition, source, target peek.Log) error {
+func (l sampler) caughtUp(ctx context.Context, p *Partition, source, target peek.Log) error {
 	if p.Expired > 0 {
 		return errors.New("nothing is left to copy: check the target for a gap")
 	}

@@ -14,7 +14,7 @@ import (
 // checkRecreated returns an error if the flow has skipped the first records of a recreated
 // source topic and that is not accepted. Connect stores offsets by topic name, so the
 // flow resumes in the new topic at the offset that it had reached in the old one.
-func (l look) checkRecreated(ctx context.Context, p *Partition, topic peek.Topic, target peek.Log, reached int64) error {
+func (l sampler) checkRecreated(ctx context.Context, p *Partition, topic peek.Topic, target peek.Log, reached int64) error {
 	if l.transforms { // a copy cannot be recognized
 		p.SkippedUnknown = false
 		return nil

@@ -13,159 +13,159 @@ import (
 )
 
 // recreate leaves four records of an earlier source topic on the target, with their offset stored.
-func (w *world) recreate() {
-	old := flowstage.Records(w.now.Add(-2*time.Hour), 4)
+func (env *testEnv) recreate() {
+	old := flowstage.Records(env.now.Add(-2*time.Hour), 4)
 	for i := range old {
 		old[i].Key = []byte("old")
 	}
-	w.b.Write(w, "orders", old...)
-	w.store(3)
+	env.b.Write(env, "orders", old...)
+	env.store(3)
 }
 
 // abort uses up two offsets without leaving a committed record.
-func (w *world) abort(on flowstage.Site, r kgo.Record) {
+func (env *testEnv) abort(on flowstage.Site, r kgo.Record) {
 	producer, err := kgo.NewClient(kgo.SeedBrokers(on.Addresses[0]), kgo.TransactionalID("aborted"), kgo.DefaultProduceTopic("orders"))
-	flowstage.Must(w, err)
+	flowstage.Must(env, err)
 	defer producer.Close()
-	flowstage.Must(w, producer.BeginTransaction())
-	flowstage.Must(w, producer.ProduceSync(w.Context(), &r).FirstErr())
-	flowstage.Must(w, producer.EndTransaction(w.Context(), kgo.TryAbort))
+	flowstage.Must(env, producer.BeginTransaction())
+	flowstage.Must(env, producer.ProduceSync(env.Context(), &r).FirstErr())
+	flowstage.Must(env, producer.EndTransaction(env.Context(), kgo.TryAbort))
 }
 
 func TestRecordsSkippedInARecreatedTopicAreFound(t *testing.T) {
 	t.Parallel()
 	for name, stamped := range map[string]bool{"CreateTime": false, "LogAppendTime": true} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			env := newTestEnv(t)
 			if stamped {
-				w.b.Stamp(t)
+				env.b.Stamp(t)
 			}
-			w.recreate()
-			w.write(0, 4)
-			w.want(w.look(), "unknown", "zero false", "the record at the stored offset is not the one that was copied")
-			w.write(4, 10)
-			w.want(w.look(), "unknown", "will skip source offsets 0-3")
-			w.mirror(4, 10)
-			w.want(w.look(), "unknown", "the target lacks source offsets 0-3")
-			w.store(9)
-			w.want(w.look().Since(w.look()), "unknown", "zero false", "the target lacks source offsets 0-3")
-			w.flow.Stored = nil
-			if got := w.look().Topics[0].Partitions[0].Skipped; got != 4 {
+			env.recreate()
+			env.write(0, 4)
+			env.want(env.sample(), "unknown", "zero false", "the record at the stored offset is not the one that was copied")
+			env.write(4, 10)
+			env.want(env.sample(), "unknown", "will skip source offsets 0-3")
+			env.mirror(4, 10)
+			env.want(env.sample(), "unknown", "the target lacks source offsets 0-3")
+			env.store(9)
+			env.want(env.sample().Since(env.sample()), "unknown", "zero false", "the target lacks source offsets 0-3")
+			env.flow.Stored = nil
+			if got := env.sample().Topics[0].Partitions[0].Skipped; got != 4 {
 				t.Errorf("%d offsets skipped without a REST API, want 4", got)
 			}
-			w.store(9)
-			w.mirror(0, 10)
-			w.want(w.look(), "caught-up", "zero true")
+			env.store(9)
+			env.mirror(0, 10)
+			env.want(env.sample(), "caught-up", "zero true")
 		})
 	}
 }
 
 func TestSkippedOffsetsAreAcceptedExactly(t *testing.T) {
-	w := newWorld(t)
-	w.recreate()
-	w.write(0, 10)
-	w.mirror(4, 10)
-	w.accept(delay.CheckSkipped, "*")
-	w.want(w.look(), "unknown", "accept delay/skipped for a/b/orders-0:0-3)")
-	w.accept(delay.CheckSkipped, "a/b/orders-0:0-3")
-	w.want(w.look(), "caught-up", "zero true", "accepted by li: checked")
+	env := newTestEnv(t)
+	env.recreate()
+	env.write(0, 10)
+	env.mirror(4, 10)
+	env.accept(delay.CheckSkipped, "*")
+	env.want(env.sample(), "unknown", "accept delay/skipped for a/b/orders-0:0-3)")
+	env.accept(delay.CheckSkipped, "a/b/orders-0:0-3")
+	env.want(env.sample(), "caught-up", "zero true", "accepted by li: checked")
 }
 
 func TestAHealthyFlowHasSkippedNothing(t *testing.T) {
 	t.Parallel()
-	for name, history := range map[string]func(*world){
-		"began in the middle of the log": func(w *world) {
-			w.write(0, 10)
-			w.mirror(4, 10)
+	for name, history := range map[string]func(*testEnv){
+		"began in the middle of the log": func(env *testEnv) {
+			env.write(0, 10)
+			env.mirror(4, 10)
 		},
-		"an earlier copier dropped headers and timestamps": func(w *world) {
-			for i := range w.records {
+		"an earlier copier dropped headers and timestamps": func(env *testEnv) {
+			for i := range env.records {
 				if i < 4 {
-					w.b.Write(w, "orders", kgo.Record{Value: w.records[i].Value, Timestamp: w.records[4].Timestamp})
+					env.b.Write(env, "orders", kgo.Record{Value: env.records[i].Value, Timestamp: env.records[4].Timestamp})
 				}
-				w.records[i].Headers = []kgo.RecordHeader{{Key: "trace"}}
+				env.records[i].Headers = []kgo.RecordHeader{{Key: "trace"}}
 			}
-			w.write(0, 10)
-			w.mirror(4, 10)
+			env.write(0, 10)
+			env.mirror(4, 10)
 		},
-		"an earlier copier wrote no timestamps": func(w *world) {
-			w.write(0, 10)
+		"an earlier copier wrote no timestamps": func(env *testEnv) {
+			env.write(0, 10)
 			for i := range 4 {
-				w.records[i].Timestamp = time.UnixMilli(-1)
+				env.records[i].Timestamp = time.UnixMilli(-1)
 			}
-			w.mirror(0, 10)
+			env.mirror(0, 10)
 		},
-		"an earlier copier chose other partitions": func(w *world) {
-			for _, site := range []flowstage.Site{w.a, w.b} {
-				_, err := site.Admin.UpdatePartitions(w.Context(), 2, "orders")
-				flowstage.Must(w, err)
+		"an earlier copier chose other partitions": func(env *testEnv) {
+			for _, site := range []flowstage.Site{env.a, env.b} {
+				_, err := site.Admin.UpdatePartitions(env.Context(), 2, "orders")
+				flowstage.Must(env, err)
 			}
-			w.records[0].Partition = 1
-			w.write(0, 10)
-			w.records[0].Partition, w.records[1].Partition = 0, 1
-			w.mirror(0, 10)
+			env.records[0].Partition = 1
+			env.write(0, 10)
+			env.records[0].Partition, env.records[1].Partition = 0, 1
+			env.mirror(0, 10)
 		},
-		"retention on the source": func(w *world) {
-			w.write(0, 10)
-			w.mirror(0, 10)
-			w.expire(4)
+		"retention on the source": func(env *testEnv) {
+			env.write(0, 10)
+			env.mirror(0, 10)
+			env.expire(4)
 		},
-		"retention on the target, with a first record from the future": func(w *world) {
-			w.records[0].Timestamp = w.now.Add(time.Hour)
-			w.write(0, 10)
-			w.mirror(0, 10)
-			_, err := w.b.Admin.DeleteRecords(w.Context(), kadm.OffsetsList{{Topic: "orders", At: 4}}.Offsets())
-			flowstage.Must(w, err)
+		"retention on the target, with a first record from the future": func(env *testEnv) {
+			env.records[0].Timestamp = env.now.Add(time.Hour)
+			env.write(0, 10)
+			env.mirror(0, 10)
+			_, err := env.b.Admin.DeleteRecords(env.Context(), kadm.OffsetsList{{Topic: "orders", At: 4}}.Offsets())
+			flowstage.Must(env, err)
 		},
-		"a recreated topic that was copied from its start": func(w *world) {
-			w.recreate()
-			w.write(0, 10)
-			w.mirror(0, 10)
+		"a recreated topic that was copied from its start": func(env *testEnv) {
+			env.recreate()
+			env.write(0, 10)
+			env.mirror(0, 10)
 		},
-		"a recreated topic that begins with an aborted transaction": func(w *world) {
-			w.recreate()
-			w.abort(w.a, kgo.Record{Timestamp: w.records[0].Timestamp})
-			w.write(0, 8)
-			w.mirror(0, 8)
+		"a recreated topic that begins with an aborted transaction": func(env *testEnv) {
+			env.recreate()
+			env.abort(env.a, kgo.Record{Timestamp: env.records[0].Timestamp})
+			env.write(0, 8)
+			env.mirror(0, 8)
 		},
-		"LogAppendTime on a target whose clock is late": func(w *world) {
-			w.b.Stamp(w)
-			w.write(0, 10)
-			for _, r := range w.records {
+		"LogAppendTime on a target whose clock is late": func(env *testEnv) {
+			env.b.Stamp(env)
+			env.write(0, 10)
+			for _, r := range env.records {
 				r.Timestamp = r.Timestamp.Add(-5 * time.Second)
-				w.b.Write(w, "orders", r)
+				env.b.Write(env, "orders", r)
 			}
 		},
-		"a compacted source with equal records, and LogAppendTime": func(w *world) {
-			w.b.Stamp(w)
-			for i := range w.records {
-				w.records[i].Key = w.records[i].Value
+		"a compacted source with equal records, and LogAppendTime": func(env *testEnv) {
+			env.b.Stamp(env)
+			for i := range env.records {
+				env.records[i].Key = env.records[i].Value
 			}
 			for i := range 2 {
-				w.records[8+i].Key, w.records[8+i].Value = w.records[i].Key, w.records[i].Value
+				env.records[8+i].Key, env.records[8+i].Value = env.records[i].Key, env.records[i].Value
 			}
-			for _, r := range w.records {
-				w.a.Write(w, "orders", r)
+			for _, r := range env.records {
+				env.a.Write(env, "orders", r)
 				r.Timestamp = r.Timestamp.Add(time.Second)
-				w.b.Write(w, "orders", r)
+				env.b.Write(env, "orders", r)
 			}
-			w.a.Compact(w, "orders")
+			env.a.Compact(env, "orders")
 		},
-		"a recreated topic whose copy is compacted": func(w *world) {
-			w.recreate()
-			for i := range w.records {
-				w.records[i].Key = []byte{byte(i % 6)}
-				w.mirror(i, i+1)
+		"a recreated topic whose copy is compacted": func(env *testEnv) {
+			env.recreate()
+			for i := range env.records {
+				env.records[i].Key = []byte{byte(i % 6)}
+				env.mirror(i, i+1)
 			}
-			w.write(0, 10)
-			w.b.Compact(w, "orders")
+			env.write(0, 10)
+			env.b.Compact(env, "orders")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
-			history(w)
-			w.store(w.a.End(t.Context(), "orders") - 1)
-			partitions := w.look().Topics[0].Partitions
+			env := newTestEnv(t)
+			history(env)
+			env.store(env.a.End(t.Context(), "orders") - 1)
+			partitions := env.sample().Topics[0].Partitions
 			if partitions[0].State != delay.CaughtUp || slices.ContainsFunc(partitions, func(p delay.Partition) bool { return p.Skipped > 0 || p.SkippedUnknown }) {
 				t.Errorf("%s, notes %q", partitions[0].State, partitions[0].Notes)
 			}

@@ -135,7 +135,7 @@ func (r Report) Since(earlier Report) Report {
 			case !was.Next.IsNone():
 				t.Partitions[j].since(was)
 			case p.Backlog > 0:
-				t.Partitions[j].doubt("the partition was not measured in the first sample, so its progress is unknown")
+				t.Partitions[j].markUnknown("the partition was not measured in the first sample, so its progress is unknown")
 			}
 		}
 		t.sum()
@@ -149,7 +149,7 @@ func (p *Partition) since(was Partition) {
 	arrived, _ := p.TargetEnd.Sub(was.TargetEnd)
 	switch {
 	case p.Written < 0:
-		p.doubt(fmt.Sprintf("the end offset decreased from %s to %s: the topic was truncated or recreated", was.End, p.End))
+		p.markUnknown(fmt.Sprintf("the end offset decreased from %s to %s: the topic was truncated or recreated", was.End, p.End))
 	case p.State == Held && p.Written == 0:
 	case p.Backlog == 0 && was.Backlog == 0 && p.Written == 0:
 		p.State = Idle
@@ -165,11 +165,11 @@ func (p *Partition) since(was Partition) {
 	case p.Copied == 0 && arrived == 0:
 		p.State = Stalled
 	default:
-		p.doubt("the copy position did not advance although the target changed (duplicates, identical records or another writer): use a window longer than offset.flush.interval.ms")
+		p.markUnknown("the copy position did not advance although the target changed (duplicates, identical records or another writer): use a window longer than offset.flush.interval.ms")
 	}
 }
 
-func (p *Partition) doubt(note string) {
+func (p *Partition) markUnknown(note string) {
 	p.State, p.Seconds, p.Notes = Unknown, nil, append(slices.Clip(p.Notes), note)
 }
 

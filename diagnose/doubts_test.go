@@ -33,16 +33,16 @@ func answering(t *testing.T, status int, body string) *connectrest.Client {
 	return connect
 }
 
-// sound is a flow without a worker, with five records copied and the group billing synced.
-type sound struct {
+// healthyFlow is a flow without a worker, with five records copied and the group billing synced.
+type healthyFlow struct {
 	*testing.T
 	flow.Set
 	a, b  flowstage.Site
 	ahead time.Duration // of the clock
 }
 
-func newSound(t *testing.T) *sound {
-	s := &sound{T: t, a: flowstage.Embedded(t, "a", "orders"), b: flowstage.Embedded(t, "b", "orders", "a.checkpoints.internal")}
+func newHealthyFlow(t *testing.T) *healthyFlow {
+	s := &healthyFlow{T: t, a: flowstage.Embedded(t, "a", "orders"), b: flowstage.Embedded(t, "b", "orders", "a.checkpoints.internal")}
 	s.Clusters = []*flow.Cluster{s.a.Cluster, s.b.Cluster}
 	s.Add(flowstage.Connector(s.a, s.b, "consumer.isolation.level", "read_committed"))
 	s.Add(flowstage.Connector(s.a, s.b, "name", "checkpoints", "connector.class", "MirrorCheckpointConnector", "sync.group.offsets.enabled", "true"))
@@ -63,12 +63,12 @@ func orders(at int64) kadm.Offsets {
 	return kadm.OffsetsList{{Topic: "orders", At: at, LeaderEpoch: -1}}.Offsets()
 }
 
-func (s *sound) commit(on flowstage.Site, at int64) {
+func (s *healthyFlow) commit(on flowstage.Site, at int64) {
 	flowstage.Must(s, on.Admin.CommitAllOffsets(s.Context(), "billing", orders(at)))
 }
 
 // later leaves one connector, which was RUNNING when the set was read.
-func (s *sound) later(status int, state string) {
+func (s *healthyFlow) later(status int, state string) {
 	s.Connectors = s.Connectors[1:]
 	c := &s.Connectors[0]
 	c.Status.Connector.State = connectrest.StateRunning
@@ -79,37 +79,37 @@ func (s *sound) later(status int, state string) {
 func TestWhatIsWrongOrUnknownIsNotClear(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
-		spoil     func(*sound)
+		spoil     func(*healthyFlow)
 		row, text string
 	}{
-		"nothing wrong":                 {func(*sound) {}, "{groups-not-synced clear", "billing"},
-		"a failure during the window":   {func(s *sound) { s.later(200, "FAILED") }, "{failed found", "FAILED on w"},
-		"a connector without a worker":  {func(s *sound) { s.later(200, "UNASSIGNED") }, "{failed unknown", "UNASSIGNED"},
-		"workers that stop answering":   {func(s *sound) { s.later(403, "") }, "{failed unknown", "403"},
-		"a transaction open for long":   {func(s *sound) { s.a.LeaveOpen(s, "orders", time.Now()); s.ahead = time.Hour }, "{stalled found", "open transaction"},
-		"a transaction of old events":   {func(s *sound) { s.a.LeaveOpen(s, "orders", time.Now().Add(-time.Hour)) }, "{stalled noted", "open transaction"},
-		"a young transaction":           {func(s *sound) { s.a.LeaveOpen(s, "orders", time.Now()) }, "{stalled noted", "open transaction"},
-		"a standstill without REST":     {func(s *sound) { s.a.Write(s, "orders", kgo.Record{}) }, "{no-new-data unknown", "orders"},
-		"tolerated errors":              {func(s *sound) { s.Flows[0].Config["errors.tolerance"] = "all" }, "{no-new-data noted", "errors.tolerance=all"},
-		"transforms":                    {func(s *sound) { s.Flows[0].Config["transforms"] = "rename" }, "{prefixed-names unknown", "transforms"},
-		"a group ahead on the target":   {func(s *sound) { s.commit(s.b, 5) }, "{groups-not-synced unknown", "may skip"},
-		"a group rewound on the source": {func(s *sound) { s.commit(s.a, 0) }, "{groups-not-synced unknown", "may skip"},
-		"checkpoints disabled":          {func(s *sound) { s.Checkpoints[0].Config["enabled"] = "false" }, "{groups-not-synced found", "enabled=false"},
-		"checkpoints without a task":    {func(s *sound) { s.later(200, "RUNNING") }, "{groups-not-synced found", "no task"},
-		"records that expired uncopied": {func(s *sound) {
+		"nothing wrong":                 {func(*healthyFlow) {}, "{groups-not-synced clear", "billing"},
+		"a failure during the window":   {func(s *healthyFlow) { s.later(200, "FAILED") }, "{failed found", "FAILED on w"},
+		"a connector without a worker":  {func(s *healthyFlow) { s.later(200, "UNASSIGNED") }, "{failed unknown", "UNASSIGNED"},
+		"workers that stop answering":   {func(s *healthyFlow) { s.later(403, "") }, "{failed unknown", "403"},
+		"a transaction open for long":   {func(s *healthyFlow) { s.a.LeaveOpen(s, "orders", time.Now()); s.ahead = time.Hour }, "{stalled found", "open transaction"},
+		"a transaction of old events":   {func(s *healthyFlow) { s.a.LeaveOpen(s, "orders", time.Now().Add(-time.Hour)) }, "{stalled noted", "open transaction"},
+		"a young transaction":           {func(s *healthyFlow) { s.a.LeaveOpen(s, "orders", time.Now()) }, "{stalled noted", "open transaction"},
+		"a standstill without REST":     {func(s *healthyFlow) { s.a.Write(s, "orders", kgo.Record{}) }, "{no-new-data unknown", "orders"},
+		"tolerated errors":              {func(s *healthyFlow) { s.Flows[0].Config["errors.tolerance"] = "all" }, "{no-new-data noted", "errors.tolerance=all"},
+		"transforms":                    {func(s *healthyFlow) { s.Flows[0].Config["transforms"] = "rename" }, "{prefixed-names unknown", "transforms"},
+		"a group ahead on the target":   {func(s *healthyFlow) { s.commit(s.b, 5) }, "{groups-not-synced unknown", "may skip"},
+		"a group rewound on the source": {func(s *healthyFlow) { s.commit(s.a, 0) }, "{groups-not-synced unknown", "may skip"},
+		"checkpoints disabled":          {func(s *healthyFlow) { s.Checkpoints[0].Config["enabled"] = "false" }, "{groups-not-synced found", "enabled=false"},
+		"checkpoints without a task":    {func(s *healthyFlow) { s.later(200, "RUNNING") }, "{groups-not-synced found", "no task"},
+		"records that expired uncopied": {func(s *healthyFlow) {
 			s.a.Write(s, "orders", kgo.Record{}, kgo.Record{})
 			_, err := s.a.Admin.DeleteRecords(s.Context(), orders(6))
 			flowstage.Must(s, err)
 		}, "{growing-delay unknown", "deleted 1 offset that is"},
-		"a source that ends before the stored offset": {func(s *sound) { s.a.Recreate(s, "orders") }, "{source-recreated unknown", "beyond the end"},
-		"two flows of one name": {func(s *sound) {
+		"a source that ends before the stored offset": {func(s *healthyFlow) { s.a.Recreate(s, "orders") }, "{source-recreated unknown", "beyond the end"},
+		"two flows of one name": {func(s *healthyFlow) {
 			s.a.Create(s, "users")
 			s.Flows = slices.Repeat([]*flow.Flow{flowstage.Flow(s, s.a, s.b, "topics", "users")}, 2)
 		}, "{no-new-data found", "no flow copies it"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := newSound(t)
+			s := newHealthyFlow(t)
 			tc.spoil(s)
 			now := func() time.Time { return time.Now().Add(s.ahead) }
 			r, err := diagnose.Run(t.Context(), s.Set, diagnose.Options{Window: flow.For(0), Topics: []string{"orders"}, Groups: []string{"billing"}, Now: now})

@@ -72,7 +72,7 @@ func (r *run) request(s *side) migration.PlanRequest {
 	a.FlinkStopped, a.SinkGuarantee, a.Checkpointing, a.Confirm.FlinkVersions, a.Confirm.SinkEvidence = nil, nil, nil, nil, nil
 	a.PredecessorStopped = offsetmap.Attest(true, "drill", "the opposite connector is seen STOPPED before this one starts")
 	accepted := slices.DeleteFunc(slices.Concat(s.Acceptances, r.consent.Acceptances), func(a offsetmap.Acceptance) bool {
-		return hasPrefix(a.Check, "drill/", "translate/") || ofLoops(a.Check)
+		return hasPrefix(a.Check, "drill/", "translate/") || isLoopCheck(a.Check)
 	})
 	if s.flow.SyncsTopic != "" {
 		accepted = append(accepted, offsetmap.Acceptance{Check: "config/offset-syncs", Scope: "emit.offset-syncs.enabled", By: "drill", Reason: "groups are translated by offset syncs"})
@@ -80,11 +80,11 @@ func (r *run) request(s *side) migration.PlanRequest {
 	return migration.PlanRequest{Attestations: a, Acceptances: accepted}
 }
 
-// atAGlance lets preflight inspect a running connector, whose offsets never become stable.
+// runningConnector lets preflight inspect a running connector, whose offsets never become stable.
 // It is never used to make a plan.
-type atAGlance struct{ *connectrest.Client }
+type runningConnector struct{ *connectrest.Client }
 
-func (c atAGlance) AwaitStableOffsets(ctx context.Context, name string, _, _ time.Duration) ([]connectrest.Offset, error) {
+func (c runningConnector) AwaitStableOffsets(ctx context.Context, name string, _, _ time.Duration) ([]connectrest.Offset, error) {
 	return c.Offsets(ctx, name)
 }
 
@@ -95,7 +95,7 @@ func (r *run) obstacles(ctx context.Context, from, to *side, logs ranges) error 
 	for tp, l := range logs {
 		at[tp] = l.Stable
 	}
-	m, err := r.migration(from, to, atAGlance{from.Connect}, at, migration.WithObservationWindow(0))
+	m, err := r.migration(from, to, runningConnector{from.Connect}, at, migration.WithObservationWindow(0))
 	if err != nil {
 		return err
 	}
@@ -141,7 +141,7 @@ func (r *run) copyStopped(ctx context.Context) (string, error) {
 	if _, err := r.from.Connect.AwaitStopped(bounded, r.from.Connector); err != nil {
 		return "", err
 	}
-	target, err := r.still(ctx, r.to)
+	target, err := r.idleRanges(ctx, r.to)
 	if err != nil {
 		return "", err
 	}
@@ -244,5 +244,5 @@ func (r *run) planReverse(ctx context.Context, m *migration.Migration) error {
 		return err
 	}
 	r.leg.AppliedBy = ""
-	return r.ask(&ApprovalError{Digest: plan.Digest, Offsets: plan}, plan)
+	return r.requestApproval(&ApprovalError{Digest: plan.Digest, Offsets: plan}, plan)
 }

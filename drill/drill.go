@@ -179,7 +179,7 @@ func (d *Drill) Switch(ctx context.Context, way Way, c Consent) (*Report, error)
 		if err := r.reopenAfterWrites(ctx); err != nil {
 			return err
 		}
-		return r.through(ctx, []gate{
+		return r.runGates(ctx, []gate{
 			{Ready, r.ready},
 			{WritesStopped, r.writesStopped},
 			{Copied, r.copied},
@@ -197,7 +197,7 @@ func (d *Drill) Switch(ctx context.Context, way Way, c Consent) (*Report, error)
 // not advance the drill.
 func (d *Drill) Rehearse(ctx context.Context, c Consent) (*Report, error) {
 	return d.locked(ctx, Rehearsal, c, func(r *run) error {
-		return r.through(ctx, []gate{{Ready, r.ready}, {Copied, r.copiedSoFar}, {GroupsTranslated, r.shadowsTranslated}})
+		return r.runGates(ctx, []gate{{Ready, r.ready}, {Copied, r.copiedSoFar}, {GroupsTranslated, r.shadowsTranslated}})
 	})
 }
 
@@ -222,7 +222,7 @@ func (d *Drill) locked(ctx context.Context, way Way, c Consent, do func(*run) er
 	return r.report, do(r)
 }
 
-func (r *run) through(ctx context.Context, gates []gate) error {
+func (r *run) runGates(ctx context.Context, gates []gate) error {
 	for _, g := range gates {
 		if r.leg.Has(g.name) {
 			continue

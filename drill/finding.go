@@ -47,7 +47,7 @@ func (r *run) judgeBy(accepted []offsetmap.Acceptance, findings []offsetmap.Find
 			checkNotSwitched: "Start the consumers and the producers on " + to + ". Accept the finding for a group that stays idle.",
 		}
 		for _, f := range b.Findings {
-			if ofLoops(f.Check) {
+			if isLoopCheck(f.Check) {
 				b.Remedies[f.Check] = loops.Remedy(f.Check) + " Accept the finding only if those flows have nothing to do with the drill's topics."
 			}
 		}

@@ -18,7 +18,7 @@ import (
 // call completed a step.
 var ErrFlowsLeftOut = errors.New("an earlier run was given additional replication flows to check; without those flows, a loop could be missed")
 
-func ofLoops(check string) bool { return hasPrefix(check, "loop/", "clash/") }
+func isLoopCheck(check string) bool { return hasPrefix(check, "loop/", "clash/") }
 
 // expectNoLoop uses package loops to check what would happen if the connector of each side ran
 // instead of the opposite one. Preflight sees only the connectors on the same workers.

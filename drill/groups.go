@@ -28,7 +28,7 @@ func groupsOf(rows []translate.Row) (names []string) {
 }
 
 func (r *run) record(ctx context.Context) (*translate.Recording, error) {
-	return translate.Record(ctx, r.from.client, r.to.client, r.from.flow, translate.RecordOptions{Groups: r.cfg.Groups, Previous: r.cfg.Recording, Began: r.began()})
+	return translate.Record(ctx, r.from.client, r.to.client, r.from.flow, translate.RecordOptions{Groups: r.cfg.Groups, Previous: r.cfg.Recording, Began: r.reverseStartOffsets()})
 }
 
 func (r *run) translation(ctx context.Context, prefix string) (*translate.Plan, error) {
@@ -46,10 +46,10 @@ func (r *run) groupsTranslated(ctx context.Context) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if err := r.expectLeft(ctx, plan.Body.Rows); err != nil {
+		if err := r.expectGroupsInactive(ctx, plan.Body.Rows); err != nil {
 			return "", err
 		}
-		return "", r.ask(&ApprovalError{Digest: plan.Digest, Groups: plan}, plan)
+		return "", r.requestApproval(&ApprovalError{Digest: plan.Digest, Groups: plan}, plan)
 	}
 	raw, err := userfile.ReadStored(r.planPath(r.leg.Pending))
 	if err != nil {
@@ -62,7 +62,7 @@ func (r *run) groupsTranslated(ctx context.Context) (string, error) {
 	if plan.Digest != r.leg.Pending {
 		return "", fmt.Errorf("%s: %w", r.planPath(r.leg.Pending), offsetmap.ErrEdited)
 	}
-	if err := r.expectLeft(ctx, plan.Body.Rows); err != nil {
+	if err := r.expectGroupsInactive(ctx, plan.Body.Rows); err != nil {
 		return "", err
 	}
 	return r.apply(ctx, plan)
@@ -106,7 +106,7 @@ func (r *run) shadowsTranslated(ctx context.Context) (string, error) {
 // use holds the signs that a group is active. A group without members shows only its commits.
 type use struct{ members, committed bool }
 
-func (r *run) uses(ctx context.Context, s *side, rows []translate.Row, stood func(translate.Row) offsetmap.NextOffset) (map[string]use, error) {
+func (r *run) uses(ctx context.Context, s *side, rows []translate.Row, offsetOf func(translate.Row) offsetmap.NextOffset) (map[string]use, error) {
 	all := map[string]use{}
 	var holds map[offsetmap.TopicPartition]offsetmap.NextOffset
 	for _, row := range rows {
@@ -118,14 +118,14 @@ func (r *run) uses(ctx context.Context, s *side, rows []translate.Row, stood fun
 			}
 			u.members, holds = len(g.Members) > 0, g.Committed()
 		}
-		u.committed = u.committed || holds[row.Source] != stood(row)
+		u.committed = u.committed || holds[row.Source] != offsetOf(row)
 		all[row.Group] = u
 	}
 	return all, nil
 }
 
-// expectLeft requires that the groups are no longer in use on the source.
-func (r *run) expectLeft(ctx context.Context, rows []translate.Row) error {
+// expectGroupsInactive requires that the groups are no longer in use on the source.
+func (r *run) expectGroupsInactive(ctx context.Context, rows []translate.Row) error {
 	uses, err := r.uses(ctx, r.from, rows, func(row translate.Row) offsetmap.NextOffset { return row.Committed })
 	if err != nil {
 		return err
@@ -145,7 +145,7 @@ func (r *run) expectLeft(ctx context.Context, rows []translate.Row) error {
 }
 
 func (r *run) consumersSwitched(ctx context.Context) (string, error) {
-	if err := r.expectLeft(ctx, r.leg.Groups); err != nil {
+	if err := r.expectGroupsInactive(ctx, r.leg.Groups); err != nil {
 		return "", err
 	}
 	uses, err := r.uses(ctx, r.to, r.leg.Groups, func(row translate.Row) offsetmap.NextOffset { return row.Translated })

@@ -27,9 +27,9 @@ func (r *run) measure(ctx context.Context, s *side) (ranges, error) {
 	return all, nil
 }
 
-// still returns the ranges of a side if no producer writes to it. Brokers cannot show a
+// idleRanges returns the ranges of a side if no producer writes to it. Brokers cannot show a
 // producer that is connected but idle, so later gates check the end offsets again.
-func (r *run) still(ctx context.Context, s *side) (ranges, error) {
+func (r *run) idleRanges(ctx context.Context, s *side) (ranges, error) {
 	before, err := r.measure(ctx, s)
 	if err != nil {
 		return nil, err
@@ -60,7 +60,7 @@ func (r *run) noteEnds(source ranges) {
 }
 
 func (r *run) writesStopped(ctx context.Context) (string, error) {
-	source, err := r.still(ctx, r.from)
+	source, err := r.idleRanges(ctx, r.from)
 	if err != nil {
 		return "", err
 	}
@@ -198,7 +198,7 @@ func (r *run) toProve() ([]proof.Partition, error) {
 // they are the offsets at which the reverse connector started.
 func (r *run) proofStart(ctx context.Context, source, target ranges) ([]translate.Landmark, error) {
 	if r.leg.Way == Back {
-		return r.began(), nil
+		return r.reverseStartOffsets(), nil
 	}
 	recording, err := r.record(ctx)
 	if err != nil {
@@ -217,8 +217,8 @@ func (r *run) proofStart(ctx context.Context, source, target ranges) ([]translat
 	return marks, nil
 }
 
-// began returns the offsets at which the reverse connector was started, during a failback.
-func (r *run) began() (marks []translate.Landmark) {
+// reverseStartOffsets returns the offsets at which the reverse connector was started, during a failback.
+func (r *run) reverseStartOffsets() (marks []translate.Landmark) {
 	if r.leg.Way == Back {
 		for _, e := range r.report.Legs[0].Ends {
 			marks = append(marks, translate.Landmark{TopicPartition: e.TopicPartition, Source: e.Target, Target: e.Source})

@@ -170,9 +170,9 @@ func (r *run) save() error {
 }
 
 // journal writes even if ctx is canceled, because the entry describes something that happened.
-func (r *run) journal(ctx context.Context, act string, phase journal.Phase, detail string) error {
+func (r *run) journal(ctx context.Context, action string, phase journal.Phase, detail string) error {
 	return journal.NewFile(r.path("journal.jsonl")).Append(context.WithoutCancel(ctx), journal.Entry{
-		At: time.Now().UTC(), Act: string(r.leg.Way) + "/" + act, Phase: phase, Plan: r.leg.Pending,
+		At: time.Now().UTC(), Act: string(r.leg.Way) + "/" + action, Phase: phase, Plan: r.leg.Pending,
 		Connector: r.from.Connector, By: r.consent.By, Accepted: r.accepted, Detail: detail,
 	})
 }
@@ -181,8 +181,8 @@ func (r *run) journal(ctx context.Context, act string, phase journal.Phase, deta
 // a gate already passed, approves nothing.
 func (r *run) approved() bool { return r.leg.Pending != "" && r.consent.Digest == r.leg.Pending }
 
-// ask saves a plan, and returns the request to approve it.
-func (r *run) ask(e *ApprovalError, plan interface{ Encode() ([]byte, error) }) error {
+// requestApproval saves a plan, and returns the request to approve it.
+func (r *run) requestApproval(e *ApprovalError, plan interface{ Encode() ([]byte, error) }) error {
 	raw, err := plan.Encode()
 	if err != nil {
 		return err

@@ -128,8 +128,8 @@ func (c Compared) MarshalJSON() ([]byte, error) {
 	}{c.Topic, c.Partition, c.Next, c.Committed, c.Relation, c.By, c.Between})
 }
 
-// hollow counts the partitions with relation r that have no record between the offsets.
-func (c Comparison) hollow(r Relation) (n int) {
+// countWithoutRecords counts the partitions with relation r that have no record between the offsets.
+func (c Comparison) countWithoutRecords(r Relation) (n int) {
 	for _, p := range c {
 		if p.Relation == r && p.Between.Hollow() {
 			n++
@@ -172,7 +172,7 @@ func (c Comparison) String() string {
 		case n == 0:
 		case most > 0:
 			part := fmt.Sprintf("%d %s by at most %d", n, r, most)
-			if hollow := c.hollow(r); hollow > 0 {
+			if hollow := c.countWithoutRecords(r); hollow > 0 {
 				part += fmt.Sprintf(" (%d only by transaction markers or aborted records)", hollow)
 			}
 			parts = append(parts, part)

@@ -204,9 +204,9 @@ func label(id, uid, name string) string {
 	return b.String()
 }
 
-// legible escapes untrusted names in the text of err. errors.Is and errors.As still
+// escapeError escapes untrusted names in the text of err. errors.Is and errors.As still
 // work on the result.
-func legible(err error) error {
+func escapeError(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -214,7 +214,7 @@ func legible(err error) error {
 		var all []error
 		var texts []string
 		for _, e := range joined.Unwrap() {
-			all, texts = append(all, legible(e)), append(texts, e.Error())
+			all, texts = append(all, escapeError(e)), append(texts, e.Error())
 		}
 		if err.Error() == strings.Join(texts, "\n") {
 			return errors.Join(all...)

@@ -122,32 +122,32 @@ func (r *GroupReader) Read(ctx context.Context, group string, topics ...string) 
 }
 
 func (r *GroupReader) read(ctx context.Context, group string, topics []string) (*Group, error) {
-	look, err := r.stableLook(ctx, group, topics)
+	read, err := r.pollUntilStable(ctx, group, topics)
 	if err != nil {
 		return nil, err
 	}
-	look.group.GroupDescription, err = r.Describe(ctx, group)
+	read.group.GroupDescription, err = r.Describe(ctx, group)
 	switch {
-	case errors.Is(err, ErrNoGroup) && len(look.committed)+look.others > 0:
+	case errors.Is(err, ErrNoGroup) && len(read.committed)+read.others > 0:
 		return nil, fmt.Errorf("consumer group %s: the brokers returned offsets for the group and then reported that it does not exist: the group is changing, try again", group)
 	case err != nil:
 		return nil, err
 	}
-	if err := look.group.holdsOffsets(); err != nil {
+	if err := read.group.holdsOffsets(); err != nil {
 		return nil, err
 	}
-	return look.finish(topics)
+	return read.finish(topics)
 }
 
-// stableLook polls until no offset is pending in an open transaction.
-func (r *GroupReader) stableLook(ctx context.Context, group string, topics []string) (*groupLook, error) {
+// pollUntilStable polls until no offset is pending in an open transaction.
+func (r *GroupReader) pollUntilStable(ctx context.Context, group string, topics []string) (*groupRead, error) {
 	for started := r.now(); ; {
-		look := &groupLook{reader: r, named: len(topics) > 0, group: Group{GroupDescription: GroupDescription{ID: group}, At: r.now(), Warnings: []Warning{}}}
-		if err := look.read(ctx, topics); err != nil {
+		read := &groupRead{reader: r, named: len(topics) > 0, group: Group{GroupDescription: GroupDescription{ID: group}, At: r.now(), Warnings: []Warning{}}}
+		if err := read.read(ctx, topics); err != nil {
 			return nil, fmt.Errorf("consumer group %s: %w", group, err)
 		}
-		if len(look.unstable) == 0 {
-			return look, nil
+		if len(read.unstable) == 0 {
+			return read, nil
 		}
 		waited := r.now().Sub(started)
 		over := waited+unstablePause > r.stableTimeout
@@ -157,13 +157,13 @@ func (r *GroupReader) stableLook(ctx context.Context, group string, topics []str
 			waited = r.now().Sub(started)
 		}
 		if over || err != nil {
-			return nil, &UnstableOffsetsError{Group: group, Partitions: look.unstable, Waited: waited, Cause: err}
+			return nil, &UnstableOffsetsError{Group: group, Partitions: read.unstable, Waited: waited, Cause: err}
 		}
 	}
 }
 
-// groupLook collects the result of one read of a group's offsets.
-type groupLook struct {
+// groupRead collects the result of one read of a group's offsets.
+type groupRead struct {
 	reader *GroupReader
 	named  bool // the caller named the topics
 	group  Group
@@ -174,7 +174,7 @@ type groupLook struct {
 	topics    []string                   // topics that were requested or have an offset; sorted
 }
 
-func (l *groupLook) read(ctx context.Context, topics []string) error {
+func (l *groupRead) read(ctx context.Context, topics []string) error {
 	fetched, err := l.reader.admin.FetchOffsets(kadm.RequireStable(ctx), l.group.ID)
 	switch {
 	case errors.Is(err, kerr.GroupIDNotFound): // Describe says more
@@ -195,12 +195,12 @@ func (l *groupLook) read(ctx context.Context, topics []string) error {
 	if err := l.addMissing(ctx); err != nil {
 		return err
 	}
-	return l.askMissing(ctx)
+	return l.fetchMissing(ctx)
 }
 
 // take records the offsets of the wanted topics, and only counts the entries of other
 // topics. Its error lists every wanted partition that could not be read.
-func (l *groupLook) take(fetched kadm.OffsetResponses, wanted func(topic string) bool) error {
+func (l *groupRead) take(fetched kadm.OffsetResponses, wanted func(topic string) bool) error {
 	l.committed = map[offsetmap.TopicPartition]offsetmap.NextOffset{}
 	var bad []error
 	for _, o := range fetched.Sorted() {
@@ -222,7 +222,7 @@ func (l *groupLook) take(fetched kadm.OffsetResponses, wanted func(topic string)
 const noOffset = -1
 
 // put records the response for one partition.
-func (l *groupLook) put(tp offsetmap.TopicPartition, at int64, err error) error {
+func (l *groupRead) put(tp offsetmap.TopicPartition, at int64, err error) error {
 	switch {
 	case errors.Is(err, kerr.UnstableOffsetCommit):
 		l.unstable = append(l.unstable, tp)
@@ -239,7 +239,7 @@ func (l *groupLook) put(tp offsetmap.TopicPartition, at int64, err error) error 
 }
 
 // addMissing finds the partitions of the topics without a committed offset.
-func (l *groupLook) addMissing(ctx context.Context) error {
+func (l *groupRead) addMissing(ctx context.Context) error {
 	if len(l.topics) == 0 { // kadm would ask for all
 		return nil
 	}
@@ -275,7 +275,7 @@ func (l *groupLook) addMissing(ctx context.Context) error {
 }
 
 // finish builds the Group from the collected data.
-func (l *groupLook) finish(topics []string) (*Group, error) {
+func (l *groupRead) finish(topics []string) (*Group, error) {
 	g := &l.group
 	if len(l.committed) == 0 {
 		if l.others > 0 {
@@ -363,7 +363,7 @@ func (r *GroupReader) fetchNamed(ctx context.Context, group string, partitions [
 }
 
 // takeNamed classifies the missing partitions by the response of fetchNamed.
-func (l *groupLook) takeNamed(answered map[offsetmap.TopicPartition]namedOffset) error {
+func (l *groupRead) takeNamed(answered map[offsetmap.TopicPartition]namedOffset) error {
 	var bad []error
 	var missing []offsetmap.TopicPartition
 	for _, tp := range l.group.Missing {
@@ -470,8 +470,8 @@ func (e *UnstableOffsetsError) Unwrap() []error {
 	return []error{kerr.UnstableOffsetCommit}
 }
 
-// askMissing fetches, by name, the partitions for which no offset was found.
-func (l *groupLook) askMissing(ctx context.Context) error {
+// fetchMissing fetches, by name, the partitions for which no offset was found.
+func (l *groupRead) fetchMissing(ctx context.Context) error {
 	if l.reader.requestor == nil || len(l.group.Missing) == 0 {
 		return nil
 	}

@@ -239,14 +239,14 @@ func (m Move) String() string {
 // [StillnessNotProven].
 //
 // The group's state is ignored, because the group is Empty while a KafkaSource runs.
-func MovementOver(window time.Duration, looks ...*Group) Movement {
+func MovementOver(window time.Duration, samples ...*Group) Movement {
 	m := Movement{Window: window}
-	for i := 1; i < len(looks); i++ {
-		moved, gone := changes(looks[i-1], looks[i])
+	for i := 1; i < len(samples); i++ {
+		moved, gone := changes(samples[i-1], samples[i])
 		m.Moved, m.Gone = append(m.Moved, moved...), append(m.Gone, gone...)
 	}
-	if n := len(looks); n > 1 {
-		m.Covered = looks[n-1].At.Sub(looks[0].At)
+	if n := len(samples); n > 1 {
+		m.Covered = samples[n-1].At.Sub(samples[0].At)
 	}
 	slices.SortStableFunc(m.Moved, func(a, b Move) int { return a.Compare(b.TopicPartition) })
 	slices.SortFunc(m.Gone, offsetmap.TopicPartition.Compare)
@@ -254,9 +254,9 @@ func MovementOver(window time.Duration, looks ...*Group) Movement {
 	switch {
 	case len(m.Moved) > 0:
 		m.Verdict = Moving
-	case len(looks) == 0:
+	case len(samples) == 0:
 		m.Verdict, m.Reason = StillnessNotProven, "the group's offsets were not read"
-	case len(looks) == 1:
+	case len(samples) == 1:
 		m.Verdict, m.Reason = StillnessNotProven, "the group's offsets were read only once"
 	case window <= 0:
 		m.Verdict, m.Reason = StillnessNotProven, "no observation window was set"

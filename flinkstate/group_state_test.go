@@ -215,7 +215,7 @@ func TestGroupIsEmptyWhileTheJobRuns(t *testing.T) {
 func TestMovementOverNeedsTheWholeWindow(t *testing.T) {
 	t.Parallel()
 	began := time.Unix(1_790_000_000, 0)
-	look := func(after time.Duration, offsets map[int32]int64) *flinkstate.Group {
+	sample := func(after time.Duration, offsets map[int32]int64) *flinkstate.Group {
 		g := &flinkstate.Group{At: began.Add(after)}
 		for p, at := range offsets {
 			g.Positions = append(g.Positions, offsetmap.Position{TopicPartition: orders(p), Next: c(at)})
@@ -230,14 +230,14 @@ func TestMovementOverNeedsTheWholeWindow(t *testing.T) {
 		gone    int
 	}{
 		"none":            {verdict: flinkstate.StillnessNotProven},
-		"one":             {looks: []*flinkstate.Group{look(0, offsets{0: 5})}, verdict: flinkstate.StillnessNotProven},
-		"too near":        {looks: []*flinkstate.Group{look(0, offsets{0: 5}), look(9*time.Second, offsets{0: 5})}, verdict: flinkstate.StillnessNotProven},
-		"still":           {looks: []*flinkstate.Group{look(0, offsets{0: 5}), look(10*time.Second, offsets{0: 5})}, verdict: flinkstate.StoodStill},
-		"moved and near":  {looks: []*flinkstate.Group{look(0, offsets{0: 5}), look(time.Second, offsets{0: 6})}, verdict: flinkstate.Moving, moved: "orders-0 5 6;"},
-		"went back":       {looks: []*flinkstate.Group{look(0, offsets{0: 5}), look(time.Minute, offsets{0: 4})}, verdict: flinkstate.Moving, moved: "orders-0 5 4;"},
-		"there and back":  {looks: []*flinkstate.Group{look(0, offsets{0: 5}), look(time.Second, offsets{0: 6}), look(time.Minute, offsets{0: 5})}, verdict: flinkstate.Moving, moved: "orders-0 5 6;orders-0 6 5;"},
-		"first commit":    {looks: []*flinkstate.Group{look(0, offsets{0: 5}), look(time.Minute, offsets{0: 5, 1: 2})}, verdict: flinkstate.Moving, moved: "orders-1 none 2;"},
-		"expired, no one": {looks: []*flinkstate.Group{look(0, offsets{0: 5, 1: 2}), look(time.Minute, offsets{0: 5})}, verdict: flinkstate.StoodStill, gone: 1},
+		"one":             {looks: []*flinkstate.Group{sample(0, offsets{0: 5})}, verdict: flinkstate.StillnessNotProven},
+		"too near":        {looks: []*flinkstate.Group{sample(0, offsets{0: 5}), sample(9*time.Second, offsets{0: 5})}, verdict: flinkstate.StillnessNotProven},
+		"still":           {looks: []*flinkstate.Group{sample(0, offsets{0: 5}), sample(10*time.Second, offsets{0: 5})}, verdict: flinkstate.StoodStill},
+		"moved and near":  {looks: []*flinkstate.Group{sample(0, offsets{0: 5}), sample(time.Second, offsets{0: 6})}, verdict: flinkstate.Moving, moved: "orders-0 5 6;"},
+		"went back":       {looks: []*flinkstate.Group{sample(0, offsets{0: 5}), sample(time.Minute, offsets{0: 4})}, verdict: flinkstate.Moving, moved: "orders-0 5 4;"},
+		"there and back":  {looks: []*flinkstate.Group{sample(0, offsets{0: 5}), sample(time.Second, offsets{0: 6}), sample(time.Minute, offsets{0: 5})}, verdict: flinkstate.Moving, moved: "orders-0 5 6;orders-0 6 5;"},
+		"first commit":    {looks: []*flinkstate.Group{sample(0, offsets{0: 5}), sample(time.Minute, offsets{0: 5, 1: 2})}, verdict: flinkstate.Moving, moved: "orders-1 none 2;"},
+		"expired, no one": {looks: []*flinkstate.Group{sample(0, offsets{0: 5, 1: 2}), sample(time.Minute, offsets{0: 5})}, verdict: flinkstate.StoodStill, gone: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -251,7 +251,7 @@ func TestMovementOverNeedsTheWholeWindow(t *testing.T) {
 			}
 		})
 	}
-	if m := flinkstate.MovementOver(0, look(0, offsets{0: 5}), look(time.Hour, offsets{0: 5})); m.Verdict != flinkstate.StillnessNotProven {
+	if m := flinkstate.MovementOver(0, sample(0, offsets{0: 5}), sample(time.Hour, offsets{0: 5})); m.Verdict != flinkstate.StillnessNotProven {
 		t.Errorf("without a window: %s", m)
 	}
 }

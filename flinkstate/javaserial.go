@@ -91,19 +91,19 @@ func (c *cursor) javaStream(what string) *javaObject {
 	return o
 }
 
-// goOn bounds the work: real properties hold a dozen objects, three deep.
-func (r *javaReader) goOn(depth int) bool {
+// withinLimits bounds the work: real properties hold a dozen objects, three deep.
+func (r *javaReader) withinLimits(depth int) bool {
 	r.unknown = r.unknown || depth > javaMaxDepth || len(r.handles) > javaMaxHandles
 	return r.err == nil && !r.unknown
 }
 
-func (r *javaReader) giveUp() { r.unknown = r.unknown || r.err == nil }
+func (r *javaReader) markUnknown() { r.unknown = r.unknown || r.err == nil }
 
 func (r *javaReader) text() string { return string(r.raw(r.what)) }
 
 // content reads an object. It returns nil for a null, or if the reader has stopped.
 func (r *javaReader) content(depth int) *javaObject {
-	if !r.goOn(depth) {
+	if !r.withinLimits(depth) {
 		return nil
 	}
 	switch r.i8(r.what) {
@@ -130,14 +130,14 @@ func (r *javaReader) content(depth int) *javaObject {
 		class := r.classDesc(depth + 1)
 		r.handles = append(r.handles, javaHandle{object: o})
 		if class == nil {
-			r.giveUp()
+			r.markUnknown()
 			return nil
 		}
 		o.class = class.name
 		r.fields(o, class, depth+1)
 		return o
 	default:
-		r.giveUp()
+		r.markUnknown()
 	}
 	return nil
 }
@@ -146,14 +146,14 @@ func (r *javaReader) content(depth int) *javaObject {
 func (r *javaReader) reference() javaHandle {
 	i := int(r.i32(r.what)) - javaFirstHandle
 	if r.err != nil || i < 0 || i >= len(r.handles) {
-		r.giveUp()
+		r.markUnknown()
 		return javaHandle{}
 	}
 	return r.handles[i]
 }
 
 func (r *javaReader) classDesc(depth int) *javaClass {
-	if !r.goOn(depth) {
+	if !r.withinLimits(depth) {
 		return nil
 	}
 	switch r.i8(r.what) {
@@ -162,12 +162,12 @@ func (r *javaReader) classDesc(depth int) *javaClass {
 	case javaReference:
 		class := r.reference().class
 		if class == nil {
-			r.giveUp()
+			r.markUnknown()
 		}
 		return class
 	case javaClassDesc:
 	default:
-		r.giveUp()
+		r.markUnknown()
 		return nil
 	}
 	class := &javaClass{name: r.text()}
@@ -185,7 +185,7 @@ func (r *javaReader) classDesc(depth int) *javaClass {
 		class.fields = append(class.fields, f)
 	}
 	if r.i8(r.what) != javaEndBlockData {
-		r.giveUp()
+		r.markUnknown()
 		return nil
 	}
 	class.super = r.classDesc(depth + 1)
@@ -194,11 +194,11 @@ func (r *javaReader) classDesc(depth int) *javaClass {
 
 // fields reads the values of an object, those of its superclass first.
 func (r *javaReader) fields(o *javaObject, class *javaClass, depth int) {
-	if class == nil || !r.goOn(depth) {
+	if class == nil || !r.withinLimits(depth) {
 		return
 	}
 	if class.flags&javaExternalizable != 0 || class.flags&javaSerializable == 0 {
-		r.giveUp()
+		r.markUnknown()
 		return
 	}
 	r.fields(o, class.super, depth+1)
@@ -220,10 +220,10 @@ func (r *javaReader) fields(o *javaObject, class *javaClass, depth int) {
 				o.fields = append(o.fields, javaField{f.name, v})
 			}
 		default:
-			r.giveUp()
+			r.markUnknown()
 		}
 	}
 	if class.flags&javaWriteMethod != 0 && r.i8(r.what) != javaEndBlockData {
-		r.giveUp()
+		r.markUnknown()
 	}
 }

@@ -271,7 +271,7 @@ func (l *lane) run() {
 }
 
 func (l *lane) next(f *wantedFile) outcome {
-	b, err := slurp(f.file, l.buf, f.most(l.store.maxBytes), nil)
+	b, err := readWhole(f.file, l.buf, f.most(l.store.maxBytes), nil)
 	var o outcome
 	if err == nil {
 		l.buf = b

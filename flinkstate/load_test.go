@@ -362,13 +362,13 @@ func TestWithoutHashesLeavesOutNothingElse(t *testing.T) {
 	}
 }
 
-// crowdFS counts how many state files are open at once.
-type crowdFS struct {
+// concurrencyFS counts how many state files are open at once.
+type concurrencyFS struct {
 	fs.FS
 	open, most *atomic.Int32
 }
 
-func (c crowdFS) Open(name string) (fs.File, error) {
+func (c concurrencyFS) Open(name string) (fs.File, error) {
 	f, err := c.FS.Open(name)
 	if err != nil {
 		return nil, err
@@ -376,15 +376,15 @@ func (c crowdFS) Open(name string) (fs.File, error) {
 	n := c.open.Add(1)
 	for m := c.most.Load(); n > m && !c.most.CompareAndSwap(m, n); m = c.most.Load() {
 	}
-	return crowdFile{f, c.open}, nil
+	return concurrencyFile{f, c.open}, nil
 }
 
-type crowdFile struct {
+type concurrencyFile struct {
 	fs.File
 	open *atomic.Int32
 }
 
-func (f crowdFile) Close() error {
+func (f concurrencyFile) Close() error {
 	f.open.Add(-1)
 	return f.File.Close()
 }
@@ -398,7 +398,7 @@ func TestReadersChangeNothingButTheTime(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, n := range []int{2, 3, 4, 36, 37, 1000} {
-		c := crowdFS{fsys, new(atomic.Int32), new(atomic.Int32)}
+		c := concurrencyFS{fsys, new(atomic.Int32), new(atomic.Int32)}
 		snap, err := flinkstate.Read(c, "sp", flinkstate.WithReaders(n))
 		if err != nil {
 			t.Fatal(err)
@@ -436,7 +436,7 @@ func compareReaderCounts(t *testing.T, step int) {
 
 func TestOneReaderOpensOneFileAtATime(t *testing.T) {
 	fsys, _ := bigJob(t, 500, 20, true, 0)
-	c := crowdFS{fsys, new(atomic.Int32), new(atomic.Int32)}
+	c := concurrencyFS{fsys, new(atomic.Int32), new(atomic.Int32)}
 	if _, err := flinkstate.Read(c, "sp", flinkstate.WithReaders(1)); err != nil {
 		t.Fatal(err)
 	}

@@ -360,10 +360,10 @@ func (p *metadataParser) stateHandle(i int, stream stream) stateHandle {
 	return h
 }
 
-// beyondCopying completes an operator's inventory. It records what each state holds,
+// completeInventory completes an operator's inventory. It records what each state holds,
 // and which state a job that only copies records would not have. src is the operator's
 // source, or nil.
-func (op *operator) beyondCopying(src *Source) {
+func (op *operator) completeInventory(src *Source) {
 	if src != nil {
 		for i := range op.States {
 			s := &op.States[i]

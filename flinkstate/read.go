@@ -88,7 +88,7 @@ func Read(fsys fs.FS, dir string, opts ...Option) (snap *Snapshot, err error) {
 		snap, _, err = read(s, name)
 		return err
 	})
-	return snap, legible(err)
+	return snap, escapeError(err)
 }
 
 // inFS calls use with the store and the name of the metadata file.
@@ -138,7 +138,7 @@ func ReadDir(dir string, opts ...Option) (snap *Snapshot, err error) {
 		snap, _, err = read(s, name)
 		return err
 	})
-	return snap, legible(err)
+	return snap, escapeError(err)
 }
 
 // inDir is inFS for a local directory, which is open while use runs.
@@ -156,7 +156,7 @@ func inDir(dir string, opts []Option, use func(s *store, name string) error) err
 		}
 		r, err := localfs.Open(d)
 		if errors.Is(err, fs.ErrNotExist) {
-			return place{}, fmt.Errorf("%w%s", err, doubt(d))
+			return place{}, fmt.Errorf("%w%s", err, likelyMistake(d))
 		}
 		if err != nil {
 			return place{}, err
@@ -180,7 +180,7 @@ func inDir(dir string, opts []Option, use func(s *store, name string) error) err
 	}
 	home, err := in(dir)
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w: %s: the directory does not exist%s", ErrNoMetadata, fullPath(filepath.Join(dir, name)), doubt(dir))
+		return fmt.Errorf("%w: %s: the directory does not exist%s", ErrNoMetadata, fullPath(filepath.Join(dir, name)), likelyMistake(dir))
 	}
 	if err != nil {
 		return err
@@ -225,7 +225,7 @@ func read(s *store, name string) (*Snapshot, []byte, error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", name, err)
 	}
-	b, err := slurp(f, nil, s.maxBytes, func(head []byte) error { return checkMagic(f.path, head) })
+	b, err := readWhole(f, nil, s.maxBytes, func(head []byte) error { return checkMagic(f.path, head) })
 	if errors.Is(err, ErrCorrupt) || errors.Is(err, ErrUnsupported) {
 		return nil, nil, err
 	}
@@ -303,7 +303,7 @@ func (s *store) snapshot(file string, b []byte) (*Snapshot, error) {
 			snap.Sources = append(snap.Sources, *src)
 		}
 		snap.Warnings = append(snap.Warnings, ws...)
-		r.op.beyondCopying(src)
+		r.op.completeInventory(src)
 		snap.add(r.op)
 	}
 	if len(errs) > 0 {

@@ -142,7 +142,7 @@ func prepare(open func(use func(*store, string) error) error, r Rewrite) (p *Pre
 		return err
 	})
 	if err != nil {
-		return nil, legible(err)
+		return nil, escapeError(err)
 	}
 	p.reopen = func(use func(*store) error) error {
 		return open(func(s *store, _ string) error { return use(s) })
@@ -280,13 +280,13 @@ const (
 	RewriteContradicts RewriteCode = "rewrite-contradicts"
 )
 
-// mostProblems limits the problems in an error's text, because each partition may have one.
-const mostProblems = 10
+// maxProblems limits the problems in an error's text, because each partition may have one.
+const maxProblems = 10
 
 func (e *RewriteError) Error() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%v: %s", ErrRewrite, escape.Name(e.Metadata))
-	for i, p := range e.Problems[:min(len(e.Problems), mostProblems)] {
+	for i, p := range e.Problems[:min(len(e.Problems), maxProblems)] {
 		b.WriteString([]string{": ", "; "}[min(i, 1)])
 		b.WriteString(string(p.Code) + " ")
 		if p.Partition.Topic != "" {
@@ -294,7 +294,7 @@ func (e *RewriteError) Error() string {
 		}
 		b.WriteString(escape.Line(p.Text))
 	}
-	if more := len(e.Problems) - mostProblems; more > 0 {
+	if more := len(e.Problems) - maxProblems; more > 0 {
 		fmt.Fprintf(&b, "; and %d more", more)
 	}
 	return b.String()
@@ -323,7 +323,7 @@ func (p *PreparedRewrite) Check(ctx context.Context, dir string) error {
 	if err == nil {
 		err = p.reopen(func(s *store) error { return p.check(ctx, s, dir) })
 	}
-	return legible(err)
+	return escapeError(err)
 }
 
 func (p *PreparedRewrite) check(ctx context.Context, s *store, dir string) error {

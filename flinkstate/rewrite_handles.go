@@ -46,7 +46,7 @@ func (w *rewriting) streamOf(s *rewrittenState) (bytesAt, error) {
 	if err != nil {
 		return bytesAt{}, fmt.Errorf("state file %s: %w", escape.Name(st.path), err)
 	}
-	b, err := slurp(f, nil, w.store.maxBytes, nil)
+	b, err := readWhole(f, nil, w.store.maxBytes, nil)
 	if err != nil {
 		return bytesAt{}, fmt.Errorf("state file %s: %w", f.path, err)
 	}
@@ -435,7 +435,7 @@ func (w *rewriting) rewriteSource() error {
 			w.problem(FormNotWritten, offsetmap.TopicPartition{}, "subtask %d: the elements of several states were compressed by Flink 1.18.0 or 1.18.1 (FLINK-34063), so they cannot be located", h.subtask)
 		}
 	}
-	if tps := w.unmet(); len(tps) > 0 && len(w.problems) == 0 {
+	if tps := w.notFound(); len(tps) > 0 && len(w.problems) == 0 {
 		return w.op.corrupt(fmt.Sprintf("%d of its partitions %s missing when the state was read again; the first is %v", len(tps), english.Agree(len(tps), "was", "were"), tps[0]))
 	}
 	return nil
@@ -450,7 +450,7 @@ func (w *rewriting) rewriteElement(s *rewrittenState, e *stateElement) error {
 	if cluster != w.cluster {
 		return nil
 	}
-	to, known := w.met(tp, s.handle.subtask).Value()
+	to, known := w.markFound(tp, s.handle.subtask).Value()
 	if !known {
 		return nil
 	}

@@ -199,9 +199,9 @@ func (w *rewriting) shared() {
 	}
 }
 
-// met records that a subtask holds the partition's split. It returns the new offset, or
+// markFound records that a subtask holds the partition's split. It returns the new offset, or
 // no offset if the split is kept.
-func (w *rewriting) met(tp offsetmap.TopicPartition, subtask int) offsetmap.NextOffset {
+func (w *rewriting) markFound(tp offsetmap.TopicPartition, subtask int) offsetmap.NextOffset {
 	change, ok := w.splits[tp]
 	if !ok {
 		return offsetmap.NextOffset{} // there is a problem with it
@@ -214,8 +214,8 @@ func (w *rewriting) met(tp offsetmap.TopicPartition, subtask int) offsetmap.Next
 	return change.To
 }
 
-// unmet returns the partitions with a planned change that were not found in the state.
-func (w *rewriting) unmet() []offsetmap.TopicPartition {
+// notFound returns the partitions with a planned change that were not found in the state.
+func (w *rewriting) notFound() []offsetmap.TopicPartition {
 	left := maps.Clone(w.splits)
 	for i := range w.changes {
 		delete(left, w.changes[i].TopicPartition)
@@ -433,7 +433,7 @@ func (w *rewriting) rewriteEnumerator() error {
 		case change.How == SplitFromEnumerator:
 			fromHere = append(fromHere, change)
 			w.changes = append(w.changes, *change)
-		case change.How == SplitKept && w.unheld(change.TopicPartition):
+		case change.How == SplitKept && w.onlyInEnumerator(change.TopicPartition):
 			w.changes = append(w.changes, *change)
 		}
 	}
@@ -478,8 +478,8 @@ func (w *rewriting) rewriteEnumerator() error {
 	return nil
 }
 
-// unheld reports whether only the enumerator has a partition.
-func (w *rewriting) unheld(tp offsetmap.TopicPartition) bool {
+// onlyInEnumerator reports whether only the enumerator has a partition.
+func (w *rewriting) onlyInEnumerator(tp offsetmap.TopicPartition) bool {
 	i, found := slices.BinarySearchFunc(w.src.Partitions, tp, func(p offsetmap.Position, tp offsetmap.TopicPartition) int {
 		return p.TopicPartition.Compare(tp)
 	})

@@ -90,7 +90,7 @@ func TestRewrittenFixturesDifferInTheirOffsetsAlone(t *testing.T) {
 					same(t, "states", inventory(old), inventory(is))
 					if !compressed(t, to) {
 						differInOffsets(t, filepath.Join(e.Dir, e.Pointer), to, p.Changes())
-						back(t, to, filepath.Join(e.Dir, e.Pointer), src, r)
+						restoreOffsets(t, to, filepath.Join(e.Dir, e.Pointer), src, r)
 					}
 				}
 			}
@@ -226,9 +226,9 @@ func contents(t *testing.T, dir string) map[string][]byte {
 	return files
 }
 
-// back restores the old offsets in a rewritten savepoint, and the files must then equal the old
+// restoreOffsets restores the old offsets in a rewritten savepoint, and the files must then equal the old
 // ones. A rewrite cannot lower an offset, so back first sets the offsets to 0.
-func back(t *testing.T, rewritten, old string, src flinkstate.Source, r flinkstate.Rewrite) {
+func restoreOffsets(t *testing.T, rewritten, old string, src flinkstate.Source, r flinkstate.Rewrite) {
 	t.Helper()
 	was := nextOffsets{}
 	for _, p := range src.Partitions {

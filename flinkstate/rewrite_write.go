@@ -39,7 +39,7 @@ type Rewritten struct {
 // self-contained, and the old savepoint is not changed.
 func (p *PreparedRewrite) WriteDir(ctx context.Context, to string) (*Rewritten, error) {
 	done, err := p.writeDir(ctx, to)
-	return done, legible(err)
+	return done, escapeError(err)
 }
 
 func (p *PreparedRewrite) writeDir(ctx context.Context, to string) (*Rewritten, error) {

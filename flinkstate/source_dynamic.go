@@ -400,7 +400,7 @@ func (t *topicTable) id(name []byte) (uint32, bool) {
 			return n, true
 		}
 	}
-	n, ok := t.look(k, name)
+	n, ok := t.lookup(k, name)
 	if ok {
 		t.after[t.last], t.last = n, n
 	}
@@ -408,9 +408,9 @@ func (t *topicTable) id(name []byte) (uint32, bool) {
 }
 
 // find is like id, for topics in no predictable order.
-func (t *topicTable) find(name []byte) (uint32, bool) { return t.look(keyOf(name), name) }
+func (t *topicTable) find(name []byte) (uint32, bool) { return t.lookup(keyOf(name), name) }
 
-func (t *topicTable) look(k topicKey, name []byte) (uint32, bool) {
+func (t *topicTable) lookup(k topicKey, name []byte) (uint32, bool) {
 	h := t.hash(k, name)
 	mask := uint32(len(t.slots) - 1)
 	if len(t.slots) > 0 {

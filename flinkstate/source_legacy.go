@@ -259,10 +259,10 @@ func (r *sourceReader) mergeUnion() error {
 			kept = append(kept, s)
 		case kept[i].subtask == s.subtask:
 			return r.op.corrupt(fmt.Sprintf("%s: partition %s-%d appears twice in subtask %d, %s and %s",
-				legacyState, r.topics.names[s.topic], s.partition, s.subtask, stands(kept[i].start), stands(s.start)))
+				legacyState, r.topics.names[s.topic], s.partition, s.subtask, describeStart(kept[i].start), describeStart(s.start)))
 		case kept[i].start != s.start:
 			return r.op.corrupt(fmt.Sprintf("%s: partition %s-%d appears with different offsets: subtask %d says %s, subtask %d says %s",
-				legacyState, r.topics.names[s.topic], s.partition, kept[i].subtask, stands(kept[i].start), s.subtask, stands(s.start)))
+				legacyState, r.topics.names[s.topic], s.partition, kept[i].subtask, describeStart(kept[i].start), s.subtask, describeStart(s.start)))
 		}
 	}
 	r.splits = newSplitList(len(kept))
@@ -272,8 +272,8 @@ func (r *sourceReader) mergeUnion() error {
 	return nil
 }
 
-// stands describes a split's starting offset.
-func stands(start int64) string {
+// describeStart describes a split's starting offset.
+func describeStart(start int64) string {
 	if start < 0 {
 		return "unread, " + marker(start).String()
 	}

@@ -74,9 +74,9 @@ func (s *store) done() []File {
 	return files
 }
 
-// slurp reads a whole file into buf, or into a new slice when that is too small. If
+// readWhole reads a whole file into buf, or into a new slice when that is too small. If
 // checkHead is not nil, it can refuse the file by its first bytes, whatever its size.
-func slurp(f file, buf []byte, most int64, checkHead func(head []byte) error) (b []byte, err error) {
+func readWhole(f file, buf []byte, most int64, checkHead func(head []byte) error) (b []byte, err error) {
 	in, err := f.fsys.Open(f.name)
 	if err != nil {
 		return nil, err
@@ -189,7 +189,7 @@ func (s *store) noMetadata(f file, err error) error {
 	if err != nil {
 		return fmt.Errorf("%w: %s: the directory cannot be listed: %w", ErrNoMetadata, escape.Name(s.full(f.path)), err)
 	}
-	if hold := s.foldersWithMetadata(entries); len(hold) > 0 {
+	if hold := s.dirsWithMetadata(entries); len(hold) > 0 {
 		return fmt.Errorf("%w: %s does not exist; a metadata file was found in the subdirectory %s", ErrNoMetadata, escape.Name(s.full(f.path)), strings.Join(escape.Names(hold), ", "))
 	}
 	var names []string
@@ -203,7 +203,7 @@ func (s *store) noMetadata(f file, err error) error {
 	if len(names) == 0 {
 		names = []string{"nothing"}
 	}
-	return fmt.Errorf("%w: %s does not exist%s; the directory contains %s", ErrNoMetadata, escape.Name(s.full(f.path)), uncompleted(s.full(f.path)), english.List(names, mostListed))
+	return fmt.Errorf("%w: %s does not exist%s; the directory contains %s", ErrNoMetadata, escape.Name(s.full(f.path)), uncompleted(s.full(f.path)), english.List(names, maxListed))
 }
 
 // uncompleted explains a checkpoint directory without metadata. Flink writes that file
@@ -215,20 +215,20 @@ func uncompleted(metadata string) string {
 	return ""
 }
 
-// mostListed limits how many directory entries an error lists or inspects. In a bucket,
+// maxListed limits how many directory entries an error lists or inspects. In a bucket,
 // each inspection is a request.
-const mostListed = 20
+const maxListed = 20
 
-// foldersWithMetadata returns the entries that are savepoint or checkpoint directories. The user
+// dirsWithMetadata returns the entries that are savepoint or checkpoint directories. The user
 // usually meant one of them.
-func (s *store) foldersWithMetadata(entries []fs.DirEntry) []string {
+func (s *store) dirsWithMetadata(entries []fs.DirEntry) []string {
 	var hold []string
 	looked := 0
 	for _, e := range entries {
 		if !e.IsDir() {
 			continue
 		}
-		if looked++; looked > mostListed {
+		if looked++; looked > maxListed {
 			break
 		}
 		if _, err := fs.Stat(s.home.fsys, path.Join(s.home.dir, e.Name(), metadataName)); err == nil {
@@ -366,9 +366,9 @@ func localPath(s string) (string, error) {
 	return filepath.Clean(s), nil
 }
 
-// doubt suggests a likely mistake in a local path that does not exist. The result
+// likelyMistake suggests a likely mistake in a local path that does not exist. The result
 // begins with a semicolon, or is empty.
-func doubt(path string) string {
+func likelyMistake(path string) string {
 	if bare := strings.TrimSpace(path); bare != path && bare != "" {
 		if _, err := os.Stat(bare); err == nil {
 			return "; the directory exists without the leading or trailing white space in its name"

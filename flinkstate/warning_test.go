@@ -29,10 +29,10 @@ var updateWarned = flag.Bool("update-warned", false, "write testdata/warned anew
 // its warning.
 func keepWarned(t *testing.T, code flinkstate.WarningCode, state []byte) {
 	t.Helper()
-	folder := filepath.Join("testdata", "warned", string(code))
-	file := filepath.Join(folder, "_metadata")
+	dir := filepath.Join("testdata", "warned", string(code))
+	file := filepath.Join(dir, "_metadata")
 	if *updateWarned {
-		if err := errors.Join(os.MkdirAll(folder, 0o755), os.WriteFile(file, state, 0o644)); err != nil {
+		if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(file, state, 0o644)); err != nil {
 			t.Fatal(err)
 		}
 	}

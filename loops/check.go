@@ -16,8 +16,8 @@ const (
 	// rounds is how often a topic must pass through one flow before its names count as growing. Two
 	// passes can be intended, with filters that list each name.
 	rounds = 3
-	// mostTopics bounds the topics, existing and future, that are followed.
-	mostTopics = 1_000_000
+	// maxTopics bounds the topics, existing and future, that are followed.
+	maxTopics = 1_000_000
 )
 
 // node is a topic on the cluster with a given id.
@@ -55,11 +55,11 @@ type graph struct {
 func Check(ctx context.Context, s flow.Set) []offsetmap.Finding {
 	g := graph{seen: map[node]bool{}, writers: map[node][]hop{}, topics: map[ring][]string{}, example: map[ring]string{}}
 	for _, u := range s.Unread {
-		g.unmade(Cycle, u.Name, u.Reason)
+		g.couldNotRun(Cycle, u.Name, u.Reason)
 	}
 	for _, f := range s.Flows {
 		if transforms := f.Transforms(); transforms != "" {
-			g.unmade(Cycle, f.Name, "its transforms ("+transforms+") may rename topics or drop records; exclude the connector with --without and list it under copiers")
+			g.couldNotRun(Cycle, f.Name, "its transforms ("+transforms+") may rename topics or drop records; exclude the connector with --without and list it under copiers")
 		}
 		g.edges = append(g.edges, &edge{f.Name, f.Source, f.Target, func(topic string) (string, bool) {
 			if copied, _ := f.Copies(topic); !copied {
@@ -84,7 +84,7 @@ func Check(ctx context.Context, s flow.Set) []offsetmap.Finding {
 		listed[e.from.ID] = true
 		topics, err := e.from.Topics(ctx)
 		if err != nil {
-			g.unmade(Cycle, e.from.Name, err)
+			g.couldNotRun(Cycle, e.from.Name, err)
 		}
 		for _, topic := range topics {
 			roots = append(roots, node{e.from.ID, topic})
@@ -95,8 +95,8 @@ func Check(ctx context.Context, s flow.Set) []offsetmap.Finding {
 	for _, n := range roots {
 		g.follow(n, nil)
 	}
-	if len(g.seen) >= mostTopics {
-		g.unmade(GrowingNames, "", "the flows would create more than a million topics")
+	if len(g.seen) >= maxTopics {
+		g.couldNotRun(GrowingNames, "", "the flows would create more than a million topics")
 	}
 	for r, topics := range g.topics {
 		what := "records are copied in an endless loop"
@@ -139,7 +139,7 @@ func (g *graph) follow(n node, path []hop) {
 		g.found(Cycle, path[i:], n)
 		return
 	}
-	if g.seen[n] || len(g.seen) >= mostTopics {
+	if g.seen[n] || len(g.seen) >= maxTopics {
 		return
 	}
 	g.seen[n] = true

@@ -61,7 +61,7 @@ func (g *graph) sharedSyncs(flows []*flow.Flow) {
 	for i, f := range flows {
 		cluster, topic, err := f.OffsetSyncs()
 		if err != nil {
-			g.unmade(SharedSyncs, f.Name, err)
+			g.couldNotRun(SharedSyncs, f.Name, err)
 		}
 		if cluster == nil {
 			continue

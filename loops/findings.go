@@ -41,7 +41,7 @@ func (f *findings) add(check string, severity offsetmap.Severity, scope, format 
 	*f = append(*f, offsetmap.Finding{Check: check, Severity: severity, Scope: scope, Acceptable: offsetmap.Exact, Detail: fmt.Sprintf(format, args...)})
 }
 
-func (f *findings) unmade(check, scope string, why any) {
+func (f *findings) couldNotRun(check, scope string, why any) {
 	f.add(check, offsetmap.Block, scope, "not checked: %v", why)
 	(*f)[len(*f)-1].Unmade = true
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // want requires exactly one finding for each prefix, in order.
-func want(t *testing.T, findings []offsetmap.Finding, beginnings ...string) {
+func want(t *testing.T, findings []offsetmap.Finding, starts ...string) {
 	t.Helper()
 	var got []string
 	for _, f := range findings {
@@ -26,8 +26,8 @@ func want(t *testing.T, findings []offsetmap.Finding, beginnings ...string) {
 			t.Errorf("%s has no remedy", f.Check)
 		}
 	}
-	if !slices.EqualFunc(got, beginnings, strings.HasPrefix) {
-		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(beginnings, "\n"))
+	if !slices.EqualFunc(got, starts, strings.HasPrefix) {
+		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(starts, "\n"))
 	}
 }
 

@@ -48,7 +48,7 @@ func Watch(ctx context.Context, flows []*flow.Flow, o WatchOptions) ([]offsetmap
 	for _, f := range flows {
 		topics, err := f.Topics(ctx)
 		if err != nil {
-			out.unmade(Returned, f.Name, err)
+			out.couldNotRun(Returned, f.Name, err)
 			continue
 		}
 		before := peek.Open(ctx, f.Source.Client, f.Isolation, topics...)
@@ -77,12 +77,12 @@ func (w watch) finish(ctx context.Context) findings {
 	var copies []string
 	topics, err := w.flow.Topics(ctx) // a loop may have created new topics
 	if err != nil {
-		out.unmade(Returned, w.flow.Name, err)
+		out.couldNotRun(Returned, w.flow.Name, err)
 	}
 	for name, t := range peek.Open(ctx, w.flow.Source.Client, w.flow.Isolation, append(topics, w.topics...)...) {
 		target, err := w.flow.TargetTopic(name)
 		if err := errors.Join(t.Err, err); err != nil {
-			out.unmade(Returned, w.flow.Source.Name+"/"+name, err)
+			out.couldNotRun(Returned, w.flow.Source.Name+"/"+name, err)
 			continue
 		}
 		for _, l := range t.Logs {
@@ -94,7 +94,7 @@ func (w watch) finish(ctx context.Context) findings {
 	peek.Each(len(logs), func(i int) {
 		scope := w.flow.Source.Name + "/" + logs[i].String()
 		if err := w.partition(ctx, &each[i], scope, logs[i], targets[copies[i]].Log(logs[i].Partition)); err != nil {
-			each[i].unmade(Returned, scope, err)
+			each[i].couldNotRun(Returned, scope, err)
 		}
 	})
 	return append(out, slices.Concat(each...)...)
@@ -111,7 +111,7 @@ func (w watch) partition(ctx context.Context, out *findings, scope string, log, 
 	}
 	copied, err := target.Newest(ctx, probes)
 	if err != nil {
-		out.unmade(Provenance, scope, "the target partition cannot be read: "+err.Error())
+		out.couldNotRun(Provenance, scope, "the target partition cannot be read: "+err.Error())
 	}
 	out.provenance(w.flow.Source, records)
 	out.provenance(w.flow.Target, copied)

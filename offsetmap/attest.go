@@ -124,7 +124,7 @@ func (a Attestations) Check() []Finding {
 	optional(&out, "max-duplicates", a.MaxDuplicates, func(v int64) string {
 		return problem(v < 0, "the number of records must not be negative")
 	})
-	return append(out, a.open()...)
+	return append(out, a.unconfirmed()...)
 }
 
 // CheckGroupPlan returns a finding for each missing attestation that a plan made only from

@@ -14,30 +14,30 @@ import (
 // are left to [Attestations.Check].
 func (a Attestations) CheckValues() error {
 	return errors.Join(
-		understood("flinkStopped", a.FlinkStopped, wordOf(StoppedWithSavepoint, Canceled, Failed)),
-		understood("sinkGuarantee", a.SinkGuarantee, wordOf(sinkGuarantees...)),
-		understood("isolation", a.Isolation, wordOf(isolations...)),
-		understood("checkpointing", a.Checkpointing, func(v string) string {
-			if wrong := spanOf(v); wrong != "" && v != "off" {
+		checkValue("flinkStopped", a.FlinkStopped, oneOfWithHint(StoppedWithSavepoint, Canceled, Failed)),
+		checkValue("sinkGuarantee", a.SinkGuarantee, oneOfWithHint(sinkGuarantees...)),
+		checkValue("isolation", a.Isolation, oneOfWithHint(isolations...)),
+		checkValue("checkpointing", a.Checkpointing, func(v string) string {
+			if wrong := durationWithHint(v); wrong != "" && v != "off" {
 				return wrong + ", or off"
 			}
 			return ""
 		}),
-		understood("rollbackWindow", a.RollbackWindow, spanOf),
-		understood("confirm.targetNames", a.Confirm.TargetNames, wordOf(SameNames, PrefixedNames, RenamedNames)),
+		checkValue("rollbackWindow", a.RollbackWindow, durationWithHint),
+		checkValue("confirm.targetNames", a.Confirm.TargetNames, oneOfWithHint(SameNames, PrefixedNames, RenamedNames)),
 	)
 }
 
-func understood[T ~string](name string, a *Attestation[T], wrong func(T) string) error {
+func checkValue[T ~string](name string, a *Attestation[T], wrong func(T) string) error {
 	if a == nil || a.Value == "" || wrong(a.Value) == "" {
 		return nil
 	}
 	return fmt.Errorf("%s.value: %q is not valid: %s", name, RedactSetting("text", string(a.Value)), wrong(a.Value))
 }
 
-// wordOf is like oneOf, but also recognizes a word in another case or with other
+// oneOfWithHint is like oneOf, but also recognizes a word in another case or with other
 // separators, such as Flink's EXACTLY_ONCE, and suggests the right spelling.
-func wordOf[T ~string](words ...T) func(T) string {
+func oneOfWithHint[T ~string](words ...T) func(T) string {
 	letters := strings.NewReplacer("-", "", "_", "", " ", "")
 	return func(v T) string {
 		i := slices.IndexFunc(words, func(w T) bool { return strings.EqualFold(letters.Replace(string(w)), letters.Replace(string(v))) })
@@ -50,9 +50,9 @@ func wordOf[T ~string](words ...T) func(T) string {
 
 var inDays = regexp.MustCompile(`^([1-9]\d{0,3}) ?d(?:ays?)?$`)
 
-// spanOf is like duration, but suggests hours for a value in days, for which Go has no
+// durationWithHint is like duration, but suggests hours for a value in days, for which Go has no
 // unit.
-func spanOf(v string) string {
+func durationWithHint(v string) string {
 	if m := inDays.FindStringSubmatch(v); m != nil {
 		days, _ := strconv.Atoi(m[1]) // four digits at most
 		return fmt.Sprintf("write %dh", 24*days)

@@ -24,7 +24,7 @@ var secretKeys = []string{
 // secret, such as sasl.oauthbearer.token.endpoint.url.
 var publicEndings = []string{"tokenendpointurl", "credentialssource", "class", "provider", "type"}
 
-var joints = strings.NewReplacer(".", "", "-", "", "_", "")
+var separatorRemover = strings.NewReplacer(".", "", "-", "", "_", "")
 
 // providerReference is what a ConfigProvider resolves in the worker:
 // ${provider:[path:]key} (org.apache.kafka.common.config.ConfigTransformer).
@@ -60,7 +60,7 @@ func hasUser(text string) bool { return RedactSetting("", text) != text }
 // IsSecretSetting reports whether a setting's name indicates a secret value. The name is
 // the only clue, because a Connect worker does not mark secret values.
 func IsSecretSetting(key string) bool {
-	key = joints.Replace(strings.ToLower(key))
+	key = separatorRemover.Replace(strings.ToLower(key))
 	for _, end := range publicEndings {
 		if strings.HasSuffix(key, end) {
 			return false

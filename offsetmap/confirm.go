@@ -41,8 +41,8 @@ const (
 	RenamedNames  TargetNames = "renamed"  // chosen for each topic (RegexRouter)
 )
 
-// open returns a finding for each item of the checklist that is not confirmed.
-func (a Attestations) open() []Finding {
+// unconfirmed returns a finding for each item of the checklist that is not confirmed.
+func (a Attestations) unconfirmed() []Finding {
 	var out blocks
 	c := a.Confirm
 	confirm(&out, "flink-versions", c.FlinkVersions, "the versions of Flink and its Kafka connector, and how those versions commit group offsets after a checkpoint", said)

@@ -233,10 +233,10 @@ func TestPlanAsEarlierNamesWhatItWrote(t *testing.T) {
 // that were added to the wave's topics since.
 func TestALaterPlanRequiresTheOffsetsThatTheEarlierWaveReached(t *testing.T) {
 	p := planOf(t)
-	stood := offsetsOf{
+	stored := offsetsOf{
 		tp("orders-0"): source(5000), tp("orders-1"): source(7), tp("orders-2"): noSource, tp("orders-3"): source(11), tp("pay-0"): source(4),
 	}
-	earlier := p.AsEarlier(stood)
+	earlier := p.AsEarlier(stored)
 	diff(t, offsetmap.EarlierPlan{Digest: p.Digest, Partitions: []offsetmap.EarlierPartition{
 		{TopicPartition: tp("orders-0"), Offset: source(5000), TopicID: p.Body.Rows[0].TopicID},
 		{TopicPartition: tp("orders-1"), Offset: source(7), TopicID: p.Body.Rows[0].TopicID},

@@ -40,7 +40,7 @@ func (p *Plan) AsEarlier(stored map[TopicPartition]SourceOffset) EarlierPlan {
 // the stored one is higher. It adds the stored partitions of e's topics that e does not have.
 func (e EarlierPlan) CameTo(stored map[TopicPartition]SourceOffset) EarlierPlan {
 	topics, named := map[string]TopicID{}, make(map[TopicPartition]bool, len(e.Partitions))
-	e.Partitions = copied(e.Partitions)
+	e.Partitions = cloneNonNil(e.Partitions)
 	for i, p := range e.Partitions {
 		topics[p.Topic], named[p.TopicPartition] = p.TopicID, true
 		if m := stored[p.TopicPartition]; m.Compare(p.Offset) > 0 {
@@ -60,7 +60,7 @@ func (e EarlierPlan) CameTo(stored map[TopicPartition]SourceOffset) EarlierPlan 
 // they are lower or absent, because offsets of different logs cannot be compared. The old
 // topic id is kept, so that [Standstill.Recheck] reports the recreation.
 func (e EarlierPlan) InLogs(stored map[TopicPartition]SourceOffset, now map[TopicPartition]Measured) EarlierPlan {
-	e.Partitions = copied(e.Partitions)
+	e.Partitions = cloneNonNil(e.Partitions)
 	for i, p := range e.Partitions {
 		if id := now[p.TopicPartition].TopicID; id != p.TopicID && id != (TopicID{}) && p.TopicID != (TopicID{}) {
 			e.Partitions[i].Offset = stored[p.TopicPartition]

@@ -21,7 +21,7 @@ const (
 	factKnown
 )
 
-var errNotLookedFor = errors.New("not checked")
+var errNotChecked = errors.New("not checked")
 
 // Known returns a fact with a value.
 func Known[T any](v T) Fact[T] { return Fact[T]{value: v, state: factKnown} }
@@ -44,7 +44,7 @@ func (f Fact[T]) Err() error {
 	case f.state != factUnknown:
 		return nil
 	case f.err == nil:
-		return errNotLookedFor
+		return errNotChecked
 	default:
 		return f.err
 	}

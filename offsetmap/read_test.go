@@ -401,19 +401,19 @@ func TestStrictDecodingCoversTheWholeText(t *testing.T) {
 	}
 }
 
-// nothingness reads anything and writes null.
-type nothingness struct{}
+// nullValue reads anything and writes null.
+type nullValue struct{}
 
-func (*nothingness) UnmarshalJSON([]byte) error  { return nil }
-func (nothingness) MarshalJSON() ([]byte, error) { return []byte("null"), nil }
+func (*nullValue) UnmarshalJSON([]byte) error  { return nil }
+func (nullValue) MarshalJSON() ([]byte, error) { return []byte("null"), nil }
 
 // A list that the type cannot hold completely is rejected.
 func TestAListThatIsNotHeldWholeIsRefused(t *testing.T) {
 	for text, v := range map[string]interface{ decode([]byte) error }{
 		`{"a":[1]}`:       &of[[2]int]{},
 		`{"a":[1,2,3]}`:   &of[[2]int]{},
-		`{"a":[]}`:        &of[nothingness]{},
-		`{"a":[1]}` + " ": &of[nothingness]{},
+		`{"a":[]}`:        &of[nullValue]{},
+		`{"a":[1]}` + " ": &of[nullValue]{},
 	} {
 		if err := v.decode([]byte(text)); err == nil || !strings.Contains(err.Error(), "a") {
 			t.Errorf("%s into %T: %v", text, v, err)

@@ -84,13 +84,13 @@ func (r *resolver) block(check, scope, format string, args ...any) {
 	r.find(Finding{Check: check, Severity: Block, Scope: scope, Acceptable: Never}, format, args...)
 }
 
-// unmade records a measurement that is missing or contradicts itself.
-func (r *resolver) unmade(check, scope, format string, args ...any) {
+// couldNotRun records a measurement that is missing or contradicts itself.
+func (r *resolver) couldNotRun(check, scope, format string, args ...any) {
 	r.find(Finding{Check: check, Severity: Block, Scope: scope, Acceptable: Never, Unmade: true}, format, args...)
 }
 
-// ask records that the row needs an acceptance, and reports whether the row has one.
-func (r *resolver) ask(row *Row, format string, args ...any) bool {
+// requireAcceptance records that the row needs an acceptance, and reports whether the row has one.
+func (r *resolver) requireAcceptance(row *Row, format string, args ...any) bool {
 	f, _ := row.needs()
 	r.find(f, format, args...)
 	return len(r.accepted.covering(f)) > 0
@@ -162,13 +162,13 @@ func (r *resolver) measured(m Measured) bool {
 		r.block("plan/partition-invalid", scope, "target topic: %v", err)
 	}
 	if m.TargetEnd.IsNone() {
-		r.unmade("target/end-unknown", scope, "could not read the end offset of target partition %s-%d", m.TargetTopic, m.Partition)
+		r.couldNotRun("target/end-unknown", scope, "could not read the end offset of target partition %s-%d", m.TargetTopic, m.Partition)
 	}
 	switch rg := m.Range; {
 	case rg.Start.IsNone() || rg.End.IsNone() || rg.Stable.IsNone():
-		r.unmade(checkRangeUnknown, scope, "log start %s, log end %s, last stable offset %s could not all be measured", rg.Start, rg.End, rg.Stable)
+		r.couldNotRun(checkRangeUnknown, scope, "log start %s, log end %s, last stable offset %s could not all be measured", rg.Start, rg.End, rg.Stable)
 	case rg.Start.Compare(rg.End) > 0 || rg.Start.Compare(rg.Stable) > 0:
-		r.unmade(checkRangeInconsistent, scope, "the log start %s is above the log end %s or the last stable offset %s: the offsets changed while they were read; try again", rg.Start, rg.End, rg.Stable)
+		r.couldNotRun(checkRangeInconsistent, scope, "the log start %s is above the log end %s or the last stable offset %s: the offsets changed while they were read; try again", rg.Start, rg.End, rg.Stable)
 	}
 	return len(r.findings) == before
 }
@@ -191,11 +191,11 @@ func (r *resolver) stored(row *Row) bool {
 	}
 	if n, _ := row.LogStart.Sub(c); n > 0 {
 		row.Rule, row.Next, row.Lost = RuleExpiredAccepted, row.LogStart, n
-		return r.ask(row, "the cutover offset C = %s is below the log start %s: %s expired and cannot be copied", c, row.LogStart, english.Phrase(n, "offset has", "offsets have"))
+		return r.requireAcceptance(row, "the cutover offset C = %s is below the log start %s: %s expired and cannot be copied", c, row.LogStart, english.Phrase(n, "offset has", "offsets have"))
 	}
 	if c.Compare(row.LastStable) > 0 {
 		if r.in.Isolation == ReadUncommitted {
-			return r.ask(row, "the cutover offset C = %s is above the last stable offset %s: the job copied records of a transaction that is still open", c, row.LastStable)
+			return r.requireAcceptance(row, "the cutover offset C = %s is above the last stable offset %s: the job copied records of a transaction that is still open", c, row.LastStable)
 		}
 		r.block(checkAboveStable, row.String(),
 			"the cutover offset C = %s is above the last stable offset %s, which a %s job cannot have passed", c, row.LastStable, r.in.Isolation)
@@ -220,7 +220,7 @@ func (r *resolver) marked(row *Row) bool {
 	case marker == Earliest:
 		row.Rule, row.Next = RuleEarliestAccepted, row.LogStart
 		r.expiredUnread(row)
-		return r.ask(row, "the job was set to start at the earliest offset and had read nothing; an earlier run may already have copied records between the log start %s and the log end %s", row.LogStart, row.LogEnd)
+		return r.requireAcceptance(row, "the job was set to start at the earliest offset and had read nothing; an earlier run may already have copied records between the log start %s and the log end %s", row.LogStart, row.LogEnd)
 	default:
 		r.block("source/unread", row.String(),
 			"the split has the marker %q instead of an offset, but the partition has records (log start %s, log end %s)", marker, row.LogStart, row.LogEnd)
@@ -240,7 +240,7 @@ func (r *resolver) unnamed(row *Row) bool {
 	if row.Found != nil {
 		what = fmt.Sprintf("only the enumerator knows the partition (%s)", row.Found.State)
 	}
-	return r.ask(row, "%s; log start %s, log end %s; copying would begin at the log start", what, row.LogStart, row.LogEnd)
+	return r.requireAcceptance(row, "%s; log start %s, log end %s; copying would begin at the log start", what, row.LogStart, row.LogEnd)
 }
 
 // expiredUnread warns if the log start is above 0. There is no way to know whether the

@@ -96,14 +96,14 @@ func (p *Plan) Reverse(now Return) ([]Reverse, []Finding) {
 	planned, topics := make(map[TopicPartition]bool, len(p.Body.Rows)), now.selectedTopics()
 	for _, row := range p.Body.Rows {
 		planned[row.TopicPartition], topics[row.Topic] = true, row.TopicID
-		r.lead(begun{
+		r.rollbackOffset(stateAtResume{
 			TopicPartition: row.TopicPartition, id: row.TopicID, logEnd: row.LogEnd,
 			next: row.Next, wrote: row.Write.Result(), end: now.Ends[row.TopicPartition],
 		})
 	}
 	for tp := range now.Measured {
 		if id, ours := topics[tp.Topic]; ours && !planned[tp] {
-			r.lead(begun{TopicPartition: tp, id: id, logEnd: offset0, next: offset0, end: offset0, added: true})
+			r.rollbackOffset(stateAtResume{TopicPartition: tp, id: id, logEnd: offset0, next: offset0, end: offset0, added: true})
 		}
 	}
 	earlier := map[string]bool{} // partitions added to these topics belong to their own wave
@@ -116,19 +116,19 @@ func (p *Plan) Reverse(now Return) ([]Reverse, []Finding) {
 		switch {
 		case !ours && earlier[d.Topic]:
 		case !ours:
-			r.ask(checkUnplanned, d.TopicPartition.String(), ByScope, "%s; the topic is not in the plan, so the rollback does not include it", d)
+			r.requireAcceptance(checkUnplanned, d.TopicPartition.String(), ByScope, "%s; the topic is not in the plan, so the rollback does not include it", d)
 		case !measured:
 			r.block(checkPartitionMissing, d.TopicPartition.String(), "%s, and the source has no such partition", d)
 		}
 	}
-	if now.Unrecorded && r.ran {
-		r.ask("rollback/start-unrecorded", p.Body.Connector.Name, Exact, "the journal has no start of the plan, but Connect's offsets are above the plan's: the connector was started manually or by another plan, perhaps not at the cutover offset, so records before the rollback offset may never have been copied")
+	if now.Unrecorded && r.hasRun {
+		r.requireAcceptance("rollback/start-unrecorded", p.Body.Connector.Name, Exact, "the journal has no start of the plan, but Connect's offsets are above the plan's: the connector was started manually or by another plan, perhaps not at the cutover offset, so records before the rollback offset may never have been copied")
 	}
 	if now.Overtaken {
-		r.ask("rollback/overtaken", p.Body.Connector.Name, Exact, "another client changed the offsets before the connector was resumed, so it may not have started at the cutover offset: records before the rollback offset may never have been copied")
+		r.requireAcceptance("rollback/overtaken", p.Body.Connector.Name, Exact, "another client changed the offsets before the connector was resumed, so it may not have started at the cutover offset: records before the rollback offset may never have been copied")
 	}
 	if now.ProofFailed {
-		r.ask("rollback/proof-failed", p.Body.Connector.Name, Exact, "a proof of the plan failed: resuming at the rollback offset does not repair earlier records that are missing or wrong on the target")
+		r.requireAcceptance("rollback/proof-failed", p.Body.Connector.Name, Exact, "a proof of the plan failed: resuming at the rollback offset does not repair earlier records that are missing or wrong on the target")
 	}
 	findings := Accept(r.findings, now.Acceptances)
 	if Blocked(findings) != nil {
@@ -153,8 +153,8 @@ func (now Return) selectedTopics() map[string]TopicID {
 	return out
 }
 
-// begun is the state of one partition when the connector was first resumed.
-type begun struct {
+// stateAtResume is the state of one partition when the connector was first resumed.
+type stateAtResume struct {
 	TopicPartition
 	id     TopicID
 	logEnd NextOffset
@@ -166,7 +166,7 @@ type begun struct {
 
 type reverser struct {
 	now      Return
-	ran      bool // Connect holds an offset above the plan's
+	hasRun   bool // Connect holds an offset above the plan's
 	rows     []Reverse
 	findings []Finding
 }
@@ -175,25 +175,25 @@ func (r *reverser) block(check, scope, format string, args ...any) {
 	r.findings = append(r.findings, Finding{Check: check, Severity: Block, Scope: scope, Detail: fmt.Sprintf(format, args...), Acceptable: Never})
 }
 
-func (r *reverser) unmade(check, scope, format string, args ...any) {
+func (r *reverser) couldNotRun(check, scope, format string, args ...any) {
 	r.block(check, scope, format, args...)
 	r.findings[len(r.findings)-1].Unmade = true
 }
 
-func (r *reverser) ask(check, scope string, a Acceptable, format string, args ...any) {
+func (r *reverser) requireAcceptance(check, scope string, a Acceptable, format string, args ...any) {
 	r.block(check, scope, format, args...)
 	r.findings[len(r.findings)-1].Acceptable = a
 }
 
-// lead computes the rollback offset of one partition, if a run that began at b can explain
+// rollbackOffset computes the rollback offset of one partition, if a run that began at b can explain
 // the stored and measured offsets.
-func (r *reverser) lead(b begun) {
+func (r *reverser) rollbackOffset(b stateAtResume) {
 	scope, m := b.String(), r.now.Stored[b.TopicPartition]
 	now, there := r.now.Measured[b.TopicPartition]
-	stood, noted := r.now.CameTo[b.TopicPartition]
+	progress, noted := r.now.CameTo[b.TopicPartition]
 	log := now.Range
 	next := b.next
-	r.ran = r.ran || m.Compare(b.wrote) > 0
+	r.hasRun = r.hasRun || m.Compare(b.wrote) > 0
 	if !m.IsNone() {
 		next = m.Next()
 	}
@@ -205,9 +205,9 @@ func (r *reverser) lead(b begun) {
 	case now.TopicID != b.id:
 		r.block(checkRecreated, scope, "the topic was recreated: its id is %s, but the plan has %s, and the old offsets are not valid in the new topic", now.TopicID, b.id)
 	case log.Start.IsNone() || log.End.IsNone():
-		r.unmade(checkRangeUnknown, scope, "log start %s and log end %s could not both be measured", log.Start, log.End)
+		r.couldNotRun(checkRangeUnknown, scope, "log start %s and log end %s could not both be measured", log.Start, log.End)
 	case log.Start.Compare(log.End) > 0:
-		r.unmade(checkRangeInconsistent, scope, "the log start %s is above the log end %s: the offsets changed while they were read; try again", log.Start, log.End)
+		r.couldNotRun(checkRangeInconsistent, scope, "the log start %s is above the log end %s: the offsets changed while they were read; try again", log.Start, log.End)
 	case log.End.Compare(b.logEnd) < 0:
 		r.block(checkTruncated, scope, "the log end is %s, but was %s when the plan was made: the log was truncated, so offsets up to the Connect offset %s may now hold different records", log.End, b.logEnd, m)
 	case m.IsNone() && !b.wrote.IsNone():
@@ -215,25 +215,25 @@ func (r *reverser) lead(b begun) {
 	case m.Compare(b.wrote) < 0:
 		r.block("rollback/offset-below-plan", scope, "the Connect offset %s is below the plan's %s: the offset was rewound later", m, b.wrote)
 	case m != b.wrote && (now.TargetEnd.IsNone() || b.end.IsNone()):
-		r.unmade("rollback/target-unknown", scope, "cannot tell whether anything was copied: the target end offset was %s before the start, and is %s now", b.end, now.TargetEnd)
+		r.couldNotRun("rollback/target-unknown", scope, "cannot tell whether anything was copied: the target end offset was %s before the start, and is %s now", b.end, now.TargetEnd)
 	case m != b.wrote && now.TargetEnd.Compare(b.end) <= 0:
 		r.block("rollback/offset-without-records", scope, "the Connect offset moved from %s to %s, but the target end offset was %s before the start, and is %s now: the offset was set manually, or the copied records are gone", b.wrote, m, b.end, now.TargetEnd)
 	case next.IsNone() || next.Compare(log.End) > 0:
 		r.block("rollback/offset-beyond-end", scope, "the Connect offset M = %s points beyond the log end %s: the offset was set manually, or the log was truncated", m, log.End)
-	case noted && now.TargetEnd == stood.TargetEnd && m.Compare(stood.Offset) > 0:
-		r.block("rollback/offset-without-records", scope, "the Connect offset moved from %s to %s after the connector stopped, but the target end offset is still %s: the records in between were never copied", stood.Offset, m, now.TargetEnd)
+	case noted && now.TargetEnd == progress.TargetEnd && m.Compare(progress.Offset) > 0:
+		r.block("rollback/offset-without-records", scope, "the Connect offset moved from %s to %s after the connector stopped, but the target end offset is still %s: the records in between were never copied", progress.Offset, m, now.TargetEnd)
 	default:
 		r.row(b, next, m, log)
 	}
 }
 
 // row records the rollback offset. If next has expired, it uses the log start.
-func (r *reverser) row(b begun, next NextOffset, m SourceOffset, log Range) {
+func (r *reverser) row(b stateAtResume, next NextOffset, m SourceOffset, log Range) {
 	row := Reverse{TopicPartition: b.TopicPartition, TopicID: b.id, Next: next, Stored: m, Added: b.added}
 	row.Copied, _ = next.Sub(b.next)
 	if n, _ := log.Start.Sub(next); n > 0 {
 		row.Next, row.Lost = log.Start, n
-		r.ask("rollback/offset-expired", fmt.Sprintf("%s:%d", b, n), Exact,
+		r.requireAcceptance("rollback/offset-expired", fmt.Sprintf("%s:%d", b, n), Exact,
 			"the rollback offset %s is below the log start %s: %s expired, and Connect has no record that %s copied",
 			next, log.Start, english.Phrase(n, "offset has", "offsets have"), english.Agree(n, "it was", "they were"))
 	}

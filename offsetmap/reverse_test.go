@@ -9,9 +9,9 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// ran returns the cluster state after MirrorMaker 2 has copied orders-0 from 1000 to 1999,
+// hasRun returns the cluster state after MirrorMaker 2 has copied orders-0 from 1000 to 1999,
 // orders-1 from 0 to 9, and nothing from orders-2, which was at C = 1.
-func ran() offsetmap.Return {
+func hasRun() offsetmap.Return {
 	now := offsetmap.Return{
 		Stored:   offsetsOf{tp("orders-0"): source(1999), tp("orders-1"): source(9), tp("orders-2"): source(0)},
 		Measured: map[offsetmap.TopicPartition]offsetmap.Measured{},
@@ -37,7 +37,7 @@ func set(now offsetmap.Return, name string, change func(*offsetmap.Measured)) {
 	now.Measured[tp(name)] = m
 }
 
-func back(name string, c int64, m offsetmap.SourceOffset, copied, lost int64) offsetmap.Reverse {
+func reverseRow(name string, c int64, m offsetmap.SourceOffset, copied, lost int64) offsetmap.Reverse {
 	return offsetmap.Reverse{TopicPartition: tp(name), TopicID: ordersID, Next: next(c), Stored: m, Copied: copied, Lost: lost}
 }
 
@@ -55,17 +55,17 @@ func TestReverse(t *testing.T) {
 	atLog := func(name string, start, end int64) func(now) {
 		return func(n now) { set(*n, name, func(m *offsetmap.Measured) { m.Range = log(start, end) }) }
 	}
-	stood := func(m, end int64) func(now) {
+	stoppedAt := func(m, end int64) func(now) {
 		return func(n now) {
 			n.CameTo = map[offsetmap.TopicPartition]offsetmap.CameTo{tp("orders-0"): {Offset: source(m), TargetEnd: next(end)}}
 		}
 	}
 	addedRow := func(c int64, m offsetmap.SourceOffset, copied, lost int64) offsetmap.Reverse {
-		r := back("orders-3", c, m, copied, lost)
+		r := reverseRow("orders-3", c, m, copied, lost)
 		r.Added = true
 		return r
 	}
-	zero, one, two := back("orders-0", 2000, source(1999), 1000, 0), back("orders-1", 10, source(9), 10, 0), back("orders-2", 1, source(0), 0, 0)
+	zero, one, two := reverseRow("orders-0", 2000, source(1999), 1000, 0), reverseRow("orders-1", 10, source(9), 10, 0), reverseRow("orders-2", 1, source(0), 0, 0)
 	for _, c := range []struct {
 		name     string
 		change   func(now)
@@ -76,10 +76,10 @@ func TestReverse(t *testing.T) {
 		{"nothing copied", func(n now) {
 			n.Stored[tp("orders-0")] = source(999)
 			n.Ends[tp("orders-0")] = next(1100)
-		}, []offsetmap.Reverse{back("orders-0", 1000, source(999), 0, 0), one, two}, nil},
-		{"copied, but not committed", func(n now) { n.Stored[tp("orders-0")] = source(999) }, []offsetmap.Reverse{back("orders-0", 1000, source(999), 0, 0), one, two}, nil},
-		{"cleared and absent", func(n now) { delete(n.Stored, tp("orders-1")) }, []offsetmap.Reverse{zero, back("orders-1", 0, noSource, 0, 0), two}, nil},
-		{"cleared and a tombstone", func(n now) { n.Stored[tp("orders-1")] = noSource }, []offsetmap.Reverse{zero, back("orders-1", 0, noSource, 0, 0), two}, nil},
+		}, []offsetmap.Reverse{reverseRow("orders-0", 1000, source(999), 0, 0), one, two}, nil},
+		{"copied, but not committed", func(n now) { n.Stored[tp("orders-0")] = source(999) }, []offsetmap.Reverse{reverseRow("orders-0", 1000, source(999), 0, 0), one, two}, nil},
+		{"cleared and absent", func(n now) { delete(n.Stored, tp("orders-1")) }, []offsetmap.Reverse{zero, reverseRow("orders-1", 0, noSource, 0, 0), two}, nil},
+		{"cleared and a tombstone", func(n now) { n.Stored[tp("orders-1")] = noSource }, []offsetmap.Reverse{zero, reverseRow("orders-1", 0, noSource, 0, 0), two}, nil},
 		{"cleared, absent, expired", func(n now) {
 			delete(n.Stored, tp("orders-1"))
 			set(*n, "orders-1", func(m *offsetmap.Measured) { m.Range = log(4, 80) })
@@ -88,7 +88,7 @@ func TestReverse(t *testing.T) {
 			delete(n.Stored, tp("orders-1"))
 			set(*n, "orders-1", func(m *offsetmap.Measured) { m.Range = log(4, 80) })
 			n.Acceptances = []offsetmap.Acceptance{accept("rollback/offset-expired", "orders-1:4")}
-		}, []offsetmap.Reverse{zero, back("orders-1", 4, noSource, 0, 4), two}, []string{"warn rollback/offset-expired orders-1:4 exact accepted by ana"}},
+		}, []offsetmap.Reverse{zero, reverseRow("orders-1", 4, noSource, 0, 4), two}, []string{"warn rollback/offset-expired orders-1:4 exact accepted by ana"}},
 		{"absent without a clear", func(n now) { delete(n.Stored, tp("orders-0")) }, nil, []string{"block rollback/offset-absent orders-0 never"}},
 		{"below the plan", func(n now) { n.Stored[tp("orders-0")] = source(998) }, nil, []string{"block rollback/offset-below-plan orders-0 never"}},
 
@@ -113,9 +113,9 @@ func TestReverse(t *testing.T) {
 		{"below the log start, accepted", func(n now) {
 			set(*n, "orders-0", func(m *offsetmap.Measured) { m.Range = log(2300, 5000) })
 			n.Acceptances = []offsetmap.Acceptance{accept("rollback/offset-expired", "orders-0:300")}
-		}, []offsetmap.Reverse{back("orders-0", 2300, source(1999), 1000, 300), one, two}, []string{"warn rollback/offset-expired orders-0:300 exact accepted by ana"}},
+		}, []offsetmap.Reverse{reverseRow("orders-0", 2300, source(1999), 1000, 300), one, two}, []string{"warn rollback/offset-expired orders-0:300 exact accepted by ana"}},
 		{"at the log end", func(n now) { set(*n, "orders-0", func(m *offsetmap.Measured) { m.Range = log(900, 2000) }) }, []offsetmap.Reverse{zero, one, two}, nil},
-		{"at the log end, which grew", func(n now) { n.Stored[tp("orders-0")] = source(4999) }, []offsetmap.Reverse{back("orders-0", 5000, source(4999), 4000, 0), one, two}, nil},
+		{"at the log end, which grew", func(n now) { n.Stored[tp("orders-0")] = source(4999) }, []offsetmap.Reverse{reverseRow("orders-0", 5000, source(4999), 4000, 0), one, two}, nil},
 		{"beyond the log end", func(n now) { n.Stored[tp("orders-0")] = source(5000) }, nil, []string{"block rollback/offset-beyond-end orders-0 never"}},
 		{"the log was cut", atLog("orders-0", 900, 1999), nil, []string{"block source/log-truncated orders-0 never"}},
 		{"the log was cut above M + 1", func(n now) {
@@ -135,9 +135,9 @@ func TestReverse(t *testing.T) {
 			n.Acceptances = []offsetmap.Acceptance{accept("rollback/overtaken", "*")}
 		}, nil, []string{"block rollback/overtaken orders-mirror exact", "warn plan/acceptance-unused * never"}},
 
-		{"raised since it stood still", stood(1998, 1100), nil, []string{"block rollback/offset-without-records orders-0 never"}},
-		{"copied on since it stood still", stood(1998, 1099), []offsetmap.Reverse{zero, one, two}, nil},
-		{"where it stood still", stood(1999, 1100), []offsetmap.Reverse{zero, one, two}, nil},
+		{"raised since it stood still", stoppedAt(1998, 1100), nil, []string{"block rollback/offset-without-records orders-0 never"}},
+		{"copied on since it stood still", stoppedAt(1998, 1099), []offsetmap.Reverse{zero, one, two}, nil},
+		{"where it stood still", stoppedAt(1999, 1100), []offsetmap.Reverse{zero, one, two}, nil},
 		{"no start is recorded", func(n now) { n.Unrecorded = true }, nil, []string{"block rollback/start-unrecorded orders-mirror exact"}},
 		{"no start is recorded, not accepted by *", func(n now) {
 			n.Unrecorded = true
@@ -147,7 +147,7 @@ func TestReverse(t *testing.T) {
 			n.Unrecorded = true
 			n.Stored[tp("orders-0")] = source(999)
 			delete(n.Stored, tp("orders-1"))
-		}, []offsetmap.Reverse{back("orders-0", 1000, source(999), 0, 0), back("orders-1", 0, noSource, 0, 0), two}, nil},
+		}, []offsetmap.Reverse{reverseRow("orders-0", 1000, source(999), 0, 0), reverseRow("orders-1", 0, noSource, 0, 0), two}, nil},
 		{"no start is recorded, accepted", func(n now) {
 			n.Unrecorded = true
 			n.Acceptances = []offsetmap.Acceptance{accept("rollback/start-unrecorded", "orders-mirror")}
@@ -221,7 +221,7 @@ func TestReverse(t *testing.T) {
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			n := ran()
+			n := hasRun()
 			c.change(&n)
 			before := maps.Clone(n.Stored)
 			rows, findings := planOf(t).Reverse(n)
@@ -239,7 +239,7 @@ func TestReverse(t *testing.T) {
 func TestReverseLeavesEarlierWavesAlone(t *testing.T) {
 	b := planOf(t).Body
 	b.Earlier = []offsetmap.EarlierPlan{wave("pay-0")}
-	n := ran()
+	n := hasRun()
 	n.Stored[tp("pay-0")], n.Stored[tp("pay-1")] = source(50), source(3) // the latter was added since
 	rows, findings := seal(t, b).Reverse(n)
 	if len(rows) != 3 || len(findings) != 0 {
@@ -248,7 +248,7 @@ func TestReverseLeavesEarlierWavesAlone(t *testing.T) {
 }
 
 func TestReverseKeepsTheOrderOfPartitions(t *testing.T) {
-	n := ran()
+	n := hasRun()
 	for _, name := range []string{"orders-10", "orders-3"} {
 		n.Measured[tp(name)] = measured(name, log(0, 0))
 	}

@@ -89,7 +89,7 @@ func (r Row) problems() []string {
 	case r.Origin == FromGroup && (r.Found.Next != r.Group || r.Group.IsNone()):
 		bad("origin %q, but the position found, %s, is not the group's offset, %s", r.Origin, r.Found.Next, r.Group)
 	}
-	if !r.follows() {
+	if !r.obeysRule() {
 		bad("the cutover offset C = %s does not follow from the position found under rule %s", r.Next, r.Rule)
 	}
 	if r.Lost != r.gap() {
@@ -110,8 +110,8 @@ func (r Row) gap() int64 {
 	return n
 }
 
-// follows reports whether C obeys the row's rule.
-func (r Row) follows() bool {
+// obeysRule reports whether C obeys the row's rule.
+func (r Row) obeysRule() bool {
 	stored := !r.unread() && !r.Found.Next.IsNone()
 	marked := !r.unread() && r.Found.Next.IsNone()
 	switch r.Rule {

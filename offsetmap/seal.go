@@ -39,24 +39,24 @@ func Seal(body Body) (*Plan, error) {
 
 // normalize copies the body's slices, and gives empty slices and times one form.
 func normalize(b *Body) {
-	b.Acceptances = copied(b.Acceptances)
-	b.Findings = copied(b.Findings)
-	b.Earlier = copied(b.Earlier)
+	b.Acceptances = cloneNonNil(b.Acceptances)
+	b.Findings = cloneNonNil(b.Findings)
+	b.Earlier = cloneNonNil(b.Earlier)
 	for i := range b.Earlier {
-		b.Earlier[i].Partitions = copied(b.Earlier[i].Partitions)
+		b.Earlier[i].Partitions = cloneNonNil(b.Earlier[i].Partitions)
 	}
-	b.Rows = copied(b.Rows)
+	b.Rows = cloneNonNil(b.Rows)
 	b.Connector.ActiveTopics = slices.Clone(b.Connector.ActiveTopics) // null (not tracked) differs from an empty list
 	if b.Savepoint != nil {
 		s := *b.Savepoint
-		s.Files = copied(s.Files)
+		s.Files = cloneNonNil(s.Files)
 		b.Savepoint = &s
 	}
 	b.CreatedAt, b.ExpiresAt = At(b.CreatedAt.Time), At(b.ExpiresAt.Time)
 }
 
-// copied returns a copy that is never nil, since nil would become null.
-func copied[T any](list []T) []T { return append(make([]T, 0, len(list)), list...) }
+// cloneNonNil returns a copy that is never nil, since nil would become null.
+func cloneNonNil[T any](list []T) []T { return append(make([]T, 0, len(list)), list...) }
 
 // digest returns the Digest of the body's JSON. It encodes one row at a time to save
 // memory.

@@ -15,8 +15,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// mostErrors limits how many invalid lines an error lists.
-const mostErrors = 10
+// maxErrors limits how many invalid lines an error lists.
+const maxErrors = 10
 
 // harmless matches the lines that are neither rows nor errors: Excel's declaration of the
 // separator, and the notice that kafka-consumer-groups.sh --describe prints above its table.
@@ -50,7 +50,7 @@ func readExport(text string) (map[string]*exported, error) {
 		if err == nil {
 			continue
 		}
-		if len(errs) == mostErrors {
+		if len(errs) == maxErrors {
 			errs = append(errs, fmt.Errorf("line %d is also invalid, and later lines were not checked", line))
 			break
 		}

@@ -42,8 +42,8 @@ type permit struct {
 	bare bool
 }
 
-func (p permit) always() bool { return len(p.refused) == 0 }
-func (p permit) never() bool  { return len(p.allowed) == 0 }
+func (p permit) allowedFromAllHosts() bool { return len(p.refused) == 0 }
+func (p permit) refusedFromAllHosts() bool { return len(p.allowed) == 0 }
 
 // acls indexes a cluster's ACLs the way its brokers look them up.
 type acls struct {
@@ -194,7 +194,7 @@ var (
 	targetAdmin    = clientOf{what: "the target admin client", client: mm2config.TargetAdmin}
 	targetProducer = clientOf{what: "the producer of offset-syncs", client: mm2config.TargetSyncsProducer}
 	dataProducer   = clientOf{what: "the data producer", client: mm2config.DataProducer, worker: true}
-	theWorker      = clientOf{what: "the worker", worker: true}
+	workerClient   = clientOf{what: "the worker", worker: true}
 )
 
 // setting returns a client setting and its key. The key is empty if the setting is not set
@@ -206,7 +206,7 @@ func (of clientOf) setting(s mm2config.Settings, name string) (value, key string
 	return "", ""
 }
 
-var errWorkersOwn = errors.New("its principal is set in the worker's config file, which no API shows")
+var errWorkerPrincipal = errors.New("its principal is set in the worker's config file, which no API shows")
 
 // identify derives a client's principal from the connector's config
 // (DefaultKafkaPrincipalBuilder), and returns the key that it came from.
@@ -216,7 +216,7 @@ func (of clientOf) identify(s mm2config.Settings) (principal, from string, err e
 	line, jaasKey := of.setting(s, "sasl.jaas.config")
 	switch {
 	case of.worker && protocolKey == "" && jaasKey == "":
-		return "", "", errWorkersOwn
+		return "", "", errWorkerPrincipal
 	case mm2config.Reference(protocol) != "" || mm2config.Reference(mechanism) != "":
 		return "", "", fmt.Errorf("%s or %s refers to a config provider, which only the worker resolves", protocolKey, mechanismKey)
 	case !of.worker && protocolKey == "", strings.EqualFold(protocol, "PLAINTEXT"):
@@ -224,7 +224,7 @@ func (of clientOf) identify(s mm2config.Settings) (principal, from string, err e
 	case strings.EqualFold(protocol, "SSL"):
 		return "", "", fmt.Errorf("%s is SSL, so the principal comes from the client certificate", protocolKey)
 	case jaasKey == "" && of.worker:
-		return "", "", errWorkersOwn
+		return "", "", errWorkerPrincipal
 	case jaasKey == "":
 		return "", "", fmt.Errorf("%s is %s, but sasl.jaas.config is not set", protocolKey, protocol)
 	}
@@ -244,9 +244,9 @@ func (of clientOf) identify(s mm2config.Settings) (principal, from string, err e
 	return "User:" + user, jaasKey, nil
 }
 
-// provided matches a config provider reference (ConfigTransformer.DEFAULT_PATTERN). The
+// providerReference matches a config provider reference (ConfigTransformer.DEFAULT_PATTERN). The
 // worker replaces it before the JAAS config is parsed, so it may be unquoted.
-var provided = regexp.MustCompile(`\$\{[^}]*:[^}]*\}`)
+var providerReference = regexp.MustCompile(`\$\{[^}]*:[^}]*\}`)
 
 // jaasUser returns the user name in a PLAIN or SCRAM JAAS config (JaasConfig). Its errors
 // never quote the config.
@@ -255,7 +255,7 @@ func jaasUser(line string) (string, error) {
 		return "", errors.New("its value is redacted")
 	}
 	const standIn = "$_$" // a placeholder, padded to the reference's length because errors give character positions
-	login, err := jaas.Parse(provided.ReplaceAllStringFunc(line, func(ref string) string {
+	login, err := jaas.Parse(providerReference.ReplaceAllStringFunc(line, func(ref string) string {
 		return standIn + strings.Repeat("_", len(ref)-len(standIn))
 	}))
 	switch user := login.Options["username"]; {

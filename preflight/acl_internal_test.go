@@ -126,7 +126,7 @@ func TestACLsPermitAsOneByOneForEveryHost(t *testing.T) {
 				t.Fatalf("from %s it is %t, want %t: %+v", host, got, want, p)
 			}
 		}
-		if p.never() && p.deny != nil && p.deny.Permission != deny {
+		if p.refusedFromAllHosts() && p.deny != nil && p.deny.Permission != deny {
 			t.Fatalf("%+v denies", p.deny)
 		}
 	})
@@ -165,7 +165,7 @@ func TestWhoAClientIsComesFromItsConfig(t *testing.T) {
 		"a producer with a line":         {dataProducer, map[string]string{"producer.override.sasl.jaas.config": jaas + plain}, "User:mm2"},
 		"a producer with a protocol":     {dataProducer, map[string]string{"producer.override.security.protocol": "SASL_SSL"}, "no API shows"},
 		"a producer without a login":     {dataProducer, map[string]string{"producer.override.security.protocol": "PLAINTEXT"}, "User:ANONYMOUS"},
-		"the worker":                     {theWorker, map[string]string{"security.protocol": "PLAINTEXT"}, "no API shows"},
+		"the worker":                     {workerClient, map[string]string{"security.protocol": "PLAINTEXT"}, "no API shows"},
 		"a name with what a shell takes": {targetAdmin, map[string]string{"admin.security.protocol": "SASL_SSL", "admin.sasl.mechanism": "PLAIN", "admin.sasl.jaas.config": jaas + `username="$(id)";`}, "User:$(id)"},
 	} {
 		principal, _, err := c.of.identify(mm2config.Settings{Config: c.config})

@@ -22,8 +22,8 @@ func stepChecks() []Check {
 		stored  = "GET /connectors/NAME/offsets, compared with the plan"
 		back    = "Connect's offsets and the target's end offsets after the connector was stopped, compared with the plan"
 	)
-	step := func(id, title string, a offsetmap.Acceptable, looks, why, remedy string) Check {
-		return Check{ID: id, Title: title, Severity: offsetmap.Block, Acceptable: a, Looks: looks, Why: why, Remedy: remedy}
+	step := func(id, title string, a offsetmap.Acceptable, examines, why, remedy string) Check {
+		return Check{ID: id, Title: title, Severity: offsetmap.Block, Acceptable: a, Looks: examines, Why: why, Remedy: remedy}
 	}
 	return slices.Concat(groupChecks(step), restoreChecks(step), waveChecks(step), []Check{
 		{
@@ -75,16 +75,16 @@ func stepChecks() []Check {
 			"An unknown step is a bug in this program.", "Report the bug, and include the command that you ran."),
 		step("start/overtaken", "The connector's offsets and config did not change between the final check and the resume", never, "GET /connectors/NAME and /connectors/NAME/offsets after the resume. If an offset is higher than at the final check, also whether the target has the records up to that offset",
 			"A person, or a program with a separate journal, changed the connector's offsets or config between the final check and the resume. Records may have been skipped or duplicated.",
-			"Stop the connector now: `flinkmm2 -f <MIGRATION> rollback`. "+backToC+" Find out who made the change, and make everyone use the same journal (state.dir)."),
+			"Stop the connector now: `flinkmm2 -f <MIGRATION> rollback`. "+rollBackToCRemedy+" Find out who made the change, and make everyone use the same journal (state.dir)."),
 		step("rollback/overtaken", "The connector started at the cutover offset", offsetmap.Exact, "the journal's record of the start. The scope is the connector",
 			"The connector started at another offset, so its current offset does not show that all earlier records were copied. If Flink resumes at the rollback offset, the skipped records are never copied.",
-			backToC+" If you know that no record before the rollback offset was skipped, for example from a proof by `flinkmm2 -f <MIGRATION> watch`, roll back with an acceptance of rollback/overtaken for <CONNECTOR> (under accept: check, scope, by, reason)."),
+			rollBackToCRemedy+" If you know that no record before the rollback offset was skipped, for example from a proof by `flinkmm2 -f <MIGRATION> watch`, roll back with an acceptance of rollback/overtaken for <CONNECTOR> (under accept: check, scope, by, reason)."),
 		step("rollback/proof-failed", "No proof of the plan has failed", offsetmap.Exact, "the proof results in the journal. The scope is the connector",
 			"Connect's offset has passed records that are missing or altered on the target. A job that resumes at the rollback offset never copies those records.",
-			"Run `flinkmm2 -f <MIGRATION> watch` again: a complete proof replaces the failed one. If the proof still fails, do not use the rollback offsets. "+backToC+" If the records that the proof names were repaired or are not needed, roll back with an acceptance of rollback/proof-failed for <CONNECTOR> (under accept: check, scope, by, reason)."),
+			"Run `flinkmm2 -f <MIGRATION> watch` again: a complete proof replaces the failed one. If the proof still fails, do not use the rollback offsets. "+rollBackToCRemedy+" If the records that the proof names were repaired or are not needed, roll back with an acceptance of rollback/proof-failed for <CONNECTOR> (under accept: check, scope, by, reason)."),
 		step("rollback/start-unrecorded", "The journal records the start of the plan", offsetmap.Exact, "the migration's journal, and GET /connectors/NAME/offsets compared with the plan. The scope is the connector",
 			"The offsets have changed, but this journal records no start. They were changed manually, or by another plan with a separate journal. The records between this plan's cutover offset and the connector's actual starting offset may never have been copied.",
-			"Find out who started the connector. If another plan did, roll back that plan with its own journal (state.dir). If this plan's journal is lost, do not use the rollback offsets. "+backToC+" If you know that the connector started from this plan's offsets, roll back with an acceptance of rollback/start-unrecorded for <CONNECTOR> (under accept: check, scope, by, reason)."),
+			"Find out who started the connector. If another plan did, roll back that plan with its own journal (state.dir). If this plan's journal is lost, do not use the rollback offsets. "+rollBackToCRemedy+" If you know that the connector started from this plan's offsets, roll back with an acceptance of rollback/start-unrecorded for <CONNECTOR> (under accept: check, scope, by, reason)."),
 		step("rollback/offset-absent", "Connect still has an offset for each partition that the plan wrote", never, back,
 			"The offset was cleared. Without it, there is no record of how far the partition was copied, and the rollback offset cannot be computed.",
 			"Find out who cleared the offset, and compare the last target records with the source to find the last copied offset. Write that offset while the connector is STOPPED: "+patch(mirrorPartition, `{"offset":<M>}`)+". Then roll back again."),
@@ -109,13 +109,13 @@ func stepChecks() []Check {
 	})
 }
 
-// backToC is the remedy when C' cannot be trusted. Only a plan made from a savepoint has an
+// rollBackToCRemedy is the remedy when C' cannot be trusted. Only a plan made from a savepoint has an
 // old savepoint to restore.
-const backToC = "Resume the old job at the cutover offsets, which copies everything since the cutover again. For a plan made from a consumer group or a previous replicator other than Flink, leave the connector STOPPED and start the old job from its own offsets, which are unchanged. Only for a plan made from a savepoint, run `flinkmm2 -f <MIGRATION> rollback --form old-savepoint`."
+const rollBackToCRemedy = "Resume the old job at the cutover offsets, which copies everything since the cutover again. For a plan made from a consumer group or a previous replicator other than Flink, leave the connector STOPPED and start the old job from its own offsets, which are unchanged. Only for a plan made from a savepoint, run `flinkmm2 -f <MIGRATION> rollback --form old-savepoint`."
 
 // groupChecks describes the findings of returning the rollback offsets to Flink, for example
 // by committing them to a consumer group.
-func groupChecks(step func(id, title string, a offsetmap.Acceptable, looks, why, remedy string) Check) []Check {
+func groupChecks(step func(id, title string, a offsetmap.Acceptable, examines, why, remedy string) Check) []Check {
 	const (
 		never, exact = offsetmap.Never, offsetmap.Exact
 
@@ -167,10 +167,10 @@ func groupChecks(step func(id, title string, a offsetmap.Acceptable, looks, why,
 	}
 }
 
-// endsMayMove returns a target/ends-moved finding for every partition, if the input has any
+// endsMovedFindings returns a target/ends-moved finding for every partition, if the input has any
 // acceptance of that check. Only later steps report the check, so planning needs these
 // findings to tell which of the acceptances are unused.
-func (c *Case) endsMayMove() []offsetmap.Finding {
+func (c *Case) endsMovedFindings() []offsetmap.Finding {
 	of := func(a offsetmap.Acceptance) bool { return a.Check == checkEndsMoved }
 	if !slices.ContainsFunc(c.Question.Acceptances, of) {
 		return nil
@@ -185,13 +185,13 @@ func (c *Case) endsMayMove() []offsetmap.Finding {
 // builtIn returns the checks of this package.
 func builtIn() []Check {
 	return slices.Concat(
-		seeing(sawSource, sourceChecks()...), seeing(sawGroup, sourceGroupChecks()...), seeing(sawTarget, targetChecks()...), seeing(sawWorker, workerChecks()...), workersSurveyChecks(),
-		seeing(sawConnector, connectorChecks()...), seeing(sawBothConfigs, otherConfigCheck(), widenedCheck()),
+		withDefaultObservation(sawSource, sourceChecks()...), withDefaultObservation(sawGroup, sourceGroupChecks()...), withDefaultObservation(sawTarget, targetChecks()...), withDefaultObservation(sawWorker, workerChecks()...), workersSurveyChecks(),
+		withDefaultObservation(sawConnector, connectorChecks()...), withDefaultObservation(sawBothConfigs, otherConfigCheck(), widenedCheck()),
 		clusterConfigChecks(), topicConfigChecks(), consumerConfigChecks(), recordConfigChecks(), producerConfigChecks(), switchConfigChecks(), keyConfigChecks(),
-		confirmChecks(), seeing(sawSinks, sinkChecks()...), seeing(sawSinks, sinkGuaranteeChecks()...), lintChecks(), seeing(sawStored, offsetChecks()...),
-		seeing(sawState, flinkChecks()...), seeing(sawState, flinkInventoryChecks()...), seeing(sawFlink, flinkJobChecks()...),
-		brokerSurveyChecks(), seeing(sawPredecessor, predecessorChecks()...),
-		seeing(sawBoundary, boundaryChecks()...),
+		confirmChecks(), withDefaultObservation(sawSinks, sinkChecks()...), withDefaultObservation(sawSinks, sinkGuaranteeChecks()...), lintChecks(), withDefaultObservation(sawStored, offsetChecks()...),
+		withDefaultObservation(sawState, flinkChecks()...), withDefaultObservation(sawState, flinkInventoryChecks()...), withDefaultObservation(sawFlink, flinkJobChecks()...),
+		brokerSurveyChecks(), withDefaultObservation(sawPredecessor, predecessorChecks()...),
+		withDefaultObservation(sawBoundary, boundaryChecks()...),
 	)
 }
 
@@ -237,12 +237,12 @@ func ruleChecks() []Check {
 		never, exact, scope = offsetmap.Never, offsetmap.Exact, offsetmap.ByScope
 
 		again    = "Run preflight again."
-		measures = looksAtRanges
-		against  = looksAtPositions
-		attested = looksAtAttestations
+		measures = examinesRanges
+		against  = examinesPositions
+		attested = examinesAttestations
 	)
-	rule := func(id, title string, s offsetmap.Severity, a offsetmap.Acceptable, looks, why, remedy string) Check {
-		return Check{ID: id, Title: title, Severity: s, Acceptable: a, Looks: looks, Why: why, Remedy: remedy}
+	rule := func(id, title string, s offsetmap.Severity, a offsetmap.Acceptable, examines, why, remedy string) Check {
+		return Check{ID: id, Title: title, Severity: s, Acceptable: a, Looks: examines, Why: why, Remedy: remedy}
 	}
 	return []Check{
 		rule("source/offset-expired", "The source still has all records from the cutover offset onward", block, exact, against,
@@ -284,7 +284,7 @@ func ruleChecks() []Check {
 		rule("source/range-inconsistent", "The start and end offsets of each partition are consistent", block, never, measures,
 			"The log start offset was above the end offset or the last stable offset. The offsets changed while they were being read.",
 			again),
-		rule("target/end-unknown", "The end offset of every target partition can be read", block, never, looksAtEnds,
+		rule("target/end-unknown", "The end offset of every target partition can be read", block, never, examinesEndOffsets,
 			"The connector's copies begin at this offset. The proof and the rollback both need it.",
 			"Restore the partition's leader, or grant Describe on the topic. "+again),
 		rule("source/topic-recreated", "The topic was not recreated since the plan", block, never, "the topic id (KIP-516), compared with the id in the plan",
@@ -293,26 +293,26 @@ func ruleChecks() []Check {
 		rule("source/log-truncated", "The log was not truncated since the plan", block, never, "the high watermark, compared with the one in the plan",
 			"The source lost records, as happens in an unclean leader election. Other records may now have the same offsets.",
 			"Find out what was lost, and make a new plan."),
-		rule("plan/origin-unknown", "The origin of the offsets is known", block, never, looksAtOrigin,
+		rule("plan/origin-unknown", "The origin of the offsets is known", block, never, examinesOrigin,
 			"Different rules apply to offsets from a savepoint and offsets from a consumer group.", "Make the plan from a savepoint or from a consumer group."),
 		rule("plan/isolation-unknown", "The job's isolation level is known", block, never, attested,
 			"Only a read_uncommitted job can have a cutover offset above the last stable offset.", "Attest the isolation level."),
-		rule("plan/position-invalid", "Every position is valid", block, never, looksAtGiven,
+		rule("plan/position-invalid", "Every position is valid", block, never, examinesGivenPositions,
 			"A position with inconsistent fields was read or edited incorrectly.", "Export the positions again."),
-		rule("plan/partition-invalid", "Every topic name and partition number is valid", block, never, looksAtBoth,
+		rule("plan/partition-invalid", "Every topic name and partition number is valid", block, never, examinesBothClusters,
 			"MirrorMaker 2 cannot create or write to an invalid topic or partition.", "Correct the names, or the replication policy's separator and alias."),
-		rule("plan/duplicate-position", "Every partition has exactly one position", block, never, looksAtGiven,
+		rule("plan/duplicate-position", "Every partition has exactly one position", block, never, examinesGivenPositions,
 			"Two sources that read the same partition each have their own offset, and neither offset describes everything that was copied.", "Choose one source."),
-		rule("plan/topic-ambiguous", "Each topic has one id and its own target topic", block, never, looksAtNames,
+		rule("plan/topic-ambiguous", "Each topic has one id and its own target topic", block, never, examinesNames,
 			"Two ids mean that the topic was recreated while it was being read. Two topics with the same target topic would mix their records.",
 			again+" If the finding remains, correct the replication policy."),
 		rule("plan/duplicate-partition", "Every partition was measured once", block, never, measures,
 			"If a partition's offsets were measured twice, it is not known which measurement is correct.", again),
-		rule("plan/acceptance-unused", "Every acceptance matches a finding", warn, never, looksAtAcceptances,
+		rule("plan/acceptance-unused", "Every acceptance matches a finding", warn, never, examinesAcceptances,
 			"The acceptance may have a typo, or the count in its scope may have changed.", "Remove the acceptance, or correct it to match the finding."),
-		rule("plan/acceptance-incomplete", "Every acceptance has a check, a name and a reason", block, never, looksAtAcceptances,
+		rule("plan/acceptance-incomplete", "Every acceptance has a check, a name and a reason", block, never, examinesAcceptances,
 			"Without these fields there is no record of who accepted a finding and why.", "Fill in check, by and reason."),
-		rule(checkInvalid, "Every custom check has a unique id", block, never, looksAtOwnChecks,
+		rule(checkInvalid, "Every custom check has a unique id", block, never, examinesCustomChecks,
 			"If two checks share an id, one acceptance would waive both.", "Give the check a unique id and a Judge function."),
 		rule("attest/copy-only", "The job only copies", block, never, attested,
 			"MirrorMaker 2 copies records unchanged. Any filtering, transformation or repartitioning in the job would be lost.", attestation("copyOnly", "true")+" If the job does more than copy, do not replace it."),
@@ -346,7 +346,7 @@ func attestation(field, value string) string {
 
 // waveChecks describes what is reported when topics are moved in several plans under one
 // connector.
-func waveChecks(step func(id, title string, a offsetmap.Acceptable, looks, why, remedy string) Check) []Check {
+func waveChecks(step func(id, title string, a offsetmap.Acceptable, examines, why, remedy string) Check) []Check {
 	const (
 		never   = offsetmap.Never
 		journal = "the migration's journal"
@@ -405,7 +405,7 @@ func waveChecks(step func(id, title string, a offsetmap.Acceptable, looks, why, 
 
 // restoreChecks describes the findings during and after the restore of a backup of Connect's
 // offsets.
-func restoreChecks(step func(id, title string, a offsetmap.Acceptable, looks, why, remedy string) Check) []Check {
+func restoreChecks(step func(id, title string, a offsetmap.Acceptable, examines, why, remedy string) Check) []Check {
 	return []Check{
 		step("journal/restored", "No offset backup was restored since the plan was made", offsetmap.Never, "the migration's journal",
 			"The plan describes Connect's offsets and the connector's progress as they were before the restore.",
@@ -427,6 +427,6 @@ func restoreChecks(step func(id, title string, a offsetmap.Acceptable, looks, wh
 func brokerSurveyChecks() []Check {
 	return slices.Concat(
 		sourceReplicaChecks(), targetReplicaChecks(), retentionChecks(), rollbackChecks(), compactionChecks(), targetConfigChecks(), targetTimeChecks(),
-		sourceHangingChecks(), targetHangingChecks(), sourceMovementChecks(), targetMovementChecks(), sourceRightsChecks(), targetRightsChecks(),
+		sourceHangingChecks(), targetHangingChecks(), sourceMovementChecks(), targetMovementChecks(), sourceACLChecks(), targetACLChecks(),
 	)
 }

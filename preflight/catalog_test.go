@@ -262,13 +262,13 @@ func TestAcceptancesOfLaterStepsAreUsed(t *testing.T) {
 	l.want(l.judge(), "warn plan/acceptance-unused *")
 }
 
-// shownBy names two tests, each as FOLDER.NAME: one in which an id is reported, and one in
+// testedBy names two tests, each as FOLDER.NAME: one in which an id is reported, and one in
 // which its check passes.
-type shownBy struct{ fires, passes string }
+type testedBy struct{ fires, passes string }
 
-// elsewhere lists the ids that Judge does not report: those of the steps after planning, those
+// reportedElsewhere lists the ids that Judge does not report: those of the steps after planning, those
 // of the linter only, and those of rules that no facts can trigger.
-var elsewhere = map[string]shownBy{
+var reportedElsewhere = map[string]testedBy{
 	"config/checkpoints":            {"preflight.TestLintKeepsTheOffsetSyncsOfAFlowThatSyncsGroups", "preflight.TestLintKeepsTheOffsetSyncsOfAFlowThatSyncsGroups"},
 	"config/heartbeats-replication": {"preflight.TestLintOneByOne", "preflight.TestLintOneByOne"},
 	"config/identity-loop":          {"preflight.TestLintSaysThatALoopCannotBeSeen", "preflight.TestLintSaysThatALoopCannotBeSeen"},
@@ -281,45 +281,45 @@ var elsewhere = map[string]shownBy{
 	"driver/unknown-key":            {"preflight.TestLintDriver", "preflight.TestLintDriver"},
 
 	"connector/config":         {beforeStart, beforeStart},
-	"journal/handed-back":      {ofTheJournal, ofTheJournal},
-	"journal/other-plan":       {ofTheJournal, ofTheJournal},
-	"journal/rolled-back":      {ofTheJournal, ofTheJournal},
-	"journal/restored":         {ofTheJournal, ofTheJournal},
-	"earlier/not-started":      {ofALaterWave, ofALaterWave},
-	"earlier/gone-back":        {ofALaterWave, ofALaterWave},
-	"earlier/journal-missing":  {ofALaterWave, ofALaterWave},
-	"earlier/other-log":        {ofALaterWave, ofALaterWave},
-	"earlier/offset-expired":   {ofALaterWave, ofALaterWave},
-	"earlier/offsets-changed":  {ofALaterWave, ofALaterWave},
-	"earlier/target-moved":     {ofALaterWave, ofALaterWave},
-	"offsets/earlier-raised":   {ofALaterWave, ofALaterWave},
+	"journal/handed-back":      {journalTest, journalTest},
+	"journal/other-plan":       {journalTest, journalTest},
+	"journal/rolled-back":      {journalTest, journalTest},
+	"journal/restored":         {journalTest, journalTest},
+	"earlier/not-started":      {laterWaveTest, laterWaveTest},
+	"earlier/gone-back":        {laterWaveTest, laterWaveTest},
+	"earlier/journal-missing":  {laterWaveTest, laterWaveTest},
+	"earlier/other-log":        {laterWaveTest, laterWaveTest},
+	"earlier/offset-expired":   {laterWaveTest, laterWaveTest},
+	"earlier/offsets-changed":  {laterWaveTest, laterWaveTest},
+	"earlier/target-moved":     {laterWaveTest, laterWaveTest},
+	"offsets/earlier-raised":   {laterWaveTest, laterWaveTest},
 	"widen/not-started":        {beforeStart, beforeStart},
 	"widen/other-setting":      {"migration.TestAWaveThatWouldChangeOthersStopsNothing", "migration.TestTwoWavesUnderOneConnector"},
 	"continue/not-started":     {beforeStart, beforeStart},
-	"continue/offset-expired":  {ofAWave, ofAWave},
-	"continue/offsets-changed": {ofAWave, ofAWave},
-	"continue/other-log":       {ofAWave, ofAWave},
-	"continue/target-moved":    {ofAWave, ofAWave},
-	"restore/other-log":        {ofTheJournal, ofTheJournal},
-	"restore/skip":             {ofTheJournal, ofTheJournal},
-	"restore/rewind":           {ofTheJournal, ofTheJournal},
+	"continue/offset-expired":  {waveTest, waveTest},
+	"continue/offsets-changed": {waveTest, waveTest},
+	"continue/other-log":       {waveTest, waveTest},
+	"continue/target-moved":    {waveTest, waveTest},
+	"restore/other-log":        {journalTest, journalTest},
+	"restore/skip":             {journalTest, journalTest},
+	"restore/rewind":           {journalTest, journalTest},
 	"journal/started":          {beforeStart, beforeStart},
 	"journal/unreadable":       {beforeStart, beforeStart},
 	"offsets/changed":          {beforeStart, beforeStart},
 	"offsets/not-applied":      {beforeStart, beforeStart},
-	"plan/duplicate-partition": {twoLooks, twoLooks},
-	"plan/topic-ambiguous":     {twoLooks, twoLooks},
+	"plan/duplicate-partition": {twoSamplesTest, twoSamplesTest},
+	"plan/topic-ambiguous":     {twoSamplesTest, twoSamplesTest},
 	"plan/expired":             {beforeStart, beforeStart},
 	"plan/lifetime":            {"migration.TestAPlanLivesNoLongerThanWhatItCopies", "migration.TestAPlanOfWhatIsKeptLivesADay"},
 	"source/cluster":           {beforeStart, beforeStart},
-	"start/overtaken":          {ofTheWayBack, ofTheWayBack},
+	"start/overtaken":          {rollbackTest, rollbackTest},
 	"source/log-truncated":     {beforeStart, beforeStart},
 	"source/partition-added":   {beforeStart, beforeStart},
 	"source/topic-recreated":   {beforeStart, beforeStart},
 	"target/cluster":           {beforeStart, beforeStart},
 	"target/ends-moved":        {beforeStart, beforeStart},
 
-	"continue/predecessor-moved": {movedOn, movedOn},
+	"continue/predecessor-moved": {predecessorMovedTest, predecessorMovedTest},
 	"flink/not-a-copy":           {"migration.TestCutoverRefusesAJobThatFilters", "migration.TestCutoverHaltsUntilThePlanIsApproved"},
 
 	"rollback/another-form":           {"migration.TestRollbackOffsetsAreCommittedToOnlyOneGroup", "migration.TestRollbackOffsetsAreCommittedToOnlyOneGroup"},
@@ -333,48 +333,48 @@ var elsewhere = map[string]shownBy{
 	"rollback/group-expiring":         {contradicted, committed},
 	"rollback/group-moved":            {contradicted, committed},
 	"rollback/group-unknown":          {contradicted, committed},
-	"rollback/not-done":               {ofTheWayBack, ofTheWayBack},
+	"rollback/not-done":               {rollbackTest, rollbackTest},
 	"rollback/not-settled":            {"migration.TestACommitBetweenTwoSamplesIsDetected", committed},
-	"rollback/nothing-started":        {ofTheWayBack, ofTheWayBack},
-	"rollback/offset-absent":          {ofTheWayBack, ofTheWayBack},
-	"rollback/offset-below-plan":      {ofTheWayBack, ofTheWayBack},
-	"rollback/offset-beyond-end":      {ofTheWayBack, ofTheWayBack},
-	"rollback/offset-expired":         {ofTheWayBack, ofTheWayBack},
-	"rollback/offset-without-records": {ofTheWayBack, ofTheWayBack},
-	"rollback/overtaken":              {ofTheWayBack, ofTheWayBack},
-	"rollback/proof-failed":           {ofTheWayBack, ofTheWayBack},
-	"rollback/start-unrecorded":       {ofTheWayBack, ofTheWayBack},
-	"rollback/target-unknown":         {ofTheWayBack, ofTheWayBack},
-	"rollback/unplanned":              {ofTheWayBack, ofTheWayBack},
+	"rollback/nothing-started":        {rollbackTest, rollbackTest},
+	"rollback/offset-absent":          {rollbackTest, rollbackTest},
+	"rollback/offset-below-plan":      {rollbackTest, rollbackTest},
+	"rollback/offset-beyond-end":      {rollbackTest, rollbackTest},
+	"rollback/offset-expired":         {rollbackTest, rollbackTest},
+	"rollback/offset-without-records": {rollbackTest, rollbackTest},
+	"rollback/overtaken":              {rollbackTest, rollbackTest},
+	"rollback/proof-failed":           {rollbackTest, rollbackTest},
+	"rollback/start-unrecorded":       {rollbackTest, rollbackTest},
+	"rollback/target-unknown":         {rollbackTest, rollbackTest},
+	"rollback/unplanned":              {rollbackTest, rollbackTest},
 }
 
 const (
-	beforeStart  = "migration.TestEveryCheckBeforeTheStartFiresAndPasses"
-	ofTheJournal = "migration.TestEveryCheckOfTheJournalFiresAndPasses"
-	ofTheWayBack = "migration.TestEveryCheckOfTheRollbackFiresAndPasses"
-	ofAWave      = "migration.TestEveryCheckOfAWaveThatResumesFiresAndPasses"
-	ofALaterWave = "migration.TestEveryCheckOfALaterWaveFiresAndPasses"
-	movedOn      = "migration.TestAWaveDoesNotResumeIfThePreviousReplicatorMoved"
-	contradicted = "migration.TestTheGroupContradictsThatFlinkHasEnded"
-	twoLooks     = "preflight.TestTwoLooksAtTheBrokersAreNotMixed"
-	committed    = "migration.TestRollbackOffsetsAreCommittedToTheOldGroup"
+	beforeStart          = "migration.TestEveryCheckBeforeTheStartFiresAndPasses"
+	journalTest          = "migration.TestEveryCheckOfTheJournalFiresAndPasses"
+	rollbackTest         = "migration.TestEveryCheckOfTheRollbackFiresAndPasses"
+	waveTest             = "migration.TestEveryCheckOfAWaveThatResumesFiresAndPasses"
+	laterWaveTest        = "migration.TestEveryCheckOfALaterWaveFiresAndPasses"
+	predecessorMovedTest = "migration.TestAWaveDoesNotResumeIfThePreviousReplicatorMoved"
+	contradicted         = "migration.TestTheGroupContradictsThatFlinkHasEnded"
+	twoSamplesTest       = "preflight.TestTwoLooksAtTheBrokersAreNotMixed"
+	committed            = "migration.TestRollbackOffsetsAreCommittedToTheOldGroup"
 )
 
-// byNobody lists the ids that no caller or broker can trigger, with the tests that cover what
+// untriggerable lists the ids that no caller or broker can trigger, with the tests that cover what
 // they guard against.
-var byNobody = map[string]string{
+var untriggerable = map[string]string{
 	"engine/goal": "internal/engine.TestUnknownGoal", // the steps pass their own goals
 }
 
 func TestEveryIDOfTheStepsHasATestThatFiresAndOneThatPasses(t *testing.T) {
 	t.Parallel()
 	ids := later(t)
-	for id := range outside {
+	for id := range notReportedByJudge {
 		ids[id] = true
 	}
 	for _, id := range slices.Sorted(maps.Keys(ids)) {
-		by, listed := elsewhere[id]
-		guard, guarded := byNobody[id]
+		by, listed := reportedElsewhere[id]
+		guard, guarded := untriggerable[id]
 		switch {
 		case guarded:
 			if says, found := testNames(t, guard, id); !found || !says {
@@ -400,7 +400,7 @@ func TestEveryIDOfTheStepsHasATestThatFiresAndOneThatPasses(t *testing.T) {
 			}
 		}
 	}
-	for id := range elsewhere {
+	for id := range reportedElsewhere {
 		if !ids[id] {
 			t.Errorf("%s is Judge's, or in no catalogue", id)
 		}
@@ -443,13 +443,13 @@ func hasSource(t *testing.T, of string) bool {
 
 // functionsOf returns the bodies of the test files' functions and methods in and below a
 // directory, by name.
-func functionsOf(t *testing.T, folder string) map[string][]*ast.BlockStmt {
+func functionsOf(t *testing.T, dir string) map[string][]*ast.BlockStmt {
 	t.Helper()
 	declaredIn.Lock()
 	defer declaredIn.Unlock()
-	if declaredIn.by[folder] == nil {
+	if declaredIn.by[dir] == nil {
 		bodies := map[string][]*ast.BlockStmt{}
-		for _, file := range goFiles(t, filepath.Join("..", folder)) {
+		for _, file := range goFiles(t, filepath.Join("..", dir)) {
 			if !isTestFile(file) {
 				continue
 			}
@@ -463,9 +463,9 @@ func functionsOf(t *testing.T, folder string) map[string][]*ast.BlockStmt {
 				}
 			}
 		}
-		declaredIn.by[folder] = bodies
+		declaredIn.by[dir] = bodies
 	}
-	return declaredIn.by[folder]
+	return declaredIn.by[dir]
 }
 
 var declaredIn = struct {

@@ -39,37 +39,37 @@ type Case struct {
 	// Rows holds the decision for each partition. It is nil if a rule blocks any partition.
 	Rows []offsetmap.Row
 
-	madeOn  madeOn  // zero while there is no plan
-	driver  *driver // set only by LintDriver
-	own     int     // the number of custom checks
-	offline bool    // only the config is checked: clusters and positions are unknown
+	plannedJob plannedJob // zero while there is no plan
+	driver     *driver    // set only by LintDriver
+	own        int        // the number of custom checks
+	offline    bool       // only the config is checked: clusters and positions are unknown
 
 	// Set only by Lint: see LintOptions.
 	mirror, checkpointsByDefault bool
 	checkpoints                  connectrest.Config
 
 	// Values that several checks need, computed once.
-	policy    offsetmap.Fact[mm2config.Policy]
-	defined   offsetmap.Fact[mm2config.DefinedKeys]
-	selection offsetmap.Fact[*mm2config.Selector]
-	stored    offsetmap.Fact[connectrest.MirrorOffsets]
-	measured  map[offsetmap.TopicPartition]offsetmap.Measured // each source partition
-	beside    offsetmap.Diff                                  // stored offsets compared with the migration's
-	byTopic   map[string][]place                              // see places
+	policy     offsetmap.Fact[mm2config.Policy]
+	defined    offsetmap.Fact[mm2config.DefinedKeys]
+	selection  offsetmap.Fact[*mm2config.Selector]
+	stored     offsetmap.Fact[connectrest.MirrorOffsets]
+	measured   map[offsetmap.TopicPartition]offsetmap.Measured // each source partition
+	storedDiff offsetmap.Diff                                  // stored offsets compared with the migration's
+	byTopic    map[string][]startPosition                      // see places
 }
 
 // A Reporter collects the findings of one check.
 type Reporter struct {
-	check    Check
-	findings []offsetmap.Finding
-	saw      []string        // the first observations
-	noted    map[string]bool // all observations
-	notAsked bool
-	gate     bool // a custom check that cannot be waived
+	check        Check
+	findings     []offsetmap.Finding
+	observations []string        // the first observations
+	observed     map[string]bool // all observations
+	skipped      bool
+	unwaivable   bool // a custom check that cannot be waived
 }
 
-// mostSeen is the maximum number of observations that a result lists.
-const mostSeen = 20
+// maxObservations is the maximum number of observations that a result lists.
+const maxObservations = 20
 
 // Saw records a value that the check examined, even if the check finds no problem. The
 // scope is as in [Reporter.Block]. A repeated observation is recorded once. A [Result]
@@ -79,21 +79,21 @@ func (r *Reporter) Saw(scope, format string, args ...any) {
 	if scope != "" {
 		text = scope + ": " + text
 	}
-	if r.noted[text] {
+	if r.observed[text] {
 		return
 	}
-	if r.noted == nil {
-		r.noted = map[string]bool{}
+	if r.observed == nil {
+		r.observed = map[string]bool{}
 	}
-	r.noted[text] = true
-	if len(r.saw) < mostSeen {
-		r.saw = append(r.saw, text)
+	r.observed[text] = true
+	if len(r.observations) < maxObservations {
+		r.observations = append(r.observations, text)
 	}
 }
 
 // NotAsked marks the check as skipped because it had nothing to examine, for example a
 // config check when there is no connector.
-func (r *Reporter) NotAsked() { r.notAsked = true }
+func (r *Reporter) NotAsked() { r.skipped = true }
 
 func (r *Reporter) report(f offsetmap.Finding, format string, args []any) {
 	f.Check, f.Detail = r.check.ID, oneLine(fmt.Sprintf(format, args...))
@@ -129,7 +129,7 @@ func (r *Reporter) Info(scope, format string, args ...any) {
 // [Check.Acceptable] is Exact or ByScope.
 func (r *Reporter) Unmade(scope string, why error) {
 	acceptable := offsetmap.Exact
-	if r.gate {
+	if r.unwaivable {
 		acceptable = offsetmap.Never
 	}
 	r.report(offsetmap.Finding{Severity: offsetmap.Block, Scope: scope, Acceptable: acceptable, Unmade: true}, "could not be checked: %v", []any{why})
@@ -192,11 +192,11 @@ type Result struct {
 
 // result returns the check's result before any findings are counted.
 func (r *Reporter) result() Result {
-	out := Result{Check: r.check.ID, State: Passed, Saw: append([]string{}, r.saw...)}
-	if more := len(r.noted) - len(r.saw); more > 0 {
+	out := Result{Check: r.check.ID, State: Passed, Saw: append([]string{}, r.observations...)}
+	if more := len(r.observed) - len(r.observations); more > 0 {
 		out.Saw = append(out.Saw, fmt.Sprintf("and %d more", more))
 	}
-	if r.notAsked {
+	if r.skipped {
 		out.State = NotAsked
 	}
 	return out
@@ -204,16 +204,16 @@ func (r *Reporter) result() Result {
 
 // What the rules examine. Attestations need only the Question.
 const (
-	looksAtAttestations = "the attestations"
-	looksAtPositions    = "the job's positions, compared with the source partitions and their offset ranges"
-	looksAtRanges       = "the log start offset, last stable offset and high watermark of each source partition"
-	looksAtEnds         = "the high watermark of each target partition"
-	looksAtBoth         = "the topic names and partition counts on both clusters"
-	looksAtNames        = "the topic ids and target topic names of all partitions"
-	looksAtOrigin       = "the origin of the positions"
-	looksAtGiven        = "the positions"
-	looksAtAcceptances  = "the waivers (accept in the migration file)"
-	looksAtOwnChecks    = "the custom checks that were added in Go"
+	examinesAttestations   = "the attestations"
+	examinesPositions      = "the job's positions, compared with the source partitions and their offset ranges"
+	examinesRanges         = "the log start offset, last stable offset and high watermark of each source partition"
+	examinesEndOffsets     = "the high watermark of each target partition"
+	examinesBothClusters   = "the topic names and partition counts on both clusters"
+	examinesNames          = "the topic ids and target topic names of all partitions"
+	examinesOrigin         = "the origin of the positions"
+	examinesGivenPositions = "the positions"
+	examinesAcceptances    = "the waivers (accept in the migration file)"
+	examinesCustomChecks   = "the custom checks that were added in Go"
 )
 
 // ruleResults returns the results of the offsetmap rules, which need the source cluster,
@@ -222,15 +222,15 @@ func (c *Case) ruleResults() []Result {
 	var out []Result
 	for _, check := range ruleChecks() {
 		r := Reporter{check: check}
-		r.sawAtLeast(c.sawRule(check))
+		r.defaultObservation(c.sawRule(check))
 		out = append(out, r.result())
 	}
 	return out
 }
 
-// settle counts the findings in the results and sorts the results. The findings must be
+// countAndSort counts the findings in the results and sorts the results. The findings must be
 // sorted by severity, highest first.
-func settle(results []Result, findings []offsetmap.Finding) []Result {
+func countAndSort(results []Result, findings []offsetmap.Finding) []Result {
 	at := make(map[string]int, len(results))
 	for i, r := range results {
 		at[r.Check] = i

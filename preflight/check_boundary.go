@@ -171,7 +171,7 @@ func (p Probe) deliverySurvey(ctx context.Context, f Facts, s *Surroundings) {
 	}
 	names := map[string]string{}
 	var there []offsetmap.Position
-	for _, at := range f.toLookAt(p.Positions, p.Isolation) {
+	for _, at := range f.searchPositions(p.Positions, p.Isolation) {
 		name, err := TargetTopic(info.Config, at.Topic)
 		if err != nil {
 			unknown(err)
@@ -186,13 +186,13 @@ func (p Probe) deliverySurvey(ctx context.Context, f Facts, s *Surroundings) {
 	}))
 }
 
-// toLookAt returns the positions that can be searched for, plus a position without C for
+// searchPositions returns the positions that can be searched for, plus a position without C for
 // each source partition that has none.
-func (f Facts) toLookAt(positions []offsetmap.Position, level offsetmap.Isolation) []offsetmap.Position {
+func (f Facts) searchPositions(positions []offsetmap.Position, level offsetmap.Isolation) []offsetmap.Position {
 	named := map[offsetmap.TopicPartition]bool{}
 	var out []offsetmap.Position
 	for _, p := range positions {
-		if !named[p.TopicPartition] && f.canLookAt(p, level) {
+		if !named[p.TopicPartition] && f.canSearch(p, level) {
 			out = append(out, p)
 		}
 		named[p.TopicPartition] = true
@@ -206,9 +206,9 @@ func (f Facts) toLookAt(positions []offsetmap.Position, level offsetmap.Isolatio
 	return out
 }
 
-// canLookAt reports whether the source has or had the records before a position. Any
+// canSearch reports whether the source has or had the records before a position. Any
 // other position is reported by a rule that cannot be waived.
-func (f Facts) canLookAt(p offsetmap.Position, level offsetmap.Isolation) bool {
+func (f Facts) canSearch(p offsetmap.Position, level offsetmap.Isolation) bool {
 	r, exists := f.Ranges[p.TopicPartition]
 	readable := r.End
 	if level == offsetmap.ReadCommitted {
@@ -233,9 +233,9 @@ const boundaryArea = "boundary/"
 // boundaryChecks returns the checks of which records around C are on the target.
 func boundaryChecks() []Check {
 	const (
-		looks = "the last readable records before each cutover offset and the first records from that offset onward, which are searched for by timestamp in all partitions of the target topic"
-		scope = ". The scope is the source topic. A waiver may also name a single partition"
-		count = ". The scope is PARTITION:COUNT, or TOPIC:COUNT if several partitions are affected"
+		examines = "the last readable records before each cutover offset and the first records from that offset onward, which are searched for by timestamp in all partitions of the target topic"
+		scope    = ". The scope is the source topic. A waiver may also name a single partition"
+		count    = ". The scope is PARTITION:COUNT, or TOPIC:COUNT if several partitions are affected"
 	)
 	return []Check{{
 		ID:         boundaryArea + "not-looked-at",
@@ -245,7 +245,7 @@ func boundaryChecks() []Check {
 		Looks:      "whether the search for records on the target is enabled",
 		Why:        "Without the search, only an attestation says that the Flink job delivered everything before the cutover offset and nothing from that offset onward. Neither a savepoint nor a consumer group shows what the sink wrote.",
 		Remedy:     "Enable the search in the program that calls the library.",
-		Judge: around(func(_ *Case, s *Surroundings, r *Reporter) {
+		Judge: needsSurroundings(func(_ *Case, s *Surroundings, r *Reporter) {
 			if s.Delivery.IsAbsent() {
 				r.Warn("", "not proven: the target was not searched for the records around the cutover offset")
 			}
@@ -255,7 +255,7 @@ func boundaryChecks() []Check {
 		Title:      "The records before the cutover offset are on the target",
 		Severity:   offsetmap.Info,
 		Acceptable: offsetmap.Never,
-		Looks:      looks,
+		Looks:      examines,
 		Why:        "The plan records the search results, so that the approver can see the evidence for the cutover offsets.",
 		Remedy:     "No action is needed.",
 		Judge:      boundary(deliveredEvidence),
@@ -264,7 +264,7 @@ func boundaryChecks() []Check {
 		Title:      "The Flink job delivered every record that it read",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      looks + ". The target was read completely from those timestamps onward" + count + ", where COUNT is the number of sampled records that are missing",
+		Looks:      examines + ". The target was read completely from those timestamps onward" + count + ", where COUNT is the number of sampled records that are missing",
 		Why:        "MirrorMaker 2 starts at the cutover offset, so earlier records that the job read but did not deliver are never copied. The causes are a sink without a delivery guarantee, a canceled job, an aborted transaction, or a savepoint from another job.",
 		Remedy: "Check that the source, target, topic and savepoint belong to the same job. Then restore the job from the savepoint, let it deliver the records, stop it with a new savepoint (`flink stop --savepointPath <DIR> <JOB>`), and plan from the new savepoint. " +
 			"Or plan from an earlier checkpoint, which duplicates records instead of losing them. If the previous replicator is not Flink, rewind its positions to before the first missing record and plan again. If the records were deleted from the target on purpose, accept <PARTITION>:<COUNT>.",
@@ -274,7 +274,7 @@ func boundaryChecks() []Check {
 		Title:      "No record from the cutover offset onward is already on the target",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      looks + ", and the number of duplicates that the attestation maxDuplicates allows" + count,
+		Looks:      examines + ", and the number of duplicates that the attestation maxDuplicates allows" + count,
 		Why:        "MirrorMaker 2 copies from the cutover offset onward, so these records will be duplicated on the target. They come from a job that is still running, or from a job that was canceled or failed after its last checkpoint.",
 		Remedy:     "Check that the job has ended. If it wrote a later savepoint, plan from that savepoint. If consumers can tolerate the duplicates, attest maxDuplicates as a total for all partitions. It is compared with the sum of the counts or, if the search reached its limits, with the most records that the source can have from the cutover offset onward. Otherwise accept <PARTITION>:<COUNT>.",
 		Judge:      boundary(byTopic(deliveredBeyond)),
@@ -283,7 +283,7 @@ func boundaryChecks() []Check {
 		Title:      "Enough records were read to determine what was delivered",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      looks + ", within the limits on records, bytes and time" + scope,
+		Looks:      examines + ", within the limits on records, bytes and time" + scope,
 		Why:        "A record that was not found may be in the part that was not read. So there is no evidence that the job delivered everything before the cutover offset and nothing from that offset onward.",
 		Remedy:     "Fix the cause that the finding names: raise the limit that was reached (under \"boundary\" in the migration file), grant Read on the topics of both clusters, or end the open transaction that hides records. Then run the preflight command again. Otherwise accept the topic or each affected partition.",
 		Judge:      boundary(byTopic(unproven)),
@@ -292,7 +292,7 @@ func boundaryChecks() []Check {
 		Title:      "The records around the cutover offset show what was delivered",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      looks + scope,
+		Looks:      examines + scope,
 		Why:        "The target cannot show whether the job delivered everything in three cases: the source no longer has a readable record before the cutover offset; the records are identical in every field that the sink copies; or the target has deleted or compacted the records from that time.",
 		Remedy:     "Verify delivery in another way, for example with the metrics of the job's sink. Then accept the topic or each affected partition.",
 		Judge:      boundary(byTopic(cannotTell)),
@@ -301,7 +301,7 @@ func boundaryChecks() []Check {
 		Title:      "The Flink job copied values unchanged",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      looks + ". For each missing record, the check looks for a target record with the same key and timestamp but a different value" + scope,
+		Looks:      examines + ". For each missing record, the check looks for a target record with the same key and timestamp but a different value" + scope,
 		Why:        "A changed value contradicts the attestation copyOnly. MirrorMaker 2 copies values unchanged, so it cannot replace a job that changes them. Consumers would see a different format from the cutover offset onward.",
 		Remedy:     "Review what the job does between source and sink, and compare one record on both clusters. Accept the topic or each affected partition only if the difference does not affect consumers, such as another serialization of the same data.",
 		Judge:      boundary(byTopic(contentChanged)),
@@ -322,7 +322,7 @@ func boundaryChecks() []Check {
 		Looks:      "which fields of the records before the cutover offset are not preserved in any copy on the target",
 		Why:        "MirrorMaker 2 preserves all of these fields, so consumers will see different records from the cutover offset onward. If timestamps change, so do the results of windows, retention and offset lookups by time.",
 		Remedy:     "Tell the owners of the consumers. If the consumers cannot tolerate the change, update them first, or change the records with a connector transform (transforms).",
-		Judge:      boundary(notCarried),
+		Judge:      boundary(notPreserved),
 	}, {
 		ID:         boundaryArea + "key-order",
 		Title:      "Keys stay in their partitions",
@@ -344,7 +344,7 @@ type delivery struct {
 // boundary wraps a check of the search results. If a fact that the search needs is
 // missing, the check is skipped, and the check for that fact blocks without a waiver.
 func boundary(judge func(*Case, []delivery, *Reporter)) func(*Case, *Reporter) {
-	return around(func(c *Case, s *Surroundings, r *Reporter) {
+	return needsSurroundings(func(c *Case, s *Surroundings, r *Reporter) {
 		_, source := c.Facts.Source.Get()
 		_, target := c.Facts.Target.Get()
 		_, config := c.Facts.Connector.Get()
@@ -409,7 +409,7 @@ func deliveredBeyond(c *Case, all []delivery, r *Reporter) {
 	if f := c.forecast(); f != nil {
 		most = f.AtMost
 	}
-	bearable := c.Question.Attestations.MaxDuplicates
+	allowed := c.Question.Attestations.MaxDuplicates
 	for _, d := range all {
 		if d.Beyond == 0 {
 			continue
@@ -421,16 +421,16 @@ func deliveredBeyond(c *Case, all []delivery, r *Reporter) {
 		text := many + " of " + d.String() + " are already on the target and would be duplicated"
 		scope := withCount(d, d.Beyond)
 		switch {
-		case bearable == nil:
+		case allowed == nil:
 			r.Block(scope, "%s; maxDuplicates is not attested", text)
-		case d.BeyondAtLeast && most > bearable.Value:
-			r.Block(scope, "%s; the total for all partitions is at most %d, and maxDuplicates allows %d", text, most, bearable.Value)
+		case d.BeyondAtLeast && most > allowed.Value:
+			r.Block(scope, "%s; the total for all partitions is at most %d, and maxDuplicates allows %d", text, most, allowed.Value)
 		case d.BeyondAtLeast:
-			r.Warn(scope, "%s; the total for all partitions is at most %d, and maxDuplicates allows %d", text, most, bearable.Value)
-		case sum > bearable.Value:
-			r.Block(scope, "%s; the total for all partitions is %d, and maxDuplicates allows %d", text, sum, bearable.Value)
+			r.Warn(scope, "%s; the total for all partitions is at most %d, and maxDuplicates allows %d", text, most, allowed.Value)
+		case sum > allowed.Value:
+			r.Block(scope, "%s; the total for all partitions is %d, and maxDuplicates allows %d", text, sum, allowed.Value)
 		default:
-			r.Warn(scope, "%s; the total for all partitions is %d, and maxDuplicates allows %d", text, sum, bearable.Value)
+			r.Warn(scope, "%s; the total for all partitions is %d, and maxDuplicates allows %d", text, sum, allowed.Value)
 		}
 	}
 }
@@ -453,7 +453,7 @@ func unproven(c *Case, all []delivery, r *Reporter) {
 	if c.Facts.Surroundings.Delivery.Err() != nil {
 		return
 	}
-	for _, p := range c.Facts.toLookAt(c.Question.Positions, c.Question.isolation()) {
+	for _, p := range c.Facts.searchPositions(c.Question.Positions, c.Question.isolation()) {
 		if !found[p.TopicPartition] {
 			r.Unmade(p.String(), errors.New("the search for copies on the target returned no result for this partition"))
 		}
@@ -483,7 +483,7 @@ func reencoded(_ *Case, all []delivery, r *Reporter) {
 	}
 }
 
-func notCarried(_ *Case, all []delivery, r *Reporter) {
+func notPreserved(_ *Case, all []delivery, r *Reporter) {
 	parts := map[string][]string{}
 	for _, d := range all {
 		if len(d.NotCarried) > 0 {
@@ -518,9 +518,9 @@ func keyOrder(_ *Case, all []delivery, r *Reporter) {
 	}
 }
 
-// answersSinkNone lowers the finding that the sink has no delivery guarantee to a warning
+// downgradeSinkNone lowers the finding that the sink has no delivery guarantee to a warning
 // if the last records before each C were found on the target.
-func (c *Case) answersSinkNone(findings []offsetmap.Finding) {
+func (c *Case) downgradeSinkNone(findings []offsetmap.Finding) {
 	i := slices.IndexFunc(findings, func(f offsetmap.Finding) bool { return f.Check == offsetmap.CheckSinkNone })
 	switch s := c.Facts.Surroundings; {
 	case i < 0 || s == nil || s.Delivery.IsAbsent():

@@ -17,15 +17,15 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// stand sets the old job's position in orders-0.
-func (l *lab) stand(c int64) {
+// setPosition sets the old job's position in orders-0.
+func (l *lab) setPosition(c int64) {
 	l.question.Positions = slices.Clone(l.question.Positions)
 	l.question.Positions[0] = at("orders", 0, c)
 }
 
-// looks makes the old job deliver the records before the positions of a healthy lab, and
+// enableDeliverySearch makes the old job deliver the records before the positions of a healthy lab, and
 // enables the search for them within the bounds.
-func (l *lab) looks(b preflight.DeliveryBounds) {
+func (l *lab) enableDeliverySearch(b preflight.DeliveryBounds) {
 	if l.probe.Delivery == nil {
 		l.deliver("orders", 0, 0, 5)
 		l.deliver("orders", 1, 0, 10)
@@ -38,7 +38,7 @@ func keyed(r *kgo.Record) { r.Key = append([]byte("key of "), r.Value...) }
 func boundaryBreakages() map[string]breakage {
 	all := map[string]breakage{
 		"boundary/not-looked-at": func(l *lab) func() {
-			return func() { l.looks(preflight.DeliveryBounds{}) }
+			return func() { l.enableDeliverySearch(preflight.DeliveryBounds{}) }
 		},
 		// This finding appears when all is well, and disappears when there is no record before C.
 		"boundary/delivered-evidence": func(l *lab) func() {
@@ -49,16 +49,16 @@ func boundaryBreakages() map[string]breakage {
 			}
 		},
 		"boundary/not-delivered": func(l *lab) func() {
-			l.stand(7)
+			l.setPosition(7)
 			return func() { l.deliver("orders", 0, 5, 7) }
 		},
 		"boundary/delivered-beyond": func(l *lab) func() {
 			l.deliver("orders", 0, 5, 6)
-			return func() { l.stand(6) }
+			return func() { l.setPosition(6) }
 		},
 		"boundary/unproven": func(l *lab) func() {
-			l.looks(preflight.DeliveryBounds{Bytes: 1})
-			return func() { l.looks(preflight.DeliveryBounds{}) }
+			l.enableDeliverySearch(preflight.DeliveryBounds{Bytes: 1})
+			return func() { l.enableDeliverySearch(preflight.DeliveryBounds{}) }
 		},
 		"boundary/cannot-tell": func(l *lab) func() {
 			var o kadm.Offsets
@@ -67,30 +67,30 @@ func boundaryBreakages() map[string]breakage {
 			l.must(err)
 			return func() {
 				l.deliver("orders", 0, 5, 6)
-				l.stand(6)
+				l.setPosition(6)
 			}
 		},
 		"boundary/content-changed": func(l *lab) func() {
 			l.produce("orders", 0, 2, keyed)
-			l.stand(12)
+			l.setPosition(12)
 			l.deliver("orders", 0, 5, 10)
 			l.deliver("orders", 0, 10, 12, func(r *kgo.Record) { r.Value = append([]byte("enriched "), r.Value...) })
 			return func() { l.deliver("orders", 0, 10, 12) }
 		},
 		"boundary/re-encoded": func(l *lab) func() {
 			l.produce("orders", 0, 2, func(r *kgo.Record) { r.Value = fmt.Appendf(nil, `{"id": %q}`, r.Value) })
-			l.stand(12)
+			l.setPosition(12)
 			l.deliver("orders", 0, 5, 10)
 			l.deliver("orders", 0, 10, 12, func(r *kgo.Record) { r.Value = append([]byte(" "), r.Value...) })
 			return func() {
 				l.produce("orders", 0, 5, keyed)
 				l.deliver("orders", 0, 12, 17)
-				l.stand(17)
+				l.setPosition(17)
 			}
 		},
 		"boundary/not-carried": func(l *lab) func() {
 			l.produce("orders", 0, 5, keyed)
-			l.stand(15)
+			l.setPosition(15)
 			l.deliver("orders", 0, 5, 10)
 			withoutKey := func(r *kgo.Record) { r.Key = nil }
 			l.deliver("orders", 0, 10, 15, withoutKey)
@@ -98,7 +98,7 @@ func boundaryBreakages() map[string]breakage {
 		},
 		"boundary/key-order": func(l *lab) func() {
 			l.produce("orders", 0, 2, keyed)
-			l.stand(12)
+			l.setPosition(12)
 			l.deliver("orders", 0, 5, 10)
 			l.deliver("orders", 0, 10, 12, func(r *kgo.Record) { r.Partition = 1 })
 			return func() { l.deliver("orders", 0, 10, 12) }
@@ -107,7 +107,7 @@ func boundaryBreakages() map[string]breakage {
 	for id, broken := range all {
 		if id != "boundary/not-looked-at" {
 			all[id] = func(l *lab) func() {
-				l.looks(preflight.DeliveryBounds{})
+				l.enableDeliverySearch(preflight.DeliveryBounds{})
 				return broken(l)
 			}
 		}
@@ -122,7 +122,7 @@ func TestASinkWithoutAGuaranteeIsAnsweredByWhatWasFound(t *testing.T) {
 	l := newLab(t, setup{})
 	l.question.Attestations.SinkGuarantee = attest(offsetmap.SinkNone)
 	l.want(l.judge(), "block attest/sink-none")
-	l.looks(preflight.DeliveryBounds{})
+	l.enableDeliverySearch(preflight.DeliveryBounds{})
 	r := l.judge()
 	l.want(r, "warn attest/sink-none")
 	if len(r.Rows) != 3 || len(found(r, "attest/sink-none")) != 1 || !strings.Contains(found(r, "attest/sink-none")[0].Detail, "were found on the target") {
@@ -130,7 +130,7 @@ func TestASinkWithoutAGuaranteeIsAnsweredByWhatWasFound(t *testing.T) {
 	}
 
 	// A waived missing record still counts as not found.
-	l.stand(7)
+	l.setPosition(7)
 	l.question.Acceptances = []offsetmap.Acceptance{{Check: "boundary/not-delivered", Scope: "orders-0:2", By: "ann", Reason: "deleted on purpose"}}
 	l.want(l.judge(), "block attest/sink-none", "warn boundary/not-delivered orders-0:2")
 }
@@ -138,8 +138,8 @@ func TestASinkWithoutAGuaranteeIsAnsweredByWhatWasFound(t *testing.T) {
 func TestDuplicatesAreComparedWithMaxDuplicates(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
-	l.looks(preflight.DeliveryBounds{})
-	l.stand(3)
+	l.enableDeliverySearch(preflight.DeliveryBounds{})
+	l.setPosition(3)
 	l.produce("payments", 0, 80)
 	l.deliver("payments", 0, 0, 1)
 	l.want(l.judge(), "block boundary/delivered-beyond orders-0:2", "block boundary/delivered-beyond payments-0:1")
@@ -149,7 +149,7 @@ func TestDuplicatesAreComparedWithMaxDuplicates(t *testing.T) {
 	l.want(l.judge(), "warn boundary/delivered-beyond orders-0:2", "warn boundary/delivered-beyond payments-0:1")
 
 	// The target may have more duplicates than the search limits allow to count.
-	l.looks(preflight.DeliveryBounds{Records: 200})
+	l.enableDeliverySearch(preflight.DeliveryBounds{Records: 200})
 	l.question.Attestations.MaxDuplicates = attest[int64](81)
 	l.deliver("payments", 0, 1, 64)
 	l.want(l.judge(), "warn boundary/delivered-beyond orders-0:2", "block boundary/delivered-beyond payments-0:64")
@@ -184,8 +184,8 @@ func TestWhatAReaderDoesNotSayIsUnproven(t *testing.T) {
 func TestAPositionBeyondTheLogIsOneFinding(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
-	l.looks(preflight.DeliveryBounds{})
-	l.stand(99)
+	l.enableDeliverySearch(preflight.DeliveryBounds{})
+	l.setPosition(99)
 	l.want(l.judge(), "block source/offset-beyond-end orders-0")
 }
 
@@ -193,7 +193,7 @@ func TestAPositionBeyondTheLogIsOneFinding(t *testing.T) {
 func TestCopiesAreLookedForUnderTheTargetsName(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
-	l.looks(preflight.DeliveryBounds{})
+	l.enableDeliverySearch(preflight.DeliveryBounds{})
 	l.probe.Delivery = names{t, l.probe.Delivery}
 	l.create(l.target, "source.orders", 2)
 	l.create(l.target, "source.payments", 1)
@@ -303,13 +303,13 @@ func TestAnImpossiblePositionIsNotSearchedFor(t *testing.T) {
 	}
 }
 
-// heard records the requests to a reader.
-type heard struct {
+// recordingReader records the requests to a reader.
+type recordingReader struct {
 	reading
 	request *preflight.DeliveryRequest
 }
 
-func (a heard) Deliveries(ctx context.Context, r preflight.DeliveryRequest) (map[offsetmap.TopicPartition]preflight.Delivery, error) {
+func (a recordingReader) Deliveries(ctx context.Context, r preflight.DeliveryRequest) (map[offsetmap.TopicPartition]preflight.Delivery, error) {
 	*a.request = r
 	return a.reading.Deliveries(ctx, r)
 }
@@ -319,7 +319,7 @@ func TestTheReaderIsToldWhereCompactionMayHaveTakenRecords(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	var request preflight.DeliveryRequest
-	l.probe.Delivery = heard{reading{err: errors.New("not now")}, &request}
+	l.probe.Delivery = recordingReader{reading{err: errors.New("not now")}, &request}
 	l.alter(l.probe.Target, "orders", "cleanup.policy", "compact,delete")
 	l.alter(l.probe.Source, "payments", "cleanup.policy", "compact")
 	l.observe()

@@ -168,9 +168,9 @@ func consumerConfigChecks() []Check {
 	}}
 }
 
-// clears lists the partitions whose stored offset the plan clears, sorted.
+// clearedPartitions lists the partitions whose stored offset the plan clears, sorted.
 // If the rules block and there are no rows, it lists every partition that might be cleared.
-func (c *Case) clears() []offsetmap.TopicPartition {
+func (c *Case) clearedPartitions() []offsetmap.TopicPartition {
 	var out []offsetmap.TopicPartition
 	if c.Rows != nil {
 		for _, row := range c.Rows {
@@ -193,15 +193,15 @@ func (c *Case) clears() []offsetmap.TopicPartition {
 	return out
 }
 
-// unset reports a setting that decides where partitions without a stored
+// reportStartSetting reports a setting that decides where partitions without a stored
 // offset start: it blocks when the plan leaves any.
-func (c *Case) unset(r *Reporter, key, format string, args ...any) {
+func (c *Case) reportStartSetting(r *Reporter, key, format string, args ...any) {
 	what := fmt.Sprintf(format, args...)
 	if c.offline {
 		r.Block(key, "%s; this determines where a partition without a stored offset starts", what)
 		return
 	}
-	if clears := c.clears(); len(clears) > 0 {
+	if clears := c.clearedPartitions(); len(clears) > 0 {
 		r.Block(key, "%s; %s will have no stored offset: %s", what, english.Count(len(clears), "partition"), english.List(clears, maxListed))
 		return
 	}
@@ -213,7 +213,7 @@ func resetRule(c *Case, s mm2config.Settings, r *Reporter) {
 	case err != nil:
 		r.Unmade(key, err)
 	case key != "" && v != "earliest":
-		c.unset(r, key, "auto.offset.reset is %q (%s)", v, key)
+		c.reportStartSetting(r, key, "auto.offset.reset is %q (%s)", v, key)
 	}
 }
 
@@ -222,7 +222,7 @@ func consumerGroup(c *Case, s mm2config.Settings, r *Reporter) {
 	case err != nil:
 		r.Unmade(key, err)
 	case v != "":
-		c.unset(r, key, "the consumer uses the committed offsets of group %q (%s)", v, key)
+		c.reportStartSetting(r, key, "the consumer uses the committed offsets of group %q (%s)", v, key)
 	}
 }
 

@@ -37,15 +37,15 @@ func keyConfigChecks() []Check {
 
 func unreadPrefix(_ *Case, s mm2config.Settings, r *Reporter) {
 	for _, key := range s.SortedKeys() {
-		if why := unread(key); why != "" {
+		if why := whyIgnored(key); why != "" {
 			r.Warn(key, "MirrorMaker 2 does not read %s: %s", key, why)
 		}
 	}
 }
 
-// unread returns the reason why a key does not reach the clients that copy records, or ""
+// whyIgnored returns the reason why a key does not reach the clients that copy records, or ""
 // if it does (MirrorConnectorConfig.sourceConsumerConfig, Worker.producerConfigs).
-func unread(key string) string {
+func whyIgnored(key string) string {
 	for _, side := range []string{"source", "target"} {
 		name, is := strings.CutPrefix(key, side+".cluster.")
 		if !is || name == "alias" || mm2config.IsConnectionSetting(name) {
@@ -82,7 +82,7 @@ func keysWithoutEffect(c *Case, s mm2config.Settings, r *Reporter) {
 // withoutEffect returns advice for a key that belongs to another component or exists only in
 // third-party guides. It returns "" for any other key.
 func withoutEffect(d mm2config.DefinedKeys, key string) string {
-	if instead, known := fromDocuments()[key]; known {
+	if instead, known := adviceForNonexistentKey()[key]; known {
 		return instead
 	}
 	if d.EverHad(key) || d.Worker[key] {
@@ -113,9 +113,9 @@ const (
 	ofHeartbeat  = "it is a key of MirrorHeartbeatConnector"
 )
 
-// fromDocuments returns advice for keys that appear in guides and forks, but that no
+// adviceForNonexistentKey returns advice for keys that appear in guides and forks, but that no
 // MirrorMaker 2 connector reads.
-func fromDocuments() map[string]string {
+func adviceForNonexistentKey() map[string]string {
 	return map[string]string{
 		"offset.consistency.enabled":          "it exists only in forks",
 		"refresh.topics.interval.ms":          "the key is refresh.topics.interval.seconds",
@@ -184,10 +184,10 @@ func lintKeyChecks() []Check {
 	}}
 }
 
-// readAnyway reports whether a key is known, is covered by another check, or belongs to a
+// isKnownOrCovered reports whether a key is known, is covered by another check, or belongs to a
 // class that the config names.
-func readAnyway(d mm2config.DefinedKeys, key string) bool {
-	return d.Has(key) || d.EverHad(key) || mm2config.OwnKey(key) || unread(key) != "" || withoutEffect(d, key) != "" || ofWorker(d, key) ||
+func isKnownOrCovered(d mm2config.DefinedKeys, key string) bool {
+	return d.Has(key) || d.EverHad(key) || mm2config.OwnKey(key) || whyIgnored(key) != "" || withoutEffect(d, key) != "" || isWorkerOnlyKey(d, key) ||
 		strings.HasPrefix(key, "offset-syncs.topic.") || strings.HasPrefix(key, "offset-syncs-") // config/offset-syncs-keys
 }
 
@@ -196,26 +196,26 @@ func unknownKeys(c *Case, s mm2config.Settings, r *Reporter) {
 	if !ok {
 		return
 	}
-	r.Saw("", "%s, %s", english.Count(len(s.Config), "key"), d.ToldBy())
-	if d.Unasked != nil { // the built-in table is used instead, and is less precise
-		r.Unmade("", d.Unasked)
+	r.Saw("", "%s, %s", english.Count(len(s.Config), "key"), d.Origin())
+	if d.WorkerErr != nil { // the built-in table is used instead, and is less precise
+		r.Unmade("", d.WorkerErr)
 	}
 	for _, key := range s.SortedKeys() {
-		if readAnyway(d, key) {
+		if isKnownOrCovered(d, key) {
 			continue
 		}
 		p, name, prefixed := mm2config.ClientSetting(key)
 		if prefixed && d.ClientHas(p.Of, name) {
 			continue
 		}
-		what := fmt.Sprintf("%s is an unknown key %s", key, d.ToldBy())
+		what := fmt.Sprintf("%s is an unknown key %s", key, d.Origin())
 		if prefixed {
-			what = fmt.Sprintf("the %s has no setting %s %s", p.Of, name, d.ToldBy())
+			what = fmt.Sprintf("the %s has no setting %s %s", p.Of, name, d.Origin())
 			if _, other := d.Clients[p.Of][name]; other {
 				what += ", though other versions have it"
 			}
 		}
-		what += lookalike(key)
+		what += describeLookalike(key)
 		if own := foreignClasses(s); len(own) > 0 {
 			what += ", unless " + strings.Join(own, " or ") + " reads it"
 		}
@@ -223,10 +223,10 @@ func unknownKeys(c *Case, s mm2config.Settings, r *Reporter) {
 		switch {
 		case len(near) == 0:
 			r.Warn(key, "%s", what)
-		case near[0].Typos <= mm2config.MostTypos && slices.ContainsFunc(near, func(n mm2config.Suggestion) bool { return decides(n.Key) && !s.Says(n.Key) }):
-			r.Block(key, "%s; %s", what, meant(near))
+		case near[0].Typos <= mm2config.MostTypos && slices.ContainsFunc(near, func(n mm2config.Suggestion) bool { return affectsRecords(n.Key) && !s.IsSet(n.Key) }):
+			r.Block(key, "%s; %s", what, didYouMean(near))
 		default:
-			r.Warn(key, "%s; %s", what, meant(near))
+			r.Warn(key, "%s; %s", what, didYouMean(near))
 		}
 	}
 }
@@ -244,7 +244,7 @@ func nearest(d mm2config.DefinedKeys, key string) []mm2config.Suggestion {
 	return out
 }
 
-func meant(near []mm2config.Suggestion) string {
+func didYouMean(near []mm2config.Suggestion) string {
 	const most = 3
 	var keys []string
 	for _, n := range near[:min(len(near), most)] {
@@ -272,7 +272,7 @@ func candidates(d mm2config.DefinedKeys, key string) []string {
 			continue
 		}
 		for name := range d.Clients[of.Of] {
-			if full := of.Prefix + name; d.ClientHas(of.Of, name) && unread(full) == "" {
+			if full := of.Prefix + name; d.ClientHas(of.Of, name) && whyIgnored(full) == "" {
 				out = append(out, full)
 			}
 		}
@@ -291,8 +291,8 @@ func bare(d mm2config.DefinedKeys, name string) []string {
 	return out
 }
 
-// decides reports whether ignoring a key could lose, duplicate or misplace records.
-func decides(key string) bool {
+// affectsRecords reports whether ignoring a key could lose, duplicate or misplace records.
+func affectsRecords(key string) bool {
 	if name, ok := strings.CutPrefix(key, mm2config.ProducerPrefix); ok {
 		return slices.Contains([]string{"bootstrap.servers", "acks", "enable.idempotence", "max.in.flight.requests.per.connection", "max.request.size"}, name)
 	}
@@ -318,11 +318,11 @@ func keysOfOtherVersions(c *Case, s mm2config.Settings, r *Reporter) {
 			continue
 		}
 		switch since, until := d.Bounds(key); {
-		case d.Gone(key) && !d.Version.AtLeast(since[0], since[1]):
+		case d.MissingInVersion(key) && !d.Version.AtLeast(since[0], since[1]):
 			r.Warn(key, "%s was added in %d.%d, so MirrorMaker 2 %s does not read it%s", key, since[0], since[1], d.Version, insteadOfNew(key))
-		case d.Gone(key):
+		case d.MissingInVersion(key):
 			text := fmt.Sprintf("%s was removed in %d.%d, so MirrorMaker 2 %s does not read it%s", key, until[0], until[1], d.Version, insteadOfOld(key))
-			if key == "topics.blacklist" && !s.Says("topics.exclude") {
+			if key == "topics.blacklist" && !s.IsSet("topics.exclude") {
 				r.Block(key, "%s; the topics that it should exclude are copied", text)
 				continue
 			}
@@ -357,8 +357,8 @@ func insteadOfOld(key string) string {
 	return ""
 }
 
-// ofWorker reports whether a key is a worker setting and not also a connector setting.
-func ofWorker(d mm2config.DefinedKeys, key string) bool {
+// isWorkerOnlyKey reports whether a key is a worker setting and not also a connector setting.
+func isWorkerOnlyKey(d mm2config.DefinedKeys, key string) bool {
 	span, known := d.Clients[mm2config.Worker][key]
 	return known && mm2config.Holds(span, d.Version) && !d.Has(key) && !d.EverHad(key) && withoutEffect(d, key) == ""
 }
@@ -369,7 +369,7 @@ func workerKeys(c *Case, s mm2config.Settings, r *Reporter) {
 		return
 	}
 	for _, key := range s.SortedKeys() {
-		if !ofWorker(d, key) {
+		if !isWorkerOnlyKey(d, key) {
 			continue
 		}
 		if instead := bare(d, key); len(instead) > 0 {
@@ -484,14 +484,14 @@ func (c *Case) definedKeys() (mm2config.DefinedKeys, error) {
 	}
 	if s := c.Facts.Surroundings; s != nil {
 		keys, ok := s.KnownKeys.Get()
-		d.Unasked = s.KnownKeys.Err()
+		d.WorkerErr = s.KnownKeys.Err()
 		if ok {
 			d.Worker = map[string]bool{}
 			for _, k := range keys {
 				d.Worker[k.Name] = true
 			}
 			if !d.Worker[mm2config.KeySourceAlias] { // every version defines this key
-				d.Worker, d.Unasked = nil, fmt.Errorf("the worker lists %s of the plugin, without %s", english.Count(len(keys), "key"), mm2config.KeySourceAlias)
+				d.Worker, d.WorkerErr = nil, fmt.Errorf("the worker lists %s of the plugin, without %s", english.Count(len(keys), "key"), mm2config.KeySourceAlias)
 			}
 		}
 	}

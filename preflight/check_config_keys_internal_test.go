@@ -32,7 +32,7 @@ func TestWhatIsSuggestedIsRead(t *testing.T) {
 				t.Errorf("%s: nothing could be meant by %s", version, unknown)
 			}
 			for _, key := range all {
-				if why := unread(key); why != "" {
+				if why := whyIgnored(key); why != "" {
 					t.Errorf("%s, in the place of %s: %s %s", version, unknown, key, why)
 				}
 				if p, name, prefixed := mm2config.ClientSetting(key); prefixed && !d.Has(key) && !d.ClientHas(p.Of, name) {
@@ -55,7 +55,7 @@ func TestAKeyThatItsVersionHasIsNotGone(t *testing.T) {
 		{"", "topics", false},
 		{"", "topics.blacklist", false},
 	} {
-		if got := keysOf(t, c.version).Gone(c.key); got != c.gone {
+		if got := keysOf(t, c.version).MissingInVersion(c.key); got != c.gone {
 			t.Errorf("%q: %s is gone: %v, want %v", c.version, c.key, got, c.gone)
 		}
 	}

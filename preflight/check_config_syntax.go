@@ -61,12 +61,12 @@ func malformed(key, value string) string {
 		if _, err := userfile.Brokers(value); err != nil {
 			return fmt.Sprintf("%s: %v", key, err)
 		}
-	case stray(value) != "":
+	case describeStrayText(value) != "":
 		shown := offsetmap.RedactSetting(key, value)
 		if at := trailingComment.FindStringIndex(shown); at != nil { // a comment may hold a password
 			shown = shown[:at[1]] + " ..."
 		}
-		return fmt.Sprintf("%s is %q%s", key, shown, stray(value))
+		return fmt.Sprintf("%s is %q%s", key, shown, describeStrayText(value))
 	}
 	return ""
 }
@@ -78,19 +78,19 @@ var (
 	inBrackets = regexp.MustCompile(`^\[[^\]]*\]$`)
 )
 
-// stray returns a clause that names what Kafka unexpectedly takes as part of a value, or "".
-func stray(value string) string {
+// describeStrayText returns a clause that names what Kafka unexpectedly takes as part of a value, or "".
+func describeStrayText(value string) string {
 	switch {
 	case trailingComment.MatchString(value):
 		return ": a comment after a value is part of the value"
 	case inQuotes.MatchString(value):
 		return ": the quotes are part of the value"
 	}
-	return lookalike(value)
+	return describeLookalike(value)
 }
 
-// lookalike returns a clause that names an invisible or full-width character, or "".
-func lookalike(text string) string {
+// describeLookalike returns a clause that names an invisible or full-width character, or "".
+func describeLookalike(text string) string {
 	if odd := userfile.Lookalike(text); odd != "" {
 		return ": it contains " + odd
 	}
@@ -111,13 +111,13 @@ func unmatchable(key, list string) string {
 			continue
 		}
 		re, err := syntax.Parse(entry, syntax.Perl)
-		if cutQuantifier.MatchString(entry) {
+		if splitQuantifier.MatchString(entry) {
 			break // config/topics-comma
 		} else if err != nil {
 			continue // config/topics-unselected
 		}
 		if char := illegalLiteral(re); char != "" {
-			why := stray(entry)
+			why := describeStrayText(entry)
 			if why == "" {
 				why = fmt.Sprintf(": a topic name cannot contain %q", char)
 			}

@@ -38,7 +38,7 @@ func TestAMalformedValueIsNamedOnce(t *testing.T) {
 		{brokers, "SSL://a:9092, [::1]:9092", ""},
 		{"source.cluster.ssl.key.password", `"a #b"`, ""},
 	} {
-		_, findings := lint(t, soundConfig(c.key, c.value), preflight.LintOptions{Version: version("4.3")})
+		_, findings := lint(t, validConfig(c.key, c.value), preflight.LintOptions{Version: version("4.3")})
 		findings = slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return f.Severity != offsetmap.Block })
 		if c.want == "" && len(findings) > 0 || c.want != "" && (len(findings) != 1 || findings[0].Scope != c.key || !strings.Contains(findings[0].Detail, c.want)) {
 			t.Errorf("%s=%q: %v, want %q", c.key, c.value, findings, c.want)
@@ -49,7 +49,7 @@ func TestAMalformedValueIsNamedOnce(t *testing.T) {
 func TestAStarThatIsMeantAsAWildcardGetsAWarning(t *testing.T) {
 	t.Parallel()
 	for topics, want := range map[string]bool{"orders*": true, "orders.*": false, "orders[0-9]*": false} {
-		_, findings := lint(t, soundConfig("topics", topics), preflight.LintOptions{Version: version("4.3")})
+		_, findings := lint(t, validConfig("topics", topics), preflight.LintOptions{Version: version("4.3")})
 		if got := slices.ContainsFunc(findings, func(f offsetmap.Finding) bool {
 			return f.Severity == offsetmap.Warn && strings.HasSuffix(f.Detail, "write orders.*")
 		}); got != want {

@@ -321,9 +321,9 @@ func TestOffsetSyncsBefore39(t *testing.T) {
 			t.Parallel()
 			for version, more := range map[string][]string{"3.6.2": {"warn worker/version worker"}, "3.8.1": nil} {
 				l := newLab(t, setup{version: version})
-				mend := l.show(with(l.config, c.set...))
+				fix := l.show(with(l.config, c.set...))
 				l.want(l.judge(), slices.Concat(c.want, more, []string{"warn config/offset-syncs-unavoidable"})...)
-				mend()
+				fix()
 			}
 		})
 	}
@@ -369,7 +369,7 @@ func TestAReferenceIsNeverTakenForAValue(t *testing.T) {
 			if all := found(r, id); len(all) != 1 || !all[0].Unmade || all[0].Severity != offsetmap.Block {
 				t.Fatalf("findings %v, want one of %s that was not made", r.Findings, id)
 			}
-			l.says(found(r, id)[0], key, "config provider")
+			l.wantDetail(found(r, id)[0], key, "config provider")
 		})
 	}
 	for _, key := range []string{"offset-syncs.topic.location", "offset-syncs.topic.replication.factor"} {
@@ -394,7 +394,7 @@ func TestTheResetRuleIsJudgedAlsoWhileARuleBlocks(t *testing.T) {
 	l.set("source.consumer.auto.offset.reset", "latest", "topics", "orders|payments|t")
 	r := l.judge()
 	l.want(r, "block config/reset-rule source.consumer.auto.offset.reset", "block source/offset-beyond-end orders-0")
-	l.says(found(r, "config/reset-rule")[0], "13 partitions will have no stored offset: payments-0, t-0, t-1, t-2, t-3 and 8 more")
+	l.wantDetail(found(r, "config/reset-rule")[0], "13 partitions will have no stored offset: payments-0, t-0, t-1, t-2, t-3 and 8 more")
 }
 
 func TestTargetTopic(t *testing.T) {

@@ -193,14 +193,14 @@ func topicsWide(_ *Case, s mm2config.Settings, r *Reporter) {
 	for _, entry := range mm2config.SplitList(v) {
 		if prefix, star := strings.CutSuffix(entry, "*"); star && mm2config.IsPlainName(prefix) {
 			r.Warn(key, "the entry %q of %s is a regex, in which * only repeats the last character; for all topics that begin with %s, write %s.*", entry, key, prefix, prefix)
-		} else if open := openEnded(entry); open != "" {
+		} else if open := unboundedQuantifier(entry); open != "" {
 			r.Info(key, "the entry %q of %s has %s: topics that are created later may match", entry, key, open)
 		}
 	}
 }
 
-// openEnded returns the first unbounded quantifier in a regex, or "".
-func openEnded(entry string) string {
+// unboundedQuantifier returns the first unbounded quantifier in a regex, or "".
+func unboundedQuantifier(entry string) string {
 	found := ""
 	eachByte(entry, func(c byte, rest string) {
 		if found == "" && (c == '*' || c == '+') {
@@ -267,8 +267,8 @@ func quotedDots(entry string) string {
 	return entry
 }
 
-// cutQuantifier matches what remains of a quantifier after a list is split at its comma.
-var cutQuantifier = regexp.MustCompile(`\{[0-9]+$`)
+// splitQuantifier matches what remains of a quantifier after a list is split at its comma.
+var splitQuantifier = regexp.MustCompile(`\{[0-9]+$`)
 
 func topicsComma(_ *Case, s mm2config.Settings, r *Reporter) {
 	for _, key := range topicLists() {
@@ -278,7 +278,7 @@ func topicsComma(_ *Case, s mm2config.Settings, r *Reporter) {
 		}
 		entries := mm2config.SplitList(v)
 		for i, entry := range entries[:max(len(entries)-1, 0)] {
-			if open := cutQuantifier.FindString(entry); open != "" && strings.Contains(entries[i+1], "}") && !strings.HasSuffix(strings.TrimSuffix(entry, open), `\`) {
+			if open := splitQuantifier.FindString(entry); open != "" && strings.Contains(entries[i+1], "}") && !strings.HasSuffix(strings.TrimSuffix(entry, open), `\`) {
 				r.Block(key, "the comma of the quantifier in %s splits the regex into %q and %q", key, entry, entries[i+1])
 			}
 		}
@@ -409,7 +409,7 @@ func replicationFactor(c *Case, s mm2config.Settings, r *Reporter) {
 	if err != nil {
 		return // config/invalid-value
 	}
-	created := c.created(s)
+	created := c.topicsToCreate(s)
 	if len(created) == 0 {
 		return
 	}
@@ -422,9 +422,9 @@ func replicationFactor(c *Case, s mm2config.Settings, r *Reporter) {
 	}
 }
 
-// created describes the topics that the connector would create: the migration's topics that
+// topicsToCreate describes the topics that the connector would create: the migration's topics that
 // are missing on the target, and future topics if the topics setting can match new names.
-func (c *Case) created(s mm2config.Settings) []string {
+func (c *Case) topicsToCreate(s mm2config.Settings) []string {
 	var out []string
 	p, named := c.policy.Get()
 	if target, known := c.Facts.Target.Get(); known && named {
@@ -434,7 +434,7 @@ func (c *Case) created(s mm2config.Settings) []string {
 			}
 		}
 	}
-	if v, set, err := s.Get("topics"); err == nil && (!set || slices.ContainsFunc(mm2config.SplitList(v), func(e string) bool { return openEnded(e) != "" })) {
+	if v, set, err := s.Get("topics"); err == nil && (!set || slices.ContainsFunc(mm2config.SplitList(v), func(e string) bool { return unboundedQuantifier(e) != "" })) {
 		out = append(out, "a topic that is discovered later")
 	}
 	return out

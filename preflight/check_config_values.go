@@ -371,7 +371,7 @@ func invalidValues(c *Case, s mm2config.Settings, r *Reporter) {
 		case err != nil: // only the worker resolves it
 		case set:
 			if want := k.Wants(v); want != "" {
-				r.Block(k.Name, "%s is %s, want %s%s", k.Name, strconv.Quote(offsetmap.RedactSetting(k.Name, v)), want, stray(v))
+				r.Block(k.Name, "%s is %s, want %s%s", k.Name, strconv.Quote(offsetmap.RedactSetting(k.Name, v)), want, describeStrayText(v))
 			}
 		case k.Required && k.Name != "name" && k.Name != "connector.class" && k.Name != mm2config.KeySourceAlias: // connector/class, config/source-alias
 			r.Block(k.Name, "%s is not set, and has no default", k.Name)

@@ -13,9 +13,9 @@ const confirmArea = "confirm/"
 // with the observed state where possible, and record both.
 func confirmChecks() []Check {
 	const state = " under attest.confirm, with by and reason"
-	point := func(name, title, looks, why, remedy string, judge func(*Case, offsetmap.Confirmations, *Reporter)) Check {
+	point := func(name, title, examines, why, remedy string, judge func(*Case, offsetmap.Confirmations, *Reporter)) Check {
 		return Check{
-			ID: confirmArea + name, Title: title, Severity: offsetmap.Block, Acceptable: offsetmap.Never, Looks: looks, Why: why, Remedy: remedy,
+			ID: confirmArea + name, Title: title, Severity: offsetmap.Block, Acceptable: offsetmap.Never, Looks: examines, Why: why, Remedy: remedy,
 			Judge: func(c *Case, r *Reporter) { judge(c, c.Question.Attestations.Confirm, r) },
 		}
 	}
@@ -37,15 +37,15 @@ func confirmChecks() []Check {
 			"Set image"+state+". Give the Kafka artifact, the image digest, the resources, the number of workers, and the replication factor of the three internal topics.", confirmImage),
 		point("kubernetes", "The workers' deployment is confirmed", "only the confirmation in the migration file, because no Kafka API shows the deployment",
 			"A missing secret, network policy or alert causes problems only after the start, when they may go unnoticed.",
-			"Set kubernetes"+state+". Give the namespace, the secrets or config provider, the network policies, and the logs and metrics. If the workers do not run on Kubernetes, say where they run.", func(_ *Case, o offsetmap.Confirmations, r *Reporter) { answered(r, o.Kubernetes) }),
+			"Set kubernetes"+state+". Give the namespace, the secrets or config provider, the network policies, and the logs and metrics. If the workers do not run on Kubernetes, say where they run.", func(_ *Case, o offsetmap.Confirmations, r *Reporter) { recordAnswer(r, o.Kubernetes) }),
 		point("limits", "The limits for downtime, duplicates and rollback are confirmed", "the confirmation in the migration file, and the attested rollbackWindow and maxDuplicates",
 			"Without agreed limits, there is no way to tell whether a cutover or a rollback is too late.",
 			"Set limits"+state+". Give the longest acceptable pause and the source's retention. Also attest rollbackWindow and maxDuplicates, which the evidence is compared with.", confirmLimits),
 	}
 }
 
-// answered records the answer, if there is one.
-func answered[T any](r *Reporter, a *offsetmap.Attestation[T]) bool {
+// recordAnswer records the answer, if there is one.
+func recordAnswer[T any](r *Reporter, a *offsetmap.Attestation[T]) bool {
 	if a != nil {
 		r.Saw("", "answered by %s: %v", a.By, a.Value)
 	}
@@ -53,7 +53,7 @@ func answered[T any](r *Reporter, a *offsetmap.Attestation[T]) bool {
 }
 
 func confirmFlinkVersions(c *Case, o offsetmap.Confirmations, r *Reporter) {
-	if !answered(r, o.FlinkVersions) {
+	if !recordAnswer(r, o.FlinkVersions) {
 		return
 	}
 	if v := c.Question.MetadataVersion; v != 0 {
@@ -67,14 +67,14 @@ func confirmFlinkVersions(c *Case, o offsetmap.Confirmations, r *Reporter) {
 }
 
 func confirmSinkEvidence(c *Case, o offsetmap.Confirmations, r *Reporter) {
-	if g := c.Question.Attestations.SinkGuarantee; answered(r, o.SinkEvidence) && g != nil {
+	if g := c.Question.Attestations.SinkGuarantee; recordAnswer(r, o.SinkEvidence) && g != nil {
 		r.Saw("", "the sink's guarantee is attested as %s", g.Value)
 	}
 }
 
 func confirmClusters(c *Case, o offsetmap.Confirmations, r *Reporter) {
 	a := o.ClustersAndTopics
-	if !answered(r, a) {
+	if !recordAnswer(r, a) {
 		return
 	}
 	for _, side := range []struct {
@@ -115,7 +115,7 @@ func hasWord(text, id string) bool {
 
 func confirmTargetNames(c *Case, o offsetmap.Confirmations, r *Reporter) {
 	policy, named := c.policy.Get()
-	if !answered(r, o.TargetNames) || !named { // config/replication-policy or connector/absent blocks
+	if !recordAnswer(r, o.TargetNames) || !named { // config/replication-policy or connector/absent blocks
 		return
 	}
 	is, class := targetNames(policy, c.Facts.Topics), "DefaultReplicationPolicy"
@@ -131,7 +131,7 @@ func confirmTargetNames(c *Case, o offsetmap.Confirmations, r *Reporter) {
 }
 
 func confirmImage(c *Case, o offsetmap.Confirmations, r *Reporter) {
-	if !answered(r, o.Image) {
+	if !recordAnswer(r, o.Image) {
 		return
 	}
 	if w, ok := c.Facts.Worker.Get(); ok {
@@ -144,7 +144,7 @@ func confirmImage(c *Case, o offsetmap.Confirmations, r *Reporter) {
 
 func confirmLimits(c *Case, o offsetmap.Confirmations, r *Reporter) {
 	a := c.Question.Attestations
-	if answered(r, o.Limits) && a.RollbackWindow != nil && a.MaxDuplicates != nil {
+	if recordAnswer(r, o.Limits) && a.RollbackWindow != nil && a.MaxDuplicates != nil {
 		r.Saw("", "attested: rollbackWindow %s, maxDuplicates %d", a.RollbackWindow.Value, a.MaxDuplicates.Value)
 	}
 }

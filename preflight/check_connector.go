@@ -126,8 +126,8 @@ const (
 
 func otherConnectorChecks() []Check {
 	const (
-		looks = "the config, state and active topics (KIP-558) of the other connectors on the same workers"
-		scope = ". The scope is the connector"
+		examines = "the config, state and active topics (KIP-558) of the other connectors on the same workers"
+		scope    = ". The scope is the connector"
 	)
 	return []Check{
 		{
@@ -135,20 +135,20 @@ func otherConnectorChecks() []Check {
 			Title:      "No other connector writes to the target topics",
 			Severity:   offsetmap.Block,
 			Acceptable: offsetmap.Exact,
-			Looks:      looks + ". For a MirrorSourceConnector, also the topics that it selects and their target names" + scope,
+			Looks:      examines + ". For a MirrorSourceConnector, also the topics that it selects and their target names" + scope,
 			Why:        "Two connectors that copy the same topics duplicate every record. Records from another writer also mix with the records that the proof compares.",
 			Remedy:     "Stop the other connector (`curl -X PUT <WORKER>/connectors/<OTHER>/stop`), or remove the topics from its config. If it is supposed to write to them, accept the finding for that connector. If it no longer writes to them, reset its active topics: `curl -X PUT <WORKER>/connectors/<OTHER>/topics/reset`.",
-			Judge:      aroundWorkers(doubleWriter),
+			Judge:      needsWorkers(doubleWriter),
 		},
 		{
 			ID:         "connector/reverse-flow",
 			Title:      "No other connector copies the target topics back",
 			Severity:   offsetmap.Block,
 			Acceptable: offsetmap.Exact,
-			Looks:      looks + ". The check finds a MirrorSourceConnector that copies the target topics to the source topics. It cannot see other Connect clusters" + scope,
+			Looks:      examines + ". The check finds a MirrorSourceConnector that copies the target topics to the source topics. It cannot see other Connect clusters" + scope,
 			Why:        "With IdentityReplicationPolicy, a copy cannot be distinguished from an original. Every record is copied back and forth forever, and both topics keep growing.",
 			Remedy:     "Stop the other connector (`curl -X PUT <WORKER>/connectors/<OTHER>/stop`), remove the topics from its config, or use a policy that prefixes topic names in one direction.",
-			Judge:      aroundWorkers(reverseFlow),
+			Judge:      needsWorkers(reverseFlow),
 		},
 		companionCheck("checkpoint", checkpointConnector, "This connector translates consumer group offsets using offset syncs, which this migration does not write. With sync.group.offsets.enabled, it also overwrites group offsets on the target."),
 		companionCheck("heartbeat", heartbeatConnector, "This connector writes to a topic named heartbeats. MirrorSourceConnectors copy that topic even if they do not select it, and before 4.0 this cannot be disabled."),
@@ -165,7 +165,7 @@ func companionCheck(name, class, why string) Check {
 		Looks:      "the class of every other connector on the same workers. The scope is the connector",
 		Why:        why + " The old job did not do this.",
 		Remedy:     "Delete that connector (`curl -X DELETE <WORKER>/connectors/<OTHER>`), or stop it (`curl -X PUT <WORKER>/connectors/<OTHER>/stop`). If it belongs to another replication flow, accept the finding for that connector.",
-		Judge: aroundWorkers(func(_ *Case, s *Surroundings, r *Reporter) {
+		Judge: needsWorkers(func(_ *Case, s *Surroundings, r *Reporter) {
 			others, ok := needs(r, "", s.Connectors)
 			if !ok {
 				return
@@ -331,18 +331,18 @@ type OtherAct struct {
 	Meanwhile bool
 }
 
-// lookAtConnectorAgain reads the connector a second time, after the survey's waits. It
+// rereadConnector reads the connector a second time, after the survey's waits. It
 // returns an absent fact if the survey does not wait.
-func (p Probe) lookAtConnectorAgain(ctx context.Context, f Facts) offsetmap.Fact[ConnectorLook] {
+func (p Probe) rereadConnector(ctx context.Context, f Facts) offsetmap.Fact[ConnectorLook] {
 	if p.Calm <= 0 && p.window() <= 0 || f.assumed || f.Connector.Err() != nil || f.Status.Err() != nil { // connector/unknown, connector/state
 		return offsetmap.Absent[ConnectorLook]()
 	}
-	look := ConnectorLook{Connector: connectorFact(p.Connect.Connector(ctx, p.Connector)), Status: offsetmap.Absent[connectrest.Status]()}
-	if _, there := look.Connector.Get(); there {
-		look.Status = connectorFact(p.Connect.Status(ctx, p.Connector))
+	reading := ConnectorLook{Connector: connectorFact(p.Connect.Connector(ctx, p.Connector)), Status: offsetmap.Absent[connectrest.Status]()}
+	if _, there := reading.Connector.Get(); there {
+		reading.Status = connectorFact(p.Connect.Status(ctx, p.Connector))
 	}
-	look.Over = p.clock()().Sub(f.At)
-	return offsetmap.Known(look)
+	reading.Over = p.clock()().Sub(f.At)
+	return offsetmap.Known(reading)
 }
 
 func controllerChecks() []Check {
@@ -354,17 +354,17 @@ func controllerChecks() []Check {
 		Looks:      "the connector's existence, state, config and tasks, before and after the wait for a rebalance (connect.calm); connector names and worker addresses that follow Strimzi's patterns; other users' operations in the journal. The scope is the connector, journal, or the custom resource",
 		Why:        "Another controller may restart a stopped connector. The connector would then copy from its old offsets before the plan is applied, or copy again after a rollback. A Kubernetes operator restores its own state and config at every reconciliation, and deletes connectors that have no custom resource.",
 		Remedy:     "Stop all other pipelines, scripts and runbooks that change the connector until the migration is complete. With Strimzi, pause reconciliation: `kubectl annotate <KIND> <NAME> strimzi.io/pause-reconciliation=true`. If there is a KafkaConnector resource, pause it too. Do not start the connector by changing the field \"state\" in that resource, because such a start has no proof.",
-		Judge:      aroundWorkers(otherController),
+		Judge:      needsWorkers(otherController),
 	}}
 }
 
 func otherController(c *Case, s *Surroundings, r *Reporter) {
-	if look, twice := s.ConnectorLater.Get(); twice {
-		c.connectorMoved(look, r)
+	if reading, twice := s.ConnectorLater.Get(); twice {
+		c.connectorMoved(reading, r)
 	} else {
 		r.Saw("", "the connector was read only once")
 	}
-	c.journaled(r)
+	c.reportOtherOperators(r)
 	resources := c.strimzi(s)
 	for _, one := range resources {
 		r.Warn(one.scope(), "not proven: %s has a Strimzi-style name, and the Connect API cannot show whether Strimzi manages the connector; if it does, the operator restores its own state and config unless you pause it: %s", one.seen, one.pause())
@@ -375,14 +375,14 @@ func otherController(c *Case, s *Surroundings, r *Reporter) {
 }
 
 // connectorMoved reports what changed between the two readings.
-func (c *Case) connectorMoved(look ConnectorLook, r *Reporter) {
-	name, over := c.Facts.Name, look.Over.Round(time.Second)
-	if err := errors.Join(look.Connector.Err(), look.Status.Err()); err != nil {
+func (c *Case) connectorMoved(reading ConnectorLook, r *Reporter) {
+	name, over := c.Facts.Name, reading.Over.Round(time.Second)
+	if err := errors.Join(reading.Connector.Err(), reading.Status.Err()); err != nil {
 		r.Unmade(name, fmt.Errorf("reading the connector a second time: %w", err))
 		return
 	}
 	before, was := c.Facts.Connector.Get()
-	after, is := look.Connector.Get()
+	after, is := reading.Connector.Get()
 	switch {
 	case !was && !is:
 		r.Saw(name, "the connector did not exist in two readings, %s apart", over)
@@ -396,7 +396,7 @@ func (c *Case) connectorMoved(look ConnectorLook, r *Reporter) {
 		changed = append(changed, fmt.Sprintf("its config keys %s", strings.Join(escape.Names(keys), ", ")))
 	}
 	first, known := c.Facts.Status.Get()
-	second, _ := look.Status.Get()
+	second, _ := reading.Status.Get()
 	if known && first.Connector.State != second.Connector.State {
 		changed = append(changed, fmt.Sprintf("its state from %s to %s", first.Connector.State, second.Connector.State))
 	}
@@ -423,8 +423,8 @@ func differentKeys(a, b connectrest.Config) []string {
 	return slices.Sorted(maps.Keys(different))
 }
 
-// journaled reports other operators' entries in the journal.
-func (c *Case) journaled(r *Reporter) {
+// reportOtherOperators reports other operators' entries in the journal.
+func (c *Case) reportOtherOperators(r *Reporter) {
 	const scope = "journal"
 	var meanwhile, before []string
 	for _, a := range c.Question.OtherActs {
@@ -472,8 +472,8 @@ func (c *Case) strimzi(s *Surroundings) []strimziResource {
 	if report, ok := s.Workers.Get(); ok {
 		addresses = append(addresses, report.Advertised...)
 	}
-	if looks, ok := s.ConnectGroup.Get(); ok {
-		for _, m := range looks.First.Members {
+	if samples, ok := s.ConnectGroup.Get(); ok {
+		for _, m := range samples.First.Members {
 			addresses = append(addresses, hostPort(m.URL))
 		}
 	}

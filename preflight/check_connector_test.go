@@ -135,9 +135,9 @@ func TestCompanionsAreKnownByAlias(t *testing.T) {
 	} {
 		l := newLab(t, setup{})
 		defer l.respond("/connectors/beside/topics", 200, `{"beside":{"topics":[]}}`)()
-		mend := l.lists("beside", class, "source", connectrest.StateStopped)
+		fix := l.lists("beside", class, "source", connectrest.StateStopped)
 		got := l.judge().Findings
-		mend()
+		fix()
 		if want == "" && len(got) > 0 || want != "" && (len(got) != 1 || got[0].Check != want || got[0].Scope != "beside" || got[0].Severity != "warn") {
 			t.Errorf("%s: got %v, want %q", class, got, want)
 		}
@@ -160,7 +160,7 @@ func TestAListWithoutTheConnectorIsNone(t *testing.T) {
 // A worker that does not report its health does not count as healthy.
 func TestHealthThatIsNotToldIsNotHealth(t *testing.T) {
 	t.Parallel()
-	for body, unmade := range map[string]bool{
+	for body, couldNotRun := range map[string]bool{
 		`{"status":"unhealthy","message":"Worker was unable to handle this request."}`: false,
 		`{"status":"fine"}`: true,
 		`{}`:                true,
@@ -168,7 +168,7 @@ func TestHealthThatIsNotToldIsNotHealth(t *testing.T) {
 	} {
 		l := newLab(t, setup{})
 		defer l.respond("/health", 200, body)()
-		if got := l.one("worker/unhealthy"); got.Severity != "block" || got.Unmade != unmade {
+		if got := l.one("worker/unhealthy"); got.Severity != "block" || got.Unmade != couldNotRun {
 			t.Errorf("%s: got %s, unmade %t", body, got, got.Unmade)
 		}
 	}
@@ -179,7 +179,7 @@ func TestHealthThatIsNotToldIsNotHealth(t *testing.T) {
 func TestForwardingThatMayNotBeTried(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
-	f, _ := l.several()
+	f, _ := l.addFollower()
 	deletes := connecttest.Requests{Method: "DELETE"}
 	f.Inject(connecttest.Answer{Requests: deletes, Status: 403, Body: `{"error_code":403,"message":"read only"}`})
 	if got := l.one("worker/forwarding"); !got.Unmade || got.Scope != f.URL {
@@ -231,7 +231,7 @@ func TestAReverseFlowIsCalledOneWhereItsClustersAreKnown(t *testing.T) {
 		around := *facts.Surroundings
 		around.Connectors = offsetmap.Known([]preflight.OtherConnector{{
 			Name: "back", Type: "source",
-			Config: soundConfig("source.cluster.alias", "target", "target.cluster.alias", "source"),
+			Config: validConfig("source.cluster.alias", "target", "target.cluster.alias", "source"),
 			Status: connectrest.Status{Connector: connectrest.ConnectorStatus{State: connectrest.StateRunning}},
 			Writes: c.writes, Reads: c.reads,
 		}})
@@ -297,7 +297,7 @@ func TestOfManyTopicsThatAreCopiedTwiceSomeAreNamed(t *testing.T) {
 			f.Topics = append(f.Topics, fmt.Sprintf("t%d", i+1))
 		}
 		around.Connectors = offsetmap.Known([]preflight.OtherConnector{{
-			Name: "other", Type: "source", Config: soundConfig("topics", strings.Join(f.Topics, ",")),
+			Name: "other", Type: "source", Config: validConfig("topics", strings.Join(f.Topics, ",")),
 			Status: connectrest.Status{Connector: connectrest.ConnectorStatus{State: connectrest.StateRunning}},
 			Writes: offsetmap.Known("target-1"), Reads: offsetmap.Known("source-1"),
 		}})
@@ -408,7 +408,7 @@ func TestWhatStrimziRunsMayBeControlledByIt(t *testing.T) {
 		if len(f) != 1 || f[0].Scope != "KafkaMirrorMaker2" {
 			t.Fatalf("findings %v", f)
 		}
-		l.says(f[0], "not proven: the connector "+name+" has a Strimzi-style name", "kubectl annotate KafkaMirrorMaker2 NAME strimzi.io/pause-reconciliation=true")
+		l.wantDetail(f[0], "not proven: the connector "+name+" has a Strimzi-style name", "kubectl annotate KafkaMirrorMaker2 NAME strimzi.io/pause-reconciliation=true")
 	})
 }
 
@@ -426,8 +426,8 @@ func TestTheConnectorIsReadTwiceIfTheSurveyWaits(t *testing.T) {
 	t.Parallel()
 	const once = "the connector was read only once"
 	for name, c := range map[string]struct {
-		calm, window time.Duration
-		once         bool
+		keepStable, window time.Duration
+		once               bool
 	}{
 		"nothing is waited for": {0, 0, true},
 		"for the workers":       {time.Second, 0, false},
@@ -437,7 +437,7 @@ func TestTheConnectorIsReadTwiceIfTheSurveyWaits(t *testing.T) {
 			t.Parallel()
 			l := newLab(t, setup{})
 			clock := &fastClock{}
-			l.probe.Now, l.probe.Sleep, l.probe.Calm, l.probe.Window = clock.Now, clock.Sleep, c.calm, c.window
+			l.probe.Now, l.probe.Sleep, l.probe.Calm, l.probe.Window = clock.Now, clock.Sleep, c.keepStable, c.window
 			r := l.whole()
 			i := slices.IndexFunc(r.Results, func(r preflight.Result) bool { return r.Check == "connector/other-controller" })
 			if saw := r.Results[i].Saw; slices.Contains(saw, once) != c.once || !slices.Contains(saw, "no name or address follows Strimzi's patterns") {

@@ -21,7 +21,7 @@ func driverChecks() []Check {
 		Looks:      "clusters, and ALIAS.bootstrap.servers for each alias",
 		Why:        "Dedicated mode creates a flow (one direction of replication) for each pair of aliases. With fewer than two aliases, or without bootstrap servers, it copies nothing or exits at startup.",
 		Remedy:     "List the aliases in \"clusters\", and set bootstrap.servers for each alias, as in east.bootstrap.servers.",
-		Judge:      ofDriver(driverClusters),
+		Judge:      needsDriver(driverClusters),
 	}, {
 		ID:         "driver/flow",
 		Title:      "Flow keys are well formed, and a flow is enabled",
@@ -30,7 +30,7 @@ func driverChecks() []Check {
 		Looks:      "keys such as A->B.enabled, and keys that join two aliases in another way",
 		Why:        "Only A->B.enabled=true enables a flow. A key is ignored if it has no arrow, or uses an alias that is not in \"clusters\". The flow then stays disabled, or copies more topics than intended.",
 		Remedy:     "Write the key as in east->west.topics, with an alias from \"clusters\" on each side of the arrow.",
-		Judge:      ofDriver(driverFlowKeys),
+		Judge:      needsDriver(driverFlowKeys),
 	}, {
 		ID:         "driver/loop",
 		Title:      "No topic is copied in both directions under the same name",
@@ -39,7 +39,7 @@ func driverChecks() []Check {
 		Looks:      "flows in both directions with IdentityReplicationPolicy, and the topics of each",
 		Why:        "The policy keeps topic names, so a copy cannot be distinguished from an original (KAFKA-9726). Every record is copied back and forth forever.",
 		Remedy:     "Use DefaultReplicationPolicy, or make sure that the two directions have no topics in common.",
-		Judge:      ofDriver(driverLoop),
+		Judge:      needsDriver(driverLoop),
 	}, {
 		ID:         "driver/unknown-key",
 		Title:      "Dedicated mode reads every property",
@@ -48,7 +48,7 @@ func driverChecks() []Check {
 		Looks:      "every property, compared with the settings of dedicated mode, its three connectors, its workers and their clients",
 		Why:        "Unknown properties are silently ignored, so the intended setting is not applied.",
 		Remedy:     "Correct the property as the finding suggests, or remove it.",
-		Judge:      ofDriver(driverUnknownKeys),
+		Judge:      needsDriver(driverUnknownKeys),
 	}, {
 		ID:         "driver/default-on",
 		Title:      "Heartbeats and checkpoints are configured explicitly",
@@ -57,7 +57,7 @@ func driverChecks() []Check {
 		Looks:      "emit.heartbeats.enabled and emit.checkpoints.enabled, which are true by default",
 		Why:        "By default, dedicated mode runs a heartbeat connector for each pair of clusters, even without an enabled flow, and a checkpoint connector for each flow. These connectors create topics on the clusters.",
 		Remedy:     "If no consumer group will fail over and nothing monitors the heartbeats, set emit.heartbeats.enabled=false and emit.checkpoints.enabled=false.",
-		Judge:      ofDriver(driverDefaults),
+		Judge:      needsDriver(driverDefaults),
 	}, {
 		ID:         "driver/no-rest",
 		Title:      "Starting offsets can be set",
@@ -66,7 +66,7 @@ func driverChecks() []Check {
 		Looks:      "whether the connectors run in dedicated mode",
 		Why:        "Dedicated mode has no public REST API, so you cannot create a STOPPED connector or alter its offsets. A new flow starts at the first record of every partition.",
 		Remedy:     "To set offsets, run the flow on a Connect cluster. `flinkmm2 config convert` creates the connector configs.",
-		Judge: ofDriver(func(d *driver, _ *Case, r *Reporter) {
+		Judge: needsDriver(func(d *driver, _ *Case, r *Reporter) {
 			if slices.ContainsFunc(d.running, func(f DriverFlow) bool { return f.Enabled }) {
 				r.Info("", "dedicated mode has no API for setting offsets; this matters only in a migration")
 			}
@@ -74,7 +74,7 @@ func driverChecks() []Check {
 	}}
 }
 
-func ofDriver(judge func(*driver, *Case, *Reporter)) func(*Case, *Reporter) {
+func needsDriver(judge func(*driver, *Case, *Reporter)) func(*Case, *Reporter) {
 	return func(c *Case, r *Reporter) {
 		if c.driver == nil {
 			r.NotAsked()
@@ -96,7 +96,7 @@ func driverClusters(d *driver, _ *Case, r *Reporter) {
 		if slices.Contains(d.clusters[:i], alias) {
 			r.Block(alias, "%s has the alias %s twice", key, alias)
 		} else if userfile.Trim(d.properties[alias+".bootstrap.servers"]) == "" {
-			r.Block(alias+".bootstrap.servers", "the cluster %s has no bootstrap servers%s", escape.Name(alias), stray(d.properties[key]))
+			r.Block(alias+".bootstrap.servers", "the cluster %s has no bootstrap servers%s", escape.Name(alias), describeStrayText(d.properties[key]))
 		}
 	}
 }
@@ -111,8 +111,8 @@ func flowKey(key string) (source, target, name string, ok bool) {
 	return source, target, name, ok
 }
 
-// lostArrow returns the corrected key if a key joins two aliases with something other than "->".
-func (d *driver) lostArrow(key string) (meant string, ok bool) {
+// keyWithArrow returns the corrected key if a key joins two aliases with something other than "->".
+func (d *driver) keyWithArrow(key string) (meant string, ok bool) {
 	for _, source := range d.clusters {
 		for _, target := range d.clusters {
 			rest, begins := strings.CutPrefix(key, source)
@@ -135,7 +135,7 @@ func (d *driver) spacedArrow(key string) bool {
 
 func driverFlowKeys(d *driver, _ *Case, r *Reporter) {
 	for _, key := range slices.Sorted(maps.Keys(d.properties)) {
-		if meant, ok := d.lostArrow(key); ok {
+		if meant, ok := d.keyWithArrow(key); ok {
 			r.Block(key, "nothing reads %s; did you mean %s?", key, meant)
 			continue
 		}
@@ -152,7 +152,7 @@ func driverFlowKeys(d *driver, _ *Case, r *Reporter) {
 			case source == target:
 				r.Block(key, "nothing reads %s: a replication flow needs two different clusters", key)
 			case name == "enabled" && !d.isOn(key, "") && !strings.EqualFold(userfile.Trim(value), "false"):
-				r.Block(key, "%s is %q, and only exactly \"true\" enables a flow%s", key, value, stray(value))
+				r.Block(key, "%s is %q, and only exactly \"true\" enables a flow%s", key, value, describeStrayText(value))
 			}
 		}
 	}
@@ -173,7 +173,7 @@ func driverLoop(d *driver, _ *Case, r *Reporter) {
 			if errThere != nil || errBack != nil || !p.KeepsNames() || !q.KeepsNames() {
 				continue // names change, or config/replication-policy says that they are not known
 			}
-			switch topic, common, err := d.common(there, back, p, q); {
+			switch topic, common, err := d.commonTopic(there, back, p, q); {
 			case err != nil:
 				r.Unmade(scope, err)
 			case common:
@@ -185,9 +185,9 @@ func driverLoop(d *driver, _ *Case, r *Reporter) {
 	}
 }
 
-// common returns a topic that both flows copy: a topic that one of them lists, or an arbitrary
+// commonTopic returns a topic that both flows copy: a topic that one of them lists, or an arbitrary
 // name.
-func (d *driver) common(there, back DriverFlow, p, q mm2config.Policy) (string, bool, error) {
+func (d *driver) commonTopic(there, back DriverFlow, p, q mm2config.Policy) (string, bool, error) {
 	one, err := mm2config.NewSelector(mm2config.Settings{Config: there.Copying}, p, d.version)
 	if err != nil {
 		return "", false, err
@@ -237,7 +237,7 @@ func driverUnknownKeys(d *driver, c *Case, r *Reporter) {
 		return
 	}
 	for _, key := range slices.Sorted(maps.Keys(d.properties)) {
-		if _, lost := d.lostArrow(key); lost || d.spacedArrow(key) || d.reads(defined, key) {
+		if _, lost := d.keyWithArrow(key); lost || d.spacedArrow(key) || d.reads(defined, key) {
 			continue
 		}
 		_, _, name, isFlow := flowKey(key)
@@ -249,26 +249,26 @@ func driverUnknownKeys(d *driver, c *Case, r *Reporter) {
 				}
 			}
 		}
-		switch instead, known := fromDocuments()[name]; {
+		switch instead, known := adviceForNonexistentKey()[name]; {
 		case known:
 			r.Warn(key, "nothing reads %s; %s", key, instead)
-		case ofFlowAlone(key):
+		case isAddedBySourceConfig(key):
 			r.Warn(key, "dedicated mode reads this key only with a flow prefix: SOURCE->TARGET.%s", key)
 		case name == key && isClient(key):
 			r.Warn(key, "dedicated mode reads client settings only with an alias prefix: ALIAS.%s", key)
 		default:
 			if near := mm2config.Suggest(name, d.known(defined)); len(near) > 0 {
-				r.Warn(key, "nothing reads %s; %s", key, strings.ReplaceAll(meant(near), "did you mean ", "did you mean "+strings.TrimSuffix(key, name)))
+				r.Warn(key, "nothing reads %s; %s", key, strings.ReplaceAll(didYouMean(near), "did you mean ", "did you mean "+strings.TrimSuffix(key, name)))
 				continue
 			}
-			r.Warn(key, "nothing reads %s%s", key, lookalike(key))
+			r.Warn(key, "nothing reads %s%s", key, describeLookalike(key))
 		}
 	}
 }
 
 // reads reports whether dedicated mode, or a component that it starts, reads a property.
 func (d *driver) reads(defined mm2config.DefinedKeys, key string) bool {
-	if d.keys[key] && !ofFlowAlone(key) || defined.ClientHas(mm2config.Driver, key) || d.ofEveryClient(key) {
+	if d.keys[key] && !isAddedBySourceConfig(key) || defined.ClientHas(mm2config.Driver, key) || d.ofEveryClient(key) {
 		return true
 	}
 	// MirrorMakerConfig.workerConfig reads these from the top-level properties.
@@ -285,7 +285,7 @@ func (d *driver) reads(defined mm2config.DefinedKeys, key string) bool {
 			return true // driver/flow
 		}
 		p, setting, prefixed := mm2config.ClientSetting(name)
-		return d.keys[name] || mm2config.OwnKey(name) || prefixed && defined.ClientHas(p.Of, setting) || unread(name) != ""
+		return d.keys[name] || mm2config.OwnKey(name) || prefixed && defined.ClientHas(p.Of, setting) || whyIgnored(name) != ""
 	}
 	for _, alias := range d.clusters {
 		name, ok := strings.CutPrefix(key, alias+".")

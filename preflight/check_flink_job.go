@@ -30,7 +30,7 @@ func (p Probe) observeFlink(ctx context.Context, f *Facts) {
 
 const (
 	checkJobRunning      = flinkArea + "job-running"
-	checkNamesakeRunning = flinkArea + "namesake-running"
+	checkSameNameRunning = flinkArea + "namesake-running"
 	checkJobEvidence     = flinkArea + "job-evidence"
 )
 
@@ -38,8 +38,8 @@ const (
 // run again immediately before a start.
 func flinkJobChecks() []Check {
 	const (
-		looks = "the job as reported by Flink's REST API or history server (\"flink\" in the migration file)"
-		again = "Stop the job: `flink stop --savepointPath <DIR> <JOB>`. Disable whatever started it (a Kubernetes operator or deployment, a supervisor, a schedule). Then plan from the savepoint of that stop."
+		examines = "the job as reported by Flink's REST API or history server (\"flink\" in the migration file)"
+		again    = "Stop the job: `flink stop --savepointPath <DIR> <JOB>`. Disable whatever started it (a Kubernetes operator or deployment, a supervisor, a schedule). Then plan from the savepoint of that stop."
 	)
 	return []Check{{
 		ID:         flinkArea + "rest-not-asked",
@@ -59,7 +59,7 @@ func flinkJobChecks() []Check {
 		Title:      "Flink's REST API reports the state of the job",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      looks + ". The scope is the job id, or the job name if no id is given",
+		Looks:      examines + ". The scope is the job id, or the job name if no id is given",
 		Why:        "If a server does not know the job, that does not prove that the job has ended. The JobManager forgets an ended job (after jobstore.expiration-time, one hour by default), but the job may also be running on another cluster.",
 		Remedy: "If no server is configured, set flink.rest and flink.job in the migration file. If the server is unreachable or denies access, fix the network, the address (flink.rest), the credentials (flink.user, flink.tokenFile) or the certificates (flink.caFile, flink.certFile). If the server does not know the job, correct the job id or name, or use the history server. " +
 			"If several jobs have the same name, give the id of the job that wrote the savepoint. If the server knew the job when the plan was made and is still reachable, setting both flink.job and flink.name is enough for a start. Otherwise accept the check with the scope of the finding, and make a new plan.",
@@ -69,34 +69,34 @@ func flinkJobChecks() []Check {
 		Title:      "The job has ended",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
-		Looks:      looks + ". Its state must be FINISHED, CANCELED or FAILED. The scope is the job id",
+		Looks:      examines + ". Its state must be FINISHED, CANCELED or FAILED. The scope is the job id",
 		Why:        "The job and the connector would both write to the target. The job has continued past the cutover offset since its savepoint, so every record that it copies will be duplicated.",
 		Remedy:     again,
 		Judge:      jobRunning,
 	}, {
-		ID:         checkNamesakeRunning,
+		ID:         checkSameNameRunning,
 		Title:      "No other job with the same name is running",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      looks + ", and the other jobs with the same name. The scope is the id of the running job. A history server knows only ended jobs, so the check warns if one answers",
+		Looks:      examines + ", and the other jobs with the same name. The scope is the id of the running job. A history server knows only ended jobs, so the check warns if one answers",
 		Why:        "A restored or resubmitted job usually has a new id but the same name. It writes to the same target as the original job.",
 		Remedy:     again + " If it is an unrelated job with the same name, accept the finding by that job's id.",
-		Judge:      namesakeRunning,
+		Judge:      sameNameRunning,
 	}, {
 		ID:         flinkArea + "namesake-ran",
 		Title:      "No other job with the same name ran later",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      looks + ", and the other jobs with the same name that ended later. If the server has forgotten the job, the time of the plan is used as its end time. The scope is the id of the other job, or the job's own id if its end time is unknown",
+		Looks:      examines + ", and the other jobs with the same name that ended later. If the server has forgotten the job, the time of the plan is used as its end time. The scope is the id of the other job, or the job's own id if its end time is unknown",
 		Why:        "A job that was restored and stopped again, or that ran in parallel and ended later, has continued past the cutover offset. The records that it copied will be duplicated.",
 		Remedy:     "Plan from the savepoint with which the later job was stopped, and set flink.job to its id. If it is an unrelated job with the same name, accept the finding by that job's id.",
-		Judge:      namesakeRan,
+		Judge:      sameNameRan,
 	}, {
 		ID:         flinkArea + "end-contradicted",
 		Title:      "The job ended as attested",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
-		Looks:      looks + ", compared with the attestation flinkStopped. The scope is the job id",
+		Looks:      examines + ", compared with the attestation flinkStopped. The scope is the job id",
 		Why:        "The checks of the savepoint and of the sink's transactions depend on how the job ended.",
 		Remedy:     "Correct the attestation to match the finding, and fix any findings that then block. Or restore the job and stop it with a savepoint: `flink stop --savepointPath <DIR> <JOB>`.",
 		Judge:      endContradicted,
@@ -105,7 +105,7 @@ func flinkJobChecks() []Check {
 		Title:      "The savepoint is the latest one that the job wrote",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      looks + ". The number and path of its latest savepoint or checkpoint are compared with the snapshot that the positions come from. The scope is Flink's latest snapshot, such as checkpoint-7, or the job id if that is unknown. A history server cannot show a later run with the same id, so the check warns if one answers",
+		Looks:      examines + ". The number and path of its latest savepoint or checkpoint are compared with the snapshot that the positions come from. The scope is Flink's latest snapshot, such as checkpoint-7, or the job id if that is unknown. A history server cannot show a later run with the same id, so the check warns if one answers",
 		Why:        "Records that the job copied between this snapshot and its latest one will be duplicated. A snapshot from another job says nothing about this job.",
 		Remedy:     "Plan from the path that the finding names as Flink's latest. If a history server answered, first check that the job was not restored later. If your snapshot is a copy of the latest one, or duplicates are acceptable, accept the finding by its scope.",
 		Judge:      savepointNotLast,
@@ -114,7 +114,7 @@ func flinkJobChecks() []Check {
 		Title:      "The job has only sources and sinks",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      looks + ". The operators in its vertex names are compared with the attestation copyOnly. The scope is the vertex id",
+		Looks:      examines + ". The operators in its vertex names are compared with the attestation copyOnly. The scope is the vertex id",
 		Why:        "An operator between source and sink may filter, change or delay records. MirrorMaker 2 would not do that.",
 		Remedy:     "Review the code of the operator that the finding names. If the operator passes every record through unchanged, accept the finding by the vertex id. Otherwise MirrorMaker 2 cannot replace this job.",
 		Judge:      verticesBeyondCopying,
@@ -123,7 +123,7 @@ func flinkJobChecks() []Check {
 		Title:      "The plan records what Flink reported about the job",
 		Severity:   offsetmap.Info,
 		Acceptable: offsetmap.Never,
-		Looks:      looks,
+		Looks:      examines,
 		Why:        "A later reader of the plan can see the evidence. If the server has forgotten the job by the time of the start, the plan shows that the job was known during planning.",
 		Remedy:     "No action is needed.",
 		Judge:      jobEvidence,
@@ -171,20 +171,20 @@ func jobUnknown(c *Case, r *Reporter) {
 	job, known := e.Job.Get()
 	switch {
 	case c.Facts.Flink.IsAbsent():
-		if c.madeOn.job != "" { // else rest-not-asked
-			r.Unmade(string(c.madeOn.job), errors.New("the plan relies on what Flink reported about this job, but no Flink server is configured now"))
+		if c.plannedJob.job != "" { // else rest-not-asked
+			r.Unmade(string(c.plannedJob.job), errors.New("the plan relies on what Flink reported about this job, but no Flink server is configured now"))
 		}
 	case !asked:
 		r.Unmade(scope, c.Facts.Flink.Err())
-	case known && !c.madeOn.isOf(job.ID):
-		r.Block(scope, "the plan was made for job %s, but the job now queried from Flink at %s is %s", c.madeOn.job, e.From, described(job))
+	case known && !c.plannedJob.hasID(job.ID):
+		r.Block(scope, "the plan was made for job %s, but the job now queried from Flink at %s is %s", c.plannedJob.job, e.From, describeJob(job))
 	case known:
 	case e.Job.Err() != nil:
 		r.Unmade(scope, fmt.Errorf("querying Flink at %s: %w", e.From, e.Job.Err()))
-	case c.madeOn.job == "":
+	case c.plannedJob.job == "":
 		r.Unmade(scope, fmt.Errorf("the Flink server at %s does not know the job, which does not prove that the job has ended", e.From))
-	case !c.madeOn.isOf(c.Facts.FlinkJob.ID) || !c.madeOn.isCalled(c.Facts.FlinkJob.Name):
-		r.Unmade(scope, fmt.Errorf("the Flink server at %s does not know job %s, and the plan was made for a different job id or name: %s", e.From, c.Facts.FlinkJob, c.madeOn.said))
+	case !c.plannedJob.hasID(c.Facts.FlinkJob.ID) || !c.plannedJob.hasName(c.Facts.FlinkJob.Name):
+		r.Unmade(scope, fmt.Errorf("the Flink server at %s does not know job %s, and the plan was made for a different job id or name: %s", e.From, c.Facts.FlinkJob, c.plannedJob.findingText))
 	case e.Running().Err() != nil:
 		r.Unmade(scope, fmt.Errorf("the Flink server at %s no longer knows the job, and it is unknown whether a job with the same name is running: %w", e.From, e.Running().Err()))
 	}
@@ -201,11 +201,11 @@ func jobScope(job flinkrest.Job) string {
 func jobRunning(c *Case, r *Reporter) {
 	e, _ := c.Facts.Flink.Get()
 	if job, known := e.Job.Get(); known && !job.State.Ended() {
-		r.Block(string(job.ID), "Flink at %s: job %s has not ended; its state is %s", e.From, described(job), job.State)
+		r.Block(string(job.ID), "Flink at %s: job %s has not ended; its state is %s", e.From, describeJob(job), job.State)
 	}
 }
 
-func namesakeRunning(c *Case, r *Reporter) {
+func sameNameRunning(c *Case, r *Reporter) {
 	e, asked := c.Facts.Flink.Get()
 	if !asked {
 		return
@@ -213,7 +213,7 @@ func namesakeRunning(c *Case, r *Reporter) {
 	others, known := e.Namesakes.Get()
 	for _, other := range others {
 		if !other.State.Ended() {
-			r.Block(string(other.ID), "Flink at %s: another job with the same name, %s, is %s; it was submitted at %s", e.From, described(other), other.State, offsetmap.At(other.Start))
+			r.Block(string(other.ID), "Flink at %s: another job with the same name, %s, is %s; it was submitted at %s", e.From, describeJob(other), other.State, offsetmap.At(other.Start))
 		}
 	}
 	job, ok := e.Job.Get()
@@ -231,7 +231,7 @@ func namesakeRunning(c *Case, r *Reporter) {
 	}
 }
 
-func namesakeRan(c *Case, r *Reporter) {
+func sameNameRan(c *Case, r *Reporter) {
 	e, _ := c.Facts.Flink.Get()
 	all, _ := e.Namesakes.Get()
 	var others []flinkrest.JobSummary
@@ -240,14 +240,14 @@ func namesakeRan(c *Case, r *Reporter) {
 			others = append(others, other)
 		}
 	}
-	since := c.madeOn.at
+	since := c.plannedJob.at
 	if job, known := e.Job.Get(); known {
 		end, told := job.End.Get()
 		switch {
 		case !job.State.Ended(), len(others) == 0:
 			return // job-running reports a job that has not ended
 		case !told:
-			r.Unmade(string(job.ID), fmt.Errorf("Flink at %s does not report when %s ended, and it lists other jobs with the same name", e.From, described(job)))
+			r.Unmade(string(job.ID), fmt.Errorf("Flink at %s does not report when %s ended, and it lists other jobs with the same name", e.From, describeJob(job)))
 			return
 		}
 		since = end
@@ -260,9 +260,9 @@ func namesakeRan(c *Case, r *Reporter) {
 		end, told := other.End.Get()
 		switch {
 		case !told:
-			r.Block(string(other.ID), "Flink at %s: another job with the same name, %s, was submitted at %s, is %s, and may have run after %s", e.From, described(other), offsetmap.At(other.Start), other.State, offsetmap.At(since))
+			r.Block(string(other.ID), "Flink at %s: another job with the same name, %s, was submitted at %s, is %s, and may have run after %s", e.From, describeJob(other), offsetmap.At(other.Start), other.State, offsetmap.At(since))
 		case end.After(since):
-			r.Block(string(other.ID), "Flink at %s: another job with the same name, %s, was submitted at %s and ended as %s at %s, which is after %s", e.From, described(other), offsetmap.At(other.Start), other.State, offsetmap.At(end), offsetmap.At(since))
+			r.Block(string(other.ID), "Flink at %s: another job with the same name, %s, was submitted at %s and ended as %s at %s, which is after %s", e.From, describeJob(other), offsetmap.At(other.Start), other.State, offsetmap.At(end), offsetmap.At(since))
 		}
 	}
 }
@@ -275,7 +275,7 @@ func endContradicted(c *Case, r *Reporter) {
 	}
 	scope := string(job.ID)
 	block := func(what string) {
-		r.Block(scope, "flinkStopped is attested as %s by %s (%s), but Flink at %s reports job %s as %s", attested.Value, attested.By, attested.Reason, e.From, described(job), what)
+		r.Block(scope, "flinkStopped is attested as %s by %s (%s), but Flink at %s reports job %s as %s", attested.Value, attested.By, attested.Reason, e.From, describeJob(job), what)
 	}
 	switch want := endState[attested.Value]; {
 	case want == "": // attest/flink-stopped
@@ -285,7 +285,7 @@ func endContradicted(c *Case, r *Reporter) {
 		stopped := e.StoppedWithSavepoint()
 		switch {
 		case stopped.Err() != nil:
-			r.Unmade(scope, fmt.Errorf("whether %s was stopped with a savepoint: %w", described(job), stopped.Err()))
+			r.Unmade(scope, fmt.Errorf("whether %s was stopped with a savepoint: %w", describeJob(job), stopped.Err()))
 		case stopped.IsAbsent():
 			block("FINISHED without a stop-with-savepoint: " + lastText(e))
 		}
@@ -356,13 +356,13 @@ func savepointNotLast(c *Case, r *Reporter) {
 	given := fmt.Sprintf("the positions come from checkpoint %d, %s", q.CheckpointID, offsetmap.RedactSetting("location", q.Location))
 	switch {
 	case c.archivedRunIsEarlier():
-		r.Warn(string(job.ID), "not proven: %s, but the history server at %s has only an earlier run of job %s (%s); how the later run ended is only attested", given, e.From, described(job), lastText(e))
+		r.Warn(string(job.ID), "not proven: %s, but the history server at %s has only an earlier run of job %s (%s); how the later run ended is only attested", given, e.From, describeJob(job), lastText(e))
 		return
 	case f.IsAbsent():
-		r.Block(string(job.ID), "%s, but job %s has no checkpoint or savepoint according to Flink at %s", given, described(job), e.From)
+		r.Block(string(job.ID), "%s, but job %s has no checkpoint or savepoint according to Flink at %s", given, describeJob(job), e.From)
 		return
 	case !known:
-		r.Unmade(string(job.ID), fmt.Errorf("the last checkpoint of %s: %w", described(job), f.Err()))
+		r.Unmade(string(job.ID), fmt.Errorf("the last checkpoint of %s: %w", describeJob(job), f.Err()))
 		return
 	}
 	if cp.ID == flinkrest.UnknownCheckpoint { // the paths decide
@@ -372,15 +372,15 @@ func savepointNotLast(c *Case, r *Reporter) {
 	path, addressed := cp.Path.Get()
 	switch {
 	case cp.ID > q.CheckpointID:
-		r.Block(scope, "%s, but job %s continued after that: %s", given, described(job), lastText(e))
+		r.Block(scope, "%s, but job %s continued after that: %s", given, describeJob(job), lastText(e))
 	case cp.ID < q.CheckpointID:
-		r.Block(scope, "%s, but Flink at %s does not list that checkpoint for job %s: %s", given, e.From, described(job), lastText(e))
+		r.Block(scope, "%s, but Flink at %s does not list that checkpoint for job %s: %s", given, e.From, describeJob(job), lastText(e))
 	case !addressed:
 		r.Unmade(scope, fmt.Errorf("%s, but Flink does not report the path of its latest snapshot", given))
 	case flinkrest.MatchLocation(path, q.Location) == flinkrest.MatchNone:
-		r.Block(scope, "%s, but the snapshot of job %s with this number has a different path: %s", given, described(job), lastText(e))
+		r.Block(scope, "%s, but the snapshot of job %s with this number has a different path: %s", given, describeJob(job), lastText(e))
 	case isArchive(e):
-		r.Warn(scope, "not proven: %s, which is the last of the archived run of job %s; a restored job can keep its id, and the history server at %s would not show that later run", given, described(job), e.From)
+		r.Warn(scope, "not proven: %s, which is the last of the archived run of job %s; a restored job can keep its id, and the history server at %s would not show that later run", given, describeJob(job), e.From)
 	}
 }
 
@@ -396,12 +396,12 @@ func verticesBeyondCopying(c *Case, r *Reporter) {
 		if err == nil {
 			err = errors.New("the server does not report them")
 		}
-		r.Unmade(string(job.ID), fmt.Errorf("the vertices of %s: %w", described(job), err))
+		r.Unmade(string(job.ID), fmt.Errorf("the vertices of %s: %w", describeJob(job), err))
 		return
 	}
 	for _, v := range vertices {
 		if beyond := v.BeyondCopying(); beyond != nil {
-			r.Block(v.ID, "job %s has operators whose names indicate neither a source nor a sink: %q (vertex %q)", described(job), beyond, v.Name)
+			r.Block(v.ID, "job %s has operators whose names indicate neither a source nor a sink: %q (vertex %q)", describeJob(job), beyond, v.Name)
 		}
 	}
 }
@@ -412,7 +412,7 @@ func jobEvidence(c *Case, r *Reporter) {
 	if !known {
 		return
 	}
-	text := fmt.Sprintf("Flink at %s %s%s", e.From, saysOf(job.ID, job.Name), job.State)
+	text := fmt.Sprintf("Flink at %s %s%s", e.From, jobFindingPrefix(job.ID, job.Name), job.State)
 	if end, ok := job.End.Get(); ok {
 		text += fmt.Sprintf(" at %s", offsetmap.At(end))
 	}
@@ -429,4 +429,4 @@ func jobEvidence(c *Case, r *Reporter) {
 	r.Info(string(job.ID), "%s", text)
 }
 
-func described(job flinkrest.JobSummary) string { return fmt.Sprintf("%s (%q)", job.ID, job.Name) }
+func describeJob(job flinkrest.JobSummary) string { return fmt.Sprintf("%s (%q)", job.ID, job.Name) }

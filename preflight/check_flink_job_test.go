@@ -98,16 +98,16 @@ func (l *lab) flinkStopped() {
 	l.question.Operators = l.state(stoppedWith).Operators
 }
 
-// flinkSays changes the evidence that is derived from the responses.
-func (l *lab) flinkSays(change func(*flinkrest.Evidence)) func() {
+// editEvidence changes the evidence that is derived from the responses.
+func (l *lab) editEvidence(change func(*flinkrest.Evidence)) func() {
 	a := l.probe.Flink.(*asked)
 	before := a.change
 	a.change = change
 	return func() { a.change = before }
 }
 
-// namesake returns another job with the same name. If that job has ended, it ran for a minute.
-func namesake(state flinkrest.State, start time.Time) func(*flinkrest.Evidence) {
+// sameNameJob returns another job with the same name. If that job has ended, it ran for a minute.
+func sameNameJob(state flinkrest.State, start time.Time) func(*flinkrest.Evidence) {
 	other := flinkrest.JobSummary{ID: otherJob, Name: "copy orders", State: state, Start: start, End: offsetmap.Absent[time.Time]()}
 	if state.Ended() {
 		other.End = offsetmap.Known(start.Add(time.Minute))
@@ -248,13 +248,13 @@ func TestAFlinkThatDoesNotTellIsNotTakenForOneWithoutTheJob(t *testing.T) {
 		}, "cannot be reached"},
 		"several of the name": {func() {
 			l.flink("2.2.1-stopped-ended")
-			l.flinkSays(func(e *flinkrest.Evidence) {
+			l.editEvidence(func(e *flinkrest.Evidence) {
 				e.Job = offsetmap.NotKnown[flinkrest.JobSummary](&flinkrest.AmbiguousError{Name: "copy orders"})
 			})
 		}, "choose one by its id"},
 		"not known": {func() {
 			l.flink("2.2.1-stopped-ended")
-			l.flinkSays(func(e *flinkrest.Evidence) { e.Job = offsetmap.Absent[flinkrest.JobSummary]() })
+			l.editEvidence(func(e *flinkrest.Evidence) { e.Job = offsetmap.Absent[flinkrest.JobSummary]() })
 		}, "does not prove that the job has ended"},
 	} {
 		c.answer()
@@ -262,7 +262,7 @@ func TestAFlinkThatDoesNotTellIsNotTakenForOneWithoutTheJob(t *testing.T) {
 		r := l.judge()
 		l.want(r, "block flink/job-unknown "+scope)
 		f := r.Findings[0]
-		l.says(f, c.says)
+		l.wantDetail(f, c.says)
 		if !f.Unmade || f.Acceptable != offsetmap.Exact {
 			t.Errorf("%s: %s, unmade %t, acceptable %q", name, f, f.Unmade, f.Acceptable)
 		}
@@ -284,7 +284,7 @@ func TestAFactAboutTheJobThatIsMissingIsNamed(t *testing.T) {
 		},
 		"block flink/namesake-running": func(e *flinkrest.Evidence) { e.Server = offsetmap.NotKnown[flinkrest.Server](slow) },
 	} {
-		l.flinkSays(change)
+		l.editEvidence(change)
 		r := l.judge()
 		var all []string
 		for id := range strings.SplitSeq(want, ", ") {
@@ -316,7 +316,7 @@ func TestAJobThatWasRestoredIsFound(t *testing.T) {
 		{flinkrest.Finished, now, []string{"block flink/namesake-ran " + string(otherJob)}},
 		{flinkrest.Finished, now.AddDate(-10, 0, 0), nil},
 	} {
-		l.flinkSays(namesake(c.state, c.start))
+		l.editEvidence(sameNameJob(c.state, c.start))
 		l.want(l.judge(), c.want...)
 	}
 }
@@ -330,11 +330,11 @@ func TestAHistoryServerDoesNotVouchForTheSavepointOfAJobThatKeepsItsID(t *testin
 	if got := result(t, r, check); got.State == preflight.Passed {
 		t.Errorf("the archive vouches for the savepoint: %+v", got)
 	}
-	l.says(l.one(check), "not proven", "a restored job can keep its id")
-	l.says(found(r, "flink/job-evidence")[0], "an archived run")
+	l.wantDetail(l.one(check), "not proven", "a restored job can keep its id")
+	l.wantDetail(found(r, "flink/job-evidence")[0], "an archived run")
 
 	// The job was canceled, restored under the same id, and then stopped with a savepoint.
-	l.flinkSays(func(e *flinkrest.Evidence) {
+	l.editEvidence(func(e *flinkrest.Evidence) {
 		job, _ := e.Job.Get()
 		job.State = flinkrest.Canceled
 		e.Job = offsetmap.Known(job)
@@ -342,7 +342,7 @@ func TestAHistoryServerDoesNotVouchForTheSavepointOfAJobThatKeepsItsID(t *testin
 	l.one("flink/end-contradicted")
 	l.question.Location, l.question.CheckpointID = "/flink/sp/savepoint-96ac6d-0123456789ab", 9
 	l.want(l.judge(), "warn flink/namesake-running "+string(recordedJob), "warn "+check+" "+string(recordedJob))
-	l.says(l.one(check), "only an earlier run")
+	l.wantDetail(l.one(check), "only an earlier run")
 }
 
 // The same positions in two clusters are different migrations, so the plan names the cluster.
@@ -360,7 +360,7 @@ func TestWhatThePositionsAreOfStandsInTheReport(t *testing.T) {
 	if len(said) != 1 || said[0].Severity != offsetmap.Info {
 		t.Fatalf("findings %v", said)
 	}
-	l.says(said[0], "checkpoint 1, metadata version 6, written for a stop-with-savepoint; ", "the positions belong to cluster cluster-a")
+	l.wantDetail(said[0], "checkpoint 1, metadata version 6, written for a stop-with-savepoint; ", "the positions belong to cluster cluster-a")
 }
 
 // In the states of real jobs, each operator that has keyed state or reads another source is
@@ -426,7 +426,7 @@ func TestAnEndOfTheInputIsNoStop(t *testing.T) {
 		flinkrest.SyncSavepoint: "",
 		"":                      "does not report whether the savepoint was taken by a stop",
 	} {
-		l.flinkSays(func(e *flinkrest.Evidence) {
+		l.editEvidence(func(e *flinkrest.Evidence) {
 			all, _ := e.Checkpoints.Get()
 			savepoint, _ := all.Savepoint.Get()
 			savepoint.Type = kind
@@ -439,9 +439,9 @@ func TestAnEndOfTheInputIsNoStop(t *testing.T) {
 			continue
 		}
 		l.want(r, "block flink/end-contradicted "+string(recordedJob))
-		l.says(r.Findings[0], says)
-		if unmade := kind == ""; r.Findings[0].Unmade != unmade {
-			t.Errorf("%s, unmade %t", r.Findings[0], !unmade)
+		l.wantDetail(r.Findings[0], says)
+		if couldNotRun := kind == ""; r.Findings[0].Unmade != couldNotRun {
+			t.Errorf("%s, unmade %t", r.Findings[0], !couldNotRun)
 		}
 	}
 }

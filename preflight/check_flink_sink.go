@@ -38,9 +38,9 @@ const (
 	transactionDead      = "Dead"
 )
 
-// unended lists the states of an unfinished transaction. Since Kafka 4.0, a coordinator
+// unfinishedStates lists the states of an unfinished transaction. Since Kafka 4.0, a coordinator
 // can briefly report PrepareEpochFence.
-var unended = []string{transactionOngoing, "PrepareCommit", "PrepareAbort", "PrepareEpochFence"}
+var unfinishedStates = []string{transactionOngoing, "PrepareCommit", "PrepareAbort", "PrepareEpochFence"}
 
 func (p Probe) sinkSurvey(ctx context.Context, s *Surroundings) {
 	prepared, own := sinkIDs(p.Sinks)
@@ -68,11 +68,11 @@ func (p Probe) sinkTransactions(ctx context.Context, prepared []string, own func
 		}
 	}
 	if own != nil {
-		listed, err := p.Target.ListTransactions(ctx, nil, unended)
+		listed, err := p.Target.ListTransactions(ctx, nil, unfinishedStates)
 		errs = errors.Join(errs, err)
 		for _, l := range listed.Sorted() {
 			_, known := slices.BinarySearch(prepared, l.TxnID)
-			if !known && own(l.TxnID) && slices.Contains(unended, l.State) { // brokers may ignore the filter
+			if !known && own(l.TxnID) && slices.Contains(unfinishedStates, l.State) { // brokers may ignore the filter
 				out.Open = append(out.Open, l)
 			}
 		}
@@ -108,18 +108,18 @@ func sinkIDs(sinks []flinkstate.Sink) (prepared []string, own func(id string) bo
 
 func sinkChecks() []Check {
 	const (
-		looks = "the sinks' transactions in the snapshot, compared with what the target's transaction coordinators report for the same transactional ids"
-		scope = ". The scope is the transactional id"
+		examines = "the sinks' transactions in the snapshot, compared with what the target's transaction coordinators report for the same transactional ids"
+		scope    = ". The scope is the transactional id"
 	)
 	return []Check{{
 		ID:         "flink/sink-transactions",
 		Title:      "The transactions that the sink prepared are committed",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
-		Looks:      looks + scope + ", or the number of ids that the coordinators do not know",
+		Looks:      examines + scope + ", or the number of ids that the coordinators do not know",
 		Why:        "An exactly-once sink writes the records before the cutover offset in transactions that Flink commits only after the snapshot is complete. If such a transaction was aborted, its records are lost. If it is still open, it will be aborted when it times out.",
 		Remedy:     "Check the transaction: `kafka-transactions.sh --bootstrap-server <TARGET> describe --transactional-id <TRANSACTIONAL-ID>`. If it is open, restore the job from this savepoint, which commits the prepared transactions. Then stop the job with a savepoint and plan from the new savepoint. If it was aborted, plan from a snapshot taken before the transaction's first record.",
-		Judge:      around(sinkPrepared),
+		Judge:      needsSurroundings(sinkPrepared),
 	}, {
 		ID:         "flink/sink-transactions-open",
 		Title:      "The sink has no other transaction open",
@@ -128,7 +128,7 @@ func sinkChecks() []Check {
 		Looks:      "unfinished transactions with the sink's transactional ids, except the prepared transactions in the snapshot" + scope,
 		Why:        "The transaction belongs to the Flink job, which is still running or was killed. Until the transaction ends, read_committed consumers cannot see any later record.",
 		Remedy:     "Check that the job has ended. Then wait until the transaction times out (transaction.timeout.ms of the sink). Or list its partitions with `kafka-transactions.sh --bootstrap-server <TARGET> describe --transactional-id <TRANSACTIONAL-ID>` and abort it in each one: `kafka-transactions.sh --bootstrap-server <TARGET> abort --topic <NAME> --partition <NUMBER> --start-offset <OFFSET>`.",
-		Judge:      around(sinkOpen),
+		Judge:      needsSurroundings(sinkOpen),
 	}}
 }
 
@@ -194,7 +194,7 @@ func judgePrepared(t flinkstate.Transaction, d kadm.DescribedTransaction, r *Rep
 	r.Saw(id, "producer %d, epoch %d in the state; now %s, producer %d, epoch %d", t.ProducerID, t.Epoch, d.State, d.ProducerID, d.ProducerEpoch)
 	same := t.ProducerID < 0 || d.ProducerID == t.ProducerID // the state may hold only the transactional id
 	switch {
-	case slices.Contains(unended, d.State):
+	case slices.Contains(unfinishedStates, d.State):
 		r.Block(id, "the transaction of producer %d, epoch %d is %s", d.ProducerID, d.ProducerEpoch, d.State)
 	case d.State == transactionAborted && same:
 		// The epoch is ignored, because a coordinator bumps it when it aborts on a timeout.

@@ -26,8 +26,8 @@ type sinkWriter struct {
 	id string
 }
 
-// asks sets the question's sinks.
-func (l *lab) asks(sinks ...flinkstate.Sink) { l.question.Sinks, l.probe.Sinks = sinks, sinks }
+// setSinks sets the question's sinks.
+func (l *lab) setSinks(sinks ...flinkstate.Sink) { l.question.Sinks, l.probe.Sinks = sinks, sinks }
 
 // sink uses the sinks of a real state, and opens their first prepared transaction on the
 // target.
@@ -41,7 +41,7 @@ func (l *lab) sink() *sinkWriter {
 	described := w.now()
 	prepared[0].ProducerID, prepared[0].Epoch = described.ProducerID, described.ProducerEpoch
 	sinks[i].Transactions = prepared
-	l.asks(sinks...)
+	l.setSinks(sinks...)
 	l.question.Attestations.SinkGuarantee = attest(offsetmap.SinkExactlyOnce)
 	return w
 }
@@ -70,7 +70,7 @@ func (w *sinkWriter) now() kadm.DescribedTransaction {
 
 // ends commits or aborts, and then makes the coordinator respond like a real one. An embedded
 // coordinator reports Empty in both cases. The epoch is the state's epoch, incremented.
-func (w *sinkWriter) ends(how kgo.TransactionEndTry, raised int16) (mend func()) {
+func (w *sinkWriter) ends(how kgo.TransactionEndTry, raised int16) (fix func()) {
 	w.l.t.Helper()
 	epoch := w.now().ProducerEpoch
 	w.end(how)
@@ -85,7 +85,7 @@ func (w *sinkWriter) ends(how kgo.TransactionEndTry, raised int16) (mend func())
 }
 
 // answers makes brokers return the response to all requests of its type.
-func answers(c *kfake.Cluster, resp kmsg.Response) (mend func()) {
+func answers(c *kfake.Cluster, resp kmsg.Response) (fix func()) {
 	var off atomic.Bool
 	c.ControlKey(resp.Key(), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		c.KeepControl()
@@ -175,18 +175,18 @@ func TestTransactionsThatNothingIsKnownOfAreNotProven(t *testing.T) {
 			t.Errorf("got %v, want %q", got, want)
 		}
 	}
-	l.asks(l.state("flink-1.20-stop-p2/savepoint").Sinks...)
+	l.setSinks(l.state("flink-1.20-stop-p2/savepoint").Sinks...)
 	only("warn 2: not proven: the sink prepared 2 transactions, and the target's coordinators do not know 2 of their ids")
 
-	mend := l.target.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.DescribeTransactions}, Err: kerr.TransactionalIDAuthorizationFailed, Count: -1}).Remove
+	fix := l.target.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.DescribeTransactions}, Err: kerr.TransactionalIDAuthorizationFailed, Count: -1}).Remove
 	got := found(l.whole(), "flink/sink-transactions")
 	if len(got) != 1 || !got[0].Unmade || got[0].Acceptable != offsetmap.Exact || !strings.Contains(got[0].Detail, "AUTHORIZATION") {
 		t.Errorf("got %v", got)
 	}
-	mend()
+	fix()
 
-	mend = cut(l.target, kmsg.ListTransactions)
-	defer mend()
+	fix = dropConnections(l.target, kmsg.ListTransactions)
+	defer fix()
 	r := l.whole()
 	for _, id := range []string{"flink/sink-transactions", "flink/sink-transactions-open"} {
 		if got := found(r, id); len(got) != 1 || !got[0].Unmade {
@@ -200,7 +200,7 @@ func TestATransactionThatWriterAndCommitterNameIsReportedOnce(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	w := l.sink()
-	l.asks(append(l.question.Sinks, flinkstate.Sink{Transactions: []flinkstate.Transaction{{TransactionalID: w.id, ProducerID: -1, Epoch: -1}}})...)
+	l.setSinks(append(l.question.Sinks, flinkstate.Sink{Transactions: []flinkstate.Transaction{{TransactionalID: w.id, ProducerID: -1, Epoch: -1}}})...)
 	if got := found(l.whole(), "flink/sink-transactions"); len(got) != 1 {
 		t.Errorf("got %v", got)
 	}
@@ -227,7 +227,7 @@ func TestSinksAreAskedAboutByWhatTheirStateHas(t *testing.T) {
 	l := newLab(t, setup{})
 	w := l.sink()
 	ask := func(prepared []flinkstate.Transaction, prefixes ...string) (names []string, open int) {
-		l.asks(flinkstate.Sink{Transactions: prepared, TransactionalIDPrefixes: prefixes})
+		l.setSinks(flinkstate.Sink{Transactions: prepared, TransactionalIDPrefixes: prefixes})
 		got, ok := l.observe().Surroundings.SinkTransactions.Get()
 		if !ok {
 			return nil, -1

@@ -70,9 +70,9 @@ func TestTheKindOfTheStateIsHeldAgainstTheAttestedStop(t *testing.T) {
 		l.want(r, want...)
 		switch c.want {
 		case "warn flink/stop-contradicted":
-			l.says(found(r, "flink/stop-contradicted")[0], "metadata version 3 does not store")
+			l.wantDetail(found(r, "flink/stop-contradicted")[0], "metadata version 3 does not store")
 		case "block flink/stop-contradicted":
-			l.says(found(r, "flink/stop-contradicted")[0], string(state.Kind))
+			l.wantDetail(found(r, "flink/stop-contradicted")[0], string(state.Kind))
 			for _, scope := range []string{"", "kind-unknown"} {
 				l.question.Acceptances = []offsetmap.Acceptance{{Check: "flink/stop-contradicted", Scope: scope, By: "ann", Reason: "never mind"}}
 				if r := l.judge(); r.Err() == nil {
@@ -110,7 +110,7 @@ func TestAStateWhoseKindIsNotKnownIsNotTakenForAStops(t *testing.T) {
 		r := l.judge()
 		l.want(r, "block flink/stop-contradicted kind-unknown", unasked)
 		f := r.Findings[0]
-		l.says(f, c.evidence, "attested", "ann")
+		l.wantDetail(f, c.evidence, "attested", "ann")
 		if !f.Unmade || f.Acceptable != offsetmap.Exact || r.Rows != nil {
 			t.Errorf("%s: %s, unmade %t, acceptable %q, %d rows", name, f, f.Unmade, f.Acceptable, len(r.Rows))
 		}

@@ -134,9 +134,9 @@ func (c *Case) diff() offsetmap.Diff {
 	return plan.Diff(stored.Stored)
 }
 
-// earlierStandstill checks that the topics of earlier plans can resume from their stored
+// earlierCanResume checks that the topics of earlier plans can resume from their stored
 // offsets. Apply and start repeat this check.
-func (c *Case) earlierStandstill() []offsetmap.Finding {
+func (c *Case) earlierCanResume() []offsetmap.Finding {
 	at := offsetmap.Standstill{Topics: offsetmap.EarlierTopics(c.Question.Earlier), Stored: offsetmap.EarlierOffsets(c.Question.Earlier)}
 	for _, topic := range c.Facts.Topics {
 		delete(at.Topics, topic)
@@ -155,13 +155,13 @@ func (c *Case) earlierStandstill() []offsetmap.Finding {
 }
 
 func offsetsUnplanned(c *Case, r *Reporter) {
-	for _, row := range c.beside.Only(offsetmap.Unplanned) {
+	for _, row := range c.storedDiff.Only(offsetmap.Unplanned) {
 		r.Block(row.TopicPartition.String(), "%s", row)
 	}
 }
 
 func offsetsRewound(c *Case, r *Reporter) {
-	for _, row := range c.beside.Only(offsetmap.Rewound) {
+	for _, row := range c.storedDiff.Only(offsetmap.Rewound) {
 		r.Block(row.TopicPartition.String(), "%s", row)
 	}
 }

@@ -71,7 +71,7 @@ func predecessorChecks() []Check {
 		Looks:      "the topics that the previous replicator has offsets for, compared with the topics of the migration and of its earlier plans",
 		Why:        "The previous replicator stays stopped, so its remaining topics are no longer copied.",
 		Remedy:     "If the remaining topics are still needed, add them to the migration and to the connector's config.",
-		Judge:      ofPredecessor(topicsLeft),
+		Judge:      ofPredecessor(topicsNotMigrated),
 	}, Check{
 		ID:         "predecessor/unconfirmed",
 		Title:      "The previous replicator's offsets are verified against the target",
@@ -80,7 +80,7 @@ func predecessorChecks() []Check {
 		Looks:      "whether the target was searched for the records before each cutover offset, unless a program supplied the offsets. For Confluent Replicator, whose offset format is known only from public sources, the records must also be found",
 		Why:        "A consumer may commit before it delivers. An export may have the log end offset where nothing was committed. A connector's offsets may belong to another cluster. Only the records on the target reveal these errors.",
 		Remedy:     "Allow the preflight command to read the records, and fix the findings of the boundary/... checks.",
-		Judge:      around(unconfirmed),
+		Judge:      needsSurroundings(unconfirmed),
 	})
 }
 
@@ -123,8 +123,8 @@ func sawPredecessor(c *Case) string {
 	return fmt.Sprintf("%s, %s: %s", now.Of, english.Count(len(now.Positions), "position"), now.State)
 }
 
-// lacks reports whether the check is about a Flink job, and the migration has none.
-func (q Question) lacks(check Check) bool {
+// needsMissingFlinkJob reports whether the check is about a Flink job, and the migration has none.
+func (q Question) needsMissingFlinkJob(check Check) bool {
 	ofFlink := strings.HasPrefix(check.ID, flinkArea) || slices.Contains([]string{"confirm/flink-versions", "confirm/sink-evidence"}, check.ID)
 	return q.Origin == offsetmap.FromPredecessor && ofFlink
 }
@@ -190,7 +190,7 @@ func predecessorContradicted(c *Case, now predecessor.Reading, r *Reporter) {
 	}
 }
 
-func topicsLeft(c *Case, now predecessor.Reading, r *Reporter) {
+func topicsNotMigrated(c *Case, now predecessor.Reading, r *Reporter) {
 	earlier := offsetmap.EarlierTopics(c.Question.Earlier)
 	var left []string
 	for _, p := range now.Positions {
@@ -226,8 +226,8 @@ func unconfirmed(c *Case, s *Surroundings, r *Reporter) {
 	}
 }
 
-// askedOfPredecessor rebuilds the part of a plan's input that is checked again at the start.
-func askedOfPredecessor(plan *offsetmap.Plan) Question {
+// predecessorQuestion rebuilds the part of a plan's input that is checked again at the start.
+func predecessorQuestion(plan *offsetmap.Plan) Question {
 	q := Question{Origin: offsetmap.FromPredecessor, Predecessor: *plan.Body.Predecessor}
 	for _, row := range plan.Body.Rows {
 		if row.Found != nil {

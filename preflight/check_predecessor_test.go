@@ -89,7 +89,7 @@ func predecessorBreakages() map[string]breakage {
 		},
 		"predecessor/unconfirmed": func(l *lab) func() {
 			l.followsGroup()
-			return func() { l.looks(preflight.DeliveryBounds{}) }
+			return func() { l.enableDeliverySearch(preflight.DeliveryBounds{}) }
 		},
 	}
 }
@@ -101,7 +101,7 @@ func TestAPreviousReplicatorIsCheckedWithoutFlink(t *testing.T) {
 	l.want(l.judge(), "warn predecessor/running ends")
 
 	l.followsGroup()
-	l.looks(preflight.DeliveryBounds{})
+	l.enableDeliverySearch(preflight.DeliveryBounds{})
 	report := l.whole()
 	l.want(report)
 	if r := result(t, report, "predecessor/moved"); r.State != preflight.Passed || !strings.Contains(strings.Join(r.Saw, ""), "consumer group") {
@@ -118,7 +118,7 @@ func TestAPreviousReplicatorsConfigIsComparedWithTheAttestations(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.followsGroup()
-	l.looks(preflight.DeliveryBounds{})
+	l.enableDeliverySearch(preflight.DeliveryBounds{})
 	facts := l.observe()
 	now, _ := facts.Predecessor.Get()
 	now.Config = connectrest.Config{"transforms": "mask", "consumer.isolation.level": "${env:LEVEL}"}
@@ -194,7 +194,7 @@ func TestResumingRequiresUnchangedOffsetsOfThePreviousReplicator(t *testing.T) {
 func TestConfluentReplicatorsOffsetsAreVerifiedOnTheTarget(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
-	l.looks(preflight.DeliveryBounds{})
+	l.enableDeliverySearch(preflight.DeliveryBounds{})
 	for kind, more := range map[offsetmap.PredecessorKind][]string{offsetmap.PredecessorCSV: nil, offsetmap.PredecessorReplicator: {"block predecessor/unconfirmed orders-0"}} {
 		l.follows(func(context.Context) (predecessor.Reading, error) {
 			return predecessor.Reading{

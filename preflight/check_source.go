@@ -69,7 +69,7 @@ func absent(t Topic) bool { return t.Name == "" || t.Missing() }
 
 func stillWritten(m Movement, r *Reporter) {
 	r.Saw("", "source end offsets sampled twice, %s apart: %s changed", m.Over.Round(time.Second), english.Count(len(m.Source), "partition"))
-	topics := grown(m.Source)
+	topics := growthByTopic(m.Source)
 	for _, name := range slices.Sorted(maps.Keys(topics)) {
 		g := topics[name]
 		rate := ""
@@ -133,7 +133,7 @@ func sourceReplicaChecks() []Check {
 		Looks:      "the leaders and replicas of the source topics in the cluster metadata. The scope is the partition",
 		Why:        "The offsets and records of a partition without a leader cannot be read. If the partition recovers through an unclean leader election, its log may end before the cutover offset.",
 		Remedy:     "Restart the brokers that the finding names, and wait until `kafka-topics.sh --bootstrap-server <SOURCE> --describe --unavailable-partitions` lists nothing. An unclean election (kafka-leader-election.sh) loses records, so plan again after one.",
-		Judge: around(func(c *Case, _ *Surroundings, r *Reporter) {
+		Judge: needsSurroundings(func(c *Case, _ *Surroundings, r *Reporter) {
 			source, ok := c.Facts.Source.Get()
 			if !ok {
 				r.NotAsked() // source/unknown
@@ -155,7 +155,7 @@ func sourceMovementChecks() []Check {
 		Looks:      "the end offsets of the source partitions, at the start and at the end of the observation window",
 		Why:        "It is normal for the source to grow while the Flink job is stopped. The rate shows how much lag builds up each minute, and how soon size-based retention deletes the records from the cutover offset onward.",
 		Remedy:     "No action is needed. Start soon, or allow time for the target to catch up.",
-		Judge:      moving(stillWritten),
+		Judge:      needsMovement(stillWritten),
 	}, {
 		ID:         "source/partitions-moved",
 		Title:      "No source partition is added during preflight",
@@ -164,7 +164,7 @@ func sourceMovementChecks() []Check {
 		Looks:      "the partitions of the source topics, at the start and at the end of the observation window. The scope is the topic",
 		Why:        "The topic is being changed right now. The rest of this report does not cover the new partitions, and a plan without them would be refused.",
 		Remedy:     "Wait until the topic has all its partitions, and give the target topic the same number. Then run preflight again: `flinkmm2 -f <MIGRATION> preflight`.",
-		Judge:      moving(partitionsMoved),
+		Judge:      needsMovement(partitionsMoved),
 	}}
 }
 
@@ -174,27 +174,27 @@ func sourceHangingChecks() []Check {
 		Title:      "The source has no hanging transaction",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      hangingLooks,
+		Looks:      examinesHanging,
 		Why:        "A hanging transaction never ends, so the last stable offset cannot advance. A read_committed connector waits there forever, in state RUNNING and without an error. Compaction also stops at that offset.",
 		Remedy:     "Abort the transaction. " + fmt.Sprintf(hangingAbort, "<SOURCE>", "<TOPIC>"),
-		Judge:      around(sourceHanging),
+		Judge:      needsSurroundings(sourceHanging),
 	}}
 }
 
-func sourceRightsChecks() []Check {
+func sourceACLChecks() []Check {
 	return []Check{{
 		ID:         "source/rights",
 		Title:      "The connector has the ACLs to read the source",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      "the ACLs that the connector's source clients need: Describe and Read on the topics, Read on the group if group.id is set, and the ACLs for the offset-syncs topic if one is written" + rightsLooks,
+		Looks:      "the ACLs that the connector's source clients need: Describe and Read on the topics, Read on the group if group.id is set, and the ACLs for the offset-syncs topic if one is written" + examinesACLs,
 		Why:        "Without Describe, the connector does not see the topic and does not copy it. Without Read, the task retries its fetches forever and logs a warning, while the connector stays RUNNING.",
-		Remedy:     "Grant the missing ACL, or remove the ACL that denies access. For example: `kafka-acls.sh --bootstrap-server <SOURCE> --add --allow-principal <PRINCIPAL> --operation Describe --operation Read --topic <NAME>`" + rightsRemedy,
-		Judge: aroundConfig(func(c *Case, s mm2config.Settings, sur *Surroundings, source, _ Cluster, r *Reporter) {
-			side := rightsOn{name: "source", acls: sur.SourceACLs, brokers: sur.SourceBrokers, open: sur.sourceUntold[keyOpen], stated: sur.Principals.Source}
+		Remedy:     "Grant the missing ACL, or remove the ACL that denies access. For example: `kafka-acls.sh --bootstrap-server <SOURCE> --add --allow-principal <PRINCIPAL> --operation Describe --operation Read --topic <NAME>`" + aclRemedy,
+		Judge: needsSurroundingsAndConfig(func(c *Case, s mm2config.Settings, sur *Surroundings, source, _ Cluster, r *Reporter) {
+			side := clusterACLCheck{name: "source", acls: sur.SourceACLs, brokers: sur.SourceBrokers, open: sur.sourceUnreported[keyOpen], statedPrincipal: sur.Principals.Source}
 			side.servers, _ = s.Bootstrap(mm2config.SourceAdmin)
-			side.needed = c.sourceRights(s, source)
-			side.needed = append(side.needed, c.workerRights(sur, c.Facts.Source)...)
+			side.needed = c.sourcePermissions(s, source)
+			side.needed = append(side.needed, c.workerPermissions(sur, c.Facts.Source)...)
 			side.judge(s, r)
 		}),
 	}}

@@ -71,23 +71,23 @@ func (p Probe) watchGroup(ctx context.Context, f *Facts, topics []string) (*flin
 	if len(topics) == 0 { // without topics, Read would read all of them
 		return nil, errNoTopic
 	}
-	look := p.GroupLook
-	opts := []flinkstate.GroupOption{flinkstate.WithGroupClock(p.Now, look.Sleep)}
+	options := p.GroupLook
+	opts := []flinkstate.GroupOption{flinkstate.WithGroupClock(p.Now, options.Sleep)}
 	var client *kgo.Client
-	if len(look.Options) > 0 {
+	if len(options.Options) > 0 {
 		var err error
-		if client, err = sameSource(ctx, *f, look.Options); err != nil {
+		if client, err = sameSource(ctx, *f, options.Options); err != nil {
 			return nil, fmt.Errorf("reading the consumer group: %w", err)
 		}
 		defer client.Close()
 		opts = append(opts, flinkstate.WithRequestor(client))
 	}
-	group, movement, err := flinkstate.NewGroupReader(p.Source, opts...).Watch(ctx, look.Window, p.Group, topics...)
+	group, movement, err := flinkstate.NewGroupReader(p.Source, opts...).Watch(ctx, options.Window, p.Group, topics...)
 	f.GroupMovement = movement
-	if err != nil || client == nil || look.Isolation == "" {
+	if err != nil || client == nil || options.Isolation == "" {
 		return group, err
 	}
-	f.explained, err = flinkstate.Compare(look.Positions, group.Committed()).Explain(ctx, client, look.Isolation)
+	f.explained, err = flinkstate.Compare(options.Positions, group.Committed()).Explain(ctx, client, options.Isolation)
 	if failed, ok := errors.AsType[*flinkstate.UnexplainedError](err); ok { // its only error
 		f.unexplained = failed.Reasons
 	}
@@ -127,13 +127,13 @@ func (c *Case) comparison() (flinkstate.Comparison, bool) {
 }
 
 func sourceGroupChecks() []Check {
-	const looks = "the Flink job's committed offsets (OffsetFetch, excluding offsets in open transactions)"
+	const examines = "the Flink job's committed offsets (OffsetFetch, excluding offsets in open transactions)"
 	return []Check{{
 		ID:         "source/group-ahead",
 		Title:      "The group is not ahead of the savepoint",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      looks + ", compared with the savepoint's positions. For a partition that the job never read, the log start offset is used as the cutover offset",
+		Looks:      examines + ", compared with the savepoint's positions. For a partition that the job never read, the log start offset is used as the cutover offset",
 		Why:        "If the group is ahead, a consumer kept reading after the savepoint: the job is running again, auto-commit is enabled, or the savepoint is not the latest. A group that lags is normal, because stop-with-savepoint leaves the offsets of the last periodic checkpoint. The check passes if reading the source shows that the difference contains only transaction markers, or aborted records that the job did not see.",
 		Remedy:     "Find the job's latest savepoint and plan from it. If the group's offsets were changed manually, accept <PARTITION>:<COUNT>.",
 		Judge:      groupAhead,
@@ -142,7 +142,7 @@ func sourceGroupChecks() []Check {
 		Title:      "The configured consumer group can be read",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      looks,
+		Looks:      examines,
 		Why:        "On the source, a group that is ahead is the only sign that the job continued after the savepoint. If the group cannot be read, that sign is missed.",
 		Remedy:     "Grant Describe on the group and its topics (`kafka-acls.sh --bootstrap-server <SOURCE> --add --allow-principal User:<USER> --operation Describe --group <GROUP> --topic <NAME>`). If an open transaction is committing offsets, wait until it ends. Then run the preflight command again. An invalid committed offset, such as a negative one, was set manually. To skip the group, remove positions.group from the migration file.",
 		Judge: func(c *Case, r *Reporter) {
@@ -156,7 +156,7 @@ func sourceGroupChecks() []Check {
 		Title:      "The configured group is a consumer group with committed offsets for the topics",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      looks,
+		Looks:      examines,
 		Why:        "The group may not belong to the Flink job, in which case it gives no evidence. Or its offsets have expired, or the job never committed any (commit.offsets.on.checkpoint is false, or checkpointing is off). Share groups, streams groups and Connect worker groups never hold a Flink job's offsets.",
 		Remedy:     "Correct the group name (`kafka-consumer-groups.sh --bootstrap-server <SOURCE> --list`). The offsets of a group without members expire offsets.retention.minutes after their commit (7 days by default). If expiry or the job's settings explain the finding, accept the check with the scope <GROUP>, or remove positions.group. The positions come from the savepoint in either case.",
 		Judge: func(c *Case, r *Reporter) {
@@ -169,7 +169,7 @@ func sourceGroupChecks() []Check {
 		Title:      "The group is compared with the savepoint",
 		Severity:   offsetmap.Info,
 		Acceptable: offsetmap.Never,
-		Looks:      looks + ", compared with the savepoint's position in each partition",
+		Looks:      examines + ", compared with the savepoint's position in each partition",
 		Why:        "The comparison shows whether the savepoint and the group belong to the same job. The group's lag relative to the savepoint is the number of records that a plan from the group would duplicate. A partition is missing if it has no records or its offset has expired. The group's state proves nothing: a KafkaSource assigns its own partitions, so the group is Empty even while the job runs. Detecting new commits takes two samples.",
 		Remedy:     "No action is needed. To sample the group twice, set positions.groupWindow to more than the job's checkpoint interval.",
 		Judge:      groupCompared,
@@ -196,7 +196,7 @@ func sourceGroupChecks() []Check {
 		Title:      "The group has an offset for every partition",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
-		Looks:      looks + ", compared with the topics' partitions and with the savepoint's positions",
+		Looks:      examines + ", compared with the topics' partitions and with the savepoint's positions",
 		Why:        "If the positions come from the group, the job's offset in the partition is unknown, and neither 0 nor the end offset is a safe guess. If the positions come from a savepoint, the plan is not affected, and the finding only notes that the group gives less evidence.",
 		Remedy:     "Plan from a savepoint. " + strings.ToUpper(flinkstate.OffsetExpiry[:1]) + flinkstate.OffsetExpiry[1:] + ".",
 		Judge:      groupMissing,

@@ -15,16 +15,16 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// lookTwice makes the probe sample the group twice, over a window that takes no real time.
+// sampleTwice makes the probe sample the group twice, over a window that takes no real time.
 // Each of the given actions runs during such a window.
-func (l *lab) lookTwice(window time.Duration, between ...func()) {
+func (l *lab) sampleTwice(window time.Duration, between ...func()) {
 	l.t.Helper()
 	clock := &fastClock{}
 	l.probe.Now = clock.Now
 	l.probe.GroupLook.Window = window
 	l.probe.GroupLook.Sleep = func(ctx context.Context, d time.Duration) error {
-		for _, act := range between {
-			act()
+		for _, action := range between {
+			action()
 		}
 		return clock.Sleep(ctx, d)
 	}
@@ -69,32 +69,32 @@ func TestAGroupLooksDeadWhileTheJobRuns(t *testing.T) {
 		l := start(t)
 		r := l.judge()
 		l.want(r, "info source/group-compared flink")
-		l.says(r.Findings[0], "not proven to be idle", "read only once", "Empty, which is also normal while a KafkaSource runs")
+		l.wantDetail(r.Findings[0], "not proven to be idle", "read only once", "Empty, which is also normal while a KafkaSource runs")
 	})
 	t.Run("two looks over a window", func(t *testing.T) {
 		t.Parallel()
 		l := start(t)
-		l.lookTwice(time.Second, func() { l.commit("orders", 0, 1050) })
+		l.sampleTwice(time.Second, func() { l.commit("orders", 0, 1050) })
 		r := l.judge()
 		l.want(r, "block source/group-moved orders-0", "info source/group-compared flink")
-		l.says(r.Findings[0], "orders-0", "1000", "1050", "window of 1s", "regardless of the group's state")
+		l.wantDetail(r.Findings[0], "orders-0", "1000", "1050", "window of 1s", "regardless of the group's state")
 		if r.Err() == nil || len(r.Rows) > 0 {
 			t.Errorf("not refused: rows %v", r.Rows)
 		}
 		if f := r.Findings[0]; f.Acceptable != offsetmap.Never {
 			t.Errorf("%s is acceptable: %q", f, f.Acceptable)
 		}
-		l.lookTwice(time.Second)
+		l.sampleTwice(time.Second)
 		r = l.judge()
 		l.want(r, "info source/group-compared flink")
-		l.says(r.Findings[0], "no offset moved over 1s")
+		l.wantDetail(r.Findings[0], "no offset moved over 1s")
 		if strings.Contains(r.Findings[0].Detail, "proves nothing") {
 			t.Errorf("nobody has said how often the job commits: %s", r.Findings[0])
 		}
 		// A window that is too short for the job to commit proves nothing.
 		l.question.Attestations.Checkpointing = attest("1m")
-		l.lookTwice(time.Second)
-		l.says(l.judge().Findings[0], "no offset moved over 1s, which proves nothing: the group was observed for 1s, but the job commits only every 1m0s")
+		l.sampleTwice(time.Second)
+		l.wantDetail(l.judge().Findings[0], "no offset moved over 1s, which proves nothing: the group was observed for 1s, but the job commits only every 1m0s")
 	})
 	t.Run("planning from the group", func(t *testing.T) {
 		t.Parallel()
@@ -105,15 +105,15 @@ func TestAGroupLooksDeadWhileTheJobRuns(t *testing.T) {
 		if f := found(r, "source/group-unproven"); len(f) != 1 || r.Err() == nil {
 			t.Fatalf("one look: %v", r.Findings)
 		} else {
-			l.says(f[0], "not proven to be idle", "once")
+			l.wantDetail(f[0], "not proven to be idle", "once")
 		}
-		l.lookTwice(time.Minute)
-		l.says(l.one("source/group-unproven"), "1m0s", "commits only every 1m0s")
-		l.lookTwice(61 * time.Second)
+		l.sampleTwice(time.Minute)
+		l.wantDetail(l.one("source/group-unproven"), "1m0s", "commits only every 1m0s")
+		l.sampleTwice(61 * time.Second)
 		if f := found(l.judge(), "source/group-unproven"); len(f) > 0 {
 			t.Errorf("a window beyond the interval: %v", f)
 		}
-		l.lookTwice(61*time.Second, func() { l.commit("orders", 0, 1050); l.commit("orders", 1, 11) })
+		l.sampleTwice(61*time.Second, func() { l.commit("orders", 0, 1050); l.commit("orders", 1, 11) })
 		moved := found(l.judge(), "source/group-moved")
 		if len(moved) != 2 || moved[0].Scope != "orders-0" || moved[1].Scope != "orders-1" {
 			t.Errorf("moved meanwhile: %v", moved)
@@ -146,14 +146,14 @@ func TestOffsetsThatExpiredAfterTheJobStopped(t *testing.T) {
 		l := start(t)
 		r := l.judge()
 		l.want(r, "info source/group-compared flink", "info source/group-missing flink")
-		l.says(r.Findings[0], "1 equal, 1 missing")
-		l.says(r.Findings[1], "has no offset for 1 of the savepoint's partitions", "orders-1", "expired")
+		l.wantDetail(r.Findings[0], "1 equal, 1 missing")
+		l.wantDetail(r.Findings[1], "has no offset for 1 of the savepoint's partitions", "orders-1", "expired")
 		planned(t, r)
 	})
 	t.Run("from the group", func(t *testing.T) {
 		t.Parallel()
 		l := start(t)
-		l.lookTwice(time.Hour)
+		l.sampleTwice(time.Hour)
 		l.question.Origin, l.question.Positions = offsetmap.FromGroup, []offsetmap.Position{at("orders", 0, 100)}
 		l.question.Attestations.Checkpointing = attest("1m")
 		l.question.Acceptances = []offsetmap.Acceptance{
@@ -166,7 +166,7 @@ func TestOffsetsThatExpiredAfterTheJobStopped(t *testing.T) {
 		if r.Err() == nil || len(r.Rows) > 0 || len(missing) != 1 || missing[0].Scope != "orders-1" || missing[0].Severity != offsetmap.Block {
 			t.Fatalf("rows %v, findings %v", r.Rows, r.Findings)
 		}
-		l.says(missing[0], "missing", "offsets.retention.minutes", "that offset's own last commit", "savepoint", "does not expire")
+		l.wantDetail(missing[0], "missing", "offsets.retention.minutes", "that offset's own last commit", "savepoint", "does not expire")
 	})
 	t.Run("the whole group is gone", func(t *testing.T) {
 		t.Parallel()
@@ -200,7 +200,7 @@ func TestAnOldGroupIsNoAlarm(t *testing.T) {
 	l.commit("orders", 1, 10)
 	r := l.judge()
 	l.want(r, "info source/group-compared flink")
-	l.says(r.Findings[0], "group flink: 1 equal, 1 behind by at most 3, 1 missing")
+	l.wantDetail(r.Findings[0], "group flink: 1 equal, 1 behind by at most 3, 1 missing")
 	if len(r.Rows) != 3 || r.Rows[0].Group != next(2) || !r.Rows[2].Group.IsNone() {
 		t.Errorf("rows %+v", r.Rows)
 	}
@@ -234,13 +234,13 @@ func TestAGroupAheadByMarkersAloneIsNoAlarm(t *testing.T) {
 	l.explain(offsetmap.ReadUncommitted)
 	r := l.judge()
 	l.want(r, "info source/group-compared flink")
-	l.says(r.Findings[0], "2 ahead by at most 1 (2 only by transaction markers or aborted records)")
+	l.wantDetail(r.Findings[0], "2 ahead by at most 1 (2 only by transaction markers or aborted records)")
 
-	mend := cut(l.source, kmsg.Fetch)
+	fix := dropConnections(l.source, kmsg.Fetch)
 	r = l.judge()
 	l.want(r, alarms...)
-	l.says(r.Findings[0], "could not be read")
-	mend()
+	l.wantDetail(r.Findings[0], "could not be read")
+	fix()
 
 	// A read_uncommitted job would have seen the aborted record.
 	l.question.Positions[1] = at("orders", 1, 10)
@@ -262,7 +262,7 @@ func TestALookAtTheGroupOnAnotherClusterIsRefused(t *testing.T) {
 	l.commit("orders", 0, 5)
 	l.explain(offsetmap.ReadUncommitted)
 	l.probe.GroupLook.Options = append(quick(), kgo.SeedBrokers(l.target.ListenAddrs()...))
-	l.says(l.one("source/group-unknown"), "connect to cluster target-1", "source-1")
+	l.wantDetail(l.one("source/group-unknown"), "connect to cluster target-1", "source-1")
 }
 
 // A KafkaSource never joins its group, so any member is another consumer that commits its own
@@ -275,7 +275,7 @@ func TestAGroupThatIsHeldByMembersIsAWeakWitness(t *testing.T) {
 	leave := l.join("flink")
 	r := l.judge()
 	l.want(r, "warn source/group-active flink", "info source/group-compared flink")
-	l.says(found(r, "source/group-active")[0], `client "billing" at`, "never joins")
+	l.wantDetail(found(r, "source/group-active")[0], `client "billing" at`, "never joins")
 	l.question.Origin = offsetmap.FromGroup
 	if f := l.one("source/group-active"); f.Severity != offsetmap.Block || f.Acceptable != offsetmap.Exact {
 		t.Errorf("as the source of positions: %s, acceptable %q", f, f.Acceptable)
@@ -317,7 +317,7 @@ func TestAGroupAheadOfAPartitionThatWasNeverReadIsAnAlarm(t *testing.T) {
 		l.commit("payments", 0, 3)
 		r := l.judge()
 		l.want(r, "block source/group-ahead payments-0:3", "info source/group-compared flink")
-		l.says(r.Findings[0], "no position", "committed 3", "log start offset 0")
+		l.wantDetail(r.Findings[0], "no position", "committed 3", "log start offset 0")
 	})
 	t.Run("a marker, accepted to begin at the log start", func(t *testing.T) {
 		t.Parallel()
@@ -357,7 +357,7 @@ func TestAGroupThatDoesNotExistOrHasNoCommitIsAbsent(t *testing.T) {
 	l.create(l.source, "refunds", 1)
 	l.probe.Group = "flimk"
 	f := l.one("source/group-absent")
-	l.says(f, "flimk", "no such consumer group")
+	l.wantDetail(f, "flimk", "no such consumer group")
 	if f.Scope != "flimk" || f.Acceptable != offsetmap.Exact {
 		t.Errorf("%s, acceptable %q", f, f.Acceptable)
 	}
@@ -381,21 +381,21 @@ func TestAGroupThatDoesNotExistOrHasNoCommitIsAbsent(t *testing.T) {
 	l.commit("refunds", 0, 4) // a topic outside the migration
 	r := l.judge()
 	l.want(r, "block source/group-absent flink")
-	l.says(r.Findings[0], "no committed offset for orders, payments", "1 for other topics")
+	l.wantDetail(r.Findings[0], "no committed offset for orders, payments", "1 for other topics")
 }
 
 func TestAGroupThatCannotBeReadIsUnknownNotAbsent(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.commit("orders", 0, 5)
-	mend := cut(l.source, kmsg.OffsetFetch)
+	fix := dropConnections(l.source, kmsg.OffsetFetch)
 	r := l.judge()
 	l.want(r, "block source/group-unknown flink")
 	if f := r.Findings[0]; !f.Unmade || f.Acceptable != offsetmap.Exact || r.Group != nil {
 		t.Errorf("%s, unmade %t, group %v", f, f.Unmade, r.Group)
 	}
-	mend()
-	cut(l.source, kmsg.Metadata) // the source is then unknown
+	fix()
+	dropConnections(l.source, kmsg.Metadata) // the source is then unknown
 	l.want(l.judge(), "block source/unknown")
 }
 

@@ -32,7 +32,7 @@ func retentionChecks() []Check {
 		Looks:      "cleanup.policy, retention.ms and retention.bytes of each source topic; which records exceed retention.ms now, in one hour, in six hours, in a day and in a week; and, if retention.bytes is set, the size (DescribeLogDirs) and growth rate of each log. If less than an hour is left, the scope is the partition, with the suffix :size for retention.bytes. Otherwise the scope is the topic",
 		Why:        "The source deletes records by age or by log size, even if no consumer has read them. Records that are deleted before MirrorMaker 2 starts are never copied. Brokers delete whole segments, so a record may be kept longer than its age suggests, but never shorter. Remote storage has the same limits: local.retention.ms and local.retention.bytes limit only the copy on the local disk.",
 		Remedy:     "Increase retention until the records are copied: `kafka-configs.sh --bootstrap-server <SOURCE> --alter --entity-type topics --entity-name <TOPIC> --add-config retention.ms=<MS>`, or use retention.bytes=<BYTES> for a larger size. Restore the old value afterwards. Records that are already deleted are reported as source/offset-expired.",
-		Judge:      around(sourceRetention),
+		Judge:      needsSurroundings(sourceRetention),
 	}, {
 		ID:         "source/tiered",
 		Title:      "The records from the cutover offset onward are on the brokers' local disks",
@@ -41,7 +41,7 @@ func retentionChecks() []Check {
 		Looks:      "remote.storage.enable of each source topic, and the leader's local log start offset (ListOffsets -4, KIP-405)",
 		Why:        "Records before the local log start offset are read from remote storage, which is slower and must be available. The records are not lost: retention.ms applies to both tiers.",
 		Remedy:     "No action is needed if remote storage works. Expect the first records to be copied slowly.",
-		Judge:      around(tiered),
+		Judge:      needsSurroundings(tiered),
 	}}
 }
 
@@ -68,7 +68,7 @@ func (c *Case) eachSource(s *Surroundings, r *Reporter, topics []string, f func(
 }
 
 func sourceRetention(c *Case, s *Surroundings, r *Reporter) {
-	c.eachSource(s, r, c.goingOn(), func(name string, config Settings) error {
+	c.eachSource(s, r, c.resumedTopics(), func(name string, config Settings) error {
 		rule, err := config.cleanup()
 		if err != nil {
 			return err
@@ -102,7 +102,7 @@ func (c *Case) sizeCountdown(s *Surroundings, topic string, limit int64, r *Repo
 	var first []offsetmap.TopicPartition
 	var nearest sizeLeft
 	var errs error
-	for _, at := range c.places(topic) {
+	for _, at := range c.startPositions(topic) {
 		if !at.unread() {
 			continue
 		}
@@ -110,9 +110,9 @@ func (c *Case) sizeCountdown(s *Surroundings, topic string, limit int64, r *Repo
 		switch {
 		case err != nil:
 			errs = cmp.Or(errs, err) // every partition has the same error
-		case l.soon(StartMargin) != "":
-			r.Block(at.String()+scopeSize, "%s", l.soon(StartMargin))
-		case l.soon(planMargin) != "":
+		case l.describeDeletion(StartMargin) != "":
+			r.Block(at.String()+scopeSize, "%s", l.describeDeletion(StartMargin))
+		case l.describeDeletion(planMargin) != "":
 			if len(first) == 0 || l.left < nearest.left {
 				nearest = l
 			}
@@ -125,7 +125,7 @@ func (c *Case) sizeCountdown(s *Surroundings, topic string, limit int64, r *Repo
 		r.Unmade(topic+scopeSize, fmt.Errorf("estimating when %s = %d deletes the records from the cutover offset onward: %w", keyRetentionBytes, limit, errs))
 	}
 	if len(first) > 0 {
-		soon = fmt.Sprintf("%s: %s", nearest.soon(planMargin), english.List(first, maxListed))
+		soon = fmt.Sprintf("%s: %s", nearest.describeDeletion(planMargin), english.List(first, maxListed))
 	}
 	return soon
 }
@@ -140,7 +140,7 @@ func (c *Case) countdown(s *Surroundings, topic string, rule cleanup, r *Reporte
 	}
 	least := len(margins)
 	var first []offsetmap.TopicPartition
-	for _, at := range c.places(topic) {
+	for _, at := range c.startPositions(topic) {
 		if !at.unread() {
 			continue
 		}
@@ -153,25 +153,25 @@ func (c *Case) countdown(s *Surroundings, topic string, rule cleanup, r *Reporte
 		switch {
 		case step == len(margins):
 		case step == 0:
-			r.Block(at.String(), "the records from the cutover offset %s to %s are older than %s = %s and may be deleted at any moment", at.next, until, keyRetention, spell(retention))
+			r.Block(at.String(), "the records from the cutover offset %s to %s are older than %s = %s and may be deleted at any moment", at.next, until, keyRetention, formatMillis(retention))
 		case margins[step] <= StartMargin:
-			r.Block(at.String(), "the records from the cutover offset %s to %s reach the age of %s = %s within %s, and may then be deleted", at.next, until, keyRetention, spell(retention), spell(margins[step].Milliseconds()))
+			r.Block(at.String(), "the records from the cutover offset %s to %s reach the age of %s = %s within %s, and may then be deleted", at.next, until, keyRetention, formatMillis(retention), formatMillis(margins[step].Milliseconds()))
 		case margins[step] <= planMargin:
 			first = append(first, at.TopicPartition)
 		}
 	}
 	if len(first) > 0 {
-		soon = fmt.Sprintf("within %s the first records from the cutover offset onward reach the age of %s = %s: %s", spell(planMargin.Milliseconds()), keyRetention, spell(retention), english.List(first, maxListed))
+		soon = fmt.Sprintf("within %s the first records from the cutover offset onward reach the age of %s = %s: %s", formatMillis(planMargin.Milliseconds()), keyRetention, formatMillis(retention), english.List(first, maxListed))
 	}
 	if least > 0 {
-		left = "the records from the cutover offset onward are retained for at least " + spell(margins[least-1].Milliseconds()) + " more"
+		left = "the records from the cutover offset onward are retained for at least " + formatMillis(margins[least-1].Milliseconds()) + " more"
 	}
 	return left, soon
 }
 
 // expiry returns the index of the first margin within which a record from C onward expires,
 // or len(margins) if none does, and the offset at which the expiring records end.
-func (a recordAges) expiry(now time.Time, retention int64, at place) (step int, until offsetmap.NextOffset, err error) {
+func (a recordAges) expiry(now time.Time, retention int64, at startPosition) (step int, until offsetmap.NextOffset, err error) {
 	for step, margin := range margins {
 		moment, ok := before(now.Add(margin), retention)
 		if !ok {
@@ -185,8 +185,8 @@ func (a recordAges) expiry(now time.Time, retention int64, at place) (step int, 
 	return len(margins), until, nil
 }
 
-// retentionMoments adds the timestamps that expiry looks up.
-func retentionMoments(now time.Time, topic string, config Settings, wanted moments) {
+// retentionTimestamps adds the timestamps that expiry looks up.
+func retentionTimestamps(now time.Time, topic string, config Settings, wanted timestampQueries) {
 	rule, err := config.cleanup()
 	if err != nil {
 		return
@@ -201,8 +201,8 @@ func retentionMoments(now time.Time, topic string, config Settings, wanted momen
 	}
 }
 
-// limitMoments adds the timestamps that the checks of the target topic's settings look up.
-func limitMoments(now time.Time, topic string, target Settings, wanted moments) {
+// limitTimestamps adds the timestamps that the checks of the target topic's settings look up.
+func limitTimestamps(now time.Time, topic string, target Settings, wanted timestampQueries) {
 	if rule, err := target.cleanup(); err == nil {
 		if moment, ends := before(now, rule.ms); ends {
 			wanted.add(moment, topic)
@@ -227,8 +227,8 @@ func (s Settings) tiered() bool { return strings.EqualFold(s[keyRemote], "true")
 
 var errNoLocalStart = errors.New("it was not measured")
 
-// onDisk returns the leader's local log start offset.
-func (s *Surroundings) onDisk(at place) (offsetmap.NextOffset, error) {
+// localLogStart returns the leader's local log start offset.
+func (s *Surroundings) localLogStart(at startPosition) (offsetmap.NextOffset, error) {
 	configs, _ := s.SourceConfigs.Get()
 	if !configs[at.Topic].tiered() {
 		return at.rng.Start, nil
@@ -249,8 +249,8 @@ func tiered(c *Case, s *Surroundings, r *Reporter) {
 		none = false
 		var remote []offsetmap.TopicPartition
 		var records int64
-		for _, at := range c.places(name) {
-			local, err := s.onDisk(at)
+		for _, at := range c.startPositions(name) {
+			local, err := s.localLogStart(at)
 			if err != nil {
 				r.Info(at.String(), "%v", err)
 				continue
@@ -274,9 +274,9 @@ func tiered(c *Case, s *Surroundings, r *Reporter) {
 
 const keyDeleteRetention = "delete.retention.ms"
 
-// anyAge is a timestamp that finds the first record of a log. In a compacted topic, that
+// firstRecordTimestamp is a timestamp that finds the first record of a log. In a compacted topic, that
 // record may be after the log start offset.
-const anyAge = 0
+const firstRecordTimestamp = 0
 
 func compactionChecks() []Check {
 	return []Check{{
@@ -287,7 +287,7 @@ func compactionChecks() []Check {
 		Looks:      "cleanup.policy and delete.retention.ms of each source topic, and whether any record from the cutover offset onward is older than delete.retention.ms. The scope is the topic, or the partition that has such records",
 		Why:        "The log cleaner removes a record when a later record has the same key. If it removes the record at the cutover offset, nothing is lost, because MirrorMaker 2 continues at the next record. But the proof cannot cover removed records. The cleaner removes a tombstone when delete.retention.ms has passed since it first saw the tombstone. If the tombstone has not been copied by then, the deleted key stays on the target forever.",
 		Remedy:     "Start soon. If tombstones could be removed before the start, keep them longer: `kafka-configs.sh --bootstrap-server <SOURCE> --alter --entity-type topics --entity-name <TOPIC> --add-config delete.retention.ms=<MS>`. Restore the old value afterwards. If records are already older than the limit, compare the keys on both clusters before the start, or accept the partition.",
-		Judge:      around(compacted),
+		Judge:      needsSurroundings(compacted),
 	}}
 }
 
@@ -304,7 +304,7 @@ func compacted(c *Case, s *Surroundings, r *Reporter) {
 			return err
 		}
 		r.Saw(name, "%s is %q, %s %d", keyCleanup, rule.policy, keyDeleteRetention, keeps)
-		r.Warn(name, "%s is %q: the proof cannot cover records that are compacted away before they are copied; tombstones are kept for %s (%s)", keyCleanup, rule.policy, spell(keeps), keyDeleteRetention)
+		r.Warn(name, "%s is %q: the proof cannot cover records that are compacted away before they are copied; tombstones are kept for %s (%s)", keyCleanup, rule.policy, formatMillis(keeps), keyDeleteRetention)
 		return c.tombstones(s, name, keeps, r)
 	})
 	if none {
@@ -319,11 +319,11 @@ func (c *Case) tombstones(s *Surroundings, topic string, keeps int64, r *Reporte
 		return nil
 	}
 	var errs error
-	for _, at := range c.places(topic) {
+	for _, at := range c.startPositions(topic) {
 		if !at.unread() {
 			continue
 		}
-		first, err := s.ages[anyAge].of(at.TopicPartition)
+		first, err := s.ages[firstRecordTimestamp].of(at.TopicPartition)
 		if err != nil {
 			errs = errors.Join(errs, err)
 			continue
@@ -337,14 +337,14 @@ func (c *Case) tombstones(s *Surroundings, topic string, keeps int64, r *Reporte
 		case err != nil:
 			errs = errors.Join(errs, err)
 		case old:
-			r.Block(at.String(), "the records from offset %s to %s are older than %s = %s: a tombstone in that range may already be removed, so its deleted key would stay on the target", from, until, keyDeleteRetention, spell(keeps))
+			r.Block(at.String(), "the records from offset %s to %s are older than %s = %s: a tombstone in that range may already be removed, so its deleted key would stay on the target", from, until, keyDeleteRetention, formatMillis(keeps))
 		}
 	}
 	return errs
 }
 
-// compactionMoments adds the timestamps that tombstones looks up.
-func compactionMoments(now time.Time, topic string, config Settings, wanted moments) {
+// compactionTimestamps adds the timestamps that tombstones looks up.
+func compactionTimestamps(now time.Time, topic string, config Settings, wanted timestampQueries) {
 	rule, err := config.cleanup()
 	if err != nil || !rule.compact {
 		return
@@ -352,7 +352,7 @@ func compactionMoments(now time.Time, topic string, config Settings, wanted mome
 	if keeps, err := config.Int(keyDeleteRetention); err == nil {
 		if moment, ends := before(now, keeps); ends {
 			wanted.add(moment, topic)
-			wanted.add(anyAge, topic)
+			wanted.add(firstRecordTimestamp, topic)
 		}
 	}
 }
@@ -368,7 +368,7 @@ func rollbackChecks() []Check {
 		Looks:      "how long the source retains the records from the cutover offset onward (see source/retention); offsets.retention.minutes on the source, if the positions come from a group; transactional.id.expiration.ms on the target, if the sink is exactly-once; and the job's end time from Flink's REST API. The earliest expiry is compared with the attestation rollbackWindow. The scope is the partition or topic whose records expire first, or empty",
 		Why:        "A job that is restored from its savepoint reads from the cutover offset, so a rollback loses any records that were deleted by then. A group's offsets expire some time after its last commit, and Flink then applies its offset reset strategy. A restored exactly-once sink commits its prepared transactions again, and the job fails if their transactional ids have expired on the target.",
 		Remedy:     "Increase retention to cover the whole window: `kafka-configs.sh --bootstrap-server <SOURCE> --alter --entity-type topics --entity-name <TOPIC> --add-config retention.ms=<MS>`. Restore the old value afterwards. If the finding names offsets.retention.minutes or transactional.id.expiration.ms, increase that broker setting. Or attest a shorter rollbackWindow, or accept the finding if an earlier rollback deadline is tolerable.",
-		Judge:      around(rollbackUntil),
+		Judge:      needsSurroundings(rollbackUntil),
 	}}
 }
 
@@ -454,7 +454,7 @@ func (c *Case) addTransactionalIDs(d *deadlines) {
 	if !ends || at.Year() > 9999 { // effectively never, and RFC 3339 cannot represent it
 		return
 	}
-	d.add(at, "", fmt.Sprintf("the sink's transactional ids may expire on the target: %s is %s, and the job ended at %s", keyIDExpiration, spell(ms), end.UTC().Format(time.RFC3339)), false)
+	d.add(at, "", fmt.Sprintf("the sink's transactional ids may expire on the target: %s is %s, and the job ended at %s", keyIDExpiration, formatMillis(ms), end.UTC().Format(time.RFC3339)), false)
 }
 
 func rollbackUntil(c *Case, _ *Surroundings, r *Reporter) {

@@ -38,10 +38,10 @@ func TestOldRecordsBeginAtTheCutoverOffsetOrAfterAGap(t *testing.T) {
 		moment, _ := before(now, keeps)
 		asked := &Case{
 			Facts:   Facts{At: offsetmap.At(now).Time},
-			byTopic: map[string][]place{"orders": {{TopicPartition: tp, next: offset(c.c), rng: offsetmap.Range{End: offset(20)}}}},
+			byTopic: map[string][]startPosition{"orders": {{TopicPartition: tp, next: offset(c.c), rng: offsetmap.Range{End: offset(20)}}}},
 		}
 		r := Reporter{check: Check{ID: "a/b", Acceptable: offsetmap.Exact}}
-		if err := asked.tombstones(&Surroundings{ages: recordAges{anyAge: listed(c.first), moment: listed(c.young)}}, "orders", keeps, &r); err != nil {
+		if err := asked.tombstones(&Surroundings{ages: recordAges{firstRecordTimestamp: listed(c.first), moment: listed(c.young)}}, "orders", keeps, &r); err != nil {
 			t.Fatal(err)
 		}
 		switch {

@@ -60,7 +60,7 @@ func TestRetentionBySizeIsCountedDown(t *testing.T) {
 				if c.want == "" && !strings.Contains(fmt.Sprint(r.Results), part) {
 					t.Errorf("it is not said: %q", part)
 				} else if c.want != "" {
-					l.says(found(r, "source/retention")[0], part)
+					l.wantDetail(found(r, "source/retention")[0], part)
 				}
 			}
 			if c.left == 0 && c.want == "" {
@@ -92,7 +92,7 @@ func TestRetentionBySizeIsNotCountedDownWithoutARecordOnTheDisk(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			l := newLab(t, setup{})
-			l.probe.Source = telling{Client: l.probe.Source.(*kadm.Client), settings: map[string]string{"remote.storage.enable": "true"}, local: c.local, noLocal: c.fails}
+			l.probe.Source = tieredAdmin{Client: l.probe.Source.(*kadm.Client), settings: map[string]string{"remote.storage.enable": "true"}, local: c.local, noLocal: c.fails}
 			l.alter(kadm.NewClient(l.from), "orders", "retention.bytes", "1000000000")
 			r := l.judge()
 			sized := slices.DeleteFunc(found(r, "source/retention"), func(f offsetmap.Finding) bool { return f.Scope != "orders:size" })
@@ -171,7 +171,7 @@ func TestThePartitionThatSizeTakesFirstIsTold(t *testing.T) {
 			l.question.Positions[0], l.question.Positions[1] = at("orders", 0, 10-c.first), at("orders", 1, 10-c.second)
 			// 10 offsets per hour, and at most 95 offsets left.
 			l.alter(l.probe.Source, "orders", "retention.bytes", strconv.FormatInt(10*l.sizeOf("orders", 0), 10))
-			l.says(found(l.whole(), "source/retention")[0], "the 8 offsets from the cutover offset 2 onward take about", ": orders-0, orders-1")
+			l.wantDetail(found(l.whole(), "source/retention")[0], "the 8 offsets from the cutover offset 2 onward take about", ": orders-0, orders-1")
 		})
 	}
 }
@@ -234,7 +234,7 @@ func TestATombstoneThatMayBeGoneBeforeItIsCopiedBlocks(t *testing.T) {
 			r := l.judge()
 			l.want(r, c.want...)
 			if len(c.want) == 2 {
-				l.says(r.Findings[0], "from offset 0 to 1 are older than delete.retention.ms = 1 d", "a tombstone in that range may already be removed")
+				l.wantDetail(r.Findings[0], "from offset 0 to 1 are older than delete.retention.ms = 1 d", "a tombstone in that range may already be removed")
 			}
 		})
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// cut lets brokers break the connection on requests with the key.
-func cut(c *kfake.Cluster, key kmsg.Key) (mend func()) {
+// dropConnections lets brokers break the connection on requests with the key.
+func dropConnections(c *kfake.Cluster, key kmsg.Key) (fix func()) {
 	var off atomic.Bool
 	c.ControlKey(int16(key), func(kmsg.Request) (kmsg.Response, error, bool) {
 		c.KeepControl()
@@ -27,7 +27,7 @@ func cut(c *kfake.Cluster, key kmsg.Key) (mend func()) {
 }
 
 // deny makes brokers return an error for one partition.
-func deny(c *kfake.Cluster, key kmsg.Key, topic string, partition int32, err *kerr.Error) (mend func()) {
+func deny(c *kfake.Cluster, key kmsg.Key, topic string, partition int32, err *kerr.Error) (fix func()) {
 	return c.Fault(kfake.Fault{Keys: []kmsg.Key{key}, Topic: topic, Partitions: []int32{partition}, Err: err, Count: -1}).Remove
 }
 
@@ -63,7 +63,7 @@ func (l *lab) remove(c *kfake.Cluster, topic string) {
 
 func brokerBreakages() map[string]breakage {
 	return map[string]breakage{
-		"source/unknown": func(l *lab) func() { return cut(l.source, kmsg.Metadata) },
+		"source/unknown": func(l *lab) func() { return dropConnections(l.source, kmsg.Metadata) },
 		"source/topic-missing": func(l *lab) func() {
 			l.probe.Topics = append(l.probe.Topics, "orders-archive")
 			return func() { l.create(l.source, "orders-archive", 1) }
@@ -75,7 +75,7 @@ func brokerBreakages() map[string]breakage {
 		},
 		"source/group-unknown": func(l *lab) func() {
 			l.commit("orders", 0, 5)
-			return cut(l.source, kmsg.OffsetFetch)
+			return dropConnections(l.source, kmsg.OffsetFetch)
 		},
 		"source/group-absent": func(l *lab) func() {
 			l.probe.Group = "flink"
@@ -88,7 +88,7 @@ func brokerBreakages() map[string]breakage {
 		"source/group-unproven": func(l *lab) func() {
 			l.commit("orders", 0, 5)
 			l.question.Origin = offsetmap.FromGroup
-			return func() { l.lookTwice(time.Minute) }
+			return func() { l.sampleTwice(time.Minute) }
 		},
 		"source/group-missing": func(l *lab) func() {
 			l.commit("orders", 0, 5)
@@ -99,7 +99,7 @@ func brokerBreakages() map[string]breakage {
 			l.commit("orders", 0, 5)
 			return l.join("flink")
 		},
-		"target/unknown": func(l *lab) func() { return cut(l.target, kmsg.Metadata) },
+		"target/unknown": func(l *lab) func() { return dropConnections(l.target, kmsg.Metadata) },
 		"target/same-cluster": func(l *lab) func() {
 			right := l.probe.Target
 			l.probe.Target = l.probe.Source
@@ -130,13 +130,13 @@ func brokerBreakages() map[string]breakage {
 	}
 }
 
-// meddling is an admin client whose cluster changes between two of its calls.
-type meddling struct {
+// changingAdmin is an admin client whose cluster changes between two of its calls.
+type changingAdmin struct {
 	*kadm.Client
 	before func()
 }
 
-func (m meddling) ListCommittedOffsets(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
+func (m changingAdmin) ListCommittedOffsets(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
 	m.before()
 	return m.Client.ListCommittedOffsets(ctx, topics...)
 }
@@ -214,7 +214,7 @@ func ruleBreakages() map[string]breakage {
 		"source/range-inconsistent": func(l *lab) func() {
 			l.must(l.source.DeleteRecords("orders", 0, 5))
 			right := l.probe.Source
-			l.probe.Source = meddling{right.(*kadm.Client), func() {
+			l.probe.Source = changingAdmin{right.(*kadm.Client), func() {
 				l.remove(l.source, "orders")
 				l.create(l.source, "orders", 2)
 			}}

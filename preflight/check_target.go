@@ -253,11 +253,11 @@ func (t Topic) enoughInSync(settings Settings, capped bool, r *Reporter) error {
 
 // otherWriters also gives the warning for all three movement checks if only one sample was taken.
 func otherWriters(c *Case, r *Reporter) {
-	if c.Facts.lookedOnce() {
+	if c.Facts.sampledOnce() {
 		r.Warn("", "not proven: the end offsets were sampled only once, because no observation window is set; other writers to the target and new source partitions cannot be detected")
 		return
 	}
-	moving(movedOnTarget)(c, r)
+	needsMovement(movedOnTarget)(c, r)
 }
 
 const checkTargetOpen = "target/open-transaction"
@@ -293,7 +293,7 @@ func targetReplicaChecks() []Check {
 		Looks:      "the leaders and replicas of the target topics in the cluster metadata. The scope is the partition",
 		Why:        "The producer waits for a leader while the connector stays RUNNING. Nothing is copied to the partition, and the other partitions of the same task are delayed. The end offset at which the copies begin also cannot be read.",
 		Remedy:     "Restart the brokers that the finding names, and wait until `kafka-topics.sh --bootstrap-server <TARGET> --describe --unavailable-partitions` lists nothing.",
-		Judge: around(func(c *Case, _ *Surroundings, r *Reporter) {
+		Judge: needsSurroundings(func(c *Case, _ *Surroundings, r *Reporter) {
 			_, target, ok := c.clusters()
 			if !ok {
 				r.NotAsked()
@@ -336,27 +336,27 @@ func targetHangingChecks() []Check {
 		Title:      "The target has no hanging transaction",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
-		Looks:      hangingLooks,
+		Looks:      examinesHanging,
 		Why:        "Consumers with read_committed never see copies that are written after a hanging transaction. The check target/open-transaction blocks for it like for any open transaction, but waiting does not help.",
 		Remedy:     "Check whether the transaction holds records from the Flink job's sink (flink/sink-transactions). Then abort it. " + fmt.Sprintf(hangingAbort, "<TARGET>", "<TARGET-TOPIC>"),
-		Judge:      around(targetHanging),
+		Judge:      needsSurroundings(targetHanging),
 	}}
 }
 
-func targetRightsChecks() []Check {
+func targetACLChecks() []Check {
 	return []Check{{
 		ID:         "target/rights",
 		Title:      "The connector has the ACLs to write to the target",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      "the ACLs that the target clients of the connector and the worker need: Describe and Write on the topics, Write on the tasks' transactional ids if exactly.once.support is required, Read and Write on the connector's own offsets.storage.topic if it has one, and the ACLs for the offset-syncs topic if one is written" + rightsLooks,
+		Looks:      "the ACLs that the target clients of the connector and the worker need: Describe and Write on the topics, Write on the tasks' transactional ids if exactly.once.support is required, Read and Write on the connector's own offsets.storage.topic if it has one, and the ACLs for the offset-syncs topic if one is written" + examinesACLs,
 		Why:        "Without Write, the task fails. Without Describe, the connector treats the target topic as missing and keeps trying to create it.",
-		Remedy:     "Grant the missing ACL, or remove the ACL that denies access. For example: `kafka-acls.sh --bootstrap-server <TARGET> --add --allow-principal <PRINCIPAL> --operation Describe --operation Write --topic <NAME>`" + rightsRemedy,
-		Judge: aroundConfig(func(c *Case, s mm2config.Settings, sur *Surroundings, _, target Cluster, r *Reporter) {
-			side := rightsOn{name: "target", acls: sur.TargetACLs, brokers: sur.TargetBrokers, open: sur.targetUntold[keyOpen], stated: sur.Principals.Target}
+		Remedy:     "Grant the missing ACL, or remove the ACL that denies access. For example: `kafka-acls.sh --bootstrap-server <TARGET> --add --allow-principal <PRINCIPAL> --operation Describe --operation Write --topic <NAME>`" + aclRemedy,
+		Judge: needsSurroundingsAndConfig(func(c *Case, s mm2config.Settings, sur *Surroundings, _, target Cluster, r *Reporter) {
+			side := clusterACLCheck{name: "target", acls: sur.TargetACLs, brokers: sur.TargetBrokers, open: sur.targetUnreported[keyOpen], statedPrincipal: sur.Principals.Target}
 			side.servers, _ = s.Bootstrap(mm2config.TargetAdmin)
-			side.needed, side.unsure = c.targetRights(s, sur, target)
-			side.needed = append(side.needed, c.workerRights(sur, c.Facts.Target)...)
+			side.needed, side.incomplete = c.targetPermissions(s, sur, target)
+			side.needed = append(side.needed, c.workerPermissions(sur, c.Facts.Target)...)
 			side.judge(s, r)
 		}),
 	}}

@@ -37,7 +37,7 @@ var errNoSettings = errors.New("its settings were not read")
 // eachPair builds a check that calls judge for every migration topic that exists on both
 // clusters. An error from judge means that the check could not run for that topic.
 func eachPair(judge func(*Case, *Surroundings, pair, *Reporter) error) func(*Case, *Reporter) {
-	return around(func(c *Case, s *Surroundings, r *Reporter) {
+	return needsSurroundings(func(c *Case, s *Surroundings, r *Reporter) {
 		if _, _, ok := c.clusters(); !ok || isDenied(s.SourceConfigs) || isDenied(s.TargetConfigs) {
 			r.NotAsked() // source/unknown, target/unknown
 			return
@@ -113,8 +113,8 @@ func (p pair) cleanups() (from, to cleanup, err error) {
 	return from, to, err
 }
 
-// stamps reports whether the broker replaces the producer's timestamps with its own.
-func (s Settings) stamps() (bool, error) {
+// usesLogAppendTime reports whether the broker replaces the producer's timestamps with its own.
+func (s Settings) usesLogAppendTime() (bool, error) {
 	v, err := s.text(keyTimestampType)
 	return strings.EqualFold(v, logAppendTime), err
 }
@@ -145,7 +145,7 @@ func targetConfigChecks() []Check {
 		Looks:      "the effective max.message.bytes of each topic on both clusters, and producer.override.max.request.size. The producer's default is 1048576 unless the worker's config file changes it, which no API shows. The scope is the target topic, or the connector config key",
 		Why:        "A record that is too large for the target (RecordTooLargeException) fails its task, again after every restart, and no later record is copied. The producer checks the size before compression, so a record that was compressed on the source may exceed all the limits shown here.",
 		Remedy:     "Use the source's value: `kafka-configs.sh --bootstrap-server <TARGET> --alter --entity-type topics --entity-name <TARGET-TOPIC> --add-config max.message.bytes=<BYTES>`. Also set \"producer.override.max.request.size\": \"<BYTES>\" in the connector's config. If you know that the largest record fits, accept the scope.",
-		Judge:      around(maxMessageBytes),
+		Judge:      needsSurroundings(maxMessageBytes),
 	}, {
 		ID:         "target/cleanup-policy",
 		Title:      "The target keeps what the source keeps",
@@ -295,7 +295,7 @@ func targetTimeChecks() []Check {
 }
 
 // onTarget is the partition of the same number on the target.
-func (p pair) onTarget(at place) string {
+func (p pair) onTarget(at startPosition) string {
 	return offsetmap.TopicPartition{Topic: p.target.Name, Partition: at.Partition}.String()
 }
 
@@ -315,7 +315,7 @@ func targetRetention(c *Case, s *Surroundings, p pair, r *Reporter) error {
 	case bytes:
 		r.Warn(p.scope(), "%s is %d, but %s on the source keeps more (%d)", keyRetentionBytes, to.bytes, p.source.Name, from.bytes)
 	}
-	stamped, err := p.to.stamps()
+	stamped, err := p.to.usesLogAppendTime()
 	if err != nil || stamped {
 		return err
 	}
@@ -323,7 +323,7 @@ func targetRetention(c *Case, s *Surroundings, p pair, r *Reporter) error {
 	if !ends {
 		return nil
 	}
-	for _, at := range c.places(p.source.Name) {
+	for _, at := range c.startPositions(p.source.Name) {
 		if !at.unread() {
 			continue
 		}
@@ -332,14 +332,14 @@ func targetRetention(c *Case, s *Surroundings, p pair, r *Reporter) error {
 		case err != nil:
 			r.Unmade(p.onTarget(at), err)
 		case old:
-			r.Block(p.onTarget(at), "the source's records from the cutover offset %s to %s are older than the target's %s = %s, so their copies would be deleted immediately", at.next, until, keyRetention, spell(to.ms))
+			r.Block(p.onTarget(at), "the source's records from the cutover offset %s to %s are older than the target's %s = %s, so their copies would be deleted immediately", at.next, until, keyRetention, formatMillis(to.ms))
 		}
 	}
 	return nil
 }
 
 func timestampType(_ *Case, _ *Surroundings, p pair, r *Reporter) error {
-	stamped, err := p.to.stamps()
+	stamped, err := p.to.usesLogAppendTime()
 	if err != nil {
 		return err
 	}
@@ -376,7 +376,7 @@ func (s Settings) limits() (before, after int64, err error) {
 
 func timestampLimits(c *Case, s *Surroundings, p pair, r *Reporter) error {
 	past, future, err := p.to.limits()
-	stamped, errType := p.to.stamps()
+	stamped, errType := p.to.usesLogAppendTime()
 	if err = errors.Join(err, errType); err != nil {
 		return err
 	}
@@ -387,7 +387,7 @@ func timestampLimits(c *Case, s *Surroundings, p pair, r *Reporter) error {
 	r.Saw(p.scope(), "accepts timestamps from %s before to %s after the broker's clock", orAny(past), orAny(future))
 	earliest, early := before(c.Facts.surveyedAt(), past)
 	latest, late := after(c.Facts.surveyedAt(), future)
-	for _, at := range c.places(p.source.Name) {
+	for _, at := range c.startPositions(p.source.Name) {
 		if !at.unread() {
 			continue
 		}
@@ -399,7 +399,7 @@ func timestampLimits(c *Case, s *Surroundings, p pair, r *Reporter) error {
 				r.Unmade(scope, err)
 				continue
 			case old:
-				r.Block(scope, "the source's records from the cutover offset %s to %s are older than %s = %s allows", at.next, until, keyTimestampBefore, spell(past))
+				r.Block(scope, "the source's records from the cutover offset %s to %s are older than %s = %s allows", at.next, until, keyTimestampBefore, formatMillis(past))
 				continue
 			}
 		}
@@ -411,16 +411,16 @@ func timestampLimits(c *Case, s *Surroundings, p pair, r *Reporter) error {
 }
 
 // reportFuture reports a record from C onward whose timestamp is later than the given time.
-func reportFuture(ages recordAges, at place, moment, limit int64, scope string, r *Reporter) {
+func reportFuture(ages recordAges, at startPosition, moment, limit int64, scope string, r *Reporter) {
 	first, err := ages[moment].of(at.TopicPartition)
 	switch {
 	case err != nil:
 		r.Unmade(scope, err)
 	case first.Timestamp < 0: // kadm's answer if no record is that late
 	case first.Offset.Compare(at.next) >= 0:
-		r.Block(scope, "the source's record %s has the timestamp %s, which is further ahead than %s = %s allows", first.Offset, stampOf(first.Timestamp), keyTimestampAfter, spell(limit))
+		r.Block(scope, "the source's record %s has the timestamp %s, which is further ahead than %s = %s allows", first.Offset, stampOf(first.Timestamp), keyTimestampAfter, formatMillis(limit))
 	default:
-		r.Block(scope, "the source's record %s, before the cutover offset %s, has the timestamp %s, which is further ahead than %s = %s allows; it is unknown whether records from the cutover offset onward have such timestamps too", first.Offset, at.next, stampOf(first.Timestamp), keyTimestampAfter, spell(limit))
+		r.Block(scope, "the source's record %s, before the cutover offset %s, has the timestamp %s, which is further ahead than %s = %s allows; it is unknown whether records from the cutover offset onward have such timestamps too", first.Offset, at.next, stampOf(first.Timestamp), keyTimestampAfter, formatMillis(limit))
 	}
 }
 
@@ -430,5 +430,5 @@ func orAny(ms int64) string {
 	if ms < 0 {
 		return "any time"
 	}
-	return spell(ms)
+	return formatMillis(ms)
 }

@@ -225,7 +225,7 @@ func TestOffsetsInRemoteStorageAloneAreCounted(t *testing.T) {
 
 // A timestamp at the beginning of 1970 is valid. kadm returns -1 if there is no record.
 func TestARecordFromTheFutureIsReportedByItsOffset(t *testing.T) {
-	at := place{partition("a", 0), offset(t, 5), offsetmap.Range{}}
+	at := startPosition{partition("a", 0), offset(t, 5), offsetmap.Range{}}
 	for name, c := range map[string]struct {
 		first kafkaread.Listed
 		want  []string
@@ -278,20 +278,20 @@ func TestMomentsAreThoseThatTheSettingsAskAbout(t *testing.T) {
 	}{
 		"deletes": {source("delete", "1000"), len(margins)}, "compacts": {source("compact", "1000"), 0}, "keeps for ever": {source("delete", "-1"), 0}, "not told": {Settings{}, 0},
 	} {
-		wanted := moments{}
-		if retentionMoments(now, "a", c.settings, wanted); len(wanted) != c.want {
+		wanted := timestampQueries{}
+		if retentionTimestamps(now, "a", c.settings, wanted); len(wanted) != c.want {
 			t.Errorf("%s: %d moments, want %d", name, len(wanted), c.want)
 		}
 	}
 	limits := source("delete", "1000")
 	limits[keyTimestampBefore], limits[keyTimestampAfter] = "2000", "3000"
-	wanted := moments{}
-	if limitMoments(now, "a", limits, wanted); len(wanted) != 3 {
+	wanted := timestampQueries{}
+	if limitTimestamps(now, "a", limits, wanted); len(wanted) != 3 {
 		t.Errorf("%d moments of limits, want 3: %v", len(wanted), wanted)
 	}
 	limits[keyTimestampAfter] = "x"
-	wanted = moments{}
-	if limitMoments(now, "a", limits, wanted); len(wanted) != 1 {
+	wanted = timestampQueries{}
+	if limitTimestamps(now, "a", limits, wanted); len(wanted) != 1 {
 		t.Errorf("%d moments where the limits cannot be read, want that of the retention: %v", len(wanted), wanted)
 	}
 }
@@ -319,7 +319,7 @@ func TestWhatSizeTakesAtAMomentIsTakenWithinItsSpan(t *testing.T) {
 		"never":       {sizeLeft{text: "a"}, "", ""},
 		"not by then": {sizeLeft{left: time.Minute, text: "a"}, "", ""},
 	} {
-		if soon, within := c.of.soon(time.Hour), c.of.within(); soon != c.soon || within != c.within {
+		if soon, within := c.of.describeDeletion(time.Hour), c.of.within(); soon != c.soon || within != c.within {
 			t.Errorf("%s: %q and %q", name, soon, within)
 		}
 	}

@@ -15,14 +15,14 @@ import (
 
 // breakage triggers one check in a healthy lab, by changing the brokers' state, the worker's
 // state or responses, or the operator's input. It returns a function that fixes the problem.
-type breakage func(l *lab) (mend func())
+type breakage func(l *lab) (fix func())
 
 // breakages holds a breakage for every check in the catalog.
 func breakages() map[string]breakage {
 	all := map[string]breakage{}
 	for _, area := range []map[string]breakage{
 		brokerBreakages(), workerBreakages(), configBreakages(), lintBreakages(), offsetBreakages(), flinkBreakages(), flinkJobBreakages(), ruleBreakages(), attestBreakages(), confirmBreakages(), sinkBreakages(), workersBreakages(),
-		brokerSurveyBreakages(), hangingBreakages(), deadlineBreakages(), compactionBreakages(), rightsBreakages(),
+		brokerSurveyBreakages(), hangingBreakages(), deadlineBreakages(), compactionBreakages(), aclBreakages(),
 		boundaryBreakages(), predecessorBreakages(),
 	} {
 		maps.Copy(all, area)
@@ -30,9 +30,9 @@ func breakages() map[string]breakage {
 	return all
 }
 
-// outside are the ids of the rules that Judge cannot report, with the reason.
+// notReportedByJudge are the ids of the rules that Judge cannot report, with the reason.
 // What only later steps report has no test here either.
-var outside = map[string]string{
+var notReportedByJudge = map[string]string{
 	"flink/not-a-copy":              "package migration reports it, from an assessment of the running job",
 	"driver/clusters":               "Lint alone reports it, of a file of the driver: see TestLintDriver",
 	"driver/flow":                   "Lint alone reports it, of a file of the driver: see TestLintDriver",
@@ -50,22 +50,22 @@ var outside = map[string]string{
 	"plan/topic-ambiguous":          "Kafka's policies give each topic a name of its own, and one Metadata answer one id",
 }
 
-// prompted lists the ids for which the test scripts the in-memory worker's response, because
+// scripted lists the ids for which the test scripts the in-memory worker's response, because
 // that worker cannot reach the state. realBreakages covers them with a real worker.
-var prompted = []string{
+var scripted = []string{
 	"config/exactly-once", "config/exactly-once-worker", "config/invalid-value", "config/offset-syncs-keys", "config/topics-list",
 	"config/transforms", "connector/checkpoint", "connector/class", "connector/heartbeat", "worker/plugin",
 }
 
-// alwaysTold lists the checks that report a finding whenever they run, so they never end as
+// alwaysReported lists the checks that report a finding whenever they run, so they never end as
 // passed.
-var alwaysTold = []string{"flink/job-evidence", "source/group-compared"}
+var alwaysReported = []string{"flink/job-evidence", "source/group-compared"}
 
 func TestEveryCheckFiresAndPasses(t *testing.T) {
 	t.Parallel()
 	all, others := breakages(), later(t)
 	for _, check := range preflight.Checks() {
-		if outside[check.ID] != "" || others[check.ID] {
+		if notReportedByJudge[check.ID] != "" || others[check.ID] {
 			continue
 		}
 		t.Run(check.ID, func(t *testing.T) {
@@ -75,13 +75,13 @@ func TestEveryCheckFiresAndPasses(t *testing.T) {
 				t.Fatal("no test makes the check fire")
 			}
 			l := newLab(t, setup{})
-			mend := broken(l)
+			fix := broken(l)
 			fired := l.whole()
 			if len(found(fired, check.ID)) == 0 {
 				t.Fatalf("the check does not fire: %v", fired.Findings)
 			}
-			if l.prompted != slices.Contains(prompted, check.ID) {
-				t.Errorf("the test has written the worker's answer: %t, and the list of such says otherwise", l.prompted)
+			if l.scripted != slices.Contains(scripted, check.ID) {
+				t.Errorf("the test has written the worker's answer: %t, and the list of such says otherwise", l.scripted)
 			}
 			for _, f := range fired.Findings {
 				if of, known := preflight.Explain(f.Check); known {
@@ -90,18 +90,18 @@ func TestEveryCheckFiresAndPasses(t *testing.T) {
 					t.Errorf("%s is not in the catalogue", f)
 				}
 			}
-			mend()
-			mended := l.whole()
-			for _, f := range found(mended, check.ID) {
+			fix()
+			fixed := l.whole()
+			for _, f := range found(fixed, check.ID) {
 				if f.Accepted == nil {
 					t.Errorf("mended, and still %s", f)
 				}
 			}
-			if state := result(t, mended, check.ID).State; state != preflight.Passed && !slices.Contains(alwaysTold, check.ID) &&
+			if state := result(t, fixed, check.ID).State; state != preflight.Passed && !slices.Contains(alwaysReported, check.ID) &&
 				result(t, newLab(t, setup{}).whole(), check.ID).State != preflight.Passed {
 				t.Errorf("it passes neither on the sound lab nor when it is mended: then it is %q", state)
 			}
-			for _, one := range mended.Results {
+			for _, one := range fixed.Results {
 				if one.State != preflight.Passed || len(one.Saw) > 0 {
 					continue
 				}
@@ -170,7 +170,7 @@ func TestTheCatalogueIsComplete(t *testing.T) {
 	if _, ok := preflight.Explain("source/none"); ok {
 		t.Error("source/none is explained")
 	}
-	for id := range outside {
+	for id := range notReportedByJudge {
 		if !seen[id] {
 			t.Errorf("%s is not in the catalogue", id)
 		}
@@ -291,7 +291,7 @@ func TestASoundMigrationHasAResultForEachCheck(t *testing.T) {
 		switch {
 		case steps[check.ID] && made:
 			t.Errorf("%s has a result, which only a later step can have", check.ID)
-		case steps[check.ID], strings.HasPrefix(outside[check.ID], "Lint alone"):
+		case steps[check.ID], strings.HasPrefix(notReportedByJudge[check.ID], "Lint alone"):
 		case check.ID == preflight.CheckNotACopy: // only a running job is assessed
 		case !made:
 			t.Errorf("%s has no result", check.ID)

@@ -173,34 +173,34 @@ func producerOverride(c *Case, s mm2config.Settings, r *Reporter) {
 }
 
 func workersProbeChecks() []Check {
-	const looks = "each configured worker's responses to the same requests"
+	const examines = "each configured worker's responses to the same requests"
 	return []Check{{
 		ID:         "worker/not-answering",
 		Title:      "Every configured worker answers",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
-		Looks:      looks,
+		Looks:      examines,
 		Why:        "flinkmm2 continues with another worker. But if the missing worker returns, it causes a rebalance during the cutover.",
 		Remedy:     "Check the address (connect.urls) and whether the worker is running. Remove a decommissioned worker from the list.",
-		Judge:      aroundWorkers(notAnswering),
+		Judge:      needsWorkers(notAnswering),
 	}, {
 		ID:         "worker/unhealthy",
 		Title:      "The workers report that they are healthy",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      looks + ": GET /health, in 3.9 and later (KIP-1017). The scope is the worker's URL",
+		Looks:      examines + ": GET /health, in 3.9 and later (KIP-1017). The scope is the worker's URL",
 		Why:        "A worker that has not read its config topic or joined its group does not carry out requests.",
 		Remedy:     "Wait until the worker has started. If it stays unhealthy, read its log.",
-		Judge:      aroundWorkers(unhealthy),
+		Judge:      needsWorkers(unhealthy),
 	}, {
 		ID:         "worker/views-differ",
 		Title:      "The workers form one Connect cluster and have the same version and state",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      looks + ": the Kafka cluster, the version, and the connectors with their states and configs. The scope is the item that differs",
+		Looks:      examines + ": the Kafka cluster, the version, and the connectors with their states and configs. The scope is the item that differs",
 		Why:        "Workers in different Connect clusters do not share state, so both clusters could run the connector. During a rolling upgrade, the connector can move to a worker that interprets its config differently.",
 		Remedy:     "Give all workers the same group.id, bootstrap.servers and internal topics (config.storage.topic, offset.storage.topic, status.storage.topic). List only the workers of one cluster in connect.urls. Wait for any upgrade to finish.",
-		Judge:      aroundWorkers(viewsDiffer),
+		Judge:      needsWorkers(viewsDiffer),
 	}, {
 		ID:         "worker/forwarding",
 		Title:      "Every worker reaches the leader",
@@ -209,7 +209,7 @@ func workersProbeChecks() []Check {
 		Looks:      "if several workers are configured, each worker's response to a request that only the leader handles. The request resets the offsets of a nonexistent connector with a random name, so it changes nothing. The scope is the worker's URL",
 		Why:        "Only the leader alters offsets. If forwarding to the leader fails, a worker returns an error, possibly after the change was made.",
 		Remedy:     "Give each worker a rest.advertised.host.name and rest.advertised.port that the other workers can reach, and use the same listeners and certificates. Or list only the leader in connect.urls.",
-		Judge:      aroundWorkers(forwarding),
+		Judge:      needsWorkers(forwarding),
 	}, {
 		ID:         "worker/advertised",
 		Title:      "Each worker advertises a unique address that the others can reach",
@@ -218,7 +218,7 @@ func workersProbeChecks() []Check {
 		Looks:      "the advertised addresses of the group's members, and the worker_id of connectors and tasks. The scope is the address",
 		Why:        "Workers forward requests to the leader's advertised address. A loopback address or a shared address, such as a load balancer's, reaches the wrong worker. Requests then fail or loop.",
 		Remedy:     "Set rest.advertised.host.name to the worker's own address (in Kubernetes the pod's IP, status.podIP), and restart the workers one by one.",
-		Judge:      aroundWorkers(advertised),
+		Judge:      needsWorkers(advertised),
 	}}
 }
 
@@ -313,30 +313,30 @@ func advertised(_ *Case, s *Surroundings, r *Reporter) {
 			}
 		}
 	}
-	looks, ok := s.ConnectGroup.Get()
+	samples, ok := s.ConnectGroup.Get()
 	if !ok {
 		return // worker/rebalancing reports that the group is unknown
 	}
-	if looks.First.State != groupStable {
+	if samples.First.State != groupStable {
 		return // brokers return member metadata only for a stable group; worker/rebalancing blocks
 	}
 	byAddress := map[string][]string{}
-	for _, m := range looks.First.Members {
+	for _, m := range samples.First.Members {
 		a := hostPort(m.URL)
 		byAddress[a] = append(byAddress[a], m.ID)
-		r.Saw(a, "member of group %s", looks.First.ID)
+		r.Saw(a, "member of group %s", samples.First.ID)
 	}
-	if len(looks.First.Members) < 2 {
+	if len(samples.First.Members) < 2 {
 		return
 	}
 	for _, a := range slices.Sorted(maps.Keys(byAddress)) {
 		switch members := byAddress[a]; {
 		case a == "":
-			block("", "members %q of group %s advertise no address", members, looks.First.ID)
+			block("", "members %q of group %s advertise no address", members, samples.First.ID)
 		case len(members) > 1:
-			block(a, "%d workers of group %s advertise the same address", len(members), looks.First.ID)
+			block(a, "%d workers of group %s advertise the same address", len(members), samples.First.ID)
 		case connectrest.IsLoopback(a) && !allLoopback(byAddress):
-			block(a, "a worker of group %s advertises this loopback address, which other hosts cannot reach", looks.First.ID)
+			block(a, "a worker of group %s advertises this loopback address, which other hosts cannot reach", samples.First.ID)
 		}
 	}
 }
@@ -354,7 +354,7 @@ func allLoopback(byAddress map[string][]string) bool {
 
 const checkRebalancing = "worker/rebalancing"
 
-func workersCalmChecks() []Check {
+func workerRebalanceChecks() []Check {
 	return []Check{{
 		ID:         checkRebalancing,
 		Title:      "The workers are not rebalancing",
@@ -363,7 +363,7 @@ func workersCalmChecks() []Check {
 		Looks:      "whether the workers' group rebalances during the time that connect.calm sets, and whether any connector or task is UNASSIGNED. The scope is the connector, or empty",
 		Why:        "During a rebalance, the REST API returns conflicts, and a stopped task may still run on a worker that is leaving. A change may also take effect although its response is lost.",
 		Remedy:     "Wait for any rolling restart or autoscaling to finish. Set connect.calm in the migration file to how long the workers must run without a rebalance. `kafka-consumer-groups.sh --bootstrap-server <WORKERS-CLUSTER> --describe --group <CONNECT-GROUP> --state` shows the group.",
-		Judge:      aroundWorkers(rebalancing),
+		Judge:      needsWorkers(rebalancing),
 	}}
 }
 
@@ -378,11 +378,11 @@ func rebalancing(c *Case, s *Surroundings, r *Reporter) {
 		r.NotAsked()
 		return
 	}
-	looks, _ := s.ConnectGroup.Get()
-	reportGroup(looks, s.ConnectGroup.Err(), r)
+	samples, _ := s.ConnectGroup.Get()
+	reportGroup(samples, s.ConnectGroup.Err(), r)
 }
 
-func reportGroup(looks ConnectLooks, err error, r *Reporter) {
+func reportGroup(samples ConnectLooks, err error, r *Reporter) {
 	switch {
 	case errors.Is(err, errGroupUnseen):
 		r.Warn("", "not proven: %v", err)
@@ -391,23 +391,23 @@ func reportGroup(looks ConnectLooks, err error, r *Reporter) {
 		r.Unmade("", err)
 		return
 	}
-	g := looks.First
+	g := samples.First
 	r.Saw("", "group %s is %s with %s", g.ID, g.State, english.Count(len(g.Members), "member"))
 	switch {
 	case g.State != groupStable:
 		r.Block("", "group %s is %s", g.ID, g.State)
 		return
-	case looks.Over == 0:
+	case samples.Over == 0:
 		r.Warn("", "not proven: group %s was read only once, and was %s at that time", g.ID, g.State)
-	case looks.movedBetween() != "":
-		r.Block("", "group %s changed within %s: %s", g.ID, looks.Over, looks.movedBetween())
+	case samples.movedBetween() != "":
+		r.Block("", "group %s changed within %s: %s", g.ID, samples.Over, samples.movedBetween())
 		return
 	default:
-		r.Saw("", "the group did not change for %s", looks.Over)
+		r.Saw("", "the group did not change for %s", samples.Over)
 	}
 	last := g
-	if looks.Over > 0 {
-		last = looks.Later
+	if samples.Over > 0 {
+		last = samples.Later
 	}
 	for _, m := range last.Members {
 		if m.Delay > 0 {
@@ -437,13 +437,13 @@ func (p Probe) Rebalancing(ctx context.Context) []offsetmap.Finding {
 	if p.Calm <= 0 {
 		return nil
 	}
-	r := Reporter{check: workersCalmChecks()[0]}
-	looks, err := p.calmNow(ctx)
-	reportGroup(looks, err, &r)
+	r := Reporter{check: workerRebalanceChecks()[0]}
+	samples, err := p.sampleGroupOnce(ctx)
+	reportGroup(samples, err, &r)
 	return r.findings
 }
 
-func (p Probe) calmNow(ctx context.Context) (ConnectLooks, error) {
+func (p Probe) sampleGroupOnce(ctx context.Context) (ConnectLooks, error) {
 	var f Facts
 	f.Worker = fact(p.Connect.Info(ctx))
 	if err := f.Worker.Err(); err != nil {
@@ -458,17 +458,17 @@ func (p Probe) calmNow(ctx context.Context) (ConnectLooks, error) {
 	if err != nil {
 		return ConnectLooks{}, err
 	}
-	_, _, again, err := p.lookAtGroup(ctx, admin, addressesOf(report))
+	_, _, again, err := p.readWorkerGroup(ctx, admin, addressesOf(report))
 	if err != nil {
 		return ConnectLooks{}, err
 	}
 	return again()
 }
 
-// aroundWorkers wraps a check that needs the workers. The check is skipped if no worker
+// needsWorkers wraps a check that needs the workers. The check is skipped if no worker
 // answered, because worker/unknown then blocks and cannot be waived.
-func aroundWorkers(judge func(*Case, *Surroundings, *Reporter)) func(*Case, *Reporter) {
-	return around(func(c *Case, s *Surroundings, r *Reporter) {
+func needsWorkers(judge func(*Case, *Surroundings, *Reporter)) func(*Case, *Reporter) {
+	return needsSurroundings(func(c *Case, s *Surroundings, r *Reporter) {
 		if _, ok := c.Facts.Worker.Get(); !ok {
 			r.NotAsked()
 			return
@@ -479,7 +479,7 @@ func aroundWorkers(judge func(*Case, *Surroundings, *Reporter)) func(*Case, *Rep
 
 // workersSurveyChecks cover the workers and their other connectors.
 func workersSurveyChecks() []Check {
-	return slices.Concat(seeing(sawWorkers, workersProbeChecks()...), workersCalmChecks(), seeing(sawOthers, otherConnectorChecks()...), internalTopicChecks(), controllerChecks())
+	return slices.Concat(withDefaultObservation(sawWorkers, workersProbeChecks()...), workerRebalanceChecks(), withDefaultObservation(sawOthers, otherConnectorChecks()...), internalTopicChecks(), controllerChecks())
 }
 
 func internalTopicChecks() []Check {
@@ -491,7 +491,7 @@ func internalTopicChecks() []Check {
 		Looks:      "the existence, cleanup.policy, partitions, replicas and min.insync.replicas of the topics in connect.topics, on the worker's cluster. The scope is the topic",
 		Why:        "One of these topics stores the connector's offsets. If its records expire or are lost with a broker, the connector copies everything again. A config topic with several partitions has no total order, so workers can disagree. With too few in-sync replicas, offsets cannot be stored.",
 		Remedy:     "If the finding says \"not proven\", set connect.topics in the migration file to the worker's config.storage.topic, offset.storage.topic and status.storage.topic. To fix the cleanup policy, run `kafka-configs.sh --bootstrap-server <WORKERS-CLUSTER> --alter --entity-type topics --entity-name <SCOPE> --add-config cleanup.policy=compact`. To add replicas, use kafka-reassign-partitions.sh. If the config topic has several partitions, stop all workers and recreate it with one partition from a copy of its records.",
-		Judge: aroundWorkers(func(c *Case, s *Surroundings, r *Reporter) {
+		Judge: needsWorkers(func(c *Case, s *Surroundings, r *Reporter) {
 			if _, _, known := c.clusters(); !known { // source/unknown, target/unknown
 				r.NotAsked()
 				return
@@ -547,7 +547,7 @@ func (t InternalTopic) judge(r *Reporter) {
 		if err := t.enoughInSync(t.Settings, t.capsMinISR, r); err != nil {
 			r.Unmade(t.Name, err)
 		}
-		if len(r.findings) == before && fewest < min(soundReplicas, t.Brokers) {
+		if len(r.findings) == before && fewest < min(defaultStorageReplicas, t.Brokers) {
 			r.Warn(t.Name, "%s has %d replicas on a cluster of %d brokers", t.Key, fewest, t.Brokers)
 		}
 	}

@@ -29,7 +29,7 @@ func version(s string) connectrest.Version {
 }
 
 // plugin lets the worker list MirrorSourceConnector in another version.
-func (l *lab) plugin(version string) (mend func()) {
+func (l *lab) plugin(version string) (fix func()) {
 	return l.answer("/connector-plugins", []connectrest.PluginInfo{{Class: mirrorSource, Type: "source", Version: version}})
 }
 
@@ -175,15 +175,15 @@ func (l *lab) member(c *kfake.Cluster, group, url string) *member {
 	return m
 }
 
-// gathering holds members that join in the same generation.
-type gathering struct {
+// joinRound holds members that join in the same generation.
+type joinRound struct {
 	sync.Mutex
 	size int
 	at   map[*member]int32 // each member's current generation
 }
 
-// stands reports whether all members are in the generation.
-func (g *gathering) stands(m *member, generation int32) bool {
+// allJoined reports whether all members are in the generation.
+func (g *joinRound) allJoined(m *member, generation int32) bool {
 	g.Lock()
 	defer g.Unlock()
 	g.at[m] = generation
@@ -195,7 +195,7 @@ func (g *gathering) stands(m *member, generation int32) bool {
 	return len(g.at) == g.size
 }
 
-func (g *gathering) leaves(m *member) {
+func (g *joinRound) leaves(m *member) {
 	g.Lock()
 	defer g.Unlock()
 	delete(g.at, m)
@@ -204,15 +204,15 @@ func (g *gathering) leaves(m *member) {
 // join joins the group, and rejoins for each member that joins later. A member that rejoins
 // with unchanged metadata stays in the old generation, so it must not return before the others
 // have joined.
-func (m *member) join(ctx context.Context, others *gathering) error {
+func (m *member) join(ctx context.Context, others *joinRound) error {
 	for {
 		joined, err := m.enter(ctx)
 		if err == nil {
 			err = m.take(ctx, joined)
 		}
-		for err == nil && !others.stands(m, joined.Generation) {
+		for err == nil && !others.allJoined(m, joined.Generation) {
 			time.Sleep(time.Millisecond) // bounded by ctx
-			err = m.beat(ctx, joined.Generation)
+			err = m.heartbeat(ctx, joined.Generation)
 		}
 		if !errors.Is(err, kerr.RebalanceInProgress) {
 			return err
@@ -246,7 +246,7 @@ func (m *member) take(ctx context.Context, joined *kmsg.JoinGroupResponse) error
 	return err
 }
 
-func (m *member) beat(ctx context.Context, generation int32) error {
+func (m *member) heartbeat(ctx context.Context, generation int32) error {
 	req := kmsg.NewPtrHeartbeatRequest()
 	req.Group, req.MemberID, req.Generation = m.group, m.id, generation
 	resp, err := req.RequestWith(ctx, m.cl)
@@ -280,7 +280,7 @@ func (l *lab) together(members ...*member) {
 	l.t.Helper()
 	ctx, stop := context.WithTimeout(l.t.Context(), time.Minute)
 	defer stop()
-	errs, others := make([]error, len(members)), &gathering{size: len(members), at: map[*member]int32{}}
+	errs, others := make([]error, len(members)), &joinRound{size: len(members), at: map[*member]int32{}}
 	var all sync.WaitGroup
 	for i, m := range members {
 		all.Go(func() {
@@ -293,9 +293,9 @@ func (l *lab) together(members ...*member) {
 	l.must(errors.Join(errs...))
 }
 
-// calm keeps the worker's group and the end offsets stable for a window that takes no real
+// keepStable keeps the worker's group and the end offsets stable for a window that takes no real
 // time.
-func (l *lab) calm(home *kfake.Cluster) {
+func (l *lab) keepStable(home *kfake.Cluster) {
 	l.t.Helper()
 	l.workerMember = l.member(home, "connect-cluster", l.worker.URL+"/")
 	l.together(l.workerMember)
@@ -311,7 +311,7 @@ func (l *lab) groupState() string {
 }
 
 // during runs an action between the two samples of the group.
-func (l *lab) during(do func()) (mend func()) {
+func (l *lab) during(do func()) (fix func()) {
 	before := l.probe.Sleep
 	l.probe.Sleep = func(ctx context.Context, d time.Duration) error {
 		do()
@@ -322,7 +322,7 @@ func (l *lab) during(do func()) (mend func()) {
 
 // lists adds a connector to the worker's list. A real worker would list connectors of classes
 // that a connecttest worker does not run.
-func (l *lab) lists(name, class, kind string, state connectrest.State, tasks ...connectrest.TaskStatus) (mend func()) {
+func (l *lab) lists(name, class, kind string, state connectrest.State, tasks ...connectrest.TaskStatus) (fix func()) {
 	l.t.Helper()
 	list, err := l.client.ListConnectors(l.t.Context())
 	l.must(err)
@@ -337,7 +337,7 @@ func (l *lab) lists(name, class, kind string, state connectrest.State, tasks ...
 }
 
 // mirror creates another MirrorSourceConnector with the lab's config and the changes.
-func (l *lab) mirror(name string, state connectrest.State, pairs ...string) (mend func()) {
+func (l *lab) mirror(name string, state connectrest.State, pairs ...string) (fix func()) {
 	l.t.Helper()
 	config := maps.Clone(l.config)
 	for i := 0; i < len(pairs); i += 2 {
@@ -353,8 +353,8 @@ func (l *lab) mirror(name string, state connectrest.State, pairs ...string) (men
 	return func() { l.must(l.client.Delete(ctx, name)) }
 }
 
-// several adds a follower through which the worker is also queried, and returns it.
-func (l *lab) several() (f *connecttest.Follower, mend func()) {
+// addFollower adds a follower through which the worker is also queried, and returns it.
+func (l *lab) addFollower() (f *connecttest.Follower, fix func()) {
 	l.t.Helper()
 	f, err := l.worker.StartFollower()
 	l.must(err)
@@ -369,7 +369,7 @@ func (l *lab) several() (f *connecttest.Follower, mend func()) {
 func workersBreakages() map[string]breakage {
 	follower := func(fault connecttest.Fault) breakage {
 		return func(l *lab) func() {
-			f, _ := l.several()
+			f, _ := l.addFollower()
 			return f.Inject(fault).Remove
 		}
 	}
@@ -391,7 +391,7 @@ func workersBreakages() map[string]breakage {
 			})
 		},
 		"worker/not-answering": func(l *lab) func() {
-			f, one := l.several()
+			f, one := l.addFollower()
 			f.Close()
 			return one
 		},

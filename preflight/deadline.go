@@ -42,16 +42,16 @@ func (d *deadlines) add(at time.Time, scope, why string, estimated bool) {
 
 func (d *deadlines) unknown(err error) { d.errs = append(d.errs, err) }
 
-// mostUnknown bounds how many reasons a deadline lists.
-const mostUnknown = 5
+// maxUnknown bounds how many reasons a deadline lists.
+const maxUnknown = 5
 
 func (d *deadlines) fact() offsetmap.Fact[Deadline] {
 	texts := []string{}
 	for _, err := range d.errs {
 		texts = append(texts, oneLine(err.Error()))
 	}
-	if more := len(texts) - mostUnknown; more > 0 {
-		texts = append(texts[:mostUnknown], fmt.Sprintf("and %d more", more))
+	if more := len(texts) - maxUnknown; more > 0 {
+		texts = append(texts[:maxUnknown], fmt.Sprintf("and %d more", more))
 	}
 	text := strings.Join(texts, "; ")
 	switch {
@@ -84,7 +84,7 @@ func (p Probe) countDown(ctx context.Context, reader *ageReader, f Facts, s *Sur
 		if span <= 0 || slices.Contains(s.spans, span) {
 			return
 		}
-		wanted := moments{}
+		wanted := timestampQueries{}
 		for topic, ms := range retention {
 			if moment, ok := before(f.At.Add(span), ms); ok {
 				wanted.add(moment, topic)
@@ -104,7 +104,7 @@ func (p Probe) countDown(ctx context.Context, reader *ageReader, f Facts, s *Sur
 	c.policy = c.namingPolicy()
 	c.stored = c.mirrorOffsets()
 	for range bisections {
-		i := slices.IndexFunc(s.spans, func(span time.Duration) bool { return c.goes(s.ages, retention, span) })
+		i := slices.IndexFunc(s.spans, func(span time.Duration) bool { return c.expiresWithin(s.ages, retention, span) })
 		if i <= 0 {
 			return
 		}
@@ -112,15 +112,15 @@ func (p Probe) countDown(ctx context.Context, reader *ageReader, f Facts, s *Sur
 	}
 }
 
-// goes reports whether any record from C onward reaches its topic's retention time within the
+// expiresWithin reports whether any record from C onward reaches its topic's retention time within the
 // span.
-func (c *Case) goes(ages recordAges, retention map[string]int64, span time.Duration) bool {
+func (c *Case) expiresWithin(ages recordAges, retention map[string]int64, span time.Duration) bool {
 	for topic, ms := range retention {
 		moment, ok := before(c.Facts.surveyedAt().Add(span), ms)
 		if !ok {
 			continue
 		}
-		for _, at := range c.places(topic) {
+		for _, at := range c.startPositions(topic) {
 			if _, old, _ := ages.older(at.TopicPartition, at.next, moment); old {
 				return true
 			}
@@ -133,7 +133,7 @@ func (c *Case) goes(ages recordAges, retention map[string]int64, span time.Durat
 // C onward, including those written from now on.
 func (c *Case) latestStart() offsetmap.Fact[Deadline] {
 	var d deadlines
-	c.addRecords(&d, c.goingOn())
+	c.addRecords(&d, c.resumedTopics())
 	return d.fact()
 }
 
@@ -166,9 +166,9 @@ func (c *Case) addTopic(d *deadlines, s *Surroundings, topic string, rule cleanu
 	now := c.Facts.surveyedAt()
 	_, ends := before(now, rule.ms)
 	if ends && rule.delete {
-		d.add(now.Add(time.Duration(rule.ms)*time.Millisecond), topic, fmt.Sprintf("%s is %s, also for records that are written from now on", keyRetention, spell(rule.ms)), false)
+		d.add(now.Add(time.Duration(rule.ms)*time.Millisecond), topic, fmt.Sprintf("%s is %s, also for records that are written from now on", keyRetention, formatMillis(rule.ms)), false)
 	}
-	for _, at := range c.places(topic) {
+	for _, at := range c.startPositions(topic) {
 		if !at.unread() {
 			continue
 		}
@@ -177,7 +177,7 @@ func (c *Case) addTopic(d *deadlines, s *Surroundings, topic string, rule cleanu
 			if err != nil {
 				d.unknown(fmt.Errorf("%s: %w", at, err))
 			} else {
-				d.add(now.Add(atLeast), at.String(), fmt.Sprintf("the records from the cutover offset %s reach the age of %s = %s", at.next, keyRetention, spell(rule.ms)), false)
+				d.add(now.Add(atLeast), at.String(), fmt.Sprintf("the records from the cutover offset %s reach the age of %s = %s", at.next, keyRetention, formatMillis(rule.ms)), false)
 			}
 		}
 		if rule.bytes < 0 {
@@ -193,7 +193,7 @@ func (c *Case) addTopic(d *deadlines, s *Surroundings, topic string, rule cleanu
 }
 
 // atLeast returns the minimum time until a record from C onward reaches the age.
-func (s *Surroundings) atLeast(now time.Time, retention int64, at place) (time.Duration, error) {
+func (s *Surroundings) atLeast(now time.Time, retention int64, at startPosition) (time.Duration, error) {
 	var least time.Duration
 	for _, span := range s.spans {
 		moment, ok := before(now.Add(span), retention)
@@ -213,7 +213,7 @@ func (s *Surroundings) atLeast(now time.Time, retention int64, at place) (time.D
 // start from q's positions and for a rollback to them, as [Judge] does. If records after
 // a position are already deleted, the deadline is the time at which the facts were read.
 func (p Probe) Deadlines(ctx context.Context, f Facts, q Question) (start, rollback offsetmap.Fact[Deadline]) {
-	if d, ok := f.goneAlready(q.Positions); ok {
+	if d, ok := f.firstDeleted(q.Positions); ok {
 		return offsetmap.Known(d), offsetmap.Known(d)
 	}
 	var s Surroundings
@@ -226,9 +226,9 @@ func (p Probe) Deadlines(ctx context.Context, f Facts, q Question) (start, rollb
 	return c.latestStart(), c.latestRollback()
 }
 
-// goneAlready returns the first position whose records are already deleted. It ignores
+// firstDeleted returns the first position whose records are already deleted. It ignores
 // partitions that were never read or whose offsets are unknown.
-func (f Facts) goneAlready(positions []offsetmap.Position) (Deadline, bool) {
+func (f Facts) firstDeleted(positions []offsetmap.Position) (Deadline, bool) {
 	for _, at := range positions {
 		if r := f.Ranges[at.TopicPartition]; !r.Start.IsNone() && !at.Next.IsNone() && at.Next.Compare(r.Start) < 0 {
 			return Deadline{

@@ -146,7 +146,7 @@ func TestTheRollbackDeadlineIsTheEarliestExpiry(t *testing.T) {
 			l.probe.Group, l.question.Origin = "flink", c.origin
 			l.question.Attestations.SinkGuarantee = attest(c.sink)
 			l.question.Attestations.RollbackWindow = attest("72h")
-			l.flinkSays(c.flink)
+			l.editEvidence(c.flink)
 			r := l.whole()
 			fired := found(r, "source/rollback-until")
 			d, left := deadline(t, r.LatestRollback)
@@ -164,8 +164,8 @@ func TestTheRollbackDeadlineIsTheEarliestExpiry(t *testing.T) {
 	}
 }
 
-// moments estimates how many timestamps were looked up on the source.
-func moments(asked map[string][]int32) (n int) {
+// timestampQueryCount estimates how many timestamps were looked up on the source.
+func timestampQueryCount(asked map[string][]int32) (n int) {
 	for kind := range asked {
 		if strings.HasPrefix(kind, "ListOffsets since ") {
 			n++
@@ -188,7 +188,7 @@ func TestNoMoreMomentsAreLookedForThanTell(t *testing.T) {
 		l.probe.Spans = spans
 		asked := requests(l.source)
 		l.observe()
-		return moments(asked())
+		return timestampQueryCount(asked())
 	}
 	for name, settings := range map[string][]string{
 		"compacted alone": append([]string{"cleanup.policy", "compact", "delete.retention.ms", "-1"}, week...),

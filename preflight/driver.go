@@ -46,7 +46,7 @@ func LintDriver(properties map[string]string, v connectrest.Version) ([]DriverFl
 		if !f.Enabled {
 			continue
 		}
-		for _, finding := range Lint(d.asRun(f.Copying), LintOptions{Version: v, Mirror: true, Checkpoints: f.Checkpoints, checkpointsByDefault: !MentionsGroups(f.Checkpoints)}) {
+		for _, finding := range Lint(d.withWorkerConverters(f.Copying), LintOptions{Version: v, Mirror: true, Checkpoints: f.Checkpoints, checkpointsByDefault: !MentionsGroups(f.Checkpoints)}) {
 			flow := f.Source + "->" + f.Target + "."
 			if d.ofConnect(flow, finding) {
 				continue
@@ -120,7 +120,7 @@ func (d *driver) flows() []DriverFlow {
 func (d *driver) connector(f DriverFlow, class string) connectrest.Config {
 	config := connectrest.Config{}
 	for key, value := range d.properties {
-		if d.keys[key] && !ofFlowAlone(key) || strings.HasPrefix(key, "config.providers") || strings.HasPrefix(key, "replication.policy") {
+		if d.keys[key] && !isAddedBySourceConfig(key) || strings.HasPrefix(key, "config.providers") || strings.HasPrefix(key, "replication.policy") {
 			config[key] = value
 		}
 	}
@@ -194,9 +194,9 @@ func (d *driver) ofEveryClient(key string) bool {
 	return key == "bootstrap.servers" || key == "security.protocol"
 }
 
-// ofFlowAlone reports whether SourceConnectorConfig adds the key. MirrorMakerConfig.allConfigNames
+// isAddedBySourceConfig reports whether SourceConnectorConfig adds the key. MirrorMakerConfig.allConfigNames
 // lacks those keys, so they reach a connector only with a flow prefix.
-func ofFlowAlone(key string) bool {
+func isAddedBySourceConfig(key string) bool {
 	return slices.Contains([]string{mm2config.KeyExactlyOnce, "offsets.storage.topic", "topic.creation.groups", "transaction.boundary", "transaction.boundary.interval.ms"}, key)
 }
 
@@ -214,10 +214,10 @@ func connectorKeys(defined mm2config.DefinedKeys) map[string]bool {
 	return out
 }
 
-// asRun returns a flow's config with the converters that dedicated mode's workers add. These
+// withWorkerConverters returns a flow's config with the converters that dedicated mode's workers add. These
 // are byte array converters, unless the properties set others
 // (MirrorMakerConfig.workerConfig).
-func (d *driver) asRun(config connectrest.Config) connectrest.Config {
+func (d *driver) withWorkerConverters(config connectrest.Config) connectrest.Config {
 	out := maps.Clone(config)
 	for _, key := range []string{"key.converter", "value.converter", "header.converter"} {
 		if _, set := out[key]; !set {
@@ -260,7 +260,7 @@ func ConvertFlow(properties map[string]string, flow string, v connectrest.Versio
 	out := ConvertedFlow{d.convert(f, f.Copying), d.convert(f, f.Checkpoints), d.convert(f, f.Heartbeats)}
 	for key := range out.Copying.Config {
 		if why := withoutEffect(d.defined, key); why != "" {
-			out.Copying.leave(key, "MirrorSourceConnector does not read it; "+why)
+			out.Copying.omit(key, "MirrorSourceConnector does not read it; "+why)
 		}
 	}
 	return out, nil
@@ -305,8 +305,8 @@ func (d *driver) flow(name string) (DriverFlow, error) {
 		}
 		names = append(names, is)
 	}
-	if clusters := d.properties["clusters"]; stray(clusters) != "" {
-		return DriverFlow{}, fmt.Errorf("the properties define no replication flow %q, because clusters is %q%s", name, clusters, stray(clusters))
+	if clusters := d.properties["clusters"]; describeStrayText(clusters) != "" {
+		return DriverFlow{}, fmt.Errorf("the properties define no replication flow %q, because clusters is %q%s", name, clusters, describeStrayText(clusters))
 	}
 	return DriverFlow{}, fmt.Errorf("the properties define no replication flow %q; the flows are %q", name, names)
 }
@@ -314,7 +314,7 @@ func (d *driver) flow(name string) (DriverFlow, error) {
 func (d *driver) convert(f DriverFlow, config connectrest.Config) GeneratedConfig {
 	g := GeneratedConfig{Config: connectrest.Config{}, Reasons: map[string]string{}, Left: map[string]string{}}
 	worker := d.cluster(f.Target)
-	for key, value := range d.asRun(connectrest.Config{}) {
+	for key, value := range d.withWorkerConverters(connectrest.Config{}) {
 		g.set(key, cmp.Or(worker[key], value), "dedicated mode uses this converter; Connect workers may have a different default")
 	}
 	for key, value := range worker {
@@ -332,14 +332,14 @@ func (d *driver) convert(f DriverFlow, config connectrest.Config) GeneratedConfi
 			if own, set := config[override]; set && own != value {
 				g.Left[key] = override + " overrides it"
 			}
-		case unread(key) != "":
-			g.Left[key] = unread(key)
+		case whyIgnored(key) != "":
+			g.Left[key] = whyIgnored(key)
 		default:
 			g.set(key, value, "the same value as in dedicated mode")
 		}
 	}
 	for key := range d.properties {
-		if why := d.dropped(f, config, key); why != "" {
+		if why := d.whyDropped(f, config, key); why != "" {
 			g.Left[key] = why
 		}
 	}
@@ -349,14 +349,14 @@ func (d *driver) convert(f DriverFlow, config connectrest.Config) GeneratedConfi
 			name = "sasl.jaas.config"
 		}
 		if hasSecret(name, value) {
-			g.leave(key, "this setting is required, but is a plaintext secret: add it as a reference to a config provider on the workers")
+			g.omit(key, "this setting is required, but is a plaintext secret: add it as a reference to a config provider on the workers")
 		}
 	}
 	return g
 }
 
-// dropped says why a property does not reach a connector of a flow, or returns "" if it does.
-func (d *driver) dropped(f DriverFlow, config connectrest.Config, key string) string {
+// whyDropped says why a property does not reach a connector of a flow, or returns "" if it does.
+func (d *driver) whyDropped(f DriverFlow, config connectrest.Config, key string) string {
 	flow := f.Source + "->" + f.Target + "."
 	has := func(prefix string) bool { return strings.HasPrefix(key, prefix) }
 	source, target, _, ofFlow := flowKey(key)
@@ -383,7 +383,7 @@ func (d *driver) dropped(f DriverFlow, config connectrest.Config, key string) st
 	case !ofFlow && d.reads(d.defined, key):
 		return "it configures dedicated mode or its workers, not a connector"
 	}
-	return "dedicated mode does not read it either" + lookalike(key)
+	return "dedicated mode does not read it either" + describeLookalike(key)
 }
 
 // repeatsCluster reports whether a key, such as source.admin.bootstrap.servers, repeats the
@@ -393,10 +393,10 @@ func repeatsCluster(config connectrest.Config, key string) bool {
 	client, name, _ := strings.Cut(rest, ".")
 	ofCluster := side + ".cluster." + name
 	value, set := config[ofCluster]
-	return isClient(client) && set && value == config[key] && unread(ofCluster) == ""
+	return isClient(client) && set && value == config[key] && whyIgnored(ofCluster) == ""
 }
 
-func (g *GeneratedConfig) leave(key, why string) {
+func (g *GeneratedConfig) omit(key, why string) {
 	delete(g.Config, key)
 	delete(g.Reasons, key)
 	g.Left[key] = why

@@ -16,8 +16,8 @@ import (
 
 const prefixes = "org.apache.kafka.connect.mirror.DefaultReplicationPolicy"
 
-// soundDriver copies in one direction, and runs nothing else.
-func soundDriver(pairs ...string) map[string]string {
+// validDriver copies in one direction, and runs nothing else.
+func validDriver(pairs ...string) map[string]string {
 	p := map[string]string{
 		"clusters":                          "A, B",
 		"A.bootstrap.servers":               "a:9092",
@@ -96,8 +96,8 @@ func TestLintDriver(t *testing.T) {
 					want = append(want, w)
 				}
 			}
-			_, findings := preflight.LintDriver(soundDriver(c.set...), connectrest.KafkaVersion(4, 3))
-			got := told(t, findings)
+			_, findings := preflight.LintDriver(validDriver(c.set...), connectrest.KafkaVersion(4, 3))
+			got := summarize(t, findings)
 			slices.Sort(want)
 			if diff := cmp.Diff(want, got); diff != "" {
 				t.Errorf("findings (-want +got):\n%s\n%v", diff, findings)
@@ -109,7 +109,7 @@ func TestLintDriver(t *testing.T) {
 // The configs match those that dedicated mode gives its connectors.
 func TestAFlowHasTheConfigsOfItsThreeConnectors(t *testing.T) {
 	t.Parallel()
-	flows, _ := preflight.LintDriver(soundDriver("emit.heartbeats.enabled", "true", "A.sasl.mechanism", "PLAIN", "A->B.tasks.max", "8", "our.note", "x", "groups", "g", "transaction.boundary", "poll"), connectrest.KafkaVersion(4, 3))
+	flows, _ := preflight.LintDriver(validDriver("emit.heartbeats.enabled", "true", "A.sasl.mechanism", "PLAIN", "A->B.tasks.max", "8", "our.note", "x", "groups", "g", "transaction.boundary", "poll"), connectrest.KafkaVersion(4, 3))
 	var names []string
 	for _, f := range flows {
 		names = append(names, fmt.Sprintf("%s->%s %t", f.Source, f.Target, f.Enabled))
@@ -215,7 +215,7 @@ func FuzzLintDriver(f *testing.F) {
 	f.Add("A-B.enabled", "true", "->", ".")
 	f.Add("clusters", ",,a", "a->a.", "\x00")
 	f.Fuzz(func(t *testing.T, k1, v1, k2, v2 string) {
-		properties := soundDriver("B->A.enabled", "true")
+		properties := validDriver("B->A.enabled", "true")
 		properties[k1], properties[k2] = v1, v2
 		for _, v := range []connectrest.Version{{}, connectrest.KafkaVersion(4, 3)} {
 			_, findings := preflight.LintDriver(properties, v)
@@ -257,7 +257,7 @@ func TestAPropertyThatNothingReadsIsExplained(t *testing.T) {
 		"task.max":             "nothing reads task.max; did you mean tasks.max?",
 		"zzzz.qqqq.wwww":       "nothing reads zzzz.qqqq.wwww",
 	} {
-		_, findings := preflight.LintDriver(soundDriver(key, "1"), connectrest.KafkaVersion(4, 3))
+		_, findings := preflight.LintDriver(validDriver(key, "1"), connectrest.KafkaVersion(4, 3))
 		i := slices.IndexFunc(findings, func(f offsetmap.Finding) bool { return f.Scope == key })
 		if i < 0 || findings[i].Check != "driver/unknown-key" || findings[i].Detail != want {
 			t.Errorf("%s: %v, want %q", key, findings, want)

@@ -140,7 +140,7 @@ func Judge(f Facts, q Question, own ...Check) Report {
 	c.selection = c.selector()
 	c.stored = c.mirrorOffsets()
 	c.measured = c.measure()
-	c.beside = c.diff()
+	c.storedDiff = c.diff()
 
 	var findings []offsetmap.Finding
 	var results []Result
@@ -152,8 +152,8 @@ func Judge(f Facts, q Question, own ...Check) Report {
 		f.Explain(findings, policy.Target)
 	}
 	findings = append(findings, q.Attestations.CheckFor(q.Origin)...)
-	findings = append(append(findings, q.EarlierFindings...), c.earlierStandstill()...)
-	c.answersSinkNone(findings)
+	findings = append(append(findings, q.EarlierFindings...), c.earlierCanResume()...)
+	c.downgradeSinkNone(findings)
 	run := func(r Reporter) {
 		if r.check.Judge == nil {
 			return
@@ -162,7 +162,7 @@ func Judge(f Facts, q Question, own ...Check) Report {
 		findings = append(findings, r.findings...)
 		results = append(results, r.result())
 	}
-	for _, check := range slices.DeleteFunc(builtIn(), q.lacks) {
+	for _, check := range slices.DeleteFunc(builtIn(), q.needsMissingFlinkJob) {
 		run(Reporter{check: check})
 	}
 	remedies := map[string]string{}
@@ -175,14 +175,14 @@ func Judge(f Facts, q Question, own ...Check) Report {
 	if q.Running {
 		findings = append(q.whileRunning(findings), q.Assessed...)
 	}
-	findings = offsetmap.Accept(append(findings, c.endsMayMove()...), q.acceptances(findings))
+	findings = offsetmap.Accept(append(findings, c.endsMovedFindings()...), q.acceptances(findings))
 	report := Report{Rows: c.Rows, Forecast: c.forecast(), Topics: c.topicNames(), Findings: slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return f.Check == checkEndsMoved })}
 	report.remedies = remedies
 	if q.Running { // the final cutover offsets will be after the records that the job has copied since
 		report.Forecast = nil
 	}
 	report.LatestStart, report.LatestRollback = c.latestStart(), c.latestRollback()
-	report.Results = settle(append(results, c.ruleResults()...), report.Findings)
+	report.Results = countAndSort(append(results, c.ruleResults()...), report.Findings)
 	if report.Err() != nil {
 		report.Rows = nil
 	}
@@ -258,7 +258,7 @@ func (f Facts) Explain(findings []offsetmap.Finding, target func(topic string) s
 		case "source/range-unknown":
 			reason = f.unmeasured.Reason(tp)
 		case "target/end-unknown", checkEndsMoved:
-			reason = f.unended.Reason(offsetmap.TopicPartition{Topic: target(tp.Topic), Partition: tp.Partition})
+			reason = f.unfinishedStates.Reason(offsetmap.TopicPartition{Topic: target(tp.Topic), Partition: tp.Partition})
 		}
 		if reason != nil {
 			findings[i].Detail = oneLine(fmt.Sprintf("%s: %v", finding.Detail, reason))
@@ -274,7 +274,7 @@ func ownReporter(check Check) Reporter {
 		return Reporter{check: check}
 	default:
 		check.Acceptable = offsetmap.Never
-		return Reporter{check: check, gate: true}
+		return Reporter{check: check, unwaivable: true}
 	}
 }
 

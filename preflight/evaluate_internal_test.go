@@ -112,7 +112,7 @@ func TestNothingIsGoneOfWhatWasNotReadOrMeasured(t *testing.T) {
 		"neither of both": {offsetmap.NextOffset{}, offsetmap.Range{}, false},
 	} {
 		f := Facts{Ranges: map[offsetmap.TopicPartition]offsetmap.Range{tp: c.rng}}
-		if d, gone := f.goneAlready([]offsetmap.Position{{TopicPartition: tp, Next: c.next}}); gone != c.gone {
+		if d, gone := f.firstDeleted([]offsetmap.Position{{TopicPartition: tp, Next: c.next}}); gone != c.gone {
 			t.Errorf("%s: gone %v, want %v: %+v", name, gone, c.gone, d)
 		}
 	}
@@ -216,7 +216,7 @@ func TestTheWorkersOwnRightsAreOnItsOwnCluster(t *testing.T) {
 		"where no id is told":          {worker(""), cluster(""), group, 0},
 	} {
 		asked := &Case{Facts: Facts{Worker: c.worker}}
-		if got := asked.workerRights(&Surroundings{ConnectGroup: c.group}, c.on); len(got) != c.want {
+		if got := asked.workerPermissions(&Surroundings{ConnectGroup: c.group}, c.on); len(got) != c.want {
 			t.Errorf("%s: %+v, want %d", name, got, c.want)
 		}
 	}

@@ -180,7 +180,7 @@ func TestThePositionsOfAGroupAloneNeedMore(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	// A group's offsets expire a week after the job's end, and the recording grows older.
-	l.flinkSays(func(e *flinkrest.Evidence) {
+	l.editEvidence(func(e *flinkrest.Evidence) {
 		job, _ := e.Job.Get()
 		job.End = offsetmap.Known(time.Now())
 		e.Job = offsetmap.Known(job)
@@ -189,7 +189,7 @@ func TestThePositionsOfAGroupAloneNeedMore(t *testing.T) {
 	l.commit("orders", 1, 10)
 	l.commit("payments", 0, 0)
 	l.question.Origin = offsetmap.FromGroup
-	l.lookTwice(2 * time.Minute)
+	l.sampleTwice(2 * time.Minute)
 	l.want(l.judge(), "block attest/checkpointing", "block flink/group-only", "warn flink/state-beyond-copying")
 	l.question.Attestations.Checkpointing = attest("1m")
 	// A waiver cannot replace the evidence from the target.
@@ -198,7 +198,7 @@ func TestThePositionsOfAGroupAloneNeedMore(t *testing.T) {
 		t.Errorf("nobody looked at the target: %v", err)
 	}
 	l.question.Acceptances = nil
-	l.looks(preflight.DeliveryBounds{})
+	l.enableDeliverySearch(preflight.DeliveryBounds{})
 	r := l.judge()
 	l.want(r, "warn flink/group-only", "warn flink/state-beyond-copying")
 	if f := found(r, "flink/group-only")[0]; !strings.Contains(f.Detail, "Expected duplicates: none") {
@@ -291,7 +291,7 @@ func TestManyPartitionsCostOneListOffsetsPerKind(t *testing.T) {
 		t.Errorf("%d rows", len(r.Rows))
 	}
 	// Each timestamp that is looked up counts as a separate kind of request.
-	if n := moments(source()); n != 9 {
+	if n := timestampQueryCount(source()); n != 9 {
 		t.Errorf("ages are asked about %d moments, want the 5 of the countdown and 4 halvings", n)
 	}
 	for what, got := range map[string]map[string][]int32{"source": source(), "target": target()} {
@@ -389,7 +389,7 @@ func TestVersions(t *testing.T) {
 		defer l.plugin("4.0.0")()
 		r := l.judge()
 		l.want(r, "warn worker/plugin")
-		l.says(r.Findings[0], "4.0.0", "4.3.1")
+		l.wantDetail(r.Findings[0], "4.0.0", "4.3.1")
 	})
 	t.Run("a plugin too old", func(t *testing.T) {
 		t.Parallel()
@@ -410,7 +410,7 @@ func TestVersions(t *testing.T) {
 			Name: connector, Connector: connectrest.ConnectorStatus{State: connectrest.StateStopped}, Tasks: []connectrest.TaskStatus{},
 		})()
 		f := l.one("worker/version")
-		l.says(f, "3.6.0", "4.3.1", "which one")
+		l.wantDetail(f, "3.6.0", "4.3.1", "which one")
 		if v, err := l.observe().PluginVersion(); v != "" || err == nil {
 			t.Errorf("plugin version %q, %v", v, err)
 		}
@@ -431,8 +431,8 @@ func TestVersions(t *testing.T) {
 		l := newLab(t, setup{version: "3.6.2"})
 		r := l.judge()
 		l.want(r, "warn worker/version worker", "warn config/offset-syncs-unavoidable")
-		l.says(found(r, "worker/version")[0], "3.6.2", "enabled=false", "then stopped, and then given its real config")
-		l.says(found(r, "config/offset-syncs-unavoidable")[0], "3.6.2 always writes offset-syncs")
+		l.wantDetail(found(r, "worker/version")[0], "3.6.2", "enabled=false", "then stopped, and then given its real config")
+		l.wantDetail(found(r, "config/offset-syncs-unavoidable")[0], "3.6.2 always writes offset-syncs")
 		if diff := cmp.Diff(found(r, "worker/version"), l.observe().WorkerVersion()); diff != "" {
 			t.Errorf("of the worker alone (-the check +alone):\n%s", diff)
 		}
@@ -442,7 +442,7 @@ func TestVersions(t *testing.T) {
 		l := newLab(t, setup{})
 		defer l.answer("/", connectrest.WorkerInfo{Version: version("3.5.2"), KafkaClusterID: "target-1"})()
 		f := l.one("worker/version")
-		l.says(f, "3.5.2", "older than 3.6")
+		l.wantDetail(f, "3.5.2", "older than 3.6")
 		if f.Scope != "worker" || f.Severity != offsetmap.Block || f.Acceptable != offsetmap.Never {
 			t.Error(f)
 		}
@@ -476,7 +476,7 @@ func TestStatesOfTheConnector(t *testing.T) {
 			defer l.answer("/connectors/"+connector+"/status", c.status)()
 			r := l.judge()
 			l.want(r, "block connector/state")
-			l.says(r.Findings[0], c.says)
+			l.wantDetail(r.Findings[0], c.says)
 		})
 	}
 	t.Run("a task is still configured", func(t *testing.T) {
@@ -487,7 +487,7 @@ func TestStatesOfTheConnector(t *testing.T) {
 		})()
 		r := l.judge()
 		l.want(r, "block connector/state")
-		l.says(r.Findings[0], "still configured")
+		l.wantDetail(r.Findings[0], "still configured")
 	})
 	t.Run("no status yet", func(t *testing.T) {
 		t.Parallel()
@@ -514,7 +514,7 @@ func TestPartitionCounts(t *testing.T) {
 			l.create(l.target, "orders", c.target)
 			r := l.judge()
 			l.want(r, "block target/partition-count orders")
-			l.says(r.Findings[0], c.says)
+			l.wantDetail(r.Findings[0], c.says)
 			l.question.Acceptances = []offsetmap.Acceptance{{Check: "target/partition-count", Scope: "orders", By: "ann", Reason: "nobody needs the order"}}
 			r = l.judge()
 			l.want(r, "warn target/partition-count orders")
@@ -542,7 +542,7 @@ func TestStoredOffsets(t *testing.T) {
 		"block offsets/rewind payments-0:1",
 		"block offsets/unplanned payments-9",
 	)
-	l.says(found(r, "offsets/foreign")[0], `"extra":1`, `{"offset":3}`)
+	l.wantDetail(found(r, "offsets/foreign")[0], `"extra":1`, `{"offset":3}`)
 	for _, f := range r.Findings {
 		want := offsetmap.Exact
 		if f.Check == "offsets/unplanned" || f.Check == "offsets/foreign" {
@@ -569,7 +569,7 @@ func TestStoredOffsetsAreNotCalledUnplannedWhileTheSourceIsUnknown(t *testing.T)
 	l := newLab(t, setup{})
 	l.store(`{"cluster":"source","topic":"orders","partition":0}`, `{"offset":4}`)
 	l.question.Earlier = earlier(wrote("orders", 1, "9"))
-	defer cut(l.source, kmsg.Metadata)()
+	defer dropConnections(l.source, kmsg.Metadata)()
 	r := l.judge()
 	if len(found(r, "source/unknown")) != 1 || len(found(r, "offsets/unplanned"))+len(found(r, "offsets/earlier-rewound")) > 0 {
 		t.Error(r.Findings)
@@ -592,8 +592,8 @@ func TestRewoundPartitionsOfEarlierPlansAreReported(t *testing.T) {
 	)
 	r := l.judge()
 	l.want(r, "block offsets/earlier-rewound refunds-0", "block offsets/earlier-rewound refunds-3")
-	l.says(r.Findings[0], "stored 6", "an earlier plan had reached 7")
-	l.says(r.Findings[1], "stored none", "an earlier plan had reached 0")
+	l.wantDetail(r.Findings[0], "stored 6", "an earlier plan had reached 7")
+	l.wantDetail(r.Findings[1], "stored none", "an earlier plan had reached 0")
 	for _, f := range r.Findings {
 		if f.Acceptable != offsetmap.Never {
 			t.Errorf("%s can be accepted", f)
@@ -616,7 +616,7 @@ func TestTheTopicsOfEarlierPlansAreStillCopied(t *testing.T) {
 	l.question.Earlier = earlier(wrote("orders", 7, "null"), wrote("refunds", 0, "3"))
 	r := l.judge()
 	l.want(r, "block config/topics-unselected refunds")
-	l.says(r.Findings[0], "earlier plan")
+	l.wantDetail(r.Findings[0], "earlier plan")
 	l.set("topics", "orders, payments, refunds")
 	l.want(l.judge())
 }
@@ -640,7 +640,7 @@ func TestAnEndThatIsUnknownHasItsReasonUnderAnyName(t *testing.T) {
 	deny(l.target, kmsg.ListOffsets, "source.orders", 1, kerr.KafkaStorageError)
 	r := l.judge()
 	l.want(r, "block target/end-unknown orders-1")
-	l.says(r.Findings[0], "source.orders-1", "KAFKA_STORAGE_ERROR")
+	l.wantDetail(r.Findings[0], "source.orders-1", "KAFKA_STORAGE_ERROR")
 }
 
 func TestAShortAnswerAboutOffsetsIsNotTheTruth(t *testing.T) {
@@ -658,12 +658,12 @@ func TestAnOldWorkerThatHidesProducersIsNoObstacle(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.open("orders", 0, 2)
-	mend := deny(l.source, kmsg.DescribeProducers, "orders", 0, kerr.TopicAuthorizationFailed)
+	fix := deny(l.source, kmsg.DescribeProducers, "orders", 0, kerr.TopicAuthorizationFailed)
 	r := l.judge()
 	l.want(r, "warn source/open-transaction orders-0")
-	l.says(r.Findings[0], "the producer could not be determined", "TOPIC_AUTHORIZATION_FAILED")
-	mend()
-	l.says(l.one("source/open-transaction"), "producer id")
+	l.wantDetail(r.Findings[0], "the producer could not be determined", "TOPIC_AUTHORIZATION_FAILED")
+	fix()
+	l.wantDetail(l.one("source/open-transaction"), "producer id")
 }
 
 func TestADeniedTopicIsNotTakenForMissing(t *testing.T) {
@@ -676,7 +676,7 @@ func TestADeniedTopicIsNotTakenForMissing(t *testing.T) {
 		l := newLab(t, setup{})
 		denied(l.target)
 		f := l.one("target/topic-missing")
-		l.says(f, "TOPIC_AUTHORIZATION_FAILED")
+		l.wantDetail(f, "TOPIC_AUTHORIZATION_FAILED")
 		if !f.Unmade {
 			t.Errorf("%s: want unmade", f)
 		}
@@ -694,7 +694,7 @@ func TestADeniedTopicIsNotTakenForMissing(t *testing.T) {
 		l := newLab(t, setup{})
 		denied(l.source)
 		f := l.one("source/topic-missing")
-		l.says(f, "TOPIC_AUTHORIZATION_FAILED")
+		l.wantDetail(f, "TOPIC_AUTHORIZATION_FAILED")
 		if !f.Unmade || f.Acceptable != offsetmap.Never {
 			t.Errorf("%s: unmade %t, acceptable %q", f, f.Unmade, f.Acceptable)
 		}
@@ -705,9 +705,9 @@ func TestWhetherTheConnectorRanMayNotBeKnown(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	const path = "/connectors/" + connector + "/topics"
-	mend := l.respond(path, 403, `{"error_code":403,"message":"Topic tracking is disabled."}`)
+	fix := l.respond(path, 403, `{"error_code":403,"message":"Topic tracking is disabled."}`)
 	l.want(l.judge(), "info connector/active-topics")
-	mend()
+	fix()
 	defer l.respond(path, 401, `{"error_code":401,"message":"no"}`)()
 	if f := l.one("connector/active-topics"); !f.Unmade || f.Severity != offsetmap.Block {
 		t.Errorf("%s: want unmade", f)

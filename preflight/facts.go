@@ -80,11 +80,11 @@ type Facts struct {
 	// when the source admin client has the consumer's addresses.
 	adminReached offsetmap.Fact[string]
 
-	unmeasured, unended *kafkaread.UnmeasuredError
-	given               connectrest.Config // see config
-	assumed             bool               // the connector does not exist yet: see assumeConnector
-	noGroup             error              // why Group is absent
-	measuredAt          time.Time          // when the end offsets were read
+	unmeasured, unfinishedStates *kafkaread.UnmeasuredError
+	given                        connectrest.Config // see config
+	assumed                      bool               // the connector does not exist yet: see assumeConnector
+	noGroup                      error              // why Group is absent
+	measuredAt                   time.Time          // when the end offsets were read
 }
 
 // config returns the connector's config, or the intended config if there is no connector.

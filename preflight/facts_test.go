@@ -120,7 +120,7 @@ func TestMeasuredSaysWhatCouldNotBeRead(t *testing.T) {
 	if len(got) != 1 || !errors.Is(err, kerr.TopicAuthorizationFailed) || !strings.Contains(err.Error(), "orders") {
 		t.Errorf("a denied topic: %d partitions, %v", len(got), err)
 	}
-	cut(l.source, kmsg.Metadata)
+	dropConnections(l.source, kmsg.Metadata)
 	if got, err := l.observe().Measured(same); got != nil || err == nil {
 		t.Errorf("without metadata: %v, %v", got, err)
 	}
@@ -133,15 +133,15 @@ func TestMeasuredSaysWhatCouldNotBeRead(t *testing.T) {
 func TestTwoLooksAtTheBrokersAreNotMixed(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
-	look := func() (first, second offsetmap.Measured) {
+	sample := func() (first, second offsetmap.Measured) {
 		all, err := l.observe().Measured(func(topic string) string { return topic })
 		l.must(err)
 		return all[offsetmap.TopicPartition{Topic: "orders"}], all[offsetmap.TopicPartition{Topic: "orders", Partition: 1}]
 	}
-	old0, old1 := look()
+	old0, old1 := sample()
 	l.remove(l.source, "orders")
 	l.create(l.source, "orders", 2)
-	_, new1 := look()
+	_, new1 := sample()
 	for want, measured := range map[string][]offsetmap.Measured{
 		"":                         {old0, old1},
 		"plan/duplicate-partition": {old0, old1, new1},

@@ -45,7 +45,7 @@ func (c *Case) forecast() *Forecast {
 	}
 	found, known := s.Delivery.Get()
 	out := &Forecast{Partitions: []PartitionForecast{}}
-	for _, p := range c.Facts.toLookAt(c.Question.Positions, c.Question.isolation()) {
+	for _, p := range c.Facts.searchPositions(c.Question.Positions, c.Question.isolation()) {
 		d, looked := found[p.TopicPartition]
 		one := PartitionForecast{TopicPartition: p.TopicPartition, Records: d.Beyond, Bytes: d.BeyondBytes, AtMost: d.Beyond}
 		switch {

@@ -17,14 +17,14 @@ func TestDuplicatesAreForecastForEachPartition(t *testing.T) {
 	if f := l.judge().Forecast; f != nil || f.String() != "not known: the target was not searched for records from the cutover offset onward" {
 		t.Errorf("nobody looked, and the forecast is %v", f)
 	}
-	l.looks(preflight.DeliveryBounds{})
+	l.enableDeliverySearch(preflight.DeliveryBounds{})
 	if f := l.judge().Forecast; f == nil || f.AtMost != 0 || f.AtLeast || len(f.Partitions) != 0 || f.String() != "none; no record from the cutover offset onward is on the target" {
 		t.Errorf("of a job that has delivered up to C: %+v", f)
 	}
 
 	// The target already has two records of orders-0, and many of payments-0, which are counted up
 	// to the read limit. orders-1 cannot have duplicates, because C is its end offset.
-	l.stand(3)
+	l.setPosition(3)
 	l.produce("payments", 0, 80)
 	l.deliver("payments", 0, 0, 64)
 	l.question.Attestations.MaxDuplicates = attest[int64](0)
@@ -46,7 +46,7 @@ func TestDuplicatesAreForecastForEachPartition(t *testing.T) {
 	if diff := cmp.Diff(exact, l.judge().Forecast); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
 	}
-	l.looks(preflight.DeliveryBounds{Records: 200})
+	l.enableDeliverySearch(preflight.DeliveryBounds{Records: 200})
 	r := l.judge()
 	if diff := cmp.Diff(want, r.Forecast); diff != "" || r.Err() == nil {
 		t.Errorf("%v (-want +got)\n%s", r.Err(), diff)

@@ -79,7 +79,7 @@ func GenerateConfig(t Template) (GeneratedConfig, error) {
 		return GeneratedConfig{}, err
 	}
 	g := GeneratedConfig{Config: connectrest.Config{}, Reasons: map[string]string{}, Left: map[string]string{}}
-	g.copying(t)
+	g.setCopyKeys(t)
 	g.byVersion(t)
 	g.producer(t)
 	for side, settings := range map[string]connectrest.Config{"source.cluster.": t.SourceSecurity, "target.cluster.": t.TargetSecurity, mm2config.ProducerPrefix: t.ProducerSecurity} {
@@ -242,8 +242,8 @@ func (t Template) replicas() int {
 	return min(usualReplicas, t.TargetBrokers)
 }
 
-// copying sets the keys that control what is copied, from where and how.
-func (g *GeneratedConfig) copying(t Template) {
+// setCopyKeys sets the keys that control what is copied, from where and how.
+func (g *GeneratedConfig) setCopyKeys(t Template) {
 	const bytesOf = "org.apache.kafka.connect.converters.ByteArrayConverter"
 	g.set("connector.class", mirrorSource, "only this connector: MirrorCheckpointConnector and MirrorHeartbeatConnector are not deployed")
 	g.set("tasks.max", strconv.Itoa(t.Tasks), "how many tasks share the partitions")

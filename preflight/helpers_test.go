@@ -77,7 +77,7 @@ type lab struct {
 	question       preflight.Question
 	checks         []preflight.Check
 	root           *rootAnswer
-	prompted       bool // the test has scripted the worker's responses about itself
+	scripted       bool // the test has scripted the worker's responses about itself
 	workerMember   *member
 	records        map[offsetmap.TopicPartition][]*kgo.Record // to the source, by produce
 }
@@ -192,7 +192,7 @@ func newLab(t *testing.T, s setup) *lab {
 		ResolveSource:   preflight.ReachedBy("source.cluster.bootstrap.servers", quick()...),
 		Principals:      preflight.Principals{Target: anonymous},
 	}
-	l.calm(home)
+	l.keepStable(home)
 	l.probe.ConnectTopics = preflight.ConnectTopics{Config: "connect-configs", Offset: "connect-offsets", Status: "connect-status"}
 	for name, partitions := range map[string]int32{"connect-configs": 1, "connect-offsets": 25, "connect-status": 5} {
 		l.must(home.CreateTopic(name, partitions, map[string]string{"cleanup.policy": "compact"}))
@@ -331,7 +331,7 @@ func (l *lab) answer(path string, v any) func() {
 }
 
 func (l *lab) respond(path string, status int, body string) func() {
-	l.prompted = l.prompted || status == http.StatusOK
+	l.scripted = l.scripted || status == http.StatusOK
 	if path == "/" {
 		l.root.status, l.root.body = status, body
 		return func() { l.root.status = 0 }

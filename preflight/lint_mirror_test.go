@@ -25,16 +25,16 @@ func TestAnOrdinaryMirrorKeepsWhatAMigrationMustNotHave(t *testing.T) {
 		{"topics", "(?!test).*"},
 	} {
 		o := preflight.LintOptions{Version: connectrest.KafkaVersion(4, 3)}
-		if _, findings := lint(t, soundConfig(set...), o); preflight.Blocked(findings) == nil {
+		if _, findings := lint(t, validConfig(set...), o); preflight.Blocked(findings) == nil {
 			t.Errorf("%q does not block a migration", set)
 		}
 		o.Mirror = true
-		if _, findings := lint(t, soundConfig(set...), o); findings[0].Severity != offsetmap.Info {
+		if _, findings := lint(t, validConfig(set...), o); findings[0].Severity != offsetmap.Info {
 			t.Errorf("%q in a mirror: %v", set, findings)
 		}
 	}
 	for _, set := range [][]string{{"errors.tolerance", "all"}, {"topics", "*"}, {"source.cluster.alias", ""}, {"refresh.topics.interval.seconds", "0"}} {
-		if _, findings := lint(t, soundConfig(set...), preflight.LintOptions{Version: connectrest.KafkaVersion(4, 3), Mirror: true}); preflight.Blocked(findings) == nil {
+		if _, findings := lint(t, validConfig(set...), preflight.LintOptions{Version: connectrest.KafkaVersion(4, 3), Mirror: true}); preflight.Blocked(findings) == nil {
 			t.Errorf("%q does not block a mirror", set)
 		}
 	}
@@ -55,8 +55,8 @@ func TestLintKeepsTheOffsetSyncsOfAFlowThatSyncsGroups(t *testing.T) {
 		{"4.3", []string{"emit.checkpoints.enabled", ""}, []string{"warn config/checkpoints " + emit}},
 		{"4.3", []string{emit, ""}, []string{"info config/offset-syncs " + emit}},
 	} {
-		_, findings := preflight.LintDriver(soundDriver(c.set...), version(c.version))
-		got := slices.DeleteFunc(told(t, findings), func(line string) bool {
+		_, findings := preflight.LintDriver(validDriver(c.set...), version(c.version))
+		got := slices.DeleteFunc(summarize(t, findings), func(line string) bool {
 			return !strings.Contains(line, "config/checkpoints") && !strings.Contains(line, "config/offset-syncs")
 		})
 		if !slices.Equal(got, c.want) {
@@ -67,7 +67,7 @@ func TestLintKeepsTheOffsetSyncsOfAFlowThatSyncsGroups(t *testing.T) {
 
 func TestAnEmptyAliasAndSeparatorKeepTheNames(t *testing.T) {
 	t.Parallel()
-	config := soundConfig("replication.policy.class", "")
+	config := validConfig("replication.policy.class", "")
 	config["source.cluster.alias"], config["replication.policy.separator"] = "", ""
 	if name, err := preflight.TargetTopic(config, "orders"); name != "orders" || err != nil {
 		t.Errorf("the target is %q, error %v", name, err)

@@ -16,9 +16,9 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// soundConfig has no linter finding on 4.x, except the possible loop, which the linter cannot
+// validConfig has no linter finding on 4.x, except the possible loop, which the linter cannot
 // rule out.
-func soundConfig(pairs ...string) connectrest.Config {
+func validConfig(pairs ...string) connectrest.Config {
 	return with(connectrest.Config{
 		"connector.class":                  mirrorSource,
 		"tasks.max":                        "2",
@@ -42,12 +42,12 @@ func soundConfig(pairs ...string) connectrest.Config {
 func lint(t *testing.T, config connectrest.Config, o preflight.LintOptions) (lines []string, findings []offsetmap.Finding) {
 	t.Helper()
 	findings = preflight.Lint(config, o)
-	return told(t, findings), findings
+	return summarize(t, findings), findings
 }
 
-// told returns findings as "severity check scope", without the loop, and validates each
+// summarize returns findings as "severity check scope", without the loop, and validates each
 // against the catalog.
-func told(t *testing.T, findings []offsetmap.Finding) (lines []string) {
+func summarize(t *testing.T, findings []offsetmap.Finding) (lines []string) {
 	t.Helper()
 	for _, f := range findings {
 		check, known := preflight.Explain(f.Check)
@@ -171,7 +171,7 @@ func TestLintOneByOne(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got, findings := lint(t, soundConfig(c.set...), preflight.LintOptions{Version: v})
+			got, findings := lint(t, validConfig(c.set...), preflight.LintOptions{Version: v})
 			slices.Sort(c.want)
 			if diff := cmp.Diff(c.want, got, cmpopts.EquateEmpty()); diff != "" {
 				t.Errorf("findings (-want +got):\n%s\n%v", diff, findings)
@@ -197,7 +197,7 @@ func TestLintSuggestsTheKeyThatWasMeant(t *testing.T) {
 		"source.cluster.sasl.mechanims":     "did you mean source.cluster.sasl.mechanism?",
 		"refresh.topics.interval.minutes":   "did you mean refresh.topics.interval.seconds?",
 	} {
-		_, findings := lint(t, soundConfig(key, "x"), preflight.LintOptions{Version: connectrest.KafkaVersion(4, 3)})
+		_, findings := lint(t, validConfig(key, "x"), preflight.LintOptions{Version: connectrest.KafkaVersion(4, 3)})
 		i := slices.IndexFunc(findings, func(f offsetmap.Finding) bool { return f.Scope == key })
 		if i < 0 || !strings.Contains(findings[i].Detail, want) {
 			t.Errorf("%s: %v, want %q", key, findings, want)
@@ -209,7 +209,7 @@ func TestLintSaysThatALoopCannotBeSeen(t *testing.T) {
 	t.Parallel()
 	for policy, want := range map[string]int{identity: 1, "org.apache.kafka.connect.mirror.DefaultReplicationPolicy": 0} {
 		n := 0
-		for _, f := range preflight.Lint(soundConfig("replication.policy.class", policy), preflight.LintOptions{Version: connectrest.KafkaVersion(4, 3)}) {
+		for _, f := range preflight.Lint(validConfig("replication.policy.class", policy), preflight.LintOptions{Version: connectrest.KafkaVersion(4, 3)}) {
 			if f.Check == "config/identity-loop" {
 				n++
 			}
@@ -222,7 +222,7 @@ func TestLintSaysThatALoopCannotBeSeen(t *testing.T) {
 
 func TestLintWithoutAVersionSaysWhatItCannotSay(t *testing.T) {
 	t.Parallel()
-	got, _ := lint(t, soundConfig("topics.blacklist", "x"), preflight.LintOptions{})
+	got, _ := lint(t, validConfig("topics.blacklist", "x"), preflight.LintOptions{})
 	want := []string{"block config/offset-syncs", "block config/topics-unselected topics", "block worker/version plugin"}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("findings (-want +got):\n%s", diff)
@@ -231,7 +231,7 @@ func TestLintWithoutAVersionSaysWhatItCannotSay(t *testing.T) {
 
 func TestLintWantsTheTopicsCopied(t *testing.T) {
 	t.Parallel()
-	got, _ := lint(t, soundConfig(), preflight.LintOptions{Version: connectrest.KafkaVersion(4, 3), Topics: []string{"refunds", "orders", "my-heartbeats"}})
+	got, _ := lint(t, validConfig(), preflight.LintOptions{Version: connectrest.KafkaVersion(4, 3), Topics: []string{"refunds", "orders", "my-heartbeats"}})
 	want := []string{"block config/heartbeats-suffix my-heartbeats", "block config/topics-unselected my-heartbeats", "block config/topics-unselected refunds"}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("findings (-want +got):\n%s", diff)
@@ -246,14 +246,14 @@ func TestLintGoesByTheWorkersOwnDefinition(t *testing.T) {
 	l.must(err)
 	keys = append(keys, connectrest.ConfigKey{Name: "vendors.own", Type: "STRING"})
 	o := preflight.LintOptions{Version: connectrest.KafkaVersion(4, 0), Keys: keys}
-	got, _ := lint(t, soundConfig("vendors.own", "x", "vendors.owm", "x", "metric.names.formats", "new"), o)
+	got, _ := lint(t, validConfig("vendors.own", "x", "vendors.owm", "x", "metric.names.formats", "new"), o)
 	want := []string{"warn config/key-of-other-version metric.names.formats", "warn config/unknown-key vendors.owm"}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("findings (-want +got):\n%s", diff)
 	}
 	// A key that the worker does not define is not read, whatever the table says.
 	o.Keys = slices.DeleteFunc(keys, func(k connectrest.ConfigKey) bool { return k.Name == "offset.lag.max" })
-	_, findings := lint(t, soundConfig("offset.lag.max", "5"), o)
+	_, findings := lint(t, validConfig("offset.lag.max", "5"), o)
 	i := slices.IndexFunc(findings, func(f offsetmap.Finding) bool { return f.Scope == "offset.lag.max" })
 	if i < 0 || findings[i].Check != "config/key-of-other-version" {
 		t.Errorf("got %v", findings)
@@ -276,7 +276,7 @@ func TestLintReportsWhatTheWorkerRefuses(t *testing.T) {
 		{strict, nil, nil},
 		{strict, override, []string{"block config/refused producer.override.compression.type"}}, // connector.client.config.override.policy
 	} {
-		config := soundConfig(c.set...)
+		config := validConfig(c.set...)
 		v, err := c.on.client.Validate(t.Context(), mirrorSource, config)
 		l.must(err)
 		got, _ := lint(t, config, preflight.LintOptions{Version: connectrest.KafkaVersion(4, 3), Keys: v.Keys})
@@ -296,19 +296,19 @@ func TestAWorkerThatDoesNotTellItsKeysBlocks(t *testing.T) {
 		"denied":          func() func() { return l.refuse(path) },
 		"of another kind": func() func() { return l.answer(path, []map[string]any{{"name": "file", "type": "STRING"}}) },
 	} {
-		mend := fault()
+		fix := fault()
 		r := l.judge()
 		l.want(r, "block config/unknown-key", "warn config/unknown-key topcis")
 		if f := r.Findings[0]; !f.Unmade {
 			t.Errorf("%s: %s: want unmade", name, f)
 		}
-		mend()
+		fix()
 	}
 }
 
 func TestLintShowsNoSecret(t *testing.T) {
 	t.Parallel()
-	findings := preflight.Lint(soundConfig(
+	findings := preflight.Lint(validConfig(
 		"sasl.login.connect.timeout.ms", "https://ann:"+password+"@x", "source.cluster.sasl.jaas.confg", password, "our.password", password,
 	), preflight.LintOptions{Version: connectrest.KafkaVersion(4, 3)})
 	if len(findings) < 3 {
@@ -327,7 +327,7 @@ func FuzzLint(f *testing.F) {
 	f.Add("source.cluster.alias", "a.b", "replication.policy.separator", "")
 	f.Add("a->b.topics", "\\", "producer.override.", "\x00")
 	f.Fuzz(func(t *testing.T, k1, v1, k2, v2 string) {
-		config := soundConfig()
+		config := validConfig()
 		config[k1], config[k2] = v1, v2
 		for _, v := range []connectrest.Version{{}, connectrest.KafkaVersion(3, 8), connectrest.KafkaVersion(4, 3)} {
 			for _, f := range preflight.Lint(config, preflight.LintOptions{Version: v, Topics: []string{"orders"}}) {
@@ -400,7 +400,7 @@ func TestLintSaysWhichOfTwoThingsItIs(t *testing.T) {
 		{[]string{"offset.flush.interval.ms", "1"}, connectrest.KafkaVersion(4, 3), "config/worker-key", "offset.flush.interval.ms", "has no effect in a connector's config", "clients, use "},
 		{[]string{"bootstrap.servers", "a:1"}, connectrest.KafkaVersion(4, 3), "config/worker-key", "bootstrap.servers", "for the connector's clients, use ", "has no effect in a connector's config"},
 	} {
-		_, findings := lint(t, soundConfig(c.set...), preflight.LintOptions{Version: c.version})
+		_, findings := lint(t, validConfig(c.set...), preflight.LintOptions{Version: c.version})
 		if got := detail(t, findings, c.check, c.key); !strings.Contains(got, c.has) || strings.Contains(got, c.hasNone) {
 			t.Errorf("%v at %s: %q, want %q and not %q", c.set, c.version, got, c.has, c.hasNone)
 		}
@@ -427,7 +427,7 @@ func TestLintLeavesToOtherChecksWhatIsTheirs(t *testing.T) {
 		{[]string{"exactly.once.support", "required"}, connectrest.KafkaVersion(4, 3), "config/exactly-once-offsets"},
 		{[]string{"refresh.topics.interval.seconds", "1"}, connectrest.KafkaVersion(4, 3), "config/topics-refresh"},
 	} {
-		_, findings := lint(t, soundConfig(c.set...), preflight.LintOptions{Version: c.version})
+		_, findings := lint(t, validConfig(c.set...), preflight.LintOptions{Version: c.version})
 		if slices.ContainsFunc(findings, func(f offsetmap.Finding) bool { return f.Check == c.silent }) {
 			t.Errorf("%v at %s: %v, want no %s", c.set, c.version, findings, c.silent)
 		}
@@ -450,7 +450,7 @@ func TestLintSpeaksOfWhatAProviderMaySay(t *testing.T) {
 		{[]string{"refresh.topics.interval.seconds", "0"}, "block config/topics-refresh refresh.topics.interval.seconds"},
 		{[]string{"refresh.topics.interval.seconds", "3601"}, "warn config/topics-refresh refresh.topics.interval.seconds"},
 	} {
-		if got, _ := lint(t, soundConfig(c.set...), preflight.LintOptions{Version: connectrest.KafkaVersion(4, 3)}); !slices.Contains(got, c.want) {
+		if got, _ := lint(t, validConfig(c.set...), preflight.LintOptions{Version: connectrest.KafkaVersion(4, 3)}); !slices.Contains(got, c.want) {
 			t.Errorf("%v: %q, want %q", c.set, got, c.want)
 		}
 	}
@@ -461,7 +461,7 @@ func TestLintSpeaksOfWhatAProviderMaySay(t *testing.T) {
 func TestLintKnowsAListThatSelectsEverything(t *testing.T) {
 	t.Parallel()
 	for list, want := range map[string]bool{".*": true, ".+": true, "Y|3.*": false, "3.*": false, "Y": false, "[a-z].*": false, "[a-zA-Z].*": false} {
-		_, findings := lint(t, soundConfig("topics", list), preflight.LintOptions{Version: connectrest.KafkaVersion(4, 3)})
+		_, findings := lint(t, validConfig("topics", list), preflight.LintOptions{Version: connectrest.KafkaVersion(4, 3)})
 		got := slices.ContainsFunc(findings, func(f offsetmap.Finding) bool {
 			return f.Check == "config/topics-wide" && strings.Contains(f.Detail, "selects every topic")
 		})
@@ -484,13 +484,13 @@ func TestLintSaysWhatLeavesATopicOut(t *testing.T) {
 		{[]string{"replication.policy.class", prefixes, "topics", "target.orders"}, "target.orders", `the name begins with the target's alias "target"`},
 		{[]string{"replication.policy.class", prefixes, "topics", "target.orders", "source.cluster.alias", "target"}, "target.orders", `source and target have the same alias "target"`},
 	} {
-		_, findings := lint(t, soundConfig(c.set...), preflight.LintOptions{Version: connectrest.KafkaVersion(4, 3), Topics: []string{c.topic}})
+		_, findings := lint(t, validConfig(c.set...), preflight.LintOptions{Version: connectrest.KafkaVersion(4, 3), Topics: []string{c.topic}})
 		i := slices.IndexFunc(findings, func(f offsetmap.Finding) bool { return f.Check == "config/topics-unselected" && f.Scope == c.topic })
 		if i < 0 || !strings.Contains(findings[i].Detail, c.want) {
 			t.Errorf("%v: %v, want %q", c.set, findings, c.want)
 		}
 	}
-	renamed, _ := lint(t, soundConfig("replication.policy.class", prefixes, "topics", "my-heartbeats"), preflight.LintOptions{Version: connectrest.KafkaVersion(4, 3), Topics: []string{"my-heartbeats"}})
+	renamed, _ := lint(t, validConfig("replication.policy.class", prefixes, "topics", "my-heartbeats"), preflight.LintOptions{Version: connectrest.KafkaVersion(4, 3), Topics: []string{"my-heartbeats"}})
 	if slices.Contains(renamed, "block config/heartbeats-suffix my-heartbeats") {
 		t.Errorf("a policy that renames every topic: %q", renamed)
 	}

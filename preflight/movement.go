@@ -62,8 +62,8 @@ func (p Probe) move(ctx context.Context, f Facts, due time.Time) offsetmap.Fact[
 	for tp, t := range f.TargetTails {
 		tails[tp] = t.End
 	}
-	source, errSource := first.again(ctx, p.Source)
-	target, errTarget := tails.again(ctx, p.Target)
+	source, errSource := first.resample(ctx, p.Source)
+	target, errTarget := tails.resample(ctx, p.Target)
 	if err := errors.Join(errSource, errTarget); err != nil {
 		return offsetmap.NotKnown[Movement](fmt.Errorf("the second sample: %w", err))
 	}
@@ -120,8 +120,8 @@ func topicsOf[T any](m map[offsetmap.TopicPartition]T) []string {
 // and has its own finding.
 type ends map[offsetmap.TopicPartition]offsetmap.NextOffset
 
-// again samples the same topics. It fails if a previously known end offset cannot be read.
-func (e ends) again(ctx context.Context, admin Admin) (map[offsetmap.TopicPartition]kafkaread.Listed, error) {
+// resample samples the same topics. It fails if a previously known end offset cannot be read.
+func (e ends) resample(ctx context.Context, admin Admin) (map[offsetmap.TopicPartition]kafkaread.Listed, error) {
 	second, err := kafkaread.List(ctx, admin, "high watermark", admin.ListEndOffsets, topicsOf(e)...)
 	if unmeasured, ok := errors.AsType[*kafkaread.UnmeasuredError](err); ok {
 		for tp, end := range e {
@@ -165,15 +165,15 @@ func writers(ctx context.Context, admin Admin, partitions []offsetmap.TopicParti
 	return fact(out, err)
 }
 
-// lookedOnce reports whether both clusters were readable but were sampled only once.
-func (f Facts) lookedOnce() bool {
+// sampledOnce reports whether both clusters were readable but were sampled only once.
+func (f Facts) sampledOnce() bool {
 	_, source := f.Source.Get()
 	_, target := f.Target.Get()
 	return f.Surroundings != nil && source && target && f.Surroundings.Movement.IsAbsent()
 }
 
-func moving(judge func(Movement, *Reporter)) func(*Case, *Reporter) {
-	return around(func(_ *Case, s *Surroundings, r *Reporter) {
+func needsMovement(judge func(Movement, *Reporter)) func(*Case, *Reporter) {
+	return needsSurroundings(func(_ *Case, s *Surroundings, r *Reporter) {
 		if s.Movement.IsAbsent() {
 			r.NotAsked()
 			return
@@ -184,8 +184,8 @@ func moving(judge func(Movement, *Reporter)) func(*Case, *Reporter) {
 	})
 }
 
-// grown returns, for each topic, the number of offsets written and of partitions written to.
-func grown(partitions map[offsetmap.TopicPartition]Moved) map[string]growth {
+// growthByTopic returns, for each topic, the number of offsets written and of partitions written to.
+func growthByTopic(partitions map[offsetmap.TopicPartition]Moved) map[string]growth {
 	out := map[string]growth{}
 	for tp, m := range partitions {
 		g := out[tp.Topic]
@@ -207,15 +207,15 @@ type growth struct {
 
 func movedOnTarget(m Movement, r *Reporter) {
 	r.Saw("", "target end offsets sampled twice, %s apart: %s changed", m.Over.Round(time.Second), english.Count(len(m.Target), "partition"))
-	topics := grown(m.Target)
+	topics := growthByTopic(m.Target)
 	for _, name := range slices.Sorted(maps.Keys(topics)) {
 		g := topics[name]
-		r.Block(name, "the end offsets advanced by %d in %s, while the connector is STOPPED: %s; %s", g.offsets, m.Over.Round(time.Second), english.List(g.partitions, maxListed), m.who(name))
+		r.Block(name, "the end offsets advanced by %d in %s, while the connector is STOPPED: %s; %s", g.offsets, m.Over.Round(time.Second), english.List(g.partitions, maxListed), m.describeProducers(name))
 	}
 }
 
-// who names the producers of a topic's partitions whose end offsets changed.
-func (m Movement) who(topic string) string {
+// describeProducers names the producers of a topic's partitions whose end offsets changed.
+func (m Movement) describeProducers(topic string) string {
 	all, ok := m.Writers.Get()
 	if !ok {
 		return undescribed(m.Writers.Err())

@@ -10,26 +10,26 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// sight describes the values that the checks of one area examine. It returns "" if there is
+// observation describes the values that the checks of one area examine. It returns "" if there is
 // nothing to examine.
-type sight func(*Case) string
+type observation func(*Case) string
 
-// seeing gives each check a default observation, which is used if the check records none. A
+// withDefaultObservation gives each check a default observation, which is used if the check records none. A
 // check with nothing to examine is marked as skipped.
-func seeing(looked sight, checks ...Check) []Check {
+func withDefaultObservation(looked observation, checks ...Check) []Check {
 	for i := range checks {
 		judge := checks[i].Judge
 		checks[i].Judge = func(c *Case, r *Reporter) {
 			judge(c, r)
-			r.sawAtLeast(looked(c))
+			r.defaultObservation(looked(c))
 		}
 	}
 	return checks
 }
 
-func (r *Reporter) sawAtLeast(text string) {
+func (r *Reporter) defaultObservation(text string) {
 	switch {
-	case len(r.saw) > 0 || r.notAsked:
+	case len(r.observations) > 0 || r.skipped:
 	case text == "":
 		r.NotAsked()
 	default:
@@ -40,7 +40,7 @@ func (r *Reporter) sawAtLeast(text string) {
 // sawSettings records the keys that a check read, or the number of keys if it scanned all of
 // them. The values of secret settings are redacted.
 func (r *Reporter) sawSettings(s mm2config.Settings) {
-	if len(r.saw) > 0 || r.notAsked {
+	if len(r.observations) > 0 || r.skipped {
 		return
 	}
 	for _, key := range *s.Read {
@@ -51,7 +51,7 @@ func (r *Reporter) sawSettings(s mm2config.Settings) {
 		}
 	}
 	if strings.HasPrefix(r.check.ID, "config/") { // else it is about the connector
-		r.sawAtLeast(fmt.Sprintf("%s of the connector's config", english.Count(len(s.Config), "key")))
+		r.defaultObservation(fmt.Sprintf("%s of the connector's config", english.Count(len(s.Config), "key")))
 	}
 }
 
@@ -191,7 +191,7 @@ func sawFlink(c *Case) string {
 		return ""
 	}
 	if job, known := e.Job.Get(); known {
-		return fmt.Sprintf("Flink at %s: job %s is %s", e.From, described(job), job.State)
+		return fmt.Sprintf("Flink at %s: job %s is %s", e.From, describeJob(job), job.State)
 	}
 	return fmt.Sprintf("Flink at %s, asked for job %s", e.From, c.Facts.FlinkJob)
 }
@@ -226,30 +226,30 @@ func sawSinks(c *Case) string {
 // sawRule describes the values that a rule of package offsetmap examines.
 func (c *Case) sawRule(check Check) string {
 	q := c.Question
-	if check.Looks == looksAtAttestations {
+	if check.Looks == examinesAttestations {
 		return sawAttested(check.ID, q.Attestations)
 	}
 	if _, read := c.Facts.Source.Get(); !read {
 		return ""
 	}
 	switch check.Looks {
-	case looksAtPositions:
+	case examinesPositions:
 		return fmt.Sprintf("%s compared with %s", english.Count(len(q.Positions), "position"), english.Count(len(c.measured), "source partition"))
-	case looksAtRanges:
+	case examinesRanges:
 		return fmt.Sprintf("offset ranges of %s", english.Count(len(c.measured), "source partition"))
-	case looksAtEnds:
+	case examinesEndOffsets:
 		return fmt.Sprintf("end offsets of %s", english.Count(len(c.Facts.TargetTails), "target partition"))
-	case looksAtBoth, looksAtNames:
+	case examinesBothClusters, examinesNames:
 		return fmt.Sprintf("%s of %s", english.Count(len(c.measured), "partition"), topicsCounted(len(c.Facts.Topics)))
-	case looksAtOrigin:
+	case examinesOrigin:
 		return fmt.Sprintf("positions from a %s", q.Origin)
-	case looksAtGiven:
+	case examinesGivenPositions:
 		return english.Count(len(q.Positions), "position")
-	case looksAtAcceptances:
+	case examinesAcceptances:
 		if n := len(q.Acceptances); n > 0 {
 			return english.Count(n, "waiver")
 		}
-	case looksAtOwnChecks:
+	case examinesCustomChecks:
 		if c.own > 0 {
 			return english.Count(c.own, "check")
 		}

@@ -30,25 +30,25 @@ func TestWhatWasSeenIsBounded(t *testing.T) {
 		t.Errorf("%q, %q", brief(most), brief(most+"x"))
 	}
 	var r Reporter
-	for i := range mostSeen + 1 {
+	for i := range maxObservations + 1 {
 		r.Saw("", "%d", i)
 	}
-	if saw := r.result().Saw; saw[mostSeen] != "and 1 more" {
+	if saw := r.result().Saw; saw[maxObservations] != "and 1 more" {
 		t.Errorf("saw %q", saw)
 	}
 }
 
 func TestNothingIsAddedToWhatACheckSaysThatItSaw(t *testing.T) {
 	for want, add := range map[string]func(*Reporter){
-		"all":          func(r *Reporter) { r.sawAtLeast("all") },
+		"all":          func(r *Reporter) { r.defaultObservation("all") },
 		"a is not set": func(r *Reporter) { r.sawSettings(mm2config.Settings{Read: &[]string{"a"}}) },
 	} {
 		var silent, speaking Reporter
 		speaking.Saw("", "its own")
 		add(&silent)
 		add(&speaking)
-		if !slices.Equal(silent.saw, []string{want}) || !slices.Equal(speaking.saw, []string{"its own"}) {
-			t.Errorf("%s: %q and %q", want, silent.saw, speaking.saw)
+		if !slices.Equal(silent.observations, []string{want}) || !slices.Equal(speaking.observations, []string{"its own"}) {
+			t.Errorf("%s: %q and %q", want, silent.observations, speaking.observations)
 		}
 	}
 }

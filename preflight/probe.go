@@ -298,7 +298,7 @@ func (p Probe) observeTarget(ctx context.Context, f *Facts) {
 		return
 	}
 	var tails map[offsetmap.TopicPartition]kafkaread.Tail
-	tails, f.unended = measured(kafkaread.Tails(ctx, p.Target, target.existing(names)...))
+	tails, f.unfinishedStates = measured(kafkaread.Tails(ctx, p.Target, target.existing(names)...))
 	f.TargetTails = make(map[offsetmap.TopicPartition]Tail, len(tails))
 	held := kadm.TopicsSet{}
 	for tp, t := range tails {
@@ -350,15 +350,15 @@ type Surroundings struct {
 	// past the end of the log. It is absent if the target was not searched.
 	Delivery offsetmap.Fact[map[offsetmap.TopicPartition]Delivery]
 
-	at           time.Time // when the survey began
-	ages         recordAges
-	spans        []time.Duration // the future times for which record ages are known, ascending
-	growthSince  int64           // the moment from which growth is measured
-	sizes        offsetmap.Fact[map[offsetmap.TopicPartition]int64]
-	sourceUntold map[string]bool // see brokerSettings
-	targetUntold map[string]bool
-	localStarts  map[offsetmap.TopicPartition]kafkaread.Listed // of topics with remote storage
-	noLocalStart *kafkaread.UnmeasuredError
+	at               time.Time // when the survey began
+	ages             recordAges
+	spans            []time.Duration // the future times for which record ages are known, ascending
+	growthSince      int64           // the moment from which growth is measured
+	sizes            offsetmap.Fact[map[offsetmap.TopicPartition]int64]
+	sourceUnreported map[string]bool // see brokerSettings
+	targetUnreported map[string]bool
+	localStarts      map[offsetmap.TopicPartition]kafkaread.Listed // of topics with remote storage
+	noLocalStart     *kafkaread.UnmeasuredError
 
 	sourceDenied, targetDenied deniedOperations
 	targetCapsMinISR           bool
@@ -371,15 +371,15 @@ func (p Probe) Survey(ctx context.Context) Facts {
 	first.Predecessor = nil // it is read once the window is over
 	f := first.Observe(ctx)
 	s := Surroundings{at: f.At}
-	calmAt, lookAgain := p.workersSurvey(ctx, f, &s)
+	stableAt, lookAgain := p.workersSurvey(ctx, f, &s)
 	p.surveyBrokers(ctx, f, &s)
 	due := f.measuredAt.Add(p.window())
-	if calmAt.After(due) { // one wait serves both checks, and a longer wait detects more
-		due = calmAt
+	if stableAt.After(due) { // one wait serves both checks, and a longer wait detects more
+		due = stableAt
 	}
 	s.Movement = p.move(ctx, f, due)
 	lookAgain()
-	s.ConnectorLater = p.lookAtConnectorAgain(ctx, f)
+	s.ConnectorLater = p.rereadConnector(ctx, f)
 	p.lintSurvey(ctx, f, &s)
 	p.sinkSurvey(ctx, &s)
 	p.deliverySurvey(ctx, f, &s)
@@ -407,8 +407,8 @@ func (f Facts) targetOwners() offsetmap.Fact[TransactionOwners] {
 	return f.Surroundings.TargetOwners
 }
 
-// around wraps a check that needs Facts.Surroundings. Without them the check is skipped.
-func around(judge func(*Case, *Surroundings, *Reporter)) func(*Case, *Reporter) {
+// needsSurroundings wraps a check that needs Facts.Surroundings. Without them the check is skipped.
+func needsSurroundings(judge func(*Case, *Surroundings, *Reporter)) func(*Case, *Reporter) {
 	return func(c *Case, r *Reporter) {
 		if c.Facts.Surroundings == nil {
 			r.NotAsked()

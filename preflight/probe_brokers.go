@@ -28,8 +28,8 @@ func (p Probe) surveyBrokers(ctx context.Context, f Facts, s *Surroundings) {
 	s.TargetConfigs = topicSettings(ctx, p.Target, f.Target, targets)
 	s.sourceDenied = deniedForProof(ctx, p.Source, f.Source, sources, s.SourceConfigs)
 	s.targetDenied = deniedForProof(ctx, p.Target, f.Target, targets, s.TargetConfigs)
-	s.SourceBrokers, s.sourceUntold = brokerSettings(ctx, p.Source, f.Source)
-	s.TargetBrokers, s.targetUntold = brokerSettings(ctx, p.Target, f.Target)
+	s.SourceBrokers, s.sourceUnreported = brokerSettings(ctx, p.Source, f.Source)
+	s.TargetBrokers, s.targetUnreported = brokerSettings(ctx, p.Target, f.Target)
 	s.SourceACLs, s.TargetACLs = readACLs(ctx, p.Source, f.Source), readACLs(ctx, p.Target, f.Target)
 	s.Principals = p.Principals
 	if _, ok := f.Target.Get(); ok {
@@ -39,14 +39,14 @@ func (p Probe) surveyBrokers(ctx context.Context, f Facts, s *Surroundings) {
 	from, _ := s.SourceConfigs.Get()
 	to, _ := s.TargetConfigs.Get()
 	config := f.config()
-	wanted := moments{}
+	wanted := timestampQueries{}
 	var remote []string
 	for topic, settings := range from {
-		retentionMoments(f.At, topic, settings, wanted)
-		compactionMoments(f.At, topic, settings, wanted)
-		growthMoments(f.At, topic, settings, wanted)
+		retentionTimestamps(f.At, topic, settings, wanted)
+		compactionTimestamps(f.At, topic, settings, wanted)
+		growthTimestamps(f.At, topic, settings, wanted)
 		if name, err := TargetTopic(config, topic); err == nil {
-			limitMoments(f.At, topic, to[name], wanted)
+			limitTimestamps(f.At, topic, to[name], wanted)
 		}
 		if settings.tiered() {
 			remote = append(remote, topic)
@@ -255,11 +255,11 @@ func (f firstRecords) of(tp offsetmap.TopicPartition) (kafkaread.Listed, error) 
 	return kafkaread.Listed{}, errNoAge
 }
 
-// moments groups the topics by the timestamp to look up, so that each timestamp needs only one
+// timestampQueries groups the topics by the timestamp to look up, so that each timestamp needs only one
 // listing.
-type moments map[int64]map[string]bool
+type timestampQueries map[int64]map[string]bool
 
-func (m moments) add(at int64, topic string) {
+func (m timestampQueries) add(at int64, topic string) {
 	if m[at] == nil {
 		m[at] = map[string]bool{}
 	}
@@ -293,7 +293,7 @@ type ageReader struct {
 var errNoSourceOptions = errors.New("no client options for the source were given")
 
 func (p Probe) openAges(ctx context.Context, f Facts) *ageReader {
-	r := &ageReader{ranges: f.rangesGoingOn()}
+	r := &ageReader{ranges: f.resumedRanges()}
 	switch _, known := f.Source.Get(); {
 	case !known:
 		r.err = f.Source.Err()
@@ -305,8 +305,8 @@ func (p Probe) openAges(ctx context.Context, f Facts) *ageReader {
 	return r
 }
 
-// rangesGoingOn returns the offset ranges of the topics of the migration and of earlier plans.
-func (f Facts) rangesGoingOn() map[offsetmap.TopicPartition]offsetmap.Range {
+// resumedRanges returns the offset ranges of the topics of the migration and of earlier plans.
+func (f Facts) resumedRanges() map[offsetmap.TopicPartition]offsetmap.Range {
 	earlier, _ := f.Earlier.Get()
 	out := make(map[offsetmap.TopicPartition]offsetmap.Range, len(f.Ranges))
 	maps.Copy(out, f.Ranges)
@@ -322,7 +322,7 @@ func (r *ageReader) close() {
 	}
 }
 
-func (r *ageReader) read(ctx context.Context, wanted moments) recordAges {
+func (r *ageReader) read(ctx context.Context, wanted timestampQueries) recordAges {
 	ages := recordAges{}
 	for _, moment := range slices.Sorted(maps.Keys(wanted)) {
 		var partitions []offsetmap.TopicPartition
@@ -386,19 +386,19 @@ func byPartition(listed map[offsetmap.TopicPartition]kafkaread.Listed) map[strin
 	return out
 }
 
-// places returns the known start position of each partition of the topic, sorted: the Flink
+// startPositions returns the known start position of each partition of the topic, sorted: the Flink
 // job's offset, or the connector's for a topic of an earlier plan. It uses the rows, or the
 // positions if a rule blocks. Expired offsets are reported as source/offset-expired.
-func (c *Case) places(topic string) []place {
+func (c *Case) startPositions(topic string) []startPosition {
 	if c.byTopic == nil {
-		c.byTopic = c.allPlaces()
+		c.byTopic = c.allStartPositions()
 	}
 	return c.byTopic[topic]
 }
 
-// goingOn returns the sorted topics that a start resumes: those of the migration and of
+// resumedTopics returns the sorted topics that a start resumes: those of the migration and of
 // earlier plans.
-func (c *Case) goingOn() []string {
+func (c *Case) resumedTopics() []string {
 	all := slices.Clone(c.Facts.Topics)
 	earlier, _ := c.Facts.Earlier.Get()
 	for tp := range earlier {
@@ -407,13 +407,13 @@ func (c *Case) goingOn() []string {
 	return sortedUnique(all)
 }
 
-func (c *Case) allPlaces() map[string][]place {
-	out := map[string][]place{}
-	ranges := c.Facts.rangesGoingOn()
+func (c *Case) allStartPositions() map[string][]startPosition {
+	out := map[string][]startPosition{}
+	ranges := c.Facts.resumedRanges()
 	add := func(tp offsetmap.TopicPartition, next offsetmap.NextOffset) {
 		rg, there := ranges[tp]
 		if there && !next.IsNone() && !rg.End.IsNone() && next.Compare(rg.Start) >= 0 {
-			out[tp.Topic] = append(out[tp.Topic], place{tp, next, rg})
+			out[tp.Topic] = append(out[tp.Topic], startPosition{tp, next, rg})
 		}
 	}
 	for _, row := range c.Rows {
@@ -434,23 +434,23 @@ func (c *Case) allPlaces() map[string][]place {
 		add(tp, next)
 	}
 	for _, places := range out {
-		slices.SortFunc(places, func(a, b place) int { return a.Compare(b.TopicPartition) })
+		slices.SortFunc(places, func(a, b startPosition) int { return a.Compare(b.TopicPartition) })
 	}
 	return out
 }
 
-// place is the Flink job's position in a partition.
-type place struct {
+// startPosition is the Flink job's position in a partition.
+type startPosition struct {
 	offsetmap.TopicPartition
 	next offsetmap.NextOffset // C
 	rng  offsetmap.Range
 }
 
 // unread reports whether the partition has any offsets from C onward.
-func (p place) unread() bool { return p.next.Compare(p.rng.End) < 0 }
+func (p startPosition) unread() bool { return p.next.Compare(p.rng.End) < 0 }
 
-// spell formats a number of milliseconds as a readable duration.
-func spell(ms int64) string {
+// formatMillis formats a number of milliseconds as a readable duration.
+func formatMillis(ms int64) string {
 	const day = 24 * time.Hour
 	switch d := time.Duration(ms) * time.Millisecond; {
 	case ms < 0 || ms > math.MaxInt64/int64(time.Millisecond):
@@ -469,7 +469,7 @@ const growthOver = time.Hour
 // largest replica. If there is no such topic, it sends no request.
 func logSizes(ctx context.Context, admin Admin, configs map[string]Settings, f Facts) offsetmap.Fact[map[offsetmap.TopicPartition]int64] {
 	asked := kadm.TopicsSet{}
-	for tp := range f.rangesGoingOn() {
+	for tp := range f.resumedRanges() {
 		if configs[tp.Topic].bySize() {
 			asked.Add(tp.Topic, tp.Partition)
 		}
@@ -498,8 +498,8 @@ func (s Settings) bySize() bool {
 	return err == nil && rule.bytes >= 0
 }
 
-// growthMoments adds the timestamps that sizeOf looks up.
-func growthMoments(now time.Time, topic string, config Settings, wanted moments) {
+// growthTimestamps adds the timestamps that sizeOf looks up.
+func growthTimestamps(now time.Time, topic string, config Settings, wanted timestampQueries) {
 	if moment, ok := before(now, growthOver.Milliseconds()); ok && config.bySize() {
 		wanted.add(moment, topic)
 	}
@@ -517,7 +517,7 @@ type sizeLeft struct {
 // window. Brokers delete a segment once the remaining log reaches retention.bytes
 // (UnifiedLog.deleteRetentionSizeBreachedSegments), including remote storage
 // (RemoteLogManager.buildRetentionSizeData).
-func (s *Surroundings) sizeOf(at place, limit int64) (sizeLeft, error) {
+func (s *Surroundings) sizeOf(at startPosition, limit int64) (sizeLeft, error) {
 	sizes, ok := s.sizes.Get()
 	if !ok {
 		return sizeLeft{}, fmt.Errorf("the log size is unknown: %w", cmp.Or(s.sizes.Err(), errNoSize))
@@ -526,7 +526,7 @@ func (s *Surroundings) sizeOf(at place, limit int64) (sizeLeft, error) {
 	if !ok {
 		return sizeLeft{}, errNoSize
 	}
-	start, err := s.onDisk(at)
+	start, err := s.localLogStart(at)
 	if err != nil {
 		return sizeLeft{}, err
 	}
@@ -550,7 +550,7 @@ func (s *Surroundings) sizeOf(at place, limit int64) (sizeLeft, error) {
 	case left <= 0:
 		return sizeLeft{ends: true, text: text + ": they may be deleted at any moment"}, nil
 	case bytes <= 0:
-		return sizeLeft{text: text + "; nothing was written in the last " + spell(growthOver.Milliseconds())}, nil
+		return sizeLeft{text: text + "; nothing was written in the last " + formatMillis(growthOver.Milliseconds())}, nil
 	default:
 		text = fmt.Sprintf("%s; at an estimated %.0f offsets per hour, the first of them will be deleted", text, rate*time.Hour.Seconds())
 		seconds := max(1, left/bytes)
@@ -562,7 +562,7 @@ func (s *Surroundings) sizeOf(at place, limit int64) (sizeLeft, error) {
 }
 
 // growth returns the partition's growth rate in offsets per second.
-func (s *Surroundings) growth(at place) (float64, error) {
+func (s *Surroundings) growth(at startPosition) (float64, error) {
 	first, err := s.ages[s.growthSince].of(at.TopicPartition)
 	if err != nil {
 		return 0, err
@@ -583,9 +583,9 @@ var (
 	errAllRemote = errors.New("all records of the partition are in remote storage, and brokers do not report their size")
 )
 
-// soon describes how retention.bytes affects the records from C onward within the span. It
+// describeDeletion describes how retention.bytes affects the records from C onward within the span. It
 // returns "" if the records are kept for longer.
-func (l sizeLeft) soon(span time.Duration) string {
+func (l sizeLeft) describeDeletion(span time.Duration) string {
 	if !l.ends || l.left > span {
 		return ""
 	}
@@ -597,5 +597,5 @@ func (l sizeLeft) within() string {
 	if !l.ends || l.left == 0 {
 		return ""
 	}
-	return " within " + spell(l.left.Milliseconds())
+	return " within " + formatMillis(l.left.Milliseconds())
 }

@@ -57,7 +57,7 @@ func TestMillisecondsAreSpelledAsPeopleSayThem(t *testing.T) {
 		-1: "-1 ms", 0: "0s", 1: "1ms", 3600_000: "1h0m0s", 86_399_999: "23h59m59.999s", 86_400_000: "1 d", 86_400_001: "24h0m0.001s",
 		604_800_000: "7 d", most: (time.Duration(most) * time.Millisecond).String(), most + 1: "9223372036855 ms",
 	} {
-		if got := spell(ms); got != want {
+		if got := formatMillis(ms); got != want {
 			t.Errorf("%d: %q, want %q", ms, got, want)
 		}
 	}
@@ -104,7 +104,7 @@ func TestOnlyAPositionInAMeasuredLogIsAPlace(t *testing.T) {
 			Facts:    Facts{Ranges: map[offsetmap.TopicPartition]offsetmap.Range{tp: {Start: offset(t, c.start), End: offset(t, c.end)}}},
 			Question: Question{Positions: []offsetmap.Position{{TopicPartition: tp, Next: offset(t, c.next)}, {TopicPartition: partition("b", 0), Next: offset(t, 1)}}},
 		}
-		got := kase.allPlaces()
+		got := kase.allStartPositions()
 		if len(got["a"]) == 1 != c.want || len(got["b"]) > 0 {
 			t.Errorf("%s: %v, want %t", name, got, c.want)
 		} else if c.want && got["a"][0].unread() != c.unread {
@@ -119,7 +119,7 @@ func findings(judge func(*Reporter)) (lines []string, saw []string) {
 	for _, f := range r.findings {
 		lines = append(lines, string(f.Severity)+" "+f.Scope+" "+f.Detail)
 	}
-	return lines, r.saw
+	return lines, r.observations
 }
 
 func TestCappedMinISRStillNeedsEveryReplicaInSync(t *testing.T) {
@@ -137,8 +137,8 @@ func TestCappedMinISRStillNeedsEveryReplicaInSync(t *testing.T) {
 func TestReplicasInSyncAreHeldAgainstWhatIsDemanded(t *testing.T) {
 	const saw = "a: min.insync.replicas is 2; the smallest ISR has "
 	for name, c := range map[string]struct {
-		replicas, inSync [][]int32
-		want, saw        string
+		replicas, inSync   [][]int32
+		want, observations string
 	}{
 		"enough":                {[][]int32{{1, 2, 3}, {2, 3}}, [][]int32{{1, 2, 3}, {2, 3}}, "", saw + "2 replicas"},
 		"fewer in sync":         {[][]int32{{1, 2, 3}, {2, 3}, {1, 2}}, [][]int32{{1, 2, 3}, {3}, {1, 2}}, "block a min.insync.replicas is 2, but of 3 partitions, 1 have fewer in-sync replicas: a-1 (the first has ISR [3] and replicas [2 3])", saw + "1 replica"},
@@ -158,8 +158,8 @@ func TestReplicasInSyncAreHeldAgainstWhatIsDemanded(t *testing.T) {
 		if (text == "") != (c.want == "") || !strings.Contains(text, c.want) {
 			t.Errorf("%s: %q, want %q", name, text, c.want)
 		}
-		if s := strings.Join(seen, "\n"); !strings.HasSuffix(s, strings.TrimPrefix(c.saw, "a: ")) || (s == "") != (c.saw == "") {
-			t.Errorf("%s: saw %q, want %q", name, s, c.saw)
+		if s := strings.Join(seen, "\n"); !strings.HasSuffix(s, strings.TrimPrefix(c.observations, "a: ")) || (s == "") != (c.observations == "") {
+			t.Errorf("%s: saw %q, want %q", name, s, c.observations)
 		}
 	}
 }
@@ -204,19 +204,19 @@ func TestReplicasAreThoseOfTheirPartition(t *testing.T) {
 // scopes.
 func TestResultsAreSettledByTheirFindings(t *testing.T) {
 	found := offsetmap.Finding{Check: "a/b", Severity: offsetmap.Warn}
-	unmade := offsetmap.Finding{Check: "a/b", Severity: offsetmap.Block, Unmade: true}
+	couldNotRun := offsetmap.Finding{Check: "a/b", Severity: offsetmap.Block, Unmade: true}
 	for name, c := range map[string]struct {
 		findings []offsetmap.Finding
 		want     Result
 	}{
 		"nothing":          {nil, Result{Check: "a/b", State: Passed}},
 		"found":            {[]offsetmap.Finding{found}, Result{Check: "a/b", State: Found, Severity: offsetmap.Warn, Findings: 1}},
-		"not made":         {[]offsetmap.Finding{unmade}, Result{Check: "a/b", State: NotMade, Severity: offsetmap.Block, Findings: 1}},
-		"not made, found":  {[]offsetmap.Finding{unmade, found}, Result{Check: "a/b", State: NotMade, Severity: offsetmap.Block, Findings: 2}},
-		"found, not made":  {[]offsetmap.Finding{found, unmade}, Result{Check: "a/b", State: NotMade, Severity: offsetmap.Warn, Findings: 2}},
+		"not made":         {[]offsetmap.Finding{couldNotRun}, Result{Check: "a/b", State: NotMade, Severity: offsetmap.Block, Findings: 1}},
+		"not made, found":  {[]offsetmap.Finding{couldNotRun, found}, Result{Check: "a/b", State: NotMade, Severity: offsetmap.Block, Findings: 2}},
+		"found, not made":  {[]offsetmap.Finding{found, couldNotRun}, Result{Check: "a/b", State: NotMade, Severity: offsetmap.Warn, Findings: 2}},
 		"found, and again": {[]offsetmap.Finding{found, found}, Result{Check: "a/b", State: Found, Severity: offsetmap.Warn, Findings: 2}},
 	} {
-		got := settle([]Result{{Check: "a/b", State: Passed}}, c.findings)
+		got := countAndSort([]Result{{Check: "a/b", State: Passed}}, c.findings)
 		if d := cmp.Diff([]Result{c.want}, got); d != "" {
 			t.Errorf("%s (-want +got):\n%s", name, d)
 		}
@@ -245,7 +245,7 @@ func TestOfManyWritersSomeAreNamed(t *testing.T) {
 				writers = append(writers, Writer{TopicPartition: partition("a", p), ProducerID: int64(i + 1)})
 			}
 		}
-		if got := (Movement{Writers: offsetmap.Known(writers)}).who("a"); !strings.HasSuffix(got, want) {
+		if got := (Movement{Writers: offsetmap.Known(writers)}).describeProducers("a"); !strings.HasSuffix(got, want) {
 			t.Errorf("%d writers: %q, want %q", n, got, want)
 		}
 	}

@@ -104,7 +104,7 @@ func TestCopiesThatTheTargetWouldDeleteAtOnceBlock(t *testing.T) {
 	l.alter(l.probe.Target, "payments", "retention.ms", "86400000")
 	r := l.judge()
 	l.want(r, "block target/retention payments-0", "warn target/retention payments")
-	l.says(r.Findings[0], "from the cutover offset 0 to 1", "1 d", "their copies would be deleted immediately")
+	l.wantDetail(r.Findings[0], "from the cutover offset 0 to 1", "1 d", "their copies would be deleted immediately")
 
 	l.alter(l.probe.Target, "payments", "message.timestamp.type", "LogAppendTime") // copies get new timestamps there
 	l.want(l.judge(), "warn target/retention payments", "warn target/timestamp-type payments")
@@ -145,7 +145,7 @@ func TestTimestampLimitsOfTheTarget(t *testing.T) {
 				l.write(l.from, "payments", 0, 1, time.Now())
 				l.question.Positions[2] = at("payments", 0, 1)
 			}
-			l.probe.Target = telling{Client: l.probe.Target.(*kadm.Client), settings: c.told}
+			l.probe.Target = tieredAdmin{Client: l.probe.Target.(*kadm.Client), settings: c.told}
 			r := l.judge()
 			text := strings.Join(result(t, r, "target/timestamp-limits").Saw, "\n")
 			if c.want != "" {
@@ -173,7 +173,7 @@ func TestTheProducerMustTakeWhatTheSourceTook(t *testing.T) {
 	}
 	r := l.judge()
 	l.want(r, "warn target/max-message-bytes "+key)
-	l.says(r.Findings[0], "is not set", "5242880", "1048576")
+	l.wantDetail(r.Findings[0], "is not set", "5242880", "1048576")
 	l.set(key, "2097152")
 	l.want(l.judge(), "block target/max-message-bytes "+key)
 	l.set(key, "5242880")
@@ -222,7 +222,7 @@ func TestSettingsThatCannotBeReadLeaveTheirChecksUnmade(t *testing.T) {
 	l := newLab(t, setup{})
 	failSettings(l.source, kerr.UnknownServerError, "")
 	ofBoth := []string{"target/max-message-bytes", "target/cleanup-policy", "target/compression", "target/retention", "target/timestamp-type", "target/timestamp-limits", "target/min-insync-replicas"}
-	unmade := func(r preflight.Report) (ids []string) {
+	couldNotRun := func(r preflight.Report) (ids []string) {
 		for _, f := range r.Findings {
 			if f.Unmade && f.Severity == offsetmap.Block {
 				ids = append(ids, f.Check)
@@ -234,7 +234,7 @@ func TestSettingsThatCannotBeReadLeaveTheirChecksUnmade(t *testing.T) {
 	want := append([]string{"source/compacted", "source/retention", "source/tiered"}, ofBoth...)
 	slices.Sort(want)
 	r := l.judge()
-	if got := unmade(r); !slices.Equal(got, want) {
+	if got := couldNotRun(r); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	for _, f := range r.Findings {
@@ -262,7 +262,7 @@ func (l *lab) wantDeniedConfigs(side, topic string) {
 	if len(blocking) != 1 || blocking[0].Check != side+"/unknown" || blocking[0].Scope != topic {
 		l.t.Fatalf("got %v, want %s/unknown for %s", blocking, side, topic)
 	}
-	l.says(blocking[0], "--add --allow-principal <PRINCIPAL> --operation DescribeConfigs --topic "+topic)
+	l.wantDetail(blocking[0], "--add --allow-principal <PRINCIPAL> --operation DescribeConfigs --topic "+topic)
 	question.Acceptances = []offsetmap.Acceptance{{Check: blocking[0].Check, Scope: topic, By: "ann", Reason: "asked the owners"}}
 	if after := found(preflight.Judge(facts, question), side+"/unknown"); len(after) != 1 || after[0].Severity != offsetmap.Block {
 		l.t.Errorf("the waiver leaves %v", after)
@@ -301,7 +301,7 @@ func TestAgesThatTheBrokersDoNotTellLeaveTheCountdownUnmade(t *testing.T) {
 func TestWithoutItsClusterNothingAroundItIsAsked(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
-	cut(l.target, kmsg.Metadata)
+	dropConnections(l.target, kmsg.Metadata)
 	r := l.judge()
 	l.want(r, "block target/unknown")
 	for _, id := range []string{"target/retention", "target/partition-leaderless", "target/other-writers", "source/still-written"} {
@@ -317,7 +317,7 @@ func TestTwoLooksAtTheEndsOfLogs(t *testing.T) {
 	l.probe.Window = 0
 	once := l.judge()
 	l.want(once, "warn target/other-writers")
-	l.says(found(once, "target/other-writers")[0], "not proven", "were sampled only once")
+	l.wantDetail(found(once, "target/other-writers")[0], "not proven", "were sampled only once")
 	for _, id := range []string{"source/still-written", "source/partitions-moved"} {
 		if got := result(t, once, id); got.State != preflight.NotAsked {
 			t.Errorf("one look shows movement: %+v", got)
@@ -331,8 +331,8 @@ func TestTwoLooksAtTheEndsOfLogs(t *testing.T) {
 	})
 	r := l.judge()
 	l.want(r, "info source/still-written orders", "block target/other-writers payments")
-	l.says(found(r, "source/still-written")[0], "advanced by 120 in 1m0s, 2.0 per second: orders-0, orders-1")
-	l.says(found(r, "target/other-writers")[0], "advanced by 2 in 1m0s", "payments-0", "list the producer ids ", "(epoch 0)")
+	l.wantDetail(found(r, "source/still-written")[0], "advanced by 120 in 1m0s, 2.0 per second: orders-0, orders-1")
+	l.wantDetail(found(r, "target/other-writers")[0], "advanced by 2 in 1m0s", "payments-0", "list the producer ids ", "(epoch 0)")
 	if saw := result(t, r, "target/other-writers").Saw; len(saw) != 1 || !strings.Contains(saw[0], "1m0s apart: 1 partition changed") {
 		t.Errorf("saw %q", saw)
 	}
@@ -353,7 +353,7 @@ func TestAWriterWithoutIdempotenceIsSeenByTheEndAlone(t *testing.T) {
 	l := newLab(t, setup{})
 	plain := l.connect(l.target, kgo.DisableIdempotentWrite())
 	l.watch(time.Minute, func() { l.write(plain, "orders", 0, 1, time.Now()) })
-	l.says(l.one("target/other-writers"), "no producer is listed")
+	l.wantDetail(l.one("target/other-writers"), "no producer is listed")
 }
 
 // The wait for the group is long enough for all other samples too.
@@ -361,7 +361,7 @@ func TestOneWaitServesTheGroupAndTheEnds(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.commit("orders", 0, 5)
-	l.lookTwice(time.Minute, func() { l.write(l.to, "orders", 0, 1, time.Now()) })
+	l.sampleTwice(time.Minute, func() { l.write(l.to, "orders", 0, 1, time.Now()) })
 	l.probe.Calm, l.probe.Window = 0, 0 // only the group's window remains
 	l.probe.Sleep = func(_ context.Context, d time.Duration) error {
 		t.Errorf("the survey waits for another %s", d)
@@ -398,7 +398,7 @@ func TestPartitionsThatAreAddedMeanwhileAreNamed(t *testing.T) {
 	l := newLab(t, setup{})
 	brokerSurveyBreakages()["source/partitions-moved"](l)
 	f := l.one("source/partitions-moved")
-	l.says(f, "2 partitions were added within 1m0s: orders-2, orders-3")
+	l.wantDetail(f, "2 partitions were added within 1m0s: orders-2, orders-3")
 	if f.Scope != "orders" || f.Severity != offsetmap.Block {
 		t.Error(f)
 	}
@@ -466,8 +466,8 @@ func (l *lab) watch(window time.Duration, between ...func()) {
 	began := time.Now() // the samples are one window apart, however slow the machine is
 	l.probe.Now, l.probe.Window = func() time.Time { return began.Add(clock.ahead) }, window
 	l.probe.Sleep = func(ctx context.Context, d time.Duration) error {
-		for _, act := range between {
-			act()
+		for _, action := range between {
+			action()
 		}
 		return clock.Sleep(ctx, d)
 	}
@@ -480,16 +480,16 @@ func (l *lab) write(to *kgo.Client, topic string, partition int32, n int, at tim
 	}
 }
 
-// telling is an admin client for brokers that report more topic settings than kfake does, and
+// tieredAdmin is an admin client for brokers that report more topic settings than kfake does, and
 // that have moved records to remote storage.
-type telling struct {
+type tieredAdmin struct {
 	*kadm.Client
 	settings map[string]string
 	local    int64 // where the logs on the leaders' disks begin, above 0
 	noLocal  error // why no broker reports the local log start
 }
 
-func (a telling) DescribeTopicConfigs(ctx context.Context, topics ...string) (kadm.ResourceConfigs, error) {
+func (a tieredAdmin) DescribeTopicConfigs(ctx context.Context, topics ...string) (kadm.ResourceConfigs, error) {
 	described, err := a.Client.DescribeTopicConfigs(ctx, topics...)
 	for i := range described {
 		for key, value := range a.settings {
@@ -499,7 +499,7 @@ func (a telling) DescribeTopicConfigs(ctx context.Context, topics ...string) (ka
 	return described, err
 }
 
-func (a telling) ListLocalLogStartOffsets(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
+func (a tieredAdmin) ListLocalLogStartOffsets(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
 	listed, err := a.Client.ListLocalLogStartOffsets(ctx, topics...)
 	if a.noLocal != nil {
 		return nil, a.noLocal
@@ -535,7 +535,7 @@ func brokerSurveyBreakages() map[string]breakage {
 		"source/retention": altered(sourceOf, "orders", "retention.ms", "1800000", "-1"),
 		"source/tiered": func(l *lab) func() {
 			right := l.probe.Source
-			l.probe.Source = telling{Client: right.(*kadm.Client), settings: map[string]string{"remote.storage.enable": "true"}, local: 8}
+			l.probe.Source = tieredAdmin{Client: right.(*kadm.Client), settings: map[string]string{"remote.storage.enable": "true"}, local: 8}
 			return func() { l.probe.Source = right }
 		},
 		"target/retention":         altered(targetOf, "orders", "retention.ms", "86400000", "604800000"),
@@ -546,7 +546,7 @@ func brokerSurveyBreakages() map[string]breakage {
 		"target/timestamp-limits": func(l *lab) func() {
 			l.write(l.from, "orders", 0, 1, time.Now().Add(2*time.Hour))
 			right := l.probe.Target
-			l.probe.Target = telling{Client: right.(*kadm.Client), settings: map[string]string{"message.timestamp.after.max.ms": "3600000"}}
+			l.probe.Target = tieredAdmin{Client: right.(*kadm.Client), settings: map[string]string{"message.timestamp.after.max.ms": "3600000"}}
 			return func() { l.probe.Target = right }
 		},
 		"source/partitions-moved": func(l *lab) func() {
@@ -569,12 +569,12 @@ func TestSettingsOfAllBrokersAreReadOrNone(t *testing.T) {
 	if err != nil || len(all) != 2 {
 		t.Errorf("of 2 brokers: %v, %v", all, err)
 	}
-	mend := cut(l.source, kmsg.Metadata)
+	fix := dropConnections(l.source, kmsg.Metadata)
 	all, err = preflight.ReadBrokerSettings(t.Context(), l.probe.Source)
 	if all != nil || err == nil || !strings.Contains(err.Error(), "the brokers could not be listed") {
 		t.Errorf("of a cluster that does not answer: %v, %v", all, err)
 	}
-	mend()
+	fix()
 }
 
 func TestTheSmallestSettingIsOfAllBrokers(t *testing.T) {

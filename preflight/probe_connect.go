@@ -34,10 +34,10 @@ type OtherConnector struct {
 	Writes, Reads offsetmap.Fact[string]
 }
 
-// mostOthers limits the number of connectors whose active topics are requested, one by one.
-const mostOthers = 500
+// maxOtherConnectors limits the number of connectors whose active topics are requested, one by one.
+const maxOtherConnectors = 500
 
-var errTooManyConnectors = fmt.Errorf("there are more than %d connectors, so their active topics were not requested", mostOthers)
+var errTooManyConnectors = fmt.Errorf("there are more than %d connectors, so their active topics were not requested", maxOtherConnectors)
 
 // workersSurvey reads the workers. It returns a function that reads them again after the
 // survey's other waits, and the time when that is due. The time is zero if no second reading
@@ -60,9 +60,9 @@ func (p Probe) workersSurvey(ctx context.Context, f Facts, s *Surroundings) (due
 		return due, again
 	}
 	s.InternalTopics = p.internalTopics(ctx, admin)
-	looks, calmAt, later, err := p.lookAtGroup(ctx, admin, addressesOf(report))
-	if s.ConnectGroup = fact(looks, err); err == nil && p.Calm > 0 {
-		due, again = calmAt, func() { s.ConnectGroup = fact(later()) }
+	samples, stableAt, later, err := p.readWorkerGroup(ctx, admin, addressesOf(report))
+	if s.ConnectGroup = fact(samples, err); err == nil && p.Calm > 0 {
+		due, again = stableAt, func() { s.ConnectGroup = fact(later()) }
 	}
 	return due, again
 }
@@ -116,7 +116,7 @@ func (p Probe) otherConnectors(ctx context.Context, f Facts, report connectrest.
 			Active: offsetmap.Absent[[]string](), Writes: offsetmap.Absent[string](), Reads: offsetmap.Absent[string](),
 		}
 		if o.Type != "sink" {
-			if len(others) < mostOthers {
+			if len(others) < maxOtherConnectors {
 				active, err := p.Connect.ActiveTopics(ctx, name)
 				o.Active = connectorFact(active, err)
 				if errors.Is(err, connectrest.ErrUnsupported) { // topic.tracking.enable=false
@@ -125,7 +125,7 @@ func (p Probe) otherConnectors(ctx context.Context, f Facts, report connectrest.
 			} else {
 				o.Active = offsetmap.NotKnown[[]string](errTooManyConnectors)
 			}
-			o.Writes = p.writes(ctx, f, o.Config)
+			o.Writes = p.producerClusterOf(ctx, f, o.Config)
 			if id, known := o.Writes.Get(); o.mirrors() && (!known || id != target.ClusterID) {
 				o.Reads = p.resolve(ctx, p.ResolveSource, o.Config)
 			}
@@ -135,9 +135,9 @@ func (p Probe) otherConnectors(ctx context.Context, f Facts, report connectrest.
 	return offsetmap.Known(others)
 }
 
-// writes finds the cluster of a connector's producer: the worker's own, unless its
+// producerClusterOf finds the cluster of a connector's producer: the worker's own, unless its
 // config says otherwise.
-func (p Probe) writes(ctx context.Context, f Facts, config connectrest.Config) offsetmap.Fact[string] {
+func (p Probe) producerClusterOf(ctx context.Context, f Facts, config connectrest.Config) offsetmap.Fact[string] {
 	if config[mm2config.KeyProducerBootstrap] != "" {
 		return p.resolve(ctx, p.ResolveProducer, config)
 	}
@@ -206,9 +206,9 @@ var errGroupUnseen = errors.New("the workers' group cannot be seen")
 
 var errNoConnectGroup = fmt.Errorf("%w: no visible Connect group has a member at one of the worker's addresses; the worker is standalone, or DESCRIBE on the group is not allowed", errGroupUnseen)
 
-// lookAtGroup reads the worker's group. The returned function waits until Calm has passed and
+// readWorkerGroup reads the worker's group. The returned function waits until Calm has passed and
 // takes the second reading.
-func (p Probe) lookAtGroup(ctx context.Context, admin Admin, addresses map[string]bool) (looks ConnectLooks, due time.Time, again func() (ConnectLooks, error), err error) {
+func (p Probe) readWorkerGroup(ctx context.Context, admin Admin, addresses map[string]bool) (samples ConnectLooks, due time.Time, again func() (ConnectLooks, error), err error) {
 	first, err := findGroup(ctx, admin, addresses)
 	// Every connector that is created or started causes a brief rebalance.
 	for waited := time.Duration(0); err == nil && first.rebalancing() && p.Calm == 0 && waited < givenWithin; waited += givenPause {
@@ -547,6 +547,6 @@ func (t ConnectTopics) Look(ctx context.Context, admin Admin) (ConnectTopicsLook
 
 const (
 	onlyCompact = "compact"
-	// soundReplicas is the default of *.storage.replication.factor.
-	soundReplicas = 3
+	// defaultStorageReplicas is the default of *.storage.replication.factor.
+	defaultStorageReplicas = 3
 )

@@ -211,15 +211,15 @@ func TestTheInternalTopicsCanBeCheckedWithoutWorkers(t *testing.T) {
 	l.alter(l.probe.Target, "connect-status", "cleanup.policy", "delete")
 	names := l.probe.ConnectTopics
 	names.Offset = "offsets"
-	look, err := names.Look(t.Context(), l.probe.Target)
+	sample, err := names.Look(t.Context(), l.probe.Target)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(look.Findings) != 1 || look.Findings[0].Scope != "connect-status" || look.Findings[0].Severity != offsetmap.Block {
-		t.Errorf("findings %v", look.Findings)
+	if len(sample.Findings) != 1 || sample.Findings[0].Scope != "connect-status" || sample.Findings[0].Severity != offsetmap.Block {
+		t.Errorf("findings %v", sample.Findings)
 	}
-	if m := look.Missing(); len(m) != 1 || m[0].Name != "offsets" || m[0].Key != "offset.storage.topic" || len(look.Topics) != 3 {
-		t.Errorf("missing %v of %v", m, look.Topics)
+	if m := sample.Missing(); len(m) != 1 || m[0].Name != "offsets" || m[0].Key != "offset.storage.topic" || len(sample.Topics) != 3 {
+		t.Errorf("missing %v of %v", m, sample.Topics)
 	}
 	names.Offset = names.Config
 	if _, err := names.Look(t.Context(), l.probe.Target); err == nil {

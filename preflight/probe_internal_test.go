@@ -21,10 +21,10 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// guarded simulates brokers that hide some settings and groups.
-type guarded struct{ Admin }
+// restrictedAdmin simulates brokers that hide some settings and groups.
+type restrictedAdmin struct{ Admin }
 
-func (guarded) DescribeBrokerConfigs(context.Context, ...int32) (kadm.ResourceConfigs, error) {
+func (restrictedAdmin) DescribeBrokerConfigs(context.Context, ...int32) (kadm.ResourceConfigs, error) {
 	return kadm.ResourceConfigs{{Name: "1", Configs: []kadm.Config{
 		{Key: "secret", Sensitive: true, Source: kmsg.ConfigSourceStaticBrokerConfig},
 		{Key: "unset", Sensitive: true, Source: kmsg.ConfigSourceDefaultConfig},
@@ -32,7 +32,7 @@ func (guarded) DescribeBrokerConfigs(context.Context, ...int32) (kadm.ResourceCo
 	}}}, nil
 }
 
-func (guarded) DescribeGroups(_ context.Context, ids ...string) (kadm.DescribedGroups, error) {
+func (restrictedAdmin) DescribeGroups(_ context.Context, ids ...string) (kadm.DescribedGroups, error) {
 	if slices.Contains(ids, "theirs") {
 		return nil, kerr.GroupAuthorizationFailed
 	}
@@ -40,14 +40,14 @@ func (guarded) DescribeGroups(_ context.Context, ids ...string) (kadm.DescribedG
 }
 
 func TestASettingIsUntoldWhereItIsSetAndSecret(t *testing.T) {
-	_, untold, err := describeBrokers(t.Context(), guarded{}, []int32{1})
+	_, untold, err := describeBrokers(t.Context(), restrictedAdmin{}, []int32{1})
 	if err != nil || !maps.Equal(untold, map[string]bool{"secret": true}) {
 		t.Errorf("%v, %v", untold, err)
 	}
 }
 
 func TestAGroupThatIsDeniedHidesNoOther(t *testing.T) {
-	all, denied, err := describeAllowed(t.Context(), guarded{}, []string{"theirs", "ours"})
+	all, denied, err := describeAllowed(t.Context(), restrictedAdmin{}, []string{"theirs", "ours"})
 	if err != nil || denied == nil || all["ours"].ID != "ours" {
 		t.Errorf("%v, denied %v, %v", all, denied, err)
 	}
@@ -110,9 +110,9 @@ func TestWithoutEarlierTopicsNoneIsMeasured(t *testing.T) {
 
 // Each timestamp costs a request to every broker.
 func TestNoMomentIsAskedAboutThatNoSettingNeeds(t *testing.T) {
-	wanted, config := moments{}, Settings{keyCleanup: "delete", keyRetention: "1000", keyRetentionBytes: "-1", keyDeleteRetention: "1000"}
-	growthMoments(time.Now(), "a", config, wanted)
-	compactionMoments(time.Now(), "a", config, wanted)
+	wanted, config := timestampQueries{}, Settings{keyCleanup: "delete", keyRetention: "1000", keyRetentionBytes: "-1", keyDeleteRetention: "1000"}
+	growthTimestamps(time.Now(), "a", config, wanted)
+	compactionTimestamps(time.Now(), "a", config, wanted)
 	if len(wanted) != 0 {
 		t.Errorf("asked about %v", wanted)
 	}
@@ -120,9 +120,9 @@ func TestNoMomentIsAskedAboutThatNoSettingNeeds(t *testing.T) {
 
 func TestAGroupIsNeededWhereTheConsumerHasOne(t *testing.T) {
 	for group, want := range map[string]bool{"": false, "${env:G}": false, "g": true} {
-		rights := (&Case{}).sourceRights(mm2config.Settings{Config: connectrest.Config{"consumer.group.id": group}}, Cluster{})
-		if got := slices.ContainsFunc(rights, func(r right) bool { return r.by.what == sourceConsumer.what }); got != want {
-			t.Errorf("%q: %v", group, rights)
+		permissions := (&Case{}).sourcePermissions(mm2config.Settings{Config: connectrest.Config{"consumer.group.id": group}}, Cluster{})
+		if got := slices.ContainsFunc(permissions, func(r permission) bool { return r.by.what == sourceConsumer.what }); got != want {
+			t.Errorf("%q: %v", group, permissions)
 		}
 	}
 }
@@ -184,11 +184,11 @@ func TestWorkersAdvertiseAddressesOfTheirOwn(t *testing.T) {
 		"one of three on loopback": {[]string{"http://localhost:8083/", "http://w2:8083/", "http://w3:8083/"}, []string{"block localhost:8083"}},
 	} {
 		s := &Surroundings{Workers: offsetmap.Known(connectrest.ProbeReport{})}
-		looks := ConnectLooks{First: ConnectGroup{ID: "connect", State: groupStable}}
+		samples := ConnectLooks{First: ConnectGroup{ID: "connect", State: groupStable}}
 		for i, u := range c.urls {
-			looks.First.Members = append(looks.First.Members, ConnectMember{ID: string(rune('a' + i)), URL: u})
+			samples.First.Members = append(samples.First.Members, ConnectMember{ID: string(rune('a' + i)), URL: u})
 		}
-		s.ConnectGroup = offsetmap.Known(looks)
+		s.ConnectGroup = offsetmap.Known(samples)
 		got, _ := findings(func(r *Reporter) { advertised(nil, s, r) })
 		agree(t, name, got, c.want)
 	}
@@ -241,11 +241,11 @@ func TestWhatWouldBeCreatedNeedsTheNames(t *testing.T) {
 	kase := pairCase(nil, nil, nil)
 	delete(must(kase.Facts.Target).Topics, "a")
 	s := mm2config.Settings{Config: connectrest.Config{"topics": "a,b"}}
-	if got := kase.created(s); len(got) != 1 || got[0] != "the topic a" {
+	if got := kase.topicsToCreate(s); len(got) != 1 || got[0] != "the topic a" {
 		t.Errorf("created: %q", got)
 	}
 	kase.policy = offsetmap.NotKnown[mm2config.Policy](errNoAge)
-	if got := kase.created(s); len(got) != 0 {
+	if got := kase.topicsToCreate(s); len(got) != 0 {
 		t.Errorf("created without names: %q", got)
 	}
 }
@@ -270,13 +270,13 @@ func TestLeadersAreLookedForInTopicsThatWereTold(t *testing.T) {
 	}
 }
 
-// crowded simulates a worker with a number of connectors, all of them unassigned.
-type crowded struct {
+// manyConnectors simulates a worker with a number of connectors, all of them unassigned.
+type manyConnectors struct {
 	Connect
 	connectors int
 }
 
-func (c crowded) Probe(context.Context) (connectrest.ProbeReport, error) {
+func (c manyConnectors) Probe(context.Context) (connectrest.ProbeReport, error) {
 	all := map[string]connectrest.ListedConnector{}
 	for i := range c.connectors {
 		all[strconv.Itoa(i)] = connectrest.ListedConnector{Status: connectrest.Status{Connector: connectrest.ConnectorStatus{State: connectrest.StateUnassigned}}}
@@ -284,11 +284,11 @@ func (c crowded) Probe(context.Context) (connectrest.ProbeReport, error) {
 	return connectrest.ProbeReport{Workers: []connectrest.WorkerView{{Connectors: all}}}, nil
 }
 
-func (crowded) ActiveTopics(context.Context, string) ([]string, error) { return nil, nil }
+func (manyConnectors) ActiveTopics(context.Context, string) ([]string, error) { return nil, nil }
 
 func TestASurveyOfWorkersKeepsItsBounds(t *testing.T) {
 	var waited time.Duration
-	p := Probe{Connect: crowded{connectors: mostOthers + 1}, Sleep: func(_ context.Context, d time.Duration) error {
+	p := Probe{Connect: manyConnectors{connectors: maxOtherConnectors + 1}, Sleep: func(_ context.Context, d time.Duration) error {
 		waited += d
 		return nil
 	}}
@@ -297,7 +297,7 @@ func TestASurveyOfWorkersKeepsItsBounds(t *testing.T) {
 		t.Errorf("waited %s", waited)
 	}
 	others := must(p.otherConnectors(t.Context(), Facts{}, report, err))
-	if last, beyond := others[mostOthers-1].Active.Err(), others[mostOthers].Active.Err(); last != nil || !errors.Is(beyond, errTooManyConnectors) {
+	if last, beyond := others[maxOtherConnectors-1].Active.Err(), others[maxOtherConnectors].Active.Err(); last != nil || !errors.Is(beyond, errTooManyConnectors) {
 		t.Errorf("the last that is asked: %v; the next: %v", last, beyond)
 	}
 }

@@ -69,16 +69,16 @@ func realBreakages(t *testing.T, stage *jvm.Lab, orders string) map[string]realB
 			}
 		}, says: []string{"the partition has no leader: its replicas are [2], of which [2] are offline"}},
 		"connector/checkpoint": {of: func(l *lab) func() {
-			return l.beside(stage, "MirrorCheckpointConnector", connectrest.Config{"groups": "nobody", "checkpoints.topic.replication.factor": "1", "offset-syncs.topic.replication.factor": "1"})
+			return l.runOtherConnector(stage, "MirrorCheckpointConnector", connectrest.Config{"groups": "nobody", "checkpoints.topic.replication.factor": "1", "offset-syncs.topic.replication.factor": "1"})
 		}, says: []string{"it is a MirrorCheckpointConnector", "RUNNING"}},
 		"connector/heartbeat": {of: func(l *lab) func() {
-			return l.beside(stage, "MirrorHeartbeatConnector", connectrest.Config{"heartbeats.topic.replication.factor": "1"})
+			return l.runOtherConnector(stage, "MirrorHeartbeatConnector", connectrest.Config{"heartbeats.topic.replication.factor": "1"})
 		}, says: []string{"it is a MirrorHeartbeatConnector", "RUNNING"}},
 		"connector/class": {of: func(l *lab) func() {
-			return l.instead(stage, "connector.class", "org.apache.kafka.connect.mirror.MirrorHeartbeatConnector")
+			return l.replaceConnector(stage, "connector.class", "org.apache.kafka.connect.mirror.MirrorHeartbeatConnector")
 		}, says: []string{"MirrorHeartbeatConnector"}},
 		"config/transforms": {of: func(l *lab) func() {
-			return l.instead(stage, "transforms", "drop", "transforms.drop.type", "org.apache.kafka.connect.transforms.Filter")
+			return l.replaceConnector(stage, "transforms", "drop", "transforms.drop.type", "org.apache.kafka.connect.transforms.Filter")
 		}, says: []string{"drop"}},
 		// The source accepts what the target would reject: 4.x brokers allow one hour by default.
 		"target/timestamp-limits": {of: func(l *lab) func() {
@@ -135,7 +135,7 @@ func (l *lab) whatRealBrokersShow(t *testing.T, stage *jvm.Lab) {
 		for _, id := range slices.Backward(slices.Sorted(maps.Keys(all))) {
 			broken := all[id]
 			t.Run(strings.ReplaceAll(id, "/", "-"), func(t *testing.T) {
-				mend := broken.of(l)
+				fix := broken.of(l)
 				fired := found(l.whole(), id)
 				if len(fired) != 1+broken.more {
 					t.Fatalf("%d findings: %v", len(fired), l.whole().Findings)
@@ -145,7 +145,7 @@ func (l *lab) whatRealBrokersShow(t *testing.T, stage *jvm.Lab) {
 						t.Errorf("%s does not say %q", fired[0], part)
 					}
 				}
-				mend()
+				fix()
 				if still := found(l.whole(), id); len(still) > 0 {
 					t.Errorf("mended, and still %v", still)
 				}
@@ -155,9 +155,9 @@ func (l *lab) whatRealBrokersShow(t *testing.T, stage *jvm.Lab) {
 	})
 }
 
-// beside runs a connector of MirrorMaker 2 on the same worker until the function that it
+// runOtherConnector runs a connector of MirrorMaker 2 on the same worker until the function that it
 // returns is called.
-func (l *lab) beside(stage *jvm.Lab, class string, more connectrest.Config) func() {
+func (l *lab) runOtherConnector(stage *jvm.Lab, class string, more connectrest.Config) func() {
 	l.t.Helper()
 	client, name, ctx := l.probe.Connect.(*connectrest.Client), stage.ConnectorName(l.t, "beside"), l.t.Context()
 	config := connectrest.Config{
@@ -175,9 +175,9 @@ func (l *lab) beside(stage *jvm.Lab, class string, more connectrest.Config) func
 	return func() { l.drop(client, name) }
 }
 
-// instead replaces the lab's connector with a STOPPED connector that has changed keys, until
+// replaceConnector replaces the lab's connector with a STOPPED connector that has changed keys, until
 // the returned function is called.
-func (l *lab) instead(stage *jvm.Lab, pairs ...string) func() {
+func (l *lab) replaceConnector(stage *jvm.Lab, pairs ...string) func() {
 	l.t.Helper()
 	client, name, ctx := l.probe.Connect.(*connectrest.Client), stage.ConnectorName(l.t, "instead"), l.t.Context()
 	right, err := client.Connector(ctx, l.probe.Connector)
@@ -258,7 +258,7 @@ func realWorkerBreakages(t *testing.T, stage *jvm.Lab) map[string]realBreakage {
 // and reads it without validation (KafkaConfigBackingStore).
 func (l *lab) inherit(stage *jvm.Lab, pairs ...string) func() {
 	l.t.Helper()
-	mend := l.instead(stage)
+	fix := l.replaceConnector(stage)
 	client, ctx := l.probe.Connect.(*connectrest.Client), l.t.Context()
 	held, err := client.Connector(ctx, l.probe.Connector)
 	l.must(err)
@@ -270,7 +270,7 @@ func (l *lab) inherit(stage *jvm.Lab, pairs ...string) func() {
 		now, err := client.Connector(ctx, held.Name)
 		return err == nil && maps.Equal(now.Config, config)
 	}, "the worker has read its config topic")
-	return mend
+	return fix
 }
 
 // whatAWorkerWithoutBrokersSays kills the target cluster of the integration environment.
@@ -290,7 +290,7 @@ func (l *lab) whatAWorkerWithoutBrokersSays(t *testing.T, stage *jvm.Lab) {
 			fired = found(preflight.Judge(facts, l.question), id)
 			return len(fired) > 0
 		}, "the worker misses its brokers")
-		l.says(fired[0], "the worker reports that it is unhealthy")
+		l.wantDetail(fired[0], "the worker reports that it is unhealthy")
 	})
 }
 

@@ -96,14 +96,14 @@ func TestOnRealBrokersAndARealWorker(t *testing.T) { //nolint:tparallel // its p
 	l.probe.Group = stage.TopicName(t, "copy")
 	// A cluster without any group has no coordinator yet: that is unknown, not absent.
 	l.eventually(func() bool { return len(found(l.judge(), "source/group-unknown")) == 0 }, "the group's coordinator is there")
-	l.says(l.one("source/group-absent"), "no such consumer group")
+	l.wantDetail(l.one("source/group-absent"), "no such consumer group")
 	commit := func(partition int32, c int64) {
 		var offsets kadm.Offsets
 		offsets.AddOffset(orders, partition, c, -1)
 		l.must(source.CommitAllOffsets(t.Context(), l.probe.Group, offsets))
 	}
 	commit(0, 3)
-	l.says(l.one("source/group-compared"), "1 behind by at most 2, 2 missing")
+	l.wantDetail(l.one("source/group-compared"), "1 behind by at most 2, 2 missing")
 	commit(1, 11)
 	if f := l.one("source/group-ahead"); f.Scope != orders+"-1:1" {
 		t.Error(f)
@@ -115,7 +115,7 @@ func TestOnRealBrokersAndARealWorker(t *testing.T) { //nolint:tparallel // its p
 	l.must(tx.BeginTransaction())
 	l.must(tx.ProduceSync(t.Context(), &kgo.Record{Topic: payments, Value: []byte("t")}).FirstErr())
 	open := l.one("source/open-transaction")
-	l.says(open, "last stable offset 0 is 1 below the end offset 1", "producer id ", "from offset 0")
+	l.wantDetail(open, "last stable offset 0 is 1 below the end offset 1", "producer id ", "from offset 0")
 	l.must(tx.EndTransaction(t.Context(), kgo.TryAbort))
 	l.eventually(func() bool { return len(found(l.judge(), "source/open-transaction")) == 0 }, "the transaction has ended")
 
@@ -124,7 +124,7 @@ func TestOnRealBrokersAndARealWorker(t *testing.T) { //nolint:tparallel // its p
 	l.must(sink.BeginTransaction())
 	l.must(sink.ProduceSync(t.Context(), &kgo.Record{Topic: orders, Partition: 1, Value: []byte("t")}).FirstErr())
 	left := l.one("target/open-transaction")
-	l.says(left, "last stable offset 0 is 1 below the end offset 1", "producer id ", "from offset 0")
+	l.wantDetail(left, "last stable offset 0 is 1 below the end offset 1", "producer id ", "from offset 0")
 	listed := l.openNow(l.probe.Target, orders, 1)
 	if len(listed) != 1 || left.Scope != fmt.Sprintf("%s-1:%d", orders, listed[0].ProducerID) || left.Acceptable != offsetmap.Exact {
 		t.Errorf("%s, acceptable %q", left, left.Acceptable)
@@ -250,7 +250,7 @@ func TestChecksAgreeWithWhatRealClientsCanDo(t *testing.T) {
 		l.must(l.to.ProduceSync(t.Context(), &kgo.Record{Topic: orders, Value: []byte(foreign)}).FirstErr())
 		l.set("consumer.bootstrap.servers", stage.Target.Bootstrap)
 		f := l.one("config/source-cluster")
-		l.says(f, "consumer.bootstrap.servers points to cluster "+jvm.TargetClusterID)
+		l.wantDetail(f, "consumer.bootstrap.servers points to cluster "+jvm.TargetClusterID)
 		if f.Severity != offsetmap.Block || f.Acceptable != offsetmap.Never {
 			t.Errorf("%s does not block, or can be waived", f)
 		}
@@ -283,12 +283,12 @@ func (l *lab) whatTieredBrokersShow(t *testing.T, stage *jvm.Lab) {
 
 		// Remote storage is slow, and nothing is lost.
 		r := l.whole()
-		l.told(r, "source/tiered", "info "+topic, "so 20 offsets in total will be read from remote storage: "+first+", "+second)
+		l.wantFinding(r, "source/tiered", "info "+topic, "so 20 offsets in total will be read from remote storage: "+first+", "+second)
 		if lost := found(r, "source/offset-expired"); len(lost) > 0 {
 			t.Errorf("said to be expired: %v", lost)
 		}
 		// Retention is one hour on disk and one week in total. The first record has half a day left.
-		l.told(r, "source/retention", "warn "+topic, "within 1 d the first records from the cutover offset onward reach the age of retention.ms = 7 d: "+first)
+		l.wantFinding(r, "source/retention", "warn "+topic, "within 1 d the first records from the cutover offset onward reach the age of retention.ms = 7 d: "+first)
 		if d, left := deadline(t, r.LatestStart); left < 11*time.Hour || left > 12*time.Hour || d.Scope != first || d.Estimated || d.Unknown != "" {
 			t.Errorf("%s left by %+v", left, d)
 		}
@@ -304,7 +304,7 @@ func (l *lab) whatTieredBrokersShow(t *testing.T, stage *jvm.Lab) {
 		l.alter(l.probe.Source, topic, "retention.bytes", "1000000")
 		l.eventually(func() bool { return len(found(l.whole(), "source/retention")) == 2 }, "the brokers tell the setting")
 		r = l.whole()
-		l.told(r, "source/retention", "block "+topic+":size", "estimating when retention.bytes = 1000000 deletes the records from the cutover offset onward: all records of the partition are in remote storage, and brokers do not report their size")
+		l.wantFinding(r, "source/retention", "block "+topic+":size", "estimating when retention.bytes = 1000000 deletes the records from the cutover offset onward: all records of the partition are in remote storage, and brokers do not report their size")
 		each := l.sizeOf(topic, 0) / 5
 		if of := regexp.MustCompile(`the 22 offsets from the cutover offset 3 onward take about (\d+) bytes`).FindStringSubmatch(fmt.Sprint(r.Results)); of == nil {
 			t.Errorf("no estimate of what is from C on: %v", r.Results)
@@ -318,7 +318,7 @@ func (l *lab) whatTieredBrokersShow(t *testing.T, stage *jvm.Lab) {
 		// Retention deletes from remote storage too.
 		l.alter(l.probe.Source, topic, "retention.ms", strconv.FormatInt((144*time.Hour).Milliseconds(), 10))
 		l.eventually(func() bool { return len(found(l.whole(), "source/offset-expired")) > 0 }, "the oldest segment is gone")
-		l.told(l.whole(), "source/offset-expired", "block "+first+":2", "C = 3 is below the log start 5")
+		l.wantFinding(l.whole(), "source/offset-expired", "block "+first+":2", "C = 3 is below the log start 5")
 	})
 }
 
@@ -331,7 +331,7 @@ func (l *lab) readsRemoteStorage(stage *jvm.Lab, topic string) {
 	defer func() { l.probe.Delivery = nil }()
 	l.deliver(topic, 0, 0, 2)
 	l.deliver(topic, 1, 0, 2)
-	l.told(l.whole(), "boundary/not-delivered", "block "+topic+"-0:1", "of the last 3 records before the cutover offset in "+topic+"-0, 1 are not on the target")
+	l.wantFinding(l.whole(), "boundary/not-delivered", "block "+topic+"-0:1", "of the last 3 records before the cutover offset in "+topic+"-0, 1 are not on the target")
 	l.deliver(topic, 0, 2, 3)
 	if r := l.whole(); len(found(r, "boundary/not-delivered")) > 0 || len(found(r, "boundary/delivered-evidence")) != 1 {
 		l.t.Errorf("all before C is delivered, and %v", r.Findings)
@@ -427,15 +427,15 @@ func places(of kadm.ListedOffsets) string {
 	return strings.Join(all, " ")
 }
 
-// told checks that a report has one finding with the id, severity and scope, and that the
+// wantFinding checks that a report has one finding with the id, severity and scope, and that the
 // finding contains the parts.
-func (l *lab) told(r preflight.Report, id, severityAndScope string, parts ...string) {
+func (l *lab) wantFinding(r preflight.Report, id, severityAndScope string, parts ...string) {
 	l.t.Helper()
 	var of []string
 	for _, f := range found(r, id) {
 		of = append(of, string(f.Severity)+" "+f.Scope)
 		if of[len(of)-1] == severityAndScope {
-			l.says(f, parts...)
+			l.wantDetail(f, parts...)
 			return
 		}
 	}
@@ -484,7 +484,7 @@ func (l *lab) whatRealBrokersRefuse(t *testing.T, stage *jvm.Lab) {
 		switch {
 		case c.refused == "" && err == nil && len(fired) == 0:
 		case c.refused != "" && errors.Is(err, kerr.InvalidTimestamp) && len(fired) == 1:
-			l.says(fired[0], c.refused+" = 1h0m0s allows")
+			l.wantDetail(fired[0], c.refused+" = 1h0m0s allows")
 		default:
 			t.Errorf("%s: the target answers %v, and the check finds %v", name, err, fired)
 		}
@@ -495,18 +495,18 @@ func (l *lab) whatRealBrokersRefuse(t *testing.T, stage *jvm.Lab) {
 func driverFiles(t *testing.T) map[string]map[string]string {
 	t.Helper()
 	files := map[string]map[string]string{
-		"sound":                soundDriver(),
-		"heartbeats":           soundDriver("emit.heartbeats.enabled", "", "clusters", "A,B,C"),
-		"heartbeats of a flow": soundDriver("B->A.emit.heartbeats.enabled", "TRUE"),
-		"none of a flow":       soundDriver("emit.heartbeats.enabled", "true", "B->A.emit.heartbeats.enabled", "false"),
-		"not true":             soundDriver("A->B.enabled", "yes"),
-		"enabled at the top":   soundDriver("enabled", "true", "emit.heartbeats.enabled", "true"),
-		"a flow wins":          soundDriver("topics", "x", "A->B.tasks.max", "8", "A->B.our.note", "x", "A->B.source.consumer.isolation.level", "read_uncommitted"),
-		"logins": soundDriver("security.protocol", "SASL_SSL", "sasl.mechanism", "PLAIN", "A.sasl.mechanism", "SCRAM-SHA-512",
+		"sound":                validDriver(),
+		"heartbeats":           validDriver("emit.heartbeats.enabled", "", "clusters", "A,B,C"),
+		"heartbeats of a flow": validDriver("B->A.emit.heartbeats.enabled", "TRUE"),
+		"none of a flow":       validDriver("emit.heartbeats.enabled", "true", "B->A.emit.heartbeats.enabled", "false"),
+		"not true":             validDriver("A->B.enabled", "yes"),
+		"enabled at the top":   validDriver("enabled", "true", "emit.heartbeats.enabled", "true"),
+		"a flow wins":          validDriver("topics", "x", "A->B.tasks.max", "8", "A->B.our.note", "x", "A->B.source.consumer.isolation.level", "read_uncommitted"),
+		"logins": validDriver("security.protocol", "SASL_SSL", "sasl.mechanism", "PLAIN", "A.sasl.mechanism", "SCRAM-SHA-512",
 			"B.admin.security.protocol", "SSL", "bootstrap.servers", "c:9092", "ssl.client.auth", "none"),
-		"unread": soundDriver("our.note", "x", "producer.linger.ms", "1", "A-B.topics", "x", "A.our.note", "x",
+		"unread": validDriver("our.note", "x", "producer.linger.ms", "1", "A-B.topics", "x", "A.our.note", "x",
 			"ssl.trustore.location", "x", "A.sasl.mechanisms", "PLAIN", "replication.policy.ours", "x"),
-		"every key": soundDriver(),
+		"every key": validDriver(),
 	}
 	source, err := mm2config.Source()
 	if err != nil {
@@ -583,8 +583,8 @@ func (l *lab) whatRealACLsSay(t *testing.T, stage *jvm.Lab) {
 	t.Helper()
 	const none = "list no ACLs"
 	l.probe.Principals = preflight.Principals{Target: anonymous}
-	l.says(l.one("source/rights"), none)
-	l.says(l.one("target/rights"), none)
+	l.wantDetail(l.one("source/rights"), none)
+	l.wantDetail(l.one("target/rights"), none)
 
 	user := l.dial(stage.Source.Login, kgo.SASL(plain.Auth{User: theUser, Pass: theUsersPassword}.AsMechanism()))
 	l.readsACLsAs(l.from, user, stage.TopicName(t, "acls"))
@@ -592,7 +592,7 @@ func (l *lab) whatRealACLsSay(t *testing.T, stage *jvm.Lab) {
 	if f.Scope != anonymous {
 		t.Errorf("scope %s", f.Scope)
 	}
-	l.says(f, "no ACL names this principal, so it is either a super user", "kafka-acls.sh --bootstrap-server "+stage.Source.Bootstrap+" --add --allow-principal User:ANONYMOUS --operation Describe --operation Read --topic ")
+	l.wantDetail(f, "no ACL names this principal, so it is either a super user", "kafka-acls.sh --bootstrap-server "+stage.Source.Bootstrap+" --add --allow-principal User:ANONYMOUS --operation Describe --operation Read --topic ")
 
 	everything := kadm.NewACLs().Topics("*").Groups("*").Allow(anonymous).AllowHosts("*").Operations(kadm.OpAll).ResourcePatternType(kadm.ACLPatternLiteral)
 	for _, admin := range []preflight.Admin{l.probe.Source, l.probe.Target} {
@@ -624,7 +624,7 @@ func TestWhatEmbeddedPartsLackIsBrokenOnRealOnes(t *testing.T) {
 		"source/partition-leaderless", "target/partition-leaderless", "worker/views-differ",
 	}
 	all := realBreakages(t, &jvm.Lab{Source: &jvm.Broker{}, Target: &jvm.Broker{}}, "orders")
-	for _, id := range slices.Concat(ids, prompted) {
+	for _, id := range slices.Concat(ids, scripted) {
 		if all[id].of == nil {
 			t.Errorf("nothing makes %s fire on real brokers and a real worker", id)
 		}

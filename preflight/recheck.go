@@ -22,20 +22,20 @@ import (
 // this replicator is still stopped. It also reports a connector that reads from a cluster
 // other than the source.
 func (f Facts) AgainstPlan(plan *offsetmap.Plan) []offsetmap.Finding {
-	return append(f.against(plan, standstillChecks()), f.otherSource()...)
+	return append(f.recheckWith(plan, standstillChecks()), f.otherSource()...)
 }
 
-// against runs the Flink checks, or the given checks if the plan is from a predecessor.
-func (f Facts) against(plan *offsetmap.Plan, standstill []Check) []offsetmap.Finding {
+// recheckWith runs the Flink checks, or the given checks if the plan is from a predecessor.
+func (f Facts) recheckWith(plan *offsetmap.Plan, standstill []Check) []offsetmap.Finding {
 	q := Question{Origin: offsetmap.FromGroup, Attestations: plan.Body.Attestations}
 	if s := plan.Body.Savepoint; s != nil {
 		q.Origin, q.Location, q.CheckpointID = offsetmap.FromSavepoint, s.Location, s.CheckpointID
 	}
 	checks := flinkJobChecks()
 	if plan.Body.Predecessor != nil {
-		q, checks = askedOfPredecessor(plan), standstill
+		q, checks = predecessorQuestion(plan), standstill
 	}
-	c := &Case{Facts: f, Question: q, madeOn: madeOnOf(plan)}
+	c := &Case{Facts: f, Question: q, plannedJob: plannedJobOf(plan)}
 	var out []offsetmap.Finding
 	for _, check := range checks {
 		r := Reporter{check: check}
@@ -52,43 +52,43 @@ func (f Facts) against(plan *offsetmap.Plan, standstill []Check) []offsetmap.Fin
 // JobRuns reports whether a finding says that the Flink job or another previous
 // replicator is running.
 func JobRuns(f offsetmap.Finding) bool {
-	return slices.Contains([]string{checkJobRunning, checkNamesakeRunning, checkPredecessorRunning}, f.Check) && f.Severity == offsetmap.Block && !f.Unmade
+	return slices.Contains([]string{checkJobRunning, checkSameNameRunning, checkPredecessorRunning}, f.Check) && f.Severity == offsetmap.Block && !f.Unmade
 }
 
-// madeOn describes what Flink reported when a plan was made. The zero value means no plan.
-type madeOn struct {
+// plannedJob describes what Flink reported when a plan was made. The zero value means no plan.
+type plannedJob struct {
 	at time.Time
 	// job is the job that Flink reported, and said is the plan's finding about it. Both are
 	// empty if Flink reported no job.
-	job  flinkrest.JobID
-	said string
+	job         flinkrest.JobID
+	findingText string
 }
 
-func madeOnOf(plan *offsetmap.Plan) madeOn {
-	p := madeOn{at: plan.Body.CreatedAt.Time}
+func plannedJobOf(plan *offsetmap.Plan) plannedJob {
+	p := plannedJob{at: plan.Body.CreatedAt.Time}
 	for _, f := range plan.Body.Findings {
 		if f.Check == checkJobEvidence {
-			p.job, p.said = flinkrest.JobID(f.Scope), f.Detail
+			p.job, p.findingText = flinkrest.JobID(f.Scope), f.Detail
 		}
 	}
 	return p
 }
 
-// isOf reports whether the id matches the plan's job, if both ids are known.
-func (p madeOn) isOf(id flinkrest.JobID) bool {
+// hasID reports whether the id matches the plan's job, if both ids are known.
+func (p plannedJob) hasID(id flinkrest.JobID) bool {
 	return p.job == "" || id == "" || strings.EqualFold(string(id), string(p.job))
 }
 
-// isCalled reports whether the name, if there is one, matches the plan's job. A plan stores
+// hasName reports whether the name, if there is one, matches the plan's job. A plan stores
 // the name only in the finding about what Flink reported.
-func (p madeOn) isCalled(name string) bool {
-	return name == "" || strings.Contains(p.said, saysOf(p.job, name))
+func (p plannedJob) hasName(name string) bool {
+	return name == "" || strings.Contains(p.findingText, jobFindingPrefix(p.job, name))
 }
 
-// saysOf returns the start of the finding about a job. It includes the closing quote, so that
+// jobFindingPrefix returns the start of the finding about a job. It includes the closing quote, so that
 // a name cannot match a longer name. Stored plans contain this text: do not reword it.
-func saysOf(id flinkrest.JobID, name string) string {
-	return fmt.Sprintf("says of %s: ", described(flinkrest.JobSummary{ID: id, Name: name}))
+func jobFindingPrefix(id flinkrest.JobID, name string) string {
+	return fmt.Sprintf("says of %s: ", describeJob(flinkrest.JobSummary{ID: id, Name: name}))
 }
 
 // AgainstWave returns the findings that forbid resuming a connector that has run before. Flink
@@ -97,17 +97,17 @@ func saysOf(id flinkrest.JobID, name string) string {
 // a cluster other than the source.
 func (f Facts) AgainstWave(plan *offsetmap.Plan) []offsetmap.Finding {
 	moved, _ := Explain("continue/predecessor-moved")
-	moved.Judge = ofPredecessor(movedBehindWave)
-	against := slices.DeleteFunc(f.against(plan, append(standstillChecks(), moved)), func(found offsetmap.Finding) bool {
+	moved.Judge = ofPredecessor(movedSinceWave)
+	against := slices.DeleteFunc(f.recheckWith(plan, append(standstillChecks(), moved)), func(found offsetmap.Finding) bool {
 		return found.Check != moved.ID && !JobRuns(found) && !found.Unmade
 	})
 	return append(against, f.otherSource()...)
 }
 
-// movedBehindWave reports changed predecessor offsets. The findings can be accepted, because a
+// movedSinceWave reports changed predecessor offsets. The findings can be accepted, because a
 // started plan cannot be replaced and a stopped group's offsets expire. An offset that still
 // exists is accepted only by its value, so that accepting an expiry does not cover a later run.
-func movedBehindWave(c *Case, now predecessor.Reading, r *Reporter) {
+func movedSinceWave(c *Case, now predecessor.Reading, r *Reporter) {
 	for tp, m := range c.predecessorMoves(now) {
 		if m.to.IsNone() {
 			r.Block(tp.String(), "%s", m)

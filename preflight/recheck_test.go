@@ -58,7 +58,7 @@ func TestOnlyTheJobOfThePlanMayBeForgotten(t *testing.T) {
 			e.Namesakes = offsetmap.NotKnown[[]flinkrest.JobSummary](flinkrest.ErrNotReady)
 		}, "it is unknown whether a job with the same name is running"},
 	} {
-		back := l.flinkSays(c.change)
+		back := l.editEvidence(c.change)
 		facts := l.observe()
 		back()
 		facts.FlinkJob = c.job
@@ -112,7 +112,7 @@ func TestAJobThatRanOnBesideTheOldOneIsFound(t *testing.T) {
 		"end not told":     {endless, true, []string{"block flink/namesake-ran " + string(otherJob)}},
 		"own end not told": {other(-time.Hour, -time.Minute), false, []string{"block flink/namesake-ran " + string(recordedJob)}},
 	} {
-		back := l.flinkSays(func(e *flinkrest.Evidence) {
+		back := l.editEvidence(func(e *flinkrest.Evidence) {
 			e.Namesakes = offsetmap.Known([]flinkrest.JobSummary{c.other})
 			if !c.known {
 				endless := job

@@ -62,18 +62,18 @@ func templates(findings []offsetmap.Finding) func(offsetmap.Finding) string {
 	}
 }
 
-// ofTransactions are the checks whose remedy aborts a transaction and so loses its records.
+// abortingChecks are the checks whose remedy aborts a transaction and so loses its records.
 // That remedy is given only for a transaction that was actually observed.
-var ofTransactions = []string{
+var abortingChecks = []string{
 	"flink/sink-transactions", "flink/sink-transactions-open", checkTargetOpen, "source/open-transaction",
 	"source/hanging-transaction", "target/hanging-transaction",
 }
 
-const lookAgain = "The transactions could not be read, so do not change them or the job yet. If a broker or a coordinator is unavailable, wait for it or restore it. If access is denied, grant the ACLs that `flinkmm2 -f <MIGRATION> acls` lists. Then run the step again."
+const retryRemedy = "The transactions could not be read, so do not change them or the job yet. If a broker or a coordinator is unavailable, wait for it or restore it. If access is denied, grant the ACLs that `flinkmm2 -f <MIGRATION> acls` lists. Then run the step again."
 
 func remedyOf(c Check, f offsetmap.Finding) string {
-	if f.Unmade && slices.Contains(ofTransactions, c.ID) {
-		return lookAgain
+	if f.Unmade && slices.Contains(abortingChecks, c.ID) {
+		return retryRemedy
 	}
 	return c.Remedy
 }
@@ -166,15 +166,15 @@ const programName = "flinkmm2"
 
 // filler caches the values for filling the remedies of many findings.
 type filler struct {
-	values map[string]string // the migration's values by placeholder; an empty value is unknown
-	topics map[string]onBoth // by source name and by target name
+	values map[string]string        // the migration's values by placeholder; an empty value is unknown
+	topics map[string]topicNamePair // by source name and by target name
 }
 
-// onBoth holds a topic's source and target names.
-type onBoth struct{ source, target string }
+// topicNamePair holds a topic's source and target names.
+type topicNamePair struct{ source, target string }
 
 func (n Names) filler() filler {
-	f := filler{topics: map[string]onBoth{}, values: map[string]string{
+	f := filler{topics: map[string]topicNamePair{}, values: map[string]string{
 		"<SOURCE>": n.Source.Servers, "<TARGET>": n.Target.Servers,
 		sourceOption: n.Source.CommandConfig, targetOption: n.Target.CommandConfig,
 		"<WORKER>": withoutUser(n.Worker), "<CONNECTOR>": n.Connector, "<ALIAS>": n.Alias,
@@ -182,9 +182,9 @@ func (n Names) filler() filler {
 	}}
 	for source, target := range n.Topics {
 		for _, name := range []string{source, target} {
-			topic := onBoth{source, target}
+			topic := topicNamePair{source, target}
 			if other, twice := f.topics[name]; twice && other != topic {
-				topic = onBoth{} // ambiguous: the source name of one topic and the target name of another
+				topic = topicNamePair{} // ambiguous: the source name of one topic and the target name of another
 			}
 			f.topics[name] = topic
 		}
@@ -229,7 +229,7 @@ func (f filler) place(values map[string]string, place string, stored bool) {
 		ofTopic, known := f.topics[tp.Topic]
 		switch {
 		case stored:
-			topic = onBoth{tp.Topic, ofTopic.target}
+			topic = topicNamePair{tp.Topic, ofTopic.target}
 		case known && whole:
 			return
 		case known:

@@ -36,10 +36,10 @@ func readACLs(ctx context.Context, admin Admin, f offsetmap.Fact[Cluster]) offse
 	return fact(out, err)
 }
 
-// aroundConfig wraps a check that needs the environment, both clusters and the connector's
+// needsSurroundingsAndConfig wraps a check that needs the environment, both clusters and the connector's
 // config.
-func aroundConfig(judge func(c *Case, s mm2config.Settings, around *Surroundings, source, target Cluster, r *Reporter)) func(*Case, *Reporter) {
-	return around(func(c *Case, sur *Surroundings, r *Reporter) {
+func needsSurroundingsAndConfig(judge func(c *Case, s mm2config.Settings, around *Surroundings, source, target Cluster, r *Reporter)) func(*Case, *Reporter) {
+	return needsSurroundings(func(c *Case, sur *Surroundings, r *Reporter) {
 		info, ok := c.Facts.Connector.Get()
 		source, target, known := c.clusters()
 		if !ok || !known {
@@ -50,16 +50,16 @@ func aroundConfig(judge func(c *Case, s mm2config.Settings, around *Surroundings
 	})
 }
 
-// rightsOn checks the ACLs on one cluster.
-type rightsOn struct {
-	name    string // source or target
-	acls    offsetmap.Fact[[]kadm.DescribedACL]
-	brokers offsetmap.Fact[map[int32]Settings]
-	open    bool   // allow.everyone.if.no.acl.found is set, but the brokers hide its value
-	stated  string // principal
-	servers string
-	needed  []right
-	unsure  error // why any further required permissions are unknown
+// clusterACLCheck checks the ACLs on one cluster.
+type clusterACLCheck struct {
+	name            string // source or target
+	acls            offsetmap.Fact[[]kadm.DescribedACL]
+	brokers         offsetmap.Fact[map[int32]Settings]
+	open            bool   // allow.everyone.if.no.acl.found is set, but the brokers hide its value
+	statedPrincipal string // principal
+	servers         string
+	needed          []permission
+	incomplete      error // why any further required permissions are unknown
 }
 
 const (
@@ -76,8 +76,8 @@ var authorizers = []string{
 	"kafka.security.authorizer.AclAuthorizer", "kafka.security.auth.SimpleAclAuthorizer",
 }
 
-func (on rightsOn) judge(s mm2config.Settings, r *Reporter) {
-	if len(on.needed) == 0 && on.unsure == nil {
+func (on clusterACLCheck) judge(s mm2config.Settings, r *Reporter) {
+	if len(on.needed) == 0 && on.incomplete == nil {
 		r.NotAsked() // source/topic-missing, target/topic-missing
 		return
 	}
@@ -102,11 +102,11 @@ func (on rightsOn) judge(s mm2config.Settings, r *Reporter) {
 		return
 	}
 	r.Saw("", "the %s's brokers list %d ACLs; the authorizer is %s", on.name, len(list), cmp.Or(class, "not reported"))
-	on.hold(newACLs(list), s, r)
+	on.checkPermissions(newACLs(list), s, r)
 }
 
 // authorizer returns the authorizer class that the brokers name, or "" if there is none.
-func (on rightsOn) authorizer() string {
+func (on clusterACLCheck) authorizer() string {
 	all, _ := on.brokers.Get()
 	for _, settings := range all {
 		if class := settings[keyAuthorizer]; class != "" {
@@ -116,21 +116,21 @@ func (on rightsOn) authorizer() string {
 	return ""
 }
 
-func (on rightsOn) hold(all *acls, s mm2config.Settings, r *Reporter) {
-	var nobody []string
+func (on clusterACLCheck) checkPermissions(all *acls, s mm2config.Settings, r *Reporter) {
+	var unattributed []string
 	counts := map[string]int{}
-	lacking, unnamed := map[string][]lack{}, map[string]bool{} // by scope
+	lacking, unnamed := map[string][]missingPermissions{}, map[string]bool{} // by scope
 	for _, need := range on.needed {
 		principal, from, err := on.principal(need.by, s)
 		if err != nil {
-			if text := fmt.Sprintf("%s: %v", need.by.what, err); need.by.what != theWorker.what && !slices.Contains(nobody, text) {
-				nobody = append(nobody, text)
+			if text := fmt.Sprintf("%s: %v", need.by.what, err); need.by.what != workerClient.what && !slices.Contains(unattributed, text) {
+				unattributed = append(unattributed, text)
 			}
 			continue
 		}
 		counts[escape.Name(principal)+" ("+from+")"]++
-		p := all.permitsRight(principal, need.action)
-		if p.always() {
+		p := all.permitsPermission(principal, need.action)
+		if p.allowedFromAllHosts() {
 			continue
 		}
 		scope := need.scope()
@@ -143,11 +143,11 @@ func (on rightsOn) hold(all *acls, s mm2config.Settings, r *Reporter) {
 	for _, who := range slices.Sorted(maps.Keys(counts)) {
 		r.Saw("", "%s of %s", english.Count(counts[who], "permission"), who)
 	}
-	if on.unsure != nil {
-		nobody = append(nobody, on.unsure.Error())
+	if on.incomplete != nil {
+		unattributed = append(unattributed, on.incomplete.Error())
 	}
-	if len(nobody) > 0 {
-		r.Warn("", "not proven: the principal is unknown for %s", strings.Join(nobody, "; "))
+	if len(unattributed) > 0 {
+		r.Warn("", "not proven: the principal is unknown for %s", strings.Join(unattributed, "; "))
 	}
 	for _, scope := range slices.Sorted(maps.Keys(lacking)) {
 		on.report(scope, unnamed[scope], lacking[scope], r)
@@ -155,15 +155,15 @@ func (on rightsOn) hold(all *acls, s mm2config.Settings, r *Reporter) {
 }
 
 // principal returns a client's principal and where it came from.
-func (on rightsOn) principal(by clientOf, s mm2config.Settings) (principal, from string, err error) {
+func (on clusterACLCheck) principal(by clientOf, s mm2config.Settings) (principal, from string, err error) {
 	principal, from, err = by.identify(s)
-	if on.stated == "" {
+	if on.statedPrincipal == "" {
 		return principal, from, err
 	}
-	if err == nil && principal != on.stated {
-		return on.stated, "as configured; " + from + " says " + escape.Name(principal), nil
+	if err == nil && principal != on.statedPrincipal {
+		return on.statedPrincipal, "as configured; " + from + " says " + escape.Name(principal), nil
 	}
-	return on.stated, "as configured", nil
+	return on.statedPrincipal, "as configured", nil
 }
 
 // names reports whether any ACL names the principal explicitly.
@@ -171,8 +171,8 @@ func (a *acls) names(principal string) bool {
 	return slices.ContainsFunc(a.list, func(one kadm.DescribedACL) bool { return one.Principal == principal })
 }
 
-// right is a permission that one of the connector's clients needs.
-type right struct {
+// permission is a permission that one of the connector's clients needs.
+type permission struct {
 	action
 	by clientOf
 	// prefix is the common prefix if this name is one of several, and empty otherwise.
@@ -184,46 +184,46 @@ type right struct {
 // syncs must be disabled; and IdempotentWrite, which Write on a topic implies since Kafka
 // 2.8 (KIP-679).
 
-// sourceRights returns the permissions needed on the source to list, describe and fetch the
+// sourcePermissions returns the permissions needed on the source to list, describe and fetch the
 // topics (MirrorSourceConnector.findSourceTopicPartitions, MirrorSourceTask). A consumer
 // without group.id needs no group ACL.
-func (c *Case) sourceRights(s mm2config.Settings, source Cluster) []right {
-	var out []right
+func (c *Case) sourcePermissions(s mm2config.Settings, source Cluster) []permission {
+	var out []permission
 	for _, topic := range source.existing(c.Facts.Topics) {
 		out = append(out, onTopic(topic, kmsg.ACLOperationDescribe, sourceAdmin), onTopic(topic, kmsg.ACLOperationRead, sourceConsumer))
 	}
 	if group, _, err := s.Consumer(mm2config.KeyGroup); err == nil && group != "" {
 		// The consumer fetches the group's committed offsets for partitions without a stored offset.
-		out = append(out, right{action: action{kmsg.ACLResourceTypeGroup, group, kmsg.ACLOperationRead}, by: sourceConsumer})
+		out = append(out, permission{action: action{kmsg.ACLResourceTypeGroup, group, kmsg.ACLOperationRead}, by: sourceConsumer})
 	}
-	return append(out, c.offsetSyncRights(s, "source", source, sourceAdmin, sourceProducer)...)
+	return append(out, c.offsetSyncPermissions(s, "source", source, sourceAdmin, sourceProducer)...)
 }
 
-// targetRights returns the permissions needed on the target to describe the topics and write
+// targetPermissions returns the permissions needed on the target to describe the topics and write
 // the copies. MirrorMaker 2 treats a topic that it cannot describe as missing. An exactly-once
 // source has a transactional id for each task (KIP-618).
-func (c *Case) targetRights(s mm2config.Settings, around *Surroundings, target Cluster) (rights []right, unsure error) {
+func (c *Case) targetPermissions(s mm2config.Settings, around *Surroundings, target Cluster) (permissions []permission, unsure error) {
 	c.eachTarget(func(_, there Topic, name string) {
 		if there.Err == nil && !absent(there) { // target/topic-missing
-			rights = append(rights, onTopic(name, kmsg.ACLOperationDescribe, targetAdmin), onTopic(name, kmsg.ACLOperationWrite, dataProducer))
+			permissions = append(permissions, onTopic(name, kmsg.ACLOperationDescribe, targetAdmin), onTopic(name, kmsg.ACLOperationWrite, dataProducer))
 		}
 	})
-	rights = append(rights, c.offsetSyncRights(s, "target", target, targetAdmin, targetProducer)...)
+	permissions = append(permissions, c.offsetSyncPermissions(s, "target", target, targetAdmin, targetProducer)...)
 	if own, _, err := s.Get("offsets.storage.topic"); err == nil && own != "" {
-		rights = append(rights, onTopic(own, kmsg.ACLOperationRead, dataProducer), onTopic(own, kmsg.ACLOperationWrite, dataProducer))
+		permissions = append(permissions, onTopic(own, kmsg.ACLOperationRead, dataProducer), onTopic(own, kmsg.ACLOperationWrite, dataProducer))
 	}
 	if required, _ := s.ExactlyOnce(); !required { // if this is unknown, config/exactly-once reports it
-		return rights, nil
+		return permissions, nil
 	}
-	looks, known := around.ConnectGroup.Get()
+	samples, known := around.ConnectGroup.Get()
 	if !known {
-		return rights, fmt.Errorf("the transactional ids begin with the workers' group id, which is unknown: %w", around.ConnectGroup.Err())
+		return permissions, fmt.Errorf("the transactional ids begin with the workers' group id, which is unknown: %w", around.ConnectGroup.Err())
 	}
-	prefix := looks.First.ID + "-" + c.Facts.Name + "-"
+	prefix := samples.First.ID + "-" + c.Facts.Name + "-"
 	for task := range c.tasks(s) {
-		rights = append(rights, right{action: action{kmsg.ACLResourceTypeTransactionalId, prefix + strconv.Itoa(task), kmsg.ACLOperationWrite}, by: dataProducer, prefix: prefix})
+		permissions = append(permissions, permission{action: action{kmsg.ACLResourceTypeTransactionalId, prefix + strconv.Itoa(task), kmsg.ACLOperationWrite}, by: dataProducer, prefix: prefix})
 	}
-	return rights, nil
+	return permissions, nil
 }
 
 // tasks returns the maximum number of tasks that the connector can have.
@@ -236,27 +236,27 @@ func (c *Case) tasks(s mm2config.Settings) int {
 	return max(1, min(n, len(c.measured)))
 }
 
-// workerRights returns the permissions that the worker needs if its group and internal
+// workerPermissions returns the permissions that the worker needs if its group and internal
 // topics are on this cluster. A running worker had them when it started.
-func (c *Case) workerRights(around *Surroundings, on offsetmap.Fact[Cluster]) []right {
+func (c *Case) workerPermissions(around *Surroundings, on offsetmap.Fact[Cluster]) []permission {
 	w, _ := c.Facts.Worker.Get()
 	cluster, _ := on.Get() // has no id if the cluster is unknown
-	looks, known := around.ConnectGroup.Get()
+	samples, known := around.ConnectGroup.Get()
 	if !known || cluster.ClusterID == "" || w.KafkaClusterID != cluster.ClusterID {
 		return nil
 	}
-	out := []right{{action: action{kmsg.ACLResourceTypeGroup, looks.First.ID, kmsg.ACLOperationRead}, by: theWorker}}
+	out := []permission{{action: action{kmsg.ACLResourceTypeGroup, samples.First.ID, kmsg.ACLOperationRead}, by: workerClient}}
 	topics, _ := around.InternalTopics.Get()
 	for _, name := range slices.Sorted(maps.Keys(topics)) {
-		out = append(out, onTopic(name, kmsg.ACLOperationRead, theWorker), onTopic(name, kmsg.ACLOperationWrite, theWorker))
+		out = append(out, onTopic(name, kmsg.ACLOperationRead, workerClient), onTopic(name, kmsg.ACLOperationWrite, workerClient))
 	}
 	return out
 }
 
-// offsetSyncRights returns the permissions for the offset-syncs topic, if it is written on
+// offsetSyncPermissions returns the permissions for the offset-syncs topic, if it is written on
 // this side (MirrorSourceConfig.offsetSyncsTopic). Copying stalls if the topic cannot be
 // created.
-func (c *Case) offsetSyncRights(s mm2config.Settings, side string, cluster Cluster, admin, producer clientOf) []right {
+func (c *Case) offsetSyncPermissions(s mm2config.Settings, side string, cluster Cluster, admin, producer clientOf) []permission {
 	policy, named := c.policy.Get()
 	version, errVersion := c.Facts.MirrorVersion()
 	syncs, err := placeOffsetSyncs(policy, s, version)
@@ -267,31 +267,31 @@ func (c *Case) offsetSyncRights(s mm2config.Settings, side string, cluster Clust
 	if topic == "" || syncs.OnTarget != (side == "target") {
 		return nil
 	}
-	out := []right{onTopic(topic, kmsg.ACLOperationWrite, producer)}
+	out := []permission{onTopic(topic, kmsg.ACLOperationWrite, producer)}
 	if absent(cluster.Topics[topic]) {
 		out = append(out, onTopic(topic, kmsg.ACLOperationCreate, admin))
 	}
 	return out
 }
 
-func onTopic(name string, op kmsg.ACLOperation, by clientOf) right {
-	return right{action: action{kmsg.ACLResourceTypeTopic, name, op}, by: by}
+func onTopic(name string, op kmsg.ACLOperation, by clientOf) permission {
+	return permission{action: action{kmsg.ACLResourceTypeTopic, name, op}, by: by}
 }
 
-// permitsRight is like permits, but also accepts Create on the cluster for creating a topic.
-func (a *acls) permitsRight(principal string, do action) permit {
+// permitsPermission is like permits, but also accepts Create on the cluster for creating a topic.
+func (a *acls) permitsPermission(principal string, do action) permit {
 	p := a.permits(principal, do)
-	if do.kind == kmsg.ACLResourceTypeTopic && do.op == kmsg.ACLOperationCreate && !p.always() {
-		if onCluster := a.permits(principal, action{kmsg.ACLResourceTypeCluster, "kafka-cluster", do.op}); onCluster.always() {
+	if do.kind == kmsg.ACLResourceTypeTopic && do.op == kmsg.ACLOperationCreate && !p.allowedFromAllHosts() {
+		if onCluster := a.permits(principal, action{kmsg.ACLResourceTypeCluster, "kafka-cluster", do.op}); onCluster.allowedFromAllHosts() {
 			return onCluster
 		}
 	}
 	return p
 }
 
-// lack lists the permissions that a principal lacks, or may lack, on one resource.
-type lack struct {
-	right
+// missingPermissions lists the permissions that a principal lacks, or may lack, on one resource.
+type missingPermissions struct {
+	permission
 	principal string
 	permit    permit
 	ops       []kmsg.ACLOperation
@@ -299,14 +299,14 @@ type lack struct {
 }
 
 // add records a permission that a principal lacks.
-func (on rightsOn) add(all []lack, need right, principal string, p permit) []lack {
-	i := slices.IndexFunc(all, func(l lack) bool {
+func (on clusterACLCheck) add(all []missingPermissions, need permission, principal string, p permit) []missingPermissions {
+	i := slices.IndexFunc(all, func(l missingPermissions) bool {
 		same := l.permit.deny == p.deny || l.permit.deny != nil && p.deny != nil && *l.permit.deny == *p.deny
-		return same && l.principal == principal && l.scope() == need.scope() && l.permit.never() == p.never()
+		return same && l.principal == principal && l.scope() == need.scope() && l.permit.refusedFromAllHosts() == p.refusedFromAllHosts()
 	})
 	if i < 0 {
 		i = len(all)
-		all = append(all, lack{right: need, principal: principal, permit: p})
+		all = append(all, missingPermissions{permission: need, principal: principal, permit: p})
 	}
 	l := &all[i]
 	if !slices.Contains(l.ops, need.op) {
@@ -320,12 +320,12 @@ func (on rightsOn) add(all []lack, need right, principal string, p permit) []lac
 
 // report reports the missing permissions in one scope, with the commands that fix them. If
 // no ACL names the principal, the scope is the principal.
-func (on rightsOn) report(scope string, unnamed bool, lacking []lack, r *Reporter) {
+func (on clusterACLCheck) report(scope string, unnamed bool, lacking []missingPermissions, r *Reporter) {
 	const most = 3
 	var texts []string
 	blocks := false
 	for _, l := range lacking {
-		if l.permit.never() && (!l.permit.bare || !on.open) {
+		if l.permit.refusedFromAllHosts() && (!l.permit.bare || !on.open) {
 			blocks = true
 		}
 		if len(texts) < most {
@@ -346,18 +346,18 @@ func (on rightsOn) report(scope string, unnamed bool, lacking []lack, r *Reporte
 	}
 }
 
-func (on rightsOn) text(l lack) string {
+func (on clusterACLCheck) text(l missingPermissions) string {
 	ops := make([]string, 0, len(l.ops))
 	for _, op := range l.ops {
 		ops = append(ops, operations[op])
 	}
 	what := fmt.Sprintf("%s on %s for %s (%s)", strings.Join(ops, " and "), l.scope(), escape.Name(l.principal), strings.Join(l.clients, ", "))
 	switch p := l.permit; {
-	case p.never() && p.deny != nil:
+	case p.refusedFromAllHosts() && p.deny != nil:
 		return fmt.Sprintf("%s is denied; remove the denial with %s", what, on.remove(*p.deny))
-	case p.never() && p.bare && on.open:
+	case p.refusedFromAllHosts() && p.bare && on.open:
 		return fmt.Sprintf("%s depends on allow.everyone.if.no.acl.found, because the resource has no ACL, and the brokers hide the value of that setting; to be sure, grant it with %s", what, on.allow(l))
-	case p.never():
+	case p.refusedFromAllHosts():
 		return fmt.Sprintf("%s is not granted by any ACL: %s", what, on.allow(l))
 	default:
 		return fmt.Sprintf("%s depends on the host (allowed from %s, not from %s), and the workers' hosts are unknown; %s allows it from every host, unless an ACL denies it", what, hosts(p.allowed), hosts(p.refused), on.allow(l))
@@ -376,7 +376,7 @@ func hosts(names []string) string {
 }
 
 // allow returns the command that grants the missing permissions.
-func (on rightsOn) allow(l lack) string {
+func (on clusterACLCheck) allow(l missingPermissions) string {
 	pattern, name := kadm.ACLPatternLiteral, l.name
 	if l.prefix != "" {
 		pattern, name = kadm.ACLPatternPrefixed, l.prefix
@@ -385,11 +385,11 @@ func (on rightsOn) allow(l lack) string {
 }
 
 // remove returns the command that removes a DENY ACL.
-func (on rightsOn) remove(a kadm.DescribedACL) string {
+func (on clusterACLCheck) remove(a kadm.DescribedACL) string {
 	return on.line("--remove", []string{"--deny-principal", a.Principal, "--deny-host", a.Host}, []kmsg.ACLOperation{a.Operation}, a.Type, a.Name, a.Pattern)
 }
 
-func (on rightsOn) line(verb string, who []string, ops []kmsg.ACLOperation, kind kmsg.ACLResourceType, name string, pattern kadm.ACLPattern) string {
+func (on clusterACLCheck) line(verb string, who []string, ops []kmsg.ACLOperation, kind kmsg.ACLResourceType, name string, pattern kadm.ACLPattern) string {
 	servers := escape.Argument(on.servers)
 	if on.servers == "" || mm2config.Reference(on.servers) != "" {
 		servers = "<" + strings.ToUpper(on.name) + ">" // see Names
@@ -414,7 +414,7 @@ func (on rightsOn) line(verb string, who []string, ops []kmsg.ACLOperation, kind
 }
 
 // scope names the resource, or the common prefix of several resources.
-func (r right) scope() string {
+func (r permission) scope() string {
 	if r.prefix != "" {
 		return resources[r.kind] + ":" + escape.Name(r.prefix)
 	}
@@ -436,6 +436,6 @@ var (
 
 // Texts that the source's check and the target's check share.
 const (
-	rightsLooks  = ". They are compared with all ACLs of the cluster (DescribeAcls), using the rules of Kafka's built-in authorizers. The principals come from connect.principal and connect.sourcePrincipal, or else from the PLAIN or SCRAM user in the connector's config. The scope is the resource, such as topic:orders, or the principal if no ACL names it"
-	rightsRemedy = `. Each finding gives the exact command for your ACL administrator (add --command-config if the brokers require authentication). A super user (super.users) needs no ACL, but no API shows who is one, so accept the scope in that case. If the finding says "not proven", set the principals under connect in the migration file, and grant this program's client Describe on the cluster.`
+	examinesACLs = ". They are compared with all ACLs of the cluster (DescribeAcls), using the rules of Kafka's built-in authorizers. The principals come from connect.principal and connect.sourcePrincipal, or else from the PLAIN or SCRAM user in the connector's config. The scope is the resource, such as topic:orders, or the principal if no ACL names it"
+	aclRemedy    = `. Each finding gives the exact command for your ACL administrator (add --command-config if the brokers require authentication). A super user (super.users) needs no ACL, but no API shows who is one, so accept the scope in that case. If the finding says "not proven", set the principals under connect in the migration file, and grant this program's client Describe on the cluster.`
 )

@@ -54,7 +54,7 @@ func TestRightsOnOffsetSyncsAreThoseOfTheirPlace(t *testing.T) {
 		"of a naming and a version that are not so": {&Case{}, nil, "source", ""},
 	} {
 		var topics []string
-		for _, right := range c.of.offsetSyncRights(mm2config.Settings{Config: c.set}, c.side, Cluster{}, admin, producer) {
+		for _, right := range c.of.offsetSyncPermissions(mm2config.Settings{Config: c.set}, c.side, Cluster{}, admin, producer) {
 			topics = append(topics, right.name)
 		}
 		if c.want == "" && topics != nil || c.want != "" && (len(topics) == 0 || topics[0] != c.want) {
@@ -71,23 +71,23 @@ func TestTheRightOnTheClusterServesToCreateTopicsAlone(t *testing.T) {
 		}})
 	}
 	topic := func(op kmsg.ACLOperation) action { return action{kmsg.ACLResourceTypeTopic, "orders", op} }
-	if p := allow(kmsg.ACLOperationCreate).permitsRight("User:me", topic(kmsg.ACLOperationCreate)); !p.always() {
+	if p := allow(kmsg.ACLOperationCreate).permitsPermission("User:me", topic(kmsg.ACLOperationCreate)); !p.allowedFromAllHosts() {
 		t.Errorf("create: %+v", p)
 	}
-	if p := allow(kmsg.ACLOperationDescribe).permitsRight("User:me", topic(kmsg.ACLOperationDescribe)); !p.never() {
+	if p := allow(kmsg.ACLOperationDescribe).permitsPermission("User:me", topic(kmsg.ACLOperationDescribe)); !p.refusedFromAllHosts() {
 		t.Errorf("describe: %+v", p)
 	}
 	group := action{kmsg.ACLResourceTypeGroup, "g", kmsg.ACLOperationCreate}
-	if p := allow(kmsg.ACLOperationCreate).permitsRight("User:me", group); !p.never() {
+	if p := allow(kmsg.ACLOperationCreate).permitsPermission("User:me", group); !p.refusedFromAllHosts() {
 		t.Errorf("create of a group: %+v", p)
 	}
 }
 
 func TestThreeRightsThatLackAreTold(t *testing.T) {
-	on := rightsOn{name: "source"}
-	lacking := func(n int, p permit) (all []lack) {
+	on := clusterACLCheck{name: "source"}
+	lacking := func(n int, p permit) (all []missingPermissions) {
 		for range n {
-			all = append(all, lack{right: onTopic("orders", kmsg.ACLOperationRead, clientOf{}), principal: "User:me", permit: p, ops: []kmsg.ACLOperation{kmsg.ACLOperationRead}, clients: []string{"consumer"}})
+			all = append(all, missingPermissions{permission: onTopic("orders", kmsg.ACLOperationRead, clientOf{}), principal: "User:me", permit: p, ops: []kmsg.ACLOperation{kmsg.ACLOperationRead}, clients: []string{"consumer"}})
 		}
 		return all
 	}
@@ -97,15 +97,15 @@ func TestThreeRightsThatLackAreTold(t *testing.T) {
 		on.report("User:me", false, lacking(n, p), &r)
 		return r.findings[0].Detail
 	}
-	nobody := permit{refused: []string{aclAny}}
+	refusedAll := permit{refused: []string{aclAny}}
 	for n, more := range map[int]string{1: "", 3: "", 4: "and the same for 1 more resource", 5: "and the same for 2 more resources"} {
-		got := text(n, nobody, false)
+		got := text(n, refusedAll, false)
 		if strings.Count(got, "is not granted by any ACL") != min(n, 3) || strings.Contains(got, "more resources") != (more != "") || !strings.HasSuffix(got, more) {
 			t.Errorf("%d: %s", n, got)
 		}
 	}
 	// allow.everyone.if.no.acl.found applies only to resources without any ACL.
-	if got := text(1, nobody, true); strings.Contains(got, "the resource has no ACL") {
+	if got := text(1, refusedAll, true); strings.Contains(got, "the resource has no ACL") {
 		t.Errorf("an ACL of somebody else is on it: %s", got)
 	}
 	if got := text(1, permit{refused: []string{aclAny}, bare: true}, true); !strings.Contains(got, "the resource has no ACL") {
@@ -115,7 +115,7 @@ func TestThreeRightsThatLackAreTold(t *testing.T) {
 
 func TestACommandNamesTheServersWhereTheyAreKnown(t *testing.T) {
 	for servers, want := range map[string]string{"": "<SOURCE>", "${env:SERVERS}": "<SOURCE>", "kafka:9092": "kafka:9092"} {
-		on := rightsOn{name: "source", servers: servers}
+		on := clusterACLCheck{name: "source", servers: servers}
 		if got := on.line("--add", nil, nil, kmsg.ACLResourceTypeTopic, "t", kadm.ACLPatternLiteral); !strings.Contains(got, "--bootstrap-server "+want+" ") {
 			t.Errorf("%q: %s", servers, got)
 		}
@@ -125,17 +125,17 @@ func TestACommandNamesTheServersWhereTheyAreKnown(t *testing.T) {
 func TestRightsAreAskedForWhereSomethingIsNeededOrMayBe(t *testing.T) {
 	known := offsetmap.Known([]kadm.DescribedACL{})
 	for name, c := range map[string]struct {
-		on    rightsOn
+		on    clusterACLCheck
 		asked bool
 	}{
-		"nothing":                     {rightsOn{name: "source", acls: known}, false},
-		"nothing that would be known": {rightsOn{name: "source", acls: known, unsure: errors.New("not read")}, true},
-		"something":                   {rightsOn{name: "source", acls: known, needed: []right{onTopic("orders", kmsg.ACLOperationRead, clientOf{})}}, true},
+		"nothing":                     {clusterACLCheck{name: "source", acls: known}, false},
+		"nothing that would be known": {clusterACLCheck{name: "source", acls: known, incomplete: errors.New("not read")}, true},
+		"something":                   {clusterACLCheck{name: "source", acls: known, needed: []permission{onTopic("orders", kmsg.ACLOperationRead, clientOf{})}}, true},
 	} {
 		r := Reporter{check: Check{ID: "a/b", Acceptable: offsetmap.Exact}}
 		c.on.judge(mm2config.Settings{}, &r)
-		if r.notAsked == c.asked {
-			t.Errorf("%s: asked %v, want %v", name, !r.notAsked, c.asked)
+		if r.skipped == c.asked {
+			t.Errorf("%s: asked %v, want %v", name, !r.skipped, c.asked)
 		}
 	}
 }
@@ -150,10 +150,10 @@ func TestWhatIsAroundTheConfigNeedsTheConnectorAndBothClusters(t *testing.T) {
 		c := pairCase(nil, nil, nil)
 		change(&c.Facts)
 		r := Reporter{check: Check{ID: "a/b", Acceptable: offsetmap.Exact}}
-		aroundConfig(func(*Case, mm2config.Settings, *Surroundings, Cluster, Cluster, *Reporter) {
+		needsSurroundingsAndConfig(func(*Case, mm2config.Settings, *Surroundings, Cluster, Cluster, *Reporter) {
 			t.Errorf("%s: it was judged", name)
 		})(c, &r)
-		if !r.notAsked {
+		if !r.skipped {
 			t.Errorf("%s: it was asked", name)
 		}
 	}
@@ -174,7 +174,7 @@ func TestAStatedPrincipalWinsOverWhatTheConfigSays(t *testing.T) {
 		"stated otherwise":       {"User:you", plain, "User:you", "as configured; security.protocol PLAINTEXT says " + aclAnonymous, false},
 		"stated, and not read":   {"User:you", tls, "User:you", "as configured", false},
 	} {
-		user, from, err := rightsOn{stated: c.stated}.principal(sourceConsumer, mm2config.Settings{Config: c.config})
+		user, from, err := clusterACLCheck{statedPrincipal: c.stated}.principal(sourceConsumer, mm2config.Settings{Config: c.config})
 		if user != c.user || from != c.from || (err != nil) != c.failed {
 			t.Errorf("%s: %q, %q, %v; want %q, %q", name, user, from, err, c.user, c.from)
 		}
@@ -187,29 +187,29 @@ func TestRightsThatOneLineGivesAreToldTogether(t *testing.T) {
 	deny := func(host string) permit {
 		return permit{refused: []string{aclAny}, deny: &kadm.DescribedACL{Principal: "User:me", Host: host}}
 	}
-	nobody := permit{refused: []string{aclAny}}
+	refusedAll := permit{refused: []string{aclAny}}
 	type one struct {
-		need right
-		who  string
-		p    permit
+		need              permission
+		describeProducers string
+		p                 permit
 	}
 	for name, c := range map[string]struct {
 		all  []one
 		want int
 	}{
-		"two operations":              {[]one{{read, "User:me", nobody}, {write, "User:me", nobody}}, 1},
+		"two operations":              {[]one{{read, "User:me", refusedAll}, {write, "User:me", refusedAll}}, 1},
 		"by the same denial":          {[]one{{read, "User:me", deny("*")}, {write, "User:me", deny("*")}}, 1},
 		"by two denials":              {[]one{{read, "User:me", deny("*")}, {write, "User:me", deny("h")}}, 2},
-		"one is denied":               {[]one{{read, "User:me", deny("*")}, {write, "User:me", nobody}}, 2},
-		"the other one is denied":     {[]one{{read, "User:me", nobody}, {write, "User:me", deny("*")}}, 2},
-		"of two principals":           {[]one{{read, "User:me", nobody}, {write, "User:you", nobody}}, 2},
-		"on two topics":               {[]one{{read, "User:me", nobody}, {onTopic("payments", kmsg.ACLOperationRead, clientOf{}), "User:me", nobody}}, 2},
-		"one depends on the host":     {[]one{{read, "User:me", nobody}, {write, "User:me", permit{allowed: []string{"h"}, refused: []string{aclAny}}}}, 2},
-		"the same operation, by both": {[]one{{read, "User:me", nobody}, {read, "User:me", nobody}}, 1},
+		"one is denied":               {[]one{{read, "User:me", deny("*")}, {write, "User:me", refusedAll}}, 2},
+		"the other one is denied":     {[]one{{read, "User:me", refusedAll}, {write, "User:me", deny("*")}}, 2},
+		"of two principals":           {[]one{{read, "User:me", refusedAll}, {write, "User:you", refusedAll}}, 2},
+		"on two topics":               {[]one{{read, "User:me", refusedAll}, {onTopic("payments", kmsg.ACLOperationRead, clientOf{}), "User:me", refusedAll}}, 2},
+		"one depends on the host":     {[]one{{read, "User:me", refusedAll}, {write, "User:me", permit{allowed: []string{"h"}, refused: []string{aclAny}}}}, 2},
+		"the same operation, by both": {[]one{{read, "User:me", refusedAll}, {read, "User:me", refusedAll}}, 1},
 	} {
-		var all []lack
+		var all []missingPermissions
 		for _, one := range c.all {
-			all = rightsOn{}.add(all, one.need, one.who, one.p)
+			all = clusterACLCheck{}.add(all, one.need, one.describeProducers, one.p)
 		}
 		if len(all) != c.want {
 			t.Errorf("%s: %d lines, want %d: %+v", name, len(all), c.want, all)
@@ -238,12 +238,12 @@ func TestRightsOnTheTargetAreThoseOfTopicsThatAreThere(t *testing.T) {
 		if name == "not there" {
 			delete(target.Topics, "a")
 		}
-		rights, err := asked.targetRights(mm2config.Settings{Config: c.config}, asked.Facts.Surroundings, target)
+		permissions, err := asked.targetPermissions(mm2config.Settings{Config: c.config}, asked.Facts.Surroundings, target)
 		if err != nil {
 			t.Fatal(err)
 		}
 		var names []string
-		for _, r := range rights {
+		for _, r := range permissions {
 			names = append(names, r.name)
 		}
 		if got := strings.Join(names, "+"); got != c.want {

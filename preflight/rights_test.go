@@ -60,8 +60,8 @@ func (l *lab) grant(admin preflight.Admin, b *kadm.ACLBuilder) (back func()) {
 	}
 }
 
-// forbids denies an operation on the topics with the given prefix.
-func forbids(principal string, op kadm.ACLOperation, prefix string) *kadm.ACLBuilder {
+// denyPrefix denies an operation on the topics with the given prefix.
+func denyPrefix(principal string, op kadm.ACLOperation, prefix string) *kadm.ACLBuilder {
 	return kadm.NewACLs().Topics(prefix).Deny(principal).DenyHosts("*").Operations(op).ResourcePatternType(kadm.ACLPatternPrefixed)
 }
 
@@ -69,10 +69,10 @@ func allows(principal string, op kadm.ACLOperation, topics ...string) *kadm.ACLB
 	return kadm.NewACLs().Topics(topics...).Allow(principal).AllowHosts("*").Operations(op).ResourcePatternType(kadm.ACLPatternLiteral)
 }
 
-func rightsBreakages() map[string]breakage {
+func aclBreakages() map[string]breakage {
 	return map[string]breakage{
-		"source/rights": func(l *lab) func() { return l.grant(l.probe.Source, forbids("User:*", kadm.OpRead, "ord")) },
-		"target/rights": func(l *lab) func() { return l.grant(l.probe.Target, forbids(anonymous, kadm.OpWrite, "payments")) },
+		"source/rights": func(l *lab) func() { return l.grant(l.probe.Source, denyPrefix("User:*", kadm.OpRead, "ord")) },
+		"target/rights": func(l *lab) func() { return l.grant(l.probe.Target, denyPrefix(anonymous, kadm.OpWrite, "payments")) },
 	}
 }
 
@@ -115,7 +115,7 @@ func TestEachMissingRightHasTheLineThatGivesIt(t *testing.T) {
 	l.probe.ConnectTopics = preflight.ConnectTopics{}
 	l.grant(l.probe.Target, kadm.NewACLs().Groups("connect-").Allow("User:mm2").AllowHosts("*").Operations(kadm.OpRead).ResourcePatternType(kadm.ACLPatternPrefixed))
 	l.finds("target/rights")
-	l.grant(l.probe.Target, forbids("User:*", kadm.OpAll, "pay"))
+	l.grant(l.probe.Target, denyPrefix("User:*", kadm.OpAll, "pay"))
 	l.finds("target/rights",
 		"block topic:payments: Describe and Write on topic:payments for User:mm2 (the target admin client, the data producer) is denied; remove the denial with "+
 			"`kafka-acls.sh --bootstrap-server TARGET --remove --deny-principal 'User:*' --deny-host '*' --operation All --topic pay --resource-pattern-type prefixed`")
@@ -138,16 +138,16 @@ func TestRightsGoByWhatTheConfigAsksFor(t *testing.T) {
 		return []string{side + ".cluster.security.protocol", "SASL_PLAINTEXT", side + ".cluster.sasl.mechanism", "PLAIN", side + ".cluster.sasl.jaas.config", `PlainLoginModule required username="mm2" password="` + password + `";`}
 	}
 	// A Config would be answered without its secrets.
-	mend := l.answer("/connectors/"+connector, map[string]any{"name": connector, "tasks": []string{}, "type": "source", "config": map[string]string(with(l.config, append(login("source"), "source.consumer.group.id", "copy", "source.consumer.isolation.level", "read_committed", "exactly.once.support", "required", "tasks.max", "5", "offsets.storage.topic", "own")...))})
+	fix := l.answer("/connectors/"+connector, map[string]any{"name": connector, "tasks": []string{}, "type": "source", "config": map[string]string(with(l.config, append(login("source"), "source.consumer.group.id", "copy", "source.consumer.isolation.level", "read_committed", "exactly.once.support", "required", "tasks.max", "5", "offsets.storage.topic", "own")...))})
 	l.grant(l.probe.Source, allows("User:mm2", kadm.OpRead, "orders", "payments"))
 	l.finds("source/rights",
 		"block group:copy: Read on group:copy for User:mm2 (the replication consumer) is not granted by any ACL: `kafka-acls.sh --bootstrap-server SOURCE --add --allow-principal User:mm2 --operation Read --group copy`")
 	l.grant(l.probe.Target, kadm.NewACLs().TransactionalIDs("connect-cluster-mm2-2").Deny(anonymous).DenyHosts("*").Operations(kadm.OpWrite).ResourcePatternType(kadm.ACLPatternLiteral))
-	l.grant(l.probe.Target, forbids(anonymous, kadm.OpRead, "own"))
+	l.grant(l.probe.Target, denyPrefix(anonymous, kadm.OpRead, "own"))
 	l.finds("target/rights",
 		"block topic:own: Read on topic:own for User:ANONYMOUS (the data producer) is denied; remove the denial with `kafka-acls.sh --bootstrap-server TARGET --remove --deny-principal User:ANONYMOUS --deny-host '*' --operation Read --topic own --resource-pattern-type prefixed`",
 		"block transactional-id:connect-cluster-mm2-: Write on transactional-id:connect-cluster-mm2- for User:ANONYMOUS (the data producer) is denied; remove the denial with `kafka-acls.sh --bootstrap-server TARGET --remove --deny-principal User:ANONYMOUS --deny-host '*' --operation Write --transactional-id connect-cluster-mm2-2`")
-	mend()
+	fix()
 	l.finds("target/rights")
 }
 
@@ -222,7 +222,7 @@ func TestAnAuthorizerOfAnotherMakerIsNotJudged(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	source := l.probe.Source.(*kadm.Client)
-	l.grant(source, forbids(anonymous, kadm.OpAll, "orders"))
+	l.grant(source, denyPrefix(anonymous, kadm.OpAll, "orders"))
 	class := func(name string) settingOf {
 		return settingOf{source, kadm.Config{Key: "authorizer.class.name", Value: &name}}
 	}

@@ -15,7 +15,7 @@ import (
 func runningLab(t *testing.T) *lab {
 	t.Helper()
 	l := newLab(t, setup{})
-	l.looks(preflight.DeliveryBounds{})
+	l.enableDeliverySearch(preflight.DeliveryBounds{})
 	l.deliver("orders", 0, 5, 8)
 	l.flink("2.2.1-running")
 	l.question.Kind, l.question.Attestations.FlinkStopped = flinkstate.KindSavepoint, nil
@@ -71,7 +71,7 @@ func TestWhatTheStopDoesNotResolveBlocksARunningJob(t *testing.T) {
 	t.Parallel()
 	for want, arrange := range map[string]func(*lab){
 		"boundary/not-delivered": func(l *lab) { l.question.Positions[0] = at("orders", 0, 10) },
-		"flink/namesake-running": func(l *lab) { l.flinkSays(namesake(flinkrest.Running, l.observe().At)) },
+		"flink/namesake-running": func(l *lab) { l.editEvidence(sameNameJob(flinkrest.Running, l.observe().At)) },
 		"flink/job-unknown":      func(l *lab) { l.probe.FlinkJob = flinkrest.Job{Name: "misspelled"} },
 		// The missing records have one cause, and get one finding.
 		preflight.CheckNotACopy: func(l *lab) {
@@ -111,7 +111,7 @@ func TestTheConfigIsCheckedBeforeTheConnectorExists(t *testing.T) {
 func TestAttestRecordsWhatWasObserved(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
-	l.looks(preflight.DeliveryBounds{})
+	l.enableDeliverySearch(preflight.DeliveryBounds{})
 	all := l.question.Attestations
 	stated := offsetmap.Attestations{Isolation: all.Isolation, AutoRestartOff: all.AutoRestartOff, MaxDuplicates: all.MaxDuplicates}
 	attested := func(given offsetmap.Attestations) offsetmap.Attestations {

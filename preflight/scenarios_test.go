@@ -19,7 +19,7 @@ func (l *lab) one(id string) offsetmap.Finding {
 	return all[0]
 }
 
-func (l *lab) says(f offsetmap.Finding, parts ...string) {
+func (l *lab) wantDetail(f offsetmap.Finding, parts ...string) {
 	l.t.Helper()
 	for _, part := range parts {
 		if !strings.Contains(f.Detail, part) {
@@ -66,7 +66,7 @@ func TestARecreatedTopicIsDetected(t *testing.T) {
 				if f.Check != "source/topic-recreated" || f.Severity != offsetmap.Block || f.Acceptable != offsetmap.Never {
 					t.Errorf("%s, want source/topic-recreated", f)
 				}
-				l.says(f, "the topic was recreated")
+				l.wantDetail(f, "the topic was recreated")
 			}
 			// A new plan has no id to compare, so only the range can tell.
 			if beyond := found(l.judge(), "source/offset-beyond-end"); (records < 5) != (len(beyond) == 1) {
@@ -90,7 +90,7 @@ func TestRecordsThatExpireAfterPlanningAreDetected(t *testing.T) {
 	if len(gone) != 1 || gone[0].Check != "source/offset-expired" || gone[0].Acceptable != offsetmap.Never {
 		t.Fatalf("findings %v, want source/offset-expired", gone)
 	}
-	l.says(gone[0], "200 offsets", "1000 to 1199", "1200")
+	l.wantDetail(gone[0], "200 offsets", "1000 to 1199", "1200")
 
 	l.want(l.judge(), "block source/offset-expired orders-0:200")
 	for _, scope := range []string{"*", "orders", "orders-0", "orders-0:100"} {
@@ -115,7 +115,7 @@ func TestAWorkerOnTheWrongClusterIsDetected(t *testing.T) {
 	t.Run("a: on the source", func(t *testing.T) {
 		t.Parallel()
 		l := newLab(t, setup{home: "source"})
-		l.says(l.one("worker/producer-cluster"), "endless loop", "source-1")
+		l.wantDetail(l.one("worker/producer-cluster"), "endless loop", "source-1")
 		if l.judge().Err() == nil {
 			t.Error("it does not block")
 		}
@@ -123,7 +123,7 @@ func TestAWorkerOnTheWrongClusterIsDetected(t *testing.T) {
 	t.Run("b: on a third cluster", func(t *testing.T) {
 		t.Parallel()
 		l := newLab(t, setup{home: "third"})
-		l.says(l.one("worker/producer-cluster"), "third-1", "target-1")
+		l.wantDetail(l.one("worker/producer-cluster"), "third-1", "target-1")
 	})
 	t.Run("c: on the target", func(t *testing.T) {
 		t.Parallel()
@@ -136,15 +136,15 @@ func TestAWorkerOnTheWrongClusterIsDetected(t *testing.T) {
 		l.set("producer.override.bootstrap.servers", strings.Join(l.target.ListenAddrs(), ","))
 		r := l.judge()
 		l.want(r, "info worker/producer-override producer.override.bootstrap.servers", "warn worker/internal-topics", "warn worker/rebalancing")
-		l.says(found(r, "worker/rebalancing")[0], "not proven", "third-1")
-		l.says(found(r, "worker/producer-override")[0], "target-1", "third-1", "override.policy")
+		l.wantDetail(found(r, "worker/rebalancing")[0], "not proven", "third-1")
+		l.wantDetail(found(r, "worker/producer-override")[0], "target-1", "third-1", "override.policy")
 	})
 	t.Run("d: the override cannot be resolved", func(t *testing.T) {
 		t.Parallel()
 		l := newLab(t, setup{home: "third"})
 		l.set("producer.override.bootstrap.servers", "${env:TARGET}")
 		f := l.one("worker/producer-cluster")
-		l.says(f, "config provider")
+		l.wantDetail(f, "config provider")
 		if !f.Unmade {
 			t.Errorf("%s: want unmade", f)
 		}
@@ -157,7 +157,7 @@ func TestAWorkerOnTheWrongClusterIsDetected(t *testing.T) {
 		t.Parallel()
 		l := newLab(t, setup{})
 		l.probe.Source = l.probe.Target
-		l.says(l.one("target/same-cluster"), "target-1")
+		l.wantDetail(l.one("target/same-cluster"), "target-1")
 	})
 }
 
@@ -198,7 +198,7 @@ func TestAPartitionWithoutAnOffsetDependsOnAutoOffsetReset(t *testing.T) {
 				for _, f := range found(r, "config/reset-rule") {
 					got = append(got, string(f.Severity)+" "+f.Scope)
 					if null && f.Severity == offsetmap.Block && !f.Unmade {
-						l.says(f, "1 partition will have no stored offset: payments-0")
+						l.wantDetail(f, "1 partition will have no stored offset: payments-0")
 					}
 				}
 				if !slices.Equal(got, strings.FieldsFunc(want, func(r rune) bool { return r == '|' })) {
@@ -226,7 +226,7 @@ func TestOpenTransactionsHoldBackTheLastStableOffset(t *testing.T) {
 	if r.Err() != nil {
 		t.Error(r.Err())
 	}
-	l.says(r.Findings[0], "last stable offset 200", "100 below the end offset 300", "producer id ", "epoch ", "from offset 200", " ago")
+	l.wantDetail(r.Findings[0], "last stable offset 200", "100 below the end offset 300", "producer id ", "epoch ", "from offset 200", " ago")
 
 	l.question.Positions[0] = at("orders", 0, 250)
 	r = l.judge()
@@ -306,7 +306,7 @@ func TestAmbiguousTopicNamesAreReported(t *testing.T) {
 		l := start(t, "4.3.1")
 		l.remove(l.target, "a.b_c")
 		l.create(l.target, "a_b.c", 1)
-		l.says(l.one("target/name-collision"), "a.b_c", "a_b.c", "refuse to create")
+		l.wantDetail(l.one("target/name-collision"), "a.b_c", "a_b.c", "refuse to create")
 		l.one("target/topic-missing")
 	})
 	t.Run("a heartbeats topic that MirrorMaker 2 adds by itself", func(t *testing.T) {
@@ -314,7 +314,7 @@ func TestAmbiguousTopicNamesAreReported(t *testing.T) {
 		l := newLab(t, setup{version: "3.9.2"})
 		l.create(l.source, "heartbeats", 1)
 		f := l.one("config/topics-unplanned")
-		l.says(f, "heartbeats", "although topics does not select")
+		l.wantDetail(f, "heartbeats", "although topics does not select")
 		if f.Acceptable != offsetmap.ByScope {
 			t.Errorf("%s: 3.9 has no switch, so a person must be able to accept it", f)
 		}

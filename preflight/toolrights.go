@@ -81,7 +81,7 @@ func (r ToolRight) String() string {
 	for i, op := range r.Operations {
 		ops[i] = operations[op]
 	}
-	return strings.Join(ops, " and ") + " on " + right{action: action{kind: r.Resource, name: r.Name}}.scope()
+	return strings.Join(ops, " and ") + " on " + permission{action: action{kind: r.Resource, name: r.Name}}.scope()
 }
 
 // Allow returns the kafka-acls.sh command that grants r to a principal, such as User:me. The
@@ -90,7 +90,7 @@ func (r ToolRight) Allow(side, principal string) string {
 	if principal == "" {
 		principal = "<PRINCIPAL>"
 	}
-	line := rightsOn{name: side}.line("--add", []string{"--allow-principal", principal}, r.Operations, r.Resource, r.Name, 0)
+	line := clusterACLCheck{name: side}.line("--add", []string{"--allow-principal", principal}, r.Operations, r.Resource, r.Name, 0)
 	for _, placeholder := range []string{"<PRINCIPAL>", "<CONNECT-GROUP>"} {
 		line = strings.ReplaceAll(line, escape.Argument(placeholder), placeholder)
 	}
@@ -102,12 +102,12 @@ func (r ToolRight) Allow(side, principal string) string {
 // value named unseen lists the rights that could not be checked: those on missing topics,
 // on placeholder names, and on transactional ids, unless the brokers refuse to describe
 // the id.
-func LackingToolRights(ctx context.Context, brokers kmsg.Requestor, rights []ToolRight) (lacking, unseen []ToolRight, err error) {
-	topics, err := topicOperations(ctx, brokers, rights)
+func LackingToolRights(ctx context.Context, brokers kmsg.Requestor, permissions []ToolRight) (lacking, unseen []ToolRight, err error) {
+	topics, err := topicOperations(ctx, brokers, permissions)
 	if err != nil {
 		return nil, nil, err
 	}
-	for _, r := range rights {
+	for _, r := range permissions {
 		var has int32
 		var known bool
 		switch {
@@ -137,13 +137,13 @@ func LackingToolRights(ctx context.Context, brokers kmsg.Requestor, rights []Too
 	return lacking, unseen, nil
 }
 
-// untold is the value of authorized operations that were not requested, or from brokers before 2.3.
-const untold = -1 << 31
+// operationsOmitted is the value of authorized operations that were not requested, or from brokers before 2.3.
+const operationsOmitted = -1 << 31
 
-func topicOperations(ctx context.Context, brokers kmsg.Requestor, rights []ToolRight) (map[string]int32, error) {
+func topicOperations(ctx context.Context, brokers kmsg.Requestor, permissions []ToolRight) (map[string]int32, error) {
 	req := kmsg.NewPtrMetadataRequest()
 	req.IncludeTopicAuthorizedOperations = true
-	for _, r := range rights {
+	for _, r := range permissions {
 		if r.Resource == kmsg.ACLResourceTypeTopic {
 			one := kmsg.NewMetadataRequestTopic()
 			one.Topic = new(r.Name)
@@ -163,7 +163,7 @@ func topicOperations(ctx context.Context, brokers kmsg.Requestor, rights []ToolR
 		case t.Topic == nil:
 		case t.ErrorCode == kerr.TopicAuthorizationFailed.Code:
 			out[*t.Topic] = 0
-		case t.ErrorCode == 0 && t.AuthorizedOperations != untold:
+		case t.ErrorCode == 0 && t.AuthorizedOperations != operationsOmitted:
 			out[*t.Topic] = t.AuthorizedOperations
 		}
 	}
@@ -180,7 +180,7 @@ func clusterOperations(ctx context.Context, brokers kmsg.Requestor) (has int32, 
 	if resp.ErrorCode == kerr.ClusterAuthorizationFailed.Code {
 		return 0, true, nil
 	}
-	return resp.ClusterAuthorizedOperations, resp.ErrorCode == 0 && resp.ClusterAuthorizedOperations != untold, nil
+	return resp.ClusterAuthorizedOperations, resp.ErrorCode == 0 && resp.ClusterAuthorizedOperations != operationsOmitted, nil
 }
 
 // refusesTransactional reports whether brokers refuse to describe a transactional id.
@@ -216,7 +216,7 @@ func groupOperations(ctx context.Context, brokers kmsg.Requestor, group string) 
 		switch {
 		case g.ErrorCode == kerr.GroupAuthorizationFailed.Code:
 			return 0, true, nil
-		case g.ErrorCode == 0 && g.AuthorizedOperations != untold:
+		case g.ErrorCode == 0 && g.AuthorizedOperations != operationsOmitted:
 			return g.AuthorizedOperations, true, nil
 		}
 	}

@@ -66,7 +66,7 @@ func TestARightIsLackingOnlyWhereBrokersSaySo(t *testing.T) {
 	} {
 		ask(authorizing{key: c.key, code: c.refusal.Code}, kind, "a", "[READ DESCRIBE]")
 		ask(authorizing{key: c.key, code: kerr.UnknownServerError.Code}, kind, "a", "unseen")
-		ask(authorizing{key: c.key, allowed: untold}, kind, "a", "unseen")
+		ask(authorizing{key: c.key, allowed: operationsOmitted}, kind, "a", "unseen")
 		ask(authorizing{key: c.key, err: errors.New("down")}, kind, "a", "down")
 		if kind != kmsg.ACLResourceTypeTransactionalId { // brokers report no authorized operations for transactional ids
 			ask(authorizing{key: c.key, allowed: 1 << describe}, kind, "a", "[READ]")

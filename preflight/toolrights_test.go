@@ -17,8 +17,8 @@ func TestTheLeastRightsOfTheTool(t *testing.T) {
 	source, target := preflight.ToolRights(preflight.ToolNeeds{
 		Topics: map[string]string{"orders": "source.orders", "a b": ""}, Group: "copy", ConnectTopics: []string{"connect-configs"}, Lock: "flinkmm2-lock-mm2",
 	})
-	show := func(side string, rights []preflight.ToolRight) (lines []string) {
-		for _, r := range rights {
+	show := func(side string, permissions []preflight.ToolRight) (lines []string) {
+		for _, r := range permissions {
 			line := r.String() + " | " + r.Allow(side, "User:me")
 			if r.Only != "" {
 				line += " | " + r.Only
@@ -65,9 +65,9 @@ func TestNoACLThatTheProofNeedsCanBeWaived(t *testing.T) {
 			t.Run(side+"/"+name, func(t *testing.T) {
 				t.Parallel()
 				l := newLab(t, setup{enforced: true})
-				l.looks(preflight.DeliveryBounds{})
+				l.enableDeliverySearch(preflight.DeliveryBounds{})
 				admin := map[string]preflight.Admin{"source": l.probe.Source, "target": l.probe.Target}[side]
-				allow := l.grant(admin, forbids(anonymous, op, "orders"))
+				allow := l.grant(admin, denyPrefix(anonymous, op, "orders"))
 				facts, question := l.observe(), l.question
 				for _, f := range preflight.Judge(facts, question).Findings {
 					if f.Severity == offsetmap.Block {

@@ -89,7 +89,7 @@ func (f Facts) reportOpenOnTarget(r *Reporter, reported map[offsetmap.TopicParti
 		switch {
 		case reported[tp]:
 		case t.End.IsNone() || t.Stable.IsNone():
-			r.Unmade(tp.String()+scopeUnmeasured, cmp.Or(f.unended.Reason(tp), errNotMeasured))
+			r.Unmade(tp.String()+scopeUnmeasured, cmp.Or(f.unfinishedStates.Reason(tp), errNotMeasured))
 		case isHeld(t.Stable, t.End):
 			f.reportHeld(r, tp, t)
 		}
@@ -115,7 +115,7 @@ func (f Facts) reportHeld(r *Reporter, tp offsetmap.TopicPartition, t Tail) {
 	}
 	open := of(tp, all)
 	for _, o := range open {
-		r.Block(o.scope(), "%s: %s%s", held, o.describe(f.At), whose(o, f.targetOwners(), f.At))
+		r.Block(o.scope(), "%s: %s%s", held, o.describe(f.At), describeOwner(o, f.targetOwners(), f.At))
 	}
 	// The last stable offset is the first offset of the oldest open transaction
 	// (UnifiedLog.fetchLastStableOffset).
@@ -166,7 +166,7 @@ func describe(open []OpenTransaction, owners offsetmap.Fact[TransactionOwners], 
 	const most = 5
 	var parts []string
 	for _, o := range open[:min(most, len(open))] {
-		parts = append(parts, o.describe(now)+whose(o, owners, now))
+		parts = append(parts, o.describe(now)+describeOwner(o, owners, now))
 	}
 	if n := len(open) - most; n > 0 {
 		parts = append(parts, fmt.Sprintf("and %d more", n))
@@ -203,9 +203,9 @@ type TransactionOwners struct {
 	// Brokers silently omit the ids on which the client lacks Describe.
 	ByProducer map[int64]TransactionOwner
 
-	// still holds the suspected hanging transactions that were still open after the
+	// stillOpen holds the suspected hanging transactions that were still open after the
 	// coordinators answered. A transaction that had ended by then is not hanging.
-	still map[openKey]bool
+	stillOpen map[openKey]bool
 }
 
 // openKey identifies a transaction across two samples.
@@ -269,9 +269,9 @@ func describeOwners(ctx context.Context, admin Admin, open offsetmap.Fact[[]Open
 		return offsetmap.NotKnown[TransactionOwners](fmt.Errorf("the second sample: %w", err))
 	}
 	held, _ := again.Get()
-	out.still = make(map[openKey]bool, len(held))
+	out.stillOpen = make(map[openKey]bool, len(held))
 	for _, o := range held {
-		out.still[o.key()] = true
+		out.stillOpen[o.key()] = true
 	}
 	return offsetmap.Known(out)
 }
@@ -336,12 +336,12 @@ func (t TransactionOwner) describe(now time.Time) string {
 	if t.Start.IsZero() {
 		return text
 	}
-	return fmt.Sprintf("%s since %s (%s), with a timeout of %s", text, t.Start.UTC().Format(time.RFC3339), now.Sub(t.Start).Round(time.Second), spell(t.Timeout.Milliseconds()))
+	return fmt.Sprintf("%s since %s (%s), with a timeout of %s", text, t.Start.UTC().Format(time.RFC3339), now.Sub(t.Start).Round(time.Second), formatMillis(t.Timeout.Milliseconds()))
 }
 
-// whose describes the owner of a transaction. It returns "" if the coordinators were not
+// describeOwner describes the owner of a transaction. It returns "" if the coordinators were not
 // queried.
-func whose(o OpenTransaction, owners offsetmap.Fact[TransactionOwners], now time.Time) string {
+func describeOwner(o OpenTransaction, owners offsetmap.Fact[TransactionOwners], now time.Time) string {
 	all, known := owners.Get()
 	owner, listed := all.ByProducer[o.ProducerID]
 	switch {
@@ -356,10 +356,10 @@ func whose(o OpenTransaction, owners offsetmap.Fact[TransactionOwners], now time
 	}
 }
 
-// hangs says why an open transaction on a partition will never end. It returns "" if the
+// whyHanging says why an open transaction on a partition will never end. It returns "" if the
 // coordinator will still end the transaction.
-func (all TransactionOwners) hangs(o OpenTransaction, now time.Time) (why string, err error) {
-	if why, err = all.neverEnds(o, now); !all.still[o.key()] {
+func (all TransactionOwners) whyHanging(o OpenTransaction, now time.Time) (why string, err error) {
+	if why, err = all.neverEnds(o, now); !all.stillOpen[o.key()] {
 		why = ""
 	}
 	return why, err
@@ -377,7 +377,7 @@ func (all TransactionOwners) neverEnds(o OpenTransaction, now time.Time) (why st
 		return "no coordinator lists a transactional id for that producer, among the ids that this client may Describe", nil
 	case slices.Contains([]string{transactionEmpty, transactionCommitted, transactionAborted, transactionDead}, owner.State):
 		return "its coordinator has no open transaction: " + owner.describe(now), nil
-	case !slices.Contains(unended, owner.State):
+	case !slices.Contains(unfinishedStates, owner.State):
 		return "", fmt.Errorf("%s-%d: the coordinator of transactional id %s reports the unrecognized transaction state %q", o.Topic, o.Partition, escape.Name(owner.TransactionalID), owner.State)
 	}
 	if _, in := owner.Partitions[o.Topic][o.Partition]; !in {
@@ -419,8 +419,8 @@ func (c *Case) hung(open offsetmap.Fact[[]OpenTransaction], owners offsetmap.Fac
 	var out []hung
 	var errs error
 	for _, o := range seen {
-		r.Saw(o.String(), "producer id %d from offset %s%s", o.ProducerID, o.Start, whose(o, owners, c.Facts.At))
-		why, err := all.hangs(o, c.Facts.At)
+		r.Saw(o.String(), "producer id %d from offset %s%s", o.ProducerID, o.Start, describeOwner(o, owners, c.Facts.At))
+		why, err := all.whyHanging(o, c.Facts.At)
 		errs = errors.Join(errs, err)
 		if why != "" {
 			out = append(out, hung{o, why})
@@ -470,6 +470,6 @@ var addresses = regexp.MustCompile(`^[A-Za-z0-9_.:,\[\]-]+$`)
 
 // Texts that the source's check and the target's check share.
 const (
-	hangingLooks = "each open transaction, compared with what the coordinators report for its producer's transactional id (ListTransactions, DescribeTransactions, KIP-664). The partition is then checked a second time. The scope is the partition and the producer id"
-	hangingAbort = "The finding gives the exact command: `kafka-transactions.sh --bootstrap-server %[1]s abort --topic %[2]s --partition <N> --start-offset <OFFSET>`. If no transactional id is listed, first run `kafka-transactions.sh --bootstrap-server %[1]s list` as a user with Describe on all transactional ids. Aborting a transaction that a producer is still using breaks that transaction."
+	examinesHanging = "each open transaction, compared with what the coordinators report for its producer's transactional id (ListTransactions, DescribeTransactions, KIP-664). The partition is then checked a second time. The scope is the partition and the producer id"
+	hangingAbort    = "The finding gives the exact command: `kafka-transactions.sh --bootstrap-server %[1]s abort --topic %[2]s --partition <N> --start-offset <OFFSET>`. If no transactional id is listed, first run `kafka-transactions.sh --bootstrap-server %[1]s list` as a user with Describe on all transactional ids. Aborting a transaction that a producer is still using breaks that transaction."
 )

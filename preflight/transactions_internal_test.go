@@ -132,10 +132,10 @@ func TestTheEndOfATargetPartitionThatIsNotThereIsZero(t *testing.T) {
 
 func TestOneTaskIsTooFewForMoreThanAHundredPartitions(t *testing.T) {
 	for _, c := range []struct {
-		tasks      string
-		partitions int
-		want       []string
-		saw        string
+		tasks        string
+		partitions   int
+		want         []string
+		observations string
 	}{
 		{"1", 100, nil, "1 task for 100 partitions"},
 		{"1", 101, []string{"warn tasks.max one task copies 101 partitions"}, "1 task for 101 partitions"},
@@ -152,8 +152,8 @@ func TestOneTaskIsTooFewForMoreThanAHundredPartitions(t *testing.T) {
 			tasksMax(kase, mm2config.Settings{Config: connectrest.Config{"tasks.max": c.tasks}}, r)
 		})
 		agree(t, c.tasks, got, c.want)
-		if strings.Join(saw, "; ") != c.saw {
-			t.Errorf("%s tasks for %d: saw %q, want %q", c.tasks, c.partitions, saw, c.saw)
+		if strings.Join(saw, "; ") != c.observations {
+			t.Errorf("%s tasks for %d: saw %q, want %q", c.tasks, c.partitions, saw, c.observations)
 		}
 	}
 }

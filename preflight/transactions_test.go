@@ -67,13 +67,13 @@ func TestATransactionThatTheOldJobLeftOnTheTargetBlocks(t *testing.T) {
 	r := l.judge()
 	l.want(r, "block target/open-transaction "+first, "block target/open-transaction "+second)
 	for _, f := range r.Findings {
-		l.says(f, "last stable offset 0 is 5 below the end offset 5", "producer id ", "epoch 0", "timestamp of ", " ago")
+		l.wantDetail(f, "last stable offset 0 is 5 below the end offset 5", "producer id ", "epoch 0", "timestamp of ", " ago")
 	}
 	if r.Rows != nil {
 		t.Error("there are rows, although records may be lost")
 	}
 	commit()
-	l.says(l.one("target/open-transaction"), "last stable offset 4 is 2 below the end offset 6", "from offset 4") // 5 is a marker
+	l.wantDetail(l.one("target/open-transaction"), "last stable offset 4 is 2 below the end offset 6", "from offset 4") // 5 is a marker
 }
 
 // A waiver for one known writer does not cover the partition's other writers.
@@ -204,14 +204,14 @@ func TestATransactionWhoseProducerIsNotToldBlocks(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	defer l.openOn(l.target, "fl-0-9", "orders", 0, 2)()
-	mend := cut(l.target, kmsg.DescribeProducers)
+	fix := dropConnections(l.target, kmsg.DescribeProducers)
 	f := l.one("target/open-transaction")
-	l.says(f, "2 below the end offset 2", "the producer could not be determined")
+	l.wantDetail(f, "2 below the end offset 2", "the producer could not be determined")
 	if f.Scope != "orders-0:undescribed" {
 		t.Errorf("the scope is %s", f.Scope)
 	}
-	mend()
-	l.says(l.one("target/open-transaction"), "producer id ")
+	fix()
+	l.wantDetail(l.one("target/open-transaction"), "producer id ")
 }
 
 func TestTransactionStartsAreOfTheTransactionAskedFor(t *testing.T) {
@@ -233,7 +233,7 @@ func TestTransactionStartsAreOfTheTransactionAskedFor(t *testing.T) {
 		"without a start":      {record.Offset, -1, 0, false},
 		"of another partition": {record.Offset, 1000, 1, false},
 	} {
-		mend := described(l.source, record.ProducerID, func(s *kmsg.DescribeTransactionsResponseTransactionState) {
+		fix := described(l.source, record.ProducerID, func(s *kmsg.DescribeTransactionsResponseTransactionState) {
 			s.State, s.StartTimestamp = "Ongoing", c.start
 			s.Topics = []kmsg.DescribeTransactionsResponseTransactionStateTopic{{Topic: "orders", Partitions: []int32{c.partition}}}
 		})
@@ -241,19 +241,19 @@ func TestTransactionStartsAreOfTheTransactionAskedFor(t *testing.T) {
 		if at, told := starts[orders]; err != nil || told != c.told || told && !at.Equal(time.UnixMilli(c.start)) {
 			t.Errorf("%s: %v, %v", name, starts, err)
 		}
-		mend()
+		fix()
 	}
 }
 
 // unlisted makes coordinators list no transactional id, as when the id has expired or is
 // omitted for lack of an ACL.
-func unlisted(c *kfake.Cluster) (mend func()) {
+func unlisted(c *kfake.Cluster) (fix func()) {
 	return answered(c, kmsg.ListTransactions, func(req kmsg.Request) kmsg.Response { return req.ResponseKind() })
 }
 
 // described makes coordinators describe each transactional id as the producer's, with the
 // changes that the function makes.
-func described(c *kfake.Cluster, producer int64, change func(*kmsg.DescribeTransactionsResponseTransactionState)) (mend func()) {
+func described(c *kfake.Cluster, producer int64, change func(*kmsg.DescribeTransactionsResponseTransactionState)) (fix func()) {
 	return answered(c, kmsg.DescribeTransactions, func(req kmsg.Request) kmsg.Response {
 		resp := req.ResponseKind().(*kmsg.DescribeTransactionsResponse)
 		for _, id := range req.(*kmsg.DescribeTransactionsRequest).TransactionalIDs {
@@ -266,7 +266,7 @@ func described(c *kfake.Cluster, producer int64, change func(*kmsg.DescribeTrans
 	})
 }
 
-func answered(c *kfake.Cluster, key kmsg.Key, answer func(kmsg.Request) kmsg.Response) (mend func()) {
+func answered(c *kfake.Cluster, key kmsg.Key, answer func(kmsg.Request) kmsg.Response) (fix func()) {
 	var right atomic.Bool
 	c.ControlKey(int16(key), func(req kmsg.Request) (kmsg.Response, error, bool) {
 		c.KeepControl()
@@ -299,8 +299,8 @@ func TestAnOpenTransactionIsNotCalledHanging(t *testing.T) {
 	r := l.judge()
 	producer := l.heldOnTarget("orders", 1)[0]
 	l.want(r, "warn source/open-transaction orders-0", fmt.Sprintf("block target/open-transaction orders-1:%d", producer))
-	l.says(found(r, "source/open-transaction")[0], "its transactional id is tx-orders, Ongoing since ", " with a timeout of ")
-	l.says(found(r, "target/open-transaction")[0], "its transactional id is fl-0-9, Ongoing since ")
+	l.wantDetail(found(r, "source/open-transaction")[0], "its transactional id is tx-orders, Ongoing since ", " with a timeout of ")
+	l.wantDetail(found(r, "target/open-transaction")[0], "its transactional id is fl-0-9, Ongoing since ")
 	for id, want := range map[string]string{
 		"source/hanging-transaction": "orders-0: producer id ", "target/hanging-transaction": "its transactional id is fl-0-9",
 	} {
@@ -321,14 +321,14 @@ func TestWhatAHangingTransactionOnTheSourceStops(t *testing.T) {
 
 	r := l.judge()
 	l.want(r, "warn source/open-transaction orders-0", "warn source/hanging-transaction "+scope)
-	l.says(found(r, "source/hanging-transaction")[0], "no coordinator lists a transactional id", "uses read_uncommitted and is not blocked", command)
+	l.wantDetail(found(r, "source/hanging-transaction")[0], "no coordinator lists a transactional id", "uses read_uncommitted and is not blocked", command)
 
 	l.set("source.consumer.isolation.level", "READ_COMMITTED")
 	f := found(l.judge(), "source/hanging-transaction")
 	if len(f) != 1 || f[0].Severity != offsetmap.Block || f[0].Acceptable != offsetmap.Exact || f[0].Scope != scope {
 		t.Fatalf("of a connector that reads committed: %v", f)
 	}
-	l.says(f[0], "would wait at offset 10 forever", command)
+	l.wantDetail(f[0], "would wait at offset 10 forever", command)
 	for _, wrong := range []string{"*", "orders", "orders-0", scope + "1"} {
 		l.question.Acceptances = []offsetmap.Acceptance{{Check: f[0].Check, Scope: wrong, By: "ann", Reason: "never mind"}}
 		if found(l.judge(), f[0].Check)[0].Accepted != nil {
@@ -378,29 +378,29 @@ func TestWhatCoordinatorsSayOfAnOpenTransaction(t *testing.T) {
 			case c.want != "" && len(got) != 1:
 				t.Errorf("it is not called hanging: %v", l.judge().Findings)
 			case c.want != "":
-				l.says(got[0], c.want)
+				l.wantDetail(got[0], c.want)
 			}
 		})
 	}
 }
 
-// between is an admin client for a cluster that changes, or fails, while transactions are
+// interleavingAdmin is an admin client for a cluster that changes, or fails, while transactions are
 // being read.
-type between struct {
+type interleavingAdmin struct {
 	*kadm.Client
 	describe func()               // before the coordinators describe
 	leaders  func(call int) error // before the leaders list producers
 	calls    *int
 }
 
-func (b between) DescribeTransactions(ctx context.Context, ids ...string) (kadm.DescribedTransactions, error) {
+func (b interleavingAdmin) DescribeTransactions(ctx context.Context, ids ...string) (kadm.DescribedTransactions, error) {
 	if b.describe != nil {
 		b.describe()
 	}
 	return b.Client.DescribeTransactions(ctx, ids...)
 }
 
-func (b between) DescribeProducers(ctx context.Context, of kadm.TopicsSet) (kadm.DescribedProducersTopics, error) {
+func (b interleavingAdmin) DescribeProducers(ctx context.Context, of kadm.TopicsSet) (kadm.DescribedProducersTopics, error) {
 	*b.calls++
 	if b.leaders != nil {
 		if err := b.leaders(*b.calls); err != nil {
@@ -417,7 +417,7 @@ func TestATransactionThatEndsWhileItIsLookedAtDoesNotHang(t *testing.T) {
 	l := newLab(t, setup{})
 	l.set("source.consumer.isolation.level", "read_committed")
 	end := l.open("orders", 0, 2)
-	b := between{Client: l.probe.Source.(*kadm.Client), describe: end, calls: new(int)}
+	b := interleavingAdmin{Client: l.probe.Source.(*kadm.Client), describe: end, calls: new(int)}
 	l.probe.Source = b
 	r := l.judge()
 	if f := found(r, "source/hanging-transaction"); len(f) > 0 {
@@ -434,8 +434,8 @@ func TestATransactionThatEndsWhileItIsLookedAtDoesNotHang(t *testing.T) {
 func TestCoordinatorsThatDoNotAnswerAreNotTakenForSilent(t *testing.T) {
 	t.Parallel()
 	for name, broken := range map[string]func(*lab) func(){
-		"they do not list":     func(l *lab) func() { return cut(l.source, kmsg.ListTransactions) },
-		"they do not describe": func(l *lab) func() { return cut(l.source, kmsg.DescribeTransactions) },
+		"they do not list":     func(l *lab) func() { return dropConnections(l.source, kmsg.ListTransactions) },
+		"they do not describe": func(l *lab) func() { return dropConnections(l.source, kmsg.DescribeTransactions) },
 		"an id is denied": func(l *lab) func() {
 			return l.source.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.DescribeTransactions}, TxnID: "tx-orders", Err: kerr.CoordinatorLoadInProgress, Count: -1}).Remove
 		},
@@ -444,7 +444,7 @@ func TestCoordinatorsThatDoNotAnswerAreNotTakenForSilent(t *testing.T) {
 		},
 		"the leader is silent at the second look": func(l *lab) func() {
 			right, list := l.probe.Source, unlisted(l.source)
-			l.probe.Source = between{Client: right.(*kadm.Client), calls: new(int), leaders: func(call int) error {
+			l.probe.Source = interleavingAdmin{Client: right.(*kadm.Client), calls: new(int), leaders: func(call int) error {
 				if call%2 == 0 {
 					return kerr.NotLeaderForPartition
 				}
@@ -460,7 +460,7 @@ func TestCoordinatorsThatDoNotAnswerAreNotTakenForSilent(t *testing.T) {
 			t.Parallel()
 			l := newLab(t, setup{})
 			l.open("orders", 0, 2)
-			mend := broken(l)
+			fix := broken(l)
 			r := l.judge()
 			l.want(r, "warn source/open-transaction orders-0")
 			if saw := result(t, r, "source/hanging-transaction").Saw; len(saw) == 0 || !strings.Contains(saw[len(saw)-1], "it is unknown whether a transaction is hanging") {
@@ -470,7 +470,7 @@ func TestCoordinatorsThatDoNotAnswerAreNotTakenForSilent(t *testing.T) {
 			if f := found(l.judge(), "source/hanging-transaction"); len(f) != 1 || !f[0].Unmade || f[0].Acceptable != offsetmap.Exact {
 				t.Errorf("of a connector that reads committed: %v", f)
 			}
-			mend()
+			fix()
 			if f := found(l.judge(), "source/hanging-transaction"); len(f) > 0 {
 				t.Errorf("mended, and still %v", f)
 			}

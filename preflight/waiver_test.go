@@ -74,7 +74,7 @@ func TestAWaiverForLostRecordsNamesTheirCount(t *testing.T) {
 func TestAMissingTargetTopicIsOneFinding(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
-	l.looks(preflight.DeliveryBounds{})
+	l.enableDeliverySearch(preflight.DeliveryBounds{})
 	l.must(l.target.DeleteTopic("orders"))
 	l.want(l.judge(), "block target/topic-missing orders")
 	l.waive("target/topic-missing", "orders")

@@ -9,8 +9,8 @@ import (
 // history returns a plan's operations, stage and approval from the journal. The operations
 // include those from before the plan had a digest.
 func history(plan *offsetmap.Plan, journal []journal.Entry) ([]Act, Stage, *Approval) {
-	acts := []Act{}
-	course := course{stage: Planned, open: map[string]bool{}}
+	actions := []Act{}
+	course := stageTracker{stage: Planned, open: map[string]bool{}}
 	var approval *Approval
 	planned := false
 	for _, e := range journal {
@@ -18,7 +18,7 @@ func history(plan *offsetmap.Plan, journal []journal.Entry) ([]Act, Stage, *Appr
 		if e.Connector != plan.Body.Connector.Name || !this && (e.Plan != "" || planned) {
 			continue
 		}
-		acts = append(acts, Act{
+		actions = append(actions, Act{
 			At: offsetmap.At(e.At), Act: e.Act, Phase: e.Phase, By: clean(e.By), Approved: clean(e.Approved), Detail: clean(e.Detail), ThisPlan: this,
 			Host: clean(e.Host), Job: e.Job, Request: e.Request, Accepted: findingsOf(e.Accepted, preflight.Names{}),
 		})
@@ -29,18 +29,18 @@ func history(plan *offsetmap.Plan, journal []journal.Entry) ([]Act, Stage, *Appr
 		if e.Act == "start" && approval == nil { // once per plan: a second start reuses the first record
 			approval = &Approval{By: clean(e.Approved), At: offsetmap.At(e.At), Draft: clean(e.Draft)}
 		}
-		course.see(e)
+		course.apply(e)
 	}
-	return acts, course.now(), approval
+	return actions, course.now(), approval
 }
 
-// course tracks the stage of one plan through its operations.
-type course struct {
+// stageTracker tracks the stage of one plan through its operations.
+type stageTracker struct {
 	stage Stage
 	open  map[string]bool // operations that began and have no recorded outcome
 }
 
-func (c *course) see(e journal.Entry) {
+func (c *stageTracker) apply(e journal.Entry) {
 	if e.Act == "rollback" { // after a rollback begins, the plan cannot go forward
 		c.stage = GoingBack
 		if e.Phase == journal.PhaseDone { // the rollback has read everything back
@@ -71,7 +71,7 @@ func (c *course) see(e journal.Entry) {
 	}
 }
 
-func (c *course) now() Stage {
+func (c *stageTracker) now() Stage {
 	if len(c.open) > 0 {
 		return Unknown
 	}

@@ -9,18 +9,18 @@ import (
 	"github.com/flinkmm2/flinkmm2/report"
 )
 
-// acted builds a journal from a short notation. An operation followed by + has begun, by ! has
+// journalFrom builds a journal from a short notation. An operation followed by + has begun, by ! has
 // failed, and by ? has an unknown outcome. Without a suffix, it is done.
-func acted(s report.Sources, acts string) []journal.Entry {
+func journalFrom(s report.Sources, actions string) []journal.Entry {
 	var out []journal.Entry
-	for i, act := range strings.Fields(acts) {
+	for i, action := range strings.Fields(actions) {
 		phase := journal.PhaseDone
 		for end, p := range map[string]journal.Phase{"+": journal.PhaseBegin, "!": journal.PhaseFailed, "?": journal.PhaseUnknown} {
-			if name, is := strings.CutSuffix(act, end); is {
-				act, phase = name, p
+			if name, is := strings.CutSuffix(action, end); is {
+				action, phase = name, p
 			}
 		}
-		out = append(out, entry(s, i, act, phase))
+		out = append(out, entry(s, i, action, phase))
 	}
 	return out
 }
@@ -28,7 +28,7 @@ func acted(s report.Sources, acts string) []journal.Entry {
 func TestTheStageFollowsFromTheJournal(t *testing.T) {
 	t.Parallel()
 	const toStart = "create+ create plan apply+ apply start resume+ resume "
-	for acts, want := range map[string]report.Stage{
+	for actions, want := range map[string]report.Stage{
 		"":                                              report.Planned,
 		"create+ create plan":                           report.Planned,
 		"plan apply+":                                   report.Unknown,
@@ -50,9 +50,9 @@ func TestTheStageFollowsFromTheJournal(t *testing.T) {
 		toStart + "rollback+ rollback commit-boundary+ commit-boundary":  report.HandedBack,
 	} {
 		s := small(t)
-		s.Journal = acted(s, acts)
+		s.Journal = journalFrom(s, actions)
 		if got := newDocument(t, s).Stage; got != want {
-			t.Errorf("%q: %s, want %s", acts, got, want)
+			t.Errorf("%q: %s, want %s", actions, got, want)
 		}
 	}
 }
@@ -65,7 +65,7 @@ func TestOnlyThePlansOperationsAndThoseBeforeItAreShown(t *testing.T) {
 	elsewhere := entry(s, 1, "resume", journal.PhaseDone)
 	elsewhere.Connector = "mm2"
 	later := entry(s, 9, "create", journal.PhaseDone)
-	s.Journal = append([]journal.Entry{other, elsewhere}, acted(s, "create+ create plan apply+ apply")...)
+	s.Journal = append([]journal.Entry{other, elsewhere}, journalFrom(s, "create+ create plan apply+ apply")...)
 	s.Journal = append(s.Journal, later)
 	d := newDocument(t, s)
 	var got []string
@@ -83,7 +83,7 @@ func TestTheApprovalComesFromTheFirstStart(t *testing.T) {
 	if d := newDocument(t, s); d.Approval != nil {
 		t.Errorf("%+v approved a plan that nobody has started", d.Approval)
 	}
-	s.Journal = acted(s, "plan apply+ apply start resume+ resume! start resume+ resume")
+	s.Journal = journalFrom(s, "plan apply+ apply start resume+ resume! start resume+ resume")
 	s.Journal[6].Approved = "somebody else"
 	if a := newDocument(t, s).Approval; a == nil || a.By != "li" || a.At != offsetmap.At(s.Journal[3].At) {
 		t.Errorf("%+v", a)
@@ -102,18 +102,18 @@ func TestTheSummaryGivesTheStatus(t *testing.T) {
 	const counts = "2,260 of 2,260 records copied; missing 0, altered 0, out of order 0, duplicates 0."
 	for want, change := range map[string]func(*report.Sources){
 		"Planned. Nothing has been written to Connect yet.":                                                         func(*report.Sources) {},
-		"Applied, not started. Connect had the planned offset for every partition when the offsets were read back.": func(s *report.Sources) { s.Journal = acted(*s, "apply") },
+		"Applied, not started. Connect had the planned offset for every partition when the offsets were read back.": func(s *report.Sources) { s.Journal = journalFrom(*s, "apply") },
 		"Started. Nothing is proven yet: there is no proof of this plan.":                                           func(s *report.Sources) { s.Journal = journalOf(*s) },
 		"Proven: " + counts:                                                                         proof("proven"),
 		"The proof failed: " + counts:                                                               proof("failed"),
 		"Not proven within the time limit: " + counts:                                               proof("not-proven"),
 		"There was nothing to copy, so nothing is proven yet.":                                      proof("nothing-to-copy"),
 		"The proof says no-progress: " + counts:                                                     proof("no-progress"),
-		"A rollback has begun, but the journal does not show that it completed.":                    func(s *report.Sources) { s.Journal = acted(*s, "rollback+") },
-		"Rolled back. Flink resumes at the rollback offsets; copied since the cutover: 27 offsets.": func(s *report.Sources) { s.Journal, s.Boundary = acted(*s, "rollback"), boundaryOf(s.Plan) },
-		"Rolled back.":                       func(s *report.Sources) { s.Journal = acted(*s, "rollback") },
-		"Rolled back and returned to Flink.": func(s *report.Sources) { s.Journal = acted(*s, "rollback commit-boundary") },
-		"Outcome unknown: an operation began, but the journal does not record how it ended.": func(s *report.Sources) { s.Journal = acted(*s, "apply+") },
+		"A rollback has begun, but the journal does not show that it completed.":                    func(s *report.Sources) { s.Journal = journalFrom(*s, "rollback+") },
+		"Rolled back. Flink resumes at the rollback offsets; copied since the cutover: 27 offsets.": func(s *report.Sources) { s.Journal, s.Boundary = journalFrom(*s, "rollback"), boundaryOf(s.Plan) },
+		"Rolled back.":                       func(s *report.Sources) { s.Journal = journalFrom(*s, "rollback") },
+		"Rolled back and returned to Flink.": func(s *report.Sources) { s.Journal = journalFrom(*s, "rollback commit-boundary") },
+		"Outcome unknown: an operation began, but the journal does not record how it ended.": func(s *report.Sources) { s.Journal = journalFrom(*s, "apply+") },
 	} {
 		s := small(t)
 		change(&s)

@@ -185,9 +185,9 @@ func TestTheBrowserRunsNoOtherScript(t *testing.T) {
 	}
 }
 
-// driven runs a test script in a page, which the page's policy normally forbids, and returns
+// runInPage runs a test script in a page, which the page's policy normally forbids, and returns
 // what the script records.
-func driven(t *testing.T, page, script string, flags ...string) string {
+func runInPage(t *testing.T, page, script string, flags ...string) string {
 	t.Helper()
 	free := regexp.MustCompile(`<meta http-equiv="Content-Security-Policy"[^>]*>`).ReplaceAllString(page, "")
 	dom, console := browse(t, strings.Replace(free, "</body>", `<pre id="noted"></pre><script>
@@ -208,7 +208,7 @@ func TestAHundredThousandPartitionsAreSearchedInTheBrowser(t *testing.T) {
 	if norace.Elsewhere(t) {
 		return
 	}
-	got := driven(t, written(t, hundredThousand(t).WriteHTML), `
+	got := runInPage(t, written(t, hundredThousand(t).WriteHTML), `
 note(matches()); note(rows());
 set("search", "input", "TOPIC-00999-7");
 note(matches()); note(rows());
@@ -253,7 +253,7 @@ func TestMoreOfATopicIsDrawnWhenItIsAskedFor(t *testing.T) {
 	lab.Require(t, lab.Browser)
 	s := small(t)
 	s.Plan = many(t, 1, 450)
-	got := driven(t, written(t, newDocument(t, s).WriteHTML), `
+	got := runInPage(t, written(t, newDocument(t, s).WriteHTML), `
 for (;;) {
   note(rows());
   const more = document.querySelector("#table tr.more button");
@@ -289,16 +289,16 @@ func TestThePageFitsEachScreen(t *testing.T) {
 			t.Errorf("%s: the console says %s", name, strings.Join(console, "\n"))
 		}
 		if c.flags == nil { // the layout does not depend on the colors
-			if got := driven(t, page, `note(document.documentElement.scrollWidth <= innerWidth);`, flags[0]); got != "true\n" {
+			if got := runInPage(t, page, `note(document.documentElement.scrollWidth <= innerWidth);`, flags[0]); got != "true\n" {
 				t.Errorf("%s: the page is wider than its window", name)
 			}
 		}
-		looksAt(t, name, picture, c.width, c.ground)
+		checkScreenshot(t, name, picture, c.width, c.ground)
 	}
 }
 
-// looksAt checks a screenshot's width and background color, and that it is not blank.
-func looksAt(t *testing.T, name, path string, width int, ground color.NRGBA) {
+// checkScreenshot checks a screenshot's width and background color, and that it is not blank.
+func checkScreenshot(t *testing.T, name, path string, width int, ground color.NRGBA) {
 	t.Helper()
 	f, err := os.Open(path)
 	if err != nil {

@@ -46,8 +46,8 @@ func stopEntry(s report.Sources, ms int, id string, phase journal.Phase) journal
 	return e
 }
 
-// stoppedSaying is a failed and a successful stop, in which every untrusted text is the given one.
-func stoppedSaying(s report.Sources, say string) []journal.Entry {
+// stopsWithText is a failed and a successful stop, in which every untrusted text is the given one.
+func stopsWithText(s report.Sources, say string) []journal.Entry {
 	failed, done := stopEntry(s, -2, "a", journal.PhaseFailed), stopEntry(s, -1, "b", journal.PhaseDone)
 	failed.Detail, done.Stop.Job, done.Stop.Name = say, say, say
 	return []journal.Entry{failed, done}
@@ -62,8 +62,8 @@ func cutOver(t testing.TB) report.Sources {
 		b.Attestations.FlinkStopped = offsetmap.Attest(offsetmap.StoppedWithSavepoint, offsetmap.ByObservation, "Flink reports the job as FINISHED")
 		b.Attestations.Confirm.Limits = offsetmap.Attest("Consumers tolerate the pause.", offsetmap.ByApprover, "on the checklist")
 	})
-	at := func(ms int, act string, phase journal.Phase) journal.Entry {
-		e := entry(s, 0, act, phase)
+	at := func(ms int, action string, phase journal.Phase) journal.Entry {
+		e := entry(s, 0, action, phase)
 		e.At = after(ms)
 		return e
 	}

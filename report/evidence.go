@@ -141,8 +141,8 @@ func proofOf(p *migration.Proof) *Proof {
 	return out
 }
 
-// returnOf summarizes the rollback offsets, and sets C' in partitions.
-func returnOf(b *migration.FailbackOffsets, partitions []Partition) *Return {
+// rollbackOffsetsOf summarizes the rollback offsets, and sets C' in partitions.
+func rollbackOffsetsOf(b *migration.FailbackOffsets, partitions []Partition) *Return {
 	if b == nil {
 		return nil
 	}

@@ -32,7 +32,7 @@ func (d *Document) WriteHTML(w io.Writer) error {
 		return fmt.Errorf("report: %w", err)
 	}
 	out := bufio.NewWriterSize(w, 1<<16) // the template writes each small part separately
-	if err := t.Execute(inert{out}, pageOf(d)); err != nil {
+	if err := t.Execute(escapeControls{out}, pageOf(d)); err != nil {
 		return fmt.Errorf("report: %w", err)
 	}
 	if err := out.Flush(); err != nil {
@@ -41,11 +41,11 @@ func (d *Document) WriteHTML(w io.Writer) error {
 	return nil
 }
 
-// inert escapes control characters and bidirectional text marks, which html/template keeps.
+// escapeControls escapes control characters and bidirectional text marks, which html/template keeps.
 // The template writes each value whole, so no character is split between two writes.
-type inert struct{ to io.Writer }
+type escapeControls struct{ to io.Writer }
 
-func (w inert) Write(p []byte) (int, error) {
+func (w escapeControls) Write(p []byte) (int, error) {
 	if _, err := w.to.Write(escape.JSON(p)); err != nil {
 		return 0, err
 	}
@@ -104,7 +104,7 @@ func pageOf(d *Document) page {
 		Tone:   d.tone(), Table: t, First: t.first(), Columns: t.columns(), FindingGroups: findingGroups(d.Findings), Areas: areasOf(d.Checks), Chart: chartOf(d), Points: pointsOf(d.Acceptance),
 	}
 	p.Duplicates = d.duplicates()
-	p.Twice, p.TwiceLeft = twiceOf(d.Forecast)
+	p.Twice, p.TwiceLeft = duplicatesOf(d.Forecast)
 	p.Faults, p.FaultsLeft = faultsOf(d.compared())
 	counts := t.flagCounts()
 	for _, f := range []filter{{Name: "not proven", Flag: flagNotProven}, {Name: "with offsets lost", Flag: flagLost}, {Name: "with a finding", Flag: flagFinding}, {Name: "cleared, C = 0", Flag: flagCleared}} {

@@ -36,8 +36,8 @@ func TestThePageLoadsNothingFromTheNetwork(t *testing.T) {
 // table or a terminal.
 var hostile = []string{`</script><script>alert(1)</script>`, `<img src=x onerror=alert(1)>`, `" onmouseover="alert(1)`, "a | b\n| c |", "[x](javascript:alert(1))", "\x1b[31mred", "li\rwang \u202egnaw\u009b", "<!--", "`code`", "${x} {{.}}"}
 
-// spoiled is a migration in which every untrusted text is the given one.
-func spoiled(t testing.TB, say string) *report.Document {
+// migrationWithText is a migration in which every untrusted text is the given one.
+func migrationWithText(t testing.TB, say string) *report.Document {
 	t.Helper()
 	s := whole(t)
 	b := s.Plan.Body
@@ -59,17 +59,17 @@ func spoiled(t testing.TB, say string) *report.Document {
 	s.Acceptance.Points[2].Attested = offsetmap.Attest(say, say, say)
 	s.Journal = journalOf(s)
 	s.Journal[3].Detail, s.Journal[3].By, s.Journal[5].Approved = say, say, say
-	s.Journal = append(stoppedSaying(s, say), s.Journal...)
+	s.Journal = append(stopsWithText(s, say), s.Journal...)
 	return newDocument(t, s)
 }
 
 func TestNoTextActsInAPage(t *testing.T) {
 	t.Parallel()
 	skeleton := regexp.MustCompile(`<[a-z!/][^>]*>`) // what a browser parses as a tag
-	want := skeleton.FindAllString(written(t, spoiled(t, "plain").WriteHTML), -1)
+	want := skeleton.FindAllString(written(t, migrationWithText(t, "plain").WriteHTML), -1)
 	shown := strings.NewReplacer("\x1b", `\u001b`, "\r", `\u000d`, "\u202e", `\u202e`, "\u009b", `\u009b`)
 	for _, say := range hostile {
-		page := written(t, spoiled(t, say).WriteHTML)
+		page := written(t, migrationWithText(t, say).WriteHTML)
 		if got := skeleton.FindAllString(page, -1); len(got) != len(want) {
 			t.Errorf("%q: %d tags, want %d", say, len(got), len(want))
 		}
@@ -82,7 +82,7 @@ func TestNoTextActsInAPage(t *testing.T) {
 func TestNoFormatKeepsAControlCharacter(t *testing.T) {
 	t.Parallel()
 	const controls = "\x1b\r\x07\x7f\u009b\u202e\u2066"
-	d := spoiled(t, "li"+controls+"wang")
+	d := migrationWithText(t, "li"+controls+"wang")
 	for format, text := range map[string]string{"HTML": written(t, d.WriteHTML), "Markdown": written(t, d.WriteMarkdown), "JSON": written(t, d.WriteJSON)} {
 		if i := strings.IndexAny(text, controls); i >= 0 || !strings.Contains(text, "wang") {
 			t.Errorf("%s: the text is missing, or has a control character at byte %d", format, i)
@@ -94,7 +94,7 @@ func TestNoTextActsInATable(t *testing.T) {
 	t.Parallel()
 	shape := func(say string) []string {
 		var out []string
-		for line := range strings.Lines(written(t, spoiled(t, say).WriteMarkdown)) {
+		for line := range strings.Lines(written(t, migrationWithText(t, say).WriteMarkdown)) {
 			if strings.ContainsAny(line, "\x1b\x00") {
 				t.Errorf("%q: a control character in %q", say, line)
 			}
@@ -138,7 +138,7 @@ func TestNoSecretIsInAReport(t *testing.T) {
 	s.Acceptance.Points[2].Attested = offsetmap.Attest(address, address, address)
 	s.Journal = journalOf(s)
 	s.Journal[3].Detail, s.Journal[3].By, s.Journal[5].Approved = address, address, address
-	s.Journal = append(stoppedSaying(s, address), s.Journal...)
+	s.Journal = append(stopsWithText(s, address), s.Journal...)
 	d := newDocument(t, s)
 	for name, text := range map[string]string{"html": written(t, d.WriteHTML), "markdown": written(t, d.WriteMarkdown), "json": written(t, d.WriteJSON)} {
 		if strings.Contains(text, secret) {
@@ -260,14 +260,14 @@ func TestManyFaultsAreBounded(t *testing.T) {
 
 func TestTheStateIsMarkedByASignToo(t *testing.T) {
 	t.Parallel()
-	for acts, want := range map[string]string{
+	for actions, want := range map[string]string{
 		"": "plain –", "apply": "plain –", "apply start resume": "open ?", "rollback+": "open ?", "rollback": "plain –", "apply+": "bad ✗",
 	} {
 		s := small(t)
-		s.Journal = acted(s, acts)
+		s.Journal = journalFrom(s, actions)
 		class, sign, _ := strings.Cut(want, " ")
 		if page := written(t, newDocument(t, s).WriteHTML); !strings.Contains(page, `<p class="state `+class+`"><span class="sign" aria-hidden="true">`+sign+`</span> <span id="summary">`) {
-			t.Errorf("%q is not marked %s", acts, want)
+			t.Errorf("%q is not marked %s", actions, want)
 		}
 	}
 }

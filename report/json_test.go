@@ -19,7 +19,7 @@ import (
 // everyKind returns documents for all kinds of report sources.
 func everyKind(t testing.TB) map[string]*report.Document {
 	bare, back := small(t), whole(t)
-	back.Journal, back.Boundary = acted(back, "create plan apply start resume rollback+ stop+ stop rollback"), boundaryOf(back.Plan)
+	back.Journal, back.Boundary = journalFrom(back, "create plan apply start resume rollback+ stop+ stop rollback"), boundaryOf(back.Plan)
 	started := small(t)
 	started.Journal, started.Proof = journalOf(started), proofOf(started.Plan)
 	return map[string]*report.Document{

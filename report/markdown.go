@@ -142,7 +142,7 @@ func (m *markdown) approval(d *Document) {
 
 // duplicates lists the partitions with expected duplicates, after the approval's facts.
 func (m *markdown) duplicates(d *Document) {
-	twice, left := twiceOf(d.Forecast)
+	twice, left := duplicatesOf(d.Forecast)
 	if len(twice) == 0 {
 		return
 	}

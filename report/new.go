@@ -66,12 +66,12 @@ func New(s Sources) (*Document, error) {
 	}
 	s.Proof = s.Proof.WithJournal(s.Plan, s.Journal)
 	b := s.Plan.Body
-	acts, stage, approval := history(s.Plan, s.Journal)
+	actions, stage, approval := history(s.Plan, s.Journal)
 	c := cutoverOf(s.Plan, s.Journal)
 	d := &Document{
 		APIVersion: offsetmap.APIVersion, Kind: Kind, CreatedAt: offsetmap.At(s.At), Tool: s.Tool,
 		Job: jobOf(s.Plan, c.stop), Topics: topicsOf(b.Rows), Pause: pauseOf(c.entries), Timeline: c.timeline(),
-		Stage: stage, Approval: approval, Acts: acts,
+		Stage: stage, Approval: approval, Acts: actions,
 		Plan: headOf(s.Plan), Attestations: attestationsOf(b.Attestations), Findings: findingsOf(b.Findings, s.names()),
 		Forecast: forecastOf(s.Preflight), Checks: checksOf(s.Preflight), LatestStart: latestOf(s.Preflight, start), LatestRollback: latestOf(s.Preflight, rollback), Lag: s.lag(c),
 		Partitions: make([]Partition, 0, len(b.Rows)),
@@ -84,7 +84,7 @@ func New(s Sources) (*Document, error) {
 			Before: r.Backup, After: r.Write.Result(), Group: r.Group, Lost: r.Lost, Proof: proofs[r.TopicPartition],
 		})
 	}
-	d.Return = returnOf(s.Boundary, d.Partitions)
+	d.Return = rollbackOffsetsOf(s.Boundary, d.Partitions)
 	d.Totals = totalsOf(d)
 	d.Proof, d.Acceptance = proofOf(s.Proof), acceptanceOf(s.Acceptance)
 	d.Verdict, d.Summary = d.verdict(), d.summary()

@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// mostExact is the limit up to which JavaScript represents all integers exactly.
-const mostExact = 1<<53 - 1
+// maxExact is the limit up to which JavaScript represents all integers exactly.
+const maxExact = 1<<53 - 1
 
 // MarshalJSON writes the cells in the order in which the script reads them. A number that
 // JavaScript would round is written as a string, because the script only displays it.
@@ -14,7 +14,7 @@ func (r partitionRow) MarshalJSON() ([]byte, error) {
 	out := make([]byte, 0, 128)
 	number := func(v int64) {
 		switch {
-		case v > mostExact || v < -mostExact:
+		case v > maxExact || v < -maxExact:
 			out = append(out, '"')
 			out = strconv.AppendInt(out, v, 10)
 			out = append(out, '"', ',')

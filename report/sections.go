@@ -12,8 +12,8 @@ import (
 // Limits on what a section lists before it refers to the JSON report. One check can have as
 // many findings as there are partitions.
 const (
-	mostFindings = 100
-	mostFaults   = 200
+	maxFindings = 100
+	maxFaults   = 200
 )
 
 // findingGroup is what one check has found, of one kind.
@@ -52,7 +52,7 @@ func findingGroups(findings []Finding) []findingGroup {
 		g := &out[i]
 		g.Count++
 		g.addRemedy(f)
-		if len(g.Shown) < mostFindings {
+		if len(g.Shown) < maxFindings {
 			g.Shown = append(g.Shown, f)
 		} else {
 			g.Left++
@@ -82,11 +82,11 @@ type remedyPart struct {
 	Command bool
 }
 
-// mostRemedies limits the remedies shown for a group. mostAbout limits the scopes shown for
+// maxRemedies limits the remedies shown for a group. maxScopes limits the scopes shown for
 // a remedy.
 const (
-	mostRemedies = 5
-	mostAbout    = 3
+	maxRemedies = 5
+	maxScopes   = 3
 )
 
 // addRemedy adds the remedy of a finding.
@@ -95,7 +95,7 @@ func (g *findingGroup) addRemedy(f Finding) {
 		return
 	}
 	i := slices.IndexFunc(g.Remedies, func(r remedy) bool { return r.text == f.Remedy })
-	if i < 0 && len(g.Remedies) == mostRemedies {
+	if i < 0 && len(g.Remedies) == maxRemedies {
 		g.RemediesLeft++
 		return
 	}
@@ -105,7 +105,7 @@ func (g *findingGroup) addRemedy(f Finding) {
 	}
 	r := &g.Remedies[i]
 	switch {
-	case len(r.About) < mostAbout:
+	case len(r.About) < maxScopes:
 		r.About = append(r.About, cmp.Or(f.Scope, "the migration"))
 	default:
 		r.More++
@@ -139,12 +139,12 @@ func (d *Document) duplicates() string {
 	return d.Forecast.String()
 }
 
-// twiceOf lists the first partitions with duplicates, and counts those that are left out.
-func twiceOf(f *preflight.Forecast) (out []preflight.PartitionForecast, left int) {
+// duplicatesOf lists the first partitions with duplicates, and counts those that are left out.
+func duplicatesOf(f *preflight.Forecast) (out []preflight.PartitionForecast, left int) {
 	if f == nil {
 		return nil, 0
 	}
-	n := min(len(f.Partitions), mostFindings)
+	n := min(len(f.Partitions), maxFindings)
 	return f.Partitions[:n], len(f.Partitions) - n
 }
 
@@ -157,7 +157,7 @@ func faultsOf(partitions []Partition) (out []fault, left int) {
 		if p.Proof == nil || toneOf(p.Proof.Outcome) == plain || toneOf(p.Proof.Outcome) == good && len(p.Proof.Examples) == 0 {
 			continue
 		}
-		if len(out)+max(1, len(p.Proof.Examples)) > mostFaults {
+		if len(out)+max(1, len(p.Proof.Examples)) > maxFaults {
 			left++
 			continue
 		}

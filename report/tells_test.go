@@ -8,8 +8,8 @@ import (
 )
 
 func TestAFindingWithoutAnAcceptanceIsShown(t *testing.T) {
-	act := report.Act{Accepted: []report.Finding{{}}}
-	if got := act.Tells(); !strings.HasSuffix(got, "accepted by nobody") {
+	action := report.Act{Accepted: []report.Finding{{}}}
+	if got := action.Tells(); !strings.HasSuffix(got, "accepted by nobody") {
 		t.Error(got)
 	}
 }

@@ -127,12 +127,12 @@ func small(t testing.TB) report.Sources {
 }
 
 // entry is a journal entry for small, the given number of minutes after the plan was made.
-func entry(s report.Sources, minutes int, act string, phase journal.Phase) journal.Entry {
-	e := journal.Entry{At: made.Add(time.Duration(minutes) * time.Minute), Act: act, Phase: phase, Plan: s.Plan.Digest, Connector: s.Plan.Body.Connector.Name, By: "runbook@host"}
-	if act == "create" {
+func entry(s report.Sources, minutes int, action string, phase journal.Phase) journal.Entry {
+	e := journal.Entry{At: made.Add(time.Duration(minutes) * time.Minute), Act: action, Phase: phase, Plan: s.Plan.Digest, Connector: s.Plan.Body.Connector.Name, By: "runbook@host"}
+	if action == "create" {
 		e.Plan = ""
 	}
-	if act == "start" || act == "resume" {
+	if action == "start" || action == "resume" {
 		e.Approved = "li"
 	}
 	return e

@@ -51,8 +51,8 @@ func (p Part) subject(topic string) string { return topic + "-" + string(p) }
 // DefaultRecords is how many records of each partition are sampled by default.
 const DefaultRecords = 200
 
-// mostIDs bounds the lookups for one topic: binary data can look like countless ids.
-const mostIDs = 500
+// maxIDs bounds the lookups for one topic: binary data can look like countless ids.
+const maxIDs = 500
 
 // Options say what is sampled. The zero value is keys and values of all topics.
 type Options struct {
@@ -154,8 +154,8 @@ func (t *Topic) sample(ctx context.Context, topic peek.Topic, o Options) map[fra
 			t.Framed += min(1, len(all))
 			for _, at := range all {
 				use, known := uses[at]
-				if !known && len(uses) == mostIDs {
-					failed = fmt.Errorf("only the first %d ids were checked", mostIDs)
+				if !known && len(uses) == maxIDs {
+					failed = fmt.Errorf("only the first %d ids were checked", maxIDs)
 					continue
 				} else if !known {
 					use = Use{Part: at.part, Example: fmt.Sprintf("%s:%d", log.TopicPartition, r.Offset)}

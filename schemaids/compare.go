@@ -27,8 +27,8 @@ type Registry interface {
 	SchemaByVersion(ctx context.Context, subject string, version int) (sr.SubjectSchema, error)
 }
 
-// mostReferences limits the traversal, in case a registry returns new references endlessly.
-const mostReferences = 1000
+// maxReferences limits the traversal, in case a registry returns new references endlessly.
+const maxReferences = 1000
 
 type outcome struct {
 	verdict    Verdict
@@ -137,8 +137,8 @@ func (c *comparer) schemas(ctx context.Context, ours, theirs sr.Schema, targetEr
 		if seen[pair] {
 			continue
 		}
-		if len(seen) == mostReferences {
-			return outcome{verdict: Unknown, detail: fmt.Sprintf("the schema has more than %d references: compare it manually", mostReferences)}
+		if len(seen) == maxReferences {
+			return outcome{verdict: Unknown, detail: fmt.Sprintf("the schema has more than %d references: compare it manually", maxReferences)}
 		}
 		seen[pair] = true
 		deletedToo := sr.WithParams(ctx, sr.ShowDeleted) // as in a deserializer's request
@@ -148,7 +148,7 @@ func (c *comparer) schemas(ctx context.Context, ours, theirs sr.Schema, targetEr
 		}
 		b, err := c.target.SchemaByVersion(deletedToo, pair[1].Subject, pair[1].Version)
 		if o := c.schemas(ctx, inContextOf(a.Subject, a.Schema), inContextOf(b.Subject, b.Schema), err, seen); o.verdict != Equal {
-			if len(seen) < mostReferences { // otherwise the path could be just as long
+			if len(seen) < maxReferences { // otherwise the path could be just as long
 				o.detail = "reference " + ref.Name + ": " + o.detail
 			}
 			return o

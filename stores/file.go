@@ -16,11 +16,11 @@ const resumes = 3
 // file is an open object. The first read requests the object, from that read's position.
 type file struct {
 	object
-	fs     objectFS
-	at     int64
-	stream io.ReadCloser // starts at position at; nil if not open
-	cuts   int
-	closed bool
+	fs            objectFS
+	at            int64
+	stream        io.ReadCloser // starts at position at; nil if not open
+	interruptions int
+	closed        bool
 }
 
 var (
@@ -84,13 +84,13 @@ func (f *file) Read(p []byte) (int, error) {
 			return n, nil
 		case f.fs.ctx.Err() != nil:
 			return 0, f.fail("read", f.fs.ctx.Err())
-		case f.cuts == resumes:
+		case f.interruptions == resumes:
 			if errors.Is(err, io.EOF) {
 				err = io.ErrUnexpectedEOF
 			}
 			return 0, f.fail("read", fmt.Errorf("byte %d of %d, after %d attempts: %w", f.at, f.size, resumes+1, err))
 		}
-		f.cuts++
+		f.interruptions++
 	}
 }
 

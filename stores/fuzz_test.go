@@ -38,9 +38,9 @@ func FuzzLocation(f *testing.F) {
 }
 
 func TestAPathThatLooksLikeCredentialsCanBeEscaped(t *testing.T) {
-	const folder = "webhdfs:/nn:9870/li@A.TEST/a?b=c"
+	const directory = "webhdfs:/nn:9870/li@A.TEST/a?b=c"
 	s := &Store{ctx: t.Context(), mounts: []mount{{"webhdfs:/nn:9870", fstest.MapFS{"li@A.TEST/a?b=c/_metadata": {}}}}}
-	if dir, err := s.Mount("webhdfs://nn:9870/li%40A.TEST/a%3Fb=c"); err != nil || dir != folder {
+	if dir, err := s.Mount("webhdfs://nn:9870/li%40A.TEST/a%3Fb=c"); err != nil || dir != directory {
 		t.Errorf("%q, %v", dir, err)
 	}
 	if _, err := parseLocation("s3://bucket/10:00/li@A.TEST"); err != nil {

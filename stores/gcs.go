@@ -148,7 +148,7 @@ func (b *gcsBucket) list(ctx context.Context, key string, limit int) ([]object, 
 			return nil, err
 		}
 		for _, p := range page.Prefixes {
-			all = append(all, object{key: strings.TrimSuffix(p, "/"), folder: true})
+			all = append(all, object{key: strings.TrimSuffix(p, "/"), isDir: true})
 		}
 		for _, i := range page.Items {
 			o, err := i.object(i.Name)
@@ -159,7 +159,7 @@ func (b *gcsBucket) list(ctx context.Context, key string, limit int) ([]object, 
 				all = append(all, o)
 			case limit == 1:
 				// The console creates an empty object with the directory's name.
-				all = append(all, object{key: key, folder: true})
+				all = append(all, object{key: key, isDir: true})
 			}
 		}
 		if len(all) >= limit || page.Next == "" {

@@ -271,7 +271,7 @@ func hdfsStatus(info fs.FileInfo) *hdfs.FileStatus {
 func hdfsObject(key string, info fs.FileInfo) object {
 	status := hdfsStatus(info)
 	return object{
-		key: key, size: info.Size(), mod: info.ModTime().UTC(), folder: info.IsDir(),
+		key: key, size: info.Size(), mod: info.ModTime().UTC(), isDir: info.IsDir(),
 		version: fmt.Sprint(status.GetFileId(), status.GetModificationTime()),
 	}
 }

@@ -48,11 +48,11 @@ func TestSavepointsInARealHDFS(t *testing.T) {
 		if err := read("hdfs:/flink/absent", env); !errors.Is(err, flinkstate.ErrNoMetadata) {
 			t.Error(err)
 		}
-		says(t, read("hdfs://localhost:"+ports[0]+name, env), "on standby", "name the nameservice")
-		says(t, read("hdfs:/encrypted", env), "encryption zone", "hdfs dfs -get")
-		says(t, read("hdfs:/striped", env), "erasure-coded")
+		wantError(t, read("hdfs://localhost:"+ports[0]+name, env), "on standby", "name the nameservice")
+		wantError(t, read("hdfs:/encrypted", env), "encryption zone", "hdfs dfs -get")
+		wantError(t, read("hdfs:/striped", env), "erasure-coded")
 		err := read("hdfs:/private", env)
-		if says(t, err, "HDFS user guest", "HADOOP_USER_NAME"); !errors.Is(err, fs.ErrPermission) {
+		if wantError(t, err, "HDFS user guest", "HADOOP_USER_NAME"); !errors.Is(err, fs.ErrPermission) {
 			t.Errorf("%v is not a denied permission", err)
 		}
 
@@ -94,11 +94,11 @@ func TestSavepointsInARealHDFS(t *testing.T) {
 		cache := map[string]string{"KRB5CCNAME": "FILE:" + kdc.Caches["flink"]}
 		storetest.ReadsAs(t, want, "hdfs://prod"+name, login("nn", cache))
 		storetest.ReadsAs(t, want, "hdfs:"+name, login("nn", map[string]string{"KRB5KEYTAB": kdc.Keytabs["flink"], "KRB5PRINCIPAL": "flink"}))
-		says(t, read("hdfs:"+name, login("other", cache)), "the KDC does not know other/localhost", "dfs.namenode.kerberos.principal")
-		says(t, read("hdfs://localhost:"+ports[1]+name, stores.WithEnv(noEnv)), "Kerberos", "HADOOP_CONF_DIR")
+		wantError(t, read("hdfs:"+name, login("other", cache)), "the KDC does not know other/localhost", "dfs.namenode.kerberos.principal")
+		wantError(t, read("hdfs://localhost:"+ports[1]+name, stores.WithEnv(noEnv)), "Kerberos", "HADOOP_CONF_DIR")
 
 		protection = []string{"dfs.data.transfer.protection=integrity"}
 		ports = cluster.Kerberos(t, kdc, service, protection...)
-		says(t, read("hdfs:"+name, login("nn", cache)), "integrity) without AES", "hdfs dfs -get")
+		wantError(t, read("hdfs:"+name, login("nn", cache)), "integrity) without AES", "hdfs dfs -get")
 	})
 }

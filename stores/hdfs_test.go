@@ -54,8 +54,8 @@ func closedPort() string {
 	return s.Listener.Addr().String()
 }
 
-// says checks that an error has all parts, no secret, and is not taken for a missing file.
-func says(t testing.TB, err error, parts ...string) {
+// wantError checks that an error has all parts, no secret, and is not taken for a missing file.
+func wantError(t testing.TB, err error, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
 		if err == nil || !strings.Contains(err.Error(), part) || strings.Contains(err.Error(), "sesame") || errors.Is(err, fs.ErrNotExist) {
@@ -79,13 +79,13 @@ func TestNameNodesComeFromTheHadoopConfiguration(t *testing.T) {
 			env := withEnv(map[string]string{"HADOOP_CONF_DIR": dirWith(t, files...), "SECOND": two})
 			for _, at := range []string{"hdfs://prod/flink/sp", "hdfs:/flink/sp", "hdfs:///flink/sp"} {
 				_, err := stores.ReadSavepoint(t.Context(), at, nil, env)
-				says(t, err, "hdfs://prod/flink/sp", "NameNode "+one+": ", "NameNode "+two+": ")
+				wantError(t, err, "hdfs://prod/flink/sp", "NameNode "+one+": ", "NameNode "+two+": ")
 				if strings.Contains(fmt.Sprint(err), other) {
 					t.Errorf("the NameNode of another nameservice was asked: %v", err)
 				}
 			}
 			_, err := stores.ReadSavepoint(t.Context(), "hdfs://other/flink/sp", nil, env)
-			says(t, err, "NameNode "+other+": ")
+			wantError(t, err, "NameNode "+other+": ")
 		})
 	}
 }
@@ -113,10 +113,10 @@ func TestProblemsOfTheHadoopConfigurationAreNamed(t *testing.T) {
 		env := map[string]string{"HADOOP_CONF_DIR": dir, "KRB5_CONFIG": filepath.Join(dir, "krb5.conf")}
 		maps.Copy(env, tc.env)
 		_, err := stores.ReadSavepoint(t.Context(), "hdfs:/flink/sp", nil, withEnv(env))
-		says(t, err, want)
+		wantError(t, err, want)
 	}
 	_, err := stores.ReadSavepoint(t.Context(), "hdfs:///flink/sp", nil, stores.WithEnv(noEnv))
-	says(t, err, "hdfs:///flink/sp", "set HADOOP_CONF_DIR", "hdfs dfs -get")
+	wantError(t, err, "hdfs:///flink/sp", "set HADOOP_CONF_DIR", "hdfs dfs -get")
 }
 
 // A job that writes to hdfs:///path names its state files without an authority.
@@ -138,7 +138,7 @@ func TestTheWebPortOfANameNodeIsNamed(t *testing.T) {
 	web := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(web.Close)
 	_, err := stores.ReadSavepoint(t.Context(), "hdfs://"+web.Listener.Addr().String()+"/sp", nil, stores.WithEnv(noEnv))
-	says(t, err, "this is an HTTP port", "webhdfs://")
+	wantError(t, err, "this is an HTTP port", "webhdfs://")
 }
 
 func TestTheContextEndsTheWaitForASilentNameNode(t *testing.T) {

@@ -15,7 +15,7 @@ type object struct {
 	key     string
 	size    int64
 	mod     time.Time
-	folder  bool
+	isDir   bool
 	version string // changes with the content; "" where a store has none
 }
 
@@ -24,13 +24,13 @@ type object struct {
 func (o object) Name() string               { return path.Base(o.key) }
 func (o object) Size() int64                { return o.size }
 func (o object) ModTime() time.Time         { return o.mod }
-func (o object) IsDir() bool                { return o.folder }
+func (o object) IsDir() bool                { return o.isDir }
 func (o object) Sys() any                   { return nil }
 func (o object) Type() fs.FileMode          { return o.Mode().Type() }
 func (o object) Info() (fs.FileInfo, error) { return o, nil }
 
 func (o object) Mode() fs.FileMode {
-	if o.folder {
+	if o.isDir {
 		return fs.ModeDir | 0o555
 	}
 	return 0o444
@@ -89,7 +89,7 @@ func (f objectFS) find(op, name string) (object, error) {
 		inside, listErr := f.in.list(f.ctx, key(name), 1)
 		switch {
 		case listErr == nil && (len(inside) > 0 || name == "."):
-			return object{key: name, folder: true}, nil
+			return object{key: name, isDir: true}, nil
 		case listErr != nil && !errors.Is(listErr, fs.ErrNotExist):
 			err = listErr
 		}
@@ -114,8 +114,8 @@ func (f objectFS) Open(name string) (fs.File, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case o.folder:
-		return &folder{object: o, fs: f}, nil
+	case o.isDir:
+		return &directory{object: o, fs: f}, nil
 	default:
 		return &file{object: o, fs: f}, nil
 	}
@@ -123,7 +123,7 @@ func (f objectFS) Open(name string) (fs.File, error) {
 
 func (f objectFS) ReadDir(name string) ([]fs.DirEntry, error) {
 	o, err := f.find("readdir", name)
-	if err == nil && !o.folder {
+	if err == nil && !o.isDir {
 		err = &fs.PathError{Op: "readdir", Path: name, Err: errors.New("not a directory")}
 	}
 	if err != nil {
@@ -139,23 +139,23 @@ func (f objectFS) ReadDir(name string) ([]fs.DirEntry, error) {
 	return entries(all), nil
 }
 
-// folder is an open directory.
-type folder struct {
+// directory is an open directory.
+type directory struct {
 	object
 	fs   objectFS
 	rest []fs.DirEntry
 	read bool
 }
 
-func (d *folder) Stat() (fs.FileInfo, error) { return d.object, nil }
-func (d *folder) Close() error               { return nil }
+func (d *directory) Stat() (fs.FileInfo, error) { return d.object, nil }
+func (d *directory) Close() error               { return nil }
 
-func (d *folder) Read([]byte) (int, error) {
+func (d *directory) Read([]byte) (int, error) {
 	return 0, &fs.PathError{Op: "read", Path: path.Join(d.fs.mount, d.key), Err: errors.New("is a directory")}
 }
 
 // ReadDir is that of fs.ReadDirFile.
-func (d *folder) ReadDir(n int) ([]fs.DirEntry, error) {
+func (d *directory) ReadDir(n int) ([]fs.DirEntry, error) {
 	if !d.read {
 		all, err := d.fs.ReadDir(d.key)
 		if err != nil {

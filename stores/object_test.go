@@ -9,16 +9,16 @@ import (
 	"testing"
 )
 
-// crowd is a store with one directory.
-type crowd int
+// oneDirectory is a store with one directory.
+type oneDirectory int
 
-func (crowd) stat(context.Context, string) (object, error) { return object{}, fs.ErrNotExist }
+func (oneDirectory) stat(context.Context, string) (object, error) { return object{}, fs.ErrNotExist }
 
-func (crowd) open(context.Context, object, int64, int64) (io.ReadCloser, error) {
+func (oneDirectory) open(context.Context, object, int64, int64) (io.ReadCloser, error) {
 	return nil, fs.ErrNotExist
 }
 
-func (n crowd) list(_ context.Context, key string, limit int) ([]object, error) {
+func (n oneDirectory) list(_ context.Context, key string, limit int) ([]object, error) {
 	all := make([]object, 0, min(int(n), limit))
 	for i := range min(int(n), limit) {
 		all = append(all, object{key: fmt.Sprintf("%s/%06d", key, i)})
@@ -27,7 +27,7 @@ func (n crowd) list(_ context.Context, key string, limit int) ([]object, error) 
 }
 
 func TestDirectoryWithTooManyEntries(t *testing.T) {
-	for n, ok := range map[crowd]bool{maxEntries: true, maxEntries + 1: false} {
+	for n, ok := range map[oneDirectory]bool{maxEntries: true, maxEntries + 1: false} {
 		all, err := objectFS{t.Context(), n, "s3:/bucket"}.ReadDir("folder")
 		if (err == nil) != ok || ok && len(all) != int(n) || !ok && !strings.Contains(err.Error(), "more than 10000 entries") {
 			t.Errorf("%d entries of %d, %v", len(all), n, err)

@@ -12,8 +12,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/stores"
 )
 
-// deaf answers every read of a file with all of it, whatever range is asked for.
-type deaf struct {
+// rangeIgnoringServer answers every read of a file with all of it, whatever range is asked for.
+type rangeIgnoringServer struct {
 	// head holds extra response headers. Content-Length is the size of the whole file,
 	// unless the response is chunked.
 	head    map[string]string
@@ -23,7 +23,7 @@ type deaf struct {
 
 const whole = "0123456789"
 
-func (d deaf) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (d rangeIgnoringServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	if q.Get("op") == "GETFILESTATUS" {
 		_, _ = w.Write([]byte(`{"FileStatus":{"type":"FILE","length":10}}`))
@@ -54,16 +54,16 @@ func (d deaf) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // If a server sends the wrong range, those bytes must not end up in the file unnoticed.
 func TestAnswersOfAnotherRangeAreRefused(t *testing.T) {
 	for name, tc := range map[string]struct {
-		server deaf
+		server rangeIgnoringServer
 		at     string // empty: WebHDFS at the server
 		want   string
 	}{
-		"s3 with all":                 {deaf{status: 200}, "s3://bucket/a", `Content-Range "", expected "bytes 5-`},
-		"s3 with another range":       {deaf{status: 206, head: map[string]string{"Content-Range": "bytes 0-9/10"}}, "s3://bucket/a", `Content-Range "bytes 0-9/10", expected "bytes 5-`},
-		"s3 with a range like it":     {deaf{status: 206, head: map[string]string{"Content-Range": "bytes 55-64/100"}}, "s3://bucket/a", `expected "bytes 5-`},
-		"gcs with another range":      {deaf{status: 206, head: map[string]string{"Content-Range": "bytes 0-9/10"}}, "gs://bucket/a", `Content-Range "bytes 0-9/10", expected "bytes 5-`},
-		"webhdfs with all":            {deaf{status: 200}, "", "the response has 10 bytes, expected "},
-		"webhdfs, length is not said": {deaf{status: 200, chunked: true}, "", "not known whether it begins at byte 5"},
+		"s3 with all":                 {rangeIgnoringServer{status: 200}, "s3://bucket/a", `Content-Range "", expected "bytes 5-`},
+		"s3 with another range":       {rangeIgnoringServer{status: 206, head: map[string]string{"Content-Range": "bytes 0-9/10"}}, "s3://bucket/a", `Content-Range "bytes 0-9/10", expected "bytes 5-`},
+		"s3 with a range like it":     {rangeIgnoringServer{status: 206, head: map[string]string{"Content-Range": "bytes 55-64/100"}}, "s3://bucket/a", `expected "bytes 5-`},
+		"gcs with another range":      {rangeIgnoringServer{status: 206, head: map[string]string{"Content-Range": "bytes 0-9/10"}}, "gs://bucket/a", `Content-Range "bytes 0-9/10", expected "bytes 5-`},
+		"webhdfs with all":            {rangeIgnoringServer{status: 200}, "", "the response has 10 bytes, expected "},
+		"webhdfs, length is not said": {rangeIgnoringServer{status: 200, chunked: true}, "", "not known whether it begins at byte 5"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := httptest.NewServer(tc.server)
@@ -90,7 +90,7 @@ func TestAnswersOfAnotherRangeAreRefused(t *testing.T) {
 // A gateway that streams without a length, such as HttpFS, can still be read from
 // the start.
 func TestWebHDFSWithoutALength(t *testing.T) {
-	s := httptest.NewServer(deaf{status: 200, chunked: true})
+	s := httptest.NewServer(rangeIgnoringServer{status: 200, chunked: true})
 	t.Cleanup(s.Close)
 	f := openFile(t, strings.Replace(s.URL, "http", "webhdfs", 1)+"/a", stores.WithEnv(noEnv), stores.WithTransport(storetest.NewWire(t)))
 	if b, err := io.ReadAll(f); err != nil || string(b) != whole {

@@ -161,13 +161,13 @@ func (b *s3Bucket) list(ctx context.Context, key string, limit int) ([]object, e
 		case c.Err != nil:
 			return nil, b.fail(c.Err)
 		case strings.HasSuffix(c.Key, "/") && c.Key != prefix:
-			all = append(all, object{key: strings.TrimSuffix(c.Key, "/"), folder: true})
+			all = append(all, object{key: strings.TrimSuffix(c.Key, "/"), isDir: true})
 		case c.Key != prefix:
 			// HEAD reports whole seconds, but a list is more precise.
 			all = append(all, object{key: c.Key, size: c.Size, mod: c.LastModified.Truncate(time.Second), version: c.ETag})
 		case limit == 1:
 			// The console creates an empty object with the directory's name.
-			all = append(all, object{key: key, folder: true})
+			all = append(all, object{key: key, isDir: true})
 		}
 		if len(all) == limit {
 			break

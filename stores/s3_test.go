@@ -89,9 +89,9 @@ func TestVendorsAreReadThroughTheirS3Endpoints(t *testing.T) {
 
 func TestMissingSettingsOfAVendorAreNamed(t *testing.T) {
 	_, err := stores.Open(t.Context(), "cosn://flink/sp", stores.WithEnv(noEnv))
-	says(t, err, "set COS_ENDPOINT to cos.REGION.myqcloud.com", "FLINK_CONF_DIR", "HADOOP_CONF_DIR")
+	wantError(t, err, "set COS_ENDPOINT to cos.REGION.myqcloud.com", "FLINK_CONF_DIR", "HADOOP_CONF_DIR")
 	_, err = stores.Open(t.Context(), "oss://flink/sp", withEnv(map[string]string{"OSS_REGION": "cn-hangzhou", "AWS_ACCESS_KEY_ID": "a", "AWS_SECRET_ACCESS_KEY": "sesame"}))
-	says(t, err, "set OSS_ACCESS_KEY_ID and OSS_ACCESS_KEY_SECRET", "fs.oss.accessKeyId")
+	wantError(t, err, "set OSS_ACCESS_KEY_ID and OSS_ACCESS_KEY_SECRET", "fs.oss.accessKeyId")
 }
 
 func TestCausesOfARefusalAreNamed(t *testing.T) {
@@ -129,7 +129,7 @@ func TestCausesOfARefusalAreNamed(t *testing.T) {
 			t.Run(want, func(t *testing.T) {
 				t.Parallel()
 				_, err := stores.ReadSavepoint(t.Context(), at, nil, env, stores.WithGCSAnonymous(), anyHostAt(t, tc.answer))
-				says(t, err, want)
+				wantError(t, err, want)
 			})
 		}
 	}
@@ -148,7 +148,7 @@ func TestS3UsesTheDefaultCredentialChain(t *testing.T) {
 		return err
 	}
 	// A public bucket needs no credentials.
-	if says(t, read(), "the request was anonymous", "set AWS_PROFILE"); signed != "" {
+	if wantError(t, read(), "the request was anonymous", "set AWS_PROFILE"); signed != "" {
 		t.Errorf("signed with %s", signed)
 	}
 
@@ -168,5 +168,5 @@ func TestS3UsesTheDefaultCredentialChain(t *testing.T) {
 	}
 
 	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", aws.URL+"/denied")
-	says(t, read(), "no AWS credentials from the container's credentials endpoint")
+	wantError(t, read(), "no AWS credentials from the container's credentials endpoint")
 }

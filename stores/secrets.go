@@ -19,9 +19,9 @@ type secrets struct {
 	sent  []string // the newest last
 }
 
-// mostSent is the number of sent values to keep. It exceeds the number of concurrent
+// maxSent is the number of sent values to keep. It exceeds the number of concurrent
 // requests, because each S3 request has its own signature.
-const mostSent = 64
+const maxSent = 64
 
 func newSecrets(in http.RoundTripper, given ...string) *secrets {
 	return &secrets{in: in, given: given}
@@ -38,7 +38,7 @@ func (s *secrets) RoundTrip(r *http.Request) (*http.Response, error) {
 		if i := slices.Index(s.sent, v); i >= 0 {
 			s.sent = slices.Delete(s.sent, i, i+1)
 		}
-		if s.sent = append(s.sent, v); len(s.sent) > mostSent {
+		if s.sent = append(s.sent, v); len(s.sent) > maxSent {
 			s.sent = slices.Delete(s.sent, 0, 1)
 		}
 	}

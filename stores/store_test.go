@@ -153,24 +153,24 @@ func TestNoSecretInErrors(t *testing.T) {
 // slash, as a directory or a file.
 func TestCommonSpellingsOfSavepointPathsAreRead(t *testing.T) {
 	const (
-		fixture = "flink-1.20-all-files-p2/savepoint"
-		folder  = "Platform Link Test/savepoint-2b3ed0-f0c7ba51791f"
+		fixture   = "flink-1.20-all-files-p2/savepoint"
+		directory = "Platform Link Test/savepoint-2b3ed0-f0c7ba51791f"
 	)
 	want, err := flinkstate.ReadDir(fixtures + fixture)
 	if err != nil {
 		t.Fatal(err)
 	}
-	encoded := strings.ReplaceAll(folder, " ", "%20")
+	encoded := strings.ReplaceAll(directory, " ", "%20")
 
 	t.Run("local", func(t *testing.T) {
 		dir := t.TempDir()
-		if err := os.CopyFS(filepath.Join(dir, folder), os.DirFS(fixtures+fixture)); err != nil {
+		if err := os.CopyFS(filepath.Join(dir, directory), os.DirFS(fixtures+fixture)); err != nil {
 			t.Fatal(err)
 		}
 		t.Chdir(dir)
 		for _, at := range []string{
-			folder, folder + "/", folder + "/_metadata", filepath.Join(dir, folder), "./" + folder + "/",
-			"file://" + dir + "/" + encoded, "file://" + dir + "/" + encoded + "/", "file:" + dir + "/" + folder, "file:" + dir + "/" + encoded + "/_metadata",
+			directory, directory + "/", directory + "/_metadata", filepath.Join(dir, directory), "./" + directory + "/",
+			"file://" + dir + "/" + encoded, "file://" + dir + "/" + encoded + "/", "file:" + dir + "/" + directory, "file:" + dir + "/" + encoded + "/_metadata",
 		} {
 			storetest.ReadsAs(t, want, at)
 			// If the path map points into another store, the read goes through a Store.
@@ -182,11 +182,11 @@ func TestCommonSpellingsOfSavepointPathsAreRead(t *testing.T) {
 				t.Errorf("%s (-local +store):\n%s", at, diff)
 			}
 		}
-		if err := os.Remove(filepath.Join(folder, "_metadata")); err != nil {
+		if err := os.Remove(filepath.Join(directory, "_metadata")); err != nil {
 			t.Fatal(err)
 		}
-		for _, at := range []string{folder, "file:" + dir + "/" + encoded + "/", filepath.Join(dir, folder, "_metadata")} {
-			storetest.LacksMetadata(t, at, filepath.Join(dir, folder))
+		for _, at := range []string{directory, "file:" + dir + "/" + encoded + "/", filepath.Join(dir, directory, "_metadata")} {
+			storetest.LacksMetadata(t, at, filepath.Join(dir, directory))
 		}
 	})
 	_, err = stores.ReadSavepoint(t.Context(), "abfss://c@account/"+encoded, nil)

@@ -115,7 +115,7 @@ func (s fileStatus) object(key string) (object, error) {
 	o := object{key: key, size: s.Length, mod: time.UnixMilli(s.Modified).UTC()}
 	switch {
 	case s.Type == "DIRECTORY":
-		o.folder, o.size = true, 0
+		o.isDir, o.size = true, 0
 	case s.Type != "FILE":
 		return object{}, fmt.Errorf("webhdfs reports that %s has the unsupported type %q", key, s.Type)
 	case s.Length < 0:

@@ -110,7 +110,7 @@ func TestACopyThatIsFarBehind(t *testing.T) {
 		"a group within the copy": {func(*model) {}, 20, long + 20, ""},
 		"a group ahead of it":     {func(*model) {}, 2000, long + 30, ""},
 		"a replay":                {replay, 20, long + 20, ""},
-		"ahead of a replay":       {replay, 2000, long + 24 + neighbours, ""},
+		"ahead of a replay":       {replay, 2000, long + 24 + neighbors, ""},
 		"first copies expire":     {func(m *model) { replay(m); m.target.expire(long + 2000) }, 20, long + 3005, "may have expired"},
 		"compacted":               {func(m *model) { m.target.compacted = true }, 20, long + 20, "ahead of the last offset sync"},
 	} {

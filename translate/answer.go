@@ -30,7 +30,7 @@ type answer struct {
 	doubt   string // why unread records may still precede the offset
 }
 
-func (a answer) noting(format string, args ...any) answer {
+func (a answer) withNote(format string, args ...any) answer {
 	a.notes = append(slices.Clip(a.notes), fmt.Sprintf(format, args...))
 	return a
 }
@@ -41,7 +41,7 @@ func (a answer) atMost(at int64, why string) answer {
 		return a
 	}
 	a.method, a.offset, a.repeats = LowerBound, at, a.repeats+a.offset-at
-	return a.noting("%s", why)
+	return a.withNote("%s", why)
 }
 
 // translate finds a position of the partition on the target.
@@ -65,13 +65,13 @@ func (part *partition) beforeUnread(p *position, a answer, target log) (answer, 
 func (part *partition) locate(p *position, target log) (answer, error) {
 	switch {
 	case p.Committed > part.End:
-		return answer{}.noting("offset %d is beyond the source's end offset %d: the topic was truncated or recreated", p.Committed, part.End), nil
+		return answer{}.withNote("offset %d is beyond the source's end offset %d: the topic was truncated or recreated", p.Committed, part.End), nil
 	case part.Began != nil && p.Committed == part.Began.Up:
-		return answer{method: BySyncs, offset: part.Began.Down}.noting("the connector started at this offset"), nil
+		return answer{method: BySyncs, offset: part.Began.Down}.withNote("the connector started at this offset"), nil
 	case part.Start == part.End && (p.Committed < 0 || p.Committed == part.End) && (part.End == 0 || target.start == target.watermark):
-		return answer{method: LogStart, offset: target.start}.noting("the source partition is empty"), nil
+		return answer{method: LogStart, offset: target.start}.withNote("the source partition is empty"), nil
 	case p.Committed < 0:
-		return answer{}.noting("the group reads the topic, but has committed nothing for this partition"), nil
+		return answer{}.withNote("the group reads the topic, but has committed nothing for this partition"), nil
 	case p.Anchor == nil:
 		return part.withoutSync(p, target)
 	}
@@ -83,28 +83,28 @@ func (part *partition) locate(p *position, target log) (answer, error) {
 		return answer{}, err
 	}
 	if !sound {
-		return answer{}.noting("the offset sync %d -> %d does not match the records: two flows share the offset-syncs topic, a topic was truncated or recreated, or records are changed during copying", p.Anchor.Up, p.Anchor.Down), nil
+		return answer{}.withNote("the offset sync %d -> %d does not match the records: two flows share the offset-syncs topic, a topic was truncated or recreated, or records are changed during copying", p.Anchor.Up, p.Anchor.Down), nil
 	}
 	a, err := part.fromSync(p, target)
 	// Records that were counted, but not copied yet, may have been compacted away instead.
 	if part.Compacted && a.offset > part.TargetEnd {
 		a = answer{method: LowerBound, offset: part.TargetEnd, repeats: p.offset() - p.Anchor.Up - 1}
-		a = a.noting("the topic is compacted, and the group was ahead of the connector when the recording was made")
+		a = a.withNote("the topic is compacted, and the group was ahead of the connector when the recording was made")
 	}
 	if p.Committed < part.Start {
-		a = a.noting("the record has expired on the source, so it could not be compared")
+		a = a.withNote("the record has expired on the source, so it could not be compared")
 	}
 	if target.stamped {
-		a = a.noting("the target uses LogAppendTime, so timestamps were not compared")
+		a = a.withNote("the target uses LogAppendTime, so timestamps were not compared")
 	}
 	if p.Surplus > 0 {
-		a = a.noting("after the offset sync, the target has %s than the source; the group will read any duplicates that a restarted task wrote",
+		a = a.withNote("after the offset sync, the target has %s than the source; the group will read any duplicates that a restarted task wrote",
 			english.Count(p.Surplus, "more offset"))
 	}
 	// A reader of uncommitted records can be ahead of all that the connector may read yet.
 	if pending := p.Committed - part.Readable; pending > 0 {
 		a.method, a.repeats = LowerBound, a.repeats+pending
-		a = a.noting("the group has read into an open transaction")
+		a = a.withNote("the group has read into an open transaction")
 	}
 	return a, err
 }
@@ -125,11 +125,11 @@ func (part *partition) fromSync(p *position, target log) (answer, error) {
 		case err != nil:
 			return answer{}, err
 		case f.partial:
-			return floor.noting("the search ended early, after %d records or at an open transaction on the target", searchLimit), nil
+			return floor.withNote("the search ended early, after %d records or at an open transaction on the target", searchLimit), nil
 		case f.n > 0:
 			return part.beyond(r, p, p.judge(f, r, int64(past))), nil
 		case p.Following != nil:
-			return floor.noting("the record is not where the offset syncs place it: the connector has dropped or changed records"), nil
+			return floor.withNote("the record is not where the offset syncs place it: the connector has dropped or changed records"), nil
 		}
 	}
 	if p.Previous != nil {
@@ -137,7 +137,7 @@ func (part *partition) fromSync(p *position, target log) (answer, error) {
 		// Also, records not copied at that time may have expired since, so that unread records took
 		// their offsets.
 		floor.offset = max(floor.offset, min(p.Anchor.Down+p.Previous.Before, part.TargetEnd, target.end))
-		return floor.noting("the group is ahead of the connector: it will read some records again once they are copied"), nil
+		return floor.withNote("the group is ahead of the connector: it will read some records again once they are copied"), nil
 	}
 	if floor.repeats == 0 {
 		floor.method = BySyncs
@@ -160,15 +160,15 @@ func (p *position) judge(f found, r *probe, past int64) answer {
 	switch {
 	case f.removed:
 		a.method = LowerBound
-		return a.noting("the copy may have been removed from the target by compaction or retention")
+		return a.withNote("the copy may have been removed from the target by compaction or retention")
 	case f.n > 1:
 		a.method = LowerBound
-		return a.noting("%d records match (identical records or duplicates); the first was chosen", f.n)
+		return a.withNote("%d records match (identical records or duplicates); the first was chosen", f.n)
 	case f.open:
 		a.method = LowerBound
-		return a.noting("records were removed since the last offset sync, so the match may be an earlier, identical record")
+		return a.withNote("records were removed since the last offset sync, so the match may be an earlier, identical record")
 	case r.Twins > 0:
-		return a.noting("identical records were distinguished by counting")
+		return a.withNote("identical records were distinguished by counting")
 	}
 	return a
 }
@@ -178,7 +178,7 @@ func (p *position) judge(f found, r *probe, past int64) answer {
 func (part *partition) beyond(r *probe, p *position, a answer) answer {
 	if gap := p.Committed - r.Offset - 1; gap > 0 && part.Compacted {
 		a.method, a.repeats = LowerBound, a.repeats+gap
-		return a.noting("the last %s before the group's offset %s no record on the compacted source", english.Count(gap, "offset"), english.Agree(gap, "has", "have"))
+		return a.withNote("the last %s before the group's offset %s no record on the compacted source", english.Count(gap, "offset"), english.Agree(gap, "has", "have"))
 	}
 	return a
 }
@@ -187,10 +187,10 @@ func (part *partition) withoutSync(p *position, target log) (answer, error) {
 	const why = "there is no offset sync at or before the offset"
 	for past, r := range []*probe{p.Next, p.Previous} {
 		if at, err := part.searchByTime(target, r); err != nil || at >= 0 {
-			return part.beyond(r, p, answer{method: ByContent, offset: at + int64(past)}).noting(why + "; found by content and timestamp"), err
+			return part.beyond(r, p, answer{method: ByContent, offset: at + int64(past)}).withNote(why + "; found by content and timestamp"), err
 		}
 	}
-	return answer{}.noting(why + ", and no copy can be identified by content and timestamp: the copy is missing, records are identical, or the target does not keep timestamps"), nil
+	return answer{}.withNote(why + ", and no copy can be identified by content and timestamp: the copy is missing, records are identical, or the target does not keep timestamps"), nil
 }
 
 // byTimestamp translates using only the time index. It returns -1 if the index gives no result.
@@ -206,11 +206,11 @@ func (p *position) byTimestamp(target log) (int64, error) {
 // accuracy. The best answer is used to count duplicates and to refuse a skip.
 func (part *partition) timestampOnly(p *position, at int64, best answer, target log) (answer, error) {
 	if at < 0 {
-		return answer{}.noting("the timestamp lookup found no offset: the record has no timestamp, has expired, or is not copied yet (replication lag)"), nil
+		return answer{}.withNote("the timestamp lookup found no offset: the record has no timestamp, has expired, or is not copied yet (replication lag)"), nil
 	}
 	if best.method == "" {
 		if p.Anchor != nil || p.NotAfter == nil || target.stamped || target.compacted || at == target.start {
-			return best.noting("the timestamp lookup gives offset %d, but unread records before that offset cannot be ruled out", at), nil
+			return best.withNote("the timestamp lookup gives offset %d, but unread records before that offset cannot be ruled out", at), nil
 		}
 		var err error
 		if best, err = part.beforeUnread(p, answer{method: ByTimestamp, offset: at, repeats: target.watermark - at, notes: best.notes}, target); err != nil {
@@ -218,11 +218,11 @@ func (part *partition) timestampOnly(p *position, at int64, best answer, target 
 		}
 	}
 	if at > best.offset {
-		return answer{}.noting("the timestamp lookup gives offset %d, which may skip %s", at, english.Count(at-best.offset, "record")), nil
+		return answer{}.withNote("the timestamp lookup gives offset %d, which may skip %s", at, english.Count(at-best.offset, "record")), nil
 	}
 	a := answer{ByTimestamp, at, best.offset - at + best.repeats, best.notes, best.doubt}
 	if at < best.offset {
-		a = a.noting("a record %s earlier has the same timestamp or a later one", english.Count(best.offset-at, "offset"))
+		a = a.withNote("a record %s earlier has the same timestamp or a later one", english.Count(best.offset-at, "offset"))
 	}
 	return a, nil
 }

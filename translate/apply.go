@@ -54,7 +54,7 @@ func Verify(ctx context.Context, target *kgo.Client, plan *Plan) error {
 	if err := plan.check(); err != nil {
 		return err
 	}
-	groups, err := plan.look(ctx, target, translated)
+	groups, err := plan.checkAndReadGroups(ctx, target, translated)
 	if err != nil {
 		return err
 	}
@@ -62,7 +62,7 @@ func Verify(ctx context.Context, target *kgo.Client, plan *Plan) error {
 }
 
 func (p *Plan) move(ctx context.Context, client *kgo.Client, from, to func(Row) commit) (int, error) {
-	groups, err := p.look(ctx, client, to)
+	groups, err := p.checkAndReadGroups(ctx, client, to)
 	if err == nil {
 		err = blocked(activeAmong(groups))
 	}
@@ -74,13 +74,13 @@ func (p *Plan) move(ctx context.Context, client *kgo.Client, from, to func(Row) 
 	}
 	// One group's failure does not cancel the others, because that would leave commits in flight.
 	counts, failures := make([]int, len(groups)), make([]error, len(groups))
-	err = parallel.Try(ctx, len(groups), atATime, func(ctx context.Context, i int) error {
+	err = parallel.Try(ctx, len(groups), maxConcurrent, func(ctx context.Context, i int) error {
 		counts[i], failures[i] = groups[i].write(ctx, kadm.NewClient(client), to)
 		return nil
 	})
 	// Trust only the offsets that are read back, not the commit responses.
 	if err == nil {
-		groups, err = lookAtGroups(ctx, client, p.Body.Rows)
+		groups, err = readTargetGroups(ctx, client, p.Body.Rows)
 	}
 	if err != nil {
 		return 0, fmt.Errorf("%w: %w", ErrIncomplete, errors.Join(err, errors.Join(failures...)))
@@ -95,8 +95,8 @@ func (p *Plan) move(ctx context.Context, client *kgo.Client, from, to func(Row) 
 	return written, nil
 }
 
-// look checks that the target matches the plan, and then reads the groups.
-func (p *Plan) look(ctx context.Context, client *kgo.Client, want func(Row) commit) ([]*group, error) {
+// checkAndReadGroups checks that the target matches the plan, and then reads the groups.
+func (p *Plan) checkAndReadGroups(ctx context.Context, client *kgo.Client, want func(Row) commit) ([]*group, error) {
 	topics := map[string]bool{}
 	for _, row := range p.Body.Rows {
 		topics[row.Target.Topic] = true
@@ -121,14 +121,14 @@ func (p *Plan) look(ctx context.Context, client *kgo.Client, want func(Row) comm
 	if err := listed(ErrMoved, moved); err != nil {
 		return nil, err
 	}
-	return lookAtGroups(ctx, client, p.Body.Rows)
+	return readTargetGroups(ctx, client, p.Body.Rows)
 }
 
 // differences lists the offsets that have neither the expected nor the tolerated value.
 func differences(groups []*group, expected, tolerated func(Row) commit) (lines []string) {
 	for _, g := range groups {
 		for _, row := range g.rows {
-			if at := g.holds[row.Target].at; at != expected(row).at && at != tolerated(row).at {
+			if at := g.committed[row.Target].at; at != expected(row).at && at != tolerated(row).at {
 				lines = append(lines, fmt.Sprintf("group %s, %s: the offset is %s, not %s", g.name, row.Target, at, expected(row).at))
 			}
 		}

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// nowhere is the offset of a copy that does not exist. It is greater than every real offset.
-const nowhere = math.MaxInt64
+// noCopy is the offset of a copy that does not exist. It is greater than every real offset.
+const noCopy = math.MaxInt64
 
 func (l log) records(from, to int64) ([]fingerprint, error) {
 	var all []fingerprint
@@ -67,9 +67,9 @@ func (l log) follow(originals []fingerprint, from, to int64) ([]int64, error) {
 
 // firsts holds the first offset of each record in a range of the target, under every key by
 // which an original can be looked up. It matches records as [fingerprint.copies] does.
-type firsts map[look]int64
+type firsts map[lookupKey]int64
 
-type look struct {
+type lookupKey struct {
 	content   string
 	timestamp int64
 	stamped   bool
@@ -81,11 +81,11 @@ func (l log) firsts(from, to int64) (firsts, error) {
 }
 
 func (all firsts) add(f fingerprint) {
-	own := look{content: f.Content, timestamp: f.Timestamp}
+	own := lookupKey{content: f.Content, timestamp: f.Timestamp}
 	if f.stamped {
-		own = look{content: f.Content, stamped: true}
+		own = lookupKey{content: f.Content, stamped: true}
 	}
-	for _, k := range []look{own, {content: f.Content, timestamp: -1}} {
+	for _, k := range []lookupKey{own, {content: f.Content, timestamp: -1}} {
 		if _, seen := all[k]; !seen {
 			all[k] = f.Offset
 		}
@@ -94,9 +94,9 @@ func (all firsts) add(f fingerprint) {
 
 // of returns the first offset that may hold a copy of one of the originals, or nowhere.
 func (all firsts) of(originals ...fingerprint) int64 {
-	first := int64(nowhere)
+	first := int64(noCopy)
 	for _, f := range originals {
-		for _, k := range []look{{content: f.Content, timestamp: max(-1, f.Timestamp)}, {content: f.Content, stamped: true}} {
+		for _, k := range []lookupKey{{content: f.Content, timestamp: max(-1, f.Timestamp)}, {content: f.Content, stamped: true}} {
 			if at, ok := all[k]; ok {
 				first = min(first, at)
 			}

@@ -25,14 +25,14 @@ func backup(r Row) commit     { return commit{r.Backup, r.BackupMetadata} }
 
 // group is a group of the target at one moment.
 type group struct {
-	name   string
-	rows   []Row  // its part of the plan's rows, not a copy
-	active string // describes its members; empty if there are none
-	holds  map[offsetmap.TopicPartition]commit
+	name      string
+	rows      []Row  // its part of the plan's rows, not a copy
+	active    string // describes its members; empty if there are none
+	committed map[offsetmap.TopicPartition]commit
 }
 
-// lookAtGroups reads the groups of rows, which are sorted by group.
-func lookAtGroups(ctx context.Context, client *kgo.Client, rows []Row) ([]*group, error) {
+// readTargetGroups reads the groups of rows, which are sorted by group.
+func readTargetGroups(ctx context.Context, client *kgo.Client, rows []Row) ([]*group, error) {
 	var groups []*group
 	for len(rows) > 0 {
 		n := 1
@@ -41,10 +41,10 @@ func lookAtGroups(ctx context.Context, client *kgo.Client, rows []Row) ([]*group
 		}
 		groups, rows = append(groups, &group{name: rows[0].TargetGroup, rows: rows[:n]}), rows[n:]
 	}
-	return groups, parallel.Try(ctx, len(groups), atATime, func(ctx context.Context, i int) error { return groups[i].look(ctx, kadm.NewClient(client)) })
+	return groups, parallel.Try(ctx, len(groups), maxConcurrent, func(ctx context.Context, i int) error { return groups[i].readOffsets(ctx, kadm.NewClient(client)) })
 }
 
-func (g *group) look(ctx context.Context, admin *kadm.Client) error {
+func (g *group) readOffsets(ctx context.Context, admin *kadm.Client) error {
 	d, err := flinkstate.NewGroupReader(admin).Describe(ctx, g.name)
 	if err != nil && !errors.Is(err, flinkstate.ErrNoGroup) {
 		return err
@@ -56,14 +56,14 @@ func (g *group) look(ctx context.Context, admin *kadm.Client) error {
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
 		return fmt.Errorf("consumer group %s: %w", g.name, err)
 	}
-	g.holds = map[offsetmap.TopicPartition]commit{}
+	g.committed = map[offsetmap.TopicPartition]commit{}
 	for _, row := range g.rows {
 		o, there := fetched.Lookup(row.Target.Topic, row.Target.Partition)
 		if o.Err != nil {
 			return fmt.Errorf("consumer group %s, %s: %w", g.name, row.Target, o.Err)
 		}
 		if there {
-			g.holds[row.Target] = commit{place(o.At), o.Metadata}
+			g.committed[row.Target] = commit{place(o.At), o.Metadata}
 		}
 	}
 	return nil
@@ -85,7 +85,7 @@ func (g *group) write(ctx context.Context, admin *kadm.Client, want func(Row) co
 	var unset kadm.TopicsSet
 	for _, row := range g.rows {
 		switch c := want(row); {
-		case c.at == g.holds[row.Target].at:
+		case c.at == g.committed[row.Target].at:
 			continue
 		case c.at.IsNone():
 			unset.Add(row.Target.Topic, row.Target.Partition)

@@ -40,7 +40,7 @@ func (h *history) produce() {
 	h.write(content, timestamp)
 }
 
-func (h *history) goOn(steps int) {
+func (h *history) advance(steps int) {
 	for range steps {
 		switch n := h.IntN(40); {
 		case n < 14:
@@ -109,13 +109,13 @@ func TestNothingIsEverSkipped(t *testing.T) {
 }
 
 func (h *history) check(t *rapid.T) {
-	h.goOn(h.IntN(120))
+	h.advance(h.IntN(120))
 	var recorded []*partition
 	for committed := range h.source.end + 1 {
 		recorded = append(recorded, h.record(committed))
 	}
 	copiedThen := h.copied
-	h.goOn(h.IntN(2) * 20)
+	h.advance(h.IntN(2) * 20)
 	var answers []answer
 	for _, part := range recorded {
 		a, _ := h.answer(part)

@@ -14,8 +14,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// atATime is how many groups or partitions are handled at once.
-const atATime = 8
+// maxConcurrent is how many groups or partitions are handled at once.
+const maxConcurrent = 8
 
 // fingerprint identifies one record.
 type fingerprint struct {

@@ -56,7 +56,7 @@ func (c loss) check(t *rapid.T, kind history) {
 	for range 1 + kind.IntN(2) {
 		var groups []groupsAt
 		for i, h := range all {
-			h.goOn(h.IntN(80))
+			h.advance(h.IntN(80))
 			if h.syncs = h.syncs[h.IntN(2)*h.IntN(len(h.syncs)+1):]; c.noSyncs { // their topic is compacted
 				h.syncs = nil
 			}
@@ -73,7 +73,7 @@ func (c loss) check(t *rapid.T, kind history) {
 		parts = recordTopic(topic, groups...)
 	}
 	for _, h := range all {
-		h.goOn(h.IntN(2) * 20)
+		h.advance(h.IntN(2) * 20)
 	}
 	byTime := kind.IntN(4) == 0
 	b := planTopic(topic, parts, PlanOptions{TimestampOnly: byTime})

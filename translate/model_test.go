@@ -128,7 +128,7 @@ func recordTopic(topic []*model, groups ...groupsAt) (parts []*partition) {
 		u, _ := part.survey(m.source.log(), targets[i], at, shared)
 		parts, left, m.last = append(parts, part), append(left, u...), *part
 	}
-	topicCopy{parts, targets}.findStrays(left)
+	topicCopy{parts, targets}.findMisplaced(left)
 	return parts
 }
 

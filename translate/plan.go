@@ -132,7 +132,7 @@ func (b *Body) translate(ctx context.Context, client *kgo.Client, r recorded, o 
 		return err
 	}
 	parts := make([]Body, len(r.Partitions))
-	err = parallel.Try(ctx, len(parts), atATime, func(ctx context.Context, i int) error {
+	err = parallel.Try(ctx, len(parts), maxConcurrent, func(ctx context.Context, i int) error {
 		part := &r.Partitions[i]
 		tp := r.Flow.target(part.TopicPartition)
 		if s.Topics[tp.Topic].ID != part.TargetID {
@@ -237,7 +237,7 @@ func (b *Body) accountForGroups(r recorded, o PlanOptions) {
 }
 
 func (b *Body) backUp(ctx context.Context, client *kgo.Client) error {
-	groups, err := lookAtGroups(ctx, client, b.Rows)
+	groups, err := readTargetGroups(ctx, client, b.Rows)
 	if err != nil {
 		return err
 	}
@@ -245,7 +245,7 @@ func (b *Body) backUp(ctx context.Context, client *kgo.Client) error {
 	for _, g := range groups {
 		for i := range g.rows {
 			row := &g.rows[i]
-			held := g.holds[row.Target]
+			held := g.committed[row.Target]
 			row.Backup, row.BackupMetadata = held.at, held.metadata
 			if row.Backup.Compare(row.Translated) > 0 {
 				b.Findings = append(b.Findings, block(CheckRewind, offsetmap.ByScope, row.scope(), "on the target, group %s would be rewound from %s to %s", g.name, row.Backup, row.Translated))

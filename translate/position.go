@@ -8,9 +8,9 @@ import (
 const (
 	// searchLimit is how many records one search reads at most.
 	searchLimit = 250_000
-	// neighbours is the minimum distance between identical records for one to be found without a
+	// neighbors is the minimum distance between identical records for one to be found without a
 	// sync.
-	neighbours = 1000
+	neighbors = 1000
 )
 
 // position holds what is known from the source about one committed offset of a partition.
@@ -74,7 +74,7 @@ func (p *position) survey(source log, syncs syncLog, targetEnd int64) error {
 			return err
 		}
 	}
-	from, ahead := at-neighbours, int64(neighbours)
+	from, ahead := at-neighbors, int64(neighbors)
 	if i := syncs.anchor(at); i >= 0 {
 		p.Anchor, p.Surplus = new(syncs[i]), syncs[i:].surplus()
 		from, ahead = max(p.Anchor.Up, at-searchLimit), searchLimit

@@ -213,7 +213,7 @@ func (r *recorded) survey(ctx context.Context, from, to *site, committed map[off
 	}
 	shared := &round{serial: r.Serial, partitions: len(r.Partitions)}
 	left := make([][]*unsynced, len(r.Partitions))
-	if err := parallel.Try(ctx, len(left), atATime, func(ctx context.Context, i int) (err error) {
+	if err := parallel.Try(ctx, len(left), maxConcurrent, func(ctx context.Context, i int) (err error) {
 		tp := r.Partitions[i].TopicPartition
 		there := r.Flow.target(tp)
 		left[i], err = r.Partitions[i].survey(from.log(ctx, tp, sources[tp.Topic]), to.log(ctx, there, targets[there.Topic]), committed[tp], shared)
@@ -221,7 +221,7 @@ func (r *recorded) survey(ctx context.Context, from, to *site, committed map[off
 	}); err != nil {
 		return err
 	}
-	return parallel.Try(ctx, len(names), atATime, func(ctx context.Context, i int) error {
+	return parallel.Try(ctx, len(names), maxConcurrent, func(ctx context.Context, i int) error {
 		var t topicCopy
 		var missing []*unsynced
 		for n := range r.Partitions {
@@ -232,7 +232,7 @@ func (r *recorded) survey(ctx context.Context, from, to *site, committed map[off
 		for _, l := range to.logs[r.Flow.Topics[names[i]]].Logs {
 			t.targets = append(t.targets, to.log(ctx, l.TopicPartition, targets[l.Topic]))
 		}
-		return t.findStrays(missing)
+		return t.findMisplaced(missing)
 	})
 }
 
@@ -240,7 +240,7 @@ func (r *recorded) survey(ctx context.Context, from, to *site, committed map[off
 type round struct {
 	serial     int64
 	partitions int
-	held       atomic.Int64 // towards strayLimit
+	held       atomic.Int64 // towards misplacedLimit
 }
 
 // groupsAt lists the groups of one partition by their committed offset.

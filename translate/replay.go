@@ -74,7 +74,7 @@ func (part *partition) findReplay(source, target log, keep int) error {
 	missing, below := tail[len(places):], max(last.Down, target.end)
 	if to < source.end {
 		if len(missing) > 0 && !source.compacted && !target.compacted {
-			return part.markFirstCopies(missing[:min(len(missing), neighbours)], true, target, below)
+			return part.markFirstCopies(missing[:min(len(missing), neighbors)], true, target, below)
 		}
 		why := fmt.Sprintf("the source is %d offsets ahead of the last offset sync, too many to compare", source.end-last.Up-1)
 		part.markBefore(source.end, replay{part.noCopyBelow(last.Up + 1), why})
@@ -119,12 +119,12 @@ func (part *partition) markFirstCopies(missing []fingerprint, more bool, target 
 		return nil
 	}
 	copies, err := target.firsts(from, below)
-	if copies.of(missing...) == nowhere {
+	if copies.of(missing...) == noCopy {
 		part.Uncopied = &pair{missing[0].Offset, target.end}
 	}
 	for i := range part.Positions {
 		p := &part.Positions[i]
-		if at := copies.of(missing[min(indexFrom(missing, p.Committed), len(missing)-1):]...); at != nowhere && p.Committed < end {
+		if at := copies.of(missing[min(indexFrom(missing, p.Committed), len(missing)-1):]...); at != noCopy && p.Committed < end {
 			p.Replay = &replay{From: at}
 		}
 	}

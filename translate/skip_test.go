@@ -102,7 +102,7 @@ func TestAnUnreadRecordInAnotherPartitionIsRead(t *testing.T) {
 func TestATwinWithoutASyncHidesNothing(t *testing.T) {
 	for _, late := range []bool{false, true} {
 		m := &model{target: memory{compacted: true}}
-		m.distinct(2 * neighbours)
+		m.distinct(2 * neighbors)
 		recorded, want := m.record(2), int64(0)
 		m.write(2, 2)
 		m.mirror(0, m.source.end)

@@ -30,7 +30,7 @@ func (r *recorded) readGroups(ctx context.Context, client *kgo.Client, named []s
 	}
 	reader := flinkstate.NewGroupReader(admin, flinkstate.WithRequestor(client))
 	groups, absent := make([]*flinkstate.Group, len(names)), make([]error, len(names))
-	if err := parallel.Try(ctx, len(names), atATime, func(ctx context.Context, i int) error {
+	if err := parallel.Try(ctx, len(names), maxConcurrent, func(ctx context.Context, i int) error {
 		g, err := reader.Read(ctx, names[i], r.Flow.sources()...)
 		if errors.Is(err, flinkstate.ErrNoGroup) || errors.Is(err, flinkstate.ErrNoCommit) || errors.Is(err, flinkstate.ErrNotConsumerGroup) {
 			absent[i], err = err, nil

@@ -11,8 +11,8 @@ type topicCopy struct {
 	targets []log
 }
 
-// findStrays looks for the missing records of a topic in each partition of its target.
-func (t topicCopy) findStrays(all []*unsynced) error {
+// findMisplaced looks for the missing records of a topic in each partition of its target.
+func (t topicCopy) findMisplaced(all []*unsynced) error {
 	for n, target := range t.targets {
 		from, err := t.searchFrom(n, all)
 		if err != nil {
@@ -23,11 +23,11 @@ func (t topicCopy) findStrays(all []*unsynced) error {
 			return err
 		}
 		for _, u := range all {
-			t.noteStrays(u, n, copies)
+			t.noteMisplaced(u, n, copies)
 		}
 	}
 	for _, u := range all {
-		if gone, err := t.gone(u); err != nil {
+		if gone, err := t.mayBeLost(u); err != nil {
 			return err
 		} else if gone {
 			unchecked(u.positions, "some may have no copy on the target: they were changed, have expired, or were never copied")
@@ -74,11 +74,11 @@ func (t topicCopy) searchFrom(n int, all []*unsynced) (int64, error) {
 	return min(from, other), err
 }
 
-// noteStrays lowers the offset in partition n of each group that has an unread record among the copies.
-func (t topicCopy) noteStrays(u *unsynced, n int, copies firsts) {
-	own, first := n == int(u.part.Partition), int64(nowhere)
+// noteMisplaced lowers the offset in partition n of each group that has an unread record among the copies.
+func (t topicCopy) noteMisplaced(u *unsynced, n int, copies firsts) {
+	own, first := n == int(u.part.Partition), int64(noCopy)
 	for i, f := range u.missing {
-		if at := copies.of(f); at != nowhere {
+		if at := copies.of(f); at != noCopy {
 			first, u.seen[i] = min(first, at), true
 			if own && !f.repeated {
 				u.passed = max(u.passed, i)
@@ -87,7 +87,7 @@ func (t topicCopy) noteStrays(u *unsynced, n int, copies firsts) {
 	}
 	for _, p := range u.positions {
 		switch {
-		case first == nowhere:
+		case first == noCopy:
 		case n >= len(t.parts):
 			p.Unchecked = fmt.Sprintf("unread records are in partition %d of the target, which does not exist on the source and gets no offset from the plan", n)
 		case own:
@@ -107,8 +107,8 @@ func (t topicCopy) mayHaveExpired(u *unsynced) bool {
 	return false
 }
 
-// gone reports whether a missing record may be lost, rather than late or stored elsewhere.
-func (t topicCopy) gone(u *unsynced) (bool, error) {
+// mayBeLost reports whether a missing record may be lost, rather than late or stored elsewhere.
+func (t topicCopy) mayBeLost(u *unsynced) (bool, error) {
 	n := int(u.part.Partition)
 	if n >= len(t.targets) {
 		return false, nil

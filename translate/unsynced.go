@@ -11,8 +11,8 @@ import (
 // unread record in that range is traced on the target, and misplaced records are searched for in
 // all partitions.
 
-// strayLimit is the maximum number of misplaced records that one recording holds in memory.
-const strayLimit = 4 * searchLimit
+// misplacedLimit is the maximum number of misplaced records that one recording holds in memory.
+const misplacedLimit = 4 * searchLimit
 
 // unsynced holds the records that no sync covers, starting at the first one that was not found
 // in order. It also holds the positions that have read none of those records.
@@ -36,7 +36,7 @@ func (part *partition) unsyncedPositions() (all []*position) {
 }
 
 // followUnsynced bounds the positions before the first sync by the copies of all their unread
-// records. held counts towards strayLimit.
+// records. held counts towards misplacedLimit.
 func (part *partition) followUnsynced(source, target log, held *atomic.Int64) ([]*unsynced, error) {
 	until := pair{source.end, target.end}
 	for _, s := range part.Syncs {
@@ -59,7 +59,7 @@ func (part *partition) followUnsynced(source, target log, held *atomic.Int64) ([
 	if len(near) == 0 {
 		return nil, nil
 	}
-	unread, err := source.records(near[0].Committed-neighbours, until.Up)
+	unread, err := source.records(near[0].Committed-neighbors, until.Up)
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +82,7 @@ func (part *partition) followUnsynced(source, target log, held *atomic.Int64) ([
 			break
 		}
 		if len(all) == 0 { // the later ones share its records
-			if held.Add(n)+n > strayLimit { // a long stretch leaves room for short ones
+			if held.Add(n)+n > misplacedLimit { // a long stretch leaves room for short ones
 				held.Add(-n)
 				unchecked(u.positions, "%d were not found in order, too many to search for", n)
 				continue

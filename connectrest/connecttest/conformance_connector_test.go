@@ -226,7 +226,7 @@ func testRestart(t *testing.T, s *stage) {
 // What a worker answers to GET, PATCH and DELETE offsets.
 func offsetCases() []conformanceCase {
 	return []conformanceCase{
-		{name: "offsets of an unknown connector", since: "3.6.0", run: testOffsetsOfNobody, before: lacksAlter},
+		{name: "offsets of an unknown connector", since: "3.6.0", run: testOffsetsOfMissingConnector, before: lacksAlter},
 		{name: "offsets that are refused write nothing", since: "3.6.0", run: testRejectedOffsets, before: lacksAlter},
 		{name: "bodies that are almost right", since: "3.6.0", run: testNearlyRightOffsets, before: lacksAlter},
 		{name: "an entry that is too large leaves the others written", since: "3.6.0", run: testTooLargeEntry, before: lacksAlter},
@@ -238,7 +238,7 @@ func offsetCases() []conformanceCase {
 	}
 }
 
-func testOffsetsOfNobody(t *testing.T, s *stage) {
+func testOffsetsOfMissingConnector(t *testing.T, s *stage) {
 	for _, method := range []string{"GET", "PATCH", "DELETE"} {
 		s.check(t, s.name("none"), row{
 			method: method, path: "/connectors/NAME/offsets", body: entries(at("a", 0, 1)), status: 404, message: "Connector NAME not found",
@@ -443,7 +443,7 @@ func testOffsetsSurviveDelete(t *testing.T, s *stage) {
 func clientCases() []conformanceCase {
 	return []conformanceCase{
 		{name: "the client creates STOPPED, by the way that the version has", run: testClientCreatesStopped},
-		{name: "the client goes on with a creation that was cut off", run: testClientGoesOnCreating},
+		{name: "the client goes on with a creation that was cut off", run: testClientResumesCreating},
 	}
 }
 
@@ -528,7 +528,7 @@ func testClientCreatesStopped(t *testing.T, s *stage) {
 	awaitValues(t, s.target, orders, 0, expected(orders, 0, 0, 3))
 }
 
-func testClientGoesOnCreating(t *testing.T, s *stage) {
+func testClientResumesCreating(t *testing.T, s *stage) {
 	for _, stop := range []bool{false, true} {
 		orders, req, idle := s.toCreate(t, "cutoff")
 		s.must(t, http.StatusCreated, "POST", "/connectors", map[string]any{"name": req.Name, "config": map[string]string(idle)})
@@ -581,7 +581,7 @@ func testAdvertisedPortIsClosed(t *testing.T, s *stage) {
 }
 
 // Before 3.6 there is no harmless leader-only request, so none is sent.
-func lacksForwardedQuestion(t *testing.T, s *stage) string {
+func lacksForwardingProbe(t *testing.T, s *stage) string {
 	client, _ := s.connect(t, s.url, s.second(t).url)
 	report, err := client.ProbeForwarding(t.Context())
 	if err != nil {

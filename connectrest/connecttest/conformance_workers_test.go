@@ -20,7 +20,7 @@ func workerCases() []conformanceCase {
 		{name: "tracking of active topics is off", run: testNoTracking},
 		{name: "a follower forwards and answers as the leader", since: "3.6.0", run: testForwarding, before: lacksAlter},
 		{name: "a follower refuses what it may not forward", run: testTwoHops},
-		{name: "a probe finds that the advertised port is closed", since: "3.6.0", run: testAdvertisedPortIsClosed, before: lacksForwardedQuestion},
+		{name: "a probe finds that the advertised port is closed", since: "3.6.0", run: testAdvertisedPortIsClosed, before: lacksForwardingProbe},
 		{name: "log levels of all workers", since: "3.7.0", run: testClusterLogLevels, before: testScopeIgnored},
 		{name: "the leader is gone: forwarding fails, the rest is served", run: testLeaderGone},
 	}
@@ -126,12 +126,12 @@ func (s *stage) roles(t *testing.T) (leader, follower *stage) {
 	return second, s
 }
 
-// calmRoles is like roles, but first waits for the rebalances caused by connector changes.
+// stableRoles is like roles, but first waits for the rebalances caused by connector changes.
 // If the leader is killed during a rebalance, that rebalance replaces it.
-func (s *stage) calmRoles(t *testing.T) (leader, follower *stage) {
+func (s *stage) stableRoles(t *testing.T) (leader, follower *stage) {
 	t.Helper()
-	const looks = 10
-	for same := 0; same < looks; same++ {
+	const polls = 10
+	for same := 0; same < polls; same++ {
 		l, f := s.roles(t)
 		if l != leader {
 			same = 0
@@ -257,7 +257,7 @@ func testLeaderGone(t *testing.T, s *stage) {
 	follower.must(t, http.StatusNoContent, "PUT", "/connectors/"+name+"/stop", nil)
 	follower.awaitStatus(t, name)
 	follower.awaitStates(t, name, "STOPPED")
-	leader, follower := s.calmRoles(t)
+	leader, follower := s.stableRoles(t)
 	leader.kill(t)
 	const unreachable = "IO Error trying to forward REST request: java.net.ConnectException: Connection refused"
 	for _, r := range []row{

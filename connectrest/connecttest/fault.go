@@ -117,7 +117,7 @@ func (s *faultSet) request(r *request) requestFault {
 			continue
 		}
 		q := f.requests()
-		if !q.matches(r) || passesUnharmed(f, r) {
+		if !q.matches(r) || hasNoEffect(f, r) {
 			continue
 		}
 		seen := int(i.seen.Add(1))

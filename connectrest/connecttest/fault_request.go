@@ -161,9 +161,9 @@ func (s *faultSet) ignoresInitialState() bool {
 
 func (q Requests) requests() Requests { return q }
 
-// passesUnharmed reports whether a fault has no effect on a request that it selects.
+// hasNoEffect reports whether a fault has no effect on a request that it selects.
 // Such a request counts neither as a hit nor toward Times.
-func passesUnharmed(f requestFault, r *request) bool {
+func hasNoEffect(f requestFault, r *request) bool {
 	ofOffsets := len(r.segments) == 3 && r.segments[0] == "connectors" && r.segments[2] == "offsets"
 	switch f.(type) {
 	case StaleOffsets, ShortOffsets:

@@ -35,7 +35,7 @@ func (w *Worker) listPlugins(r *request) (answer, *restError) {
 		}
 		for _, class := range []string{byteArrayConverter, jsonConverter, simpleHeaderConverter} {
 			kind := "header_converter"
-			if class != simpleHeaderConverter && !w.opts.version.tellsHeaderConverters() {
+			if class != simpleHeaderConverter && !w.opts.version.listsHeaderConverters() {
 				kind = "converter"
 			}
 			plugins = append(plugins, pluginInfo{class, kind, w.opts.shownVersion})

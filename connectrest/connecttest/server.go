@@ -186,7 +186,7 @@ func (w *Worker) waitFailed(ctx context.Context, r *request) *restError {
 
 // requestTimedOut names the stage that the worker is in.
 func (w *Worker) requestTimedOut(r *request) *restError {
-	if !w.opts.version.tellsStage() {
+	if !w.opts.version.reportsStage() {
 		return internalError("Request timed out")
 	}
 	stage := "The worker is currently flushing updates to the status topic"

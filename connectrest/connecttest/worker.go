@@ -343,9 +343,9 @@ func (v version) strictPaths() bool { return v.atLeast(4, 0, 0) }
 // out; later only MirrorMaker's own are.
 func (v version) neverCopiesInternal() bool { return !v.atLeast(4, 0, 0) }
 
-// tellsHeaderConverters: a class that converts headers and data is listed as both
+// listsHeaderConverters: a class that converts headers and data is listed as both
 // kinds; before, twice as a converter.
-func (v version) tellsHeaderConverters() bool { return v.atLeast(3, 6, 0) }
+func (v version) listsHeaderConverters() bool { return v.atLeast(3, 6, 0) }
 
 // checksConverters: validation reads the settings of the converters too.
 func (v version) checksConverters() bool { return v.atLeast(3, 8, 0) }
@@ -356,8 +356,8 @@ func (v version) hasSchemaContent() bool { return v.atLeast(4, 2, 0) }
 // refusesTrailing: text after the JSON value of a body is an error.
 func (v version) refusesTrailing() bool { return v.atLeast(3, 7, 0) }
 
-// tellsStage: the response to a timed-out request says what the worker is doing.
-func (v version) tellsStage() bool { return v.atLeast(3, 7, 0) }
+// reportsStage: the response to a timed-out request says what the worker is doing.
+func (v version) reportsStage() bool { return v.atLeast(3, 7, 0) }
 
 // hasClusterLoggers: scope=cluster of /admin/loggers and the time of the last
 // change (KIP-976).

@@ -98,7 +98,7 @@ func (e *AmbiguousError) Is(target error) bool { return target == ErrAmbiguous }
 // answer is what a failed attempt means.
 type answer struct {
 	meaning error
-	again   restapi.Retry
+	retry   restapi.Retry
 	hint    string
 }
 
@@ -119,9 +119,9 @@ func judgeAnswer(status int, isFlink bool, text string) answer {
 		return answer{meaning: ErrUnexpected, hint: hintBase}
 	case status == http.StatusServiceUnavailable, status == http.StatusBadGateway,
 		status == http.StatusGatewayTimeout, status == http.StatusTooManyRequests:
-		return answer{meaning: ErrNotReady, again: restapi.Patiently}
+		return answer{meaning: ErrNotReady, retry: restapi.Patiently}
 	case status >= 500:
-		return answer{meaning: ErrUnexpected, again: restapi.Quickly}
+		return answer{meaning: ErrUnexpected, retry: restapi.Quickly}
 	default:
 		return answer{meaning: ErrUnexpected}
 	}
@@ -141,13 +141,13 @@ func judgeFailure(ctx context.Context, err error) answer {
 		return answer{meaning: ErrUnexpected, hint: hintBase}
 	}
 	if retry, hint, ok := restapi.NotConnected(err, "server"); ok {
-		return answer{meaning: ErrUnreachable, again: retry, hint: hint}
+		return answer{meaning: ErrUnreachable, retry: retry, hint: hint}
 	}
 	if ctx.Err() != nil {
 		return answer{meaning: ErrNoAnswer}
 	}
 	if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() {
-		return answer{meaning: ErrNoAnswer, again: restapi.Quickly, hint: "the attempt timed out (WithAttemptTimeout)"}
+		return answer{meaning: ErrNoAnswer, retry: restapi.Quickly, hint: "the attempt timed out (WithAttemptTimeout)"}
 	}
-	return answer{meaning: ErrNoAnswer, again: restapi.Patiently}
+	return answer{meaning: ErrNoAnswer, retry: restapi.Patiently}
 }

@@ -218,7 +218,7 @@ func (c *Client) Evidence(ctx context.Context, job Job) (Evidence, error) {
 	}
 	if listed, ok := e.Job.Get(); ok {
 		c.details(ctx, &e, listed)
-		c.again(ctx, &e, job, listed)
+		c.rereadJobs(ctx, &e, job, listed)
 	} else if e.Job.IsAbsent() {
 		e.Vertices = offsetmap.Absent[[]Vertex]()
 		e.Checkpoints = offsetmap.Absent[Checkpoints]()
@@ -321,9 +321,9 @@ func (c *Client) settled(ctx context.Context, e *Evidence, listed JobSummary) (*
 	return d, nil
 }
 
-// again rereads the job list at the end, to detect a job that started or ended in the
+// rereadJobs rereads the job list at the end, to detect a job that started or ended in the
 // meantime.
-func (c *Client) again(ctx context.Context, e *Evidence, job Job, listed JobSummary) {
+func (c *Client) rereadJobs(ctx context.Context, e *Evidence, job Job, listed JobSummary) {
 	jobs, err := c.Jobs(ctx)
 	if err != nil {
 		e.Job = offsetmap.NotKnown[JobSummary](err)

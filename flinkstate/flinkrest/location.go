@@ -41,13 +41,13 @@ func MatchLocation(flink, location string) Match {
 	case a == b || unescaped(a) == unescaped(b):
 		return MatchPath
 	}
-	if name := folder(a); strings.HasPrefix(name, "savepoint-") && name == folder(b) {
+	if name := directoryOf(a); strings.HasPrefix(name, "savepoint-") && name == directoryOf(b) {
 		return MatchName
 	}
 	return MatchNone
 }
 
-func folder(canonical string) string {
+func directoryOf(canonical string) string {
 	_, p, _ := strings.Cut(unescaped(canonical), ":")
 	return path.Base(p)
 }

@@ -101,7 +101,7 @@ func (k *call) check(ctx context.Context, resp *http.Response, err error) bool {
 	if ctx.Err() != nil {
 		return false
 	}
-	pause, retry := k.sender.Backoff(ctx, a.again, asked)
+	pause, retry := k.sender.Backoff(ctx, a.retry, asked)
 	if retry {
 		k.client.log.WarnContext(ctx, "flink request will be sent again", "attempt", e.Attempts, "pause", pause, "reason", e)
 	}

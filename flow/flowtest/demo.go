@@ -32,10 +32,10 @@ type Demo struct {
 func NewDemo(ctx context.Context) *Demo {
 	d := &Demo{}
 	start := func(name string) *flow.Cluster {
-		fake := sure(fakekafka.NewCluster(kfake.NumBrokers(1), kfake.ClusterID("id-"+name), kfake.SeedTopics(1, "orders")))
-		client := sure(kgo.NewClient(kgo.SeedBrokers(fake.ListenAddrs()...)))
+		fake := must(fakekafka.NewCluster(kfake.NumBrokers(1), kfake.ClusterID("id-"+name), kfake.SeedTopics(1, "orders")))
+		client := must(kgo.NewClient(kgo.SeedBrokers(fake.ListenAddrs()...)))
 		d.closers = append(d.closers, fake.Close, client.Close)
-		return sure(flow.NewCluster(ctx, name, client))
+		return must(flow.NewCluster(ctx, name, client))
 	}
 	d.East, d.West = start("east"), start("west")
 	return d
@@ -51,7 +51,7 @@ func (d *Demo) Close() {
 // Write appends records to the topic "orders".
 func (*Demo) Write(ctx context.Context, c *flow.Cluster, at time.Time, values ...string) {
 	for _, v := range values {
-		sure(c.Client.ProduceSync(ctx, &kgo.Record{Topic: "orders", Value: []byte(v), Timestamp: at}).First())
+		must(c.Client.ProduceSync(ctx, &kgo.Record{Topic: "orders", Value: []byte(v), Timestamp: at}).First())
 	}
 }
 
@@ -59,13 +59,13 @@ func (*Demo) Write(ctx context.Context, c *flow.Cluster, at time.Time, values ..
 func (*Demo) Commit(ctx context.Context, c *flow.Cluster, group string, next int64) {
 	var offsets kadm.Offsets
 	offsets.AddOffset("orders", 0, next, -1)
-	sure(offsets, kadm.NewClient(c.Client).CommitAllOffsets(ctx, group, offsets))
+	must(offsets, kadm.NewClient(c.Client).CommitAllOffsets(ctx, group, offsets))
 }
 
 // Mirror describes a connector that copies the topic "orders" without renaming it.
 func (*Demo) Mirror(from, to *flow.Cluster) flow.Connector {
-	version := sure(connectrest.ParseVersion("4.3.1"))
-	return flow.Connector{Name: from.Name + "-to-" + to.Name, Version: version, Config: sure(preflight.GenerateConfig(preflight.Template{
+	version := must(connectrest.ParseVersion("4.3.1"))
+	return flow.Connector{Name: from.Name + "-to-" + to.Name, Version: version, Config: must(preflight.GenerateConfig(preflight.Template{
 		Version: version, SourceAlias: from.Name, TargetAlias: to.Name, SourceBootstrap: from.Addresses[:1], TargetBootstrap: to.Addresses[:1],
 		Topics: []string{"orders"}, Naming: preflight.KeepNames, Isolation: offsetmap.ReadUncommitted, Tasks: 1, TargetBrokers: 1,
 	})).Config}
@@ -74,24 +74,24 @@ func (*Demo) Mirror(from, to *flow.Cluster) flow.Connector {
 // Worker starts a Connect worker on a cluster, and returns once the connectors have a
 // running task there.
 func (d *Demo) Worker(ctx context.Context, on *flow.Cluster, connectors ...flow.Connector) *connectrest.Client {
-	worker := sure(connecttest.NewWorker(ctx, on.Addresses[:1]))
+	worker := must(connecttest.NewWorker(ctx, on.Addresses[:1]))
 	d.closers = append(d.closers, worker.Close)
-	connect := sure(connectrest.New(worker.URL))
+	connect := must(connectrest.New(worker.URL))
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	for _, c := range connectors {
-		sure(connect.Create(ctx, connectrest.CreateRequest{Name: c.Name, Config: c.Config}))
+		must(connect.Create(ctx, connectrest.CreateRequest{Name: c.Name, Config: c.Config}))
 		for {
 			if s, err := connect.Status(ctx, c.Name); err == nil && len(s.Tasks) > 0 && s.Tasks[0].State == connectrest.StateRunning {
 				break
 			}
-			sure(c, flow.For(10*time.Millisecond)(ctx))
+			must(c, flow.For(10*time.Millisecond)(ctx))
 		}
 	}
 	return connect
 }
 
-func sure[T any](value T, err error) T {
+func must[T any](value T, err error) T {
 	if err != nil {
 		panic(err)
 	}

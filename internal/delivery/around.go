@@ -13,10 +13,10 @@ import (
 )
 
 // How much to read around each C. At least neighbours records are read on each side, to
-// find equal records among them, unless they exceed neighbourBytes.
+// find equal records among them, unless they exceed neighborBytes.
 const (
-	neighbours     = 64
-	neighbourBytes = 1 << 20
+	neighbors     = 64
+	neighborBytes = 1 << 20
 	// firstStep is the number of offsets before C that are read first. Each further step is
 	// stepFactor times as long.
 	firstStep, stepFactor = 8, 8
@@ -57,17 +57,17 @@ type part struct {
 	err     error
 }
 
-// around reads the records around each position.
-func (l *look) around(ctx context.Context, t *topic, positions []offsetmap.Position) []*part {
+// readAround reads the records around each position.
+func (l *topicCheck) readAround(ctx context.Context, t *topic, positions []offsetmap.Position) []*part {
 	parts := make([]*part, len(positions))
-	parallel.Each(len(parts), atATime, func(i int) {
+	parallel.Each(len(parts), maxConcurrentReads, func(i int) {
 		parts[i] = &part{tp: positions[i].TopicPartition}
 		parts[i].read(ctx, l, t, positions[i])
 	})
 	return parts
 }
 
-func (p *part) read(ctx context.Context, l *look, t *topic, position offsetmap.Position) {
+func (p *part) read(ctx context.Context, l *topicCheck, t *topic, position offsetmap.Position) {
 	r := t.ranges[p.tp.Partition]
 	start, measured := r.Start.Value()
 	end, measuredEnd := t.readable(r)
@@ -118,17 +118,17 @@ func (p *part) read(ctx context.Context, l *look, t *topic, position offsetmap.P
 		p.nothing, p.reason = preflight.CannotTell, fmt.Sprintf("the source has no readable record between its log start %d and the cutover offset C = %d", start, p.c)
 	}
 	if !l.request.Running {
-		p.err = p.readAfter(ctx, l, t, neighbours)
+		p.err = p.readAfter(ctx, l, t, neighbors)
 	}
 }
 
 // readNear reads from..to-1 with one fetch. It keeps the records only if that fetch reaches C,
 // which it does unless they are large.
-func (p *part) readNear(ctx context.Context, l *look, t *topic, from, to int64, compacted bool) (reached bool, err error) {
+func (p *part) readNear(ctx context.Context, l *topicCheck, t *topic, from, to int64, compacted bool) (reached bool, err error) {
 	near := make([]sample, 0, to-from)
 	var skipped []int64
 	before := 0
-	read, err := t.read(ctx, p.tp.Partition, from, to, reading{most: glance, compacted: compacted, once: true, skipped: func(offset int64) {
+	read, err := t.read(ctx, p.tp.Partition, from, to, reading{most: firstReadBytes, compacted: compacted, once: true, skipped: func(offset int64) {
 		if offset < p.c {
 			skipped = append(skipped, offset)
 		}
@@ -146,20 +146,20 @@ func (p *part) readNear(ctx context.Context, l *look, t *topic, from, to int64, 
 }
 
 // readBefore reads backward in growing steps, until it has enough records.
-func (p *part) readBefore(ctx context.Context, l *look, t *topic, start, end int64, compacted bool) error {
+func (p *part) readBefore(ctx context.Context, l *topicCheck, t *topic, start, end int64, compacted bool) error {
 	if l.request.Running {
 		end = p.c
 	}
 	to, step := max(start, p.c-firstTwoSteps), int64(firstStep*stepFactor*stepFactor)
-	reached, err := p.readNear(ctx, l, t, to, min(end, p.c+neighbours), compacted)
+	reached, err := p.readNear(ctx, l, t, to, min(end, p.c+neighbors), compacted)
 	if err != nil {
 		return err
 	}
 	if !reached {
 		to, step = p.c, firstStep
 	}
-	how := reading{most: glance, compacted: compacted, skipped: func(offset int64) { p.skipped = append(p.skipped, offset) }}
-	for ; to > start && (len(p.seen) < l.samples || len(p.seen) < neighbours && sizeOf(p.seen) < neighbourBytes); step *= stepFactor {
+	how := reading{most: firstReadBytes, compacted: compacted, skipped: func(offset int64) { p.skipped = append(p.skipped, offset) }}
+	for ; to > start && (len(p.seen) < l.samples || len(p.seen) < neighbors && sizeOf(p.seen) < neighborBytes); step *= stepFactor {
 		from := max(start, to-step)
 		var earlier []sample
 		if _, err := t.read(ctx, p.tp.Partition, from, to, how, func(r *kgo.Record) bool {
@@ -179,12 +179,12 @@ func (p *part) readBefore(ctx context.Context, l *look, t *topic, start, end int
 }
 
 // readAfter reads on until it has most records from C onward, or fewer if they are large.
-func (p *part) readAfter(ctx context.Context, l *look, t *topic, most int) (err error) {
-	size, mostSize := sizeOf(p.after), neighbourBytes*int64(most/neighbours)
+func (p *part) readAfter(ctx context.Context, l *topicCheck, t *topic, most int) (err error) {
+	size, mostSize := sizeOf(p.after), neighborBytes*int64(most/neighbors)
 	end, _ := t.readable(t.ranges[p.tp.Partition])
 	wanted := func() bool { return len(p.after) < most && size < mostSize }
 	if wanted() {
-		p.next, err = t.read(ctx, p.tp.Partition, p.next, end, reading{most: glance, compacted: l.request.SourceMayBeCompacted(p.tp.Topic)}, func(r *kgo.Record) bool {
+		p.next, err = t.read(ctx, p.tp.Partition, p.next, end, reading{most: firstReadBytes, compacted: l.request.SourceMayBeCompacted(p.tp.Topic)}, func(r *kgo.Record) bool {
 			one := l.sample(r, false)
 			p.after, size = append(p.after, one), size+one.size
 			return wanted()
@@ -192,7 +192,7 @@ func (p *part) readAfter(ctx context.Context, l *look, t *topic, most int) (err 
 	}
 	p.more = p.next < end
 	conceal(p.after[min(l.samples, len(p.after)):])
-	if errors.Is(err, errBound) && len(p.after) > 0 {
+	if errors.Is(err, errReadLimit) && len(p.after) > 0 {
 		return nil // fewer are looked for
 	}
 	return err

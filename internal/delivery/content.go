@@ -60,12 +60,12 @@ func (h hasher) content(r *kgo.Record, value digest) content {
 	return content{value: value, key: h.Bytes(r.Key), headers: h.Headers(r.Headers), time: r.Timestamp.UnixMilli()}
 }
 
-// carry says which parts of a record the sink preserves, besides the value.
-type carry struct{ time, key, headers bool }
+// preservedParts says which parts of a record the sink preserves, besides the value.
+type preservedParts struct{ time, key, headers bool }
 
 // class returns the content without the parts that the sink does not preserve. Contents of
 // one class cannot be told apart on the target.
-func (c content) class(by carry) content {
+func (c content) class(by preservedParts) content {
 	if !by.time || c.time < 0 { // the copy of a record without a timestamp gets a new one
 		c.time = -1
 	}

@@ -13,19 +13,19 @@ import (
 // all of them are found.
 const countStep = 8
 
-// countOn searches for more records from C onward in partitions where all samples were on
+// continueCount searches for more records from C onward in partitions where all samples were on
 // the target. It stops at the first record that is absent, or at the topic's read limit. It
 // changes only the duplicate counts of the first search.
-func (l *look) countOn(ctx context.Context, source, target *cluster) {
+func (l *topicCheck) continueCount(ctx context.Context, source, target *cluster) {
 	for _, p := range l.sought { // the first search has already revealed the samples
 		conceal(p.before)
 		conceal(p.after)
 	}
 	l.request.Sample = nil
 	var records, bytes int64 // read before the last search
-	for most := neighbours * countStep; ; most *= countStep {
+	for most := neighbors * countStep; ; most *= countStep {
 		usedRecords, usedBytes := l.budget.usedRecords.Load(), l.budget.usedBytes.Load()
-		if !l.budget.leaves(usedRecords-records, usedBytes-bytes) {
+		if !l.budget.allows(usedRecords-records, usedBytes-bytes) {
 			return // another search of the same size would exceed the limit
 		}
 		records, bytes = usedRecords, usedBytes
@@ -38,7 +38,7 @@ func (l *look) countOn(ctx context.Context, source, target *cluster) {
 		if len(on) == 0 {
 			return
 		}
-		more, err := l.beyondOf(ctx, source, target, on, most)
+		more, err := l.recountBeyond(ctx, source, target, on, most)
 		if err != nil {
 			return // keep the lower bound from the last search
 		}
@@ -53,15 +53,15 @@ func (l *look) countOn(ctx context.Context, source, target *cluster) {
 	}
 }
 
-// beyondOf evaluates the partitions again, with up to most records from C onward. An error
+// recountBeyond evaluates the partitions again, with up to most records from C onward. An error
 // means that not all the necessary records were read.
-func (l *look) beyondOf(ctx context.Context, source, target *cluster, on []*part, most int) (map[offsetmap.TopicPartition]preflight.Delivery, error) {
+func (l *topicCheck) recountBeyond(ctx context.Context, source, target *cluster, on []*part, most int) (map[offsetmap.TopicPartition]preflight.Delivery, error) {
 	from, err := source.topic(l.name, l.budget)
 	if err != nil {
 		return nil, err
 	}
 	errs := make([]error, len(on))
-	parallel.Each(len(on), atATime, func(i int) { errs[i] = on[i].readAfter(ctx, l, from, most) })
+	parallel.Each(len(on), maxConcurrentReads, func(i int) { errs[i] = on[i].readAfter(ctx, l, from, most) })
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}

@@ -49,10 +49,10 @@ func TestRecordsBeforeTheCutoverOffsetAreSearchedOnTheTarget(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, 1)
-			w.source.write(all...)
-			w.target.write(tt.target...)
-			got := w.one(30)
+			env := newTestEnv(t, 1)
+			env.source.write(all...)
+			env.target.write(tt.target...)
+			got := env.one(30)
 			if got.Outcome != tt.outcome || got.Missing != tt.missing || got.Beyond != tt.beyond || got.BeyondAtLeast {
 				t.Errorf("got %+v", got)
 			}
@@ -85,13 +85,13 @@ func TestManyRecordsBeyondTheCutoverOffsetAreCounted(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, 2)
-			w.bounds.Records = tt.bound
-			w.source.write(records(0, 0, tt.source)...)
-			w.source.write(records(1, 0, 100)...)
-			w.target.write(records(0, 0, tt.target)...)
-			w.target.write(records(1, 0, 42)...)
-			got := w.look(at(t, 0, int64(tt.c)), at(t, 1, 40))
+			env := newTestEnv(t, 2)
+			env.bounds.Records = tt.bound
+			env.source.write(records(0, 0, tt.source)...)
+			env.source.write(records(1, 0, 100)...)
+			env.target.write(records(0, 0, tt.target)...)
+			env.target.write(records(1, 0, 42)...)
+			got := env.check(at(t, 0, int64(tt.c)), at(t, 1, 40))
 			if d := got[tp(0)]; d.Outcome != preflight.Delivered || d.Beyond != tt.beyond || d.BeyondAtLeast != tt.atLeast || d.Ahead != tt.ahead || d.BeyondBytes < tt.beyond*10 {
 				t.Errorf("got %+v", d)
 			}
@@ -105,12 +105,12 @@ func TestManyRecordsBeyondTheCutoverOffsetAreCounted(t *testing.T) {
 // Each record is shown once, however often it is looked for.
 func TestCountingDoesNotRevealSamplesAgain(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 1)
-	w.source.write(records(0, 0, 300)...)
-	w.target.write(records(0, 0, 300)...)
+	env := newTestEnv(t, 1)
+	env.source.write(records(0, 0, 300)...)
+	env.target.write(records(0, 0, 300)...)
 	shown := map[offsetmap.NextOffset]int{}
-	w.sample = func(s preflight.DeliverySample) { shown[s.Offset]++ }
-	if d := w.one(30); d.Beyond != 270 {
+	env.sample = func(s preflight.DeliverySample) { shown[s.Offset]++ }
+	if d := env.one(30); d.Beyond != 270 {
 		t.Errorf("got %+v", d)
 	}
 	for offset, times := range shown {
@@ -125,10 +125,10 @@ func TestCountingDoesNotRevealSamplesAgain(t *testing.T) {
 
 func TestNoKeyMovesIfTheSinkDropsKeys(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 3)
-	w.source.write(records(0, 0, 20)...)
-	w.target.write(changed(records(0, 0, 12), func(r *kgo.Record) { r.Partition, r.Key = 2, nil })...)
-	if d := w.one(12); d.Outcome != preflight.Delivered || !slices.Equal(d.NotCarried, []string{"key"}) || len(d.Moved) != 0 {
+	env := newTestEnv(t, 3)
+	env.source.write(records(0, 0, 20)...)
+	env.target.write(changed(records(0, 0, 12), func(r *kgo.Record) { r.Partition, r.Key = 2, nil })...)
+	if d := env.one(12); d.Outcome != preflight.Delivered || !slices.Equal(d.NotCarried, []string{"key"}) || len(d.Moved) != 0 {
 		t.Errorf("got %+v", d)
 	}
 }
@@ -136,12 +136,12 @@ func TestNoKeyMovesIfTheSinkDropsKeys(t *testing.T) {
 // Flink's sink lets the producer choose by the hash of the key.
 func TestCopiesInOtherPartitionsAreFound(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 3)
-	w.source.write(records(0, 0, 20)...)
-	w.source.write(records(1, 0, 20)...)
-	w.target.write(changed(records(0, 0, 12), func(r *kgo.Record) { r.Partition = 2 })...)
-	w.target.write(records(1, 0, 11)...)
-	got := w.look(at(t, 0, 12), at(t, 1, 12))
+	env := newTestEnv(t, 3)
+	env.source.write(records(0, 0, 20)...)
+	env.source.write(records(1, 0, 20)...)
+	env.target.write(changed(records(0, 0, 12), func(r *kgo.Record) { r.Partition = 2 })...)
+	env.target.write(records(1, 0, 11)...)
+	got := env.check(at(t, 0, 12), at(t, 1, 12))
 	if d := got[tp(0)]; d.Outcome != preflight.Delivered || d.Keyed != 5 || len(d.Moved) != 3 {
 		t.Errorf("got %+v", d)
 	}
@@ -153,7 +153,7 @@ func TestCopiesInOtherPartitionsAreFound(t *testing.T) {
 			t.Errorf("the key is shown as %q", key)
 		}
 	}
-	if again := w.look(at(t, 0, 12), at(t, 1, 12)); slices.Equal(again[tp(0)].Moved, got[tp(0)].Moved) {
+	if again := env.check(at(t, 0, 12), at(t, 1, 12)); slices.Equal(again[tp(0)].Moved, got[tp(0)].Moved) {
 		t.Error("two runs give a key the same hash")
 	}
 }
@@ -177,16 +177,16 @@ func TestFieldsThatTheSinkDropsAreReported(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, 1)
-			w.source.write(all...)
-			w.target.write(changed(all[:12], tt.by)...)
-			if got := w.one(12); got.Outcome != preflight.Delivered || !slices.Equal(got.NotCarried, tt.not) || got.Beyond != 0 {
+			env := newTestEnv(t, 1)
+			env.source.write(all...)
+			env.target.write(changed(all[:12], tt.by)...)
+			if got := env.one(12); got.Outcome != preflight.Delivered || !slices.Equal(got.NotCarried, tt.not) || got.Beyond != 0 {
 				t.Errorf("got %+v", got)
 			}
-			if got := w.one(13); got.Outcome != preflight.NotDelivered || got.Missing != 1 {
+			if got := env.one(13); got.Outcome != preflight.NotDelivered || got.Missing != 1 {
 				t.Errorf("C one too far: got %+v", got)
 			}
-			if got := w.one(11); got.Outcome != preflight.Delivered || got.Beyond != 1 {
+			if got := env.one(11); got.Outcome != preflight.Delivered || got.Beyond != 1 {
 				t.Errorf("C one too low: got %+v", got)
 			}
 		})
@@ -197,17 +197,17 @@ func TestFieldsThatTheSinkDropsAreReported(t *testing.T) {
 // Otherwise an older record would be mistaken for a lost one.
 func TestASimilarRecordIsNotTakenForALostOne(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 1)
+	env := newTestEnv(t, 1)
 	all := records(0, 0, 20)
 	for _, r := range all[10:] {
 		r.Value = []byte("beat")
 	}
-	w.source.write(all...)
-	w.target.write(all[:14]...)
-	if got := w.one(15); got.Outcome != preflight.NotDelivered || got.Missing != 1 {
+	env.source.write(all...)
+	env.target.write(all[:14]...)
+	if got := env.one(15); got.Outcome != preflight.NotDelivered || got.Missing != 1 {
 		t.Errorf("got %+v", got)
 	}
-	if got := w.one(14); got.Outcome != preflight.Delivered || got.Beyond != 0 {
+	if got := env.one(14); got.Outcome != preflight.Delivered || got.Beyond != 0 {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -240,10 +240,10 @@ func TestEqualRecords(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, 1)
-			w.source.write(tt.source...)
-			w.target.write(tt.target...)
-			if got := w.one(tt.c); got.Outcome != tt.outcome || got.Beyond != tt.beyond {
+			env := newTestEnv(t, 1)
+			env.source.write(tt.source...)
+			env.target.write(tt.target...)
+			if got := env.one(tt.c); got.Outcome != tt.outcome || got.Beyond != tt.beyond {
 				t.Errorf("got %+v", got)
 			}
 		})
@@ -252,36 +252,36 @@ func TestEqualRecords(t *testing.T) {
 
 func TestNothingThatCouldBeLookedFor(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 1)
-	w.source.write(records(0, 0, 10)...)
-	if got := w.one(0); got.Outcome != preflight.NothingBefore || got.Beyond != 0 {
+	env := newTestEnv(t, 1)
+	env.source.write(records(0, 0, 10)...)
+	if got := env.one(0); got.Outcome != preflight.NothingBefore || got.Beyond != 0 {
 		t.Errorf("C = 0: got %+v", got)
 	}
-	w.target.write(record(0, 0), record(0, 1))
-	if got := w.one(0); got.Outcome != preflight.NothingBefore || got.Beyond != 2 {
+	env.target.write(record(0, 0), record(0, 1))
+	if got := env.one(0); got.Outcome != preflight.NothingBefore || got.Beyond != 2 {
 		t.Errorf("C = 0 and two on the target: got %+v", got)
 	}
 	unread := offsetmap.Position{TopicPartition: tp(0), Unread: offsetmap.Earliest}
-	if got := w.look(unread)[tp(0)]; got.Outcome != preflight.NothingBefore || got.Beyond != 2 {
+	if got := env.check(unread)[tp(0)]; got.Outcome != preflight.NothingBefore || got.Beyond != 2 {
 		t.Errorf("unread: got %+v", got)
 	}
-	w.source.deleteBefore(0, 5)
+	env.source.deleteBefore(0, 5)
 	for _, c := range []int64{5, 4} {
-		if got := w.one(c); got.Outcome != preflight.CannotTell || !strings.Contains(got.Reason, "5") {
+		if got := env.one(c); got.Outcome != preflight.CannotTell || !strings.Contains(got.Reason, "5") {
 			t.Errorf("C = %d: got %+v", c, got)
 		}
 	}
-	if got := w.one(11); got.Outcome != preflight.Unproven || !strings.Contains(got.Reason, "beyond") {
+	if got := env.one(11); got.Outcome != preflight.Unproven || !strings.Contains(got.Reason, "beyond") {
 		t.Errorf("C beyond the end: got %+v", got)
 	}
 }
 
 func TestAChangedValueIsNotReportedAsLost(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 1)
-	w.source.write(records(0, 0, 10)...)
-	w.target.write(changed(records(0, 0, 10), func(r *kgo.Record) { r.Value = append([]byte("v2:"), r.Value...) })...)
-	if got := w.one(10); got.Outcome != preflight.ContentChanged || got.Changed != 5 || got.Missing != 5 {
+	env := newTestEnv(t, 1)
+	env.source.write(records(0, 0, 10)...)
+	env.target.write(changed(records(0, 0, 10), func(r *kgo.Record) { r.Value = append([]byte("v2:"), r.Value...) })...)
+	if got := env.one(10); got.Outcome != preflight.ContentChanged || got.Changed != 5 || got.Missing != 5 {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -290,21 +290,21 @@ func TestWhatMayBeGoneFromTheTargetIsNotMissing(t *testing.T) {
 	t.Parallel()
 	t.Run("deleted", func(t *testing.T) {
 		t.Parallel()
-		w := newWorld(t, 1)
-		w.source.write(records(0, 0, 10)...)
-		w.target.write(records(0, 0, 10)...)
-		w.target.deleteBefore(0, 10)
-		if got := w.one(10); got.Outcome != preflight.CannotTell || !strings.Contains(got.Reason, "deleted") {
+		env := newTestEnv(t, 1)
+		env.source.write(records(0, 0, 10)...)
+		env.target.write(records(0, 0, 10)...)
+		env.target.deleteBefore(0, 10)
+		if got := env.one(10); got.Outcome != preflight.CannotTell || !strings.Contains(got.Reason, "deleted") {
 			t.Errorf("got %+v", got)
 		}
 	})
 	t.Run("compacted", func(t *testing.T) {
 		t.Parallel()
-		w := newWorld(t, 1)
-		w.compacted = true
-		w.source.write(records(0, 0, 10)...)
-		w.target.write(records(0, 0, 9)...)
-		if got := w.one(10); got.Outcome != preflight.CannotTell || !strings.Contains(got.Reason, "compaction") {
+		env := newTestEnv(t, 1)
+		env.compacted = true
+		env.source.write(records(0, 0, 10)...)
+		env.target.write(records(0, 0, 9)...)
+		if got := env.one(10); got.Outcome != preflight.CannotTell || !strings.Contains(got.Reason, "compaction") {
 			t.Errorf("got %+v", got)
 		}
 	})
@@ -312,19 +312,19 @@ func TestWhatMayBeGoneFromTheTargetIsNotMissing(t *testing.T) {
 
 func TestBoundsLeaveItUnproven(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 1)
-	w.source.write(records(0, 0, 300)...)
-	w.target.write(records(0, 0, 200)...)
-	w.bounds.Records = 10
-	if got := w.one(200); got.Outcome != preflight.Unproven || !strings.Contains(got.Reason, "read limit was reached") {
+	env := newTestEnv(t, 1)
+	env.source.write(records(0, 0, 300)...)
+	env.target.write(records(0, 0, 200)...)
+	env.bounds.Records = 10
+	if got := env.one(200); got.Outcome != preflight.Unproven || !strings.Contains(got.Reason, "read limit was reached") {
 		t.Errorf("records: got %+v", got)
 	}
-	w.bounds = preflight.DeliveryBounds{Bytes: 1}
-	if got := w.one(200); got.Outcome != preflight.Unproven {
+	env.bounds = preflight.DeliveryBounds{Bytes: 1}
+	if got := env.one(200); got.Outcome != preflight.Unproven {
 		t.Errorf("bytes: got %+v", got)
 	}
-	w.bounds = preflight.DeliveryBounds{}
-	if got := w.one(200); got.Outcome != preflight.Delivered {
+	env.bounds = preflight.DeliveryBounds{}
+	if got := env.one(200); got.Outcome != preflight.Delivered {
 		t.Errorf("no bounds: got %+v", got)
 	}
 }
@@ -333,24 +333,24 @@ func TestBoundsLeaveItUnproven(t *testing.T) {
 // others have written since.
 func TestAQuietPartitionCostsLittle(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 2)
+	env := newTestEnv(t, 2)
 	quiet := changed(records(1, 0, 6), func(r *kgo.Record) { r.Timestamp = r.Timestamp.Add(-30 * 24 * time.Hour) })
 	busy := records(0, 0, 3000)
 	for _, r := range busy {
 		r.Value = append(r.Value, make([]byte, 2000)...)
 	}
-	w.source.write(quiet...)
-	w.target.write(quiet...)
-	w.source.write(busy...)
-	w.target.write(busy...)
-	got := w.look(at(t, 0, 3000), at(t, 1, 6))
+	env.source.write(quiet...)
+	env.target.write(quiet...)
+	env.source.write(busy...)
+	env.target.write(busy...)
+	got := env.check(at(t, 0, 3000), at(t, 1, 6))
 	for _, d := range got {
 		if d.Outcome != preflight.Delivered || d.ReadRecords > 600 {
 			t.Errorf("got %+v", d)
 		}
 	}
-	w.source.write(changed(records(1, 6, 7), func(r *kgo.Record) { r.Timestamp = r.Timestamp.Add(-30 * 24 * time.Hour) })...)
-	got = w.look(at(t, 0, 3000), at(t, 1, 7))
+	env.source.write(changed(records(1, 6, 7), func(r *kgo.Record) { r.Timestamp = r.Timestamp.Add(-30 * 24 * time.Hour) })...)
+	got = env.check(at(t, 0, 3000), at(t, 1, 7))
 	if d := got[tp(1)]; d.Outcome != preflight.NotDelivered || d.Missing != 1 || d.ReadRecords < 3000 {
 		t.Errorf("one is lost: got %+v", d)
 	}
@@ -359,43 +359,43 @@ func TestAQuietPartitionCostsLittle(t *testing.T) {
 // A time of -1 would be a request for the end of the log.
 func TestRecordsWithoutATimeAreLookedForEverywhere(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 1)
+	env := newTestEnv(t, 1)
 	timeless := changed(records(0, 0, 10), func(r *kgo.Record) { r.Timestamp = time.UnixMilli(-1) })
-	w.source.write(timeless...)
-	w.target.write(records(0, 0, 7)...) // stamped by the producer
-	if got := w.one(7); got.Outcome != preflight.Delivered || got.Beyond != 0 {
+	env.source.write(timeless...)
+	env.target.write(records(0, 0, 7)...) // stamped by the producer
+	if got := env.one(7); got.Outcome != preflight.Delivered || got.Beyond != 0 {
 		t.Errorf("got %+v", got)
 	}
-	if got := w.one(8); got.Outcome != preflight.NotDelivered || got.Missing != 1 {
+	if got := env.one(8); got.Outcome != preflight.NotDelivered || got.Missing != 1 {
 		t.Errorf("got %+v", got)
 	}
 }
 
 func TestTombstonesAndNullsAreRecordsToo(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 1)
+	env := newTestEnv(t, 1)
 	all := records(0, 0, 10)
 	for _, r := range all[4:] {
 		r.Value = nil
 	}
 	all[6].Key = nil
 	all[7].Key = []byte{}
-	w.source.write(all...)
-	w.target.write(all[:7]...)
-	w.target.write(changed(all[7:8], func(r *kgo.Record) { r.Key = nil })...)
-	if got := w.one(8); got.Outcome != preflight.NotDelivered || got.Missing != 1 {
+	env.source.write(all...)
+	env.target.write(all[:7]...)
+	env.target.write(changed(all[7:8], func(r *kgo.Record) { r.Key = nil })...)
+	if got := env.one(8); got.Outcome != preflight.NotDelivered || got.Missing != 1 {
 		t.Errorf("an empty key is no null: got %+v", got)
 	}
-	w.target.write(all[7])
-	if got := w.one(8); got.Outcome != preflight.Delivered {
+	env.target.write(all[7])
+	if got := env.one(8); got.Outcome != preflight.Delivered {
 		t.Errorf("got %+v", got)
 	}
 }
 
 func TestNoTimeIsAnError(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 1)
-	r := delivery.New(w.source.options(), w.target.options(), preflight.DeliveryBounds{Within: 1})
+	env := newTestEnv(t, 1)
+	r := delivery.New(env.source.options(), env.target.options(), preflight.DeliveryBounds{Within: 1})
 	got, err := r.Deliveries(t.Context(), preflight.DeliveryRequest{Positions: []offsetmap.Position{at(t, 0, 0)}, TargetTopic: func(topic string) string { return topic }})
 	if err == nil || got != nil || !strings.Contains(err.Error(), "time") {
 		t.Errorf("got %v, %v", got, err)
@@ -406,16 +406,16 @@ func TestNoTimeIsAnError(t *testing.T) {
 // other results are kept.
 func TestTheTimeEndsInTheMiddle(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 1)
-	w.source.write(records(0, 0, 20)...)
-	w.target.write(records(0, 0, 12)...)
-	w.bounds.Within = 3 * time.Second // enough to reach the first fetch on a busy machine
-	w.target.fake.ControlKey(int16(kmsg.Fetch), func(kmsg.Request) (kmsg.Response, error, bool) {
-		w.target.fake.KeepControl()
-		w.target.fake.SleepControl(func() { <-t.Context().Done() })
+	env := newTestEnv(t, 1)
+	env.source.write(records(0, 0, 20)...)
+	env.target.write(records(0, 0, 12)...)
+	env.bounds.Within = 3 * time.Second // enough to reach the first fetch on a busy machine
+	env.target.fake.ControlKey(int16(kmsg.Fetch), func(kmsg.Request) (kmsg.Response, error, bool) {
+		env.target.fake.KeepControl()
+		env.target.fake.SleepControl(func() { <-t.Context().Done() })
 		return nil, nil, false
 	})
-	if got := w.one(12); got.Outcome != preflight.Unproven || !strings.Contains(got.Reason, "time") {
+	if got := env.one(12); got.Outcome != preflight.Unproven || !strings.Contains(got.Reason, "time") {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -424,21 +424,21 @@ func TestWhatCannotBeReadIsUnproven(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name string
-		on   func(*world) *side
+		on   func(*testEnv) *side
 		says string
 	}{
-		{"source", func(w *world) *side { return w.source }, "source orders-1"},
-		{"target", func(w *world) *side { return w.target }, "target orders-1"},
+		{"source", func(env *testEnv) *side { return env.source }, "source orders-1"},
+		{"target", func(env *testEnv) *side { return env.target }, "target orders-1"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, 2)
+			env := newTestEnv(t, 2)
 			for p := range int32(2) {
-				w.source.write(records(p, 0, 20)...)
-				w.target.write(records(p, 0, 12)...)
+				env.source.write(records(p, 0, 20)...)
+				env.target.write(records(p, 0, 12)...)
 			}
-			tt.on(w).fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Fetch}, Topic: orders, Partitions: []int32{1}, Err: kerr.TopicAuthorizationFailed, Count: -1})
-			got := w.look(at(t, 0, 12), at(t, 1, 12))
+			tt.on(env).fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Fetch}, Topic: orders, Partitions: []int32{1}, Err: kerr.TopicAuthorizationFailed, Count: -1})
+			got := env.check(at(t, 0, 12), at(t, 1, 12))
 			if d := got[tp(1)]; d.Outcome != preflight.Unproven || !strings.Contains(d.Reason, tt.says) {
 				t.Errorf("got %+v", d)
 			}
@@ -448,11 +448,11 @@ func TestWhatCannotBeReadIsUnproven(t *testing.T) {
 
 func TestATargetTopicThatDoesNotExistHoldsNothing(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 2)
-	w.source.write(records(0, 0, 20)...)
-	w.source.write(records(1, 0, 20)...)
-	w.target.must(w.target.fake.DeleteTopic(orders))
-	got := w.look(at(t, 0, 12), at(t, 1, 0))
+	env := newTestEnv(t, 2)
+	env.source.write(records(0, 0, 20)...)
+	env.source.write(records(1, 0, 20)...)
+	env.target.must(env.target.fake.DeleteTopic(orders))
+	got := env.check(at(t, 0, 12), at(t, 1, 0))
 	if d := got[tp(0)]; d.Outcome != preflight.NotDelivered || d.Missing != 5 || !strings.Contains(d.Reason, "no such topic") {
 		t.Errorf("got %+v", d)
 	}
@@ -469,58 +469,58 @@ func TestTransactions(t *testing.T) {
 		s.must(cl.ProduceSync(s.t.Context(), changed(rs, func(*kgo.Record) {})...).FirstErr())
 		return func(how kgo.TransactionEndTry) { s.must(cl.EndTransaction(s.t.Context(), how)) }
 	}
-	w := newWorld(t, 1)
+	env := newTestEnv(t, 1)
 	// 0..9, a marker at 10, aborted 11..13, a marker at 14, 15..19
-	begin(w.source, records(0, 0, 10)...)(kgo.TryCommit)
-	begin(w.source, records(0, 100, 103)...)(kgo.TryAbort)
-	w.source.write(records(0, 15, 20)...)
-	w.target.write(records(0, 0, 10)...)
+	begin(env.source, records(0, 0, 10)...)(kgo.TryCommit)
+	begin(env.source, records(0, 100, 103)...)(kgo.TryAbort)
+	env.source.write(records(0, 15, 20)...)
+	env.target.write(records(0, 0, 10)...)
 
-	w.isolation = offsetmap.ReadCommitted
+	env.isolation = offsetmap.ReadCommitted
 	for _, c := range []int64{10, 11, 12, 15} {
-		if got := w.one(c); got.Outcome != preflight.Delivered || got.Beyond != 0 || got.Ahead != 5 {
+		if got := env.one(c); got.Outcome != preflight.Delivered || got.Beyond != 0 || got.Ahead != 5 {
 			t.Errorf("committed, C = %d: got %+v", c, got)
 		}
 	}
-	w.isolation = offsetmap.ReadUncommitted
-	if got := w.one(15); got.Outcome != preflight.NotDelivered || got.Missing != 3 {
+	env.isolation = offsetmap.ReadUncommitted
+	if got := env.one(15); got.Outcome != preflight.NotDelivered || got.Missing != 3 {
 		t.Errorf("uncommitted: got %+v", got)
 	}
-	w.target.write(records(0, 100, 103)...)
-	if got := w.one(15); got.Outcome != preflight.Delivered {
+	env.target.write(records(0, 100, 103)...)
+	if got := env.one(15); got.Outcome != preflight.Delivered {
 		t.Errorf("uncommitted, with what aborted: got %+v", got)
 	}
 
 	// What the sink has not committed is not delivered, and not lost either.
-	end := begin(w.target, record(0, 15))
-	if got := w.one(16); got.Outcome != preflight.Unproven || !strings.Contains(got.Reason, "open transaction") || !strings.Contains(got.Reason, "orders-0") {
+	end := begin(env.target, record(0, 15))
+	if got := env.one(16); got.Outcome != preflight.Unproven || !strings.Contains(got.Reason, "open transaction") || !strings.Contains(got.Reason, "orders-0") {
 		t.Errorf("open: got %+v", got)
 	}
 	end(kgo.TryAbort)
-	if got := w.one(16); got.Outcome != preflight.NotDelivered || got.Missing != 1 {
+	if got := env.one(16); got.Outcome != preflight.NotDelivered || got.Missing != 1 {
 		t.Errorf("aborted: got %+v", got)
 	}
 }
 
 func TestNothingButMarkersBeforeTheCutoverOffset(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 1)
-	cl := w.source.connect(kgo.TransactionalID("tx"))
-	w.source.must(cl.BeginTransaction())
-	w.source.must(cl.ProduceSync(t.Context(), record(0, 0)).FirstErr())
-	w.source.must(cl.EndTransaction(t.Context(), kgo.TryAbort))
-	w.isolation = offsetmap.ReadCommitted
-	if got := w.one(2); got.Outcome != preflight.NothingBefore {
+	env := newTestEnv(t, 1)
+	cl := env.source.connect(kgo.TransactionalID("tx"))
+	env.source.must(cl.BeginTransaction())
+	env.source.must(cl.ProduceSync(t.Context(), record(0, 0)).FirstErr())
+	env.source.must(cl.EndTransaction(t.Context(), kgo.TryAbort))
+	env.isolation = offsetmap.ReadCommitted
+	if got := env.one(2); got.Outcome != preflight.NothingBefore {
 		t.Errorf("got %+v", got)
 	}
 }
 
 func TestCancellingIsAnError(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 1)
+	env := newTestEnv(t, 1)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, err := delivery.New(w.source.options(), w.target.options(), w.bounds).Deliveries(ctx, preflight.DeliveryRequest{
+	_, err := delivery.New(env.source.options(), env.target.options(), env.bounds).Deliveries(ctx, preflight.DeliveryRequest{
 		Positions: []offsetmap.Position{at(t, 0, 0)}, TargetTopic: func(topic string) string { return topic },
 	})
 	if !errors.Is(err, context.Canceled) {
@@ -531,12 +531,12 @@ func TestCancellingIsAnError(t *testing.T) {
 // Records in different partitions may share a key and a timestamp.
 func TestACopyOfAnotherRecordIsNotReportedAsChanged(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 2)
-	w.source.write(records(0, 0, 10)...)
-	w.source.write(records(1, 0, 10)...)
-	w.target.write(records(0, 0, 10)...)
+	env := newTestEnv(t, 2)
+	env.source.write(records(0, 0, 10)...)
+	env.source.write(records(1, 0, 10)...)
+	env.target.write(records(0, 0, 10)...)
 	for _, c := range []int64{5, 10} {
-		if d := w.look(at(t, 0, 10), at(t, 1, c))[tp(1)]; d.Outcome != preflight.NotDelivered || d.Missing != 5 {
+		if d := env.check(at(t, 0, 10), at(t, 1, c))[tp(1)]; d.Outcome != preflight.NotDelivered || d.Missing != 5 {
 			t.Errorf("got %+v", d)
 		}
 	}
@@ -545,16 +545,16 @@ func TestACopyOfAnotherRecordIsNotReportedAsChanged(t *testing.T) {
 // A sink that sets its own timestamps may give some copies their original's millisecond.
 func TestSomeCopiesHaveTheOriginalsTimeByChance(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 1)
+	env := newTestEnv(t, 1)
 	all := records(0, 0, 20)
-	w.source.write(all...)
+	env.source.write(all...)
 	for n, r := range changed(all[:12], func(*kgo.Record) {}) {
 		if n%5 != 0 { // among 7 to 11, only 10 keeps its timestamp by chance
 			r.Timestamp = r.Timestamp.Add(3 * time.Millisecond)
 		}
-		w.target.write(r)
+		env.target.write(r)
 	}
-	if got := w.one(12); got.Outcome != preflight.Delivered || !slices.Equal(got.NotCarried, []string{"timestamp"}) {
+	if got := env.one(12); got.Outcome != preflight.Delivered || !slices.Equal(got.NotCarried, []string{"timestamp"}) {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -563,32 +563,32 @@ func TestSomeCopiesHaveTheOriginalsTimeByChance(t *testing.T) {
 // that repartitions leaves no such evidence.
 func TestARecordThatRepeatsAfterTheCutoverOffsetIsToldByItsPosition(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 2)
+	env := newTestEnv(t, 2)
 	all := changed(records(0, 0, 11), func(r *kgo.Record) { r.Headers = nil })
 	all[10].Key, all[10].Value = all[9].Key, all[9].Value
 	stamped := changed(all[:10], func(r *kgo.Record) { r.Timestamp = r.Timestamp.Add(3 * time.Second) })
-	w.source.write(all...)
-	w.target.write(stamped...)
-	if got := w.one(10); got.Outcome != preflight.Delivered || got.Beyond != 0 {
+	env.source.write(all...)
+	env.target.write(stamped...)
+	if got := env.one(10); got.Outcome != preflight.Delivered || got.Beyond != 0 {
 		t.Errorf("in the same partition: got %+v", got)
 	}
-	w = newWorld(t, 2)
-	w.source.write(all...)
-	w.target.write(changed(stamped, func(r *kgo.Record) { r.Partition = 1 })...)
-	if got := w.one(10); got.Outcome != preflight.CannotTell || !strings.Contains(got.Reason, "cannot be told apart from other records") {
+	env = newTestEnv(t, 2)
+	env.source.write(all...)
+	env.target.write(changed(stamped, func(r *kgo.Record) { r.Partition = 1 })...)
+	if got := env.one(10); got.Outcome != preflight.CannotTell || !strings.Contains(got.Reason, "cannot be told apart from other records") {
 		t.Errorf("got %+v", got)
 	}
 }
 
 func TestOneRecordWithoutATimeAmongOthers(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 1)
+	env := newTestEnv(t, 1)
 	all := records(0, 0, 10)
 	all[8].Timestamp = time.UnixMilli(-1)
-	w.source.write(all...)
+	env.source.write(all...)
 	all[8].Timestamp = began.Add(time.Hour) // as the sink stamped it
-	w.target.write(all...)
-	if got := w.one(10); got.Outcome != preflight.Delivered || len(got.NotCarried) != 0 {
+	env.target.write(all...)
+	if got := env.one(10); got.Outcome != preflight.Delivered || len(got.NotCarried) != 0 {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -597,18 +597,18 @@ func TestOneRecordWithoutATimeAmongOthers(t *testing.T) {
 // the read limit.
 func TestRecordsAfterTheFoundOnesAreReadToo(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 1)
-	w.source.write(records(0, 0, 20)...)
-	w.target.write(records(0, 0, 12)...)
+	env := newTestEnv(t, 1)
+	env.source.write(records(0, 0, 20)...)
+	env.target.write(records(0, 0, 12)...)
 	for n := 1000; n < 3000; n += 200 {
-		w.target.write(changed(records(0, n, n+200), func(r *kgo.Record) { r.Value = append(r.Value, make([]byte, 9000)...) })...)
+		env.target.write(changed(records(0, n, n+200), func(r *kgo.Record) { r.Value = append(r.Value, make([]byte, 9000)...) })...)
 	}
-	w.bounds.Records = 1000
-	if got := w.one(12); got.Outcome != preflight.Unproven || !strings.Contains(got.Reason, "read limit was reached") || got.Missing != 0 {
+	env.bounds.Records = 1000
+	if got := env.one(12); got.Outcome != preflight.Unproven || !strings.Contains(got.Reason, "read limit was reached") || got.Missing != 0 {
 		t.Errorf("got %+v", got)
 	}
-	w.bounds.Records = 0
-	if got := w.one(12); got.Outcome != preflight.Delivered || got.ReadRecords < 2000 {
+	env.bounds.Records = 0
+	if got := env.one(12); got.Outcome != preflight.Delivered || got.ReadRecords < 2000 {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -11,7 +11,7 @@ import (
 // judge returns the search's result for one partition. It is called once for each
 // partition.
 func (s *search) judge(p *part) preflight.Delivery {
-	d := preflight.Delivery{Looked: int64(len(p.before)), Ahead: int64(len(p.after)), NotCarried: s.carried.notCarried()}
+	d := preflight.Delivery{Looked: int64(len(p.before)), Ahead: int64(len(p.after)), NotCarried: s.preserved.notPreserved()}
 	repeated, unread, cut := 0, false, false
 	order := s.order(p)
 	for _, b := range p.before {
@@ -23,7 +23,7 @@ func (s *search) judge(p *part) preflight.Delivery {
 		switch found {
 		case preflight.NotDelivered:
 			from := s.from(b.time)
-			unread, cut, repeated = unread || !s.readSince(from), cut || s.places[from].cut, 0
+			unread, cut, repeated = unread || !s.readSince(from), cut || s.ranges[from].cut, 0
 			d.Missing++
 			if b.key != 0 && b.time >= 0 && s.changed[stamp{b.key, b.time}] {
 				d.Changed++
@@ -38,7 +38,7 @@ func (s *search) judge(p *part) preflight.Delivery {
 	uncounted := s.beyond(p, order, &d)
 	if d.Missing == 0 && d.Beyond == 0 {
 		d.Missing = s.lostUpdates(p)
-		unread = !s.readSince(s.homeOf(p.before))
+		unread = !s.readSince(s.firstRangeOf(p.before))
 	}
 	switch {
 	case p.nothing != "":
@@ -56,7 +56,7 @@ func (s *search) judge(p *part) preflight.Delivery {
 		return d
 	}
 	switch {
-	case !s.readSince(s.homeOf(p.after)):
+	case !s.readSince(s.firstRangeOf(p.after)):
 		d.Outcome, d.Reason = preflight.Unproven, "cannot tell whether the target already has records from the cutover offset onward: the target was not fully read from their timestamp onward"
 	case uncounted == len(p.after):
 		d.Outcome, d.Reason = preflight.CannotTell, "the records read from the cutover offset onward cannot be told apart from earlier records by the fields that the sink copies"
@@ -102,7 +102,7 @@ func (s *search) copied(c content) preflight.DeliveryOutcome {
 func (s *search) beyond(p *part, order order, d *preflight.Delivery) (uncounted int) {
 	taken := map[content]int{} // in this partition
 	for i, a := range p.after {
-		by := s.level(a.content)
+		by := s.matchedParts(a.content)
 		class := a.class(by)
 		t := s.tally(a.content)
 		have, before := len(t.copies), t.before

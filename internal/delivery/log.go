@@ -14,11 +14,11 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// atATime is how many partitions of a cluster are read at once. Their fetches share requests.
-const atATime = 512
+// maxConcurrentReads is how many partitions of a cluster are read at once. Their fetches share requests.
+const maxConcurrentReads = 512
 
-// errBound is returned when a topic's read limit is reached.
-var errBound = errors.New("the read limit was reached")
+// errReadLimit is returned when a topic's read limit is reached.
+var errReadLimit = errors.New("the read limit was reached")
 
 // cluster reads one cluster with explicit fetch requests. A consumer would silently skip
 // aborted and compacted records, so the range that was read would be unknown.
@@ -39,7 +39,7 @@ func open(side string, opts []kgo.Opt, isolation offsetmap.Isolation) (*cluster,
 	if err != nil {
 		return nil, fmt.Errorf("%s client: %w", side, err)
 	}
-	c := &cluster{side: side, client: client, admin: kadm.NewClient(client), fetcher: kafkaread.NewFetcher(client), isolation: kgo.ReadUncommitted(), slots: make(chan struct{}, atATime)}
+	c := &cluster{side: side, client: client, admin: kadm.NewClient(client), fetcher: kafkaread.NewFetcher(client), isolation: kgo.ReadUncommitted(), slots: make(chan struct{}, maxConcurrentReads)}
 	if isolation == offsetmap.ReadCommitted {
 		c.isolation = kgo.ReadCommitted()
 	}
@@ -75,8 +75,8 @@ func (b *budget) left() bool {
 	return b.usedRecords.Load() < b.records && b.usedBytes.Load() < b.bytes && time.Now().Before(b.until)
 }
 
-// leaves reports whether the budget still allows this many records and bytes.
-func (b *budget) leaves(records, bytes int64) bool {
+// allows reports whether the budget still allows this many records and bytes.
+func (b *budget) allows(records, bytes int64) bool {
 	return b.left() && b.usedRecords.Load()+records <= b.records && b.usedBytes.Load()+bytes <= b.bytes
 }
 
@@ -119,8 +119,8 @@ func (c *cluster) topic(name string, b *budget) (*topic, error) {
 	return t, nil
 }
 
-// mostBytes is the size of one fetch, which always returns at least one batch.
-const mostBytes = 1 << 20
+// maxFetchBytes is the size of one fetch, which always returns at least one batch.
+const maxFetchBytes = 1 << 20
 
 // reading says how a range is read.
 type reading struct {
@@ -152,7 +152,7 @@ func (t *topic) read(ctx context.Context, partition int32, from, to int64, how r
 			case how.once && fetched:
 				return errFetchedOnce
 			case charged() && !t.budget.left():
-				return errBound
+				return errReadLimit
 			}
 			return nil
 		},
@@ -170,7 +170,7 @@ func (t *topic) read(ctx context.Context, partition int32, from, to int64, how r
 	switch {
 	case err == nil, errors.Is(err, errFetchedOnce):
 		return at, nil
-	case errors.Is(err, errBound):
+	case errors.Is(err, errReadLimit):
 		return at, err
 	}
 	return at, fmt.Errorf("%s %w", t.side, err)

@@ -5,10 +5,10 @@ import (
 	"slices"
 )
 
-// level returns the parts by which a record is matched: those that the sink preserves,
+// matchedParts returns the parts by which a record is matched: those that the sink preserves,
 // without the timestamp if the record has none.
-func (s *search) level(c content) carry {
-	by := s.carried
+func (s *search) matchedParts(c content) preservedParts {
+	by := s.preserved
 	by.time = by.time && c.time >= 0
 	return by
 }
@@ -22,7 +22,7 @@ type tally struct {
 // tally returns the counts of a record's class. Unless compaction has changed the source, they
 // are zero for a value that has no copy.
 func (s *search) tally(c content) tally {
-	if t := s.classes[c.class(s.carried)]; t != nil {
+	if t := s.classes[c.class(s.preserved)]; t != nil {
 		return *t
 	}
 	return tally{}
@@ -34,10 +34,10 @@ func (s *search) compare() {
 	if s.compared {
 		return
 	}
-	s.compared, s.carried, s.classes = true, s.whatIsCarried(), make(map[content]*tally, len(s.hits))
+	s.compared, s.preserved, s.classes = true, s.findPreserved(), make(map[content]*tally, len(s.hits))
 	// A sample without a timestamp matches records with any timestamp.
 	timeless := func(one sample) bool { return one.time < 0 }
-	both := s.carried.time && slices.ContainsFunc(s.sought, func(p *part) bool {
+	both := s.preserved.time && slices.ContainsFunc(s.sought, func(p *part) bool {
 		return slices.ContainsFunc(p.before, timeless) || slices.ContainsFunc(p.after, timeless)
 	})
 	count := func(c content, add func(*tally)) {
@@ -74,7 +74,7 @@ func (s *search) compare() {
 }
 
 func (s *search) tallyFor(c content) *tally {
-	class := c.class(s.carried)
+	class := c.class(s.preserved)
 	t := s.classes[class]
 	if t == nil {
 		t = &tally{}
@@ -100,7 +100,7 @@ func (s *search) findChanged() {
 
 // dropSourceValues deletes the digests of the values that were read from the source, as
 // compared and as bytes.
-func (l *look) dropSourceValues(values map[digest]bool) {
+func (l *topicCheck) dropSourceValues(values map[digest]bool) {
 	for _, p := range l.parts {
 		for _, samples := range [][]sample{p.seen, p.after} {
 			for i := 0; i < len(samples) && len(values) > 0; i++ {
@@ -111,12 +111,12 @@ func (l *look) dropSourceValues(values map[digest]bool) {
 	}
 }
 
-// whatIsCarried compares the records before C with target records of equal value, one part
+// findPreserved compares the records before C with target records of equal value, one part
 // at a time. Each part is compared only among records that match in the earlier parts. A
 // part is preserved if it matches for most records. A majority is needed because a copy may
 // have its original's timestamp by chance, and a record that only resembles a lost one does
 // not.
-func (s *search) whatIsCarried() carry {
+func (s *search) findPreserved() preservedParts {
 	var samples []content
 	compacted := false
 	for _, p := range s.sought {
@@ -126,23 +126,23 @@ func (s *search) whatIsCarried() carry {
 		}
 	}
 	if s.allIdentical(samples) {
-		return carry{time: true, key: true, headers: true}
+		return preservedParts{time: true, key: true, headers: true}
 	}
-	by := carry{} // the parts in which what was found agrees so far
+	by := preservedParts{} // the parts in which what was found agrees so far
 	// An equal value under another key may be the copy of a record that compaction has
 	// removed, so it does not show that the sink changes keys.
 	for c := range s.hits {
 		by.key = by.key || compacted && c.key != 0
 	}
 	for _, part := range []struct {
-		carry
+		preservedParts
 		has func(content) bool
 	}{
-		{carry{time: true}, func(c content) bool { return c.time >= 0 }},
-		{carry{key: true}, func(c content) bool { return c.key != 0 }},
-		{carry{headers: true}, func(c content) bool { return c.headers != 0 }},
+		{preservedParts{time: true}, func(c content) bool { return c.time >= 0 }},
+		{preservedParts{key: true}, func(c content) bool { return c.key != 0 }},
+		{preservedParts{headers: true}, func(c content) bool { return c.headers != 0 }},
 	} {
-		with := merge(by, part.carry)
+		with := merge(by, part.preservedParts)
 		alike, agreeing := make(map[content]bool, len(s.hits)), make(map[content]bool, len(s.hits))
 		for c := range s.hits {
 			alike[c.class(by)], agreeing[c.class(with)] = true, true
@@ -177,18 +177,18 @@ func (s *search) allIdentical(samples []content) bool {
 	return !slices.ContainsFunc(samples, func(c content) bool { return s.hits[c] == nil })
 }
 
-func merge(a, b carry) carry {
-	return carry{time: a.time || b.time, key: a.key || b.key, headers: a.headers || b.headers}
+func merge(a, b preservedParts) preservedParts {
+	return preservedParts{time: a.time || b.time, key: a.key || b.key, headers: a.headers || b.headers}
 }
 
-// notCarried names the parts that the sink did not preserve.
-func (c carry) notCarried() []string {
+// notPreserved names the parts that the sink did not preserve.
+func (c preservedParts) notPreserved() []string {
 	var out []string
 	for _, part := range []struct {
-		name    string
-		carried bool
+		name      string
+		preserved bool
 	}{{"timestamp", c.time}, {"key", c.key}, {"headers", c.headers}} {
-		if !part.carried {
+		if !part.preserved {
 			out = append(out, part.name)
 		}
 	}
@@ -199,5 +199,5 @@ func (c carry) notCarried() []string {
 // unread records are older than the class's timestamp. Only then is the number of equal
 // records known.
 func (s *search) isCounted(c content) bool {
-	return s.carried.time && c.time > s.countedAfter
+	return s.preserved.time && c.time > s.countedAfter
 }

@@ -24,8 +24,8 @@ func TestAnyFewLettersAreJudgedAsCountingDoes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		logOf := rapid.SliceOfN(rapid.IntRange(0, letters-1), 0, 8)
 		s := &search{
-			look:   &look{samples: samples, request: preflight.DeliveryRequest{MayBeCompacted: func(string) bool { return false }}},
-			target: &topic{cluster: &cluster{}}, places: []*place{{since: 0}},
+			topicCheck: &topicCheck{samples: samples, request: preflight.DeliveryRequest{MayBeCompacted: func(string) bool { return false }}},
+			target:     &topic{cluster: &cluster{}}, ranges: []*searchRange{{since: 0}},
 			hits: map[content]*hit{}, taken: map[content]int{},
 		}
 		before, after, have := map[int]int{}, map[int]int{}, map[int]int{}
@@ -92,21 +92,21 @@ func TestEveryTimeHasItsPlace(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		times := rapid.SliceOfN(rapid.Int64Range(0, 90*24*3600*1000), 1, 300).Draw(t, "times")
 		s := &search{}
-		all := sinces(append([]int64{}, times...))
+		all := rangeStarts(append([]int64{}, times...))
 		for i, since := range all {
-			s.places = append(s.places, &place{since: since})
+			s.ranges = append(s.ranges, &searchRange{since: since})
 			if i > 0 && since <= all[i-1] || since < 0 {
 				t.Fatalf("the places begin at %v", all)
 			}
 		}
-		if len(all) > 2*mostPlaces+2 {
+		if len(all) > 2*maxRanges+2 {
 			t.Errorf("%d places", len(all))
 		}
 		for _, at := range times {
-			if home := s.places[s.home(at)].since; home > at {
+			if home := s.ranges[s.firstRangeFor(at)].since; home > at {
 				t.Errorf("%d is looked for from %d on", at, home)
 			}
-			if from := s.places[s.from(at)].since; from > max(at-slack.Milliseconds(), 0) {
+			if from := s.ranges[s.from(at)].since; from > max(at-clockSkew.Milliseconds(), 0) {
 				t.Errorf("%d is missing when all from %d on was read", at, from)
 			}
 		}

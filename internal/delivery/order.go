@@ -90,7 +90,7 @@ func (s *search) advance(partition int32, from, n int64) int64 {
 
 // split counts the copies that equal a record from C on: earlier are those of records before
 // C, and later are the others in the record's own partition.
-func (o order) split(a sample, by carry, copies []location) (earlier, later int) {
+func (o order) split(a sample, by preservedParts, copies []location) (earlier, later int) {
 	p := o.source
 	// A record that is newer than the last one before C equals no record before C, unless
 	// compaction has removed records in between. An early copy of it came from a replay.
@@ -139,7 +139,7 @@ func (s *search) lostUpdates(p *part) (n int64) {
 	}
 	for _, b := range p.before {
 		latest, some := s.latest[partitionKey{p.tp.Partition, b.key}]
-		timed := s.level(b.content).time
+		timed := s.matchedParts(b.content).time
 		if !timed {
 			latest.time = -1
 		}

@@ -15,17 +15,17 @@ import (
 func TestDefaultBoundsSufficeFor5000Partitions(t *testing.T) {
 	t.Parallel()
 	const partitions, c, end = 5000, 15, 25
-	w := newWorld(t, partitions)
+	env := newTestEnv(t, partitions)
 	var source, target []*kgo.Record
 	var positions []offsetmap.Position
 	for p := range int32(partitions) {
 		log := records(p, 0, end)
 		source, target, positions = append(source, log...), append(target, log[:c]...), append(positions, at(t, p, c))
 	}
-	w.source.write(source...)
-	w.target.write(target...)
+	env.source.write(source...)
+	env.target.write(target...)
 	outcomes := map[string]int{}
-	for _, d := range w.look(positions...) {
+	for _, d := range env.check(positions...) {
 		outcomes[fmt.Sprint(d.Outcome, d.Beyond, d.Reason)]++
 	}
 	if outcomes[fmt.Sprint(preflight.Delivered, 0, "")] != partitions {

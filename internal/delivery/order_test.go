@@ -51,19 +51,19 @@ func TestEqualRecordsOfACompactedSource(t *testing.T) {
 		for _, stamps := range []string{"CreateTime", "LogAppendTime"} {
 			t.Run(tt.name+", "+stamps, func(t *testing.T) {
 				t.Parallel()
-				w := &world{t: t, source: newSide(t), target: newSide(t), isolation: offsetmap.ReadUncommitted, compacted: true}
-				w.source.create(1, map[string]string{"cleanup.policy": "compact"})
-				w.target.create(1, nil)
+				env := &testEnv{t: t, source: newSide(t), target: newSide(t), isolation: offsetmap.ReadUncommitted, compacted: true}
+				env.source.create(1, map[string]string{"cleanup.policy": "compact"})
+				env.target.create(1, nil)
 				log := updates(tt.log + " last=1") // compaction does not touch the last batch
 				for i, r := range log {
-					w.source.write(r)
+					env.source.write(r)
 					if stamps == "LogAppendTime" {
 						r.Timestamp = r.Timestamp.Add(time.Duration(i+1) * time.Second)
 					}
 				}
-				w.target.write(log[:tt.delivered]...)
-				w.source.fake.Compact()
-				if got := w.one(int64(tt.c)); got.Outcome != tt.outcome || got.Beyond != tt.beyond {
+				env.target.write(log[:tt.delivered]...)
+				env.source.fake.Compact()
+				if got := env.one(int64(tt.c)); got.Outcome != tt.outcome || got.Beyond != tt.beyond {
 					t.Errorf("got %+v", got)
 				}
 			})
@@ -79,12 +79,12 @@ func TestEqualRecordsOnATargetWithItsOwnTimestamps(t *testing.T) {
 		4: {Outcome: preflight.Delivered},
 		5: {Outcome: preflight.Delivered, Beyond: 1},
 	} {
-		w := newWorld(t, 1)
+		env := newTestEnv(t, 1)
 		log := updates("a=1 b=1 k= k= k=") //nolint:dupword // the same tombstone, repeated
-		w.source.write(log...)
+		env.source.write(log...)
 		stamped := changed(log[:delivered], func(r *kgo.Record) { r.Timestamp = r.Timestamp.Add(time.Minute) })
-		w.target.transact(stamped...)
-		if got := w.one(4); got.Outcome != want.Outcome || got.Beyond != want.Beyond {
+		env.target.transact(stamped...)
+		if got := env.one(4); got.Outcome != want.Outcome || got.Beyond != want.Beyond {
 			t.Errorf("%d delivered: got %+v", delivered, got)
 		}
 	}
@@ -103,12 +103,12 @@ func (s *side) transact(rs ...*kgo.Record) {
 
 func TestAMarkerBeforeTheCutoverOffsetIsNoRemovedRecord(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 1)
-	w.compacted = true
+	env := newTestEnv(t, 1)
+	env.compacted = true
 	log := updates("a=1 b=1 c=1")
-	w.source.transact(log...) // at offsets 0, 2 and 4
-	w.target.write(log...)
-	if got := w.one(4); got.Outcome != preflight.Delivered || got.Beyond != 1 {
+	env.source.transact(log...) // at offsets 0, 2 and 4
+	env.target.write(log...)
+	if got := env.one(4); got.Outcome != preflight.Delivered || got.Beyond != 1 {
 		t.Errorf("got %+v", got)
 	}
 }

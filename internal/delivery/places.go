@@ -13,21 +13,21 @@ import (
 )
 
 const (
-	// slack is the allowed clock skew. A copy with a new timestamp may appear this much older
+	// clockSkew is the allowed clock skew. A copy with a new timestamp may appear this much older
 	// than its original.
-	slack = 10 * time.Minute
-	// apart is the gap between timestamps above which records get separate search ranges. The
+	clockSkew = 10 * time.Minute
+	// rangeGap is the gap between timestamps above which records get separate search ranges. The
 	// last record of a quiet partition may be months old, and finding it should not require
 	// reading everything written since.
-	apart = time.Minute
-	// mostPlaces limits the number of search ranges, and so of ListOffsets requests. Above it,
+	rangeGap = time.Minute
+	// maxRanges limits the number of search ranges, and so of ListOffsets requests. Above it,
 	// each range covers a longer time.
-	mostPlaces = 256
+	maxRanges = 256
 )
 
-// place is a search range: the target offsets, in each partition, of the copies from one
+// searchRange is a search range: the target offsets, in each partition, of the copies from one
 // period. It ends where the next place begins.
-type place struct {
+type searchRange struct {
 	since   int64   // the oldest timestamp of the period
 	spans   []*span // the spans that are not fully read yet
 	cut     bool    // the log of a partition starts here, or later, and has lost records
@@ -36,37 +36,37 @@ type place struct {
 
 // span is an offset range of one target partition. [read, to) is not read yet.
 type span struct {
-	partition int32
-	read, to  int64
-	place     *place
-	newer     bool // a record was read that is newer than every sample
+	partition   int32
+	read, to    int64
+	searchRange *searchRange
+	newer       bool // a record was read that is newer than every sample
 }
 
-func (p *place) complete() bool {
+func (p *searchRange) complete() bool {
 	return !p.pending && len(p.spans) == 0
 }
 
 // dropRead forgets the spans that were read to their end.
-func (p *place) dropRead() {
+func (p *searchRange) dropRead() {
 	p.spans = slices.DeleteFunc(p.spans, func(s *span) bool { return s.read >= s.to })
 }
 
-// sinces returns the start times of the places for the given record timestamps, in order.
+// rangeStarts returns the start times of the places for the given record timestamps, in order.
 // Timestamps that are close together share a place. An extra place covers the clock skew,
 // unless an earlier place already does.
-func sinces(times []int64) []int64 {
+func rangeStarts(times []int64) []int64 {
 	if len(times) == 0 {
 		return nil
 	}
 	slices.Sort(times)
-	width := max(apart.Milliseconds(), (times[len(times)-1]-times[0])/mostPlaces)
+	width := max(rangeGap.Milliseconds(), (times[len(times)-1]-times[0])/maxRanges)
 	var out []int64
 	for _, t := range times {
 		begin := len(out) == 0 || t-out[len(out)-1] > width
 		if !begin {
 			continue
 		}
-		if early := t - slack.Milliseconds(); t > 0 && (len(out) == 0 || out[len(out)-1] < early) {
+		if early := t - clockSkew.Milliseconds(); t > 0 && (len(out) == 0 || out[len(out)-1] < early) {
 			out = append(out, max(early, 0))
 		}
 		if len(out) == 0 || out[len(out)-1] < t {
@@ -76,34 +76,36 @@ func sinces(times []int64) []int64 {
 	return out
 }
 
-// home returns the first place that can hold the copy of a record with timestamp t,
+// firstRangeFor returns the first place that can hold the copy of a record with timestamp t,
 // ignoring clock skew.
-func (s *search) home(t int64) int {
-	after := sort.Search(len(s.places), func(i int) bool { return s.places[i].since > max(t, 0) })
+func (s *search) firstRangeFor(t int64) int {
+	after := sort.Search(len(s.ranges), func(i int) bool { return s.ranges[i].since > max(t, 0) })
 	return max(after-1, 0)
 }
 
-// homeOf returns the lowest home of any of the samples.
-func (s *search) homeOf(samples []sample) int {
-	first := len(s.places)
+// firstRangeOf returns the lowest home of any of the samples.
+func (s *search) firstRangeOf(samples []sample) int {
+	first := len(s.ranges)
 	for _, one := range samples {
-		first = min(first, s.home(one.time))
+		first = min(first, s.firstRangeFor(one.time))
 	}
 	return first
 }
 
 // from returns the first place that must be read before a record with timestamp t counts as
 // missing.
-func (s *search) from(t int64) int { return s.home(s.places[s.home(t)].since - slack.Milliseconds()) }
+func (s *search) from(t int64) int {
+	return s.firstRangeFor(s.ranges[s.firstRangeFor(t)].since - clockSkew.Milliseconds())
+}
 
 // readSince reports whether everything from a place on was read.
 func (s *search) readSince(i int) bool {
-	return !slices.ContainsFunc(s.places[i:], func(p *place) bool { return !p.complete() })
+	return !slices.ContainsFunc(s.ranges[i:], func(p *searchRange) bool { return !p.complete() })
 }
 
 // locate finds the spans of consecutive places. The last one ends at the given offsets, in the
 // order of the target's partitions. It returns the offsets at which the first one begins.
-func (s *search) locate(ctx context.Context, places []*place, end []int64) ([]int64, error) {
+func (s *search) locate(ctx context.Context, places []*searchRange, end []int64) ([]int64, error) {
 	firsts := make([]first, len(s.target.partitions))
 	from := make([][]int64, len(places))
 	for i, p := range places {
@@ -121,7 +123,7 @@ func (s *search) locate(ctx context.Context, places []*place, end []int64) ([]in
 			start, _ := r.Start.Value()
 			readable, _ := s.target.readable(r)
 			if to := min(readable, end[n]); from[i][n] < to {
-				p.spans = append(p.spans, &span{place: p, partition: partition, read: from[i][n], to: to})
+				p.spans = append(p.spans, &span{searchRange: p, partition: partition, read: from[i][n], to: to})
 			}
 			p.cut = p.cut || start > 0 && from[i][n] <= start
 		}

@@ -26,9 +26,9 @@ import (
 const (
 	defaultSamples = 5
 
-	leastRecords, recordsPerPartition = 100_000, 2_000
-	leastBytes, bytesPerPartition     = 256 << 20, 4 << 20
-	leastWithin                       = 5 * time.Minute
+	minRecords, recordsPerPartition = 100_000, 2_000
+	minBytes, bytesPerPartition     = 256 << 20, 4 << 20
+	minTimeLimit                    = 5 * time.Minute
 
 	// inFlight is how long a running job is given to deliver more of the records that it has read.
 	inFlight = time.Second
@@ -58,17 +58,17 @@ func (r *Reader) within(partitions int) time.Duration {
 	if r.bounds.Within > 0 {
 		return r.bounds.Within
 	}
-	return kafkaread.TimeFor(partitions, leastWithin)
+	return kafkaread.TimeFor(partitions, minTimeLimit)
 }
 
 // budget returns the read limits for a topic with the given number of partitions.
 func (r *Reader) budget(partitions int, until time.Time) *budget {
 	b := &budget{records: r.bounds.Records, bytes: r.bounds.Bytes, until: until}
 	if b.records <= 0 {
-		b.records = max(leastRecords, recordsPerPartition*int64(partitions))
+		b.records = max(minRecords, recordsPerPartition*int64(partitions))
 	}
 	if b.bytes <= 0 {
-		b.bytes = max(leastBytes, bytesPerPartition*int64(partitions))
+		b.bytes = max(minBytes, bytesPerPartition*int64(partitions))
 	}
 	return b
 }
@@ -120,18 +120,18 @@ func (r *Reader) Deliveries(ctx context.Context, req preflight.DeliveryRequest) 
 		return nil, err
 	}
 	source.ranges = req.Ranges
-	looks, hash := make([]*look, len(topics)), newHasher()
+	looks, hash := make([]*topicCheck, len(topics)), newHasher()
 	check := func(i int) {
 		name := topics[i]
 		partitions := max(len(byTopic[name]), len(target.described[req.TargetTopic(name)].Partitions))
-		looks[i] = searchTopic(bounded, func(asJSON bool) *look {
-			l := &look{request: req, samples: r.bounds.Samples, hash: hash, name: name, positions: byTopic[name], budget: r.budget(partitions, until)}
+		looks[i] = searchTopic(bounded, func(asJSON bool) *topicCheck {
+			l := &topicCheck{request: req, samples: r.bounds.Samples, hash: hash, name: name, positions: byTopic[name], budget: r.budget(partitions, until)}
 			l.hash.asJSON = asJSON
 			l.start(bounded, source, target)
 			return l
 		})
 	}
-	parallel.Each(len(looks), atATime, check)
+	parallel.Each(len(looks), maxConcurrentReads, check)
 	if req.Running {
 		awaitInFlight(bounded, target, looks, check)
 	}
@@ -139,7 +139,7 @@ func (r *Reader) Deliveries(ctx context.Context, req preflight.DeliveryRequest) 
 		l.found = l.results(bounded)
 	}
 	for _, l := range looks { // with the time that is left after every topic was checked
-		l.countOn(bounded, source, target)
+		l.continueCount(bounded, source, target)
 	}
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("search for delivered records: %w", err)
@@ -156,7 +156,7 @@ func (r *Reader) Deliveries(ctx context.Context, req preflight.DeliveryRequest) 
 
 // awaitInFlight checks a topic with missing records again, for as long as their number falls.
 // A running job may have read records that its sink has not written yet.
-func awaitInFlight(ctx context.Context, target *cluster, looks []*look, check func(i int)) {
+func awaitInFlight(ctx context.Context, target *cluster, looks []*topicCheck, check func(i int)) {
 	missing := slices.Repeat([]int{math.MaxInt}, len(looks))
 	for {
 		var again []int
@@ -164,7 +164,7 @@ func awaitInFlight(ctx context.Context, target *cluster, looks []*look, check fu
 			if l.search == nil || l.search.err != nil {
 				continue
 			}
-			if n := len(l.search.unfound()); n > 0 && n < missing[i] {
+			if n := len(l.search.notFound()); n > 0 && n < missing[i] {
 				again, missing[i] = append(again, i), n
 			}
 		}
@@ -172,12 +172,12 @@ func awaitInFlight(ctx context.Context, target *cluster, looks []*look, check fu
 			return
 		}
 		target.measure(ctx)
-		parallel.Each(len(again), atATime, func(i int) { check(again[i]) })
+		parallel.Each(len(again), maxConcurrentReads, func(i int) { check(again[i]) })
 	}
 }
 
-// look is the check of one topic, with one way to compare values.
-type look struct {
+// topicCheck is the check of one topic, with one way to compare values.
+type topicCheck struct {
 	request   preflight.DeliveryRequest
 	samples   int
 	hash      hasher
@@ -194,7 +194,7 @@ type look struct {
 }
 
 // start reads the source around each C, and begins the search on the target.
-func (l *look) start(ctx context.Context, source, target *cluster) {
+func (l *topicCheck) start(ctx context.Context, source, target *cluster) {
 	from, err := source.topic(l.name, l.budget)
 	if err != nil {
 		for _, p := range l.positions {
@@ -202,7 +202,7 @@ func (l *look) start(ctx context.Context, source, target *cluster) {
 		}
 		return
 	}
-	l.parts = l.around(ctx, from, l.positions)
+	l.parts = l.readAround(ctx, from, l.positions)
 	for _, p := range l.parts {
 		if p.err == nil && len(p.before)+len(p.after) > 0 {
 			l.sought = append(l.sought, p)
@@ -219,14 +219,14 @@ func (l *look) start(ctx context.Context, source, target *cluster) {
 }
 
 // finish completes the search, if there is one.
-func (l *look) finish(ctx context.Context) {
+func (l *topicCheck) finish(ctx context.Context) {
 	if l.search != nil {
 		l.search.finish(ctx)
 	}
 }
 
 // results returns the result of each partition, including any error.
-func (l *look) results(ctx context.Context) map[offsetmap.TopicPartition]preflight.Delivery {
+func (l *topicCheck) results(ctx context.Context) map[offsetmap.TopicPartition]preflight.Delivery {
 	out := make(map[offsetmap.TopicPartition]preflight.Delivery, len(l.parts))
 	for _, p := range l.parts {
 		switch {
@@ -260,11 +260,11 @@ func (l *look) results(ctx context.Context) map[offsetmap.TopicPartition]preflig
 
 // unproven says why a partition is not proven. After the time limit, it reports the limit
 // and not the errors that the limit caused.
-func (l *look) unproven(ctx context.Context, err error) preflight.Delivery {
+func (l *topicCheck) unproven(ctx context.Context, err error) preflight.Delivery {
 	switch {
 	case ctx.Err() != nil || !time.Now().Before(l.budget.until):
 		err = errTime
-	case errors.Is(err, errBound):
+	case errors.Is(err, errReadLimit):
 		err = fmt.Errorf("the topic's read limit was reached after %s and %s",
 			english.Count(l.budget.usedRecords.Load(), "record"), english.Count(l.budget.usedBytes.Load(), "byte"))
 	}

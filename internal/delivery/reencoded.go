@@ -8,7 +8,7 @@ import (
 // searchTopic searches a topic for exact copies and, only if that leaves JSON records unexplained,
 // for copies that are equal as JSON. It returns the search that applies. Neither search reads far
 // until the other has had a first look, because the wrong one would read up to its limits.
-func searchTopic(ctx context.Context, start func(asJSON bool) *look) *look {
+func searchTopic(ctx context.Context, start func(asJSON bool) *topicCheck) *topicCheck {
 	exact := start(false)
 	if !exact.leavesJSON() {
 		exact.finish(ctx)
@@ -26,7 +26,7 @@ func searchTopic(ctx context.Context, start func(asJSON bool) *look) *look {
 	loose.reencoded = loose.showsReencoding()
 	// Records are not reported as lost while they may be in a part that the second search missed.
 	incomplete := loose.search == nil || loose.search.err != nil
-	if loose.reencoded || incomplete && len(exact.search.unfound()) > 0 {
+	if loose.reencoded || incomplete && len(exact.search.notFound()) > 0 {
 		return loose
 	}
 	return exact
@@ -41,12 +41,12 @@ type tail struct {
 
 // leavesJSON reports whether a JSON record before C has no copy so far, or whether the target
 // ends with an unknown JSON record, which may be the copy of a record from C onward.
-func (l *look) leavesJSON() bool {
+func (l *topicCheck) leavesJSON() bool {
 	s := l.search
 	if s == nil {
 		return false
 	}
-	if slices.ContainsFunc(s.unfound(), func(b sample) bool { return b.json }) {
+	if slices.ContainsFunc(s.notFound(), func(b sample) bool { return b.json }) {
 		return true
 	}
 	unknown := map[digest]bool{}
@@ -60,7 +60,7 @@ func (l *look) leavesJSON() bool {
 }
 
 // showsReencoding reports whether the copy of a source record has bytes that no source record has.
-func (l *look) showsReencoding() bool {
+func (l *topicCheck) showsReencoding() bool {
 	if l.search == nil {
 		return false
 	}

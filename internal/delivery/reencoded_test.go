@@ -50,10 +50,10 @@ func TestReencodedValuesAreComparedAsJSON(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, 1)
-			w.source.write(asJSON(all)...)
-			w.target.write(tt.target...)
-			if got := w.one(tt.c); got.Outcome != tt.outcome || got.Missing != tt.missing || got.Beyond != tt.beyond || got.Reencoded != tt.reencoded {
+			env := newTestEnv(t, 1)
+			env.source.write(asJSON(all)...)
+			env.target.write(tt.target...)
+			if got := env.one(tt.c); got.Outcome != tt.outcome || got.Missing != tt.missing || got.Beyond != tt.beyond || got.Reencoded != tt.reencoded {
 				t.Errorf("got %+v", got)
 			}
 		})
@@ -62,10 +62,10 @@ func TestReencodedValuesAreComparedAsJSON(t *testing.T) {
 
 func TestTheLastRecordsOfAReencodingJobAreLost(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 2)
-	w.source.write(asJSON(append(records(0, 0, 30), records(1, 0, 30)...))...)
-	w.target.write(bySQL(append(records(0, 0, 30), records(1, 0, 20)...))...)
-	got := w.look(at(t, 0, 30), at(t, 1, 30))
+	env := newTestEnv(t, 2)
+	env.source.write(asJSON(append(records(0, 0, 30), records(1, 0, 30)...))...)
+	env.target.write(bySQL(append(records(0, 0, 30), records(1, 0, 20)...))...)
+	got := env.check(at(t, 0, 30), at(t, 1, 30))
 	if got[tp(0)].Outcome != preflight.Delivered || got[tp(1)].Outcome != preflight.NotDelivered || got[tp(1)].Missing != 5 {
 		t.Errorf("got %+v", got)
 	}

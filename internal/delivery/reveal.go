@@ -11,7 +11,7 @@ import (
 
 // sample makes a sample of a record. It includes the contents only if the caller asked for
 // them.
-func (l *look) sample(r *kgo.Record, before bool) sample {
+func (l *topicCheck) sample(r *kgo.Record, before bool) sample {
 	value, raw := l.hash.value(r.Value)
 	s := sample{content: l.hash.content(r, value), raw: raw, json: looksLikeJSON(r.Value), offset: r.Offset, size: int64(len(r.Key) + len(r.Value))}
 	if l.request.Sample == nil {
@@ -64,7 +64,7 @@ func (s *search) revealBefore(b sample, found preflight.DeliveryOutcome) {
 
 // revealAbsent reports that no copy was found of a record from C onward.
 func (s *search) revealAbsent(p *part, a sample) {
-	if s.readSince(s.homeOf(p.after)) {
+	if s.readSince(s.firstRangeOf(p.after)) {
 		s.reveal(a, preflight.SampleNotThere)
 	} else {
 		s.reveal(a, preflight.SampleNotRead)

@@ -13,9 +13,9 @@ import (
 )
 
 // seen collects the revealed samples, one line for each.
-func (w *world) seen() *[]string {
+func (env *testEnv) seen() *[]string {
 	out := &[]string{}
-	w.sample = func(s preflight.DeliverySample) {
+	env.sample = func(s preflight.DeliverySample) {
 		side := "from C on"
 		if s.Before {
 			side = "before C"
@@ -27,12 +27,12 @@ func (w *world) seen() *[]string {
 
 func TestSamplesAreRevealedToWhoAsksForThem(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 1)
-	w.bounds.Samples = 2
-	w.source.write(records(0, 0, 10)...)
-	w.target.write(slices.Concat(records(0, 0, 4), records(0, 5, 6))...)
-	samples := w.seen()
-	if d := w.one(5); d.Outcome != preflight.NotDelivered || d.Beyond != 1 {
+	env := newTestEnv(t, 1)
+	env.bounds.Samples = 2
+	env.source.write(records(0, 0, 10)...)
+	env.target.write(slices.Concat(records(0, 0, 4), records(0, 5, 6))...)
+	samples := env.seen()
+	if d := env.one(5); d.Outcome != preflight.NotDelivered || d.Beyond != 1 {
 		t.Errorf("%+v", d)
 	}
 	want := []string{
@@ -46,14 +46,14 @@ func TestSamplesAreRevealedToWhoAsksForThem(t *testing.T) {
 
 func TestASampleIsCutAndTellsItsSize(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 1)
+	env := newTestEnv(t, 1)
 	large := record(0, 0)
 	large.Key, large.Value = nil, []byte(strings.Repeat("x", 5000))
-	w.source.write(large)
-	w.target.write(large)
+	env.source.write(large)
+	env.target.write(large)
 	var got []preflight.DeliverySample
-	w.sample = func(s preflight.DeliverySample) { got = append(got, s) }
-	w.one(1)
+	env.sample = func(s preflight.DeliverySample) { got = append(got, s) }
+	env.one(1)
 	if len(got) != 1 || got[0].Key != nil || len(got[0].Value) != preflight.MostSampleBytes || got[0].ValueSize != 5000 {
 		t.Errorf("%d samples: %+v", len(got), got)
 	}
@@ -64,21 +64,21 @@ func TestASampleIsCutAndTellsItsSize(t *testing.T) {
 func TestASampleSaysWhatIsNotKnownOfIt(t *testing.T) {
 	t.Parallel()
 	alike := func(r *kgo.Record) { r.Key, r.Headers, r.Value, r.Timestamp = nil, nil, []byte("ping"), began }
-	w := newWorld(t, 1)
-	w.bounds.Samples = 1
-	w.source.write(changed(records(0, 0, 200), alike)...)
-	w.target.write(changed(records(0, 0, 100), alike)...)
-	samples := w.seen()
-	w.one(100)
+	env := newTestEnv(t, 1)
+	env.bounds.Samples = 1
+	env.source.write(changed(records(0, 0, 200), alike)...)
+	env.target.write(changed(records(0, 0, 100), alike)...)
+	samples := env.seen()
+	env.one(100)
 	if len(*samples) == 0 || !strings.Contains((*samples)[0], "before C cannot-tell") {
 		t.Errorf("equal records: %q", *samples)
 	}
-	w = newWorld(t, 1)
-	w.bounds.Samples, w.bounds.Bytes = 1, 1
-	w.source.write(records(0, 0, 4)...)
-	w.target.write(records(0, 100, 200)...)
-	samples = w.seen()
-	w.one(4)
+	env = newTestEnv(t, 1)
+	env.bounds.Samples, env.bounds.Bytes = 1, 1
+	env.source.write(records(0, 0, 4)...)
+	env.target.write(records(0, 100, 200)...)
+	samples = env.seen()
+	env.one(4)
 	if len(*samples) != 1 || !strings.Contains((*samples)[0], "before C not-read") {
 		t.Errorf("within the bound: %q", *samples)
 	}

@@ -12,28 +12,28 @@ import (
 
 func TestARunningJobHasNotCommittedAndIsPastC(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 1)
-	w.running = true
-	w.source.write(records(0, 0, 40)...)
-	sink := w.target.connect(kgo.TransactionalID("sink"))
-	w.target.must(sink.BeginTransaction())
-	w.target.must(sink.ProduceSync(t.Context(), records(0, 0, 35)...).FirstErr())
-	if got := w.one(30); got.Outcome != preflight.Delivered || got.Ahead != 0 || got.Beyond != 0 {
+	env := newTestEnv(t, 1)
+	env.running = true
+	env.source.write(records(0, 0, 40)...)
+	sink := env.target.connect(kgo.TransactionalID("sink"))
+	env.target.must(sink.BeginTransaction())
+	env.target.must(sink.ProduceSync(t.Context(), records(0, 0, 35)...).FirstErr())
+	if got := env.one(30); got.Outcome != preflight.Delivered || got.Ahead != 0 || got.Beyond != 0 {
 		t.Errorf("got %+v", got)
 	}
 }
 
 func TestNewerRecordsOfARunningJobDoNotExhaustTheLimits(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 1)
-	w.running, w.bounds.Records = true, 200
+	env := newTestEnv(t, 1)
+	env.running, env.bounds.Records = true, 200
 	all := changed(records(0, 0, 2000), func(r *kgo.Record) { r.Value = append(r.Value, make([]byte, 1000)...) })
-	w.source.write(all...)
-	w.target.write(slices.Concat(all[:40], all[41:])...)
-	if got := w.one(30); got.Outcome != preflight.Delivered {
+	env.source.write(all...)
+	env.target.write(slices.Concat(all[:40], all[41:])...)
+	if got := env.one(30); got.Outcome != preflight.Delivered {
 		t.Errorf("got %+v", got)
 	}
-	if got := w.one(42); got.Outcome != preflight.NotDelivered || got.Missing != 1 {
+	if got := env.one(42); got.Outcome != preflight.NotDelivered || got.Missing != 1 {
 		t.Errorf("one is lost: got %+v", got)
 	}
 }
@@ -41,18 +41,18 @@ func TestNewerRecordsOfARunningJobDoNotExhaustTheLimits(t *testing.T) {
 // The source's metrics count a record before the sink has written it.
 func TestARecordInFlightIsNotLost(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, 1)
-	w.running = true
-	w.source.write(records(0, 0, 30)...)
-	w.target.write(records(0, 0, 28)...)
+	env := newTestEnv(t, 1)
+	env.running = true
+	env.source.write(records(0, 0, 30)...)
+	env.target.write(records(0, 0, 28)...)
 	written := make(chan error, 1)
-	w.target.fake.ControlKey(int16(kmsg.Fetch), func(kmsg.Request) (kmsg.Response, error, bool) {
-		w.target.fake.DropControl()
-		w.target.fake.SleepControl(func() { written <- w.target.client.ProduceSync(t.Context(), records(0, 28, 30)...).FirstErr() })
+	env.target.fake.ControlKey(int16(kmsg.Fetch), func(kmsg.Request) (kmsg.Response, error, bool) {
+		env.target.fake.DropControl()
+		env.target.fake.SleepControl(func() { written <- env.target.client.ProduceSync(t.Context(), records(0, 28, 30)...).FirstErr() })
 		return nil, nil, false
 	})
-	if got := w.one(30); got.Outcome != preflight.Delivered {
+	if got := env.one(30); got.Outcome != preflight.Delivered {
 		t.Errorf("got %+v", got)
 	}
-	w.target.must(<-written)
+	env.target.must(<-written)
 }

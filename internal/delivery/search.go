@@ -16,8 +16,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// glance is the number of bytes that are read first at each place.
-const glance = 128 << 10
+// firstReadBytes is the number of bytes that are read first at each place.
+const firstReadBytes = 128 << 10
 
 // hit is where a content was found.
 type hit struct {
@@ -33,12 +33,12 @@ type location struct {
 
 // search is the search for the records of one topic.
 type search struct {
-	*look
+	*topicCheck
 	target *topic
 
-	places []*place // by time, the oldest first
-	begin  []int64  // the offsets at which the places begin that are not pending
-	hidden []string // partitions of the target with an open transaction
+	ranges []*searchRange // by time, the oldest first
+	begin  []int64        // the offsets at which the places begin that are not pending
+	hidden []string       // partitions of the target with an open transaction
 
 	values map[digest]bool // of the records that are looked for
 	want   map[stamp]bool  // of the records before C
@@ -59,10 +59,10 @@ type search struct {
 	compactedKeys map[digest]bool // of the samples from before C of partitions that compaction has changed
 	err           error           // the first error from reading the target
 
-	compared bool // the following fields cover everything that was read
-	carried  carry
-	classes  map[content]*tally
-	changed  map[stamp]bool // the entries of lookalikes with a value that the source does not have
+	compared  bool // the following fields cover everything that was read
+	preserved preservedParts
+	classes   map[content]*tally
+	changed   map[stamp]bool // the entries of lookalikes with a value that the source does not have
 	// countedAfter is the timestamp after which every source record before C was read.
 	countedAfter int64
 
@@ -76,7 +76,7 @@ type stamp struct {
 }
 
 // newSearch prepares the search for the samples in all of the target topic.
-func (l *look) newSearch(ctx context.Context, target *cluster) (*search, error) {
+func (l *topicCheck) newSearch(ctx context.Context, target *cluster) (*search, error) {
 	t, err := target.topic(l.request.TargetTopic(l.name), l.budget)
 	if err != nil {
 		return nil, err
@@ -86,7 +86,7 @@ func (l *look) newSearch(ctx context.Context, target *cluster) (*search, error) 
 		n += len(p.before) + len(p.after)
 	}
 	s := &search{
-		look: l, target: t,
+		topicCheck: l, target: t,
 		taken: map[content]int{}, values: make(map[digest]bool, n), want: map[stamp]bool{}, hits: map[content]*hit{}, lookalikes: map[stamp][]digest{},
 		tails: map[int32]tail{}, skipped: map[int32][]int64{}, latest: map[partitionKey]version{}, compactedKeys: map[digest]bool{},
 	}
@@ -111,12 +111,12 @@ func (l *look) newSearch(ctx context.Context, target *cluster) (*search, error) 
 	if err := s.measure(); err != nil {
 		return nil, err
 	}
-	for _, since := range sinces(times) {
-		s.places = append(s.places, &place{since: since, pending: true})
+	for _, since := range rangeStarts(times) {
+		s.ranges = append(s.ranges, &searchRange{since: since, pending: true})
 	}
 	s.newest = slices.Max(times)
 	// The place before the oldest sample is needed only if a record is missing.
-	s.begin, err = s.locate(ctx, s.places[s.home(slices.Min(times)):], slices.Repeat([]int64{math.MaxInt64}, len(t.partitions)))
+	s.begin, err = s.locate(ctx, s.ranges[s.firstRangeFor(slices.Min(times)):], slices.Repeat([]int64{math.MaxInt64}, len(t.partitions)))
 	return s, err
 }
 
@@ -145,14 +145,14 @@ func (s *search) start(ctx context.Context) {
 	home := map[int]bool{}
 	for _, p := range s.sought {
 		for _, b := range p.before {
-			if i := s.home(b.time); !home[i] {
-				spans, home[i] = append(spans, s.places[i].spans...), true
+			if i := s.firstRangeFor(b.time); !home[i] {
+				spans, home[i] = append(spans, s.ranges[i].spans...), true
 			}
 		}
 	}
-	s.read(ctx, spans, glance)
-	if last := len(s.places) - 1; s.err == nil && !s.places[last].complete() && s.next() == last {
-		s.readOn(ctx, last)
+	s.read(ctx, spans, firstReadBytes)
+	if last := len(s.ranges) - 1; s.err == nil && !s.ranges[last].complete() && s.next() == last {
+		s.readToEnd(ctx, last)
 	}
 	s.compare()
 }
@@ -165,45 +165,45 @@ func (s *search) finish(ctx context.Context) {
 		if next < 0 {
 			break
 		}
-		s.readOn(ctx, next)
+		s.readToEnd(ctx, next)
 	}
 	s.compare()
 }
 
-// readOn reads a place to its end. While the job runs, it reads only the next part, because the
+// readToEnd reads a place to its end. While the job runs, it reads only the next part, because the
 // target keeps receiving the records from C onward.
-func (s *search) readOn(ctx context.Context, i int) {
-	if s.places[i].pending {
-		if _, s.err = s.locate(ctx, s.places[:i+1], s.begin); s.err != nil {
+func (s *search) readToEnd(ctx context.Context, i int) {
+	if s.ranges[i].pending {
+		if _, s.err = s.locate(ctx, s.ranges[:i+1], s.begin); s.err != nil {
 			return
 		}
 	}
 	var most int32
 	if s.request.Running {
-		most = mostBytes
+		most = maxFetchBytes
 	}
-	s.read(ctx, s.places[i].spans, most)
+	s.read(ctx, s.ranges[i].spans, most)
 }
 
 // next returns the next place to read to its end, or -1. The newest places come first,
 // because copies are more likely there. Places before a record's timestamp come last.
 func (s *search) next() int {
-	unfound := s.unfound()
-	home, from := len(s.places), len(s.places)
+	unfound := s.notFound()
+	home, from := len(s.ranges), len(s.ranges)
 	for _, p := range s.sought {
 		if len(p.after) > 0 {
-			home = min(home, s.homeOf(p.after))
+			home = min(home, s.firstRangeOf(p.after))
 		}
 		if s.lostUpdates(p) > 0 { // the update may follow what was read so far
-			home = min(home, s.homeOf(p.before))
+			home = min(home, s.firstRangeOf(p.before))
 		}
 	}
 	for _, b := range unfound {
-		home, from = min(home, s.home(b.time)), min(from, s.from(b.time))
+		home, from = min(home, s.firstRangeFor(b.time)), min(from, s.from(b.time))
 	}
 	for _, first := range []int{home, from} {
-		for i := len(s.places) - 1; i >= first; i-- {
-			if !s.places[i].complete() {
+		for i := len(s.ranges) - 1; i >= first; i-- {
+			if !s.ranges[i].complete() {
 				return i
 			}
 		}
@@ -211,8 +211,8 @@ func (s *search) next() int {
 	return -1
 }
 
-// unfound returns the records before C that have too few copies so far.
-func (s *search) unfound() []sample {
+// notFound returns the records before C that have too few copies so far.
+func (s *search) notFound() []sample {
 	s.compare()
 	var out []sample
 	for _, p := range s.sought {
@@ -228,18 +228,18 @@ func (s *search) unfound() []sample {
 // read reads each span to its end, or up to the given number of bytes.
 func (s *search) read(ctx context.Context, spans []*span, most int32) {
 	compacted := s.request.MayBeCompacted(s.target.name)
-	parallel.Each(len(spans), atATime, func(i int) {
+	parallel.Each(len(spans), maxConcurrentReads, func(i int) {
 		one := spans[i]
 		var size int64
 		var skipped []int64
 		last := tail{offset: -1}
-		how := reading{most: cmp.Or(most, mostBytes), compacted: compacted, skipped: func(offset int64) { skipped = append(skipped, offset) }}
+		how := reading{most: cmp.Or(most, maxFetchBytes), compacted: compacted, skipped: func(offset int64) { skipped = append(skipped, offset) }}
 		if s.request.Running { // the search after the stop will not meet the records that follow the copies
 			how.free = func() bool { return one.newer && s.arrived.Load() }
 		}
 		read, err := s.target.read(ctx, one.partition, one.read, one.to, how, func(r *kgo.Record) bool {
 			value, raw := s.hash.value(r.Value)
-			if s.take(r, value, raw) && one.place == s.places[len(s.places)-1] {
+			if s.take(r, value, raw) && one.searchRange == s.ranges[len(s.ranges)-1] {
 				s.arrived.Store(true)
 			}
 			one.newer = one.newer || r.Timestamp.UnixMilli() > s.newest
@@ -258,7 +258,7 @@ func (s *search) read(ctx context.Context, spans []*span, most int32) {
 			s.tails[one.partition] = last
 		}
 	})
-	for _, p := range s.places {
+	for _, p := range s.ranges {
 		p.dropRead()
 	}
 }

@@ -28,8 +28,8 @@ type side struct {
 	client *kgo.Client
 }
 
-// world is two clusters, and what an old job has done between them.
-type world struct {
+// testEnv is two clusters, and what an old job has done between them.
+type testEnv struct {
 	t              testing.TB
 	source, target *side
 	bounds         preflight.DeliveryBounds
@@ -40,12 +40,12 @@ type world struct {
 	from           map[offsetmap.TopicPartition]offsetmap.NextOffset
 }
 
-func newWorld(t testing.TB, partitions int32) *world {
+func newTestEnv(t testing.TB, partitions int32) *testEnv {
 	t.Helper()
-	w := &world{t: t, source: newSide(t), target: newSide(t), isolation: offsetmap.ReadUncommitted}
-	w.source.create(partitions, nil)
-	w.target.create(partitions, nil)
-	return w
+	env := &testEnv{t: t, source: newSide(t), target: newSide(t), isolation: offsetmap.ReadUncommitted}
+	env.source.create(partitions, nil)
+	env.target.create(partitions, nil)
+	return env
 }
 
 func newSide(t testing.TB) *side {
@@ -145,29 +145,29 @@ func at(t testing.TB, partition int32, c int64) offsetmap.Position {
 	return offsetmap.Position{TopicPartition: tp(partition), Next: next}
 }
 
-// look runs the delivery check at the positions.
-func (w *world) look(positions ...offsetmap.Position) map[offsetmap.TopicPartition]preflight.Delivery {
-	w.t.Helper()
-	compacted := func(string) bool { return w.compacted }
-	ranges, err := kafkaread.Ranges(w.t.Context(), kadm.NewClient(w.source.client), orders)
+// check runs the delivery check at the positions.
+func (env *testEnv) check(positions ...offsetmap.Position) map[offsetmap.TopicPartition]preflight.Delivery {
+	env.t.Helper()
+	compacted := func(string) bool { return env.compacted }
+	ranges, err := kafkaread.Ranges(env.t.Context(), kadm.NewClient(env.source.client), orders)
 	if err != nil {
-		w.t.Fatal(err)
+		env.t.Fatal(err)
 	}
-	got, err := delivery.New(w.source.options(), w.target.options(), w.bounds).Deliveries(w.t.Context(), preflight.DeliveryRequest{
-		Positions: positions, Ranges: ranges, From: w.from, TargetTopic: func(topic string) string { return topic }, Isolation: w.isolation,
-		MayBeCompacted: compacted, SourceMayBeCompacted: compacted, Sample: w.sample, Running: w.running,
+	got, err := delivery.New(env.source.options(), env.target.options(), env.bounds).Deliveries(env.t.Context(), preflight.DeliveryRequest{
+		Positions: positions, Ranges: ranges, From: env.from, TargetTopic: func(topic string) string { return topic }, Isolation: env.isolation,
+		MayBeCompacted: compacted, SourceMayBeCompacted: compacted, Sample: env.sample, Running: env.running,
 	})
 	if err != nil {
-		w.t.Fatal(err)
+		env.t.Fatal(err)
 	}
 	if len(got) != len(positions) {
-		w.t.Errorf("%d deliveries of %d positions", len(got), len(positions))
+		env.t.Errorf("%d deliveries of %d positions", len(got), len(positions))
 	}
 	return got
 }
 
 // one runs the delivery check at C in partition 0.
-func (w *world) one(c int64) preflight.Delivery {
-	w.t.Helper()
-	return w.look(at(w.t, 0, c))[tp(0)]
+func (env *testEnv) one(c int64) preflight.Delivery {
+	env.t.Helper()
+	return env.check(at(env.t, 0, c))[tp(0)]
 }

@@ -19,15 +19,15 @@ import (
 // sharedBytes limits the response to a request for several partitions.
 const sharedBytes = 8 << 20
 
-// lane holds what fetches must have in common to share a request.
-type lane struct {
+// fetchGroup holds what fetches must have in common to share a request.
+type fetchGroup struct {
 	broker    int32
 	isolation kgo.IsolationLevel
 	byName    bool // the brokers have no topic ids
 }
 
-func (r route) lane(isolation kgo.IsolationLevel) lane {
-	return lane{broker: r.broker, isolation: isolation, byName: r.topicID == [16]byte{}}
+func (r route) fetchGroup(isolation kgo.IsolationLevel) fetchGroup {
+	return fetchGroup{broker: r.broker, isolation: isolation, byName: r.topicID == [16]byte{}}
 }
 
 // call is one fetch of one partition.
@@ -39,7 +39,7 @@ type call struct {
 	// answered receives one answer. An answer without data and without an error means that the
 	// partition needs a request of its own.
 	answered chan answer
-	gaveUp   <-chan struct{}
+	canceled <-chan struct{}
 }
 
 type answer struct {
@@ -70,7 +70,7 @@ func (q *queue) take() (calls []*call) {
 	named := make(map[offsetmap.TopicPartition]bool, len(q.waiting))
 	for _, c := range q.waiting {
 		select {
-		case <-c.gaveUp:
+		case <-c.canceled:
 		default:
 			if named[c.tp] {
 				later = append(later, c)
@@ -83,7 +83,7 @@ func (q *queue) take() (calls []*call) {
 	return calls
 }
 
-func (f *Fetcher) queue(l lane) *queue {
+func (f *Fetcher) queue(l fetchGroup) *queue {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.queues[l] == nil {
@@ -94,8 +94,8 @@ func (f *Fetcher) queue(l lane) *queue {
 
 // submit fetches a partition, in one request with the other calls that wait for the same broker.
 func (f *Fetcher) submit(ctx context.Context, c *call, isolation kgo.IsolationLevel) (*kmsg.FetchResponseTopicPartition, error) {
-	l := c.lane(isolation)
-	c.answered, c.gaveUp = make(chan answer, 1), ctx.Done()
+	l := c.fetchGroup(isolation)
+	c.answered, c.canceled = make(chan answer, 1), ctx.Done()
 	q := f.queue(l)
 	q.add(c)
 	for {
@@ -119,7 +119,7 @@ func (f *Fetcher) submit(ctx context.Context, c *call, isolation kgo.IsolationLe
 }
 
 // send answers the calls with one request. It returns those that must wait for the next one.
-func (f *Fetcher) send(ctx context.Context, l lane, calls []*call) (again []*call) {
+func (f *Fetcher) send(ctx context.Context, l fetchGroup, calls []*call) (again []*call) {
 	if len(calls) == 0 {
 		return nil
 	}
@@ -162,7 +162,7 @@ type fetchByName struct{ *kmsg.FetchRequest }
 
 func (fetchByName) MaxVersion() int16 { return 12 }
 
-func (l lane) request(calls []*call, maxBytes int32, maxWait time.Duration) kmsg.Request {
+func (l fetchGroup) request(calls []*call, maxBytes int32, maxWait time.Duration) kmsg.Request {
 	req := kmsg.NewPtrFetchRequest()
 	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = int32(maxWait.Milliseconds()), 0, maxBytes
 	req.SessionEpoch = -1 // no session

@@ -38,7 +38,7 @@ type Fetcher struct {
 	lookingUp    chan struct{} // held while a missing route is looked up
 
 	mu     sync.Mutex
-	queues map[lane]*queue
+	queues map[fetchGroup]*queue
 	routes map[offsetmap.TopicPartition]route
 	ids    map[string][16]byte // the first id that each topic was seen with
 }
@@ -54,7 +54,7 @@ func NewFetcher(client *kgo.Client) *Fetcher {
 	wait, _ := client.OptValue(kgo.RetryTimeout).(time.Duration)
 	return &Fetcher{
 		client: client, retryWait: cmp.Or(wait, failoverWait),
-		decompressor: kgo.DefaultDecompressor(), lookingUp: make(chan struct{}, 1), queues: map[lane]*queue{},
+		decompressor: kgo.DefaultDecompressor(), lookingUp: make(chan struct{}, 1), queues: map[fetchGroup]*queue{},
 		routes: map[offsetmap.TopicPartition]route{}, ids: map[string][16]byte{},
 		decoders: sync.Pool{New: func() any { return newDecoder() }},
 	}
@@ -190,7 +190,7 @@ func (f *Fetcher) fetch(ctx context.Context, tp offsetmap.TopicPartition, from i
 // fetchWait says for how long a failed fetch is repeated.
 func (f *Fetcher) fetchWait(err error) time.Duration {
 	switch {
-	case err == nil, errors.Is(err, errThrottled), errors.Is(err, kgo.ErrClientClosed), lasting(err):
+	case err == nil, errors.Is(err, errThrottled), errors.Is(err, kgo.ErrClientClosed), isPermanent(err):
 		return 0
 	case errors.Is(err, ErrNoBatch), errors.Is(err, kerr.UnknownTopicOrPartition):
 		return briefWait

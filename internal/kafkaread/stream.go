@@ -59,21 +59,21 @@ type Stream struct {
 	fetcher             *Fetcher
 	maxBytes, partBytes int32
 	turn                chan struct{} // held during a fetch, if Wait is set
-	unplaced            chan struct{} // signals that lost or fresh is not empty
+	needsRouting        chan struct{} // signals that lost or fresh is not empty
 
-	mu      sync.Mutex
-	topics  map[string]bool // to look up next
-	lost    []*Cursor       // those without a route
-	brokers map[lane]*broker
-	fresh   []*broker // those without workers
-	paused  bool
-	clock   int64 // counts the answers with records
-	ask     int32 // of the cursor that had the latest answer, for those without one
+	mu        sync.Mutex
+	topics    map[string]bool // to look up next
+	unrouted  []*Cursor       // those without a route
+	brokers   map[fetchGroup]*broker
+	fresh     []*broker // those without workers
+	paused    bool
+	clock     int64 // counts the answers with records
+	fetchSize int32 // of the cursor that had the latest answer, for those without one
 }
 
 // broker holds the cursors of one lane.
 type broker struct {
-	lane
+	fetchGroup
 	wake     chan struct{}
 	cursors  []*Cursor
 	fetching bool
@@ -91,12 +91,12 @@ type Cursor struct {
 	// The worker that has taken the cursor owns these fields.
 	position
 	route
-	checked int32 // the leader epoch under which the position is known to be valid
-	ask     int32 // the size limit of the next fetch
-	served  int64 // the Stream's clock when records last arrived
-	idle    bool  // the log was read to its end
-	empty   int   // the empty answers at this position, below the end of the log
-	alone   bool  // the next request must name no other partition
+	checked    int32 // the leader epoch under which the position is known to be valid
+	fetchSize  int32 // the size limit of the next fetch
+	served     int64 // the Stream's clock when records last arrived
+	idle       bool  // the log was read to its end
+	empty      int   // the empty answers at this position, below the end of the log
+	fetchAlone bool  // the next request must name no other partition
 
 	// The Stream's mutex guards these.
 	broker                *broker
@@ -105,7 +105,7 @@ type Cursor struct {
 
 // Stream returns a Stream without partitions.
 func (f *Fetcher) Stream(o Streaming) *Stream {
-	s := &Stream{Streaming: o, fetcher: f, turn: make(chan struct{}, 1), unplaced: make(chan struct{}, 1), topics: map[string]bool{}, brokers: map[lane]*broker{}}
+	s := &Stream{Streaming: o, fetcher: f, turn: make(chan struct{}, 1), needsRouting: make(chan struct{}, 1), topics: map[string]bool{}, brokers: map[fetchGroup]*broker{}}
 	s.maxBytes, _ = f.client.OptValue(kgo.FetchMaxBytes).(int32)
 	s.partBytes, _ = f.client.OptValue(kgo.FetchMaxPartitionBytes).(int32)
 	return s
@@ -166,15 +166,15 @@ func signal(c chan<- struct{}) {
 func (s *Stream) place(c *Cursor) {
 	var known bool
 	if c.route, known = s.fetcher.knownRoute(c.tp); !known {
-		s.lost, s.topics[c.tp.Topic] = append(s.lost, c), true
-		signal(s.unplaced)
+		s.unrouted, s.topics[c.tp.Topic] = append(s.unrouted, c), true
+		signal(s.needsRouting)
 		return
 	}
-	l := c.route.lane(s.Isolation)
+	l := c.route.fetchGroup(s.Isolation)
 	if s.brokers[l] == nil {
-		s.brokers[l] = &broker{lane: l, wake: make(chan struct{}, 1)}
+		s.brokers[l] = &broker{fetchGroup: l, wake: make(chan struct{}, 1)}
 		s.fresh = append(s.fresh, s.brokers[l])
-		signal(s.unplaced)
+		signal(s.needsRouting)
 	}
 	c.broker = s.brokers[l]
 	c.broker.cursors = append(c.broker.cursors, c)
@@ -191,10 +191,10 @@ func (s *Stream) Run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-s.unplaced:
+		case <-s.needsRouting:
 		}
 		s.mu.Lock()
-		fresh, lost := s.fresh, len(s.lost) > 0
+		fresh, lost := s.fresh, len(s.unrouted) > 0
 		s.fresh = nil
 		s.mu.Unlock()
 		for _, b := range fresh {
@@ -219,8 +219,8 @@ func (s *Stream) Run(ctx context.Context) {
 // lookUp finds the leaders of the lost cursors.
 func (s *Stream) lookUp(ctx context.Context) {
 	s.mu.Lock()
-	lost, topics := slices.DeleteFunc(s.lost, func(c *Cursor) bool { return c.closed }), slices.Collect(maps.Keys(s.topics))
-	s.lost = nil
+	lost, topics := slices.DeleteFunc(s.unrouted, func(c *Cursor) bool { return c.closed }), slices.Collect(maps.Keys(s.topics))
+	s.unrouted = nil
 	clear(s.topics)
 	s.mu.Unlock()
 	if len(lost) == 0 {
@@ -233,7 +233,7 @@ func (s *Stream) lookUp(ctx context.Context) {
 	for _, c := range lost {
 		if _, known := s.fetcher.knownRoute(c.tp); !known {
 			why := cmp.Or(err, whyNoRoute(failed, c.tp))
-			stopped := err == nil && lasting(why)
+			stopped := err == nil && isPermanent(why)
 			if s.Failed(c.id, why, stopped); stopped {
 				continue
 			}
@@ -242,8 +242,8 @@ func (s *Stream) lookUp(ctx context.Context) {
 	}
 }
 
-// lasting reports whether a broker's answer for a partition will not change by itself.
-func lasting(err error) bool {
+// isPermanent reports whether a broker's answer for a partition will not change by itself.
+func isPermanent(err error) bool {
 	return errors.Is(err, errRecreated) || isBrokerError(err) && !Transient(err)
 }
 
@@ -305,25 +305,25 @@ func (s *Stream) take(b *broker) (cursors []*Cursor, pollAt time.Time) {
 	}
 	// A broker fills a response in the order of the request, so the longest wait goes first.
 	slices.SortStableFunc(cursors, func(a, b *Cursor) int { return cmp.Compare(a.served, b.served) })
-	if i := slices.IndexFunc(cursors, func(c *Cursor) bool { return c.alone }); i >= 0 {
+	if i := slices.IndexFunc(cursors, func(c *Cursor) bool { return c.fetchAlone }); i >= 0 {
 		cursors = cursors[i : i+1]
 	} else if due {
 		b.pollAt = now.Add(s.Poll + time.Duration(idle)*pollPerPartition)
 	}
 	for _, c := range cursors {
-		c.taken, c.ask = true, cmp.Or(c.ask, s.ask, s.partBytes)
+		c.taken, c.fetchSize = true, cmp.Or(c.fetchSize, s.fetchSize, s.partBytes)
 	}
 	b.fetching = true
 	return cursors, time.Time{}
 }
 
-// putBack makes a taken cursor available for the next request.
-func (c *Cursor) putBack() { c.change(func() { c.taken = false }) }
+// release makes a taken cursor available for the next request.
+func (c *Cursor) release() { c.change(func() { c.taken = false }) }
 
 // leave takes a taken cursor from its broker. The Stream's mutex must be held.
 func (c *Cursor) leave() {
 	c.broker.cursors = slices.DeleteFunc(c.broker.cursors, func(o *Cursor) bool { return o == c })
-	c.broker, c.taken, c.alone = nil, false, false
+	c.broker, c.taken, c.fetchAlone = nil, false, false
 }
 
 // fail takes a cursor from its broker. Unless it is stopped, its leader is looked up again.
@@ -373,9 +373,9 @@ func (s *Stream) fetch(ctx context.Context, b *broker, cursors []*Cursor) (answe
 	// The response ends where a partition's limit does, because a batch that is cut off is wasted.
 	calls, most, full := make([]*call, len(cursors)), int32(0), false
 	for i, c := range cursors {
-		calls[i] = &call{route: c.route, tp: c.tp, from: c.next, maxBytes: c.ask}
-		if full = full || c.ask > limit-most; !full && !c.idle {
-			most += c.ask
+		calls[i] = &call{route: c.route, tp: c.tp, from: c.next, maxBytes: c.fetchSize}
+		if full = full || c.fetchSize > limit-most; !full && !c.idle {
+			most += c.fetchSize
 		}
 	}
 	if !full || most == 0 {
@@ -392,7 +392,7 @@ func (s *Stream) fetch(ctx context.Context, b *broker, cursors []*Cursor) (answe
 		got := parts.of(calls[i])
 		switch err := failure(resp, got); {
 		case errors.Is(err, errThrottled): // franz-go holds the next request back
-			c.putBack()
+			c.release()
 		case errors.Is(err, errRedirected) && got.PreferredReadReplica != b.broker:
 			s.fetcher.redirect(c.tp, c.route, got.PreferredReadReplica)
 			c.change(func() {
@@ -400,18 +400,18 @@ func (s *Stream) fetch(ctx context.Context, b *broker, cursors []*Cursor) (answe
 				s.place(c)
 			})
 		case err != nil && !errors.Is(err, errNotAnswered):
-			s.fail(c, err, lasting(err))
+			s.fail(c, err, isPermanent(err))
 		case err == nil && (batchSize(got.RecordBatches) > 0 || c.next >= readableEnd(got, s.Isolation)):
 			answers, longest = append(answers, delivery{c, got}), longest && len(got.RecordBatches) == 0
 		// A broker exceeds the size limits only for the first batch of a response. Only a
 		// request for one partition therefore shows that a log has no batch.
 		case len(cursors) > 1:
-			c.alone, c.idle, longest = longest || size == 0, false, false
-			c.putBack()
+			c.fetchAlone, c.idle, longest = longest || size == 0, false, false
+			c.release()
 		case err == nil && c.compacted && len(got.RecordBatches) == 0:
 			if c.empty++; c.empty < emptyAnswers {
-				c.alone, c.idle = false, true // the next poll asks again
-				c.putBack()
+				c.fetchAlone, c.idle = false, true // the next poll asks again
+				c.release()
 				continue
 			}
 			c.next = readableEnd(got, s.Isolation)
@@ -429,7 +429,7 @@ func (s *Stream) deliver(d *decoder, c *Cursor, got *kmsg.FetchResponseTopicPart
 		take(c.id, p)
 		return true
 	})
-	c.idle, c.alone, c.empty = d.piece.Last, false, 0
+	c.idle, c.fetchAlone, c.empty = d.piece.Last, false, 0
 	switch {
 	case err != nil:
 		s.fail(c, err, true)
@@ -442,16 +442,16 @@ func (s *Stream) deliver(d *decoder, c *Cursor, got *kmsg.FetchResponseTopicPart
 				c.served = s.clock
 			}
 			if read.records > 0 {
-				c.ask = s.askAfter(read)
-				s.ask = c.ask
+				c.fetchSize = s.nextFetchSize(read)
+				s.fetchSize = c.fetchSize
 			}
 		})
 	}
 }
 
-// askAfter returns the size of as many whole batches as hold about the wanted number of records,
+// nextFetchSize returns the size of as many whole batches as hold about the wanted number of records,
 // if they are like those that were just read.
-func (s *Stream) askAfter(read amount) int32 {
+func (s *Stream) nextFetchSize(read amount) int32 {
 	batch, most := int64(read.bytes/read.batches), int64(s.partBytes)
 	batches := max(1, min(int64(s.Records)*int64(read.batches)/int64(read.records), most/batch))
 	return int32(min(batches*batch+batch/16, most))
@@ -496,7 +496,7 @@ func (s *Stream) checkEpochs(ctx context.Context, b *broker, cursors []*Cursor) 
 		case !answered:
 			s.fail(c, errNotAnswered, false)
 		case err != nil:
-			s.fail(c, err, lasting(err))
+			s.fail(c, err, isPermanent(err))
 		case end.EndOffset >= 0 && end.EndOffset < c.epochEnd:
 			s.fail(c, fmt.Errorf("the log was truncated from %d to %d while it was read", c.epochEnd, end.EndOffset), true)
 		default:

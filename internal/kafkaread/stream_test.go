@@ -24,9 +24,9 @@ import (
 
 // streamed is what a Stream passed on for orders-0.
 type streamed struct {
-	offsets          []int64
-	next             int64
-	passing, lasting error
+	offsets              []int64
+	next                 int64
+	passing, isPermanent error
 }
 
 // streamOrders reads orders-0, one batch for each fetch, until offset 10 or an error that done
@@ -51,7 +51,7 @@ func streamOrders(t *testing.T, c *kfake.Cluster, compacted bool, halfway func()
 		},
 		Failed: func(_ int, err error, stopped bool) {
 			if stopped {
-				got.lasting = err
+				got.isPermanent = err
 			} else {
 				got.passing = err
 			}
@@ -67,7 +67,7 @@ func streamOrders(t *testing.T, c *kfake.Cluster, compacted bool, halfway func()
 
 func (s streamed) expectAll(t *testing.T) {
 	t.Helper()
-	if s.lasting != nil || !slices.Equal(s.offsets, []int64{0, 1, 2, 3, 4, 5, 6, 7, 8, 9}) {
+	if s.isPermanent != nil || !slices.Equal(s.offsets, []int64{0, 1, 2, 3, 4, 5, 6, 7, 8, 9}) {
 		t.Errorf("%+v", s)
 	}
 }
@@ -159,7 +159,7 @@ func TestAStreamStopsAtWhatWillNotClear(t *testing.T) {
 					t.Error(err)
 				}
 			}, nil)
-			if got.next != 5 || got.lasting == nil || !strings.Contains(got.lasting.Error(), say) {
+			if got.next != 5 || got.isPermanent == nil || !strings.Contains(got.isPermanent.Error(), say) {
 				t.Errorf("%+v", got)
 			}
 		})

@@ -7,11 +7,11 @@ import (
 
 // DefinedKeys holds the keys that MirrorSourceConnector and its Kafka clients read.
 type DefinedKeys struct {
-	Version Release
-	Worker  map[string]bool   // the keys that the worker's plugin defines; nil if it was not queried
-	Unasked error             // why the request to the worker failed, if it did
-	Source  map[string][]Span // what any version of the connector defines
-	Clients map[Definition]map[string]Span
+	Version   Release
+	Worker    map[string]bool   // the keys that the worker's plugin defines; nil if it was not queried
+	WorkerErr error             // why the request to the worker failed, if it did
+	Source    map[string][]Span // what any version of the connector defines
+	Clients   map[Definition]map[string]Span
 }
 
 // ClientPrefix is a key prefix under which settings are passed to a client
@@ -93,8 +93,8 @@ func OwnKey(key string) bool {
 	return false
 }
 
-// ToldBy describes the source of the key definitions, for the text of a finding.
-func (d DefinedKeys) ToldBy() string {
+// Origin describes the source of the key definitions, for the text of a finding.
+func (d DefinedKeys) Origin() string {
 	newest := Newest()
 	switch {
 	case d.Worker != nil:
@@ -108,9 +108,9 @@ func (d DefinedKeys) ToldBy() string {
 	}
 }
 
-// Gone reports whether the MirrorMaker 2 version is known and lacks a config key that other
+// MissingInVersion reports whether the MirrorMaker 2 version is known and lacks a config key that other
 // versions have.
-func (d DefinedKeys) Gone(key string) bool {
+func (d DefinedKeys) MissingInVersion(key string) bool {
 	return d.Version.Known() && !slices.ContainsFunc(d.Source[key], func(s Span) bool { return Holds(s, d.Version) })
 }
 

@@ -134,8 +134,8 @@ func (s Settings) Idempotent() (bool, error) {
 	return false, errors.Join(err, errOn)
 }
 
-// Says reports whether the connector's config sets a key. For a consumer setting, either prefix counts.
-func (s Settings) Says(key string) bool {
+// IsSet reports whether the connector's config sets a key. For a consumer setting, either prefix counts.
+func (s Settings) IsSet(key string) bool {
 	if name, ok := strings.CutPrefix(key, "source.consumer."); ok {
 		_, from, _ := s.Consumer(name)
 		return from != ""

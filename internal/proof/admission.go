@@ -15,16 +15,16 @@ type admission struct {
 }
 
 const (
-	// admittedRecords is the room for all partitions, and leastWeight what the smallest takes.
+	// admittedRecords is the room for all partitions, and minWeight what the smallest takes.
 	admittedRecords = 16 * fetchRecords
-	leastWeight     = 64
+	minWeight       = 64
 )
 
 // enqueue adds a partition that has not been started. A brief partition takes no room, because
 // its run may need a first record of every partition.
 func (a *admission) enqueue(p *partition) {
-	if !p.brief {
-		p.weight = min(max(p.end-p.source.position, leastWeight), fetchRecords)
+	if !p.stopsAtLastRequired {
+		p.weight = min(max(p.end-p.source.position, minWeight), fetchRecords)
 	}
 	a.waiting = append(a.waiting, p)
 }
@@ -46,7 +46,7 @@ func (p *partition) start() int64 {
 		return 0
 	}
 	for w, cursor := range p.cursors {
-		cursor.Start(p.side(which(w)).position)
+		cursor.Start(p.side(sideID(w)).position)
 	}
 	p.admitted = true
 	return p.weight
@@ -59,7 +59,7 @@ func (p *partition) leave() int64 {
 	}
 	if !p.decided {
 		stuck := p.source.failing || p.target.failing
-		if !stuck && (p.source.flows() || p.target.flows()) && !p.cmp.Reached() {
+		if !stuck && (p.source.expectsRecords() || p.target.expectsRecords()) && !p.cmp.Reached() {
 			return 0
 		}
 		p.cmp.queue.trim()
@@ -68,7 +68,7 @@ func (p *partition) leave() int64 {
 	return p.weight
 }
 
-// flows reports whether more records are on their way.
-func (s *logSide) flows() bool {
+// expectsRecords reports whether more records are on their way.
+func (s *logSide) expectsRecords() bool {
 	return !s.last && !s.held && !s.failing && !s.outOfRange && s.fatal == nil
 }

@@ -41,12 +41,12 @@ type Alignment struct {
 }
 
 const (
-	alignAtATime = 64
+	alignConcurrency = 64
 	// alignSample is how many of the first source records are looked for on the target.
 	alignSample = 64
-	// alignReach is how many target records are searched from the sample's timestamp on.
-	alignReach = 1024
-	alignBytes = 16 << 10
+	// alignSearchLimit is how many target records are searched from the sample's timestamp on.
+	alignSearchLimit = 1024
+	alignBytes       = 16 << 10
 )
 
 // Align finds the copy of each partition's first records on the target, by their content. It
@@ -59,13 +59,13 @@ func Align(ctx context.Context, o Options, partitions []Unaligned) ([]Alignment,
 	for w, c := range []Cluster{sourceSide: o.Source, targetSide: o.Target} {
 		client, err := kgo.NewClient(append(a.pace.options(), c.Options...)...)
 		if err != nil {
-			return nil, nil, fmt.Errorf("%s client: %w", which(w), err)
+			return nil, nil, fmt.Errorf("%s client: %w", sideID(w), err)
 		}
 		defer client.Close()
 		a.clusters[w], a.clients[w], a.fetchers[w] = c, client, kafkaread.NewFetcher(client)
 	}
 	found, errs := make([]Alignment, len(partitions)), make([]error, len(partitions))
-	parallel.Each(len(partitions), alignAtATime, func(i int) { found[i], errs[i] = a.align(ctx, partitions[i]) })
+	parallel.Each(len(partitions), alignConcurrency, func(i int) { found[i], errs[i] = a.align(ctx, partitions[i]) })
 	return found, errs, ctx.Err()
 }
 
@@ -78,11 +78,11 @@ type aligner struct {
 }
 
 // scanFunc calls each with the readable records at from..to-1, until each returns false.
-type scanFunc func(w which, from, to int64, fetchBytes int32, each func(Print) bool) error
+type scanFunc func(w sideID, from, to int64, fetchBytes int32, each func(Print) bool) error
 
 func (a *aligner) scanner(ctx context.Context, p Unaligned, timestamps Timestamps) scanFunc {
 	digester := NewDigester(a.Ignore)
-	return func(w which, from, to int64, fetchBytes int32, each func(Print) bool) error {
+	return func(w sideID, from, to int64, fetchBytes int32, each func(Print) bool) error {
 		tp, c := [...]offsetmap.TopicPartition{sourceSide: p.Source, targetSide: p.Target}[w], a.clusters[w]
 		_, err := a.fetchers[w].Scan(ctx, tp, from, to, kafkaread.Reading{
 			Isolation: isolation(c.Isolation), Compacted: c.Topics[tp.Topic].Compacted, Bytes: fetchBytes,
@@ -164,7 +164,7 @@ func (a *aligner) align(ctx context.Context, p Unaligned) (Alignment, error) {
 			out.Target = max(0, from-position)
 		}
 		read++
-		return !found && read < alignReach
+		return !found && read < alignSearchLimit
 	})
 	if err != nil || found || out.Target == 0 || p.TargetStart == 0 {
 		return out, err

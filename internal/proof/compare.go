@@ -90,12 +90,12 @@ type Comparer struct {
 	pairAt int     // the lowest source position that a new pair may have
 	hole   int64   // offsets lost to retention on the target
 
-	marks     marks
-	strangers strangers
-	stretch   stretch
-	gaps      gaps
-	passing   []int32 // the gaps caused by the current target record
-	repeated  bool    // whether there has been any duplicate
+	marks         marks
+	unmatched     unmatched
+	stretch       stretch
+	gaps          gaps
+	newGapIndexes []int32 // the gaps caused by the current target record
+	repeated      bool    // whether there has been any duplicate
 
 	// removed counts the offsets that the source no longer has. From the position
 	// unsureFrom on, a target record may be the copy of one of them.
@@ -104,13 +104,13 @@ type Comparer struct {
 	// cleaned is set once the target has lost records whose places equal ones can take.
 	cleaned bool
 
-	open      questions
+	open      recheckInput
 	paused    bool // a recheck is under way
 	confirmed bool // a fault has no other explanation
 	ambiguous bool // a fault may be due to equal records that are further apart than the window
 
 	tally    tally
-	start    begun
+	start    firstRecord
 	first    First
 	waits    offsetmap.NextOffset
 	examples examples
@@ -129,8 +129,8 @@ type pair struct {
 	position int
 }
 
-// begun records the outcome for the first source record.
-type begun struct {
+// firstRecord records the outcome for the first source record.
+type firstRecord struct {
 	offset int64
 	state  state
 }
@@ -171,12 +171,12 @@ func WithExamples(n int) CompareOption { return func(c *Comparer) { c.maxExample
 
 // NewComparer returns a Comparer that has seen no record.
 func NewComparer(opts ...CompareOption) *Comparer {
-	c := &Comparer{end: -1, unsureFrom: math.MaxInt, maxExamples: defaultExamples, window: everywhere, strangers: newStrangers()}
+	c := &Comparer{end: -1, unsureFrom: math.MaxInt, maxExamples: defaultExamples, window: unlimitedWindow, unmatched: newUnmatched()}
 	for _, o := range opts {
 		o(c)
 	}
 	c.examples = examples{most: c.maxExamples, named: map[Fault][]Example{}}
-	c.gaps = newGaps(c.window.behind + c.window.ahead)
+	c.gaps = newGaps(c.window.before + c.window.ahead)
 	if c.compacted {
 		c.gaps.byKey = map[uint64]int32{}
 	}
@@ -199,13 +199,13 @@ func (c *Comparer) Source(p Print) {
 	}
 	c.tally.add(c.zone(c.src.len()), open, 1)
 	c.src.push(p)
-	if c.passingTo() {
-		c.passThrough()
+	if c.skippingToMatch() {
+		c.skipToMatch()
 		return
 	}
 	// The first queued target record waits until the head is read, an equal source record
 	// is read, or the window is full.
-	if c.queue.len() > 0 && (c.head == c.src.len()-1 || c.src.len() == c.reach() || c.queue.front().record.sum == p.sum) {
+	if c.queue.len() > 0 && (c.head == c.src.len()-1 || c.src.len() == c.windowEnd() || c.queue.front().record.sum == p.sum) {
 		c.drain()
 	}
 }
@@ -221,8 +221,8 @@ func (c *Comparer) Removed(n int64) {
 // its copy.
 func (c *Comparer) unsure() bool { return c.head >= c.unsureFrom }
 
-// mayPassOver reports whether a copy of a later record shows that the head will not come.
-func (c *Comparer) mayPassOver() bool { return !c.unsure() || c.cleaned }
+// maySkip reports whether a copy of a later record shows that the head will not come.
+func (c *Comparer) maySkip() bool { return !c.unsure() || c.cleaned }
 
 // Cleaned says that the target has lost records, and that equal records may be matched in
 // their place. From now on, no skipped record can be reported as missing.
@@ -238,7 +238,7 @@ func (c *Comparer) End() {
 // Target adds the next readable target record.
 func (c *Comparer) Target(p Print) {
 	c.tally.read++
-	if c.queue.len() > 0 || c.stands() || !c.judge(p) {
+	if c.queue.len() > 0 || c.targetWaits() || !c.judge(p) {
 		c.queue.push(item{record: p})
 		return
 	}
@@ -261,13 +261,13 @@ func (c *Comparer) Settle(below offsetmap.NextOffset) {
 	if v, known := below.Value(); known && v > c.settled && c.end >= 0 {
 		c.settled = v
 		c.drain()
-		c.dismissSettled()
+		c.classifySettled()
 		c.drain()
 	}
 }
 
 // Waiting returns how many target records are not classified yet.
-func (c *Comparer) Waiting() int { return c.queue.records + c.strangers.len() }
+func (c *Comparer) Waiting() int { return c.queue.records + c.unmatched.len() }
 
 // Required returns how many of the source records so far, remembered or not, the target
 // must have.
@@ -290,7 +290,7 @@ func (c *Comparer) Reached() bool {
 func (c *Comparer) Moved() bool { return c.tally.moved() || len(c.pairs) > 0 }
 
 func (c *Comparer) drain() {
-	for c.queue.len() > 0 && !c.stands() {
+	for c.queue.len() > 0 && !c.targetWaits() {
 		it := c.queue.front()
 		if it.hole > 0 {
 			c.hole += it.hole
@@ -316,50 +316,50 @@ func (c *Comparer) placed(t Print) bool {
 	if c.head < c.src.len() {
 		if *c.src.sums.at(c.head) == t.sum {
 			c.arrive()
-			c.follow(t)
+			c.matchHead(t)
 			return true
 		}
 	} else if !settled {
 		return false // it may equal the next source record
 	}
 	c.open.extras = c.compacted
-	c.returnRepeats()
+	c.restoreRepeats()
 	if id, found := c.gaps.lowest(t.sum); found {
-		c.late(id, t)
+		c.matchLate(id, t)
 		return true
 	}
-	reach := min(c.src.len(), c.reach())
+	reach := min(c.src.len(), c.windowEnd())
 	first, known := c.src.find(t.sum, c.low(), reach)
 	switch {
 	case known && first < c.head:
 		c.repeat(first, t)
-	case known && c.mayPassOver():
+	case known && c.maySkip():
 		c.arrive()
-		c.ahead(first, t)
+		c.matchAhead(first, t)
 	case known:
 		c.foreign(other{record: t})
-	case reach < c.src.len(), reach == c.reach() && !settled:
-		c.strangers.add(t)
-		c.yield()
+	case reach < c.src.len(), reach == c.windowEnd() && !settled:
+		c.unmatched.add(t)
+		c.limitUnmatched()
 	case !settled:
 		return false // it may equal a source record that is not read yet
 	default:
-		c.dismiss(other{t, c.forgotten()})
+		c.classifyOther(other{t, c.forgotten()})
 		c.passPairs()
 	}
 	return true
 }
 
-// follow is rule 1.
-func (c *Comparer) follow(t Print) {
+// matchHead is rule 1.
+func (c *Comparer) matchHead(t Print) {
 	c.take(c.head)
 	c.begin(c.head, t)
 	c.stretch.follow(c.head, t.sum)
 	c.moveHead(c.head + 1)
 }
 
-// late is rule 2.
-func (c *Comparer) late(id int32, t Print) {
+// matchLate is rule 2.
+func (c *Comparer) matchLate(id int32, t Print) {
 	c.fill(id, t.offset, outOfOrder)
 }
 
@@ -374,17 +374,17 @@ func (c *Comparer) repeat(first int, t Print) {
 	c.stretch.repeat(c.head, first, t)
 }
 
-// ahead is rule 4.
-func (c *Comparer) ahead(position int, t Print) {
-	c.passOver(position, t)
+// matchAhead is rule 4.
+func (c *Comparer) matchAhead(position int, t Print) {
+	c.skipTo(position, t)
 	c.take(position)
 	c.begin(position, t)
 	c.stretch.forget()
 	c.moveHead(position + 1)
 }
 
-// dismiss classifies a record that equals no source record from C on.
-func (c *Comparer) dismiss(o other) {
+// classifyOther classifies a record that equals no source record from C on.
+func (c *Comparer) classifyOther(o other) {
 	if at, found := c.before[o.record.sum]; found && (!c.otherWriters || o.record.parts.time != untimed) {
 		c.early(o.record, at)
 		return

@@ -56,7 +56,7 @@ func Count(ctx context.Context, c Cluster, spans []Span, bounds CountBounds) ([]
 	}
 	defer side.client.Close()
 	out := make([]Counted, len(spans))
-	parallel.Each(len(spans), deliveredAtATime, func(i int) { out[i] = side.count(reading, spans[i], bounds) })
+	parallel.Each(len(spans), deliveredConcurrency, func(i int) { out[i] = side.count(reading, spans[i], bounds) })
 	return out, ctx.Err()
 }
 

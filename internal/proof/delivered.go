@@ -60,8 +60,8 @@ const (
 	deliveredBytes   = 256 << 20
 	deliveredWithin  = 5 * time.Minute
 
-	deliveredAtATime = 8
-	tailBytes        = 1 << 20 // of one fetch
+	deliveredConcurrency = 8
+	tailBytes            = 1 << 20 // of one fetch
 	// firstTail is how many source records the first search covers. If the last of them is
 	// on the target, the search grows in steps, up to the end of the log.
 	firstTail = 1 << 10
@@ -90,13 +90,13 @@ func Delivered(ctx context.Context, o DeliveredOptions) ([]Delivery, error) {
 		names[sourceSide], names[targetSide] = append(names[sourceSide], p.Source.Topic), append(names[targetSide], p.Target.Topic)
 	}
 	for w, c := range [2]Cluster{sourceSide: o.Source, targetSide: o.Target} {
-		if l.sides[w], err = openTail(bounded, which(w), c, names[w]); err != nil {
-			return nil, fmt.Errorf("%s: %w", which(w), err)
+		if l.sides[w], err = openTail(bounded, sideID(w), c, names[w]); err != nil {
+			return nil, fmt.Errorf("%s: %w", sideID(w), err)
 		}
 	}
 	out := make([]Delivery, len(o.Partitions))
-	parallel.Each(len(out), deliveredAtATime, func(i int) { out[i] = l.look(bounded, o.Partitions[i]) })
-	l.heldStill(ctx, out)
+	parallel.Each(len(out), deliveredConcurrency, func(i int) { out[i] = l.inspect(bounded, o.Partitions[i]) })
+	l.withdrawIfTargetMoved(ctx, out)
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -128,7 +128,7 @@ func (l *tails) close() {
 	}
 }
 
-func openTail(ctx context.Context, w which, c Cluster, names []string) (*tailSide, error) {
+func openTail(ctx context.Context, w sideID, c Cluster, names []string) (*tailSide, error) {
 	names = topicNames(names)
 	s := &tailSide{isolation: isolation(c.Isolation)}
 	var err error
@@ -147,9 +147,9 @@ func openTail(ctx context.Context, w which, c Cluster, names []string) (*tailSid
 	return s, nil
 }
 
-// heldStill withdraws the results of partitions whose target end offset moved during the
+// withdrawIfTargetMoved withdraws the results of partitions whose target end offset moved during the
 // check. A producer is still writing there, so an absent record may have arrived since.
-func (l *tails) heldStill(ctx context.Context, out []Delivery) {
+func (l *tails) withdrawIfTargetMoved(ctx context.Context, out []Delivery) {
 	names := map[string]bool{}
 	target := map[offsetmap.TopicPartition]Stopped{}
 	for _, p := range l.Partitions {
@@ -163,14 +163,14 @@ func (l *tails) heldStill(ctx context.Context, out []Delivery) {
 		switch end := now[p.Target].End; {
 		case end == p.TargetEnd, p.TargetEnd.IsNone():
 		case end.IsNone():
-			out[i] = p.doubt("could not check that the target's end offset is still %s: %v", p.TargetEnd, cmp.Or(unmeasured.Reason(p.Target), err))
+			out[i] = p.undetermined("could not check that the target's end offset is still %s: %v", p.TargetEnd, cmp.Or(unmeasured.Reason(p.Target), err))
 		default:
-			out[i] = p.doubt("the target's end offset moved from %s to %s: a producer is writing to the partition", p.TargetEnd, end)
+			out[i] = p.undetermined("the target's end offset moved from %s to %s: a producer is writing to the partition", p.TargetEnd, end)
 		}
 	}
 }
 
-// doubt returns the result for a partition about which nothing could be determined.
-func (p Stopped) doubt(format string, args ...any) Delivery {
+// undetermined returns the result for a partition about which nothing could be determined.
+func (p Stopped) undetermined(format string, args ...any) Delivery {
 	return Delivery{Source: p.Source, Next: p.Next, Doubt: fmt.Sprintf(format, args...), TargetEnd: p.TargetEnd}
 }

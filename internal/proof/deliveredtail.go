@@ -38,12 +38,12 @@ type sought struct {
 	twin   bool // another source record that may have been copied equals it
 }
 
-// look finds out what the target has of one partition.
-func (l *tails) look(ctx context.Context, p Stopped) Delivery {
+// inspect finds out what the target has of one partition.
+func (l *tails) inspect(ctx context.Context, p Stopped) Delivery {
 	t := &tail{tails: l, Stopped: p, digester: l.digester.Clone(), stamps: l.sides[targetSide].topics[p.Target.Topic].Timestamps, at: map[sum]int{}}
 	out, err := t.deliver(ctx)
 	if err != nil {
-		return p.doubt("%v", err)
+		return p.undetermined("%v", err)
 	}
 	return out
 }
@@ -158,7 +158,7 @@ func (t *tail) seek(ctx context.Context, from, to int64, most int) (int64, error
 // since returns the first offset, from begin on, at which a record can equal a sought one.
 // A copy has its original's timestamp. The lookup allows one millisecond for the way
 // brokers index timestamps.
-func (t *tail) since(ctx context.Context, w which, tp offsetmap.TopicPartition, begin int64) (int64, error) {
+func (t *tail) since(ctx context.Context, w sideID, tp offsetmap.TopicPartition, begin int64) (int64, error) {
 	s := t.sides[w]
 	if start, known := s.ranges[tp].Start.Value(); known {
 		begin = max(begin, start)
@@ -224,7 +224,7 @@ func (t *tail) twins(ctx context.Context, next int64) (gone, err error) {
 }
 
 // read reads records with explicit fetch requests, within the partition's limits.
-func (t *tail) read(ctx context.Context, w which, tp offsetmap.TopicPartition, from, to int64, each func(*kgo.Record) bool) (int64, error) {
+func (t *tail) read(ctx context.Context, w sideID, tp offsetmap.TopicPartition, from, to int64, each func(*kgo.Record) bool) (int64, error) {
 	s := t.sides[w]
 	at, err := s.fetcher.Read(ctx, tp, from, to, kafkaread.Reading{
 		Isolation: s.isolation, Compacted: s.topics[tp.Topic].Compacted, Bytes: tailBytes,

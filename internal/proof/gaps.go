@@ -16,7 +16,7 @@ const (
 // arrival is recognized.
 type gaps struct {
 	most   int
-	all    []passed
+	all    []skippedRecord
 	unused []int32
 	oldest int32
 	newest int32
@@ -28,8 +28,8 @@ type gaps struct {
 // span is the first and the last of the gaps with equal sums.
 type span struct{ first, last int32 }
 
-// passed is one skipped record.
-type passed struct {
+// skippedRecord is one skipped record.
+type skippedRecord struct {
 	sum       sum
 	parts     parts
 	position  int
@@ -43,7 +43,7 @@ type passed struct {
 
 const none int32 = -1
 
-func (p *passed) record() Print { return Print{offset: p.offset, sum: p.sum, parts: p.parts} }
+func (p *skippedRecord) record() Print { return Print{offset: p.offset, sum: p.sum, parts: p.parts} }
 
 func newGaps(most int) gaps {
 	return gaps{most: most, oldest: none, newest: none, bySum: map[sum]span{}}
@@ -51,10 +51,10 @@ func newGaps(most int) gaps {
 
 func (g *gaps) full() bool { return g.live >= g.most }
 
-func (g *gaps) at(id int32) *passed { return &g.all[id] }
+func (g *gaps) at(id int32) *skippedRecord { return &g.all[id] }
 
 // add appends a record.
-func (g *gaps) add(p passed) int32 {
+func (g *gaps) add(p skippedRecord) int32 {
 	p.prev, p.next, p.nextEqual = g.newest, none, none
 	var id int32
 	if n := len(g.unused); n > 0 {

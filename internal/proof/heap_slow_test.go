@@ -65,21 +65,21 @@ func TestTheHeapDoesNotGrowWithWhatIsCompared(t *testing.T) {
 	}
 }
 
-// ending is an admin client that reports the log end offsets that it is given.
-type ending struct {
+// fixedEndsAdmin is an admin client that reports the log end offsets that it is given.
+type fixedEndsAdmin struct {
 	Admin
 	end int64
 }
 
-func (e ending) ListEndOffsets(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
+func (e fixedEndsAdmin) ListEndOffsets(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
 	return e.cut(e.Admin.ListEndOffsets(ctx, topics...))
 }
 
-func (e ending) ListCommittedOffsets(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
+func (e fixedEndsAdmin) ListCommittedOffsets(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
 	return e.cut(e.Admin.ListCommittedOffsets(ctx, topics...))
 }
 
-func (e ending) cut(l kadm.ListedOffsets, err error) (kadm.ListedOffsets, error) {
+func (e fixedEndsAdmin) cut(l kadm.ListedOffsets, err error) (kadm.ListedOffsets, error) {
 	for topic, ps := range l {
 		for p, o := range ps {
 			o.Offset = min(o.Offset, e.end)
@@ -108,7 +108,7 @@ func heapOfSynthetic(t *testing.T, n int64) (peak uint64) {
 		parts = append(parts, c.from("orders", p, 0, each, 0))
 	}
 	o := c.proof(parts...)
-	o.Source.Admin, o.Target.Admin = ending{o.Source.Admin, each}, ending{o.Target.Admin, each}
+	o.Source.Admin, o.Target.Admin = fixedEndsAdmin{o.Source.Admin, each}, fixedEndsAdmin{o.Target.Admin, each}
 	fetches := []kgo.Opt{kgo.FetchMaxBytes(4 << 20), kgo.FetchMaxPartitionBytes(1 << 20)}
 	o.Source.Options, o.Target.Options = append(o.Source.Options, fetches...), append(o.Target.Options, fetches...)
 	o.Source.Isolation, o.Target.Isolation = offsetmap.ReadUncommitted, offsetmap.ReadUncommitted

@@ -88,7 +88,7 @@ func (x *index) find(sums *list[sum], want sum) (int, bool) {
 // slot returns where the sum is, or where it would be put.
 func (x *index) slot(sums *list[sum], want sum) (int, bool) {
 	mask := len(x.slots) - 1
-	for i := home(want, mask); ; i = (i + 1) & mask {
+	for i := homeSlot(want, mask); ; i = (i + 1) & mask {
 		switch first := x.slots[i].first; {
 		case first == 0:
 			return i, false
@@ -98,13 +98,13 @@ func (x *index) slot(sums *list[sum], want sum) (int, bool) {
 	}
 }
 
-func home(s sum, mask int) int { return int(s.b & uint64(mask)) }
+func homeSlot(s sum, mask int) int { return int(s.b & uint64(mask)) }
 
 // free empties a slot, and moves back the entries that collisions had placed after it.
 func (x *index) free(sums *list[sum], at int) {
 	mask := len(x.slots) - 1
 	for i := (at + 1) & mask; x.slots[i].first != 0; i = (i + 1) & mask {
-		wants := home(*sums.at(x.decode(x.slots[i].first)), mask)
+		wants := homeSlot(*sums.at(x.decode(x.slots[i].first)), mask)
 		if (i-wants)&mask >= (i-at)&mask {
 			x.slots[at] = x.slots[i]
 			at = i

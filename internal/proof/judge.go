@@ -24,9 +24,9 @@ func readable(r offsetmap.Range, i offsetmap.Isolation) (int64, bool) {
 	return r.End.Value()
 }
 
-// look evaluates the partition with fresh end offsets, and reports whether that decided
+// evaluate evaluates the partition with fresh end offsets, and reports whether that decided
 // it. The target's end offsets must have been read before the source's.
-func (p *partition) look(o *Options, target, source offsetmap.Range) bool {
+func (p *partition) evaluate(o *Options, target, source offsetmap.Range) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.decided {
@@ -44,9 +44,9 @@ func (p *partition) look(o *Options, target, source offsetmap.Range) bool {
 		return true
 	}
 	switch {
-	case p.rechecks.passed, p.over() && p.rechecked(true):
+	case p.rechecks.passed, p.limitReached() && p.rechecked(true):
 		return p.finish(o)
-	case p.rechecks.running != nil, p.over(), p.mustRecheckNow() && !p.rechecked(false):
+	case p.rechecks.running != nil, p.limitReached(), p.mustRecheckNow() && !p.rechecked(false):
 		return false
 	}
 	t, knownT := readable(target, o.Target.Isolation)
@@ -63,17 +63,17 @@ func (p *partition) look(o *Options, target, source offsetmap.Range) bool {
 		p.cmp.Settle(place(b.target))
 		p.throttle()
 	}
-	if behind && p.cmp.Waits() || p.cmp.Strangers() && !b.final {
-		p.stand(b, behind)
+	if behind && p.cmp.Waits() || p.cmp.HasUnmatched() && !b.final {
+		p.noteStall(b, behind)
 		return false
 	}
 	// The target has every required record, so the recheck classifies these, not a search.
-	for b.final && p.cmp.Strangers() && !p.stands.searching {
+	for b.final && p.cmp.HasUnmatched() && !p.stall.searching {
 		p.cmp.arrive()
 		p.cmp.drain()
 		p.throttle()
 	}
-	if p.target.position < b.target || p.cmp.Strangers() {
+	if p.target.position < b.target || p.cmp.HasUnmatched() {
 		return false
 	}
 	p.barrier = nil
@@ -89,9 +89,9 @@ func (p *partition) isFinished(o *Options) bool {
 	switch {
 	case p.moving, !p.ended, c.head < c.end, p.source.fatal != nil, p.target.fatal != nil:
 		return false
-	case c.paused, p.stands.searching, c.needsRecheck():
+	case c.paused, p.stall.searching, c.needsRecheck():
 		return false
-	case p.over():
+	case p.limitReached():
 		return true
 	}
 	// A new leader can report a lower end offset than its predecessor did.
@@ -111,28 +111,28 @@ func (p *partition) finish(o *Options) bool {
 	return true
 }
 
-// standing is the progress of a partition.
-type standing struct {
+// progressState is the progress of a partition.
+type progressState struct {
 	counts      Counts
 	lag, unread int64
 	read        int64 // the source read position, while required records remain unread
 	decided     bool
 }
 
-func (p *partition) standing() standing {
+func (p *partition) progressState() progressState {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.decided {
-		return standing{p.report.Counts, p.report.Lag, p.report.Unread, p.source.position, true}
+		return progressState{p.report.Counts, p.report.Lag, p.report.Unread, p.source.position, true}
 	}
-	return standing{p.cmp.Counts(), int64(p.cmp.Ahead()), p.unreadOffsets(), min(p.source.position, max(p.end, p.next)), false}
+	return progressState{p.cmp.Counts(), int64(p.cmp.Ahead()), p.unreadOffsets(), min(p.source.position, max(p.end, p.next)), false}
 }
 
 // unreadOffsets is how many offsets up to the end were not read.
 func (p *partition) unreadOffsets() int64 { return max(0, p.end-max(p.source.position, p.next)) }
 
-// wantsEnds reports whether the partition needs fresh end offsets to continue.
-func (p *partition) wantsEnds() bool {
+// needsEndOffsets reports whether the partition needs fresh end offsets to continue.
+func (p *partition) needsEndOffsets() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return !p.decided && (p.barrier == nil && (p.ended || p.source.held) || p.source.outOfRange || p.target.outOfRange)
@@ -154,8 +154,8 @@ func (p *partition) decide(o *Options) {
 	}
 }
 
-// asItStands returns the current report without ending the comparison.
-func (p *partition) asItStands(o *Options) PartitionReport {
+// currentReport returns the current report without ending the comparison.
+func (p *partition) currentReport(o *Options) PartitionReport {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.decided {
@@ -252,9 +252,9 @@ func (p *partition) verdict(o *Options, c Counts, moved bool) (PartitionOutcome,
 	case !p.complete:
 		return PartitionPending, fmt.Sprintf("the target has been read only up to offset %d, and may have more records%s", p.target.position, p.errors())
 	case p.onlyAmbiguous():
-		return PartitionUnprovable, fmt.Sprintf("equal source records are further apart than the comparison window of %s, so a duplicate cannot be told from a loss: run the proof again with a larger window", english.Count(p.window.behind, "record"))
+		return PartitionUnprovable, fmt.Sprintf("equal source records are further apart than the comparison window of %s, so a duplicate cannot be told from a loss: run the proof again with a larger window", english.Count(p.window.before, "record"))
 	case c.Unprovable > 0 || p.expired > 0:
-		return PartitionUnprovable, p.gone(c)
+		return PartitionUnprovable, p.describeUnprovable(c)
 	case c.Older > 0:
 		return PartitionUnprovable, english.Phrase(c.Older, "target record could not be counted: it may be a duplicate of a record", "target records could not be counted: they may be duplicates of records") + " that retention or compaction has removed"
 	case c.Source == 0 && p.heldBack(o):
@@ -268,8 +268,8 @@ func (p *partition) verdict(o *Options, c Counts, moved bool) (PartitionOutcome,
 	}
 }
 
-// gone counts what could not be compared because a log no longer has it.
-func (p *partition) gone(c Counts) string {
+// describeUnprovable counts what could not be compared because a log no longer has it.
+func (p *partition) describeUnprovable(c Counts) string {
 	var parts []string
 	if c.Unprovable > 0 {
 		parts = append(parts, "retention or compaction may have removed "+english.Count(c.Unprovable, "record"))
@@ -295,7 +295,7 @@ func (p *partition) unsure(c Counts) string {
 // errors returns the last error of each side, as a suffix for a reason.
 func (p *partition) errors() string {
 	var tail strings.Builder
-	for _, w := range []which{sourceSide, targetSide} {
+	for _, w := range []sideID{sourceSide, targetSide} {
 		if err := p.side(w).err; err != nil {
 			fmt.Fprintf(&tail, "; %s: %v", w, err)
 		}
@@ -316,7 +316,7 @@ func (p *partition) beyondWindow(c Counts) string {
 	if c.Older == 0 {
 		return ""
 	}
-	return fmt.Sprintf("; %s nothing in the comparison window of %s, so the counts may be too high: a larger window makes them exact", english.Phrase(c.Older, "target record matches", "target records match"), english.Count(p.window.behind, "record"))
+	return fmt.Sprintf("; %s nothing in the comparison window of %s, so the counts may be too high: a larger window makes them exact", english.Phrase(c.Older, "target record matches", "target records match"), english.Count(p.window.before, "record"))
 }
 
 // unread says how far the source has been read, if it has not been read to the end.

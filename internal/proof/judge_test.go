@@ -12,40 +12,40 @@ import (
 )
 
 func TestAPartitionIsDecidedOnlyByEndsMeasuredAfterwards(t *testing.T) {
-	p, o := alone(t, sourceFrom, sourceFrom+2)
+	p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+2)
 	target, source := logRange(0, targetFrom+1), logRange(0, sourceFrom+2)
 	p.take(sourceSide, fetch("AB", sourceFrom, 0))
 	p.take(targetSide, fetch("A", targetFrom, 0))
-	if p.look(o, target, source) {
+	if p.evaluate(o, target, source) {
 		t.Fatal("decided with a record to come")
 	}
 	// The last record arrives. A duplicate follows it, but is not read yet.
 	p.take(targetSide, fetch("B", targetFrom+1, 0))
 	target = logRange(0, targetFrom+3)
-	if p.look(o, target, source) {
+	if p.evaluate(o, target, source) {
 		t.Fatal("decided before the target was read to an end that was measured after its last record")
 	}
 	p.take(targetSide, fetch("A", targetFrom+2, 0))
-	if !p.look(o, target, source) {
+	if !p.evaluate(o, target, source) {
 		t.Fatal("not decided")
 	}
 	if p.report.Outcome != PartitionProven || p.report.Counts.Repeated != 1 {
 		t.Errorf("%s, %+v", p.report.Outcome, p.report.Counts)
 	}
-	if p.look(o, target, source) {
+	if p.evaluate(o, target, source) {
 		t.Error("decided twice")
 	}
 }
 
 func TestASourceThatGoesOnIsReadUpToWhatTheTargetMayHave(t *testing.T) {
-	p, o := alone(t, sourceFrom, sourceFrom+1)
+	p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+1)
 	p.take(sourceSide, fetch("A", sourceFrom, 0))
 	p.take(targetSide, fetch("AB", targetFrom, 0))
-	if p.look(o, logRange(0, targetFrom+2), logRange(0, sourceFrom+2)) {
+	if p.evaluate(o, logRange(0, targetFrom+2), logRange(0, sourceFrom+2)) {
 		t.Fatal("decided before the source was read up to where the target may have copied it")
 	}
 	p.take(sourceSide, fetch("B", sourceFrom+1, 0))
-	if !p.look(o, logRange(0, targetFrom+9), logRange(0, sourceFrom+9)) {
+	if !p.evaluate(o, logRange(0, targetFrom+9), logRange(0, sourceFrom+9)) {
 		t.Fatal("not decided by the ends that were measured first")
 	}
 	if c := p.report.Counts; c.Later != 1 || c.Foreign != 0 {
@@ -72,11 +72,11 @@ func TestWhatIsNotThereYetIsSaidWithItsReason(t *testing.T) {
 		{"nothing of the source is read", offsetmap.ReadCommitted, shut, "", PartitionPending, "the source has been read up to offset 100 of 102; target: ill"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			p, o := alone(t, sourceFrom, sourceFrom+2)
+			p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+2)
 			o.Target.Isolation = tt.isolation
 			p.take(sourceSide, fetch(tt.source, sourceFrom, 0))
 			p.fail(targetSide, errors.New("ill"), false)
-			p.look(o, tt.target, offsetmap.Range{})
+			p.evaluate(o, tt.target, offsetmap.Range{})
 			p.decide(o)
 			if p.report.Outcome != tt.want || !strings.HasPrefix(p.report.Reason, tt.say) {
 				t.Errorf("%s (%s)", p.report.Outcome, p.report.Reason)
@@ -86,22 +86,22 @@ func TestWhatIsNotThereYetIsSaidWithItsReason(t *testing.T) {
 }
 
 func TestAReasonSpeaksOfOneRecordInTheSingular(t *testing.T) {
-	p, o := alone(t, sourceFrom, sourceFrom+1)
+	p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+1)
 	p.take(sourceSide, fetch("A", sourceFrom, 0))
 	p.expired = 1
 	_, pending := p.verdict(o, Counts{Pending: 1}, true)
 	if want := "1 record is not on the target yet"; pending != want {
 		t.Errorf("%q, want %q", pending, want)
 	}
-	if got, want := p.gone(Counts{Unprovable: 1}), "retention or compaction may have removed 1 record; 1 source offset expired before it was read"; got != want {
+	if got, want := p.describeUnprovable(Counts{Unprovable: 1}), "retention or compaction may have removed 1 record; 1 source offset expired before it was read"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
 
 func TestWhatComesAfterTheDecisionIsLeft(t *testing.T) {
-	p, o := alone(t, sourceFrom, sourceFrom)
+	p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom)
 	p.begin(logRange(0, sourceFrom), logRange(0, targetFrom), 0)
-	if !p.look(o, logRange(0, targetFrom), logRange(0, sourceFrom)) {
+	if !p.evaluate(o, logRange(0, targetFrom), logRange(0, sourceFrom)) {
 		t.Fatal("not decided")
 	}
 	before := p.report
@@ -118,10 +118,10 @@ func TestWhatComesAfterTheDecisionIsLeft(t *testing.T) {
 }
 
 func TestTheReportAsJSON(t *testing.T) {
-	p, o := alone(t, sourceFrom, sourceFrom+3)
+	p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+3)
 	p.take(sourceSide, fetch("ABC", sourceFrom, 0))
 	p.take(targetSide, fetch("AC", targetFrom, 0))
-	p.look(o, logRange(0, targetFrom+2), logRange(0, sourceFrom+3))
+	p.evaluate(o, logRange(0, targetFrom+2), logRange(0, sourceFrom+3))
 	r := Conclude([]PartitionReport{p.report})
 	got, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {
@@ -233,7 +233,7 @@ func TestTheOutcomeOfARun(t *testing.T) {
 // With target end offsets from before a partition was complete, a lost last record would look
 // like lag.
 func TestEndsOfBeforeAreForgotten(t *testing.T) {
-	p, o := alone(t, sourceFrom, sourceFrom+2)
+	p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+2)
 	r := &runner{Options: o, parts: []*partition{p}}
 	r.ranges[targetSide] = map[offsetmap.TopicPartition]offsetmap.Range{p.Target: logRange(0, targetFrom)}
 	r.measure(t.Context()) // sends no request while the source is read

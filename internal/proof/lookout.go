@@ -10,35 +10,35 @@ import (
 // replicator skipped more records than the window holds, or the records did not come
 // from the source.
 
-// searchesAtATime bounds the searches, each of which reads a source partition
+// searchConcurrency bounds the searches, each of which reads a source partition
 // to its end as fast as it can.
-const searchesAtATime = 2
+const searchConcurrency = 2
 
 // searchBytes is how much a search asks for at a time.
 const searchBytes = 1 << 20
 
-// standsLooks is how many checks must find a partition stalled before the source is
+// stalledChecks is how many checks must find a partition stalled before the source is
 // searched for a few unmatched records at the target's end. The next records usually
 // explain them without a search.
-const standsLooks = 3
+const stalledChecks = 3
 
-// stands is the search state of a stalled partition.
-type stands struct {
+// stallState is the search state of a stalled partition.
+type stallState struct {
 	head      int
-	looks     int
+	checks    int
 	upTo      int64 // the source's end to search to; 0 when no search is due
 	searching bool
 }
 
-// stand is called at a barrier while target records wait. No search is needed if more of
+// noteStall is called at a barrier while target records wait. No search is needed if more of
 // the source will be read anyway.
-func (p *partition) stand(b *barrier, behind bool) {
-	s := &p.stands
+func (p *partition) noteStall(b *barrier, behind bool) {
+	s := &p.stall
 	if p.cmp.Waits() || behind && !p.source.held || s.searching {
 		return
 	}
 	if p.cmp.head != s.head {
-		s.head, s.looks = p.cmp.head, 0
+		s.head, s.checks = p.cmp.head, 0
 	}
 	blocked := p.cmp.Blocked()
 	if p.target.position < b.target && !blocked {
@@ -46,16 +46,16 @@ func (p *partition) stand(b *barrier, behind bool) {
 	}
 	// The barrier covers only the records below it, so a new one is measured next.
 	p.barrier = nil
-	if s.looks++; (blocked || s.looks >= standsLooks) && p.cmp.strangersEnd() <= b.target {
+	if s.checks++; (blocked || s.checks >= stalledChecks) && p.cmp.unmatchedEnd() <= b.target {
 		s.upTo = b.source
 	}
 }
 
-// lookout begins the search that is due.
-func (p *partition) lookout() (x *Search, from, to int64, due bool) {
+// startSearch begins the search that is due.
+func (p *partition) startSearch() (x *Search, from, to int64, due bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	s := &p.stands
+	s := &p.stall
 	if p.decided || s.searching || s.upTo == 0 {
 		return nil, 0, 0, false
 	}
@@ -70,7 +70,7 @@ func (p *partition) lookout() (x *Search, from, to int64, due bool) {
 func (p *partition) found(x *Search, complete bool, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.stands.searching = false
+	p.stall.searching = false
 	p.backlog.finished(err)
 	if p.decided {
 		return
@@ -90,7 +90,7 @@ func (r *runner) search(ctx context.Context, wg *sync.WaitGroup, slots chan stru
 		default:
 			return
 		}
-		x, from, to, due := p.lookout()
+		x, from, to, due := p.startSearch()
 		if !due {
 			<-slots
 			continue

@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// farther is a number of records that far exceeds a small window.
-const farther = 20 * minBehind
+// beyondSmallWindow is a number of records that far exceeds a small window.
+const beyondSmallWindow = 20 * minBefore
 
 func writeAll(t *testing.T, b *brokers, rs []*kgo.Record) {
 	t.Helper()
@@ -30,42 +30,44 @@ func TestACopierFarFromWhereItShouldBeIsFoundOut(t *testing.T) {
 		outcome Outcome
 		want    counts
 	}{
-		{"exact", func(rs []*kgo.Record) []*kgo.Record { return rs }, Proven, counts{Copied: farther}},
+		{"exact", func(rs []*kgo.Record) []*kgo.Record { return rs }, Proven, counts{Copied: beyondSmallWindow}},
 		{
 			"started at the latest, and few records came since",
-			func(rs []*kgo.Record) []*kgo.Record { return rs[farther-5:] },
+			func(rs []*kgo.Record) []*kgo.Record { return rs[beyondSmallWindow-5:] },
 			Failed,
-			counts{Copied: 5, Missing: farther - 5},
+			counts{Copied: 5, Missing: beyondSmallWindow - 5},
 		},
 		{
 			"left out more than the window",
-			func(rs []*kgo.Record) []*kgo.Record { return slices.Concat(rs[:10], rs[farther/2:]) },
+			func(rs []*kgo.Record) []*kgo.Record { return slices.Concat(rs[:10], rs[beyondSmallWindow/2:]) },
 			Failed,
-			counts{Copied: farther/2 + 10, Missing: farther/2 - 10},
+			counts{Copied: beyondSmallWindow/2 + 10, Missing: beyondSmallWindow/2 - 10},
 		},
 		{
 			"behind a flood of another writer's",
 			func(rs []*kgo.Record) []*kgo.Record {
-				return slices.Concat(copyOf(records(rs[0].Topic, 0, 10*farther, farther)...), rs)
+				return slices.Concat(copyOf(records(rs[0].Topic, 0, 10*beyondSmallWindow, beyondSmallWindow)...), rs)
 			},
 			Proven,
-			counts{Copied: farther, Foreign: farther},
+			counts{Copied: beyondSmallWindow, Foreign: beyondSmallWindow},
 		},
 		{
 			"replayed more than the window",
-			func(rs []*kgo.Record) []*kgo.Record { return slices.Concat(rs[:farther/2], rs[farther/4:]) },
+			func(rs []*kgo.Record) []*kgo.Record {
+				return slices.Concat(rs[:beyondSmallWindow/2], rs[beyondSmallWindow/4:])
+			},
 			Proven,
-			counts{Copied: farther, Repeated: farther / 4},
+			counts{Copied: beyondSmallWindow, Repeated: beyondSmallWindow / 4},
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			topic := topicName(t)
 			c.topic(topic, 1, nil)
-			rs := records(topic, 0, 0, farther)
+			rs := records(topic, 0, 0, beyondSmallWindow)
 			writeAll(t, c.source, rs)
 			writeAll(t, c.target, tt.copier(copyOf(rs...)))
-			o := c.proof(c.from(topic, 0, 0, farther, 0))
+			o := c.proof(c.from(topic, 0, 0, beyondSmallWindow, 0))
 			o.Window = 1 // selects the minimum window
 			outcome, p := onlyPartition(t, o)
 			if outcome != tt.outcome || p.Unread != 0 {
@@ -87,10 +89,10 @@ func TestTheSourceIsReadNoFurtherThanTheTargetAsksFor(t *testing.T) {
 	c := startClusters(t)
 	const topic = "orders"
 	c.topic(topic, 1, nil)
-	rs := records(topic, 0, 0, farther)
+	rs := records(topic, 0, 0, beyondSmallWindow)
 	writeAll(t, c.source, rs)
 	c.target.write(t, copyOf(rs[:10]...)...)
-	o := c.proof(c.from(topic, 0, 0, farther, 0))
+	o := c.proof(c.from(topic, 0, 0, beyondSmallWindow, 0))
 	o.Window = 1
 	o.Source.Options = append(o.Source.Options, kgo.FetchMaxPartitionBytes(10_000))
 	ctx, cancel := context.WithCancel(t.Context())
@@ -109,30 +111,30 @@ func TestTheSourceIsReadNoFurtherThanTheTargetAsksFor(t *testing.T) {
 		t.Errorf("outcome %s, partition %s (%s)", outcome, p.Outcome, p.Reason)
 	}
 	read, _ := p.SourceRead.Value()
-	if p.Unread != farther-read || p.Unread < farther/2 || p.Counts.Pending != read-10 || p.Counts.Copied != 10 {
+	if p.Unread != beyondSmallWindow-read || p.Unread < beyondSmallWindow/2 || p.Counts.Pending != read-10 || p.Counts.Copied != 10 {
 		t.Errorf("read to %d, %d unread, %+v", read, p.Unread, p.Counts)
 	}
 }
 
 // A failed search decides nothing, reports why, and is retried.
 func TestASearchThatFailsDecidesNothing(t *testing.T) {
-	p, o := alone(t, sourceFrom, sourceFrom+9)
+	p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+9)
 	p.window = extent{1, 1}
 	p.cmp = NewComparer(WithWindow(1, 1))
 	p.take(sourceSide, fetch("AB", sourceFrom, 0))
 	p.take(targetSide, fetch("F", targetFrom, 0))
-	look := func() (x *Search, due bool) {
-		for range standsLooks {
-			p.look(o, logRange(0, targetFrom+1), logRange(0, sourceFrom+9))
+	check := func() (x *Search, due bool) {
+		for range stalledChecks {
+			p.evaluate(o, logRange(0, targetFrom+1), logRange(0, sourceFrom+9))
 		}
-		x, from, to, due := p.lookout()
+		x, from, to, due := p.startSearch()
 		if due && (from != sourceFrom+2 || to != sourceFrom+9) {
 			t.Errorf("searched from %d to %d", from, to)
 		}
 		return x, due
 	}
 	for range 2 {
-		x, due := look()
+		x, due := check()
 		if !due {
 			t.Fatal("no search is due")
 		}
@@ -141,7 +143,7 @@ func TestASearchThatFailsDecidesNothing(t *testing.T) {
 	if p.cmp.Counts().Undecided != 1 || !strings.Contains(p.errors(), "ill") {
 		t.Errorf("%+v%s", p.cmp.Counts(), p.errors())
 	}
-	x, _ := look()
+	x, _ := check()
 	for _, r := range word("CDEF", sourceFrom+2) {
 		x.See(r)
 	}
@@ -156,7 +158,7 @@ func TestASearchThatFailsDecidesNothing(t *testing.T) {
 // record may advance it.
 func TestTheTargetIsReadPastUnmatchedRecords(t *testing.T) {
 	const far = sourceFrom + 1000
-	p, o := alone(t, sourceFrom, far)
+	p, o := partitionWithoutReaders(t, sourceFrom, far)
 	p.window, p.limit = extent{8, 8}, 8
 	p.cmp = NewComparer(WithWindow(8, 8))
 	p.take(sourceSide, fetch("ABCDEFGHIJKLMNOPQRSTUVWX", sourceFrom, 0))
@@ -166,8 +168,8 @@ func TestTheTargetIsReadPastUnmatchedRecords(t *testing.T) {
 	}
 	searches := 0
 	for range 20 {
-		p.look(o, logRange(0, targetFrom+40), logRange(0, far))
-		if x, _, _, due := p.lookout(); due {
+		p.evaluate(o, logRange(0, targetFrom+40), logRange(0, far))
+		if x, _, _, due := p.startSearch(); due {
 			searches++
 			p.found(x, true, nil)
 		}
@@ -185,19 +187,19 @@ func TestTheTargetIsReadPastUnmatchedRecords(t *testing.T) {
 // source is read up to the match, however far away it is.
 func TestASearchIsMadeForWhatABarrierCovers(t *testing.T) {
 	const far = sourceFrom + 1000
-	p, o := alone(t, sourceFrom, far)
+	p, o := partitionWithoutReaders(t, sourceFrom, far)
 	p.window = extent{2, 2}
 	p.cmp = NewComparer(WithWindow(2, 2))
 	p.take(sourceSide, fetch("ABCD", sourceFrom, 0))
 	p.take(targetSide, fetch("YZ", targetFrom, 0))
-	for range 2 * standsLooks {
-		p.look(o, logRange(0, targetFrom+1), logRange(0, far))
-		if _, _, _, due := p.lookout(); due {
+	for range 2 * stalledChecks {
+		p.evaluate(o, logRange(0, targetFrom+1), logRange(0, far))
+		if _, _, _, due := p.startSearch(); due {
 			t.Fatal("searched up to a source end that was measured for one record less")
 		}
 	}
-	p.look(o, logRange(0, targetFrom+2), logRange(0, far))
-	x, _, _, due := p.lookout()
+	p.evaluate(o, logRange(0, targetFrom+2), logRange(0, far))
+	x, _, _, due := p.startSearch()
 	if !due || !p.source.held {
 		t.Fatalf("due %t, held %t", due, p.source.held)
 	}

@@ -168,7 +168,7 @@ func TestWhatCannotBeReadIsSaid(t *testing.T) {
 		{"a broker that was ill", kfake.Fault{Keys: []kmsg.Key{kmsg.Fetch}, Err: kerr.KafkaStorageError, Count: 3}, PartitionProven, ""},
 		{"a log end that cannot be measured", kfake.Fault{Keys: []kmsg.Key{kmsg.ListOffsets}, Err: kerr.KafkaStorageError, Count: -1}, PartitionPending, "KAFKA_STORAGE_ERROR"},
 	} {
-		for _, w := range []which{sourceSide, targetSide} {
+		for _, w := range []sideID{sourceSide, targetSide} {
 			t.Run(tt.name+" on the "+w.String(), func(t *testing.T) {
 				t.Parallel()
 				topic := topicName(t)

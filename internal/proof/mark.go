@@ -69,7 +69,7 @@ var gapStates = map[state]GapState{gap: GapMissing, hidden: GapUnprovable, alter
 // directly after a record that arrived in order. It returns false before the first such
 // record.
 func (c *Comparer) Mark() (Mark, bool) {
-	if c.settledDown() {
+	if c.canMark() {
 		c.marks.last, c.marks.some = c.capture(), true
 		c.marks.wanted = false
 	} else {
@@ -84,19 +84,19 @@ type marks struct {
 	last   Mark
 	some   bool
 
-	resumed  *Mark // the Mark that this comparison resumed from
-	repeated []returned
-	unfound  int64 // records that were missing then and are not on the source any more
+	resumed     *Mark // the Mark that this comparison resumed from
+	repeated    []resumedRepeat
+	notOnSource int64 // records that were missing then and are not on the source any more
 }
 
-type returned struct {
+type resumedRepeat struct {
 	position int
 	times    uint32
 }
 
-// settledDown reports whether a Mark can hold the whole current state.
-func (c *Comparer) settledDown() bool {
-	s := &c.strangers
+// canMark reports whether a Mark can hold the whole current state.
+func (c *Comparer) canMark() bool {
+	s := &c.unmatched
 	if c.queue.len() > 0 && c.queue.front().hole == 0 && c.queue.front().record.offset < c.judgedTo {
 		return false // the records that a search returned are not reclassified yet
 	}
@@ -104,7 +104,7 @@ func (c *Comparer) settledDown() bool {
 		return false
 	}
 	return !c.first.Target.IsNone() && len(c.others) == 0 && len(c.pairs) == 0 && c.hole == 0 &&
-		s.came == 0 && !c.passingTo() && len(c.stretch.records) == 0 && len(c.marks.repeated) == 0 &&
+		s.arrived == 0 && !c.skippingToMatch() && len(c.stretch.records) == 0 && len(c.marks.repeated) == 0 &&
 		(c.head > 0 || c.marks.resumed != nil) && !c.done
 }
 
@@ -118,7 +118,7 @@ func (c *Comparer) capture() Mark {
 		Copied: n[copied], Missing: n[gap], Altered: n[altered], Unprovable: n[hidden],
 		OutOfOrder: c.tally.outOfOrder[window] + c.tally.outOfOrder[later],
 		Repeated:   c.tally.repeated[window] + c.tally.repeated[later],
-		Early:      c.tally.early, Foreign: c.tally.others[aForeign], Older: c.tally.others[anOlder],
+		Early:      c.tally.early, Foreign: c.tally.others[kindForeign], Older: c.tally.others[kindOlder],
 		First: c.first, Examples: c.examples.sorted(),
 	}
 	if m.Examples == nil {
@@ -152,7 +152,7 @@ func (c *Comparer) captureGaps(m *Mark) {
 		m.Gaps = append(m.Gaps, r)
 	}
 	rest := max(0, len(m.Gaps)-maxRuns)
-	unsure := c.marks.unfound
+	unsure := c.marks.notOnSource
 	for _, r := range m.Gaps[:rest] {
 		if r.State == GapMissing {
 			unsure += r.To - r.From + 1
@@ -190,7 +190,7 @@ func (c *Comparer) captureRepeats(m *Mark) {
 
 // markIfWanted is called after a record that arrived in order.
 func (c *Comparer) markIfWanted() {
-	if c.marks.wanted && c.settledDown() {
+	if c.marks.wanted && c.canMark() {
 		c.marks.last, c.marks.some, c.marks.wanted = c.capture(), true, false
 	}
 }
@@ -203,7 +203,7 @@ func (c *Comparer) Resume(m Mark) {
 	n[copied], n[gap], n[altered], n[hidden] = m.Copied, m.Missing, m.Altered, m.Unprovable
 	c.tally.outOfOrder[window], c.tally.repeated[window] = m.OutOfOrder, m.Repeated
 	c.tally.read, c.tally.early = m.Read, m.Early
-	c.tally.others[aForeign], c.tally.others[anOlder] = m.Foreign, m.Older
+	c.tally.others[kindForeign], c.tally.others[kindOlder] = m.Foreign, m.Older
 	c.first, c.judgedTo = m.First, m.Target
 	c.confirmed = m.Missing+m.Altered+m.OutOfOrder+m.Early > 0
 	for _, e := range m.Examples {
@@ -211,7 +211,7 @@ func (c *Comparer) Resume(m Mark) {
 	}
 	for _, r := range m.Gaps {
 		if r.State == GapMissing {
-			c.marks.unfound += r.To - r.From + 1
+			c.marks.notOnSource += r.To - r.From + 1
 		}
 	}
 	c.marks.resumed, c.marks.last, c.marks.some = &m, m, true
@@ -230,25 +230,25 @@ func (c *Comparer) Known(p Print) {
 	if i := sort.Search(len(m.Gaps), func(i int) bool { return m.Gaps[i].To >= p.offset }); i < len(m.Gaps) && m.Gaps[i].From <= p.offset {
 		if r := m.Gaps[i]; !c.gaps.full() {
 			s := map[GapState]state{GapMissing: gap, GapUnprovable: hidden, GapAltered: altered}[r.State]
-			c.gaps.add(passed{sum: p.sum, parts: p.parts, position: position, offset: p.offset, state: s, covered: r.Covered})
+			c.gaps.add(skippedRecord{sum: p.sum, parts: p.parts, position: position, offset: p.offset, state: s, covered: r.Covered})
 			if s == gap {
-				c.marks.unfound--
+				c.marks.notOnSource--
 			}
 		}
 		return
 	}
 	if i := sort.Search(len(m.Repeats), func(i int) bool { return m.Repeats[i].To >= p.offset }); position >= 0 && i < len(m.Repeats) && m.Repeats[i].From <= p.offset {
-		c.marks.repeated = append(c.marks.repeated, returned{position, m.Repeats[i].Times})
+		c.marks.repeated = append(c.marks.repeated, resumedRepeat{position, m.Repeats[i].Times})
 	}
 }
 
-// returnRepeats restores the Mark's duplicate counts, once the window is read.
-func (c *Comparer) returnRepeats() {
+// restoreRepeats restores the Mark's duplicate counts, once the window is read.
+func (c *Comparer) restoreRepeats() {
 	for _, r := range c.marks.repeated {
 		if r.position < c.low() {
 			continue
 		}
-		first, known := c.src.find(*c.src.sums.at(r.position), c.low(), min(c.src.len(), c.reach()))
+		first, known := c.src.find(*c.src.sums.at(r.position), c.low(), min(c.src.len(), c.windowEnd()))
 		if known && first == r.position {
 			c.src.index.links.at(first).repeats += r.times
 			c.repeated = true

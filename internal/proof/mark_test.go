@@ -40,9 +40,9 @@ func resume(t fataler, m Mark, source, target []Print, opts ...CompareOption) *d
 	return d
 }
 
-// told returns a result without what may differ between runs: digests, and whether a
+// comparableResult returns a result without what may differ between runs: digests, and whether a
 // record is foreign or older.
-func told(r Result) Result {
+func comparableResult(r Result) Result {
 	r.Foreign, r.Older = 0, r.Foreign+r.Older
 	var named []Example
 	for _, e := range r.Examples {
@@ -93,7 +93,7 @@ func TestAComparisonThatIsCutAnywhereFindsWhatOneInOneGoFinds(t *testing.T) {
 		second := resume(t, m, s, d, opts...)
 		second.run(func() bool { return true })
 		got, _ := second.result()
-		if diff := cmp.Diff(told(want), told(got), places); diff != "" {
+		if diff := cmp.Diff(comparableResult(want), comparableResult(got), places); diff != "" {
 			t.Errorf("source %q, target %q, mark %+v (-in one go +cut):\n%s", source, target, m, diff)
 		}
 	})

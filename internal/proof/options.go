@@ -151,8 +151,8 @@ const (
 	defaultWindow   = 1 << 21
 	defaultMarks    = 10 * time.Second
 
-	// minBehind and minAhead are the minimum share of the window for each partition.
-	minBehind = 1 << 10
+	// minBefore and minAhead are the minimum share of the window for each partition.
+	minBefore = 1 << 10
 	minAhead  = 1 << 8
 
 	// maxWaiting is how many target records of a partition may wait for the source to be read.
@@ -170,7 +170,7 @@ func (o *Options) setDefaults() {
 
 // share is the part of the window that each partition has.
 func (o *Options) share() extent {
-	behind := max(minBehind, o.Window/max(1, len(o.Partitions)))
+	behind := max(minBefore, o.Window/max(1, len(o.Partitions)))
 	return extent{behind, max(minAhead, behind/4)}
 }
 

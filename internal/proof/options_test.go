@@ -150,7 +150,7 @@ func TestAClusterThatCannotBeReachedIsAnError(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer away.Close()
-	for _, w := range []which{sourceSide, targetSide} {
+	for _, w := range []sideID{sourceSide, targetSide} {
 		o := c.proof(c.from("orders", 0, 0, 0, 0))
 		o.Bound = 5 * time.Second
 		o.Source.Topics = map[string]Topic{"orders": {}}
@@ -188,7 +188,7 @@ func TestAClientThatCannotBeMadeLeavesNothingBehind(t *testing.T) {
 	t.Parallel()
 	c := startClusters(t)
 	c.topic("orders", 1, nil)
-	for _, w := range []which{sourceSide, targetSide} {
+	for _, w := range []sideID{sourceSide, targetSide} {
 		o := c.proof(c.from("orders", 0, 0, 0, 0))
 		bad := []kgo.Opt{kgo.SeedBrokers("127.0.0.1:1"), kgo.ConsumerGroup("of-somebody")}
 		if w == sourceSide {

@@ -19,9 +19,9 @@ var _ kgo.HookBrokerRead = (*pace)(nil)
 type pace struct {
 	limit int64
 
-	mu   sync.Mutex
-	came int64     // bytes read since the last wait
-	next time.Time // the time at which all earlier bytes fit the rate
+	mu        sync.Mutex
+	bytesRead int64     // bytes read since the last wait
+	next      time.Time // the time at which all earlier bytes fit the rate
 }
 
 // newPace returns nil if there is no limit. The methods of a nil pace do nothing.
@@ -34,8 +34,8 @@ func newPace(bytesPerSecond int64) *pace {
 
 // Bounds on the fetch size of a rate-limited client.
 const (
-	leastFetch = 16 << 10
-	mostFetch  = 1 << 20
+	minFetch = 16 << 10
+	maxFetch = 1 << 20
 )
 
 // options limits each fetch to the client's share of one second. A broker still returns
@@ -44,7 +44,7 @@ func (p *pace) options() []kgo.Opt {
 	if p == nil {
 		return nil
 	}
-	most := int32(min(max(p.limit/2, leastFetch), mostFetch))
+	most := int32(min(max(p.limit/2, minFetch), maxFetch))
 	return []kgo.Opt{kgo.WithHooks(p), kgo.FetchMaxBytes(most), kgo.FetchMaxPartitionBytes(most)}
 }
 
@@ -55,7 +55,7 @@ func (p *pace) OnBrokerRead(_ kgo.BrokerMetadata, key int16, bytesRead int, _, _
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.came += int64(bytesRead)
+	p.bytesRead += int64(bytesRead)
 }
 
 // wait blocks until the bytes read so far fit the rate.
@@ -68,8 +68,8 @@ func (p *pace) wait(ctx context.Context) {
 	if p.next.Before(now) {
 		p.next = now
 	}
-	p.next = p.next.Add(time.Duration(float64(p.came) / float64(p.limit) * float64(time.Second)))
-	p.came = 0
+	p.next = p.next.Add(time.Duration(float64(p.bytesRead) / float64(p.limit) * float64(time.Second)))
+	p.bytesRead = 0
 	until := time.Until(p.next)
 	p.mu.Unlock()
 	if until <= 0 {

@@ -21,7 +21,7 @@ type partition struct {
 	// so that the calls cannot be reordered.
 	limit         int
 	window        extent
-	hold, release func(which)
+	hold, release func(sideID)
 	cursors       []*kafkaread.Cursor // by side
 	weight        int64               // see admission
 
@@ -32,7 +32,7 @@ type partition struct {
 	ended    bool // all source records up to End were fed
 	expired  int64
 	barrier  *barrier
-	stands   stands
+	stall    stallState
 	rechecks rechecks
 	backlog  backlog
 	admitted bool // the partition takes room in the admission
@@ -43,10 +43,10 @@ type partition struct {
 	sourceRange, targetRange offsetmap.Range
 	sourceEnd                int64 // the readable end of sourceRange
 
-	moving  bool  // the end offset advances during the run
-	brief   bool  // nothing is read after the last required record
-	due     int64 // source records still to be added before the end, if their number is limited
-	reached bool  // the target had every record up to the end offset, which may still advance
+	moving              bool  // the end offset advances during the run
+	stopsAtLastRequired bool  // nothing is read after the last required record
+	due                 int64 // source records still to be added before the end, if their number is limited
+	reached             bool  // the target had every record up to the end offset, which may still advance
 
 	complete bool // nothing more needs to be read
 	decided  bool
@@ -69,7 +69,7 @@ type logSide struct {
 
 func newPartition(spec Partition, o *Options, source, target Topic) *partition {
 	window := o.share()
-	opts := []CompareOption{WithExamples(o.Examples), WithWindow(window.behind, window.ahead)}
+	opts := []CompareOption{WithExamples(o.Examples), WithWindow(window.before, window.ahead)}
 	if source.Compacted || target.Compacted {
 		opts = append(opts, WithCompaction())
 	}
@@ -95,7 +95,7 @@ func newPartition(spec Partition, o *Options, source, target Topic) *partition {
 	p.end, _ = spec.End.Value()
 	p.targetEnd, _ = spec.TargetEnd.Value()
 	p.from = p.next
-	p.moving, p.brief = o.moving(), o.Until.kind == untilRecords
+	p.moving, p.stopsAtLastRequired = o.moving(), o.Until.kind == untilRecords
 	if o.Until.kind == untilFirst {
 		p.limitTo(o.Until.records)
 	}
@@ -113,24 +113,24 @@ func newPartition(spec Partition, o *Options, source, target Topic) *partition {
 	return p
 }
 
-// which identifies the source or the target side of a partition.
-type which uint8
+// sideID identifies the source or the target side of a partition.
+type sideID uint8
 
 const (
-	sourceSide which = iota
+	sourceSide sideID = iota
 	targetSide
 )
 
-func (w which) String() string { return [...]string{"source", "target"}[w] }
+func (w sideID) String() string { return [...]string{"source", "target"}[w] }
 
-func (p *partition) side(w which) *logSide {
+func (p *partition) side(w sideID) *logSide {
 	if w == sourceSide {
 		return &p.source
 	}
 	return &p.target
 }
 
-func (p *partition) name(w which) offsetmap.TopicPartition {
+func (p *partition) name(w sideID) offsetmap.TopicPartition {
 	if w == sourceSide {
 		return p.Source
 	}
@@ -149,7 +149,7 @@ func (p *partition) begin(source, target offsetmap.Range, lookback int64) {
 	if m := p.From; m != nil && m.Window > p.next {
 		p.source.position = max(m.Window, start)
 	}
-	p.lose(sourceSide, p.next, start)
+	p.noteRemoved(sourceSide, p.next, start)
 	if p.FromLogStart && p.from == p.next {
 		p.expired = 0 // reportOf checks that the copier began here
 	}
@@ -160,13 +160,13 @@ func (p *partition) begin(source, target offsetmap.Range, lookback int64) {
 		p.target.fatal = fmt.Errorf("the log ends at %d, below the recorded end offset %d: the log was truncated, or the topic was recreated", end, p.targetEnd)
 	}
 	p.target.position = max(p.targetEnd, start)
-	p.lose(targetSide, p.targetEnd, start)
+	p.noteRemoved(targetSide, p.targetEnd, start)
 }
 
-// lose notes that the offsets from..to-1, if any, were removed before they were read.
+// noteRemoved notes that the offsets from..to-1, if any, were removed before they were read.
 // Offsets that an earlier run compared count as read. If the end offset can advance,
 // removed offsets beyond it are counted immediately.
-func (p *partition) lose(w which, from, to int64) {
+func (p *partition) noteRemoved(w sideID, from, to int64) {
 	if w == targetSide {
 		if to > from {
 			p.cmp.Hole(to - from)
@@ -193,7 +193,7 @@ func (p *partition) removed(n int64) {
 }
 
 // compactedAway notes that a compacted log has no records at the offsets from..to-1.
-func (p *partition) compactedAway(w which, from, to int64) {
+func (p *partition) compactedAway(w sideID, from, to int64) {
 	switch {
 	case !p.side(w).compacted, to <= from:
 	case w == targetSide:
@@ -213,11 +213,11 @@ type fetched struct {
 }
 
 // take feeds what was fetched.
-func (p *partition) take(w which, f fetched) {
+func (p *partition) take(w sideID, f fetched) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.side(w)
-	if p.decided || s.fatal != nil || p.over() {
+	if p.decided || s.fatal != nil || p.limitReached() {
 		return
 	}
 	if s.failing || f.next > s.position {
@@ -232,7 +232,7 @@ func (p *partition) take(w which, f fetched) {
 		s.fatal = fmt.Errorf("offset %d was fetched again after the log was read up to %d: the log was truncated, or the topic was recreated", first, s.position)
 		return
 	}
-	p.lose(w, s.position, min(first, f.logStart))
+	p.noteRemoved(w, s.position, min(first, f.logStart))
 	at := max(s.position, min(first, f.logStart))
 	holes := f.next-at > int64(len(f.prints))+f.markers
 	if w == targetSide && (p.cmp.queue.len() > 0 || p.cmp.Ahead() == 0) {
@@ -255,7 +255,7 @@ func (p *partition) take(w which, f fetched) {
 			p.cmp.Source(r)
 			p.counted(r.offset)
 		}
-		if p.over() {
+		if p.limitReached() {
 			p.advance(w, r.offset+1)
 			return
 		}
@@ -280,7 +280,7 @@ func (p *partition) throttle() {
 	p.holdIf(sourceSide, beyond >= slack, 2*beyond < slack)
 }
 
-func (p *partition) holdIf(w which, hold, release bool) {
+func (p *partition) holdIf(w sideID, hold, release bool) {
 	switch s := p.side(w); {
 	case hold && !s.held:
 		s.held = true
@@ -292,7 +292,7 @@ func (p *partition) holdIf(w which, hold, release bool) {
 }
 
 // advance notes that every record below an offset was fed.
-func (p *partition) advance(w which, to int64) {
+func (p *partition) advance(w sideID, to int64) {
 	s := p.side(w)
 	s.position = max(s.position, to)
 	if w == sourceSide {
@@ -309,7 +309,7 @@ func (p *partition) endBefore(offset int64) {
 }
 
 // fail notes an error of reading, fatal or not.
-func (p *partition) fail(w which, err error, fatal bool) {
+func (p *partition) fail(w sideID, err error, fatal bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if s := p.side(w); fatal && s.fatal == nil {
@@ -320,7 +320,7 @@ func (p *partition) fail(w which, err error, fatal bool) {
 }
 
 // outOfRange notes that the broker does not have the position.
-func (p *partition) outOfRange(w which) {
+func (p *partition) outOfRange(w sideID) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.side(w).outOfRange = true
@@ -328,7 +328,7 @@ func (p *partition) outOfRange(w which) {
 
 // resolve uses fresh bounds to find where an out-of-range side can resume. That is the
 // log start if retention or a deletion removed records before they were read.
-func (p *partition) resolve(w which, r offsetmap.Range) (from int64, ok bool) {
+func (p *partition) resolve(w sideID, r offsetmap.Range) (from int64, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.side(w)
@@ -343,7 +343,7 @@ func (p *partition) resolve(w which, r offsetmap.Range) (from int64, ok bool) {
 		return 0, false
 	}
 	if start > s.position {
-		p.lose(w, s.position, start)
+		p.noteRemoved(w, s.position, start)
 		p.advance(w, start)
 	}
 	return s.position, true

@@ -9,14 +9,14 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// alone is a partition without readers.
-func alone(t *testing.T, next, end int64) (*partition, *Options) {
+// partitionWithoutReaders is a partition without readers.
+func partitionWithoutReaders(t *testing.T, next, end int64) (*partition, *Options) {
 	t.Helper()
 	tp := offsetmap.TopicPartition{Topic: "orders"}
 	o := &Options{Partitions: []Partition{{Source: tp, Target: tp, Next: at(t, next), End: at(t, end), TargetEnd: at(t, targetFrom)}}}
 	o.setDefaults()
 	p := newPartition(o.Partitions[0], o, Topic{}, Topic{})
-	p.hold, p.release = func(which) {}, func(which) {}
+	p.hold, p.release = func(sideID) {}, func(sideID) {}
 	p.source.position, p.target.position = next, targetFrom
 	return p, o
 }
@@ -30,7 +30,7 @@ func TestWhatALogMustHoldToBeRead(t *testing.T) {
 	for _, tt := range []struct {
 		name           string
 		source, target offsetmap.Range
-		fatal          which
+		fatal          sideID
 		fails          bool
 		from, to       int64 // where the two sides are read from
 		expired        int64
@@ -49,10 +49,10 @@ func TestWhatALogMustHoldToBeRead(t *testing.T) {
 		{"the target was not measured", logRange(0, 120), offsetmap.Range{}, 0, false, 90, recorded, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			p, _ := alone(t, c, end)
+			p, _ := partitionWithoutReaders(t, c, end)
 			p.source.position, p.target.position = -1, -1
 			p.begin(tt.source, tt.target, 10)
-			for _, w := range []which{sourceSide, targetSide} {
+			for _, w := range []sideID{sourceSide, targetSide} {
 				if got := p.side(w).fatal != nil; got != (tt.fails && w == tt.fatal) {
 					t.Errorf("%s: %v", w, p.side(w).fatal)
 				}
@@ -63,19 +63,19 @@ func TestWhatALogMustHoldToBeRead(t *testing.T) {
 		})
 	}
 	t.Run("nothing to copy, and nothing was measured", func(t *testing.T) {
-		p, _ := alone(t, c, c)
+		p, _ := partitionWithoutReaders(t, c, c)
 		if p.begin(offsetmap.Range{}, offsetmap.Range{}, 0); !p.ended {
 			t.Error("no record will come that says so")
 		}
 	})
 	t.Run("C above the log end", func(t *testing.T) {
-		p, _ := alone(t, c, 50)
+		p, _ := partitionWithoutReaders(t, c, 50)
 		if p.begin(logRange(0, c-1), logRange(0, recorded), 0); p.source.fatal == nil {
 			t.Error("C is not of this log")
 		}
 	})
 	t.Run("a target that starts above the recorded end lost records", func(t *testing.T) {
-		p, _ := alone(t, c, end)
+		p, _ := partitionWithoutReaders(t, c, end)
 		p.begin(logRange(0, 120), logRange(recorded+3, recorded+9), 0)
 		p.take(sourceSide, fetch("ABCD......", c, 0))
 		p.take(targetSide, fetch("D", recorded+3, 0))
@@ -86,11 +86,11 @@ func TestWhatALogMustHoldToBeRead(t *testing.T) {
 }
 
 func TestTheTargetIsHeldBackUntilTheSourceIsRead(t *testing.T) {
-	p, _ := alone(t, sourceFrom, sourceFrom+4)
+	p, _ := partitionWithoutReaders(t, sourceFrom, sourceFrom+4)
 	var calls []string
 	p.limit = 2
-	p.hold = func(w which) { calls = append(calls, "hold "+w.String()) }
-	p.release = func(w which) { calls = append(calls, "release "+w.String()) }
+	p.hold = func(w sideID) { calls = append(calls, "hold "+w.String()) }
+	p.release = func(w sideID) { calls = append(calls, "release "+w.String()) }
 	p.take(targetSide, fetch("AB", targetFrom, 0))
 	if len(calls) != 0 {
 		t.Fatalf("%v: as many as the limit may wait", calls)
@@ -112,16 +112,16 @@ func TestTheTargetIsHeldBackUntilTheSourceIsRead(t *testing.T) {
 }
 
 func TestWhatWaitsForNoSourceRecordIsReleasedWhenItIsSettled(t *testing.T) {
-	p, o := alone(t, sourceFrom, sourceFrom+1)
+	p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+1)
 	released := false
 	p.limit = 2
-	p.release = func(which) { released = true }
+	p.release = func(sideID) { released = true }
 	p.take(targetSide, fetch("0123", targetFrom, 0))
 	p.take(sourceSide, fetch("A", sourceFrom, 0))
 	if released {
 		t.Fatal("released before it was settled")
 	}
-	p.look(o, logRange(0, targetFrom+4), logRange(0, sourceFrom+1))
+	p.evaluate(o, logRange(0, targetFrom+4), logRange(0, sourceFrom+1))
 	if !released {
 		t.Error("held for ever")
 	}
@@ -132,19 +132,19 @@ func logRange(start, end int64) offsetmap.Range {
 }
 
 func TestRecordsThatComeAgainFromALowerOffsetMakeAPartitionUnread(t *testing.T) {
-	for _, w := range []which{sourceSide, targetSide} {
-		p, o := alone(t, sourceFrom, sourceFrom+9)
+	for _, w := range []sideID{sourceSide, targetSide} {
+		p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+9)
 		from := p.side(w).position
 		p.take(w, fetch("ABC", from, 0))
 		p.take(w, fetch("C", from+2, 0))
-		if !p.look(o, offsetmap.Range{}, offsetmap.Range{}) || p.report.Outcome != PartitionUnread || !strings.Contains(p.report.Reason, "was fetched again") {
+		if !p.evaluate(o, offsetmap.Range{}, offsetmap.Range{}) || p.report.Outcome != PartitionUnread || !strings.Contains(p.report.Reason, "was fetched again") {
 			t.Errorf("%s: %s (%s)", w, p.report.Outcome, p.report.Reason)
 		}
 	}
 }
 
 func TestOnlyWhatALogStartPassedIsLost(t *testing.T) {
-	p, _ := alone(t, sourceFrom, sourceFrom+9)
+	p, _ := partitionWithoutReaders(t, sourceFrom, sourceFrom+9)
 	p.take(sourceSide, fetch("A", sourceFrom+2, 0)) // a gap of control records
 	if p.expired != 0 {
 		t.Errorf("%d expired without a log start", p.expired)
@@ -156,7 +156,7 @@ func TestOnlyWhatALogStartPassedIsLost(t *testing.T) {
 }
 
 func TestAControlRecordFromBeforeTakesNothingBack(t *testing.T) {
-	p, _ := alone(t, sourceFrom, sourceFrom+9)
+	p, _ := partitionWithoutReaders(t, sourceFrom, sourceFrom+9)
 	p.take(sourceSide, fetch("ABC", sourceFrom, 0))
 	p.take(sourceSide, fetched{next: sourceFrom + 1})
 	if p.source.position != sourceFrom+3 || p.source.fatal != nil {
@@ -181,7 +181,7 @@ func TestAPositionThatIsGoneIsResolvedOnce(t *testing.T) {
 		{"the end is not known", offsetmap.Range{Start: at(t, 0)}, 0, false, false, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			p, _ := alone(t, sourceFrom, sourceFrom+9)
+			p, _ := partitionWithoutReaders(t, sourceFrom, sourceFrom+9)
 			if _, ok := p.resolve(sourceSide, tt.bounds); ok {
 				t.Fatal("nothing was gone")
 			}
@@ -201,10 +201,10 @@ func TestAPositionThatIsGoneIsResolvedOnce(t *testing.T) {
 }
 
 func TestExpiryCountsFromTheCutoverOffsetToTheEnd(t *testing.T) {
-	p, _ := alone(t, sourceFrom, sourceFrom+9)
-	p.lose(sourceSide, sourceFrom-5, sourceFrom+2)
-	p.lose(sourceSide, sourceFrom+7, sourceFrom+20)
-	p.lose(sourceSide, 0, 5)
+	p, _ := partitionWithoutReaders(t, sourceFrom, sourceFrom+9)
+	p.noteRemoved(sourceSide, sourceFrom-5, sourceFrom+2)
+	p.noteRemoved(sourceSide, sourceFrom+7, sourceFrom+20)
+	p.noteRemoved(sourceSide, 0, 5)
 	if p.expired != 4 {
 		t.Errorf("%d expired, want 4", p.expired)
 	}

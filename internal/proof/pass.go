@@ -16,17 +16,17 @@ const (
 	maxReach  = 32
 )
 
-// passOver classifies the records from the head up to a position as skipped. The target
+// skipTo classifies the records from the head up to a position as skipped. The target
 // record by shows that they can no longer arrive in order.
-func (c *Comparer) passOver(to int, by Print) {
-	c.returnRepeats()
-	c.passing = c.passing[:0]
+func (c *Comparer) skipTo(to int, by Print) {
+	c.restoreRepeats()
+	c.newGapIndexes = c.newGapIndexes[:0]
 	if c.cleaned {
-		c.passOverUnprovable(to)
+		c.skipUnprovable(to)
 		return
 	}
 	c.suspect(by)
-	if kept, used, ok := c.stretch.embed(&c.src, to); ok {
+	if kept, used, ok := c.stretch.matchSubsequence(&c.src, to); ok {
 		for i := c.stretch.base; i < to; i++ {
 			was := open
 			if i < c.head {
@@ -41,7 +41,7 @@ func (c *Comparer) passOver(to int, by Print) {
 		}
 		for _, r := range used {
 			if r.repeat {
-				c.unrepeat(r.like, r.offset)
+				c.undoRepeat(r.like, r.offset)
 			}
 		}
 	} else {
@@ -54,7 +54,7 @@ func (c *Comparer) passOver(to int, by Print) {
 			if !found {
 				continue
 			}
-			c.unrepeat(r.like, r.offset)
+			c.undoRepeat(r.like, r.offset)
 			if position := c.gaps.at(id).position; position > highest {
 				c.fill(id, r.offset, inOrder)
 				highest = position
@@ -68,9 +68,9 @@ func (c *Comparer) passOver(to int, by Print) {
 	c.hideInHole()
 }
 
-// passOverUnprovable skips records whose copies may have been removed from the
+// skipUnprovable skips records whose copies may have been removed from the
 // target. A later copy does not prove them, because it does not show their order.
-func (c *Comparer) passOverUnprovable(to int) {
+func (c *Comparer) skipUnprovable(to int) {
 	for i := c.head; i < to; i++ {
 		c.cover(i)
 		c.set(i, open, hidden)
@@ -102,7 +102,7 @@ func (c *Comparer) fill(id int32, target int64, o order) {
 	c.change(id, copied)
 	c.gaps.remove(id)
 	if p.state == altered {
-		c.tally.others[aForeign]++ // the record that was in its place
+		c.tally.others[kindForeign]++ // the record that was in its place
 		at := place(p.offset)
 		c.examples.remove(Altered, func(e Example) bool { return e.Source == at })
 	}
@@ -117,8 +117,8 @@ func (c *Comparer) fill(id int32, target int64, o order) {
 	c.name(OutOfOrder, p.record(), target)
 }
 
-// unrepeat undoes the classification of a record as a duplicate.
-func (c *Comparer) unrepeat(first int, target int64) {
+// undoRepeat undoes the classification of a record as a duplicate.
+func (c *Comparer) undoRepeat(first int, target int64) {
 	if first >= c.src.index.from {
 		c.src.index.links.at(first).repeats--
 	}
@@ -132,14 +132,14 @@ func (c *Comparer) fillFromRepeats() {
 	if !c.repeated {
 		return
 	}
-	for _, id := range c.passing {
+	for _, id := range c.newGapIndexes {
 		p := c.gaps.at(id)
 		if p.state != gap {
 			continue
 		}
-		first, known := c.src.find(p.sum, c.low(), min(c.src.len(), c.reach()))
+		first, known := c.src.find(p.sum, c.low(), min(c.src.len(), c.windowEnd()))
 		if known && c.src.index.links.at(first).repeats > 0 {
-			c.unrepeat(first, unknownOffset)
+			c.undoRepeat(first, unknownOffset)
 			// The lowest gap with the sum is this one, or one that was skipped earlier.
 			lowest, _ := c.gaps.lowest(p.sum)
 			c.fill(lowest, unknownOffset, outOfOrder)
@@ -169,7 +169,7 @@ func (c *Comparer) foreign(o other) {
 	case c.moving:
 		due = c.src.len()
 	}
-	for i := from; i < min(from+maxReach, due, c.reach()); i++ {
+	for i := from; i < min(from+maxReach, due, c.windowEnd()); i++ {
 		if o.record.parts.copies(*c.src.parts.at(i)) {
 			c.pairs = append(c.pairs, pair{o, i})
 			c.pairAt = i + 1
@@ -185,15 +185,15 @@ func (c *Comparer) foreign(o other) {
 func (c *Comparer) pairAltered() {
 	at := 0
 	for _, p := range c.pairs {
-		for at < len(c.passing) && c.gaps.at(c.passing[at]).position < p.position {
+		for at < len(c.newGapIndexes) && c.gaps.at(c.newGapIndexes[at]).position < p.position {
 			at++
 		}
-		if at < len(c.passing) && c.gaps.at(c.passing[at]).position == p.position {
-			c.alter(c.passing[at], p.other)
+		if at < len(c.newGapIndexes) && c.gaps.at(c.newGapIndexes[at]).position == p.position {
+			c.alter(c.newGapIndexes[at], p.other)
 		}
 	}
 	others := c.others
-	for _, id := range c.passing {
+	for _, id := range c.newGapIndexes {
 		if len(others) == 0 {
 			return
 		}
@@ -215,7 +215,7 @@ func (c *Comparer) alter(id int32, o other) {
 		return
 	}
 	c.change(id, altered)
-	if c.tally.others[anOlder] == 0 {
+	if c.tally.others[kindOlder] == 0 {
 		o.older = false // a recheck has classified it
 	}
 	c.tally.others[o.kind()]--
@@ -241,7 +241,7 @@ func (c *Comparer) alter(id int32, o other) {
 
 // hideInHole makes as many gaps unprovable as retention may have removed.
 func (c *Comparer) hideInHole() {
-	for _, id := range c.passing {
+	for _, id := range c.newGapIndexes {
 		if c.hole == 0 {
 			return
 		}

@@ -21,9 +21,9 @@ func (b *backlog) finished(err error) {
 	}
 }
 
-// works reports whether the partition is working through its backlog, or did so since the last
+// hasBacklog reports whether the partition is working through its backlog, or did so since the last
 // call. Progressed says that the copy has made progress in any partition.
-func (p *partition) works(o *Options, progressed bool) bool {
+func (p *partition) hasBacklog(o *Options, progressed bool) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.decided {
@@ -36,13 +36,13 @@ func (p *partition) works(o *Options, progressed bool) bool {
 	}
 	done, reads := min(p.cmp.judgedTo, b.ends[targetSide]), false
 	for w, end := range b.ends {
-		s := p.side(which(w))
+		s := p.side(sideID(w))
 		done += min(s.position, end)
-		reads = reads || s.position < end && s.flows() && !p.over()
+		reads = reads || s.position < end && s.expectsRecords() && !p.limitReached()
 	}
 	if done != b.done {
 		b.done, b.jobs = done, 0
 		return true
 	}
-	return reads || (p.stands.searching || p.rechecks.running != nil) && b.jobs < backlogJobs
+	return reads || (p.stall.searching || p.rechecks.running != nil) && b.jobs < backlogJobs
 }

@@ -31,7 +31,7 @@ const (
 	slowestPoll      = 250 * time.Millisecond
 )
 
-func (r *runner) newReader(w which) (*reader, error) {
+func (r *runner) newReader(w sideID) (*reader, error) {
 	c := r.cluster(w)
 	client, err := kgo.NewClient(slices.Concat(c.Options, []kgo.Opt{kgo.ConsumeTopics()}, r.pace.options())...)
 	if err == nil && client.OptValue(kgo.ConsumerGroup) != "" {
@@ -64,7 +64,7 @@ func isolation(i offsetmap.Isolation) kgo.IsolationLevel {
 }
 
 // taker returns a function that feeds one side of the partitions, for one goroutine.
-func (r *runner) taker(w which) func(int, *kafkaread.Piece) {
+func (r *runner) taker(w sideID) func(int, *kafkaread.Piece) {
 	var prints []Print
 	return func(id int, piece *kafkaread.Piece) {
 		p := r.parts[id]
@@ -79,7 +79,7 @@ func (r *runner) taker(w which) func(int, *kafkaread.Piece) {
 
 // failedToRead notes a stream's error. An out-of-range offset is checked against fresh bounds.
 // Any other error that stops the stream ends the partition.
-func (p *partition) failedToRead(w which, err error, stopped bool) {
+func (p *partition) failedToRead(w sideID, err error, stopped bool) {
 	if errors.Is(err, kerr.OffsetOutOfRange) {
 		p.outOfRange(w)
 		return
@@ -92,7 +92,7 @@ func (p *partition) failedToRead(w which, err error, stopped bool) {
 
 // scan calls fn with each readable record of one side at [from, to), in order, until fn asks to
 // stop. Each fetch is limited to the given number of bytes.
-func (r *runner) scan(ctx context.Context, p *partition, w which, from, to int64, most int32, fn func(Print) (over bool)) error {
+func (r *runner) scan(ctx context.Context, p *partition, w sideID, from, to int64, most int32, fn func(Print) (over bool)) error {
 	_, err := r.readers[w].fetcher.Scan(ctx, p.name(w), from, to, kafkaread.Reading{
 		Isolation: isolation(r.cluster(w).Isolation), Compacted: p.side(w).compacted, Bytes: most,
 		Ahead: func() error {

@@ -80,8 +80,8 @@ func TestOnlyAFetchThatLeavesNothingOpenDecidesAPartition(t *testing.T) {
 		{"the source is not read", "A", "A", true, 1, false},
 		{"a record is not classified", "AB", "AB0", true, 3, false},
 	} {
-		p, o := alone(t, sourceFrom, sourceFrom+2)
-		p.look(o, logRange(0, targetFrom+tt.measured), logRange(0, sourceFrom+2))
+		p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+2)
+		p.evaluate(o, logRange(0, targetFrom+tt.measured), logRange(0, sourceFrom+2))
 		p.take(sourceSide, fetch(tt.source, sourceFrom, 0))
 		f := fetch(tt.target, targetFrom, 0)
 		f.last = tt.last
@@ -104,7 +104,7 @@ func TestPartitionsThatWaitLeaveTheirRoomToOthers(t *testing.T) {
 	}
 	c.source.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Fetch}, Topic: "ill", Err: kerr.KafkaStorageError, Count: -1})
 	o := c.proof(append(parts, c.copied(topic, 1, 10)...)...)
-	o.Source.Admin, o.Quiet = claiming{o.Source.Admin, fetchRecords}, 300*time.Millisecond
+	o.Source.Admin, o.Quiet = sameEndAdmin{o.Source.Admin, fetchRecords}, 300*time.Millisecond
 	var first atomic.Int32
 	c.source.onFetch(func(req *kmsg.FetchRequest) kmsg.Response {
 		first.CompareAndSwap(0, int32(len(req.Topics[0].Partitions)))
@@ -119,13 +119,13 @@ func TestPartitionsThatWaitLeaveTheirRoomToOthers(t *testing.T) {
 	}
 }
 
-// claiming is an admin client that reports the same end offset for every partition.
-type claiming struct {
+// sameEndAdmin is an admin client that reports the same end offset for every partition.
+type sameEndAdmin struct {
 	Admin
 	end int64
 }
 
-func (c claiming) ListEndOffsets(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
+func (c sameEndAdmin) ListEndOffsets(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
 	listed, err := c.Admin.ListEndOffsets(ctx, topics...)
 	listed.Each(func(o kadm.ListedOffset) {
 		o.Offset = c.end
@@ -176,23 +176,23 @@ func TestAnotherWriterDoesNotKeepARunAlive(t *testing.T) {
 
 // Its read positions no longer advance, so they say nothing about a backlog.
 func TestAPartitionThatHasAllItsRecordsDoesNotKeepARunAlive(t *testing.T) {
-	p, o := alone(t, sourceFrom, sourceFrom+3)
+	p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+3)
 	p.limitTo(1)
-	p.look(o, logRange(0, targetFrom+3), logRange(0, sourceFrom+3))
+	p.evaluate(o, logRange(0, targetFrom+3), logRange(0, sourceFrom+3))
 	p.take(sourceSide, fetch("ABC", sourceFrom, 0))
 	p.take(targetSide, fetch("ABC", targetFrom, 0))
-	if p.works(o, true); !p.over() || p.works(o, false) {
-		t.Errorf("over: %t; target: %+v", p.over(), p.target)
+	if p.hasBacklog(o, true); !p.limitReached() || p.hasBacklog(o, false) {
+		t.Errorf("over: %t; target: %+v", p.limitReached(), p.target)
 	}
 }
 
 func TestAPassingErrorIsForgottenByTheNextFetch(t *testing.T) {
-	p, _ := alone(t, sourceFrom, sourceFrom+1)
+	p, _ := partitionWithoutReaders(t, sourceFrom, sourceFrom+1)
 	p.failedToRead(targetSide, errors.New("the token endpoint is down"), false)
-	if p.target.fatal != nil || p.target.err == nil || p.target.flows() {
+	if p.target.fatal != nil || p.target.err == nil || p.target.expectsRecords() {
 		t.Errorf("%+v", p.target)
 	}
-	if p.take(targetSide, fetched{next: targetFrom}); p.target.err != nil || !p.target.flows() {
+	if p.take(targetSide, fetched{next: targetFrom}); p.target.err != nil || !p.target.expectsRecords() {
 		t.Errorf("%+v", p.target)
 	}
 }

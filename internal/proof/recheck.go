@@ -23,8 +23,8 @@ import (
 const (
 	// recheckBatch is how many digests or keys a recheck holds at a time.
 	recheckBatch = 1 << 18
-	// rechecksAtATime bounds the memory of all rechecks together.
-	rechecksAtATime = 2
+	// recheckConcurrency bounds the memory of all rechecks together.
+	recheckConcurrency = 2
 	// maxSuspects bounds the suspects of a partition. One that is confirmed fails it.
 	maxSuspects = 64
 )
@@ -36,8 +36,8 @@ type suspect struct {
 	below int64
 }
 
-// questions is what a Comparer has left for a recheck.
-type questions struct {
+// recheckInput is what a Comparer has left for a recheck.
+type recheckInput struct {
 	older    offsets // of the target records that are counted as Older
 	suspects []suspect
 	// extras is set when a compacted partition has a target record that was not the next
@@ -45,7 +45,7 @@ type questions struct {
 	extras bool
 }
 
-func (q *questions) any() bool { return q.older.n > 0 || len(q.suspects) > 0 || q.extras }
+func (q *recheckInput) any() bool { return q.older.n > 0 || len(q.suspects) > 0 || q.extras }
 
 // suspect notes that t is about to cause a fault.
 func (c *Comparer) suspect(t Print) {
@@ -80,7 +80,7 @@ func (c *Comparer) needsRecheck() bool { return c.open.any() && !c.failed() }
 // logs reads the two logs of one partition again.
 type logs interface {
 	// scan calls fn with each readable record of [from, to), in order, until fn returns true.
-	scan(ctx context.Context, w which, from, to int64, fn func(Print) (stop bool)) error
+	scan(ctx context.Context, w sideID, from, to int64, fn func(Print) (stop bool)) error
 	// since returns the first source offset whose record has the timestamp or a later one.
 	since(ctx context.Context, timestamp int64) (offset int64, found bool, err error)
 }
@@ -88,7 +88,7 @@ type logs interface {
 // recheck is one second reading of a partition. It runs without the partition's lock,
 // while the Comparer is paused.
 type recheck struct {
-	questions
+	recheckInput
 	batch int
 	// final is set when the partition ends with this recheck, if nothing remains open.
 	final bool
@@ -101,11 +101,11 @@ type recheck struct {
 	targetExpired         bool // retention has removed target records
 	sourceRemoved         bool // compaction has removed source records
 
-	answers
+	recheckResult
 }
 
-// answers is what a recheck found.
-type answers struct {
+// recheckResult is what a recheck found.
+type recheckResult struct {
 	duplicates, foreign int64 // of the older records; the rest could not be classified
 	confirmed           bool  // a suspect equals no earlier source record
 	latest              latestValues
@@ -208,7 +208,7 @@ type latest struct {
 // than a batch, it splits the range and reads the logs once for each half.
 func (r *recheck) compareLatest(ctx context.Context, l logs, low, high uint64) error {
 	keys := map[uint64]latest{}
-	read := func(w which, from, to int64, update func(*latest, Print)) error {
+	read := func(w sideID, from, to int64, update func(*latest, Print)) error {
 		return l.scan(ctx, w, from, to, func(p Print) bool {
 			if k := p.parts.key; k != null && low <= k && k <= high {
 				v := keys[k]
@@ -278,11 +278,11 @@ func (p *partition) rechecked(final bool) bool {
 		return true
 	}
 	unchanged := p.latestIsCurrent()
-	if s.running != nil || p.stands.searching || unchanged || time.Now().Before(s.notBefore) {
+	if s.running != nil || p.stall.searching || unchanged || time.Now().Before(s.notBefore) {
 		return false
 	}
 	r := &recheck{
-		questions: c.open, batch: recheckBatch, final: final, midway: p.mustRecheckNow(),
+		recheckInput: c.open, batch: recheckBatch, final: final, midway: p.mustRecheckNow(),
 		next: p.next, head: c.headOffset(), sourceEnd: max(p.source.position, p.sourceEnd), targetTo: c.judgedTo,
 		sourceRemoved: c.removed > 0,
 	}
@@ -316,7 +316,7 @@ func (p *partition) inFinalRecheck() bool {
 
 // olderFull reports whether the list of older records must be emptied before more of
 // the target is read.
-func (p *partition) olderFull() bool { return len(p.cmp.open.older.runs) >= p.window.behind }
+func (p *partition) olderFull() bool { return len(p.cmp.open.older.runs) >= p.window.before }
 
 // takeRecheck returns the recheck that is due, if any.
 func (p *partition) takeRecheck() *recheck {
@@ -353,7 +353,7 @@ func (p *partition) recheckDone(r *recheck, took time.Duration, err error) {
 	case !c.needsRecheck() && c.Reached() && r.final:
 		s.passed = true
 		return
-	case !c.needsRecheck() && p.brief && !r.midway:
+	case !c.needsRecheck() && p.stopsAtLastRequired && !r.midway:
 		return // the partition ends in its current state
 	}
 	p.barrier = nil
@@ -374,13 +374,13 @@ func (c *Comparer) answer(r *recheck) {
 		return
 	}
 	c.ambiguous = c.ambiguous || len(r.suspects) > 0
-	c.open = questions{extras: c.open.extras && (!r.extras || !r.latest.agree())}
-	older := &c.tally.others[anOlder]
+	c.open = recheckInput{extras: c.open.extras && (!r.extras || !r.latest.agree())}
+	older := &c.tally.others[kindOlder]
 	duplicates := min(r.duplicates, *older)
 	foreign := min(r.foreign, *older-duplicates)
 	*older -= duplicates + foreign
 	c.tally.repeated[window] += duplicates
-	c.tally.others[aForeign] += foreign
+	c.tally.others[kindForeign] += foreign
 	if duplicates > 0 || *older > 0 { // duplicates can resemble the expected records
 		c.others, c.pairs, c.pairAt = c.others[:0], c.pairs[:0], c.head
 	}
@@ -415,7 +415,7 @@ type brokerLogs struct {
 	p *partition
 }
 
-func (l brokerLogs) scan(ctx context.Context, w which, from, to int64, fn func(Print) bool) error {
+func (l brokerLogs) scan(ctx context.Context, w sideID, from, to int64, fn func(Print) bool) error {
 	return l.runner.scan(ctx, l.p, w, from, to, searchBytes, fn)
 }
 

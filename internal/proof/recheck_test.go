@@ -14,7 +14,7 @@ import (
 // window holds, with another writer's record after every tenth.
 func longReplay(t *testing.T, c *clusters) (o Options, duplicates, foreign int64) {
 	t.Helper()
-	const n = 4 * minBehind
+	const n = 4 * minBefore
 	topic := topicName(t)
 	c.topic(topic, 1, nil)
 	rs := records(topic, 0, 0, n)
@@ -35,7 +35,7 @@ func longReplay(t *testing.T, c *clusters) (o Options, duplicates, foreign int64
 func TestDuplicatesBeyondTheWindowAreCounted(t *testing.T) {
 	t.Parallel()
 	c := startClusters(t)
-	for name, until := range map[string]Until{"end": {}, "caught up": UntilCaughtUp(), "first": UntilFirst(4 * minBehind), "records": UntilRecords(4 * minBehind)} {
+	for name, until := range map[string]Until{"end": {}, "caught up": UntilCaughtUp(), "first": UntilFirst(4 * minBefore), "records": UntilRecords(4 * minBefore)} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			o, duplicates, foreign := longReplay(t, c)
@@ -73,7 +73,7 @@ func TestDuplicatesBeyondTheWindowAreCounted(t *testing.T) {
 func TestDuplicatesOfExpiredRecordsAreNotProven(t *testing.T) {
 	t.Parallel()
 	c := startClusters(t)
-	const topic, n = "orders", 3 * minBehind
+	const topic, n = "orders", 3 * minBefore
 	c.topic(topic, 1, nil)
 	rs := records(topic, 0, 0, n+1)
 	writeAll(t, c.source, rs[:n])

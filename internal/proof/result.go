@@ -120,7 +120,7 @@ func (c *Comparer) Counts() Counts {
 		Copied: n[window][copied], Missing: n[window][gap], Altered: n[window][altered], OutOfOrder: c.tally.outOfOrder[window],
 		Unprovable: n[window][hidden], Pending: n[window][open],
 		Repeated: c.tally.repeated[window], Early: c.tally.early,
-		Foreign: c.tally.others[aForeign], Older: c.tally.others[anOlder],
+		Foreign: c.tally.others[kindForeign], Older: c.tally.others[kindOlder],
 		Later:     n[later][copied] + n[later][altered] + c.tally.repeated[later],
 		Undecided: int64(c.Waiting()),
 	}
@@ -130,7 +130,7 @@ func (c *Comparer) Counts() Counts {
 func (c *Comparer) finish() {
 	if n := len(c.pairs); n > 0 && !c.pairsInDoubt() {
 		c.confirmed = true
-		c.passOverAlone(c.pairs[n-1].position+1, c.pairs[n-1].record)
+		c.skipWithoutMatch(c.pairs[n-1].position+1, c.pairs[n-1].record)
 	}
 	for i := c.head; i < c.src.len(); i++ {
 		c.cover(i)
@@ -139,8 +139,8 @@ func (c *Comparer) finish() {
 		c.conclude(id)
 	}
 	if c.compacted { // the record that replaced them was not skipped
-		c.tally.add(window, gap, -c.marks.unfound)
-		c.tally.add(window, hidden, c.marks.unfound)
+		c.tally.add(window, gap, -c.marks.notOnSource)
+		c.tally.add(window, hidden, c.marks.notOnSource)
 	}
 	due := c.head
 	for i := c.head; i < c.Required() && c.hole > 0; i++ {
@@ -187,16 +187,16 @@ const (
 type kind uint8
 
 const (
-	aForeign kind = iota
-	anOlder
+	kindForeign kind = iota
+	kindOlder
 	kinds
 )
 
 func (o other) kind() kind {
 	if o.older {
-		return anOlder
+		return kindOlder
 	}
-	return aForeign
+	return kindForeign
 }
 
 // tally holds the running counts of a comparison.

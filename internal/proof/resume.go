@@ -18,8 +18,8 @@ func (p *partition) noteMark() {
 	}
 }
 
-// passMarks reports the progress of the partitions to the caller.
-func (r *runner) passMarks() {
+// reportMarks reports the progress of the partitions to the caller.
+func (r *runner) reportMarks() {
 	var marks []PartitionMark
 	for _, p := range r.parts {
 		p.mu.Lock()
@@ -34,18 +34,18 @@ func (r *runner) passMarks() {
 	r.Marks(marks)
 }
 
-// readAgainAtATime bounds the partitions whose old records are read at once, and
-// readAgainBytes is the size of one fetch.
+// rereadConcurrency bounds the partitions whose old records are read at once, and
+// rereadBytes is the size of one fetch.
 const (
-	readAgainAtATime = 8
-	readAgainBytes   = 64 << 10
+	rereadConcurrency = 8
+	rereadBytes       = 64 << 10
 )
 
-// readAgain reads the records that a resumed partition needs and that its reader will not
+// reread reads the records that a resumed partition needs and that its reader will not
 // fetch: those before C, and the skipped records before the window.
-func (r *runner) readAgain(ctx context.Context) error {
+func (r *runner) reread(ctx context.Context) error {
 	errs := make([]error, len(r.parts))
-	parallel.Each(len(r.parts), readAgainAtATime, func(i int) {
+	parallel.Each(len(r.parts), rereadConcurrency, func(i int) {
 		p := r.parts[i]
 		if p.From == nil || p.source.fatal != nil || p.target.fatal != nil {
 			return
@@ -63,7 +63,7 @@ func (r *runner) readKnown(ctx context.Context, p *partition) error {
 		if from >= below {
 			return nil
 		}
-		err := r.scan(ctx, p, sourceSide, from, below, readAgainBytes, func(record Print) (over bool) {
+		err := r.scan(ctx, p, sourceSide, from, below, rereadBytes, func(record Print) (over bool) {
 			to(record)
 			return false
 		})

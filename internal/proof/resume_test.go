@@ -35,7 +35,7 @@ func marked(t *testing.T, o Options, source int64) *Mark {
 func TestARunResumesFromSavedProgress(t *testing.T) {
 	t.Parallel()
 	c := startClusters(t)
-	const half = farther / 2
+	const half = beyondSmallWindow / 2
 	for _, tt := range []struct {
 		name        string
 		first, then func(rs []*kgo.Record) []*kgo.Record
@@ -47,14 +47,14 @@ func TestARunResumesFromSavedProgress(t *testing.T) {
 			func(rs []*kgo.Record) []*kgo.Record { return rs[:half] },
 			func(rs []*kgo.Record) []*kgo.Record { return rs[half:] },
 			Proven,
-			counts{Copied: farther},
+			counts{Copied: beyondSmallWindow},
 		},
 		{
 			"a replay over the place",
 			func(rs []*kgo.Record) []*kgo.Record { return rs[:half] },
 			func(rs []*kgo.Record) []*kgo.Record { return rs[half-100:] },
 			Proven,
-			counts{Copied: farther, Repeated: 100},
+			counts{Copied: beyondSmallWindow, Repeated: 100},
 		},
 		{
 			"lost before and after the place, and one that comes late after it",
@@ -65,7 +65,7 @@ func TestARunResumesFromSavedProgress(t *testing.T) {
 				return slices.Concat(rs[half:half+5], rs[3:4], rs[half+9:])
 			},
 			Failed,
-			counts{Copied: farther - 5, Missing: 5, OutOfOrder: 1},
+			counts{Copied: beyondSmallWindow - 5, Missing: 5, OutOfOrder: 1},
 		},
 		{
 			"a record from before C after the place",
@@ -75,7 +75,7 @@ func TestARunResumesFromSavedProgress(t *testing.T) {
 				return slices.Concat(rs[half:half+5], early, rs[half+5:])
 			},
 			Failed,
-			counts{Copied: farther, Early: 1},
+			counts{Copied: beyondSmallWindow, Early: 1},
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -83,10 +83,10 @@ func TestARunResumesFromSavedProgress(t *testing.T) {
 			topic := topicName(t)
 			c.topic(topic, 1, nil)
 			const before = 5
-			rs := records(topic, 0, 0, before+farther)
+			rs := records(topic, 0, 0, before+beyondSmallWindow)
 			writeAll(t, c.source, rs)
 			writeAll(t, c.target, tt.first(copyOf(rs[before:]...)))
-			o := c.proof(c.from(topic, 0, before, before+farther, 0))
+			o := c.proof(c.from(topic, 0, before, before+beyondSmallWindow, 0))
 			o.Window = 1
 			m := marked(t, o, before+half)
 			if m.Copied+m.Missing != half {
@@ -109,19 +109,19 @@ func TestARunResumesFromSavedProgress(t *testing.T) {
 func TestWhatExpiredAfterItWasComparedIsNoLoss(t *testing.T) {
 	t.Parallel()
 	c := startClusters(t)
-	const topic, half = "orders", farther / 2
+	const topic, half = "orders", beyondSmallWindow / 2
 	c.topic(topic, 1, nil)
-	rs := records(topic, 0, 0, farther)
+	rs := records(topic, 0, 0, beyondSmallWindow)
 	writeAll(t, c.source, rs)
 	writeAll(t, c.target, copyOf(rs[:half]...))
-	o := c.proof(c.from(topic, 0, 0, farther, 0))
+	o := c.proof(c.from(topic, 0, 0, beyondSmallWindow, 0))
 	o.Window = 1
 	m := marked(t, o, half)
 	c.source.deleteBefore(t, topic, m.Source)
 	c.target.deleteBefore(t, topic, m.Target)
 	writeAll(t, c.target, copyOf(rs[half:]...))
 	o.Partitions[0].From = m
-	if outcome, p := onlyPartition(t, o); outcome != Proven || p.Counts.Copied != farther || p.SourceExpired != 0 {
+	if outcome, p := onlyPartition(t, o); outcome != Proven || p.Counts.Copied != beyondSmallWindow || p.SourceExpired != 0 {
 		t.Errorf("outcome %s, partition %s (%s), %+v", outcome, p.Outcome, p.Reason, p.Counts)
 	}
 	// But what expired before it was compared is unprovable.

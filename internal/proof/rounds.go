@@ -18,9 +18,9 @@ type rounds struct {
 	judged     int64 // source records of all partitions that the target has reached
 }
 
-// goOn acts on the combined progress of all partitions, and reports whether the run is
+// advanceRun acts on the combined progress of all partitions, and reports whether the run is
 // over.
-func (r *runner) goOn(ctx context.Context) (done bool, err error) {
+func (r *runner) advanceRun(ctx context.Context) (done bool, err error) {
 	if r.began.IsZero() {
 		r.began = r.measuredAt
 	}
@@ -39,7 +39,7 @@ func (r *runner) goOn(ctx context.Context) (done bool, err error) {
 // Partitions that are decided by their log end offsets are still read.
 func (r *runner) haltAll() {
 	for _, p := range r.parts {
-		if !p.halts() {
+		if !p.canHalt() {
 			return
 		}
 	}
@@ -90,16 +90,16 @@ func (r *runner) round(ctx context.Context) (done bool, err error) {
 		return false, nil
 	}
 	if r.Marks != nil {
-		r.passMarks()
+		r.reportMarks()
 	}
 	parts := make([]PartitionReport, 0, len(r.parts))
 	for _, p := range r.parts {
-		parts = append(parts, p.asItStands(r.Options))
+		parts = append(parts, p.currentReport(r.Options))
 	}
 	if err := r.Round(Conclude(parts)); err != nil {
 		return true, err
 	}
-	if !r.rest(ctx, time.Until(r.began.Add(r.Every))) {
+	if !r.pauseReading(ctx, time.Until(r.began.Add(r.Every))) {
 		return true, nil
 	}
 	r.measureAll(ctx)
@@ -118,8 +118,8 @@ func (r *runner) extend(to []int64) {
 	r.began, r.reachedAt = r.measuredAt, time.Time{}
 }
 
-// rest pauses all reading. It reports whether the run continues.
-func (r *runner) rest(ctx context.Context, pause time.Duration) bool {
+// pauseReading pauses all reading. It reports whether the run continues.
+func (r *runner) pauseReading(ctx context.Context, pause time.Duration) bool {
 	if pause <= 0 {
 		return ctx.Err() == nil
 	}

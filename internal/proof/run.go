@@ -36,7 +36,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	if err := r.readAgain(bounded); err != nil {
+	if err := r.reread(bounded); err != nil {
 		r.close()
 		return Report{}, err
 	}
@@ -52,7 +52,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 		p.mu.Unlock()
 	}
 	if o.Marks != nil {
-		r.passMarks()
+		r.reportMarks()
 	}
 	report := Conclude(parts)
 	if o.Until.kind == untilCaughtUp && !r.caughtUp && report.Outcome == Proven {
@@ -85,7 +85,7 @@ type runner struct {
 	rounds
 }
 
-func (r *runner) cluster(w which) Cluster {
+func (r *runner) cluster(w sideID) Cluster {
 	if w == sourceSide {
 		return r.Source
 	}
@@ -99,7 +99,7 @@ func prepare(ctx context.Context, o *Options) (*runner, error) {
 	r.topics[targetSide] = topicsOf(o.Partitions, func(p Partition) offsetmap.TopicPartition { return p.Target })
 	var policies [2]map[string]Topic
 	var unmeasured [2]error
-	for _, w := range []which{targetSide, sourceSide} {
+	for _, w := range []sideID{targetSide, sourceSide} {
 		var err error
 		if policies[w], err = describe(ctx, w, r.cluster(w), r.topics[w]); err != nil {
 			return nil, err
@@ -116,7 +116,7 @@ func prepare(ctx context.Context, o *Options) (*runner, error) {
 		p.begin(r.ranges[sourceSide][p.Source], r.ranges[targetSide][p.Target], o.Lookback)
 		r.parts = append(r.parts, p)
 	}
-	for _, w := range []which{sourceSide, targetSide} {
+	for _, w := range []sideID{sourceSide, targetSide} {
 		r.note(w, unmeasured[w])
 		var err error
 		if r.readers[w], err = r.newReader(w); err != nil {
@@ -126,10 +126,10 @@ func prepare(ctx context.Context, o *Options) (*runner, error) {
 	}
 	for id, p := range r.parts {
 		for w, reader := range r.readers {
-			p.cursors = append(p.cursors, reader.stream.Add(id, p.name(which(w)), p.side(which(w)).compacted))
+			p.cursors = append(p.cursors, reader.stream.Add(id, p.name(sideID(w)), p.side(sideID(w)).compacted))
 		}
-		p.hold = func(w which) { p.cursors[w].Pause() }
-		p.release = func(w which) { p.cursors[w].Resume() }
+		p.hold = func(w sideID) { p.cursors[w].Pause() }
+		p.release = func(w sideID) { p.cursors[w].Resume() }
 		r.admission.enqueue(p)
 	}
 	r.undecided.Store(int64(len(r.parts)))
@@ -152,7 +152,7 @@ func (r *runner) watch(ctx context.Context) error {
 	for _, reader := range r.readers {
 		wg.Go(func() { reader.stream.Run(reading) })
 	}
-	searches, rechecks := make(chan struct{}, searchesAtATime), make(chan struct{}, rechecksAtATime)
+	searches, rechecks := make(chan struct{}, searchConcurrency), make(chan struct{}, recheckConcurrency)
 	defer func() {
 		stop()
 		wg.Wait()
@@ -163,12 +163,12 @@ func (r *runner) watch(ctx context.Context) error {
 	tick := time.NewTicker(r.Interval)
 	defer tick.Stop()
 	for room := int64(admittedRecords); ; room = 0 {
-		done := r.look()
+		done := r.evaluateAll()
 		if r.isQuiet() || done {
 			return nil
 		}
 		r.admission.admit(room)
-		if done, err := r.goOn(reading); done || err != nil {
+		if done, err := r.advanceRun(reading); done || err != nil {
 			return err
 		}
 		r.resolve()
@@ -181,7 +181,7 @@ func (r *runner) watch(ctx context.Context) error {
 		case <-tick.C:
 		}
 		if r.Marks != nil && time.Since(marked) >= r.MarkInterval {
-			r.passMarks()
+			r.reportMarks()
 			marked = time.Now()
 		}
 		r.measure(reading)
@@ -193,14 +193,14 @@ func (r *runner) watch(ctx context.Context) error {
 // decision uses stale values.
 func (r *runner) measure(ctx context.Context) {
 	r.ranges = [2]map[offsetmap.TopicPartition]offsetmap.Range{}
-	if r.lagIsDue() || slices.ContainsFunc(r.parts, (*partition).wantsEnds) {
+	if r.lagIsDue() || slices.ContainsFunc(r.parts, (*partition).needsEndOffsets) {
 		r.measureAll(ctx)
 	}
 }
 
 func (r *runner) measureAll(ctx context.Context) {
 	r.measuredAt = time.Now()
-	for _, w := range []which{targetSide, sourceSide} {
+	for _, w := range []sideID{targetSide, sourceSide} {
 		var err error
 		if r.ranges[w], err = kafkaread.Ranges(ctx, r.cluster(w).Admin, r.topics[w]...); ctx.Err() == nil {
 			r.note(w, err)
@@ -211,7 +211,7 @@ func (r *runner) measureAll(ctx context.Context) {
 var errNoPartition = errors.New("the partition does not exist")
 
 // note records in each partition why its log end offsets are unknown.
-func (r *runner) note(w which, err error) {
+func (r *runner) note(w sideID, err error) {
 	var unmeasured *kafkaread.UnmeasuredError
 	errors.As(err, &unmeasured)
 	for _, p := range r.parts {
@@ -244,16 +244,16 @@ func (r *runner) noteDecided() {
 	}
 }
 
-// look decides every partition that can be decided, and reports whether all are.
-func (r *runner) look() (done bool) {
+// evaluateAll decides every partition that can be decided, and reports whether all are.
+func (r *runner) evaluateAll() (done bool) {
 	progress := Progress{Partitions: len(r.parts)}
 	var progressed int64
 	for _, p := range r.parts {
-		if p.look(r.Options, r.ranges[targetSide][p.Target], r.ranges[sourceSide][p.Source]) {
+		if p.evaluate(r.Options, r.ranges[targetSide][p.Target], r.ranges[sourceSide][p.Source]) {
 			r.noteDecided()
 		}
 		r.update(p)
-		s := p.standing()
+		s := p.progressState()
 		progress.Counts = progress.Counts.Plus(s.counts)
 		progress.Lag, progress.Unread = progress.Lag+s.lag, progress.Unread+s.unread
 		progressed += s.counts.Copied + s.counts.Altered + s.counts.Repeated + s.counts.Early + s.read
@@ -263,7 +263,7 @@ func (r *runner) look() (done bool) {
 	}
 	works := progressed != r.progressed
 	for _, p := range r.parts {
-		works = p.works(r.Options, progressed != r.progressed) || works
+		works = p.hasBacklog(r.Options, progressed != r.progressed) || works
 	}
 	if works {
 		r.progressed, r.lastProgressed = progressed, time.Now()
@@ -285,7 +285,7 @@ func (r *runner) isQuiet() bool {
 func (r *runner) resolve() {
 	for _, p := range r.parts {
 		for w, cursor := range p.cursors {
-			if at, ok := p.resolve(which(w), r.ranges[w][p.name(which(w))]); ok {
+			if at, ok := p.resolve(sideID(w), r.ranges[w][p.name(sideID(w))]); ok {
 				cursor.Start(at)
 			}
 		}

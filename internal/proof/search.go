@@ -15,8 +15,8 @@ type Search struct {
 // number doubles after each search that finds nothing, so a target full of another
 // producer's records causes few searches.
 func (c *Comparer) Search() (*Search, bool) {
-	s := &c.strangers
-	if s.len() == 0 || s.came < s.searchAt || s.held > 0 || c.passingTo() || c.paused {
+	s := &c.unmatched
+	if s.len() == 0 || s.arrived < s.searchAt || s.held > 0 || c.skippingToMatch() || c.paused {
 		return nil, false
 	}
 	x := &Search{sums: make(map[sum]int, s.len()), count: s.len(), found: s.len(), moves: s.moves}
@@ -27,7 +27,7 @@ func (c *Comparer) Search() (*Search, bool) {
 		}
 	}
 	s.held = s.len()
-	for i := c.reach(); i < c.src.len(); i++ {
+	for i := c.windowEnd(); i < c.src.len(); i++ {
 		if x.See(c.src.record(i)) {
 			break
 		}
@@ -49,19 +49,19 @@ func (x *Search) See(p Print) (over bool) {
 // that the unmatched target records could be copies of. A search that is neither
 // complete nor over has no result.
 func (c *Comparer) Conclude(x *Search, complete bool) {
-	s := &c.strangers
+	s := &c.unmatched
 	if s.held == 0 || x.moves != s.moves {
 		return // the head has advanced, so the strangers are already classified
 	}
 	s.held = 0
-	found := x.found < x.count && (complete || x.found == 0) && c.mayPassOver()
+	found := x.found < x.count && (complete || x.found == 0) && c.maySkip()
 	if !found && !complete {
 		return // ignore the search
 	}
-	s.searchAt = 2 * s.came
+	s.searchAt = 2 * s.arrived
 	if found {
 		for range x.found {
-			c.dismissStranger(complete)
+			c.classifyFirstUnmatched(complete)
 		}
 		// The records from the match on are reclassified, before the queued ones.
 		again := queue{items: append([]item(nil), s.items[s.from:]...), records: s.len()}
@@ -71,43 +71,43 @@ func (c *Comparer) Conclude(x *Search, complete bool) {
 		}
 		c.queue, s.queue = again, queue{}
 		s.passTo = x.at
-		c.passThrough()
+		c.skipToMatch()
 		return
 	}
 	for range x.count {
-		c.dismissStranger(true)
+		c.classifyFirstUnmatched(true)
 		c.passPairs()
 	}
-	c.yield()
+	c.limitUnmatched()
 	c.drain()
 }
 
-// passingTo reports whether source records are being skipped up to a search's match.
-func (c *Comparer) passingTo() bool { return c.strangers.passTo != unknownOffset }
+// skippingToMatch reports whether source records are being skipped up to a search's match.
+func (c *Comparer) skippingToMatch() bool { return c.unmatched.passTo != unknownOffset }
 
-// passThrough skips the source records before a search's match, as far as they have been
+// skipToMatch skips the source records before a search's match, as far as they have been
 // added.
-func (c *Comparer) passThrough() {
-	to := c.src.offsets.position(c.strangers.passTo)
+func (c *Comparer) skipToMatch() {
+	to := c.src.offsets.position(c.unmatched.passTo)
 	there := to < c.src.len()
 	if !there && c.Ahead() < c.window.ahead {
 		return
 	}
 	for c.head < to {
-		c.passOverAlone(min(to, c.reach()), c.queue.front().record)
+		c.skipWithoutMatch(min(to, c.windowEnd()), c.queue.front().record)
 	}
 	if there {
-		c.strangers.passTo = unknownOffset
-		c.strangers.came, c.strangers.searchAt = 0, 1
-		c.strangers.moves++
+		c.unmatched.passTo = unknownOffset
+		c.unmatched.arrived, c.unmatched.searchAt = 0, 1
+		c.unmatched.moves++
 		c.drain()
 	}
 }
 
-// passOverAlone moves the head over records without matching a target record to the
+// skipWithoutMatch moves the head over records without matching a target record to the
 // position after them.
-func (c *Comparer) passOverAlone(to int, by Print) {
-	c.passOver(to, by)
+func (c *Comparer) skipWithoutMatch(to int, by Print) {
+	c.skipTo(to, by)
 	rest := c.hole
 	c.stretch.forget()
 	c.moveHead(to)

@@ -56,10 +56,10 @@ func (s *stretch) sinceHead() []stretchRecord {
 	return s.records[i:]
 }
 
-// embed reports whether the stretch is a subsequence of the source records from base to a
+// matchSubsequence reports whether the stretch is a subsequence of the source records from base to a
 // position, and if so which positions it keeps. Records that match none of those positions
 // are duplicates of older records, and are ignored.
-func (s *stretch) embed(src *source, to int) (kept []bool, used []stretchRecord, ok bool) {
+func (s *stretch) matchSubsequence(src *source, to int) (kept []bool, used []stretchRecord, ok bool) {
 	if len(s.records) == 0 {
 		return nil, nil, false
 	}

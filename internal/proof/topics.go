@@ -27,7 +27,7 @@ func topicsOf(ps []Partition, of func(Partition) offsetmap.TopicPartition) []str
 // describe returns the settings of every topic. It fails if a topic cannot be described.
 // Without the settings, records removed by compaction would count as missing, and
 // LogAppendTime timestamps as alterations.
-func describe(ctx context.Context, side which, c Cluster, names []string) (map[string]Topic, error) {
+func describe(ctx context.Context, side sideID, c Cluster, names []string) (map[string]Topic, error) {
 	topics := map[string]Topic{}
 	var ask []string
 	for _, name := range names {
@@ -61,7 +61,7 @@ func describe(ctx context.Context, side which, c Cluster, names []string) (map[s
 }
 
 // describeError explains a DescribeConfigs request that failed as a whole.
-func describeError(side which, names []string, err error) error {
+func describeError(side sideID, names []string, err error) error {
 	list := english.List(names, 10)
 	if !errors.Is(err, kerr.TopicAuthorizationFailed) {
 		return fmt.Errorf("describe the configs of the %s topics %s: %w", side, list, err)

@@ -49,7 +49,7 @@ func RunUnordered(ctx context.Context, o Options, groups []Group) (Report, error
 	defer u.entries.close()
 	for w, c := range u.clusters {
 		c.Options = slices.Concat(c.Options, u.pace.options())
-		if u.sides[w], err = openTail(ctx, which(w), c, u.topics(which(w))); err != nil {
+		if u.sides[w], err = openTail(ctx, sideID(w), c, u.topics(sideID(w))); err != nil {
 			break
 		}
 		defer u.sides[w].client.Close()
@@ -90,14 +90,14 @@ type groupState struct {
 	arrived, copied, orphans int64
 }
 
-func (g *groupState) any(w which, is func(*logState) bool) bool {
+func (g *groupState) any(w sideID, is func(*logState) bool) bool {
 	return slices.ContainsFunc(g.logs[w], is)
 }
 
 // logState is one partition of either side.
 type logState struct {
 	Span
-	side  which
+	side  sideID
 	index uint32
 	group *groupState
 	peer  *logState // the partition of the other side that shares a report with this one
@@ -135,10 +135,10 @@ func newUnordered(o Options, groups []Group) (*unordered, error) {
 		g := &groupState{latest: group.Latest}
 		for w, spans := range [2][]Span{sourceSide: group.Source, targetSide: group.Target} {
 			if len(spans) == 0 {
-				return nil, fmt.Errorf("a group has no %s partition", which(w))
+				return nil, fmt.Errorf("a group has no %s partition", sideID(w))
 			}
 			for _, s := range spans {
-				l := &logState{Span: s, side: which(w), index: uint32(len(u.logs)), group: g}
+				l := &logState{Span: s, side: sideID(w), index: uint32(len(u.logs)), group: g}
 				from, known := s.From.Value()
 				if l.from = from; known && l.side == sourceSide {
 					l.end, known = s.To.Value()
@@ -164,11 +164,11 @@ func newUnordered(o Options, groups []Group) (*unordered, error) {
 }
 
 // undecided returns the logs of one side that are still read.
-func (u *unordered) undecided(w which) []*logState {
+func (u *unordered) undecided(w sideID) []*logState {
 	return slices.DeleteFunc(slices.Clone(u.logs), func(l *logState) bool { return l.side != w || l.group.decided })
 }
 
-func (u *unordered) topics(w which) []string {
+func (u *unordered) topics(w sideID) []string {
 	var names []string
 	for _, l := range u.undecided(w) {
 		names = append(names, l.Topic)
@@ -214,7 +214,7 @@ func (u *unordered) run(ctx context.Context) error {
 }
 
 // measure sets the offsets between which this round reads the logs of one side.
-func (u *unordered) measure(ctx context.Context, w which) {
+func (u *unordered) measure(ctx context.Context, w sideID) {
 	ranges, err := kafkaread.Ranges(ctx, u.clusters[w].Admin, u.topics(w)...)
 	if ctx.Err() != nil {
 		return
@@ -302,7 +302,7 @@ func (u *unordered) read(ctx context.Context, l *logState, fail func(error)) {
 		},
 	}
 	if u.BytesPerSecond > 0 {
-		reading.Bytes = int32(min(max(u.BytesPerSecond/unorderedReaders, leastFetch), unorderedFetch))
+		reading.Bytes = int32(min(max(u.BytesPerSecond/unorderedReaders, minFetch), unorderedFetch))
 	}
 	reach := func(offset int64) {
 		if reading.Compacted {

@@ -211,7 +211,7 @@ func (m matching) concludeDigest(x *match) {
 		m.name(f, Example{Fault: Repeated, Source: place(x.source.last.offset), Target: place(t.offset), TargetDigest: t.sum.String()})
 	}
 	if !x.source.spread && x.earlier == 0 {
-		f.witnesses = keepLeast(f.witnesses, witness{x.first, t}, maxWitnesses, func(a, b witness) int { return cmp.Compare(b.offset, a.offset) })
+		f.witnesses = keepLowest(f.witnesses, witness{x.first, t}, maxWitnesses, func(a, b witness) int { return cmp.Compare(b.offset, a.offset) })
 	}
 }
 
@@ -259,7 +259,7 @@ func (m matching) lacks(s entry, instead *entry, excused bool) {
 		example.Fault = Unprovable
 	case !m.passed(s, instead):
 		f.Pending++
-		f.waits = keepLeast(f.waits, s.offset, 1, cmp.Compare)
+		f.waits = keepLowest(f.waits, s.offset, 1, cmp.Compare)
 		return
 	case instead == nil:
 		f.Missing++
@@ -313,13 +313,13 @@ func (m matching) name(f *findings, e Example) {
 	if f.examples == nil {
 		f.examples = map[Fault][]Example{}
 	}
-	f.examples[e.Fault] = keepLeast(f.examples[e.Fault], e, m.Examples, func(a, b Example) int {
+	f.examples[e.Fault] = keepLowest(f.examples[e.Fault], e, m.Examples, func(a, b Example) int {
 		return cmp.Or(a.Source.Compare(b.Source), a.Target.Compare(b.Target))
 	})
 }
 
-// keepLeast inserts v into a sorted list of at most n elements.
-func keepLeast[T any](list []T, v T, n int, compare func(a, b T) int) []T {
+// keepLowest inserts v into a sorted list of at most n elements.
+func keepLowest[T any](list []T, v T, n int, compare func(a, b T) int) []T {
 	i, _ := slices.BinarySearchFunc(list, v, compare)
 	if i >= n {
 		return list

@@ -52,7 +52,7 @@ func (p *partition) endAt(offset int64) { p.end, p.End = offset, place(offset) }
 
 // limitTo requires only the given number of records, counted from the first.
 func (p *partition) limitTo(records int64) {
-	p.brief, p.due = true, records
+	p.stopsAtLastRequired, p.due = true, records
 	if m := p.From; m != nil {
 		if p.due -= m.Copied + m.Missing + m.Altered + m.Unprovable; p.due <= 0 {
 			p.endAt(min(p.end, m.Source))
@@ -72,13 +72,13 @@ func (p *partition) counted(offset int64) {
 	}
 }
 
-// over reports whether a partition whose records are limited needs no more of
+// limitReached reports whether a partition whose records are limited needs no more of
 // either side.
-func (p *partition) over() bool { return p.brief && p.ended && p.cmp.Passed() }
+func (p *partition) limitReached() bool { return p.stopsAtLastRequired && p.ended && p.cmp.Passed() }
 
-// halts reports whether a partition can end at its current position and be proven up to
+// canHalt reports whether a partition can end at its current position and be proven up to
 // there. Its first record must have arrived, and nothing may be unresolved.
-func (p *partition) halts() bool {
+func (p *partition) canHalt() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
@@ -87,7 +87,7 @@ func (p *partition) halts() bool {
 	case p.ended && p.cmp.Required() == 0 && p.cmp.marks.resumed == nil:
 		return true // no record is required; the log end offsets decide that case
 	}
-	_, _, ok := p.cmp.standsAt()
+	_, _, ok := p.cmp.headPosition()
 	return ok && p.rechecked(false)
 }
 
@@ -98,7 +98,7 @@ func (p *partition) halt(o *Options) {
 	if p.decided || p.source.fatal != nil || p.target.fatal != nil {
 		return
 	}
-	head, offset, ok := p.cmp.standsAt()
+	head, offset, ok := p.cmp.headPosition()
 	if !ok || !p.rechecked(false) {
 		return
 	}
@@ -118,7 +118,7 @@ func (p *partition) takeReached() {
 	if !p.reached {
 		return
 	}
-	if _, offset, ok := p.cmp.standsAt(); ok && offset > p.end {
+	if _, offset, ok := p.cmp.headPosition(); ok && offset > p.end {
 		p.cmp.Extend()
 		p.cmp.endAtHead()
 		p.endAt(offset)
@@ -161,11 +161,11 @@ func (c *Comparer) Extend() {
 	c.end = -1
 }
 
-// standsAt returns the head and the offset after the last record before it, once the
+// headPosition returns the head and the offset after the last record before it, once the
 // target has a record and nothing is unresolved.
-func (c *Comparer) standsAt() (head int, offset int64, ok bool) {
+func (c *Comparer) headPosition() (head int, offset int64, ok bool) {
 	switch {
-	case c.strangers.len() > 0 || c.passingTo():
+	case c.unmatched.len() > 0 || c.skippingToMatch():
 		return 0, 0, false
 	case c.head > 0, c.marks.resumed != nil:
 		return c.head, c.headOffset(), true

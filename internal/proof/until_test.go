@@ -199,7 +199,7 @@ func TestUntilCaughtUpCountsWhatItSawBeyondTheEnd(t *testing.T) {
 // What expires on the source before it was read is never proven, wherever the end
 // was then.
 func TestWhatExpiresBeyondAnEndThatMovesOnIsNotProven(t *testing.T) {
-	p, o := alone(t, 0, 10)
+	p, o := partitionWithoutReaders(t, 0, 10)
 	o.Until = UntilCaughtUp()
 	p.moving = true
 	p.take(sourceSide, fetch("ABCDEFGHIJ", 0, 0))

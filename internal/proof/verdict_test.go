@@ -22,7 +22,7 @@ var histories = flag.Uint64("proof.histories", 1000, "how many histories of each
 // memoryLogs are the two logs of a partition, indexed by side.
 type memoryLogs [2][]Print
 
-func (l memoryLogs) scan(_ context.Context, w which, from, to int64, fn func(Print) bool) error {
+func (l memoryLogs) scan(_ context.Context, w sideID, from, to int64, fn func(Print) bool) error {
 	for _, p := range l[w] {
 		if p.offset >= from && (p.offset >= to || fn(p)) {
 			break
@@ -39,7 +39,7 @@ func (l memoryLogs) since(_ context.Context, timestamp int64) (int64, bool, erro
 	return l[sourceSide][i].offset, true, nil
 }
 
-func (l memoryLogs) end(w which) int64 { return l[w][len(l[w])-1].offset + 1 }
+func (l memoryLogs) end(w sideID) int64 { return l[w][len(l[w])-1].offset + 1 }
 
 // memoryProof is a partition whose logs are in memory.
 type memoryProof struct {
@@ -76,21 +76,21 @@ func (m memoryProof) run(t *testing.T, r *rand.Rand) (PartitionReport, *Mark) {
 	}}}
 	o.setDefaults()
 	p := newPartition(o.Partitions[0], o, Topic{Compacted: m.SourceCompacted}, Topic{Compacted: m.TargetCompacted, Timestamps: stamps})
-	p.hold, p.release = func(which) {}, func(which) {}
-	if w := m.window; w.behind > 0 {
-		p.window, p.limit, p.cmp.gaps.most = w, w.ahead, w.behind+w.ahead
-		WithWindow(w.behind, w.ahead)(p.cmp)
+	p.hold, p.release = func(sideID) {}, func(sideID) {}
+	if w := m.window; w.before > 0 {
+		p.window, p.limit, p.cmp.gaps.most = w, w.ahead, w.before+w.ahead
+		WithWindow(w.before, w.ahead)(p.cmp)
 	}
 	ranges := [2]offsetmap.Range{logRange(m.start, logs.end(sourceSide)), logRange(0, logs.end(targetSide)+m.aborted)}
 	p.begin(ranges[sourceSide], ranges[targetSide], 100)
 
 	var unread memoryLogs
 	for w := range unread {
-		unread[w] = slices.DeleteFunc(slices.Clone(logs[w]), func(rec Print) bool { return rec.offset < p.side(which(w)).position })
+		unread[w] = slices.DeleteFunc(slices.Clone(logs[w]), func(rec Print) bool { return rec.offset < p.side(sideID(w)).position })
 	}
 	var background []func() // searches and rechecks
 	for idle := 0; idle < 12 || len(background) > 0; idle++ {
-		for _, w := range []which{sourceSide, targetSide} {
+		for _, w := range []sideID{sourceSide, targetSide} {
 			n := min(len(unread[w]), 1+r.IntN(8))
 			if n == 0 || p.side(w).held {
 				continue
@@ -104,10 +104,10 @@ func (m memoryProof) run(t *testing.T, r *rand.Rand) (PartitionReport, *Mark) {
 				p.take(w, fetched{next: logs.end(w) + m.aborted, markers: 1})
 			}
 		}
-		if p.look(o, ranges[targetSide], ranges[sourceSide]) {
+		if p.evaluate(o, ranges[targetSide], ranges[sourceSide]) {
 			return p.report, p.mark
 		}
-		if x, from, to, due := p.lookout(); due {
+		if x, from, to, due := p.startSearch(); due {
 			background = append(background, func() { p.found(x, true, logs.scan(t.Context(), sourceSide, from, to, x.See)) })
 		}
 		if job := p.takeRecheck(); job != nil {

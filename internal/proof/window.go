@@ -4,10 +4,10 @@ import "math"
 
 // extent is the size of the source window: the number of records before the head, and the
 // number from the head on.
-type extent struct{ behind, ahead int }
+type extent struct{ before, ahead int }
 
-// everywhere is an unlimited window.
-var everywhere = extent{math.MaxInt32 / 4, math.MaxInt32 / 4}
+// unlimitedWindow is an unlimited window.
+var unlimitedWindow = extent{math.MaxInt32 / 4, math.MaxInt32 / 4}
 
 // WithWindow bounds how much of the source is remembered: up to behind records that the
 // target has passed, and up to ahead records that it has not reached. Each is at least
@@ -17,18 +17,18 @@ var everywhere = extent{math.MaxInt32 / 4, math.MaxInt32 / 4}
 func WithWindow(behind, ahead int) CompareOption {
 	return func(c *Comparer) {
 		c.window = extent{
-			min(max(1, behind), everywhere.behind),
-			min(max(1, ahead), everywhere.ahead),
+			min(max(1, behind), unlimitedWindow.before),
+			min(max(1, ahead), unlimitedWindow.ahead),
 		}
-		c.strangers.most = c.window.ahead
+		c.unmatched.most = c.window.ahead
 	}
 }
 
 // low is the lowest position in the window.
-func (c *Comparer) low() int { return max(0, c.head-c.window.behind) }
+func (c *Comparer) low() int { return max(0, c.head-c.window.before) }
 
-// reach is the first position after the window.
-func (c *Comparer) reach() int { return c.head + c.window.ahead }
+// windowEnd is the first position after the window.
+func (c *Comparer) windowEnd() int { return c.head + c.window.ahead }
 
 // Ahead returns how many source records the target has not reached. Once that is the
 // window's size, reading more of the source does not help.
@@ -55,100 +55,100 @@ func (c *Comparer) keepGap(position int) {
 		c.gaps.remove(c.gaps.oldest)
 	}
 	p := c.src.record(position)
-	c.passing = append(c.passing, c.gaps.add(passed{sum: p.sum, parts: p.parts, position: position, offset: p.offset, state: gap}))
+	c.newGapIndexes = append(c.newGapIndexes, c.gaps.add(skippedRecord{sum: p.sum, parts: p.parts, position: position, offset: p.offset, state: gap}))
 }
 
-// strangers holds the target records since the head last moved that match nothing in the
+// unmatched holds the target records since the head last moved that match nothing in the
 // window, but may match source records beyond it. The first later record that advances the
 // head shows that they are not the next records of the sequence.
-type strangers struct {
+type unmatched struct {
 	queue
 	most     int
-	came     int // how many arrived since a matching record last moved the head
+	arrived  int // how many arrived since a matching record last moved the head
 	searchAt int // how many must arrive before the next search
 	held     int // how many a search is using; they are not dropped
 	moves    int // how often the head advanced after strangers
 	passTo   int64
 }
 
-func newStrangers() strangers {
-	return strangers{most: everywhere.ahead, passTo: unknownOffset, searchAt: 1}
+func newUnmatched() unmatched {
+	return unmatched{most: unlimitedWindow.ahead, passTo: unknownOffset, searchAt: 1}
 }
 
-func (s *strangers) add(t Print) {
+func (s *unmatched) add(t Print) {
 	s.push(item{record: t})
-	s.came++
+	s.arrived++
 }
 
 // arrive is called before a matching target record advances the head. The strangers that
 // arrived in between are not part of the sequence.
 func (c *Comparer) arrive() {
-	s := &c.strangers
-	if s.came == 0 {
+	s := &c.unmatched
+	if s.arrived == 0 {
 		return
 	}
 	for s.len() > 0 {
-		c.dismissStranger(false)
+		c.classifyFirstUnmatched(false)
 	}
-	s.came, s.searchAt, s.held = 0, 1, 0
+	s.arrived, s.searchAt, s.held = 0, 1, 0
 	s.moves++
 }
 
-// dismissStranger classifies the first stranger. It counts as older unless it certainly
+// classifyFirstUnmatched classifies the first stranger. It counts as older unless it certainly
 // equals no source record.
-func (c *Comparer) dismissStranger(settled bool) {
-	t := c.strangers.front().record
-	c.strangers.pop()
-	c.dismiss(other{t, !settled || c.forgotten()})
+func (c *Comparer) classifyFirstUnmatched(settled bool) {
+	t := c.unmatched.front().record
+	c.unmatched.pop()
+	c.classifyOther(other{t, !settled || c.forgotten()})
 }
 
-// dismissSettled classifies the strangers that no further source record can match.
-func (c *Comparer) dismissSettled() {
-	s := &c.strangers
-	for !c.paused && s.len() > 0 && s.held == 0 && c.src.len() <= c.reach() && s.front().record.offset < c.settled {
-		c.dismissStranger(true)
+// classifySettled classifies the strangers that no further source record can match.
+func (c *Comparer) classifySettled() {
+	s := &c.unmatched
+	for !c.paused && s.len() > 0 && s.held == 0 && c.src.len() <= c.windowEnd() && s.front().record.offset < c.settled {
+		c.classifyFirstUnmatched(true)
 		c.passPairs()
 	}
 }
 
-// yield keeps the number of strangers within its limit, unless a pending search needs them.
-func (c *Comparer) yield() {
-	s := &c.strangers
-	for s.len() > s.most && s.held == 0 && s.came < s.searchAt {
-		c.dismissStranger(false)
+// limitUnmatched keeps the number of strangers within its limit, unless a pending search needs them.
+func (c *Comparer) limitUnmatched() {
+	s := &c.unmatched
+	for s.len() > s.most && s.held == 0 && s.arrived < s.searchAt {
+		c.classifyFirstUnmatched(false)
 		c.passPairs()
 	}
 }
 
 // passPairs moves the head past a window full of altered records.
 func (c *Comparer) passPairs() {
-	if len(c.pairs) > 0 && c.pairAt == c.reach() {
-		c.passOverAlone(c.pairAt, c.pairs[len(c.pairs)-1].record)
+	if len(c.pairs) > 0 && c.pairAt == c.windowEnd() {
+		c.skipWithoutMatch(c.pairAt, c.pairs[len(c.pairs)-1].record)
 	}
 }
 
 // Blocked reports whether a Search is needed before more target records can be classified.
 func (c *Comparer) Blocked() bool {
-	s := &c.strangers
-	return s.len() >= s.most && (s.held > 0 || s.came >= s.searchAt)
+	s := &c.unmatched
+	return s.len() >= s.most && (s.held > 0 || s.arrived >= s.searchAt)
 }
 
 // Waits reports whether target records wait for more of the source to be read.
 func (c *Comparer) Waits() bool { return c.queue.records > 0 && !c.Blocked() }
 
-// Strangers reports whether unmatched target records wait for a [Search], or for the
+// HasUnmatched reports whether unmatched target records wait for a [Search], or for the
 // comparison to advance in the source.
-func (c *Comparer) Strangers() bool { return c.strangers.len() > 0 }
+func (c *Comparer) HasUnmatched() bool { return c.unmatched.len() > 0 }
 
-// strangersEnd is the target offset after the last stranger.
-func (c *Comparer) strangersEnd() int64 {
-	s := &c.strangers
+// unmatchedEnd is the target offset after the last stranger.
+func (c *Comparer) unmatchedEnd() int64 {
+	s := &c.unmatched
 	if s.len() == 0 {
 		return 0
 	}
 	return s.items[len(s.items)-1].record.offset + 1
 }
 
-// stands reports whether the target waits for a recheck, for a search, or for what
+// targetWaits reports whether the target waits for a recheck, for a search, or for what
 // a search found.
-func (c *Comparer) stands() bool { return c.paused || c.passingTo() || c.Blocked() }
+func (c *Comparer) targetWaits() bool { return c.paused || c.skippingToMatch() || c.Blocked() }

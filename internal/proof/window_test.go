@@ -33,7 +33,7 @@ func drive(source, target []Print, opts ...CompareOption) *driver {
 // run feeds until there is no more progress; sourceFirst orders the calls.
 func (d *driver) run(sourceFirst func() bool) {
 	for {
-		canSource := d.fedS < len(d.source) && (d.passingTo() || d.Ahead() < 2*d.window.ahead)
+		canSource := d.fedS < len(d.source) && (d.skippingToMatch() || d.Ahead() < 2*d.window.ahead)
 		canTarget := d.fedT < len(d.target) && !d.Blocked()
 		if d.fedS == d.required {
 			d.End()
@@ -125,7 +125,7 @@ func TestEverySmallSourceAndTargetIsJudgedWithinAWindow(t *testing.T) {
 		source, target int // the longest
 	}{{extent{1, 1}, 5, 5}, {extent{1, 2}, 5, 4}, {extent{2, 1}, 5, 4}, {extent{3, 2}, 5, 4}} {
 		within := func(source, target string) {
-			d := drive(word(source, sourceFrom), word(target, targetFrom), WithWindow(tt.window.behind, tt.window.ahead))
+			d := drive(word(source, sourceFrom), word(target, targetFrom), WithWindow(tt.window.before, tt.window.ahead))
 			r, unread := d.result()
 			if err := (oracle{source, target}).checkWithin(r, unread); err != nil {
 				t.Fatalf("window %v, source %q, target %q: %v\n%+v, %d unread", tt.window, source, target, err, r.Counts, unread)
@@ -145,7 +145,7 @@ func TestAnySourceAndTargetAreJudgedWithinAWindow(t *testing.T) {
 		source := sourceWord(t)
 		target := string(rapid.SliceOfN(rapid.SampledFrom([]byte(source+"0")), 0, 90).Draw(t, "target"))
 		w := extent{rapid.IntRange(1, 20).Draw(t, "behind"), rapid.IntRange(1, 10).Draw(t, "ahead")}
-		d := drive(word(source, sourceFrom), word(target, targetFrom), WithWindow(w.behind, w.ahead))
+		d := drive(word(source, sourceFrom), word(target, targetFrom), WithWindow(w.before, w.ahead))
 		r, unread := d.result()
 		if err := (oracle{source, target}).checkWithin(r, unread); err != nil {
 			t.Errorf("window %v, source %q, target %q: %v\n%+v, %d unread", w, source, target, err, r.Counts, unread)
@@ -391,7 +391,7 @@ func TestAnOldSearchConcludesNothing(t *testing.T) {
 		t.Fatal("no search is due")
 	}
 	c.Conclude(old, true)
-	if n := c.Counts(); c.passingTo() || n.Undecided != 1 || n.Older != 1 || n.Missing != 0 {
+	if n := c.Counts(); c.skippingToMatch() || n.Undecided != 1 || n.Older != 1 || n.Missing != 0 {
 		t.Errorf("%+v", n)
 	}
 }

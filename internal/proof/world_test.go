@@ -87,14 +87,14 @@ func TestRecordsThatComeWhileItIsWatched(t *testing.T) {
 	c.source.write(t, rs[:20]...)
 	c.target.write(t, copyOf(rs[:5]...)...)
 	o := c.proof(c.from(topic, 0, 0, 20, 0))
-	looks := 0
+	checks := 0
 	o.Progress = func(p Progress) {
-		if looks++; looks == 3 { // the source grows, and the copier starts from 3
+		if checks++; checks == 3 { // the source grows, and the copier starts from 3
 			c.source.write(t, rs[20:]...)
 			c.target.write(t, copyOf(rs[3:]...)...)
 		}
-		if p.Partitions != 1 || p.Decided > 1 || looks == 1 && p.Decided != 0 {
-			t.Errorf("progress %+v at look %d", p, looks)
+		if p.Partitions != 1 || p.Decided > 1 || checks == 1 && p.Decided != 0 {
+			t.Errorf("progress %+v at look %d", p, checks)
 		}
 	}
 	outcome, p := onlyPartition(t, o)
@@ -244,13 +244,13 @@ func TestManyPartitions(t *testing.T) {
 	}
 }
 
-// noting is an admin client that notes when high watermarks are asked for.
-type noting struct {
+// recordingAdmin is an admin client that notes when high watermarks are asked for.
+type recordingAdmin struct {
 	Admin
 	note func()
 }
 
-func (n noting) ListEndOffsets(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
+func (n recordingAdmin) ListEndOffsets(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
 	n.note()
 	return n.Admin.ListEndOffsets(ctx, topics...)
 }
@@ -266,8 +266,8 @@ func TestTheTargetIsMeasuredBeforeTheSource(t *testing.T) {
 	o := c.proof(c.from(topic, 0, 0, 5, 0))
 	o.Quiet = time.Second
 	var asked []string
-	o.Source.Admin = noting{o.Source.Admin, func() { asked = append(asked, "source") }}
-	o.Target.Admin = noting{o.Target.Admin, func() { asked = append(asked, "target") }}
+	o.Source.Admin = recordingAdmin{o.Source.Admin, func() { asked = append(asked, "source") }}
+	o.Target.Admin = recordingAdmin{o.Target.Admin, func() { asked = append(asked, "target") }}
 	mustRun(t, o)
 	if len(asked) < 4 {
 		t.Fatalf("measured %d times, want more than before the start", len(asked))

@@ -83,7 +83,7 @@ func measureMemory(args []string, out io.Writer) error {
 	sample := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
 	var m memory
 	done, stopped := make(chan struct{}), make(chan struct{})
-	look := func() {
+	measureHeap := func() {
 		metrics.Read(sample)
 		m.HeapPeak = max(m.HeapPeak, int64(sample[0].Value.Uint64()))
 	}
@@ -94,7 +94,7 @@ func measureMemory(args []string, out io.Writer) error {
 			case <-done:
 				return
 			case <-time.After(100 * time.Microsecond):
-				look()
+				measureHeap()
 			}
 		}
 	}()
@@ -104,7 +104,7 @@ func measureMemory(args []string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	look()
+	measureHeap()
 	for _, op := range snap.Operators {
 		if op.ID == snap.Sources[0].OperatorID {
 			m.SourceState += op.Bytes.Operator + op.Bytes.Coordinator

@@ -138,11 +138,11 @@ func prepare(ctx context.Context, flinkVersion, connector, keep string, progress
 	}
 	fetch := exec.CommandContext(ctx, "internal/testing/flinklab/generator/fetch.sh", flinkVersion, connector)
 	fetch.Stderr = progress
-	folder, err := fetch.Output()
+	dir, err := fetch.Output()
 	if err != nil {
 		return nil, fmt.Errorf("jars of Flink %s: %w", flinkVersion, err)
 	}
-	jars := strings.TrimSpace(string(folder))
+	jars := strings.TrimSpace(string(dir))
 	java := "java"
 	if home := os.Getenv("JAVA_HOME"); home != "" {
 		java = filepath.Join(home, "bin", "java")

@@ -104,14 +104,14 @@ func (tr *trial) recovered(ctx context.Context) error {
 		if _, err := tr.Ends(ctx, tr.name); err != nil {
 			return false, err
 		}
-		listed, err := tr.World.Source().ListEndOffsets(ctx, tr.name)
+		listed, err := tr.Env.Source().ListEndOffsets(ctx, tr.name)
 		if err == nil {
 			err = listed.Error()
 		}
 		if err != nil {
 			return false, err
 		}
-		_, err = tr.World.Connect().Connectors(ctx)
+		_, err = tr.Env.Connect().Connectors(ctx)
 		return err == nil, err
 	})
 }

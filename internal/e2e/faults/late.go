@@ -114,7 +114,7 @@ func (tr *trial) afterRollback(ctx context.Context, late *Exchange, out *Outcome
 	}
 	out.Ends = "rolled back; nothing comes of the request"
 	if strings.Contains(again.stdout, "curl -X DELETE") {
-		if err := tr.World.Connect().Delete(ctx, tr.name); err != nil {
+		if err := tr.Env.Connect().Delete(ctx, tr.name); err != nil {
 			return err
 		}
 		out.Ends = "rolled back; nothing comes of the request, once the connector is deleted as the rollback says"
@@ -129,13 +129,13 @@ func (tr *trial) afterRollback(ctx context.Context, late *Exchange, out *Outcome
 	for tp, end := range ends {
 		out.Repeated += int(end - tr.before[tp])
 	}
-	c, err := tr.World.Connect().Connector(ctx, tr.name)
+	c, err := tr.Env.Connect().Connector(ctx, tr.name)
 	if errors.Is(err, connectrest.ErrNotFound) {
 		return nil
 	} else if err != nil {
 		return err
 	}
-	status, err := tr.World.Connect().Status(ctx, c.Name)
+	status, err := tr.Env.Connect().Status(ctx, c.Name)
 	if err == nil && status.Connector.State != connectrest.StateStopped {
 		err = fmt.Errorf("the connector is %s after the rollback, and %d records were copied", status.Connector.State, out.Repeated)
 	}

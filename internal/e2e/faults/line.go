@@ -92,7 +92,7 @@ func (tr *trial) goOn(ctx context.Context, step string, out *Outcome) error {
 // back to its group its connectors are nobody's, and a step refuses; a Job tries again later.
 func (tr *trial) assigned(ctx context.Context) error {
 	return until(ctx, "a worker has the connector", func() (bool, error) {
-		status, err := tr.World.Connect().Status(ctx, tr.name)
+		status, err := tr.Env.Connect().Status(ctx, tr.name)
 		if errors.Is(err, connectrest.ErrNotFound) || errors.Is(err, connectrest.ErrNoStatus) {
 			return true, nil
 		}
@@ -161,7 +161,7 @@ func (tr *trial) count(ctx context.Context) (lost, repeated int, err error) {
 	}
 	for tp, t := range all {
 		lost, repeated = lost+t.Missing, repeated+t.Repeated
-		err = errors.Join(err, t.Strange)
+		err = errors.Join(err, t.Unexpected)
 		if t.Missing+t.Repeated > 0 {
 			tr.note("%s: %d missing, %d repeated, the first copied is %s", tp, t.Missing, t.Repeated, t.First)
 		}
@@ -172,7 +172,7 @@ func (tr *trial) count(ctx context.Context) (lost, repeated int, err error) {
 // producedOnce holds the source to what the oracle takes for granted: a record that stands
 // there twice would be counted as one that the connector has repeated.
 func (tr *trial) producedOnce(ctx context.Context) error {
-	ends, err := tr.World.Source().ListEndOffsets(ctx, tr.name)
+	ends, err := tr.Env.Source().ListEndOffsets(ctx, tr.name)
 	if err := errors.Join(err, ends.Error()); err != nil {
 		return err
 	}
@@ -187,7 +187,7 @@ func (tr *trial) producedOnce(ctx context.Context) error {
 // asItWas holds that a rollback before the start has left nothing: no connector, no
 // record on the target, and, for a connector of that name, no offset.
 func (tr *trial) asItWas(ctx context.Context) error {
-	if _, err := tr.World.Connect().Connector(ctx, tr.name); !errors.Is(err, connectrest.ErrNotFound) {
+	if _, err := tr.Env.Connect().Connector(ctx, tr.name); !errors.Is(err, connectrest.ErrNotFound) {
 		return fmt.Errorf("the connector that create made is there after the rollback: %w", err)
 	}
 	now, err := tr.Ends(ctx, tr.name)
@@ -202,7 +202,7 @@ func (tr *trial) asItWas(ctx context.Context) error {
 	if err := tr.must(ctx, "create"); err != nil { // offsets outlive their connector
 		return err
 	}
-	stored, err := tr.World.Connect().Offsets(ctx, tr.name)
+	stored, err := tr.Env.Connect().Offsets(ctx, tr.name)
 	if err == nil && len(stored) > 0 {
 		err = fmt.Errorf("%d offsets are stored after the rollback, and none were before", len(stored))
 	}
@@ -260,7 +260,7 @@ func (tr *trial) flinkGoesOn(ctx context.Context, step string) (map[offsetmap.To
 	next := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
 	switch step {
 	case "hand back to a group":
-		committed, err := tr.World.Source().FetchOffsets(ctx, tr.group())
+		committed, err := tr.Env.Source().FetchOffsets(ctx, tr.group())
 		if err != nil {
 			return nil, err
 		}

@@ -52,7 +52,7 @@ func (tr *trial) leave(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	tr.watch.stop()
-	c := tr.World.Connect()
+	c := tr.Env.Connect()
 	if _, err := c.Connector(ctx, tr.name); err != nil {
 		return
 	}

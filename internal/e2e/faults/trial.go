@@ -58,7 +58,7 @@ var numTrials atomic.Int32
 // trial is one migration that has to live through a fault.
 type trial struct {
 	*Stage
-	*cutover.World
+	*cutover.Env
 	t      testing.TB
 	name   string // of its topic and its connector
 	dir    string
@@ -77,7 +77,7 @@ type trial struct {
 // newTrial fills a topic of its own and writes the program's migration.yaml.
 func newTrial(ctx context.Context, t testing.TB, s *Stage) (*trial, error) {
 	tr := &trial{
-		Stage: s, World: cutover.Open(t, s.Stage), t: t, name: fmt.Sprintf("f%05d", numTrials.Add(1)), dir: t.TempDir(),
+		Stage: s, Env: cutover.Open(t, s.Stage), t: t, name: fmt.Sprintf("f%05d", numTrials.Add(1)), dir: t.TempDir(),
 		begin: map[offsetmap.TopicPartition]int64{}, due: map[offsetmap.TopicPartition]cutover.Span{}, began: time.Now(),
 	}
 	tr.front = newFront(s.Connect, tr.name)
@@ -104,7 +104,7 @@ func newTrial(ctx context.Context, t testing.TB, s *Stage) (*trial, error) {
 	if err := tr.savepoint(); err != nil {
 		return nil, err
 	}
-	tr.watch = watchOffsets(tr.World.Connect(), tr.name)
+	tr.watch = watchOffsets(tr.Env.Connect(), tr.name)
 	t.Cleanup(func() { tr.watch.stop() })
 	return tr, tr.describe("migration.yaml", nil)
 }
@@ -114,7 +114,7 @@ func newTrial(ctx context.Context, t testing.TB, s *Stage) (*trial, error) {
 // their topics when they are asked.
 func (tr *trial) coordinated(ctx context.Context) error {
 	for {
-		err := errors.Join(tr.Target().FindTxnCoordinators(ctx, tr.name).Error(), tr.World.Source().FindGroupCoordinators(ctx, tr.group()).Error())
+		err := errors.Join(tr.Target().FindTxnCoordinators(ctx, tr.name).Error(), tr.Env.Source().FindGroupCoordinators(ctx, tr.group()).Error())
 		if err == nil || !errors.Is(err, kerr.CoordinatorNotAvailable) {
 			return err
 		}

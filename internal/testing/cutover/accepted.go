@@ -13,12 +13,12 @@ import (
 // expectAccepted checks that a running migration that has caught up meets every acceptance
 // criterion, except those that need an attestation. Workers before 3.9 always write offset-syncs,
 // which the plan notes and an operator must attest.
-func (w *world) expectAccepted(ctx context.Context, m *migration.Migration, plan *offsetmap.Plan, proof *migration.Proof) error {
+func (env *testEnv) expectAccepted(ctx context.Context, m *migration.Migration, plan *offsetmap.Plan, proof *migration.Proof) error {
 	word := *offsetmap.Attest("as the suite has made it", "suite", "it is a test")
 	attested := map[migration.AcceptanceID]offsetmap.Attestation[string]{
 		migration.AcceptFirstRecord: word, migration.AcceptImage: word, migration.AcceptRestart: word, migration.AcceptNoSynchronisation: word,
 	}
-	for until := time.Now().Add(w.Patience); ; {
+	for until := time.Now().Add(env.Patience); ; {
 		list, err := m.AcceptanceList(ctx, plan, migration.AcceptanceRequest{Proof: proof, Attested: attested, Between: 100 * time.Millisecond})
 		if list == nil {
 			return err
@@ -30,7 +30,7 @@ func (w *world) expectAccepted(ctx context.Context, m *migration.Migration, plan
 			case migration.AcceptFirstRecord, migration.AcceptImage, migration.AcceptRestart: // a partition is quiet
 				want = migration.Attested
 			case migration.AcceptNoSynchronisation:
-				if !w.Version.AtLeast(3, 9) {
+				if !env.Version.AtLeast(3, 9) {
 					want = migration.Attested
 				}
 			}

@@ -12,8 +12,8 @@ import (
 )
 
 // editedInMemory changes a plan after it was sealed. Every step must refuse the plan.
-func editedInMemory(ctx context.Context, w *world) error {
-	topic, mig, plan, err := w.planned(ctx)
+func editedInMemory(ctx context.Context, env *testEnv) error {
+	topic, mig, plan, err := env.planned(ctx)
 	if err != nil {
 		return err
 	}
@@ -28,7 +28,7 @@ func editedInMemory(ctx context.Context, w *world) error {
 	if row.Write, err = later.Write(); err != nil {
 		return err
 	}
-	return w.expectNothingHappens(ctx, []string{topic}, func() error {
+	return env.expectNothingHappens(ctx, []string{topic}, func() error {
 		_, apply := mig.Apply(ctx, &edited)
 		_, start := mig.Start(ctx, &edited, migration.Approval{Digest: plan.Digest, By: "suite"})
 		_, watch := mig.Watch(ctx, &edited, migration.WatchOptions{})
@@ -43,25 +43,25 @@ func editedInMemory(ctx context.Context, w *world) error {
 	})
 }
 
-// readersAstray gives a migration record readers that lead to another cluster
+// readersOnWrongCluster gives a migration record readers that lead to another cluster
 // than its admin client: the target would be compared with itself.
-func readersAstray(ctx context.Context, w *world) error {
-	topic, _, plan, err := w.planned(ctx)
+func readersOnWrongCluster(ctx context.Context, env *testEnv) error {
+	topic, _, plan, err := env.planned(ctx)
 	if err != nil {
 		return err
 	}
 	for side, stage := range map[string]Stage{
-		"source": {Source: w.Target, Target: w.Target},
-		"target": {Source: w.Source, Target: w.Source},
+		"source": {Source: env.Target, Target: env.Target},
+		"target": {Source: env.Source, Target: env.Source},
 	} {
-		astray, err := w.reading(stage, topic)
+		astray, err := env.migrationReadingFrom(stage, topic)
 		if err != nil {
 			return err
 		}
-		if _, err := planWhenCalm(ctx, astray, request(snapshot(stood(topic, 0, 50), stood(topic, 1, 40)))); !errors.Is(err, migration.ErrDrift) {
+		if _, err := planWhenStable(ctx, astray, request(snapshot(positionAt(topic, 0, 50), positionAt(topic, 1, 40)))); !errors.Is(err, migration.ErrDrift) {
 			return fmt.Errorf("a plan with readers of the %s astray: %w", side, err)
 		}
-		if _, err := astray.Watch(ctx, plan, migration.WatchOptions{Within: w.Patience}); err == nil || errors.Is(err, migration.ErrProofFailed) {
+		if _, err := astray.Watch(ctx, plan, migration.WatchOptions{Within: env.Patience}); err == nil || errors.Is(err, migration.ErrProofFailed) {
 			return fmt.Errorf("a watch with readers of the %s astray: %w", side, err)
 		}
 	}
@@ -70,15 +70,15 @@ func readersAstray(ctx context.Context, w *world) error {
 
 // writtenByHand sets an offset above the plan's on a connector that never ran. Treating that
 // offset as progress would make Flink skip records that were never copied.
-func writtenByHand(ctx context.Context, w *world) error {
-	topic, mig, plan, err := w.applied(ctx)
+func writtenByHand(ctx context.Context, env *testEnv) error {
+	topic, mig, plan, err := env.applied(ctx)
 	if err != nil {
 		return err
 	}
-	if err := w.alter(ctx, topicPartition{Topic: topic}, 90); err != nil {
+	if err := env.alter(ctx, topicPartition{Topic: topic}, 90); err != nil {
 		return err
 	}
-	return w.expectNothingHappens(ctx, []string{topic}, func() error {
+	return env.expectNothingHappens(ctx, []string{topic}, func() error {
 		_, err := mig.Rollback(ctx, plan, migration.RollbackOptions{})
 		return refusedFor(err, "offsets/changed")
 	})
@@ -86,15 +86,15 @@ func writtenByHand(ctx context.Context, w *world) error {
 
 // deletedByHand deletes the connector, which leaves its offsets. They cannot be restored without
 // the connector, and a rollback must not claim that they were.
-func deletedByHand(ctx context.Context, w *world) error {
-	topic, mig, plan, err := w.applied(ctx)
+func deletedByHand(ctx context.Context, env *testEnv) error {
+	topic, mig, plan, err := env.applied(ctx)
 	if err != nil {
 		return err
 	}
-	if err := w.curl(ctx, http.MethodDelete, "/connectors/"+w.connector, nil); err != nil {
+	if err := env.curl(ctx, http.MethodDelete, "/connectors/"+env.connector, nil); err != nil {
 		return err
 	}
-	if err := w.expectNothingHappens(ctx, []string{topic}, func() error {
+	if err := env.expectNothingHappens(ctx, []string{topic}, func() error {
 		_, err := mig.Rollback(ctx, plan, migration.RollbackOptions{})
 		return refusedFor(err, "connector/state")
 	}); err != nil {
@@ -109,17 +109,17 @@ func deletedByHand(ctx context.Context, w *world) error {
 	if _, err := mig.Create(ctx); err != nil {
 		return err
 	}
-	return w.expectStored(ctx, map[topicPartition]string{})
+	return env.expectStored(ctx, map[topicPartition]string{})
 }
 
 // recreatedAfterTheStart recreates the source topic while the connector runs. Offsets of the old
 // log have no meaning in the new log.
-func recreatedAfterTheStart(ctx context.Context, w *world) error {
-	topic, mig, plan, err := w.started(ctx)
+func recreatedAfterTheStart(ctx context.Context, env *testEnv) error {
+	topic, mig, plan, err := env.started(ctx)
 	if err != nil {
 		return err
 	}
-	if err := w.recreate(ctx, topic, 200); err != nil {
+	if err := env.recreate(ctx, topic, 200); err != nil {
 		return err
 	}
 	_, err = mig.Rollback(ctx, plan, migration.RollbackOptions{})
@@ -131,27 +131,27 @@ func recreatedAfterTheStart(ctx context.Context, w *world) error {
 	if err := check(named, "the rollback does not name the new topic: %v", err); err != nil {
 		return err
 	}
-	_, err = mig.Watch(ctx, plan, migration.WatchOptions{Within: w.Patience})
+	_, err = mig.Watch(ctx, plan, migration.WatchOptions{Within: env.Patience})
 	return check(errors.Is(err, migration.ErrNotProven), "a watch over a topic that was created again: %v", err)
 }
 
 // addedAfterTheStart adds a partition while the connector runs, which copies it
 // from its first record. Flink gets a boundary for it too.
-func addedAfterTheStart(ctx context.Context, w *world) error {
-	topic, mig, plan, err := w.started(ctx)
+func addedAfterTheStart(ctx context.Context, env *testEnv) error {
+	topic, mig, plan, err := env.started(ctx)
 	if err != nil {
 		return err
 	}
-	r, err := w.admin.source.UpdatePartitions(ctx, 3, topic)
+	r, err := env.admin.source.UpdatePartitions(ctx, 3, topic)
 	if err := errors.Join(err, r.Error()); err != nil {
 		return err
 	}
 	added := topicPartition{Topic: topic, Partition: 2}
-	if err := w.withClient(w.Source, func(c producer) error { return produce(ctx, c, added, 0, 7) }); err != nil {
+	if err := env.withClient(env.Source, func(c producer) error { return produce(ctx, c, added, 0, 7) }); err != nil {
 		return err
 	}
-	if err := w.until(ctx, func() (bool, error) {
-		ends, err := w.ends(ctx, topic)
+	if err := env.until(ctx, func() (bool, error) {
+		ends, err := env.ends(ctx, topic)
 		return ends[added] == 7, err
 	}); err != nil {
 		return fmt.Errorf("the added partition was not copied: %w", err)
@@ -169,14 +169,14 @@ func addedAfterTheStart(ctx context.Context, w *world) error {
 }
 
 // started brings a small migration up to where everything is copied.
-func (w *world) started(ctx context.Context) (string, *migration.Migration, *offsetmap.Plan, error) {
-	topic, mig, plan, err := w.applied(ctx)
+func (env *testEnv) started(ctx context.Context) (string, *migration.Migration, *offsetmap.Plan, error) {
+	topic, mig, plan, err := env.applied(ctx)
 	if err != nil {
 		return "", nil, nil, err
 	}
 	if _, err := mig.Start(ctx, plan, migration.Approval{Digest: plan.Digest, By: "suite"}); err != nil {
 		return "", nil, nil, err
 	}
-	_, err = mig.Watch(ctx, plan, migration.WatchOptions{Within: w.Patience})
+	_, err = mig.Watch(ctx, plan, migration.WatchOptions{Within: env.Patience})
 	return topic, mig, plan, err
 }

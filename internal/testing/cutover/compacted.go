@@ -46,35 +46,35 @@ var compactions = []compaction{
 
 // compactedTopic compacts a topic after the old job has read it, so the record at C may be gone.
 // The connector resumes with the first record after C.
-func compactedTopic(ctx context.Context, w *world) error {
-	topic := w.topic("t")
+func compactedTopic(ctx context.Context, env *testEnv) error {
+	topic := env.topic("t")
 	logs := compactions
-	if w.Compact != nil {
+	if env.Compact != nil {
 		// kfake moves the log start to the first record that is left; brokers do not.
 		logs = slices.DeleteFunc(slices.Clone(logs), func(l compaction) bool { return l.keys[0] != 'z' })
 	}
-	if err := w.createWith(ctx, int32(len(logs)), compactedTopics(), topic); err != nil {
+	if err := env.createWith(ctx, int32(len(logs)), compactedTopics(), topic); err != nil {
 		return err
 	}
 	positions := make([]offsetmap.Position, 0, len(logs))
-	want, left, ends := map[topicPartition]due{}, map[topicPartition][]*kgo.Record{}, make([]string, 0, len(logs))
+	want, left, ends := map[topicPartition]expectedRecords{}, map[topicPartition][]*kgo.Record{}, make([]string, 0, len(logs))
 	for i, s := range logs {
 		tp := topicPartition{Topic: topic, Partition: int32(i)}
 		all := keyed(tp, s.keys)
 		left[tp] = survivors(all)
-		want[tp] = due{c: s.c, what: s.what, records: slices.DeleteFunc(survivors(all), func(r *kgo.Record) bool { return number(r) < s.c })}
-		positions = append(positions, stood(topic, tp.Partition, int64(s.c)))
+		want[tp] = expectedRecords{c: s.c, what: s.what, records: slices.DeleteFunc(survivors(all), func(r *kgo.Record) bool { return number(r) < s.c })}
+		positions = append(positions, positionAt(topic, tp.Partition, int64(s.c)))
 		ends = append(ends, strconv.Itoa(len(all)))
 		// Send the record that closes the segment separately, because a batch never spans segments.
 		if err := errors.Join(
-			w.source.ProduceSync(ctx, all[:len(s.keys)]...).FirstErr(),
-			w.source.ProduceSync(ctx, all[len(s.keys)]).FirstErr(),
-			w.target.ProduceSync(ctx, keyed(tp, s.keys)[:s.c]...).FirstErr(),
+			env.source.ProduceSync(ctx, all[:len(s.keys)]...).FirstErr(),
+			env.source.ProduceSync(ctx, all[len(s.keys)]).FirstErr(),
+			env.target.ProduceSync(ctx, keyed(tp, s.keys)[:s.c]...).FirstErr(),
 		); err != nil {
 			return err
 		}
 	}
-	if err := w.awaitCompaction(ctx, left); err != nil {
+	if err := env.awaitCompaction(ctx, left); err != nil {
 		return err
 	}
 	// Where nothing is left before C, the source cannot tell what was delivered.
@@ -85,11 +85,11 @@ func compactedTopic(ctx context.Context, w *world) error {
 		}
 	}
 	slices.SortFunc(accepted, func(a, b offsetmap.Acceptance) int { return strings.Compare(a.Scope, b.Scope) })
-	before, m, plan, err := w.startedFrom(ctx, []string{topic}, request(snapshot(positions...), accepted...))
+	before, m, plan, err := env.startedFrom(ctx, []string{topic}, request(snapshot(positions...), accepted...))
 	if err != nil {
 		return err
 	}
-	return w.deliveredAndBack(ctx, before, m, plan, want, ends)
+	return env.deliveredAndRolledBack(ctx, before, m, plan, want, ends)
 }
 
 // keyed is one record for each letter, and the one that ends the segment.
@@ -125,7 +125,7 @@ func survivors(all []*kgo.Record) []*kgo.Record {
 
 // number returns a record's source offset, taken from its id.
 func number(r *kgo.Record) int {
-	n, err := strconv.Atoi(offsetOf(due{records: []*kgo.Record{r}}))
+	n, err := strconv.Atoi(offsetOf(expectedRecords{records: []*kgo.Record{r}}))
 	if err != nil {
 		return -1
 	}
@@ -133,7 +133,7 @@ func number(r *kgo.Record) int {
 }
 
 // awaitCompaction waits until the source holds only the records that survive compaction.
-func (w *world) awaitCompaction(ctx context.Context, left map[topicPartition][]*kgo.Record) error {
+func (env *testEnv) awaitCompaction(ctx context.Context, left map[topicPartition][]*kgo.Record) error {
 	from, want := map[topicPartition]int64{}, map[topicPartition][]int{}
 	for tp, rs := range left {
 		from[tp] = 0
@@ -142,9 +142,9 @@ func (w *world) awaitCompaction(ctx context.Context, left map[topicPartition][]*
 		}
 	}
 	var differ error
-	if err := w.until(ctx, func() (bool, error) {
-		if w.Compact != nil {
-			w.Compact()
+	if err := env.until(ctx, func() (bool, error) {
+		if env.Compact != nil {
+			env.Compact()
 		}
 		lasts := func(got map[topicPartition][]*kgo.Record) bool {
 			for tp, rs := range left {
@@ -154,7 +154,7 @@ func (w *world) awaitCompaction(ctx context.Context, left map[topicPartition][]*
 			}
 			return true
 		}
-		got, err := w.read(ctx, w.Source, from, lasts)
+		got, err := env.read(ctx, env.Source, from, lasts)
 		if err != nil {
 			return false, err
 		}

@@ -20,10 +20,10 @@ type producer = *kgo.Client
 
 // curl sends a request without the library, as an external client would. It retries while the
 // worker is busy.
-func (w *world) curl(ctx context.Context, method, path string, body []byte) error {
+func (env *testEnv) curl(ctx context.Context, method, path string, body []byte) error {
 	var last error
-	err := w.until(ctx, func() (bool, error) {
-		req, err := http.NewRequestWithContext(ctx, method, w.Connect+path, bytes.NewReader(body))
+	err := env.until(ctx, func() (bool, error) {
+		req, err := http.NewRequestWithContext(ctx, method, env.Connect+path, bytes.NewReader(body))
 		if err != nil {
 			return false, err
 		}
@@ -46,7 +46,7 @@ func (w *world) curl(ctx context.Context, method, path string, body []byte) erro
 	return nil
 }
 
-func (w *world) put(ctx context.Context, path string, config connectrest.Config) error {
+func (env *testEnv) put(ctx context.Context, path string, config connectrest.Config) error {
 	var body []byte
 	if config != nil {
 		var err error
@@ -54,26 +54,26 @@ func (w *world) put(ctx context.Context, path string, config connectrest.Config)
 			return err
 		}
 	}
-	return w.curl(ctx, http.MethodPut, path, body)
+	return env.curl(ctx, http.MethodPut, path, body)
 }
 
-func (w *world) patch(ctx context.Context, path string, body io.Reader) error {
+func (env *testEnv) patch(ctx context.Context, path string, body io.Reader) error {
 	raw, err := io.ReadAll(body)
 	if err != nil {
 		return err
 	}
-	return w.curl(ctx, http.MethodPatch, path, raw)
+	return env.curl(ctx, http.MethodPatch, path, raw)
 }
 
-func (w *world) configWith(topic, key, value string) connectrest.Config {
-	c := maps.Clone(w.config([]string{topic}))
+func (env *testEnv) configWith(topic, key, value string) connectrest.Config {
+	c := maps.Clone(env.config([]string{topic}))
 	c[key] = value
 	return c
 }
 
 // until polls until the condition is true or Stage.Patience has passed.
-func (w *world) until(ctx context.Context, done func() (bool, error)) error {
-	ctx, cancel := context.WithTimeout(ctx, w.Patience)
+func (env *testEnv) until(ctx context.Context, done func() (bool, error)) error {
+	ctx, cancel := context.WithTimeout(ctx, env.Patience)
 	defer cancel()
 	for {
 		ok, err := done()
@@ -81,12 +81,12 @@ func (w *world) until(ctx context.Context, done func() (bool, error)) error {
 			return err
 		}
 		if ctxtime.Sleep(ctx, 100*time.Millisecond) != nil {
-			return fmt.Errorf("not within %s", w.Patience)
+			return fmt.Errorf("not within %s", env.Patience)
 		}
 	}
 }
 
-func (w *world) withClient(bootstrap string, do func(producer) error) error {
+func (env *testEnv) withClient(bootstrap string, do func(producer) error) error {
 	c, err := kgo.NewClient(clientOptions(bootstrap)...)
 	if err != nil {
 		return err

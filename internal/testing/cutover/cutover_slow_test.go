@@ -26,24 +26,24 @@ const exhaustive = true
 func TestPlantedBugsAreNoticed(t *testing.T) {
 	t.Parallel()
 	line := scenario(t, "the line")
-	for name, plant := range map[string]func(*testing.T, *connecttest.Worker, *world) *connecttest.Injected{
-		"seek to M": func(_ *testing.T, w *connecttest.Worker, _ *world) *connecttest.Injected {
+	for name, plant := range map[string]func(*testing.T, *connecttest.Worker, *testEnv) *connecttest.Injected{
+		"seek to M": func(_ *testing.T, w *connecttest.Worker, _ *testEnv) *connecttest.Injected {
 			return w.Inject(connecttest.WrongSeek{By: -1})
 		},
-		"seek to M+2": func(_ *testing.T, w *connecttest.Worker, _ *world) *connecttest.Injected {
+		"seek to M+2": func(_ *testing.T, w *connecttest.Worker, _ *testEnv) *connecttest.Injected {
 			return w.Inject(connecttest.WrongSeek{By: 1})
 		},
-		"alias ignored": func(_ *testing.T, _ *connecttest.Worker, s *world) *connecttest.Injected {
+		"alias ignored": func(_ *testing.T, _ *connecttest.Worker, s *testEnv) *connecttest.Injected {
 			s.client = aliasIgnored{s.connect}
 			return nil
 		},
-		"one record dropped": func(_ *testing.T, w *connecttest.Worker, s *world) *connecttest.Injected {
+		"one record dropped": func(_ *testing.T, w *connecttest.Worker, s *testEnv) *connecttest.Injected {
 			return w.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: s.topic("orders"), Partition: 0, Offset: 707}})
 		},
-		"one record doubled": func(_ *testing.T, w *connecttest.Worker, s *world) *connecttest.Injected {
+		"one record doubled": func(_ *testing.T, w *connecttest.Worker, s *testEnv) *connecttest.Injected {
 			return w.Inject(connecttest.RepeatRecord{Record: connecttest.Record{Topic: s.topic("orders"), Partition: 1, Offset: 17}})
 		},
-		"one record altered": func(_ *testing.T, w *connecttest.Worker, s *world) *connecttest.Injected {
+		"one record altered": func(_ *testing.T, w *connecttest.Worker, s *testEnv) *connecttest.Injected {
 			return w.Inject(connecttest.AlterRecord{Record: connecttest.Record{Topic: s.topic("payments"), Partition: 0, Offset: 199}})
 		},
 	} {
@@ -54,10 +54,10 @@ func TestPlantedBugsAreNoticed(t *testing.T) {
 					t.Parallel()
 					stage, worker := embedded(t)
 					stage.Patience = 10 * time.Second // only a complete proof detects a duplicate
-					w := newWorld(t, stage)
-					w.blind = judge == "proof"
-					fault := plant(t, worker, w)
-					err := line.run(context.WithoutCancel(t.Context()), w)
+					env := newTestEnv(t, stage)
+					env.noOracle = judge == "proof"
+					fault := plant(t, worker, env)
+					err := line.run(context.WithoutCancel(t.Context()), env)
 					if err == nil {
 						t.Fatalf("the suite came out green with %q planted", name)
 					}
@@ -82,7 +82,7 @@ func TestWatchAgreesWithTheOracle(t *testing.T) {
 	t.Parallel()
 	const planned, partitions = 16, 24
 	stage, _, clusters := embeddedClusters(t)
-	w, ctx := newWorld(t, stage), t.Context()
+	env, ctx := newTestEnv(t, stage), t.Context()
 	config := func(compacted, logAppendTime bool) map[string]*string {
 		c := forever()
 		if compacted {
@@ -97,9 +97,9 @@ func TestWatchAgreesWithTheOracle(t *testing.T) {
 	var waivers []offsetmap.Acceptance
 	histories := map[topicPartition]simcopy.History{}
 	for i, setup := range simcopy.Setups() {
-		topic := w.topic(fmt.Sprint("setup-", i))
+		topic := env.topic(fmt.Sprint("setup-", i))
 		topics = append(topics, topic)
-		w.createPair(t, topic, planned, config(setup.SourceCompacted, false), config(setup.TargetCompacted, setup.LogAppendTime))
+		env.createPair(t, topic, planned, config(setup.SourceCompacted, false), config(setup.TargetCompacted, setup.LogAppendTime))
 		if setup.SecondWriter {
 			waivers = append(waivers, offsetmap.Acceptance{Check: "target/other-writers", Scope: topic, By: "suite", Reason: "the test writes"})
 		}
@@ -108,8 +108,8 @@ func TestWatchAgreesWithTheOracle(t *testing.T) {
 			histories[topicPartition{Topic: topic, Partition: p}] = simcopy.Generate(r, setup, 3+r.IntN(12))
 		}
 	}
-	m, plan := w.startFromZero(t, topics, planned, 1_000_000, waivers...)
-	w.stopCopying(t)
+	m, plan := env.startFromZero(t, topics, planned, 1_000_000, waivers...)
+	env.stopCopying(t)
 
 	// write returns what is left of each log after compaction.
 	write := func(cluster *kfake.Cluster, bootstrap string, log func(simcopy.History) []simcopy.Record) map[topicPartition][]simcopy.Record {
@@ -122,7 +122,7 @@ func TestWatchAgreesWithTheOracle(t *testing.T) {
 		producer := client(t, bootstrap)
 		must(t, producer.ProduceSync(ctx, head...).FirstErr(), producer.ProduceSync(ctx, last...).FirstErr())
 		cluster.Compact()
-		got, err := w.read(ctx, bootstrap, from, func(got map[topicPartition][]*kgo.Record) bool {
+		got, err := env.read(ctx, bootstrap, from, func(got map[topicPartition][]*kgo.Record) bool {
 			for tp, h := range histories {
 				if n := len(got[tp]); n == 0 || got[tp][n-1].Offset < int64(len(log(h))-1) {
 					return false
@@ -139,11 +139,11 @@ func TestWatchAgreesWithTheOracle(t *testing.T) {
 		}
 		return left
 	}
-	grownSource, sourceErr := w.admin.source.UpdatePartitions(ctx, partitions, topics...)
-	grownTarget, targetErr := w.admin.target.UpdatePartitions(ctx, partitions, topics...)
+	grownSource, sourceErr := env.admin.source.UpdatePartitions(ctx, partitions, topics...)
+	grownTarget, targetErr := env.admin.target.UpdatePartitions(ctx, partitions, topics...)
 	must(t, sourceErr, targetErr, grownSource.Error(), grownTarget.Error())
-	source := write(clusters[0], w.Source, func(h simcopy.History) []simcopy.Record { return h.Source })
-	target := write(clusters[1], w.Target, func(h simcopy.History) []simcopy.Record { return h.Target })
+	source := write(clusters[0], env.Source, func(h simcopy.History) []simcopy.Record { return h.Source })
+	target := write(clusters[1], env.Target, func(h simcopy.History) []simcopy.Record { return h.Target })
 
 	proof, err := m.Watch(ctx, plan, migration.WatchOptions{Within: time.Minute, Quiet: 5 * time.Second})
 	if !errors.Is(err, migration.ErrProofFailed) || proof == nil {

@@ -33,7 +33,7 @@ func TestFaceCounts(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := all[tp]
-	if got.First != "4" || got.Missing != 1 || got.Repeated != 1 || got.Strange == nil || len(got.Copied) != 7 {
+	if got.First != "4" || got.Missing != 1 || got.Repeated != 1 || got.Unexpected == nil || len(got.Copied) != 7 {
 		t.Errorf("%+v", got)
 	}
 }

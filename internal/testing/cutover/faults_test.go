@@ -74,20 +74,20 @@ type hit struct {
 
 // run takes a small migration through all steps, and injects the fault into one. A step that fails
 // is run again without the fault, and must finish. run returns the result of the faulted step.
-func (h hit) run(ctx context.Context, t testing.TB, w *world, worker *connecttest.Worker, r *recorder) (error, error) {
+func (h hit) run(ctx context.Context, t testing.TB, env *testEnv, worker *connecttest.Worker, r *recorder) (error, error) {
 	t.Helper()
-	topic, mig, err := w.small(ctx)
+	topic, mig, err := env.fillSmallTopic(ctx)
 	if err != nil {
 		return nil, err
 	}
-	before, err := w.ends(ctx, topic)
+	before, err := env.ends(ctx, topic)
 	if err != nil {
 		return nil, err
 	}
 	patient, underFault := mig, mig
 	if len(h.want) > 1 { // a step that may give up need not read back for long
-		w.client = impatient(t, r.URL, time.Second)
-		if underFault, err = w.migration([]string{topic}); err != nil {
+		env.client = fastRetryClient(t, r.URL, time.Second)
+		if underFault, err = env.migration([]string{topic}); err != nil {
 			return nil, err
 		}
 	}
@@ -124,7 +124,7 @@ func (h hit) run(ctx context.Context, t testing.TB, w *world, worker *connecttes
 		return hitErr, err
 	}
 	if err := step("plan", func(ctx context.Context) (err error) {
-		plan, err = mig.MakePlan(ctx, request(snapshot(stood(topic, 0, 50), stood(topic, 1, 40))))
+		plan, err = mig.MakePlan(ctx, request(snapshot(positionAt(topic, 0, 50), positionAt(topic, 1, 40))))
 		return err
 	}); err != nil {
 		return hitErr, err
@@ -132,7 +132,7 @@ func (h hit) run(ctx context.Context, t testing.TB, w *world, worker *connecttes
 	if err := step("apply", func(ctx context.Context) error { _, err := mig.Apply(ctx, plan); return err }); err != nil {
 		return hitErr, err
 	}
-	if err := w.expectStored(ctx, map[topicPartition]string{{Topic: topic}: "49", {Topic: topic, Partition: 1}: "39"}); err != nil {
+	if err := env.expectStored(ctx, map[topicPartition]string{{Topic: topic}: "49", {Topic: topic, Partition: 1}: "39"}); err != nil {
 		return hitErr, err
 	}
 	if h.reads && (h.step == "create" || h.step == "plan" || h.step == "apply") {
@@ -145,16 +145,16 @@ func (h hit) run(ctx context.Context, t testing.TB, w *world, worker *connecttes
 		}); err != nil {
 			return hitErr, err
 		}
-		if err := w.expectUntouched(ctx, before, topic); err != nil {
+		if err := env.expectUntouched(ctx, before, topic); err != nil {
 			return hitErr, err
 		}
-		if _, err := w.connect.Connector(ctx, w.connector); !errors.Is(err, connectrest.ErrNotFound) {
+		if _, err := env.connect.Connector(ctx, env.connector); !errors.Is(err, connectrest.ErrNotFound) {
 			return hitErr, fmt.Errorf("the connector is still there: %w", err)
 		}
 		if _, err := mig.Create(ctx); err != nil { // offsets outlive their connector
 			return hitErr, err
 		}
-		return hitErr, w.expectStored(ctx, map[topicPartition]string{})
+		return hitErr, env.expectStored(ctx, map[topicPartition]string{})
 	}
 	if err := step("start", func(ctx context.Context) error {
 		_, err := mig.Start(ctx, plan, migration.Approval{Digest: plan.Digest, By: "suite"})
@@ -165,7 +165,7 @@ func (h hit) run(ctx context.Context, t testing.TB, w *world, worker *connecttes
 	if h.reads && h.step != "rollback" {
 		return hitErr, nil
 	}
-	if err := w.expectCopied(ctx, before, map[topicPartition][2]int{{Topic: topic}: {50, 100}, {Topic: topic, Partition: 1}: {40, 40}}); err != nil {
+	if err := env.expectCopied(ctx, before, map[topicPartition][2]int{{Topic: topic}: {50, 100}, {Topic: topic, Partition: 1}: {40, 40}}); err != nil {
 		return hitErr, err
 	}
 	if h.step != "rollback" {
@@ -272,10 +272,10 @@ func hitAll(t *testing.T, all []hit) {
 		}
 		group.Go(func(t testing.TB) {
 			stage, _ := embedded(t)
-			w, worker, r := cell(t, stage, h.name)
+			env, worker, r := cell(t, stage, h.name)
 			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 			defer cancel()
-			hitErr, err := h.run(ctx, t, w, worker, r)
+			hitErr, err := h.run(ctx, t, env, worker, r)
 			if err != nil {
 				t.Errorf("%s: %v", h.name, err)
 			}

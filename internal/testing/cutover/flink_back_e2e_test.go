@@ -18,44 +18,44 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// thereAndBack takes a job to MirrorMaker 2 and back by a savepoint in a format.
-func thereAndBack(t *testing.T, w *world, version, format string) {
+// migrateAndRollBack takes a job to MirrorMaker 2 and back by a savepoint in a format.
+func migrateAndRollBack(t *testing.T, env *testEnv, version, format string) {
 	ctx := t.Context()
-	defer w.stop(context.WithoutCancel(ctx))
-	w.scenario = "Flink " + version + ", " + format
-	orders := w.topic("orders")
-	must(t, w.create(ctx, 3, orders))
+	defer env.stop(context.WithoutCancel(ctx))
+	env.scenario = "Flink " + version + ", " + format
+	orders := env.topic("orders")
+	must(t, env.create(ctx, 3, orders))
 	tps := []topicPartition{{Topic: orders}, {Topic: orders, Partition: 1}}
 	for _, tp := range tps {
-		must(t, produce(ctx, w.source, tp, 0, 100))
+		must(t, produce(ctx, env.source, tp, 0, 100))
 	}
-	o := w.job(version, offsetmap.SinkExactlyOnce, orders)
+	o := env.job(version, offsetmap.SinkExactlyOnce, orders)
 	o.Format = format
 	job := flinklab.Start(t, o)
-	w.awaitEnds(t, kgo.ReadCommitted(), 100, tps...)
-	snap, err := flinkstate.ReadDir(job.StopWithSavepoint(t, w.dir))
+	env.awaitEnds(t, kgo.ReadCommitted(), 100, tps...)
+	snap, err := flinkstate.ReadDir(job.StopWithSavepoint(t, env.dir))
 	must(t, err)
-	m, err := w.migration([]string{orders})
+	m, err := env.migration([]string{orders})
 	must(t, err)
 	_, err = m.Create(ctx)
 	must(t, err)
-	plan, err := planWhenCalm(ctx, m, flinkRequest(snap, offsetmap.SinkExactlyOnce, offsetmap.StoppedWithSavepoint))
+	plan, err := planWhenStable(ctx, m, flinkRequest(snap, offsetmap.SinkExactlyOnce, offsetmap.StoppedWithSavepoint))
 	must(t, err)
-	must(t, w.applyTwiceAndVerify(ctx, m, plan, len(tps)))
-	before, err := w.ends(ctx, orders)
+	must(t, env.applyTwiceAndVerify(ctx, m, plan, len(tps)))
+	before, err := env.ends(ctx, orders)
 	must(t, err)
 	_, err = m.Start(ctx, plan, migration.Approval{Digest: plan.Digest, By: "suite"})
 	must(t, err)
 	all := map[topicPartition]int{{Topic: orders}: 160, {Topic: orders, Partition: 1}: 100, {Topic: orders, Partition: 2}: 30}
-	must(t, errors.Join(produce(ctx, w.source, tps[0], 100, 160), produce(ctx, w.source, topicPartition{Topic: orders, Partition: 2}, 0, 30)))
-	w.awaitRecordsAfter(t, before, 60, tps[0])
-	w.awaitRecordsAfter(t, before, 30, topicPartition{Topic: orders, Partition: 2})
-	backFromTheSavepoint(t, w, m, plan, o, all)
+	must(t, errors.Join(produce(ctx, env.source, tps[0], 100, 160), produce(ctx, env.source, topicPartition{Topic: orders, Partition: 2}, 0, 30)))
+	env.awaitRecordsAfter(t, before, 60, tps[0])
+	env.awaitRecordsAfter(t, before, 30, topicPartition{Topic: orders, Partition: 2})
+	rollBackFromSavepoint(t, env, m, plan, o, all)
 }
 
-// backFromTheSavepoint stops MirrorMaker 2, and resumes the job from its savepoint rewritten to
+// rollBackFromSavepoint stops MirrorMaker 2, and resumes the job from its savepoint rewritten to
 // C'. The job must begin at C' in every partition, and the target must have every record once.
-func backFromTheSavepoint(t *testing.T, w *world, m *migration.Migration, plan *offsetmap.Plan, o flinklab.Options, all map[topicPartition]int) {
+func rollBackFromSavepoint(t *testing.T, env *testEnv, m *migration.Migration, plan *offsetmap.Plan, o flinklab.Options, all map[topicPartition]int) {
 	ctx := t.Context()
 	back, err := m.Rollback(ctx, plan, migration.RollbackOptions{})
 	must(t, err)
@@ -68,29 +68,29 @@ func backFromTheSavepoint(t *testing.T, w *world, m *migration.Migration, plan *
 	}
 	p, err := flinkstate.PrepareRewriteDir(filepath.Dir(plan.Body.Savepoint.Location), r)
 	must(t, err)
-	to := filepath.Join(w.dir, "rewritten")
+	to := filepath.Join(env.dir, "rewritten")
 	rewritten, err := p.WriteDir(ctx, to)
 	must(t, err)
-	before, err := w.ends(ctx, topicsOf(keys(all))...)
+	before, err := env.ends(ctx, topicsOf(keys(all))...)
 	must(t, err)
 
 	// Before the job runs, so that one which began at the end of the log would miss them.
 	for tp, n := range all {
-		must(t, produce(ctx, w.source, tp, n, n+40))
+		must(t, produce(ctx, env.source, tp, n, n+40))
 		all[tp] = n + 40
 	}
 	o.Restore = rewritten.Location
 	job := flinklab.Start(t, o)
-	w.awaitRecordsAfter(t, before, 40, keys(all)...)
-	snap, err := flinkstate.ReadDir(job.StopWithSavepoint(t, w.dir))
+	env.awaitRecordsAfter(t, before, 40, keys(all)...)
+	snap, err := flinkstate.ReadDir(job.StopWithSavepoint(t, env.dir))
 	must(t, err)
 	for tp, c := range positionsOf(t, snap) {
 		if c != int64(all[tp]) {
 			t.Errorf("%v: the restored job stands at %d of %d", tp, c, all[tp])
 		}
 	}
-	expectIDs(t, w, "after the way back", ends(all), keys(all)...)
-	seen, err := w.ids(ctx, keys(all)...)
+	expectIDs(t, env, "after the way back", ends(all), keys(all)...)
+	seen, err := env.ids(ctx, keys(all)...)
 	must(t, err)
 	for tp, next := range r.Next {
 		c, _ := next.Value()

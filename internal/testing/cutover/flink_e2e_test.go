@@ -36,48 +36,48 @@ func TestFlink(t *testing.T) {
 	stage.Patience = 2 * time.Minute
 	stage.Figures = &Figures{}
 	defer func() { keep(t, "Flink\n"+stage.Figures.String()) }()
-	sideBySide(t, strings.Split(*flinkVersions, ","), func(t *testing.T, version string) {
+	runAllVersions(t, strings.Split(*flinkVersions, ","), func(t *testing.T, version string) {
 		for _, guarantee := range []offsetmap.SinkGuarantee{offsetmap.SinkExactlyOnce, offsetmap.SinkAtLeastOnce} {
 			t.Run(string(guarantee)+"/stopped with savepoint", func(t *testing.T) {
-				stoppedWithSavepoint(t, newWorld(t, stage), version, guarantee)
+				stoppedWithSavepoint(t, newTestEnv(t, stage), version, guarantee)
 			})
 		}
 		t.Run("native savepoint, there and back", func(t *testing.T) {
-			thereAndBack(t, newWorld(t, stage), version, "native")
+			migrateAndRollBack(t, newTestEnv(t, stage), version, "native")
 		})
 		t.Run("savepoint and cancel", func(t *testing.T) {
-			savepointAndCancel(t, newWorld(t, stage), version)
+			savepointAndCancel(t, newTestEnv(t, stage), version)
 		})
 	})
 }
 
 // stoppedWithSavepoint runs a whole migration while producers write continuously. Flink copies the
 // records before the savepoint, and MirrorMaker 2 the rest.
-func stoppedWithSavepoint(t *testing.T, w *world, version string, guarantee offsetmap.SinkGuarantee) {
+func stoppedWithSavepoint(t *testing.T, env *testEnv, version string, guarantee offsetmap.SinkGuarantee) {
 	ctx := t.Context()
-	defer w.stop(context.WithoutCancel(ctx))
-	w.scenario = "Flink " + version + ", " + string(guarantee)
-	orders, payments := w.topic("orders"), w.topic("payments")
-	must(t, errors.Join(w.create(ctx, 3, orders), w.create(ctx, 2, payments)))
+	defer env.stop(context.WithoutCancel(ctx))
+	env.scenario = "Flink " + version + ", " + string(guarantee)
+	orders, payments := env.topic("orders"), env.topic("payments")
+	must(t, errors.Join(env.create(ctx, 3, orders), env.create(ctx, 2, payments)))
 	quiet := topicPartition{Topic: payments, Partition: 1} // no record before the start
 	busy := []topicPartition{{Topic: orders, Partition: 0}, {Topic: orders, Partition: 1}, {Topic: orders, Partition: 2}, {Topic: payments, Partition: 0}}
-	producers := w.produceOnAndOn(ctx, 0, 2, 50*time.Millisecond, busy...)
+	producers := env.produceContinuously(ctx, 0, 2, 50*time.Millisecond, busy...)
 	defer producers.stop()
 
-	o := w.job(version, guarantee, orders, payments)
-	o.Name, o.Keep = "copy "+w.prefix, true
+	o := env.job(version, guarantee, orders, payments)
+	o.Name, o.Keep = "copy "+env.prefix, true
 	job := flinklab.Start(t, o)
-	m := w.askingFlink(t, job.REST(t), o.Name, orders, payments)
+	m := env.askingFlink(t, job.REST(t), o.Name, orders, payments)
 	_, err := m.Create(ctx)
 	must(t, err)
 	// With transactions, a visible record comes from a completed checkpoint.
-	w.awaitEnds(t, kgo.ReadCommitted(), 100, busy...)
-	snap, err := flinkstate.ReadDir(job.Savepoint(t, w.dir))
+	env.awaitEnds(t, kgo.ReadCommitted(), 100, busy...)
+	snap, err := flinkstate.ReadDir(job.Savepoint(t, env.dir))
 	must(t, err)
-	_, err = planWhenCalm(ctx, m, flinkRequest(snap, guarantee, offsetmap.StoppedWithSavepoint))
+	_, err = planWhenStable(ctx, m, flinkRequest(snap, guarantee, offsetmap.StoppedWithSavepoint))
 	expectBlockedBy(t, err, "flink/job-running ", "flink/stop-contradicted ")
 
-	snap, err = flinkstate.ReadDir(job.StopWithSavepoint(t, w.dir))
+	snap, err = flinkstate.ReadDir(job.StopWithSavepoint(t, env.dir))
 	must(t, err)
 	c := positionsOf(t, snap)
 	for _, tp := range busy {
@@ -85,27 +85,27 @@ func stoppedWithSavepoint(t *testing.T, w *world, version string, guarantee offs
 			t.Errorf("the savepoint has C = %d for %s, of which the target showed 100 records before it", c[tp], tp)
 		}
 	}
-	expectIDs(t, w, "what Flink copied", c, busy...)
+	expectIDs(t, env, "what Flink copied", c, busy...)
 
-	_, err = planWhenCalm(ctx, m, flinkRequest(snap, guarantee, offsetmap.Canceled))
+	_, err = planWhenStable(ctx, m, flinkRequest(snap, guarantee, offsetmap.Canceled))
 	expectBlockedBy(t, err, "flink/end-contradicted ", "flink/unclean-stop ")
-	plan, err := planWhenCalm(ctx, m, flinkRequest(snap, guarantee, offsetmap.StoppedWithSavepoint))
+	plan, err := planWhenStable(ctx, m, flinkRequest(snap, guarantee, offsetmap.StoppedWithSavepoint))
 	must(t, err)
 	if !slices.ContainsFunc(plan.Body.Findings, func(f offsetmap.Finding) bool {
 		return f.Check == "flink/job-evidence" && strings.Contains(f.Detail, "FINISHED") && strings.Contains(f.Detail, "stopped with savepoint")
 	}) {
 		t.Errorf("the plan does not say that Flink has shown the stop: %v", plan.Body.Findings)
 	}
-	plan, err = w.throughAFile(plan)
+	plan, err = env.throughAFile(plan)
 	must(t, err)
-	must(t, w.applyTwiceAndVerify(ctx, m, plan, len(busy)))
-	before, err := w.ends(ctx, orders, payments)
+	must(t, env.applyTwiceAndVerify(ctx, m, plan, len(busy)))
+	before, err := env.ends(ctx, orders, payments)
 	must(t, err)
 	_, err = m.Start(ctx, plan, migration.Approval{Digest: plan.Digest, By: "suite"})
 	must(t, err)
-	must(t, produce(ctx, w.source, quiet, 0, 50))
+	must(t, produce(ctx, env.source, quiet, 0, 50))
 	// MirrorMaker copies what waited for it, and also what comes while it runs.
-	w.awaitRecordsAfter(t, before, 100, busy...)
+	env.awaitRecordsAfter(t, before, 100, busy...)
 	all, err := producers.stop()
 	must(t, err)
 	all[quiet] = 50
@@ -115,10 +115,10 @@ func stoppedWithSavepoint(t *testing.T, w *world, version string, guarantee offs
 		want[tp] = [2]int{int(c[tp]), n}
 		total += n - int(c[tp])
 	}
-	must(t, w.expectCopied(ctx, before, want))
-	expectIDs(t, w, "everything", ends(all), append(busy, quiet)...)
+	must(t, env.expectCopied(ctx, before, want))
+	expectIDs(t, env, "everything", ends(all), append(busy, quiet)...)
 
-	proof, err := m.Watch(ctx, plan, migration.WatchOptions{Within: w.Patience})
+	proof, err := m.Watch(ctx, plan, migration.WatchOptions{Within: env.Patience})
 	must(t, err)
 	if proof.Records != int64(total) || proof.Missing != 0 || proof.Repeated != 0 || len(proof.Partitions) != len(all) {
 		t.Errorf("the proof counts %d records, want %d; %d missing, %d repeated, %d partitions", proof.Records, total, proof.Missing, proof.Repeated, len(proof.Partitions))
@@ -132,26 +132,26 @@ func stoppedWithSavepoint(t *testing.T, w *world, version string, guarantee offs
 
 	if guarantee == offsetmap.SinkExactlyOnce {
 		o.Name, o.Keep = "", false
-		backFromTheSavepoint(t, w, m, plan, o, all)
+		rollBackFromSavepoint(t, env, m, plan, o, all)
 	}
 }
 
 // savepointAndCancel takes a savepoint and cancels the job. That looks like a clean stop, but the
 // savepoint counts records that never become visible.
-func savepointAndCancel(t *testing.T, w *world, version string) {
+func savepointAndCancel(t *testing.T, env *testEnv, version string) {
 	ctx := t.Context()
-	defer w.stop(context.WithoutCancel(ctx))
-	orders := w.topic("orders")
-	must(t, w.create(ctx, 2, orders))
+	defer env.stop(context.WithoutCancel(ctx))
+	orders := env.topic("orders")
+	must(t, env.create(ctx, 2, orders))
 	both := []topicPartition{{Topic: orders, Partition: 0}, {Topic: orders, Partition: 1}}
 	for _, tp := range both {
-		must(t, produce(ctx, w.source, tp, 0, 200))
+		must(t, produce(ctx, env.source, tp, 0, 200))
 	}
-	o := w.job(version, offsetmap.SinkExactlyOnce, orders)
+	o := env.job(version, offsetmap.SinkExactlyOnce, orders)
 	o.CheckpointInterval = time.Hour // the savepoint is the only one
 	job := flinklab.Start(t, o)
-	w.awaitEnds(t, kgo.ReadUncommitted(), 200, both...)
-	savepoint := job.Savepoint(t, w.dir)
+	env.awaitEnds(t, kgo.ReadUncommitted(), 200, both...)
+	savepoint := job.Savepoint(t, env.dir)
 	job.Cancel(t)
 	snap, err := flinkstate.ReadDir(savepoint)
 	must(t, err)
@@ -159,13 +159,13 @@ func savepointAndCancel(t *testing.T, w *world, version string) {
 	if diff := cmp.Diff(copied, positionsOf(t, snap)); diff != "" {
 		t.Errorf("positions of the savepoint (-want +got):\n%s", diff)
 	}
-	expectIDs(t, w, "after the cancel", nil, both...)
+	expectIDs(t, env, "after the cancel", nil, both...)
 
-	m, err := w.migration([]string{orders})
+	m, err := env.migration([]string{orders})
 	must(t, err)
 	_, err = m.Create(ctx)
 	must(t, err)
-	scopes := openScopes(t, w, both...)
+	scopes := openScopes(t, env, both...)
 	var open []string
 	for _, scope := range scopes {
 		open = append(open, "target/open-transaction "+scope)
@@ -195,8 +195,8 @@ func savepointAndCancel(t *testing.T, w *world, version string) {
 		{"a stop that was none, and the savepoint does not say", offsetmap.StoppedWithSavepoint, &silent, slices.Concat(prepared, open)},
 		{"a stop that was none, and what the savepoint says is damaged", offsetmap.StoppedWithSavepoint, &damaged, slices.Concat(prepared, []string{"flink/stop-contradicted kind-unknown"}, open)},
 	} {
-		must(t, w.expectNothingHappens(ctx, []string{orders}, func() error {
-			_, err := planWhenCalm(ctx, m, flinkRequest(told.snap, offsetmap.SinkExactlyOnce, told.end))
+		must(t, env.expectNothingHappens(ctx, []string{orders}, func() error {
+			_, err := planWhenStable(ctx, m, flinkRequest(told.snap, offsetmap.SinkExactlyOnce, told.end))
 			if got := blockers(err); !slices.Equal(got, told.want) {
 				return fmt.Errorf("%s is attested: blocked by %q, want %q: %w", told.what, got, told.want, err)
 			}
@@ -208,31 +208,31 @@ func savepointAndCancel(t *testing.T, w *world, version string) {
 	for _, scope := range scopes {
 		contradicted.Acceptances = append(contradicted.Acceptances, offsetmap.Acceptance{Check: "target/open-transaction", Scope: scope, Reason: "never mind", By: "suite"})
 	}
-	_, err = planWhenCalm(ctx, m, contradicted)
+	_, err = planWhenStable(ctx, m, contradicted)
 	if got := blockers(err); !slices.Equal(got, append(prepared, "flink/stop-contradicted ")) {
 		t.Errorf("a false attestation whose open transactions were accepted is blocked by %q: %v", got, err)
 	}
 
 	// The fix that the refusal suggests is enough.
 	o.Restore = savepoint
-	snap, err = flinkstate.ReadDir(flinklab.Start(t, o).StopWithSavepoint(t, w.dir))
+	snap, err = flinkstate.ReadDir(flinklab.Start(t, o).StopWithSavepoint(t, env.dir))
 	must(t, err)
 	if diff := cmp.Diff(copied, positionsOf(t, snap)); diff != "" {
 		t.Errorf("positions after the stop (-want +got):\n%s", diff)
 	}
-	expectIDs(t, w, "after the stop", copied, both...)
-	_, err = planWhenCalm(ctx, m, flinkRequest(snap, offsetmap.SinkExactlyOnce, offsetmap.StoppedWithSavepoint))
+	expectIDs(t, env, "after the stop", copied, both...)
+	_, err = planWhenStable(ctx, m, flinkRequest(snap, offsetmap.SinkExactlyOnce, offsetmap.StoppedWithSavepoint))
 	must(t, err)
 }
 
 // askingFlink is a migration that asks the cluster at url about the job.
-func (w *world) askingFlink(t *testing.T, url, job string, topics ...string) *migration.Migration {
+func (env *testEnv) askingFlink(t *testing.T, url, job string, topics ...string) *migration.Migration {
 	t.Helper()
 	client, err := flinkrest.New(url)
 	must(t, err)
 	t.Cleanup(client.CloseIdleConnections)
-	asking := *w
-	asking.options = append(slices.Clone(w.options), migration.WithFlink(client, flinkrest.Job{Name: job}))
+	asking := *env
+	asking.options = append(slices.Clone(env.options), migration.WithFlink(client, flinkrest.Job{Name: job}))
 	m, err := asking.migration(topics)
 	must(t, err)
 	return m
@@ -252,13 +252,13 @@ func expectBlockedBy(t *testing.T, err error, want ...string) {
 
 // openScopes names the open transactions on the target as findings do, in their
 // order.
-func openScopes(t *testing.T, w *world, of ...topicPartition) []string {
+func openScopes(t *testing.T, env *testEnv, of ...topicPartition) []string {
 	t.Helper()
 	asked := kadm.TopicsSet{}
 	for _, tp := range of {
 		asked.Add(tp.Topic, tp.Partition)
 	}
-	described, err := w.admin.target.DescribeProducers(t.Context(), asked)
+	described, err := env.admin.target.DescribeProducers(t.Context(), asked)
 	must(t, err)
 	var open []offsetmap.Finding
 	described.EachProducer(func(p kadm.DescribedProducer) {
@@ -288,10 +288,10 @@ func blockers(err error) []string {
 	return out
 }
 
-func (w *world) job(version string, guarantee offsetmap.SinkGuarantee, topics ...string) flinklab.Options {
+func (env *testEnv) job(version string, guarantee offsetmap.SinkGuarantee, topics ...string) flinklab.Options {
 	return flinklab.Options{
-		Version: version, Source: w.Source, Target: w.Target, Topics: topics,
-		Group: w.prefix, Guarantee: guarantee, Isolation: offsetmap.ReadUncommitted,
+		Version: version, Source: env.Source, Target: env.Target, Topics: topics,
+		Group: env.prefix, Guarantee: guarantee, Isolation: offsetmap.ReadUncommitted,
 	}
 }
 
@@ -317,10 +317,10 @@ func positionsOf(t *testing.T, snap *flinkstate.Snapshot) map[topicPartition]int
 }
 
 // awaitEnds waits until the end offset of each target partition is at least n.
-func (w *world) awaitEnds(t *testing.T, level kgo.IsolationLevel, n int64, of ...topicPartition) {
+func (env *testEnv) awaitEnds(t *testing.T, level kgo.IsolationLevel, n int64, of ...topicPartition) {
 	t.Helper()
-	must(t, w.until(t.Context(), func() (bool, error) {
-		now, err := w.endsAt(t.Context(), level, of...)
+	must(t, env.until(t.Context(), func() (bool, error) {
+		now, err := env.endsAt(t.Context(), level, of...)
 		for _, end := range now {
 			if end < n {
 				return false, err
@@ -330,10 +330,10 @@ func (w *world) awaitEnds(t *testing.T, level kgo.IsolationLevel, n int64, of ..
 	}))
 }
 
-func (w *world) awaitRecordsAfter(t *testing.T, before map[topicPartition]int64, n int64, of ...topicPartition) {
+func (env *testEnv) awaitRecordsAfter(t *testing.T, before map[topicPartition]int64, n int64, of ...topicPartition) {
 	t.Helper()
-	must(t, w.until(t.Context(), func() (bool, error) {
-		now, err := w.ends(t.Context(), topicsOf(of)...)
+	must(t, env.until(t.Context(), func() (bool, error) {
+		now, err := env.ends(t.Context(), topicsOf(of)...)
 		for _, tp := range of {
 			if now[tp] < before[tp]+n {
 				return false, err
@@ -344,10 +344,10 @@ func (w *world) awaitRecordsAfter(t *testing.T, before map[topicPartition]int64,
 }
 
 // endsAt returns the target's end offsets under the isolation level.
-func (w *world) endsAt(ctx context.Context, level kgo.IsolationLevel, of ...topicPartition) (map[topicPartition]int64, error) {
-	list := w.admin.target.ListEndOffsets
+func (env *testEnv) endsAt(ctx context.Context, level kgo.IsolationLevel, of ...topicPartition) (map[topicPartition]int64, error) {
+	list := env.admin.target.ListEndOffsets
 	if level == kgo.ReadCommitted() {
-		list = w.admin.target.ListCommittedOffsets
+		list = env.admin.target.ListCommittedOffsets
 	}
 	listed, err := list(ctx, topicsOf(of)...)
 	if err := errors.Join(err, listed.Error()); err != nil {
@@ -380,9 +380,9 @@ func ends(counts map[topicPartition]int) map[topicPartition]int64 {
 
 // expectIDs checks that a read_committed consumer sees exactly the first n ids in each target
 // partition, each once.
-func expectIDs(t *testing.T, w *world, when string, n map[topicPartition]int64, of ...topicPartition) {
+func expectIDs(t *testing.T, env *testEnv, when string, n map[topicPartition]int64, of ...topicPartition) {
 	t.Helper()
-	seen, err := w.ids(t.Context(), of...)
+	seen, err := env.ids(t.Context(), of...)
 	must(t, err)
 	for _, tp := range of {
 		count := map[string]int{}
@@ -408,8 +408,8 @@ func expectIDs(t *testing.T, w *world, when string, n map[topicPartition]int64, 
 }
 
 // ids reads the ids of the committed records of target partitions.
-func (w *world) ids(ctx context.Context, of ...topicPartition) (map[topicPartition][]string, error) {
-	end, err := w.endsAt(ctx, kgo.ReadCommitted(), of...)
+func (env *testEnv) ids(ctx context.Context, of ...topicPartition) (map[topicPartition][]string, error) {
+	end, err := env.endsAt(ctx, kgo.ReadCommitted(), of...)
 	if err != nil {
 		return nil, err
 	}
@@ -422,12 +422,12 @@ func (w *world) ids(ctx context.Context, of ...topicPartition) (map[topicPartiti
 		from[tp.Topic][tp.Partition] = kgo.NewOffset().AtStart()
 	}
 	// Control records are kept because one may be the last before the end.
-	c, err := kgo.NewClient(append(clientOptions(w.Target), kgo.ConsumePartitions(from), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords())...)
+	c, err := kgo.NewClient(append(clientOptions(env.Target), kgo.ConsumePartitions(from), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords())...)
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(ctx, w.Patience)
+	ctx, cancel := context.WithTimeout(ctx, env.Patience)
 	defer cancel()
 	got := map[topicPartition][]string{}
 	for len(end) > 0 {

@@ -18,7 +18,7 @@ import (
 )
 
 // A restored exactly-once sink commits the transactions in its savepoint again. That is harmless
-// while the brokers know the transactional ids, as backFromTheSavepoint shows. Once the ids have
+// while the brokers know the transactional ids, as rollBackFromSavepoint shows. Once the ids have
 // expired, the job fails. It starts from a savepoint that is rewritten without those transactions.
 func TestFlinkAfterTheTransactionalIDsHaveGone(t *testing.T) {
 	t.Parallel()
@@ -27,22 +27,22 @@ func TestFlinkAfterTheTransactionalIDsHaveGone(t *testing.T) {
 		"transactional.id.expiration.ms": "6000", "transaction.remove.expired.transaction.cleanup.interval.ms": "1000",
 	}}))
 	stage.Patience = 2 * time.Minute
-	sideBySide(t, strings.Split(*flinkVersions, ","), func(t *testing.T, version string) {
+	runAllVersions(t, strings.Split(*flinkVersions, ","), func(t *testing.T, version string) {
 		ctx := t.Context()
-		w := newWorld(t, stage)
-		defer w.stop(context.WithoutCancel(ctx))
-		orders := w.topic("orders")
-		must(t, w.create(ctx, 1, orders))
+		env := newTestEnv(t, stage)
+		defer env.stop(context.WithoutCancel(ctx))
+		orders := env.topic("orders")
+		must(t, env.create(ctx, 1, orders))
 		tp := topicPartition{Topic: orders}
-		must(t, produce(ctx, w.source, tp, 0, 100))
-		o := w.job(version, offsetmap.SinkExactlyOnce, orders)
+		must(t, produce(ctx, env.source, tp, 0, 100))
+		o := env.job(version, offsetmap.SinkExactlyOnce, orders)
 		o.CheckpointInterval = time.Hour // the savepoint is the only one
 		job := flinklab.Start(t, o)
-		w.awaitEnds(t, kgo.ReadUncommitted(), 100, tp)
-		o.Restore = job.StopWithSavepoint(t, w.dir)
+		env.awaitEnds(t, kgo.ReadUncommitted(), 100, tp)
+		o.Restore = job.StopWithSavepoint(t, env.dir)
 
-		must(t, w.until(ctx, func() (bool, error) {
-			listed, err := w.admin.target.ListTransactions(ctx, nil, nil)
+		must(t, env.until(ctx, func() (bool, error) {
+			listed, err := env.admin.target.ListTransactions(ctx, nil, nil)
 			for _, l := range listed.Sorted() {
 				if strings.HasPrefix(l.TxnID, o.Group) {
 					return false, err
@@ -56,13 +56,13 @@ func TestFlinkAfterTheTransactionalIDsHaveGone(t *testing.T) {
 		p, err := flinkstate.PrepareRewriteDir(o.Restore, flinkstate.Rewrite{Kept: []topicPartition{tp}, WithoutCommittables: true})
 		must(t, err)
 		must(t, check(len(p.Committables()) > 0, "the savepoint names no prepared transaction"))
-		rewritten, err := p.WriteDir(ctx, filepath.Join(w.dir, "rewritten"))
+		rewritten, err := p.WriteDir(ctx, filepath.Join(env.dir, "rewritten"))
 		must(t, err)
 		o.Restore = rewritten.Location
 		job = flinklab.Start(t, o)
-		must(t, produce(ctx, w.source, tp, 100, 150))
-		w.awaitEnds(t, kgo.ReadUncommitted(), 151, tp)
-		job.StopWithSavepoint(t, w.dir)
-		expectIDs(t, w, "without them", map[topicPartition]int64{tp: 150}, tp)
+		must(t, produce(ctx, env.source, tp, 100, 150))
+		env.awaitEnds(t, kgo.ReadUncommitted(), 151, tp)
+		job.StopWithSavepoint(t, env.dir)
+		expectIDs(t, env, "without them", map[topicPartition]int64{tp: 150}, tp)
 	})
 }

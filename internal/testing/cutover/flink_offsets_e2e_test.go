@@ -21,30 +21,30 @@ import (
 func TestFlinkFromStartingOffsets(t *testing.T) {
 	flinklab.Require(t)
 	stage := jvms(t, jvm.Get(t))
-	sideBySide(t, flinklab.Versions(), func(t *testing.T, version string) {
+	runAllVersions(t, flinklab.Versions(), func(t *testing.T, version string) {
 		ctx := t.Context()
-		w := newWorld(t, stage)
-		orders := w.topic("orders")
-		must(t, w.create(ctx, 2, orders))
+		env := newTestEnv(t, stage)
+		orders := env.topic("orders")
+		must(t, env.create(ctx, 2, orders))
 		next := map[topicPartition]int{{Topic: orders}: 60, {Topic: orders, Partition: 1}: 0}
 		b := &migration.FailbackOffsets{APIVersion: offsetmap.APIVersion, Kind: migration.BoundaryKind, Plan: "sha256:of-the-test", SourceID: "source"}
 		for p := range int32(2) {
 			tp := topicPartition{Topic: orders, Partition: p}
-			must(t, w.flinkCopied(ctx, tp, 100, next[tp])) // by MirrorMaker 2, this time
+			must(t, env.flinkCopied(ctx, tp, 100, next[tp])) // by MirrorMaker 2, this time
 			c, err := offsetmap.Next(int64(next[tp]))
 			must(t, err)
 			b.Partitions = append(b.Partitions, offsetmap.Reverse{TopicPartition: tp, Next: c})
 		}
 		var java bytes.Buffer
 		must(t, b.OffsetsInitializer(&java))
-		o := w.job(version, offsetmap.SinkAtLeastOnce, orders)
+		o := env.job(version, offsetmap.SinkAtLeastOnce, orders)
 		o.Offsets, o.OffsetsClass = java.Bytes(), "FlinkMM2Boundary"
 		job := flinklab.Start(t, o)
-		w.awaitEnds(t, kgo.ReadUncommitted(), 100, keys(next)...)
-		job.StopWithSavepoint(t, w.dir)
-		expectIDs(t, w, "from starting offsets", ends(map[topicPartition]int{{Topic: orders}: 100, {Topic: orders, Partition: 1}: 100}), keys(next)...)
+		env.awaitEnds(t, kgo.ReadUncommitted(), 100, keys(next)...)
+		job.StopWithSavepoint(t, env.dir)
+		expectIDs(t, env, "from starting offsets", ends(map[topicPartition]int{{Topic: orders}: 100, {Topic: orders, Partition: 1}: 100}), keys(next)...)
 
-		must(t, w.expire(ctx, topicPartition{Topic: orders}, 61))
+		must(t, env.expire(ctx, topicPartition{Topic: orders}, 61))
 		if log := flinklab.Refused(t, o); !strings.Contains(log, "OffsetOutOfRangeException") {
 			t.Errorf("it failed for another reason: %.2000s", log)
 		}
@@ -55,18 +55,18 @@ func TestFlinkFromStartingOffsets(t *testing.T) {
 func TestFlinkFromTableOptions(t *testing.T) {
 	flinklab.Require(t)
 	stage := jvms(t, jvm.Get(t))
-	sideBySide(t, flinklab.TableVersions(), func(t *testing.T, version string) {
+	runAllVersions(t, flinklab.TableVersions(), func(t *testing.T, version string) {
 		ctx := t.Context()
-		w := newWorld(t, stage)
+		env := newTestEnv(t, stage)
 		const all = 100
-		orders, places := w.topic("orders"), topicPartition{Topic: w.topic("places")}
-		must(t, w.create(ctx, 2, orders))
-		must(t, w.create(ctx, 1, places.Topic))
+		orders, places := env.topic("orders"), topicPartition{Topic: env.topic("places")}
+		must(t, env.create(ctx, 2, orders))
+		must(t, env.create(ctx, 1, places.Topic))
 		b := &migration.FailbackOffsets{APIVersion: offsetmap.APIVersion, Kind: migration.BoundaryKind, Plan: "sha256:of-the-test", SourceID: "source"}
 		want := map[string]int{}
 		for p, from := range []int{60, 97} {
 			tp := topicPartition{Topic: orders, Partition: int32(p)}
-			must(t, produce(ctx, w.source, tp, 0, all))
+			must(t, produce(ctx, env.source, tp, 0, all))
 			c, err := offsetmap.Next(int64(from))
 			must(t, err)
 			b.Partitions = append(b.Partitions, offsetmap.Reverse{TopicPartition: tp, Next: c})
@@ -76,14 +76,14 @@ func TestFlinkFromTableOptions(t *testing.T) {
 		}
 		options, err := b.TableOptions(orders)
 		must(t, err)
-		o := w.job(version, offsetmap.SinkAtLeastOnce, places.Topic)
+		o := env.job(version, offsetmap.SinkAtLeastOnce, places.Topic)
 		o.Table = options
 		job := flinklab.Start(t, o)
-		w.awaitEnds(t, kgo.ReadUncommitted(), int64(len(want)), places)
-		job.StopWithSavepoint(t, w.dir)
-		end, err := w.ends(ctx, places.Topic)
+		env.awaitEnds(t, kgo.ReadUncommitted(), int64(len(want)), places)
+		job.StopWithSavepoint(t, env.dir)
+		end, err := env.ends(ctx, places.Topic)
 		must(t, err)
-		read, err := w.read(ctx, w.Target, map[topicPartition]int64{places: 0}, func(got map[topicPartition][]*kgo.Record) bool { return int64(len(got[places])) >= end[places] })
+		read, err := env.read(ctx, env.Target, map[topicPartition]int64{places: 0}, func(got map[topicPartition][]*kgo.Record) bool { return int64(len(got[places])) >= end[places] })
 		must(t, err)
 		got := map[string]int{}
 		for _, r := range read[places] {

@@ -15,28 +15,28 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// backToTheGroup rolls a started migration back by committing offsets to the old job's group. A
+// rollbackToGroup rolls a started migration back by committing offsets to the old job's group. A
 // consumer that starts from those offsets, as Flink's source does, reads exactly the records from
 // C' on. A group that has ever had a member is refused.
-func backToTheGroup(ctx context.Context, w *world) error {
-	topic, mig, err := w.small(ctx)
+func rollbackToGroup(ctx context.Context, env *testEnv) error {
+	topic, mig, err := env.fillSmallTopic(ctx)
 	if err != nil {
 		return err
 	}
-	group := w.prefix + ".copy"
-	if err := w.commitOffsets(ctx, group, map[topicPartition]int64{{Topic: topic}: 45}); err != nil { // the job's last checkpoint; an unread partition has no offset
+	group := env.prefix + ".copy"
+	if err := env.commitOffsets(ctx, group, map[topicPartition]int64{{Topic: topic}: 45}); err != nil { // the job's last checkpoint; an unread partition has no offset
 		return err
 	}
 	if _, err := mig.Create(ctx); err != nil {
 		return err
 	}
-	req := request(snapshot(stood(topic, 0, 50), stood(topic, 1, 40)))
+	req := request(snapshot(positionAt(topic, 0, 50), positionAt(topic, 1, 40)))
 	req.Group = group
-	plan, err := planWhenCalm(ctx, mig, req)
+	plan, err := planWhenStable(ctx, mig, req)
 	if err != nil {
 		return err
 	}
-	before, err := w.ends(ctx, topic)
+	before, err := env.ends(ctx, topic)
 	if err != nil {
 		return err
 	}
@@ -46,14 +46,14 @@ func backToTheGroup(ctx context.Context, w *world) error {
 	if _, err := mig.Start(ctx, plan, migration.Approval{Digest: plan.Digest, By: "suite"}); err != nil {
 		return err
 	}
-	if err := w.expectCopied(ctx, before, map[topicPartition][2]int{{Topic: topic}: {50, 100}, {Topic: topic, Partition: 1}: {40, 40}}); err != nil {
+	if err := env.expectCopied(ctx, before, map[topicPartition][2]int{{Topic: topic}: {50, 100}, {Topic: topic, Partition: 1}: {40, 40}}); err != nil {
 		return fmt.Errorf("the oracle: %w", err)
 	}
 	back, err := mig.Rollback(ctx, plan, migration.RollbackOptions{})
 	if err != nil {
 		return err
 	}
-	if err := w.expectBusyGroupRefused(ctx, mig, plan, back.Boundary, topic); err != nil {
+	if err := env.expectBusyGroupRefused(ctx, mig, plan, back.Boundary, topic); err != nil {
 		return err
 	}
 	word := migration.GroupFailback{Group: group, FlinkStopped: offsetmap.Attest(offsetmap.StoppedWithSavepoint, "suite", "there never was one")}
@@ -70,12 +70,12 @@ func backToTheGroup(ctx context.Context, w *world) error {
 	}
 	// Flink must read exactly the records from C' on.
 	if err := errors.Join(
-		produce(ctx, w.source, topicPartition{Topic: topic}, 100, 110),
-		produce(ctx, w.source, topicPartition{Topic: topic, Partition: 1}, 40, 45),
+		produce(ctx, env.source, topicPartition{Topic: topic}, 100, 110),
+		produce(ctx, env.source, topicPartition{Topic: topic, Partition: 1}, 40, 45),
 	); err != nil {
 		return err
 	}
-	got, err := w.readFromGroup(ctx, group, topic, 15)
+	got, err := env.readFromGroup(ctx, group, topic, 15)
 	if err != nil {
 		return err
 	}
@@ -89,13 +89,13 @@ func backToTheGroup(ctx context.Context, w *world) error {
 	if err := check(slices.Equal(got, want), "from the group's offsets %v was read, want %v", got, want); err != nil {
 		return err
 	}
-	return w.expectNoWayForward(ctx, mig, plan, topic)
+	return env.expectStartedPlanRefused(ctx, mig, plan, topic)
 }
 
 // expectBusyGroupRefused checks that a group is refused while it has a member. It is also refused
 // afterwards, because its offsets would expire based on when the member left.
-func (w *world) expectBusyGroupRefused(ctx context.Context, mig *migration.Migration, plan *offsetmap.Plan, b *migration.FailbackOffsets, topic string) error {
-	group := w.prefix + ".busy"
+func (env *testEnv) expectBusyGroupRefused(ctx context.Context, mig *migration.Migration, plan *offsetmap.Plan, b *migration.FailbackOffsets, topic string) error {
+	group := env.prefix + ".busy"
 	commit := func(group, id string) error {
 		_, err := mig.CommitBoundary(ctx, plan, b, migration.GroupFailback{Group: group, FlinkStopped: offsetmap.Attest(offsetmap.Canceled, "suite", "it is said")})
 		var blocked *offsetmap.BlockedError
@@ -105,11 +105,11 @@ func (w *world) expectBusyGroupRefused(ctx context.Context, mig *migration.Migra
 		return nil
 	}
 	join := func(group string, opts ...kgo.Opt) (leave func(), err error) {
-		c, err := kgo.NewClient(append(append(clientOptions(w.Source), kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit()), opts...)...)
+		c, err := kgo.NewClient(append(append(clientOptions(env.Source), kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit()), opts...)...)
 		if err != nil {
 			return nil, err
 		}
-		if err := w.until(ctx, w.groupIs(ctx, group, "Stable")); err != nil {
+		if err := env.until(ctx, env.groupIs(ctx, group, "Stable")); err != nil {
 			c.Close()
 			return nil, err
 		}
@@ -121,7 +121,7 @@ func (w *world) expectBusyGroupRefused(ctx context.Context, mig *migration.Migra
 	}
 	err = commit(group, "rollback/group-active")
 	leave()
-	if err := errors.Join(err, w.until(ctx, w.groupIs(ctx, group, "Empty"))); err != nil {
+	if err := errors.Join(err, env.until(ctx, env.groupIs(ctx, group, "Empty"))); err != nil {
 		return err
 	}
 	if err := commit(group, "rollback/group-expiring"); err != nil {
@@ -138,26 +138,26 @@ func (w *world) expectBusyGroupRefused(ctx context.Context, mig *migration.Migra
 	return commit(group+"-848", "rollback/group-active")
 }
 
-func (w *world) groupIs(ctx context.Context, group, state string) func() (bool, error) {
+func (env *testEnv) groupIs(ctx context.Context, group, state string) func() (bool, error) {
 	return func() (bool, error) {
-		listed, err := w.admin.source.ListGroups(ctx) // of every protocol
+		listed, err := env.admin.source.ListGroups(ctx) // of every protocol
 		return listed[group].State == state, err
 	}
 }
 
-func (w *world) commitOffsets(ctx context.Context, group string, at map[topicPartition]int64) error {
+func (env *testEnv) commitOffsets(ctx context.Context, group string, at map[topicPartition]int64) error {
 	var offsets kadm.Offsets
 	for tp, o := range at {
 		offsets.AddOffset(tp.Topic, tp.Partition, o, -1)
 	}
-	return w.admin.source.CommitAllOffsets(ctx, group, offsets)
+	return env.admin.source.CommitAllOffsets(ctx, group, offsets)
 }
 
 // readFromGroup reads the source as KafkaSource does with OffsetsInitializer.committedOffsets: it
 // fetches the group's offsets, assigns the partitions, and seeks. As in Flink, a partition without
 // an offset is an error. It returns at least n records, sorted, in the form "topic-0@100".
-func (w *world) readFromGroup(ctx context.Context, group, topic string, n int) ([]string, error) {
-	fetched, err := w.admin.source.FetchOffsets(ctx, group)
+func (env *testEnv) readFromGroup(ctx context.Context, group, topic string, n int) ([]string, error) {
+	fetched, err := env.admin.source.FetchOffsets(ctx, group)
 	if err != nil {
 		return nil, err
 	}
@@ -169,12 +169,12 @@ func (w *world) readFromGroup(ctx context.Context, group, topic string, n int) (
 		}
 		at[p] = kgo.NewOffset().At(o.At)
 	}
-	c, err := kgo.NewClient(append(clientOptions(w.Source), kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: at}))...)
+	c, err := kgo.NewClient(append(clientOptions(env.Source), kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: at}))...)
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(ctx, w.Patience)
+	ctx, cancel := context.WithTimeout(ctx, env.Patience)
 	defer cancel()
 	byPartition := map[int32][]string{}
 	for read := 0; read < n; {

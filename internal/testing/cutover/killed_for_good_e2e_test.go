@@ -29,28 +29,28 @@ func TestAWorkerIsKilledForGood(t *testing.T) {
 	stays, goes := l.StartWorker(t, o), l.StartWorker(t, o)
 	stage := jvms(t, l)
 	stage.Connect = stays.RESTURL
-	if err := killedForGood(t.Context(), newWorld(t, stage), strings.TrimPrefix(goes.RESTURL, "http://"), func() { goes.Kill(t) }); err != nil {
+	if err := killedWithoutRestart(t.Context(), newTestEnv(t, stage), strings.TrimPrefix(goes.RESTURL, "http://"), func() { goes.Kill(t) }); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func killedForGood(ctx context.Context, w *world, worker string, kill func()) error {
+func killedWithoutRestart(ctx context.Context, env *testEnv, worker string, kill func()) error {
 	const c = 50
-	topic := w.topic("orders")
+	topic := env.topic("orders")
 	parts := []topicPartition{{Topic: topic}, {Topic: topic, Partition: 1}}
-	if err := w.create(ctx, 2, topic); err != nil {
+	if err := env.create(ctx, 2, topic); err != nil {
 		return err
 	}
 	for _, tp := range parts {
-		if err := w.flinkCopied(ctx, tp, 100, c); err != nil {
+		if err := env.flinkCopied(ctx, tp, 100, c); err != nil {
 			return err
 		}
 	}
-	mig, err := w.created(ctx, []string{topic})
+	mig, err := env.created(ctx, []string{topic})
 	if err != nil {
 		return err
 	}
-	plan, err := planWhenCalm(ctx, mig, request(snapshot(stood(topic, 0, c), stood(topic, 1, c))))
+	plan, err := planWhenStable(ctx, mig, request(snapshot(positionAt(topic, 0, c), positionAt(topic, 1, c))))
 	if err != nil {
 		return err
 	}
@@ -62,17 +62,17 @@ func killedForGood(ctx context.Context, w *world, worker string, kill func()) er
 	}
 	const all = 400
 	for _, tp := range parts {
-		if err := produce(ctx, w.source, tp, 100, all); err != nil {
+		if err := produce(ctx, env.source, tp, 100, all); err != nil {
 			return err
 		}
 	}
-	if err := w.until(ctx, func() (bool, error) {
-		ends, err := w.ends(ctx, topic)
+	if err := env.until(ctx, func() (bool, error) {
+		ends, err := env.ends(ctx, topic)
 		return ends[parts[0]] >= all && ends[parts[1]] >= all, err
 	}); err != nil {
 		return err
 	}
-	status, err := w.connect.Status(ctx, w.connector)
+	status, err := env.connect.Status(ctx, env.connector)
 	if err != nil {
 		return err
 	}
@@ -86,15 +86,15 @@ func killedForGood(ctx context.Context, w *world, worker string, kill func()) er
 		return fmt.Errorf("%d of the tasks %+v are on %s", n, status.Tasks, worker)
 	}
 	kill()
-	defer w.stop(context.WithoutCancel(ctx))
-	if mig, err = w.migration([]string{topic}); err != nil {
+	defer env.stop(context.WithoutCancel(ctx))
+	if mig, err = env.migration([]string{topic}); err != nil {
 		return err
 	}
 	var back *migration.RolledBack
-	if err := w.until(ctx, func() (bool, error) {
+	if err := env.until(ctx, func() (bool, error) {
 		back, err = mig.Rollback(ctx, plan, migration.RollbackOptions{})
 		if errors.Is(err, migration.ErrOutcomeUnknown) || errors.Is(err, connectrest.ErrOutcomeUnknown) || errors.Is(err, migration.ErrNotKnown) {
-			w.log("run again: %v", err)
+			env.log("run again: %v", err)
 			return false, nil
 		}
 		return err == nil, err
@@ -114,19 +114,19 @@ func killedForGood(ctx context.Context, w *world, worker string, kill func()) er
 			return fmt.Errorf("%s goes back to %s, of %d records that were copied; %d repeated, doubts %q", tp, next, all, repeated, doubts)
 		}
 	}
-	w.log("M + 1 of both partitions would repeat %d records", behind)
+	env.log("M + 1 of both partitions would repeat %d records", behind)
 	if behind == 0 {
 		return errors.New("nothing was copied beyond M, so the kill shows nothing")
 	}
 	// Simulate Flink from there, and let the oracle count.
-	before, want := map[topicPartition]int64{}, map[topicPartition]due{}
+	before, want := map[topicPartition]int64{}, map[topicPartition]expectedRecords{}
 	for _, tp := range parts {
 		before[tp], want[tp] = c, span(tp, c, all+50)
-		if err := errors.Join(produce(ctx, w.source, tp, all, all+50), produce(ctx, w.target, tp, all, all+50)); err != nil {
+		if err := errors.Join(produce(ctx, env.source, tp, all, all+50), produce(ctx, env.target, tp, all, all+50)); err != nil {
 			return err
 		}
 	}
-	twice, err := w.expectNoLoss(ctx, before, want)
+	twice, err := env.expectNoLoss(ctx, before, want)
 	if err != nil {
 		return err
 	}

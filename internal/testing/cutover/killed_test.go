@@ -15,9 +15,9 @@ import (
 
 var errKilled = errors.New("killed")
 
-// mortal kills a program after a number of Connect calls and journal writes. The last one may or
+// crashingProcess kills a program after a number of Connect calls and journal writes. The last one may or
 // may not be executed. None is executed after it.
-type mortal struct {
+type crashingProcess struct {
 	migration.Connect
 	journal   journal.Journal
 	left      int
@@ -26,7 +26,7 @@ type mortal struct {
 
 // do reports whether a call is carried out, and whether its caller lives to see
 // the answer.
-func (m *mortal) do() (carried, alive bool) {
+func (m *crashingProcess) do() (carried, alive bool) {
 	m.left--
 	switch {
 	case m.left > 0:
@@ -38,7 +38,7 @@ func (m *mortal) do() (carried, alive bool) {
 	}
 }
 
-func call[T any](m *mortal, f func() (T, error)) (T, error) {
+func call[T any](m *crashingProcess, f func() (T, error)) (T, error) {
 	var none T
 	carried, alive := m.do()
 	if !carried {
@@ -51,56 +51,58 @@ func call[T any](m *mortal, f func() (T, error)) (T, error) {
 	return v, err
 }
 
-func act(m *mortal, f func() error) error {
+func guard(m *crashingProcess, f func() error) error {
 	_, err := call(m, func() (struct{}, error) { return struct{}{}, f() })
 	return err
 }
 
-func (m *mortal) Create(ctx context.Context, r connectrest.CreateRequest) (connectrest.ConnectorInfo, error) {
+func (m *crashingProcess) Create(ctx context.Context, r connectrest.CreateRequest) (connectrest.ConnectorInfo, error) {
 	return call(m, func() (connectrest.ConnectorInfo, error) { return m.Connect.Create(ctx, r) })
 }
 
-func (m *mortal) CreateThenStop(ctx context.Context, r connectrest.CreateRequest, idle connectrest.Config) (connectrest.ConnectorInfo, error) {
+func (m *crashingProcess) CreateThenStop(ctx context.Context, r connectrest.CreateRequest, idle connectrest.Config) (connectrest.ConnectorInfo, error) {
 	return call(m, func() (connectrest.ConnectorInfo, error) { return m.Connect.CreateThenStop(ctx, r, idle) })
 }
 
-func (m *mortal) Connector(ctx context.Context, name string) (connectrest.ConnectorInfo, error) {
+func (m *crashingProcess) Connector(ctx context.Context, name string) (connectrest.ConnectorInfo, error) {
 	return call(m, func() (connectrest.ConnectorInfo, error) { return m.Connect.Connector(ctx, name) })
 }
 
-func (m *mortal) AlterOffsetsInParts(ctx context.Context, name string, o []connectrest.Offset, opts ...connectrest.PartsOption) error {
-	return act(m, func() error { return m.Connect.AlterOffsetsInParts(ctx, name, o, opts...) })
+func (m *crashingProcess) AlterOffsetsInParts(ctx context.Context, name string, o []connectrest.Offset, opts ...connectrest.PartsOption) error {
+	return guard(m, func() error { return m.Connect.AlterOffsetsInParts(ctx, name, o, opts...) })
 }
 
-func (m *mortal) AwaitOffsets(ctx context.Context, name string, want func([]connectrest.Offset) error, within time.Duration) ([]connectrest.Offset, error) {
+func (m *crashingProcess) AwaitOffsets(ctx context.Context, name string, want func([]connectrest.Offset) error, within time.Duration) ([]connectrest.Offset, error) {
 	return call(m, func() ([]connectrest.Offset, error) { return m.Connect.AwaitOffsets(ctx, name, want, within) })
 }
 
-func (m *mortal) AwaitStopped(ctx context.Context, name string) (connectrest.Status, error) {
+func (m *crashingProcess) AwaitStopped(ctx context.Context, name string) (connectrest.Status, error) {
 	return call(m, func() (connectrest.Status, error) { return m.Connect.AwaitStopped(ctx, name) })
 }
 
-func (m *mortal) Status(ctx context.Context, name string) (connectrest.Status, error) {
+func (m *crashingProcess) Status(ctx context.Context, name string) (connectrest.Status, error) {
 	return call(m, func() (connectrest.Status, error) { return m.Connect.Status(ctx, name) })
 }
 
-func (m *mortal) Stop(ctx context.Context, name string) error {
-	return act(m, func() error { return m.Connect.Stop(ctx, name) })
+func (m *crashingProcess) Stop(ctx context.Context, name string) error {
+	return guard(m, func() error { return m.Connect.Stop(ctx, name) })
 }
 
-func (m *mortal) Resume(ctx context.Context, name string) error {
-	return act(m, func() error { return m.Connect.Resume(ctx, name) })
+func (m *crashingProcess) Resume(ctx context.Context, name string) error {
+	return guard(m, func() error { return m.Connect.Resume(ctx, name) })
 }
 
-func (m *mortal) Delete(ctx context.Context, name string) error {
-	return act(m, func() error { return m.Connect.Delete(ctx, name) })
+func (m *crashingProcess) Delete(ctx context.Context, name string) error {
+	return guard(m, func() error { return m.Connect.Delete(ctx, name) })
 }
 
-func (m *mortal) Append(ctx context.Context, e journal.Entry) error {
-	return act(m, func() error { return m.journal.Append(ctx, e) })
+func (m *crashingProcess) Append(ctx context.Context, e journal.Entry) error {
+	return guard(m, func() error { return m.journal.Append(ctx, e) })
 }
 
-func (m *mortal) Read(ctx context.Context) ([]journal.Entry, error) { return m.journal.Read(ctx) }
+func (m *crashingProcess) Read(ctx context.Context) ([]journal.Entry, error) {
+	return m.journal.Read(ctx)
+}
 
 // The program is killed between any two of its calls, once with the last one
 // carried out and once without, and run again. Nothing may be lost, repeated or
@@ -111,7 +113,7 @@ func TestKilledBetweenAnyTwoCalls(t *testing.T) {
 	for _, step := range []string{"create", "apply", "start", "rollback"} {
 		t.Run(step, func(t *testing.T) {
 			t.Parallel()
-			calls, err := newWorld(t, stage).killedAt(t.Context(), step, never, true)
+			calls, err := newTestEnv(t, stage).killedAt(t.Context(), step, never, true)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -126,7 +128,7 @@ func TestKilledBetweenAnyTwoCalls(t *testing.T) {
 				for _, carry := range []bool{false, true} {
 					all.Go(func(t testing.TB) {
 						stage, _ := embedded(t)
-						if _, err := newWorld(t, stage).killedAt(t.Context(), step, n, carry); err != nil {
+						if _, err := newTestEnv(t, stage).killedAt(t.Context(), step, n, carry); err != nil {
 							t.Errorf("killed at call %d, carried out %v: %v", n, carry, err)
 						}
 					})
@@ -141,20 +143,20 @@ const never = 1 << 30
 
 // killedAt runs a small migration, kills its step at call n, and runs the step again. It returns
 // how many calls the step made.
-func (w *world) killedAt(ctx context.Context, step string, n int, carry bool) (int, error) {
-	defer w.stop(context.WithoutCancel(ctx))
+func (env *testEnv) killedAt(ctx context.Context, step string, n int, carry bool) (int, error) {
+	defer env.stop(context.WithoutCancel(ctx))
 	// The simulated dead program keeps retrying until its timeout.
-	w.options = append(w.options, migration.WithStopTimeout(10*time.Second))
-	topic, live, err := w.small(ctx)
+	env.options = append(env.options, migration.WithStopTimeout(10*time.Second))
+	topic, live, err := env.fillSmallTopic(ctx)
 	if err != nil {
 		return 0, err
 	}
-	before, err := w.ends(ctx, topic)
+	before, err := env.ends(ctx, topic)
 	if err != nil {
 		return 0, err
 	}
-	dying := &mortal{Connect: w.connect, journal: journal.NewFile(filepath.Join(w.dir, "journal.jsonl")), left: n, carryLast: carry}
-	doomed, err := w.over(dying, dying, topic)
+	dying := &crashingProcess{Connect: env.connect, journal: journal.NewFile(filepath.Join(env.dir, "journal.jsonl")), left: n, carryLast: carry}
+	doomed, err := env.migrationWith(dying, dying, topic)
 	if err != nil {
 		return 0, err
 	}
@@ -170,7 +172,7 @@ func (w *world) killedAt(ctx context.Context, step string, n int, carry bool) (i
 	if err := try("create", func(m *migration.Migration) error { _, err := m.Create(ctx); return err }); err != nil {
 		return 0, err
 	}
-	plan, err := live.MakePlan(ctx, request(snapshot(stood(topic, 0, 50), stood(topic, 1, 40))))
+	plan, err := live.MakePlan(ctx, request(snapshot(positionAt(topic, 0, 50), positionAt(topic, 1, 40))))
 	if err != nil {
 		return 0, err
 	}
@@ -185,16 +187,16 @@ func (w *world) killedAt(ctx context.Context, step string, n int, carry bool) (i
 		if err != nil {
 			return 0, err
 		}
-		if _, err := w.connect.Connector(ctx, w.connector); !errors.Is(err, connectrest.ErrNotFound) {
+		if _, err := env.connect.Connector(ctx, env.connector); !errors.Is(err, connectrest.ErrNotFound) {
 			return 0, fmt.Errorf("the connector that the migration made is still there: %w", err)
 		}
-		if err := w.expectUntouched(ctx, before, topic); err != nil {
+		if err := env.expectUntouched(ctx, before, topic); err != nil {
 			return 0, err
 		}
 		if _, err := live.Create(ctx); err != nil { // offsets outlive their connector
 			return 0, err
 		}
-		return n - dying.left, w.expectStored(ctx, map[topicPartition]string{})
+		return n - dying.left, env.expectStored(ctx, map[topicPartition]string{})
 	}
 	if err := try("start", func(m *migration.Migration) error {
 		_, err := m.Start(ctx, plan, migration.Approval{Digest: plan.Digest, By: "suite"})
@@ -203,14 +205,14 @@ func (w *world) killedAt(ctx context.Context, step string, n int, carry bool) (i
 		return 0, err
 	}
 	want := map[topicPartition][2]int{{Topic: topic}: {50, 100}, {Topic: topic, Partition: 1}: {40, 40}}
-	if err := w.expectCopied(ctx, before, want); err != nil {
+	if err := env.expectCopied(ctx, before, want); err != nil {
 		return 0, err
 	}
 	return n - dying.left, nil
 }
 
 // dyingAtResume is a program that is killed when its resume is on the way.
-type dyingAtResume struct{ *mortal }
+type dyingAtResume struct{ *crashingProcess }
 
 func (d dyingAtResume) Resume(context.Context, string) error {
 	d.left = 0
@@ -222,14 +224,14 @@ func (d dyingAtResume) Resume(context.Context, string) error {
 func TestAResumeThatIsStillOnItsWayIsToldByTheRollback(t *testing.T) {
 	t.Parallel()
 	stage, _ := embedded(t)
-	w, ctx := newWorld(t, stage), t.Context()
-	w.options = append(w.options, migration.WithStopTimeout(10*time.Second))
-	topic, mig, plan, err := w.applied(ctx)
+	env, ctx := newTestEnv(t, stage), t.Context()
+	env.options = append(env.options, migration.WithStopTimeout(10*time.Second))
+	topic, mig, plan, err := env.applied(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
-	dying := dyingAtResume{&mortal{Connect: w.connect, journal: w.journal("journal.jsonl"), left: never}}
-	doomed, err := w.over(dying, dying, topic)
+	dying := dyingAtResume{&crashingProcess{Connect: env.connect, journal: env.journal("journal.jsonl"), left: never}}
+	doomed, err := env.migrationWith(dying, dying, topic)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -240,10 +242,10 @@ func TestAResumeThatIsStillOnItsWayIsToldByTheRollback(t *testing.T) {
 	if err != nil || !back.Started || !back.ResumePending {
 		t.Fatalf("%+v, %v", back, err)
 	}
-	if err := w.connect.Delete(ctx, w.connector); err != nil {
+	if err := env.connect.Delete(ctx, env.connector); err != nil {
 		t.Fatal(err)
 	}
-	if err := w.connect.Resume(ctx, w.connector); !errors.Is(err, connectrest.ErrNotFound) {
+	if err := env.connect.Resume(ctx, env.connector); !errors.Is(err, connectrest.ErrNotFound) {
 		t.Errorf("the resume that arrives then: %v", err)
 	}
 }

@@ -15,9 +15,9 @@ type load struct {
 	produced map[topicPartition]int // likewise
 }
 
-// produceOnAndOn produces to each partition, after its existing records, until it is stopped. Each
+// produceContinuously produces to each partition, after its existing records, until it is stopped. Each
 // round writes at least n records, and a different number to each partition.
-func (w *world) produceOnAndOn(ctx context.Context, held, n int, pause time.Duration, to ...topicPartition) *load {
+func (env *testEnv) produceContinuously(ctx context.Context, held, n int, pause time.Duration, to ...topicPartition) *load {
 	ctx, cancel := context.WithCancel(ctx)
 	l := &load{cancel: cancel, done: make(chan struct{}), produced: map[topicPartition]int{}}
 	for _, tp := range to {
@@ -30,7 +30,7 @@ func (w *world) produceOnAndOn(ctx context.Context, held, n int, pause time.Dura
 				from := l.produced[tp]
 				l.produced[tp] += n + 3*i
 				// Finish a write that has begun, so that the counts match the source.
-				if l.err = produce(context.WithoutCancel(ctx), w.source, tp, from, l.produced[tp]); l.err != nil {
+				if l.err = produce(context.WithoutCancel(ctx), env.source, tp, from, l.produced[tp]); l.err != nil {
 					return
 				}
 			}

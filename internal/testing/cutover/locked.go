@@ -12,12 +12,12 @@ import (
 
 // lockedByKafka tests a connector's Kafka lock on the target. One process holds the lock, a second
 // is refused, and a third takes over from a killed holder after an operator confirms.
-func lockedByKafka(ctx context.Context, w *world) error {
-	locker, err := lock.NewKafka(w.connector, kgo.SeedBrokers(w.Target))
+func lockedByKafka(ctx context.Context, env *testEnv) error {
+	locker, err := lock.NewKafka(env.connector, kgo.SeedBrokers(env.Target))
 	if err != nil {
 		return err
 	}
-	who := lock.Owner{Connector: w.connector, By: "suite"}
+	who := lock.Owner{Connector: env.connector, By: "suite"}
 	for range 2 { // the second holder reuses the id that the first left
 		held, err := locker.Acquire(ctx, who)
 		if err != nil {

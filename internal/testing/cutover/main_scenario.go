@@ -14,7 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// theLine runs every step of a migration: create, plan, apply twice, verify, start, watch until
+// allSteps runs every step of a migration: create, plan, apply twice, verify, start, watch until
 // caught up, and roll back. The old plan must then be unusable. The partitions cover every kind of
 // C:
 //
@@ -24,55 +24,55 @@ import (
 //	orders-3    never read and empty: C = end = 0
 //	payments-0  in a log whose beginning has expired
 //	payments-1  never read, emptied by retention: C = end > 0
-func theLine(ctx context.Context, w *world) error {
-	orders, payments := w.topic("orders"), w.topic("payments")
-	if err := w.fillTheLine(ctx, orders, payments); err != nil {
+func allSteps(ctx context.Context, env *testEnv) error {
+	orders, payments := env.topic("orders"), env.topic("payments")
+	if err := env.fillTopics(ctx, orders, payments); err != nil {
 		return fmt.Errorf("fill: %w", err)
 	}
-	before, err := w.ends(ctx, orders, payments)
+	before, err := env.ends(ctx, orders, payments)
 	if err != nil {
 		return err
 	}
-	m, err := w.created(ctx, []string{orders, payments})
+	m, err := env.created(ctx, []string{orders, payments})
 	if err != nil {
 		return err
 	}
 	if again, err := m.Create(ctx); err != nil || !again.Existed {
 		return fmt.Errorf("create again: existed %v, %w", again, err)
 	}
-	plan, err := planWhenCalm(ctx, m, request(snapshot(
-		stood(orders, 0, 400), stood(orders, 1, 0), stood(orders, 2, 1000), unread(orders, 3, offsetmap.Earliest),
-		stood(payments, 0, 120), unread(payments, 1, offsetmap.Committed),
+	plan, err := planWhenStable(ctx, m, request(snapshot(
+		positionAt(orders, 0, 400), positionAt(orders, 1, 0), positionAt(orders, 2, 1000), unread(orders, 3, offsetmap.Earliest),
+		positionAt(payments, 0, 120), unread(payments, 1, offsetmap.Committed),
 	)))
 	if err != nil {
 		return err
 	}
-	if plan, err = w.throughAFile(plan); err != nil {
+	if plan, err = env.throughAFile(plan); err != nil {
 		return err
 	}
-	if err := w.applyTwiceAndVerify(ctx, m, plan, 4); err != nil {
+	if err := env.applyTwiceAndVerify(ctx, m, plan, 4); err != nil {
 		return err
 	}
-	if err := w.expectUntouched(ctx, before, orders, payments); err != nil {
+	if err := env.expectUntouched(ctx, before, orders, payments); err != nil {
 		return fmt.Errorf("before the start: %w", err)
 	}
 	if _, err := m.Start(ctx, plan, migration.Approval{Digest: plan.Digest, By: "suite"}); err != nil {
 		return err
 	}
 	if err := errors.Join(
-		produce(ctx, w.source, topicPartition{Topic: orders, Partition: 2}, 1000, 1010),
-		produce(ctx, w.source, topicPartition{Topic: orders, Partition: 3}, 0, 5),
+		produce(ctx, env.source, topicPartition{Topic: orders, Partition: 2}, 1000, 1010),
+		produce(ctx, env.source, topicPartition{Topic: orders, Partition: 3}, 0, 5),
 	); err != nil {
 		return err
 	}
-	if err := w.expectCopied(ctx, before, map[topicPartition][2]int{
+	if err := env.expectCopied(ctx, before, map[topicPartition][2]int{
 		{Topic: orders, Partition: 0}: {400, 1000}, {Topic: orders, Partition: 1}: {0, 300},
 		{Topic: orders, Partition: 2}: {1000, 1010}, {Topic: orders, Partition: 3}: {0, 5},
 		{Topic: payments, Partition: 0}: {120, 200}, {Topic: payments, Partition: 1}: {10, 10},
-	}); err != nil && !w.blind {
+	}); err != nil && !env.noOracle {
 		return fmt.Errorf("the oracle: %w", err)
 	}
-	proof, err := m.Watch(ctx, plan, migration.WatchOptions{Within: w.Patience})
+	proof, err := m.Watch(ctx, plan, migration.WatchOptions{Within: env.Patience})
 	if err != nil {
 		return err
 	}
@@ -80,10 +80,10 @@ func theLine(ctx context.Context, w *world) error {
 		"the proof counts %d records, %d missing, %d repeated, %d partitions", proof.Records, proof.Missing, proof.Repeated, len(proof.Partitions)); err != nil {
 		return err
 	}
-	if err := w.expectAccepted(ctx, m, plan, proof); err != nil {
+	if err := env.expectAccepted(ctx, m, plan, proof); err != nil {
 		return fmt.Errorf("acceptance: %w", err)
 	}
-	return w.backFromTheLine(ctx, m, plan, orders, payments)
+	return env.rollBackAfterStart(ctx, m, plan, orders, payments)
 }
 
 func start(ctx context.Context, m *migration.Migration, p *offsetmap.Plan) error {
@@ -91,24 +91,24 @@ func start(ctx context.Context, m *migration.Migration, p *offsetmap.Plan) error
 	return err
 }
 
-func (w *world) fillTheLine(ctx context.Context, orders, payments string) error {
-	if err := errors.Join(w.create(ctx, 4, orders), w.create(ctx, 2, payments)); err != nil {
+func (env *testEnv) fillTopics(ctx context.Context, orders, payments string) error {
+	if err := errors.Join(env.create(ctx, 4, orders), env.create(ctx, 2, payments)); err != nil {
 		return err
 	}
 	return errors.Join(
-		w.flinkCopied(ctx, topicPartition{Topic: orders, Partition: 0}, 1000, 400),
-		w.flinkCopied(ctx, topicPartition{Topic: orders, Partition: 1}, 300, 0),
-		w.flinkCopied(ctx, topicPartition{Topic: orders, Partition: 2}, 1000, 1000),
-		w.flinkCopied(ctx, topicPartition{Topic: payments, Partition: 0}, 200, 120),
-		w.expire(ctx, topicPartition{Topic: payments, Partition: 0}, 50),
-		w.flinkCopied(ctx, topicPartition{Topic: payments, Partition: 1}, 10, 0),
-		w.expire(ctx, topicPartition{Topic: payments, Partition: 1}, 10),
+		env.flinkCopied(ctx, topicPartition{Topic: orders, Partition: 0}, 1000, 400),
+		env.flinkCopied(ctx, topicPartition{Topic: orders, Partition: 1}, 300, 0),
+		env.flinkCopied(ctx, topicPartition{Topic: orders, Partition: 2}, 1000, 1000),
+		env.flinkCopied(ctx, topicPartition{Topic: payments, Partition: 0}, 200, 120),
+		env.expire(ctx, topicPartition{Topic: payments, Partition: 0}, 50),
+		env.flinkCopied(ctx, topicPartition{Topic: payments, Partition: 1}, 10, 0),
+		env.expire(ctx, topicPartition{Topic: payments, Partition: 1}, 10),
 	)
 }
 
-// backFromTheLine rolls back after the start. It checks that the old plan is then refused, and
+// rollBackAfterStart rolls back after the start. It checks that the old plan is then refused, and
 // that trying it changes nothing.
-func (w *world) backFromTheLine(ctx context.Context, m *migration.Migration, plan *offsetmap.Plan, topics ...string) error {
+func (env *testEnv) rollBackAfterStart(ctx context.Context, m *migration.Migration, plan *offsetmap.Plan, topics ...string) error {
 	back, err := m.Rollback(ctx, plan, migration.RollbackOptions{})
 	if err != nil {
 		return err
@@ -125,13 +125,13 @@ func (w *world) backFromTheLine(ctx context.Context, m *migration.Migration, pla
 			return err
 		}
 	}
-	return w.expectNoWayForward(ctx, m, plan, topics...)
+	return env.expectStartedPlanRefused(ctx, m, plan, topics...)
 }
 
-// expectNoWayForward checks that apply and start refuse a plan that was already started, and that
+// expectStartedPlanRefused checks that apply and start refuse a plan that was already started, and that
 // the offsets, the connector's state and the target do not change.
-func (w *world) expectNoWayForward(ctx context.Context, m *migration.Migration, plan *offsetmap.Plan, topics ...string) error {
-	return w.expectNothingHappens(ctx, topics, func() error {
+func (env *testEnv) expectStartedPlanRefused(ctx context.Context, m *migration.Migration, plan *offsetmap.Plan, topics ...string) error {
+	return env.expectNothingHappens(ctx, topics, func() error {
 		_, applied := m.Apply(ctx, plan)
 		_, started := m.Start(ctx, plan, migration.Approval{Digest: plan.Digest, By: "suite"})
 		return errors.Join(
@@ -143,15 +143,15 @@ func (w *world) expectNoWayForward(ctx context.Context, m *migration.Migration, 
 
 // expectNothingHappens checks that do changes neither the stored offsets, the connector's state
 // nor the target.
-func (w *world) expectNothingHappens(ctx context.Context, topics []string, do func() error) error {
-	before, err := w.visible(ctx, topics)
+func (env *testEnv) expectNothingHappens(ctx context.Context, topics []string, do func() error) error {
+	before, err := env.visible(ctx, topics)
 	if err != nil {
 		return err
 	}
 	if err := do(); err != nil {
 		return err
 	}
-	after, err := w.visible(ctx, topics)
+	after, err := env.visible(ctx, topics)
 	if err != nil {
 		return err
 	}
@@ -163,9 +163,9 @@ func (w *world) expectNothingHappens(ctx context.Context, topics []string, do fu
 	return check(len(before) == len(after), "a refusal changed what is there from %v to %v", before, after)
 }
 
-func (w *world) visible(ctx context.Context, topics []string) (map[string]string, error) {
+func (env *testEnv) visible(ctx context.Context, topics []string) (map[string]string, error) {
 	out := map[string]string{}
-	ends, err := w.ends(ctx, topics...)
+	ends, err := env.ends(ctx, topics...)
 	if err != nil {
 		return nil, err
 	}
@@ -173,19 +173,19 @@ func (w *world) visible(ctx context.Context, topics []string) (map[string]string
 		out["the end of target "+tp.String()] = strconv.FormatInt(end, 10)
 	}
 	// The status of a connector that is gone may show for a moment longer.
-	if _, err := w.connect.Connector(ctx, w.connector); errors.Is(err, connectrest.ErrNotFound) {
+	if _, err := env.connect.Connector(ctx, env.connector); errors.Is(err, connectrest.ErrNotFound) {
 		return out, nil
 	}
 	// The connector is UNASSIGNED during a rebalance, which other scenarios may cause.
 	var status connectrest.Status
-	if err := w.until(ctx, func() (_ bool, err error) {
-		status, err = w.connect.Status(ctx, w.connector)
+	if err := env.until(ctx, func() (_ bool, err error) {
+		status, err = env.connect.Status(ctx, env.connector)
 		return status.Connector.State != connectrest.StateUnassigned, err
 	}); err != nil {
-		return nil, fmt.Errorf("connector %s in state %s: %w", w.connector, status.Connector.State, err)
+		return nil, fmt.Errorf("connector %s in state %s: %w", env.connector, status.Connector.State, err)
 	}
 	out["the state"] = fmt.Sprintf("%s with %d tasks", status.Connector.State, len(status.Tasks))
-	offsets, err := w.stored(ctx)
+	offsets, err := env.stored(ctx)
 	for tp, m := range offsets {
 		out["the stored offset of "+tp.String()] = m.String()
 	}
@@ -193,8 +193,8 @@ func (w *world) visible(ctx context.Context, topics []string) (map[string]string
 }
 
 // stored asks Connect for the offsets of this scenario's connector.
-func (w *world) stored(ctx context.Context) (map[topicPartition]offsetmap.SourceOffset, error) {
-	all, err := w.connect.AwaitStableOffsets(ctx, w.connector, 300*time.Millisecond, w.Patience)
+func (env *testEnv) stored(ctx context.Context) (map[topicPartition]offsetmap.SourceOffset, error) {
+	all, err := env.connect.AwaitStableOffsets(ctx, env.connector, 300*time.Millisecond, env.Patience)
 	if err != nil {
 		return nil, err
 	}
@@ -205,8 +205,8 @@ func (w *world) stored(ctx context.Context) (map[topicPartition]offsetmap.Source
 	return view.Stored, check(len(view.Foreign) == 0, "foreign offsets: %v", view.Foreign)
 }
 
-func (w *world) expectStored(ctx context.Context, want map[topicPartition]string) error {
-	got, err := w.stored(ctx)
+func (env *testEnv) expectStored(ctx context.Context, want map[topicPartition]string) error {
+	got, err := env.stored(ctx)
 	if err != nil {
 		return err
 	}
@@ -218,8 +218,8 @@ func (w *world) expectStored(ctx context.Context, want map[topicPartition]string
 }
 
 // throughAFile writes the plan to a file and reads it back, as a program would.
-func (w *world) throughAFile(plan *offsetmap.Plan) (*offsetmap.Plan, error) {
-	path := filepath.Join(w.dir, "plan.json")
+func (env *testEnv) throughAFile(plan *offsetmap.Plan) (*offsetmap.Plan, error) {
+	path := filepath.Join(env.dir, "plan.json")
 	if err := migration.WritePlan(path, plan); err != nil {
 		return nil, err
 	}
@@ -228,7 +228,7 @@ func (w *world) throughAFile(plan *offsetmap.Plan) (*offsetmap.Plan, error) {
 
 // applyTwiceAndVerify expects the first apply to write the given number of offsets, and the second
 // to write none.
-func (w *world) applyTwiceAndVerify(ctx context.Context, m *migration.Migration, plan *offsetmap.Plan, writes int) error {
+func (env *testEnv) applyTwiceAndVerify(ctx context.Context, m *migration.Migration, plan *offsetmap.Plan, writes int) error {
 	if _, err := m.Verify(ctx, plan); !errors.Is(err, migration.ErrDrift) {
 		return fmt.Errorf("verify before apply: %w", err)
 	}
@@ -252,7 +252,7 @@ func (w *world) applyTwiceAndVerify(ctx context.Context, m *migration.Migration,
 			want[r.TopicPartition] = r.Write.Result().String()
 		}
 	}
-	if err := w.expectStored(ctx, want); err != nil && !w.blind {
+	if err := env.expectStored(ctx, want); err != nil && !env.noOracle {
 		return fmt.Errorf("the oracle: %w", err)
 	}
 	_, err = m.Verify(ctx, plan)
@@ -260,8 +260,8 @@ func (w *world) applyTwiceAndVerify(ctx context.Context, m *migration.Migration,
 }
 
 // expectUntouched checks that the target's end offsets have not changed.
-func (w *world) expectUntouched(ctx context.Context, before map[topicPartition]int64, topics ...string) error {
-	now, err := w.ends(ctx, topics...)
+func (env *testEnv) expectUntouched(ctx context.Context, before map[topicPartition]int64, topics ...string) error {
+	now, err := env.ends(ctx, topics...)
 	if err != nil {
 		return err
 	}

@@ -30,14 +30,14 @@ func TestMigrationWithTheRequestVersionsOfOldBrokers(t *testing.T) {
 			worker, err := connecttest.NewWorker(ctx, target, connecttest.WithOffsetFlushInterval(time.Second))
 			must(t, err)
 			t.Cleanup(worker.Close)
-			w := newWorld(t, Stage{
+			env := newTestEnv(t, Stage{
 				Version: connectrest.KafkaVersion(4, 3), Source: strings.Join(source, ","), Target: strings.Join(target, ","), Connect: worker.URL,
 				FlushTimeout: 300 * time.Millisecond, StartTimeout: 10 * time.Second, Patience: 20 * time.Second,
 			})
-			_, m, plan, err := w.applied(ctx)
+			_, m, plan, err := env.applied(ctx)
 			must(t, err)
 			must(t, start(ctx, m, plan))
-			proof, err := m.Watch(ctx, plan, migration.WatchOptions{Within: w.Patience})
+			proof, err := m.Watch(ctx, plan, migration.WatchOptions{Within: env.Patience})
 			must(t, err)
 			must(t, check(proof.Records == 50 && proof.Missing == 0, "the proof counts %d records, %d missing", proof.Records, proof.Missing))
 			back, err := m.Rollback(ctx, plan, migration.RollbackOptions{})

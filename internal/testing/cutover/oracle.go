@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// due holds the records of one source partition that MirrorMaker 2 must copy.
-type due struct {
+// expectedRecords holds the records of one source partition that MirrorMaker 2 must copy.
+type expectedRecords struct {
 	c       int           // where it begins
 	records []*kgo.Record // what it has to deliver, in the source's order
 	what    string        // describes the log around C, for Figures
@@ -22,8 +22,8 @@ type due struct {
 
 // span returns the expected records if the source holds the records from..to-1 at their own
 // offsets.
-func span(tp topicPartition, from, to int) due {
-	d := due{c: from}
+func span(tp topicPartition, from, to int) expectedRecords {
+	d := expectedRecords{c: from}
 	for n := from; n < to; n++ {
 		d.records = append(d.records, record(tp, n))
 	}
@@ -35,10 +35,10 @@ func span(tp topicPartition, from, to int) due {
 type tally struct {
 	first             string // the source's offset of the first record copied, or "none"
 	missing, repeated int
-	strange           error // a record that the source does not have
+	unexpected        error // a record that the source does not have
 }
 
-func (d due) tally(got []*kgo.Record) tally {
+func (d expectedRecords) tally(got []*kgo.Record) tally {
 	want := make(map[string]string, len(d.records))
 	for _, r := range d.records {
 		want[idOf(r)] = text(r)
@@ -51,9 +51,9 @@ func (d due) tally(got []*kgo.Record) tally {
 		}
 		switch {
 		case want[id] == "":
-			out.strange = errors.Join(out.strange, fmt.Errorf("%s-%d: record %s at offset %d is not due", r.Topic, r.Partition, id, r.Offset))
+			out.unexpected = errors.Join(out.unexpected, fmt.Errorf("%s-%d: record %s at offset %d is not due", r.Topic, r.Partition, id, r.Offset))
 		case want[id] != text(r):
-			out.strange = errors.Join(out.strange, fmt.Errorf("%s-%d: record %s at offset %d is %s, want %s", r.Topic, r.Partition, id, r.Offset, text(r), want[id]))
+			out.unexpected = errors.Join(out.unexpected, fmt.Errorf("%s-%d: record %s at offset %d is %s, want %s", r.Topic, r.Partition, id, r.Offset, text(r), want[id]))
 		case seen[id]:
 			out.repeated++
 		}
@@ -83,8 +83,8 @@ func idOf(r *kgo.Record) string {
 	return "none"
 }
 
-// everythingIsThere reports whether every expected record has arrived.
-func everythingIsThere(want map[topicPartition]due) func(map[topicPartition][]*kgo.Record) bool {
+// allArrived reports whether every expected record has arrived.
+func allArrived(want map[topicPartition]expectedRecords) func(map[topicPartition][]*kgo.Record) bool {
 	left := map[topicPartition]map[string]bool{}
 	for tp, d := range want {
 		left[tp] = map[string]bool{}
@@ -108,7 +108,7 @@ func everythingIsThere(want map[topicPartition]due) func(map[topicPartition][]*k
 
 // read consumes partitions from the given offsets until enough records have arrived. It then reads
 // for one more second, to catch extra records.
-func (w *world) read(ctx context.Context, bootstrap string, from map[topicPartition]int64, enough func(map[topicPartition][]*kgo.Record) bool, opts ...kgo.Opt) (map[topicPartition][]*kgo.Record, error) {
+func (env *testEnv) read(ctx context.Context, bootstrap string, from map[topicPartition]int64, enough func(map[topicPartition][]*kgo.Record) bool, opts ...kgo.Opt) (map[topicPartition][]*kgo.Record, error) {
 	at := map[string]map[int32]kgo.Offset{}
 	for tp, offset := range from {
 		if at[tp.Topic] == nil {
@@ -122,7 +122,7 @@ func (w *world) read(ctx context.Context, bootstrap string, from map[topicPartit
 	}
 	defer c.Close()
 	got := map[topicPartition][]*kgo.Record{}
-	for deadline := time.Now().Add(w.Patience); ; {
+	for deadline := time.Now().Add(env.Patience); ; {
 		poll, cancel := context.WithTimeout(ctx, time.Second)
 		fetches := c.PollFetches(poll)
 		cancel()
@@ -141,22 +141,22 @@ func (w *world) read(ctx context.Context, bootstrap string, from map[topicPartit
 	}
 }
 
-// fromTheTarget reads the target from the end offsets in before, and adds each partition's counts
+// readTarget reads the target from the end offsets in before, and adds each partition's counts
 // to Figures.
-func (w *world) fromTheTarget(ctx context.Context, before map[topicPartition]int64, want map[topicPartition]due) (map[topicPartition][]*kgo.Record, map[topicPartition]tally, error) {
+func (env *testEnv) readTarget(ctx context.Context, before map[topicPartition]int64, want map[topicPartition]expectedRecords) (map[topicPartition][]*kgo.Record, map[topicPartition]tally, error) {
 	from := map[topicPartition]int64{}
 	for tp := range want {
 		from[tp] = before[tp]
 	}
-	got, err := w.read(ctx, w.Target, from, everythingIsThere(want))
+	got, err := env.read(ctx, env.Target, from, allArrived(want))
 	if err != nil {
 		return nil, nil, err
 	}
 	all := map[topicPartition]tally{}
 	for tp, d := range want {
 		all[tp] = d.tally(got[tp])
-		w.Figures.add(figure{
-			scenario: w.scenario, partition: strings.TrimPrefix(tp.String(), w.prefix+"."),
+		env.Figures.add(figure{
+			scenario: env.scenario, partition: strings.TrimPrefix(tp.String(), env.prefix+"."),
 			what: d.what, c: strconv.Itoa(d.c), first: all[tp].first, missing: all[tp].missing, repeated: all[tp].repeated,
 		})
 	}
@@ -165,18 +165,18 @@ func (w *world) fromTheTarget(ctx context.Context, before map[topicPartition]int
 
 // expectCopied checks that the target has the source's records from..to-1 of each partition: each
 // once, in order, unaltered.
-func (w *world) expectCopied(ctx context.Context, before map[topicPartition]int64, want map[topicPartition][2]int) error {
-	all := map[topicPartition]due{}
+func (env *testEnv) expectCopied(ctx context.Context, before map[topicPartition]int64, want map[topicPartition][2]int) error {
+	all := map[topicPartition]expectedRecords{}
 	for tp, s := range want {
 		all[tp] = span(tp, s[0], s[1])
 	}
-	return w.expectDelivered(ctx, before, all)
+	return env.expectDelivered(ctx, before, all)
 }
 
 // expectDelivered checks that the target has the expected records after each partition's end
 // offset before the start: each once, in order, unaltered.
-func (w *world) expectDelivered(ctx context.Context, before map[topicPartition]int64, want map[topicPartition]due) error {
-	all, _, err := w.fromTheTarget(ctx, before, want)
+func (env *testEnv) expectDelivered(ctx context.Context, before map[topicPartition]int64, want map[topicPartition]expectedRecords) error {
+	all, _, err := env.readTarget(ctx, before, want)
 	if err != nil {
 		return err
 	}
@@ -196,8 +196,8 @@ func (w *world) expectDelivered(ctx context.Context, before map[topicPartition]i
 
 // expectNoLoss checks the target after a worker was killed: no record may be missing, altered or
 // unexpected. It returns the number of duplicates.
-func (w *world) expectNoLoss(ctx context.Context, before map[topicPartition]int64, want map[topicPartition]due) (map[topicPartition]int, error) {
-	_, all, err := w.fromTheTarget(ctx, before, want)
+func (env *testEnv) expectNoLoss(ctx context.Context, before map[topicPartition]int64, want map[topicPartition]expectedRecords) (map[topicPartition]int, error) {
+	_, all, err := env.readTarget(ctx, before, want)
 	if err != nil {
 		return nil, err
 	}
@@ -205,7 +205,7 @@ func (w *world) expectNoLoss(ctx context.Context, before map[topicPartition]int6
 	var errs []error
 	for tp, t := range all {
 		repeated[tp] = t.repeated
-		errs = append(errs, t.strange,
+		errs = append(errs, t.unexpected,
 			check(t.missing == 0, "%s: %d of %d records are missing", tp, t.missing, len(want[tp].records)),
 			check(t.first == offsetOf(want[tp]), "%s, C = %d: the first record copied is that at %s, want %s", tp, want[tp].c, t.first, offsetOf(want[tp])))
 	}
@@ -213,7 +213,7 @@ func (w *world) expectNoLoss(ctx context.Context, before map[topicPartition]int6
 }
 
 // offsetOf returns the source offset of the first expected record.
-func offsetOf(d due) string {
+func offsetOf(d expectedRecords) string {
 	if len(d.records) == 0 {
 		return "none"
 	}

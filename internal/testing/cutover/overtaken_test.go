@@ -37,43 +37,43 @@ func TestAWriteThatComesBeforeTheResumeIsFoundBehindIt(t *testing.T) {
 		{"none", 0, never, false, ""},
 		{"none and committed since", 0, often, true, ""},
 	} {
-		w, _, _ := cell(t, stage, c.name, connecttest.WithOffsetFlushInterval(c.flush))
+		env, _, _ := cell(t, stage, c.name, connecttest.WithOffsetFlushInterval(c.flush))
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			if err := w.overtaken(t.Context(), c.c, c.quick, c.refused); err != nil {
+			if err := env.modifiedConcurrently(t.Context(), c.c, c.quick, c.refused); err != nil {
 				t.Error(err)
 			}
 		})
 	}
 }
 
-func (w *world) overtaken(ctx context.Context, other int64, quick bool, refused string) error {
-	topic, mig, err := w.small(ctx)
+func (env *testEnv) modifiedConcurrently(ctx context.Context, other int64, quick bool, refused string) error {
+	topic, mig, err := env.fillSmallTopic(ctx)
 	if err != nil {
 		return err
 	}
 	if _, err := mig.Create(ctx); err != nil {
 		return err
 	}
-	plan, err := mig.MakePlan(ctx, request(snapshot(stood(topic, 0, 50), stood(topic, 1, 40))))
+	plan, err := mig.MakePlan(ctx, request(snapshot(positionAt(topic, 0, 50), positionAt(topic, 1, 40))))
 	if err != nil {
 		return err
 	}
 	if _, err := mig.Apply(ctx, plan); err != nil {
 		return err
 	}
-	journal := &between{Journal: w.journal("journal.jsonl"), act: "resume"}
+	journal := &hookedJournal{Journal: env.journal("journal.jsonl"), action: "resume"}
 	if other > 0 {
-		second, err := w.rival(ctx, topic, other)
+		second, err := env.rival(ctx, topic, other)
 		if err != nil {
 			return err
 		}
 		journal.do = func() { err = second() }
 	}
 	if quick {
-		journal.after = func() { err = errors.Join(err, w.awaitCommitted(ctx, topicPartition{Topic: topic}, 99)) }
+		journal.after = func() { err = errors.Join(err, env.awaitCommitted(ctx, topicPartition{Topic: topic}, 99)) }
 	}
-	first, berr := w.beside(journal, topic)
+	first, berr := env.otherProcess(journal, topic)
 	if berr != nil {
 		return berr
 	}
@@ -97,15 +97,15 @@ func (w *world) overtaken(ctx context.Context, other int64, quick bool, refused 
 
 // rival makes a plan of another program, which has a journal of its own, and returns
 // its apply.
-func (w *world) rival(ctx context.Context, topic string, c int64) (apply func() error, err error) {
-	options := w.options
-	w.options = append(slices.Clone(options), migration.WithDeliveryReader(nil))
-	mig, err := w.beside(w.journal("another.jsonl"), topic)
-	w.options = options
+func (env *testEnv) rival(ctx context.Context, topic string, c int64) (apply func() error, err error) {
+	options := env.options
+	env.options = append(slices.Clone(options), migration.WithDeliveryReader(nil))
+	mig, err := env.otherProcess(env.journal("another.jsonl"), topic)
+	env.options = options
 	if err != nil {
 		return nil, err
 	}
-	req := request(snapshot(stood(topic, 0, c), stood(topic, 1, 40)))
+	req := request(snapshot(positionAt(topic, 0, c), positionAt(topic, 1, 40)))
 	for check, n := range map[string]int64{"offsets/skip": c - 50, "offsets/rewind": 50 - c} {
 		if n > 0 {
 			req.Acceptances = append(req.Acceptances, offsetmap.Acceptance{Check: check, Scope: fmt.Sprintf("%s-0:%d", topic, n), By: "suite", Reason: "the scenario made it so"})
@@ -115,14 +115,14 @@ func (w *world) rival(ctx context.Context, topic string, c int64) (apply func() 
 	return func() error { _, err := mig.Apply(ctx, plan); return err }, err
 }
 
-func (w *world) awaitCommitted(ctx context.Context, tp topicPartition, m int64) error {
-	_, err := w.connect.AwaitOffsets(ctx, w.connector, func(all []connectrest.Offset) error {
+func (env *testEnv) awaitCommitted(ctx context.Context, tp topicPartition, m int64) error {
+	_, err := env.connect.AwaitOffsets(ctx, env.connector, func(all []connectrest.Offset) error {
 		view, err := connectrest.MirrorSourceOffsets("source", all)
 		if err != nil {
 			return err
 		}
 		have := view.Stored[tp].String()
 		return check(have == strconv.FormatInt(m, 10), "Connect holds %s", have)
-	}, w.Patience)
+	}, env.Patience)
 	return err
 }

@@ -37,12 +37,12 @@ type planted struct {
 	by   string
 	exit int
 
-	c       [2]int64                                                // with zeros: 50 and 20
-	onReal  bool                                                    // the real worker copies, else one in memory that can be made to copy wrongly
-	swapped bool                                                    // the migration takes the cluster of the worker for its source
-	prepare func(*world)                                            // before the connector exists
-	before  func(ctx context.Context, w *world, topic string) error // runs before the plan
-	behind  func(ctx context.Context, w *world, topic string) error // runs between verify and start, unknown to the tool
+	c       [2]int64                                                    // with zeros: 50 and 20
+	onReal  bool                                                        // the real worker copies, else one in memory that can be made to copy wrongly
+	swapped bool                                                        // the migration takes the cluster of the worker for its source
+	prepare func(*testEnv)                                              // before the connector exists
+	before  func(ctx context.Context, env *testEnv, topic string) error // runs before the plan
+	behind  func(ctx context.Context, env *testEnv, topic string) error // runs between verify and start, unknown to the tool
 	copying func(topic string) connecttest.Fault
 }
 
@@ -53,35 +53,35 @@ type caught struct {
 	err      error
 }
 
-const throughTheLine = "proven"
+const passedAllSteps = "proven"
 
 // run takes a migration from create to proof, until a step stops it.
-func (p planted) run(ctx context.Context, w *world) (caught, error) {
+func (p planted) run(ctx context.Context, env *testEnv) (caught, error) {
 	c := p.c
 	if c == [2]int64{} {
 		c = [2]int64{50, 20}
 	}
-	topic := w.topic("t")
+	topic := env.topic("t")
 	if err := errors.Join(
-		w.create(ctx, 2, topic),
-		w.flinkCopied(ctx, topicPartition{Topic: topic}, 100, 50),
-		w.flinkCopied(ctx, topicPartition{Topic: topic, Partition: 1}, 60, 20),
+		env.create(ctx, 2, topic),
+		env.flinkCopied(ctx, topicPartition{Topic: topic}, 100, 50),
+		env.flinkCopied(ctx, topicPartition{Topic: topic, Partition: 1}, 60, 20),
 	); err != nil {
 		return caught{}, err
 	}
 	if p.prepare != nil {
-		p.prepare(w)
+		p.prepare(env)
 	}
-	m, err := w.created(ctx, []string{topic})
+	m, err := env.created(ctx, []string{topic})
 	if err != nil {
 		return caught{}, err
 	}
 	if p.before != nil {
-		if err := p.before(ctx, w, topic); err != nil {
+		if err := p.before(ctx, env, topic); err != nil {
 			return caught{}, err
 		}
 	}
-	plan, err := planWhenCalm(ctx, m, request(snapshot(stood(topic, 0, c[0]), stood(topic, 1, c[1]))))
+	plan, err := planWhenStable(ctx, m, request(snapshot(positionAt(topic, 0, c[0]), positionAt(topic, 1, c[1]))))
 	if blocked, ok := errors.AsType[*offsetmap.BlockedError](err); ok {
 		return caught{"plan", idsOf(blocked.Findings), migration.ExitStatus(err), err}, nil
 	} else if err != nil {
@@ -94,7 +94,7 @@ func (p planted) run(ctx context.Context, w *world) (caught, error) {
 		return caught{}, err
 	}
 	if p.behind != nil {
-		if err := p.behind(ctx, w, topic); err != nil {
+		if err := p.behind(ctx, env, topic); err != nil {
 			return caught{}, err
 		}
 	}
@@ -104,11 +104,11 @@ func (p planted) run(ctx context.Context, w *world) (caught, error) {
 	} else if err != nil {
 		return caught{}, err
 	}
-	proof, err := m.Watch(ctx, plan, migration.WatchOptions{Within: w.Patience, Quiet: w.Patience / 4})
+	proof, err := m.Watch(ctx, plan, migration.WatchOptions{Within: env.Patience, Quiet: env.Patience / 4})
 	if proof == nil {
 		return caught{}, fmt.Errorf("no proof: %w", err)
 	}
-	return caught{"proof", saysOf(proof), migration.ExitStatus(err), err}, nil
+	return caught{"proof", proofSummary(proof), migration.ExitStatus(err), err}, nil
 }
 
 // idsOf are the checks whose findings block, each once.
@@ -122,8 +122,8 @@ func idsOf(findings []offsetmap.Finding) string {
 	return strings.Join(slices.Sorted(maps.Keys(ids)), ", ")
 }
 
-// saysOf returns the outcome of a proof, with the problems that it found.
-func saysOf(p *migration.Proof) string {
+// proofSummary returns the outcome of a proof, with the problems that it found.
+func proofSummary(p *migration.Proof) string {
 	var out strings.Builder
 	out.WriteString(p.Outcome)
 	for _, c := range []struct {
@@ -185,26 +185,26 @@ func (p planted) onStage(t *testing.T, stage Stage) caught {
 	if p.swapped {
 		stage.Source, stage.Target = stage.Target, stage.Source
 	}
-	var w *world
+	var env *testEnv
 	var fault *connecttest.Injected
 	if p.onReal {
-		w = newWorld(t, stage)
+		env = newTestEnv(t, stage)
 	} else {
 		stage.FlushTimeout, stage.StartTimeout, stage.Patience = 300*time.Millisecond, 10*time.Second, 32*time.Second
 		var worker *connecttest.Worker
-		w, worker, _ = cell(t, stage, "in memory", connecttest.WithOffsetFlushInterval(5*time.Second)) // so that a start finds nothing copied, as with a minute by default
+		env, worker, _ = cell(t, stage, "in memory", connecttest.WithOffsetFlushInterval(5*time.Second)) // so that a start finds nothing copied, as with a minute by default
 		if p.copying != nil {
-			fault = worker.Inject(p.copying(w.topic("t")))
+			fault = worker.Inject(p.copying(env.topic("t")))
 		}
 	}
-	defer func() { w.stop(context.WithoutCancel(ctx)) }()
-	got, err := p.run(ctx, w)
+	defer func() { env.stop(context.WithoutCancel(ctx)) }()
+	got, err := p.run(ctx, env)
 	switch {
 	case err != nil:
 		t.Fatalf("the line broke for another reason: %v", err)
 	case fault != nil && fault.Hits() == 0:
 		t.Errorf("the fault never took effect: %v", got.err)
-	case p.by != throughTheLine && got.by == throughTheLine:
+	case p.by != passedAllSteps && got.by == passedAllSteps:
 		t.Errorf("the fault went unnoticed")
 	case got.step != p.step || got.by != p.by || got.exit != p.exit:
 		t.Errorf("caught by %s: %s (exit status %d), want %s: %s (%d): %v", got.step, got.by, got.exit, p.step, p.by, p.exit, got.err)

@@ -19,9 +19,9 @@ import (
 // hangs leaves a hanging transaction. The broker accepts one of its records without asking the
 // coordinator, so the coordinator does not know the partition when the id is later fenced. Since
 // 3.6 (KIP-890), brokers do ask unless that is disabled.
-func hangs(ctx context.Context, w *world, topic string) error {
+func hangs(ctx context.Context, env *testEnv, topic string) error {
 	verify := func(value string) error {
-		r, err := w.admin.target.AlterBrokerConfigs(ctx, []kadm.AlterConfig{{Op: kadm.SetConfig, Name: "transaction.partition.verification.enable", Value: &value}})
+		r, err := env.admin.target.AlterBrokerConfigs(ctx, []kadm.AlterConfig{{Op: kadm.SetConfig, Name: "transaction.partition.verification.enable", Value: &value}})
 		for _, one := range r {
 			err = errors.Join(err, one.Err)
 		}
@@ -30,29 +30,29 @@ func hangs(ctx context.Context, w *world, topic string) error {
 	if err := verify("false"); err != nil {
 		return err
 	}
-	return errors.Join(w.fencedUnknown(ctx, topic), verify("true"))
+	return errors.Join(env.fencedUnknown(ctx, topic), verify("true"))
 }
 
 // fencedUnknown writes the record, fences its producer, and checks that the transaction is still
 // open.
-func (w *world) fencedUnknown(ctx context.Context, topic string) error {
+func (env *testEnv) fencedUnknown(ctx context.Context, topic string) error {
 	id := topic + "-hangs"
-	old, err := w.transactional(ctx, id)
+	old, err := env.transactional(ctx, id)
 	if err != nil {
 		return err
 	}
 	var last error
-	if err := w.until(ctx, func() (bool, error) { // the broker heeds its new setting a moment later
-		last = w.produceRaw(ctx, id, topic, old)
+	if err := env.until(ctx, func() (bool, error) { // the broker heeds its new setting a moment later
+		last = env.produceRaw(ctx, id, topic, old)
 		return last == nil, nil
 	}); err != nil {
 		return fmt.Errorf("%w: %w", err, last)
 	}
-	now, err := w.transactional(ctx, id)
+	now, err := env.transactional(ctx, id)
 	if err := errors.Join(err, check(now != old, "%v was not fenced", old)); err != nil {
 		return err
 	}
-	stable, err := w.admin.target.ListCommittedOffsets(ctx, topic)
+	stable, err := env.admin.target.ListCommittedOffsets(ctx, topic)
 	if err := errors.Join(err, stable.Error()); err != nil {
 		return err
 	}
@@ -67,8 +67,8 @@ type producerID struct {
 
 // transactional gets a producer for the id from the coordinator. The coordinator first ends any
 // open transaction that it knows of for the previous producer.
-func (w *world) transactional(ctx context.Context, id string) (out producerID, err error) {
-	c, err := kgo.NewClient(append(clientOptions(w.Target), kgo.TransactionalID(id))...)
+func (env *testEnv) transactional(ctx context.Context, id string) (out producerID, err error) {
+	c, err := kgo.NewClient(append(clientOptions(env.Target), kgo.TransactionalID(id))...)
 	if err != nil {
 		return out, err
 	}
@@ -79,7 +79,7 @@ func (w *world) transactional(ctx context.Context, id string) (out producerID, e
 
 // produceRaw writes one record in a transaction as a client from before KIP-890,
 // without having told the coordinator.
-func (w *world) produceRaw(ctx context.Context, id, topic string, p producerID) error {
+func (env *testEnv) produceRaw(ctx context.Context, id, topic string, p producerID) error {
 	r := record(topicPartition{Topic: topic}, 200)
 	written := kmsg.Record{Key: r.Key, Value: r.Value}
 	written.Length = int32(len(written.AppendTo(nil)) - 1) // the length of the rest; the field takes one byte while it is 0
@@ -102,7 +102,7 @@ func (w *world) produceRaw(ctx context.Context, id, topic string, p producerID) 
 	t := kmsg.NewProduceRequestTopic()
 	t.Topic, t.Partitions = topic, append(t.Partitions, part)
 	req.Topics = append(req.Topics, t)
-	c, err := kgo.NewClient(append(clientOptions(w.Target), kgo.MaxVersions(kversion.V3_5_0()))...)
+	c, err := kgo.NewClient(append(clientOptions(env.Target), kgo.MaxVersions(kversion.V3_5_0()))...)
 	if err != nil {
 		return err
 	}

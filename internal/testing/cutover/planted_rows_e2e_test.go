@@ -23,8 +23,8 @@ func plantedFaults() []planted {
 		}
 	}
 	return []planted{
-		{fault: "none", step: "proof", by: throughTheLine},
-		{fault: "none", onReal: true, step: "proof", by: throughTheLine},
+		{fault: "none", step: "proof", by: passedAllSteps},
+		{fault: "none", onReal: true, step: "proof", by: passedAllSteps},
 
 		{fault: "the last record before C is not on the target", before: atTheBoundary(lastNotDelivered), step: "plan", by: "boundary/not-delivered", exit: migration.ExitBlocked},
 		{fault: "C is one higher than what the old job delivered", c: [2]int64{51, 20}, step: "plan", by: "boundary/not-delivered", exit: migration.ExitBlocked},
@@ -51,41 +51,41 @@ func plantedFaults() []planted {
 
 		{fault: "C was read from the topic of equal name on the target", before: readOnTheTarget, c: [2]int64{75, 20}, step: "plan", by: "boundary/not-delivered", exit: migration.ExitBlocked},
 		{fault: "the worker stands on the source cluster", onReal: true, swapped: true, step: "plan", by: "worker/producer-cluster", exit: migration.ExitBlocked},
-		{fault: "the connector's alias is changed between verify and start", onReal: true, behind: func(ctx context.Context, w *world, topic string) error {
-			if err := w.put(ctx, "/connectors/"+w.connector+"/config", w.configWith(topic, "source.cluster.alias", "old")); err != nil {
+		{fault: "the connector's alias is changed between verify and start", onReal: true, behind: func(ctx context.Context, env *testEnv, topic string) error {
+			if err := env.put(ctx, "/connectors/"+env.connector+"/config", env.configWith(topic, "source.cluster.alias", "old")); err != nil {
 				return err
 			}
-			_, err := w.connect.AwaitStopped(ctx, w.connector) // the workers reassign the connectors
+			_, err := env.connect.AwaitStopped(ctx, env.connector) // the workers reassign the connectors
 			return err
 		}, step: "start", by: "connector/config, connector/other-config", exit: migration.ExitDrift},
-		{fault: "offsets are stored under another alias, and read back as if they were not", onReal: true, prepare: func(w *world) { w.client = aliasIgnored{w.connect} }, step: "proof", by: "failed, 70 from before C", exit: migration.ExitProof},
+		{fault: "offsets are stored under another alias, and read back as if they were not", onReal: true, prepare: func(env *testEnv) { env.client = aliasIgnored{env.connect} }, step: "proof", by: "failed, 70 from before C", exit: migration.ExitProof},
 	}
 }
 
 // atTheBoundary changes what the old job has delivered of partition 0.
-func atTheBoundary(change func(ctx context.Context, w *world, tp topicPartition) error) func(context.Context, *world, string) error {
-	return func(ctx context.Context, w *world, topic string) error {
-		return change(ctx, w, topicPartition{Topic: topic})
+func atTheBoundary(change func(ctx context.Context, env *testEnv, tp topicPartition) error) func(context.Context, *testEnv, string) error {
+	return func(ctx context.Context, env *testEnv, topic string) error {
+		return change(ctx, env, topicPartition{Topic: topic})
 	}
 }
 
 // lastNotDelivered recreates the target topic without the record at C - 1.
-func lastNotDelivered(ctx context.Context, w *world, tp topicPartition) error {
-	return w.deliveredAnew(ctx, tp.Topic, 0, 49)
+func lastNotDelivered(ctx context.Context, env *testEnv, tp topicPartition) error {
+	return env.deliveredToRecreatedTopic(ctx, tp.Topic, 0, 49)
 }
 
 // deliveredOnward simulates a job that was canceled after its last checkpoint.
-func deliveredOnward(ctx context.Context, w *world, tp topicPartition) error {
-	return produce(ctx, w.target, tp, 50, 53)
+func deliveredOnward(ctx context.Context, env *testEnv, tp topicPartition) error {
+	return produce(ctx, env.target, tp, 50, 53)
 }
 
 // readOnTheTarget begins the target's log with 25 older records. The target's end offset then
 // differs from the source offset, but is still within the source's range.
-func readOnTheTarget(ctx context.Context, w *world, topic string) error {
-	if err := w.deliveredAnew(ctx, topic, 25, 50); err != nil {
+func readOnTheTarget(ctx context.Context, env *testEnv, topic string) error {
+	if err := env.deliveredToRecreatedTopic(ctx, topic, 25, 50); err != nil {
 		return err
 	}
-	ends, err := w.ends(ctx, topic)
+	ends, err := env.ends(ctx, topic)
 	if err != nil {
 		return err
 	}
@@ -93,31 +93,31 @@ func readOnTheTarget(ctx context.Context, w *world, topic string) error {
 	return check(end == 75, "the target ends at %d, want 75", end)
 }
 
-// deliveredAnew recreates the target topic with a number of unrelated records in partition 0,
+// deliveredToRecreatedTopic recreates the target topic with a number of unrelated records in partition 0,
 // followed by the source's records before c.
-func (w *world) deliveredAnew(ctx context.Context, topic string, others, c int) error {
-	r, err := w.admin.target.DeleteTopics(ctx, topic)
+func (env *testEnv) deliveredToRecreatedTopic(ctx context.Context, topic string, others, c int) error {
+	r, err := env.admin.target.DeleteTopics(ctx, topic)
 	if err := errors.Join(err, r.Error()); err != nil {
 		return err
 	}
-	if err := w.until(ctx, func() (bool, error) {
-		listed, err := w.admin.target.ListTopics(kadm.WithAuthorizedOps(ctx), topic)
+	if err := env.until(ctx, func() (bool, error) {
+		listed, err := env.admin.target.ListTopics(kadm.WithAuthorizedOps(ctx), topic)
 		return err == nil && !listed.Has(topic), err
 	}); err != nil {
 		return err
 	}
-	made, err := w.admin.target.CreateTopics(ctx, 2, 1, forever(), topic)
+	made, err := env.admin.target.CreateTopics(ctx, 2, 1, forever(), topic)
 	if err := errors.Join(err, made.Error()); err != nil {
 		return err
 	}
-	if err := w.until(ctx, func() (bool, error) {
-		listed, err := w.admin.target.ListEndOffsets(ctx, topic)
+	if err := env.until(ctx, func() (bool, error) {
+		listed, err := env.admin.target.ListEndOffsets(ctx, topic)
 		return err == nil && listed.Error() == nil && len(listed[topic]) == 2, nil
 	}); err != nil {
 		return err
 	}
 	tp := topicPartition{Topic: topic}
-	return w.withClient(w.Target, func(fresh producer) error {
+	return env.withClient(env.Target, func(fresh producer) error {
 		for n := range others {
 			r := record(tp, n)
 			r.Value = fmt.Appendf(nil, "earlier/%d", n)
@@ -129,15 +129,15 @@ func (w *world) deliveredAnew(ctx context.Context, topic string, others, c int) 
 	})
 }
 
-func storedByHand(m int64) func(context.Context, *world, string) error {
-	return func(ctx context.Context, w *world, topic string) error {
-		return w.alter(ctx, topicPartition{Topic: topic}, m)
+func storedByHand(m int64) func(context.Context, *testEnv, string) error {
+	return func(ctx context.Context, env *testEnv, topic string) error {
+		return env.alter(ctx, topicPartition{Topic: topic}, m)
 	}
 }
 
 // leftOpen leaves a transaction open on the target.
-func leftOpen(ctx context.Context, w *world, topic string) error {
-	c, err := kgo.NewClient(append(clientOptions(w.Target), kgo.TransactionalID(topic+"-left"), kgo.TransactionTimeout(10*time.Minute))...)
+func leftOpen(ctx context.Context, env *testEnv, topic string) error {
+	c, err := kgo.NewClient(append(clientOptions(env.Target), kgo.TransactionalID(topic+"-left"), kgo.TransactionTimeout(10*time.Minute))...)
 	if err != nil {
 		return err
 	}

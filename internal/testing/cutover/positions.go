@@ -10,8 +10,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// stood is the old job's position in one partition.
-func stood(topic string, partition int32, c int64) offsetmap.Position {
+// positionAt is the old job's position in one partition.
+func positionAt(topic string, partition int32, c int64) offsetmap.Position {
 	next, err := offsetmap.Next(c)
 	if err != nil {
 		panic(fmt.Sprintf("a scenario with C = %d: %v", c, err))

@@ -20,8 +20,8 @@ import (
 var programs = flag.Bool("cutover.programs", false, "let TestJVM also run Kafka's own programs as predecessors, and record their output in predecessor/testdata")
 
 func kafkasPrograms(t *testing.T, stage Stage, version string) {
-	t.Run("export", func(t *testing.T) { consumerGroupsTool(t, newWorld(t, stage), version) })
-	t.Run("driver", func(t *testing.T) { dedicatedDriver(t, newWorld(t, stage), version) })
+	t.Run("export", func(t *testing.T) { consumerGroupsTool(t, newTestEnv(t, stage), version) })
+	t.Run("driver", func(t *testing.T) { dedicatedDriver(t, newTestEnv(t, stage), version) })
 }
 
 func recordOutput(t *testing.T, version, name string, text []byte) {
@@ -32,15 +32,15 @@ func recordOutput(t *testing.T, version, name string, text []byte) {
 
 // consumerGroupsTool tests both directions with kafka-consumer-groups.sh. Its export is read as
 // the group's offsets, and a file written for it sets the group's offsets.
-func consumerGroupsTool(t *testing.T, w *world, version string) {
+func consumerGroupsTool(t *testing.T, env *testEnv, version string) {
 	const long, odd = "payments.eu-with-a-name-long-enough-for-quotes", `mirror "b", east`
 	ctx := t.Context()
 	java, err := lab.FindJava()
-	must(t, err, w.create(ctx, 2, "orders", long))
+	must(t, err, env.create(ctx, 2, "orders", long))
 	tool := func(args ...string) []byte {
 		cmd := exec.CommandContext(ctx, java, append([]string{
 			"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", lab.Tools(t, version), "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
-			"--bootstrap-server", w.Source, "--timeout", "60000", "--reset-offsets", "--group", "mm1",
+			"--bootstrap-server", env.Source, "--timeout", "60000", "--reset-offsets", "--group", "mm1",
 		}, args...)...)
 		cmd.Stderr = t.Output()
 		out, err := cmd.Output()
@@ -59,27 +59,27 @@ func consumerGroupsTool(t *testing.T, w *world, version string) {
 		must(t, err)
 		same(name, got, want)
 	}
-	committed := []offsetmap.Position{stood("orders", 0, 7), stood("orders", 1, 0), stood(long, 0, 3)}
+	committed := []offsetmap.Position{positionAt("orders", 0, 7), positionAt("orders", 1, 0), positionAt(long, 0, 3)}
 	var offsets, other kadm.Offsets
 	for _, p := range committed {
 		c, _ := p.Next.Value()
 		offsets.AddOffset(p.Topic, p.Partition, c, -1)
-		must(t, produce(ctx, w.source, p.TopicPartition, 0, 10))
+		must(t, produce(ctx, env.source, p.TopicPartition, 0, 10))
 	}
 	other.AddOffset("orders", 0, 9, -1)
-	must(t, produce(ctx, w.source, topicPartition{Topic: long, Partition: 1}, 0, 10),
-		w.admin.source.CommitAllOffsets(ctx, "mm1", offsets), w.admin.source.CommitAllOffsets(ctx, odd, other))
+	must(t, produce(ctx, env.source, topicPartition{Topic: long, Partition: 1}, 0, 10),
+		env.admin.source.CommitAllOffsets(ctx, "mm1", offsets), env.admin.source.CommitAllOffsets(ctx, odd, other))
 
 	export("one-group.csv", "", committed, "--all-topics")
 	export("two-groups.csv", "mm1", committed, "--all-topics", "--group", odd)
-	export("log-end-for-no-commit.csv", "", []offsetmap.Position{stood(long, 0, 3), stood(long, 1, 10)}, "--topic", long)
+	export("log-end-for-no-commit.csv", "", []offsetmap.Position{positionAt(long, 0, 3), positionAt(long, 1, 10)}, "--topic", long)
 
-	back := []offsetmap.Position{stood("orders", 0, 10), stood("orders", 1, 4), stood(long, 0, 5)}
+	back := []offsetmap.Position{positionAt("orders", 0, 10), positionAt("orders", 1, 4), positionAt(long, 0, 5)}
 	text, err := predecessor.EncodeCSV(back)
-	file := filepath.Join(w.dir, "way-back.csv")
+	file := filepath.Join(env.dir, "way-back.csv")
 	must(t, err, os.WriteFile(file, text, 0o600))
 	tool("--from-file", file, "--execute")
-	now, err := predecessor.Group(w.admin.source, "mm1")(ctx)
+	now, err := predecessor.Group(env.admin.source, "mm1")(ctx)
 	must(t, err)
 	same("after --from-file", now.Positions, back)
 }

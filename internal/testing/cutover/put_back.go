@@ -11,33 +11,33 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// backupPutBack restores the backup of an apply after one offset was rewound manually. The restore
+// backupRestored restores the backup of an apply after one offset was rewound manually. The restore
 // must be exact, including absent offsets. Each offset that moves needs its own waiver.
-func backupPutBack(ctx context.Context, w *world) error {
+func backupRestored(ctx context.Context, env *testEnv) error {
 	var kept *migration.OffsetsBackup
-	w.options = append(w.options, migration.WithBackup(func(_ context.Context, b *migration.OffsetsBackup) error {
+	env.options = append(env.options, migration.WithBackup(func(_ context.Context, b *migration.OffsetsBackup) error {
 		kept = b
 		return nil
 	}))
-	topic, mig, err := w.small(ctx)
+	topic, mig, err := env.fillSmallTopic(ctx)
 	if err != nil {
 		return err
 	}
-	config, p0, p1 := w.config([]string{topic}), topicPartition{Topic: topic}, topicPartition{Topic: topic, Partition: 1}
-	if _, err := w.connect.CreateThenStop(ctx, connectrest.CreateRequest{Name: w.connector, Config: config, InitialState: connectrest.StateStopped}, connectrest.MirrorSourceIdle(config)); err != nil {
+	config, p0, p1 := env.config([]string{topic}), topicPartition{Topic: topic}, topicPartition{Topic: topic, Partition: 1}
+	if _, err := env.connect.CreateThenStop(ctx, connectrest.CreateRequest{Name: env.connector, Config: config, InitialState: connectrest.StateStopped}, connectrest.MirrorSourceIdle(config)); err != nil {
 		return err
 	}
-	if err := w.alter(ctx, p0, 20); err != nil {
+	if err := env.alter(ctx, p0, 20); err != nil {
 		return err
 	}
-	plan, err := planWhenCalm(ctx, mig, request(snapshot(stood(topic, 0, 50), stood(topic, 1, 40)), suiteAccepts("offsets/skip", p0.String()+":29")))
+	plan, err := planWhenStable(ctx, mig, request(snapshot(positionAt(topic, 0, 50), positionAt(topic, 1, 40)), suiteAccepts("offsets/skip", p0.String()+":29")))
 	if err != nil {
 		return err
 	}
 	if _, err := mig.Apply(ctx, plan); err != nil {
 		return err
 	}
-	if err := w.alter(ctx, p0, 5); err != nil {
+	if err := env.alter(ctx, p0, 5); err != nil {
 		return err
 	}
 	restore := func(a ...offsetmap.Acceptance) (*migration.Restored, error) {
@@ -45,7 +45,7 @@ func backupPutBack(ctx context.Context, w *world) error {
 	}
 	skip, rewind := suiteAccepts("restore/skip", p0.String()+":15"), suiteAccepts("restore/rewind", p1.String()+":40")
 	for refused, accepted := range map[string]offsetmap.Acceptance{skip.Check: rewind, rewind.Check: skip} {
-		if err := w.expectNothingHappens(ctx, []string{topic}, func() error {
+		if err := env.expectNothingHappens(ctx, []string{topic}, func() error {
 			_, err := restore(accepted)
 			blocked, is := errors.AsType[*offsetmap.BlockedError](err)
 			return check(is && slices.ContainsFunc(blocked.Findings, func(f offsetmap.Finding) bool { return f.Check == refused && f.Severity == offsetmap.Block }), "restored without %s: %v", refused, err)
@@ -59,14 +59,14 @@ func backupPutBack(ctx context.Context, w *world) error {
 	}
 	if err := errors.Join(
 		check(len(done.Changed) == 2, "restored: %+v", done),
-		w.expectStored(ctx, map[topicPartition]string{p0: "20"}),
+		env.expectStored(ctx, map[topicPartition]string{p0: "20"}),
 	); err != nil {
 		return err
 	}
 	if again, err := restore(); err != nil || len(again.Changed) > 0 {
 		return fmt.Errorf("restored again: %+v, %w", again, err)
 	}
-	return w.expectNoWayForward(ctx, mig, plan, topic)
+	return env.expectStartedPlanRefused(ctx, mig, plan, topic)
 }
 
 func suiteAccepts(id, scope string) offsetmap.Acceptance {

@@ -30,7 +30,7 @@ var figuresFile = flag.String("cutover.figures", "", "file that TestJVM appends 
 // TestJVM runs the same scenarios on real brokers and a real worker of each
 // version.
 func TestJVM(t *testing.T) {
-	sideBySide(t, strings.Split(*jvmVersions, ","), func(t *testing.T, version string) {
+	runAllVersions(t, strings.Split(*jvmVersions, ","), func(t *testing.T, version string) {
 		stage := stageOf(t, version)
 		stage.Figures = &Figures{}
 		RunAll(t, stage, Scenarios(), *seed, *kills)
@@ -41,9 +41,9 @@ func TestJVM(t *testing.T) {
 	})
 }
 
-// sideBySide runs a test for all versions at once, regardless of the machine's parallelism,
+// runAllVersions runs a test for all versions at once, regardless of the machine's parallelism,
 // because they mostly wait for Kafka's timeouts.
-func sideBySide(t *testing.T, versions []string, run func(*testing.T, string)) {
+func runAllVersions(t *testing.T, versions []string, run func(*testing.T, string)) {
 	t.Helper()
 	var all sync.WaitGroup
 	for _, version := range versions {
@@ -99,30 +99,30 @@ func TestVerdictsOnARealWorker(t *testing.T) {
 	stage := jvms(t, lab.Start(t, options))
 
 	t.Run("equal records on a compacted topic", func(t *testing.T) {
-		w, ctx := newWorld(t, stage), t.Context()
+		env, ctx := newTestEnv(t, stage), t.Context()
 		// The target's segments stay open, so only the source is compacted.
 		kept := map[string]*string{"cleanup.policy": new("compact")}
 		stamped := map[string]*string{"cleanup.policy": new("compact"), "message.timestamp.type": new("LogAppendTime")}
-		doors, tombstones := topicPartition{Topic: w.topic("doors")}, topicPartition{Topic: w.topic("tombstones")}
-		w.createPair(t, doors.Topic, 1, compactedTopics(), stamped)
-		w.createPair(t, tombstones.Topic, 1, compactedTopics(), kept)
-		m, plan := w.startFromZero(t, []string{doors.Topic, tombstones.Topic}, 1, 0)
+		doors, tombstones := topicPartition{Topic: env.topic("doors")}, topicPartition{Topic: env.topic("tombstones")}
+		env.createPair(t, doors.Topic, 1, compactedTopics(), stamped)
+		env.createPair(t, tombstones.Topic, 1, compactedTopics(), kept)
+		m, plan := env.startFromZero(t, []string{doors.Topic, tombstones.Topic}, 1, 0)
 
 		const hours = int64(2 * time.Hour / time.Millisecond) // a record this much later closes the segment
 		send := func(tp topicPartition, log ...simcopy.Record) {
 			for _, r := range simulated(tp, log) {
-				must(t, w.source.ProduceSync(ctx, r).FirstErr())
+				must(t, env.source.ProduceSync(ctx, r).FirstErr())
 			}
 		}
 		copied := func(tp topicPartition, n int64) {
-			must(t, w.until(ctx, func() (bool, error) {
-				ends, err := w.ends(ctx, tp.Topic)
+			must(t, env.until(ctx, func() (bool, error) {
+				ends, err := env.ends(ctx, tp.Topic)
 				return ends[tp] == n, err
 			}))
 		}
 		compacted := func(tp topicPartition, want ...int64) {
-			must(t, w.until(ctx, func() (bool, error) {
-				got, err := w.read(ctx, w.Source, map[topicPartition]int64{tp: 0}, func(got map[topicPartition][]*kgo.Record) bool {
+			must(t, env.until(ctx, func() (bool, error) {
+				got, err := env.read(ctx, env.Source, map[topicPartition]int64{tp: 0}, func(got map[topicPartition][]*kgo.Record) bool {
 					return len(got[tp]) > 0 && got[tp][len(got[tp])-1].Offset == want[len(want)-1]
 				})
 				return slices.EqualFunc(got[tp], want, func(r *kgo.Record, offset int64) bool { return r.Offset == offset }), err
@@ -136,7 +136,7 @@ func TestVerdictsOnARealWorker(t *testing.T) {
 		compacted(doors, 1, 3, 4)
 		send(tombstones, simcopy.Record{Key: "end", Value: "1", Time: hours})
 		compacted(tombstones, 1, 2, 3)
-		_, err := m.Watch(ctx, plan, migration.WatchOptions{Within: w.Patience})
+		_, err := m.Watch(ctx, plan, migration.WatchOptions{Within: env.Patience})
 		if err != nil {
 			t.Fatalf("a faultless copy: %v", err)
 		}
@@ -144,13 +144,13 @@ func TestVerdictsOnARealWorker(t *testing.T) {
 		// The connector skips the last of three updates, which equals the first.
 		send(doors, simcopy.Record{Key: "door3", Value: "open", Time: hours}, simcopy.Record{Key: "door3", Value: "closed", Time: hours})
 		copied(doors, 7)
-		must(t, w.connect.Stop(ctx, w.connector))
-		must(t, w.until(ctx, func() (bool, error) { return w.alter(ctx, doors, 7) == nil, nil }))
+		must(t, env.connect.Stop(ctx, env.connector))
+		must(t, env.until(ctx, func() (bool, error) { return env.alter(ctx, doors, 7) == nil, nil }))
 		send(doors, simcopy.Record{Key: "door3", Value: "open", Time: hours}, simcopy.Record{Key: "end2", Value: "1", Time: 2 * hours})
-		must(t, w.connect.Resume(ctx, w.connector))
+		must(t, env.connect.Resume(ctx, env.connector))
 		copied(doors, 8)
 		compacted(doors, 1, 3, 4, 7, 8)
-		_, err = m.Watch(ctx, plan, migration.WatchOptions{Within: w.Patience, Quiet: 5 * time.Second})
+		_, err = m.Watch(ctx, plan, migration.WatchOptions{Within: env.Patience, Quiet: 5 * time.Second})
 		if !errors.Is(err, migration.ErrProgressWithoutRecords) {
 			t.Errorf("the last update of door3 is lost, and Watch returned: %v", err)
 		}
@@ -158,21 +158,21 @@ func TestVerdictsOnARealWorker(t *testing.T) {
 
 	t.Run("duplicates beyond the window", func(t *testing.T) {
 		const partitions, records, limit = 200, 40_000, 15_000
-		w, ctx := newWorld(t, stage), t.Context()
-		tp := topicPartition{Topic: w.topic("t")}
-		must(t, w.create(ctx, partitions, tp.Topic), produce(ctx, w.source, tp, 0, records))
-		m, plan := w.startFromZero(t, []string{tp.Topic}, partitions, limit)
+		env, ctx := newTestEnv(t, stage), t.Context()
+		tp := topicPartition{Topic: env.topic("t")}
+		must(t, env.create(ctx, partitions, tp.Topic), produce(ctx, env.source, tp, 0, records))
+		m, plan := env.startFromZero(t, []string{tp.Topic}, partitions, limit)
 		copied := func(n int64) error {
-			return w.until(ctx, func() (bool, error) {
-				ends, err := w.ends(ctx, tp.Topic)
+			return env.until(ctx, func() (bool, error) {
+				ends, err := env.ends(ctx, tp.Topic)
 				return ends[tp] == n, err
 			})
 		}
 		must(t, copied(records))
-		w.kill()
-		w.restart()
+		env.kill()
+		env.restart()
 		must(t, copied(2*records))
-		proof, err := m.Watch(ctx, plan, migration.WatchOptions{Within: w.Patience})
+		proof, err := m.Watch(ctx, plan, migration.WatchOptions{Within: env.Patience})
 		if !errors.Is(err, migration.ErrTooManyDuplicates) {
 			t.Fatalf("%d duplicates with a limit of %d, and Watch returned: %v", records, limit, err)
 		}

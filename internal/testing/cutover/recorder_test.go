@@ -82,7 +82,7 @@ func (r *recorder) all() int { return r.sent("") }
 
 // cell returns a world with short waits and its own worker, so that a fault affects no other test.
 // The brokers are shared.
-func cell(t testing.TB, shared Stage, name string, opts ...connecttest.Option) (*world, *connecttest.Worker, *recorder) {
+func cell(t testing.TB, shared Stage, name string, opts ...connecttest.Option) (*testEnv, *connecttest.Worker, *recorder) {
 	t.Helper()
 	opts = append([]connecttest.Option{
 		connecttest.WithOffsetFlushInterval(100 * time.Millisecond), connecttest.WithTopicRefreshInterval(time.Second),
@@ -93,16 +93,16 @@ func cell(t testing.TB, shared Stage, name string, opts ...connecttest.Option) (
 	}
 	t.Cleanup(worker.Close)
 	shared.Connect = worker.URL
-	w := newWorld(t, shared)
-	w.prefix += "-" + strings.Trim(notInNames.ReplaceAllString(strings.ToLower(name), "-"), "-")
-	w.connector = w.prefix
+	env := newTestEnv(t, shared)
+	env.prefix += "-" + strings.Trim(notInNames.ReplaceAllString(strings.ToLower(name), "-"), "-")
+	env.connector = env.prefix
 	r := newRecorder(t, worker.URL)
-	w.client = impatient(t, r.URL, 5*time.Second) // a busy machine can stall for more than a second
-	return w, worker, r
+	env.client = fastRetryClient(t, r.URL, 5*time.Second) // a busy machine can stall for more than a second
+	return env, worker, r
 }
 
-// impatient returns a client with short pauses. Its retry rules are unchanged.
-func impatient(t testing.TB, base string, readBack time.Duration) *connectrest.Client {
+// fastRetryClient returns a client with short pauses. Its retry rules are unchanged.
+func fastRetryClient(t testing.TB, base string, readBack time.Duration) *connectrest.Client {
 	t.Helper()
 	c, err := connectrest.New(base, connectrest.WithRetry(connectrest.RetryPolicy{
 		MinPause: 5 * time.Millisecond, MaxPause: 50 * time.Millisecond, Budget: 300 * time.Millisecond, ReadBack: readBack,

@@ -19,20 +19,20 @@ type topicPartition = offsetmap.TopicPartition
 func forever() map[string]*string { return map[string]*string{"retention.ms": new("-1")} }
 
 // create makes topics with equal partition counts on both clusters.
-func (w *world) create(ctx context.Context, partitions int32, topics ...string) error {
-	return w.createWith(ctx, partitions, forever(), topics...)
+func (env *testEnv) create(ctx context.Context, partitions int32, topics ...string) error {
+	return env.createWith(ctx, partitions, forever(), topics...)
 }
 
 // createWith waits until the brokers know the new topics. On a busy machine, that is some time
 // after the controller has answered.
-func (w *world) createWith(ctx context.Context, partitions int32, configs map[string]*string, topics ...string) error {
-	for _, adm := range []*kadm.Client{w.admin.source, w.admin.target} {
+func (env *testEnv) createWith(ctx context.Context, partitions int32, configs map[string]*string, topics ...string) error {
+	for _, adm := range []*kadm.Client{env.admin.source, env.admin.target} {
 		r, err := adm.CreateTopics(ctx, partitions, 1, configs, topics...)
 		if err := errors.Join(err, r.Error()); err != nil {
 			return err
 		}
 		var last error
-		if err := w.until(ctx, func() (bool, error) {
+		if err := env.until(ctx, func() (bool, error) {
 			listed, err := adm.ListEndOffsets(ctx, topics...)
 			n := 0
 			listed.Each(func(kadm.ListedOffset) { n++ })
@@ -84,21 +84,21 @@ func produce(ctx context.Context, c *kgo.Client, tp topicPartition, from, to int
 
 // flinkCopied writes to both clusters what the old job saw: the source has all
 // records, the target those before c.
-func (w *world) flinkCopied(ctx context.Context, tp topicPartition, all, c int) error {
-	return errors.Join(produce(ctx, w.source, tp, 0, all), produce(ctx, w.target, tp, 0, c))
+func (env *testEnv) flinkCopied(ctx context.Context, tp topicPartition, all, c int) error {
+	return errors.Join(produce(ctx, env.source, tp, 0, all), produce(ctx, env.target, tp, 0, c))
 }
 
 // expire deletes the source's records before the offset.
-func (w *world) expire(ctx context.Context, tp topicPartition, before int64) error {
+func (env *testEnv) expire(ctx context.Context, tp topicPartition, before int64) error {
 	offsets := kadm.Offsets{}
 	offsets.AddOffset(tp.Topic, tp.Partition, before, -1)
-	r, err := w.admin.source.DeleteRecords(ctx, offsets)
+	r, err := env.admin.source.DeleteRecords(ctx, offsets)
 	return errors.Join(err, r.Error())
 }
 
 // ends returns the target's end offsets.
-func (w *world) ends(ctx context.Context, topics ...string) (map[topicPartition]int64, error) {
-	listed, err := w.admin.target.ListEndOffsets(ctx, topics...)
+func (env *testEnv) ends(ctx context.Context, topics ...string) (map[topicPartition]int64, error) {
+	listed, err := env.admin.target.ListEndOffsets(ctx, topics...)
 	if err := errors.Join(err, listed.Error()); err != nil {
 		return nil, err
 	}

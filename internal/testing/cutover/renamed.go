@@ -17,69 +17,69 @@ import (
 
 // renamedTopic migrates pay to pay_dr and orders to orders, and rolls back. The target of pay
 // lacks a partition before the plan, and again after the start.
-func renamedTopic(ctx context.Context, w *world) error {
-	pay, payDR, orders := w.topic("pay"), w.topic("pay_dr"), w.topic("orders")
-	w.rename = map[string]string{pay: payDR}
-	if err := errors.Join(w.create(ctx, 1, orders), w.setPartitions(ctx, w.admin.source, pay, 2), w.setPartitions(ctx, w.admin.target, payDR, 1)); err != nil {
+func renamedTopic(ctx context.Context, env *testEnv) error {
+	pay, payDR, orders := env.topic("pay"), env.topic("pay_dr"), env.topic("orders")
+	env.rename = map[string]string{pay: payDR}
+	if err := errors.Join(env.create(ctx, 1, orders), env.setPartitions(ctx, env.admin.source, pay, 2), env.setPartitions(ctx, env.admin.target, payDR, 1)); err != nil {
 		return err
 	}
 	first, second, added := topicPartition{Topic: pay}, topicPartition{Topic: pay, Partition: 1}, topicPartition{Topic: pay, Partition: 2}
 	if err := errors.Join(
-		w.flinkCopied(ctx, topicPartition{Topic: orders}, 30, 10),
-		produce(ctx, w.source, first, 0, 100), produceTo(ctx, w.target, payDR, first, 50), produce(ctx, w.source, second, 0, 20),
+		env.flinkCopied(ctx, topicPartition{Topic: orders}, 30, 10),
+		produce(ctx, env.source, first, 0, 100), produceTo(ctx, env.target, payDR, first, 50), produce(ctx, env.source, second, 0, 20),
 	); err != nil {
 		return err
 	}
-	mig, err := w.created(ctx, []string{orders, pay})
+	mig, err := env.created(ctx, []string{orders, pay})
 	if err != nil {
 		return err
 	}
-	req := request(snapshot(stood(orders, 0, 10), stood(pay, 0, 50), stood(pay, 1, 0)), offsetmap.Acceptance{Check: "target/partition-count", Scope: payDR, By: "suite", Reason: "must not help"})
+	req := request(snapshot(positionAt(orders, 0, 10), positionAt(pay, 0, 50), positionAt(pay, 1, 0)), offsetmap.Acceptance{Check: "target/partition-count", Scope: payDR, By: "suite", Reason: "must not help"})
 	req.Attestations.Confirm.TargetNames.Value = offsetmap.RenamedNames
-	_, err = planWhenCalm(ctx, mig, req)
+	_, err = planWhenStable(ctx, mig, req)
 	if f, other := blockedFor(err, "target/partition-count"); other != nil || !strings.Contains(f.Detail, "--alter --topic "+payDR+" --partitions 2") {
 		return errors.Join(errors.New("the plan is not refused with the command that adds the partition"), err)
 	}
-	if err := w.setPartitions(ctx, w.admin.target, payDR, 2); err != nil {
+	if err := env.setPartitions(ctx, env.admin.target, payDR, 2); err != nil {
 		return err
 	}
 	req.Acceptances = nil
-	plan, err := w.planAndStart(ctx, mig, req)
+	plan, err := env.planAndStart(ctx, mig, req)
 	if err != nil {
 		return err
 	}
 	proves := func(copied int64) error {
-		p, err := mig.Watch(ctx, plan, migration.WatchOptions{Within: w.Patience, Until: migration.UntilCaughtUp()})
+		p, err := mig.Watch(ctx, plan, migration.WatchOptions{Within: env.Patience, Until: migration.UntilCaughtUp()})
 		return errors.Join(err, check(p != nil && p.Copied == copied && p.Missing == 0, "want %d records copied, but the proof is %+v", copied, p))
 	}
 	if err := proves(90); err != nil {
 		return err
 	}
 
-	if err := w.setPartitions(ctx, w.admin.source, pay, 3); err != nil {
+	if err := env.setPartitions(ctx, env.admin.source, pay, 3); err != nil {
 		return err
 	}
-	if err := w.withClient(w.Source, func(c producer) error { return produce(ctx, c, added, 0, 5) }); err != nil {
+	if err := env.withClient(env.Source, func(c producer) error { return produce(ctx, c, added, 0, 5) }); err != nil {
 		return err
 	}
-	_, err = mig.Watch(ctx, plan, migration.WatchOptions{Within: w.Patience, Until: migration.UntilCaughtUp(), Quiet: w.Patience / 20})
+	_, err = mig.Watch(ctx, plan, migration.WatchOptions{Within: env.Patience, Until: migration.UntilCaughtUp(), Quiet: env.Patience / 20})
 	if err == nil || !strings.Contains(err.Error(), "--alter --topic "+payDR+" --partitions 3") {
 		return errors.Join(errors.New("the watch does not name the missing partition"), err)
 	}
-	if err := errors.Join(w.setPartitions(ctx, w.admin.target, payDR, 3), proves(95)); err != nil {
+	if err := errors.Join(env.setPartitions(ctx, env.admin.target, payDR, 3), proves(95)); err != nil {
 		return err
 	}
 
-	target, err := kafkaread.Topics(ctx, w.admin.target)
+	target, err := kafkaread.Topics(ctx, env.admin.target)
 	if err != nil {
 		return err
 	}
 	for name := range target.Topics {
-		if strings.Contains(name, w.prefix) && !slices.Contains([]string{orders, payDR}, name) {
+		if strings.Contains(name, env.prefix) && !slices.Contains([]string{orders, payDR}, name) {
 			return fmt.Errorf("the target has the stray topic %s", name)
 		}
 	}
-	ends, err := w.ends(ctx, payDR)
+	ends, err := env.ends(ctx, payDR)
 	if err := errors.Join(err, check(ends[topicPartition{Topic: payDR}] == 100 && ends[topicPartition{Topic: payDR, Partition: 1}] == 20 && ends[topicPartition{Topic: payDR, Partition: 2}] == 5, "the target ends at %v", ends)); err != nil {
 		return err
 	}
@@ -101,14 +101,14 @@ func produceTo(ctx context.Context, c *kgo.Client, topic string, from topicParti
 }
 
 // setPartitions creates or grows a topic on one cluster, and waits until the brokers serve it.
-func (w *world) setPartitions(ctx context.Context, admin *kadm.Client, topic string, n int32) error {
+func (env *testEnv) setPartitions(ctx context.Context, admin *kadm.Client, topic string, n int32) error {
 	if _, exists := admin.CreateTopic(ctx, n, 1, forever(), topic); exists != nil {
 		grown, err := admin.UpdatePartitions(ctx, int(n), topic)
 		if err := errors.Join(err, grown.Error()); err != nil {
 			return errors.Join(exists, err)
 		}
 	}
-	return w.until(ctx, func() (bool, error) {
+	return env.until(ctx, func() (bool, error) {
 		ranges, err := kafkaread.Ranges(ctx, admin, topic)
 		return err == nil && len(ranges) == int(n), nil
 	})

@@ -14,13 +14,13 @@ type Scenario struct {
 	Name string
 	// Alone marks a scenario that kills the worker, so no other scenario may run at the same time.
 	Alone bool
-	run   func(context.Context, *world) error
+	run   func(context.Context, *testEnv) error
 }
 
 // Scenarios returns every scenario of the suite.
 func Scenarios() []Scenario {
 	all := []Scenario{
-		{Name: "the line", run: theLine},
+		{Name: "the line", run: allSteps},
 		{Name: "shapes at the boundary, read uncommitted", run: shapesAtTheBoundary(offsetmap.ReadUncommitted)},
 		{Name: "shapes at the boundary, read committed", run: shapesAtTheBoundary(offsetmap.ReadCommitted)},
 		{Name: "transaction open across C, read uncommitted", run: openAcrossC},
@@ -31,18 +31,18 @@ func Scenarios() []Scenario {
 		{Name: "added partition and topic are compared", run: addedAreCompared},
 		{Name: "duplicates of a killed worker are acknowledged", Alone: true, run: duplicatesAcknowledged},
 		{Name: "topic created again after the start", run: recreatedAfterTheStart},
-		{Name: "back before the start", run: backBeforeTheStart},
-		{Name: "back to the group", run: backToTheGroup},
-		{Name: "there, back, and there again", run: thereBackAndThereAgain},
-		{Name: "back to an older offset", run: backToAnOlderOffset},
+		{Name: "back before the start", run: rollbackBeforeStart},
+		{Name: "back to the group", run: rollbackToGroup},
+		{Name: "there, back, and there again", run: migrateRollBackMigrate},
+		{Name: "back to an older offset", run: rollbackToOlderOffset},
 		{Name: "from another connector, and back", run: fromAnotherConnector},
 		{Name: "two waves under load", run: twoWaves},
 		{Name: "renamed topic", run: renamedTopic},
-		{Name: "backup put back", run: backupPutBack},
+		{Name: "backup put back", run: backupRestored},
 		{Name: "nothing copied", run: nothingCopied},
 		{Name: "lock by a transactional id", run: lockedByKafka},
 		{Name: "plan edited in memory", run: editedInMemory},
-		{Name: "readers astray", run: readersAstray},
+		{Name: "readers astray", run: readersOnWrongCluster},
 		{Name: "offset written by hand, then back", run: writtenByHand},
 		{Name: "connector deleted by hand, then back", run: deletedByHand},
 	}
@@ -59,11 +59,11 @@ func Scenarios() []Scenario {
 func (s Scenario) Run(t testing.TB, stage Stage) error {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
-	w := newWorld(t, stage)
-	w.scenario = s.Name
+	env := newTestEnv(t, stage)
+	env.scenario = s.Name
 	if s.Alone {
-		w.scenario += fmt.Sprintf(", seed %d", stage.Seed)
+		env.scenario += fmt.Sprintf(", seed %d", stage.Seed)
 	}
-	defer func() { w.stop(context.WithoutCancel(ctx)) }()
-	return s.run(ctx, w)
+	defer func() { env.stop(context.WithoutCancel(ctx)) }()
+	return s.run(ctx, env)
 }

@@ -43,38 +43,38 @@ var shapes = []struct {
 // read with the given isolation level. Only records that consumers see count. Transaction markers,
 // and aborted records under read_committed, must not be copied, be reported missing, or block a
 // step.
-func shapesAtTheBoundary(level offsetmap.Isolation) func(context.Context, *world) error {
-	return func(ctx context.Context, w *world) error {
-		w.isolation = level
-		topic := w.topic("shapes")
-		if err := w.create(ctx, int32(len(shapes)), topic); err != nil {
+func shapesAtTheBoundary(level offsetmap.Isolation) func(context.Context, *testEnv) error {
+	return func(ctx context.Context, env *testEnv) error {
+		env.isolation = level
+		topic := env.topic("shapes")
+		if err := env.create(ctx, int32(len(shapes)), topic); err != nil {
 			return err
 		}
-		logs, want := map[topicPartition]sourceLog{}, map[topicPartition]due{}
+		logs, want := map[topicPartition]sourceLog{}, map[topicPartition]expectedRecords{}
 		positions := make([]offsetmap.Position, 0, len(shapes))
 		for i, s := range shapes {
 			tp := topicPartition{Topic: topic, Partition: int32(i)}
 			before := s.log.visible(level, 0, s.c)
-			if err := errors.Join(w.writeLog(ctx, tp, s.log), w.produceEach(ctx, tp, before)); err != nil {
+			if err := errors.Join(env.writeLog(ctx, tp, s.log), env.produceEach(ctx, tp, before)); err != nil {
 				return fmt.Errorf("%s: %w", s.name, err)
 			}
-			d := s.log.due(tp, level, s.c)
+			d := s.log.expectedRecords(tp, level, s.c)
 			d.what = s.name
 			logs[tp], want[tp] = s.log, d
 			if len(s.log) == 0 {
 				positions = append(positions, unread(topic, tp.Partition, offsetmap.Earliest))
 			} else {
-				positions = append(positions, stood(topic, tp.Partition, int64(s.c)))
+				positions = append(positions, positionAt(topic, tp.Partition, int64(s.c)))
 			}
 		}
-		if err := w.expectLogs(ctx, logs); err != nil {
+		if err := env.expectLogs(ctx, logs); err != nil {
 			return err
 		}
-		before, m, plan, err := w.startedFrom(ctx, []string{topic}, request(snapshot(positions...)))
+		before, m, plan, err := env.startedFrom(ctx, []string{topic}, request(snapshot(positions...)))
 		if err != nil {
 			return err
 		}
-		if err := w.watched(ctx, m, plan, want); err != nil {
+		if err := env.watched(ctx, m, plan, want); err != nil {
 			return err
 		}
 		// New records show that the connector is at C even in partitions that had nothing to copy.
@@ -83,7 +83,7 @@ func shapesAtTheBoundary(level offsetmap.Isolation) func(context.Context, *world
 				continue
 			}
 			end := logs[tp].end()
-			if err := produce(ctx, w.source, tp, end, end+3); err != nil {
+			if err := produce(ctx, env.source, tp, end, end+3); err != nil {
 				return err
 			}
 			d.records = span(tp, end, end+3).records
@@ -92,31 +92,31 @@ func shapesAtTheBoundary(level offsetmap.Isolation) func(context.Context, *world
 		// Connect's offset never moves past a marker: C' directly follows the last record.
 		ends := make([]string, 0, len(shapes))
 		for _, tp := range partitions(want) {
-			last, err := strconv.Atoi(offsetOf(due{records: want[tp].records[len(want[tp].records)-1:]}))
+			last, err := strconv.Atoi(offsetOf(expectedRecords{records: want[tp].records[len(want[tp].records)-1:]}))
 			if err != nil {
 				return err
 			}
 			ends = append(ends, strconv.Itoa(last+1))
 		}
-		return w.deliveredAndBack(ctx, before, m, plan, want, ends)
+		return env.deliveredAndRolledBack(ctx, before, m, plan, want, ends)
 	}
 }
 
 // startedFrom plans, applies and starts. It returns the target's end offsets before the start.
-func (w *world) startedFrom(ctx context.Context, topics []string, req migration.PlanRequest) (map[topicPartition]int64, *migration.Migration, *offsetmap.Plan, error) {
-	req.Attestations.Isolation.Value = w.isolation
-	m, err := w.created(ctx, topics)
+func (env *testEnv) startedFrom(ctx context.Context, topics []string, req migration.PlanRequest) (map[topicPartition]int64, *migration.Migration, *offsetmap.Plan, error) {
+	req.Attestations.Isolation.Value = env.isolation
+	m, err := env.created(ctx, topics)
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	plan, err := planWhenCalm(ctx, m, req)
+	plan, err := planWhenStable(ctx, m, req)
 	if err != nil {
 		return nil, nil, nil, err
 	}
 	if _, err := m.Apply(ctx, plan); err != nil {
 		return nil, nil, nil, err
 	}
-	before, err := w.ends(ctx, topics...)
+	before, err := env.ends(ctx, topics...)
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -124,13 +124,13 @@ func (w *world) startedFrom(ctx context.Context, topics []string, req migration.
 	return before, m, plan, err
 }
 
-// deliveredAndBack checks the target, the proof and then the rollback against the expected
+// deliveredAndRolledBack checks the target, the proof and then the rollback against the expected
 // records. ends holds C', in the order of the partitions.
-func (w *world) deliveredAndBack(ctx context.Context, before map[topicPartition]int64, m *migration.Migration, plan *offsetmap.Plan, want map[topicPartition]due, ends []string) error {
-	if err := w.expectDelivered(ctx, before, want); err != nil {
+func (env *testEnv) deliveredAndRolledBack(ctx context.Context, before map[topicPartition]int64, m *migration.Migration, plan *offsetmap.Plan, want map[topicPartition]expectedRecords, ends []string) error {
+	if err := env.expectDelivered(ctx, before, want); err != nil {
 		return fmt.Errorf("the oracle: %w", err)
 	}
-	if err := w.watched(ctx, m, plan, want); err != nil {
+	if err := env.watched(ctx, m, plan, want); err != nil {
 		return err
 	}
 	back, err := m.Rollback(ctx, plan, migration.RollbackOptions{})
@@ -141,8 +141,8 @@ func (w *world) deliveredAndBack(ctx context.Context, before map[topicPartition]
 }
 
 // watched compares the proof with what the oracle expects of each partition.
-func (w *world) watched(ctx context.Context, m *migration.Migration, plan *offsetmap.Plan, want map[topicPartition]due) error {
-	proof, err := m.Watch(ctx, plan, migration.WatchOptions{Within: w.Patience})
+func (env *testEnv) watched(ctx context.Context, m *migration.Migration, plan *offsetmap.Plan, want map[topicPartition]expectedRecords) error {
+	proof, err := m.Watch(ctx, plan, migration.WatchOptions{Within: env.Patience})
 	if err != nil {
 		return err
 	}
@@ -150,7 +150,7 @@ func (w *world) watched(ctx context.Context, m *migration.Migration, plan *offse
 }
 
 // expectProof compares a proof with the expected records and the number of duplicates.
-func expectProof(proof *migration.Proof, want map[topicPartition]due, repeated map[topicPartition]int) error {
+func expectProof(proof *migration.Proof, want map[topicPartition]expectedRecords, repeated map[topicPartition]int) error {
 	if err := check(len(proof.Partitions) == len(want), "the proof has %d partitions, want %d", len(proof.Partitions), len(want)); err != nil {
 		return err
 	}
@@ -169,10 +169,10 @@ func expectProof(proof *migration.Proof, want map[topicPartition]due, repeated m
 }
 
 // produceEach writes the records at the offsets to the target, as the old job would have.
-func (w *world) produceEach(ctx context.Context, tp topicPartition, offsets []int) error {
+func (env *testEnv) produceEach(ctx context.Context, tp topicPartition, offsets []int) error {
 	batch := make([]*kgo.Record, 0, len(offsets))
 	for _, n := range offsets {
 		batch = append(batch, record(tp, n))
 	}
-	return w.target.ProduceSync(ctx, batch...).FirstErr()
+	return env.target.ProduceSync(ctx, batch...).FirstErr()
 }

@@ -80,9 +80,9 @@ func (l sourceLog) layout() []string {
 	return out
 }
 
-// due is what has to be copied of the log from c on.
-func (l sourceLog) due(tp topicPartition, level offsetmap.Isolation, c int) due {
-	d := due{c: c}
+// expectedRecords is what has to be copied of the log from c on.
+func (l sourceLog) expectedRecords(tp topicPartition, level offsetmap.Isolation, c int) expectedRecords {
+	d := expectedRecords{c: c}
 	for _, n := range l.visible(level, c, l.end()) {
 		d.records = append(d.records, record(tp, n))
 	}
@@ -90,15 +90,15 @@ func (l sourceLog) due(tp topicPartition, level offsetmap.Isolation, c int) due 
 }
 
 // writeLog writes the log to a source partition.
-func (w *world) writeLog(ctx context.Context, tp topicPartition, l sourceLog) error {
+func (env *testEnv) writeLog(ctx context.Context, tp topicPartition, l sourceLog) error {
 	next := 0
 	for i, s := range l {
 		if s.kind == plain {
-			if err := produce(ctx, w.source, tp, next, next+s.n); err != nil {
+			if err := produce(ctx, env.source, tp, next, next+s.n); err != nil {
 				return err
 			}
 		} else {
-			end, err := w.openTransaction(ctx, tp, next, next+s.n)
+			end, err := env.openTransaction(ctx, tp, next, next+s.n)
 			if err != nil {
 				return err
 			}
@@ -108,17 +108,17 @@ func (w *world) writeLog(ctx context.Context, tp topicPartition, l sourceLog) er
 		}
 		next += s.length()
 		// A broker answers before the marker is written.
-		if err := w.awaitSourceEnd(ctx, tp, next); err != nil {
+		if err := env.awaitSourceEnd(ctx, tp, next); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (w *world) awaitSourceEnd(ctx context.Context, tp topicPartition, end int) error {
+func (env *testEnv) awaitSourceEnd(ctx context.Context, tp topicPartition, end int) error {
 	var last int64
-	if err := w.until(ctx, func() (bool, error) {
-		listed, err := w.admin.source.ListEndOffsets(ctx, tp.Topic)
+	if err := env.until(ctx, func() (bool, error) {
+		listed, err := env.admin.source.ListEndOffsets(ctx, tp.Topic)
 		if err := errors.Join(err, listed.Error()); err != nil {
 			return false, err
 		}
@@ -133,10 +133,10 @@ func (w *world) awaitSourceEnd(ctx context.Context, tp topicPartition, end int) 
 
 // openTransaction writes the records from..to-1 in a transaction that stays open until the
 // returned function is called. Further calls of that function do nothing.
-func (w *world) openTransaction(ctx context.Context, tp topicPartition, from, to int) (end func(kgo.TransactionEndTry) error, err error) {
+func (env *testEnv) openTransaction(ctx context.Context, tp topicPartition, from, to int) (end func(kgo.TransactionEndTry) error, err error) {
 	// By default the broker aborts the transaction after 40 s. A scenario on a busy machine takes
 	// longer.
-	c, err := kgo.NewClient(append(clientOptions(w.Source), kgo.TransactionalID(fmt.Sprintf("%s-%d", tp, from)), kgo.TransactionTimeout(10*time.Minute))...)
+	c, err := kgo.NewClient(append(clientOptions(env.Source), kgo.TransactionalID(fmt.Sprintf("%s-%d", tp, from)), kgo.TransactionTimeout(10*time.Minute))...)
 	if err != nil {
 		return nil, err
 	}
@@ -160,13 +160,13 @@ func (w *world) openTransaction(ctx context.Context, tp topicPartition, from, to
 
 // expectLogs checks that the logs have the layouts that a scenario needs. Without markers at those
 // offsets, the scenario would test nothing.
-func (w *world) expectLogs(ctx context.Context, logs map[topicPartition]sourceLog) error {
+func (env *testEnv) expectLogs(ctx context.Context, logs map[topicPartition]sourceLog) error {
 	from, n := map[topicPartition]int64{}, 0
 	for tp, l := range logs {
 		from[tp] = 0
 		n += len(l.layout())
 	}
-	all, err := w.read(ctx, w.Source, from, func(got map[topicPartition][]*kgo.Record) bool {
+	all, err := env.read(ctx, env.Source, from, func(got map[topicPartition][]*kgo.Record) bool {
 		come := 0
 		for _, rs := range got {
 			come += len(rs)

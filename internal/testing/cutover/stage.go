@@ -43,9 +43,9 @@ type Stage struct {
 	Figures *Figures
 }
 
-// world is one scenario's view of a stage: clients, a directory, and names that no other scenario
+// testEnv is one scenario's view of a stage: clients, a directory, and names that no other scenario
 // uses.
-type world struct {
+type testEnv struct {
 	Stage
 	dir       string
 	prefix    string
@@ -62,13 +62,13 @@ type world struct {
 	isolation offsetmap.Isolation // of the old job, and so of the connector
 	kill      func()
 	restart   func()
-	blind     bool // disables the oracle, so that only the proof can detect a fault
+	noOracle  bool // disables the oracle, so that only the proof can detect a fault
 	log       func(format string, args ...any)
 }
 
 var notInNames = regexp.MustCompile(`[^a-z0-9]+`)
 
-func newWorld(t testing.TB, s Stage) *world {
+func newTestEnv(t testing.TB, s Stage) *testEnv {
 	t.Helper()
 	// Topic and connector names derive from the test's name. That keeps scenarios apart on a shared
 	// stage, and identifies them in logs.
@@ -76,19 +76,19 @@ func newWorld(t testing.TB, s Stage) *world {
 	if len(prefix) > 80 {
 		prefix = prefix[len(prefix)-80:]
 	}
-	w := &world{
+	env := &testEnv{
 		Stage: s, dir: t.TempDir(), prefix: prefix, connector: prefix, log: t.Logf,
 		scenario: t.Name(), isolation: offsetmap.ReadUncommitted,
 		kill: func() { s.Kill(t) }, restart: func() { s.Restart(t) },
 	}
-	w.source, w.target = client(t, s.Source), client(t, s.Target)
-	w.admin.source, w.admin.target = kadm.NewClient(w.source), kadm.NewClient(w.target)
+	env.source, env.target = client(t, s.Source), client(t, s.Target)
+	env.admin.source, env.admin.target = kadm.NewClient(env.source), kadm.NewClient(env.target)
 	var err error
-	if w.connect, err = connectrest.New(s.Connect); err != nil {
+	if env.connect, err = connectrest.New(s.Connect); err != nil {
 		t.Fatal(err)
 	}
-	w.client = w.connect
-	return w
+	env.client = env.connect
+	return env
 }
 
 func client(t testing.TB, bootstrap string) *kgo.Client {
@@ -108,52 +108,52 @@ func clientOptions(bootstrap string) []kgo.Opt {
 	}
 }
 
-func (w *world) topic(name string) string { return w.prefix + "." + name }
+func (env *testEnv) topic(name string) string { return env.prefix + "." + name }
 
 // migration is a new Migration over the same journal, as another run of a
 // program would make it.
-func (w *world) migration(topics []string) (*migration.Migration, error) {
-	return w.over(w.client, journal.NewFile(filepath.Join(w.dir, "journal.jsonl")), topics...)
+func (env *testEnv) migration(topics []string) (*migration.Migration, error) {
+	return env.migrationWith(env.client, journal.NewFile(filepath.Join(env.dir, "journal.jsonl")), topics...)
 }
 
-// over is a Migration over the given client and journal.
-func (w *world) over(connect migration.Connect, journal journal.Journal, topics ...string) (*migration.Migration, error) {
-	return w.build(connect, journal, w.Stage, topics...)
+// migrationWith is a Migration over the given client and journal.
+func (env *testEnv) migrationWith(connect migration.Connect, journal journal.Journal, topics ...string) (*migration.Migration, error) {
+	return env.build(connect, journal, env.Stage, topics...)
 }
 
-// reading is a Migration whose record readers lead to the brokers of another
+// migrationReadingFrom is a Migration whose record readers lead to the brokers of another
 // stage.
-func (w *world) reading(from Stage, topics ...string) (*migration.Migration, error) {
-	return w.build(w.client, journal.NewFile(filepath.Join(w.dir, "journal.jsonl")), from, topics...)
+func (env *testEnv) migrationReadingFrom(from Stage, topics ...string) (*migration.Migration, error) {
+	return env.build(env.client, journal.NewFile(filepath.Join(env.dir, "journal.jsonl")), from, topics...)
 }
 
-func (w *world) build(connect migration.Connect, journal journal.Journal, readers Stage, topics ...string) (*migration.Migration, error) {
+func (env *testEnv) build(connect migration.Connect, journal journal.Journal, readers Stage, topics ...string) (*migration.Migration, error) {
 	selected := topics
-	if w.selects != nil {
-		selected = w.selects
+	if env.selects != nil {
+		selected = env.selects
 	}
 	return migration.New(migration.Config{
-		Source:          migration.Cluster{Admin: w.admin.source, Options: clientOptions(readers.Source)},
-		Target:          migration.Cluster{Admin: w.admin.target, Options: clientOptions(readers.Target)},
+		Source:          migration.Cluster{Admin: env.admin.source, Options: clientOptions(readers.Source)},
+		Target:          migration.Cluster{Admin: env.admin.target, Options: clientOptions(readers.Target)},
 		Connect:         connect,
-		Connector:       w.connector,
-		ConnectorConfig: w.config(selected),
-		Rename:          w.rename,
+		Connector:       env.connector,
+		ConnectorConfig: env.config(selected),
+		Rename:          env.rename,
 		Topics:          topics,
 		Journal:         journal,
 	}, append([]migration.Option{
 		migration.WithActor("suite"),
-		migration.WithFlushTimeout(w.FlushTimeout),
+		migration.WithFlushTimeout(env.FlushTimeout),
 		migration.WithReadBackTimeout(20 * time.Second),
 		migration.WithStopTimeout(time.Minute),
-		migration.WithStartTimeout(w.StartTimeout),
+		migration.WithStartTimeout(env.StartTimeout),
 		migration.WithObservationWindow(100 * time.Millisecond), // only the suite writes to these topics
-	}, w.options...)...)
+	}, env.options...)...)
 }
 
 // created is a migration of the topics whose connector exists, STOPPED.
-func (w *world) created(ctx context.Context, topics []string) (*migration.Migration, error) {
-	m, err := w.migration(topics)
+func (env *testEnv) created(ctx context.Context, topics []string) (*migration.Migration, error) {
+	m, err := env.migration(topics)
 	if err != nil {
 		return nil, err
 	}
@@ -161,9 +161,9 @@ func (w *world) created(ctx context.Context, topics []string) (*migration.Migrat
 	return m, err
 }
 
-// planWhenCalm makes a plan. It retries for a minute while workers rebalance, as the refusal
+// planWhenStable makes a plan. It retries for a minute while workers rebalance, as the refusal
 // advises. Other scenarios cause a rebalance whenever they create, start or stop a connector.
-func planWhenCalm(ctx context.Context, m *migration.Migration, req migration.PlanRequest) (*offsetmap.Plan, error) {
+func planWhenStable(ctx context.Context, m *migration.Migration, req migration.PlanRequest) (*offsetmap.Plan, error) {
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
 		plan, err := m.MakePlan(ctx, req)
 		if _, other := blockedFor(err, "worker/rebalancing"); other != nil || time.Now().After(deadline) {
@@ -173,11 +173,11 @@ func planWhenCalm(ctx context.Context, m *migration.Migration, req migration.Pla
 }
 
 // config is what the generator makes of the users' template, with shorter intervals.
-func (w *world) config(topics []string) connectrest.Config {
+func (env *testEnv) config(topics []string) connectrest.Config {
 	made, err := preflight.GenerateConfig(preflight.Template{
-		Version: w.Version, SourceAlias: "source", TargetAlias: "target",
-		SourceBootstrap: strings.Split(w.Source, ","), TargetBootstrap: strings.Split(w.Target, ","),
-		Topics: topics, Naming: preflight.KeepNames, Isolation: w.isolation, Tasks: 3, TargetBrokers: 1,
+		Version: env.Version, SourceAlias: "source", TargetAlias: "target",
+		SourceBootstrap: strings.Split(env.Source, ","), TargetBootstrap: strings.Split(env.Target, ","),
+		Topics: topics, Naming: preflight.KeepNames, Isolation: env.isolation, Tasks: 3, TargetBrokers: 1,
 	})
 	if err != nil {
 		panic(fmt.Errorf("the config of %v: %w", topics, err)) // a bug in this package
@@ -188,13 +188,13 @@ func (w *world) config(topics []string) connectrest.Config {
 }
 
 // stop leaves the stage as the scenario found it, apart from its topics.
-func (w *world) stop(ctx context.Context) {
-	if _, err := w.connect.Connector(ctx, w.connector); err != nil {
+func (env *testEnv) stop(ctx context.Context) {
+	if _, err := env.connect.Connector(ctx, env.connector); err != nil {
 		return
 	}
-	for _, act := range []func(context.Context, string) error{w.connect.Stop, w.connect.ResetOffsets, w.connect.Delete} {
-		if err := act(ctx, w.connector); err != nil {
-			w.log("clean up connector %s: %v", w.connector, err)
+	for _, action := range []func(context.Context, string) error{env.connect.Stop, env.connect.ResetOffsets, env.connect.Delete} {
+		if err := action(ctx, env.connector); err != nil {
+			env.log("clean up connector %s: %v", env.connector, err)
 		}
 	}
 }

@@ -12,11 +12,11 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// thereBackAndThereAgain migrates, rolls back, resumes Flink from C', and migrates again from
+// migrateRollBackMigrate migrates, rolls back, resumes Flink from C', and migrates again from
 // Flink's new savepoint. Across both runs, every record reaches the target once. A plan from the
 // first savepoint is refused.
-func thereBackAndThereAgain(ctx context.Context, w *world) error {
-	topic, mig, err := w.small(ctx)
+func migrateRollBackMigrate(ctx context.Context, env *testEnv) error {
+	topic, mig, err := env.fillSmallTopic(ctx)
 	if err != nil {
 		return err
 	}
@@ -24,8 +24,8 @@ func thereBackAndThereAgain(ctx context.Context, w *world) error {
 	if _, err := mig.Create(ctx); err != nil {
 		return err
 	}
-	old := snapshot(stood(topic, 0, 50), stood(topic, 1, 40))
-	first, err := w.startedAndProven(ctx, mig, old)
+	old := snapshot(positionAt(topic, 0, 50), positionAt(topic, 1, 40))
+	first, err := env.startedAndProven(ctx, mig, old)
 	if err != nil {
 		return fmt.Errorf("there: %w", err)
 	}
@@ -43,22 +43,22 @@ func thereBackAndThereAgain(ctx context.Context, w *world) error {
 	for _, start := range handed.Partitions {
 		c, _ := start.Next.Value()
 		if err := errors.Join(
-			produce(ctx, w.source, start.TopicPartition, int(c), int(c)+50),
-			produce(ctx, w.target, start.TopicPartition, int(c), int(c)+30),
+			produce(ctx, env.source, start.TopicPartition, int(c), int(c)+50),
+			produce(ctx, env.target, start.TopicPartition, int(c), int(c)+30),
 		); err != nil {
 			return err
 		}
 	}
-	if _, err := planWhenCalm(ctx, mig, request(old)); err == nil || !strings.Contains(err.Error(), "journal/handed-back") {
+	if _, err := planWhenStable(ctx, mig, request(old)); err == nil || !strings.Contains(err.Error(), "journal/handed-back") {
 		return fmt.Errorf("a plan from the savepoint of the first time: %w", err)
 	}
-	later := snapshot(stood(topic, 0, 130), stood(topic, 1, 70))
+	later := snapshot(positionAt(topic, 0, 130), positionAt(topic, 1, 70))
 	later.CheckpointID, later.Files[0].SHA256 = 8, strings.Repeat("fedcba9876543210", 4)
-	second, err := w.startedAndProven(ctx, mig, later)
+	second, err := env.startedAndProven(ctx, mig, later)
 	if err != nil {
 		return fmt.Errorf("there again: %w", err)
 	}
-	if err := w.expectDelivered(ctx, map[topicPartition]int64{tps[0]: 0, tps[1]: 0}, map[topicPartition]due{
+	if err := env.expectDelivered(ctx, map[topicPartition]int64{tps[0]: 0, tps[1]: 0}, map[topicPartition]expectedRecords{
 		tps[0]: span(tps[0], 0, 150), tps[1]: span(tps[1], 0, 90),
 	}); err != nil {
 		return fmt.Errorf("the oracle, over both runs: %w", err)
@@ -70,12 +70,12 @@ func thereBackAndThereAgain(ctx context.Context, w *world) error {
 	if err := expectBoundary(again, "150", "90"); err != nil {
 		return err
 	}
-	return errors.Join(w.expectNoWayForward(ctx, mig, first, topic), w.expectNoWayForward(ctx, mig, second, topic))
+	return errors.Join(env.expectStartedPlanRefused(ctx, mig, first, topic), env.expectStartedPlanRefused(ctx, mig, second, topic))
 }
 
 // startedAndProven plans from a savepoint, applies, starts, and proves what was copied.
-func (w *world) startedAndProven(ctx context.Context, mig *migration.Migration, from *flinkstate.Snapshot) (*offsetmap.Plan, error) {
-	plan, err := planWhenCalm(ctx, mig, request(from))
+func (env *testEnv) startedAndProven(ctx context.Context, mig *migration.Migration, from *flinkstate.Snapshot) (*offsetmap.Plan, error) {
+	plan, err := planWhenStable(ctx, mig, request(from))
 	if err != nil {
 		return nil, err
 	}
@@ -85,6 +85,6 @@ func (w *world) startedAndProven(ctx context.Context, mig *migration.Migration, 
 	if err := start(ctx, mig, plan); err != nil {
 		return nil, err
 	}
-	_, err = mig.Watch(ctx, plan, migration.WatchOptions{Within: w.Patience})
+	_, err = mig.Watch(ctx, plan, migration.WatchOptions{Within: env.Patience})
 	return plan, err
 }

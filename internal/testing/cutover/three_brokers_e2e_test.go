@@ -44,22 +44,22 @@ func TestThreeBrokersWithQuotaAndLeaderChanges(t *testing.T) {
 		options.Worker[storage+".storage.replication.factor"] = "3"
 	}
 	l := lab.Start(t, options)
-	ctx, w := t.Context(), newWorld(t, jvms(t, l))
-	topic, admins := w.topic("orders"), []*kadm.Client{w.admin.source, w.admin.target}
+	ctx, env := t.Context(), newTestEnv(t, jvms(t, l))
+	topic, admins := env.topic("orders"), []*kadm.Client{env.admin.source, env.admin.target}
 	for _, admin := range admins {
 		_, err := admin.CreateTopic(ctx, partitions, 3, forever(), topic)
-		must(t, err, setFetchQuota(ctx, admin, 150_000), w.until(ctx, func() (bool, error) {
+		must(t, err, setFetchQuota(ctx, admin, 150_000), env.until(ctx, func() (bool, error) {
 			ranges, err := kafkaread.Ranges(ctx, admin, topic)
 			return err == nil && len(ranges) == partitions, nil
 		}))
 	}
 	var positions []offsetmap.Position
-	before, want := map[topicPartition]int64{}, map[topicPartition]due{}
+	before, want := map[topicPartition]int64{}, map[topicPartition]expectedRecords{}
 	for partition := range int32(partitions) {
 		tp := topicPartition{Topic: topic, Partition: partition}
 		records := incompressibleRecords(tp, end)
-		must(t, produceInBatches(ctx, w.source, records), produceInBatches(ctx, w.target, records[:c]))
-		positions, before[tp], want[tp] = append(positions, stood(topic, partition, c)), c, due{c: c, records: records[c:]}
+		must(t, produceInBatches(ctx, env.source, records), produceInBatches(ctx, env.target, records[:c]))
+		positions, before[tp], want[tp] = append(positions, positionAt(topic, partition, c)), c, expectedRecords{c: c, records: records[c:]}
 	}
 
 	var throttles throttleCounter
@@ -67,11 +67,11 @@ func TestThreeBrokersWithQuotaAndLeaderChanges(t *testing.T) {
 		return append(clientOptions(bootstrap), kgo.ClientID(throttledClient), kgo.WithHooks(&throttles))
 	}
 	m, err := migration.New(migration.Config{
-		Source:  migration.Cluster{Admin: w.admin.source, Options: readers(w.Source)},
-		Target:  migration.Cluster{Admin: w.admin.target, Options: readers(w.Target)},
-		Connect: w.connect, Connector: w.connector, ConnectorConfig: w.config([]string{topic}), Topics: []string{topic},
-		Journal: journal.NewFile(filepath.Join(w.dir, "journal.jsonl")),
-	}, migration.WithActor("suite"), migration.WithFlushTimeout(w.FlushTimeout), migration.WithObservationWindow(100*time.Millisecond))
+		Source:  migration.Cluster{Admin: env.admin.source, Options: readers(env.Source)},
+		Target:  migration.Cluster{Admin: env.admin.target, Options: readers(env.Target)},
+		Connect: env.connect, Connector: env.connector, ConnectorConfig: env.config([]string{topic}), Topics: []string{topic},
+		Journal: journal.NewFile(filepath.Join(env.dir, "journal.jsonl")),
+	}, migration.WithActor("suite"), migration.WithFlushTimeout(env.FlushTimeout), migration.WithObservationWindow(100*time.Millisecond))
 	must(t, err)
 	_, err = m.Create(ctx)
 	must(t, err)
@@ -90,7 +90,7 @@ func TestThreeBrokersWithQuotaAndLeaderChanges(t *testing.T) {
 		req := request(snapshot(positions...))
 		// The worker's producer sends a batch again if the leader changes before it is acknowledged.
 		req.Attestations.MaxDuplicates = offsetmap.Attest(int64(partitions*end), "suite", "leaders change")
-		plan, err = planWhenCalm(ctx, m, req)
+		plan, err = planWhenStable(ctx, m, req)
 		return err
 	})
 	_, err = m.Apply(ctx, plan)
@@ -108,7 +108,7 @@ func TestThreeBrokersWithQuotaAndLeaderChanges(t *testing.T) {
 		l.Source.Nodes[0].Stop(t)
 		return <-proven
 	})
-	_, err = w.expectNoLoss(ctx, before, want)
+	_, err = env.expectNoLoss(ctx, before, want)
 	must(t, err)
 
 	back, err := m.Rollback(ctx, plan, migration.RollbackOptions{})

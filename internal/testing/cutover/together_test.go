@@ -22,8 +22,8 @@ import (
 
 // rivals makes a plan for each C of partition 0, all for one connector. The old job has delivered
 // the records before the last C, which is more than the other plans claim.
-func (w *world) rivals(ctx context.Context, cs ...int64) (topic string, plans []*offsetmap.Plan, err error) {
-	topic, mig, err := w.small(ctx)
+func (env *testEnv) rivals(ctx context.Context, cs ...int64) (topic string, plans []*offsetmap.Plan, err error) {
+	topic, mig, err := env.fillSmallTopic(ctx)
 	if err != nil {
 		return "", nil, err
 	}
@@ -31,11 +31,11 @@ func (w *world) rivals(ctx context.Context, cs ...int64) (topic string, plans []
 		return "", nil, err
 	}
 	last := slices.Max(cs)
-	if err := produce(ctx, w.target, topicPartition{Topic: topic}, 50, int(last)); err != nil {
+	if err := produce(ctx, env.target, topicPartition{Topic: topic}, 50, int(last)); err != nil {
 		return "", nil, err
 	}
 	for i, c := range cs {
-		req := request(snapshot(stood(topic, 0, c), stood(topic, 1, 40)))
+		req := request(snapshot(positionAt(topic, 0, c), positionAt(topic, 1, 40)))
 		req.Attestations.CopyOnly.Reason = fmt.Sprintf("rival %d says so", i) // makes the digests differ even if all else is equal
 		req.Attestations.MaxDuplicates = offsetmap.Attest(last-c, "suite", "the scenario made it so")
 		plan, err := mig.MakePlan(ctx, req)
@@ -47,20 +47,20 @@ func (w *world) rivals(ctx context.Context, cs ...int64) (topic string, plans []
 	return topic, plans, nil
 }
 
-// beside returns another program's Migration. It reads back for only a second, because an offset
+// otherProcess returns another program's Migration. It reads back for only a second, because an offset
 // that a rival overwrote never returns.
-func (w *world) beside(journal journal.Journal, topic string) (*migration.Migration, error) {
-	return w.build(hasty{w.client}, journal, w.Stage, topic)
+func (env *testEnv) otherProcess(journal journal.Journal, topic string) (*migration.Migration, error) {
+	return env.build(noWaitConnect{env.client}, journal, env.Stage, topic)
 }
 
-type hasty struct{ migration.Connect }
+type noWaitConnect struct{ migration.Connect }
 
-func (h hasty) AwaitOffsets(ctx context.Context, name string, want func([]connectrest.Offset) error, within time.Duration) ([]connectrest.Offset, error) {
+func (h noWaitConnect) AwaitOffsets(ctx context.Context, name string, want func([]connectrest.Offset) error, within time.Duration) ([]connectrest.Offset, error) {
 	return h.Connect.AwaitOffsets(ctx, name, want, min(within, time.Second))
 }
 
-func (w *world) journal(name string) *journal.File {
-	return journal.NewFile(filepath.Join(w.dir, name))
+func (env *testEnv) journal(name string) *journal.File {
+	return journal.NewFile(filepath.Join(env.dir, name))
 }
 
 // Twenty callers concurrently apply and start two different plans. At most one plan starts, the
@@ -71,9 +71,9 @@ func TestTwoPlansAtOnce(t *testing.T) {
 	var all sync.WaitGroup
 	for _, journals := range []string{"one journal", "a journal each"} {
 		for round := range 2 {
-			w, _, _ := cell(t, stage, fmt.Sprintf("%s %d", journals, round))
+			env, _, _ := cell(t, stage, fmt.Sprintf("%s %d", journals, round))
 			all.Go(func() {
-				if err := w.race(t.Context(), journals == "a journal each"); err != nil {
+				if err := env.race(t.Context(), journals == "a journal each"); err != nil {
 					t.Errorf("%s: %v", journals, err)
 				}
 			})
@@ -82,12 +82,12 @@ func TestTwoPlansAtOnce(t *testing.T) {
 	all.Wait()
 }
 
-func (w *world) race(ctx context.Context, apart bool) error {
-	topic, plans, err := w.rivals(ctx, 50, 60)
+func (env *testEnv) race(ctx context.Context, apart bool) error {
+	topic, plans, err := env.rivals(ctx, 50, 60)
 	if err != nil {
 		return err
 	}
-	before, err := w.ends(ctx, topic)
+	before, err := env.ends(ctx, topic)
 	if err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func (w *world) race(ctx context.Context, apart bool) error {
 		if apart {
 			name = fmt.Sprintf("journal-%d.jsonl", n)
 		}
-		mig, err := w.beside(w.journal(name), topic)
+		mig, err := env.otherProcess(env.journal(name), topic)
 		if err != nil {
 			return err
 		}
@@ -128,12 +128,12 @@ func (w *world) race(ctx context.Context, apart bool) error {
 	if err := check(len(started) <= 1, "both plans were started: %v", started); err != nil {
 		return err
 	}
-	if _, err := w.journal("journal.jsonl").Read(ctx); err != nil {
+	if _, err := env.journal("journal.jsonl").Read(ctx); err != nil {
 		return err
 	}
 	// A later caller may finish one of the two plans, but not both.
 	if len(started) == 0 {
-		mig, err := w.migration([]string{topic})
+		mig, err := env.migration([]string{topic})
 		if err != nil {
 			return err
 		}
@@ -150,25 +150,25 @@ func (w *world) race(ctx context.Context, apart bool) error {
 	if started[1] > 0 {
 		from = 60
 	}
-	return w.expectCopied(ctx, before, map[topicPartition][2]int{{Topic: topic}: {from, 100}, {Topic: topic, Partition: 1}: {40, 40}})
+	return env.expectCopied(ctx, before, map[topicPartition][2]int{{Topic: topic}: {from, 100}, {Topic: topic, Partition: 1}: {40, 40}})
 }
 
-// between is a journal that runs a hook before an entry is written. It simulates another process
+// hookedJournal is a journal that runs a hook before an entry is written. It simulates another process
 // that acts between a step's last check and its write, or after the write.
-type between struct {
+type hookedJournal struct {
 	journal.Journal
-	act   string
-	do    func()
-	after func() // runs before the write is journaled as done
+	action string
+	do     func()
+	after  func() // runs before the write is journaled as done
 }
 
-func (b *between) Append(ctx context.Context, e journal.Entry) error {
-	if e.Act == b.act && e.Phase == journal.PhaseBegin && b.do != nil {
+func (b *hookedJournal) Append(ctx context.Context, e journal.Entry) error {
+	if e.Act == b.action && e.Phase == journal.PhaseBegin && b.do != nil {
 		do := b.do
 		b.do = nil
 		do()
 	}
-	if e.Act == b.act && e.Phase == journal.PhaseDone && b.after != nil {
+	if e.Act == b.action && e.Phase == journal.PhaseDone && b.after != nil {
 		b.after()
 	}
 	return b.Journal.Append(ctx, e)
@@ -179,13 +179,13 @@ func (b *between) Append(ctx context.Context, e journal.Entry) error {
 func TestAWriteOnItsWayWhileAnotherPlanStarts(t *testing.T) {
 	t.Parallel()
 	stage, _ := embedded(t)
-	w, _, r := cell(t, stage, "")
+	env, _, r := cell(t, stage, "")
 	ctx := t.Context()
-	topic, plans, err := w.rivals(ctx, 50, 60)
+	topic, plans, err := env.rivals(ctx, 50, 60)
 	if err != nil {
 		t.Fatal(err)
 	}
-	before, err := w.ends(ctx, topic)
+	before, err := env.ends(ctx, topic)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -201,14 +201,14 @@ func TestAWriteOnItsWayWhileAnotherPlanStarts(t *testing.T) {
 		}
 		return false
 	})
-	slow, err := w.beside(w.journal("journal.jsonl"), topic)
+	slow, err := env.otherProcess(env.journal("journal.jsonl"), topic)
 	if err != nil {
 		t.Fatal(err)
 	}
 	go func() { _, err := slow.Apply(ctx, plans[1]); written <- err }()
 	<-arrived
 	let := sync.OnceValue(func() error { close(release); return <-written })
-	quick, err := w.beside(&between{Journal: w.journal("journal.jsonl"), act: "resume", do: func() { _ = let() }}, topic)
+	quick, err := env.otherProcess(&hookedJournal{Journal: env.journal("journal.jsonl"), action: "resume", do: func() { _ = let() }}, topic)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -228,7 +228,7 @@ func TestAWriteOnItsWayWhileAnotherPlanStarts(t *testing.T) {
 	if err := start(ctx, slow, plans[1]); err != nil {
 		t.Fatal(err)
 	}
-	if err := w.expectCopied(ctx, before, map[topicPartition][2]int{{Topic: topic}: {60, 100}, {Topic: topic, Partition: 1}: {40, 40}}); err != nil {
+	if err := env.expectCopied(ctx, before, map[topicPartition][2]int{{Topic: topic}: {60, 100}, {Topic: topic, Partition: 1}: {40, 40}}); err != nil {
 		t.Error(err)
 	}
 }
@@ -238,18 +238,18 @@ func TestAWriteOnItsWayWhileAnotherPlanStarts(t *testing.T) {
 func TestEqualPlansStartedAtOnce(t *testing.T) {
 	t.Parallel()
 	stage, _ := embedded(t)
-	w, _, r := cell(t, stage, "")
+	env, _, r := cell(t, stage, "")
 	ctx := t.Context()
-	topic, plans, err := w.rivals(ctx, 50, 50)
+	topic, plans, err := env.rivals(ctx, 50, 50)
 	if err != nil {
 		t.Fatal(err)
 	}
-	first, err := w.beside(w.journal("journal.jsonl"), topic)
+	first, err := env.otherProcess(env.journal("journal.jsonl"), topic)
 	if err != nil {
 		t.Fatal(err)
 	}
 	errs := map[int]error{}
-	second, err := w.beside(&between{Journal: w.journal("journal.jsonl"), act: "resume", do: func() { errs[0] = start(ctx, first, plans[0]) }}, topic)
+	second, err := env.otherProcess(&hookedJournal{Journal: env.journal("journal.jsonl"), action: "resume", do: func() { errs[0] = start(ctx, first, plans[0]) }}, topic)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -279,16 +279,16 @@ func TestEqualPlansStartedAtOnce(t *testing.T) {
 func TestRolledBackWhileItStarts(t *testing.T) {
 	t.Parallel()
 	stage, _ := embedded(t)
-	w, _, r := cell(t, stage, "")
+	env, _, r := cell(t, stage, "")
 	ctx := t.Context()
-	topic, mig, err := w.small(ctx)
+	topic, mig, err := env.fillSmallTopic(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := w.connect.Create(ctx, connectrest.CreateRequest{Name: w.connector, Config: w.config([]string{topic}), InitialState: connectrest.StateStopped}); err != nil {
+	if _, err := env.connect.Create(ctx, connectrest.CreateRequest{Name: env.connector, Config: env.config([]string{topic}), InitialState: connectrest.StateStopped}); err != nil {
 		t.Fatal(err)
 	}
-	plan, err := mig.MakePlan(ctx, request(snapshot(stood(topic, 0, 50), stood(topic, 1, 40))))
+	plan, err := mig.MakePlan(ctx, request(snapshot(positionAt(topic, 0, 50), positionAt(topic, 1, 40))))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -297,7 +297,7 @@ func TestRolledBackWhileItStarts(t *testing.T) {
 	}
 	var back *migration.RolledBack
 	var backErr error
-	racing, err := w.beside(&between{Journal: w.journal("journal.jsonl"), act: "resume", do: func() {
+	racing, err := env.otherProcess(&hookedJournal{Journal: env.journal("journal.jsonl"), action: "resume", do: func() {
 		back, backErr = mig.Rollback(ctx, plan, migration.RollbackOptions{})
 	}}, topic)
 	if err != nil {
@@ -320,34 +320,34 @@ func TestRolledBackWhileItStarts(t *testing.T) {
 func TestStartedWhileItIsRolledBack(t *testing.T) {
 	t.Parallel()
 	stage, _ := embedded(t)
-	w, _, _ := cell(t, stage, "")
+	env, _, _ := cell(t, stage, "")
 	ctx := t.Context()
-	topic := w.topic("t")
-	if err := w.create(ctx, 1, topic); err != nil {
+	topic := env.topic("t")
+	if err := env.create(ctx, 1, topic); err != nil {
 		t.Fatal(err)
 	}
-	if err := w.flinkCopied(ctx, topicPartition{Topic: topic}, 30, 0); err != nil {
+	if err := env.flinkCopied(ctx, topicPartition{Topic: topic}, 30, 0); err != nil {
 		t.Fatal(err)
 	}
-	mig, err := w.migration([]string{topic})
+	mig, err := env.migration([]string{topic})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := mig.Create(ctx); err != nil {
 		t.Fatal(err)
 	}
-	plan, err := mig.MakePlan(ctx, request(snapshot(stood(topic, 0, 0)))) // no offset is stored, so none is restored
+	plan, err := mig.MakePlan(ctx, request(snapshot(positionAt(topic, 0, 0)))) // no offset is stored, so none is restored
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := mig.Apply(ctx, plan); err != nil {
 		t.Fatal(err)
 	}
-	racing, err := w.beside(&between{Journal: w.journal("journal.jsonl"), act: "rollback", do: func() {
+	racing, err := env.otherProcess(&hookedJournal{Journal: env.journal("journal.jsonl"), action: "rollback", do: func() {
 		if err := start(ctx, mig, plan); err != nil {
 			t.Error(err)
 		}
-		if _, err := mig.Watch(ctx, plan, migration.WatchOptions{Within: w.Patience}); err != nil {
+		if _, err := mig.Watch(ctx, plan, migration.WatchOptions{Within: env.Patience}); err != nil {
 			t.Error(err)
 		}
 	}}, topic)

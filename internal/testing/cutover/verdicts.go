@@ -14,35 +14,35 @@ import (
 // addedAreCompared adds a partition and makes the connector select another topic. A
 // watch must not be proven while the target lacks their records, and a rollback must
 // return their offsets.
-func addedAreCompared(ctx context.Context, w *world) error {
-	topic, mig, plan, err := w.started(ctx)
+func addedAreCompared(ctx context.Context, env *testEnv) error {
+	topic, mig, plan, err := env.started(ctx)
 	if err != nil {
 		return err
 	}
-	partition, selected := topicPartition{Topic: topic, Partition: 2}, topicPartition{Topic: w.topic("new")}
-	if err := w.connect.Stop(ctx, w.connector); err != nil {
+	partition, selected := topicPartition{Topic: topic, Partition: 2}, topicPartition{Topic: env.topic("new")}
+	if err := env.connect.Stop(ctx, env.connector); err != nil {
 		return err
 	}
-	if _, err := w.connect.AwaitStopped(ctx, w.connector); err != nil {
+	if _, err := env.connect.AwaitStopped(ctx, env.connector); err != nil {
 		return err
 	}
-	grown, err := w.admin.source.UpdatePartitions(ctx, 3, topic)
-	if err := errors.Join(err, grown.Error(), w.create(ctx, 1, selected.Topic)); err != nil {
+	grown, err := env.admin.source.UpdatePartitions(ctx, 3, topic)
+	if err := errors.Join(err, grown.Error(), env.create(ctx, 1, selected.Topic)); err != nil {
 		return err
 	}
-	if err := w.withClient(w.Source, func(c producer) error {
+	if err := env.withClient(env.Source, func(c producer) error {
 		return errors.Join(produce(ctx, c, partition, 0, 25), produce(ctx, c, selected, 0, 7))
 	}); err != nil {
 		return err
 	}
-	if _, err := w.connect.ReplaceConfig(ctx, w.connector, w.config([]string{topic, selected.Topic})); err != nil {
+	if _, err := env.connect.ReplaceConfig(ctx, env.connector, env.config([]string{topic, selected.Topic})); err != nil {
 		return err
 	}
-	o := migration.WatchOptions{Within: w.Patience, Until: migration.UntilCaughtUp(), Quiet: w.Patience / 20}
+	o := migration.WatchOptions{Within: env.Patience, Until: migration.UntilCaughtUp(), Quiet: env.Patience / 20}
 	if p, err := mig.Watch(ctx, plan, o); p == nil || !errors.Is(err, migration.ErrNotProven) && !errors.Is(err, migration.ErrNoProgress) || len(p.Partitions) != 4 {
 		return errors.Join(fmt.Errorf("while the target lacks the added records, the proof is %+v", p), err)
 	}
-	if err := w.connect.Resume(ctx, w.connector); err != nil {
+	if err := env.connect.Resume(ctx, env.connector); err != nil {
 		return err
 	}
 	o.Quiet = 0
@@ -73,8 +73,8 @@ func addedAreCompared(ctx context.Context, w *world) error {
 
 // duplicatesAcknowledged kills the worker of a migration that allows no duplicates,
 // before it has committed what it copied. Acknowledging them makes the proof pass.
-func duplicatesAcknowledged(ctx context.Context, w *world) error {
-	topic, mig, plan, err := w.applied(ctx)
+func duplicatesAcknowledged(ctx context.Context, env *testEnv) error {
+	topic, mig, plan, err := env.applied(ctx)
 	if err != nil {
 		return err
 	}
@@ -83,25 +83,25 @@ func duplicatesAcknowledged(ctx context.Context, w *world) error {
 	}
 	tp := topicPartition{Topic: topic}
 	copied := func(n int) error {
-		return w.until(ctx, func() (bool, error) {
-			ends, err := w.ends(ctx, topic)
+		return env.until(ctx, func() (bool, error) {
+			ends, err := env.ends(ctx, topic)
 			return ends[tp] >= int64(n), err
 		})
 	}
-	o := migration.WatchOptions{Within: w.Patience}
+	o := migration.WatchOptions{Within: env.Patience}
 	var excess *migration.DuplicatesError
 	// The worker may commit just before it is killed, which leaves no duplicates.
 	for end := 100; !errors.As(err, &excess); end += 2 {
 		if err != nil || end > 120 {
 			return errors.Join(errors.New("killing the worker caused no duplicates"), err)
 		}
-		if err := errors.Join(produce(ctx, w.source, tp, end, end+1), copied(end+1)); err != nil {
+		if err := errors.Join(produce(ctx, env.source, tp, end, end+1), copied(end+1)); err != nil {
 			return err
 		}
-		w.kill()
-		w.restart()
+		env.kill()
+		env.restart()
 		// Every duplicate is on the target before this record is.
-		if err := produce(ctx, w.source, tp, end+1, end+2); err != nil {
+		if err := produce(ctx, env.source, tp, end+1, end+2); err != nil {
 			return err
 		}
 		_, err = mig.Watch(ctx, plan, o)
@@ -120,8 +120,8 @@ func duplicatesAcknowledged(ctx context.Context, w *world) error {
 	if err != nil {
 		return err
 	}
-	ends, err := w.ends(ctx, topic)
+	ends, err := env.ends(ctx, topic)
 	end, _ := p.Partitions[0].End.Value()
-	w.log("%d duplicates were acknowledged", excess.Counted)
+	env.log("%d duplicates were acknowledged", excess.Counted)
 	return errors.Join(err, check(ends[tp]-end == excess.Counted, "%d duplicates were acknowledged, and the target has %d records more than the source", excess.Counted, ends[tp]-end))
 }

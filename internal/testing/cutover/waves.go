@@ -16,37 +16,37 @@ import (
 // twoWaves migrates orders and then payments under one connector, while both receive records
 // continuously. Then payments is rolled back, and orders resumes. Neither topic loses a record,
 // and payments starts at its C although the connector has already been running.
-func twoWaves(ctx context.Context, w *world) error {
-	orders, payments := w.topic("orders"), w.topic("payments")
+func twoWaves(ctx context.Context, env *testEnv) error {
+	orders, payments := env.topic("orders"), env.topic("payments")
 	first := []topicPartition{{Topic: orders}, {Topic: orders, Partition: 1}}
 	second := topicPartition{Topic: payments}
 	all := append(slices.Clone(first), second)
-	if err := errors.Join(w.create(ctx, 2, orders), w.create(ctx, 1, payments)); err != nil {
+	if err := errors.Join(env.create(ctx, 2, orders), env.create(ctx, 1, payments)); err != nil {
 		return err
 	}
-	before, want := map[topicPartition]int64{}, map[topicPartition]due{}
+	before, want := map[topicPartition]int64{}, map[topicPartition]expectedRecords{}
 	for _, tp := range all {
 		before[tp] = 50
-		if err := w.flinkCopied(ctx, tp, 100, 50); err != nil {
+		if err := env.flinkCopied(ctx, tp, 100, 50); err != nil {
 			return err
 		}
 	}
-	producers := w.produceOnAndOn(ctx, 100, 5, 20*time.Millisecond, all...)
+	producers := env.produceContinuously(ctx, 100, 5, 20*time.Millisecond, all...)
 	defer producers.stop() //nolint:errcheck // asked below
 
-	narrow, err := w.created(ctx, []string{orders})
+	narrow, err := env.created(ctx, []string{orders})
 	if err != nil {
 		return err
 	}
-	one, err := w.planAndStart(ctx, narrow, request(snapshot(stood(orders, 0, 50), stood(orders, 1, 50))))
+	one, err := env.planAndStart(ctx, narrow, request(snapshot(positionAt(orders, 0, 50), positionAt(orders, 1, 50))))
 	if err != nil {
 		return fmt.Errorf("the first wave: %w", err)
 	}
-	if err := w.awaitEnd(ctx, first[0], 150); err != nil {
+	if err := env.awaitEnd(ctx, first[0], 150); err != nil {
 		return err
 	}
-	w.selects = []string{orders, payments}
-	wider, err := w.migration([]string{payments})
+	env.selects = []string{orders, payments}
+	wider, err := env.migration([]string{payments})
 	if err != nil {
 		return err
 	}
@@ -57,13 +57,13 @@ func twoWaves(ctx context.Context, w *world) error {
 	if err := check(widened.Put && slices.Equal(widened.Added, []string{payments}) && slices.Equal(widened.Halted, []string{orders}), "widened: %+v", widened); err != nil {
 		return err
 	}
-	req := request(snapshot(stood(payments, 0, 50)))
+	req := request(snapshot(positionAt(payments, 0, 50)))
 	req.Earlier = []*offsetmap.Plan{one}
-	two, err := w.planAndStart(ctx, wider, req)
+	two, err := env.planAndStart(ctx, wider, req)
 	if err != nil {
 		return fmt.Errorf("the second wave: %w", err)
 	}
-	if err := w.awaitEnd(ctx, second, 150); err != nil {
+	if err := env.awaitEnd(ctx, second, 150); err != nil {
 		return err
 	}
 	produced, err := producers.stop()
@@ -73,11 +73,11 @@ func twoWaves(ctx context.Context, w *world) error {
 	for _, tp := range all {
 		want[tp] = span(tp, 50, produced[tp])
 	}
-	if _, err := w.expectNoLoss(ctx, before, want); err != nil {
+	if _, err := env.expectNoLoss(ctx, before, want); err != nil {
 		return fmt.Errorf("the oracle over both waves: %w", err)
 	}
 	for _, p := range []*offsetmap.Plan{one, two} {
-		proof, err := wider.Watch(ctx, p, migration.WatchOptions{Within: w.Patience})
+		proof, err := wider.Watch(ctx, p, migration.WatchOptions{Within: env.Patience})
 		if err != nil {
 			return fmt.Errorf("the proof of %d partitions: %w", len(p.Body.Rows), err)
 		}
@@ -85,12 +85,12 @@ func twoWaves(ctx context.Context, w *world) error {
 			return err
 		}
 	}
-	return w.secondWaveGivenUp(ctx, one, two, wider, produced)
+	return env.secondWaveAborted(ctx, one, two, wider, produced)
 }
 
-// secondWaveGivenUp rolls payments back, and resumes orders with its own config.
-func (w *world) secondWaveGivenUp(ctx context.Context, one, two *offsetmap.Plan, wider *migration.Migration, produced map[topicPartition]int) error {
-	orders, payments := w.topic("orders"), w.topic("payments")
+// secondWaveAborted rolls payments back, and resumes orders with its own config.
+func (env *testEnv) secondWaveAborted(ctx context.Context, one, two *offsetmap.Plan, wider *migration.Migration, produced map[topicPartition]int) error {
+	orders, payments := env.topic("orders"), env.topic("payments")
 	back, err := wider.Rollback(ctx, two, migration.RollbackOptions{})
 	if err != nil {
 		return err
@@ -102,8 +102,8 @@ func (w *world) secondWaveGivenUp(ctx context.Context, one, two *offsetmap.Plan,
 	); err != nil {
 		return err
 	}
-	w.selects = nil
-	narrow, err := w.migration([]string{orders})
+	env.selects = nil
+	narrow, err := env.migration([]string{orders})
 	if err != nil {
 		return err
 	}
@@ -113,8 +113,8 @@ func (w *world) secondWaveGivenUp(ctx context.Context, one, two *offsetmap.Plan,
 	}
 	at := produced[topicPartition{Topic: orders}]
 	if err := errors.Join(
-		produce(ctx, w.source, topicPartition{Topic: orders}, at, at+20),
-		produce(ctx, w.source, topicPartition{Topic: payments}, end, end+20), // Flink copies these
+		produce(ctx, env.source, topicPartition{Topic: orders}, at, at+20),
+		produce(ctx, env.source, topicPartition{Topic: payments}, end, end+20), // Flink copies these
 	); err != nil {
 		return err
 	}
@@ -122,18 +122,18 @@ func (w *world) secondWaveGivenUp(ctx context.Context, one, two *offsetmap.Plan,
 		return err
 	}
 	before := map[topicPartition]int64{{Topic: orders}: 50, {Topic: payments}: 50}
-	want := map[topicPartition]due{
+	want := map[topicPartition]expectedRecords{
 		{Topic: orders}:   span(topicPartition{Topic: orders}, 50, at+20),
 		{Topic: payments}: span(topicPartition{Topic: payments}, 50, end),
 	}
-	if _, err := w.expectNoLoss(ctx, before, want); err != nil {
+	if _, err := env.expectNoLoss(ctx, before, want); err != nil {
 		return fmt.Errorf("the oracle after the second wave was given up: %w", err)
 	}
 	return nil
 }
 
-func (w *world) planAndStart(ctx context.Context, m *migration.Migration, req migration.PlanRequest) (*offsetmap.Plan, error) {
-	plan, err := planWhenCalm(ctx, m, req)
+func (env *testEnv) planAndStart(ctx context.Context, m *migration.Migration, req migration.PlanRequest) (*offsetmap.Plan, error) {
+	plan, err := planWhenStable(ctx, m, req)
 	if err != nil {
 		return nil, err
 	}
@@ -147,9 +147,9 @@ func (w *world) planAndStart(ctx context.Context, m *migration.Migration, req mi
 }
 
 // awaitEnd waits until a target partition has the given number of records.
-func (w *world) awaitEnd(ctx context.Context, tp topicPartition, n int64) error {
+func (env *testEnv) awaitEnd(ctx context.Context, tp topicPartition, n int64) error {
 	for {
-		ends, err := w.ends(ctx, tp.Topic)
+		ends, err := env.ends(ctx, tp.Topic)
 		if err != nil {
 			return err
 		}

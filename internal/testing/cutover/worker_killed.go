@@ -17,20 +17,20 @@ import (
 // workerKilled kills the worker under load, at a moment that the stage's seed decides. One
 // connector has committed offsets since its start and is still copying. Another has only just been
 // resumed. Neither may lose a record. Both the oracle and the proof count the duplicates.
-func workerKilled(ctx context.Context, w *world) error {
-	random := rand.New(rand.NewPCG(w.Seed, 0)) //nolint:gosec // to be repeated, not to be guessed
-	old, err := w.underLoad(ctx, "running")
+func workerKilled(ctx context.Context, env *testEnv) error {
+	random := rand.New(rand.NewPCG(env.Seed, 0)) //nolint:gosec // to be repeated, not to be guessed
+	old, err := env.underLoad(ctx, "running")
 	if err != nil {
 		return err
 	}
-	young, err := w.underLoad(ctx, "resumed")
+	young, err := env.underLoad(ctx, "resumed")
 	if err != nil {
 		return err
 	}
 	defer old.stop(context.WithoutCancel(ctx))
 	defer young.stop(context.WithoutCancel(ctx))
 	all := append(old.partitions(), young.partitions()...)
-	producers := w.produceOnAndOn(ctx, filledWith, 20, 20*time.Millisecond, all...)
+	producers := env.produceContinuously(ctx, filledWith, 20, 20*time.Millisecond, all...)
 	defer producers.stop() //nolint:errcheck // asked below
 
 	mark, err := old.commits(ctx)
@@ -43,12 +43,12 @@ func workerKilled(ctx context.Context, w *world) error {
 	if err := young.awaitCopied(ctx, copiedByFlink+random.IntN(5000)); err != nil {
 		return err
 	}
-	w.kill()
-	atKill, err := w.endsAtRest(ctx, old.topic, young.topic)
+	env.kill()
+	atKill, err := env.settledEndOffsets(ctx, old.topic, young.topic)
 	if err != nil {
 		return err
 	}
-	w.restart()
+	env.restart()
 	if err := errors.Join(old.awaitCopied(ctx, int(atKill[old.partitions()[0]])), young.awaitCopied(ctx, int(atKill[young.partitions()[0]]))); err != nil {
 		return fmt.Errorf("after the worker was started again: %w", err)
 	}
@@ -56,7 +56,7 @@ func workerKilled(ctx context.Context, w *world) error {
 	if err != nil {
 		return err
 	}
-	before, want := map[topicPartition]int64{}, map[topicPartition]due{}
+	before, want := map[topicPartition]int64{}, map[topicPartition]expectedRecords{}
 	for _, tp := range all {
 		d := span(tp, copiedByFlink, produced[tp])
 		d.what = "offsets committed before the kill"
@@ -65,13 +65,13 @@ func workerKilled(ctx context.Context, w *world) error {
 		}
 		before[tp], want[tp] = copiedByFlink, d
 	}
-	repeated, err := w.expectNoLoss(ctx, before, want)
+	repeated, err := env.expectNoLoss(ctx, before, want)
 	if err != nil {
 		return fmt.Errorf("the oracle: %w", err)
 	}
 	for _, tp := range all {
 		copied := int(atKill[tp]) - copiedByFlink
-		w.log("seed %d: %s: %d records copied when the worker was killed, %d in all, %d repeated", w.Seed, tp, copied, len(want[tp].records), repeated[tp])
+		env.log("seed %d: %s: %d records copied when the worker was killed, %d in all, %d repeated", env.Seed, tp, copied, len(want[tp].records), repeated[tp])
 		switch {
 		case copied == 0:
 			return fmt.Errorf("%s: nothing was copied before the kill", tp)
@@ -103,11 +103,11 @@ func (l *loaded) expectRestart(ctx context.Context, mark *migration.RestartMark)
 	return nil
 }
 
-// endsAtRest returns the target's end offsets once the records in flight have arrived.
-func (w *world) endsAtRest(ctx context.Context, topics ...string) (ends map[topicPartition]int64, err error) {
-	err = w.until(ctx, func() (bool, error) {
+// settledEndOffsets returns the target's end offsets once the records in flight have arrived.
+func (env *testEnv) settledEndOffsets(ctx context.Context, topics ...string) (ends map[topicPartition]int64, err error) {
+	err = env.until(ctx, func() (bool, error) {
 		last := ends
-		if ends, err = w.ends(ctx, topics...); err != nil {
+		if ends, err = env.ends(ctx, topics...); err != nil {
 			return false, err
 		}
 		return maps.Equal(last, ends), nil
@@ -122,7 +122,7 @@ const (
 
 // loaded is a migration whose topic receives records continuously.
 type loaded struct {
-	*world
+	*testEnv
 	topic string
 	m     *migration.Migration
 	plan  *offsetmap.Plan
@@ -130,20 +130,20 @@ type loaded struct {
 
 // underLoad brings a migration up to the point before its start. It has names
 // and a journal of its own.
-func (w *world) underLoad(ctx context.Context, name string) (*loaded, error) {
-	own := *w
+func (env *testEnv) underLoad(ctx context.Context, name string) (*loaded, error) {
+	own := *env
 	own.connector += "-" + name
-	own.dir = filepath.Join(w.dir, name)
-	l := &loaded{world: &own, topic: w.topic(name)}
-	if err := errors.Join(os.Mkdir(own.dir, 0o700), w.create(ctx, 3, l.topic)); err != nil {
+	own.dir = filepath.Join(env.dir, name)
+	l := &loaded{testEnv: &own, topic: env.topic(name)}
+	if err := errors.Join(os.Mkdir(own.dir, 0o700), env.create(ctx, 3, l.topic)); err != nil {
 		return nil, err
 	}
 	positions := make([]offsetmap.Position, 0, 3)
 	for _, tp := range l.partitions() {
-		if err := w.flinkCopied(ctx, tp, filledWith, copiedByFlink); err != nil {
+		if err := env.flinkCopied(ctx, tp, filledWith, copiedByFlink); err != nil {
 			return nil, err
 		}
-		positions = append(positions, stood(tp.Topic, tp.Partition, copiedByFlink))
+		positions = append(positions, positionAt(tp.Topic, tp.Partition, copiedByFlink))
 	}
 	var err error
 	if l.m, err = own.migration([]string{l.topic}); err != nil {
@@ -154,7 +154,7 @@ func (w *world) underLoad(ctx context.Context, name string) (*loaded, error) {
 	}
 	req := request(snapshot(positions...))
 	req.Attestations.MaxDuplicates = offsetmap.Attest(int64(1_000_000), "suite", "a worker that is killed copies again what it has not committed")
-	if l.plan, err = planWhenCalm(ctx, l.m, req); err != nil {
+	if l.plan, err = planWhenStable(ctx, l.m, req); err != nil {
 		return nil, err
 	}
 	_, err = l.m.Apply(ctx, l.plan)
@@ -207,12 +207,12 @@ func (l *loaded) awaitCommit(ctx context.Context) error {
 	})
 }
 
-func (l *loaded) expectProof(ctx context.Context, want map[topicPartition]due, repeated map[topicPartition]int) error {
+func (l *loaded) expectProof(ctx context.Context, want map[topicPartition]expectedRecords, repeated map[topicPartition]int) error {
 	proof, err := l.m.Watch(ctx, l.plan, migration.WatchOptions{Within: l.Patience})
 	if err != nil {
 		return err
 	}
-	own := map[topicPartition]due{}
+	own := map[topicPartition]expectedRecords{}
 	for _, tp := range l.partitions() {
 		own[tp] = want[tp]
 	}

@@ -15,18 +15,18 @@ type Replace func(ctx context.Context, copying func(context.Context) error) erro
 // worker that stops gracefully commits what its tasks have copied, so no record may be lost or
 // duplicated.
 func Replaced(name string, replace Replace) Scenario {
-	return Scenario{Name: name, Alone: true, run: func(ctx context.Context, w *world) error {
-		return workerReplaced(ctx, w, replace)
+	return Scenario{Name: name, Alone: true, run: func(ctx context.Context, env *testEnv) error {
+		return workerReplaced(ctx, env, replace)
 	}}
 }
 
-func workerReplaced(ctx context.Context, w *world, replace Replace) error {
-	l, err := w.underLoad(ctx, "replaced")
+func workerReplaced(ctx context.Context, env *testEnv, replace Replace) error {
+	l, err := env.underLoad(ctx, "replaced")
 	if err != nil {
 		return err
 	}
 	defer l.stop(context.WithoutCancel(ctx))
-	producers := w.produceOnAndOn(ctx, filledWith, 5, 20*time.Millisecond, l.partitions()...)
+	producers := env.produceContinuously(ctx, filledWith, 5, 20*time.Millisecond, l.partitions()...)
 	defer producers.stop() //nolint:errcheck // asked below
 	mark, err := l.commits(ctx)
 	if err != nil {
@@ -39,11 +39,11 @@ func workerReplaced(ctx context.Context, w *world, replace Replace) error {
 	if err != nil {
 		return err
 	}
-	before, want := map[topicPartition]int64{}, map[topicPartition]due{}
+	before, want := map[topicPartition]int64{}, map[topicPartition]expectedRecords{}
 	for _, tp := range l.partitions() {
 		before[tp], want[tp] = copiedByFlink, span(tp, copiedByFlink, produced[tp])
 	}
-	repeated, err := w.expectNoLoss(ctx, before, want)
+	repeated, err := env.expectNoLoss(ctx, before, want)
 	if err != nil {
 		return fmt.Errorf("the oracle: %w", err)
 	}

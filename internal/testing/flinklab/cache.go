@@ -65,7 +65,7 @@ func missing() []string {
 		out = append(out, err.Error())
 	}
 	for _, version := range Versions() {
-		if _, cached, err := folder(version, noTables); err != nil {
+		if _, cached, err := releaseDir(version, noTables); err != nil {
 			return append(out, err.Error()) // the same for every version
 		} else if !cached {
 			absent = append(absent, version)
@@ -90,9 +90,9 @@ const (
 	tables   profile = "table"
 )
 
-// folder returns the directory of a release's jars and classes, and whether it exists. The name
+// releaseDir returns the directory of a release's jars and classes, and whether it exists. The name
 // matches the one that jars/fetch.sh uses.
-func folder(version string, with profile) (dir string, cached bool, err error) {
+func releaseDir(version string, with profile) (dir string, cached bool, err error) {
 	connector, err := connector(version)
 	if err != nil {
 		return "", false, err
@@ -127,7 +127,7 @@ func folder(version string, with profile) (dir string, cached bool, err error) {
 // fetch returns the directory of a release, and runs jars/fetch.sh first if it is missing. scratch
 // is a directory that the caller removes.
 func fetch(ctx context.Context, version string, with profile, scratch string) (string, error) {
-	dir, cached, err := folder(version, with)
+	dir, cached, err := releaseDir(version, with)
 	if err != nil || cached {
 		return dir, err
 	}

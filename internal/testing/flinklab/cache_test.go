@@ -52,7 +52,7 @@ func TestMissingNamesEachTool(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			tools(t, "", tc.scripts)
 			for _, version := range tc.cached {
-				dir, _, err := folder(version, noTables)
+				dir, _, err := releaseDir(version, noTables)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -74,7 +74,7 @@ func TestMissingNamesEachTool(t *testing.T) {
 }
 
 func TestVersionHasToBeOneWithAConnector(t *testing.T) {
-	if _, _, err := folder("1.19.3", noTables); err == nil || !strings.Contains(err.Error(), `flink version "1.19.3": want one of ["1.20.3" "1.20.5" "2.2.1" "2.3.0"]`) {
+	if _, _, err := releaseDir("1.19.3", noTables); err == nil || !strings.Contains(err.Error(), `flink version "1.19.3": want one of ["1.20.3" "1.20.5" "2.2.1" "2.3.0"]`) {
 		t.Error(err)
 	}
 }
@@ -85,7 +85,7 @@ func TestTheJarsOfTablesAreAskedFor(t *testing.T) {
 	t.Setenv("RUNS", runs)
 	tools(t, os.Getenv("PATH"), map[string]string{"mvn": putsJars + `echo "$*" >>"$RUNS"`, "java": compiles})
 	for _, version := range TableVersions() {
-		bare, _, err := folder(version, noTables)
+		bare, _, err := releaseDir(version, noTables)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -160,7 +160,7 @@ func TestFailedFetchLeavesNothingAndNamesNoRegistry(t *testing.T) {
 			if strings.Contains(err.Error(), "registry.example") {
 				t.Errorf("error: %v", err)
 			}
-			if _, cached, err := folder(Flink2, noTables); cached || err != nil {
+			if _, cached, err := releaseDir(Flink2, noTables); cached || err != nil {
 				t.Errorf("cached: %t, %v", cached, err)
 			}
 			cache, err := lab.CacheDir()

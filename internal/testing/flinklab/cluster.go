@@ -24,7 +24,7 @@ type Cluster struct {
 	// [WithoutSavepointDir].
 	SavepointDir string
 
-	talk *talk
+	lineProtocol *lineProtocol
 }
 
 // ClusterOption changes the cluster that [StartSession] or [StartApplication] starts.
@@ -56,8 +56,8 @@ func (s *Session) Submit(t testing.TB, c Copy) (jobID string) {
 	}
 	s.submitting.Lock()
 	defer s.submitting.Unlock()
-	s.talk.process.Tell(t, strings.Join(args, "\t"))
-	return s.awaitRunning(t, s.talk.await(t, 3*answerWithin, "JOB")) // the first SQL job loads the planner
+	s.lineProtocol.process.Tell(t, strings.Join(args, "\t"))
+	return s.awaitRunning(t, s.lineProtocol.await(t, 3*answerWithin, "JOB")) // the first SQL job loads the planner
 }
 
 // Application is a cluster in application mode. After a stop by REST, the JVM exits as soon as the
@@ -82,7 +82,7 @@ func StartApplication(t testing.TB, version string, c Copy, options ...ClusterOp
 }
 
 // Running reports whether the cluster's JVM is alive.
-func (c *Cluster) Running() bool { return c.talk.process.Running() }
+func (c *Cluster) Running() bool { return c.lineProtocol.process.Running() }
 
 func startCluster(t testing.TB, version, mode string, job []string, options []ClusterOption) Cluster {
 	t.Helper()
@@ -111,8 +111,8 @@ func startCluster(t testing.TB, version, mode string, job []string, options []Cl
 		}
 		args = append(args, key+"="+c.SavepointDir)
 	}
-	c.talk = start(t, "flink-"+mode+"-"+version, "READY", append(args, job...)...)
-	c.URL = c.talk.await(t, answerWithin, "REST")
+	c.lineProtocol = start(t, "flink-"+mode+"-"+version, "READY", append(args, job...)...)
+	c.URL = c.lineProtocol.await(t, answerWithin, "REST")
 	return c
 }
 
@@ -130,14 +130,14 @@ func (c *Cluster) awaitRunning(t testing.TB, id string) string {
 			case job.State == "RUNNING" && job.Tasks.Total > 0 && job.Tasks.Running == job.Tasks.Total:
 				return job.ID
 			case !slices.Contains([]string{"INITIALIZING", "CREATED", "RUNNING"}, job.State):
-				t.Fatalf("%s: the job %s is %s", c.talk.process.Name(), job.ID, job.State)
+				t.Fatalf("%s: the job %s is %s", c.lineProtocol.process.Name(), job.ID, job.State)
 			}
 		}
 		if !c.Running() {
-			t.Fatalf("%s: the cluster ended before the job ran", c.talk.process.Name())
+			t.Fatalf("%s: the cluster ended before the job ran", c.lineProtocol.process.Name())
 		}
 		if ctx.Err() != nil {
-			t.Fatalf("%s: the job did not run within %s: %v", c.talk.process.Name(), answerWithin, err)
+			t.Fatalf("%s: the job did not run within %s: %v", c.lineProtocol.process.Name(), answerWithin, err)
 		}
 		time.Sleep(5 * pollEvery)
 	}

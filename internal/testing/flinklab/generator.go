@@ -92,9 +92,9 @@ type GeneratorOptions struct {
 // Generator runs jobs of one Flink release on real brokers, takes their savepoints and checkpoints, and has the classes
 // of the release read them.
 type Generator struct {
-	talk    *talk
-	release Release
-	options GeneratorOptions
+	lineProtocol *lineProtocol
+	release      Release
+	options      GeneratorOptions
 }
 
 // StartGenerator starts a generator that stops when t ends. It calls [Require] itself.
@@ -104,7 +104,7 @@ func StartGenerator(t testing.TB, r Release, o GeneratorOptions) *Generator {
 	dir := fetchGenerator(t, r)
 	args := append(reflection(), "-Xmx700m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp", classPath(dir),
 		"generator.Generator", r.Flink, r.Connector, o.Bootstrap, o.Out, o.StateRoot)
-	return &Generator{talk: start(t, "generator-"+r.Flink, "READY", args...), release: r, options: o}
+	return &Generator{lineProtocol: start(t, "generator-"+r.Flink, "READY", args...), release: r, options: o}
 }
 
 // fetchGenerator returns the directory of a release, and runs generator/fetch.sh first if it is
@@ -149,13 +149,13 @@ func reflection() []string {
 // Scenarios returns those that the release can run.
 func (g *Generator) Scenarios(t testing.TB) []string {
 	t.Helper()
-	return strings.Fields(g.talk.ask(t, "list", "SCENARIOS"))
+	return strings.Fields(g.lineProtocol.ask(t, "list", "SCENARIOS"))
 }
 
 // Make runs the job of a scenario and returns the fixture that it left.
 func (g *Generator) Make(t testing.TB, scenario string) golden.Fixture {
 	t.Helper()
-	g.talk.process.Tell(t, "make "+scenario)
+	g.lineProtocol.process.Tell(t, "make "+scenario)
 	return g.made(t)
 }
 
@@ -174,11 +174,11 @@ func (g *Generator) MakeOld(t testing.TB, old Release, kind string, threshold in
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(state) })
-	g.talk.ask(t, "old-topics "+name, "DONE")
+	g.lineProtocol.ask(t, "old-topics "+name, "DONE")
 	job := start(t, "flink-"+old.Flink, "STARTED", append(reflection(), "-Xmx700m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
 		"-cp", classPath(dir), "generator.OldJob", g.options.Bootstrap, state, name+"-in", name+"-target", "2", kind, strconv.Itoa(threshold))...)
 	pointer := job.await(t, madeWithin, "POINTER")
-	g.talk.process.Tell(t, fmt.Sprintf("old-fixture %s %s %s %s", name, old.Flink, kind, pointer))
+	g.lineProtocol.process.Tell(t, fmt.Sprintf("old-fixture %s %s %s %s", name, old.Flink, kind, pointer))
 	return g.made(t)
 }
 
@@ -186,7 +186,7 @@ func (g *Generator) MakeOld(t testing.TB, old Release, kind string, threshold in
 // returns it as a fixture.
 func (g *Generator) Read(t testing.TB, dir, name string) golden.Fixture {
 	t.Helper()
-	g.talk.ask(t, "read "+filepath.Join(dir, name), "DONE")
+	g.lineProtocol.ask(t, "read "+filepath.Join(dir, name), "DONE")
 	f, err := golden.Load(dir)
 	if err != nil {
 		t.Fatal(err)
@@ -197,7 +197,7 @@ func (g *Generator) Read(t testing.TB, dir, name string) golden.Fixture {
 
 func (g *Generator) made(t testing.TB) golden.Fixture {
 	t.Helper()
-	f, err := golden.Load(filepath.Join(g.options.Out, g.talk.await(t, madeWithin, "MADE")))
+	f, err := golden.Load(filepath.Join(g.options.Out, g.lineProtocol.await(t, madeWithin, "MADE")))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -59,7 +59,7 @@ type Options struct {
 }
 
 // Job is a running job. Its methods fail the test that calls them when they cannot do their work.
-type Job struct{ talk *talk }
+type Job struct{ lineProtocol *lineProtocol }
 
 // Start starts a job and returns when every subtask runs; it ends with t. Start calls [Require] itself.
 func Start(t testing.TB, o Options) *Job {
@@ -73,7 +73,7 @@ func Start(t testing.TB, o Options) *Job {
 	if err != nil {
 		lab.RequireParts(t, lab.Flink, err.Error())
 	}
-	return &Job{talk: start(t, "flink-"+o.Version, "RUNNING", append(flags(dir, "CopyJob", o.compiled(t, dir)), o.arguments()...)...)}
+	return &Job{lineProtocol: start(t, "flink-"+o.Version, "RUNNING", append(flags(dir, "CopyJob", o.compiled(t, dir)), o.arguments()...)...)}
 }
 
 // Refused starts a job that has to fail, before or soon after every subtask runs, and returns what it has logged.
@@ -168,8 +168,8 @@ func (o Options) arguments() []string {
 func (j *Job) StopWithSavepoint(t testing.TB, dir string) string {
 	t.Helper()
 	savepoint := j.ask(t, "stop-with-savepoint "+dir, "SAVEPOINT")
-	if end := j.talk.await(t, answerWithin, "ENDED"); end != "FINISHED" {
-		t.Fatalf("%s: stopped with the savepoint %s, and the job is %s", j.talk.process.Name(), savepoint, end)
+	if end := j.lineProtocol.await(t, answerWithin, "ENDED"); end != "FINISHED" {
+		t.Fatalf("%s: stopped with the savepoint %s, and the job is %s", j.lineProtocol.process.Name(), savepoint, end)
 	}
 	return savepoint
 }
@@ -185,7 +185,7 @@ func (j *Job) Savepoint(t testing.TB, dir string) string {
 func (j *Job) Cancel(t testing.TB) {
 	t.Helper()
 	if end := j.ask(t, "cancel", "ENDED"); end != "CANCELED" {
-		t.Fatalf("%s: canceled, and the job is %s", j.talk.process.Name(), end)
+		t.Fatalf("%s: canceled, and the job is %s", j.lineProtocol.process.Name(), end)
 	}
 }
 
@@ -197,5 +197,5 @@ func (j *Job) REST(t testing.TB) string {
 
 func (j *Job) ask(t testing.TB, command, answer string) string {
 	t.Helper()
-	return j.talk.ask(t, command, answer)
+	return j.lineProtocol.ask(t, command, answer)
 }

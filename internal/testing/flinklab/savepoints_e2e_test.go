@@ -97,14 +97,14 @@ func compare(t *testing.T, bootstrap, version string) {
 
 // rewrittenFixtures gives the fixtures of a line other offsets and has a release read them that is not older.
 func rewrittenFixtures(t *testing.T, g *Generator, version string) {
-	line, minor := lineOf(t, version)
+	line, minor := majorMinor(t, version)
 	all, err := golden.LoadAll("../../../flinkstate/testdata/savepoints")
 	if err != nil {
 		t.Fatal(err)
 	}
 	n := 0
 	for _, f := range all {
-		if l, m := lineOf(t, f.FlinkVersion); l == line && m <= minor {
+		if l, m := majorMinor(t, f.FlinkVersion); l == line && m <= minor {
 			n += rewritten(t, g, f)
 		}
 	}
@@ -113,8 +113,8 @@ func rewrittenFixtures(t *testing.T, g *Generator, version string) {
 	}
 }
 
-// lineOf returns the major and the minor version of a release.
-func lineOf(t *testing.T, version string) (major, minor int) {
+// majorMinor returns the major and the minor version of a release.
+func majorMinor(t *testing.T, version string) (major, minor int) {
 	t.Helper()
 	if _, err := fmt.Sscanf(version, "%d.%d", &major, &minor); err != nil {
 		t.Fatalf("Flink %s: %v", version, err)

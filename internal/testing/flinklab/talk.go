@@ -14,16 +14,16 @@ const (
 	mark = "@flinklab "
 )
 
-// talk is a program that takes commands, one a line, and answers each with a line whose first word says what it is.
-type talk struct {
+// lineProtocol is a program that takes commands, one a line, and answers each with a line whose first word says what it is.
+type lineProtocol struct {
 	process *lab.Process
 	read    int // how much of the log has been looked at for answers
 }
 
 // start returns when the program has said ready.
-func start(t testing.TB, name, ready string, args ...string) *talk {
+func start(t testing.TB, name, ready string, args ...string) *lineProtocol {
 	t.Helper()
-	c := &talk{}
+	c := &lineProtocol{}
 	c.process = lab.StartProgram(t, lab.Program{
 		Name: name, Args: args,
 		Ready: func(log string) bool { return strings.Contains(log, mark+ready+"\n") },
@@ -33,14 +33,14 @@ func start(t testing.TB, name, ready string, args ...string) *talk {
 }
 
 // ask sends a command. The reply must begin with the word answer; ask returns the rest.
-func (c *talk) ask(t testing.TB, command, answer string) string {
+func (c *lineProtocol) ask(t testing.TB, command, answer string) string {
 	t.Helper()
 	c.process.Tell(t, command)
 	return c.await(t, answerWithin, answer)
 }
 
 // await reads the next marked line, which must begin with the word, and returns the rest.
-func (c *talk) await(t testing.TB, within time.Duration, word string) string {
+func (c *lineProtocol) await(t testing.TB, within time.Duration, word string) string {
 	t.Helper()
 	deadline := time.Now().Add(within)
 	for {
@@ -64,7 +64,7 @@ func (c *talk) await(t testing.TB, within time.Duration, word string) string {
 }
 
 // next returns the next complete marked line.
-func (c *talk) next() (string, bool) {
+func (c *lineProtocol) next() (string, bool) {
 	for log := c.process.Log(); ; {
 		line, _, whole := strings.Cut(log[c.read:], "\n")
 		if !whole {

@@ -22,13 +22,13 @@ const (
 	// stopWithin bounds an orderly shutdown. It takes a second or two, but the REST server of a worker may wait a whole
 	// minute for its own threads (seen with 4.3.1 on a loaded machine).
 	stopWithin = 3 * time.Minute
-	// leaveWithin bounds a graceful shutdown that is allowed to end in a kill.
-	leaveWithin = 10 * time.Second
+	// gracefulStopWithin bounds a graceful shutdown that is allowed to end in a kill.
+	gracefulStopWithin = 10 * time.Second
 	// maxStarts bounds how often a start is repeated because its port is taken.
 	maxStarts = 5
-	// portAgain is how long a start waits for a port that it cannot replace with another.
-	portAgain = 500 * time.Millisecond
-	pollEvery = 50 * time.Millisecond
+	// portRetryWithin is how long a start waits for a port that it cannot replace with another.
+	portRetryWithin = 500 * time.Millisecond
+	pollEvery       = 50 * time.Millisecond
 )
 
 // Process is one JVM of the lab. Its methods fail the test that calls them when they cannot do their work; they are
@@ -42,8 +42,8 @@ type Process struct {
 	configure func() error
 	// probe says whether the process is ready to be used.
 	probe func(context.Context) bool
-	// talks is set for a process that reads what Tell writes.
-	talks bool
+	// readsStdin is set for a process that reads what Tell writes.
+	readsStdin bool
 	// known is set once the process was ready: others then know its address, so it has to keep it.
 	known bool
 
@@ -170,7 +170,7 @@ func (p *Process) start(ctx context.Context) error {
 			return err
 		}
 		if p.known {
-			if ctxtime.Sleep(ctx, portAgain) != nil {
+			if ctxtime.Sleep(ctx, portRetryWithin) != nil {
 				return errors.Join(err, ctx.Err())
 			}
 		} else if err := p.configure(); err != nil {
@@ -190,7 +190,7 @@ func (p *Process) launch() error {
 	cmd := exec.Command(p.argv[0], p.argv[1:]...) //nolint:noctx // outlives the context of its start; end kills it
 	cmd.Stdout, cmd.Stderr = out, out
 	cmd.SysProcAttr = procAttr()
-	if p.talks {
+	if p.readsStdin {
 		if p.stdin, err = cmd.StdinPipe(); err != nil {
 			return fmt.Errorf("%s: %w", p.name, err)
 		}
@@ -244,9 +244,9 @@ func (p *Process) end() {
 	}
 }
 
-// leave stops the process gracefully, and kills it if that takes too long. A killed Connect worker
+// stopOrKill stops the process gracefully, and kills it if that takes too long. A killed Connect worker
 // stays in its group until its session times out, and the other workers wait for it.
-func (p *Process) leave() {
+func (p *Process) stopOrKill() {
 	p.mu.Lock()
 	running, exited := p.running(), p.exited
 	if running {
@@ -256,7 +256,7 @@ func (p *Process) leave() {
 	if running {
 		select {
 		case <-exited:
-		case <-time.After(leaveWithin):
+		case <-time.After(gracefulStopWithin):
 		}
 	}
 	p.shut()

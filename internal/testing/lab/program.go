@@ -27,7 +27,7 @@ func StartProgram(t testing.TB, p Program) *Process {
 	}
 	dir := t.TempDir()
 	proc := &Process{
-		name: p.Name, argv: slices.Concat([]string{java, tempDirFlag(dir)}, jvmFlags(), p.Args), talks: true,
+		name: p.Name, argv: slices.Concat([]string{java, tempDirFlag(dir)}, jvmFlags(), p.Args), readsStdin: true,
 		log: logFile(filepath.Join(dir, p.Name+".log")), configure: func() error { return nil },
 	}
 	proc.probe = func(context.Context) bool { return p.Ready(proc.log.from(proc.since)) }

@@ -14,12 +14,12 @@ import (
 type Shared struct {
 	Options Options
 
-	mu      sync.Mutex
-	managed bool
-	dir     string
-	lab     *Lab   // nil until the first test asks for it
-	cannot  string // why the stage cannot run on this machine
-	err     error  // why it did not start although it could
+	mu          sync.Mutex
+	managed     bool
+	dir         string
+	lab         *Lab   // nil until the first test asks for it
+	unavailable string // why the stage cannot run on this machine
+	err         error  // why it did not start although it could
 }
 
 // Runner is what [testing.M] and [Shared.Main] have in common.
@@ -62,11 +62,11 @@ func (s *Shared) Get(t testing.TB) *Lab {
 	require(t, JVM, options.Version)
 	// The first test that asks must not take the stage away from the others when it ends.
 	ctx := context.WithoutCancel(t.Context())
-	if s.lab == nil && s.cannot == "" {
+	if s.lab == nil && s.unavailable == "" {
 		s.create(ctx, t, options)
 	}
-	if s.cannot != "" {
-		RequireParts(t, JVM, s.cannot)
+	if s.unavailable != "" {
+		RequireParts(t, JVM, s.unavailable)
 	}
 	if s.err != nil {
 		t.Fatalf("the shared stage did not start: %v", s.err)
@@ -87,7 +87,7 @@ func (s *Shared) create(ctx context.Context, t testing.TB, o Options) {
 	s.dir = dir
 	l, err := prepare(ctx, dir, o, reservePort)
 	if err != nil {
-		s.cannot = err.Error()
+		s.unavailable = err.Error()
 		return
 	}
 	l.shared = true

@@ -38,7 +38,7 @@ func (l *Lab) StartWorker(t testing.TB, o WorkerOptions) *Worker {
 	w, err := l.startWorker(t.Context(), rel, o)
 	t.Cleanup(func() {
 		showLogIfFailed(t, w.Process, 0)
-		w.leave()
+		w.stopOrKill()
 		l.forget(w.Process)
 	})
 	if err != nil {

@@ -46,7 +46,7 @@ func TestInitAndCutover(t *testing.T) {
 		{"exactly-once", flink1, flinklab.Copy{Guarantee: offsetmap.SinkExactlyOnce}, false, approveInAdvance},
 		{"killed", flink2, flinklab.Copy{Guarantee: offsetmap.SinkExactlyOnce}, false, killAfterTheStop},
 		{"failed-savepoint", flink1, flinklab.Copy{}, false, failTheSavepoint},
-		{"filter", flink2, flinklab.Copy{Kind: flinklab.Filter}, false, turnAway},
+		{"filter", flink2, flinklab.Copy{Kind: flinklab.Filter}, false, refuseJob},
 	}
 	s := newStage(t)
 	sessions := map[string]*flinklab.Session{flink1: flinklab.StartSession(t, flink1), flink2: flinklab.StartSession(t, flink2)}
@@ -141,7 +141,7 @@ func failTheSavepoint(m *migration) {
 	m.finish(draft)
 }
 
-func turnAway(m *migration) {
+func refuseJob(m *migration) {
 	flags := m.jobFlags(m.flink, m.job.Name)
 	m.expect(m.run(3, append([]string{"assess"}, flags...)...).stdout, "cannot be replaced")
 	m.run(3, append([]string{"init", "--connect", m.Worker.RESTURL}, flags...)...)

@@ -37,10 +37,10 @@ func (c Suite) Run(t *testing.T) {
 	t.Run("EntropyInjectedCheckpoint", c.testEntropyInjectedCheckpoint)
 	t.Run("LocationsAsPeopleHaveThem", c.testLocationsAsPeopleHaveThem)
 	t.Run("WhatIsNotThere", c.testWhatIsNotThere)
-	t.Run("FoldersOfBuckets", c.testFoldersOfBuckets)
+	t.Run("FoldersOfBuckets", c.testDirectoriesOfBuckets)
 	t.Run("Ranges", c.testRanges)
 	t.Run("OnlyWhatIsNeededIsAskedFor", c.testOnlyWhatIsNeededIsAskedFor)
-	t.Run("CutStreamsAreResumed", c.testCutStreamsAreResumed)
+	t.Run("CutStreamsAreResumed", c.testTruncatedStreamsAreResumed)
 	t.Run("ObjectThatIsReplacedMeanwhile", c.testObjectThatIsReplacedMeanwhile)
 	t.Run("ContextEndsReads", c.testContextEndsReads)
 	t.Run("SavepointPathsAsPeopleHaveThem", c.testSavepointPathsAsPeopleHaveThem)
@@ -196,7 +196,7 @@ func (c Suite) testWhatIsNotThere(t *testing.T) {
 
 // Buckets have no real directories. A directory is implied by keys, or marked by an empty object.
 // Listings are paginated.
-func (c Suite) testFoldersOfBuckets(t *testing.T) {
+func (c Suite) testDirectoriesOfBuckets(t *testing.T) {
 	s := c.Start(t)
 	if s.Versions {
 		s.Put(t, "made/", nil)
@@ -294,13 +294,13 @@ func (c Suite) testOnlyWhatIsNeededIsAskedFor(t *testing.T) {
 	}
 }
 
-// cutter ends the body of each answer after some bytes.
-type cutter struct {
+// truncatedBody ends the body of each answer after some bytes.
+type truncatedBody struct {
 	io.ReadCloser
 	left int
 }
 
-func (c *cutter) Read(p []byte) (int, error) {
+func (c *truncatedBody) Read(p []byte) (int, error) {
 	if c.left == 0 {
 		return 0, errors.New("connection reset by the test")
 	}
@@ -309,7 +309,7 @@ func (c *cutter) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func (c Suite) testCutStreamsAreResumed(t *testing.T) {
+func (c Suite) testTruncatedStreamsAreResumed(t *testing.T) {
 	content := bytes.Repeat([]byte("0123456789"), 10_000)
 	s := c.Start(t)
 	s.Put(t, "file", content)
@@ -320,7 +320,7 @@ func (c Suite) testCutStreamsAreResumed(t *testing.T) {
 	}{{40_000, true}, {1_000, false}} {
 		s.Wire.reset(func(_ *http.Request, resp *http.Response) {
 			if resp.ContentLength > 1000 || resp.ContentLength < 0 {
-				resp.Body = &cutter{resp.Body, tc.after}
+				resp.Body = &truncatedBody{resp.Body, tc.after}
 			}
 		})
 		got, err := fs.ReadFile(store, store.Dir())
@@ -367,17 +367,17 @@ func (c Suite) testContextEndsReads(t *testing.T) {
 func (c Suite) testSavepointPathsAsPeopleHaveThem(t *testing.T) {
 	const (
 		fixture = "flink-1.20-all-files-p2/savepoint"
-		folder  = "Platform Link Test/savepoint-2b3ed0-f0c7ba51791f"
+		dir     = "Platform Link Test/savepoint-2b3ed0-f0c7ba51791f"
 	)
 	want, err := flinkstate.ReadDir(c.Fixtures + fixture)
 	if err != nil {
 		t.Fatal(err)
 	}
-	encoded := strings.ReplaceAll(folder, " ", "%20")
+	encoded := strings.ReplaceAll(dir, " ", "%20")
 
 	s := c.Start(t)
-	s.Upload(t, c.Fixtures+fixture, folder)
-	for _, at := range []string{folder, folder + "/", folder + "/_metadata", encoded, encoded + "/", encoded + "/_metadata"} {
+	s.Upload(t, c.Fixtures+fixture, dir)
+	for _, at := range []string{dir, dir + "/", dir + "/_metadata", encoded, encoded + "/", encoded + "/_metadata"} {
 		ReadsAs(t, want, s.At("")+"/"+at, s.Options...)
 	}
 	if s.Name == "s3" {

@@ -46,8 +46,8 @@ func (f Fixture) Held(operator string) ([]offsetmap.Position, error) {
 	return ps, nil
 }
 
-// Alone returns what the enumerator of an operator knows and no reader holds, in order.
-func (f Fixture) Alone(operator string) ([]offsetmap.Position, error) {
+// OnlyInEnumerator returns what the enumerator of an operator knows and no reader holds, in order.
+func (f Fixture) OnlyInEnumerator(operator string) ([]offsetmap.Position, error) {
 	held, err := f.Held(operator)
 	if err != nil {
 		return nil, err
@@ -135,7 +135,7 @@ func (f Fixture) CheckPositions(snap *flinkstate.Snapshot) []string {
 		if d := gocmp.Diff(wantHeld, held, options); d != "" {
 			say("operator %s (-want +got):\n%s", src.OperatorID, d)
 		}
-		wantAlone, err := f.Alone(src.OperatorID)
+		wantAlone, err := f.OnlyInEnumerator(src.OperatorID)
 		if err != nil {
 			say("operator %s: %v", src.OperatorID, err)
 		}
