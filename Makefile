@@ -52,7 +52,7 @@ drill: ## a failover and failback under load on brokers and workers of VERSIONS 
 
 .PHONY: translation
 translation: ## the hard cases of offset translation on brokers and workers of VERSIONS, checked by a real consumer
-	@go test -tags slow,e2e ./translate -count=1 -v -timeout 30m -run '^TestBehindAConnector$$/^[0-9]' -translate.versions $(VERSIONS) $(TESTFLAGS)
+	@go test -tags slow,e2e ./translate -count=1 -v -timeout 30m -run '^TestTranslationWithARunningConnector$$/^[0-9]' -translate.versions $(VERSIONS) $(TESTFLAGS)
 
 fixtures: ## write savepoints of real jobs of FLINK (1.20.5) for SCENARIOS (all) into OUT, and compare the reader with Flink's
 	@test -d "$(OUT)" || { echo 'make fixtures: OUT="$(OUT)" is not a directory: set OUT=DIR' >&2; exit 2; }

@@ -205,7 +205,7 @@ func logIn(t *testing.T, options, kdc string) (*clientprops.Props, error) {
 	return p, err
 }
 
-func TestAReplyOfAKDCWithItsCipherCutShort(t *testing.T) {
+func TestAKDCReplyWithATruncatedCipher(t *testing.T) {
 	t.Parallel()
 	for _, size := range []int{0, 4} {
 		reply := messages.KDCRepFields{

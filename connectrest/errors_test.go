@@ -161,7 +161,7 @@ func TestAnswersOfWritesAreJudgedByStatusAndText(t *testing.T) {
 	}
 }
 
-func TestWebPageIsToldByItsTitle(t *testing.T) {
+func TestWebPageIsRecognizedByItsTitle(t *testing.T) {
 	s := newScript(t).on("GET /connectors", status(403, "<!doctype html>\n<html><head><TITLE>\n Sign in &amp; go on </TITLE></head><body>"+strings.Repeat("x", 9999)+"</body>"))
 	_, err := s.client().Connectors(t.Context())
 	if e, ok := errors.AsType[*connectrest.Error](err); !ok || e.Message != "Sign in & go on" {
@@ -196,7 +196,7 @@ func TestErrorNamesRequestAndAnswer(t *testing.T) {
 
 // Errors quote versions, states and redirect targets. A server may put anything in them:
 // credentials, line breaks, or a megabyte of text.
-func TestErrorsShowLittleOfAWordOfAnAnswer(t *testing.T) {
+func TestErrorsTruncateShortValuesOfAResponse(t *testing.T) {
 	large := strings.Repeat("9", 1<<20)
 	for name, tt := range map[string]struct {
 		key   string

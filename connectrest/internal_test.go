@@ -85,7 +85,7 @@ func TestPlainEntriesAreReadWithoutAllocations(t *testing.T) {
 
 // A list that passes the order check has no duplicate partition, whatever its entries look
 // like. The lists from MirrorSourceWrites pass the check.
-func TestListInOrderHasNoPartitionTwice(t *testing.T) {
+func TestSortedListHasNoDuplicatePartition(t *testing.T) {
 	entry := func(p string) Offset {
 		return Offset{Partition: json.RawMessage(p), Offset: json.RawMessage(`{"offset":1}`)}
 	}

@@ -16,7 +16,7 @@ const (
 )
 
 // A worker that hides its version is probed with a create request that cannot succeed.
-func TestCapabilityOfInitialStatesIsAskedFor(t *testing.T) {
+func TestCapabilityOfInitialStatesIsProbed(t *testing.T) {
 	for _, tt := range []struct {
 		name     string
 		question reply
@@ -58,7 +58,7 @@ func TestCapabilityOfInitialStatesIsAskedFor(t *testing.T) {
 	}
 }
 
-func TestCapabilityOfPatchesIsAskedFor(t *testing.T) {
+func TestCapabilityOfPatchesIsProbed(t *testing.T) {
 	patch := connectrest.ConfigPatch{Remove: []string{"a"}}
 	for name, tt := range map[string]struct {
 		question reply
@@ -78,7 +78,7 @@ func TestCapabilityOfPatchesIsAskedFor(t *testing.T) {
 	}
 }
 
-func TestCapabilityIsNotAskedForWhereTheVersionIsKnownOrNothingShowsIt(t *testing.T) {
+func TestCapabilityIsNotProbedIfTheVersionIsKnownOrThereIsNoProbe(t *testing.T) {
 	s := newScript(t).on("GET /", status(200, worker36))
 	_, err := s.client(connectrest.WithCapabilityQuestions()).Create(t.Context(), createMM2())
 	checkMeanings(t, err, connectrest.ErrUnsupported)

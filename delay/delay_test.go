@@ -76,7 +76,7 @@ func (env *testEnv) want(r delay.Report, parts ...string) {
 	}
 }
 
-func TestIdleSlowAndStalledAreToldApart(t *testing.T) {
+func TestIdleSlowAndStalledAreDistinguished(t *testing.T) {
 	env := newTestEnv(t)
 	env.write(0, 1)
 	env.mirror(0, 1)
@@ -207,7 +207,7 @@ func TestStoredOffsetsDoNotVouchForATargetThatIsGone(t *testing.T) {
 	env.want(env.sample(), "unknown", "zero false", "the target cannot be read")
 }
 
-func TestAnEqualRecordDoesNotStandInForADeletedOriginal(t *testing.T) {
+func TestAnEqualRecordIsNotMistakenForADeletedOriginal(t *testing.T) {
 	env := newTestEnv(t)
 	env.b.Stamp(t)
 	env.records[9].Value = env.records[1].Value

@@ -43,7 +43,7 @@ func (l listing) DescribeConsumerGroups(_ context.Context, groups ...string) (ka
 	return kadm.DescribedConsumerGroups{groups[0]: l.next}, nil
 }
 
-func TestKindOfAGroupIsToldOrAnError(t *testing.T) {
+func TestKindOfAGroupIsReportedOrAnError(t *testing.T) {
 	t.Parallel()
 	_, _, admin := groupBroker(t)
 	commit(t, admin, "copy", map[offsetmap.TopicPartition]int64{orders(0): 5})

@@ -110,7 +110,7 @@ func TestGroupWithPartitionsThatItNeverCommitted(t *testing.T) {
 	}
 }
 
-func TestGroupWhoseCoordinatorIsComingIsAskedAgain(t *testing.T) {
+func TestGroupReadIsRetriedWhileTheCoordinatorLoads(t *testing.T) {
 	t.Parallel()
 	cluster, _, admin := groupBroker(t)
 	commit(t, admin, "copy", map[offsetmap.TopicPartition]int64{orders(0): 5})

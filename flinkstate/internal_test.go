@@ -241,7 +241,7 @@ func TestJoinedSplitListIsTheWholeOne(t *testing.T) {
 }
 
 // Values that most splits share are stored once. Each split must be read back unchanged.
-func TestSplitListGivesBackWhatItHolds(t *testing.T) {
+func TestSplitListReturnsItsSplits(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var l splitList
 		var want []split

@@ -192,7 +192,7 @@ func TestMissingStateFilesAreAllListed(t *testing.T) {
 
 // Absolute paths point to a location that no longer exists. Each file is listed, and the error
 // suggests a working path map entry for a file with the same name near the metadata.
-func TestAbsolutePathsToAGonePlaceAreOffered(t *testing.T) {
+func TestAbsolutePathsToAMissingDirectoryGetASuggestion(t *testing.T) {
 	e := fixture(t, "flink-1.20-checkpoint-s3-entropy")
 	_, err := flinkstate.Read(os.DirFS(path.Join(fixtureDir, e.Name)), e.Pointer)
 	m := missingFiles(t, err)

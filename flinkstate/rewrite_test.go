@@ -54,7 +54,7 @@ var notRewritten = map[string]flinkstate.RewriteCode{
 // Each source of each fixture can be set to other offsets, in all formats that Flink writes, and
 // nothing else changes. For uncompressed state, this holds for every byte. Rewriting to the old
 // offsets restores the old bytes.
-func TestRewrittenFixturesDifferInTheirOffsetsAlone(t *testing.T) {
+func TestRewrittenFixturesDifferOnlyInTheirOffsets(t *testing.T) {
 	t.Parallel()
 	rewritten := 0
 	for _, e := range fixtures(t) {
@@ -475,7 +475,7 @@ func TestUnflushedStateIsWrittenFlushed(t *testing.T) {
 
 // In Flink 1.18.0 and 1.18.1, nothing shows where another state's elements begin in the stream.
 // Those elements would be lost, even if the rewrite only adds a split.
-func TestUnflushedStateBesideAnotherIsNotAddedTo(t *testing.T) {
+func TestUnflushedStateThatSharesAStreamIsNotExtended(t *testing.T) {
 	stream, at := unflushedStream(map[string][][]byte{readerState: {split("orders", 0, 5, noStop)}, "other": {{1, 2, 3}}}, readerState, "other")
 	j := oneSource(t, assigned("orders", 0), handle(inline(stream), at...))
 	_, err := flinkstate.PrepareRewrite(j.fsys(nil), "sp", flinkstate.Rewrite{Next: ordersAt(t, 5, 70), Added: []offsetmap.TopicPartition{orders(1)}})

@@ -133,7 +133,7 @@ func TestASavepointThatChangesMeanwhileIsNotRewritten(t *testing.T) {
 
 // If the positions are in a separate file, the new savepoint has the same _metadata as the old
 // one. Its hash then says nothing about the offsets.
-func TestSavepointsOfOneMetadataAreToldApart(t *testing.T) {
+func TestSavepointsOfOneMetadataAreDistinguished(t *testing.T) {
 	p, from := prepared(t)
 	q, err := flinkstate.PrepareRewriteDir(from, flinkstate.Rewrite{Next: ordersAt(t, 51)})
 	if err != nil {

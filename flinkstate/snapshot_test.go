@@ -10,7 +10,7 @@ import (
 )
 
 // Each fixture's kind matches what the job that made it requested.
-func TestFixtureKindIsWhatTheJobAskedFor(t *testing.T) {
+func TestFixtureKindIsWhatTheJobRequested(t *testing.T) {
 	kinds := map[string]flinkstate.SnapshotKind{
 		"checkpoint":                  flinkstate.KindCheckpoint,
 		"savepoint":                   flinkstate.KindSavepoint,
@@ -52,7 +52,7 @@ func TestFixtureKindIsWhatTheJobAskedFor(t *testing.T) {
 
 // The kind comes from the field that Flink itself uses. Names elsewhere in the stream are
 // ignored, and an unknown kind is never mapped to a similar one.
-func TestKindComesFromItsFieldAlone(t *testing.T) {
+func TestKindComesOnlyFromItsField(t *testing.T) {
 	stop := properties(t)
 	change := func(from, to string) []byte {
 		t.Helper()

@@ -136,7 +136,7 @@ func TestInClusterTakesOneCluster(t *testing.T) {
 
 // Partitions of differently named clusters are not shared. A partition whose cluster is not in
 // the state may be shared.
-func TestSharedPartitionsLookAtClusters(t *testing.T) {
+func TestSharedPartitionsDependOnTheCluster(t *testing.T) {
 	for name, tt := range map[string]struct {
 		other  []byte
 		shared bool

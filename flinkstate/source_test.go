@@ -61,7 +61,7 @@ func TestBoundaryOffsetsAreRead(t *testing.T) {
 
 // A partition that no reader holds is reported with the enumerator's offset as its start, never
 // as its next offset.
-func TestPartitionsOfTheEnumeratorAlone(t *testing.T) {
+func TestPartitionsThatOnlyTheEnumeratorHas(t *testing.T) {
 	entry := func(partition int, start, stop int64, status int) []byte {
 		return put(sized("orders", partition, start, stop), status)
 	}

@@ -172,7 +172,7 @@ func scramble(t *rapid.T, v any) string {
 	return write(v)
 }
 
-func TestCanonicalDependsOnTheValueAlone(t *testing.T) {
+func TestCanonicalDependsOnlyOnTheValue(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		v := jsonValue(t, 3)
 		one, err := offsetmap.Canonical([]byte(scramble(t, v)))

@@ -76,7 +76,7 @@ func TestSecretsOfAConfigBecomeAMark(t *testing.T) {
 	}
 }
 
-func TestConfigDigestIsBlindToSecretsAlone(t *testing.T) {
+func TestConfigDigestIgnoresOnlySecrets(t *testing.T) {
 	base := map[string]string{
 		"name": "orders-mirror", "topics": "orders", "tasks.max": "4",
 		"source.cluster.sasl.jaas.config": "password=hunter2", "target.cluster.ssl.key.password": "${file:/p:k}",

@@ -96,7 +96,7 @@ func TestAcceptJudgesTheAcceptancesThemselves(t *testing.T) {
 
 // Acceptances are applied twice: to Resolve's findings, and again together with those of later
 // checks. An acceptance that was unused the first time may be used the second time.
-func TestAcceptAgainJudgesAnew(t *testing.T) {
+func TestAcceptReevaluatesAcceptedFindings(t *testing.T) {
 	late := accept("late", "*")
 	first := offsetmap.Accept([]offsetmap.Finding{blocking("early", "orders-0", offsetmap.ByScope)}, []offsetmap.Acceptance{accept("early", "*"), late})
 	diff(t, []string{"warn early orders-0 scope accepted by ana", "warn plan/acceptance-unused * never"}, lines(first))

@@ -164,7 +164,7 @@ func TestAMissingPartitionShowsTheJobsPosition(t *testing.T) {
 	}
 }
 
-func TestBoundedSplitIsTold(t *testing.T) {
+func TestBoundedSplitIsReported(t *testing.T) {
 	p := at("orders-0", 5)
 	p.Stop = next(20)
 	rows, findings := one(log(0, 10), offsetmap.ReadUncommitted, &p)

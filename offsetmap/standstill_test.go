@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestAStandstillNeedsWhatFollowsItsOffsets(t *testing.T) {
+func TestAStandstillNeedsTheRecordsAfterItsOffsets(t *testing.T) {
 	t.Parallel()
 	const none = -1
 	at, ours, other := TopicPartition{Topic: "a"}, TopicID{1}, TopicID{2}

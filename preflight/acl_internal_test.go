@@ -132,7 +132,7 @@ func TestACLsPermitAsOneByOneForEveryHost(t *testing.T) {
 	})
 }
 
-func TestWhoAClientIsComesFromItsConfig(t *testing.T) {
+func TestAClientsPrincipalComesFromItsConfig(t *testing.T) {
 	t.Parallel()
 	const jaas, plain = "org.apache.kafka.common.security.plain.PlainLoginModule required ", `username="mm2" password="secret";`
 	for name, c := range map[string]struct {

@@ -356,7 +356,7 @@ const (
 	laterWaveTest        = "migration.TestEveryCheckOfALaterWaveFiresAndPasses"
 	predecessorMovedTest = "migration.TestAWaveDoesNotResumeIfThePreviousReplicatorMoved"
 	contradicted         = "migration.TestTheGroupContradictsThatFlinkHasEnded"
-	twoSamplesTest       = "preflight.TestTwoLooksAtTheBrokersAreNotMixed"
+	twoSamplesTest       = "preflight.TestTwoSamplesOfTheBrokersAreNotMixed"
 	committed            = "migration.TestRollbackOffsetsAreCommittedToTheOldGroup"
 )
 

@@ -190,7 +190,7 @@ func TestAPositionBeyondTheLogIsOneFinding(t *testing.T) {
 }
 
 // The copies are searched for under the topic's target name.
-func TestCopiesAreLookedForUnderTheTargetsName(t *testing.T) {
+func TestCopiesAreSearchedForUnderTheTargetsName(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.enableDeliverySearch(preflight.DeliveryBounds{})

@@ -43,7 +43,7 @@ func TestWhatIsSuggestedIsRead(t *testing.T) {
 	}
 }
 
-func TestAKeyThatItsVersionHasIsNotGone(t *testing.T) {
+func TestAKeyThatItsVersionHasIsNotReportedMissing(t *testing.T) {
 	for _, c := range []struct {
 		version, key string
 		gone         bool

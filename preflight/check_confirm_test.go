@@ -111,7 +111,7 @@ func TestEachPointShowsTheAnswerAndWhatIsSeenOfIt(t *testing.T) {
 }
 
 // An item is evaluated even if its related attestations are missing.
-func TestPointsAreJudgedWithoutTheAttestationsBeside(t *testing.T) {
+func TestTheChecklistIsJudgedWithoutTheOtherAttestations(t *testing.T) {
 	t.Parallel()
 	saw := func(a offsetmap.Attestations, id string) string {
 		for _, r := range preflight.Judge(preflight.Facts{}, preflight.Question{Origin: offsetmap.FromSavepoint, Attestations: a}).Results {

@@ -158,7 +158,7 @@ func TestAListWithoutTheConnectorIsNone(t *testing.T) {
 }
 
 // A worker that does not report its health does not count as healthy.
-func TestHealthThatIsNotToldIsNotHealth(t *testing.T) {
+func TestUnreportedHealthDoesNotCountAsHealthy(t *testing.T) {
 	t.Parallel()
 	for body, couldNotRun := range map[string]bool{
 		`{"status":"unhealthy","message":"Worker was unable to handle this request."}`: false,
@@ -197,7 +197,7 @@ func TestOneWorkerIsOnlyRead(t *testing.T) {
 
 // Another mirror's source matters only if that mirror does not write to the migration's
 // target.
-func TestWhereAnotherMirrorReadsIsAskedWhereItWritesElsewhere(t *testing.T) {
+func TestTheSourceOfAMirrorThatWritesElsewhereIsResolved(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	defer l.mirror("other", connectrest.StateRunning, "source.cluster.alias", "elsewhere", "topics", "orders")()

@@ -346,7 +346,7 @@ func TestAHistoryServerDoesNotVouchForTheSavepointOfAJobThatKeepsItsID(t *testin
 }
 
 // The same positions in two clusters are different migrations, so the plan names the cluster.
-func TestWhatThePositionsAreOfStandsInTheReport(t *testing.T) {
+func TestTheReportNamesTheClustersOfThePositions(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	state := l.state("flink-2.2-dynamic-p2/savepoint")
@@ -456,7 +456,7 @@ func TestAnEarlierJobOfTheNameIsNoneThatRanSince(t *testing.T) {
 
 // A warning at planning time does not stop the plan later. A blocking finding without a waiver
 // does.
-func TestAPlanIsHeldToWhatBlocksAlone(t *testing.T) {
+func TestAPlanIsRecheckedOnlyForBlockingFindings(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	q := l.question

@@ -125,7 +125,7 @@ func sinkBreakages() map[string]breakage {
 	}
 }
 
-func TestAPreparedTransactionIsHeldAgainstItsCoordinator(t *testing.T) {
+func TestAPreparedTransactionIsComparedWithItsCoordinator(t *testing.T) {
 	t.Parallel()
 	const blocks, warns = "block flink/sink-transactions", "warn flink/sink-transactions"
 	for name, c := range map[string]struct {
@@ -206,7 +206,7 @@ func TestATransactionThatWriterAndCommitterNameIsReportedOnce(t *testing.T) {
 	}
 }
 
-func TestAnOpenTransactionOfSomebodyElseIsNotTheSinks(t *testing.T) {
+func TestAnotherProducersOpenTransactionIsNotTheSinks(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	w := l.sink()
@@ -261,7 +261,7 @@ func (l *lab) stores(dir string) *flinkstate.Snapshot {
 	return s
 }
 
-func TestTheStateOfRealSinksIsHeldAgainstTheAttestedGuarantee(t *testing.T) {
+func TestTheStateOfRealSinksIsComparedWithTheAttestedGuarantee(t *testing.T) {
 	t.Parallel()
 	const exactly, least, none = offsetmap.SinkExactlyOnce, offsetmap.SinkAtLeastOnce, offsetmap.SinkNone
 	const (

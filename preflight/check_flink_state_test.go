@@ -39,7 +39,7 @@ func (l *lab) written(s *flinkstate.Snapshot) {
 
 // Definite evidence in the file overrides an attestation. The attestation must be corrected,
 // not waived.
-func TestTheKindOfTheStateIsHeldAgainstTheAttestedStop(t *testing.T) {
+func TestTheKindOfTheStateIsComparedWithTheAttestedStop(t *testing.T) {
 	t.Parallel()
 	const stop, canceled, failed = offsetmap.StoppedWithSavepoint, offsetmap.Canceled, offsetmap.Failed
 	l := newLab(t, setup{})
@@ -264,7 +264,7 @@ func attestBreakages() map[string]breakage {
 }
 
 // How the job ended matters only for a savepoint. A group has no state that could be outdated.
-func TestAnUncleanEndIsHeldAgainstASavepointAlone(t *testing.T) {
+func TestAnUncleanEndIsComparedOnlyWithASavepoint(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		origin offsetmap.Origin

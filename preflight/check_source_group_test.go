@@ -53,7 +53,7 @@ func (l *lab) join(group string) (leave func()) {
 }
 
 // A group can appear dead while the job runs, so one sample proves nothing. Two samples do.
-func TestAGroupLooksDeadWhileTheJobRuns(t *testing.T) {
+func TestAGroupAppearsDeadWhileTheJobRuns(t *testing.T) {
 	t.Parallel()
 	start := func(t *testing.T) *lab {
 		l := newLab(t, setup{})
@@ -220,7 +220,7 @@ func (l *lab) transact(topic string, partition int32, how kgo.TransactionEndTry)
 }
 
 // A gap that holds no records is harmless, but only reading the source can show that.
-func TestAGroupAheadByMarkersAloneIsNoAlarm(t *testing.T) {
+func TestAGroupAheadOnlyByMarkersIsNoAlarm(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.transact("orders", 0, kgo.TryCommit) // 10, marker 11
@@ -256,7 +256,7 @@ func TestAGroupAheadByMarkersAloneIsNoAlarm(t *testing.T) {
 	l.want(l.judge(), "block source/group-ahead orders-0:1", "block source/group-ahead orders-1:2", "info source/group-compared flink")
 }
 
-func TestALookAtTheGroupOnAnotherClusterIsRefused(t *testing.T) {
+func TestReadingTheGroupOnAnotherClusterIsRefused(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.commit("orders", 0, 5)
@@ -399,7 +399,7 @@ func TestAGroupThatCannotBeReadIsUnknownNotAbsent(t *testing.T) {
 	l.want(l.judge(), "block source/unknown")
 }
 
-func TestTheGroupIsReadAtEachLook(t *testing.T) {
+func TestTheGroupIsReadAtEachObservation(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	for _, committed := range []int64{2, 3, 4} {

@@ -159,7 +159,7 @@ func TestALogGrowsAsFastAsItDoesNow(t *testing.T) {
 	}
 }
 
-func TestThePartitionThatSizeTakesFirstIsTold(t *testing.T) {
+func TestThePartitionThatRetentionBytesDeletesFirstIsNamed(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ first, second int64 }{
 		"the first":  {8, 4},
@@ -242,7 +242,7 @@ func TestATombstoneThatMayBeGoneBeforeItIsCopiedBlocks(t *testing.T) {
 
 // The target topics of the intended config are checked even if the connector does not exist
 // yet.
-func TestTheTargetIsLookedAtBeforeThereIsAConnector(t *testing.T) {
+func TestTheTargetIsCheckedBeforeThereIsAConnector(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.must(l.client.Delete(t.Context(), connector))

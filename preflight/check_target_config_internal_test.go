@@ -111,7 +111,7 @@ func both(from, to [3]string) [][3]string {
 	}
 }
 
-func TestWhatTheTargetDeletesIsHeldAgainstTheSource(t *testing.T) {
+func TestWhatTheTargetDeletesIsComparedWithTheSource(t *testing.T) {
 	for name, c := range map[string]struct {
 		from, to  [3]string
 		cleanup   []string
@@ -182,7 +182,7 @@ func must[T any](f offsetmap.Fact[T]) T {
 	return v
 }
 
-func TestPartitionsAreCountedWhereBothSidesAreTold(t *testing.T) {
+func TestPartitionsAreCountedIfBothClustersAreKnown(t *testing.T) {
 	for name, c := range map[string]struct {
 		target Topic
 		want   []string
@@ -201,7 +201,7 @@ func TestPartitionsAreCountedWhereBothSidesAreTold(t *testing.T) {
 }
 
 // Offsets that are only in remote storage are counted from C onward.
-func TestOffsetsInRemoteStorageAloneAreCounted(t *testing.T) {
+func TestOffsetsThatAreOnlyInRemoteStorageAreCounted(t *testing.T) {
 	local := func(v int64) kafkaread.Listed { return kafkaread.Listed{Offset: offset(t, v)} }
 	for name, c := range map[string]struct {
 		local map[offsetmap.TopicPartition]kafkaread.Listed

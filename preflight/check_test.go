@@ -231,7 +231,7 @@ func TestWhatCanLoseRecordsIsNotAcceptedByAWildcard(t *testing.T) {
 
 // Otherwise a requester could bypass a platform's check whenever that check's database is
 // down.
-func TestAnOwnCheckThatWasNotMadeIsAcceptedOnlyWhereItSaysSo(t *testing.T) {
+func TestACustomCheckThatCouldNotRunIsWaivedOnlyIfItAllowsThat(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		acceptable offsetmap.Acceptable
@@ -350,7 +350,7 @@ func TestAResultSaysHowItsCheckEnded(t *testing.T) {
 	}
 }
 
-func TestWithoutAConnectorItsConfigIsNotAsked(t *testing.T) {
+func TestConfigChecksAreSkippedWithoutAConnector(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.probe.Connector = "nobody"
@@ -359,7 +359,7 @@ func TestWithoutAConnectorItsConfigIsNotAsked(t *testing.T) {
 	}
 }
 
-func TestWithoutTheSourceItsRulesAreNotAsked(t *testing.T) {
+func TestSourceRulesAreSkippedWithoutTheSource(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.source.Close()

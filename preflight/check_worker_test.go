@@ -502,7 +502,7 @@ func (l *lab) leftInRebalance(url string) {
 }
 
 // Brokers then return no member details, which is not a problem with an address.
-func TestAddressesAreJudgedBetweenRebalancesAlone(t *testing.T) {
+func TestAddressesAreJudgedOnlyBetweenRebalances(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.leftInRebalance("")

@@ -37,7 +37,7 @@ func deadline(t *testing.T, f offsetmap.Fact[preflight.Deadline]) (preflight.Dea
 	return d, time.Until(d.At.Time).Round(time.Minute)
 }
 
-func TestTheLatestStartIsBeforeTheFirstRecordGoes(t *testing.T) {
+func TestTheLatestStartIsBeforeTheFirstRecordExpires(t *testing.T) {
 	t.Parallel()
 	const hour, day = time.Hour, 24 * time.Hour
 	for name, c := range map[string]struct {
@@ -176,7 +176,7 @@ func timestampQueryCount(asked map[string][]int32) (n int) {
 
 // Records do not expire by age in a topic that is only compacted or has unlimited retention.
 // Each timestamp is looked up once.
-func TestNoMoreMomentsAreLookedForThanTell(t *testing.T) {
+func TestNoMoreTimestampsAreQueriedThanNeeded(t *testing.T) {
 	t.Parallel()
 	week := []string{"retention.ms", "604800000"}
 	count := func(spans []time.Duration, settings ...string) (n int) {
@@ -208,7 +208,7 @@ func TestNoMoreMomentsAreLookedForThanTell(t *testing.T) {
 }
 
 // Deadlines returns the same deadlines as Judge.
-func TestDeadlinesAloneAreThoseOfAJudgement(t *testing.T) {
+func TestDeadlinesEqualThoseOfJudge(t *testing.T) {
 	t.Parallel()
 	l := aged(t, 4*24*time.Hour)
 	l.alter(l.probe.Source, "payments", "retention.ms", strconv.FormatInt((7*24*time.Hour).Milliseconds(), 10))

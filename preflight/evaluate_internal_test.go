@@ -32,7 +32,7 @@ func TestTheNamingIsThatOfTheConnectorElseOfTheGivenConfig(t *testing.T) {
 	}
 }
 
-func TestWhyNothingIsKnownIsSaidWhereItIsSo(t *testing.T) {
+func TestAnUnknownFactIsReportedWithItsReason(t *testing.T) {
 	tp := offsetmap.TopicPartition{Topic: "orders"}
 	c := &Case{Facts: Facts{GroupFacts: GroupFacts{unexplained: map[offsetmap.TopicPartition]error{tp: errors.New("gone")}}}}
 	if got := c.whyUnexplained(flinkstate.Compared{TopicPartition: tp}); !strings.Contains(got, "could not be read: gone") {
@@ -73,7 +73,7 @@ func TestWhatIsNotKnownIsAddedWhereThereIsSomething(t *testing.T) {
 	}
 }
 
-func TestAGroupIsLookedAtWhereOneIsNamedAndTheSourceIsKnown(t *testing.T) {
+func TestAGroupIsReadIfOneIsNamedAndTheSourceIsKnown(t *testing.T) {
 	for name, c := range map[string]struct {
 		group string
 		facts Facts
@@ -195,7 +195,7 @@ func TestAConfigBringsWhatTheConnectorDoesNotCopyYet(t *testing.T) {
 
 // The worker's own permissions are required only on the cluster that is known to be the
 // worker's.
-func TestTheWorkersOwnRightsAreOnItsOwnCluster(t *testing.T) {
+func TestTheWorkersACLsAreCheckedOnItsOwnCluster(t *testing.T) {
 	down := errors.New("down")
 	worker := func(id string) offsetmap.Fact[connectrest.WorkerInfo] {
 		return offsetmap.Known(connectrest.WorkerInfo{KafkaClusterID: id})

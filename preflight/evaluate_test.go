@@ -89,7 +89,7 @@ func TestJudgeGivesTheSameForTheSame(t *testing.T) {
 	}
 }
 
-func TestACheckThatCouldNotBeMadeIsAcceptedByNameAlone(t *testing.T) {
+func TestACheckThatCouldNotRunIsWaivedOnlyByName(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.config["topics"] = "(?!refunds).*" // Java only
@@ -176,7 +176,7 @@ func TestAMissingConnectorIsOneFinding(t *testing.T) {
 	l.want(l.judge(), "block connector/absent")
 }
 
-func TestThePositionsOfAGroupAloneNeedMore(t *testing.T) {
+func TestPositionsFromOnlyAGroupNeedMoreAttestations(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	// A group's offsets expire a week after the job's end, and the recording grows older.
@@ -229,7 +229,7 @@ func TestWhatBlocksSaysWhatToDo(t *testing.T) {
 	}
 }
 
-func TestOwnChecksAreMadeBesideTheOthers(t *testing.T) {
+func TestCustomChecksRunWithTheBuiltInOnes(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.checks = []preflight.Check{{

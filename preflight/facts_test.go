@@ -130,7 +130,7 @@ func TestMeasuredSaysWhatCouldNotBeRead(t *testing.T) {
 }
 
 // Judge measures once. A program that calls offsetmap.Resolve itself may mix two measurements.
-func TestTwoLooksAtTheBrokersAreNotMixed(t *testing.T) {
+func TestTwoSamplesOfTheBrokersAreNotMixed(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	sample := func() (first, second offsetmap.Measured) {

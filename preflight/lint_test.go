@@ -239,7 +239,7 @@ func TestLintWantsTheTopicsCopied(t *testing.T) {
 }
 
 // The keys that the worker's plugin reports take precedence over the built-in table.
-func TestLintGoesByTheWorkersOwnDefinition(t *testing.T) {
+func TestLintUsesTheWorkersOwnDefinition(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{version: "4.0.0"})
 	keys, err := l.client.PluginConfig(t.Context(), mirrorSource)

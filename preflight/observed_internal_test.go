@@ -53,7 +53,7 @@ func TestNothingIsAddedToWhatACheckSaysThatItSaw(t *testing.T) {
 	}
 }
 
-func TestVersionsThatAreKnownStandBesideThoseThatAreConfirmed(t *testing.T) {
+func TestKnownVersionsAreListedWithConfirmedOnes(t *testing.T) {
 	c := &Case{Question: Question{MetadataVersion: 4}, Facts: Facts{Plugins: offsetmap.Known([]connectrest.PluginInfo{{Class: mirrorSource, Version: "4.3.1"}})}}
 	word := offsetmap.Attest("so", "ann", "seen")
 	_, saw := findings(func(r *Reporter) {

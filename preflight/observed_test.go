@@ -9,7 +9,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-func TestEachCheckThatPassesSaysWhatItLookedAt(t *testing.T) {
+func TestEachCheckThatPassesSaysWhatItExamined(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.question.Acceptances = []offsetmap.Acceptance{{Check: "target/retention", Scope: "orders", By: "ann", Reason: "asked"}}

@@ -134,7 +134,7 @@ func TestCappedMinISRStillNeedsEveryReplicaInSync(t *testing.T) {
 	}
 }
 
-func TestReplicasInSyncAreHeldAgainstWhatIsDemanded(t *testing.T) {
+func TestInSyncReplicasAreComparedWithTheMinimum(t *testing.T) {
 	const saw = "a: min.insync.replicas is 2; the smallest ISR has "
 	for name, c := range map[string]struct {
 		replicas, inSync   [][]int32
@@ -164,7 +164,7 @@ func TestReplicasInSyncAreHeldAgainstWhatIsDemanded(t *testing.T) {
 	}
 }
 
-func TestAPartitionWithoutALeaderSaysWhoIsAway(t *testing.T) {
+func TestAPartitionWithoutALeaderNamesTheOfflineBrokers(t *testing.T) {
 	cluster := Cluster{Brokers: []int32{1, 2}}
 	topic := Topic{Name: "a", Partitions: []int32{0, 1, 2}, Leaderless: []int32{0, 1, 2}, Replicas: [][]int32{{1, 3}, {1, 2}}, InSync: [][]int32{{3}, {}}}
 	got, _ := findings(func(r *Reporter) { cluster.reportLeaderless(topic, r) })

@@ -217,7 +217,7 @@ func TestAPartitionWithoutALeaderIsNamedWithItsBrokers(t *testing.T) {
 
 // Settings that the brokers do not report never pass. Each check of settings blocks unless it
 // is waived by name.
-func TestSettingsThatCannotBeReadLeaveTheirChecksUnmade(t *testing.T) {
+func TestChecksOfUnreadableSettingsCannotRun(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	failSettings(l.source, kerr.UnknownServerError, "")
@@ -282,7 +282,7 @@ func TestMinISRAboveTheReplicaCountBlocksOnlyBeforeKafka37(t *testing.T) {
 	}
 }
 
-func TestAgesThatTheBrokersDoNotTellLeaveTheCountdownUnmade(t *testing.T) {
+func TestTheCountdownCannotRunWithoutRecordAges(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	byTime := func(r kmsg.Request) bool {
@@ -298,7 +298,7 @@ func TestAgesThatTheBrokersDoNotTellLeaveTheCountdownUnmade(t *testing.T) {
 	}
 }
 
-func TestWithoutItsClusterNothingAroundItIsAsked(t *testing.T) {
+func TestTheSurveyOfAnUnknownClusterIsSkipped(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	dropConnections(l.target, kmsg.Metadata)
@@ -311,7 +311,7 @@ func TestWithoutItsClusterNothingAroundItIsAsked(t *testing.T) {
 	}
 }
 
-func TestTwoLooksAtTheEndsOfLogs(t *testing.T) {
+func TestEndOffsetsAreSampledTwice(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.probe.Window = 0
@@ -348,7 +348,7 @@ func TestTwoLooksAtTheEndsOfLogs(t *testing.T) {
 	}
 }
 
-func TestAWriterWithoutIdempotenceIsSeenByTheEndAlone(t *testing.T) {
+func TestAWriterWithoutIdempotenceShowsOnlyInTheEndOffset(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	plain := l.connect(l.target, kgo.DisableIdempotentWrite())
@@ -357,7 +357,7 @@ func TestAWriterWithoutIdempotenceIsSeenByTheEndAlone(t *testing.T) {
 }
 
 // The wait for the group is long enough for all other samples too.
-func TestOneWaitServesTheGroupAndTheEnds(t *testing.T) {
+func TestOneWaitServesTheGroupAndTheEndOffsets(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.commit("orders", 0, 5)

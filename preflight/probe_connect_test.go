@@ -69,7 +69,7 @@ func TestTheWorkersAreReadAgainAfterTheRebalanceWindow(t *testing.T) {
 }
 
 // The time that the samples themselves take counts.
-func TestNoLookWaitsLongerThanIsLeft(t *testing.T) {
+func TestNoSampleWaitsLongerThanTheTimeLeft(t *testing.T) {
 	t.Parallel()
 	for name, set := range map[string]func(*preflight.Probe){
 		"the brokers": func(p *preflight.Probe) { p.Calm, p.Window = 0, 10*time.Minute },

@@ -69,7 +69,7 @@ func (p *probed) ProbeForwarding(ctx context.Context) (connectrest.ProbeReport, 
 	return p.Probe(ctx)
 }
 
-func TestForwardingIsTriedAmongSeveralWorkersAlone(t *testing.T) {
+func TestForwardingIsProbedOnlyWithSeveralWorkers(t *testing.T) {
 	for workers, want := range map[int]int{1: 0, 2: 1} {
 		p := &probed{workers: workers}
 		if _, err := (Probe{Connect: p}).settledWorkers(t.Context()); err != nil || p.forwarded != want {
@@ -78,7 +78,7 @@ func TestForwardingIsTriedAmongSeveralWorkersAlone(t *testing.T) {
 	}
 }
 
-func TestAResolverThatTellsNoIDHasFailed(t *testing.T) {
+func TestAResolverThatReturnsNoIDHasFailed(t *testing.T) {
 	silent := func(context.Context, connectrest.Config) (string, error) { return "", nil }
 	if got := (Probe{}).resolve(t.Context(), silent, nil); !errors.Is(got.Err(), kafkaread.ErrNoClusterID) {
 		t.Errorf("%+v", got)
@@ -94,7 +94,7 @@ func TestAddressesArePartedByCommasAndBlanks(t *testing.T) {
 	}
 }
 
-func TestAnAgeThatIsNotToldHasItsReason(t *testing.T) {
+func TestAnUnknownAgeHasItsReason(t *testing.T) {
 	a := offsetmap.TopicPartition{Topic: "a"}
 	_, failed := (&ageReader{}).since(t.Context(), -1, []offsetmap.TopicPartition{a})
 	if err := failed.Reason(a); err == nil || !strings.Contains(err.Error(), "invalid timestamp -1") {
@@ -109,7 +109,7 @@ func TestWithoutEarlierTopicsNoneIsMeasured(t *testing.T) {
 }
 
 // Each timestamp costs a request to every broker.
-func TestNoMomentIsAskedAboutThatNoSettingNeeds(t *testing.T) {
+func TestOnlyTimestampsThatASettingNeedsAreQueried(t *testing.T) {
 	wanted, config := timestampQueries{}, Settings{keyCleanup: "delete", keyRetention: "1000", keyRetentionBytes: "-1", keyDeleteRetention: "1000"}
 	growthTimestamps(time.Now(), "a", config, wanted)
 	compactionTimestamps(time.Now(), "a", config, wanted)
@@ -138,7 +138,7 @@ func TestSecretSettingsAreNotKept(t *testing.T) {
 	}
 }
 
-func TestOnlyTopicsThatWereToldExist(t *testing.T) {
+func TestOnlyDescribedTopicsExist(t *testing.T) {
 	c := Cluster{Topics: map[string]Topic{"a": {Name: "a"}, "b": {Name: "b", Err: kerr.TopicAuthorizationFailed}}}
 	if got := c.existing([]string{"a", "b", "c"}); len(got) != 1 || got[0] != "a" {
 		t.Errorf("existing are %v", got)
@@ -195,7 +195,7 @@ func TestWorkersAdvertiseAddressesOfTheirOwn(t *testing.T) {
 }
 
 // A finding says that no job with the name is running only if the server listed all jobs.
-func TestThatNoJobRunsIsSaidWhereItIsKnown(t *testing.T) {
+func TestThatNoJobRunsIsReportedWhereItIsKnown(t *testing.T) {
 	old := flinkrest.JobSummary{ID: "a1", Name: "copy", State: flinkrest.Finished}
 	other := flinkrest.JobSummary{ID: "b2", Name: "copy", State: flinkrest.Running}
 	for name, c := range map[string]struct {
@@ -225,7 +225,7 @@ func TestThatNoJobRunsIsSaidWhereItIsKnown(t *testing.T) {
 }
 
 // Transaction owners are not requested if no transaction is known to be open.
-func TestOwnersAreAskedForWhereATransactionIsOpen(t *testing.T) {
+func TestOwnersAreRequestedWhereATransactionIsOpen(t *testing.T) {
 	none := describeOwners(t.Context(), nil, offsetmap.Known([]OpenTransaction{}), time.Now())
 	if !none.IsAbsent() {
 		t.Errorf("of no transaction: %v", none)
@@ -251,7 +251,7 @@ func TestWhatWouldBeCreatedNeedsTheNames(t *testing.T) {
 }
 
 // A target topic that is missing or was not reported has no partitions to check.
-func TestLeadersAreLookedForInTopicsThatWereTold(t *testing.T) {
+func TestLeadersAreCheckedInDescribedTopics(t *testing.T) {
 	judge := func(*Case, *Reporter) {}
 	for _, c := range Checks() {
 		if c.ID == "target/partition-leaderless" {

@@ -113,7 +113,7 @@ func TestACoordinatorThatIsBeingCreatedIsAskedAgain(t *testing.T) {
 	}
 }
 
-func TestACheckThatWasNotMadeAdvisesNoAbort(t *testing.T) {
+func TestACheckThatCouldNotRunAdvisesNoAbort(t *testing.T) {
 	t.Parallel()
 	for _, c := range preflight.Checks() {
 		if !strings.Contains(c.Remedy, "kafka-transactions.sh") || c.ID == "target/other-writers" { // its command only reads

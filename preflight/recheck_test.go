@@ -90,7 +90,7 @@ func renamed(job offsetmap.Fact[flinkrest.JobSummary], id flinkrest.JobID) offse
 // A job that was submitted before the old job ended, and kept running afterward, has copied
 // beyond C just like a restored job. Without the old job's end time, this cannot be
 // determined.
-func TestAJobThatRanOnBesideTheOldOneIsFound(t *testing.T) {
+func TestAJobThatOutlivedTheOldOneIsFound(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	e, _ := l.observe().Flink.Get()

@@ -6,7 +6,7 @@ import (
 )
 
 // A command is between two backticks, and only there a value is quoted for a shell.
-func TestPlaceholdersAreFilledAsTheirPlaceDemands(t *testing.T) {
+func TestPlaceholdersAreQuotedForTheirContext(t *testing.T) {
 	values := map[string]string{"<TOPIC>": "a b", "<N>": "7"}
 	for text, want := range map[string]string{
 		"of <TOPIC>: `cmd --topic <TOPIC>`, then <TOPIC>": "of a b: `cmd --topic 'a b'`, then a b",

@@ -159,7 +159,7 @@ func TestAShellRunsNoCommandThatIsNotFilledIn(t *testing.T) {
 }
 
 // No name can make a command do more than it says.
-func TestNoNameActsInACommand(t *testing.T) {
+func TestNamesAreEscapedInCommands(t *testing.T) {
 	bash, err := exec.LookPath("bash")
 	if err != nil {
 		t.Skip("no bash here")

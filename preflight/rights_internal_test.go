@@ -23,7 +23,7 @@ func measuredPartitions(n int) map[offsetmap.TopicPartition]offsetmap.Measured {
 
 // Offset syncs need ACLs only on the cluster where they are written. They need none if they
 // are disabled, which is possible since 3.9.
-func TestRightsOnOffsetSyncsAreThoseOfTheirPlace(t *testing.T) {
+func TestOffsetSyncsACLsAreCheckedOnTheClusterOfTheTopic(t *testing.T) {
 	admin, producer := clientOf{what: "admin"}, clientOf{what: "producer"}
 	with := func(version string, config connectrest.Config) *Case {
 		return &Case{
@@ -63,7 +63,7 @@ func TestRightsOnOffsetSyncsAreThoseOfTheirPlace(t *testing.T) {
 	}
 }
 
-func TestTheRightOnTheClusterServesToCreateTopicsAlone(t *testing.T) {
+func TestAClusterACLOnlyAllowsCreatingTopics(t *testing.T) {
 	allow := func(op kmsg.ACLOperation) *acls {
 		return newACLs([]kadm.DescribedACL{{
 			Principal: "User:me", Host: "*", Type: kmsg.ACLResourceTypeCluster, Name: "kafka-cluster", Pattern: kadm.ACLPatternLiteral,
@@ -83,7 +83,7 @@ func TestTheRightOnTheClusterServesToCreateTopicsAlone(t *testing.T) {
 	}
 }
 
-func TestThreeRightsThatLackAreTold(t *testing.T) {
+func TestThreeMissingACLsAreListed(t *testing.T) {
 	on := clusterACLCheck{name: "source"}
 	lacking := func(n int, p permit) (all []missingPermissions) {
 		for range n {
@@ -122,7 +122,7 @@ func TestACommandNamesTheServersWhereTheyAreKnown(t *testing.T) {
 	}
 }
 
-func TestRightsAreAskedForWhereSomethingIsNeededOrMayBe(t *testing.T) {
+func TestACLsAreReadIfAPermissionMayBeNeeded(t *testing.T) {
 	known := offsetmap.Known([]kadm.DescribedACL{})
 	for name, c := range map[string]struct {
 		on    clusterACLCheck
@@ -182,7 +182,7 @@ func TestAStatedPrincipalWinsOverWhatTheConfigSays(t *testing.T) {
 }
 
 // Problems that one kafka-acls.sh command fixes are reported once.
-func TestRightsThatOneLineGivesAreToldTogether(t *testing.T) {
+func TestACLsThatOneCommandGrantsAreReportedTogether(t *testing.T) {
 	read, write := onTopic("orders", kmsg.ACLOperationRead, clientOf{what: "consumer"}), onTopic("orders", kmsg.ACLOperationWrite, clientOf{what: "producer"})
 	deny := func(host string) permit {
 		return permit{refused: []string{aclAny}, deny: &kadm.DescribedACL{Principal: "User:me", Host: host}}
@@ -218,7 +218,7 @@ func TestRightsThatOneLineGivesAreToldTogether(t *testing.T) {
 }
 
 // ACLs are not checked for a missing topic. Another check reports the missing topic.
-func TestRightsOnTheTargetAreThoseOfTopicsThatAreThere(t *testing.T) {
+func TestTargetACLsAreCheckedForExistingTopics(t *testing.T) {
 	missing := errors.New("missing")
 	for name, c := range map[string]struct {
 		there  Topic

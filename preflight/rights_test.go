@@ -121,7 +121,7 @@ func TestEachMissingRightHasTheLineThatGivesIt(t *testing.T) {
 			"`kafka-acls.sh --bootstrap-server TARGET --remove --deny-principal 'User:*' --deny-host '*' --operation All --topic pay --resource-pattern-type prefixed`")
 }
 
-func TestRightsThatDependOnTheHostAreNotProven(t *testing.T) {
+func TestACLsThatDependOnTheHostAreNotProven(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	back := l.grant(l.probe.Source, kadm.NewACLs().Topics("orders").Deny(anonymous).DenyHosts("10.0.0.9").Operations(kadm.OpRead).ResourcePatternType(kadm.ACLPatternLiteral))
@@ -131,7 +131,7 @@ func TestRightsThatDependOnTheHostAreNotProven(t *testing.T) {
 	l.finds("source/rights")
 }
 
-func TestRightsGoByWhatTheConfigAsksFor(t *testing.T) {
+func TestRequiredACLsFollowFromTheConfig(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	login := func(side string) []string {
@@ -151,7 +151,7 @@ func TestRightsGoByWhatTheConfigAsksFor(t *testing.T) {
 	l.finds("target/rights")
 }
 
-func TestAnOffsetSyncsTopicAsksForItsRights(t *testing.T) {
+func TestAnOffsetSyncsTopicRequiresItsACLs(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{version: "3.8.1"})
 	l.probe.Principals.Target, l.probe.ConnectTopics = "User:mm2", preflight.ConnectTopics{}
@@ -177,7 +177,7 @@ func (r refusing) DescribeACLs(context.Context, *kadm.ACLBuilder) (kadm.Describe
 	return kadm.DescribeACLsResults{{Err: r.code}}, r.whole
 }
 
-func TestRightsThatCannotBeSeenAreSaidAndNotPassed(t *testing.T) {
+func TestUnreadableACLsAreReportedAndDoNotPass(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	source := l.probe.Source.(*kadm.Client)

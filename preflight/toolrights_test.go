@@ -12,7 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-func TestTheLeastRightsOfTheTool(t *testing.T) {
+func TestTheMinimalACLsOfTheTool(t *testing.T) {
 	t.Parallel()
 	source, target := preflight.ToolRights(preflight.ToolNeeds{
 		Topics: map[string]string{"orders": "source.orders", "a b": ""}, Group: "copy", ConnectTopics: []string{"connect-configs"}, Lock: "flinkmm2-lock-mm2",

@@ -54,7 +54,7 @@ func TestOpenTransactionsAreDescribed(t *testing.T) {
 
 // A transaction counts as hanging only if its coordinator is overdue by more than the clock
 // skew.
-func TestAnOverdueTransactionIsOneThatNobodyEnds(t *testing.T) {
+func TestAnOverdueTransactionNeverEnds(t *testing.T) {
 	start := time.UnixMilli(1_000_000)
 	o := OpenTransaction{TopicPartition: partition("a", 0), ProducerID: 7}
 	for late, want := range map[time.Duration]bool{-time.Minute: false, 0: false, overdueAfter: false, overdueAfter + time.Millisecond: true} {
@@ -158,7 +158,7 @@ func TestOneTaskIsTooFewForMoreThanAHundredPartitions(t *testing.T) {
 	}
 }
 
-func TestRatesAreToldWhereTimeHasPassed(t *testing.T) {
+func TestRatesAreReportedIfTimeHasPassed(t *testing.T) {
 	moved := map[offsetmap.TopicPartition]Moved{partition("a", 0): {offset(t, 5), offset(t, 25)}}
 	for over, want := range map[time.Duration]string{0: "info a the end offsets advanced by 20 in 0s: a-0", 10 * time.Second: "info a the end offsets advanced by 20 in 10s, 2.0 per second: a-0"} {
 		got, _ := findings(func(r *Reporter) { stillWritten(Movement{Over: over, Source: moved}, r) })

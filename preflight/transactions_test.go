@@ -200,7 +200,7 @@ func TestAnUnknownLastStableOffsetOfTheTargetBlocks(t *testing.T) {
 	l.want(l.judge())
 }
 
-func TestATransactionWhoseProducerIsNotToldBlocks(t *testing.T) {
+func TestATransactionWithAnUnknownProducerBlocks(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	defer l.openOn(l.target, "fl-0-9", "orders", 0, 2)()
@@ -214,7 +214,7 @@ func TestATransactionWhoseProducerIsNotToldBlocks(t *testing.T) {
 	l.wantDetail(l.one("target/open-transaction"), "producer id ")
 }
 
-func TestTransactionStartsAreOfTheTransactionAskedFor(t *testing.T) {
+func TestTransactionStartsAreOfTheTransactionRequested(t *testing.T) {
 	t.Parallel()
 	l, orders := newLab(t, setup{}), tp("orders", 0)
 	producer, err := kgo.NewClient(kgo.SeedBrokers(l.source.ListenAddrs()...), kgo.TransactionalID("tx"), kgo.RecordPartitioner(kgo.ManualPartitioner()))
@@ -412,7 +412,7 @@ func (b interleavingAdmin) DescribeProducers(ctx context.Context, of kadm.Topics
 
 // A transaction that ends between the samples is not hanging, although its coordinator no
 // longer lists it.
-func TestATransactionThatEndsWhileItIsLookedAtDoesNotHang(t *testing.T) {
+func TestATransactionThatEndsDuringTheCheckDoesNotHang(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})
 	l.set("source.consumer.isolation.level", "read_committed")

@@ -248,7 +248,7 @@ topic-00050
 	}
 }
 
-func TestMoreOfATopicIsDrawnWhenItIsAskedFor(t *testing.T) {
+func TestMoreOfATopicIsDrawnWhenItIsRequested(t *testing.T) {
 	t.Parallel()
 	lab.Require(t, lab.Browser)
 	s := small(t)

@@ -163,7 +163,7 @@ func TestWithoutACutoverTheJobComesFromThePlan(t *testing.T) {
 	}
 }
 
-func TestAttestedConfirmedAndObservedFactsAreToldApart(t *testing.T) {
+func TestAttestedConfirmedAndObservedFactsAreDistinguished(t *testing.T) {
 	t.Parallel()
 	s := cutOver(t)
 	inOrder(t, newDocument(t, s), "Attested by a person", "maxDuplicates", "Checklist that li confirmed with the approval", "confirm.limits",

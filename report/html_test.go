@@ -63,7 +63,7 @@ func migrationWithText(t testing.TB, say string) *report.Document {
 	return newDocument(t, s)
 }
 
-func TestNoTextActsInAPage(t *testing.T) {
+func TestUntrustedTextIsEscapedInAPage(t *testing.T) {
 	t.Parallel()
 	skeleton := regexp.MustCompile(`<[a-z!/][^>]*>`) // what a browser parses as a tag
 	want := skeleton.FindAllString(written(t, migrationWithText(t, "plain").WriteHTML), -1)
@@ -90,7 +90,7 @@ func TestNoFormatKeepsAControlCharacter(t *testing.T) {
 	}
 }
 
-func TestNoTextActsInATable(t *testing.T) {
+func TestUntrustedTextIsEscapedInATable(t *testing.T) {
 	t.Parallel()
 	shape := func(say string) []string {
 		var out []string

@@ -22,7 +22,7 @@ func lagOfProof(s *report.Sources) {
 
 const lagSentence = "the highest of 41 measurements was 11,200, and the last was 7 at 2026-03-01T12:59:00Z"
 
-func TestTheLagOfAProofIsDrawnAndSaid(t *testing.T) {
+func TestTheLagOfAProofIsDrawnAndReported(t *testing.T) {
 	t.Parallel()
 	s := whole(t)
 	lagOfProof(&s)

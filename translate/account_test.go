@@ -71,7 +71,7 @@ func busy(synced ...int64) *model {
 	return m
 }
 
-func TestAnOddTimestampWithoutSyncsBlocksNobody(t *testing.T) {
+func TestAnOddTimestampWithoutSyncsBlocksNoGroup(t *testing.T) {
 	for name, odd := range map[string]int64{"old": 0, "none": -1} {
 		t.Run(name, func(t *testing.T) {
 			a, b := busy(), busy()

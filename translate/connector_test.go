@@ -19,7 +19,7 @@ import (
 
 var versions = flag.String("translate.versions", "", "also translate on real brokers and workers of these Kafka versions, separated by commas")
 
-func TestBehindAConnector(t *testing.T) {
+func TestTranslationWithARunningConnector(t *testing.T) {
 	t.Run("embedded", func(t *testing.T) {
 		a, b := newCluster(t, "A", "unused").fake, newCluster(t, "B", "unused").fake
 		w, err := connecttest.NewWorker(t.Context(), b.ListenAddrs(), connecttest.WithOffsetFlushInterval(50*time.Millisecond))

@@ -358,7 +358,7 @@ func TestJobStartedMeanwhileIsSeen(t *testing.T) {
 	}
 }
 
-func TestOlderServersAreToldByTheirTaskManagers(t *testing.T) {
+func TestOlderServersAreRecognizedByTheirTaskManagers(t *testing.T) {
 	for name, tc := range map[string]struct {
 		taskmanagers string
 		want         ServerKind

@@ -217,7 +217,7 @@ func TestABearerTokenIsSentAndNeverShown(t *testing.T) {
 	}
 }
 
-func TestNoSecretComesOut(t *testing.T) {
+func TestNoSecretLeaks(t *testing.T) {
 	const password = `hun"ter2&+`
 	s := answering(t, func(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusUnauthorized)

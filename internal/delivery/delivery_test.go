@@ -250,7 +250,7 @@ func TestEqualRecords(t *testing.T) {
 	}
 }
 
-func TestNothingThatCouldBeLookedFor(t *testing.T) {
+func TestNothingThatCouldBeSearchedFor(t *testing.T) {
 	t.Parallel()
 	env := newTestEnv(t, 1)
 	env.source.write(records(0, 0, 10)...)
@@ -286,7 +286,7 @@ func TestAChangedValueIsNotReportedAsLost(t *testing.T) {
 	}
 }
 
-func TestWhatMayBeGoneFromTheTargetIsNotMissing(t *testing.T) {
+func TestRecordsThatTheTargetMayHaveDeletedAreNotMissing(t *testing.T) {
 	t.Parallel()
 	t.Run("deleted", func(t *testing.T) {
 		t.Parallel()
@@ -357,7 +357,7 @@ func TestAQuietPartitionCostsLittle(t *testing.T) {
 }
 
 // A time of -1 would be a request for the end of the log.
-func TestRecordsWithoutATimeAreLookedForEverywhere(t *testing.T) {
+func TestRecordsWithoutATimeAreSearchedForEverywhere(t *testing.T) {
 	t.Parallel()
 	env := newTestEnv(t, 1)
 	timeless := changed(records(0, 0, 10), func(r *kgo.Record) { r.Timestamp = time.UnixMilli(-1) })
@@ -561,7 +561,7 @@ func TestSomeCopiesHaveTheOriginalsTimeByChance(t *testing.T) {
 
 // Without timestamps, only its position shows that a copy is of the record before C. A sink
 // that repartitions leaves no such evidence.
-func TestARecordThatRepeatsAfterTheCutoverOffsetIsToldByItsPosition(t *testing.T) {
+func TestARecordThatRepeatsAfterTheCutoverOffsetIsRecognizedByItsPosition(t *testing.T) {
 	t.Parallel()
 	env := newTestEnv(t, 2)
 	all := changed(records(0, 0, 11), func(r *kgo.Record) { r.Headers = nil })

@@ -12,7 +12,7 @@ import (
 // After a resume, the records before the connector's start offset were Flink's to copy. Their
 // copies may have other headers, be changed, or be missing from an older full copy. None of
 // that shows that the connector started at another offset.
-func TestWhatLiesBelowTheBoundIsOfAnotherWriter(t *testing.T) {
+func TestRecordsBelowTheBoundBelongToAnotherWriter(t *testing.T) {
 	t.Parallel()
 	byFlink := func(rs []*kgo.Record) []*kgo.Record {
 		return changed(rs, func(r *kgo.Record) { r.Headers, r.Value = nil, append([]byte("old "), r.Value...) })

@@ -44,7 +44,7 @@ func TestSamplesAreRevealedToWhoAsksForThem(t *testing.T) {
 	}
 }
 
-func TestASampleIsCutAndTellsItsSize(t *testing.T) {
+func TestASampleIsTruncatedAndReportsItsSize(t *testing.T) {
 	t.Parallel()
 	env := newTestEnv(t, 1)
 	large := record(0, 0)

@@ -13,7 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-func TestReadStopsWhereItIsTold(t *testing.T) {
+func TestReadStopsAtTheGivenOffset(t *testing.T) {
 	c, cl, _ := cluster(t)
 	create(t, c, "orders", 2)
 	produce(t, cl, "orders", 1, 10)

@@ -6,7 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestAlteredSaysInWhat(t *testing.T) {
+func TestAlteredNamesThePartThatDiffers(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		change func(p *parts)
@@ -55,7 +55,7 @@ func keyed(like rune, offset int64) Print {
 	return p
 }
 
-func TestARecordWithTheSameKeyStandsForAnotherOnlyInItsPlace(t *testing.T) {
+func TestARecordWithTheSameKeyIsAnAlteredCopyOnlyAtTheSamePosition(t *testing.T) {
 	b := keyed('B', 0)
 	for _, tt := range []struct {
 		name   string

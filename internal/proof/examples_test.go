@@ -43,7 +43,7 @@ func TestExamplesAreBounded(t *testing.T) {
 	}
 }
 
-func TestExamplesOfWhatWasTakenBackAreGone(t *testing.T) {
+func TestExamplesOfWithdrawnFaultsAreRemoved(t *testing.T) {
 	// The second A is a repeat until C shows that B is missing.
 	r := compare("ABAC", "", "AAC").Result()
 	if d := cmp.Diff([]Example{{Fault: Missing, Source: at(t, 101), SourceDigest: letters['B'].sum.String()}}, r.Examples, places); d != "" {

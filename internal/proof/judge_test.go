@@ -37,7 +37,7 @@ func TestAPartitionIsDecidedOnlyByEndsMeasuredAfterwards(t *testing.T) {
 	}
 }
 
-func TestASourceThatGoesOnIsReadUpToWhatTheTargetMayHave(t *testing.T) {
+func TestAGrowingSourceIsReadUpToWhatTheTargetMayHave(t *testing.T) {
 	p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+1)
 	p.take(sourceSide, fetch("A", sourceFrom, 0))
 	p.take(targetSide, fetch("AB", targetFrom, 0))
@@ -53,7 +53,7 @@ func TestASourceThatGoesOnIsReadUpToWhatTheTargetMayHave(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotThereYetIsSaidWithItsReason(t *testing.T) {
+func TestPendingRecordsAreReportedWithTheirReason(t *testing.T) {
 	open := offsetmap.Range{Start: place(0), Stable: place(targetFrom), End: place(targetFrom + 3)}
 	shut := logRange(0, targetFrom+3)
 	for _, tt := range []struct {
@@ -98,7 +98,7 @@ func TestAReasonSpeaksOfOneRecordInTheSingular(t *testing.T) {
 	}
 }
 
-func TestWhatComesAfterTheDecisionIsLeft(t *testing.T) {
+func TestRecordsAfterTheDecisionAreIgnored(t *testing.T) {
 	p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom)
 	p.begin(logRange(0, sourceFrom), logRange(0, targetFrom), 0)
 	if !p.evaluate(o, logRange(0, targetFrom), logRange(0, sourceFrom)) {

@@ -154,7 +154,7 @@ func TestALogThatIsNotTheOneThatWasPlanned(t *testing.T) { //nolint:tparallel //
 	}
 }
 
-func TestWhatCannotBeReadIsSaid(t *testing.T) {
+func TestReadFailuresAreReported(t *testing.T) {
 	t.Parallel()
 	c := startClusters(t)
 	for _, tt := range []struct {

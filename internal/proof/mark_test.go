@@ -54,7 +54,7 @@ func comparableResult(r Result) Result {
 	return r
 }
 
-func TestAComparisonThatIsCutAnywhereFindsWhatOneInOneGoFinds(t *testing.T) {
+func TestAResumedComparisonEqualsAnUninterruptedOne(t *testing.T) {
 	marked := 0
 	rapid.Check(t, func(t *rapid.T) {
 		source := sourceWord(t)
@@ -111,7 +111,7 @@ type fataler interface {
 
 // With equal records, an apparent duplicate may be the record after a lost one. No mark is
 // taken until that is resolved.
-func TestNothingIsMarkedThatMayBeTakenBack(t *testing.T) {
+func TestNoMarkIsTakenWhileAResultMayBeWithdrawn(t *testing.T) {
 	c := NewComparer()
 	for _, p := range word("ABAC", sourceFrom) {
 		c.Source(p)

@@ -184,7 +184,7 @@ func TestATopicThatDoesNotExistIsAnError(t *testing.T) {
 	}
 }
 
-func TestAClientThatCannotBeMadeLeavesNothingBehind(t *testing.T) {
+func TestAClientThatCannotBeCreatedLeaksNothing(t *testing.T) {
 	t.Parallel()
 	c := startClusters(t)
 	c.topic("orders", 1, nil)

@@ -131,7 +131,7 @@ func logRange(start, end int64) offsetmap.Range {
 	return offsetmap.Range{Start: place(start), Stable: place(end), End: place(end)}
 }
 
-func TestRecordsThatComeAgainFromALowerOffsetMakeAPartitionUnread(t *testing.T) {
+func TestALogThatRestartsAtALowerOffsetMakesAPartitionUnread(t *testing.T) {
 	for _, w := range []sideID{sourceSide, targetSide} {
 		p, o := partitionWithoutReaders(t, sourceFrom, sourceFrom+9)
 		from := p.side(w).position
@@ -155,7 +155,7 @@ func TestOnlyWhatALogStartPassedIsLost(t *testing.T) {
 	}
 }
 
-func TestAControlRecordFromBeforeTakesNothingBack(t *testing.T) {
+func TestAnEarlierControlRecordDoesNotRewind(t *testing.T) {
 	p, _ := partitionWithoutReaders(t, sourceFrom, sourceFrom+9)
 	p.take(sourceSide, fetch("ABC", sourceFrom, 0))
 	p.take(sourceSide, fetched{next: sourceFrom + 1})

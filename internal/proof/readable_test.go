@@ -176,7 +176,7 @@ func TestAbortedRecordsOfTheTargetAreRepeatsForWhoReadsThem(t *testing.T) {
 	}
 }
 
-func TestAnOpenTransactionOnTheTargetThatHidesTheCopyIsSaid(t *testing.T) {
+func TestAnOpenTransactionOnTheTargetThatHidesTheCopyIsReported(t *testing.T) {
 	t.Parallel()
 	c := startClusters(t)
 	const topic = "orders"
@@ -297,7 +297,7 @@ func TestTimestampsThatTheTargetStampsAreNotCompared(t *testing.T) {
 
 // An open transaction on the source holds a read_committed consumer at the last stable
 // offset, far below the end offset. That is neither lag nor loss.
-func TestAProofSaysThatItWaitsForTheTransaction(t *testing.T) {
+func TestAProofReportsThatItWaitsForTheTransaction(t *testing.T) {
 	t.Parallel()
 	c := startClusters(t)
 	const topic, stable, end = "orders", 200, 1663

@@ -132,7 +132,7 @@ func TestWhatExpiredAfterItWasComparedIsNoLoss(t *testing.T) {
 }
 
 // Marks are also reported during the run, so that a killed run can resume.
-func TestMarksComeWhileItRuns(t *testing.T) {
+func TestMarksAreReportedDuringTheRun(t *testing.T) {
 	t.Parallel()
 	c := startClusters(t)
 	const topic = "orders"

@@ -210,7 +210,7 @@ func TestWhatExpiresBeyondAnEndThatMovesOnIsNotProven(t *testing.T) {
 	}
 }
 
-func TestRoundsGoOnUntilTheBound(t *testing.T) {
+func TestRoundsContinueUntilTheBound(t *testing.T) {
 	t.Parallel()
 	c := startClusters(t)
 	const topic, step = "orders", 50
@@ -255,7 +255,7 @@ func TestRoundsGoOnUntilTheBound(t *testing.T) {
 }
 
 // If the target has not caught up when the next round is due, the report shows what is pending.
-func TestARoundThatIsNotReachedIsSaid(t *testing.T) {
+func TestARoundThatIsNotReachedIsReported(t *testing.T) {
 	t.Parallel()
 	c := startClusters(t)
 	const topic = "orders"

@@ -55,7 +55,7 @@ func TestWhatWaitsAtTheEndIsUndecided(t *testing.T) {
 	}
 }
 
-func TestSettlingLessTakesNothingBack(t *testing.T) {
+func TestSettleWithALowerOffsetHasNoEffect(t *testing.T) {
 	c := NewComparer()
 	c.Source(word("A", sourceFrom)[0])
 	c.End()

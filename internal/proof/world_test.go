@@ -78,7 +78,7 @@ func TestCutoverOffsetAtTheLogEnd(t *testing.T) {
 	}
 }
 
-func TestRecordsThatComeWhileItIsWatched(t *testing.T) {
+func TestRecordsThatArriveDuringTheRun(t *testing.T) {
 	t.Parallel()
 	c := startClusters(t)
 	const topic = "orders"
@@ -187,7 +187,7 @@ func TestTheBoundEndsTheWait(t *testing.T) {
 	}
 }
 
-func TestCancellingReturnsWhatStood(t *testing.T) {
+func TestCancellingReturnsTheCurrentReport(t *testing.T) {
 	t.Parallel()
 	c := startClusters(t)
 	const topic = "orders"

@@ -23,7 +23,7 @@ warning SPLITS_BOUNDED: splits with a stopping offset
 `
 )
 
-func TestRowsOfBothSidesAreHeldAgainstEachOther(t *testing.T) {
+func TestRowsOfBothSidesAreCompared(t *testing.T) {
 	for name, tt := range map[string]struct{ flink, runbook, want string }{
 		"the same":                       {flinkPrinted, runbookPrinted, ""},
 		"another offset":                 {flinkPrinted, strings.Replace(runbookPrinted, " 17 ", " 18 ", 1), "17 -"},

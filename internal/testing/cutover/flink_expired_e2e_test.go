@@ -20,7 +20,7 @@ import (
 // A restored exactly-once sink commits the transactions in its savepoint again. That is harmless
 // while the brokers know the transactional ids, as rollBackFromSavepoint shows. Once the ids have
 // expired, the job fails. It starts from a savepoint that is rewritten without those transactions.
-func TestFlinkAfterTheTransactionalIDsHaveGone(t *testing.T) {
+func TestFlinkAfterTheTransactionalIDsHaveExpired(t *testing.T) {
 	t.Parallel()
 	flinklab.Require(t)
 	stage := jvms(t, lab.Start(t, lab.Options{Target: lab.Properties{

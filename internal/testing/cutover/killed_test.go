@@ -221,7 +221,7 @@ func (d dyingAtResume) Resume(context.Context, string) error {
 
 // A killed program's resume request may arrive after the connector was rolled back. The rollback
 // warns of that, and says that the request has no effect once the connector is deleted.
-func TestAResumeThatIsStillOnItsWayIsToldByTheRollback(t *testing.T) {
+func TestTheRollbackReportsAResumeInFlight(t *testing.T) {
 	t.Parallel()
 	stage, _ := embedded(t)
 	env, ctx := newTestEnv(t, stage), t.Context()

@@ -19,7 +19,7 @@ import (
 // after the other's last check before its resume, the write is detected after the resume. That
 // holds even if MirrorMaker 2 has copied and committed since. MirrorMaker 2's own commits are not
 // mistaken for such a write.
-func TestAWriteThatComesBeforeTheResumeIsFoundBehindIt(t *testing.T) {
+func TestAWriteJustBeforeTheResumeIsDetectedAfterIt(t *testing.T) {
 	t.Parallel()
 	stage, _ := embedded(t)
 	const never, often = time.Hour, 20 * time.Millisecond

@@ -80,7 +80,7 @@ func TestVersionHasToBeOneWithAConnector(t *testing.T) {
 }
 
 // The table jars have their own cache directory, and Maven is asked for them there.
-func TestTheJarsOfTablesAreAskedFor(t *testing.T) {
+func TestTableJarsAreFetchedOnRequest(t *testing.T) {
 	runs := filepath.Join(t.TempDir(), "runs")
 	t.Setenv("RUNS", runs)
 	tools(t, os.Getenv("PATH"), map[string]string{"mvn": putsJars + `echo "$*" >>"$RUNS"`, "java": compiles})

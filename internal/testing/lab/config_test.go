@@ -86,7 +86,7 @@ func TestABrokerWithUsersHasAnAuthorizerAndAListenerForThem(t *testing.T) {
 	}
 }
 
-func TestATieredBrokerKeepsSegmentsInAFolderOfItsOwn(t *testing.T) {
+func TestATieredBrokerKeepsSegmentsInADirectoryOfItsOwn(t *testing.T) {
 	got := brokerProperties(9, 10, "/data", nil)
 	got.tier("/jars", "/remote")
 	for key, want := range map[string]string{

@@ -77,7 +77,7 @@ func TestFailedFetchLeavesNoJarsAndNamesNoRegistry(t *testing.T) {
 	}
 }
 
-func TestCacheFolderRule(t *testing.T) {
+func TestCacheDirectoryRule(t *testing.T) {
 	t.Setenv("FLINKMM2_CACHE", "")
 	t.Setenv("XDG_CACHE_HOME", "")
 	t.Setenv("HOME", "/home/u")

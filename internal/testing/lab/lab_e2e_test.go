@@ -20,10 +20,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// TestCopyBeginsBehindTheStoredOffsetAndOutlivesTheWorker tests the stage end to end, with real
+// TestCopyBeginsAfterTheStoredOffsetAndOutlivesTheWorker tests the stage end to end, with real
 // brokers and a real worker. A connector is created STOPPED, given its offsets and resumed, and
 // the worker is killed while it runs.
-func TestCopyBeginsBehindTheStoredOffsetAndOutlivesTheWorker(t *testing.T) {
+func TestCopyBeginsAfterTheStoredOffsetAndOutlivesTheWorker(t *testing.T) {
 	l := stage.Get(t)
 	topic, connector := l.TopicName(t, "orders"), l.ConnectorName(t, "mm2")
 	const records = 300

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-func TestWhatLiesOnANodeHasNoLeaderWhileItIsGone(t *testing.T) {
+func TestPartitionsOfAStoppedNodeHaveNoLeader(t *testing.T) {
 	l := stage.Get(t)
 	node := l.StartNode(t, l.Source, nil)
 	cl := client(t, l.Source)

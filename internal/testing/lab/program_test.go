@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestProgramIsSpokenToByItsStandardInput(t *testing.T) {
+func TestProgramReceivesCommandsOnStandardInput(t *testing.T) {
 	home := t.TempDir()
 	program(t, filepath.Join(home, "bin"), "java", `case $1 in -version) echo 'openjdk version "17"' >&2; exit;; esac
 echo "ready with $*"; while read -r line; do echo "heard $line"; done; echo over; exec sleep 600`)

@@ -23,7 +23,7 @@ func load(t *testing.T, name string) golden.Fixture {
 }
 
 // A comparison that lets a difference pass would let every bug of the reader pass.
-func TestEachDifferenceIsSaid(t *testing.T) {
+func TestEachDifferenceIsReported(t *testing.T) {
 	source := func(f *golden.Fixture) *golden.Operator {
 		i := slices.IndexFunc(f.Operators, func(o golden.Operator) bool { return o.Coordinator != nil })
 		return &f.Operators[i]
