@@ -224,24 +224,24 @@ func TestMovementOverNeedsTheWholeWindow(t *testing.T) {
 	}
 	type offsets = map[int32]int64
 	for name, x := range map[string]struct {
-		looks   []*flinkstate.Group
+		samples []*flinkstate.Group
 		verdict flinkstate.Stillness
 		moved   string
 		gone    int
 	}{
 		"none":            {verdict: flinkstate.StillnessNotProven},
-		"one":             {looks: []*flinkstate.Group{sample(0, offsets{0: 5})}, verdict: flinkstate.StillnessNotProven},
-		"too near":        {looks: []*flinkstate.Group{sample(0, offsets{0: 5}), sample(9*time.Second, offsets{0: 5})}, verdict: flinkstate.StillnessNotProven},
-		"still":           {looks: []*flinkstate.Group{sample(0, offsets{0: 5}), sample(10*time.Second, offsets{0: 5})}, verdict: flinkstate.StoodStill},
-		"moved and near":  {looks: []*flinkstate.Group{sample(0, offsets{0: 5}), sample(time.Second, offsets{0: 6})}, verdict: flinkstate.Moving, moved: "orders-0 5 6;"},
-		"went back":       {looks: []*flinkstate.Group{sample(0, offsets{0: 5}), sample(time.Minute, offsets{0: 4})}, verdict: flinkstate.Moving, moved: "orders-0 5 4;"},
-		"there and back":  {looks: []*flinkstate.Group{sample(0, offsets{0: 5}), sample(time.Second, offsets{0: 6}), sample(time.Minute, offsets{0: 5})}, verdict: flinkstate.Moving, moved: "orders-0 5 6;orders-0 6 5;"},
-		"first commit":    {looks: []*flinkstate.Group{sample(0, offsets{0: 5}), sample(time.Minute, offsets{0: 5, 1: 2})}, verdict: flinkstate.Moving, moved: "orders-1 none 2;"},
-		"expired, no one": {looks: []*flinkstate.Group{sample(0, offsets{0: 5, 1: 2}), sample(time.Minute, offsets{0: 5})}, verdict: flinkstate.StoodStill, gone: 1},
+		"one":             {samples: []*flinkstate.Group{sample(0, offsets{0: 5})}, verdict: flinkstate.StillnessNotProven},
+		"too near":        {samples: []*flinkstate.Group{sample(0, offsets{0: 5}), sample(9*time.Second, offsets{0: 5})}, verdict: flinkstate.StillnessNotProven},
+		"still":           {samples: []*flinkstate.Group{sample(0, offsets{0: 5}), sample(10*time.Second, offsets{0: 5})}, verdict: flinkstate.StoodStill},
+		"moved and near":  {samples: []*flinkstate.Group{sample(0, offsets{0: 5}), sample(time.Second, offsets{0: 6})}, verdict: flinkstate.Moving, moved: "orders-0 5 6;"},
+		"went back":       {samples: []*flinkstate.Group{sample(0, offsets{0: 5}), sample(time.Minute, offsets{0: 4})}, verdict: flinkstate.Moving, moved: "orders-0 5 4;"},
+		"there and back":  {samples: []*flinkstate.Group{sample(0, offsets{0: 5}), sample(time.Second, offsets{0: 6}), sample(time.Minute, offsets{0: 5})}, verdict: flinkstate.Moving, moved: "orders-0 5 6;orders-0 6 5;"},
+		"first commit":    {samples: []*flinkstate.Group{sample(0, offsets{0: 5}), sample(time.Minute, offsets{0: 5, 1: 2})}, verdict: flinkstate.Moving, moved: "orders-1 none 2;"},
+		"expired, no one": {samples: []*flinkstate.Group{sample(0, offsets{0: 5, 1: 2}), sample(time.Minute, offsets{0: 5})}, verdict: flinkstate.StoodStill, gone: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			m := flinkstate.MovementOver(10*time.Second, x.looks...)
+			m := flinkstate.MovementOver(10*time.Second, x.samples...)
 			var moved strings.Builder
 			for _, one := range m.Moved {
 				fmt.Fprintf(&moved, "%s %s %s;", one.TopicPartition, one.From, one.To)

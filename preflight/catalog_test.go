@@ -262,7 +262,7 @@ func TestAcceptancesOfLaterStepsAreUsed(t *testing.T) {
 	l.want(l.judge(), "warn plan/acceptance-unused *")
 }
 
-// testedBy names two tests, each as FOLDER.NAME: one in which an id is reported, and one in
+// testedBy names two tests, each as DIRECTORY.NAME: one in which an id is reported, and one in
 // which its check passes.
 type testedBy struct{ fires, passes string }
 
@@ -505,7 +505,7 @@ func testNames(t *testing.T, of, id string) (names, found bool) {
 	return names, found
 }
 
-// testBodies returns the body of the test FOLDER.NAME, or nothing if there is no such test.
+// testBodies returns the body of the test DIRECTORY.NAME, or nothing if there is no such test.
 func testBodies(t *testing.T, of string) []*ast.BlockStmt {
 	t.Helper()
 	dot := strings.LastIndex(of, ".")

@@ -55,7 +55,7 @@ type Case struct {
 	stored     offsetmap.Fact[connectrest.MirrorOffsets]
 	measured   map[offsetmap.TopicPartition]offsetmap.Measured // each source partition
 	storedDiff offsetmap.Diff                                  // stored offsets compared with the migration's
-	byTopic    map[string][]startPosition                      // see places
+	byTopic    map[string][]startPosition                      // see startPositions
 }
 
 // A Reporter collects the findings of one check.

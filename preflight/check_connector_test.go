@@ -312,8 +312,8 @@ func TestOfManyTopicsThatAreCopiedTwiceSomeAreNamed(t *testing.T) {
 func TestAnOutsideChangeRevealsAnotherController(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		act  func(l *lab)
-		want string
+		action func(l *lab)
+		want   string
 	}{
 		"nothing": {func(*lab) {}, ""},
 		"its config": {func(l *lab) {
@@ -341,7 +341,7 @@ func TestAnOutsideChangeRevealsAnotherController(t *testing.T) {
 			l.probe.Sleep = func(ctx context.Context, d time.Duration) error {
 				if !acted {
 					acted = true
-					c.act(l)
+					c.action(l)
 				}
 				return clock.Sleep(ctx, d)
 			}

@@ -97,9 +97,9 @@ func (r ToolRight) Allow(side, principal string) string {
 	return line
 }
 
-// LackingToolRights asks the brokers which of the rights the client lacks (KIP-430). Each
+// LackingToolRights asks the brokers which of the permissions the client lacks (KIP-430). Each
 // element of the return value named lacking lists only the missing operations. The return
-// value named unseen lists the rights that could not be checked: those on missing topics,
+// value named unseen lists the permissions that could not be checked: those on missing topics,
 // on placeholder names, and on transactional ids, unless the brokers refuse to describe
 // the id.
 func LackingToolRights(ctx context.Context, brokers kmsg.Requestor, permissions []ToolRight) (lacking, unseen []ToolRight, err error) {

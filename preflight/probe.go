@@ -371,14 +371,14 @@ func (p Probe) Survey(ctx context.Context) Facts {
 	first.Predecessor = nil // it is read once the window is over
 	f := first.Observe(ctx)
 	s := Surroundings{at: f.At}
-	stableAt, lookAgain := p.workersSurvey(ctx, f, &s)
+	stableAt, resample := p.workersSurvey(ctx, f, &s)
 	p.surveyBrokers(ctx, f, &s)
 	due := f.measuredAt.Add(p.window())
 	if stableAt.After(due) { // one wait serves both checks, and a longer wait detects more
 		due = stableAt
 	}
 	s.Movement = p.move(ctx, f, due)
-	lookAgain()
+	resample()
 	s.ConnectorLater = p.rereadConnector(ctx, f)
 	p.lintSurvey(ctx, f, &s)
 	p.sinkSurvey(ctx, &s)

@@ -197,15 +197,15 @@ func TestAGroupThatWaitsForAWorkerIsNotStable(t *testing.T) {
 	}
 	const waits = "block  group connect is waiting for a worker that left"
 	for name, c := range map[string]struct {
-		looks ConnectLooks
-		want  []string
+		samples ConnectLooks
+		want    []string
 	}{
 		"calm":                {ConnectLooks{First: group(0), Later: group(0), Over: time.Second}, nil},
 		"looked at once":      {ConnectLooks{First: group(0)}, []string{"warn  not proven: group connect was read only once"}},
 		"waits, at one look":  {ConnectLooks{First: group(time.Minute)}, []string{"warn  not proven", waits}},
 		"waits at both looks": {ConnectLooks{First: group(time.Minute), Later: group(time.Second), Over: time.Second}, []string{waits + ": a rebalance reassigns its tasks after 1s"}},
 	} {
-		got, _ := findings(func(r *Reporter) { reportGroup(c.looks, nil, r) })
+		got, _ := findings(func(r *Reporter) { reportGroup(c.samples, nil, r) })
 		agree(t, name, got, c.want)
 	}
 }

@@ -149,9 +149,9 @@ func skipped(topic []*model, parts []*partition, rows []Row, doubted, told map[i
 			if e.origin < 0 {
 				continue
 			}
-			look := fmt.Sprint(e.Content, "@", e.Timestamp)
+			key := fmt.Sprint(e.Content, "@", e.Timestamp)
 			if e.stamped || e.Content == topic[0].untimed {
-				look = e.Content
+				key = e.Content
 			}
 			source := topic[e.origin/stride].source
 			due := !source.compacted || slices.ContainsFunc(source.entries, func(s entry) bool { return s.Offset == e.origin })
@@ -168,16 +168,16 @@ func skipped(topic []*model, parts []*partition, rows []Row, doubted, told map[i
 			}
 			if due && !doubted[int(part.Partition)] && n < len(m.target.entries)+len(m.target.expired) && e.origin >= from && !counted[e.origin] {
 				counted[e.origin] = true
-				owed[look]++
+				owed[key]++
 			}
 			if e.Offset >= number(rows[i].Translated) || told[i] {
-				owed[look]--
+				owed[key]--
 			}
 		}
 	}
-	for look, n := range owed {
+	for key, n := range owed {
 		if n > 0 {
-			lost = append(lost, look)
+			lost = append(lost, key)
 		}
 	}
 	slices.Sort(lost)

@@ -26,7 +26,7 @@ const (
 )
 
 // searchRange is a search range: the target offsets, in each partition, of the copies from one
-// period. It ends where the next place begins.
+// period. It ends where the next range begins.
 type searchRange struct {
 	since   int64   // the oldest timestamp of the period
 	spans   []*span // the spans that are not fully read yet
@@ -51,9 +51,9 @@ func (p *searchRange) dropRead() {
 	p.spans = slices.DeleteFunc(p.spans, func(s *span) bool { return s.read >= s.to })
 }
 
-// rangeStarts returns the start times of the places for the given record timestamps, in order.
-// Timestamps that are close together share a place. An extra place covers the clock skew,
-// unless an earlier place already does.
+// rangeStarts returns the start times of the ranges for the given record timestamps, in order.
+// Timestamps that are close together share a range. An extra range covers the clock skew,
+// unless an earlier range already does.
 func rangeStarts(times []int64) []int64 {
 	if len(times) == 0 {
 		return nil
@@ -76,7 +76,7 @@ func rangeStarts(times []int64) []int64 {
 	return out
 }
 
-// firstRangeFor returns the first place that can hold the copy of a record with timestamp t,
+// firstRangeFor returns the first range that can hold the copy of a record with timestamp t,
 // ignoring clock skew.
 func (s *search) firstRangeFor(t int64) int {
 	after := sort.Search(len(s.ranges), func(i int) bool { return s.ranges[i].since > max(t, 0) })
@@ -92,18 +92,18 @@ func (s *search) firstRangeOf(samples []sample) int {
 	return first
 }
 
-// from returns the first place that must be read before a record with timestamp t counts as
+// from returns the first range that must be read before a record with timestamp t counts as
 // missing.
 func (s *search) from(t int64) int {
 	return s.firstRangeFor(s.ranges[s.firstRangeFor(t)].since - clockSkew.Milliseconds())
 }
 
-// readSince reports whether everything from a place on was read.
+// readSince reports whether everything from a range on was read.
 func (s *search) readSince(i int) bool {
 	return !slices.ContainsFunc(s.ranges[i:], func(p *searchRange) bool { return !p.complete() })
 }
 
-// locate finds the spans of consecutive places. The last one ends at the given offsets, in the
+// locate finds the spans of consecutive ranges. The last one ends at the given offsets, in the
 // order of the target's partitions. It returns the offsets at which the first one begins.
 func (s *search) locate(ctx context.Context, places []*searchRange, end []int64) ([]int64, error) {
 	firsts := make([]first, len(s.target.partitions))

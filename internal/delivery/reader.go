@@ -120,31 +120,31 @@ func (r *Reader) Deliveries(ctx context.Context, req preflight.DeliveryRequest) 
 		return nil, err
 	}
 	source.ranges = req.Ranges
-	looks, hash := make([]*topicCheck, len(topics)), newHasher()
+	checks, hash := make([]*topicCheck, len(topics)), newHasher()
 	check := func(i int) {
 		name := topics[i]
 		partitions := max(len(byTopic[name]), len(target.described[req.TargetTopic(name)].Partitions))
-		looks[i] = searchTopic(bounded, func(asJSON bool) *topicCheck {
+		checks[i] = searchTopic(bounded, func(asJSON bool) *topicCheck {
 			l := &topicCheck{request: req, samples: r.bounds.Samples, hash: hash, name: name, positions: byTopic[name], budget: r.budget(partitions, until)}
 			l.hash.asJSON = asJSON
 			l.start(bounded, source, target)
 			return l
 		})
 	}
-	parallel.Each(len(looks), maxConcurrentReads, check)
+	parallel.Each(len(checks), maxConcurrentReads, check)
 	if req.Running {
-		awaitInFlight(bounded, target, looks, check)
+		awaitInFlight(bounded, target, checks, check)
 	}
-	for _, l := range looks { // one at a time, because this calls req.Sample
+	for _, l := range checks { // one at a time, because this calls req.Sample
 		l.found = l.results(bounded)
 	}
-	for _, l := range looks { // with the time that is left after every topic was checked
+	for _, l := range checks { // with the time that is left after every topic was checked
 		l.continueCount(bounded, source, target)
 	}
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("search for delivered records: %w", err)
 	}
-	for _, l := range looks {
+	for _, l := range checks {
 		for tp, d := range l.found {
 			d.ReadRecords, d.ReadBytes = l.budget.usedRecords.Load(), l.budget.usedBytes.Load()
 			d.Reencoded = l.reencoded
@@ -156,11 +156,11 @@ func (r *Reader) Deliveries(ctx context.Context, req preflight.DeliveryRequest) 
 
 // awaitInFlight checks a topic with missing records again, for as long as their number falls.
 // A running job may have read records that its sink has not written yet.
-func awaitInFlight(ctx context.Context, target *cluster, looks []*topicCheck, check func(i int)) {
-	missing := slices.Repeat([]int{math.MaxInt}, len(looks))
+func awaitInFlight(ctx context.Context, target *cluster, checks []*topicCheck, check func(i int)) {
+	missing := slices.Repeat([]int{math.MaxInt}, len(checks))
 	for {
 		var again []int
-		for i, l := range looks {
+		for i, l := range checks {
 			if l.search == nil || l.search.err != nil {
 				continue
 			}

@@ -16,7 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// firstReadBytes is the number of bytes that are read first at each place.
+// firstReadBytes is the number of bytes that are read first at each range.
 const firstReadBytes = 128 << 10
 
 // hit is where a content was found.
@@ -37,13 +37,13 @@ type search struct {
 	target *topic
 
 	ranges []*searchRange // by time, the oldest first
-	begin  []int64        // the offsets at which the places begin that are not pending
+	begin  []int64        // the offsets at which the ranges begin that are not pending
 	hidden []string       // partitions of the target with an open transaction
 
 	values map[digest]bool // of the records that are looked for
 	want   map[stamp]bool  // of the records before C
 	newest int64           // the latest timestamp of a record that is looked for
-	// arrived is set when the newest place has shown a copy.
+	// arrived is set when the newest range has shown a copy.
 	arrived atomic.Bool
 
 	mu   sync.Mutex
@@ -115,7 +115,7 @@ func (l *topicCheck) newSearch(ctx context.Context, target *cluster) (*search, e
 		s.ranges = append(s.ranges, &searchRange{since: since, pending: true})
 	}
 	s.newest = slices.Max(times)
-	// The place before the oldest sample is needed only if a record is missing.
+	// The range before the oldest sample is needed only if a record is missing.
 	s.begin, err = s.locate(ctx, s.ranges[s.firstRangeFor(slices.Min(times)):], slices.Repeat([]int64{math.MaxInt64}, len(t.partitions)))
 	return s, err
 }
@@ -138,8 +138,8 @@ func (s *search) measure() error {
 	return nil
 }
 
-// start reads where copies are most likely: the beginning of each place that is home to a record
-// before C, and then the newest place if it is still needed.
+// start reads where copies are most likely: the beginning of each range that is home to a record
+// before C, and then the newest range if it is still needed.
 func (s *search) start(ctx context.Context) {
 	var spans []*span
 	home := map[int]bool{}
@@ -170,7 +170,7 @@ func (s *search) finish(ctx context.Context) {
 	s.compare()
 }
 
-// readToEnd reads a place to its end. While the job runs, it reads only the next part, because the
+// readToEnd reads a range to its end. While the job runs, it reads only the next part, because the
 // target keeps receiving the records from C onward.
 func (s *search) readToEnd(ctx context.Context, i int) {
 	if s.ranges[i].pending {
@@ -185,8 +185,8 @@ func (s *search) readToEnd(ctx context.Context, i int) {
 	s.read(ctx, s.ranges[i].spans, most)
 }
 
-// next returns the next place to read to its end, or -1. The newest places come first,
-// because copies are more likely there. Places before a record's timestamp come last.
+// next returns the next range to read to its end, or -1. The newest ranges come first,
+// because copies are more likely there. Ranges before a record's timestamp come last.
 func (s *search) next() int {
 	unfound := s.notFound()
 	home, from := len(s.ranges), len(s.ranges)

@@ -274,8 +274,8 @@ func (p *partition) take(w sideID, f fetched) {
 // and the source further than the target needs.
 func (p *partition) throttle() {
 	n, ahead := p.cmp.queue.records, p.cmp.Ahead()
-	stands := p.cmp.Blocked() || p.cmp.paused || p.olderFull() && p.cmp.needsRecheck()
-	p.holdIf(targetSide, n > p.limit || stands, n <= p.limit/2 && !stands)
+	waits := p.cmp.Blocked() || p.cmp.paused || p.olderFull() && p.cmp.needsRecheck()
+	p.holdIf(targetSide, n > p.limit || waits, n <= p.limit/2 && !waits)
 	beyond, slack := ahead-p.window.ahead, min(p.window.ahead, 2*fetchRecords)
 	p.holdIf(sourceSide, beyond >= slack, 2*beyond < slack)
 }

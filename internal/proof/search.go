@@ -2,12 +2,12 @@ package proof
 
 // Search looks beyond the window for source records that the target already has. A match
 // means that the replicator skipped the records in between. A Search holds one digest for
-// each stranger (a target record that matches nothing in the window), however far it reads.
+// each target record that matches nothing in the window, however far it reads.
 type Search struct {
-	sums  map[sum]int // the first stranger with the sum
+	sums  map[sum]int // the first unmatched record with the sum
 	count int
 	moves int
-	found int // the first stranger that was found, or count
+	found int // the first unmatched record that was found, or count
 	at    int64
 }
 
@@ -51,7 +51,7 @@ func (x *Search) See(p Print) (over bool) {
 func (c *Comparer) Conclude(x *Search, complete bool) {
 	s := &c.unmatched
 	if s.held == 0 || x.moves != s.moves {
-		return // the head has advanced, so the strangers are already classified
+		return // the head has advanced, so the unmatched records are already classified
 	}
 	s.held = 0
 	found := x.found < x.count && (complete || x.found == 0) && c.maySkip()

@@ -154,7 +154,7 @@ func TestASearchThatFailsDecidesNothing(t *testing.T) {
 	}
 }
 
-// The target is still read while strangers wait for the head to advance, because the next
+// The target is still read while unmatched records wait for the head to advance, because the next
 // record may advance it.
 func TestTheTargetIsReadPastUnmatchedRecords(t *testing.T) {
 	const far = sourceFrom + 1000

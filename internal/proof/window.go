@@ -67,7 +67,7 @@ type unmatched struct {
 	arrived  int // how many arrived since a matching record last moved the head
 	searchAt int // how many must arrive before the next search
 	held     int // how many a search is using; they are not dropped
-	moves    int // how often the head advanced after strangers
+	moves    int // how often the head advanced after unmatched records
 	passTo   int64
 }
 
@@ -80,7 +80,7 @@ func (s *unmatched) add(t Print) {
 	s.arrived++
 }
 
-// arrive is called before a matching target record advances the head. The strangers that
+// arrive is called before a matching target record advances the head. The unmatched records that
 // arrived in between are not part of the sequence.
 func (c *Comparer) arrive() {
 	s := &c.unmatched
@@ -94,7 +94,7 @@ func (c *Comparer) arrive() {
 	s.moves++
 }
 
-// classifyFirstUnmatched classifies the first stranger. It counts as older unless it certainly
+// classifyFirstUnmatched classifies the first unmatched record. It counts as older unless it certainly
 // equals no source record.
 func (c *Comparer) classifyFirstUnmatched(settled bool) {
 	t := c.unmatched.front().record
@@ -102,7 +102,7 @@ func (c *Comparer) classifyFirstUnmatched(settled bool) {
 	c.classifyOther(other{t, !settled || c.forgotten()})
 }
 
-// classifySettled classifies the strangers that no further source record can match.
+// classifySettled classifies the unmatched records that no further source record can match.
 func (c *Comparer) classifySettled() {
 	s := &c.unmatched
 	for !c.paused && s.len() > 0 && s.held == 0 && c.src.len() <= c.windowEnd() && s.front().record.offset < c.settled {
@@ -111,7 +111,7 @@ func (c *Comparer) classifySettled() {
 	}
 }
 
-// limitUnmatched keeps the number of strangers within its limit, unless a pending search needs them.
+// limitUnmatched keeps the number of unmatched records within its limit, unless a pending search needs them.
 func (c *Comparer) limitUnmatched() {
 	s := &c.unmatched
 	for s.len() > s.most && s.held == 0 && s.arrived < s.searchAt {
@@ -140,7 +140,7 @@ func (c *Comparer) Waits() bool { return c.queue.records > 0 && !c.Blocked() }
 // comparison to advance in the source.
 func (c *Comparer) HasUnmatched() bool { return c.unmatched.len() > 0 }
 
-// unmatchedEnd is the target offset after the last stranger.
+// unmatchedEnd is the target offset after the last unmatched record.
 func (c *Comparer) unmatchedEnd() int64 {
 	s := &c.unmatched
 	if s.len() == 0 {

@@ -375,7 +375,7 @@ func TestOffsetsAreFoundAgain(t *testing.T) {
 	}
 }
 
-// What an earlier search found says nothing about the strangers of a later one.
+// What an earlier search found says nothing about the unmatched records of a later one.
 func TestAnOldSearchConcludesNothing(t *testing.T) {
 	c := NewComparer(WithWindow(2, 2))
 	for _, p := range word("ABCDE", sourceFrom) {

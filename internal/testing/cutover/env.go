@@ -14,7 +14,7 @@ import (
 // migrations through another program.
 type Env struct{ w *testEnv }
 
-// Open returns the world of a test. Its clients end with t.
+// Open returns the environment of a test. Its clients end with t.
 func Open(t testing.TB, s Stage) *Env {
 	t.Helper()
 	return &Env{newTestEnv(t, s)}

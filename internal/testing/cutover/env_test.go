@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// World counts as the scenarios do: missing, duplicated and unexpected records.
-func TestFaceCounts(t *testing.T) {
+// Env counts as the scenarios do: missing, duplicated and unexpected records.
+func TestEnvCounts(t *testing.T) {
 	t.Parallel()
 	stage, _ := embedded(t)
 	stage.Patience = time.Second

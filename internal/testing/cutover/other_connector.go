@@ -99,7 +99,7 @@ func fromAnotherConnector(ctx context.Context, env *testEnv) error {
 	return nil
 }
 
-// rollBackAndResume rolls the plan back, and resumes this world's connector at the rollback offsets.
+// rollBackAndResume rolls the plan back, and resumes this environment's connector at the rollback offsets.
 func (env *testEnv) rollBackAndResume(ctx context.Context, mig *migration.Migration, plan *offsetmap.Plan) error {
 	back, err := mig.Rollback(ctx, plan, migration.RollbackOptions{})
 	if err != nil {

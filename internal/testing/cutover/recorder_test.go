@@ -80,7 +80,7 @@ func (r *recorder) sent(suffix string) (n int) {
 
 func (r *recorder) all() int { return r.sent("") }
 
-// cell returns a world with short waits and its own worker, so that a fault affects no other test.
+// cell returns an environment with short waits and its own worker, so that a fault affects no other test.
 // The brokers are shared.
 func cell(t testing.TB, shared Stage, name string, opts ...connecttest.Option) (*testEnv, *connecttest.Worker, *recorder) {
 	t.Helper()

@@ -24,7 +24,7 @@ func Binary(t testing.TB) string {
 		return exe
 	}
 	path := filepath.Join(t.TempDir(), "without-race.test")
-	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-race=false", "-tags="+buildTags(), "-vet=off", "-ldflags=-s -w", "-o", path, ".") //nolint:gosec // a folder of this test
+	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-race=false", "-tags="+buildTags(), "-vet=off", "-ldflags=-s -w", "-o", path, ".") //nolint:gosec // a directory of this test
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build without the race detector: %v\n%s", err, out)
 	}
