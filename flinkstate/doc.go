@@ -65,12 +65,11 @@
 //     partitions, and about 40 times for a crafted file. No byte of a file may belong
 //     to two subtasks. Java deserialization is never run.
 //   - Names in errors are quoted if they contain line breaks or terminal control
+//     characters.
 //
 // # Flink behavior to know
 //
 // These behaviors can lose or duplicate records:
-//
-// These behaviours can lose or duplicate records:
 //
 //   - A savepoint followed by a cancel leaves the transaction of an exactly-once sink
 //     open. When that transaction aborts, its records before C are lost. Use a stop

@@ -1,5 +1,5 @@
 // Package offsetmap maps the positions of a stopped Flink job to the source offsets of a
-// MirrorSourceConnector. It uses only the standard library, does no I/O and reads no clock.
+// MirrorSourceConnector. It depends on no other module, does no I/O and reads no clock.
 //
 // Two offsets are easy to confuse, and an off-by-one error silently loses one record per
 // partition. Each therefore has its own type. [NextOffset] is C, the next record to read,

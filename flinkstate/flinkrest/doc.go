@@ -1,6 +1,8 @@
-// Package flinkrest reads the status of a job from Flink's REST API or history server.
-// It reports whether the job has ended, whether it was stopped with a savepoint, where
-// that savepoint is, and whether another job with the same name is running.
+// Package flinkrest reads the status of a job from Flink's REST API or history server, takes
+// savepoints, and stops a job with a savepoint.
+//
+// [Client.Evidence] reports whether the job has ended, whether it was stopped with a
+// savepoint, where that savepoint is, and whether another job with the same name is running.
 //
 //	client, err := flinkrest.New("http://jobmanager:8081")
 //	...
@@ -13,6 +15,12 @@
 // Each field of [Evidence] is an offsetmap.Fact: known, absent or unknown. A failure to
 // read one fact does not affect the others. In the zero Evidence, and in the Evidence
 // from an unreachable server, every fact is unknown.
+//
+// # Calls that change something
+//
+// [Client.Stop] ends the job, and [Client.Savepoint] makes Flink write a savepoint.
+// [Client.StopResult] sends no stop, but an application cluster exits once the result of its
+// stop has been read. All other calls only read.
 //
 // # Limits
 //
@@ -46,9 +54,11 @@
 //
 // # Errors
 //
-// All calls are reads. They are retried while the JobManager is electing a leader or is
-// unreachable, until the context ends or the [RetryPolicy] is used up. Use [errors.Is]
-// with [ErrJobNotFound], [ErrUnauthorized] and the other sentinel errors. Use
+// Requests are retried while the JobManager is electing a leader or is unreachable, until
+// the context ends or the [RetryPolicy] is used up. Flink ignores a repeated stop, because it
+// has the same trigger id. A repeated savepoint request may write a second savepoint.
+//
+// Use [errors.Is] with [ErrJobNotFound], [ErrUnauthorized] and the other sentinel errors. Use
 // [errors.As] with [*Error] to get the URL, status, text and number of attempts. Only
 // the first line of a Flink error is kept, without the stack trace.
 //
@@ -56,8 +66,8 @@
 //
 // Credentials come from [WithBasicAuth], [WithBearerToken] or the user-info of the base
 // URL. They are sent only to that scheme and host, and never appear in an error, log
-// line or printed value. The only part of a job's configuration that is read is the
-// restart strategy.
+// line or printed value. Of a job's configuration, only the restart strategy is returned, and of
+// the cluster's configuration only the savepoint directory.
 //
 // The test data are responses of the JobManager and history server of Flink 1.20.5 and
 // 2.2.1. The tests with real jobs query both releases.

@@ -1,7 +1,7 @@
 // Package flowtest starts two Kafka clusters in memory, for examples and for tests of
 // programs that use flow, delay, loops, schemaids, diagnose, translate or drill.
 //
-// It is the only public package that needs franz-go's module kfake.
+// It needs franz-go's module kfake, which the library itself does not.
 package flowtest
 
 import (

@@ -1,6 +1,9 @@
 // Package localfs exposes a local directory as an [fs.FS] for file names that come from
 // untrusted input. It opens only regular files and directories, and nothing outside the
 // directory, even through symbolic links.
+//
+// The package also writes files durably ([WriteFile], [Replace]), locks a file ([TryLock]),
+// and converts file URIs to paths ([FromURI]).
 package localfs
 
 import (
