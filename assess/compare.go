@@ -86,7 +86,8 @@ func (s *topicStudy) compare(copies sample) comparison {
 				skipsAborted = s.countGap(&c, gap, copied, true) || skipsAborted
 				gap, copied = gap[:0], true
 			}
-			if c.found++; unique || distinct == 0 && r.offset < s.next[r.partition] {
+			c.found++
+			if unique || distinct == 0 && r.offset < s.next[r.partition] {
 				c.pair(r, same)
 			}
 		}
@@ -120,7 +121,8 @@ func (s *topicStudy) countGap(c *comparison, gap []record, before, after bool) (
 		case !before && r.timestamp < s.jobStart && r.offset < s.next[r.partition]:
 			c.early++
 		default:
-			if c.pending++; r.offset < s.next[r.partition] {
+			c.pending++
+			if r.offset < s.next[r.partition] {
 				c.overdue++
 			}
 		}

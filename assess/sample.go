@@ -218,7 +218,8 @@ func (c *cluster) hashed(r *kgo.Record) record {
 		bytes: c.hash.Bytes(r.Value), key: c.hash.Bytes(r.Key), transactional: r.Attrs.IsTransactional(),
 	}
 	var isJSON bool
-	if out.value, isJSON = c.hash.JSON(r.Value); !isJSON {
+	out.value, isJSON = c.hash.JSON(r.Value)
+	if !isJSON {
 		out.value = out.bytes
 	}
 	for i := range r.Headers { // a sum, because Flink SQL keeps headers in a map

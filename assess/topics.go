@@ -354,7 +354,8 @@ func (s *topicStudy) findForeign(ctx context.Context, copies sample) error {
 		if suspects = slices.DeleteFunc(suspects, func(r record) bool { _, found := values[r.value]; return found }); len(suspects) == 0 {
 			return nil
 		}
-		if certain = certain && !more.partial; i == 0 {
+		certain = certain && !more.partial
+		if i == 0 {
 			arrived = more.records
 		}
 	}

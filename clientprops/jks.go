@@ -78,7 +78,8 @@ func clientCertificatesInJKS(store keystore.KeyStore, password string) ([]tls.Ce
 			continue
 		}
 		own, err := keyInJKS(store, alias, password)
-		if all = append(all, own...); err != nil {
+		all = append(all, own...)
+		if err != nil {
 			problem = err
 		}
 	}

@@ -92,7 +92,8 @@ func (r *reader) bearer(options map[string]string) sasl.Mechanism {
 func (r *reader) keyOrOption(options map[string]string, option, key string) string {
 	value, set := r.get(key)
 	old, hasOption := options[option]
-	if old = userfile.Trim(old); !set {
+	old = userfile.Trim(old)
+	if !set {
 		return old
 	}
 	if hasOption && old != value {

@@ -118,7 +118,8 @@ func likelyMistake(value string) string {
 func (r *reader) list(key string) (all []string, set bool) {
 	v, set := r.get(key)
 	for one := range strings.SplitSeq(v, ",") {
-		if one = userfile.Trim(one); one != "" {
+		one = userfile.Trim(one)
+		if one != "" {
 			all = append(all, one)
 		}
 	}

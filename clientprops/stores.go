@@ -53,7 +53,8 @@ func (r *reader) trusted() *x509.CertPool {
 		all, err = credfile.Authorities(unfold([]byte(text)))
 	default:
 		var data []byte
-		if data, err = readStore(path); err == nil {
+		data, err = readStore(path)
+		if err == nil {
 			all, err = trustedIn(data, kind, secret, hasSecret)
 		}
 	}
@@ -243,7 +244,8 @@ func (r *reader) clientCertificates() []tls.Certificate {
 		own, err = fromPEM([]byte(key), []byte(chain), keySecret)
 	default:
 		var data []byte
-		if data, err = readStore(path); err == nil {
+		data, err = readStore(path)
+		if err == nil {
 			own, err = clientCertificatesIn(data, kind, storeSecret, keySecret, hasSecret)
 		}
 	}

@@ -338,7 +338,8 @@ func (c *Client) probe(ctx context.Context, forward func(context.Context, *Clien
 // view reads the facts about a worker that rarely change.
 func (c *Client) view(ctx context.Context) WorkerView {
 	v := WorkerView{URL: c.String()}
-	if v.Info, v.Err = c.Info(ctx); v.Err != nil {
+	v.Info, v.Err = c.Info(ctx)
+	if v.Err != nil {
 		return v
 	}
 	switch h, err := c.Health(ctx); {

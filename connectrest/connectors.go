@@ -601,7 +601,8 @@ func (c *Client) stopIdle(ctx context.Context, way CreateRequest) error {
 		if err != nil {
 			return false, err
 		}
-		if last = s; len(s.Tasks) > 0 {
+		last = s
+		if len(s.Tasks) > 0 {
 			ran = s
 		}
 		info, err := c.connectorInfo(ctx, way.Name, request{single: true})

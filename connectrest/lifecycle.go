@@ -288,7 +288,8 @@ func (c *Client) poll(ctx context.Context, within time.Duration, probe func(cont
 			return err
 		}
 		if within != forever {
-			if left = within - c.clock.Now().Sub(start); left <= 0 {
+			left = within - c.clock.Now().Sub(start)
+			if left <= 0 {
 				return expired(err)
 			}
 		}

@@ -202,7 +202,8 @@ func mirrorEntry(alias string, key mirrorKey, keyErr error, o Offset) (offsetmap
 		if err != nil {
 			return offset, fmt.Errorf("the offset %w", err)
 		}
-		if raw, ok = v[mirrorOffset]; !ok {
+		raw, ok = v[mirrorOffset]
+		if !ok {
 			return offset, fmt.Errorf("the offset has no %q", mirrorOffset)
 		}
 	}

@@ -148,7 +148,8 @@ func writable(name string, offsets []Offset) error {
 	case plainAscending(offsets):
 		return nil
 	default:
-		if _, err = newWritableTable(offsets); err == nil {
+		_, err = newWritableTable(offsets)
+		if err == nil {
 			return nil
 		}
 	}
@@ -193,7 +194,8 @@ func (c *Client) AlterOffsetsOnceStopped(ctx context.Context, name string, offse
 		if !errors.Is(err, ErrNotStopped) || errors.Is(err, ErrOutcomeUnknown) {
 			return err
 		}
-		if left = within - c.clock.Now().Sub(start); left <= 0 {
+		left = within - c.clock.Now().Sub(start)
+		if left <= 0 {
 			return &NotStoppedError{Name: name, State: status.Connector.State, Tasks: status.Tasks, Err: err}
 		}
 		if sleepErr := c.clock.Sleep(ctx, min(pause, left)); sleepErr != nil {

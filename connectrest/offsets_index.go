@@ -118,7 +118,8 @@ func ascends(offsets []Offset) bool {
 	last, next := a[:0], b[:0]
 	for i, o := range offsets {
 		var ok bool
-		if next, ok = plainMembers(next[:0], o.Partition); !ok || repeated(next) {
+		next, ok = plainMembers(next[:0], o.Partition)
+		if !ok || repeated(next) {
 			return false
 		}
 		sortMembers(next)
@@ -318,7 +319,8 @@ func (c *storedCheck) compare(i int, stored []byte) error {
 	if c.b, err = c.want.offsetText(c.b[:0], i); err != nil {
 		return err
 	}
-	if c.equal[i] = bytes.Equal(stored, c.b); !c.equal[i] {
+	c.equal[i] = bytes.Equal(stored, c.b)
+	if !c.equal[i] {
 		c.diff.add(c.want.offsets[i], " is %s, want %s", stored, c.b)
 	}
 	return nil

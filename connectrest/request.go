@@ -378,7 +378,8 @@ func (k *call) mayRepeat(ctx context.Context, a answer, asked time.Duration) boo
 	// There is no pause before trying another worker.
 	if _, next := k.client.workers.current(); !a.tryOtherWorker || k.tried[next] {
 		var retry bool
-		if pause, retry = k.sender.Backoff(ctx, a.retry, asked); !retry {
+		pause, retry = k.sender.Backoff(ctx, a.retry, asked)
+		if !retry {
 			return false
 		}
 	}

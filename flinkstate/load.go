@@ -279,7 +279,8 @@ func (l *lane) next(f *wantedFile) outcome {
 		l.store.hash(o.file, b)
 	}
 	for _, w := range f.wants {
-		if o.err = l.take(f, w, b, err); o.err != nil {
+		o.err = l.take(f, w, b, err)
+		if o.err != nil {
 			o.want = w
 			break
 		}

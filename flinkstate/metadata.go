@@ -97,7 +97,8 @@ func visitMetadata(file string, b []byte, visit func(handlePlace)) (*metadata, e
 	case m.version > newestMetadata:
 		c.unsupported(4, "version", "metadata version %d is too new (versions %d to %d are supported)", m.version, oldestMetadata, newestMetadata)
 	}
-	if m.checkpointID = c.i64("checkpoint id"); m.checkpointID < 0 {
+	m.checkpointID = c.i64("checkpoint id")
+	if m.checkpointID < 0 {
 		c.corrupt(c.off-8, "checkpoint id", "%d is negative", m.checkpointID)
 	}
 	for range c.count(8, "master states") {

@@ -98,7 +98,8 @@ func inFS(fsys fs.FS, dir string, opts []Option, use func(s *store, name string)
 		return fmt.Errorf("%q is not a path inside an fs.FS: it is absolute or leads outside the file system", dir)
 	}
 	in := func(d string) (place, error) {
-		if d = path.Clean(d); !fs.ValidPath(d) {
+		d = path.Clean(d)
+		if !fs.ValidPath(d) {
 			return place{}, fmt.Errorf("%q is not a path inside the fs.FS", d)
 		}
 		return place{fsys, d, d}, nil
@@ -410,7 +411,8 @@ func (r *sourceReader) element(b []byte, file string, at int64, subtask, i int) 
 		return
 	case version == 1 && s.parseDynamic(b[8:], r.topics):
 		r.splits.add(&s)
-		if r.dynamic++; r.first == nil {
+		r.dynamic++
+		if r.first == nil {
 			r.first = &foreign{readerState, file, at, subtask, i, version}
 		}
 		return
@@ -497,7 +499,8 @@ func (r *beamReader) join(fork stateReader) { r.class = cmp.Or(fork.(*beamReader
 
 // done records what the state holds in the operator's list of states.
 func (r *beamReader) done() {
-	if r.op.beam = r.class; r.op.beam == "" {
+	r.op.beam = r.class
+	if r.op.beam == "" {
 		return
 	}
 	for i := range r.op.States {

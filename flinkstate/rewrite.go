@@ -401,7 +401,8 @@ func (p *PreparedRewrite) compareStates(is *Snapshot) error {
 	for _, op := range p.snapshot.Operators {
 		for _, s := range op.States {
 			k := key{op.ID, s.Name}
-			if want[k] = s.Elements; s.Name == committerState && p.dropping[op.ID] {
+			want[k] = s.Elements
+			if s.Name == committerState && p.dropping[op.ID] {
 				want[k] = 0
 			}
 			if op.ID == p.operator && (s.Name == readerState || s.Name == legacyState) {

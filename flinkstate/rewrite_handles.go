@@ -105,7 +105,8 @@ func (w *rewriting) missing() error {
 		}
 		at, err := w.store.locate(&f.stream)
 		if err == nil {
-			if _, err = fs.Stat(at.fsys, at.name); err == nil {
+			_, err = fs.Stat(at.fsys, at.name)
+			if err == nil {
 				continue // copying the file will reveal the problem
 			}
 		}

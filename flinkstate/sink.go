@@ -150,7 +150,8 @@ func (r *sinkReader) done() *Sink {
 	}
 	for i := range r.op.States {
 		s := &r.op.States[i]
-		if s.NotRead = r.bad[s.Name]; s.NotRead == "" && r.good[s.Name] {
+		s.NotRead = r.bad[s.Name]
+		if s.NotRead == "" && r.good[s.Name] {
 			s.Holds = holds[s.Name]
 		}
 	}
@@ -299,13 +300,15 @@ func (c *cursor) list(what string, newest int32, each func(version int32, c *cur
 		at := c.off + 4
 		in := *c
 		in.buf, in.off, in.base = c.sized(what), 0, c.base+int64(at)
-		if in.err = c.err; in.err == nil {
+		in.err = c.err
+		if in.err == nil {
 			each(version, &in)
 		}
 		if in.err == nil && in.left() > 0 {
 			in.corrupt(in.off, what, "%s", english.Phrase(in.left(), "byte follows", "bytes follow"))
 		}
-		if c.err = in.err; c.err != nil {
+		c.err = in.err
+		if c.err != nil {
 			return
 		}
 	}

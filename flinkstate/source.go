@@ -245,7 +245,8 @@ func parseEnumerator(c *cursor, topics *topicTable, known knownFunc, dynamic boo
 	if c.err == nil && serde == 1 && c.left() > 0 {
 		c.corrupt(c.off, "coordinator state", "%s the enumerator state", english.Phrase(c.left(), "byte follows", "bytes follow"))
 	}
-	if e.err = c.err; e.err != nil {
+	e.err = c.err
+	if e.err != nil {
 		e.kind = enumOther
 		return e
 	}
@@ -260,7 +261,8 @@ func parseEnumerator(c *cursor, topics *topicTable, known knownFunc, dynamic boo
 	if dynamic {
 		first, second = second, first
 	}
-	if e = first(); e.err == nil {
+	e = first()
+	if e.err == nil {
 		return e
 	}
 	if other := second(); other.err == nil {
@@ -278,7 +280,8 @@ func kafkaEnumerator(c cursor, version int32, topics *topicTable, known knownFun
 	if p.err == nil && p.left() > 0 {
 		p.corrupt(p.off, "end", "%s", english.Phrase(p.left(), "byte follows", "bytes follow"))
 	}
-	switch e.err = p.err; {
+	e.err = p.err
+	switch {
 	case e.err != nil:
 		e.kind = enumOther
 	case p.seen > 0:
@@ -486,7 +489,8 @@ func commonPartitions(a, b []offsetmap.Position) (n int, first offsetmap.TopicPa
 		default:
 			k, l := sameTopicPartition(a), sameTopicPartition(b)
 			if shareCluster(a[:k], b[:l]) {
-				if n++; n == 1 {
+				n++
+				if n == 1 {
 					first = a[0].TopicPartition
 				}
 			}

@@ -54,7 +54,8 @@ func dynamicEnumerator(c cursor, version int32, topics *topicTable, known knownF
 	if p.err == nil && p.left() > 0 {
 		p.corrupt(p.off, "end", "%s", english.Phrase(p.left(), "byte follows", "bytes follow"))
 	}
-	switch e.err = p.err; {
+	e.err = p.err
+	switch {
 	case e.err != nil:
 		e.kind = enumOther
 	case len(p.clusters) > 0:
@@ -136,7 +137,8 @@ func (p *dynamicParser) states(e *enumState, topics *topicTable, known knownFunc
 		in.buf, in.off, in.base = body, 0, p.base+int64(at)
 		in.within += fmt.Sprintf(", cluster %q, %s version %d", id, enumWhat, version)
 		one := kafkaEnumerator(in, version, topics, known)
-		if p.err = one.err; p.err != nil {
+		p.err = one.err
+		if p.err != nil {
 			return
 		}
 		seen[one.discovery]++
@@ -177,7 +179,8 @@ func (s *Snapshot) InCluster(id string) (*Snapshot, error) {
 	found := false
 	for _, src := range s.Sources {
 		if src.Kind == DynamicKafkaSource {
-			if src = src.in(id); len(src.Partitions) == 0 {
+			src = src.in(id)
+			if len(src.Partitions) == 0 {
 				out.leaveOut(src.OperatorID, fmt.Sprintf("is a DynamicKafkaSource without partitions of cluster %q", id))
 				continue
 			}
@@ -229,7 +232,8 @@ func (s *Snapshot) noCluster(id string) error {
 		ids = append(ids, s.Sources[i].clusterIDs()...)
 	}
 	slices.Sort(ids)
-	if ids = slices.Compact(ids); len(ids) == 0 {
+	ids = slices.Compact(ids)
+	if len(ids) == 0 {
 		e.Reason = fmt.Sprintf("cluster %q was requested, but only a DynamicKafkaSource has clusters and the job has none", id)
 		e.Choices = nil
 		return e

@@ -151,7 +151,8 @@ func (k *kryoReader) str() []byte {
 	if first < 0x80 {
 		from := k.off - 1
 		for x := first; x < 0x80; {
-			if x = k.byte(); k.failed {
+			x = k.byte()
+			if k.failed {
 				return nil
 			}
 		}
@@ -165,7 +166,8 @@ func (k *kryoReader) str() []byte {
 	if first&0x40 != 0 {
 		n |= int(k.varint()) << 6
 	}
-	if n--; k.failed || n < 1 || n > len(k.b)-k.off {
+	n--
+	if k.failed || n < 1 || n > len(k.b)-k.off {
 		k.failed = true
 		return nil
 	}
@@ -206,7 +208,8 @@ func (r *sourceReader) legacyElement(b []byte, file string, at int64, subtask, i
 			return
 		}
 	}
-	if r.other++; r.first == nil {
+	r.other++
+	if r.first == nil {
 		r.first = &foreign{legacyState, file, at, subtask, i, -1}
 	}
 }

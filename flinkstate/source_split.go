@@ -202,7 +202,8 @@ func (l *splitList) all() iter.Seq[split] {
 				runs = runs[1:]
 			}
 			s := l.at(i)
-			if s.subtask = runs[0].subtask; !yield(s) {
+			s.subtask = runs[0].subtask
+			if !yield(s) {
 				return
 			}
 		}
@@ -437,7 +438,8 @@ func (s *split) position(p *offsetmap.Position, topic string) {
 	}
 	switch s.state {
 	case splitHeld:
-		if p.Next = start; start.IsNone() {
+		p.Next = start
+		if start.IsNone() {
 			p.Unread = marker(s.start)
 		}
 	case splitUnassigned:

@@ -109,7 +109,8 @@ func readWhole(f file, buf []byte, most int64, checkHead func(head []byte) error
 	}
 	n := int(info.Size())
 	// Read one extra byte, to detect a file that is longer than expected.
-	switch b, err = readUpTo(whole, n+1, buf); {
+	b, err = readUpTo(whole, n+1, buf)
+	switch {
 	case err != nil:
 		return nil, err
 	case len(b) > n:
@@ -228,7 +229,8 @@ func (s *store) dirsWithMetadata(entries []fs.DirEntry) []string {
 		if !e.IsDir() {
 			continue
 		}
-		if looked++; looked > maxListed {
+		looked++
+		if looked > maxListed {
 			break
 		}
 		if _, err := fs.Stat(s.home.fsys, path.Join(s.home.dir, e.Name(), metadataName)); err == nil {

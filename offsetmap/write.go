@@ -109,7 +109,8 @@ func (w *Write) UnmarshalJSON(b []byte) error {
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrOffset, err)
 		}
-		if m, ok = parseSet(c); !ok {
+		m, ok = parseSet(c)
+		if !ok {
 			return fmt.Errorf(`%w: %s is neither {"offset": M} nor null`, ErrOffset, c)
 		}
 	}

@@ -105,7 +105,8 @@ func mirrorPositions(alias string, stored []connectrest.Offset) ([]offsetmap.Pos
 	}
 	next := make(nextByPartition, len(view.Stored))
 	for tp, m := range view.Stored {
-		if next[tp] = m.Next(); next[tp].IsNone() {
+		next[tp] = m.Next()
+		if next[tp].IsNone() {
 			return nil, fmt.Errorf("%s: no offset follows %s", tp, m)
 		}
 	}

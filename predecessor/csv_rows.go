@@ -75,7 +75,8 @@ func (e *export) add(line int, fields []string) error {
 	}
 	c := e.columns
 	if !e.header {
-		switch fields = withoutPadding(fields); {
+		fields = withoutPadding(fields)
+		switch {
 		case len(fields) == 3:
 			c = columns{3, -1, 0, 1, 2, -1}
 		case len(fields) == 4 && fields[0] != "":
@@ -97,7 +98,8 @@ func (e *export) add(line int, fields []string) error {
 func (e *export) addRow(line int, fields []string, c columns) error {
 	name := ""
 	if c.group >= 0 {
-		if name = fields[c.group]; name == "" {
+		name = fields[c.group]
+		if name == "" {
 			return errors.New("the group is empty")
 		}
 	}
@@ -147,7 +149,8 @@ func isHeader(fields []string) bool {
 
 // isRow reports whether fields have the shape of a line that Kafka exports.
 func isRow(fields []string) bool {
-	if fields = withoutPadding(fields); len(fields) != 3 && len(fields) != 4 {
+	fields = withoutPadding(fields)
+	if len(fields) != 3 && len(fields) != 4 {
 		return false
 	}
 	_, err := strconv.Atoi(strings.TrimSpace(fields[len(fields)-2]))

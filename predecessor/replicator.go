@@ -41,7 +41,8 @@ func ofReplicator(r *Reading, config connectrest.Config, stored []connectrest.Of
 		if _, twice := next[tp]; twice {
 			return fmt.Errorf("%s is listed twice", tp)
 		}
-		if next[tp] = last.Offset.Next(); next[tp].IsNone() {
+		next[tp] = last.Offset.Next()
+		if next[tp].IsNone() {
 			return fmt.Errorf("%s: no offset follows %s", tp, last.Offset)
 		}
 	}

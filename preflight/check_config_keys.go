@@ -89,7 +89,8 @@ func withoutEffect(d mm2config.DefinedKeys, key string) string {
 		return ""
 	}
 	if flow, name, ok := strings.Cut(key, "->"); ok && flow != "" {
-		if _, name, ok = strings.Cut(name, "."); ok {
+		_, name, ok = strings.Cut(name, ".")
+		if ok {
 			return "it is a key of dedicated mode (connect-mirror-maker); on a connector the key is " + name
 		}
 		return "only dedicated mode (connect-mirror-maker) has keys of this form"

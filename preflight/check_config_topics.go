@@ -297,7 +297,8 @@ func topicsList(c *Case, s mm2config.Settings, r *Reporter) {
 		}
 		seen := map[string]int{}
 		for _, e := range mm2config.SplitList(text) {
-			switch seen[e]++; {
+			seen[e]++
+			switch {
 			case e == "" && seen[e] == 1:
 				r.Block(key, "an entry of %s is empty", key)
 			case e != "" && seen[e] == 2:

@@ -199,7 +199,8 @@ func maxMessageBytes(c *Case, s *Surroundings, r *Reporter) {
 	}
 	most := int64(defaultMaxRequest)
 	if set {
-		if most, err = strconv.ParseInt(text, 10, 32); err != nil || most < 0 {
+		most, err = strconv.ParseInt(text, 10, 32)
+		if err != nil || most < 0 {
 			r.Unmade(keyMaxRequest, fmt.Errorf("%s is %q, which is not a valid size", keyMaxRequest, text))
 			return
 		}

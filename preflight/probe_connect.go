@@ -61,7 +61,8 @@ func (p Probe) workersSurvey(ctx context.Context, f Facts, s *Surroundings) (due
 	}
 	s.InternalTopics = p.internalTopics(ctx, admin)
 	samples, stableAt, later, err := p.readWorkerGroup(ctx, admin, addressesOf(report))
-	if s.ConnectGroup = fact(samples, err); err == nil && p.Calm > 0 {
+	s.ConnectGroup = fact(samples, err)
+	if err == nil && p.Calm > 0 {
 		due, again = stableAt, func() { s.ConnectGroup = fact(later()) }
 	}
 	return due, again
@@ -212,7 +213,8 @@ func (p Probe) readWorkerGroup(ctx context.Context, admin Admin, addresses map[s
 	first, err := findGroup(ctx, admin, addresses)
 	// Every connector that is created or started causes a brief rebalance.
 	for waited := time.Duration(0); err == nil && first.rebalancing() && p.Calm == 0 && waited < givenWithin; waited += givenPause {
-		if err = p.wait(ctx, givenPause); err == nil {
+		err = p.wait(ctx, givenPause)
+		if err == nil {
 			first, err = findGroup(ctx, admin, addresses)
 		}
 	}

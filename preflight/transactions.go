@@ -150,7 +150,8 @@ func heldBy(tp offsetmap.TopicPartition, stable, end offsetmap.NextOffset, all o
 	who := undescribed(all.Err())
 	if open, described := all.Get(); described {
 		who = unlisted
-		if open = of(tp, open); len(open) > 0 {
+		open = of(tp, open)
+		if len(open) > 0 {
 			who = describe(open, owners, now)
 		}
 	}
@@ -359,7 +360,8 @@ func describeOwner(o OpenTransaction, owners offsetmap.Fact[TransactionOwners], 
 // whyHanging says why an open transaction on a partition will never end. It returns "" if the
 // coordinator will still end the transaction.
 func (all TransactionOwners) whyHanging(o OpenTransaction, now time.Time) (why string, err error) {
-	if why, err = all.neverEnds(o, now); !all.stillOpen[o.key()] {
+	why, err = all.neverEnds(o, now)
+	if !all.stillOpen[o.key()] {
 		why = ""
 	}
 	return why, err
@@ -438,7 +440,8 @@ func (c *Case) readsCommitted() (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if level = v; key == "" {
+		level = v
+		if key == "" {
 			level = string(offsetmap.ReadUncommitted) // the consumer's default
 		}
 	}
@@ -458,7 +461,8 @@ func (c *Case) bootstrap(otherwise string, clients ...mm2config.Client) string {
 func bootstrapOf(config map[string]string, otherwise string, clients ...mm2config.Client) string {
 	for _, client := range clients {
 		v, _ := mm2config.Settings{Config: config}.Bootstrap(client)
-		if v = userfile.Trim(v); addresses.MatchString(v) {
+		v = userfile.Trim(v)
+		if addresses.MatchString(v) {
 			return v
 		}
 	}

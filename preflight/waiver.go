@@ -109,7 +109,8 @@ func merged(topic string, findings []offsetmap.Finding) offsetmap.Finding {
 			wordings, examples = append(wordings, wording), append(examples, place+": "+f.Detail)
 		}
 	}
-	if out.Scope = offsetmap.TopicScope(topic); sum > 0 {
+	out.Scope = offsetmap.TopicScope(topic)
+	if sum > 0 {
 		out.Scope = fmt.Sprintf("%s:%d", out.Scope, sum)
 	}
 	out.Detail = strings.Join(examples, "; ")

@@ -108,7 +108,8 @@ func pageOf(d *Document) page {
 	p.Faults, p.FaultsLeft = faultsOf(d.compared())
 	counts := t.flagCounts()
 	for _, f := range []filter{{Name: "not proven", Flag: flagNotProven}, {Name: "with offsets lost", Flag: flagLost}, {Name: "with a finding", Flag: flagFinding}, {Name: "cleared, C = 0", Flag: flagCleared}} {
-		if f.Count = counts[f.Flag]; f.Count > 0 {
+		f.Count = counts[f.Flag]
+		if f.Count > 0 {
 			p.Filters = append(p.Filters, f)
 		}
 	}

@@ -84,12 +84,14 @@ func (c cutover) timeline() (out []Event) {
 		case e.Act == journal.OpPlan:
 			event.Digest = e.Plan
 		}
-		if event.What = clean(event.What); event.What == "" {
+		event.What = clean(event.What)
+		if event.What == "" {
 			continue
 		}
 		at := len(out)
 		if e.Pause != nil { // a record can arrive before the resume is confirmed
-			if event.At = e.Pause.To.UTC(); at > 0 && out[at-1].Act == journal.OpResume && out[at-1].At.After(event.At) {
+			event.At = e.Pause.To.UTC()
+			if at > 0 && out[at-1].Act == journal.OpResume && out[at-1].At.After(event.At) {
 				at--
 			}
 		}
@@ -152,7 +154,8 @@ func shownEvents(events []Event) []shownEvent {
 	for _, e := range events {
 		one := shownEvent{Event: e, Time: e.At.Format("2006-01-02 15:04:05.000")}
 		if !stop.IsZero() {
-			if one.Since = seconds(e.At.Sub(stop)); e.At.After(stop) {
+			one.Since = seconds(e.At.Sub(stop))
+			if e.At.After(stop) {
 				one.Since = "+" + one.Since
 			}
 		}

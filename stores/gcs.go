@@ -33,7 +33,8 @@ func newGCS(ctx context.Context, o *options, bucket string) (objects, func(), er
 	// Google's clients accept this address with or without a scheme, and send no
 	// credentials to it.
 	if emulator := o.getenv("STORAGE_EMULATOR_HOST"); o.gcsEndpoint == "" && emulator != "" {
-		if endpoint, anonymous = emulator, true; !strings.Contains(emulator, "://") {
+		endpoint, anonymous = emulator, true
+		if !strings.Contains(emulator, "://") {
 			endpoint = "http://" + emulator
 		}
 	}

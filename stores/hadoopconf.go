@@ -56,7 +56,8 @@ func readHadoopConf(getenv func(string) string) (*hadoopConf, error) {
 }
 
 func (c *hadoopConf) read(file string) error {
-	if c.files++; c.files > maxConfFiles {
+	c.files++
+	if c.files > maxConfFiles {
 		return fmt.Errorf("%s: more than %d files are included, perhaps in a cycle", file, maxConfFiles)
 	}
 	text, err := readSettings(file)
@@ -164,7 +165,8 @@ func (c *hadoopConf) nameNodes(name string) ([]string, error) {
 	key := "dfs.namenode.rpc-address." + name
 	var all []string
 	for id := range strings.SplitSeq(c.get("dfs.ha.namenodes."+name), ",") {
-		if id = userfile.Trim(id); id == "" {
+		id = userfile.Trim(id)
+		if id == "" {
 			continue
 		}
 		address := c.get(key + "." + id)

@@ -206,7 +206,8 @@ func (h *hdfsCluster) connectTo(ctx context.Context, address string) (err error)
 	if err := checkRPCPort(ctx, options.NamenodeDialFunc, address); err != nil {
 		return err
 	}
-	if h.client, err = hdfs.NewClient(options); err == nil {
+	h.client, err = hdfs.NewClient(options)
+	if err == nil {
 		_, err = h.client.ServerDefaults() // only the active NameNode answers
 	}
 	if err == nil {
@@ -316,7 +317,8 @@ func (h *hdfsCluster) open(ctx context.Context, o object, offset, _ int64) (io.R
 			return err
 		}
 		// The first read asks the NameNode for the blocks, and checks the permission.
-		if _, err = f.ReadAt(first[:], offset); err == nil {
+		_, err = f.ReadAt(first[:], offset)
+		if err == nil {
 			return nil
 		}
 		_ = f.Close()

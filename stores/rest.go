@@ -66,7 +66,8 @@ func (r rest) get(ctx context.Context, u *url.URL, header http.Header) (*http.Re
 	// An object in Google Cloud Storage may be marked as a web page.
 	if hint := restapi.ProxyHint(resp, "store", r.scrub); hint != "" && resp.Header.Get("X-Goog-Generation") == "" {
 		_ = resp.Body.Close()
-		if err = errors.New(hint); resp.StatusCode != http.StatusNotFound { // a proxy's 404 does not prove that a file is missing
+		err = errors.New(hint)
+		if resp.StatusCode != http.StatusNotFound { // a proxy's 404 does not prove that a file is missing
 			err = meaning(resp.StatusCode, err)
 		}
 		return nil, fmt.Errorf("GET %s: status %d: %w", shown, resp.StatusCode, err)

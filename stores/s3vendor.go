@@ -60,7 +60,8 @@ func vendorService(o *options, scheme string) (s3Service, error) {
 			return s, err
 		}
 		if s.endpoint == "" {
-			if s.endpoint, s.region = get(source.names.endpoint), get(source.names.region); s.endpoint == "" && s.region != "" {
+			s.endpoint, s.region = get(source.names.endpoint), get(source.names.region)
+			if s.endpoint == "" && s.region != "" {
 				s.endpoint = fmt.Sprintf(v.byRegion, strings.TrimPrefix(s.region, "oss-"))
 			}
 		}
@@ -108,7 +109,8 @@ func readFlinkConf(getenv func(string) string) (func(string) string, error) {
 		return get, err
 	}
 	file := filepath.Join(dir, "config.yaml")
-	if text, err = readSettings(file); errors.Is(err, fs.ErrNotExist) {
+	text, err = readSettings(file)
+	if errors.Is(err, fs.ErrNotExist) {
 		return get, nil
 	}
 	var document yaml.Node

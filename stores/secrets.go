@@ -38,7 +38,8 @@ func (s *secrets) RoundTrip(r *http.Request) (*http.Response, error) {
 		if i := slices.Index(s.sent, v); i >= 0 {
 			s.sent = slices.Delete(s.sent, i, i+1)
 		}
-		if s.sent = append(s.sent, v); len(s.sent) > maxSent {
+		s.sent = append(s.sent, v)
+		if len(s.sent) > maxSent {
 			s.sent = slices.Delete(s.sent, 0, 1)
 		}
 	}

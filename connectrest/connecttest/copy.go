@@ -314,7 +314,8 @@ func producerOptions(overrides map[string]string) ([]kgo.Opt, error) {
 			"none": kgo.NoCompression(), "gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(),
 			"lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression(),
 		}
-		if codec, ok = codecs[s]; !ok {
+		codec, ok = codecs[s]
+		if !ok {
 			return nil, configException("Invalid value %s for configuration compression.type", s)
 		}
 	}

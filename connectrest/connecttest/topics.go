@@ -372,7 +372,8 @@ func (inst *instance) createOffsetSyncsTopic(ctx context.Context) error {
 	compact := "compact"
 	topic := inst.mirror.offsetSyncsTopic()
 	resp, err := kadm.NewClient(cl).CreateTopic(ctx, 1, inst.mirror.syncsReplication, map[string]*string{"cleanup.policy": &compact}, topic)
-	if err = firstError(err, resp.Err); err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
+	err = firstError(err, resp.Err)
+	if err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
 		return fmt.Errorf("create topic %s: %w", topic, err)
 	}
 	return nil

@@ -77,7 +77,8 @@ func (p *part) read(ctx context.Context, l *topicCheck, t *topic, position offse
 		return
 	}
 	var read bool
-	if p.c, read = position.Next.Value(); !read {
+	p.c, read = position.Next.Value()
+	if !read {
 		p.c = start // the C that a plan would use after an acceptance
 		if position.Unread != offsetmap.Earliest && position.Unread != 0 {
 			p.nothing, p.reason = preflight.NothingBefore, "the job's starting offset is not known"
@@ -99,12 +100,14 @@ func (p *part) read(ctx context.Context, l *topicCheck, t *topic, position offse
 	compacted := l.request.SourceMayBeCompacted(p.tp.Topic)
 	p.next = p.c
 	from, bound := l.request.From[p.tp].Value()
-	if bound = bound && from > start; bound {
+	bound = bound && from > start
+	if bound {
 		start = from
 	}
 	p.compacted = compacted && start > 0 // unless readBefore finds that no record near C is gone
 	if p.c > start && p.nothing == "" {
-		if p.err = p.readBefore(ctx, l, t, start, end, compacted); p.err != nil {
+		p.err = p.readBefore(ctx, l, t, start, end, compacted)
+		if p.err != nil {
 			return
 		}
 	}
@@ -133,7 +136,8 @@ func (p *part) readNear(ctx context.Context, l *topicCheck, t *topic, from, to i
 			skipped = append(skipped, offset)
 		}
 	}}, func(r *kgo.Record) bool {
-		if near = append(near, l.sample(r, r.Offset < p.c)); r.Offset < p.c {
+		near = append(near, l.sample(r, r.Offset < p.c))
+		if r.Offset < p.c {
 			before++
 		}
 		return true

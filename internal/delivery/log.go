@@ -157,7 +157,8 @@ func (t *topic) read(ctx context.Context, partition int32, from, to int64, how r
 			return nil
 		},
 		Fetched: func(bytes int) {
-			if fetched = true; charged() {
+			fetched = true
+			if charged() {
 				t.budget.usedBytes.Add(int64(bytes))
 			}
 		},

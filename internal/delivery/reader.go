@@ -107,7 +107,8 @@ func (r *Reader) Deliveries(ctx context.Context, req preflight.DeliveryRequest) 
 	var wg sync.WaitGroup
 	var targetErr error
 	wg.Go(func() {
-		if targetErr = target.describe(bounded, slices.Sorted(maps.Keys(targets))); targetErr == nil {
+		targetErr = target.describe(bounded, slices.Sorted(maps.Keys(targets)))
+		if targetErr == nil {
 			target.measure(bounded)
 		}
 	})
@@ -212,7 +213,8 @@ func (l *topicCheck) start(ctx context.Context, source, target *cluster) {
 		return
 	}
 	s, err := l.newSearch(ctx, target)
-	if l.failure = err; err == nil {
+	l.failure = err
+	if err == nil {
 		l.search = s
 		s.start(ctx)
 	}

@@ -174,7 +174,8 @@ func (s *search) finish(ctx context.Context) {
 // target keeps receiving the records from C onward.
 func (s *search) readToEnd(ctx context.Context, i int) {
 	if s.ranges[i].pending {
-		if _, s.err = s.locate(ctx, s.ranges[:i+1], s.begin); s.err != nil {
+		_, s.err = s.locate(ctx, s.ranges[:i+1], s.begin)
+		if s.err != nil {
 			return
 		}
 	}

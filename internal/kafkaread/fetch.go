@@ -168,7 +168,8 @@ func (f *Fetcher) fetch(ctx context.Context, tp offsetmap.TopicPartition, from i
 	for {
 		retry(ctx, func() time.Duration {
 			previous := err
-			if got, err = f.fetchOnce(ctx, tp, from, maxBytes, isolation); err == nil {
+			got, err = f.fetchOnce(ctx, tp, from, maxBytes, isolation)
+			if err == nil {
 				err = check(got)
 			} else if ctx.Err() != nil {
 				err = cmp.Or(previous, err) // the previous error is more useful than the context's

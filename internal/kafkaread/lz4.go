@@ -27,14 +27,16 @@ func unlz4(buf, in []byte) ([]byte, bool) {
 	for buf = buf[:0]; at+4 <= len(in); {
 		word := binary.LittleEndian.Uint32(in[at:])
 		size := int(word &^ lz4Stored)
-		if at += 4; word == 0 {
+		at += 4
+		if word == 0 {
 			return buf, at+trailer == len(in)
 		}
 		if size > len(in)-at {
 			break
 		}
 		block := in[at : at+size]
-		if at += size; word&lz4Stored != 0 {
+		at += size
+		if word&lz4Stored != 0 {
 			buf = append(buf, block...)
 			continue
 		}

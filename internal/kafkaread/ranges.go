@@ -75,7 +75,8 @@ func Ranges(ctx context.Context, admin Admin, topics ...string) (map[offsetmap.T
 	m.list(ctx, "high watermark", admin.ListEndOffsets, func(r *offsetmap.Range, o offsetmap.NextOffset) { r.End = o })
 	// In the opposite order, a record written between the requests would look like an open transaction.
 	m.list(ctx, "last stable offset", admin.ListCommittedOffsets, func(r *offsetmap.Range, o offsetmap.NextOffset) {
-		if r.Stable = o; !r.End.IsNone() && o.Compare(r.End) > 0 {
+		r.Stable = o
+		if !r.End.IsNone() && o.Compare(r.End) > 0 {
 			r.Stable = r.End
 		}
 	})

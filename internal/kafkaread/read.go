@@ -100,7 +100,8 @@ func (f *Fetcher) read(ctx context.Context, tp offsetmap.TopicPartition, from, t
 			return nil
 		}
 		if r.Compacted && readableEnd(got, r.Isolation) >= to {
-			if empty++; empty >= emptyAnswers {
+			empty++
+			if empty >= emptyAnswers {
 				return nil
 			}
 		}

@@ -141,12 +141,14 @@ func (d *decoder) decode(got *kmsg.FetchResponseTopicPartition, isolation kgo.Is
 		case batch[magicAt] != 2:
 			err = d.messages(batch)
 		default:
-			if err = d.batch(batch); d.piece.Next > before {
+			err = d.batch(batch)
+			if d.piece.Next > before {
 				at.epoch, at.epochEnd = int32(binary.BigEndian.Uint32(batch[epochAt:])), d.piece.Next
 			}
 		}
 		d.read.batches++
-		if d.read.bytes += size; err != nil {
+		d.read.bytes += size
+		if err != nil {
 			err = fmt.Errorf("decode the batch at offset %d: %w", int64At(rest, 0), err)
 		}
 	}
@@ -241,7 +243,8 @@ func (d *decoder) records(header, in []byte) error {
 			}
 		}
 		var body []byte
-		if body, at = field(in, at); body == nil {
+		body, at = field(in, at)
+		if body == nil {
 			return errMalformed
 		}
 		timeDelta, i := varint(body, 1) // after the unused attributes
@@ -291,7 +294,8 @@ func varint(b []byte, at int) (int64, int) {
 	for shift := uint(0); uint(at) < uint(len(b)) && shift < 64; shift += 7 {
 		c := b[at]
 		at++
-		if u |= uint64(c&0x7f) << (shift & 63); c < 0x80 {
+		u |= uint64(c&0x7f) << (shift & 63)
+		if c < 0x80 {
 			return int64(u>>1) ^ -int64(u&1), at
 		}
 	}

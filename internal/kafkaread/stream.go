@@ -165,7 +165,8 @@ func signal(c chan<- struct{}) {
 // place gives a cursor to its leader's workers, or has its leader looked up.
 func (s *Stream) place(c *Cursor) {
 	var known bool
-	if c.route, known = s.fetcher.knownRoute(c.tp); !known {
+	c.route, known = s.fetcher.knownRoute(c.tp)
+	if !known {
 		s.unrouted, s.topics[c.tp.Topic] = append(s.unrouted, c), true
 		signal(s.needsRouting)
 		return
@@ -364,7 +365,8 @@ func (s *Stream) fetch(ctx context.Context, b *broker, cursors []*Cursor) (answe
 		}
 		s.Wait(ctx)
 	}
-	if cursors = s.checkEpochs(ctx, b, cursors); len(cursors) == 0 {
+	cursors = s.checkEpochs(ctx, b, cursors)
+	if len(cursors) == 0 {
 		return nil
 	}
 	s.mu.Lock()
@@ -374,7 +376,8 @@ func (s *Stream) fetch(ctx context.Context, b *broker, cursors []*Cursor) (answe
 	calls, most, full := make([]*call, len(cursors)), int32(0), false
 	for i, c := range cursors {
 		calls[i] = &call{route: c.route, tp: c.tp, from: c.next, maxBytes: c.fetchSize}
-		if full = full || c.fetchSize > limit-most; !full && !c.idle {
+		full = full || c.fetchSize > limit-most
+		if !full && !c.idle {
 			most += c.fetchSize
 		}
 	}
@@ -409,7 +412,8 @@ func (s *Stream) fetch(ctx context.Context, b *broker, cursors []*Cursor) (answe
 			c.fetchAlone, c.idle, longest = longest || size == 0, false, false
 			c.release()
 		case err == nil && c.compacted && len(got.RecordBatches) == 0:
-			if c.empty++; c.empty < emptyAnswers {
+			c.empty++
+			if c.empty < emptyAnswers {
 				c.fetchAlone, c.idle = false, true // the next poll asks again
 				c.release()
 				continue
@@ -437,7 +441,8 @@ func (s *Stream) deliver(d *decoder, c *Cursor, got *kmsg.FetchResponseTopicPart
 		s.fail(c, fmt.Errorf("%w at offset %d", ErrNoBatch, from), false)
 	default:
 		c.change(func() {
-			if c.taken = false; c.next > from {
+			c.taken = false
+			if c.next > from {
 				s.clock++
 				c.served = s.clock
 			}

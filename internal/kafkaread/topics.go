@@ -61,7 +61,8 @@ func Topics(ctx context.Context, admin Admin, topics ...string) (Cluster, error)
 	var err error
 	retry(ctx, func() time.Duration {
 		// franz-go retries every other transient error, on other brokers too.
-		if meta, err = admin.Metadata(uncached(ctx), topics...); errors.Is(err, kerr.SaslAuthenticationFailed) {
+		meta, err = admin.Metadata(uncached(ctx), topics...)
+		if errors.Is(err, kerr.SaslAuthenticationFailed) {
 			return briefWait
 		}
 		return 0

@@ -58,7 +58,8 @@ func (c Client) Keys(name string) []string {
 // precedence, which is where the setting is usually written.
 func (c Client) Key(config map[string]string, name string) (key string, set bool) {
 	for _, key = range c.Keys(name) {
-		if _, set = config[key]; set {
+		_, set = config[key]
+		if set {
 			break
 		}
 	}

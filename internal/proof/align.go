@@ -149,7 +149,8 @@ func (a *aligner) align(ctx context.Context, p Unaligned) (Alignment, error) {
 		if err != nil {
 			return out, fmt.Errorf("target: %w", err)
 		}
-		if from = p.TargetEnd; !at.IsNone() {
+		from = p.TargetEnd
+		if !at.IsNone() {
 			offset, _ := at.Value()
 			from = min(from, offset)
 		}
@@ -158,7 +159,8 @@ func (a *aligner) align(ctx context.Context, p Unaligned) (Alignment, error) {
 	read, found := 0, false
 	err = scan(targetSide, from, p.TargetEnd, alignBytes, func(r Print) bool {
 		var position int64
-		if position, found = s.index[r.sum]; found && position == 0 {
+		position, found = s.index[r.sum]
+		if found && position == 0 {
 			out.Target, out.Begins = r.offset, 0
 		} else if found { // the copies of the records before it may be altered, or may have expired
 			out.Target = max(0, from-position)

@@ -152,7 +152,8 @@ func WithCompaction() CompareOption { return func(c *Comparer) { c.compacted = t
 // By default only the connector is expected to write.
 func WithOtherWriters(ts Timestamps) CompareOption {
 	return func(c *Comparer) {
-		if c.otherWriters = true; ts == Stamped {
+		c.otherWriters = true
+		if ts == Stamped {
 			c.unsureFrom = 0
 		}
 	}

@@ -136,7 +136,8 @@ func openTail(ctx context.Context, w sideID, c Cluster, names []string) (*tailSi
 		return nil, err
 	}
 	// A partition whose offsets could not be read has no bounds, and is not checked.
-	if s.ranges, err = kafkaread.Ranges(ctx, c.Admin, names...); len(s.ranges) == 0 && err != nil {
+	s.ranges, err = kafkaread.Ranges(ctx, c.Admin, names...)
+	if len(s.ranges) == 0 && err != nil {
 		return nil, err
 	}
 	if s.client, err = kgo.NewClient(append(append([]kgo.Opt{}, c.Options...), kgo.ConsumeTopics())...); err != nil {

@@ -16,7 +16,8 @@ const backlogJobs = 3
 
 // finished notes the end of a search or recheck. The attempts after a failure are not work.
 func (b *backlog) finished(err error) {
-	if b.jobs++; err != nil {
+	b.jobs++
+	if err != nil {
 		b.jobs = backlogJobs
 	}
 }

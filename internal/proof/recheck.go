@@ -251,7 +251,8 @@ func (r *recheck) compareLatest(ctx context.Context, l logs, low, high uint64) e
 		case v.inTarget && (v.target == v.source || v.targetDel && v.sourceDel):
 		case !v.inTarget && (v.sourceDel || v.updated || r.targetExpired):
 		default:
-			if r.latest.differing++; r.latest.differing == 1 || v.offset < r.latest.first {
+			r.latest.differing++
+			if r.latest.differing == 1 || v.offset < r.latest.first {
 				r.latest.first = v.offset
 			}
 		}
@@ -336,7 +337,8 @@ func (p *partition) recheckDone(r *recheck, took time.Duration, err error) {
 	defer p.mu.Unlock()
 	c, s := p.cmp, &p.rechecks
 	p.backlog.finished(err)
-	if s.running = nil; p.decided {
+	s.running = nil
+	if p.decided {
 		return
 	}
 	if err == nil {

@@ -202,7 +202,8 @@ func (r *runner) measureAll(ctx context.Context) {
 	r.measuredAt = time.Now()
 	for _, w := range []sideID{targetSide, sourceSide} {
 		var err error
-		if r.ranges[w], err = kafkaread.Ranges(ctx, r.cluster(w).Admin, r.topics[w]...); ctx.Err() == nil {
+		r.ranges[w], err = kafkaread.Ranges(ctx, r.cluster(w).Admin, r.topics[w]...)
+		if ctx.Err() == nil {
 			r.note(w, err)
 		}
 	}

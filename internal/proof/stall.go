@@ -46,7 +46,8 @@ func (p *partition) noteStall(b *barrier, behind bool) {
 	}
 	// The barrier covers only the records below it, so a new one is measured next.
 	p.barrier = nil
-	if s.checks++; (blocked || s.checks >= stalledChecks) && p.cmp.unmatchedEnd() <= b.target {
+	s.checks++
+	if (blocked || s.checks >= stalledChecks) && p.cmp.unmatchedEnd() <= b.target {
 		s.upTo = b.source
 	}
 }
@@ -60,7 +61,8 @@ func (p *partition) startSearch() (x *Search, from, to int64, due bool) {
 		return nil, 0, 0, false
 	}
 	from, to, s.upTo = p.source.position, s.upTo, 0
-	if x, due = p.cmp.Search(); due {
+	x, due = p.cmp.Search()
+	if due {
 		s.searching = true
 	}
 	return x, from, to, due

@@ -60,7 +60,8 @@ func (l *list[T]) push(v T) {
 	switch {
 	case last < 0 || len(l.chunks[last]) == chunk:
 		c := l.spare
-		if l.spare = nil; c == nil && l.first+last >= 0 { // the first chunk of a short sequence stays short
+		l.spare = nil
+		if c == nil && l.first+last >= 0 { // the first chunk of a short sequence stays short
 			c = make([]T, 0, chunk)
 		}
 		l.chunks = append(l.chunks, append(c, v))

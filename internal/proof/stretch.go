@@ -27,7 +27,8 @@ func (s *stretch) follow(position int, t sum) {
 	if len(s.records) == 0 {
 		return
 	}
-	if s.run++; s.run == certainRun || len(s.records) == maxStretch {
+	s.run++
+	if s.run == certainRun || len(s.records) == maxStretch {
 		s.forget()
 		return
 	}

@@ -140,7 +140,8 @@ func newUnordered(o Options, groups []Group) (*unordered, error) {
 			for _, s := range spans {
 				l := &logState{Span: s, side: sideID(w), index: uint32(len(u.logs)), group: g}
 				from, known := s.From.Value()
-				if l.from = from; known && l.side == sourceSide {
+				l.from = from
+				if known && l.side == sourceSide {
 					l.end, known = s.To.Value()
 					if !g.latest && len(group.Target) > 0 && o.Target.Topics[group.Target[0].Topic].Timestamps == Stamped {
 						from = 0 // see match.earlier
@@ -224,7 +225,8 @@ func (u *unordered) measure(ctx context.Context, w sideID) {
 		r, at := ranges[l.TopicPartition], l.at.Load()
 		start, _ := r.Start.Value()
 		l.written, _ = r.End.Value()
-		if l.readable, l.err = l.written, nil; u.clusters[w].Isolation == offsetmap.ReadCommitted {
+		l.readable, l.err = l.written, nil
+		if u.clusters[w].Isolation == offsetmap.ReadCommitted {
 			l.readable, _ = r.Stable.Value()
 		}
 		switch {
@@ -340,7 +342,8 @@ func (l *logState) noteRemoved(from, to int64) {
 
 // appendEntries files a record by its digest, and also by its key if latest values are compared.
 func (l *logState) appendEntries(to []entry, p Print) []entry {
-	if l.records++; l.records == 1 {
+	l.records++
+	if l.records == 1 {
 		l.first = p.offset
 	}
 	byKey := l.group.latest && p.parts.key != null

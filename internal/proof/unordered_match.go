@@ -301,7 +301,8 @@ func (m matching) passed(s entry, instead *entry) bool {
 	}
 	for _, w := range l.found.witnesses {
 		if w.offset > s.offset && (instead == nil || w.copied.log != instead.log || w.copied.offset > instead.offset) {
-			if need--; need == 0 {
+			need--
+			if need == 0 {
 				return true
 			}
 		}

@@ -38,7 +38,8 @@ func (e entry) appendTo(b []byte) []byte {
 	}
 	b = binary.LittleEndian.AppendUint32(b, e.log)
 	for _, set := range [...]bool{e.tombstone, e.superseded} {
-		if b = append(b, 0); set {
+		b = append(b, 0)
+		if set {
 			b[len(b)-1] = 1
 		}
 	}
@@ -76,7 +77,8 @@ func (s *spill) add(e entry) error {
 	b.mixed = b.mixed || b.entries > 0 && b.hash != e.hash()
 	b.tail, b.hash = e.appendTo(b.tail), e.hash()
 	b.entries++
-	if s.entries++; s.entries%s.limit != 0 {
+	s.entries++
+	if s.entries%s.limit != 0 {
 		return nil
 	}
 	return spillError(s.flush())

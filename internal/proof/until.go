@@ -54,7 +54,8 @@ func (p *partition) endAt(offset int64) { p.end, p.End = offset, place(offset) }
 func (p *partition) limitTo(records int64) {
 	p.stopsAtLastRequired, p.due = true, records
 	if m := p.From; m != nil {
-		if p.due -= m.Copied + m.Missing + m.Altered + m.Unprovable; p.due <= 0 {
+		p.due -= m.Copied + m.Missing + m.Altered + m.Unprovable
+		if p.due <= 0 {
 			p.endAt(min(p.end, m.Source))
 		}
 	}
@@ -65,7 +66,8 @@ func (p *partition) counted(offset int64) {
 	if p.ended || p.due <= 0 {
 		return
 	}
-	if p.due--; p.due == 0 {
+	p.due--
+	if p.due == 0 {
 		p.endAt(offset + 1)
 		p.ended = true
 		p.cmp.End()

@@ -42,7 +42,8 @@ func Decode(resp *http.Response, limit int64, out any, valid func() error) error
 		err = dec.Decode(out)
 	}
 	if err == nil {
-		if _, err = dec.Token(); errors.Is(err, io.EOF) {
+		_, err = dec.Token()
+		if errors.Is(err, io.EOF) {
 			err = nil
 		} else if err == nil {
 			err = &AnswerError{errors.New("unexpected data after the JSON value")}

@@ -74,7 +74,8 @@ func parse(data []byte, readYAML func(string) (*yaml.Node, error)) (*node, []use
 		return nil, nil, errTooManyValues
 	}
 	var p parser
-	if _, p.encoding = userfile.Text(data); p.encoding != nil {
+	_, p.encoding = userfile.Text(data)
+	if p.encoding != nil {
 		source = strings.Map(func(r rune) rune { // some pairs of GBK are UTF-8 by chance
 			if r >= utf8.RuneSelf {
 				return utf8.RuneError
@@ -86,7 +87,8 @@ func parse(data []byte, readYAML func(string) (*yaml.Node, error)) (*node, []use
 	if json.Valid([]byte(source)) { // YAML does not have all escapes of JSON
 		document, err = newJSONReader(source).value(0)
 	} else if document, err = readYAML(source); err != nil {
-		if err = explain(source, err); p.encoding != nil {
+		err = explain(source, err)
+		if p.encoding != nil {
 			err = errors.Join(err, p.encoding)
 		}
 	}
@@ -272,7 +274,8 @@ func (r *jsonReader) value(depth int) (*yaml.Node, error) {
 		if depth > maxDepth {
 			return nil, tooDeep(r.line)
 		}
-		if n.Kind = yaml.SequenceNode; token == '{' {
+		n.Kind = yaml.SequenceNode
+		if token == '{' {
 			n.Kind = yaml.MappingNode
 		}
 		for r.tokens.More() {

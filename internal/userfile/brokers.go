@@ -18,7 +18,8 @@ var hostPort = regexp.MustCompile(`^(?:[0-9a-zA-Z\-%._]*://)?\[?([0-9a-zA-Z\-%._
 func Brokers(list ...string) ([]string, error) {
 	var brokers []string
 	for entry := range strings.SplitSeq(strings.Join(list, ","), ",") {
-		if entry = Trim(entry); entry == "" {
+		entry = Trim(entry)
+		if entry == "" {
 			continue
 		}
 		m := hostPort.FindStringSubmatch(entry)

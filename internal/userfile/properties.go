@@ -62,7 +62,8 @@ func Properties(data []byte) (PropertyFile, error) {
 	marked := 0 // the lines that Java joins to the byte order mark, even if the first is a comment
 	if hasUTF8Mark(data) {
 		for line := range strings.SplitSeq(text, "\n") {
-			if marked++; !isContinued(line) {
+			marked++
+			if !isContinued(line) {
 				break
 			}
 		}
@@ -91,7 +92,8 @@ func Properties(data []byte) (PropertyFile, error) {
 		if before, set := f.Values[key]; set && before != value {
 			f.warn(Repeated, number, key, fmt.Sprintf("the key has another value in line %d; the last value counts, as in Kafka's own tools", f.Lines[key]))
 		}
-		if f.Values[key], f.Lines[key] = value, number; len(f.Values) > PropertyKeys {
+		f.Values[key], f.Lines[key] = value, number
+		if len(f.Values) > PropertyKeys {
 			return PropertyFile{}, fmt.Errorf("%w: the limit for a properties file is %d keys", ErrTooLarge, PropertyKeys)
 		}
 	}
@@ -161,7 +163,8 @@ func parseProperty(line string) (key, value string, err error) {
 	if value != "" && (value[0] == '=' || value[0] == ':') {
 		value = strings.TrimLeft(value[1:], blanks)
 	}
-	if key, err = unescape(line[:end]); err == nil {
+	key, err = unescape(line[:end])
+	if err == nil {
 		value, err = unescape(value)
 	}
 	return key, value, err

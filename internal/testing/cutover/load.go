@@ -30,7 +30,8 @@ func (env *testEnv) produceContinuously(ctx context.Context, held, n int, pause 
 				from := l.produced[tp]
 				l.produced[tp] += n + 3*i
 				// Finish a write that has begun, so that the counts match the source.
-				if l.err = produce(context.WithoutCancel(ctx), env.source, tp, from, l.produced[tp]); l.err != nil {
+				l.err = produce(context.WithoutCancel(ctx), env.source, tp, from, l.produced[tp])
+				if l.err != nil {
 					return
 				}
 			}

@@ -68,7 +68,8 @@ func prepare(ctx context.Context, dir string, o Options, reserve func() (int, fu
 		return nil, err
 	}
 	l := &Lab{Version: o.Version, dir: dir, launcher: java, reserve: reserve}
-	if l.first, err = l.release(ctx, o.Version); err == nil && o.Tiered {
+	l.first, err = l.release(ctx, o.Version)
+	if err == nil && o.Tiered {
 		l.tiered, err = fetchJars(ctx, o.Version, tieredJars, dir)
 	}
 	return l, err

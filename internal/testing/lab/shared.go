@@ -92,7 +92,8 @@ func (s *Shared) create(ctx context.Context, t testing.TB, o Options) {
 	}
 	l.shared = true
 	s.lab = l
-	if s.err = l.open(ctx, o); s.err != nil {
+	s.err = l.open(ctx, o)
+	if s.err != nil {
 		l.close()
 	}
 }

@@ -150,7 +150,8 @@ func (h History) Check(source, target []Record, v Verdict) error {
 
 // content is what a copy keeps of a record.
 func (h History) content(rec Record) Record {
-	if rec.Offset = 0; h.LogAppendTime {
+	rec.Offset = 0
+	if h.LogAppendTime {
 		rec.Time = 0
 	}
 	return rec

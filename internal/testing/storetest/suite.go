@@ -420,7 +420,8 @@ func (c Suite) testSavepointCopiedToAnotherPlace(t *testing.T) {
 	}
 	s.Put(t, "metadata alone/_metadata", content)
 	snap, err = stores.ReadSavepoint(t.Context(), s.At("metadata alone"), nil, s.Options...)
-	if m, ok = errors.AsType[*flinkstate.MissingFilesError](err); snap != nil || !ok {
+	m, ok = errors.AsType[*flinkstate.MissingFilesError](err)
+	if snap != nil || !ok {
 		t.Fatalf("got %v, want an ErrMissingFiles", err)
 	}
 	for _, f := range m.Files {
