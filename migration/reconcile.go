@@ -12,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -59,121 +60,205 @@ func changesState(a engine.Action) bool {
 	}
 }
 
+// isFinal reports whether an action means that the goal is reached.
+func isFinal(a engine.Action) bool { return a == engine.Done || a == engine.Reverse }
+
 // reachGoal repeatedly observes the live state, asks the engine for the next operation and
 // performs it, until the goal is reached or refused.
 func (m *Migration) reachGoal(ctx context.Context, goal engine.Goal, plan *offsetmap.Plan, approvedBy string) (goalResult, error) {
-	var r goalResult
 	if err := m.checkPlan(plan); err != nil {
-		return r, fmt.Errorf("%s: %w", goal, err)
+		return goalResult{}, fmt.Errorf("%s: %w", goal, err)
 	}
 	return m.walk(ctx, goal, plan, approvedBy, wave{})
 }
 
 // walk is like reachGoal, but does not validate the plan, which may represent a backup.
 func (m *Migration) walk(ctx context.Context, goal engine.Goal, plan *offsetmap.Plan, approvedBy string, w wave) (goalResult, error) {
-	var r goalResult
-	o := &observer{m: m, plan: plan, goal: goal, wave: w}
-	settles, stops := 0, 0
+	r := &reconciler{m: m, goal: goal, plan: plan, approvedBy: approvedBy, observer: &observer{m: m, plan: plan, goal: goal, wave: w}}
 	for range maxSteps {
-		// Free the previous observation first: with 100,000 partitions it is large.
-		r.seen, o.facts = engine.Observed{}, preflight.Facts{}
-		r.seen = o.observe(ctx)
-		r.entries = o.entries
-		if goal == engine.Rollback {
-			if ends := unchangedTargetEnds(plan, r.seen); len(ends) > 0 {
-				r.untouched = ends
-			}
-		}
+		r.observe(ctx)
 		if err := ctx.Err(); err != nil {
-			return r, fmt.Errorf("%s: %w", goal, err)
+			return r.goalResult, fmt.Errorf("%s: %w", goal, err)
 		}
-		d := engine.Next(goal, plan, r.seen)
-		if d.Refusal != nil {
-			o.facts.Explain(d.Refusal.Findings, func(topic string) string { return o.targets[topic] })
-			return r, newRefusedError(goal, d.Refusal, r.performed)
+		decision := engine.Next(goal, plan, r.seen)
+		if decision.Refusal != nil {
+			return r.goalResult, r.refusedError(decision.Refusal)
 		}
-		r.lastAction = d.Action
-		if goal == engine.Rollback && (changesState(d.Action) || d.Action == engine.Done || d.Action == engine.Reverse) && !r.rollbackBegun {
-			if err := m.journal(ctx, journal.Entry{Act: journal.OpRollback, Phase: journal.PhaseBegin, Plan: plan.Digest}); err != nil {
-				return r, fmt.Errorf("%s: %w", goal, err)
-			}
-			r.rollbackBegun = true
-			continue // a concurrent start either sees this entry, or appears in the next observation
+		done, err := r.step(ctx, decision)
+		if err != nil {
+			return r.goalResult, fmt.Errorf("%s: %w", goal, err)
 		}
-		performed, written := r.performed, r.written
-		if changesState(d.Action) {
-			r.performed = append(r.performed, string(d.Action))
-		}
-		m.log.DebugContext(ctx, "next act", "goal", goal, "act", d.Action, "writes", len(d.Writes))
-		var err error
-		switch d.Action {
-		case engine.Done, engine.Reverse:
-			return r, nil
-		case engine.AwaitTasks:
-			err = m.awaitStopped(ctx)
-		case engine.AwaitResume:
-			err = m.wait(ctx, "the resume request in the journal to take effect", m.startWait/4+time.Millisecond)
-		case engine.Settle:
-			if settles++; goal.IsFailback() && settles > maxSettles {
-				return r, fmt.Errorf("%s: %w", goal, preflight.Blocked(o.unsettled()))
-			}
-			err = m.awaitLateCommits(ctx)
-		case engine.Write:
-			before, _ := r.seen.Stored.Get()
-			var kept string
-			if kept, err = m.backUp(ctx, goal, plan, r.seen, o.facts); err != nil {
-				break
-			}
-			intent, want := writeIntent(goal, plan, kept, approvedBy), applyChanges(before.Offsets, d.Writes)
-			if goal != engine.Rollback { // other goals write only to a connector that has settled or never ran
-				intent.Settled = settledAt(want, r.seen.Active)
-			}
-			r.seen, o.facts = engine.Observed{}, preflight.Facts{} // as above
-			err = m.writeOffsets(ctx, intent, plan, o, want, d.Writes)
-			r.before = before.Offsets
-			r.written = append(r.written, d.Writes...)
-		case engine.RecordStart:
-			err = m.recordStart(ctx, plan, r.seen, approvedBy)
-		case engine.Resume:
-			// Do not observe again: the connector may still show STOPPED, and would then be
-			// resumed twice.
-			if err = m.resume(ctx, plan, o, r.seen, approvedBy, d.Accepted); err == nil {
-				return r, nil
-			}
-		case engine.Stop:
-			if stops++; stops > 1 {
-				// The worker accepted the stop, but the status does not show it yet.
-				if err = m.backOffBeforeStop(ctx, stops); err != nil {
-					break
-				}
-			}
-			err = m.performAfter(ctx, o.entries, m.stopIntent(goal, plan, r.seen), func(ctx context.Context) error { return m.cfg.Connect.Stop(ctx, m.cfg.Connector) })
-			o.stopAccepted, o.stored = err == nil, nil // stability before the stop does not count
-		case engine.PutConfig:
-			err = m.putConfig(ctx, plan, o, r.seen, d.Accepted)
-		case engine.Delete:
-			err = m.performAfter(ctx, o.entries, journal.Entry{Act: journal.OpDelete, Plan: plan.Digest, Request: m.request(http.MethodDelete, "")}, func(ctx context.Context) error {
-				if err := m.cfg.Connect.Delete(ctx, m.cfg.Connector); err != nil {
-					return err
-				}
-				return m.awaitGone(ctx)
-			})
-		}
-		if d.Action != engine.RecordStart {
-			m.recent.forget()
-		}
-		switch {
-		case errors.Is(err, ErrConflict):
-			r.performed, r.written = performed, written // it was not done
-		case err != nil:
-			return r, fmt.Errorf("%s: %w", goal, err)
+		if done {
+			return r.goalResult, nil
 		}
 	}
+	return r.goalResult, r.unfinishedError()
+}
+
+// reconciler is the state of one walk towards a goal.
+type reconciler struct {
+	goalResult
+	m          *Migration
+	goal       engine.Goal
+	plan       *offsetmap.Plan
+	approvedBy string
+	observer   *observer
+
+	settles, stops int // how often the engine has asked for each
+}
+
+// observe replaces the observation from which the engine decides.
+func (r *reconciler) observe(ctx context.Context) {
+	r.freeObservation()
+	r.seen = r.observer.observe(ctx)
+	r.entries = r.observer.entries
+	if r.goal != engine.Rollback {
+		return
+	}
+	if ends := unchangedTargetEnds(r.plan, r.seen); len(ends) > 0 {
+		r.untouched = ends
+	}
+}
+
+// freeObservation drops the last observation, which is large with 100,000 partitions.
+func (r *reconciler) freeObservation() {
+	r.seen, r.observer.facts = engine.Observed{}, preflight.Facts{}
+}
+
+// step carries out one decision, and reports whether the goal is reached.
+func (r *reconciler) step(ctx context.Context, d engine.Decision) (done bool, err error) {
+	r.lastAction = d.Action
+	if r.goal == engine.Rollback && !r.rollbackBegun && (changesState(d.Action) || isFinal(d.Action)) {
+		// Observe again before acting. A concurrent start either sees this entry, or appears in
+		// the next observation.
+		return false, r.beginRollback(ctx)
+	}
+	r.m.log.DebugContext(ctx, "next act", "goal", r.goal, "act", d.Action, "writes", len(d.Writes))
+	if isFinal(d.Action) {
+		return true, nil
+	}
+
+	performed, written := r.performed, r.written
+	if changesState(d.Action) {
+		r.performed = append(r.performed, string(d.Action))
+	}
+	err = r.perform(ctx, d)
+	if err == nil && d.Action == engine.Resume {
+		// Do not observe again: the connector may still show STOPPED, and would then be
+		// resumed twice.
+		return true, nil
+	}
+	if d.Action != engine.RecordStart {
+		r.m.recent.forget()
+	}
+	if errors.Is(err, ErrConflict) {
+		// Another process wrote to the journal first, so nothing was sent. Decide again.
+		r.performed, r.written = performed, written
+		return false, nil
+	}
+	return false, err
+}
+
+func (r *reconciler) beginRollback(ctx context.Context) error {
+	err := r.m.journal(ctx, journal.Entry{Act: journal.OpRollback, Phase: journal.PhaseBegin, Plan: r.plan.Digest})
+	r.rollbackBegun = err == nil
+	return err
+}
+
+// perform performs an action that is not final.
+func (r *reconciler) perform(ctx context.Context, d engine.Decision) error {
+	m := r.m
+	switch d.Action {
+	case engine.AwaitTasks:
+		return m.awaitStopped(ctx)
+	case engine.AwaitResume:
+		return m.wait(ctx, "the resume request in the journal to take effect", m.startWait/4+time.Millisecond)
+	case engine.Settle:
+		return r.settle(ctx)
+	case engine.Write:
+		return r.write(ctx, d.Writes)
+	case engine.RecordStart:
+		return m.recordStart(ctx, r.plan, r.seen, r.approvedBy)
+	case engine.Resume:
+		return m.resume(ctx, r.plan, r.observer, r.seen, r.approvedBy, d.Accepted)
+	case engine.Stop:
+		return r.stop(ctx)
+	case engine.PutConfig:
+		return m.putConfig(ctx, r.plan, r.observer, r.seen, d.Accepted)
+	case engine.Delete:
+		return r.deleteConnector(ctx)
+	default:
+		return nil
+	}
+}
+
+// settle waits for late offset commits.
+func (r *reconciler) settle(ctx context.Context) error {
+	r.settles++
+	if r.goal.IsFailback() && r.settles > maxSettles {
+		return preflight.Blocked(r.observer.unsettled())
+	}
+	return r.m.awaitLateCommits(ctx)
+}
+
+// write backs up the stored offsets, and then changes them.
+func (r *reconciler) write(ctx context.Context, changes []engine.Change) error {
+	stored, _ := r.seen.Stored.Get()
+	backup, err := r.m.backUp(ctx, r.goal, r.plan, r.seen, r.observer.facts)
+	if err != nil {
+		return err
+	}
+	want := applyChanges(stored.Offsets, changes)
+	intent := writeIntent(r.goal, r.plan, backup, r.approvedBy)
+	if r.goal != engine.Rollback { // other goals write only to a connector that has settled or never ran
+		intent.Settled = settledAt(want, r.seen.Active)
+	}
+	r.freeObservation()
+	r.before = stored.Offsets
+	r.written = append(r.written, changes...)
+	return r.m.writeOffsets(ctx, intent, r.plan, r.observer, want, changes)
+}
+
+// stop sends a stop request.
+func (r *reconciler) stop(ctx context.Context) error {
+	m := r.m
+	r.stops++
+	if r.stops > 1 { // the worker accepted the stop, but the status does not show it yet
+		if err := m.backOffBeforeStop(ctx, r.stops); err != nil {
+			return err
+		}
+	}
+	err := m.performAfter(ctx, r.entries, m.stopIntent(r.goal, r.plan, r.seen), func(ctx context.Context) error {
+		return m.cfg.Connect.Stop(ctx, m.cfg.Connector)
+	})
+	r.observer.stopAccepted = err == nil
+	r.observer.stored = nil // stability before the stop does not count
+	return err
+}
+
+func (r *reconciler) deleteConnector(ctx context.Context) error {
+	m := r.m
+	intent := journal.Entry{Act: journal.OpDelete, Plan: r.plan.Digest, Request: m.request(http.MethodDelete, "")}
+	return m.performAfter(ctx, r.entries, intent, func(ctx context.Context) error {
+		if err := m.cfg.Connect.Delete(ctx, m.cfg.Connector); err != nil {
+			return err
+		}
+		return m.awaitGone(ctx)
+	})
+}
+
+func (r *reconciler) refusedError(refusal *engine.Refusal) error {
+	r.observer.facts.Explain(refusal.Findings, func(topic string) string { return r.observer.targets[topic] })
+	return newRefusedError(r.goal, refusal, r.performed)
+}
+
+// unfinishedError says why maxSteps operations did not reach the goal.
+func (r *reconciler) unfinishedError() error {
 	if r.lastAction == engine.Stop {
-		return r, fmt.Errorf("%w: %s: the worker accepted %d stop requests, but connector %s is still not STOPPED. If a worker was lost, Connect reassigns its connectors after scheduled.rebalance.max.delay.ms (5 minutes by default); run the step again after that",
-			ErrOutcomeUnknown, goal, stops, m.cfg.Connector)
+		return fmt.Errorf("%w: %s: the worker accepted %s, but connector %s is still not STOPPED. If a worker was lost, Connect reassigns its connectors after scheduled.rebalance.max.delay.ms (5 minutes by default); run the step again after that",
+			ErrOutcomeUnknown, r.goal, english.Count(r.stops, "stop request"), r.m.cfg.Connector)
 	}
-	return r, fmt.Errorf("%w: %s did not finish within %d operations: another process is changing connector %s", ErrOutcomeUnknown, goal, maxSteps, m.cfg.Connector)
+	return fmt.Errorf("%w: %s did not finish within %d operations: another process is changing connector %s", ErrOutcomeUnknown, r.goal, maxSteps, r.m.cfg.Connector)
 }
 
 // backOffBeforeStop waits before the nth stop request. Over maxSteps, the waits add up to more
@@ -366,7 +451,9 @@ func (o *observer) observe(ctx context.Context) engine.Observed {
 	entries, err := o.m.cfg.Journal.Read(ctx)
 	o.entries = len(entries)
 	seen := o.m.readState(ctx, o)
-	if seen.History = offsetmap.NotKnown[engine.History](err); err == nil {
+	if err != nil {
+		seen.History = offsetmap.NotKnown[engine.History](err)
+	} else {
 		seen.History = offsetmap.Known(history.Replay(entries, o.m.cfg.Connector, o.plan.Digest, o.stopAccepted, o.wave.aborted.Digests()...))
 		seen.Earlier = history.EarlierHistories(entries, o.m.cfg.Connector, o.plan.Body.Earlier)
 	}
@@ -597,7 +684,7 @@ func (m *Migration) stopIntent(goal engine.Goal, plan *offsetmap.Plan, seen engi
 }
 
 // writeIntent returns the journal entry for a write of offsets.
-func writeIntent(goal engine.Goal, plan *offsetmap.Plan, kept, approvedBy string) journal.Entry {
+func writeIntent(goal engine.Goal, plan *offsetmap.Plan, backup, approvedBy string) journal.Entry {
 	switch goal {
 	case engine.Rollback:
 		return journal.Entry{Act: journal.OpRestore, Plan: plan.Digest}
@@ -608,6 +695,6 @@ func writeIntent(goal engine.Goal, plan *offsetmap.Plan, kept, approvedBy string
 		}
 		return journal.Entry{Act: journal.OpRestoreBackup, Backup: plan.Digest, Approved: approvedBy, Stood: engine.DigestByTopic(held)}
 	default:
-		return journal.Entry{Act: journal.OpApply, Plan: plan.Digest, Backup: kept}
+		return journal.Entry{Act: journal.OpApply, Plan: plan.Digest, Backup: backup}
 	}
 }

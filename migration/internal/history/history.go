@@ -2,7 +2,6 @@
 package history
 
 import (
-	"cmp"
 	"encoding/json"
 	"slices"
 
@@ -27,116 +26,189 @@ func EarlierHistories(entries []journal.Entry, connector string, earlier []offse
 	return out
 }
 
-// Replay returns one plan's history from the journal's entries.
+// Replay returns one plan's history from the journal's entries. stopAccepted becomes
+// [engine.History.StoppedNow]. aborted has the digests of later waves that were rolled back.
 func Replay(entries []journal.Entry, connector, digest string, stopAccepted bool, aborted ...string) engine.History {
-	h := engine.History{StoppedNow: stopAccepted}
-	// An aborted wave's failback does not affect this plan, unless it used this plan's
-	// savepoint. A restored job reads every partition in its savepoint.
-	own := plannedFrom(entries, digest)
-	entries = slices.DeleteFunc(slices.Clone(entries), func(e journal.Entry) bool {
-		return IsFailback(e.Act) && slices.Contains(aborted, e.Plan) && (!destinationOf(e).restores() || e.Savepoint != "" && e.Savepoint != own)
-	})
-	var others otherPlans
-	names := map[string]bool{} // the plans that name this one as earlier
-	var still StopRecord
-	came := progressRecord{}
-	begun := 0 // resumes without an end entry
-	lost := 0  // resumes with an unknown outcome
-	created, used := false, false
-	handed := "" // the plan whose boundary Flink has, and whose savepoint is not older than this one's
-	savepoint := ""
+	entries = withoutAbortedFailbacks(entries, digest, aborted)
+	r := replay{digest: digest, progress: progressRecord{}, includesPlan: map[string]bool{}}
 	for _, e := range entries {
 		if e.Connector != connector {
 			continue
 		}
-		switch {
-		case e.Act == journal.OpCreate && e.Phase == journal.PhaseDone:
-			created, used = true, false
-		case e.Act == journal.OpDelete && e.Phase == journal.PhaseDone:
-			created = false
-		}
-		if e.Act == journal.OpRestoreBackup && !still.KeepsPlanValid(e, h.StartEnds) { // even a failed restore may have written some offsets
-			h.Restored, h.RollbackDone = true, false
-		}
-		still.Add(e)
-		came.add(e)
-		switch {
-		case e.Act == journal.OpResume && e.Phase == journal.PhaseFailed:
-			h.ResumedSinceStop = false
-		case e.Act == journal.OpResume:
-			h.ResumedSinceStop = e.Plan == digest
-			if h.ResumedSinceStop && e.Phase == journal.PhaseBegin {
-				h.ResumedFrom = offsetsOf(e.From)
-			}
-		case e.Act == journal.OpStop, e.Act == journal.OpReconfigureStop:
-			h.ResumedSinceStop = false
-		}
-		if e.Plan == digest && e.Phase != journal.PhaseFailed && (e.Act == journal.OpReconfigureStop || e.Act == journal.OpResume) {
-			h.StoppedForWave = e.Act == journal.OpReconfigureStop
-		}
-		if e.Plan != digest {
-			names[e.Plan] = names[e.Plan] || e.Act == journal.OpPlan && slices.Contains(e.Earlier, digest)
-			if e.Plan != "" {
-				others.add(e)
-			}
-			h.RollbackDone = h.RollbackDone && (e.Act != journal.OpResume || e.Phase == journal.PhaseFailed)
-			used = used || e.Plan != "" && (e.Act == journal.OpStart || e.Act == journal.OpResume || e.Act == journal.OpApply)
-			continue
-		}
-		switch e.Act {
-		case journal.OpPlan:
-			h.Planned = true
-			h.Restored = false
-			clear(came)
-			others, savepoint = otherPlans{}, e.Savepoint // operations before this plan was made do not affect it
-		case journal.OpApply:
-			h.Written = true
-		case journal.OpRestore:
-			h.Written = h.Written && e.Phase != journal.PhaseDone
-		case journal.OpStart:
-			if h.StartEnds == nil { // once per plan: a second start reuses the first record
-				h.StartEnds = EndsOf(e.Ends)
-			}
-		case journal.OpResume:
-			if e.Phase == journal.PhaseBegin {
-				begun++
-			} else {
-				begun--
-			}
-			if e.Phase == journal.PhaseUnknown {
-				lost++
-			}
-			h.Resumed = h.Resumed || e.Phase == journal.PhaseDone || e.Phase == journal.PhaseUnknown
-			h.RollbackDone, h.Proven = false, false
-		case journal.OpWatch:
-			h.Proven = h.Proven || e.Shard == "" && (e.Phase == journal.PhaseDone || e.ProofOutcome() == OutcomeTooManyRepeated)
-		case journal.OpStop:
-			h.Stopped = true
-		case journal.OpConflict:
-			h.StartConflict = true
-		case journal.OpDelete:
-			h.Deleted = true
-		case journal.OpRollback:
-			h.RolledBack, h.RollbackDone = true, e.Phase == journal.PhaseDone
+		r.addConnectorEntry(e)
+		if e.Plan == digest {
+			r.addOwnEntry(e)
+		} else {
+			r.addOtherEntry(e)
 		}
 	}
+	h := r.history()
+	h.StoppedNow = stopAccepted
+
 	// Failbacks of every connector count, even those made during planning: Flink may be reading
 	// this plan's topics from its group.
-	if last := LastFailback(entries); h.Planned && last.Plan != digest && last.Forbids(savepoint) {
-		handed = last.Plan
+	last := LastFailback(entries)
+	if h.OtherReturned == "" && h.Planned && last.Plan != digest && last.Forbids(r.savepoint) {
+		h.OtherReturned = last.Plan
 	}
-	h.ReturnedToFlink = slices.ContainsFunc(SentFailbacks(entries), func(i int) bool { return entries[i].Plan == digest && entries[i].Connector == connector })
+	h.ReturnedToFlink = slices.ContainsFunc(SentFailbacks(entries), func(i int) bool {
+		return entries[i].Plan == digest && entries[i].Connector == connector
+	})
+
 	proofs := ProofsIn(entries, connector, digest)
-	h.ProofFailed, h.TopicIDs = len(proofs.Failed) > 0, proofs.TopicIDs
+	h.TopicIDs = proofs.TopicIDs
+	h.ProofFailed = len(proofs.Failed) > 0
 	h.Proven = h.Proven && !h.ProofFailed
-	h.Created = created && !used
-	h.Resumed, h.ResumePending = h.Resumed || begun > 0, begun+lost > 0
-	h.OtherStarted, h.OtherWriting, h.OtherReturned = others.resumes.last(), others.writes.last(), cmp.Or(others.failbacks.last(), handed)
-	h.OffsetsAtStop, h.EndsAtStop = still.stored, still.ends
-	if len(came) > 0 {
-		h.Progress = came
+	return h
+}
+
+// withoutAbortedFailbacks drops the failbacks of aborted waves, which do not affect the plan.
+// It keeps a failback that may have restored the plan's savepoint, because a restored job reads
+// every partition in its savepoint.
+func withoutAbortedFailbacks(entries []journal.Entry, digest string, aborted []string) []journal.Entry {
+	own := plannedFrom(entries, digest)
+	return slices.DeleteFunc(slices.Clone(entries), func(e journal.Entry) bool {
+		if !IsFailback(e.Act) || !slices.Contains(aborted, e.Plan) {
+			return false
+		}
+		mayRestoreOwn := destinationOf(e).restores() && (e.Savepoint == "" || e.Savepoint == own)
+		return !mayRestoreOwn
+	})
+}
+
+// replay accumulates one plan's history from the entries of its connector, in order.
+type replay struct {
+	digest string
+	h      engine.History // the fields that entries set directly
+
+	savepoint      string // from which the plan was made
+	created        bool   // the journal created the connector, and has not deleted it
+	usedByOther    bool   // another plan has used the connector since it was created
+	openResumes    int    // the plan's resumes without an end entry
+	unknownResumes int    // the plan's resumes with an unknown outcome
+	atStop         StopRecord
+	progress       progressRecord
+	others         otherPlans
+	includesPlan   map[string]bool // the plans that list this plan as an earlier wave, by digest
+}
+
+// addConnectorEntry records what an entry of any plan, or of no plan, did to the connector.
+func (r *replay) addConnectorEntry(e journal.Entry) {
+	switch e.Act {
+	case journal.OpCreate:
+		if e.Phase == journal.PhaseDone {
+			r.created, r.usedByOther = true, false
+		}
+	case journal.OpDelete:
+		if e.Phase == journal.PhaseDone {
+			r.created = false
+		}
+	case journal.OpRestoreBackup: // in any phase: even a failed restore may have written some offsets
+		if !r.atStop.KeepsPlanValid(e, r.h.StartEnds) {
+			r.h.Restored, r.h.RollbackDone = true, false
+		}
+	case journal.OpResume:
+		r.h.ResumedSinceStop = e.Plan == r.digest && e.Phase != journal.PhaseFailed
+	case journal.OpStop, journal.OpReconfigureStop:
+		r.h.ResumedSinceStop = false
 	}
-	h.OtherIncludesPlan = names[h.OtherStarted]
+	r.atStop.Add(e) // after KeepsPlanValid, which compares a restore with the earlier record
+	r.progress.add(e)
+}
+
+// addOwnEntry records an entry of the plan.
+func (r *replay) addOwnEntry(e journal.Entry) {
+	h := &r.h
+	switch e.Act {
+	case journal.OpPlan: // operations before the plan was made do not affect it
+		h.Planned, h.Restored = true, false
+		r.savepoint = e.Savepoint
+		r.others = otherPlans{}
+		clear(r.progress)
+	case journal.OpApply:
+		h.Written = true
+	case journal.OpRestore:
+		if e.Phase == journal.PhaseDone {
+			h.Written = false
+		}
+	case journal.OpStart:
+		if h.StartEnds == nil { // a second start reuses the first record
+			h.StartEnds = EndsOf(e.Ends)
+		}
+	case journal.OpResume:
+		r.addOwnResume(e)
+	case journal.OpReconfigureStop:
+		if e.Phase != journal.PhaseFailed {
+			h.StoppedForWave = true
+		}
+	case journal.OpWatch:
+		foundAll := e.Phase == journal.PhaseDone || e.ProofOutcome() == OutcomeTooManyRepeated
+		if foundAll && e.Shard == "" {
+			h.Proven = true
+		}
+	case journal.OpStop:
+		h.Stopped = true
+	case journal.OpConflict:
+		h.StartConflict = true
+	case journal.OpDelete:
+		h.Deleted = true
+	case journal.OpRollback:
+		h.RolledBack = true
+		h.RollbackDone = e.Phase == journal.PhaseDone
+	}
+}
+
+func (r *replay) addOwnResume(e journal.Entry) {
+	h := &r.h
+	h.RollbackDone, h.Proven = false, false
+	if e.Phase != journal.PhaseFailed {
+		h.StoppedForWave = false
+	}
+	if e.Phase == journal.PhaseBegin {
+		r.openResumes++
+		h.ResumedFrom = offsetsOf(e.From)
+		return
+	}
+	r.openResumes--
+	if e.Phase == journal.PhaseDone || e.Phase == journal.PhaseUnknown {
+		h.Resumed = true
+	}
+	if e.Phase == journal.PhaseUnknown {
+		r.unknownResumes++
+	}
+}
+
+// addOtherEntry records an entry of another plan, or of no plan.
+func (r *replay) addOtherEntry(e journal.Entry) {
+	if e.Act == journal.OpPlan && slices.Contains(e.Earlier, r.digest) {
+		r.includesPlan[e.Plan] = true
+	}
+	if e.Act == journal.OpResume && e.Phase != journal.PhaseFailed {
+		r.h.RollbackDone = false
+	}
+	if e.Plan == "" {
+		return
+	}
+	r.others.add(e)
+	if e.Act == journal.OpApply || e.Act == journal.OpStart || e.Act == journal.OpResume {
+		r.usedByOther = true
+	}
+}
+
+// history returns the history after the entries that were added.
+func (r *replay) history() engine.History {
+	h := r.h
+	h.Created = r.created && !r.usedByOther
+	h.Resumed = h.Resumed || r.openResumes > 0
+	h.ResumePending = r.openResumes+r.unknownResumes > 0
+	h.OffsetsAtStop, h.EndsAtStop = r.atStop.stored, r.atStop.ends
+	if len(r.progress) > 0 {
+		h.Progress = r.progress
+	}
+	h.OtherStarted = r.others.resumes.last()
+	h.OtherIncludesPlan = r.includesPlan[h.OtherStarted]
+	h.OtherWriting = r.others.writes.last()
+	h.OtherReturned = r.others.failbacks.last()
 	return h
 }
 
