@@ -313,7 +313,8 @@ func checkNoSync(f acceptanceFacts, j *evaluation) {
 			j.addUnknown("%s could not be read now: %v", what, is.Err())
 			return nil, false
 		}
-		if names = changedSince(was, now); len(names) == 0 {
+		names = changedSince(was, now)
+		if len(names) == 0 {
 			j.addEvidence("%s are unchanged since the start at %s", what, since)
 		}
 		return names, true

@@ -55,7 +55,8 @@ func (m *Migration) coveredPartitions(ctx context.Context, plan *offsetmap.Plan,
 	}
 	if !m.laterWave(entries, plan) {
 		var selected map[string]string
-		if selected, err = m.newlySelected(ctx, plan, source); err != nil {
+		selected, err = m.newlySelected(ctx, plan, source)
+		if err != nil {
 			err = fmt.Errorf("find the topics that connector %s selects: %w", m.cfg.Connector, err)
 		}
 		maps.Copy(targets, selected)
@@ -151,7 +152,10 @@ func (m *Migration) newlySelected(ctx context.Context, plan *offsetmap.Plan, sou
 		}
 		if _, listed := source.Topics[name]; !listed {
 			unlisted = append(unlisted, name)
-		} else if out[name], err = preflight.TargetTopic(info.Config, name); err != nil {
+			continue
+		}
+		out[name], err = preflight.TargetTopic(info.Config, name)
+		if err != nil {
 			return nil, err
 		}
 	}

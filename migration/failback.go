@@ -122,7 +122,8 @@ func (m *Migration) failback(ctx context.Context, plan *offsetmap.Plan, b *Failb
 			return nil, err
 		}
 		var err error
-		if kept, err = m.checkSavepointRestorable(ctx, plan, h.Savepoint, h.Cluster); err != nil {
+		kept, err = m.checkSavepointRestorable(ctx, plan, h.Savepoint, h.Cluster)
+		if err != nil {
 			return nil, err
 		}
 	} else {
@@ -214,7 +215,8 @@ type jobSample struct {
 func (m *Migration) sampleJob(ctx context.Context, goal engine.Goal, plan *offsetmap.Plan, offsets []offsetmap.Reverse, to history.Destination) (jobSample, error) {
 	var sample jobSample
 	var err error
-	if sample.earlier, err = m.failbackDestination(ctx, plan.Digest, to); err != nil {
+	sample.earlier, err = m.failbackDestination(ctx, plan.Digest, to)
+	if err != nil {
 		return sample, &RefusedError{Act: string(goal), Findings: []offsetmap.Finding{unreadableJournalFinding(err)}, kind: ErrNotKnown}
 	}
 	sample.findings = sample.earlier.Findings(to)

@@ -297,7 +297,8 @@ func plannedSource(goal engine.Goal, plan *offsetmap.Plan, snap *flinkstate.Snap
 		if err != nil {
 			return flinkstate.Source{}, nil, err
 		}
-		if src, err = of.Source(plan.Body.Savepoint.OperatorID); err != nil {
+		src, err = of.Source(plan.Body.Savepoint.OperatorID)
+		if err != nil {
 			return flinkstate.Source{}, nil, err
 		}
 	}

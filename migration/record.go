@@ -165,7 +165,8 @@ func (m *Migration) performAfter(ctx context.Context, entries int, e journal.Ent
 	if err := m.appendEntry(ctx, begin); err != nil {
 		return err
 	}
-	if err = m.checkIntentIsFirst(ctx, had, entries, begin); err == nil {
+	err = m.checkIntentIsFirst(ctx, had, entries, begin)
+	if err == nil {
 		err = m.checkLocksHeld(ctx)
 	}
 	if err == nil {

@@ -144,7 +144,8 @@ func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goal
 	}
 	past, _ := r.seen.History.Get()
 	if r.lastAction != engine.Reverse {
-		if out.Deleted = past.Deleted; out.Deleted {
+		out.Deleted = past.Deleted
+		if out.Deleted {
 			out.Halted = []string{}
 		}
 		out.Untouched = append([]journal.PartitionEnd{}, r.untouched...)
@@ -323,7 +324,8 @@ func (m *Migration) rollbackChoices(ctx context.Context, plan *offsetmap.Plan, o
 			tail = m.readDelivered(ctx, plan, rows, seen, o.Tail)
 		}
 		var err error
-		if out.Partitions, err = m.countChoices(ctx, plan, rows, tail, measured, o); err != nil {
+		out.Partitions, err = m.countChoices(ctx, plan, rows, tail, measured, o)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -329,7 +329,8 @@ func (m *Migration) checkForeignWrites(ctx context.Context, r resumeCheck, confi
 		}
 		slices.SortFunc(request.Positions, func(a, b offsetmap.Position) int { return a.Compare(b.TopicPartition) })
 		var held map[offsetmap.TopicPartition]preflight.Delivery
-		if held, err = m.delivery.Deliveries(ctx, request); err != nil {
+		held, err = m.delivery.Deliveries(ctx, request)
+		if err != nil {
 			break
 		}
 		for _, tp := range slices.SortedFunc(maps.Keys(upTo), offsetmap.TopicPartition.Compare) {

@@ -187,10 +187,12 @@ func (w *watcher) begin(ctx context.Context) error {
 		return err
 	}
 	var err error
-	if w.entries, err = m.cfg.Journal.Read(ctx); err != nil {
+	w.entries, err = m.cfg.Journal.Read(ctx)
+	if err != nil {
 		return fmt.Errorf("%w: the journal could not be read: %w", ErrNotProven, err)
 	}
-	if w.startEnds = history.Replay(w.entries, m.cfg.Connector, plan.Digest, false).StartEnds; w.startEnds == nil {
+	w.startEnds = history.Replay(w.entries, m.cfg.Connector, plan.Digest, false).StartEnds
+	if w.startEnds == nil {
 		return fmt.Errorf("%w: the journal has no start record of plan %s, so the target's end offsets before the start are unknown; either the plan was not started yet, or it was started with another journal (connector %q)", ErrNotProven, plan.Digest, m.cfg.Connector)
 	}
 	if err := errors.Join(
@@ -208,7 +210,8 @@ func (w *watcher) begin(ctx context.Context) error {
 		w.failed = append(w.failed, earlier.Failed...)
 	}
 	w.refresh(ctx)
-	if w.marks, err = m.loadMarks(ctx, plan, w.o.Checkpoint, w.partitions); err != nil {
+	w.marks, err = m.loadMarks(ctx, plan, w.o.Checkpoint, w.partitions)
+	if err != nil {
 		return fmt.Errorf("checkpoint: %w", err)
 	}
 	return nil
@@ -242,7 +245,8 @@ func (w *watcher) remaining(ctx context.Context, compared []proof.PartitionRepor
 	}
 	var target kafkaread.Cluster
 	if slices.ContainsFunc(rest, func(p coveredPartition) bool { return p.Added }) {
-		if target, err = kafkaread.Topics(ctx, w.m.cfg.Target.Admin); err != nil {
+		target, err = kafkaread.Topics(ctx, w.m.cfg.Target.Admin)
+		if err != nil {
 			return nil, nil, fmt.Errorf("list the target's topics: %w", err)
 		}
 	}
@@ -291,7 +295,8 @@ func (w *watcher) findStalls(ctx context.Context, partitions []coveredPartition,
 		if text == "" {
 			continue
 		}
-		if w.stalls[topic] = text; text != before[topic] {
+		w.stalls[topic] = text
+		if text != before[topic] {
 			w.m.log.WarnContext(ctx, "the target lacks partitions", "connector", w.m.cfg.Connector, "detail", text)
 		}
 	}
@@ -362,7 +367,8 @@ func (w *watcher) conclude(ctx context.Context, operation string, r proof.Report
 	if shard := w.o.Shard; shard.Of > 0 {
 		out.Shard = &shard
 	}
-	if out.Lag = nonNilCopy(w.lag.points); len(out.Lag) > 0 {
+	out.Lag = nonNilCopy(w.lag.points)
+	if len(out.Lag) > 0 {
 		out.Lag[len(out.Lag)-1].Copied = r.Total.Copied
 	}
 	if unsure {

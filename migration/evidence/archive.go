@@ -160,7 +160,8 @@ func decodeEvidence(in *recorder) (*Bundle, error) {
 	if err := is.Encode(again); err != nil {
 		return nil, err
 	}
-	if _, _ = io.CopyN(io.Discard, in, 1); in.read.Len() > again.at { // in keeps its error
+	_, _ = io.CopyN(io.Discard, in, 1) // in keeps its error
+	if in.read.Len() > again.at {
 		return nil, errors.New("extra bytes follow the archive")
 	}
 	return is, nil

@@ -145,7 +145,8 @@ func (a *audit) checkMerged(f *finding, whole *migration.Proof) bool {
 		return true
 	}
 	// proofPoint has checked the limit on duplicates, and the outcome that follows from it.
-	if joined.Bearable = whole.Bearable; history.FoundEveryRecord(joined.Outcome) && history.FoundEveryRecord(whole.Outcome) {
+	joined.Bearable = whole.Bearable
+	if history.FoundEveryRecord(joined.Outcome) && history.FoundEveryRecord(whole.Outcome) {
 		joined.Outcome = whole.Outcome
 	}
 	text, err := joined.Encode()

@@ -124,7 +124,8 @@ func New(tool offsetmap.Tool, files ...File) (*Bundle, error) {
 	if err != nil {
 		return nil, fmt.Errorf("evidence: %w", err)
 	}
-	if e.Digest, err = offsetmap.Digest(body); err != nil {
+	e.Digest, err = offsetmap.Digest(body)
+	if err != nil {
 		return nil, fmt.Errorf("evidence: %w", err)
 	}
 	return e, nil

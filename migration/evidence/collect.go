@@ -50,7 +50,8 @@ func Collect(dir string) (files []File, left []Skipped, err error) {
 			left = append(left, Skipped{f.Name, "not an evidence file"})
 			continue
 		}
-		if f.Content, err = userfile.ReadStored(filepath.Join(dir, f.Name)); err != nil {
+		f.Content, err = userfile.ReadStored(filepath.Join(dir, f.Name))
+		if err != nil {
 			return nil, nil, fmt.Errorf("collect evidence: %w", err)
 		}
 		role, err := evidenceRole(f)

@@ -74,7 +74,8 @@ func (j *File) Append(ctx context.Context, e Entry) (err error) {
 		return fmt.Errorf("journal %s: %w", j.path, errUTF16)
 	}
 	var line []byte
-	if e.AfterTorn = len(userfile.AsWritten(before)) > 0 && before[len(before)-1] != '\n'; e.AfterTorn {
+	e.AfterTorn = len(userfile.AsWritten(before)) > 0 && before[len(before)-1] != '\n'
+	if e.AfterTorn {
 		line, before = append(line, '\n'), append(before, '\n')
 	}
 	written := sha256.New()

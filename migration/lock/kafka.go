@@ -73,7 +73,8 @@ func (l *Kafka) Acquire(ctx context.Context, _ Owner) (Handle, error) {
 		return nil, fmt.Errorf("kafka lock: %w", err)
 	}
 	h := &heldKafka{l, client, producerEpoch{}}
-	if h.at, err = h.acquire(ctx); err != nil {
+	h.at, err = h.acquire(ctx)
+	if err != nil {
 		client.Close()
 		return nil, err
 	}
@@ -118,7 +119,8 @@ func (h *heldKafka) release(ctx context.Context, at producerEpoch) (err error) {
 		if !at.held() {
 			return nil
 		}
-		if at, err = h.raise(ctx); err != nil {
+		at, err = h.raise(ctx)
+		if err != nil {
 			return err
 		}
 	}

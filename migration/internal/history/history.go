@@ -312,7 +312,8 @@ func WithBody(r *journal.Request, body any, partitions int) (*journal.Request, e
 	if err != nil {
 		return nil, err
 	}
-	if r.BodyDigest, err = offsetmap.Digest(text); err != nil {
+	r.BodyDigest, err = offsetmap.Digest(text)
+	if err != nil {
 		return nil, err
 	}
 	r.Partitions = partitions
