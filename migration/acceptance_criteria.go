@@ -62,7 +62,7 @@ func (p criterion) evaluate(f acceptanceFacts, r AcceptanceRequest) Criterion {
 	case j.attested != nil && !j.violated:
 		out.State, out.Attested = Attested, j.attested
 		if j.idle.N > 1 { // the attestation is free text, and may mention fewer partitions
-			out.Open = append(out.Open, redactedf("the attestation by %s applies to all of these %d partitions, even if it names others: %s", []any{j.attested.By, j.idle.N, &j.idle}))
+			out.Open = append(out.Open, redactedf("the attestation by %s applies to %s, even if it names others: %s", []any{j.attested.By, english.Agree(j.idle.N, "this partition", fmt.Sprintf("all of these %d partitions", j.idle.N)), &j.idle}))
 		} else if j.idle.N == 1 {
 			out.Open = append(out.Open, redactedf("the attestation by %s applies to %s, even if it names another partition", []any{j.attested.By, &j.idle}))
 		}
@@ -106,7 +106,7 @@ func checkOffsetsImported(f acceptanceFacts, j *evaluation) {
 	if a := f.journal.applied; a != nil {
 		j.addEvidence("the apply command wrote the offsets to Connect and read them back at %s: %s", offsetmap.At(a.At), a.Detail)
 	}
-	j.addEvidence("the offsets of %d partitions matched the plan just before the start at %s, which %s approved", len(f.plan.Body.Rows), offsetmap.At(start.At), start.Approved)
+	j.addEvidence("the offsets of %s matched the plan just before the start at %s, which %s approved", english.Count(len(f.plan.Body.Rows), "partition"), offsetmap.At(start.At), start.Approved)
 	stored, ok := f.later.stored.Get()
 	if !ok {
 		j.addUnknown("Connect's current offsets are not known: %v", f.later.stored.Err())
@@ -119,7 +119,7 @@ func checkOffsetsImported(f acceptanceFacts, j *evaluation) {
 		}
 	}
 	if wrong.N > 0 {
-		j.addViolation("Connect's offset is below the planned offset in %d partitions: %s", wrong.N, &wrong)
+		j.addViolation("Connect's offset is below the planned offset in %s: %s", english.Count(wrong.N, "partition"), &wrong)
 		return
 	}
 	j.addEvidence("Connect's offset is at or after the planned offset in every partition")
@@ -142,7 +142,7 @@ func (f acceptanceFacts) proofOf(j *evaluation) *Proof {
 	}
 	switch {
 	case added.N > 0:
-		j.addViolation("the proof of %s has not compared %d partitions that were added after the start: %s", f.proof.CreatedAt, added.N, &added)
+		j.addViolation("the proof of %s has not compared %s after the start: %s", f.proof.CreatedAt, english.Phrase(added.N, "partition that was added", "partitions that were added"), &added)
 		return nil
 	case f.incomplete != nil:
 		j.addViolation("it is not known whether partitions were added after the start: %v", f.incomplete)
@@ -164,7 +164,7 @@ func (f acceptanceFacts) coversPlan(p *Proof, j *evaluation) bool {
 		}
 	}
 	if lack.N > 0 {
-		j.addUnknown("the proof of %s omits %d partitions of the plan, or has a different cutover offset for them: %s", p.CreatedAt, lack.N, &lack)
+		j.addUnknown("the proof of %s omits %s of the plan, or has a different cutover offset for them: %s", p.CreatedAt, english.Count(lack.N, "partition"), &lack)
 	}
 	return lack.N == 0
 }
@@ -188,7 +188,7 @@ func checkFirstRecord(f acceptanceFacts, j *evaluation) {
 	for _, one := range p.Partitions {
 		switch {
 		case one.Early > 0:
-			wrong.Add("%s (%d records from before the cutover offset %s)", one.TopicPartition, one.Early, one.Next)
+			wrong.Add("%s (%s from before the cutover offset %s)", one.TopicPartition, english.Count(one.Early, "record"), one.Next)
 		case one.Outcome == history.OutcomeProven && !one.First.IsNone():
 			right.Add("%s from %s (C = %s)", one.TopicPartition, one.First, one.Next)
 		case one.Outcome == history.OutcomeNothingToCopy && one.Added: // no offset was imported that could be wrong
@@ -199,17 +199,17 @@ func checkFirstRecord(f acceptanceFacts, j *evaluation) {
 		}
 	}
 	if right.N > 0 {
-		j.addEvidence("the proof of %s shows that the first copied record is the first visible record from the cutover offset onward, in %d partitions: %s", p.CreatedAt, right.N, &right)
+		j.addEvidence("the proof of %s shows that the first copied record is the first visible record from the cutover offset onward, in %s: %s", p.CreatedAt, english.Count(right.N, "partition"), &right)
 	}
 	if wrong.N > 0 {
-		j.addViolation("records from before the cutover offset were copied to the target, in %d partitions: %s", wrong.N, &wrong)
+		j.addViolation("records from before the cutover offset were copied to the target, in %s: %s", english.Count(wrong.N, "partition"), &wrong)
 	}
 	if open.N > 0 {
-		j.addViolation("%d partitions are not proven: %s", open.N, &open)
+		j.addViolation("%s proven: %s", english.Phrase(open.N, "partition is not", "partitions are not"), &open)
 	}
 	if quiet.N > 0 {
 		j.idle = quiet
-		j.addUnknown("%d partitions have had no records since the cutover offset, so their starting offset cannot be verified: %s", quiet.N, &quiet)
+		j.addUnknown("%s starting offset cannot be verified: %s", english.Phrase(quiet.N, "partition has had no records since the cutover offset, so its", "partitions have had no records since the cutover offset, so their"), &quiet)
 	}
 }
 
@@ -223,18 +223,18 @@ func checkNothingMissing(f acceptanceFacts, j *evaluation) {
 		return
 	}
 	if !p.ShowsEveryRecord() {
-		j.addViolation("the proof of %s ended with %s: %d missing, %d altered, %d out of order, %d duplicates, %d pending, %d unprovable", p.CreatedAt, p.Outcome, p.Missing, p.Altered, p.OutOfOrder, p.Repeated, p.Pending, p.Unprovable)
+		j.addViolation("the proof of %s ended with %s: %d missing, %d altered, %d out of order, %s, %d pending, %d unprovable", p.CreatedAt, p.Outcome, p.Missing, p.Altered, p.OutOfOrder, english.Count(p.Repeated, "duplicate"), p.Pending, p.Unprovable)
 		return
 	}
 	if !reachesSourceEnd(p, j) {
 		return
 	}
-	j.addEvidence("the proof of %s compared %d records from the cutover offsets to the source's end offsets and found %d on the target: none missing, altered or out of order; %d duplicates", p.CreatedAt, p.Records, p.Copied, p.Repeated)
+	j.addEvidence("the proof of %s compared %s from the cutover offsets to the source's end offsets and found %d on the target: none missing, altered or out of order; %s", p.CreatedAt, english.Count(p.Records, "record"), p.Copied, english.Count(p.Repeated, "duplicate"))
 	if a := f.acknowledged; a != nil {
 		j.addEvidence("at %s %s acknowledged %s", offsetmap.At(a.At), a.Approved, a.Detail)
 	}
 	if p.Lost > 0 {
-		j.addEvidence("the loss of %d offsets before the cutover offset was accepted in the plan", p.Lost)
+		j.addEvidence("the loss of %s before the cutover offset was accepted in the plan", english.Count(p.Lost, "offset"))
 	}
 }
 
@@ -260,7 +260,7 @@ func checkRunning(f acceptanceFacts, j *evaluation) {
 		}
 	}
 	now, _ := f.later.status.Get()
-	j.addEvidence("the connector and %d tasks were RUNNING in two samples, %s apart", len(now.Tasks), f.sampleInterval)
+	j.addEvidence("the connector and %s were RUNNING in two samples, %s apart", english.Count(len(now.Tasks), "task"), f.sampleInterval)
 	before, ok := f.first.stored.Get()
 	after, ok2 := f.later.stored.Get()
 	if !ok || !ok2 {
@@ -289,10 +289,10 @@ func checkRunning(f acceptanceFacts, j *evaluation) {
 		}
 	}
 	if backwards.N > 0 {
-		j.addViolation("the offsets of %d partitions were rewound between the two samples: %s", backwards.N, &backwards)
+		j.addViolation("the offsets of %s were rewound between the two samples: %s", english.Count(backwards.N, "partition"), &backwards)
 	}
 	if still.N > 0 {
-		j.addUnknown("records of %d partitions were copied, but Connect still has the planned offsets (it stores offsets every offset.flush.interval.ms): %s", still.N, &still)
+		j.addUnknown("records of %s were copied, but Connect still has the planned offsets (it stores offsets every offset.flush.interval.ms): %s", english.Count(still.N, "partition"), &still)
 	}
 	if advanced > 0 {
 		j.addEvidence("Connect's offsets of %d of %d partitions have advanced beyond the plan", advanced, len(f.plan.Body.Rows))
@@ -316,7 +316,7 @@ func checkCaughtUp(p *Proof, j *evaluation) {
 		j.addEvidence("the proof of %s shows no lag: the target caught up with the source", p.CreatedAt)
 	case !reachesSourceEnd(p, j):
 	case lag > 0:
-		j.addUnknown("the proof of %s reached its end offsets, but the lag was then %d records: run `flinkmm2 watch --until caught-up`", p.CreatedAt, lag)
+		j.addUnknown("the proof of %s reached its end offsets, but the lag was then %s: run `flinkmm2 watch --until caught-up`", p.CreatedAt, english.Count(lag, "record"))
 	default:
 		j.addEvidence("the proof of %s shows no lag: no records were pending when it ended", p.CreatedAt)
 	}
@@ -406,7 +406,7 @@ func checkRestart(f acceptanceFacts, j *evaluation) {
 	case len(r.Open) == 0:
 		j.addUnknown("no task runs after the restart")
 	}
-	j.addEvidence("%d records were copied since the last check before the restart, none missing; %d duplicates (up to %d expected from the restart)", r.Copied, r.Repeated, r.Allowed)
+	j.addEvidence("%s copied since the last check before the restart, none missing; %s (up to %d expected from the restart)", english.Phrase(r.Copied, "record was", "records were"), english.Count(r.Repeated, "duplicate"), r.Allowed)
 }
 
 func checkNoCompanions(f acceptanceFacts, j *evaluation) {
@@ -416,7 +416,7 @@ func checkNoCompanions(f acceptanceFacts, j *evaluation) {
 		return
 	}
 	if _, found := others[f.plan.Body.Connector.Name]; !found {
-		j.addUnknown("the workers list %d connectors, but not the plan's connector", len(others))
+		j.addUnknown("the workers list %s, but not the plan's connector", english.Count(len(others), "connector"))
 		return
 	}
 	var all english.ListBuilder
@@ -434,7 +434,7 @@ func checkNoCompanions(f acceptanceFacts, j *evaluation) {
 			j.addEvidence("connector %s is a %s, which %s accepted in the plan: %s", name, class, f.plan.Body.Acceptances[a].By, f.plan.Body.Acceptances[a].Reason)
 		}
 	}
-	j.addEvidence("these workers have %d connectors: %s. Other Connect clusters were not checked", all.N, &all)
+	j.addEvidence("these workers have %s: %s. Other Connect clusters were not checked", english.Count(all.N, "connector"), &all)
 }
 
 func checkTopicLayout(f acceptanceFacts, j *evaluation) {
@@ -465,7 +465,7 @@ func checkTopicLayout(f acceptanceFacts, j *evaluation) {
 	}
 	if p := f.proofOf(j); p != nil {
 		if p.Altered > 0 || !p.ShowsEveryRecord() {
-			j.addViolation("the proof of %s ended with %s, %d records altered", p.CreatedAt, p.Outcome, p.Altered)
+			j.addViolation("the proof of %s ended with %s, %s altered", p.CreatedAt, p.Outcome, english.Count(p.Altered, "record"))
 		} else if reachesSourceEnd(p, j) {
 			j.addEvidence("the proof of %s shows that the %d records from the cutover offset onward have the same keys, values, headers and order as on the source", p.CreatedAt, p.Copied)
 		}
@@ -487,13 +487,13 @@ func samePartitions(plan *offsetmap.Plan, source, target map[string][]int32, j *
 		topics[r.Topic] = true
 	}
 	if lack.N > 0 {
-		j.addViolation("the target lacks %d partitions of the plan: %s", lack.N, &lack)
+		j.addViolation("the target lacks %s of the plan: %s", english.Count(lack.N, "partition"), &lack)
 	}
 	if differ.N > 0 {
-		j.addUnknown("the number of partitions differs in %d topics: %s", differ.N, &differ)
+		j.addUnknown("the number of partitions differs in %s: %s", english.Count(differ.N, "topic"), &differ)
 	}
 	if lack.N == 0 && differ.N == 0 {
-		j.addEvidence("the %d target topics have the plan's %d partitions, and as many as the source", len(topics), len(plan.Body.Rows))
+		j.addEvidence("the %s plan's %s, and as many as the source", english.Phrase(len(topics), "target topic has the", "target topics have the"), english.Count(len(plan.Body.Rows), "partition"))
 	}
 }
 

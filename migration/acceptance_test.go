@@ -190,7 +190,7 @@ func TestWhatKeepsAMigrationFromBeingAccepted(t *testing.T) {
 					t.Fatal(err)
 				}
 				w.alter(0, 7)
-			}, id: migration.AcceptImported, want: "Connect's offset is below the planned offset in 1 partitions: orders-0 (7, planned 19)",
+			}, id: migration.AcceptImported, want: "Connect's offset is below the planned offset in 1 partition: orders-0 (7, planned 19)",
 		},
 		"the connector is paused": {
 			happens: func(t *testing.T, w *wayBack, _ *migration.AcceptanceRequest) {
@@ -208,7 +208,7 @@ func TestWhatKeepsAMigrationFromBeingAccepted(t *testing.T) {
 		"a partition is not proven": {
 			happens: func(_ *testing.T, _ *wayBack, r *migration.AcceptanceRequest) {
 				r.Proof.Outcome, r.Proof.Partitions[1].Outcome = "not-proven", "pending"
-			}, id: migration.AcceptFirstRecord, want: "1 partitions are not proven: orders-1 (pending)",
+			}, id: migration.AcceptFirstRecord, want: "1 partition is not proven: orders-1 (pending)",
 		},
 		"records from before C": {
 			happens: func(_ *testing.T, _ *wayBack, r *migration.AcceptanceRequest) {
@@ -235,7 +235,7 @@ func TestWhatKeepsAMigrationFromBeingAccepted(t *testing.T) {
 			happens: func(_ *testing.T, _ *wayBack, r *migration.AcceptanceRequest) {
 				r.Proof.Partitions = r.Proof.Partitions[:2]
 			},
-			id: migration.AcceptNothingMissing, want: "omits 1 partitions of the plan, or has a different cutover offset for them: orders-2",
+			id: migration.AcceptNothingMissing, want: "omits 1 partition of the plan, or has a different cutover offset for them: orders-2",
 		},
 		"the target has another number of partitions": {
 			happens: func(t *testing.T, w *wayBack, _ *migration.AcceptanceRequest) {
@@ -267,7 +267,7 @@ func TestWhatKeepsAMigrationFromBeingAccepted(t *testing.T) {
 			happens: func(t *testing.T, w *wayBack, _ *migration.AcceptanceRequest) {
 				w.target.commits(t, "report", 4)
 				w.beside = companion{hasty{w.connect}, "MirrorCheckpoint"}
-			}, id: migration.AcceptNoSynchronisation, want: "the offsets of 1 empty groups have changed",
+			}, id: migration.AcceptNoSynchronisation, want: "the offsets of 1 empty group have changed",
 		},
 		"a journal of an earlier version": {
 			happens: func(*testing.T, *wayBack, *migration.AcceptanceRequest) {}, old: true,
@@ -371,7 +371,7 @@ func TestAWorkerThatCopiesOtherwiseIsNotAccepted(t *testing.T) {
 			migration.AcceptNothingMissing: "ended with failed: 1 missing",
 		}},
 		"it alters a record": {connecttest.AlterRecord{Record: record}, map[migration.AcceptanceID]string{
-			migration.AcceptAsBefore: "ended with failed, 1 records altered",
+			migration.AcceptAsBefore: "ended with failed, 1 record altered",
 		}},
 		"a partition is silent": {connecttest.SilencePartition{Topic: "orders", Partition: 1}, map[migration.AcceptanceID]string{
 			migration.AcceptFirstRecord: "orders-1 (",

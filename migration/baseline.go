@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -274,19 +275,10 @@ func changedSince(f journal.Fingerprints, now map[string]string) []string {
 	for i, g := range differ {
 		differ[i] = "one that was deleted"
 		if names := slices.Sorted(slices.Values(members[g])); len(names) > 0 {
-			differ[i] = "one of " + someOf(names)
+			differ[i] = "one of " + english.Few(names)
 		}
 	}
 	return differ
-}
-
-// someOf lists the first few of many names.
-func someOf(names []string) string {
-	const most = 5
-	if len(names) <= most {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
 }
 
 // checkNoSync compares topic configs, ACLs, group offsets and internal topics with the
@@ -349,18 +341,18 @@ func checkNoSync(f acceptanceFacts, j *evaluation) {
 		}
 	}
 	if names, _ := moved("the settings of the target topics", base.TopicConfigs, f.current.topicConfigs); len(names) > 0 {
-		j.addUnknown("the settings of %d target topics have changed since the start at %s, and it is unknown who changed them: %s", len(names), since, someOf(names))
+		j.addUnknown("the settings of %s have changed since the start at %s, and it is unknown who changed them: %s", english.Count(len(names), "target topic"), since, english.Few(names))
 	}
 	if names, _ := moved("the ACLs of the target topics", base.ACLs, f.current.acls); len(names) > 0 {
-		j.addUnknown("the ACLs of %d target topics have changed since the start at %s, and it is unknown who changed them: %s", len(names), since, someOf(names))
+		j.addUnknown("the ACLs of %s have changed since the start at %s, and it is unknown who changed them: %s", english.Count(len(names), "target topic"), since, english.Few(names))
 	}
 	names, _ := moved("the offsets of the target's empty groups", base.Groups, f.current.groups)
 	switch {
 	case len(names) == 0:
 	case checkpoints || hasCompanion(f):
-		j.addUnknown("the offsets of %d empty groups have changed since the start at %s: %s", len(names), since, someOf(names))
+		j.addUnknown("the offsets of %s have changed since the start at %s: %s", english.Count(len(names), "empty group"), since, english.Few(names))
 	default:
-		j.addEvidence("the offsets of %d empty groups have changed since the start at %s: %s. This replication flow did not change them, because it has no checkpoints and there is no MirrorCheckpointConnector; a consumer may have joined and left", len(names), since, someOf(names))
+		j.addEvidence("the offsets of %s have changed since the start at %s: %s. This replication flow did not change them, because it has no checkpoints and there is no MirrorCheckpointConnector; a consumer may have joined and left", english.Count(len(names), "empty group"), since, english.Few(names))
 	}
 }
 

@@ -68,7 +68,7 @@ func TestChangesAreComparedWithTheStateAtTheStart(t *testing.T) {
 	}{
 		"a setting of a topic": {
 			after: func(t *testing.T, w *wayBack) { w.target.set(t, "retention.ms", "86400000") },
-			want:  "the settings of 1 target topics have changed", attest: true,
+			want:  "the settings of 1 target topic have changed", attest: true,
 		},
 		"a setting that is put back": {
 			before: func(t *testing.T, w *wayBack) { w.target.set(t, "retention.ms", "700000000") },
@@ -80,7 +80,7 @@ func TestChangesAreComparedWithTheStateAtTheStart(t *testing.T) {
 		},
 		"a right on a topic": {
 			after: func(t *testing.T, w *wayBack) { w.target.grants(t, "orders") },
-			want:  "the ACLs of 1 target topics have changed", attest: true,
+			want:  "the ACLs of 1 target topic have changed", attest: true,
 		},
 		"a right on another topic": {
 			after: func(t *testing.T, w *wayBack) { w.target.grants(t, "bills") },
@@ -89,7 +89,7 @@ func TestChangesAreComparedWithTheStateAtTheStart(t *testing.T) {
 		"a group without a member": {
 			before: func(t *testing.T, w *wayBack) { w.target.commits(t, "report", 3) },
 			after:  func(t *testing.T, w *wayBack) { w.target.commits(t, "report", 4) },
-			want:   "the offsets of 1 empty groups have changed", shown: true,
+			want:   "the offsets of 1 empty group have changed", shown: true,
 		},
 		"a new group and checkpoints of this flow": {
 			before: func(t *testing.T, w *wayBack) { w.target.create(t, "source.checkpoints.internal") },

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -124,7 +125,7 @@ func (m *Migration) confirmStopped(ctx context.Context, config connectrest.Confi
 	if s := status.Connector.State; s != connectrest.StateStopped || len(status.Tasks) > 0 {
 		found = append(found, offsetmap.Finding{
 			Check: "connector/state", Severity: offsetmap.Block, Acceptable: offsetmap.Never,
-			Detail: fmt.Sprintf("connector %s already exists and is %s with %d tasks; it must be STOPPED with no tasks", m.cfg.Connector, s, len(status.Tasks)),
+			Detail: fmt.Sprintf("connector %s already exists and is %s with %s; it must be STOPPED with no tasks", m.cfg.Connector, s, english.Count(len(status.Tasks), "task")),
 		})
 		if s == connectrest.StateRunning {
 			found = append(found, m.checkNotStarted(ctx)...)

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -25,8 +26,8 @@ type DuplicatesError struct {
 }
 
 func (e *DuplicatesError) Error() string {
-	return fmt.Sprintf("%v: %d duplicates were counted, and %s allowed %d. No record is missing, so the duplicates can be acknowledged%s",
-		ErrTooManyDuplicates, e.Counted, e.Limit.By, e.Limit.MaxDuplicates, e.where)
+	return fmt.Sprintf("%v: %s counted, and %s allowed %d. No record is missing, so the duplicates can be acknowledged%s",
+		ErrTooManyDuplicates, english.Phrase(e.Counted, "duplicate was", "duplicates were"), e.Limit.By, e.Limit.MaxDuplicates, e.where)
 }
 
 // Unwrap returns [ErrTooManyDuplicates].
@@ -71,7 +72,7 @@ func (m *Migration) AcknowledgeDuplicates(ctx context.Context, plan *offsetmap.P
 	}
 	return m.record(ctx, journal.Entry{
 		Act: journal.OpAcknowledge, Plan: plan.Digest, Approved: counted.By, Duplicates: counted.Value,
-		Detail: fmt.Sprintf("%d duplicates: %s", counted.Value, counted.Reason),
+		Detail: fmt.Sprintf("%s: %s", english.Count(counted.Value, "duplicate"), counted.Reason),
 	}, nil)
 }
 

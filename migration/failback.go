@@ -10,6 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -326,10 +327,10 @@ func expiredSince(plan *offsetmap.Plan, measured measuredByPartition) []offsetma
 			f.Detail, f.Unmade = "the log start offset or the end offset could not be read", true
 		case expired > 0:
 			f.Scope, f.Acceptable = fmt.Sprintf("%s:%d", row, expired), offsetmap.Exact
-			f.Detail = fmt.Sprintf("the savepoint is at offset %s, but the log starts at %s: %d offsets have expired, and the target has only those that MirrorMaker 2 copied", row.Next, now.Range.Start, expired)
+			f.Detail = fmt.Sprintf("the savepoint is at offset %s, but the log starts at %s: %s expired, and the target has only those that MirrorMaker 2 copied", row.Next, now.Range.Start, english.Phrase(expired, "offset has", "offsets have"))
 		case truncated > 0:
 			f.Scope, f.Acceptable = fmt.Sprintf("%s:%d", row, truncated), offsetmap.Exact
-			f.Detail = fmt.Sprintf("the savepoint is at offset %s, but the log ends at %s: the log was truncated, and the job would skip the next %d offsets that are written", row.Next, now.Range.End, truncated)
+			f.Detail = fmt.Sprintf("the savepoint is at offset %s, but the log ends at %s: the log was truncated, and the job would skip the next %s written", row.Next, now.Range.End, english.Phrase(truncated, "offset that is", "offsets that are"))
 		default:
 			continue
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -29,7 +30,7 @@ func (m *Migration) commit(ctx context.Context, plan *offsetmap.Plan, r GroupFai
 	intent := journal.Entry{
 		Act: journal.OpFailback, Form: journal.FormGroup, Plan: plan.Digest, Group: r.Group, Savepoint: history.SavepointID(plan.Body.Savepoint), Approved: r.FlinkStopped.By,
 		Request: &journal.Request{Method: "OffsetCommit", Path: r.Group, Partitions: len(want)},
-		Detail:  fmt.Sprintf("%d partitions; Flink attested %s: %s", len(want), r.FlinkStopped.Value, r.FlinkStopped.Reason),
+		Detail:  fmt.Sprintf("%s; Flink attested %s: %s", english.Count(len(want), "partition"), r.FlinkStopped.Value, r.FlinkStopped.Reason),
 	}
 	sent := false
 	err := m.performAfter(ctx, entries, intent, func(ctx context.Context) error {
@@ -186,7 +187,7 @@ func (m *Migration) checkStillStopped(ctx context.Context, plan *offsetmap.Plan,
 	if c, ok := now.Connector.Get(); !ok {
 		miss("connector/state", "whether connector "+m.cfg.Connector+" is still STOPPED", now.Connector.Err())
 	} else if c.State != string(connectrest.StateStopped) || c.Tasks > 0 {
-		find("connector/state", "connector %s is %s now, with %d tasks", m.cfg.Connector, c.State, c.Tasks)
+		find("connector/state", "connector %s is %s now, with %s", m.cfg.Connector, c.State, english.Count(c.Tasks, "task"))
 	}
 	previous, _ := before.Stored.Get()
 	if stored, ok := now.Stored.Get(); !ok {

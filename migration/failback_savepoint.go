@@ -10,6 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -313,7 +314,7 @@ func plannedSource(goal engine.Goal, plan *offsetmap.Plan, snap *flinkstate.Snap
 	}
 	var kept []offsetmap.Finding
 	for _, other := range slices.Sorted(maps.Keys(others)) {
-		kept = append(kept, partitionKept(other, fmt.Sprintf("the savepoint also has %d partitions of cluster %q: the restored job reads them from the savepoint's offsets, and duplicates any records that were copied since", others[other], other)))
+		kept = append(kept, partitionKept(other, fmt.Sprintf("the savepoint also has %s of cluster %q: the restored job reads them from the savepoint's offsets, and duplicates any records that were copied since", english.Count(others[other], "partition"), other)))
 	}
 	return src, kept, nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
@@ -216,7 +217,7 @@ func (m *Migration) preflight(ctx context.Context, req PlanRequest) (oldOffsets,
 func planEntry(plan *offsetmap.Plan) journal.Entry {
 	return journal.Entry{
 		Act: journal.OpPlan, Phase: journal.PhaseDone, Plan: plan.Digest, Savepoint: history.SavepointID(plan.Body.Savepoint),
-		Topics: topicsOf(plan), Earlier: earlierDigests(plan), Detail: fmt.Sprintf("%d partitions", len(plan.Body.Rows)),
+		Topics: topicsOf(plan), Earlier: earlierDigests(plan), Detail: english.Count(len(plan.Body.Rows), "partition"),
 	}
 }
 
@@ -518,7 +519,7 @@ func checkedJobs(b offsetmap.Body) string {
 
 func rowDifference(was, now offsetmap.Body) string {
 	if len(was.Rows) != len(now.Rows) {
-		return fmt.Sprintf("the plan has %d partitions, and now there are %d", len(was.Rows), len(now.Rows))
+		return fmt.Sprintf("the plan has %s, and now there are %d", english.Count(len(was.Rows), "partition"), len(now.Rows))
 	}
 	for i, b := range now.Rows {
 		a := was.Rows[i]

@@ -63,7 +63,7 @@ func TestWhatMakesAPlanAnotherOne(t *testing.T) {
 		"topic":                     {func(b *offsetmap.Body) { b.Rows[0].TopicID = offsetmap.TopicID{2} }, "orders-1"},
 		"target":                    {func(b *offsetmap.Body) { b.Rows[0].TargetTopic = "source.orders" }, "orders-1"},
 		"partition":                 {func(b *offsetmap.Body) { b.Rows[0].Partition = 2 }, "orders-2"},
-		"number of partitions":      {func(b *offsetmap.Body) { b.Rows = append(b.Rows, b.Rows[0]) }, "the plan has 1 partitions, and now there are 2"},
+		"number of partitions":      {func(b *offsetmap.Body) { b.Rows = append(b.Rows, b.Rows[0]) }, "the plan has 1 partition, and now there are 2"},
 		"place of the savepoint":    {func(b *offsetmap.Body) { b.Savepoint.Location = "sp2/_metadata" }, "sp/_metadata"},
 		"content of the savepoint":  {func(b *offsetmap.Body) { b.Savepoint.Files[0].SHA256 = "bb" }, "different content"},
 		"another file":              {func(b *offsetmap.Body) { b.Savepoint.Files = append(b.Savepoint.Files, offsetmap.File{}) }, "different content"},

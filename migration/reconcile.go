@@ -319,7 +319,7 @@ func applyChanges(before history.Offsets, changes []engine.Change) history.Offse
 // ends it with a *connectrest.PartsError. A partial write is safe: Start requires every
 // offset of the plan, and the next call writes the remaining ones.
 func (m *Migration) writeOffsets(ctx context.Context, intent journal.Entry, plan *offsetmap.Plan, o *observer, want history.Offsets, changes []engine.Change) error {
-	intent.Detail = fmt.Sprintf("%d partitions", len(changes))
+	intent.Detail = english.Count(len(changes), "partition")
 	alias := plan.Body.Connector.SourceAlias
 	all := make(map[offsetmap.TopicPartition]offsetmap.Write, len(changes))
 	for _, c := range changes {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
@@ -189,7 +190,7 @@ func (r *RestartMark) compareWith(p *Proof) (lacks []string) {
 		repeated := one.Repeated - was.Repeated
 		out.Copied, out.Repeated, out.Allowed = out.Copied+one.Copied-was.Copied, out.Repeated+repeated, out.Allowed+allowed
 		if repeated > allowed {
-			lacks = append(lacks, fmt.Sprintf("%s: %d duplicates since the last check before the restart (up to %d expected from one restart): the task did not resume from Connect's offset, or was restarted more than once", one.TopicPartition, repeated, allowed))
+			lacks = append(lacks, fmt.Sprintf("%s: %s since the last check before the restart (up to %d expected from one restart): the task did not resume from Connect's offset, or was restarted more than once", one.TopicPartition, english.Count(repeated, "duplicate"), allowed))
 		}
 	}
 	if out.Copied <= 0 {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -89,7 +90,7 @@ func (m *Migration) awaitRunning(ctx context.Context) (connectrest.Status, error
 			if err != nil {
 				return status, err
 			}
-			return status, fmt.Errorf("%w: connector %s is %s with %d tasks, %s after its resume", ErrNoProgress, m.cfg.Connector, status.Connector.State, len(status.Tasks), m.startWait)
+			return status, fmt.Errorf("%w: connector %s is %s with %s, %s after its resume", ErrNoProgress, m.cfg.Connector, status.Connector.State, english.Count(len(status.Tasks), "task"), m.startWait)
 		}
 		if err := m.sleep(ctx, pause); err != nil {
 			return status, err
@@ -232,7 +233,7 @@ func (m *Migration) checkAfterResume(ctx context.Context, r resumeCheck) (doubts
 		offsets, ahead = r.evaluate(stored)
 		found = append(found[:other:other], offsets...)
 		if len(offsets) > 0 {
-			return fmt.Errorf("%d offsets have changed", len(offsets))
+			return fmt.Errorf("%s changed", english.Phrase(len(offsets), "offset has", "offsets have"))
 		}
 		return nil
 	}, min(m.readBack, staleFor))

@@ -198,7 +198,7 @@ func (m *Migration) addFailures(ctx context.Context, s *Status, plan *offsetmap.
 		fail(FailureConnector, trace, NextStep{[]string{"watch"}, "first fix the cause and restart what failed with `curl -X POST <WORKER>/connectors/<CONNECTOR>/restart?includeTasks=true&onlyFailed=true`; or roll back"})
 	}
 	if excess := excessDuplicates(proofs, plan); excess != nil {
-		fail(FailureDuplicates, fmt.Sprintf("%d duplicates were counted, and %s allowed %d", excess.Counted, escape.Line(excess.Limit.By), excess.Limit.MaxDuplicates),
+		fail(FailureDuplicates, fmt.Sprintf("%s counted, and %s allowed %d", english.Phrase(excess.Counted, "duplicate was", "duplicates were"), escape.Line(excess.Limit.By), excess.Limit.MaxDuplicates),
 			NextStep{excess.Command(), "if the consumers tolerate the duplicates; otherwise roll back"})
 	}
 	if s.Stage != StageFailed {

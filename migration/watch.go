@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
@@ -461,7 +462,7 @@ func (m *Migration) verdict(ctx context.Context, operation string, p *Proof, sta
 		if trace := m.failure(ctx, status); trace != "" {
 			said = "\n  " + trace
 		} else if !allRunning(status) {
-			said = fmt.Sprintf("\n  connector %s is %s with %d tasks", m.cfg.Connector, status.Connector.State, len(status.Tasks))
+			said = fmt.Sprintf("\n  connector %s is %s with %s", m.cfg.Connector, status.Connector.State, english.Count(len(status.Tasks), "task"))
 		} else if stalled && len(stalls) == 0 {
 			said = fmt.Sprintf("\n  connector %s and its tasks are RUNNING, but Connect also reports RUNNING when the worker cannot read the source. Search the worker's log for authentication, authorization or TLS warnings (check source.security.protocol, source.sasl.*, source.ssl.* and the topic ACLs)", m.cfg.Connector)
 		}

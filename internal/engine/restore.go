@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -92,7 +93,7 @@ func (d *decider) checkRewind(tp offsetmap.TopicPartition, from, to offsetmap.So
 	}
 	f := offsetmap.Finding{
 		Check: "restore/rewind", Severity: offsetmap.Block, Scope: fmt.Sprintf("%s:%d", tp, by), Acceptable: offsetmap.Exact,
-		Detail: fmt.Sprintf("Connect stores offset %s, but the backup has %s: %d offsets would be copied again", from, where, by),
+		Detail: fmt.Sprintf("Connect stores offset %s, but the backup has %s: %s would be copied again", from, where, english.Count(by, "offset")),
 	}
 	if !accepts(d.plan, f) {
 		d.add(Blocked, f)
@@ -114,7 +115,7 @@ func (d *decider) checkSkip(tp offsetmap.TopicPartition, from, to offsetmap.Sour
 	}
 	f := offsetmap.Finding{
 		Check: "restore/skip", Severity: offsetmap.Block, Scope: fmt.Sprintf("%s:%d", tp, skipped), Acceptable: offsetmap.Exact,
-		Detail: fmt.Sprintf("Connect stores %s, but the backup has offset %s: %d offsets would be skipped, of which the source still has %s", where, to, skipped, formatRemaining(left, skipped, measured)),
+		Detail: fmt.Sprintf("Connect stores %s, but the backup has offset %s: %s would be skipped, of which the source still has %s", where, to, english.Count(skipped, "offset"), formatRemaining(left, skipped, measured)),
 	}
 	if !accepts(d.plan, f) {
 		d.add(Blocked, f)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
@@ -92,7 +93,7 @@ func (a *audit) positionsPoint() AuditPoint {
 		}
 	}
 	if a.checkNamedInJournal(f, RolePositions, content) && len(f.point.Against) == 0 {
-		f.addEvidence("%d partitions match the positions file; %d are not listed in it", equal, rest)
+		f.addEvidence("%s the positions file; %d are not listed in it", english.Phrase(equal, "partition matches", "partitions match"), rest)
 	}
 	if s := body.Savepoint; s != nil {
 		for _, file := range s.Files {
@@ -123,7 +124,7 @@ func (a *audit) backupPoint() AuditPoint {
 		}
 	}
 	if len(f.point.Against) == 0 {
-		f.addEvidence("%d entries with digest %s, saved before the write at %s", len(b.Body.Offsets), b.Digest, offsetmap.At(a.timeline.writes[0].At))
+		f.addEvidence("%s with digest %s, saved before the write at %s", english.Phrase(len(b.Body.Offsets), "entry", "entries"), b.Digest, offsetmap.At(a.timeline.writes[0].At))
 	}
 	return f.done()
 }
@@ -186,7 +187,7 @@ func (a *audit) writesPoint() AuditPoint {
 		case r.Partitions < want.Partitions && whole: // the rest of an earlier, partial write
 			f.addEvidence("%s %s at %s with %d of the planned offsets again", r.Method, r.Path, offsetmap.At(e.At), r.Partitions)
 		default:
-			f.addViolation("%s %s at %s with %d offsets and digest %s does not match the plan, which changes %d offsets with digest %s", r.Method, r.Path, offsetmap.At(e.At), r.Partitions, r.BodyDigest, want.Partitions, want.BodyDigest)
+			f.addViolation("%s %s at %s with %s and digest %s does not match the plan, which changes %s with digest %s", r.Method, r.Path, offsetmap.At(e.At), english.Count(r.Partitions, "offset"), r.BodyDigest, english.Count(want.Partitions, "offset"), want.BodyDigest)
 		}
 	}
 	if readBack := cmp.Or(a.timeline.applied, a.timeline.start); readBack == nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -60,7 +61,7 @@ func (a *audit) journalPoint() AuditPoint {
 	case unchained > 0:
 		f.addUnknown("the first %d of %d entries cannot be verified: they have no digest of the preceding lines", unchained, len(entries))
 	default:
-		f.addEvidence("%d entries from %s to %s, each with the digest of all preceding lines", len(entries), offsetmap.At(entries[0].At), offsetmap.At(entries[len(entries)-1].At))
+		f.addEvidence("%s from %s to %s, each with the digest of all preceding lines", english.Phrase(len(entries), "entry", "entries"), offsetmap.At(entries[0].At), offsetmap.At(entries[len(entries)-1].At))
 	}
 	if len(content) > 0 && content[len(content)-1] != '\n' {
 		f.addUnknown("the journal's last line was truncated by a crash")

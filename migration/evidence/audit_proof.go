@@ -76,7 +76,7 @@ func (a *audit) proofPoint() AuditPoint {
 	}
 	limited := p.WithJournal(a.plan, a.entries)
 	if p.ShowsEveryRecord() && !limited.ShowsEveryRecord() {
-		f.addViolation("the proof says %s, but it counted %d duplicates, and %s attested a limit of %d", p.Outcome, p.Repeated, limited.Bearable.By, limited.Bearable.MaxDuplicates)
+		f.addViolation("the proof says %s, but it counted %s, and %s attested a limit of %d", p.Outcome, english.Count(p.Repeated, "duplicate"), limited.Bearable.By, limited.Bearable.MaxDuplicates)
 	}
 	if !p.ShowsEveryRecord() && !limited.ShowsEveryRecord() { // the restart is a criterion of the acceptance list
 		f.addUnknown("the proof's outcome is %s", p.Outcome)
@@ -85,10 +85,10 @@ func (a *audit) proofPoint() AuditPoint {
 		f.addEvidence("at %s %s acknowledged %s", offsetmap.At(e.At), e.Approved, e.Detail)
 	}
 	if lacking := a.addedNotInProof(p); lacking.N > 0 {
-		f.addUnknown("the proof has not compared %d partitions that were added after the start: %s", lacking.N, lacking)
+		f.addUnknown("the proof has not compared %s after the start: %s", english.Phrase(lacking.N, "partition that was added", "partitions that were added"), lacking)
 	}
 	if !a.checkMerged(f, p) && a.checkNamedInJournal(f, RoleProof, a.file(RoleProof)) && same {
-		f.addEvidence("%s at %s: %d of %d records copied, %d duplicates", p.Outcome, p.CreatedAt, p.Copied, p.Records, p.Repeated)
+		f.addEvidence("%s at %s: %d of %d records copied, %s", p.Outcome, p.CreatedAt, p.Copied, p.Records, english.Count(p.Repeated, "duplicate"))
 	}
 	return f.done()
 }
@@ -154,7 +154,7 @@ func (a *audit) checkMerged(f *finding, whole *migration.Proof) bool {
 		f.addViolation("the proof does not match the merged proofs of its %d shards", len(parts))
 		return true
 	}
-	f.addEvidence("merged from %d shards: %s, %d of %d records copied, %d duplicates", len(parts), whole.Outcome, whole.Copied, whole.Records, whole.Repeated)
+	f.addEvidence("merged from %s: %s, %d of %d records copied, %s", english.Count(len(parts), "shard"), whole.Outcome, whole.Copied, whole.Records, english.Count(whole.Repeated, "duplicate"))
 	return true
 }
 
@@ -243,7 +243,7 @@ func (a *audit) boundaryPoint() AuditPoint {
 		f.addViolation("the rollback offsets were computed at %s, but the connector was resumed at %s", b.CreatedAt, offsetmap.At(a.timeline.resumed.At))
 	}
 	if len(f.point.Against) == 0 && a.checkNamedInJournal(f, RoleBoundary, raw) {
-		f.addEvidence("C' of %d partitions at %s", len(b.Partitions), b.CreatedAt)
+		f.addEvidence("C' of %s at %s", english.Count(len(b.Partitions), "partition"), b.CreatedAt)
 	}
 	return f.done()
 }
