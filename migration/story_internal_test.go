@@ -449,7 +449,7 @@ func TestEveryDecisionOfTheEngineIsInAStory(t *testing.T) {
 				t.Fatal(err)
 			}
 			switch kind.Name {
-			case "Act":
+			case "Action":
 				performed++
 				find("act", name, `(?m)^ +next `+name+`$`)
 			case "Goal":
