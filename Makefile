@@ -11,11 +11,9 @@ CONNECT_WORKER ?= 4.3.1
 FLINK ?= 1.20.5
 SCENARIOS ?= all
 STATE ?= /flink
-MUTATE ?= offsetmap internal/engine preflight
-MUTATEFLAGS ?=
 OUT ?=
 
-.PHONY: help test race slow e2e containers runbook-image versions conformance fixtures fuzz bench bench-flink bench-connect bench-proof bench-rebalance faults lint mutate quickstart
+.PHONY: help test race slow e2e containers runbook-image versions conformance fixtures fuzz bench bench-flink bench-connect bench-proof bench-rebalance faults lint quickstart
 .PHONY: beginnings
 .DEFAULT_GOAL := help
 
@@ -94,9 +92,6 @@ ordinary-jobs: ## run init and cutover on every kind of job, on both Flink 1.20 
 
 bench-rebalance: ## measure how long tasks pause when one of three workers is replaced, for each rebalance delay (Docker)
 	@go test -C internal/e2e ./docker -run '^$$' -bench '^BenchmarkRebalanceDelay$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)
-
-mutate: ## mutation testing of MUTATE (offsetmap, internal/engine, preflight); writes internal/tools/mutate/mutations.md
-	@nice -n 19 go run ./internal/tools/mutate -allowed .ci/mutants.txt $(if $(filter file,$(origin MUTATE)),-table internal/tools/mutate/mutations.md) $(MUTATEFLAGS) $(MUTATE)
 
 FAULTS ?= .
 faults: ## run the fault matrix (or the cases that match FAULTS) on real brokers and workers; writes its records and table
