@@ -12,11 +12,12 @@ cache=${FLINKMM2_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/flinkmm2}
 # A linter reads the export data of the Go that built it, so that another Go needs another build.
 dir=$cache/tools/$1-$version-$(go env GOVERSION)
 
-# golangci-lint takes minutes to build. conda-forge's build will do if it is of the same line of Go.
+# golangci-lint takes minutes to build. conda-forge's build will do if the same line of Go built it.
+# "go version" cannot read that binary.
 prebuilt() {
   [ "$1" = golangci-lint ] && command -v micromamba >/dev/null &&
     micromamba create -q -y --always-copy -p "$tmp/conda" -c conda-forge "$1=${version#v}" &&
-    [[ $(go version "$tmp/conda/bin/$1") == *": $(go env GOVERSION | cut -d. -f1,2)."* ]] &&
+    [[ $("$tmp/conda/bin/$1" version) == *"built with $(go env GOVERSION | cut -d. -f1,2)."* ]] &&
     mv "$tmp/conda/bin" "$tmp/bin"
 }
 
