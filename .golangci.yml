@@ -128,7 +128,7 @@ linters:
       - linters: [gocheckcompilerdirectives]
         text: //go:fix
       # Programs own their process.
-      - path: ^(cmd|examples|internal/(cli|bench|tools|e2e/faults/cmd))/
+      - path: ^(cmd|examples|internal/(cli|bench|tools))/
         linters: [forbidigo]
       - path: ^(examples|internal/(cli|bench|tools))/
         linters: [errcheck]

@@ -94,9 +94,8 @@ bench-rebalance: ## measure how long tasks pause when one of three workers is re
 	@go test -C internal/e2e ./docker -run '^$$' -bench '^BenchmarkRebalanceDelay$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)
 
 FAULTS ?= .
-faults: ## run the fault matrix (or the cases that match FAULTS) on real brokers and workers; writes its records and table
-	@nice go test -C internal/e2e ./faults -count=1 -timeout 180m -run '^TestMatrix$$' -faults.cells '$(FAULTS)' \
-		-faults.record "$(abspath internal/e2e/faults/records)" $(TESTFLAGS) && go run -C internal/e2e ./faults/cmd/faultmatrix
+faults: ## run the fault matrix, or the cases that match FAULTS, on real brokers and workers; prints each outcome
+	@nice go test -C internal/e2e ./faults -count=1 -v -timeout 180m -run '^TestMatrix$$' -faults.cells '$(FAULTS)' $(TESTFLAGS)
 
 .PHONY: diagnose registries
 diagnose: ## produce each fault that flinkmm2 diagnose names, on real brokers and a worker of CONNECT_WORKER (4.3.1)

@@ -2,17 +2,9 @@ package faults
 
 import (
 	"context"
-	"crypto/sha256"
-	"embed"
-	"encoding/hex"
 	"fmt"
-	"go/parser"
-	"go/scanner"
-	"go/token"
 	"slices"
 	"strings"
-
-	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
 // Cell is one fault at one place of a migration.
@@ -32,20 +24,25 @@ type Cell struct {
 	run    func(context.Context, *trial) (*Outcome, error)
 }
 
-// Outcome is what became of a migration that lived through a fault.
+// Outcome is the result of a migration with a fault.
 type Outcome struct {
-	// Ends says what came of it in the end: finished, or that it was refused and why.
-	Ends string `json:"ends"`
-	// First is the run that the fault met, Again the one after it.
-	First Ended  `json:"first"`
-	Again *Ended `json:"again,omitempty"`
-	// Lost counts the records that were due and never came, Repeated those that came
-	// again, and Allowed how many at-least-once allows there.
-	Lost     int `json:"lost"`
-	Repeated int `json:"repeated"`
-	Allowed  int `json:"allowed"`
-	// Rewound counts how often an offset that Connect stores went back.
-	Rewound int `json:"rewound"`
+	// Ends says how the migration ended.
+	Ends string
+	// First is the run of the program during which the fault was injected, if there was one.
+	First Ended
+	// Lost counts the expected records that never arrived, and Repeated the duplicates. Allowed is
+	// the number of duplicates that at-least-once delivery explains.
+	Lost, Repeated, Allowed int
+	// Rewound counts how often a Connect offset was rewound.
+	Rewound int
+}
+
+func (o Outcome) String() string {
+	text := fmt.Sprintf("%s: %d lost, %d rewound, %d duplicates (%d allowed)", o.Ends, o.Lost, o.Rewound, o.Repeated, o.Allowed)
+	if o.First.Exit > 0 {
+		text += fmt.Sprintf("; the first run exited with status %d: %s", o.First.Exit, o.First.Says)
+	}
+	return text
 }
 
 // ID names the cell.
@@ -61,40 +58,6 @@ func (c Cell) Alone() bool { return c.alone }
 
 // InMemory says whether a worker and brokers in memory can show it.
 func (c Cell) InMemory() bool { return c.memory }
-
-//go:embed kill.go workers.go brokers.go answers.go connections.go clock.go disk.go race.go straggling.go late.go
-var scenarios embed.FS
-
-// Revision changes with what the cell is: its name, the code of its scenario, and the
-// release of brokers and worker. Comments, imports and indentation do not count.
-func (c Cell) Revision() (string, error) {
-	source, err := scenarios.ReadFile(c.family + ".go")
-	if err != nil {
-		return "", fmt.Errorf("cell %s: %w", c.ID(), err)
-	}
-	return revision(c.ID(), source)
-}
-
-// revision hashes a cell's name, the Kafka release, and the tokens that follow the imports of source.
-func revision(id string, source []byte) (string, error) {
-	files := token.NewFileSet()
-	head, err := parser.ParseFile(files, "", source, parser.ImportsOnly)
-	if err != nil {
-		return "", fmt.Errorf("cell %s: %w", id, err)
-	}
-	code := source[files.Position(head.End()).Offset:]
-	var s scanner.Scanner
-	s.Init(files.AddFile("", -1, len(code)), code, nil, 0)
-	text := fmt.Appendf(nil, "%s\n%s\n", id, lab.DefaultVersion)
-	for _, kind, literal := s.Scan(); kind != token.EOF; _, kind, literal = s.Scan() {
-		if !kind.IsLiteral() {
-			literal = kind.String()
-		}
-		text = fmt.Appendf(text, "%d %s\n", len(literal), literal)
-	}
-	sum := sha256.Sum256(text)
-	return hex.EncodeToString(sum[:8]), nil
-}
 
 // Cells returns the matrix.
 func Cells() []Cell {

@@ -154,7 +154,6 @@ func (c *copying) finish(ctx context.Context, out *Outcome) error {
 	if err != nil {
 		return err
 	}
-	out.Again = &proof
 	// The migration attests that no duplicate is bearable: one more is said, and nothing else is wrong.
 	if want := exitOfProof(repeated); proof.Exit != want {
 		return fmt.Errorf("watch: exit %d, want %d, since %d came twice:\n%s", proof.Exit, want, repeated, proof.stderr)

@@ -1,24 +1,24 @@
-// Package faults breaks whole migrations on real brokers and workers, and says what
-// became of the records.
+// Package faults injects faults into whole migrations on real brokers and workers, and counts
+// the records that arrive.
 //
-// A [Cell] is one fault at one place: the program killed before a request, a worker
-// killed while it copies, a broker gone, an answer that comes late or twice. The program
-// is examples/runbook, as a process of its own; its requests to Connect pass a [Front],
-// its connections to the brokers a proxy.
+// A [Cell] is one fault at one point of a migration. The program runs as its own process. Its
+// requests to Connect pass through a [Front], and its connections to the brokers through a [Link].
+// After the fault, the same command runs again, as a Kubernetes Job would retry it. The oracle of
+// internal/testing/cutover then counts the records by their ids. A case fails if a record is lost,
+// if a Connect offset is rewound, or if there are more duplicates than records that were copied but
+// not committed when a worker or a broker died.
 //
-// After each fault the program is run again, as a Job would run it. It has to finish or
-// to refuse with a reason, and then the oracle of package internal/testing/cutover counts: how
-// many records that were due never came (lost), how many came more than once (repeated,
-// at most as many as at-least-once allows there), and how often an offset that Connect
-// stores went back (rewound).
+// The faults are injected as follows:
 //
-// What came out is a [Record], one line of JSON in the directory records. The table in
-// README.md is made of them:
+//   - The program gets SIGKILL before a request reaches the worker, after half of the response, or
+//     after the whole response. A case without a fault checks that the list of requests is complete.
+//   - Workers and brokers get SIGKILL and restart with the same address and data, or get SIGSTOP.
+//   - Toxiproxy cuts, resets or delays connections for up to 30 seconds.
+//   - A response is truncated, dropped or delayed beyond the program's timeout, or a request is
+//     sent twice or late.
+//   - RLIMIT_FSIZE simulates a full disk. The error is EFBIG and not ENOSPC.
+//   - The program is built with a time.Now that jumps by an hour. Its monotonic clock does not jump.
 //
-//	go run -C internal/e2e ./faults/cmd/faultmatrix          writes the table
-//	go run -C internal/e2e ./faults/cmd/faultmatrix -check   fails where table, records and cells do not fit
-//
-// The cells are run by TestMatrix: without flags a sample that a seed picks, with
-// -faults.cells all of them or those that match, and with -faults.record their records
-// are kept.
+// TestMatrix runs one case of each family except the clock's; -faults.seed picks other cases.
+// "make faults" runs all cases, or those that match FAULTS, and prints the outcome of each.
 package faults

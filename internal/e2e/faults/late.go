@@ -108,7 +108,6 @@ func (tr *trial) afterRollback(ctx context.Context, late *Exchange, out *Outcome
 	if err != nil {
 		return err
 	}
-	out.Again = &again
 	if again.Exit != 0 {
 		return fmt.Errorf("rollback: exit %d:\n%s", again.Exit, again.stderr)
 	}

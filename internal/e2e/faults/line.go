@@ -76,7 +76,6 @@ func (tr *trial) goOn(ctx context.Context, step string, out *Outcome) error {
 	if err != nil {
 		return err
 	}
-	out.Again = &again
 	if again.Exit != 0 {
 		return fmt.Errorf("%s again: exit %d:\n%s", step, again.Exit, again.stderr)
 	}

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 
@@ -17,8 +16,6 @@ import (
 
 var (
 	which  = flag.String("faults.cells", "", "the cells to run, by a regular expression; by default, a sample")
-	stale  = flag.Bool("faults.stale", false, "of these, only the cells that have no record, or a stale one")
-	record = flag.String("faults.record", "", "the folder that keeps the records")
 	seed   = flag.Uint64("faults.seed", 1, "picks the sample, and decides what a cell leaves to chance")
 	sample = flag.Int("faults.sample", 1, "how many cells of each family the sample has")
 	atOnce = flag.Int("faults.at-once", 3, "how many cells run at the same time")
@@ -59,13 +56,9 @@ func picked(t *testing.T, cells []faults.Cell) []faults.Cell {
 	if err != nil {
 		t.Fatal(err)
 	}
-	recorded, err := faults.ReadRecords("records")
-	if err != nil {
-		t.Fatal(err)
-	}
 	var some []faults.Cell
 	for _, c := range cells {
-		if want.MatchString(c.ID()) && (!*stale || c.Shown(recorded) != nil) {
+		if want.MatchString(c.ID()) {
 			some = append(some, c)
 		}
 	}
@@ -83,20 +76,18 @@ func jumps(c faults.Cell) bool { return c.Family() == "clock" }
 func run(t *testing.T, cells []faults.Cell, s *faults.Stage) {
 	equip(t, s, cells...)
 	var mu sync.Mutex
+	var passed, duplicates int
 	one := func(c faults.Cell) {
 		t.Run(c.ID(), func(t *testing.T) {
-			r, err := c.Run(t.Context(), t, s)
+			out, err := c.Run(t.Context(), t, s)
 			if err != nil {
-				t.Errorf("%v\n%s", err, strings.Join(r.Log, "\n"))
-				return
+				t.Fatal(err)
 			}
-			if *record != "" && s.Lab != nil {
-				mu.Lock()
-				defer mu.Unlock()
-				if err := faults.Keep(*record, c.Family(), r); err != nil {
-					t.Error(err)
-				}
-			}
+			t.Log(out)
+			mu.Lock()
+			defer mu.Unlock()
+			passed++
+			duplicates += out.Repeated
 		})
 	}
 	slots := make(chan struct{}, *atOnce)
@@ -113,6 +104,7 @@ func run(t *testing.T, cells []faults.Cell, s *faults.Stage) {
 			one(c)
 		}
 	}
+	t.Logf("%d of %d cases passed, with no lost record, no rewound offset and %d allowed duplicates", passed, len(cells), duplicates)
 }
 
 // equip builds the programs that a stage needs for some cells.
@@ -127,6 +119,5 @@ func equip(t *testing.T, s *faults.Stage, cells ...faults.Cell) {
 			t.Fatal(err)
 		}
 	}
-	s.Tool = faults.Commit(t.Context())
 	s.Savepoint, s.Seed = filepath.Join("..", "..", "..", "flinkstate", "testdata", "savepoints", "flink-1.20-stop-p2", "savepoint"), *seed
 }

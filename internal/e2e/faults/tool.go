@@ -30,22 +30,12 @@ func build(cmd *exec.Cmd, program string) (string, error) {
 	return program, nil
 }
 
-// Commit names the last change of what the program is built from, as far as git knows it.
-func Commit(ctx context.Context) string {
-	out, err := exec.CommandContext(ctx, "git", "-C", root, "log", "-1", "--abbrev=12", "--format=%h", "--", ".",
-		":(exclude)internal/e2e", ":(exclude)docs", ":(exclude)internal/testing", ":(exclude).?*").Output()
-	if err != nil || len(out) == 0 {
-		return "not known"
-	}
-	return strings.TrimSpace(string(out))
-}
-
 // Ended says how a run of the program ended.
 type Ended struct {
 	// Exit is its exit status, -1 where a signal has ended it.
-	Exit int `json:"exit"`
+	Exit int
 	// Says is what it printed last that is no hint.
-	Says string `json:"says,omitempty"`
+	Says string
 
 	stdout, stderr string
 }

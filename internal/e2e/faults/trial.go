@@ -31,8 +31,8 @@ type Stage struct {
 	// real broker or worker can use.
 	Lab *lab.Lab
 	// Program is the path of the runbook, Jumping that of one whose clock jumps
-	// ([BuildJumping]), Tool the commit that they were built from.
-	Program, Jumping, Tool string
+	// ([BuildJumping]).
+	Program, Jumping string
 	// Savepoint is the folder of the savepoint of flink-1.20-stop-p2, whose topic is orders.
 	Savepoint string
 	// Clusters names both clusters by id, as a person attests them.
