@@ -95,7 +95,7 @@ bench-rebalance: ## measure how long tasks pause when one of three workers is re
 
 FAULTS ?= .
 faults: ## run the fault matrix, or the cases that match FAULTS, on real brokers and workers; prints each outcome
-	@nice go test -C internal/e2e ./faults -count=1 -v -timeout 180m -run '^TestMatrix$$' -faults.cells '$(FAULTS)' $(TESTFLAGS)
+	@nice go test -C internal/e2e ./faults -count=1 -v -timeout 180m -run '^TestMatrix$$' -faults.cases '$(FAULTS)' $(TESTFLAGS)
 
 .PHONY: diagnose registries
 diagnose: ## produce each fault that flinkmm2 diagnose names, on real brokers and a worker of CONNECT_WORKER (4.3.1)

@@ -1,10 +1,9 @@
-// Package containers is for tests: the images of the directory docker, built by docker build, and stages of brokers and workers
-// that run in containers.
+// Package containers builds the images of the directory docker, and runs brokers and workers in containers, for tests.
 //
-// A test asks for a [Stage], which testcontainers-go starts on a network of its own: a source and a target broker, each
-// with a listener for the host and one with SASL for the workers, and Connect workers from docker/mm2 as a restricted pod
-// runs them. Where no Docker daemon answers, the test fails.
+// An [Environment] has its own network, a source broker, a target broker and workers of docker/mm2 that run
+// like restricted pods. Each broker has a plain listener for the host and a SASL listener for the workers. A
+// test fails if no Docker daemon responds.
 //
-// No image of Kafka is downloaded: the release is put together from the jars that package lab caches, in the layout and
-// with the file name that Apache's has.
+// No Kafka image is downloaded. The release archive is assembled from the jars that package lab caches, with
+// Apache's layout and file name.
 package containers

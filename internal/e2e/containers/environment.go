@@ -29,14 +29,14 @@ const (
 	ready = 3 * time.Minute
 )
 
-// Stage is a network with a source broker, a target broker and the topics of one Connect cluster. Its workers log in with
-// SASL/PLAIN; their connectors may, see [Stage.LogIn].
-type Stage struct {
+// Environment is a network with a source broker, a target broker and the topics of one Connect cluster. Its workers log in with
+// SASL/PLAIN; their connectors may, see [Environment.LogIn].
+type Environment struct {
 	Images         Images
 	Source, Target Broker
 	// Group is the group.id of the workers; their topics are GROUP-configs, GROUP-offsets and GROUP-status.
 	Group string
-	// Password is what the workers log in with, and shall be found nowhere.
+	// Password is the workers' password. It must not appear in any output.
 	Password string
 
 	network *testcontainers.DockerNetwork
@@ -51,7 +51,7 @@ type Broker struct {
 	container string // its id
 }
 
-// Pause has the broker answer nobody for a time that begins before do, and returns when both are over.
+// Pause freezes the broker for the given time while do runs, and returns when both have ended.
 func (b Broker) Pause(ctx context.Context, pause time.Duration, do func() error) error {
 	if err := run(ctx, "pause", b.container); err != nil {
 		return err
@@ -64,13 +64,13 @@ func (b Broker) Pause(ctx context.Context, pause time.Duration, do func() error)
 	return errors.Join(do(), <-over)
 }
 
-// Start starts a stage without workers, which ends with the test.
-func Start(t testing.TB, images Images) *Stage {
+// Start starts an environment without workers. It ends with the test.
+func Start(t testing.TB, images Images) *Environment {
 	t.Helper()
 	Require(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*ready)
 	defer cancel()
-	s := &Stage{Images: images, Group: "flink-mm2-connect", Password: "pw-" + rand.Text()}
+	s := &Environment{Images: images, Group: "flink-mm2-connect", Password: "pw-" + rand.Text()}
 	var err error
 	s.network, err = network.New(ctx)
 	testcontainers.CleanupNetwork(t, s.network)
@@ -79,7 +79,7 @@ func Start(t testing.TB, images Images) *Stage {
 	}
 	var wg sync.WaitGroup
 	var errs [2]error
-	// Two at a time take longer each, and modules/kafka waits a minute at most: enough for two.
+	// modules/kafka waits for a minute at most, which is enough for two brokers at a time.
 	wg.Go(func() { s.Source, errs[0] = s.startBroker(ctx, t, "source", lab.SourceClusterID) })
 	wg.Go(func() { s.Target, errs[1] = s.startBroker(ctx, t, "target", lab.TargetClusterID) })
 	wg.Wait()
@@ -92,8 +92,8 @@ func Start(t testing.TB, images Images) *Stage {
 	return s
 }
 
-// Another is another Connect cluster on the brokers of s.
-func (s *Stage) Another(t testing.TB, group string) *Stage {
+// WithGroup returns another Connect cluster on the same brokers.
+func (s *Environment) WithGroup(t testing.TB, group string) *Environment {
 	t.Helper()
 	other := *s
 	other.Group = group
@@ -103,15 +103,15 @@ func (s *Stage) Another(t testing.TB, group string) *Stage {
 	return &other
 }
 
-// Network is the name of the stage's network.
-func (s *Stage) Network() string { return s.network.Name }
+// Network returns the name of the Docker network.
+func (s *Environment) Network() string { return s.network.Name }
 
 // JAAS is the value of sasl.jaas.config with which a client of a container logs in.
-func (s *Stage) JAAS() string {
+func (s *Environment) JAAS() string {
 	return fmt.Sprintf("org.apache.kafka.common.security.plain.PlainLoginModule required username=%q password=%q;", user, s.Password)
 }
 
-func (s *Stage) startBroker(ctx context.Context, t testing.TB, name, id string) (Broker, error) {
+func (s *Environment) startBroker(ctx context.Context, t testing.TB, name, id string) (Broker, error) {
 	c, err := kafka.Run(ctx, s.Images.Broker, network.WithNetwork([]string{name}, s.network), kafka.WithClusterID(id), testcontainers.WithEnv(map[string]string{
 		"KAFKA_LISTENER_SECURITY_PROTOCOL_MAP":               "BROKER:SASL_PLAINTEXT,PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
 		"KAFKA_SASL_MECHANISM_INTER_BROKER_PROTOCOL":         "PLAIN",
@@ -130,8 +130,8 @@ func (s *Stage) startBroker(ctx context.Context, t testing.TB, name, id string) 
 	return Broker{Plain: ip + ":9093", SASL: ip + ":9092", container: c.GetContainerID()}, err
 }
 
-// createTopics creates Connect's topics beforehand, as the image wants it: what it would create has three replicas.
-func (s *Stage) createTopics(ctx context.Context) error {
+// createTopics creates Connect's internal topics, which the image would create with three replicas.
+func (s *Environment) createTopics(ctx context.Context) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(s.Target.Plain))
 	if err != nil {
 		return err
@@ -146,8 +146,8 @@ func (s *Stage) createTopics(ctx context.Context) error {
 	return nil
 }
 
-// Env is what a worker of the stage is given, apart from POD_IP.
-func (s *Stage) Env() map[string]string {
+// Env returns a worker's environment variables, except POD_IP.
+func (s *Environment) Env() map[string]string {
 	return map[string]string{
 		"CONNECT_BOOTSTRAP_SERVERS":    s.Target.SASL,
 		"CONNECT_GROUP_ID":             s.Group,
@@ -159,8 +159,8 @@ func (s *Stage) Env() map[string]string {
 	}
 }
 
-// LogIn has a connector log in at both clusters, with what the worker finds in its own environment.
-func (s *Stage) LogIn(config connectrest.Config) {
+// LogIn makes a connector log in to both clusters with credentials from the worker's environment variables.
+func (s *Environment) LogIn(config connectrest.Config) {
 	for cluster, b := range map[string]Broker{"source": s.Source, "target": s.Target} {
 		config[cluster+".cluster.bootstrap.servers"] = b.SASL
 		config[cluster+".cluster.security.protocol"] = "SASL_PLAINTEXT"

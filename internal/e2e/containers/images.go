@@ -95,7 +95,7 @@ func build(ctx context.Context, dir, version, jars, agent string) (Images, error
 	args := onBaseImage(map[string]string{
 		"KAFKA_URL": url + releaseName(version), "KAFKA_SHA512": hex.EncodeToString(sum.Sum(nil)), "VERSION": version,
 	})
-	mm2, err := folderAbove("mm2")
+	mm2, err := imageDir("mm2")
 	if err != nil {
 		return Images{}, err
 	}
@@ -121,7 +121,7 @@ func build(ctx context.Context, dir, version, jars, agent string) (Images, error
 func BuildRunbook(t testing.TB) string {
 	t.Helper()
 	Require(t)
-	docker, err := folderAbove("runbook")
+	docker, err := imageDir("runbook")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -153,13 +153,13 @@ func onBaseImage(args map[string]string) map[string]string {
 	return args
 }
 
-// dockerBuild runs docker build over a folder, on the host's network: what is downloaded comes from a server of the test.
-func dockerBuild(ctx context.Context, folder, tag string, args map[string]string) error {
+// dockerBuild builds a directory on the host's network, because the downloads come from a server of the test.
+func dockerBuild(ctx context.Context, dir, tag string, args map[string]string) error {
 	command := []string{"build", "--network=host", "--quiet", "--tag", tag}
 	for _, name := range slices.Sorted(maps.Keys(args)) {
 		command = append(command, "--build-arg", name+"="+args[name])
 	}
-	if err := run(ctx, append(command, folder)...); err != nil {
+	if err := run(ctx, append(command, dir)...); err != nil {
 		return fmt.Errorf("%s: %w", tag, err)
 	}
 	return nil
@@ -170,30 +170,30 @@ func tail(s string, lines int) string {
 	return strings.Join(all[max(0, len(all)-lines):], "\n")
 }
 
-// serve has the files of a folder downloaded from the loopback address until stop is called.
-func serve(ctx context.Context, folder string) (url string, stop func(), err error) {
+// serve serves a directory on the loopback address until stop is called.
+func serve(ctx context.Context, dir string) (url string, stop func(), err error) {
 	var listen net.ListenConfig
 	l, err := listen.Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return "", nil, err
 	}
-	server := &http.Server{Handler: http.FileServer(http.Dir(folder)), ReadHeaderTimeout: time.Minute}
+	server := &http.Server{Handler: http.FileServer(http.Dir(dir)), ReadHeaderTimeout: time.Minute}
 	go func() { _ = server.Serve(l) }() // ends with Close
 	return "http://" + l.Addr().String() + "/", func() { _ = server.Close() }, nil
 }
 
-// folderAbove returns the folder of an image in the source tree, below which the test of some package runs.
-func folderAbove(image string) (string, error) {
+// imageDir searches upward from the working directory for the directory of an image.
+func imageDir(image string) (string, error) {
 	at, err := os.Getwd()
 	if err != nil {
 		return "", err
 	}
 	for ; at != filepath.Dir(at); at = filepath.Dir(at) {
-		if folder := filepath.Join(at, "docker", image); isFile(filepath.Join(folder, "Dockerfile")) {
-			return folder, nil
+		if dir := filepath.Join(at, "docker", image); isFile(filepath.Join(dir, "Dockerfile")) {
+			return dir, nil
 		}
 	}
-	return "", fmt.Errorf("no folder above this test has docker/%s/Dockerfile", image)
+	return "", fmt.Errorf("no directory above this test has docker/%s/Dockerfile", image)
 }
 
 func isFile(path string) bool {

@@ -19,8 +19,8 @@ var scripts embed.FS
 // releaseName is what Apache calls the file of a release.
 func releaseName(version string) string { return fmt.Sprintf("kafka_2.13-%s.tgz", version) }
 
-// writeRelease writes a release of Kafka as Apache lays it out, as far as brokers and workers need it: one folder with bin/
-// and libs/. The jars are those of the release; the scripts are stand-ins that read the same variables.
+// writeRelease writes a Kafka release archive with bin/ and libs/. The jars are those of the release. The
+// scripts are substitutes that read the same variables.
 func writeRelease(w io.Writer, version, jars string) (err error) {
 	zipped, err := gzip.NewWriterLevel(w, gzip.BestSpeed) // jars are compressed already
 	if err != nil {

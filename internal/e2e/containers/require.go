@@ -22,7 +22,7 @@ func Require(t testing.TB) {
 	lab.RequireParts(t, lab.Docker, missing()...)
 }
 
-// missing names what keeps containers from running; it looks once.
+// missing returns the reasons why containers cannot run. It checks once.
 var missing = sync.OnceValue(func() []string {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()

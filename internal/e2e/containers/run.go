@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// RestrictedFlags are the flags of docker run by which a container is as [Restricted] has it, but for a volume on /tmp.
+// RestrictedFlags are the flags of docker run that equal [Restricted], except for the volume on /tmp.
 var RestrictedFlags = []string{"--read-only", "--cap-drop=ALL", "--security-opt=no-new-privileges"}
 
 // Docker runs the docker command and returns its two outputs and exit status. A command that cannot run fails t.
@@ -29,7 +29,7 @@ func Docker(t testing.TB, args ...string) (stdout, stderr string, status int) {
 	return out.String(), errs.String(), status
 }
 
-// run runs a docker command of which only matters that it succeeds.
+// run runs a docker command, and discards its output unless it fails.
 func run(ctx context.Context, args ...string) error {
 	if out, err := exec.CommandContext(ctx, "docker", args...).CombinedOutput(); err != nil {
 		return fmt.Errorf("docker %s: %w\n%s", args[0], err, tail(string(out), 30))

@@ -26,8 +26,8 @@ type Worker struct {
 }
 
 // StartWorker starts a worker as a restricted pod would run it: read-only root, a volume on /tmp, no capability, POD_IP the
-// address of its container. env wins over [Stage.Env], and options over all that.
-func (s *Stage) StartWorker(t testing.TB, name string, env map[string]string, options ...testcontainers.ContainerCustomizer) *Worker {
+// address of its container. env wins over [Environment.Env], and options over all that.
+func (s *Environment) StartWorker(t testing.TB, name string, env map[string]string, options ...testcontainers.ContainerCustomizer) *Worker {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), ready)
 	defer cancel()
@@ -53,14 +53,14 @@ func (s *Stage) StartWorker(t testing.TB, name string, env map[string]string, op
 	return &Worker{Container: c, URL: fmt.Sprintf("http://127.0.0.1:%d", rest), Metrics: fmt.Sprintf("http://127.0.0.1:%d/metrics", metrics)}
 }
 
-// Properties has a worker take another file of properties than the image's: the same with some settings changed.
+// Properties gives a worker the image's properties file with some settings changed.
 func Properties(t testing.TB, change map[string]string) testcontainers.CustomizeRequestOption {
 	t.Helper()
-	folder, err := folderAbove("mm2")
+	dir, err := imageDir("mm2")
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := os.ReadFile(filepath.Join(folder, "connect-mm2.properties"))
+	text, err := os.ReadFile(filepath.Join(dir, "connect-mm2.properties"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,8 +93,8 @@ func (w *Worker) Kill(t testing.TB) {
 	}
 }
 
-// StopGently ends the worker as docker stop and Kubernetes do, who kill it after the grace period.
-func (w *Worker) StopGently(ctx context.Context, grace time.Duration) error {
+// StopGracefully sends SIGTERM, and SIGKILL after the grace period, as Kubernetes does.
+func (w *Worker) StopGracefully(ctx context.Context, grace time.Duration) error {
 	return run(ctx, "stop", fmt.Sprintf("--time=%d", int(grace.Seconds())), w.GetContainerID())
 }
 
@@ -106,7 +106,7 @@ func (w *Worker) Restart(t testing.TB) {
 	}
 }
 
-// Restricted has a container run as the Pod Security level "restricted" with a read-only root would have it.
+// Restricted runs a container like a pod of the Pod Security level "restricted", with a read-only root.
 var Restricted = testcontainers.WithHostConfigModifier(restrict)
 
 func restrict(c *container.HostConfig) {
@@ -116,7 +116,7 @@ func restrict(c *container.HostConfig) {
 	c.SecurityOpt = []string{"no-new-privileges"}
 }
 
-// FreePort is one of the loopback address that nobody listens on.
+// FreePort returns an unused port of the loopback address.
 func FreePort(t testing.TB) int {
 	t.Helper()
 	var listen net.ListenConfig

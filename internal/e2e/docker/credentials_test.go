@@ -15,8 +15,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/e2e/containers"
 )
 
-// leavesNoCredential runs a connector that logs in at both clusters, and looks for the password wherever somebody else could.
-func leavesNoCredential(t *testing.T, s *containers.Stage, w *containers.Worker) {
+// leavesNoCredential runs a connector that logs in to both clusters, and searches for the password wherever it could leak.
+func leavesNoCredential(t *testing.T, s *containers.Environment, w *containers.Worker) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	const name, topic = "logs-in", "credentials"
@@ -75,7 +75,7 @@ func leavesNoCredential(t *testing.T, s *containers.Stage, w *containers.Worker)
 	if written != "" {
 		t.Errorf("files that hold the password: %s", written)
 	}
-	seen["Connect's topic of configs"] = everything(ctx, t, s.Target.Plain, s.Group+"-configs")
+	seen["Connect's topic of configs"] = topicContents(ctx, t, s.Target.Plain, s.Group+"-configs")
 	for where, text := range seen {
 		if text == "" {
 			t.Errorf("%s: nothing was seen", where)
@@ -87,7 +87,7 @@ func leavesNoCredential(t *testing.T, s *containers.Stage, w *containers.Worker)
 }
 
 // mirror is the config of a connector that copies a topic.
-func mirror(s *containers.Stage, topic string) connectrest.Config {
+func mirror(s *containers.Environment, topic string) connectrest.Config {
 	return connectrest.Config{
 		"connector.class": "org.apache.kafka.connect.mirror.MirrorSourceConnector", "topics": topic, "tasks.max": "1",
 		"source.cluster.alias": "source", "target.cluster.alias": "target",
@@ -98,7 +98,7 @@ func mirror(s *containers.Stage, topic string) connectrest.Config {
 }
 
 // createOnBoth creates a topic on both clusters.
-func createOnBoth(ctx context.Context, t testing.TB, s *containers.Stage, topic string, partitions int32) {
+func createOnBoth(ctx context.Context, t testing.TB, s *containers.Environment, topic string, partitions int32) {
 	t.Helper()
 	for _, bootstrap := range []string{s.Source.Plain, s.Target.Plain} {
 		if _, err := admin(t, bootstrap).CreateTopic(ctx, partitions, 1, nil, topic); err != nil {
@@ -144,8 +144,8 @@ func get(ctx context.Context, t *testing.T, url string) string {
 	return string(body)
 }
 
-// everything returns the records of a topic, keys and values, one after the other.
-func everything(ctx context.Context, t *testing.T, bootstrap, topic string) string {
+// topicContents returns the records of a topic, keys and values, one after the other.
+func topicContents(ctx context.Context, t *testing.T, bootstrap, topic string) string {
 	t.Helper()
 	ends, err := admin(t, bootstrap).ListEndOffsets(ctx, topic)
 	if err != nil {

@@ -14,15 +14,15 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
-// enough is what a worker needs to begin; nothing answers at the address.
-var enough = map[string]string{
+// minimalEnv has the variables that a worker needs to start. No broker listens at the address.
+var minimalEnv = map[string]string{
 	"CONNECT_BOOTSTRAP_SERVERS": "127.0.0.1:9", "CONNECT_GROUP_ID": "flink-mm2-connect",
 	"CONNECT_CONFIG_STORAGE_TOPIC": "flink-mm2-connect-configs", "CONNECT_OFFSET_STORAGE_TOPIC": "flink-mm2-connect-offsets",
 	"CONNECT_STATUS_STORAGE_TOPIC": "flink-mm2-connect-status", "POD_IP": "10.0.0.1",
 	"CONNECT_SASL_JAAS_CONFIG": `org.apache.kafka.common.security.plain.PlainLoginModule required username="connect" password="not-to-be-seen";`,
 }
 
-func TestTheImageRefusesWhatCannotWork(t *testing.T) {
+func TestImageRefusesInvalidSettings(t *testing.T) {
 	images := containers.Build(t, lab.DefaultVersion)
 	restricted := append([]string{"--tmpfs=/tmp:exec"}, containers.RestrictedFlags...)
 	for _, tc := range []struct {
@@ -62,7 +62,7 @@ func TestTheImageRefusesWhatCannotWork(t *testing.T) {
 				tc.docker = restricted
 			}
 			args = append(args, tc.docker...)
-			env := maps.Clone(enough)
+			env := maps.Clone(minimalEnv)
 			maps.Copy(env, tc.change)
 			for _, name := range slices.Sorted(maps.Keys(env)) {
 				if env[name] != "" {
@@ -89,7 +89,7 @@ func TestTheImageRefusesWhatCannotWork(t *testing.T) {
 	}
 }
 
-func TestTheBuildRefusesAnotherFileThanTheRelease(t *testing.T) {
+func TestImageBuildRefusesAWrongChecksum(t *testing.T) {
 	containers.Require(t)
 	for want, sum := range map[string]string{"did NOT match": strings.Repeat("0", 128), "KAFKA_SHA512: build argument": ""} {
 		args := []string{"build", "--network=host", "--force-rm", "--build-arg=KAFKA_URL=file:///etc/passwd", "--build-arg=KAFKA_SHA512=" + sum}
@@ -103,7 +103,7 @@ func TestTheBuildRefusesAnotherFileThanTheRelease(t *testing.T) {
 	}
 }
 
-func TestTheImageIsAsAgreed(t *testing.T) {
+func TestImageConfigAndFiles(t *testing.T) {
 	images := containers.Build(t, lab.DefaultVersion)
 	out, stderr, status := containers.Docker(t, "image", "inspect", images.MM2)
 	if status != 0 {

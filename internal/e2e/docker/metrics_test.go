@@ -22,16 +22,16 @@ import (
 
 const monitoring = "../../../examples/monitoring"
 
-// metrics holds what workers of two releases serve to examples/monitoring/connect-metrics.txt, and asks a Prometheus that
-// scraped them for all that dashboard and rules ask for.
-func metrics(t *testing.T, s *containers.Stage) {
+// metrics compares the metrics of workers of two releases with examples/monitoring/connect-metrics.txt, and
+// runs the queries of the dashboard and the rules on a Prometheus that has scraped the workers.
+func metrics(t *testing.T, s *containers.Environment) {
 	lab.Require(t, lab.Promtool)
 	for _, version := range []string{lab.DefaultVersion, "3.9.2"} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
 			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 			defer cancel()
-			other := s.Another(t, "metrics-"+version)
+			other := s.WithGroup(t, "metrics-"+version)
 			other.Images = containers.Build(t, version)
 			w := other.StartWorker(t, "metrics-"+version, map[string]string{"JMX_EXPORTER_PORT": "18088"})
 			// A name with dots: releases write it in different ways.
@@ -39,8 +39,8 @@ func metrics(t *testing.T, s *containers.Stage) {
 			copies(ctx, t, other, w, "metrics.of."+version, 2)
 			p := startPrometheus(ctx, t, w.Metrics)
 
-			p.answers(ctx, t, `count(kafka_consumer_fetch_manager_records_lag{topic!~".*[.].*"}) == `+partitions)
-			p.answers(ctx, t, `sum(kafka_connect_mirror_mirrorsourceconnector_record_count_total) > 0`)
+			p.hasSamples(ctx, t, `count(kafka_consumer_fetch_manager_records_lag{topic!~".*[.].*"}) == `+partitions)
+			p.hasSamples(ctx, t, `sum(kafka_connect_mirror_mirrorsourceconnector_record_count_total) > 0`)
 			text := get(ctx, t, w.Metrics)
 			want := listed(t, version)
 			got := served(t, text)
@@ -52,18 +52,18 @@ func metrics(t *testing.T, s *containers.Stage) {
 				t.Error("two attributes are served as one metric, which the agent tells apart by a label _objectname")
 			}
 			for _, query := range queriesOfTheDashboard(t) {
-				p.answers(ctx, t, query)
+				p.hasSamples(ctx, t, query)
 			}
 			for _, name := range names(t, filepath.Join(monitoring, "recording.rules.yaml"), `(?m)^ *- record: (\S+)$`) {
-				p.answers(ctx, t, name)
+				p.hasSamples(ctx, t, name)
 			}
-			p.silent(ctx, t)
+			p.wantNoAlerts(ctx, t)
 		})
 	}
 }
 
-// copies has a worker copy a few records of every partition and commit their offsets.
-func copies(ctx context.Context, t *testing.T, s *containers.Stage, w *containers.Worker, topic string, partitions int32) {
+// copies makes a worker copy a few records of every partition and commit their offsets.
+func copies(ctx context.Context, t *testing.T, s *containers.Environment, w *containers.Worker, topic string, partitions int32) {
 	t.Helper()
 	createOnBoth(ctx, t, s, topic, partitions)
 	connect := client(t, w)
@@ -129,16 +129,16 @@ func served(t *testing.T, text string) map[string]string {
 		}
 		slices.Sort(labels)
 		base := strings.TrimSuffix(strings.TrimSuffix(m[1], "_sum"), "_count") // of a summary
-		said := strings.TrimSpace(cmp.Or(types[m[1]], types[base]) + " " + strings.Join(labels, ","))
-		if before, ok := all[m[1]]; ok && before != said {
-			t.Errorf("%s has samples with different labels: %q and %q", m[1], before, said)
+		got := strings.TrimSpace(cmp.Or(types[m[1]], types[base]) + " " + strings.Join(labels, ","))
+		if before, ok := all[m[1]]; ok && before != got {
+			t.Errorf("%s has samples with different labels: %q and %q", m[1], before, got)
 		}
-		all[m[1]] = said
+		all[m[1]] = got
 	}
 	return all
 }
 
-// names are what the only group of a pattern finds in a file.
+// names returns the matches of the pattern's only group in a file.
 func names(t *testing.T, file, pattern string) (all []string) {
 	t.Helper()
 	text, err := os.ReadFile(file)

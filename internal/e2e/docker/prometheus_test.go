@@ -51,12 +51,12 @@ scrape_configs:
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_ = cmd.Process.Kill() // its data goes with the folder
+		_ = cmd.Process.Kill() // its data goes with the directory
 		_ = cmd.Wait()
 		_ = log.Close()
 		if t.Failed() {
-			said, _ := os.ReadFile(log.Name())
-			t.Logf("prometheus: %s", said)
+			got, _ := os.ReadFile(log.Name())
+			t.Logf("prometheus: %s", got)
 		}
 	})
 	return prometheus{url: "http://" + address}
@@ -94,8 +94,8 @@ func (p prometheus) query(ctx context.Context, expr string) ([]map[string]string
 	return labels, nil
 }
 
-// answers waits until an expression has a sample, and tells whether it had.
-func (p prometheus) answers(ctx context.Context, t *testing.T, expr string) bool {
+// hasSamples waits until an expression has a sample, and reports whether it got one.
+func (p prometheus) hasSamples(ctx context.Context, t *testing.T, expr string) bool {
 	t.Helper()
 	for until := time.Now().Add(time.Minute); ; {
 		samples, err := p.query(ctx, expr)
@@ -110,11 +110,11 @@ func (p prometheus) answers(ctx context.Context, t *testing.T, expr string) bool
 	}
 }
 
-// silent asks that no alert has fired over a connector that copies, and that none is about to for five seconds on end.
-// It waits for such seconds, since a scrape that times out on a busy machine rightly leaves MirrorNoWorkers pending.
-func (p prometheus) silent(ctx context.Context, t *testing.T) {
+// wantNoAlerts checks that no alert has fired for a healthy connector, and waits for five seconds without a
+// pending alert. A scrape that times out on a busy machine rightly leaves MirrorNoWorkers pending for a while.
+func (p prometheus) wantNoAlerts(ctx context.Context, t *testing.T) {
 	t.Helper()
-	if !p.answers(ctx, t, `min_over_time(up[5s]) == 1 unless on () count_over_time(ALERTS[5s])`) {
+	if !p.hasSamples(ctx, t, `min_over_time(up[5s]) == 1 unless on () count_over_time(ALERTS[5s])`) {
 		pending, err := p.query(ctx, `count_over_time(ALERTS[5s])`)
 		t.Errorf("alerts that are pending over a connector that copies: %v, %v", pending, err)
 	}

@@ -21,9 +21,9 @@ import (
 )
 
 // threeWorkers starts a Connect cluster of three, as the Deployment has them.
-func threeWorkers(t testing.TB, s *containers.Stage, group string, change map[string]string) (*containers.Stage, []*containers.Worker) {
+func threeWorkers(t testing.TB, s *containers.Environment, group string, change map[string]string) (*containers.Environment, []*containers.Worker) {
 	t.Helper()
-	other := s.Another(t, group)
+	other := s.WithGroup(t, group)
 	workers := make([]*containers.Worker, 3)
 	var all sync.WaitGroup
 	for i := range workers {
@@ -36,9 +36,9 @@ func threeWorkers(t testing.TB, s *containers.Stage, group string, change map[st
 		t.FailNow()
 	}
 	// A plan is refused while workers come and go.
-	look := admin(t, s.Target.Plain)
+	target := admin(t, s.Target.Plain)
 	for {
-		described, err := look.DescribeGroups(t.Context(), other.Group)
+		described, err := target.DescribeGroups(t.Context(), other.Group)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -51,9 +51,9 @@ func threeWorkers(t testing.TB, s *containers.Stage, group string, change map[st
 
 // replacedOneAtATime replaces three workers under load, as a rolling update does: the next one goes only when all tasks run
 // again.
-func replacedOneAtATime(t *testing.T, s *containers.Stage) {
+func replacedOneAtATime(t *testing.T, s *containers.Environment) {
 	other, workers := threeWorkers(t, s, "rolling", map[string]string{"scheduled.rebalance.max.delay.ms": "3000"})
-	at := stage(t, other, workers[2])
+	at := suiteConfig(t, other, workers[2])
 	cutover.RunAll(t, at, []cutover.Scenario{cutover.Replaced("workers replaced one at a time", func(ctx context.Context, copying func(context.Context) error) error {
 		for _, w := range workers {
 			if err := errors.Join(stopAndStart(ctx, w), copying(ctx)); err != nil {
@@ -90,9 +90,9 @@ func allTasksRun(ctx context.Context, connect *connectrest.Client) error {
 	}
 }
 
-// BenchmarkRebalanceDelay measures how long nothing is copied after a worker was stopped and came back at once, with two
-// values of scheduled.rebalance.max.delay.ms: its tasks mostly wait for the whole delay, although a worker is there to take
-// them. The figures stand in mm2/README.md.
+// BenchmarkRebalanceDelay measures how long copying pauses after a worker has restarted, for two values of
+// scheduled.rebalance.max.delay.ms. The tasks usually wait for the whole delay, although a worker is
+// available. The figures are in docker/mm2/README.md.
 func BenchmarkRebalanceDelay(b *testing.B) {
 	s := containers.Start(b, containers.Build(b, lab.DefaultVersion))
 	runs := 0
@@ -111,8 +111,8 @@ func BenchmarkRebalanceDelay(b *testing.B) {
 
 var leaderURL = regexp.MustCompile(`leaderUrl='http://([^:']+):`)
 
-// notLeading returns a worker that runs a task of the connector and does not lead the group. A leader that goes takes with
-// it what it knew of the others, and the next one assigns all tasks at once.
+// notLeading returns a worker that runs a task of the connector and is not the group's leader. A new leader
+// would assign all tasks without the delay.
 func notLeading(ctx context.Context, t testing.TB, workers []*containers.Worker, connector string) *containers.Worker {
 	t.Helper()
 	logs, stderr, _ := containers.Docker(t, "logs", workers[0].GetContainerID())
@@ -141,7 +141,7 @@ func notLeading(ctx context.Context, t testing.TB, workers []*containers.Worker,
 }
 
 // pauseOfCopying returns how long after the stop of a worker every partition was copied again, and how long it was away.
-func pauseOfCopying(t testing.TB, s *containers.Stage, workers []*containers.Worker, topic string) (gap, down time.Duration) {
+func pauseOfCopying(t testing.TB, s *containers.Environment, workers []*containers.Worker, topic string) (gap, down time.Duration) {
 	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute)
 	defer cancel()
 	createOnBoth(ctx, t, s, topic, 3)
@@ -179,7 +179,7 @@ func pauseOfCopying(t testing.TB, s *containers.Stage, workers []*containers.Wor
 		t.Fatal(err)
 	}
 	down = time.Since(gone)
-	// RUNNING tells nothing here: a task that waits for the delay may go on saying so. Each partition has to move again.
+	// A task that waits for the delay may still report RUNNING, so each partition's end offset must grow.
 	last, moved := map[int32]int64{}, map[int32]bool{}
 	for len(moved) < 3 {
 		ends, err := target.ListEndOffsets(ctx, topic)

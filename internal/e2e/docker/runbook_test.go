@@ -14,9 +14,9 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/e2e/containers"
 )
 
-// runbookInItsImage runs the program as a Job does: nobody special, on a read-only root, beside the worker, with a volume for
-// what it keeps.
-func runbookInItsImage(t *testing.T, s *containers.Stage, w *containers.Worker) {
+// runbookInItsImage runs the program like a Job: as an unprivileged user, with a read-only root, on the
+// worker's network and with a volume for its state.
+func runbookInItsImage(t *testing.T, s *containers.Environment, w *containers.Worker) {
 	image := containers.BuildRunbook(t)
 	work := t.TempDir()
 	const connector, topic = "of-the-runbook", "runbook"
@@ -66,7 +66,7 @@ state: {dir: state}
 	if got, err := connect.Status(t.Context(), connector); err != nil || got.Connector.State != connectrest.StateStopped {
 		t.Errorf("the connector: %+v, %v", got, err)
 	}
-	// It is not settled who attests what, so nothing is planned.
+	// The attestations are missing, so the plan is refused.
 	if _, stderr, status := run("-f", "migration.yaml", "plan"); status != 3 {
 		t.Errorf("plan: %d\n%s", status, stderr)
 	}

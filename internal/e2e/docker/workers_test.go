@@ -12,8 +12,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
-// stage is the cutover's view of a stage whose first worker is w.
-func stage(t *testing.T, s *containers.Stage, w *containers.Worker) cutover.Stage {
+// suiteConfig describes the environment and its first worker for the cutover suite.
+func suiteConfig(t *testing.T, s *containers.Environment, w *containers.Worker) cutover.Stage {
 	t.Helper()
 	version, err := connectrest.ParseVersion(s.Images.Version)
 	if err != nil {
@@ -27,12 +27,12 @@ func stage(t *testing.T, s *containers.Stage, w *containers.Worker) cutover.Stag
 	}
 }
 
-// TestContainers runs the suite of the cutover on brokers and a worker of docker/mm2 in containers, and then what a worker
-// is asked to bear in a cluster.
+// TestContainers runs the cutover suite on brokers and a worker of docker/mm2 in containers. It then tests
+// credentials, restarts and metrics.
 func TestContainers(t *testing.T) {
 	s := containers.Start(t, containers.Build(t, lab.DefaultVersion))
 	w := s.StartWorker(t, "worker-1", nil)
-	at := stage(t, s, w)
+	at := suiteConfig(t, s, w)
 	cutover.RunAll(t, at, cutover.Scenarios(), 1, 1)
 	t.Run("runbook", func(t *testing.T) { runbookInItsImage(t, s, w) })
 	t.Run("credentials", func(t *testing.T) { leavesNoCredential(t, s, w) })
@@ -41,14 +41,14 @@ func TestContainers(t *testing.T) {
 	})}, 1, 1)
 	t.Log(at.Figures)
 	t.Run("rolling", func(t *testing.T) { replacedOneAtATime(t, s) })
-	t.Run("slow commit", func(t *testing.T) { stopsOverASlowCommit(t, s) })
+	t.Run("slow commit", func(t *testing.T) { stopsDuringASlowCommit(t, s) })
 	t.Run("metrics", func(t *testing.T) { metrics(t, s) })
 }
 
 // stopAndStart ends a worker as docker stop and Kubernetes do, within the time that Kubernetes is told to give it.
 func stopAndStart(ctx context.Context, w *containers.Worker) error {
 	from := time.Now()
-	if err := w.StopGently(ctx, 150*time.Second); err != nil {
+	if err := w.StopGracefully(ctx, 150*time.Second); err != nil {
 		return err
 	}
 	state, err := w.State(ctx)

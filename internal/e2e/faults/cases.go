@@ -7,59 +7,57 @@ import (
 	"strings"
 )
 
-// Cell is one fault at one place of a migration.
-type Cell struct {
-	// Step is what the migration is doing: a subcommand of the runbook, or what the
-	// connector does by itself.
+// Case is one fault at one point of a migration.
+type Case struct {
+	// Step is a command of the program, or "copying".
 	Step string
-	// Fault says what goes wrong, When at which moment.
+	// Fault says what fails, and When at which moment.
 	Fault, When string
-	// At is the request that is met, where there are many such moments. Cells that differ
-	// in it alone are one row of the table.
+	// At is the request at which the fault is injected, if When does not name it.
 	At string
 
-	family string // names the file of its scenario
-	alone  bool   // no other cell may use the stage meanwhile
-	memory bool   // parts in memory can show it too
-	run    func(context.Context, *trial) (*Outcome, error)
+	family    string // the kind of fault
+	exclusive bool   // no other case may use the setup at the same time
+	memory    bool   // the case also runs on in-memory parts
+	run       func(context.Context, *trial) (*Outcome, error)
 }
 
 // Outcome is the result of a migration with a fault.
 type Outcome struct {
-	// Ends says how the migration ended.
-	Ends string
+	// Result says how the migration ended.
+	Result string
 	// First is the run of the program during which the fault was injected, if there was one.
-	First Ended
-	// Lost counts the expected records that never arrived, and Repeated the duplicates. Allowed is
+	First Exit
+	// Lost counts the expected records that never arrived, and Duplicates the extra copies. Allowed is
 	// the number of duplicates that at-least-once delivery explains.
-	Lost, Repeated, Allowed int
+	Lost, Duplicates, Allowed int
 	// Rewound counts how often a Connect offset was rewound.
 	Rewound int
 }
 
 func (o Outcome) String() string {
-	text := fmt.Sprintf("%s: %d lost, %d rewound, %d duplicates (%d allowed)", o.Ends, o.Lost, o.Rewound, o.Repeated, o.Allowed)
-	if o.First.Exit > 0 {
-		text += fmt.Sprintf("; the first run exited with status %d: %s", o.First.Exit, o.First.Says)
+	text := fmt.Sprintf("%s: %d lost, %d rewound, %d duplicates (%d allowed)", o.Result, o.Lost, o.Rewound, o.Duplicates, o.Allowed)
+	if o.First.Status > 0 {
+		text += fmt.Sprintf("; the first run exited with status %d: %s", o.First.Status, o.First.Message)
 	}
 	return text
 }
 
-// ID names the cell.
-func (c Cell) ID() string {
+// ID names the case.
+func (c Case) ID() string {
 	return strings.TrimSuffix(c.Step+", "+c.Fault+", "+c.When+" "+c.At, " ")
 }
 
-// Family is the file of the cell's scenario, and of its record, without a suffix.
-func (c Cell) Family() string { return c.family }
+// Family names the kind of fault. A sample has cases of each family.
+func (c Case) Family() string { return c.family }
 
-// Alone says whether the cell needs the stage for itself.
-func (c Cell) Alone() bool { return c.alone }
+// Exclusive reports whether the case needs the setup for itself.
+func (c Case) Exclusive() bool { return c.exclusive }
 
-// InMemory says whether a worker and brokers in memory can show it.
-func (c Cell) InMemory() bool { return c.memory }
+// InMemory reports whether the case also runs on in-memory brokers and an in-memory worker.
+func (c Case) InMemory() bool { return c.memory }
 
-// Cells returns the matrix.
-func Cells() []Cell {
-	return slices.Concat(toolKilled(), workersFail(), brokersFail(), answersFail(), connectionsFail(), clocksJump(), disksFill(), stragglers(), many(), requestsComeLate())
+// Cases returns the matrix.
+func Cases() []Case {
+	return slices.Concat(programKilled(), workersFail(), brokersFail(), responsesFail(), connectionsFail(), clocksJump(), disksFill(), slowCommits(), concurrentPrograms(), lateRequests())
 }

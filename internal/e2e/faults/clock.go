@@ -13,10 +13,10 @@ import (
 	"time"
 )
 
-// clocksJump moves the wall clock of the program's process by an hour, both ways, when it
-// sends a request. Its monotonic clock goes on, as when a machine's time is set.
-func clocksJump() []Cell {
-	var cells []Cell
+// clocksJump moves the program's wall clock forward or back by an hour when it sends a request. The monotonic
+// clock is not affected, as when a machine's time is set.
+func clocksJump() []Case {
+	var cases []Case
 	for _, w := range []struct {
 		step string
 		at   request
@@ -27,26 +27,25 @@ func clocksJump() []Cell {
 		{"start", request{"PUT /connectors/{name}/resume", 1}},
 		{"rollback before the start", request{"PATCH /connectors/{name}/offsets", 1}},
 		{"rollback after the start", request{"PUT /connectors/{name}/stop", 1}},
-		{"hand back to a group", request{"GET /", 2}},
+		{"return to a group", request{"GET /", 2}},
 	} {
 		for _, jump := range []int{-3600, 3600} {
 			how := "forward"
 			if jump < 0 {
 				how = "back"
 			}
-			cells = append(cells, Cell{
+			cases = append(cases, Case{
 				Step: w.step, Fault: "clock of the program set " + how + " by an hour", When: "at " + w.at.String(), family: "clock", memory: true,
 				run: func(ctx context.Context, tr *trial) (*Outcome, error) { return tr.clockJumps(ctx, w.step, w.at, jump) },
 			})
 		}
 	}
-	return cells
+	return cases
 }
 
-// clockJumps runs a step whose clock jumps, and the same step again with a clock that is
-// right. A plan that was made at a wrong time may be refused then; another one is made.
+// clockJumps runs a step during which the clock jumps, and then retries it with a correct clock.
 func (tr *trial) clockJumps(ctx context.Context, step string, at request, seconds int) (*Outcome, error) {
-	if err := tr.upTo(ctx, step); err != nil {
+	if err := tr.runUpTo(ctx, step); err != nil {
 		return nil, err
 	}
 	args, err := tr.args(step)
@@ -54,47 +53,46 @@ func (tr *trial) clockJumps(ctx context.Context, step string, at request, second
 		return nil, err
 	}
 	jumped := filepath.Join(tr.dir, "jumped")
-	tr.front.Meet(func(e *Exchange) bool {
+	tr.proxy.Intercept(func(e *Exchange) bool {
 		if e.Kind == at.kind && e.Nth == at.nth {
 			if err := os.WriteFile(jumped, nil, 0o600); err != nil {
-				tr.note("%v", err)
+				tr.logf("%v", err)
 			}
-			time.Sleep(50 * time.Millisecond) // it looks every millisecond
-			tr.note("the clock is set by %+d s", seconds)
+			time.Sleep(50 * time.Millisecond) // the program polls every millisecond
+			tr.logf("the clock is set by %+d s", seconds)
 		}
 		return false
 	})
-	p, err := begin(ctx, tr.Jumping, tr.dir, []string{fmt.Sprintf("FAULTS_CLOCK=%s,%d", jumped, seconds)}, args...)
+	p, err := startProgram(ctx, tr.JumpingProgram, tr.dir, []string{fmt.Sprintf("FAULTS_CLOCK=%s,%d", jumped, seconds)}, args...)
 	if err != nil {
 		return nil, err
 	}
 	out := &Outcome{}
-	if out.First, err = tr.ended(p, args); err != nil {
+	if out.First, err = tr.wait(p, args); err != nil {
 		return out, err
 	}
-	tr.front.Meet(nil)
+	tr.proxy.Intercept(nil)
 	if _, err := os.Stat(jumped); err != nil {
 		return out, fmt.Errorf("%s sent no %s: %w", step, at, err)
 	}
-	return out, tr.goOn(ctx, step, out)
+	return out, tr.retryAndFinish(ctx, step, out)
 }
 
-// BuildJumping compiles examples/runbook with a clock that jumps: nothing else of it, nor
-// of the standard library, differs. The variable FAULTS_CLOCK of its environment holds the
-// path of a file and a number of seconds, by which the wall clock is off as soon as the
-// file exists.
+// BuildJumping compiles examples/runbook with a wall clock that jumps. The environment variable FAULTS_CLOCK
+// holds the path of a file and a number of seconds. The clock jumps by those seconds as soon as the file
+// exists.
 func BuildJumping(ctx context.Context, dir string) (string, error) {
 	root, err := exec.CommandContext(ctx, "go", "env", "GOROOT").Output()
 	if err != nil {
 		return "", err
 	}
-	// By a link: no overlay may replace a file of the module cache, where a downloaded toolchain lies.
+	// An overlay may not replace a file in the module cache, where a downloaded toolchain is stored.
 	link := filepath.Join(dir, "goroot")
 	if err := os.Symlink(strings.TrimSpace(string(root)), link); err != nil {
 		return "", err
 	}
-	folder := filepath.Join(link, "src", "time")
-	source, err := os.ReadFile(filepath.Join(folder, "time.go"))
+	timeDir := filepath.Join(link, "src", "time")
+	source, err := os.ReadFile(filepath.Join(timeDir, "time.go"))
 	if err != nil {
 		return "", err
 	}
@@ -109,7 +107,7 @@ func BuildJumping(ctx context.Context, dir string) (string, error) {
 		if err := os.WriteFile(to, text, 0o600); err != nil {
 			return "", err
 		}
-		overlay[filepath.Join(folder, name)] = to
+		overlay[filepath.Join(timeDir, name)] = to
 	}
 	text, err := json.Marshal(map[string]any{"Replace": overlay})
 	if err != nil {
@@ -119,7 +117,7 @@ func BuildJumping(ctx context.Context, dir string) (string, error) {
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		return "", err
 	}
-	cmd := exec.CommandContext(ctx, filepath.Join(link, "bin", "go"), "build", "-trimpath", "-overlay", file) // trimmed, or each link had a build cache of its own
+	cmd := exec.CommandContext(ctx, filepath.Join(link, "bin", "go"), "build", "-trimpath", "-overlay", file) // without -trimpath, each link would miss the build cache
 	cmd.Env = append(os.Environ(), "GOROOT="+link, "GOTOOLCHAIN=local")
 	return build(cmd, filepath.Join(dir, "runbook-jumping"))
 }
@@ -161,7 +159,7 @@ func init() {
 	}
 }
 
-// await looks for the file: the clock is also read where the runtime allows no system call.
+// await polls for the file, because the clock is also read where the runtime allows no system call.
 func await() {
 	var s syscall.Stat_t
 	for syscall.Stat(jumpFile, &s) != nil {

@@ -17,59 +17,59 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// many apply and start two plans for one connector at once. At most one plan is started,
-// and the target gets its records once.
-func many() []Cell {
-	var cells []Cell
+// concurrentPrograms applies and starts two plans for one connector at the same time. At most one plan may
+// start, and the target must get each record once.
+func concurrentPrograms() []Case {
+	var cases []Case
 	for _, j := range []struct {
 		what   string
 		shared bool
 	}{{"one journal for all", true}, {"a journal each", false}} {
-		cells = append(cells, Cell{
-			Step: "apply and start", Fault: "twenty at once, with two plans that differ in C", When: j.what, family: "race", memory: true,
+		cases = append(cases, Case{
+			Step: "apply and start", Fault: "twenty at once, with two plans that differ in C", When: j.what, family: "concurrent", memory: true,
 			run: func(ctx context.Context, tr *trial) (*Outcome, error) { return tr.race(ctx, j.shared) },
 		})
 	}
-	return cells
+	return cases
 }
 
-// rivals are how many programs run at once.
-const rivals = 20
+// contenders is the number of programs that run at the same time.
+const contenders = 20
 
-// laterC is where the other plan lets partition 0 begin.
+// laterC is the second plan's cutover offset for partition 0.
 const laterC = 26
 
-// rival is one program with a folder of its own.
-type rival struct {
+// contender is one program with its own directory.
+type contender struct {
 	dir  string
 	plan *offsetmap.Plan
 }
 
 func (tr *trial) race(ctx context.Context, shared bool) (*Outcome, error) {
-	// The old job has delivered what the later plan says, and more than the earlier.
+	// The old job has copied up to the later plan's cutover offset.
 	if err := tr.Deliver(ctx, tr.at(0), firstC, laterC); err != nil {
 		return nil, err
 	}
-	tr.before[tr.at(0)] += laterC - firstC
-	all, err := tr.rivals(ctx, shared)
+	tr.targetEnds[tr.at(0)] += laterC - firstC
+	all, err := tr.contenders(ctx, shared)
 	if err != nil {
 		return nil, err
 	}
 	out := &Outcome{}
-	started, said, err := tr.together(ctx, all)
+	started, counts, err := tr.runContenders(ctx, all)
 	if err != nil {
 		return out, err
 	}
-	for _, line := range slices.Sorted(maps.Keys(said)) {
-		tr.note("%d× %s", said[line], line)
+	for _, line := range slices.Sorted(maps.Keys(counts)) {
+		tr.logf("%d× %s", counts[line], line)
 	}
 	if len(started) > 1 {
 		return out, fmt.Errorf("both plans were started: %v", started)
 	}
-	// Whoever comes afterwards may finish one of the two, and not the other.
+	// If no program started a plan, a later attempt must be able to start one of them.
 	for _, r := range all[:2] {
 		if len(started) == 0 {
-			if done, err := tr.attempt(ctx, r, false, said); err != nil {
+			if done, err := tr.attempt(ctx, r, false, counts); err != nil {
 				return out, err
 			} else if done {
 				started[r.plan.Digest]++
@@ -77,34 +77,34 @@ func (tr *trial) race(ctx context.Context, shared bool) (*Outcome, error) {
 		}
 	}
 	if len(started) != 1 {
-		return out, fmt.Errorf("afterwards no plan could be started: %v", said)
+		return out, fmt.Errorf("afterwards no plan could be started: %v", counts)
 	}
 	if _, ok := started[all[1].plan.Digest]; ok {
-		tr.due[tr.at(0)] = cutover.Span{From: laterC, To: firstEnd}
+		tr.expected[tr.at(0)] = cutover.Span{From: laterC, To: firstEnd}
 	}
 	for digest, n := range started {
-		tr.note("plan %.15s… was started by %d", digest, n)
+		tr.logf("plan %.15s… was started by %d", digest, n)
 	}
-	out.Ends = "one of the two plans was started; the others were refused"
-	if out.Lost, out.Repeated, err = tr.count(ctx); err != nil {
+	out.Result = "one of the two plans was started; the others were refused"
+	if out.Lost, out.Duplicates, err = tr.count(ctx); err != nil {
 		return out, err
 	}
-	// Before the start each plan puts its own offset in the place of the other's.
-	tr.watch.forgive(fmt.Sprintf("%s went back from %d to %d", tr.at(0), laterC-1, firstC-1))
-	return out, tr.seen(out)
+	// Before the start, each plan may overwrite the other plan's offset.
+	tr.watch.allowRewind(fmt.Sprintf("%s was rewound from %d to %d", tr.at(0), laterC-1, firstC-1))
+	return out, tr.countRewinds(out)
 }
 
-// rivals plans twice, and gives each of twenty folders one of the plans.
-func (tr *trial) rivals(ctx context.Context, shared bool) ([]rival, error) {
+// contenders makes both plans, and gives each directory one of them.
+func (tr *trial) contenders(ctx context.Context, shared bool) ([]contender, error) {
 	if err := tr.must(ctx, "create"); err != nil {
 		return nil, err
 	}
 	base := tr.dir
 	defer func() { tr.dir = base }()
-	var all []rival
-	for n := range rivals {
-		r := rival{dir: filepath.Join(base, fmt.Sprintf("rival-%d", n))}
-		if err := tr.settle(base, r.dir, n%2 == 1, shared); err != nil {
+	var all []contender
+	for n := range contenders {
+		r := contender{dir: filepath.Join(base, fmt.Sprintf("contender-%d", n))}
+		if err := tr.prepareContender(base, r.dir, n%2 == 1, shared); err != nil {
 			return nil, err
 		}
 		if n < 2 {
@@ -125,8 +125,8 @@ func (tr *trial) rivals(ctx context.Context, shared bool) ([]rival, error) {
 	return all, nil
 }
 
-// settle makes a rival's folder: its migration.yaml, its savepoint, and its journal.
-func (tr *trial) settle(base, dir string, later, shared bool) error {
+// prepareContender writes a contender's migration file, savepoint and journal.
+func (tr *trial) prepareContender(base, dir string, later, shared bool) error {
 	state := filepath.Join(dir, "state")
 	if err := os.MkdirAll(state, 0o700); err != nil {
 		return err
@@ -137,7 +137,7 @@ func (tr *trial) settle(base, dir string, later, shared bool) error {
 	}
 	const none = `"maxDuplicates": {
    "by": "faults",
-   "reason": "the cell made it so",
+   "reason": "set up by the test",
    "value": 0
   }`
 	some := strings.Replace(none, "0\n", fmt.Sprintf("%d\n", laterC-firstC), 1)
@@ -159,7 +159,7 @@ func (tr *trial) settle(base, dir string, later, shared bool) error {
 	return tr.savepointAt(base, dir, later)
 }
 
-// savepointAt puts a savepoint into a rival's folder, with a later C where it is to have one.
+// savepointAt writes a contender's savepoint, optionally with the later cutover offset.
 func (tr *trial) savepointAt(base, dir string, later bool) error {
 	from, to := filepath.Join(base, "savepoint"), filepath.Join(dir, "savepoint")
 	if !later {
@@ -189,9 +189,10 @@ func copyFile(from, to string) error {
 	return os.WriteFile(to, text, 0o600)
 }
 
-// together lets all rivals apply and start. Some start what another one applied.
-func (tr *trial) together(ctx context.Context, all []rival) (started, said map[string]int, err error) {
-	started, said = map[string]int{}, map[string]int{}
+// runContenders runs apply and start in all directories at once. Half of the programs try to start even if
+// their apply failed.
+func (tr *trial) runContenders(ctx context.Context, all []contender) (started, counts map[string]int, err error) {
+	started, counts = map[string]int{}, map[string]int{}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for n, r := range all {
@@ -205,19 +206,19 @@ func (tr *trial) together(ctx context.Context, all []rival) (started, said map[s
 				started[r.plan.Digest]++
 			}
 			for line, times := range mine {
-				said[line] += times
+				counts[line] += times
 			}
 		})
 	}
 	wg.Wait()
-	return started, said, err
+	return started, counts, err
 }
 
-// attempt applies and starts the plan of a rival. It counts what the program says, and
-// holds that it is done, refused, or does not know.
-func (tr *trial) attempt(ctx context.Context, r rival, stubborn bool, said map[string]int) (done bool, err error) {
+// attempt applies and starts a contender's plan, and counts the exit statuses. Each command must succeed,
+// refuse or report an unknown outcome.
+func (tr *trial) attempt(ctx context.Context, r contender, startAnyway bool, counts map[string]int) (done bool, err error) {
 	for _, args := range [][]string{{"apply"}, {"start", "--digest", r.plan.Digest, "--by", "faults"}} {
-		p, err := begin(ctx, tr.Program, r.dir, nil, args...)
+		p, err := startProgram(ctx, tr.Program, r.dir, nil, args...)
 		if err != nil {
 			return false, err
 		}
@@ -225,13 +226,13 @@ func (tr *trial) attempt(ctx context.Context, r rival, stubborn bool, said map[s
 		if err != nil {
 			return false, err
 		}
-		said[fmt.Sprintf("%s: exit %d", args[0], e.Exit)]++
-		switch e.Exit {
+		counts[fmt.Sprintf("%s: exit %d", args[0], e.Status)]++
+		switch e.Status {
 		case 0, 3, 4, 5:
 		default:
-			return false, fmt.Errorf("%s: exit %d, neither done, nor refused, nor unknown: %s", args[0], e.Exit, e.stderr)
+			return false, fmt.Errorf("%s: exit %d, neither done, nor refused, nor unknown: %s", args[0], e.Status, e.stderr)
 		}
-		if e.Exit != 0 && (args[0] == "start" || !stubborn) {
+		if e.Status != 0 && (args[0] == "start" || !startAnyway) {
 			return false, nil
 		}
 	}

@@ -4,10 +4,10 @@ import (
 	"context"
 )
 
-// connectionsFail has the program's connections to the brokers fail.
-func connectionsFail() []Cell {
-	var cells []Cell
-	for _, step := range []string{"plan", "apply", "start", "rollback after the start", "hand back to a group"} {
+// connectionsFail cuts or delays the program's connections to the brokers.
+func connectionsFail() []Case {
+	var cases []Case
+	for _, step := range []string{"plan", "apply", "start", "rollback after the start", "return to a group"} {
 		for _, side := range []string{"source", "target"} {
 			for _, f := range []struct {
 				fault string
@@ -16,25 +16,25 @@ func connectionsFail() []Cell {
 				{"cut after some bytes", func(seed uint64) Toxic {
 					return Toxic{Type: "limit_data", Stream: "downstream", Attributes: map[string]int64{"bytes": 200 + int64(seed*91%1500)}}
 				}},
-				{"later than the program waits", func(uint64) Toxic {
+				{"delayed beyond the timeout", func(uint64) Toxic {
 					return Toxic{Type: "latency", Stream: "downstream", Attributes: map[string]int64{"latency": 20_000}}
 				}},
 			} {
-				cells = append(cells, Cell{
-					Step: step, Fault: "connections to the brokers of the " + side + " " + f.fault, When: "throughout", family: "connections", alone: true,
+				cases = append(cases, Case{
+					Step: step, Fault: "connections to the brokers of the " + side + " " + f.fault, When: "throughout", family: "connections", exclusive: true,
 					run: func(ctx context.Context, tr *trial) (*Outcome, error) {
-						if err := tr.upTo(ctx, step); err != nil {
+						if err := tr.runUpTo(ctx, step); err != nil {
 							return nil, err
 						}
-						link := tr.Through.Source
+						link := tr.Network.Source
 						if side == "target" {
-							link = tr.Through.Target
+							link = tr.Network.Target
 						}
-						return tr.suffer(ctx, step, link, f.toxic(tr.Seed))
+						return tr.runWithToxic(ctx, step, link, f.toxic(tr.Seed))
 					},
 				})
 			}
 		}
 	}
-	return cells
+	return cases
 }

@@ -9,11 +9,11 @@ import (
 	"path/filepath"
 )
 
-// disksFill lets no file of the program's grow beyond a size, as a full disk does: from
-// the beginning of a step, in the middle of its first line of the journal, or when it has
-// told the worker what to do and has not noted yet that it is done.
-func disksFill() []Cell {
-	var cells []Cell
+// disksFill limits the size of the program's files, as a full disk does. The limit applies from the beginning
+// of a step, in the middle of its first journal entry, or between a write to the worker and the entry that
+// records it.
+func disksFill() []Case {
+	var cases []Case
 	for _, step := range steps {
 		if step == "verify" {
 			continue // writes nothing
@@ -22,7 +22,7 @@ func disksFill() []Cell {
 			when string
 			room int
 		}{{"no byte fits", 0}, {"half a line of the journal fits", 100}} {
-			cells = append(cells, Cell{
+			cases = append(cases, Case{
 				Step: step, Fault: "disk full", When: f.when, family: "disk", memory: true,
 				run: func(ctx context.Context, tr *trial) (*Outcome, error) { return tr.diskIsFull(ctx, step, f.room) },
 			})
@@ -38,12 +38,12 @@ func disksFill() []Cell {
 		{"rollback before the start", request{"PATCH /connectors/{name}/offsets", 1}},
 		{"rollback after the start", request{"PUT /connectors/{name}/stop", 1}},
 	} {
-		cells = append(cells, Cell{
+		cases = append(cases, Case{
 			Step: w.step, Fault: "disk full", When: "from " + w.at.String() + " on", family: "disk", memory: true,
 			run: func(ctx context.Context, tr *trial) (*Outcome, error) { return tr.diskFills(ctx, w.step, w.at) },
 		})
 	}
-	return cells
+	return cases
 }
 
 func (tr *trial) journalSize() (int, error) {
@@ -56,9 +56,9 @@ func (tr *trial) journalSize() (int, error) {
 	return int(info.Size()), nil
 }
 
-// diskIsFull runs a step with little room behind the journal, and again with enough.
+// diskIsFull runs a step in which the journal can grow only by room bytes, and retries it without the limit.
 func (tr *trial) diskIsFull(ctx context.Context, step string, room int) (*Outcome, error) {
-	if err := tr.upTo(ctx, step); err != nil {
+	if err := tr.runUpTo(ctx, step); err != nil {
 		return nil, err
 	}
 	args, err := tr.args(step)
@@ -69,53 +69,53 @@ func (tr *trial) diskIsFull(ctx context.Context, step string, room int) (*Outcom
 	if err != nil {
 		return nil, err
 	}
-	p, err := beginLimited(ctx, tr.Program, tr.dir, size+room, args...)
+	p, err := startWithFileLimit(ctx, tr.Program, tr.dir, size+room, args...)
 	if err != nil {
 		return nil, err
 	}
-	tr.note("no file may have more than %d bytes, and the journal has %d", size+room, size)
+	tr.logf("no file may have more than %d bytes, and the journal has %d", size+room, size)
 	return tr.onFullDisk(ctx, step, p, args)
 }
 
-// diskFills lets nothing more be written from a request on.
+// diskFills lets no file grow once the program has sent the request.
 func (tr *trial) diskFills(ctx context.Context, step string, at request) (*Outcome, error) {
-	if err := tr.upTo(ctx, step); err != nil {
+	if err := tr.runUpTo(ctx, step); err != nil {
 		return nil, err
 	}
 	args, err := tr.args(step)
 	if err != nil {
 		return nil, err
 	}
-	born := make(chan *process, 1)
-	tr.front.Meet(func(e *Exchange) bool {
+	started := make(chan *process, 1)
+	tr.proxy.Intercept(func(e *Exchange) bool {
 		if e.Kind != at.kind || e.Nth != at.nth {
 			return false
 		}
 		size, err := tr.journalSize()
 		if err == nil {
-			p := <-born
+			p := <-started
 			err = limit(ctx, p.cmd.Process.Pid, size)
 		}
-		tr.note("no file may have more than the %d bytes of the journal: %v", size, err)
+		tr.logf("no file may have more than the %d bytes of the journal: %v", size, err)
 		return false
 	})
 	p, err := tr.launch(ctx, args...)
 	if err != nil {
 		return nil, err
 	}
-	born <- p
+	started <- p
 	return tr.onFullDisk(ctx, step, p, args)
 }
 
 func (tr *trial) onFullDisk(ctx context.Context, step string, p *process, args []string) (*Outcome, error) {
 	out := &Outcome{}
 	var err error
-	if out.First, err = tr.ended(p, args); err != nil {
+	if out.First, err = tr.wait(p, args); err != nil {
 		return out, err
 	}
-	tr.front.Meet(nil)
-	if out.First.Exit == 0 {
+	tr.proxy.Intercept(nil)
+	if out.First.Status == 0 {
 		return out, fmt.Errorf("%s was done on a full disk", step)
 	}
-	return out, tr.goOn(ctx, step, out)
+	return out, tr.retryAndFinish(ctx, step, out)
 }

@@ -1,8 +1,8 @@
 // Package faults injects faults into whole migrations on real brokers and workers, and counts
 // the records that arrive.
 //
-// A [Cell] is one fault at one point of a migration. The program runs as its own process. Its
-// requests to Connect pass through a [Front], and its connections to the brokers through a [Link].
+// A [Case] is one fault at one point of a migration. The program runs as its own process. Its
+// requests to Connect pass through a [Proxy], and its connections to the brokers through a [Link].
 // After the fault, the same command runs again, as a Kubernetes Job would retry it. The oracle of
 // internal/testing/cutover then counts the records by their ids. A case fails if a record is lost,
 // if a Connect offset is rewound, or if there are more duplicates than records that were copied but

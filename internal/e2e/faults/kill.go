@@ -9,35 +9,35 @@ import (
 	"sync/atomic"
 )
 
-// When a program is killed.
+// These are the moments at which the program is killed.
 const (
 	before = "before"
-	during = "while it is answered:"
+	during = "during"
 	after  = "directly after"
 )
 
-// moments are when a program is killed at a request. On the ways back, to which all steps
-// forward belong, a read is met before alone, but for the last one: it changes nothing, so
-// that while it is answered is no other moment than before the next.
+// moments returns when the program is killed at a request. A read changes nothing, so a kill during it equals
+// a kill before the next request. Outside the forward steps, only a step's last read therefore gets all three
+// moments.
 func moments(step string, nth int) []string {
-	if slices.Contains(forward, step) || nth == len(made[step])-1 || !strings.HasPrefix(made[step][nth], "GET ") {
+	if slices.Contains(forwardSteps, step) || nth == len(requestsOf[step])-1 || !strings.HasPrefix(requestsOf[step][nth], "GET ") {
 		return []string{before, during, after}
 	}
 	return []string{before}
 }
 
-// toolKilled kills the program before, during and after the requests of a step. That there
-// are no others is held by a cell without a fault.
-func toolKilled() []Cell {
-	var all []Cell
+// programKilled kills the program before, during and after the requests of each step. A case without a fault
+// checks that the step makes no other request.
+func programKilled() []Case {
+	var all []Case
 	for _, step := range steps {
-		all = append(all, Cell{
-			Step: step, Fault: "no fault", When: "all requests are those of the matrix", family: "kill", memory: true,
-			run: func(ctx context.Context, tr *trial) (*Outcome, error) { return tr.untroubled(ctx, step) },
+		all = append(all, Case{
+			Step: step, Fault: "no fault", When: "only the listed requests are made", family: "kill", memory: true,
+			run: func(ctx context.Context, tr *trial) (*Outcome, error) { return tr.runWithoutFault(ctx, step) },
 		})
 		for nth, at := range requests(step) {
 			for _, when := range moments(step, nth) {
-				all = append(all, Cell{
+				all = append(all, Case{
 					Step: step, Fault: "program killed", When: when, At: at.String(), family: "kill", memory: true,
 					run: func(ctx context.Context, tr *trial) (*Outcome, error) { return tr.killedAt(ctx, step, when, at) },
 				})
@@ -47,38 +47,38 @@ func toolKilled() []Cell {
 	return all
 }
 
-// untroubled runs a step without a fault, and holds its requests to the list.
-func (tr *trial) untroubled(ctx context.Context, step string) (*Outcome, error) {
-	if err := tr.upTo(ctx, step); err != nil {
+// runWithoutFault runs a step, and compares its requests with requestsOf.
+func (tr *trial) runWithoutFault(ctx context.Context, step string) (*Outcome, error) {
+	if err := tr.runUpTo(ctx, step); err != nil {
 		return nil, err
 	}
-	tr.front.Meet(nil)
+	tr.proxy.Intercept(nil)
 	if err := tr.must(ctx, step); err != nil {
 		return nil, err
 	}
 	left := map[string]int{}
-	for _, kind := range tr.front.Seen() {
+	for _, kind := range tr.proxy.Seen() {
 		left[kind]++
 	}
-	for _, kind := range made[step] {
+	for _, kind := range requestsOf[step] {
 		left[kind]--
 	}
 	for kind, n := range left {
-		if n < 0 || n > 0 && !waits(step, kind) {
-			return nil, fmt.Errorf("%s makes %+d requests %s beside those of the matrix: %v", step, n, kind, tr.front.Seen())
+		if n < 0 || n > 0 && !mayRepeat(step, kind) {
+			return nil, fmt.Errorf("%s makes %+d requests %s compared with the list: %v", step, n, kind, tr.proxy.Seen())
 		}
 	}
-	_, on := way(step)
+	_, on := stepsAround(step)
 	if err := tr.must(ctx, on...); err != nil {
 		return nil, err
 	}
-	out := &Outcome{Ends: finished}
-	return out, tr.judge(ctx, step, out)
+	out := &Outcome{Result: finished}
+	return out, tr.checkResult(ctx, step, out)
 }
 
-// killedAt brings a migration to the step, kills the program there, and runs it again.
+// killedAt brings a migration to the step, kills the program there, and retries the step.
 func (tr *trial) killedAt(ctx context.Context, step, when string, at request) (*Outcome, error) {
-	if err := tr.upTo(ctx, step); err != nil {
+	if err := tr.runUpTo(ctx, step); err != nil {
 		return nil, err
 	}
 	out := &Outcome{}
@@ -86,52 +86,52 @@ func (tr *trial) killedAt(ctx context.Context, step, when string, at request) (*
 	if out.First, err = tr.killOnce(ctx, step, when, at); err != nil {
 		return out, err
 	}
-	return out, tr.goOn(ctx, step, out)
+	return out, tr.retryAndFinish(ctx, step, out)
 }
 
-// killOnce runs a step that is killed.
-func (tr *trial) killOnce(ctx context.Context, step, when string, at request) (Ended, error) {
+// killOnce runs a step and kills it at the request.
+func (tr *trial) killOnce(ctx context.Context, step, when string, at request) (Exit, error) {
 	args, err := tr.args(step)
 	if err != nil {
-		return Ended{}, err
+		return Exit{}, err
 	}
-	var met atomic.Bool
-	born := make(chan *process, 1)
-	tr.front.Meet(func(e *Exchange) bool {
-		if e.Kind != at.kind || e.Nth != at.nth || !met.CompareAndSwap(false, true) {
+	var reached atomic.Bool
+	started := make(chan *process, 1)
+	tr.proxy.Intercept(func(e *Exchange) bool {
+		if e.Kind != at.kind || e.Nth != at.nth || !reached.CompareAndSwap(false, true) {
 			return false
 		}
-		p := <-born
+		p := <-started
 		if when == before {
 			p.kill()
 			e.Cut()
 		}
 		a, err := e.Forward()
 		if err != nil {
-			tr.note("the worker: %v", err)
+			tr.logf("the worker: %v", err)
 			p.kill()
 			e.Cut()
 		}
 		if when == during {
-			e.Half(a)
+			e.ReplyHalf(a)
 		} else {
 			e.Reply(a)
 		}
 		p.kill()
 		return true
 	})
-	defer tr.front.Meet(nil)
+	defer tr.proxy.Intercept(nil)
 	p, err := tr.launch(ctx, args...)
 	if err != nil {
-		return Ended{}, err
+		return Exit{}, err
 	}
-	born <- p
-	ended, err := tr.ended(p, args)
-	if err == nil && !met.Load() {
-		err = fmt.Errorf("%s made no request %s: it made %v", step, at, tr.front.Seen())
+	started <- p
+	ended, err := tr.wait(p, args)
+	if err == nil && !reached.Load() {
+		err = fmt.Errorf("%s made no request %s: it made %v", step, at, tr.proxy.Seen())
 	}
-	if err == nil && ended.Exit >= 0 && when != after {
-		err = errors.New("the program outlived its death")
+	if err == nil && ended.Status >= 0 && when != after {
+		err = errors.New("the program exited before it was killed")
 	}
 	return ended, err
 }

@@ -10,49 +10,49 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 )
 
-// requestsComeLate keeps a request on its way until the migration has gone on to something
-// else: the program that sent it is dead, and nobody knows of it but the journal.
-func requestsComeLate() []Cell {
-	return []Cell{
+// lateRequests delays a request until the migration has moved to another step. The program that sent the
+// request is dead, and only the journal records it.
+func lateRequests() []Case {
+	return []Case{
 		{
-			Step: "start", Fault: "program killed, its PUT /connectors/{name}/resume held on the way", When: "arrives after a rollback", family: "late", memory: true,
+			Step: "start", Fault: "program killed, its PUT /connectors/{name}/resume delayed", When: "arrives after a rollback", family: "late", memory: true,
 			run: resumeAfterRollback,
 		},
 		{
-			Step: "apply", Fault: "program killed, its PATCH /connectors/{name}/offsets held on the way", When: "arrives after a rollback", family: "late", memory: true,
+			Step: "apply", Fault: "program killed, its PATCH /connectors/{name}/offsets delayed", When: "arrives after a rollback", family: "late", memory: true,
 			run: patchAfterRollback,
 		},
 		{
-			Step: "apply", Fault: "program killed, its PATCH /connectors/{name}/offsets held on the way", When: "arrives after the start", family: "late", memory: true,
+			Step: "apply", Fault: "program killed, its PATCH /connectors/{name}/offsets delayed", When: "arrives after the start", family: "late", memory: true,
 			run: patchAfterStart,
 		},
 	}
 }
 
-// held runs a step whose first request of a kind does not arrive, and whose program dies
-// of it. The request is sent by what is returned.
-func (tr *trial) held(ctx context.Context, step, kind string) (Ended, *Exchange, error) {
+// holdRequest runs a step, holds its first request of a kind, and kills the program. The returned exchange can
+// deliver the request later.
+func (tr *trial) holdRequest(ctx context.Context, step, kind string) (Exit, *Exchange, error) {
 	args, err := tr.args(step)
 	if err != nil {
-		return Ended{}, nil, err
+		return Exit{}, nil, err
 	}
-	born, on := make(chan *process, 1), make(chan *Exchange, 1)
-	tr.front.Meet(func(e *Exchange) bool {
+	started, on := make(chan *process, 1), make(chan *Exchange, 1)
+	tr.proxy.Intercept(func(e *Exchange) bool {
 		if e.Kind != kind || e.Nth != 1 {
 			return false
 		}
 		on <- e
-		(<-born).kill()
+		(<-started).kill()
 		e.Cut()
 		return true
 	})
 	p, err := tr.launch(ctx, args...)
 	if err != nil {
-		return Ended{}, nil, err
+		return Exit{}, nil, err
 	}
-	born <- p
-	ended, err := tr.ended(p, args)
-	tr.front.Meet(nil)
+	started <- p
+	ended, err := tr.wait(p, args)
+	tr.proxy.Intercept(nil)
 	select {
 	case e := <-on:
 		return ended, e, err
@@ -61,64 +61,64 @@ func (tr *trial) held(ctx context.Context, step, kind string) (Ended, *Exchange,
 	}
 }
 
-// arrive has the worker hear of the request now.
-func (tr *trial) arrive(e *Exchange) error {
+// deliverRequest sends a held request to the worker.
+func (tr *trial) deliverRequest(e *Exchange) error {
 	a, err := e.Forward()
 	if err != nil {
 		return err
 	}
-	tr.note("%s arrives: the worker answers %d", e.Kind, a.Status)
-	time.Sleep(3 * time.Second) // for whatever follows from it
+	tr.logf("%s arrives: the worker responds with %d", e.Kind, a.Status)
+	time.Sleep(3 * time.Second) // let the request take effect
 	return nil
 }
 
 func resumeAfterRollback(ctx context.Context, tr *trial) (*Outcome, error) {
-	if err := tr.upTo(ctx, "start"); err != nil {
+	if err := tr.runUpTo(ctx, "start"); err != nil {
 		return nil, err
 	}
-	tr.watch.stop() // what was written is taken back
+	tr.watch.stop() // the rollback restores the earlier offsets
 	out := &Outcome{}
 	var resume *Exchange
 	var err error
-	if out.First, resume, err = tr.held(ctx, "start", "PUT /connectors/{name}/resume"); err != nil {
+	if out.First, resume, err = tr.holdRequest(ctx, "start", "PUT /connectors/{name}/resume"); err != nil {
 		return out, err
 	}
 	return out, tr.afterRollback(ctx, resume, out)
 }
 
 func patchAfterRollback(ctx context.Context, tr *trial) (*Outcome, error) {
-	if err := tr.upTo(ctx, "apply"); err != nil {
+	if err := tr.runUpTo(ctx, "apply"); err != nil {
 		return nil, err
 	}
 	tr.watch.stop()
 	out := &Outcome{}
 	var patch *Exchange
 	var err error
-	if out.First, patch, err = tr.held(ctx, "apply", "PATCH /connectors/{name}/offsets"); err != nil {
+	if out.First, patch, err = tr.holdRequest(ctx, "apply", "PATCH /connectors/{name}/offsets"); err != nil {
 		return out, err
 	}
 	return out, tr.afterRollback(ctx, patch, out)
 }
 
-// afterRollback rolls back, does what the rollback says about the connector, lets the
-// request arrive, and holds that nothing comes of it: Flink goes on now, and what the
-// connector copied would come twice.
+// afterRollback rolls back, follows the rollback's advice about the connector, and delivers the late request.
+// The request must have no effect: Flink resumes now, so every record that the connector copied would be a
+// duplicate.
 func (tr *trial) afterRollback(ctx context.Context, late *Exchange, out *Outcome) error {
 	again, err := tr.run(ctx, "rollback")
 	if err != nil {
 		return err
 	}
-	if again.Exit != 0 {
-		return fmt.Errorf("rollback: exit %d:\n%s", again.Exit, again.stderr)
+	if again.Status != 0 {
+		return fmt.Errorf("rollback: exit %d:\n%s", again.Status, again.stderr)
 	}
-	out.Ends = "rolled back; nothing comes of the request"
+	out.Result = "rolled back; the request has no effect"
 	if strings.Contains(again.stdout, "curl -X DELETE") {
 		if err := tr.Env.Connect().Delete(ctx, tr.name); err != nil {
 			return err
 		}
-		out.Ends = "rolled back; nothing comes of the request, once the connector is deleted as the rollback says"
+		out.Result = "rolled back; the request has no effect, once the connector is deleted as the rollback says"
 	}
-	if err := tr.arrive(late); err != nil {
+	if err := tr.deliverRequest(late); err != nil {
 		return err
 	}
 	ends, err := tr.Ends(ctx, tr.name)
@@ -126,7 +126,7 @@ func (tr *trial) afterRollback(ctx context.Context, late *Exchange, out *Outcome
 		return err
 	}
 	for tp, end := range ends {
-		out.Repeated += int(end - tr.before[tp])
+		out.Duplicates += int(end - tr.targetEnds[tp])
 	}
 	c, err := tr.Env.Connect().Connector(ctx, tr.name)
 	if errors.Is(err, connectrest.ErrNotFound) {
@@ -136,33 +136,33 @@ func (tr *trial) afterRollback(ctx context.Context, late *Exchange, out *Outcome
 	}
 	status, err := tr.Env.Connect().Status(ctx, c.Name)
 	if err == nil && status.Connector.State != connectrest.StateStopped {
-		err = fmt.Errorf("the connector is %s after the rollback, and %d records were copied", status.Connector.State, out.Repeated)
+		err = fmt.Errorf("the connector is %s after the rollback, and %d records were copied", status.Connector.State, out.Duplicates)
 	}
 	return err
 }
 
 func patchAfterStart(ctx context.Context, tr *trial) (*Outcome, error) {
-	if err := tr.upTo(ctx, "apply"); err != nil {
+	if err := tr.runUpTo(ctx, "apply"); err != nil {
 		return nil, err
 	}
 	out := &Outcome{}
 	var patch *Exchange
 	var err error
-	if out.First, patch, err = tr.held(ctx, "apply", "PATCH /connectors/{name}/offsets"); err != nil {
+	if out.First, patch, err = tr.holdRequest(ctx, "apply", "PATCH /connectors/{name}/offsets"); err != nil {
 		return out, err
 	}
 	if err := tr.must(ctx, "apply", "verify", "start"); err != nil {
 		return out, err
 	}
-	if out.Lost, out.Repeated, err = tr.count(ctx); err != nil {
+	if out.Lost, out.Duplicates, err = tr.count(ctx); err != nil {
 		return out, err
 	}
-	if err := tr.arrive(patch); err != nil {
+	if err := tr.deliverRequest(patch); err != nil {
 		return out, err
 	}
-	out.Ends = "finished; nothing comes of the request"
-	if out.Lost, out.Repeated, err = tr.count(ctx); err != nil {
+	out.Result = "finished; the request has no effect"
+	if out.Lost, out.Duplicates, err = tr.count(ctx); err != nil {
 		return out, err
 	}
-	return out, tr.seen(out)
+	return out, tr.countRewinds(out)
 }

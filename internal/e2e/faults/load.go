@@ -13,46 +13,46 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// copying is a connector that copies what somebody produces all the time.
+// copying is a running connector whose source topic is under constant load.
 type copying struct {
 	*trial
 	cancel context.CancelFunc
 	done   chan struct{}
-	err    error // of the producer, valid once done is closed
-	chance *rand.Rand
+	err    error // the producer's error, valid once done is closed
+	rng    *rand.Rand
 }
 
-// copying brings the migration behind its start, under load.
+// copying starts the migration and then the load.
 func (tr *trial) copying(ctx context.Context) (*copying, error) {
-	if err := tr.must(ctx, forward...); err != nil {
+	if err := tr.must(ctx, forwardSteps...); err != nil {
 		return nil, err
 	}
 	return tr.underLoad(ctx), nil
 }
 
-// underLoad lets somebody produce to the source until all is counted.
+// underLoad produces to the source until stopLoad is called.
 func (tr *trial) underLoad(ctx context.Context) *copying {
 	ctx, cancel := context.WithCancel(ctx)
-	c := &copying{trial: tr, cancel: cancel, done: make(chan struct{}), chance: rand.New(rand.NewPCG(tr.Seed, 0))} //nolint:gosec // to be repeated, not to be guessed
+	c := &copying{trial: tr, cancel: cancel, done: make(chan struct{}), rng: rand.New(rand.NewPCG(tr.Seed, 0))} //nolint:gosec // the numbers must be repeatable, not secret
 	go func() {
 		defer close(c.done)
 		for ctx.Err() == nil && c.err == nil {
-			// What was begun is finished, so that what is due is what the source has.
-			c.err = tr.more(context.WithoutCancel(ctx))
+			// A batch is always finished, so that the expected records are exactly those on the source.
+			c.err = tr.produceMore(context.WithoutCancel(ctx))
 			_ = ctxtime.Sleep(ctx, 20*time.Millisecond) // the loop checks ctx
 		}
 	}()
 	return c
 }
 
-// quiet ends the load.
-func (c *copying) quiet() error {
+// stopLoad ends the load.
+func (c *copying) stopLoad() error {
 	c.cancel()
 	<-c.done
 	return c.err
 }
 
-// until asks again and again, for a minute at most.
+// until polls for up to a minute.
 func until(ctx context.Context, what string, ask func() (bool, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -67,11 +67,13 @@ func until(ctx context.Context, what string, ask func() (bool, error)) error {
 	}
 }
 
-// copied waits until so many records of every partition under load have come.
-func (c *copying) copied(ctx context.Context, n int64) error { return c.beyond(ctx, n, c.before) }
+// copied waits until n records of every partition under load have been copied.
+func (c *copying) copied(ctx context.Context, n int64) error {
+	return c.waitForRecords(ctx, n, c.targetEnds)
+}
 
-// beyond waits until every partition under load has n records more than at other ends.
-func (c *copying) beyond(ctx context.Context, n int64, than map[offsetmap.TopicPartition]int64) error {
+// waitForRecords waits until every partition under load has n more records than at the given end offsets.
+func (c *copying) waitForRecords(ctx context.Context, n int64, than map[offsetmap.TopicPartition]int64) error {
 	return until(ctx, fmt.Sprintf("%d more records of each partition copied", n), func() (bool, error) {
 		ends, err := c.Ends(ctx, c.name)
 		for p := range int32(3) {
@@ -101,9 +103,9 @@ func (c *copying) committed(ctx context.Context) error {
 	})
 }
 
-// atRest lists the target's ends once what was on its way has come.
-func (c *copying) atRest(ctx context.Context) (ends map[offsetmap.TopicPartition]int64, err error) {
-	err = until(ctx, "the target at rest", func() (bool, error) {
+// settledEnds returns the target's end offsets once they no longer change.
+func (c *copying) settledEnds(ctx context.Context) (ends map[offsetmap.TopicPartition]int64, err error) {
+	err = until(ctx, "the target's end offsets settle", func() (bool, error) {
 		last := ends
 		time.Sleep(300 * time.Millisecond)
 		ends, err = c.Ends(ctx, c.name)
@@ -112,52 +114,52 @@ func (c *copying) atRest(ctx context.Context) (ends map[offsetmap.TopicPartition
 	return ends, err
 }
 
-// uncommitted counts the records that the target has and Connect has not committed: so
-// many come again when a worker begins anew at what is stored. Nothing may be on its way.
+// uncommitted counts the records that are on the target but not committed by Connect. A restarted worker
+// duplicates those records. No record may be in flight.
 func (c *copying) uncommitted(ctx context.Context) (int, error) {
 	stored := c.watch.stored()
-	ends, err := c.atRest(ctx)
-	return c.behind(stored, ends), err
+	ends, err := c.settledEnds(ctx)
+	return c.countUncommitted(stored, ends), err
 }
 
-// behind counts the records that lie between what is stored and the target's ends.
-func (c *copying) behind(stored map[offsetmap.TopicPartition]offsetmap.SourceOffset, ends map[offsetmap.TopicPartition]int64) int {
+// countUncommitted counts the records between the Connect offsets and the target's end offsets.
+func (c *copying) countUncommitted(stored map[offsetmap.TopicPartition]offsetmap.SourceOffset, ends map[offsetmap.TopicPartition]int64) int {
 	n := int64(0)
-	for tp, from := range c.begin {
+	for tp, from := range c.cutoverOffsets {
 		next := from
 		if m, ok := stored[tp].Value(); ok {
 			next = m + 1
 		}
-		n += max(0, ends[tp]-c.before[tp]-(next-from))
+		n += max(0, ends[tp]-c.targetEnds[tp]-(next-from))
 	}
 	return int(n)
 }
 
-func exitOfProof(repeated int) int {
-	if repeated > 0 {
+func watchStatus(duplicates int) int {
+	if duplicates > 0 {
 		return migration.ExitProof
 	}
 	return 0
 }
 
-// finish ends the load, lets the program prove what came, and counts.
+// finish stops the load, counts the records, and runs the program's proof.
 func (c *copying) finish(ctx context.Context, out *Outcome) error {
-	if err := c.quiet(); err != nil {
+	if err := c.stopLoad(); err != nil {
 		return fmt.Errorf("the source: %w", err)
 	}
-	lost, repeated, err := c.count(ctx)
+	lost, duplicates, err := c.count(ctx)
 	if err != nil {
 		return err
 	}
-	out.Lost, out.Repeated = lost, repeated
+	out.Lost, out.Duplicates = lost, duplicates
 	proof, err := c.run(ctx, "watch")
 	if err != nil {
 		return err
 	}
-	// The migration attests that no duplicate is bearable: one more is said, and nothing else is wrong.
-	if want := exitOfProof(repeated); proof.Exit != want {
-		return fmt.Errorf("watch: exit %d, want %d, since %d came twice:\n%s", proof.Exit, want, repeated, proof.stderr)
+	// The migration allows no duplicate, so the proof must fail exactly if there is one.
+	if want := watchStatus(duplicates); proof.Status != want {
+		return fmt.Errorf("watch: exit %d, want %d, because there are %d duplicates:\n%s", proof.Status, want, duplicates, proof.stderr)
 	}
-	out.Ends = finished
-	return c.seen(out)
+	out.Result = finished
+	return c.countRewinds(out)
 }

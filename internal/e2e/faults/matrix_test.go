@@ -15,69 +15,69 @@ import (
 )
 
 var (
-	which  = flag.String("faults.cells", "", "the cells to run, by a regular expression; by default, a sample")
-	seed   = flag.Uint64("faults.seed", 1, "picks the sample, and decides what a cell leaves to chance")
-	sample = flag.Int("faults.sample", 1, "how many cells of each family the sample has")
-	atOnce = flag.Int("faults.at-once", 3, "how many cells run at the same time")
+	which  = flag.String("faults.cases", "", "a regular expression for the cases to run; by default, a sample runs")
+	seed   = flag.Uint64("faults.seed", 1, "picks the sample, and decides the random choices of a case")
+	sample = flag.Int("faults.sample", 1, "how many cases of each family the sample has")
+	atOnce = flag.Int("faults.at-once", 3, "how many cases run at the same time")
 )
 
 var (
 	network faults.Network
-	stage   = lab.Shared{Options: faults.LabOptions(&network)}
+	shared  = lab.Shared{Options: faults.LabOptions(&network)}
 )
 
 func TestMain(m *testing.M) {
 	flag.Parse()
-	code := stage.Main(m).Run()
+	code := shared.Main(m).Run()
 	network.Close()
 	os.Exit(code)
 }
 
-// TestMatrix runs cells on real brokers and a real worker.
+// TestMatrix runs cases on real brokers and a real worker.
 func TestMatrix(t *testing.T) {
-	l := stage.Get(t)
+	l := shared.Get(t)
 	s, err := faults.OnLab(l, &network)
 	if err != nil {
 		t.Fatal(err)
 	}
-	run(t, picked(t, faults.Cells()), s)
+	run(t, selectCases(t, faults.Cases()), s)
 }
 
-// picked returns the cells that were asked for, or those that the seed takes.
-func picked(t *testing.T, cells []faults.Cell) []faults.Cell {
+// selectCases returns the cases that match -faults.cases, or else a sample that the seed picks.
+func selectCases(t *testing.T, cases []faults.Case) []faults.Case {
 	t.Helper()
 	if *which == "" {
 		random := rand.New(rand.NewPCG(*seed, 0))
-		random.Shuffle(len(cells), func(i, j int) { cells[i], cells[j] = cells[j], cells[i] })
+		random.Shuffle(len(cases), func(i, j int) { cases[i], cases[j] = cases[j], cases[i] })
 		of := map[string]int{}
-		return slices.DeleteFunc(cells, func(c faults.Cell) bool { of[c.Family()]++; return of[c.Family()] > *sample || jumps(c) })
+		return slices.DeleteFunc(cases, func(c faults.Case) bool { of[c.Family()]++; return of[c.Family()] > *sample || needsJumpingClock(c) })
 	}
 	want, err := regexp.Compile(*which)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var some []faults.Cell
-	for _, c := range cells {
+	var some []faults.Case
+	for _, c := range cases {
 		if want.MatchString(c.ID()) {
 			some = append(some, c)
 		}
 	}
 	if len(some) == 0 {
-		t.Fatalf("no cell is like %q", *which)
+		t.Fatalf("no case matches %q", *which)
 	}
 	return some
 }
 
-// jumps says whether a cell needs the program whose clock jumps. All that it imports is compiled
-// anew for it, which takes minutes, so such a cell is in no sample: make faults FAULTS=clock.
-func jumps(c faults.Cell) bool { return c.Family() == "clock" }
+// needsJumpingClock reports whether a case needs the program whose clock jumps. Compiling that program takes
+// minutes, so such a case is in no sample. Run it with make faults FAULTS=clock.
+func needsJumpingClock(c faults.Case) bool { return c.Family() == "clock" }
 
-// run runs cells, those that share the stage first and several at once.
-func run(t *testing.T, cells []faults.Cell, s *faults.Stage) {
-	equip(t, s, cells...)
+// run runs the cases that can share the setup, several at a time, and then the exclusive ones.
+func run(t *testing.T, cases []faults.Case, s *faults.Setup) {
+	buildPrograms(t, s, cases...)
 	var mu sync.Mutex
 	var passed, duplicates int
-	one := func(c faults.Cell) {
+	one := func(c faults.Case) {
 		t.Run(c.ID(), func(t *testing.T) {
 			out, err := c.Run(t.Context(), t, s)
 			if err != nil {
@@ -87,35 +87,35 @@ func run(t *testing.T, cells []faults.Cell, s *faults.Stage) {
 			mu.Lock()
 			defer mu.Unlock()
 			passed++
-			duplicates += out.Repeated
+			duplicates += out.Duplicates
 		})
 	}
 	slots := make(chan struct{}, *atOnce)
-	var together sync.WaitGroup
-	for _, c := range cells {
-		if !c.Alone() {
+	var runContenders sync.WaitGroup
+	for _, c := range cases {
+		if !c.Exclusive() {
 			slots <- struct{}{}
-			together.Go(func() { defer func() { <-slots }(); one(c) })
+			runContenders.Go(func() { defer func() { <-slots }(); one(c) })
 		}
 	}
-	together.Wait()
-	for _, c := range cells {
-		if c.Alone() {
+	runContenders.Wait()
+	for _, c := range cases {
+		if c.Exclusive() {
 			one(c)
 		}
 	}
-	t.Logf("%d of %d cases passed, with no lost record, no rewound offset and %d allowed duplicates", passed, len(cells), duplicates)
+	t.Logf("%d of %d cases passed, with no lost record, no rewound offset and %d allowed duplicates", passed, len(cases), duplicates)
 }
 
-// equip builds the programs that a stage needs for some cells.
-func equip(t *testing.T, s *faults.Stage, cells ...faults.Cell) {
+// buildPrograms builds the programs that the cases need.
+func buildPrograms(t *testing.T, s *faults.Setup, cases ...faults.Case) {
 	t.Helper()
 	var err error
 	if s.Program, err = faults.Build(t.Context(), t.TempDir()); err != nil {
 		t.Fatal(err)
 	}
-	if slices.ContainsFunc(cells, jumps) {
-		if s.Jumping, err = faults.BuildJumping(t.Context(), t.TempDir()); err != nil {
+	if slices.ContainsFunc(cases, needsJumpingClock) {
+		if s.JumpingProgram, err = faults.BuildJumping(t.Context(), t.TempDir()); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 )
 
-// inMemory is a stage of brokers and a worker in memory.
-func inMemory(t *testing.T) (*faults.Stage, *connecttest.Worker) {
+// inMemory returns a setup of in-memory brokers and an in-memory worker.
+func inMemory(t *testing.T) (*faults.Setup, *connecttest.Worker) {
 	t.Helper()
 	brokers := func(id string) string {
 		c, err := fakekafka.NewCluster(kfake.NumBrokers(1), kfake.ClusterID(id))
@@ -31,7 +31,7 @@ func inMemory(t *testing.T) (*faults.Stage, *connecttest.Worker) {
 		t.Fatal(err)
 	}
 	t.Cleanup(w.Close)
-	return &faults.Stage{
+	return &faults.Setup{
 		Stage: cutover.Stage{
 			Version: connectrest.KafkaVersion(4, 3), Source: source, Target: target, Connect: w.URL,
 			FlushTimeout: 300 * time.Millisecond, Patience: 10 * time.Second,
@@ -40,26 +40,25 @@ func inMemory(t *testing.T) (*faults.Stage, *connecttest.Worker) {
 	}, w
 }
 
-// TestInMemory runs cells that need no JVM on brokers and a worker in memory, so that
-// the matrix itself is tested everywhere.
+// TestInMemory runs the cases that need no JVM.
 func TestInMemory(t *testing.T) {
-	var cells []faults.Cell
-	for _, c := range faults.Cells() {
+	var cases []faults.Case
+	for _, c := range faults.Cases() {
 		if c.InMemory() {
-			cells = append(cells, c)
+			cases = append(cases, c)
 		}
 	}
 	s, _ := inMemory(t)
-	run(t, picked(t, cells), s)
+	run(t, selectCases(t, cases), s)
 }
 
-// A matrix that does not notice these has shown nothing.
+// The matrix must notice a worker that starts at the wrong offset.
 func TestPlantedBugsAreNoticed(t *testing.T) {
 	s, w := inMemory(t)
 	s.Patience = 3 * time.Second
-	equip(t, s)
-	var start faults.Cell
-	for _, c := range faults.Cells() {
+	buildPrograms(t, s)
+	var start faults.Case
+	for _, c := range faults.Cases() {
 		if c.Step == "start" && c.Fault == "no fault" {
 			start = c
 		}
@@ -69,7 +68,7 @@ func TestPlantedBugsAreNoticed(t *testing.T) {
 			fault := w.Inject(planted)
 			defer fault.Remove()
 			_, err := start.Run(t.Context(), t, s)
-			if err == nil || !strings.Contains(err.Error(), "is not due") { // an end that is passed lets it begin anew
+			if err == nil || !strings.Contains(err.Error(), "is not due") { // a seek beyond the end offset restarts the partition
 				t.Errorf("a planted bug is not noticed: %v", err)
 			}
 			if fault.Hits() == 0 {

@@ -11,8 +11,8 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// Network carries the program's connections to the brokers of both clusters, through
-// proxies that can be told to fail them. Its zero value has none yet.
+// Network carries the program's connections to the brokers of both clusters, through proxies that can inject
+// faults. The zero value has no links yet.
 type Network struct {
 	Source, Target *Link
 }
@@ -20,7 +20,7 @@ type Network struct {
 // Link is one proxy.
 type Link struct{ proxy *toxiproxy.Proxy }
 
-// Front is [lab.Options.Front]: it puts a link before the listener of a broker.
+// Front is [lab.Options.Front]. It puts a link in front of a broker's listener.
 func (n *Network) Front(name, address string) (advertised string, err error) {
 	l, err := NewLink(name, address)
 	if err != nil {
@@ -58,22 +58,22 @@ func NewLink(name, address string) (*Link, error) {
 // Address is host:port.
 func (l *Link) Address() string { return l.proxy.Listen }
 
-// Close ends the link and its connections. A nil link has none.
+// Close ends the link and its connections. It does nothing for a nil link.
 func (l *Link) Close() {
 	if l != nil {
 		l.proxy.Stop()
 	}
 }
 
-// Toxic is a fault of a connection, by the names of toxiproxy.
+// Toxic is a fault of a connection, in toxiproxy's terms.
 type Toxic struct {
 	Type       string           `json:"type"`
 	Stream     string           `json:"stream"` // upstream: what the program sends; downstream: what it gets
 	Attributes map[string]int64 `json:"attributes"`
 }
 
-// Poison has all connections of the link suffer from now on.
-func (l *Link) Poison(t Toxic) error {
+// AddToxic applies a fault to all connections of the link.
+func (l *Link) AddToxic(t Toxic) error {
 	text, err := json.Marshal(t)
 	if err != nil {
 		return err
@@ -84,5 +84,5 @@ func (l *Link) Poison(t Toxic) error {
 	return nil
 }
 
-// Heal takes away what Poison has done.
-func (l *Link) Heal(ctx context.Context) { l.proxy.Toxics.ResetToxics(ctx) }
+// RemoveToxics removes all faults from the link.
+func (l *Link) RemoveToxics(ctx context.Context) { l.proxy.Toxics.ResetToxics(ctx) }

@@ -13,15 +13,15 @@ import (
 	"time"
 )
 
-// root is the root of the repository, seen from this package.
+// root is the path from this package to the root of the repository.
 const root = "../../.."
 
-// Build compiles examples/runbook into a folder and returns the program.
+// Build compiles examples/runbook into a directory, and returns the program's path.
 func Build(ctx context.Context, dir string) (string, error) {
 	return build(exec.CommandContext(ctx, "go", "build"), filepath.Join(dir, "runbook"))
 }
 
-// build completes a go build, and runs it.
+// build adds the output and the package to a go build command, and runs it.
 func build(cmd *exec.Cmd, program string) (string, error) {
 	cmd.Dir, cmd.Args = root, append(cmd.Args, "-o", program, "./examples/runbook")
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -30,17 +30,17 @@ func build(cmd *exec.Cmd, program string) (string, error) {
 	return program, nil
 }
 
-// Ended says how a run of the program ended.
-type Ended struct {
-	// Exit is its exit status, -1 where a signal has ended it.
-	Exit int
-	// Says is what it printed last that is no hint.
-	Says string
+// Exit says how a run of the program ended.
+type Exit struct {
+	// Status is the exit status, or -1 if a signal ended the program.
+	Status int
+	// Message is the last line that the program printed, hints aside.
+	Message string
 
 	stdout, stderr string
 }
 
-// process is a run of the program that goes on.
+// process is a run of the program.
 type process struct {
 	cmd         *exec.Cmd
 	out, errs   bytes.Buffer
@@ -49,20 +49,20 @@ type process struct {
 	interrupted bool // valid once ended is closed
 }
 
-// within bounds one run of the program, which gives a request to Connect 100 s.
-const within = 5 * time.Minute
+// runTimeout limits one run of the program, whose own timeout for a request to Connect is 100 s.
+const runTimeout = 5 * time.Minute
 
-// begin starts the program in a folder, with more of an environment.
-func begin(ctx context.Context, program, dir string, env []string, args ...string) (*process, error) {
+// startProgram starts the program in a directory, with additional environment variables.
+func startProgram(ctx context.Context, program, dir string, env []string, args ...string) (*process, error) {
 	return launch(ctx, dir, env, program, append([]string{"-f", "migration.yaml"}, args...)...)
 }
 
-// beginLimited starts it so that no file may grow beyond so many bytes.
-func beginLimited(ctx context.Context, program, dir string, bytes int, args ...string) (*process, error) {
+// startWithFileLimit starts the program with a limit on the size of its files.
+func startWithFileLimit(ctx context.Context, program, dir string, bytes int, args ...string) (*process, error) {
 	return launch(ctx, dir, nil, "prlimit", append([]string{fmt.Sprintf("--fsize=%d", bytes), program, "-f", "migration.yaml"}, args...)...)
 }
 
-// limit lets a process that runs write no file beyond so many bytes.
+// limit sets that limit for a running process.
 func limit(ctx context.Context, pid, bytes int) error {
 	out, err := exec.CommandContext(ctx, "prlimit", fmt.Sprintf("--pid=%d", pid), fmt.Sprintf("--fsize=%d", bytes)).CombinedOutput()
 	if err != nil {
@@ -72,7 +72,7 @@ func limit(ctx context.Context, pid, bytes int) error {
 }
 
 func launch(ctx context.Context, dir string, env []string, program string, args ...string) (*process, error) {
-	ctx, cancel := context.WithTimeout(ctx, within)
+	ctx, cancel := context.WithTimeout(ctx, runTimeout)
 	p := &process{ended: make(chan struct{})}
 	p.cmd = exec.CommandContext(ctx, program, args...)
 	p.cmd.Dir, p.cmd.Stdout, p.cmd.Stderr = dir, &p.out, &p.errs
@@ -83,33 +83,32 @@ func launch(ctx context.Context, dir string, env []string, program string, args 
 	}
 	go func() {
 		defer cancel()
-		_ = p.cmd.Wait() // its state says how
+		_ = p.cmd.Wait() // ProcessState has the result
 		p.interrupted = ctx.Err() != nil
 		close(p.ended)
 	}()
 	return p, nil
 }
 
-// kill ends it as kill -9 does, and returns when it is gone.
+// kill sends SIGKILL, and waits for the process to end.
 func (p *process) kill() {
-	p.once.Do(func() { _ = p.cmd.Process.Kill() }) // fails only if it is gone
+	p.once.Do(func() { _ = p.cmd.Process.Kill() }) // fails only if the process has ended
 	<-p.ended
 }
 
-func (p *process) await() (Ended, error) {
+func (p *process) await() (Exit, error) {
 	<-p.ended
-	e := Ended{Exit: p.cmd.ProcessState.ExitCode(), stdout: p.out.String(), stderr: p.errs.String()}
-	// Without where the migration lies on this machine, and before a path can be cut short.
-	e.Says = lastWord(strings.ReplaceAll(e.stderr, p.cmd.Dir+"/", ""))
+	e := Exit{Status: p.cmd.ProcessState.ExitCode(), stdout: p.out.String(), stderr: p.errs.String()}
+	// The directory is removed first, so that a path is not truncated.
+	e.Message = lastMessage(strings.ReplaceAll(e.stderr, p.cmd.Dir+"/", ""))
 	if p.interrupted {
-		return e, errors.New("the program did not end within its bound; it says: " + e.stderr)
+		return e, errors.New("the program timed out; its output: " + e.stderr)
 	}
 	return e, nil
 }
 
-// lastWord is what the program says of how it ended, or the last line that tells what
-// happened rather than what to do next.
-func lastWord(text string) string {
+// lastMessage returns the program's error, or else its last line that is not a hint.
+func lastMessage(text string) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	last := ""
 	for i, line := range lines {

@@ -2,7 +2,7 @@ package faults
 
 import "testing"
 
-func TestTheLastWordIsWhatBecameOfTheProgram(t *testing.T) {
+func TestLastMessageIsTheResultAndNotAHint(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"":                                    "",
@@ -10,7 +10,7 @@ func TestTheLastWordIsWhatBecameOfTheProgram(t *testing.T) {
 		"runbook: plan: blocked by 1 finding\n  worker/rebalancing: group g\n    -> Wait.\nhint: runbook explain worker/rebalancing\n": "runbook: plan: blocked by 1 finding: worker/rebalancing: group g",
 		"waiting\nrunbook: start: no\nhint: runbook verify":                                                                            "runbook: start: no",
 	} {
-		if got := lastWord(text); got != want {
+		if got := lastMessage(text); got != want {
 			t.Errorf("%q: %q, want %q", text, got, want)
 		}
 	}

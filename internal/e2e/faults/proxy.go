@@ -11,9 +11,8 @@ import (
 	"sync"
 )
 
-// Front stands before a worker: each request passes it, and may be held there. Where it
-// does nothing it changes nothing.
-type Front struct {
+// Proxy forwards the program's requests to a worker, and lets a case intercept them.
+type Proxy struct {
 	// URL is where the program finds the worker.
 	URL string
 
@@ -21,76 +20,75 @@ type Front struct {
 	upstream  string
 	connector string
 
-	mu    sync.Mutex
-	seen  []string       // kinds, in their order
-	times map[string]int // how many of each kind
-	meet  func(*Exchange) bool
+	mu        sync.Mutex
+	seen      []string       // the kinds of the requests, in order
+	times     map[string]int // the number of requests of each kind
+	intercept func(*Exchange) bool
 }
 
-// Exchange is a request that has come to a [Front], and how it can be answered.
+// Exchange is a request that a [Proxy] has received.
 type Exchange struct {
-	// Kind is the method and the path, with {name} for the connector's and {other} for
-	// that of another one.
+	// Kind is the method and the path. The path has {name} for the case's connector, and {other} for any other connector.
 	Kind string
-	// Nth counts the requests of the kind, from 1 on.
+	// Nth counts the requests of this kind, starting at 1.
 	Nth int
 
-	front *Front
+	proxy *Proxy
 	w     http.ResponseWriter
 	r     *http.Request
 	body  []byte
 }
 
-// Answer is what a worker said.
-type Answer struct {
+// Response is a worker's response.
+type Response struct {
 	Status int
 	Header http.Header
 	Body   []byte
 }
 
-// newFront forwards to the base URL of a worker.
-func newFront(upstream, connector string) *Front {
-	f := &Front{upstream: upstream, connector: connector, times: map[string]int{}}
+// newProxy forwards to the base URL of a worker.
+func newProxy(upstream, connector string) *Proxy {
+	f := &Proxy{upstream: upstream, connector: connector, times: map[string]int{}}
 	f.server = httptest.NewServer(f)
 	f.URL = f.server.URL
 	return f
 }
 
-func (f *Front) close() { f.server.Close() }
+func (f *Proxy) close() { f.server.Close() }
 
-// Meet lets meet see every request from now on, and counts anew. It answers true for one
-// that it has answered, or left without an answer.
-func (f *Front) Meet(meet func(*Exchange) bool) {
+// Intercept resets the counts, and passes every later request to intercept. If intercept returns false, the
+// request is forwarded.
+func (f *Proxy) Intercept(intercept func(*Exchange) bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.seen, f.times, f.meet = nil, map[string]int{}, meet
+	f.seen, f.times, f.intercept = nil, map[string]int{}, intercept
 }
 
-// Seen returns the kinds of the requests since Meet, in their order.
-func (f *Front) Seen() []string {
+// Seen returns the kinds of the requests since Intercept, in order.
+func (f *Proxy) Seen() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return append([]string(nil), f.seen...)
 }
 
-func (f *Front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (f *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
-		panic(http.ErrAbortHandler) // the program is gone
+		panic(http.ErrAbortHandler) // the program has ended
 	}
-	e := &Exchange{Kind: r.Method + " " + f.path(r), front: f, w: w, r: r, body: body}
+	e := &Exchange{Kind: r.Method + " " + f.path(r), proxy: f, w: w, r: r, body: body}
 	f.mu.Lock()
 	f.times[e.Kind]++
 	e.Nth = f.times[e.Kind]
 	f.seen = append(f.seen, e.Kind)
-	meet := f.meet
+	intercept := f.intercept
 	f.mu.Unlock()
-	if meet != nil && meet(e) {
+	if intercept != nil && intercept(e) {
 		return
 	}
 	a, err := e.Forward()
 	if err != nil {
-		e.Cut() // as a connection to a worker that is gone
+		e.Cut() // like a connection to a worker that is down
 	}
 	e.Reply(a)
 }
@@ -98,7 +96,7 @@ func (f *Front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // ofConnector matches the path of one connector.
 var ofConnector = regexp.MustCompile(`^/connectors/[^/]+`)
 
-func (f *Front) path(r *http.Request) string {
+func (f *Proxy) path(r *http.Request) string {
 	return ofConnector.ReplaceAllStringFunc(r.URL.Path, func(path string) string {
 		if path == "/connectors/"+f.connector {
 			return "/connectors/{name}"
@@ -107,9 +105,9 @@ func (f *Front) path(r *http.Request) string {
 	})
 }
 
-// Forward has the worker carry the request out, whether or not the program still waits.
-func (e *Exchange) Forward() (*Answer, error) {
-	req, err := http.NewRequest(e.r.Method, e.front.upstream+e.r.URL.RequestURI(), strings.NewReader(string(e.body))) //nolint:noctx // outlives who asked
+// Forward sends the request to the worker, even if the program no longer waits for it.
+func (e *Exchange) Forward() (*Response, error) {
+	req, err := http.NewRequest(e.r.Method, e.proxy.upstream+e.r.URL.RequestURI(), strings.NewReader(string(e.body))) //nolint:noctx // the request outlives the program
 	if err != nil {
 		return nil, err
 	}
@@ -121,27 +119,27 @@ func (e *Exchange) Forward() (*Answer, error) {
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
-	return &Answer{Status: resp.StatusCode, Header: resp.Header, Body: body}, err
+	return &Response{Status: resp.StatusCode, Header: resp.Header, Body: body}, err
 }
 
-// Gone is closed when the program waits for the answer no more.
-func (e *Exchange) Gone() <-chan struct{} { return e.r.Context().Done() }
+// Abandoned is closed when the program no longer waits for the response.
+func (e *Exchange) Abandoned() <-chan struct{} { return e.r.Context().Done() }
 
-// Reply gives the program the whole answer.
-func (e *Exchange) Reply(a *Answer) { e.write(a, len(a.Body)) }
+// Reply sends the whole response.
+func (e *Exchange) Reply(a *Response) { e.write(a, len(a.Body)) }
 
-// Half gives the program the beginning of the answer, and no end.
-func (e *Exchange) Half(a *Answer) { e.write(a, len(a.Body)/2) }
+// ReplyHalf sends only the first half of the response.
+func (e *Exchange) ReplyHalf(a *Response) { e.write(a, len(a.Body)/2) }
 
-func (e *Exchange) write(a *Answer, n int) {
+func (e *Exchange) write(a *Response, n int) {
 	maps.Copy(e.w.Header(), a.Header)
 	if a.Status != http.StatusNoContent {
 		e.w.Header().Set("Content-Length", strconv.Itoa(len(a.Body)))
 	}
 	e.w.WriteHeader(a.Status)
-	_, _ = e.w.Write(a.Body[:n])                // fails only if nobody reads it
+	_, _ = e.w.Write(a.Body[:n])                // fails only if the program has ended
 	_ = http.NewResponseController(e.w).Flush() // likewise
 }
 
-// Cut ends the connection without an answer. It does not return.
+// Cut closes the connection without a response. It does not return.
 func (*Exchange) Cut() { panic(http.ErrAbortHandler) }

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// request is one that a step makes: the nth of its kind.
+// request is the nth request of a kind that a step makes.
 type request struct {
 	kind string
 	nth  int
@@ -19,64 +19,64 @@ func (r request) String() string {
 	return fmt.Sprintf("%s (no. %d)", r.kind, r.nth)
 }
 
-// look are the requests by which a step sees where a migration stands.
-var look = []string{
+// readState lists the requests with which a step reads the state of a migration.
+var readState = []string{
 	"GET /", "GET /connector-plugins", "GET /connectors/{name}", "GET /connectors/{name}/status", "GET /connectors/{name}/topics",
 	"GET /connectors/{name}/offsets", "GET /connectors/{name}/offsets",
 }
 
-// lookBack are the requests by which a step on the way back sees where a started migration
-// stands. The first two find the topics that were added since the plan.
-var lookBack = slices.Concat([]string{"GET /connectors/{name}/offsets", "GET /connectors/{name}"}, look)
+// readStateForFailback lists the requests with which a failback reads the state of a started migration. The
+// first two find the topics that were added since the plan.
+var readStateForFailback = slices.Concat([]string{"GET /connectors/{name}/offsets", "GET /connectors/{name}"}, readState)
 
 // resuming are the requests that resume the connector and confirm that it runs.
 var resuming = []string{"PUT /connectors/{name}/resume", "GET /connectors/{name}/status", "GET /connectors/{name}", "GET /connectors/{name}/offsets"}
 
-// made are the requests that each step makes where nothing goes wrong. How often it looks
-// while it waits depends on the worker: then the least is here.
-var made = map[string][]string{
+// requestsOf lists the requests that each step makes without a fault. The number of polls depends on the
+// worker, so the list has the minimum.
+var requestsOf = map[string][]string{
 	"create": {
 		"GET /", "GET /connectors/{name}", "GET /", "GET /connectors/{name}", "POST /connectors", "GET /connectors/{name}/status",
 		"GET /connectors/{name}", "GET /connectors/{name}/status", "GET /connectors/{name}",
 	},
-	"plan": slices.Concat(look, []string{
+	"plan": slices.Concat(readState, []string{
 		"GET /", "GET /health", "GET /connectors", "GET /connector-plugins/org.apache.kafka.connect.mirror.MirrorSourceConnector/config",
-		"GET /connectors/{name}", "GET /connectors/{name}/status", // the second look
+		"GET /connectors/{name}", "GET /connectors/{name}/status", // the second sample
 	}),
-	"apply":  slices.Concat(look, []string{"PATCH /connectors/{name}/offsets", "GET /connectors/{name}/offsets"}, look),
-	"verify": look,
-	"start":  slices.Concat(look, look, resuming),
+	"apply":  slices.Concat(readState, []string{"PATCH /connectors/{name}/offsets", "GET /connectors/{name}/offsets"}, readState),
+	"verify": readState,
+	"start":  slices.Concat(readState, readState, resuming),
 	"rollback before the start": slices.Concat(
-		look, look, []string{"PATCH /connectors/{name}/offsets", "GET /connectors/{name}/offsets"}, look,
+		readState, readState, []string{"PATCH /connectors/{name}/offsets", "GET /connectors/{name}/offsets"}, readState,
 		[]string{"DELETE /connectors/{name}", "GET /connectors/{name}", "GET /", "GET /connector-plugins", "GET /connectors/{name}", "GET /connectors/{name}/offsets"},
 	),
-	"rollback after the start": slices.Concat(look, look, []string{"PUT /connectors/{name}/stop"}, look, look),
-	"hand back to a group":     slices.Concat(lookBack, lookBack),
-	"rewrite the savepoint":    slices.Concat(lookBack, lookBack),
-	"restore":                  slices.Concat(look, []string{"PATCH /connectors/{name}/offsets", "GET /connectors/{name}/offsets"}, look),
+	"rollback after the start": slices.Concat(readState, readState, []string{"PUT /connectors/{name}/stop"}, readState, readState),
+	"return to a group":        slices.Concat(readStateForFailback, readStateForFailback),
+	"rewrite the savepoint":    slices.Concat(readStateForFailback, readStateForFailback),
+	"restore":                  slices.Concat(readState, []string{"PATCH /connectors/{name}/offsets", "GET /connectors/{name}/offsets"}, readState),
 	"widen": slices.Concat(
-		look, look, []string{"PUT /connectors/{name}/stop"}, look, look,
-		[]string{"GET /connectors/{name}", "PUT /connectors/{name}/config", "GET /connectors/{name}", "GET /connectors/{name}/status"}, look,
+		readState, readState, []string{"PUT /connectors/{name}/stop"}, readState, readState,
+		[]string{"GET /connectors/{name}", "PUT /connectors/{name}/config", "GET /connectors/{name}", "GET /connectors/{name}/status"}, readState,
 	),
-	"continue": slices.Concat(look, resuming),
+	"continue": slices.Concat(readState, resuming),
 }
 
-// waits says whether a step may make more requests of a kind than are listed.
-func waits(step, kind string) bool {
+// mayRepeat reports whether a step may make more requests of a kind than are listed.
+func mayRepeat(step, kind string) bool {
 	if step == "rollback before the start" && kind == "GET /connectors/{name}" {
-		return true // until it is gone
+		return true // until the connector is deleted
 	}
 	return step == "rollback after the start" || step == "widen" || kind == "GET /connectors/{name}/status" || strings.HasPrefix(kind, "GET /connectors/{other}")
 }
 
-// steps are those of made, in their order.
-var steps = append(slices.Clone(forward), "rollback before the start", "rollback after the start", "hand back to a group", "rewrite the savepoint", "restore", "widen", "continue")
+// steps are the keys of requestsOf, in order.
+var steps = append(slices.Clone(forwardSteps), "rollback before the start", "rollback after the start", "return to a group", "rewrite the savepoint", "restore", "widen", "continue")
 
-// requests counts those of a step by their kinds.
+// requests numbers the requests of a step by their kinds.
 func requests(step string) []request {
 	times := map[string]int{}
 	var all []request
-	for _, kind := range made[step] {
+	for _, kind := range requestsOf[step] {
 		times[kind]++
 		all = append(all, request{kind, times[kind]})
 	}

@@ -6,14 +6,13 @@ import (
 	"time"
 )
 
-// answersFail has the worker's answers go wrong on their way: half of one comes, one comes
-// later than the program waits, a request comes to the worker twice, and the program's
-// connections to the worker are cut or slow.
-func answersFail() []Cell {
-	var cells []Cell
-	add := func(c Cell) {
-		c.family = "answers"
-		cells = append(cells, c)
+// responsesFail truncates, drops or delays the worker's responses, sends a request twice, and cuts or slows
+// the connections to the worker.
+func responsesFail() []Case {
+	var cases []Case
+	add := func(c Case) {
+		c.family = "responses"
+		cases = append(cases, c)
 	}
 	for _, w := range []struct{ step, kind string }{
 		{"create", "POST /connectors"},
@@ -24,22 +23,22 @@ func answersFail() []Cell {
 		{"rollback after the start", "PUT /connectors/{name}/stop"},
 		{"verify", "GET /connectors/{name}/offsets"},
 	} {
-		add(Cell{Step: w.step, Fault: "answer cut in the middle", When: w.kind, memory: true, run: answered(w.step, w.kind, func(e *Exchange) error {
+		add(Case{Step: w.step, Fault: "response truncated", When: w.kind, memory: true, run: withResponse(w.step, w.kind, func(e *Exchange) error {
 			a, err := e.Forward()
 			if err == nil {
-				e.Half(a)
+				e.ReplyHalf(a)
 				e.Cut()
 			}
 			return err
 		})})
-		add(Cell{Step: w.step, Fault: "request carried out, connection cut without an answer", When: w.kind, memory: true, run: answered(w.step, w.kind, func(e *Exchange) error {
+		add(Case{Step: w.step, Fault: "request executed, connection cut without a response", When: w.kind, memory: true, run: withResponse(w.step, w.kind, func(e *Exchange) error {
 			_, err := e.Forward()
 			if err == nil {
 				e.Cut()
 			}
 			return err
 		})})
-		add(Cell{Step: w.step, Fault: "request sent twice by what lies between, second answer given", When: w.kind, memory: true, run: answered(w.step, w.kind, func(e *Exchange) error {
+		add(Case{Step: w.step, Fault: "request sent twice by a proxy, second response returned", When: w.kind, memory: true, run: withResponse(w.step, w.kind, func(e *Exchange) error {
 			_, err := e.Forward()
 			if err != nil {
 				return err
@@ -50,13 +49,13 @@ func answersFail() []Cell {
 			}
 			return err
 		})})
-		add(Cell{Step: w.step, Fault: "answer later than the program waits", When: w.kind, run: answered(w.step, w.kind, func(e *Exchange) error {
+		add(Case{Step: w.step, Fault: "response delayed beyond the timeout", When: w.kind, run: withResponse(w.step, w.kind, func(e *Exchange) error {
 			_, err := e.Forward()
 			if err != nil {
 				return err
 			}
 			select {
-			case <-e.Gone():
+			case <-e.Abandoned():
 			case <-time.After(3 * time.Minute):
 			}
 			e.Cut()
@@ -64,37 +63,37 @@ func answersFail() []Cell {
 		})})
 	}
 	for _, step := range steps {
-		add(Cell{Step: step, Fault: "connections to the worker cut after some bytes", When: "throughout", memory: true, run: restSuffers(step, func(tr *trial) Toxic {
+		add(Case{Step: step, Fault: "connections to the worker cut after some bytes", When: "throughout", memory: true, run: withRESTToxic(step, func(tr *trial) Toxic {
 			return Toxic{Type: "limit_data", Stream: "downstream", Attributes: map[string]int64{"bytes": 100 + int64(tr.Seed*37%400)}}
 		})})
-		add(Cell{Step: step, Fault: "connections to the worker slow", When: "throughout", memory: true, run: restSuffers(step, func(*trial) Toxic {
+		add(Case{Step: step, Fault: "connections to the worker slow", When: "throughout", memory: true, run: withRESTToxic(step, func(*trial) Toxic {
 			return Toxic{Type: "latency", Stream: "downstream", Attributes: map[string]int64{"latency": 300, "jitter": 200}}
 		})})
-		add(Cell{Step: step, Fault: "connections to the worker reset", When: "throughout", memory: true, run: restSuffers(step, func(tr *trial) Toxic {
+		add(Case{Step: step, Fault: "connections to the worker reset", When: "throughout", memory: true, run: withRESTToxic(step, func(tr *trial) Toxic {
 			return Toxic{Type: "reset_peer", Stream: "upstream", Attributes: map[string]int64{"timeout": 5 + int64(tr.Seed*3%20)}}
 		})})
 	}
-	return cells
+	return cases
 }
 
-// answered has the first request of a kind answered in another way.
-func answered(step, kind string, answer func(*Exchange) error) func(context.Context, *trial) (*Outcome, error) {
+// withResponse lets respond handle the first request of a kind.
+func withResponse(step, kind string, respond func(*Exchange) error) func(context.Context, *trial) (*Outcome, error) {
 	return func(ctx context.Context, tr *trial) (*Outcome, error) {
-		if err := tr.upTo(ctx, step); err != nil {
+		if err := tr.runUpTo(ctx, step); err != nil {
 			return nil, err
 		}
 		args, err := tr.args(step)
 		if err != nil {
 			return nil, err
 		}
-		met := make(chan struct{})
-		tr.front.Meet(func(e *Exchange) bool {
+		reached := make(chan struct{})
+		tr.proxy.Intercept(func(e *Exchange) bool {
 			if e.Kind != kind || e.Nth != 1 {
 				return false
 			}
-			close(met)
-			if err := answer(e); err != nil {
-				tr.note("the worker: %v", err)
+			close(reached)
+			if err := respond(e); err != nil {
+				tr.logf("the worker: %v", err)
 				e.Cut()
 			}
 			return true
@@ -104,33 +103,32 @@ func answered(step, kind string, answer func(*Exchange) error) func(context.Cont
 			return out, err
 		}
 		select {
-		case <-met:
+		case <-reached:
 		default:
-			return out, fmt.Errorf("%s sent no %s: exit %d: %s", step, kind, out.First.Exit, out.First.stderr)
+			return out, fmt.Errorf("%s sent no %s: exit %d: %s", step, kind, out.First.Status, out.First.stderr)
 		}
-		tr.front.Meet(nil)
-		return out, tr.goOn(ctx, step, out)
+		tr.proxy.Intercept(nil)
+		return out, tr.retryAndFinish(ctx, step, out)
 	}
 }
 
-// restSuffers runs a step whose connections to the worker suffer, for as long as it runs
-// or half a minute, and then runs it again without.
-func restSuffers(step string, toxic func(*trial) Toxic) func(context.Context, *trial) (*Outcome, error) {
+// withRESTToxic runs a step with a fault on its connections to the worker.
+func withRESTToxic(step string, toxic func(*trial) Toxic) func(context.Context, *trial) (*Outcome, error) {
 	return func(ctx context.Context, tr *trial) (*Outcome, error) {
-		if err := tr.upTo(ctx, step); err != nil {
+		if err := tr.runUpTo(ctx, step); err != nil {
 			return nil, err
 		}
-		return tr.suffer(ctx, step, tr.rest, toxic(tr))
+		return tr.runWithToxic(ctx, step, tr.rest, toxic(tr))
 	}
 }
 
-// suffer runs a step over a link that is poisoned for half a minute at most.
-func (tr *trial) suffer(ctx context.Context, step string, over *Link, toxic Toxic) (*Outcome, error) {
+// runWithToxic runs a step with a fault on the link for up to 30 seconds, and retries it without the fault.
+func (tr *trial) runWithToxic(ctx context.Context, step string, over *Link, toxic Toxic) (*Outcome, error) {
 	args, err := tr.args(step)
 	if err != nil {
 		return nil, err
 	}
-	if err := over.Poison(toxic); err != nil {
+	if err := over.AddToxic(toxic); err != nil {
 		return nil, err
 	}
 	p, err := tr.launch(ctx, args...)
@@ -140,12 +138,12 @@ func (tr *trial) suffer(ctx context.Context, step string, over *Link, toxic Toxi
 	select {
 	case <-p.ended:
 	case <-time.After(30 * time.Second):
-		tr.note("the connections are well again")
+		tr.logf("the fault is removed")
 	}
-	over.Heal(ctx)
+	over.RemoveToxics(ctx)
 	out := &Outcome{}
-	if out.First, err = tr.ended(p, args); err != nil {
+	if out.First, err = tr.wait(p, args); err != nil {
 		return out, err
 	}
-	return out, tr.goOn(ctx, step, out)
+	return out, tr.retryAndFinish(ctx, step, out)
 }

@@ -10,14 +10,14 @@ import (
 
 // Run runs a migration with the fault. The error says why the migration failed, or why the fault
 // had no effect, and includes a log of the migration.
-func (c Cell) Run(ctx context.Context, t testing.TB, s *Stage) (Outcome, error) {
+func (c Case) Run(ctx context.Context, t testing.TB, s *Setup) (Outcome, error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
 	defer cancel()
 	tr, err := newTrial(ctx, t, s)
 	if err != nil {
 		return Outcome{}, err
 	}
-	defer tr.leave(context.WithoutCancel(ctx))
+	defer tr.deleteConnector(context.WithoutCancel(ctx))
 	out, err := c.run(ctx, tr)
 	if err == nil {
 		err = out.check()
@@ -30,14 +30,14 @@ func (c Cell) Run(ctx context.Context, t testing.TB, s *Stage) (Outcome, error) 
 
 // check returns an error unless the migration ended without a loss, a rewind or too many duplicates.
 func (o Outcome) check() error {
-	if o.Ends == "" || o.Lost != 0 || o.Rewound != 0 || o.Repeated > o.Allowed {
+	if o.Result == "" || o.Lost != 0 || o.Rewound != 0 || o.Duplicates > o.Allowed {
 		return fmt.Errorf("the outcome is not allowed: %s", o)
 	}
 	return nil
 }
 
-// leave takes the connector off the stage.
-func (tr *trial) leave(ctx context.Context) {
+// deleteConnector deletes the trial's connector, if it exists.
+func (tr *trial) deleteConnector(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	tr.watch.stop()

@@ -2,10 +2,10 @@ package faults
 
 import "testing"
 
-func TestCellsHaveDistinctIDs(t *testing.T) {
+func TestCasesHaveDistinctIDs(t *testing.T) {
 	t.Parallel()
 	seen := map[string]bool{}
-	for _, c := range Cells() {
+	for _, c := range Cases() {
 		if seen[c.ID()] {
 			t.Errorf("two cases have the id %q", c.ID())
 		}
@@ -16,11 +16,11 @@ func TestCellsHaveDistinctIDs(t *testing.T) {
 func TestOutcomeCheckRefusesALossARewindAndTooManyDuplicates(t *testing.T) {
 	t.Parallel()
 	for out, allowed := range map[Outcome]bool{
-		{Ends: finished, Repeated: 2, Allowed: 2}: true,
-		{Ends: finished, Repeated: 3, Allowed: 2}: false,
-		{Ends: finished, Lost: 1}:                 false,
-		{Ends: finished, Rewound: 1}:              false,
-		{}:                                        false,
+		{Result: finished, Duplicates: 2, Allowed: 2}: true,
+		{Result: finished, Duplicates: 3, Allowed: 2}: false,
+		{Result: finished, Lost: 1}:                   false,
+		{Result: finished, Rewound: 1}:                false,
+		{}:                                            false,
 	} {
 		if err := out.check(); (err == nil) != allowed {
 			t.Errorf("%s: got the error %v, want allowed = %t", out, err, allowed)

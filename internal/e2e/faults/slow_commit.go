@@ -7,18 +7,18 @@ import (
 	"time"
 )
 
-// stragglers stop a connector whose last commit of offsets hangs, so that it may come when
-// the connector is STOPPED already.
-func stragglers() []Cell {
-	return []Cell{{
+// slowCommits stops a connector whose last offset commit hangs, so that the commit may arrive after the
+// connector is STOPPED.
+func slowCommits() []Case {
+	return []Case{{
 		Step: "rollback after the start", Fault: "target's broker hangs (SIGSTOP) for longer than a task may take to stop", When: "directly after PUT /connectors/{name}/stop",
-		family: "straggling", alone: true, run: straggling,
+		family: "slow commit", exclusive: true, run: slowCommit,
 	}}
 }
 
-// straggling suspends the target's broker as soon as the worker has taken the stop, for
-// longer than task.shutdown.graceful.timeout.ms, after which the worker gives the tasks up.
-func straggling(ctx context.Context, tr *trial) (*Outcome, error) {
+// slowCommit suspends the target broker as soon as the worker has accepted the stop. The broker hangs for
+// longer than task.shutdown.graceful.timeout.ms, after which the worker abandons the tasks.
+func slowCommit(ctx context.Context, tr *trial) (*Outcome, error) {
 	c, err := tr.copying(ctx)
 	if err != nil {
 		return nil, err
@@ -33,17 +33,17 @@ func straggling(ctx context.Context, tr *trial) (*Outcome, error) {
 	}
 	stored := c.watch.stored()
 	hung := make(chan struct{})
-	tr.front.Meet(func(e *Exchange) bool {
+	tr.proxy.Intercept(func(e *Exchange) bool {
 		if e.Kind != "PUT /connectors/{name}/stop" || e.Nth != 1 {
 			return false
 		}
 		a, err := e.Forward()
 		if err != nil {
-			tr.note("the worker: %v", err)
+			tr.logf("the worker: %v", err)
 			e.Cut()
 		}
 		tr.Lab.Target.Suspend(tr.t)
-		tr.note("the target's broker hangs")
+		tr.logf("the target's broker hangs")
 		close(hung)
 		e.Reply(a)
 		return true
@@ -56,24 +56,24 @@ func straggling(ctx context.Context, tr *trial) (*Outcome, error) {
 	case <-hung:
 	case <-p.ended:
 		e, err := p.await()
-		return nil, fmt.Errorf("rollback stopped nothing, exit %d: %s: %w", e.Exit, e.stderr, err)
+		return nil, fmt.Errorf("rollback stopped nothing, exit %d: %s: %w", e.Status, e.stderr, err)
 	}
 	time.Sleep(8 * time.Second)
 	tr.Lab.Target.Continue(tr.t)
-	tr.note("the target's broker goes on")
+	tr.logf("the target's broker resumes")
 	out := &Outcome{}
-	if out.First, err = tr.ended(p, args); err != nil {
+	if out.First, err = tr.wait(p, args); err != nil {
 		return out, err
 	}
-	tr.front.Meet(nil)
-	if err := errors.Join(c.quiet(), tr.recovered(ctx)); err != nil {
+	tr.proxy.Intercept(nil)
+	if err := errors.Join(c.stopLoad(), tr.waitForRecovery(ctx)); err != nil {
 		return out, err
 	}
-	ends, err := c.atRest(ctx)
+	ends, err := c.settledEnds(ctx)
 	if err != nil {
 		return out, err
 	}
-	// A commit that never comes leaves what was copied since the one before it.
-	out.Allowed = c.behind(stored, ends)
-	return out, tr.goOn(ctx, "rollback after the start", out)
+	// If the commit never arrives, the records since the previous commit are duplicated.
+	out.Allowed = c.countUncommitted(stored, ends)
+	return out, tr.retryAndFinish(ctx, "rollback after the start", out)
 }

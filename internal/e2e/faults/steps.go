@@ -14,38 +14,37 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// finished is how a migration ends that a fault has not kept from its way.
+// finished is the result of a migration that completed all its steps.
 const finished = "finished"
 
-// forward are the steps to a connector that copies.
-var forward = []string{"create", "plan", "apply", "verify", "start"}
+// forwardSteps lead to a running connector.
+var forwardSteps = []string{"create", "plan", "apply", "verify", "start"}
 
-// way returns the steps that a migration takes to the given one and, if that is a step
-// forward, on to the start.
-func way(step string) (to, on []string) {
-	for _, line := range [][]string{forward, byABackup, byAWave} {
+// stepsAround returns the steps before the given one, and those that lead from it to the start.
+func stepsAround(step string) (to, on []string) {
+	for _, line := range [][]string{forwardSteps, restoreSteps, waveSteps} {
 		if n := slices.Index(line, step); n >= 0 {
 			return line[:n], line[n+1:]
 		}
 	}
 	switch step {
 	case "rollback before the start":
-		return forward[:len(forward)-1], nil
+		return forwardSteps[:len(forwardSteps)-1], nil
 	case "rollback after the start":
-		return forward, nil
-	default: // a boundary is handed to Flink
-		return append(slices.Clone(forward), "rollback"), nil
+		return forwardSteps, nil
+	default: // offsets are returned to Flink
+		return append(slices.Clone(forwardSteps), "rollback"), nil
 	}
 }
 
-// upTo brings the migration to the point before a step.
-func (tr *trial) upTo(ctx context.Context, step string) error {
+// runUpTo brings the migration to the point before a step.
+func (tr *trial) runUpTo(ctx context.Context, step string) error {
 	if step == "widen" || step == "continue" {
 		if err := tr.prepareWave(ctx); err != nil {
 			return err
 		}
 	}
-	to, _ := way(step)
+	to, _ := stepsAround(step)
 	for _, s := range to {
 		if err := tr.must(ctx, s); err != nil {
 			return err
@@ -53,43 +52,43 @@ func (tr *trial) upTo(ctx context.Context, step string) error {
 		if s != "start" {
 			continue
 		}
-		if lost, repeated, err := tr.count(ctx); err != nil || lost+repeated > 0 {
-			return fmt.Errorf("before the fault %d records were lost and %d repeated: %w", lost, repeated, err)
+		if lost, duplicates, err := tr.count(ctx); err != nil || lost+duplicates > 0 {
+			return fmt.Errorf("before the fault %d records were lost and %d repeated: %w", lost, duplicates, err)
 		}
 	}
 	if step == "rollback before the start" {
-		tr.watch.stop() // what was written is taken back
+		tr.watch.stop() // the rollback restores the earlier offsets
 	}
 	return nil
 }
 
-// goOn runs the step again and the rest of the way, and counts.
-func (tr *trial) goOn(ctx context.Context, step string, out *Outcome) error {
+// retryAndFinish retries the step, runs the remaining steps, and counts the records.
+func (tr *trial) retryAndFinish(ctx context.Context, step string, out *Outcome) error {
 	args, err := tr.args(step)
 	if err != nil {
 		return err
 	}
-	if err := tr.assigned(ctx); err != nil {
+	if err := tr.waitForAssignment(ctx); err != nil {
 		return err
 	}
 	again, err := tr.run(ctx, args...)
 	if err != nil {
 		return err
 	}
-	if again.Exit != 0 {
-		return fmt.Errorf("%s again: exit %d:\n%s", step, again.Exit, again.stderr)
+	if again.Status != 0 {
+		return fmt.Errorf("%s again: exit %d:\n%s", step, again.Status, again.stderr)
 	}
-	_, on := way(step)
+	_, on := stepsAround(step)
 	if err := tr.must(ctx, on...); err != nil {
 		return err
 	}
-	out.Ends = finished
-	return tr.judge(ctx, step, out)
+	out.Result = finished
+	return tr.checkResult(ctx, step, out)
 }
 
-// assigned waits until some worker has the connector, if there is one. While a worker comes
-// back to its group its connectors are nobody's, and a step refuses; a Job tries again later.
-func (tr *trial) assigned(ctx context.Context) error {
+// waitForAssignment waits until a worker has the connector, if it exists. While a worker rejoins its group,
+// its connectors are unassigned and a step refuses to run.
+func (tr *trial) waitForAssignment(ctx context.Context) error {
 	return until(ctx, "a worker has the connector", func() (bool, error) {
 		status, err := tr.Env.Connect().Status(ctx, tr.name)
 		if errors.Is(err, connectrest.ErrNotFound) || errors.Is(err, connectrest.ErrNoStatus) {
@@ -99,83 +98,82 @@ func (tr *trial) assigned(ctx context.Context) error {
 	})
 }
 
-// judge counts where a step that was finished has led to.
-func (tr *trial) judge(ctx context.Context, step string, out *Outcome) (err error) {
+// checkResult checks the state after a finished step, and counts the records.
+func (tr *trial) checkResult(ctx context.Context, step string, out *Outcome) (err error) {
 	switch step {
 	case "rollback before the start":
-		err = tr.asItWas(ctx)
-	case "rollback after the start", "hand back to a group", "rewrite the savepoint":
-		out.Lost, out.Repeated, err = tr.handedBack(ctx, step)
+		err = tr.checkNothingLeft(ctx)
+	case "rollback after the start", "return to a group", "rewrite the savepoint":
+		out.Lost, out.Duplicates, err = tr.countFailback(ctx, step)
 	case "restore":
-		out.Lost, out.Repeated, err = tr.count(ctx)
+		out.Lost, out.Duplicates, err = tr.count(ctx)
 		err = errors.Join(err, tr.restoredExactly())
 	case "widen", "continue":
-		out.Lost, out.Repeated, err = tr.count(ctx)
+		out.Lost, out.Duplicates, err = tr.count(ctx)
 		err = errors.Join(err, tr.secondUntouched(ctx))
 	default:
-		out.Lost, out.Repeated, err = tr.count(ctx)
+		out.Lost, out.Duplicates, err = tr.count(ctx)
 	}
-	return errors.Join(err, tr.seen(out))
+	return errors.Join(err, tr.countRewinds(out))
 }
 
-// seen takes over what was rewound.
-func (tr *trial) seen(out *Outcome) error {
-	rewound, looks := tr.watch.seen()
+// countRewinds adds the rewinds that were seen to the outcome.
+func (tr *trial) countRewinds(out *Outcome) error {
+	rewound, polls := tr.watch.rewinds()
 	for _, one := range rewound {
-		tr.note("%s", one)
+		tr.logf("%s", one)
 	}
 	out.Rewound = len(rewound)
-	if looks == 0 {
-		return errors.New("nobody has seen what Connect stores")
+	if polls == 0 {
+		return errors.New("the Connect offsets were never read")
 	}
 	return nil
 }
 
-// more is what is written to the source after the start, so that the connector has to
-// show that it lives.
-func (tr *trial) more(ctx context.Context) error {
+// produceMore writes more records to the source, which only a running connector copies.
+func (tr *trial) produceMore(ctx context.Context) error {
 	for p, n := range []int{10, 3, 4} {
 		tp := tr.at(int32(p))
-		s := tr.due[tp]
+		s := tr.expected[tp]
 		if err := tr.Produce(ctx, tp, s.To, s.To+n); err != nil {
 			return err
 		}
 		s.To += n
-		tr.due[tp] = s
+		tr.expected[tp] = s
 	}
 	return nil
 }
 
-// count asks the oracle what became of all that is due, and of more.
-func (tr *trial) count(ctx context.Context) (lost, repeated int, err error) {
-	if err := tr.more(ctx); err != nil {
+// count produces more records, and asks the oracle for the lost and duplicated ones.
+func (tr *trial) count(ctx context.Context) (lost, duplicates int, err error) {
+	if err := tr.produceMore(ctx); err != nil {
 		return 0, 0, err
 	}
 	if err := tr.producedOnce(ctx); err != nil {
 		return 0, 0, err
 	}
-	all, err := tr.Tally(ctx, tr.before, tr.due)
+	all, err := tr.Tally(ctx, tr.targetEnds, tr.expected)
 	if err != nil {
 		return 0, 0, err
 	}
 	for tp, t := range all {
-		lost, repeated = lost+t.Missing, repeated+t.Repeated
+		lost, duplicates = lost+t.Missing, duplicates+t.Repeated
 		err = errors.Join(err, t.Unexpected)
 		if t.Missing+t.Repeated > 0 {
-			tr.note("%s: %d missing, %d repeated, the first copied is %s", tp, t.Missing, t.Repeated, t.First)
+			tr.logf("%s: %d missing, %d repeated, the first copied is %s", tp, t.Missing, t.Repeated, t.First)
 		}
 	}
-	return lost, repeated, err
+	return lost, duplicates, err
 }
 
-// producedOnce holds the source to what the oracle takes for granted: a record that stands
-// there twice would be counted as one that the connector has repeated.
+// producedOnce checks that the source has each record once. The oracle would count a duplicate on the source
+// against the connector.
 func (tr *trial) producedOnce(ctx context.Context) error {
 	ends, err := tr.Env.Source().ListEndOffsets(ctx, tr.name)
 	if err := errors.Join(err, ends.Error()); err != nil {
 		return err
 	}
-	for tp, s := range tr.due {
+	for tp, s := range tr.expected {
 		if end, _ := ends.Lookup(tp.Topic, tp.Partition); end.Offset != int64(s.To) {
 			return fmt.Errorf("%s: the source ends at %d, and %d records were produced", tp, end.Offset, s.To)
 		}
@@ -183,19 +181,19 @@ func (tr *trial) producedOnce(ctx context.Context) error {
 	return nil
 }
 
-// asItWas holds that a rollback before the start has left nothing: no connector, no
-// record on the target, and, for a connector of that name, no offset.
-func (tr *trial) asItWas(ctx context.Context) error {
+// checkNothingLeft checks that a rollback before the start has left no connector, no record on the target and
+// no Connect offset.
+func (tr *trial) checkNothingLeft(ctx context.Context) error {
 	if _, err := tr.Env.Connect().Connector(ctx, tr.name); !errors.Is(err, connectrest.ErrNotFound) {
-		return fmt.Errorf("the connector that create made is there after the rollback: %w", err)
+		return fmt.Errorf("the connector still exists after the rollback: %w", err)
 	}
 	now, err := tr.Ends(ctx, tr.name)
 	if err != nil {
 		return err
 	}
 	for tp, end := range now {
-		if end != tr.before[tp] {
-			return fmt.Errorf("the target's end of %s moved from %d to %d, and nothing was started", tp, tr.before[tp], end)
+		if end != tr.targetEnds[tp] {
+			return fmt.Errorf("the target's end of %s moved from %d to %d, and nothing was started", tp, tr.targetEnds[tp], end)
 		}
 	}
 	if err := tr.must(ctx, "create"); err != nil { // offsets outlive their connector
@@ -208,37 +206,37 @@ func (tr *trial) asItWas(ctx context.Context) error {
 	return err
 }
 
-// handedBack counts what is lost and repeated if Flink goes on where it was told to.
-func (tr *trial) handedBack(ctx context.Context, step string) (lost, repeated int, err error) {
-	next, err := tr.flinkGoesOn(ctx, step)
+// countFailback counts the records that are lost or duplicated if Flink resumes at the offsets that it was given.
+func (tr *trial) countFailback(ctx context.Context, step string) (lost, duplicates int, err error) {
+	next, err := tr.flinkResumeOffsets(ctx, step)
 	if err != nil {
 		return 0, 0, err
 	}
-	// What Flink is to read the connector does not owe, so nobody waits for it.
-	owed := maps.Clone(tr.due)
-	for tp, s := range owed {
+	// The connector need not copy the records that Flink will read.
+	required := maps.Clone(tr.expected)
+	for tp, s := range required {
 		if at, ok := next[tp].Value(); ok {
 			s.To = min(s.To, int(at))
-			owed[tp] = s
+			required[tp] = s
 		}
 	}
-	all, err := tr.Tally(ctx, tr.before, owed)
+	all, err := tr.Tally(ctx, tr.targetEnds, required)
 	if err != nil {
 		return 0, 0, err
 	}
-	for tp, s := range tr.due {
+	for tp, s := range tr.expected {
 		c, known := next[tp]
 		if !known {
-			return 0, 0, fmt.Errorf("%s: nothing says where Flink goes on", tp)
+			return 0, 0, fmt.Errorf("%s: no resume offset for Flink was recorded", tp)
 		}
 		at, ok := c.Value()
 		if !ok {
-			return 0, 0, fmt.Errorf("%s: Flink has no offset to go on at", tp)
+			return 0, 0, fmt.Errorf("%s: Flink has no offset to resume at", tp)
 		}
 		copied := map[int]bool{}
 		for _, n := range all[tp].Copied {
 			if copied[n] || n >= int(at) {
-				repeated++
+				duplicates++
 			}
 			copied[n] = true
 		}
@@ -248,17 +246,17 @@ func (tr *trial) handedBack(ctx context.Context, step string) (lost, repeated in
 			}
 		}
 		if int(at) > s.To {
-			return lost, repeated, fmt.Errorf("%s: Flink goes on at %d, and the source ends at %d", tp, at, s.To)
+			return lost, duplicates, fmt.Errorf("%s: Flink resumes at %d, and the source ends at %d", tp, at, s.To)
 		}
 	}
-	return lost, repeated, nil
+	return lost, duplicates, nil
 }
 
-// flinkGoesOn says where the step has told Flink to go on.
-func (tr *trial) flinkGoesOn(ctx context.Context, step string) (map[offsetmap.TopicPartition]offsetmap.NextOffset, error) {
+// flinkResumeOffsets returns the offsets at which the step has told Flink to resume.
+func (tr *trial) flinkResumeOffsets(ctx context.Context, step string) (map[offsetmap.TopicPartition]offsetmap.NextOffset, error) {
 	next := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
 	switch step {
-	case "hand back to a group":
+	case "return to a group":
 		committed, err := tr.Env.Source().FetchOffsets(ctx, tr.group())
 		if err != nil {
 			return nil, err

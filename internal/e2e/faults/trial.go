@@ -24,28 +24,24 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// Stage is where cells run.
-type Stage struct {
+// Setup holds the brokers, the worker and the programs on which cases run.
+type Setup struct {
 	cutover.Stage
-	// Lab has the processes. It is nil for parts in memory, which no cell that needs a
-	// real broker or worker can use.
+	// Lab has the real processes. It is nil for in-memory parts.
 	Lab *lab.Lab
-	// Program is the path of the runbook, Jumping that of one whose clock jumps
-	// ([BuildJumping]).
-	Program, Jumping string
-	// Savepoint is the folder of the savepoint of flink-1.20-stop-p2, whose topic is orders.
+	// Program and JumpingProgram are the results of [Build] and [BuildJumping].
+	Program, JumpingProgram string
+	// Savepoint is the directory of the savepoint flink-1.20-stop-p2, whose topic is orders.
 	Savepoint string
-	// Clusters names both clusters by id, as a person attests them.
+	// Clusters names both clusters by id, for the attestation.
 	Clusters string
-	// Through are the proxies of the program's connections to the brokers, nil where it
-	// reaches them directly.
-	Through *Network
-	// Seed decides what a cell leaves to chance.
+	// Network carries the program's connections to the brokers. It is nil if they are direct.
+	Network *Network
+	// Seed decides the random choices of a case.
 	Seed uint64
 }
 
-// What the old job has seen of its topic: orders-0 stood at 20, orders-1 at 32, which is
-// its end, and the others had no record yet.
+// In the savepoint, orders-0 is at offset 20 and orders-1 at its end offset 32. The other partitions are empty.
 const (
 	partitions = 5
 	firstC     = 20
@@ -55,50 +51,50 @@ const (
 
 var numTrials atomic.Int32
 
-// trial is one migration that has to live through a fault.
+// trial is one migration with a fault.
 type trial struct {
-	*Stage
+	*Setup
 	*cutover.Env
-	t      testing.TB
-	name   string // of its topic and its connector
-	dir    string
-	front  *Front
-	rest   *Link                              // before the front
-	before map[offsetmap.TopicPartition]int64 // the target's ends
-	begin  map[offsetmap.TopicPartition]int64 // C
-	due    map[offsetmap.TopicPartition]cutover.Span
-	watch  *offsetWatch
+	t              testing.TB
+	name           string // the name of the topic and of the connector
+	dir            string
+	proxy          *Proxy
+	rest           *Link                              // in front of the proxy
+	targetEnds     map[offsetmap.TopicPartition]int64 // before the migration
+	cutoverOffsets map[offsetmap.TopicPartition]int64 // C
+	expected       map[offsetmap.TopicPartition]cutover.Span
+	watch          *offsetWatch
 
 	mu    sync.Mutex
 	began time.Time
 	log   []string
 }
 
-// newTrial fills a topic of its own and writes the program's migration.yaml.
-func newTrial(ctx context.Context, t testing.TB, s *Stage) (*trial, error) {
+// newTrial creates and fills a topic, and writes the savepoint and migration.yaml.
+func newTrial(ctx context.Context, t testing.TB, s *Setup) (*trial, error) {
 	tr := &trial{
-		Stage: s, Env: cutover.Open(t, s.Stage), t: t, name: fmt.Sprintf("f%05d", numTrials.Add(1)), dir: t.TempDir(),
-		begin: map[offsetmap.TopicPartition]int64{}, due: map[offsetmap.TopicPartition]cutover.Span{}, began: time.Now(),
+		Setup: s, Env: cutover.Open(t, s.Stage), t: t, name: fmt.Sprintf("f%05d", numTrials.Add(1)), dir: t.TempDir(),
+		cutoverOffsets: map[offsetmap.TopicPartition]int64{}, expected: map[offsetmap.TopicPartition]cutover.Span{}, began: time.Now(),
 	}
-	tr.front = newFront(s.Connect, tr.name)
-	t.Cleanup(tr.front.close)
+	tr.proxy = newProxy(s.Connect, tr.name)
+	t.Cleanup(tr.proxy.close)
 	var err error
-	if tr.rest, err = NewLink("rest", strings.TrimPrefix(tr.front.URL, "http://")); err != nil {
+	if tr.rest, err = NewLink("rest", strings.TrimPrefix(tr.proxy.URL, "http://")); err != nil {
 		return nil, err
 	}
 	t.Cleanup(tr.rest.Close)
-	if err := errors.Join(tr.Create(ctx, partitions, tr.name), tr.coordinated(ctx)); err != nil {
+	if err := errors.Join(tr.Create(ctx, partitions, tr.name), tr.waitForCoordinators(ctx)); err != nil {
 		return nil, err
 	}
 	if err := errors.Join(tr.Copied(ctx, tr.at(0), firstEnd, firstC), tr.Copied(ctx, tr.at(1), secondC, secondC)); err != nil {
 		return nil, err
 	}
-	tr.due[tr.at(0)], tr.due[tr.at(1)] = cutover.Span{From: firstC, To: firstEnd}, cutover.Span{From: secondC, To: secondC}
+	tr.expected[tr.at(0)], tr.expected[tr.at(1)] = cutover.Span{From: firstC, To: firstEnd}, cutover.Span{From: secondC, To: secondC}
 	for p := range int32(partitions) {
-		tr.due[tr.at(p)] = tr.due[tr.at(p)] // nothing yet of those that had no record
-		tr.begin[tr.at(p)] = int64(tr.due[tr.at(p)].From)
+		tr.expected[tr.at(p)] = tr.expected[tr.at(p)] // an empty span for a partition without records
+		tr.cutoverOffsets[tr.at(p)] = int64(tr.expected[tr.at(p)].From)
 	}
-	if tr.before, err = tr.Ends(ctx, tr.name); err != nil {
+	if tr.targetEnds, err = tr.Ends(ctx, tr.name); err != nil {
 		return nil, err
 	}
 	if err := tr.savepoint(); err != nil {
@@ -106,13 +102,12 @@ func newTrial(ctx context.Context, t testing.TB, s *Stage) (*trial, error) {
 	}
 	tr.watch = watchOffsets(tr.Env.Connect(), tr.name)
 	t.Cleanup(func() { tr.watch.stop() })
-	return tr, tr.describe("migration.yaml", nil)
+	return tr, tr.writeMigrationFile("migration.yaml", nil)
 }
 
-// coordinated waits until the target has a coordinator for transactions, as every cluster
-// has that an exactly-once sink wrote to, and the source one for groups. Brokers make
-// their topics when they are asked.
-func (tr *trial) coordinated(ctx context.Context) error {
+// waitForCoordinators waits until the target has a transaction coordinator, as it has after an exactly-once
+// sink, and the source has a group coordinator. Brokers create the topics for both on demand.
+func (tr *trial) waitForCoordinators(ctx context.Context) error {
 	for {
 		err := errors.Join(tr.Target().FindTxnCoordinators(ctx, tr.name).Error(), tr.Env.Source().FindGroupCoordinators(ctx, tr.group()).Error())
 		if err == nil || !errors.Is(err, kerr.CoordinatorNotAvailable) {
@@ -128,8 +123,7 @@ func (tr *trial) at(partition int32) offsetmap.TopicPartition {
 	return offsetmap.TopicPartition{Topic: tr.name, Partition: partition}
 }
 
-// savepoint copies the real one with the name of its topic exchanged for one as long, so
-// that no length in the file changes.
+// savepoint copies the real savepoint with another topic name of the same length, so that no length in the file changes.
 func (tr *trial) savepoint() error {
 	const topic = "orders"
 	if len(tr.name) != len(topic) {
@@ -146,14 +140,14 @@ func (tr *trial) savepoint() error {
 	return os.WriteFile(filepath.Join(to, "_metadata"), bytes.ReplaceAll(metadata, []byte(topic), []byte(tr.name)), 0o600)
 }
 
-// describe writes a migration file, for which JSON will do, with some sections changed.
-func (tr *trial) describe(file string, changed map[string]any) error {
-	source, target := tr.Stage.Source, tr.Stage.Target
-	if tr.Through != nil {
-		source, target = tr.Through.Source.Address(), tr.Through.Target.Address()
+// writeMigrationFile writes a migration file as JSON, with some sections replaced.
+func (tr *trial) writeMigrationFile(file string, changed map[string]any) error {
+	source, target := tr.Setup.Source, tr.Setup.Target
+	if tr.Network != nil {
+		source, target = tr.Network.Source.Address(), tr.Network.Target.Address()
 	}
-	said := func(value any) map[string]any {
-		return map[string]any{"value": value, "by": "faults", "reason": "the cell made it so"}
+	counts := func(value any) map[string]any {
+		return map[string]any{"value": value, "by": "faults", "reason": "set up by the test"}
 	}
 	sections := map[string]any{
 		"source":    map[string]any{"bootstrap": strings.Split(source, ",")},
@@ -164,13 +158,13 @@ func (tr *trial) describe(file string, changed map[string]any) error {
 		"state":     map[string]any{"dir": "state"},
 		"window":    "100ms",
 		"attest": map[string]any{
-			"copyOnly": said(true), "flinkStopped": said("stopped-with-savepoint"), "autoRestartOff": said(true),
-			"sinkGuarantee": said("exactly-once"), "isolation": said("read_uncommitted"),
-			"rollbackWindow": said("1h"), "maxDuplicates": said(0),
+			"copyOnly": counts(true), "flinkStopped": counts("stopped-with-savepoint"), "autoRestartOff": counts(true),
+			"sinkGuarantee": counts("exactly-once"), "isolation": counts("read_uncommitted"),
+			"rollbackWindow": counts("1h"), "maxDuplicates": counts(0),
 			"confirm": map[string]any{
-				"flinkVersions": said("Flink 1.20.5, connector 3.4.0"), "sinkEvidence": said("the output of flink stop"),
-				"clustersAndTopics": said(tr.Clusters + ": " + tr.name), "targetNames": said("same"),
-				"image": said("a worker of the lab"), "kubernetes": said("none"), "limits": said("a pause of 10m"),
+				"flinkVersions": counts("Flink 1.20.5, connector 3.4.0"), "sinkEvidence": counts("the output of flink stop"),
+				"clustersAndTopics": counts(tr.Clusters + ": " + tr.name), "targetNames": counts("same"),
+				"image": counts("a worker of the lab"), "kubernetes": counts("none"), "limits": counts("a pause of 10m"),
 			},
 		},
 	}
@@ -182,8 +176,8 @@ func (tr *trial) describe(file string, changed map[string]any) error {
 	return os.WriteFile(filepath.Join(tr.dir, file), text, 0o600)
 }
 
-// note keeps a line of the cell's log.
-func (tr *trial) note(format string, args ...any) {
+// logf adds a line to the trial's log.
+func (tr *trial) logf(format string, args ...any) {
 	tr.mu.Lock()
 	defer tr.mu.Unlock()
 	tr.log = append(tr.log, fmt.Sprintf("%5.1f s  ", time.Since(tr.began).Seconds())+fmt.Sprintf(format, args...))
@@ -191,20 +185,19 @@ func (tr *trial) note(format string, args ...any) {
 
 // launch starts a step.
 func (tr *trial) launch(ctx context.Context, args ...string) (*process, error) {
-	return begin(ctx, tr.Program, tr.dir, nil, args...)
+	return startProgram(ctx, tr.Program, tr.dir, nil, args...)
 }
 
-// run runs a step to its end, and notes how it ended. Other cells come and go on the same
-// worker, so that its group may rebalance while a plan is made: that is refused, and made
-// again, as the refusal says.
-func (tr *trial) run(ctx context.Context, args ...string) (Ended, error) {
+// run runs a step to its end, and logs the result. Other cases share the worker, so its group may rebalance
+// during a plan. Such a plan is retried, as the refusal advises.
+func (tr *trial) run(ctx context.Context, args ...string) (Exit, error) {
 	for deadline := time.Now().Add(time.Minute); ; {
 		p, err := tr.launch(ctx, args...)
 		if err != nil {
-			return Ended{}, err
+			return Exit{}, err
 		}
-		e, err := tr.ended(p, args)
-		if err != nil || args[0] != "plan" || e.Exit == 0 || !strings.Contains(e.stderr, "worker/rebalancing") || time.Now().After(deadline) {
+		e, err := tr.wait(p, args)
+		if err != nil || args[0] != "plan" || e.Status == 0 || !strings.Contains(e.stderr, "worker/rebalancing") || time.Now().After(deadline) {
 			return e, err
 		}
 		if err := ctxtime.Sleep(ctx, time.Second); err != nil {
@@ -213,13 +206,13 @@ func (tr *trial) run(ctx context.Context, args ...string) (Ended, error) {
 	}
 }
 
-func (tr *trial) ended(p *process, args []string) (Ended, error) {
+func (tr *trial) wait(p *process, args []string) (Exit, error) {
 	e, err := p.await()
-	tr.note("%s: exit %d: %s", args[0], e.Exit, e.Says)
+	tr.logf("%s: exit %d: %s", args[0], e.Status, e.Message)
 	return e, err
 }
 
-// must runs steps that have to be done.
+// must runs steps that must succeed.
 func (tr *trial) must(ctx context.Context, steps ...string) error {
 	for _, step := range steps {
 		args, err := tr.args(step)
@@ -230,17 +223,17 @@ func (tr *trial) must(ctx context.Context, steps ...string) error {
 		if err != nil {
 			return err
 		}
-		if e.Exit != 0 {
-			return fmt.Errorf("%s: exit %d:\n%s", step, e.Exit, e.stderr)
+		if e.Status != 0 {
+			return fmt.Errorf("%s: exit %d:\n%s", step, e.Status, e.stderr)
 		}
 	}
 	return nil
 }
 
-// group is that which a boundary is handed to.
+// group is the consumer group to which a failback commits.
 func (tr *trial) group() string { return "back-" + tr.name }
 
-// args are the arguments of a step.
+// args returns the arguments of a step.
 func (tr *trial) args(step string) ([]string, error) {
 	switch step {
 	case "restore":
@@ -259,10 +252,10 @@ func (tr *trial) args(step string) ([]string, error) {
 		return []string{step, "--digest", plan.Digest, "--by", "faults"}, nil
 	case "rollback before the start", "rollback after the start":
 		return []string{"rollback"}, nil
-	case "hand back to a group":
-		return []string{"rollback", "--commit-group", tr.group(), "--flink-stopped", "stopped-with-savepoint", "--reason", "the cell made it so", "--by", "faults"}, nil
+	case "return to a group":
+		return []string{"rollback", "--commit-group", tr.group(), "--flink-stopped", "stopped-with-savepoint", "--reason", "set up by the test", "--by", "faults"}, nil
 	case "rewrite the savepoint":
-		return []string{"rollback", "--rewrite-savepoint", "rewritten", "--flink-stopped", "stopped-with-savepoint", "--reason", "the cell made it so", "--by", "faults"}, nil
+		return []string{"rollback", "--rewrite-savepoint", "rewritten", "--flink-stopped", "stopped-with-savepoint", "--reason", "set up by the test", "--by", "faults"}, nil
 	}
 	return []string{step}, nil
 }

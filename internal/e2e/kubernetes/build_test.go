@@ -21,13 +21,13 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// overlays are what is applied; each has builds of its own beside the workers.
+// overlays are the directories that users apply.
 var overlays = []string{"dev", "production"}
 
-// builds are the folders of an overlay that kubectl builds.
+// builds are the directories of an overlay that kubectl builds.
 var builds = []string{"namespace", ".", "migration", "start", "rollback", "files"}
 
-// manual are those of a person's acts, which nothing that applies folders may come to.
+// manual are the builds that only an operator may apply.
 var manual = []string{"start", "rollback"}
 
 // object is one of a build, strictly decoded.
@@ -37,8 +37,7 @@ type object struct {
 	meta.Object
 }
 
-// kinds are all that the manifests may hold. What is not here is a matter to think about,
-// such as a claim for workers, or an autoscaler.
+// kinds are the kinds of objects that the manifests may have. Any other kind, such as an autoscaler, needs a review.
 var kinds = map[string]func() meta.Object{
 	"v1 Namespace":                             func() meta.Object { return &core.Namespace{} },
 	"v1 ServiceAccount":                        func() meta.Object { return &core.ServiceAccount{} },
@@ -80,11 +79,11 @@ func decode(t *testing.T, text []byte) object {
 
 var built sync.Map // of build
 
-// build is what kubectl would make of a folder.
-func build(t *testing.T, folder string) []object {
+// build returns the objects that kubectl would build from a directory.
+func build(t *testing.T, dir string) []object {
 	t.Helper()
-	once, _ := built.LoadOrStore(folder, sync.OnceValues(func() ([]byte, error) {
-		m, err := krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(filesys.MakeFsOnDisk(), folder)
+	once, _ := built.LoadOrStore(dir, sync.OnceValues(func() ([]byte, error) {
+		m, err := krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(filesys.MakeFsOnDisk(), dir)
 		if err != nil {
 			return nil, err
 		}
@@ -120,7 +119,7 @@ func each(t *testing.T, do func(t *testing.T, overlay, part string, all []object
 	}
 }
 
-// everything is all of an overlay.
+// everything returns the objects of all builds of an overlay.
 func everything(t *testing.T, overlay string) []object {
 	t.Helper()
 	var all []object
@@ -141,8 +140,8 @@ func of[T meta.Object](all []object) []T {
 	return some
 }
 
-// called returns the object of that type and name.
-func called[T meta.Object](t *testing.T, all []object, name string) T {
+// named returns the object of that type and name.
+func named[T meta.Object](t *testing.T, all []object, name string) T {
 	t.Helper()
 	some := of[T](all)
 	if i := slices.IndexFunc(some, func(o T) bool { return o.GetName() == name }); i >= 0 {
@@ -180,19 +179,19 @@ func pods(all []object) []pod {
 func workers(t *testing.T, all []object) pod {
 	t.Helper()
 	for _, p := range pods(all) {
-		if p.owner.name == theWorkers {
+		if p.owner.name == workersName {
 			return p
 		}
 	}
-	t.Fatalf("nothing called %s makes pods", theWorkers)
+	t.Fatalf("nothing called %s makes pods", workersName)
 	return pod{}
 }
 
-// theWorkers is the name and the label of the workers, which the alerts go by.
-const theWorkers = "flink-mm2-connect"
+// workersName is the name and the label of the workers, which the alerts go by.
+const workersName = "flink-mm2-connect"
 
-// theJobs is the label of Jobs.
-const theJobs = "flink-mm2-migration"
+// jobsLabel is the label of Jobs.
+const jobsLabel = "flink-mm2-migration"
 
 func read(t *testing.T, file string) string {
 	t.Helper()
@@ -216,7 +215,7 @@ func TestMain(m *testing.M) {
 		panic(err)
 	}
 	status := m.Run()
-	_ = os.RemoveAll(buildDir) // of the system's folder for what is temporary
+	_ = os.RemoveAll(buildDir) // a temporary directory
 	os.Exit(status)
 }
 

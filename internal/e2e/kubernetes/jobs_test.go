@@ -55,7 +55,7 @@ func settings(t *testing.T, overlay string) map[string]string {
 		t.Fatalf("%s: Jobs read %d files of a migration", overlay, len(names))
 	}
 	for name := range names {
-		return called[*core.ConfigMap](t, all, name).Data
+		return named[*core.ConfigMap](t, all, name).Data
 	}
 	return nil
 }
@@ -88,9 +88,9 @@ func TestTheMigrationAgreesWithTheManifests(t *testing.T) {
 		if in, _ := leaseOf(t, overlay); in != namespace {
 			t.Errorf("%s: lock.lease is of namespace %s, and the Jobs of %s", overlay, in, namespace)
 		}
-		want := "http://" + theWorkers + ":8088"
+		want := "http://" + workersName + ":8088"
 		if overlay == "production" { // by a name that the certificate covers
-			want = "https://" + theWorkers + "." + namespace + ".svc:8088"
+			want = "https://" + workersName + "." + namespace + ".svc:8088"
 		}
 		if !slices.Equal(m.Connect.URLs, []string{want}) {
 			t.Errorf("%s: connect.urls are %v, want %s", overlay, m.Connect.URLs, want)
@@ -141,11 +141,10 @@ var runbook = sync.OnceValues(func() (string, error) {
 	return file, nil
 })
 
-// clients are the files of the Secret flink-mm2-migration-clients, of the example as it is
-// to be filled in for the overlay.
+// clients returns the files of the Secret flink-mm2-migration-clients, filled in for the overlay.
 func clients(t *testing.T, overlay, dir string) map[string]string {
 	t.Helper()
-	secret := called[*core.Secret](t, documents(t, []byte(read(t, "secrets.example.yaml"))), "flink-mm2-migration-clients")
+	secret := named[*core.Secret](t, documents(t, []byte(read(t, "secrets.example.yaml"))), "flink-mm2-migration-clients")
 	files := map[string]string{}
 	for name, text := range secret.StringData {
 		if overlay == "production" {
@@ -173,8 +172,7 @@ func authority(t *testing.T) string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
 }
 
-// run runs the program in a folder that holds the settings of an overlay, and returns what
-// it says.
+// run runs the program in a directory with the settings of an overlay, and returns its output.
 func run(t *testing.T, overlay string, args ...string) (string, error) {
 	t.Helper()
 	program, err := runbook()
@@ -194,7 +192,7 @@ func run(t *testing.T, overlay string, args ...string) (string, error) {
 	return string(out), err
 }
 
-// By the program itself, which knows no field that is not its own.
+// The program itself reads the files, and refuses unknown fields.
 func TestTheProgramReadsTheMigrationAndPassesTheConnector(t *testing.T) {
 	t.Parallel()
 	for _, overlay := range overlays {
@@ -216,12 +214,12 @@ var steps = map[string]string{
 	"mark": "watch --mark-restart", "restarted": "watch --after-restart", "accept": "accept", "report": "report", "evidence": "evidence",
 }
 
-func TestTheStepsAreSuspendedAndDoWhatTheySay(t *testing.T) {
+func TestStepJobsAreSuspendedAndRunTheirCommands(t *testing.T) {
 	t.Parallel()
 	for _, overlay := range overlays {
 		seen := map[string]bool{}
 		for _, j := range of[*batch.Job](build(t, "overlays/"+overlay+"/migration")) {
-			step := strings.TrimPrefix(j.Name, theJobs+"-")
+			step := strings.TrimPrefix(j.Name, jobsLabel+"-")
 			seen[step] = true
 			if j.Labels["flink-mm2/step"] != step {
 				t.Errorf("%s: %s has label %s", overlay, j.Name, j.Labels["flink-mm2/step"])
@@ -247,9 +245,9 @@ func TestTheStepsAreSuspendedAndDoWhatTheySay(t *testing.T) {
 	}
 }
 
-// What makes the connector run is not in what is applied, tries nothing again, and is
-// refused while nobody has filled in whose word on which plan it is.
-func TestStartAndRollbackArePeoplesActs(t *testing.T) {
+// The Jobs that start the connector or roll back are not applied with the others, and are not retried. The
+// start is refused until an operator has filled in the approval and the plan's digest.
+func TestStartAndRollbackJobsRequireAnOperator(t *testing.T) {
 	t.Parallel()
 	forbidden := []string{"start", "--approve", "run", "rollback", "continue", "widen", "restore"}
 	commands := map[string]string{"start": "cutover --approve ", "rollback": "rollback"}
@@ -279,7 +277,7 @@ func TestStartAndRollbackArePeoplesActs(t *testing.T) {
 	}
 }
 
-func TestJobsStopWhereAPersonDecides(t *testing.T) {
+func TestJobsAreNotRetriedWhenAnOperatorMustDecide(t *testing.T) {
 	t.Parallel()
 	for _, overlay := range overlays {
 		for _, j := range of[*batch.Job](build(t, "overlays/"+overlay+"/migration")) {
@@ -302,7 +300,7 @@ func TestJobsStopWhereAPersonDecides(t *testing.T) {
 				}
 			}
 			want := int32(1)
-			if j.Name == theJobs+"-prove" {
+			if j.Name == jobsLabel+"-prove" {
 				want = *j.Spec.Completions // one for each part
 				if j.Spec.CompletionMode == nil || *j.Spec.CompletionMode != batch.IndexedCompletion || *j.Spec.Parallelism != *j.Spec.Completions {
 					t.Errorf("%s: %s is not indexed", overlay, j.Name)
@@ -319,7 +317,7 @@ func TestJobsStopWhereAPersonDecides(t *testing.T) {
 }
 
 // The journal names the Job and the pod, by what the library reads.
-func TestJobsSayWhoActs(t *testing.T) {
+func TestJobsIdentifyThemselvesInTheJournal(t *testing.T) {
 	t.Parallel()
 	fields := map[string]string{
 		journal.EnvNamespace: "metadata.namespace", journal.EnvPod: "metadata.name", journal.EnvPodUID: "metadata.uid", journal.EnvJob: "metadata.labels['job-name']",
@@ -344,8 +342,7 @@ func TestJobsSayWhoActs(t *testing.T) {
 	}
 }
 
-// Whoever follows the page releases the steps that there are, and fills in what start asks
-// for.
+// An operator who follows the page releases every step, and fills in the values that start needs.
 func TestThePageReleasesTheSteps(t *testing.T) {
 	t.Parallel()
 	page := read(t, "README.md")

@@ -10,8 +10,7 @@ import (
 	core "k8s.io/api/core/v1"
 )
 
-// A name of another namespace is left alone by what is applied to this one; nothing that
-// keeps pods, or is bound to load, is among the kinds that decode takes.
+// decode already refuses every kind of object that does not belong in the manifests.
 func TestEveryObjectIsStrictlyOfItsTypeAndInTheOverlaysNamespace(t *testing.T) {
 	t.Parallel()
 	namespaces := map[string]string{"dev": "flink-mm2-dev", "production": "flink-mm2"}
@@ -31,7 +30,7 @@ func TestEveryObjectIsStrictlyOfItsTypeAndInTheOverlaysNamespace(t *testing.T) {
 	})
 }
 
-func TestTheNamespaceAdmitsRestrictedPodsAlone(t *testing.T) {
+func TestTheNamespaceAdmitsOnlyRestrictedPods(t *testing.T) {
 	t.Parallel()
 	for _, overlay := range overlays {
 		for _, n := range of[*core.Namespace](everything(t, overlay)) {
@@ -42,7 +41,7 @@ func TestTheNamespaceAdmitsRestrictedPodsAlone(t *testing.T) {
 	}
 }
 
-// Secrets come from elsewhere: none is built, and the example of them holds nothing.
+// Secrets are managed elsewhere. None is built, and their example has no values.
 func TestNoSecretIsBuilt(t *testing.T) {
 	t.Parallel()
 	login := regexp.MustCompile(`(?i)(password|secret_access_key)["']?\s*[:=]`)
@@ -84,8 +83,8 @@ func TestNoSecretIsBuilt(t *testing.T) {
 	}
 }
 
-// What the manifests ask for stands in the example of the Secrets, and nothing else does.
-func TestEverySecretThatIsAskedForIsInTheExample(t *testing.T) {
+// The example has exactly the Secrets that the manifests refer to.
+func TestEveryReferencedSecretIsInTheExample(t *testing.T) {
 	t.Parallel()
 	example := map[string]map[string]bool{}
 	for _, o := range documents(t, []byte(read(t, "secrets.example.yaml"))) {

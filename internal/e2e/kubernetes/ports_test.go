@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 )
 
-// One number for each port, from the image to who asks it.
+// Each port has the same number in the image, the pod, the Service and its clients.
 func TestPortsAgree(t *testing.T) {
 	t.Parallel()
 	exposed := regexp.MustCompile(`(?m)^EXPOSE (\d+)$`).FindStringSubmatch(read(t, "../../docker/mm2/Dockerfile"))
@@ -34,7 +34,7 @@ func TestPortsAgree(t *testing.T) {
 			container[p.Name] = p.ContainerPort
 		}
 		service := map[string]int32{}
-		for _, p := range called[*core.Service](t, all, theWorkers).Spec.Ports {
+		for _, p := range named[*core.Service](t, all, workersName).Spec.Ports {
 			service[p.Name] = p.Port
 			if p.TargetPort.StrVal != p.Name {
 				t.Errorf("%s: port %s of the Service goes to %s", overlay, p.Name, p.TargetPort.String())
@@ -55,7 +55,7 @@ func TestPortsAgree(t *testing.T) {
 				}
 			}
 		}
-		monitor := called[*monitoring.ServiceMonitor](t, all, theWorkers).Spec
+		monitor := named[*monitoring.ServiceMonitor](t, all, workersName).Spec
 		if len(monitor.Endpoints) != 1 || monitor.Endpoints[0].Port != "metrics" || monitor.Endpoints[0].Path != "/metrics" {
 			t.Errorf("%s: the ServiceMonitor scrapes %+v", overlay, monitor.Endpoints)
 		}
@@ -65,7 +65,7 @@ func TestPortsAgree(t *testing.T) {
 				scraped = append(scraped, s.Name)
 			}
 		}
-		if !slices.Equal(scraped, []string{theWorkers}) {
+		if !slices.Equal(scraped, []string{workersName}) {
 			t.Errorf("%s: the ServiceMonitor takes %v", overlay, scraped)
 		}
 	}
@@ -80,19 +80,19 @@ func reach(t *testing.T, all []object, from, to, fromNamespace map[string]string
 }
 
 // allowed says whether policies let pods with the labels speak to, or hear, peer.
-func allowed(t *testing.T, all []object, pods map[string]string, way networking.PolicyType, peer, peerNamespace map[string]string, port int32) bool {
+func allowed(t *testing.T, all []object, pods map[string]string, direction networking.PolicyType, peer, peerNamespace map[string]string, port int32) bool {
 	t.Helper()
 	closed, open := false, false
 	for _, p := range of[*networking.NetworkPolicy](all) {
-		if !selects(t, &p.Spec.PodSelector, pods) || !slices.Contains(p.Spec.PolicyTypes, way) {
+		if !selects(t, &p.Spec.PodSelector, pods) || !slices.Contains(p.Spec.PolicyTypes, direction) {
 			continue
 		}
 		closed = true
 		for _, r := range p.Spec.Ingress {
-			open = open || way == networking.PolicyTypeIngress && opens(t, r.From, r.Ports, peer, peerNamespace, port)
+			open = open || direction == networking.PolicyTypeIngress && opens(t, r.From, r.Ports, peer, peerNamespace, port)
 		}
 		for _, r := range p.Spec.Egress {
-			open = open || way == networking.PolicyTypeEgress && opens(t, r.To, r.Ports, peer, peerNamespace, port)
+			open = open || direction == networking.PolicyTypeEgress && opens(t, r.To, r.Ports, peer, peerNamespace, port)
 		}
 	}
 	return !closed || open
@@ -115,7 +115,7 @@ func opens(t *testing.T, peers []networking.NetworkPolicyPeer, ports []networkin
 	})
 }
 
-func TestNothingReachesWhatItNeedNot(t *testing.T) {
+func TestNetworkPoliciesAllowOnlyNeededConnections(t *testing.T) {
 	t.Parallel()
 	for _, overlay := range overlays {
 		all := everything(t, overlay)
@@ -160,8 +160,8 @@ func TestNothingReachesWhatItNeedNot(t *testing.T) {
 	}
 }
 
-// Addresses outside of the cluster: brokers for all, the rest for Jobs alone.
-func TestAddressesOutsideAreThoseOfTheOverlay(t *testing.T) {
+// All pods may reach the brokers. Only Jobs may reach other external addresses.
+func TestExternalAddressesMatchTheOverlay(t *testing.T) {
 	t.Parallel()
 	brokers := map[string]int32{"dev": 9092, "production": 9093}
 	for _, overlay := range overlays {

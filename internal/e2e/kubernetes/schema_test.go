@@ -14,8 +14,8 @@ import (
 // version of Kubernetes.
 const validator = "kubernetes-validate"
 
-// ask asks the validator's Python for one thing.
-func askValidator(script string) (string, error) {
+// runValidatorPython runs a script with the validator's Python.
+func runValidatorPython(script string) (string, error) {
 	program, err := exec.LookPath(validator)
 	if err != nil {
 		return "", fmt.Errorf("%s: not found; pip install %s", validator, validator)
@@ -37,7 +37,7 @@ func askValidator(script string) (string, error) {
 // the package has. What Kubernetes does not define itself, it has no schema of.
 func TestEveryObjectFollowsTheSchemasOfTheOldestAndTheNewestKubernetes(t *testing.T) {
 	t.Parallel()
-	versions, err := askValidator("import os, kubernetes_validate as k; d = os.path.join(os.path.dirname(k.__file__), 'kubernetes-json-schema'); v = sorted((tuple(map(int, n[1:].split('-')[0].split('.'))) for n in os.listdir(d) if n.endswith('-local-strict'))); print(*('.'.join(map(str, n)) for n in (v[0], v[-1])))")
+	versions, err := runValidatorPython("import os, kubernetes_validate as k; d = os.path.join(os.path.dirname(k.__file__), 'kubernetes-json-schema'); v = sorted((tuple(map(int, n[1:].split('-')[0].split('.'))) for n in os.listdir(d) if n.endswith('-local-strict'))); print(*('.'.join(map(str, n)) for n in (v[0], v[-1])))")
 	var missing []string
 	if err != nil {
 		missing = []string{err.Error()}

@@ -11,8 +11,7 @@ import (
 	"k8s.io/pod-security-admission/policy"
 )
 
-// By the very code with which an API server enforces the level of a namespace, of the
-// oldest version at hand and of the newest.
+// The test uses the code with which an API server enforces the level, for the oldest and the newest version.
 func TestEveryPodIsRestricted(t *testing.T) {
 	t.Parallel()
 	evaluator, err := policy.NewEvaluator(policy.DefaultChecks(), nil)
@@ -56,8 +55,8 @@ func TestAPodThatMayWriteAsRootIsNoticed(t *testing.T) {
 	}
 }
 
-// Workers have no right and no token; Jobs may hold one Lease, and see no other.
-func TestRightsAreTheLeast(t *testing.T) {
+// Workers have no permission and no token. Jobs may hold one Lease, and read no other.
+func TestPermissionsAreMinimal(t *testing.T) {
 	t.Parallel()
 	for _, overlay := range overlays {
 		all := everything(t, overlay)
@@ -69,27 +68,27 @@ func TestRightsAreTheLeast(t *testing.T) {
 			}
 		}
 		for _, p := range pods(all) {
-			account := theWorkers
+			account := workersName
 			switch p.owner.kind {
 			case "Job":
-				account = theJobs
+				account = jobsLabel
 			case "Pod":
 				account = ""
 			}
 			if p.Spec.ServiceAccountName != account || account != "" && !accounts[account] {
 				t.Errorf("%s: %s runs by account %q", overlay, p.owner.name, p.Spec.ServiceAccountName)
 			}
-			if mounts := p.Spec.AutomountServiceAccountToken; mounts == nil || *mounts != (account == theJobs) {
+			if mounts := p.Spec.AutomountServiceAccountToken; mounts == nil || *mounts != (account == jobsLabel) {
 				t.Errorf("%s: whether %s has a token is not said, or wrong", overlay, p.owner.name)
 			}
 		}
 		for _, b := range of[*rbac.RoleBinding](all) {
 			for _, s := range b.Subjects {
-				if s.Kind != "ServiceAccount" || s.Name != theJobs || s.Namespace != b.Namespace {
-					t.Errorf("%s: %s gives rights to %s %s/%s", overlay, b.Name, s.Kind, s.Namespace, s.Name)
+				if s.Kind != "ServiceAccount" || s.Name != jobsLabel || s.Namespace != b.Namespace {
+					t.Errorf("%s: %s gives permissions to %s %s/%s", overlay, b.Name, s.Kind, s.Namespace, s.Name)
 				}
 			}
-			if b.RoleRef.Kind != "Role" || b.RoleRef.Name != theJobs {
+			if b.RoleRef.Kind != "Role" || b.RoleRef.Name != jobsLabel {
 				t.Errorf("%s: %s gives %s %s", overlay, b.Name, b.RoleRef.Kind, b.RoleRef.Name)
 			}
 		}

@@ -9,7 +9,7 @@ import (
 
 // The scheduler does not keep the pods of a ReadWriteOnce volume together. One that lands on
 // another node waits until the others have ended, and follow runs for days.
-func TestARollbackIsScheduledBesideWhatHoldsTheVolume(t *testing.T) {
+func TestPodsThatShareTheVolumeRunOnOneNode(t *testing.T) {
 	t.Parallel()
 	for _, overlay := range overlays {
 		users := slices.DeleteFunc(pods(everything(t, overlay)), func(p pod) bool {
@@ -35,7 +35,7 @@ func TestARollbackIsScheduledBesideWhatHoldsTheVolume(t *testing.T) {
 func TestThePodForFilesOnlyReadsTheVolume(t *testing.T) {
 	t.Parallel()
 	for _, overlay := range overlays {
-		spec := called[*core.Pod](t, build(t, "overlays/"+overlay+"/files"), "flink-mm2-files").Spec
+		spec := named[*core.Pod](t, build(t, "overlays/"+overlay+"/files"), "flink-mm2-files").Spec
 		c := spec.Containers[0]
 		if len(spec.Volumes) != 1 || len(c.Env)+len(c.EnvFrom) > 0 || !c.VolumeMounts[0].ReadOnly {
 			t.Errorf("%s: it has %v, %v and %v", overlay, c.VolumeMounts, c.Env, c.EnvFrom)

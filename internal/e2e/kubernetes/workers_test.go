@@ -49,8 +49,8 @@ func graceOf(t *testing.T) int64 {
 func TestWorkersAreReplacedOneByOneAndInTime(t *testing.T) {
 	t.Parallel()
 	delay := number(t, properties(read(t, "../../docker/mm2/connect-mm2.properties"))["scheduled.rebalance.max.delay.ms"]) / 1000
-	dev := called[*apps.Deployment](t, build(t, "overlays/dev"), theWorkers).Spec
-	production := called[*apps.StatefulSet](t, build(t, "overlays/production"), theWorkers).Spec
+	dev := named[*apps.Deployment](t, build(t, "overlays/dev"), workersName).Spec
+	production := named[*apps.StatefulSet](t, build(t, "overlays/production"), workersName).Spec
 	if n := *dev.Replicas; n != 3 {
 		t.Errorf("dev has %d workers", n)
 	}
@@ -85,7 +85,7 @@ func TestWorkersAreReplacedOneByOneAndInTime(t *testing.T) {
 	}
 }
 
-func TestWorkersKeepNothing(t *testing.T) {
+func TestWorkersAreStateless(t *testing.T) {
 	t.Parallel()
 	for _, overlay := range overlays {
 		all := build(t, "overlays/"+overlay)
@@ -95,7 +95,7 @@ func TestWorkersKeepNothing(t *testing.T) {
 			}
 		}
 		if some := of[*core.PersistentVolumeClaim](all); len(some) > 0 {
-			t.Errorf("%s: there is a claim %s beside the workers", overlay, some[0].Name)
+			t.Errorf("%s: the workers have a claim %s", overlay, some[0].Name)
 		}
 		for _, v := range workers(t, all).Spec.Volumes {
 			switch {
@@ -108,15 +108,15 @@ func TestWorkersKeepNothing(t *testing.T) {
 				t.Errorf("%s: workers have a volume %s", overlay, v.Name)
 			}
 		}
-		budget := called[*policy.PodDisruptionBudget](t, all, theWorkers).Spec
+		budget := named[*policy.PodDisruptionBudget](t, all, workersName).Spec
 		if budget.MaxUnavailable.IntVal != 1 || !selects(t, budget.Selector, workers(t, all).Labels) {
 			t.Errorf("%s: the budget does not hold workers to one at a time", overlay)
 		}
 	}
 }
 
-// Workers may not be started again for what connectors do, so no probe may ask for any.
-func TestProbesLookAtTheWorkerAlone(t *testing.T) {
+// A failing connector must not restart a worker, so no probe may check a connector.
+func TestProbesCheckOnlyTheWorker(t *testing.T) {
 	t.Parallel()
 	for overlay, scheme := range map[string]core.URIScheme{"dev": "", "production": core.URISchemeHTTPS} {
 		c := workers(t, build(t, "overlays/"+overlay)).Spec.Containers[0]
@@ -134,10 +134,10 @@ func TestProbesLookAtTheWorkerAlone(t *testing.T) {
 
 // Jetty 12 (Kafka 4) answers 400 to a Host that its certificate does not cover, such as the
 // pod's address, by which the kubelet asks: no worker would ever be ready.
-func TestProbesOverTLSAskByANameOfTheCertificate(t *testing.T) {
+func TestTLSProbesUseAHostNameOfTheCertificate(t *testing.T) {
 	t.Parallel()
 	p := workers(t, build(t, "overlays/production"))
-	name := theWorkers + "." + p.owner.GetNamespace() + ".svc"
+	name := workersName + "." + p.owner.GetNamespace() + ".svc"
 	if !strings.Contains(read(t, "overlays/production/tls/kustomization.yaml"), name+"]") {
 		t.Errorf("the certificate is not said to cover %s", name)
 	}
@@ -180,7 +180,7 @@ func variables(t *testing.T, overlay string) map[string]core.EnvVar {
 	c := workers(t, all).Spec.Containers[0]
 	out := map[string]core.EnvVar{}
 	for _, from := range c.EnvFrom {
-		for key, value := range called[*core.ConfigMap](t, all, from.ConfigMapRef.Name).Data {
+		for key, value := range named[*core.ConfigMap](t, all, from.ConfigMapRef.Name).Data {
 			out[key] = core.EnvVar{Name: key, Value: value}
 		}
 	}
@@ -247,8 +247,8 @@ func TestEachWorkerAdvertisesItself(t *testing.T) {
 		t.Errorf("dev: POD_IP is %+v", from)
 	}
 	all := build(t, "overlays/production")
-	set := called[*apps.StatefulSet](t, all, theWorkers)
-	headless := called[*core.Service](t, all, set.Spec.ServiceName)
+	set := named[*apps.StatefulSet](t, all, workersName)
+	headless := named[*core.Service](t, all, set.Spec.ServiceName)
 	if headless.Spec.ClusterIP != core.ClusterIPNone || !headless.Spec.PublishNotReadyAddresses {
 		t.Errorf("%s gives pods no names before they are ready", headless.Name)
 	}
@@ -264,8 +264,8 @@ func TestEachWorkerAdvertisesItself(t *testing.T) {
 	}
 }
 
-// The file of production is that of the image, but for what TLS asks for.
-func TestTheWorkersFileOfProductionDiffersByTLSAlone(t *testing.T) {
+// The production file equals the image's file, except for the TLS settings.
+func TestProductionWorkerPropertiesDifferOnlyInTLS(t *testing.T) {
 	t.Parallel()
 	image, production := properties(read(t, "../../docker/mm2/connect-mm2.properties")), properties(read(t, "overlays/production/tls/connect-mm2.properties"))
 	for key, value := range image {
@@ -289,8 +289,8 @@ func TestTheWorkersFileOfProductionDiffersByTLSAlone(t *testing.T) {
 	}
 }
 
-// The alerts take pods by the beginning of their name, and workers by the name of the job.
-func TestTheAlertsKnowThesePods(t *testing.T) {
+// The alerts select pods by a name prefix, and workers by the name of the job.
+func TestAlertsMatchTheWorkerPods(t *testing.T) {
 	t.Parallel()
 	rules := read(t, "../monitoring/alerts.rules.yaml")
 	patterns := regexp.MustCompile(`pod=~"([^"]+)"`).FindAllStringSubmatch(rules, -1)
@@ -299,12 +299,12 @@ func TestTheAlertsKnowThesePods(t *testing.T) {
 	}
 	for _, m := range patterns {
 		pattern := regexp.MustCompile("^(?:" + m[1] + ")$")
-		for _, podName := range []string{theWorkers + "-7d4b9c6f5-x2x9z", theWorkers + "-0"} {
+		for _, podName := range []string{workersName + "-7d4b9c6f5-x2x9z", workersName + "-0"} {
 			if !pattern.MatchString(podName) {
 				t.Errorf("the pattern %s does not take pod %s", m[1], podName)
 			}
 		}
-		if pattern.MatchString(theJobs + "-plan-x2x9z") {
+		if pattern.MatchString(jobsLabel + "-plan-x2x9z") {
 			t.Errorf("the pattern %s takes pods of Jobs", m[1])
 		}
 	}
