@@ -10,15 +10,16 @@ CONNECT_TABLE ?= connectrest/connecttest/conformance.md
 CONNECT_WORKER ?= 4.3.1
 FLINK ?= 1.20.5
 SCENARIOS ?= all
+IMAGE ?= flinkmm2/runbook:dev
+FAULTS ?= .
 STATE ?= /flink
 OUT ?=
 
-.PHONY: help test race slow e2e containers runbook-image versions conformance fixtures fuzz bench bench-flink bench-connect bench-proof bench-rebalance faults lint quickstart
-.PHONY: beginnings
-.DEFAULT_GOAL := help
+# No target is a file, and some have the name of a directory.
+.PHONY: $(shell sed -nE 's/^([a-z0-9-]+):.*/\1/p' $(MAKEFILE_LIST))
 
 help: ## show this list
-	@sed -nE 's/^([a-z-]+):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 22
+	@sed -nE 's/^([a-z0-9-]+):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 26
 
 test: ## the default tests, which need only Go
 	go test $(TESTFLAGS) ./...
@@ -35,7 +36,6 @@ race: ## the tests of make e2e, with the race detector
 containers: ## the module internal/e2e: images, manifests and part of the fault matrix (Docker, Java 17, Maven, kubernetes-validate)
 	go test -C internal/e2e -timeout 30m -p 1 $(TESTFLAGS) ./...
 
-IMAGE ?= flinkmm2/runbook:dev
 runbook-image: ## build the image of the program as IMAGE (flinkmm2/runbook:dev), for GOARCH
 	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && CGO_ENABLED=0 go build -C examples/runbook -trimpath -ldflags '-s -w' -o "$$dir/runbook" . && \
 		docker build -q -t '$(IMAGE)' -f docker/runbook/Dockerfile "$$dir"
@@ -44,11 +44,9 @@ versions: ## the cutover suite on brokers and workers of VERSIONS (3.9.2,4.3.1);
 	@figures=$$(mktemp) && trap 'rm -f "$$figures"' EXIT && go test -tags slow,e2e ./internal/testing/cutover -count=1 -timeout 30m \
 		-run '^TestJVM$$' -cutover.versions $(VERSIONS) -cutover.figures "$$figures" $(TESTFLAGS); status=$$?; cat "$$figures"; exit $$status
 
-.PHONY: drill
 drill: ## a failover and failback under load on brokers and workers of VERSIONS (3.9.2,4.3.1); prints the translation accuracy
 	@go test -tags slow,e2e ./drill -count=1 -v -timeout 30m -run '^TestFailoverAndFailback$$/^[0-9]' -drill.versions $(VERSIONS) $(TESTFLAGS)
 
-.PHONY: translation
 translation: ## the hard cases of offset translation on brokers and workers of VERSIONS, checked by a real consumer
 	@go test -tags slow,e2e ./translate -count=1 -v -timeout 30m -run '^TestTranslationWithARunningConnector$$/^[0-9]' -translate.versions $(VERSIONS) $(TESTFLAGS)
 
@@ -57,7 +55,7 @@ fixtures: ## write savepoints of real jobs of FLINK (1.20.5) for SCENARIOS (all)
 	@go test -tags slow,e2e ./internal/testing/flinklab -run '^TestSavepointsOfRealJobs$$' -count=1 -v -timeout 60m -flinklab.release '$(FLINK)' \
 		-flinklab.scenarios '$(SCENARIOS)' -flinklab.out '$(abspath $(OUT))' -flinklab.state '$(STATE)' $(TESTFLAGS)
 
-beginnings: ## test the readers for other replicators against Kafka's own tools of VERSIONS; rewrites predecessor/testdata
+other-replicators: ## test the readers for other replicators against Kafka's own tools of VERSIONS; rewrites predecessor/testdata
 	@go test -tags slow,e2e ./internal/testing/cutover -count=1 -timeout 30m -run '^TestJVM$$/./^programs$$' -cutover.versions $(VERSIONS) -cutover.programs $(TESTFLAGS)
 
 conformance: ## run the same cases on connecttest and on real workers of CONNECT_VERSIONS; writes connectrest/connecttest/conformance.md
@@ -66,9 +64,6 @@ conformance: ## run the same cases on connecttest and on real workers of CONNECT
 
 fuzz: ## run every fuzz target for FUZZTIME (30s, or total=1h for all); FUZZPACKAGES selects packages
 	@nice -n 19 .ci/fuzz.sh $(FUZZTIME) $(FUZZPACKAGES)
-
-bench: ## every benchmark, with allocations
-	@go test -run '^$$' -bench . -benchmem ./...
 
 bench-flink: ## compare the savepoint reader's speed with Flink's (Java 17, Maven)
 	@go run ./internal/bench/flink $(BENCHFLAGS)
@@ -80,7 +75,6 @@ bench-connect: ## time offset writes: compared with curl, and in batches of seve
 	@go run ./internal/bench/connect $(BENCHFLAGS)
 	@go test -tags slow,e2e ./internal/bench/connect -run '^$$' -bench '^BenchmarkRealWorker$$' -benchtime 1x -timeout 60m -worker $(CONNECT_WORKER) $(WORKERFLAGS)
 
-.PHONY: bench-inputs bench-pause ordinary-jobs
 bench-inputs: ## time and peak memory of the program for each kind of input: usual, ten times that, and oversized (Linux)
 	@go test -tags slow ./internal/bench/inputs -run '^$$' -bench . -benchtime 3x $(BENCHFLAGS)
 
@@ -93,11 +87,9 @@ ordinary-jobs: ## run init and cutover on every kind of job, on both Flink 1.20 
 bench-rebalance: ## measure how long tasks pause when one of three workers is replaced, for each rebalance delay (Docker)
 	@go test -C internal/e2e ./docker -run '^$$' -bench '^BenchmarkRebalanceDelay$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)
 
-FAULTS ?= .
 faults: ## run the fault matrix, or the cases that match FAULTS, on real brokers and workers; prints each outcome
 	@nice go test -C internal/e2e ./faults -count=1 -v -timeout 180m -run '^TestMatrix$$' -faults.cases '$(FAULTS)' $(TESTFLAGS)
 
-.PHONY: diagnose registries
 diagnose: ## produce each fault that flinkmm2 diagnose names, on real brokers and a worker of CONNECT_WORKER (4.3.1)
 	@go test -tags slow,e2e ./diagnose -count=1 -v -timeout 20m -run '^TestFaultTable$$/^real$$' -diagnose.kafka $(CONNECT_WORKER) $(TESTFLAGS)
 
@@ -107,14 +99,9 @@ registries: ## compare schema ids on two real Apicurio registries (Java 21, Mave
 lint: ## linters, formatting, vet, tidy modules, known vulnerabilities
 	@.ci/lint.sh
 
-.PHONY: cutover
 cutover: ## a whole migration on real brokers and a real worker over SASL_SSL, shown as it runs (Java 17, Maven)
 	@go test -tags slow,e2e ./internal/cli -count=1 -timeout 30m -run '^TestAWholeMigrationOverSASLSSL$$' -transcript $(TESTFLAGS)
 
-quickstart: ## a whole migration on in-memory brokers; needs only Go
-	@go run ./examples/quickstart
-
-.PHONY: cli-docs release-check release-snapshot
 cli-docs: ## generate docs/cli.md from the commands of the program
 	@page=$$(go run ./cmd/flinkmm2 manual) && printf '%s\n' "$$page" >docs/cli.md
 

@@ -13,7 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/predecessor"
 )
 
-// recorded lists the releases whose programs wrote testdata (see "make beginnings").
+// recorded lists the releases whose programs wrote testdata (see "make other-replicators").
 var recorded = []string{"3.9.2", "4.3.1"}
 
 // expect compares a result with positions such as "t-0=5 t-1=0", or with part of an error

@@ -21,6 +21,6 @@ jobs:
         with: {distribution: temurin, java-version: "17"}
       - uses: mamba-org/setup-micromamba@add3a49764cedee8ee24e82dfde87f5bc2914462 # v2.0.7
         with: {init-shell: none}
-      # As root: it installs packages, and the container tests hand folders to the images' user.
+      # As root: it installs packages, and the container tests give directories to the images' user.
       - name: The whole check
         run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" bash .ci/run
