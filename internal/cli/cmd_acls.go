@@ -5,18 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/program"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
-	"github.com/flinkmm2/flinkmm2/migration/lock"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
@@ -52,22 +48,22 @@ func (a *app) acls(ctx context.Context, missing bool) error {
 		return err
 	}
 	a.read = m
-	source, target := a.toolRights()
-	if missing {
-		if source, _, err = lackingRights(ctx, m.SourceCluster, m.Source.Bootstrap, source); err != nil {
-			return err
+	var rows []toolRight
+	for _, c := range session.RequiredACLs(m, a.names().Topics) {
+		acls := c.Required
+		if missing {
+			if acls, _, err = c.Missing(ctx); err != nil {
+				return err
+			}
 		}
-		if target, _, err = lackingRights(ctx, m.TargetCluster, m.Target.Bootstrap, target); err != nil {
-			return err
-		}
+		rows = append(rows, a.aclRows(c.Cluster, acls)...)
 	}
-	rows := slices.Concat(a.rightsOf(m.SourceCluster, source), a.rightsOf(m.TargetCluster, target))
 	if !missing { // brokers do not report permissions on topics that do not exist
 		rows = append(rows, a.rehearsalRights()...)
 	}
 	err = a.printValue(struct {
 		Rights []toolRight `json:"rights"`
-	}{rows}, func(w io.Writer) { rightRows(w, rows) })
+	}{rows}, func(w io.Writer) { aclTable(w, rows) })
 	n := 0
 	for _, r := range rows {
 		if r.Only == "" {
@@ -75,12 +71,12 @@ func (a *app) acls(ctx context.Context, missing bool) error {
 		}
 	}
 	if err == nil && missing && n > 0 {
-		return &blockedError{Err: fmt.Errorf("acls: %d ACLs are missing", n), Next: []string{"acls", "--missing"}}
+		return &blockedError{Err: fmt.Errorf("acls: %s missing", english.Phrase(n, "ACL is", "ACLs are")), Next: []string{"acls", "--missing"}}
 	}
 	return err
 }
 
-func rightRows(w io.Writer, rows []toolRight) {
+func aclTable(w io.Writer, rows []toolRight) {
 	if len(rows) == 0 {
 		fmt.Fprintln(w, "the brokers report no missing ACLs")
 	}
@@ -93,69 +89,13 @@ func rightRows(w io.Writer, rows []toolRight) {
 	}
 }
 
-// toolRights returns the ACLs that the migration needs.
-func (a *app) toolRights() (source, target []preflight.ToolRight) {
-	m := a.read
-	needs := preflight.ToolNeeds{Topics: a.names().Topics, Group: m.Positions.Group}
-	if len(needs.Topics) == 0 {
-		needs.Topics = plainTopics(m.Config["topics"])
-	}
-	for topic := range needs.Topics {
-		if target, err := preflight.TargetTopic(m.Config, topic); err == nil {
-			needs.Topics[topic] = target
-		}
-	}
-	for _, topic := range []string{m.Connect.Topics.Config, m.Connect.Topics.Offset, m.Connect.Topics.Status} {
-		if topic != "" {
-			needs.ConnectTopics = append(needs.ConnectTopics, topic)
-		}
-	}
-	if m.Lock.Kafka {
-		needs.Lock = lock.KafkaID(m.Connector.Name)
-	}
-	return preflight.ToolRights(needs)
-}
-
-// plainTopics returns the plain names among the regexes of a connector's topics. Any other
-// regex becomes a placeholder for the operator to fill in.
-func plainTopics(patterns string) map[string]string {
-	out := map[string]string{}
-	for one := range strings.SplitSeq(patterns, ",") {
-		name := strings.ReplaceAll(userfile.Trim(one), `\.`, ".")
-		if offsetmap.ValidateTopic(name) != nil {
-			name = "<TOPIC>"
-		}
-		out[name] = ""
-	}
-	return out
-}
-
-func (a *app) rightsOf(c config.Cluster, rights []preflight.ToolRight) []toolRight {
+func (a *app) aclRows(c config.Cluster, rights []preflight.ToolRight) []toolRight {
 	out := make([]toolRight, 0, len(rights))
 	for _, r := range rights {
 		command := a.names().Fill(r.Allow(c.Side, c.Props.Principal()))
 		out = append(out, toolRight{c.Side, r.String(), r.For, program.In(r.Only), strings.Trim(command, "`")})
 	}
 	return out
-}
-
-// lackingRights returns the ACLs that the cluster's user lacks, and those that the brokers do
-// not report.
-func lackingRights(ctx context.Context, c config.Cluster, bootstrap []string, rights []preflight.ToolRight) (lacking, unseen []preflight.ToolRight, err error) {
-	client, err := kgo.NewClient(c.Options(bootstrap)...)
-	if err != nil {
-		return nil, nil, fmt.Errorf("%s: %w", c.Side, err)
-	}
-	defer client.Close()
-	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
-	defer cancel()
-	lacking, unseen, err = preflight.LackingToolRights(ctx, client, rights)
-	if hint := c.Props.Explain(err); hint != "" {
-		return nil, nil, &config.ConnectError{Cluster: c, Err: err, Hint: hint}
-	} else if err != nil {
-		return nil, nil, fmt.Errorf("%s: read the user's permissions: %w", c.Side, err)
-	}
-	return lacking, unseen, nil
 }
 
 // unauthorized reports whether err is an authorization failure from a broker. It matches text,
@@ -172,27 +112,22 @@ func (a *app) tellLacking(ctx context.Context) {
 	if a.read == nil {
 		return
 	}
-	source, target := a.toolRights()
-	var perhaps []toolRight
-	told := false
-	for _, one := range []struct {
-		c         config.Cluster
-		bootstrap []string
-		rights    []preflight.ToolRight
-	}{{a.read.SourceCluster, a.read.Source.Bootstrap, source}, {a.read.TargetCluster, a.read.Target.Bootstrap, target}} {
-		lacking, unseen, err := lackingRights(ctx, one.c, one.bootstrap, one.rights)
+	var possible []toolRight
+	explained := false
+	for _, c := range session.RequiredACLs(a.read, a.names().Topics) {
+		missing, unreported, err := c.Missing(ctx)
 		if err != nil {
 			a.note("could not determine the missing ACLs: %v; %s lists all required ACLs", err, a.command("acls"))
 			continue
 		}
-		for _, r := range a.rightsOf(one.c, lacking) {
+		for _, r := range a.aclRows(c.Cluster, missing) {
 			a.note("missing ACL on the %s: %s: %s", r.Cluster, r.Right, r.Command)
-			told = told || r.Only == ""
+			explained = explained || r.Only == ""
 		}
-		perhaps = append(perhaps, a.rightsOf(one.c, unseen)...)
+		possible = append(possible, a.aclRows(c.Cluster, unreported)...)
 	}
-	for _, r := range perhaps {
-		if !told {
+	for _, r := range possible {
+		if !explained {
 			a.note("possibly missing ACL on the %s (brokers do not report this one): %s: %s", r.Cluster, r.Right, r.Command)
 		}
 	}

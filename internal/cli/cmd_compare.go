@@ -20,6 +20,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/cli/metrics"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -240,7 +241,7 @@ func (a *app) compared(ctx context.Context, f *compareFlags, o compare.Options, 
 	defer bar.End()
 	o.Progress = func(p compare.Progress) {
 		m.Running(p)
-		bar.Estimate(fmt.Sprintf("%d copied, %d missing, %d of %s decided", p.Copied, p.Missing, p.Decided, quantity(p.Partitions, "partition")), p.Done, p.Total)
+		bar.Estimate(fmt.Sprintf("%d copied, %d missing, %d of %s decided", p.Copied, p.Missing, p.Decided, english.Count(p.Partitions, "partition")), p.Done, p.Total)
 	}
 	if f.follow.on {
 		r, err = compare.Follow(ctx, o, f.follow.every, func(r *compare.Report) error {
@@ -278,9 +279,9 @@ func (a *app) exportMissing(ctx context.Context, path string, r *compare.Report,
 	}); err != nil {
 		return fmt.Errorf("--export-missing: %w", err)
 	}
-	a.note("written: %s, %s", path, quantity(written, "record"))
+	a.note("written: %s, %s", path, english.Count(written, "record"))
 	if written < r.Missing {
-		a.note("warning: the export lacks %s: the source no longer has them, or a partition has too many gaps to list", quantity(r.Missing-written, "missing record"))
+		a.note("warning: the export lacks %s: the source no longer has them, or a partition has too many gaps to list", english.Count(r.Missing-written, "missing record"))
 	}
 	return nil
 }
@@ -393,7 +394,7 @@ func caveats(r *compare.Report) (lines []string) {
 		}
 	}
 	for _, caveat := range slices.Sorted(maps.Keys(topics)) {
-		lines = append(lines, caveat+": "+about(slices.Compact(topics[caveat])))
+		lines = append(lines, caveat+": "+english.Few(topics[caveat]))
 	}
 	return lines
 }
@@ -407,7 +408,7 @@ func verdictLine(r *compare.Report) string {
 	if !r.Since.IsZero() {
 		parts = append(parts, "since "+r.Since.UTC().Format(time.RFC3339))
 	}
-	parts = append(parts, quantity(len(r.Partitions), "partition"), quantity(r.Records, "record"), fmt.Sprint(r.Copied, " copied"))
+	parts = append(parts, english.Count(len(r.Partitions), "partition"), english.Count(r.Records, "record"), fmt.Sprint(r.Copied, " copied"))
 	for _, count := range []struct {
 		n    int64
 		text string
@@ -415,11 +416,11 @@ func verdictLine(r *compare.Report) string {
 		{r.Missing, fmt.Sprint(r.Missing, " missing")},
 		{r.Altered, fmt.Sprint(r.Altered, " altered")},
 		{r.Reordered, fmt.Sprint(r.Reordered, " reordered")},
-		{r.Duplicates, quantity(r.Duplicates, "duplicate")},
+		{r.Duplicates, english.Count(r.Duplicates, "duplicate")},
 		{r.Pending, fmt.Sprint(r.Pending, " pending")},
 		{r.Unprovable, fmt.Sprint(r.Unprovable, " unprovable")},
 		{r.Extra, fmt.Sprint(r.Extra, " extra on the target")},
-		{r.Unread, quantity(r.Unread, "offset") + " not read"},
+		{r.Unread, english.Count(r.Unread, "offset") + " not read"},
 	} {
 		if count.n > 0 {
 			parts = append(parts, count.text)

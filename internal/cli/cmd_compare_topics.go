@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/compare"
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -77,7 +78,7 @@ func (a *app) selectCopy(ctx context.Context, f *copyFlags, o *compare.Options) 
 		a.note("warning: %s", w)
 	}
 	if len(o.Topics) > typed {
-		a.note("note: comparing %s: %s", quantity(len(o.Topics), "topic"), about(slices.Sorted(maps.Keys(o.Topics))))
+		a.note("note: comparing %s: %s", english.Count(len(o.Topics), "topic"), english.Few(slices.Collect(maps.Keys(o.Topics))))
 	}
 	return err
 }

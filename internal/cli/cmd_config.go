@@ -1,15 +1,11 @@
 package cli
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"maps"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -20,17 +16,17 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
-	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
+	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
+	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// generatedDocument is what config generate prints as JSON.
+// generatedDocument is what config generate and config convert print as JSON.
 type generatedDocument struct {
-	APIVersion string `json:"apiVersion"`
-	Kind       string `json:"kind"`
-	Kafka      string `json:"kafka"`
+	header
+	Kafka string `json:"kafka"`
 	usableConfig
 }
 
@@ -116,8 +112,8 @@ func (a *app) generate(ctx context.Context, f generateFlags) error {
 		return err
 	}
 	if a.file != "" {
-		if err := a.fromDraft(ctx, &t); err != nil {
-			return err
+		if err := a.options().CompleteTemplate(ctx, a.file, &t); err != nil {
+			return withVersionHint(err)
 		}
 	}
 	if !t.Version.Known() {
@@ -132,12 +128,34 @@ func (a *app) generate(ctx context.Context, f generateFlags) error {
 	if err != nil {
 		return &config.UsageError{Err: err}
 	}
-	d := generatedDocument{APIVersion: offsetmap.APIVersion, Kind: "ConnectorConfig", Kafka: t.Version.String(), usableConfig: usable(g)}
-	document, err := json.MarshalIndent(d, "", "  ")
+	return a.printGenerated(g, t.Version)
+}
+
+func (a *app) printGenerated(g preflight.GeneratedConfig, v connectrest.Version) error {
+	d := generatedDocument{headerOf("ConnectorConfig"), v.String(), usable(g)}
+	document, err := jsonfile.Encode(d)
 	if err != nil {
 		return err
 	}
-	return a.printAligned(append(document, '\n'), func(w io.Writer) { generatedYAML(w, d) })
+	return a.printAligned(document, func(w io.Writer) { generatedYAML(w, d) })
+}
+
+// kafkaVersion parses --kafka. The version is unknown if the flag is not given.
+func kafkaVersion(text string) (v connectrest.Version, err error) {
+	if text == "" {
+		return v, nil
+	}
+	if v, err = connectrest.ParseVersion(text); err != nil {
+		return v, usagef("--kafka: %w", err)
+	}
+	return v, nil
+}
+
+func withVersionHint(err error) error {
+	if errors.Is(err, session.ErrNoVersion) {
+		return fmt.Errorf("%w: give --kafka VERSION", err)
+	}
+	return err
 }
 
 // template builds the config template from the flags.
@@ -147,11 +165,9 @@ func (f generateFlags) template() (preflight.Template, error) {
 		Topics: f.topics, Naming: preflight.Naming(f.naming), Isolation: offsetmap.Isolation(f.isolation),
 		Tasks: f.tasks, TargetBrokers: f.brokers, MaxRequestSize: f.size,
 	}
-	if f.kafka != "" {
-		var err error
-		if t.Version, err = connectrest.ParseVersion(f.kafka); err != nil {
-			return t, usagef("--kafka: %w", err)
-		}
+	var err error
+	if t.Version, err = kafkaVersion(f.kafka); err != nil {
+		return t, err
 	}
 	for i, to := range []*connectrest.Config{&t.SourceSecurity, &t.TargetSecurity, &t.ProducerSecurity} {
 		for _, pair := range f.securityOf[i] {
@@ -166,43 +182,6 @@ func (f generateFlags) template() (preflight.Template, error) {
 		}
 	}
 	return t, nil
-}
-
-// fromDraft fills in the values that no flag set. The migration file may be incomplete, because
-// its connector config is being generated.
-func (a *app) fromDraft(ctx context.Context, t *preflight.Template) error {
-	text, err := userfile.Read(a.file, userfile.ConfigFile)
-	if errors.Is(err, fs.ErrNotExist) {
-		return usagef("%s: there is no such file", a.file)
-	} else if err != nil {
-		return err
-	}
-	var m config.File
-	if err := strictyaml.Unmarshal(text, &m); err != nil {
-		return config.InFile(a.file, err)
-	}
-	for _, list := range []struct{ to, from *[]string }{{&t.SourceBootstrap, &m.Source.Bootstrap}, {&t.TargetBootstrap, &m.Target.Bootstrap}, {&t.Topics, &m.Topics}} {
-		if len(*list.to) == 0 {
-			*list.to = *list.from
-		}
-	}
-	if m.Attest.Isolation != nil {
-		t.Isolation = cmp.Or(t.Isolation, m.Attest.Isolation.Value)
-	}
-	if t.Version.Known() || len(m.Connect.URLs) == 0 {
-		return nil
-	}
-	var p config.Problems
-	m.Connect.Resolve(filepath.Dir(a.file))
-	if m.Connect.CheckWorkers("connect", m.Connect.URLs, &p); len(p) > 0 {
-		return config.InFile(a.file, errors.Join(p...))
-	}
-	var o preflight.LintOptions
-	if err := a.options().AskWorker(ctx, m.Connect, nil, &o); err != nil {
-		return fmt.Errorf("config generate: %w", err)
-	}
-	t.Version = o.Version
-	return nil
 }
 
 // generatedYAML prints settings as a YAML mapping, each below its reason. Go's quoted strings are
@@ -261,9 +240,9 @@ func (a *app) convert(file, kafka, flow, kind string) error {
 	if kafka == "" || flow == "" {
 		return usagef("give the flow and the Kafka version: --flow 'A->B' --kafka VERSION")
 	}
-	v, err := connectrest.ParseVersion(kafka)
+	v, err := kafkaVersion(kafka)
 	if err != nil {
-		return usagef("--kafka: %w", err)
+		return err
 	}
 	f, err := a.readConnectors(file)
 	if err == nil && f.Form != config.Dedicated {
@@ -285,10 +264,5 @@ func (a *app) convert(file, kafka, flow, kind string) error {
 			a.note("warning: %s", escape.Line(finding.Detail))
 		}
 	}
-	d := generatedDocument{APIVersion: offsetmap.APIVersion, Kind: "ConnectorConfig", Kafka: v.String(), usableConfig: usable(g)}
-	document, err := json.MarshalIndent(d, "", "  ")
-	if err != nil {
-		return err
-	}
-	return a.printAligned(append(document, '\n'), func(w io.Writer) { generatedYAML(w, d) })
+	return a.printGenerated(g, v)
 }

@@ -6,15 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/stores"
 )
 
@@ -24,8 +24,7 @@ const inventoryKind = "Inventory"
 // inventory describes a job's stored state. The operator uses it to choose a source, and to attest
 // that the job only copies.
 type inventory struct {
-	APIVersion      string                  `json:"apiVersion"`
-	Kind            string                  `json:"kind"`
+	header
 	Location        string                  `json:"location"`
 	MetadataVersion int                     `json:"metadataVersion"`
 	CheckpointID    int64                   `json:"checkpointId"`
@@ -125,7 +124,7 @@ func (a *app) inspect(ctx context.Context, savepoint string, pathMap []string) e
 
 func inventoryOf(s *flinkstate.Snapshot) inventory {
 	i := inventory{
-		APIVersion: offsetmap.APIVersion, Kind: inventoryKind, Location: s.Location, MetadataVersion: s.MetadataVersion,
+		header: headerOf(inventoryKind), Location: s.Location, MetadataVersion: s.MetadataVersion,
 		CheckpointID: s.CheckpointID, WrittenFor: s.Kind, KindReason: s.KindReason, Operators: s.Operators,
 		Sources: []sourceSummary{}, Sinks: append([]flinkstate.Sink{}, s.Sinks...), InFlight: append([]flinkstate.InFlight{}, s.InFlight...),
 		Files: s.Files, Warnings: s.Warnings,
@@ -133,15 +132,13 @@ func inventoryOf(s *flinkstate.Snapshot) inventory {
 	for _, src := range s.Sources {
 		sum := sourceSummary{
 			OperatorID: src.OperatorID, UID: src.UID, Name: src.Name, Kind: src.Kind, Discovery: src.Discovery,
-			Clusters: src.Clusters, Topics: []string{}, Partitions: len(src.Partitions),
+			Clusters: src.Clusters, Topics: append([]string{}, session.TopicsOf(src.Partitions)...), Partitions: len(src.Partitions),
 		}
 		for _, p := range src.Partitions {
-			sum.Topics = append(sum.Topics, p.Topic)
 			if p.Next.IsNone() {
 				sum.Unread++
 			}
 		}
-		sum.Topics = slices.Compact(sum.Topics) // positions are sorted by topic
 		i.Sources = append(i.Sources, sum)
 	}
 	return i
@@ -158,8 +155,8 @@ func inventoryTable(w io.Writer, i inventory) {
 		operatorLines(w, o)
 	}
 	for _, s := range i.Sources {
-		fmt.Fprintf(w, "\nsource %s %s: %d partitions of %s, %d without a next offset, discovery %s\n",
-			s.Kind, called(s.OperatorID, s.UID), s.Partitions, listed(w, s.Topics), s.Unread, s.Discovery)
+		fmt.Fprintf(w, "\nsource %s %s: %s of %s, %d without a next offset, discovery %s\n",
+			s.Kind, called(s.OperatorID, s.UID), english.Count(s.Partitions, "partition"), listed(w, s.Topics), s.Unread, s.Discovery)
 		for _, c := range s.Clusters {
 			fmt.Fprintf(w, "  cluster %s at %s: %s\n", escape.Name(c.ID), strings.Join(escape.Names(c.BootstrapServers), " or "), listed(w, c.Topics))
 		}
@@ -189,7 +186,7 @@ func operatorLines(w io.Writer, o flinkstate.Operator) {
 	sum := o.Bytes.Operator + o.Bytes.Raw + o.Bytes.Keyed + o.Bytes.Coordinator + o.Bytes.Channels
 	head := []any{o.ID, named(o.UID), named(o.Name), o.Parallelism, sum}
 	if len(o.States) == 0 {
-		line(w, append(head, "-", "-", without(o))...)
+		line(w, append(head, "-", "-", withoutListState(o))...)
 	}
 	for _, s := range o.States {
 		holds := cmp.Or(s.Holds, "-")
@@ -204,8 +201,8 @@ func operatorLines(w io.Writer, o flinkstate.Operator) {
 	}
 }
 
-// without describes an operator that has no list state.
-func without(o flinkstate.Operator) string {
+// withoutListState describes an operator that has no list state.
+func withoutListState(o flinkstate.Operator) string {
 	switch {
 	case o.FullyFinished:
 		return "finished, nothing is stored"
@@ -222,7 +219,7 @@ func listed(w io.Writer, topics []string) string {
 	if len(topics) <= most {
 		return strings.Join(escape.Names(topics), ", ")
 	}
-	return fmt.Sprintf("%s and %d more topics (-o json names all)", strings.Join(escape.Names(topics[:most]), ", "), len(topics)-most)
+	return fmt.Sprintf("%s and %s (-o json names all)", strings.Join(escape.Names(topics[:most]), ", "), english.Count(len(topics)-most, "more topic"))
 }
 
 func called(id, name string) string {

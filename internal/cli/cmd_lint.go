@@ -1,10 +1,10 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -19,11 +19,10 @@ import (
 
 // lintDocument is what lint prints as JSON.
 type lintDocument struct {
-	APIVersion string `json:"apiVersion"`
-	Kind       string `json:"kind"`
-	Of         string `json:"of"`       // the file, as it was typed
-	Kafka      string `json:"kafka"`    // the version of MirrorMaker 2 that the config is checked for
-	JudgedBy   string `json:"judgedBy"` // "worker" or "table"
+	header
+	Of       string `json:"of"`       // the file, as it was typed
+	Kafka    string `json:"kafka"`    // the version of MirrorMaker 2 that the config is checked for
+	JudgedBy string `json:"judgedBy"` // "worker" or "table"
 	// Flows lists the flows of a connect-mirror-maker.sh file. It is null for a connector.
 	Flows    []flowText          `json:"flows"`
 	Blocked  bool                `json:"blocked"`
@@ -78,8 +77,6 @@ preflight checks what depends on the clusters, such as which topics exist.`,
 }
 
 func (a *app) lint(ctx context.Context, file, kafka string, mirror bool) error {
-	var o preflight.LintOptions
-	var m *config.Migration
 	switch {
 	case file == "" && a.file == "":
 		return usagef("nothing to check: give a FILE, or a migration file with -f")
@@ -88,108 +85,49 @@ func (a *app) lint(ctx context.Context, file, kafka string, mirror bool) error {
 	case kafka == "" && a.file == "":
 		return usagef("the Kafka version is not known: give --kafka VERSION, or -f with a migration file that names the workers")
 	}
-	if kafka != "" {
-		var err error
-		if o.Version, err = connectrest.ParseVersion(kafka); err != nil {
-			return usagef("--kafka: %w", err)
-		}
+	v, err := kafkaVersion(kafka)
+	if err != nil {
+		return err
 	}
+	req := session.LintRequest{Version: v, Mirror: mirror}
+	var names preflight.Names
 	if a.file != "" {
-		var err error
-		if m, err = config.Read(a.file); err != nil {
+		m, err := config.Read(a.file)
+		if err != nil {
 			return err
 		}
-		a.read = m
 		a.options().LogProperties(m.SourceCluster, m.TargetCluster)
-		o.Topics = m.Topics
+		a.read, req.Migration, names = m, m, m.Names(nil)
+		req.File.Configs = []connectrest.Config{session.WithName(m.Config, m.Connector.Name)}
 	}
-	d := lintDocument{APIVersion: offsetmap.APIVersion, Kind: "Lint", Of: file, JudgedBy: "table"}
-	var f config.ConnectorFile
-	if file == "" {
-		d.Of, f.Configs = a.file, []connectrest.Config{session.WithName(m.Config, m.Connector.Name)}
-	} else {
-		var err error
-		if f, err = a.readConnectors(file); err != nil {
+	if file != "" {
+		if req.File, err = a.readConnectors(file); err != nil {
 			return config.NotRead(file, err)
 		}
 	}
-	_, companion := preflight.Companion(f.Configs[0])
-	o.Mirror = mirror || f.Form == config.Dedicated || f.Form == config.Strimzi || m == nil && companion
-	if !o.Mirror && m == nil && preflight.MentionsGroups(f.Configs[0]) {
-		o.Mirror = true
-		a.note("note: checked as an ordinary mirror, because the config mentions consumer groups; for the connector of a migration, remove those settings or add -f")
+	r, err := a.options().Lint(ctx, req)
+	if err != nil {
+		return withVersionHint(err)
 	}
-	if o.Mirror {
-		o.Topics = nil
+	d := lintDocument{header: headerOf("Lint"), Of: cmp.Or(file, a.file), Kafka: r.Version.String(), JudgedBy: "table", Findings: r.Findings, Remedies: remedies(r.Findings, names)}
+	if r.ByWorker {
+		d.JudgedBy = "worker"
 	}
-	d.Findings = []offsetmap.Finding{}
-	for _, c := range f.Configs {
-		if kafka == "" {
-			o.Keys = nil
-			if err := a.options().AskWorker(ctx, m.Connect, session.WithName(c, "lint"), &o); err != nil {
-				return fmt.Errorf("lint: %w", err)
-			}
-		}
-		if f.Form == config.Dedicated { // a worker validates only one connector
-			flows, findings := preflight.LintDriver(c, o.Version)
-			d.Flows, d.Findings = flowTexts(flows), append(d.Findings, findings...)
-			break
-		}
-		if kafka == "" {
-			d.JudgedBy = "worker"
-		}
-		if o.Mirror {
-			o.Checkpoints = checkpointsOf(c, f.Configs)
-		}
-		for _, finding := range preflight.Lint(session.WithName(c, "lint"), o) {
-			if len(f.Configs) > 1 {
-				finding.Scope = strings.TrimSuffix(c["name"]+"."+finding.Scope, ".")
-			}
-			d.Findings = append(d.Findings, finding)
-		}
+	if req.File.Form == config.Dedicated {
+		d.Flows = flowTexts(r.Flows)
 	}
-	slices.SortStableFunc(d.Findings, offsetmap.Finding.Compare)
-	d.Kafka = o.Version.String()
-	var names preflight.Names
-	if m != nil {
-		names = m.Names(nil)
-	}
-	d.Remedies = remedies(d.Findings, names)
 	blocked := preflight.Blocked(d.Findings)
 	d.Blocked = blocked != nil
 	if err := a.printValue(d, func(w io.Writer) { lintTable(w, d) }); err != nil {
 		return err
 	}
 	if blocked != nil {
-		if m == nil && !o.Mirror && blocksLessAsMirror(f.Configs[0], o) {
+		if r.BlocksLessAsMirror {
 			a.note("note: checked as the connector of a migration, which must only copy; for an ordinary mirror, add --mirror")
 		}
 		return shownError{fmt.Errorf("lint: %w", blocked)}
 	}
 	return nil
-}
-
-// checkpointsOf returns the config of the MirrorCheckpointConnector that belongs to a
-// connector's flow, or nil if the file does not show that there is one.
-func checkpointsOf(c connectrest.Config, all []connectrest.Config) connectrest.Config {
-	const source, target = "source.cluster.alias", "target.cluster.alias"
-	for _, other := range all {
-		if class, _ := preflight.Companion(other); class == "MirrorCheckpointConnector" && other[source] == c[source] && other[target] == c[target] {
-			return other
-		}
-	}
-	if preflight.MentionsGroups(c) {
-		return c
-	}
-	return nil
-}
-
-func blocksLessAsMirror(c connectrest.Config, o preflight.LintOptions) bool {
-	blocking := func(mirror bool) int {
-		o.Mirror = mirror
-		return len(slices.DeleteFunc(preflight.Lint(c, o), func(f offsetmap.Finding) bool { return f.Severity != offsetmap.Block }))
-	}
-	return blocking(true) < blocking(false)
 }
 
 func lintTable(w io.Writer, d lintDocument) {

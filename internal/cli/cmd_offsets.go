@@ -5,34 +5,37 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/session"
-	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-type offsetsFlags struct {
-	savepoint string
-	operator  string
-	cluster   string
-	pathMap   []string
-	group     string
-	bootstrap []string
-	config    string
-	topics    []string
-	window    time.Duration
+// offsetsRequest says what the offsets command reads. It comes from the flags or from the migration file.
+type offsetsRequest struct {
+	savepoint, operator, cluster string // no savepoint: only the group
+	pathMap                      map[string]string
 
-	topicsGiven bool
+	session.GroupQuery // no group: only the savepoint
+	brokers            config.Cluster
+	topics             []string
+
+	predecessor bool // the offsets are those of a previous replicator
+}
+
+type offsetsFlags struct {
+	offsetsRequest
+	pathMapEntries []string
+	properties     string
+	topicsGiven    bool
 }
 
 func (a *app) offsetsCommand() *cobra.Command {
@@ -72,30 +75,30 @@ HADOOP_CONF_DIR, AWS_PROFILE, GOOGLE_APPLICATION_CREDENTIALS, OSS_ENDPOINT and s
 	f.StringVar(&o.savepoint, "savepoint", "", "a savepoint or retained checkpoint: a directory, or a URI such as hdfs:// or s3://")
 	f.StringVar(&o.operator, "operator", "", "show one source: its operator id, uid or name")
 	f.StringVar(&o.cluster, "cluster", "", "show one cluster of a DynamicKafkaSource, as the job calls it")
-	f.StringArrayVar(&o.pathMap, "path-map", nil, "FROM=TO: read the state files under the absolute path FROM from TO instead (repeatable)")
-	f.StringVar(&o.group, "group", "", "consumer group of the old job")
-	f.StringSliceVar(&o.bootstrap, "bootstrap", nil, "brokers of the group's cluster, HOST:PORT (with --group)")
-	f.StringVar(&o.config, "command-config", "", "properties of a Java client for these brokers (with --group)")
+	f.StringArrayVar(&o.pathMapEntries, "path-map", nil, "FROM=TO: read the state files under the absolute path FROM from TO instead (repeatable)")
+	f.StringVar(&o.Group, "group", "", "consumer group of the old job")
+	f.StringSliceVar(&o.Bootstrap, "bootstrap", nil, "brokers of the group's cluster, HOST:PORT (with --group)")
+	f.StringVar(&o.properties, "command-config", "", "properties of a Java client for these brokers (with --group)")
 	f.StringSliceVar(&o.topics, "topic", nil, "topics to show, by default those with committed offsets (with --group, without --savepoint)")
-	f.DurationVar(&o.window, "window", 0, "read the group twice, this long apart, such as 90s (with --group)")
+	f.DurationVar(&o.Window, "window", 0, "read the group twice, this long apart, such as 90s (with --group)")
 	return cmd
 }
 
 func (o offsetsFlags) check(file string) error {
 	switch {
-	case file != "" && (o.savepoint != "" || o.group != "" || len(o.bootstrap) > 0 || o.config != "" || len(o.pathMap) > 0 || len(o.topics) > 0 || o.operator != "" || o.cluster != "" || o.window != 0):
+	case file != "" && (o.savepoint != "" || o.Group != "" || len(o.Bootstrap) > 0 || o.properties != "" || len(o.pathMapEntries) > 0 || len(o.topics) > 0 || o.operator != "" || o.cluster != "" || o.Window != 0):
 		return usagef("the migration file already says which offsets to read: give either -f or the flags of the offsets command")
-	case file == "" && o.savepoint == "" && o.group == "":
+	case file == "" && o.savepoint == "" && o.Group == "":
 		return usagef("nothing to read: give --savepoint DIR, --group NAME with --bootstrap HOST:PORT, or -f FILE")
-	case o.group == "" && (len(o.bootstrap) > 0 || o.config != "" || len(o.topics) > 0 || o.window != 0):
+	case o.Group == "" && (len(o.Bootstrap) > 0 || o.properties != "" || len(o.topics) > 0 || o.Window != 0):
 		return usagef("--bootstrap, --command-config, --topic and --window require --group")
-	case o.window < 0:
-		return usagef("--window %s is negative", o.window)
-	case o.group != "" && len(o.bootstrap) == 0 && o.config == "":
+	case o.Window < 0:
+		return usagef("--window %s is negative", o.Window)
+	case o.Group != "" && len(o.Bootstrap) == 0 && o.properties == "":
 		return usagef("--group needs --bootstrap HOST:PORT, or --command-config FILE that has bootstrap.servers")
 	case o.topicsGiven && len(o.topics) == 0:
 		return usagef("--topic is empty: name a topic, or leave the flag out to show all topics with committed offsets")
-	case file == "" && o.savepoint == "" && (o.operator != "" || o.cluster != "" || len(o.pathMap) > 0):
+	case file == "" && o.savepoint == "" && (o.operator != "" || o.cluster != "" || len(o.pathMapEntries) > 0):
 		return usagef("--operator, --cluster and --path-map require --savepoint")
 	case o.savepoint != "" && len(o.topics) > 0:
 		return usagef("--topic cannot be combined with --savepoint: the topics come from the savepoint")
@@ -103,98 +106,77 @@ func (o offsetsFlags) check(file string) error {
 	return nil
 }
 
-// wanted holds the inputs and the output file of the offsets command.
-type wanted struct {
-	savepoint string // empty: only the group
-	operator  string
-	cluster   string
-	pathMap   map[string]string
-	group     string // empty: only the savepoint
-	bootstrap []string
-	via       config.Cluster // how these are reached
-	topics    []string
-	window    time.Duration       // between two reads of the group; 0 reads once
-	isolation offsetmap.Isolation // of the old job
-	into      string              // the file that is written; none when empty
-	other     bool                // the positions are a predecessor's
-}
-
 func (a *app) offsets(ctx context.Context, o offsetsFlags) error {
 	if err := o.check(a.file); err != nil {
 		return err
 	}
-	w, err := a.wanted(ctx, o)
-	if err != nil {
-		return err
-	}
+	r, err := a.offsetsRequest(ctx, o)
 	switch {
-	case w.other:
+	case err != nil:
+		return err
+	case r.predecessor:
 		return a.predecessorOffsets(ctx)
-	case w.savepoint == "":
-		return a.groupOffsets(ctx, w)
-	case w.group == "":
-		return a.savepointOffsets(ctx, w)
+	case r.savepoint == "":
+		return a.groupOffsets(ctx, r)
+	case r.Group == "":
+		return a.savepointOffsets(ctx, r)
 	default:
-		return a.comparedOffsets(ctx, w)
+		return a.comparedOffsets(ctx, r)
 	}
 }
 
-func (a *app) wanted(ctx context.Context, o offsetsFlags) (wanted, error) {
+func (o offsetsFlags) request() (r offsetsRequest, err error) {
+	r = o.offsetsRequest
+	r.Isolation = offsetmap.ReadUncommitted
+	if r.pathMap, err = parsePathMap(o.pathMapEntries); err != nil || r.Group == "" {
+		return r, err
+	}
+	if r.brokers, err = clusterOfFlag("source", "--command-config", o.properties); err != nil {
+		return r, err
+	}
+	if len(r.Bootstrap) == 0 {
+		r.Bootstrap = r.brokers.Props.Bootstrap()
+	}
+	var p config.Problems
+	r.Bootstrap = p.Bootstrap("--bootstrap", r.Bootstrap)
+	if err := migration.CheckGroup(r.Group); err != nil {
+		p.Add("--group", "%w", err)
+	}
+	for _, topic := range r.topics {
+		if err := offsetmap.ValidateTopic(topic); err != nil {
+			p.Add("--topic", "%w", err)
+		}
+	}
+	if len(p) > 0 {
+		return r, &config.UsageError{Err: errors.Join(p...)}
+	}
+	return r, nil
+}
+
+func (a *app) offsetsRequest(ctx context.Context, o offsetsFlags) (r offsetsRequest, err error) {
 	if a.file == "" {
-		mapped, err := parsePathMap(o.pathMap)
-		if err != nil {
-			return wanted{}, err
-		}
-		via, err := commandConfig(o.config)
-		if err != nil {
-			return wanted{}, err
-		}
-		if len(o.bootstrap) == 0 {
-			o.bootstrap = via.Props.Bootstrap()
-		}
-		if o.group != "" {
-			var p config.Problems
-			o.bootstrap = p.Bootstrap("--bootstrap", o.bootstrap)
-			if err := migration.CheckGroup(o.group); err != nil {
-				p.Add("--group", "%w", err)
-			}
-			for _, topic := range o.topics {
-				if err := offsetmap.ValidateTopic(topic); err != nil {
-					p.Add("--topic", "%w", err)
-				}
-			}
-			if len(p) > 0 {
-				return wanted{}, &config.UsageError{Err: errors.Join(p...)}
-			}
-		}
-		return wanted{savepoint: o.savepoint, operator: o.operator, cluster: o.cluster, pathMap: mapped, group: o.group, bootstrap: o.bootstrap, via: via, topics: o.topics, window: o.window, isolation: offsetmap.ReadUncommitted}, nil
+		return o.request()
 	}
 	m, err := config.Read(a.file)
 	if err != nil {
-		return wanted{}, err
+		return r, err
 	}
-	dir, err := m.OpenState()
-	if err != nil {
-		return wanted{}, err
+	if _, err := m.OpenState(); err != nil { // an unusable directory fails before anything is read
+		return r, err
 	}
-	if m.Positions.Savepoint, err = a.savepointIn(ctx, m); err != nil {
-		return wanted{}, err
+	p := m.Positions
+	r = offsetsRequest{
+		operator: p.Operator, cluster: p.Cluster, pathMap: p.PathMap, brokers: m.SourceCluster, topics: m.Topics, predecessor: p.OfPredecessor(),
+		// Until the level is attested, read_uncommitted is safe: it sees every record that read_committed sees.
+		GroupQuery: session.GroupQuery{Group: p.Group, Bootstrap: m.Source.Bootstrap, Window: m.GroupWindow, Isolation: offsetmap.ReadUncommitted},
 	}
-	w := wanted{
-		savepoint: m.Positions.Savepoint, operator: m.Positions.Operator, cluster: m.Positions.Cluster, pathMap: m.Positions.PathMap,
-		group: m.Positions.Group, bootstrap: m.Source.Bootstrap, via: m.SourceCluster, topics: m.Topics, into: filepath.Join(dir, statedir.Positions),
-	}
-	// Assume read_uncommitted until the level is attested: it sees every record that read_committed
-	// sees.
-	w.window, w.isolation = m.GroupWindow, offsetmap.ReadUncommitted
 	if attested := m.Attest.Isolation; attested != nil && attested.Value != "" {
-		w.isolation = attested.Value
+		r.Isolation = attested.Value
 	}
-	w.other = m.Positions.OfPredecessor()
-	if m.Positions.From == "group" {
-		w.savepoint = ""
+	if p.From != "group" {
+		r.savepoint, err = a.savepointIn(ctx, m)
 	}
-	return w, nil
+	return r, err
 }
 
 // parsePathMap reads FROM=TO: a prefix of the paths or URIs that the state names,
@@ -223,22 +205,22 @@ func parsePathMap(entries []string) (map[string]string, error) {
 
 // savepointOffsets prints the positions of a savepoint, of one source when an
 // operator is named.
-func (a *app) savepointOffsets(ctx context.Context, want wanted) error {
+func (a *app) savepointOffsets(ctx context.Context, r offsetsRequest) error {
 	// Positions name no hash.
-	snapshot, err := session.ReadSavepoint(ctx, want.savepoint, want.pathMap, want.cluster, flinkstate.WithoutHashes())
+	snapshot, err := session.ReadSavepoint(ctx, r.savepoint, r.pathMap, r.cluster, flinkstate.WithoutHashes())
 	if err != nil {
 		return fmt.Errorf("offsets: %w", err)
 	}
 	p := migration.Export(snapshot)
-	if want.operator != "" {
-		source, err := snapshot.Source(want.operator)
+	if r.operator != "" {
+		source, err := snapshot.Source(r.operator)
 		if err != nil {
 			return fmt.Errorf("offsets: %w", err)
 		}
 		p.Sources = []flinkstate.Source{source}
 	}
 	var document []byte
-	if a.output != "table" || want.into != "" { // with many partitions, encoding takes longer than all the rest
+	if a.output != "table" { // with many partitions, encoding takes longer than all the rest
 		if document, err = p.Encode(); err != nil {
 			return err
 		}
@@ -247,15 +229,20 @@ func (a *app) savepointOffsets(ctx context.Context, want wanted) error {
 		return err
 	}
 	a.explainWarnings(p.Warnings)
-	if want.into != "" && len(p.Sources) > 1 {
+	if a.file != "" && len(p.Sources) > 1 {
 		a.note("the plan command uses only one of these %d sources: set positions.operator in %s", len(p.Sources), escape.Argument(a.file))
 	}
-	return a.keepPositions(ctx, document, want.into)
+	return a.savePositions(ctx, p)
 }
 
-func (a *app) keepPositions(ctx context.Context, document []byte, into string) error {
-	if into == "" {
+// savePositions writes positions.json, if there is a migration file.
+func (a *app) savePositions(ctx context.Context, positions session.Document) error {
+	if a.file == "" {
 		return nil
+	}
+	document, err := positions.Encode()
+	if err != nil {
+		return err
 	}
 	s, err := a.open(ctx)
 	if err != nil {
@@ -295,19 +282,5 @@ func sourceHead(w io.Writer, s flinkstate.Source) {
 	if s.Name != "" {
 		fmt.Fprintf(w, ", name %s", escape.Name(s.Name))
 	}
-	fmt.Fprintf(w, ", %d partitions\n", len(s.Partitions))
-}
-
-// commandConfig reads the file of the flag --command-config.
-func commandConfig(file string) (config.Cluster, error) {
-	out := config.Cluster{Side: "source", File: file, Flag: "--command-config"}
-	if file == "" {
-		return out, nil
-	}
-	props, errs := config.ReadProperties(file)
-	if props == nil {
-		return out, usagef("--command-config: %w", fmt.Errorf("%s: %w", file, errors.Join(errs...)))
-	}
-	out.Props = *props
-	return out, nil
+	fmt.Fprintf(w, ", %s\n", english.Count(len(s.Partitions), "partition"))
 }

@@ -3,25 +3,21 @@ package cli
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"slices"
-	"strings"
-	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
-	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -37,205 +33,101 @@ func (a *app) predecessorOffsets(ctx context.Context) error {
 	if p == nil {
 		return running
 	}
-	document, err := p.Encode()
-	if err != nil {
-		return err
-	}
-	if err := a.print(document, func(w io.Writer) {
+	if err := a.printValue(p, func(w io.Writer) {
 		at := p.Sources[0].Partitions
-		fmt.Fprintf(w, "%s, %d partitions\n%s\n", escape.Line(p.Predecessor.String()), len(at), escape.Line(p.State))
+		fmt.Fprintf(w, "%s, %s\n%s\n", escape.Line(p.Predecessor.String()), english.Count(len(at), "partition"), escape.Line(p.State))
 		positionRows(w, at)
 	}); err != nil || running != nil {
 		return cmp.Or(err, running)
 	}
-	return a.keepPositions(ctx, document, s.PathOf(statedir.Positions))
+	return a.savePositions(ctx, p)
+}
+
+// dialGroup connects to the group's cluster, and announces the wait between two reads.
+func (a *app) dialGroup(ctx context.Context, r offsetsRequest) (*kgo.Client, error) {
+	client, err := a.options().Dial(ctx, r.brokers, r.Bootstrap)
+	if err == nil && r.Window > 0 {
+		term.TellWait(a.asides(), r.Window, fmt.Sprintf("reading group %s twice, %s apart", r.Group, r.Window))
+	}
+	return client, err
 }
 
 // groupOffsets prints what a group has committed.
-func (a *app) groupOffsets(ctx context.Context, want wanted) error {
-	client, err := a.openGroup(ctx, want)
+func (a *app) groupOffsets(ctx context.Context, r offsetsRequest) error {
+	client, err := a.dialGroup(ctx, r)
 	if err != nil {
 		return err
 	}
-	defer client.client.Close()
-	read, activity, err := client.look(ctx, want.topics)
+	defer client.Close()
+	group, movement, err := r.Read(ctx, client, r.topics)
 	if err != nil {
 		return &unreadGroupError{err}
 	}
-	p := session.PositionsOfGroup(read, activity, want.bootstrap)
-	document, err := p.Encode()
-	if err != nil {
-		return err
-	}
-	if err := a.print(document, func(w io.Writer) {
-		fmt.Fprintf(w, "group %s on %s, %d partitions\n", want.group, p.Location, len(read.Positions))
-		groupLines(w, read.GroupDescription, activity)
-		positionRows(w, read.Positions)
+	p := session.PositionsOfGroup(group, movement, r.Bootstrap)
+	printErr := a.printValue(p, func(w io.Writer) {
+		fmt.Fprintf(w, "group %s on %s, %s\n", r.Group, p.Location, english.Count(len(group.Positions), "partition"))
+		groupLines(w, group.GroupDescription, movement)
+		positionRows(w, group.Positions)
 		warningLines(w, p.Warnings)
-	}); err != nil {
+	})
+	if err := cmp.Or(printErr, session.StillMoving(r.Group, movement)); err != nil {
 		return err
 	}
-	if err := session.StillMoving(want.group, activity); err != nil {
-		return err
-	}
-	return a.keepPositions(ctx, document, want.into)
+	return a.savePositions(ctx, p)
 }
 
-// comparedPositions is the Positions document of a savepoint, with a comparison to a
-// group's offsets.
-type comparedPositions struct {
-	*migration.Positions
-	Comparison groupComparison `json:"comparison"`
-}
-
-type groupComparison struct {
-	Group      string                `json:"group"`
-	Location   string                `json:"location"`
-	Type       flinkstate.GroupType  `json:"type,omitempty"` // empty if the group does not exist
-	State      string                `json:"state,omitempty"`
-	Partitions flinkstate.Comparison `json:"partitions"`
-	Movement   session.Movement      `json:"movement"`
-	Warnings   []flinkstate.Warning  `json:"warnings"`
-}
-
-// comparedOffsets prints the offsets of one source in a savepoint next to a group's committed
-// offsets. If the group does not exist or has no offsets, every partition is reported as
-// missing, with a warning.
-func (a *app) comparedOffsets(ctx context.Context, want wanted) error {
-	snapshot, err := session.ReadSavepoint(ctx, want.savepoint, want.pathMap, want.cluster)
+// comparedOffsets prints the offsets of one source in a savepoint next to a group's committed offsets.
+func (a *app) comparedOffsets(ctx context.Context, r offsetsRequest) error {
+	snapshot, err := session.ReadSavepoint(ctx, r.savepoint, r.pathMap, r.cluster)
 	if err != nil {
 		return fmt.Errorf("offsets: %w", err)
 	}
-	source, err := snapshot.Source(want.operator)
+	source, err := session.SourceForGroup(snapshot, r.operator)
 	if err != nil {
 		return fmt.Errorf("offsets: %w", err)
 	}
-	// A group's offsets belong to one cluster. Two clusters with the same topic could not be
-	// told apart.
-	if all := clustersOf(source); len(all) > 1 {
-		return usagef("offsets: source %s reads %d clusters (%s), but a group belongs to one: choose it with --cluster, or with positions.cluster in the migration file", source.OperatorID, len(all), strings.Join(all, ", "))
-	}
-	client, err := a.openGroup(ctx, want)
+	client, err := a.dialGroup(ctx, r)
 	if err != nil {
 		return err
 	}
-	defer client.client.Close()
-	p := comparedPositions{
-		Positions:  migration.Export(snapshot),
-		Comparison: groupComparison{Group: want.group, Location: strings.Join(want.bootstrap, ","), Warnings: []flinkstate.Warning{}},
-	}
+	defer client.Close()
+	p := session.ComparedPositions{Positions: migration.Export(snapshot)}
 	p.Sources = []flinkstate.Source{source}
-	warn := func(code flinkstate.WarningCode, format string, args ...any) {
-		p.Comparison.Warnings = append(p.Comparison.Warnings, flinkstate.Warning{Code: code, Text: fmt.Sprintf(format, args...)})
-	}
-	read, activity, err := client.look(ctx, topicsOf(source))
-	switch {
-	case errors.Is(err, flinkstate.ErrNoGroup), errors.Is(err, flinkstate.ErrNoCommit):
-		read = &flinkstate.Group{}
-		warn(flinkstate.GroupAbsent, "%v: the group name is wrong, or its offsets have expired: %s", err, flinkstate.OffsetExpiry)
-	case err != nil:
+	if p.Comparison, err = r.Compare(ctx, client, source); err != nil {
 		return &unreadGroupError{err}
 	}
-	p.Comparison.Type, p.Comparison.State, p.Comparison.Movement = read.Type, read.State, session.MovementOf(activity)
-	compared, err := flinkstate.Compare(source.Partitions, read.Committed()).Explain(ctx, client.client, want.isolation)
-	if err != nil {
-		warn(flinkstate.DifferenceUnexplained, "%v", err)
-	}
-	p.Comparison.Partitions = compared
-	if len(read.Positions) > 0 {
-		p.Comparison.Warnings = append(p.Comparison.Warnings, lacking(compared)...)
-	}
-	for _, w := range read.Warnings {
-		if w.Code == flinkstate.GroupJoined {
-			p.Comparison.Warnings = append(p.Comparison.Warnings, w)
-		}
-	}
-	document, err := json.MarshalIndent(p, "", "  ")
-	if err != nil {
-		return err
-	}
-	document = append(document, '\n')
-	if err := a.print(document, func(w io.Writer) { comparedTable(w, p, snapshot, source, read.GroupDescription, activity) }); err != nil {
+	if err := a.printValue(p, func(w io.Writer) { comparedTable(w, p, snapshot) }); err != nil {
 		return err
 	}
 	a.explainWarnings(p.Warnings)
-	if err := session.StillMoving(want.group, activity); err != nil {
+	_, movement := p.Comparison.Details()
+	if err := session.StillMoving(r.Group, movement); err != nil {
 		return err
 	}
-	return a.keepPositions(ctx, document, want.into)
+	return a.savePositions(ctx, p)
 }
 
-// clustersOf returns the clusters in which a DynamicKafkaSource has partitions.
-func clustersOf(source flinkstate.Source) []string {
-	var clusters []string
-	for _, p := range source.Partitions {
-		if p.Cluster != "" {
-			clusters = append(clusters, p.Cluster)
-		}
-	}
-	slices.Sort(clusters)
-	return slices.Compact(clusters)
-}
-
-func topicsOf(source flinkstate.Source) []string {
-	var topics []string
-	for _, p := range source.Partitions { // sorted
-		if n := len(topics); n == 0 || topics[n-1] != p.Topic {
-			topics = append(topics, p.Topic)
-		}
-	}
-	return topics
-}
-
-func comparedTable(w io.Writer, p comparedPositions, snapshot *flinkstate.Snapshot, source flinkstate.Source, group flinkstate.GroupDescription, activity flinkstate.Movement) {
+func comparedTable(w io.Writer, p session.ComparedPositions, snapshot *flinkstate.Snapshot) {
+	source := p.Sources[0]
 	positionsHead(w, p.Positions, snapshot)
 	fmt.Fprintf(w, "group %s on %s: %s\n", p.Comparison.Group, p.Comparison.Location, p.Comparison.Partitions)
-	groupLines(w, group, activity)
+	group, movement := p.Comparison.Details()
+	groupLines(w, group, movement)
 	sourceHead(w, source)
-	named := map[offsetmap.TopicPartition]offsetmap.Position{}
+	saved := map[offsetmap.TopicPartition]offsetmap.Position{}
 	for _, one := range source.Partitions {
-		named[one.TopicPartition] = one
+		saved[one.TopicPartition] = one
 	}
 	line(w, append(slices.Clone(positionHeads), "COMMITTED", "GROUP")...)
 	for _, c := range p.Comparison.Partitions {
 		cells := []any{c.TopicPartition, "-", "not in the savepoint", "-"}
-		if one, there := named[c.TopicPartition]; there {
+		if one, ok := saved[c.TopicPartition]; ok {
 			cells = positionCells(one)
 		}
 		line(w, append(cells, orDash(c.Committed), c)...)
 	}
 	warningLines(w, p.Warnings)
 	warningLines(w, p.Comparison.Warnings)
-}
-
-// groupClient reads one group.
-type groupClient struct {
-	client *kgo.Client
-	group  string
-	window time.Duration
-	asides io.Writer
-}
-
-func (a *app) openGroup(ctx context.Context, want wanted) (*groupClient, error) {
-	client, err := kgo.NewClient(want.via.Options(want.bootstrap)...)
-	if err != nil {
-		return nil, usagef("--bootstrap: %w", err)
-	}
-	a.options().LogProperties(want.via)
-	if err := want.via.Reach(ctx, client); err != nil {
-		client.Close()
-		return nil, err
-	}
-	return &groupClient{client: client, group: want.group, window: want.window, asides: a.asides()}, nil
-}
-
-// look reads the group's committed offsets. It reads them twice if a window was given.
-func (g *groupClient) look(ctx context.Context, topics []string) (*flinkstate.Group, flinkstate.Movement, error) {
-	if g.window > 0 {
-		term.TellWait(g.asides, g.window, fmt.Sprintf("reading group %s twice, %s apart", g.group, g.window))
-	}
-	reader := flinkstate.NewGroupReader(kadm.NewClient(g.client), flinkstate.WithRequestor(g.client))
-	return reader.Watch(ctx, g.window, g.group, topics...)
 }
 
 // unreadGroupError is a group that could not be read.
@@ -264,17 +156,4 @@ func groupLines(w io.Writer, d flinkstate.GroupDescription, m flinkstate.Movemen
 		fmt.Fprintln(w, d)
 	}
 	fmt.Fprintln(w, m)
-}
-
-// lacking warns about partitions that have an offset in the savepoint but none in the group.
-func lacking(compared flinkstate.Comparison) []flinkstate.Warning {
-	var names []string
-	for _, p := range compared.Lacking() {
-		names = append(names, p.TopicPartition.String())
-	}
-	if len(names) == 0 {
-		return nil
-	}
-	return []flinkstate.Warning{{Code: flinkstate.CommitMissing, Text: fmt.Sprintf(
-		"the group has no committed offset for %s, although the savepoint has one: it was never committed, or has expired: %s", strings.Join(names, ", "), flinkstate.OffsetExpiry)}}
 }

@@ -2,21 +2,14 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/flinkmm2/flinkmm2/internal/config"
-	"github.com/flinkmm2/flinkmm2/internal/session"
-	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 func (a *app) statusCommand() *cobra.Command {
@@ -42,26 +35,12 @@ or a task is FAILED.`,
 				return err
 			}
 			defer s.Close()
-			plan, err := session.ReadPlan(s.Dir)
-			if err != nil && !errors.Is(err, session.ErrNoPlan) {
-				return err
-			}
-			status, err := s.Steps.Status(ctx, plan)
+			status, err := s.Status(ctx)
 			if err != nil {
 				return err
 			}
-			if plan == nil && status.Stage == migration.StageNoConnector && !s.StopAttested() {
-				status.Next = beforeTheStop(s.Migration)
-			}
 			if status.Stage == migration.StageApplied && slices.Contains(status.Next.Command, "start") {
 				status.Next = migration.NextStep{Command: []string{"show"}, Why: readFirst}
-			}
-			if status.Stage == migration.StageProven {
-				open := session.JournaledOf(s.Dir, status.Plan).Open
-				status.Next = afterTheProof(s, plan, status, open)
-				if len(open) > 0 {
-					status.Stage, status.Why = migration.StageRunning, []string{"the connector is RUNNING; an earlier proof found every record, but the last proof did not"}
-				}
 			}
 			if status.Failure == migration.FailureConnector {
 				status.Next.Why = a.names().Fill(status.Next.Why)
@@ -74,43 +53,6 @@ or a task is FAILED.`,
 			}
 			return status.Err()
 		})
-}
-
-// beforeTheStop returns the next step while the old job still runs, which the library cannot know.
-func beforeTheStop(m *config.Migration) migration.NextStep {
-	if _, passed := session.Rehearsed(m); passed {
-		return migration.NextStep{Command: []string{cutoverOf(m)}, Why: "the rehearsal has passed; fill in the attest section first"}
-	}
-	return migration.NextStep{Command: []string{"rehearse"}, Why: "a rehearsal tries the migration while the old job runs"}
-}
-
-// afterTheProof returns the next step after a proof, using files that the library does not
-// know. An unreadable file counts as absent: the step that needs it reports the error.
-func afterTheProof(s *session.Session, plan *offsetmap.Plan, status *migration.Status, open map[string]string) migration.NextStep {
-	restart, err := migration.ReadProof(filepath.Join(s.Dir, statedir.RestartProof))
-	if err != nil || restart.Plan != status.Plan {
-		restart = nil
-	}
-	restart = session.WithJournal(s.Dir, plan, restart)
-	mark, err := migration.ReadRestartMark(filepath.Join(s.Dir, statedir.RestartMark))
-	marked := err == nil && mark.Plan == status.Plan
-	_, attested := s.Acceptance[migration.AcceptRestart]
-	list, _ := statedir.Read[migration.AcceptanceList](filepath.Join(s.Dir, statedir.Acceptance), migration.AcceptanceListKind)
-	again := []string{"watch", "--after-restart"}
-	switch {
-	case restart != nil && !restart.ShowsEveryRecord():
-		return migration.NextStep{Command: again, Why: "the proof of the restart ended with " + restart.Outcome}
-	case restart != nil && restart.Err() != nil && !attested:
-		return migration.NextStep{Command: again, Why: "the proof of the restart ended with " + restart.Outcome + "; if the restart cannot be proven, attest it under acceptance.restart"}
-	case len(open) > 0:
-		return migration.NextStep{Command: watchAgain, Why: "the last proof ended with " + slices.Min(slices.Collect(maps.Values(open)))}
-	case restart == nil && marked && !attested:
-		return migration.NextStep{Command: again, Why: "a restart was marked; restart the workers one by one first"}
-	case list != nil && list.Plan == status.Plan && list.Complete:
-		return migration.NextStep{Command: []string{}, Why: fmt.Sprintf("the migration is done, accepted at %s; keep its report, its evidence and the savepoint until the rollback window has passed", list.CreatedAt)}
-	default:
-		return status.Next
-	}
 }
 
 func (a *app) statusTable(w io.Writer, s *migration.Status) {
@@ -135,8 +77,8 @@ func (a *app) statusTable(w io.Writer, s *migration.Status) {
 	if s.LatestStart != nil {
 		line(w, "start", *s.LatestStart)
 	}
-	for _, way := range s.LatestRollback {
-		line(w, "rollback by "+way.Way, way.Latest)
+	for _, path := range s.LatestRollback {
+		line(w, "rollback by "+path.Way, path.Latest)
 	}
 	if len(s.Against) > 0 {
 		fmt.Fprintf(w, "\nWhat blocks the next step:\n\n")

@@ -5,22 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
-	"github.com/flinkmm2/flinkmm2/internal/statedir"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
-	"github.com/flinkmm2/flinkmm2/migration"
-	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -54,23 +47,7 @@ start the connector.`,
 }
 
 func (a *app) widen(ctx context.Context, s *session.Session) error {
-	known, err := plans(s)
-	if err != nil {
-		return err
-	}
-	file := filepath.Join(s.Dir, statedir.Plan)
-	if n := len(s.Earlier); n > 0 {
-		file = s.Earlier[n-1]
-	}
-	plan := known[file]
-	if plan == nil {
-		return &blockedError{Err: fmt.Errorf("%w: %s", session.ErrNoPlan, file), Next: []string{"plan"}}
-	}
-	beside, err := beside(ctx, s, plan, known)
-	if err != nil {
-		return err
-	}
-	done, err := s.Steps.Reconfigure(ctx, plan, beside)
+	done, previous, err := s.Widen(ctx)
 	if err != nil {
 		return err
 	}
@@ -89,23 +66,18 @@ func (a *app) widen(ctx context.Context, s *session.Session) error {
 	}); err != nil {
 		return err
 	}
-	switch {
-	case done.ConfigDigest == plan.Body.Connector.Config:
-		a.next("continue", "--digest", plan.Digest)
-	case len(s.Earlier) > 0:
-		a.next("plan", "--replace")
-	default:
-		content, err := userfile.ReadStored(file)
+	if done.ConfigDigest == previous.Body.Connector.Config {
+		a.next("continue", "--digest", previous.Digest)
+		return nil
+	}
+	if len(s.Earlier) == 0 {
+		saved, err := s.SavePreviousPlan()
 		if err != nil {
 			return err
 		}
-		kept := filepath.Join(s.Dir, "plan-"+statedir.Hash(content)+".json")
-		if err := migration.WriteFile(kept, content); err != nil {
-			return err
-		}
-		a.note("the previous plan is saved as %s: list it in the earlier section of the migration file", kept)
-		a.next("plan", "--replace")
+		a.note("the previous plan is saved as %s: list it in the earlier section of the migration file", saved)
 	}
+	a.next("plan", "--replace")
 	return nil
 }
 
@@ -135,7 +107,13 @@ state.dir/plan.json: it compares from the start of the wave.`,
 				return err
 			}
 			defer s.Close()
-			return a.goOn(ctx, s, approval)
+			started, err := s.ResumeWave(ctx, approval)
+			if err != nil {
+				return err
+			}
+			return a.printValue(started, func(w io.Writer) {
+				fmt.Fprintf(w, "connector %s is RUNNING with %s; no new record is verified yet\nplan %s, continued by %s\n", s.Connector.Name, english.Count(started.Tasks, "task"), started.Digest, escape.Line(by))
+			})
 		})
 	cmd.Flags().StringVar(&digest, "digest", "", "digest of the plan to resume (required)")
 	cmd.Flags().StringVar(&by, "by", by, "who approves")
@@ -143,77 +121,6 @@ state.dir/plan.json: it compares from the start of the wave.`,
 		panic(errors.Join(errors.New("continue has no flag digest"), err)) // a programming error
 	}
 	return cmd
-}
-
-func (a *app) goOn(ctx context.Context, s *session.Session, word migration.Approval) error {
-	known, err := plans(s)
-	if err != nil {
-		return err
-	}
-	var plan *offsetmap.Plan
-	for _, p := range known {
-		if p.Digest == word.Digest {
-			plan = p
-		}
-	}
-	if plan == nil {
-		return &blockedError{Err: fmt.Errorf("no plan in %s or in the migration file's earlier section has the digest %s", s.Dir, word.Digest)}
-	}
-	beside, err := beside(ctx, s, plan, known)
-	if err != nil {
-		return err
-	}
-	started, err := s.Steps.ResumeWave(ctx, plan, word, beside)
-	if err != nil {
-		return err
-	}
-	return a.printValue(started, func(w io.Writer) {
-		fmt.Fprintf(w, "connector %s is RUNNING with %s; no new record is verified yet\nplan %s, continued by %s\n", s.Connector.Name, quantity(started.Tasks, "task"), started.Digest, escape.Line(word.By))
-	})
-}
-
-// plans reads every plan in the state directory and under earlier, keyed by file.
-func plans(s *session.Session) (map[string]*offsetmap.Plan, error) {
-	files, err := filepath.Glob(filepath.Join(s.Dir, "plan*.json"))
-	if err != nil {
-		return nil, err
-	}
-	out := map[string]*offsetmap.Plan{}
-	for _, file := range slices.Concat(files, s.Earlier) {
-		plan, err := migration.ReadPlan(file)
-		if err != nil {
-			return nil, err
-		}
-		out[file] = plan
-	}
-	return out, nil
-}
-
-// beside returns the options for a step on the plan's wave: the waivers, and the plans of later
-// waves that were rolled back. The library validates those plans against the journal.
-func beside(ctx context.Context, s *session.Session, plan *offsetmap.Plan, known map[string]*offsetmap.Plan) (migration.ReconfigureOptions, error) {
-	o := migration.ReconfigureOptions{Acceptances: s.Accepted(config.OfCutover)}
-	entries, err := journal.NewFile(filepath.Join(s.Dir, statedir.Journal)).Read(ctx)
-	if err != nil {
-		return o, err
-	}
-	back := map[string]bool{}
-	for _, e := range entries {
-		if e.Act == "rollback" {
-			back[e.Plan] = e.Phase == journal.PhaseDone
-		}
-	}
-	byDigest := map[string]*offsetmap.Plan{}
-	for _, p := range known {
-		later := slices.ContainsFunc(p.Body.Earlier, func(e offsetmap.EarlierPlan) bool { return e.Digest == plan.Digest })
-		if later && back[p.Digest] {
-			byDigest[p.Digest] = p
-		}
-	}
-	for _, digest := range slices.Sorted(maps.Keys(byDigest)) {
-		o.GivenUp = append(o.GivenUp, byDigest[digest])
-	}
-	return o, nil
 }
 
 // haltedText prints which earlier waves a rollback has left stopped, and how to resume them.

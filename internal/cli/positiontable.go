@@ -40,7 +40,7 @@ type positionTable struct {
 	line   []byte // what is to be written
 }
 
-// fit makes the columns wide enough for a row.
+// fit makes the columns width enough for a row.
 func (t *positionTable) fit(r *offsetmap.Position) {
 	partition := len(r.Topic) + len("-") + digits(int64(r.Partition))
 	if r.Cluster != "" {
@@ -51,7 +51,7 @@ func (t *positionTable) fit(r *offsetmap.Position) {
 		t.widths[1] = max(t.widths[1], digits(v))
 	}
 	if !r.Unread.IsNone() || !r.State.IsNone() {
-		t.widths[2] = max(t.widths[2], len(whyNot(r)))
+		t.widths[2] = max(t.widths[2], len(positionComment(r)))
 	}
 }
 
@@ -74,11 +74,11 @@ func digits(v int64) int {
 func (t *positionTable) row(r *offsetmap.Position) {
 	from := len(t.line)
 	t.line = appendPartition(t.line, r)
-	wide := len(t.line) - from
+	width := len(t.line) - from
 	if r.Cluster != "" {
-		wide = utf8.RuneCount(t.line[from:])
+		width = utf8.RuneCount(t.line[from:])
 	}
-	t.end(0, wide)
+	t.end(0, width)
 	from = len(t.line)
 	t.line = appendOffset(t.line, r.Next)
 	t.end(1, len(t.line)-from)
@@ -86,7 +86,7 @@ func (t *positionTable) row(r *offsetmap.Position) {
 	if r.Unread.IsNone() && r.State.IsNone() {
 		t.line = append(t.line, '-')
 	} else {
-		t.line = append(t.line, whyNot(r)...)
+		t.line = append(t.line, positionComment(r)...)
 	}
 	t.end(2, len(t.line)-from)
 	t.line = appendOffset(t.line, r.Stop)
@@ -94,13 +94,13 @@ func (t *positionTable) row(r *offsetmap.Position) {
 }
 
 // end pads a cell of the given length to the width of its column.
-func (t *positionTable) end(column, wide int) {
+func (t *positionTable) end(column, width int) {
 	const spaces = "                                                                "
 	if column == len(t.widths) {
 		t.line = append(t.line, '\n')
 		return
 	}
-	for fill := t.widths[column] + 2 - wide; fill > 0; fill -= len(spaces) {
+	for fill := t.widths[column] + 2 - width; fill > 0; fill -= len(spaces) {
 		t.line = append(t.line, spaces[:min(fill, len(spaces))]...)
 	}
 }
@@ -124,8 +124,8 @@ func appendOffset(b []byte, c offsetmap.NextOffset) []byte {
 	return append(b, '-')
 }
 
-// whyNot explains why a position has no C. It returns "" if the position has one.
-func whyNot(r *offsetmap.Position) string {
+// positionComment explains why a position has no C. It returns "" if the position has one.
+func positionComment(r *offsetmap.Position) string {
 	switch {
 	case r.Unread == offsetmap.Committed:
 		return "not read yet, starts at the group's committed offset"
@@ -136,15 +136,15 @@ func whyNot(r *offsetmap.Position) string {
 	case !r.Unread.IsNone():
 		return "not read yet, starts at " + r.Unread.String()
 	case !r.State.IsNone() && !r.Start.IsNone():
-		return heldByNone(r.State) + ", would have started at " + r.Start.String()
+		return unassignedText(r.State) + ", would have started at " + r.Start.String()
 	default:
-		return heldByNone(r.State)
+		return unassignedText(r.State)
 	}
 }
 
-// heldByNone describes the enumerator's state of a partition that no reader holds. It returns
+// unassignedText describes the enumerator's state of a partition that no reader holds. It returns
 // "" for a partition that a reader holds.
-func heldByNone(s offsetmap.AssignmentState) string {
+func unassignedText(s offsetmap.AssignmentState) string {
 	switch s {
 	case offsetmap.Unassigned:
 		return "not read yet, not assigned to a reader"
@@ -157,7 +157,7 @@ func heldByNone(s offsetmap.AssignmentState) string {
 
 // positionCells returns the cells of one position, for a table that has further columns.
 func positionCells(r offsetmap.Position) []any {
-	return []any{string(appendPartition(nil, &r)), orDash(r.Next), dash(whyNot(&r)), orDash(r.Stop)}
+	return []any{string(appendPartition(nil, &r)), orDash(r.Next), dash(positionComment(&r)), orDash(r.Stop)}
 }
 
 func orDash(c offsetmap.NextOffset) any {

@@ -14,7 +14,7 @@ import (
 // missingFilesHint says how to continue when state files of a savepoint are missing. It offers
 // path map entries that lead to files with the same names.
 func (a *app) missingFilesHint(command string, e *flinkstate.MissingFilesError) string {
-	const sure = ", after you have checked that those are the right files"
+	const afterChecking = ", after you have checked that those are the right files"
 	offers, mapped := map[string]string{}, true
 	for _, f := range e.Files {
 		if f.From != "" {
@@ -29,12 +29,12 @@ func (a *app) missingFilesHint(command string, e *flinkstate.MissingFilesError) 
 	switch inFile := a.file != "" || strings.Contains(strings.Join(slices.Concat(slices.Collect(maps.Keys(offers)), slices.Collect(maps.Values(offers))), ""), "="); {
 	case mapped:
 		return again + ", after you put the files at the listed paths"
-	case len(offers) == 0 && a.file == "" && strings.Contains(sharedFolder(e.Files), "="):
-		return program.Name + " -f migration.yaml " + command + ", after you map " + escape.Argument(sharedFolder(e.Files)) + " to its current location in positions.pathMap"
+	case len(offers) == 0 && a.file == "" && strings.Contains(commonDirectory(e.Files), "="):
+		return program.Name + " -f migration.yaml " + command + ", after you map " + escape.Argument(commonDirectory(e.Files)) + " to its current location in positions.pathMap"
 	case len(offers) == 0 && a.file == "":
-		return again + " with --path-map " + escape.Argument(sharedFolder(e.Files)+"=FOLDER") + ", where FOLDER is the current location of those files" + sure
+		return again + " with --path-map " + escape.Argument(commonDirectory(e.Files)+"=FOLDER") + ", where FOLDER is the current location of those files" + afterChecking
 	case len(offers) == 0:
-		return again + ", after you map " + escape.Argument(sharedFolder(e.Files)) + " to its current location in positions.pathMap"
+		return again + ", after you map " + escape.Argument(commonDirectory(e.Files)) + " to its current location in positions.pathMap"
 	case inFile:
 		var lines []string
 		for _, from := range slices.Sorted(maps.Keys(offers)) {
@@ -44,29 +44,29 @@ func (a *app) missingFilesHint(command string, e *flinkstate.MissingFilesError) 
 		if a.file != "" {
 			where = escape.Argument(a.file)
 		}
-		return "add to positions.pathMap of " + where + " " + strings.Join(lines, " and ") + sure + "; then " + again
+		return "add to positions.pathMap of " + where + " " + strings.Join(lines, " and ") + afterChecking + "; then " + again
 	default:
 		var flags strings.Builder
 		for _, from := range slices.Sorted(maps.Keys(offers)) {
 			flags.WriteString(" --path-map " + escape.Argument(from+"="+offers[from]))
 		}
-		return again + " with" + flags.String() + sure
+		return again + " with" + flags.String() + afterChecking
 	}
 }
 
-// sharedFolder returns the deepest directory that contains all unmapped files, as the state
+// commonDirectory returns the deepest directory that contains all unmapped files, as the state
 // names them. Such files have usually moved together. It returns "FROM" if there is none.
-func sharedFolder(files []flinkstate.MissingFile) string {
+func commonDirectory(files []flinkstate.MissingFile) string {
 	shared, first := "", true
 	for _, f := range files {
 		if f.Path != "" {
 			continue
 		}
-		folder := f.Name[:strings.LastIndex(f.Name, "/")+1]
+		dir := f.Name[:strings.LastIndex(f.Name, "/")+1]
 		if first {
-			shared, first = folder, false
+			shared, first = dir, false
 		}
-		for !strings.HasPrefix(folder, shared) {
+		for !strings.HasPrefix(dir, shared) {
 			shared = shared[:strings.LastIndex(strings.TrimSuffix(shared, "/"), "/")+1]
 		}
 	}

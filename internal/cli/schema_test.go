@@ -78,7 +78,7 @@ func followSchemas(dir string, before map[string]string) error {
 func TestPositionsThatThisProgramWritesHaveTheMembersOfTheirSchema(t *testing.T) {
 	s := schematest.New(t, migration.PositionsSchema())
 	s.SameMembers(t, "group", reflect.TypeFor[session.GroupPositions](), s.Def("ofGroup"))
-	s.SameMembers(t, "compared", reflect.TypeFor[comparedPositions](), s.Def("compared"))
+	s.SameMembers(t, "compared", reflect.TypeFor[session.ComparedPositions](), s.Def("compared"))
 }
 
 func TestAPreflightHasTheMembersOfItsSchema(t *testing.T) {

@@ -3,8 +3,8 @@ package cli
 import (
 	"fmt"
 	"io"
-	"strconv"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -53,6 +53,6 @@ func topicsTable(w io.Writer, rows []offsetmap.Row) {
 			topics++
 		}
 	}
-	total.line(w, "total of "+strconv.Itoa(topics)+" topics")
+	total.line(w, "total of "+english.Count(topics, "topic"))
 	fmt.Fprintf(w, "there are more than %d partitions, so they are summed by topic; -o json lists all\n", maxRows)
 }

@@ -1,0 +1,68 @@
+package migration
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// ConnectTopicSizes configures [CreateConnectTopics]. Every field must be above zero. The config
+// topic always has one partition.
+type ConnectTopicSizes struct {
+	ReplicationFactor                  int16
+	OffsetPartitions, StatusPartitions int32
+}
+
+// CreateConnectTopics creates those of the workers' internal topics that are missing, as compacted
+// topics. It never changes an existing topic, and creates nothing while one has a blocking
+// finding. It returns the state of all three topics afterwards, and the names of the new ones.
+//
+// It fails if a size is invalid, or if the brokers refuse a request. It waits up to 20 seconds for
+// the brokers to report the new topics, and then returns what they report.
+func CreateConnectTopics(ctx context.Context, admin *kadm.Client, names preflight.ConnectTopics, sizes ConnectTopicSizes) (state preflight.ConnectTopicsLook, created []string, err error) {
+	if admin == nil || sizes.ReplicationFactor < 1 || sizes.OffsetPartitions < 1 || sizes.StatusPartitions < 1 {
+		return state, nil, errors.New("creating the workers' internal topics needs a client, and sizes above 0")
+	}
+	if state, err = names.Look(ctx, admin); err != nil {
+		return state, nil, fmt.Errorf("read the workers' internal topics: %w", err)
+	}
+	if len(state.Missing()) == 0 || offsetmap.Blocked(state.Findings) != nil {
+		return state, nil, nil
+	}
+	partitions := map[string]int32{names.Config: 1, names.Offset: sizes.OffsetPartitions, names.Status: sizes.StatusPartitions}
+	for _, t := range state.Missing() {
+		_, err := admin.CreateTopic(ctx, partitions[t.Name], sizes.ReplicationFactor, map[string]*string{"cleanup.policy": new("compact")}, t.Name)
+		// If another process has just created the topic, it is checked below like any existing one.
+		if err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
+			return state, created, fmt.Errorf("create topic %s (%s) with %s: %w", t.Name, t.Key, english.Count(sizes.ReplicationFactor, "replica"), err)
+		}
+		created = append(created, t.Name)
+	}
+	if state, err = awaitConnectTopics(ctx, admin, names); err != nil {
+		return state, created, fmt.Errorf("the topics were created, but could not be read back: %w", err)
+	}
+	return state, created, nil
+}
+
+// awaitConnectTopics polls until the brokers report the topics with leaders. After the time limit
+// it returns the last result.
+func awaitConnectTopics(ctx context.Context, admin *kadm.Client, names preflight.ConnectTopics) (preflight.ConnectTopicsLook, error) {
+	for end := time.Now().Add(20 * time.Second); ; {
+		state, err := names.Look(ctx, admin)
+		if err == nil && len(state.Missing()) == 0 && offsetmap.Blocked(state.Findings) == nil || time.Now().After(end) {
+			return state, err
+		}
+		if err := ctxtime.Sleep(ctx, time.Second/4); err != nil {
+			return state, err
+		}
+	}
+}
