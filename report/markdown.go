@@ -132,7 +132,7 @@ func (m *markdown) approval(d *Document) {
 	m.row("isolation", p.Isolation)
 	m.row("duplicates expected", d.duplicates())
 	m.row("start possible at least until", d.LatestStart)
-	m.row("rollback possible at least until", d.LatestRollback)
+	m.row("rollback to the cutover offsets possible at least until (as of the plan; status shows the current deadlines)", d.LatestRollback)
 	m.row("plan created, expires", fmt.Sprintf("%s by %s %s, %s", p.CreatedAt, p.Tool.Name, p.Tool.Version, p.ExpiresAt))
 	for _, e := range p.Earlier {
 		m.row("earlier plan", e)
