@@ -1,13 +1,10 @@
 package migration
 
 import (
-	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -15,8 +12,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
-	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
@@ -30,9 +27,12 @@ type CutoverRequest struct {
 	// Snapshot is needed only if Flink's REST API cannot take a savepoint. Give any recent
 	// savepoint of the running job, or the final one of a job that is attested as stopped.
 	PlanRequest
-	// Dir is an existing directory for the drafts, plan.json and positions.json. It is required,
-	// and must be kept with the journal.
+	// Dir is an existing directory for the drafts, the plan, the exported offsets, the results of
+	// the checks, the backup of Connect's offsets and the proof. It is required. If the journal is
+	// Dir/journal.jsonl, the directory holds all the evidence that an audit needs.
 	Dir string
+	// Names fill the placeholders of the remedies in Dir/preflight.json. They are optional.
+	Names preflight.Names
 
 	// Stopper stops the job. By default, the job is stopped through the REST API of [WithFlink].
 	Stopper Stopper
@@ -83,8 +83,8 @@ type CutoverResult struct {
 // Cutover replaces the running Flink job with the connector. While the job runs, it runs every
 // check, makes a [Draft] and creates the connector. It then stops the job with a savepoint, makes
 // the plan, writes the offsets and reads them back. With an approval, it starts the connector and
-// proves that no record was lost. Without one, it returns [StageApplied] and no error: call it
-// again with the plan's digest.
+// proves that no record was lost. It saves every file in [CutoverRequest.Dir]. Without an
+// approval, it returns [StageApplied] and no error: call it again with the plan's digest.
 //
 // The approval of a draft starts the connector only if [Draft.Difference] finds no difference.
 //
@@ -105,11 +105,11 @@ func (m *Migration) Cutover(ctx context.Context, req CutoverRequest) (*CutoverRe
 			return flinkstate.ReadDir(location, flinkstate.WithSinkFiles())
 		}
 	}
+	own.saveBackup = c.alsoSavingInDir(m.saveBackup)
+	c.req.Judged = c.alsoSavingResults(ctx, req.Judged)
 	err := c.run(ctx)
 	if err == nil && c.Stage == StageStarted && req.Until != StageStarted {
-		if c.Proof, err = m.Watch(ctx, c.Plan, req.Watch); err == nil {
-			c.Stage = StageProven
-		}
+		err = c.prove(ctx, m)
 	}
 	if err != nil && c.Savepoint != "" && req.Until != StageDrafted && !c.mayCopy(context.WithoutCancel(ctx), err) {
 		err = &StoppedError{Savepoint: c.Savepoint, Err: err}
@@ -128,8 +128,9 @@ type cutover struct {
 	release func() // nil until the locks are held
 }
 
-func (c *cutover) run(ctx context.Context) error {
-	switch req := c.req; {
+// check validates the request.
+func (req CutoverRequest) check() error {
+	switch {
 	case req.Dir == "":
 		return errors.New("the cutover needs a directory for its files")
 	case len(req.Earlier) > 0:
@@ -139,39 +140,58 @@ func (c *cutover) run(ctx context.Context) error {
 	case req.Approval != Approval{} && strings.TrimSpace(req.Approval.By) == "":
 		return fmt.Errorf("%w: the approval has no name", ErrApproval)
 	}
+	return nil
+}
+
+// run takes the cutover up to the start of the connector.
+func (c *cutover) run(ctx context.Context) error {
+	if err := c.req.check(); err != nil {
+		return err
+	}
 	defer func() {
 		if c.release != nil {
 			c.release()
 		}
 	}()
-	stored, err := ReadPlan(filepath.Join(c.req.Dir, planFile))
+	stored, err := ReadPlan(c.path(statedir.Plan))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	begun := false
-	if stored != nil {
-		h, _ := c.m.history(ctx, stored.Digest).Get()
-		begun = h.Resumed && !h.RolledBack
-	}
-	if begun {
-		if c.Plan = stored; stored.Body.Savepoint != nil {
-			c.Savepoint = stored.Body.Savepoint.Location
+	resumed := c.wasResumed(ctx, stored)
+	if resumed {
+		c.Plan = stored
+		if s := stored.Body.Savepoint; s != nil {
+			c.Savepoint = s.Location
 		}
-	} else if err := c.stopJob(ctx); err != nil || c.Stage == StageDrafted {
-		return err
+	} else {
+		err := c.stopJob(ctx)
+		if err != nil || c.Stage == StageDrafted {
+			return err
+		}
 	}
 	if c.req.Until == StageDrafted {
 		return errors.New("there is no draft to make, because the job has already stopped: run the cutover to continue")
 	}
-	if ctx, err = c.lock(ctx); err != nil {
+	ctx, err = c.lock(ctx)
+	if err != nil {
 		return err
 	}
-	if !begun {
+	if !resumed {
 		if err := c.apply(ctx, stored); err != nil {
 			return err
 		}
 	}
 	return c.start(ctx)
+}
+
+// wasResumed reports whether the connector was resumed for a plan, which may be nil, and was not
+// rolled back since.
+func (c *cutover) wasResumed(ctx context.Context, plan *offsetmap.Plan) bool {
+	if plan == nil {
+		return false
+	}
+	h, _ := c.m.history(ctx, plan.Digest).Get()
+	return h.Resumed && !h.RolledBack
 }
 
 // lock takes the locks, unless the cutover has them. They are kept from before the stop until
@@ -180,7 +200,8 @@ func (c *cutover) lock(ctx context.Context) (_ context.Context, err error) {
 	if c.release != nil {
 		return context.WithValue(ctx, heldKey{c.m}, c.held), nil
 	}
-	if ctx, c.release, err = c.m.lock(ctx); err != nil {
+	ctx, c.release, err = c.m.lock(ctx)
+	if err != nil {
 		return ctx, fmt.Errorf("cutover: %w", err)
 	}
 	c.held, _ = ctx.Value(heldKey{c.m}).(heldLocks)
@@ -215,298 +236,6 @@ func (c *cutover) mayCopy(ctx context.Context, failure error) bool {
 	return false
 }
 
-// stopJob returns when the job has stopped, or when there is a draft and only that was wanted.
-func (c *cutover) stopJob(ctx context.Context) error {
-	m, req := c.m, c.req
-	if m.predecessor != nil || req.Origin != "" && req.Origin != offsetmap.FromSavepoint {
-		return nil // the plan's checks require that it has stopped
-	}
-	entries, err := m.cfg.Journal.Read(ctx)
-	if err != nil {
-		return err
-	}
-	last := m.lastStop(entries)
-	pending := last != nil && (last.Phase == journal.PhaseBegin || last.Phase == journal.PhaseUnknown)
-	if req.StoppedAt != "" {
-		return c.adopt(ctx, last, pending)
-	}
-	var id string
-	if pending && !last.Stop.REST && req.Stopper != nil && m.now().Sub(last.At) >= freshFor {
-		if state, _ := m.JobState(ctx); state.Running { // check again before anybody is asked to stop it
-			m.flinkJob = state.Job
-			return c.prepareAndStop(ctx, entries, last.Stop.ID)
-		}
-	}
-	if pending && (last.Stop.REST || req.Until != StageDrafted) { // a Stopper may ask a person to stop the job
-		stop := *last.Stop
-		if err := m.sendStop(ctx, &stop, req.Stopper, true); !errors.Is(err, flinkrest.ErrNoSuchStop) {
-			return c.endStop(ctx, journal.Entry{Act: journal.OpStopJob, Draft: last.Draft, Stop: &stop}, err)
-		}
-		id = stop.ID // the earlier request may still arrive
-	}
-	state, err := m.JobState(ctx)
-	attested := req.Attestations.FlinkStopped != nil && req.Attestations.FlinkStopped.By != ""
-	switch {
-	case state.Running:
-		m.flinkJob = state.Job
-	case req.Snapshot != nil && attested:
-		c.Savepoint = req.Snapshot.Location
-		return nil // the plan's checks compare the attestation with Flink's answer
-	case err != nil:
-		return err
-	case state.Savepoint != "":
-		c.Savepoint = state.Savepoint
-		return nil
-	case m.flink != nil:
-		return fmt.Errorf("job %s has ended without a savepoint: restart it, or set positions.savepoint to its last checkpoint and attest flinkStopped", m.flinkJob)
-	case req.Stopper == nil:
-		return errors.New("the cutover cannot stop the job: configure Flink's REST API, or give it another way to stop the job")
-	}
-	return c.prepareAndStop(ctx, entries, id)
-}
-
-// endStop records the result of a stop that an earlier cutover began. If the job has been
-// submitted again since then, the cutover starts over with the new job.
-func (c *cutover) endStop(ctx context.Context, e journal.Entry, result error) error {
-	m := c.m
-	if errors.Is(result, ErrNotStopped) {
-		return m.record(ctx, e, result)
-	}
-	if result == nil {
-		if err := m.record(ctx, e, nil); err != nil {
-			return err
-		}
-	}
-	switch state, _ := m.JobState(ctx); { // the plan's checks report a failure
-	case !state.Running || e.Stop.Job == "" || string(state.Job.ID) == e.Stop.Job:
-		if result == nil {
-			c.Savepoint = e.Stop.Savepoint
-		}
-		return result
-	case result != nil:
-		e.Phase, e.Detail = journal.PhaseFailed, fmt.Sprintf("job %s has replaced the job", state.Job.ID)
-		if err := m.journal(ctx, e); err != nil {
-			return err
-		}
-	}
-	return c.stopJob(ctx)
-}
-
-// adopt records a stop that the user made.
-func (c *cutover) adopt(ctx context.Context, last *journal.Entry, pending bool) error {
-	location := withoutUser(c.req.StoppedAt)
-	if last != nil && last.Phase == journal.PhaseDone && last.Stop.Savepoint == location {
-		c.Savepoint = location
-		return nil
-	}
-	snapshot, err := c.req.Read(ctx, c.req.StoppedAt)
-	if err != nil {
-		return fmt.Errorf("the final savepoint: %w", err)
-	}
-	if snapshot.Kind == flinkstate.KindSavepoint || snapshot.Kind == flinkstate.KindCheckpoint {
-		return fmt.Errorf("%s was written as a %s, which does not stop the job: give the savepoint that flink stop printed", location, snapshot.Kind)
-	}
-	e := journal.Entry{Act: journal.OpStopJob, Stop: &journal.JobStop{ID: flinkrest.NewTriggerID()}}
-	if pending {
-		*e.Stop, e.Draft = *last.Stop, last.Draft
-	}
-	e.Stop.REST, e.Stop.Savepoint, c.Savepoint = false, location, location
-	return c.m.record(ctx, e, nil)
-}
-
-// freshFor is how long the checks of a draft stand in for those that are skipped after the stop.
-const freshFor = 5 * time.Minute
-
-// prepareAndStop makes the draft, creates the connector and stops the job. The journal had
-// the entries before when the job was found running. If id is not empty, it identifies a stop that was begun earlier.
-func (c *cutover) prepareAndStop(ctx context.Context, before []journal.Entry, id string) (err error) {
-	m := c.m
-	var approved *Draft
-	if digest := c.req.Approval.Digest; digest != "" {
-		if approved, err = c.approvedDraft(before, digest, ""); err != nil {
-			return err
-		}
-	}
-	// After an interrupted create, the connector may have no status yet, or a temporary config.
-	if n := len(before); n > 0 && before[n-1].Act == journal.OpCreate && before[n-1].Connector == m.cfg.Connector && m.connectorConfig != nil && c.req.Until != StageDrafted {
-		if _, err := m.Create(ctx); err != nil {
-			return fmt.Errorf("the job keeps running: %w", err)
-		}
-	}
-	if c.connectorRuns(ctx) && !slices.ContainsFunc(before, func(e journal.Entry) bool { return e.Act == journal.OpCreate && e.Connector == m.cfg.Connector }) {
-		return fmt.Errorf("connector %s is already RUNNING, and this migration did not create it: choose another connector.name", m.cfg.Connector)
-	}
-	m.groupWindow = 0 // a running job always commits
-	running := c.req.PlanRequest
-	running.Running, running.Judged = true, nil
-	if running.Snapshot == nil || c.req.Stopper == nil { // this also tests the directory for the final savepoint
-		location, err := m.TakeSavepoint(ctx, m.flinkJob, c.req.SavepointDir)
-		if err != nil {
-			return err
-		}
-		if running.Snapshot, err = c.req.Read(ctx, location); err != nil {
-			return fmt.Errorf("the job keeps running, because its trial savepoint %s cannot be read from here: %w", withoutUser(location), err)
-		}
-	}
-	if err := checkRecordable(running.Snapshot.Location); err != nil {
-		return err
-	}
-	body, facts, err := m.draft(ctx, running)
-	if err != nil {
-		return err
-	}
-	evidence, _ := facts.Flink.Get()
-	stop := m.describeStop(ctx, evidence)
-	if stop.ID, stop.REST = cmp.Or(id, stop.ID), c.req.Stopper == nil; stop.REST {
-		_, dir, err := m.savepointsIn(ctx, c.req.SavepointDir)
-		if err != nil {
-			return err
-		}
-		if !repeatsStops(stop.FlinkVersion) {
-			return fmt.Errorf("a stop through the REST API cannot be repeated safely on Flink %s: set flink.stop to manual, or set flink.stopCommand", stop.FlinkVersion)
-		}
-		stop.Directory = strings.TrimSuffix(dir, "/") + "/flinkmm2-" + stop.ID[:8]
-	}
-	if c.Draft = approved; approved == nil {
-		if c.Draft, err = c.saveDraft(ctx, body); err != nil {
-			return err
-		}
-	}
-	if err := c.checkMatchesDraft(body); err != nil {
-		return err
-	}
-	if c.req.Until == StageDrafted {
-		c.Stage = StageDrafted
-		return nil
-	}
-	if approved == nil && c.req.Confirm != nil {
-		if c.req.Approval, err = c.req.Confirm(ctx, c.Draft); err != nil {
-			return err
-		}
-		if c.req.Approval != (Approval{}) {
-			if err := c.req.Approval.checkDigest("draft", c.Draft.Digest); err != nil {
-				return err
-			}
-		}
-	}
-	if ctx, err = c.lock(ctx); err != nil {
-		return err
-	}
-	recheckErr := c.createAndRecheck(ctx, running, facts)
-	entries, err := m.cfg.Journal.Read(ctx)
-	if m.lastStop(entriesAfter(entries, len(before))) != nil { // the job may not keep running, as unfit says
-		return fmt.Errorf("%w: another cutover has begun to stop the job", ErrConflict)
-	}
-	if err := cmp.Or(recheckErr, err); err != nil {
-		return err
-	}
-	intent := journal.Entry{Act: journal.OpStopJob, Draft: c.Draft.Digest, Stop: stop, Approved: c.req.Approval.By}
-	return m.performAfter(ctx, len(entries), intent, func(ctx context.Context) error {
-		err := m.sendStop(ctx, stop, c.req.Stopper, id != "" && !stop.REST)
-		if err == nil {
-			c.Savepoint = stop.Savepoint
-		}
-		return err
-	})
-}
-
-// draft runs the checks for a running job, and returns the body of the plan that they allow.
-func (m *Migration) draft(ctx context.Context, req PlanRequest) (offsetmap.Body, preflight.Facts, error) {
-	ctx, end := m.beginStep(ctx, "preflight", nil)
-	from, facts, report, err := m.preflight(ctx, req)
-	if err = cmp.Or(err, report.Err()); err != nil {
-		end(err)
-		return offsetmap.Body{}, facts, fmt.Errorf("the job keeps running, because the cutover would fail: %w", err)
-	}
-	body, err := m.planBody(req, from, facts, report)
-	end(err)
-	return body, facts, err
-}
-
-// createAndRecheck creates the connector and repeats the checks. Only now does the worker show
-// the offsets that a deleted connector of the same name has left.
-func (c *cutover) createAndRecheck(ctx context.Context, running PlanRequest, facts preflight.Facts) error {
-	m := c.m
-	if m.connectorConfig != nil {
-		if _, err := m.Create(ctx); err != nil {
-			return fmt.Errorf("the job keeps running: %w", err)
-		}
-	}
-	if err := m.settleBeforeStop(ctx, c.Draft.Body); err != nil {
-		return fmt.Errorf("the job keeps running: %w", err)
-	}
-	if m.now().Sub(facts.At) < freshFor {
-		m.factsBeforeStop = &facts
-	}
-	body, facts, err := m.draft(ctx, running)
-	if err != nil {
-		return err
-	}
-	m.factsBeforeStop = &facts
-	return c.checkMatchesDraft(body)
-}
-
-// checkMatchesDraft refuses before the stop if the approval would not cover the final plan.
-func (c *cutover) checkMatchesDraft(now offsetmap.Body) error {
-	if differs := c.Draft.Difference(now); differs != "" && c.req.Approval.Digest != "" {
-		return fmt.Errorf("%w: the job keeps running, because %s: make and approve a new draft", ErrApproval, differs)
-	}
-	return nil
-}
-
-func (c *cutover) saveDraft(ctx context.Context, body offsetmap.Body) (*Draft, error) {
-	draft, err := sealDraft(body)
-	if err != nil {
-		return nil, err
-	}
-	text, err := draft.Encode()
-	if err != nil {
-		return nil, err
-	}
-	if err := WriteFile(filepath.Join(c.req.Dir, DraftFile(draft.Digest)), text); err != nil {
-		return nil, err
-	}
-	return draft, c.m.record(ctx, journal.Entry{Act: journal.OpDraft, Draft: draft.Digest, Detail: fmt.Sprintf("%d partitions", len(body.Rows))}, nil)
-}
-
-// approvedDraft reads the draft with the digest, if it can still be approved. An approval is good
-// for one stop, which may be the one that wrote the savepoint, and ends with a rollback.
-func (c *cutover) approvedDraft(entries []journal.Entry, digest, savepoint string) (*Draft, error) {
-	made := -1
-	for i, e := range entries {
-		if e.Act == journal.OpDraft && e.Draft == digest && e.Connector == c.m.cfg.Connector {
-			made = i
-		}
-	}
-	if made < 0 {
-		return nil, fmt.Errorf("%w: %s is not the digest of a draft in the journal, or of the current plan", ErrApproval, digest)
-	}
-	for _, e := range entries[made:] {
-		otherStop := e.Act == journal.OpStopJob && e.Phase == journal.PhaseDone && e.Stop != nil && flinkrest.MatchLocation(e.Stop.Savepoint, savepoint) == flinkrest.MatchNone
-		if e.Connector == c.m.cfg.Connector && (otherStop || e.Act == journal.OpRollback) {
-			return nil, fmt.Errorf("%w: draft %s belongs to an earlier cutover", ErrApproval, digest)
-		}
-	}
-	var err error
-	draft := c.checked
-	if draft == nil || draft.Digest != digest {
-		draft, err = ReadDraft(filepath.Join(c.req.Dir, DraftFile(digest)))
-		c.checked = draft
-	}
-	switch {
-	case err != nil:
-		return nil, fmt.Errorf("%w: %w", ErrApproval, err)
-	case !c.m.now().Before(draft.Body.ExpiresAt.Time):
-		return nil, fmt.Errorf("%w: draft %s expired at %s", ErrApproval, digest, draft.Body.ExpiresAt)
-	}
-	return draft, c.req.Approval.checkDigest("draft", draft.Digest)
-}
-
-const (
-	planFile      = "plan.json"
-	positionsFile = "positions.json"
-)
-
 // apply makes the plan unless the stored one is still good, writes its offsets and reads them back.
 func (c *cutover) apply(ctx context.Context, stored *offsetmap.Plan) error {
 	m := c.m
@@ -522,22 +251,13 @@ func (c *cutover) apply(ctx context.Context, stored *offsetmap.Plan) error {
 	if justStopped { // the windows have passed before the stop
 		m.window, m.groupWindow, m.rebalanceWindow = min(m.window, time.Millisecond), 0, min(m.rebalanceWindow, time.Millisecond)
 	}
-	if c.Plan = stored; !c.isPlanReusable(ctx, stored) {
-		// A plan from the same second could have the digest of the one that it replaces.
-		if now := m.now(); stored != nil && stored.Body.CreatedAt.Equal(offsetmap.At(now).Time) {
-			if err := m.sleep(ctx, stored.Body.CreatedAt.Add(time.Second).Sub(now)); err != nil {
-				return err
-			}
-		}
-		if stop != nil && m.flink == nil && m.now().Sub(stop.At) >= freshFor && c.req.StoppedAt == "" {
-			c.Savepoint = "" // the job may be copying
-			return fmt.Errorf("the job was stopped at %s, and without flink.rest this program cannot see whether it was restarted since. "+
-				"If it is still stopped, pass --savepoint %s. Otherwise stop it, and pass its new savepoint", offsetmap.At(stop.At), stop.Stop.Savepoint)
-		}
-		if c.Plan, err = c.plan(ctx, justStopped); err != nil {
+	c.Plan = stored
+	switch {
+	case !c.isPlanReusable(ctx, stored):
+		if err := c.replacePlan(ctx, stop, justStopped); err != nil {
 			return err
 		}
-	} else if history.Replay(entries, m.cfg.Connector, stored.Digest, false).StartEnds != nil {
+	case history.Replay(entries, m.cfg.Connector, stored.Digest, false).StartEnds != nil:
 		return nil // the start has begun, and checks the offsets itself
 	}
 	m.rebalanceWindow = min(m.rebalanceWindow, time.Millisecond) // the plan has waited for it
@@ -547,6 +267,26 @@ func (c *cutover) apply(ctx context.Context, stored *offsetmap.Plan) error {
 	_, err = m.Verify(ctx, c.Plan)
 	return err
 }
+
+// replacePlan sets c.Plan to a new plan. stop is the journal's entry about the stop, or nil.
+func (c *cutover) replacePlan(ctx context.Context, stop *journal.Entry, justStopped bool) (err error) {
+	m := c.m
+	// A plan from the same second could have the digest of the one that it replaces.
+	if now := m.now(); c.Plan != nil && c.Plan.Body.CreatedAt.Equal(offsetmap.At(now).Time) {
+		if err := m.sleep(ctx, c.Plan.Body.CreatedAt.Add(time.Second).Sub(now)); err != nil {
+			return err
+		}
+	}
+	if stop != nil && m.flink == nil && m.now().Sub(stop.At) >= freshFor && c.req.StoppedAt == "" {
+		c.Savepoint = "" // the job may be copying
+		return hint.WithFix(fmt.Errorf("the job was stopped at %s, and without Flink's REST API the cutover cannot see whether it was restarted since. "+
+			"If it is still stopped, pass %s as its final savepoint. Otherwise stop it, and pass its new savepoint", offsetmap.At(stop.At), stop.Stop.Savepoint), passSavepoint)
+	}
+	c.Plan, err = c.plan(ctx, justStopped)
+	return err
+}
+
+const passSavepoint = "pass the final savepoint with --savepoint"
 
 // isPlanReusable reports whether a stored plan is for this stop of the job, and may still be applied.
 func (c *cutover) isPlanReusable(ctx context.Context, plan *offsetmap.Plan) bool {
@@ -587,7 +327,8 @@ func (c *cutover) plan(ctx context.Context, justStopped bool) (plan *offsetmap.P
 	for pause := 10 * time.Millisecond; ; pause = min(2*pause, time.Second) {
 		mayWait := justStopped && m.now().Before(deadline)
 		// This is much faster than a plan, so an exactly-once sink does not cost a second one.
-		if err = nil; mayWait {
+		err = nil
+		if mayWait {
 			err = offsetmap.Blocked(preflight.Probe{Target: m.cfg.Target.Admin, Sinks: req.Snapshot.Sinks}.SinksCommitted(ctx))
 		}
 		if err == nil {
@@ -606,32 +347,7 @@ func (c *cutover) plan(ctx context.Context, justStopped bool) (plan *offsetmap.P
 		return nil, err
 	}
 	m.sealed = plan
-	return plan, ReplacePlan(filepath.Join(c.req.Dir, planFile), plan)
-}
-
-func (c *cutover) savePositions(ctx context.Context, s *flinkstate.Snapshot) error {
-	text, err := Export(s).Encode()
-	if err != nil {
-		return err
-	}
-	if err := WriteFile(filepath.Join(c.req.Dir, positionsFile), text); err != nil {
-		return err
-	}
-	return c.m.record(ctx, journal.Entry{Act: journal.OpPositions, File: jsonfile.SumText(sha256.Sum256(text))}, nil)
-}
-
-// ReplacePlan is like [WritePlan], but keeps the plan that it replaces in the same directory, as
-// plan-HASH.json. That plan holds the backup of the offsets that it overwrote in Connect.
-func ReplacePlan(path string, plan *offsetmap.Plan) error {
-	before, err := userfile.ReadStored(path)
-	if err == nil {
-		sum := sha256.Sum256(before)
-		err = WriteFile(filepath.Join(filepath.Dir(path), fmt.Sprintf("plan-%x.json", sum[:6])), before)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return WritePlan(path, plan)
+	return plan, ReplacePlan(c.path(statedir.Plan), plan)
 }
 
 func (c *cutover) connectorRuns(ctx context.Context) bool {
@@ -654,7 +370,10 @@ func (c *cutover) start(ctx context.Context) error {
 		draft, err := c.approvedDraft(entries, approval.Digest, c.Savepoint)
 		if err != nil {
 			c.Unapproved = err.Error()
-		} else if c.Unapproved = draft.Difference(c.Plan.Body); c.Unapproved == "" {
+		} else {
+			c.Unapproved = draft.Difference(c.Plan.Body)
+		}
+		if c.Unapproved == "" {
 			m.approvedDraft, approval.Digest = draft.Digest, c.Plan.Digest
 		}
 	}
@@ -680,8 +399,23 @@ func (c *cutover) start(ctx context.Context) error {
 		return err
 	}
 	c.Stage, c.Doubts = StageStarted, started.Doubts
-	if c.Pause = first.pause(entries, m.stopOf(entries, c.Savepoint)); c.Pause != nil {
-		return m.record(ctx, journal.Entry{Act: journal.OpFirstCopy, Plan: c.Plan.Digest, Pause: c.Pause, Lag: first.lag}, nil)
+	c.Pause = first.pause(entries, m.stopOf(entries, c.Savepoint))
+	if c.Pause == nil {
+		return nil
 	}
-	return nil
+	return m.record(ctx, journal.Entry{Act: journal.OpFirstCopy, Plan: c.Plan.Digest, Pause: c.Pause, Lag: first.lag}, nil)
+}
+
+// prove compares both clusters, and saves the proof whatever its outcome. It uses the caller's
+// Migration, which shares no observation with the steps in the pause.
+func (c *cutover) prove(ctx context.Context, m *Migration) (err error) {
+	c.Proof, err = m.Watch(ctx, c.Plan, c.req.Watch)
+	if c.Proof == nil {
+		return err
+	}
+	_, saveErr := ReplaceProof(c.path(statedir.Proof), c.Proof)
+	if err == nil && saveErr == nil {
+		c.Stage = StageProven
+	}
+	return errors.Join(err, saveErr)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/predecessor"
@@ -103,12 +104,19 @@ const (
 	ExitNotProven  = 8 // the proof is incomplete
 )
 
-// ExitStatus returns the exit status for err, or 0 if err is nil.
+const exitUsage = 2
+
+// ExitStatus returns the exit status for err, or 0 if err is nil. It also knows the errors of
+// package workspace, where a wrong setting has status 2.
 func ExitStatus(err error) int {
 	var blocked *offsetmap.BlockedError
 	switch {
 	case err == nil:
 		return 0
+	case errors.As(err, new(*hint.UsageError)):
+		return exitUsage
+	case errors.As(err, new(*hint.BlockedError)):
+		return ExitBlocked
 	case errors.Is(err, ErrProofFailed), errors.Is(err, ErrTooManyDuplicates), errors.Is(err, ErrProgressWithoutRecords):
 		return ExitProof
 	case errors.Is(err, ErrNoProgress):

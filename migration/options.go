@@ -16,8 +16,8 @@ import (
 // An Option configures a [Migration]. A nil Option is ignored.
 type Option func(*Migration)
 
-// These are the messages that the steps log at level Info. All other messages have
-// level Debug.
+// These are the messages that the steps log at level Info. All other messages are warnings, or
+// have level Debug.
 const (
 	// LogAct is logged before each change. Its attributes are name, connector, plan and
 	// detail.

@@ -176,7 +176,8 @@ func (f *firstCopy) pause(entries []journal.Entry, stop *journal.Entry) *journal
 		return nil
 	}
 	defer time.AfterFunc(f.patience, f.cancel).Stop()
-	if <-f.done; f.at.IsZero() {
+	<-f.done
+	if f.at.IsZero() {
 		return nil
 	}
 	p := &journal.Pause{From: stop.At, To: f.at.UTC().Truncate(time.Microsecond), AtLeast: true}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -172,9 +173,10 @@ func (m *Migration) JobState(ctx context.Context) (JobState, error) {
 	case len(running) == 1 && m.flinkJob.ID == "":
 		return JobState{Running: true, Job: flinkrest.Job{ID: running[0].ID, Name: running[0].Name}}, nil
 	case len(running) == 1:
-		return JobState{}, fmt.Errorf("job %s is not running, but job %s with the same name is: if that is the restarted job, set flink.job to %[2]s", m.flinkJob.ID, running[0].ID)
+		return JobState{}, hint.WithFix(fmt.Errorf("job %s is not running, but job %s with the same name is: if that is the restarted job, the migration needs its id", m.flinkJob.ID, running[0].ID),
+			"set flink.job to "+string(running[0].ID))
 	case e.Job.IsAbsent():
-		return JobState{}, fmt.Errorf("the Flink server at %s does not know job %s: correct flink.rest or flink.job", e.From, m.flinkJob)
+		return JobState{}, hint.WithFix(fmt.Errorf("the Flink server at %s does not know job %s", e.From, m.flinkJob), "correct flink.rest or flink.job")
 	case !found:
 		return JobState{}, fmt.Errorf("the state of Flink job %s %w: %w", m.flinkJob, ErrNotKnown, e.Job.Err())
 	}
@@ -198,7 +200,8 @@ func (m *Migration) TakeSavepoint(ctx context.Context, job flinkrest.Job, dir st
 	m.log.InfoContext(ctx, LogAct, "name", "savepoint", "connector", m.cfg.Connector, "plan", "", "detail", "job "+job.String())
 	location, err := server.Savepoint(ctx, flinkrest.SavepointRequest{Job: job.ID, Directory: dir})
 	if err != nil {
-		return "", fmt.Errorf("job %s keeps running, but a trial savepoint in %s could not be taken: %w; check that Flink can write to that directory, or set flink.savepointDir", job, withoutUser(dir), err)
+		return "", hint.WithFix(fmt.Errorf("job %s keeps running, but a trial savepoint in %s could not be taken: %w; check that Flink can write to that directory", job, withoutUser(dir), err),
+			"to use another directory, set flink.savepointDir")
 	}
 	return location, nil
 }
@@ -207,7 +210,7 @@ func (m *Migration) TakeSavepoint(ctx context.Context, job flinkrest.Job, dir st
 func (m *Migration) savepointsIn(ctx context.Context, dir string) (jobManager, string, error) {
 	server, ok := m.flink.(jobManager)
 	if !ok {
-		return nil, "", errors.New("a savepoint of the job is needed: configure Flink's REST API (flink.rest), or give a recent savepoint (positions.savepoint)")
+		return nil, "", hint.WithFix(errors.New("a savepoint of the job is needed: configure Flink's REST API, or give a recent savepoint"), "set flink.rest or positions.savepoint")
 	}
 	if dir == "" {
 		var err error
@@ -216,7 +219,7 @@ func (m *Migration) savepointsIn(ctx context.Context, dir string) (jobManager, s
 		}
 	}
 	if dir == "" {
-		return nil, "", errors.New("the Flink cluster has no default savepoint directory: set flink.savepointDir to a directory that Flink can write and this program can read")
+		return nil, "", hint.WithFix(errors.New("the Flink cluster has no default savepoint directory: give one that Flink can write and this program can read"), "set flink.savepointDir")
 	}
 	return server, dir, checkRecordable(dir)
 }
@@ -224,7 +227,7 @@ func (m *Migration) savepointsIn(ctx context.Context, dir string) (jobManager, s
 // checkRecordable refuses a savepoint location that the journal could store only in redacted form.
 func checkRecordable(location string) error {
 	if withoutUser(location) != location {
-		return fmt.Errorf("the savepoint location %s contains a user name or password, so the journal cannot store it: use a location without one (flink.savepointDir)", withoutUser(location))
+		return hint.WithFix(fmt.Errorf("the savepoint location %s contains a user name or password, so the journal cannot store it: use a location without one", withoutUser(location)), "set flink.savepointDir")
 	}
 	return nil
 }
@@ -267,7 +270,8 @@ func (m *Migration) sendStop(ctx context.Context, s *journal.JobStop, stopper St
 	request := flinkrest.SavepointRequest{Job: job.ID, Directory: s.Directory, TriggerID: s.ID}
 	switch server, ok := m.flink.(jobManager); {
 	case s.REST && ok && repeated:
-		if s.Savepoint = lastSavepointIn(s.Directory); s.Savepoint == "" || !s.Application || isReachable(ctx, server) {
+		s.Savepoint = lastSavepointIn(s.Directory)
+		if s.Savepoint == "" || !s.Application || isReachable(ctx, server) {
 			s.Savepoint, err = server.StopResult(ctx, request)
 		}
 	case s.REST && ok:
@@ -290,7 +294,8 @@ func (m *Migration) sendStop(ctx context.Context, s *journal.JobStop, stopper St
 	if s.REST {
 		where = ", which is in " + withoutUser(s.Directory)
 	}
-	return fmt.Errorf("%w: the Flink job may have stopped: %w\nRun the cutover again to wait for the result. If the job has stopped and Flink no longer answers, pass the final savepoint with --savepoint%s", ErrOutcomeUnknown, err, where)
+	return hint.WithFix(fmt.Errorf("%w: the Flink job may have stopped: %w\nRun the cutover again to wait for the result. If the job has stopped and Flink no longer answers, the cutover needs the final savepoint%s",
+		ErrOutcomeUnknown, err, where), "only in that case, "+passSavepoint)
 }
 
 // isReachable reports whether the JobManager still exists.

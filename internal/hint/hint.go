@@ -1,5 +1,6 @@
 // Package hint defines errors that say what the operator should do next. The program prints
-// the next command. An error's text never contains that command, because a Go caller has no use for it.
+// that advice. An error's text leaves it out, because it names commands, flags and YAML fields,
+// which a Go caller does not use.
 package hint
 
 import "fmt"
@@ -36,3 +37,15 @@ type NextError struct {
 
 func (e *NextError) Error() string { return e.Err.Error() }
 func (e *NextError) Unwrap() error { return e.Err }
+
+// A FixError adds to an error how to fix it with a flag or in the migration file.
+type FixError struct {
+	Err error
+	Fix string
+}
+
+func (e *FixError) Error() string { return e.Err.Error() }
+func (e *FixError) Unwrap() error { return e.Err }
+
+// WithFix returns a [FixError].
+func WithFix(err error, fix string) error { return &FixError{err, fix} }

@@ -1,0 +1,114 @@
+package migration
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// This file saves the files of a cutover in its directory.
+
+func (c *cutover) path(name string) string { return filepath.Join(c.req.Dir, name) }
+
+// alsoSavingInDir returns a function that passes a backup to save, which may be nil, and writes it
+// to the directory unless save has done so.
+func (c *cutover) alsoSavingInDir(save func(context.Context, *OffsetsBackup) error) func(context.Context, *OffsetsBackup) error {
+	return func(ctx context.Context, b *OffsetsBackup) error {
+		if save != nil {
+			if err := save(ctx, b); err != nil {
+				return err
+			}
+		}
+		path := c.path(statedir.Backup(b.Digest))
+		if _, err := os.Stat(path); err == nil {
+			return nil
+		}
+		text, err := b.Encode()
+		if err != nil {
+			return err
+		}
+		return WriteFile(path, text)
+	}
+}
+
+// alsoSavingResults returns a function that saves the results of the checks, and passes them to
+// judged, which may be nil. The job has stopped by then, so a failure is only logged.
+func (c *cutover) alsoSavingResults(ctx context.Context, judged func(preflight.Report)) func(preflight.Report) {
+	return func(r preflight.Report) {
+		text, err := jsonfile.Encode(r.Document(c.m.now(), c.req.Names))
+		if err == nil {
+			err = WriteFile(c.path(statedir.Preflight), text)
+		}
+		if err != nil {
+			c.m.log.WarnContext(ctx, "the results of the checks could not be saved", "reason", err)
+		}
+		if judged != nil {
+			judged(r)
+		}
+	}
+}
+
+func (c *cutover) savePositions(ctx context.Context, s *flinkstate.Snapshot) error {
+	text, err := Export(s).Encode()
+	if err != nil {
+		return err
+	}
+	if err := WriteFile(c.path(statedir.Positions), text); err != nil {
+		return err
+	}
+	return c.m.record(ctx, journal.Entry{Act: journal.OpPositions, File: jsonfile.SumText(sha256.Sum256(text))}, nil)
+}
+
+// ReplacePlan is like [WritePlan], but keeps the plan that it replaces in the same directory, as
+// plan-HASH.json. That plan holds the backup of the offsets that it overwrote in Connect.
+func ReplacePlan(path string, plan *offsetmap.Plan) error {
+	before, err := userfile.ReadStored(path)
+	if err == nil {
+		err = WriteFile(filepath.Join(filepath.Dir(path), "plan-"+statedir.Hash(before)+".json"), before)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return WritePlan(path, plan)
+}
+
+// ReplaceProof writes a proof atomically. If the file holds a proof of the same plan that found
+// every record, and the new one does not, the earlier proof is first copied to the subdirectory
+// proofs. ReplaceProof returns the path of that copy, or "". It writes the new proof even if the
+// copy fails.
+func ReplaceProof(path string, p *Proof) (kept string, err error) {
+	text, err := p.Encode()
+	if err != nil {
+		return "", err
+	}
+	before, unread := ReadProof(path)
+	if unread == nil && before.Plan == p.Plan && before.ShowsEveryRecord() && !p.ShowsEveryRecord() {
+		kept, err = keepProof(path)
+	}
+	return kept, errors.Join(err, WriteFile(path, text))
+}
+
+func keepProof(path string) (string, error) {
+	kept := filepath.Join(filepath.Dir(path), statedir.OtherProofs, "last-proven-"+filepath.Base(path))
+	text, err := userfile.ReadStored(path) // the journal refers to these exact bytes
+	err = errors.Join(err, os.MkdirAll(filepath.Dir(kept), 0o700))
+	if err == nil {
+		err = WriteFile(kept, text)
+	}
+	if err != nil {
+		return "", fmt.Errorf("the previous proof could not be saved: %w", err)
+	}
+	return kept, nil
+}
