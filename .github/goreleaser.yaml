@@ -39,7 +39,7 @@ archives:
       - LICENSE
       - README.md
       - CHANGELOG.md
-      - {src: internal/cli/migration.sample.yaml, strip_parent: true}
+      - {src: internal/config/migration.sample.yaml, strip_parent: true}
       - {src: .cache/release/THIRD_PARTY_LICENSES, strip_parent: true}
       - {src: .cache/release/completions/*, dst: completions}
       - {src: .cache/release/man1/*, dst: man/man1}

@@ -47,7 +47,7 @@ func (c *cutover) alsoSavingInDir(save func(context.Context, *OffsetsBackup) err
 // judged, which may be nil. The job has stopped by then, so a failure is only logged.
 func (c *cutover) alsoSavingResults(ctx context.Context, judged func(preflight.Report)) func(preflight.Report) {
 	return func(r preflight.Report) {
-		text, err := jsonfile.Encode(r.Document(c.m.now(), c.req.Names))
+		text, err := r.Document(c.m.now(), c.req.Names).Encode()
 		if err == nil {
 			err = WriteFile(c.path(statedir.Preflight), text)
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -44,3 +45,6 @@ func (r Report) Document(at time.Time, names Names) Document {
 		LatestStart: LatestOf(r.LatestStart), LatestRollback: LatestOf(r.LatestRollback),
 	}
 }
+
+// Encode returns the document as the content of its file.
+func (d Document) Encode() ([]byte, error) { return jsonfile.Encode(d) }

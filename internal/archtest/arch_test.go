@@ -19,6 +19,7 @@ const (
 // layers lists the library from the top. A package may import only packages of later
 // lines. Programs and test support are above all of them.
 var layers = []string{
+	"workspace",
 	"internal/session",
 	"internal/config internal/shadow internal/kubelease",
 	"drill report telemetry/otelobserver telemetry/promobserver telemetry/slogobserver migration/evidence diagnose",
@@ -35,7 +36,7 @@ var layers = []string{
 
 // Adapters exist to wrap other modules. The rest of the library imports only coreModules.
 var (
-	adapters    = []string{"clientprops", "internal/awscreds", "internal/config", "internal/krb5", "internal/session", "internal/strictyaml", "stores", "telemetry/otelobserver", "telemetry/promobserver"}
+	adapters    = []string{"clientprops", "internal/awscreds", "internal/config", "internal/krb5", "internal/session", "internal/strictyaml", "stores", "telemetry/otelobserver", "telemetry/promobserver", "workspace"}
 	coreModules = []string{"github.com/twmb/franz-go", "github.com/hashicorp/go-retryablehttp", "github.com/klauspost/compress", "github.com/pierrec/lz4"}
 )
 

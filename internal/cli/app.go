@@ -41,9 +41,9 @@ type app struct {
 	topics  map[string]string
 	metrics *metrics.Watch // served while watch runs; nil without --metrics-addr
 	reached bool           // a subcommand has begun; any earlier failure is a usage error
-	guided  bool           // the command was called by run, which prints the next step itself
+	guided  bool           // the command is run, which says itself what comes next
 
-	goingBack bool // the command is rollback or restore
+	rollingBack bool // the command is rollback or restore
 }
 
 const longHelp = `flinkmm2 performs the cutover from a Flink job that copies Kafka topics to
@@ -282,19 +282,6 @@ func withoutTypedSecrets(err error) error {
 	return restapi.WithText(err, offsetmap.RedactSetting("", err.Error()))
 }
 
-// globalFlags returns this command's global flags, to pass on to a command that it runs.
-func (a *app) globalFlags() []string {
-	output := a.output
-	if a.wide {
-		output = "wide"
-	}
-	flags := []string{"-f", a.file, "-o", output}
-	if a.quiet {
-		flags = append(flags, "--quiet")
-	}
-	return flags
-}
-
 // flagWords holds the shell completions of flags, by flag name.
 var flagWords = map[string][]string{
 	"output":        {"table", "wide", "json", "yaml"},
@@ -391,9 +378,6 @@ func variableHelp(f *pflag.Flag) string { return " [$" + variableOf(f) + "]" }
 // start or choose a file that accepts a loss, so each variable that decides more than the
 // form of the output is announced, also with --quiet. Its value is not: it may be a secret.
 func (a *app) fromEnvironment(cmd *cobra.Command) error {
-	if a.guided { // run does exactly what it prints: no variable may add --replace to its plan
-		return nil
-	}
 	var known []string
 	for _, f := range collect(cmd.Flags().VisitAll) {
 		names := variablesOf(f)

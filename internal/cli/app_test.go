@@ -80,18 +80,6 @@ func TestFlagsFromTheEnvironment(t *testing.T) {
 	}
 }
 
-func TestRunPassesOnItsFlagsAndNoVariable(t *testing.T) {
-	t.Setenv("RUNBOOK_PLAN_REPLACE", "true")
-	var b bytes.Buffer
-	g := &guide{app: &app{out: &b, errs: &b, file: "none.yaml", output: "table", wide: true}}
-	if g.do(t.Context(), "plan") == nil || strings.Contains(b.String(), "--replace") {
-		t.Errorf("plan: %s", &b)
-	}
-	if err := g.do(t.Context(), "explain"); err != nil || !strings.Contains(b.String(), "EXAMINES") {
-		t.Errorf("-o wide is not passed on: %v", err)
-	}
-}
-
 func TestAServiceOfKubernetesSetsNoFlag(t *testing.T) {
 	for _, link := range []string{"PORT", "SERVICE_HOST", "SERVICE_PORT", "SERVICE_PORT_METRICS", "PORT_80_TCP", "PORT_80_TCP_ADDR", "PORT_80_TCP_PORT", "PORT_80_TCP_PROTO"} {
 		t.Setenv("RUNBOOK_SERVE_"+link, "tcp://10.0.0.1:80")

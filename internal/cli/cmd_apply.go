@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -264,13 +262,13 @@ and continue resumes it.`,
 }
 
 func (a *app) restore(ctx context.Context, word migration.Approval) error {
-	a.goingBack = true
+	a.rollingBack = true
 	s, err := a.open(ctx)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
-	backup, err := findBackup(s.Dir, word.Digest)
+	backup, err := s.FindBackup(word.Digest)
 	if err != nil {
 		return err
 	}
@@ -292,35 +290,6 @@ func (a *app) restore(ctx context.Context, word migration.Approval) error {
 	}
 	a.next("plan", "--replace")
 	return nil
-}
-
-// findBackup reads the backup with the digest. Its error lists the backups that exist.
-func findBackup(dir, digest string) (*migration.OffsetsBackup, error) {
-	b, err := migration.ReadOffsetsBackup(filepath.Join(dir, statedir.Backup(digest)))
-	switch {
-	case err == nil && b.Digest == digest:
-		return b, nil
-	case err != nil && !errors.Is(err, fs.ErrNotExist):
-		return nil, err
-	}
-	files, err := filepath.Glob(filepath.Join(dir, "offsets-*.json"))
-	if err != nil {
-		return nil, err
-	}
-	slices.Sort(files)
-	var have []string
-	for _, f := range files {
-		b, err := migration.ReadOffsetsBackup(f)
-		if err != nil {
-			have = append(have, err.Error())
-			continue
-		}
-		have = append(have, fmt.Sprintf("%s, taken at %s before plan %s", b.Digest, b.Body.CreatedAt, b.Body.Plan))
-	}
-	if len(have) == 0 {
-		return nil, &blockedError{Err: fmt.Errorf("there is no backup in %s: the apply command makes one before it writes offsets", dir)}
-	}
-	return nil, &blockedError{Err: fmt.Errorf("there is no backup %s in %s; these backups exist:\n  %s", digest, dir, strings.Join(have, "\n  "))}
 }
 
 func (a *app) unlockCommand() *cobra.Command {

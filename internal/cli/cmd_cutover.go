@@ -2,7 +2,6 @@ package cli
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,19 +18,19 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
-	"github.com/flinkmm2/flinkmm2/preflight"
+	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
 type cutoverFlags struct {
 	approve, by, savepoint string
 	dryRun, noStart        bool
-	neverStop              bool // fail instead of stopping a running job
 	within                 time.Duration
 	in                     *bufio.Reader // nil unless a person can answer
 }
@@ -83,9 +82,9 @@ how to restart the job.`,
 }
 
 // cutoverLog prints each change that the cutover makes, in addition to its waits.
-type cutoverLog struct{ waits }
+type cutoverLog struct{ router }
 
-var cutoverActs = map[string]string{
+var cutoverChanges = map[string]string{
 	"savepoint":       "taking a trial savepoint; the job keeps running",
 	journal.OpCreate:  "creating the connector, STOPPED",
 	journal.OpStopJob: "stopping the Flink job; copying pauses",
@@ -96,12 +95,12 @@ var cutoverActs = map[string]string{
 // Handle prints a change, or passes the record on.
 func (l cutoverLog) Handle(ctx context.Context, r slog.Record) error {
 	r.Attrs(func(a slog.Attr) bool {
-		if text := cutoverActs[a.Value.String()]; r.Message == migration.LogAct && a.Key == "name" && text != "" {
-			term.Tell(l.to, text)
+		if text := cutoverChanges[a.Value.String()]; r.Message == migration.LogAct && a.Key == "name" && text != "" {
+			term.Tell(l.asides(), text)
 		}
 		return true
 	})
-	return l.waits.Handle(ctx, r)
+	return l.router.Handle(ctx, r)
 }
 
 // cutoverDocument is the JSON output of cutover.
@@ -124,154 +123,89 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 		return usagef("--by is required: give the approver's name")
 	}
 	signal.Ignore(syscall.SIGPIPE, syscall.SIGHUP) // a lost terminal must not prolong the pause
-	s, err := a.open(ctx, migration.WithLogger(slog.New(cutoverLog{waits{a.asides()}})))
+	s, err := a.open(ctx, migration.WithLogger(slog.New(cutoverLog{router{a}})))
 	if err != nil {
 		return err
 	}
 	defer s.Close()
-	if by := s.Attest.By; by != nil && strings.TrimSpace(*by) == "" {
-		return config.InFile(s.Path, errors.New("attest.by: missing: your name; also check the values of isolation, autoRestartOff and maxDuplicates under attest"))
+	if f.dryRun {
+		return a.dryRun(ctx, s, f)
 	}
-	done, err := a.cutOver(ctx, s, f)
-	if err == nil && done.Stage == migration.StageApplied {
-		done, err = a.awaitApproval(ctx, s, f, done)
+	progress := a.progress()
+	o := workspace.CutoverOptions{Savepoint: f.savepoint, Within: f.within, Progress: progress.Show}
+	if f.approve != "" {
+		o.Approval = migration.Approval{Digest: f.approve, By: f.by}
+	}
+	if f.noStart {
+		o.Until = migration.StageApplied
+	}
+	a.addQuestions(&o, s, f)
+	done, err := workspaceOf(s).Cutover(ctx, o)
+	progress.End()
+	if printErr := a.printCutover(s, f, done, err); printErr != nil {
+		return errors.Join(err, printErr)
 	}
 	if err != nil {
-		return a.cutoverFailure(ctx, f, done, err)
+		return a.cutoverFailure(ctx, f, &done.CutoverResult, err)
 	}
-	document := cutoverDocument{Stage: done.Stage, Savepoint: done.Savepoint, Unapproved: done.Unapproved}
-	if done.Stage == migration.StageDrafted {
-		document.Draft = done.Draft
-		if err := a.printValue(document, func(w io.Writer) { draftPage(w, s, done.Draft) }); err != nil {
-			return err
-		}
-		a.next("cutover", "--approve", done.Draft.Digest)
-		return nil
-	}
-	document.Plan = done.Plan.Digest
 	if done.Stage == migration.StageApplied {
-		if err := a.printValue(document, func(io.Writer) {}); err != nil || f.noStart {
-			a.note("the Flink job is stopped, and nothing is copied until the plan is approved")
-			a.next("cutover", "--approve", done.Plan.Digest)
-			return err
-		}
-		return a.cutoverFailure(ctx, f, done, halted(done.Savepoint))
+		a.note("the Flink job is stopped, and nothing is copied until the plan is approved")
+		a.next("cutover", "--approve", done.Plan.Digest)
 	}
-
-	a.note("note: connector %s has been started, and Flink must stay stopped", s.Connector.Name)
-	proof := a.subcommand(ctx, "watch", "--within", f.within.String())
-	if proof == nil {
-		document.Stage = migration.StageProven
-	}
-	if ctx.Err() == nil {
-		err = errors.Join(a.subcommand(ctx, "report"), a.subcommand(ctx, "evidence"))
-	}
-	if proof != nil && exitStatus(proof) == migration.ExitNotProven {
-		proof = &hintedError{
-			Err:  fmt.Errorf("MirrorMaker 2 has replaced the job, but the cutover is not proven yet: %w", proof),
-			Next: []string{"cutover"}, When: ", which repeats the proof and updates the report",
-		}
-	}
-	return cmp.Or(proof, err, a.printValue(withPause(document, done), func(w io.Writer) {
-		if proof == nil {
-			fmt.Fprintf(w, "\nThe cutover is done and proven.%s\nTo be able to roll back, keep %s and the final savepoint %s\n", pauseText(done), s.Dir, done.Savepoint)
-			fmt.Fprintf(w, "To keep verifying new records, run: %s\nTo prove that the workers survive a restart, begin with: %s\n", a.command("watch", "--follow"), a.command("watch", "--mark-restart"))
-		}
-	}))
+	return nil
 }
 
-var errUnapproved = &blockedError{Err: errors.New("the plan needs a person's approval")}
-
-// halted describes the halt for an approval. The savepoint is empty if the offsets have another origin.
-func halted(savepoint string) error {
-	back := ""
-	if savepoint != "" {
-		back = fmt.Sprintf("\nTo abandon the cutover instead, restart the job from its savepoint:\n  flink run --fromSavepoint %s JOB.jar", offsetmap.RedactSetting("location", savepoint))
+func (a *app) dryRun(ctx context.Context, s *session.Session, f cutoverFlags) error {
+	draft, err := workspaceOf(s).DryRun(ctx)
+	if _, hinted := errors.AsType[*hintedError](err); hinted {
+		return err
+	} else if err != nil {
+		return a.cutoverFailure(ctx, f, &migration.CutoverResult{}, err)
 	}
-	return fmt.Errorf("%w. The job is stopped, and nothing is copied until the plan is approved.%s", errUnapproved, back)
+	if err := a.printValue(cutoverDocument{Stage: migration.StageDrafted, Draft: draft}, func(w io.Writer) { draftPage(w, s, draft) }); err != nil {
+		return err
+	}
+	a.next("cutover", "--approve", draft.Digest)
+	return nil
 }
 
-func withPause(d cutoverDocument, done *migration.CutoverResult) cutoverDocument {
-	if p := done.Pause; p != nil {
-		d.PauseMillis = p.To.Sub(p.From).Milliseconds()
-	}
-	return d
-}
+var errStopUnseen = &blockedError{Err: errors.New("without flink.rest, this program cannot see when the job stops")}
 
-func pauseText(done *migration.CutoverResult) string {
-	switch p := done.Pause; {
-	case p == nil:
-		return ""
-	case p.AtLeast:
-		return fmt.Sprintf(" Copying paused for at least %.1f s.", p.To.Sub(p.From).Seconds())
-	default:
-		return fmt.Sprintf(" Copying paused for %.1f s.", p.To.Sub(p.From).Seconds())
-	}
-}
-
-// cutOver takes the cutover as far as the flags allow, up to the start of the connector.
-func (a *app) cutOver(ctx context.Context, s *session.Session, f cutoverFlags) (*migration.CutoverResult, error) {
-	request := migration.CutoverRequest{
-		Dir: s.Dir, SavepointDir: s.Flink.SavepointDir, StoppedAt: f.savepoint, Read: s.ReadSavepoint, Until: migration.StageStarted,
-	}
-	var err error
-	if request.Stopper, err = a.stopper(s, f.in); err != nil {
-		return nil, err
-	}
-	if request.PlanRequest, err = s.StatedRequest(); err != nil {
-		return nil, err
-	}
-	// A stop through the REST API takes its own trial savepoint.
-	if at := s.Positions.Savepoint; s.Positions.From == "savepoint" && at != "" && f.savepoint == "" && (request.Stopper != nil || s.StopAttested()) {
-		if request.Snapshot, err = s.ReadSavepoint(ctx, at); err != nil {
-			return nil, fmt.Errorf("positions.savepoint: %w", err)
-		}
-	}
-	var unsaved error
-	request.Judged = func(r preflight.Report) { unsaved = keepPreflight(s.Dir, r.Document(time.Now(), s.Names(nil))) }
-	if f.dryRun {
-		request.Until = migration.StageDrafted
-	}
-	if f.approve != "" {
-		request.Approval = migration.Approval{Digest: f.approve, By: f.by}
-	}
-	request.Confirm = func(ctx context.Context, d *migration.Draft) (migration.Approval, error) {
-		if f.neverStop {
-			return migration.Approval{}, &blockedError{Err: errors.New("the job is not known to have stopped: stop it with a savepoint"), Next: []string{"run"}}
-		}
-		if a.output == "table" {
-			if err := a.print(nil, func(w io.Writer) { draftPage(w, s, d) }); err != nil || f.in == nil {
-				return migration.Approval{}, err
-			}
+// addQuestions makes the cutover print what is to be approved, and ask if a person can answer.
+func (a *app) addQuestions(o *workspace.CutoverOptions, s *session.Session, f cutoverFlags) {
+	o.ConfirmDraft = func(ctx context.Context, d *migration.Draft) (migration.Approval, error) {
+		if err := a.printPage(func(w io.Writer) { draftPage(w, s, d) }); err != nil || f.in == nil {
+			return migration.Approval{}, err
 		}
 		return a.confirmDraft(ctx, f, d)
 	}
-	if s.Positions.From != "savepoint" && !f.dryRun && !hasLivePlan(ctx, s) { // the library exports only a savepoint
-		if err := s.ExportPositions(ctx); err != nil {
-			return nil, err
+	o.ConfirmPlan = func(ctx context.Context, halted *migration.CutoverResult) (migration.Approval, error) {
+		if err := a.printPage(func(w io.Writer) { showTable(w, halted.Plan) }); err != nil || f.in == nil {
+			return migration.Approval{}, err
 		}
+		if halted.Unapproved != "" {
+			a.note("warning: the approval does not cover this plan: %s", halted.Unapproved)
+		}
+		return migration.Approval{Digest: a.answer(ctx, f.in, "\nFlink is stopped, and copying has paused. To start MirrorMaker 2, type the plan's digest"), By: f.by}, nil
 	}
-	done, err := s.Steps.Cutover(ctx, request)
-	for _, doubt := range done.Doubts {
-		a.note("%s", doubt)
+	o.AskSavepoint = func(ctx context.Context) (string, error) {
+		if f.in == nil {
+			return "", errStopUnseen
+		}
+		return a.answer(ctx, f.in, "When the job has stopped, type the path of its final savepoint"), ctx.Err()
 	}
-	if unsaved != nil {
-		a.note("warning: the results of the checks could not be saved: %v", unsaved)
-	}
-	return done, err
 }
 
-// hasLivePlan reports whether there is a plan that was started, or that can still be started.
-func hasLivePlan(ctx context.Context, s *session.Session) bool {
-	plan, err := session.ReadPlan(s.Dir)
-	return err == nil && s.Steps.CheckApplicable(ctx, plan) == nil && (plan.CheckExpiry(time.Now()) == nil || session.JournaledOf(s.Dir, plan.Digest).Started)
+// printPage prints a page for a person, unless the output is one JSON or YAML document.
+func (a *app) printPage(page func(io.Writer)) error {
+	if a.output != "table" {
+		return nil
+	}
+	return a.print(nil, page)
 }
 
-// confirmDraft asks whether to stop the job, if a person can answer.
+// confirmDraft asks whether to stop the job.
 func (a *app) confirmDraft(ctx context.Context, f cutoverFlags, d *migration.Draft) (migration.Approval, error) {
-	if f.in == nil {
-		return migration.Approval{}, nil
-	}
 	question, wanted := "\nTo stop Flink and then review the final plan while copying pauses, type stop", []string{"stop"}
 	if !f.noStart {
 		question, wanted = question+".\nTo stop Flink and start MirrorMaker 2 at once, type the draft's digest", append(wanted, d.Digest)
@@ -285,23 +219,36 @@ func (a *app) confirmDraft(ctx context.Context, f cutoverFlags, d *migration.Dra
 	return migration.Approval{}, nil
 }
 
-// awaitApproval prints the plan at the halt, and continues if a person types its digest.
-func (a *app) awaitApproval(ctx context.Context, s *session.Session, f cutoverFlags, done *migration.CutoverResult) (*migration.CutoverResult, error) {
-	if a.output == "table" {
-		if err := a.print(nil, func(w io.Writer) { showTable(w, done.Plan) }); err != nil {
-			return done, err
+// printCutover prints how far the cutover has come, unless it failed before the halt or the start.
+func (a *app) printCutover(s *session.Session, f cutoverFlags, done *workspace.CutoverResult, failure error) error {
+	halted := done.Stage == migration.StageApplied && (failure == nil || errors.Is(failure, workspace.ErrUnapproved))
+	if !halted && done.Stage != migration.StageStarted && done.Stage != migration.StageProven {
+		return nil
+	}
+	document := cutoverDocument{Stage: done.Stage, Savepoint: done.Savepoint, Plan: done.Plan.Digest, Unapproved: done.Unapproved}
+	paused := ""
+	if p := done.Pause; p != nil {
+		document.PauseMillis = p.To.Sub(p.From).Milliseconds()
+		paused = fmt.Sprintf(" Copying paused for %s%.1f s.", map[bool]string{true: "at least "}[p.AtLeast], p.To.Sub(p.From).Seconds())
+	}
+	return a.printValue(document, func(w io.Writer) {
+		if halted && f.noStart {
+			showTable(w, done.Plan)
 		}
-	}
-	if done.Unapproved != "" {
-		a.note("warning: the approval does not cover this plan: %s", done.Unapproved)
-	}
-	if f.in == nil || f.noStart {
-		return done, nil
-	}
-	if f.approve = a.answer(ctx, f.in, "\nFlink is stopped, and copying has paused. To start MirrorMaker 2, type the plan's digest"); f.approve != done.Plan.Digest {
-		return done, nil
-	}
-	return a.cutOver(ctx, s, f)
+		if done.Proof != nil {
+			proofTable(w, done.Proof, maxRows)
+		}
+		if done.Report != nil {
+			fmt.Fprintln(w, escape.Line(done.Report.Summary))
+		}
+		if done.Evidence != nil {
+			fmt.Fprintf(w, "evidence %s\n", done.Evidence.Digest)
+		}
+		if done.Stage == migration.StageProven {
+			fmt.Fprintf(w, "\nThe cutover is done and proven.%s\nTo be able to roll back, keep %s and the final savepoint %s\n", paused, s.Dir, done.Savepoint)
+			fmt.Fprintf(w, "To keep verifying new records, run: %s\nTo prove that the workers survive a restart, begin with: %s\n", a.command("watch", "--follow"), a.command("watch", "--mark-restart"))
+		}
+	})
 }
 
 // answer reads one line. It returns "" if the line is too long, or if the input ends or the
@@ -339,14 +286,14 @@ func (a *app) cutoverFailure(ctx context.Context, f cutoverFlags, done *migratio
 	_, asked := errors.AsType[*blockedError](err)
 	refusal, _ := errors.AsType[*migration.RefusedError](err)
 	switch {
-	case errors.Is(err, errUnapproved):
+	case errors.Is(err, workspace.ErrUnapproved):
 		next, when = []string{"cutover", "--approve", done.Plan.Digest}, ", after you have reviewed the plan"
 	case errors.Is(err, errStopUnseen):
 		err, next, when = errStopUnseen, append(next, "--savepoint", "PATH"), ", with the path that flink stop prints"
-	case done == nil, asked && ctx.Err() == nil, done.Plan != nil && !stopped && ctx.Err() == nil:
+	case done.Stage == migration.StageStarted && exitStatus(err) == migration.ExitNotProven:
+		next, when = []string{"cutover"}, ", which repeats the proof and updates the report"
+	case exitStatus(err) == exitUsage, errors.As(err, new(*config.ConnectError)), asked && ctx.Err() == nil, done.Plan != nil && !stopped && ctx.Err() == nil:
 		return err // these have their own hints
-	case f.dryRun && done.Savepoint != "":
-		next, when = []string{"cutover"}, ""
 	case ctx.Err() != nil, errors.Is(err, migration.ErrOutcomeUnknown):
 		when = ", which continues where this run ended"
 	case errors.Is(err, migration.ErrApproval):
@@ -355,22 +302,6 @@ func (a *app) cutoverFailure(ctx context.Context, f cutoverFlags, done *migratio
 		next, when = []string{"cutover"}, ", after you fix the cause and run "+a.command("plan", "--replace")
 	}
 	return &hintedError{Err: err, Next: next, When: when}
-}
-
-// subcommand runs another command of the program. That command prints its own errors.
-func (a *app) subcommand(ctx context.Context, args ...string) error {
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	out := a.out
-	if a.output != "table" {
-		out = io.Discard // the output is one document
-	}
-	single := &app{out: out, errs: a.errs, typed: append(a.globalFlags(), args...), guided: true}
-	if status := single.execute(ctx); status != 0 {
-		return &commandError{args[0], status}
-	}
-	return nil
 }
 
 // draftPage prints everything that the approval of a draft covers.

@@ -2,34 +2,25 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
-	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/evidence"
-	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
-	"github.com/flinkmm2/flinkmm2/preflight"
-	"github.com/flinkmm2/flinkmm2/report"
 )
 
 func (a *app) acceptCommand() *cobra.Command {
@@ -53,50 +44,7 @@ journal.
 It writes state.dir/acceptance.json and changes nothing on the clusters. It exits with
 status 8 if any criterion is not proven.`,
 		"flinkmm2 -f migration.yaml report",
-		func(ctx context.Context) error {
-			if between <= 0 {
-				return usagef("--between %s: want a duration above 0", between)
-			}
-			return a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) error {
-				path := proofPath
-				if path == "" {
-					path = filepath.Join(s.Dir, statedir.Proof)
-				}
-				proof, err := migration.ReadProof(path)
-				switch {
-				case errors.Is(err, fs.ErrNotExist) && proofPath == "": // nothing was watched
-				case err != nil:
-					return err
-				case proofPath == "" && !a.isOf(plan, proof.Plan, statedir.Proof):
-					proof = nil
-				case proof.Plan != plan.Digest:
-					return &hintedError{
-						Err:  fmt.Errorf("accept: --proof %s belongs to plan %s, not to %s", path, proof.Plan, plan.Digest),
-						Next: watchAgain, When: ", then accept without --proof",
-					}
-				}
-				after, err := migration.ReadProof(filepath.Join(s.Dir, statedir.RestartProof))
-				switch {
-				case errors.Is(err, fs.ErrNotExist): // no restart was proven
-				case err != nil:
-					return err
-				case !a.isOf(plan, after.Plan, statedir.RestartProof):
-					after = nil
-				}
-				list, verdict := s.Steps.AcceptanceList(ctx, plan, migration.AcceptanceRequest{Proof: proof, AfterRestart: after, Attested: s.Acceptance, Between: between})
-				if list == nil {
-					return verdict
-				}
-				err = a.accepted(filepath.Join(s.Dir, statedir.Acceptance), list, verdict)
-				if next, final := session.WithJournal(s.Dir, plan, proof).Next(); final && errors.Is(err, migration.ErrNotProven) {
-					return hintedAt(next, err)
-				}
-				if errors.Is(err, migration.ErrNotProven) && slices.Contains(notProven(list), migration.AcceptFirstRecord) && wokeSince(ctx, s, proof) {
-					return &hintedError{Err: err, Next: watchAgain, When: ": partitions that were idle during the proof have received records since"}
-				}
-				return err
-			})
-		})
+		func(ctx context.Context) error { return a.accept(ctx, between, proofPath) })
 	cmd.Flags().DurationVar(&between, "between", between, "the time between the two samples of the connector")
 	cmd.Flags().StringVar(&proofPath, "proof", "", "use this proof instead of state.dir/proof.json; merge shard proofs first with proof merge")
 	return cmd
@@ -104,49 +52,40 @@ status 8 if any criterion is not proven.`,
 
 var watchAgain = []string{"watch", "--until", "caught-up"}
 
-// wokeSince reports whether a partition that was idle in the proof has records now. A new proof
-// then makes an attestation unnecessary.
-func wokeSince(ctx context.Context, s *session.Session, proof *migration.Proof) bool {
-	if proof == nil {
-		return false
+func (a *app) accept(ctx context.Context, between time.Duration, proofPath string) error {
+	if between <= 0 {
+		return usagef("--between %s: want a duration above 0", between)
 	}
-	var idle []offsetmap.Position
-	for _, p := range proof.Partitions {
-		if p.Records == 0 {
-			idle = append(idle, offsetmap.Position{TopicPartition: p.TopicPartition, Next: p.End})
+	return a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) (err error) {
+		request := migration.AcceptanceRequest{Between: between}
+		if proofPath != "" {
+			if request.Proof, err = migration.ReadProof(proofPath); err != nil {
+				return err
+			}
+			if request.Proof.Plan != plan.Digest {
+				return &hintedError{Err: fmt.Errorf("accept: --proof %s belongs to plan %s, not to %s", proofPath, request.Proof.Plan, plan.Digest), Next: watchAgain, When: ", then accept without --proof"}
+			}
 		}
-	}
-	if len(idle) == 0 {
-		return false
-	}
-	now, err := kafkaread.Ranges(ctx, kadm.NewClient(s.SourceClient), session.TopicsOf(idle)...)
-	return err == nil && slices.ContainsFunc(idle, func(p offsetmap.Position) bool { return now[p.TopicPartition].Stable.Compare(p.Next) > 0 })
-}
-
-// accepted prints and saves an acceptance list, and returns its verdict.
-func (a *app) accepted(path string, list *migration.AcceptanceList, verdict error) error {
-	names := a.names()
-	for i, p := range list.Points {
-		list.Points[i].Next = names.Fill(p.Next)
-	}
-	document, err := list.Encode()
-	if err != nil {
-		return err
-	}
-	if err := migration.WriteFile(path, document); err != nil {
-		return err
-	}
-	if err := a.print(document, func(w io.Writer) { acceptanceTable(w, list) }); err != nil {
-		return err
-	}
-	a.note("written: %s", path)
-	if errors.Is(verdict, migration.ErrNotProven) { // the table already shows why
-		return acceptanceHint(list, fmt.Errorf("accept: %w: %d of %d criteria", migration.ErrNotProven, len(notProven(list)), len(list.Points)))
-	}
-	if verdict == nil {
-		a.next("report")
-	}
-	return verdict
+		list, verdict := workspaceOf(s).Accept(ctx, request)
+		if list == nil {
+			return verdict
+		}
+		if err := a.printValue(list, func(w io.Writer) { acceptanceTable(w, list) }); err != nil {
+			return err
+		}
+		if verdict == nil {
+			a.next("report")
+		}
+		if !errors.Is(verdict, migration.ErrNotProven) {
+			return verdict
+		}
+		// The table already shows why.
+		err = fmt.Errorf("accept: %w: %d of %d criteria", migration.ErrNotProven, len(notProven(list)), len(list.Points))
+		if hinted, ok := errors.AsType[*hintedError](verdict); ok {
+			return &hintedError{Err: err, Next: hinted.Next, When: hinted.When}
+		}
+		return acceptanceHint(list, err)
+	})
 }
 
 // notProven returns the ids of the unproven criteria.
@@ -162,10 +101,10 @@ func notProven(list *migration.AcceptanceList) (out []migration.AcceptanceID) {
 // acceptanceHint names the next command: the missing step, or the attestations to add.
 func acceptanceHint(list *migration.AcceptanceList, err error) error {
 	open := notProven(list)
-	var words []string
+	var attestable []string
 	for _, id := range open {
 		if id.Attestable() {
-			words = append(words, string(id))
+			attestable = append(attestable, string(id))
 		}
 	}
 	first := list.Points[slices.IndexFunc(list.Points, func(p migration.Criterion) bool { return p.State == migration.NotProven })]
@@ -176,8 +115,8 @@ func acceptanceHint(list *migration.AcceptanceList, err error) error {
 		return &hintedError{Err: err, Next: watchAgain}
 	case len(open) == 1 && open[0] == migration.AcceptRestart:
 		return &hintedError{Err: err, Next: []string{"watch", "--mark-restart"}, When: ", then restart the workers and run watch --after-restart; or attest the restart under acceptance.restart"}
-	case len(words) == len(open):
-		return &hintedError{Err: err, Next: []string{"accept"}, When: ", after you attest these criteria under acceptance in the migration file: " + strings.Join(words, ", ")}
+	case len(attestable) == len(open):
+		return &hintedError{Err: err, Next: []string{"accept"}, When: ", after you attest these criteria under acceptance in the migration file: " + strings.Join(attestable, ", ")}
 	default:
 		return &hintedError{Err: err, Next: []string{"accept"}, When: ", after you do the next steps listed above"}
 	}
@@ -216,114 +155,27 @@ given by --out. The HTML page is a single printable file that needs no network a
 hold 100,000 partitions. report contacts no cluster and changes nothing else. It skips,
 with a note, any proof, acceptance list or rollback offsets of an earlier plan.`,
 		"open report.html; before the start, give it to the person who approves the plan",
-		func(context.Context) error {
-			m, err := config.Read(a.file)
-			if err != nil {
-				return err
-			}
-			a.read = m
-			if out == "" {
-				out = m.State.Dir
-			}
-			return a.writeReport(m, out)
-		})
+		func(context.Context) error { return a.writeReport(out) })
 	cmd.Flags().StringVar(&out, "out", "", "the directory for the three files (default state.dir)")
 	return cmd
 }
 
-func (a *app) writeReport(m *config.Migration, out string) error {
-	d, err := a.documentOf(m)
+func (a *app) writeReport(out string) error {
+	s, err := a.openFiles()
 	if err != nil {
 		return err
 	}
-	var paths []string
-	var document []byte // the last one is the JSON document
-	for _, file := range []struct {
-		name  string
-		write func(io.Writer) error
-	}{{"report.html", d.WriteHTML}, {"report.md", d.WriteMarkdown}, {"report.json", d.WriteJSON}} {
-		var text bytes.Buffer
-		if err := file.write(&text); err != nil {
+	d, err := workspaceOf(s).Report(out)
+	if err != nil {
+		return err
+	}
+	var document bytes.Buffer
+	if a.output != "table" {
+		if err := d.WriteJSON(&document); err != nil {
 			return err
 		}
-		path := filepath.Join(out, file.name)
-		if err := migration.WriteFile(path, text.Bytes()); err != nil {
-			return err
-		}
-		paths, document = append(paths, path), text.Bytes()
 	}
-	if err := a.print(document, func(w io.Writer) {
-		fmt.Fprintln(w, escape.Line(d.Summary))
-		fmt.Fprintf(w, "plan %s\n", d.Plan.Digest)
-	}); err != nil {
-		return err
-	}
-	for _, path := range paths {
-		a.note("written: %s", path)
-	}
-	return nil
-}
-
-// documentOf reads the files in a migration's state directory. Only the plan is required: the
-// other files are missing until their steps have run.
-func (a *app) documentOf(m *config.Migration) (*report.Document, error) {
-	dir := m.State.Dir
-	plan, err := session.ReadPlan(dir)
-	if err != nil {
-		return nil, err
-	}
-	s := report.Sources{Plan: plan, Names: m.Names(nil), At: time.Now(), Tool: offsetmap.Tool{Name: program.Earlier, Version: version()}}
-	if s.Journal, err = journal.NewFile(filepath.Join(dir, statedir.Journal)).Read(context.Background()); err != nil {
-		return nil, err
-	}
-	proof, err := statedir.Read[migration.Proof](filepath.Join(dir, statedir.Proof), migration.ProofKind)
-	if err != nil {
-		return nil, err
-	}
-	if proof != nil && a.isOf(plan, proof.Plan, statedir.Proof) {
-		s.Proof = proof
-	}
-	boundary, err := migration.ReadFailbackOffsets(filepath.Join(dir, statedir.Boundary))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	if err == nil && a.isOf(plan, boundary.Plan, statedir.Boundary) {
-		s.Boundary = boundary
-	}
-	list, err := statedir.Read[migration.AcceptanceList](filepath.Join(dir, statedir.Acceptance), migration.AcceptanceListKind)
-	if err != nil {
-		return nil, err
-	}
-	if list != nil && a.isOf(plan, list.Plan, statedir.Acceptance) {
-		s.Acceptance = list
-	}
-	kept, err := statedir.Read[preflight.Document](filepath.Join(dir, statedir.Preflight), preflight.DocumentKind)
-	if err != nil {
-		return nil, err
-	}
-	if kept != nil {
-		s.Preflight = &report.Preflight{At: kept.CreatedAt, Report: preflight.Report{Rows: kept.Rows, Findings: kept.Findings, Results: kept.Results, Forecast: kept.Forecast, LatestStart: kept.LatestStart.Fact(), LatestRollback: kept.LatestRollback.Fact()}}
-	}
-	return report.New(s)
-}
-
-// isOf reports whether a file belongs to the plan. If not, it notes that the file is skipped.
-// A replaced plan leaves such files.
-func (a *app) isOf(plan *offsetmap.Plan, digest, name string) bool {
-	if digest == plan.Digest {
-		return true
-	}
-	a.note("left out: %s belongs to another plan, %s", name, digest)
-	return false
-}
-
-// keepPreflight saves the check results next to the plan.
-func keepPreflight(dir string, d preflight.Document) error {
-	text, err := json.MarshalIndent(d, "", "  ")
-	if err != nil {
-		return err
-	}
-	return migration.WriteFile(filepath.Join(dir, statedir.Preflight), append(text, '\n'))
+	return a.print(document.Bytes(), func(w io.Writer) { fmt.Fprintf(w, "%s\nplan %s\n", escape.Line(d.Summary), d.Plan.Digest) })
 }
 
 func (a *app) evidenceCommand() *cobra.Command {
@@ -341,48 +193,18 @@ it is kept as evidence-DIGEST.tar.
 evidence prints the archive's digest. Record it elsewhere, such as in a ticket, so that
 audit can detect a substituted archive.`,
 		"flinkmm2 audit state/evidence.tar --digest DIGEST",
-		func(context.Context) error {
-			m, err := config.Read(a.file)
-			if err != nil {
-				return err
-			}
-			a.read = m
-			if out == "" {
-				out = filepath.Join(m.State.Dir, statedir.Evidence)
-			}
-			return a.packEvidence(m.State.Dir, out)
-		})
+		func(context.Context) error { return a.packEvidence(out) })
 	cmd.Flags().StringVar(&out, "out", "", "the archive (default state.dir/evidence.tar)")
 	return cmd
 }
 
-func (a *app) packEvidence(dir, out string) error {
-	if _, err := session.ReadPlan(dir); err != nil { // says what to do when there is none
-		return err
-	}
-	files, left, err := evidence.Collect(dir)
+func (a *app) packEvidence(out string) error {
+	s, err := a.openFiles()
 	if err != nil {
 		return err
 	}
-	if there, err := os.Stat(out); err == nil {
-		for _, f := range files {
-			if packed, err := os.Stat(filepath.Join(dir, f.Name)); err == nil && os.SameFile(there, packed) {
-				return usagef("--out: the archive would overwrite %s, which is one of the files to pack: choose another path", f.Name)
-			}
-		}
-	}
-	e, err := evidence.New(offsetmap.Tool{Name: program.Earlier, Version: version()}, files...)
+	e, err := workspaceOf(s).Evidence(out)
 	if err != nil {
-		return err
-	}
-	var archive bytes.Buffer
-	if err := e.Encode(&archive); err != nil {
-		return err
-	}
-	if err := a.keepArchive(out, archive.Bytes()); err != nil {
-		return err
-	}
-	if err := migration.WriteFile(out, archive.Bytes()); err != nil {
 		return err
 	}
 	if err := a.printValue(e, func(w io.Writer) {
@@ -394,35 +216,7 @@ func (a *app) packEvidence(dir, out string) error {
 	}); err != nil {
 		return err
 	}
-	for _, f := range left {
-		a.note("left out: %s: %s", f.Name, f.Why)
-	}
-	a.note("written: %s", out)
-	a.note("next: %s audit %s --digest %s", program.Name, escape.Argument(out), e.Digest)
-	return nil
-}
-
-// keepArchive saves the file that a new archive is about to replace. Its digest may be recorded
-// in a ticket, and its files cannot be packed again.
-func (a *app) keepArchive(path string, next []byte) error {
-	there, err := os.Stat(path)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && !there.Mode().IsRegular() {
-		return nil
-	}
-	before, err := userfile.Read(path, userfile.EvidenceArchive)
-	if err != nil || bytes.Equal(before, next) {
-		return err
-	}
-	what, id := "the previous file", statedir.Hash(before)
-	if e, err := evidence.Read(bytes.NewReader(before)); err == nil {
-		what, id = "the previous archive, evidence "+e.Digest+",", strings.TrimPrefix(e.Digest, "sha256:")[:len(id)]
-	}
-	ext := filepath.Ext(path)
-	name := strings.TrimSuffix(path, ext) + "-" + id + ext
-	if err := migration.WriteFile(name, before); err != nil {
-		return err
-	}
-	a.note("%s is saved as %s", what, name)
+	a.note("next: %s audit %s --digest %s", program.Name, escape.Argument(cmp.Or(out, s.PathOf(statedir.Evidence))), e.Digest)
 	return nil
 }
 

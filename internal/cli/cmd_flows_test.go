@@ -268,7 +268,7 @@ func TestFlowsFileOfTheDocsAndOfAMigration(t *testing.T) {
 	_, block, _ := strings.Cut(string(page), "```yaml\n")
 	block, _, _ = strings.Cut(block, "```")
 	s := flowsStory{T: t, dir: t.TempDir()}
-	for _, path := range []string{s.put("flows.yaml", block), "migration.sample.yaml"} {
+	for _, path := range []string{s.put("flows.yaml", block), "../config/migration.sample.yaml"} {
 		if f, err := config.ReadFlows(path); err != nil || len(f.Clusters) != 2 || len(f.Workers) != 1 {
 			t.Errorf("%s: %+v, %v", path, f, err)
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
 func TestPositionsOfAPreviousReplicatorAreChecked(t *testing.T) {
@@ -53,7 +54,7 @@ func TestARollbackToAPreviousReplicatorWarnsOfEarlierWaves(t *testing.T) {
 	}
 	var said strings.Builder
 	a := &app{out: io.Discard, errs: &said, output: "json"}
-	if err := a.backToPredecessor(nil, plan, &migration.RolledBack{}); err != nil || !strings.Contains(said.String(), "their topics (orders)") {
+	if err := a.printPredecessorRollback(nil, plan, &workspace.RollbackResult{RolledBack: &migration.RolledBack{}}); err != nil || !strings.Contains(said.String(), "their topics (orders)") {
 		t.Errorf("%v: %s", err, &said)
 	}
 }
@@ -107,16 +108,16 @@ func TestGroupIsNotComparedWithSeveralClusters(t *testing.T) {
 func TestCommandOfferedAgainKeepsTheName(t *testing.T) {
 	t.Parallel()
 	askedWith := func(args ...string) []string {
-		var h handBack
+		var h rollbackFlags
 		cmd := &cobra.Command{}
-		h.flags(cmd)
+		h.add(cmd)
 		if err := cmd.ParseFlags(args); err != nil {
 			t.Fatal(err)
 		}
-		return h.asked()
+		return h.with("--commit-group", h.Group)
 	}
 	given := askedWith("--commit-group", "g", "--by", "ana")
-	if want := []string{"rollback", "--commit-group", "g", "--flink-stopped", theEnds, "--reason", "TEXT", "--by", "ana"}; !slices.Equal(given, want) {
+	if want := []string{"rollback", "--commit-group", "g", "--flink-stopped", "stopped-with-savepoint|canceled|failed", "--reason", "TEXT", "--by", "ana"}; !slices.Equal(given, want) {
 		t.Errorf("got %q, want %q", given, want)
 	}
 	if own := askedWith("--commit-group", "g"); slices.Contains(own, "--by") {

@@ -6,21 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
-	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/session"
-	"github.com/flinkmm2/flinkmm2/internal/statedir"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
-	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 func (a *app) planCommand() *cobra.Command {
@@ -49,87 +43,31 @@ func (a *app) plan(ctx context.Context, replace bool) error {
 		return err
 	}
 	defer s.Close()
-	request, err := s.Request(ctx)
+	plan, err := s.MakePlan(ctx, replace)
 	if err != nil {
 		return err
 	}
-	path := filepath.Join(s.Dir, statedir.Plan)
-	before, err := userfile.ReadStored(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := a.printPlan(s, plan, planTable, fmt.Sprintf("\nplan %s\nexpires %s\n", plan.Digest, plan.Body.ExpiresAt)); err != nil {
 		return err
 	}
-	if before != nil && !replace {
-		kept, err := a.stillRight(ctx, s, path, request)
-		if err != nil {
-			return err
-		}
-		return a.planned(kept, path, "kept")
-	}
-	var judged preflight.Document
-	request.Judged = func(r preflight.Report) { judged = r.Document(time.Now(), s.Names(nil)) }
-	plan, err := s.Steps.MakePlan(ctx, request)
-	if err != nil {
-		return err
-	}
-	if err := keepPreflight(s.Dir, judged); err != nil {
-		return err
-	}
-	if err := migration.ReplacePlan(path, plan); err != nil {
-		return err
-	}
-	if before != nil {
-		a.note("the previous plan is saved as %s", filepath.Join(s.Dir, "plan-"+statedir.Hash(before)+".json"))
-	}
-	return a.planned(plan, path, "written")
+	a.next("show")
+	return nil
 }
 
-func (a *app) planned(plan *offsetmap.Plan, path, how string) error {
+// printPlan prints a table of the plan, its deadlines and expected duplicates, and a footer.
+func (a *app) printPlan(s *session.Session, plan *offsetmap.Plan, table func(io.Writer, *offsetmap.Plan), footer string) error {
 	document, err := plan.Encode()
 	if err != nil {
 		return err
 	}
 	var outlook bytes.Buffer
-	if err := plannedOutlook(a.tableTo(&outlook), filepath.Dir(path), plan); err != nil {
+	if err := plannedOutlook(a.tableTo(&outlook), s.Dir, plan); err != nil {
 		return err
 	}
-	if err := a.print(document, func(w io.Writer) {
-		planTable(w, plan)
-		_, _ = outlook.WriteTo(w)
-		fmt.Fprintf(w, "\nplan %s\nexpires %s\n", plan.Digest, plan.Body.ExpiresAt)
-	}); err != nil {
-		return err
-	}
-	a.note("%s: %s", how, path)
-	a.next("show")
-	return nil
-}
-
-// stillRight returns the plan in the file if a new plan would be the same. Any other plan
-// blocks.
-func (a *app) stillRight(ctx context.Context, s *session.Session, path string, request migration.PlanRequest) (*offsetmap.Plan, error) {
-	inTheWay := func(format string, args ...any) error {
-		return &blockedError{Err: fmt.Errorf("%s: %w", path, fmt.Errorf(format, args...)), Next: []string{"plan", "--replace"}}
-	}
-	old, err := migration.ReadPlan(path)
-	if err == nil {
-		err = old.CheckExpiry(time.Now())
-	}
-	if err != nil {
-		return nil, inTheWay("a plan already exists, but it is no longer usable: %w", err)
-	}
-	switch err := s.Steps.CheckApplicable(ctx, old); {
-	case errors.Is(err, migration.ErrDrift):
-		return nil, inTheWay("a plan already exists, but it can no longer be applied or started: %w", reasonsOf(err))
-	case err != nil:
-		return nil, fmt.Errorf("plan: %w", err)
-	}
-	switch differs, err := s.Steps.DiffPlan(ctx, old, request); {
-	case err != nil:
-		return nil, err
-	case differs != "":
-		return nil, inTheWay("a different plan already exists, %s, made at %s: %s", old.Digest, old.Body.CreatedAt, differs)
-	}
-	return old, nil
+	return a.print(document, func(w io.Writer) {
+		table(w, plan)
+		fmt.Fprint(w, &outlook, footer)
+	})
 }
 
 func (a *app) showCommand() *cobra.Command {
@@ -149,43 +87,32 @@ refuses a plan that was edited.
 
 show writes nothing and contacts no cluster.`,
 		"flinkmm2 -f migration.yaml apply; once it is applied, start --digest DIGEST",
-		func(ctx context.Context) error {
-			// Do not create the state directory: only other steps need it.
-			m, err := config.Read(a.file)
-			if err != nil {
-				return err
-			}
-			plan, err := session.ReadPlan(m.State.Dir)
-			if err != nil {
-				return err
-			}
-			document, err := plan.Encode()
-			if err != nil {
-				return err
-			}
-			var outlook bytes.Buffer
-			if err := plannedOutlook(a.tableTo(&outlook), m.State.Dir, plan); err != nil {
-				return err
-			}
-			if err := a.print(document, func(w io.Writer) {
-				showTable(w, plan)
-				_, _ = outlook.WriteTo(w)
-			}); err != nil {
-				return err
-			}
-			if err := plan.CheckExpiry(time.Now()); err != nil {
-				a.note("%v: you can still watch or roll back this plan, but not apply or start it", err)
-				a.next("plan", "--replace")
-				return nil
-			}
-			s, err := a.open(ctx)
-			if err != nil {
-				return err
-			}
-			defer s.Close()
-			a.nextOf(plan, session.JournaledOf(s.Dir, plan.Digest), s.Steps.CheckApplicable(ctx, plan))
-			return nil
-		})
+		a.show)
+}
+
+func (a *app) show(ctx context.Context) error {
+	s, err := a.openFiles()
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	plan, err := session.ReadPlan(s.Dir)
+	if err != nil {
+		return err
+	}
+	if err := a.printPlan(s, plan, showTable, ""); err != nil {
+		return err
+	}
+	if err := plan.CheckExpiry(time.Now()); err != nil {
+		a.note("%v: you can still watch or roll back this plan, but not apply or start it", err)
+		a.next("plan", "--replace")
+		return nil
+	}
+	if err := s.Dial(ctx); err != nil {
+		return err
+	}
+	a.nextOf(plan, session.JournaledOf(s.Dir, plan.Digest), s.Steps.CheckApplicable(ctx, plan))
+	return nil
 }
 
 // nextOf prints the next step for a plan. err is the result of CheckApplicable.
@@ -199,34 +126,15 @@ func (a *app) nextOf(plan *offsetmap.Plan, j session.Journaled, err error) {
 	case err == nil:
 		a.next("apply")
 	case errors.Is(err, migration.ErrNotKnown):
-		a.note("could not determine whether this plan can still be applied or started: %v", reasonsOf(err))
+		a.note("could not determine whether this plan can still be applied or started: %v", session.ReasonsOf(err))
 	case errors.As(err, &refused):
-		a.note("you can still watch or roll back this plan, but not apply or start it: %v", reasonsOf(err))
+		a.note("you can still watch or roll back this plan, but not apply or start it: %v", session.ReasonsOf(err))
 		a.next("plan", "--replace")
 	default:
 		a.note("this plan does not match the migration file: %v", err)
 		a.next("plan", "--replace")
 	}
 }
-
-// reasonsOf drops "apply refused" from an error of CheckApplicable, for commands that did not
-// try to apply the plan.
-func reasonsOf(err error) error {
-	if refused, ok := errors.AsType[*migration.RefusedError](err); ok {
-		return reasonsError{refused}
-	}
-	return err
-}
-
-// A reasonsError is a refusal whose text does not name the refused operation.
-type reasonsError struct{ refused *migration.RefusedError }
-
-func (e reasonsError) Error() string {
-	_, reasons, _ := strings.Cut(e.refused.Error(), ": ")
-	return reasons
-}
-
-func (e reasonsError) Unwrap() error { return e.refused }
 
 func planTable(w io.Writer, plan *offsetmap.Plan) {
 	rowsTable(w, plan.Body.Rows, plan.Body.Group != nil)

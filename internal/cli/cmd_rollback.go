@@ -3,35 +3,26 @@ package cli
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"maps"
 	"net/url"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/flinkstate"
-	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/session"
-	"github.com/flinkmm2/flinkmm2/internal/statedir"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
-	"github.com/flinkmm2/flinkmm2/predecessor"
+	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
 func (a *app) rollbackCommand() *cobra.Command {
-	var to handBack
+	var to rollbackFlags
 	cmd := a.step("rollback", "Undo the cutover, and show where Flink resumes",
 		`rollback undoes the cutover for all partitions of the plan.
 
@@ -78,94 +69,54 @@ state.dir/boundary.json. Another plan's boundary.json is kept under a new name. 
 never starts Flink or resumes the connector. Afterwards, the plan cannot be applied or
 started again. Only waivers of checks that begin with rollback/ apply here.`,
 		"start Flink as the output describes; or flinkmm2 -f migration.yaml plan --replace, to try the cutover again",
-		func(ctx context.Context) error {
-			if err := to.check(); err != nil {
-				return err
-			}
-			a.goingBack = true
-			err := a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) error {
-				switch {
-				case plan.Body.Predecessor != nil && (to.choices || to.group+to.savepoint+to.form != ""):
-					return usagef("these flags only apply to a rollback to Flink, but this plan replaced %s: run rollback without them to see how to resume it", plan.Body.Predecessor)
-				case to.choices:
-					return a.choices(ctx, s, plan)
-				case to.group != "":
-					return a.handBack(ctx, s, plan, to)
-				case to.savepoint != "":
-					return a.rewriteSavepoint(ctx, s, plan, to)
-				case to.form != "":
-					return a.handForm(ctx, s, plan, to)
-				}
-				_, err := a.rollback(ctx, s, plan)
-				return err
-			})
-			if errors.Is(err, session.ErrNoPlan) {
-				return a.noWayBack(err)
-			}
-			return err
-		})
-	to.flags(cmd)
+		func(ctx context.Context) error { return a.rollback(ctx, to) })
+	to.add(cmd)
 	return cmd
 }
 
-// noWayBack tells an operator who has lost the plan or its directory what to do. A new plan
-// would not help.
-func (a *app) noWayBack(err error) error {
-	return &blockedError{Err: fmt.Errorf("%w; a rollback needs the state.dir in which the plan was made: run rollback on that machine, or copy the directory here. "+
-		"If the directory is lost, stop the connector, wait until it is STOPPED with no tasks, and restore the job from its savepoint. That duplicates everything copied since the cutover, and loses nothing that the source still has. To stop the connector: curl -X PUT %s", err, escape.Argument(a.read.ConnectorURL()+"/stop"))}
+func (a *app) rollback(ctx context.Context, f rollbackFlags) error {
+	if err := f.check(); err != nil {
+		return err
+	}
+	a.rollingBack = true
+	s, err := a.open(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	w := workspaceOf(s)
+	plan, _ := w.Plan() // Rollback reports a plan that cannot be read
+	switch {
+	case plan != nil && plan.Body.Predecessor != nil && (f.choices || f.Group+f.NewSavepoint+f.form != ""):
+		return usagef("these flags only apply to a rollback to Flink, but this plan replaced %s: run rollback without them to see how to resume it", plan.Body.Predecessor)
+	case plan != nil && f.choices:
+		return a.choices(ctx, s, plan)
+	}
+	done, err := w.Rollback(ctx, f.options())
+	return errors.Join(f.withRetry(plan, err), a.printRollback(s, plan, done, err))
 }
 
-// rollback rolls the plan back, and writes the rollback offsets if there are any.
-func (a *app) rollback(ctx context.Context, s *session.Session, plan *offsetmap.Plan) (*migration.RolledBack, error) {
-	path := filepath.Join(s.Dir, statedir.Boundary)
-	before, err := boundaryBefore(path, plan)
-	if err != nil {
-		return nil, err
+// printRollback prints the result of the chosen method. After a failure, it prints only a rollback
+// that is complete, because the connector never ran.
+func (a *app) printRollback(s *session.Session, plan *offsetmap.Plan, done *workspace.RollbackResult, failure error) error {
+	switch back := done.RolledBack; {
+	case failure != nil && (back == nil || back.Boundary != nil):
+		return nil
+	case done.Savepoint != nil:
+		return a.printValue(done.Savepoint, func(w io.Writer) {
+			rewrittenTable(w, done.Savepoint, a.oneWriterText(plan, done.Savepoint.ResumePending))
+		})
+	case done.Committed != nil:
+		return a.printValue(done.Committed, func(w io.Writer) {
+			committedTable(w, done.Committed, a.oneWriterText(plan, done.Committed.ResumePending))
+		})
+	case done.Failback != nil:
+		return a.printForm(plan, done)
+	case plan.Body.Predecessor != nil:
+		return a.printPredecessorRollback(s, plan, done)
+	default:
+		return a.printValue(back, func(w io.Writer) { a.rollbackTable(w, s, plan, back) })
 	}
-	back, err := s.Steps.Rollback(ctx, plan, migration.RollbackOptions{Acceptances: s.Accepted(config.OfRollback)})
-	if err != nil {
-		return nil, err
-	}
-	if back.Boundary != nil {
-		if before != nil {
-			name := filepath.Join(s.Dir, "boundary-"+statedir.Hash(before)+".json")
-			if err := migration.WriteFile(name, before); err != nil {
-				return nil, err
-			}
-			a.note("the previous rollback offsets do not belong to this plan, and are saved as %s", name)
-		}
-		document, err := back.Boundary.Encode()
-		if err != nil {
-			return nil, err
-		}
-		if err := migration.WriteFile(path, document); err != nil {
-			return nil, err
-		}
-		a.note("written: %s", path)
-	}
-	if plan.Body.Predecessor != nil {
-		return back, a.backToPredecessor(s, plan, back)
-	}
-	return back, a.printValue(back, func(w io.Writer) { a.rollbackTable(w, s, plan, back) })
-}
-
-// boundaryBefore returns the content of the file at path. It returns nil if the file holds
-// this plan's rollback offsets, which may be overwritten.
-func boundaryBefore(path string, plan *offsetmap.Plan) ([]byte, error) {
-	if is, err := os.Stat(path); err == nil && is.IsDir() {
-		return nil, &hintedError{Err: fmt.Errorf("nothing was changed: %s is a directory, but the rollback offsets must be written to a file of that name", path), Next: []string{"rollback"}, When: ", after you move the directory away"}
-	}
-	before, err := userfile.Read(path, userfile.StateFile)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && len(before) == 0 {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	if written, err := migration.ReadFailbackOffsets(path); err == nil && written.Plan == plan.Digest {
-		return nil, nil
-	}
-	return before, nil
 }
 
 func (a *app) rollbackTable(w io.Writer, s *session.Session, plan *offsetmap.Plan, back *migration.RolledBack) {
@@ -178,6 +129,7 @@ func (a *app) rollbackTable(w io.Writer, s *session.Session, plan *offsetmap.Pla
 	}
 	fmt.Fprintf(w, "connector %s is STOPPED and was not deleted; Flink resumes at the rollback offsets (C')\n\n", name)
 	copied, lost := boundaryRows(w, back)
+	method := func(flag, value string) string { return a.command(new(rollbackFlags).with(flag, value)...) }
 	fmt.Fprintf(w, `
 %s
 in Flink, choose one of four methods:
@@ -195,7 +147,7 @@ in Flink, choose one of four methods:
     duplicates the %d offsets copied since C; record this choice with
     --form old-savepoint
 use only one method: restored state overrides starting offsets and group offsets
-`, a.lossText(back, lost), a.command(rewriteArgs()...), a.command(formArgs()...), a.handBackCommand(s), savepointOf(plan), copied)
+`, a.lossText(back, lost), method("--rewrite-savepoint", "FOLDER"), method("--form", strings.Join(forms, "|")), method("--commit-group", cmp.Or(s.Positions.Group, "GROUP")), savepointOf(plan), copied)
 	a.haltedText(w, back.Halted, plan)
 	if back.ResumePending {
 		fmt.Fprintf(w, "\n%s\n", a.pendingText())
@@ -233,14 +185,10 @@ func boundaryRows(w io.Writer, back *migration.RolledBack) (copied, lost int64) 
 	return copied, lost
 }
 
+// savepointOf returns the directory of the plan's savepoint, for a message.
 func savepointOf(plan *offsetmap.Plan) string {
-	return cmp.Or(plannedSavepoint(plan), "the one it was stopped with")
-}
-
-// plannedSavepoint returns the directory of the plan's savepoint, or "" if it has none.
-func plannedSavepoint(plan *offsetmap.Plan) string {
 	if plan.Body.Savepoint == nil {
-		return ""
+		return "the one it was stopped with"
 	}
 	return strings.TrimSuffix(plan.Body.Savepoint.Location, "/_metadata")
 }
@@ -354,9 +302,9 @@ func atLeast(n int64, more bool) string {
 	return strconv.FormatInt(n, 10)
 }
 
-// backToPredecessor prints how to resume the previous replicator after a rollback.
-func (a *app) backToPredecessor(s *session.Session, plan *offsetmap.Plan, back *migration.RolledBack) error {
-	old := *plan.Body.Predecessor
+// printPredecessorRollback prints how to resume the previous replicator after a rollback.
+func (a *app) printPredecessorRollback(s *session.Session, plan *offsetmap.Plan, done *workspace.RollbackResult) error {
+	old, back := *plan.Body.Predecessor, done.RolledBack
 	name := escape.Line(old.String())
 	if earlier := slices.Sorted(maps.Keys(offsetmap.EarlierTopics(plan.Body.Earlier))); len(earlier) > 0 {
 		a.note("warning: earlier waves stay with MirrorMaker 2: if %s copied their topics (%s), remove those topics from it first, or it will duplicate their records", name, about(earlier))
@@ -369,10 +317,7 @@ func (a *app) backToPredecessor(s *session.Session, plan *offsetmap.Plan, back *
 		})
 	}
 	at := back.Boundary.Positions()
-	commands, err := writeWayBack(s, old, at)
-	if err != nil {
-		return err
-	}
+	commands := resumeCommands(s, old, done.OffsetsFile)
 	cleared := func(p offsetmap.Position) bool {
 		c, known := p.Next.Value()
 		return known && c == 0
@@ -396,134 +341,27 @@ func (a *app) backToPredecessor(s *session.Session, plan *offsetmap.Plan, back *
 	})
 }
 
-// writeWayBack writes C' in the format of the predecessor's own tools, and returns the commands
-// that use the file. It returns no commands if there is no such format.
-func writeWayBack(s *session.Session, old offsetmap.Predecessor, at []offsetmap.Position) (string, error) {
-	switch old.Kind {
-	case offsetmap.PredecessorCSV:
-		return backToGroup(s, "<GROUP>", at)
-	case offsetmap.PredecessorGroup:
-		return backToGroup(s, escape.Argument(old.Name), at)
-	case offsetmap.PredecessorConnector:
-		return backToConnector(s, old, at)
-	default:
-		return "", nil
+// resumeCommands returns the commands that give the offsets in a file to a predecessor, or "" if
+// there is no such file.
+func resumeCommands(s *session.Session, old offsetmap.Predecessor, file string) string {
+	if file == "" {
+		return ""
 	}
-}
-
-func backToGroup(s *session.Session, group string, at []offsetmap.Position) (string, error) {
-	text, err := predecessor.EncodeCSV(at)
-	if err != nil {
-		return "", err
+	if old.Kind == offsetmap.PredecessorConnector {
+		worker, _, _ := strings.Cut(old.Location, ",")
+		base := worker + "/connectors/" + url.PathEscape(old.Name)
+		return fmt.Sprintf("curl -f -X PATCH -H 'Content-Type: application/json' %s -d @%s &&\n    curl -f -X PUT %s",
+			escape.Argument(base+"/offsets"), escape.Argument(file), escape.Argument(base+"/resume"))
 	}
-	path := filepath.Join(s.Dir, "way-back.csv")
+	group := "<GROUP>"
+	if old.Kind == offsetmap.PredecessorGroup {
+		group = escape.Argument(old.Name)
+	}
 	command := "kafka-consumer-groups.sh --bootstrap-server " + escape.Argument(strings.Join(s.Source.Bootstrap, ","))
 	if s.Source.Properties != "" {
 		command += " --command-config " + escape.Argument(s.Source.Properties)
 	}
-	return fmt.Sprintf("%s --group %s --reset-offsets --from-file %s --execute", command, group, escape.Argument(path)), migration.WriteFile(path, text)
-}
-
-func backToConnector(s *session.Session, old offsetmap.Predecessor, at []offsetmap.Position) (string, error) {
-	offsets, err := predecessor.ConnectOffsets(old, at)
-	if err != nil {
-		return "", err
-	}
-	text, err := json.Marshal(connectrest.OffsetsBody{Offsets: offsets})
-	if err != nil {
-		return "", err
-	}
-	path := filepath.Join(s.Dir, "way-back.json")
-	worker, _, _ := strings.Cut(old.Location, ",")
-	base := worker + "/connectors/" + url.PathEscape(old.Name)
-	return fmt.Sprintf("curl -f -X PATCH -H 'Content-Type: application/json' %s -d @%s &&\n    curl -f -X PUT %s",
-		escape.Argument(base+"/offsets"), escape.Argument(path), escape.Argument(base+"/resume")), migration.WriteFile(path, append(text, '\n'))
-}
-
-// checkFolders refuses directories that can never be read or written.
-func (h *handBack) checkFolders() error {
-	for _, f := range []struct{ flag, dir string }{{"rewrite-savepoint", h.savepoint}, {"from", h.from}} {
-		switch {
-		case f.flag == "rewrite-savepoint" && strings.TrimSpace(f.dir) == "":
-			return usagef("--rewrite-savepoint: give the directory for the new savepoint")
-		case inAStore(f.dir):
-			return usagef("--%s %s: only a local directory is supported; copy the savepoint from or to that location yourself", f.flag, escape.Argument(f.dir))
-		}
-	}
-	if _, err := os.Stat(h.savepoint); err == nil {
-		// An earlier run may have written this directory. That is checked later.
-		if _, err := os.Stat(filepath.Join(h.savepoint, "_metadata")); err != nil {
-			return usagef("--rewrite-savepoint %s: the path exists and is not a savepoint: give a directory that does not exist yet", escape.Argument(h.savepoint))
-		}
-	}
-	return nil
-}
-
-// inAStore reports whether a location is remote.
-func inAStore(location string) bool {
-	u, err := url.Parse(location)
-	return err == nil && len(u.Scheme) > 1 && u.Scheme != "file"
-}
-
-// rewriteArgs returns the arguments of the command that writes a savepoint, with placeholders
-// for the operator to fill in.
-func rewriteArgs() []string {
-	h := handBack{savepoint: "FOLDER"}
-	return h.askedForSavepoint()
-}
-
-func (h *handBack) askedForSavepoint() []string {
-	args := []string{"rollback", "--rewrite-savepoint", h.savepoint}
-	if h.from != "" {
-		args = append(args, "--from", h.from)
-	}
-	if h.withoutCommittables {
-		args = append(args, "--without-committables")
-	}
-	return append(args, h.word()...)
-}
-
-// rewriteSavepoint writes the rollback offsets into a savepoint. Checks that need no cluster
-// run first, before the rollback changes anything.
-func (a *app) rewriteSavepoint(ctx context.Context, s *session.Session, plan *offsetmap.Plan, to handBack) error {
-	request := migration.SavepointFailback{
-		From: cmp.Or(to.from, s.Positions.Savepoint, plannedSavepoint(plan)), To: to.savepoint, Acceptances: s.Accepted(config.OfRollback),
-		Read:                []flinkstate.Option{flinkstate.WithPathMap(s.Positions.PathMap)},
-		WithoutCommittables: to.withoutCommittables, Cluster: s.Positions.Cluster,
-		FlinkStopped: to.attested(),
-	}
-	if plan.Body.Savepoint == nil {
-		return to.groupInstead(plan)
-	}
-	again := to.askedForSavepoint()
-	if err := request.Check(); err != nil {
-		return &hintedError{Err: fmt.Errorf("rollback refused, nothing was changed: %w", err), Next: again}
-	}
-	if inAStore(request.From) {
-		to.from = "FOLDER"
-		return &hintedError{Err: fmt.Errorf("nothing was changed: only a local savepoint can be rewritten; copy all files of %s to a local directory", escape.Argument(request.From)), Next: to.askedForSavepoint()}
-	}
-	boundary, err := a.boundaryOf(ctx, s, plan)
-	if err != nil {
-		return err
-	}
-	if boundary == nil {
-		return &blockedError{Err: errors.New("the rollback is done, and no savepoint was written: the connector never ran, so there are no rollback offsets; start Flink from the savepoint as it is")}
-	}
-	written, err := s.Steps.RewriteSavepoint(ctx, plan, boundary, request)
-	if err != nil {
-		return handBackAgain(s, err, again)
-	}
-	return a.printValue(written, func(w io.Writer) { rewrittenTable(w, written, a.twoWouldWrite(plan, written.ResumePending)) })
-}
-
-// groupInstead points to --commit-group, for a plan that has no savepoint.
-func (h *handBack) groupInstead(plan *offsetmap.Plan) error {
-	return &hintedError{
-		Err:  &blockedError{Err: errors.New("rollback refused, nothing was changed: the plan was made from a consumer group, so the job's savepoint is not known")},
-		Next: (&handBack{group: plan.Body.Group.ID, flinkStopped: h.flinkStopped, reason: h.reason, by: h.by, cmd: h.cmd}).asked(),
-		When: ", to commit the rollback offsets to that group",
-	}
+	return fmt.Sprintf("%s --group %s --reset-offsets --from-file %s --execute", command, group, escape.Argument(file))
 }
 
 func rewrittenTable(w io.Writer, s *migration.RewrittenSavepoint, last string) {

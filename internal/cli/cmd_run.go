@@ -30,6 +30,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
+	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
 // guidedStep is one of the twelve steps of the run command.
@@ -137,7 +138,8 @@ func (g *guide) rehearseOrSkip(ctx context.Context) error {
 	case answer == "skip":
 		return g.keep(answer)
 	}
-	return g.do(ctx, "rehearse", "--within", g.within.String())
+	g.say("$ %s", g.command("rehearse", "--within", g.within.String()))
+	return g.rehearse(ctx, workspace.RehearseOptions{Within: g.within})
 }
 
 func (g *guide) freeze(ctx context.Context) error {
@@ -210,8 +212,8 @@ func (g *guide) prepare(ctx context.Context) error {
 }
 
 // advance continues the cutover of a stopped job. With the plan's digest, it starts the connector.
-func (g *guide) advance(ctx context.Context, digest string) (*migration.CutoverResult, error) {
-	s, err := g.open(ctx, migration.WithLogger(slog.New(cutoverLog{waits{g.asides()}})))
+func (g *guide) advance(ctx context.Context, digest string) (*workspace.CutoverResult, error) {
+	s, err := g.open(ctx, migration.WithLogger(slog.New(cutoverLog{router{g.app}})))
 	if err != nil {
 		return nil, err
 	}
@@ -223,8 +225,15 @@ func (g *guide) advance(ctx context.Context, digest string) (*migration.CutoverR
 		}
 		return nil, &blockedError{Err: err, Next: []string{"run"}}
 	}
-	done, err := g.cutOver(ctx, s, cutoverFlags{approve: digest, by: g.by, neverStop: true})
-	if err == nil && digest != "" && done.Stage != migration.StageStarted {
+	o := workspace.CutoverOptions{Until: migration.StageApplied}
+	if digest != "" {
+		o.Approval, o.Until = migration.Approval{Digest: digest, By: g.by}, migration.StageStarted
+	}
+	o.ConfirmDraft = func(context.Context, *migration.Draft) (migration.Approval, error) {
+		return migration.Approval{}, &blockedError{Err: errors.New("the job is not known to have stopped: stop it with a savepoint"), Next: []string{"run"}}
+	}
+	done, err := workspaceOf(s).Cutover(ctx, o)
+	if errors.Is(err, workspace.ErrUnapproved) {
 		err = &hintedError{Err: fmt.Errorf("run: %w: the plan was replaced while you reviewed it", migration.ErrApproval), Next: []string{"run"}, When: ", which prints the new plan"}
 	}
 	return done, err
@@ -245,7 +254,7 @@ func stillRunning(ctx context.Context, s *session.Session) (flinkrest.Job, bool)
 // Otherwise it returns nil, and the proof is made again.
 func (g *guide) proofIn(file string, plan *offsetmap.Plan) *migration.Proof {
 	p, err := migration.ReadProof(filepath.Join(g.read.State.Dir, file))
-	if err != nil || p.Plan != plan.Digest || p.Err() != nil || !toTheEnd(p) {
+	if err != nil || p.Plan != plan.Digest || p.Err() != nil || !session.ToTheEnd(p) {
 		return nil
 	}
 	return p
@@ -261,7 +270,8 @@ func (g *guide) startAndProve(ctx context.Context) error {
 		return nil
 	}
 	if g.stage != migration.StageRunning && g.stage != migration.StageProven {
-		if err := g.do(ctx, "show"); err != nil {
+		g.say("$ %s", g.command("show"))
+		if err := g.show(ctx); err != nil {
 			return err
 		}
 		g.say("Nothing has been copied yet. Review the plan above: once started, MirrorMaker 2 writes to the target.")
@@ -275,7 +285,7 @@ func (g *guide) startAndProve(ctx context.Context) error {
 		}
 		g.say("connector %s is RUNNING, started by %s; no record is verified yet", g.read.Connector.Name, escape.Line(g.by))
 	}
-	return g.do(ctx, "watch", "--within", g.within.String())
+	return g.watch(ctx, workspace.WatchOptions{})
 }
 
 func (g *guide) proveRestart(ctx context.Context) error {
@@ -294,23 +304,32 @@ func (g *guide) proveRestart(ctx context.Context) error {
 	// A second mark would hide a restart that has happened since the first.
 	if mark, err := migration.ReadRestartMark(filepath.Join(g.read.State.Dir, statedir.RestartMark)); err == nil && mark.Plan == plan.Digest {
 		g.say("marked at %s", mark.CreatedAt)
-	} else if err := g.do(ctx, "watch", "--mark-restart", "--within", g.within.String()); err != nil {
+	} else if err := g.watch(ctx, workspace.WatchOptions{BeforeRestart: true}, "--mark-restart"); err != nil {
 		return err
 	}
 	g.say("Restart the workers one by one. If you cannot, add an attestation under acceptance.restart in %s, and repeat the run command.", g.file)
 	if _, err := g.ask(ctx, "Are all tasks running again, and has the source received new records? Type yes", "yes"); err != nil {
 		return err
 	}
-	return g.do(ctx, "watch", "--after-restart", "--within", g.within.String())
+	return g.watch(ctx, workspace.WatchOptions{AfterRestart: true}, "--after-restart")
 }
 
 func (g *guide) finish(ctx context.Context) error {
 	// accept uses the last proof, which may be days old when a run is resumed.
-	prove := []string{"watch", "--until", "caught-up", "--within", g.within.String()}
-	for _, command := range [][]string{prove, {"accept", "--between", g.between.String()}, {"report"}, {"evidence"}} {
-		if err := g.do(ctx, command...); err != nil {
-			return err
-		}
+	if err := g.watch(ctx, workspace.WatchOptions{Until: migration.UntilCaughtUp()}, "--until", "caught-up"); err != nil {
+		return err
+	}
+	g.say("$ %s", g.command("accept", "--between", g.between.String()))
+	if err := g.accept(ctx, g.between, ""); err != nil {
+		return err
+	}
+	g.say("$ %s", g.command("report"))
+	if err := g.writeReport(""); err != nil {
+		return err
+	}
+	g.say("$ %s", g.command("evidence"))
+	if err := g.packEvidence(""); err != nil {
+		return err
 	}
 	g.say("\nThe migration is done: you may change the topics and workers again. Keep the final savepoint and %s until the rollback window has passed.\nUntil then, %s keeps verifying records, and %s rolls back.",
 		g.read.State.Dir, g.command("watch", "--follow"), g.command("rollback"))
@@ -318,7 +337,7 @@ func (g *guide) finish(ctx context.Context) error {
 }
 
 // guide leads the operator through the twelve steps. It asks the questions, and leaves every
-// change to the cutover and to other commands.
+// change to the workspace.
 type guide struct {
 	*app
 	in              *bufio.Reader
@@ -348,7 +367,7 @@ continues from the stage that status reports. Answers are saved in
 state.dir/run/answers.jsonl. They stay valid for a day, unless the clusters, topics or
 connector change. The digest is never saved.
 
-If a command fails, run exits with that command's status. run never stops Flink, rolls
+If a step fails, run exits with the status of its command. run never stops Flink, rolls
 back or restarts a worker. It replaces a plan that was not started if the savepoint or the
 waivers have changed, and then asks for the new plan's digest.`,
 		"keep the savepoint and state.dir until the rollback window has passed",
@@ -358,6 +377,7 @@ waivers have changed, and then asks for the new plan's digest.`,
 			}
 			terminal, _ := cmd.InOrStdin().(io.Writer)
 			g.in, g.echo = bufio.NewReader(cmd.InOrStdin()), !term.IsTerminal(terminal)
+			a.guided = true
 			return g.walk(ctx)
 		})
 	flags := cmd.Flags()
@@ -429,7 +449,8 @@ func (g *guide) resume(ctx context.Context) (int, error) {
 		return 0, &blockedError{Err: errors.New("run: only the first wave of topics is guided; docs/waves.md describes the steps of a later wave"), Next: []string{"status"}}
 	}
 	if session.RehearsalLeft(s.Migration) {
-		if err := g.do(ctx, "rehearse", "--cleanup"); err != nil {
+		g.say("$ %s", g.command("rehearse", "--cleanup"))
+		if err := g.rehearse(ctx, workspace.RehearseOptions{Within: g.within, CleanupOnly: true}); err != nil {
 			return 0, err
 		}
 	}
@@ -466,23 +487,11 @@ func (g *guide) say(format string, args ...any) {
 	fmt.Fprintln(g.errs, escape.Text(fmt.Sprintf(format, args...)))
 }
 
-// commandError reports that a command failed and has already printed its error.
-type commandError struct {
-	name   string
-	status int
-}
-
-func (e *commandError) Error() string {
-	return fmt.Sprintf("%s exited with status %d", e.name, e.status)
-}
-
-// do prints a single command and runs it.
-func (g *guide) do(ctx context.Context, args ...string) error {
-	g.say("$ %s", g.command(args...))
-	if err := g.subcommand(ctx, args...); err != nil {
-		return fmt.Errorf("run: %w", err)
-	}
-	return nil
+// watch prints the watch command with these flags, and does what it does.
+func (g *guide) watch(ctx context.Context, o workspace.WatchOptions, flags ...string) error {
+	o.Within = g.within
+	g.say("$ %s", g.command(slices.Concat([]string{"watch"}, flags, []string{"--within", g.within.String()})...))
+	return g.app.watch(ctx, o, watchFlags{})
 }
 
 // answersFile records who confirmed the steps before the plan, which no cluster shows. It has

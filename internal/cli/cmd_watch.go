@@ -6,9 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -17,14 +15,13 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/flinkmm2/flinkmm2/internal/cli/metrics"
-	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/session"
-	"github.com/flinkmm2/flinkmm2/internal/statedir"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
 func (a *app) watchCommand() *cobra.Command {
@@ -87,19 +84,20 @@ can cause.`,
 	f.add(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		a.reached = true
-		if err := f.foreign(cmd.Flags().Changed); err != nil {
+		if err := f.check(cmd.Flags().Changed); err != nil {
 			return err
 		}
-		return a.watch(cmd.Context(), f)
+		o, err := f.options()
+		if err != nil {
+			return err
+		}
+		return a.watch(cmd.Context(), o, f)
 	}
 	return cmd
 }
 
-func (a *app) watch(ctx context.Context, f watchFlags) error {
-	o, err := f.options()
-	if err != nil {
-		return err
-	}
+// watch compares both clusters. f holds the flags that are not among the library's options.
+func (a *app) watch(ctx context.Context, o workspace.WatchOptions, f watchFlags) error {
 	if f.metricsAddr != "" {
 		a.metrics = metrics.NewWatch(time.Now)
 	}
@@ -108,7 +106,7 @@ func (a *app) watch(ctx context.Context, f watchFlags) error {
 			if err := s.Steps.AcknowledgeDuplicates(ctx, plan, f.duplicates); err != nil {
 				return err
 			}
-			a.note("recorded in the journal: %s acknowledges %d duplicates", escape.Line(f.duplicates.By), f.duplicates.Value)
+			a.note("recorded in the journal: %s acknowledges %s", escape.Line(f.duplicates.By), english.Count(f.duplicates.Value, "duplicate"))
 		}
 		p := a.progress()
 		o.Progress = p.Show
@@ -121,127 +119,55 @@ func (a *app) watch(ctx context.Context, f watchFlags) error {
 			a.note("metrics: http://%s/metrics", at)
 			o.Progress = func(w migration.WatchProgress) { a.metrics.Progress(w); p.Show(w) }
 		}
-		if f.resume {
-			o.Checkpoint = migration.FileCheckpoint(filepath.Join(s.Dir, shardFile(statedir.Checkpoint, o.Shard)))
+		if o.Follow != nil {
+			o.Follow.Round = a.printRound
 		}
-		proof, err := a.watched(ctx, s, plan, o, f)
+		proof, err := workspaceOf(s).Watch(ctx, o)
 		p.End()
 		if a.metrics != nil && proof != nil {
 			a.metrics.Proof(proof)
 			a.awaitScrape(ctx, a.metrics.Comparison)
 		}
-		switch {
-		case proof != nil:
-		case isRefused(err) || !errors.Is(err, migration.ErrNotProven):
-			return err
-		default: // the journal records no start
-			return notStarted(err)
-		}
-		err = a.proven(filepath.Join(s.Dir, shardFile(statedir.Proof, o.Shard)), proof, err)
-		if session.JournaledOf(s.Dir, plan.Digest).RolledBack {
-			return afterRollback(err)
-		}
-		if err == nil && proof.Shard == nil && !f.mark {
-			a.next("accept")
-		}
-		return err
+		return a.afterWatch(o, proof, a.printProof(proof, err))
 	})
 }
 
-// watched runs one watch, or follows. After each round it replaces proof.json and prints a
-// summary line.
-func (a *app) watched(ctx context.Context, s *session.Session, plan *offsetmap.Plan, o migration.WatchOptions, all watchFlags) (*migration.Proof, error) {
-	f := all.follow
-	switch {
-	case all.mark:
-		return a.markRestart(ctx, s, plan, o)
-	case all.after:
-		mark, err := migration.ReadRestartMark(filepath.Join(s.Dir, statedir.RestartMark))
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil, &hintedError{Err: fmt.Errorf("watch --mark-restart was not run before the restart: %w", err), Next: []string{"watch", "--mark-restart"}}
-		}
-		if err != nil {
-			return nil, err
-		}
-		proof, err := s.Steps.AfterRestart(ctx, plan, mark, o)
-		if proof == nil {
-			return nil, err
-		}
-		_, _, lost := a.keepProof(filepath.Join(s.Dir, statedir.RestartProof), proof) // for the acceptance list
-		return proof, errors.Join(err, lost)
-	case !f.on:
-		return s.Steps.Watch(ctx, plan, o)
+// printRound prints one line for a round of watch --follow.
+func (a *app) printRound(p *migration.Proof, _ error) error {
+	if a.metrics != nil {
+		a.metrics.Proof(p)
 	}
-	path := filepath.Join(s.Dir, shardFile(statedir.Proof, o.Shard))
-	last := path
-	proof, err := s.Steps.Follow(ctx, plan, migration.FollowOptions{
-		Every: f.every, For: f.length, BytesPerSecond: f.bytesPerSecond, Shard: o.Shard, Checkpoint: o.Checkpoint,
-		Round: func(p *migration.Proof, _ error) error {
-			if a.metrics != nil {
-				a.metrics.Proof(p)
-			}
-			a.note("%s %s: %d records, %d copied, missing %d, pending %d, duplicates %d", p.CreatedAt, p.Outcome, p.Records, p.Copied, p.Missing, p.Pending, p.Repeated)
-			var err error
-			last, _, err = a.keepProof(path, p)
-			return err
-		},
-	})
-	if proof != nil && errors.Is(err, context.Canceled) {
-		return proof, fmt.Errorf("%w; the result of the last round is in %s", err, last)
-	}
-	return proof, err
+	a.note("%s %s: %s, %d copied, missing %d, pending %d, duplicates %d", p.CreatedAt, p.Outcome, english.Count(p.Records, "record"), p.Copied, p.Missing, p.Pending, p.Repeated)
+	return nil
 }
 
-// markRestart saves the state before a planned restart.
-func (a *app) markRestart(ctx context.Context, s *session.Session, plan *offsetmap.Plan, o migration.WatchOptions) (*migration.Proof, error) {
-	mark, proof, err := s.Steps.MarkRestart(ctx, plan, o)
-	if err != nil {
-		return proof, err
+// printProof prints a proof, which may be nil, and returns its verdict.
+func (a *app) printProof(proof *migration.Proof, verdict error) error {
+	if proof == nil {
+		return verdict
 	}
-	document, err := mark.Encode()
-	if err != nil {
-		return proof, err
-	}
-	path := filepath.Join(s.Dir, statedir.RestartMark)
-	if err := migration.WriteFile(path, document); err != nil {
-		return proof, err
-	}
-	a.note("written: %s, %s; now restart the workers one by one", path, quantity(len(mark.Tasks), "task"))
-	a.next("watch", "--after-restart")
-	return proof, nil
-}
-
-func isRefused(err error) bool {
-	_, refused := errors.AsType[*migration.RefusedError](err)
-	return refused
-}
-
-// proven prints and saves a proof, and returns its verdict.
-func (a *app) proven(path string, proof *migration.Proof, verdict error) error {
 	document, err := proof.Encode()
-	if err != nil {
-		return err
+	if err == nil {
+		err = a.print(document, func(w io.Writer) { proofTable(w, proof, maxRows) })
 	}
-	to, stays, err := a.keepProof(path, proof)
-	if err != nil {
-		return errors.Join(verdict, err)
-	}
-	if err := a.print(document, func(w io.Writer) { proofTable(w, proof, maxRows) }); err != nil {
-		return err
-	}
-	if stays != nil {
-		a.note("the plan was rolled back, so %s keeps its earlier result: %s at %s", path, stays.Outcome, stays.CreatedAt)
-	}
-	a.note("written: %s", to)
-	if next, final := proof.Next(); final && errors.Is(verdict, migration.ErrNotProven) {
-		return hintedAt(next, verdict)
+	return errors.Join(verdict, err)
+}
+
+// afterWatch prints the next step, or adds it to the verdict.
+func (a *app) afterWatch(o workspace.WatchOptions, proof *migration.Proof, verdict error) error {
+	unproven := exitStatus(verdict) == migration.ExitNotProven && !errors.As(verdict, new(*hintedError))
+	switch {
+	case unproven && proof == nil && !errors.As(verdict, new(*migration.RefusedError)): // the journal records no start
+		return notStarted(verdict)
+	case unproven && o.AfterRestart: // a plain watch would pass
+		return &hintedError{Err: verdict, Next: []string{"watch", "--after-restart", "--within", o.Within.String()}, When: "; if the restart cannot be proven, attest it under acceptance.restart"}
+	case verdict != nil:
+	case o.BeforeRestart:
+		a.next("watch", "--after-restart")
+	case proof.Shard == nil && !session.JournaledOf(a.read.State.Dir, proof.Plan).RolledBack:
+		a.next("accept")
 	}
 	return verdict
-}
-
-// hintedAt gives an error the library's next step as its hint.
-func hintedAt(next migration.NextStep, err error) error {
-	return &hintedError{Err: err, Next: next.Command, When: ": " + next.Why}
 }
 
 // screenRows is how many partitions leave room on a screen for what follows them.
@@ -354,8 +280,8 @@ func (f *watchFlags) add(cmd *cobra.Command) {
 	flags.StringVar(&f.duplicates.By, "by", osuser.Name(), "with --acknowledge-duplicates, who acknowledges them")
 }
 
-// foreign returns a usage error for flags that cannot be combined or have invalid values.
-func (f *watchFlags) foreign(changed func(flag string) bool) error {
+// check returns a usage error for flags that cannot be combined or have invalid values.
+func (f *watchFlags) check(changed func(flag string) bool) error {
 	switch acknowledges := changed("acknowledge-duplicates"); {
 	case !acknowledges && (changed("reason") || changed("by")):
 		return usagef("--reason and --by go with --acknowledge-duplicates only")
@@ -381,11 +307,14 @@ func (f *watchFlags) foreign(changed func(flag string) bool) error {
 }
 
 // options converts the flags to the library's options.
-func (f *watchFlags) options() (o migration.WatchOptions, err error) {
+func (f *watchFlags) options() (o workspace.WatchOptions, err error) {
 	if f.within <= 0 {
 		return o, usagef("--within %s: want a duration above 0", f.within)
 	}
-	o.Within = f.within
+	o = workspace.WatchOptions{Within: f.within, Resume: f.resume, BeforeRestart: f.mark, AfterRestart: f.after}
+	if f.follow.on {
+		o.Follow = &migration.FollowOptions{Every: f.follow.every, For: f.follow.length, BytesPerSecond: f.follow.bytesPerSecond}
+	}
 	if o.Until, err = migration.ParseUntil(f.until); err != nil {
 		return o, usagef("--%v", err)
 	}
@@ -446,119 +375,11 @@ exits with the status of that outcome. It contacts no cluster.`,
 	cmd.Args = cobra.ArbitraryArgs
 	cmd.RunE = func(_ *cobra.Command, files []string) error {
 		a.reached = true
-		return a.mergeProofs(files)
-	}
-	return cmd
-}
-
-func (a *app) mergeProofs(files []string) error {
-	m, err := config.Read(a.file)
-	if err != nil {
-		return err
-	}
-	a.read = m
-	plan, err := session.ReadPlan(m.State.Dir)
-	if err != nil {
-		return err
-	}
-	if len(files) == 0 {
-		pattern := filepath.Join(m.State.Dir, "proof-*-of-*.json")
-		if files, err = filepath.Glob(pattern); err != nil {
-			return fmt.Errorf("%s: %w", pattern, err)
-		}
-		if slices.Sort(files); len(files) == 0 {
-			return fmt.Errorf("there is no %s: watch each shard first, for example with watch --shard 0/4", pattern)
-		}
-	}
-	parts := make([]*migration.Proof, 0, len(files))
-	for _, file := range files {
-		p, err := migration.ReadProof(file)
+		s, err := a.openFiles()
 		if err != nil {
 			return err
 		}
-		parts = append(parts, p)
+		return a.printProof(s.MergeProofs(files))
 	}
-	whole, err := migration.MergeProofs(plan, parts...)
-	if err != nil {
-		return err
-	}
-	whole = session.WithJournal(m.State.Dir, plan, whole)
-	return a.proven(filepath.Join(m.State.Dir, statedir.Proof), whole, whole.Err())
-}
-
-// asideFolder holds the proofs other than the current one. Next to proof.json, evidence and
-// proof merge would mistake them for additional proofs.
-const asideFolder = "proofs"
-
-// keepProof writes a proof to its file in state.dir, and returns the path that it used. A good
-// proof that a worse one replaces is kept in asideFolder. After a rollback nothing more is
-// copied, so an incomplete proof does not contradict an earlier result. The incomplete proof
-// then goes to asideFolder, and stays is the proof that remains in place.
-func (a *app) keepProof(path string, proof *migration.Proof) (to string, stays *migration.Proof, err error) {
-	document, err := proof.Encode()
-	if err != nil {
-		return "", nil, err
-	}
-	before, err := migration.ReadProof(path)
-	if err != nil || before.Plan != proof.Plan { // no earlier proof of this plan exists
-		return path, nil, migration.WriteFile(path, document)
-	}
-	if outweighs(before, proof) && session.JournaledOf(filepath.Dir(path), proof.Plan).RolledBack {
-		to, err = writeAside(path, "after-rollback-", document)
-		return to, before, err
-	}
-	if before.ShowsEveryRecord() && !proof.ShowsEveryRecord() {
-		a.keepGoodProof(path)
-	}
-	return path, nil, migration.WriteFile(path, document)
-}
-
-// keepGoodProof only warns if it fails, so that a failed proof is always written.
-func (a *app) keepGoodProof(path string) {
-	kept := ""
-	text, err := userfile.ReadStored(path) // the journal refers to these exact bytes
-	if err == nil {
-		kept, err = writeAside(path, "last-proven-", text)
-	}
-	if err != nil {
-		a.note("warning: the previous proof could not be saved: %v", err)
-		return
-	}
-	a.note("the previous proof is saved as %s", kept)
-}
-
-func writeAside(path, prefix string, text []byte) (string, error) {
-	dir := filepath.Join(filepath.Dir(path), asideFolder)
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return "", err
-	}
-	name := filepath.Join(dir, prefix+filepath.Base(path))
-	return name, migration.WriteFile(name, text)
-}
-
-// outweighs reports whether a proof is better evidence for an ended migration than a later proof.
-func outweighs(before, later *migration.Proof) bool {
-	switch {
-	case foundFault(later):
-		return false
-	case foundFault(before):
-		return true
-	default:
-		return before.ShowsEveryRecord() && (later.Err() != nil || !toTheEnd(later))
-	}
-}
-
-func foundFault(p *migration.Proof) bool { return migration.ExitStatus(p.Err()) == migration.ExitProof }
-
-func toTheEnd(p *migration.Proof) bool {
-	return p.Until == (migration.Until{}) || p.Until == migration.UntilCaughtUp()
-}
-
-// afterRollback replaces the hint for a plan that was rolled back. The usual advice to wait
-// longer is wrong, because no more records will arrive.
-func afterRollback(verdict error) error {
-	if status := migration.ExitStatus(verdict); status != migration.ExitNotProven && status != migration.ExitNoProgress {
-		return verdict
-	}
-	return &hintedError{Err: verdict, Next: []string{"status"}, When: ", which shows whether the connector is still stopped: the plan was rolled back"}
+	return cmd
 }

@@ -35,7 +35,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/translate"
 )
 
-// exitUsage is the only exit status that package migration does not define.
+// exitUsage is the exit status of a usage error.
 const exitUsage = 2
 
 func usagef(format string, args ...any) error {
@@ -61,16 +61,9 @@ var errInterrupted = errors.New("interrupted")
 
 // exitStatus extends the library's exit statuses with those of this program.
 func exitStatus(err error) int {
-	var usage *config.UsageError
-	var blocked *blockedError
-	var single *commandError
-	switch {
-	case errors.As(err, &single):
-		return single.status
-	case errors.As(err, &usage):
-		return exitUsage
-	case errors.As(err, &blocked):
-		return migration.ExitBlocked
+	switch status := migration.ExitStatus(err); {
+	case status == exitUsage, errors.As(err, new(*blockedError)):
+		return status
 	case errors.Is(err, compare.ErrFailed):
 		return migration.ExitProof
 	case errors.Is(err, compare.ErrNotProven):
@@ -82,7 +75,7 @@ func exitStatus(err error) int {
 	case errors.Is(err, translate.ErrMoved):
 		return migration.ExitDrift
 	default:
-		return migration.ExitStatus(err)
+		return status
 	}
 }
 
@@ -90,6 +83,9 @@ func exitStatus(err error) int {
 // command.
 func (a *app) report(w io.Writer, command string, err error) {
 	term.Tell(w, program.Name+": "+a.fitted(err))
+	if fix, ok := errors.AsType[*hint.FixError](err); ok {
+		term.Tell(w, "  -> "+escape.Line(fix.Fix))
+	}
 	a.printWaivers(w, err)
 	if next := a.hint(command, err); next != "" {
 		term.Tell(w, "hint: "+escape.Line(next))
@@ -194,8 +190,6 @@ func (a *app) hint(command string, err error) string {
 		return a.command(duplicates.Command()...) + ", if the consumers tolerate the duplicates; otherwise " + a.command("rollback")
 	case errors.Is(err, migration.ErrNoProgress):
 		return a.command("watch") + ", after you check the worker's log; or " + a.command("rollback")
-	case errors.Is(err, migration.ErrNotProven) && slices.Contains(a.typed, "--after-restart"): // a plain watch would pass
-		return a.asTyped() + "; if the restart cannot be proven, attest it under acceptance.restart"
 	case errors.Is(err, migration.ErrNotProven):
 		return a.command("watch")
 	case errors.Is(err, migration.ErrOutcomeUnknown), errors.Is(err, connectrest.ErrOutcomeUnknown), errors.Is(err, connectrest.ErrReadBack):
@@ -221,7 +215,7 @@ func (a *app) hint(command string, err error) string {
 				return a.holdHint()
 			}
 		}
-		if isHandBack(blocked.Findings) {
+		if isAboutFailback(blocked.Findings) {
 			return program.Name + " explain " + blocked.Findings[0].Check
 		}
 		if command == "rollback" {
@@ -273,7 +267,7 @@ func (a *app) refusalHint(command string, e *migration.RefusedError) string {
 		return a.again(command) + ", after you fix the cause of the failed read"
 	case has["start/overtaken"]:
 		return a.command("rollback") + " now, because the connector is running; then " + program.Name + " explain start/overtaken"
-	case isHandBack(e.Findings):
+	case isAboutFailback(e.Findings):
 		return program.Name + " explain " + e.Findings[0].Check
 	case runs != "":
 		return program.Name + " explain " + runs
@@ -345,9 +339,9 @@ func (a *app) command(args ...string) string {
 	return strings.Join(parts, " ")
 }
 
-// isHandBack reports whether a finding is about the group or savepoint that receives C'.
+// isAboutFailback reports whether a finding is about the group or savepoint that receives C'.
 // Another rollback does not fix such a finding.
-func isHandBack(findings []offsetmap.Finding) bool {
+func isAboutFailback(findings []offsetmap.Finding) bool {
 	return slices.ContainsFunc(findings, func(f offsetmap.Finding) bool {
 		return strings.HasPrefix(f.Check, "rollback/group-") || strings.HasPrefix(f.Check, "rollback/another-") ||
 			f.Check == "rollback/savepoint-changed" || f.Check == "rollback/savepoint-expired" || f.Check == "rollback/partition-kept"

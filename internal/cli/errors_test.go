@@ -61,10 +61,10 @@ func TestAConnectorThatAResumeMayReachIsDeletedBeforeFlinkRuns(t *testing.T) {
 	m := &config.Migration{}
 	m.Connect.URLs, m.Connector.Name = []string{"http://worker:8083"}, "mm2"
 	a, plan := &app{read: m}, &offsetmap.Plan{Body: offsetmap.Body{Connector: offsetmap.Connector{Name: "mm2"}}}
-	if got := a.twoWouldWrite(plan, false); got != "leave connector mm2 STOPPED, or it and Flink would both write to the target" {
+	if got := a.oneWriterText(plan, false); got != "leave connector mm2 STOPPED, or it and Flink would both write to the target" {
 		t.Error(got)
 	}
-	if got := a.twoWouldWrite(plan, true); strings.Contains(got, "STOPPED") || !strings.HasSuffix(got, "curl -X DELETE http://worker:8083/connectors/mm2") {
+	if got := a.oneWriterText(plan, true); strings.Contains(got, "STOPPED") || !strings.HasSuffix(got, "curl -X DELETE http://worker:8083/connectors/mm2") {
 		t.Error(got)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-const sample = "migration.sample.yaml"
+const sample = "../config/migration.sample.yaml"
 
 func TestTheSampleIsAMigration(t *testing.T) {
 	t.Parallel()

@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
@@ -19,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
+	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
 // options returns the library's options for this run of the program.
@@ -65,15 +64,29 @@ func (n notes) Handle(ctx context.Context, record slog.Record) error {
 // open reads migration.yaml and creates the clients. It tests the connection to each cluster
 // that has a properties file.
 func (a *app) open(ctx context.Context, more ...migration.Option) (*session.Session, error) {
-	m, err := config.Read(a.file, func(m *config.Migration) { m.GoingBack = a.goingBack })
+	s, err := a.openFiles(more...)
+	if err != nil {
+		return nil, err
+	}
+	if session.RehearsalLeft(s.Migration) {
+		a.note("warning: a rehearsal is running, or was killed and may still be copying: %s removes what it left", a.command("rehearse", "--cleanup"))
+	}
+	return s, s.Dial(ctx)
+}
+
+// openFiles reads migration.yaml, and contacts no server.
+func (a *app) openFiles(more ...migration.Option) (*session.Session, error) {
+	m, err := config.Read(a.file, func(m *config.Migration) { m.RollingBack = a.rollingBack })
 	if err != nil {
 		return nil, err
 	}
 	a.read = m
-	if session.RehearsalLeft(m) {
-		a.note("warning: a rehearsal is running, or was killed and may still be copying: %s removes what it left", a.command("rehearse", "--cleanup"))
-	}
-	return session.Open(ctx, m, a.options(more...))
+	return session.New(m, a.options(more...)), nil
+}
+
+// workspaceOf returns the library's view of a session.
+func workspaceOf(s *session.Session) *workspace.Workspace {
+	return (*workspace.Workspace)(session.HandleOf(s))
 }
 
 // savepointIn returns the savepoint that a migration file names, or else the one that stopped
@@ -87,17 +100,7 @@ func (a *app) savepointIn(ctx context.Context, m *config.Migration) (string, err
 		return "", err
 	}
 	defer s.Close()
-	err = s.FindSavepoint(ctx)
-	return s.Positions.Savepoint, err
-}
-
-// shardFile is the name of a file of one shard: proof-0-of-4.json.
-func shardFile(name string, s migration.Shard) string {
-	if s.Of == 0 {
-		return name
-	}
-	ext := filepath.Ext(name)
-	return fmt.Sprintf("%s-%d-of-%d%s", strings.TrimSuffix(name, ext), s.Index, s.Of, ext)
+	return s.FinalSavepoint(ctx)
 }
 
 // warningLines writes warnings, each with its operator where it is about one: a

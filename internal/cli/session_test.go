@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -22,14 +21,10 @@ import (
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/clientcredentials"
 
-	"github.com/flinkmm2/flinkmm2/clientprops"
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
-	"github.com/flinkmm2/flinkmm2/internal/session"
-	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
-	"github.com/flinkmm2/flinkmm2/migration/journal"
 )
 
 const (
@@ -289,58 +284,5 @@ func TestARefusedConnectionIsExplained(t *testing.T) {
 	file := filepath.Join(filepath.Dir(path), "source.properties")
 	if status := run(t.Context(), []string{"offsets", "--group", "g", "--bootstrap", brokers.ListenAddrs()[0], "--command-config", file}, &out, &errs); status != 1 || !strings.Contains(errs.String(), "hint: ssl.truststore.*") {
 		t.Errorf("offsets: %d, %s", status, errs.String())
-	}
-}
-
-// The connector needs the service name to log in. It must not get the program's own credentials.
-func TestTheConnectorGetsTheServiceNameOfKerberos(t *testing.T) {
-	t.Parallel()
-	props, err := clientprops.Parse([]byte("security.protocol=SASL_PLAINTEXT\nsasl.jaas.config=com.sun.security.auth.module.Krb5LoginModule required useTicketCache=true serviceName=kafka;"),
-		clientprops.WithEnv(func(name string) (string, bool) { return map[string]string{"KRB5_CONFIG": os.DevNull}[name], true }))
-	if err != nil {
-		t.Fatal(err)
-	}
-	const own = "${env:LOGIN}"
-	for _, c := range []struct{ typed, want connectrest.Config }{
-		{
-			connectrest.Config{"sasl.jaas.config": own},
-			connectrest.Config{"sasl.jaas.config": own, "security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "GSSAPI", "sasl.kerberos.service.name": "kafka"},
-		},
-		{
-			connectrest.Config{"sasl.jaas.config": own, "sasl.mechanism": "PLAIN"},
-			connectrest.Config{"sasl.jaas.config": own, "security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "PLAIN"},
-		},
-	} {
-		var p config.Problems
-		if got := forConnector(config.Cluster{Side: "source", Props: *props}, c.typed, &p); !maps.Equal(got, c.want) || len(p) > 0 {
-			t.Errorf("%v, %v; want %v", map[string]string(got), p, map[string]string(c.want))
-		}
-	}
-}
-
-func TestAnUnfinishedRollbackDoesNotCount(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	for _, phase := range []journal.Phase{journal.PhaseBegin, journal.PhaseDone, journal.PhaseBegin, journal.PhaseFailed} {
-		if err := journal.NewFile(filepath.Join(dir, statedir.Journal)).Append(t.Context(), journal.Entry{Act: "rollback", Phase: phase, Plan: "a"}); err != nil {
-			t.Fatal(err)
-		}
-		if got := session.JournaledOf(dir, "a").RolledBack; got != (phase == journal.PhaseDone) {
-			t.Errorf("after %s it has gone back: %t", phase, got)
-		}
-	}
-}
-
-func TestAnOlderJournalTellsOpenWatchesByTheirDetail(t *testing.T) {
-	t.Parallel()
-	for outcome, want := range map[string]string{"restart-not-proven": "", "failed": "failed"} {
-		dir := t.TempDir()
-		e := journal.Entry{Act: "watch", Phase: journal.PhaseFailed, Plan: "a", Detail: outcome + ": 3 of 3 records copied"}
-		if err := journal.NewFile(filepath.Join(dir, statedir.Journal)).Append(t.Context(), e); err != nil {
-			t.Fatal(err)
-		}
-		if got := session.JournaledOf(dir, "a").Open[""]; got != want {
-			t.Errorf("after a watch that was %s, open is %q, want %q", outcome, got, want)
-		}
 	}
 }

@@ -8,11 +8,12 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/preflight"
+	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
 func TestFilesOfTheReleaseOpenWhole(t *testing.T) {
 	opensWhole[preflight.Document](t, "preflight.json", preflight.DocumentKind)
-	opensWhole[rehearsal](t, "rehearsal-result.json", "Rehearsal")
+	opensWhole[workspace.Rehearsal](t, "rehearsal-result.json", "Rehearsal")
 }
 
 func opensWhole[T any](t *testing.T, name, kind string) {

@@ -45,12 +45,15 @@ var typedAs = map[string]string{"connect.urls": "--connect", "source.bootstrap":
 
 // OfFlags reports the problems by flag name instead of field name, for use before a migration
 // file exists.
-func (p *Problems) OfFlags() []error {
+func (p *Problems) OfFlags() []error { return p.Renamed(typedAs) }
+
+// Renamed reports the problems of some fields under other names.
+func (p *Problems) Renamed(names map[string]string) []error {
 	out := slices.Clone(*p)
 	for i, err := range out {
 		if e, ok := errors.AsType[*fieldError](err); ok {
-			if list, _, _ := strings.Cut(e.field, "["); typedAs[list] != "" {
-				out[i] = &fieldError{typedAs[list], e.err}
+			if list, _, _ := strings.Cut(e.field, "["); names[list] != "" {
+				out[i] = &fieldError{names[list], e.err}
 			}
 		}
 	}
@@ -91,14 +94,17 @@ func (m *Migration) check() error {
 	}
 	p.Require("state.dir", m.State.Dir, "the directory for the journal, plan and proof, such as state")
 	for i, a := range m.Accept {
-		field := fmt.Sprintf("accept[%d]", i)
-		if _, known := preflight.Explain(a.Check); !known {
-			p.Add(field+".check", "there is no check %q; %s explain lists them", a.Check, program.Name)
-		}
-		p.Require(field+".reason", a.Reason, "the reason for the waiver")
-		p.Require(field+".by", a.By, "the name of the person who waives the finding")
+		checkWaiver(fmt.Sprintf("accept[%d]", i), a, &p)
 	}
 	return errors.Join(p...)
+}
+
+func checkWaiver(field string, a offsetmap.Acceptance, p *Problems) {
+	if _, known := preflight.Explain(a.Check); !known {
+		p.Add(field+".check", "there is no check %q; %s explain lists them", a.Check, program.Name)
+	}
+	p.Require(field+".reason", a.Reason, "the reason for the waiver")
+	p.Require(field+".by", a.By, "the name of the person who waives the finding")
 }
 
 // OfRollback reports whether a waiver applies to a rollback. Rollbacks and restores have

@@ -17,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -119,12 +120,13 @@ type Migration struct {
 	SourceCluster     Cluster
 	TargetCluster     Cluster
 	NoPositions       bool // the command needs none
-	GoingBack         bool // the command is rollback or restore, which ignore attest
+	RollingBack       bool // the command is rollback or restore, which ignore attest
 
 	Warnings      []string // about the file, for the user
 	SavepointFlag string   // the flag that has replaced positions.savepoint, for messages
 
-	connectorForm Form // of connector.file
+	abs           string // Path, which stays valid if the working directory changes
+	connectorForm Form   // of connector.file
 }
 
 // ErrNoMigration is returned when no migration file is given, or the file does not exist.
@@ -138,7 +140,7 @@ func Read(path string, adjust ...func(*Migration)) (*Migration, error) {
 	}
 	text, err := userfile.Read(path, userfile.ConfigFile)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, &UsageError{Err: fmt.Errorf("%w: %s does not exist", ErrNoMigration, path)}
+		return nil, &UsageError{Err: restapi.WithText(errors.Join(ErrNoMigration, err), fmt.Sprintf("%v: %s does not exist", ErrNoMigration, path))}
 	} else if errors.Is(err, userfile.ErrTooLarge) {
 		return nil, NotRead(path, errors.Unwrap(err))
 	} else if err != nil {
@@ -152,6 +154,7 @@ func Read(path string, adjust ...func(*Migration)) (*Migration, error) {
 	if err != nil {
 		return nil, err
 	}
+	m.abs = abs
 	if err := m.resolve(filepath.Dir(abs)); err != nil {
 		return nil, InFile(path, err)
 	}

@@ -122,7 +122,7 @@ func TestTheManualAndTheSchemaHaveEveryField(t *testing.T) {
 
 func TestTheSchemaAcceptsTheSampleAndRefusesAnUnknownField(t *testing.T) {
 	schema, schemaErr := os.ReadFile(schemaFile)
-	sample, sampleErr := os.ReadFile("../cli/migration.sample.yaml")
+	sample, sampleErr := os.ReadFile("migration.sample.yaml")
 	if schemaErr != nil || sampleErr != nil {
 		t.Fatal(schemaErr, sampleErr)
 	}

@@ -62,7 +62,7 @@ func signed[T any](a *offsetmap.Attestation[T], by string) {
 // attestations, and a typo in the file must not block its rollback. They are
 // validated again for a new plan.
 func (m *Migration) checkAttest(p *Problems) {
-	if _, err := os.Stat(filepath.Join(m.State.Dir, statedir.Plan)); errors.Is(err, fs.ErrNotExist) && !m.NoPositions && !m.GoingBack {
+	if _, err := os.Stat(filepath.Join(m.State.Dir, statedir.Plan)); errors.Is(err, fs.ErrNotExist) && !m.NoPositions && !m.RollingBack {
 		*p = append(*p, m.Misspelled()...)
 	}
 }

@@ -121,3 +121,19 @@ func Rehearsed(m *config.Migration) (at offsetmap.Time, passed bool) {
 func SetupOf(m *config.Migration) string {
 	return statedir.Hash(fmt.Appendf(nil, "%q %q %q %q %q", m.Source.Bootstrap, m.Target.Bootstrap, m.ConnectorURL(), m.Topics, map[string]string(m.Config.Redacted())))
 }
+
+// A FileError carries the migration that was being described when an error occurred, before its
+// file was written. The program lists the ACLs that this migration lacks.
+type FileError struct {
+	Migration *config.Migration
+	Err       error
+}
+
+func (e *FileError) Error() string { return e.Err.Error() }
+func (e *FileError) Unwrap() error { return e.Err }
+
+// These errors refuse a rollback method before anything is changed.
+var (
+	ErrNoSavepoint     = errors.New("the plan was made from a consumer group, so the job's savepoint is not known")
+	ErrRemoteSavepoint = errors.New("only a local savepoint can be rewritten")
+)

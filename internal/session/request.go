@@ -21,14 +21,21 @@ import (
 
 // Request returns the inputs of a plan, other than the clusters.
 func (s *Session) Request(ctx context.Context) (migration.PlanRequest, error) {
+	return s.requestAt(ctx, s.Positions.Savepoint)
+}
+
+// requestAt is Request with another savepoint. If that is empty, the one that stopped the job is used.
+func (s *Session) requestAt(ctx context.Context, savepoint string) (migration.PlanRequest, error) {
 	request, err := s.StatedRequest()
 	if err != nil || s.Positions.From != "savepoint" {
 		return request, err
 	}
-	if err := s.FindSavepoint(ctx); err != nil {
-		return request, err
+	if savepoint == "" {
+		if savepoint, err = s.FinalSavepoint(ctx); err != nil {
+			return request, err
+		}
 	}
-	if request.Snapshot, err = s.ReadSavepoint(ctx, s.Positions.Savepoint); err != nil {
+	if request.Snapshot, err = s.ReadSavepoint(ctx, savepoint); err != nil {
 		return request, fmt.Errorf("%s: %w", cmp.Or(s.SavepointFlag, "positions.savepoint"), err)
 	}
 	return request, nil
@@ -41,16 +48,17 @@ func (s *Session) EarlyRequest(ctx context.Context) (migration.PlanRequest, erro
 		return s.Request(ctx)
 	}
 	state, unknown := s.Steps.JobState(ctx) // the checks report why it is unknown
+	savepoint := cmp.Or(s.Positions.Savepoint, state.Savepoint)
 	if s.Positions.Savepoint == "" {
 		var err error
-		if s.Positions.Savepoint = state.Savepoint; state.Running {
-			s.Positions.Savepoint, err = s.Steps.TakeSavepoint(ctx, state.Job, s.Flink.SavepointDir)
+		if state.Running {
+			savepoint, err = s.Steps.TakeSavepoint(ctx, state.Job, s.Flink.SavepointDir)
 		}
 		if err := cmp.Or(unknown, err); err != nil {
 			return migration.PlanRequest{}, err
 		}
 	}
-	request, err := s.Request(ctx)
+	request, err := s.requestAt(ctx, savepoint)
 	if err == nil {
 		kind := request.Snapshot.Kind
 		request.Running = state.Running || s.Flink.REST == "" && (kind == flinkstate.KindSavepoint || kind == flinkstate.KindCheckpoint)
@@ -58,21 +66,20 @@ func (s *Session) EarlyRequest(ctx context.Context) (migration.PlanRequest, erro
 	return request, err
 }
 
-// FindSavepoint fills in positions.savepoint with the savepoint that stopped the job, if it is empty.
-func (s *Session) FindSavepoint(ctx context.Context) error {
+// FinalSavepoint returns the savepoint that the migration file names, or else the one that stopped the job.
+func (s *Session) FinalSavepoint(ctx context.Context) (string, error) {
 	if s.Positions.Savepoint != "" {
-		return nil
+		return s.Positions.Savepoint, nil
 	}
 	switch state, err := s.Steps.JobState(ctx); {
 	case err != nil:
-		return err
+		return "", err
 	case state.Running:
-		return &hint.BlockedError{Err: fmt.Errorf("job %s is still running, so there is no final savepoint yet", state.Job), Next: []string{"cutover", "--dry-run"}}
+		return "", &hint.BlockedError{Err: fmt.Errorf("job %s is still running, so there is no final savepoint yet", state.Job), Next: []string{"cutover", "--dry-run"}}
 	case state.Savepoint == "":
-		return config.InFile(s.Path, errors.New("positions.savepoint: missing: the job ended without a stop with savepoint, so give its last checkpoint"))
+		return "", config.InFile(s.Path, errors.New("positions.savepoint: missing: the job ended without a stop with savepoint, so give its last checkpoint"))
 	default:
-		s.Positions.Savepoint = state.Savepoint
-		return nil
+		return state.Savepoint, nil
 	}
 }
 

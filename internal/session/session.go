@@ -30,11 +30,13 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// A Session is a migration file with open clients.
+// A Session is a migration file with its clients.
 type Session struct {
 	*config.Migration
 	Options
-	Dir          string // state.dir, which exists
+	Dir string // state.dir
+
+	// Dial sets these.
 	Steps        *migration.Migration
 	StepOptions  []migration.Option // the options that Steps was created with
 	Workers      *connectrest.Client
@@ -53,35 +55,53 @@ func HandleOf(s *Session) *Handle { return &Handle{s} }
 // Of returns the Session in a handle.
 func Of(h *Handle) *Session { return h.s }
 
-// Open creates the state directory and the clients. It tests the connection to each cluster that
-// has a properties file.
+// New returns a session without clients, which can only use the files in the state directory.
+func New(m *config.Migration, o Options) *Session {
+	return &Session{Migration: m, Options: o, Dir: m.State.Dir}
+}
+
+// Open returns a session with clients.
 func Open(ctx context.Context, m *config.Migration, o Options) (*Session, error) {
-	dir, err := m.OpenState()
-	if err != nil {
-		return nil, err
-	}
-	s := &Session{Migration: m, Options: o, Dir: dir}
-	if s.SourceClient, err = kgo.NewClient(m.SourceCluster.Options(m.Source.Bootstrap)...); err != nil {
-		return nil, fmt.Errorf("source.bootstrap: %w", err)
-	}
-	if s.TargetClient, err = kgo.NewClient(m.TargetCluster.Options(m.Target.Bootstrap)...); err != nil {
-		s.SourceClient.Close()
-		return nil, fmt.Errorf("target.bootstrap: %w", err)
-	}
-	if err := s.connect(ctx); err != nil {
-		s.Close()
+	s := New(m, o)
+	if err := s.Dial(ctx); err != nil {
 		return nil, err
 	}
 	return s, nil
 }
 
-// Close closes the Kafka clients.
+// Dial creates the state directory and the clients, unless the session has them. It tests the
+// connection to each cluster that has a properties file.
+func (s *Session) Dial(ctx context.Context) error {
+	if s.Steps != nil {
+		return nil
+	}
+	if _, err := s.OpenState(); err != nil {
+		return err
+	}
+	if err := s.connect(ctx); err != nil {
+		s.Close()
+		return err
+	}
+	return nil
+}
+
+// Close closes the Kafka clients, if there are any.
 func (s *Session) Close() {
-	s.SourceClient.Close()
-	s.TargetClient.Close()
+	for _, client := range []*kgo.Client{s.SourceClient, s.TargetClient} {
+		if client != nil {
+			client.Close()
+		}
+	}
+	s.SourceClient, s.TargetClient, s.Steps = nil, nil, nil
 }
 
 func (s *Session) connect(ctx context.Context) (err error) {
+	if s.SourceClient, err = kgo.NewClient(s.SourceCluster.Options(s.Source.Bootstrap)...); err != nil {
+		return fmt.Errorf("source.bootstrap: %w", err)
+	}
+	if s.TargetClient, err = kgo.NewClient(s.TargetCluster.Options(s.Target.Bootstrap)...); err != nil {
+		return fmt.Errorf("target.bootstrap: %w", err)
+	}
 	for _, w := range s.Warnings {
 		s.Warnf("%s", w)
 	}

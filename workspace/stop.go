@@ -1,13 +1,11 @@
-package cli
+package workspace
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,15 +15,16 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
 )
 
-// stopper returns the way in which the migration file stops the job. It returns nil for Flink's
-// REST API. in is nil unless a person can answer.
-func (a *app) stopper(s *session.Session, in *bufio.Reader) (migration.Stopper, error) {
+// stopperOf returns the way in which the migration file stops the job. It returns nil for Flink's
+// REST API. ask may be nil.
+func stopperOf(s *session.Session, ask func(context.Context) (string, error)) (migration.Stopper, error) {
 	wait := func(ctx context.Context, req migration.StopRequest) (string, error) {
-		return a.awaitStop(ctx, s, in, req)
+		return awaitStop(ctx, s, ask, req)
 	}
 	argv := s.Flink.StopCommand
 	switch {
@@ -48,22 +47,35 @@ func (a *app) stopper(s *session.Session, in *bufio.Reader) (migration.Stopper, 
 		cmd := exec.CommandContext(ctx, name, argv[1:]...) //nolint:gosec // the user's own command
 		cmd.Dir, cmd.WaitDelay = dir, time.Second
 		cmd.Env = append(os.Environ(), "FLINK_JOB_ID="+string(req.Job.ID))
-		var printed bytes.Buffer
-		both := io.MultiWriter(&printed, a.asides())
-		cmd.Stdout, cmd.Stderr = both, both
+		printed := &commandOutput{s: s}
+		cmd.Stdout, cmd.Stderr = printed, printed
 		if err := cmd.Run(); err != nil {
 			err = fmt.Errorf("flink.stopCommand failed: %w", err)
 			if status := cmd.ProcessState.ExitCode(); cmd.Process == nil || status == 126 || status == 127 { // a shell could not run it
 				return "", fmt.Errorf("%w: %w", migration.ErrNotStopped, err)
 			}
-			return afterFailedCommand(ctx, s, req, bytes.Contains(printed.Bytes(), []byte(flinkGaveUp)), err)
+			return afterFailedCommand(ctx, s, req, bytes.Contains(printed.all, []byte(flinkGaveUp)), err)
 		}
-		if found := savepointPath.FindAll(printed.Bytes(), -1); found != nil {
+		if found := savepointPath.FindAll(printed.all, -1); found != nil {
 			return string(found[len(found)-1]), nil
 		}
 		req.Repeated = true
 		return wait(ctx, req)
 	}), nil
+}
+
+// commandOutput keeps and logs what the stop command prints.
+type commandOutput struct {
+	s   *session.Session
+	all []byte
+}
+
+func (o *commandOutput) Write(p []byte) (int, error) {
+	o.all = append(o.all, p...)
+	for line := range bytes.Lines(p) {
+		o.s.Notef("note: flink.stopCommand: %s", bytes.TrimSpace(line))
+	}
+	return len(p), nil
 }
 
 // flinkGaveUp is what flink stop prints when it fails or times out.
@@ -72,20 +84,18 @@ const flinkGaveUp = "Could not stop with a savepoint"
 // savepointPath matches the location of a savepoint in the output of a command.
 var savepointPath = regexp.MustCompile(`(?:[a-z][a-z0-9+.-]*:)?/[^\s"']*/savepoint-[0-9a-f]{6}-[0-9a-f]{12}`)
 
-var errStopUnseen = &blockedError{Err: errors.New("without flink.rest, this program cannot see when the job stops")}
-
-// awaitStop waits until somebody else has stopped the job, and returns the savepoint.
-func (a *app) awaitStop(ctx context.Context, s *session.Session, in *bufio.Reader, req migration.StopRequest) (string, error) {
+// awaitStop waits until a person or another program has stopped the job, and returns the savepoint.
+func awaitStop(ctx context.Context, s *session.Session, ask func(context.Context) (string, error), req migration.StopRequest) (string, error) {
 	how := fmt.Sprintf("stop the job now: flink stop --savepointPath %s %s", cmp.Or(s.Flink.SavepointDir, "<DIR>"), cmp.Or(req.Job.ID, "<JOB>"))
 	if req.Repeated {
 		how = "waiting for the job to stop; if no stop is in progress, " + how
 	}
-	a.note("%s", how)
+	s.Notef("%s", how)
 	if s.Flink.REST == "" {
-		if in == nil {
-			return "", errStopUnseen
+		if ask == nil {
+			return "", &hint.BlockedError{Err: errors.New("without Flink's REST API, the cutover cannot see when the job stops: stop it, and set CutoverOptions.Savepoint")}
 		}
-		return a.answer(ctx, in, "When the job has stopped, type the path of its final savepoint"), ctx.Err()
+		return ask(ctx)
 	}
 	for {
 		if state, err := s.Steps.JobState(ctx); err != nil || !state.Running {

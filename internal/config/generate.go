@@ -1,0 +1,135 @@
+package config
+
+import (
+	"bytes"
+	_ "embed"
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"text/template"
+
+	"github.com/flinkmm2/flinkmm2/assess"
+	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
+	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// ConnectorFileName is the name of the connector config that is generated next to the migration file.
+const ConnectorFileName = "connector.json"
+
+var (
+	//go:embed migration.init.tmpl
+	fileTemplate string
+	//go:embed migration.sample.yaml
+	sampleText string
+)
+
+// Generated holds what a new migration file says. F has what was found on the clusters.
+type Generated[F any] struct {
+	File     File
+	Found    F
+	Template preflight.Template
+	// Assessment is nil unless a running job was assessed.
+	Assessment *assess.Result
+	// Attest is nil if the attestations are left for a person to fill in.
+	Attest *ShortAttest
+}
+
+// ShortAttest holds the attestations that no API can replace.
+type ShortAttest struct {
+	By             string
+	AutoRestartOff bool
+	MaxDuplicates  int64
+}
+
+// Write writes the migration file and the connector's config, or neither.
+func (g Generated[F]) Write(path string, connector map[string]string) error {
+	dir, err := filepath.Abs(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
+	form, err := template.New("migration").Funcs(template.FuncMap{
+		// JSON is valid YAML, and its quoted strings cannot be misread as another type.
+		"json": func(v any) (string, error) {
+			text, err := json.Marshal(v)
+			return string(text), err
+		},
+		"path":    func(typed string) (string, error) { return seenFrom(dir, typed) },
+		"rest":    restOfSample,
+		"waivers": ProposedWaivers,
+	}).Parse(fileTemplate)
+	if err != nil {
+		return err
+	}
+	name := "migration"
+	if g.Assessment != nil {
+		name = "running job"
+	}
+	var text bytes.Buffer
+	if err := form.ExecuteTemplate(&text, name, g); err != nil {
+		return err
+	}
+	config, err := jsonfile.Encode(connector)
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	connectorFile := filepath.Join(filepath.Dir(path), ConnectorFileName)
+	if err := localfs.WriteFile(connectorFile, config); err != nil {
+		return err
+	}
+	if err := localfs.WriteFile(path, text.Bytes()); err != nil {
+		return errors.Join(err, os.Remove(connectorFile))
+	}
+	return nil
+}
+
+// seenFrom returns a typed path relative to dir.
+func seenFrom(dir, typed string) (string, error) {
+	if typed == "" || filepath.IsAbs(typed) || localfs.HasScheme(typed) || localfs.IsURI(typed) {
+		return typed, nil
+	}
+	abs, err := filepath.Abs(typed)
+	if err != nil {
+		return "", err
+	}
+	return filepath.Rel(dir, abs)
+}
+
+// restOfSample returns the sample file from the state section on, which does not depend on the
+// clusters. It fills in two known values; the operator still has to sign them.
+func restOfSample(t preflight.Template) string {
+	const from = "\nstate:"
+	_, rest, _ := strings.Cut(sampleText, from)
+	names := offsetmap.SameNames
+	if t.Naming == preflight.AliasInFront {
+		names = offsetmap.PrefixedNames
+	}
+	return from + strings.NewReplacer(
+		`isolation: {value: ""`, "isolation: {value: "+string(t.Isolation),
+		"targetNames: {value: same", "targetNames: {value: "+string(names),
+	).Replace(rest)
+}
+
+// A ProposedWaiver is a finding that the cutover will meet, and what waiving it states.
+type ProposedWaiver struct{ Check, Scope, Reason string }
+
+// ProposedWaivers returns the waivers that the cutover of an assessed job needs.
+func ProposedWaivers(r *assess.Result) []ProposedWaiver {
+	var waivers []ProposedWaiver
+	for _, t := range r.Topics {
+		if t.MovesKeys {
+			waivers = append(waivers, ProposedWaiver{"boundary/key-order", t.Source, "consumers tolerate that keys move to other partitions"})
+		}
+	}
+	for _, op := range r.Operators {
+		waivers = append(waivers, ProposedWaiver{"flink/vertices-beyond-copying", op.Vertex, "the job's operators pass every record on unchanged"})
+	}
+	return slices.Compact(waivers)
+}

@@ -1,0 +1,36 @@
+package session
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+)
+
+func TestAnUnfinishedRollbackDoesNotCount(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	for _, phase := range []journal.Phase{journal.PhaseBegin, journal.PhaseDone, journal.PhaseBegin, journal.PhaseFailed} {
+		if err := journal.NewFile(filepath.Join(dir, statedir.Journal)).Append(t.Context(), journal.Entry{Act: "rollback", Phase: phase, Plan: "a"}); err != nil {
+			t.Fatal(err)
+		}
+		if got := JournaledOf(dir, "a").RolledBack; got != (phase == journal.PhaseDone) {
+			t.Errorf("after %s RolledBack is: %t", phase, got)
+		}
+	}
+}
+
+func TestAnOlderJournalTellsOpenWatchesByTheirDetail(t *testing.T) {
+	t.Parallel()
+	for outcome, want := range map[string]string{"restart-not-proven": "", "failed": "failed"} {
+		dir := t.TempDir()
+		e := journal.Entry{Act: "watch", Phase: journal.PhaseFailed, Plan: "a", Detail: outcome + ": 3 of 3 records copied"}
+		if err := journal.NewFile(filepath.Join(dir, statedir.Journal)).Append(t.Context(), e); err != nil {
+			t.Fatal(err)
+		}
+		if got := JournaledOf(dir, "a").Open[""]; got != want {
+			t.Errorf("after a watch that was %s, open is %q, want %q", outcome, got, want)
+		}
+	}
+}

@@ -1,0 +1,100 @@
+package session
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/migration"
+)
+
+// KeepProof writes a proof to a file of the state directory, and returns the path that it used.
+// After a rollback nothing more is copied, so an incomplete proof does not contradict an earlier
+// result. The earlier result then stays in place, and the incomplete proof is stored elsewhere.
+func (s *Session) KeepProof(name string, proof *migration.Proof) (string, error) {
+	path := s.PathOf(name)
+	before, err := migration.ReadProof(path)
+	if err == nil && before.Plan == proof.Plan && outweighs(before, proof) && JournaledOf(s.Dir, proof.Plan).RolledBack {
+		s.Notef("the plan was rolled back, so %s keeps its earlier result: %s at %s", path, before.Outcome, before.CreatedAt)
+		if err := os.MkdirAll(s.PathOf(statedir.OtherProofs), 0o700); err != nil {
+			return "", err
+		}
+		other := filepath.Join(statedir.OtherProofs, "after-rollback-"+name)
+		return s.PathOf(other), s.Save(other, proof)
+	}
+	kept, err := migration.ReplaceProof(path, proof)
+	if kept != "" {
+		s.Notef("the previous proof is saved as %s", kept)
+	}
+	return path, err
+}
+
+// KeepVerdict saves the last proof of a watch, and returns its verdict with the next step.
+func (s *Session) KeepVerdict(name string, proof *migration.Proof, verdict error) error {
+	path, err := s.KeepProof(name, proof)
+	if err != nil {
+		return errors.Join(verdict, err)
+	}
+	s.Notef("written: %s", path)
+	return WithNextStep(proof, verdict)
+}
+
+// WithNextStep adds the proof's own next step to a verdict that more time would not change.
+func WithNextStep(proof *migration.Proof, verdict error) error {
+	if next, final := proof.Next(); final && errors.Is(verdict, migration.ErrNotProven) {
+		return &hint.NextError{Err: verdict, Next: next.Command, When: ": " + next.Why}
+	}
+	return verdict
+}
+
+// MergeProofs combines the proofs of all shards into proof.json: those in the given files, or else
+// those in the state directory. It returns the verdict as the error.
+func (s *Session) MergeProofs(files []string) (*migration.Proof, error) {
+	plan, err := ReadPlan(s.Dir)
+	if err != nil {
+		return nil, err
+	}
+	if len(files) == 0 {
+		pattern := s.PathOf("proof-*-of-*.json")
+		if files, err = filepath.Glob(pattern); err != nil {
+			return nil, fmt.Errorf("%s: %w", pattern, err)
+		}
+		if len(files) == 0 {
+			return nil, fmt.Errorf("there is no %s: watch each shard first, for example with watch --shard 0/4", pattern)
+		}
+	}
+	parts := make([]*migration.Proof, len(files))
+	for i, file := range files {
+		if parts[i], err = migration.ReadProof(file); err != nil {
+			return nil, err
+		}
+	}
+	whole, err := migration.MergeProofs(plan, parts...)
+	if err != nil {
+		return nil, err
+	}
+	whole = WithJournal(s.Dir, plan, whole)
+	return whole, s.KeepVerdict(statedir.Proof, whole, whole.Err())
+}
+
+// outweighs reports whether a proof is better evidence for an ended migration than a later proof.
+func outweighs(before, later *migration.Proof) bool {
+	switch {
+	case foundFault(later):
+		return false
+	case foundFault(before):
+		return true
+	default:
+		return before.ShowsEveryRecord() && (later.Err() != nil || !ToTheEnd(later))
+	}
+}
+
+func foundFault(p *migration.Proof) bool { return migration.ExitStatus(p.Err()) == migration.ExitProof }
+
+// ToTheEnd reports whether a proof was meant to cover all records.
+func ToTheEnd(p *migration.Proof) bool {
+	return p.Until == (migration.Until{}) || p.Until == migration.UntilCaughtUp()
+}

@@ -1,0 +1,234 @@
+package workspace
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/evidence"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/report"
+)
+
+// CutoverOptions configure [Workspace.Cutover]. Set Approval, ConfirmDraft or Until: without any of
+// them, a running job is not stopped.
+type CutoverOptions struct {
+	// Approval has the digest of a draft or of the final plan, and the approver's name. The name is
+	// only recorded, so you must authenticate the approver.
+	Approval migration.Approval
+	// ConfirmDraft receives the draft just before the stop, unless Approval is set. It may return an
+	// approval of the draft. If it returns the zero Approval, the job is stopped, and the plan needs
+	// an approval. If it returns an error, the job keeps running.
+	ConfirmDraft func(context.Context, *migration.Draft) (migration.Approval, error)
+	// ConfirmPlan is called if the job has stopped and no approval covers the plan. Nothing is copied
+	// while it runs. It may return an approval of the plan.
+	ConfirmPlan func(context.Context, *migration.CutoverResult) (migration.Approval, error)
+	// Until ends the cutover early: at [migration.StageApplied], before the connector starts, or at
+	// [migration.StageStarted], before the proof. By default, it ends with the evidence.
+	Until migration.Stage
+
+	// Stopper stops the job. By default, it is stopped as the migration file says: through Flink's
+	// REST API, by a command, or by a person.
+	Stopper migration.Stopper
+	// Savepoint is the final savepoint of a job that you have stopped yourself.
+	Savepoint string
+	// AskSavepoint returns the final savepoint once a person has stopped the job. It is needed only
+	// if Flink's REST API is not configured.
+	AskSavepoint func(context.Context) (string, error)
+
+	// Within limits how long the proof waits for all records. By default, ten minutes.
+	Within time.Duration
+	// Progress, if not nil, is called about once a second during the proof.
+	Progress func(migration.WatchProgress)
+}
+
+// A CutoverResult says how far a cutover has come. It is also returned with an error.
+type CutoverResult struct {
+	migration.CutoverResult
+	// Report and Evidence are nil unless they were written. They are written whatever the outcome of the proof.
+	Report   *report.Document
+	Evidence *evidence.Bundle
+}
+
+// ErrUnapproved means that the job has stopped and the offsets are written, but no approval covers
+// the plan. Nothing is copied until [Workspace.Cutover] is called with an approval of the plan's digest.
+var ErrUnapproved = errors.New("the plan needs a person's approval")
+
+// DryRun takes a trial savepoint, runs every check, and returns the draft of the plan. The job keeps
+// running, and nothing is written to Kafka or Connect. A person can approve the draft's digest for
+// 24 hours. DryRun fails if a finding would block the cutover, or if the job has stopped.
+func (w *Workspace) DryRun(ctx context.Context) (*migration.Draft, error) {
+	req, err := w.cutoverRequest(ctx, CutoverOptions{})
+	if err != nil {
+		return nil, err
+	}
+	req.Until = migration.StageDrafted
+	done, err := w.session().Steps.Cutover(ctx, req)
+	switch {
+	case err != nil && done.Savepoint != "":
+		return nil, &hint.NextError{Err: err, Next: []string{"cutover"}}
+	case err != nil:
+		return nil, err
+	}
+	return done.Draft, nil
+}
+
+// Cutover replaces the job with MirrorMaker 2. It runs every check while the job runs, stops the job
+// with a savepoint, writes the offsets to Connect, and starts the connector if an approval covers
+// the plan. It then compares both clusters record by record, and writes the report and the evidence.
+// The result is never nil.
+//
+// Cutover can be interrupted at any point and called again, also by another process. It never sends
+// a second, different stop. Once the connector has started, it only repeats the proof.
+//
+// Nothing is being copied if the error wraps [ErrUnapproved] or is a [*migration.StoppedError]. If it
+// wraps [migration.ErrOutcomeUnknown], call Cutover again. If it wraps [migration.ErrNotProven], the
+// connector is copying, but the proof is incomplete, for example because the source is idle.
+func (w *Workspace) Cutover(ctx context.Context, o CutoverOptions) (*CutoverResult, error) {
+	done, err := w.start(ctx, o)
+	result := &CutoverResult{CutoverResult: *done}
+	switch {
+	case err != nil, done.Stage == o.Until:
+		return result, err
+	case done.Stage == migration.StageApplied:
+		return result, unapproved(done)
+	case o.Until != "": // an earlier call has started the connector
+		return result, nil
+	}
+	return result, w.prove(ctx, o, result)
+}
+
+// start takes the cutover as far as the options allow, up to the start of the connector.
+func (w *Workspace) start(ctx context.Context, o CutoverOptions) (*migration.CutoverResult, error) {
+	s, none := w.session(), &migration.CutoverResult{}
+	switch {
+	case o.Until != "" && o.Until != migration.StageApplied && o.Until != migration.StageStarted:
+		return none, hint.Usagef("CutoverOptions.Until: a cutover cannot end at the stage %q", o.Until)
+	case o.Until == migration.StageApplied && o.Approval != migration.Approval{}:
+		return none, hint.Usagef("CutoverOptions.Approval would start the connector, but Until ends the cutover before the start")
+	case o.Within < 0:
+		return none, hint.Usagef("CutoverOptions.Within is negative: %s", o.Within)
+	}
+	req, err := w.cutoverRequest(ctx, o)
+	if err != nil {
+		return none, err
+	}
+	if s.Positions.From != "savepoint" && !hasLivePlan(ctx, s) {
+		if err := s.ExportPositions(ctx); err != nil {
+			return none, err
+		}
+	}
+	if o.Until == migration.StageApplied {
+		o.ConfirmPlan = nil
+	}
+	return advance(ctx, s, req, o.ConfirmPlan)
+}
+
+// advance runs the steps of a cutover up to the start. A rehearsal runs them too.
+func advance(ctx context.Context, s *session.Session, req migration.CutoverRequest, confirmPlan func(context.Context, *migration.CutoverResult) (migration.Approval, error)) (*migration.CutoverResult, error) {
+	req.Until = migration.StageStarted
+	done, err := s.Steps.Cutover(ctx, req)
+	if err == nil && done.Stage == migration.StageApplied && confirmPlan != nil {
+		req.Approval, err = confirmPlan(ctx, done)
+		if err != nil {
+			return done, errors.Join(unapproved(done), err)
+		}
+		if req.Approval.Digest == done.Plan.Digest {
+			done, err = s.Steps.Cutover(ctx, req)
+		}
+	}
+	for _, doubt := range done.Doubts {
+		s.Notef("%s", doubt)
+	}
+	return done, err
+}
+
+// cutoverRequest connects, and returns the request that the migration file and the options describe.
+func (w *Workspace) cutoverRequest(ctx context.Context, o CutoverOptions) (req migration.CutoverRequest, err error) {
+	s := w.session()
+	if err := s.Dial(ctx); err != nil {
+		return req, err
+	}
+	if by := s.Attest.By; by != nil && strings.TrimSpace(*by) == "" {
+		return req, config.InFile(s.Path, errors.New("attest.by: missing: your name; also check the values of isolation, autoRestartOff and maxDuplicates under attest"))
+	}
+	req = migration.CutoverRequest{
+		Dir: s.Dir, Names: s.Names(nil), SavepointDir: s.Flink.SavepointDir, StoppedAt: o.Savepoint, Read: s.ReadSavepoint,
+		Approval: o.Approval, Confirm: o.confirmDraft, Stopper: o.Stopper,
+	}
+	if req.Stopper == nil {
+		if req.Stopper, err = stopperOf(s, o.AskSavepoint); err != nil {
+			return req, err
+		}
+	}
+	if req.PlanRequest, err = s.StatedRequest(); err != nil {
+		return req, err
+	}
+	// A stop through the REST API takes its own trial savepoint.
+	if at := s.Positions.Savepoint; s.Positions.From == "savepoint" && at != "" && o.Savepoint == "" && (req.Stopper != nil || s.StopAttested()) {
+		if req.Snapshot, err = s.ReadSavepoint(ctx, at); err != nil {
+			return req, fmt.Errorf("positions.savepoint: %w", err)
+		}
+	}
+	return req, nil
+}
+
+// confirmDraft is called before a stop that has no approval. It keeps a caller who has forgotten
+// the approval from causing an outage.
+func (o CutoverOptions) confirmDraft(ctx context.Context, d *migration.Draft) (approval migration.Approval, err error) {
+	switch {
+	case o.ConfirmDraft != nil:
+		approval, err = o.ConfirmDraft(ctx, d)
+	case o.Until != migration.StageApplied:
+		err = fmt.Errorf("%w: the job keeps running; set CutoverOptions.Approval to an approval of draft %s", migration.ErrApproval, d.Digest)
+	}
+	if o.Until == migration.StageApplied {
+		return migration.Approval{}, err
+	}
+	return approval, err
+}
+
+// hasLivePlan reports whether there is a plan that was started, or that can still be started.
+func hasLivePlan(ctx context.Context, s *session.Session) bool {
+	plan, err := session.ReadPlan(s.Dir)
+	return err == nil && s.Steps.CheckApplicable(ctx, plan) == nil && (plan.CheckExpiry(time.Now()) == nil || session.JournaledOf(s.Dir, plan.Digest).Started)
+}
+
+// unapproved describes the halt for an approval.
+func unapproved(done *migration.CutoverResult) error {
+	more := ""
+	if done.Unapproved != "" {
+		more = "\nThe approval does not cover this plan: " + done.Unapproved
+	}
+	if done.Savepoint != "" {
+		more += fmt.Sprintf("\nTo abandon the cutover instead, restart the job from its savepoint:\n  flink run --fromSavepoint %s JOB.jar", offsetmap.RedactSetting("location", done.Savepoint))
+	}
+	return &hint.BlockedError{Err: fmt.Errorf("%w. The job is stopped, and nothing is copied until the plan is approved.%s", ErrUnapproved, more)}
+}
+
+// prove compares both clusters, and writes the report and the evidence. It completes the result.
+func (w *Workspace) prove(ctx context.Context, o CutoverOptions, result *CutoverResult) error {
+	s := w.session()
+	s.Notef("note: connector %s has been started, and Flink must stay stopped", s.Connector.Name)
+	var verdict, reportErr, evidenceErr error
+	result.Proof, verdict = w.Watch(ctx, WatchOptions{Within: o.Within, Progress: o.Progress})
+	if verdict == nil {
+		result.Stage = migration.StageProven
+	}
+	if ctx.Err() != nil {
+		return cmp.Or(verdict, ctx.Err())
+	}
+	result.Report, reportErr = w.Report("")
+	result.Evidence, evidenceErr = w.Evidence("")
+	if migration.ExitStatus(verdict) == migration.ExitNotProven {
+		verdict = fmt.Errorf("MirrorMaker 2 has replaced the job, but the cutover is not proven yet: %w", verdict)
+	}
+	return errors.Join(verdict, reportErr, evidenceErr)
+}

@@ -1,0 +1,330 @@
+package workspace
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/flinkmm2/flinkmm2/assess"
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// defaultConnector is the connector's name if neither the setup nor the job's name gives one.
+const defaultConnector = "flink-to-mm2"
+
+// fromRunningJob assesses the job, and completes the migration and the template from the result.
+func (n *initializer) fromRunningJob(ctx context.Context) error {
+	m, t := n.m, &n.template
+	r, err := n.Assess(ctx, m, n.Rename)
+	if err != nil {
+		return err
+	}
+	lost := func(t assess.Topic) bool { return t.Target == "" || t.TargetPartitions == 0 }
+	n.found.Assessment = r
+	switch {
+	case r.Verdict == assess.CannotBeReplaced:
+		return &hint.BlockedError{Err: fmt.Errorf("MirrorMaker 2 cannot replace job %q%s", r.JobName, firstReason(r))}
+	case len(r.Topics) == 0 || slices.ContainsFunc(r.Topics, lost):
+		return &hint.BlockedError{Err: fmt.Errorf("the job's topics are not all known, so no file was written%s", firstReason(r))}
+	}
+	if r.Sources > 1 {
+		return &hint.BlockedError{Err: fmt.Errorf("job %q has %d sources, and one migration transfers the offsets of one\n"+
+			"  -> run init for each Kafka source, with Setup.Savepoint, Setup.Operator and Setup.Isolation instead of Setup.Flink", r.JobName, r.Sources)}
+	}
+	if t.Isolation != "" && r.Isolation != "" && t.Isolation != r.Isolation {
+		return hint.Usagef("Setup.Isolation is %s, but aborted records show that the job uses %s: leave it out", t.Isolation, r.Isolation)
+	}
+	t.Isolation = cmp.Or(t.Isolation, r.Isolation, offsetmap.ReadUncommitted)
+	t.Tasks = cmp.Or(t.Tasks, min(r.Parallelism, len(r.Positions)))
+	m.Flink.Job, m.Flink.Name = string(r.JobID), r.JobName
+	m.Connector.Name = cmp.Or(m.Connector.Name, connectorName(r.JobName))
+
+	t.Naming = preflight.AliasInFront
+	if slices.ContainsFunc(r.Topics, func(topic assess.Topic) bool { return topic.Target != t.SourceAlias+"."+topic.Source }) {
+		t.Naming = preflight.KeepNames
+	}
+	m.Rename = map[string]string{}
+	for _, topic := range r.Topics {
+		if m.Topics = append(m.Topics, topic.Source); topic.Renames && t.Naming == preflight.KeepNames {
+			m.Rename[topic.Source] = topic.Target
+		}
+	}
+	for topic := range n.Rename {
+		if !slices.Contains(m.Topics, topic) {
+			return hint.Usagef("Setup.Rename: the job does not read topic %s; it reads %s", topic, english.List(m.Topics, 3))
+		}
+	}
+	return nil
+}
+
+// connectorName derives a name that needs no escaping in a URL, a shell or a metric.
+func connectorName(job string) string {
+	const longest = 64
+	name := strings.Join(strings.FieldsFunc(strings.ToLower(job), func(r rune) bool {
+		return (r < 'a' || r > 'z') && (r < '0' || r > '9')
+	}), "-")
+	return cmp.Or(strings.TrimRight(name[:min(len(name), longest)], "-"), defaultConnector)
+}
+
+// firstReason returns a colon and the first reason for the verdict, or "".
+func firstReason(r *assess.Result) string {
+	for _, reason := range r.Reasons {
+		if reason.Verdict == r.Verdict {
+			return ": " + reason.Text
+		}
+	}
+	return ""
+}
+
+// savedJob takes topics and tasks from the savepoint, if there is one, and returns its positions.
+func savedJob(ctx context.Context, m *config.Migration, t *preflight.Template) ([]offsetmap.Position, error) {
+	p := m.Positions
+	if p.Savepoint == "" {
+		return nil, nil
+	}
+	snapshot, err := session.ReadSavepoint(ctx, p.Savepoint, p.PathMap, p.Cluster, flinkstate.WithoutHashes())
+	if err != nil {
+		return nil, fmt.Errorf("Setup.Savepoint: %w", err)
+	}
+	job, err := snapshot.Source(p.Operator)
+	if err != nil {
+		return nil, err
+	}
+	if m.Topics = session.TopicsOf(job.Partitions); len(m.Topics) == 0 {
+		return nil, flinkstate.ErrNoPosition
+	}
+	t.Tasks = cmp.Or(t.Tasks, min(job.Parallelism, len(job.Partitions)))
+	return job.Partitions, nil
+}
+
+// committedJob returns what the job's group, if one is named, has committed on the source.
+func committedJob(ctx context.Context, m *config.Migration) ([]offsetmap.Position, error) {
+	if m.Positions.Group == "" {
+		return nil, nil
+	}
+	var group *flinkstate.Group
+	read := func(admin *kadm.Client) (err error) {
+		group, err = flinkstate.NewGroupReader(admin).Read(ctx, m.Positions.Group, m.Topics...)
+		return err
+	}
+	switch err := session.AskCluster(ctx, m.SourceCluster, m.Source.Bootstrap, read); {
+	case err == nil:
+		return group.Positions, nil
+	case !errors.Is(err, flinkstate.ErrNoGroup) && !errors.Is(err, flinkstate.ErrNoCommit):
+		return nil, err
+	case session.AskCluster(ctx, m.TargetCluster, m.Target.Bootstrap, read) == nil:
+		return nil, swapped("group "+m.Positions.Group+" has committed offsets on the target, but not on the source", "; or, if that is not the job's group, without Setup.Group")
+	case m.Positions.From == "group":
+		return nil, err
+	default: // a job need not commit offsets; plan explains the consequences
+		return nil, nil
+	}
+}
+
+// checkDirection refuses a savepoint whose offsets fit the target but not the source. If they
+// fit neither, plan reports that for each partition.
+func checkDirection(ctx context.Context, m *config.Migration, positions []offsetmap.Position) error {
+	if len(positions) == 0 {
+		return nil
+	}
+	beyond := -1
+	measure := func(admin *kadm.Client) error {
+		ranges, err := kafkaread.Ranges(ctx, admin, m.Topics...)
+		beyond = slices.IndexFunc(positions, func(p offsetmap.Position) bool {
+			end := ranges[p.TopicPartition].End
+			return !p.Next.IsNone() && (end.IsNone() || p.Next.Compare(end) > 0)
+		})
+		return err
+	}
+	if err := session.AskCluster(ctx, m.SourceCluster, m.Source.Bootstrap, measure); err != nil || beyond < 0 {
+		return err
+	}
+	p := positions[beyond]
+	if fits := session.AskCluster(ctx, m.TargetCluster, m.Target.Bootstrap, measure) == nil && beyond < 0; fits {
+		return swapped(fmt.Sprintf("the job has read %s up to offset %s, which exists on the target but not on the source", p.TopicPartition, p.Next), "")
+	}
+	return nil
+}
+
+// swapped reports that source and target are swapped.
+func swapped(evidence, otherwise string) error {
+	return &hint.BlockedError{Err: fmt.Errorf("source and target look swapped: %s\n  -> run it again with Setup.Source and Setup.Target exchanged%s", evidence, otherwise)}
+}
+
+// survey completes the template from the savepoint, the clusters and the workers, and
+// validates the resulting config.
+func (n *initializer) survey(ctx context.Context) error {
+	m, t, d := n.m, &n.template, n.found
+	positions, err := savedJob(ctx, m, t)
+	if err != nil {
+		return err
+	}
+	n.LogProperties(m.SourceCluster, m.TargetCluster)
+
+	committed, err := committedJob(ctx, m)
+	if err != nil {
+		return err
+	}
+	if len(m.Topics) == 0 {
+		m.Topics = session.TopicsOf(committed)
+	}
+	t.Topics = m.Topics
+
+	var source, target kafkaread.Cluster
+	if err := session.AskCluster(ctx, m.SourceCluster, m.Source.Bootstrap, func(admin *kadm.Client) (err error) {
+		source, err = surveySource(ctx, admin, t)
+		return err
+	}); err != nil {
+		return err
+	}
+	if err := session.AskCluster(ctx, m.TargetCluster, m.Target.Bootstrap, func(admin *kadm.Client) (err error) {
+		target, err = surveyTarget(ctx, admin, t)
+		return err
+	}); err != nil {
+		return err
+	}
+	if source.ClusterID == target.ClusterID {
+		return hint.Usagef("source and target are the same cluster, %s", source.ClusterID)
+	}
+	if err := checkDirection(ctx, m, positions); err != nil {
+		return err
+	}
+	d.SourceID, d.TargetID = source.ClusterID, target.ClusterID
+	if err := n.generateConfig(ctx); err != nil {
+		return err
+	}
+	for _, topic := range m.Topics {
+		name, err := preflight.TargetTopic(d.Connector.Config, topic)
+		if err != nil {
+			return err
+		}
+		name = cmp.Or(m.Rename[topic], name)
+		one := discoveredTopic{topic, len(source.Topics[topic].Partitions), name, len(target.Topics[name].Partitions)}
+		if one.Partitions != one.TargetPartitions && m.Flink.REST == "" { // assess reports it
+			n.Warnf("%s needs %s on the target, but has %d: no plan can be made until you fix that", name, english.Count(one.Partitions, "partition"), one.TargetPartitions)
+		}
+		d.Topics = append(d.Topics, one)
+	}
+	return nil
+}
+
+// usualBatch is the default max.message.bytes, which matches the producer's default limit.
+const usualBatch = 1048588
+
+// surveySource finds the topics, and how large their records may be.
+func surveySource(ctx context.Context, admin *kadm.Client, t *preflight.Template) (kafkaread.Cluster, error) {
+	c, err := kafkaread.Topics(ctx, admin, t.Topics...)
+	for _, topic := range t.Topics {
+		if why := c.Topics[topic].Err; why != nil {
+			err = errors.Join(err, fmt.Errorf("topic %s, which the job reads: %w", topic, why))
+		}
+	}
+	if err != nil {
+		return c, err
+	}
+	described, err := admin.DescribeTopicConfigs(ctx, t.Topics...)
+	for _, topic := range described {
+		if topic.Err != nil {
+			return c, fmt.Errorf("read the config of topic %s: %w", topic.Name, topic.Err)
+		}
+		for _, setting := range topic.Configs {
+			if size, _ := strconv.Atoi(setting.MaybeValue()); setting.Key == "max.message.bytes" && size > usualBatch {
+				t.MaxRequestSize = max(t.MaxRequestSize, size)
+			}
+		}
+	}
+	return c, err
+}
+
+// surveyTarget counts the brokers, and detects the topic naming if exactly one naming matches
+// all topics.
+func surveyTarget(ctx context.Context, admin *kadm.Client, t *preflight.Template) (kafkaread.Cluster, error) {
+	c, err := kafkaread.Topics(ctx, admin)
+	if t.TargetBrokers = len(c.Brokers); err != nil || t.Naming != "" {
+		return c, err
+	}
+	has := func(prefix string) bool {
+		return !slices.ContainsFunc(t.Topics, func(topic string) bool { return len(c.Topics[prefix+topic].Partitions) == 0 })
+	}
+	const say = "use Setup.Naming keep or Setup.Naming alias to say which names the job writes to"
+	switch same, prefixed := has(""), has(t.SourceAlias+"."); {
+	case same && prefixed:
+		return c, hint.Usagef("the topics exist both with their source names and with the prefix %q: %s", t.SourceAlias+".", say)
+	case same:
+		t.Naming = preflight.KeepNames
+	case prefixed:
+		t.Naming = preflight.AliasInFront
+	default:
+		if _, err := kafkaread.Topics(ctx, admin, t.Topics[0]); err != nil { // a listing omits unauthorized topics
+			return c, err
+		}
+		return c, hint.Usagef("not all of %s were found, either with these names or with the prefix %q: %s", english.List(t.Topics, 3), t.SourceAlias+".", say)
+	}
+	return c, nil
+}
+
+// generateConfig generates the config for the workers, and validates it with the workers and lint.
+func (n *initializer) generateConfig(ctx context.Context) error {
+	m, t, d := n.m, &n.template, n.found
+	workers, err := n.ImpatientWorkers(m.Connect)
+	if err != nil {
+		return err
+	}
+	first, cancel := context.WithTimeout(ctx, session.FirstAnswer)
+	defer cancel()
+	info, err := workers.Info(first)
+	if err != nil {
+		return err
+	}
+	if info.KafkaClusterID == d.SourceID && !n.WorkersOnSource {
+		return swapped("the workers' internal topics are on the source, but they are usually on the target", "; or, if they are right, with Setup.WorkersOnSource")
+	}
+	if info.KafkaClusterID != d.TargetID {
+		n.Warnf("the workers belong to cluster %s, not to the target, so the connector config overrides the producer's brokers", info.KafkaClusterID)
+		t.ProducerBootstrap, t.ProducerSecurity = t.TargetBootstrap, t.TargetSecurity
+	}
+	switch _, err := workers.Connector(ctx, m.Connector.Name); {
+	case err == nil:
+		return hint.Usagef("connector %s already exists on the workers: choose another Setup.Connector", m.Connector.Name)
+	case !errors.Is(err, connectrest.ErrNotFound):
+		return err
+	}
+	plugins, err := workers.Plugins(ctx)
+	if err != nil {
+		return err
+	}
+	if t.Version, err = (preflight.Facts{Plugins: offsetmap.Known(plugins)}).MirrorVersion(); err != nil {
+		return err
+	}
+	generated, err := preflight.GenerateConfig(*t)
+	if err != nil {
+		return &config.UsageError{Err: err}
+	}
+	d.Connector = generatedConfig{generated.Config, generated.Reasons, generated.Left}
+	renamed, err := preflight.Renamed(d.Connector.Config, m.Rename)
+	if err != nil {
+		return err
+	}
+	config := session.WithName(renamed, m.Connector.Name)
+	validation, err := workers.Validate(ctx, config["connector.class"], config)
+	if err != nil {
+		return err
+	}
+	d.Kafka = t.Version.String()
+	d.Findings = append([]offsetmap.Finding{}, preflight.Lint(config, preflight.LintOptions{Version: t.Version, Keys: validation.Keys, Topics: t.Topics})...)
+	return preflight.Blocked(d.Findings)
+}

@@ -1,0 +1,31 @@
+// Package workspace replaces a Flink job that copies Kafka topics with MirrorMaker 2, and proves
+// that no record was lost. It does what the flinkmm2 program does, on the same files, so either one
+// can continue a migration that the other began.
+//
+// A workspace is a migration file and the state directory that the file names. [Init] writes the
+// file for a running job, and [Open] reads it:
+//
+//	_, err := workspace.Init(ctx, "migration.yaml", setup, workspace.Options{})
+//	w, err := workspace.Open("migration.yaml", workspace.Options{})
+//	defer w.Close()
+//	draft, err := w.DryRun(ctx)
+//	// Show the draft to a person, who approves its digest.
+//	approval := migration.Approval{Digest: draft.Digest, By: "ana"}
+//	done, err := w.Cutover(ctx, workspace.CutoverOptions{Approval: approval})
+//
+// If Cutover returns no error, MirrorMaker 2 is copying, the proof has passed, and the report and
+// the evidence are in the state directory. [Workspace.Rollback] returns the topics to Flink.
+//
+// # After a crash
+//
+// The state directory holds everything that is needed to continue. Call Open, and call Cutover
+// again with the same approval. Do not call DryRun again, because the job may have stopped.
+//
+// # Errors
+//
+// The errors are those of package [migration], and [migration.ExitStatus] gives the program's exit
+// status for each. Findings that block are in an [*offsetmap.BlockedError]. Fix their cause, or
+// pass them to [Workspace.Waive].
+//
+// Package workspacetest runs all the servers of a migration in memory, so that you can test your tool.
+package workspace

@@ -1,0 +1,168 @@
+package workspace
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/evidence"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+	"github.com/flinkmm2/flinkmm2/report"
+)
+
+// Report writes report.html, report.md and report.json into dir, or into the state directory if dir
+// is empty. It needs a plan, and contacts no server.
+func (w *Workspace) Report(dir string) (*report.Document, error) {
+	s := w.session()
+	d, err := documentOf(s)
+	if err != nil {
+		return nil, err
+	}
+	for _, file := range []struct {
+		name  string
+		write func(io.Writer) error
+	}{{"report.html", d.WriteHTML}, {"report.md", d.WriteMarkdown}, {"report.json", d.WriteJSON}} {
+		var text bytes.Buffer
+		if err := file.write(&text); err != nil {
+			return nil, err
+		}
+		path := filepath.Join(cmp.Or(dir, s.Dir), file.name)
+		if err := migration.WriteFile(path, text.Bytes()); err != nil {
+			return nil, err
+		}
+		s.Notef("written: %s", path)
+	}
+	return d, nil
+}
+
+// Evidence packs the files of the migration into an archive at path, or into evidence.tar in the
+// state directory if path is empty. A different archive at that path is kept under another name.
+// It needs a plan, and contacts no server.
+//
+// Record the bundle's digest elsewhere, such as in a ticket. [evidence.Bundle.Audit] checks the archive.
+func (w *Workspace) Evidence(path string) (*evidence.Bundle, error) {
+	s := w.session()
+	path = cmp.Or(path, s.PathOf(statedir.Evidence))
+	if _, err := w.Plan(); err != nil {
+		return nil, err
+	}
+	files, skipped, err := evidence.Collect(s.Dir)
+	if err != nil {
+		return nil, err
+	}
+	if there, err := os.Stat(path); err == nil {
+		for _, f := range files {
+			if packed, err := os.Stat(s.PathOf(f.Name)); err == nil && os.SameFile(there, packed) {
+				return nil, hint.Usagef("the archive would overwrite %s, which is one of the files to pack: choose another path", f.Name)
+			}
+		}
+	}
+	bundle, err := evidence.New(s.Program(), files...)
+	if err != nil {
+		return nil, err
+	}
+	var archive bytes.Buffer
+	if err := bundle.Encode(&archive); err != nil {
+		return nil, err
+	}
+	if err := keepArchive(s, path, archive.Bytes()); err != nil {
+		return nil, err
+	}
+	if err := migration.WriteFile(path, archive.Bytes()); err != nil {
+		return nil, err
+	}
+	for _, f := range skipped {
+		s.Notef("left out: %s: %s", f.Name, f.Why)
+	}
+	s.Notef("written: %s", path)
+	return bundle, nil
+}
+
+// documentOf reads the files in a migration's state directory. Only the plan is required: the
+// other files are missing until their steps have run.
+func documentOf(s *session.Session) (*report.Document, error) {
+	plan, err := session.ReadPlan(s.Dir)
+	if err != nil {
+		return nil, err
+	}
+	from := report.Sources{Plan: plan, Names: s.Names(nil), At: time.Now(), Tool: s.Program()}
+	if from.Journal, err = s.Journal().Read(context.Background()); err != nil {
+		return nil, err
+	}
+	proof, err := statedir.Read[migration.Proof](s.PathOf(statedir.Proof), migration.ProofKind)
+	if err != nil {
+		return nil, err
+	}
+	if proof != nil && isOf(s, plan, proof.Plan, statedir.Proof) {
+		from.Proof = proof
+	}
+	boundary, err := migration.ReadFailbackOffsets(s.PathOf(statedir.Boundary))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	if err == nil && isOf(s, plan, boundary.Plan, statedir.Boundary) {
+		from.Boundary = boundary
+	}
+	list, err := statedir.Read[migration.AcceptanceList](s.PathOf(statedir.Acceptance), migration.AcceptanceListKind)
+	if err != nil {
+		return nil, err
+	}
+	if list != nil && isOf(s, plan, list.Plan, statedir.Acceptance) {
+		from.Acceptance = list
+	}
+	kept, err := statedir.Read[preflight.Document](s.PathOf(statedir.Preflight), preflight.DocumentKind)
+	if err != nil {
+		return nil, err
+	}
+	if kept != nil {
+		from.Preflight = &report.Preflight{At: kept.CreatedAt, Report: preflight.Report{Rows: kept.Rows, Findings: kept.Findings, Results: kept.Results, Forecast: kept.Forecast, LatestStart: kept.LatestStart.Fact(), LatestRollback: kept.LatestRollback.Fact()}}
+	}
+	return report.New(from)
+}
+
+// isOf reports whether a file belongs to the plan. If not, it notes that the file is skipped.
+// A replaced plan leaves such files.
+func isOf(s *session.Session, plan *offsetmap.Plan, digest, name string) bool {
+	if digest == plan.Digest {
+		return true
+	}
+	s.Notef("left out: %s belongs to another plan, %s", name, digest)
+	return false
+}
+
+// keepArchive saves the file that a new archive is about to replace. Its digest may be recorded
+// in a ticket, and its files cannot be packed again.
+func keepArchive(s *session.Session, path string, next []byte) error {
+	there, err := os.Stat(path)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && !there.Mode().IsRegular() {
+		return nil
+	}
+	before, err := userfile.Read(path, userfile.EvidenceArchive)
+	if err != nil || bytes.Equal(before, next) {
+		return err
+	}
+	what, id := "the previous file", statedir.Hash(before)
+	if e, err := evidence.Read(bytes.NewReader(before)); err == nil {
+		what, id = "the previous archive, evidence "+e.Digest+",", strings.TrimPrefix(e.Digest, "sha256:")[:len(id)]
+	}
+	ext := filepath.Ext(path)
+	name := strings.TrimSuffix(path, ext) + "-" + id + ext
+	if err := migration.WriteFile(name, before); err != nil {
+		return err
+	}
+	s.Notef("%s is saved as %s", what, name)
+	return nil
+}

@@ -1,0 +1,369 @@
+package workspace
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/assess"
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// A Setup describes a job and its clusters for [Init]. For a running job, set Flink, Job, Source,
+// Target, Connect and Attest. Everything else is discovered, or has a default.
+type Setup struct {
+	// Flink is the URL of the JobManager's REST API, and Job is the name or id of the running job.
+	Flink, Job string
+	// Source and Target are the Kafka clusters that the job reads and writes.
+	Source, Target Cluster
+	// Connect holds the URLs of the workers of one Connect cluster.
+	Connect []string
+	// Attest is what a person states about the job. If it is nil, the migration file has lines marked
+	// TODO, which a person must fill in before the cutover.
+	Attest *Attestation
+
+	// FlinkLogin and ConnectLogin are for REST APIs with TLS or authentication. A password in a URL
+	// is not written to the file: see [Discovery.PasswordVariables].
+	FlinkLogin, ConnectLogin Login
+	// ConnectPrincipal is the Kafka principal of the workers and the connector, such as User:mm2.
+	ConnectPrincipal string
+	// WorkersOnSource confirms that the workers' internal topics are on the source. Otherwise Init
+	// takes that as a sign that Source and Target are swapped.
+	WorkersOnSource bool
+	// SavepointDir is where Flink writes the savepoints. By default, it is the cluster's savepoint directory.
+	SavepointDir string
+	// Rename maps source topics to the topics that the job copies them to. By default, those are
+	// found by their records.
+	Rename map[string]string
+	// Isolation is the job's isolation.level. By default, it is observed if the source has aborted
+	// records, and is otherwise Flink's default, read_uncommitted. Without Flink, it is required.
+	Isolation offsetmap.Isolation
+	// Connector is the connector's name. By default, it is derived from the job's name.
+	Connector string
+	// SourceAlias is part of the key of every stored offset. By default, it is "source".
+	SourceAlias string
+	// Tasks is the number of the connector's tasks. By default, it is the parallelism of the job's source.
+	Tasks int
+	// Group is the job's consumer group, which is compared with the savepoint.
+	Group string
+	// SourceCluster chooses one cluster of a DynamicKafkaSource.
+	SourceCluster string
+
+	// Without access to Flink, the job is described by the remaining fields.
+
+	// Savepoint is any savepoint of the job. Without one, set Tasks, and Group or Topics.
+	Savepoint string
+	// Operator chooses one of the savepoint's sources, by operator id, uid or name.
+	Operator string
+	// PathMap maps the prefixes of state files to the directories that now hold them.
+	PathMap map[string]string
+	// Topics are the topics that the job copies.
+	Topics []string
+	// Naming says how topics are named on the target. By default, it is detected.
+	Naming preflight.Naming
+}
+
+// A Cluster says how to reach a Kafka cluster.
+type Cluster struct {
+	// Bootstrap holds brokers as HOST:PORT. By default, they come from Properties.
+	Bootstrap []string
+	// Properties is a Java client's properties file, with the TLS and SASL settings of this process.
+	Properties string
+	// ConnectorSecurity holds the connector's own security.protocol, ssl.* and sasl.* settings. Give
+	// secrets as config provider references. Only the protocol, the SASL mechanism and the Kerberos
+	// service name are copied from Properties.
+	ConnectorSecurity map[string]string
+}
+
+// A Login holds the credentials and TLS settings of a REST API. Secrets are read from files, and
+// certificates are in PEM. The zero value has no credentials, and trusts the system's CAs.
+type Login struct {
+	User, PasswordFile string
+	TokenFile          string
+	CAFile             string
+	CertFile, KeyFile  string
+}
+
+// An Attestation holds the facts about a job that no API shows.
+type Attestation struct {
+	// By is the person who states them. That person also attests [Setup.Isolation].
+	By string
+	// AutoRestartOff states that no operator, YARN attempt or scheduler will restart the job. The
+	// cutover is refused unless it is true.
+	AutoRestartOff bool
+	// MaxDuplicates is how many duplicates consumers tolerate after a worker crash.
+	MaxDuplicates int64
+}
+
+// A Discovery is what [Init] has found out, and the connector config that it has generated.
+type Discovery struct {
+	SourceID string `json:"sourceClusterId"`
+	TargetID string `json:"targetClusterId"`
+	// Kafka is the version of the workers' MirrorMaker 2.
+	Kafka string `json:"kafka"`
+	// Topics has the Name, Partitions, Target and TargetPartitions of each topic.
+	Topics []discoveredTopic `json:"topics"`
+	// Connector has the Config, with the Reasons for its keys and those for the keys that were Left out.
+	Connector generatedConfig `json:"connector"`
+	// Findings are about the connector config.
+	Findings []offsetmap.Finding `json:"findings"`
+	// Assessment says what the running job does. It is nil without [Setup.Flink].
+	Assessment *assess.Result `json:"assessment,omitempty"`
+	// PasswordVariables are the environment variables that replace the passwords of URLs in the
+	// migration file: first Flink's, then the workers'. Set them before you call [Open].
+	PasswordVariables []string `json:"-"`
+}
+
+type discoveredTopic = struct {
+	Name             string `json:"name"`
+	Partitions       int    `json:"partitions"`
+	Target           string `json:"target"`
+	TargetPartitions int    `json:"targetPartitions"` // 0 if the topic is missing
+}
+
+// generatedConfig is not redacted. It holds no plaintext secret, because the generator refuses one.
+type generatedConfig = struct {
+	Config  map[string]string `json:"config"`
+	Reasons map[string]string `json:"reasons"`
+	Left    map[string]string `json:"left"`
+}
+
+// Init finds out what a job does, and writes a migration file at path, with connector.json next to it.
+// The workers validate that config. Init changes nothing on the clusters, and the job keeps running.
+//
+// Init never overwrites a file. If the migration file exists, it contacts no server, and its error
+// wraps [fs.ErrExist]: a tool that continues after a crash can ignore that error, and call [Open].
+//
+// Init refuses a job that MirrorMaker 2 cannot replace, and clusters that look swapped. If the job was
+// assessed, the result has that assessment even with an error.
+func Init(ctx context.Context, path string, setup Setup, o Options) (*Discovery, error) {
+	if err := checkUnused(path); err != nil {
+		return nil, err
+	}
+	n := newInitializer(path, setup, o.internal())
+	if err := n.check(); err != nil {
+		return nil, err
+	}
+	if n.m.Flink.REST != "" {
+		if err := n.fromRunningJob(ctx); err != nil {
+			return n.found, fmt.Errorf("init: %w", err)
+		}
+	}
+	if err := n.survey(ctx); err != nil {
+		return n.found, &session.FileError{Migration: n.m, Err: fmt.Errorf("init: %w", err)}
+	}
+	if err := n.write(); err != nil {
+		return n.found, fmt.Errorf("init: %w", err)
+	}
+	return n.found, nil
+}
+
+// checkUnused refuses a path at which Init would overwrite a file.
+func checkUnused(path string) error {
+	if path == "" || filepath.Base(path) == config.ConnectorFileName {
+		return hint.Usagef("the migration file needs a name other than %s, which init uses for the connector config", config.ConnectorFileName)
+	}
+	for _, file := range []string{path, filepath.Join(filepath.Dir(path), config.ConnectorFileName)} {
+		_, err := os.Lstat(file)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		} else if err != nil {
+			return err
+		}
+		err = errors.New(file + " exists, and init never overwrites a file: move it away, or put the migration file in another directory")
+		if file == path {
+			err = restapi.WithText(fs.ErrExist, err.Error())
+		}
+		return &hint.UsageError{Err: err}
+	}
+	return nil
+}
+
+// initializer is one call of [Init].
+type initializer struct {
+	Setup
+	session.Options
+	m        *config.Migration
+	template preflight.Template
+	found    *Discovery
+}
+
+func newInitializer(path string, s Setup, o session.Options) *initializer {
+	file := config.File{
+		Source:    config.ClusterSection{Bootstrap: s.Source.Bootstrap, Properties: s.Source.Properties},
+		Target:    config.ClusterSection{Bootstrap: s.Target.Bootstrap, Properties: s.Target.Properties},
+		Connect:   config.ConnectSection{URLs: slices.Clone(s.Connect), Access: config.Access(s.ConnectLogin), Principal: s.ConnectPrincipal}, // validation inserts the passwords
+		Flink:     config.FlinkSection{REST: s.Flink, Job: s.Job, Access: config.Access(s.FlinkLogin), SavepointDir: s.SavepointDir},
+		Connector: config.ConnectorSection{Name: s.Connector},
+		Positions: config.PositionsSection{Savepoint: s.Savepoint, Operator: s.Operator, Cluster: s.SourceCluster, Group: s.Group, PathMap: map[string]string{}},
+		Topics:    slices.Clone(s.Topics),
+	}
+	for from, to := range s.PathMap {
+		file.Positions.PathMap[offsetmap.RedactSetting("location", from)] = to // any user-info matches
+	}
+	return &initializer{
+		Setup: s, Options: o, m: &config.Migration{File: file, Path: path}, found: &Discovery{},
+		template: preflight.Template{SourceAlias: cmp.Or(s.SourceAlias, "source"), Naming: s.Naming, Isolation: s.Isolation, Tasks: s.Tasks},
+	}
+}
+
+// fieldOf returns the field of [Setup] for the source or the target.
+func fieldOf(side string) string {
+	return map[string]string{"source": "Setup.Source", "target": "Setup.Target"}[side]
+}
+
+// check validates the setup before any cluster is contacted.
+func (n *initializer) check() error {
+	m, t := n.m, &n.template
+	var p config.Problems
+	for i, c := range []Cluster{n.Source, n.Target} {
+		if field := fieldOf([]string{"source", "target"}[i]); len(c.Bootstrap) == 0 {
+			p.Require(field+".Bootstrap", c.Properties, "the brokers, or "+field+".Properties")
+		}
+	}
+	if len(m.Connect.URLs) == 0 {
+		p.Add("Setup.Connect", "missing: a worker, such as http://connect-1:8083")
+	}
+	if m.Flink.REST != "" {
+		n.checkRunningJob(&p)
+	} else {
+		m.Connector.Name = cmp.Or(m.Connector.Name, defaultConnector)
+		n.checkJob(&p)
+		p.Require("Setup.Isolation", string(n.Isolation), "isolation.level of the job's source; read_uncommitted if the job does not set it")
+	}
+	if err := connectrest.CheckName(cmp.Or(m.Connector.Name, defaultConnector)); err != nil {
+		p.Add("Setup.Connector", "%w", err)
+	}
+	if a := n.Attest; a != nil {
+		p.Require("Setup.Attest.By", strings.TrimSpace(a.By), "the name of the person who attests")
+		if !a.AutoRestartOff {
+			p.Add("Setup.Attest.AutoRestartOff", "false: first turn off everything that restarts the job, and then attest that")
+		}
+		if a.MaxDuplicates < 0 {
+			p.Add("Setup.Attest.MaxDuplicates", "%d is negative", a.MaxDuplicates)
+		}
+	}
+	if len(p) == 0 {
+		m.SourceCluster, m.TargetCluster = config.CheckCluster(&m.Source, "source", &p), config.CheckCluster(&m.Target, "target", &p)
+		m.CheckConnect(&p)
+		if !m.NoPositions {
+			m.CheckPositions(&p)
+		}
+		t.SourceSecurity, t.TargetSecurity = forConnector(m.SourceCluster, n.Source.ConnectorSecurity, &p), forConnector(m.TargetCluster, n.Target.ConnectorSecurity, &p)
+	}
+	if len(p) > 0 {
+		fields := map[string]string{"connect.urls": "Setup.Connect", "source.bootstrap": "Setup.Source.Bootstrap", "target.bootstrap": "Setup.Target.Bootstrap"}
+		return &hint.UsageError{Err: errors.Join(p.Renamed(fields)...)}
+	}
+	t.SourceBootstrap, t.TargetBootstrap = m.Source.Bootstrap, m.Target.Bootstrap
+	return nil
+}
+
+// forConnector adds the security settings that the cluster's listener requires to the
+// connector's config. Credentials and key stores belong to this program, and are never copied.
+func forConnector(c config.Cluster, given connectrest.Config, p *config.Problems) connectrest.Config {
+	if c.Props.Protocol() == "PLAINTEXT" || given["security.protocol"] != "" {
+		return given
+	}
+	out := connectrest.Config{"security.protocol": c.Props.Protocol()}
+	if mechanism := c.Props.Mechanism(); mechanism != "" {
+		out["sasl.mechanism"] = mechanism
+		if service := c.Props.ServiceName(); service != "" && cmp.Or(given["sasl.mechanism"], mechanism) == mechanism {
+			out["sasl.kerberos.service.name"] = service
+		}
+		p.Require(fieldOf(c.Side)+".ConnectorSecurity", given["sasl.jaas.config"],
+			`the connector's login, such as 'sasl.jaas.config=${file:/etc/kafka/secrets:`+c.Side+`.jaas}', which the workers resolve`)
+	}
+	maps.Copy(out, given)
+	return out
+}
+
+// checkJob decides how init identifies the job: by savepoint, else by group, else by topics.
+func (n *initializer) checkJob(p *config.Problems) {
+	m := n.m
+	s := &m.Positions
+	s.From = "savepoint"
+	if m.Flink.Job+m.Flink.SavepointDir != "" || m.Flink.Access != (config.Access{}) || len(n.Rename) > 0 {
+		p.Add("Setup.Flink", "missing: Setup.Job, Setup.Rename, Setup.SavepointDir and Setup.FlinkLogin need the URL of the JobManager")
+		return
+	}
+	locations := []string{s.Savepoint}
+	for from, to := range s.PathMap {
+		locations = append(locations, strings.Replace(from, offsetmap.SecretMark+"@", "", 1), to)
+	}
+	if slices.ContainsFunc(locations, restapi.HoldsCredentials) {
+		p.Add("Setup.Savepoint, Setup.PathMap", "a location contains credentials, which init does not write to a file: put them in the environment, as for the store's own clients")
+	}
+	switch {
+	case s.Savepoint != "":
+		if len(m.Topics) > 0 {
+			p.Add("Setup.Topics", "the topics come from the savepoint: leave this out")
+		}
+		return
+	case s.Group != "":
+		s.From = "group"
+	case len(m.Topics) > 0:
+		m.NoPositions = true
+	default:
+		p.Add("Setup.Savepoint", "missing: give Setup.Flink and Setup.Job, or any savepoint of the job (flink savepoint JOB takes one without stopping it), or Setup.Group, or Setup.Topics")
+		return
+	}
+	m.Topics = slices.Compact(slices.Sorted(slices.Values(m.Topics)))
+	if n.Tasks == 0 {
+		p.Add("Setup.Tasks", "missing: without a savepoint, give the parallelism of the job's source")
+	}
+}
+
+// checkRunningJob validates the settings of a running job.
+func (n *initializer) checkRunningJob(p *config.Problems) {
+	m := n.m
+	m.Positions.From, m.NoPositions, m.Job = "savepoint", true, session.JobNamed(m.Flink.Job)
+	p.Require("Setup.Job", m.Flink.Job, "the name or id of the running job")
+	if _, err := m.Flink.FlinkClient(m.Flink.REST); err != nil {
+		p.Add("Setup.Flink", "%w", err)
+	}
+	if m.Positions.Savepoint+m.Positions.Operator != "" || len(m.Topics) > 0 || n.Naming != "" || len(n.PathMap) > 0 {
+		p.Add("Setup.Flink", "the running job shows its topics, and cutover takes the savepoint: leave out Setup.Savepoint, Setup.Operator, Setup.PathMap, Setup.Topics and Setup.Naming")
+	}
+	if restapi.HoldsCredentials(m.Flink.SavepointDir) {
+		p.Add("Setup.SavepointDir", "the location contains credentials, which init does not write to a file: configure them in Flink")
+	} else if dir := m.Flink.SavepointDir; dir != "" && !strings.HasPrefix(dir, "/") && !strings.Contains(dir, ":/") {
+		p.Add("Setup.SavepointDir", "%q is relative: give a URI as Flink sees it, such as s3://bucket/savepoints or file:///savepoints", dir)
+	}
+}
+
+// write writes both files, with variables in place of the passwords in URLs.
+func (n *initializer) write() error {
+	file := n.m.File
+	file.Flink.REST = config.WithoutFlinkPassword(n.Flink)
+	urls, variables := config.WithoutPasswords(n.Connect)
+	file.Connect.URLs = urls
+	g := config.Generated[*Discovery]{File: file, Found: n.found, Template: n.template, Assessment: n.found.Assessment, Attest: (*config.ShortAttest)(n.Attest)}
+	if err := g.Write(n.m.Path, n.found.Connector.Config); err != nil {
+		return err
+	}
+	if file.Flink.REST != n.Flink {
+		n.found.PasswordVariables = []string{config.FlinkPasswordVariable}
+		n.Warnf("Flink's password was not written: export it as %s for the commands that follow", config.FlinkPasswordVariable)
+	}
+	n.found.PasswordVariables = append(n.found.PasswordVariables, variables...)
+	if len(variables) == 1 {
+		n.Warnf("the workers' password was not written: export it as %s for the commands that follow", variables[0])
+	} else if len(variables) > 1 {
+		n.Warnf("the workers' passwords were not written: export them, in the order of their URLs, as %s for the commands that follow", strings.Join(variables, ", "))
+	}
+	return nil
+}

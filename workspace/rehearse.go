@@ -1,0 +1,225 @@
+package workspace
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
+	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/shadow"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// RehearseOptions configure [Workspace.Rehearse]. The zero value is ready to use.
+type RehearseOptions struct {
+	// Savepoint is any savepoint of the job. All records after it are copied, so use a recent one.
+	// By default, it is the one in the migration file. If there is none, Flink takes one.
+	Savepoint string
+	// Within limits the wait for the first records, and then for all. By default, ten minutes.
+	Within time.Duration
+	// Progress, if not nil, is called about once a second during the proof.
+	Progress func(migration.WatchProgress)
+	// CleanupOnly only removes what a killed rehearsal left. The result then names the connector
+	// that was removed, if there was one.
+	CleanupOnly bool
+}
+
+// A Rehearsal is the result of [Workspace.Rehearse].
+type Rehearsal struct {
+	APIVersion string         `json:"apiVersion"`
+	Kind       string         `json:"kind"`
+	CreatedAt  offsetmap.Time `json:"createdAt"`
+	// Connector is the name of the temporary connector, and the prefix of the scratch topics.
+	Connector string `json:"connector"`
+	// Setup is a hash of the clusters, the topics and the connector config.
+	Setup string `json:"setup"`
+	// Steps are the parts of the pause, followed by the proof.
+	Steps []timedStep `json:"steps"`
+	// PauseMillis is the pause that a cutover would have had: from the request to stop the job until
+	// the first record is on the target. CaughtUpMillis is the time from then to the end of the proof.
+	// Both are zero unless the proof passed.
+	PauseMillis    int64            `json:"pauseMillis,omitempty"`
+	CaughtUpMillis int64            `json:"caughtUpMillis,omitempty"`
+	Proof          *migration.Proof `json:"proof"`
+	// Findings are the warnings and blocking findings about the real migration.
+	Findings []offsetmap.Finding `json:"findings,omitempty"`
+}
+
+type timedStep = struct {
+	Name   string `json:"name"`
+	Millis int64  `json:"millis"`
+}
+
+// Rehearse runs the steps of [Workspace.Cutover] on the real clusters and workers, with a temporary
+// connector that copies real records into scratch topics. The job keeps running: a savepoint stands
+// in for its stop. Rehearse needs no attestation, and does not write to the source, the real target
+// topics, the real connector or the migration's journal.
+//
+// It deletes its connector, offsets and topics at the end, even if ctx is canceled. It first removes
+// what a killed rehearsal left.
+//
+// It fails if the proof fails, or if a finding would block the real cutover. The result then holds
+// what was found. It is nil if the rehearsal did not begin.
+func (w *Workspace) Rehearse(ctx context.Context, o RehearseOptions) (*Rehearsal, error) {
+	if o.Within < 0 {
+		return nil, hint.Usagef("RehearseOptions.Within is negative: %s", o.Within)
+	}
+	if err := w.session().Dial(ctx); err != nil {
+		return nil, err
+	}
+	s := withSavepoint(w.session(), o.Savepoint)
+	release, err := session.LockDir(ctx, s.PathOf(statedir.Rehearsal), s.Connector.Name)
+	if err != nil {
+		return nil, &hint.NextError{Err: fmt.Errorf("rehearse: %w", err), Next: []string{"rehearse"}, When: ", after the other rehearsal has finished"}
+	}
+	defer release()
+	if !localfs.Locks && session.RehearsalLeft(s.Migration) && !o.CleanupOnly {
+		return nil, &hint.BlockedError{Err: errors.New("rehearse: another rehearsal is running, or was killed"), Next: cleanupCommand}
+	}
+	removed, err := removeRehearsal(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	if o.CleanupOnly {
+		return &Rehearsal{Connector: string(removed)}, nil
+	}
+	r, failure := rehearse(ctx, s, o)
+	if failure != nil {
+		failure = fmt.Errorf("rehearse: %w", failure)
+	}
+	_, err = removeRehearsal(ctx, s)
+	if err := errors.Join(err, failure); err != nil {
+		return r, err
+	}
+	text, err := jsonfile.Encode(r)
+	if err != nil {
+		return r, err
+	}
+	return r, migration.WriteFile(s.PathOf(statedir.RehearsalResult), text)
+}
+
+var cleanupCommand = []string{"rehearse", "--cleanup"}
+
+// withSavepoint returns a view of the session that takes its offsets from a savepoint, unless that is empty.
+func withSavepoint(s *session.Session, savepoint string) *session.Session {
+	if savepoint == "" {
+		return s
+	}
+	view, m := *s, *s.Migration
+	m.Positions.From, m.Positions.Savepoint, m.SavepointFlag = "savepoint", savepoint, cmp.Or(m.SavepointFlag, "RehearseOptions.Savepoint")
+	view.Migration = &m
+	return &view
+}
+
+// removeRehearsal cleans up even if the context is canceled.
+func removeRehearsal(ctx context.Context, s *session.Session) (shadow.Name, error) {
+	site := rehearsalSite(s)
+	if session.RehearsalLeft(s.Migration) {
+		s.Notef("cleaning up; this includes a wait of %s for the stopped tasks' last offset commit", site.FlushTimeout)
+	}
+	name, err := site.Remove(context.WithoutCancel(ctx))
+	if err != nil {
+		return name, &hint.NextError{Err: fmt.Errorf("rehearse: the cleanup failed: %w", err), Next: cleanupCommand, When: ", after you fix the cause"}
+	}
+	if name != "" {
+		s.Notef("removed: connector, offsets and topics of %s", name)
+	}
+	return name, nil
+}
+
+// rehearse checks the real migration, and then cuts over to scratch topics and proves that copy.
+func rehearse(ctx context.Context, s *session.Session, o RehearseOptions) (*Rehearsal, error) {
+	request, err := s.EarlyRequest(ctx)
+	if err != nil {
+		return nil, err
+	}
+	positions, err := positionsOf(ctx, s, request)
+	if err != nil {
+		return nil, err
+	}
+	// Not earlier: a mistyped savepoint must not invalidate the last rehearsal.
+	if err := os.RemoveAll(s.PathOf(statedir.RehearsalResult)); err != nil {
+		return nil, err
+	}
+	name := shadow.NewName()
+	r := &Rehearsal{APIVersion: offsetmap.APIVersion, Kind: "Rehearsal", CreatedAt: offsetmap.At(time.Now()), Connector: string(name), Setup: session.SetupOf(s.Migration)}
+	s.Notef("checking the real migration")
+	if r.Findings, err = s.ForeseeUnattested(ctx, request); err != nil {
+		return r, err
+	}
+	t, err := openTwin(ctx, s, name, request, positions)
+	if err != nil {
+		return r, err
+	}
+	defer t.Close()
+	s.Notef("rehearsing: cutover")
+	done, err := t.cutover(ctx)
+	if err != nil {
+		return r, err
+	}
+	if err := r.prove(ctx, t, done, o); err != nil {
+		return r, err
+	}
+	if err := preflight.Blocked(r.Findings); err != nil {
+		return r, fmt.Errorf("the scratch topics were copied, but the real cutover would be %w", err)
+	}
+	return r, nil
+}
+
+// prove waits for the first records and then for all, and sets the proof and the times.
+func (r *Rehearsal) prove(ctx context.Context, t *twin, done *migration.CutoverResult, o RehearseOptions) error {
+	watch := func(step string, until migration.Until) (err error) {
+		t.Notef("rehearsing: %s", step)
+		r.Proof, err = t.Steps.Watch(ctx, done.Plan, migration.WatchOptions{Until: until, Within: o.Within, Progress: o.Progress})
+		if r.Proof == nil {
+			return err
+		}
+		return errors.Join(err, t.Save(statedir.Proof, r.Proof))
+	}
+	if err := watch("first records", migration.UntilFirst(1)); err != nil {
+		return err
+	}
+	firstRecord := time.Now()
+	if done.Pause != nil { // the cutover has seen it arrive
+		firstRecord = done.Pause.To
+	}
+	if err := watch("full proof", migration.Until{}); err != nil {
+		return err
+	}
+	r.PauseMillis, r.CaughtUpMillis = max(1, firstRecord.Sub(t.stopped).Milliseconds()), time.Since(firstRecord).Milliseconds()
+	entries, err := t.Journal().Read(ctx)
+	r.Steps = append(stepsOfPause(entries, t.stopped, firstRecord), timedStep{"full proof", r.CaughtUpMillis})
+	return err
+}
+
+// stepsOfPause divides the pause by the times at which the journal records the end of each step.
+func stepsOfPause(entries []journal.Entry, from, to time.Time) (steps []timedStep) {
+	for _, step := range []struct{ name, op string }{
+		{"offsets", journal.OpStopJob}, {"plan", journal.OpPlan}, {"apply", journal.OpApply}, {"verify", journal.OpVerify}, {"start", journal.OpResume},
+	} {
+		i := slices.IndexFunc(entries, func(e journal.Entry) bool { return e.Act == step.op && e.Phase == journal.PhaseDone })
+		if i >= 0 && entries[i].At.Before(to) {
+			steps, from = append(steps, timedStep{step.name, entries[i].At.Sub(from).Milliseconds()}), entries[i].At
+		}
+	}
+	return append(steps, timedStep{"first records", to.Sub(from).Milliseconds()})
+}
+
+func rehearsalSite(s *session.Session) shadow.Site {
+	site := shadow.Site{Ledger: s.PathOf(statedir.RehearsalLedger), Target: s.TargetClient, Connect: s.Workers, FlushTimeout: cmp.Or(s.FlushTimeout, 30*time.Second)}
+	for _, url := range s.Connect.URLs {
+		site.Workers = append(site.Workers, offsetmap.RedactSetting("location", url))
+	}
+	return site
+}

@@ -1,0 +1,393 @@
+package workspace
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/predecessor"
+)
+
+// RollbackOptions configure [Workspace.Rollback]. NewSavepoint, Group and Form are the three ways to
+// give the rollback offsets to Flink. Set at most one. Without any, the rollback only stops the
+// connector and computes the offsets.
+type RollbackOptions struct {
+	// NewSavepoint is a local directory, which must not exist. It receives a copy of the final
+	// savepoint with the rollback offsets. Restore the job from it.
+	NewSavepoint string
+	// Group is the consumer group on the source that the rollback offsets are committed to.
+	Group string
+	// Form is one of the forms of [migration.Failback]: starting offsets as Java or SQL, or the old savepoint.
+	Form journal.FailbackMode
+	// FlinkStopped attests how the job ended, and that it is not running now. Each of the three ways requires it.
+	FlinkStopped *offsetmap.Attestation[offsetmap.FlinkEnd]
+
+	// From is the directory of the final savepoint, if it was moved or copied from a remote store.
+	From string
+	// WithoutCommittables is that of [migration.SavepointFailback].
+	WithoutCommittables bool
+}
+
+// A RollbackResult says what a rollback has done. It is also returned with an error.
+type RollbackResult struct {
+	// RolledBack is nil if an earlier call has stopped the connector, and its offsets were reused.
+	RolledBack *migration.RolledBack
+	// Offsets are those at which Flink resumes. They are nil if the connector never ran: restore the
+	// job from its final savepoint then.
+	Offsets *migration.FailbackOffsets
+
+	// The next three fields are the results of NewSavepoint, Group and Form.
+	Savepoint *migration.RewrittenSavepoint
+	Committed *migration.CommittedBoundary
+	Failback  *migration.FailbackResult
+	// Code is the Java or SQL of a Form with starting offsets.
+	Code string
+	// OffsetsFile holds the offsets for a previous replicator other than Flink, in the format of its
+	// own tools. It is empty if there is no such format.
+	OffsetsFile string
+}
+
+// Rollback undoes the cutover. Before the start, it restores Connect's offsets. After the start, it
+// stops the connector, waits for its last commit, and computes the offsets at which Flink resumes.
+// It never starts Flink: you do that. It can be interrupted and called again. The result is never nil.
+//
+// Options that cannot work are refused before anything is changed. If the connector never ran, there
+// are no offsets to give to Flink, so NewSavepoint, Group and a Form with offsets return an error
+// after the rollback is done. The error wraps [ErrNoPlan] if there is no plan.
+func (w *Workspace) Rollback(ctx context.Context, o RollbackOptions) (*RollbackResult, error) {
+	s, plan, err := w.planned(ctx)
+	r := &rollback{RollbackOptions: o, s: s, plan: plan}
+	switch ways := len(slices.DeleteFunc([]string{o.NewSavepoint, o.Group, string(o.Form)}, func(way string) bool { return way == "" })); {
+	case errors.Is(err, ErrNoPlan):
+		err = withoutPlan(w.session(), err)
+	case err != nil:
+	case ways > 1:
+		err = hint.Usagef("RollbackOptions: set only one of NewSavepoint, Group and Form")
+	case ways == 1 && plan.Body.Predecessor != nil:
+		err = hint.Usagef("a savepoint, a group or a form only applies to a rollback to Flink, but this plan replaced %s", plan.Body.Predecessor)
+	case o.NewSavepoint != "":
+		err = r.toSavepoint(ctx)
+	case o.Group != "":
+		err = r.toGroup(ctx)
+	case o.Form != "":
+		err = r.toForm(ctx)
+	default:
+		err = r.undo(ctx)
+	}
+	return &r.result, err
+}
+
+// rollback is one call of [Workspace.Rollback].
+type rollback struct {
+	RollbackOptions
+	s      *session.Session
+	plan   *offsetmap.Plan
+	result RollbackResult
+}
+
+// withoutPlan tells an operator who has lost the plan or its directory what to do. A new plan
+// would not help.
+func withoutPlan(s *session.Session, err error) error {
+	return &hint.BlockedError{Err: fmt.Errorf("%w; a rollback needs the state.dir in which the plan was made: run rollback on that machine, or copy the directory here. "+
+		"If the directory is lost, stop the connector, wait until it is STOPPED with no tasks, and restore the job from its savepoint. That duplicates everything copied since the cutover, and loses nothing that the source still has. To stop the connector: curl -X PUT %s",
+		err, escape.Argument(s.ConnectorURL()+"/stop"))}
+}
+
+func (r *rollback) waivers() []offsetmap.Acceptance { return r.s.Accepted(config.OfRollback) }
+
+// undo rolls the plan back, and saves the rollback offsets if there are any.
+func (r *rollback) undo(ctx context.Context) error {
+	s := r.s
+	other, err := r.otherOffsets()
+	if err != nil {
+		return err
+	}
+	back, err := s.Steps.Rollback(ctx, r.plan, migration.RollbackOptions{Acceptances: r.waivers()})
+	if err != nil {
+		return err
+	}
+	if back.Boundary != nil {
+		if err := r.save(back.Boundary, other); err != nil {
+			return err
+		}
+	}
+	r.result.RolledBack, r.result.Offsets = back, back.Boundary
+	return nil
+}
+
+// save writes the rollback offsets. It first keeps a copy of the other offsets that the file holds.
+func (r *rollback) save(offsets *migration.FailbackOffsets, other []byte) error {
+	s := r.s
+	if other != nil {
+		path := s.PathOf("boundary-" + statedir.Hash(other) + ".json")
+		if err := migration.WriteFile(path, other); err != nil {
+			return err
+		}
+		s.Notef("the previous rollback offsets do not belong to this plan, and are saved as %s", path)
+	}
+	if err := s.Save(statedir.Boundary, offsets); err != nil {
+		return err
+	}
+	s.Notef("written: %s", s.PathOf(statedir.Boundary))
+	if old := r.plan.Body.Predecessor; old != nil {
+		return r.saveForPredecessor(*old, offsets.Positions())
+	}
+	return nil
+}
+
+// saveForPredecessor writes the offsets in the format of the predecessor's own tools, if it has one.
+func (r *rollback) saveForPredecessor(old offsetmap.Predecessor, at []offsetmap.Position) (err error) {
+	var text []byte
+	switch old.Kind {
+	case offsetmap.PredecessorCSV, offsetmap.PredecessorGroup:
+		r.result.OffsetsFile = r.s.PathOf("way-back.csv")
+		text, err = predecessor.EncodeCSV(at)
+	case offsetmap.PredecessorConnector:
+		r.result.OffsetsFile = r.s.PathOf("way-back.json")
+		text, err = connectOffsets(old, at)
+	default:
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return migration.WriteFile(r.result.OffsetsFile, text)
+}
+
+func connectOffsets(old offsetmap.Predecessor, at []offsetmap.Position) ([]byte, error) {
+	offsets, err := predecessor.ConnectOffsets(old, at)
+	if err != nil {
+		return nil, err
+	}
+	text, err := json.Marshal(connectrest.OffsetsBody{Offsets: offsets})
+	return append(text, '\n'), err
+}
+
+// otherOffsets returns the content of the file for the rollback offsets. It returns nil if the file
+// is empty or belongs to this plan, and may be overwritten.
+func (r *rollback) otherOffsets() ([]byte, error) {
+	path := r.s.PathOf(statedir.Boundary)
+	if is, err := os.Stat(path); err == nil && is.IsDir() {
+		return nil, &hint.NextError{Err: fmt.Errorf("nothing was changed: %s is a directory, but the rollback offsets must be written to a file of that name", path), Next: []string{"rollback"}, When: ", after you move the directory away"}
+	}
+	text, err := userfile.Read(path, userfile.StateFile)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && len(text) == 0 {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	if written, err := migration.ReadFailbackOffsets(path); err == nil && written.Plan == r.plan.Digest {
+		return nil, nil
+	}
+	return text, nil
+}
+
+// findOffsets sets the offsets that an earlier rollback of the plan wrote, which the operator may
+// have reviewed. If there are none, it rolls back now. It fails if the connector never ran; missing
+// says what is then left undone.
+func (r *rollback) findOffsets(ctx context.Context, missing string) error {
+	s, path := r.s, r.s.PathOf(statedir.Boundary)
+	if _, err := r.otherOffsets(); err != nil {
+		return err
+	}
+	written, err := migration.ReadFailbackOffsets(path)
+	switch {
+	case err == nil && written.Plan == r.plan.Digest:
+		s.Notef("using the rollback offsets in %s", path)
+		r.result.Offsets = written
+		return nil
+	case err == nil:
+		s.Notef("ignoring %s, which belongs to plan %s", path, written.Plan)
+	case !errors.Is(err, fs.ErrNotExist):
+		return &hint.NextError{Err: fmt.Errorf("nothing was changed: %w", err), Next: []string{"rollback"}, When: ", which writes the rollback offsets again; then repeat this command"}
+	}
+	if err := r.undo(ctx); err != nil {
+		return err
+	}
+	if r.result.Offsets == nil {
+		return &hint.BlockedError{Err: fmt.Errorf("the rollback is done, and %s: the connector never ran, so there are no rollback offsets; start Flink from its savepoint, and not from its group", missing)}
+	}
+	s.Notef("rolled back: connector %s is STOPPED and was not deleted", r.plan.Body.Connector.Name)
+	return nil
+}
+
+// refused wraps the reason why the options cannot work. The same call can be repeated once that is fixed.
+func refused(why error) error {
+	return &hint.NextError{Err: fmt.Errorf("rollback refused, nothing was changed: %w", why)}
+}
+
+// repeatable says when the same call can be repeated after an error.
+func (r *rollback) repeatable(err error) error {
+	switch {
+	case errors.Is(err, migration.ErrOutcomeUnknown), errors.Is(err, migration.ErrNotJournaled): // a retry reads back first, and sends only what is missing
+		return &hint.NextError{Err: err}
+	case errors.Is(err, migration.ErrPartlyCommitted):
+		return &hint.NextError{Err: err, When: ", when the brokers accept the remaining partitions; do not start Flink before that"}
+	case errors.Is(err, migration.ErrConflict):
+		return &hint.NextError{Err: err, When: ", after you check " + r.s.PathOf(statedir.Journal) + " to see who else is working on this migration"}
+	case errors.Is(err, migration.ErrNotKnown):
+		return &hint.NextError{Err: err, When: ", after you fix the cause of the failed read"}
+	default:
+		return err
+	}
+}
+
+// finalSavepoint returns the directory of the savepoint that the plan was made from.
+func (r *rollback) finalSavepoint() (string, error) {
+	planned := r.plan.Body.Savepoint
+	if planned == nil {
+		return "", refused(&hint.BlockedError{Err: session.ErrNoSavepoint})
+	}
+	if r.From == "" && r.s.Positions.Savepoint != "" && r.stoppedByCutover() {
+		return strings.TrimSuffix(planned.Location, "/_metadata"), nil
+	}
+	return cmp.Or(r.From, r.s.Positions.Savepoint, strings.TrimSuffix(planned.Location, "/_metadata")), nil
+}
+
+// stoppedByCutover reports whether the journal records the stop that wrote the plan's savepoint. The
+// savepoint in the migration file is then an earlier one, which only served for the draft.
+func (r *rollback) stoppedByCutover() bool {
+	entries, _ := r.s.Journal().Read(context.Background()) // the rollback reports a journal that cannot be read
+	return slices.ContainsFunc(entries, func(e journal.Entry) bool {
+		return e.Stop != nil && e.Phase == journal.PhaseDone && flinkrest.MatchLocation(e.Stop.Savepoint, r.plan.Body.Savepoint.Location) != flinkrest.MatchNone
+	})
+}
+
+func (r *rollback) toSavepoint(ctx context.Context) error {
+	from, err := r.finalSavepoint()
+	if err != nil {
+		return err
+	}
+	request := migration.SavepointFailback{
+		From: from, To: r.NewSavepoint, Read: []flinkstate.Option{flinkstate.WithPathMap(r.s.Positions.PathMap)}, Cluster: r.s.Positions.Cluster,
+		WithoutCommittables: r.WithoutCommittables, FlinkStopped: r.FlinkStopped, Acceptances: r.waivers(),
+	}
+	if err := checkDirectories(request.From, request.To); err != nil {
+		return err
+	}
+	if err := request.Check(); err != nil {
+		return refused(err)
+	}
+	if err := r.findOffsets(ctx, "no savepoint was written"); err != nil {
+		return err
+	}
+	r.result.Savepoint, err = r.s.Steps.RewriteSavepoint(ctx, r.plan, r.result.Offsets, request)
+	return r.repeatable(err)
+}
+
+// checkDirectories refuses directories that can never be read or written.
+func checkDirectories(from, to string) error {
+	if isRemote(to) {
+		return hint.Usagef("%s: only a local directory is supported; copy the new savepoint to that location yourself", escape.Argument(to))
+	}
+	if _, err := os.Stat(to); err == nil {
+		// An earlier call may have written this directory. That is checked later.
+		if _, err := os.Stat(filepath.Join(to, "_metadata")); err != nil {
+			return hint.Usagef("%s: the path exists and is not a savepoint: give a directory that does not exist yet", escape.Argument(to))
+		}
+	}
+	if isRemote(from) {
+		return refused(fmt.Errorf("%w; copy all files of %s to a local directory", session.ErrRemoteSavepoint, escape.Argument(offsetmap.RedactSetting("location", from))))
+	}
+	return nil
+}
+
+func isRemote(location string) bool {
+	u, err := url.Parse(location)
+	return err == nil && len(u.Scheme) > 1 && u.Scheme != "file"
+}
+
+func (r *rollback) toGroup(ctx context.Context) (err error) {
+	request := migration.GroupFailback{Group: r.Group, FlinkStopped: r.FlinkStopped, Acceptances: r.waivers()}
+	if err := request.Check(); err != nil {
+		return refused(err)
+	}
+	if err := r.findOffsets(ctx, "nothing was committed to group "+r.Group); err != nil {
+		return err
+	}
+	r.result.Committed, err = r.s.Steps.CommitBoundary(ctx, r.plan, r.result.Offsets, request)
+	return r.repeatable(err)
+}
+
+func (r *rollback) toForm(ctx context.Context) (err error) {
+	request := migration.Failback{Form: r.Form, FlinkStopped: r.FlinkStopped, Acceptances: r.waivers()}
+	if err := request.Check(); err != nil {
+		return refused(err)
+	}
+	if r.Form == journal.FormOldSavepoint {
+		request.Cluster = r.s.Positions.Cluster
+		request.Savepoint, err = r.prepareOldSavepoint(ctx)
+	} else {
+		err = r.findOffsets(ctx, "there are no starting offsets")
+	}
+	if err != nil {
+		return err
+	}
+	r.result.Failback, err = r.s.Steps.Failback(ctx, r.plan, r.result.Offsets, request)
+	if err != nil {
+		return r.repeatable(err)
+	}
+	r.result.Code, err = startingOffsets(r.result.Offsets, r.Form)
+	return err
+}
+
+// prepareOldSavepoint reads the plan's savepoint, and rolls back unless a rollback was begun. This
+// form needs no rollback offsets.
+func (r *rollback) prepareOldSavepoint(ctx context.Context) (*flinkstate.Snapshot, error) {
+	from, err := r.finalSavepoint()
+	if err != nil {
+		return nil, err
+	}
+	snapshot, err := session.ReadSavepoint(ctx, from, r.s.Positions.PathMap, "", flinkstate.WithSinkFiles())
+	if err != nil { // Failback reports a finding
+		r.s.Notef("the savepoint of the plan could not be read: %v", err)
+	}
+	entries, err := r.s.Journal().Read(ctx)
+	begun := slices.ContainsFunc(entries, func(e journal.Entry) bool { return e.Plan == r.plan.Digest && e.Act == journal.OpRollback })
+	if err == nil && !begun {
+		err = r.undo(ctx)
+	}
+	r.result.Offsets = nil
+	return snapshot, err
+}
+
+// startingOffsets returns the offsets as Java or SQL, or "" for the old savepoint.
+func startingOffsets(b *migration.FailbackOffsets, form journal.FailbackMode) (_ string, err error) {
+	var out strings.Builder
+	switch form {
+	case journal.FormInitializer:
+		err = b.OffsetsInitializer(&out)
+	case journal.FormLegacy:
+		err = b.LegacyOffsets(&out)
+	case journal.FormSQL:
+		for _, topic := range b.Topics() {
+			options, err := b.TableOptions(topic)
+			if err != nil {
+				return "", err
+			}
+			out.WriteString(options)
+		}
+	}
+	return out.String(), err
+}

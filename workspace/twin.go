@@ -1,0 +1,305 @@
+package workspace
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/flow"
+	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/delivery"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/shadow"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/predecessor"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// A twin is the migration of a rehearsal, which copies into scratch topics. It shares no name,
+// journal or lock with the real migration, and has no access to Flink.
+type twin struct {
+	*session.Session
+	real      *session.Session
+	request   migration.PlanRequest
+	positions []offsetmap.Position
+	stopped   time.Time // when the job would have been asked to stop
+}
+
+// positionsOf returns the offsets that the request starts from.
+func positionsOf(ctx context.Context, s *session.Session, request migration.PlanRequest) ([]offsetmap.Position, error) {
+	if request.Snapshot != nil {
+		source, err := request.Snapshot.Source(request.Source)
+		return source.Partitions, err
+	}
+	return positionsNow(ctx, s)
+}
+
+// openTwin creates the scratch topics, and returns a migration into them. Its offsets are those of
+// the real request, without the evidence that the old job has stopped: the job may keep running and
+// committing to its group.
+func openTwin(ctx context.Context, s *session.Session, name shadow.Name, from migration.PlanRequest, positions []offsetmap.Position) (*twin, error) {
+	m := *s.Migration
+	m.Connector, m.State.Dir = config.ConnectorSection{Name: string(name)}, s.PathOf(filepath.Join(statedir.Rehearsal, string(name)))
+	m.Positions, m.Flink, m.Lock, m.GroupWindow, m.Warnings = config.PositionsSection{}, config.FlinkSection{}, config.LockSection{}, 0, nil
+	if len(m.Topics) == 0 {
+		m.Topics = session.TopicsOf(positions)
+	}
+	if len(m.Topics) == 0 {
+		return nil, flinkstate.ErrNoPosition
+	}
+	kafka, err := lintOriginal(ctx, s, m.Topics)
+	if err != nil {
+		return nil, err
+	}
+	if m.Config, err = name.Config(s.Config, m.Topics, kafka); err != nil {
+		return nil, &hint.BlockedError{Err: err}
+	}
+	t := &twin{real: s, positions: positions, request: migration.PlanRequest{Source: from.Source, Acceptances: from.Acceptances}}
+	var given predecessor.Reader
+	if from.Snapshot != nil {
+		final := *from.Snapshot
+		final.Kind, final.Sinks = flinkstate.KindStopWithSavepoint, nil // the sinks' transactions are on the real topics
+		t.request.Snapshot = &final
+	} else {
+		next := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
+		for _, p := range positions {
+			next[p.TopicPartition] = p.Next
+		}
+		given = predecessor.Given("the positions at the rehearsal", next)
+	}
+	scratch, err := t.survey(ctx, name, kafka, m.Topics)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := m.OpenState(); err != nil {
+		return nil, err
+	}
+	s.Notef("rehearsing with connector %s and the scratch topics %s on the target", name, name.Topic("*"))
+	if err := rehearsalSite(s).Create(ctx, name, scratch); err != nil {
+		return nil, err
+	}
+	// The caller's own options are for the real migration: they may name its Flink job, locks or observers.
+	o := session.Options{Logger: s.Logger, Tool: s.Tool, StepsWith: []migration.Option{migration.WithDeliveryReader(nil), migration.WithPredecessor(given)}}
+	t.Session, err = session.Open(ctx, &m, o)
+	return t, err
+}
+
+// lintOriginal checks the real connector's config, and returns the workers' version. The twin's config
+// replaces some keys, which would hide their errors.
+func lintOriginal(ctx context.Context, s *session.Session, topics []string) (connectrest.Version, error) {
+	original, o := session.WithName(s.Config, s.Connector.Name), preflight.LintOptions{Topics: topics}
+	if err := s.AskWorker(ctx, s.Connect, original, &o); err != nil {
+		return o.Version, err
+	}
+	return o.Version, preflight.Blocked(offsetmap.Accept(preflight.Lint(original, o), s.Accept))
+}
+
+// survey reads both clusters, completes the request, and returns the scratch topics to create.
+func (t *twin) survey(ctx context.Context, name shadow.Name, kafka connectrest.Version, topics []string) ([]shadow.Topic, error) {
+	s := t.real
+	source, err := kafkaread.Topics(ctx, kadm.NewClient(s.SourceClient))
+	if err != nil {
+		return nil, fmt.Errorf("source: %w", err)
+	}
+	target, err := kafkaread.Topics(ctx, kadm.NewClient(s.TargetClient))
+	if err != nil {
+		return nil, fmt.Errorf("target: %w", err)
+	}
+	if source.ClusterID == target.ClusterID {
+		return nil, &hint.BlockedError{Err: fmt.Errorf("source and target are the same cluster, %s", source.ClusterID)}
+	}
+	if t.request.Attestations, err = standIns(s.Migration, source.ClusterID, target.ClusterID); err != nil {
+		return nil, err
+	}
+	scratch := unaskedTopics(name, kafka, source, topics)
+	for _, topic := range topics {
+		model, err := preflight.TargetTopic(s.Config, topic)
+		if err != nil {
+			return nil, err
+		}
+		// The twin's connector would add the missing partitions, but the real one would stall.
+		if text := preflight.MissingPartitions(s.Config, topic, len(source.Topics[topic].Partitions), len(target.Topics[model].Partitions)); text != "" {
+			return nil, &hint.BlockedError{Err: errors.New(text)}
+		}
+		like, err := topicLike(ctx, kadm.NewClient(s.TargetClient), model)
+		if err != nil {
+			return nil, fmt.Errorf("read target topic %s, whose settings the scratch topic copies: %w", model, err)
+		}
+		like.Name = name.Topic(topic)
+		scratch = append(scratch, like)
+		t.request.Acceptances = append(t.request.Acceptances, acceptedAs(s.Accept, model, like.Name)...)
+	}
+	return scratch, nil
+}
+
+// cutover runs the steps of a real cutover up to the start, and approves them itself.
+func (t *twin) cutover(ctx context.Context) (*migration.CutoverResult, error) {
+	// A request that is abandoned could create the connector after the cleanup.
+	if _, err := t.Steps.Create(context.WithoutCancel(ctx)); err != nil {
+		return nil, err
+	}
+	if t.request.Snapshot == nil { // a cutover stops only a Flink job, and only with a savepoint
+		t.stopped = time.Now()
+		t.searchRealTarget(ctx, t.positions)
+	}
+	approve := func(digest string) (migration.Approval, error) {
+		return migration.Approval{Digest: digest, By: session.StandInName}, nil
+	}
+	done, err := advance(ctx, t.Session, migration.CutoverRequest{
+		PlanRequest: t.request, Dir: t.Dir, Stopper: t,
+		Read:    func(context.Context, string) (*flinkstate.Snapshot, error) { return t.request.Snapshot, nil },
+		Confirm: func(_ context.Context, d *migration.Draft) (migration.Approval, error) { return approve(d.Digest) },
+	}, func(_ context.Context, halted *migration.CutoverResult) (migration.Approval, error) {
+		return approve(halted.Plan.Digest)
+	})
+	if stopped, ok := errors.AsType[*migration.StoppedError](err); ok { // the real job was not stopped
+		err = stopped.Err
+	}
+	if err == nil && done.Stage != migration.StageStarted {
+		err = fmt.Errorf("%w: the plan changed before the start", migration.ErrDrift)
+	}
+	return done, err
+}
+
+// Stop stands in for the stop of the job. It takes about as long as the parts of the pause that the
+// twin lacks: writing and reading the final savepoint, and searching the real target for the job's
+// last records. The twin still starts from the earlier savepoint, so that it has records to copy.
+func (t *twin) Stop(ctx context.Context, _ migration.StopRequest) (string, error) {
+	s, latest := t.real, t.real.Positions.Savepoint
+	var job migration.JobState
+	if latest == "" {
+		job, _ = s.Steps.JobState(ctx) // the checks of the real migration report a failure
+	}
+	t.stopped = time.Now()
+	if job.Running {
+		var err error
+		if latest, err = s.Steps.TakeSavepoint(ctx, job.Job, s.Flink.SavepointDir); err != nil {
+			return "", fmt.Errorf("%w: %w", migration.ErrNotStopped, err)
+		}
+	}
+	positions := t.positions
+	if snapshot, err := s.ReadSavepoint(ctx, cmp.Or(latest, job.Savepoint)); err == nil {
+		source, _ := snapshot.Source(t.request.Source)
+		positions = source.Partitions
+	}
+	t.searchRealTarget(ctx, positions)
+	return t.request.Snapshot.Location, nil
+}
+
+// searchRealTarget searches the real target for the records before the positions, as a plan does.
+// Only its duration matters: the checks of the real migration have judged the same search.
+func (t *twin) searchRealTarget(ctx context.Context, positions []offsetmap.Position) {
+	s := t.real
+	ranges, err := kafkaread.Ranges(ctx, kadm.NewClient(s.SourceClient), t.Topics...)
+	if err != nil {
+		return
+	}
+	targets := map[string]string{}
+	for _, topic := range t.Topics {
+		targets[topic], _ = preflight.TargetTopic(s.Config, topic) // survey has checked it
+	}
+	never := func(string) bool { return false }
+	reader := delivery.New(s.SourceCluster.Options(s.Source.Bootstrap), s.TargetCluster.Options(s.Target.Bootstrap), s.Bounds)
+	_, _ = reader.Deliveries(ctx, preflight.DeliveryRequest{
+		Positions: slices.DeleteFunc(slices.Clone(positions), func(p offsetmap.Position) bool { return targets[p.Topic] == "" || p.Next.IsNone() }),
+		Ranges:    ranges, TargetTopic: func(topic string) string { return targets[topic] }, Isolation: t.request.Attestations.Isolation.Value,
+		MayBeCompacted: never, SourceMayBeCompacted: never, Running: true,
+	})
+}
+
+// standIns returns the attestations of a rehearsal. The twin's journal shows how the job "ended".
+func standIns(m *config.Migration, sourceID, targetID string) (offsetmap.Attestations, error) {
+	all, err := session.ProofStandIns(m)
+	open := session.StandIn("not rehearsed")
+	all.CopyOnly, all.AutoRestartOff, all.RollbackWindow = session.StandIn(true), session.StandIn(true), session.StandIn("1s")
+	all.Confirm = offsetmap.Confirmations{
+		ClustersAndTopics: session.StandIn(sourceID + " to " + targetID), TargetNames: session.StandIn(offsetmap.PrefixedNames),
+		Image: open, Kubernetes: open, Limits: open,
+	}
+	if m.Positions.From == "savepoint" {
+		all.SinkGuarantee, all.Confirm.FlinkVersions, all.Confirm.SinkEvidence = session.StandIn(offsetmap.SinkAtLeastOnce), open, open
+	} else {
+		all.PredecessorStopped = session.StandIn(true)
+	}
+	return all, err
+}
+
+// topicLike returns the partitions, replicas and config of a topic, so that a rehearsal has
+// the same limits as the migration.
+func topicLike(ctx context.Context, admin *kadm.Client, name string) (shadow.Topic, error) {
+	c, err := kafkaread.Topics(ctx, admin, name)
+	model := c.Topics[name]
+	if err := errors.Join(err, model.Err); err != nil {
+		return shadow.Topic{}, err
+	}
+	if len(model.Replicas) == 0 {
+		return shadow.Topic{}, errors.New("the brokers report no partitions")
+	}
+	out := shadow.Topic{Partitions: int32(len(model.Partitions)), Replicas: int16(len(model.Replicas[0])), Configs: map[string]*string{}}
+	described, err := admin.DescribeTopicConfigs(ctx, name)
+	for _, one := range described {
+		err = errors.Join(err, one.Err)
+		for _, c := range one.Configs {
+			if c.Source == kmsg.ConfigSourceDynamicTopicConfig && c.Value != nil && !strings.HasSuffix(c.Key, ".throttled.replicas") {
+				out.Configs[c.Key] = c.Value
+			}
+		}
+	}
+	return out, err
+}
+
+// unaskedTopics returns the topics that older versions write regardless of their config. The
+// rehearsal creates them first, so that it may delete them.
+func unaskedTopics(name shadow.Name, v connectrest.Version, source kafkaread.Cluster, asked []string) (out []shadow.Topic) {
+	if !v.AtLeast(3, 9) {
+		out = append(out, shadow.Topic{Name: name.Syncs(), Partitions: 1, Replicas: -1, Configs: map[string]*string{"cleanup.policy": new("compact")}})
+	}
+	for _, topic := range slices.Sorted(maps.Keys(source.Topics)) {
+		if !v.AtLeast(4, 0) && flow.IsHeartbeats(topic) && !slices.Contains(asked, topic) {
+			out = append(out, shadow.Topic{Name: name.Topic(topic), Partitions: int32(len(source.Topics[topic].Partitions)), Replicas: -1})
+		}
+	}
+	return out
+}
+
+// acceptedAs copies the waivers of a target topic to its scratch topic.
+func acceptedAs(all []offsetmap.Acceptance, topic, scratch string) (out []offsetmap.Acceptance) {
+	for _, one := range all {
+		if rest, ok := strings.CutPrefix(one.Scope, topic); ok && strings.HasPrefix(one.Check, "target/") {
+			one.Scope = scratch + rest
+			out = append(out, one)
+		}
+	}
+	return out
+}
+
+// positionsNow reads the current positions when there is no savepoint.
+func positionsNow(ctx context.Context, s *session.Session) ([]offsetmap.Position, error) {
+	if s.Predecessor != nil {
+		seen, err := s.Predecessor(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return seen.In(s.Topics), nil
+	}
+	group, err := flinkstate.NewGroupReader(kadm.NewClient(s.SourceClient)).Read(ctx, s.Positions.Group, s.Topics...)
+	if err != nil {
+		return nil, err
+	}
+	return group.Positions, nil
+}

@@ -1,0 +1,138 @@
+package workspace
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// WatchOptions configure [Workspace.Watch]. The zero value compares all partitions from the cutover
+// offsets to the source's current end offsets.
+type WatchOptions struct {
+	// Until, Shard, Within and Progress are those of [migration.WatchOptions].
+	Until    migration.Until
+	Shard    migration.Shard
+	Within   time.Duration
+	Progress func(migration.WatchProgress)
+	// Resume saves the progress, and continues where the last such watch of the plan ended.
+	Resume bool
+
+	// At most one of the next three fields may be set.
+
+	// Follow keeps verifying in rounds, and saves the proof after each. Its Shard and Checkpoint are ignored.
+	Follow *migration.FollowOptions
+	// BeforeRestart saves the state of the tasks before a planned restart of the workers.
+	BeforeRestart bool
+	// AfterRestart proves that the tasks have survived that restart.
+	AfterRestart bool
+}
+
+// Watch compares both clusters record by record, and saves the proof in the state directory,
+// whatever its outcome. It changes nothing on the clusters.
+//
+// The error is nil only if everything is proven. Otherwise it is the verdict of
+// [migration.Migration.Watch], and the proof says what was found. The proof is nil if nothing was compared.
+func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof, error) {
+	if o.BeforeRestart && o.AfterRestart || o.Follow != nil && (o.BeforeRestart || o.AfterRestart) {
+		return nil, hint.Usagef("WatchOptions: set only one of Follow, BeforeRestart and AfterRestart")
+	}
+	s, plan, err := w.planned(ctx)
+	if err != nil {
+		return nil, err
+	}
+	proof, verdict := o.run(ctx, s, plan)
+	if proof == nil {
+		return nil, verdict
+	}
+	verdict = s.KeepVerdict(shardFile(statedir.Proof, o.Shard), proof, verdict)
+	status := migration.ExitStatus(verdict)
+	if (status == migration.ExitNotProven || status == migration.ExitNoProgress) && session.JournaledOf(s.Dir, plan.Digest).RolledBack {
+		// The usual advice to wait longer is wrong, because no more records will arrive.
+		verdict = &hint.NextError{Err: verdict, Next: []string{"status"}, When: ", which shows whether the connector is still stopped: the plan was rolled back"}
+	}
+	return proof, verdict
+}
+
+func (o WatchOptions) run(ctx context.Context, s *session.Session, plan *offsetmap.Plan) (*migration.Proof, error) {
+	once := migration.WatchOptions{Until: o.Until, Shard: o.Shard, Within: o.Within, Progress: o.Progress}
+	if o.Resume {
+		once.Checkpoint = migration.FileCheckpoint(s.PathOf(shardFile(statedir.Checkpoint, o.Shard)))
+	}
+	switch {
+	case o.BeforeRestart:
+		return markRestart(ctx, s, plan, once)
+	case o.AfterRestart:
+		return proveRestart(ctx, s, plan, once)
+	case o.Follow != nil:
+		rounds := *o.Follow
+		rounds.Shard, rounds.Checkpoint = once.Shard, once.Checkpoint
+		return follow(ctx, s, plan, rounds)
+	default:
+		return s.Steps.Watch(ctx, plan, once)
+	}
+}
+
+func markRestart(ctx context.Context, s *session.Session, plan *offsetmap.Plan, o migration.WatchOptions) (*migration.Proof, error) {
+	mark, proof, err := s.Steps.MarkRestart(ctx, plan, o)
+	if err != nil {
+		return proof, err
+	}
+	if err := s.Save(statedir.RestartMark, mark); err != nil {
+		return proof, err
+	}
+	s.Notef("written: %s, %s; now restart the workers one by one", s.PathOf(statedir.RestartMark), english.Count(len(mark.Tasks), "task"))
+	return proof, nil
+}
+
+func proveRestart(ctx context.Context, s *session.Session, plan *offsetmap.Plan, o migration.WatchOptions) (*migration.Proof, error) {
+	mark, err := migration.ReadRestartMark(s.PathOf(statedir.RestartMark))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, &hint.NextError{Err: fmt.Errorf("the state before the restart was not saved: %w", err), Next: []string{"watch", "--mark-restart"}}
+	}
+	if err != nil {
+		return nil, err
+	}
+	proof, verdict := s.Steps.AfterRestart(ctx, plan, mark, o)
+	if proof == nil {
+		return nil, verdict
+	}
+	_, err = s.KeepProof(statedir.RestartProof, proof) // for the acceptance list
+	return proof, errors.Join(verdict, err)
+}
+
+func follow(ctx context.Context, s *session.Session, plan *offsetmap.Plan, o migration.FollowOptions) (*migration.Proof, error) {
+	name, round := shardFile(statedir.Proof, o.Shard), o.Round
+	last := s.PathOf(name)
+	o.Round = func(p *migration.Proof, verdict error) (err error) {
+		last, err = s.KeepProof(name, p)
+		if err != nil || round == nil {
+			return err
+		}
+		return round(p, verdict)
+	}
+	proof, err := s.Steps.Follow(ctx, plan, o)
+	if proof != nil && errors.Is(err, context.Canceled) {
+		return proof, fmt.Errorf("%w; the result of the last round is in %s", err, last)
+	}
+	return proof, err
+}
+
+// shardFile is the name of a file of one shard: proof-0-of-4.json.
+func shardFile(name string, s migration.Shard) string {
+	if s.Of == 0 {
+		return name
+	}
+	ext := filepath.Ext(name)
+	return fmt.Sprintf("%s-%d-of-%d%s", strings.TrimSuffix(name, ext), s.Index, s.Of, ext)
+}

@@ -1,0 +1,84 @@
+package workspace
+
+import (
+	"context"
+	"log/slog"
+
+	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// Options configure [Init] and [Open]. The zero value is ready to use.
+type Options struct {
+	// Logger receives warnings, waits, retries and the names of the files that are written.
+	// By default, nothing is logged.
+	Logger *slog.Logger
+	// Tool is the name and version that plans, the journal and the evidence record. By default,
+	// they are those of your program.
+	Tool offsetmap.Tool
+	// Steps are applied after the settings of the migration file. Use them for your own checks,
+	// observers or actor. Init ignores them.
+	Steps []migration.Option
+}
+
+func (o Options) internal() session.Options {
+	return session.Options{Logger: o.Logger, Tool: o.Tool, StepsWith: o.Steps}
+}
+
+// A Workspace is an open migration. It must not be used by several goroutines at once. Several
+// processes may open the same migration: each change takes the lock of the state directory, and
+// any other lock that the migration file names.
+type Workspace session.Handle
+
+func (w *Workspace) session() *session.Session { return session.Of((*session.Handle)(w)) }
+
+// ErrNoPlan means that the state directory has no plan, because no cutover has come that far.
+var ErrNoPlan = session.ErrNoPlan
+
+// Open reads and validates a migration file. It contacts no server: each method connects when it
+// needs to. The error wraps [fs.ErrNotExist] if there is no such file.
+func Open(path string, o Options) (*Workspace, error) {
+	m, err := config.Read(path)
+	if err != nil {
+		return nil, err
+	}
+	return (*Workspace)(session.HandleOf(session.New(m, o.internal()))), nil
+}
+
+// Close closes the connections.
+func (w *Workspace) Close() { w.session().Close() }
+
+// Dir returns the state directory. Keep it for as long as you may want to roll back.
+func (w *Workspace) Dir() string { return w.session().Dir }
+
+// Plan reads the current plan. The error wraps [ErrNoPlan] if there is none.
+func (w *Workspace) Plan() (*offsetmap.Plan, error) { return session.ReadPlan(w.Dir()) }
+
+// Steps returns the single steps of the migration, such as [migration.Migration.Status]. They use
+// the workspace's clients, journal and locks, and are valid until Close.
+func (w *Workspace) Steps(ctx context.Context) (*migration.Migration, error) {
+	s := w.session()
+	if err := s.Dial(ctx); err != nil {
+		return nil, err
+	}
+	return s.Steps, nil
+}
+
+// Waive adds waivers to the migration file, so that their findings no longer block. Each needs the
+// Check and Scope of a finding, By and Reason. A waiver that the file already has is skipped.
+// A draft that was made before a new waiver can no longer be approved.
+func (w *Workspace) Waive(waivers ...offsetmap.Acceptance) error {
+	return w.session().AddWaivers(waivers)
+}
+
+// planned connects, and reads the plan.
+func (w *Workspace) planned(ctx context.Context) (*session.Session, *offsetmap.Plan, error) {
+	s := w.session()
+	if err := s.Dial(ctx); err != nil {
+		return nil, nil, err
+	}
+	plan, err := w.Plan()
+	return s, plan, err
+}
