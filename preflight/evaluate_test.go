@@ -216,9 +216,9 @@ func TestWhatBlocksSaysWhatToDo(t *testing.T) {
 	l.question.Attestations.CopyOnly = nil
 	text := l.judge().Err().Error()
 	for _, id := range []string{"config/errors-tolerance", "config/check-crcs", "attest/copy-only"} {
-		check, _ := preflight.Explain(id)
-		if strings.Count(text, id) != 1 || strings.Count(text, check.Remedy) != 1 {
-			t.Errorf("%s and its remedy do not stand once in:\n%s", id, text)
+		remedy := preflight.Remedies([]offsetmap.Finding{{Check: id, Severity: offsetmap.Block}})[id]
+		if strings.Count(text, id) != 1 || strings.Count(text, remedy) != 1 {
+			t.Errorf("want %s and its remedy exactly once in:\n%s", id, text)
 		}
 	}
 	if strings.Contains(text, password) {

@@ -333,7 +333,7 @@ func (on clusterACLCheck) report(scope string, unnamed bool, lacking []missingPe
 		}
 	}
 	if n := len(lacking) - most; n > 0 {
-		texts = append(texts, fmt.Sprintf("and the same for %s", english.Count(n, "more resource")))
+		texts = append(texts, "and the same for "+english.Count(n, "more resource"))
 	}
 	text := strings.Join(texts, "; ")
 	switch {

@@ -100,7 +100,7 @@ func TestThreeMissingACLsAreListed(t *testing.T) {
 	refusedAll := permit{refused: []string{aclAny}}
 	for n, more := range map[int]string{1: "", 3: "", 4: "and the same for 1 more resource", 5: "and the same for 2 more resources"} {
 		got := text(n, refusedAll, false)
-		if strings.Count(got, "is not granted by any ACL") != min(n, 3) || strings.Contains(got, "more resources") != (more != "") || !strings.HasSuffix(got, more) {
+		if strings.Count(got, "is not granted by any ACL") != min(n, 3) || strings.Contains(got, "more resource") != (more != "") || !strings.HasSuffix(got, more) {
 			t.Errorf("%d: %s", n, got)
 		}
 	}

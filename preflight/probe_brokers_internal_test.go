@@ -129,7 +129,7 @@ func TestCappedMinISRStillNeedsEveryReplicaInSync(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	if len(got) != 1 || !strings.HasSuffix(got[0], "1 have fewer in-sync replicas: a-1 (the first has ISR [1] and replicas [1 2])") {
+	if len(got) != 1 || !strings.HasSuffix(got[0], "1 has fewer in-sync replicas: a-1 (the first has ISR [1] and replicas [1 2])") {
 		t.Errorf("got %q, want only a-1 blocked", got)
 	}
 }
@@ -141,8 +141,8 @@ func TestInSyncReplicasAreComparedWithTheMinimum(t *testing.T) {
 		want, observations string
 	}{
 		"enough":                {[][]int32{{1, 2, 3}, {2, 3}}, [][]int32{{1, 2, 3}, {2, 3}}, "", saw + "2 replicas"},
-		"fewer in sync":         {[][]int32{{1, 2, 3}, {2, 3}, {1, 2}}, [][]int32{{1, 2, 3}, {3}, {1, 2}}, "block a min.insync.replicas is 2, but of 3 partitions, 1 have fewer in-sync replicas: a-1 (the first has ISR [3] and replicas [2 3])", saw + "1 replica"},
-		"none in sync":          {[][]int32{{1, 2}, {2, 3}}, [][]int32{{}, {2, 3}}, "block a min.insync.replicas is 2, but of 2 partitions, 1 have fewer in-sync replicas: a-0 (the first has ISR [] and replicas [1 2])", saw + "0 replicas"},
+		"fewer in sync":         {[][]int32{{1, 2, 3}, {2, 3}, {1, 2}}, [][]int32{{1, 2, 3}, {3}, {1, 2}}, "block a min.insync.replicas is 2, but of 3 partitions, 1 has fewer in-sync replicas: a-1 (the first has ISR [3] and replicas [2 3])", saw + "1 replica"},
+		"none in sync":          {[][]int32{{1, 2}, {2, 3}}, [][]int32{{}, {2, 3}}, "block a min.insync.replicas is 2, but of 2 partitions, 1 has fewer in-sync replicas: a-0 (the first has ISR [] and replicas [1 2])", saw + "0 replicas"},
 		"fewer replicas":        {[][]int32{{1}, {2, 3}}, [][]int32{{1}, {2, 3}}, "; brokers before Kafka 3.7 refuse every write to them with acks=all: a-0 (the first has replicas [1])", saw + "1 replica"},
 		"replicas are not told": {[][]int32{{1, 2}}, [][]int32{{1, 2}}, "the brokers report no replicas for a-1", ""},
 	} {

@@ -331,7 +331,7 @@ func (l *lab) readsRemoteStorage(stage *jvm.Lab, topic string) {
 	defer func() { l.probe.Delivery = nil }()
 	l.deliver(topic, 0, 0, 2)
 	l.deliver(topic, 1, 0, 2)
-	l.wantFinding(l.whole(), "boundary/not-delivered", "block "+topic+"-0:1", "of the last 3 records before the cutover offset in "+topic+"-0, 1 are not on the target")
+	l.wantFinding(l.whole(), "boundary/not-delivered", "block "+topic+"-0:1", "of the last 3 records before the cutover offset in "+topic+"-0, 1 is not on the target")
 	l.deliver(topic, 0, 2, 3)
 	if r := l.whole(); len(found(r, "boundary/not-delivered")) > 0 || len(found(r, "boundary/delivered-evidence")) != 1 {
 		l.t.Errorf("all before C is delivered, and %v", r.Findings)
