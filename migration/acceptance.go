@@ -198,7 +198,7 @@ type startEntries struct {
 	undone  *journal.Entry // the last rollback or failback operation
 }
 
-// findStartEntries looks for a plan's start.
+// findStartEntries returns the entries about the start of a plan.
 func findStartEntries(entries []journal.Entry, connector, digest string) (s startEntries) {
 	for i := range entries {
 		e := &entries[i]

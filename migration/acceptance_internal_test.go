@@ -40,11 +40,11 @@ func TestACompanionThatThePlanAcceptsIsNamed(t *testing.T) {
 	for scope, blockers := range map[string]bool{"dr-checkpoints": false, "dr": true, "*": true} {
 		f := acceptanceFacts{others: offsetmap.Known(list), plan: &offsetmap.Plan{Body: offsetmap.Body{
 			Connector:   offsetmap.Connector{Name: "mm2"},
-			Acceptances: []offsetmap.Acceptance{{Check: "connector/checkpoint", Scope: scope, By: "ana", Reason: "it is the way back's"}},
+			Acceptances: []offsetmap.Acceptance{{Check: "connector/checkpoint", Scope: scope, By: "ana", Reason: "it is for the rollback"}},
 		}}}
 		var j evaluation
 		checkNoCompanions(f, &j)
-		if j.violated != blockers || !blockers && !strings.Contains(strings.Join(j.evidence, "\n"), "which ana accepted in the plan: it is the way back's") {
+		if j.violated != blockers || !blockers && !strings.Contains(strings.Join(j.evidence, "\n"), "which ana accepted in the plan: it is for the rollback") {
 			t.Errorf("accepted for %s: seen %q, open %q", scope, j.evidence, j.unverified)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 )
 
 // copied is a migration that has copied a record of each partition, with its proof.
-func copied(t *testing.T, on *wayBack) (*wayBack, *migration.Proof) {
+func copied(t *testing.T, on *fixture) (*fixture, *migration.Proof) {
 	t.Helper()
 	w := on
 	ctx := t.Context()
@@ -35,12 +35,12 @@ func copied(t *testing.T, on *wayBack) (*wayBack, *migration.Proof) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.flushed(proof)
+	w.awaitFlush(proof)
 	return w, proof
 }
 
-// flushed waits until Connect stores the offset of the last copied record.
-func (w *wayBack) flushed(proof *migration.Proof) {
+// awaitFlush waits until Connect stores the offset of the last copied record.
+func (w *fixture) awaitFlush(proof *migration.Proof) {
 	w.Helper()
 	for _, p := range proof.Partitions {
 		for end, _ := p.End.Value(); ; {
@@ -58,8 +58,8 @@ func (w *wayBack) flushed(proof *migration.Proof) {
 	}
 }
 
-// words are the attestations for the criteria that cannot be observed here.
-func words() map[migration.AcceptanceID]offsetmap.Attestation[string] {
+// criterionAttestations are the attestations for the criteria that cannot be observed here.
+func criterionAttestations() map[migration.AcceptanceID]offsetmap.Attestation[string] {
 	return map[migration.AcceptanceID]offsetmap.Attestation[string]{
 		migration.AcceptRestart: *offsetmap.Attest("all workers were replaced one by one", "ana", "seen on the dashboard"),
 	}
@@ -89,7 +89,7 @@ func point(t *testing.T, l *migration.AcceptanceList, id migration.AcceptanceID)
 func TestAMigrationIsAccepted(t *testing.T) {
 	t.Parallel()
 	w, proof := copied(t, prepared(t))
-	list, err := w.steps.AcceptanceList(t.Context(), w.plan, migration.AcceptanceRequest{Proof: proof, Attested: words()})
+	list, err := w.steps.AcceptanceList(t.Context(), w.plan, migration.AcceptanceRequest{Proof: proof, Attested: criterionAttestations()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,14 +120,14 @@ func TestAMigrationIsAccepted(t *testing.T) {
 }
 
 // Nothing is verified for a migration that was not started or has no proof.
-func TestNothingIsAcceptedThatWasNotSeen(t *testing.T) {
+func TestAcceptanceListVerifiesOnlyWhatWasObserved(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	if _, err := w.steps.Create(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	w.makePlan()
-	list, err := w.steps.AcceptanceList(t.Context(), w.plan, migration.AcceptanceRequest{Attested: words()})
+	list, err := w.steps.AcceptanceList(t.Context(), w.plan, migration.AcceptanceRequest{Attested: criterionAttestations()})
 	if !errors.Is(err, migration.ErrNotProven) || migration.ExitStatus(err) != migration.ExitNotProven {
 		t.Fatal(err)
 	}
@@ -150,22 +150,22 @@ func TestNothingIsAcceptedThatWasNotSeen(t *testing.T) {
 
 // companion adds one connector to the worker's list.
 type companion struct {
-	hasty
+	fastConnect
 	class string
 }
 
 func (c companion) ListConnectors(ctx context.Context, expand ...connectrest.Expansion) (connectrest.ConnectorList, error) {
-	all, err := c.hasty.ListConnectors(ctx, expand...)
+	all, err := c.fastConnect.ListConnectors(ctx, expand...)
 	if err == nil {
 		all["beside"] = connectrest.ListedConnector{Info: connectrest.ConnectorInfo{Name: "beside", Config: connectrest.Config{"connector.class": c.class}}}
 	}
 	return all, err
 }
 
-// timeless is a journal whose start records have no baseline.
-type timeless struct{ journal.Journal }
+// journalWithoutBaseline is a journal whose start records have no baseline.
+type journalWithoutBaseline struct{ journal.Journal }
 
-func (j timeless) Read(ctx context.Context) ([]journal.Entry, error) {
+func (j journalWithoutBaseline) Read(ctx context.Context) ([]journal.Entry, error) {
 	all, err := j.Journal.Read(ctx)
 	for i := range all {
 		all[i].Baseline = nil
@@ -173,16 +173,16 @@ func (j timeless) Read(ctx context.Context) ([]journal.Entry, error) {
 	return all, err
 }
 
-func TestWhatKeepsAMigrationFromBeingAccepted(t *testing.T) {
+func TestAcceptanceListNamesEachUnmetCriterion(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		happens func(*testing.T, *wayBack, *migration.AcceptanceRequest)
+		happens func(*testing.T, *fixture, *migration.AcceptanceRequest)
 		id      migration.AcceptanceID
 		want    string
 		old     bool // the journal was written by an earlier version
 	}{
 		"the offsets were altered": {
-			happens: func(t *testing.T, w *wayBack, _ *migration.AcceptanceRequest) {
+			happens: func(t *testing.T, w *fixture, _ *migration.AcceptanceRequest) {
 				if err := w.connect.Stop(t.Context(), "mm2"); err != nil {
 					t.Fatal(err)
 				}
@@ -193,7 +193,7 @@ func TestWhatKeepsAMigrationFromBeingAccepted(t *testing.T) {
 			}, id: migration.AcceptImported, want: "Connect's offset is below the planned offset in 1 partition: orders-0 (7, planned 19)",
 		},
 		"the connector is paused": {
-			happens: func(t *testing.T, w *wayBack, _ *migration.AcceptanceRequest) {
+			happens: func(t *testing.T, w *fixture, _ *migration.AcceptanceRequest) {
 				if err := w.connect.Pause(t.Context(), "mm2"); err != nil {
 					t.Fatal(err)
 				}
@@ -201,51 +201,51 @@ func TestWhatKeepsAMigrationFromBeingAccepted(t *testing.T) {
 			}, id: migration.AcceptRunning, want: "the connector is PAUSED",
 		},
 		"the proof lacks a record": {
-			happens: func(_ *testing.T, _ *wayBack, r *migration.AcceptanceRequest) {
+			happens: func(_ *testing.T, _ *fixture, r *migration.AcceptanceRequest) {
 				r.Proof.Outcome, r.Proof.Missing = "failed", 1
 			}, id: migration.AcceptNothingMissing, want: "ended with failed: 1 missing",
 		},
 		"a partition is not proven": {
-			happens: func(_ *testing.T, _ *wayBack, r *migration.AcceptanceRequest) {
+			happens: func(_ *testing.T, _ *fixture, r *migration.AcceptanceRequest) {
 				r.Proof.Outcome, r.Proof.Partitions[1].Outcome = "not-proven", "pending"
 			}, id: migration.AcceptFirstRecord, want: "1 partition is not proven: orders-1 (pending)",
 		},
 		"records from before C": {
-			happens: func(_ *testing.T, _ *wayBack, r *migration.AcceptanceRequest) {
+			happens: func(_ *testing.T, _ *fixture, r *migration.AcceptanceRequest) {
 				r.Proof.Outcome, r.Proof.Partitions[0].Early = "failed", 2
 			}, id: migration.AcceptFirstRecord, want: "orders-0 (2 records from before the cutover offset 20)",
 		},
 		"the proof reaches to the boundary": {
-			happens: func(_ *testing.T, _ *wayBack, r *migration.AcceptanceRequest) {
+			happens: func(_ *testing.T, _ *fixture, r *migration.AcceptanceRequest) {
 				r.Proof.Until = migration.UntilFirst(1)
 			},
 			id: migration.AcceptNothingMissing, want: "was limited by --until boundary",
 		},
 		"the proof reaches to a number of records": {
-			happens: func(_ *testing.T, _ *wayBack, r *migration.AcceptanceRequest) {
+			happens: func(_ *testing.T, _ *fixture, r *migration.AcceptanceRequest) {
 				r.Proof.Until = migration.UntilRecords(3)
 			},
 			id: migration.AcceptAsBefore, want: "was limited by --until records=3",
 		},
 		"the target is behind again": {
-			happens: func(_ *testing.T, _ *wayBack, r *migration.AcceptanceRequest) { r.Proof.Partitions[0].Lag = 7 },
+			happens: func(_ *testing.T, _ *fixture, r *migration.AcceptanceRequest) { r.Proof.Partitions[0].Lag = 7 },
 			id:      migration.AcceptRunning, want: "the lag was then 7 records",
 		},
 		"the proof is of some partitions": {
-			happens: func(_ *testing.T, _ *wayBack, r *migration.AcceptanceRequest) {
+			happens: func(_ *testing.T, _ *fixture, r *migration.AcceptanceRequest) {
 				r.Proof.Partitions = r.Proof.Partitions[:2]
 			},
 			id: migration.AcceptNothingMissing, want: "omits 1 partition of the plan, or has a different cutover offset for them: orders-2",
 		},
 		"the target has another number of partitions": {
-			happens: func(t *testing.T, w *wayBack, _ *migration.AcceptanceRequest) {
+			happens: func(t *testing.T, w *fixture, _ *migration.AcceptanceRequest) {
 				if _, err := w.target.admin.CreatePartitions(t.Context(), 1, "orders"); err != nil {
 					t.Fatal(err)
 				}
 			}, id: migration.AcceptAsBefore, want: "orders has 4, but source topic orders has 3",
 		},
 		"another config": {
-			happens: func(t *testing.T, w *wayBack, _ *migration.AcceptanceRequest) {
+			happens: func(t *testing.T, w *fixture, _ *migration.AcceptanceRequest) {
 				config := w.config()
 				config["sync.topic.configs.enabled"] = "true"
 				if _, err := w.connect.ReplaceConfig(t.Context(), "mm2", config); err != nil {
@@ -254,40 +254,40 @@ func TestWhatKeepsAMigrationFromBeingAccepted(t *testing.T) {
 			}, id: migration.AcceptNoSynchronisation, want: "the connector's config no longer matches the plan: emit.offset-syncs.enabled: false, sync.topic.configs.enabled: true",
 		},
 		"a checkpoint connector": {
-			happens: func(_ *testing.T, w *wayBack, _ *migration.AcceptanceRequest) {
-				w.beside = companion{hasty{w.connect}, "org.apache.kafka.connect.mirror.MirrorCheckpointConnector"}
+			happens: func(_ *testing.T, w *fixture, _ *migration.AcceptanceRequest) {
+				w.otherConnect = companion{fastConnect{w.connect}, "org.apache.kafka.connect.mirror.MirrorCheckpointConnector"}
 			}, id: migration.AcceptNoCompanions, want: "connector beside is a MirrorCheckpointConnector",
 		},
 		"a heartbeat connector, by its short name": {
-			happens: func(_ *testing.T, w *wayBack, _ *migration.AcceptanceRequest) {
-				w.beside = companion{hasty{w.connect}, "MirrorHeartbeat"}
+			happens: func(_ *testing.T, w *fixture, _ *migration.AcceptanceRequest) {
+				w.otherConnect = companion{fastConnect{w.connect}, "MirrorHeartbeat"}
 			}, id: migration.AcceptNoCompanions, want: "connector beside is a MirrorHeartbeatConnector",
 		},
 		"a checkpoint connector, and a group that moved": {
-			happens: func(t *testing.T, w *wayBack, _ *migration.AcceptanceRequest) {
+			happens: func(t *testing.T, w *fixture, _ *migration.AcceptanceRequest) {
 				w.target.commits(t, "report", 4)
-				w.beside = companion{hasty{w.connect}, "MirrorCheckpoint"}
+				w.otherConnect = companion{fastConnect{w.connect}, "MirrorCheckpoint"}
 			}, id: migration.AcceptNoSynchronisation, want: "the offsets of 1 empty group have changed",
 		},
 		"a journal of an earlier version": {
-			happens: func(*testing.T, *wayBack, *migration.AcceptanceRequest) {}, old: true,
+			happens: func(*testing.T, *fixture, *migration.AcceptanceRequest) {}, old: true,
 			id: migration.AcceptNoSynchronisation, want: "has no snapshot of topic configs",
 		},
 		"nobody was there at a restart": {
-			happens: func(_ *testing.T, _ *wayBack, r *migration.AcceptanceRequest) { r.Attested = nil },
+			happens: func(_ *testing.T, _ *fixture, r *migration.AcceptanceRequest) { r.Attested = nil },
 			id:      migration.AcceptRestart, want: "nothing was recorded before and after a restart",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w, proof := copied(t, prepared(t))
-			r := migration.AcceptanceRequest{Proof: proof, Attested: words()}
+			r := migration.AcceptanceRequest{Proof: proof, Attested: criterionAttestations()}
 			c.happens(t, w, &r)
 			var records journal.Journal = w.journal
 			if c.old {
-				records = timeless{w.journal}
+				records = journalWithoutBaseline{w.journal}
 			}
-			list, err := w.over(w.source.admin, records).AcceptanceList(t.Context(), w.plan, r)
+			list, err := w.migrationWith(w.source.admin, records).AcceptanceList(t.Context(), w.plan, r)
 			if list == nil || !errors.Is(err, migration.ErrNotProven) {
 				t.Fatal(err)
 			}
@@ -305,8 +305,8 @@ func TestAnIdlePartitionNeedsAnAttestation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.flushed(&migration.Proof{Partitions: proof.Partitions[:1]})
-	r := migration.AcceptanceRequest{Proof: proof, Attested: words()}
+	w.awaitFlush(&migration.Proof{Partitions: proof.Partitions[:1]})
+	r := migration.AcceptanceRequest{Proof: proof, Attested: criterionAttestations()}
 	list, err := w.steps.AcceptanceList(t.Context(), w.plan, r)
 	if got := states(list, migration.NotProven); !errors.Is(err, migration.ErrNotProven) || !slices.Equal(got, []migration.AcceptanceID{migration.AcceptFirstRecord}) {
 		t.Fatalf("%v, not proven are %s", err, got)
@@ -320,24 +320,24 @@ func TestAnIdlePartitionNeedsAnAttestation(t *testing.T) {
 	}
 }
 
-func TestAListIsRefusedThatWouldSayNothing(t *testing.T) {
+func TestAcceptanceListRefusesAnInvalidRequest(t *testing.T) {
 	t.Parallel()
 	w, proof := copied(t, prepared(t))
 	other := *proof
 	other.Plan = "sha256:" + strings.Repeat("0", 64)
-	word := func(id migration.AcceptanceID, a offsetmap.Attestation[string]) map[migration.AcceptanceID]offsetmap.Attestation[string] {
+	attestation := func(id migration.AcceptanceID, a offsetmap.Attestation[string]) map[migration.AcceptanceID]offsetmap.Attestation[string] {
 		return map[migration.AcceptanceID]offsetmap.Attestation[string]{id: a}
 	}
 	for name, c := range map[string]struct {
 		r    migration.AcceptanceRequest
 		want string
 	}{
-		"proof of another plan":  {migration.AcceptanceRequest{Proof: &other}, "the proof is for plan sha256:000"},
-		"word for what is seen":  {migration.AcceptanceRequest{Attested: word(migration.AcceptNothingMissing, *offsetmap.Attest("fine", "ana", "trust me"))}, "cannot be attested"},
-		"word for no point":      {migration.AcceptanceRequest{Attested: word("weather", *offsetmap.Attest("fine", "ana", "seen"))}, `no criterion "weather"`},
-		"word of nobody":         {migration.AcceptanceRequest{Attested: word(migration.AcceptRestart, *offsetmap.Attest("done", " ", "seen"))}, "without a name and a reason"},
-		"word that says nothing": {migration.AcceptanceRequest{Attested: word(migration.AcceptRestart, *offsetmap.Attest("", "ana", "seen"))}, "is blank or is not valid UTF-8"},
-		"word with a password":   {migration.AcceptanceRequest{Attested: word(migration.AcceptRestart, *offsetmap.Attest("see https://ana:geheim@wiki/1", "ana", "seen"))}, "user name or password"},
+		"proof of another plan":         {migration.AcceptanceRequest{Proof: &other}, "the proof is for plan sha256:000"},
+		"attested observable criterion": {migration.AcceptanceRequest{Attested: attestation(migration.AcceptNothingMissing, *offsetmap.Attest("fine", "ana", "trust me"))}, "cannot be attested"},
+		"attested unknown criterion":    {migration.AcceptanceRequest{Attested: attestation("weather", *offsetmap.Attest("fine", "ana", "seen"))}, `no criterion "weather"`},
+		"attested without a name":       {migration.AcceptanceRequest{Attested: attestation(migration.AcceptRestart, *offsetmap.Attest("done", " ", "seen"))}, "without a name and a reason"},
+		"blank attestation":             {migration.AcceptanceRequest{Attested: attestation(migration.AcceptRestart, *offsetmap.Attest("", "ana", "seen"))}, "is blank or is not valid UTF-8"},
+		"attestation with a password":   {migration.AcceptanceRequest{Attested: attestation(migration.AcceptRestart, *offsetmap.Attest("see https://ana:geheim@wiki/1", "ana", "seen"))}, "user name or password"},
 	} {
 		list, err := w.steps.AcceptanceList(t.Context(), w.plan, c.r)
 		if list != nil || err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "geheim") {
@@ -348,13 +348,13 @@ func TestAListIsRefusedThatWouldSayNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := w.steps.AcceptanceList(t.Context(), w.plan, migration.AcceptanceRequest{Proof: proof}); !errors.Is(err, migration.ErrDrift) {
-		t.Errorf("after the way back: %v", err)
+		t.Errorf("after the rollback: %v", err)
 	}
 }
 
 // The criteria about records fail here because of the worker's behavior, and not because a
 // proof was edited.
-func TestAWorkerThatCopiesOtherwiseIsNotAccepted(t *testing.T) {
+func TestAcceptanceListRejectsAnInexactCopy(t *testing.T) {
 	t.Parallel()
 	record := connecttest.Record{Topic: "orders", Partition: 0, Offset: 45}
 	for name, c := range map[string]struct {
@@ -384,7 +384,7 @@ func TestAWorkerThatCopiesOtherwiseIsNotAccepted(t *testing.T) {
 			if err == nil || proof == nil {
 				t.Fatalf("it is proven: %v", err)
 			}
-			list, err := w.steps.AcceptanceList(t.Context(), w.plan, migration.AcceptanceRequest{Proof: proof, Attested: words(), Between: time.Second})
+			list, err := w.steps.AcceptanceList(t.Context(), w.plan, migration.AcceptanceRequest{Proof: proof, Attested: criterionAttestations(), Between: time.Second})
 			if list == nil || !errors.Is(err, migration.ErrNotProven) {
 				t.Fatal(err)
 			}

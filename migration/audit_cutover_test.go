@@ -19,9 +19,9 @@ import (
 	"github.com/flinkmm2/flinkmm2/report"
 )
 
-// cutOverAtLast runs a cutover with an approved draft. Its first stop fails, and its second is
+// cutOverAfterRetries runs a cutover with an approved draft. Its first stop fails, and its second is
 // interrupted and repeated. It returns the evidence files, and the draft.
-func cutOverAtLast(t *testing.T) (*packed, *migration.Draft) {
+func cutOverAfterRetries(t *testing.T) (*packed, *migration.Draft) {
 	t.Helper()
 	w, path, backup := keptInFiles(t)
 	ctx, dir := t.Context(), filepath.Dir(path)
@@ -39,7 +39,7 @@ func cutOverAtLast(t *testing.T) (*packed, *migration.Draft) {
 	})
 	says := func(stage migration.Stage, want string) {
 		t.Helper()
-		if s := w.stands(nil, stage, "cutover"); !strings.Contains(strings.Join(s.Why, "\n"), want) {
+		if s := w.wantStatus(nil, stage, "cutover"); !strings.Contains(strings.Join(s.Why, "\n"), want) {
 			t.Errorf("the status does not say %q: %q", want, s.Why)
 		}
 	}
@@ -62,7 +62,7 @@ func cutOverAtLast(t *testing.T) (*packed, *migration.Draft) {
 	if err != nil || done.Stage != migration.StageProven {
 		t.Fatalf("%+v, %v", done, err)
 	}
-	w.stands(done.Plan, migration.StageProven, "accept")
+	w.wantStatus(done.Plan, migration.StageProven, "accept")
 
 	entries, err := w.journal.Read(ctx)
 	w.must(err)
@@ -87,7 +87,7 @@ func cutOverAtLast(t *testing.T) (*packed, *migration.Draft) {
 
 func TestAuditOfACutoverWithAnApprovedDraft(t *testing.T) {
 	t.Parallel()
-	p, draft := cutOverAtLast(t)
+	p, draft := cutOverAfterRetries(t)
 	audit, err := p.evidence().Audit()
 	if err != nil {
 		t.Fatal(err)
@@ -120,16 +120,16 @@ func TestAuditOfACutoverWithAnApprovedDraft(t *testing.T) {
 			return all
 		})
 	}
-	stoppedAgainBefore := func(act string) *packed {
+	stoppedAgainBefore := func(op string) *packed {
 		return p.rewritten(func(all []journal.Entry) []journal.Entry {
-			i := slices.IndexFunc(all, func(e journal.Entry) bool { return e.Act == act })
+			i := slices.IndexFunc(all, func(e journal.Entry) bool { return e.Act == op })
 			stop := &journal.JobStop{ID: "again", Savepoint: "savepoint-other"}
 			return slices.Insert(all, i, journal.Entry{At: all[i].At, Act: journal.OpStopJob, Phase: journal.PhaseDone, Connector: "mm2", By: "mo", Stop: stop})
 		})
 	}
-	without := func(act string) *packed {
+	without := func(op string) *packed {
 		return p.rewritten(func(all []journal.Entry) []journal.Entry {
-			return slices.DeleteFunc(all, func(e journal.Entry) bool { return e.Act == act })
+			return slices.DeleteFunc(all, func(e journal.Entry) bool { return e.Act == op })
 		})
 	}
 	for _, c := range []struct {
@@ -147,7 +147,7 @@ func TestAuditOfACutoverWithAnApprovedDraft(t *testing.T) {
 		{"a draft that the journal lacks", without(journal.OpDraft), migration.ErrEvidence, "does not record that this draft was made"},
 		{"a draft of an earlier stop", stoppedAgainBefore(journal.OpCreate), migration.ErrEvidence, "belongs to an earlier cutover"},
 		{"the job ran after the plan", stoppedAgainBefore(journal.OpStart), migration.ErrEvidence, "after the plan was made"},
-		{"the job ran beside the connector", stoppedAgainBefore(journal.OpWatch), migration.ErrEvidence, "although the connector was resumed"},
+		{"the job ran alongside the connector", stoppedAgainBefore(journal.OpWatch), migration.ErrEvidence, "although the connector was resumed"},
 		{"a first copy without a resume", without(journal.OpResume), migration.ErrEvidence, "seen before the connector was resumed"},
 	} {
 		if _, err := c.files.evidence().Audit(); !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.says) {

@@ -79,10 +79,10 @@ func auditsOfChanged(t *testing.T, p *packed) {
 	drop := func(match func(journal.Entry) bool) *packed {
 		return p.rewritten(func(all []journal.Entry) []journal.Entry { return slices.DeleteFunc(all, match) })
 	}
-	change := func(act string, to func(*journal.Entry)) *packed {
+	change := func(op string, to func(*journal.Entry)) *packed {
 		return p.rewritten(func(all []journal.Entry) []journal.Entry {
 			for i := range all {
-				if all[i].Act == act {
+				if all[i].Act == op {
 					to(&all[i])
 				}
 			}
@@ -98,10 +98,10 @@ func auditsOfChanged(t *testing.T, p *packed) {
 		return p.with("proof.json", encoded(t, proof))
 	}
 	lines := bytes.SplitAfter(p.files["journal.jsonl"], []byte("\n"))
-	behind := func(act string, phase journal.Phase) func(all []journal.Entry) []journal.Entry {
+	behind := func(op string, phase journal.Phase) func(all []journal.Entry) []journal.Entry {
 		return func(all []journal.Entry) []journal.Entry {
 			last := all[len(all)-1]
-			return append(all, journal.Entry{At: last.At, Act: act, Phase: phase, Plan: last.Plan, Connector: "mm2", By: "li"})
+			return append(all, journal.Entry{At: last.At, Act: op, Phase: phase, Plan: last.Plan, Connector: "mm2", By: "li"})
 		}
 	}
 	for _, c := range []struct {
@@ -131,14 +131,14 @@ func auditsOfChanged(t *testing.T, p *packed) {
 		}), evidence.AuditStory, "started before the plan was applied"},
 		{"resumed without a record of the target's ends", drop(func(e journal.Entry) bool { return e.Act == "start" }), evidence.AuditStory, "resumed before the target end offsets were recorded"},
 		{"an end of the target lacks", change("start", func(e *journal.Entry) { e.Ends = e.Ends[1:] }), evidence.AuditStart, "orders-0: the start record has no target end offset"},
-		{"accepted by nobody", change("resume", func(e *journal.Entry) { e.Accepted = []offsetmap.Finding{{Check: "continue/other-log"}} }), evidence.AuditStory, "no record of who accepted it"},
-		{"approved by nobody", change("resume", func(e *journal.Entry) { e.Approved = "" }), evidence.AuditStart, "has no approver"},
+		{"accepted without a name", change("resume", func(e *journal.Entry) { e.Accepted = []offsetmap.Finding{{Check: "continue/other-log"}} }), evidence.AuditStory, "no record of who accepted it"},
+		{"approved without a name", change("resume", func(e *journal.Entry) { e.Approved = "" }), evidence.AuditStart, "has no approver"},
 		{"started after its end", change("resume", func(e *journal.Entry) { e.At = e.At.Add(48 * time.Hour) }), evidence.AuditStory, "but the plan expired at"},
-		{"forward after the way back", p.rewritten(func(all []journal.Entry) []journal.Entry {
+		{"forward after the rollback", p.rewritten(func(all []journal.Entry) []journal.Entry {
 			all = behind("rollback", journal.PhaseBegin)(all)
 			return behind("resume", journal.PhaseBegin)(all)
 		}), evidence.AuditStory, "after the rollback began"},
-		{"forward after a backup was put back", p.rewritten(func(all []journal.Entry) []journal.Entry {
+		{"forward after a backup was restored", p.rewritten(func(all []journal.Entry) []journal.Entry {
 			i := slices.IndexFunc(all, func(e journal.Entry) bool { return e.Act == "resume" })
 			return slices.Insert(all, i, journal.Entry{At: all[i].At, Act: "restore-backup", Phase: journal.PhaseFailed, Connector: "mm2", By: "mo"})
 		}), evidence.AuditStory, "after a backup was restored"},
@@ -164,10 +164,10 @@ func auditsOfChanged(t *testing.T, p *packed) {
 
 // Missing evidence is not a contradiction, but leaves its point unverified.
 func auditsOfLacking(t *testing.T, p *packed) {
-	phase := func(act string, phase journal.Phase, to journal.Phase) *packed {
+	phase := func(op string, phase journal.Phase, to journal.Phase) *packed {
 		return p.rewritten(func(all []journal.Entry) []journal.Entry {
 			for i := range all {
-				if all[i].Act == act && all[i].Phase == phase {
+				if all[i].Act == op && all[i].Phase == phase {
 					all[i].Phase = to
 				}
 			}
@@ -198,7 +198,7 @@ func auditsOfLacking(t *testing.T, p *packed) {
 		{"a proof, and no resume", p.rewritten(func(all []journal.Entry) []journal.Entry {
 			return slices.DeleteFunc(all, func(e journal.Entry) bool { return e.Act == "start" || e.Act == "resume" })
 		}), evidence.AuditProof, "the journal shows no resume of the connector"},
-		{"a boundary, and no way back", p.with("boundary.json", []byte(`{"apiVersion":"flinkmm2/v1","kind":"Boundary"}`)), evidence.AuditBoundary, "the journal shows no rollback"},
+		{"rollback offsets without a rollback", p.with("boundary.json", []byte(`{"apiVersion":"flinkmm2/v1","kind":"Boundary"}`)), evidence.AuditBoundary, "the journal shows no rollback"},
 		{"another plan's start", p.rewritten(func(all []journal.Entry) []journal.Entry {
 			i := slices.IndexFunc(all, func(e journal.Entry) bool { return e.Act == "start" })
 			other := journal.Entry{At: all[i].At, Act: "resume", Phase: journal.PhaseDone, Plan: "sha256:1", Connector: "mm2", By: "mo"}
@@ -263,8 +263,8 @@ func TestAuditOfARollbackAndOfShards(t *testing.T) {
 		t.Fatal(err)
 	}
 	files["proof.json"] = encoded(t, whole)
-	w.again()
-	files["boundary.json"] = encoded(t, w.boundary)
+	w.rollBackAgain()
+	files["boundary.json"] = encoded(t, w.offsets)
 	if files["journal.jsonl"], err = os.ReadFile(journal); err != nil {
 		t.Fatal(err)
 	}
@@ -309,7 +309,7 @@ func TestEvidenceTakesNoOtherFiles(t *testing.T) {
 	proofLike := []byte(`{"apiVersion":"flinkmm2/v1","kind":"Proof"}`)
 	for name, files := range map[string][]evidence.File{
 		"no plan":          {},
-		"a folder":         {plan, {Name: "a/journal.jsonl"}},
+		"a directory":      {plan, {Name: "a/journal.jsonl"}},
 		"a way up":         {plan, {Name: "../journal.jsonl"}},
 		"an absolute path": {plan, {Name: "/journal.jsonl"}},
 		"a hidden name":    {plan, {Name: ".journal.jsonl"}},
@@ -346,10 +346,10 @@ func TestAuditOfAResumedWave(t *testing.T) {
 	}
 	at := plan.Body.ExpiresAt.Add(240 * time.Hour)
 	expired := offsetmap.Finding{Check: "continue/offset-expired", Severity: offsetmap.Warn, Scope: "orders-0:7", Acceptable: offsetmap.Exact, Accepted: &offsetmap.Acceptance{Check: "continue/offset-expired", Scope: "orders-0:7", By: "wu", Reason: "the archive has them"}}
-	entry := func(act string, change func(*journal.Entry), phases ...journal.Phase) {
+	entry := func(op string, change func(*journal.Entry), phases ...journal.Phase) {
 		for _, phase := range phases {
 			at = at.Add(time.Second)
-			e := journal.Entry{At: at, Act: act, Phase: phase, Plan: plan.Digest, Connector: "mm2", By: "li"}
+			e := journal.Entry{At: at, Act: op, Phase: phase, Plan: plan.Digest, Connector: "mm2", By: "li"}
 			change(&e)
 			if err := journal.NewFile(file).Append(t.Context(), e); err != nil {
 				t.Fatal(err)

@@ -20,21 +20,21 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// keeper keeps the backups of Apply.
-type keeper struct {
+// backupStore keeps the backups of Apply.
+type backupStore struct {
 	kept []*migration.OffsetsBackup
 	fail error
-	// stood has Connect's offsets at the time of the last backup.
-	stood map[string]string
+	// offsetsAtBackup has Connect's offsets at the time of the last backup.
+	offsetsAtBackup map[string]string
 }
 
 // withBackup is a migration that is planned from C = 20 while Connect holds M = 9 for
 // orders-0, and whose backups are kept.
-func withBackup(t *testing.T) (*wayBack, *keeper) {
+func withBackup(t *testing.T) (*fixture, *backupStore) {
 	t.Helper()
-	w, k := prepared(t), &keeper{}
+	w, k := prepared(t), &backupStore{}
 	w.options = append(w.options, migration.WithBackup(func(_ context.Context, b *migration.OffsetsBackup) error {
-		k.stood = w.stores()
+		k.offsetsAtBackup = w.storedOffsets()
 		k.kept = append(k.kept, b)
 		return k.fail
 	}))
@@ -49,7 +49,7 @@ func withBackup(t *testing.T) (*wayBack, *keeper) {
 
 // planAfter makes a plan with C = c0 for orders-0. Its offsets exceed Connect's by the
 // given counts.
-func (w *wayBack) planAfter(c0 string, skipped ...string) {
+func (w *fixture) planAfter(c0 string, skipped ...string) {
 	w.Helper()
 	req := w.requestFrom(c0, "32")
 	for _, s := range skipped {
@@ -62,8 +62,8 @@ func (w *wayBack) planAfter(c0 string, skipped ...string) {
 	w.plan = plan
 }
 
-// stores returns Connect's offsets by partition, as text.
-func (w *wayBack) stores() map[string]string {
+// storedOffsets returns Connect's offsets by partition, as text.
+func (w *fixture) storedOffsets() map[string]string {
 	w.Helper()
 	all, err := w.connect.AwaitOffsets(w.Context(), "mm2", func([]connectrest.Offset) error { return nil }, 0)
 	if err != nil {
@@ -89,7 +89,7 @@ func TestABackupIsKeptBeforeTheFirstWrite(t *testing.T) {
 		t.Fatalf("applied without a backup: %v", err)
 	}
 	before := map[string]string{"orders-0": "9"}
-	if diff := cmp.Diff(before, w.stores()); diff != "" {
+	if diff := cmp.Diff(before, w.storedOffsets()); diff != "" {
 		t.Fatalf("written without a backup (-want +got):\n%s", diff)
 	}
 	k.fail = nil
@@ -98,8 +98,8 @@ func TestABackupIsKeptBeforeTheFirstWrite(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if len(k.kept) != 2 || !maps.Equal(k.stood, before) {
-		t.Fatalf("%d backups, the last one taken when Connect held %v", len(k.kept), k.stood)
+	if len(k.kept) != 2 || !maps.Equal(k.offsetsAtBackup, before) {
+		t.Fatalf("%d backups, the last one taken when Connect held %v", len(k.kept), k.offsetsAtBackup)
 	}
 	b := k.kept[1]
 	if got := b.Body; got.Plan != w.plan.Digest || got.Connector != "mm2" || got.SourceAlias != "source" || got.SourceID != "the-source" || got.TargetID != "the-target" ||
@@ -176,7 +176,7 @@ func sameJSON(a, b []byte) bool {
 // The connector has copied everything, and the offsets from before the plan are restored.
 // The exact rewinds are reported first. Offsets that were absent are deleted, and no
 // earlier plan can continue.
-func TestARestoreLeavesWhatTheBackupHolds(t *testing.T) {
+func TestRestoreWritesExactlyTheBackup(t *testing.T) {
 	t.Parallel()
 	w, k := withBackup(t)
 	ctx := t.Context()
@@ -208,8 +208,8 @@ func TestARestoreLeavesWhatTheBackupHolds(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	stood := w.stores()
-	if diff := cmp.Diff(map[string]string{"orders-0": "49", "orders-1": "31"}, stood); diff != "" {
+	recorded := w.storedOffsets()
+	if diff := cmp.Diff(map[string]string{"orders-0": "49", "orders-1": "31"}, recorded); diff != "" {
 		t.Fatal(diff)
 	}
 	_, err := restore(accept("orders-0:40"))
@@ -217,7 +217,7 @@ func TestARestoreLeavesWhatTheBackupHolds(t *testing.T) {
 	if !errors.As(err, &blocked) || len(blocked.Findings) != 1 || blocked.Findings[0].Scope != "orders-1:32" || migration.ExitStatus(err) != migration.ExitBlocked {
 		t.Fatalf("one of two is accepted: %v", err)
 	}
-	if !maps.Equal(stood, w.stores()) {
+	if !maps.Equal(recorded, w.storedOffsets()) {
 		t.Fatal("a refusal has written")
 	}
 	if err := w.steps.CheckApplicable(ctx, w.plan); err != nil {
@@ -227,7 +227,7 @@ func TestARestoreLeavesWhatTheBackupHolds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(map[string]string{"orders-0": "9"}, w.stores()); diff != "" {
+	if diff := cmp.Diff(map[string]string{"orders-0": "9"}, w.storedOffsets()); diff != "" {
 		t.Errorf("after it (-want +got):\n%s", diff)
 	}
 	var changed []string
@@ -241,7 +241,7 @@ func TestARestoreLeavesWhatTheBackupHolds(t *testing.T) {
 	if err != nil || len(again.Changed) != 0 {
 		t.Errorf("run again: %+v, %v", again, err)
 	}
-	if err := w.forward(w.plan); err == nil || !strings.Contains(err.Error(), "journal/restored") {
+	if err := w.forwardRefusal(w.plan); err == nil || !strings.Contains(err.Error(), "journal/restored") {
 		t.Errorf("the plan of before goes forward: %v", err)
 	}
 	if _, err := w.steps.Rollback(ctx, w.plan, migration.RollbackOptions{}); !errors.Is(err, migration.ErrDrift) || !strings.Contains(err.Error(), "journal/restored") {

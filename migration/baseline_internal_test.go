@@ -6,7 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestFingerprintsNameWhatHasMoved(t *testing.T) {
+func TestFingerprintsNameWhatChanged(t *testing.T) {
 	t.Parallel()
 	was := map[string]string{"a": "1", "b": "2", "gone": "3"}
 	now := map[string]string{"a": "1", "b": "4", "new": ""}

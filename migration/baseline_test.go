@@ -61,59 +61,59 @@ func TestChangesAreComparedWithTheStateAtTheStart(t *testing.T) {
 	t.Parallel()
 	const silent = "" // a case with this value checks what is not reported
 	for name, c := range map[string]struct {
-		before, after func(*testing.T, *wayBack)
+		before, after func(*testing.T, *fixture)
 		want          string // expected in the evidence of a verified criterion, or in its open items
 		attest        bool   // the criterion can be attested
 		shown         bool
 	}{
 		"a setting of a topic": {
-			after: func(t *testing.T, w *wayBack) { w.target.set(t, "retention.ms", "86400000") },
+			after: func(t *testing.T, w *fixture) { w.target.set(t, "retention.ms", "86400000") },
 			want:  "the settings of 1 target topic have changed", attest: true,
 		},
-		"a setting that is put back": {
-			before: func(t *testing.T, w *wayBack) { w.target.set(t, "retention.ms", "700000000") },
-			after: func(t *testing.T, w *wayBack) {
+		"a setting that is restored": {
+			before: func(t *testing.T, w *fixture) { w.target.set(t, "retention.ms", "700000000") },
+			after: func(t *testing.T, w *fixture) {
 				w.target.set(t, "retention.ms", "800000000")
 				w.target.set(t, "retention.ms", "700000000")
 			},
 			want: "the settings of the target topics are unchanged", shown: true,
 		},
-		"a right on a topic": {
-			after: func(t *testing.T, w *wayBack) { w.target.grants(t, "orders") },
+		"an ACL on a topic": {
+			after: func(t *testing.T, w *fixture) { w.target.grants(t, "orders") },
 			want:  "the ACLs of 1 target topic have changed", attest: true,
 		},
 		"a right on another topic": {
-			after: func(t *testing.T, w *wayBack) { w.target.grants(t, "bills") },
+			after: func(t *testing.T, w *fixture) { w.target.grants(t, "bills") },
 			want:  "the ACLs of the target topics are unchanged", shown: true,
 		},
 		"a group without a member": {
-			before: func(t *testing.T, w *wayBack) { w.target.commits(t, "report", 3) },
-			after:  func(t *testing.T, w *wayBack) { w.target.commits(t, "report", 4) },
+			before: func(t *testing.T, w *fixture) { w.target.commits(t, "report", 3) },
+			after:  func(t *testing.T, w *fixture) { w.target.commits(t, "report", 4) },
 			want:   "the offsets of 1 empty group have changed", shown: true,
 		},
 		"a new group and checkpoints of this flow": {
-			before: func(t *testing.T, w *wayBack) { w.target.create(t, "source.checkpoints.internal") },
-			after: func(t *testing.T, w *wayBack) {
+			before: func(t *testing.T, w *fixture) { w.target.create(t, "source.checkpoints.internal") },
+			after: func(t *testing.T, w *fixture) {
 				w.target.commits(t, "report", 4)
 				w.target.write(t, "source.checkpoints.internal")
 			},
 			want: "this replication flow's topic source.checkpoints.internal has changed",
 		},
 		"offset-syncs of this flow on the source": {
-			after: func(t *testing.T, w *wayBack) { w.source.create(t, "mm2-offset-syncs.target.internal") },
+			after: func(t *testing.T, w *fixture) { w.source.create(t, "mm2-offset-syncs.target.internal") },
 			want:  "this replication flow's topic mm2-offset-syncs.target.internal has changed",
 		},
 		"offset-syncs of another flow": {
-			before: func(t *testing.T, w *wayBack) { w.source.create(t, "mm2-offset-syncs.us.internal") },
-			after:  func(t *testing.T, w *wayBack) { w.source.write(t, "mm2-offset-syncs.us.internal") },
+			before: func(t *testing.T, w *fixture) { w.source.create(t, "mm2-offset-syncs.us.internal") },
+			after:  func(t *testing.T, w *fixture) { w.source.write(t, "mm2-offset-syncs.us.internal") },
 			want:   "mm2-offset-syncs.us.internal has changed since the start, but belongs to another replication flow", shown: true,
 		},
 		"rights that cannot be read": {
-			before: func(_ *testing.T, w *wayBack) { w.target.answersACLs(kerr.ClusterAuthorizationFailed) },
+			before: func(_ *testing.T, w *fixture) { w.target.answersACLs(kerr.ClusterAuthorizationFailed) },
 			want:   "the ACLs of the target topics at the start are not known", attest: true,
 		},
 		"brokers without an authorizer": {
-			before: func(_ *testing.T, w *wayBack) { w.target.answersACLs(kerr.SecurityDisabled) },
+			before: func(_ *testing.T, w *fixture) { w.target.answersACLs(kerr.SecurityDisabled) },
 			want:   "the ACLs of the target topics are unchanged", shown: true,
 		},
 	} {
@@ -127,7 +127,7 @@ func TestChangesAreComparedWithTheStateAtTheStart(t *testing.T) {
 			if c.after != nil {
 				c.after(t, w)
 			}
-			list, err := w.steps.AcceptanceList(t.Context(), w.plan, migration.AcceptanceRequest{Proof: proof, Attested: words()})
+			list, err := w.steps.AcceptanceList(t.Context(), w.plan, migration.AcceptanceRequest{Proof: proof, Attested: criterionAttestations()})
 			got := point(t, list, migration.AcceptNoSynchronisation)
 			if (err == nil) != c.shown || (got.State == migration.Verified) != c.shown {
 				t.Fatalf("%s: %s, %v", got.State, got.Open, err)
@@ -142,7 +142,7 @@ func TestChangesAreComparedWithTheStateAtTheStart(t *testing.T) {
 			if c.shown {
 				return
 			}
-			attested := words()
+			attested := criterionAttestations()
 			attested[migration.AcceptNoSynchronisation] = *offsetmap.Attest("it was us", "ana", "change 4711")
 			list, _ = w.steps.AcceptanceList(t.Context(), w.plan, migration.AcceptanceRequest{Proof: proof, Attested: attested})
 			if got := point(t, list, migration.AcceptNoSynchronisation); (got.State == migration.Attested) != c.attest {
@@ -166,13 +166,13 @@ func (s *side) answersACLs(with *kerr.Error) {
 // never verified, but can be attested unless another change was observed.
 func TestUnavoidableOffsetSyncsNeedAnAttestation(t *testing.T) {
 	t.Parallel()
-	for name, after := range map[string]func(*testing.T, *wayBack){
+	for name, after := range map[string]func(*testing.T, *fixture){
 		"offset-syncs alone": nil,
-		"checkpoints too": func(t *testing.T, w *wayBack) {
+		"checkpoints too": func(t *testing.T, w *fixture) {
 			w.target.create(t, "source.checkpoints.internal")
 			w.target.write(t, "source.checkpoints.internal")
 		},
-		"offset-syncs on the source": func(t *testing.T, w *wayBack) { w.source.create(t, "mm2-offset-syncs.target.internal") },
+		"offset-syncs on the source": func(t *testing.T, w *fixture) { w.source.create(t, "mm2-offset-syncs.target.internal") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -180,18 +180,18 @@ func TestUnavoidableOffsetSyncsNeedAnAttestation(t *testing.T) {
 			if after != nil {
 				after(t, w)
 			}
-			list, err := w.steps.AcceptanceList(t.Context(), w.plan, migration.AcceptanceRequest{Proof: proof, Attested: words()})
+			list, err := w.steps.AcceptanceList(t.Context(), w.plan, migration.AcceptanceRequest{Proof: proof, Attested: criterionAttestations()})
 			const says = "this replication flow's topic mm2-offset-syncs.source.internal has changed since the start, as the plan predicted: MirrorMaker 2 3.8.1 always writes offset-syncs"
 			if got := point(t, list, migration.AcceptNoSynchronisation); !errors.Is(err, migration.ErrNotProven) || got.State != migration.NotProven || !strings.Contains(strings.Join(got.Open, "\n"), says) {
 				t.Errorf("%v, %s, %s", err, got.State, got.Open)
 			}
-			attested := words()
+			attested := criterionAttestations()
 			attested[migration.AcceptNoSynchronisation] = *offsetmap.Attest("one small topic more", "ana", "change 4711: nobody reads it")
 			list, err = w.steps.AcceptanceList(t.Context(), w.plan, migration.AcceptanceRequest{Proof: proof, Attested: attested})
 			got := point(t, list, migration.AcceptNoSynchronisation)
 			if after != nil {
 				if !errors.Is(err, migration.ErrNotProven) || got.State != migration.NotProven {
-					t.Errorf("a word stands against what was seen: %v, %s", err, got.State)
+					t.Errorf("an attestation overrode an observation: %v, %s", err, got.State)
 				}
 				return
 			}

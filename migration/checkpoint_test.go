@@ -15,28 +15,28 @@ import (
 	"github.com/flinkmm2/flinkmm2/migration"
 )
 
-// kept is a checkpoint in memory.
-type kept struct {
+// memoryCheckpoint is a checkpoint in memory.
+type memoryCheckpoint struct {
 	text  string
 	saves int
 	fails error
 }
 
-func (k *kept) Load(context.Context) ([]byte, error) {
+func (k *memoryCheckpoint) Load(context.Context) ([]byte, error) {
 	if k.text == "" {
 		return nil, fs.ErrNotExist
 	}
 	return []byte(k.text), nil
 }
 
-func (k *kept) Save(_ context.Context, checkpoint []byte) error {
+func (k *memoryCheckpoint) Save(_ context.Context, checkpoint []byte) error {
 	k.text = string(checkpoint)
 	k.saves++
 	return k.fails
 }
 
-// secretly produces records whose contents a checkpoint must not hold.
-func (s *side) secretly(t *testing.T, n int) {
+// produceSecrets produces records whose contents a checkpoint must not hold.
+func (s *side) produceSecrets(t *testing.T, n int) {
 	t.Helper()
 	for range n {
 		if err := s.client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Key: []byte("card-4711"), Value: []byte("pin-0815")}).FirstErr(); err != nil {
@@ -53,7 +53,7 @@ func TestAWatchResumesFromItsCheckpoint(t *testing.T) {
 		o.Within, o.Checkpoint = time.Minute, store
 		return w.steps.Watch(t.Context(), w.plan, o)
 	}
-	w.source.secretly(t, 3)
+	w.source.produceSecrets(t, 3)
 	first, err := watch(migration.WatchOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -65,7 +65,7 @@ func TestAWatchResumesFromItsCheckpoint(t *testing.T) {
 	if err != nil || strings.Contains(string(raw), "4711") || strings.Contains(string(raw), "0815") {
 		t.Fatalf("%v, %s", err, raw)
 	}
-	w.source.secretly(t, 5)
+	w.source.produceSecrets(t, 5)
 	second, err := watch(migration.WatchOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -87,7 +87,7 @@ func TestAWatchResumesFromItsCheckpoint(t *testing.T) {
 func TestACheckpointThatIsNotOfThisProofIsRefused(t *testing.T) {
 	t.Parallel()
 	w := started(t)
-	right := &kept{}
+	right := &memoryCheckpoint{}
 	if _, err := w.steps.Watch(t.Context(), w.plan, migration.WatchOptions{Within: time.Minute, Checkpoint: right}); err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +112,7 @@ func TestACheckpointThatIsNotOfThisProofIsRefused(t *testing.T) {
 			if !strings.Contains(right.text, tt.old) {
 				t.Fatalf("%q is not in %s", tt.old, right.text)
 			}
-			wrong := &kept{text: strings.Replace(right.text, tt.old, tt.new, 1)}
+			wrong := &memoryCheckpoint{text: strings.Replace(right.text, tt.old, tt.new, 1)}
 			if tt.name == "half of it" {
 				wrong.text = right.text[:len(right.text)/2]
 			}
@@ -131,7 +131,7 @@ func TestACheckpointThatIsNotOfThisProofIsRefused(t *testing.T) {
 func TestAProofSucceedsWhenItsCheckpointCannotBeSaved(t *testing.T) {
 	t.Parallel()
 	w := started(t)
-	full := &kept{fails: errors.New("disk full")}
+	full := &memoryCheckpoint{fails: errors.New("disk full")}
 	if proof, err := w.steps.Watch(t.Context(), w.plan, migration.WatchOptions{Within: time.Minute, Checkpoint: full}); err != nil || proof.Outcome != "proven" {
 		t.Errorf("%v, %+v", err, proof)
 	}

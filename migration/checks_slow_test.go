@@ -29,12 +29,12 @@ func TestEveryCheckOfTheRollbackFiresAndPasses(t *testing.T) {
 		w.must(w.connect.AlterOffsets(ctx, "mm2", []connectrest.Offset{{Partition: []byte(`{"cluster":"source","partition":0,"topic":"refunds"}`), Offset: []byte(value)}}))
 	}
 	hand := func() error {
-		_, err := w.hand("g")
+		_, err := w.commitToGroup("g")
 		return err
 	}
 	back := func() error { return w.rollback() }
 	firesThenPasses(t, []fault{
-		{"rollback/not-done", func() { w.boundary = rolledBackLike(w) }, w.again, hand},
+		{"rollback/not-done", func() { w.offsets = rolledBackLike(w) }, w.rollBackAgain, hand},
 		{"rollback/offset-absent", func() { w.alter(0, -1) }, func() { w.alter(0, 49) }, back},
 		{"rollback/offset-below-plan", func() { w.alter(0, 10) }, func() { w.alter(0, 49) }, back},
 		{"rollback/offset-beyond-end", func() { w.alter(0, 99) }, func() { w.alter(0, 49) }, back},
@@ -51,21 +51,21 @@ func TestEveryCheckOfTheRollbackFiresAndPasses(t *testing.T) {
 			*w = *planned(t)
 			w.must(w.apply())
 			w.must(w.rollback())
-			w.boundary = rolledBackLike(w)
+			w.offsets = rolledBackLike(w)
 		}, func() { *w = *rolledBack(t) }, hand},
 		{"start/overtaken", func() {
 			*w = *planned(t)
 			w.must(w.apply())
-			w.beside = overtaking{hasty{w.connect}, func() { w.alter(0, 35) }}
+			w.otherConnect = connectWithConcurrentWrite{fastConnect{w.connect}, func() { w.alter(0, 35) }}
 			w.steps = w.migration(w.source.admin)
 		}, func() { *w = *planned(t); w.must(w.apply()) }, func() error { return w.start() }},
 		{"rollback/overtaken", func() {
 			*w = *planned(t)
 			w.must(w.apply())
-			w.beside = overtaking{hasty{w.connect}, func() { w.alter(0, 35) }}
+			w.otherConnect = connectWithConcurrentWrite{fastConnect{w.connect}, func() { w.alter(0, 35) }}
 			w.steps = w.migration(w.source.admin)
 			if err := w.start(); err == nil {
-				t.Fatal("a start that was overtaken goes through")
+				t.Fatal("a start with a conflict succeeded")
 			}
 		}, func() { *w = *started(t) }, back},
 		{"rollback/proof-failed", func() {
@@ -107,7 +107,7 @@ func TestEveryCheckOfALaterWaveFiresAndPasses(t *testing.T) {
 		_, err := w.wider.Start(ctx, second, migration.Approval{Digest: second.Digest, By: "li"})
 		return err
 	}
-	anew := func() { *w = *newWaves(t, nil) }
+	fresh := func() { *w = *newWaves(t, nil) }
 	widened := func() {
 		_, err := w.wider.Reconfigure(ctx, w.first, migration.ReconfigureOptions{})
 		w.must(err)
@@ -120,17 +120,17 @@ func TestEveryCheckOfALaterWaveFiresAndPasses(t *testing.T) {
 		{"earlier/offsets-changed", func() { widened(); w.alter(0, 52) }, func() { w.alter(0, 49) }, func() error { return plan() }},
 		{"earlier/target-moved", func() { w.target.produce(t, 0, 1) }, func() {
 			w.must(plan(accept("earlier/target-moved", "orders")))
-			anew()
+			fresh()
 			widened()
 		}, func() error { return plan() }},
 		{"earlier/offsets-changed", func() { w.must(plan()); w.alter(0, 52) }, func() {
-			anew()
+			fresh()
 			widened()
 			w.source.produce(t, 0, 5)
 			w.alter(0, 52)
 			w.must(plan(accept("earlier/offsets-changed", "orders")))
 		}, apply},
-		{"offsets/earlier-raised", func() { anew(); widened(); w.must(plan()); w.alter(0, 52) }, func() { w.alter(0, 49) }, apply},
+		{"offsets/earlier-raised", func() { fresh(); widened(); w.must(plan()); w.alter(0, 52) }, func() { w.alter(0, 49) }, apply},
 		// The end offsets did not change, and the first wave's log continued.
 		{"earlier/offset-expired", func() {
 			w.source.produce(t, 0, 20)
@@ -140,7 +140,7 @@ func TestEveryCheckOfALaterWaveFiresAndPasses(t *testing.T) {
 			w.must(apply())
 		}, start},
 		{"earlier/offset-expired", func() {
-			anew()
+			fresh()
 			widened()
 			w.source.produce(t, 0, 20)
 			w.must(w.source.DeleteRecords("orders", 0, 60))
@@ -153,7 +153,7 @@ func TestEveryCheckOfALaterWaveFiresAndPasses(t *testing.T) {
 			return plan()
 		}},
 		{"earlier/other-log", func() {
-			anew()
+			fresh()
 			w.copied("orders", 50)
 			widened()
 			w.alter(0, 99) // an offset that another log could have reached
@@ -167,12 +167,12 @@ func TestEveryCheckOfALaterWaveFiresAndPasses(t *testing.T) {
 			w.must(err)
 			_, err = w.source.admin.CreateTopic(ctx, 3, 1, nil, "orders")
 			w.must(err)
-		}, func() { anew(); widened(); w.must(plan()) }, apply},
-		{"earlier/gone-back", func() { back() }, func() { anew(); widened(); w.must(plan()) }, apply},
-		{"earlier/gone-back", func() { back() }, func() { anew(); widened() }, func() error { return plan() }},
+		}, func() { fresh(); widened(); w.must(plan()) }, apply},
+		{"earlier/gone-back", func() { back() }, func() { fresh(); widened(); w.must(plan()) }, apply},
+		{"earlier/gone-back", func() { back() }, func() { fresh(); widened() }, func() error { return plan() }},
 		{"earlier/journal-missing", func() {
 			w.journal = journal.NewFile(filepath.Join(t.TempDir(), "journal.jsonl")) // as on another machine
-			w.wider = w.beyond(w.gate, w.journal)
+			w.wider = w.throughWithJournal(w.gate, w.journal)
 		}, func() {
 			w.must(plan(accept("earlier/journal-missing", w.first.Digest)))
 		}, apply},

@@ -20,8 +20,8 @@ import (
 // It can also fix the fault, so that the step succeeds.
 type fault struct {
 	id     string
-	breaks func()
-	mend   func()
+	inject func()
+	fix    func()
 	step   func() error
 }
 
@@ -30,11 +30,11 @@ type fault struct {
 func firesThenPasses(t *testing.T, faults []fault) {
 	t.Helper()
 	for _, f := range faults {
-		f.breaks()
+		f.inject()
 		if err := f.step(); !slices.Contains(checksThatRefuse(err), f.id) {
 			t.Fatalf("%s does not fire: %v", f.id, err)
 		}
-		f.mend()
+		f.fix()
 		if err := f.step(); err != nil {
 			t.Fatalf("%s, mended: %v", f.id, err)
 		}
@@ -58,23 +58,23 @@ func checksThatRefuse(err error) (ids []string) {
 	return ids
 }
 
-func (w *wayBack) apply() error {
+func (w *fixture) apply() error {
 	_, err := w.steps.Apply(w.Context(), w.plan)
 	return err
 }
 
-func (w *wayBack) start() error {
+func (w *fixture) start() error {
 	_, err := w.steps.Start(w.Context(), w.plan, migration.Approval{Digest: w.plan.Digest, By: "test"})
 	return err
 }
 
-func (w *wayBack) rollback() error {
+func (w *fixture) rollback() error {
 	_, err := w.steps.Rollback(w.Context(), w.plan, migration.RollbackOptions{})
 	return err
 }
 
 // planned is a migration that was planned and not applied.
-func planned(t *testing.T) *wayBack {
+func planned(t *testing.T) *fixture {
 	t.Helper()
 	w := prepared(t)
 	if _, err := w.steps.Create(t.Context()); err != nil {
@@ -85,7 +85,7 @@ func planned(t *testing.T) *wayBack {
 }
 
 // must stops the test if injecting or fixing a fault fails.
-func (w *wayBack) must(err error) {
+func (w *fixture) must(err error) {
 	w.Helper()
 	if err != nil {
 		w.Fatal(err)
@@ -94,10 +94,10 @@ func (w *wayBack) must(err error) {
 
 // bounds intercepts a cluster's requests for log bounds until the returned function is
 // called. at returns the response for a partition of orders.
-func (s *side) bounds(at func(partition int32, timestamp int64) (offset int64, err *kerr.Error)) (mend func()) {
-	var mended atomic.Bool
+func (s *side) bounds(at func(partition int32, timestamp int64) (offset int64, err *kerr.Error)) (fix func()) {
+	var fixed atomic.Bool
 	s.ControlKey(int16(kmsg.ListOffsets), func(r kmsg.Request) (kmsg.Response, error, bool) {
-		if mended.Load() {
+		if fixed.Load() {
 			return nil, nil, false
 		}
 		s.KeepControl()
@@ -119,7 +119,7 @@ func (s *side) bounds(at func(partition int32, timestamp int64) (offset int64, e
 		}
 		return resp, nil, true
 	})
-	return func() { mended.Store(true) }
+	return func() { fixed.Store(true) }
 }
 
 // endsAt makes the logs of orders appear to span from 0 to the given end offsets.
@@ -152,7 +152,7 @@ func TestEveryCheckBeforeTheStartFiresAndPasses(t *testing.T) {
 			return err
 		}},
 		{"plan/expired", func() { w.ahead += 48 * time.Hour }, func() { w.ahead -= 48 * time.Hour }, w.apply},
-		{"journal/unreadable", func() { w.steps = w.over(w.source.admin, unreadable{w.journal}) }, usual, w.apply},
+		{"journal/unreadable", func() { w.steps = w.migrationWith(w.source.admin, unreadable{w.journal}) }, usual, w.apply},
 		{"source/cluster", func() { w.steps = w.migration(newSide(t, "elsewhere").admin) }, usual, w.apply},
 		{"target/cluster", func() {
 			there := *w
@@ -175,7 +175,7 @@ func TestEveryCheckBeforeTheStartFiresAndPasses(t *testing.T) {
 				_, err := s.admin.CreatePartitions(ctx, 1, "orders")
 				w.must(err)
 			}
-		}, func() { w.planAsItStands("20") }, w.apply},
+		}, func() { w.replan("20") }, w.apply},
 		{"source/topic-recreated", func() {
 			_, err := w.source.admin.DeleteTopics(ctx, "orders")
 			w.must(err)
@@ -185,26 +185,26 @@ func TestEveryCheckBeforeTheStartFiresAndPasses(t *testing.T) {
 			client, err := kgo.NewClient(w.source.client.Opts()...) // the other one knows the old topic's id
 			w.must(err)
 			defer client.Close()
-			anew := *w.source
-			anew.client = client
-			anew.produce(t, 0, 50)
-			anew.produce(t, 1, 32)
-		}, func() { w.planAsItStands("20") }, w.apply},
-		{"target/ends-moved", w.audit, func() { w.planAsItStands("20"); w.must(w.apply()) }, w.start},
-		{"journal/started", func() { w.copied("orders", 51) }, func() { w.must(w.rollback()); w.planAsItStands("50") }, w.apply},
+			fresh := *w.source
+			fresh.client = client
+			fresh.produce(t, 0, 50)
+			fresh.produce(t, 1, 32)
+		}, func() { w.replan("20") }, w.apply},
+		{"target/ends-moved", w.writeForeignRecord, func() { w.replan("20"); w.must(w.apply()) }, w.start},
+		{"journal/started", func() { w.copied("orders", 51) }, func() { w.must(w.rollback()); w.replan("50") }, w.apply},
 		{"offsets/changed", func() { w.alter(0, 30) }, func() { w.alter(0, 49) }, w.rollback},
 	})
 }
 
-// audit writes a target record that is not a copy of any source record.
-func (w *wayBack) audit() {
+// writeForeignRecord writes a target record that is not a copy of any source record.
+func (w *fixture) writeForeignRecord() {
 	w.Helper()
 	w.must(w.target.client.ProduceSync(w.Context(), &kgo.Record{Topic: "orders", Partition: 0, Value: []byte("audited")}).FirstErr())
 }
 
-// planAsItStands makes a new plan from another savepoint, which has c0 for orders-0 and
+// replan makes a new plan from another savepoint, which has c0 for orders-0 and
 // none of the added partitions.
-func (w *wayBack) planAsItStands(c0 string) {
+func (w *fixture) replan(c0 string) {
 	w.Helper()
 	w.checkpoint++
 	w.makePlanFrom(c0, "32")
@@ -218,7 +218,7 @@ func TestEveryCheckOfTheJournalFiresAndPasses(t *testing.T) {
 	firesThenPasses(t, []fault{
 		{"journal/other-plan", func() {
 			older = w.plan
-			w.planAsItStands("20")
+			w.replan("20")
 			newer = w.plan
 			w.must(w.apply())
 			w.must(w.start())
@@ -226,17 +226,17 @@ func TestEveryCheckOfTheJournalFiresAndPasses(t *testing.T) {
 			w.must(err)
 			w.plan = older
 		}, func() { w.plan = newer }, w.rollback},
-		{"journal/rolled-back", func() {}, func() { w.planAsItStands("50") }, w.apply},
+		{"journal/rolled-back", func() {}, func() { w.replan("50") }, w.apply},
 		{"journal/handed-back", func() {
 			spare := w.plan
 			w.plan = newer
-			w.again()
-			_, err := w.hand(oldGroup)
+			w.rollBackAgain()
+			_, err := w.commitToGroup(oldGroup)
 			w.must(err)
 			w.plan = spare
-		}, func() { w.planAsItStands("50") }, w.apply},
+		}, func() { w.replan("50") }, w.apply},
 	})
-	var k *keeper
+	var k *backupStore
 	w, k = withBackup(t)
 	restore := func(accepted ...offsetmap.Acceptance) error {
 		b := k.kept[0]
@@ -254,42 +254,42 @@ func TestEveryCheckOfTheJournalFiresAndPasses(t *testing.T) {
 	})
 }
 
-// overtaking is a Connect to which another client writes just before the resume.
-type overtaking struct {
-	hasty
+// connectWithConcurrentWrite is a Connect to which another client writes just before the resume.
+type connectWithConcurrentWrite struct {
+	fastConnect
 	write func()
 }
 
-func (o overtaking) Resume(ctx context.Context, name string) error {
+func (o connectWithConcurrentWrite) Resume(ctx context.Context, name string) error {
 	o.write()
-	return o.hasty.Resume(ctx, name)
+	return o.fastConnect.Resume(ctx, name)
 }
 
 func TestEveryCheckOfAWaveThatResumesFiresAndPasses(t *testing.T) {
 	t.Parallel()
 	w := newWaves(t, nil)
 	ctx := t.Context()
-	// stands stops the wave, as a second wave does that is aborted before it is planned.
-	stands := func() {
+	// stopWave stops the wave, as a second wave does that is aborted before it is planned.
+	stopWave := func() {
 		_, err := w.wider.Reconfigure(ctx, w.first, migration.ReconfigureOptions{})
 		w.must(err)
 		_, err = w.narrow.Reconfigure(ctx, w.first, migration.ReconfigureOptions{})
 		w.must(err)
 	}
 	var accepted []offsetmap.Acceptance
-	goOn := func() error {
+	resume := func() error {
 		_, err := w.narrow.ResumeWave(ctx, w.first, migration.Approval{Digest: w.first.Digest, By: "li"}, migration.ReconfigureOptions{Acceptances: accepted})
 		return err
 	}
 	firesThenPasses(t, []fault{
-		{"continue/offsets-changed", func() { stands(); w.source.produce(t, 0, 5); w.alter(0, 52) }, func() { w.alter(0, 49) }, goOn},
-		{"continue/other-log", func() { w.copied("orders", 55); stands(); w.alter(0, 99) }, func() { w.alter(0, 54) }, goOn},
+		{"continue/offsets-changed", func() { stopWave(); w.source.produce(t, 0, 5); w.alter(0, 52) }, func() { w.alter(0, 49) }, resume},
+		{"continue/other-log", func() { w.copied("orders", 55); stopWave(); w.alter(0, 99) }, func() { w.alter(0, 54) }, resume},
 		{"continue/offset-expired", func() {
-			stands()
+			stopWave()
 			w.source.produce(t, 0, 5)
 			w.must(w.source.DeleteRecords("orders", 0, 60))
-		}, func() { accepted = append(accepted, accept("continue/offset-expired", "orders-0:5")) }, goOn},
-		{"continue/target-moved", func() { stands(); w.audit() }, func() { *w = *newWaves(t, nil); stands() }, goOn},
+		}, func() { accepted = append(accepted, accept("continue/offset-expired", "orders-0:5")) }, resume},
+		{"continue/target-moved", func() { stopWave(); w.writeForeignRecord() }, func() { *w = *newWaves(t, nil); stopWave() }, resume},
 	})
 }
 
@@ -300,7 +300,7 @@ func TestAWaveDoesNotResumeIfThePreviousReplicatorMoved(t *testing.T) {
 	w, ctx := prepared(t), t.Context()
 	with := func(topics string, at ...int64) *migration.Migration {
 		w.changes = map[string]string{"topics": topics}
-		w.options = append(w.options, migration.WithPredecessor(givenAt(at...)))
+		w.options = append(w.options, migration.WithPredecessor(predecessorAt(at...)))
 		return w.migration(w.source.admin)
 	}
 	w.steps = with("orders", 20, 32)

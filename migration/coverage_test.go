@@ -28,7 +28,7 @@ var (
 )
 
 // discovering makes the connector select topics by a pattern, and look for them often.
-func discovering(w *wayBack) {
+func discovering(w *fixture) {
 	w.changes = map[string]string{"topics": "orders.*", "refresh.topics.interval.seconds": "1"}
 	w.steps = w.migration(w.source.admin)
 }
@@ -63,11 +63,11 @@ func (s *side) writeRange(t *testing.T, tp offsetmap.TopicPartition, from, to in
 	}
 }
 
-func (w *wayBack) drops(tp offsetmap.TopicPartition, offset int64) {
+func (w *fixture) drops(tp offsetmap.TopicPartition, offset int64) {
 	w.worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: tp.Topic, Partition: tp.Partition, Offset: offset}})
 }
 
-func (w *wayBack) proves(o migration.WatchOptions) *migration.Proof {
+func (w *fixture) proves(o migration.WatchOptions) *migration.Proof {
 	w.Helper()
 	p, err := w.steps.Watch(w.Context(), w.plan, o)
 	if err != nil {
@@ -92,7 +92,7 @@ func addedIn(t *testing.T, p *migration.Proof, tp offsetmap.TopicPartition) migr
 }
 
 // forEachAddition runs a test for an added partition and for a newly selected topic.
-func forEachAddition(t *testing.T, test func(*testing.T, *wayBack, offsetmap.TopicPartition)) {
+func forEachAddition(t *testing.T, test func(*testing.T, *fixture, offsetmap.TopicPartition)) {
 	t.Helper()
 	for _, tp := range []offsetmap.TopicPartition{addedPartition, addedTopic} {
 		t.Run(tp.String(), func(t *testing.T) {
@@ -104,7 +104,7 @@ func forEachAddition(t *testing.T, test func(*testing.T, *wayBack, offsetmap.Top
 
 func TestALossInAnAddedPartitionFailsEveryKindOfWatch(t *testing.T) {
 	t.Parallel()
-	forEachAddition(t, func(t *testing.T, w *wayBack, tp offsetmap.TopicPartition) {
+	forEachAddition(t, func(t *testing.T, w *fixture, tp offsetmap.TopicPartition) {
 		w.drops(tp, 0)
 		w.source.add(t, tp, 25)
 		for _, until := range []migration.Until{{}, migration.UntilCaughtUp(), migration.UntilFirst(2), migration.UntilRecords(5)} {
@@ -129,7 +129,7 @@ func TestALossInAnAddedPartitionFailsEveryKindOfWatch(t *testing.T) {
 
 func TestAProofFromBeforeAPartitionWasAddedIsNotAccepted(t *testing.T) {
 	t.Parallel()
-	forEachAddition(t, func(t *testing.T, w *wayBack, tp offsetmap.TopicPartition) {
+	forEachAddition(t, func(t *testing.T, w *fixture, tp offsetmap.TopicPartition) {
 		old := w.proves(aMinute)
 		w.source.add(t, tp, 25)
 		state := func(p *migration.Proof) migration.Criterion {
@@ -139,20 +139,20 @@ func TestAProofFromBeforeAPartitionWasAddedIsNotAccepted(t *testing.T) {
 		if got := state(old); got.State != migration.NotProven || !strings.Contains(got.Open[0], tp.String()) {
 			t.Errorf("with the old proof: %+v", got)
 		}
-		if s := w.stands(w.plan, migration.StageRunning, "watch"); !strings.Contains(s.Why[0], tp.String()) {
+		if s := w.wantStatus(w.plan, migration.StageRunning, "watch"); !strings.Contains(s.Why[0], tp.String()) {
 			t.Errorf("status: %v", s.Why)
 		}
 		now := w.proves(aMinute)
 		if got := state(now); got.State != migration.Verified || addedIn(t, now, tp).Copied != 25 {
 			t.Errorf("with the new proof: %+v", got)
 		}
-		w.stands(w.plan, migration.StageProven, "accept")
+		w.wantStatus(w.plan, migration.StageProven, "accept")
 	})
 }
 
 func TestAPartitionThatAppearsDuringAWatchIsCompared(t *testing.T) {
 	t.Parallel()
-	forEachAddition(t, func(t *testing.T, w *wayBack, tp offsetmap.TopicPartition) {
+	forEachAddition(t, func(t *testing.T, w *fixture, tp offsetmap.TopicPartition) {
 		add := sync.OnceFunc(func() { w.source.add(t, tp, 25) })
 		p := w.proves(migration.WatchOptions{Within: time.Minute, Until: migration.UntilCaughtUp(), Progress: func(migration.WatchProgress) { add() }})
 		if one := addedIn(t, p, tp); one.Copied != 25 || p.Copied != 55 {
@@ -163,7 +163,7 @@ func TestAPartitionThatAppearsDuringAWatchIsCompared(t *testing.T) {
 
 func TestFollowComparesWhatIsAddedMeanwhile(t *testing.T) {
 	t.Parallel()
-	forEachAddition(t, func(t *testing.T, w *wayBack, tp offsetmap.TopicPartition) {
+	forEachAddition(t, func(t *testing.T, w *fixture, tp offsetmap.TopicPartition) {
 		w.drops(tp, 10)
 		rounds := 0
 		p, err := w.steps.Follow(t.Context(), w.plan, migration.FollowOptions{Every: 500 * time.Millisecond, For: 2 * time.Minute, Round: func(p *migration.Proof, _ error) error {
@@ -183,8 +183,8 @@ func TestFollowComparesWhatIsAddedMeanwhile(t *testing.T) {
 // Without a checkpoint, records that retention has deleted cannot be compared.
 func TestACheckpointRemembersAddedPartitions(t *testing.T) {
 	t.Parallel()
-	forEachAddition(t, func(t *testing.T, w *wayBack, tp offsetmap.TopicPartition) {
-		store := &kept{}
+	forEachAddition(t, func(t *testing.T, w *fixture, tp offsetmap.TopicPartition) {
+		store := &memoryCheckpoint{}
 		resumed := migration.WatchOptions{Within: time.Minute, Checkpoint: store}
 		w.proves(resumed)
 		w.source.add(t, tp, 25)
@@ -238,9 +238,9 @@ func TestNothingIsProvenWhileTheSelectedTopicsAreUnknown(t *testing.T) {
 	}
 }
 
-func TestARollbackHandsAddedPartitionsBack(t *testing.T) {
+func TestRollbackIncludesAddedPartitions(t *testing.T) {
 	t.Parallel()
-	forEachAddition(t, func(t *testing.T, w *wayBack, tp offsetmap.TopicPartition) {
+	forEachAddition(t, func(t *testing.T, w *fixture, tp offsetmap.TopicPartition) {
 		w.source.add(t, tp, 25)
 		w.awaitTarget(tp, 25)
 		back, err := w.steps.Rollback(t.Context(), w.plan, migration.RollbackOptions{})
@@ -255,13 +255,13 @@ func TestARollbackHandsAddedPartitionsBack(t *testing.T) {
 			t.Fatalf("after a proof: %+v, %v", back, err)
 		}
 		if tp == addedTopic {
-			waived, err := w.in(t).steps.Rollback(t.Context(), w.plan, migration.RollbackOptions{Acceptances: []offsetmap.Acceptance{accept("rollback/unplanned", tp.String())}})
+			waived, err := w.forSubtest(t).steps.Rollback(t.Context(), w.plan, migration.RollbackOptions{Acceptances: []offsetmap.Acceptance{accept("rollback/unplanned", tp.String())}})
 			if err != nil || !waived.Boundary.Next(tp).IsNone() {
 				t.Errorf("a waiver does not leave the topic out: %+v, %v", waived, err)
 			}
 		}
-		w.boundary = back.Boundary
-		if _, err := w.hand("next-job"); err != nil {
+		w.offsets = back.Boundary
+		if _, err := w.commitToGroup("next-job"); err != nil {
 			t.Fatal(err)
 		}
 		if committed, err := w.source.admin.FetchOffsets(t.Context(), "next-job"); err != nil || committed[tp.Topic][tp.Partition].At != 25 {
@@ -289,7 +289,7 @@ func TestARestartIsProvenAcrossAddedPartitions(t *testing.T) {
 }
 
 // auditedProof audits a proof together with the plan and the journal as it is now.
-func (w *wayBack) auditedProof(journal string, p *migration.Proof, shards ...*migration.Proof) evidence.AuditPoint {
+func (w *fixture) auditedProof(journal string, p *migration.Proof, shards ...*migration.Proof) evidence.AuditPoint {
 	w.Helper()
 	raw, err := os.ReadFile(journal)
 	if err != nil {
@@ -303,7 +303,7 @@ func (w *wayBack) auditedProof(journal string, p *migration.Proof, shards ...*mi
 	return pointOf(w.T, report, evidence.AuditProof)
 }
 
-func TestAnAuditWantsTheAddedPartitionsThatTheJournalKnows(t *testing.T) {
+func TestAuditRequiresTheAddedPartitionsInTheJournal(t *testing.T) {
 	t.Parallel()
 	w, journal, _ := keptInFiles(t)
 	discovering(w)
@@ -317,7 +317,7 @@ func TestAnAuditWantsTheAddedPartitionsThatTheJournalKnows(t *testing.T) {
 	}
 }
 
-func (w *wayBack) awaitTarget(tp offsetmap.TopicPartition, end int64) {
+func (w *fixture) awaitTarget(tp offsetmap.TopicPartition, end int64) {
 	for w.Context().Err() == nil {
 		if ends, _ := w.target.admin.ListEndOffsets(w.Context(), tp.Topic); ends[tp.Topic][tp.Partition].Offset == end {
 			return
@@ -337,7 +337,7 @@ func (s *side) expire(t *testing.T, tp offsetmap.TopicPartition, start int64) {
 }
 
 // selects replaces the topics of the running connector.
-func (w *wayBack) selects(topics string) {
+func (w *fixture) selects(topics string) {
 	w.Helper()
 	config := w.config()
 	config["topics"] = topics
@@ -357,7 +357,7 @@ func TestARollbackRefusesARecreatedSelectedTopic(t *testing.T) {
 			if proven {
 				w.proves(aMinute)
 			}
-			w.again()
+			w.rollBackAgain()
 			if _, err := w.source.admin.DeleteTopic(t.Context(), addedTopic.Topic); err != nil {
 				t.Fatal(err)
 			}
@@ -438,12 +438,12 @@ func TestAHeartbeatsTopicIsComparedOnlyIfTopicsMatchesIt(t *testing.T) {
 	}
 }
 
-func TestATopicCreatedAfterTheRollbackDoesNotRefuseTheHandBack(t *testing.T) {
+func TestATopicCreatedAfterTheRollbackDoesNotBlockTheFailback(t *testing.T) {
 	t.Parallel()
 	w := started(t, discovering)
-	w.again()
+	w.rollBackAgain()
 	w.source.add(t, addedTopic, 0)
-	if _, err := w.hand("next-job"); err != nil {
+	if _, err := w.commitToGroup("next-job"); err != nil {
 		t.Error(err)
 	}
 }
@@ -452,10 +452,10 @@ var unselected = offsetmap.TopicPartition{Topic: "payments"}
 
 func TestATopicFromBeforeTheStartIsComparedFromItsLogStart(t *testing.T) {
 	t.Parallel()
-	w := started(t, func(w *wayBack) { w.source.add(t, unselected, 25) })
+	w := started(t, func(w *fixture) { w.source.add(t, unselected, 25) })
 	w.source.expire(t, unselected, 10)
 	w.selects("orders,payments")
-	resumed := migration.WatchOptions{Within: time.Minute, Checkpoint: &kept{}}
+	resumed := migration.WatchOptions{Within: time.Minute, Checkpoint: &memoryCheckpoint{}}
 	if one := addedIn(t, w.proves(resumed), unselected); one.Copied != 15 {
 		t.Errorf("%+v", one)
 	}
@@ -465,9 +465,9 @@ func TestATopicFromBeforeTheStartIsComparedFromItsLogStart(t *testing.T) {
 	if one := addedIn(t, p, unselected); !errors.Is(err, migration.ErrNotProven) || one.Outcome != "unprovable" {
 		t.Errorf("%v, %+v", err, one)
 	}
-	w.stands(w.plan, migration.StageRunning, "report")
+	w.wantStatus(w.plan, migration.StageRunning, "report")
 	w.proves(resumed)
-	w.stands(w.plan, migration.StageProven, "accept")
+	w.wantStatus(w.plan, migration.StageProven, "accept")
 }
 
 func TestRecordsThatExpiredInATopicFromAfterTheStartAreUnprovable(t *testing.T) {

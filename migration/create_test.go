@@ -23,7 +23,7 @@ import (
 const withoutInitialStates = "3.6.2"
 
 // on36 is a migration before its first step, on a worker without initial states.
-func on36(t *testing.T) *wayBack {
+func on36(t *testing.T) *fixture {
 	t.Helper()
 	return preparedOn(t, withoutInitialStates, map[string]string{
 		"emit.offset-syncs.enabled": "", "offset-syncs.topic.location": "target", "offset-syncs.topic.replication.factor": "1",
@@ -38,9 +38,9 @@ func (p paced) Sleep(ctx context.Context, d time.Duration) error { return p.slee
 
 var errGone = errors.New("the program is gone")
 
-// lifeline simulates a program that is killed after a number of writes. The last write may
+// killableTransport simulates a program that is killed after a number of writes. The last write may
 // or may not take effect. All later requests fail.
-type lifeline struct {
+type killableTransport struct {
 	http.RoundTripper
 	carryLast bool
 
@@ -50,7 +50,7 @@ type lifeline struct {
 	writes []string
 }
 
-func (l *lifeline) RoundTrip(req *http.Request) (*http.Response, error) {
+func (l *killableTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.dead {
@@ -75,8 +75,8 @@ func (l *lifeline) RoundTrip(req *http.Request) (*http.Response, error) {
 	return nil, errGone
 }
 
-// living returns a migration that uses the lifeline and the fixture's journal.
-func (w *wayBack) living(l *lifeline) *migration.Migration {
+// killableMigration returns a migration that uses the lifeline and the fixture's journal.
+func (w *fixture) killableMigration(l *killableTransport) *migration.Migration {
 	w.Helper()
 	l.RoundTripper = &http.Transport{DisableKeepAlives: true}
 	client, err := connectrest.New(w.connect.String(), connectrest.WithTransport(l), connectrest.WithClock(paced{w.clock}))
@@ -85,13 +85,13 @@ func (w *wayBack) living(l *lifeline) *migration.Migration {
 	}
 	v := *w
 	v.connect = client
-	return v.over(w.source.admin, w.journal)
+	return v.migrationWith(w.source.admin, w.journal)
 }
 
 const always = 1 << 30
 
-// created checks that the connector is as Create promises, and that nothing was copied.
-func (w *wayBack) created(what string) {
+// wantCreated checks that the connector is as Create promises, and that nothing was copied.
+func (w *fixture) wantCreated(what string) {
 	w.Helper()
 	ctx := w.Context()
 	info, err := w.connect.Connector(ctx, "mm2")
@@ -125,13 +125,13 @@ func TestCreateOnAWorkerWithoutInitialStatesIsKilledBetweenItsWrites(t *testing.
 		for _, carry := range []bool{false, true} {
 			w := on36(t)
 			what := fmt.Sprintf("killed at %s, carried out %t", ways[n-1], carry)
-			doomed := &lifeline{left: n, carryLast: carry}
-			_, err := w.living(doomed).Create(t.Context())
+			doomed := &killableTransport{left: n, carryLast: carry}
+			_, err := w.killableMigration(doomed).Create(t.Context())
 			if !errors.Is(err, errGone) || !slices.Equal(doomed.writes, ways[:n]) {
 				t.Fatalf("%s: sent %q: %v", what, doomed.writes, err)
 			}
-			again := &lifeline{left: always}
-			out, err := w.living(again).Create(t.Context())
+			again := &killableTransport{left: always}
+			out, err := w.killableMigration(again).Create(t.Context())
 			if err != nil {
 				t.Errorf("%s: the next run: %v", what, err)
 				continue
@@ -151,8 +151,8 @@ func TestCreateOnAWorkerWithoutInitialStatesIsKilledBetweenItsWrites(t *testing.
 			if diff := cmp.Diff(want, again.writes); diff != "" || out.Existed != (done == 3) {
 				t.Errorf("%s: the next run finds it there %t, and sends (-want +got):\n%s", what, out.Existed, diff)
 			}
-			w.created(what)
-			if out, err := w.living(again).Create(t.Context()); err != nil || !out.Existed {
+			w.wantCreated(what)
+			if out, err := w.killableMigration(again).Create(t.Context()); err != nil || !out.Existed {
 				t.Errorf("%s: a run after that: %+v, %v", what, out, err)
 			}
 		}
@@ -165,10 +165,10 @@ func TestMigrationOnAWorkerWithoutInitialStates(t *testing.T) {
 	t.Parallel()
 	w := on36(t)
 	ctx := t.Context()
-	if _, err := w.living(&lifeline{left: always}).Create(ctx); err != nil {
+	if _, err := w.killableMigration(&killableTransport{left: always}).Create(ctx); err != nil {
 		t.Fatal(err)
 	}
-	w.created("created")
+	w.wantCreated("created")
 	w.makePlan()
 	var found []string
 	for _, f := range w.plan.Body.Findings {
@@ -230,7 +230,7 @@ func TestCreateWaitsForTheStateOfAConnectorThatGotItsConfig(t *testing.T) {
 		}
 		v := *w
 		v.connect = client
-		out, err := v.over(w.source.admin, w.journal).Create(t.Context())
+		out, err := v.migrationWith(w.source.admin, w.journal).Create(t.Context())
 		if works && (err != nil || !out.Existed || seen.left != 0) {
 			t.Errorf("for %d reads: %+v, %v", left, out, err)
 		}
@@ -241,12 +241,12 @@ func TestCreateWaitsForTheStateOfAConnectorThatGotItsConfig(t *testing.T) {
 }
 
 // Create must not change a connector that another client has modified meanwhile.
-func TestCreateWithoutInitialStatesLeavesWhatIsNotItsOwn(t *testing.T) {
+func TestCreateWithoutInitialStatesLeavesAForeignConnectorUnchanged(t *testing.T) {
 	t.Parallel()
 	w := on36(t)
 	ctx := t.Context()
-	doomed := &lifeline{left: 2} // at the stop, which is not carried out
-	if _, err := w.living(doomed).Create(ctx); !errors.Is(err, errGone) {
+	doomed := &killableTransport{left: 2} // at the stop, which is not carried out
+	if _, err := w.killableMigration(doomed).Create(ctx); !errors.Is(err, errGone) {
 		t.Fatal(err)
 	}
 	info, err := w.connect.Connector(ctx, "mm2")
@@ -257,8 +257,8 @@ func TestCreateWithoutInitialStatesLeavesWhatIsNotItsOwn(t *testing.T) {
 	if _, err := w.connect.ReplaceConfig(ctx, "mm2", info.Config); err != nil {
 		t.Fatal(err)
 	}
-	again := &lifeline{left: always}
-	_, err = w.living(again).Create(ctx)
+	again := &killableTransport{left: always}
+	_, err = w.killableMigration(again).Create(ctx)
 	blocked, ok := errors.AsType[*offsetmap.BlockedError](err)
 	if !ok || len(again.writes) > 0 || !strings.Contains(blocked.Error(), "connector/other-config") || !strings.Contains(blocked.Error(), "connector/state") {
 		t.Errorf("sent %q: %v", again.writes, err)
@@ -286,8 +286,8 @@ func TestCreateIsRefusedBeforeTheFirstWriteByVersion(t *testing.T) {
 		},
 	} {
 		w := preparedOn(t, c.version, c.changes)
-		l := &lifeline{left: always}
-		_, err := w.living(l).Create(t.Context())
+		l := &killableTransport{left: always}
+		_, err := w.killableMigration(l).Create(t.Context())
 		if err == nil || !c.is(err) || !strings.Contains(err.Error(), c.says) || len(l.writes) > 0 {
 			t.Errorf("%s: sent %q: %v", name, l.writes, err)
 		}
@@ -305,10 +305,10 @@ func TestCreateResumesAfterTheWorkerWasUpgraded(t *testing.T) {
 	if _, err := w.connect.Create(t.Context(), connectrest.CreateRequest{Name: "mm2", Config: connectrest.MirrorSourceIdle(config)}); err != nil {
 		t.Fatal(err)
 	}
-	l := &lifeline{left: always}
-	out, err := w.living(l).Create(t.Context())
+	l := &killableTransport{left: always}
+	out, err := w.killableMigration(l).Create(t.Context())
 	if err != nil || out.Existed || !slices.Equal(l.writes, []string{"PUT /connectors/mm2/stop", "PUT /connectors/mm2/config"}) {
 		t.Errorf("%+v, sent %q: %v", out, l.writes, err)
 	}
-	w.created("upgraded")
+	w.wantCreated("upgraded")
 }

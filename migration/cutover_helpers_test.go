@@ -26,7 +26,7 @@ import (
 
 // runningJob is a Flink job that copies orders-0 and orders-1, and a worker without a connector.
 type runningJob struct {
-	*wayBack
+	*fixture
 	flink      *flinktest.Cluster
 	savepoints string
 	request    migration.CutoverRequest
@@ -44,7 +44,7 @@ func newRunningJob(t *testing.T, changes ...func(*flinktest.Config)) *runningJob
 
 func newRunningJobOn(t *testing.T, workerVersion string, changes ...func(*flinktest.Config)) *runningJob {
 	t.Helper()
-	w := &wayBack{T: t, clock: &clock{}, source: newSide(t, "the-source"), target: newSide(t, "the-target")}
+	w := &fixture{T: t, clock: &clock{}, source: newSide(t, "the-source"), target: newSide(t, "the-target")}
 	w.source.produce(t, 0, 20)
 	w.source.produce(t, 1, 12)
 	var err error
@@ -52,7 +52,7 @@ func newRunningJobOn(t *testing.T, workerVersion string, changes ...func(*flinkt
 		t.Fatal(err)
 	}
 	t.Cleanup(w.worker.Close)
-	j := &runningJob{wayBack: w, savepoints: t.TempDir(), endLoad: func() {}}
+	j := &runningJob{fixture: w, savepoints: t.TempDir(), endLoad: func() {}}
 	w.connect, err = connectrest.New(w.worker.URL)
 	j.must(err)
 	j.request.Dir, j.request.Watch.Within = t.TempDir(), time.Minute
@@ -139,15 +139,15 @@ func (j *runningJob) process(options ...migration.Option) *process {
 	j.must(err)
 	flink, err := flinkrest.New(j.flink.URL, flinkrest.WithTransport(wire{p, "Flink", transport}), flinkrest.WithRetry(flinkrest.RetryPolicy{Budget: -1}))
 	j.must(err)
-	w := *j.wayBack
-	w.beside, w.options = hasty{connect}, slices.Concat(w.options, options)
+	w := *j.fixture
+	w.otherConnect, w.options = fastConnect{connect}, slices.Concat(w.options, options)
 	if j.wrap != nil {
-		w.beside = j.wrap(w.beside)
+		w.otherConnect = j.wrap(w.otherConnect)
 	}
 	if !j.noREST {
 		w.options = append(w.options, migration.WithFlink(flink, flinkrest.Job{Name: flinktest.JobName}))
 	}
-	p.Migration = w.over(j.source.admin, mortalJournal{j.journal, p})
+	p.Migration = w.migrationWith(j.source.admin, killableJournal{j.journal, p})
 	return p
 }
 
@@ -196,12 +196,12 @@ func (p *process) step(what string, do func() error) error {
 	return err
 }
 
-type mortalJournal struct {
+type killableJournal struct {
 	journal.Journal
 	p *process
 }
 
-func (m mortalJournal) Append(ctx context.Context, e journal.Entry) error {
+func (m killableJournal) Append(ctx context.Context, e journal.Entry) error {
 	return m.p.step(fmt.Sprintf("journal %s %s", e.Act, e.Phase), func() error { return m.Journal.Append(ctx, e) })
 }
 
@@ -293,11 +293,11 @@ func (j *runningJob) flinkStop() migration.Stopper {
 }
 
 // entries returns the journal's entries of an operation and phase.
-func (j *runningJob) entries(act string, phase journal.Phase) []journal.Entry {
+func (j *runningJob) entries(op string, phase journal.Phase) []journal.Entry {
 	j.Helper()
 	all, err := j.journal.Read(j.Context())
 	j.must(err)
-	return slices.DeleteFunc(all, func(e journal.Entry) bool { return e.Act != act || e.Phase != phase })
+	return slices.DeleteFunc(all, func(e journal.Entry) bool { return e.Act != op || e.Phase != phase })
 }
 
 // wantError checks an error's identity, if one is given, and parts of its text.

@@ -13,7 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-func (w *wayBack) acknowledge(n int64) error {
+func (w *fixture) acknowledge(n int64) error {
 	return w.steps.AcknowledgeDuplicates(w.Context(), w.plan, *offsetmap.Attest(n, "ana", "the consumers are idempotent"))
 }
 
@@ -24,12 +24,12 @@ func TestAnAcknowledgementCoversExactlyTheCountedDuplicates(t *testing.T) {
 	if err := w.acknowledge(3); !errors.Is(err, migration.ErrNotProven) {
 		t.Errorf("before any was counted: %v", err)
 	}
-	w.target.again(t, 0, 3)
+	w.target.duplicateLast(t, 0, 3)
 	counted, err := w.steps.Watch(t.Context(), w.plan, aMinute)
 	if e, ok := errors.AsType[*migration.DuplicatesError](err); !ok || e.Counted != 3 {
 		t.Fatal(err)
 	}
-	if s := w.stands(w.plan, migration.StageFailed, "watch --acknowledge-duplicates 3 --reason WHY"); !errors.Is(s.Err(), migration.ErrTooManyDuplicates) {
+	if s := w.wantStatus(w.plan, migration.StageFailed, "watch --acknowledge-duplicates 3 --reason WHY"); !errors.Is(s.Err(), migration.ErrTooManyDuplicates) {
 		t.Error(s.Err())
 	}
 	if got := w.auditedProof(journal, counted); got.State != evidence.AuditNotShown {
@@ -47,8 +47,8 @@ func TestAnAcknowledgementCoversExactlyTheCountedDuplicates(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	w.stands(w.plan, migration.StageProven, "accept")
-	list, err := w.steps.AcceptanceList(t.Context(), w.plan, migration.AcceptanceRequest{Proof: counted, Attested: words(), Between: time.Second})
+	w.wantStatus(w.plan, migration.StageProven, "accept")
+	list, err := w.steps.AcceptanceList(t.Context(), w.plan, migration.AcceptanceRequest{Proof: counted, Attested: criterionAttestations(), Between: time.Second})
 	if err != nil || !strings.Contains(strings.Join(point(t, list, migration.AcceptNothingMissing).Evidence, "\n"), "ana acknowledged 3 duplicates: the consumers are idempotent") {
 		t.Errorf("accept: %v, %+v", err, list)
 	}
@@ -62,7 +62,7 @@ func TestAnAcknowledgementCoversExactlyTheCountedDuplicates(t *testing.T) {
 		}
 	}
 
-	w.target.again(t, 0, 1)
+	w.target.duplicateLast(t, 0, 1)
 	if _, err := w.steps.Watch(t.Context(), w.plan, aMinute); !errors.Is(err, migration.ErrTooManyDuplicates) || !strings.Contains(err.Error(), "4 duplicates were counted") {
 		t.Errorf("one more duplicate: %v", err)
 	}
@@ -72,7 +72,7 @@ func TestTheDuplicatesOfShardsAreAcknowledgedTogether(t *testing.T) {
 	t.Parallel()
 	w, journal, _ := keptInFiles(t)
 	w, _ = copied(t, w)
-	w.target.again(t, 0, 2)
+	w.target.duplicateLast(t, 0, 2)
 	w.target.wrote[1] = 33
 	w.target.produce(t, 1, 2)
 	parts := w.shards(2, migration.WatchOptions{})
@@ -93,7 +93,7 @@ func TestTheDuplicatesOfShardsAreAcknowledgedTogether(t *testing.T) {
 func TestAMissingRecordCannotBeAcknowledgedAndStatusNamesIt(t *testing.T) {
 	t.Parallel()
 	w := started(t)
-	w.target.again(t, 0, 3)
+	w.target.duplicateLast(t, 0, 3)
 	if _, err := w.steps.Watch(t.Context(), w.plan, aMinute); !errors.Is(err, migration.ErrTooManyDuplicates) {
 		t.Fatal(err)
 	}
@@ -105,7 +105,7 @@ func TestAMissingRecordCannotBeAcknowledgedAndStatusNamesIt(t *testing.T) {
 	if err := w.acknowledge(3); !errors.Is(err, migration.ErrProofFailed) {
 		t.Errorf("acknowledge: %v", err)
 	}
-	s := w.stands(w.plan, migration.StageFailed, "rollback")
+	s := w.wantStatus(w.plan, migration.StageFailed, "rollback")
 	if !errors.Is(s.Err(), migration.ErrProofFailed) || !strings.Contains(s.Why[0], "failed in orders-1") || !strings.Contains(s.Why[0], "1 missing") {
 		t.Errorf("%v", s.Err())
 	}
@@ -125,7 +125,7 @@ func TestStatusNamesAFailedTask(t *testing.T) {
 			failed = failed || task.State == connectrest.StateFailed
 		}
 	}
-	s := w.stands(w.plan, migration.StageFailed, "watch")
+	s := w.wantStatus(w.plan, migration.StageFailed, "watch")
 	if s.Failure != migration.FailureConnector || !strings.Contains(s.Why[0], " FAILED: ") || !strings.Contains(s.Next.Why, "/restart") || migration.ExitStatus(s.Err()) != migration.ExitNoProgress {
 		t.Errorf("%+v", s)
 	}
@@ -149,7 +149,7 @@ func TestOnlyACompleteLaterProofSupersedesAFailedOne(t *testing.T) {
 	for name, o := range map[string]migration.WatchOptions{
 		"of the boundary":   {Until: migration.UntilFirst(1)},
 		"of another shard":  {Shard: migration.Shard{Index: 0, Of: 2}},
-		"with a checkpoint": {Checkpoint: &kept{}},
+		"with a checkpoint": {Checkpoint: &memoryCheckpoint{}},
 	} {
 		w.proves(o)
 		if s, err := w.steps.Status(t.Context(), w.plan); err != nil || s.Failure != migration.FailureProof {
@@ -157,6 +157,6 @@ func TestOnlyACompleteLaterProofSupersedesAFailedOne(t *testing.T) {
 		}
 	}
 	w.proves(aMinute)
-	w.stands(w.plan, migration.StageProven, "accept")
-	w.again() // the rollback needs no waiver
+	w.wantStatus(w.plan, migration.StageProven, "accept")
+	w.rollBackAgain() // the rollback needs no waiver
 }

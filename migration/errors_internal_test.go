@@ -38,7 +38,7 @@ func TestExitStatusOfEveryError(t *testing.T) {
 		{"expired plan", offsetmap.ErrExpired, ExitDrift},
 		{"not a plan", offsetmap.ErrPlan, ExitDrift},
 		{"another plan approved", ErrApproval, ExitDrift},
-		{"refused by the world", newRefusedError(engine.Apply, &engine.Refusal{Reason: engine.Moved, Findings: blocking}, nil), ExitDrift},
+		{"refused after drift", newRefusedError(engine.Apply, &engine.Refusal{Reason: engine.Moved, Findings: blocking}, nil), ExitDrift},
 		{"refused for want of facts", newRefusedError(engine.Apply, &engine.Refusal{Reason: engine.Unknown, Findings: blocking}, nil), ExitFailed},
 		{"refused by the plan", newRefusedError(engine.Apply, &engine.Refusal{Reason: engine.Blocked, Findings: blocking}, nil), ExitBlocked},
 		{"written, read-back never equal", connectrest.ErrReadBack, ExitUnknown},
@@ -117,7 +117,7 @@ func TestApprovalNamesThePlanAndAPerson(t *testing.T) {
 
 // A worker's stack trace may contain a config value.
 func TestFailureDoesNotRepeatSecrets(t *testing.T) {
-	m := &Migration{cfg: Config{Connect: secretive{}}}
+	m := &Migration{cfg: Config{Connect: connectWithSecret{}}}
 	status := connectrest.Status{
 		Connector: connectrest.ConnectorStatus{State: connectrest.StateRunning},
 		Tasks:     []connectrest.TaskStatus{{ID: 3, State: connectrest.StateFailed, Trace: "ConnectException: it failed\n\tat X\nCaused by: Y: jaas password=\"hunter22\" is wrong\n\tat Z"}},
@@ -128,8 +128,8 @@ func TestFailureDoesNotRepeatSecrets(t *testing.T) {
 	}
 }
 
-type secretive struct{ Connect }
+type connectWithSecret struct{ Connect }
 
-func (secretive) Connector(context.Context, string) (connectrest.ConnectorInfo, error) {
+func (connectWithSecret) Connector(context.Context, string) (connectrest.ConnectorInfo, error) {
 	return connectrest.ConnectorInfo{Config: connectrest.Config{"producer.override.sasl.jaas.config": `X required password="hunter22";`}}, nil
 }

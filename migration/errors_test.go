@@ -17,7 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/predecessor"
 )
 
-func TestThePageOnEmbeddingHasEveryErrorWithItsStatus(t *testing.T) {
+func TestTheLibraryPageListsEveryErrorWithItsExitStatus(t *testing.T) {
 	t.Parallel()
 	errs := map[string]error{
 		"*offsetmap.BlockedError":        &offsetmap.BlockedError{},

@@ -36,7 +36,7 @@ var packer = offsetmap.Tool{Name: "runbook", Version: "v1"}
 const planted = "planted-secret"
 
 // keptInFiles is a migration whose journal and backup are stored in a directory.
-func keptInFiles(t *testing.T) (w *wayBack, path string, backup func() []byte) {
+func keptInFiles(t *testing.T) (w *fixture, path string, backup func() []byte) {
 	t.Helper()
 	w = preparedOn(t, newestWorker, map[string]string{"producer.override.sasl.jaas.config": `x required password="` + planted + `";`})
 	path = filepath.Join(t.TempDir(), "journal.jsonl")
@@ -59,7 +59,7 @@ func accepted(t *testing.T) *packed {
 		t.Fatal(err)
 	}
 	w, proof := copied(t, w)
-	list, err := w.steps.AcceptanceList(ctx, w.plan, migration.AcceptanceRequest{Proof: proof, Attested: words(), Between: time.Second})
+	list, err := w.steps.AcceptanceList(ctx, w.plan, migration.AcceptanceRequest{Proof: proof, Attested: criterionAttestations(), Between: time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,13 +112,13 @@ func (p *packed) rewritten(change func([]journal.Entry) []journal.Entry) *packed
 	if err != nil {
 		p.Fatal(err)
 	}
-	anew := path + ".new"
+	fresh := path + ".new"
 	for _, e := range change(entries) {
-		if err := journal.NewFile(anew).Append(p.Context(), e); err != nil {
+		if err := journal.NewFile(fresh).Append(p.Context(), e); err != nil {
 			p.Fatal(err)
 		}
 	}
-	raw, err := os.ReadFile(anew)
+	raw, err := os.ReadFile(fresh)
 	if err != nil {
 		p.Fatal(err)
 	}
@@ -263,7 +263,7 @@ func archivesAltered(t *testing.T, p *packed, archive []byte) {
 		"an absolute path": append(slices.Clone(files), reg("/etc/passwd", "x")),
 		"a symlink":        append(slices.Clone(files), link(tar.TypeSymlink, "report.md", "/etc/passwd")),
 		"a hard link":      append(slices.Clone(files), link(tar.TypeLink, "report.md", "plan.json")),
-		"a folder":         append(slices.Clone(files), link(tar.TypeDir, "a/", "")),
+		"a directory":      append(slices.Clone(files), link(tar.TypeDir, "a/", "")),
 		"a device":         append(slices.Clone(files), link(tar.TypeChar, "report.md", "")),
 		"another time":     changed(1, func(f *tarFile) { f.head.ModTime = time.Unix(1, 0) }),
 		"another owner":    changed(1, func(f *tarFile) { f.head.Uid = 7 }),
@@ -304,7 +304,7 @@ func TestEvidenceIsCollectedOfOnePlan(t *testing.T) {
 	}
 	write("plan.json", encoded(t, w.plan))
 	write("plan-before.json", []byte(head+`"Plan","digest":`+other+`}`))
-	write("boundary.json", encoded(t, w.boundary))
+	write("boundary.json", encoded(t, w.offsets))
 	write("boundary-before.json", []byte(head+`"Boundary","plan":`+other+`}`))
 	write("backup-before.json", []byte(head+`"ConnectOffsets","body":{"plan":`+other+`}}`))
 	write("report.json", []byte(head+`"Report","plan":{"digest":`+other+`}}`))

@@ -27,11 +27,11 @@ func TestRollbackOffsetsAreCommittedToTheOldGroup(t *testing.T) {
 	w := rolledBack(t)
 	w.commit(oldGroup, 18, 32)
 	before := w.now()
-	got, err := w.hand(oldGroup)
+	got, err := w.commitToGroup(oldGroup)
 	if err != nil {
 		t.Fatal(err)
 	}
-	offsets, note := w.holds(oldGroup)
+	offsets, note := w.groupOffsets(oldGroup)
 	if offsets != "50/32/0" || note != "flinkmm2 "+w.plan.Digest[:19] {
 		t.Errorf("the group holds %s with %q", offsets, note)
 	}
@@ -52,12 +52,12 @@ func TestRollbackOffsetsAreCommittedToTheOldGroup(t *testing.T) {
 	}
 
 	// A retry by a Job writes nothing and reports the same expiry.
-	again, err := w.hand(oldGroup)
+	again, err := w.commitToGroup(oldGroup)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if again.Written || again.Expiry.Earliest == nil || !again.Expiry.Earliest.Equal(got.Expiry.Earliest.Time) || !slices.Equal(w.acts(), []string{"begin", "done"}) {
-		t.Errorf("again: written %v, expiry %+v, journal %v", again.Written, again.Expiry, w.acts())
+	if again.Written || again.Expiry.Earliest == nil || !again.Expiry.Earliest.Equal(got.Expiry.Earliest.Time) || !slices.Equal(w.failbackPhases(), []string{"begin", "done"}) {
+		t.Errorf("again: written %v, expiry %+v, journal %v", again.Written, again.Expiry, w.failbackPhases())
 	}
 	entries, err := w.journal.Read(t.Context())
 	if err != nil {
@@ -72,20 +72,20 @@ func TestRollbackOffsetsAreCommittedToTheOldGroup(t *testing.T) {
 // changing the group, and passes after the fix.
 func TestOutdatedRollbackOffsetsAreRefused(t *testing.T) { //nolint:tparallel // its cases share a stage, one after the other
 	t.Parallel()
-	edit := func(f func(b *migration.FailbackOffsets)) func(w *wayBack) func() {
-		return func(w *wayBack) func() {
-			was := w.boundary
+	edit := func(f func(b *migration.FailbackOffsets)) func(w *fixture) func() {
+		return func(w *fixture) func() {
+			was := w.offsets
 			edited := *was
 			edited.Partitions = slices.Clone(was.Partitions)
 			f(&edited)
-			w.boundary = &edited
-			return func() { w.boundary = was }
+			w.offsets = &edited
+			return func() { w.offsets = was }
 		}
 	}
 	shared := rolledBack(t)
 	for _, c := range []struct {
 		name   string
-		breaks func(w *wayBack) (mend func())
+		breaks func(w *fixture) (fix func())
 		status int
 		want   []string
 	}{
@@ -99,28 +99,28 @@ func TestOutdatedRollbackOffsetsAreRefused(t *testing.T) { //nolint:tparallel //
 			more.Partition = 3
 			b.Partitions, b.Delivered = append(b.Partitions, more), nil
 		}), migration.ExitDrift, []string{"rollback/boundary-changed orders-3"}},
-		{"a partition was added", func(w *wayBack) func() {
+		{"a partition was added", func(w *fixture) func() {
 			if _, err := w.source.admin.CreatePartitions(t.Context(), 1, "orders"); err != nil {
 				t.Fatal(err)
 			}
-			return w.again
+			return w.rollBackAgain
 		}, migration.ExitDrift, []string{"rollback/boundary-changed orders-3"}},
-		{"an offset was written", func(w *wayBack) func() {
+		{"an offset was written", func(w *fixture) func() {
 			w.alter(0, 39)
 			return func() { w.alter(0, 49) }
 		}, migration.ExitDrift, []string{"rollback/boundary-changed orders-0"}},
-		{"an offset was cleared", func(w *wayBack) func() {
+		{"an offset was cleared", func(w *fixture) func() {
 			w.alter(0, -1)
 			return func() { w.alter(0, 49) }
 		}, migration.ExitBlocked, []string{"rollback/offset-absent orders-0"}},
-		{"the connector runs", func(w *wayBack) func() {
+		{"the connector runs", func(w *fixture) func() {
 			if err := w.connect.Resume(t.Context(), "mm2"); err != nil {
 				t.Fatal(err)
 			}
 			w.await(connectrest.StateRunning)
-			return w.again
+			return w.rollBackAgain
 		}, migration.ExitDrift, []string{"connector/state"}},
-		{"the records at C' have expired", func(w *wayBack) func() {
+		{"the records at C' have expired", func(w *fixture) func() {
 			w.source.produce(t, 0, 5)
 			if err := w.source.DeleteRecords("orders", 0, 55); err != nil {
 				t.Fatal(err)
@@ -129,19 +129,19 @@ func TestOutdatedRollbackOffsetsAreRefused(t *testing.T) { //nolint:tparallel //
 		}, migration.ExitBlocked, []string{"rollback/offset-expired orders-0:5"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := shared.in(t)
-			mend := c.breaks(w)
-			_, err := w.hand("g")
-			w.refused(err, c.status, c.want...)
-			if held, _ := w.holds("g"); held != "-/-/-" || len(w.acts()) > 0 {
-				t.Errorf("the group holds %s, journal %v", held, w.acts())
+			w := shared.forSubtest(t)
+			fix := c.breaks(w)
+			_, err := w.commitToGroup("g")
+			w.wantRefused(err, c.status, c.want...)
+			if held, _ := w.groupOffsets("g"); held != "-/-/-" || len(w.failbackPhases()) > 0 {
+				t.Errorf("the group holds %s, journal %v", held, w.failbackPhases())
 			}
-			if mend == nil {
+			if fix == nil {
 				return
 			}
-			mend()
-			shared.boundary = w.boundary
-			if err := w.boundaryStands(); err != nil {
+			fix()
+			shared.offsets = w.offsets
+			if err := w.checkRollbackOffsetsValid(); err != nil {
 				t.Errorf("mended: %v", err)
 			}
 		})
@@ -152,55 +152,55 @@ func TestOutdatedRollbackOffsetsAreRefused(t *testing.T) { //nolint:tparallel //
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.boundary = back.Boundary
-	_, err = w.hand("g")
-	w.refused(err, migration.ExitBlocked, "rollback/offset-expired orders-0:5")
-	if _, err := w.hand("g", lost); err != nil {
+	w.offsets = back.Boundary
+	_, err = w.commitToGroup("g")
+	w.wantRefused(err, migration.ExitBlocked, "rollback/offset-expired orders-0:5")
+	if _, err := w.commitToGroup("g", lost); err != nil {
 		t.Fatal(err)
 	}
-	if held, _ := w.holds("g"); held != "55/32/0" {
+	if held, _ := w.groupOffsets("g"); held != "55/32/0" {
 		t.Errorf("the group holds %s", held)
 	}
 }
 
-// boundaryStands commits the rollback offsets to a throwaway group, and then removes them.
-func (w *wayBack) boundaryStands() error {
-	defer w.forget("trial")
+// checkRollbackOffsetsValid commits the rollback offsets to a throwaway group, and then removes them.
+func (w *fixture) checkRollbackOffsetsValid() error {
+	defer w.deleteGroup("trial")
 	steps := w.steps
 	defer func() { w.steps = steps }()
-	w.steps = w.over(w.source.admin, &dry{Journal: w.journal})
-	_, err := w.hand("trial")
+	w.steps = w.migrationWith(w.source.admin, &dryRunJournal{Journal: w.journal})
+	_, err := w.commitToGroup("trial")
 	return err
 }
 
-// dry is a journal that does not pass appended entries on to the real journal.
-type dry struct {
+// dryRunJournal is a journal that does not pass appended entries on to the real journal.
+type dryRunJournal struct {
 	journal.Journal
 	more []journal.Entry
 }
 
-func (j *dry) Append(_ context.Context, e journal.Entry) error {
+func (j *dryRunJournal) Append(_ context.Context, e journal.Entry) error {
 	j.more = append(j.more, e)
 	return nil
 }
 
-func (j *dry) Read(ctx context.Context) ([]journal.Entry, error) {
+func (j *dryRunJournal) Read(ctx context.Context) ([]journal.Entry, error) {
 	all, err := j.Journal.Read(ctx)
 	return append(all, j.more...), err
 }
 
-// again rolls back again.
-func (w *wayBack) again() {
+// rollBackAgain rolls back again.
+func (w *fixture) rollBackAgain() {
 	w.Helper()
 	back, err := w.steps.Rollback(w.Context(), w.plan, migration.RollbackOptions{})
 	if err != nil {
 		w.Fatal(err)
 	}
-	w.boundary = back.Boundary
+	w.offsets = back.Boundary
 }
 
 // alter writes a partition's Connect offset directly, bypassing the library; -1 clears it.
-func (w *wayBack) alter(partition int32, m int64) {
+func (w *fixture) alter(partition int32, m int64) {
 	w.Helper()
 	o := connectrest.Offset{Partition: json.RawMessage(`{"cluster":"source","partition":` + offsetText(int64(partition)) + `,"topic":"orders"}`), Offset: json.RawMessage("null")}
 	if m >= 0 {
@@ -211,7 +211,7 @@ func (w *wayBack) alter(partition int32, m int64) {
 	}
 }
 
-func (w *wayBack) await(state connectrest.State) {
+func (w *fixture) await(state connectrest.State) {
 	w.Helper()
 	for {
 		status, err := w.connect.Status(w.Context(), "mm2")
@@ -230,27 +230,27 @@ func TestNothingIsCommittedWithoutARollback(t *testing.T) {
 	w := started(t)
 	b := rolledBackLike(w)
 	_, err := w.steps.CommitBoundary(t.Context(), w.plan, nil, migration.GroupFailback{Group: "g"})
-	w.refused(err, migration.ExitFailed)
-	w.boundary = b
-	_, err = w.hand("")
-	w.refused(err, migration.ExitFailed)
-	_, err = w.hand("g")
-	w.refused(err, migration.ExitDrift, "rollback/not-done", "connector/state")
-	w.again()
-	if _, err := w.hand("g"); err != nil {
+	w.wantRefused(err, migration.ExitFailed)
+	w.offsets = b
+	_, err = w.commitToGroup("")
+	w.wantRefused(err, migration.ExitFailed)
+	_, err = w.commitToGroup("g")
+	w.wantRefused(err, migration.ExitDrift, "rollback/not-done", "connector/state")
+	w.rollBackAgain()
+	if _, err := w.commitToGroup("g"); err != nil {
 		t.Fatal(err)
 	}
 
 	// Another plan is started on the connector, so these rollback offsets are out of date.
 	newer := strings.Replace(w.plan.Digest, w.plan.Digest[7:11], "beef", 1)
 	w.writeJournal(journal.Entry{Act: "resume", Phase: journal.PhaseBegin, Plan: newer})
-	_, err = w.hand("g")
-	w.refused(err, migration.ExitDrift, "journal/other-plan")
+	_, err = w.commitToGroup("g")
+	w.wantRefused(err, migration.ExitDrift, "journal/other-plan")
 	w.writeJournal(journal.Entry{Act: "rollback", Phase: journal.PhaseDone, Plan: newer})
-	_, err = w.hand("g")
-	w.refused(err, migration.ExitBlocked, "rollback/not-done")
-	w.again()
-	if _, err := w.hand("g"); err != nil {
+	_, err = w.commitToGroup("g")
+	w.wantRefused(err, migration.ExitBlocked, "rollback/not-done")
+	w.rollBackAgain()
+	if _, err := w.commitToGroup("g"); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -260,17 +260,17 @@ func TestNothingIsCommittedWithoutARollback(t *testing.T) {
 func TestRollbackOffsetsAreCommittedToOnlyOneGroup(t *testing.T) {
 	t.Parallel()
 	w := rolledBack(t)
-	if _, err := w.hand("g"); err != nil {
+	if _, err := w.commitToGroup("g"); err != nil {
 		t.Fatal(err)
 	}
-	_, err := w.hand("h")
-	w.refused(err, migration.ExitBlocked, "rollback/another-form group:g")
-	_, err = w.hand("h", accept("rollback/another-form", "*"))
-	w.refused(err, migration.ExitBlocked, "rollback/another-form group:g")
-	if held, _ := w.holds("h"); held != "-/-/-" {
+	_, err := w.commitToGroup("h")
+	w.wantRefused(err, migration.ExitBlocked, "rollback/another-form group:g")
+	_, err = w.commitToGroup("h", accept("rollback/another-form", "*"))
+	w.wantRefused(err, migration.ExitBlocked, "rollback/another-form group:g")
+	if held, _ := w.groupOffsets("h"); held != "-/-/-" {
 		t.Errorf("group h holds %s", held)
 	}
-	if _, err := w.hand("g"); err != nil {
+	if _, err := w.commitToGroup("g"); err != nil {
 		t.Errorf("the same group again: %v", err)
 	}
 	for _, phase := range []journal.Phase{journal.PhaseBegin, journal.PhaseFailed} { // begun, then known not to have been sent
@@ -279,22 +279,22 @@ func TestRollbackOffsetsAreCommittedToOnlyOneGroup(t *testing.T) {
 		if phase == journal.PhaseFailed {
 			want = want[:1]
 		}
-		_, err = w.hand("h")
-		w.refused(err, migration.ExitBlocked, want...)
+		_, err = w.commitToGroup("h")
+		w.wantRefused(err, migration.ExitBlocked, want...)
 	}
-	got, err := w.hand("h", accept("rollback/another-form", "group:g"))
+	got, err := w.commitToGroup("h", accept("rollback/another-form", "group:g"))
 	if err != nil || len(got.Findings) != 1 || got.Findings[0].Accepted == nil {
 		t.Fatalf("accepted: %+v, %v", got, err)
 	}
-	_, err = w.hand("g")
-	w.refused(err, migration.ExitBlocked, "rollback/another-form group:h")
-	if _, err := w.over(w.source.admin, unreadable{w.journal}).CommitBoundary(t.Context(), w.plan, w.boundary, migration.GroupFailback{Group: "g"}); !errors.Is(err, migration.ErrNotKnown) {
+	_, err = w.commitToGroup("g")
+	w.wantRefused(err, migration.ExitBlocked, "rollback/another-form group:h")
+	if _, err := w.migrationWith(w.source.admin, unreadable{w.journal}).CommitBoundary(t.Context(), w.plan, w.offsets, migration.GroupFailback{Group: "g"}); !errors.Is(err, migration.ErrNotKnown) {
 		t.Errorf("without a journal that tells: %v", err)
 	}
 }
 
 // rolledBackLike returns the offsets that a rollback of the plan would compute.
-func rolledBackLike(w *wayBack) *migration.FailbackOffsets {
+func rolledBackLike(w *fixture) *migration.FailbackOffsets {
 	b := &migration.FailbackOffsets{APIVersion: offsetmap.APIVersion, Kind: migration.BoundaryKind, Plan: w.plan.Digest, SourceID: "the-source", Connector: "mm2"}
 	for _, r := range w.plan.Body.Rows {
 		b.Partitions = append(b.Partitions, offsetmap.Reverse{TopicPartition: r.TopicPartition, TopicID: r.TopicID, Next: r.Next})
@@ -302,7 +302,7 @@ func rolledBackLike(w *wayBack) *migration.FailbackOffsets {
 	return b
 }
 
-func (w *wayBack) writeJournal(e journal.Entry) {
+func (w *fixture) writeJournal(e journal.Entry) {
 	w.Helper()
 	e.At, e.Connector, e.By = w.now(), "mm2", "somebody"
 	if err := w.journal.Append(w.Context(), e); err != nil {
@@ -315,14 +315,14 @@ func (w *wayBack) writeJournal(e journal.Entry) {
 func TestNoOlderPlanStartsOnceFlinkHasTheRollbackOffsets(t *testing.T) {
 	t.Parallel()
 	w := rolledBack(t)
-	first, boundary := w.plan, w.boundary
+	first, boundary := w.plan, w.offsets
 	w.makePlanFrom("50", "32") // as an operator would who retries the cutover
 	second := w.plan
-	w.plan, w.boundary = first, boundary
-	if _, err := w.hand(oldGroup); err != nil {
+	w.plan, w.offsets = first, boundary
+	if _, err := w.commitToGroup(oldGroup); err != nil {
 		t.Fatal(err)
 	}
-	if err := w.forward(second); !errors.Is(err, migration.ErrDrift) || strings.Count(err.Error(), "journal/handed-back: plan "+first.Digest) != 2 {
+	if err := w.forwardRefusal(second); !errors.Is(err, migration.ErrDrift) || strings.Count(err.Error(), "journal/handed-back: plan "+first.Digest) != 2 {
 		t.Errorf("the older plan: %v", err)
 	}
 	w.checkpoint++
@@ -332,8 +332,8 @@ func TestNoOlderPlanStartsOnceFlinkHasTheRollbackOffsets(t *testing.T) {
 	}
 }
 
-// forward returns why Apply and Start both refuse the plan, or nil if either accepts it.
-func (w *wayBack) forward(plan *offsetmap.Plan) error {
+// forwardRefusal returns why Apply and Start both refuse the plan, or nil if either accepts it.
+func (w *fixture) forwardRefusal(plan *offsetmap.Plan) error {
 	w.Helper()
 	_, applied := w.steps.Apply(w.Context(), plan)
 	_, started := w.steps.Start(w.Context(), plan, migration.Approval{Digest: plan.Digest, By: "test"})
@@ -346,16 +346,16 @@ func (w *wayBack) forward(plan *offsetmap.Plan) error {
 // Flink runs from its group. The original savepoint, any savepoint planned from since, and
 // the old attestation that Flink has stopped all still exist. A new plan made from them
 // would start a second writer.
-func TestNoPlanIsMadeFromASavepointThatIsOlderThanTheHandBack(t *testing.T) {
+func TestMakePlanRefusesASavepointFromBeforeTheFailback(t *testing.T) {
 	t.Parallel()
 	w := rolledBack(t)
-	first, boundary := w.plan, w.boundary
+	first, boundary := w.plan, w.offsets
 	w.makePlanFrom("50", "32")
-	w.plan, w.boundary = first, boundary
+	w.plan, w.offsets = first, boundary
 	if _, err := w.planFrom(w.steps, "50", "32"); err != nil {
 		t.Fatalf("before the hand-back: %v", err)
 	}
-	if _, err := w.hand(oldGroup); err != nil {
+	if _, err := w.commitToGroup(oldGroup); err != nil {
 		t.Fatal(err)
 	}
 	for _, at := range []string{"20", "50"} {
@@ -369,7 +369,7 @@ func TestNoPlanIsMadeFromASavepointThatIsOlderThanTheHandBack(t *testing.T) {
 	if _, err := w.planFrom(w.steps, "50", "32"); err != nil {
 		t.Errorf("from a savepoint of the job that ran since: %v", err)
 	}
-	if _, err := w.planFrom(w.over(w.source.admin, unreadable{w.journal}), "50", "32"); err == nil || !strings.Contains(err.Error(), "journal/unreadable: ") {
+	if _, err := w.planFrom(w.migrationWith(w.source.admin, unreadable{w.journal}), "50", "32"); err == nil || !strings.Contains(err.Error(), "journal/unreadable: ") {
 		t.Errorf("without a journal that tells: %v", err)
 	}
 }
@@ -387,71 +387,71 @@ func TestTheGroupContradictsThatFlinkHasEnded(t *testing.T) { //nolint:tparallel
 	for _, c := range []struct {
 		name   string
 		group  string
-		breaks func(w *wayBack, group string) (mend func())
+		breaks func(w *fixture, group string) (fix func())
 		accept []offsetmap.Acceptance // the fix, if breaks returns nil
 		want   []string
 		after  string // what the group holds in the end
 	}{
 		{
 			name: "it has moved since the plan", group: oldGroup, want: []string{"rollback/group-moved orders-0:31"},
-			breaks: func(w *wayBack, g string) func() { w.commit(g, 19, 32); return nil },
+			breaks: func(w *fixture, g string) func() { w.commit(g, 19, 32); return nil },
 			accept: []offsetmap.Acceptance{accept("rollback/group-moved", "orders-0:31")}, after: "50/32/0",
 		},
 		{
 			name: "it is beyond C'", group: oldGroup, want: []string{"rollback/group-ahead orders-0:1", "rollback/group-ahead orders-2:7"},
-			breaks: func(w *wayBack, g string) func() { w.commit(g, 51, 32, 7); return nil },
+			breaks: func(w *fixture, g string) func() { w.commit(g, 51, 32, 7); return nil },
 			accept: []offsetmap.Acceptance{accept("rollback/group-ahead", "orders-0:1"), accept("rollback/group-ahead", "orders-2:7")}, after: "50/32/0",
 		},
 		{
 			name: "the plan knows nothing of it", group: "another", want: []string{"rollback/group-moved orders-0:40", "rollback/group-moved orders-1:32"},
-			breaks: func(w *wayBack, g string) func() { w.commit(g, 10, 0); return nil },
+			breaks: func(w *fixture, g string) func() { w.commit(g, 10, 0); return nil },
 			accept: []offsetmap.Acceptance{accept("rollback/group-moved", "orders-0:40"), accept("rollback/group-moved", "orders-1:32")}, after: "50/32/0",
 		},
 		{
 			name: "somebody brought it to C'", group: oldGroup, want: []string{"rollback/group-moved orders-0:0", "rollback/group-moved orders-2:0"},
-			breaks: func(w *wayBack, g string) func() { w.commit(g, 50, 32, 0); return nil }, // orders-1 was there when the plan was made
+			breaks: func(w *fixture, g string) func() { w.commit(g, 50, 32, 0); return nil }, // orders-1 was there when the plan was made
 			accept: []offsetmap.Acceptance{accept("rollback/group-moved", "orders-0:0"), accept("rollback/group-moved", "orders-2:0")}, after: "50/32/0",
 		},
 		{
 			name: "it is at C', and the plan knows nothing of it", group: "at-the-boundary", want: []string{"rollback/group-moved orders-0:1", "rollback/group-moved orders-1:0"},
-			breaks: func(w *wayBack, g string) func() { w.commit(g, 49, 32); return nil },
+			breaks: func(w *fixture, g string) func() { w.commit(g, 49, 32); return nil },
 			accept: []offsetmap.Acceptance{accept("rollback/group-moved", "orders-0:1"), accept("rollback/group-moved", "orders-1:0")}, after: "50/32/0",
 		},
 		{
 			name: "the old job's own group has moved", group: "beside-a-moved-one", want: []string{"rollback/group-moved copy-orders:orders-0:19"},
-			breaks: func(w *wayBack, _ string) func() { w.commit(oldGroup, 19, 32); return nil },
+			breaks: func(w *fixture, _ string) func() { w.commit(oldGroup, 19, 32); return nil },
 			accept: []offsetmap.Acceptance{accept("rollback/group-moved", "copy-orders:orders-0:19")}, after: "50/32/0",
 		},
 		{
 			name: "the old job's own group cannot be read", group: "beside-a-hidden-one", want: []string{"rollback/group-unknown copy-orders"},
-			breaks: func(w *wayBack, _ string) func() {
+			breaks: func(w *fixture, _ string) func() {
 				return w.source.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.OffsetFetch}, Group: oldGroup, Count: -1, Err: kerr.GroupAuthorizationFailed}).Remove
 			}, after: "50/32/0",
 		},
 		{
 			name: "the old job's own group has a member", group: "beside-a-busy-one", want: []string{"rollback/group-active copy-orders"},
-			breaks: func(w *wayBack, _ string) func() {
+			breaks: func(w *fixture, _ string) func() {
 				leave := w.join(oldGroup, w.Context())
-				return func() { leave(); w.forget(oldGroup) }
+				return func() { leave(); w.deleteGroup(oldGroup) }
 			}, after: "50/32/0",
 		},
 		{
 			name: "it has a member", group: "with-a-member", want: []string{"rollback/group-active"},
-			breaks: func(w *wayBack, g string) func() {
+			breaks: func(w *fixture, g string) func() {
 				leave := w.join(g, w.Context())
-				return func() { leave(); w.forget(g) }
+				return func() { leave(); w.deleteGroup(g) }
 			}, after: "50/32/0",
 		},
 		{
 			name: "it once had a member", group: "left", want: []string{"rollback/group-expiring"},
-			breaks: func(w *wayBack, g string) func() {
+			breaks: func(w *fixture, g string) func() {
 				w.join(g, w.Context())()
-				return func() { w.forget(g) }
+				return func() { w.deleteGroup(g) }
 			}, after: "50/32/0",
 		},
 		{
 			name: "it has a member of the new protocol", group: "next-generation", want: []string{"rollback/group-active"},
-			breaks: func(w *wayBack, g string) func() {
+			breaks: func(w *fixture, g string) func() {
 				// Real brokers describe only groups of the classic protocol.
 				w.source.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.DescribeGroups}, Group: g, Count: -1, Err: kerr.GroupIDNotFound})
 				return w.join(g, context.WithValue(w.Context(), "opt_in_kafka_next_gen_balancer_beta", true)) //nolint:revive,staticcheck // kgo's own key
@@ -459,46 +459,46 @@ func TestTheGroupContradictsThatFlinkHasEnded(t *testing.T) { //nolint:tparallel
 		},
 		{
 			name: "its offsets cannot be read", group: "hidden-offsets", want: []string{"rollback/group-unknown"},
-			breaks: func(w *wayBack, g string) func() {
+			breaks: func(w *fixture, g string) func() {
 				return w.source.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.OffsetFetch}, Group: g, Count: -1, Err: kerr.GroupAuthorizationFailed}).Remove
 			}, after: "50/32/0",
 		},
 		{
 			name: "its state cannot be read", group: "hidden-state", want: []string{"rollback/group-unknown"},
-			breaks: func(w *wayBack, g string) func() {
+			breaks: func(w *fixture, g string) func() {
 				return w.source.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.DescribeGroups}, Group: g, Count: -1, Err: kerr.GroupAuthorizationFailed}).Remove
 			}, after: "50/32/0",
 		},
 		{
 			name: "whether it is of another kind cannot be read", group: "hidden-kind", want: []string{"rollback/group-unknown"},
-			breaks: func(w *wayBack, _ string) func() {
+			breaks: func(w *fixture, _ string) func() {
 				return w.source.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.ListGroups}, TopLevel: true, Count: -1, Err: kerr.ClusterAuthorizationFailed}).Remove
 			}, after: "50/32/0",
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := w.in(t)
-			mend := c.breaks(w, c.group)
-			acts := len(w.acts())
-			_, err := w.hand(c.group)
-			w.refused(err, migration.ExitBlocked, c.want...)
+			w := w.forSubtest(t)
+			fix := c.breaks(w, c.group)
+			ops := len(w.failbackPhases())
+			_, err := w.commitToGroup(c.group)
+			w.wantRefused(err, migration.ExitBlocked, c.want...)
 			if len(c.accept) > 0 { // a waiver with the wrong count waives nothing
 				wrong := c.accept[0]
 				wrong.Scope = "orders-0:999"
-				_, err := w.hand(c.group, wrong)
-				w.refused(err, migration.ExitBlocked, c.want...)
+				_, err := w.commitToGroup(c.group, wrong)
+				w.wantRefused(err, migration.ExitBlocked, c.want...)
 			}
-			if len(w.acts()) != acts {
-				t.Errorf("a refusal stands in the journal: %v", w.acts())
+			if len(w.failbackPhases()) != ops {
+				t.Errorf("the journal records a refusal: %v", w.failbackPhases())
 			}
-			if mend != nil {
-				mend()
+			if fix != nil {
+				fix()
 			}
-			got, err := w.hand(c.group, c.accept...)
+			got, err := w.commitToGroup(c.group, c.accept...)
 			if err != nil {
 				t.Fatalf("mended: %v", err)
 			}
-			if held, _ := w.holds(c.group); held != c.after || len(got.Findings) != len(c.want)*min(1, len(c.accept)) {
+			if held, _ := w.groupOffsets(c.group); held != c.after || len(got.Findings) != len(c.want)*min(1, len(c.accept)) {
 				t.Errorf("mended, the group holds %s, want %s; findings %v", held, c.after, got.Findings)
 			}
 		})
@@ -507,7 +507,7 @@ func TestTheGroupContradictsThatFlinkHasEnded(t *testing.T) { //nolint:tparallel
 
 // join adds a consumer to the group, with ctx as its client's context, and returns a
 // function that leaves the group.
-func (w *wayBack) join(group string, ctx context.Context) (leave func()) { //nolint:revive // the context is an option of the client
+func (w *fixture) join(group string, ctx context.Context) (leave func()) { //nolint:revive // the context is an option of the client
 	w.Helper()
 	c, err := kgo.NewClient(append(w.source.client.Opts(), kgo.WithContext(ctx), kgo.ConsumerGroup(group), kgo.ConsumeTopics("orders"),
 		kgo.DisableAutoCommit(), kgo.HeartbeatInterval(50*time.Millisecond))...)
@@ -530,36 +530,36 @@ func (w *wayBack) join(group string, ctx context.Context) (leave func()) { //nol
 	}
 }
 
-// forget deletes a group, so that a new group with the same name has never had members.
-func (w *wayBack) forget(group string) {
+// deleteGroup deletes a group, so that a new group with the same name has never had members.
+func (w *fixture) deleteGroup(group string) {
 	w.Helper()
 	if gone, err := w.source.admin.DeleteGroups(w.Context(), group); err != nil || gone.Error() != nil {
 		w.Fatal(err, gone.Error())
 	}
 }
 
-func TestFlinksEndMustBeAttestedAnew(t *testing.T) { //nolint:tparallel // its cases share a stage, one after the other
+func TestCommitBoundaryRequiresANewAttestationThatFlinkStopped(t *testing.T) { //nolint:tparallel // its cases share a stage, one after the other
 	t.Parallel()
 	w := rolledBack(t)
 	for name, a := range map[string]*offsetmap.Attestation[offsetmap.FlinkEnd]{
 		"not at all":       nil,
-		"by nobody":        offsetmap.Attest(offsetmap.Canceled, "", "it is gone"),
+		"without a name":   offsetmap.Attest(offsetmap.Canceled, "", "it is gone"),
 		"without a reason": offsetmap.Attest(offsetmap.Canceled, "ana", " "),
 		"as another end":   offsetmap.Attest(offsetmap.FlinkEnd("asleep"), "ana", "it looks so"),
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := w.in(t)
+			w := w.forSubtest(t)
 			w.commit(oldGroup, 19)
 			r := migration.GroupFailback{Group: oldGroup, FlinkStopped: a}
 			if got := migration.ExitStatus(r.Check()); got != migration.ExitBlocked {
 				t.Errorf("Check: exit status %d: %v", got, r.Check())
 			}
-			_, err := w.steps.CommitBoundary(t.Context(), w.plan, w.boundary, r)
-			w.refused(err, migration.ExitBlocked, "rollback/flink-end", "rollback/group-moved orders-0:31") // all together
+			_, err := w.steps.CommitBoundary(t.Context(), w.plan, w.offsets, r)
+			w.wantRefused(err, migration.ExitBlocked, "rollback/flink-end", "rollback/group-moved orders-0:31") // all together
 		})
 	}
-	if held, _ := w.holds(oldGroup); held != "19/32/-" || len(w.acts()) > 0 {
-		t.Errorf("the group holds %s, journal %v", held, w.acts())
+	if held, _ := w.groupOffsets(oldGroup); held != "19/32/-" || len(w.failbackPhases()) > 0 {
+		t.Errorf("the group holds %s, journal %v", held, w.failbackPhases())
 	}
 	if err := (migration.GroupFailback{Group: oldGroup, FlinkStopped: offsetmap.Attest(offsetmap.Failed, "ana", "seen")}).Check(); err != nil {
 		t.Errorf("attested: %v", err)
@@ -575,9 +575,9 @@ func TestACommitBetweenTwoSamplesIsDetected(t *testing.T) {
 	// change between the samples reveals the job.
 	w.writeJournal(journal.Entry{Act: "commit-boundary", Phase: journal.PhaseBegin, Plan: w.plan.Digest, Group: oldGroup})
 	w.whenIdle = func() { w.commit(oldGroup, 50) }
-	_, err := w.hand(oldGroup)
-	w.refused(err, migration.ExitBlocked, "rollback/group-active")
-	if held, _ := w.holds(oldGroup); held != "50/32/-" {
+	_, err := w.commitToGroup(oldGroup)
+	w.wantRefused(err, migration.ExitBlocked, "rollback/group-active")
+	if held, _ := w.groupOffsets(oldGroup); held != "50/32/-" {
 		t.Errorf("the group holds %s", held)
 	}
 
@@ -585,16 +585,16 @@ func TestACommitBetweenTwoSamplesIsDetected(t *testing.T) {
 	var write func()
 	write = func() { w.target.produce(t, 1, 1); w.whenIdle = write }
 	w.whenIdle = write
-	_, err = w.hand(oldGroup)
-	w.refused(err, migration.ExitBlocked, "rollback/not-settled")
+	_, err = w.commitToGroup(oldGroup)
+	w.wantRefused(err, migration.ExitBlocked, "rollback/not-settled")
 	w.whenIdle = nil
-	_, err = w.hand(oldGroup)
-	w.refused(err, migration.ExitDrift, "rollback/boundary-changed orders-1") // the rollback compared up to an earlier target end offset
-	w.again()
-	if _, err := w.hand(oldGroup); err != nil {
+	_, err = w.commitToGroup(oldGroup)
+	w.wantRefused(err, migration.ExitDrift, "rollback/boundary-changed orders-1") // the rollback compared up to an earlier target end offset
+	w.rollBackAgain()
+	if _, err := w.commitToGroup(oldGroup); err != nil {
 		t.Fatalf("once it is still: %v", err)
 	}
-	if held, _ := w.holds(oldGroup); held != "50/32/0" {
+	if held, _ := w.groupOffsets(oldGroup); held != "50/32/0" {
 		t.Errorf("the group holds %s", held)
 	}
 }
@@ -606,7 +606,7 @@ func TestAGroupCoordinatorThatIsBeingCreatedIsAskedAgain(t *testing.T) {
 	t.Parallel()
 	w := rolledBack(t)
 	w.source.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.FindCoordinator}, Err: kerr.CoordinatorNotAvailable, Count: 2})
-	if _, err := w.hand("the-first-group"); err != nil {
+	if _, err := w.commitToGroup("the-first-group"); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -21,13 +21,16 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// kept is a journal in memory.
-type kept []journal.Entry
+// memoryJournal is a journal in memory.
+type memoryJournal []journal.Entry
 
-func (k *kept) Append(_ context.Context, e journal.Entry) error { *k = append(*k, e); return nil }
-func (k *kept) Read(context.Context) ([]journal.Entry, error)   { return *k, nil }
-func lines(performed ...string) *kept {
-	out := &kept{}
+func (k *memoryJournal) Append(_ context.Context, e journal.Entry) error {
+	*k = append(*k, e)
+	return nil
+}
+func (k *memoryJournal) Read(context.Context) ([]journal.Entry, error) { return *k, nil }
+func journalOf(performed ...string) *memoryJournal {
+	out := &memoryJournal{}
 	for i, a := range performed {
 		part := []string{3: "", 4: "mm2"} // plan, act, phase, savepoint, connector
 		copy(part, strings.Split(a, " "))
@@ -44,7 +47,7 @@ func TestTheJournalKnowsWhetherARollbackStillApplies(t *testing.T) {
 		name      string
 		performed []string
 		done      bool
-		handed    string
+		returned  string
 	}{
 		{name: "begun", performed: []string{"a plan done", "a resume begin", "a resume done", "a rollback begin"}},
 		{name: "failed", performed: []string{"a rollback begin", "a rollback failed"}},
@@ -53,27 +56,27 @@ func TestTheJournalKnowsWhetherARollbackStillApplies(t *testing.T) {
 		{name: "another was planned", performed: []string{"a rollback done", "b plan done"}, done: true},
 		{name: "another was resumed", performed: []string{"a rollback done", "b resume begin"}},
 		{name: "another was resumed and is back", performed: []string{"a rollback done", "b resume begin", "b resume done", "b rollback begin", "b rollback done"}},
-		{name: "another was handed back before the plan", performed: []string{"b plan done s1", "b commit-boundary begin s1", "b commit-boundary done s1", "a plan done s2"}},
-		{name: "the savepoint was handed back by another connector", performed: []string{"b plan done s1 other", "a plan done s1", "b commit-boundary begin s1 other"}, handed: "b"},
-		{name: "another savepoint was handed back by another connector", performed: []string{"b plan done s1 other", "b commit-boundary begin s1 other", "a plan done s2"}},
-		{name: "another was handed back while the plan was made", performed: []string{"b plan done s1", "b commit-boundary begin s1", "b commit-boundary done s1", "a plan done s1"}, handed: "b"},
-		{name: "the plan is from a savepoint that was planned from before", performed: []string{"c plan done s0", "b plan done s1", "b commit-boundary begin s1", "a plan done s0"}, handed: "b"},
+		{name: "another was returned to Flink before the plan", performed: []string{"b plan done s1", "b commit-boundary begin s1", "b commit-boundary done s1", "a plan done s2"}},
+		{name: "the savepoint was returned to Flink by another connector", performed: []string{"b plan done s1 other", "a plan done s1", "b commit-boundary begin s1 other"}, returned: "b"},
+		{name: "another savepoint was returned to Flink by another connector", performed: []string{"b plan done s1 other", "b commit-boundary begin s1 other", "a plan done s2"}},
+		{name: "another was returned to Flink while the plan was made", performed: []string{"b plan done s1", "b commit-boundary begin s1", "b commit-boundary done s1", "a plan done s1"}, returned: "b"},
+		{name: "the plan is from a savepoint that was planned from before", performed: []string{"c plan done s0", "b plan done s1", "b commit-boundary begin s1", "a plan done s0"}, returned: "b"},
 		{name: "handing back failed while the plan was made", performed: []string{"b plan done s1", "b commit-boundary begin s1", "b commit-boundary failed s1", "a plan done s1"}},
-		{name: "an older hand-back stands when a later one failed", performed: []string{"b commit-boundary begin s1", "c commit-boundary begin s2", "c commit-boundary failed s2", "a plan done s1"}, handed: "b"},
-		{name: "from which savepoint another was handed back is not told", performed: []string{"b commit-boundary begin", "b commit-boundary done", "a plan done s2"}, handed: "b"},
-		{name: "from which savepoint the plan was made is not told", performed: []string{"b commit-boundary begin s1", "b commit-boundary done s1", "a plan done"}, handed: "b"},
-		{name: "another was handed back", performed: []string{"a plan done", "b commit-boundary begin", "b commit-boundary done"}, handed: "b"},
-		{name: "another may have been handed back", performed: []string{"a plan done", "b commit-boundary begin", "b commit-boundary unknown"}, handed: "b"},
-		{name: "the tool was killed while it handed back", performed: []string{"a plan done", "b commit-boundary begin"}, handed: "b"},
+		{name: "an older failback counts when a later one failed", performed: []string{"b commit-boundary begin s1", "c commit-boundary begin s2", "c commit-boundary failed s2", "a plan done s1"}, returned: "b"},
+		{name: "from which savepoint another was returned to Flink is not told", performed: []string{"b commit-boundary begin", "b commit-boundary done", "a plan done s2"}, returned: "b"},
+		{name: "from which savepoint the plan was made is not told", performed: []string{"b commit-boundary begin s1", "b commit-boundary done s1", "a plan done"}, returned: "b"},
+		{name: "another was returned to Flink", performed: []string{"a plan done", "b commit-boundary begin", "b commit-boundary done"}, returned: "b"},
+		{name: "another may have been returned to Flink", performed: []string{"a plan done", "b commit-boundary begin", "b commit-boundary unknown"}, returned: "b"},
+		{name: "the tool was killed during the failback", performed: []string{"a plan done", "b commit-boundary begin"}, returned: "b"},
 		{name: "handing back failed", performed: []string{"a plan done", "b commit-boundary begin", "b commit-boundary failed"}},
 		{name: "its own", performed: []string{"a plan done", "a commit-boundary begin", "a commit-boundary done"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			m := &Migration{cfg: Config{Connector: "mm2", Journal: lines(c.performed...)}}
+			m := &Migration{cfg: Config{Connector: "mm2", Journal: journalOf(c.performed...)}}
 			fact := m.history(t.Context(), "a")
 			h, known := fact.Get()
-			if want := (engine.History{RollbackDone: c.done, OtherReturned: c.handed}); !known || h.RollbackDone != want.RollbackDone || h.OtherReturned != want.OtherReturned {
-				t.Errorf("%+v, want done %v, handed back %q", h, c.done, c.handed)
+			if want := (engine.History{RollbackDone: c.done, OtherReturned: c.returned}); !known || h.RollbackDone != want.RollbackDone || h.OtherReturned != want.OtherReturned {
+				t.Errorf("%+v, want done %v, returned %q", h, c.done, c.returned)
 			}
 		})
 	}
@@ -93,7 +96,7 @@ func TestSinceWhenTheGroupHoldsTheRollbackOffsets(t *testing.T) {
 		{[]string{"b commit-boundary begin", "b commit-boundary done"}, -1},
 		{[]string{"a commit-boundary begin", "a commit-boundary done", "a rollback done", "a commit-boundary begin", "a commit-boundary done"}, 3},
 	} {
-		m := &Migration{cfg: Config{Connector: "mm2", Journal: lines(c.performed...)}}
+		m := &Migration{cfg: Config{Connector: "mm2", Journal: journalOf(c.performed...)}}
 		for group, want := range map[string]int64{"g": c.want, "another": -1} {
 			h, err := m.failbackDestination(t.Context(), "a", history.Destination{Form: journal.FormGroup, Group: group})
 			at := h.Since
@@ -105,7 +108,7 @@ func TestSinceWhenTheGroupHoldsTheRollbackOffsets(t *testing.T) {
 }
 
 // If the brokers' settings differ, the shortest offset retention applies.
-func TestTheDayIsThatOfTheStrictestBroker(t *testing.T) {
+func TestOffsetExpiryUsesTheShortestRetentionOfAllBrokers(t *testing.T) {
 	type brokers = map[int32]preflight.Settings
 	const key = "offsets.retention.minutes"
 	at := time.Date(2026, 11, 30, 3, 10, 0, 0, time.UTC)
@@ -137,7 +140,7 @@ func TestTheDayIsThatOfTheStrictestBroker(t *testing.T) {
 	}
 }
 
-func TestTheNoteFitsWhatBrokersTake(t *testing.T) {
+func TestCommitMetadataFitsTheBrokersLimit(t *testing.T) {
 	digest := "sha256:" + strings.Repeat("ab", 32)
 	for most, want := range map[offsetmap.Fact[int64]]string{
 		offsetmap.Known[int64](4096): "flinkmm2 sha256:abababababab",
@@ -167,8 +170,8 @@ const boundaryText = `{
 
 // Two savepoints with the same _metadata are different failbacks if their positions are in
 // separate files and differ.
-func TestTheOtherSavepointIsSeenBehindTheSameMetadata(t *testing.T) {
-	j := &kept{{Act: journal.OpRewriteSavepoint, Phase: journal.PhaseBegin, Plan: "a", Connector: "mm2", Rewritten: "sha256:m", Content: "sha256:1"}}
+func TestAnotherSavepointWithTheSameMetadataIsDetected(t *testing.T) {
+	j := &memoryJournal{{Act: journal.OpRewriteSavepoint, Phase: journal.PhaseBegin, Plan: "a", Connector: "mm2", Rewritten: "sha256:m", Content: "sha256:1"}}
 	m := &Migration{cfg: Config{Journal: j, Connector: "mm2"}}
 	for content, other := range map[string]int{"sha256:1": 0, "sha256:2": 1} {
 		to := history.Destination{Form: journal.FormSavepoint, Savepoint: "sha256:m", Content: content}
@@ -326,7 +329,7 @@ func TestTheSourceOfAPlanIsOfOneCluster(t *testing.T) {
 
 // A partition that only the savepoint has would be copied again from its old offset.
 // A partition that the savepoint lacks would be read from its first record.
-func TestWhatSavepointAndRollbackOffsetsDoNotShareIsNamed(t *testing.T) {
+func TestPartitionsInOnlyTheSavepointOrTheRollbackOffsetsAreReported(t *testing.T) {
 	t.Parallel()
 	const from = "../flinkstate/testdata/savepoints/flink-1.20-stop-p2/savepoint"
 	snap, err := flinkstate.ReadDir(from)

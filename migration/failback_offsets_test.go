@@ -12,8 +12,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 )
 
-// says formats the rollback offsets: where Connect stopped, and where Flink resumes.
-func says(b *migration.FailbackOffsets) string {
+// formatOffsets formats the rollback offsets: where Connect stopped, and where Flink resumes.
+func formatOffsets(b *migration.FailbackOffsets) string {
 	var out []string
 	for _, p := range b.Partitions {
 		out = append(out, p.Next.String()+">"+b.Next(p.TopicPartition).String())
@@ -30,62 +30,62 @@ func says(b *migration.FailbackOffsets) string {
 func TestFlinkResumesAfterWhatTheTargetHas(t *testing.T) {
 	t.Parallel()
 	w := rolledBack(t)
-	if got := says(w.boundary); got != "50>50 32>32 0>0" {
+	if got := formatOffsets(w.offsets); got != "50>50 32>32 0>0" {
 		t.Fatalf("stopped in order: %s", got)
 	}
 	w.alter(0, 39)
-	w.again()
-	if got := says(w.boundary); got != "40>50 32>32 0>0" {
+	w.rollBackAgain()
+	if got := formatOffsets(w.offsets); got != "40>50 32>32 0>0" {
 		t.Fatalf("the last commit is lost: %s", got)
 	}
-	sound := *w.boundary
+	sound := *w.offsets
 
 	// The file's claims about the target are validated against the target.
 	beyond := sound
 	beyond.Delivered = append([]migration.DeliveredPartition{}, sound.Delivered...)
 	beyond.Delivered[0].Next = offset(t, "51")
-	w.boundary = &beyond
-	_, err := w.hand("g")
-	w.refused(err, migration.ExitDrift, "rollback/boundary-changed orders-0")
+	w.offsets = &beyond
+	_, err := w.commitToGroup("g")
+	w.wantRefused(err, migration.ExitDrift, "rollback/boundary-changed orders-0")
 	if !strings.Contains(err.Error(), "the rollback offsets say that the target has all records before 51, but only those before 50 are confirmed") {
 		t.Error(err)
 	}
 
-	w.boundary = &sound
+	w.offsets = &sound
 	for form, want := range map[journal.FailbackMode]string{journal.FormInitializer: "50/32/0", journal.FormOldSavepoint: "20/32/0"} {
-		w := w.in(t)
-		if got, err := w.goesOn(form); err != nil || startsAt(got) != want {
+		w := w.forSubtest(t)
+		if got, err := w.failback(form); err != nil || startsAt(got) != want {
 			t.Errorf("%s: %+v, %v", form, got, err)
 		}
 	}
 	if sql, err := sound.SpecificOffsets("orders"); err != nil || sql != "partition:0,offset:50;partition:1,offset:32;partition:2,offset:0" {
 		t.Errorf("%s, %v", sql, err)
 	}
-	if _, err := w.hand("g"); err != nil {
+	if _, err := w.commitToGroup("g"); err != nil {
 		t.Fatal(err)
 	}
-	if held, _ := w.holds("g"); held != "50/32/0" {
+	if held, _ := w.groupOffsets("g"); held != "50/32/0" {
 		t.Errorf("the group holds %s", held)
 	}
-	again, err := w.hand("g")
+	again, err := w.commitToGroup("g")
 	if err != nil || again.Written {
 		t.Errorf("again: %+v, %v", again, err)
 	}
 
 	// Any later write to the target invalidates the rollback offsets.
 	w.target.produce(t, 0, 1)
-	_, err = w.hand("g")
-	w.refused(err, migration.ExitDrift, "rollback/boundary-changed orders-0")
+	_, err = w.commitToGroup("g")
+	w.wantRefused(err, migration.ExitDrift, "rollback/boundary-changed orders-0")
 	if !strings.Contains(err.Error(), "the target end offset was 50 and is now 51") {
 		t.Error(err)
 	}
 }
 
-// blind simulates brokers that do not describe topic configs. Without those, no record can
+// adminWithoutConfigs simulates brokers that do not describe topic configs. Without those, no record can
 // be compared.
-type blind struct{ migration.Admin }
+type adminWithoutConfigs struct{ migration.Admin }
 
-func (blind) DescribeTopicConfigs(context.Context, ...string) (kadm.ResourceConfigs, error) {
+func (adminWithoutConfigs) DescribeTopicConfigs(context.Context, ...string) (kadm.ResourceConfigs, error) {
 	return nil, context.DeadlineExceeded
 }
 
@@ -98,14 +98,14 @@ func TestWhatCannotBeComparedIsReportedAsUncertain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := says(back.Boundary); !strings.HasPrefix(got, "40>40 32>32 0>0 0 come again orders-0: ") || !strings.Contains(got, "the read limit for the partition was reached: ") {
+	if got := formatOffsets(back.Boundary); !strings.HasPrefix(got, "40>40 32>32 0>0 0 come again orders-0: ") || !strings.Contains(got, "the read limit for the partition was reached: ") {
 		t.Error(got)
 	}
-	back, err = w.migration(blind{w.source.admin}).Rollback(t.Context(), w.plan, migration.RollbackOptions{})
+	back, err = w.migration(adminWithoutConfigs{w.source.admin}).Rollback(t.Context(), w.plan, migration.RollbackOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := says(back.Boundary); !strings.HasPrefix(got, "40>40 32>32 0>0 0 come again orders-0: source: ") {
+	if got := formatOffsets(back.Boundary); !strings.HasPrefix(got, "40>40 32>32 0>0 0 come again orders-0: source: ") {
 		t.Error(got)
 	}
 	if _, err := w.steps.Rollback(t.Context(), w.plan, migration.RollbackOptions{Tail: migration.TailBounds{Bytes: -1}}); err == nil || !strings.Contains(err.Error(), "must not be negative") {
@@ -113,19 +113,19 @@ func TestWhatCannotBeComparedIsReportedAsUncertain(t *testing.T) {
 	}
 	// The result of a rollback with wider bounds stays valid without those bounds.
 	wide, err := w.steps.Rollback(t.Context(), w.plan, migration.RollbackOptions{Tail: migration.TailBounds{Records: 2_000_000, Within: time.Hour}})
-	if err != nil || says(wide.Boundary) != "40>50 32>32 0>0" {
+	if err != nil || formatOffsets(wide.Boundary) != "40>50 32>32 0>0" {
 		t.Fatalf("%+v, %v", wide, err)
 	}
 	// Rollback offsets for which the target was not read.
-	w.boundary = back.Boundary
-	w.boundary.Delivered = nil
-	if n, doubts := w.boundary.Repeated(); n != 0 || len(doubts) != 1 {
+	w.offsets = back.Boundary
+	w.offsets.Delivered = nil
+	if n, doubts := w.offsets.Repeated(); n != 0 || len(doubts) != 1 {
 		t.Errorf("%d, %q", n, doubts)
 	}
-	if _, err := w.hand("g"); err != nil {
+	if _, err := w.commitToGroup("g"); err != nil {
 		t.Fatal(err)
 	}
-	if held, _ := w.holds("g"); held != "40/32/0" {
+	if held, _ := w.groupOffsets("g"); held != "40/32/0" {
 		t.Errorf("the group holds %s", held)
 	}
 }
@@ -133,13 +133,13 @@ func TestWhatCannotBeComparedIsReportedAsUncertain(t *testing.T) {
 // A rewritten savepoint also resumes at C'.
 func TestASavepointResumesAfterWhatTheTargetHas(t *testing.T) {
 	t.Parallel()
-	b := backToASavepoint(t)
+	b := newSavepointFixture(t)
 	b.alter(0, 39)
-	b.again()
+	b.rollBackAgain()
 	if _, err := b.write(); err != nil {
 		t.Fatal(err)
 	}
-	if at := b.stands(); at != "50/32/0/0/0" {
-		t.Errorf("the savepoint stands at %s", at)
+	if at := b.positions(); at != "50/32/0/0/0" {
+		t.Errorf("the savepoint is at %s", at)
 	}
 }

@@ -17,18 +17,18 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// savepointBack is a migration from a real savepoint that has copied everything and was
+// savepointFixture is a migration from a real savepoint that has copied everything and was
 // rolled back. orders-0 advanced from 20 to 50, and orders-1 is at offset 32. The other
 // partitions are empty and were never read.
-type savepointBack struct {
-	*wayBack
+type savepointFixture struct {
+	*fixture
 	from, to string
 	readFrom string // overrides the location that the plan records
 
 	withoutCommittables bool
 }
 
-func backToASavepoint(t *testing.T) *savepointBack {
+func newSavepointFixture(t *testing.T) *savepointFixture {
 	t.Helper()
 	w := prepared(t)
 	ctx := t.Context()
@@ -37,7 +37,7 @@ func backToASavepoint(t *testing.T) *savepointBack {
 			t.Fatal(err)
 		}
 	}
-	b := &savepointBack{wayBack: w, from: filepath.Join(t.TempDir(), "old"), to: filepath.Join(t.TempDir(), "new")}
+	b := &savepointFixture{fixture: w, from: filepath.Join(t.TempDir(), "old"), to: filepath.Join(t.TempDir(), "new")}
 	if err := os.CopyFS(b.from, os.DirFS("../flinkstate/testdata/savepoints/flink-1.20-stop-p2/savepoint")); err != nil {
 		t.Fatal(err)
 	}
@@ -58,19 +58,19 @@ func backToASavepoint(t *testing.T) *savepointBack {
 	if _, err := w.steps.Watch(ctx, w.plan, migration.WatchOptions{Within: time.Minute}); err != nil {
 		t.Fatal(err)
 	}
-	w.again()
+	w.rollBackAgain()
 	return b
 }
 
-func (b *savepointBack) write(accepted ...offsetmap.Acceptance) (*migration.RewrittenSavepoint, error) {
-	return b.steps.RewriteSavepoint(b.Context(), b.plan, b.boundary, migration.SavepointFailback{
+func (b *savepointFixture) write(accepted ...offsetmap.Acceptance) (*migration.RewrittenSavepoint, error) {
+	return b.steps.RewriteSavepoint(b.Context(), b.plan, b.offsets, migration.SavepointFailback{
 		From: b.readFrom, To: b.to, FlinkStopped: offsetmap.Attest(offsetmap.StoppedWithSavepoint, "ana", "flink list is empty"), Acceptances: accepted,
 		WithoutCommittables: b.withoutCommittables,
 	})
 }
 
-// stands returns the positions of the new savepoint.
-func (b *savepointBack) stands() string {
+// positions returns the positions of the new savepoint.
+func (b *savepointFixture) positions() string {
 	b.Helper()
 	snap, err := flinkstate.ReadDir(b.to)
 	if err != nil {
@@ -85,13 +85,13 @@ func (b *savepointBack) stands() string {
 
 func TestRollbackOffsetsAreWrittenIntoASavepoint(t *testing.T) {
 	t.Parallel()
-	b := backToASavepoint(t)
+	b := newSavepointFixture(t)
 	got, err := b.write()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if at := b.stands(); at != "50/32/0/0/0" {
-		t.Errorf("the savepoint stands at %s", at)
+	if at := b.positions(); at != "50/32/0/0/0" {
+		t.Errorf("the savepoint is at %s", at)
 	}
 	var how []string
 	for _, s := range got.Splits {
@@ -111,12 +111,12 @@ func TestRollbackOffsetsAreWrittenIntoASavepoint(t *testing.T) {
 
 	// A Job retries the step.
 	again, err := b.write()
-	if err != nil || again.Written || !slices.Equal(b.acts(), []string{"begin", "done"}) {
-		t.Errorf("again: %+v, %v, journal %v", again, err, b.acts())
+	if err != nil || again.Written || !slices.Equal(b.failbackPhases(), []string{"begin", "done"}) {
+		t.Errorf("again: %+v, %v, journal %v", again, err, b.failbackPhases())
 	}
 	// Also by its URI.
-	folder := b.to
-	b.to = "file:" + folder + "/"
+	directory := b.to
+	b.to = "file:" + directory + "/"
 	if again, err := b.write(); err != nil || again.Written {
 		t.Errorf("by its URI: %+v, %v", again, err)
 	}
@@ -125,7 +125,7 @@ func TestRollbackOffsetsAreWrittenIntoASavepoint(t *testing.T) {
 	if _, err := b.write(); !errors.Is(err, fs.ErrExist) {
 		t.Errorf("into the old one: %v", err)
 	}
-	b.to = folder
+	b.to = directory
 	// Neither savepoint can be used for a new cutover, because Flink runs from the new one.
 	for _, dir := range []string{b.from, b.to} {
 		snap, err := flinkstate.ReadDir(dir)
@@ -148,27 +148,27 @@ func TestRollbackOffsetsAreWrittenIntoASavepoint(t *testing.T) {
 // If a condition is not met, the step is refused and nothing is written.
 func TestASavepointThatIsUnfitForRollbackIsNotWritten(t *testing.T) {
 	t.Parallel()
-	b := backToASavepoint(t)
+	b := newSavepointFixture(t)
 	for _, c := range []struct {
 		name   string
-		breaks func() (mend func())
+		breaks func() (fix func())
 		status int
 		want   []string
 	}{
 		{"of another plan", func() func() {
-			was := b.boundary
+			was := b.offsets
 			edited := *was
 			edited.Plan = "sha256:" + strings.Repeat("0", 64)
-			b.boundary = &edited
-			return func() { b.boundary = was }
+			b.offsets = &edited
+			return func() { b.offsets = was }
 		}, migration.ExitDrift, []string{"rollback/boundary-changed"}},
 		{"edited", func() func() {
-			was := b.boundary
+			was := b.offsets
 			edited := *was
 			edited.Partitions = slices.Clone(was.Partitions)
 			edited.Partitions[0].Next = offset(t, "49")
-			b.boundary = &edited
-			return func() { b.boundary = was }
+			b.offsets = &edited
+			return func() { b.offsets = was }
 		}, migration.ExitDrift, []string{"rollback/boundary-changed orders-0"}},
 		{"the savepoint is another", func() func() {
 			b.readFrom = "../flinkstate/testdata/savepoints/flink-1.20-drain-p1/savepoint"
@@ -184,17 +184,17 @@ func TestASavepointThatIsUnfitForRollbackIsNotWritten(t *testing.T) {
 			return func() {
 				must(t, b.connect.Stop(t.Context(), "mm2"))
 				b.await("STOPPED")
-				b.again()
+				b.rollBackAgain()
 			}
 		}, migration.ExitDrift, []string{"connector/state"}},
 	} {
-		mend := c.breaks()
+		fix := c.breaks()
 		_, err := b.write()
-		b.refused(err, c.status, c.want...)
+		b.wantRefused(err, c.status, c.want...)
 		if _, err := os.Stat(b.to); !errors.Is(err, fs.ErrNotExist) {
 			t.Fatalf("%s: %v", c.name, err)
 		}
-		mend()
+		fix()
 	}
 	if _, err := b.write(); err != nil {
 		t.Errorf("mended: %v", err)
@@ -216,7 +216,7 @@ func TestASavepointIsNotWrittenWithoutAnAttestation(t *testing.T) {
 // A plan made only from a group records no savepoint, so none is accepted as its job's.
 func TestAPlanFromAGroupHasNoSavepointToRewrite(t *testing.T) {
 	t.Parallel()
-	w := alone(t, 20, 32)
+	w := plannedFromGroup(t, 20, 32)
 	plan, err := w.steps.MakePlan(t.Context(), w.fromGroup())
 	if err != nil {
 		t.Fatal(err)
@@ -226,13 +226,13 @@ func TestAPlanFromAGroupHasNoSavepointToRewrite(t *testing.T) {
 		_, err := w.steps.RewriteSavepoint(t.Context(), plan, rolledBackLike(w), migration.SavepointFailback{
 			From: from, To: filepath.Join(t.TempDir(), "new"), FlinkStopped: offsetmap.Attest(offsetmap.Canceled, "ana", "seen"),
 		})
-		w.refused(err, migration.ExitBlocked, "rollback/savepoint-changed")
+		w.wantRefused(err, migration.ExitBlocked, "rollback/savepoint-changed")
 	}
 }
 
 // A journal may be read from another working directory than its writer's.
 func TestTheJournalNamesTheDirectoryWhole(t *testing.T) {
-	b := backToASavepoint(t)
+	b := newSavepointFixture(t)
 	t.Chdir(filepath.Dir(b.to))
 	whole := b.to
 	b.to = "./new/"
@@ -251,7 +251,7 @@ func TestTheJournalNamesTheDirectoryWhole(t *testing.T) {
 // before C.
 func TestTransactionsThatAreNotCommittedAreNotLeftOut(t *testing.T) {
 	t.Parallel()
-	b := backToASavepoint(t)
+	b := newSavepointFixture(t)
 	b.withoutCommittables = true
 	snap, err := flinkstate.ReadDir(b.from, flinkstate.WithSinkFiles())
 	if err != nil {
@@ -271,12 +271,12 @@ func TestTransactionsThatAreNotCommittedAreNotLeftOut(t *testing.T) {
 	must(t, client.BeginTransaction())
 	must(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Partition: 3, Value: []byte("open")}).FirstErr())
 	_, err = b.write()
-	b.refused(err, migration.ExitBlocked, "flink/sink-transactions "+id)
+	b.wantRefused(err, migration.ExitBlocked, "flink/sink-transactions "+id)
 	if _, err := os.Stat(b.to); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("the folder: %v", err)
 	}
 	must(t, client.EndTransaction(t.Context(), kgo.TryAbort))
-	b.again()
+	b.rollBackAgain()
 	got, err := b.write()
 	if err != nil {
 		t.Fatal(err)
@@ -291,18 +291,18 @@ func TestTransactionsThatAreNotCommittedAreNotLeftOut(t *testing.T) {
 // A second failback names the first, from which Flink may already run, and needs a waiver.
 func TestRollbackOffsetsAreReturnedInOnlyOneForm(t *testing.T) {
 	t.Parallel()
-	b := backToASavepoint(t)
-	if _, err := b.hand("g"); err != nil {
+	b := newSavepointFixture(t)
+	if _, err := b.commitToGroup("g"); err != nil {
 		t.Fatal(err)
 	}
 	_, err := b.write()
-	b.refused(err, migration.ExitBlocked, "rollback/another-form group:g")
+	b.wantRefused(err, migration.ExitBlocked, "rollback/another-form group:g")
 	got, err := b.write(accept("rollback/another-form", "group:g"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = b.hand("h")
-	b.refused(err, migration.ExitBlocked, "rollback/another-form group:g", "rollback/another-form savepoint:"+got.Savepoint)
+	_, err = b.commitToGroup("h")
+	b.wantRefused(err, migration.ExitBlocked, "rollback/another-form group:g", "rollback/another-form savepoint:"+got.Savepoint)
 }
 
 func must(t *testing.T, err error) {

@@ -19,14 +19,14 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// goesOn runs a failback of the plan in the given mode.
-func (w *wayBack) goesOn(form journal.FailbackMode, accepted ...offsetmap.Acceptance) (*migration.FailbackResult, error) {
-	return w.restores(form, w.requestFrom("20", "32").Snapshot, accepted...)
+// failback runs a failback of the plan in the given mode.
+func (w *fixture) failback(form journal.FailbackMode, accepted ...offsetmap.Acceptance) (*migration.FailbackResult, error) {
+	return w.failbackToSavepoint(form, w.requestFrom("20", "32").Snapshot, accepted...)
 }
 
-// restores is like goesOn, and also passes the savepoint that was read.
-func (w *wayBack) restores(form journal.FailbackMode, s *flinkstate.Snapshot, accepted ...offsetmap.Acceptance) (*migration.FailbackResult, error) {
-	b := w.boundary
+// failbackToSavepoint is like failback, and also passes the savepoint that was read.
+func (w *fixture) failbackToSavepoint(form journal.FailbackMode, s *flinkstate.Snapshot, accepted ...offsetmap.Acceptance) (*migration.FailbackResult, error) {
+	b := w.offsets
 	if form == journal.FormOldSavepoint {
 		b = nil
 	}
@@ -46,26 +46,26 @@ func startsAt(h *migration.FailbackResult) string {
 // Starting offsets are returned in one form, which the journal records. Only that form can
 // be repeated.
 // If Flink were given the rollback offsets in two forms, two jobs could copy the same records.
-func TestStartingOffsetsAreHandedBack(t *testing.T) {
+func TestFailbackReturnsStartingOffsets(t *testing.T) {
 	t.Parallel()
 	w := rolledBack(t)
 	for form, other := range map[journal.FailbackMode]journal.FailbackMode{
 		journal.FormInitializer: journal.FormSQL, journal.FormLegacy: journal.FormInitializer, journal.FormSQL: journal.FormOldSavepoint,
 	} {
-		w := w.in(t)
-		got, err := w.goesOn(form)
+		w := w.forSubtest(t)
+		got, err := w.failback(form)
 		if err != nil || startsAt(got) != "50/32/0" || got.Form != form || got.FlinkStopped.By != "ana" {
 			t.Fatalf("%s: %+v, %v", form, got, err)
 		}
-		again, err := w.goesOn(form)
-		if err != nil || again.Since != got.Since || !slices.Equal(w.acts(), []string{"begin", "done"}) {
-			t.Errorf("%s again: %+v, %v, journal %v", form, again, err, w.acts())
+		again, err := w.failback(form)
+		if err != nil || again.Since != got.Since || !slices.Equal(w.failbackPhases(), []string{"begin", "done"}) {
+			t.Errorf("%s again: %+v, %v, journal %v", form, again, err, w.failbackPhases())
 		}
-		_, err = w.goesOn(other)
-		w.refused(err, migration.ExitBlocked, "rollback/another-form "+string(form))
-		_, err = w.hand("g")
-		w.refused(err, migration.ExitBlocked, "rollback/another-form "+string(form))
-		if got, err := w.goesOn(other, accept("rollback/another-form", string(form))); err != nil || len(got.Findings) != 1 {
+		_, err = w.failback(other)
+		w.wantRefused(err, migration.ExitBlocked, "rollback/another-form "+string(form))
+		_, err = w.commitToGroup("g")
+		w.wantRefused(err, migration.ExitBlocked, "rollback/another-form "+string(form))
+		if got, err := w.failback(other, accept("rollback/another-form", string(form))); err != nil || len(got.Findings) != 1 {
 			t.Errorf("%s, then %s accepted: %+v, %v", form, other, got, err)
 		}
 		w.noPlanFromTheOldSavepoint()
@@ -73,7 +73,7 @@ func TestStartingOffsetsAreHandedBack(t *testing.T) {
 }
 
 // noPlanFromTheOldSavepoint checks that no new plan can be made from the plan's savepoint.
-func (w *wayBack) noPlanFromTheOldSavepoint() {
+func (w *fixture) noPlanFromTheOldSavepoint() {
 	w.Helper()
 	_, err := w.steps.MakePlan(w.Context(), w.requestFrom("20", "32"))
 	if err == nil || !strings.Contains(err.Error(), "journal/handed-back") {
@@ -86,63 +86,63 @@ func TestStartingOffsetsAreRefusedAfterDrift(t *testing.T) {
 	t.Parallel()
 	w := rolledBack(t)
 	w.alter(0, 39)
-	_, err := w.goesOn(journal.FormInitializer)
-	w.refused(err, migration.ExitDrift, "rollback/boundary-changed orders-0")
+	_, err := w.failback(journal.FormInitializer)
+	w.wantRefused(err, migration.ExitDrift, "rollback/boundary-changed orders-0")
 	w.alter(0, 49)
 	if err := w.connect.Resume(t.Context(), "mm2"); err != nil {
 		t.Fatal(err)
 	}
 	w.await(connectrest.StateRunning)
 	for _, form := range []journal.FailbackMode{journal.FormSQL, journal.FormOldSavepoint} {
-		_, err = w.goesOn(form)
-		w.refused(err, migration.ExitDrift, "connector/state")
+		_, err = w.failback(form)
+		w.wantRefused(err, migration.ExitDrift, "connector/state")
 	}
-	if len(w.acts()) > 0 {
-		t.Errorf("journal %v", w.acts())
+	if len(w.failbackPhases()) > 0 {
+		t.Errorf("journal %v", w.failbackPhases())
 	}
 }
 
 // A failback to the old savepoint is journaled, so no new plan can be made from that savepoint.
 // Records that the source has lost since the savepoint need a waiver.
-func TestTheOldSavepointIsHandedBack(t *testing.T) {
+func TestFailbackToTheOldSavepoint(t *testing.T) {
 	t.Parallel()
 	w := rolledBack(t)
 	if err := w.source.DeleteRecords("orders", 0, 25); err != nil {
 		t.Fatal(err)
 	}
-	_, err := w.goesOn(journal.FormOldSavepoint)
-	w.refused(err, migration.ExitBlocked, "rollback/savepoint-expired orders-0:5")
-	got, err := w.goesOn(journal.FormOldSavepoint, accept("rollback/savepoint-expired", "orders-0:5"))
+	_, err := w.failback(journal.FormOldSavepoint)
+	w.wantRefused(err, migration.ExitBlocked, "rollback/savepoint-expired orders-0:5")
+	got, err := w.failback(journal.FormOldSavepoint, accept("rollback/savepoint-expired", "orders-0:5"))
 	if err != nil || startsAt(got) != "20/32/0" || got.Savepoint == "" {
 		t.Fatalf("%+v, %v", got, err)
 	}
-	if got.Savepoint != w.plan.Body.Savepoint.Location || !slices.Equal(w.acts(), []string{"begin", "done"}) {
-		t.Errorf("%+v, journal %v", got, w.acts())
+	if got.Savepoint != w.plan.Body.Savepoint.Location || !slices.Equal(w.failbackPhases(), []string{"begin", "done"}) {
+		t.Errorf("%+v, journal %v", got, w.failbackPhases())
 	}
 	w.noPlanFromTheOldSavepoint()
 }
 
 // A restored job reads every partition of the savepoint, not only the plan's.
-func TestTheOldSavepointIsHandedBackWhole(t *testing.T) {
+func TestFailbackToTheOldSavepointChecksAllOfItsPartitions(t *testing.T) {
 	t.Parallel()
 	w := rolledBack(t)
-	_, err := w.restores(journal.FormOldSavepoint, nil)
-	w.refused(err, migration.ExitBlocked, "rollback/partition-kept sha256:"+w.plan.Body.Savepoint.Files[0].SHA256)
+	_, err := w.failbackToSavepoint(journal.FormOldSavepoint, nil)
+	w.wantRefused(err, migration.ExitBlocked, "rollback/partition-kept sha256:"+w.plan.Body.Savepoint.Files[0].SHA256)
 	other := w.requestFrom("20", "32").Snapshot
 	other.Files[0].SHA256 = strings.Repeat("cd", 32)
-	_, err = w.restores(journal.FormOldSavepoint, other)
-	w.refused(err, migration.ExitDrift, "rollback/savepoint-changed _metadata")
+	_, err = w.failbackToSavepoint(journal.FormOldSavepoint, other)
+	w.wantRefused(err, migration.ExitDrift, "rollback/savepoint-changed _metadata")
 
 	more := w.requestFrom("20", "32").Snapshot
 	for _, topic := range []string{"pay", "refunds"} {
 		more.Sources[0].Partitions = append(more.Sources[0].Partitions, offsetmap.Position{TopicPartition: offsetmap.TopicPartition{Topic: topic}, Next: offset(t, "6")})
 	}
-	_, err = w.restores(journal.FormOldSavepoint, more, accept("rollback/partition-kept", "pay-0"))
-	w.refused(err, migration.ExitBlocked, "rollback/partition-kept refunds-0")
-	if len(w.acts()) > 0 {
-		t.Errorf("journal %v", w.acts())
+	_, err = w.failbackToSavepoint(journal.FormOldSavepoint, more, accept("rollback/partition-kept", "pay-0"))
+	w.wantRefused(err, migration.ExitBlocked, "rollback/partition-kept refunds-0")
+	if len(w.failbackPhases()) > 0 {
+		t.Errorf("journal %v", w.failbackPhases())
 	}
-	if _, err := w.restores(journal.FormOldSavepoint, more, accept("rollback/partition-kept", "pay-0"), accept("rollback/partition-kept", "refunds-0")); err != nil {
+	if _, err := w.failbackToSavepoint(journal.FormOldSavepoint, more, accept("rollback/partition-kept", "pay-0"), accept("rollback/partition-kept", "refunds-0")); err != nil {
 		t.Error(err)
 	}
 }
@@ -171,13 +171,13 @@ func (c truncated) cut(all kadm.ListedOffsets, err error) (kadm.ListedOffsets, e
 }
 
 // If a log was truncated below C, a restored job skips the next records.
-func TestTheOldSavepointIsHandedBackOverALogThatWasCut(t *testing.T) {
+func TestFailbackToTheOldSavepointWithATruncatedLog(t *testing.T) {
 	t.Parallel()
 	w := rolledBack(t)
 	w.steps = w.migration(truncated{w.source.admin, 17})
-	_, err := w.goesOn(journal.FormOldSavepoint)
-	w.refused(err, migration.ExitBlocked, "rollback/savepoint-expired orders-0:3")
-	got, err := w.goesOn(journal.FormOldSavepoint, accept("rollback/savepoint-expired", "orders-0:3"))
+	_, err := w.failback(journal.FormOldSavepoint)
+	w.wantRefused(err, migration.ExitBlocked, "rollback/savepoint-expired orders-0:3")
+	got, err := w.failback(journal.FormOldSavepoint, accept("rollback/savepoint-expired", "orders-0:3"))
 	if err != nil || len(got.Findings) != 1 {
 		t.Errorf("%+v, %v", got, err)
 	}
@@ -191,7 +191,7 @@ func TestTheOldSavepointIsHandedBackOverALogThatWasCut(t *testing.T) {
 }
 
 // Before the start nothing was copied, but Flink may still be restored from the savepoint.
-func TestTheOldSavepointIsHandedBackBeforeTheStart(t *testing.T) {
+func TestFailbackToTheOldSavepointBeforeTheStart(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	if _, err := w.steps.Create(t.Context()); err != nil {
@@ -201,16 +201,16 @@ func TestTheOldSavepointIsHandedBackBeforeTheStart(t *testing.T) {
 	if _, err := w.steps.Apply(t.Context(), w.plan); err != nil {
 		t.Fatal(err)
 	}
-	_, err := w.goesOn(journal.FormOldSavepoint)
-	w.refused(err, migration.ExitBlocked, "rollback/not-done")
-	if len(w.acts()) > 0 {
-		t.Errorf("journal %v", w.acts())
+	_, err := w.failback(journal.FormOldSavepoint)
+	w.wantRefused(err, migration.ExitBlocked, "rollback/not-done")
+	if len(w.failbackPhases()) > 0 {
+		t.Errorf("journal %v", w.failbackPhases())
 	}
 	back, err := w.steps.Rollback(t.Context(), w.plan, migration.RollbackOptions{})
 	if err != nil || !back.Deleted {
 		t.Fatalf("%+v, %v", back, err)
 	}
-	if _, err := w.goesOn(journal.FormOldSavepoint); err != nil {
+	if _, err := w.failback(journal.FormOldSavepoint); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := w.steps.Create(t.Context()); err != nil {
@@ -221,9 +221,9 @@ func TestTheOldSavepointIsHandedBackBeforeTheStart(t *testing.T) {
 
 func TestAFailbackNeedsAModeAndAnAttestation(t *testing.T) {
 	t.Parallel()
-	word := offsetmap.Attest(offsetmap.Canceled, "ana", "seen")
+	attestation := offsetmap.Attest(offsetmap.Canceled, "ana", "seen")
 	for _, form := range []journal.FailbackMode{"", "group", "savepoint", "SQL"} {
-		if err := (migration.Failback{Form: form, FlinkStopped: word}).Check(); err == nil || !strings.Contains(err.Error(), "want initializer, legacy, sql or old-savepoint") {
+		if err := (migration.Failback{Form: form, FlinkStopped: attestation}).Check(); err == nil || !strings.Contains(err.Error(), "want initializer, legacy, sql or old-savepoint") {
 			t.Errorf("%q: %v", form, err)
 		}
 	}

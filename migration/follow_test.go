@@ -12,10 +12,10 @@ import (
 	"github.com/flinkmm2/flinkmm2/migration"
 )
 
-func TestFollowingProvesWhatComesRoundByRound(t *testing.T) {
+func TestFollowProvesNewRecordsInEachRound(t *testing.T) {
 	t.Parallel()
 	w := started(t)
-	store := &kept{}
+	store := &memoryCheckpoint{}
 	enough := errors.New("enough")
 	var counts []int64
 	last, err := w.steps.Follow(t.Context(), w.plan, migration.FollowOptions{
@@ -59,7 +59,7 @@ func TestFollowingProvesWhatComesRoundByRound(t *testing.T) {
 	}
 }
 
-func TestFollowingEndsAtTheFirstFault(t *testing.T) {
+func TestFollowEndsAtTheFirstFault(t *testing.T) {
 	t.Parallel()
 	w := started(t)
 	w.worker.Inject(connecttest.DropRecord{Record: connecttest.Record{Topic: "orders", Partition: 0, Offset: 51}})
@@ -77,7 +77,7 @@ func TestFollowingEndsAtTheFirstFault(t *testing.T) {
 	}
 }
 
-func TestHowLongIsFollowed(t *testing.T) {
+func TestFollowDuration(t *testing.T) {
 	t.Parallel()
 	w := started(t)
 	if last, err := w.steps.Follow(t.Context(), w.plan, migration.FollowOptions{For: 5 * time.Second, Every: time.Hour}); err != nil || last.Outcome != "proven" {
@@ -110,7 +110,7 @@ func TestHowLongIsFollowed(t *testing.T) {
 }
 
 // Without For, Follow runs for the attested rollback window, counted from the start.
-func TestFollowingLastsForTheAttestedWindow(t *testing.T) {
+func TestFollowLastsForTheAttestedWindow(t *testing.T) {
 	t.Parallel()
 	w := started(t)
 	enough := errors.New("enough")

@@ -41,10 +41,10 @@ func TestMain(m *testing.M) {
 // oldGroup is the group of the old job, whose offsets the plan has recorded.
 const oldGroup = "copy-orders"
 
-// wayBack is a migration that was started, has copied everything, and is ready for a
+// fixture is a migration that was started, has copied everything, and is ready for a
 // rollback. orders-0 had C = 20 of 50 records, and orders-1 was at its end offset 32.
 // orders-2 is empty and was never read.
-type wayBack struct {
+type fixture struct {
 	*testing.T
 	source, target *side
 	connect        *connectrest.Client
@@ -52,21 +52,21 @@ type wayBack struct {
 	journal        *journal.File
 	steps          *migration.Migration
 	plan           *offsetmap.Plan
-	boundary       *migration.FailbackOffsets
+	offsets        *migration.FailbackOffsets
 	checkpoint     int64  // of the savepoint that plans are made from
 	group          string // the group that plans check
 	options        []migration.Option
 	changes        map[string]string             // of the connector's config
-	beside         migration.Connect             // instead of a client of the worker
-	bears          *offsetmap.Attestation[int64] // instead of the attested maxDuplicates, which is 0
+	otherConnect   migration.Connect             // instead of a client of the worker
+	maxDuplicates  *offsetmap.Attestation[int64] // instead of the attested maxDuplicates, which is 0
 
 	*clock
 }
 
-// hasty shortens the wait for an in-memory worker's offsets to be stable.
-type hasty struct{ *connectrest.Client }
+// fastConnect shortens the wait for an in-memory worker's offsets to be stable.
+type fastConnect struct{ *connectrest.Client }
 
-func (h hasty) AwaitStableOffsets(ctx context.Context, name string, _, within time.Duration) ([]connectrest.Offset, error) {
+func (h fastConnect) AwaitStableOffsets(ctx context.Context, name string, _, within time.Duration) ([]connectrest.Offset, error) {
 	return h.Client.AwaitStableOffsets(ctx, name, 20*time.Millisecond, within)
 }
 
@@ -124,16 +124,16 @@ const flushTimeout = 2 * time.Second
 const newestWorker = "4.3.1"
 
 // prepared is a migration before its first step: both clusters, and a worker.
-func prepared(t *testing.T) *wayBack {
+func prepared(t *testing.T) *fixture {
 	t.Helper()
 	return preparedOn(t, newestWorker, nil)
 }
 
 // preparedOn is prepared on a worker of a version, with changes of the connector's
 // config; an empty value removes a key.
-func preparedOn(t *testing.T, version string, changes map[string]string) *wayBack {
+func preparedOn(t *testing.T, version string, changes map[string]string) *fixture {
 	t.Helper()
-	w := &wayBack{T: t, clock: &clock{}, changes: changes, source: newSide(t, "the-source"), target: newSide(t, "the-target")}
+	w := &fixture{T: t, clock: &clock{}, changes: changes, source: newSide(t, "the-source"), target: newSide(t, "the-target")}
 	w.source.produce(t, 0, 50)
 	w.source.produce(t, 1, 32)
 	w.target.produce(t, 0, 20)
@@ -153,7 +153,7 @@ func preparedOn(t *testing.T, version string, changes map[string]string) *wayBac
 }
 
 // started brings a migration up to a connector that has copied everything.
-func started(t *testing.T, changes ...func(*wayBack)) *wayBack {
+func started(t *testing.T, changes ...func(*fixture)) *fixture {
 	t.Helper()
 	w := prepared(t)
 	for _, change := range changes {
@@ -172,7 +172,7 @@ func started(t *testing.T, changes ...func(*wayBack)) *wayBack {
 }
 
 // applyAndStart applies the plan and starts the connector with an approval.
-func (w *wayBack) applyAndStart(by string) {
+func (w *fixture) applyAndStart(by string) {
 	w.Helper()
 	if _, err := w.steps.Apply(w.Context(), w.plan); err != nil {
 		w.Fatal(err)
@@ -183,20 +183,20 @@ func (w *wayBack) applyAndStart(by string) {
 }
 
 // rolledBack is like started, followed by a rollback.
-func rolledBack(t *testing.T) *wayBack {
+func rolledBack(t *testing.T) *fixture {
 	t.Helper()
 	w := started(t)
-	w.again()
+	w.rollBackAgain()
 	return w
 }
 
-func (w *wayBack) migration(source migration.Admin) *migration.Migration {
+func (w *fixture) migration(source migration.Admin) *migration.Migration {
 	w.Helper()
-	return w.over(source, w.journal)
+	return w.migrationWith(source, w.journal)
 }
 
-// over is a Migration over the given client and journal.
-func (w *wayBack) over(source migration.Admin, journal journal.Journal) *migration.Migration {
+// migrationWith is a Migration over the given client and journal.
+func (w *fixture) migrationWith(source migration.Admin, journal journal.Journal) *migration.Migration {
 	w.Helper()
 	m, err := migration.New(migration.Config{
 		Source:  migration.Cluster{Admin: source, Options: w.source.client.Opts()},
@@ -211,15 +211,15 @@ func (w *wayBack) over(source migration.Admin, journal journal.Journal) *migrati
 }
 
 // client returns the fixture's Connect client.
-func (w *wayBack) client() migration.Connect {
-	if w.beside != nil {
-		return w.beside
+func (w *fixture) client() migration.Connect {
+	if w.otherConnect != nil {
+		return w.otherConnect
 	}
-	return hasty{w.connect}
+	return fastConnect{w.connect}
 }
 
 // config returns the connector's config with the fixture's changes.
-func (w *wayBack) config() connectrest.Config {
+func (w *fixture) config() connectrest.Config {
 	config := mirrorConfig(w.source.ListenAddrs(), w.target.ListenAddrs(), "orders")
 	for key, value := range w.changes {
 		if config[key] = value; value == "" {
@@ -253,11 +253,11 @@ func (w *clock) sleep(ctx context.Context, d time.Duration) error {
 	return ctx.Err()
 }
 
-func (w *wayBack) makePlan() { w.makePlanFrom("20", "32") }
+func (w *fixture) makePlan() { w.makePlanFrom("20", "32") }
 
 // makePlanFrom makes a plan that records the old group's committed offsets, and uses it as
 // the current plan.
-func (w *wayBack) makePlanFrom(c0, c1 string) {
+func (w *fixture) makePlanFrom(c0, c1 string) {
 	w.Helper()
 	plan, err := w.planFrom(w.steps, c0, c1)
 	if err != nil {
@@ -265,8 +265,8 @@ func (w *wayBack) makePlanFrom(c0, c1 string) {
 	}
 	body := plan.Body
 	body.Group, body.Rows = &offsetmap.Group{ID: oldGroup}, slices.Clone(body.Rows)
-	if w.bears != nil {
-		body.Attestations.MaxDuplicates = w.bears
+	if w.maxDuplicates != nil {
+		body.Attestations.MaxDuplicates = w.maxDuplicates
 	}
 	body.Rows[0].Group, body.Rows[1].Group = offset(w.T, "18"), offset(w.T, "32")
 	if w.plan, err = offsetmap.Seal(body); err != nil {
@@ -280,13 +280,13 @@ func (w *wayBack) makePlanFrom(c0, c1 string) {
 }
 
 // planFrom makes a plan by the given steps, from a savepoint that holds c0 and c1.
-func (w *wayBack) planFrom(steps *migration.Migration, c0, c1 string) (*offsetmap.Plan, error) {
+func (w *fixture) planFrom(steps *migration.Migration, c0, c1 string) (*offsetmap.Plan, error) {
 	w.Helper()
 	return steps.MakePlan(w.Context(), w.requestFrom(c0, c1))
 }
 
 // requestFrom is what a plan is made from, for a savepoint that holds c0 and c1.
-func (w *wayBack) requestFrom(c0, c1 string) migration.PlanRequest {
+func (w *fixture) requestFrom(c0, c1 string) migration.PlanRequest {
 	w.Helper()
 	position := func(p int32, next string) offsetmap.Position {
 		one := offsetmap.Position{TopicPartition: offsetmap.TopicPartition{Topic: "orders", Partition: p}, Unread: offsetmap.Earliest}
@@ -318,9 +318,9 @@ func offset(t *testing.T, text string) (o offsetmap.NextOffset) {
 	return o
 }
 
-// hand commits the rollback offsets to a group, attesting that Flink has stopped.
-func (w *wayBack) hand(group string, accept ...offsetmap.Acceptance) (*migration.CommittedBoundary, error) {
-	return w.steps.CommitBoundary(w.Context(), w.plan, w.boundary, migration.GroupFailback{
+// commitToGroup commits the rollback offsets to a group, attesting that Flink has stopped.
+func (w *fixture) commitToGroup(group string, accept ...offsetmap.Acceptance) (*migration.CommittedBoundary, error) {
+	return w.steps.CommitBoundary(w.Context(), w.plan, w.offsets, migration.GroupFailback{
 		Group: group, FlinkStopped: offsetmap.Attest(offsetmap.StoppedWithSavepoint, "ana", "flink list is empty"), Acceptances: accept,
 	})
 }
@@ -330,7 +330,7 @@ func accept(check, scope string) offsetmap.Acceptance {
 }
 
 // commit commits offsets of orders from outside, partition by partition.
-func (w *wayBack) commit(group string, at ...int64) {
+func (w *fixture) commit(group string, at ...int64) {
 	w.Helper()
 	var offsets kadm.Offsets
 	for p, o := range at {
@@ -341,9 +341,9 @@ func (w *wayBack) commit(group string, at ...int64) {
 	}
 }
 
-// holds returns the group's committed offsets, such as "50/32/0" with "-" for none, and the
+// groupOffsets returns the group's committed offsets, such as "50/32/0" with "-" for none, and the
 // metadata of the first offset.
-func (w *wayBack) holds(group string) (offsets, note string) {
+func (w *fixture) groupOffsets(group string) (offsets, note string) {
 	w.Helper()
 	fetched, err := w.source.admin.FetchOffsets(w.Context(), group)
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
@@ -369,9 +369,9 @@ func offsetText(v int64) string {
 	return o.String()
 }
 
-// refused checks an error's check IDs, scopes and exit status, and that the group's offsets
+// wantRefused checks an error's check IDs, scopes and exit status, and that the group's offsets
 // are unchanged.
-func (w *wayBack) refused(err error, status int, want ...string) {
+func (w *fixture) wantRefused(err error, status int, want ...string) {
 	w.Helper()
 	var findings []offsetmap.Finding
 	var blocked *offsetmap.BlockedError
@@ -391,7 +391,7 @@ func (w *wayBack) refused(err error, status int, want ...string) {
 	if !slices.Equal(got, want) {
 		w.Errorf("refused for %q, want %q: %v", got, want, err)
 	}
-	if err == nil || !saysOnceWhose(err.Error()) {
+	if err == nil || !namesOperationOnce(err.Error()) {
 		w.Errorf("the error does not say once whose it is: %v", err)
 	}
 	if got := migration.ExitStatus(err); got != status {
@@ -399,21 +399,21 @@ func (w *wayBack) refused(err error, status int, want ...string) {
 	}
 }
 
-// saysOnceWhose reports whether an error text names its operation exactly once. Flags that
+// namesOperationOnce reports whether an error text names its operation exactly once. Flags that
 // a remedy names do not count.
-func saysOnceWhose(text string) bool {
+func namesOperationOnce(text string) bool {
 	n := 0
 	if strings.HasPrefix(text, "old-savepoint") {
 		n++
 	}
-	for _, act := range []string{"commit-boundary", "rewrite-savepoint", "hand-back"} {
-		n += strings.Count(strings.ReplaceAll(text, "--"+act, ""), act)
+	for _, op := range []string{"commit-boundary", "rewrite-savepoint", "hand-back"} {
+		n += strings.Count(strings.ReplaceAll(text, "--"+op, ""), op)
 	}
 	return n == 1
 }
 
-// acts returns the phases of the journal's failback entries, such as "begin" and "done".
-func (w *wayBack) acts() (out []string) {
+// failbackPhases returns the phases of the journal's failback entries, such as "begin" and "done".
+func (w *fixture) failbackPhases() (out []string) {
 	w.Helper()
 	entries, err := w.journal.Read(w.Context())
 	if err != nil {
@@ -427,8 +427,8 @@ func (w *wayBack) acts() (out []string) {
 	return out
 }
 
-// in returns a copy of the fixture for a subtest, with its own copy of the journal.
-func (w *wayBack) in(t *testing.T) *wayBack {
+// forSubtest returns a copy of the fixture for a subtest, with its own copy of the journal.
+func (w *fixture) forSubtest(t *testing.T) *fixture {
 	t.Helper()
 	part := *w
 	part.T = t

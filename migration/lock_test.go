@@ -44,7 +44,7 @@ func (s *scripted) Release() error {
 	return s.released
 }
 
-func TestStepsHoldTheirLocksAndGiveThemBack(t *testing.T) {
+func TestStepsAcquireAndReleaseTheirLocks(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	var log []string
@@ -82,8 +82,8 @@ func TestStepsHoldTheirLocksAndGiveThemBack(t *testing.T) {
 	}
 	back, err := w.steps.Rollback(t.Context(), w.plan, migration.RollbackOptions{})
 	held("rollback", true, err)
-	w.boundary = back.Boundary
-	_, err = w.hand("back")
+	w.offsets = back.Boundary
+	_, err = w.commitToGroup("back")
 	held("commit-boundary", true, err)
 }
 
@@ -138,13 +138,13 @@ func TestALockThatIsLostStopsTheStepBeforeItsRequest(t *testing.T) {
 	if err != nil || status.Connector.State != "STOPPED" {
 		t.Errorf("the connector is %s, %v", status.Connector.State, err)
 	}
-	if e := w.entered("resume", journal.PhaseFailed); !strings.Contains(e.Detail, "the request was not sent: the lock was lost") {
+	if e := w.findEntry("resume", journal.PhaseFailed); !strings.Contains(e.Detail, "the request was not sent: the lock was lost") {
 		t.Errorf("%+v", e)
 	}
 	if len(log) != 2 {
 		t.Errorf("%v", log)
 	}
 	if _, err := w.steps.Start(t.Context(), w.plan, migration.Approval{Digest: w.plan.Digest, By: "ana"}); err != nil {
-		t.Errorf("it stands in the way of those who come later: %v", err)
+		t.Errorf("the lock still blocks later steps: %v", err)
 	}
 }

@@ -16,10 +16,10 @@ import (
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 )
 
-func TestANilPointerIsNoPartOfAMigration(t *testing.T) {
+func TestNewRefusesNilPointers(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
-	cfg := w.parts()
+	cfg := w.migrationConfig()
 	cfg.Source.Admin, cfg.Target.Admin = (*kadm.Client)(nil), (*kadm.Client)(nil)
 	cfg.Connect, cfg.Journal = (*connectrest.Client)(nil), (*journal.File)(nil)
 	if _, err := migration.New(cfg); err == nil || !strings.Contains(err.Error(), "no source admin client\nno target admin client\nno Connect client\nno journal") {
@@ -29,7 +29,7 @@ func TestANilPointerIsNoPartOfAMigration(t *testing.T) {
 		"WithLock":  migration.WithLock(nil),
 		"WithFlink": migration.WithFlink((*flinkrest.Client)(nil), flinkrest.Job{Name: "copy"}),
 	} {
-		if _, err := migration.New(w.parts(), o); err == nil || !strings.Contains(err.Error(), name+" is nil") {
+		if _, err := migration.New(w.migrationConfig(), o); err == nil || !strings.Contains(err.Error(), name+" is nil") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -69,15 +69,15 @@ func TestABlankNameApprovesNothing(t *testing.T) {
 		if _, err := w.steps.Start(t.Context(), w.plan, migration.Approval{Digest: w.plan.Digest, By: by}); !errors.Is(err, migration.ErrApproval) {
 			t.Errorf("%q: %v", by, err)
 		}
-		if _, err := migration.New(w.parts(), migration.WithActor(by)); err == nil {
+		if _, err := migration.New(w.migrationConfig(), migration.WithActor(by)); err == nil {
 			t.Errorf("%q acts", by)
 		}
 	}
 	w.await(connectrest.StateStopped)
 }
 
-// parts returns a Config for the fixture.
-func (w *wayBack) parts() migration.Config {
+// migrationConfig returns a Config for the fixture.
+func (w *fixture) migrationConfig() migration.Config {
 	return migration.Config{
 		Source:  migration.Cluster{Admin: w.source.admin, Options: w.source.client.Opts()},
 		Target:  migration.Cluster{Admin: w.target.admin, Options: w.target.client.Opts()},

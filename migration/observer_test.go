@@ -14,27 +14,27 @@ import (
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 )
 
-// onlooker records each event, and the step whose context came with it.
-type onlooker struct {
+// recordingObserver records each event, and the step whose context came with it.
+type recordingObserver struct {
 	steps, entries, proofs []string
 	plans                  map[string]string
 }
 
-type onlookerKey struct{}
+type recordingKey struct{}
 
-func (o *onlooker) BeginStep(ctx context.Context, s migration.Step) (context.Context, func(migration.StepResult)) {
+func (o *recordingObserver) BeginStep(ctx context.Context, s migration.Step) (context.Context, func(migration.StepResult)) {
 	o.plans[s.Name] = s.Plan
-	return context.WithValue(ctx, onlookerKey{}, s.Name), func(r migration.StepResult) { o.steps = append(o.steps, s.Name+" "+r.Outcome()) }
+	return context.WithValue(ctx, recordingKey{}, s.Name), func(r migration.StepResult) { o.steps = append(o.steps, s.Name+" "+r.Outcome()) }
 }
 
-func (o *onlooker) Journaled(ctx context.Context, e journal.Entry) {
-	if ctx.Value(onlookerKey{}) != nil {
+func (o *recordingObserver) Journaled(ctx context.Context, e journal.Entry) {
+	if ctx.Value(recordingKey{}) != nil {
 		o.entries = append(o.entries, fmt.Sprint(e.Act, " ", e.Phase))
 	}
 }
 
-func (o *onlooker) Compared(ctx context.Context, p *migration.Proof) {
-	o.proofs = append(o.proofs, fmt.Sprint(ctx.Value(onlookerKey{}), " ", p.Copied))
+func (o *recordingObserver) Compared(ctx context.Context, p *migration.Proof) {
+	o.proofs = append(o.proofs, fmt.Sprint(ctx.Value(recordingKey{}), " ", p.Copied))
 }
 
 type diskFullJournal struct{ journal.Journal }
@@ -43,11 +43,11 @@ func (diskFullJournal) Append(context.Context, journal.Entry) error { return err
 
 func TestAnObserverSeesStepsEntriesAndProofs(t *testing.T) {
 	t.Parallel()
-	ctx, o := t.Context(), &onlooker{plans: map[string]string{}}
+	ctx, o := t.Context(), &recordingObserver{plans: map[string]string{}}
 	w := prepared(t)
 	w.options = append(w.options, migration.WithObserver(nil, o))
 	w.steps = w.migration(w.source.admin)
-	w.over(w.source.admin, diskFullJournal{w.journal}).Create(ctx)
+	w.migrationWith(w.source.admin, diskFullJournal{w.journal}).Create(ctx)
 	w.steps.Preflight(ctx, w.requestFrom("20", "32")) // there is no connector
 	w.steps.Create(ctx)
 	plan, err := w.planFrom(w.steps, "20", "32")

@@ -22,7 +22,7 @@ import (
 func TestAnInvalidRebalanceWindowIsRefused(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
-	for want, calm := range map[string]time.Duration{
+	for want, window := range map[string]time.Duration{
 		"the duration passed to WithRebalanceWindow is negative: -1s": -time.Second,
 		"24h0m0s) must be shorter than the plan":                      24 * time.Hour,
 	} {
@@ -30,15 +30,15 @@ func TestAnInvalidRebalanceWindowIsRefused(t *testing.T) {
 			Source:  migration.Cluster{Admin: w.source.admin, Options: w.source.client.Opts()},
 			Target:  migration.Cluster{Admin: w.target.admin, Options: w.target.client.Opts()},
 			Connect: w.connect, Connector: "mm2", Journal: w.journal,
-		}, migration.WithRebalanceWindow(calm))
+		}, migration.WithRebalanceWindow(window))
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: got %v, want %q", calm, err, want)
+			t.Errorf("%s: got %v, want %q", window, err, want)
 		}
 	}
 }
 
 // The workers may have begun to rebalance since the plan was made.
-func TestApplyLooksAtTheWorkersBeforeItWrites(t *testing.T) {
+func TestApplyChecksTheWorkersBeforeItWrites(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	var waited []time.Duration
@@ -77,7 +77,7 @@ func TestApplyLooksAtTheWorkersBeforeItWrites(t *testing.T) {
 	}
 	for _, d := range waited {
 		if d == 17*time.Second {
-			t.Error("it waited although there was nothing to look at")
+			t.Error("it waited although there was nothing to check")
 		}
 	}
 }
@@ -87,11 +87,11 @@ func TestApplyLooksAtTheWorkersBeforeItWrites(t *testing.T) {
 func TestARebalanceBetweenTwoSamplesStopsAnApply(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
-	const calm = 17 * time.Second
+	const window = 17 * time.Second
 	leave := w.joinWorkers()
 	replaced := true // between the samples
-	w.options = append(w.options, migration.WithRebalanceWindow(calm), migration.WithClock(w.now, func(ctx context.Context, d time.Duration) error {
-		if d > calm/2 && replaced { // the rest of the rebalance window
+	w.options = append(w.options, migration.WithRebalanceWindow(window), migration.WithClock(w.now, func(ctx context.Context, d time.Duration) error {
+		if d > window/2 && replaced { // the rest of the rebalance window
 			leave()
 			leave = w.joinWorkers()
 		}
@@ -117,7 +117,7 @@ func TestARebalanceBetweenTwoSamplesStopsAnApply(t *testing.T) {
 	}
 }
 
-func TestAWindowThatCannotBeIsRefused(t *testing.T) {
+func TestAnInvalidObservationWindowIsRefused(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	for want, options := range map[string][]migration.Option{
@@ -137,7 +137,7 @@ func TestAWindowThatCannotBeIsRefused(t *testing.T) {
 }
 
 // during creates a migration whose planning waits, and runs a hook during that wait.
-func during(t *testing.T, act func(*wayBack), options ...migration.Option) (*wayBack, *[]time.Duration) {
+func during(t *testing.T, op func(*fixture), options ...migration.Option) (*fixture, *[]time.Duration) {
 	t.Helper()
 	w := prepared(t)
 	w.joinWorkers()
@@ -153,7 +153,7 @@ func during(t *testing.T, act func(*wayBack), options ...migration.Option) (*way
 		slept.Add(int64(d))
 		if d = d.Round(time.Second); d > 0 {
 			waited = append(waited, d)
-			act(w)
+			op(w)
 		}
 		return w.sleep(ctx, d)
 	}))
@@ -162,9 +162,9 @@ func during(t *testing.T, act func(*wayBack), options ...migration.Option) (*way
 }
 
 // If the old job was restarted or another process copies, every record would be duplicated.
-func TestWhoWritesToTheTargetBeforeThePlanIsSeen(t *testing.T) {
+func TestAnotherWriterBeforeThePlanIsDetected(t *testing.T) {
 	t.Parallel()
-	w, waited := during(t, func(w *wayBack) { w.target.produce(w.T, 0, 3) })
+	w, waited := during(t, func(w *fixture) { w.target.produce(w.T, 0, 3) })
 	plan, err := w.planFrom(w.steps, "20", "32")
 	blocked, ok := errors.AsType[*offsetmap.BlockedError](err)
 	if plan != nil || !ok || migration.ExitStatus(err) != migration.ExitBlocked {
@@ -191,7 +191,7 @@ func TestOneWaitServesWorkersAndClusters(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w, waited := during(t, func(*wayBack) {}, c.options...)
+			w, waited := during(t, func(*fixture) {}, c.options...)
 			plan, err := w.planFrom(w.steps, "20", "32")
 			if err != nil {
 				t.Fatal(err)
@@ -211,7 +211,7 @@ func TestOneWaitServesWorkersAndClusters(t *testing.T) {
 }
 
 // The checks receive the operator's statements about the worker, which no API reports.
-func TestTheStatedPrincipalsAndTopicsAreLookedAt(t *testing.T) {
+func TestConfiguredPrincipalsAndConnectTopicsAreChecked(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	w.options = append(w.options, migration.WithPrincipals(preflight.Principals{Source: "User:reader", Target: "User:writer"}),
@@ -242,7 +242,7 @@ func TestTheStatedPrincipalsAndTopicsAreLookedAt(t *testing.T) {
 	}
 }
 
-func TestWhatIsStatedOfTheWorkerMustBeWhole(t *testing.T) {
+func TestIncompleteWorkerOptionsAreRefused(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	for want, option := range map[string]migration.Option{

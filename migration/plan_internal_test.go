@@ -20,7 +20,7 @@ func nextOffset(t *testing.T, v int64) offsetmap.NextOffset {
 
 // Any decision that a new plan would make differently counts as a difference. Values that
 // are expected to change do not count.
-func TestWhatMakesAPlanAnotherOne(t *testing.T) {
+func TestDifferenceNamesWhatChangedInAPlan(t *testing.T) {
 	t.Parallel()
 	stateSays := func(text string) []offsetmap.Finding {
 		return []offsetmap.Finding{{Check: checkStateEvidence, Severity: offsetmap.Info, Detail: text}}
@@ -91,7 +91,7 @@ func TestWhatMakesAPlanAnotherOne(t *testing.T) {
 
 // A commit after planning means that a consumer uses the group. A missing offset has only
 // expired.
-func TestAGroupThatMovesOnMakesAPlanAnotherOne(t *testing.T) {
+func TestDifferenceReportsANewGroupCommit(t *testing.T) {
 	t.Parallel()
 	none := offsetmap.NextOffset{}
 	copies, other := &offsetmap.Group{ID: "orders-copy"}, &offsetmap.Group{ID: "other"}

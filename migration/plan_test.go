@@ -23,13 +23,13 @@ import (
 )
 
 // A plan must expire before its records do, or it could be started after they are deleted.
-func TestAPlanLivesNoLongerThanWhatItCopies(t *testing.T) {
+func TestAPlanExpiresBeforeRetentionDeletesItsRecords(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	if _, err := w.steps.Create(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	w.keepsFor("3h")
+	w.setRetention("3h")
 	plan, err := w.steps.MakePlan(t.Context(), w.requestFrom("20", "32"))
 	if err != nil {
 		t.Fatal(err)
@@ -58,13 +58,13 @@ func TestAPlanLivesNoLongerThanWhatItCopies(t *testing.T) {
 	}
 }
 
-func TestAPlanOfWhatIsKeptLivesADay(t *testing.T) {
+func TestAPlanExpiresAfterADayWithLongRetention(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	if _, err := w.steps.Create(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	w.keepsFor("48h")
+	w.setRetention("48h")
 	plan, err := w.steps.MakePlan(t.Context(), w.requestFrom("20", "32"))
 	if err != nil {
 		t.Fatal(err)
@@ -75,13 +75,13 @@ func TestAPlanOfWhatIsKeptLivesADay(t *testing.T) {
 }
 
 // A plan that waives the retention finding gets the minimum lifetime of one hour.
-func TestAPlanOfRecordsThatMayGoLivesAnHourWhereThatIsAccepted(t *testing.T) {
+func TestAPlanExpiresAfterAnHourIfShortRetentionIsWaived(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	if _, err := w.steps.Create(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	w.keepsFor("10m")
+	w.setRetention("10m")
 	req := w.requestFrom("20", "32")
 	if _, err := w.steps.MakePlan(t.Context(), req); err == nil || !strings.Contains(err.Error(), "source/retention") {
 		t.Fatalf("records that go within the hour do not block: %v", err)
@@ -98,8 +98,8 @@ func TestAPlanOfRecordsThatMayGoLivesAnHourWhereThatIsAccepted(t *testing.T) {
 	}
 }
 
-// keepsFor sets the retention time on both clusters.
-func (w *wayBack) keepsFor(d string) {
+// setRetention sets the retention time on both clusters.
+func (w *fixture) setRetention(d string) {
 	w.Helper()
 	age, err := time.ParseDuration(d)
 	if err != nil {
@@ -114,7 +114,7 @@ func (w *wayBack) keepsFor(d string) {
 	}
 }
 
-func TestWhatThePlanIsMadeByIsHandedOut(t *testing.T) {
+func TestMakePlanPassesItsReportToTheCaller(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	if _, err := w.steps.Create(t.Context()); err != nil {
@@ -142,20 +142,20 @@ func TestWhatThePlanIsMadeByIsHandedOut(t *testing.T) {
 	}
 }
 
-func TestNoPlanHandsNothingOut(t *testing.T) {
+func TestMakePlanPassesNoReportWithoutAPlan(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	if _, err := w.steps.Create(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	req := w.requestFrom("20", "33") // beyond the log end
-	req.Judged = func(preflight.Report) { t.Error("a report of no plan was handed out") }
+	req.Judged = func(preflight.Report) { t.Error("a report was passed although no plan was made") }
 	if plan, err := w.steps.MakePlan(t.Context(), req); err == nil {
 		t.Errorf("a plan was made: %s", plan.Digest)
 	}
 }
 
-func TestWriteFileIsWholeOrNotAtAll(t *testing.T) {
+func TestWriteFileIsAtomic(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	path := filepath.Join(dir, "plan.json")
@@ -175,7 +175,7 @@ func TestWriteFileIsWholeOrNotAtAll(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := migration.WriteFile(filepath.Join(dir, "taken"), []byte("x")); err == nil {
-		t.Error("a folder was overwritten")
+		t.Error("a directory was overwritten")
 	}
 	left, err := os.ReadDir(dir)
 	if err != nil {
@@ -225,7 +225,7 @@ func TestABoundThatWasNotMeasuredSaysWhy(t *testing.T) {
 }
 
 // Record contents go only to the caller that asks for them.
-func TestSamplesAreInNothingThatIsKept(t *testing.T) {
+func TestSampledRecordsAreNeverStored(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	var log bytes.Buffer

@@ -15,8 +15,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/predecessor"
 )
 
-// alone is a migration that is planned only from the old group's committed offsets.
-func alone(t *testing.T, at ...int64) *wayBack {
+// plannedFromGroup is a migration that is planned only from the old group's committed offsets.
+func plannedFromGroup(t *testing.T, at ...int64) *fixture {
 	t.Helper()
 	w := prepared(t)
 	w.options = append(w.options, migration.WithGroupWindow(2*time.Minute))
@@ -28,16 +28,16 @@ func alone(t *testing.T, at ...int64) *wayBack {
 	return w
 }
 
-func (w *wayBack) fromGroup() migration.PlanRequest {
+func (w *fixture) fromGroup() migration.PlanRequest {
 	a := attested()
 	a.FlinkStopped = offsetmap.Attest(offsetmap.Canceled, "test", "it was canceled")
 	a.Checkpointing = offsetmap.Attest("1m", "test", "read its config")
 	return migration.PlanRequest{Origin: offsetmap.FromGroup, Group: oldGroup, Attestations: a}
 }
 
-func TestAGroupAloneIsPlannedFromAndCopied(t *testing.T) {
+func TestAPlanFromAGroupIsAppliedAndCopied(t *testing.T) {
 	t.Parallel()
-	w := alone(t, 20, 32)
+	w := plannedFromGroup(t, 20, 32)
 	plan, err := w.steps.MakePlan(t.Context(), w.fromGroup())
 	if err != nil {
 		t.Fatal(err)
@@ -61,8 +61,8 @@ func TestAGroupAloneIsPlannedFromAndCopied(t *testing.T) {
 	}
 	// No savepoint is known to belong to the job, so none can be restored.
 	w.plan = plan
-	_, err = w.goesOn(journal.FormOldSavepoint)
-	if w.refused(err, migration.ExitBlocked, "rollback/savepoint-changed"); !strings.Contains(err.Error(), "commit the rollback offsets to a group") {
+	_, err = w.failback(journal.FormOldSavepoint)
+	if w.wantRefused(err, migration.ExitBlocked, "rollback/savepoint-changed"); !strings.Contains(err.Error(), "commit the rollback offsets to a group") {
 		t.Error(err)
 	}
 	proof, err := w.steps.Watch(t.Context(), plan, migration.WatchOptions{Within: time.Minute})
@@ -71,30 +71,30 @@ func TestAGroupAloneIsPlannedFromAndCopied(t *testing.T) {
 	}
 }
 
-func TestAGroupAloneIsRefusedByName(t *testing.T) {
+func TestAPlanFromAGroupIsRefusedWithTheCheckID(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		at     []int64
-		change func(*wayBack, *migration.PlanRequest)
+		change func(*fixture, *migration.PlanRequest)
 		want   string
 	}{
 		"ahead of the target":   {[]int64{22, 32}, nil, "boundary/not-delivered orders-0:2"},
 		"behind the target":     {[]int64{18, 32}, nil, "boundary/delivered-beyond orders-0:2"},
 		"without an offset":     {[]int64{20}, nil, "source/group-missing orders-1"},
-		"looked at for a short": {[]int64{20, 32}, func(_ *wayBack, r *migration.PlanRequest) { r.Attestations.Checkpointing.Value = "5m" }, "source/group-unproven " + oldGroup},
-		"checkpoints unknown":   {[]int64{20, 32}, func(_ *wayBack, r *migration.PlanRequest) { r.Attestations.Checkpointing = nil }, "attest/checkpointing"},
-		"nobody looks at the target": {[]int64{20, 32}, func(w *wayBack, _ *migration.PlanRequest) {
+		"looked at for a short": {[]int64{20, 32}, func(_ *fixture, r *migration.PlanRequest) { r.Attestations.Checkpointing.Value = "5m" }, "source/group-unproven " + oldGroup},
+		"checkpoints unknown":   {[]int64{20, 32}, func(_ *fixture, r *migration.PlanRequest) { r.Attestations.Checkpointing = nil }, "attest/checkpointing"},
+		"the target is not searched": {[]int64{20, 32}, func(w *fixture, _ *migration.PlanRequest) {
 			w.options = append(w.options, migration.WithDeliveryReader(nil))
 			w.steps = w.migration(w.source.admin)
 		}, "flink/group-only"},
-		"its boundary was handed back": {[]int64{20, 32}, func(w *wayBack, _ *migration.PlanRequest) {
+		"its plan was returned to Flink": {[]int64{20, 32}, func(w *fixture, _ *migration.PlanRequest) {
 			w.writeJournal(journal.Entry{Act: "commit-boundary", Phase: journal.PhaseBegin, Plan: "sha256:1", Group: oldGroup, Savepoint: "sha256:2"})
 			w.writeJournal(journal.Entry{Act: "commit-boundary", Phase: journal.PhaseDone, Plan: "sha256:1", Group: oldGroup, Savepoint: "sha256:2"})
 		}, "journal/handed-back"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w := alone(t, c.at...)
+			w := plannedFromGroup(t, c.at...)
 			r := w.fromGroup()
 			if c.change != nil {
 				c.change(w, &r)
@@ -108,14 +108,14 @@ func TestAGroupAloneIsRefusedByName(t *testing.T) {
 	}
 }
 
-func TestAPlanFromAGroupAloneTakesNothingBesideIt(t *testing.T) {
+func TestAPlanFromAGroupTakesNoOtherSourceOfOffsets(t *testing.T) {
 	t.Parallel()
-	w := alone(t, 20, 32)
+	w := plannedFromGroup(t, 20, 32)
 	for name, c := range map[string]struct {
 		change func(*migration.PlanRequest)
 		want   string
 	}{
-		"a snapshot beside it": {func(r *migration.PlanRequest) { r.Snapshot = &flinkstate.Snapshot{} }, "takes no snapshot"},
+		"a snapshot as well":   {func(r *migration.PlanRequest) { r.Snapshot = &flinkstate.Snapshot{} }, "takes no snapshot"},
 		"a source":             {func(r *migration.PlanRequest) { r.Source = "orders" }, "takes no snapshot"},
 		"no group":             {func(r *migration.PlanRequest) { r.Group = "" }, "no consumer group was named"},
 		"another group":        {func(r *migration.PlanRequest) { r.Group = "copy-order" }, "no such consumer group"},
@@ -157,7 +157,7 @@ func TestAWindowThatOutlivesThePlanIsRefused(t *testing.T) {
 	}
 }
 
-func TestWhatNoGroupIsCalledByIntentIsRefused(t *testing.T) {
+func TestAnImplausibleGroupNameIsRefused(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	for _, name := range []string{"g", "copy-orders", "a b", "Kopie-Müller", "g{a,b}", "$x", strings.Repeat("g", 1024)} {
@@ -241,7 +241,7 @@ func withoutFlink() migration.PlanRequest {
 	return migration.PlanRequest{Attestations: a}
 }
 
-func givenAt(at ...int64) predecessor.Reader {
+func predecessorAt(at ...int64) predecessor.Reader {
 	next := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
 	for i, c := range at {
 		next[offsetmap.TopicPartition{Topic: "orders", Partition: int32(i)}], _ = offsetmap.Next(c)
@@ -252,9 +252,9 @@ func givenAt(at ...int64) predecessor.Reader {
 func TestALateCommitOfThePreviousReplicatorIsWaitedFor(t *testing.T) {
 	t.Parallel()
 	c := int64(20)
-	w, waited := during(t, func(*wayBack) { c++ }, migration.WithFlushTimeout(time.Minute),
+	w, waited := during(t, func(*fixture) { c++ }, migration.WithFlushTimeout(time.Minute),
 		migration.WithPredecessor(func(ctx context.Context) (predecessor.Reading, error) {
-			r, err := givenAt(c, 32)(ctx)
+			r, err := predecessorAt(c, 32)(ctx)
 			r.Of.Kind = offsetmap.PredecessorConnector
 			return r, err
 		}))
@@ -268,19 +268,19 @@ func TestALateCommitOfThePreviousReplicatorIsWaitedFor(t *testing.T) {
 }
 
 // As after a failover: the records before C were never copied in this direction.
-func TestAPreviousReplicatorThatAProgramGives(t *testing.T) {
+func TestAPlanFromACustomPredecessorReader(t *testing.T) {
 	t.Parallel()
 	w, ctx := prepared(t), t.Context()
 	with := func(read predecessor.Reader) *migration.Migration {
 		w.options = append(w.options, migration.WithPredecessor(read), migration.WithDeliveryReader(nil))
 		return w.migration(w.source.admin)
 	}
-	w.steps = with(givenAt(45, 32))
+	w.steps = with(predecessorAt(45, 32))
 	_, err := w.steps.Create(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := with(givenAt()).MakePlan(ctx, withoutFlink()); !errors.Is(err, predecessor.ErrNoPosition) || migration.ExitStatus(err) != migration.ExitBlocked {
+	if _, err := with(predecessorAt()).MakePlan(ctx, withoutFlink()); !errors.Is(err, predecessor.ErrNoPosition) || migration.ExitStatus(err) != migration.ExitBlocked {
 		t.Errorf("without a position: %v", err)
 	}
 	if _, err := w.steps.MakePlan(ctx, w.requestFrom("20", "32")); err == nil || !strings.Contains(err.Error(), "only from the previous replicator") {
@@ -294,7 +294,7 @@ func TestAPreviousReplicatorThatAProgramGives(t *testing.T) {
 	}
 	approval := migration.Approval{Digest: w.plan.Digest, By: "ana"}
 	if _, err := with(nil).Start(ctx, w.plan, approval); !errors.Is(err, migration.ErrNotKnown) || !strings.Contains(err.Error(), "predecessor/unknown") {
-		t.Fatalf("a start without a look at it: %v", err)
+		t.Fatalf("a start without reading it: %v", err)
 	}
 	if _, err := w.steps.Start(ctx, w.plan, approval); err != nil {
 		t.Fatal(err)
@@ -306,9 +306,9 @@ func TestAPreviousReplicatorThatAProgramGives(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.boundary = back.Boundary
+	w.offsets = back.Boundary
 	for _, form := range []journal.FailbackMode{journal.FormSQL, journal.FormOldSavepoint} {
-		if _, err := w.goesOn(form); err == nil || !strings.Contains(err.Error(), "took over from ends") {
+		if _, err := w.failback(form); err == nil || !strings.Contains(err.Error(), "took over from ends") {
 			t.Errorf("%s: %v", form, err)
 		}
 	}
@@ -318,9 +318,9 @@ func TestAPreviousReplicatorThatAProgramGives(t *testing.T) {
 func TestThePreviousReplicatorsFirstSampleCounts(t *testing.T) {
 	t.Parallel()
 	var running offsetmap.Fact[bool]
-	w, _ := during(t, func(*wayBack) { running = offsetmap.Known(false) },
+	w, _ := during(t, func(*fixture) { running = offsetmap.Known(false) },
 		migration.WithPredecessor(func(ctx context.Context) (predecessor.Reading, error) {
-			r, err := givenAt(20, 32)(ctx)
+			r, err := predecessorAt(20, 32)(ctx)
 			r.Running = running
 			return r, err
 		}))

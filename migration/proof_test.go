@@ -41,7 +41,7 @@ func TestUntilIsReadAsItIsWritten(t *testing.T) {
 	}
 }
 
-func TestAWatchGoesAsFarAsItIsTold(t *testing.T) {
+func TestWatchStopsAtItsUntilCondition(t *testing.T) {
 	t.Parallel()
 	w := started(t)
 	for p := range int32(3) {
@@ -77,7 +77,7 @@ func TestAWatchGoesAsFarAsItIsTold(t *testing.T) {
 }
 
 // The first records from C can be proven while the rest are pending. The whole range cannot.
-func TestTheFirstRecordsAreProvenWhileTheRestIsOnItsWay(t *testing.T) {
+func TestWatchProvesTheFirstRecordsWhileTheRestArePending(t *testing.T) {
 	t.Parallel()
 	w := started(t)
 	if err := w.connect.Stop(t.Context(), "mm2"); err != nil {
@@ -96,8 +96,8 @@ func TestTheFirstRecordsAreProvenWhileTheRestIsOnItsWay(t *testing.T) {
 	}
 }
 
-func bearing(most *offsetmap.Attestation[int64]) func(*wayBack) {
-	return func(w *wayBack) { w.bears = most }
+func withMaxDuplicates(most *offsetmap.Attestation[int64]) func(*fixture) {
+	return func(w *fixture) { w.maxDuplicates = most }
 }
 
 // At-least-once delivery causes duplicates. A proof allows no more than the attested limit.
@@ -106,8 +106,8 @@ func TestDuplicatesAreComparedWithTheAttestedLimit(t *testing.T) {
 	for name, most := range map[string]int64{"none is bearable": 0, "one less is": 2, "as many are": 3} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w := started(t, bearing(offsetmap.Attest(most, "li", "the consumers drop them")))
-			w.target.again(t, 0, 3)
+			w := started(t, withMaxDuplicates(offsetmap.Attest(most, "li", "the consumers drop them")))
+			w.target.duplicateLast(t, 0, 3)
 			tooMany := most < 3
 			p, err := w.steps.Watch(t.Context(), w.plan, migration.WatchOptions{Within: time.Minute})
 			if p == nil || p.Repeated != 3 || p.Missing != 0 || p.Bearable == nil || *p.Bearable != (migration.DuplicateLimit{MaxDuplicates: most, By: "li"}) {
@@ -138,13 +138,13 @@ func TestDuplicatesAreComparedWithTheAttestedLimit(t *testing.T) {
 // The attested maxDuplicates applies to the whole plan.
 func TestTheDuplicateLimitAppliesToTheSumOfShards(t *testing.T) {
 	t.Parallel()
-	w := started(t, bearing(offsetmap.Attest(int64(3), "li", "the consumers drop them")))
+	w := started(t, withMaxDuplicates(offsetmap.Attest(int64(3), "li", "the consumers drop them")))
 	from := w.source.wrote[1]
 	w.source.produce(t, 1, 5)
 	if _, err := w.steps.Watch(t.Context(), w.plan, migration.WatchOptions{Within: time.Minute}); err != nil {
 		t.Fatal(err)
 	}
-	w.target.again(t, 0, 2)
+	w.target.duplicateLast(t, 0, 2)
 	w.target.wrote[1] = from
 	w.target.produce(t, 1, 2)
 	parts := w.shards(2, migration.WatchOptions{})
@@ -161,10 +161,10 @@ func TestTheDuplicateLimitAppliesToTheSumOfShards(t *testing.T) {
 
 // An old or edited proof may say "proven" although it exceeds the plan's attested limit.
 // Nothing may rely on that stored outcome.
-func TestAProofIsHeldToThePlanWhateverItSays(t *testing.T) {
+func TestAProofIsCheckedAgainstThePlansDuplicateLimit(t *testing.T) {
 	t.Parallel()
-	w := started(t, bearing(offsetmap.Attest(int64(2), "li", "the consumers drop them")))
-	w.target.again(t, 0, 3)
+	w := started(t, withMaxDuplicates(offsetmap.Attest(int64(2), "li", "the consumers drop them")))
+	w.target.duplicateLast(t, 0, 3)
 	p, err := w.steps.Watch(t.Context(), w.plan, migration.WatchOptions{Within: time.Minute})
 	if !errors.Is(err, migration.ErrTooManyDuplicates) {
 		t.Fatal(err)

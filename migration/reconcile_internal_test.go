@@ -37,10 +37,10 @@ func TestTimeSpentObservingDoesNotCountAsStable(t *testing.T) {
 			Measured:  offsetmap.Known(measuredByPartition{}),
 		}
 		if got := o.settled(seen); got != sample.want {
-			t.Errorf("settled at the look from %s to %s: %v", sample.from, sample.to, got)
+			t.Errorf("settled at the sample from %s to %s: %v", sample.from, sample.to, got)
 		}
 		if got := o.stayedStopped(seen); got != sample.want {
-			t.Errorf("stood still at the look from %s to %s: %v", sample.from, sample.to, got)
+			t.Errorf("stayed stopped at the sample from %s to %s: %v", sample.from, sample.to, got)
 		}
 	}
 }

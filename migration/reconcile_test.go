@@ -31,10 +31,10 @@ type gate struct {
 	writes []string
 }
 
-// spoil returns the body that replaces the worker's.
-type spoil func(body []byte) string
+// responseRewriter returns the body that replaces the worker's.
+type responseRewriter func(body []byte) string
 
-func newGate(t *testing.T, worker string, instead spoil, reads ...string) *gate {
+func newGate(t *testing.T, worker string, instead responseRewriter, reads ...string) *gate {
 	t.Helper()
 	g := &gate{}
 	transport := &http.Transport{DisableKeepAlives: true} // without which net/http may send a request again
@@ -92,7 +92,7 @@ func (q quick) Sleep(ctx context.Context, d time.Duration) error {
 }
 
 // through returns a migration that uses the gate and a copy of the fixture's journal.
-func (w *wayBack) through(g *gate) *migration.Migration {
+func (w *fixture) through(g *gate) *migration.Migration {
 	w.Helper()
 	journal := journal.NewFile(filepath.Join(w.TempDir(), "journal.jsonl"))
 	entries, err := w.journal.Read(w.Context())
@@ -104,11 +104,11 @@ func (w *wayBack) through(g *gate) *migration.Migration {
 			w.Fatal(err)
 		}
 	}
-	return w.beyond(g, journal, connectrest.WithClock(quick{w.clock}))
+	return w.throughWithJournal(g, journal, connectrest.WithClock(quick{w.clock}))
 }
 
-// beyond returns a migration that uses the gate and the given journal.
-func (w *wayBack) beyond(g *gate, journal journal.Journal, opts ...connectrest.Option) *migration.Migration {
+// throughWithJournal returns a migration that uses the gate and the given journal.
+func (w *fixture) throughWithJournal(g *gate, journal journal.Journal, opts ...connectrest.Option) *migration.Migration {
 	w.Helper()
 	client, err := connectrest.New(g.URL, opts...)
 	if err != nil {
@@ -116,14 +116,14 @@ func (w *wayBack) beyond(g *gate, journal journal.Journal, opts ...connectrest.O
 	}
 	v := *w
 	v.connect = client
-	return v.over(w.source.admin, journal)
+	return v.migrationWith(w.source.admin, journal)
 }
 
 // sensible are the hostile responses that are well-formed for some reads.
 var sensible = map[string]bool{"no member": true, "numbers for texts": true}
 
-// answersSo reports whether the worker itself gives this response, which is then not hostile.
-func (w *wayBack) answersSo(read string, instead spoil) bool {
+// workerResponds reports whether the worker itself gives this response, which is then not hostile.
+func (w *fixture) workerResponds(read string, instead responseRewriter) bool {
 	w.Helper()
 	req, err := http.NewRequestWithContext(w.Context(), http.MethodGet, w.connect.String()+strings.TrimPrefix(read, "GET "), nil)
 	if err != nil {
@@ -144,7 +144,7 @@ func (w *wayBack) answersSo(read string, instead spoil) bool {
 var textMember = regexp.MustCompile(`:"[^"]*"`)
 
 // hostile are answers with status 200 that no worker gives.
-var hostile = map[string]spoil{
+var hostile = map[string]responseRewriter{
 	"cut":            func(body []byte) string { return string(body[:len(body)-1]) },
 	"nothing":        func([]byte) string { return "" },
 	"a page":         func([]byte) string { return "<!DOCTYPE html><html><body>Sign in</body></html>" },
@@ -173,17 +173,17 @@ var hostile = map[string]spoil{
 
 type step struct {
 	name string
-	run  func(w *wayBack, m *migration.Migration) error
+	run  func(w *fixture, m *migration.Migration) error
 	// spared are the reads that the step can do without. The step continues, and its actions
 	// are correct whatever those reads would have returned.
 	spared []string
 	// may are writes that do not need this read, or come before it.
 	may map[string]string
 	// undo reverts those writes if they would affect the next run.
-	undo func(w *wayBack) error
+	undo func(w *fixture) error
 }
 
-func rollback(w *wayBack, m *migration.Migration) error {
+func rollback(w *fixture, m *migration.Migration) error {
 	_, err := m.Rollback(w.Context(), w.plan, migration.RollbackOptions{})
 	return err
 }
@@ -191,10 +191,10 @@ func rollback(w *wayBack, m *migration.Migration) error {
 var (
 	create = step{
 		name: "create",
-		run:  func(w *wayBack, m *migration.Migration) error { _, err := m.Create(w.Context()); return err },
+		run:  func(w *fixture, m *migration.Migration) error { _, err := m.Create(w.Context()); return err },
 		// Only an existing connector can be checked for the STOPPED state.
 		may: map[string]string{"GET /connectors/mm2/status": "POST /connectors"},
-		undo: func(w *wayBack) error {
+		undo: func(w *fixture) error {
 			if err := w.connect.Delete(w.Context(), "mm2"); !errors.Is(err, connectrest.ErrNotFound) {
 				return err
 			}
@@ -203,23 +203,23 @@ var (
 	}
 	makePlan = step{
 		name: "plan",
-		run:  func(w *wayBack, m *migration.Migration) error { _, err := w.planFrom(m, "20", "32"); return err },
+		run:  func(w *fixture, m *migration.Migration) error { _, err := w.planFrom(m, "20", "32"); return err },
 	}
 	apply = step{
 		name: "apply",
-		run:  func(w *wayBack, m *migration.Migration) error { _, err := m.Apply(w.Context(), w.plan); return err },
+		run:  func(w *fixture, m *migration.Migration) error { _, err := m.Apply(w.Context(), w.plan); return err },
 		// A connector that may have run is treated as having run, so apply waits for stable
 		// offsets. The journal says whether the connector was started.
 		spared: []string{"GET /connectors/mm2/topics"},
 	}
 	verify = step{
 		name:   "verify",
-		run:    func(w *wayBack, m *migration.Migration) error { _, err := m.Verify(w.Context(), w.plan); return err },
+		run:    func(w *fixture, m *migration.Migration) error { _, err := m.Verify(w.Context(), w.plan); return err },
 		spared: apply.spared,
 	}
 	start = step{
 		name: "start",
-		run: func(w *wayBack, m *migration.Migration) error {
+		run: func(w *fixture, m *migration.Migration) error {
 			_, err := m.Start(w.Context(), w.plan, migration.Approval{Digest: w.plan.Digest, By: "test"})
 			return err
 		},
@@ -250,19 +250,19 @@ func giveHostileAnswers(t *testing.T, answers ...string) {
 			t.Parallel()
 			pilot, w := prepared(t), prepared(t)
 			for _, s := range way {
-				w.hostile(s, pilot.done(s), answers)
-				w.done(s)
+				w.hostile(s, pilot.readsOfStep(s), answers)
+				w.readsOfStep(s)
 			}
 		})
 	}
 }
 
-// done runs the step while its spared reads get a page as their response, and returns the
+// readsOfStep runs the step while its spared reads get a page as their response, and returns the
 // step's reads.
-func (w *wayBack) done(s step) []string {
+func (w *fixture) readsOfStep(s step) []string {
 	w.Helper()
 	g := newGate(w.T, w.connect.String(), hostile["a page"], s.spared...)
-	steps := w.beyond(g, w.journal)
+	steps := w.throughWithJournal(g, w.journal)
 	if s.name == makePlan.name {
 		steps = w.through(g)
 	}
@@ -280,7 +280,7 @@ func (w *wayBack) done(s step) []string {
 	return g.reads
 }
 
-func (w *wayBack) hostile(s step, reads, answers []string) {
+func (w *fixture) hostile(s step, reads, answers []string) {
 	w.Helper()
 	var all sync.WaitGroup
 	slots := make(chan struct{}, 4)
@@ -289,7 +289,7 @@ func (w *wayBack) hostile(s step, reads, answers []string) {
 			continue
 		}
 		for _, name := range answers {
-			if w.answersSo(read, hostile[name]) {
+			if w.workerResponds(read, hostile[name]) {
 				continue
 			}
 			if s.may[read] != "" && s.undo != nil {
@@ -309,7 +309,7 @@ func (w *wayBack) hostile(s step, reads, answers []string) {
 	all.Wait()
 }
 
-func (w *wayBack) hostileOnce(s step, read, name string) {
+func (w *fixture) hostileOnce(s step, read, name string) {
 	w.Helper()
 	g := newGate(w.T, w.connect.String(), hostile[name], read)
 	err := s.run(w, w.through(g))

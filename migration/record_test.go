@@ -19,16 +19,16 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// entered returns the journal entry of an operation and phase. The entry must exist.
-func (w *wayBack) entered(act string, phase journal.Phase) journal.Entry {
+// findEntry returns the journal entry of an operation and phase. The entry must exist.
+func (w *fixture) findEntry(op string, phase journal.Phase) journal.Entry {
 	w.Helper()
 	entries, err := w.journal.Read(w.Context())
 	if err != nil {
 		w.Fatal(err)
 	}
-	i := slices.IndexFunc(entries, func(e journal.Entry) bool { return e.Act == act && e.Phase == phase })
+	i := slices.IndexFunc(entries, func(e journal.Entry) bool { return e.Act == op && e.Phase == phase })
 	if i < 0 {
-		w.Fatalf("the journal has no %s that is %s", act, phase)
+		w.Fatalf("the journal has no %s that is %s", op, phase)
 	}
 	return entries[i]
 }
@@ -86,27 +86,27 @@ func TestJournalSaysWhoSentWhatAndWhatWasFound(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for act, want := range map[string]journal.Request{
+	for op, want := range map[string]journal.Request{
 		"create": {Method: "POST", Path: "/connectors", BodyDigest: w.plan.Body.Connector.Config},
 		"apply":  {Method: "PATCH", Path: "/connectors/mm2/offsets", BodyDigest: digest, Partitions: 2},
 		"resume": {Method: "PUT", Path: "/connectors/mm2/resume"},
 	} {
-		if got := *w.entered(act, journal.PhaseBegin).Request; got != want {
-			t.Errorf("%s: %+v, want %+v", act, got, want)
+		if got := *w.findEntry(op, journal.PhaseBegin).Request; got != want {
+			t.Errorf("%s: %+v, want %+v", op, got, want)
 		}
 	}
-	if e := w.entered("positions", journal.PhaseDone); e.File != fmt.Sprintf("sha256:%x", sha256.Sum256(positions)) || e.Plan != "" {
+	if e := w.findEntry("positions", journal.PhaseDone); e.File != fmt.Sprintf("sha256:%x", sha256.Sum256(positions)) || e.Plan != "" {
 		t.Errorf("%+v", e)
 	}
-	if e := w.entered("watch", journal.PhaseDone); e.File != fmt.Sprintf("sha256:%x", sha256.Sum256(proofFile)) || e.Plan != w.plan.Digest || e.Outcome != "proven" || !strings.HasPrefix(e.Detail, "proven: 30 of 30 records copied; 0 missing") {
+	if e := w.findEntry("watch", journal.PhaseDone); e.File != fmt.Sprintf("sha256:%x", sha256.Sum256(proofFile)) || e.Plan != w.plan.Digest || e.Outcome != "proven" || !strings.HasPrefix(e.Detail, "proven: 30 of 30 records copied; 0 missing") {
 		t.Errorf("%+v", e)
 	}
-	if e := w.entered("verify", journal.PhaseFailed); e.Plan != w.plan.Digest || !strings.Contains(e.Detail, "offsets/not-applied") {
+	if e := w.findEntry("verify", journal.PhaseFailed); e.Plan != w.plan.Digest || !strings.Contains(e.Detail, "offsets/not-applied") {
 		t.Errorf("%+v", e)
 	}
 }
 
-func TestNoPositionsAreRecordedThatAreNone(t *testing.T) {
+func TestRecordPositionsRefusesOtherFiles(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	for _, bad := range []string{"", "{", `{"apiVersion":"flinkmm2/v1","kind":"Plan"}`, `{"kind":"Positions"}`} {
@@ -119,17 +119,17 @@ func TestNoPositionsAreRecordedThatAreNone(t *testing.T) {
 	}
 }
 
-// watched is a journal to which other processes append their observations whenever a
+// busyJournal is a journal to which other processes append their observations whenever a
 // request is about to be sent.
-type watched struct {
+type busyJournal struct {
 	journal.Journal
 	entered int
 }
 
-func (j *watched) Append(ctx context.Context, e journal.Entry) error {
+func (j *busyJournal) Append(ctx context.Context, e journal.Entry) error {
 	if e.Phase == journal.PhaseBegin {
-		for _, act := range []string{"verify", "watch", "positions", "plan"} {
-			quiet := journal.Entry{At: e.At, Act: act, Phase: journal.PhaseDone, Connector: e.Connector, Plan: e.Plan, By: "mo"}
+		for _, op := range []string{"verify", "watch", "positions", "plan"} {
+			quiet := journal.Entry{At: e.At, Act: op, Phase: journal.PhaseDone, Connector: e.Connector, Plan: e.Plan, By: "mo"}
 			if err := j.Journal.Append(ctx, quiet); err != nil {
 				return err
 			}
@@ -146,23 +146,23 @@ func TestReadOnlyOperationsCauseNoConflict(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.makePlan()
-	journal := &watched{Journal: w.journal}
-	w.steps = w.over(w.source.admin, journal)
+	journal := &busyJournal{Journal: w.journal}
+	w.steps = w.migrationWith(w.source.admin, journal)
 	w.applyAndStart("ana")
 	if journal.entered != 2*4 {
 		t.Errorf("%d lines of others: apply and resume were decided more than once", journal.entered)
 	}
 }
 
-// full is a journal that has run out of space.
-type full struct{ journal.Journal }
+// fullJournal is a journal that has run out of space.
+type fullJournal struct{ journal.Journal }
 
-func (full) Append(context.Context, journal.Entry) error { return errors.New("no space left") }
+func (fullJournal) Append(context.Context, journal.Entry) error { return errors.New("no space left") }
 
-func TestWhatCouldNotBeEnteredIsSaidBesideTheOutcome(t *testing.T) {
+func TestAJournalErrorIsReportedWithTheOutcome(t *testing.T) {
 	t.Parallel()
 	w := started(t)
-	w.steps = w.over(w.source.admin, full{w.journal})
+	w.steps = w.migrationWith(w.source.admin, fullJournal{w.journal})
 	proof, err := w.steps.Watch(t.Context(), w.plan, migration.WatchOptions{Within: time.Minute})
 	if proof == nil || proof.Outcome != "proven" || !errors.Is(err, migration.ErrNotJournaled) {
 		t.Errorf("%+v, %v", proof, err)
@@ -172,13 +172,13 @@ func TestWhatCouldNotBeEnteredIsSaidBesideTheOutcome(t *testing.T) {
 	}
 }
 
-// table is a journal that returns its entries as a database might.
-type table struct {
+// databaseJournal is a journal that returns its entries as a database might.
+type databaseJournal struct {
 	journal.Journal
 	view func([]journal.Entry) []journal.Entry
 }
 
-func (j table) Read(ctx context.Context) ([]journal.Entry, error) {
+func (j databaseJournal) Read(ctx context.Context) ([]journal.Entry, error) {
 	all, err := j.Journal.Read(ctx)
 	return j.view(all), err
 }
@@ -196,7 +196,7 @@ func TestAJournalMayKeepTimeToTheMicrosecond(t *testing.T) {
 	t.Parallel()
 	w := planned(t)
 	w.options = append(w.options, migration.WithActor("not UTF-8: \xff"))
-	w.steps = w.over(w.source.admin, table{w.journal, eachEntry(func(e *journal.Entry) {
+	w.steps = w.migrationWith(w.source.admin, databaseJournal{w.journal, eachEntry(func(e *journal.Entry) {
 		e.At, e.Prev = e.At.Round(time.Microsecond).In(time.FixedZone("east", 3600)), ""
 	})})
 	w.must(w.apply())
@@ -204,7 +204,7 @@ func TestAJournalMayKeepTimeToTheMicrosecond(t *testing.T) {
 	w.must(w.rollback())
 }
 
-func TestAJournalThatGivesBackSomethingElseFailsAtOnce(t *testing.T) {
+func TestAJournalThatReturnsOtherEntriesFailsAtOnce(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		view func([]journal.Entry) []journal.Entry
@@ -219,7 +219,7 @@ func TestAJournalThatGivesBackSomethingElseFailsAtOnce(t *testing.T) {
 			t.Parallel()
 			w := planned(t)
 			g := newGate(t, w.connect.String(), nil)
-			w.steps = w.beyond(g, table{w.journal, c.view})
+			w.steps = w.throughWithJournal(g, databaseJournal{w.journal, c.view})
 			_, planning := w.planFrom(w.steps, "20", "32")
 			for step, err := range map[string]error{"plan": planning, "apply": w.apply(), "rollback": w.rollback()} {
 				if !errors.Is(err, journal.ErrInconsistent) || errors.Is(err, migration.ErrNotJournaled) || !strings.Contains(err.Error(), c.says) {
@@ -238,7 +238,7 @@ func TestAJournalThatGivesBackSomethingElseFailsAtOnce(t *testing.T) {
 func TestAJournalThatDropsTheTargetsEndsStartsNothing(t *testing.T) {
 	t.Parallel()
 	w := planned(t)
-	w.steps = w.over(w.source.admin, table{w.journal, eachEntry(func(e *journal.Entry) { e.Ends = nil })})
+	w.steps = w.migrationWith(w.source.admin, databaseJournal{w.journal, eachEntry(func(e *journal.Entry) { e.Ends = nil })})
 	w.must(w.apply())
 	if err := w.start(); !errors.Is(err, journal.ErrInconsistent) || !strings.Contains(err.Error(), "targetEnds") {
 		t.Error(err)
@@ -246,11 +246,11 @@ func TestAJournalThatDropsTheTargetsEndsStartsNothing(t *testing.T) {
 	w.await(connectrest.StateStopped)
 }
 
-// twinned is a journal in which another run by the same actor began the same operation
+// journalWithTwinIntent is a journal in which another run by the same actor began the same operation
 // first, in the same microsecond.
-type twinned struct{ journal.Journal }
+type journalWithTwinIntent struct{ journal.Journal }
 
-func (j twinned) Append(ctx context.Context, e journal.Entry) error {
+func (j journalWithTwinIntent) Append(ctx context.Context, e journal.Entry) error {
 	if e.Phase == journal.PhaseBegin {
 		if err := j.Journal.Append(ctx, e); err != nil {
 			return err
@@ -264,9 +264,9 @@ func (j twinned) Append(ctx context.Context, e journal.Entry) error {
 func TestAnEqualIntentOfAnotherRunIsNotTakenForOnesOwn(t *testing.T) {
 	t.Parallel()
 	w := rolledBack(t)
-	w.steps = w.over(w.source.admin, twinned{w.journal})
-	_, err := w.hand("g")
-	if held, _ := w.holds("g"); !errors.Is(err, migration.ErrConflict) || held != "-/-/-" {
+	w.steps = w.migrationWith(w.source.admin, journalWithTwinIntent{w.journal})
+	_, err := w.commitToGroup("g")
+	if held, _ := w.groupOffsets("g"); !errors.Is(err, migration.ErrConflict) || held != "-/-/-" {
 		t.Errorf("%v; the group holds %s", err, held)
 	}
 }
@@ -275,29 +275,29 @@ func TestAnEqualIntentOfAnotherRunIsNotTakenForOnesOwn(t *testing.T) {
 // connector is running.
 func TestAnOperationWhoseEndIsNotJournaledSaysWhatWasDone(t *testing.T) {
 	t.Parallel()
-	applied := func(t *testing.T) *wayBack { w := planned(t); w.must(w.apply()); return w }
-	running := func(t *testing.T) *wayBack { return started(t) }
-	create := func(w *wayBack) error { _, err := w.steps.Create(w.Context()); return err }
-	handBack := func(w *wayBack) error { _, err := w.goesOn(journal.FormInitializer); return err }
+	applied := func(t *testing.T) *fixture { w := planned(t); w.must(w.apply()); return w }
+	running := func(t *testing.T) *fixture { return started(t) }
+	create := func(w *fixture) error { _, err := w.steps.Create(w.Context()); return err }
+	failback := func(w *fixture) error { _, err := w.failback(journal.FormInitializer); return err }
 	for _, c := range []struct {
-		act   string
-		world func(*testing.T) *wayBack
-		step  func(*wayBack) error
+		op    string
+		state func(*testing.T) *fixture
+		step  func(*fixture) error
 		says  string
 	}{
 		{"create", prepared, create, "connector mm2 was created"},
-		{"apply", planned, (*wayBack).apply, "the plan's offsets were written to connector mm2"},
-		{"resume", applied, (*wayBack).start, "connector mm2 was resumed and may be copying, so Flink must stay stopped"},
-		{"restore", applied, (*wayBack).rollback, "the backup's offsets were written to connector mm2"},
-		{"delete", applied, (*wayBack).rollback, "connector mm2 was deleted"},
-		{"stop", running, (*wayBack).rollback, "connector mm2 was told to stop and may still be copying"},
-		{"rollback", running, (*wayBack).rollback, "connector mm2 was rolled back"},
-		{"hand-back", rolledBack, handBack, "the job was cleared to return to Flink"},
+		{"apply", planned, (*fixture).apply, "the plan's offsets were written to connector mm2"},
+		{"resume", applied, (*fixture).start, "connector mm2 was resumed and may be copying, so Flink must stay stopped"},
+		{"restore", applied, (*fixture).rollback, "the backup's offsets were written to connector mm2"},
+		{"delete", applied, (*fixture).rollback, "connector mm2 was deleted"},
+		{"stop", running, (*fixture).rollback, "connector mm2 was told to stop and may still be copying"},
+		{"rollback", running, (*fixture).rollback, "connector mm2 was rolled back"},
+		{"hand-back", rolledBack, failback, "the job was cleared to return to Flink"},
 	} {
-		t.Run(c.act, func(t *testing.T) {
+		t.Run(c.op, func(t *testing.T) {
 			t.Parallel()
-			w := c.world(t)
-			w.steps = w.over(w.source.admin, failing{w.journal, func(e journal.Entry) bool { return e.Act == c.act && e.Phase != journal.PhaseBegin }})
+			w := c.state(t)
+			w.steps = w.migrationWith(w.source.admin, failingJournal{w.journal, func(e journal.Entry) bool { return e.Act == c.op && e.Phase != journal.PhaseBegin }})
 			err := c.step(w)
 			if !errors.Is(err, migration.ErrNotJournaled) || migration.ExitStatus(err) != migration.ExitFailed {
 				t.Fatalf("status %d: %v", migration.ExitStatus(err), err)
@@ -307,7 +307,7 @@ func TestAnOperationWhoseEndIsNotJournaledSaysWhatWasDone(t *testing.T) {
 					t.Errorf("no %q in: %v", want, err)
 				}
 			}
-			if c.act == "resume" {
+			if c.op == "resume" {
 				w.await(connectrest.StateRunning)
 			}
 			w.steps = w.migration(w.source.admin)
@@ -320,22 +320,22 @@ func TestAnOperationThatWasNotBegunIsNotReportedAsDone(t *testing.T) {
 	t.Parallel()
 	w := planned(t)
 	w.must(w.apply())
-	w.steps = w.over(w.source.admin, failing{w.journal, func(e journal.Entry) bool { return e.Act == "resume" }})
+	w.steps = w.migrationWith(w.source.admin, failingJournal{w.journal, func(e journal.Entry) bool { return e.Act == "resume" }})
 	if err := w.start(); err == nil || errors.Is(err, migration.ErrNotJournaled) {
 		t.Error(err)
 	}
 	w.await(connectrest.StateStopped)
 }
 
-func (w *wayBack) enter(e journal.Entry) {
+func (w *fixture) appendEntry(e journal.Entry) {
 	w.Helper()
 	if err := w.journal.Append(w.Context(), e); err != nil {
 		w.Fatal(err)
 	}
 }
 
-// others returns the preflight findings about other controllers.
-func (w *wayBack) others() []offsetmap.Finding {
+// otherControllerFindings returns the preflight findings about other controllers.
+func (w *fixture) otherControllerFindings() []offsetmap.Finding {
 	w.Helper()
 	report, err := w.steps.Preflight(w.Context(), w.requestFrom("20", "32"))
 	if err != nil {
@@ -352,40 +352,40 @@ func TestOperationsOfAnotherProcessAreReported(t *testing.T) {
 	if _, err := w.steps.Create(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if found := w.others(); len(found) > 0 {
+	if found := w.otherControllerFindings(); len(found) > 0 {
 		t.Errorf("of its own create: %v", found)
 	}
 	at := time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC)
-	entry := func(act, connector string, phase journal.Phase) journal.Entry {
-		return journal.Entry{At: at, Act: act, Phase: phase, Connector: connector, By: "ana"}
+	entry := func(op, connector string, phase journal.Phase) journal.Entry {
+		return journal.Entry{At: at, Act: op, Phase: phase, Connector: connector, By: "ana"}
 	}
-	w.enter(entry("stop", "another", journal.PhaseDone))
-	w.enter(entry("plan", "mm2", journal.PhaseDone))
-	w.enter(entry("stop", "mm2", journal.PhaseFailed))
-	if found := w.others(); len(found) > 0 {
+	w.appendEntry(entry("stop", "another", journal.PhaseDone))
+	w.appendEntry(entry("plan", "mm2", journal.PhaseDone))
+	w.appendEntry(entry("stop", "mm2", journal.PhaseFailed))
+	if found := w.otherControllerFindings(); len(found) > 0 {
 		t.Errorf("of what changes nothing here: %v", found)
 	}
-	w.enter(entry("resume", "mm2", journal.PhaseBegin))
-	w.enter(entry("resume", "mm2", journal.PhaseUnknown))
-	found := w.others()
+	w.appendEntry(entry("resume", "mm2", journal.PhaseBegin))
+	w.appendEntry(entry("resume", "mm2", journal.PhaseUnknown))
+	found := w.otherControllerFindings()
 	if len(found) != 1 || found[0].Severity != offsetmap.Warn || found[0].Detail != "another user ran the latest operations: resume by ana at 2026-03-04T05:06:07Z; agree on who continues" {
 		t.Errorf("got %v", found)
 	}
 	mine := entry("stop", "mm2", journal.PhaseDone)
 	mine.By = "li"
-	w.enter(mine)
-	if found := w.others(); len(found) > 0 {
+	w.appendEntry(mine)
+	if found := w.otherControllerFindings(); len(found) > 0 {
 		t.Errorf("of what came before its own: %v", found)
 	}
 }
 
-// acting performs an action while the facts are read.
-type acting struct {
+// adminWithHook performs an action while the facts are read.
+type adminWithHook struct {
 	*kadm.Client
 	act func()
 }
 
-func (a acting) DescribeACLs(ctx context.Context, b *kadm.ACLBuilder) (kadm.DescribeACLsResults, error) {
+func (a adminWithHook) DescribeACLs(ctx context.Context, b *kadm.ACLBuilder) (kadm.DescribeACLsResults, error) {
 	a.act()
 	return a.Client.DescribeACLs(ctx, b)
 }
@@ -394,13 +394,13 @@ func TestAnOperationWhileStateIsReadBlocks(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	w.options = append(w.options, migration.WithActor("li"))
-	w.steps = w.migration(acting{w.source.admin, func() {
-		w.enter(journal.Entry{At: time.Now(), Act: "apply", Phase: journal.PhaseBegin, Connector: "mm2", By: "li"})
+	w.steps = w.migration(adminWithHook{w.source.admin, func() {
+		w.appendEntry(journal.Entry{At: time.Now(), Act: "apply", Phase: journal.PhaseBegin, Connector: "mm2", By: "li"})
 	}})
 	if _, err := w.steps.Create(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	found := w.others()
+	found := w.otherControllerFindings()
 	if len(found) != 1 || found[0].Severity != offsetmap.Block || found[0].Scope != "journal" || !strings.Contains(found[0].Detail, "apply by li at ") {
 		t.Errorf("got %v", found)
 	}

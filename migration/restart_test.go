@@ -17,8 +17,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// again writes the last records of a partition once more, as a rewound task would.
-func (s *side) again(t *testing.T, partition int32, n int) {
+// duplicateLast writes the last records of a partition once more, as a rewound task would.
+func (s *side) duplicateLast(t *testing.T, partition int32, n int) {
 	t.Helper()
 	s.wrote[partition] = 40
 	s.produce(t, partition, n)
@@ -26,7 +26,7 @@ func (s *side) again(t *testing.T, partition int32, n int) {
 
 // joinWorkers adds the worker to a Connect group on the target with a new member ID, as
 // happens when a worker process starts.
-func (w *wayBack) joinWorkers() (leave func()) {
+func (w *fixture) joinWorkers() (leave func()) {
 	w.Helper()
 	const group = "connect-cluster"
 	ask := func(err error, code int16) {
@@ -142,7 +142,7 @@ func TestARestartIsShownByANewProcess(t *testing.T) {
 
 // acceptedAfterRestart checks that the acceptance list verifies the restart only with the
 // restart proof.
-func acceptedAfterRestart(w *wayBack, p *migration.Proof) {
+func acceptedAfterRestart(w *fixture, p *migration.Proof) {
 	w.Helper()
 	state := func(p *migration.Proof) migration.Criterion {
 		w.Helper()
@@ -181,7 +181,7 @@ func acceptedAfterRestart(w *wayBack, p *migration.Proof) {
 
 func TestWhatDoesNotShowARestart(t *testing.T) {
 	t.Parallel()
-	w := started(t, bearing(offsetmap.Attest(int64(3), "test", "the worker goes back")))
+	w := started(t, withMaxDuplicates(offsetmap.Attest(int64(3), "test", "the worker goes back")))
 	o := migration.WatchOptions{Within: time.Minute}
 	mark, _, err := w.steps.MarkRestart(t.Context(), w.plan, o)
 	if err != nil {
@@ -222,7 +222,7 @@ func TestWhatDoesNotShowARestart(t *testing.T) {
 		{"does not have the plan's partitions", moved(func(m *migration.RestartMark) { m.Partitions = m.Partitions[:1] }), migration.ErrDrift},
 	} {
 		if strings.HasPrefix(tt.say, "duplicates since") {
-			w.target.again(t, 0, 3) // the worker rewound
+			w.target.duplicateLast(t, 0, 3) // the worker rewound
 		}
 		p, err := w.steps.AfterRestart(t.Context(), w.plan, tt.mark, o)
 		if !errors.Is(err, tt.kind) || !strings.Contains(err.Error(), tt.say) || errors.Is(tt.kind, migration.ErrNotProven) && p.Restart == nil {

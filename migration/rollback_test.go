@@ -36,7 +36,7 @@ func all(one, old string) map[string]string {
 	return map[string]string{"savepoint": one, "group": one, "initializer": one, "legacy": one, "sql": one, "old-savepoint": old}
 }
 
-func (w *wayBack) choices(want map[string]string) *migration.RollbackChoices {
+func (w *fixture) choices(want map[string]string) *migration.RollbackChoices {
 	w.Helper()
 	before, err := w.journal.Read(w.Context())
 	if err != nil {
@@ -64,7 +64,7 @@ func TestRollbackChoicesAreCountedInAdvance(t *testing.T) {
 	if running.State != "RUNNING" || len(running.Findings) > 0 {
 		t.Errorf("%+v", running)
 	}
-	w.again()
+	w.rollBackAgain()
 	w.alter(0, 39)
 	got := w.choices(all("repeats 0", "repeats 30"))
 	p := got.Partitions[0]
@@ -91,14 +91,14 @@ func TestRollbackChoicesAreCountedInAdvance(t *testing.T) {
 	}
 	w.alter(0, 49)
 
-	w.again()
-	if _, err := w.goesOn(journal.FormSQL); err != nil {
+	w.rollBackAgain()
+	if _, err := w.failback(journal.FormSQL); err != nil {
 		t.Fatal(err)
 	}
 	want := all("impossible", "impossible")
 	want["sql"] = "repeats 0"
-	handed := w.choices(want)
-	if why := handed.Forms[0].Why; !strings.Contains(why, "as starting offsets (sql)") {
+	returned := w.choices(want)
+	if why := returned.Forms[0].Why; !strings.Contains(why, "as starting offsets (sql)") {
 		t.Error(why)
 	}
 }

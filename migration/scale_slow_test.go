@@ -150,7 +150,7 @@ func manyCutover(t *testing.T, told string) {
 	var cfg migration.Config
 	cfg.Source.Admin, cfg.Source.Options = client(stages.Source)
 	cfg.Target.Admin, cfg.Target.Options = client(stages.Target)
-	cfg.Connect, cfg.Connector = hasty{connect}, "mm2"
+	cfg.Connect, cfg.Connector = fastConnect{connect}, "mm2"
 	cfg.Journal = journal.NewFile(filepath.Join(stages.Dir, "journal.jsonl"))
 	cfg.ConnectorConfig = mirrorConfig(stages.Source, stages.Target, `region\.orders-.*`)
 	// These brokers report log bounds, but have no records to read.

@@ -15,7 +15,7 @@ import (
 )
 
 // expectWaits checks how often the steps wait for late offset commits.
-func (w *wayBack) expectWaits(want int, what string, steps func()) {
+func (w *fixture) expectWaits(want int, what string, steps func()) {
 	w.Helper()
 	got := 0
 	var count func()
@@ -28,7 +28,7 @@ func (w *wayBack) expectWaits(want int, what string, steps func()) {
 }
 
 // expectFindings checks the preflight's findings about the connector's past, as "severity check scope".
-func (w *wayBack) expectFindings(req migration.PlanRequest, want ...string) {
+func (w *fixture) expectFindings(req migration.PlanRequest, want ...string) {
 	w.Helper()
 	report, err := w.steps.Preflight(w.Context(), req)
 	if err != nil {
@@ -46,7 +46,7 @@ func (w *wayBack) expectFindings(req migration.PlanRequest, want ...string) {
 }
 
 // flinkCopies adds records to orders-0 on both clusters, and gives Flink a new savepoint.
-func (w *wayBack) flinkCopies(n int) {
+func (w *fixture) flinkCopies(n int) {
 	w.Helper()
 	w.target.wrote[0] = w.source.wrote[0]
 	w.source.produce(w.T, 0, n)
@@ -54,9 +54,9 @@ func (w *wayBack) flinkCopies(n int) {
 	w.checkpoint++
 }
 
-func (w *wayBack) returnToFlink() {
+func (w *fixture) returnToFlink() {
 	w.Helper()
-	if _, err := w.hand("another-group"); err != nil {
+	if _, err := w.commitToGroup("another-group"); err != nil {
 		w.Fatal(err)
 	}
 }
@@ -64,14 +64,14 @@ func (w *wayBack) returnToFlink() {
 func TestARollbackAndARetryWaitOnce(t *testing.T) {
 	t.Parallel()
 	w := started(t)
-	w.expectWaits(1, "the rollback", w.again)
+	w.expectWaits(1, "the rollback", w.rollBackAgain)
 	w.expectWaits(0, "the return to Flink", w.returnToFlink)
 	w.flinkCopies(10)
 	w.expectFindings(w.requestFrom("60", "32"), "info offsets/skip orders")
 	w.makePlanFrom("60", "32")
 	w.expectWaits(0, "the retry", func() { w.applyAndStart("ana") })
 	w.source.produce(t, 0, 5)
-	w.expectWaits(1, "the second rollback", w.again)
+	w.expectWaits(1, "the second rollback", w.rollBackAgain)
 }
 
 func TestARetryIsBlockedUnlessFlinksCopiesAreFound(t *testing.T) {
@@ -86,7 +86,7 @@ func TestARetryIsBlockedUnlessFlinksCopiesAreFound(t *testing.T) {
 }
 
 // planWithWaiver makes a plan at offset 60 with a waiver of offsets/skip.
-func (w *wayBack) planWithWaiver(scope string) {
+func (w *fixture) planWithWaiver(scope string) {
 	w.Helper()
 	req := w.requestFrom("60", "32")
 	req.Acceptances = []offsetmap.Acceptance{accept("offsets/skip", scope)}
@@ -145,7 +145,7 @@ func TestANewPlanReplacesAnUnstartedOneWithoutAWait(t *testing.T) {
 }
 
 // untracked is a worker with topic.tracking.enable=false.
-type untracked struct{ hasty }
+type untracked struct{ fastConnect }
 
 func (untracked) ActiveTopics(context.Context, string) ([]string, error) {
 	return nil, connectrest.ErrUnsupported
@@ -157,11 +157,11 @@ func TestWithoutTopicTrackingOnlyAConnectorOfUnknownOriginIsWaitedFor(t *testing
 		t.Run(origin, func(t *testing.T) {
 			t.Parallel()
 			w := prepared(t)
-			w.beside = untracked{hasty{w.connect}}
+			w.otherConnect = untracked{fastConnect{w.connect}}
 			w.steps = w.migration(w.source.admin)
 			creator := w.steps
 			if want > 0 {
-				creator = w.over(w.source.admin, journal.NewFile(filepath.Join(t.TempDir(), "journal.jsonl")))
+				creator = w.migrationWith(w.source.admin, journal.NewFile(filepath.Join(t.TempDir(), "journal.jsonl")))
 			}
 			if _, err := creator.Create(t.Context()); err != nil {
 				t.Fatal(err)
@@ -174,7 +174,7 @@ func TestWithoutTopicTrackingOnlyAConnectorOfUnknownOriginIsWaitedFor(t *testing
 
 // cutOver runs a cutover of a job that stops with orders-0 at offset c. It returns how often the
 // cutover waited for late offset commits before the stop, and after it.
-func (w *wayBack) cutOver(c string, waivers ...offsetmap.Acceptance) (before, after int) {
+func (w *fixture) cutOver(c string, waivers ...offsetmap.Acceptance) (before, after int) {
 	w.Helper()
 	w.options = []migration.Option{migration.WithObservationWindow(time.Second)} // too short to be counted
 	w.steps = w.migration(w.source.admin)

@@ -34,7 +34,7 @@ func TestShardsAreReadAsTheyAreWritten(t *testing.T) {
 }
 
 // shards watches a plan in shards, and passes the proofs through files.
-func (w *wayBack) shards(of int, o migration.WatchOptions) (parts []*migration.Proof) {
+func (w *fixture) shards(of int, o migration.WatchOptions) (parts []*migration.Proof) {
 	w.Helper()
 	for i := range of {
 		o.Within, o.Shard = time.Minute, migration.Shard{Index: i, Of: of}
@@ -90,7 +90,7 @@ func TestShardsTogetherAreTheWhole(t *testing.T) {
 	}
 }
 
-func TestProofsThatAreNotThePartsOfOneAreRefused(t *testing.T) {
+func TestMergeProofsRefusesMismatchedShards(t *testing.T) {
 	t.Parallel()
 	w := started(t)
 	watched := w.shards(2, migration.WatchOptions{})
@@ -131,7 +131,7 @@ func TestProofsThatAreNotThePartsOfOneAreRefused(t *testing.T) {
 	}
 }
 
-func TestOutcomesOfPartsAreJoinedAsAWatchWould(t *testing.T) {
+func TestMergeProofsGivesTheOutcomeOfOneWatch(t *testing.T) {
 	t.Parallel()
 	w := started(t)
 	watched := w.shards(2, migration.WatchOptions{})

@@ -18,16 +18,16 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// witness is a fake Flink server. Packages flinkrest and preflight test the responses of real
+// fakeFlink is a fake Flink server. Packages flinkrest and preflight test the responses of real
 // servers. The tests here check when the server is queried.
-type witness struct {
-	says  flinkrest.Evidence
-	asked int
+type fakeFlink struct {
+	evidence flinkrest.Evidence
+	asked    int
 }
 
-func (w *witness) Evidence(context.Context, flinkrest.Job) (flinkrest.Evidence, error) {
+func (w *fakeFlink) Evidence(context.Context, flinkrest.Job) (flinkrest.Evidence, error) {
 	w.asked++
-	return w.says, nil
+	return w.evidence, nil
 }
 
 const (
@@ -37,7 +37,7 @@ const (
 
 // stopped is the evidence of a job that was stopped with the savepoint of w, before
 // any plan.
-func (w *wayBack) stopped() flinkrest.Evidence {
+func (w *fixture) stopped() flinkrest.Evidence {
 	const plain = "savepoint-test"
 	end := w.now().Add(-time.Hour)
 	return flinkrest.Evidence{
@@ -62,7 +62,7 @@ func forgotten(e flinkrest.Evidence) flinkrest.Evidence {
 	}
 }
 
-func withNamesake(e flinkrest.Evidence, state flinkrest.State, start time.Time) flinkrest.Evidence {
+func withSameNameJob(e flinkrest.Evidence, state flinkrest.State, start time.Time) flinkrest.Evidence {
 	e.Namesakes = offsetmap.Known([]flinkrest.JobSummary{{ID: newJob, Name: "copy", State: state, Start: start}})
 	return e
 }
@@ -76,22 +76,22 @@ func TestAJobThatWasStartedAgainIsFoundBeforeTheStart(t *testing.T) {
 	w := prepared(t)
 	w.checkpoint = 7
 	sound := w.stopped()
-	flink := &witness{says: sound}
+	flink := &fakeFlink{evidence: sound}
 	w.options = []migration.Option{migration.WithFlink(flink, flinkrest.Job{ID: oldJob, Name: "copy"})}
 	w.steps = w.migration(w.source.admin)
 	if _, err := w.steps.Create(ctx); err != nil {
 		t.Fatal(err)
 	}
 	for want, says := range map[string]flinkrest.Evidence{
-		"flink/namesake-running " + string(newJob): withNamesake(sound, flinkrest.Running, w.now()),
+		"flink/namesake-running " + string(newJob): withSameNameJob(sound, flinkrest.Running, w.now()),
 		"flink/job-unknown " + string(oldJob):      forgotten(sound),
 	} {
-		flink.says = says
+		flink.evidence = says
 		if _, err := w.planFrom(w.steps, "20", "32"); !strings.Contains(errText(err), want) || migration.ExitStatus(err) != migration.ExitBlocked {
 			t.Errorf("plan: %v, want %s", err, want)
 		}
 	}
-	flink.says = sound
+	flink.evidence = sound
 	w.makePlan()
 	if !slices.ContainsFunc(w.plan.Body.Findings, func(f offsetmap.Finding) bool {
 		return f.Check == "flink/job-evidence" && f.Severity == offsetmap.Info && strings.Contains(f.Detail, "stopped with savepoint")
@@ -118,14 +118,14 @@ func TestAJobThatWasStartedAgainIsFoundBeforeTheStart(t *testing.T) {
 		status int
 	}{
 		"flink/job-running " + string(oldJob):                                                    {running, migration.ExitDrift},
-		"flink/namesake-running " + string(newJob):                                               {withNamesake(sound, flinkrest.Created, w.now()), migration.ExitDrift},
-		"flink/namesake-running " + string(newJob) + ": Flink at":                                {withNamesake(forgotten(sound), flinkrest.Running, w.now()), migration.ExitDrift},
-		"flink/namesake-ran " + string(newJob):                                                   {withNamesake(sound, flinkrest.Finished, w.now()), migration.ExitDrift},
-		"flink/namesake-ran " + string(newJob) + ": Flink at":                                    {withNamesake(forgotten(sound), flinkrest.Finished, w.now().Add(time.Minute)), migration.ExitDrift},
+		"flink/namesake-running " + string(newJob):                                               {withSameNameJob(sound, flinkrest.Created, w.now()), migration.ExitDrift},
+		"flink/namesake-running " + string(newJob) + ": Flink at":                                {withSameNameJob(forgotten(sound), flinkrest.Running, w.now()), migration.ExitDrift},
+		"flink/namesake-ran " + string(newJob):                                                   {withSameNameJob(sound, flinkrest.Finished, w.now()), migration.ExitDrift},
+		"flink/namesake-ran " + string(newJob) + ": Flink at":                                    {withSameNameJob(forgotten(sound), flinkrest.Finished, w.now().Add(time.Minute)), migration.ExitDrift},
 		"flink/job-unknown " + string(oldJob) + ": could not be":                                 {unreachable, migration.ExitFailed},
 		"no longer knows the job, and it is unknown whether a job with the same name is running": {unlisted, migration.ExitFailed},
 	} {
-		flink.says = c.says
+		flink.evidence = c.says
 		_, err := w.steps.Start(ctx, w.plan, migration.Approval{Digest: w.plan.Digest, By: "test"})
 		if !strings.Contains(errText(err), want) || migration.ExitStatus(err) != c.status {
 			t.Errorf("start: status %d, %v, want %d and %s", migration.ExitStatus(err), err, c.status, want)
@@ -136,7 +136,7 @@ func TestAJobThatWasStartedAgainIsFoundBeforeTheStart(t *testing.T) {
 		}
 	}
 
-	flink.says, flink.asked = forgotten(sound), 0
+	flink.evidence, flink.asked = forgotten(sound), 0
 	if _, err := w.steps.Start(ctx, w.plan, migration.Approval{Digest: w.plan.Digest, By: "test"}); err != nil {
 		t.Fatal(err)
 	}
@@ -145,17 +145,17 @@ func TestAJobThatWasStartedAgainIsFoundBeforeTheStart(t *testing.T) {
 	}
 
 	// A rollback does not wait for Flink. A failback checks whether the job is running.
-	flink.says, flink.asked = running, 0
+	flink.evidence, flink.asked = running, 0
 	back, err := w.steps.Rollback(ctx, w.plan, migration.RollbackOptions{})
 	if err != nil || flink.asked != 0 {
 		t.Fatalf("rollback: %v, Flink was asked %d times", err, flink.asked)
 	}
-	w.boundary = back.Boundary
-	if _, err := w.hand(oldGroup); !strings.Contains(errText(err), "flink/job-running "+string(oldJob)) || migration.ExitStatus(err) != migration.ExitBlocked {
+	w.offsets = back.Boundary
+	if _, err := w.commitToGroup(oldGroup); !strings.Contains(errText(err), "flink/job-running "+string(oldJob)) || migration.ExitStatus(err) != migration.ExitBlocked {
 		t.Errorf("handed back to a job that runs: %v", err)
 	}
-	flink.says = unreachable // a new attestation covers this moment
-	if _, err := w.hand(oldGroup); err != nil {
+	flink.evidence = unreachable // a new attestation covers this moment
+	if _, err := w.commitToGroup(oldGroup); err != nil {
 		t.Errorf("handed back: %v", err)
 	}
 }
@@ -167,7 +167,7 @@ func errText(err error) string {
 	return err.Error()
 }
 
-func TestAJobOfWhichNothingIsNamedIsRefused(t *testing.T) {
+func TestAJobWithoutAnIDOrNameIsRefused(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	for _, job := range []flinkrest.Job{{}, {ID: "96ac"}} {
@@ -175,7 +175,7 @@ func TestAJobOfWhichNothingIsNamedIsRefused(t *testing.T) {
 			Source:  migration.Cluster{Admin: w.source.admin, Options: w.source.client.Opts()},
 			Target:  migration.Cluster{Admin: w.target.admin, Options: w.target.client.Opts()},
 			Connect: w.connect, Connector: "mm2", Journal: w.journal,
-		}, migration.WithFlink(&witness{}, job))
+		}, migration.WithFlink(&fakeFlink{}, job))
 		if !strings.Contains(errText(err), "the job passed to WithFlink: ") {
 			t.Errorf("job %+v: %v", job, err)
 		}

@@ -512,7 +512,7 @@ func (m *Migration) groupOffsetsExpiry(ctx context.Context, plan *offsetmap.Plan
 // readStage determines the plan's stage. It takes aborted later waves into account, as
 // ResumeWave does.
 func (o *observer) readStage(ctx context.Context) (engine.Observed, engine.Status) {
-	entries, _ := o.m.cfg.Journal.Read(ctx) // look reports an error
+	entries, _ := o.m.cfg.Journal.Read(ctx) // observe reports an error
 	o.wave.aborted = history.AbortedAfter(entries, o.m.cfg.Connector, o.plan.Digest, slices.Sorted(maps.Keys(engine.WaveTopics(o.plan))))
 	seen := o.observe(ctx)
 	stage := engine.StageOf(o.plan, seen)

@@ -17,15 +17,15 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// stands checks a status's stage and next step, and validates it against its schema.
-func (w *wayBack) stands(plan *offsetmap.Plan, stage migration.Stage, next string) *migration.Status {
+// wantStatus checks a status's stage and next step, and validates it against its schema.
+func (w *fixture) wantStatus(plan *offsetmap.Plan, stage migration.Stage, next string) *migration.Status {
 	w.Helper()
 	s, err := w.steps.Status(w.Context(), plan)
 	if err != nil {
 		w.Fatal(err)
 	}
 	if got := strings.Join(s.Next.Command, " "); s.Stage != stage || got != next || len(s.Why) == 0 {
-		w.Errorf("%s, next %q; want %s, next %q: %v, against it %v, unknown %v", s.Stage, got, stage, next, s.Why, s.Against, s.Unknown)
+		w.Errorf("%s, next %q; want %s, next %q: %v, blocked by %v, unknown %v", s.Stage, got, stage, next, s.Why, s.Against, s.Unknown)
 	}
 	raw, err := json.Marshal(s)
 	if err != nil {
@@ -37,7 +37,7 @@ func (w *wayBack) stands(plan *offsetmap.Plan, stage migration.Stage, next strin
 	return s
 }
 
-func ways(s *migration.Status) string {
+func formatRollbackPaths(s *migration.Status) string {
 	var out []string
 	for _, w := range s.LatestRollback {
 		out = append(out, w.Way)
@@ -49,101 +49,101 @@ func TestStatusAtEachStageOfACutover(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	ctx := t.Context()
-	w.stands(nil, migration.StageNoConnector, "create")
+	w.wantStatus(nil, migration.StageNoConnector, "create")
 	if _, err := w.steps.Create(ctx); err != nil {
 		t.Fatal(err)
 	}
-	w.stands(nil, migration.StageCreated, "plan")
+	w.wantStatus(nil, migration.StageCreated, "plan")
 	w.makePlan()
-	if s := w.stands(nil, migration.StageCreated, "plan"); !strings.Contains(strings.Join(s.Why, "\n"), w.plan.Digest) {
+	if s := w.wantStatus(nil, migration.StageCreated, "plan"); !strings.Contains(strings.Join(s.Why, "\n"), w.plan.Digest) {
 		t.Errorf("without the plan it does not say that there is one: %v", s.Why)
 	}
-	s := w.stands(w.plan, migration.StagePlanned, "apply")
+	s := w.wantStatus(w.plan, migration.StagePlanned, "apply")
 	if s.LatestStart == nil || s.LatestStart.At == nil || s.LatestStart.At.After(w.plan.Body.ExpiresAt.Time) {
 		t.Errorf("latest start %+v, the plan ends at %s", s.LatestStart, w.plan.Body.ExpiresAt)
 	}
-	if ways(s) != "savepoint" {
-		t.Errorf("ways back: %s", ways(s))
+	if formatRollbackPaths(s) != "savepoint" {
+		t.Errorf("ways back: %s", formatRollbackPaths(s))
 	}
 	if _, err := w.steps.Apply(ctx, w.plan); err != nil {
 		t.Fatal(err)
 	}
 	start := "start --digest " + w.plan.Digest
-	w.stands(w.plan, migration.StageApplied, start)
+	w.wantStatus(w.plan, migration.StageApplied, start)
 	if _, err := w.steps.Start(ctx, w.plan, migration.Approval{Digest: w.plan.Digest, By: "test"}); err != nil {
 		t.Fatal(err)
 	}
-	if s := w.stands(w.plan, migration.StageRunning, "watch"); s.LatestStart != nil {
+	if s := w.wantStatus(w.plan, migration.StageRunning, "watch"); s.LatestStart != nil {
 		t.Errorf("it was started, and can be started until %+v", s.LatestStart)
 	}
 	if _, err := w.steps.Watch(ctx, w.plan, migration.WatchOptions{Within: time.Minute}); err != nil {
 		t.Fatal(err)
 	}
-	s = w.stands(w.plan, migration.StageProven, "accept")
+	s = w.wantStatus(w.plan, migration.StageProven, "accept")
 	for _, way := range []string{"savepoint", "boundary", "rollbackWindow"} {
-		if !slices.Contains(strings.Split(ways(s), ", "), way) {
-			t.Errorf("no %s among the ways back: %s", way, ways(s))
+		if !slices.Contains(strings.Split(formatRollbackPaths(s), ", "), way) {
+			t.Errorf("no %s among the ways back: %s", way, formatRollbackPaths(s))
 		}
 	}
 	back, err := w.steps.Rollback(ctx, w.plan, migration.RollbackOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.boundary = back.Boundary
-	w.stands(w.plan, migration.StageRolledBack, "rollback")
-	if _, err := w.hand("new-copy"); err != nil {
+	w.offsets = back.Boundary
+	w.wantStatus(w.plan, migration.StageRolledBack, "rollback")
+	if _, err := w.commitToGroup("new-copy"); err != nil {
 		t.Fatal(err)
 	}
-	if s := w.stands(w.plan, migration.StageHandedBack, ""); !strings.Contains(ways(s), "group new-copy") {
-		t.Errorf("ways back: %s", ways(s))
+	if s := w.wantStatus(w.plan, migration.StageHandedBack, ""); !strings.Contains(formatRollbackPaths(s), "group new-copy") {
+		t.Errorf("ways back: %s", formatRollbackPaths(s))
 	}
 }
 
 // A fact that cannot be read is reported as unknown, and causes no refusal.
-func TestStatusOfWhatCannotBeSeen(t *testing.T) {
+func TestStatusWithUnreadableFacts(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	if _, err := w.steps.Create(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	w.makePlan()
-	w.steps = w.over(mute{w.source.admin}, w.journal)
-	s := w.stands(w.plan, migration.StageUnknown, "status")
-	if !unseen(s, "source/cluster") || !unseen(s, "source/range-unknown") {
+	w.steps = w.migrationWith(adminWithoutTopics{w.source.admin}, w.journal)
+	s := w.wantStatus(w.plan, migration.StageUnknown, "status")
+	if !hasUnknownFact(s, "source/cluster") || !hasUnknownFact(s, "source/range-unknown") {
 		t.Errorf("unknown: %v", s.Unknown)
 	}
 	if s.LatestStart == nil || s.LatestStart.Unknown == "" || len(s.LatestRollback) != 1 || s.LatestRollback[0].Unknown == "" {
 		t.Errorf("latest start %+v, rollback %+v", s.LatestStart, s.LatestRollback)
 	}
-	w.beside = silent{w.client()}
-	w.steps = w.over(w.source.admin, w.journal)
-	if s := w.stands(w.plan, migration.StageUnknown, "status"); !unseen(s, "connector/state") {
+	w.otherConnect = silentConnect{w.client()}
+	w.steps = w.migrationWith(w.source.admin, w.journal)
+	if s := w.wantStatus(w.plan, migration.StageUnknown, "status"); !hasUnknownFact(s, "connector/state") {
 		t.Errorf("unknown: %v", s.Unknown)
 	}
-	if s := w.stands(nil, migration.StageUnknown, "status"); !unseen(s, "connector/state") {
+	if s := w.wantStatus(nil, migration.StageUnknown, "status"); !hasUnknownFact(s, "connector/state") {
 		t.Errorf("unknown: %v", s.Unknown)
 	}
 }
 
-// silent is a worker that does not report on its connectors.
-type silent struct{ migration.Connect }
+// silentConnect is a worker that does not report on its connectors.
+type silentConnect struct{ migration.Connect }
 
-func (silent) Connector(context.Context, string) (connectrest.ConnectorInfo, error) {
+func (silentConnect) Connector(context.Context, string) (connectrest.ConnectorInfo, error) {
 	return connectrest.ConnectorInfo{}, errors.New("connection reset")
 }
 
-func (silent) Status(context.Context, string) (connectrest.Status, error) {
+func (silentConnect) Status(context.Context, string) (connectrest.Status, error) {
 	return connectrest.Status{}, errors.New("connection reset")
 }
 
-// mute simulates brokers that do not list their topics.
-type mute struct{ *kadm.Client }
+// adminWithoutTopics simulates brokers that do not list their topics.
+type adminWithoutTopics struct{ *kadm.Client }
 
-func (mute) Metadata(context.Context, ...string) (kadm.Metadata, error) {
+func (adminWithoutTopics) Metadata(context.Context, ...string) (kadm.Metadata, error) {
 	return kadm.Metadata{}, errors.New("connection reset")
 }
 
-func unseen(s *migration.Status, check string) bool {
+func hasUnknownFact(s *migration.Status, check string) bool {
 	return slices.ContainsFunc(s.Unknown, func(f offsetmap.Finding) bool { return f.Check == check && f.Unmade })
 }
 
@@ -159,7 +159,7 @@ func TestStatusNamesWhatBlocksTheNextStep(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.ahead = 48 * time.Hour
-	s := w.stands(w.plan, migration.StageApplied, "plan --replace")
+	s := w.wantStatus(w.plan, migration.StageApplied, "plan --replace")
 	if !slices.ContainsFunc(s.Against, func(f offsetmap.Finding) bool { return f.Check == "plan/expired" }) {
 		t.Errorf("against it: %v", s.Against)
 	}
@@ -168,7 +168,7 @@ func TestStatusNamesWhatBlocksTheNextStep(t *testing.T) {
 	}
 }
 
-func TestStatusOfAPlanThatIsNone(t *testing.T) {
+func TestStatusOfAnInvalidPlan(t *testing.T) {
 	t.Parallel()
 	w := prepared(t)
 	if _, err := w.steps.Create(t.Context()); err != nil {

@@ -28,38 +28,38 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-var updateStories = flag.Bool("update", false, "write the answers of the stories in testdata/story")
+var updateStories = flag.Bool("update", false, "write the results of the stories in testdata/story")
 
 // A story is a text file that reads like the log of a migration. An unindented line is a
 // command; see storyCommands. Its result follows, indented. Comments begin with #.
 //
 // The steps, the journal and the decisions are real. Each step runs as a new program, as if
-// the previous one had exited or died. The story's world simulates the clusters and the worker.
+// the previous one had exited or died. The story's state simulates the clusters and the worker.
 type story struct {
-	t          *testing.T
-	dir        string // of the journals
-	world      engine.Observed
-	plans      map[string]*offsetmap.Plan
-	backups    map[string]*OffsetsBackup
-	boundary   *FailbackOffsets
-	stages     map[string]string // as last reported
-	journal    string            // the name of the one in use
-	unreadable bool              // the journal
+	t               *testing.T
+	dir             string // of the journals
+	state           engine.Observed
+	plans           map[string]*offsetmap.Plan
+	backups         map[string]*OffsetsBackup
+	rollbackOffsets *FailbackOffsets
+	stages          map[string]string // as last reported
+	journal         string            // the name of the one in use
+	unreadable      bool              // the journal
 	// copied are the offsets that MirrorMaker 2 has copied since it was resumed. The end of
 	// the range is exclusive.
 	copied            map[offsetmap.TopicPartition]struct{ from, to int64 }
 	unreadableRecords bool
 	wanted            string // the digest of the config that is put
 
-	out    strings.Builder
-	depth  int
-	act    engine.Action // the last one decided
-	acts   []string
-	waits  bool     // the program is waiting on purpose
-	events []string // of the step that runs
-	killAt int      // the event at which it dies; negative: none
-	kill   string   // the same by name
-	hooks  map[string][]string
+	out     strings.Builder
+	depth   int
+	action  engine.Action // the last one decided
+	actions []string
+	waits   bool     // the program is waiting on purpose
+	events  []string // of the step that runs
+	killAt  int      // the event at which it dies; negative: none
+	kill    string   // the same by name
+	hooks   map[string][]string
 }
 
 // storyKilled ends a program at once, without running any more of its code.
@@ -78,7 +78,7 @@ func TestStories(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := tell(t, string(raw))
+			got := runStory(t, string(raw))
 			if *updateStories {
 				if err := os.WriteFile(file, []byte(got), 0o600); err != nil {
 					t.Fatal(err)
@@ -92,10 +92,10 @@ func TestStories(t *testing.T) {
 	}
 }
 
-// tell runs a story and returns its text with the current results.
-func tell(t *testing.T, text string) string {
+// runStory runs a story and returns its text with the current results.
+func runStory(t *testing.T, text string) string {
 	s := &story{
-		t: t, dir: t.TempDir(), world: newStoryWorld(), journal: "1", killAt: -1,
+		t: t, dir: t.TempDir(), state: newStoryState(), journal: "1", killAt: -1,
 		plans: map[string]*offsetmap.Plan{}, backups: map[string]*OffsetsBackup{}, stages: map[string]string{},
 		copied: map[offsetmap.TopicPartition]struct{ from, to int64 }{},
 	}
@@ -104,11 +104,11 @@ func tell(t *testing.T, text string) string {
 		switch {
 		case strings.HasPrefix(line, " "): // a result from an earlier run
 		case line == "", strings.HasPrefix(line, "#"):
-			s.say("%s", line)
+			s.printf("%s", line)
 		default:
-			s.say("%s", line)
+			s.printf("%s", line)
 			s.run(line)
-			s.tellStage()
+			s.printStages()
 		}
 	}
 	out := s.out.String()
@@ -121,11 +121,11 @@ func tell(t *testing.T, text string) string {
 	return out
 }
 
-// tellStage reports the stage of each plan whose stage has changed.
-func (s *story) tellStage() {
+// printStages reports the stage of each plan whose stage has changed.
+func (s *story) printStages() {
 	for _, name := range slices.Sorted(maps.Keys(s.plans)) {
 		p := s.plans[name]
-		stage := s.standing(p)
+		stage := s.status(p)
 		text := fmt.Sprintf("%s is %s", name, stage.Stage)
 		if stage.Next != "" {
 			text += ", next " + string(stage.Next)
@@ -135,21 +135,21 @@ func (s *story) tellStage() {
 			blockers = append(blockers, strings.TrimSpace(f.Check+" "+f.Scope))
 		}
 		if len(blockers) > 0 {
-			text += ", against it " + strings.Join(blockers, ", ")
+			text += ", blocked by " + strings.Join(blockers, ", ")
 		}
 		if s.stages[name] != text {
 			s.stages[name] = text
-			s.say("  %s (%s)", text, strings.Join(stage.Reasons, "; "))
+			s.printf("  %s (%s)", text, strings.Join(stage.Reasons, "; "))
 		}
 	}
 }
 
-func (s *story) standing(p *offsetmap.Plan) engine.Status {
+func (s *story) status(p *offsetmap.Plan) engine.Status {
 	_, stage := (&observer{m: s.migration(), plan: p}).readStage(s.t.Context())
 	return stage
 }
 
-func (s *story) say(format string, args ...any) {
+func (s *story) printf(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	if text != "" {
 		text = strings.Repeat("  ", s.depth) + text
@@ -175,9 +175,9 @@ func (s *story) run(line string) {
 			panic(r)
 		}
 	}()
-	s.world.Now = s.world.Now.Add(time.Second)
+	s.state.Now = s.state.Now.Add(time.Second)
 	outer := *s
-	s.depth, s.events, s.kill, s.killAt, s.hooks, s.acts = s.depth+1, nil, "", -1, nil, nil
+	s.depth, s.events, s.kill, s.killAt, s.hooks, s.actions = s.depth+1, nil, "", -1, nil, nil
 	switch at, then, meanwhile := strings.Cut(what, ": "); {
 	case what == "killed anywhere":
 		s.killedAnywhere(do, words[1:])
@@ -197,7 +197,7 @@ func (s *story) run(line string) {
 	default:
 		s.t.Fatalf("%q: what is %q", line, what)
 	}
-	s.depth, s.events, s.kill, s.killAt, s.hooks, s.acts, s.act = outer.depth, outer.events, outer.kill, outer.killAt, outer.hooks, outer.acts, outer.act
+	s.depth, s.events, s.kill, s.killAt, s.hooks, s.actions, s.action = outer.depth, outer.events, outer.kill, outer.killAt, outer.hooks, outer.actions, outer.action
 }
 
 // attempt reports whether the command finished.
@@ -206,7 +206,7 @@ func (s *story) attempt(do func(*story, []string), args []string) (ended bool) {
 		switch r := recover().(type) {
 		case nil:
 		case storyKilled:
-			s.say("killed %s", r.at)
+			s.printf("killed %s", r.at)
 		default:
 			panic(r)
 		}
@@ -222,7 +222,7 @@ func (s *story) event(name string) {
 	if then, planned := s.hooks[name]; planned {
 		delete(s.hooks, name)
 		for _, line := range then {
-			s.say("meanwhile %s", line)
+			s.printf("meanwhile %s", line)
 			s.run(line)
 		}
 	}
@@ -239,16 +239,16 @@ func (s *story) killedAnywhere(do func(*story, []string), args []string) {
 	after, events := s.snapshot(), s.events
 	for n, at := range events {
 		s.restore(before)
-		s.events, s.killAt, s.acts = nil, n, nil
+		s.events, s.killAt, s.actions = nil, n, nil
 		if s.quietly(do, args) {
 			s.t.Errorf("it was not killed %s", at)
 		}
 		left := ""
 		if p := s.plans[args[0]]; p != nil {
-			left = ": " + string(s.standing(p).Stage)
+			left = ": " + string(s.status(p).Stage)
 		}
-		s.events, s.killAt, s.acts = nil, -1, nil
-		s.world.Now = s.world.Now.Add(time.Second)
+		s.events, s.killAt, s.actions = nil, -1, nil
+		s.state.Now = s.state.Now.Add(time.Second)
 		var end string
 		s.quietly(func(s *story, args []string) {
 			do(s, args)
@@ -258,9 +258,9 @@ func (s *story) killedAnywhere(do func(*story, []string), args []string) {
 				}
 			}
 		}, args)
-		s.say("killed %s%s; again: %s", at, left, strings.Join(append(s.acts, end), ", "))
-		if diff := cmp.Diff(shownWorld(after.world), shownWorld(s.world)); diff != "" && strings.HasPrefix(end, "ok") {
-			s.t.Errorf("killed %s and run again, the world is another (-once +twice):\n%s", at, diff)
+		s.printf("killed %s%s; again: %s", at, left, strings.Join(append(s.actions, end), ", "))
+		if diff := cmp.Diff(comparedState(after.state), comparedState(s.state)); diff != "" && strings.HasPrefix(end, "ok") {
+			s.t.Errorf("killed %s and run again, the state differs (-once +twice):\n%s", at, diff)
 		}
 	}
 	s.restore(after)
@@ -276,8 +276,8 @@ func (s *story) quietly(do func(*story, []string), args []string) bool {
 	return s.attempt(do, args)
 }
 
-// shownWorld is the part of the simulated state that a migration changes.
-func shownWorld(w engine.Observed) map[string]string {
+// comparedState is the part of the simulated state that a migration changes.
+func comparedState(w engine.Observed) map[string]string {
 	c, _ := w.Connector.Get()
 	stored, _ := w.Stored.Get()
 	out := map[string]string{"connector": fmt.Sprint(c, w.Connector.IsAbsent())}
@@ -288,7 +288,7 @@ func shownWorld(w engine.Observed) map[string]string {
 }
 
 type storySnapshot struct {
-	world    engine.Observed
+	state    engine.Observed
 	copied   map[offsetmap.TopicPartition]struct{ from, to int64 }
 	journals map[string][]byte
 }
@@ -298,7 +298,7 @@ func (s *story) snapshot() storySnapshot {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	out := storySnapshot{world: s.world, copied: maps.Clone(s.copied), journals: map[string][]byte{}}
+	out := storySnapshot{state: s.state, copied: maps.Clone(s.copied), journals: map[string][]byte{}}
 	for _, f := range files {
 		if out.journals[f], err = os.ReadFile(f); err != nil {
 			s.t.Fatal(err)
@@ -308,7 +308,7 @@ func (s *story) snapshot() storySnapshot {
 }
 
 func (s *story) restore(to storySnapshot) {
-	s.world, s.copied = to.world, maps.Clone(to.copied)
+	s.state, s.copied = to.state, maps.Clone(to.copied)
 	for f := range s.snapshot().journals {
 		if err := os.Remove(f); err != nil {
 			s.t.Fatal(err)
@@ -329,20 +329,20 @@ func (s *story) migration() *Migration {
 	m, err := New(Config{
 		Source: Cluster{Admin: storyAdmin{}, Options: options}, Target: Cluster{Admin: storyAdmin{}, Options: options},
 		Connect: storyWorker{s: s}, Connector: storyConnector, Journal: storyJournal{journal.NewFile(s.journalFile()), s},
-	}, WithActor("ann"), WithLogger(slog.New(storyLog{s: s})), WithDeliveryReader(storyDelivery{s}), WithClock(func() time.Time { return s.world.Now }, s.sleep))
+	}, WithActor("ann"), WithLogger(slog.New(storyLog{s: s})), WithDeliveryReader(storyDelivery{s}), WithClock(func() time.Time { return s.state.Now }, s.sleep))
 	if err != nil {
 		s.t.Fatal(err)
 	}
 	m.connectorConfig = storyMirrors()
 	m.configDigest = func(map[string]string) (string, error) {
-		digest, ok := s.world.Config.Get()
+		digest, ok := s.state.Config.Get()
 		if !ok {
-			return "", s.world.Config.Err()
+			return "", s.state.Config.Err()
 		}
 		return digest, nil
 	}
 	m.readState = func(_ context.Context, o *observer) engine.Observed {
-		seen := s.seenBy(o)
+		seen := s.visibleTo(o)
 		o.waveFindings = seen.Flink // a story's Flink job is or may be running, which also blocks a wave
 		return seen
 	}
@@ -354,9 +354,9 @@ func (s *story) journalFile() string { return filepath.Join(s.dir, "journal-"+s.
 func (s *story) sleep(ctx context.Context, d time.Duration) error {
 	if s.waits {
 		s.waits = false
-		s.event("during " + string(s.act))
+		s.event("during " + string(s.action))
 	}
-	s.world.Now = s.world.Now.Add(d)
+	s.state.Now = s.state.Now.Add(d)
 	return ctx.Err()
 }
 
@@ -374,12 +374,12 @@ func (l storyLog) Handle(_ context.Context, r slog.Record) error {
 	case "next act":
 		r.Attrs(func(a slog.Attr) bool {
 			if a.Key == "act" {
-				l.s.act = engine.Action(a.Value.String())
+				l.s.action = engine.Action(a.Value.String())
 			}
 			return true
 		})
-		l.s.acts = append(l.s.acts, string(l.s.act))
-		l.s.say("next %s", l.s.act)
+		l.s.actions = append(l.s.actions, string(l.s.action))
+		l.s.printf("next %s", l.s.action)
 	}
 	return nil
 }
@@ -391,7 +391,7 @@ func (s *story) outcome(err error, ok string) {
 	var findings []offsetmap.Finding
 	switch {
 	case err == nil:
-		s.say("ok%s", ok)
+		s.printf("ok%s", ok)
 		return
 	case errors.As(err, &refused):
 		findings = refused.Findings
@@ -399,19 +399,19 @@ func (s *story) outcome(err error, ok string) {
 		if len(refused.Before) > 0 {
 			before = " after " + strings.Join(refused.Before, ", ")
 		}
-		s.say("refused%s, exit %d: %v", before, ExitStatus(err), refused.kind)
+		s.printf("refused%s, exit %d: %v", before, ExitStatus(err), refused.kind)
 	case errors.As(err, &blocked):
 		findings = blocked.Findings
-		s.say("blocked, exit %d", ExitStatus(err))
+		s.printf("blocked, exit %d", ExitStatus(err))
 	default:
-		s.say("error, exit %d: %v", ExitStatus(err), err)
+		s.printf("error, exit %d: %v", ExitStatus(err), err)
 	}
 	s.findings(findings)
 }
 
 func (s *story) findings(findings []offsetmap.Finding) {
 	for _, f := range findings {
-		s.say("  %s", strings.Join(strings.Fields(f.Check+" "+f.Scope+" | "+f.Detail), " "))
+		s.printf("  %s", strings.Join(strings.Fields(f.Check+" "+f.Scope+" | "+f.Detail), " "))
 	}
 }
 
@@ -426,7 +426,7 @@ func sortedOffsets[V fmt.Stringer](all map[offsetmap.TopicPartition]V) string {
 // The stories cover every decision, refusal and stage of the engine.
 func TestEveryDecisionOfTheEngineIsInAStory(t *testing.T) {
 	t.Parallel()
-	listed := told(t)
+	listed := allStories(t)
 	find := func(kind, name string, form string) {
 		if !regexp.MustCompile(form).MatchString(listed) {
 			t.Errorf("%s %s is in no story", kind, name)
@@ -474,7 +474,7 @@ func TestEveryDecisionOfTheEngineIsInAStory(t *testing.T) {
 		})
 	}
 	if performed < 10 || goals < 7 || stages < 14 || checks < 25 {
-		t.Errorf("%d acts, %d goals, %d stages and %d checks were found: the engine is not read", performed, goals, stages, checks)
+		t.Errorf("%d actions, %d goals, %d stages and %d checks were found: the engine is not read", performed, goals, stages, checks)
 	}
 }
 
@@ -500,8 +500,8 @@ func engineFiles(t *testing.T) []*ast.File {
 	return out
 }
 
-// told returns the text of all stories. TestStories checks that their results are current.
-func told(t *testing.T) string {
+// allStories returns the text of all stories. TestStories checks that their results are current.
+func allStories(t *testing.T) string {
 	t.Helper()
 	names, err := filepath.Glob("testdata/story/*.txt")
 	if err != nil {

@@ -56,11 +56,11 @@ func storyCommands() map[string]func(*story, []string) {
 	return map[string]func(*story, []string){
 		"create": (*story).create, "plan": (*story).plan,
 		"apply": (*story).apply, "verify": (*story).verify, "start": (*story).start, "rollback": (*story).rollback,
-		"commit-boundary": (*story).commitBoundary, "rewrite-savepoint": (*story).rewriteSavepoint, "hand-back": (*story).handBackOffsets, "old-savepoint": (*story).oldSavepoint, "launch": (*story).launch,
-		"backup": (*story).backup, "restore": (*story).putBack,
-		"widen": (*story).widen, "continue": (*story).goOn,
+		"commit-boundary": (*story).commitBoundary, "rewrite-savepoint": (*story).rewriteSavepoint, "hand-back": (*story).manualFailback, "old-savepoint": (*story).oldSavepoint, "launch": (*story).launch,
+		"backup": (*story).backup, "restore": (*story).restoreBackup,
+		"widen": (*story).widen, "continue": (*story).resumeWave,
 		"connector": storyConnectorIs, "stored": storyStored, "copies": storyCopies, "source": storySourceIs, "target": storyTarget,
-		"cluster": storyCluster, "worker": storyWorkerIs, "config": storyConfigIs, "given": storyGiven, "active": storyActive,
+		"cluster": storyCluster, "worker": storyWorkerIs, "config": storyConfigIs, "given": storyGivenConfig, "active": storyActive,
 		"group": storyGroup, "flink": storyFlink, "transaction": storyTransaction,
 		"records": func(s *story, _ []string) { s.unreadableRecords = true },
 		"proof": func(s *story, args []string) {
@@ -120,17 +120,17 @@ func (s *story) start(args []string) {
 }
 
 func (s *story) rollback(args []string) {
-	out, err := s.migration().Rollback(s.t.Context(), s.named(args), RollbackOptions{Acceptances: s.beside(args[1:]).Acceptances})
+	out, err := s.migration().Rollback(s.t.Context(), s.named(args), RollbackOptions{Acceptances: s.waveArgs(args[1:]).Acceptances})
 	switch {
 	case err != nil:
 		s.outcome(err, "")
 	case out.Started:
-		s.boundary = out.Boundary
+		s.rollbackOffsets = out.Boundary
 		at := history.Ends{}
 		for _, p := range out.Boundary.Partitions {
 			at[p.TopicPartition] = p.Next
 		}
-		s.outcome(nil, ", Flink goes on at C' "+sortedOffsets(at))
+		s.outcome(nil, ", Flink resumes at C' "+sortedOffsets(at))
 	case out.Deleted:
 		s.outcome(nil, ", as before; the connector is deleted")
 	default:
@@ -141,24 +141,24 @@ func (s *story) rollback(args []string) {
 // commitBoundary runs the decision and the journaling of CommitBoundary. Stories do not
 // simulate the group itself.
 func (s *story) commitBoundary(args []string) {
-	s.handBack(engine.CommitToGroup, s.named(args), journal.Entry{Form: journal.FormGroup, Group: "copy"})
+	s.failback(engine.CommitToGroup, s.named(args), journal.Entry{Form: journal.FormGroup, Group: "copy"})
 }
 
 func (s *story) rewriteSavepoint(args []string) {
-	s.handBack(engine.RewriteSavepoint, s.named(args), journal.Entry{Form: journal.FormSavepoint, Rewritten: "sha256:" + strings.Repeat("ee", 32)})
+	s.failback(engine.RewriteSavepoint, s.named(args), journal.Entry{Form: journal.FormSavepoint, Rewritten: "sha256:" + strings.Repeat("ee", 32)})
 }
 
-// handBackOffsets is the same for starting offsets, and oldSavepoint for the savepoint
+// manualFailback is the same for starting offsets, and oldSavepoint for the savepoint
 // that the plan was made from.
-func (s *story) handBackOffsets(args []string) {
-	s.handBack(engine.ManualFailback, s.named(args), journal.Entry{Form: journal.FormInitializer})
+func (s *story) manualFailback(args []string) {
+	s.failback(engine.ManualFailback, s.named(args), journal.Entry{Form: journal.FormInitializer})
 }
 
 func (s *story) oldSavepoint(args []string) {
-	s.handBack(engine.OldSavepoint, s.named(args), journal.Entry{Form: journal.FormOldSavepoint})
+	s.failback(engine.OldSavepoint, s.named(args), journal.Entry{Form: journal.FormOldSavepoint})
 }
 
-func (s *story) handBack(goal engine.Goal, p *offsetmap.Plan, e journal.Entry) {
+func (s *story) failback(goal engine.Goal, p *offsetmap.Plan, e journal.Entry) {
 	m := s.migration()
 	result, err := m.reachGoal(s.t.Context(), goal, p, "")
 	if err == nil {
@@ -179,20 +179,20 @@ func (s *story) launch(args []string) {
 func storyConnectorIs(s *story, args []string) {
 	switch args[0] {
 	case "gone":
-		s.world.Connector, s.world.Config = offsetmap.Absent[engine.Connector](), offsetmap.Absent[string]()
+		s.state.Connector, s.state.Config = offsetmap.Absent[engine.Connector](), offsetmap.Absent[string]()
 	case "unknown":
-		s.world.Connector = offsetmap.NotKnown[engine.Connector](errStory)
+		s.state.Connector = offsetmap.NotKnown[engine.Connector](errStory)
 	default:
 		c := engine.Connector{State: args[0]}
 		if len(args) > 1 {
 			c.Tasks = int(storyNumber(args[1]))
 		}
-		s.world.Connector = offsetmap.Known(c)
-		if !known(s.world.Config) {
-			s.world.Config = offsetmap.Known(storyConfig)
+		s.state.Connector = offsetmap.Known(c)
+		if !known(s.state.Config) {
+			s.state.Config = offsetmap.Known(storyConfig)
 		}
-		if !known(s.world.Stored) {
-			s.world.Stored = offsetmap.Known(engine.Stored{Offsets: history.Offsets{}})
+		if !known(s.state.Stored) {
+			s.state.Stored = offsetmap.Known(engine.Stored{Offsets: history.Offsets{}})
 		}
 	}
 }
@@ -200,22 +200,22 @@ func storyConnectorIs(s *story, args []string) {
 func storyStored(s *story, args []string) {
 	switch {
 	case args[0] == "unknown":
-		s.world.Stored = offsetmap.NotKnown[engine.Stored](errStory)
+		s.state.Stored = offsetmap.NotKnown[engine.Stored](errStory)
 	case args[0] == "foreign":
-		stored, _ := s.world.Stored.Get()
+		stored, _ := s.state.Stored.Get()
 		stored.Foreign = []string{`{"cluster":"other","topic":"orders","partition":0}`}
-		s.world.Stored = offsetmap.Known(stored)
+		s.state.Stored = offsetmap.Known(stored)
 	case args[1] == "none":
-		storeAt(&s.world, storyTP(args[0]), offsetmap.SourceOffset{})
+		storeAt(&s.state, storyTP(args[0]), offsetmap.SourceOffset{})
 	default:
-		storeAt(&s.world, storyTP(args[0]), storySource(args[1]))
+		storeAt(&s.state, storyTP(args[0]), storySource(args[1]))
 	}
 }
 
 // storyCopies has MirrorMaker 2 copy up to a source offset, and commit it or not.
 func storyCopies(s *story, args []string) {
 	tp, to := storyTP(args[0]), storyNumber(args[1])
-	stored, _ := s.world.Stored.Get()
+	stored, _ := s.state.Stored.Get()
 	from := int64(0)
 	if m, ok := stored.Offsets[tp]; ok {
 		v, _ := m.Value()
@@ -224,11 +224,11 @@ func storyCopies(s *story, args []string) {
 	if earlier, ran := s.copied[tp]; ran { // and not all of it was committed
 		from = earlier.to
 	}
-	measure(&s.world, tp, func(m *offsetmap.Measured) {
+	measure(&s.state, tp, func(m *offsetmap.Measured) {
 		end, _ := m.TargetEnd.Value()
 		m.TargetEnd = storyNext(strconv.FormatInt(end+to+1-from, 10))
 	})
-	activate(&s.world, tp.Topic)
+	activate(&s.state, tp.Topic)
 	begun, ran := s.copied[tp]
 	if !ran {
 		begun.from = from
@@ -236,47 +236,47 @@ func storyCopies(s *story, args []string) {
 	begun.to = to + 1
 	s.copied[tp] = begun
 	if len(args) < 3 {
-		storeAt(&s.world, tp, storySource(args[1]))
+		storeAt(&s.state, tp, storySource(args[1]))
 	}
 }
 
 func storySourceIs(s *story, args []string) {
 	if args[0] == "unknown" {
-		s.world.Measured = offsetmap.NotKnown[measuredByPartition](errStory)
+		s.state.Measured = offsetmap.NotKnown[measuredByPartition](errStory)
 		return
 	}
 	if args[0] == "known" {
-		s.world.Measured = newStoryWorld().Measured
+		s.state.Measured = newStoryState().Measured
 		return
 	}
 	tp := storyTP(args[0])
 	switch args[1] {
 	case "start":
-		measure(&s.world, tp, func(m *offsetmap.Measured) { m.Range.Start = storyNext(args[2]) })
+		measure(&s.state, tp, func(m *offsetmap.Measured) { m.Range.Start = storyNext(args[2]) })
 	case "end":
-		measure(&s.world, tp, func(m *offsetmap.Measured) { m.Range.End, m.Range.Stable = storyNext(args[2]), storyNext(args[2]) })
+		measure(&s.state, tp, func(m *offsetmap.Measured) { m.Range.End, m.Range.Stable = storyNext(args[2]), storyNext(args[2]) })
 	case "recreated":
-		measure(&s.world, tp, func(m *offsetmap.Measured) { m.TopicID = offsetmap.TopicID{9} })
+		measure(&s.state, tp, func(m *offsetmap.Measured) { m.TopicID = offsetmap.TopicID{9} })
 	case "added":
-		measure(&s.world, tp, func(*offsetmap.Measured) {})
+		measure(&s.state, tp, func(*offsetmap.Measured) {})
 	case "unknown":
-		measure(&s.world, tp, func(m *offsetmap.Measured) { m.Range.Start = offsetmap.NextOffset{} })
+		measure(&s.state, tp, func(m *offsetmap.Measured) { m.Range.Start = offsetmap.NextOffset{} })
 	case "gone":
-		all, _ := s.world.Measured.Get()
+		all, _ := s.state.Measured.Get()
 		left := measuredByPartition{}
 		for other, m := range all {
 			if other != tp {
 				left[other] = m
 			}
 		}
-		s.world.Measured = offsetmap.Known(left)
+		s.state.Measured = offsetmap.Known(left)
 	default:
 		panic("source what?")
 	}
 }
 
 func storyTarget(s *story, args []string) {
-	measure(&s.world, storyTP(args[0]), func(m *offsetmap.Measured) {
+	measure(&s.state, storyTP(args[0]), func(m *offsetmap.Measured) {
 		m.TargetEnd = offsetmap.NextOffset{}
 		if args[1] != "unknown" {
 			m.TargetEnd = storyNext(args[1])
@@ -285,11 +285,11 @@ func storyTarget(s *story, args []string) {
 }
 
 func storyCluster(s *story, args []string) {
-	to := map[string]*offsetmap.Fact[string]{"source": &s.world.SourceID, "target": &s.world.TargetID, "producer": &s.world.ProducerID}[args[0]]
+	to := map[string]*offsetmap.Fact[string]{"source": &s.state.SourceID, "target": &s.state.TargetID, "producer": &s.state.ProducerID}[args[0]]
 	*to = storyFact(args[1])
 }
 
-func storyConfigIs(s *story, args []string) { s.world.Config = storyFact(args[0]) }
+func storyConfigIs(s *story, args []string) { s.state.Config = storyFact(args[0]) }
 
 func storyFact(text string) offsetmap.Fact[string] {
 	if text == "unknown" {
@@ -299,14 +299,14 @@ func storyFact(text string) offsetmap.Fact[string] {
 }
 
 func storyWorkerIs(s *story, args []string) {
-	s.world.Worker = offsetmap.NotKnown[engine.Versions](errStory)
+	s.state.Worker = offsetmap.NotKnown[engine.Versions](errStory)
 	if args[0] != "unknown" {
-		s.world.Worker = offsetmap.Known(engine.Versions{Worker: args[0], Plugin: args[1]})
+		s.state.Worker = offsetmap.Known(engine.Versions{Worker: args[0], Plugin: args[1]})
 	}
 }
 
-func storyGiven(s *story, _ []string) {
-	s.world.OtherConfig = []offsetmap.Finding{{
+func storyGivenConfig(s *story, _ []string) {
+	s.state.OtherConfig = []offsetmap.Finding{{
 		Check: "connector/other-config", Severity: offsetmap.Block, Scope: "tasks.max", Acceptable: offsetmap.Never,
 		Detail: "the connector has tasks.max = 4, the config that is given 2",
 	}}
@@ -315,43 +315,43 @@ func storyGiven(s *story, _ []string) {
 func storyActive(s *story, args []string) {
 	switch args[0] {
 	case "unknown":
-		s.world.Active = offsetmap.NotKnown[[]string](errStory)
+		s.state.Active = offsetmap.NotKnown[[]string](errStory)
 	case "untracked":
-		s.world.Active = offsetmap.Absent[[]string]()
+		s.state.Active = offsetmap.Absent[[]string]()
 	default:
-		activate(&s.world, args[0])
+		activate(&s.state, args[0])
 	}
 }
 
 func storyGroup(s *story, args []string) {
 	if args[0] == "unknown" {
-		s.world.Group = offsetmap.NotKnown[history.Ends](errStory)
+		s.state.Group = offsetmap.NotKnown[history.Ends](errStory)
 		return
 	}
-	committed, _ := s.world.Group.Get()
+	committed, _ := s.state.Group.Get()
 	more := history.Ends{storyTP(args[0]): storyNext(args[1])}
 	for tp, c := range committed {
 		if _, newer := more[tp]; !newer {
 			more[tp] = c
 		}
 	}
-	s.world.Group = offsetmap.Known(more)
+	s.state.Group = offsetmap.Known(more)
 }
 
 func storyFlink(s *story, args []string) {
 	f := offsetmap.Finding{Check: "flink/job-running", Severity: offsetmap.Block, Scope: "copy", Detail: "Flink says that job copy is RUNNING", Acceptable: offsetmap.Never}
 	switch args[0] {
 	case "silent":
-		s.world.Flink = nil
+		s.state.Flink = nil
 		return
 	case "unknown":
 		f.Detail, f.Unmade = "Flink does not answer", true
 	}
-	s.world.Flink = []offsetmap.Finding{f}
+	s.state.Flink = []offsetmap.Finding{f}
 }
 
 func storyTransaction(s *story, args []string) {
-	s.world.Open = append(slices.Clone(s.world.Open), offsetmap.Finding{
+	s.state.Open = append(slices.Clone(s.state.Open), offsetmap.Finding{
 		Check: "target/open-transaction", Severity: offsetmap.Block, Scope: args[0] + ":4711", Detail: "a transaction is open", Acceptable: offsetmap.Exact,
 	})
 }
@@ -361,7 +361,7 @@ func storyClock(s *story, args []string) {
 	if err != nil {
 		panic(err.Error())
 	}
-	s.world.Now = s.world.Now.Add(d)
+	s.state.Now = s.state.Now.Add(d)
 }
 
 func storyJournalIs(s *story, args []string) {
@@ -412,7 +412,7 @@ func (s *story) plan(args []string) {
 	acceptances := []offsetmap.Acceptance{}
 	earlier := []offsetmap.EarlierPlan{}
 	topic := "orders"
-	stored, _ := s.world.Stored.Get()
+	stored, _ := s.state.Stored.Get()
 	for _, arg := range args[1:] {
 		key, value, _ := strings.Cut(arg, "=")
 		where, what, _ := strings.Cut(value, "=")
@@ -422,7 +422,7 @@ func (s *story) plan(args []string) {
 		case "group":
 			group = &offsetmap.Group{ID: "copy"}
 			committed[storyTP(where)] = storyNext(what)
-			s.world.Group = offsetmap.Known(committed)
+			s.state.Group = offsetmap.Known(committed)
 		case "accept":
 			check, scope, _ := strings.Cut(value, ":")
 			acceptances = append(acceptances, offsetmap.Acceptance{Check: check, Scope: scope, By: "ann", Reason: "audit writes too"})
@@ -434,7 +434,7 @@ func (s *story) plan(args []string) {
 		case "topic":
 			topic = value
 		case "after":
-			now, _ := s.world.Measured.Get()
+			now, _ := s.state.Measured.Get()
 			earlier = append(earlier, s.named([]string{value}).AsEarlier(stored.Offsets).InLogs(stored.Offsets, now))
 		case "unnoted":
 			noted = false
@@ -443,14 +443,14 @@ func (s *story) plan(args []string) {
 		}
 	}
 	rows := s.rows(topic, at, committed)
-	config, ok := s.world.Config.Get()
+	config, ok := s.state.Config.Get()
 	if !ok {
 		config = storyConfig
 	}
-	active, _ := s.world.Active.Get()
+	active, _ := s.state.Active.Get()
 	sealed, err := offsetmap.Seal(offsetmap.Body{
 		Tool:      offsetmap.Tool{Name: "story", Version: "1"},
-		CreatedAt: offsetmap.At(s.world.Now), ExpiresAt: offsetmap.At(s.world.Now.Add(time.Hour)),
+		CreatedAt: offsetmap.At(s.state.Now), ExpiresAt: offsetmap.At(s.state.Now.Add(time.Hour)),
 		Source: offsetmap.Cluster{ID: "source-id"}, Target: offsetmap.Cluster{ID: "target-id"},
 		Connector: offsetmap.Connector{Name: storyConnector, SourceAlias: storyAlias, Config: config, ActiveTopics: append([]string{}, active...)},
 		Worker:    offsetmap.Worker{Version: "4.3.1", PluginVersion: "4.3.1", ClusterID: "target-id", ProducerClusterID: "target-id"},
@@ -471,8 +471,8 @@ func (s *story) plan(args []string) {
 
 func (s *story) rows(topic string, at, committed history.Ends) []offsetmap.Row {
 	in := offsetmap.Input{Origin: offsetmap.FromSavepoint, Isolation: offsetmap.ReadUncommitted}
-	measured, _ := s.world.Measured.Get()
-	stored, _ := s.world.Stored.Get()
+	measured, _ := s.state.Measured.Get()
+	stored, _ := s.state.Stored.Get()
 	for tp, m := range measured {
 		if tp.Topic != topic {
 			continue
@@ -517,7 +517,7 @@ func (s *story) backup(args []string) {
 		panic(err.Error())
 	}
 	s.backups[args[0]], err = sealBackup(BackupBody{
-		CreatedAt: offsetmap.At(s.world.Now), Plan: "sha256:" + strings.Repeat("00", 32),
+		CreatedAt: offsetmap.At(s.state.Now), Plan: "sha256:" + strings.Repeat("00", 32),
 		SourceID: "source-id", TargetID: "target-id", ProducerID: "target-id", Connector: storyConnector, SourceAlias: storyAlias,
 		Topics: []BackupTopic{{"orders", storyMeasured(0).TopicID}}, Offsets: entries,
 	})
@@ -526,7 +526,7 @@ func (s *story) backup(args []string) {
 	}
 }
 
-func (s *story) putBack(args []string) {
+func (s *story) restoreBackup(args []string) {
 	b := s.backups[args[0]]
 	if b == nil {
 		panic("there is no backup " + args[0])
@@ -544,8 +544,8 @@ func (s *story) putBack(args []string) {
 	s.outcome(err, how)
 }
 
-// beside parses the arguments of a wave step other than its plan.
-func (s *story) beside(args []string) (o ReconfigureOptions) {
+// waveArgs parses the arguments of a wave step other than its plan.
+func (s *story) waveArgs(args []string) (o ReconfigureOptions) {
 	for _, arg := range args {
 		key, value, _ := strings.Cut(arg, "=")
 		switch key {
@@ -563,7 +563,7 @@ func (s *story) beside(args []string) (o ReconfigureOptions) {
 
 // widen is Reconfigure without the config check, which stories do not simulate.
 func (s *story) widen(args []string) {
-	m, p, o := s.migration(), s.named(args), s.beside(args[2:])
+	m, p, o := s.migration(), s.named(args), s.waveArgs(args[2:])
 	s.wanted = "sha256:" + strings.Repeat(args[1], 32)
 	err := m.checkAborted(s.t.Context(), p, o.GivenUp)
 	var done *ReconfigureResult
@@ -577,9 +577,9 @@ func (s *story) widen(args []string) {
 	s.outcome(err, how)
 }
 
-func (s *story) goOn(args []string) {
+func (s *story) resumeWave(args []string) {
 	p := s.named(args)
-	_, err := s.migration().ResumeWave(s.t.Context(), p, Approval{Digest: p.Digest, By: "ann"}, s.beside(args[1:]))
+	_, err := s.migration().ResumeWave(s.t.Context(), p, Approval{Digest: p.Digest, By: "ann"}, s.waveArgs(args[1:]))
 	s.outcome(err, "")
 }
 

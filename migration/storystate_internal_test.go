@@ -32,9 +32,9 @@ var (
 	errStory    = errors.New("connection reset")
 )
 
-// newStoryWorld has the topic orders with three partitions of 1000 records each, of
+// newStoryState has the topic orders with three partitions of 1000 records each, of
 // which the target has 70, and a worker without a connector.
-func newStoryWorld() engine.Observed {
+func newStoryState() engine.Observed {
 	measured := measuredByPartition{}
 	for p := range int32(3) {
 		measured[storyPartition(p)] = storyMeasured(p)
@@ -97,7 +97,7 @@ func storyTP(s string) offsetmap.TopicPartition {
 	return offsetmap.TopicPartition{Topic: topic, Partition: int32(storyNumber(p))}
 }
 
-// A world's maps are never modified in place, so copying the struct copies the world.
+// A state's maps are never modified in place, so copying the struct copies the state.
 
 func measure(w *engine.Observed, tp offsetmap.TopicPartition, change func(*offsetmap.Measured)) {
 	all, _ := w.Measured.Get()
@@ -126,13 +126,13 @@ func storeAt(w *engine.Observed, tp offsetmap.TopicPartition, m offsetmap.Source
 	w.Stored = offsetmap.Known(s)
 }
 
-// seenBy is the world without the topics that a program does not ask for.
-func (s *story) seenBy(o *observer) engine.Observed {
+// visibleTo is the state without the topics that a program does not ask for.
+func (s *story) visibleTo(o *observer) engine.Observed {
 	topics := map[string]bool{}
 	for _, r := range o.plan.Body.Rows {
 		topics[r.Topic] = true
 	}
-	out := s.world
+	out := s.state
 	earlier := engine.EarlierResumePoints(o.plan).Topics
 	out.MeasuredEarlier = offsetmap.Absent[measuredByPartition]()
 	all, ok := out.Measured.Get()
@@ -170,16 +170,16 @@ type storyWorker struct {
 
 func (w storyWorker) call(name, show string, do func(*engine.Observed)) error {
 	w.s.event("before " + name)
-	w.s.say("%s", show)
-	do(&w.s.world)
+	w.s.printf("%s", show)
+	do(&w.s.state)
 	w.s.event("after " + name)
 	return nil
 }
 
 func (w storyWorker) AwaitStopped(context.Context, string) (connectrest.Status, error) {
 	w.s.event("during await-tasks")
-	c, _ := w.s.world.Connector.Get()
-	w.s.world.Connector = offsetmap.Known(engine.Connector{State: c.State})
+	c, _ := w.s.state.Connector.Get()
+	w.s.state.Connector = offsetmap.Known(engine.Connector{State: c.State})
 	return connectrest.Status{}, nil
 }
 
@@ -202,7 +202,7 @@ func (w storyWorker) AlterOffsetsInParts(_ context.Context, _ string, entries []
 		}
 		texts = append(texts, fmt.Sprintf("%s=%s", tp, writes[tp]))
 	}
-	if c, _ := w.s.world.Connector.Get(); c.State != "STOPPED" {
+	if c, _ := w.s.state.Connector.Get(); c.State != "STOPPED" {
 		return fmt.Errorf("409: the connector is %s", c.State)
 	}
 	return w.call("write", "PATCH offsets "+strings.Join(texts, " "), func(world *engine.Observed) {
@@ -227,9 +227,9 @@ func (w storyWorker) AwaitOffsets(_ context.Context, _ string, want func([]conne
 }
 
 func (w storyWorker) offsets() ([]connectrest.Offset, error) {
-	stored, ok := w.s.world.Stored.Get()
+	stored, ok := w.s.state.Stored.Get()
 	if !ok {
-		return nil, w.s.world.Stored.Err()
+		return nil, w.s.state.Stored.Err()
 	}
 	writes := map[offsetmap.TopicPartition]offsetmap.Write{}
 	for tp, m := range stored.Offsets {
@@ -258,7 +258,7 @@ func (w storyWorker) Delete(context.Context, string) error {
 }
 
 func (w storyWorker) Connector(context.Context, string) (connectrest.ConnectorInfo, error) {
-	if w.s.world.Connector.IsAbsent() {
+	if w.s.state.Connector.IsAbsent() {
 		return connectrest.ConnectorInfo{}, connectrest.ErrNotFound
 	}
 	return connectrest.ConnectorInfo{Config: storyMirrors()}, nil
@@ -273,9 +273,9 @@ func storyMirrors() connectrest.Config {
 }
 
 func (w storyWorker) Status(context.Context, string) (connectrest.Status, error) {
-	c, ok := w.s.world.Connector.Get()
+	c, ok := w.s.state.Connector.Get()
 	if !ok {
-		return connectrest.Status{}, errors.Join(connectrest.ErrNotFound, w.s.world.Connector.Err())
+		return connectrest.Status{}, errors.Join(connectrest.ErrNotFound, w.s.state.Connector.Err())
 	}
 	status := connectrest.Status{}
 	status.Connector.State = connectrest.State(c.State)
@@ -285,7 +285,7 @@ func (w storyWorker) Status(context.Context, string) (connectrest.Status, error)
 	return status, nil
 }
 
-// storyAdmin simulates brokers that do not respond. Decisions use the story's world instead,
+// storyAdmin simulates brokers that do not respond. Decisions use the story's state instead,
 // and a start's baseline may be unknown.
 type storyAdmin struct{ Admin }
 
@@ -337,7 +337,7 @@ func (j storyJournal) Append(ctx context.Context, e journal.Entry) error {
 	if err := j.File.Append(ctx, e); err != nil {
 		return err
 	}
-	j.s.say("%s", name)
+	j.s.printf("%s", name)
 	j.s.event("after " + name)
 	return nil
 }

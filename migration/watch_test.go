@@ -12,7 +12,7 @@ import (
 )
 
 // startedUnder starts a migration whose worker has a fault, with more source records pending.
-func startedUnder(t *testing.T, fault connecttest.Fault, more ...int32) *wayBack {
+func startedUnder(t *testing.T, fault connecttest.Fault, more ...int32) *fixture {
 	t.Helper()
 	w := prepared(t)
 	if _, err := w.steps.Create(t.Context()); err != nil {
@@ -34,7 +34,7 @@ func startedUnder(t *testing.T, fault connecttest.Fault, more ...int32) *wayBack
 
 // watchUntil watches until the outcomes show that the worker has copied all that it can,
 // however slow it is.
-func (w *wayBack) watchUntil(want map[string]string) (*migration.Proof, error) {
+func (w *fixture) watchUntil(want map[string]string) (*migration.Proof, error) {
 	w.Helper()
 	for began := time.Now(); ; {
 		proof, err := w.steps.Watch(w.Context(), w.plan, migration.WatchOptions{Within: time.Minute, Quiet: time.Second})

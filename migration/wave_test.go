@@ -23,7 +23,7 @@ import (
 // waves is a migration whose first wave, orders, runs and has copied everything. The
 // second is pay, of which the old job has copied 6 of 10 records.
 type waves struct {
-	*wayBack
+	*fixture
 	first  *offsetmap.Plan
 	narrow *migration.Migration // with the config of the first wave
 	gate   *gate                // in front of the worker
@@ -38,14 +38,14 @@ func newWaves(t *testing.T, changes map[string]string) *waves {
 			t.Fatal(err)
 		}
 	}
-	out := &waves{wayBack: w, first: w.plan}
+	out := &waves{fixture: w, first: w.plan}
 	out.pay(w.source, 0, 10)
 	out.pay(w.target, 0, 6)
 	out.gate = newGate(t, w.worker.URL, nil)
-	out.narrow = w.beyond(out.gate, w.journal)
+	out.narrow = w.throughWithJournal(out.gate, w.journal)
 	w.changes = map[string]string{"topics": "orders,pay"}
 	maps.Copy(w.changes, changes)
-	out.wider = w.beyond(out.gate, w.journal)
+	out.wider = w.throughWithJournal(out.gate, w.journal)
 	return out
 }
 
@@ -72,7 +72,7 @@ func (w *waves) request() migration.PlanRequest {
 }
 
 // copied waits until partition 0 of a target topic has the given number of records.
-func (w *wayBack) copied(topic string, n int64) {
+func (w *fixture) copied(topic string, n int64) {
 	w.Helper()
 	deadline := time.Now().Add(20 * time.Second)
 	for {
@@ -176,7 +176,7 @@ func TestTwoWavesUnderOneConnector(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := w.narrow.ResumeWave(ctx, w.first, migration.Approval{Digest: w.first.Digest, By: "li"}, migration.ReconfigureOptions{}); !errors.Is(err, migration.ErrDrift) {
-		t.Errorf("the first wave goes on with the config of the second: %v", err)
+		t.Errorf("the first wave resumes with the config of the second: %v", err)
 	}
 	if _, err := w.wider.Start(ctx, second, migration.Approval{Digest: second.Digest, By: "li"}); err != nil {
 		t.Fatal(err)
@@ -189,14 +189,14 @@ func TestTwoWavesUnderOneConnector(t *testing.T) {
 			t.Errorf("the proof of %s: %v", p.Digest, err)
 		}
 	}
-	w.giveUp(second)
+	w.abortSecond(second)
 }
 
-// giveUp returns the second wave to Flink and resumes the first.
-func (w *waves) giveUp(second *offsetmap.Plan) {
+// abortSecond returns the second wave to Flink and resumes the first.
+func (w *waves) abortSecond(second *offsetmap.Plan) {
 	w.Helper()
 	ctx := w.Context()
-	word := migration.Approval{Digest: w.first.Digest, By: "li"}
+	attestation := migration.Approval{Digest: w.first.Digest, By: "li"}
 	back, err := w.wider.Rollback(ctx, second, migration.RollbackOptions{})
 	if err != nil {
 		w.Fatal(err)
@@ -208,17 +208,17 @@ func (w *waves) giveUp(second *offsetmap.Plan) {
 	if _, err := w.narrow.Reconfigure(ctx, w.first, migration.ReconfigureOptions{}); !errors.Is(err, migration.ErrDrift) || !strings.Contains(err.Error(), "offsets/unplanned pay-0") || w.wrote() != nil {
 		w.Errorf("without the plan that explains them: %v", err)
 	}
-	beside := migration.ReconfigureOptions{GivenUp: []*offsetmap.Plan{second}}
-	if _, err := w.narrow.Reconfigure(ctx, w.first, beside); err != nil {
+	extra := migration.ReconfigureOptions{GivenUp: []*offsetmap.Plan{second}}
+	if _, err := w.narrow.Reconfigure(ctx, w.first, extra); err != nil {
 		w.Fatal(err)
 	}
 	w.isIn(connectrest.StateStopped, "orders")
 	w.source.produce(w.T, 0, 3)
 	w.pay(w.source, 10, 12)
-	if _, err := w.narrow.ResumeWave(ctx, w.first, migration.Approval{Digest: second.Digest, By: "li"}, beside); !errors.Is(err, migration.ErrApproval) {
+	if _, err := w.narrow.ResumeWave(ctx, w.first, migration.Approval{Digest: second.Digest, By: "li"}, extra); !errors.Is(err, migration.ErrApproval) {
 		w.Errorf("on the word for another plan: %v", err)
 	}
-	if _, err := w.narrow.ResumeWave(ctx, w.first, word, beside); err != nil {
+	if _, err := w.narrow.ResumeWave(ctx, w.first, attestation, extra); err != nil {
 		w.Fatal(err)
 	}
 	w.copied("orders", 60)
@@ -226,7 +226,7 @@ func (w *waves) giveUp(second *offsetmap.Plan) {
 		w.Error(err)
 	}
 	w.copied("pay", 10) // it stays with Flink
-	if _, err := w.narrow.ResumeWave(ctx, w.first, word, beside); err != nil {
+	if _, err := w.narrow.ResumeWave(ctx, w.first, attestation, extra); err != nil {
 		w.Errorf("run again: %v", err)
 	}
 }
@@ -258,7 +258,7 @@ func TestAWaveIsNotGivenTheSavepointOfAnother(t *testing.T) {
 	for read, want := range map[*flinkstate.Snapshot][]string{shared: both, nil: append(slices.Clone(both), "rollback/partition-kept sha256:"+shared.Files[0].SHA256)} {
 		old.Savepoint = read
 		_, err := w.wider.Failback(ctx, second, nil, old)
-		w.refused(err, migration.ExitBlocked, want...)
+		w.wantRefused(err, migration.ExitBlocked, want...)
 	}
 	old.Savepoint = shared
 	for _, at := range []string{"orders-0", "orders-1", "orders-2"} {
@@ -267,12 +267,12 @@ func TestAWaveIsNotGivenTheSavepointOfAnother(t *testing.T) {
 	if _, err := w.wider.Failback(ctx, second, nil, old); err != nil {
 		t.Fatal(err)
 	}
-	beside := migration.ReconfigureOptions{GivenUp: []*offsetmap.Plan{second}}
-	if _, err := w.narrow.Reconfigure(ctx, w.first, beside); !errors.Is(err, migration.ErrDrift) || !strings.Contains(err.Error(), "journal/handed-back") {
-		t.Errorf("the first wave goes on beside a job that reads its partitions: %v", err)
+	extra := migration.ReconfigureOptions{GivenUp: []*offsetmap.Plan{second}}
+	if _, err := w.narrow.Reconfigure(ctx, w.first, extra); !errors.Is(err, migration.ErrDrift) || !strings.Contains(err.Error(), "journal/handed-back") {
+		t.Errorf("the first wave resumes alongside a job that reads its partitions: %v", err)
 	}
 	if _, err := w.narrow.Reconfigure(ctx, second, migration.ReconfigureOptions{GivenUp: []*offsetmap.Plan{second}}); err == nil {
-		t.Error("a wave is given up for itself")
+		t.Error("a wave was accepted as its own aborted wave")
 	}
 }
 
@@ -327,14 +327,14 @@ func (w *waves) secondApplied() *offsetmap.Plan {
 	return second
 }
 
-// firstGoesOn restores the first wave's config and resumes that wave, as the status advises.
-func (w *waves) firstGoesOn(givenUp ...*offsetmap.Plan) {
+// resumeFirst restores the first wave's config and resumes that wave, as the status advises.
+func (w *waves) resumeFirst(aborted ...*offsetmap.Plan) {
 	w.Helper()
-	beside := migration.ReconfigureOptions{GivenUp: givenUp}
-	_, err := w.narrow.Reconfigure(w.Context(), w.first, beside)
+	extra := migration.ReconfigureOptions{GivenUp: aborted}
+	_, err := w.narrow.Reconfigure(w.Context(), w.first, extra)
 	w.must(err)
 	w.nextIs(w.first, "continue --digest "+w.first.Digest)
-	_, err = w.narrow.ResumeWave(w.Context(), w.first, migration.Approval{Digest: w.first.Digest, By: "li"}, beside)
+	_, err = w.narrow.ResumeWave(w.Context(), w.first, migration.Approval{Digest: w.first.Digest, By: "li"}, extra)
 	w.must(err)
 }
 
@@ -343,13 +343,13 @@ func (w *waves) nextIs(plan *offsetmap.Plan, want string) {
 	s, err := w.narrow.Status(w.Context(), plan)
 	w.must(err)
 	if got := strings.Join(s.Next.Command, " "); got != want {
-		w.Errorf("%s, next %q, want %q; against it %v", s.Stage, got, want, s.Against)
+		w.Errorf("%s, next %q, want %q; blocked by %v", s.Stage, got, want, s.Against)
 	}
 }
 
 // An aborted wave must still be returnable to Flink after the earlier wave resumed. Otherwise
 // its topics would not be copied until their records expire.
-func TestAWaveIsHandedBackAfterTheEarlierOneWentOn(t *testing.T) {
+func TestAWaveReturnsToFlinkAfterTheEarlierOneResumed(t *testing.T) {
 	t.Parallel()
 	w, ctx := newWaves(t, nil), t.Context()
 	second := w.secondApplied()
@@ -359,11 +359,11 @@ func TestAWaveIsHandedBackAfterTheEarlierOneWentOn(t *testing.T) {
 	back, err := w.wider.Rollback(ctx, second, migration.RollbackOptions{})
 	w.must(err)
 	w.nextIs(w.first, "widen")
-	w.firstGoesOn(second)
+	w.resumeFirst(second)
 
 	sql := migration.Failback{Form: journal.FormSQL, FlinkStopped: offsetmap.Attest(offsetmap.StoppedWithSavepoint, "ana", "flink list is empty")}
 	_, err = w.narrow.Failback(ctx, second, back.Boundary, sql)
-	w.refused(err, migration.ExitDrift, "connector/state", "rollback/not-done")
+	w.wantRefused(err, migration.ExitDrift, "connector/state", "rollback/not-done")
 	w.nextIs(second, "rollback")
 	back, err = w.narrow.Rollback(ctx, second, migration.RollbackOptions{})
 	w.must(err)
@@ -371,7 +371,7 @@ func TestAWaveIsHandedBackAfterTheEarlierOneWentOn(t *testing.T) {
 		t.Fatalf("%+v, %v", got, err)
 	}
 	w.nextIs(second, "widen")
-	w.firstGoesOn(second)
+	w.resumeFirst(second)
 	w.nextIs(second, "")
 }
 
@@ -383,7 +383,7 @@ func TestAWaveResumesFromTheBackupOfTheNextOne(t *testing.T) {
 		backup = b
 		return nil
 	}))
-	w.wider = w.beyond(w.gate, w.journal)
+	w.wider = w.throughWithJournal(w.gate, w.journal)
 	w.secondApplied()
 	w.alter(1, 21)
 	_, err := w.wider.Restore(t.Context(), backup, migration.RestoreOptions{
@@ -391,12 +391,12 @@ func TestAWaveResumesFromTheBackupOfTheNextOne(t *testing.T) {
 		Acceptances: []offsetmap.Acceptance{accept("restore/skip", "orders-1:10"), accept("restore/rewind", "pay-0:6")},
 	})
 	w.must(err)
-	w.firstGoesOn()
+	w.resumeFirst()
 }
 
 // If a recreated topic's offsets were reported as rewound, the remedy would write the old
 // offsets and skip records of the new log.
-func TestAnOffsetOfANewLogIsNotCalledSetBack(t *testing.T) {
+func TestAnOffsetOfANewLogIsNotReportedAsRewound(t *testing.T) {
 	t.Parallel()
 	w, ctx := newWaves(t, nil), t.Context()
 	_, err := w.wider.Reconfigure(ctx, w.first, migration.ReconfigureOptions{})
@@ -415,10 +415,10 @@ func TestAnOffsetOfANewLogIsNotCalledSetBack(t *testing.T) {
 
 // The first plan is rolled back before its start, the second after it.
 // If both plans were returned to Flink, two jobs would write the same topic.
-func TestTwoPlansOfOneTopicAreNotBothHandedBack(t *testing.T) {
+func TestTwoPlansOfOneTopicDoNotBothReturnToFlink(t *testing.T) {
 	t.Parallel()
 	var first *offsetmap.Plan
-	w := started(t, func(w *wayBack) {
+	w := started(t, func(w *fixture) {
 		_, err := w.steps.Create(t.Context())
 		w.must(err)
 		first, err = w.planFrom(w.steps, "20", "32")
@@ -426,13 +426,13 @@ func TestTwoPlansOfOneTopicAreNotBothHandedBack(t *testing.T) {
 		_, err = w.steps.Rollback(t.Context(), first, migration.RollbackOptions{})
 		w.must(err)
 	})
-	w.again()
-	_, err := w.goesOn(journal.FormSQL)
+	w.rollBackAgain()
+	_, err := w.failback(journal.FormSQL)
 	w.must(err)
 	second := w.plan
 	w.plan = first
-	_, err = w.goesOn(journal.FormOldSavepoint)
-	w.refused(err, migration.ExitBlocked, "rollback/another-form "+second.Digest)
-	_, err = w.goesOn(journal.FormOldSavepoint, accept("rollback/another-form", second.Digest))
+	_, err = w.failback(journal.FormOldSavepoint)
+	w.wantRefused(err, migration.ExitBlocked, "rollback/another-form "+second.Digest)
+	_, err = w.failback(journal.FormOldSavepoint, accept("rollback/another-form", second.Digest))
 	w.must(err)
 }

@@ -32,7 +32,7 @@ func TestOffsetsAreCheckedAfterTheResume(t *testing.T) {
 		"as before the plan":  {func(s *Stored) { s.Offsets[tp("orders", 0)] = source(t, 10) }, []string{"orders-0"}, nil},
 		"cleared":             {func(s *Stored) { delete(s.Offsets, tp("orders", 2)) }, []string{"orders-2"}, nil},
 		"earlier further on":  {func(s *Stored) { s.Offsets[tp("audit", 0)] = source(t, 41) }, nil, []string{"audit-0"}},
-		"earlier set back":    {func(s *Stored) { s.Offsets[tp("audit", 0)] = source(t, 39) }, []string{"audit-0"}, nil},
+		"earlier rewound":     {func(s *Stored) { s.Offsets[tp("audit", 0)] = source(t, 39) }, []string{"audit-0"}, nil},
 		"an entry that no connector of the plan writes": {func(s *Stored) { s.Foreign = []string{`{"cluster":"other"}`} }, []string{""}, nil},
 		"all at once": {func(s *Stored) {
 			s.Offsets = offsets{tp("orders", 0): source(t, 400), tp("orders", 1): source(t, 5)}
@@ -110,8 +110,8 @@ func TestAConflictAtTheStartIsRemembered(t *testing.T) {
 	w := applied(t, p)
 	history(&w, func(h *History) { h.StartEnds, h.Resumed, h.StartConflict = ends(t, p), true, true })
 	w.Connector = offsetmap.Known(Connector{State: "RUNNING", Tasks: 1})
-	refuse(t, Next(Start, p, w), Moved, CheckStartConflict)
-	act(t, Next(Rollback, p, w), Stop)
+	wantRefusal(t, Next(Start, p, w), Moved, CheckStartConflict)
+	wantAction(t, Next(Rollback, p, w), Stop)
 	for _, goal := range []Goal{Widen, Continue} {
 		w.Connector, w.Settled, w.StayedStopped = offsetmap.Known(Connector{State: "STOPPED"}), true, true
 		d := Next(goal, p, w)

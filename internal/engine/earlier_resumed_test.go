@@ -8,8 +8,8 @@ import (
 
 const firstWave = "sha256:first"
 
-// behind is a plan of orders whose earlier wave has copied a topic up to 40.
-func behind(t *testing.T, topic string, acceptances ...offsetmap.Acceptance) *offsetmap.Plan {
+// planWithEarlierWave is a plan of orders whose earlier wave has copied a topic up to 40.
+func planWithEarlierWave(t *testing.T, topic string, acceptances ...offsetmap.Acceptance) *offsetmap.Plan {
 	p := plan(t, none, acceptances...)
 	p.Body.Earlier = []offsetmap.EarlierPlan{{Digest: firstWave, Partitions: []offsetmap.EarlierPartition{
 		{TopicPartition: tp(topic, 0), Offset: source(t, 40), TopicID: offsetmap.TopicID{7}},
@@ -17,17 +17,17 @@ func behind(t *testing.T, topic string, acceptances ...offsetmap.Acceptance) *of
 	return p
 }
 
-// wentOn returns the state of a plan that was rolled back, and whose earlier wave runs again.
-func wentOn(t *testing.T, p *offsetmap.Plan) Observed {
+// earlierResumedState returns the state of a plan that was rolled back, and whose earlier wave runs again.
+func earlierResumedState(t *testing.T, p *offsetmap.Plan) Observed {
 	w := rolledBack(t, p)
 	w.Connector = offsetmap.Known(Connector{State: "RUNNING", Tasks: 1})
 	history(&w, func(h *History) { h.OtherStarted, h.RollbackDone = firstWave, false })
-	noteEnds(&w)
+	recordEnds(&w)
 	return w
 }
 
-// noteEnds records the current target end offsets in the journal.
-func noteEnds(w *Observed) {
+// recordEnds records the current target end offsets in the journal.
+func recordEnds(w *Observed) {
 	now, _ := w.Measured.Get()
 	history(w, func(h *History) {
 		h.Progress = map[offsetmap.TopicPartition]offsetmap.CameTo{}
@@ -37,7 +37,7 @@ func noteEnds(w *Observed) {
 	})
 }
 
-func haltAgain(w *Observed) {
+func stopAgain(w *Observed) {
 	w.Connector = offsetmap.Known(Connector{State: "STOPPED"})
 	history(w, func(h *History) { h.StoppedNow = true })
 }
@@ -55,74 +55,74 @@ func TestAResumedPlanIsRecognizedAsAnEarlierWaveOfOtherTopics(t *testing.T) {
 		"nobody":          {"audit", History{}, false},
 		"the same topic":  {"orders", History{OtherStarted: firstWave}, false},
 	} {
-		if EarlierResumed(behind(t, c.topic), c.h) != c.want {
+		if EarlierResumed(planWithEarlierWave(t, c.topic), c.h) != c.want {
 			t.Errorf("%s: want %t", name, c.want)
 		}
 	}
 }
 
-func TestAnEarlierWaveIsHaltedForAHandBack(t *testing.T) {
-	p := behind(t, "audit")
-	w := wentOn(t, p)
+func TestAnEarlierWaveIsStoppedForAFailback(t *testing.T) {
+	p := planWithEarlierWave(t, "audit")
+	w := earlierResumedState(t, p)
 	edit(&w, 0, func(m *offsetmap.Measured) { m.TargetEnd = next(t, 99) })
-	refuse(t, Next(Rollback, p, w), Moved, OtherWriters)
-	noteEnds(&w)
+	wantRefusal(t, Next(Rollback, p, w), Moved, OtherWriters)
+	recordEnds(&w)
 	if s := StageOf(p, w); s.Stage != StageRolledBack || s.Next != Rollback {
 		t.Errorf("%+v", s)
 	}
-	refuse(t, Next(ManualFailback, p, w), Moved, "connector/state", "rollback/not-done")
-	refuse(t, Next(OldSavepoint, p, w), Moved, "connector/state", "rollback/not-done")
-	act(t, Next(Rollback, p, w), Stop)
-	haltAgain(&w)
-	act(t, Next(Rollback, p, w), Reverse)
-	refuse(t, Next(ManualFailback, p, w), Blocked, "rollback/not-done")
+	wantRefusal(t, Next(ManualFailback, p, w), Moved, "connector/state", "rollback/not-done")
+	wantRefusal(t, Next(OldSavepoint, p, w), Moved, "connector/state", "rollback/not-done")
+	wantAction(t, Next(Rollback, p, w), Stop)
+	stopAgain(&w)
+	wantAction(t, Next(Rollback, p, w), Reverse)
+	wantRefusal(t, Next(ManualFailback, p, w), Blocked, "rollback/not-done")
 	history(&w, func(h *History) { h.RollbackDone = true })
-	act(t, Next(ManualFailback, p, w), Reverse)
-	act(t, Next(OldSavepoint, p, w), Done)
+	wantAction(t, Next(ManualFailback, p, w), Reverse)
+	wantAction(t, Next(OldSavepoint, p, w), Done)
 	if s := StageOf(p, w); s.Stage != StageRolledBack || s.Next != "" {
 		t.Errorf("%+v", s)
 	}
 	w.Earlier = map[string]History{firstWave: {ResumedSinceStop: true}}
-	refuse(t, Next(OldSavepoint, p, w), Blocked, "rollback/not-done")
+	wantRefusal(t, Next(OldSavepoint, p, w), Blocked, "rollback/not-done")
 	history(&w, func(h *History) { h.Resumed = false }) // it was resumed by hand
-	act(t, Next(Rollback, p, w), Reverse)
+	wantAction(t, Next(Rollback, p, w), Reverse)
 	history(&w, func(h *History) { h.RolledBack, h.RollbackDone = false, false })
 	if s := StageOf(p, w); s.Stage != StageSpent {
 		t.Errorf("%+v", s)
 	}
 }
 
-func TestAnEarlierWaveIsNotHaltedInVain(t *testing.T) {
-	p := behind(t, "audit")
-	for _, handed := range []func(*History){func(h *History) { h.ReturnedToFlink = true }, func(h *History) { h.OtherReturned = "sha256:other" }} {
-		w := wentOn(t, p)
-		history(&w, handed)
-		refuse(t, Next(Rollback, p, w), Moved, "journal/other-plan")
-		haltAgain(&w)
-		act(t, Next(Rollback, p, w), Reverse)
+func TestAnEarlierWaveIsNotStoppedNeedlessly(t *testing.T) {
+	p := planWithEarlierWave(t, "audit")
+	for _, returned := range []func(*History){func(h *History) { h.ReturnedToFlink = true }, func(h *History) { h.OtherReturned = "sha256:other" }} {
+		w := earlierResumedState(t, p)
+		history(&w, returned)
+		wantRefusal(t, Next(Rollback, p, w), Moved, "journal/other-plan")
+		stopAgain(&w)
+		wantAction(t, Next(Rollback, p, w), Reverse)
 	}
-	w := wentOn(t, p)
+	w := earlierResumedState(t, p)
 	history(&w, func(h *History) { h.Resumed, h.Stopped = false, false })
-	act(t, Next(Rollback, p, w), Stop)
-	haltAgain(&w)
+	wantAction(t, Next(Rollback, p, w), Stop)
+	stopAgain(&w)
 	written := w
 	written.Stored = applied(t, p).Stored
 	history(&written, func(h *History) { h.Written = true })
-	act(t, Next(Rollback, p, written), Write)
+	wantAction(t, Next(Rollback, p, written), Write)
 	history(&written, func(h *History) { h.Written = false }) // the stored offsets are another plan's
-	act(t, Next(Rollback, p, written), Done)
+	wantAction(t, Next(Rollback, p, written), Done)
 	history(&w, func(h *History) { h.Written = true })
 	for partition := range int32(3) {
 		store(&w, partition, source(t, 777))
 	}
-	act(t, Next(Rollback, p, w), Done)
+	wantAction(t, Next(Rollback, p, w), Done)
 	edit(&w, 0, func(m *offsetmap.Measured) { m.TargetEnd = next(t, 99) })
-	refuse(t, Next(Rollback, p, w), Moved, OtherWriters)
-	act(t, Next(Rollback, behind(t, "audit", offsetmap.Acceptance{Check: OtherWriters, Scope: "orders", By: "test", Reason: "so"}), w), Done)
+	wantRefusal(t, Next(Rollback, p, w), Moved, OtherWriters)
+	wantAction(t, Next(Rollback, planWithEarlierWave(t, "audit", offsetmap.Acceptance{Check: OtherWriters, Scope: "orders", By: "test", Reason: "so"}), w), Done)
 
-	w = wentOn(t, p)
+	w = earlierResumedState(t, p)
 	w.Measured = offsetmap.NotKnown[map[offsetmap.TopicPartition]offsetmap.Measured](errLost)
-	refuse(t, Next(Rollback, p, w), Unknown, "source/range-unknown")
+	wantRefusal(t, Next(Rollback, p, w), Unknown, "source/range-unknown")
 }
 
 func TestAnOffsetOfAnotherLogIsNotReportedAsRewound(t *testing.T) {
@@ -132,15 +132,15 @@ func TestAnOffsetOfAnotherLogIsNotReportedAsRewound(t *testing.T) {
 	for partition := range int32(3) {
 		edit(&w, partition, func(m *offsetmap.Measured) { m.TopicID = offsetmap.TopicID{9} })
 	}
-	act(t, Next(Widen, p, w), Stop)
+	wantAction(t, Next(Widen, p, w), Stop)
 
-	p = behind(t, "audit")
+	p = planWithEarlierWave(t, "audit")
 	w = applied(t, p)
 	w.Earlier = map[string]History{firstWave: {Planned: true, Resumed: true, StartEnds: ends(t, p)}}
 	w.MeasuredEarlier = offsetmap.Known(map[offsetmap.TopicPartition]offsetmap.Measured{tp("audit", 0): measured(t, 0)})
 	storeTopic(&w, tp("audit", 0), source(t, 7))
-	refuse(t, Next(Apply, p, w), Moved, "earlier/other-log")
+	wantRefusal(t, Next(Apply, p, w), Moved, "earlier/other-log")
 	// A plan that accepts the new log was made over its offsets.
-	p = behind(t, "audit", offsetmap.Acceptance{Check: "earlier/other-log", Scope: "audit-0", By: "test", Reason: "so"})
-	refuse(t, Next(Apply, p, w), Moved, "offsets/earlier-rewound")
+	p = planWithEarlierWave(t, "audit", offsetmap.Acceptance{Check: "earlier/other-log", Scope: "audit-0", By: "test", Reason: "so"})
+	wantRefusal(t, Next(Apply, p, w), Moved, "offsets/earlier-rewound")
 }

@@ -12,7 +12,7 @@ type (
 	measurements = map[offsetmap.TopicPartition]offsetmap.Measured
 )
 
-func ofOrders() []offsetmap.EarlierPlan {
+func earlierOrdersPlan() []offsetmap.EarlierPlan {
 	return []offsetmap.EarlierPlan{{Digest: "first", Partitions: []offsetmap.EarlierPartition{{TopicPartition: tp("orders", 0)}}}}
 }
 
@@ -28,7 +28,7 @@ func TestEachOperationOfAnEarlierPlanCountsByItself(t *testing.T) {
 		{History{RolledBack: true}, "earlier/gone-back"},
 		{History{ReturnedToFlink: true}, "earlier/gone-back"},
 	} {
-		if got := CheckEarlierHistories(ofOrders(), map[string]History{"first": c.h}); len(got) != 1 || got[0].Check != c.want {
+		if got := CheckEarlierHistories(earlierOrdersPlan(), map[string]History{"first": c.h}); len(got) != 1 || got[0].Check != c.want {
 			t.Errorf("%+v: %v, want %s", c.h, got, c.want)
 		}
 	}
@@ -40,7 +40,7 @@ func TestEarlierOffsetsAreComparedWithThoseAtTheStop(t *testing.T) {
 	}
 	histories := map[string]History{"first": {OffsetsAtStop: DigestByTopic(held(7))}}
 	for m, want := range map[int64]int{7: 0, 8: 1} {
-		if got := CheckEarlierOffsets(ofOrders(), map[string]offsetmap.TopicID{"orders": topicID}, histories, held(m)); len(got) != want {
+		if got := CheckEarlierOffsets(earlierOrdersPlan(), map[string]offsetmap.TopicID{"orders": topicID}, histories, held(m)); len(got) != want {
 			t.Errorf("M = %d: %v", m, got)
 		}
 	}
@@ -52,42 +52,42 @@ func TestEarlierEndOffsetsAreComparedWithTheRecordedOnes(t *testing.T) {
 	for p := range int32(3) {
 		now[tp("orders", p)] = measured(t, p)
 	}
-	if got := CheckEarlierTargetEnds(ofOrders(), map[string]History{"first": {EndsAtStop: endsAtStop}}, now); len(got) != 1 || got[0].Scope != "orders-1" {
+	if got := CheckEarlierTargetEnds(earlierOrdersPlan(), map[string]History{"first": {EndsAtStop: endsAtStop}}, now); len(got) != 1 || got[0].Scope != "orders-1" {
 		t.Error(got)
 	}
 	p := plan(t, none)
-	w := halted(t, p)
+	w := stoppedForWave(t, p)
 	history(&w, func(h *History) { h.EndsAtStop = targetEnds{tp("orders", 0): {}} })
-	act(t, Next(Continue, p, w), Resume)
+	wantAction(t, Next(Continue, p, w), Resume)
 }
 
 func TestAResumeIsAwaitedOnlyOfAStoppedConnector(t *testing.T) {
 	p := plan(t, none)
-	w := halted(t, p)
+	w := stoppedForWave(t, p)
 	history(&w, func(h *History) { h.ResumedSinceStop = true })
 	w.Connector = offsetmap.Known(Connector{State: "PAUSED"})
-	refuse(t, Next(Continue, p, w), Moved, "connector/state")
+	wantRefusal(t, Next(Continue, p, w), Moved, "connector/state")
 }
 
 func TestNothingIsConcludedFromOffsetsThatWereNotRead(t *testing.T) {
 	p := plan(t, none)
-	w := halted(t, p)
+	w := stoppedForWave(t, p)
 	edit(&w, 0, func(m *offsetmap.Measured) { m.Range.Start = next(t, 100) })
 	w.Stored = offsetmap.NotKnown[Stored](errLost)
-	refuse(t, Next(Continue, p, w), Unknown, "offsets/unknown")
+	wantRefusal(t, Next(Continue, p, w), Unknown, "offsets/unknown")
 }
 
 func TestTheWantedConfigOnAnotherClusterIsNotDone(t *testing.T) {
 	p := plan(t, none)
-	w := halted(t, p)
+	w := stoppedForWave(t, p)
 	w.Config, w.SourceID = offsetmap.Known(wider), offsetmap.Known("other")
-	refuse(t, Next(Widen, p, w), Moved, "source/cluster")
+	wantRefusal(t, Next(Widen, p, w), Moved, "source/cluster")
 }
 
 func TestARestoreWithNothingToWriteNeedsNoSource(t *testing.T) {
-	w := holding(t, source(t, 399), source(t, 9))
+	w := stateWithOffsets(t, source(t, 399), source(t, 9))
 	w.Measured = offsetmap.NotKnown[measurements](errLost)
-	act(t, Next(Restore, backup(t), w), Done)
+	wantAction(t, Next(Restore, backup(t), w), Done)
 }
 
 func TestAConflictNamesTheExpectedStartingPoint(t *testing.T) {
@@ -98,7 +98,7 @@ func TestAConflictNamesTheExpectedStartingPoint(t *testing.T) {
 	}
 }
 
-func TestStagesOfWavesAndOfAConnectorThatIsGone(t *testing.T) {
+func TestStageOfWavesAndOfADeletedConnector(t *testing.T) {
 	p := plan(t, none)
 	still, gone := offsetmap.Known(Connector{State: "STOPPED"}), offsetmap.Absent[Connector]()
 	for _, c := range []struct {

@@ -19,9 +19,9 @@ func rolledBack(t *testing.T, p *offsetmap.Plan) Observed {
 
 func TestRollbackOffsetsAreCommittedOnlyAfterAValidRollback(t *testing.T) {
 	p := plan(t, offsetmap.SourceOffset{})
-	act(t, Next(CommitToGroup, p, rolledBack(t, p)), Reverse)
-	act(t, Next(RewriteSavepoint, p, rolledBack(t, p)), Reverse)
-	act(t, Next(ManualFailback, p, rolledBack(t, p)), Reverse)
+	wantAction(t, Next(CommitToGroup, p, rolledBack(t, p)), Reverse)
+	wantAction(t, Next(RewriteSavepoint, p, rolledBack(t, p)), Reverse)
+	wantAction(t, Next(ManualFailback, p, rolledBack(t, p)), Reverse)
 	for _, c := range []struct {
 		name   string
 		change func(w *Observed)
@@ -46,34 +46,34 @@ func TestRollbackOffsetsAreCommittedOnlyAfterAValidRollback(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			w := rolledBack(t, p)
 			c.change(&w)
-			refuse(t, Next(CommitToGroup, p, w), c.reason, c.check)
-			refuse(t, Next(RewriteSavepoint, p, w), c.reason, c.check)
-			refuse(t, Next(ManualFailback, p, w), c.reason, c.check)
+			wantRefusal(t, Next(CommitToGroup, p, w), c.reason, c.check)
+			wantRefusal(t, Next(RewriteSavepoint, p, w), c.reason, c.check)
+			wantRefusal(t, Next(ManualFailback, p, w), c.reason, c.check)
 		})
 	}
 
 	w := rolledBack(t, p)
 	w.Settled = false
-	act(t, Next(CommitToGroup, p, w), Settle)
+	wantAction(t, Next(CommitToGroup, p, w), Settle)
 	w.Connector = offsetmap.Known(Connector{State: "STOPPED", Tasks: 1})
-	act(t, Next(CommitToGroup, p, w), AwaitTasks)
+	wantAction(t, Next(CommitToGroup, p, w), AwaitTasks)
 }
 
 // An operator who committed another plan's boundary was about to start Flink.
-func TestNoPlanGoesForwardOnceFlinkHasTheRollbackOffsetsOfAnother(t *testing.T) {
+func TestApplyAndStartAreRefusedAfterAnotherPlansFailback(t *testing.T) {
 	p := plan(t, offsetmap.SourceOffset{})
 	for _, goal := range []Goal{Apply, Verify, Start} {
 		w := applied(t, p)
 		history(&w, func(h *History) { h.OtherReturned = "sha256:other" })
-		refuse(t, Next(goal, p, w), Moved, "journal/handed-back")
+		wantRefusal(t, Next(goal, p, w), Moved, "journal/handed-back")
 	}
 }
 
 // Only the goals that give Flink the boundary return the topics to Flink.
-func TestGoalsThatHandBack(t *testing.T) {
+func TestGoalIsFailback(t *testing.T) {
 	for goal, want := range map[Goal]bool{CommitToGroup: true, RewriteSavepoint: true, Apply: false, Verify: false, Start: false, Rollback: false, "": false} {
 		if goal.IsFailback() != want {
-			t.Errorf("%s: hands back is %t", goal, !want)
+			t.Errorf("%s: IsFailback is %t", goal, !want)
 		}
 	}
 }
@@ -95,7 +95,7 @@ func TestTheOldSavepointNeedsNoRollbackOffsets(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := rolledBack(t, p)
 			change(&w)
-			act(t, Next(OldSavepoint, p, w), Done)
+			wantAction(t, Next(OldSavepoint, p, w), Done)
 		})
 	}
 	for _, c := range []struct {
@@ -109,7 +109,7 @@ func TestTheOldSavepointNeedsNoRollbackOffsets(t *testing.T) {
 		{"another plan started since", func(w *Observed) { history(w, func(h *History) { h.OtherStarted = "sha256:other" }) }, Moved, "journal/other-plan"},
 		{"journal unreadable", func(w *Observed) { w.History = offsetmap.NotKnown[History](errLost) }, Unknown, "journal/unreadable"},
 		{"running", func(w *Observed) { w.Connector = offsetmap.Known(Connector{State: "RUNNING", Tasks: 1}) }, Moved, "connector/state"},
-		{"gone, by somebody else", func(w *Observed) { w.Connector = offsetmap.Absent[Connector]() }, Moved, "connector/state"},
+		{"gone, by another client", func(w *Observed) { w.Connector = offsetmap.Absent[Connector]() }, Moved, "connector/state"},
 		{"other target cluster", func(w *Observed) { w.TargetID = offsetmap.Known("x") }, Moved, "target/cluster"},
 		{"nothing measured", func(w *Observed) {
 			w.Measured = offsetmap.NotKnown[map[offsetmap.TopicPartition]offsetmap.Measured](errLost)
@@ -121,10 +121,10 @@ func TestTheOldSavepointNeedsNoRollbackOffsets(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			w := rolledBack(t, p)
 			c.change(&w)
-			refuse(t, Next(OldSavepoint, p, w), c.reason, c.check)
+			wantRefusal(t, Next(OldSavepoint, p, w), c.reason, c.check)
 		})
 	}
 	w := rolledBack(t, p)
 	w.Connector = offsetmap.Known(Connector{State: "STOPPED", Tasks: 1})
-	act(t, Next(OldSavepoint, p, w), AwaitTasks)
+	wantAction(t, Next(OldSavepoint, p, w), AwaitTasks)
 }

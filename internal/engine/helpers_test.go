@@ -107,8 +107,8 @@ func measured(t testing.TB, p int32) offsetmap.Measured {
 	}
 }
 
-// world returns the state when the plan was made, with nothing applied yet.
-func world(t testing.TB, p *offsetmap.Plan) Observed {
+// plannedState returns the state when the plan was made, with nothing applied yet.
+func plannedState(t testing.TB, p *offsetmap.Plan) Observed {
 	stored, all := map[offsetmap.TopicPartition]offsetmap.SourceOffset{}, map[offsetmap.TopicPartition]offsetmap.Measured{}
 	for _, r := range p.Body.Rows {
 		all[r.TopicPartition] = measured(t, r.Partition)
@@ -131,7 +131,7 @@ func world(t testing.TB, p *offsetmap.Plan) Observed {
 
 // applied returns the state after the plan was applied.
 func applied(t testing.TB, p *offsetmap.Plan) Observed {
-	w := world(t, p)
+	w := plannedState(t, p)
 	w.Stored = offsetmap.Known(Stored{Offsets: plannedOffsets(p)})
 	return w
 }
@@ -177,8 +177,8 @@ func history(w *Observed, f func(*History)) {
 	w.History = offsetmap.Known(h)
 }
 
-// act expects an act; refuse expects a refusal that names every check.
-func act(t *testing.T, d Decision, want Action) Decision {
+// wantAction expects an action; wantRefusal expects a refusal that names every check.
+func wantAction(t *testing.T, d Decision, want Action) Decision {
 	t.Helper()
 	if d.Refusal != nil {
 		t.Fatalf("want %s, refused (%s): %v", want, d.Refusal.Reason, d.Refusal.Findings)
@@ -189,7 +189,7 @@ func act(t *testing.T, d Decision, want Action) Decision {
 	return d
 }
 
-func refuse(t *testing.T, d Decision, reason Reason, checks ...string) {
+func wantRefusal(t *testing.T, d Decision, reason Reason, checks ...string) {
 	t.Helper()
 	if d.Refusal == nil {
 		t.Fatalf("want a refusal for %v, got %s", checks, d.Action)

@@ -18,48 +18,48 @@ func writes(d Decision) map[string]string {
 
 func TestApplyWritesOnceThenIsDone(t *testing.T) {
 	p := plan(t, offsetmap.SourceOffset{})
-	w := world(t, p)
-	d := act(t, Next(Apply, p, w), Write)
+	w := plannedState(t, p)
+	d := wantAction(t, Next(Apply, p, w), Write)
 	// orders-1 clears an offset that is already absent, so there is nothing to write.
 	if diff := cmp.Diff(map[string]string{"orders-0": "set 399", "orders-2": "set 999"}, writes(d)); diff != "" {
 		t.Errorf("writes (-want +got):\n%s", diff)
 	}
 	store(&w, 0, source(t, 399))
-	d = act(t, Next(Apply, p, w), Write) // killed in between: only the rest is written
+	d = wantAction(t, Next(Apply, p, w), Write) // killed in between: only the rest is written
 	if diff := cmp.Diff(map[string]string{"orders-2": "set 999"}, writes(d)); diff != "" {
 		t.Errorf("writes (-want +got):\n%s", diff)
 	}
-	act(t, Next(Apply, p, applied(t, p)), Done)
-	act(t, Next(Verify, p, applied(t, p)), Done)
+	wantAction(t, Next(Apply, p, applied(t, p)), Done)
+	wantAction(t, Next(Verify, p, applied(t, p)), Done)
 }
 
 func TestApplyWaitsForTasksAndStragglers(t *testing.T) {
 	p := plan(t, source(t, 10))
-	w := world(t, p)
+	w := plannedState(t, p)
 	w.Connector = offsetmap.Known(Connector{State: "STOPPED", Tasks: 2})
-	act(t, Next(Apply, p, w), AwaitTasks)
+	wantAction(t, Next(Apply, p, w), AwaitTasks)
 	w.Connector = offsetmap.Known(Connector{State: "STOPPED"})
-	act(t, Next(Apply, p, w), Settle) // it ran: an offset of it is stored
+	wantAction(t, Next(Apply, p, w), Settle) // it ran: an offset of it is stored
 	w.Settled = true
-	act(t, Next(Apply, p, w), Write)
+	wantAction(t, Next(Apply, p, w), Write)
 
 	fresh := plan(t, offsetmap.SourceOffset{})
-	w = world(t, fresh)
+	w = plannedState(t, fresh)
 	w.Active = offsetmap.Known([]string{"orders"}) // it ran, and committed nothing
-	act(t, Next(Apply, fresh, w), Settle)
+	wantAction(t, Next(Apply, fresh, w), Settle)
 	w.Active = offsetmap.Absent[[]string]() // the worker does not say whether it ran
-	act(t, Next(Apply, fresh, w), Settle)
+	wantAction(t, Next(Apply, fresh, w), Settle)
 }
 
 func TestStartRecordsTheTargetsEndsBeforeItResumesOnce(t *testing.T) {
 	p := plan(t, offsetmap.SourceOffset{})
 	w := applied(t, p)
-	act(t, Next(Start, p, w), RecordStart)
+	wantAction(t, Next(Start, p, w), RecordStart)
 	history(&w, func(h *History) { h.StartEnds = ends(t, p) })
-	act(t, Next(Start, p, w), Resume)
+	wantAction(t, Next(Start, p, w), Resume)
 	history(&w, func(h *History) { h.Resumed = true })
 	w.Connector = offsetmap.Known(Connector{State: "RUNNING", Tasks: 2})
-	act(t, Next(Start, p, w), Done)
+	wantAction(t, Next(Start, p, w), Done)
 }
 
 // The process was killed between the intent and the call. The connector is still STOPPED
@@ -70,50 +70,50 @@ func TestStartAfterALostResume(t *testing.T) {
 	p := plan(t, offsetmap.SourceOffset{})
 	w := applied(t, p)
 	history(&w, func(h *History) { h.StartEnds, h.Resumed = ends(t, p), true })
-	act(t, Next(Start, p, w), AwaitResume) // it may have been sent, and show in a moment
+	wantAction(t, Next(Start, p, w), AwaitResume) // it may have been sent, and show in a moment
 	w.StayedStopped = true
-	act(t, Next(Start, p, w), Resume)
+	wantAction(t, Next(Start, p, w), Resume)
 	store(&w, 0, source(t, 450)) // it did run, and another client stopped it
-	refuse(t, Next(Start, p, w), Moved, "offsets/changed")
+	wantRefusal(t, Next(Start, p, w), Moved, "offsets/changed")
 }
 
 func TestRunningWithoutOurResumeIsNotAStart(t *testing.T) {
 	p := plan(t, offsetmap.SourceOffset{})
 	w := applied(t, p)
 	w.Connector = offsetmap.Known(Connector{State: "RUNNING", Tasks: 2})
-	refuse(t, Next(Start, p, w), Moved, "connector/state")
+	wantRefusal(t, Next(Start, p, w), Moved, "connector/state")
 }
 
 func TestRollbackBeforeTheStartRestoresOffsetsAndDeletesItsConnector(t *testing.T) {
 	p := plan(t, source(t, 10))
 	w := applied(t, p)
-	d := act(t, Next(Rollback, p, w), Write)
+	d := wantAction(t, Next(Rollback, p, w), Write)
 	want := map[string]string{"orders-0": "set 10", "orders-2": "clear"}
 	if diff := cmp.Diff(want, writes(d)); diff != "" {
 		t.Errorf("writes (-want +got):\n%s", diff)
 	}
-	restored := world(t, p)
-	act(t, Next(Rollback, p, restored), Delete)
+	restored := plannedState(t, p)
+	wantAction(t, Next(Rollback, p, restored), Delete)
 	history(&restored, func(h *History) { h.Created = false })
-	act(t, Next(Rollback, p, restored), Done)
+	wantAction(t, Next(Rollback, p, restored), Done)
 
-	gone := world(t, p)
+	gone := plannedState(t, p)
 	gone.Connector = offsetmap.Absent[Connector]()
 	gone.Stored, gone.Config = offsetmap.Absent[Stored](), offsetmap.Absent[string]()
 	gone.ProducerID = offsetmap.NotKnown[string](errLost)
 	for _, began := range []bool{false, true} { // a rollback that was begun does not explain it
 		history(&gone, func(h *History) { h.RolledBack = began })
-		refuse(t, Next(Rollback, p, gone), Moved, "connector/state", "worker/producer-cluster")
+		wantRefusal(t, Next(Rollback, p, gone), Moved, "connector/state", "worker/producer-cluster")
 	}
 	history(&gone, func(h *History) { h.Deleted = true })
-	act(t, Next(Rollback, p, gone), Done)
+	wantAction(t, Next(Rollback, p, gone), Done)
 }
 
-func TestRollbackRefusesWhatSomebodyElseWrote(t *testing.T) {
+func TestRollbackRefusesOffsetsThatAnotherClientWrote(t *testing.T) {
 	p := plan(t, offsetmap.SourceOffset{})
 	w := applied(t, p)
 	store(&w, 0, source(t, 200))
-	refuse(t, Next(Rollback, p, w), Moved, "offsets/changed")
+	wantRefusal(t, Next(Rollback, p, w), Moved, "offsets/changed")
 }
 
 func TestRollbackAfterTheStartStopsSettlesReverses(t *testing.T) {
@@ -121,25 +121,25 @@ func TestRollbackAfterTheStartStopsSettlesReverses(t *testing.T) {
 	w := applied(t, p)
 	history(&w, func(h *History) { h.StartEnds, h.Resumed = ends(t, p), true })
 	w.Connector = offsetmap.Known(Connector{State: "RUNNING", Tasks: 2})
-	act(t, Next(Rollback, p, w), Stop)
+	wantAction(t, Next(Rollback, p, w), Stop)
 	w.Connector = offsetmap.Known(Connector{State: "STOPPED"})
-	act(t, Next(Rollback, p, w), Stop) // a resume may still be pending although the state is STOPPED
+	wantAction(t, Next(Rollback, p, w), Stop) // a resume may still be pending although the state is STOPPED
 	history(&w, func(h *History) { h.StoppedNow = true })
 	w.Connector = offsetmap.Known(Connector{State: "RUNNING"})
-	act(t, Next(Rollback, p, w), Stop)
+	wantAction(t, Next(Rollback, p, w), Stop)
 	w.Connector = offsetmap.Known(Connector{State: "STOPPED", Tasks: 1})
-	act(t, Next(Rollback, p, w), AwaitTasks)
+	wantAction(t, Next(Rollback, p, w), AwaitTasks)
 	w.Connector = offsetmap.Known(Connector{State: "STOPPED"})
-	act(t, Next(Rollback, p, w), Settle)
+	wantAction(t, Next(Rollback, p, w), Settle)
 	w.Settled = true
-	act(t, Next(Rollback, p, w), Reverse)
+	wantAction(t, Next(Rollback, p, w), Reverse)
 	w.Connector = offsetmap.Absent[Connector]()
-	refuse(t, Next(Rollback, p, w), Moved, "connector/state")
+	wantRefusal(t, Next(Rollback, p, w), Moved, "connector/state")
 }
 
 // A rollback stops nothing if the clusters differ from the plan's or another plan was
 // started, because the connector's owner is unknown. This also holds after the start.
-func TestRollbackAfterTheStartOfWhatIsNotThePlansStopsNothing(t *testing.T) {
+func TestRollbackDoesNotStopAConnectorThatIsNotThePlans(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*Observed)
 		check  string
@@ -155,7 +155,7 @@ func TestRollbackAfterTheStartOfWhatIsNotThePlansStopsNothing(t *testing.T) {
 			history(&w, func(h *History) { h.StartEnds, h.Resumed = ends(t, p), true })
 			w.Connector = offsetmap.Known(Connector{State: "RUNNING", Tasks: 2})
 			c.change(&w)
-			refuse(t, Next(Rollback, p, w), Moved, c.check)
+			wantRefusal(t, Next(Rollback, p, w), Moved, c.check)
 		})
 	}
 }
@@ -182,7 +182,7 @@ func TestRollbackSeesThatTheConnectorRan(t *testing.T) {
 			p := plan(t, source(t, 10)) // it had run before: an offset is stored
 			w := applied(t, p)
 			change(t, &w)
-			act(t, Next(Rollback, p, w), Stop)
+			wantAction(t, Next(Rollback, p, w), Stop)
 		})
 	}
 }
@@ -191,14 +191,14 @@ func TestRollbackSeesThatTheConnectorRan(t *testing.T) {
 // rollback after the start, which refuses the offsets that it has already restored.
 func TestRollbackBeforeTheStartWaitsForAnUnassignedConnector(t *testing.T) {
 	p := plan(t, offsetmap.SourceOffset{})
-	for _, w := range []Observed{applied(t, p), world(t, p)} {
+	for _, w := range []Observed{applied(t, p), plannedState(t, p)} {
 		w.Connector = offsetmap.Known(Connector{State: "UNASSIGNED"})
-		act(t, Next(Rollback, p, w), AwaitTasks)
+		wantAction(t, Next(Rollback, p, w), AwaitTasks)
 		w.Connector = offsetmap.Known(Connector{State: "UNASSIGNED", Tasks: 1})
-		act(t, Next(Rollback, p, w), Stop)
+		wantAction(t, Next(Rollback, p, w), Stop)
 		w.Connector = offsetmap.Known(Connector{State: "UNASSIGNED"})
 		history(&w, func(h *History) { h.Resumed = true })
-		act(t, Next(Rollback, p, w), Stop)
+		wantAction(t, Next(Rollback, p, w), Stop)
 	}
 }
 
@@ -207,7 +207,7 @@ func TestRollbackDoesNotTakeAHandWrittenOffsetForARun(t *testing.T) {
 	p := plan(t, offsetmap.SourceOffset{})
 	w := applied(t, p)
 	store(&w, 0, source(t, 700))
-	refuse(t, Next(Rollback, p, w), Moved, "offsets/changed")
+	wantRefusal(t, Next(Rollback, p, w), Moved, "offsets/changed")
 }
 
 // Topics that were already active when the plan was made do not show a new run.
@@ -218,30 +218,30 @@ func TestRollbackOfAConnectorThatRanBeforeThePlan(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := world(t, p)
+	w := plannedState(t, p)
 	w.Active = offsetmap.Known([]string{"orders"})
 	history(&w, func(h *History) { h.Created = false })
-	act(t, Next(Rollback, p, w), Done)
+	wantAction(t, Next(Rollback, p, w), Done)
 	w.Active = offsetmap.Known([]string{"orders", "payments"})
-	act(t, Next(Rollback, p, w), Stop)
+	wantAction(t, Next(Rollback, p, w), Stop)
 }
 
 // A worker may answer with offsets older than the apply. They look like the
 // backup, and the connector would be deleted with the plan's offsets left behind.
 func TestRollbackRestoresAWriteThatIsNotVisibleYet(t *testing.T) {
 	p := plan(t, offsetmap.SourceOffset{})
-	w := world(t, p)
+	w := plannedState(t, p)
 	history(&w, func(h *History) { h.Written = true })
 	d := Next(Rollback, p, w)
-	act(t, d, Write)
+	wantAction(t, d, Write)
 	if len(d.Writes) != 2 { // orders-1 is cleared by the plan too
-		t.Errorf("%v is put back, want the two that the plan set", d.Writes)
+		t.Errorf("%v is restored, want the two that the plan set", d.Writes)
 	}
 	history(&w, func(h *History) { h.Written = false })
-	act(t, Next(Rollback, p, w), Delete)
+	wantAction(t, Next(Rollback, p, w), Delete)
 }
 
 func TestUnknownGoal(t *testing.T) {
 	p := plan(t, offsetmap.SourceOffset{})
-	refuse(t, Next("launch", p, world(t, p)), Blocked, "engine/goal")
+	wantRefusal(t, Next("launch", p, plannedState(t, p)), Blocked, "engine/goal")
 }

@@ -105,7 +105,7 @@ func TestDriftIsRefused(t *testing.T) {
 				p := plan(t, offsetmap.SourceOffset{})
 				w := applied(t, p)
 				c.change(t, &w)
-				refuse(t, Next(goal, p, w), c.reason, c.check)
+				wantRefusal(t, Next(goal, p, w), c.reason, c.check)
 			})
 		}
 	}
@@ -148,7 +148,7 @@ func TestEarlierWaveThatWasMovedIsRefused(t *testing.T) {
 				if d := Next(goal, p, w); c.check == "" && d.Refusal != nil {
 					t.Errorf("%s: refused: %v", goal, d.Refusal.Findings)
 				} else if c.check != "" {
-					refuse(t, d, Moved, c.check)
+					wantRefusal(t, d, Moved, c.check)
 				}
 			}
 		})
@@ -164,12 +164,12 @@ func TestAllReasonsTogether(t *testing.T) {
 	w.Config = offsetmap.Known("sha256:other")
 	store(&w, 0, source(t, 1))
 	edit(&w, 1, func(m *offsetmap.Measured) { m.Range.Start = next(t, 7) })
-	refuse(t, Next(Start, p, w), Moved, "source/cluster", "connector/config", "offsets/changed", "source/offset-expired")
+	wantRefusal(t, Next(Start, p, w), Moved, "source/cluster", "connector/config", "offsets/changed", "source/offset-expired")
 }
 
 // Without the plan's own journal nothing says that the plan was never started:
 // with C = end everywhere a run leaves the offsets as they were.
-func TestJournalGoneLeavesTheTargetToDecide(t *testing.T) {
+func TestTheTargetDecidesWhenTheJournalIsLost(t *testing.T) {
 	for _, goal := range []Goal{Apply, Start} {
 		t.Run(string(goal), func(t *testing.T) {
 			p := plan(t, offsetmap.SourceOffset{})
@@ -180,15 +180,15 @@ func TestJournalGoneLeavesTheTargetToDecide(t *testing.T) {
 			}
 			moved := w
 			edit(&moved, 2, func(m *offsetmap.Measured) { m.TargetEnd = next(t, 71) })
-			refuse(t, Next(goal, p, moved), Moved, "target/ends-moved")
+			wantRefusal(t, Next(goal, p, moved), Moved, "target/ends-moved")
 
 			active := w
 			active.Active = offsetmap.Known([]string{"orders"})
-			refuse(t, Next(goal, p, active), Moved, "connector/active-topics")
+			wantRefusal(t, Next(goal, p, active), Moved, "connector/active-topics")
 
 			unknown := w
 			unknown.Active = offsetmap.NotKnown[[]string](errLost)
-			refuse(t, Next(goal, p, unknown), Unknown, "connector/active-topics")
+			wantRefusal(t, Next(goal, p, unknown), Unknown, "connector/active-topics")
 		})
 	}
 }
@@ -209,31 +209,31 @@ func TestOtherWritersNeedAnAcceptance(t *testing.T) {
 			edit(&w, 2, func(m *offsetmap.Measured) { m.TargetEnd = next(t, 90) })
 			d := Next(Start, p, w)
 			if c.refused {
-				refuse(t, d, Moved, OtherWriters)
+				wantRefusal(t, d, Moved, OtherWriters)
 				return
 			}
-			act(t, d, RecordStart)
+			wantAction(t, d, RecordStart)
 			edit(&w, 2, func(m *offsetmap.Measured) { m.TargetEnd = offsetmap.NextOffset{} })
-			refuse(t, Next(Start, p, w), Unknown, OtherWriters)
+			wantRefusal(t, Next(Start, p, w), Unknown, OtherWriters)
 		})
 	}
 }
 
 // Two plans of one connector exclude each other, also where everything else
 // equals both.
-func TestAnotherPlanAtWork(t *testing.T) {
+func TestAnotherPlanInProgressIsRefused(t *testing.T) {
 	for name, change := range map[string]func(h *History){
 		"started": func(h *History) { h.OtherStarted = "sha256:other" },
 		"writing": func(h *History) { h.OtherWriting = "sha256:other" },
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := plan(t, offsetmap.SourceOffset{})
-			w := world(t, p)
+			w := plannedState(t, p)
 			history(&w, change)
-			refuse(t, Next(Apply, p, w), Moved, "journal/other-plan")
+			wantRefusal(t, Next(Apply, p, w), Moved, "journal/other-plan")
 			w = applied(t, p)
 			history(&w, change)
-			refuse(t, Next(Start, p, w), Moved, "journal/other-plan")
+			wantRefusal(t, Next(Start, p, w), Moved, "journal/other-plan")
 		})
 	}
 }
@@ -244,17 +244,17 @@ func TestStartedByAnotherPlan(t *testing.T) {
 	w := applied(t, p)
 	history(&w, func(h *History) { h.StartEnds, h.Resumed, h.OtherWriting = ends(t, p), true, "sha256:other" })
 	w.Connector = offsetmap.Known(Connector{State: "RUNNING", Tasks: 2})
-	act(t, Next(Start, p, w), Done)
+	wantAction(t, Next(Start, p, w), Done)
 	history(&w, func(h *History) { h.OtherStarted = "sha256:other" })
-	refuse(t, Next(Start, p, w), Moved, "connector/state", "journal/other-plan")
+	wantRefusal(t, Next(Start, p, w), Moved, "connector/state", "journal/other-plan")
 }
 
 // The plan's requirements for the target also apply at the start. If other producers may
 // move the end offsets, nothing else reveals a transaction that was opened since.
 func TestATransactionThatIsOpenAtTheStartIsRefused(t *testing.T) {
 	open := offsetmap.Finding{Check: "target/open-transaction", Severity: offsetmap.Block, Scope: "orders-0:4711", Detail: "open", Acceptable: offsetmap.Exact}
-	unmade := open
-	unmade.Scope, unmade.Unmade = "orders-0:unmeasured", true
+	unchecked := open
+	unchecked.Scope, unchecked.Unmade = "orders-0:unmeasured", true
 	others := offsetmap.Acceptance{Check: OtherWriters, Scope: "*", By: "ann", Reason: "audit"}
 	accept := func(scope string) offsetmap.Acceptance {
 		return offsetmap.Acceptance{Check: open.Check, Scope: scope, By: "ann", Reason: "audit"}
@@ -271,16 +271,16 @@ func TestATransactionThatIsOpenAtTheStartIsRefused(t *testing.T) {
 		"the partition is accepted":          {[]offsetmap.Acceptance{others, accept("orders-0")}, open, Moved},
 		"all are accepted, by no name":       {[]offsetmap.Acceptance{accept("*")}, open, Moved},
 		"accepted":                           {[]offsetmap.Acceptance{accept("orders-1:4711"), accept("orders-0:4711")}, open, ""},
-		"could not be found out":             {nil, unmade, Unknown},
-		"could not be found out, another":    {[]offsetmap.Acceptance{accept("orders-0:4711")}, unmade, Unknown},
-		"could not be found out, if it were": {[]offsetmap.Acceptance{accept("orders-0:unmeasured")}, unmade, ""},
+		"could not be found out":             {nil, unchecked, Unknown},
+		"could not be found out, another":    {[]offsetmap.Acceptance{accept("orders-0:4711")}, unchecked, Unknown},
+		"could not be found out, if it were": {[]offsetmap.Acceptance{accept("orders-0:unmeasured")}, unchecked, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := plan(t, offsetmap.SourceOffset{}, c.accepted...)
 			w := applied(t, p)
 			w.Open = []offsetmap.Finding{c.open}
 			if d := Next(Start, p, w); c.want != "" {
-				refuse(t, d, c.want, open.Check)
+				wantRefusal(t, d, c.want, open.Check)
 			} else if d.Action != RecordStart {
 				t.Errorf("%+v", d)
 			}
@@ -292,22 +292,22 @@ func TestATransactionThatIsOpenAtTheStartIsRefused(t *testing.T) {
 }
 
 // Any finding that no acceptance names can block a start, whatever its severity.
-func TestAWarningThatNobodyAcceptedHoldsUpTheStart(t *testing.T) {
+func TestStartIsRefusedByAWarningWithoutAWaiver(t *testing.T) {
 	warning := offsetmap.Finding{Check: "flink/namesake-running", Severity: offsetmap.Warn, Scope: "copy", Detail: "a job of its name runs", Acceptable: offsetmap.Exact}
 	p := plan(t, offsetmap.SourceOffset{})
 	w := applied(t, p)
 	w.Flink = []offsetmap.Finding{warning}
-	refuse(t, Next(Start, p, w), Moved, warning.Check)
+	wantRefusal(t, Next(Start, p, w), Moved, warning.Check)
 
 	p = plan(t, offsetmap.SourceOffset{}, offsetmap.Acceptance{Check: warning.Check, Scope: warning.Scope, By: "ann", Reason: "another team's"})
 	w = applied(t, p)
 	w.Flink = []offsetmap.Finding{warning}
-	act(t, Next(Start, p, w), RecordStart)
+	wantAction(t, Next(Start, p, w), RecordStart)
 }
 
 // A commit after the plan was made shows that the group is in use. The old job is running
 // again, and MirrorMaker 2 would be a second writer.
-func TestAGroupThatHasMovedOnRefusesTheStart(t *testing.T) {
+func TestStartIsRefusedAfterANewGroupCommit(t *testing.T) {
 	type committed = map[offsetmap.TopicPartition]offsetmap.NextOffset
 	body := plan(t, offsetmap.SourceOffset{}).Body
 	body.Group = &offsetmap.Group{ID: "copy"}
@@ -334,7 +334,7 @@ func TestAGroupThatHasMovedOnRefusesTheStart(t *testing.T) {
 			w := applied(t, p)
 			w.Group = c.group
 			if d := Next(Start, p, w); c.want != "" {
-				refuse(t, d, c.want, c.check)
+				wantRefusal(t, d, c.want, c.check)
 			} else if d.Action != RecordStart {
 				t.Errorf("%+v", d)
 			}

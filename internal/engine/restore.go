@@ -14,7 +14,7 @@ import (
 // a backup. The plan has one row for each entry of the backup.
 //
 // Only the stored offsets matter, not whether the connector has run. Rewinding an offset
-// duplicates records and moving it forward skips records, whoever changed it last.
+// duplicates records and moving it forward skips records, whichever client changed it last.
 func (d *decider) restore() Decision {
 	_, journal := known(d, d.seen.History, "journal/unreadable", "journal")
 	d.checkClusters()

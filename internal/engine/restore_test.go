@@ -27,9 +27,9 @@ func backup(t testing.TB, acceptances ...offsetmap.Acceptance) *offsetmap.Plan {
 	return p
 }
 
-// holding returns a settled state in which Connect has these offsets for orders, by partition.
-func holding(t testing.TB, at ...offsetmap.SourceOffset) Observed {
-	w := world(t, plan(t, none))
+// stateWithOffsets returns a settled state in which Connect has these offsets for orders, by partition.
+func stateWithOffsets(t testing.TB, at ...offsetmap.SourceOffset) Observed {
+	w := plannedState(t, plan(t, none))
 	stored := map[offsetmap.TopicPartition]offsetmap.SourceOffset{}
 	for p, m := range at {
 		if !m.IsNone() {
@@ -42,18 +42,18 @@ func holding(t testing.TB, at ...offsetmap.SourceOffset) Observed {
 
 func TestRestoreWritesTheOffsetsThatDifferThenIsDone(t *testing.T) {
 	p := backup(t, skips("orders-0:400", "orders-1:4")...)
-	w := holding(t, none, source(t, 5))
+	w := stateWithOffsets(t, none, source(t, 5))
 	w.Settled = false
-	act(t, Next(Restore, p, w), Settle)
+	wantAction(t, Next(Restore, p, w), Settle)
 	w.Connector = offsetmap.Known(Connector{State: "STOPPED", Tasks: 1})
-	act(t, Next(Restore, p, w), AwaitTasks)
+	wantAction(t, Next(Restore, p, w), AwaitTasks)
 
-	d := act(t, Next(Restore, p, holding(t, none, source(t, 5))), Write)
+	d := wantAction(t, Next(Restore, p, stateWithOffsets(t, none, source(t, 5))), Write)
 	want := []Change{{tp("orders", 0), source(t, 399).Restore()}, {tp("orders", 1), source(t, 9).Restore()}}
 	if !slices.Equal(d.Writes, want) {
 		t.Errorf("writes %v, want %v", d.Writes, want)
 	}
-	act(t, Next(Restore, p, holding(t, source(t, 399), source(t, 9))), Done)
+	wantAction(t, Next(Restore, p, stateWithOffsets(t, source(t, 399), source(t, 9))), Done)
 }
 
 // skips returns acceptances that allow offsets to move forward.
@@ -66,8 +66,8 @@ func skips(scopes ...string) (out []offsetmap.Acceptance) {
 
 // Restoring a backup over rewound or cleared offsets would silently skip the records in
 // between.
-func TestRestoreSkipsNothingUnasked(t *testing.T) {
-	low := holding(t, none, source(t, 5))
+func TestRestoreSkipsOnlyWithAWaiver(t *testing.T) {
+	low := stateWithOffsets(t, none, source(t, 5))
 	for name, scopes := range map[string][]string{
 		"none":             nil,
 		"one of two":       {"orders-0:400"},
@@ -76,31 +76,31 @@ func TestRestoreSkipsNothingUnasked(t *testing.T) {
 		"unlooked":         {"*"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			refuse(t, Next(Restore, backup(t, skips(scopes...)...), low), Blocked, "restore/skip")
+			wantRefusal(t, Next(Restore, backup(t, skips(scopes...)...), low), Blocked, "restore/skip")
 		})
 	}
 	rewinds := backup(t, offsetmap.Acceptance{Check: "restore/rewind", Scope: "orders-0:400", By: "test", Reason: "so"})
-	refuse(t, Next(Restore, rewinds, low), Blocked, "restore/skip")
-	expired := holding(t, none, source(t, 9))
+	wantRefusal(t, Next(Restore, rewinds, low), Blocked, "restore/skip")
+	expired := stateWithOffsets(t, none, source(t, 9))
 	edit(&expired, 0, func(m *offsetmap.Measured) { m.Range.Start = next(t, 399) })
-	refuse(t, Next(Restore, backup(t), expired), Blocked, "restore/skip")
+	wantRefusal(t, Next(Restore, backup(t), expired), Blocked, "restore/skip")
 	edit(&expired, 0, func(m *offsetmap.Measured) { m.Range.Start = next(t, 400) })
-	act(t, Next(Restore, backup(t), expired), Write) // the source has none of them
+	wantAction(t, Next(Restore, backup(t), expired), Write) // the source has none of them
 	edit(&expired, 0, func(m *offsetmap.Measured) { m.Range.Start = offsetmap.NextOffset{} })
-	refuse(t, Next(Restore, backup(t), expired), Blocked, "restore/skip")
+	wantRefusal(t, Next(Restore, backup(t), expired), Blocked, "restore/skip")
 }
 
 // Restoring a backup over newer offsets would silently duplicate everything copied since the
 // backup.
-func TestRestoreSetsNothingBackUnasked(t *testing.T) {
+func TestRestoreRewindsOnlyWithAWaiver(t *testing.T) {
 	accept := func(scopes ...string) (out []offsetmap.Acceptance) {
 		for _, s := range scopes {
 			out = append(out, offsetmap.Acceptance{Check: "restore/rewind", Scope: s, By: "test", Reason: "so"})
 		}
 		return out
 	}
-	ran := holding(t, source(t, 450), source(t, 9), source(t, 70))
-	refuse(t, Next(Restore, backup(t), ran), Blocked, "restore/rewind")
+	ran := stateWithOffsets(t, source(t, 450), source(t, 9), source(t, 70))
+	wantRefusal(t, Next(Restore, backup(t), ran), Blocked, "restore/rewind")
 	for name, scopes := range map[string][]string{
 		"one of two":           {"orders-0:51"},
 		"by another count":     {"orders-0:50", "orders-2:71"},
@@ -110,20 +110,20 @@ func TestRestoreSetsNothingBackUnasked(t *testing.T) {
 		"of another partition": {"orders-1:51", "orders-2:71"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			refuse(t, Next(Restore, backup(t, accept(scopes...)...), ran), Blocked, "restore/rewind")
+			wantRefusal(t, Next(Restore, backup(t, accept(scopes...)...), ran), Blocked, "restore/rewind")
 		})
 	}
-	d := act(t, Next(Restore, backup(t, accept("orders-0:51", "orders-2:71")...), ran), Write)
+	d := wantAction(t, Next(Restore, backup(t, accept("orders-0:51", "orders-2:71")...), ran), Write)
 	want := []Change{{tp("orders", 0), source(t, 399).Restore()}, {tp("orders", 2), none.Restore()}}
 	if !slices.Equal(d.Writes, want) {
 		t.Errorf("writes %v, want %v: what was absent becomes absent", d.Writes, want)
 	}
-	far := holding(t, source(t, 399), source(t, 9), source(t, math.MaxInt64))
-	act(t, Next(Restore, backup(t, accept("orders-2:9223372036854775808")...), far), Write)
+	far := stateWithOffsets(t, source(t, 399), source(t, 9), source(t, math.MaxInt64))
+	wantAction(t, Next(Restore, backup(t, accept("orders-2:9223372036854775808")...), far), Write)
 }
 
 // Restoring an offset of a recreated topic would skip the new log up to the old offset.
-func TestRestoreRefusesWhatIsOfAnotherLog(t *testing.T) {
+func TestRestoreRefusesAnOffsetOfAnotherLog(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*Observed)
 		reason Reason
@@ -139,17 +139,17 @@ func TestRestoreRefusesWhatIsOfAnotherLog(t *testing.T) {
 		}, Moved},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := holding(t, source(t, 100), source(t, 9))
+			w := stateWithOffsets(t, source(t, 100), source(t, 9))
 			c.change(&w)
-			refuse(t, Next(Restore, backup(t, skips("orders-0:299")...), w), c.reason, "restore/other-log")
-			w = holding(t, source(t, 399), source(t, 9))
+			wantRefusal(t, Next(Restore, backup(t, skips("orders-0:299")...), w), c.reason, "restore/other-log")
+			w = stateWithOffsets(t, source(t, 399), source(t, 9))
 			c.change(&w)
-			act(t, Next(Restore, backup(t), w), Done) // nothing is restored
+			wantAction(t, Next(Restore, backup(t), w), Done) // nothing is restored
 		})
 	}
-	w := holding(t, source(t, 100), source(t, 9))
+	w := stateWithOffsets(t, source(t, 100), source(t, 9))
 	edit(&w, 0, func(m *offsetmap.Measured) { m.Range.End = next(t, 400) })
-	act(t, Next(Restore, backup(t, skips("orders-0:299")...), w), Write)
+	wantAction(t, Next(Restore, backup(t, skips("orders-0:299")...), w), Write)
 }
 
 func TestRestoreChecksTheLiveStateAgainstItsBackup(t *testing.T) {
@@ -168,23 +168,23 @@ func TestRestoreChecksTheLiveStateAgainstItsBackup(t *testing.T) {
 		"source not measured": {func(w *Observed) {
 			w.Measured = offsetmap.NotKnown[map[offsetmap.TopicPartition]offsetmap.Measured](errLost)
 		}, Unknown, "source/range-unknown"},
-		"journal not read":           {func(w *Observed) { w.History = offsetmap.NotKnown[History](errors.New("input/output error")) }, Unknown, "journal/unreadable"},
-		"an entry of nobody's alias": {func(w *Observed) { w.Stored = offsetmap.Known(Stored{Foreign: []string{"{}"}}) }, Moved, "offsets/foreign"},
+		"journal not read":             {func(w *Observed) { w.History = offsetmap.NotKnown[History](errors.New("input/output error")) }, Unknown, "journal/unreadable"},
+		"an entry of an unknown alias": {func(w *Observed) { w.Stored = offsetmap.Known(Stored{Foreign: []string{"{}"}}) }, Moved, "offsets/foreign"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := holding(t, none, source(t, 9))
+			w := stateWithOffsets(t, none, source(t, 9))
 			c.change(&w)
-			refuse(t, Next(Restore, backup(t, skips("orders-0:400")...), w), c.reason, c.check)
+			wantRefusal(t, Next(Restore, backup(t, skips("orders-0:400")...), w), c.reason, c.check)
 		})
 	}
 }
 
 // A plan from before a restore describes offsets that the connector no longer has.
-func TestNothingGoesBackByAPlanFromBeforeARestore(t *testing.T) {
+func TestAPlanFromBeforeARestoreCannotBeRolledBack(t *testing.T) {
 	p := plan(t, none)
 	w := applied(t, p)
 	history(&w, func(h *History) { h.Resumed, h.Stopped, h.RollbackDone, h.Restored = true, true, true, true })
 	for _, goal := range []Goal{Rollback, CommitToGroup, RewriteSavepoint} {
-		refuse(t, Next(goal, p, w), Moved, "journal/restored")
+		wantRefusal(t, Next(goal, p, w), Moved, "journal/restored")
 	}
 }

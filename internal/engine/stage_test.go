@@ -67,7 +67,7 @@ func TestStageOf(t *testing.T) {
 		{"resumed, stopped for another wave", []func(*Observed){resumed, grown, did(func(h *History) { h.StoppedForWave = true })}, StageHalted, Continue, "to add another wave"},
 		{"resumed, restored over", []func(*Observed){resumed, did(func(h *History) { h.Restored = true })}, StageSpent, "", "a backup"},
 		{"resumed, a stop was sent", []func(*Observed){resumed, did(func(h *History) { h.Stopped = true })}, StageStopped, Rollback, "a stop was sent"},
-		{"resumed, deleted by somebody", []func(*Observed){resumed, func(w *Observed) { w.Connector = offsetmap.Absent[Connector]() }}, StageNoConnector, "", "no connector mm2"},
+		{"resumed, deleted by another client", []func(*Observed){resumed, func(w *Observed) { w.Connector = offsetmap.Absent[Connector]() }}, StageNoConnector, "", "no connector mm2"},
 
 		{"rolled back", []func(*Observed){resumed, back}, StageRolledBack, "", "the connector ran"},
 		{"rolled back before the start", []func(*Observed){back, did(func(h *History) { h.Stopped = false })}, StageRolledBack, "", "as they were"},
@@ -111,6 +111,6 @@ func TestAStageListsWhatBlocksItsNextStep(t *testing.T) {
 		checks = append(checks, f.Check)
 	}
 	if got.Stage != StageApplied || strings.Join(checks, " ") != "connector/config plan/expired" {
-		t.Errorf("%s, against it %v", got.Stage, checks)
+		t.Errorf("%s, blocked by %v", got.Stage, checks)
 	}
 }

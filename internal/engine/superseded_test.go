@@ -39,14 +39,14 @@ func TestAPlanIsSupersededIfTheJournalForbidsApplyAndStart(t *testing.T) {
 			if got == nil {
 				t.Fatal("it goes forward")
 			}
-			refuse(t, Decision{Refusal: got}, Moved, c.want)
-			refuse(t, Next(Apply, p, w), Moved, c.want)
-			refuse(t, Next(Start, p, w), Moved, c.want)
+			wantRefusal(t, Decision{Refusal: got}, Moved, c.want)
+			wantRefusal(t, Next(Apply, p, w), Moved, c.want)
+			wantRefusal(t, Next(Start, p, w), Moved, c.want)
 		})
 	}
 	unread := JournalRefusal(offsetmap.NotKnown[History](errors.New("input/output error")))
 	if unread == nil {
 		t.Fatal("a journal that cannot be read lets it go forward")
 	}
-	refuse(t, Decision{Refusal: unread}, Unknown, "journal/unreadable")
+	wantRefusal(t, Decision{Refusal: unread}, Unknown, "journal/unreadable")
 }

@@ -20,8 +20,8 @@ func copying(t testing.TB, p *offsetmap.Plan) Observed {
 	return w
 }
 
-// halted is like copying, after the connector has stopped and the offsets have settled.
-func halted(t testing.TB, p *offsetmap.Plan) Observed {
+// stoppedForWave is like copying, after the connector has stopped and the offsets have settled.
+func stoppedForWave(t testing.TB, p *offsetmap.Plan) Observed {
 	w := copying(t, p)
 	w.Connector, w.Settled = offsetmap.Known(Connector{State: "STOPPED"}), true
 	s, _ := w.Stored.Get()
@@ -43,26 +43,26 @@ func TestAConfigIsPutOnlyToAStoppedConnector(t *testing.T) {
 		w := copying(t, p)
 		w.Connector = offsetmap.Known(Connector{State: state})
 		w.Settled = true
-		act(t, Next(Widen, p, w), Stop) // even if STOPPED, because a resume may be pending
+		wantAction(t, Next(Widen, p, w), Stop) // even if STOPPED, because a resume may be pending
 		w.Config = offsetmap.Known(wider)
 		if state != "STOPPED" {
-			refuse(t, Next(Widen, p, w), Moved, "connector/topics-widened")
+			wantRefusal(t, Next(Widen, p, w), Moved, "connector/topics-widened")
 		}
 	}
-	w := halted(t, p)
-	act(t, Next(Widen, p, w), PutConfig)
+	w := stoppedForWave(t, p)
+	wantAction(t, Next(Widen, p, w), PutConfig)
 	w.Settled = false
-	act(t, Next(Widen, p, w), Settle)
+	wantAction(t, Next(Widen, p, w), Settle)
 	w.Connector = offsetmap.Known(Connector{State: "STOPPED", Tasks: 2})
-	act(t, Next(Widen, p, w), AwaitTasks)
+	wantAction(t, Next(Widen, p, w), AwaitTasks)
 	w.Config = offsetmap.Known(wider)
-	act(t, Next(Widen, p, w), AwaitTasks)
+	wantAction(t, Next(Widen, p, w), AwaitTasks)
 	w.Connector = offsetmap.Known(Connector{State: "STOPPED"})
-	act(t, Next(Widen, p, w), Done)
+	wantAction(t, Next(Widen, p, w), Done)
 
 	w = copying(t, p)
 	w.WantedConfig = configDigest // the plan's own: nothing to do
-	act(t, Next(Widen, p, w), Done)
+	wantAction(t, Next(Widen, p, w), Done)
 }
 
 func TestAWaveIsAddedOnlyToAStartedOne(t *testing.T) {
@@ -82,34 +82,34 @@ func TestAWaveIsAddedOnlyToAStartedOne(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := copying(t, p)
 			history(&w, c.change)
-			refuse(t, Next(Widen, p, w), c.reason, c.check)
+			wantRefusal(t, Next(Widen, p, w), c.reason, c.check)
 		})
 	}
 	w := copying(t, p)
 	w.SourceID = offsetmap.Known("other")
-	refuse(t, Next(Widen, p, w), Moved, "source/cluster")
+	wantRefusal(t, Next(Widen, p, w), Moved, "source/cluster")
 	w = copying(t, p)
 	store(&w, 0, source(t, 398))
-	refuse(t, Next(Widen, p, w), Moved, "offsets/earlier-rewound")
+	wantRefusal(t, Next(Widen, p, w), Moved, "offsets/earlier-rewound")
 }
 
 func TestAWaveResumesWhereItStopped(t *testing.T) {
 	p := plan(t, none)
-	w := halted(t, p)
-	act(t, Next(Continue, p, w), Resume)
+	w := stoppedForWave(t, p)
+	wantAction(t, Next(Continue, p, w), Resume)
 	w.Settled = false
-	act(t, Next(Continue, p, w), Settle)
+	wantAction(t, Next(Continue, p, w), Settle)
 	w.Connector = offsetmap.Known(Connector{State: "STOPPED", Tasks: 2})
-	act(t, Next(Continue, p, w), AwaitTasks)
+	wantAction(t, Next(Continue, p, w), AwaitTasks)
 	runs := copying(t, p)
-	refuse(t, Next(Continue, p, runs), Moved, "connector/state") // resumed without a journal entry
+	wantRefusal(t, Next(Continue, p, runs), Moved, "connector/state") // resumed without a journal entry
 	history(&runs, func(h *History) { h.ResumedSinceStop = true })
-	act(t, Next(Continue, p, runs), Done)
+	wantAction(t, Next(Continue, p, runs), Done)
 	history(&w, func(h *History) { h.ResumedSinceStop = true })
-	act(t, Next(Continue, p, w), AwaitResume)
+	wantAction(t, Next(Continue, p, w), AwaitResume)
 	w.StayedStopped, w.Settled = true, true
 	w.Connector = offsetmap.Known(Connector{State: "STOPPED"})
-	act(t, Next(Continue, p, w), Resume)
+	wantAction(t, Next(Continue, p, w), Resume)
 }
 
 // A wave must not resume from raised offsets, after expired records, or after another machine
@@ -137,17 +137,17 @@ func TestAWaveDoesNotResumeFromOtherOffsets(t *testing.T) {
 		"the target's end is not known": {func(w *Observed) {
 			edit(w, 0, func(m *offsetmap.Measured) { m.TargetEnd = offsetmap.NextOffset{} })
 		}, Unknown, "target/ends-moved"},
-		"Flink runs":         {func(w *Observed) { w.Flink = []offsetmap.Finding{flinkSays(false)} }, Moved, "flink/namesake-running"},
-		"Flink is not heard": {func(w *Observed) { w.Flink = []offsetmap.Finding{flinkSays(true)} }, Unknown, "flink/namesake-running"},
+		"Flink runs":         {func(w *Observed) { w.Flink = []offsetmap.Finding{sameNameJobFinding(false)} }, Moved, "flink/namesake-running"},
+		"Flink is not heard": {func(w *Observed) { w.Flink = []offsetmap.Finding{sameNameJobFinding(true)} }, Unknown, "flink/namesake-running"},
 		"not measured":       {func(w *Observed) { edit(w, 0, func(m *offsetmap.Measured) { m.Range.Start = offsetmap.NextOffset{} }) }, Unknown, "source/range-unknown"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := halted(t, p)
+			w := stoppedForWave(t, p)
 			c.change(&w)
-			refuse(t, Next(Continue, p, w), c.reason, c.check)
+			wantRefusal(t, Next(Continue, p, w), c.reason, c.check)
 		})
 	}
-	w := halted(t, p)
+	w := stoppedForWave(t, p)
 	edit(&w, 0, func(m *offsetmap.Measured) { m.Range.Start = next(t, 452) })
 	for scope, passes := range map[string]bool{"orders-0:1": true, "orders-0:2": false, "*": false} {
 		w.Acceptances = []offsetmap.Acceptance{{Check: "continue/offset-expired", Scope: scope, By: "test", Reason: "so"}}
@@ -155,31 +155,31 @@ func TestAWaveDoesNotResumeFromOtherOffsets(t *testing.T) {
 			t.Errorf("accepted for %s: %+v", scope, d)
 		}
 	}
-	w = halted(t, p)
-	w.Flink = []offsetmap.Finding{flinkSays(false)}
+	w = stoppedForWave(t, p)
+	w.Flink = []offsetmap.Finding{sameNameJobFinding(false)}
 	edit(&w, 0, func(m *offsetmap.Measured) { m.TargetEnd = next(t, 71) })
 	w.Acceptances = []offsetmap.Acceptance{{Check: "continue/target-moved", Scope: "orders-0", By: "test", Reason: "so"}}
-	refuse(t, Next(Continue, p, w), Moved, "flink/namesake-running")
+	wantRefusal(t, Next(Continue, p, w), Moved, "flink/namesake-running")
 	w.Acceptances = append(w.Acceptances, offsetmap.Acceptance{Check: "flink/namesake-running", Scope: "copy", By: "test", Reason: "it copies other topics"})
-	act(t, Next(Continue, p, w), Resume)
+	wantAction(t, Next(Continue, p, w), Resume)
 	w.Acceptances = nil
 	w.Flink = nil
 	others := plan(t, none, offsetmap.Acceptance{Check: OtherWriters, Scope: "orders", By: "test", Reason: "audit writes too"})
-	act(t, Next(Continue, others, w), Resume)
+	wantAction(t, Next(Continue, others, w), Resume)
 	history(&w, func(h *History) { h.EndsAtStop = nil })
-	act(t, Next(Continue, p, w), Resume)
+	wantAction(t, Next(Continue, p, w), Resume)
 
-	w = halted(t, p)
+	w = stoppedForWave(t, p)
 	storeTopic(&w, tp("pay", 0), source(t, 7))
 	w.AbortedTopics = []string{"pay"}
-	act(t, Next(Continue, p, w), Resume)
+	wantAction(t, Next(Continue, p, w), Resume)
 	storeTopic(&w, tp("refunds", 0), source(t, 7))
-	refuse(t, Next(Continue, p, w), Moved, "offsets/unplanned")
+	wantRefusal(t, Next(Continue, p, w), Moved, "offsets/unplanned")
 }
 
-// flinkSays returns a finding that a job with the old job's name is running, or that this
+// sameNameJobFinding returns a finding that a job with the old job's name is running, or that this
 // could not be checked.
-func flinkSays(nothing bool) offsetmap.Finding {
+func sameNameJobFinding(nothing bool) offsetmap.Finding {
 	return offsetmap.Finding{Check: "flink/namesake-running", Severity: offsetmap.Block, Scope: "copy", Detail: "Flink says so", Acceptable: offsetmap.Exact, Unmade: nothing}
 }
 

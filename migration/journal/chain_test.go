@@ -44,7 +44,7 @@ func readRaw(t *testing.T, path string, raw []byte) error {
 
 // If the line of a start could be removed unnoticed, an old plan could be applied again and
 // rewind the offsets.
-func TestJournalLineTakenOutPutInOrMovedShows(t *testing.T) {
+func TestARemovedInsertedOrMovedLineIsDetected(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "journal")
 	lines := chained(t, path, "create", "plan", "apply", "verify", "start")
 	whole := bytes.Join(lines, nil)
@@ -69,7 +69,7 @@ func TestJournalLineTakenOutPutInOrMovedShows(t *testing.T) {
 	}
 }
 
-func TestJournalByteAlteredShows(t *testing.T) {
+func TestAnAlteredByteIsDetected(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "journal")
 	lines := chained(t, path, "create", "plan", "apply")
 	whole := bytes.Join(lines, nil)

@@ -33,7 +33,7 @@ func fileLock(t *testing.T) (*lock.File, string) {
 	return lock.NewFile(path), path
 }
 
-func TestFileLockIsHeldByOneAndSaysByWhom(t *testing.T) {
+func TestFileLockHasOneHolderAndNamesIt(t *testing.T) {
 	l, path := fileLock(t)
 	held, err := l.Acquire(t.Context(), owner("li"))
 	if err != nil {

@@ -30,7 +30,7 @@ func TestAFailedProofIsKnownInOldAndNewJournals(t *testing.T) {
 }
 
 // Follow journals its last proven round only when the next round is not proven.
-func TestAProofThatIsEnteredLateUndoesNoFault(t *testing.T) {
+func TestAProofThatIsJournaledLateClearsNoFault(t *testing.T) {
 	proven := journal.Entry{Act: journal.OpWatch, Phase: journal.PhaseDone, Plan: "a", Connector: "mm2", Outcome: history.OutcomeProven}
 	fault := journal.Entry{Act: journal.OpWatch, Phase: journal.PhaseFailed, Plan: "a", Connector: "mm2", Outcome: "failed"}
 	if !history.Replay([]journal.Entry{proven}, "mm2", "a", false).Proven || history.Replay([]journal.Entry{fault, proven}, "mm2", "a", false).Proven {
@@ -38,14 +38,14 @@ func TestAProofThatIsEnteredLateUndoesNoFault(t *testing.T) {
 	}
 }
 
-func TestWhichHandBackOfAnotherPlanCounts(t *testing.T) {
+func TestWhichFailbackOfAnotherPlanCounts(t *testing.T) {
 	plan := func(digest, savepoint string, topics ...string) journal.Entry {
 		return journal.Entry{Act: journal.OpPlan, Phase: journal.PhaseDone, Plan: digest, Savepoint: savepoint, Topics: topics}
 	}
-	handed := func(form journal.FailbackMode, savepoint string, phase journal.Phase) journal.Entry {
+	returned := func(form journal.FailbackMode, savepoint string, phase journal.Phase) journal.Entry {
 		return journal.Entry{Act: journal.OpFailback, Phase: phase, Plan: "b", Form: form, Savepoint: savepoint}
 	}
-	own, sql := plan("a", "1", "orders"), handed(journal.FormSQL, "2", journal.PhaseBegin)
+	own, sql := plan("a", "1", "orders"), returned(journal.FormSQL, "2", journal.PhaseBegin)
 	for name, c := range map[string]struct {
 		entries []journal.Entry
 		to      journal.FailbackMode
@@ -55,10 +55,10 @@ func TestWhichHandBackOfAnotherPlanCounts(t *testing.T) {
 		"topics that are not told":     {[]journal.Entry{own, sql}, journal.FormSQL, true},
 		"other topics":                 {[]journal.Entry{own, plan("b", "2", "pay"), sql}, journal.FormOldSavepoint, false},
 		"before the plan was made":     {[]journal.Entry{plan("b", "2", "orders"), sql, own}, journal.FormSQL, false},
-		"not sent":                     {[]journal.Entry{own, sql, handed(journal.FormSQL, "2", journal.PhaseFailed)}, journal.FormSQL, false},
-		"one savepoint, not restored":  {[]journal.Entry{own, plan("b", "1", "pay"), handed(journal.FormSQL, "1", journal.PhaseBegin)}, journal.FormSQL, false},
-		"one savepoint, restored now":  {[]journal.Entry{own, plan("b", "1", "pay"), handed(journal.FormSQL, "1", journal.PhaseBegin)}, journal.FormSavepoint, true},
-		"one savepoint, restored then": {[]journal.Entry{own, plan("b", "1", "pay"), handed(journal.FormOldSavepoint, "1", journal.PhaseBegin)}, journal.FormSQL, true},
+		"not sent":                     {[]journal.Entry{own, sql, returned(journal.FormSQL, "2", journal.PhaseFailed)}, journal.FormSQL, false},
+		"one savepoint, not restored":  {[]journal.Entry{own, plan("b", "1", "pay"), returned(journal.FormSQL, "1", journal.PhaseBegin)}, journal.FormSQL, false},
+		"one savepoint, restored now":  {[]journal.Entry{own, plan("b", "1", "pay"), returned(journal.FormSQL, "1", journal.PhaseBegin)}, journal.FormSavepoint, true},
+		"one savepoint, restored then": {[]journal.Entry{own, plan("b", "1", "pay"), returned(journal.FormOldSavepoint, "1", journal.PhaseBegin)}, journal.FormSQL, true},
 	} {
 		if got := history.OverlappingFailbacks(c.entries, "a", history.Destination{Form: c.to}); (len(got) > 0) != c.counts {
 			t.Errorf("%s: %v", name, got)
