@@ -1,0 +1,281 @@
+package migration
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/migration/internal/history"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+type measuredByPartition = map[offsetmap.TopicPartition]offsetmap.Measured
+
+// probe returns a probe for the migration of the topics.
+func (m *Migration) probe(topics []string) preflight.Probe {
+	return preflight.Probe{
+		Source: m.cfg.Source.Admin, Target: m.cfg.Target.Admin, Connect: m.cfg.Connect,
+		SourceOptions: m.cfg.Source.Options,
+		Connector:     m.cfg.Connector, Topics: topics,
+		ResolveProducer: m.producer, ResolveSource: m.source, Now: m.now, Calm: m.rebalanceWindow, Principals: m.principals, ConnectTopics: m.connectTopics,
+	}
+}
+
+// observer reads the live state for the engine. Between observations it tracks how long
+// that state has been stable.
+type observer struct {
+	m    *Migration
+	plan *offsetmap.Plan
+	goal engine.Goal
+	wave wave
+
+	facts   preflight.Facts   // from the last observation
+	targets map[string]string // the name of each source topic on the target
+	// waveFindings is the result of flinkFindings for the goal Continue. It is always computed, because
+	// Status learns only from the observation that Continue is the next step.
+	waveFindings []offsetmap.Finding
+
+	// Times are taken at the end of an observation and compared with the beginning of a later
+	// one. An observation can take as long as the wait, and reads each fact at an unknown time.
+	stoppedSince time.Time // when the connector was first seen STOPPED; zero if it is not STOPPED
+	entries      int       // length of the journal at the last observation
+	stopAccepted bool      // the worker accepted a stop request for this goal
+	stableSince  time.Time
+	stored       history.Offsets
+	ends         history.Ends
+	lastChanges  []string // the most recent changes that were observed
+
+	sawTasks bool // an observation showed the connector with tasks, or not STOPPED
+}
+
+// observe reads the journal and the live state once. It never fails: a fact that cannot be
+// read is unknown, with the reason.
+func (o *observer) observe(ctx context.Context) engine.Observed {
+	// Read the journal first, so that any later entry invalidates this observation.
+	entries, err := o.m.cfg.Journal.Read(ctx)
+	o.entries = len(entries)
+	seen := o.m.readState(ctx, o)
+	if err != nil {
+		seen.History = offsetmap.NotKnown[engine.History](err)
+	} else {
+		seen.History = offsetmap.Known(history.Replay(entries, o.m.cfg.Connector, o.plan.Digest, o.stopAccepted, o.wave.aborted.Digests()...))
+		seen.Earlier = history.EarlierHistories(entries, o.m.cfg.Connector, o.plan.Body.Earlier)
+	}
+	seen.WantedConfig, seen.AbortedTopics, seen.Acceptances = o.wave.wantedConfig, o.wave.aborted.Topics(), o.wave.acceptances
+	waited, recorded := o.settled(seen), o.settledEarlier(entries, seen)
+	seen.Settled = waited || recorded && err == nil
+	seen.StayedStopped = o.stayedStopped(seen)
+	return seen
+}
+
+// measured returns the current ranges of the partitions of the plan and of earlier waves.
+func (o *observer) measured(ctx context.Context) offsetmap.Fact[measuredByPartition] {
+	return engine.MeasuredWaves(o.plan, o.m.readState(ctx, o))
+}
+
+// readClusterState reads the clusters, the worker and Flink. It does not fill in History.
+func (o *observer) readClusterState(ctx context.Context) engine.Observed {
+	targetOf := map[string]string{}
+	o.targets = targetOf
+	for _, r := range o.plan.Body.Rows {
+		targetOf[r.Topic] = r.TargetTopic
+	}
+	if o.goal == engine.Rollback || o.goal.IsFailback() {
+		maps.Copy(targetOf, o.addedTopics(ctx))
+	}
+	probe := o.m.probe(slices.Sorted(maps.Keys(targetOf)))
+	if o.needsEarlierWaves() {
+		probe.Earlier = slices.Sorted(maps.Keys(engine.EarlierResumePoints(o.plan).Topics))
+	}
+	// Only a start depends on the group. A rollback must not wait for a transaction that
+	// blocks the group's offsets.
+	starts := o.goal == engine.Start || o.m.recent != nil // a cutover shares its observations with the start
+	if g := o.plan.Body.Group; g != nil && starts {
+		probe.Group, probe.GroupLook.Sleep = g.ID, o.m.sleep
+	}
+	if starts || o.goal == engine.Continue || o.goal.IsFailback() { // a rollback must not wait for Flink
+		probe.Flink, probe.FlinkJob, probe.Predecessor = o.m.flinkServer(), o.m.flinkJob, o.m.predecessor
+	}
+	facts := o.m.gatherFacts(ctx, probe)
+	o.facts, o.waveFindings = facts, facts.AgainstWave(o.plan)
+	clusterID := func(c preflight.Cluster) (string, error) { return c.ClusterID, nil }
+	return engine.Observed{
+		Now:        facts.At,
+		SourceID:   mapFact(facts.Source, clusterID),
+		TargetID:   mapFact(facts.Target, clusterID),
+		ProducerID: facts.ProducerReached,
+		Worker: mapFact(facts.Worker, func(w connectrest.WorkerInfo) (engine.Versions, error) {
+			plugin, err := facts.PluginVersion()
+			return engine.Versions{Worker: w.Version.String(), Plugin: plugin}, err
+		}),
+		Connector: mapFact(facts.Status, func(s connectrest.Status) (engine.Connector, error) {
+			return engine.Connector{State: string(s.Connector.State), Tasks: len(s.Tasks)}, nil
+		}),
+		Config: mapFact(facts.Connector, func(c connectrest.ConnectorInfo) (string, error) {
+			return offsetmap.ConfigDigest(c.Config)
+		}),
+		Stored: mapFact(facts.Stored, func(all []connectrest.Offset) (engine.Stored, error) {
+			return mirrorOffsets(o.plan.Body.Connector.SourceAlias, all)
+		}),
+		OtherConfig: o.m.configMismatch(facts),
+		Active:      facts.Active,
+		Open:        facts.OpenOnTarget(),
+		Group:       facts.Group,
+		Flink:       o.flinkFindings(),
+		Measured: mapFact(facts.Source, func(preflight.Cluster) (measuredByPartition, error) {
+			return facts.Measured(func(topic string) string { return targetOf[topic] })
+		}),
+		MeasuredEarlier: facts.Earlier,
+	}
+}
+
+// addedTopics returns the target names of the topics with added partitions, once the plan
+// has been started. If they cannot be found, a rollback still stops the connector, and
+// reports the offsets of such topics as rollback/unplanned.
+func (o *observer) addedTopics(ctx context.Context) map[string]string {
+	entries, err := o.m.cfg.Journal.Read(ctx)
+	if err != nil || findStartEntries(entries, o.m.cfg.Connector, o.plan.Digest).record == nil {
+		return nil
+	}
+	covered, _ := o.m.coveredPartitions(ctx, o.plan, entries)
+	out := map[string]string{}
+	for _, p := range covered {
+		if p.Added {
+			out[p.Topic] = p.TargetTopic
+		}
+	}
+	return out
+}
+
+// needsEarlierWaves reports whether the goal needs the state of the earlier waves' topics. A
+// restore or failback does not. A rollback records that state after it has sent the stop.
+func (o *observer) needsEarlierWaves() bool {
+	switch o.goal {
+	case engine.Rollback:
+		return o.stopAccepted
+	case engine.Restore:
+		return false
+	default:
+		return !o.goal.IsFailback()
+	}
+}
+
+// flinkFindings returns the findings about Flink or the predecessor. For a failback, only a running
+// job blocks, because Flink may have dropped the old job from its history.
+func (o *observer) flinkFindings() []offsetmap.Finding {
+	if o.goal == engine.Continue {
+		return o.waveFindings
+	}
+	found := o.facts.AgainstPlan(o.plan)
+	if o.goal.IsFailback() {
+		found = slices.DeleteFunc(found, func(f offsetmap.Finding) bool { return !preflight.JobRuns(f) })
+	}
+	return found
+}
+
+// settled reports whether no task is left and neither the stored offsets nor the target
+// end offsets have changed for longer than the worker's flush timeout: a
+// task that was abandoned may commit until then (WorkerSourceTask,
+// offset.flush.timeout.ms).
+func (o *observer) settled(seen engine.Observed) bool {
+	c, ok := seen.Connector.Get()
+	stored, read := seen.Stored.Get()
+	measured, known := seen.Measured.Get()
+	if !ok || !read || !known || c.State != string(connectrest.StateStopped) || c.Tasks > 0 {
+		o.stored = nil
+		return false
+	}
+	ends := fixedEnds(o.plan, measured)
+	if o.stored == nil || !maps.Equal(o.stored, stored.Offsets) || !maps.Equal(o.ends, ends) {
+		if o.stored != nil {
+			o.lastChanges = slices.Concat(differences("Connect's offset", o.stored, stored.Offsets), differences("the target end offset", o.ends, ends))
+		}
+		o.stableSince, o.stored, o.ends = o.m.now(), stored.Offsets, ends
+		return false
+	}
+	return seen.Now.Sub(o.stableSince) > o.m.flushTimeout
+}
+
+// fixedEnds returns the target end offsets, except where the plan waives other producers.
+func fixedEnds(plan *offsetmap.Plan, measured measuredByPartition) history.Ends {
+	ends := make(history.Ends, len(measured))
+	for tp, m := range measured {
+		if !engine.MayMove(plan, tp.String()) {
+			ends[tp] = m.TargetEnd
+		}
+	}
+	return ends
+}
+
+// differences says what moved from before to after.
+func differences[V fmt.Stringer](what string, before, after map[offsetmap.TopicPartition]V) []string {
+	all := maps.Clone(after)
+	for tp, v := range before {
+		if now, found := after[tp]; found && any(now) == any(v) {
+			delete(all, tp)
+		} else {
+			all[tp] = now
+		}
+	}
+	out := make([]string, 0, len(all))
+	for _, tp := range slices.SortedFunc(maps.Keys(all), offsetmap.TopicPartition.Compare) {
+		out = append(out, fmt.Sprintf("%s of %s went from %s to %s", what, tp, before[tp], all[tp]))
+	}
+	return out
+}
+
+// unsettled returns the finding that offsets are still changing.
+func (o *observer) unsettled() []offsetmap.Finding {
+	detail := "the connector's offsets and the target end offsets did not stay unchanged for longer than the flush timeout"
+	if len(o.lastChanges) > 0 {
+		detail += "; most recently, " + strings.Join(o.lastChanges, ", ")
+	}
+	return []offsetmap.Finding{{Check: "rollback/not-settled", Severity: offsetmap.Block, Detail: detail, Acceptable: offsetmap.Never}}
+}
+
+// stayedStopped reports whether every observation has shown the connector STOPPED for longer
+// than a resume needs to take effect.
+func (o *observer) stayedStopped(seen engine.Observed) bool {
+	if c, ok := seen.Connector.Get(); !ok || c.State != string(connectrest.StateStopped) {
+		o.stoppedSince = time.Time{}
+		return false
+	}
+	if o.stoppedSince.IsZero() {
+		o.stoppedSince = o.m.now()
+	}
+	return seen.Now.Sub(o.stoppedSince) > o.m.startWait
+}
+
+// mirrorOffsets splits Connect's offsets into those of the alias and all others.
+func mirrorOffsets(alias string, all []connectrest.Offset) (engine.Stored, error) {
+	view, err := connectrest.MirrorSourceOffsets(alias, all)
+	if err != nil {
+		return engine.Stored{}, err
+	}
+	s := engine.Stored{Offsets: view.Stored}
+	for _, f := range view.Foreign {
+		s.Foreign = append(s.Foreign, f.String())
+	}
+	return s, nil
+}
+
+func mapFact[A, B any](f offsetmap.Fact[A], to func(A) (B, error)) offsetmap.Fact[B] {
+	v, ok := f.Get()
+	switch {
+	case f.IsAbsent():
+		return offsetmap.Absent[B]()
+	case !ok:
+		return offsetmap.NotKnown[B](f.Err())
+	}
+	out, err := to(v)
+	if err != nil {
+		return offsetmap.NotKnown[B](err)
+	}
+	return offsetmap.Known(out)
+}
