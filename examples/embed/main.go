@@ -1,78 +1,83 @@
-// Embed is an example of a platform's own migration tool. It plans with a custom check, applies the plan, and
-// starts it after a second person approves. It reads change.json in the working directory; see docs/library.md.
+// Embed is a runbook that replaces a Flink job with MirrorMaker 2. It keeps its files in the working
+// directory. After a crash, run the same command again, or continue with the flinkmm2 program.
+//
+//	embed draft                init and dry run; the job keeps running
+//	embed cutover NAME DIGEST  NAME approves the draft: stop the job, start MirrorMaker 2, prove
+//	embed rollback NAME        stop MirrorMaker 2, and write a savepoint for Flink
+//	embed                      all three, on the in-memory servers of memory.go
 package main
 
 import (
 	"context"
-	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
-	"slices"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
-
-	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/migration"
-	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
-	"github.com/flinkmm2/flinkmm2/preflight"
+	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
-type change struct {
-	Requester, Connect, Connector, Savepoint string
-	Source, Target, OwnedTopics              []string
-	Config                                   connectrest.Config
-	Attest                                   offsetmap.Attestations
+// Change these lines for your job. For TLS and SASL, see workspace.Cluster and workspace.Login.
+var setup = workspace.Setup{
+	Flink: "http://jobmanager:8081", Job: "copy-orders",
+	Source:  workspace.Cluster{Bootstrap: []string{"kafka-a:9092"}},
+	Target:  workspace.Cluster{Bootstrap: []string{"kafka-b:9092"}},
+	Connect: []string{"http://connect:8083"},
+	Attest:  &workspace.Attestation{By: "li", AutoRestartOff: true, MaxDuplicates: 10_000},
 }
 
 func main() {
-	ctx, c := context.Background(), change{}
-	check(json.Unmarshal(must(os.ReadFile("change.json")), &c))
-	// Never means that this check cannot be waived, even if it could not run.
-	owned := preflight.Check{ID: "platform/owner", Title: "The requester owns every topic", Severity: offsetmap.Block, Acceptable: offsetmap.Never}
-	owned.Judge = func(seen *preflight.Case, r *preflight.Reporter) {
-		for _, topic := range seen.Facts.Topics {
-			if !slices.Contains(c.OwnedTopics, topic) {
-				r.Block(topic, "%s does not own this topic", c.Requester)
-			}
-		}
+	var err error
+	if len(os.Args) > 1 {
+		err = run(context.Background(), workspace.Options{}, os.Args[1:]...)
+	} else {
+		err = runInMemory(context.Background())
 	}
-	m := must(migration.New(migration.Config{
-		Source: cluster(c.Source), Target: cluster(c.Target), Connect: must(connectrest.New(c.Connect)),
-		Connector: c.Connector, ConnectorConfig: c.Config, Journal: journal.NewFile("journal.jsonl"),
-	}, migration.WithActor(c.Requester), migration.WithChecks(owned)))
-
-	request := migration.PlanRequest{Snapshot: must(flinkstate.ReadDir(c.Savepoint)), Attestations: c.Attest}
-	must(m.Create(ctx))
-	plan := must(m.MakePlan(ctx, request))
-	check(migration.WritePlan("plan.json", plan)) // a rollback needs it
-	must(m.Apply(ctx, plan))
-
-	fmt.Printf("applied %s\nread plan.json, then type your name to start it: ", plan.Digest)
-	approval := migration.Approval{Digest: plan.Digest}
-	if _, err := fmt.Scanln(&approval.By); err != nil || approval.By == c.Requester {
-		check(fmt.Errorf("%w: the approver must not be the requester, %s", migration.ErrApproval, c.Requester))
-	}
-	must(m.Start(ctx, plan, approval))
-	proof := must(m.Watch(ctx, plan, migration.WatchOptions{}))
-	fmt.Printf("%s: %d records, %d missing\n", proof.Outcome, proof.Records, proof.Missing)
-}
-
-func cluster(brokers []string) migration.Cluster {
-	options := []kgo.Opt{kgo.SeedBrokers(brokers...)} // for TLS and SASL, see package clientprops
-	return migration.Cluster{Admin: must(kadm.NewOptClient(options...)), Options: options}
-}
-
-func must[T any](value T, err error) T {
-	check(err)
-	return value
-}
-
-func check(err error) {
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "embed:", err)
 		os.Exit(migration.ExitStatus(err))
 	}
+}
+
+func run(ctx context.Context, options workspace.Options, args ...string) error {
+	if args[0] == "draft" {
+		if _, err := workspace.Init(ctx, "migration.yaml", setup, options); err != nil && !errors.Is(err, fs.ErrExist) {
+			return err
+		}
+	}
+	w, err := workspace.Open("migration.yaml", options)
+	if err != nil {
+		return err
+	}
+	defer w.Close()
+
+	switch {
+	case len(args) == 1 && args[0] == "draft":
+		draft, err := w.DryRun(ctx)
+		if err != nil {
+			return err
+		}
+		fmt.Printf("review %s/%s, and approve %s\n", w.Dir(), migration.DraftFile(draft.Digest), draft.Digest)
+	case len(args) == 3 && args[0] == "cutover":
+		done, err := w.Cutover(ctx, workspace.CutoverOptions{Approval: migration.Approval{By: args[1], Digest: args[2]}})
+		if err != nil {
+			return err
+		}
+		fmt.Printf("proven: %d records, %d missing; the evidence is in %s\n", done.Proof.Records, done.Proof.Missing, w.Dir())
+	case len(args) == 2 && args[0] == "rollback":
+		stopped := offsetmap.Attest(offsetmap.StoppedWithSavepoint, args[1], "the cutover stopped the job")
+		back, err := w.Rollback(ctx, workspace.RollbackOptions{NewSavepoint: "rollback-savepoint", FlinkStopped: stopped})
+		if err != nil {
+			return err
+		}
+		if back.Savepoint.ResumePending {
+			fmt.Println("a request to start the connector may still arrive: delete the connector first")
+		}
+		fmt.Printf("rolled back; restart the job: flink run --fromSavepoint %s JOB.jar\n", back.Savepoint.Location)
+	default:
+		return errors.New("usage: embed draft | cutover NAME DIGEST | rollback NAME")
+	}
+	return nil
 }
