@@ -127,9 +127,8 @@
 //
 // # Examples
 //
-// The program in examples/quickstart/demo runs a whole migration in one process and
-// needs only Go. The program in examples/embed adds custom checks with [WithChecks] and
-// telemetry with [WithObserver].
+// The program in examples/embed runs a whole migration with package workspace, and needs
+// only Go. An example of that package adds a custom check with [WithChecks].
 //
 // # Testing your own tool
 //

@@ -13,27 +13,7 @@ import (
 	"github.com/spf13/cobra/doc"
 	"github.com/spf13/pflag"
 
-	"github.com/flinkmm2/flinkmm2/examples/quickstart/demo"
-	"github.com/flinkmm2/flinkmm2/internal/program"
 )
-
-func (a *app) demoCommand() *cobra.Command {
-	return a.step("demo", "Run a complete cutover on embedded clusters",
-		`demo migrates a sample Flink job, from its savepoint to the proof. Two Kafka clusters
-and a Connect worker are simulated inside this process. It needs no migration file,
-connects to none of your clusters, and leaves no files.`,
-		"flinkmm2 init --help, to describe your own migration",
-		func(ctx context.Context) error {
-			if a.output != "table" {
-				return usagef("demo prints text, and has no -o %s", a.output)
-			}
-			if err := demo.Run(ctx, a.out, demo.Options{}); err != nil {
-				return err
-			}
-			a.note("next: %s init --help, to describe your own migration", program.Name)
-			return nil
-		})
-}
 
 func (a *app) manualCommand() *cobra.Command {
 	var dir string

@@ -24,7 +24,7 @@ func unread(topic string, partition int32, m offsetmap.Marker) offsetmap.Positio
 }
 
 // snapshot returns what flinkstate would read for a job at these positions. A stage has unique
-// topic names, so no real savepoint fits. The quickstart and the Flink tests read real savepoints.
+// topic names, so no real savepoint fits. The Flink tests read real savepoints.
 func snapshot(positions ...offsetmap.Position) *flinkstate.Snapshot {
 	slices.SortFunc(positions, func(a, b offsetmap.Position) int { return a.Compare(b.TopicPartition) })
 	return &flinkstate.Snapshot{
