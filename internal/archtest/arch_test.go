@@ -22,7 +22,7 @@ var layers = []string{
 	"workspace",
 	"internal/session",
 	"internal/config internal/shadow internal/kubelease",
-	"drill report telemetry/otelobserver telemetry/promobserver telemetry/slogobserver migration/evidence diagnose",
+	"drill report telemetry/otelobserver telemetry/prommetrics telemetry/promobserver telemetry/slogobserver migration/evidence diagnose",
 	"compare migration delay loops schemaids translate",
 	"migration/lock migration/internal/history internal/delivery flow",
 	"assess migration/journal preflight",
@@ -36,7 +36,7 @@ var layers = []string{
 
 // Adapters exist to wrap other modules. The rest of the library imports only coreModules.
 var (
-	adapters    = []string{"clientprops", "internal/awscreds", "internal/config", "internal/krb5", "internal/session", "internal/strictyaml", "stores", "telemetry/otelobserver", "telemetry/promobserver", "workspace"}
+	adapters    = []string{"clientprops", "internal/awscreds", "internal/config", "internal/krb5", "internal/session", "internal/strictyaml", "stores", "telemetry/otelobserver", "telemetry/prommetrics", "telemetry/promobserver", "workspace"}
 	coreModules = []string{"github.com/twmb/franz-go", "github.com/hashicorp/go-retryablehttp", "github.com/klauspost/compress", "github.com/pierrec/lz4"}
 )
 

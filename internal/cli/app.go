@@ -17,7 +17,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/flinkmm2/flinkmm2/internal/cli/metrics"
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
@@ -26,6 +25,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
+	"github.com/flinkmm2/flinkmm2/telemetry/prommetrics"
 )
 
 // app is one run of the program.
@@ -39,9 +39,9 @@ type app struct {
 	read      *config.Migration // the migration file that was read, for hints
 	// topics maps each source topic that preflight checked to its name on the target.
 	topics  map[string]string
-	metrics *metrics.Watch // served while watch runs; nil without --metrics-addr
-	reached bool           // a subcommand has begun; any earlier failure is a usage error
-	guided  bool           // the command is run, which says itself what comes next
+	metrics *prommetrics.Watch // served while watch runs; nil without --metrics-addr
+	reached bool               // a subcommand has begun; any earlier failure is a usage error
+	guided  bool               // the command is run, which says itself what comes next
 
 	rollingBack bool // the command is rollback or restore
 }

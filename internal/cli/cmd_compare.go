@@ -18,11 +18,11 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/compare"
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/cli/metrics"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/telemetry/prommetrics"
 )
 
 // compareFlags are the flags of compare.
@@ -159,7 +159,7 @@ func (f *compareFlags) checkExport() error {
 }
 
 func (a *app) compare(ctx context.Context, f *compareFlags, o compare.Options) error {
-	m := metrics.NewComparison(time.Now)
+	m := prommetrics.NewComparison(time.Now)
 	if f.metricsAddr != "" {
 		at, stop, err := m.Serve(ctx, f.metricsAddr)
 		if err != nil {
@@ -229,7 +229,7 @@ func differsHint(r *compare.Report, exported bool) string {
 }
 
 // compared runs one comparison, or follows, within the time limit.
-func (a *app) compared(ctx context.Context, f *compareFlags, o compare.Options, m *metrics.Comparison) (r *compare.Report, err error) {
+func (a *app) compared(ctx context.Context, f *compareFlags, o compare.Options, m *prommetrics.Comparison) (r *compare.Report, err error) {
 	limit := cmp.Or(f.within, f.follow.length)
 	if limit > 0 {
 		var cancel context.CancelFunc

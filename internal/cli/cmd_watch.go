@@ -14,13 +14,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/flinkmm2/flinkmm2/internal/cli/metrics"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/telemetry/prommetrics"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
@@ -99,7 +99,7 @@ can cause.`,
 // watch compares both clusters. f holds the flags that are not among the library's options.
 func (a *app) watch(ctx context.Context, o workspace.WatchOptions, f watchFlags) error {
 	if f.metricsAddr != "" {
-		a.metrics = metrics.NewWatch(time.Now)
+		a.metrics = prommetrics.NewWatch(time.Now)
 	}
 	return a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) error {
 		if f.duplicates.Value > 0 {
@@ -342,9 +342,9 @@ func (f *runFlags) parseShard() (s migration.Shard, err error) {
 }
 
 // awaitScrape keeps the metrics up until Prometheus has read the final result.
-func (a *app) awaitScrape(ctx context.Context, m *metrics.Comparison) {
-	a.note("waiting up to %s for a final scrape of the metrics", metrics.LastScrape)
-	m.Settle(ctx, metrics.LastScrape)
+func (a *app) awaitScrape(ctx context.Context, m *prommetrics.Comparison) {
+	a.note("waiting up to %s for a final scrape of the metrics", prommetrics.LastScrape)
+	m.Settle(ctx, prommetrics.LastScrape)
 }
 
 // indexVariable holds a pod's index in a Kubernetes Indexed Job.

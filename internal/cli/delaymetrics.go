@@ -11,9 +11,9 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/delay"
 	"github.com/flinkmm2/flinkmm2/flow"
-	"github.com/flinkmm2/flinkmm2/internal/cli/metrics"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/telemetry/prommetrics"
 )
 
 // delayMetrics returns the metrics of one sample. A value that could not be measured has no
@@ -59,7 +59,7 @@ func (a *app) serveDelay(ctx context.Context, flows *config.Flows, f delayFlags)
 	}
 	var last atomic.Pointer[prometheus.Registry]
 	last.Store(delayMetrics(d, time.Now()))
-	at, stop, err := metrics.Serve(ctx, f.address, func() ([]*dto.MetricFamily, error) { return last.Load().Gather() })
+	at, stop, err := prommetrics.Serve(ctx, f.address, func() ([]*dto.MetricFamily, error) { return last.Load().Gather() })
 	if err != nil {
 		return err
 	}

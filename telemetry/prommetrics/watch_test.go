@@ -1,4 +1,4 @@
-package metrics
+package prommetrics
 
 import (
 	"context"
@@ -142,7 +142,7 @@ func TestFailedRequestsAreCountedByTheirMeaning(t *testing.T) {
 // The program must serve every metric that the rules use.
 func TestServedMetricsAreThoseOfTheList(t *testing.T) {
 	t.Parallel()
-	list, err := os.ReadFile("../../../examples/monitoring/runbook-metrics.txt")
+	list, err := os.ReadFile("../../examples/monitoring/runbook-metrics.txt")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,6 @@
 //go:build e2e
 
-package metrics
+package prommetrics
 
 import (
 	"net/http"

@@ -1,5 +1,5 @@
-// Package metrics serves the Prometheus metrics of the program.
-package metrics
+// Package prommetrics serves the Prometheus metrics of the program.
+package prommetrics
 
 import (
 	"context"
