@@ -20,8 +20,12 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// ErrNoPlan means that a [Store] does not have the requested plan.
-var ErrNoPlan = errors.New("there is no translation plan")
+var (
+	// ErrNoPlan means that a [Store] does not have the requested plan.
+	ErrNoPlan = errors.New("there is no translation plan")
+	// ErrNothingRecorded means that a recording has no offsets, and must not replace the last one.
+	ErrNothingRecorded = errors.New("nothing was recorded: none of the selected groups has a committed offset for the topics")
+)
 
 // A Store is a directory with the last recording, all plans, and a journal of the writes to the
 // target's groups. The directory is created by the first save. Do not use the directory of a
@@ -58,8 +62,13 @@ func (s Store) Recording() (*Recording, error) {
 	return r, nil
 }
 
-// SaveRecording replaces the last recording atomically.
-func (s Store) SaveRecording(r *Recording) error { return s.write(r, recordingFile) }
+// SaveRecording replaces the last recording atomically. It can fail with [ErrNothingRecorded].
+func (s Store) SaveRecording(r *Recording) error {
+	if r == nil || r.Summary().Offsets == 0 {
+		return ErrNothingRecorded
+	}
+	return s.write(r, recordingFile)
+}
 
 // Plan returns the plan that was saved last. It fails with [ErrNoPlan], or as [ReadPlan] does.
 func (s Store) Plan() (*Plan, error) { return s.readPlan(lastPlanFile) }

@@ -112,7 +112,7 @@ func (a *app) execute(ctx context.Context) int {
 	}
 	a.report(errs, name, err)
 	if unauthorized(err) && ctx.Err() == nil {
-		a.tellLacking(ctx)
+		a.printMissingACLs(ctx)
 	}
 	return exitStatus(err)
 }

@@ -11,13 +11,15 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/shadow"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// toolRight is an ACL that this program's own clients need, in its JSON form.
-type toolRight struct {
+// aclRow is an ACL that this program's own clients need, in its JSON form.
+type aclRow struct {
 	Cluster string `json:"cluster"` // source or target
 	Right   string `json:"right"`
 	For     string `json:"for"`
@@ -48,7 +50,7 @@ func (a *app) acls(ctx context.Context, missing bool) error {
 		return err
 	}
 	a.read = m
-	var rows []toolRight
+	var rows []aclRow
 	for _, c := range session.RequiredACLs(m, a.names().Topics) {
 		acls := c.Required
 		if missing {
@@ -59,10 +61,10 @@ func (a *app) acls(ctx context.Context, missing bool) error {
 		rows = append(rows, a.aclRows(c.Cluster, acls)...)
 	}
 	if !missing { // brokers do not report permissions on topics that do not exist
-		rows = append(rows, a.rehearsalRights()...)
+		rows = append(rows, a.rehearsalACLs()...)
 	}
 	err = a.printValue(struct {
-		Rights []toolRight `json:"rights"`
+		Rights []aclRow `json:"rights"`
 	}{rows}, func(w io.Writer) { aclTable(w, rows) })
 	n := 0
 	for _, r := range rows {
@@ -76,7 +78,7 @@ func (a *app) acls(ctx context.Context, missing bool) error {
 	return err
 }
 
-func aclTable(w io.Writer, rows []toolRight) {
+func aclTable(w io.Writer, rows []aclRow) {
 	if len(rows) == 0 {
 		fmt.Fprintln(w, "the brokers report no missing ACLs")
 	}
@@ -89,11 +91,11 @@ func aclTable(w io.Writer, rows []toolRight) {
 	}
 }
 
-func (a *app) aclRows(c config.Cluster, rights []preflight.ToolRight) []toolRight {
-	out := make([]toolRight, 0, len(rights))
-	for _, r := range rights {
+func (a *app) aclRows(c config.Cluster, acls []preflight.ToolRight) []aclRow {
+	out := make([]aclRow, 0, len(acls))
+	for _, r := range acls {
 		command := a.names().Fill(r.Allow(c.Side, c.Props.Principal()))
-		out = append(out, toolRight{c.Side, r.String(), r.For, program.In(r.Only), strings.Trim(command, "`")})
+		out = append(out, aclRow{c.Side, r.String(), r.For, program.In(r.Only), strings.Trim(command, "`")})
 	}
 	return out
 }
@@ -107,12 +109,12 @@ func unauthorized(err error) bool {
 	return strings.Contains(err.Error(), "_AUTHORIZATION_FAILED")
 }
 
-// tellLacking prints the missing ACLs after an authorization failure.
-func (a *app) tellLacking(ctx context.Context) {
+// printMissingACLs prints the missing ACLs after an authorization failure.
+func (a *app) printMissingACLs(ctx context.Context) {
 	if a.read == nil {
 		return
 	}
-	var possible []toolRight
+	var possible []aclRow
 	explained := false
 	for _, c := range session.RequiredACLs(a.read, a.names().Topics) {
 		missing, unreported, err := c.Missing(ctx)
@@ -131,4 +133,27 @@ func (a *app) tellLacking(ctx context.Context) {
 			a.note("possibly missing ACL on the %s (brokers do not report this one): %s: %s", r.Cluster, r.Right, r.Command)
 		}
 	}
+}
+
+// rehearsalACLs returns the ACLs for the scratch topics. They are prefixed ACLs, because the
+// names differ each time.
+func (a *app) rehearsalACLs() (all []aclRow) {
+	m := a.read
+	prefixes := []string{shadow.Prefix}
+	if m.Config["emit.offset-syncs.enabled"] != "false" {
+		prefixes = append(prefixes, shadow.SyncsPrefix)
+	}
+	for _, prefix := range prefixes {
+		allow := func(principal, placeholder, purpose string, operations ...string) {
+			if principal != "" {
+				placeholder = escape.Argument(principal)
+			}
+			command := strings.Trim(a.names().Fill("`kafka-acls.sh --bootstrap-server <TARGET> --add`"), "`") + " --allow-principal " + placeholder +
+				" --operation " + strings.Join(operations, " --operation ") + " --resource-pattern-type prefixed --topic " + prefix
+			all = append(all, aclRow{"target", strings.Join(operations, " and ") + " on topic:" + prefix + "*", purpose, program.Name + " rehearse", command})
+		}
+		allow(m.TargetCluster.Props.Principal(), "<PRINCIPAL>", "scratch topics", "Create", "Delete", "Read", "DescribeConfigs")
+		allow(m.Connect.Principal, "<CONNECT-PRINCIPAL>", "the connector's copies in scratch topics", "Write")
+	}
+	return all
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/program"
@@ -166,7 +167,7 @@ proof needs them. A RUNNING connector does not prove that records arrive: run wa
 					return err
 				}
 				if err := a.printValue(started, func(w io.Writer) {
-					fmt.Fprintf(w, "connector %s is RUNNING with %s; no record is verified yet\nplan %s, started by %s\n", s.Connector.Name, quantity(started.Tasks, "task"), started.Digest, escape.Line(by))
+					fmt.Fprintf(w, "connector %s is RUNNING with %s; no record is verified yet\nplan %s, started by %s\n", s.Connector.Name, english.Count(started.Tasks, "task"), started.Digest, escape.Line(by))
 					for _, f := range started.Doubts {
 						fmt.Fprintln(w, escape.Line(f.String()))
 					}

@@ -161,12 +161,11 @@ func (f *compareFlags) checkExport() error {
 func (a *app) compare(ctx context.Context, f *compareFlags, o compare.Options) error {
 	m := prommetrics.NewComparison(time.Now)
 	if f.metricsAddr != "" {
-		at, stop, err := m.Serve(ctx, f.metricsAddr)
+		stop, err := a.serveMetrics(ctx, f.metricsAddr, m)
 		if err != nil {
 			return err
 		}
 		defer stop()
-		a.note("metrics: http://%s/metrics", at)
 	}
 	r, verdict := a.compared(ctx, f, o, m)
 	if r == nil {

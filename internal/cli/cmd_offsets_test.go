@@ -317,7 +317,7 @@ func TestDigitsAreThoseOfTheNumber(t *testing.T) {
 
 // Text that counts as plain is not checked again. Every byte value must therefore be detected at
 // each of the eight positions that are checked together.
-func TestNothingThatActsIsTakenForPlain(t *testing.T) {
+func TestPlainDetectsEveryControlCharacter(t *testing.T) {
 	for c := range 256 {
 		want := c == '\n' || c >= ' ' && c <= '~'
 		for at := range 19 {

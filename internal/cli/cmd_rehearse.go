@@ -17,10 +17,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/config"
-	"github.com/flinkmm2/flinkmm2/internal/escape"
-	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
-	"github.com/flinkmm2/flinkmm2/internal/shadow"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
@@ -131,34 +128,11 @@ func (a *app) rehearsalFailure(ctx context.Context, r *workspace.Rehearsal, save
 	case r != nil && r.Proof != nil && r.Proof.Records == 0:
 		when = ", when the source has records after these offsets, or with an older --savepoint"
 	case unauthorized(err), strings.Contains(err.Error(), "target/rights"):
-		for _, right := range a.rehearsalRights() {
+		for _, right := range a.rehearsalACLs() {
 			a.note("a rehearsal needs this ACL on the target: %s: %s", right.Right, right.Command)
 		}
 	}
 	return &hintedError{Err: err, Next: next, When: when}
-}
-
-// rehearsalRights returns the ACLs for the scratch topics. They are prefixed ACLs, because the
-// names differ each time.
-func (a *app) rehearsalRights() (all []toolRight) {
-	m := a.read
-	prefixes := []string{shadow.Prefix}
-	if m.Config["emit.offset-syncs.enabled"] != "false" {
-		prefixes = append(prefixes, shadow.SyncsPrefix)
-	}
-	for _, prefix := range prefixes {
-		allow := func(principal, placeholder, purpose string, operations ...string) {
-			if principal != "" {
-				placeholder = escape.Argument(principal)
-			}
-			command := strings.Trim(a.names().Fill("`kafka-acls.sh --bootstrap-server <TARGET> --add`"), "`") + " --allow-principal " + placeholder +
-				" --operation " + strings.Join(operations, " --operation ") + " --resource-pattern-type prefixed --topic " + prefix
-			all = append(all, toolRight{"target", strings.Join(operations, " and ") + " on topic:" + prefix + "*", purpose, program.Name + " rehearse", command})
-		}
-		allow(m.TargetCluster.Props.Principal(), "<PRINCIPAL>", "scratch topics", "Create", "Delete", "Read", "DescribeConfigs")
-		allow(m.Connect.Principal, "<CONNECT-PRINCIPAL>", "the connector's copies in scratch topics", "Write")
-	}
-	return all
 }
 
 func rehearsalTable(w io.Writer, r *workspace.Rehearsal) {

@@ -116,13 +116,10 @@ func (a *app) keepRecording(ctx context.Context, t *translation, groups []string
 		if last, err = t.record(ctx, groups, last); err != nil {
 			return err
 		}
-		s := last.Summary()
-		if s.Offsets == 0 {
-			return &blockedError{Err: errors.New("nothing was recorded: none of the selected groups has a committed offset for the topics")}
-		}
 		if err := t.store.SaveRecording(last); err != nil {
 			return err
 		}
+		s := last.Summary()
 		for _, f := range s.Findings {
 			if f.Severity == offsetmap.Block {
 				a.note("warning: %s", f.Detail)
@@ -295,6 +292,8 @@ func (a *app) translating(do func(context.Context, *translation) error) func(con
 func hintTranslation(err error) error {
 	_, blocked := errors.AsType[*offsetmap.BlockedError](err)
 	switch {
+	case errors.Is(err, translate.ErrNothingRecorded):
+		return &blockedError{Err: err}
 	case errors.Is(err, translate.ErrNoPlan):
 		return &blockedError{Err: err, Next: []string{"translate"}}
 	case errors.Is(err, translate.ErrIncomplete):

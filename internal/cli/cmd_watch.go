@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -111,12 +112,15 @@ func (a *app) watch(ctx context.Context, o workspace.WatchOptions, f watchFlags)
 		p := a.progress()
 		o.Progress = p.Show
 		if a.metrics != nil {
-			at, stop, err := a.metrics.Serve(ctx, f.metricsAddr, s.Workers, plan, s.Connector.Name)
+			stop, err := a.serveMetrics(ctx, f.metricsAddr, a.metrics)
 			if err != nil {
 				return err
 			}
 			defer stop()
-			a.note("metrics: http://%s/metrics", at)
+			polling, cancel := context.WithCancel(ctx)
+			var poller sync.WaitGroup
+			poller.Go(func() { a.metrics.PollOffsets(polling, s.Workers, plan, s.Connector.Name) })
+			defer func() { cancel(); poller.Wait() }()
 			o.Progress = func(w migration.WatchProgress) { a.metrics.Progress(w); p.Show(w) }
 		}
 		if o.Follow != nil {
@@ -339,12 +343,6 @@ func (f *runFlags) parseShard() (s migration.Shard, err error) {
 		return s, usagef("--shard %s: %v", f.shard, err)
 	}
 	return s, nil
-}
-
-// awaitScrape keeps the metrics up until Prometheus has read the final result.
-func (a *app) awaitScrape(ctx context.Context, m *prommetrics.Comparison) {
-	a.note("waiting up to %s for a final scrape of the metrics", prommetrics.LastScrape)
-	m.Settle(ctx, prommetrics.LastScrape)
 }
 
 // indexVariable holds a pod's index in a Kubernetes Indexed Job.

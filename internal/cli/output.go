@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"context"
 	"encoding/binary"
-	"encoding/json"
 	"fmt"
 	"io"
 	"log/slog"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -114,11 +114,11 @@ func plainBytes(p []byte) bool {
 
 // printValue is like print, for a value without its own encoding.
 func (a *app) printValue(v any, table func(w io.Writer)) error {
-	document, err := json.MarshalIndent(v, "", "  ")
+	document, err := jsonfile.Encode(v)
 	if err != nil {
 		return err
 	}
-	return a.print(append(document, '\n'), table)
+	return a.print(document, table)
 }
 
 // line writes one table row. A cell's content cannot end the row or split the cell.
@@ -138,14 +138,6 @@ func named(name string) any {
 		return "-"
 	}
 	return escape.Name(name)
-}
-
-// quantity returns a number with its noun, whose plural must end in s.
-func quantity[N int | int64](n N, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 // dash returns "-" for the zero value, and v otherwise.
@@ -194,8 +186,8 @@ func (a *app) asides() io.Writer {
 
 func (a *app) progress() *term.Progress { return term.NewProgress(a.asides()) }
 
-// reassure is the delay before the first retry warning, and between later ones.
-const reassure = 5 * time.Second
+// retryNoticeInterval is the delay before the first retry warning, and between later ones.
+const retryNoticeInterval = 5 * time.Second
 
 // patience is a log handler that limits the rate of warnings. A short retry prints nothing,
 // and a long one prints a line at intervals.
@@ -220,7 +212,7 @@ func (p *patience) Handle(_ context.Context, r slog.Record) error {
 	if p.last.IsZero() {
 		p.last = now
 	}
-	if now.Sub(p.last) < reassure {
+	if now.Sub(p.last) < retryNoticeInterval {
 		return nil
 	}
 	p.last = now

@@ -29,7 +29,7 @@ func TestDocumentsHoldNoRawControlCharacters(t *testing.T) {
 	}
 }
 
-func TestAPersonWhoWaitsIsToldWhyNowAndThen(t *testing.T) {
+func TestRetryWarningsAreRateLimited(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer
 	start := time.Date(2026, 3, 4, 10, 0, 0, 0, time.UTC)
@@ -49,7 +49,7 @@ func TestAPersonWhoWaitsIsToldWhyNowAndThen(t *testing.T) {
 	}
 }
 
-func TestAWaitIsNotToldToTheNanosecond(t *testing.T) {
+func TestWaitsAreRounded(t *testing.T) {
 	t.Parallel()
 	for d, want := range map[time.Duration]string{29999998798: "30s", 1300000001: "1.3s", 19999000: "20ms"} {
 		var out bytes.Buffer
@@ -57,13 +57,6 @@ func TestAWaitIsNotToldToTheNanosecond(t *testing.T) {
 		if got := out.String(); got != "waiting "+want+" for calm\n" {
 			t.Errorf("%d ns: %q, want %s", d, got, want)
 		}
-	}
-}
-
-func TestOneTaskIsNoPlural(t *testing.T) {
-	t.Parallel()
-	if got := quantity(1, "task") + ", " + quantity(2, "task"); got != "1 task, 2 tasks" {
-		t.Errorf("got %q", got)
 	}
 }
 

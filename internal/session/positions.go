@@ -205,8 +205,7 @@ func (s *Session) readGroup(ctx context.Context) (*GroupPositions, error) {
 	if s.GroupWindow > 0 {
 		s.Notef("note: reading group %s twice, %s apart", s.Positions.Group, s.GroupWindow)
 	}
-	reader := flinkstate.NewGroupReader(kadm.NewClient(s.SourceClient), flinkstate.WithRequestor(s.SourceClient))
-	group, movement, err := reader.Watch(ctx, s.GroupWindow, s.Positions.Group, s.Topics...)
+	group, movement, err := GroupQuery{Group: s.Positions.Group, Window: s.GroupWindow}.Read(ctx, s.SourceClient, s.Topics)
 	if err != nil {
 		return nil, fmt.Errorf("offsets: %w", err)
 	}

@@ -2,7 +2,6 @@ package prommetrics
 
 import (
 	"context"
-	"net"
 	"sync"
 	"time"
 
@@ -12,8 +11,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/compare"
 )
 
-// Comparison holds the metrics that the compare and watch commands both serve. They contain
-// nothing from a record or a config.
+// Comparison holds the metrics of [compare.Run] or [compare.Follow]. It is safe for concurrent use.
+// Make one with [NewComparison].
 type Comparison struct {
 	registry *prometheus.Registry
 	now      func() time.Time
@@ -21,15 +20,16 @@ type Comparison struct {
 	records, partitions *prometheus.GaugeVec // by state, by outcome
 	lastProof, decided  *prometheus.GaugeVec // without labels: not served until they are known
 
-	mu   sync.Mutex // makes related updates and reads atomic
-	read bool       // scraped since the last proof
+	mu      sync.Mutex // makes related updates and reads atomic
+	scraped bool       // scraped since the last proof
 }
 
 func gauges(name, help string, labels ...string) *prometheus.GaugeVec {
 	return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "flinkmm2_" + name, Help: help}, labels)
 }
 
-// NewComparison returns the metrics for a comparison that has not begun.
+// NewComparison returns the metrics for a comparison that has not begun. The argument is
+// the clock, such as [time.Now].
 func NewComparison(now func() time.Time) *Comparison {
 	m := &Comparison{
 		registry: prometheus.NewRegistry(), now: now,
@@ -54,7 +54,7 @@ func (m *Comparison) Running(p compare.Progress) {
 func (m *Comparison) Report(r *compare.Report) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.read = false
+	m.scraped = false
 	m.total(r.Counts)
 	m.lastProof.WithLabelValues().Set(float64(m.now().Unix()))
 	m.partitions.Reset()
@@ -73,30 +73,25 @@ func (m *Comparison) total(c compare.Counts) {
 	}
 }
 
-// Serve serves the metrics until stop is called.
-func (m *Comparison) Serve(ctx context.Context, address string) (at net.Addr, stop func(), err error) {
-	return Serve(ctx, address, m.gather)
-}
-
-// gather reads all metrics as of one moment.
-func (m *Comparison) gather() ([]*dto.MetricFamily, error) {
+// Gather implements [prometheus.Gatherer]. It reads all metrics as of one moment.
+func (m *Comparison) Gather() ([]*dto.MetricFamily, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.read = true
+	m.scraped = true
 	return m.registry.Gather()
 }
 
-// Settle waits until the last proof has been scraped, or the time limit has passed.
-func (m *Comparison) Settle(ctx context.Context, within time.Duration) {
+// AwaitScrape waits until the last proof has been scraped, or the time limit has passed.
+func (m *Comparison) AwaitScrape(ctx context.Context, within time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 	for {
 		m.mu.Lock()
-		read := m.read
+		scraped := m.scraped
 		m.mu.Unlock()
-		if read {
+		if scraped {
 			return
 		}
 		select {

@@ -1,41 +1,38 @@
-// Package prommetrics serves the Prometheus metrics of the program.
 package prommetrics
 
 import (
 	"context"
 	"errors"
-	"net"
 	"strconv"
-	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 const (
-	// lookEvery is the interval at which the stored offsets are polled.
-	lookEvery = 15 * time.Second
-	// mostPartitions is the largest number of partitions that get their own series.
+	// pollInterval is the interval at which the stored offsets are polled.
+	pollInterval = 15 * time.Second
+	// maxPartitions is the largest number of partitions that get their own series.
 	// Above it they are added up by topic, with an empty partition label.
-	mostPartitions = 1000
-	// LastScrape limits the wait for a final scrape.
-	LastScrape = 2 * time.Minute
+	maxPartitions = 1000
 )
 
-// Watch holds the metrics of the watch command: those of a comparison, of the plan and of Connect.
+// Watch holds the metrics of [migration.Migration.Watch]: those of a comparison, of the plan and of
+// Connect. It is safe for concurrent use. Make one with [NewWatch].
 type Watch struct {
 	*Comparison
 
 	boundary, first, stored       *prometheus.GaugeVec // by topic and partition
 	lag, unread, storedAge        *prometheus.GaugeVec
-	lastLook, plan, maxDuplicates *prometheus.GaugeVec   // without labels: not served until they are known
+	lastPoll, plan, maxDuplicates *prometheus.GaugeVec   // without labels: not served until they are known
 	errors                        *prometheus.CounterVec // by meaning
 
-	moved map[offsetmap.TopicPartition]storedSince
+	changed map[offsetmap.TopicPartition]storedSince
 }
 
 // storedSince records when a stored offset was last seen to change.
@@ -44,27 +41,28 @@ type storedSince struct {
 	at     time.Time
 }
 
-// NewWatch returns the metrics for a comparison that has not begun.
+// NewWatch returns the metrics for a watch that has not begun. The argument is the clock, such as
+// [time.Now].
 func NewWatch(now func() time.Time) *Watch {
 	m := &Watch{
-		Comparison: NewComparison(now), moved: map[offsetmap.TopicPartition]storedSince{},
+		Comparison: NewComparison(now), changed: map[offsetmap.TopicPartition]storedSince{},
 		boundary:      gauges("boundary_offset", "The cutover offset: the first source offset that the connector has to copy.", "topic", "partition"),
 		first:         gauges("first_copied_offset", "Source offset of the first record that the target has from the cutover offset on.", "topic", "partition"),
 		stored:        gauges("stored_offset", "Source offset that Connect stores as the last one copied.", "topic", "partition"),
 		storedAge:     gauges("stored_offset_age_seconds", "Time since the stored offset was last seen to change, or since it was first seen.", "topic", "partition"),
 		lag:           gauges("lag_records", "Readable source records that had not reached the target in the last proof.", "topic", "partition"),
 		unread:        gauges("unread_offsets", "Number of source offsets that the last comparison did not read. They are not included in the lag.", "topic", "partition"),
-		lastLook:      gauges("stored_offset_timestamp_seconds", "When Connect last answered with its stored offsets."),
+		lastPoll:      gauges("stored_offset_timestamp_seconds", "When Connect last answered with its stored offsets."),
 		plan:          gauges("plan_partitions", "Partitions of the plan that are watched."),
 		maxDuplicates: gauges("max_duplicates", "Number of duplicates that the plan's attestation allows."),
 		errors: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "flinkmm2_connect_request_errors_total", Help: "Failed request attempts to Kafka Connect, by cause.",
 		}, []string{"meaning"}),
 	}
-	for _, one := range meanings {
+	for _, one := range causes {
 		m.errors.WithLabelValues(one.name) // start at 0, so that the first increase is visible
 	}
-	m.registry.MustRegister(m.boundary, m.first, m.stored, m.storedAge, m.lag, m.unread, m.lastLook, m.plan, m.maxDuplicates, m.errors)
+	m.registry.MustRegister(m.boundary, m.first, m.stored, m.storedAge, m.lag, m.unread, m.lastPoll, m.plan, m.maxDuplicates, m.errors)
 	return m
 }
 
@@ -90,7 +88,7 @@ func (m *Watch) count(c migration.ProofCounts) {
 func (m *Watch) Proof(p *migration.Proof) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.read = false
+	m.scraped = false
 	m.count(p.ProofCounts)
 	if p.Bearable != nil {
 		m.maxDuplicates.WithLabelValues().Set(float64(p.Bearable.MaxDuplicates))
@@ -100,7 +98,7 @@ func (m *Watch) Proof(p *migration.Proof) {
 	for _, v := range []*prometheus.GaugeVec{m.partitions, m.boundary, m.first, m.lag, m.unread} {
 		v.Reset()
 	}
-	each := len(p.Partitions) <= mostPartitions
+	each := len(p.Partitions) <= maxPartitions
 	for _, one := range p.Partitions {
 		m.partitions.WithLabelValues(one.Outcome).Inc()
 		m.lag.WithLabelValues(labels(one.TopicPartition, each)...).Add(float64(one.Lag))
@@ -126,8 +124,8 @@ func set(v *prometheus.GaugeVec, tp offsetmap.TopicPartition, at offsetmap.NextO
 	}
 }
 
-// look records Connect's stored offsets for the partitions of a plan.
-func (m *Watch) look(ctx context.Context, connect *connectrest.Client, plan *offsetmap.Plan, connector string) error {
+// readOffsets records Connect's stored offsets for the partitions of a plan.
+func (m *Watch) readOffsets(ctx context.Context, connect *connectrest.Client, plan *offsetmap.Plan, connector string) error {
 	all, err := connect.Offsets(ctx, connector)
 	if err != nil {
 		return err
@@ -138,8 +136,8 @@ func (m *Watch) look(ctx context.Context, connect *connectrest.Client, plan *off
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	now, each := m.now(), len(plan.Body.Rows) <= mostPartitions
-	m.lastLook.WithLabelValues().Set(float64(now.Unix()))
+	now, each := m.now(), len(plan.Body.Rows) <= maxPartitions
+	m.lastPoll.WithLabelValues().Set(float64(now.Unix()))
 	m.stored.Reset()
 	m.storedAge.Reset()
 	oldest := map[string]time.Duration{}
@@ -149,10 +147,10 @@ func (m *Watch) look(ctx context.Context, connect *connectrest.Client, plan *off
 		if !ok || !some {
 			continue
 		}
-		before, seen := m.moved[row.TopicPartition]
+		before, seen := m.changed[row.TopicPartition]
 		if !seen || before.offset != at {
 			before = storedSince{at, now}
-			m.moved[row.TopicPartition] = before
+			m.changed[row.TopicPartition] = before
 		}
 		age := now.Sub(before.at)
 		if each {
@@ -166,36 +164,20 @@ func (m *Watch) look(ctx context.Context, connect *connectrest.Client, plan *off
 	return nil
 }
 
-// Serve serves the metrics and polls the stored offsets until stop is called.
-func (m *Watch) Serve(ctx context.Context, address string, connect *connectrest.Client, plan *offsetmap.Plan, connector string) (at net.Addr, stop func(), err error) {
-	at, stopServing, err := m.Comparison.Serve(ctx, address)
-	if err != nil {
-		return nil, nil, err
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	var running sync.WaitGroup
-	running.Go(func() {
-		tick := time.NewTicker(lookEvery)
-		defer tick.Stop()
-		for {
-			_ = m.look(ctx, connect, plan, connector) // failures are counted by kind
-			select {
-			case <-ctx.Done():
-				return
-			case <-tick.C:
-			}
+// PollOffsets records the connector's stored offsets for the plan's partitions every 15 seconds,
+// until ctx is done. After a failed request, the metrics keep their values and their timestamp.
+func (m *Watch) PollOffsets(ctx context.Context, connect *connectrest.Client, plan *offsetmap.Plan, connector string) {
+	for {
+		_ = m.readOffsets(ctx, connect, plan, connector) // Failed counts the errors
+		if ctxtime.Sleep(ctx, pollInterval) != nil {
+			return
 		}
-	})
-	return at, func() {
-		cancel()
-		stopServing()
-		running.Wait()
-	}, nil
+	}
 }
 
-// meanings lists the errors of connectrest, the most specific first. An error may match
+// causes lists the errors of connectrest, the most specific first. An error may match
 // several.
-var meanings = []struct {
+var causes = []struct {
 	name string
 	of   error
 }{
@@ -222,7 +204,7 @@ func (m *Watch) Failed(err error) {
 	if errors.Is(err, context.Canceled) {
 		return
 	}
-	for _, one := range meanings {
+	for _, one := range causes {
 		if one.of == nil || errors.Is(err, one.of) {
 			m.errors.WithLabelValues(one.name).Inc()
 			return

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
@@ -18,7 +20,7 @@ func TestPromtoolAcceptsTheMetrics(t *testing.T) {
 	m := NewWatch(time.Now)
 	m.Proof(proofOfMany(2))
 	out := httptest.NewRecorder()
-	handler(m.gather).ServeHTTP(out, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/metrics", nil))
+	promhttp.HandlerFor(m, promhttp.HandlerOpts{}).ServeHTTP(out, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/metrics", nil))
 	cmd := exec.CommandContext(t.Context(), "promtool", "check", "metrics")
 	cmd.Stdin = out.Body
 	if text, err := cmd.CombinedOutput(); err != nil || len(text) > 0 {

@@ -34,8 +34,8 @@ func proofOfMany(partitions int) *migration.Proof {
 func TestPartitionsAboveTheBoundAreAddedUpByTopic(t *testing.T) {
 	t.Parallel()
 	for partitions, want := range map[int]map[string]int{
-		mostPartitions:     {"flinkmm2_lag_records": mostPartitions, "flinkmm2_boundary_offset": mostPartitions},
-		mostPartitions + 1: {"flinkmm2_lag_records": 1, "flinkmm2_boundary_offset": 0},
+		maxPartitions:     {"flinkmm2_lag_records": maxPartitions, "flinkmm2_boundary_offset": maxPartitions},
+		maxPartitions + 1: {"flinkmm2_lag_records": 1, "flinkmm2_boundary_offset": 0},
 	} {
 		m := NewWatch(time.Now)
 		m.Proof(proofOfMany(partitions))
@@ -50,8 +50,8 @@ func TestPartitionsAboveTheBoundAreAddedUpByTopic(t *testing.T) {
 		}
 	}
 	m := NewWatch(time.Now)
-	m.Proof(proofOfMany(mostPartitions + 1))
-	if got := testutil.ToFloat64(m.lag.WithLabelValues("orders", "")); got != 2*(mostPartitions+1) {
+	m.Proof(proofOfMany(maxPartitions + 1))
+	if got := testutil.ToFloat64(m.lag.WithLabelValues("orders", "")); got != 2*(maxPartitions+1) {
 		t.Errorf("the lag of the topic is %v", got)
 	}
 	// A partition that is gone leaves no series.
@@ -65,22 +65,22 @@ func TestPartitionsAboveTheBoundAreAddedUpByTopic(t *testing.T) {
 func TestTheLastProofWaitsUntilItIsRead(t *testing.T) {
 	t.Parallel()
 	m := NewWatch(time.Now)
-	_, _ = m.gather()
+	_, _ = m.Gather()
 	m.Proof(proofOfMany(1))
 	ended := make(chan struct{})
-	go func() { defer close(ended); m.Settle(t.Context(), time.Hour) }()
+	go func() { defer close(ended); m.AwaitScrape(t.Context(), time.Hour) }()
 	select {
 	case <-ended:
 		t.Fatal("a scrape from before the proof is taken for one of the proof")
 	case <-time.After(200 * time.Millisecond):
 	}
-	if _, err := m.gather(); err != nil {
+	if _, err := m.Gather(); err != nil {
 		t.Fatal(err)
 	}
 	<-ended
 	m.Proof(proofOfMany(1))
-	m.Settle(t.Context(), time.Millisecond) // no scrape arrives
-	if m.read {
+	m.AwaitScrape(t.Context(), time.Millisecond) // no scrape arrives
+	if m.scraped {
 		t.Error("a proof that nobody has read counts as read")
 	}
 }
@@ -109,7 +109,7 @@ func TestTheAgeOfAStoredOffsetBeginsWhenItChanges(t *testing.T) {
 		age    float64
 	}{{0, 19, 0}, {time.Minute, 19, 60}, {time.Minute, 20, 0}, {time.Second, 20, 1}} {
 		now, stored = now.Add(step.after), step.stored
-		if err := m.look(t.Context(), connect, plan, "orders-mirror"); err != nil {
+		if err := m.readOffsets(t.Context(), connect, plan, "orders-mirror"); err != nil {
 			t.Fatal(err)
 		}
 		at, age := testutil.ToFloat64(m.stored), testutil.ToFloat64(m.storedAge) // each has one series, or these panic
@@ -129,7 +129,7 @@ func TestFailedRequestsAreCountedByTheirMeaning(t *testing.T) {
 		m.Failed(err)
 	}
 	got := map[string]float64{}
-	for _, one := range meanings {
+	for _, one := range causes {
 		if n := testutil.ToFloat64(m.errors.WithLabelValues(one.name)); n > 0 {
 			got[one.name] = n
 		}
@@ -149,12 +149,12 @@ func TestServedMetricsAreThoseOfTheList(t *testing.T) {
 	m := NewWatch(time.Now)
 	m.Proof(proofOfMany(1))
 	m.Progress(migration.WatchProgress{})
-	m.lastLook.WithLabelValues()
+	m.lastPoll.WithLabelValues()
 	m.maxDuplicates.WithLabelValues()
 	m.first.WithLabelValues("orders", "0")
 	m.stored.WithLabelValues("orders", "0")
 	m.storedAge.WithLabelValues("orders", "0")
-	all, err := m.gather()
+	all, err := m.Gather()
 	if err != nil {
 		t.Fatal(err)
 	}
