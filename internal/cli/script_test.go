@@ -66,7 +66,7 @@ var sampleScripts = []string{
 	"run", "typing-errors", "state-converted", "topics", "translate", "usage", "watch-metrics", "waves",
 }
 
-// TestScripts runs a sample of the stories of testdata/script. Each has a stage of its own.
+// TestScripts runs a sample of the scripts in testdata/script. Each has its own clusters.
 //
 //	stage [worker-on-source]     two clusters and a worker: $SOURCE, $TARGET, $CONNECT
 //	topic TOPIC PARTITIONS       on both clusters
@@ -74,22 +74,22 @@ var sampleScripts = []string{
 //	renamed TOPIC-N ALL TO P     ALL records on the source, and their copies in partition P of the target topic TO
 //	delivered TOPIC-N C          the source's records before C on the target, as the job reads them
 //	planted TOPIC-N AS N[=VALUE]...  copies of these records in the target topic AS, in this order, optionally with another value
-//	mirror NAME FILE             creates a running connector from a file of KEY=VALUE lines, past the program
+//	mirror NAME FILE             creates a running connector from a file of KEY=VALUE lines, outside the program
 //	readonly ARGS...             runs the program, and fails if a broker gets a request that is not a read
-//	produce TOPIC-N COUNT        so many more on the source
-//	expire TOPIC-N OFFSET        retention takes the source's records before OFFSET
-//	recreate TOPIC PARTITIONS    the source's topic is deleted and made again
-//	connector NAME ACTS STATE    PUT /connectors/NAME/ACT, past the program
-//	fault drop|repeat|silence|fail TOPIC-N OFFSET  what the worker does when it comes to that record
-//	config NAME KEY VALUE        sets a key of the connector's config, past the program
+//	produce TOPIC-N COUNT        COUNT more records on the source
+//	expire TOPIC-N OFFSET        retention deletes the source's records before OFFSET
+//	recreate TOPIC PARTITIONS    the source's topic is recreated
+//	connector NAME ACTION STATE  PUT /connectors/NAME/ACTION, outside the program
+//	fault drop|repeat|silence|fail TOPIC-N OFFSET  what the worker does when it reaches that record
+//	config NAME KEY VALUE        sets a key of the connector's config, outside the program
 //	commit GROUP TOPIC-N OFFSET  a consumer group's offset, on the source
-//	moves GROUP TOPIC-N OFFSET   the same, once the program has looked at the group
+//	moves GROUP TOPIC-N OFFSET   the same, once the program has read the group
 //	forget GROUP                 the source's group is deleted
-//	transacted TOPIC-N COUNT     so many more on the source, in a transaction that ends
-//	opened TOPIC-N COUNT         so many more on the target, in a transaction that stays open
+//	transacted TOPIC-N COUNT     COUNT more records on the source, in a transaction that ends
+//	opened TOPIC-N COUNT         COUNT more records on the target, in a transaction that stays open
 //	committed GROUP TOPIC OFFSET...  checks what the group has committed, from partition 0 on; - where nothing
 //	join GROUP TOPIC             a consumer joins it, and stays
-//	lost group GROUP             its next commit is done; neither the answer nor what it holds then comes back
+//	lost group GROUP             its next commit succeeds, but the response and the read-back are lost
 //	lost offsets                 the same with the next write of Connect's offsets
 //	lost nothing                 ends both
 //	bucket NAME DIR KEY          an S3 with a bucket that holds the files of DIR below KEY; its address and keys are in AWS_*
@@ -97,25 +97,25 @@ var sampleScripts = []string{
 //	replacebytes FILE OLD NEW    replaces a text in a binary file with another of the same length, both quoted as in Go
 //	flink RECORDING SAVEPOINT    Flink's REST API as it was recorded, with SAVEPOINT as the job's last; its URL is in FLINK
 //	job ...                      a Flink job that really copies: see jobCommand
-//	flink forgets                it knows no job any more
+//	flink forgets                Flink forgets all jobs
 //	record TOPIC KEY VALUE       one record on the target, in partition 0
 //	gateway NAME URL HEADER      mutual TLS before URL, and this Authorization: $NAME, NAME-ca.pem, NAME-client.pem
 //	oldworkers                   another Connect cluster on the target: $OLD
 //	withoutflink FILE POSITIONS  gives a migration file these positions, and the attestations of a predecessor
 //	attest NAME VALUE            fills in an attestation of migration.yaml as init has left it
 //	answers LINE...              standard input of the next run of the program; a last line that ends with ... is cut off there
-//	clusterstate                 prints the topics of both clusters with their ends, and the connectors
-//	signaled int|kill TEXT ARGS...  runs the program, and sends it the signal once it has said the text
+//	clusterstate                 prints the topics of both clusters with their end offsets, and the connectors
+//	signaled int|kill TEXT ARGS...  runs the program, and sends it the signal once it has printed the text
 //	fill FILE...                 puts the values of $NAMES into a file
 //	edit FILE OLD NEW            replaces a text that must be there; \n in NEW ends a line
 //	crlf DIR                     gives its text files CRLF line ends and a byte order mark
 //	setquoted NAME LITERAL       sets a variable to a Go string literal
-//	setoffset NAME ALIAS TOPIC-N M  the connector's stored offset, past the program; - clears it
+//	setoffset NAME ALIAS TOPIC-N M  the connector's stored offset, outside the program; - clears it
 //	[!] runbook ARGS...          runs the program; $DIGEST is the last plan's or draft's that it printed, $BACKUP the last backup's that it kept
 //	runbook ? ARGS...            runs it where success depends on who is faster
-//	interrupted METHOD PATH ARGS...  runs it, and sends SIGINT when the worker has carried out that request
-//	status N                     the exit status that it ended with
-//	writes N                     it has sent so many requests that write, since the last writes; ? for any
+//	interrupted METHOD PATH ARGS...  runs it, and sends SIGINT when the worker has executed that request
+//	status N                     checks the exit status
+//	writes N                     checks the number of write requests since the last such check; ? for any
 func TestScripts(t *testing.T) {
 	t.Parallel()
 	runScripts(t, sampleScripts)
