@@ -19,9 +19,9 @@ var (
 	ErrNotProven = errors.New("not proven")
 	// ErrInvalid means that the options are wrong, or do not fit the clusters or the checkpoint.
 	ErrInvalid = errors.New("invalid comparison")
-	// ErrNoTopic and ErrNoPartition accompany [ErrNotProven] if the target lacks the topic or
-	// the partition of a copy.
-	ErrNoTopic     = errors.New("no topic")
+	// ErrNoTopic accompanies [ErrNotProven] if the target lacks the topic of a copy.
+	ErrNoTopic = errors.New("no topic")
+	// ErrNoPartition accompanies [ErrNotProven] if the target lacks a partition of a copy.
 	ErrNoPartition = errors.New("no partition")
 )
 

@@ -36,7 +36,7 @@ func CreateConnectTopics(ctx context.Context, admin *kadm.Client, names prefligh
 		return state, nil, fmt.Errorf("read the workers' internal topics: %w", err)
 	}
 	if len(state.Missing()) == 0 || offsetmap.Blocked(state.Findings) != nil {
-		return state, nil, nil
+		return state, nil, nil //nolint:nilerr // the state has the blocking findings
 	}
 	partitions := map[string]int32{names.Config: 1, names.Offset: sizes.OffsetPartitions, names.Status: sizes.StatusPartitions}
 	for _, t := range state.Missing() {

@@ -76,7 +76,7 @@ var sampleScripts = []string{
 //	planted TOPIC-N AS N[=VALUE]...  copies of these records in the target topic AS, in this order, optionally with another value
 //	mirror NAME FILE             creates a running connector from a file of KEY=VALUE lines, outside the program
 //	readonly ARGS...             runs the program, and fails if a broker gets a request that is not a read
-//	produce TOPIC-N COUNT        COUNT more records on the source
+//	produce TOPIC-N COUNT        produces that many records on the source
 //	expire TOPIC-N OFFSET        retention deletes the source's records before OFFSET
 //	recreate TOPIC PARTITIONS    the source's topic is recreated
 //	connector NAME ACTION STATE  PUT /connectors/NAME/ACTION, outside the program
@@ -85,11 +85,11 @@ var sampleScripts = []string{
 //	commit GROUP TOPIC-N OFFSET  a consumer group's offset, on the source
 //	moves GROUP TOPIC-N OFFSET   the same, once the program has read the group
 //	forget GROUP                 the source's group is deleted
-//	transacted TOPIC-N COUNT     COUNT more records on the source, in a transaction that ends
-//	opened TOPIC-N COUNT         COUNT more records on the target, in a transaction that stays open
+//	transacted TOPIC-N COUNT     produces that many records on the source, in a transaction that ends
+//	opened TOPIC-N COUNT         produces that many records on the target, in a transaction that stays open
 //	committed GROUP TOPIC OFFSET...  checks what the group has committed, from partition 0 on; - where nothing
 //	join GROUP TOPIC             a consumer joins it, and stays
-//	lost group GROUP             its next commit succeeds, but the response and the read-back are lost
+//	lost group GROUP             its next commit succeeds, but the response and the read-back never arrive
 //	lost offsets                 the same with the next write of Connect's offsets
 //	lost nothing                 ends both
 //	bucket NAME DIR KEY          an S3 with a bucket that holds the files of DIR below KEY; its address and keys are in AWS_*
