@@ -73,8 +73,10 @@ func cutOverAfterRetries(t *testing.T) (*packed, *migration.Draft) {
 	}
 	var text strings.Builder
 	w.must(d.WriteJSON(&text))
-	for name, content := range map[string][]byte{"report.json": []byte(text.String()), "proof.json": encoded(t, done.Proof), "backup.json": backup()} {
-		w.must(os.WriteFile(filepath.Join(dir, name), content, 0o600))
+	w.must(os.WriteFile(filepath.Join(dir, "report.json"), []byte(text.String()), 0o600))
+	// The cutover has written the other files itself, and has also passed the backup to WithBackup.
+	if _, err := os.Stat(filepath.Join(dir, "preflight.json")); err != nil || len(backup()) == 0 {
+		t.Errorf("the check results: %v; the backup that was passed on has %d bytes", err, len(backup()))
 	}
 	files, _, err := evidence.Collect(dir)
 	w.must(err)

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -43,6 +44,9 @@ type Setup struct {
 	// WorkersOnSource confirms that the workers' internal topics are on the source. Otherwise Init
 	// takes that as a sign that Source and Target are swapped.
 	WorkersOnSource bool
+	// FlushTimeout must be at least the workers' offset.flush.timeout.ms, which no API shows. A rollback
+	// waits this long for the connector's last commit. By default, 30 seconds.
+	FlushTimeout time.Duration
 	// SavepointDir is where Flink writes the savepoints. By default, it is the cluster's savepoint directory.
 	SavepointDir string
 	// Rename maps source topics to the topics that the job copies them to. By default, those are
@@ -247,6 +251,9 @@ func (n *initializer) check() error {
 	if err := connectrest.CheckName(cmp.Or(m.Connector.Name, defaultConnector)); err != nil {
 		p.Add("Setup.Connector", "%w", err)
 	}
+	if n.FlushTimeout < 0 {
+		p.Add("Setup.FlushTimeout", "%s is negative", n.FlushTimeout)
+	}
 	if a := n.Attest; a != nil {
 		p.Require("Setup.Attest.By", strings.TrimSpace(a.By), "the name of the person who attests")
 		if !a.AutoRestartOff {
@@ -351,7 +358,10 @@ func (n *initializer) write() error {
 	file.Flink.REST = config.WithoutFlinkPassword(n.Flink)
 	urls, variables := config.WithoutPasswords(n.Connect)
 	file.Connect.URLs = urls
-	g := config.Generated[*Discovery]{File: file, Found: n.found, Template: n.template, Assessment: n.found.Assessment, Attest: (*config.ShortAttest)(n.Attest)}
+	g := config.Generated[*Discovery]{
+		File: file, Found: n.found, Template: n.template, FlushTimeout: cmp.Or(n.FlushTimeout, 30*time.Second),
+		Assessment: n.found.Assessment, Attest: (*config.ShortAttest)(n.Attest),
+	}
 	if err := g.Write(n.m.Path, n.found.Connector.Config); err != nil {
 		return err
 	}

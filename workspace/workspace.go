@@ -19,7 +19,7 @@ type Options struct {
 	// they are those of your program.
 	Tool offsetmap.Tool
 	// Steps are applied after the settings of the migration file. Use them for your own checks,
-	// observers or actor. Init ignores them.
+	// observers or actor. Init and the scratch copy of a rehearsal ignore them.
 	Steps []migration.Option
 }
 

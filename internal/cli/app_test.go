@@ -185,7 +185,7 @@ func TestCredentialsInALocationAreNotRepeated(t *testing.T) {
 		refusedInSilence(t, "offsets --savepoint "+at, "must not contain credentials")
 		refusedInSilence(t, "offsets --savepoint x --path-map "+at+"=a=b", "more than one =")
 	}
-	refusedInSilence(t, someInit+"--path-map a=s3://AKIA:SEK/RET@bucket", "init command does not write")
+	refusedInSilence(t, someInit+"--path-map a=s3://AKIA:SEK/RET@bucket", "init does not write")
 }
 
 func TestTheFlagParserRepeatsNoPassword(t *testing.T) {

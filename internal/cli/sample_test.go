@@ -26,7 +26,7 @@ func TestTheSampleIsAMigration(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := filepath.Join(here, "state"); m.State.Dir != want {
+	if want := filepath.Join(here, filepath.Dir(sample), "state"); m.State.Dir != want {
 		t.Errorf("state.dir is %s, want %s", m.State.Dir, want)
 	}
 	if m.FlushTimeout != 30*time.Second {

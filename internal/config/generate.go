@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"text/template"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
@@ -33,6 +34,8 @@ type Generated[F any] struct {
 	File     File
 	Found    F
 	Template preflight.Template
+	// FlushTimeout is connect.flushTimeout.
+	FlushTimeout time.Duration
 	// Assessment is nil unless a running job was assessed.
 	Assessment *assess.Result
 	// Attest is nil if the attestations are left for a person to fill in.

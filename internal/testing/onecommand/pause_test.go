@@ -33,12 +33,13 @@ var (
 	trials = flag.Int("pause.trials", 3, "how often each way is measured at each number of partitions")
 )
 
-// BenchmarkPause compares the pause of cutover with that of a script without any check.
+// BenchmarkPause compares the pause of cutover with that of a script without any check. It also
+// compares the pause that cutover reports with the one that a rehearsal has reported just before.
 func BenchmarkPause(b *testing.B) {
 	s := newStage(b)
 	session := flinklab.StartSession(b, flinklab.Flink1Tables)
 	var table strings.Builder
-	table.WriteString("| Partitions | flinkmm2 cutover | Bare script | Target | Reached |\n|---:|---|---|---|---|\n")
+	table.WriteString("| Partitions | flinkmm2 cutover | Bare script | Target | Reached | Reported by cutover | Reported by rehearse |\n|---:|---|---|---|---|---|---|\n")
 	for i, size := range strings.Split(*sizes, ",") {
 		partitions, err := strconv.Atoi(size)
 		must(b, err)
@@ -53,12 +54,14 @@ func BenchmarkPause(b *testing.B) {
 			p.measure("warm-up", p.byProgram)
 		}
 		var program, script []float64
+		p.reported, p.rehearsed = nil, nil
 		for range *trials {
 			program, script = append(program, p.measure("cutover", p.byProgram)), append(script, p.measure("script", p.byScript))
 		}
 		stopLoad()
 		target := max(2*stats.Median(script), stats.Median(script)+1)
-		fmt.Fprintf(&table, "| %d | %s | %s | %.2f s | %t |\n", partitions, spread(program), spread(script), target, stats.Median(program) <= target)
+		fmt.Fprintf(&table, "| %d | %s | %s | %.2f s | %t | %s | %s |\n", partitions, spread(program), spread(script), target, stats.Median(program) <= target,
+			spread(p.reported), spread(p.rehearsed))
 	}
 	fmt.Printf("\nMedian (least to most) of %d trials:\n\n%s\n", *trials, table.String())
 	b.ReportMetric(0, "ns/op")
@@ -71,13 +74,14 @@ func spread(seconds []float64) string {
 // pauses measures one topic. Each trial restores the job from the savepoint of the previous one.
 type pauses struct {
 	*stage
-	b         *testing.B
-	session   *flinklab.Session
-	topic     string
-	jobs      int
-	savepoint string
-	config    map[string]string // of the connector, as init generated it
-	steps     []step            // of the current trial; the first is the stop request
+	b                   *testing.B
+	session             *flinklab.Session
+	topic               string
+	jobs                int
+	savepoint           string
+	config              map[string]string // of the connector, as init generated it
+	reported, rehearsed []float64         // the pauses that cutover and rehearse have printed
+	steps               []step            // of the current trial; the first is the stop request
 }
 
 type step struct {
@@ -136,7 +140,12 @@ func (p *pauses) remove(connector string) {
 func (p *pauses) byProgram(name, _ string) {
 	u := p.user(p.b)
 	u.initialize(p.session.URL, name)
+	pauseIn := func(o output) float64 {
+		return decode[struct{ PauseMillis float64 }](p.b, []byte(o.stdout)).PauseMillis / 1000
+	}
+	p.rehearsed = append(p.rehearsed, pauseIn(u.run(0, "-f", "migration.yaml", "rehearse", "-o", "json")))
 	done := u.run(0, cutover("-o", "json", "--approve", u.digest(u.run(0, cutover("--dry-run")...)))...)
+	p.reported = append(p.reported, pauseIn(done))
 	p.savepoint = decode[struct{ Savepoint string }](p.b, []byte(done.stdout)).Savepoint
 	config, err := os.ReadFile(filepath.Join(u.dir, "connector.json"))
 	must(p.b, err)
