@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -86,7 +87,7 @@ func (s *tailSide) count(ctx context.Context, span Span, bounds CountBounds) Cou
 		return out.Records < bounds.Records
 	})
 	if err == nil && at < to {
-		err = fmt.Errorf("%w: %d records", errTailBound, out.Records)
+		err = fmt.Errorf("%w: %s", errTailBound, english.Count(out.Records, "record"))
 	}
 	if err != nil {
 		out.Rest, out.Reason = max(0, to-at), err.Error()

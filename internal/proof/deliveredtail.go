@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -230,7 +231,7 @@ func (t *tail) read(ctx context.Context, w sideID, tp offsetmap.TopicPartition, 
 		Isolation: s.isolation, Compacted: s.topics[tp.Topic].Compacted, Bytes: tailBytes,
 		Ahead: func() error {
 			if t.readRecords >= t.Records || t.readBytes >= t.Bytes {
-				return fmt.Errorf("%w: %d records, %d bytes", errTailBound, t.readRecords, t.readBytes)
+				return fmt.Errorf("%w: %s, %s", errTailBound, english.Count(t.readRecords, "record"), english.Count(t.readBytes, "byte"))
 			}
 			return ctx.Err()
 		},
