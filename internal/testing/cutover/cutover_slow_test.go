@@ -25,7 +25,7 @@ const exhaustive = true
 // The suite must detect these planted bugs, or its passing proves nothing.
 func TestPlantedBugsAreNoticed(t *testing.T) {
 	t.Parallel()
-	line := scenario(t, "the line")
+	line := scenario(t, "all steps")
 	for name, plant := range map[string]func(*testing.T, *connecttest.Worker, *testEnv) *connecttest.Injected{
 		"seek to M": func(_ *testing.T, w *connecttest.Worker, _ *testEnv) *connecttest.Injected {
 			return w.Inject(connecttest.WrongSeek{By: -1})

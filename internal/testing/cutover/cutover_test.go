@@ -67,8 +67,8 @@ func TestEmbedded(t *testing.T) {
 	if !exhaustive {
 		scenarios = nil
 		for _, name := range []string{
-			"the line", "back to the group", "shapes at the boundary, read committed", "transaction open across C, read uncommitted",
-			"back before the start", "plan edited in memory", "lock by a transactional id", "records deleted before start",
+			"all steps", "rollback to the group", "shapes at the boundary, read committed", "transaction open across C, read uncommitted",
+			"rollback before the start", "plan edited in memory", "lock by a transactional id", "records deleted before start",
 			"duplicates of a killed worker are acknowledged", "renamed topic",
 		} {
 			scenarios = append(scenarios, scenario(t, name))

@@ -20,7 +20,7 @@ type Scenario struct {
 // Scenarios returns every scenario of the suite.
 func Scenarios() []Scenario {
 	all := []Scenario{
-		{Name: "the line", run: allSteps},
+		{Name: "all steps", run: allSteps},
 		{Name: "shapes at the boundary, read uncommitted", run: shapesAtTheBoundary(offsetmap.ReadUncommitted)},
 		{Name: "shapes at the boundary, read committed", run: shapesAtTheBoundary(offsetmap.ReadCommitted)},
 		{Name: "transaction open across C, read uncommitted", run: openAcrossC},
@@ -30,21 +30,21 @@ func Scenarios() []Scenario {
 		{Name: "partition added after the start", run: addedAfterTheStart},
 		{Name: "added partition and topic are compared", run: addedAreCompared},
 		{Name: "duplicates of a killed worker are acknowledged", Alone: true, run: duplicatesAcknowledged},
-		{Name: "topic created again after the start", run: recreatedAfterTheStart},
-		{Name: "back before the start", run: rollbackBeforeStart},
-		{Name: "back to the group", run: rollbackToGroup},
-		{Name: "there, back, and there again", run: migrateRollBackMigrate},
-		{Name: "back to an older offset", run: rollbackToOlderOffset},
+		{Name: "topic recreated after the start", run: recreatedAfterTheStart},
+		{Name: "rollback before the start", run: rollbackBeforeStart},
+		{Name: "rollback to the group", run: rollbackToGroup},
+		{Name: "second migration after a rollback", run: migrateRollBackMigrate},
+		{Name: "rollback to an older offset", run: rollbackToOlderOffset},
 		{Name: "from another connector, and back", run: fromAnotherConnector},
 		{Name: "two waves under load", run: twoWaves},
 		{Name: "renamed topic", run: renamedTopic},
-		{Name: "backup put back", run: backupRestored},
+		{Name: "backup restored", run: backupRestored},
 		{Name: "nothing copied", run: nothingCopied},
 		{Name: "lock by a transactional id", run: lockedByKafka},
 		{Name: "plan edited in memory", run: editedInMemory},
-		{Name: "readers astray", run: readersOnWrongCluster},
-		{Name: "offset written by hand, then back", run: writtenByHand},
-		{Name: "connector deleted by hand, then back", run: deletedByHand},
+		{Name: "readers on the wrong cluster", run: readersOnWrongCluster},
+		{Name: "offset written by hand, then rollback", run: writtenByHand},
+		{Name: "connector deleted by hand, then rollback", run: deletedByHand},
 	}
 	for _, step := range []string{"apply", "start"} {
 		for _, m := range moves {
