@@ -131,7 +131,7 @@ func TestCutoverRefusesBeforeTheStop(t *testing.T) {
 			j.request.Attestations.AutoRestartOff = nil
 			return ""
 		}},
-		"no savepoint directory":  {text: "set flink.savepointDir", flink: func(cfg *flinktest.Config) { cfg.SavepointDir = "" }},
+		"no savepoint directory":  {text: "no default savepoint directory", flink: func(cfg *flinktest.Config) { cfg.SavepointDir = "" }},
 		"an unwritable directory": {text: "keeps running, but a trial savepoint", flink: func(cfg *flinktest.Config) { cfg.SavepointDir = "nowhere://savepoints" }},
 		"an unreadable savepoint": {is: os.ErrPermission, text: "the job keeps running", arrange: func(j *runningJob) string {
 			j.request.Read = func(context.Context, string) (*flinkstate.Snapshot, error) { return nil, os.ErrPermission }
@@ -582,7 +582,7 @@ func TestCutoverDoesNotTrustAnOldStopThatItCannotSee(t *testing.T) {
 	j.request.Read = nil
 	j.must(j.sleep(t.Context(), time.Hour))
 	_, err = j.process().cutover("")
-	j.wantError(err, nil, "cannot see whether it was restarted", "--savepoint")
+	j.wantError(err, nil, "cannot see whether it was restarted", "as its final savepoint")
 	j.wantNoRestartAdvice(err)
 }
 
@@ -626,7 +626,7 @@ func TestCutoverLeavesAnotherMigrationsConnectorAlone(t *testing.T) {
 		status, _ = j.connect.Status(t.Context(), "mm2") // there is no status at first
 	}
 	_, err = j.process().cutover("")
-	if j.wantError(err, nil, "choose another connector.name"); !j.flink.Running() {
+	if j.wantError(err, nil, "the new connector needs another name"); !j.flink.Running() {
 		t.Error("the job was stopped")
 	}
 }

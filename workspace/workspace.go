@@ -57,7 +57,7 @@ func (w *Workspace) Dir() string { return w.session().Dir }
 func (w *Workspace) Plan() (*offsetmap.Plan, error) { return session.ReadPlan(w.Dir()) }
 
 // Steps returns the single steps of the migration, such as [migration.Migration.Status]. They use
-// the workspace's clients, journal and locks, and are valid until Close.
+// the workspace's clients, journal and locks, and are valid until Close or SetJob.
 func (w *Workspace) Steps(ctx context.Context) (*migration.Migration, error) {
 	s := w.session()
 	if err := s.Dial(ctx); err != nil {
@@ -71,6 +71,13 @@ func (w *Workspace) Steps(ctx context.Context) (*migration.Migration, error) {
 // A draft that was made before a new waiver can no longer be approved.
 func (w *Workspace) Waive(waivers ...offsetmap.Acceptance) error {
 	return w.session().AddWaivers(waivers)
+}
+
+// SetJob writes another job id to the migration file. Call it before a new cutover if the job was
+// restarted, for example after a rollback, and Flink has given it a new id.
+func (w *Workspace) SetJob(id string) error {
+	w.Close() // the steps know the old id
+	return w.session().SetJob(id)
 }
 
 // planned connects, and reads the plan.

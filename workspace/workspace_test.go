@@ -159,6 +159,21 @@ func TestRehearseRunsTheStepsOfTheCutoverThatFollows(t *testing.T) {
 	f.rollBack(w)
 }
 
+func TestSetJobAllowsASecondCutoverAfterARollback(t *testing.T) {
+	f, w := initialized(t)
+	f.cutover(w, workspace.CutoverOptions{})
+	f.rollBack(w)
+	f.StartLoad()
+	if _, err := w.DryRun(t.Context()); err == nil || !strings.Contains(err.Error(), f.JobManager.JobID()) {
+		t.Fatalf("got %v, want an error that names the restarted job", err)
+	}
+	f.must(w.SetJob(f.JobManager.JobID()))
+	draft, err := w.DryRun(t.Context())
+	f.must(err)
+	f.cutover(f.open(), workspace.CutoverOptions{Approval: migration.Approval{Digest: draft.Digest, By: "ana"}})
+	f.must(f.CheckCopy(t.Context()))
+}
+
 func TestCutoverWithoutAnApprovalDoesNotStopTheJob(t *testing.T) {
 	f, w := initialized(t)
 	refusal := errors.New("not today")

@@ -1,0 +1,122 @@
+package config
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"reflect"
+	"slices"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// AddWaivers adds the waivers that are new to the accept section of the file, and to m.
+func (m *Migration) AddWaivers(waivers []offsetmap.Acceptance) error {
+	var p Problems
+	var added []offsetmap.Acceptance
+	for i, w := range waivers {
+		checkWaiver(fmt.Sprintf("waivers[%d]", i), w, &p)
+		same := func(a offsetmap.Acceptance) bool { return a.Check == w.Check && a.Scope == w.Scope }
+		if !slices.ContainsFunc(m.Accept, same) && !slices.ContainsFunc(added, same) {
+			added = append(added, w)
+		}
+	}
+	if len(p) > 0 {
+		return &UsageError{Err: errors.Join(p...)}
+	}
+	if len(added) == 0 {
+		return nil
+	}
+	err := m.edit(func(f *File) { f.Accept = append(f.Accept, added...) }, func(root *yaml.Node) {
+		list := member(root, "accept")
+		list.Kind, list.Tag, list.Value, list.Style = yaml.SequenceNode, "", "", 0
+		for _, w := range added {
+			item := &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle}
+			for _, field := range [][2]string{{"check", w.Check}, {"scope", w.Scope}, {"by", w.By}, {"reason", w.Reason}} {
+				setText(member(item, field[0]), field[1])
+			}
+			list.Content = append(list.Content, item)
+		}
+	})
+	if err != nil {
+		return fmt.Errorf("%s: the waivers were not added: %w", m.Path, err)
+	}
+	return nil
+}
+
+// SetJob sets flink.job to a job id, in the file and in m.
+func (m *Migration) SetJob(id string) error {
+	parsed, err := flinkrest.ParseJobID(id)
+	if err != nil {
+		return &UsageError{Err: err}
+	}
+	if m.Flink.REST == "" {
+		return hint.Usagef("the migration has no access to Flink's REST API, so it names no job")
+	}
+	if err := m.edit(func(f *File) { f.Flink.Job = id }, func(root *yaml.Node) { setText(member(member(root, "flink"), "job"), id) }); err != nil {
+		return fmt.Errorf("%s: the job was not changed: %w", m.Path, err)
+	}
+	m.Job = flinkrest.Job{ID: parsed, Name: m.Flink.Name}
+	return nil
+}
+
+// edit makes one change, which is given both for the fields and for the YAML. It keeps the file's
+// comments, and changes nothing unless the new text reads as the changed fields.
+func (m *Migration) edit(fields func(*File), tree func(root *yaml.Node)) error {
+	path, err := filepath.EvalSymlinks(m.abs)
+	if err != nil {
+		return err
+	}
+	text, err := userfile.Read(path, userfile.ConfigFile)
+	if err != nil {
+		return err
+	}
+	var want, got File
+	var document yaml.Node
+	if err := errors.Join(strictyaml.Unmarshal(text, &want), yaml.Unmarshal(text, &document)); err != nil {
+		return err
+	}
+	if len(document.Content) != 1 {
+		return errors.New("the file is empty")
+	}
+	fields(&want)
+	tree(document.Content[0])
+	var out bytes.Buffer
+	encoder := yaml.NewEncoder(&out)
+	encoder.SetIndent(2)
+	if err := errors.Join(encoder.Encode(&document), encoder.Close()); err != nil {
+		return err
+	}
+	if err := strictyaml.Unmarshal(out.Bytes(), &got); err != nil || !reflect.DeepEqual(got, want) {
+		return errors.Join(errors.New("the file cannot be rewritten without changing other fields"), err)
+	}
+	if err := localfs.WriteFile(path, out.Bytes()); err != nil {
+		return err
+	}
+	fields(&m.File)
+	return nil
+}
+
+func setText(n *yaml.Node, text string) {
+	n.Kind, n.Tag, n.Style, n.Value = yaml.ScalarNode, "", yaml.DoubleQuotedStyle, text
+}
+
+// member returns the value of a key in a mapping. It adds the key if it is missing.
+func member(mapping *yaml.Node, key string) *yaml.Node {
+	for i := 0; i+1 < len(mapping.Content); i += 2 {
+		if mapping.Content[i].Value == key {
+			return mapping.Content[i+1]
+		}
+	}
+	value := &yaml.Node{}
+	mapping.Content = append(mapping.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: key}, value)
+	return value
+}
