@@ -175,7 +175,7 @@ func reachesSourceEnd(p *Proof, j *evaluation) bool {
 	if p.reachesEnd() {
 		return true
 	}
-	j.addUnknown("the proof of %s was limited by --until %s, and does not cover later records", p.CreatedAt, p.Until)
+	j.addUnknown("the proof of %s was limited to %q, and does not cover later records", p.CreatedAt, p.Until)
 	return false
 }
 
@@ -316,7 +316,7 @@ func checkCaughtUp(p *Proof, j *evaluation) {
 		j.addEvidence("the proof of %s shows no lag: the target caught up with the source", p.CreatedAt)
 	case !reachesSourceEnd(p, j):
 	case lag > 0:
-		j.addUnknown("the proof of %s reached its end offsets, but the lag was then %s: run `flinkmm2 watch --until caught-up`", p.CreatedAt, english.Count(lag, "record"))
+		j.addUnknown("the proof of %s reached its end offsets, but the lag was then %s: watch until the connector has caught up", p.CreatedAt, english.Count(lag, "record"))
 	default:
 		j.addEvidence("the proof of %s shows no lag: no records were pending when it ended", p.CreatedAt)
 	}

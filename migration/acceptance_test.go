@@ -219,13 +219,13 @@ func TestAcceptanceListNamesEachUnmetCriterion(t *testing.T) {
 			happens: func(_ *testing.T, _ *fixture, r *migration.AcceptanceRequest) {
 				r.Proof.Until = migration.UntilFirst(1)
 			},
-			id: migration.AcceptNothingMissing, want: "was limited by --until boundary",
+			id: migration.AcceptNothingMissing, want: `was limited to "boundary"`,
 		},
 		"the proof reaches to a number of records": {
 			happens: func(_ *testing.T, _ *fixture, r *migration.AcceptanceRequest) {
 				r.Proof.Until = migration.UntilRecords(3)
 			},
-			id: migration.AcceptAsBefore, want: "was limited by --until records=3",
+			id: migration.AcceptAsBefore, want: `was limited to "records=3"`,
 		},
 		"the target is behind again": {
 			happens: func(_ *testing.T, _ *fixture, r *migration.AcceptanceRequest) { r.Proof.Partitions[0].Lag = 7 },

@@ -1,6 +1,9 @@
 // Package migration replaces a Flink job that only copies Kafka topics with a
 // MirrorMaker 2 MirrorSourceConnector, and proves that no record was lost.
 //
+// This is the lower level, with one method for each step. Package workspace builds on it, and
+// also owns the migration file, the locks and the files of a migration's directory.
+//
 // # Offsets
 //
 // C is the next offset that the stopped Flink job would have read from a partition.
@@ -36,9 +39,9 @@
 //
 // # Attestations
 //
-// [Migration.MakePlan] lists missing attestations by their YAML names: attest.confirm.image is
-// Attestations.Confirm.Image. Confirm.ClustersAndTopics must contain each cluster's id, such as
-// MkU3OEVBNTcwNTJENDM2Qk, and not an alias.
+// [Migration.MakePlan] lists the attestations that [PlanRequest] lacks.
+// Confirm.ClustersAndTopics must contain each cluster's id, such as MkU3OEVBNTcwNTJENDM2Qk, and
+// not an alias.
 //
 // # Partitions added after the start
 //
@@ -54,8 +57,8 @@
 //   - If the target does not have the partition yet, the outcome is nothing-to-copy for an
 //     empty partition, and pending otherwise.
 //   - If retention deleted the first records before they were compared, the outcome is
-//     unprovable, and the rest is compared. "watch --follow --resume" avoids this, unless the
-//     records expired before MirrorMaker 2 read them.
+//     unprovable, and the rest is compared. [Migration.Follow] with a checkpoint avoids this,
+//     unless the records expired before MirrorMaker 2 read them.
 //   - If the connector copied a topic that the login cannot list on the source, the topic has
 //     no outcome. The proof is not-proven, and names the topic.
 //
@@ -121,9 +124,9 @@
 //
 // # Errors
 //
-// An [*offsetmap.BlockedError] lists every finding that blocks a step. An error wraps
-// [ErrDrift] if the clusters or a file no longer match the plan. [ExitStatus] maps an
-// error to an exit status.
+// An [*offsetmap.BlockedError] lists every finding that blocks a step, with its fix.
+// An error wraps [ErrDrift] if the clusters or a file no longer match the plan.
+// [ExitStatus] maps an error to an exit status.
 //
 // # Examples
 //
@@ -132,8 +135,9 @@
 //
 // # Testing your own tool
 //
-// Copy ExampleMigration. It uses franz-go's kfake as the clusters, and package connecttest as a
-// worker that really copies.
+// Package workspacetest runs the clusters, a worker and a Flink job in memory. To test the
+// single steps without Flink, copy ExampleMigration. It uses franz-go's kfake as the clusters,
+// and package connecttest as a worker that really copies.
 //
 //   - Copy its savepoint, flinkstate/testdata/savepoints/flink-1.20-stop-p2/savepoint, into
 //     your test data.
