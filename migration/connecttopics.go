@@ -32,7 +32,8 @@ func CreateConnectTopics(ctx context.Context, admin *kadm.Client, names prefligh
 	if admin == nil || sizes.ReplicationFactor < 1 || sizes.OffsetPartitions < 1 || sizes.StatusPartitions < 1 {
 		return state, nil, errors.New("creating the workers' internal topics needs a client, and sizes above 0")
 	}
-	if state, err = names.Look(ctx, admin); err != nil {
+	state, err = names.Look(ctx, admin)
+	if err != nil {
 		return state, nil, fmt.Errorf("read the workers' internal topics: %w", err)
 	}
 	if len(state.Missing()) == 0 || offsetmap.Blocked(state.Findings) != nil {
@@ -47,7 +48,8 @@ func CreateConnectTopics(ctx context.Context, admin *kadm.Client, names prefligh
 		}
 		created = append(created, t.Name)
 	}
-	if state, err = awaitConnectTopics(ctx, admin, names); err != nil {
+	state, err = awaitConnectTopics(ctx, admin, names)
+	if err != nil {
 		return state, created, fmt.Errorf("the topics were created, but could not be read back: %w", err)
 	}
 	return state, created, nil
