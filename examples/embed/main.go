@@ -10,6 +10,7 @@ package main
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"io/fs"
 	"os"
@@ -29,9 +30,10 @@ var setup = workspace.Setup{
 }
 
 func main() {
+	flag.Parse()
 	var err error
-	if len(os.Args) > 1 {
-		err = run(context.Background(), workspace.Options{}, os.Args[1:]...)
+	if flag.NArg() > 0 {
+		err = run(context.Background(), workspace.Options{}, flag.Arg(0), flag.Arg(1), flag.Arg(2))
 	} else {
 		err = runInMemory(context.Background())
 	}
@@ -41,8 +43,8 @@ func main() {
 	}
 }
 
-func run(ctx context.Context, options workspace.Options, args ...string) error {
-	if args[0] == "draft" {
+func run(ctx context.Context, options workspace.Options, command, name, digest string) error {
+	if command == "draft" {
 		if _, err := workspace.Init(ctx, "migration.yaml", setup, options); err != nil && !errors.Is(err, fs.ErrExist) {
 			return err
 		}
@@ -54,20 +56,20 @@ func run(ctx context.Context, options workspace.Options, args ...string) error {
 	defer w.Close()
 
 	switch {
-	case len(args) == 1 && args[0] == "draft":
+	case command == "draft":
 		draft, err := w.DryRun(ctx)
 		if err != nil {
 			return err
 		}
 		fmt.Printf("review %s/%s, and approve %s\n", w.Dir(), migration.DraftFile(draft.Digest), draft.Digest)
-	case len(args) == 3 && args[0] == "cutover":
-		done, err := w.Cutover(ctx, workspace.CutoverOptions{Approval: migration.Approval{By: args[1], Digest: args[2]}})
+	case command == "cutover" && digest != "":
+		done, err := w.Cutover(ctx, workspace.CutoverOptions{Approval: migration.Approval{By: name, Digest: digest}})
 		if err != nil {
 			return err
 		}
 		fmt.Printf("proven: %d records, %d missing; the evidence is in %s\n", done.Proof.Records, done.Proof.Missing, w.Dir())
-	case len(args) == 2 && args[0] == "rollback":
-		stopped := offsetmap.Attest(offsetmap.StoppedWithSavepoint, args[1], "the cutover stopped the job")
+	case command == "rollback" && name != "":
+		stopped := offsetmap.Attest(offsetmap.StoppedWithSavepoint, name, "the cutover stopped the job")
 		back, err := w.Rollback(ctx, workspace.RollbackOptions{NewSavepoint: "rollback-savepoint", FlinkStopped: stopped})
 		if err != nil {
 			return err

@@ -20,8 +20,7 @@ func runInMemory(ctx context.Context) error {
 		return err
 	}
 	defer env.Close()
-	setup.Flink, setup.Job, setup.Connect = env.Flink, env.Job, []string{env.Connect}
-	setup.Source, setup.Target = workspace.Cluster{Bootstrap: env.Source}, workspace.Cluster{Bootstrap: env.Target}
+	options := use(env)
 
 	dir, err := os.MkdirTemp("", "embed-")
 	if err != nil {
@@ -31,11 +30,9 @@ func runInMemory(ctx context.Context) error {
 	if err := os.Chdir(dir); err != nil {
 		return err
 	}
-	// The default waits are for real clusters.
-	options := workspace.Options{Steps: []migration.Option{migration.WithObservationWindow(200 * time.Millisecond), migration.WithFlushTimeout(time.Second)}}
 
 	fmt.Println("$ embed draft")
-	if err := run(ctx, options, "draft"); err != nil {
+	if err := run(ctx, options, "draft", "", ""); err != nil {
 		return err
 	}
 	digest, err := review()
@@ -47,7 +44,7 @@ func runInMemory(ctx context.Context) error {
 		return err
 	}
 	fmt.Println("\n$ embed rollback ana")
-	if err := run(ctx, options, "rollback", "ana"); err != nil {
+	if err := run(ctx, options, "rollback", "ana", ""); err != nil {
 		return err
 	}
 	fmt.Println("\n$ flink run --fromSavepoint rollback-savepoint JOB.jar")
@@ -59,6 +56,14 @@ func runInMemory(ctx context.Context) error {
 	}
 	fmt.Println("Flink is copying again, and the target has every record exactly once")
 	return nil
+}
+
+// use points the runbook at env. It returns options with short waits, because the defaults are for
+// real clusters.
+func use(env *workspacetest.Env) workspace.Options {
+	setup.Flink, setup.Job, setup.Connect = env.Flink, env.Job, []string{env.Connect}
+	setup.Source, setup.Target = workspace.Cluster{Bootstrap: env.Source}, workspace.Cluster{Bootstrap: env.Target}
+	return workspace.Options{Steps: []migration.Option{migration.WithObservationWindow(200 * time.Millisecond), migration.WithFlushTimeout(time.Second)}}
 }
 
 // review reads the draft, and returns the digest to approve.
