@@ -104,7 +104,7 @@ func run(t *testing.T, cases []faults.Case, s *faults.Setup) {
 			one(c)
 		}
 	}
-	t.Logf("%d of %d cases passed, with no lost record, no rewound offset and %d allowed duplicates", passed, len(cases), duplicates)
+	t.Logf("%d of %d cases passed; those cases have %d allowed duplicates in total", passed, len(cases), duplicates)
 }
 
 // buildPrograms builds the programs that the cases need.

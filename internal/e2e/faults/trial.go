@@ -83,7 +83,8 @@ func newTrial(ctx context.Context, t testing.TB, s *Setup) (*trial, error) {
 		return nil, err
 	}
 	t.Cleanup(tr.rest.Close)
-	if err := errors.Join(tr.Create(ctx, partitions, tr.name), tr.waitForCoordinators(ctx)); err != nil {
+	// A failback makes all its requests only if the source has a topic that is not in the plan.
+	if err := errors.Join(tr.Create(ctx, partitions, tr.name), tr.Create(ctx, 1, tr.name+"-other"), tr.waitForCoordinators(ctx)); err != nil {
 		return nil, err
 	}
 	if err := errors.Join(tr.Copied(ctx, tr.at(0), firstEnd, firstC), tr.Copied(ctx, tr.at(1), secondC, secondC)); err != nil {
