@@ -4,11 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -38,13 +37,8 @@ func jobOf(plan *offsetmap.Plan, stop *journal.Entry) *FlinkJob {
 	if stop != nil && stop.Stop.Job != "" {
 		return &FlinkJob{ID: clean(stop.Stop.Job), Name: clean(stop.Stop.Name)}
 	}
-	for _, f := range plan.Body.Findings {
-		if f.Check == "flink/job-evidence" { // its wording is part of the stored format
-			_, rest, _ := strings.Cut(f.Detail, "says of "+f.Scope+" (")
-			quoted, _ := strconv.QuotedPrefix(rest)
-			name, _ := strconv.Unquote(quoted)
-			return &FlinkJob{ID: clean(f.Scope), Name: clean(name)}
-		}
+	if id, name := tables.JobOf(plan.Body); id != "" {
+		return &FlinkJob{ID: clean(id), Name: clean(name)}
 	}
 	return nil
 }

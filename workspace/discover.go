@@ -315,7 +315,7 @@ func (n *initializer) generateConfig(ctx context.Context) error {
 	}
 	generated, err := preflight.GenerateConfig(*t)
 	if err != nil {
-		return &config.UsageError{Err: err}
+		return &hint.UsageError{Err: err}
 	}
 	d.Connector = generatedConfig{generated.Config, generated.Reasons, generated.Left}
 	renamed, err := preflight.Renamed(d.Connector.Config, m.Rename)

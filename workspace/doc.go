@@ -9,7 +9,7 @@
 //	w, err := workspace.Open("migration.yaml", workspace.Options{})
 //	defer w.Close()
 //	draft, err := w.DryRun(ctx)
-//	// Show the draft to a person, who approves its digest.
+//	err = report.WriteDraft(os.Stdout, draft) // a person reviews it, and approves its digest
 //	approval := migration.Approval{Digest: draft.Digest, By: "ana"}
 //	done, err := w.Cutover(ctx, workspace.CutoverOptions{Approval: approval})
 //

@@ -175,25 +175,18 @@ func Init(ctx context.Context, path string, setup Setup, o Options) (*Discovery,
 	return n.found, nil
 }
 
-// checkUnused refuses a path at which Init would overwrite a file.
+// checkUnused refuses a path at which Init would overwrite a migration file.
 func checkUnused(path string) error {
 	if path == "" || filepath.Base(path) == config.ConnectorFileName {
 		return hint.Usagef("the migration file needs a name other than %s, which init uses for the connector config", config.ConnectorFileName)
 	}
-	for _, file := range []string{path, filepath.Join(filepath.Dir(path), config.ConnectorFileName)} {
-		_, err := os.Lstat(file)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		} else if err != nil {
-			return err
-		}
-		err = errors.New(file + " exists, and init never overwrites a file: move it away, or put the migration file in another directory")
-		if file == path {
-			err = restapi.WithText(fs.ErrExist, err.Error())
-		}
-		return &hint.UsageError{Err: err}
+	_, err := os.Lstat(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
 	}
-	return nil
+	return &hint.UsageError{Err: restapi.WithText(fs.ErrExist, path+config.NeverOverwritten)}
 }
 
 // initializer is one call of [Init].

@@ -69,7 +69,10 @@ type RollbackResult struct {
 
 // Rollback undoes the cutover. Before the start, it restores Connect's offsets. After the start, it
 // stops the connector, waits for its last commit, and computes the offsets at which Flink resumes.
-// It never starts Flink: you do that. It can be interrupted and called again. The result is never nil.
+// It can be interrupted and called again. The result is never nil.
+//
+// Rollback never starts Flink: you do that. If the result of the chosen way has ResumePending set, a
+// request to start the connector may still arrive, so delete the connector first.
 //
 // Options that cannot work are refused before anything is changed. If the connector never ran, there
 // are no offsets to give to Flink, so NewSavepoint, Group and a Form with offsets return an error

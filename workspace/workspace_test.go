@@ -294,6 +294,18 @@ func TestInitNamesFieldsAndWritesNothingForAWrongSetup(t *testing.T) {
 	}
 }
 
+func TestInitKeepsAConnectorConfigThatExists(t *testing.T) {
+	f := startJob(t)
+	f.initialize(f.setup())
+	f.must(os.Remove(f.path)) // as after a crash between the two writes
+	other := f.setup()
+	other.Tasks = 17
+	if _, err := workspace.Init(t.Context(), f.path, other, workspace.Options{}); err == nil || errors.Is(err, fs.ErrExist) || !strings.Contains(err.Error(), "connector.json exists") {
+		t.Errorf("with another config: %v, want a refusal that a tool does not take for its own migration file", err)
+	}
+	f.initialize(f.setup())
+}
+
 func TestRollbackRefusesWrongOptionsBeforeItChangesAnything(t *testing.T) {
 	f, w := initialized(t)
 	if _, err := w.Rollback(t.Context(), workspace.RollbackOptions{}); !errors.Is(err, workspace.ErrNoPlan) {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/report"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
@@ -61,7 +62,7 @@ func run(ctx context.Context, options workspace.Options, command, name, digest s
 		if err != nil {
 			return err
 		}
-		fmt.Printf("review %s/%s, and approve %s\n", w.Dir(), migration.DraftFile(draft.Digest), draft.Digest)
+		return report.WriteDraft(os.Stdout, draft)
 	case command == "cutover" && digest != "":
 		done, err := w.Cutover(ctx, workspace.CutoverOptions{Approval: migration.Approval{By: name, Digest: digest}})
 		if err != nil {

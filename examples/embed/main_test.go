@@ -30,7 +30,7 @@ func TestRunInMemory_CutsOverAndRollsBack(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), self)
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "EMBED_AS_PROGRAM=1", "TMPDIR="+dir, "GORACE=atexit_sleep_ms=0")
 	out, err := cmd.CombinedOutput()
-	want := regexp.MustCompile(`(?s)approve sha256:.*proven: [1-9]\d* records, 0 missing.*rolled back.*every record exactly once\n$`)
+	want := regexp.MustCompile(`(?s)job +\w+ \(copy-orders\).*checklist.*draft sha256:.*proven: [1-9]\d* records, 0 missing.*rolled back.*every record exactly once\n$`)
 	if err != nil || !want.Match(out) {
 		t.Errorf("%v; want %s in:\n%s", err, want, out)
 	}

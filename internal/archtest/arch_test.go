@@ -23,6 +23,7 @@ var layers = []string{
 	"internal/session",
 	"internal/config internal/shadow internal/kubelease",
 	"drill report telemetry/otelobserver telemetry/prommetrics telemetry/promobserver telemetry/slogobserver migration/evidence diagnose",
+	"internal/tables",
 	"compare migration delay loops schemaids translate",
 	"migration/lock migration/internal/history internal/delivery flow",
 	"assess migration/journal preflight",

@@ -20,9 +20,11 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 	"github.com/flinkmm2/flinkmm2/telemetry/prommetrics"
@@ -101,13 +103,13 @@ func (a *app) execute(ctx context.Context) int {
 		return 0
 	}
 	if !a.reached {
-		err = &config.UsageError{Err: withoutTypedSecrets(err)}
+		err = &hint.UsageError{Err: withoutTypedSecrets(err)}
 	}
 	name := ""
 	if cmd != nil && cmd != root && cmd.Name() != "help" {
 		name = strings.TrimPrefix(cmd.CommandPath(), root.Name()+" ")
 	}
-	if _, own := errors.AsType[*hintedError](err); ctx.Err() != nil && !own {
+	if _, own := errors.AsType[*hint.NextError](err); ctx.Err() != nil && !own {
 		err = fmt.Errorf("%w: %w", errInterrupted, err)
 	}
 	a.report(errs, name, err)
@@ -166,7 +168,7 @@ func (a *app) root() *cobra.Command {
 func noneEmpty(cmd *cobra.Command) error {
 	for _, f := range collect(cmd.Flags().Visit) {
 		if v := f.Value.String(); v == "" || v == "[]" {
-			return usagef("--%s is empty: give it a value, or leave it out", f.Name)
+			return hint.Usagef("--%s is empty: give it a value, or leave it out", f.Name)
 		}
 	}
 	return nil
@@ -222,7 +224,7 @@ func (a *app) withManners(root *cobra.Command) *cobra.Command {
 	root.InitDefaultCompletionCmd()
 	for _, cmd := range commandsOf(root) {
 		if cmd.HasParent() && !cmd.Runnable() { // cobra would print help and succeed for an unknown subcommand
-			cmd.RunE = func(cmd *cobra.Command, _ []string) error { return usagef("%s needs a subcommand", cmd.Name()) }
+			cmd.RunE = func(cmd *cobra.Command, _ []string) error { return hint.Usagef("%s needs a subcommand", cmd.Name()) }
 		}
 		if cmd.ValidArgsFunction == nil && !strings.Contains(cmd.Use, " ") {
 			cmd.ValidArgsFunction = cobra.NoFileCompletions
@@ -253,7 +255,7 @@ func commandsOf(cmd *cobra.Command) []*cobra.Command {
 func (a *app) settleFlags(cmd *cobra.Command, args []string) error {
 	if cmd.Name() == "help" { // cobra would print help and succeed for an unknown topic
 		if _, rest, err := cmd.Root().Find(args); err != nil || len(rest) > 0 {
-			return usagef("help: there is no command %q", strings.Join(args, " "))
+			return hint.Usagef("help: there is no command %q", strings.Join(args, " "))
 		}
 	}
 	if cmd.Name() == cobra.ShellCompRequestCmd || cmd.Name() == "help" || cmd.HasParent() && cmd.Parent().Name() == "completion" {
@@ -266,7 +268,7 @@ func (a *app) settleFlags(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	if !slices.Contains(flagWords["output"], a.output) {
-		return usagef("-o %s: want table, wide, json or yaml", a.output)
+		return hint.Usagef("-o %s: want table, wide, json or yaml", a.output)
 	}
 	if a.output == "wide" {
 		a.output, a.wide = "table", true
@@ -388,7 +390,7 @@ func (a *app) fromEnvironment(cmd *cobra.Command) error {
 		}
 		name, value := names[at], os.Getenv(names[at])
 		if strings.TrimSpace(value) == "" { // see noneEmpty
-			return usagef("%s is empty: give it a value, or unset it", name)
+			return hint.Usagef("%s is empty: give it a value, or unset it", name)
 		}
 		values := []string{value}
 		if _, repeatable := f.Value.(pflag.SliceValue); repeatable {
@@ -396,7 +398,7 @@ func (a *app) fromEnvironment(cmd *cobra.Command) error {
 		}
 		for _, v := range values {
 			if cmd.Flags().Set(f.Name, v) != nil {
-				return usagef("%s is not a valid %s for --%s", name, f.Value.Type(), f.Name)
+				return hint.Usagef("%s is not a valid %s for --%s", name, f.Value.Type(), f.Name)
 			}
 		}
 		if f.Name != "output" && f.Name != "quiet" {
@@ -460,20 +462,20 @@ func (a *app) versionCommand() *cobra.Command {
 		func(context.Context) error {
 			v := thisBuild()
 			return a.printValue(v, func(w io.Writer) {
-				line(w, v.Name, v.Version)
+				tables.Line(w, v.Name, v.Version)
 				switch {
 				case v.Revision == "":
-					line(w, "revision", "unknown (go run and -buildvcs=false do not record it)")
+					tables.Line(w, "revision", "unknown (go run and -buildvcs=false do not record it)")
 				case v.Modified:
-					line(w, "revision", v.Revision+", with uncommitted changes")
+					tables.Line(w, "revision", v.Revision+", with uncommitted changes")
 				default:
-					line(w, "revision", v.Revision)
+					tables.Line(w, "revision", v.Revision)
 				}
 				if v.Committed != "" {
-					line(w, "committed", v.Committed)
+					tables.Line(w, "committed", v.Committed)
 				}
-				line(w, "go", v.Go)
-				line(w, "platform", v.Platform)
+				tables.Line(w, "go", v.Go)
+				tables.Line(w, "platform", v.Platform)
 			})
 		})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/shadow"
@@ -73,7 +74,7 @@ func (a *app) acls(ctx context.Context, missing bool) error {
 		}
 	}
 	if err == nil && missing && n > 0 {
-		return &blockedError{Err: fmt.Errorf("acls: %s missing", english.Phrase(n, "ACL is", "ACLs are")), Next: []string{"acls", "--missing"}}
+		return &hint.BlockedError{Err: fmt.Errorf("acls: %s missing", english.Phrase(n, "ACL is", "ACLs are")), Next: []string{"acls", "--missing"}}
 	}
 	return err
 }

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"regexp"
@@ -14,28 +13,16 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
-
-// withPlan opens the migration and its plan for a step.
-func (a *app) withPlan(ctx context.Context, do func(s *session.Session, plan *offsetmap.Plan) error) error {
-	s, err := a.open(ctx)
-	if err != nil {
-		return err
-	}
-	defer s.Close()
-	plan, err := session.ReadPlan(s.Dir)
-	if err != nil {
-		return err
-	}
-	return do(s, plan)
-}
 
 func (a *app) applyCommand() *cobra.Command {
 	verify := false
@@ -64,7 +51,7 @@ With --verify it then runs verify, for a Job that does both.`,
 					a.note("Connect's previous offsets are saved in %s", backup)
 				}
 				said := func(w io.Writer) {
-					fmt.Fprintf(w, "%d of %d partitions written, all read back\nplan %s\n", len(applied.Written), applied.Partitions, applied.Digest)
+					fmt.Fprintf(w, "%d of %s written, all read back\nplan %s\n", len(applied.Written), english.Count(applied.Partitions, "partition"), applied.Digest)
 				}
 				if verify {
 					return a.verify(ctx, s, plan, func(verified *migration.Applied) any {
@@ -120,7 +107,7 @@ func (a *app) verify(ctx context.Context, s *session.Session, plan *offsetmap.Pl
 	}
 	if err := a.printValue(document(verified), func(w io.Writer) {
 		before(w)
-		fmt.Fprintf(w, "the offsets in Connect match the plan: %d partitions, the connector has not started\nplan %s\n", verified.Partitions, verified.Digest)
+		fmt.Fprintf(w, "the offsets in Connect match the plan: %s, the connector has not started\nplan %s\n", english.Count(verified.Partitions, "partition"), verified.Digest)
 	}); err != nil {
 		return err
 	}
@@ -130,21 +117,30 @@ func (a *app) verify(ctx context.Context, s *session.Session, plan *offsetmap.Pl
 
 var digestForm = regexp.MustCompile(`^sha256:[0-9a-f]{64}$`)
 
-// approvalOf returns the approval of the plan or backup with the digest. seen says where to find the digest.
-func approvalOf(what, digest, by, seen string) (migration.Approval, error) {
+// checkApproval validates --digest and --by. what is the kind of file that is approved, and seen says
+// where to find its digest.
+func checkApproval(what string, a migration.Approval, seen string) error {
 	switch {
-	case !digestForm.MatchString(digest):
-		return migration.Approval{}, usagef("--digest %q: give the %s's full digest (sha256: and 64 hex digits), as %s", digest, what, seen)
-	case by == "":
-		return migration.Approval{}, usagef("--by is required, because the operating system reports no user name: give the approver's name")
-	case strings.TrimSpace(by) == "":
-		return migration.Approval{}, usagef("--by %q: give the approver's name", by)
+	case !digestForm.MatchString(a.Digest):
+		return hint.Usagef("--digest %q: give the %s's full digest (sha256: and 64 hex digits), as %s", a.Digest, what, seen)
+	case a.By == "":
+		return hint.Usagef("--by is required, because the operating system reports no user name: give the approver's name")
+	case strings.TrimSpace(a.By) == "":
+		return hint.Usagef("--by %q: give the approver's name", a.By)
 	}
-	return migration.Approval{Digest: digest, By: by}, nil
+	return nil
+}
+
+// withApproval adds the flags --digest, which is required, and --by.
+func withApproval(cmd *cobra.Command, into *migration.Approval, digestUsage string) *cobra.Command {
+	cmd.Flags().StringVar(&into.Digest, "digest", "", digestUsage+" (required)")
+	cmd.Flags().StringVar(&into.By, "by", osuser.Name(), "who approves")
+	_ = cmd.MarkFlagRequired("digest") // it fails only for an unknown flag
+	return cmd
 }
 
 func (a *app) startCommand() *cobra.Command {
-	digest, by := "", osuser.Name()
+	var approval migration.Approval
 	cmd := a.step("start", "Start copying: resume the connector (requires the plan digest)",
 		`start resumes the connector, which then copies from the cutover offsets. It requires your
 approval: review the plan with flinkmm2 show, and pass its full digest with --digest.
@@ -157,8 +153,7 @@ start first records the target's end offsets in state.dir/journal.jsonl, because
 proof needs them. A RUNNING connector does not prove that records arrive: run watch.`,
 		"flinkmm2 -f migration.yaml watch",
 		func(ctx context.Context) error {
-			approval, err := approvalOf("plan", digest, by, program.Name+" show prints it")
-			if err != nil {
+			if err := checkApproval("plan", approval, program.Name+" show prints it"); err != nil {
 				return err
 			}
 			return a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) error {
@@ -167,7 +162,7 @@ proof needs them. A RUNNING connector does not prove that records arrive: run wa
 					return err
 				}
 				if err := a.printValue(started, func(w io.Writer) {
-					fmt.Fprintf(w, "connector %s is RUNNING with %s; no record is verified yet\nplan %s, started by %s\n", s.Connector.Name, english.Count(started.Tasks, "task"), started.Digest, escape.Line(by))
+					fmt.Fprintf(w, "connector %s is RUNNING with %s; no record is verified yet\nplan %s, started by %s\n", s.Connector.Name, english.Count(started.Tasks, "task"), started.Digest, escape.Line(approval.By))
 					for _, f := range started.Doubts {
 						fmt.Fprintln(w, escape.Line(f.String()))
 					}
@@ -178,12 +173,7 @@ proof needs them. A RUNNING connector does not prove that records arrive: run wa
 				return nil
 			})
 		})
-	cmd.Flags().StringVar(&digest, "digest", "", "digest of the plan that you approve (required)")
-	cmd.Flags().StringVar(&by, "by", by, "who approves")
-	if err := cmd.MarkFlagRequired("digest"); err != nil {
-		panic(errors.Join(errors.New("start has no flag digest"), err)) // a programming error
-	}
-	return cmd
+	return withApproval(cmd, &approval, "digest of the plan that you approve")
 }
 
 func (a *app) createCommand() *cobra.Command {
@@ -224,7 +214,7 @@ it, and then sets the real config. If that is interrupted, run create again.`,
 }
 
 func (a *app) restoreCommand() *cobra.Command {
-	digest, by := "", osuser.Name()
+	var approval migration.Approval
 	cmd := a.step("restore", "Restore Connect's offsets from a backup made by the apply command",
 		`restore sets Connect's offsets to a backup that apply made
 (state.dir/offsets-DIGEST.json). It writes every offset in the backup, and removes the
@@ -248,44 +238,38 @@ wave that is restored to exactly the offsets at which it stopped: it keeps its p
 and continue resumes it.`,
 		"flinkmm2 -f migration.yaml plan --replace",
 		func(ctx context.Context) error {
-			approval, err := approvalOf("backup", digest, by, "the backup file shows it")
-			if err != nil {
+			if err := checkApproval("backup", approval, "the backup file shows it"); err != nil {
 				return err
 			}
 			return a.restore(ctx, approval)
 		})
-	cmd.Flags().StringVar(&digest, "digest", "", "digest of the backup to restore (required)")
-	cmd.Flags().StringVar(&by, "by", by, "who approves")
-	if err := cmd.MarkFlagRequired("digest"); err != nil {
-		panic(errors.Join(errors.New("restore has no flag digest"), err)) // a programming error
-	}
-	return cmd
+	return withApproval(cmd, &approval, "digest of the backup to restore")
 }
 
-func (a *app) restore(ctx context.Context, word migration.Approval) error {
+func (a *app) restore(ctx context.Context, approval migration.Approval) error {
 	a.rollingBack = true
 	s, err := a.open(ctx)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
-	backup, err := s.FindBackup(word.Digest)
+	backup, err := s.FindBackup(approval.Digest)
 	if err != nil {
 		return err
 	}
-	done, err := s.Steps.Restore(ctx, backup, migration.RestoreOptions{Approval: word, Acceptances: s.Accepted(config.OfRestore)})
+	done, err := s.Steps.Restore(ctx, backup, migration.RestoreOptions{Approval: approval, Acceptances: s.Accepted(config.OfRestore)})
 	if err != nil {
 		return err
 	}
 	if err := a.printValue(done, func(w io.Writer) {
 		if len(done.Changed) > 0 {
-			line(w, "PARTITION", "BEFORE", "STORED")
+			tables.Line(w, "PARTITION", "BEFORE", "STORED")
 			for _, c := range done.Changed {
-				line(w, c.TopicPartition, dash(c.Before), dash(c.Stored))
+				tables.Line(w, c.TopicPartition, tables.Dash(c.Before), tables.Dash(c.Stored))
 			}
 			fmt.Fprintln(w)
 		}
-		fmt.Fprintf(w, "the offsets in Connect match the backup: %d partitions, %d of them written\nbackup %s, taken before plan %s\n", done.Partitions, len(done.Changed), done.Digest, backup.Body.Plan)
+		fmt.Fprintf(w, "the offsets in Connect match the backup: %s, %d of them written\nbackup %s, taken before plan %s\n", english.Count(done.Partitions, "partition"), len(done.Changed), done.Digest, backup.Body.Plan)
 	}); err != nil {
 		return err
 	}
@@ -311,7 +295,7 @@ exits, and a Kubernetes Lease 70 seconds after its last renewal.`,
 			}
 			a.read = m
 			if !m.Lock.Kafka {
-				return usagef("%s: lock.kafka is not set, and all other locks are released automatically", a.file)
+				return hint.Usagef("%s: lock.kafka is not set, and all other locks are released automatically", a.file)
 			}
 			l, err := session.KafkaLock(m)
 			if err != nil {

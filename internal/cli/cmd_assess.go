@@ -17,9 +17,11 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -94,10 +96,10 @@ func parseRename(pairs []string) (map[string]string, error) {
 	for _, pair := range pairs {
 		source, target, _ := strings.Cut(pair, "=")
 		if offsetmap.ValidateTopic(source) != nil || offsetmap.ValidateTopic(target) != nil {
-			return nil, usagef("--rename %q: want two topic names, as in pay=pay_dr", pair)
+			return nil, hint.Usagef("--rename %q: want two topic names, as in pay=pay_dr", pair)
 		}
 		if _, twice := rename[source]; twice {
-			return nil, usagef("--rename names source topic %s twice", source)
+			return nil, hint.Usagef("--rename names source topic %s twice", source)
 		}
 		rename[source] = target
 	}
@@ -108,13 +110,13 @@ func (a *app) assess(ctx context.Context, f assessFlags) error {
 	typedBrokers := len(f.file.Source.Bootstrap)+len(f.file.Target.Bootstrap) > 0 || f.file.Source.Properties+f.file.Target.Properties != ""
 	switch {
 	case a.file != "" && (len(f.urls) > 0 || typedBrokers || len(f.rename) > 0 || f.file.Flink.Job != "" || f.file.Flink.Access != config.Access{}):
-		return usagef("-f names the job and the clusters: leave out either -f or the other flags")
+		return hint.Usagef("-f names the job and the clusters: leave out either -f or the other flags")
 	case a.file != "":
 		return a.assessFile(ctx)
 	case len(f.urls) == 0:
-		return usagef("--flink: missing: the URL of a JobManager, such as http://jobmanager:8081; or give a migration file with -f")
+		return hint.Usagef("--flink: missing: the URL of a JobManager, such as http://jobmanager:8081; or give a migration file with -f")
 	case len(f.rename) > 0 && (f.file.Flink.Job == "" || !typedBrokers):
-		return usagef("--rename needs --job and the brokers of both clusters")
+		return hint.Usagef("--rename needs --job and the brokers of both clusters")
 	}
 	var req assess.Request
 	var err error
@@ -126,7 +128,7 @@ func (a *app) assess(ctx context.Context, f assessFlags) error {
 		var p config.Problems
 		m.SourceCluster, m.TargetCluster = config.CheckCluster(&m.Source, "source", &p), config.CheckCluster(&m.Target, "target", &p)
 		if len(p) > 0 {
-			return &config.UsageError{Err: errors.Join(p.OfFlags()...)}
+			return &hint.UsageError{Err: errors.Join(p.OfFlags()...)}
 		}
 		if err := session.AddBrokers(ctx, m, &req); err != nil {
 			return err
@@ -136,7 +138,7 @@ func (a *app) assess(ctx context.Context, f assessFlags) error {
 	for _, url := range f.urls {
 		client, err := a.options().FlinkClient(f.file.Flink.Access, url)
 		if err != nil {
-			return usagef("--flink: %w", err)
+			return hint.Usagef("--flink: %w", err)
 		}
 		defer client.CloseIdleConnections()
 		if !slices.ContainsFunc(jobs, func(j *assessedJob) bool { return j.Flink == client.String() }) {
@@ -216,7 +218,7 @@ func (a *app) printWithFindings(ctx context.Context, m *config.Migration, result
 	if err := a.printValue(document, func(w io.Writer) {
 		assessmentPage(w, result)
 		fmt.Fprintln(w, "\nChecks of the clusters, the workers and the connector config:")
-		foldedTable(w, found)
+		tables.FoldedFindings(w, found)
 	}); err != nil {
 		return err
 	}
@@ -233,7 +235,7 @@ func assessFailure(err error) error {
 	case errors.Is(err, flinkrest.ErrJobNotFound):
 		return fmt.Errorf("%w\n  -> %s assess --flink URL lists the running jobs", err, program.Name)
 	case errors.Is(err, flinkrest.ErrAmbiguous), errors.Is(err, assess.ErrSameCluster):
-		return &config.UsageError{Err: err}
+		return &hint.UsageError{Err: err}
 	}
 	return err
 }
@@ -256,7 +258,7 @@ func clusterOfJob(ctx context.Context, clusters []*assessedJob, job flinkrest.Jo
 		}
 	}
 	if len(found) > 1 {
-		return nil, usagef("job %s runs at both %s and %s: give only one --flink", job, found[0].Flink, found[1].Flink)
+		return nil, hint.Usagef("job %s runs at both %s and %s: give only one --flink", job, found[0].Flink, found[1].Flink)
 	}
 	return append(found, clusters[0])[0].client, nil
 }
@@ -308,16 +310,16 @@ func (a *app) assessAll(ctx context.Context, clusters []*assessedJob, req assess
 		}
 	}
 	if len(failed) == 0 && refused > 0 {
-		return &blockedError{Err: fmt.Errorf("MirrorMaker 2 cannot replace %d of the %d jobs", refused, len(rows))}
+		return &hint.BlockedError{Err: fmt.Errorf("MirrorMaker 2 cannot replace %d of the %s", refused, english.Count(len(rows), "job"))}
 	}
 	return errors.Join(failed...)
 }
 
 func jobsTable(w io.Writer, rows []*assessedJob) {
-	wideLine(w, []any{"FLINK", "JOB", "TOPICS", "THE JOB", "VERDICT"}, "ID", "FIRST REASON")
+	tables.WideLine(w, []any{"FLINK", "JOB", "TOPICS", "THE JOB", "VERDICT"}, "ID", "FIRST REASON")
 	for _, row := range rows {
 		if row.Result == nil {
-			wideLine(w, []any{row.Flink, named(row.job.Name), "-", "-", "not assessed"}, dash(row.job.ID), row.Error)
+			tables.WideLine(w, []any{row.Flink, named(row.job.Name), "-", "-", "not assessed"}, tables.Dash(row.job.ID), row.Error)
 			continue
 		}
 		var topics, effects []string
@@ -335,7 +337,7 @@ func jobsTable(w io.Writer, rows []*assessedJob) {
 		if i := slices.IndexFunc(row.Reasons, func(r assess.Reason) bool { return r.Verdict == row.Verdict }); i >= 0 {
 			reason = row.Reasons[i].Text
 		}
-		wideLine(w, []any{row.Flink, named(row.JobName), dash(english.Few(topics)), dash(strings.Join(effects, ", ")), row.Verdict}, row.JobID, reason)
+		tables.WideLine(w, []any{row.Flink, named(row.JobName), tables.Dash(english.Few(topics)), tables.Dash(strings.Join(effects, ", ")), row.Verdict}, row.JobID, reason)
 	}
 }
 
@@ -345,7 +347,7 @@ func (a *app) printAssessment(r *assess.Result) error {
 		return err
 	}
 	if r.Verdict == assess.CannotBeReplaced {
-		return &blockedError{Err: fmt.Errorf("MirrorMaker 2 cannot replace job %q", r.JobName)}
+		return &hint.BlockedError{Err: fmt.Errorf("MirrorMaker 2 cannot replace job %q", r.JobName)}
 	}
 	return nil
 }
@@ -358,20 +360,20 @@ func assessmentPage(w io.Writer, r *assess.Result) {
 	if r.ExactlyOnce {
 		sink = "exactly-once"
 	}
-	line(w, "job", fmt.Sprintf("%s (%s)", escape.Name(r.JobName), r.JobID))
-	line(w, "Flink", fmt.Sprintf("%s, parallelism %d, %s", r.FlinkVersion, r.Parallelism, checkpoints))
-	line(w, "savepoints", cmp.Or(r.SavepointDirectory, "no default directory: the cutover needs flink.savepointDir"))
-	line(w, "sink", sink)
-	line(w, "isolation", cmp.Or(string(r.Isolation), "not observed; Flink's default is read_uncommitted"))
+	tables.Line(w, "job", fmt.Sprintf("%s (%s)", escape.Name(r.JobName), r.JobID))
+	tables.Line(w, "Flink", fmt.Sprintf("%s, parallelism %d, %s", r.FlinkVersion, r.Parallelism, checkpoints))
+	tables.Line(w, "savepoints", cmp.Or(r.SavepointDirectory, "no default directory: the cutover needs flink.savepointDir"))
+	tables.Line(w, "sink", sink)
+	tables.Line(w, "isolation", cmp.Or(string(r.Isolation), "not observed; Flink's default is read_uncommitted"))
 
 	var changes []string
 	affected := map[string][]string{}
 	if len(r.Topics) > 0 {
 		fmt.Fprintln(w)
-		line(w, "SOURCE TOPIC", "PARTITIONS", "TARGET TOPIC", "PARTITIONS", "COMPARED", "THE JOB")
+		tables.Line(w, "SOURCE TOPIC", "PARTITIONS", "TARGET TOPIC", "PARTITIONS", "COMPARED", "THE JOB")
 	}
 	for _, t := range r.Topics {
-		line(w, t.Source, dash(t.SourcePartitions), dash(t.Target), dash(t.TargetPartitions), t.Compared, dash(strings.Join(t.Effects(), ", ")))
+		tables.Line(w, t.Source, tables.Dash(t.SourcePartitions), tables.Dash(t.Target), tables.Dash(t.TargetPartitions), t.Compared, tables.Dash(strings.Join(t.Effects(), ", ")))
 		for _, change := range t.Changes {
 			if affected[change] = append(affected[change], t.Target); len(affected[change]) == 1 {
 				changes = append(changes, change)
@@ -387,22 +389,22 @@ func assessmentPage(w io.Writer, r *assess.Result) {
 			if len(affected[change]) < len(r.Topics) {
 				change = english.Few(affected[change]) + ": " + change
 			}
-			line(w, "  - "+change)
+			tables.Line(w, "  - "+change)
 		}
 	}
 	if len(r.Notes) > 0 {
 		fmt.Fprintln(w, "\nNotes:")
 	}
 	for _, note := range r.Notes {
-		line(w, "  - "+note)
+		tables.Line(w, "  - "+note)
 	}
 	fmt.Fprintf(w, "\nVerdict: %s\n", r.Verdict)
 	for _, reason := range r.Reasons {
 		if reason.Verdict != r.Verdict { // decisions are moot for a job that cannot be replaced
 			continue
 		}
-		if line(w, "  - "+reason.Text); reason.Fix != "" {
-			line(w, "    -> "+reason.Fix)
+		if tables.Line(w, "  - "+reason.Text); reason.Fix != "" {
+			tables.Line(w, "    -> "+reason.Fix)
 		}
 	}
 }

@@ -18,9 +18,10 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/compare"
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/telemetry/prommetrics"
 )
@@ -99,9 +100,9 @@ func (f *compareFlags) options(changed func(flag string) bool, now time.Time) (o
 	}
 	switch {
 	case f.wait <= 0 || changed("within") && f.within <= 0:
-		return o, usagef("--wait and --within: want a duration above 0")
+		return o, hint.Usagef("--wait and --within: want a duration above 0")
 	case f.isolation != "" && !slices.Contains(flagWords["isolation"], f.isolation):
-		return o, usagef("--isolation %s: want read_committed or read_uncommitted", f.isolation)
+		return o, hint.Usagef("--isolation %s: want read_committed or read_uncommitted", f.isolation)
 	}
 	shard, err := f.parseShard()
 	if err != nil {
@@ -112,7 +113,7 @@ func (f *compareFlags) options(changed func(flag string) bool, now time.Time) (o
 		Checkpoint: f.resume, BytesPerSecond: f.follow.bytesPerSecond,
 	}
 	if o.Ignore, err = compare.ParseIgnore(strings.Join(f.ignore, ",")); err != nil {
-		return o, usagef("--ignore: %v", err)
+		return o, hint.Usagef("--ignore: %v", err)
 	}
 	if o.Since, err = parseSince(f.since, now); err != nil {
 		return o, err
@@ -131,9 +132,9 @@ func parseSince(text string, now time.Time) (time.Time, error) {
 	}
 	switch {
 	case err != nil:
-		return since, usagef("--since %s: want a duration such as 90m or 168h, or a time with its zone such as 2026-03-01T00:00:00Z", text)
+		return since, hint.Usagef("--since %s: want a duration such as 90m or 168h, or a time with its zone such as 2026-03-01T00:00:00Z", text)
 	case since.After(now) || since.Unix() < 0:
-		return since, usagef("--since %s: want a time between 1970 and now", text)
+		return since, hint.Usagef("--since %s: want a time between 1970 and now", text)
 	}
 	return since, nil
 }
@@ -145,15 +146,15 @@ func (f *compareFlags) checkExport() error {
 	}
 	for _, other := range []string{f.resume, f.source.Properties, f.target.Properties} {
 		if filepath.Clean(other) == filepath.Clean(f.export) {
-			return usagef("--export-missing %s: another flag names the same file; choose a new one", f.export)
+			return hint.Usagef("--export-missing %s: another flag names the same file; choose a new one", f.export)
 		}
 	}
 	if info, err := os.Lstat(f.export); err == nil && !info.Mode().IsRegular() {
-		return usagef("--export-missing %s: want a regular file, which is replaced", f.export)
+		return hint.Usagef("--export-missing %s: want a regular file, which is replaced", f.export)
 	}
 	trial, err := os.CreateTemp(filepath.Dir(f.export), ".export-*")
 	if err != nil {
-		return usagef("--export-missing %s: no file can be created in its directory: %v", f.export, errors.Unwrap(err))
+		return hint.Usagef("--export-missing %s: no file can be created in its directory: %v", f.export, errors.Unwrap(err))
 	}
 	return errors.Join(trial.Close(), os.Remove(trial.Name()))
 }
@@ -195,7 +196,7 @@ func (a *app) compare(ctx context.Context, f *compareFlags, o compare.Options) e
 
 func invalidAsUsage(err error) error {
 	if errors.Is(err, compare.ErrInvalid) {
-		return &config.UsageError{Err: err}
+		return &hint.UsageError{Err: err}
 	}
 	return err
 }
@@ -318,17 +319,17 @@ func compareHint(err error) string {
 
 // comparisonTable lists what needs attention, and ends with the verdict. -o wide lists every partition.
 func comparisonTable(w io.Writer, r *compare.Report) {
-	if _, wide := w.(wideTable); wide {
-		line(w, "PARTITION", "TARGET TOPIC", "FROM", "TO", "TARGET FROM", "RECORDS", "COPIED", "MISSING", "ALTERED", "REORDERED", "DUPLICATES", "PENDING", "UNPROVABLE", "EXTRA", "OUTCOME")
+	if _, wide := w.(tables.Wide); wide {
+		tables.Line(w, "PARTITION", "TARGET TOPIC", "FROM", "TO", "TARGET FROM", "RECORDS", "COPIED", "MISSING", "ALTERED", "REORDERED", "DUPLICATES", "PENDING", "UNPROVABLE", "EXTRA", "OUTCOME")
 		for _, p := range r.Partitions {
-			line(w, partitionName(p), p.TargetTopic, p.From, p.To, offsetCell(p.TargetFrom), p.Records, p.Copied, p.Missing, p.Altered, p.Reordered, p.Duplicates, p.Pending, p.Unprovable, p.Extra, p.Outcome)
+			tables.Line(w, partitionName(p), p.TargetTopic, p.From, p.To, offsetCell(p.TargetFrom), p.Records, p.Copied, p.Missing, p.Altered, p.Reordered, p.Duplicates, p.Pending, p.Unprovable, p.Extra, p.Outcome)
 		}
 		fmt.Fprintln(w)
 	}
 	var faults, lesser, failed, undecided [][]any
 	for _, p := range r.Partitions {
 		for _, f := range p.Faults {
-			row := []any{partitionName(p), f.Kind, offsetCell(f.Source), offsetCell(f.Target), dash(strings.Join(f.Differs, ","))}
+			row := []any{partitionName(p), f.Kind, offsetCell(f.Source), offsetCell(f.Target), tables.Dash(strings.Join(f.Differs, ","))}
 			if f.Kind == "duplicate" || f.Kind == "unprovable" || f.Kind == "extra" {
 				lesser = append(lesser, row)
 			} else {
@@ -346,9 +347,9 @@ func comparisonTable(w io.Writer, r *compare.Report) {
 	screenOfRows(w, []any{"PARTITION", "RECORD", "SOURCE OFFSET", "TARGET OFFSET", "DIFFERS"}, append(faults, lesser...))
 	screenOfRows(w, []any{"PARTITION", "OUTCOME", "REASON"}, append(failed, undecided...))
 	for _, text := range caveats(r) {
-		line(w, text)
+		tables.Line(w, text)
 	}
-	line(w, verdictLine(r))
+	tables.Line(w, verdictLine(r))
 }
 
 // screenOfRows prints a table of at most one screen, or nothing if it has no rows.
@@ -356,10 +357,10 @@ func screenOfRows(w io.Writer, header []any, rows [][]any) {
 	if len(rows) == 0 {
 		return
 	}
-	line(w, header...)
-	shown := min(len(rows), bound(w, screenRows))
+	tables.Line(w, header...)
+	shown := min(len(rows), tables.Limit(w, screenRows))
 	for _, row := range rows[:shown] {
-		line(w, row...)
+		tables.Line(w, row...)
 	}
 	if shown < len(rows) {
 		fmt.Fprintf(w, "and %d more: -o wide lists them\n", len(rows)-shown)

@@ -13,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -30,18 +31,18 @@ type copyFlags struct {
 func (f *copyFlags) namedTopics() (map[string]string, error) {
 	switch {
 	case (f.connector == "") != (len(f.connect.URLs) == 0), f.connector == "" && f.connect.Access != config.Access{}:
-		return nil, usagef("to use a connector's config, give both --connect URL and --connector NAME")
+		return nil, hint.Usagef("to use a connector's config, give both --connect URL and --connector NAME")
 	case f.connector == "" && f.pattern == "" && len(f.topics) == 0:
-		return nil, usagef("no topics to compare: give --topic, --topic-pattern, or --connect and --connector")
+		return nil, hint.Usagef("no topics to compare: give --topic, --topic-pattern, or --connect and --connector")
 	}
 	topics := map[string]string{}
 	for _, typed := range f.topics {
 		source, target, renamed := strings.Cut(typed, "=")
 		if offsetmap.ValidateTopic(source) != nil || renamed && offsetmap.ValidateTopic(target) != nil {
-			return nil, usagef("--topic %q: want a topic name, or two as in orders=orders_dr; for a regular expression, use --topic-pattern", typed)
+			return nil, hint.Usagef("--topic %q: want a topic name, or two as in orders=orders_dr; for a regular expression, use --topic-pattern", typed)
 		}
 		if earlier, twice := topics[source]; twice && earlier != target {
-			return nil, usagef("--topic: %s is given with two targets: compare each copy in a separate run", source)
+			return nil, hint.Usagef("--topic: %s is given with two targets: compare each copy in a separate run", source)
 		}
 		topics[source] = target
 	}
@@ -99,11 +100,11 @@ func (a *app) comparedCluster(side string, typed config.ClusterSection, ofConnec
 		brokers = []string{ofConnector}
 	}
 	if len(brokers) == 0 {
-		return c, usagef("the %s's brokers are unknown: give --%[1]s HOST:PORT, or %s with bootstrap.servers", side, c.Flag)
+		return c, hint.Usagef("the %s's brokers are unknown: give --%[1]s HOST:PORT, or %s with bootstrap.servers", side, c.Flag)
 	}
 	var p config.Problems
 	if brokers = p.Bootstrap("--"+side, brokers); len(p) > 0 {
-		return c, &config.UsageError{Err: errors.Join(p...)}
+		return c, &hint.UsageError{Err: errors.Join(p...)}
 	}
 	*options = c.Options(brokers)
 	return c, nil
@@ -117,7 +118,7 @@ func clusterOfFlag(side, flag, file string) (config.Cluster, error) {
 	}
 	props, problems := config.ReadProperties(file)
 	if problems != nil {
-		return c, usagef("%s: %s: %w", flag, file, errors.Join(problems...))
+		return c, hint.Usagef("%s: %s: %w", flag, file, errors.Join(problems...))
 	}
 	c.Props = *props
 	return c, nil
@@ -129,7 +130,7 @@ func (a *app) readConnector(ctx context.Context, f *copyFlags) (*compare.Connect
 		p.Add("--connector", "%w", err)
 	}
 	if f.connect.CheckWorkers("connect", f.connect.URLs, &p); len(p) > 0 {
-		return nil, &config.UsageError{Err: errors.Join(p.OfFlags()...)}
+		return nil, &hint.UsageError{Err: errors.Join(p.OfFlags()...)}
 	}
 	connect, err := a.options().ImpatientWorkers(f.connect)
 	if err != nil {

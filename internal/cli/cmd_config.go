@@ -16,6 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -58,7 +59,7 @@ func (a *app) configCommand() *cobra.Command {
 		Short: "Generate or convert a connector config",
 		Args:  cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			return usagef("config needs a subcommand: generate or convert")
+			return hint.Usagef("config needs a subcommand: generate or convert")
 		},
 	}
 	root.AddCommand(a.generateCommand(), a.convertCommand())
@@ -117,16 +118,16 @@ func (a *app) generate(ctx context.Context, f generateFlags) error {
 		}
 	}
 	if !t.Version.Known() {
-		return usagef("the Kafka version is not known: give --kafka VERSION, or -f with a migration file that names the workers")
+		return hint.Usagef("the Kafka version is not known: give --kafka VERSION, or -f with a migration file that names the workers")
 	}
 	for _, list := range []*[]string{&t.SourceBootstrap, &t.TargetBootstrap, &t.ProducerBootstrap} {
 		if *list, err = userfile.Brokers(*list...); err != nil {
-			return usagef("bootstrap: %w", err)
+			return hint.Usagef("bootstrap: %w", err)
 		}
 	}
 	g, err := preflight.GenerateConfig(t)
 	if err != nil {
-		return &config.UsageError{Err: err}
+		return &hint.UsageError{Err: err}
 	}
 	return a.printGenerated(g, t.Version)
 }
@@ -146,7 +147,7 @@ func kafkaVersion(text string) (v connectrest.Version, err error) {
 		return v, nil
 	}
 	if v, err = connectrest.ParseVersion(text); err != nil {
-		return v, usagef("--kafka: %w", err)
+		return v, hint.Usagef("--kafka: %w", err)
 	}
 	return v, nil
 }
@@ -173,7 +174,7 @@ func (f generateFlags) template() (preflight.Template, error) {
 		for _, pair := range f.securityOf[i] {
 			key, value, ok := strings.Cut(pair, "=")
 			if !ok {
-				return t, usagef("--%s-security: want KEY=VALUE", []string{"source", "target", "producer"}[i]) // what was typed may be a secret
+				return t, hint.Usagef("--%s-security: want KEY=VALUE", []string{"source", "target", "producer"}[i]) // what was typed may be a secret
 			}
 			if *to == nil {
 				*to = connectrest.Config{}
@@ -238,7 +239,7 @@ contacts no cluster and writes no file.`,
 
 func (a *app) convert(file, kafka, flow, kind string) error {
 	if kafka == "" || flow == "" {
-		return usagef("give the flow and the Kafka version: --flow 'A->B' --kafka VERSION")
+		return hint.Usagef("give the flow and the Kafka version: --flow 'A->B' --kafka VERSION")
 	}
 	v, err := kafkaVersion(kafka)
 	if err != nil {
@@ -257,7 +258,7 @@ func (a *app) convert(file, kafka, flow, kind string) error {
 	}
 	g, known := map[string]preflight.GeneratedConfig{"source": all.Copying, "checkpoint": all.Checkpoints, "heartbeat": all.Heartbeats}[kind]
 	if !known {
-		return usagef("--kind %q: want source, checkpoint or heartbeat", kind)
+		return hint.Usagef("--kind %q: want source, checkpoint or heartbeat", kind)
 	}
 	if kind == "checkpoint" {
 		for _, finding := range preflight.Lint(g.Config, preflight.LintOptions{Version: v, Mirror: true, Checkpoints: g.Config}) {

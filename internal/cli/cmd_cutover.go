@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"maps"
 	"os/signal"
 	"slices"
 	"strings"
@@ -19,12 +18,11 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
-	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
-	"github.com/flinkmm2/flinkmm2/migration/journal"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
@@ -81,28 +79,6 @@ how to restart the job.`,
 	return cmd
 }
 
-// cutoverLog prints each change that the cutover makes, in addition to its waits.
-type cutoverLog struct{ router }
-
-var cutoverChanges = map[string]string{
-	"savepoint":       "taking a trial savepoint; the job keeps running",
-	journal.OpCreate:  "creating the connector, STOPPED",
-	journal.OpStopJob: "stopping the Flink job; copying pauses",
-	journal.OpApply:   "writing the offsets to Connect",
-	journal.OpResume:  "starting MirrorMaker 2",
-}
-
-// Handle prints a change, or passes the record on.
-func (l cutoverLog) Handle(ctx context.Context, r slog.Record) error {
-	r.Attrs(func(a slog.Attr) bool {
-		if text := cutoverChanges[a.Value.String()]; r.Message == migration.LogAct && a.Key == "name" && text != "" {
-			term.Tell(l.asides(), text)
-		}
-		return true
-	})
-	return l.router.Handle(ctx, r)
-}
-
 // cutoverDocument is the JSON output of cutover.
 type cutoverDocument struct {
 	Stage       migration.Stage  `json:"stage"`
@@ -116,11 +92,11 @@ type cutoverDocument struct {
 func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 	switch {
 	case f.within <= 0:
-		return usagef("--within %s: want a duration above 0", f.within)
+		return hint.Usagef("--within %s: want a duration above 0", f.within)
 	case f.approve != "" && !digestForm.MatchString(f.approve):
-		return usagef("--approve %q: give the full digest of the draft or the plan (sha256: and 64 hex digits)", f.approve)
+		return hint.Usagef("--approve %q: give the full digest of the draft or the plan (sha256: and 64 hex digits)", f.approve)
 	case strings.TrimSpace(f.by) == "" && (f.approve != "" || f.in != nil):
-		return usagef("--by is required: give the approver's name")
+		return hint.Usagef("--by is required: give the approver's name")
 	}
 	signal.Ignore(syscall.SIGPIPE, syscall.SIGHUP) // a lost terminal must not prolong the pause
 	s, err := a.open(ctx, migration.WithLogger(slog.New(cutoverLog{router{a}})))
@@ -157,24 +133,24 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 
 func (a *app) dryRun(ctx context.Context, s *session.Session, f cutoverFlags) error {
 	draft, err := workspaceOf(s).DryRun(ctx)
-	if _, hinted := errors.AsType[*hintedError](err); hinted {
+	if _, hinted := errors.AsType[*hint.NextError](err); hinted {
 		return err
 	} else if err != nil {
 		return a.cutoverFailure(ctx, f, &migration.CutoverResult{}, err)
 	}
-	if err := a.printValue(cutoverDocument{Stage: migration.StageDrafted, Draft: draft}, func(w io.Writer) { draftPage(w, s, draft) }); err != nil {
+	if err := a.printValue(cutoverDocument{Stage: migration.StageDrafted, Draft: draft}, func(w io.Writer) { tables.Draft(w, draft) }); err != nil {
 		return err
 	}
 	a.next("cutover", "--approve", draft.Digest)
 	return nil
 }
 
-var errStopUnseen = &blockedError{Err: errors.New("without flink.rest, this program cannot see when the job stops")}
+var errStopUnseen = &hint.BlockedError{Err: errors.New("without flink.rest, this program cannot see when the job stops")}
 
 // addQuestions makes the cutover print what is to be approved, and ask if a person can answer.
 func (a *app) addQuestions(o *workspace.CutoverOptions, s *session.Session, f cutoverFlags) {
 	o.ConfirmDraft = func(ctx context.Context, d *migration.Draft) (migration.Approval, error) {
-		if err := a.printPage(func(w io.Writer) { draftPage(w, s, d) }); err != nil || f.in == nil {
+		if err := a.printPage(func(w io.Writer) { tables.Draft(w, d) }); err != nil || f.in == nil {
 			return migration.Approval{}, err
 		}
 		return a.confirmDraft(ctx, f, d)
@@ -212,7 +188,7 @@ func (a *app) confirmDraft(ctx context.Context, f cutoverFlags, d *migration.Dra
 	}
 	switch answer := a.answer(ctx, f.in, question); {
 	case !slices.Contains(wanted, answer):
-		return migration.Approval{}, &blockedError{Err: errors.New("the job keeps running, because that is not one of the requested answers"), Next: []string{"cutover"}}
+		return migration.Approval{}, &hint.BlockedError{Err: errors.New("the job keeps running, because that is not one of the requested answers"), Next: []string{"cutover"}}
 	case answer == d.Digest:
 		return migration.Approval{Digest: answer, By: f.by}, nil
 	}
@@ -283,7 +259,7 @@ func (a *app) cutoverFailure(ctx context.Context, f cutoverFlags, done *migratio
 		next = append(next, "--approve", f.approve)
 	}
 	_, stopped := errors.AsType[*migration.StoppedError](err)
-	_, asked := errors.AsType[*blockedError](err)
+	_, asked := errors.AsType[*hint.BlockedError](err)
 	refusal, _ := errors.AsType[*migration.RefusedError](err)
 	switch {
 	case errors.Is(err, workspace.ErrUnapproved):
@@ -301,33 +277,5 @@ func (a *app) cutoverFailure(ctx context.Context, f cutoverFlags, done *migratio
 	case refusal != nil && errors.Is(err, migration.ErrDrift):
 		next, when = []string{"cutover"}, ", after you fix the cause and run "+a.command("plan", "--replace")
 	}
-	return &hintedError{Err: err, Next: next, When: when}
-}
-
-// draftPage prints everything that the approval of a draft covers.
-func draftPage(w io.Writer, s *session.Session, d *migration.Draft) {
-	b := d.Body
-	if s.Flink.REST != "" {
-		line(w, "job", s.Job)
-	}
-	line(w, "connector", fmt.Sprintf("%s on MirrorMaker 2 of Kafka %s", b.Connector.Name, b.Worker.PluginVersion))
-	targets, partitions := map[string]string{}, map[string]int{}
-	for _, r := range b.Rows {
-		targets[r.Topic] = r.TargetTopic
-		partitions[r.Topic]++
-	}
-	for _, topic := range slices.Sorted(maps.Keys(targets)) {
-		line(w, "topic", fmt.Sprintf("%s -> %s (partitions: %d)", topic, targets[topic], partitions[topic]))
-	}
-	attestationRows(w, b.Attestations)
-	for _, a := range b.Acceptances { // some match a finding only after the stop
-		line(w, "waiver", fmt.Sprintf("%s for %s, by %s: %s", a.Check, dash(a.Scope), a.By, a.Reason))
-	}
-	fmt.Fprintln(w)
-	warnings := slices.DeleteFunc(slices.Clone(b.Findings), func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info })
-	foldedTable(w, warnings)
-	if len(warnings) > 0 {
-		fmt.Fprintf(w, "%s explain CHECK describes a finding.\n", program.Name)
-	}
-	fmt.Fprintf(w, "\nNothing blocks the cutover. An approval confirms the checklist, and accepts the waivers and the warnings.\ndraft %s\nexpires %s\n", d.Digest, b.ExpiresAt)
+	return &hint.NextError{Err: err, Next: next, When: when}
 }

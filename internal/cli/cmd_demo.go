@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/workspace"
@@ -25,7 +26,7 @@ migration file, connects to none of your clusters, and leaves no files.`,
 		"flinkmm2 init --help, to describe your own migration",
 		func(ctx context.Context) error {
 			if a.output != "table" {
-				return usagef("demo prints text, and has no -o %s", a.output)
+				return hint.Usagef("demo prints text, and has no -o %s", a.output)
 			}
 			env, err := workspacetest.Start(ctx)
 			if err != nil {

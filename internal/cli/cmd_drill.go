@@ -13,7 +13,9 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/drill"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 )
 
@@ -68,7 +70,7 @@ func (a *app) drillCommand() *cobra.Command {
 			}
 			report, err := drill.ReadReport(filepath.Join(m.State.Dir, drillDir))
 			if errors.Is(err, fs.ErrNotExist) {
-				return &blockedError{Err: fmt.Errorf("no drill has been started in %s", m.State.Dir), Next: []string{"drill", "--help"}}
+				return &hint.BlockedError{Err: fmt.Errorf("no drill has been started in %s", m.State.Dir), Next: []string{"drill", "--help"}}
 			} else if err != nil {
 				return err
 			}
@@ -79,14 +81,14 @@ func (a *app) drillCommand() *cobra.Command {
 
 func (a *app) drill(ctx context.Context, o *drillFlags) error {
 	if o.reverse == "" {
-		return usagef("--reverse is required: give the migration file of the reverse connector")
+		return hint.Usagef("--reverse is required: give the migration file of the reverse connector")
 	}
 	if o.config.Window <= 0 || o.config.Within <= 0 {
-		return usagef("--window and --within must be greater than zero")
+		return hint.Usagef("--window and --within must be greater than zero")
 	}
 	accepted, err := o.accept.acceptances()
 	if err == nil && o.digest != "" {
-		_, err = approvalOf("plan", o.digest, o.accept.by, "drill prints it")
+		err = checkApproval("plan", migration.Approval{Digest: o.digest, By: o.accept.by}, "drill prints it")
 	}
 	if err != nil {
 		return err
@@ -127,7 +129,7 @@ func (a *app) openDrill(ctx context.Context, o *drillFlags) (*drill.Drill, error
 		return nil, err
 	}
 	if !slices.Equal(slices.Sorted(slices.Values(forward.Topics)), slices.Sorted(slices.Values(reverse.Topics))) {
-		return nil, usagef("%s and %s must list the same topics", a.file, o.reverse)
+		return nil, hint.Usagef("%s and %s must list the same topics", a.file, o.reverse)
 	}
 	c.Topics, c.Dir = forward.Topics, filepath.Join(forward.State.Dir, drillDir)
 	c.Progress = func(g drill.Gate) { a.note("note: checking gate %s", g) }
@@ -136,7 +138,7 @@ func (a *app) openDrill(ctx context.Context, o *drillFlags) (*drill.Drill, error
 	}
 	d, err := drill.New(*c)
 	if err != nil {
-		return nil, &config.UsageError{Err: err}
+		return nil, &hint.UsageError{Err: err}
 	}
 	return d, nil
 }
@@ -193,10 +195,10 @@ func (a *app) printDrill(o *drillFlags, report *drill.Report, outcome error) err
 		if err := a.printValue(report, func(w io.Writer) {
 			drillTable(w, report)
 			if waits && approval.Groups != nil {
-				line(w)
+				tables.Line(w)
 				translationTable(w, approval.Groups)
 			} else if waits {
-				line(w)
+				tables.Line(w)
 				showTable(w, approval.Offsets)
 			}
 		}); err != nil {
@@ -205,13 +207,13 @@ func (a *app) printDrill(o *drillFlags, report *drill.Report, outcome error) err
 	}
 	switch {
 	case waits:
-		return &blockedError{Err: outcome, Next: append(o.again(), "--digest", approval.Digest)}
+		return &hint.BlockedError{Err: outcome, Next: append(o.again(), "--digest", approval.Digest)}
 	case errors.Is(outcome, drill.ErrFlowsLeftOut):
-		return &blockedError{Err: outcome, Next: append(o.again(), "--flows", "FILE")}
+		return &hint.BlockedError{Err: outcome, Next: append(o.again(), "--flows", "FILE")}
 	case errors.Is(outcome, migration.ErrProofFailed):
-		return &hintedError{Err: outcome, Next: []string{"drill", "report"}, When: "; do not fail over, and restart the applications on their original cluster"}
+		return &hint.NextError{Err: outcome, Next: []string{"drill", "report"}, When: "; do not fail over, and restart the applications on their original cluster"}
 	case outcome != nil:
-		return &hintedError{Err: outcome, Next: o.again(), When: ", after you resolve this"}
+		return &hint.NextError{Err: outcome, Next: o.again(), When: ", after you resolve this"}
 	case o.back:
 		a.note("note: the drill is complete; archive the directory %s before the next drill", o.config.Dir)
 	case !o.dryRun:
@@ -221,12 +223,12 @@ func (a *app) printDrill(o *drillFlags, report *drill.Report, outcome error) err
 }
 
 func drillTable(w io.Writer, report *drill.Report) {
-	line(w, "WAY", "GATE", "PASSED", "SEEN")
+	tables.Line(w, "WAY", "GATE", "PASSED", "SEEN")
 	for _, leg := range report.Legs {
 		for _, p := range leg.Passed {
-			line(w, leg.Way, p.Gate, p.At, p.Seen)
+			tables.Line(w, leg.Way, p.Gate, p.At, p.Seen)
 			for _, f := range p.Accepted {
-				line(w, "", "", "", f)
+				tables.Line(w, "", "", "", f)
 			}
 		}
 	}

@@ -15,9 +15,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/evidence"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -54,7 +56,7 @@ var watchAgain = []string{"watch", "--until", "caught-up"}
 
 func (a *app) accept(ctx context.Context, between time.Duration, proofPath string) error {
 	if between <= 0 {
-		return usagef("--between %s: want a duration above 0", between)
+		return hint.Usagef("--between %s: want a duration above 0", between)
 	}
 	return a.withPlan(ctx, func(s *session.Session, plan *offsetmap.Plan) (err error) {
 		request := migration.AcceptanceRequest{Between: between}
@@ -63,7 +65,7 @@ func (a *app) accept(ctx context.Context, between time.Duration, proofPath strin
 				return err
 			}
 			if request.Proof.Plan != plan.Digest {
-				return &hintedError{Err: fmt.Errorf("accept: --proof %s belongs to plan %s, not to %s", proofPath, request.Proof.Plan, plan.Digest), Next: watchAgain, When: ", then accept without --proof"}
+				return &hint.NextError{Err: fmt.Errorf("accept: --proof %s belongs to plan %s, not to %s", proofPath, request.Proof.Plan, plan.Digest), Next: watchAgain, When: ", then accept without --proof"}
 			}
 		}
 		list, verdict := workspaceOf(s).Accept(ctx, request)
@@ -81,8 +83,8 @@ func (a *app) accept(ctx context.Context, between time.Duration, proofPath strin
 		}
 		// The table already shows why.
 		err = fmt.Errorf("accept: %w: %d of %d criteria", migration.ErrNotProven, len(notProven(list)), len(list.Points))
-		if hinted, ok := errors.AsType[*hintedError](verdict); ok {
-			return &hintedError{Err: err, Next: hinted.Next, When: hinted.When}
+		if hinted, ok := errors.AsType[*hint.NextError](verdict); ok {
+			return &hint.NextError{Err: err, Next: hinted.Next, When: hinted.When}
 		}
 		return acceptanceHint(list, err)
 	})
@@ -112,31 +114,31 @@ func acceptanceHint(list *migration.AcceptanceList, err error) error {
 	case first.ID == migration.AcceptImported && len(first.Evidence) == 0:
 		return notStarted(err)
 	case slices.Contains(open, migration.AcceptNothingMissing), slices.Contains(open, migration.AcceptRunning):
-		return &hintedError{Err: err, Next: watchAgain}
+		return &hint.NextError{Err: err, Next: watchAgain}
 	case len(open) == 1 && open[0] == migration.AcceptRestart:
-		return &hintedError{Err: err, Next: []string{"watch", "--mark-restart"}, When: ", then restart the workers and run watch --after-restart; or attest the restart under acceptance.restart"}
+		return &hint.NextError{Err: err, Next: []string{"watch", "--mark-restart"}, When: ", then restart the workers and run watch --after-restart; or attest the restart under acceptance.restart"}
 	case len(attestable) == len(open):
-		return &hintedError{Err: err, Next: []string{"accept"}, When: ", after you attest these criteria under acceptance in the migration file: " + strings.Join(attestable, ", ")}
+		return &hint.NextError{Err: err, Next: []string{"accept"}, When: ", after you attest these criteria under acceptance in the migration file: " + strings.Join(attestable, ", ")}
 	default:
-		return &hintedError{Err: err, Next: []string{"accept"}, When: ", after you do the next steps listed above"}
+		return &hint.NextError{Err: err, Next: []string{"accept"}, When: ", after you do the next steps listed above"}
 	}
 }
 
 func acceptanceTable(w io.Writer, list *migration.AcceptanceList) {
-	line(w, "STATE", "CRITERION", "WHAT")
+	tables.Line(w, "STATE", "CRITERION", "WHAT")
 	for _, p := range list.Points {
-		line(w, p.State, p.ID, p.Title)
+		tables.Line(w, p.State, p.ID, p.Title)
 		for _, e := range p.Evidence {
-			line(w, "", "", "seen: "+e)
+			tables.Line(w, "", "", "seen: "+e)
 		}
 		for _, o := range p.Open {
-			line(w, "", "", "open: "+o)
+			tables.Line(w, "", "", "open: "+o)
 		}
 		if p.Attested != nil {
-			line(w, "", "", fmt.Sprintf("attested by %s: %s (%s)", p.Attested.By, p.Attested.Value, p.Attested.Reason))
+			tables.Line(w, "", "", fmt.Sprintf("attested by %s: %s (%s)", p.Attested.By, p.Attested.Value, p.Attested.Reason))
 		}
 		if p.Next != "" {
-			line(w, "", "", "next: "+p.Next)
+			tables.Line(w, "", "", "next: "+p.Next)
 		}
 	}
 	fmt.Fprintf(w, "\n%d of %d criteria are shown or attested\nplan %s\n", len(list.Points)-len(notProven(list)), len(list.Points), list.Plan)
@@ -208,9 +210,9 @@ func (a *app) packEvidence(out string) error {
 		return err
 	}
 	if err := a.printValue(e, func(w io.Writer) {
-		line(w, "FILE", "ROLE", "BYTES", "SHA-256")
+		tables.Line(w, "FILE", "ROLE", "BYTES", "SHA-256")
 		for _, f := range e.Body.Files {
-			line(w, f.Name, f.Role, f.Size, f.SHA256)
+			tables.Line(w, f.Name, f.Role, f.Size, f.SHA256)
 		}
 		fmt.Fprintf(w, "\nplan     %s\nevidence %s\n", e.Body.Plan, e.Digest)
 	}); err != nil {
@@ -243,7 +245,7 @@ its files contradict each other, and 8 if evidence is missing.`,
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		a.reached = true
 		if a.file != "" {
-			return usagef("audit reads only the archive: leave -f out")
+			return hint.Usagef("audit reads only the archive: leave -f out")
 		}
 		return a.audit(args[0], digest)
 	}
@@ -285,7 +287,7 @@ func auditTable(w io.Writer, r *evidence.AuditReport) {
 			texts []string
 		}{{"  ", p.Evidence}, {"  not shown: ", p.Open}, {"  contradicted: ", p.Against}} {
 			for _, text := range list.texts {
-				line(w, list.mark+text)
+				tables.Line(w, list.mark+text)
 			}
 		}
 	}

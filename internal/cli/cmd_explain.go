@@ -7,7 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
@@ -66,7 +68,7 @@ defines. Without -f it reads no file. It never contacts a cluster.`,
 					{"acceptance", acceptanceText(c)},
 				} {
 					if part[1] != "" {
-						line(w, part[0], part[1])
+						tables.Line(w, part[0], part[1])
 					}
 				}
 			})
@@ -89,11 +91,11 @@ func checkNamed(name string) (preflight.Check, error) {
 	}
 	switch len(all) {
 	case 0:
-		return preflight.Check{}, usagef("there is no check %q; %s explain lists them all", name, program.Name)
+		return preflight.Check{}, hint.Usagef("there is no check %q; %s explain lists them all", name, program.Name)
 	case 1:
 		return all[0], nil
 	default:
-		return preflight.Check{}, usagef("%q matches several checks: %s", name, strings.Join(ids, ", "))
+		return preflight.Check{}, hint.Usagef("%q matches several checks: %s", name, strings.Join(ids, ", "))
 	}
 }
 
@@ -103,9 +105,9 @@ func (a *app) listChecks() error {
 		all = append(all, textOf(c))
 	}
 	return a.printValue(all, func(w io.Writer) {
-		wideLine(w, []any{"CHECK", "SEVERITY", "REQUIRES"}, "EXAMINES")
+		tables.WideLine(w, []any{"CHECK", "SEVERITY", "REQUIRES"}, "EXAMINES")
 		for _, c := range all {
-			wideLine(w, []any{c.ID, c.Severity, c.Title}, dash(c.Looks))
+			tables.WideLine(w, []any{c.ID, c.Severity, c.Title}, tables.Dash(c.Looks))
 		}
 	})
 }

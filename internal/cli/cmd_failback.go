@@ -10,9 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -48,35 +51,35 @@ func (f *rollbackFlags) check() error {
 	group, savepoint := f.cmd.Flags().Changed("commit-group"), f.cmd.Flags().Changed("rewrite-savepoint")
 	form := f.cmd.Flags().Changed("form")
 	if f.cmd.Flags().Changed("from") && !savepoint && f.form != string(journal.FormOldSavepoint) {
-		return usagef("--from only applies when a savepoint is rewritten or restored: add --rewrite-savepoint FOLDER or --form %s, or leave --from out", journal.FormOldSavepoint)
+		return hint.Usagef("--from only applies when a savepoint is rewritten or restored: add --rewrite-savepoint FOLDER or --form %s, or leave --from out", journal.FormOldSavepoint)
 	}
 	if f.cmd.Flags().Changed("without-committables") && !savepoint {
-		return usagef("--without-committables only applies when a savepoint is rewritten: add --rewrite-savepoint FOLDER, or leave the flag out")
+		return hint.Usagef("--without-committables only applies when a savepoint is rewritten: add --rewrite-savepoint FOLDER, or leave the flag out")
 	}
 	switch {
 	case f.choices && (group || savepoint || form):
-		return usagef("--choices changes nothing, so it cannot be combined with --commit-group, --rewrite-savepoint or --form")
+		return hint.Usagef("--choices changes nothing, so it cannot be combined with --commit-group, --rewrite-savepoint or --form")
 	case group && savepoint, group && form, savepoint && form:
-		return usagef("--commit-group, --rewrite-savepoint and --form are alternative rollback methods: give only one")
+		return hint.Usagef("--commit-group, --rewrite-savepoint and --form are alternative rollback methods: give only one")
 	case form:
 		if !slices.Contains(forms, f.form) {
-			return usagef("--form %s: want one of %s", escape.Argument(f.form), strings.Join(forms, ", "))
+			return hint.Usagef("--form %s: want one of %s", escape.Argument(f.form), strings.Join(forms, ", "))
 		}
 		return nil
 	case group:
 		if err := migration.CheckGroup(f.Group); err != nil {
-			return usagef("--commit-group: %w", err)
+			return hint.Usagef("--commit-group: %w", err)
 		}
 		return nil
 	case savepoint:
 		if strings.TrimSpace(f.NewSavepoint) == "" {
-			return usagef("--rewrite-savepoint: give the directory for the new savepoint")
+			return hint.Usagef("--rewrite-savepoint: give the directory for the new savepoint")
 		}
 		return nil
 	}
 	for _, name := range []string{"flink-stopped", "reason", "by"} {
 		if f.cmd.Flags().Changed(name) {
-			return usagef("--%s only applies when the topics return to Flink: add --commit-group GROUP, --rewrite-savepoint FOLDER or --form FORM, or leave the flag out", name)
+			return hint.Usagef("--%s only applies when the topics return to Flink: add --commit-group GROUP, --rewrite-savepoint FOLDER or --form FORM, or leave the flag out", name)
 		}
 	}
 	return nil
@@ -94,7 +97,7 @@ func (f *rollbackFlags) options() workspace.RollbackOptions {
 
 // withRetry fills in the command of an error that asks for the same call again.
 func (f *rollbackFlags) withRetry(plan *offsetmap.Plan, err error) error {
-	hinted, ok := errors.AsType[*hintedError](err)
+	hinted, ok := errors.AsType[*hint.NextError](err)
 	if !ok || hinted.Next != nil {
 		return err
 	}
@@ -141,10 +144,10 @@ func committedTable(w io.Writer, c *migration.CommittedBoundary, last string) {
 	if !c.Written {
 		how = "already committed by an earlier run"
 	}
-	fmt.Fprintf(w, "group %s holds the rollback offsets (C') for %d partitions, %s\n\n", c.Group, len(c.Partitions), how)
-	line(w, "PARTITION", "C'", "BEFORE")
+	fmt.Fprintf(w, "group %s holds the rollback offsets (C') for %s, %s\n\n", c.Group, english.Count(len(c.Partitions), "partition"), how)
+	tables.Line(w, "PARTITION", "C'", "BEFORE")
 	for _, p := range c.Partitions {
-		line(w, p.TopicPartition, p.Next, dash(p.Before))
+		tables.Line(w, p.TopicPartition, p.Next, tables.Dash(p.Before))
 	}
 	fmt.Fprintln(w)
 	for _, f := range c.Findings {
@@ -219,9 +222,9 @@ func formTable(w io.Writer, h formDocument) {
 		fmt.Fprint(w, h.Text)
 		return
 	}
-	line(w, "PARTITION", "C")
+	tables.Line(w, "PARTITION", "C")
 	for _, p := range h.Partitions {
-		line(w, p.TopicPartition, p.Next)
+		tables.Line(w, p.TopicPartition, p.Next)
 	}
 }
 

@@ -20,6 +20,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/loops"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/schemaids"
@@ -53,9 +55,9 @@ the source has deleted records that may not have been copied.`,
 			}
 			switch limited := cmd.Flags().Changed("max"); {
 			case f.window < 0 || f.limit < 0:
-				return usagef("--window and --max cannot be negative")
+				return hint.Usagef("--window and --max cannot be negative")
 			case f.address != "" && (f.window == 0 || limited):
-				return usagef("--metrics-addr requires a --window greater than 0s, and cannot be used with --max")
+				return hint.Usagef("--metrics-addr requires a --window greater than 0s, and cannot be used with --max")
 			case f.address != "":
 				return a.serveDelay(ctx, flows, f)
 			case !limited:
@@ -99,7 +101,7 @@ func (a *app) showDelay(ctx context.Context, flows *config.Flows, f delayFlags) 
 		return err
 	}
 	if err := s.Check(f.limit); err != nil {
-		return &blockedError{Err: err, Next: []string{"diagnose"}}
+		return &hint.BlockedError{Err: err, Next: []string{"diagnose"}}
 	}
 	return nil
 }
@@ -113,14 +115,14 @@ func secondsCell(s *float64) string {
 
 func (d delayDocument) table(w io.Writer) {
 	for _, f := range d.Flows {
-		line(w, flowTitle(f.ID))
-		line(w, "TOPIC", "STATE", "DELAY", "BACKLOG", "BY NEWEST TIMESTAMP")
+		tables.Line(w, flowTitle(f.ID))
+		tables.Line(w, "TOPIC", "STATE", "DELAY", "BACKLOG", "BY NEWEST TIMESTAMP")
 		withNote := func(age delay.Age) string {
 			return strings.TrimSuffix(secondsCell(age.Seconds)+" ("+age.Note+")", " ()")
 		}
 		notes := map[string][]string{}
 		for _, t := range f.Delay.Topics {
-			line(w, t.Topic, t.State, secondsCell(t.Seconds), t.Backlog, withNote(t.NewestTimestamp))
+			tables.Line(w, t.Topic, t.State, secondsCell(t.Seconds), t.Backlog, withNote(t.NewestTimestamp))
 			if t.Note != "" {
 				notes[t.Note] = append(notes[t.Note], t.Topic)
 			}
@@ -131,12 +133,12 @@ func (d delayDocument) table(w io.Writer) {
 			}
 		}
 		for _, note := range slices.Sorted(maps.Keys(notes)) {
-			line(w, english.Few(notes[note])+": "+note)
+			tables.Line(w, english.Few(notes[note])+": "+note)
 		}
-		line(w, "by heartbeats: "+withNote(f.Delay.Heartbeat))
-		line(w)
+		tables.Line(w, "by heartbeats: "+withNote(f.Delay.Heartbeat))
+		tables.Line(w)
 	}
-	line(w, "note: "+delay.NotChecked)
+	tables.Line(w, "note: "+delay.NotChecked)
 	unreadLines(w, d.Unread)
 }
 
@@ -178,7 +180,7 @@ func (a *app) flowsCommand(name, short, long string, do func(context.Context, *c
 		flows.Without = without
 		err = do(ctx, flows)
 		if uncopied, ok := errors.AsType[*flow.NotCopiedError](err); ok {
-			return &blockedError{Err: err, Next: []string{"diagnose", "--topic", uncopied.Topics[0]}}
+			return &hint.BlockedError{Err: err, Next: []string{"diagnose", "--topic", uncopied.Topics[0]}}
 		}
 		return err
 	})
@@ -203,10 +205,10 @@ func (a *app) flowsWindow(d time.Duration) flow.Window {
 
 func unreadLines(w io.Writer, all []flow.Unread) {
 	for _, u := range all {
-		line(w, "not read: "+u.Name+": "+u.Reason)
+		tables.Line(w, "not read: "+u.Name+": "+u.Reason)
 	}
 	if len(all) > 0 {
-		line(w, "note: --without NAME excludes a connector")
+		tables.Line(w, "note: --without NAME excludes a connector")
 	}
 }
 
@@ -235,7 +237,7 @@ topics that grow while producers are stopped, and Replicator's provenance header
 It exits with status 3 if a finding blocks.`,
 		func(ctx context.Context, flows *config.Flows) error {
 			if live < 0 || live == 0 && o.ProducersStopped {
-				return usagef("--live requires a positive duration, such as --live 10s")
+				return hint.Usagef("--live requires a positive duration, such as --live 10s")
 			} else if live > 0 {
 				o.Window = a.flowsWindow(live)
 			}
@@ -276,18 +278,18 @@ func (a *app) findLoops(ctx context.Context, flows *config.Flows, o loops.WatchO
 	if err := a.printValue(d, d.table); err != nil || len(blocking) == 0 {
 		return err
 	}
-	return &blockedError{Err: errors.New("blocked by " + english.Few(blocking))}
+	return &hint.BlockedError{Err: errors.New("blocked by " + english.Few(blocking))}
 }
 
 func (d loopsDocument) table(w io.Writer) {
 	for _, f := range d.Flows {
-		line(w, flowTitle(f))
+		tables.Line(w, flowTitle(f))
 	}
-	line(w)
-	findingsTable(w, d.Findings)
+	tables.Line(w)
+	tables.Findings(w, d.Findings)
 	for _, check := range slices.Sorted(maps.Keys(d.Remedies)) {
-		line(w)
-		line(w, check+": "+d.Remedies[check])
+		tables.Line(w)
+		tables.Line(w, check+": "+d.Remedies[check])
 	}
 }
 
@@ -313,7 +315,7 @@ It exits with status 3 if it finds a fault or cannot rule one out.`,
 				return err
 			}
 			if window <= 0 {
-				return usagef("--window must be greater than 0s: measuring progress takes two samples")
+				return hint.Usagef("--window must be greater than 0s: measuring progress takes two samples")
 			}
 			o.Window = a.flowsWindow(window)
 			return a.diagnoseFlows(ctx, flows, o)
@@ -344,7 +346,7 @@ func (a *app) diagnoseFlows(ctx context.Context, flows *config.Flows, o diagnose
 			names = append(names, string(s))
 		}
 		if len(names) > 0 {
-			return &blockedError{Err: fmt.Errorf("%s: %s", v, strings.Join(names, ", "))}
+			return &hint.BlockedError{Err: fmt.Errorf("%s: %s", v, strings.Join(names, ", "))}
 		}
 	}
 	return nil
@@ -352,22 +354,22 @@ func (a *app) diagnoseFlows(ctx context.Context, flows *config.Flows, o diagnose
 
 func (d diagnosisDocument) table(w io.Writer) {
 	for _, row := range d.Rows {
-		line(w, fmt.Sprintf("%-8s %s", row.Verdict, row.Symptom))
+		tables.Line(w, fmt.Sprintf("%-8s %s", row.Verdict, row.Symptom))
 		var remedies []string
 		for _, e := range row.Evidence {
 			if e.Verdict == diagnose.Clear && row.Verdict != diagnose.Clear || slices.Contains(d.Unread, flow.Unread{Name: e.About, Reason: e.Detail}) {
 				continue
 			}
-			line(w, "           "+e.About+": "+e.Detail)
+			tables.Line(w, "           "+e.About+": "+e.Detail)
 			if e.Remedy != "" && !slices.Contains(remedies, e.Remedy) {
 				remedies = append(remedies, e.Remedy)
 			}
 		}
 		for _, remedy := range remedies {
-			line(w, "           remedy: "+remedy)
+			tables.Line(w, "           remedy: "+remedy)
 		}
 	}
-	line(w, "note: "+delay.NotChecked)
+	tables.Line(w, "note: "+delay.NotChecked)
 	unreadLines(w, d.Unread)
 }
 
@@ -386,9 +388,9 @@ cluster needs registry: {url: ...} in the flows file.
 It exits with status 3 unless every topic is equal, not-framed or empty.`,
 		func(ctx context.Context, flows *config.Flows) error {
 			if o.Records < 1 {
-				return usagef("--records must be at least 1")
+				return hint.Usagef("--records must be at least 1")
 			} else if o.Only != "" && o.Only != schemaids.Key && o.Only != schemaids.Value {
-				return usagef("--only %s: want key or value", o.Only)
+				return hint.Usagef("--only %s: want key or value", o.Only)
 			}
 			return a.compareSchemas(ctx, flows, o)
 		})
@@ -411,27 +413,27 @@ func (a *app) compareSchemas(ctx context.Context, flows *config.Flows, o schemai
 	if err := a.printValue(d, d.table); err != nil || r.Err() == nil {
 		return err
 	}
-	return &blockedError{Err: r.Err()}
+	return &hint.BlockedError{Err: r.Err()}
 }
 
 func (d schemasDocument) table(w io.Writer) {
 	for _, f := range d.Flows {
-		line(w, flowTitle(f.ID))
-		line(w, "TOPIC", "VERDICT", "SAMPLED", "FRAMED", "IDS")
+		tables.Line(w, flowTitle(f.ID))
+		tables.Line(w, "TOPIC", "VERDICT", "SAMPLED", "FRAMED", "IDS")
 		for _, t := range f.Topics {
-			line(w, t.Topic, t.Verdict, t.Sampled, t.Framed, len(t.IDs))
+			tables.Line(w, t.Topic, t.Verdict, t.Sampled, t.Framed, len(t.IDs))
 		}
 		for _, t := range f.Topics {
 			if t.Detail != "" {
-				line(w, t.Topic+": "+t.Detail)
+				tables.Line(w, t.Topic+": "+t.Detail)
 			}
 			for _, u := range t.IDs {
 				if !u.Verdict.OK() {
-					line(w, fmt.Sprintf("%s of %s, id %s: %s", u.Part, u.Example, cmp.Or(u.GUID, fmt.Sprint(dash(u.ID))), u.Detail))
+					tables.Line(w, fmt.Sprintf("%s of %s, id %s: %s", u.Part, u.Example, cmp.Or(u.GUID, fmt.Sprint(tables.Dash(u.ID))), u.Detail))
 				}
 			}
 		}
-		line(w)
+		tables.Line(w)
 	}
 	unreadLines(w, d.Unread)
 }

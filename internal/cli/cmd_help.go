@@ -12,6 +12,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/cobra/doc"
 	"github.com/spf13/pflag"
+
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 )
 
 func (a *app) manualCommand() *cobra.Command {
@@ -21,7 +23,7 @@ func (a *app) manualCommand() *cobra.Command {
 man page for each command instead. It reads no file and contacts no cluster.`, "",
 		func(context.Context) error {
 			if a.output != "table" {
-				return usagef("the manual is Markdown or man pages, and has no -o %s", a.output)
+				return hint.Usagef("the manual is Markdown or man pages, and has no -o %s", a.output)
 			}
 			root := new(app).root() // a tree that no run has added flags to
 			if dir == "" {

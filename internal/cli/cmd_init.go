@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	_ "embed"
 	"errors"
 	"fmt"
 	"io"
@@ -16,8 +15,10 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/workspace"
@@ -201,18 +202,18 @@ func discoveryTable(w io.Writer, d *workspace.Discovery) {
 		assessmentPage(w, d.Assessment)
 		if slices.ContainsFunc(d.Findings, func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Warn }) {
 			fmt.Fprintln(w, "\nFindings about the connector config:")
-			findingsTable(w, d.Findings)
+			tables.Findings(w, d.Findings)
 		}
 		return
 	}
-	line(w, "source", "cluster "+d.SourceID)
-	line(w, "target", "cluster "+d.TargetID)
-	line(w, "workers", "MirrorMaker 2 of Kafka "+d.Kafka)
+	tables.Line(w, "source", "cluster "+d.SourceID)
+	tables.Line(w, "target", "cluster "+d.TargetID)
+	tables.Line(w, "workers", "MirrorMaker 2 of Kafka "+d.Kafka)
 	fmt.Fprintln(w)
-	line(w, "TOPIC", "PARTITIONS", "ON THE TARGET", "PARTITIONS")
+	tables.Line(w, "TOPIC", "PARTITIONS", "ON THE TARGET", "PARTITIONS")
 	for _, t := range d.Topics {
-		line(w, t.Name, t.Partitions, t.Target, dash(t.TargetPartitions))
+		tables.Line(w, t.Name, t.Partitions, t.Target, tables.Dash(t.TargetPartitions))
 	}
-	fmt.Fprintf(w, "\nThe connector config has %d keys. The workers and the lint command have checked it:\n", len(d.Connector.Config))
-	findingsTable(w, d.Findings)
+	fmt.Fprintf(w, "\nThe connector config has %s. The workers and the lint command have checked it:\n", english.Count(len(d.Connector.Config), "key"))
+	tables.Findings(w, d.Findings)
 }

@@ -14,7 +14,9 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/stores"
 )
 
@@ -83,9 +85,9 @@ savepoint without any Kafka offsets, which the offsets and plan commands refuse.
 func (a *app) inspect(ctx context.Context, savepoint string, pathMap []string) error {
 	switch {
 	case a.file != "" && (savepoint != "" || len(pathMap) > 0):
-		return usagef("the migration file already says which savepoint to read: give either -f or the flags of the inspect command")
+		return hint.Usagef("the migration file already says which savepoint to read: give either -f or the flags of the inspect command")
 	case a.file == "" && savepoint == "":
-		return usagef("nothing to read: give --savepoint DIR, or -f FILE")
+		return hint.Usagef("nothing to read: give --savepoint DIR, or -f FILE")
 	}
 	mapped, err := parsePathMap(pathMap)
 	if err != nil {
@@ -100,7 +102,7 @@ func (a *app) inspect(ctx context.Context, savepoint string, pathMap []string) e
 			return err
 		}
 		if mapped = m.Positions.PathMap; savepoint == "" {
-			return usagef("%s: positions.savepoint is not set, so there is nothing to inspect", a.file)
+			return hint.Usagef("%s: positions.savepoint is not set, so there is nothing to inspect", a.file)
 		}
 	}
 	snapshot, err := stores.ReadSavepoint(ctx, savepoint, mapped, stores.WithReadOptions(flinkstate.WithSinkFiles()))
@@ -150,7 +152,7 @@ func inventoryTable(w io.Writer, i inventory) {
 		fmt.Fprintf(w, " (%s)", escape.Line(i.KindReason))
 	}
 	fmt.Fprint(w, "\n\n")
-	line(w, "OPERATOR", "UID", "NAME", "PARALLELISM", "BYTES", "STATE", "ELEMENTS", "HOLDS")
+	tables.Line(w, "OPERATOR", "UID", "NAME", "PARALLELISM", "BYTES", "STATE", "ELEMENTS", "HOLDS")
 	for _, o := range i.Operators {
 		operatorLines(w, o)
 	}
@@ -186,7 +188,7 @@ func operatorLines(w io.Writer, o flinkstate.Operator) {
 	sum := o.Bytes.Operator + o.Bytes.Raw + o.Bytes.Keyed + o.Bytes.Coordinator + o.Bytes.Channels
 	head := []any{o.ID, named(o.UID), named(o.Name), o.Parallelism, sum}
 	if len(o.States) == 0 {
-		line(w, append(head, "-", "-", withoutListState(o))...)
+		tables.Line(w, append(head, "-", "-", withoutListState(o))...)
 	}
 	for _, s := range o.States {
 		holds := cmp.Or(s.Holds, "-")
@@ -196,7 +198,7 @@ func operatorLines(w io.Writer, o flinkstate.Operator) {
 		case s.Holds == "" && s.Elements > 0:
 			holds = "not Kafka connector state"
 		}
-		line(w, append(head, escape.Name(s.Name)+" ("+string(s.Kind)+")", s.Elements, holds)...)
+		tables.Line(w, append(head, escape.Name(s.Name)+" ("+string(s.Kind)+")", s.Elements, holds)...)
 		head = []any{"", "", "", "", ""}
 	}
 }
@@ -215,7 +217,7 @@ func withoutListState(o flinkstate.Operator) string {
 
 // listed names as many topics as fit on a table line.
 func listed(w io.Writer, topics []string) string {
-	most := bound(w, 10)
+	most := tables.Limit(w, 10)
 	if len(topics) <= most {
 		return strings.Join(escape.Names(topics), ", ")
 	}

@@ -12,7 +12,9 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -79,11 +81,11 @@ preflight checks what depends on the clusters, such as which topics exist.`,
 func (a *app) lint(ctx context.Context, file, kafka string, mirror bool) error {
 	switch {
 	case file == "" && a.file == "":
-		return usagef("nothing to check: give a FILE, or a migration file with -f")
+		return hint.Usagef("nothing to check: give a FILE, or a migration file with -f")
 	case file == "" && mirror:
-		return usagef("--mirror needs a FILE: the migration file describes a migration")
+		return hint.Usagef("--mirror needs a FILE: the migration file describes a migration")
 	case kafka == "" && a.file == "":
-		return usagef("the Kafka version is not known: give --kafka VERSION, or -f with a migration file that names the workers")
+		return hint.Usagef("the Kafka version is not known: give --kafka VERSION, or -f with a migration file that names the workers")
 	}
 	v, err := kafkaVersion(kafka)
 	if err != nil {
@@ -137,17 +139,17 @@ func lintTable(w io.Writer, d lintDocument) {
 	}
 	fmt.Fprintf(w, "%s, for MirrorMaker 2 %s, %s\n\n", d.Of, d.Kafka, by)
 	if d.Flows != nil {
-		line(w, "FLOW", "COPIES", "TOPICS")
+		tables.Line(w, "FLOW", "COPIES", "TOPICS")
 		for _, f := range d.Flows {
 			copies := "nothing: it only emits heartbeats"
 			if f.Enabled {
 				copies = "records"
 			}
-			line(w, f.Source+"->"+f.Target, copies, dash(f.Topics))
+			tables.Line(w, f.Source+"->"+f.Target, copies, tables.Dash(f.Topics))
 		}
 		fmt.Fprintln(w)
 	}
-	findingsTable(w, d.Findings)
+	tables.Findings(w, d.Findings)
 	remediesTable(w, d.Remedies)
 }
 

@@ -1,10 +1,12 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -13,10 +15,13 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // offsetsRequest says what the offsets command reads. It comes from the flags or from the migration file.
@@ -87,21 +92,21 @@ HADOOP_CONF_DIR, AWS_PROFILE, GOOGLE_APPLICATION_CREDENTIALS, OSS_ENDPOINT and s
 func (o offsetsFlags) check(file string) error {
 	switch {
 	case file != "" && (o.savepoint != "" || o.Group != "" || len(o.Bootstrap) > 0 || o.properties != "" || len(o.pathMapEntries) > 0 || len(o.topics) > 0 || o.operator != "" || o.cluster != "" || o.Window != 0):
-		return usagef("the migration file already says which offsets to read: give either -f or the flags of the offsets command")
+		return hint.Usagef("the migration file already says which offsets to read: give either -f or the flags of the offsets command")
 	case file == "" && o.savepoint == "" && o.Group == "":
-		return usagef("nothing to read: give --savepoint DIR, --group NAME with --bootstrap HOST:PORT, or -f FILE")
+		return hint.Usagef("nothing to read: give --savepoint DIR, --group NAME with --bootstrap HOST:PORT, or -f FILE")
 	case o.Group == "" && (len(o.Bootstrap) > 0 || o.properties != "" || len(o.topics) > 0 || o.Window != 0):
-		return usagef("--bootstrap, --command-config, --topic and --window require --group")
+		return hint.Usagef("--bootstrap, --command-config, --topic and --window require --group")
 	case o.Window < 0:
-		return usagef("--window %s is negative", o.Window)
+		return hint.Usagef("--window %s is negative", o.Window)
 	case o.Group != "" && len(o.Bootstrap) == 0 && o.properties == "":
-		return usagef("--group needs --bootstrap HOST:PORT, or --command-config FILE that has bootstrap.servers")
+		return hint.Usagef("--group needs --bootstrap HOST:PORT, or --command-config FILE that has bootstrap.servers")
 	case o.topicsGiven && len(o.topics) == 0:
-		return usagef("--topic is empty: name a topic, or leave the flag out to show all topics with committed offsets")
+		return hint.Usagef("--topic is empty: name a topic, or leave the flag out to show all topics with committed offsets")
 	case file == "" && o.savepoint == "" && (o.operator != "" || o.cluster != "" || len(o.pathMapEntries) > 0):
-		return usagef("--operator, --cluster and --path-map require --savepoint")
+		return hint.Usagef("--operator, --cluster and --path-map require --savepoint")
 	case o.savepoint != "" && len(o.topics) > 0:
-		return usagef("--topic cannot be combined with --savepoint: the topics come from the savepoint")
+		return hint.Usagef("--topic cannot be combined with --savepoint: the topics come from the savepoint")
 	}
 	return nil
 }
@@ -148,7 +153,7 @@ func (o offsetsFlags) request() (r offsetsRequest, err error) {
 		}
 	}
 	if len(p) > 0 {
-		return r, &config.UsageError{Err: errors.Join(p...)}
+		return r, &hint.UsageError{Err: errors.Join(p...)}
 	}
 	return r, nil
 }
@@ -190,13 +195,13 @@ func parsePathMap(entries []string) (map[string]string, error) {
 		}
 		switch {
 		case strings.Contains(to, "="):
-			return nil, usagef("--path-map %q has more than one =; use positions.pathMap in a migration file for such paths", e)
+			return nil, hint.Usagef("--path-map %q has more than one =; use positions.pathMap in a migration file for such paths", e)
 		case !ok || from == "" || to == "":
-			return nil, usagef("--path-map %q: want FROM=TO, such as s3://bucket/flink=./flink", e)
+			return nil, hint.Usagef("--path-map %q: want FROM=TO, such as s3://bucket/flink=./flink", e)
 		}
 		from = offsetmap.RedactSetting("location", from) // any user-info matches, and init writes the map
 		if before, twice := out[from]; twice && before != to {
-			return nil, usagef("--path-map: %s is mapped to %s and to %s", from, before, to)
+			return nil, hint.Usagef("--path-map: %s is mapped to %s and to %s", from, before, to)
 		}
 		out[from] = to
 	}
@@ -283,4 +288,50 @@ func sourceHead(w io.Writer, s flinkstate.Source) {
 		fmt.Fprintf(w, ", name %s", escape.Name(s.Name))
 	}
 	fmt.Fprintf(w, ", %s\n", english.Count(len(s.Partitions), "partition"))
+}
+
+// warningLines writes warnings, each with its operator where it is about one: a
+// job may have several sources.
+func warningLines(w io.Writer, all []flinkstate.Warning) {
+	for _, warning := range all {
+		about := ""
+		if warning.OperatorID != "" {
+			about = ", operator " + called(warning.OperatorID, cmp.Or(warning.UID, warning.Name))
+		}
+		fmt.Fprintf(w, "\nwarning %s%s: %s\n", warning.Code, about, escape.Line(warning.Text))
+	}
+}
+
+// explainWarnings prints, for each kind of warning, the explain command that describes its
+// consequences and its fix.
+func (a *app) explainWarnings(all []flinkstate.Warning) {
+	var ids []string
+	for _, warning := range all {
+		if c, known := warningCheck(warning.Code); known {
+			ids = append(ids, c.ID)
+		}
+	}
+	slices.Sort(ids)
+	for _, id := range slices.Compact(ids) {
+		a.note("hint: %s explain %s", program.Name, id)
+	}
+}
+
+// warningCheck returns the check that evaluates warnings with this code during planning.
+func warningCheck(code flinkstate.WarningCode) (preflight.Check, bool) {
+	return preflight.Explain("flink/" + string(code))
+}
+
+// savepointIn returns the savepoint that a migration file names, or else the one that stopped
+// its job.
+func (a *app) savepointIn(ctx context.Context, m *config.Migration) (string, error) {
+	if m.Positions.Savepoint != "" || m.Positions.From != "savepoint" {
+		return m.Positions.Savepoint, nil
+	}
+	s, err := session.Open(ctx, m, a.options())
+	if err != nil {
+		return "", err
+	}
+	defer s.Close()
+	return s.FinalSavepoint(ctx)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -118,13 +119,13 @@ func comparedTable(w io.Writer, p session.ComparedPositions, snapshot *flinkstat
 	for _, one := range source.Partitions {
 		saved[one.TopicPartition] = one
 	}
-	line(w, append(slices.Clone(positionHeads), "COMMITTED", "GROUP")...)
+	tables.Line(w, append(slices.Clone(positionHeads), "COMMITTED", "GROUP")...)
 	for _, c := range p.Comparison.Partitions {
 		cells := []any{c.TopicPartition, "-", "not in the savepoint", "-"}
 		if one, ok := saved[c.TopicPartition]; ok {
 			cells = positionCells(one)
 		}
-		line(w, append(cells, orDash(c.Committed), c)...)
+		tables.Line(w, append(cells, orDash(c.Committed), c)...)
 	}
 	warningLines(w, p.Warnings)
 	warningLines(w, p.Comparison.Warnings)

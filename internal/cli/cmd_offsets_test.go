@@ -18,6 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"sigs.k8s.io/yaml"
 
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -274,9 +275,9 @@ func TestColumnsOfPositionsAreThoseOfOtherTables(t *testing.T) {
 		var got, want bytes.Buffer
 		positionRows(&got, rows)
 		w := tabwriter.NewWriter(&want, 0, 0, 2, ' ', 0)
-		line(w, positionHeads...)
+		tables.Line(w, positionHeads...)
 		for _, r := range rows {
-			line(w, positionCells(r)...)
+			tables.Line(w, positionCells(r)...)
 		}
 		if err := w.Flush(); err != nil {
 			t.Fatal(err)

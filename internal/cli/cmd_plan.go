@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -139,25 +139,25 @@ func (a *app) nextOf(plan *offsetmap.Plan, j session.Journaled, err error) {
 func planTable(w io.Writer, plan *offsetmap.Plan) {
 	rowsTable(w, plan.Body.Rows, plan.Body.Group != nil)
 	fmt.Fprintln(w)
-	findingsTable(w, plan.Body.Findings)
+	tables.Findings(w, plan.Body.Findings)
 }
 
 // rowsTable prints the rows, compared with the group's offsets if a group was read. Above
 // maxRows it prints totals by topic.
 func rowsTable(w io.Writer, rows []offsetmap.Row, group bool) {
-	if len(rows) > bound(w, maxRows) {
+	if len(rows) > tables.Limit(w, maxRows) {
 		topicsTable(w, rows)
 		return
 	}
-	wideLine(w, []any{"PARTITION", "C", "RULE", "WRITE", "LOG", "LOST", "GROUP"}, "LAST STABLE", "BACKUP", "TARGET TOPIC", "TARGET END", "TOPIC ID")
+	tables.WideLine(w, []any{"PARTITION", "C", "RULE", "WRITE", "LOG", "LOST", "GROUP"}, "LAST STABLE", "BACKUP", "TARGET TOPIC", "TARGET END", "TOPIC ID")
 	compared := againstGroup(rows)
 	for i, r := range rows {
 		relation := "-"
 		if group {
 			relation = compared[i].String()
 		}
-		wideLine(w, []any{r.TopicPartition, r.Next, r.Rule, r.Write, r.LogStart.String() + ".." + r.LogEnd.String(), r.Lost, relation},
-			orDash(r.LastStable), dash(r.Backup), dash(r.TargetTopic), orDash(r.TargetEnd), dash(r.TopicID))
+		tables.WideLine(w, []any{r.TopicPartition, r.Next, r.Rule, r.Write, r.LogStart.String() + ".." + r.LogEnd.String(), r.Lost, relation},
+			orDash(r.LastStable), tables.Dash(r.Backup), tables.Dash(r.TargetTopic), orDash(r.TargetEnd), tables.Dash(r.TopicID))
 	}
 }
 
@@ -179,59 +179,23 @@ func againstGroup(rows []offsetmap.Row) flinkstate.Comparison {
 
 func showTable(w io.Writer, plan *offsetmap.Plan) {
 	b := plan.Body
-	line(w, "plan", plan.Digest)
-	line(w, "made", fmt.Sprintf("%s by %s %s", b.CreatedAt, b.Tool.Name, b.Tool.Version))
-	line(w, "expires", b.ExpiresAt)
-	line(w, "source", "cluster "+b.Source.ID)
-	line(w, "target", "cluster "+b.Target.ID)
-	line(w, "connector", fmt.Sprintf("%s, source alias %s, config %s", b.Connector.Name, b.Connector.SourceAlias, b.Connector.Config))
-	line(w, "worker", fmt.Sprintf("Kafka %s, MirrorSourceConnector %s", b.Worker.Version, b.Worker.PluginVersion))
+	tables.Line(w, "plan", plan.Digest)
+	tables.Line(w, "made", fmt.Sprintf("%s by %s %s", b.CreatedAt, b.Tool.Name, b.Tool.Version))
+	tables.Line(w, "expires", b.ExpiresAt)
+	tables.Line(w, "source", "cluster "+b.Source.ID)
+	tables.Line(w, "target", "cluster "+b.Target.ID)
+	tables.Line(w, "connector", fmt.Sprintf("%s, source alias %s, config %s", b.Connector.Name, b.Connector.SourceAlias, b.Connector.Config))
+	tables.Line(w, "worker", fmt.Sprintf("Kafka %s, MirrorSourceConnector %s", b.Worker.Version, b.Worker.PluginVersion))
 	if s := b.Savepoint; s != nil {
-		line(w, "savepoint", fmt.Sprintf("%s, checkpoint %d, operator %s", s.Location, s.CheckpointID, s.OperatorID))
+		tables.Line(w, "savepoint", fmt.Sprintf("%s, checkpoint %d, operator %s", s.Location, s.CheckpointID, s.OperatorID))
 	}
 	if b.Predecessor != nil {
-		line(w, "predecessor", b.Predecessor)
+		tables.Line(w, "predecessor", b.Predecessor)
 	}
 	if b.Group != nil {
-		line(w, "group", b.Group.ID)
+		tables.Line(w, "group", b.Group.ID)
 	}
-	attestationRows(w, b.Attestations)
+	tables.Attestations(w, b.Attestations)
 	fmt.Fprintln(w)
 	planTable(w, plan)
-}
-
-func attestationRows(w io.Writer, a offsetmap.Attestations) {
-	attested(w, "copyOnly", a.CopyOnly)
-	attested(w, "flinkStopped", a.FlinkStopped)
-	attested(w, "predecessorStopped", a.PredecessorStopped)
-	attested(w, "autoRestartOff", a.AutoRestartOff)
-	attested(w, "sinkGuarantee", a.SinkGuarantee)
-	attested(w, "isolation", a.Isolation)
-	attested(w, "checkpointing", a.Checkpointing)
-	attested(w, "rollbackWindow", a.RollbackWindow)
-	attested(w, "maxDuplicates", a.MaxDuplicates)
-	c := a.Confirm
-	attested(w, "confirm.flinkVersions", c.FlinkVersions)
-	attested(w, "confirm.sinkEvidence", c.SinkEvidence)
-	attested(w, "confirm.clustersAndTopics", c.ClustersAndTopics)
-	attested(w, "confirm.targetNames", c.TargetNames)
-	attested(w, "confirm.image", c.Image)
-	attested(w, "confirm.kubernetes", c.Kubernetes)
-	attested(w, "confirm.limits", c.Limits)
-}
-
-func attested[T any](w io.Writer, name string, a *offsetmap.Attestation[T]) {
-	switch {
-	case a == nil:
-	case a.By == offsetmap.ByObservation:
-		line(w, "observed", fmt.Sprintf("%s: %v (%s)", name, a.Value, a.Reason))
-	case a.By == offsetmap.ByApprover && name == "copyOnly":
-		line(w, "checklist", "The job only copies. A sample cannot show a filter that rarely applies.")
-	case a.By == offsetmap.ByApprover && name == "rollbackWindow":
-		line(w, "checklist", fmt.Sprintf("A rollback must remain possible for %v.", a.Value))
-	case a.By == offsetmap.ByApprover:
-		line(w, "checklist", a.Value)
-	default:
-		line(w, "attested", fmt.Sprintf("%s: %v, by %s: %s", name, a.Value, a.By, strings.TrimSpace(a.Reason)))
-	}
 }

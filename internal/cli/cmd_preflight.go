@@ -16,7 +16,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -45,7 +48,7 @@ whether the target has them. These records go only to stdout, never to a file.`,
 		"flinkmm2 -f migration.yaml cutover; or plan, if you run the steps one by one",
 		func(ctx context.Context) error {
 			if show && a.output != "table" {
-				return usagef("--show-records prints a table, and does not support -o %s", a.output)
+				return hint.Usagef("--show-records prints a table, and does not support -o %s", a.output)
 			}
 			s, err := a.open(ctx)
 			if err != nil {
@@ -94,25 +97,6 @@ func exceptChecks(findings []offsetmap.Finding, checks ...string) []offsetmap.Fi
 	return slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return slices.Contains(checks, f.Check) })
 }
 
-func findingsTable(w io.Writer, findings []offsetmap.Finding) {
-	if len(findings) == 0 {
-		fmt.Fprintln(w, "no findings")
-		return
-	}
-	line(w, "FINDING", "CHECK", "ABOUT", "WHAT")
-	for _, f := range findings {
-		what := f.Detail
-		if f.Accepted != nil {
-			what = fmt.Sprintf("accepted by %s (%s): %s", f.Accepted.By, f.Accepted.Reason, what)
-		}
-		line(w, f.Severity, f.Check, dash(f.Scope), what)
-	}
-}
-
-// mostOfACheck limits the findings that a table lists for one check. Each of 10,000 partitions may
-// have a finding.
-const mostOfACheck = 10
-
 func preflightTable(w io.Writer, d preflight.Document, group bool) {
 	if len(d.Rows) > 0 {
 		rowsTable(w, d.Rows, group)
@@ -122,7 +106,7 @@ func preflightTable(w io.Writer, d preflight.Document, group bool) {
 	fmt.Fprintln(w)
 	deadlinesTable(w, d.LatestStart, d.LatestRollback)
 	fmt.Fprintln(w)
-	foldedTable(w, d.Findings)
+	tables.FoldedFindings(w, d.Findings)
 	remediesTable(w, d.Remedies)
 	forecastText(w, d.Forecast)
 }
@@ -161,46 +145,19 @@ func areasTable(w io.Writer, results []preflight.Result, findings []offsetmap.Fi
 		return len(areaOrder)
 	}
 	slices.SortFunc(areas, func(a, b string) int { return cmp.Or(cmp.Compare(place(a), place(b)), strings.Compare(a, b)) })
-	line(w, "AREA", "BLOCK", "WARN", "INFO", "PASSED", "COULD NOT RUN", "SKIPPED")
+	tables.Line(w, "AREA", "BLOCK", "WARN", "INFO", "PASSED", "COULD NOT RUN", "SKIPPED")
 	for _, a := range areas {
 		c := all[a]
-		line(w, a, c[string(offsetmap.Block)], c[string(offsetmap.Warn)], c[string(offsetmap.Info)],
+		tables.Line(w, a, c[string(offsetmap.Block)], c[string(offsetmap.Warn)], c[string(offsetmap.Info)],
 			c[string(preflight.Passed)], c[string(preflight.NotMade)], c[string(preflight.NotAsked)])
 	}
 }
 
-// foldedTable shows the first findings of each check, and counts the others.
-func foldedTable(w io.Writer, all []offsetmap.Finding) {
-	findings, left := folded(all, bound(w, mostOfACheck))
-	findingsTable(w, findings)
-	for _, l := range left {
-		fmt.Fprintln(w, l)
-	}
-}
-
-// folded returns the first findings of each check and severity, and lines that count the
-// rest. The findings must be sorted by severity and check.
-func folded(findings []offsetmap.Finding, most int) (shown []offsetmap.Finding, left []string) {
-	for len(findings) > 0 {
-		f := findings[0]
-		n := slices.IndexFunc(findings, func(o offsetmap.Finding) bool { return o.Severity != f.Severity || o.Check != f.Check })
-		if n < 0 {
-			n = len(findings)
-		}
-		shown = append(shown, findings[:min(n, most)]...)
-		if more := n - most; more > 0 {
-			left = append(left, fmt.Sprintf("and %d more of %s %s: -o json lists all", more, f.Severity, f.Check))
-		}
-		findings = findings[n:]
-	}
-	return shown, left
-}
-
 // deadlinesTable prints the deadlines for the start and for a rollback, with their causes.
 func deadlinesTable(w io.Writer, start, rollback preflight.Latest) {
-	line(w, "POSSIBLE", "AT LEAST UNTIL")
-	line(w, "start", start)
-	line(w, "rollback", rollback)
+	tables.Line(w, "POSSIBLE", "AT LEAST UNTIL")
+	tables.Line(w, "start", start)
+	tables.Line(w, "rollback", rollback)
 }
 
 // mostSamplesShown limits the number of records that are printed.
@@ -226,13 +183,13 @@ func (s *samples) table(w io.Writer) {
 		fmt.Fprintln(w, "no records were sampled")
 		return
 	}
-	line(w, "RECORD", "OFFSET", "SIDE OF C", "ON THE TARGET", "KEY", "VALUE")
+	tables.Line(w, "RECORD", "OFFSET", "SIDE OF C", "ON THE TARGET", "KEY", "VALUE")
 	for _, one := range s.first {
 		side := "from C on"
 		if one.Before {
 			side = "before C"
 		}
-		line(w, one.TopicPartition, one.Offset, side, one.Target, content(one.Key, one.KeySize), content(one.Value, one.ValueSize))
+		tables.Line(w, one.TopicPartition, one.Offset, side, one.Target, content(one.Key, one.KeySize), content(one.Value, one.ValueSize))
 	}
 	if s.left > 0 {
 		fmt.Fprintf(w, "and %d more: list fewer topics in the migration file to see them\n", s.left)
@@ -259,16 +216,16 @@ func forecastText(w io.Writer, f *preflight.Forecast) {
 	if f == nil || len(f.Partitions) == 0 {
 		return
 	}
-	line(w, "DUPLICATES IN", "RECORDS", "BYTES", "AT MOST", "WHY")
-	for _, p := range f.Partitions[:min(len(f.Partitions), bound(w, mostOfACheck))] {
+	tables.Line(w, "DUPLICATES IN", "RECORDS", "BYTES", "AT MOST", "WHY")
+	for _, p := range f.Partitions[:min(len(f.Partitions), tables.Limit(w, tables.MostOfACheck))] {
 		records := strconv.FormatInt(p.Records, 10)
 		if p.AtLeast {
 			records += " or more"
 		}
-		line(w, p.TopicPartition, records, p.Bytes, p.AtMost, p.Why)
+		tables.Line(w, p.TopicPartition, records, p.Bytes, p.AtMost, p.Why)
 	}
-	if more := len(f.Partitions) - bound(w, mostOfACheck); more > 0 {
-		fmt.Fprintf(w, "and %d more partitions: preflight -o json lists all\n", more)
+	if more := len(f.Partitions) - tables.Limit(w, tables.MostOfACheck); more > 0 {
+		fmt.Fprintf(w, "and %s: preflight -o json lists all\n", english.Count(more, "more partition"))
 	}
 }
 

@@ -17,7 +17,9 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
@@ -55,7 +57,7 @@ cleans up first; --cleanup only cleans up. flinkmm2 acls lists the ACLs that it 
 
 func (a *app) rehearse(ctx context.Context, o workspace.RehearseOptions) error {
 	if o.Within <= 0 {
-		return usagef("--within %s: want a duration above 0", o.Within)
+		return hint.Usagef("--within %s: want a duration above 0", o.Within)
 	}
 	// Neither a closed terminal nor a closed pipe may end the process before it has cleaned up.
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP)
@@ -115,8 +117,8 @@ func (a *app) rehearsalFailure(ctx context.Context, r *workspace.Rehearsal, save
 		next = append(next, "--savepoint", offsetmap.RedactSetting("location", savepoint))
 	}
 	when := ", after you fix the cause; the real migration was not changed"
-	hinted, _ := errors.AsType[*hintedError](err)
-	blocked, _ := errors.AsType[*blockedError](err)
+	hinted, _ := errors.AsType[*hint.NextError](err)
+	blocked, _ := errors.AsType[*hint.BlockedError](err)
 	switch {
 	case hinted != nil && slices.Contains(hinted.Next, "rehearse"), blocked != nil && slices.Contains(blocked.Next, "rehearse"):
 		return err
@@ -132,12 +134,12 @@ func (a *app) rehearsalFailure(ctx context.Context, r *workspace.Rehearsal, save
 			a.note("a rehearsal needs this ACL on the target: %s: %s", right.Right, right.Command)
 		}
 	}
-	return &hintedError{Err: err, Next: next, When: when}
+	return &hint.NextError{Err: err, Next: next, When: when}
 }
 
 func rehearsalTable(w io.Writer, r *workspace.Rehearsal) {
 	if len(r.Findings) > 0 {
-		foldedTable(w, r.Findings)
+		tables.FoldedFindings(w, r.Findings)
 		fmt.Fprintln(w)
 	}
 	if r.Proof != nil {
@@ -148,9 +150,9 @@ func rehearsalTable(w io.Writer, r *workspace.Rehearsal) {
 	}
 	seconds := func(millis int64) string { return fmt.Sprintf("%.1fs", float64(millis)/1000) }
 	fmt.Fprintln(w)
-	line(w, "STEP", "TOOK")
+	tables.Line(w, "STEP", "TOOK")
 	for _, step := range r.Steps {
-		line(w, step.Name, seconds(step.Millis))
+		tables.Line(w, step.Name, seconds(step.Millis))
 	}
 	fmt.Fprintf(w, "\npause: %s from the request to stop the job until the first record on the target; all records were proven %s later\n", seconds(r.PauseMillis), seconds(r.CaughtUpMillis))
 	fmt.Fprintln(w, "not included: the last commit of an exactly-once sink, and a stop or an approval by hand")

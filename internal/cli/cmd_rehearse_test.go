@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
@@ -18,7 +19,7 @@ func TestARehearsalOfManyPartitionsFitsOnAScreen(t *testing.T) {
 	if got := table.String(); strings.Count(got, "\n") > 30 || !strings.Contains(got, "failed") || !strings.Contains(got, "and 480 more") {
 		t.Error(got)
 	}
-	rehearsalTable(wideTable{&wide}, r)
+	rehearsalTable(tables.Wide{Writer: &wide}, r)
 	if n := strings.Count(wide.String(), "proven"); n != 499 {
 		t.Errorf("-o wide has %d proven partitions", n)
 	}

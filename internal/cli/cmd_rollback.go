@@ -14,8 +14,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/workspace"
@@ -88,7 +91,7 @@ func (a *app) rollback(ctx context.Context, f rollbackFlags) error {
 	plan, _ := w.Plan() // Rollback reports a plan that cannot be read
 	switch {
 	case plan != nil && plan.Body.Predecessor != nil && (f.choices || f.Group+f.NewSavepoint+f.form != ""):
-		return usagef("these flags only apply to a rollback to Flink, but this plan replaced %s: run rollback without them to see how to resume it", plan.Body.Predecessor)
+		return hint.Usagef("these flags only apply to a rollback to Flink, but this plan replaced %s: run rollback without them to see how to resume it", plan.Body.Predecessor)
 	case plan != nil && f.choices:
 		return a.choices(ctx, s, plan)
 	}
@@ -144,10 +147,10 @@ in Flink, choose one of four methods:
     %s
   - restore the old savepoint, %s: this is safe
     while the source has the records from the cutover offsets (C) on, but it
-    duplicates the %d offsets copied since C; record this choice with
+    duplicates the %s copied since C; record this choice with
     --form old-savepoint
 use only one method: restored state overrides starting offsets and group offsets
-`, a.lossText(back, lost), method("--rewrite-savepoint", "FOLDER"), method("--form", strings.Join(forms, "|")), method("--commit-group", cmp.Or(s.Positions.Group, "GROUP")), savepointOf(plan), copied)
+`, a.lossText(back, lost), method("--rewrite-savepoint", "FOLDER"), method("--form", strings.Join(forms, "|")), method("--commit-group", cmp.Or(s.Positions.Group, "GROUP")), savepointOf(plan), english.Count(copied, "offset"))
 	a.haltedText(w, back.Halted, plan)
 	if back.ResumePending {
 		fmt.Fprintf(w, "\n%s\n", a.pendingText())
@@ -170,7 +173,7 @@ func boundaryRows(w io.Writer, back *migration.RolledBack) (copied, lost int64) 
 		unknown[tp] = true
 	}
 	allUnknown := back.ProofFailure != "" && len(back.Unproven) == 0 // older journals name no partitions
-	line(w, "PARTITION", "C'", "COPIED SINCE C", "LOST", "DUPLICATES")
+	tables.Line(w, "PARTITION", "C'", "COPIED SINCE C", "LOST", "DUPLICATES")
 	for i, r := range b.Partitions {
 		next := b.Next(r.TopicPartition)
 		beyond, _ := next.Sub(r.Next) // copied, but not committed
@@ -180,7 +183,7 @@ func boundaryRows(w io.Writer, back *migration.RolledBack) (copied, lost int64) 
 		if allUnknown || unknown[r.TopicPartition] {
 			loss = "unknown"
 		}
-		line(w, r.TopicPartition, next, r.Copied+beyond, loss, atLeast(b.Delivered[i].Beyond, b.Delivered[i].Doubt != ""))
+		tables.Line(w, r.TopicPartition, next, r.Copied+beyond, loss, atLeast(b.Delivered[i].Beyond, b.Delivered[i].Doubt != ""))
 	}
 	return copied, lost
 }
@@ -197,11 +200,11 @@ func savepointOf(plan *offsetmap.Plan) string {
 func untouchedText(untouched, partitions int) string {
 	switch untouched {
 	case partitions:
-		return fmt.Sprintf("nothing was written to the target: the end offsets of all %d partitions are unchanged since planning", partitions)
+		return fmt.Sprintf("nothing was written to the target: the end offsets of %s are unchanged since planning", english.Count(partitions, "partition"))
 	case 0:
 		return "the target's end offsets could not be compared with the plan: there is no connector that names the target topics"
 	default:
-		return fmt.Sprintf("nothing was written to the target: the end offsets of %d of %d partitions are unchanged since planning, and the plan accepts other writers on the rest", untouched, partitions)
+		return fmt.Sprintf("nothing was written to the target: the end offsets of %d of %s are unchanged since planning, and the plan accepts other writers on the rest", untouched, english.Count(partitions, "partition"))
 	}
 }
 
@@ -213,16 +216,16 @@ func (a *app) lossText(back *migration.RolledBack, lost int64) string {
 	case back.ProofFailure != "":
 		losses = append(losses, "records before the rollback offsets stay missing or wrong on the target, because "+escape.Line(back.ProofFailure))
 	case len(back.Unproven) > 0:
-		losses = append(losses, fmt.Sprintf("it is not known whether records before the rollback offsets are lost: %d partitions, first %s, are unprovable", len(back.Unproven), back.Unproven[0]))
+		losses = append(losses, fmt.Sprintf("it is not known whether records before the rollback offsets are lost: the proof found unprovable records in %s, first %s", english.Count(len(back.Unproven), "partition"), back.Unproven[0]))
 	}
 	if len(back.Uncompared) > 0 {
-		losses = append(losses, fmt.Sprintf("it is not known whether records before the rollback offsets are lost: %d partitions, first %s, were added after the start and are not proven up to their rollback offsets;\ncompare them first: %s",
-			len(back.Uncompared), back.Uncompared[0], a.command("watch", "--within", "1m")))
+		losses = append(losses, fmt.Sprintf("it is not known whether records before the rollback offsets are lost: no proof reaches the rollback offsets of %s added after the start, first %s;\ncompare them first: %s",
+			english.Count(len(back.Uncompared), "partition"), back.Uncompared[0], a.command("watch", "--within", "1m")))
 	}
 	out := "no record from the rollback offsets on is lost"
 	switch {
 	case lost > 0:
-		out = fmt.Sprintf("resuming at the rollback offsets loses %d offsets, as accepted", lost)
+		out = fmt.Sprintf("resuming at the rollback offsets loses %s, as accepted", english.Count(lost, "offset"))
 	case len(losses) > 0:
 		out = "no record from the rollback offsets on has expired"
 	}
@@ -238,14 +241,14 @@ func withDuplicates(out string, b *migration.FailbackOffsets) string {
 	switch n, doubts := b.Repeated(); {
 	case len(doubts) > 0:
 		const most = 5
-		out += fmt.Sprintf(", and records may be duplicated: %d duplicates are known", n)
+		out += fmt.Sprintf(", and records may be duplicated: %s known", english.Phrase(n, "duplicate is", "duplicates are"))
 		out += "\n  " + strings.Join(doubts[:min(most, len(doubts))], "\n  ")
 		if rest := len(doubts) - most; rest > 0 {
-			out += fmt.Sprintf("\n  and %d more partitions, listed in boundary.json", rest)
+			out += fmt.Sprintf("\n  and %s, listed in boundary.json", english.Count(rest, "more partition"))
 		}
 		return out
 	case n > 0:
-		return out + fmt.Sprintf(", and %d records are duplicated", n)
+		return out + fmt.Sprintf(", and %s duplicated", english.Phrase(n, "record is", "records are"))
 	default:
 		return out + ", and nothing is duplicated: the end of the target was compared with the source"
 	}
@@ -263,19 +266,19 @@ func (a *app) choices(ctx context.Context, s *session.Session, plan *offsetmap.P
 func choicesTable(w io.Writer, plan *offsetmap.Plan, c *migration.RollbackChoices) {
 	fmt.Fprintf(w, "connector %s is %s at %s; nothing was changed\n\n", plan.Body.Connector.Name, c.State, c.At)
 	if len(c.Partitions) > 0 {
-		line(w, "PARTITION", "C", "M + 1", "C'", "SINCE C", "SINCE M + 1", "BEYOND C'", "EXPIRED")
+		tables.Line(w, "PARTITION", "C", "M + 1", "C'", "SINCE C", "SINCE M + 1", "BEYOND C'", "EXPIRED")
 		for _, p := range c.Partitions {
-			line(w, p.TopicPartition, dash(p.C), p.Committed, p.Next, atLeast(p.SinceC, p.Uncounted > 0), p.SinceCommit, atLeast(p.Beyond, p.Doubt != ""), p.Expired)
+			tables.Line(w, p.TopicPartition, tables.Dash(p.C), p.Committed, p.Next, atLeast(p.SinceC, p.Uncounted > 0), p.SinceCommit, atLeast(p.Beyond, p.Doubt != ""), p.Expired)
 		}
 		fmt.Fprintln(w)
 	}
-	line(w, "FORM", "POSSIBLE", "DUPLICATES", "LOST", "WHY")
+	tables.Line(w, "FORM", "POSSIBLE", "DUPLICATES", "LOST", "WHY")
 	for _, f := range c.Forms {
 		possible := "yes"
 		if !f.Possible {
 			possible = "no"
 		}
-		line(w, f.Form, possible, atLeast(f.Repeated, !f.Certain), f.Lost, cmp.Or(f.Why, "-"))
+		tables.Line(w, f.Form, possible, atLeast(f.Repeated, !f.Certain), f.Lost, cmp.Or(f.Why, "-"))
 	}
 	fmt.Fprintln(w)
 	doubts := map[string]bool{}
@@ -307,7 +310,7 @@ func (a *app) printPredecessorRollback(s *session.Session, plan *offsetmap.Plan,
 	old, back := *plan.Body.Predecessor, done.RolledBack
 	name := escape.Line(old.String())
 	if earlier := slices.Sorted(maps.Keys(offsetmap.EarlierTopics(plan.Body.Earlier))); len(earlier) > 0 {
-		a.note("warning: earlier waves stay with MirrorMaker 2: if %s copied their topics (%s), remove those topics from it first, or it will duplicate their records", name, about(earlier))
+		a.note("warning: earlier waves stay with MirrorMaker 2: if %s copied their topics (%s), remove those topics from it first, or it will duplicate their records", name, english.List(earlier, 3))
 	}
 	if !back.Started {
 		return a.printValue(back, func(w io.Writer) {
@@ -336,7 +339,7 @@ func (a *app) printPredecessorRollback(s *session.Session, plan *offsetmap.Plan,
 		if commands != "" {
 			fmt.Fprintf(w, "  - set its offsets to the rollback offsets while it is stopped, then start it:\n    %s\n    or\n", commands)
 		}
-		fmt.Fprintf(w, "  - start it unchanged, if it still has its offsets and the source still has the records\n    from C on: this duplicates the %d offsets copied since C\n", copied)
+		fmt.Fprintf(w, "  - start it unchanged, if it still has its offsets and the source still has the records\n    from C on: this duplicates the %s copied since C\n", english.Count(copied, "offset"))
 		a.haltedText(w, back.Halted, plan)
 	})
 }
@@ -369,14 +372,14 @@ func rewrittenTable(w io.Writer, s *migration.RewrittenSavepoint, last string) {
 	if !s.Written {
 		how = "already written by an earlier run"
 	}
-	fmt.Fprintf(w, "savepoint %s holds the rollback offsets (C') for %d partitions, %s\n\n", s.Location, len(s.Splits), how)
-	line(w, "PARTITION", "C'", "BEFORE", "SPLIT")
+	fmt.Fprintf(w, "savepoint %s holds the rollback offsets (C') for %s, %s\n\n", s.Location, english.Count(len(s.Splits), "partition"), how)
+	tables.Line(w, "PARTITION", "C'", "BEFORE", "SPLIT")
 	for _, c := range s.Splits {
-		before := dash(c.From)
+		before := tables.Dash(c.From)
 		if !c.Marker.IsNone() {
 			before = c.Marker.String()
 		}
-		line(w, c.TopicPartition, c.To, before, c.How)
+		tables.Line(w, c.TopicPartition, c.To, before, c.How)
 	}
 	fmt.Fprintln(w)
 	for _, f := range s.Findings {
@@ -396,7 +399,7 @@ cluster %s: the offsets are only valid there, and a savepoint does not record th
 // committablesText says what a restored exactly-once sink does with its transactions.
 func committablesText(s *migration.RewrittenSavepoint) string {
 	if n := len(s.Committables); n > 0 {
-		return fmt.Sprintf("%d transactions that the sink had prepared were left out of the savepoint", n)
+		return fmt.Sprintf("the savepoint leaves out %s that the sink had prepared", english.Count(n, "transaction"))
 	}
 	return `an exactly-once sink commits its prepared transactions again; if the job then fails with
 InvalidPidMappingException, the transactional ids have expired (after 7 days by default):

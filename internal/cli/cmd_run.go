@@ -22,10 +22,13 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -95,12 +98,12 @@ func (g *guide) lookAhead(ctx context.Context) error {
 		return err
 	}
 	g.checked = true
-	return g.print(nil, func(w io.Writer) { foldedTable(w, found) })
+	return g.print(nil, func(w io.Writer) { tables.FoldedFindings(w, found) })
 }
 
 func (g *guide) blockedBy(findings []offsetmap.Finding) error {
 	if err := preflight.Blocked(findings); err != nil {
-		return &hintedError{Err: fmt.Errorf("run: step %d: %w", g.at, err), Next: []string{"run"}, When: ", after you fix the findings"}
+		return &hint.NextError{Err: fmt.Errorf("run: step %d: %w", g.at, err), Next: []string{"run"}, When: ", after you fix the findings"}
 	}
 	return nil
 }
@@ -176,7 +179,7 @@ func (g *guide) stopJob(ctx context.Context) error {
 		return err
 	}
 	if session.SetupOf(m) != session.SetupOf(g.read) || m.State.Dir != g.read.State.Dir {
-		return &blockedError{Err: fmt.Errorf("run: the clusters, topics, connector or state.dir in %s have changed since they were checked", g.file), Next: []string{"run"}}
+		return &hint.BlockedError{Err: fmt.Errorf("run: the clusters, topics, connector or state.dir in %s have changed since they were checked", g.file), Next: []string{"run"}}
 	}
 	g.read = m
 	origin := offsetmap.FromSavepoint
@@ -207,7 +210,7 @@ func (g *guide) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	g.say("the offsets in Connect match the plan: %d partitions, the connector has not started", len(done.Plan.Body.Rows))
+	g.say("the offsets in Connect match the plan: %s, the connector has not started", english.Count(len(done.Plan.Body.Rows), "partition"))
 	return nil
 }
 
@@ -221,20 +224,20 @@ func (g *guide) advance(ctx context.Context, digest string) (*workspace.CutoverR
 	if job, running := stillRunning(ctx, s); running {
 		err := fmt.Errorf("run: step %d: job %s is running, and the run command never stops it: stop it with a savepoint", g.at, job)
 		if digest != "" {
-			return nil, &hintedError{Err: fmt.Errorf("%w: %w", migration.ErrDrift, err), Next: []string{"run"}, When: ", after the job has stopped"}
+			return nil, &hint.NextError{Err: fmt.Errorf("%w: %w", migration.ErrDrift, err), Next: []string{"run"}, When: ", after the job has stopped"}
 		}
-		return nil, &blockedError{Err: err, Next: []string{"run"}}
+		return nil, &hint.BlockedError{Err: err, Next: []string{"run"}}
 	}
 	o := workspace.CutoverOptions{Until: migration.StageApplied}
 	if digest != "" {
 		o.Approval, o.Until = migration.Approval{Digest: digest, By: g.by}, migration.StageStarted
 	}
 	o.ConfirmDraft = func(context.Context, *migration.Draft) (migration.Approval, error) {
-		return migration.Approval{}, &blockedError{Err: errors.New("the job is not known to have stopped: stop it with a savepoint"), Next: []string{"run"}}
+		return migration.Approval{}, &hint.BlockedError{Err: errors.New("the job is not known to have stopped: stop it with a savepoint"), Next: []string{"run"}}
 	}
 	done, err := workspaceOf(s).Cutover(ctx, o)
 	if errors.Is(err, workspace.ErrUnapproved) {
-		err = &hintedError{Err: fmt.Errorf("run: %w: the plan was replaced while you reviewed it", migration.ErrApproval), Next: []string{"run"}, When: ", which prints the new plan"}
+		err = &hint.NextError{Err: fmt.Errorf("run: %w: the plan was replaced while you reviewed it", migration.ErrApproval), Next: []string{"run"}, When: ", which prints the new plan"}
 	}
 	return done, err
 }
@@ -266,7 +269,7 @@ func (g *guide) startAndProve(ctx context.Context) error {
 		return err
 	}
 	if p := g.proofIn(statedir.Proof, plan); p != nil && g.stage == migration.StageProven {
-		g.say("proven at %s: %d records", p.CreatedAt, p.Records)
+		g.say("proven at %s: %s", p.CreatedAt, english.Count(p.Records, "record"))
 		return nil
 	}
 	if g.stage != migration.StageRunning && g.stage != migration.StageProven {
@@ -391,9 +394,9 @@ waivers have changed, and then asks for the new plan's digest.`,
 func (a *app) listSteps() error {
 	steps := twelveSteps()
 	return a.printValue(steps, func(w io.Writer) {
-		line(w, "STEP", "WHAT", "COMMANDS", "THE OPERATOR")
+		tables.Line(w, "STEP", "WHAT", "COMMANDS", "THE OPERATOR")
 		for i, s := range steps {
-			line(w, i+1, s.Title, dash(s.Commands), dash(s.Person))
+			tables.Line(w, i+1, s.Title, tables.Dash(s.Commands), tables.Dash(s.Person))
 		}
 	})
 }
@@ -404,11 +407,11 @@ func (g *guide) walk(ctx context.Context) error {
 	}
 	switch {
 	case g.output == "json", g.output == "yaml":
-		return usagef("the run command is interactive and does not support -o %s: use the individual commands", g.output)
+		return hint.Usagef("the run command is interactive and does not support -o %s: use the individual commands", g.output)
 	case g.within <= 0, g.between <= 0:
-		return usagef("--within and --between: want a duration above 0")
+		return hint.Usagef("--within and --between: want a duration above 0")
 	case strings.TrimSpace(g.by) == "":
-		return usagef("--by is required, because the operating system reports no user name: give your name")
+		return hint.Usagef("--by is required, because the operating system reports no user name: give your name")
 	}
 	first, err := g.resume(ctx)
 	if err != nil {
@@ -446,7 +449,7 @@ func (g *guide) resume(ctx context.Context) (int, error) {
 	}
 	defer s.Close()
 	if len(s.Earlier) > 0 {
-		return 0, &blockedError{Err: errors.New("run: only the first wave of topics is guided; docs/waves.md describes the steps of a later wave"), Next: []string{"status"}}
+		return 0, &hint.BlockedError{Err: errors.New("run: only the first wave of topics is guided; docs/waves.md describes the steps of a later wave"), Next: []string{"status"}}
 	}
 	if session.RehearsalLeft(s.Migration) {
 		g.say("$ %s", g.command("rehearse", "--cleanup"))
@@ -473,13 +476,13 @@ func (g *guide) resume(ctx context.Context) (int, error) {
 		return stepStart, nil
 	}
 	if status.Stage == migration.StageFailed {
-		return 0, &hintedError{Err: fmt.Errorf("run: %w", status.Err()), Next: []string{"status"}, When: ", which says what to do"}
+		return 0, &hint.NextError{Err: fmt.Errorf("run: %w", status.Err()), Next: []string{"status"}, When: ", which says what to do"}
 	}
 	err = fmt.Errorf("run: cannot continue from the stage %s", status.Stage)
 	if why := status.Err(); why != nil {
-		return 0, &hintedError{Err: fmt.Errorf("%w: %w", err, why), Next: []string{"status"}}
+		return 0, &hint.NextError{Err: fmt.Errorf("%w: %w", err, why), Next: []string{"status"}}
 	}
-	return 0, &blockedError{Err: err, Next: []string{"status"}}
+	return 0, &hint.BlockedError{Err: err, Next: []string{"status"}}
 }
 
 // say prints part of the dialogue. Unlike a note, it is never suppressed by --quiet.
@@ -514,7 +517,7 @@ func (g *guide) ask(ctx context.Context, question string, wanted ...string) (str
 	switch {
 	case ctx.Err() != nil:
 		g.say("")
-		return "", &hintedError{Err: fmt.Errorf("run: stopped at step %d: %w", g.at, ctx.Err()), Next: []string{"run"}}
+		return "", &hint.NextError{Err: fmt.Errorf("run: stopped at step %d: %w", g.at, ctx.Err()), Next: []string{"run"}}
 	case answer == "":
 		why = "no answer"
 	case slices.Contains(wanted, "sha256:"+answer):
@@ -526,7 +529,7 @@ func (g *guide) ask(ctx context.Context, question string, wanted ...string) (str
 		return answer, nil
 	}
 	g.say("")
-	return "", &blockedError{Err: fmt.Errorf("run: stopped at step %d: %s", g.at, why), Next: []string{"run"}}
+	return "", &hint.BlockedError{Err: fmt.Errorf("run: stopped at step %d: %s", g.at, why), Next: []string{"run"}}
 }
 
 // confirm asks for a yes, and saves the answer.

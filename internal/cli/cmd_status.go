@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 )
 
@@ -56,37 +57,37 @@ or a task is FAILED.`,
 }
 
 func (a *app) statusTable(w io.Writer, s *migration.Status) {
-	line(w, "connector", s.Connector)
-	line(w, "plan", dash(s.Plan))
-	line(w, "stage", s.Stage)
+	tables.Line(w, "connector", s.Connector)
+	tables.Line(w, "plan", tables.Dash(s.Plan))
+	tables.Line(w, "stage", s.Stage)
 	for _, why := range s.Why {
-		line(w, "seen", why)
+		tables.Line(w, "seen", why)
 	}
 	next := s.Next.Why
 	if len(s.Next.Command) > 0 {
 		next = strings.Join(s.Next.Command, " ") + ": " + next
 	}
-	line(w, "next", next)
+	tables.Line(w, "next", next)
 	for _, digest := range s.Earlier {
-		line(w, "earlier wave", digest)
+		tables.Line(w, "earlier wave", digest)
 	}
 	if s.LatestStart != nil || len(s.LatestRollback) > 0 {
 		fmt.Fprintln(w)
-		line(w, "POSSIBLE", "AT LEAST UNTIL")
+		tables.Line(w, "POSSIBLE", "AT LEAST UNTIL")
 	}
 	if s.LatestStart != nil {
-		line(w, "start", *s.LatestStart)
+		tables.Line(w, "start", *s.LatestStart)
 	}
 	for _, path := range s.LatestRollback {
-		line(w, "rollback by "+path.Way, path.Latest)
+		tables.Line(w, "rollback by "+path.Way, path.Latest)
 	}
 	if len(s.Against) > 0 {
 		fmt.Fprintf(w, "\nWhat blocks the next step:\n\n")
-		foldedTable(w, s.Against)
+		tables.FoldedFindings(w, s.Against)
 		remediesTable(w, remedies(s.Against, a.names()))
 	}
 	if len(s.Unknown) > 0 {
 		fmt.Fprintf(w, "\nWhat could not be checked:\n\n")
-		foldedTable(w, s.Unknown)
+		tables.FoldedFindings(w, s.Unknown)
 	}
 }

@@ -13,6 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -60,7 +62,7 @@ It can be run again. It writes nothing to state.dir and contacts no worker.`,
 
 func (a *app) connectTopics(ctx context.Context, create bool, sizes migration.ConnectTopicSizes) error {
 	if sizes.ReplicationFactor < 1 || sizes.OffsetPartitions < 1 || sizes.StatusPartitions < 1 {
-		return usagef("--replication-factor, --offset-partitions and --status-partitions: want a number above 0")
+		return hint.Usagef("--replication-factor, --offset-partitions and --status-partitions: want a number above 0")
 	}
 	m, err := config.Read(a.file)
 	if err != nil {
@@ -69,7 +71,7 @@ func (a *app) connectTopics(ctx context.Context, create bool, sizes migration.Co
 	a.read = m
 	names := preflight.ConnectTopics(m.Connect.Topics)
 	if names == (preflight.ConnectTopics{}) {
-		return usagef("%s: connect.topics is not set: set it to the names of the workers' config, offset and status topics", a.file)
+		return hint.Usagef("%s: connect.topics is not set: set it to the names of the workers' config, offset and status topics", a.file)
 	}
 	client, err := a.options().Dial(ctx, m.TargetCluster, m.Target.Bootstrap)
 	if err != nil {
@@ -107,12 +109,12 @@ func (a *app) printTopics(state preflight.ConnectTopicsLook, created []string) e
 		d.Topics = append(d.Topics, text)
 	}
 	if err := a.printValue(d, func(w io.Writer) {
-		line(w, "TOPIC", "STATE", "PARTITIONS", "NAMED BY")
+		tables.Line(w, "TOPIC", "STATE", "PARTITIONS", "NAMED BY")
 		for _, t := range d.Topics {
-			line(w, t.Name, t.State, t.Partitions, t.Setting)
+			tables.Line(w, t.Name, t.State, t.Partitions, t.Setting)
 		}
 		fmt.Fprintln(w)
-		findingsTable(w, d.Findings)
+		tables.Findings(w, d.Findings)
 		remediesTable(w, d.Remedies)
 	}); err != nil {
 		return err
@@ -121,7 +123,7 @@ func (a *app) printTopics(state preflight.ConnectTopicsLook, created []string) e
 		return shownError{fmt.Errorf("topics: %w", blocked)}
 	}
 	if len(missing) > 0 {
-		return &blockedError{Err: fmt.Errorf("topics: missing: %s", strings.Join(missing, ", ")), Next: []string{"topics", "--create"}}
+		return &hint.BlockedError{Err: fmt.Errorf("topics: missing: %s", strings.Join(missing, ", ")), Next: []string{"topics", "--create"}}
 	}
 	a.next(cutoverOf(a.read))
 	return nil

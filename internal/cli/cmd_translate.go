@@ -14,8 +14,10 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -52,7 +54,7 @@ func (f *acceptFlags) acceptances() (all []offsetmap.Acceptance, _ error) {
 	for _, text := range f.findings {
 		check, scope, ok := strings.Cut(text, "=")
 		if !ok {
-			return nil, usagef("--accept %q: want CHECK=SCOPE, such as %s=billing/orders-0", text, translate.CheckRewind)
+			return nil, hint.Usagef("--accept %q: want CHECK=SCOPE, such as %s=billing/orders-0", text, translate.CheckRewind)
 		}
 		all = append(all, offsetmap.Acceptance{Check: check, Scope: scope, By: f.by, Reason: f.reason})
 	}
@@ -70,7 +72,7 @@ func (a *app) translateCommand() *cobra.Command {
 		"flinkmm2 -f migration.yaml translate apply --digest DIGEST",
 		a.translating(func(ctx context.Context, t *translation) (err error) {
 			if every != 0 && (!record || every < time.Second) {
-				return usagef("--every %s: want 1s or more, together with --record", every)
+				return hint.Usagef("--every %s: want 1s or more, together with --record", every)
 			}
 			if o.Acceptances, err = accept.acceptances(); err != nil {
 				return err
@@ -86,7 +88,7 @@ func (a *app) translateCommand() *cobra.Command {
 			case err != nil:
 				return err
 			case recording == nil:
-				return &blockedError{Err: fmt.Errorf("there is no recording in %s; a recording can only be made while the source is available", t.store.Dir), Next: []string{"translate", "--record"}}
+				return &hint.BlockedError{Err: fmt.Errorf("there is no recording in %s; a recording can only be made while the source is available", t.store.Dir), Next: []string{"translate", "--record"}}
 			}
 			return a.planTranslation(ctx, t, recording, o)
 		}))
@@ -162,25 +164,25 @@ func (a *app) showTranslation(plan *translate.Plan) error {
 
 func translationTable(w io.Writer, plan *translate.Plan) {
 	b := plan.Body
-	line(w, "GROUP", "PARTITION", "SOURCE", "TARGET", "METHOD", "MAX REPEATS", "BACKUP", "BY MM2", "BY TIME")
+	tables.Line(w, "GROUP", "PARTITION", "SOURCE", "TARGET", "METHOD", "MAX REPEATS", "BACKUP", "BY MM2", "BY TIME")
 	var repeats int64
 	for _, r := range b.Rows {
 		repeats += r.RepeatsAtMost
-		line(w, named(r.TargetGroup), r.Target, dash(r.Committed), r.Translated, r.Method, r.RepeatsAtMost, dash(r.Backup), dash(r.Checkpoint), dash(r.Timestamp))
+		tables.Line(w, named(r.TargetGroup), r.Target, tables.Dash(r.Committed), r.Translated, r.Method, r.RepeatsAtMost, tables.Dash(r.Backup), tables.Dash(r.Checkpoint), tables.Dash(r.Timestamp))
 	}
-	line(w)
+	tables.Line(w)
 	for _, r := range b.Rows {
 		if len(r.Notes) > 0 {
-			line(w, fmt.Sprintf("%s %s: %s", named(r.TargetGroup), r.Target, strings.Join(r.Notes, "; ")))
+			tables.Line(w, fmt.Sprintf("%s %s: %s", named(r.TargetGroup), r.Target, strings.Join(r.Notes, "; ")))
 		}
 	}
 	for _, f := range b.Findings {
-		line(w, f)
+		tables.Line(w, f)
 	}
-	line(w, "clusters", b.Source+" to "+b.Target)
-	line(w, "repeats", fmt.Sprintf("at most %d, plus what the groups read after the commits recorded at %s", repeats, b.RecordedAt))
-	line(w, "expires", b.ExpiresAt)
-	line(w, "plan", plan.Digest)
+	tables.Line(w, "clusters", b.Source+" to "+b.Target)
+	tables.Line(w, "repeats", fmt.Sprintf("at most %d, plus what the groups read after the commits recorded at %s", repeats, b.RecordedAt))
+	tables.Line(w, "expires", b.ExpiresAt)
+	tables.Line(w, "plan", plan.Digest)
 }
 
 func (a *app) translationSteps() []*cobra.Command {
@@ -225,7 +227,7 @@ exist before. It writes nothing if a group has members or has committed since ap
 func (a *app) groupsStep(name, short, long, next, which string, write func(translate.Store, context.Context, *kgo.Client, string, string) (*translate.Plan, int, error)) *cobra.Command {
 	var digest, by string
 	cmd := a.step(name, short, long, next, a.translating(func(ctx context.Context, t *translation) error {
-		if _, err := approvalOf("plan", digest, by, "translate show prints it"); err != nil {
+		if err := checkApproval("plan", migration.Approval{Digest: digest, By: by}, "translate show prints it"); err != nil {
 			return err
 		}
 		plan, written, err := write(t.store, ctx, t.to, digest, by)
@@ -293,9 +295,9 @@ func hintTranslation(err error) error {
 	_, blocked := errors.AsType[*offsetmap.BlockedError](err)
 	switch {
 	case errors.Is(err, translate.ErrNothingRecorded):
-		return &blockedError{Err: err}
+		return &hint.BlockedError{Err: err}
 	case errors.Is(err, translate.ErrNoPlan):
-		return &blockedError{Err: err, Next: []string{"translate"}}
+		return &hint.BlockedError{Err: err, Next: []string{"translate"}}
 	case errors.Is(err, translate.ErrIncomplete):
 		return &againError{err, ", which writes the missing offsets; keep the consumers stopped until it succeeds"}
 	case errors.Is(err, lock.ErrLocked):
@@ -303,9 +305,9 @@ func hintTranslation(err error) error {
 	case blocked:
 		return &againError{err, ", after you fix the findings; to waive one when planning, add --accept CHECK=SCOPE --reason TEXT"}
 	case errors.Is(err, errNotRecorded):
-		return &hintedError{Err: err, Next: []string{"translate", "--recorded"}, When: ", if the source is lost"}
+		return &hint.NextError{Err: err, Next: []string{"translate", "--recorded"}, When: ", if the source is lost"}
 	case exitStatus(err) == migration.ExitDrift:
-		return &hintedError{Err: err, Next: []string{"translate"}, When: ", for a new plan (with --recorded if the source is lost)"}
+		return &hint.NextError{Err: err, Next: []string{"translate"}, When: ", for a new plan (with --recorded if the source is lost)"}
 	}
 	return err
 }

@@ -17,8 +17,10 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/telemetry/prommetrics"
@@ -159,12 +161,12 @@ func (a *app) printProof(proof *migration.Proof, verdict error) error {
 
 // afterWatch prints the next step, or adds it to the verdict.
 func (a *app) afterWatch(o workspace.WatchOptions, proof *migration.Proof, verdict error) error {
-	unproven := exitStatus(verdict) == migration.ExitNotProven && !errors.As(verdict, new(*hintedError))
+	unproven := exitStatus(verdict) == migration.ExitNotProven && !errors.As(verdict, new(*hint.NextError))
 	switch {
 	case unproven && proof == nil && !errors.As(verdict, new(*migration.RefusedError)): // the journal records no start
 		return notStarted(verdict)
 	case unproven && o.AfterRestart: // a plain watch would pass
-		return &hintedError{Err: verdict, Next: []string{"watch", "--after-restart", "--within", o.Within.String()}, When: "; if the restart cannot be proven, attest it under acceptance.restart"}
+		return &hint.NextError{Err: verdict, Next: []string{"watch", "--after-restart", "--within", o.Within.String()}, When: "; if the restart cannot be proven, attest it under acceptance.restart"}
 	case verdict != nil:
 	case o.BeforeRestart:
 		a.next("watch", "--after-restart")
@@ -181,27 +183,27 @@ const screenRows = 20
 // them, the worst first.
 func proofTable(w io.Writer, p *migration.Proof, most int) {
 	rows := p.Partitions
-	if len(rows) > bound(w, most) {
+	if len(rows) > tables.Limit(w, most) {
 		rank := map[string]int{"failed": -1, "proven": 1, "nothing-to-copy": 2}
 		rows = slices.SortedStableFunc(slices.Values(rows), func(a, b migration.PartitionProof) int {
 			return cmp.Or(rank[a.Outcome]-rank[b.Outcome], cmp.Compare(b.Repeated, a.Repeated))
 		})[:screenRows]
 	}
-	wideLine(w, []any{"PARTITION", "C", "FIRST", "END", "RECORDS", "COPIED", "MISSING", "ALTERED", "REORDERED", "DUPLICATES", "OUTCOME"},
+	tables.WideLine(w, []any{"PARTITION", "C", "FIRST", "END", "RECORDS", "COPIED", "MISSING", "ALTERED", "REORDERED", "DUPLICATES", "OUTCOME"},
 		"TARGET TOPIC", "LAG", "PENDING", "EARLY", "FOREIGN", "UNPROVABLE", "LOST")
 	for _, r := range rows {
 		outcome := r.Outcome
 		if r.Reason != "" {
 			outcome += ": " + r.Reason
 		}
-		wideLine(w, []any{r.TopicPartition, r.Next, orDash(r.First), r.End, r.Records, r.Copied, r.Missing, r.Altered, r.OutOfOrder, r.Repeated, outcome},
+		tables.WideLine(w, []any{r.TopicPartition, r.Next, orDash(r.First), r.End, r.Records, r.Copied, r.Missing, r.Altered, r.OutOfOrder, r.Repeated, outcome},
 			r.TargetTopic, r.Lag, r.Pending, r.Early, r.Foreign, r.Unprovable, r.Lost)
 	}
 	if more := len(p.Partitions) - len(rows); more > 0 {
-		fmt.Fprintf(w, "and %d more partitions (unproven ones are listed first): -o wide lists all\n", more)
+		fmt.Fprintf(w, "and %s (unproven ones are listed first): -o wide lists all\n", english.Count(more, "more partition"))
 	}
 	if r := p.Restart; r != nil {
-		fmt.Fprintf(w, "\nsince the last check before the restart, at %s: %d records copied, %d duplicates (up to %d expected from the restart)\n", r.MarkedAt, r.Copied, r.Repeated, r.Allowed)
+		fmt.Fprintf(w, "\nsince the last check before the restart, at %s: %s copied, %s (up to %d expected from the restart)\n", r.MarkedAt, english.Count(r.Copied, "record"), english.Count(r.Repeated, "duplicate"), r.Allowed)
 		for _, t := range r.Tasks {
 			how := "restarted"
 			if !t.Restarted {
@@ -220,8 +222,8 @@ func proofTable(w io.Writer, p *migration.Proof, most int) {
 	if p.Older > 0 {
 		older = fmt.Sprintf(", could not be counted %d", p.Older)
 	}
-	fmt.Fprintf(w, "\n%s: %s%d partitions, %d records, %d copied, missing %d, altered %d, out of order %d, duplicates %d%s, accepted as lost %d\nplan %s\n",
-		p.Outcome, about, len(p.Partitions), p.Records, p.Copied, p.Missing, p.Altered, p.OutOfOrder, p.Repeated, older, p.Lost, p.Plan)
+	fmt.Fprintf(w, "\n%s: %s%s, %s, %d copied, missing %d, altered %d, out of order %d, duplicates %d%s, accepted as lost %d\nplan %s\n",
+		p.Outcome, about, english.Count(len(p.Partitions), "partition"), english.Count(p.Records, "record"), p.Copied, p.Missing, p.Altered, p.OutOfOrder, p.Repeated, older, p.Lost, p.Plan)
 }
 
 // watchFlags are the flags of watch.
@@ -257,13 +259,13 @@ func (f *runFlags) add(flags *pflag.FlagSet) {
 // check returns a usage error for an invalid value, or for a flag that needs or excludes --follow.
 func (f followFlags) check(changed func(flag string) bool, with, without []string) error {
 	if i := slices.IndexFunc(without, changed); f.on && i >= 0 {
-		return usagef("--%s cannot be combined with --follow: use --for to set the duration; each round reads to the source's end offset", without[i])
+		return hint.Usagef("--%s cannot be combined with --follow: use --for to set the duration; each round reads to the source's end offset", without[i])
 	}
 	if i := slices.IndexFunc(with, changed); !f.on && i >= 0 {
-		return usagef("--%s requires --follow", with[i])
+		return hint.Usagef("--%s requires --follow", with[i])
 	}
 	if changed("every") && f.every <= 0 || changed("for") && f.length <= 0 || changed("bytes-per-second") && f.bytesPerSecond <= 0 {
-		return usagef("--every, --for and --bytes-per-second: want a value above 0")
+		return hint.Usagef("--every, --for and --bytes-per-second: want a value above 0")
 	}
 	return nil
 }
@@ -288,21 +290,21 @@ func (f *watchFlags) add(cmd *cobra.Command) {
 func (f *watchFlags) check(changed func(flag string) bool) error {
 	switch acknowledges := changed("acknowledge-duplicates"); {
 	case !acknowledges && (changed("reason") || changed("by")):
-		return usagef("--reason and --by go with --acknowledge-duplicates only")
+		return hint.Usagef("--reason and --by go with --acknowledge-duplicates only")
 	case acknowledges && f.duplicates.Value <= 0:
-		return usagef("--acknowledge-duplicates %d: give the number of duplicates that the watch command has counted", f.duplicates.Value)
+		return hint.Usagef("--acknowledge-duplicates %d: give the number of duplicates that the watch command has counted", f.duplicates.Value)
 	case acknowledges && strings.TrimSpace(f.duplicates.Reason) == "":
-		return usagef("--acknowledge-duplicates needs --reason: why consumers tolerate the duplicates")
+		return hint.Usagef("--acknowledge-duplicates needs --reason: why consumers tolerate the duplicates")
 	case acknowledges && strings.TrimSpace(f.duplicates.By) == "":
-		return usagef("--acknowledge-duplicates needs --by: who acknowledges the duplicates")
+		return hint.Usagef("--acknowledge-duplicates needs --by: who acknowledges the duplicates")
 	case acknowledges && f.duplicates.Check() != nil:
-		return usagef("--acknowledge-duplicates: %v", f.duplicates.Check())
+		return hint.Usagef("--acknowledge-duplicates: %v", f.duplicates.Check())
 	}
 	with, without := []string{"every", "for", "bytes-per-second"}, []string{"within", "until"}
 	if f.mark || f.after {
 		for _, name := range slices.Concat(with, []string{"until", "shard", "follow"}) {
 			if changed(name) || f.mark && f.after {
-				return usagef("a restart check covers the whole plan until the lag is zero: give either --mark-restart or --after-restart, optionally with --within and --resume")
+				return hint.Usagef("a restart check covers the whole plan until the lag is zero: give either --mark-restart or --after-restart, optionally with --within and --resume")
 			}
 		}
 		return nil
@@ -313,14 +315,14 @@ func (f *watchFlags) check(changed func(flag string) bool) error {
 // options converts the flags to the library's options.
 func (f *watchFlags) options() (o workspace.WatchOptions, err error) {
 	if f.within <= 0 {
-		return o, usagef("--within %s: want a duration above 0", f.within)
+		return o, hint.Usagef("--within %s: want a duration above 0", f.within)
 	}
 	o = workspace.WatchOptions{Within: f.within, Resume: f.resume, BeforeRestart: f.mark, AfterRestart: f.after}
 	if f.follow.on {
 		o.Follow = &migration.FollowOptions{Every: f.follow.every, For: f.follow.length, BytesPerSecond: f.follow.bytesPerSecond}
 	}
 	if o.Until, err = migration.ParseUntil(f.until); err != nil {
-		return o, usagef("--%v", err)
+		return o, hint.Usagef("--%v", err)
 	}
 	o.Shard, err = f.parseShard()
 	return o, err
@@ -335,12 +337,12 @@ func (f *runFlags) parseShard() (s migration.Shard, err error) {
 	if of, auto := strings.CutPrefix(text, "auto/"); auto {
 		index, set := os.LookupEnv(indexVariable)
 		if !set {
-			return s, usagef("--shard %s: %s is not set (only the pods of an Indexed Job have it); give the index, such as 0/%s", text, indexVariable, of)
+			return s, hint.Usagef("--shard %s: %s is not set (only the pods of an Indexed Job have it); give the index, such as 0/%s", text, indexVariable, of)
 		}
 		text = index + "/" + of
 	}
 	if s, err = migration.ParseShard(text); err != nil {
-		return s, usagef("--shard %s: %v", f.shard, err)
+		return s, hint.Usagef("--shard %s: %v", f.shard, err)
 	}
 	return s, nil
 }
@@ -354,7 +356,7 @@ func (a *app) proofCommand() *cobra.Command {
 		Short: "Merge the proofs that watch --shard wrote",
 		Args:  cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			return usagef("proof needs a subcommand: merge")
+			return hint.Usagef("proof needs a subcommand: merge")
 		},
 	}
 	root.AddCommand(a.proofMergeCommand())

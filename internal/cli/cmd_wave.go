@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -11,9 +10,9 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
-	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -37,12 +36,7 @@ widen writes to Connect and to state.dir/journal.jsonl. It can be run again, and
 start the connector.`,
 		"list the previous plan under earlier, then flinkmm2 -f migration.yaml plan --replace",
 		func(ctx context.Context) error {
-			s, err := a.open(ctx)
-			if err != nil {
-				return err
-			}
-			defer s.Close()
-			return a.widen(ctx, s)
+			return a.withSession(ctx, func(s *session.Session) error { return a.widen(ctx, s) })
 		})
 }
 
@@ -82,7 +76,7 @@ func (a *app) widen(ctx context.Context, s *session.Session) error {
 }
 
 func (a *app) continueCommand() *cobra.Command {
-	digest, by := "", osuser.Name()
+	var approval migration.Approval
 	cmd := a.step("continue", "Resume a stopped wave (requires its plan digest)",
 		`continue resumes the connector for earlier waves after the next wave was aborted. The
 connector was stopped by widen, or by the rollback of the aborted wave. continue requires
@@ -98,8 +92,7 @@ does not prove that records arrive. Run watch with that wave's plan as
 state.dir/plan.json: it compares from the start of the wave.`,
 		"flinkmm2 -f migration.yaml watch",
 		func(ctx context.Context) error {
-			approval, err := approvalOf("plan", digest, by, program.Name+" show prints it")
-			if err != nil {
+			if err := checkApproval("plan", approval, program.Name+" show prints it"); err != nil {
 				return err
 			}
 			s, err := a.open(ctx)
@@ -112,15 +105,10 @@ state.dir/plan.json: it compares from the start of the wave.`,
 				return err
 			}
 			return a.printValue(started, func(w io.Writer) {
-				fmt.Fprintf(w, "connector %s is RUNNING with %s; no new record is verified yet\nplan %s, continued by %s\n", s.Connector.Name, english.Count(started.Tasks, "task"), started.Digest, escape.Line(by))
+				fmt.Fprintf(w, "connector %s is RUNNING with %s; no new record is verified yet\nplan %s, continued by %s\n", s.Connector.Name, english.Count(started.Tasks, "task"), started.Digest, escape.Line(approval.By))
 			})
 		})
-	cmd.Flags().StringVar(&digest, "digest", "", "digest of the plan to resume (required)")
-	cmd.Flags().StringVar(&by, "by", by, "who approves")
-	if err := cmd.MarkFlagRequired("digest"); err != nil {
-		panic(errors.Join(errors.New("continue has no flag digest"), err)) // a programming error
-	}
-	return cmd
+	return withApproval(cmd, &approval, "digest of the plan to resume")
 }
 
 // haltedText prints which earlier waves a rollback has left stopped, and how to resume them.

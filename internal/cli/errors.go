@@ -20,12 +20,14 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -38,19 +40,10 @@ import (
 // exitUsage is the exit status of a usage error.
 const exitUsage = 2
 
-func usagef(format string, args ...any) error {
-	return &config.UsageError{Err: fmt.Errorf(format, args...)}
-}
-
-type (
-	blockedError = hint.BlockedError
-	hintedError  = hint.NextError
-)
-
 // notStarted points to show, not to a start command that could be pasted. Typing the digest
 // confirms that the operator has reviewed the plan.
 func notStarted(err error) error {
-	return &hintedError{Err: err, Next: []string{"show"}, When: ": " + readFirst}
+	return &hint.NextError{Err: err, Next: []string{"show"}, When: ": " + readFirst}
 }
 
 const readFirst = "review the plan, then start it with the digest that the show command prints"
@@ -62,7 +55,7 @@ var errInterrupted = errors.New("interrupted")
 // exitStatus extends the library's exit statuses with those of this program.
 func exitStatus(err error) int {
 	switch status := migration.ExitStatus(err); {
-	case status == exitUsage, errors.As(err, new(*blockedError)):
+	case status == exitUsage, errors.As(err, new(*hint.BlockedError)):
 		return status
 	case errors.Is(err, compare.ErrFailed):
 		return migration.ExitProof
@@ -87,7 +80,7 @@ func (a *app) report(w io.Writer, command string, err error) {
 		term.Tell(w, "  -> "+escape.Line(fix.Fix))
 	}
 	a.printWaivers(w, err)
-	if next := a.hint(command, err); next != "" {
+	if next := a.hintFor(command, err); next != "" {
 		term.Tell(w, "hint: "+escape.Line(next))
 	}
 }
@@ -117,17 +110,17 @@ func (a *app) printWaivers(w io.Writer, err error) {
 	if len(items) == 0 {
 		return
 	}
-	if more := len(items) - mostOfACheck; more > 0 && !a.wide {
-		items = append(items[:mostOfACheck], fmt.Sprintf("# and %d more: -o wide lists all", more))
+	if more := len(items) - tables.MostOfACheck; more > 0 && !a.wide {
+		items = append(items[:tables.MostOfACheck], fmt.Sprintf("# and %d more: -o wide lists all", more))
 	}
 	term.Tell(w, `to accept a finding instead of fixing it, add its line to the migration file and fill in "by" and "reason":`+"\naccept:\n  "+strings.Join(items, "\n  "))
 }
 
-// hint returns the command to run next, or where to look.
-func (a *app) hint(command string, err error) string {
-	var usage *config.UsageError
-	var waits *blockedError
-	var hinted *hintedError
+// hintFor returns the command to run next, or where to look.
+func (a *app) hintFor(command string, err error) string {
+	var usage *hint.UsageError
+	var waits *hint.BlockedError
+	var hinted *hint.NextError
 	var again *againError
 	var blocked *offsetmap.BlockedError
 	var refused *migration.RefusedError
@@ -359,30 +352,8 @@ func (e shownError) Error() string {
 
 func (e shownError) Unwrap() error { return e.error }
 
-// requestErrors extracts request errors from the client's log. Each failed attempt logs one
-// record, with the error in the attribute "reason".
-type requestErrors struct {
-	slog.Handler
-	failed func(error)
-}
-
 // Enabled accepts all levels, because Handle also needs records that are not printed.
 func (requestErrors) Enabled(context.Context, slog.Level) bool { return true }
-
-// Handle reports the record's error, and passes the record on if its level is enabled.
-func (h requestErrors) Handle(ctx context.Context, r slog.Record) error {
-	r.Attrs(func(a slog.Attr) bool {
-		err, ok := a.Value.Any().(error)
-		if ok && a.Key == "reason" {
-			h.failed(err)
-		}
-		return !ok
-	})
-	if !h.Handler.Enabled(ctx, r.Level) {
-		return nil
-	}
-	return h.Handler.Handle(ctx, r)
-}
 
 // names returns the names from the migration file and its plan, if the file was read.
 func (a *app) names() preflight.Names {
@@ -420,33 +391,23 @@ func remediesTable(w io.Writer, all []preflight.Remedy) {
 		return
 	}
 	fmt.Fprintln(w)
-	line(w, "CHECK", "ABOUT", "FIX")
+	tables.Line(w, "CHECK", "ABOUT", "FIX")
 	told := map[string]int{}
 	for _, r := range all {
-		if told[r.Check]++; told[r.Check] <= bound(w, mostRemedies(r)) {
-			line(w, r.Check, about(r.Scopes), r.Text)
+		if told[r.Check]++; told[r.Check] <= tables.Limit(w, mostRemedies(r)) {
+			scopes := make([]string, len(r.Scopes))
+			for i, scope := range r.Scopes {
+				scopes[i] = cmp.Or(scope, "-")
+			}
+			tables.Line(w, r.Check, english.List(scopes, 3), r.Text)
 		}
 	}
 	for _, r := range all {
-		if more := told[r.Check] - bound(w, mostRemedies(r)); more > 0 {
+		if more := told[r.Check] - tables.Limit(w, mostRemedies(r)); more > 0 {
 			fmt.Fprintf(w, "and %d more similar fixes for %s: -o json lists all\n", more, r.Check)
 			told[r.Check] = 0
 		}
 	}
-}
-
-// about names the first of the scopes.
-func about(scopes []string) string {
-	const most = 3
-	var first []string
-	for _, scope := range scopes[:min(len(scopes), most)] {
-		first = append(first, cmp.Or(scope, "-"))
-	}
-	text := strings.Join(first, ", ")
-	if more := len(scopes) - most; more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
 }
 
 // filled returns an error's text with the program's remedies in place of the library's, and with

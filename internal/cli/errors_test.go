@@ -16,6 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -38,7 +39,7 @@ func TestAnUnknownOutcomeSuggestsTheSameCommand(t *testing.T) {
 		{[]string{"-f", "migration.yaml", "start", "--digest", "sha256:1"}, "runbook -f migration.yaml verify"},
 	} {
 		a := &app{file: "migration.yaml", typed: c.typed}
-		if got := a.hint(c.typed[2], err); !strings.HasPrefix(got, c.want) {
+		if got := a.hintFor(c.typed[2], err); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: hint %q, want %q", c.typed[2], got, c.want)
 		}
 	}
@@ -50,7 +51,7 @@ func TestAWaveWithAnUnknownJobResumesWithAWaiver(t *testing.T) {
 	typed := []string{"-f", "migration.yaml", "continue", "--digest", "sha256:1"}
 	err := &migration.RefusedError{Act: "continue", Findings: []offsetmap.Finding{{Check: "flink/job-unknown", Severity: offsetmap.Block, Unmade: true}}}
 	want := "runbook -f migration.yaml continue --digest sha256:1, when Flink reports the job again; if it never will, accept flink/job-unknown in the migration file"
-	if got := (&app{file: "migration.yaml", typed: typed}).hint("continue", err); got != want {
+	if got := (&app{file: "migration.yaml", typed: typed}).hintFor("continue", err); got != want {
 		t.Errorf("hint %q, want %q", got, want)
 	}
 }
@@ -72,7 +73,7 @@ func TestAConnectorThatAResumeMayReachIsDeletedBeforeFlinkRuns(t *testing.T) {
 func TestRefusedCredentialsNameTheKeyOfTheFile(t *testing.T) {
 	t.Parallel()
 	for key, err := range map[string]error{"connect.urls": connectrest.ErrUnauthorized, "flink.rest": flinkrest.ErrUnauthorized} {
-		if got := new(app).hint("create", fmt.Errorf("step: %w", err)); !strings.Contains(got, key) {
+		if got := new(app).hintFor("create", fmt.Errorf("step: %w", err)); !strings.Contains(got, key) {
 			t.Errorf("hint %q, want %s", got, key)
 		}
 	}
@@ -81,7 +82,7 @@ func TestRefusedCredentialsNameTheKeyOfTheFile(t *testing.T) {
 func TestAnEndThatIsNotJournaledRunsTheSameCommand(t *testing.T) {
 	t.Parallel()
 	a := &app{file: "migration.yaml", typed: []string{"-f", "migration.yaml", "start", "--digest", "sha256:1"}}
-	got := a.hint("start", fmt.Errorf("%w: %w", migration.ErrNotJournaled, fs.ErrPermission))
+	got := a.hintFor("start", fmt.Errorf("%w: %w", migration.ErrNotJournaled, fs.ErrPermission))
 	if !strings.HasPrefix(got, "runbook -f migration.yaml start --digest sha256:1, after you make the journal") || !strings.Contains(got, "Leave Flink stopped") {
 		t.Error(got)
 	}
@@ -273,8 +274,8 @@ func TestALongErrorIsNeverLost(t *testing.T) {
 func TestAWideTableListsEveryFinding(t *testing.T) {
 	t.Parallel()
 	var b strings.Builder
-	foldedTable(wideTable{&b}, make([]offsetmap.Finding, 3*mostOfACheck))
-	if got := strings.Count(b.String(), "\n"); got != 1+3*mostOfACheck {
+	tables.FoldedFindings(tables.Wide{Writer: &b}, make([]offsetmap.Finding, 3*tables.MostOfACheck))
+	if got := strings.Count(b.String(), "\n"); got != 1+3*tables.MostOfACheck {
 		t.Errorf("%d lines", got)
 	}
 }
@@ -320,7 +321,7 @@ func TestNoHintSuggestsARollbackThatWouldRefuse(t *testing.T) {
 	t.Parallel()
 	a := &app{file: "migration.yaml", read: &config.Migration{File: config.File{State: config.StateSection{Dir: "/var/lib/runbook"}}}}
 	for _, act := range []string{"rollback", "commit-boundary"} {
-		got := a.hint("rollback", &migration.RefusedError{Act: act, Findings: []offsetmap.Finding{
+		got := a.hintFor("rollback", &migration.RefusedError{Act: act, Findings: []offsetmap.Finding{
 			{Check: "journal/other-plan", Severity: offsetmap.Block, Detail: "plan sha256:1 was started since"},
 		}})
 		if want := "runbook -f migration.yaml rollback, after you swap /var/lib/runbook/plan.json with the plan that the finding names; "; !strings.HasPrefix(got, want) {
@@ -333,7 +334,7 @@ func TestNoHintSuggestsARollbackThatWouldRefuse(t *testing.T) {
 func TestAJobThatRunsIsExplainedBesideOtherFindings(t *testing.T) {
 	t.Parallel()
 	a := &app{file: "migration.yaml"}
-	got := a.hint("start", &migration.RefusedError{Act: "start", Findings: []offsetmap.Finding{
+	got := a.hintFor("start", &migration.RefusedError{Act: "start", Findings: []offsetmap.Finding{
 		{Check: "connector/state", Severity: offsetmap.Block}, {Check: "flink/namesake-running", Severity: offsetmap.Block},
 	}})
 	if want := "runbook explain flink/namesake-running"; got != want {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -139,7 +140,7 @@ var partitionList = regexp.MustCompile(`(?:[\w.-]+-\d+, ){10,}[\w.-]+-\d+`)
 // long, abridged cuts the middle, because the cause comes last.
 func abridged(l string) string {
 	const end = 400
-	l = partitionList.ReplaceAllStringFunc(l, func(list string) string { return about(strings.Split(list, ", ")) })
+	l = partitionList.ReplaceAllStringFunc(l, func(list string) string { return english.List(strings.Split(list, ", "), 3) })
 	r := []rune(l)
 	if len(r) <= 3*end {
 		return l

@@ -2,16 +2,9 @@ package cli
 
 import (
 	"bufio"
-	"context"
 	"encoding/binary"
-	"fmt"
 	"io"
-	"log/slog"
-	"math"
-	"strings"
-	"sync"
 	"text/tabwriter"
-	"time"
 	"unicode/utf8"
 
 	"sigs.k8s.io/yaml"
@@ -19,7 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
-	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -121,17 +114,6 @@ func (a *app) printValue(v any, table func(w io.Writer)) error {
 	return a.print(document, table)
 }
 
-// line writes one table row. A cell's content cannot end the row or split the cell.
-func line(w io.Writer, cells ...any) {
-	for i, c := range cells {
-		if i > 0 {
-			fmt.Fprint(w, "\t")
-		}
-		fmt.Fprint(w, escape.Line(fmt.Sprint(c)))
-	}
-	fmt.Fprintln(w)
-}
-
 // named returns a cell for a user-defined name, or a dash if the name is empty.
 func named(name string) any {
 	if name == "" {
@@ -140,40 +122,12 @@ func named(name string) any {
 	return escape.Name(name)
 }
 
-// dash returns "-" for the zero value, and v otherwise.
-func dash[T comparable](v T) any {
-	var zero T
-	if v == zero {
-		return "-"
-	}
-	return v
-}
-
-// wideTable is the writer of a table under -o wide.
-type wideTable struct{ io.Writer }
-
 // tableTo marks w, so that each part of a table can detect -o wide.
 func (a *app) tableTo(w io.Writer) io.Writer {
 	if a.wide {
-		return wideTable{w}
+		return tables.Wide{Writer: w}
 	}
 	return w
-}
-
-// bound is how many items of a kind a table lists: most, or all under -o wide.
-func bound(w io.Writer, most int) int {
-	if _, wide := w.(wideTable); wide {
-		return math.MaxInt
-	}
-	return most
-}
-
-// wideLine is line with more cells, which only -o wide shows.
-func wideLine(w io.Writer, cells []any, more ...any) {
-	if _, wide := w.(wideTable); wide {
-		cells = append(cells, more...)
-	}
-	line(w, cells...)
 }
 
 // asides returns the writer for messages that --quiet suppresses.
@@ -185,131 +139,3 @@ func (a *app) asides() io.Writer {
 }
 
 func (a *app) progress() *term.Progress { return term.NewProgress(a.asides()) }
-
-// retryNoticeInterval is the delay before the first retry warning, and between later ones.
-const retryNoticeInterval = 5 * time.Second
-
-// patience is a log handler that limits the rate of warnings. A short retry prints nothing,
-// and a long one prints a line at intervals.
-type patience struct {
-	to  io.Writer
-	now func() time.Time
-
-	mu   sync.Mutex
-	last time.Time
-}
-
-func newPatience(to io.Writer, now func() time.Time) *patience { return &patience{to: to, now: now} }
-
-// Enabled accepts warnings and errors.
-func (*patience) Enabled(_ context.Context, l slog.Level) bool { return l >= slog.LevelWarn }
-
-// Handle drops a record that comes too soon after the last printed line or the first warning.
-func (p *patience) Handle(_ context.Context, r slog.Record) error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	now := p.now()
-	if p.last.IsZero() {
-		p.last = now
-	}
-	if now.Sub(p.last) < retryNoticeInterval {
-		return nil
-	}
-	p.last = now
-	term.Tell(p.to, escape.Line(sentence(r)))
-	return nil
-}
-
-// sentence formats a client's warning as one readable line.
-func sentence(r slog.Record) string {
-	text, why := r.Message, ""
-	var details []string
-	r.Attrs(func(a slog.Attr) bool {
-		value := a.Value.Resolve()
-		said := value.String()
-		if value.Kind() == slog.KindDuration {
-			said = rounded(value.Duration()).String()
-		}
-		switch a.Key {
-		case "pause":
-			text += " in " + said
-		case "reason":
-			why, _, _ = strings.Cut(": "+said, "\n")
-		default:
-			details = append(details, a.Key+" "+said)
-		}
-		return true
-	})
-	if details != nil {
-		text += " (" + strings.Join(details, ", ") + ")"
-	}
-	return text + why
-}
-
-// WithAttrs ignores the attributes, which are never printed.
-func (p *patience) WithAttrs([]slog.Attr) slog.Handler { return p }
-
-// WithGroup ignores the group, which is never printed.
-func (p *patience) WithGroup(string) slog.Handler { return p }
-
-// waits is a log handler that prints only why a step is waiting, and the progress of long
-// operations. Each step prints its own result.
-type waits struct{ to io.Writer }
-
-// Enabled rejects the levels that are of no interest to an operator.
-func (waits) Enabled(_ context.Context, l slog.Level) bool { return l >= slog.LevelInfo }
-
-// Handle prints the reason and length of a wait, or the progress of an operation.
-func (w waits) Handle(_ context.Context, r slog.Record) error {
-	if r.Message != migration.LogWait && r.Message != migration.LogProgress {
-		return nil
-	}
-	var why, what, connector string
-	var d time.Duration
-	var done, total int64
-	r.Attrs(func(a slog.Attr) bool {
-		switch a.Key {
-		case "for":
-			why = a.Value.String()
-		case "connector":
-			connector = a.Value.String()
-		case "duration":
-			d = a.Value.Duration()
-		case "what":
-			what = a.Value.String()
-		case "done":
-			done = a.Value.Int64()
-		case "total":
-			total = a.Value.Int64()
-		}
-		return true
-	})
-	if r.Message == migration.LogProgress {
-		term.TellPart(w.to, "connector "+connector+": "+what, done, total)
-		return nil
-	}
-	if connector == "" {
-		term.TellWait(w.to, d, fmt.Sprintf("waiting %s for %s", rounded(d), why))
-		return nil
-	}
-	term.TellWait(w.to, d, fmt.Sprintf("connector %s is STOPPED; waiting %s for %s", connector, rounded(d), why))
-	return nil
-}
-
-// rounded rounds a wait to a readable precision.
-func rounded(d time.Duration) time.Duration {
-	switch {
-	case d >= 10*time.Second:
-		return d.Round(time.Second)
-	case d >= time.Second:
-		return d.Round(100 * time.Millisecond)
-	default:
-		return d.Round(time.Millisecond)
-	}
-}
-
-// WithAttrs ignores the attributes, which are never printed.
-func (w waits) WithAttrs([]slog.Attr) slog.Handler { return w }
-
-// WithGroup ignores the group, which is never printed.
-func (w waits) WithGroup(string) slog.Handler { return w }

@@ -53,8 +53,8 @@ func TestWaitsAreRounded(t *testing.T) {
 	t.Parallel()
 	for d, want := range map[time.Duration]string{29999998798: "30s", 1300000001: "1.3s", 19999000: "20ms"} {
 		var out bytes.Buffer
-		slog.New(waits{&out}).Info(migration.LogWait, "for", "calm", "duration", d) //nolint:sloglint // it is a constant, of another package
-		if got := out.String(); got != "waiting "+want+" for calm\n" {
+		slog.New(router{&app{errs: &out}}).Info(migration.LogWait, "for", "the workers", "duration", d) //nolint:sloglint // it is a constant, of another package
+		if got := out.String(); got != "waiting "+want+" for the workers\n" {
 			t.Errorf("%d ns: %q, want %s", d, got, want)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -157,7 +158,7 @@ func unassignedText(s offsetmap.AssignmentState) string {
 
 // positionCells returns the cells of one position, for a table that has further columns.
 func positionCells(r offsetmap.Position) []any {
-	return []any{string(appendPartition(nil, &r)), orDash(r.Next), dash(positionComment(&r)), orDash(r.Stop)}
+	return []any{string(appendPartition(nil, &r)), orDash(r.Next), tables.Dash(positionComment(&r)), orDash(r.Stop)}
 }
 
 func orDash(c offsetmap.NextOffset) any {

@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -36,12 +37,12 @@ func (t *topicTotal) add(r offsetmap.Row) {
 }
 
 func (t *topicTotal) line(w io.Writer, name string) {
-	line(w, name, t.partitions, t.sets, t.clears, t.undecided, t.left, t.lost)
+	tables.Line(w, name, t.partitions, t.sets, t.clears, t.undecided, t.left, t.lost)
 }
 
 // topicsTable prints the totals of each topic and of all topics. The rows must be sorted.
 func topicsTable(w io.Writer, rows []offsetmap.Row) {
-	line(w, "TOPIC", "PARTITIONS", "SET", "CLEAR", "UNDECIDED", "C TO END", "LOST")
+	tables.Line(w, "TOPIC", "PARTITIONS", "SET", "CLEAR", "UNDECIDED", "C TO END", "LOST")
 	var total, one topicTotal
 	topics := 0
 	for i, r := range rows {

@@ -30,7 +30,7 @@ func (m *Migration) AddWaivers(waivers []offsetmap.Acceptance) error {
 		}
 	}
 	if len(p) > 0 {
-		return &UsageError{Err: errors.Join(p...)}
+		return &hint.UsageError{Err: errors.Join(p...)}
 	}
 	if len(added) == 0 {
 		return nil
@@ -56,7 +56,7 @@ func (m *Migration) AddWaivers(waivers []offsetmap.Acceptance) error {
 func (m *Migration) SetJob(id string) error {
 	parsed, err := flinkrest.ParseJobID(id)
 	if err != nil {
-		return &UsageError{Err: err}
+		return &hint.UsageError{Err: err}
 	}
 	if m.Flink.REST == "" {
 		return hint.Usagef("the migration has no access to Flink's REST API, so it names no job")

@@ -14,6 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -60,7 +61,7 @@ type flowsCopier struct {
 func ReadFlows(path string) (FlowsFile, error) {
 	var f FlowsFile
 	if path == "" {
-		return f, &UsageError{Err: errors.New("no file: name clusters and workers with -f flows.yaml")}
+		return f, &hint.UsageError{Err: errors.New("no file: name clusters and workers with -f flows.yaml")}
 	}
 	text, err := userfile.Read(path, userfile.ConfigFile)
 	if err != nil {

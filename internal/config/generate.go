@@ -13,14 +13,19 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/assess"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // ConnectorFileName is the name of the connector config that is generated next to the migration file.
 const ConnectorFileName = "connector.json"
+
+// NeverOverwritten follows the name of a file that is in the way.
+const NeverOverwritten = " exists, and init never overwrites a file: move it away, or put the migration file in another directory"
 
 var (
 	//go:embed migration.init.tmpl
@@ -84,6 +89,12 @@ func (g Generated[F]) Write(path string, connector map[string]string) error {
 		return err
 	}
 	connectorFile := filepath.Join(filepath.Dir(path), ConnectorFileName)
+	if _, err := os.Lstat(connectorFile); err == nil { // an init that was killed may have written it
+		if existing, _ := userfile.Read(connectorFile, userfile.ConfigFile); !bytes.Equal(existing, config) {
+			return hint.Usagef("%s%s", connectorFile, NeverOverwritten)
+		}
+		return localfs.WriteFile(path, text.Bytes())
+	}
 	if err := localfs.WriteFile(connectorFile, config); err != nil {
 		return err
 	}

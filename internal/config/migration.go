@@ -132,15 +132,15 @@ type Migration struct {
 // ErrNoMigration is returned when no migration file is given, or the file does not exist.
 var ErrNoMigration = errors.New("no migration file")
 
-// Read reads migration.yaml strictly. The error is a [UsageError] that
+// Read reads migration.yaml strictly. The error is a [hint.UsageError] that
 // names the file, and lists every field with a problem.
 func Read(path string, adjust ...func(*Migration)) (*Migration, error) {
 	if path == "" {
-		return nil, &UsageError{Err: fmt.Errorf("%w: give it with -f FILE before or after the subcommand", ErrNoMigration)}
+		return nil, &hint.UsageError{Err: fmt.Errorf("%w: give it with -f FILE before or after the subcommand", ErrNoMigration)}
 	}
 	text, err := userfile.Read(path, userfile.ConfigFile)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, &UsageError{Err: restapi.WithText(errors.Join(ErrNoMigration, err), fmt.Sprintf("%v: %s does not exist", ErrNoMigration, path))}
+		return nil, &hint.UsageError{Err: restapi.WithText(errors.Join(ErrNoMigration, err), fmt.Sprintf("%v: %s does not exist", ErrNoMigration, path))}
 	} else if errors.Is(err, userfile.ErrTooLarge) {
 		return nil, NotRead(path, errors.Unwrap(err))
 	} else if err != nil {
@@ -174,12 +174,12 @@ func InFile(path string, err error) error {
 	for line := range strings.SplitSeq(err.Error(), "\n") {
 		lines = append(lines, path+": "+line)
 	}
-	return &UsageError{Err: errors.New(strings.Join(lines, "\n  ")), InFile: true}
+	return &hint.UsageError{Err: errors.New(strings.Join(lines, "\n  ")), InFile: true}
 }
 
 // NotRead reports a problem in a file other than migration.yaml.
 func NotRead(path string, err error) error {
-	return &UsageError{Err: InFile(path, err)}
+	return &hint.UsageError{Err: InFile(path, err)}
 }
 
 // StopAttested reports whether the file attests that the old job has stopped.
@@ -230,6 +230,3 @@ func (m *Migration) OpenState() (string, error) {
 	}
 	return m.State.Dir, nil
 }
-
-// UsageError is the error about a wrong setting.
-type UsageError = hint.UsageError

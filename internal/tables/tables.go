@@ -1,0 +1,49 @@
+// Package tables writes the tables that people read. Cells end with tabs, for a tabwriter to align.
+package tables
+
+import (
+	"fmt"
+	"io"
+	"math"
+
+	"github.com/flinkmm2/flinkmm2/internal/escape"
+)
+
+// Line writes one table row. A cell's content cannot end the row or split the cell.
+func Line(w io.Writer, cells ...any) {
+	for i, c := range cells {
+		if i > 0 {
+			fmt.Fprint(w, "\t")
+		}
+		fmt.Fprint(w, escape.Line(fmt.Sprint(c)))
+	}
+	fmt.Fprintln(w)
+}
+
+// Dash returns "-" for the zero value, and v otherwise.
+func Dash[T comparable](v T) any {
+	var zero T
+	if v == zero {
+		return "-"
+	}
+	return v
+}
+
+// Wide is the writer of a table under -o wide.
+type Wide struct{ io.Writer }
+
+// Limit is how many items of a kind a table lists: most, or all under -o wide.
+func Limit(w io.Writer, most int) int {
+	if _, wide := w.(Wide); wide {
+		return math.MaxInt
+	}
+	return most
+}
+
+// WideLine is line with more cells, which only -o wide shows.
+func WideLine(w io.Writer, cells []any, more ...any) {
+	if _, wide := w.(Wide); wide {
+		cells = append(cells, more...)
+	}
+	Line(w, cells...)
+}

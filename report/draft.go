@@ -1,0 +1,17 @@
+package report
+
+import (
+	"io"
+	"text/tabwriter"
+
+	"github.com/flinkmm2/flinkmm2/internal/tables"
+	"github.com/flinkmm2/flinkmm2/migration"
+)
+
+// WriteDraft writes, as plain text, everything that an approval of the draft covers: the job, the
+// topics, the attestations, the checklist, the waivers and every warning. Show it to the approver.
+func WriteDraft(w io.Writer, d *migration.Draft) error {
+	aligned := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	tables.Draft(tables.Wide{Writer: aligned}, d)
+	return aligned.Flush()
+}
