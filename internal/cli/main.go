@@ -1,6 +1,5 @@
-// Package cli defines the commands of the flinkmm2 program. It reads migration.yaml, keeps
-// the files of a migration in one directory, and prints the next step. The rules are in
-// package migration.
+// Package cli defines the commands of the flinkmm2 program. It parses flags, asks, and prints
+// results and the next step. The work is done by package workspace and the packages below it.
 package cli
 
 import (

@@ -1,5 +1,5 @@
 // Package config reads and validates migration.yaml and flows.yaml, and opens the clients
-// that they describe.
+// that they describe. It also generates and edits migration.yaml.
 package config
 
 import (
