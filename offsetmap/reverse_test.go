@@ -135,9 +135,9 @@ func TestReverse(t *testing.T) {
 			n.Acceptances = []offsetmap.Acceptance{accept("rollback/overtaken", "*")}
 		}, nil, []string{"block rollback/overtaken orders-mirror exact", "warn plan/acceptance-unused * never"}},
 
-		{"raised since it stood still", stoppedAt(1998, 1100), nil, []string{"block rollback/offset-without-records orders-0 never"}},
-		{"copied on since it stood still", stoppedAt(1998, 1099), []offsetmap.Reverse{zero, one, two}, nil},
-		{"where it stood still", stoppedAt(1999, 1100), []offsetmap.Reverse{zero, one, two}, nil},
+		{"raised since it stopped", stoppedAt(1998, 1100), nil, []string{"block rollback/offset-without-records orders-0 never"}},
+		{"copied on since it stopped", stoppedAt(1998, 1099), []offsetmap.Reverse{zero, one, two}, nil},
+		{"where it stopped", stoppedAt(1999, 1100), []offsetmap.Reverse{zero, one, two}, nil},
 		{"no start is recorded", func(n now) { n.Unrecorded = true }, nil, []string{"block rollback/start-unrecorded orders-mirror exact"}},
 		{"no start is recorded, not accepted by *", func(n now) {
 			n.Unrecorded = true

@@ -62,7 +62,8 @@ func (n *initializer) fromRunningJob(ctx context.Context) error {
 	}
 	m.Rename = map[string]string{}
 	for _, topic := range r.Topics {
-		if m.Topics = append(m.Topics, topic.Source); topic.Renames && t.Naming == preflight.KeepNames {
+		m.Topics = append(m.Topics, topic.Source)
+		if topic.Renames && t.Naming == preflight.KeepNames {
 			m.Rename[topic.Source] = topic.Target
 		}
 	}
@@ -107,7 +108,8 @@ func savedJob(ctx context.Context, m *config.Migration, t *preflight.Template) (
 	if err != nil {
 		return nil, err
 	}
-	if m.Topics = session.TopicsOf(job.Partitions); len(m.Topics) == 0 {
+	m.Topics = session.TopicsOf(job.Partitions)
+	if len(m.Topics) == 0 {
 		return nil, flinkstate.ErrNoPosition
 	}
 	t.Tasks = cmp.Or(t.Tasks, min(job.Parallelism, len(job.Partitions)))
@@ -257,7 +259,8 @@ func surveySource(ctx context.Context, admin *kadm.Client, t *preflight.Template
 // all topics.
 func surveyTarget(ctx context.Context, admin *kadm.Client, t *preflight.Template) (kafkaread.Cluster, error) {
 	c, err := kafkaread.Topics(ctx, admin)
-	if t.TargetBrokers = len(c.Brokers); err != nil || t.Naming != "" {
+	t.TargetBrokers = len(c.Brokers)
+	if err != nil || t.Naming != "" {
 		return c, err
 	}
 	has := func(prefix string) bool {

@@ -324,7 +324,8 @@ func jobsTable(w io.Writer, rows []*assessedJob) {
 		}
 		var topics, effects []string
 		for _, t := range row.Topics {
-			if topics = append(topics, t.Source); t.Renames {
+			topics = append(topics, t.Source)
+			if t.Renames {
 				topics[len(topics)-1] += " -> " + t.Target
 			}
 			for _, effect := range t.Effects() {
@@ -375,7 +376,8 @@ func assessmentPage(w io.Writer, r *assess.Result) {
 	for _, t := range r.Topics {
 		tables.Line(w, t.Source, tables.Dash(t.SourcePartitions), tables.Dash(t.Target), tables.Dash(t.TargetPartitions), t.Compared, tables.Dash(strings.Join(t.Effects(), ", ")))
 		for _, change := range t.Changes {
-			if affected[change] = append(affected[change], t.Target); len(affected[change]) == 1 {
+			affected[change] = append(affected[change], t.Target)
+			if len(affected[change]) == 1 {
 				changes = append(changes, change)
 			}
 		}

@@ -103,7 +103,8 @@ func (a *app) comparedCluster(side string, typed config.ClusterSection, ofConnec
 		return c, hint.Usagef("the %s's brokers are unknown: give --%[1]s HOST:PORT, or %s with bootstrap.servers", side, c.Flag)
 	}
 	var p config.Problems
-	if brokers = p.Bootstrap("--"+side, brokers); len(p) > 0 {
+	brokers = p.Bootstrap("--"+side, brokers)
+	if len(p) > 0 {
 		return c, &hint.UsageError{Err: errors.Join(p...)}
 	}
 	*options = c.Options(brokers)

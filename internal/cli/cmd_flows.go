@@ -89,7 +89,8 @@ func (f delayFlags) sample(ctx context.Context, flows *config.Flows, earlier del
 func (a *app) showDelay(ctx context.Context, flows *config.Flows, f delayFlags) error {
 	s, err := f.sample(ctx, flows, delay.Sample{})
 	if err == nil && f.window > 0 && len(s.Flows) > 0 {
-		if err = a.flowsWindow(f.window)(ctx); err == nil {
+		err = a.flowsWindow(f.window)(ctx)
+		if err == nil {
 			s, err = f.sample(ctx, flows, s)
 		}
 	}
@@ -271,7 +272,8 @@ func (a *app) findLoops(ctx context.Context, flows *config.Flows, o loops.WatchO
 			blocking = append(blocking, "checks that could not run")
 			continue
 		}
-		if d.Remedies[f.Check] = loops.Remedy(f.Check); f.Severity == offsetmap.Block {
+		d.Remedies[f.Check] = loops.Remedy(f.Check)
+		if f.Severity == offsetmap.Block {
 			blocking = append(blocking, f.Check)
 		}
 	}

@@ -101,7 +101,8 @@ func (a *app) inspect(ctx context.Context, savepoint string, pathMap []string) e
 		if savepoint, err = a.savepointIn(ctx, m); err != nil {
 			return err
 		}
-		if mapped = m.Positions.PathMap; savepoint == "" {
+		mapped = m.Positions.PathMap
+		if savepoint == "" {
 			return hint.Usagef("%s: positions.savepoint is not set, so there is nothing to inspect", a.file)
 		}
 	}

@@ -133,7 +133,8 @@ func (a *app) offsets(ctx context.Context, o offsetsFlags) error {
 func (o offsetsFlags) request() (r offsetsRequest, err error) {
 	r = o.offsetsRequest
 	r.Isolation = offsetmap.ReadUncommitted
-	if r.pathMap, err = parsePathMap(o.pathMapEntries); err != nil || r.Group == "" {
+	r.pathMap, err = parsePathMap(o.pathMapEntries)
+	if err != nil || r.Group == "" {
 		return r, err
 	}
 	if r.brokers, err = clusterOfFlag("source", "--command-config", o.properties); err != nil {

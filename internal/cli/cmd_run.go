@@ -69,9 +69,9 @@ func twelveSteps() []guidedStep {
 	}
 }
 
-// lookAhead runs the checks for a running job, unless this run has already done so. It fails if
+// checkEarly runs the checks for a running job, unless this run has already done so. It fails if
 // a finding would block the plan after the stop.
-func (g *guide) lookAhead(ctx context.Context) error {
+func (g *guide) checkEarly(ctx context.Context) error {
 	if g.checked {
 		return nil
 	}
@@ -109,7 +109,7 @@ func (g *guide) blockedBy(findings []offsetmap.Finding) error {
 }
 
 func (g *guide) precheck(ctx context.Context) error {
-	if err := g.lookAhead(ctx); err != nil {
+	if err := g.checkEarly(ctx); err != nil {
 		return err
 	}
 	var mapping []string
@@ -122,7 +122,7 @@ func (g *guide) precheck(ctx context.Context) error {
 }
 
 func (g *guide) deployed(ctx context.Context) error {
-	if err := g.lookAhead(ctx); err != nil {
+	if err := g.checkEarly(ctx); err != nil {
 		return err
 	}
 	return g.confirm(ctx, "Do the workers run a pinned image, with their secrets and monitoring in place?")
@@ -300,8 +300,8 @@ func (g *guide) proveRestart(ctx context.Context) error {
 		g.say("proven at %s", p.CreatedAt)
 		return nil
 	}
-	if word, attested := g.read.Acceptance[migration.AcceptRestart]; attested {
-		g.say("attested by %s: %s", escape.Line(word.By), escape.Line(word.Value))
+	if restart, attested := g.read.Acceptance[migration.AcceptRestart]; attested {
+		g.say("attested by %s: %s", escape.Line(restart.By), escape.Line(restart.Value))
 		return nil
 	}
 	// A second mark would hide a restart that has happened since the first.
@@ -350,7 +350,7 @@ type guide struct {
 
 	at      int // the number of the current step
 	stage   migration.Stage
-	checked bool // lookAhead has passed
+	checked bool // checkEarly has passed
 }
 
 func (a *app) runCommand() *cobra.Command {
@@ -543,7 +543,8 @@ func (g *guide) confirm(ctx context.Context, question string) error {
 
 func (g *guide) answers() (path string, text []byte, err error) {
 	path = filepath.Join(g.read.State.Dir, answersFile)
-	if text, err = userfile.ReadStored(path); errors.Is(err, fs.ErrNotExist) {
+	text, err = userfile.ReadStored(path)
+	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
 	return path, text, err

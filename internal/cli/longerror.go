@@ -93,7 +93,8 @@ func groupsOf(lines []string) (all []*errorGroup) {
 		} else {
 			key = particulars.ReplaceAllString(l, "#")
 		}
-		if g = byKey[key]; g == nil {
+		g = byKey[key]
+		if g == nil {
 			g = &errorGroup{first: l, check: check}
 			byKey[key], all = g, append(all, g)
 		}

@@ -63,7 +63,8 @@ func (x Access) load(urls ...string) (config *tls.Config, secret string, err err
 		return nil, "", err
 	}
 	file := cmp.Or(x.PasswordFile, x.TokenFile)
-	if config, err = x.tls(); err != nil || file == "" {
+	config, err = x.tls()
+	if err != nil || file == "" {
 		return config, "", err
 	}
 	field, around, check := "tokenFile", " \t\r\n", restapi.CheckToken
@@ -74,7 +75,8 @@ func (x Access) load(urls ...string) (config *tls.Config, secret string, err err
 	if err != nil {
 		return nil, "", err
 	}
-	if secret = strings.Trim(strings.TrimRight(string(text), "\r\n"), around); secret == "" {
+	secret = strings.Trim(strings.TrimRight(string(text), "\r\n"), around)
+	if secret == "" {
 		return nil, "", fmt.Errorf("%s: %s is empty", field, file)
 	}
 	if err := check(secret); err != nil {
@@ -177,7 +179,8 @@ func (x Access) checkURLs(section string, urls []string, p *Problems) (sound boo
 	shapes := make([]string, len(urls))
 	for i, u := range urls {
 		field := fmt.Sprintf("%s.urls[%d]", section, i)
-		if shapes[i] = withAnyPassword(u); !strings.Contains(u, "://") {
+		shapes[i] = withAnyPassword(u)
+		if !strings.Contains(u, "://") {
 			p.Add(field, "want a URL that begins with http:// or https://, such as http://connect-1:8083")
 		} else if _, err := connectrest.New(shapes[i]); err != nil {
 			p.Add(field, "%w", err)

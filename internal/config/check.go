@@ -170,7 +170,8 @@ func (m *Migration) checkCalm(p *Problems) {
 		return
 	}
 	var err error
-	if m.Calm, err = time.ParseDuration(string(m.Connect.Calm)); err != nil || m.Calm <= 0 {
+	m.Calm, err = time.ParseDuration(string(m.Connect.Calm))
+	if err != nil || m.Calm <= 0 {
 		p.Add("connect.calm", "%q is not a duration such as 30s", m.Connect.Calm)
 	} else if m.Calm >= offsetmap.DefaultLifetime {
 		p.Add("connect.calm", "%s must be shorter than the lifetime of a plan, %s", m.Calm, offsetmap.DefaultLifetime)
@@ -247,7 +248,8 @@ func (m *Migration) CheckPositions(p *Problems) {
 	}
 	if s.Window != "" {
 		var err error
-		if m.GroupWindow, err = time.ParseDuration(string(s.Window)); err != nil || m.GroupWindow <= 0 {
+		m.GroupWindow, err = time.ParseDuration(string(s.Window))
+		if err != nil || m.GroupWindow <= 0 {
 			p.Add("positions.groupWindow", "%q is not a duration such as 90s", s.Window)
 		} else if m.GroupWindow >= offsetmap.DefaultLifetime {
 			p.Add("positions.groupWindow", "%s must be shorter than the lifetime of a plan, %s", s.Window, offsetmap.DefaultLifetime)

@@ -45,7 +45,8 @@ func joinRelative(dir, path string) string {
 func resolveIn(dir string, files ...*string) {
 	for _, file := range files {
 		expanded, err := expand(*file)
-		if *file = joinRelative(dir, *file); err == nil && !exists(*file) {
+		*file = joinRelative(dir, *file)
+		if err == nil && !exists(*file) {
 			*file = joinRelative(dir, expanded)
 		}
 	}

@@ -110,7 +110,8 @@ func (m *Migration) checkBoundary(p *Problems) {
 		return
 	}
 	var err error
-	if m.Bounds.Within, err = time.ParseDuration(string(b.Within)); err != nil || m.Bounds.Within <= 0 {
+	m.Bounds.Within, err = time.ParseDuration(string(b.Within))
+	if err != nil || m.Bounds.Within <= 0 {
 		p.Add("boundary.within", "%q is not a duration such as 10m", b.Within)
 	}
 }

@@ -27,7 +27,7 @@ func marked(t *testing.T, o Options, source int64) *Mark {
 		}
 	}
 	if _, err := Run(ctx, o); last == nil {
-		t.Fatalf("it never stood at %d: %v", source, err)
+		t.Fatalf("it never reached %d: %v", source, err)
 	}
 	return last
 }
@@ -90,7 +90,7 @@ func TestARunResumesFromSavedProgress(t *testing.T) {
 			o.Window = 1
 			m := marked(t, o, before+half)
 			if m.Copied+m.Missing != half {
-				t.Errorf("it stood at %d with %d copied and %d missing, want %d", m.Source, m.Copied, m.Missing, before+half)
+				t.Errorf("it was at %d with %d copied and %d missing, want %d", m.Source, m.Copied, m.Missing, before+half)
 			}
 			writeAll(t, c.target, tt.then(copyOf(rs[before:]...)))
 			o.Partitions[0].From = m

@@ -65,7 +65,7 @@ func rollbackToOlderOffset(ctx context.Context, env *testEnv) error {
 	if err := env.alter(ctx, topicPartition{Topic: topic}, 20); err != nil {
 		return err
 	}
-	accept := offsetmap.Acceptance{Check: "offsets/skip", Scope: topic + "-0:29", Reason: "the old mirror stood there", By: "suite"}
+	accept := offsetmap.Acceptance{Check: "offsets/skip", Scope: topic + "-0:29", Reason: "the old mirror stopped there", By: "suite"}
 	_, err = planWhenStable(ctx, mig, request(snapshot(positionAt(topic, 0, 50), positionAt(topic, 1, 40))))
 	var blocked *offsetmap.BlockedError
 	if !errors.As(err, &blocked) || len(blocked.Findings) != 1 || blocked.Findings[0].Check != accept.Check {
