@@ -17,8 +17,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/report"
 )
 
-// CutoverOptions configure [Workspace.Cutover]. Set Approval, ConfirmDraft or Until: without any of
-// them, a running job is not stopped.
+// CutoverOptions configure [Workspace.Cutover]. A running job is stopped only if Approval or
+// ConfirmDraft is set, or if Until is [migration.StageApplied].
 type CutoverOptions struct {
 	// Approval has the digest of a draft or of the final plan, and the approver's name. The name is
 	// only recorded, so you must authenticate the approver.
@@ -30,8 +30,9 @@ type CutoverOptions struct {
 	// ConfirmPlan is called if the job has stopped and no approval covers the plan. Nothing is copied
 	// while it runs. It may return an approval of the plan.
 	ConfirmPlan func(context.Context, *migration.CutoverResult) (migration.Approval, error)
-	// Until ends the cutover early: at [migration.StageApplied], before the connector starts, or at
-	// [migration.StageStarted], before the proof. By default, it ends with the evidence.
+	// Until ends the cutover early. [migration.StageApplied] stops the job without an approval and
+	// writes the offsets, so nothing is copied afterwards; if an earlier call has started the connector,
+	// it has no effect. [migration.StageStarted] skips the proof. By default, the cutover ends with the evidence.
 	Until migration.Stage
 
 	// Stopper stops the job. By default, it is stopped as the migration file says: through Flink's
@@ -99,8 +100,6 @@ func (w *Workspace) Cutover(ctx context.Context, o CutoverOptions) (*CutoverResu
 		return result, err
 	case done.Stage == migration.StageApplied:
 		return result, unapproved(done)
-	case o.Until != "": // an earlier call has started the connector
-		return result, nil
 	}
 	return result, w.prove(ctx, o, result)
 }
@@ -132,21 +131,36 @@ func (w *Workspace) start(ctx context.Context, o CutoverOptions) (*migration.Cut
 }
 
 // advance runs the steps of a cutover up to the start. A rehearsal runs them too.
-func advance(ctx context.Context, s *session.Session, req migration.CutoverRequest, confirmPlan func(context.Context, *migration.CutoverResult) (migration.Approval, error)) (*migration.CutoverResult, error) {
+func advance(ctx context.Context, s *session.Session, req migration.CutoverRequest, confirmPlan planConfirmer) (*migration.CutoverResult, error) {
 	req.Until = migration.StageStarted
 	done, err := s.Steps.Cutover(ctx, req)
 	if err == nil && done.Stage == migration.StageApplied && confirmPlan != nil {
-		req.Approval, err = confirmPlan(ctx, done)
-		if err != nil {
-			return done, errors.Join(unapproved(done), err)
-		}
-		if req.Approval.Digest == done.Plan.Digest {
-			done, err = s.Steps.Cutover(ctx, req)
-		}
+		done, err = continueHalted(ctx, s, req, done, confirmPlan)
 	}
 	for _, doubt := range done.Doubts {
 		s.Notef("%s", doubt)
 	}
+	return done, err
+}
+
+type planConfirmer = func(context.Context, *migration.CutoverResult) (migration.Approval, error)
+
+// continueHalted asks for an approval of the plan, and starts the connector with it. If the approval
+// is not valid, the cutover is still at the halt.
+func continueHalted(ctx context.Context, s *session.Session, req migration.CutoverRequest, halted *migration.CutoverResult, confirm planConfirmer) (*migration.CutoverResult, error) {
+	approval, err := confirm(ctx, halted)
+	if err != nil {
+		return halted, errors.Join(unapproved(halted), err)
+	}
+	if approval.Digest != halted.Plan.Digest {
+		return halted, nil
+	}
+	req.Approval = approval
+	done, err := s.Steps.Cutover(ctx, req)
+	if errors.Is(err, migration.ErrApproval) && done.Savepoint == "" && done.Plan == nil {
+		return halted, errors.Join(unapproved(halted), err)
+	}
+	done.Draft = cmp.Or(done.Draft, halted.Draft)
 	return done, err
 }
 
@@ -156,7 +170,7 @@ func (w *Workspace) cutoverRequest(ctx context.Context, o CutoverOptions) (req m
 	if err := s.Dial(ctx); err != nil {
 		return req, err
 	}
-	if by := s.Attest.By; by != nil && strings.TrimSpace(*by) == "" {
+	if by := s.Attest.By; by != nil && strings.TrimSpace(*by) == "" && (s.Attest.Isolation == nil || s.Attest.Isolation.By == "") { // as init leaves it
 		return req, config.InFile(s.Path, errors.New("attest.by: missing: your name; also check the values of isolation, autoRestartOff and maxDuplicates under attest"))
 	}
 	req = migration.CutoverRequest{
@@ -230,5 +244,9 @@ func (w *Workspace) prove(ctx context.Context, o CutoverOptions, result *Cutover
 	if migration.ExitStatus(verdict) == migration.ExitNotProven {
 		verdict = fmt.Errorf("MirrorMaker 2 has replaced the job, but the cutover is not proven yet: %w", verdict)
 	}
-	return errors.Join(verdict, reportErr, evidenceErr)
+	unwritten := errors.Join(reportErr, evidenceErr)
+	if verdict != nil && unwritten != nil { // the verdict alone decides the exit status
+		s.Warnf("%v", unwritten)
+	}
+	return cmp.Or(verdict, unwritten)
 }

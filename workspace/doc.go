@@ -13,7 +13,7 @@
 //	approval := migration.Approval{Digest: draft.Digest, By: "ana"}
 //	done, err := w.Cutover(ctx, workspace.CutoverOptions{Approval: approval})
 //
-// If Cutover returns no error, MirrorMaker 2 is copying, the proof has passed, and the report and
+// If that call returns no error, MirrorMaker 2 is copying, the proof has passed, and the report and
 // the evidence are in the state directory. [Workspace.Rollback] returns the topics to Flink.
 //
 // # After a crash

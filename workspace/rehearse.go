@@ -24,7 +24,8 @@ import (
 // RehearseOptions configure [Workspace.Rehearse]. The zero value is ready to use.
 type RehearseOptions struct {
 	// Savepoint is any savepoint of the job. All records after it are copied, so use a recent one.
-	// By default, it is the one in the migration file. If there is none, Flink takes one.
+	// By default, it is the one in the migration file. If there is none, Flink takes one, and a second one
+	// that stands in for the stop. They are not deleted.
 	Savepoint string
 	// Within limits the wait for the first records, and then for all. By default, ten minutes.
 	Within time.Duration
@@ -44,7 +45,8 @@ type Rehearsal struct {
 	Connector string `json:"connector"`
 	// Setup is a hash of the clusters, the topics and the connector config.
 	Setup string `json:"setup"`
-	// Steps are the parts of the pause, followed by the proof.
+	// Steps has the Name and Millis of each completed step: the creation of the connector, which
+	// precedes the pause, then the parts of the pause, and then the proof.
 	Steps []timedStep `json:"steps"`
 	// PauseMillis is the pause that a cutover would have had: from the request to stop the job until
 	// the first record is on the target. CaughtUpMillis is the time from then to the end of the proof.
@@ -153,7 +155,7 @@ func rehearse(ctx context.Context, s *session.Session, o RehearseOptions) (*Rehe
 		return nil, err
 	}
 	name := shadow.NewName()
-	r := &Rehearsal{APIVersion: offsetmap.APIVersion, Kind: "Rehearsal", CreatedAt: offsetmap.At(time.Now()), Connector: string(name), Setup: session.SetupOf(s.Migration)}
+	r := &Rehearsal{APIVersion: offsetmap.APIVersion, Kind: "Rehearsal", CreatedAt: offsetmap.At(time.Now()), Connector: string(name), Setup: session.SetupOf(s.Migration), Steps: []timedStep{}}
 	s.Notef("checking the real migration")
 	if r.Findings, err = s.ForeseeUnattested(ctx, request); err != nil {
 		return r, err
@@ -164,6 +166,12 @@ func rehearse(ctx context.Context, s *session.Session, o RehearseOptions) (*Rehe
 	}
 	defer t.Close()
 	s.Notef("rehearsing: cutover")
+	began := time.Now()
+	// A request that is abandoned could create the connector after the cleanup.
+	if _, err := t.Steps.Create(context.WithoutCancel(ctx)); err != nil {
+		return r, err
+	}
+	r.Steps = append(r.Steps, timedStep{"create", time.Since(began).Milliseconds()})
 	done, err := t.cutover(ctx)
 	if err != nil {
 		return r, err
@@ -187,33 +195,43 @@ func (r *Rehearsal) prove(ctx context.Context, t *twin, done *migration.CutoverR
 		}
 		return errors.Join(err, t.Save(statedir.Proof, r.Proof))
 	}
-	if err := watch("first records", migration.UntilFirst(1)); err != nil {
+	entries, err := t.Journal().Read(ctx)
+	if err != nil {
 		return err
 	}
+	err = watch("first records", migration.UntilFirst(1))
 	firstRecord := time.Now()
 	if done.Pause != nil { // the cutover has seen it arrive
 		firstRecord = done.Pause.To
 	}
+	steps, last := stepsOfPause(entries, t.stopped, firstRecord)
+	r.Steps = append(r.Steps, steps...)
+	if err != nil {
+		return err
+	}
+	r.Steps = append(r.Steps, timedStep{"first records", firstRecord.Sub(last).Milliseconds()})
 	if err := watch("full proof", migration.Until{}); err != nil {
 		return err
 	}
 	r.PauseMillis, r.CaughtUpMillis = max(1, firstRecord.Sub(t.stopped).Milliseconds()), time.Since(firstRecord).Milliseconds()
-	entries, err := t.Journal().Read(ctx)
-	r.Steps = append(stepsOfPause(entries, t.stopped, firstRecord), timedStep{"full proof", r.CaughtUpMillis})
-	return err
+	r.Steps = append(r.Steps, timedStep{"full proof", r.CaughtUpMillis})
+	return nil
 }
 
 // stepsOfPause divides the pause by the times at which the journal records the end of each step.
-func stepsOfPause(entries []journal.Entry, from, to time.Time) (steps []timedStep) {
+// It also returns the end of the last one.
+func stepsOfPause(entries []journal.Entry, from, to time.Time) (steps []timedStep, end time.Time) {
 	for _, step := range []struct{ name, op string }{
 		{"offsets", journal.OpStopJob}, {"plan", journal.OpPlan}, {"apply", journal.OpApply}, {"verify", journal.OpVerify}, {"start", journal.OpResume},
 	} {
 		i := slices.IndexFunc(entries, func(e journal.Entry) bool { return e.Act == step.op && e.Phase == journal.PhaseDone })
-		if i >= 0 && entries[i].At.Before(to) {
-			steps, from = append(steps, timedStep{step.name, entries[i].At.Sub(from).Milliseconds()}), entries[i].At
+		end = from
+		if i >= 0 {
+			end = slices.MinFunc([]time.Time{entries[i].At, to}, time.Time.Compare) // the first record can precede the response to the resume
 		}
+		steps, from = append(steps, timedStep{step.name, end.Sub(from).Milliseconds()}), end
 	}
-	return append(steps, timedStep{"first records", to.Sub(from).Milliseconds()})
+	return steps, end
 }
 
 func rehearsalSite(s *session.Session) shadow.Site {

@@ -44,7 +44,8 @@ type RollbackOptions struct {
 
 	// From is the directory of the final savepoint, if it was moved or copied from a remote store.
 	From string
-	// WithoutCommittables is that of [migration.SavepointFailback].
+	// WithoutCommittables leaves the sink's prepared transactions out of the new savepoint. Set it if
+	// their transactional ids have expired.
 	WithoutCommittables bool
 }
 
@@ -74,15 +75,17 @@ type RollbackResult struct {
 // Rollback never starts Flink: you do that. If the result of the chosen way has ResumePending set, a
 // request to start the connector may still arrive, so delete the connector first.
 //
-// Options that cannot work are refused before anything is changed. If the connector never ran, there
-// are no offsets to give to Flink, so NewSavepoint, Group and a Form with offsets return an error
-// after the rollback is done. The error wraps [ErrNoPlan] if there is no plan.
+// Invalid options, and a final savepoint that cannot be rewritten because it cannot be read, are
+// refused before anything is changed.
+//
+// If the connector never ran, there are no offsets to give to Flink, so NewSavepoint, Group and a Form
+// with offsets return an error after the rollback is done. The error wraps [ErrNoPlan] if there is no plan.
 func (w *Workspace) Rollback(ctx context.Context, o RollbackOptions) (*RollbackResult, error) {
 	s, plan, err := w.planned(ctx)
 	r := &rollback{RollbackOptions: o, s: s, plan: plan}
 	switch ways := len(slices.DeleteFunc([]string{o.NewSavepoint, o.Group, string(o.Form)}, func(way string) bool { return way == "" })); {
 	case errors.Is(err, ErrNoPlan):
-		err = withoutPlan(w.session(), err)
+		err = w.session().WithoutPlan(err)
 	case err != nil:
 	case ways > 1:
 		err = hint.Usagef("RollbackOptions: set only one of NewSavepoint, Group and Form")
@@ -106,14 +109,6 @@ type rollback struct {
 	s      *session.Session
 	plan   *offsetmap.Plan
 	result RollbackResult
-}
-
-// withoutPlan tells an operator who has lost the plan or its directory what to do. A new plan
-// would not help.
-func withoutPlan(s *session.Session, err error) error {
-	return &hint.BlockedError{Err: fmt.Errorf("%w; a rollback needs the state.dir in which the plan was made: run rollback on that machine, or copy the directory here. "+
-		"If the directory is lost, stop the connector, wait until it is STOPPED with no tasks, and restore the job from its savepoint. That duplicates everything copied since the cutover, and loses nothing that the source still has. To stop the connector: curl -X PUT %s",
-		err, escape.Argument(s.ConnectorURL()+"/stop"))}
 }
 
 func (r *rollback) waivers() []offsetmap.Acceptance { return r.s.Accepted(config.OfRollback) }
@@ -229,7 +224,7 @@ func (r *rollback) findOffsets(ctx context.Context, missing string) error {
 		return err
 	}
 	if r.result.Offsets == nil {
-		return &hint.BlockedError{Err: fmt.Errorf("the rollback is done, and %s: the connector never ran, so there are no rollback offsets; start Flink from its savepoint, and not from its group", missing)}
+		return &hint.BlockedError{Err: fmt.Errorf("the rollback is done, and %s: %w; start Flink from its savepoint, and not from its group", missing, session.ErrNeverRan)}
 	}
 	s.Notef("rolled back: connector %s is STOPPED and was not deleted", r.plan.Body.Connector.Name)
 	return nil
@@ -291,6 +286,9 @@ func (r *rollback) toSavepoint(ctx context.Context) error {
 	}
 	if err := request.Check(); err != nil {
 		return refused(err)
+	}
+	if _, err := flinkstate.ReadDir(from, append(request.Read, flinkstate.WithoutHashes())...); err != nil {
+		return fmt.Errorf("nothing was changed, because the final savepoint cannot be read: %w", err)
 	}
 	if err := r.findOffsets(ctx, "no savepoint was written"); err != nil {
 		return err

@@ -33,9 +33,9 @@ func stopperOf(s *session.Session, ask func(context.Context) (string, error)) (m
 	case len(argv) == 0:
 		return migration.StopFunc(wait), nil
 	}
-	dir, name := filepath.Dir(s.Path), argv[0]
+	dir, name := s.FileDir(), argv[0]
 	if strings.ContainsRune(name, '/') && !filepath.IsAbs(name) {
-		name, _ = filepath.Abs(filepath.Join(dir, name))
+		name = filepath.Join(dir, name)
 	}
 	if _, err := exec.LookPath(name); err != nil {
 		return nil, config.InFile(s.Path, fmt.Errorf("flink.stopCommand: %w", err))

@@ -149,10 +149,6 @@ func (t *twin) survey(ctx context.Context, name shadow.Name, kafka connectrest.V
 
 // cutover runs the steps of a real cutover up to the start, and approves them itself.
 func (t *twin) cutover(ctx context.Context) (*migration.CutoverResult, error) {
-	// A request that is abandoned could create the connector after the cleanup.
-	if _, err := t.Steps.Create(context.WithoutCancel(ctx)); err != nil {
-		return nil, err
-	}
 	if t.request.Snapshot == nil { // a cutover stops only a Flink job, and only with a savepoint
 		t.stopped = time.Now()
 		t.searchRealTarget(ctx, t.positions)

@@ -30,7 +30,8 @@ type WatchOptions struct {
 
 	// At most one of the next three fields may be set.
 
-	// Follow keeps verifying in rounds, and saves the proof after each. Its Shard and Checkpoint are ignored.
+	// Follow keeps verifying in rounds, and saves the proof after each. Shard and Resume above
+	// replace its Shard and Checkpoint.
 	Follow *migration.FollowOptions
 	// BeforeRestart saves the state of the tasks before a planned restart of the workers.
 	BeforeRestart bool
@@ -41,7 +42,7 @@ type WatchOptions struct {
 // Watch compares both clusters record by record, and saves the proof in the state directory,
 // whatever its outcome. It changes nothing on the clusters.
 //
-// The error is nil only if everything is proven. Otherwise it is the verdict of
+// The error is nil only if all records that Until and Shard select are proven. Otherwise it is the verdict of
 // [migration.Migration.Watch], and the proof says what was found. The proof is nil if nothing was compared.
 func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof, error) {
 	if o.BeforeRestart && o.AfterRestart || o.Follow != nil && (o.BeforeRestart || o.AfterRestart) {

@@ -28,8 +28,8 @@ func (o Options) internal() session.Options {
 }
 
 // A Workspace is an open migration. It must not be used by several goroutines at once. Several
-// processes may open the same migration: each change takes the lock of the state directory, and
-// any other lock that the migration file names.
+// processes may open the same migration: each change to the job, the connector or a group takes the lock
+// of the state directory, and any other lock that the migration file names. Waive and SetJob take none.
 type Workspace session.Handle
 
 func (w *Workspace) session() *session.Session { return session.Of((*session.Handle)(w)) }
@@ -44,7 +44,11 @@ func Open(path string, o Options) (*Workspace, error) {
 	if err != nil {
 		return nil, err
 	}
-	return (*Workspace)(session.HandleOf(session.New(m, o.internal()))), nil
+	s := session.New(m, o.internal())
+	if session.RehearsalLeft(m) {
+		s.Warnf("a rehearsal is running, or was killed and may still be copying: Rehearse with CleanupOnly removes what it left")
+	}
+	return (*Workspace)(session.HandleOf(s)), nil
 }
 
 // Close closes the connections.

@@ -143,7 +143,7 @@ func TestRehearseRunsTheStepsOfTheCutoverThatFollows(t *testing.T) {
 	r, err := w.Rehearse(t.Context(), workspace.RehearseOptions{})
 	f.must(err)
 	var sum int64
-	for _, step := range r.Steps[:len(r.Steps)-1] {
+	for _, step := range r.Steps[1 : len(r.Steps)-1] {
 		sum += step.Millis
 	}
 	if r.Proof.Copied == 0 || r.PauseMillis < sum || r.PauseMillis > sum+int64(len(r.Steps)) {
@@ -189,6 +189,19 @@ func TestCutoverWithoutAnApprovalDoesNotStopTheJob(t *testing.T) {
 	}
 }
 
+func TestCutoverSaysThatNothingIsCopiedIfThePlansApprovalHasNoName(t *testing.T) {
+	_, w := initialized(t)
+	done, err := w.Cutover(t.Context(), workspace.CutoverOptions{
+		ConfirmDraft: func(context.Context, *migration.Draft) (migration.Approval, error) { return migration.Approval{}, nil },
+		ConfirmPlan: func(_ context.Context, halted *migration.CutoverResult) (migration.Approval, error) {
+			return migration.Approval{Digest: halted.Plan.Digest}, nil
+		},
+	})
+	if !errors.Is(err, workspace.ErrUnapproved) || done.Stage != migration.StageApplied || done.Savepoint == "" {
+		t.Errorf("got %v at the stage %q, want ErrUnapproved with the result of the halt", err, done.Stage)
+	}
+}
+
 func TestCutoverContinuesFromTheHaltInAnotherWorkspace(t *testing.T) {
 	f, w := initialized(t)
 	halted, err := w.Cutover(t.Context(), workspace.CutoverOptions{Until: migration.StageApplied})
@@ -197,6 +210,9 @@ func TestCutoverContinuesFromTheHaltInAnotherWorkspace(t *testing.T) {
 		t.Fatalf("without an approval: %v, want ErrUnapproved with the status 3", err)
 	}
 	f.cutover(f.open(), workspace.CutoverOptions{Approval: migration.Approval{Digest: halted.Plan.Digest, By: "ana"}})
+	if again, err := w.Cutover(t.Context(), workspace.CutoverOptions{Until: migration.StageApplied}); err != nil || again.Stage != migration.StageProven {
+		t.Errorf("the first call, repeated after the start: %v at the stage %q, want a new proof", err, again.Stage)
+	}
 	f.must(f.CheckCopy(t.Context()))
 }
 
@@ -253,7 +269,11 @@ func TestWaiveUnblocksTheCutoverAndKeepsTheFile(t *testing.T) {
 	if err := w.Waive(waivers[0], offsetmap.Acceptance{Check: "no/such-check"}); migration.ExitStatus(err) != 2 || f.text() != before {
 		t.Fatalf("a wrong waiver gave %v, want a usage error and an unchanged file", err)
 	}
+	f.must(os.Chmod(f.path, 0o644))
 	f.must(w.Waive(waivers...))
+	if info, err := os.Stat(f.path); err != nil || info.Mode().Perm()&0o044 == 0 {
+		t.Errorf("others can no longer read the file: %v, %v", info, err)
+	}
 	waived := f.text()
 	f.must(f.open().Waive(waivers...))
 	if f.text() != waived || !strings.Contains(waived, "# offsets are stored under this name") {
@@ -318,6 +338,7 @@ func TestRollbackRefusesWrongOptionsBeforeItChangesAnything(t *testing.T) {
 		"rollback/flink-end":     {Group: "g"},
 		"unsupported failback":   {Form: "java", FlinkStopped: stopped},
 		"only a local directory": {NewSavepoint: "s3://bucket/savepoint", FlinkStopped: stopped},
+		"cannot be read":         {NewSavepoint: filepath.Join(t.TempDir(), "new"), From: t.TempDir(), FlinkStopped: stopped},
 		"is not a savepoint":     {NewSavepoint: t.TempDir(), FlinkStopped: stopped},
 	} {
 		if _, err := w.Rollback(t.Context(), o); err == nil || !strings.Contains(err.Error(), want) {

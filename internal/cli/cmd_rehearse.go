@@ -38,7 +38,7 @@ finding would block the real plan after the stop.
 The old job may keep running, and you do not have to attest anything yet. Any savepoint
 of the job works, but use a recent one: all records after it are copied. If the migration
 file has flink.rest and no savepoint, Flink takes one, and a second one that stands in for
-the stop.
+the stop. These savepoints are not deleted.
 
 rehearse writes nothing to the source, the real target topics, the real connector or the
 migration's journal. Its files are in state.dir/rehearsal.
@@ -152,7 +152,7 @@ func rehearsalTable(w io.Writer, r *workspace.Rehearsal) {
 	fmt.Fprintln(w)
 	tables.Line(w, "STEP", "TOOK")
 	for _, step := range r.Steps {
-		tables.Line(w, step.Name, seconds(step.Millis))
+		tables.Line(w, strings.Replace(step.Name, "create", "create (before the pause)", 1), seconds(step.Millis))
 	}
 	fmt.Fprintf(w, "\npause: %s from the request to stop the job until the first record on the target; all records were proven %s later\n", seconds(r.PauseMillis), seconds(r.CaughtUpMillis))
 	fmt.Fprintln(w, "not included: the last commit of an exactly-once sink, and a stop or an approval by hand")

@@ -88,11 +88,15 @@ func (a *app) rollback(ctx context.Context, f rollbackFlags) error {
 	}
 	defer s.Close()
 	w := workspaceOf(s)
-	plan, _ := w.Plan() // Rollback reports a plan that cannot be read
+	plan, err := w.Plan()
 	switch {
-	case plan != nil && plan.Body.Predecessor != nil && (f.choices || f.Group+f.NewSavepoint+f.form != ""):
+	case errors.Is(err, workspace.ErrNoPlan):
+		return s.WithoutPlan(err)
+	case err != nil:
+		return err
+	case plan.Body.Predecessor != nil && (f.choices || f.Group+f.NewSavepoint+f.form != ""):
 		return hint.Usagef("these flags only apply to a rollback to Flink, but this plan replaced %s: run rollback without them to see how to resume it", plan.Body.Predecessor)
-	case plan != nil && f.choices:
+	case f.choices:
 		return a.choices(ctx, s, plan)
 	}
 	done, err := w.Rollback(ctx, f.options())
@@ -103,7 +107,7 @@ func (a *app) rollback(ctx context.Context, f rollbackFlags) error {
 // that is complete, because the connector never ran.
 func (a *app) printRollback(s *session.Session, plan *offsetmap.Plan, done *workspace.RollbackResult, failure error) error {
 	switch back := done.RolledBack; {
-	case failure != nil && (back == nil || back.Boundary != nil):
+	case failure != nil && !errors.Is(failure, session.ErrNeverRan):
 		return nil
 	case done.Savepoint != nil:
 		return a.printValue(done.Savepoint, func(w io.Writer) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -98,11 +99,15 @@ func (m *Migration) edit(fields func(*File), tree func(root *yaml.Node)) error {
 	if err := strictyaml.Unmarshal(out.Bytes(), &got); err != nil || !reflect.DeepEqual(got, want) {
 		return errors.Join(errors.New("the file cannot be rewritten without changing other fields"), err)
 	}
+	before, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
 	if err := localfs.WriteFile(path, out.Bytes()); err != nil {
 		return err
 	}
 	fields(&m.File)
-	return nil
+	return os.Chmod(path, before.Mode().Perm()) // other users may need it for a rollback
 }
 
 func setText(n *yaml.Node, text string) {

@@ -223,6 +223,9 @@ func (m *Migration) ConnectorURL() string {
 	return offsetmap.RedactSetting("location", strings.TrimSuffix(m.Connect.URLs[0], "/")) + "/connectors/" + url.PathEscape(m.Connector.Name)
 }
 
+// FileDir returns the absolute directory of the migration file.
+func (m *Migration) FileDir() string { return filepath.Dir(m.abs) }
+
 // OpenState creates the state directory if needed, and returns its path.
 func (m *Migration) OpenState() (string, error) {
 	if err := os.MkdirAll(m.State.Dir, 0o700); err != nil {

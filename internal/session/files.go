@@ -131,9 +131,3 @@ type FileError struct {
 
 func (e *FileError) Error() string { return e.Err.Error() }
 func (e *FileError) Unwrap() error { return e.Err }
-
-// These errors refuse a rollback method before anything is changed.
-var (
-	ErrNoSavepoint     = errors.New("the plan was made from a consumer group, so the job's savepoint is not known")
-	ErrRemoteSavepoint = errors.New("only a local savepoint can be rewritten")
-)
