@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
@@ -157,12 +158,13 @@ func (c *cutover) run(ctx context.Context) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	resumed := c.wasResumed(ctx, stored)
+	var past engine.History
+	if stored != nil {
+		past, _ = c.m.history(ctx, stored.Digest).Get()
+	}
+	resumed := past.Resumed && !past.RolledBack
 	if resumed {
-		c.Plan = stored
-		if s := stored.Body.Savepoint; s != nil {
-			c.Savepoint = s.Location
-		}
+		c.Plan, c.Savepoint = stored, c.finalSavepoint(ctx, stored)
 	} else {
 		err := c.stopJob(ctx)
 		if err != nil || c.Stage == StageDrafted {
@@ -171,6 +173,11 @@ func (c *cutover) run(ctx context.Context) error {
 	}
 	if c.req.Until == StageDrafted {
 		return errors.New("there is no draft to make, because the job has already stopped: run the cutover to continue")
+	}
+	if past.RolledBack && c.Draft == nil {
+		if err := c.checkApprovalIsNew(ctx); err != nil {
+			return err
+		}
 	}
 	ctx, err = c.lock(ctx)
 	if err != nil {
@@ -184,14 +191,31 @@ func (c *cutover) run(ctx context.Context) error {
 	return c.start(ctx)
 }
 
-// wasResumed reports whether the connector was resumed for a plan, which may be nil, and was not
-// rolled back since.
-func (c *cutover) wasResumed(ctx context.Context, plan *offsetmap.Plan) bool {
-	if plan == nil {
-		return false
+// finalSavepoint returns the location of a plan's savepoint, in the form in which the stop reported it.
+func (c *cutover) finalSavepoint(ctx context.Context, plan *offsetmap.Plan) string {
+	s := plan.Body.Savepoint
+	if s == nil {
+		return ""
 	}
-	h, _ := c.m.history(ctx, plan.Digest).Get()
-	return h.Resumed && !h.RolledBack
+	entries, _ := c.m.cfg.Journal.Read(ctx) // the start reports a journal that cannot be read
+	if stop := c.m.stopOf(entries, s.Location); stop != nil {
+		return stop.Stop.Savepoint
+	}
+	return s.Location
+}
+
+// checkApprovalIsNew refuses an approval from before a rollback. A retry of the old call would
+// otherwise write the offsets again, and so undo a part of the rollback.
+func (c *cutover) checkApprovalIsNew(ctx context.Context) error {
+	if c.req.Approval.Digest == "" {
+		return nil
+	}
+	entries, err := c.m.cfg.Journal.Read(ctx)
+	if err != nil {
+		return err
+	}
+	_, err = c.approvedDraft(entries, c.req.Approval.Digest, c.Savepoint)
+	return err
 }
 
 // lock takes the locks, unless the cutover has them. They are kept from before the stop until

@@ -43,6 +43,7 @@ func (c *cutover) stopJob(ctx context.Context) error {
 	}
 	if pending && (last.Stop.REST || req.Until != StageDrafted) { // a Stopper may ask a person to stop the job
 		stop := *last.Stop
+		m.log.WarnContext(ctx, "an earlier cutover has begun to stop the job, so this one waits for the result")
 		if err := m.sendStop(ctx, &stop, req.Stopper, true); !errors.Is(err, flinkrest.ErrNoSuchStop) {
 			return c.endStop(ctx, journal.Entry{Act: journal.OpStopJob, Draft: last.Draft, Stop: &stop}, err)
 		}
@@ -58,6 +59,9 @@ func (c *cutover) stopJob(ctx context.Context) error {
 		return nil // the plan's checks compare the attestation with Flink's answer
 	case err != nil:
 		return err
+	case m.stopOf(entries, state.Savepoint) != nil && m.lastStop(afterLastFailback(entries)) == nil:
+		return hint.WithFix(&hint.BlockedError{Err: fmt.Errorf("a rollback has returned the topics to Flink, and job %s has not run since: restart the job, give the migration its new id and address, and make a new draft", m.flinkJob)},
+			"after the restart, set flink.job, and flink.rest if it has changed")
 	case state.Savepoint != "":
 		c.Savepoint = state.Savepoint
 		return nil

@@ -336,7 +336,7 @@ func nextStep(plan *offsetmap.Plan, s engine.Status) NextStep {
 		if p := plan.Body.Predecessor; p != nil {
 			return NextStep{[]string{"rollback"}, fmt.Sprintf("to show again how to resume %s", p)}
 		}
-		return NextStep{[]string{"rollback"}, "to show again how to resume Flink; add --commit-group, --rewrite-savepoint or --form to return the offsets to Flink"}
+		return NextStep{[]string{"rollback"}, "to show again how to resume Flink; if the connector has run, add --commit-group, --rewrite-savepoint or --form to return the offsets to Flink"}
 	case engine.StageHandedBack:
 		return NextStep{[]string{}, "the offsets were returned to Flink; to migrate again, stop the job with a savepoint and make a new plan"}
 	case engine.StageSpent:

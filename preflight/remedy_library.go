@@ -38,7 +38,7 @@ var libraryTerms = strings.NewReplacer(
 	withFile+"plan --replace`", "Migration.MakePlan",
 	withFile+"preflight`", "Migration.Preflight",
 	withFile+"rollback`", "Migration.Rollback",
-	withFile+"rollback --commit-group <RETURN-GROUP> --flink-stopped <END> --reason <TEXT>`", "set GroupFailback.FlinkStopped for Migration.CommitBoundary",
+	withFile+"rollback --commit-group <RETURN-GROUP> --flink-stopped <END> --reason <TEXT>`", "set FlinkStopped in workspace.RollbackOptions, or in a GroupFailback",
 	withFile+"rollback --form initializer`", "Migration.Failback with journal.FormInitializer",
 	withFile+"rollback --form old-savepoint`", "Migration.Rollback and then Migration.Failback with journal.FormOldSavepoint",
 	withFile+"show` prints its location", "The plan's Body.Savepoint has its location",

@@ -332,7 +332,9 @@ func (n *initializer) checkRunningJob(p *config.Problems) {
 	m := n.m
 	m.Positions.From, m.NoPositions, m.Job = "savepoint", true, session.JobNamed(m.Flink.Job)
 	p.Require("Setup.Job", m.Flink.Job, "the name or id of the running job")
-	if _, err := m.Flink.FlinkClient(m.Flink.REST); err != nil {
+	if !strings.Contains(m.Flink.REST, "://") {
+		p.Add("Setup.Flink", "want a URL that begins with http:// or https://, such as http://jobmanager:8081")
+	} else if _, err := m.Flink.FlinkClient(m.Flink.REST); err != nil {
 		p.Add("Setup.Flink", "%w", err)
 	}
 	if m.Positions.Savepoint+m.Positions.Operator != "" || len(m.Topics) > 0 || n.Naming != "" || len(n.PathMap) > 0 {

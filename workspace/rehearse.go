@@ -97,7 +97,11 @@ func (w *Workspace) Rehearse(ctx context.Context, o RehearseOptions) (*Rehearsal
 		return &Rehearsal{Connector: string(removed)}, nil
 	}
 	r, failure := rehearse(ctx, s, o)
-	if failure != nil {
+	switch {
+	case failure == nil:
+	case r != nil && r.Proof != nil && r.Proof.Records == 0 && errors.Is(failure, migration.ErrNotProven):
+		failure = fmt.Errorf("rehearse: %w: the source has no records after the job's offsets, so nothing was copied", migration.ErrNotProven)
+	default:
 		failure = fmt.Errorf("rehearse: %w", failure)
 	}
 	_, err = removeRehearsal(ctx, s)

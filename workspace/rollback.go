@@ -224,7 +224,11 @@ func (r *rollback) findOffsets(ctx context.Context, missing string) error {
 		return err
 	}
 	if r.result.Offsets == nil {
-		return &hint.BlockedError{Err: fmt.Errorf("the rollback is done, and %s: %w; start Flink from its savepoint, and not from its group", missing, session.ErrNeverRan)}
+		where := ""
+		if planned := r.plan.Body.Savepoint; planned != nil {
+			where = ": " + strings.TrimSuffix(planned.Location, "/_metadata")
+		}
+		return &hint.BlockedError{Err: fmt.Errorf("the rollback is done, and %s: %w; start Flink from its savepoint, and not from its group%s", missing, session.ErrNeverRan, where)}
 	}
 	s.Notef("rolled back: connector %s is STOPPED and was not deleted", r.plan.Body.Connector.Name)
 	return nil

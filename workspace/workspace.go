@@ -77,11 +77,11 @@ func (w *Workspace) Waive(waivers ...offsetmap.Acceptance) error {
 	return w.session().AddWaivers(waivers)
 }
 
-// SetJob writes another job id to the migration file. Call it before a new cutover if the job was
-// restarted, for example after a rollback, and Flink has given it a new id.
-func (w *Workspace) SetJob(id string) error {
+// SetJob writes another job id to the migration file, and another URL of Flink's REST API unless url
+// is empty. Call it before a new cutover if the job was restarted, for example after a rollback.
+func (w *Workspace) SetJob(id, url string) error {
 	w.Close() // the steps know the old id
-	return w.session().SetJob(id)
+	return w.session().SetJob(id, url)
 }
 
 // planned connects, and reads the plan.

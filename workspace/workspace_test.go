@@ -167,11 +167,49 @@ func TestSetJobAllowsASecondCutoverAfterARollback(t *testing.T) {
 	if _, err := w.DryRun(t.Context()); err == nil || !strings.Contains(err.Error(), f.JobManager.JobID()) {
 		t.Fatalf("got %v, want an error that names the restarted job", err)
 	}
-	f.must(w.SetJob(f.JobManager.JobID()))
+	f.must(w.SetJob(f.JobManager.JobID(), f.Flink+"/"))
 	draft, err := w.DryRun(t.Context())
 	f.must(err)
 	f.cutover(f.open(), workspace.CutoverOptions{Approval: migration.Approval{Digest: draft.Digest, By: "ana"}})
 	f.must(f.CheckCopy(t.Context()))
+}
+
+func TestCutoverAfterARollbackAsksForTheRestartedJob(t *testing.T) {
+	f, w := initialized(t)
+	f.cutover(w, workspace.CutoverOptions{})
+	_, err := w.Rollback(t.Context(), workspace.RollbackOptions{Group: "copy", FlinkStopped: offsetmap.Attest(offsetmap.StoppedWithSavepoint, "ana", "the cutover stopped it")})
+	f.must(err)
+	if _, err := w.DryRun(t.Context()); migration.ExitStatus(err) != migration.ExitBlocked || !strings.Contains(err.Error(), "restart the job, give the migration its new id") {
+		t.Errorf("got %v, want the advice to restart the job", err)
+	}
+}
+
+func TestCutoverWithAnApprovalFromBeforeARollbackWritesNothing(t *testing.T) {
+	f, w := initialized(t)
+	halted, err := w.Cutover(t.Context(), workspace.CutoverOptions{Until: migration.StageApplied})
+	f.must(err)
+	_, err = w.Rollback(t.Context(), workspace.RollbackOptions{})
+	f.must(err)
+	before := f.changes(w.Dir())
+	for _, digest := range []string{halted.Draft.Digest, halted.Plan.Digest} {
+		_, err = w.Cutover(t.Context(), workspace.CutoverOptions{Approval: migration.Approval{Digest: digest, By: "ana"}})
+		if added := f.changes(w.Dir())[len(before):]; !errors.Is(err, migration.ErrApproval) || len(added) > 0 {
+			t.Errorf("got %v after %q, want ErrApproval and no change", err, added)
+		}
+	}
+}
+
+func TestRollbackBetweenTheStopAndThePlanNamesTheSavepoint(t *testing.T) {
+	f, w := initialized(t)
+	unreadable := migration.StopFunc(func(context.Context, migration.StopRequest) (string, error) {
+		savepoint, err := f.JobManager.Stop(t.TempDir())
+		return savepoint, errors.Join(err, os.RemoveAll(strings.TrimPrefix(savepoint, "file:")))
+	})
+	done, _ := w.Cutover(t.Context(), workspace.CutoverOptions{Until: migration.StageApplied, Stopper: unreadable})
+	_, err := w.Rollback(t.Context(), workspace.RollbackOptions{})
+	if stopped, ok := errors.AsType[*migration.StoppedError](err); !ok || stopped.Savepoint != done.Savepoint || !errors.Is(err, workspace.ErrNoPlan) {
+		t.Errorf("got %v, want ErrNoPlan in a StoppedError with the savepoint %s", err, done.Savepoint)
+	}
 }
 
 func TestCutoverWithoutAnApprovalDoesNotStopTheJob(t *testing.T) {
@@ -210,8 +248,8 @@ func TestCutoverContinuesFromTheHaltInAnotherWorkspace(t *testing.T) {
 		t.Fatalf("without an approval: %v, want ErrUnapproved with the status 3", err)
 	}
 	f.cutover(f.open(), workspace.CutoverOptions{Approval: migration.Approval{Digest: halted.Plan.Digest, By: "ana"}})
-	if again, err := w.Cutover(t.Context(), workspace.CutoverOptions{Until: migration.StageApplied}); err != nil || again.Stage != migration.StageProven {
-		t.Errorf("the first call, repeated after the start: %v at the stage %q, want a new proof", err, again.Stage)
+	if again, err := w.Cutover(t.Context(), workspace.CutoverOptions{Until: migration.StageApplied}); err != nil || again.Stage != migration.StageProven || again.Savepoint != halted.Savepoint {
+		t.Errorf("the first call, repeated after the start: %v at the stage %q with %s, want a new proof and %s", err, again.Stage, again.Savepoint, halted.Savepoint)
 	}
 	f.must(f.CheckCopy(t.Context()))
 }

@@ -35,6 +35,8 @@ func (r router) Handle(_ context.Context, record slog.Record) error {
 
 func (r router) WithAttrs(attrs []slog.Attr) slog.Handler {
 	switch from := attrs[0].Value.String(); {
+	case attrs[0].Key != session.From:
+		return r
 	case from == session.FromWorkspace:
 		return notes{r}
 	case from == session.FromConnect && r.metrics != nil:

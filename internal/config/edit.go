@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -53,8 +54,8 @@ func (m *Migration) AddWaivers(waivers []offsetmap.Acceptance) error {
 	return nil
 }
 
-// SetJob sets flink.job to a job id, in the file and in m.
-func (m *Migration) SetJob(id string) error {
+// SetJob sets flink.job to a job id, and flink.rest unless rest is empty, in the file and in m.
+func (m *Migration) SetJob(id, rest string) error {
 	parsed, err := flinkrest.ParseJobID(id)
 	if err != nil {
 		return &hint.UsageError{Err: err}
@@ -62,7 +63,21 @@ func (m *Migration) SetJob(id string) error {
 	if m.Flink.REST == "" {
 		return hint.Usagef("the migration has no access to Flink's REST API, so it names no job")
 	}
-	if err := m.edit(func(f *File) { f.Flink.Job = id }, func(root *yaml.Node) { setText(member(member(root, "flink"), "job"), id) }); err != nil {
+	rest = cmp.Or(rest, m.Flink.REST)
+	if rest != m.Flink.REST && WithoutFlinkPassword(rest) != rest {
+		return hint.Usagef("the URL has a password, which is not written to a file: write ${env:%s} in its place", FlinkPasswordVariable)
+	}
+	if _, err := flinkrest.New(withAnyPassword(rest)); err != nil {
+		return &hint.UsageError{Err: err}
+	}
+	if err := m.Flink.check(rest); err != nil {
+		return &hint.UsageError{Err: err}
+	}
+	err = m.edit(func(f *File) { f.Flink.Job, f.Flink.REST = id, rest }, func(root *yaml.Node) {
+		setText(member(member(root, "flink"), "job"), id)
+		setText(member(member(root, "flink"), "rest"), rest)
+	})
+	if err != nil {
 		return fmt.Errorf("%s: the job was not changed: %w", m.Path, err)
 	}
 	m.Job = flinkrest.Job{ID: parsed, Name: m.Flink.Name}

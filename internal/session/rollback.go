@@ -3,9 +3,12 @@ package session
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
 )
 
 // These errors refuse a rollback method before anything is changed.
@@ -17,10 +20,31 @@ var (
 // ErrNeverRan means that a rollback is complete, and has no offsets to give to Flink.
 var ErrNeverRan = errors.New("the connector never ran, so there are no rollback offsets")
 
-// WithoutPlan tells an operator who has lost the plan or its directory what to do. A new plan
-// would not help.
+// WithoutPlan explains why there is no rollback without a plan. Unless the journal shows that none
+// was made, the plan or its directory may be lost, and a new plan would not help.
 func (s *Session) WithoutPlan(err error) error {
-	return &hint.BlockedError{Err: fmt.Errorf("%w; a rollback needs the state.dir in which the plan was made: run rollback on that machine, or copy the directory here. "+
+	entries := entriesIn(s.Dir)
+	if len(entries) > 0 && !slices.ContainsFunc(entries, func(e journal.Entry) bool { return e.Plan != "" }) {
+		return &hint.BlockedError{Err: beforePlan(entries), Next: []string{"status"}}
+	}
+	return &hint.BlockedError{Err: fmt.Errorf("%w; if a cutover was begun, a rollback needs the state.dir in which the plan was made: run rollback on that machine, or copy the directory here. "+
 		"If the directory is lost, stop the connector, wait until it is STOPPED with no tasks, and restore the job from its savepoint. That duplicates everything copied since the cutover, and loses nothing that the source still has. To stop the connector: curl -X PUT %s",
 		err, escape.Argument(s.ConnectorURL()+"/stop"))}
+}
+
+// beforePlan says where a cutover that has made no plan has left the job.
+func beforePlan(entries []journal.Entry) error {
+	err := fmt.Errorf("%w, so no offset was written, and there is nothing to roll back", ErrNoPlan)
+	for _, e := range slices.Backward(entries) {
+		switch {
+		case e.Act != journal.OpStopJob || e.Stop == nil:
+		case e.Phase == journal.PhaseDone:
+			return &migration.StoppedError{Savepoint: e.Stop.Savepoint, Err: err}
+		case e.Phase == journal.PhaseFailed:
+			return err
+		default:
+			return fmt.Errorf("%w; the Flink job may have stopped: run the cutover without an approval to find its savepoint", err)
+		}
+	}
+	return err
 }
