@@ -75,7 +75,8 @@ func (c *cursor) take(n int, what string) []byte {
 		return nil
 	}
 	if n < 0 || n > c.left() {
-		c.corrupt(c.off, what, "%s needed and %d %s left", english.Phrase(n, "byte is", "bytes are"), c.left(), english.Agree(c.left(), "is", "are"))
+		// Every element of another kind of state may end here, so the message is cheap to format.
+		c.corrupt(c.off, what, "too few bytes: %d needed, %d left", n, c.left())
 		return nil
 	}
 	b := c.buf[c.off : c.off+n : c.off+n]

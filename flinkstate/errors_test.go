@@ -114,7 +114,7 @@ func TestCorruptErrorsSayWhere(t *testing.T) {
 		meta []byte
 		want []string // parts of the error
 	}{
-		{"empty", nil, []string{"byte 0", "magic number", "4 bytes are needed and 0 are left"}},
+		{"empty", nil, []string{"byte 0", "magic number", "too few bytes: 4 needed, 0 left"}},
 		{"another file", []byte("%PDF something"), []string{"byte 0", "magic number", "0x25504446"}},
 		{"negative checkpoint id", put(0x4960672d, 4, int64(-1), 0, 0), []string{"byte 8", "checkpoint id", "-1"}},
 		{"count of operators", put(0x4960672d, 4, int64(1), 0, 1<<30), []string{"byte 20", "operators", "1073741824", "the remaining 0 bytes"}},
@@ -122,7 +122,7 @@ func TestCorruptErrorsSayWhere(t *testing.T) {
 		{"master state", put(0x4960672d, 4, int64(1), 1, 99, 0), []string{"byte 20", "master state", "magic"}},
 		{"bytes behind version 3", job{version: 3, operators: one(reader(good)).operators}.withTail(), []string{"end of the metadata", "1 unexpected byte follows"}},
 		{"bytes behind the properties", job{version: 4, operators: one(reader(good)).operators, properties: append(slices.Clone(props), 0)}.bytes(), []string{"end of the metadata", "1 unexpected byte follows"}},
-		{"no properties", job{version: 4, operators: one(reader(good)).operators}.bytes(), []string{"checkpoint properties", "4 bytes are needed"}},
+		{"no properties", job{version: 4, operators: one(reader(good)).operators}.bytes(), []string{"checkpoint properties", "too few bytes: 4 needed"}},
 		{"other bytes for properties", job{version: 4, operators: one(reader(good)).operators, properties: []byte("ABCDEFG")}.bytes(), []string{"checkpoint properties", "41424344"}},
 		{"operator twice", func() []byte {
 			j := one(reader(good))

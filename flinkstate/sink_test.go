@@ -169,7 +169,7 @@ func TestSinkStateThatIsNotUnderstoodIsNamed(t *testing.T) {
 		{"checkpoints of the next version", committerState, sinkElement(2, uint32(0xb91f252c), 2, 0), "version 2"},
 		{"committable of the next version", committerState, sinkElement(1, uint32(0xb91f252c), 2, 1, committable), "version 2"},
 		{"committable of another sink", committerState, sinkElement(1, uint32(0xb91f252c), 1, 1, sized(int16(-3), int64(7), "x")), "not a valid KafkaSink committable"},
-		{"committable cut off", committerState, sinkElement(1, uint32(0xb91f252c), 1, 2, committable), "are left"},
+		{"committable cut off", committerState, sinkElement(1, uint32(0xb91f252c), 1, 2, committable), "too few bytes"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			j := oneSource(t, assigned("orders", 0), reader(split("orders", 0, 5, noStop)))
