@@ -130,7 +130,7 @@ linters:
       # Programs own their process.
       - path: ^(cmd|examples|internal/(cli|bench|tools))/
         linters: [forbidigo]
-      - path: ^(examples|internal/(cli|bench|tools))/
+      - path: ^(examples|internal/(cli|tables|bench|tools))/
         linters: [errcheck]
         text: fmt.Fprint
       # Starting programs is what they are for.

@@ -391,10 +391,10 @@ func TestWhatIsNoStateFileIsRefused(t *testing.T) {
 // The same in the place of the metadata.
 func TestWhatIsNoMetadataFileIsRefused(t *testing.T) {
 	for want, fsys := range map[string]fstest.MapFS{
-		"it is a directory":                              {"sp/_metadata/x": {}},
-		"it is not a regular file (mode p":               {"sp/_metadata": {Mode: fs.ModeNamedPipe}},
-		"it is not a regular file (mode D":               {"sp/_metadata": {Mode: fs.ModeDevice}},
-		"byte 0: magic number: 0x00000005":               {"sp/_metadata": {Data: []byte("\x00\x00\x00\x05 and so on")}},
+		"it is a directory":                                {"sp/_metadata/x": {}},
+		"it is not a regular file (mode p":                 {"sp/_metadata": {Mode: fs.ModeNamedPipe}},
+		"it is not a regular file (mode D":                 {"sp/_metadata": {Mode: fs.ModeDevice}},
+		"byte 0: magic number: 0x00000005":                 {"sp/_metadata": {Data: []byte("\x00\x00\x00\x05 and so on")}},
 		"byte 0: magic number: too few bytes: 4 needed, 0": {"sp/_metadata": {}},
 	} {
 		if snap, err := flinkstate.Read(fsys, "sp"); snap != nil || err == nil || !strings.Contains(err.Error(), "sp/_metadata") || !strings.Contains(err.Error(), want) {

@@ -115,7 +115,7 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 	if f.noStart {
 		o.Until = migration.StageApplied
 	}
-	a.addQuestions(&o, s, f)
+	a.addQuestions(&o, f)
 	done, err := workspaceOf(s).Cutover(ctx, o)
 	progress.End()
 	if printErr := a.printCutover(s, f, done, err); printErr != nil {
@@ -148,7 +148,7 @@ func (a *app) dryRun(ctx context.Context, s *session.Session, f cutoverFlags) er
 var errStopUnseen = &hint.BlockedError{Err: errors.New("without flink.rest, this program cannot see when the job stops")}
 
 // addQuestions makes the cutover print what is to be approved, and ask if a person can answer.
-func (a *app) addQuestions(o *workspace.CutoverOptions, s *session.Session, f cutoverFlags) {
+func (a *app) addQuestions(o *workspace.CutoverOptions, f cutoverFlags) {
 	o.ConfirmDraft = func(ctx context.Context, d *migration.Draft) (migration.Approval, error) {
 		if err := a.printPage(func(w io.Writer) { tables.Draft(w, d) }); err != nil || f.in == nil {
 			return migration.Approval{}, err

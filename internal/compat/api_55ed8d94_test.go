@@ -1197,7 +1197,7 @@ func _(x *report.AddedPartition) { var _ func() string = x.String }
 func _(x *report.AddedPartition) { var _ func() error = x.Validate }
 func _(x report.Approval)        { _ = report.Approval{Draft: x.Draft}; var _ string = x.Draft }
 func _(x report.Document)        { _ = report.Document{Job: x.Job}; var _ *report.FlinkJob = x.Job }
-func _(x report.Document) { _ = report.Document{Topics: x.Topics}; var _ []report.Topic = x.Topics }
+func _(x report.Document)        { _ = report.Document{Topics: x.Topics}; var _ []report.Topic = x.Topics }
 
 func _(x report.Document) { _ = report.Document{Verdict: x.Verdict}; var _ string = x.Verdict }
 
