@@ -26,6 +26,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/bench/stats"
 	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
 var (
@@ -143,7 +144,9 @@ func (p *pauses) byProgram(name, _ string) {
 	pauseIn := func(o output) float64 {
 		return decode[struct{ PauseMillis float64 }](p.b, []byte(o.stdout)).PauseMillis / 1000
 	}
-	p.rehearsed = append(p.rehearsed, pauseIn(u.run(0, "-f", "migration.yaml", "rehearse", "-o", "json")))
+	rehearsal := u.run(0, "-f", "migration.yaml", "rehearse", "-o", "json")
+	p.rehearsed = append(p.rehearsed, pauseIn(rehearsal))
+	fmt.Printf("%s, rehearse: %.2f s; ms for each step: %v\n", p.topic, pauseIn(rehearsal), decode[workspace.Rehearsal](p.b, []byte(rehearsal.stdout)).Steps)
 	done := u.run(0, cutover("-o", "json", "--approve", u.digest(u.run(0, cutover("--dry-run")...)))...)
 	p.reported = append(p.reported, pauseIn(done))
 	p.savepoint = decode[struct{ Savepoint string }](p.b, []byte(done.stdout)).Savepoint
