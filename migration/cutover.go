@@ -12,7 +12,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
-	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
@@ -158,11 +157,7 @@ func (c *cutover) run(ctx context.Context) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	var past engine.History
-	if stored != nil {
-		past, _ = c.m.history(ctx, stored.Digest).Get()
-	}
-	resumed := past.Resumed && !past.RolledBack
+	resumed := c.wasResumed(ctx, stored)
 	if resumed {
 		c.Plan, c.Savepoint = stored, c.finalSavepoint(ctx, stored)
 	} else {
@@ -173,11 +168,6 @@ func (c *cutover) run(ctx context.Context) error {
 	}
 	if c.req.Until == StageDrafted {
 		return errors.New("there is no draft to make, because the job has already stopped: run the cutover to continue")
-	}
-	if past.RolledBack && c.Draft == nil {
-		if err := c.checkApprovalIsNew(ctx); err != nil {
-			return err
-		}
 	}
 	ctx, err = c.lock(ctx)
 	if err != nil {
@@ -191,6 +181,16 @@ func (c *cutover) run(ctx context.Context) error {
 	return c.start(ctx)
 }
 
+// wasResumed reports whether the connector was resumed for a plan, which may be nil, and was not
+// rolled back since.
+func (c *cutover) wasResumed(ctx context.Context, plan *offsetmap.Plan) bool {
+	if plan == nil {
+		return false
+	}
+	h, _ := c.m.history(ctx, plan.Digest).Get()
+	return h.Resumed && !h.RolledBack
+}
+
 // finalSavepoint returns the location of a plan's savepoint, in the form in which the stop reported it.
 func (c *cutover) finalSavepoint(ctx context.Context, plan *offsetmap.Plan) string {
 	s := plan.Body.Savepoint
@@ -202,20 +202,6 @@ func (c *cutover) finalSavepoint(ctx context.Context, plan *offsetmap.Plan) stri
 		return stop.Stop.Savepoint
 	}
 	return s.Location
-}
-
-// checkApprovalIsNew refuses an approval from before a rollback. A retry of the old call would
-// otherwise write the offsets again, and so undo a part of the rollback.
-func (c *cutover) checkApprovalIsNew(ctx context.Context) error {
-	if c.req.Approval.Digest == "" {
-		return nil
-	}
-	entries, err := c.m.cfg.Journal.Read(ctx)
-	if err != nil {
-		return err
-	}
-	_, err = c.approvedDraft(entries, c.req.Approval.Digest, c.Savepoint)
-	return err
 }
 
 // lock takes the locks, unless the cutover has them. They are kept from before the stop until

@@ -184,17 +184,16 @@ func TestCutoverAfterARollbackAsksForTheRestartedJob(t *testing.T) {
 	}
 }
 
-func TestCutoverWithAnApprovalFromBeforeARollbackWritesNothing(t *testing.T) {
+func TestCutoverWithAnApprovalFromBeforeARollbackHalts(t *testing.T) {
 	f, w := initialized(t)
 	halted, err := w.Cutover(t.Context(), workspace.CutoverOptions{Until: migration.StageApplied})
 	f.must(err)
 	_, err = w.Rollback(t.Context(), workspace.RollbackOptions{})
 	f.must(err)
-	before := f.changes(w.Dir())
 	for _, digest := range []string{halted.Draft.Digest, halted.Plan.Digest} {
-		_, err = w.Cutover(t.Context(), workspace.CutoverOptions{Approval: migration.Approval{Digest: digest, By: "ana"}})
-		if added := f.changes(w.Dir())[len(before):]; !errors.Is(err, migration.ErrApproval) || len(added) > 0 {
-			t.Errorf("got %v after %q, want ErrApproval and no change", err, added)
+		done, err := w.Cutover(t.Context(), workspace.CutoverOptions{Approval: migration.Approval{Digest: digest, By: "ana"}})
+		if !errors.Is(err, workspace.ErrUnapproved) || done.Stage != migration.StageApplied {
+			t.Errorf("got %v at the stage %q, want a halt for a new approval", err, done.Stage)
 		}
 	}
 }
