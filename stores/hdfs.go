@@ -215,10 +215,13 @@ func (h *hdfsCluster) connectTo(ctx context.Context, address string) (err error)
 	}
 	h.disconnect()
 	// The client reports these failures only as text.
-	switch text := err.Error(); {
+	text := err.Error()
+	// A NameNode that refuses a connection answers and closes it, and the client may notice either first.
+	refused := strings.Contains(text, "unexpected sequence number") || strings.Contains(text, "broken pipe") || strings.Contains(text, "connection reset")
+	switch {
 	case strings.Contains(text, "StandbyException"):
 		return errStandby
-	case h.login == nil && strings.Contains(text, "unexpected sequence number"): // the connection itself was refused
+	case h.login == nil && refused:
 		return fmt.Errorf("it refuses the user %s without a login, and probably requires Kerberos: %s", options.User, h.conf.advice())
 	}
 	return explainRPC(err)

@@ -8,8 +8,10 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -76,9 +78,9 @@ func workerKilled(ctx context.Context, env *testEnv) error {
 		case copied == 0:
 			return fmt.Errorf("%s: nothing was copied before the kill", tp)
 		case tp.Topic == young.topic && repeated[tp] != copied:
-			return fmt.Errorf("%s: %d records were copied before the kill and %d came twice: C was not where the connector began again", tp, copied, repeated[tp])
+			return fmt.Errorf("%s: %d records were copied before the kill and %d were duplicated: C was not where the connector began again", tp, copied, repeated[tp])
 		case tp.Topic == old.topic && repeated[tp] >= copied:
-			return fmt.Errorf("%s: all %d records came twice, although offsets had been committed", tp, copied)
+			return fmt.Errorf("%s: all %d records were duplicated, although offsets had been committed", tp, copied)
 		}
 	}
 	return errors.Join(old.expectProof(ctx, want, repeated), young.expectProof(ctx, want, repeated), old.expectRestart(ctx, mark))
@@ -88,6 +90,13 @@ func workerKilled(ctx context.Context, env *testEnv) error {
 // cannot be observed must not count as proven.
 func (l *loaded) expectRestart(ctx context.Context, mark *migration.RestartMark) error {
 	proof, err := l.m.AfterRestart(ctx, l.plan, mark, migration.WatchOptions{Within: l.Patience})
+	// As an operator would, wait for a rebalance that follows the restart.
+	for deadline := time.Now().Add(l.Patience); err != nil && strings.Contains(err.Error(), "tasks are RUNNING") && time.Now().Before(deadline); {
+		if err := ctxtime.Sleep(ctx, time.Second); err != nil {
+			return err
+		}
+		proof, err = l.m.AfterRestart(ctx, l.plan, mark, migration.WatchOptions{Within: l.Patience})
+	}
 	if inMemory := l.Compact != nil; inMemory {
 		if !errors.Is(err, migration.ErrNotProven) {
 			return fmt.Errorf("a restart that nothing shows: %w", err)
