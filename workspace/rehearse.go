@@ -48,9 +48,9 @@ type Rehearsal struct {
 	// Steps has the Name and Millis of each completed step: the creation of the connector, which
 	// precedes the pause, then the parts of the pause, and then the proof.
 	Steps []timedStep `json:"steps"`
-	// PauseMillis is the pause that a cutover would have had: from the request to stop the job until
+	// PauseMillis estimates the pause of a cutover: the time from the request to stop the job until
 	// the first record is on the target. CaughtUpMillis is the time from then to the end of the proof.
-	// Both are zero unless the proof passed.
+	// Both are zero unless the proof passed. With many partitions, the real pause can be half as long.
 	PauseMillis    int64            `json:"pauseMillis,omitempty"`
 	CaughtUpMillis int64            `json:"caughtUpMillis,omitempty"`
 	Proof          *migration.Proof `json:"proof"`
