@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime"
 	"runtime/metrics"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -35,11 +37,11 @@ func TestTheHeapDoesNotGrowWithWhatIsCompared(t *testing.T) {
 			t.Fatal(err)
 		}
 		began := time.Now()
-		peak := heapOfSynthetic(t, n)
-		fmt.Printf("peak=%d seconds=%.1f\n", peak, time.Since(began).Seconds())
+		live := heapOfSynthetic(t, n)
+		fmt.Printf("live=%d seconds=%.1f\n", live, time.Since(began).Seconds())
 		return
 	}
-	over := "500000,1500000"
+	over := "1000000,5000000"
 	if set := os.Getenv(heapOverEnv); set != "" {
 		over = set
 	}
@@ -49,18 +51,18 @@ func TestTheHeapDoesNotGrowWithWhatIsCompared(t *testing.T) {
 		cmd := exec.CommandContext(t.Context(), exe, "-test.run=^TestTheHeapDoesNotGrowWithWhatIsCompared$", "-test.count=1", "-test.timeout=0")
 		cmd.Env = append(os.Environ(), heapOfEnv+"="+n)
 		out, err := cmd.CombinedOutput()
-		var peak uint64
+		var live uint64
 		var seconds float64
-		_, figures, _ := strings.Cut(string(out), "peak=")
-		if _, scanErr := fmt.Sscanf("peak="+figures, "peak=%d seconds=%f", &peak, &seconds); err != nil || scanErr != nil {
+		_, figures, _ := strings.Cut(string(out), "live=")
+		if _, scanErr := fmt.Sscanf("live="+figures, "live=%d seconds=%f", &live, &seconds); err != nil || scanErr != nil {
 			t.Fatalf("%v, %v\n%s", err, scanErr, out)
 		}
-		t.Logf("%s records on either side: %.1f MB live on the heap at most, %.1f s", n, float64(peak)/1e6, seconds)
+		t.Logf("%s records on either side: %.1f MB live on the heap, %.1f s", n, float64(live)/1e6, seconds)
 		if first == 0 {
-			first = peak
+			first = live
 		}
-		if float64(peak) > 1.6*float64(first) {
-			t.Errorf("%s records took %d bytes, the first number %d: it grows", n, peak, first)
+		if float64(live) > 1.6*float64(first) {
+			t.Errorf("%s records took %d bytes, the first number %d: it grows", n, live, first)
 		}
 	}
 }
@@ -89,9 +91,10 @@ func (e fixedEndsAdmin) cut(l kadm.ListedOffsets, err error) (kadm.ListedOffsets
 	return l, err
 }
 
-// heapOfSynthetic compares n records of two partitions and returns the most
-// bytes that were live on the heap.
-func heapOfSynthetic(t *testing.T, n int64) (peak uint64) {
+// heapOfSynthetic compares n records of two partitions and returns the bytes that are usually live
+// on the heap. That is the median of many collections, because a single one depends on how many
+// fetches happen to be in flight.
+func heapOfSynthetic(t *testing.T, n int64) uint64 {
 	const partitions = 2
 	synthetic := func() *brokers {
 		c, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(partitions, "orders"), kfake.SyntheticFetch(kfake.SyntheticBatch{Records: 5_000, RecordBytes: 100}))
@@ -115,13 +118,17 @@ func heapOfSynthetic(t *testing.T, n int64) (peak uint64) {
 	o.Window = 1 << 16
 	o.Bound = time.Hour
 	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	var live []uint64
+	o.Interval = 10 * time.Millisecond
 	o.Progress = func(Progress) {
+		runtime.GC()
 		metrics.Read(sample)
-		peak = max(peak, sample[0].Value.Uint64())
+		live = append(live, sample[0].Value.Uint64())
 	}
 	r := mustRun(t, o)
 	if r.Outcome != Proven || r.Total.Source != each*partitions || r.Total.Copied != each*partitions || r.Total.Older+r.Total.Repeated+r.Total.Foreign != 0 {
 		t.Fatalf("outcome %s, %+v", r.Outcome, r.Total)
 	}
-	return peak
+	slices.Sort(live)
+	return live[len(live)/2]
 }
