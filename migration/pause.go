@@ -1,7 +1,6 @@
 package migration
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -99,15 +98,11 @@ type firstCopy struct {
 	patience time.Duration // how long to wait once the connector is RUNNING
 }
 
-// watchedPartitions limits the target partitions in which the first record is awaited.
-const watchedPartitions = 64
-
-// awaitFirstCopy reads the target from the plan's end offsets, in the partitions with the most lag.
+// awaitFirstCopy reads the target from the plan's end offsets.
 func (m *Migration) awaitFirstCopy(ctx context.Context, plan *offsetmap.Plan) *firstCopy {
-	lag := func(r offsetmap.Row) int64 { n, _ := r.LogEnd.Sub(r.Next); return n }
-	rows := slices.SortedFunc(slices.Values(plan.Body.Rows), func(a, b offsetmap.Row) int { return cmp.Compare(lag(b), lag(a)) })
-	from := map[string]map[int32]kgo.Offset{}
-	for _, r := range rows[:min(len(rows), watchedPartitions)] {
+	from, lags := map[string]map[int32]kgo.Offset{}, false
+	for _, r := range plan.Body.Rows {
+		lags = lags || r.LogEnd.Compare(r.Next) > 0
 		if from[r.TargetTopic] == nil {
 			from[r.TargetTopic] = map[int32]kgo.Offset{}
 		}
@@ -116,7 +111,7 @@ func (m *Migration) awaitFirstCopy(ctx context.Context, plan *offsetmap.Plan) *f
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	f := &firstCopy{cancel: cancel, done: make(chan struct{}), patience: 2 * time.Second}
-	if lag(rows[0]) > 0 {
+	if lags {
 		f.patience = 15 * time.Second
 	}
 	go func() {
