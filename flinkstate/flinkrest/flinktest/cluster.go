@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"regexp"
 	"slices"
 	"sync"
 	"time"
@@ -26,8 +27,13 @@ const JobName = "copy-orders"
 type Config struct {
 	// Source and Target are the brokers of each Kafka cluster, as HOST:PORT. Both are required.
 	Source, Target []string
-	// Topics are the source topics. At least one is required, and each must exist on both clusters.
+	// Topics are the topics of the job's source. At least one is required, and each must exist on both clusters.
 	Topics []string
+	// Pattern makes that source also read the topics that it matches, including later ones.
+	Pattern *regexp.Regexp
+	// MoreSources has the topics of each further source. Each source has its own vertex and sink,
+	// as in a SQL statement set.
+	MoreSources [][]string
 	// Change may alter a copy or its topic, and reports whether it is written. By default,
 	// copies are exact.
 	Change func(*kgo.Record) bool
@@ -171,9 +177,17 @@ func (c *Cluster) endOffsets(ctx context.Context) (offsets, error) {
 		return nil, fmt.Errorf("flinktest: %w", err)
 	}
 	defer admin.Close()
-	listed, err := admin.ListEndOffsets(ctx, c.cfg.Topics...)
+	topics := slices.Concat(c.cfg.Topics, slices.Concat(c.cfg.MoreSources...))
+	if c.cfg.Pattern != nil {
+		all, err := admin.ListTopics(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("flinktest: list the source's topics: %w", err)
+		}
+		topics = append(topics, slices.DeleteFunc(all.Names(), func(topic string) bool { return !c.cfg.Pattern.MatchString(topic) })...)
+	}
+	listed, err := admin.ListEndOffsets(ctx, slices.Compact(slices.Sorted(slices.Values(topics)))...)
 	if err := errors.Join(err, listed.Error()); err != nil {
-		return nil, fmt.Errorf("flinktest: list the end offsets of %q on the source: %w", c.cfg.Topics, err)
+		return nil, fmt.Errorf("flinktest: list the end offsets of %q on the source: %w", topics, err)
 	}
 	ends := offsets{}
 	listed.Each(func(o kadm.ListedOffset) {

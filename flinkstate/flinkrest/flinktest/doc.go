@@ -24,9 +24,9 @@
 //
 // # Limits
 //
-//   - One job runs at a time. It has one KafkaSource and parallelism 1.
+//   - One job runs at a time. Its sources are KafkaSources with parallelism 1.
 //   - The job reads uncommitted records, commits no offsets and takes no checkpoints.
-//   - The job does not discover partitions that are added after it has started.
+//   - The job discovers new partitions only if it has a topic pattern.
 //   - Savepoints are written to the local file system only. Flink cannot restore them.
 //   - Neither the REST API nor the Kafka clients use TLS or authentication.
 package flinktest

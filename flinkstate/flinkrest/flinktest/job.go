@@ -9,12 +9,14 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -26,15 +28,19 @@ const (
 
 	// earliest is the marker of a partition from which nothing has been read.
 	earliest = -2
+
+	discoveryInterval = 50 * time.Millisecond
 )
 
 type offsets = map[offsetmap.TopicPartition]int64
 
 // A job copies records. Cluster.mu guards the fields from state to stopping.
 type job struct {
-	id     string
-	start  time.Time
-	cancel context.CancelFunc
+	id        string
+	start     time.Time
+	cancel    context.CancelFunc
+	discovers bool       // new topics and partitions
+	more      [][]string // the topics of each source but the first
 
 	state    string
 	end      time.Time
@@ -64,11 +70,21 @@ func (c *Cluster) startJob(ctx context.Context, next offsets) (*job, error) {
 		source.Close()
 		return nil, err
 	}
-	for tp, offset := range next {
-		source.AddConsumePartitions(map[string]map[int32]kgo.Offset{tp.Topic: {tp.Partition: kgo.NewOffset().At(offset)}})
-	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	j := &job{id: randomHex(16), start: time.Now(), cancel: cancel, state: running, next: next}
+	j := &job{id: randomHex(16), start: time.Now(), cancel: cancel, more: c.cfg.MoreSources, discovers: c.cfg.Pattern != nil, state: running, next: offsets{}}
+	for tp, offset := range next {
+		j.read(source, tp, offset)
+	}
+	if j.discovers {
+		c.tasks.Go(func() {
+			for ctxtime.Sleep(ctx, discoveryInterval) == nil {
+				ends, _ := c.endOffsets(ctx) // the next round tries again
+				for tp := range ends {
+					j.read(source, tp, earliest)
+				}
+			}
+		})
+	}
 	c.tasks.Go(func() {
 		<-ctx.Done()
 		source.Close()
@@ -82,6 +98,28 @@ func (c *Cluster) startJob(ctx context.Context, next offsets) (*job, error) {
 		}
 	})
 	return j, nil
+}
+
+// read adds a partition to the job, unless the job has it.
+func (j *job) read(source *kgo.Client, tp offsetmap.TopicPartition, from int64) {
+	j.copying.Lock()
+	defer j.copying.Unlock()
+	if _, known := j.next[tp]; !known {
+		j.next[tp] = from
+		source.AddConsumePartitions(map[string]map[int32]kgo.Offset{tp.Topic: {tp.Partition: kgo.NewOffset().At(from)}})
+	}
+}
+
+// bySource divides offsets among the job's sources.
+func (j *job) bySource(next offsets) []offsets {
+	out := make([]offsets, 1+len(j.more))
+	for i := range out {
+		out[i] = offsets{}
+	}
+	for tp, offset := range next {
+		out[1+slices.IndexFunc(j.more, func(topics []string) bool { return slices.Contains(topics, tp.Topic) })][tp] = offset
+	}
+	return out
 }
 
 func (c *Cluster) fail(j *job, err error) {
@@ -123,8 +161,9 @@ func (j *job) positions() offsets {
 
 // reached reports whether the job has copied its partitions up to the end offsets.
 func (j *job) reached(ends offsets) bool {
-	for tp, next := range j.positions() {
-		if max(next, 0) < ends[tp] {
+	at := j.positions()
+	for tp, end := range ends {
+		if next, read := at[tp]; read && max(next, 0) < end || !read && j.discovers {
 			return false
 		}
 	}
@@ -149,7 +188,7 @@ func (j *job) savepoint(dir string, stop bool) (string, error) {
 	path := filepath.Join(strings.TrimPrefix(dir, "file:"), "savepoint-"+j.id[:6]+"-"+randomHex(6))
 	err := errors.New("no file system for this location")
 	if filepath.IsAbs(path) {
-		err = errors.Join(os.MkdirAll(path, 0o700), os.WriteFile(filepath.Join(path, "_metadata"), metadata(j.taken+1, j.next, stop), 0o600))
+		err = errors.Join(os.MkdirAll(path, 0o700), os.WriteFile(filepath.Join(path, "_metadata"), metadata(j.taken+1, j.bySource(j.next), stop), 0o600))
 	}
 	if err != nil {
 		return "", fmt.Errorf("java.io.IOException: Failed to create savepoint directory at %s: %w", dir, err)

@@ -3,6 +3,7 @@ package flinktest
 import (
 	"encoding/binary"
 	"encoding/hex"
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -10,8 +11,10 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// vertexID identifies the job's only vertex, and its source operator.
-const vertexID = "cbc357ccb763df2852fee8c4fc7d55f2"
+// vertexID identifies the vertex of a source, and its source operator. Sources count from 0.
+func vertexID(source int) string {
+	return fmt.Sprintf("cbc357ccb763df2852fee8c4fc7d%04x", 0x55f2+source)
+}
 
 // These are the CheckpointProperties of a Flink 1.20 savepoint, as Java serializes them, up to
 // the name of the savepoint's type and from there to its action.
@@ -31,9 +34,24 @@ const (
 // Metadata returns the _metadata file of a job that was stopped with a savepoint at the given
 // next offsets. The job has one KafkaSource, and its sink has no state. Write the file to a
 // directory to get a savepoint without running a job.
-func Metadata(next map[offsetmap.TopicPartition]int64) []byte { return metadata(1, next, true) }
+func Metadata(next map[offsetmap.TopicPartition]int64) []byte {
+	return metadata(1, []offsets{next}, true)
+}
 
-func metadata(id int64, next offsets, stop bool) []byte {
+func metadata(id int64, sources []offsets, stop bool) []byte {
+	var operators []byte
+	for i, next := range sources {
+		operators = append(operators, sourceState(vertexID(i), next)...)
+	}
+	name, action := "Savepoint", "NONE"
+	if stop {
+		name, action = "Suspend Savepoint", "SUSPEND"
+	}
+	return encode(0x4960672d, 4, id, 0, len(sources), operators, []byte(beforeName), name, []byte(beforeAction), action)
+}
+
+// sourceState returns the state of a KafkaSource with parallelism 1.
+func sourceState(id string, next offsets) []byte {
 	const state = "SourceReaderState"
 	stream := encode(6, false, int16(1), state, 0, 1, "OPERATOR_STATE_DISTRIBUTION_MODE", "SPLIT_DISTRIBUTE", 1, "VALUE_SERIALIZER", []byte("snapshot"), int16(0))
 	var assigned, starts []byte
@@ -45,12 +63,8 @@ func metadata(id int64, next offsets, stop bool) []byte {
 	enumerator := inline(encode(1, 2, sized(len(next), assigned, true)))
 	reader := encode(int8(4), 1, state, int8(0), len(next), starts, inline(stream))
 	subtask := encode(0, 1, reader, 0, int8(0), int8(0), 0, 0)
-	name, action := "Savepoint", "NONE"
-	if stop {
-		name, action = "Suspend Savepoint", "SUSPEND"
-	}
-	operator, _ := hex.DecodeString(vertexID)
-	return encode(0x4960672d, 4, id, 0, 1, operator, 1, 128, enumerator, 1, subtask, []byte(beforeName), name, []byte(beforeAction), action)
+	operator, _ := hex.DecodeString(id)
+	return encode(operator, 1, 128, enumerator, 1, subtask)
 }
 
 func inline(b []byte) []byte { return encode(int8(1), "file:/inline", sized(b)) }

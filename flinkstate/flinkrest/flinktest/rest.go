@@ -78,7 +78,12 @@ func (c *Cluster) handler() http.Handler {
 	fixed("GET /jobmanager/config", settings)
 	fixed("GET /jobs/{job}/config", object{"execution-config": object{"restart-strategy": "Cluster level default restart strategy"}})
 	fixed("GET /jobs/{job}/checkpoints/config", object{"mode": "exactly_once", "interval": 60000})
-	fixed("GET /jobs/{job}/plan", object{"plan": object{"nodes": []object{{"id": vertexID, "description": "Source: Kafka<br/>+- Sink: Writer<br/>   +- Sink: Committer<br/>"}}}})
+	var nodes, vertices []object
+	for i := range 1 + len(c.cfg.MoreSources) {
+		nodes = append(nodes, object{"id": vertexID(i), "description": "Source: Kafka<br/>+- Sink: Writer<br/>   +- Sink: Committer<br/>"})
+		vertices = append(vertices, object{"id": vertexID(i), "name": vertexName, "parallelism": 1})
+	}
+	fixed("GET /jobs/{job}/plan", object{"plan": object{"nodes": nodes}})
 	route("GET /jobs/overview", func(*job, *http.Request) any {
 		jobs := []object{}
 		for _, j := range c.jobs {
@@ -88,7 +93,7 @@ func (c *Cluster) handler() http.Handler {
 	})
 	route("GET /jobs/{job}", c.caching(func(j *job) any {
 		details := j.summary()
-		details["now"], details["vertices"] = time.Now().UnixMilli(), []object{{"id": vertexID, "name": vertexName, "parallelism": 1}}
+		details["now"], details["vertices"] = time.Now().UnixMilli(), vertices
 		return details
 	}))
 	route("GET /jobs/{job}/checkpoints", c.caching(func(j *job) any {
@@ -124,7 +129,13 @@ func (j *job) summary() object {
 
 func (j *job) metrics(r *http.Request) any {
 	values := map[string]int64{}
-	for tp, next := range j.positions() {
+	var own offsets
+	for i, next := range j.bySource(j.positions()) {
+		if vertexID(i) == r.PathValue("vertex") {
+			own = next
+		}
+	}
+	for tp, next := range own {
 		prefix := fmt.Sprintf("Source__Kafka.KafkaSourceReader.topic.%s.partition.%d.", strings.ReplaceAll(tp.Topic, ".", "_"), tp.Partition)
 		values[prefix+"currentOffset"], values[prefix+"committedOffset"] = max(next-1, -1), -1
 	}
