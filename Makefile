@@ -81,6 +81,9 @@ bench-inputs: ## time and peak memory of the program for each kind of input: usu
 bench-pause: ## compare the pause of flinkmm2 cutover with that of a bare script, on real brokers, a real worker and Flink
 	@go test -C internal/testing/onecommand -tags slow,e2e -run '^$$' -bench '^BenchmarkPause$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)
 
+bench-rehearsal: ## compare the pause that flinkmm2 rehearse reports with that of the cutover after it, on real servers
+	@go test -C internal/testing/onecommand -tags slow,e2e -run '^$$' -bench '^BenchmarkRehearsal$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)
+
 ordinary-jobs: ## run init and cutover on every kind of job, on both Flink 1.20 and Flink 2
 	@go test -tags slow,e2e ./internal/testing/onecommand -count=1 -v -timeout 30m -onecommand.all $(TESTFLAGS)
 

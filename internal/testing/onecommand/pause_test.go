@@ -34,37 +34,58 @@ var (
 	trials = flag.Int("pause.trials", 3, "how often each way is measured at each number of partitions")
 )
 
-// BenchmarkPause compares the pause of cutover with that of a script without any check. It also
-// compares the pause that cutover reports with the one that a rehearsal has reported just before.
+// BenchmarkPause compares the pause of cutover with that of a script without any check.
 func BenchmarkPause(b *testing.B) {
+	// Each burst causes a fetch of all partitions, so a wide topic gets fewer bursts.
+	busy := func(partitions int) load {
+		return load{perSecond: 1000, every: max(20*time.Millisecond, time.Duration(partitions)*50*time.Microsecond)}
+	}
+	tabulate(b, "| flinkmm2 cutover | Bare script | Target | Reached |", busy, func(p *pauses) string {
+		var program, script []float64
+		for range *trials {
+			program, script = append(program, p.measure("cutover", p.byProgram)), append(script, p.measure("script", p.byScript))
+		}
+		target := max(1.2*stats.Median(script), stats.Median(script)+0.1)
+		return fmt.Sprintf("| %s | %s | %.2f s | %t |", spread(program), spread(script), target, stats.Median(program) <= target)
+	})
+}
+
+// BenchmarkRehearsal compares the pause that cutover reports with the one that a rehearsal has
+// reported just before. The job keeps running during a rehearsal, and all servers share this
+// machine. The load is therefore light: otherwise the job would take the cores that they need.
+func BenchmarkRehearsal(b *testing.B) {
+	light := func(int) load { return load{perSecond: 100, every: 500 * time.Millisecond} }
+	tabulate(b, "| rehearse | cutover |", light, func(p *pauses) string {
+		p.rehearse, p.reported = true, nil
+		for range *trials {
+			p.measure("cutover", p.byProgram)
+		}
+		return fmt.Sprintf("| %s | %s |", spread(p.rehearsed), spread(p.reported))
+	})
+}
+
+// tabulate prints a table with one row for each number of partitions.
+func tabulate(b *testing.B, header string, loadFor func(partitions int) load, row func(*pauses) string) {
+	b.Helper()
 	s := newStage(b)
 	session := flinklab.StartSession(b, flinklab.Flink1Tables)
-	var table strings.Builder
-	table.WriteString("| Partitions | flinkmm2 cutover | Bare script | Target | Reached | Reported by cutover | Reported by rehearse |\n|---:|---|---|---|---|---|---|\n")
+	table := []string{"| Partitions " + header, strings.Repeat("|---", strings.Count(header, "|")) + "|"}
 	for i, size := range strings.Split(*sizes, ",") {
 		partitions, err := strconv.Atoi(size)
 		must(b, err)
 		p := &pauses{stage: s, b: b, session: session, topic: "orders-" + size}
 		createTopic(b, s.Source, p.topic, partitions)
 		createTopic(b, s.Target, p.topic, partitions)
-		// The backlog is more than the delivery check reads of each partition. Each burst causes
-		// a fetch of all partitions, so frequent bursts on a wide topic would saturate the machine.
-		every := max(20*time.Millisecond, time.Duration(partitions)*50*time.Microsecond)
-		stopLoad := load{topic: p.topic, partitions: partitions, backlog: 80, perSecond: 1000, every: every}.start(b, s.Source)
+		l := loadFor(partitions)
+		l.topic, l.partitions, l.backlog = p.topic, partitions, 80 // more than the delivery check reads of each partition
+		stopLoad := l.start(b, s.Source)
 		if i == 0 {
 			p.measure("warm-up", p.byProgram)
 		}
-		var program, script []float64
-		p.reported, p.rehearsed = nil, nil
-		for range *trials {
-			program, script = append(program, p.measure("cutover", p.byProgram)), append(script, p.measure("script", p.byScript))
-		}
+		table = append(table, "| "+size+" "+row(p))
 		stopLoad()
-		target := max(2*stats.Median(script), stats.Median(script)+1)
-		fmt.Fprintf(&table, "| %d | %s | %s | %.2f s | %t | %s | %s |\n", partitions, spread(program), spread(script), target, stats.Median(program) <= target,
-			spread(p.reported), spread(p.rehearsed))
 	}
-	fmt.Printf("\nMedian (least to most) of %d trials:\n\n%s\n", *trials, table.String())
+	fmt.Printf("\nMedian (least to most) of %d trials:\n\n%s\n\n", *trials, strings.Join(table, "\n"))
 	b.ReportMetric(0, "ns/op")
 }
 
@@ -81,6 +102,7 @@ type pauses struct {
 	jobs                int
 	savepoint           string
 	config              map[string]string // of the connector, as init generated it
+	rehearse            bool              // before each cutover
 	reported, rehearsed []float64         // the pauses that cutover and rehearse have printed
 	steps               []step            // of the current trial; the first is the stop request
 }
@@ -144,9 +166,12 @@ func (p *pauses) byProgram(name, _ string) {
 	pauseIn := func(o output) float64 {
 		return decode[struct{ PauseMillis float64 }](p.b, []byte(o.stdout)).PauseMillis / 1000
 	}
-	rehearsal := u.run(0, "-f", "migration.yaml", "rehearse", "-o", "json")
-	p.rehearsed = append(p.rehearsed, pauseIn(rehearsal))
-	fmt.Printf("%s, rehearse: %.2f s; ms for each step: %v\n", p.topic, pauseIn(rehearsal), decode[workspace.Rehearsal](p.b, []byte(rehearsal.stdout)).Steps)
+	if p.rehearse {
+		u.edit("flushTimeout: 30s", "flushTimeout: 5s") // the worker's; the cleanup waits this long
+		rehearsal := u.run(0, "-f", "migration.yaml", "rehearse", "-o", "json")
+		p.rehearsed = append(p.rehearsed, pauseIn(rehearsal))
+		fmt.Printf("%s, rehearse: %.2f s; ms for each step: %v\n", p.topic, pauseIn(rehearsal), decode[workspace.Rehearsal](p.b, []byte(rehearsal.stdout)).Steps)
+	}
 	done := u.run(0, cutover("-o", "json", "--approve", u.digest(u.run(0, cutover("--dry-run")...)))...)
 	p.reported = append(p.reported, pauseIn(done))
 	p.savepoint = decode[struct{ Savepoint string }](p.b, []byte(done.stdout)).Savepoint

@@ -186,21 +186,27 @@ func (u *user) jobFlags(flink, job string) []string {
 func (u *user) initialize(flink, job string) {
 	u.t.Helper()
 	u.run(0, append([]string{"init", "--connect", u.Worker.RESTURL}, u.jobFlags(flink, job)...)...)
+	edited := u.edit(`by: ""`, "by: li", "autoRestartOff: {value: false}", "autoRestartOff: {value: true}",
+		"# maxDuplicates:", "maxDuplicates:", "# accept:", "accept:")
+	if edited > 5 {
+		u.t.Errorf("%d lines of the migration file had to be edited, want at most 5", edited)
+	}
+}
+
+// edit replaces old with new strings in the migration file, and returns how many lines it has changed.
+func (u *user) edit(oldAndNew ...string) (edited int) {
+	u.t.Helper()
 	path := filepath.Join(u.dir, "migration.yaml")
 	text, err := os.ReadFile(path)
 	must(u.t, err)
-	fillIn := strings.NewReplacer(`by: ""`, "by: li", "autoRestartOff: {value: false}", "autoRestartOff: {value: true}",
-		"# maxDuplicates:", "maxDuplicates:", "# accept:", "accept:")
-	lines, edited := strings.Split(string(text), "\n"), 0
+	replacer, lines := strings.NewReplacer(oldAndNew...), strings.Split(string(text), "\n")
 	for i, line := range lines {
-		if lines[i] = fillIn.Replace(line); lines[i] != line {
+		if lines[i] = replacer.Replace(line); lines[i] != line {
 			edited++
 		}
 	}
-	if edited > 5 {
-		u.t.Errorf("%d lines had to be edited, want at most 5:\n%s", edited, text)
-	}
 	must(u.t, os.WriteFile(path, []byte(strings.Join(lines, "\n")), 0o600))
+	return edited
 }
 
 func cutover(args ...string) []string {
