@@ -112,6 +112,11 @@ type Topic struct {
 	TargetPartitions int    `json:"targetPartitions"`
 	// Compared is the number of source records whose copy was found and compared.
 	Compared int `json:"compared"`
+	// LargestRecord holds the size in bytes of the largest sampled source record, for each value of a
+	// producer's compression.type, including "none". It is nil if no record has more than 16 KiB.
+	LargestRecord map[string]int `json:"largestRecord,omitempty"`
+	// Compression is the codec of the job's copies on the target. It is empty if they are not compressed.
+	Compression string `json:"compression,omitempty"`
 
 	// Exact means that records were compared, and that none of the fields from DropsKeys to
 	// Transforms is set. A renamed topic can be exact.

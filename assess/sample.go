@@ -48,6 +48,7 @@ type sample struct {
 	// partial means that records of the requested range may be missing: the range was too
 	// large, or compaction or retention has deleted some.
 	partial bool
+	sizes   *sizes
 }
 
 // bounds are the log start, last stable offset and end of a partition.
@@ -150,6 +151,7 @@ func (c *cluster) read(ctx context.Context, topic string, spans []span) (sample,
 	parts := make([][]record, len(spans))
 	var fetched atomic.Int64
 	var incomplete atomic.Bool
+	var measured sizes
 	err := parallel.Try(ctx, len(spans), readers, func(ctx context.Context, i int) error {
 		s := spans[i]
 		unseen := s.to - s.from
@@ -163,6 +165,7 @@ func (c *cluster) read(ctx context.Context, topic string, spans []span) (sample,
 		}
 		_, err := c.fetcher.Read(ctx, offsetmap.TopicPartition{Topic: topic, Partition: s.partition}, s.from, s.to, reading, func(r *kgo.Record) bool {
 			parts[i] = append(parts[i], c.hashed(r))
+			measured.add(r)
 			unseen--
 			return true
 		})
@@ -177,7 +180,7 @@ func (c *cluster) read(ctx context.Context, topic string, spans []span) (sample,
 	if err != nil {
 		return sample{}, fmt.Errorf("%s: %w", c.side, err)
 	}
-	return sample{records: slices.Concat(parts...), partial: cut || incomplete.Load()}, nil
+	return sample{records: slices.Concat(parts...), partial: cut || incomplete.Load(), sizes: &measured}, nil
 }
 
 func readingOf(s span, isolation kgo.IsolationLevel, skipped func(int64)) kafkaread.Reading {

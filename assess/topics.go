@@ -190,6 +190,7 @@ func (s *topicStudy) readOriginals(ctx context.Context) error {
 	if s.originals, err = s.source.read(ctx, s.Source, spans); err != nil {
 		return err
 	}
+	s.LargestRecord = s.originals.sizes.byCodec()
 	return s.source.markAborted(ctx, s.Source, s.originals.records, s.window.bounds)
 }
 
@@ -298,7 +299,7 @@ func (s *topicStudy) compareCopies(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.comparison = s.compare(first)
+	s.comparison, s.Compression = s.compare(first), first.sizes.codec
 	for attempt := 0; attempt < rereads && !s.partial && (s.missing > 0 || s.lagging() || s.pending > 0 && len(s.suspects(first)) > 0); attempt++ {
 		if err := ctxtime.Sleep(ctx, rereadPause); err != nil {
 			return err

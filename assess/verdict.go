@@ -138,6 +138,7 @@ func (r *Result) judgeTopics(studies []*topicStudy, job *flinkJob) {
 		}
 		s.describe()
 		r.judgeTopic(s)
+		r.noteSize(s.Topic)
 		r.ExactlyOnce = r.ExactlyOnce || s.transactional
 		r.Topics = append(r.Topics, s.Topic)
 	}

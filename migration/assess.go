@@ -14,7 +14,8 @@ import (
 
 // assessRunningJob compares the input and the output of the running job, and returns the findings that
 // only this comparison can give before the stop. It needs a Flink server that reports metrics.
-func (m *Migration) assessRunningJob(ctx context.Context, req PlanRequest, topics []string) []offsetmap.Finding {
+// It also returns [preflight.Question.LargestRecords].
+func (m *Migration) assessRunningJob(ctx context.Context, req PlanRequest, topics []string) ([]offsetmap.Finding, map[string]map[string]int) {
 	result := req.Assessment
 	if server, ok := m.flink.(assess.Flink); result == nil && ok {
 		names := map[string]string{}
@@ -29,11 +30,11 @@ func (m *Migration) assessRunningJob(ctx context.Context, req PlanRequest, topic
 			return []offsetmap.Finding{{
 				Check: preflight.CheckNotACopy, Severity: offsetmap.Warn, Acceptable: offsetmap.Never,
 				Detail: fmt.Sprintf("not proven: the job's input and output could not be compared: %v", err),
-			}}
+			}}, nil
 		}
 	}
 	if result == nil {
-		return nil
+		return nil, nil
 	}
 	var found []offsetmap.Finding
 	block := func(check, scope, detail string) {
@@ -51,7 +52,9 @@ func (m *Migration) assessRunningJob(ctx context.Context, req PlanRequest, topic
 	warn := func(scope, detail string) {
 		found = append(found, offsetmap.Finding{Check: preflight.CheckNotACopy, Severity: offsetmap.Warn, Acceptable: offsetmap.Never, Scope: scope, Detail: detail})
 	}
+	largest := map[string]map[string]int{}
 	for _, t := range result.Topics {
+		largest[t.Source] = t.LargestRecord
 		if !slices.Contains(topics, t.Source) {
 			warn(t.Source, fmt.Sprintf("the job also reads %s, which is not in this migration; nothing will copy that topic after the job has stopped", t.Source))
 		} else if t.DropsTombstones && len(reasons) == 0 {
@@ -61,5 +64,5 @@ func (m *Migration) assessRunningJob(ctx context.Context, req PlanRequest, topic
 			block("target/other-writers", t.Target, fmt.Sprintf("%d recent records of %s are not copies of records of %s, so another producer writes to it", t.Foreign, t.Target, t.Source))
 		}
 	}
-	return found
+	return found, largest
 }

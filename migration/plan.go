@@ -178,7 +178,7 @@ func (m *Migration) preflight(ctx context.Context, req PlanRequest) (oldOffsets,
 	entries, _ := m.cfg.Journal.Read(ctx) // checkNoLaterFailback reports the error
 	var assessed []offsetmap.Finding
 	if req.Running && m.factsBeforeStop == nil {
-		assessed = m.assessRunningJob(ctx, req, topics)
+		assessed, from.question.LargestRecords = m.assessRunningJob(ctx, req, topics)
 	}
 	var facts preflight.Facts
 	if m.factsBeforeStop != nil {

@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -122,12 +123,17 @@ func (s Settings) usesLogAppendTime() (bool, error) {
 const (
 	keyMaxMessage      = "max.message.bytes"
 	keyMaxRequest      = mm2config.ProducerPrefix + "max.request.size"
+	keyBufferMemory    = mm2config.ProducerPrefix + "buffer.memory"
 	keyProducerCodec   = mm2config.ProducerPrefix + "compression.type"
 	keyCompression     = "compression.type"
 	compressionAsGiven = "producer"
 
 	// defaultMaxRequest is ProducerConfig's default of max.request.size.
 	defaultMaxRequest = 1 << 20
+	// defaultBufferMemory is ProducerConfig's default of buffer.memory.
+	defaultBufferMemory = 32 << 20
+	// recordOverhead is about what a producer adds to a record that has a batch of its own.
+	recordOverhead = 100
 	// logOverhead is the part of a batch that a broker counts and a producer does not. Kafka's
 	// default of message.max.bytes is the default of max.request.size plus this value
 	// (Records.LOG_OVERHEAD).
@@ -139,12 +145,12 @@ const (
 func targetConfigChecks() []Check {
 	return []Check{{
 		ID:         "target/max-message-bytes",
-		Title:      "The target accepts batches as large as the source does",
+		Title:      "The producer and the target accept records as large as the source's",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      "the effective max.message.bytes of each topic on both clusters, and producer.override.max.request.size. The producer's default is 1048576 unless the worker's config file changes it, which no API shows. The scope is the target topic, or the connector config key",
+		Looks:      "the effective max.message.bytes of each topic on both clusters, producer.override.max.request.size and, while the job runs, the largest sampled record with the connector's compression. The producer's default is 1048576 unless the worker's config file changes it, which no API shows. The scope is the target topic, or the connector config key",
 		Why:        "A record that is too large for the target (RecordTooLargeException) fails its task, again after every restart, and no later record is copied. The producer checks the size before compression, so a record that was compressed on the source may exceed all the limits shown here.",
-		Remedy:     "Use the source's value: `kafka-configs.sh --bootstrap-server <TARGET> --alter --entity-type topics --entity-name <TARGET-TOPIC> --add-config max.message.bytes=<BYTES>`. Also set \"producer.override.max.request.size\": \"<BYTES>\" in the connector's config. If you know that the largest record fits, accept the scope.",
+		Remedy:     "Use the source's value: `kafka-configs.sh --bootstrap-server <TARGET> --alter --entity-type topics --entity-name <TARGET-TOPIC> --add-config max.message.bytes=<BYTES>`. Also set \"producer.override.max.request.size\": \"<BYTES>\" in the connector's config. The producer's limit applies before compression, and the topic's limit after it, so a large record may also need \"producer.override.compression.type\". If you know that the largest record fits, accept the scope.",
 		Judge:      needsSurroundings(maxMessageBytes),
 	}, {
 		ID:         "target/cleanup-policy",
@@ -183,7 +189,9 @@ func maxMessageBytes(c *Case, s *Surroundings, r *Reporter) {
 		if from > largest {
 			largest, largestOf = from, p.source.Name
 		}
-		if to < from {
+		if text := c.oversized(p, to); text != "" {
+			r.Block(p.scope(), "%s", text)
+		} else if to < from {
 			r.Block(p.scope(), "%s is %d, but %s on the source accepts batches of up to %d bytes", keyMaxMessage, to, p.source.Name, from)
 		}
 		return nil
@@ -215,6 +223,42 @@ func maxMessageBytes(c *Case, s *Surroundings, r *Reporter) {
 	default:
 		r.Saw(keyMaxRequest, "not set, by default %d", most)
 	}
+}
+
+// oversized says what keeps the largest sampled record of a topic from reaching the target, whose
+// max.message.bytes is limit. It returns "" if nothing does.
+func (c *Case) oversized(p pair, limit int64) string {
+	sizes := c.Question.LargestRecords[p.source.Name]
+	info, ok := c.Facts.Connector.Get()
+	if !ok || sizes == nil {
+		return ""
+	}
+	s, size := mm2config.Settings{Config: info.Config}, sizes["none"]
+	var fixes []string
+	for key, usual := range map[string]int{keyMaxRequest: defaultMaxRequest, keyBufferMemory: defaultBufferMemory} {
+		text, _ := s.GetOr(key, strconv.Itoa(usual)) // only the worker knows the value of a reference
+		if most, err := strconv.Atoi(text); err == nil && size+recordOverhead > most {
+			fixes = append(fixes, fmt.Sprintf("%s is %d: set it to %d or more", key, most, 2*size))
+		}
+	}
+	slices.Sort(fixes)
+	tooLarge := func(codec string) bool { return sizes[codec] > 0 && int64(sizes[codec]+recordOverhead) > limit }
+	sent, _ := s.GetOr(keyProducerCodec, "none")
+	// The brokers check the size again if they recompress the batch.
+	stored := strings.Replace(p.to[keyCompression], "uncompressed", "none", 1)
+	best := slices.MinFunc([]string{"gzip", "zstd"}, func(a, b string) int { return cmp.Compare(sizes[a], sizes[b]) })
+	switch {
+	case tooLarge(stored):
+		fixes = append(fixes, fmt.Sprintf("it has %d bytes with the topic's %s, but %s is %d: raise that limit", sizes[stored], keyCompression, keyMaxMessage, limit))
+	case tooLarge(sent) && tooLarge(best):
+		fixes = append(fixes, fmt.Sprintf("it has %d bytes even with %s, but %s is %d: raise that limit", sizes[best], best, keyMaxMessage, limit))
+	case tooLarge(sent):
+		fixes = append(fixes, fmt.Sprintf("%s is %d, so it fits only compressed: set %s to %s", keyMaxMessage, limit, keyProducerCodec, best))
+	}
+	if len(fixes) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("a record of %s on the source has %d bytes, and such a record would fail its task; %s", p.source.Name, size, strings.Join(fixes, "; "))
 }
 
 func cleanupPolicies(_ *Case, _ *Surroundings, p pair, r *Reporter) error {

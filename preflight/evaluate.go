@@ -29,6 +29,9 @@ type Question struct {
 	Running bool
 	// Assessed holds the findings of a comparison of the running job's input and output.
 	Assessed []offsetmap.Finding
+	// LargestRecords holds the size in bytes of the largest sampled record, by source topic and then
+	// by compression.type, including "none". Topics that were not sampled are left out.
+	LargestRecords map[string]map[string]int
 	// Positions holds the Flink job's offsets.
 	Positions []offsetmap.Position
 	// Warnings are those of the snapshot that the positions come from.

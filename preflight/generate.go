@@ -53,6 +53,9 @@ type Template struct {
 	// MaxRequestSize is the data producer's max.request.size, in bytes. It must be at least the
 	// size of the largest source record. Zero keeps Kafka's default of 1 MiB.
 	MaxRequestSize int
+	// Compression is the data producer's compression.type: gzip, snappy, lz4 or zstd. By default,
+	// the worker's setting applies, which is none unless its config file changes it.
+	Compression string
 	// ProducerBootstrap lists the target's brokers if the worker belongs to another cluster.
 	// Leave it empty if the worker's own cluster is the target.
 	ProducerBootstrap []string
@@ -152,6 +155,9 @@ func (t Template) check() error {
 	}
 	if t.MaxRequestSize < 0 {
 		bad("max request size", "%d", t.MaxRequestSize)
+	}
+	if !slices.Contains([]string{"", "gzip", "snappy", "lz4", "zstd"}, t.Compression) {
+		bad("compression", "%q, want gzip, snappy, lz4 or zstd", t.Compression)
 	}
 	if len(t.ProducerBootstrap) == 0 && len(t.ProducerSecurity) > 0 {
 		bad("producer security", "security settings for the producer are set, but its bootstrap servers are not")
@@ -310,6 +316,12 @@ func (g *GeneratedConfig) producer(t Template) {
 		g.set(size, strconv.Itoa(t.MaxRequestSize), "must fit the largest source record; a larger record fails the task")
 	} else {
 		g.Left[size] = "Kafka's default of 1 MiB is enough unless the source has larger records"
+	}
+	if t.MaxRequestSize > defaultBufferMemory {
+		g.set(keyBufferMemory, strconv.Itoa(t.MaxRequestSize), "must also fit the largest source record")
+	}
+	if t.Compression != "" {
+		g.set(keyProducerCodec, t.Compression, "MirrorMaker 2 does not keep the source's compression, and the target's max.message.bytes applies to the compressed size")
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -18,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -190,6 +190,7 @@ func (n *initializer) survey(ctx context.Context) error {
 	t.Topics = m.Topics
 
 	var source, target kafkaread.Cluster
+	var limits map[string]int
 	if err := session.AskCluster(ctx, m.SourceCluster, m.Source.Bootstrap, func(admin *kadm.Client) (err error) {
 		source, err = surveySource(ctx, admin, t)
 		return err
@@ -197,7 +198,13 @@ func (n *initializer) survey(ctx context.Context) error {
 		return err
 	}
 	if err := session.AskCluster(ctx, m.TargetCluster, m.Target.Bootstrap, func(admin *kadm.Client) (err error) {
-		target, err = surveyTarget(ctx, admin, t)
+		if target, err = surveyTarget(ctx, admin, t); err == nil && d.Assessment != nil {
+			var names []string
+			for _, topic := range d.Assessment.Topics {
+				names = append(names, topic.Target)
+			}
+			limits, _ = batchLimits(ctx, admin, names) // the cutover reports limits that cannot be read
+		}
 		return err
 	}); err != nil {
 		return err
@@ -209,7 +216,7 @@ func (n *initializer) survey(ctx context.Context) error {
 		return err
 	}
 	d.SourceID, d.TargetID = source.ClusterID, target.ClusterID
-	if err := n.generateConfig(ctx); err != nil {
+	if err := n.generateConfig(ctx, limits); err != nil {
 		return err
 	}
 	for _, topic := range m.Topics {
@@ -227,9 +234,6 @@ func (n *initializer) survey(ctx context.Context) error {
 	return nil
 }
 
-// usualBatch is the default max.message.bytes, which matches the producer's default limit.
-const usualBatch = 1048588
-
 // surveySource finds the topics, and how large their records may be.
 func surveySource(ctx context.Context, admin *kadm.Client, t *preflight.Template) (kafkaread.Cluster, error) {
 	c, err := kafkaread.Topics(ctx, admin, t.Topics...)
@@ -241,15 +245,10 @@ func surveySource(ctx context.Context, admin *kadm.Client, t *preflight.Template
 	if err != nil {
 		return c, err
 	}
-	described, err := admin.DescribeTopicConfigs(ctx, t.Topics...)
-	for _, topic := range described {
-		if topic.Err != nil {
-			return c, fmt.Errorf("read the config of topic %s: %w", topic.Name, topic.Err)
-		}
-		for _, setting := range topic.Configs {
-			if size, _ := strconv.Atoi(setting.MaybeValue()); setting.Key == "max.message.bytes" && size > usualBatch {
-				t.MaxRequestSize = max(t.MaxRequestSize, size)
-			}
+	limits, err := batchLimits(ctx, admin, t.Topics)
+	for _, size := range limits {
+		if size > usualBatch {
+			t.MaxRequestSize = max(t.MaxRequestSize, size)
 		}
 	}
 	return c, err
@@ -284,7 +283,8 @@ func surveyTarget(ctx context.Context, admin *kadm.Client, t *preflight.Template
 }
 
 // generateConfig generates the config for the workers, and validates it with the workers and lint.
-func (n *initializer) generateConfig(ctx context.Context) error {
+// The limits are max.message.bytes of the target topics.
+func (n *initializer) generateConfig(ctx context.Context, limits map[string]int) error {
 	m, t, d := n.m, &n.template, n.found
 	workers, err := n.ImpatientWorkers(m.Connect)
 	if err != nil {
@@ -316,7 +316,25 @@ func (n *initializer) generateConfig(ctx context.Context) error {
 	if t.Version, err = (preflight.Facts{Plugins: offsetmap.Known(plugins)}).MirrorVersion(); err != nil {
 		return err
 	}
-	generated, err := preflight.GenerateConfig(*t)
+	if d.Assessment == nil {
+		return n.validateConfig(ctx, workers, *t)
+	}
+	fitted := fitProducer(*t, d.Assessment.Topics, limits)
+	err = n.validateConfig(ctx, workers, fitted)
+	refusesOverride := func(f offsetmap.Finding) bool {
+		return f.Check == "config/refused" && strings.HasPrefix(f.Scope, mm2config.ProducerPrefix)
+	}
+	if slices.ContainsFunc(d.Findings, refusesOverride) && n.validateConfig(ctx, workers, *t) == nil {
+		n.Warnf("the workers do not allow producer overrides, so the config sets no compression and no request size; if the records need them, set them in the workers' config file")
+		return nil
+	}
+	return err
+}
+
+// validateConfig generates the config of a template, and stores it with its findings.
+func (n *initializer) validateConfig(ctx context.Context, workers *connectrest.Client, t preflight.Template) error {
+	m, d := n.m, n.found
+	generated, err := preflight.GenerateConfig(t)
 	if err != nil {
 		return &hint.UsageError{Err: err}
 	}

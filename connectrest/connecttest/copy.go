@@ -433,7 +433,18 @@ func (t *task) send(batch []*outgoing) []*outgoing {
 	}
 	written := make(map[string]bool)
 	var pending sync.WaitGroup
+	inFlight := make(map[topicPartition]int)
 	for _, o := range batch {
+		// This client would fill a batch up to max.request.size, which the target may refuse.
+		size := recordSize(o.out)
+		if n := inFlight[o.from()]; n > 0 && n+size > batchSize {
+			pending.Wait()
+			clear(inFlight)
+			if queues[o.from()][0] != o { // an earlier record was not written
+				break
+			}
+		}
+		inFlight[o.from()] += size
 		pending.Add(1)
 		t.data.Produce(t.writing, o.out, func(produced *kgo.Record, err error) {
 			defer pending.Done()
@@ -459,6 +470,25 @@ func (t *task) send(batch []*outgoing) []*outgoing {
 	return rest
 }
 
+// batchSize is the default of the Java producer's batch.size. A larger record has a batch of its own.
+const batchSize = 16 << 10
+
+func recordSize(r *kgo.Record) int {
+	size := len(r.Key) + len(r.Value)
+	for _, h := range r.Headers {
+		size += len(h.Key) + len(h.Value)
+	}
+	return size
+}
+
+// sendFailure returns the cause of a failed write as a stack trace shows it.
+func sendFailure(err error) string {
+	if errors.Is(err, kerr.MessageTooLarge) {
+		return "org.apache.kafka.common.errors.RecordTooLargeException: " + err.Error()
+	}
+	return err.Error()
+}
+
 // finish records the result of one write, and reports whether later writes count.
 func (t *task) finish(o *outgoing) bool {
 	switch {
@@ -467,7 +497,7 @@ func (t *task) finish(o *outgoing) bool {
 	case o.err != nil && !t.mirror.toleratesErrors:
 		t.fail(&javaError{
 			"org.apache.kafka.connect.errors.ConnectException",
-			"Unrecoverable exception from producer send callback\nCaused by: " + o.err.Error(),
+			"Unrecoverable exception from producer send callback\nCaused by: " + sendFailure(o.err),
 			"org.apache.kafka.connect.runtime.WorkerSourceTask.maybeThrowProducerSendException",
 		})
 		return false

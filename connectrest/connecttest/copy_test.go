@@ -151,6 +151,44 @@ func TestRecordTooLarge(t *testing.T) {
 	s.awaitOffsets(t, "lossy", map[string]string{"source/orders/0": `{"offset":4}`})
 }
 
+// The producer limits a record's size before compression, and the topic a batch's size after it.
+func TestLargeRecordsNeedTheRequestSizeAndCompression(t *testing.T) {
+	t.Parallel()
+	size, gzip := conf{"producer.override.max.request.size": "8000000"}, conf{"producer.override.compression.type": "gzip"}
+	for name, c := range map[string]struct {
+		config []conf
+		large  int
+		copied bool
+	}{
+		"only the request size":   {[]conf{size}, 1_200_000, false},
+		"only compression":        {[]conf{gzip}, 1_200_000, false},
+		"both":                    {[]conf{size, gzip}, 1_200_000, true},
+		"too large only together": {[]conf{size}, 600_000, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s, _ := embedded(t)
+			topic(t, s.source, "orders", 1)
+			producer, err := kgo.NewClient(kgo.SeedBrokers(s.source...), kgo.ProducerBatchMaxBytes(8_000_000))
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer producer.Close()
+			records := numbered("orders", 0, 0, 4)
+			records[1].Value, records[2].Value = make([]byte, c.large), make([]byte, c.large)
+			if err := producer.ProduceSync(t.Context(), records...).FirstErr(); err != nil {
+				t.Fatal(err)
+			}
+			s.create(t, "mm2", "", s.config(c.config...))
+			if c.copied {
+				s.awaitOffsets(t, "mm2", map[string]string{"source/orders/0": `{"offset":3}`})
+			} else {
+				s.awaitStates(t, "mm2", "RUNNING/FAILED")
+			}
+		})
+	}
+}
+
 // refuse lets a cluster refuse a kind of request for as long as the returned
 // function says so.
 func refuse(c *kfake.Cluster, key kmsg.Key, answer func(kmsg.Request) kmsg.Response, until func() bool) {

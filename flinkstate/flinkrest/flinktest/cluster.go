@@ -27,6 +27,8 @@ const JobName = "copy-orders"
 type Config struct {
 	// Source and Target are the brokers of each Kafka cluster, as HOST:PORT. Both are required.
 	Source, Target []string
+	// SinkOptions are added to the options of the job's producer, for example to compress large records.
+	SinkOptions []kgo.Opt
 	// Topics are the topics of the job's source. At least one is required, and each must exist on both clusters.
 	Topics []string
 	// Pattern makes that source also read the topics that it matches, including later ones.

@@ -64,8 +64,9 @@ func (c *Cluster) startJob(ctx context.Context, next offsets) (*job, error) {
 	if err != nil {
 		return nil, err
 	}
-	target, err := kgo.NewClient(kgo.SeedBrokers(c.cfg.Target...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.ProducerLinger(0), kgo.ProducerBatchCompression(kgo.NoCompression()))
+	target, err := kgo.NewClient(append([]kgo.Opt{
+		kgo.SeedBrokers(c.cfg.Target...), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0), kgo.ProducerBatchCompression(kgo.NoCompression()),
+	}, c.cfg.SinkOptions...)...)
 	if err != nil {
 		source.Close()
 		return nil, err

@@ -1,0 +1,72 @@
+package assess
+
+import (
+	"bytes"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+const (
+	// usualRequest is the default of a producer's max.request.size.
+	usualRequest = 1 << 20
+	// usualBatch is the default of a producer's batch.size. Smaller records are not compressed here.
+	usualBatch = 16 << 10
+)
+
+// codecs is indexed by the compression bits of a record batch.
+var codecs = []struct {
+	name  string
+	codec kgo.CompressionCodec
+}{
+	{"none", kgo.NoCompression()}, {"gzip", kgo.GzipCompression()}, {"snappy", kgo.SnappyCompression()}, {"lz4", kgo.Lz4Compression()}, {"zstd", kgo.ZstdCompression()},
+}
+
+// sizes collects the largest record and the compression of a sample.
+type sizes struct {
+	mu      sync.Mutex
+	largest []byte // the key, the value and the headers
+	codec   string // empty if no record was compressed
+}
+
+func (s *sizes) add(r *kgo.Record) {
+	size := len(r.Key) + len(r.Value)
+	for _, h := range r.Headers {
+		size += len(h.Key) + len(h.Value)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if c := int(r.Attrs.CompressionType()); c > 0 && c < len(codecs) && (s.codec == "" || size > len(s.largest)) {
+		s.codec = codecs[c].name
+	}
+	if size > len(s.largest) {
+		s.largest = append(append(s.largest[:0], r.Key...), r.Value...)
+		for _, h := range r.Headers {
+			s.largest = append(append(s.largest, h.Key...), h.Value...)
+		}
+	}
+}
+
+// byCodec returns the value of [Topic.LargestRecord].
+func (s *sizes) byCodec() map[string]int {
+	if len(s.largest) <= usualBatch {
+		return nil
+	}
+	all := map[string]int{"none": len(s.largest)}
+	for _, c := range codecs[1:] {
+		all[c.name] = len(s.largest)
+		if compressor, err := kgo.DefaultCompressor(c.codec); err == nil {
+			compressed, _ := compressor.Compress(new(bytes.Buffer), s.largest)
+			all[c.name] = len(compressed)
+		}
+	}
+	return all
+}
+
+// noteSize names a record that a producer with Kafka's defaults would reject.
+func (r *Result) noteSize(t Topic) {
+	if size := t.LargestRecord["none"]; size > usualRequest {
+		r.note("The largest record in the sample of topic %s has %d bytes, and %d with gzip. The connector needs a max.request.size above that, and may need compression. The config from init has what it needs.",
+			t.Source, size, t.LargestRecord["gzip"])
+	}
+}

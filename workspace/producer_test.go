@@ -1,0 +1,97 @@
+package workspace_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/workspace"
+	"github.com/flinkmm2/flinkmm2/workspace/workspacetest"
+)
+
+func gzipProducer() []kgo.Opt {
+	return []kgo.Opt{kgo.ProducerBatchMaxBytes(16 << 20), kgo.ProducerBatchCompression(kgo.GzipCompression())}
+}
+
+func withGzipSink() workspacetest.Option {
+	return workspacetest.WithFlink(func(c *flinktest.Config) { c.SinkOptions = gzipProducer() })
+}
+
+// produceLarge writes a record that gzip makes small, and returns its offset.
+func (f *fixture) produceLarge(size int) int64 {
+	f.t.Helper()
+	client, err := kgo.NewClient(append(gzipProducer(), kgo.SeedBrokers(f.Source...), kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
+	f.must(err)
+	defer client.Close()
+	r, err := client.ProduceSync(f.t.Context(), &kgo.Record{Topic: workspacetest.Topic, Value: bytes.Repeat([]byte("line "), size/5)}).First()
+	f.must(err)
+	return r.Offset
+}
+
+// initializeLarge writes the files for a job that has just copied a record of 3 MB. The load is
+// stopped, so that the record stays in the sample.
+func (f *fixture) initializeLarge() {
+	f.t.Helper()
+	f.StopLoad()
+	f.produceLarge(3_000_000)
+	f.must(f.JobManager.CatchUp(f.t.Context()))
+	f.initialize(f.setup())
+}
+
+func TestInitFitsTheProducerToLargeCompressedRecords(t *testing.T) {
+	f := startJob(t, withGzipSink())
+	f.initializeLarge()
+	w := f.open()
+	f.StartLoad()
+	f.cutover(w, workspace.CutoverOptions{})
+	f.produceLarge(5_000_000)
+	_, err := w.Watch(t.Context(), workspace.WatchOptions{})
+	f.must(err)
+}
+
+func TestDryRunBlocksASampledRecordThatCannotFit(t *testing.T) {
+	for key, want := range map[string]string{
+		"producer.override.max.request.size": "producer.override.max.request.size is 1048576: set it to 6000000 or more",
+		"producer.override.compression.type": "fits only compressed: set producer.override.compression.type to",
+	} {
+		t.Run(key, func(t *testing.T) {
+			f := startJob(t, withGzipSink())
+			f.initializeLarge()
+			path, config := filepath.Join(filepath.Dir(f.path), "connector.json"), map[string]string{}
+			text, err := os.ReadFile(path)
+			f.must(err)
+			f.must(json.Unmarshal(text, &config))
+			delete(config, key)
+			text, err = json.Marshal(config)
+			f.must(err)
+			f.must(os.WriteFile(path, text, 0o600))
+			if _, err := f.open().DryRun(t.Context()); migration.ExitStatus(err) != migration.ExitBlocked || !strings.Contains(err.Error(), want) {
+				t.Errorf("got %v, want a block that says %q", err, want)
+			}
+		})
+	}
+}
+
+func TestInitKeepsTheJobsCompressionIfTheWorkersAllowIt(t *testing.T) {
+	for policy, want := range map[connecttest.OverridePolicy]string{connecttest.OverrideAll: "gzip", connecttest.OverrideNone: ""} {
+		t.Run(want, func(t *testing.T) {
+			f := startJob(t, withGzipSink(), workspacetest.WithWorker(connecttest.WithOverridePolicy(policy)))
+			f.StopLoad()
+			f.produceLarge(1000)
+			f.must(f.JobManager.CatchUp(t.Context()))
+			found, err := workspace.Init(t.Context(), f.path, f.setup(), workspace.Options{})
+			f.must(err)
+			if got := found.Connector.Config["producer.override.compression.type"]; got != want {
+				t.Errorf("the compression is %q, want %q", got, want)
+			}
+		})
+	}
+}
