@@ -181,7 +181,8 @@ func TestLargeRecordsNeedTheRequestSizeAndCompression(t *testing.T) {
 			}
 			s.create(t, "mm2", "", s.config(c.config...))
 			if c.copied {
-				s.awaitOffsets(t, "mm2", map[string]string{"source/orders/0": `{"offset":3}`})
+				large := string(make([]byte, c.large))
+				awaitValues(t, s.target, "orders", 0, []string{"orders/0/0", large, large, "orders/0/3"})
 			} else {
 				s.awaitStates(t, "mm2", "RUNNING/FAILED")
 			}
