@@ -54,6 +54,9 @@ type Request struct {
 	// Topics maps source topics to the target topics that the job is known to write. The
 	// targets of all other topics are found by their content.
 	Topics map[string]string
+	// Cluster names the cluster of a DynamicKafkaSource that Source connects to. The partitions
+	// of its other clusters are then left out.
+	Cluster string
 }
 
 // A Result says what a job does, and whether MirrorMaker 2 can replace it.
@@ -61,7 +64,7 @@ type Result struct {
 	JobID        flinkrest.JobID `json:"jobId"`
 	JobName      string          `json:"jobName"`
 	FlinkVersion string          `json:"flinkVersion"`
-	// Sources is the number of source operators. One migration transfers the offsets of one.
+	// Sources is the number of source operators.
 	Sources int `json:"sources"`
 	// Parallelism is the highest parallelism of the job's Kafka sources.
 	Parallelism int `json:"parallelism"`
@@ -72,6 +75,9 @@ type Result struct {
 	SavepointDirectory string `json:"savepointDirectory,omitempty"`
 	// ExactlyOnce means that the sink writes in transactions.
 	ExactlyOnce bool `json:"exactlyOnce"`
+	// ExactlyOnceUnknown means that neither a metric nor a copied record shows whether it does.
+	// Producers have that metric since kafka-clients 3.1.
+	ExactlyOnceUnknown bool `json:"exactlyOnceUnknown,omitempty"`
 	// Isolation is the isolation level of the job's source. It is empty unless aborted source
 	// records have shown it.
 	Isolation offsetmap.Isolation `json:"isolation,omitempty"`
@@ -83,6 +89,8 @@ type Result struct {
 	Positions []offsetmap.Position `json:"positions"`
 	// Topics is sorted by source topic.
 	Topics []Topic `json:"topics"`
+	// Backlog is the sum of [Topic.Backlog].
+	Backlog int64 `json:"backlog,omitempty"`
 
 	// Verdict is the worst verdict of the Reasons, or [Ready] if there are none.
 	Verdict Verdict  `json:"verdict"`
@@ -96,9 +104,12 @@ type Operator struct {
 	Name   string `json:"name"`
 	Vertex string `json:"vertex"`
 	// RecordsIn and RecordsOut count from the job's start. They are zero if Flink has no metrics
-	// for the operator.
+	// for the operator, or if the vertex has another operator with the same name.
 	RecordsIn  int64 `json:"recordsIn"`
 	RecordsOut int64 `json:"recordsOut"`
+	// Passive means that Flink adds such an operator to a job that only copies: see
+	// [flinkrest.Vertex.BeyondCopying].
+	Passive bool `json:"passive,omitempty"`
 }
 
 // A Topic says what the job does to the sampled records of one source topic.
@@ -117,6 +128,11 @@ type Topic struct {
 	LargestRecord map[string]int `json:"largestRecord,omitempty"`
 	// Compression is the codec of the job's copies on the target. It is empty if they are not compressed.
 	Compression string `json:"compression,omitempty"`
+	// Backlog is the number of offsets that the job has yet to read. Flink's metrics can be 10
+	// seconds old, so it can include what the job has read in that time.
+	Backlog int64 `json:"backlog,omitempty"`
+	// Unread lists the partitions that have records, but no offset in Flink's metrics.
+	Unread []int32 `json:"unread,omitempty"`
 
 	// Exact means that records were compared, and that none of the fields from DropsKeys to
 	// Transforms is set. A renamed topic can be exact.
@@ -163,7 +179,7 @@ func Job(ctx context.Context, req Request) (*Result, error) {
 		return nil, err
 	}
 	r := &Result{Verdict: Ready, Positions: []offsetmap.Position{}, Topics: []Topic{}}
-	job, err := r.readJob(ctx, req.Flink, req.Job)
+	job, err := r.readJob(ctx, req)
 	if err != nil {
 		return nil, err
 	}

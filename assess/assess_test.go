@@ -103,7 +103,7 @@ func TestTheJobsFactsAndDottedTopics(t *testing.T) {
 	if want := []string{"eu.pay-0 10/", "eu.pay-1 10/", "eu.pay-2 none/unknown"}; !slices.Equal(got, want) {
 		t.Errorf("positions %q, want %q", got, want)
 	}
-	if r.Parallelism != 2 || r.CheckpointInterval != time.Minute || r.SavepointDirectory != offsetmap.SecretMark || r.ExactlyOnce || r.Isolation != "" || r.Topics[0].Compared != 20 {
+	if r.Parallelism != 2 || r.CheckpointInterval != time.Minute || r.SavepointDirectory != offsetmap.SecretMark || r.ExactlyOnce || r.ExactlyOnceUnknown || r.Isolation != "" || r.Topics[0].Compared != 20 {
 		t.Errorf("got %+v", r)
 	}
 }
@@ -288,8 +288,10 @@ func TestOperatorsAreJudgedWithoutBrokers(t *testing.T) {
 		{"Source: Kafka -> my step -> Sink: Writer", 20000, assess.CannotBeReplaced, []string{unseen, "adds records"}},
 		{"Source: Kafka -> my step -> Sink: Writer", 9990, assess.NeedsDecision, []string{unseen, `Operator "my step"`}},
 		{"Source: Kafka -> ConstraintEnforcer[2] -> t[2]: Writer -> t[2]: Committer", 0, assess.NeedsDecision, []string{unseen}},
-		{"Source: Kafka -> Source: Kafka -> Sink: Writer", 0, assess.NeedsDecision, []string{unseen, "2 Kafka sources"}},
-		{"Source: Kafka -> Source: Files -> Sink: Writer", 0, assess.NeedsDecision, []string{unseen, "not Kafka: Source: Files"}},
+		{"Source: Kafka -> Calc(select=[id, name]) -> NotNullEnforcer(fields=[id]) -> Sink: Sink(table=[t], fields=[id, name])", 0, assess.NeedsDecision, []string{unseen}},
+		{"Source: Kafka -> my step -> my step -> Sink: Writer", 9000, assess.NeedsDecision, []string{unseen, `Operator "my step"`}},
+		{"Source: Kafka -> Source: Kafka -> Sink: Writer", 0, assess.NeedsDecision, []string{unseen}},
+		{"Source: Kafka -> Source: Files -> Sink: Writer", 0, assess.NeedsDecision, []string{unseen, "without Kafka metrics: Source: Files"}},
 		{"Source: Kafka -> (Sink: Writer, Sink: Print)", 0, assess.NeedsDecision, []string{unseen, "more sinks (2)"}},
 	} {
 		s := newStage(t)
@@ -298,9 +300,90 @@ func TestOperatorsAreJudgedWithoutBrokers(t *testing.T) {
 		s.flink.metrics["my_step.numRecordsIn"], s.flink.metrics["my_step.numRecordsOut"] = flinkrest.Metric{Sum: 10000}, flinkrest.Metric{Sum: tc.out}
 		s.expect(tc.verdict, tc.reasons...)
 	}
+}
+
+func TestAJobWithoutKafkaMetricsNeedsADecision(t *testing.T) {
+	t.Parallel()
 	s := newStage(t)
 	s.flink.metrics["Source__Kafka.numRecordsOut"] = flinkrest.Metric{}
-	s.expect(assess.CannotBeReplaced, "reads no Kafka topic")
+	if fix := s.expect(assess.NeedsDecision, "do not show which Kafka partitions").Reasons[0].Fix; !strings.Contains(fix, "init --savepoint") || !strings.Contains(fix, "init --group") {
+		t.Errorf("the fix %q does not name both ways", fix)
+	}
+	s.flink.where = []string{"id > 1"}
+	s.expect(assess.CannotBeReplaced, "filters records", "do not show which Kafka partitions")
+}
+
+func TestSeveralSources(t *testing.T) {
+	t.Parallel()
+	s := newStage(t)
+	for _, topic := range []string{"orders", "eu.pay"} {
+		s.topic(topic, 1)
+		s.run(s.records(topic, 1, 10), exact)
+	}
+	pay := sourceMetrics + "eu_pay.partition.0.currentOffset"
+	delete(s.flink.metrics, pay)
+	s.flink.second = map[string]flinkrest.Metric{pay: {Max: 9}}
+	if r := s.expect(assess.Ready); r.Sources != 2 || len(r.Topics) != 2 {
+		t.Errorf("got %d sources with the topics %+v, want 2 of each", r.Sources, r.Topics)
+	}
+	s.flink.second[pay] = flinkrest.Metric{Max: 99}
+	s.expect(assess.NeedsDecision, "different clusters. Its offsets of orders fit the given source, but not those of topic eu.pay")
+	s.flink.second = map[string]flinkrest.Metric{sourceMetrics + "absent.partition.0.currentOffset": {Max: 9}}
+	s.expect(assess.NeedsDecision, "different clusters")
+	s.flink.second = map[string]flinkrest.Metric{sourceMetrics + "orders.partition.0.currentOffset": {Max: 99}}
+	s.expect(assess.NeedsDecision, "Two sources of the job read a topic named orders")
+}
+
+func TestTheClustersOfADynamicSourceAreNamed(t *testing.T) {
+	t.Parallel()
+	s := newStage(t)
+	s.topic("orders", 1)
+	s.run(s.records("orders", 1, 30), exact)
+	s.flink.metrics = map[string]flinkrest.Metric{
+		"Source__Kafka.kafkaCluster.dc_one.KafkaSourceReader.topic.orders.partition.0.currentOffset": {Max: 29},
+		"Source__Kafka.kafkaCluster.dc-two.KafkaSourceReader.topic.orders.partition.0.currentOffset": {Max: 11},
+	}
+	s.expect(assess.NeedsDecision, "2 Kafka clusters: dc-two, dc_one")
+	s.cluster = "dc.one"
+	if got := s.expect(assess.NeedsDecision, "2 Kafka clusters").Positions[0].Next.String(); got != "30" {
+		t.Errorf("the position is %s, want 30, which is that of the chosen cluster", got)
+	}
+}
+
+func TestABacklogThatHasNotReachedAPartition(t *testing.T) {
+	t.Parallel()
+	s := newStage(t)
+	s.topic("orders", 3)
+	s.run(s.records("orders", 2, 20), exact)
+	s.source.write(s.records("orders", 3, 30)...)
+	s.flink.hasRead("orders", 2, -1)
+	r := s.expect(assess.NeedsDecision, "has not read partition 2 of topic orders yet")
+	if r.Backlog != 30 || !slices.Equal(r.Topics[0].Unread, []int32{2}) || !strings.HasPrefix(r.Reasons[0].Fix, "Keep the job running") {
+		t.Errorf("got %+v, want a backlog of 30, and the advice to wait for partition 2", r)
+	}
+}
+
+func TestTheSinkGuaranteeIsUnknownWithoutItsMetric(t *testing.T) {
+	t.Parallel()
+	s := newStage(t)
+	s.source.opts, s.target.opts = nil, nil
+	s.flink.hasRead("orders", 0, 7)
+	if !s.expect(assess.NeedsDecision, "no brokers").ExactlyOnceUnknown {
+		t.Error("the guarantee is known without a metric or a record")
+	}
+	s.flink.metrics["Sink__Writer.KafkaProducer.txn-init-time-ns-total"] = flinkrest.Metric{}
+	if r := s.expect(assess.NeedsDecision, "no brokers"); r.ExactlyOnce || r.ExactlyOnceUnknown {
+		t.Errorf("got %+v, want a sink that is known not to be exactly-once", r)
+	}
+}
+
+func TestAWrongJobNameListsTheRunningJobs(t *testing.T) {
+	t.Parallel()
+	req := newStage(t).request()
+	req.Job.Name = "cpy"
+	if _, err := assess.Job(t.Context(), req); !errors.Is(err, flinkrest.ErrJobNotFound) || !strings.Contains(err.Error(), `the running jobs are "copy" (1b40`) {
+		t.Errorf("got %v, want the name and the id of the running job", err)
+	}
 }
 
 func TestErrors(t *testing.T) {

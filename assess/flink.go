@@ -13,6 +13,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -39,28 +40,36 @@ const (
 	youngJob = time.Minute
 )
 
-// offsetMetric matches the last offset read by a KafkaSource or a FlinkKafkaConsumer.
-var offsetMetric = regexp.MustCompile(`\.(?:KafkaSourceReader|KafkaConsumer)\.topic\.([\w-]+)\.partition\.(\d{1,9})\.currentOffsets?$`)
+// offsetMetric matches the last offset read by a KafkaSource, a DynamicKafkaSource or a
+// FlinkKafkaConsumer. Its groups are the cluster, the topic and the partition.
+var offsetMetric = regexp.MustCompile(`(?:\.kafkaCluster\.([^.]+))?\.(?:KafkaSourceReader|KafkaConsumer)\.topic\.([\w-]+)\.partition\.(\d{1,9})\.currentOffsets?$`)
 
 // flinkJob holds the facts about a job that are not part of the result.
 type flinkJob struct {
 	*flinkrest.JobDetails
-	where []string
-	// metrics holds the metric names of each vertex.
+	flink   Flink
+	cluster string // see [Request.Cluster]
+	where   []string
+	// metrics holds the sorted metric names of each vertex.
 	metrics map[string][]string
+	// clusters holds the cluster names of the job's DynamicKafkaSources.
+	clusters map[string]bool
+	// shared holds the topics of which two sources read the same partition, named as in the metrics.
+	shared map[string]bool
 }
 
 // readJob fills in everything that Flink's REST API shows.
-func (r *Result) readJob(ctx context.Context, flink Flink, which flinkrest.Job) (*flinkJob, error) {
+func (r *Result) readJob(ctx context.Context, req Request) (*flinkJob, error) {
+	flink := req.Flink
 	server, err := flink.Server(ctx)
 	if err != nil {
 		return nil, err
 	}
-	id, err := runningJob(ctx, flink, which)
+	id, err := runningJob(ctx, flink, req.Job)
 	if err != nil {
 		return nil, err
 	}
-	job := new(flinkJob)
+	job := &flinkJob{flink: flink, cluster: req.Cluster}
 	// This request also starts the refresh of Flink's metrics, which are therefore read last.
 	if job.JobDetails, err = flink.Job(ctx, id); err != nil {
 		return nil, err
@@ -82,7 +91,7 @@ func (r *Result) readJob(ctx context.Context, flink Flink, which flinkrest.Job) 
 		r.SavepointDirectory = offsetmap.SecretMark
 	}
 	for deadline := time.Now().Add(metricsWait); ; {
-		if err := r.readMetrics(ctx, flink, job); err != nil {
+		if err := r.readMetrics(ctx, job); err != nil {
 			return nil, err
 		}
 		if r.hasMetrics(job) || time.Now().After(deadline) {
@@ -95,15 +104,15 @@ func (r *Result) readJob(ctx context.Context, flink Flink, which flinkrest.Job) 
 }
 
 func runningJob(ctx context.Context, flink Flink, which flinkrest.Job) (flinkrest.JobID, error) {
-	jobs, err := flink.Jobs(ctx)
+	all, err := flink.Jobs(ctx)
 	if err != nil {
 		return "", err
 	}
-	jobs = slices.DeleteFunc(slices.Clone(jobs), func(j flinkrest.JobSummary) bool {
+	jobs := slices.DeleteFunc(slices.Clone(all), func(j flinkrest.JobSummary) bool {
 		return which.ID != "" && !strings.EqualFold(string(j.ID), string(which.ID)) || which.Name != "" && j.Name != which.Name
 	})
 	if len(jobs) == 0 {
-		return "", fmt.Errorf("%w: %s", flinkrest.ErrJobNotFound, which)
+		return "", fmt.Errorf("%w: %s; %s", flinkrest.ErrJobNotFound, which, listRunning(all))
 	}
 	job := jobs[0]
 	switch alive := slices.DeleteFunc(jobs, func(j flinkrest.JobSummary) bool { return j.State.Ended() }); {
@@ -118,6 +127,21 @@ func runningJob(ctx context.Context, flink Flink, which flinkrest.Job) (flinkres
 	return job.ID, nil
 }
 
+// listRunning names the jobs that the caller may have meant.
+func listRunning(jobs []flinkrest.JobSummary) string {
+	var names []string
+	for _, j := range jobs {
+		if !j.State.Ended() {
+			names = append(names, fmt.Sprintf("%q (%s)", j.Name, j.ID))
+		}
+	}
+	if len(names) == 0 {
+		return "no job is running there"
+	}
+	slices.Sort(names)
+	return "the running jobs are " + english.List(names, 10)
+}
+
 // hasMetrics reports whether waiting for Flink's next refresh is of no use.
 func (r *Result) hasMetrics(job *flinkJob) bool {
 	if slices.ContainsFunc(job.Vertices, func(v flinkrest.Vertex) bool { return len(job.metrics[v.ID]) == 0 }) {
@@ -126,93 +150,123 @@ func (r *Result) hasMetrics(job *flinkJob) bool {
 	return time.Since(job.Start) > youngJob || slices.ContainsFunc(r.Positions, func(p offsetmap.Position) bool { return !p.Next.IsNone() })
 }
 
-func (r *Result) readMetrics(ctx context.Context, flink Flink, job *flinkJob) error {
-	job.metrics, r.Operators = map[string][]string{}, nil
-	positions := map[offsetmap.TopicPartition]offsetmap.Position{}
+func (r *Result) readMetrics(ctx context.Context, job *flinkJob) error {
+	job.metrics, r.Operators, r.ExactlyOnceUnknown = map[string][]string{}, nil, true
 	for _, v := range job.Vertices {
-		names, err := flink.MetricNames(ctx, job.ID, v.ID)
+		names, err := job.flink.MetricNames(ctx, job.ID, v.ID)
 		if err != nil {
 			return err
 		}
 		slices.Sort(names)
 		job.metrics[v.ID] = names
-		// Flink answers with no values at all if one of the requested names is unknown.
-		read := func(wanted ...string) (map[string]flinkrest.Metric, error) {
-			return flink.Metrics(ctx, job.ID, v.ID, slices.DeleteFunc(slices.Clone(wanted), func(name string) bool {
-				_, listed := slices.BinarySearch(names, name)
-				return !listed
-			})...)
-		}
-		offsets := matching(names, offsetMetric.MatchString)
-		if len(offsets) > 0 {
+		if slices.ContainsFunc(names, offsetMetric.MatchString) {
 			r.Parallelism = max(r.Parallelism, v.Parallelism)
 		}
-		if err := readPositions(offsets, read, positions); err != nil {
-			return err
-		}
-		transactions, err := read(matching(names, func(name string) bool { return strings.HasSuffix(name, ".KafkaProducer.txn-init-time-ns-total") })...)
+		transactions, err := job.read(ctx, v, matching(names, func(name string) bool { return strings.HasSuffix(name, ".KafkaProducer.txn-init-time-ns-total") })...)
 		if err != nil {
 			return err
 		}
 		for _, spent := range transactions {
-			r.ExactlyOnce = r.ExactlyOnce || spent.Max > 0
+			r.ExactlyOnce, r.ExactlyOnceUnknown = r.ExactlyOnce || spent.Max > 0, false
 		}
-		for _, name := range v.BeyondCopying() {
-			// One request, so that both counts come from the same refresh.
-			in, out := flinkrest.MetricPrefix(name)+"numRecordsIn", flinkrest.MetricPrefix(name)+"numRecordsOut"
-			counts, err := read(in, out)
-			if err != nil {
-				return err
-			}
-			op := Operator{Name: name, Vertex: v.ID}
-			if len(counts) == 2 {
-				op.RecordsIn, op.RecordsOut = int64(counts[in].Sum), int64(counts[out].Sum)
-			}
-			r.Operators = append(r.Operators, op)
+		operators, err := job.readOperators(ctx, v)
+		if err != nil {
+			return err
 		}
+		r.Operators = append(r.Operators, operators...)
 	}
+	positions, err := job.readPositions(ctx)
 	r.Positions = slices.AppendSeq(r.Positions[:0], maps.Values(positions))
 	sortPositions(r.Positions)
-	return nil
+	return err
 }
 
-// readPositions adds the positions that the offset metrics show. For a partition from which
-// the job has read nothing since its start, it uses the offset that the job has committed.
-func readPositions(names []string, read func(...string) (map[string]flinkrest.Metric, error), positions map[offsetmap.TopicPartition]offsetmap.Position) error {
-	current, err := read(names...)
-	if err != nil {
-		return err
+// read reads those of the metrics that the vertex has. Flink answers with no values at all if
+// one of the requested names is unknown.
+func (j *flinkJob) read(ctx context.Context, v flinkrest.Vertex, names ...string) (map[string]flinkrest.Metric, error) {
+	return j.flink.Metrics(ctx, j.ID, v.ID, matching(names, func(name string) bool {
+		_, listed := slices.BinarySearch(j.metrics[v.ID], name)
+		return listed
+	})...)
+}
+
+func (j *flinkJob) readOperators(ctx context.Context, v flinkrest.Vertex) ([]Operator, error) {
+	var operators []Operator
+	for _, name := range v.Intermediate() {
+		op, prefix := Operator{Name: name, Vertex: v.ID, Passive: !slices.Contains(v.BeyondCopying(), name)}, flinkrest.MetricPrefix(name)
+		// Operators with the same prefix overwrite each other's metrics.
+		if same := matching(v.Operators(), func(other string) bool { return flinkrest.MetricPrefix(other) == prefix }); len(same) == 1 {
+			// One request, so that both counts come from the same refresh.
+			counts, err := j.read(ctx, v, prefix+"numRecordsIn", prefix+"numRecordsOut")
+			if err != nil {
+				return nil, err
+			}
+			if len(counts) == 2 {
+				op.RecordsIn, op.RecordsOut = int64(counts[prefix+"numRecordsIn"].Sum), int64(counts[prefix+"numRecordsOut"].Sum)
+			}
+		}
+		operators = append(operators, op)
 	}
-	committedName := func(name string) string {
-		before, after, _ := strings.Cut(name, ".currentOffset")
-		return before + ".committedOffset" + after
-	}
-	var idle []string
-	for _, name := range names {
-		if last, ok := current[name]; !ok || last.Max < 0 {
-			idle = append(idle, committedName(name))
+	return operators, nil
+}
+
+// readPositions returns the positions that the offset metrics show. A partition that is read
+// twice gets the lower of its positions.
+func (j *flinkJob) readPositions(ctx context.Context) (map[offsetmap.TopicPartition]offsetmap.Position, error) {
+	j.clusters, j.shared = map[string]bool{}, map[string]bool{}
+	positions := map[offsetmap.TopicPartition]offsetmap.Position{}
+	for _, v := range j.Vertices {
+		names := matching(j.metrics[v.ID], offsetMetric.MatchString)
+		next, err := j.readOffsets(ctx, v, names)
+		if err != nil {
+			return nil, err
+		}
+		for _, name := range names {
+			match := offsetMetric.FindStringSubmatch(name)
+			if cluster := match[1]; cluster != "" {
+				j.clusters[cluster] = true
+				if j.cluster != "" && flinkrest.MetricPrefix(j.cluster) != flinkrest.MetricPrefix(cluster) {
+					continue
+				}
+			}
+			partition, _ := strconv.ParseInt(match[3], 10, 32) // at most nine digits
+			p := offsetmap.Position{TopicPartition: offsetmap.TopicPartition{Topic: match[2], Partition: int32(partition)}}
+			if p.Next, err = offsetmap.Next(next[name]); err != nil {
+				p.Unread = offsetmap.Unknown
+			}
+			other, twice := positions[p.TopicPartition]
+			if twice {
+				j.shared[p.Topic] = true
+			}
+			if !twice || p.Next.Compare(other.Next) < 0 {
+				positions[p.TopicPartition] = p
+			}
 		}
 	}
-	committed, err := read(idle...)
+	return positions, nil
+}
+
+// readOffsets returns the next offset for each offset metric, or a negative number. For a
+// partition from which the job has read nothing since its start, it is the committed offset.
+func (j *flinkJob) readOffsets(ctx context.Context, v flinkrest.Vertex, names []string) (map[string]int64, error) {
+	current, err := j.read(ctx, v, names...)
 	if err != nil {
-		return err
+		return nil, err
 	}
+	next, idle := map[string]int64{}, map[string]string{}
 	for _, name := range names {
-		match := offsetMetric.FindStringSubmatch(name)
-		partition, _ := strconv.ParseInt(match[2], 10, 32) // at most nine digits
-		p := offsetmap.Position{TopicPartition: offsetmap.TopicPartition{Topic: match[1], Partition: int32(partition)}}
-		next := int64(-1)
 		if last, ok := current[name]; ok && last.Max >= 0 {
-			next = int64(last.Max) + 1
-		} else if stored, ok := committed[committedName(name)]; ok {
-			next = int64(stored.Max)
+			next[name] = int64(last.Max) + 1
+			continue
 		}
-		if p.Next, err = offsetmap.Next(next); err != nil {
-			p.Unread = offsetmap.Unknown
-		}
-		positions[p.TopicPartition] = p
+		before, after, _ := strings.Cut(name, ".currentOffset")
+		next[name], idle[before+".committedOffset"+after] = -1, name
 	}
-	return nil
+	committed, err := j.read(ctx, v, slices.Sorted(maps.Keys(idle))...)
+	for name, stored := range committed {
+		next[idle[name]] = int64(stored.Max)
+	}
+	return next, err
 }
 
 func matching(names []string, match func(string) bool) []string {
@@ -246,15 +300,19 @@ func (j *flinkJob) sources() int {
 func (j *flinkJob) sinks() int {
 	n := 0
 	for _, v := range j.Vertices {
-		beyond := v.BeyondCopying()
+		intermediate := v.Intermediate()
 		for _, name := range v.Operators() {
-			if !slices.Contains(beyond, name) && !strings.HasPrefix(name, "Source: ") && !strings.Contains(name, "Committer") {
+			if !slices.Contains(intermediate, name) && !strings.HasPrefix(name, "Source: ") && !strings.Contains(name, "Committer") {
 				n++
 			}
 		}
 	}
 	return n
 }
+
+// inMetrics returns the name of a topic in Flink's metrics. Kafka refuses two topics whose names
+// differ only in dots and underscores.
+func inMetrics(topic string) string { return strings.ReplaceAll(topic, ".", "_") }
 
 func sortPositions(positions []offsetmap.Position) {
 	slices.SortFunc(positions, func(a, b offsetmap.Position) int { return a.Compare(b.TopicPartition) })

@@ -21,12 +21,14 @@ import (
 
 const sourceMetrics = "Source__Kafka.KafkaSourceReader.topic."
 
-// fakeFlink runs one job of one vertex.
+// fakeFlink runs one job of one vertex, or of two with the same name.
 type fakeFlink struct {
 	jobs    []flinkrest.JobSummary
 	chain   string
 	where   []string
 	metrics map[string]flinkrest.Metric
+	// second holds the metrics of the second vertex, if there is one.
+	second map[string]flinkrest.Metric
 	// cold is the number of metric listings that are still empty.
 	cold int
 }
@@ -42,7 +44,18 @@ func (f *fakeFlink) SavepointDirectory(context.Context) (string, error) {
 func (f *fakeFlink) Jobs(context.Context) ([]flinkrest.JobSummary, error) { return f.jobs, nil }
 
 func (f *fakeFlink) Job(context.Context, flinkrest.JobID) (*flinkrest.JobDetails, error) {
-	return &flinkrest.JobDetails{JobSummary: f.jobs[0], Vertices: []flinkrest.Vertex{{ID: "v", Name: f.chain, Parallelism: 2}}}, nil
+	job := &flinkrest.JobDetails{JobSummary: f.jobs[0], Vertices: []flinkrest.Vertex{{ID: "v", Name: f.chain, Parallelism: 2}}}
+	if f.second != nil {
+		job.Vertices = append(job.Vertices, flinkrest.Vertex{ID: "second", Name: f.chain, Parallelism: 1})
+	}
+	return job, nil
+}
+
+func (f *fakeFlink) of(vertex string) map[string]flinkrest.Metric {
+	if vertex == "second" {
+		return f.second
+	}
+	return f.metrics
 }
 
 func (f *fakeFlink) CheckpointConfig(context.Context, flinkrest.JobID) (*flinkrest.CheckpointConfig, error) {
@@ -53,17 +66,17 @@ func (f *fakeFlink) WhereClauses(context.Context, flinkrest.JobID) ([]string, er
 	return f.where, nil
 }
 
-func (f *fakeFlink) MetricNames(context.Context, flinkrest.JobID, string) ([]string, error) {
+func (f *fakeFlink) MetricNames(_ context.Context, _ flinkrest.JobID, vertex string) ([]string, error) {
 	if f.cold--; f.cold >= 0 {
 		return nil, nil
 	}
-	return slices.Collect(maps.Keys(f.metrics)), nil
+	return slices.Collect(maps.Keys(f.of(vertex))), nil
 }
 
-func (f *fakeFlink) Metrics(_ context.Context, _ flinkrest.JobID, _ string, names ...string) (map[string]flinkrest.Metric, error) {
+func (f *fakeFlink) Metrics(_ context.Context, _ flinkrest.JobID, vertex string, names ...string) (map[string]flinkrest.Metric, error) {
 	some := map[string]flinkrest.Metric{}
 	for _, name := range names {
-		metric, known := f.metrics[name]
+		metric, known := f.of(vertex)[name]
 		if !known {
 			return map[string]flinkrest.Metric{}, nil
 		}
@@ -127,6 +140,7 @@ type stage struct {
 	flink          *fakeFlink
 	source, target side
 	known          map[string]string
+	cluster        string
 	clock          time.Time
 	made           int
 }
@@ -186,7 +200,7 @@ func (s *stage) topic(name string, partitions int32) {
 }
 
 func (s *stage) request() assess.Request {
-	return assess.Request{Flink: s.flink, Job: flinkrest.Job{Name: "copy"}, Source: s.source.opts, Target: s.target.opts, Topics: s.known}
+	return assess.Request{Flink: s.flink, Job: flinkrest.Job{Name: "copy"}, Source: s.source.opts, Target: s.target.opts, Topics: s.known, Cluster: s.cluster}
 }
 
 // expect assesses the job, and checks the verdict and a part of each reason's text.

@@ -10,10 +10,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -39,6 +43,8 @@ type topicStudy struct {
 	jobStart       int64
 	positions      []offsetmap.Position
 
+	// logs holds the bounds of the source's partitions.
+	logs []bounds
 	// next holds the job's position in each partition, or the log start if it has none.
 	next []int64
 	// sampleStart is the timestamp at which the samples begin.
@@ -49,6 +55,8 @@ type topicStudy struct {
 	candidates []string
 	// unsearched counts the target topics that the search skipped or could not read.
 	unsearched int
+	// targetHidden means that no target was found, and that ACLs hide some of the target's topics.
+	targetHidden bool
 	comparison
 	// unexplained counts the recent target records that were not found on the source, if the
 	// job cannot be ruled out as their producer.
@@ -75,10 +83,9 @@ func (r *Result) compareTopics(ctx context.Context, req Request, job *flinkJob) 
 		return fmt.Errorf("%w, %s", ErrSameCluster, source.ClusterID)
 	}
 
-	// Kafka refuses two topics whose names differ only in dots and underscores.
 	names := map[string]string{}
 	for name := range source.Topics {
-		names[strings.ReplaceAll(name, ".", "_")] = name
+		names[inMetrics(name)] = name
 	}
 	for i, p := range r.Positions {
 		r.Positions[i].Topic = cmp.Or(names[p.Topic], p.Topic)
@@ -105,16 +112,53 @@ func (r *Result) compareTopics(ctx context.Context, req Request, job *flinkJob) 
 			r.decide(topic, fmt.Sprintf("Flink's metrics do not show that the job reads topic %s.", escape.Name(topic)), "Check the topic's name.")
 		}
 	}
+	// Flink refreshes its metrics only on request, so the first ones can be very old.
+	latest, err := job.readPositions(ctx)
+	if err != nil {
+		return err
+	}
+	for _, s := range studies {
+		s.measureBacklog(latest)
+	}
 	r.judgeTopics(studies, job)
 	return nil
 }
 
+// measureBacklog compares the job's positions with the ends of the source's partitions.
+func (s *topicStudy) measureBacklog(positions map[offsetmap.TopicPartition]offsetmap.Position) {
+	for p, log := range s.logs {
+		position, listed := positions[offsetmap.TopicPartition{Topic: inMetrics(s.Source), Partition: int32(p)}]
+		next, known := position.Next.Value()
+		if listed {
+			s.Backlog += max(log.end-max(next, log.start), 0)
+		}
+		if listed && !known && log.start < log.end {
+			s.Unread = append(s.Unread, int32(p))
+		}
+	}
+}
+
+// A misfitError says why the job cannot be reading a topic from the given source.
+type misfitError string
+
+func (e misfitError) Error() string { return string(e) }
+
+// whyUnlisted asks for a topic by name, because a listing leaves out the topics that the client may
+// not describe. It returns nil if the topic does not exist.
+func (c *cluster) whyUnlisted(ctx context.Context, topic string) error {
+	_, err := kafkaread.Topics(ctx, c.admin, topic)
+	if errors.Is(err, kerr.TopicAuthorizationFailed) {
+		return fmt.Errorf("the %s's ACLs do not let this user describe topic %s (%w)", c.side, escape.Name(topic), restapi.WithText(err, kerr.TopicAuthorizationFailed.Message))
+	}
+	return err
+}
+
 func (s *topicStudy) run(ctx context.Context) error {
 	if s.SourcePartitions == 0 {
-		return errors.New("the source does not have the topic, or its ACLs hide the topic")
+		return cmp.Or[error](s.source.whyUnlisted(ctx, s.Source), misfitError("the source does not have the topic"))
 	}
 	if s.Target != "" && len(s.target.Topics[s.Target].Partitions) == 0 {
-		return fmt.Errorf("the target does not have topic %s, or its ACLs hide the topic", escape.Name(s.Target))
+		return cmp.Or(s.target.whyUnlisted(ctx, s.Target), fmt.Errorf("the target does not have topic %s", escape.Name(s.Target)))
 	}
 	if err := s.readOriginals(ctx); err != nil {
 		return err
@@ -126,6 +170,9 @@ func (s *topicStudy) run(ctx context.Context) error {
 	}
 	if s.Target == "" && len(s.candidates) == 0 && len(s.target.Topics[s.Source].Partitions) > 0 {
 		s.Target = s.Source
+	}
+	if s.Target == "" && len(s.candidates) == 0 {
+		s.targetHidden = errors.Is(s.target.whyUnlisted(ctx, s.Source), kerr.TopicAuthorizationFailed)
 	}
 	s.TargetPartitions, s.Renames = len(s.target.Topics[s.Target].Partitions), s.Target != "" && s.Target != s.Source
 	if s.Target == "" || len(s.originals.records) == 0 {
@@ -149,13 +196,14 @@ func (s *topicStudy) readOriginals(ctx context.Context) error {
 	for _, p := range s.positions {
 		next, known := p.Next.Value()
 		if int(p.Partition) >= len(all) || known && next > all[p.Partition].end {
-			return fmt.Errorf("the job has read %s beyond its end on the source, so the job reads another cluster, or source and target are swapped", p.TopicPartition)
+			return misfitError(fmt.Sprintf("the job has read %s beyond its end on the source", p.TopicPartition))
 		}
 		if known && next > all[p.Partition].start {
 			s.next[p.Partition] = next
 			read = append(read, span{p.Partition, all[p.Partition].start, next})
 		}
 	}
+	s.logs = all
 	if len(read) == 0 {
 		return nil
 	}

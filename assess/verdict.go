@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
-	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -36,7 +39,9 @@ type Reason struct {
 }
 
 func (r *Result) decide(topic, text, fix string) {
-	r.Reasons = append(r.Reasons, Reason{NeedsDecision, topic, text, fix})
+	if reason := (Reason{NeedsDecision, topic, text, fix}); !slices.Contains(r.Reasons, reason) {
+		r.Reasons = append(r.Reasons, reason)
+	}
 	if r.Verdict == Ready {
 		r.Verdict = NeedsDecision
 	}
@@ -110,13 +115,17 @@ func (s *topicStudy) describe() {
 
 func (r *Result) judgeTopics(studies []*topicStudy, job *flinkJob) {
 	// A record in one target may come from any source whose own copies were not found.
-	explained := len(job.otherSources()) == 0 && !slices.ContainsFunc(r.Operators, func(op Operator) bool { return !op.isCopyOperator() })
+	explained := len(job.otherSources()) == 0 && !slices.ContainsFunc(r.Operators, func(op Operator) bool { return !op.Passive })
 	sources := map[string][]string{}
 	levels := map[offsetmap.Isolation]bool{}
+	var fitting []string
 	for _, s := range studies {
 		explained = explained && s.err == nil && (len(s.originals.records) == 0 || s.found > 0 && s.missing == 0)
 		if s.found > 0 {
 			sources[s.Target] = append(sources[s.Target], s.Source)
+		}
+		if s.logs != nil {
+			fitting = append(fitting, s.Source)
 		}
 		if s.isolation != "" {
 			levels[s.isolation], r.Isolation = true, s.isolation
@@ -137,21 +146,60 @@ func (r *Result) judgeTopics(studies []*topicStudy, job *flinkJob) {
 			s.Foreign, s.unexplained = 0, s.unexplained+int(s.Foreign)
 		}
 		s.describe()
-		r.judgeTopic(s)
+		if misfit, is := errors.AsType[misfitError](s.err); is {
+			r.judgeMisfit(s.Source, misfit, fitting)
+		} else {
+			r.judgeTopic(s)
+		}
 		r.noteSize(s.Topic)
-		r.ExactlyOnce = r.ExactlyOnce || s.transactional
+		r.judgeUnread(s.Topic, job)
+		r.ExactlyOnce, r.ExactlyOnceUnknown = r.ExactlyOnce || s.transactional, r.ExactlyOnceUnknown && s.found == 0
+		r.Backlog += s.Backlog
 		r.Topics = append(r.Topics, s.Topic)
 	}
+}
+
+// splitJob is the fix for a job that reads several clusters.
+const splitJob = "A migration has one source cluster, and the cutover stops the whole job. First split the job into one job for each source cluster."
+
+// judgeMisfit reports a topic that the job does not read from the given source. The job's offsets
+// of the fitting topics do fit that source.
+func (r *Result) judgeMisfit(topic string, why misfitError, fitting []string) {
+	if r.Sources > 1 && len(fitting) > 0 {
+		r.decide(topic, fmt.Sprintf("The job's sources seem to read different clusters. Its offsets of %s fit the given source, but not those of topic %s: %v.", english.Few(fitting), topic, why), splitJob)
+		return
+	}
+	r.decide(topic, fmt.Sprintf("Topic %s was not compared: %v. The job reads another cluster, or source and target are swapped.", topic, why), "Check the addresses of both clusters.")
+}
+
+// judgeUnread reports the partitions for which a savepoint may have no offset yet.
+func (r *Result) judgeUnread(t Topic, job *flinkJob) {
+	if len(t.Unread) == 0 {
+		return
+	}
+	text := fmt.Sprintf("The job has not read %s %s of topic %s yet, although there are records. The cutover needs an offset for every such partition.",
+		english.Agree(len(t.Unread), "partition", "partitions"), english.List(t.Unread, 5), t.Source)
+	const wait = "Keep the job running until it has read a record from each of them."
+	if time.Since(job.Start) <= youngJob { // its metrics may only be behind
+		r.note("%s %s", text, wait)
+		return
+	}
+	r.decide(t.Source, text, wait)
 }
 
 func (r *Result) judgeTopic(s *topicStudy) {
 	decide := func(fix, format string, args ...any) { r.decide(s.Source, fmt.Sprintf(format, args...), fix) }
 	refuse := func(format string, args ...any) { r.refuse(s.Source, fmt.Sprintf(format, args...)) }
 	const readCode = "Check in the job's code that the job copies every record unchanged."
+	const grantACLs = "Have an administrator grant the ACLs that the acls command prints."
 	nameTarget := fmt.Sprintf("Name the job's target topic: --rename %s=TARGET, or rename in the migration file.", s.Source)
 	switch {
 	case errors.Is(s.err, context.DeadlineExceeded):
 		decide(readCode, "Topic %s was not compared within the time limit.", s.Source)
+	case errors.Is(s.err, kerr.TopicAuthorizationFailed):
+		decide(grantACLs, "Topic %s was not compared: %v.", s.Source, s.err)
+	case s.targetHidden:
+		decide(grantACLs+" "+nameTarget, "No copy of topic %s was found among the target's topics that this user may describe.", s.Source)
 	case s.err != nil:
 		decide("Check the addresses and the ACLs of both clusters.", "Topic %s was not compared: %v.", s.Source, s.err)
 	case len(s.originals.records) == 0 && s.Target == "":
@@ -205,23 +253,8 @@ func (r *Result) judgeTopic(s *topicStudy) {
 	}
 }
 
-// isCopyOperator reports whether Flink adds such an operator to a job that only copies. Calc also
-// computes SQL expressions, whose results the samples show.
-func (op Operator) isCopyOperator() bool {
-	kind, _, _ := strings.Cut(op.Name, "[")
-	return slices.Contains([]string{"Calc", "ConstraintEnforcer", "StreamRecordTimestampInserter", "WatermarkAssigner", "Timestamps/Watermarks"}, kind)
-}
-
 // judgeJob adds what the job's operators show.
 func (r *Result) judgeJob(job *flinkJob) {
-	if len(r.Positions) == 0 {
-		if other := job.otherSources(); len(other) > 0 && r.hasMetrics(job) {
-			r.refuse("", fmt.Sprintf("The job reads no Kafka topic: %s has no Kafka metrics.", english.Few(other)))
-		} else {
-			r.decide("", "Flink's metrics show no Kafka partition of the job.", "Check that the job's tasks are running, and assess the job again.")
-		}
-		return
-	}
 	for _, clause := range job.where {
 		r.refuse("", "The job filters records: its SQL has the condition "+clause+".")
 	}
@@ -233,18 +266,39 @@ func (r *Result) judgeJob(job *flinkJob) {
 			r.refuse("", fmt.Sprintf("The job filters records: operator %q has received %d and emitted %d.", op.Name, op.RecordsIn, op.RecordsOut))
 		case op.RecordsOut-op.RecordsIn > tolerance:
 			r.refuse("", fmt.Sprintf("The job adds records: operator %q has received %d and emitted %d.", op.Name, op.RecordsIn, op.RecordsOut))
-		case !op.isCopyOperator():
+		case !op.Passive:
 			r.decide("", fmt.Sprintf("Operator %q runs between the source and the sink. A sample cannot show what it does to every record.", op.Name),
 				"Check in the job's code that the operator passes every record on unchanged.")
 		}
 	}
-	if other := job.otherSources(); len(other) > 0 {
-		r.decide("", fmt.Sprintf("The job also has a source that is not Kafka: %s.", english.Few(other)), "Check that nothing depends on that source, because the cutover stops the whole job.")
-	} else if r.Sources > 1 {
-		r.decide("", fmt.Sprintf("The job has %d Kafka sources. One migration transfers the offsets of one source, but the cutover stops the whole job.", r.Sources),
-			"Write a migration file for each source with init --savepoint and --operator. Stop the job once, and plan each migration from that savepoint.")
-	}
-	if sinks := job.sinks(); sinks > len(r.Topics) {
+	r.judgeSources(job)
+	if sinks := job.sinks(); sinks > len(r.Topics) && len(r.Topics) > 0 && len(job.shared) == 0 {
 		r.decide("", fmt.Sprintf("The job has more sinks (%d) than source topics (%d).", sinks, len(r.Topics)), "Check that nothing depends on the other sinks, because the cutover stops the whole job.")
+	}
+}
+
+// judgeSources reports the sources that one migration cannot take over from Flink's metrics.
+func (r *Result) judgeSources(job *flinkJob) {
+	other, clusters := job.otherSources(), slices.Sorted(maps.Keys(job.clusters))
+	switch {
+	case len(clusters) > 1:
+		r.decide("", fmt.Sprintf("The job reads %d Kafka clusters: %s.", len(clusters), english.List(clusters, 10)), splitJob)
+	case len(r.Positions) == 0 && len(clusters) == 1:
+		r.decide("", fmt.Sprintf("The job reads cluster %s, and not cluster %s.", clusters[0], job.cluster), "Check the cluster's name.")
+	case len(r.Positions) == 0 && len(other) > 0 && r.hasMetrics(job):
+		r.decide("", fmt.Sprintf("Flink's metrics do not show which Kafka partitions the job reads: %s has no Kafka metrics.", english.Few(other)),
+			"If the job copies Kafka topics, run init without --flink. Give init --savepoint any savepoint of the job. "+
+				"For a source whose savepoint cannot be read, such as SeaTunnel's, give init --group the job's consumer group.")
+	case len(r.Positions) == 0:
+		r.decide("", "Flink's metrics show no Kafka partition of the job.", "Check that the job's tasks are running, and assess the job again.")
+	}
+	if len(r.Positions) > 0 && len(other) > 0 {
+		r.decide("", fmt.Sprintf("The job also has a source without Kafka metrics: %s.", english.Few(other)), "Check that nothing depends on that source, because the cutover stops the whole job.")
+	}
+	for _, t := range r.Topics {
+		if job.shared[inMetrics(t.Source)] && len(clusters) < 2 {
+			r.decide(t.Source, fmt.Sprintf("Two sources of the job read a topic named %s, each with its own offsets. A connector copies a topic once, from one cluster.", t.Source),
+				"First move one of the two sources to another job, or remove it.")
+		}
 	}
 }

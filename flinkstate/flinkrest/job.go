@@ -86,6 +86,9 @@ type Vertex struct {
 	// Name joins the names of the operators with "->".
 	Name        string
 	Parallelism int
+	// OnlySelects means that the vertex has SQL Calc operators, and that the job's plan shows
+	// neither a condition nor an expression in them.
+	OnlySelects bool
 	// ReadRecords and WriteRecords count the records exchanged with other vertices, not
 	// those read from Kafka. Before Flink 2, both are zero for a source that is chained
 	// to its sink. They are unknown until all subtasks have reported, and are reset
@@ -135,6 +138,7 @@ func (c *Client) Job(ctx context.Context, id JobID) (*JobDetails, error) {
 		jobJSON
 		Now      int64         `json:"now"`
 		Vertices *[]vertexJSON `json:"vertices"`
+		Plan     planJSON      `json:"plan"`
 	}
 	d := new(JobDetails)
 	err := c.getJob(ctx, id, "", &out, func() (err error) {
@@ -156,6 +160,7 @@ func (c *Client) Job(ctx context.Context, id JobID) (*JobDetails, error) {
 				return fmt.Errorf("vertex %d has the invalid id %q", i, v.ID)
 			}
 			d.Vertices = append(d.Vertices, v.vertex())
+			d.Vertices[i].OnlySelects = out.Plan.onlySelects(v.ID)
 		}
 		return nil
 	})

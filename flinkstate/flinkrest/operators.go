@@ -13,21 +13,31 @@ var indexPrefix = regexp.MustCompile(`^\[vertex-\d+\]`)
 // name that contains these separators outside brackets is split too. The prefix
 // "[vertex-0]" of pipeline.vertex-name-include-index-prefix is removed.
 func (v Vertex) Operators() []string {
-	v.Name = indexPrefix.ReplaceAllString(v.Name, "")
-	var out []string
+	chain := indexPrefix.ReplaceAllString(v.Name, "")
+	names, closed := splitChain(chain, "([{")
+	if !closed { // a bracket that stays open must not hide the operators after it
+		names, _ = splitChain(chain, "")
+	}
+	return names
+}
+
+// splitChain splits at the separators outside the given brackets, and reports whether every
+// bracket was closed.
+func splitChain(chain, brackets string) (names []string, closed bool) {
+	const arrow = " -> "
 	groups, depth, from := 0, 0, 0 // depth is that of brackets that belong to a name
 	take := func(to, next int) {
-		if name := strings.TrimSpace(v.Name[from:to]); name != "" {
-			out = append(out, name)
+		if name := strings.TrimSpace(chain[from:to]); name != "" {
+			names = append(names, name)
 		}
 		from = next
 	}
-	for i := 0; i < len(v.Name); i++ {
-		switch c := v.Name[i]; {
-		case c == '(' && strings.TrimSpace(v.Name[from:i]) == "":
+	for i := 0; i < len(chain); i++ {
+		switch c := chain[i]; {
+		case c == '(' && strings.TrimSpace(chain[from:i]) == "":
 			groups++
 			from = i + 1
-		case c == '(' || c == '[' || c == '{':
+		case strings.IndexByte(brackets, c) >= 0:
 			depth++
 		case depth > 0:
 			if c == ')' || c == ']' || c == '}' {
@@ -38,25 +48,51 @@ func (v Vertex) Operators() []string {
 			groups--
 		case c == ',' && groups > 0:
 			take(i, i+1)
-		case strings.HasPrefix(v.Name[i:], "->"):
-			take(i, i+2)
-			i++
+		case strings.HasPrefix(chain[i:], arrow):
+			take(i, i+len(arrow))
+			i = from - 1
 		}
 	}
-	take(len(v.Name), len(v.Name))
+	take(len(chain), len(chain))
+	return names, groups+depth == 0
+}
+
+// Intermediate returns the [Vertex.Operators] that are not named like a source or a
+// sink. Flink names a source "Source: …". It names a sink "Sink: …", "…: Writer" or "…:
+// Committer" (FLIP-143), "Sink Writer: …" in Flink 1.13 and "Sink …" in 1.14.
+func (v Vertex) Intermediate() []string {
+	var out []string
+	for _, name := range v.Operators() {
+		if !ofSourceOrSink(name) && !v.isSinkOf114(name) {
+			out = append(out, name)
+		}
+	}
 	return out
 }
 
-// BeyondCopying returns the [Vertex.Operators] that are not named like a source or a
-// sink. Flink names a source "Source: …". It names a sink "Sink: …", "…: Writer" or "…:
-// Committer" (FLIP-143), "Sink Writer: …" in Flink 1.13 and "Sink …" in 1.14.
+// The operators that Flink adds to a job that only copies. SQL operators are named "Calc[2]", or
+// "Calc(select=[a])" before Flink 1.15, or "[2]:Calc(select=[a])" if
+// table.exec.simplify-operator-name-enabled is off.
+var (
+	addedByFlink  = regexp.MustCompile(`^(?:Timestamps/Watermarks|(?:\[\d+\]:)?(?:ConstraintEnforcer|NotNullEnforcer|StreamRecordTimestampInserter|WatermarkAssigner)(?:\[.*\]|\([\w ]+[=:].*\))?)$`)
+	numberedCalc  = regexp.MustCompile(`^Calc\[\d+\]$`)
+	selectingCalc = regexp.MustCompile(`^(?:\[\d+\]:)?Calc\(select=\[` + column + `(?:, ` + column + `)*\]\)$`)
+)
+
+// column matches a column, which may be renamed. It matches no literal and no expression.
+const column = `[\pL_$][\pL\d_$]*(?: AS [\pL\d_$]+)?`
+
+// BeyondCopying returns the [Vertex.Intermediate] operators that may run the job's own logic. It
+// leaves out those that assign timestamps or enforce a table's constraints, and a SQL Calc that
+// only selects columns.
 //
 // The name does not show what a returned operator does. A map or filter may still pass
 // every record unchanged.
 func (v Vertex) BeyondCopying() []string {
 	var out []string
-	for _, name := range v.Operators() {
-		if !ofSourceOrSink(name) && !v.isSinkOf114(name) {
+	for _, name := range v.Intermediate() {
+		passive := addedByFlink.MatchString(name) || selectingCalc.MatchString(name) || v.OnlySelects && numberedCalc.MatchString(name)
+		if !passive {
 			out = append(out, name)
 		}
 	}

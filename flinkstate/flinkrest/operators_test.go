@@ -28,9 +28,12 @@ func TestOperatorsOfAVertex(t *testing.T) {
 		"[vertex-0]Source: a -> b: Writer":                 {[]string{"Source: a", "b: Writer"}, nil},
 		"[vertex-12]Map -> Sink: b":                        {[]string{"Map", "Sink: b"}, []string{"Map"}},
 		"KeyedProcess, at noon":                            {[]string{"KeyedProcess, at noon"}, []string{"KeyedProcess, at noon"}},
-		"Sinker":                                           {[]string{"Sinker"}, []string{"Sinker"}},
-		"a) -> b":                                          {[]string{"a)", "b"}, []string{"a)", "b"}},
-		"":                                                 {nil, nil},
+		"Source: bj->sh in -> bj->sh out: Writer":          {[]string{"Source: bj->sh in", "bj->sh out: Writer"}, nil},
+		"Source: a -> drop (beta -> Sink: Writer":          {[]string{"Source: a", "drop (beta", "Sink: Writer"}, []string{"drop (beta"}},
+		"Source: a -> (Sink: b (x, Filter -> Sink: c)":     {[]string{"Source: a", "Sink: b (x", "Filter", "Sink: c"}, []string{"Filter"}},
+		"Sinker":  {[]string{"Sinker"}, []string{"Sinker"}},
+		"a) -> b": {[]string{"a)", "b"}, []string{"a)", "b"}},
+		"":        {nil, nil},
 	} {
 		v := Vertex{Name: name}
 		if d := cmp.Diff(c.all, v.Operators()); d != "" {
@@ -38,6 +41,39 @@ func TestOperatorsOfAVertex(t *testing.T) {
 		}
 		if d := cmp.Diff(c.beyond, v.BeyondCopying()); d != "" {
 			t.Errorf("%q, beyond copying (-want +got):\n%s", name, d)
+		}
+	}
+}
+
+func TestBeyondCopyingLeavesOutWhatFlinkAddsToACopy(t *testing.T) {
+	for name, beyond := range map[string]bool{
+		"ConstraintEnforcer[2]": false, "NotNullEnforcer(fields=[id])": false, "Timestamps/Watermarks": false,
+		"StreamRecordTimestampInserter(rowtime field: 1)": false, "WatermarkAssigner(rowtime=[ts], watermark=[(ts - 5000:INTERVAL SECOND)])": false,
+		"Calc(select=[id, name AS title])": false, "[2]:Calc(select=[id])": false,
+		"Calc(select=[id], where=[(id > 1)])": true, "Calc(select=[id], where=[paid])": true, "Calc(select=[UPPER(name) AS name])": true,
+		"Calc(select=[id, 0 AS amount])": true, "Calc(tax)": true, "Calc": true, "WatermarkAssignerAndFilter": true,
+	} {
+		v := Vertex{Name: "Source: TableSourceScan(table=[[c, d, t]], fields=[id, name]) -> " + name + " -> Sink: Sink(table=[c.d.u], fields=[id, name])"}
+		if got := v.BeyondCopying(); (got != nil) != beyond || len(v.Intermediate()) != 1 {
+			t.Errorf("%s: beyond copying %q of %q, want %t", name, got, v.Intermediate(), beyond)
+		}
+	}
+}
+
+func TestThePlanShowsWhatANumberedCalcDoes(t *testing.T) {
+	for calc, beyond := range map[string]bool{
+		"[2]:Calc(select=[id, name])":                                    false,
+		"[2]:Calc(select=[id], where=[(id &gt; 1)])":                     true,
+		"[2]:Calc(select=[id])<br/>:- [3]:Calc(select=[(id + 1) AS id])": true,
+		"": true,
+	} {
+		plan := planJSON{Nodes: []nodeJSON{
+			{"other", "[9]:Calc(select=[id])"},
+			{"v", "[1]:TableSourceScan(table=[[c, d, t]], fields=[id, name])<br/>+- " + calc + "<br/>   +- u[3]: Writer<br/>"},
+		}}
+		v := Vertex{Name: "Source: t[1] -> Calc[2] -> u[3]: Writer", OnlySelects: plan.onlySelects("v")}
+		if got := v.BeyondCopying(); (got != nil) != beyond {
+			t.Errorf("%q: beyond copying %q, want %t", calc, got, beyond)
 		}
 	}
 }

@@ -10,16 +10,50 @@ import (
 
 var whereClause = regexp.MustCompile(`\bCalc\(.*\bwhere=\[(.*)\]\)`)
 
+type planJSON struct {
+	Nodes []nodeJSON `json:"nodes"`
+}
+
+// A nodeJSON describes the operators of one vertex.
+type nodeJSON struct {
+	ID          string `json:"id"`
+	Description string `json:"description"`
+}
+
+// operators returns the description of each operator.
+func (n nodeJSON) operators() []string {
+	// Flink before 1.15 joins a chain's operators with an arrow instead of a line break.
+	lines := strings.Split(strings.ReplaceAll(n.Description, " -&gt; ", "<br/>"), "<br/>")
+	for i, line := range lines {
+		lines[i] = strings.TrimLeft(html.UnescapeString(line), " +-:") // the branches of the tree
+	}
+	return lines
+}
+
+// onlySelects reports whether the vertex has a Calc, and every Calc of it only selects columns.
+func (p planJSON) onlySelects(vertex string) bool {
+	found := false
+	for _, node := range p.Nodes {
+		if node.ID != vertex {
+			continue
+		}
+		for _, operator := range node.operators() {
+			if selectingCalc.MatchString(operator) {
+				found = true
+			} else if strings.Contains(operator, "Calc(") {
+				return false
+			}
+		}
+	}
+	return found
+}
+
 // WhereClauses returns the conditions by which a SQL or Table API job filters rows, as its
 // plan shows them. The rest of the plan may contain table options with secrets, and is not
 // returned.
 func (c *Client) WhereClauses(ctx context.Context, id JobID) ([]string, error) {
 	var out struct {
-		Plan *struct {
-			Nodes []struct {
-				Description string `json:"description"`
-			} `json:"nodes"`
-		} `json:"plan"`
+		Plan *planJSON `json:"plan"`
 	}
 	err := c.getJob(ctx, id, "/plan", &out, func() error {
 		if out.Plan == nil {
@@ -32,9 +66,8 @@ func (c *Client) WhereClauses(ctx context.Context, id JobID) ([]string, error) {
 	}
 	var clauses []string
 	for _, node := range out.Plan.Nodes {
-		// Flink before 1.15 joins a chain's operators with an arrow instead of a line break.
-		for operator := range strings.SplitSeq(strings.ReplaceAll(node.Description, " -&gt; ", "<br/>"), "<br/>") {
-			if match := whereClause.FindStringSubmatch(html.UnescapeString(operator)); match != nil {
+		for _, operator := range node.operators() {
+			if match := whereClause.FindStringSubmatch(operator); match != nil {
 				clauses = append(clauses, plainText(c.scrub(match[1])))
 			}
 		}

@@ -229,12 +229,9 @@ func (a *app) printWithFindings(ctx context.Context, m *config.Migration, result
 	return nil
 }
 
-// assessFailure says what to type instead, if the job could not be assessed because of the flags.
+// assessFailure returns a usage error if the job could not be assessed because of the flags.
 func assessFailure(err error) error {
-	switch {
-	case errors.Is(err, flinkrest.ErrJobNotFound):
-		return fmt.Errorf("%w\n  -> %s assess --flink URL lists the running jobs", err, program.Name)
-	case errors.Is(err, flinkrest.ErrAmbiguous), errors.Is(err, assess.ErrSameCluster):
+	if errors.Is(err, flinkrest.ErrAmbiguous) || errors.Is(err, assess.ErrSameCluster) {
 		return &hint.UsageError{Err: err}
 	}
 	return err
@@ -353,6 +350,20 @@ func (a *app) printAssessment(r *assess.Result) error {
 	return nil
 }
 
+// backlogOf says how far the job is behind, and in which of its topics.
+func backlogOf(r *assess.Result) string {
+	if r.Backlog == 0 {
+		return "none"
+	}
+	var behind []string
+	for _, t := range slices.SortedStableFunc(slices.Values(r.Topics), func(x, y assess.Topic) int { return cmp.Compare(y.Backlog, x.Backlog) }) {
+		if t.Backlog > 0 {
+			behind = append(behind, fmt.Sprintf("%d in %s", t.Backlog, t.Source))
+		}
+	}
+	return "about " + english.Count(r.Backlog, "record") + ": " + english.List(behind, 3)
+}
+
 func assessmentPage(w io.Writer, r *assess.Result) {
 	checkpoints, sink := "no checkpoints seen", "not exactly-once"
 	if r.CheckpointInterval > 0 {
@@ -360,12 +371,17 @@ func assessmentPage(w io.Writer, r *assess.Result) {
 	}
 	if r.ExactlyOnce {
 		sink = "exactly-once"
+	} else if r.ExactlyOnceUnknown {
+		sink = "not observed; the job's metrics do not show whether it is exactly-once"
 	}
 	tables.Line(w, "job", fmt.Sprintf("%s (%s)", escape.Name(r.JobName), r.JobID))
 	tables.Line(w, "Flink", fmt.Sprintf("%s, parallelism %d, %s", r.FlinkVersion, r.Parallelism, checkpoints))
 	tables.Line(w, "savepoints", cmp.Or(r.SavepointDirectory, "no default directory: the cutover needs flink.savepointDir"))
 	tables.Line(w, "sink", sink)
 	tables.Line(w, "isolation", cmp.Or(string(r.Isolation), "not observed; Flink's default is read_uncommitted"))
+	if slices.ContainsFunc(r.Topics, func(t assess.Topic) bool { return t.Compared > 0 || t.Backlog > 0 }) {
+		tables.Line(w, "backlog", backlogOf(r))
+	}
 
 	var changes []string
 	affected := map[string][]string{}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/assess"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
@@ -64,7 +65,7 @@ func (g Generated[F]) Write(path string, connector map[string]string) error {
 		// JSON is valid YAML, and its quoted strings cannot be misread as another type.
 		"json": func(v any) (string, error) {
 			text, err := json.Marshal(v)
-			return string(text), err
+			return string(escape.JSON(text)), err
 		},
 		"path":    func(typed string) (string, error) { return seenFrom(dir, typed) },
 		"rest":    restOfSample,
@@ -143,7 +144,9 @@ func ProposedWaivers(r *assess.Result) []ProposedWaiver {
 		}
 	}
 	for _, op := range r.Operators {
-		waivers = append(waivers, ProposedWaiver{"flink/vertices-beyond-copying", op.Vertex, "the job's operators pass every record on unchanged"})
+		if !op.Passive {
+			waivers = append(waivers, ProposedWaiver{"flink/vertices-beyond-copying", op.Vertex, "the job's operators pass every record on unchanged"})
+		}
 	}
 	return slices.Compact(waivers)
 }

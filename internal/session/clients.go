@@ -107,7 +107,7 @@ func (o Options) Assess(ctx context.Context, m *config.Migration, known map[stri
 		return nil, hint.Usagef("flink: %w", err)
 	}
 	defer client.CloseIdleConnections()
-	req := assess.Request{Flink: client, Job: m.Job, Topics: known}
+	req := assess.Request{Flink: client, Job: m.Job, Topics: known, Cluster: m.Positions.Cluster}
 	if err := AddBrokers(ctx, m, &req); err != nil {
 		return nil, err
 	}
