@@ -29,6 +29,16 @@ const FlinkNewest = "2.3.0"
 // artifacts. Flink2 has them too.
 const Flink1Tables = "1.20.3"
 
+// Older releases, which run only in [StartSession] and [StartApplication]. Flink113 has no
+// KafkaSink, so its jobs write with FlinkKafkaProducer, and its SQL tables read with FlinkKafkaConsumer.
+const (
+	Flink113 = "1.13.6"
+	Flink115 = "1.15.4"
+)
+
+// ClusterVersions returns the releases that a [Cluster] can run, the oldest first.
+func ClusterVersions() []string { return []string{Flink113, Flink115, Flink1Tables, Flink2} }
+
 // Versions returns the releases that a job can run on, the oldest first.
 func Versions() []string { return []string{Flink1, Flink2} }
 
@@ -38,12 +48,14 @@ func TableVersions() []string { return []string{Flink1Tables, Flink2} }
 // connector returns the release of flink-connector-kafka that goes with a Flink release.
 func connector(version string) (string, error) {
 	switch version {
+	case Flink113, Flink115:
+		return version, nil
 	case Flink1, Flink1Tables:
 		return "3.4.0-1.20", nil
 	case Flink2, FlinkNewest:
 		return "5.0.0-2.2", nil
 	default:
-		return "", fmt.Errorf("flink version %q: want one of %q", version, []string{Flink1Tables, Flink1, Flink2, FlinkNewest})
+		return "", fmt.Errorf("flink version %q: want one of %q", version, []string{Flink113, Flink115, Flink1Tables, Flink1, Flink2, FlinkNewest})
 	}
 }
 
@@ -102,7 +114,11 @@ func releaseDir(version string, with profile) (dir string, cached bool, err erro
 		return "", false, err
 	}
 	digest := sha256.New()
-	for _, name := range []string{"jars/pom.xml", "jars/CopyJob.java", "jars/Places.java", "jars/Copies.java", "jars/Cluster.java"} {
+	sources, err := fs.Glob(jarsFS, "jars/*.java") // sorted
+	if err != nil {
+		return "", false, err
+	}
+	for _, name := range append([]string{"jars/pom.xml"}, sources...) {
 		text, err := jarsFS.ReadFile(name)
 		if err != nil {
 			return "", false, err

@@ -74,7 +74,7 @@ func TestMissingNamesEachTool(t *testing.T) {
 }
 
 func TestVersionHasToBeOneWithAConnector(t *testing.T) {
-	if _, _, err := releaseDir("1.19.3", noTables); err == nil || !strings.Contains(err.Error(), `flink version "1.19.3": want one of ["1.20.3" "1.20.5" "2.2.1" "2.3.0"]`) {
+	if _, _, err := releaseDir("1.19.3", noTables); err == nil || !strings.Contains(err.Error(), `flink version "1.19.3": want one of ["1.13.6" "1.15.4" "1.20.3" "1.20.5" "2.2.1" "2.3.0"]`) {
 		t.Error(err)
 	}
 }

@@ -40,7 +40,7 @@ type Session struct {
 	submitting sync.Mutex
 }
 
-// StartSession starts a session cluster. version is one of [TableVersions]; empty means the newest.
+// StartSession starts a session cluster. version is one of [ClusterVersions]; empty means the newest.
 func StartSession(t testing.TB, version string, options ...ClusterOption) *Session {
 	t.Helper()
 	return &Session{Cluster: startCluster(t, version, "session", nil, options)}
@@ -70,7 +70,7 @@ type Application struct {
 }
 
 // StartApplication starts a job in application mode, and returns when every subtask runs. version
-// is one of [TableVersions]; empty means the newest.
+// is one of [ClusterVersions]; empty means the newest.
 func StartApplication(t testing.TB, version string, c Copy, options ...ClusterOption) *Application {
 	t.Helper()
 	args, err := c.arguments()
@@ -87,8 +87,8 @@ func (c *Cluster) Running() bool { return c.lineProtocol.process.Running() }
 func startCluster(t testing.TB, version, mode string, job []string, options []ClusterOption) Cluster {
 	t.Helper()
 	version = cmp.Or(version, Flink2)
-	if !slices.Contains(TableVersions(), version) {
-		t.Fatalf("flink version %q: want one of %q", version, TableVersions())
+	if !slices.Contains(ClusterVersions(), version) {
+		t.Fatalf("flink version %q: want one of %q", version, ClusterVersions())
 	}
 	Require(t)
 	dir, err := fetch(t.Context(), version, tables, t.TempDir())
@@ -99,17 +99,20 @@ func startCluster(t testing.TB, version, mode string, job []string, options []Cl
 	for _, option := range options {
 		option(&c)
 	}
-	args := append(flags(dir, "Cluster"), mode, "execution.checkpointing.dir=file://"+t.TempDir())
-	// The defaults are too short for a JVM that starts on a busy machine.
-	args = append(args, "pekko.ask.timeout=2min", "pekko.lookup.timeout=2min")
-	args = append([]string{"-Dpekko.remote.classic.startup-timeout=120s"}, args...)
+	// /jobmanager/config shows a key as it was set, so use the keys that are usual in each release.
+	rpc, checkpoints, savepoints := "pekko", "execution.checkpointing.dir", "execution.checkpointing.savepoint-dir"
+	switch version {
+	case Flink113, Flink115:
+		rpc, checkpoints, savepoints = "akka", "state.checkpoints.dir", "state.savepoints.dir"
+	case Flink1Tables:
+		savepoints = "state.savepoints.dir"
+	}
+	// The default timeouts are too short for a JVM that starts on a busy machine.
+	args := slices.Concat(reflection(), []string{"-Dpekko.remote.classic.startup-timeout=120s"}, flags(dir, "Cluster"), []string{
+		mode, checkpoints + "=file://" + t.TempDir(), rpc + ".ask.timeout=2min", rpc + ".lookup.timeout=2min", rpc + ".startup-timeout=2min",
+	})
 	if c.SavepointDir != "" {
-		// /jobmanager/config shows the key as it was set, so use the key that is usual in each line.
-		key := "execution.checkpointing.savepoint-dir"
-		if version == Flink1Tables {
-			key = "state.savepoints.dir"
-		}
-		args = append(args, key+"="+c.SavepointDir)
+		args = append(args, savepoints+"="+c.SavepointDir)
 	}
 	c.lineProtocol = start(t, "flink-"+mode+"-"+version, "READY", append(args, job...)...)
 	c.URL = c.lineProtocol.await(t, answerWithin, "REST")

@@ -3,6 +3,8 @@ package flinklab
 import (
 	"cmp"
 	"errors"
+	"fmt"
+	"maps"
 	"strconv"
 	"strings"
 	"time"
@@ -24,7 +26,10 @@ const (
 	Transform Kind = "transform"  // ValueOnly that converts each value to upper case
 )
 
-// Kinds returns every [Kind].
+// FailsOnClose is a [ValueOnly] job that fails during its stop, after the savepoint is complete.
+const FailsOnClose Kind = "fails-on-close"
+
+// Kinds returns every [Kind] that can be stopped.
 func Kinds() []Kind { return []Kind{Exact, ValueOnly, SQLRaw, SQLJSON, Filter, SQLFilter, Transform} }
 
 // Copy describes a job for [Session.Submit] or [StartApplication]. Its topics must exist.
@@ -37,8 +42,18 @@ type Copy struct {
 	Source, Target string
 	// From is the source topic, and To is the target topic. By default, To equals From.
 	From, To string
-	// Topics replaces From and To for an [Exact] job that copies several topics under their own names.
+	// Topics replaces From and To. An [Exact] job reads all of them with one source. A SQL job is a
+	// statement set with one INSERT, and so one source and one sink, for each topic.
 	Topics []string
+	// Pattern replaces From and To for an [Exact] job. It is a Java regular expression. The job looks
+	// for new topics every second, and needs a Name.
+	Pattern string
+	// Renames maps a source topic to its target topic. By default, a topic keeps its name.
+	Renames map[string]string
+	// Legacy makes a DataStream job use FlinkKafkaConsumer and FlinkKafkaProducer, which [Flink2] lacks.
+	Legacy bool
+	// Consumer and Producer are additional client properties. See [SCRAM] and [LargeRecords].
+	Consumer, Producer map[string]string
 	// Group is the source's consumer group and the sink's transactional id prefix. By default, the job's name.
 	Group string
 	// Restore is the savepoint that the job resumes from. By default, the job starts at the earliest records.
@@ -51,23 +66,57 @@ type Copy struct {
 	Guarantee offsetmap.SinkGuarantee
 }
 
+// SCRAM returns the client properties for a login without TLS. mechanism is SCRAM-SHA-256 or SCRAM-SHA-512.
+func SCRAM(mechanism, user, password string) map[string]string {
+	return map[string]string{
+		"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": mechanism,
+		"sasl.jaas.config": fmt.Sprintf("org.apache.kafka.common.security.scram.ScramLoginModule required username=%q password=%q;", user, password),
+	}
+}
+
+// LargeRecords returns producer, which may be nil, plus the properties for records of 3 MB that fit
+// a topic's default limit once they are compressed.
+func LargeRecords(producer map[string]string) map[string]string {
+	out := map[string]string{"max.request.size": strconv.Itoa(8 << 20), "compression.type": "gzip"}
+	maps.Copy(out, producer)
+	return out
+}
+
+func (k Kind) sql() bool { return strings.HasPrefix(string(k), "sql-") }
+
 // arguments returns the arguments of jars/Copies.java.
 func (c Copy) arguments() ([]string, error) {
 	kind, from := cmp.Or(c.Kind, Exact), c.Topics
 	switch {
+	case c.Legacy && kind.sql():
+		return nil, errors.New("flinklab.Copy.Legacy requires a DataStream kind")
+	case c.Pattern != "":
+		if kind != Exact || c.Name == "" || c.From != "" || c.To != "" || len(from) > 0 {
+			return nil, errors.New("flinklab.Copy.Pattern requires the kind Exact and a Name, and none of From, To and Topics")
+		}
+		from = []string{""}
 	case len(from) == 0 && c.From == "":
-		return nil, errors.New("flinklab.Copy has no topic: set From or Topics")
+		return nil, errors.New("flinklab.Copy has no topic: set From, Topics or Pattern")
 	case len(from) == 0:
 		from = []string{c.From}
-	case kind != Exact || c.From != "" || c.To != "":
-		return nil, errors.New("flinklab.Copy.Topics requires the kind Exact, and neither From nor To")
+	case kind != Exact && !kind.sql() || c.From != "" || c.To != "":
+		return nil, errors.New("flinklab.Copy.Topics requires the kind Exact or a SQL kind, and neither From nor To")
 	}
 	name := cmp.Or(c.Name, "copy-"+from[0])
-	return []string{
-		"kind=" + string(kind), "name=" + name, "source=" + c.Source, "target=" + c.Target,
-		"from=" + strings.Join(from, ","), "to=" + c.To, "group=" + cmp.Or(c.Group, name), "restore=" + c.Restore,
+	args := []string{
+		"kind=" + string(kind), "legacy=" + strconv.FormatBool(c.Legacy), "name=" + name, "source=" + c.Source, "target=" + c.Target,
+		"from=" + strings.Join(from, ","), "pattern=" + c.Pattern, "group=" + cmp.Or(c.Group, name), "restore=" + c.Restore,
 		"guarantee=" + string(cmp.Or(c.Guarantee, offsetmap.SinkAtLeastOnce)),
 		"interval=" + strconv.FormatInt(cmp.Or(c.CheckpointInterval, time.Second).Milliseconds(), 10),
 		"parallelism=" + strconv.Itoa(cmp.Or(c.Parallelism, 2)),
-	}, nil
+	}
+	if c.To != "" {
+		args = append(args, "to."+c.From+"="+c.To)
+	}
+	for prefix, values := range map[string]map[string]string{"to.": c.Renames, "source.": c.Consumer, "target.": c.Producer} {
+		for key, value := range values {
+			args = append(args, prefix+key+"="+value)
+		}
+	}
+	return args, nil
 }

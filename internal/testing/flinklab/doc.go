@@ -18,7 +18,8 @@
 // network.
 //
 // [StartSession] and [StartApplication] run the jobs that teams usually write (see [Kind]) in a
-// cluster that a test controls through Flink's REST API. These jobs are in jars/Copies.java.
+// cluster that a test controls through Flink's REST API. These jobs are in jars/Copies.java, and
+// run on Flink 1.13 and later (see [ClusterVersions]).
 //
 //	session := flinklab.StartSession(t, flinklab.Flink2)
 //	id := session.Submit(t, flinklab.Copy{

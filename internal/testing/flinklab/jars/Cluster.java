@@ -1,5 +1,6 @@
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
+import java.lang.reflect.Field;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -8,9 +9,12 @@ import org.apache.flink.client.deployment.application.ApplicationClusterEntryPoi
 import org.apache.flink.client.program.PackagedProgram;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.core.plugin.PluginUtils;
+import org.apache.flink.runtime.entrypoint.ClusterEntrypoint;
 import org.apache.flink.runtime.minicluster.MiniCluster;
 import org.apache.flink.runtime.minicluster.MiniClusterConfiguration;
 import org.apache.flink.runtime.resourcemanager.StandaloneResourceManagerFactory;
+import org.apache.flink.runtime.rest.RestServerEndpoint;
+import org.apache.flink.runtime.rpc.RpcService;
 import org.apache.flink.runtime.taskexecutor.TaskExecutorResourceUtils;
 import org.apache.flink.runtime.taskexecutor.TaskManagerRunner;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
@@ -58,7 +62,7 @@ public final class Cluster {
         conf.setString("taskmanager.memory.managed.size", "32m");
         conf.setString("taskmanager.memory.network.min", "16m");
         conf.setString("taskmanager.memory.network.max", "16m");
-        CopyJob.arguments(settings).forEach(conf::setString);
+        Protocol.arguments(settings).forEach(conf::setString);
         return conf;
     }
 
@@ -74,17 +78,17 @@ public final class Cluster {
             client.setString("rest.address", LOOPBACK);
             client.setString("rest.port", Integer.toString(rest.getPort()));
             try {
-                CopyJob.say("JOB " + new Copies(line.split("\t")).submit(client, StreamExecutionEnvironment::new));
+                Protocol.say("JOB " + new Copies(line.split("\t")).submit(client, StreamExecutionEnvironment::new));
             } catch (Exception e) {
                 e.printStackTrace();
-                CopyJob.say("ERROR " + e.toString().replace('\n', ' '));
+                Protocol.say("ERROR " + e.toString().replace('\n', ' '));
             }
         }
     }
 
     private static void ready(int port) {
-        CopyJob.say("READY");
-        CopyJob.say("REST http://" + LOOPBACK + ":" + port);
+        Protocol.say("READY");
+        Protocol.say("REST http://" + LOOPBACK + ":" + port);
     }
 
     /** Extends the base class of Flink's standalone, YARN and Kubernetes application entry points, as each of them does. */
@@ -100,11 +104,21 @@ public final class Cluster {
             Application jobManager = new Application(conf, program);
             jobManager.startCluster();
 
-            worker.setString("jobmanager.rpc.port", Integer.toString(jobManager.getRpcPort()));
+            // Older releases have no accessors for the ports.
+            RpcService rpc = (RpcService) field(ClusterEntrypoint.class, jobManager, "commonRpcService");
+            Object component = field(ClusterEntrypoint.class, jobManager, "clusterComponent");
+            RestServerEndpoint rest = (RestServerEndpoint) field(component.getClass(), component, "webMonitorEndpoint");
+            worker.setString("jobmanager.rpc.port", Integer.toString(rpc.getPort()));
             TaskExecutorResourceUtils.adjustForLocalExecution(worker);
             new TaskManagerRunner(worker, PluginUtils.createPluginManagerFromRootFolder(worker), TaskManagerRunner::createTaskExecutorService).start();
-            ready(jobManager.getRestPort());
+            ready(rest.getServerAddress().getPort());
             return jobManager.getTerminationFuture().get().processExitCode();
+        }
+
+        private static Object field(Class<?> declaring, Object of, String name) throws ReflectiveOperationException {
+            Field field = declaring.getDeclaredField(name);
+            field.setAccessible(true);
+            return field.get(of);
         }
     }
 }

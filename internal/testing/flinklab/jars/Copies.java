@@ -1,37 +1,61 @@
+import java.io.Serializable;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Properties;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.apache.flink.api.common.JobID;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
+import org.apache.flink.api.common.functions.RichMapFunction;
 import org.apache.flink.api.common.serialization.SimpleStringSchema;
 import org.apache.flink.configuration.Configuration;
-import org.apache.flink.connector.base.DeliveryGuarantee;
-import org.apache.flink.connector.kafka.sink.KafkaRecordSerializationSchema;
-import org.apache.flink.connector.kafka.sink.KafkaSink;
-import org.apache.flink.connector.kafka.sink.KafkaSinkBuilder;
 import org.apache.flink.connector.kafka.source.KafkaSource;
+import org.apache.flink.connector.kafka.source.KafkaSourceBuilder;
 import org.apache.flink.connector.kafka.source.enumerator.initializer.OffsetsInitializer;
 import org.apache.flink.connector.kafka.source.reader.deserializer.KafkaRecordDeserializationSchema;
+import org.apache.flink.runtime.util.EnvironmentInformation;
 import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
+import org.apache.flink.table.api.StatementSet;
 import org.apache.flink.table.api.bridge.java.StreamTableEnvironment;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
 /**
- * The copy jobs that teams write. Like most such jobs, they set no operator uids and no restart strategy.
+ * The copy jobs that teams write. Like most such jobs, they set no operator uids and no restart strategy. This class
+ * compiles against Flink 1.13 and later. {@code Legacy} and {@code Sinks} hold what only some releases have.
  *
- * <p>Arguments are NAME=VALUE: kind, name, source, target, from (a,b), to (empty keeps each topic's name), group,
- * guarantee, parallelism, interval (of checkpoints, ms) and restore (a savepoint, or empty).
+ * <p>Arguments are NAME=VALUE: kind, legacy (true or false), name, source, target, from (a,b) or pattern, to.TOPIC (the
+ * topic's name on the target), source.KEY and target.KEY (client properties), group, guarantee, parallelism, interval
+ * (of checkpoints, ms) and restore (a savepoint, or empty).
  */
-public final class Copies {
+public final class Copies implements Serializable {
+    private static final long serialVersionUID = 1;
     /** Brokers allow 15 minutes, and the sink would ask for an hour. */
     private static final String TRANSACTION_TIMEOUT_MS = "600000";
+
+    static final String DISCOVERY_INTERVAL_MS = "1000";
+
+    /** Reads the job's source topics. */
+    interface Reader {
+        DataStream<ConsumerRecord<byte[], byte[]>> records(StreamExecutionEnvironment env, Copies job);
+
+        DataStream<String> values(StreamExecutionEnvironment env, Copies job);
+    }
+
+    /** Writes the job's target topics. */
+    interface Writer {
+        void records(DataStream<ConsumerRecord<byte[], byte[]>> records, Copies job);
+
+        void values(DataStream<String> values, Copies job);
+    }
 
     private final Map<String, String> args;
 
     Copies(String[] args) {
-        this.args = CopyJob.arguments(args);
+        this.args = Protocol.arguments(args);
     }
 
     /** An application cluster calls this method. */
@@ -40,86 +64,170 @@ public final class Copies {
     }
 
     JobID submit(Configuration conf, Function<Configuration, StreamExecutionEnvironment> environment) throws Exception {
-        String kind = args.get("kind");
-        conf.setString("pipeline.name", args.get("name"));
-        conf.setString("parallelism.default", args.get("parallelism"));
-        conf.setString("execution.checkpointing.interval", args.get("interval") + "ms");
-        if (!args.get("restore").isEmpty()) {
-            conf.setString("execution.state-recovery.path", args.get("restore"));
+        conf.setString("pipeline.name", get("name"));
+        conf.setString("parallelism.default", get("parallelism"));
+        conf.setString("execution.checkpointing.interval", get("interval") + "ms");
+        if (!get("restore").isEmpty()) {
+            conf.setString(before(20) ? "execution.savepoint.path" : "execution.state-recovery.path", get("restore"));
         }
         StreamExecutionEnvironment env = environment.apply(conf);
-        switch (kind) {
-            case "exact" -> exact(env);
-            case "value-only" -> write(values(env));
-            case "filter" -> write(values(env).filter(v -> !v.contains("drop")));
-            case "transform" -> write(values(env).map(v -> v.toUpperCase(Locale.ROOT)));
+        boolean legacy = Boolean.parseBoolean(get("legacy"));
+        Reader in = legacy ? (Reader) load("Legacy") : new Sources();
+        Writer out = (Writer) load(legacy || before(14) ? "Legacy" : "Sinks");
+        switch (get("kind")) {
+            case "exact" -> {
+                // Kryo cannot copy a ConsumerRecord between chained operators.
+                env.getConfig().enableObjectReuse();
+                out.records(in.records(env, this), this);
+            }
+            case "value-only" -> out.values(in.values(env, this), this);
+            case "filter" -> out.values(in.values(env, this).filter(v -> !v.contains("drop")), this);
+            case "transform" -> out.values(in.values(env, this).map(v -> v.toUpperCase(Locale.ROOT)), this);
+            case "fails-on-close" -> out.values(in.values(env, this).map(new FailsOnClose()).name("Sink: Closing"), this);
             case "sql-raw" -> { return sql(env, "payload STRING", "raw", ""); }
             case "sql-json" -> { return sql(env, "id BIGINT, name STRING, amount DOUBLE", "json", ""); }
             case "sql-filter" -> { return sql(env, "payload STRING", "raw", " WHERE payload NOT LIKE '%drop%'"); }
-            default -> throw new IllegalArgumentException("no such kind: " + kind);
+            default -> throw new IllegalArgumentException("no such kind: " + get("kind"));
         }
-        return env.executeAsync().getJobID();
+        return env.executeAsync(get("name")).getJobID();
     }
 
-    private void exact(StreamExecutionEnvironment env) {
-        // Kryo cannot copy a ConsumerRecord between chained operators.
-        env.getConfig().enableObjectReuse();
-        String to = args.get("to");
-        read(env, new CopyJob.AsItIs()).sinkTo(sink((r, context, timestamp) ->
-                new ProducerRecord<>(to.isEmpty() ? r.topic() : to, r.partition(), r.timestamp(), r.key(), r.value(), r.headers())));
-    }
+    /** Fails the job after the savepoint of a stop is complete, as a sink does that cannot close its producer. */
+    private static final class FailsOnClose extends RichMapFunction<String, String> {
+        private static final long serialVersionUID = 1;
 
-    private DataStream<String> values(StreamExecutionEnvironment env) {
-        return read(env, KafkaRecordDeserializationSchema.valueOnly(new SimpleStringSchema()));
-    }
-
-    private void write(DataStream<String> values) {
-        values.sinkTo(sink(KafkaRecordSerializationSchema.<String>builder()
-                .setTopic(to()).setValueSerializationSchema(new SimpleStringSchema()).build()));
-    }
-
-    private <T> DataStream<T> read(StreamExecutionEnvironment env, KafkaRecordDeserializationSchema<T> schema) {
-        KafkaSource<T> source = KafkaSource.<T>builder()
-                .setBootstrapServers(args.get("source"))
-                .setTopics(List.of(args.get("from").split(",")))
-                .setGroupId(args.get("group"))
-                .setStartingOffsets(OffsetsInitializer.earliest())
-                .setDeserializer(schema)
-                .build();
-        return env.fromSource(source, WatermarkStrategy.noWatermarks(), "Kafka Source");
-    }
-
-    private <T> KafkaSink<T> sink(KafkaRecordSerializationSchema<T> schema) {
-        KafkaSinkBuilder<T> sink = KafkaSink.<T>builder()
-                .setBootstrapServers(args.get("target"))
-                .setDeliveryGuarantee(DeliveryGuarantee.valueOf(args.get("guarantee").replace('-', '_').toUpperCase(Locale.ROOT)))
-                .setRecordSerializer(schema);
-        if (transactional()) {
-            sink.setTransactionalIdPrefix(args.get("group")).setProperty("transaction.timeout.ms", TRANSACTION_TIMEOUT_MS);
+        @Override
+        public String map(String value) {
+            return value;
         }
-        return sink.build();
+
+        @Override
+        public void close() {
+            throw new IllegalStateException("the producer could not be closed");
+        }
     }
 
+    /** KafkaSource. */
+    private static final class Sources implements Reader {
+        @Override
+        public DataStream<ConsumerRecord<byte[], byte[]>> records(StreamExecutionEnvironment env, Copies job) {
+            return read(env, job, new AsItIs());
+        }
+
+        @Override
+        public DataStream<String> values(StreamExecutionEnvironment env, Copies job) {
+            return read(env, job, KafkaRecordDeserializationSchema.valueOnly(new SimpleStringSchema()));
+        }
+
+        private static <T> DataStream<T> read(StreamExecutionEnvironment env, Copies job, KafkaRecordDeserializationSchema<T> schema) {
+            KafkaSourceBuilder<T> source = KafkaSource.<T>builder()
+                    .setProperties(job.consumer())
+                    .setStartingOffsets(OffsetsInitializer.earliest())
+                    .setDeserializer(schema);
+            if (job.pattern() == null) {
+                source.setTopics(job.topics());
+            } else {
+                source.setTopicPattern(job.pattern()).setProperty("partition.discovery.interval.ms", DISCOVERY_INTERVAL_MS);
+            }
+            return env.fromSource(source.build(), WatermarkStrategy.noWatermarks(), "Kafka Source");
+        }
+    }
+
+    /** Runs one INSERT for each topic. Several of them form a statement set. */
     private JobID sql(StreamExecutionEnvironment env, String columns, String format, String where) {
-        String table = "CREATE TABLE %s (" + columns + ") WITH ('connector' = 'kafka', 'format' = '" + format
-                + "', 'topic' = '%s', 'properties.bootstrap.servers' = '%s', %s)";
-        String reading = "'scan.startup.mode' = 'earliest-offset', 'properties.group.id' = '%s'".formatted(args.get("group"));
-        String writing = "'sink.delivery-guarantee' = '%s'".formatted(args.get("guarantee"));
-        if (transactional()) {
-            writing += ", 'sink.transactional-id-prefix' = '%s', 'properties.transaction.timeout.ms' = '%s'"
-                    .formatted(args.get("group"), TRANSACTION_TIMEOUT_MS);
-        }
         StreamTableEnvironment tables = StreamTableEnvironment.create(env);
-        tables.executeSql(table.formatted("source_table", args.get("from"), args.get("source"), reading));
-        tables.executeSql(table.formatted("target_table", to(), args.get("target"), writing));
-        return tables.executeSql("INSERT INTO target_table SELECT * FROM source_table" + where).getJobClient().orElseThrow().getJobID();
+        tables.getConfig().getConfiguration().setString("pipeline.name", get("name"));
+        StatementSet inserts = tables.createStatementSet();
+        List<String> topics = topics();
+        for (int i = 0; i < topics.size(); i++) {
+            String suffix = i == 0 ? "" : "_" + i;
+            List<String> reading = options(format, topics.get(i), consumer());
+            reading.add(option("scan.startup.mode", "earliest-offset"));
+            List<String> writing = options(format, to(topics.get(i)), producer());
+            writing.add(option(before(14) ? "sink.semantic" : "sink.delivery-guarantee", get("guarantee")));
+            if (transactional() && !before(14)) {
+                writing.add(option("sink.transactional-id-prefix", get("group") + suffix));
+            }
+            String table = "CREATE TABLE %s (%s) WITH (%s)";
+            tables.executeSql(table.formatted("source_table" + suffix, columns, String.join(", ", reading)));
+            tables.executeSql(table.formatted("target_table" + suffix, columns, String.join(", ", writing)));
+            inserts.addInsertSql("INSERT INTO target_table" + suffix + " SELECT * FROM source_table" + suffix + where);
+        }
+        return inserts.execute().getJobClient().orElseThrow().getJobID();
     }
 
-    private String to() {
-        return args.get("to").isEmpty() ? args.get("from") : args.get("to");
+    private static List<String> options(String format, String topic, Properties client) {
+        List<String> out = new ArrayList<>(List.of(option("connector", "kafka"), option("format", format), option("topic", topic)));
+        client.forEach((key, value) -> out.add(option("properties." + key, (String) value)));
+        return out;
     }
 
-    private boolean transactional() {
-        return args.get("guarantee").equals("exactly-once");
+    private static String option(String key, String value) {
+        return "'" + key + "' = '" + value.replace("'", "''") + "'";
+    }
+
+    String get(String name) {
+        return args.get(name);
+    }
+
+    List<String> topics() {
+        return new ArrayList<>(List.of(get("from").split(",")));
+    }
+
+    /** Returns null for a job with a list of topics. */
+    Pattern pattern() {
+        return get("pattern").isEmpty() ? null : Pattern.compile(get("pattern"));
+    }
+
+    String to(String topic) {
+        return args.getOrDefault("to." + topic, topic);
+    }
+
+    ProducerRecord<byte[], byte[]> copy(ConsumerRecord<byte[], byte[]> r) {
+        return new ProducerRecord<>(to(r.topic()), r.partition(), r.timestamp(), r.key(), r.value(), r.headers());
+    }
+
+    Properties consumer() {
+        Properties out = client("source");
+        out.setProperty("group.id", get("group"));
+        return out;
+    }
+
+    Properties producer() {
+        Properties out = client("target");
+        if (transactional()) {
+            out.setProperty("transaction.timeout.ms", TRANSACTION_TIMEOUT_MS);
+        }
+        return out;
+    }
+
+    private Properties client(String cluster) {
+        Properties out = new Properties();
+        out.setProperty("bootstrap.servers", get(cluster));
+        args.forEach((key, value) -> {
+            if (key.startsWith(cluster + ".")) {
+                out.setProperty(key.substring(cluster.length() + 1), value);
+            }
+        });
+        return out;
+    }
+
+    boolean transactional() {
+        return get("guarantee").equals("exactly-once");
+    }
+
+    /** Returns the guarantee as the name of an enum constant. */
+    String guarantee() {
+        return get("guarantee").replace('-', '_').toUpperCase(Locale.ROOT);
+    }
+
+    /** Reports whether this is a release before Flink 1.MINOR. */
+    static boolean before(int minor) {
+        String[] version = EnvironmentInformation.getVersion().split("\\.");
+        return version[0].equals("1") && Integer.parseInt(version[1]) < minor;
+    }
+
+    private static Object load(String name) throws ReflectiveOperationException {
+        return Class.forName(name).getConstructor().newInstance();
     }
 }

@@ -2,13 +2,10 @@ import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.Map;
 import org.apache.flink.api.common.JobID;
 import org.apache.flink.api.common.JobStatus;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
-import org.apache.flink.api.common.typeinfo.TypeHint;
-import org.apache.flink.api.common.typeinfo.TypeInformation;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.connector.base.DeliveryGuarantee;
 import org.apache.flink.connector.kafka.sink.KafkaRecordSerializationSchema;
@@ -17,7 +14,6 @@ import org.apache.flink.connector.kafka.sink.KafkaSinkBuilder;
 import org.apache.flink.connector.kafka.source.KafkaSource;
 import org.apache.flink.connector.kafka.source.KafkaSourceBuilder;
 import org.apache.flink.connector.kafka.source.enumerator.initializer.OffsetsInitializer;
-import org.apache.flink.connector.kafka.source.reader.deserializer.KafkaRecordDeserializationSchema;
 import org.apache.flink.core.execution.SavepointFormatType;
 import org.apache.flink.runtime.execution.ExecutionState;
 import org.apache.flink.runtime.executiongraph.AccessExecutionGraph;
@@ -26,7 +22,6 @@ import org.apache.flink.runtime.jobgraph.JobGraph;
 import org.apache.flink.runtime.minicluster.MiniCluster;
 import org.apache.flink.runtime.minicluster.MiniClusterConfiguration;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
-import org.apache.flink.util.Collector;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
@@ -50,11 +45,11 @@ public final class CopyJob {
     public static void main(String[] args) {
         int status = 1;
         try {
-            run(arguments(args));
+            run(Protocol.arguments(args));
             status = 0;
         } catch (Throwable t) {
             t.printStackTrace();
-            say("ERROR " + t.toString().replace('\n', ' '));
+            Protocol.say("ERROR " + t.toString().replace('\n', ' '));
         }
         // Not left to the threads of the cluster: one of them may live on.
         System.exit(status);
@@ -101,10 +96,10 @@ public final class CopyJob {
             String[] command = line.split(" ", 2);
             switch (command[0]) {
                 case "savepoint":
-                    say("SAVEPOINT " + cluster.triggerSavepoint(id, command[1], false, format).get());
+                    Protocol.say("SAVEPOINT " + cluster.triggerSavepoint(id, command[1], false, format).get());
                     break;
                 case "stop-with-savepoint":
-                    say("SAVEPOINT " + cluster.stopWithSavepoint(id, command[1], false, format).get());
+                    Protocol.say("SAVEPOINT " + cluster.stopWithSavepoint(id, command[1], false, format).get());
                     ended(cluster, id);
                     if (!keep) {
                         return;
@@ -118,7 +113,7 @@ public final class CopyJob {
                     }
                     break;
                 case "rest":
-                    say("REST " + cluster.getRestAddress().get());
+                    Protocol.say("REST " + cluster.getRestAddress().get());
                     break;
                 default:
                     throw new IllegalArgumentException("no such command: " + line);
@@ -128,7 +123,7 @@ public final class CopyJob {
 
     private static void ended(MiniCluster cluster, JobID id) throws Exception {
         cluster.requestJobResult(id).get();
-        say("ENDED " + cluster.getExecutionGraph(id).get().getState());
+        Protocol.say("ENDED " + cluster.getExecutionGraph(id).get().getState());
     }
 
     /** A job whose sink cannot commit what it was restored with fails a moment before or after every subtask runs. */
@@ -139,7 +134,7 @@ public final class CopyJob {
             throw new IllegalStateException("the job has ended as " + graph.getState());
         }
         System.out.println(graph.getFailureInfo().getExceptionAsString());
-        say("FAILED");
+        Protocol.say("FAILED");
         while (System.in.read() >= 0) {}
     }
 
@@ -155,7 +150,7 @@ public final class CopyJob {
                 running &= subtask.getExecutionState() == ExecutionState.RUNNING;
             }
             if (running) {
-                say("RUNNING");
+                Protocol.say("RUNNING");
                 return;
             }
             Thread.sleep(20);
@@ -214,35 +209,6 @@ public final class CopyJob {
             b.setProperty("transaction.timeout.ms", "600000");
         }
         return b.build();
-    }
-
-    static Map<String, String> arguments(String[] args) {
-        Map<String, String> out = new HashMap<>();
-        for (String arg : args) {
-            String[] pair = arg.split("=", 2);
-            out.put(pair[0], pair[1]);
-        }
-        return out;
-    }
-
-    static void say(String line) {
-        // A library may be in the middle of a line.
-        System.out.print("\n@flinklab " + line + "\n");
-        System.out.flush();
-    }
-
-    static final class AsItIs implements KafkaRecordDeserializationSchema<ConsumerRecord<byte[], byte[]>> {
-        private static final long serialVersionUID = 1;
-
-        @Override
-        public void deserialize(ConsumerRecord<byte[], byte[]> record, Collector<ConsumerRecord<byte[], byte[]>> out) {
-            out.collect(record);
-        }
-
-        @Override
-        public TypeInformation<ConsumerRecord<byte[], byte[]>> getProducedType() {
-            return TypeInformation.of(new TypeHint<ConsumerRecord<byte[], byte[]>>() {});
-        }
     }
 
     /** Names the partition, which by default the producer would choose. */

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # fetch.sh FLINK_VERSION CONNECTOR_VERSION [table]: put the jars of one Flink release with its Kafka connector, and CopyJob
 # compiled against them, into the cache and print the folder, which holds jars/ and classes/. With table they are those of
-# SQL tables too, and Places, Copies and Cluster are compiled.
+# SQL tables too, and the clusters and their jobs are compiled. Flink 1.13 and 1.15 run only those.
 # The cache is $FLINKMM2_CACHE, else ${XDG_CACHE_HOME:-~/.cache}/flinkmm2. A folder is either whole or absent, and its
 # name holds a digest of pom.xml and the sources, so that a changed one never meets what was made of yesterday's.
 set -euo pipefail
@@ -12,12 +12,23 @@ for version in "$flink" "$connector"; do
   [[ $version =~ ^[0-9]+(\.[0-9]+)+(-[0-9]+\.[0-9]+)?$ ]] || { echo "fetch.sh: not a version: $version" >&2; exit 2; }
 done
 [[ $profile =~ ^(table)?$ ]] || { echo "fetch.sh: not a profile: $profile" >&2; exit 2; }
-sources=("$here/CopyJob.java")
-[ -z "$profile" ] || sources+=("$here"/{Places,Copies,Cluster}.java)
+
+# Which sources compile against the release, and which of its artifacts have other names.
+sources=("$here"/{Protocol,AsItIs}.java) names=()
+case $flink in
+  1.13.*) names=(-Dscala.suffix=_2.12 -Dtable.planner=flink-table-planner-blink_2.12 -Dtable.runtime=flink-table-runtime-blink_2.12) ;;
+  1.15.*) ;;
+  *) sources+=("$here/CopyJob.java" ${profile:+"$here/Places.java"}) ;;
+esac
+if [ -n "$profile" ]; then
+  sources+=("$here"/{Copies,Cluster}.java)
+  [[ $flink == 1.13.* ]] || sources+=("$here/Sinks.java")
+  [[ $flink != 1.* ]] || sources+=("$here/Legacy.java")
+fi
 
 cache=${FLINKMM2_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/flinkmm2}
 sha256() { if command -v sha256sum >/dev/null; then sha256sum; else shasum -a 256; fi; }
-digest=$(cat "$here/pom.xml" "$here"/{CopyJob,Places,Copies,Cluster}.java | sha256 | cut -c1-12)
+digest=$(cat "$here/pom.xml" "$here"/{AsItIs,Cluster,Copies,CopyJob,Legacy,Places,Protocol,Sinks}.java | sha256 | cut -c1-12)
 whole=$cache/flink/$flink-$connector${profile:+-$profile}-$digest
 done_() { echo "$whole"; exit 0; }
 [ ! -d "$whole" ] || done_
@@ -34,7 +45,7 @@ tmp=$(mktemp -d "$cache/flink/.fetch.XXXXXX")
 trap 'rm -rf "$tmp"' EXIT
 # Registry addresses belong to the machine, not into the output of a test.
 if ! mvn -B -q -f "$here/pom.xml" -Dflink.version="$flink" -Dconnector.version="$connector" -Dto.dir="$tmp/new" \
-  ${profile:+-P "$profile"} dependency:copy-dependencies@jars dependency:copy-dependencies@compiler </dev/null >"$tmp/mvn.log" 2>&1; then
+  ${names[@]+"${names[@]}"} ${profile:+-P "$profile"} dependency:copy-dependencies@jars dependency:copy-dependencies@compiler </dev/null >"$tmp/mvn.log" 2>&1; then
   sed -E 's#[a-z]+://[^[:space:]),]+#<registry>#g' "$tmp/mvn.log" | tail -n 20 >&2
   echo "fetch.sh: Maven could not resolve the jars of Flink $flink with the connector $connector" >&2
   exit 1

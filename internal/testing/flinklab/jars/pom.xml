@@ -7,15 +7,21 @@
   <artifactId>flink-jars</artifactId>
   <version>1</version>
   <packaging>pom</packaging>
+  <!-- fetch.sh overrides these for Flink 1.13, whose artifacts have other names -->
+  <properties>
+    <scala.suffix></scala.suffix>
+    <table.planner>flink-table-planner-loader</table.planner>
+    <table.runtime>flink-table-runtime</table.runtime>
+  </properties>
   <dependencies>
     <!-- StreamExecutionEnvironment; brings flink-core, flink-runtime -->
-    <dependency><groupId>org.apache.flink</groupId><artifactId>flink-streaming-java</artifactId><version>${flink.version}</version></dependency>
+    <dependency><groupId>org.apache.flink</groupId><artifactId>flink-streaming-java${scala.suffix}</artifactId><version>${flink.version}</version></dependency>
     <!-- the local executor, which runs a job in a MiniCluster -->
-    <dependency><groupId>org.apache.flink</groupId><artifactId>flink-clients</artifactId><version>${flink.version}</version></dependency>
+    <dependency><groupId>org.apache.flink</groupId><artifactId>flink-clients${scala.suffix}</artifactId><version>${flink.version}</version></dependency>
     <!-- DeliveryGuarantee and the source reader base; the connector does not bring it -->
     <dependency><groupId>org.apache.flink</groupId><artifactId>flink-connector-base</artifactId><version>${flink.version}</version></dependency>
     <!-- KafkaSource, KafkaSink; brings the kafka-clients that it was built with -->
-    <dependency><groupId>org.apache.flink</groupId><artifactId>flink-connector-kafka</artifactId><version>${connector.version}</version></dependency>
+    <dependency><groupId>org.apache.flink</groupId><artifactId>flink-connector-kafka${scala.suffix}</artifactId><version>${connector.version}</version></dependency>
     <!-- Without a binding SLF4J drops every line -->
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>1.7.36</version></dependency>
     <!-- Eclipse's compiler; 3.33 runs on Java 17 -->
@@ -26,9 +32,9 @@
     <profile>
       <id>table</id>
       <dependencies>
-        <dependency><groupId>org.apache.flink</groupId><artifactId>flink-table-api-java-bridge</artifactId><version>${flink.version}</version></dependency>
-        <dependency><groupId>org.apache.flink</groupId><artifactId>flink-table-planner-loader</artifactId><version>${flink.version}</version></dependency>
-        <dependency><groupId>org.apache.flink</groupId><artifactId>flink-table-runtime</artifactId><version>${flink.version}</version></dependency>
+        <dependency><groupId>org.apache.flink</groupId><artifactId>flink-table-api-java-bridge${scala.suffix}</artifactId><version>${flink.version}</version></dependency>
+        <dependency><groupId>org.apache.flink</groupId><artifactId>${table.planner}</artifactId><version>${flink.version}</version></dependency>
+        <dependency><groupId>org.apache.flink</groupId><artifactId>${table.runtime}</artifactId><version>${flink.version}</version></dependency>
         <dependency><groupId>org.apache.flink</groupId><artifactId>flink-json</artifactId><version>${flink.version}</version></dependency>
       </dependencies>
     </profile>
