@@ -59,11 +59,11 @@ func orders(t testing.TB, broker *lab.Broker, topic string) map[order]int {
 }
 
 // compare checks that the target has each source record exactly once. The load must have stopped.
-func (m *migration) compare() {
+func (m *migration) compare(r route) {
 	m.t.Helper()
-	source := orders(m.t, m.Source, m.job.From)
+	source := orders(m.t, m.Source, r.from)
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(500 * time.Millisecond) {
-		target, missing, extra := orders(m.t, m.Target, m.job.To), 0, 0
+		target, missing, extra := orders(m.t, m.Target, r.to), 0, 0
 		for value := range source {
 			if target[value] == 0 {
 				missing++
@@ -73,7 +73,7 @@ func (m *migration) compare() {
 			extra += n - source[value]
 		}
 		if missing == 0 || time.Now().After(deadline) {
-			m.t.Logf("independent comparison: %d records, %d missing, %d duplicated or foreign", len(source), missing, extra)
+			m.t.Logf("independent comparison of %s: %d records, %d missing, %d duplicated or foreign", r.from, len(source), missing, extra)
 			if missing+extra > 0 {
 				m.t.Error("the target does not have each record exactly once")
 			}
@@ -82,23 +82,30 @@ func (m *migration) compare() {
 	}
 }
 
-// awaitCopying waits until a record that is written after this call reaches the target.
+// awaitCopying waits until a record that is written after this call reaches each target topic.
 func (m *migration) awaitCopying() {
 	m.t.Helper()
+	for _, r := range m.routes {
+		m.awaitCopyingOf(r)
+	}
+}
+
+func (m *migration) awaitCopyingOf(r route) {
+	m.t.Helper()
 	var written int
-	for _, end := range ends(m.t, m.Source, m.job.From) {
+	for _, end := range ends(m.t, m.Source, r.from) {
 		written += int(end)
 	}
-	c := client(m.t, m.Target, kgo.ConsumeTopics(m.job.To), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+	c := client(m.t, m.Target, kgo.ConsumeTopics(r.to), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(m.t.Context(), patience)
 	defer cancel()
 	for ctx.Err() == nil {
-		for _, r := range c.PollFetches(ctx).Records() {
-			if decode[order](m.t, r.Value).ID > written {
+		for _, record := range c.PollFetches(ctx).Records() {
+			if decode[order](m.t, record.Value).ID > written {
 				return
 			}
 		}
 	}
-	m.t.Fatalf("nothing is being copied to %s", m.job.To)
+	m.t.Fatalf("nothing is being copied to %s", r.to)
 }

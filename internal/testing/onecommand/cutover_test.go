@@ -24,71 +24,149 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-var everyVersion = flag.Bool("onecommand.all", false, "run each case on both Flink versions")
+var everyVersion = flag.Bool("onecommand.all", false, "run each case on all of its Flink versions")
 
 // sideBySide is how many cases run at once. They spend most of their time waiting.
 const sideBySide = 4
 
-func TestInitAndCutover(t *testing.T) {
-	const flink1, flink2 = flinklab.Flink1Tables, flinklab.Flink2
-	cases := []struct {
-		name, version string
-		job           flinklab.Copy
-		application   bool
-		do            func(*migration)
-	}{
-		{"application", flink2, flinklab.Copy{Kind: flinklab.ValueOnly}, true, approveInAdvance},
-		{"application-killed", flink1, flinklab.Copy{}, true, killAfterTheStop},
-		{"value-only", flink1, flinklab.Copy{Kind: flinklab.ValueOnly}, false, approveInAdvance},
-		{"sql-raw", flink2, flinklab.Copy{Kind: flinklab.SQLRaw}, false, approveAtTheHalt},
-		{"sql-json", flink1, flinklab.Copy{Kind: flinklab.SQLJSON}, false, approveInAdvance},
-		{"renaming", flink2, flinklab.Copy{To: "_dr"}, false, approveInAdvance},
-		{"exactly-once", flink1, flinklab.Copy{Guarantee: offsetmap.SinkExactlyOnce}, false, approveInAdvance},
-		{"killed", flink2, flinklab.Copy{Guarantee: offsetmap.SinkExactlyOnce}, false, killAfterTheStop},
-		{"failed-savepoint", flink1, flinklab.Copy{}, false, failTheSavepoint},
-		{"filter", flink2, flinklab.Copy{Kind: flinklab.Filter}, false, refuseJob},
+const flink113, flink115, flink1, flink2 = flinklab.Flink113, flinklab.Flink115, flinklab.Flink1Tables, flinklab.Flink2
+
+// A jobCase is a job, and what its user does.
+type jobCase struct {
+	name string
+	// usual is the version that runs without -onecommand.all. If it is empty, none does.
+	usual string
+	// versions run with -onecommand.all. By default, Flink 1.20 and Flink 2.
+	versions []string
+	// job gets its name, its clusters and its topics from the case. A Pattern is appended to the
+	// case's topic prefix.
+	job flinklab.Copy
+	// routes are appended to the case's topic prefix. By default, one topic keeps its name.
+	routes      []route
+	application bool
+	do          func(*migration)
+}
+
+// A route is a source topic, and the target topic of its copies.
+type route struct{ from, to string }
+
+func jobCases() []jobCase {
+	exactlyOnce := flinklab.Copy{Guarantee: offsetmap.SinkExactlyOnce}
+	return []jobCase{
+		{name: "application", usual: flink2, job: flinklab.Copy{Kind: flinklab.ValueOnly}, application: true, do: approveInAdvance},
+		{name: "application-killed", usual: flink1, application: true, do: killAfterTheStop},
+		{name: "value-only", usual: flink1, job: flinklab.Copy{Kind: flinklab.ValueOnly}, do: approveInAdvance},
+		{name: "sql-raw", usual: flink2, job: flinklab.Copy{Kind: flinklab.SQLRaw}, do: approveAtTheHalt},
+		{name: "sql-json", usual: flink1, job: flinklab.Copy{Kind: flinklab.SQLJSON}, do: approveInAdvance},
+		{name: "renaming", usual: flink2, routes: []route{{"", "_dr"}}, do: approveInAdvance},
+		{name: "exactly-once", usual: flink1, job: exactlyOnce, do: approveInAdvance},
+		{name: "killed", usual: flink2, job: exactlyOnce, do: killAfterTheStop},
+		{name: "failed-savepoint", usual: flink1, do: failTheSavepoint},
+		{name: "filter", usual: flink2, job: flinklab.Copy{Kind: flinklab.Filter}, do: refuseJob},
 	}
+}
+
+func (c jobCase) selectedVersions() []string {
+	switch {
+	case *everyVersion && c.versions == nil:
+		return flinklab.TableVersions()
+	case *everyVersion:
+		return c.versions
+	case c.usual != "":
+		return []string{c.usual}
+	}
+	return nil
+}
+
+func TestInitAndCutover(t *testing.T) {
 	s := newStage(t)
-	sessions := map[string]*flinklab.Session{flink1: flinklab.StartSession(t, flink1), flink2: flinklab.StartSession(t, flink2)}
+	session := sharedSessions(t)
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	turns := make(chan struct{}, sideBySide)
-	for _, c := range cases {
-		for _, version := range flinklab.TableVersions() {
-			if version != c.version && !*everyVersion {
-				continue
-			}
+	for _, c := range jobCases() {
+		for _, version := range c.selectedVersions() {
 			turns <- struct{}{}
 			wg.Go(func() { // t.Parallel would allow only one case for each core
 				defer func() { <-turns }()
-				t.Run(c.name+"/"+version, func(t *testing.T) {
-					m := &migration{user: s.user(t), job: c.job}
-					topic := c.name + "-" + version[:1]
-					m.job.Name, m.job.From, m.job.To = "copy-"+topic, topic, topic+c.job.To
-					m.job.Source, m.job.Target = s.Source.Bootstrap, s.Target.Bootstrap
-					createTopic(t, s.Source, m.job.From, 6)
-					createTopic(t, s.Target, m.job.To, 6)
-					m.stopLoad = load{topic: topic, partitions: 6, backlog: 100, perSecond: 100, every: 200 * time.Millisecond}.start(t, s.Source)
-					if c.application {
-						m.flink = flinklab.StartApplication(t, version, m.job).URL
-					} else {
-						m.flink = sessions[version].URL
-						sessions[version].Submit(t, m.job)
-					}
-					m.awaitCopying()
-					c.do(m)
-				})
+				t.Run(c.name+"/"+version, func(t *testing.T) { c.do(c.start(s.user(t), version, session)) })
 			})
 		}
 	}
 }
 
+// sharedSessions returns a function that starts the session cluster of a version when a case first
+// needs it. The clusters end with t.
+func sharedSessions(t *testing.T) func(testing.TB, string) *flinklab.Session {
+	var mu sync.Mutex
+	sessions := map[string]*flinklab.Session{}
+	return func(caller testing.TB, version string) *flinklab.Session {
+		mu.Lock()
+		defer mu.Unlock()
+		if sessions[version] == nil {
+			sessions[version] = flinklab.StartSession(outliving{caller, t}, version)
+		}
+		return sessions[version]
+	}
+}
+
+// outliving fails a subtest, but what it starts lives as long as the parent test.
+type outliving struct {
+	testing.TB
+	parent testing.TB
+}
+
+func (o outliving) Cleanup(f func())         { o.parent.Cleanup(f) }
+func (o outliving) Context() context.Context { return o.parent.Context() }
+func (o outliving) TempDir() string          { return o.parent.TempDir() }
+
+// start creates the topics, loads them, and returns when the job copies all of them.
+func (c jobCase) start(u *user, version string, session func(testing.TB, string) *flinklab.Session) *migration {
+	m := &migration{user: u, job: c.job, prefix: c.name + "-" + strings.ReplaceAll(version, ".", "")}
+	m.job.Name, m.job.Source, m.job.Target = "copy-"+m.prefix, u.Source.Bootstrap, u.Target.Bootstrap
+	m.job.Renames = map[string]string{}
+	if c.routes == nil {
+		c.routes = []route{{}}
+	}
+	for _, r := range c.routes {
+		r = m.addRoute(r)
+		m.job.Topics, m.job.Renames[r.from] = append(m.job.Topics, r.from), r.to
+	}
+	if c.job.Pattern != "" {
+		m.job.Pattern, m.job.Topics = m.prefix+c.job.Pattern, nil
+	} else if len(m.routes) == 1 {
+		m.job.From, m.job.Topics = m.routes[0].from, nil
+	}
+	if c.application {
+		m.flink = flinklab.StartApplication(u.t, version, m.job).URL
+	} else {
+		cluster := session(u.t, version)
+		m.flink = cluster.URL
+		cluster.Submit(u.t, m.job)
+	}
+	m.awaitCopying()
+	return m
+}
+
 // A migration is one running job, and the user who replaces it.
 type migration struct {
 	*user
-	job      flinklab.Copy
-	flink    string // the URL of the REST API
-	stopLoad func()
+	job       flinklab.Copy
+	prefix    string // of the topics
+	routes    []route
+	flink     string // the URL of the REST API
+	stopLoads []func()
+}
+
+// addRoute puts the prefix before both names, creates the topics, and starts a load.
+func (m *migration) addRoute(r route) route {
+	m.t.Helper()
+	r = route{m.prefix + r.from, m.prefix + r.to}
+	createTopic(m.t, m.Source, r.from, 6)
+	createTopic(m.t, m.Target, r.to, 6)
+	m.routes = append(m.routes, r)
+	m.stopLoads = append(m.stopLoads, load{topic: r.from, partitions: 6, backlog: 100, perSecond: 100, every: 200 * time.Millisecond}.start(m.t, m.Source))
+	return r
 }
 
 func approveInAdvance(m *migration) {
@@ -163,8 +241,12 @@ func (m *migration) finish(digest string) {
 	m.expect(m.run(0, cutover("--approve", digest)...).stdout, "The cutover is done and proven. Copying paused for")
 	m.run(0, "audit", "state/evidence.tar")
 	m.awaitCopying()
-	m.stopLoad()
-	m.compare()
+	for _, stop := range m.stopLoads {
+		stop()
+	}
+	for _, r := range m.routes {
+		m.compare(r)
+	}
 }
 
 func (m *migration) expect(text string, phrases ...string) {
