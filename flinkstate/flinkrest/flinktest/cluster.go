@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"regexp"
@@ -36,6 +37,9 @@ type Config struct {
 	// MoreSources has the topics of each further source. Each source has its own vertex and sink,
 	// as in a SQL statement set.
 	MoreSources [][]string
+	// LegacySource makes each source a FlinkKafkaConsumer, which only Flink 1 has. By default, each
+	// is a KafkaSource.
+	LegacySource bool
 	// Change may alter a copy or its topic, and reports whether it is written. By default,
 	// copies are exact.
 	Change func(*kgo.Record) bool
@@ -45,7 +49,7 @@ type Config struct {
 	SavepointDir string
 	// Application selects application mode. By default, the cluster is a session cluster.
 	Application bool
-	// Version is the version that the cluster reports. It changes nothing else. By default, 1.20.3.
+	// Version is the version of Flink, from 1.13 on: see the package comment. By default, 1.20.3.
 	Version string
 	// Refresh is web.refresh-interval, how long responses are cached. By default, 20 ms.
 	Refresh time.Duration
@@ -57,10 +61,11 @@ type Cluster struct {
 	// connection without an answer, but keeps the port, so that no other test can get it.
 	URL string
 
-	cfg    Config
-	server *http.Server
-	tasks  sync.WaitGroup
-	closed chan struct{}
+	cfg     Config
+	release release
+	server  *http.Server
+	tasks   sync.WaitGroup
+	closed  chan struct{}
 
 	mu         sync.Mutex
 	jobs       []*job // oldest first; never empty once NewCluster has returned
@@ -69,6 +74,7 @@ type Cluster struct {
 	stops      []string
 	held       chan struct{} // closed unless stops are held
 	failStop   bool
+	dieInStop  bool
 	exited     bool
 	failure    error
 }
@@ -80,12 +86,15 @@ func NewCluster(ctx context.Context, cfg Config) (*Cluster, error) {
 		return nil, errors.New("flinktest: Config.Source, Config.Target and Config.Topics are required")
 	}
 	cfg.Version, cfg.Refresh = cmp.Or(cfg.Version, "1.20.3"), cmp.Or(cfg.Refresh, 20*time.Millisecond)
+	if cfg.LegacySource && releaseOf(cfg.Version) > 20 {
+		return nil, fmt.Errorf("flinktest: Flink %s has no FlinkKafkaConsumer", cfg.Version)
+	}
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, fmt.Errorf("flinktest: %w", err)
 	}
 	c := &Cluster{
-		URL: "http://" + listener.Addr().String(), cfg: cfg, closed: make(chan struct{}),
+		URL: "http://" + listener.Addr().String(), cfg: cfg, release: releaseOf(cfg.Version), closed: make(chan struct{}),
 		operations: map[string]*operation{}, cache: map[string]cached{}, held: make(chan struct{}),
 	}
 	close(c.held)
@@ -146,6 +155,7 @@ func (c *Cluster) Submit(ctx context.Context, from map[offsetmap.TopicPartition]
 	if err != nil {
 		return fmt.Errorf("flinktest: start the job: %w", err)
 	}
+	j.listed = maps.Clone(from)
 	if c.cfg.Application {
 		c.jobs, c.exited = nil, false
 		clear(c.operations)
@@ -252,7 +262,7 @@ func (c *Cluster) CatchUp(ctx context.Context) error {
 func (c *Cluster) Savepoint(dir string) (string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.latest().savepoint(dir, false)
+	return c.latest().savepoint(dir, false, running)
 }
 
 // Stop does what `flink stop` does: it is like [Cluster.Savepoint], and also ends the job.
@@ -260,9 +270,29 @@ func (c *Cluster) Stop(dir string) (string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.stops = append(c.stops, randomHex(16))
-	location, err := c.latest().savepoint(dir, true)
-	c.exited = c.cfg.Application && err == nil
+	location, err := c.stop(c.latest(), dir)
+	c.exited = c.cfg.Application && c.latest().state != running
 	return location, err
+}
+
+// stop stops a job with a savepoint. The caller holds c.mu.
+func (c *Cluster) stop(j *job, dir string) (string, error) {
+	if j.legacy && j.state == running && c.release >= 15 && c.release < 18 { // FLINK-28758
+		return "", errors.New("org.apache.flink.streaming.connectors.kafka.internals.Handover$ClosedException")
+	}
+	if !c.dieInStop {
+		return j.savepoint(dir, true, finished)
+	}
+	c.dieInStop = false
+	if c.release < 15 {
+		_, err := j.savepoint(dir, true, running)
+		j.restored = object{"id": j.taken, "is_savepoint": true, "restore_timestamp": time.Now().UnixMilli(), "external_path": j.last["external_path"]}
+		return "", cmp.Or(err, fmt.Errorf("org.apache.flink.util.FlinkException: Inconsistent execution state after stopping with savepoint. "+
+			"At least one execution is still in one of the following states: FAILED. A global fail-over is triggered to recover the job %s", j.id))
+	}
+	location, err := j.savepoint(dir, true, failed)
+	return "", cmp.Or(err, fmt.Errorf("org.apache.flink.runtime.scheduler.stopwithsavepoint.StopWithSavepointStoppingException: A savepoint has been created at: %s, "+
+		"but the corresponding job %s failed during stopping. The savepoint is consistent, but might have uncommitted transactions", location, j.id))
 }
 
 // Cancel ends the job without a savepoint. It does not change the state of a job that has ended.
@@ -273,7 +303,8 @@ func (c *Cluster) Cancel() {
 	c.exited = c.cfg.Application
 }
 
-// Stops returns the distinct trigger ids of all stops so far, including those that failed.
+// Stops returns the distinct trigger ids of all stops so far, including those that failed. A
+// cancellation through the REST API counts as a stop.
 func (c *Cluster) Stops() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -285,6 +316,14 @@ func (c *Cluster) FailNextStop() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.failStop = true
+}
+
+// FailJobInNextStop makes the job fail during its next stop, after the savepoint is complete. From
+// Flink 1.15 on, the job is then FAILED for good. Older versions restart it from that savepoint.
+func (c *Cluster) FailJobInNextStop() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.dieInStop = true
 }
 
 // HoldStops keeps new stops through the REST API IN_PROGRESS until release is called.

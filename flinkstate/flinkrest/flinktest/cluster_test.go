@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 )
@@ -37,11 +38,16 @@ func config(t *testing.T) flinktest.Config {
 		return c.ListenAddrs()
 	}
 	cfg := flinktest.Config{Source: kafka(), Target: kafka(), Topics: []string{"orders"}}
+	produce(t, cfg)
+	return cfg
+}
+
+func produce(t *testing.T, cfg flinktest.Config) {
+	t.Helper()
 	producer, err := kgo.NewClient(kgo.SeedBrokers(cfg.Source...))
 	must(t, err)
 	defer producer.Close()
 	must(t, producer.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr())
-	return cfg
 }
 
 func TestNewCluster_RefusesAJobThatCannotRun(t *testing.T) {
@@ -83,4 +89,38 @@ func TestCluster_ReportsAJobThatCannotWrite(t *testing.T) {
 	defer flink.Close()
 	wantError(t, flink.CatchUp(t.Context()), "the job is FAILED")
 	wantError(t, flink.Err(), "cannot write to the target")
+}
+
+// The job has copied one record at its savepoint, and two at its stop.
+func TestCluster_StopsAFlinkKafkaConsumerAsEachVersionDoes(t *testing.T) {
+	t.Parallel()
+	for version, want := range map[string]struct {
+		metadata int
+		next     string
+	}{"1.13.6": {3, "2"}, "1.15.4": {}, "1.20.3": {4, "1"}} {
+		t.Run(version, func(t *testing.T) {
+			t.Parallel()
+			cfg := config(t)
+			cfg.Version, cfg.LegacySource = version, true
+			flink, err := flinktest.NewCluster(t.Context(), cfg)
+			must(t, err)
+			defer flink.Close()
+			must(t, flink.CatchUp(t.Context()))
+			_, err = flink.Savepoint(t.TempDir())
+			must(t, err)
+			produce(t, cfg)
+			must(t, flink.CatchUp(t.Context()))
+			location, err := flink.Stop(t.TempDir())
+			if want.metadata == 0 {
+				wantError(t, err, "Handover$ClosedException")
+				return
+			}
+			must(t, err)
+			s, err := flinkstate.ReadDir(location)
+			must(t, err)
+			if source := s.Sources[0]; s.MetadataVersion != want.metadata || source.Kind != flinkstate.FlinkKafkaConsumer || source.Partitions[0].Next.String() != want.next {
+				t.Errorf("got metadata version %d and %+v, want %+v", s.MetadataVersion, source, want)
+			}
+		})
+	}
 }

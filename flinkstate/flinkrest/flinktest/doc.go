@@ -14,7 +14,7 @@
 // # The REST API
 //
 // The cluster serves the endpoints that package flinkrest calls. They respond as those of
-// Flink 1.20 were measured to:
+// Flink 1.13, 1.15, 1.20 and 2.2 were measured to:
 //
 //   - A stop that repeats a trigger id has the result of the first one.
 //   - Two different stops that overlap both fail, and the job keeps running.
@@ -22,9 +22,18 @@
 //   - A job's details and checkpoints are cached.
 //   - An application cluster exits when the result of the stop has been read once.
 //
+// [Config.Version] selects these differences:
+//
+//   - Before 1.15, a request with a trigger id is refused, and an application cluster whose job
+//     has ended serves nothing but the result of the stop.
+//   - Before 1.16, a savepoint does not say whether a stop wrote it.
+//   - Before 1.18, the cluster does not say whether it is a history server.
+//   - From 1.15 to 1.17, every stop of a job with a FlinkKafkaConsumer fails, and the job keeps running.
+//   - From 1.18 on, such a stop writes the offsets of the previous savepoint, or none.
+//
 // # Limits
 //
-//   - One job runs at a time. Its sources are KafkaSources with parallelism 1.
+//   - One job runs at a time. Its sources have parallelism 1.
 //   - The job reads uncommitted records, commits no offsets and takes no checkpoints.
 //   - The job discovers new partitions only if it has a topic pattern.
 //   - Savepoints are written to the local file system only. Flink cannot restore them.

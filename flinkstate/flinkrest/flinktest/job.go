@@ -41,10 +41,14 @@ type job struct {
 	cancel    context.CancelFunc
 	discovers bool       // new topics and partitions
 	more      [][]string // the topics of each source but the first
+	release   release
+	legacy    bool // the sources are FlinkKafkaConsumers
 
 	state    string
 	end      time.Time
-	last     object // the latest savepoint, as the REST API shows it
+	last     object  // the latest savepoint, as the REST API shows it
+	restored object  // the savepoint from which the job has restarted
+	listed   offsets // what a FlinkKafkaConsumer last put into its state
 	taken    int64
 	stopping *operation
 
@@ -73,6 +77,7 @@ func (c *Cluster) startJob(ctx context.Context, next offsets) (*job, error) {
 	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	j := &job{id: randomHex(16), start: time.Now(), cancel: cancel, more: c.cfg.MoreSources, discovers: c.cfg.Pattern != nil, state: running, next: offsets{}}
+	j.release, j.legacy = c.release, c.cfg.LegacySource
 	for tp, offset := range next {
 		j.read(source, tp, offset)
 	}
@@ -179,17 +184,21 @@ func (j *job) finish(state string) {
 	}
 }
 
-// savepoint writes a savepoint below dir, which is a local path or a file: URI.
-func (j *job) savepoint(dir string, stop bool) (string, error) {
+// savepoint writes a savepoint below dir, which is a local path or a file: URI. The job is then
+// in the given state.
+func (j *job) savepoint(dir string, stop bool, state string) (string, error) {
 	if j.state != running {
 		return "", fmt.Errorf("org.apache.flink.runtime.messages.FlinkJobNotFoundException: Could not find Flink job (%s)", j.id)
 	}
 	j.copying.Lock()
 	defer j.copying.Unlock()
 	path := filepath.Join(strings.TrimPrefix(dir, "file:"), "savepoint-"+j.id[:6]+"-"+randomHex(6))
+	if !j.legacy || !stop || j.release < 15 { // later, a stop closes a FlinkKafkaConsumer before its state is written
+		j.listed = maps.Clone(j.next)
+	}
 	err := errors.New("no file system for this location")
 	if filepath.IsAbs(path) {
-		err = errors.Join(os.MkdirAll(path, 0o700), os.WriteFile(filepath.Join(path, "_metadata"), metadata(j.taken+1, j.bySource(j.next), stop), 0o600))
+		err = errors.Join(os.MkdirAll(path, 0o700), os.WriteFile(filepath.Join(path, "_metadata"), metadata(j.release, j.legacy, j.taken+1, j.bySource(j.listed), stop), 0o600))
 	}
 	if err != nil {
 		return "", fmt.Errorf("java.io.IOException: Failed to create savepoint directory at %s: %w", dir, err)
@@ -202,7 +211,9 @@ func (j *job) savepoint(dir string, stop bool) (string, error) {
 	}
 	if stop {
 		j.last["checkpoint_type"] = "SYNC_SAVEPOINT"
-		j.finish(finished)
+	}
+	if state != running {
+		j.finish(state)
 	}
 	return "file:" + path, nil
 }

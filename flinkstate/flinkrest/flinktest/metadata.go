@@ -35,13 +35,20 @@ const (
 // next offsets. The job has one KafkaSource, and its sink has no state. Write the file to a
 // directory to get a savepoint without running a job.
 func Metadata(next map[offsetmap.TopicPartition]int64) []byte {
-	return metadata(1, []offsets{next}, true)
+	return metadata(20, false, 1, []offsets{next}, true)
 }
 
-func metadata(id int64, sources []offsets, stop bool) []byte {
+func metadata(r release, legacy bool, id int64, sources []offsets, stop bool) []byte {
 	var operators []byte
 	for i, next := range sources {
-		operators = append(operators, sourceState(vertexID(i), next)...)
+		state := sourceState
+		if legacy {
+			state = consumerState
+		}
+		operators = append(operators, state(vertexID(i), next)...)
+	}
+	if r < 16 {
+		return encode(0x4960672d, 3, id, 0, len(sources), operators)
 	}
 	name, action := "Savepoint", "NONE"
 	if stop {
@@ -65,6 +72,38 @@ func sourceState(id string, next offsets) []byte {
 	subtask := encode(0, 1, reader, 0, int8(0), int8(0), 0, 0)
 	operator, _ := hex.DecodeString(id)
 	return encode(operator, 1, 128, enumerator, 1, subtask)
+}
+
+// consumerState returns the state of a FlinkKafkaConsumer with parallelism 1. Kryo writes its elements.
+func consumerState(id string, next offsets) []byte {
+	const state, class, notNull, unreadEarliest = "topic-partition-offset-states", 0x57, 1, -915623761775
+	stream := encode(5, int16(1), state, 0, 1, "OPERATOR_STATE_DISTRIBUTION_MODE", "UNION", 1, "VALUE_SERIALIZER", []byte("snapshot"), int16(0))
+	var starts []byte
+	for _, tp := range slices.SortedFunc(maps.Keys(next), offsetmap.TopicPartition.Compare) {
+		starts = append(starts, encode(int64(len(stream)))...)
+		stream = append(binary.AppendVarint(append(stream, class, notNull, 0), int64(tp.Partition)), notNull)
+		last := next[tp] - 1
+		if next[tp] == earliest {
+			last = unreadEarliest
+		}
+		stream = append(stream, encode(kryoString(tp.Topic), last)...)
+	}
+	list := encode(int8(4), 1, state, int8(1), len(next), starts, inline(stream))
+	operator, _ := hex.DecodeString(id)
+	return encode(operator, 1, 128, int8(0), 1, 0, 1, list, 0, int8(0), int8(0), 0, 0)
+}
+
+// kryoString encodes an ASCII string.
+func kryoString(s string) []byte {
+	switch n := len(s) + 1; {
+	case len(s) == 1:
+		return []byte{0x80 | byte(n), s[0]}
+	case len(s) >= 64:
+		return append([]byte{0xc0 | byte(n&0x3f), byte(n >> 6)}, s...)
+	}
+	b := []byte(s)
+	b[len(b)-1] |= 0x80
+	return b
 }
 
 func inline(b []byte) []byte { return encode(int8(1), "file:/inline", sized(b)) }

@@ -13,8 +13,6 @@ import (
 
 type object = map[string]any
 
-const vertexName = "Source: Kafka -> Sink: Writer -> Sink: Committer"
-
 // An operation is a savepoint or a stop that was requested through the REST API.
 type operation struct {
 	stop              bool
@@ -41,7 +39,8 @@ func (c *Cluster) handler() http.Handler {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			c.mu.Lock()
 			defer c.mu.Unlock()
-			if c.exited {
+			// Before Flink 1.15, a cluster that is shutting down serves only the result of the stop.
+			if c.exited || c.cfg.Application && c.release < 15 && c.latest().state != running && r.PathValue("trigger") == "" {
 				panic(http.ErrAbortHandler)
 			}
 			var body any
@@ -58,7 +57,7 @@ func (c *Cluster) handler() http.Handler {
 			if refused, ok := body.(refusal); ok {
 				w.WriteHeader(refused.status)
 				body = object{"errors": []string{refused.text}}
-			} else if r.Method == http.MethodPost {
+			} else if r.Method != http.MethodGet {
 				w.WriteHeader(http.StatusAccepted)
 			}
 			_ = json.NewEncoder(w).Encode(body) // the client may have gone
@@ -69,19 +68,24 @@ func (c *Cluster) handler() http.Handler {
 	fixed("/", refusal{http.StatusNotFound, "Not found"})
 	fixed("GET /config", object{
 		"flink-version": c.cfg.Version, "refresh-interval": c.cfg.Refresh.Milliseconds(),
-		"features": object{"web-submit": !c.cfg.Application, "web-history": false},
+		"features": c.release.features(c.cfg.Application),
 	})
 	settings := []object{}
 	if c.cfg.SavepointDir != "" {
 		settings = append(settings, object{"key": "state.savepoints.dir", "value": c.cfg.SavepointDir})
 	}
+	if c.cfg.Application {
+		settings = append(settings, object{"key": "execution.target", "value": "embedded"})
+	}
 	fixed("GET /jobmanager/config", settings)
+	fixed("GET /taskmanagers", object{"taskmanagers": []object{{"id": "127.0.0.1:6122-000000"}}})
 	fixed("GET /jobs/{job}/config", object{"execution-config": object{"restart-strategy": "Cluster level default restart strategy"}})
 	fixed("GET /jobs/{job}/checkpoints/config", object{"mode": "exactly_once", "interval": 60000})
 	var nodes, vertices []object
+	name, description := c.release.vertex(c.cfg.LegacySource)
 	for i := range 1 + len(c.cfg.MoreSources) {
-		nodes = append(nodes, object{"id": vertexID(i), "description": "Source: Kafka<br/>+- Sink: Writer<br/>   +- Sink: Committer<br/>"})
-		vertices = append(vertices, object{"id": vertexID(i), "name": vertexName, "parallelism": 1})
+		nodes = append(nodes, object{"id": vertexID(i), "description": description})
+		vertices = append(vertices, object{"id": vertexID(i), "name": name, "parallelism": 1})
 	}
 	fixed("GET /jobs/{job}/plan", object{"plan": object{"nodes": nodes}})
 	route("GET /jobs/overview", func(*job, *http.Request) any {
@@ -97,14 +101,19 @@ func (c *Cluster) handler() http.Handler {
 		return details
 	}))
 	route("GET /jobs/{job}/checkpoints", c.caching(func(j *job) any {
-		inProgress := 0
+		history := []object{}
 		if j.stopping != nil {
-			inProgress = 1
+			history = append(history, object{"id": j.taken + 1, "status": "IN_PROGRESS", "is_savepoint": true, "checkpoint_type": "SYNC_SAVEPOINT"})
 		}
-		return object{"counts": object{"in_progress": inProgress}, "latest": object{"savepoint": j.last}}
+		counts := object{"in_progress": len(history)}
+		if j.last != nil {
+			history = append(history, j.last)
+		}
+		return object{"counts": counts, "latest": object{"savepoint": j.last, "restored": j.restored}, "history": history}
 	}))
 	route("GET /jobs/{job}/vertices/{vertex}/subtasks/metrics", (*job).metrics)
 	route("POST /jobs/{job}/savepoints", c.trigger)
+	route("PATCH /jobs/{job}", c.cancel)
 	route("POST /jobs/{job}/stop", c.trigger)
 	route("GET /jobs/{job}/savepoints/{trigger}", c.result)
 	return mux
@@ -136,8 +145,12 @@ func (j *job) metrics(r *http.Request) any {
 		}
 	}
 	for tp, next := range own {
-		prefix := fmt.Sprintf("Source__Kafka.KafkaSourceReader.topic.%s.partition.%d.", strings.ReplaceAll(tp.Topic, ".", "_"), tp.Partition)
-		values[prefix+"currentOffset"], values[prefix+"committedOffset"] = max(next-1, -1), -1
+		name := "Source__Kafka.KafkaSourceReader.topic.%s.partition.%d.%sOffset"
+		if j.legacy {
+			name = "Source__Custom_Source.KafkaConsumer.topic.%s.partition.%d.%sOffsets"
+		}
+		topic := strings.ReplaceAll(tp.Topic, ".", "_")
+		values[fmt.Sprintf(name, topic, tp.Partition, "current")], values[fmt.Sprintf(name, topic, tp.Partition, "committed")] = max(next-1, -1), -1
 	}
 	names := slices.Sorted(maps.Keys(values))
 	if get := r.URL.Query().Get("get"); get != "" {
@@ -154,21 +167,40 @@ func (j *job) metrics(r *http.Request) any {
 	return answer
 }
 
+func (c *Cluster) cancel(j *job, _ *http.Request) any {
+	switch j.state {
+	case running:
+		c.stops = append(c.stops, randomHex(16))
+		j.finish(canceled)
+		c.exited = c.cfg.Application
+	case finished, failed:
+		return refusal{http.StatusConflict, "Job cancellation failed because the job has already reached another terminal state (" + j.state + ")."}
+	}
+	return object{}
+}
+
 // trigger begins a savepoint or a stop.
 func (c *Cluster) trigger(j *job, r *http.Request) any {
 	var req struct {
 		SavepointDir string `json:"target-directory"`
 		StopDir      string `json:"targetDirectory"`
 		ID           string `json:"triggerId"`
+		Drain        bool   `json:"drain"`
+		Cancel       bool   `json:"cancel-job"`
+		Format       string `json:"formatType"`
 	}
-	err := json.NewDecoder(r.Body).Decode(&req)
+	body := json.NewDecoder(r.Body)
+	if c.release < 19 {
+		body.DisallowUnknownFields()
+	}
+	err := body.Decode(&req)
 	op, id, dir := &operation{stop: strings.HasSuffix(r.URL.Path, "/stop")}, cmp.Or(req.ID, randomHex(16)), req.SavepointDir
 	if op.stop {
 		dir = req.StopDir
 	}
 	accepted := object{"request-id": id}
 	switch dir = cmp.Or(dir, c.cfg.SavepointDir); {
-	case err != nil || len(id) != 32 || strings.Trim(id, "0123456789abcdef") != "":
+	case err != nil || c.release < 15 && req.ID+req.Format != "" || len(id) != 32 || strings.Trim(id, "0123456789abcdef") != "":
 		return refusal{http.StatusBadRequest, "Request did not match expected format."}
 	case dir == "":
 		return refusal{http.StatusBadRequest, "Config key [execution.checkpointing.savepoint-dir] is not set. Property [targetDirectory] must be provided."}
@@ -217,7 +249,12 @@ func (c *Cluster) complete(j *job, op *operation, dir string) {
 		return
 	}
 	var err error
-	if op.location, err = j.savepoint(dir, op.stop); err != nil {
+	if op.stop {
+		op.location, err = c.stop(j, dir)
+	} else {
+		op.location, err = j.savepoint(dir, false, running)
+	}
+	if err != nil {
 		op.failure = err.Error()
 	}
 }
@@ -229,10 +266,11 @@ func (c *Cluster) result(j *job, r *http.Request) any {
 		return refusal{http.StatusNotFound, fmt.Sprintf("There is no savepoint operation with triggerId=%s for job %s.", r.PathValue("trigger"), j.id)}
 	case !op.completed():
 		return object{"status": object{"id": "IN_PROGRESS"}, "operation": nil}
-	case op.failure != "":
+	}
+	c.exited = c.cfg.Application && op.stop && j.state != running
+	if op.failure != "" {
 		trace := "java.util.concurrent.CompletionException: The savepoint could not be completed.\n\tat java.base/java.lang.Thread.run(Thread.java:840)\nCaused by: " + op.failure + "\n\t... 3 more\n"
 		return object{"status": completed, "operation": object{"failure-cause": object{"class": "java.util.concurrent.CompletionException", "stack-trace": trace}}}
 	}
-	c.exited = c.cfg.Application && op.stop
 	return object{"status": completed, "operation": object{"location": op.location}}
 }
