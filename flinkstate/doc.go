@@ -24,7 +24,7 @@
 // ended, because the group of a KafkaSource is Empty even while the job runs.
 //
 // [PrepareRewrite] supports rollback. It creates a new savepoint from an old one, with
-// new offsets for one source.
+// new offsets for one source, or for all.
 //
 // # Supported state
 //

@@ -21,15 +21,17 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// A Rewrite gives the offsets from which a Kafka source will resume in a new savepoint.
+// A Rewrite gives the offsets from which a job's Kafka sources will resume in a new savepoint.
 // See [PrepareRewrite].
 //
-// Every partition of the source must be in [Rewrite.Next] or in [Rewrite.Kept]. A forgotten
+// Every partition of the selected sources must be in [Rewrite.Next] or in [Rewrite.Kept]. A forgotten
 // partition would resume from its old offset and duplicate the records copied since then.
 type Rewrite struct {
-	// Source selects the source, as in [Snapshot.Source]. It may be empty if the job
-	// has only one source.
+	// Source selects a source, as in [Snapshot.Select]. By default, all are rewritten.
 	Source string
+	// Readers says which source gets the added partitions of a topic, by operator id. It is needed
+	// only if several sources are rewritten, and not exactly one of them has that topic.
+	Readers map[string]string
 	// Cluster selects the cluster of a DynamicKafkaSource: see [Snapshot.InCluster].
 	// Partitions of other clusters are not changed.
 	Cluster string
@@ -98,9 +100,7 @@ func (c *SplitChange) compare(o *SplitChange) int {
 // A PreparedRewrite is a validated new savepoint that has not been written yet.
 type PreparedRewrite struct {
 	snapshot *Snapshot
-	operator string // id of the source
-	cluster  string
-	changes  []SplitChange
+	sources  map[string]sourceChanges // by operator id
 	metadata []byte
 	files    []copiedFile
 	dropped  []Transaction
@@ -109,6 +109,12 @@ type PreparedRewrite struct {
 	maxBytes int64
 	// reopen opens the old savepoint's store again and passes it to use.
 	reopen func(use func(*store) error) error
+}
+
+// sourceChanges are the changes to one source.
+type sourceChanges struct {
+	cluster string // only one cluster of a source is rewritten
+	changes []SplitChange
 }
 
 // PrepareRewrite reads the savepoint in the directory dir of fsys, like [Read], and
@@ -153,8 +159,15 @@ func prepare(open func(use func(*store, string) error) error, r Rewrite) (p *Pre
 // Snapshot returns the old savepoint as it was read.
 func (p *PreparedRewrite) Snapshot() *Snapshot { return p.snapshot }
 
-// Changes returns the change to each split of the source, sorted by partition.
-func (p *PreparedRewrite) Changes() []SplitChange { return slices.Clone(p.changes) }
+// Changes returns the change to each split of the selected sources, sorted by partition.
+func (p *PreparedRewrite) Changes() []SplitChange {
+	var all []SplitChange
+	for _, source := range p.sources {
+		all = append(all, source.changes...)
+	}
+	slices.SortFunc(all, func(a, b SplitChange) int { return a.compare(&b) })
+	return all
+}
 
 // Committables returns the transactions that [Rewrite.WithoutCommittables] removes.
 func (p *PreparedRewrite) Committables() []Transaction { return slices.Clone(p.dropped) }
@@ -193,17 +206,23 @@ func (s *store) prepare(name string, r Rewrite) (*PreparedRewrite, error) {
 			return nil, err
 		}
 	}
-	src, err := snap.Source(r.Source)
+	selected, err := snap.Select(r.Source)
 	if err != nil {
 		return nil, err
 	}
-	w, err := newRewriting(s, whole, b, &src, r)
+	w, err := newRewriting(s, whole, b, r.WithoutCommittables)
 	if err != nil {
 		return nil, err
 	}
-	w.decide()
-	if err := w.rewriteSource(); err != nil {
-		return nil, err
+	sources := map[string]sourceChanges{}
+	for i, share := range w.divide(r, selected) {
+		w.begin(&selected[i], share)
+		w.decide()
+		if err := w.rewriteSource(); err != nil {
+			return nil, err
+		}
+		sources[w.src.OperatorID] = sourceChanges{w.cluster, w.changes}
+		w.rewritten = append(w.rewritten, w.states...)
 	}
 	w.dropCommittables()
 	if err := w.rewriteHandles(); err != nil {
@@ -212,9 +231,8 @@ func (s *store) prepare(name string, r Rewrite) (*PreparedRewrite, error) {
 	if len(w.problems) > 0 {
 		return nil, w.refusal()
 	}
-	slices.SortFunc(w.changes, func(a, b SplitChange) int { return a.compare(&b) })
 	return &PreparedRewrite{
-		snapshot: whole, operator: src.OperatorID, cluster: w.cluster, changes: w.changes,
+		snapshot: whole, sources: sources,
 		metadata: splice(b, w.splices), files: w.files, dropped: w.dropped, dropping: w.dropping, maxBytes: s.maxBytes,
 	}, nil
 }
@@ -369,27 +387,24 @@ func (p *PreparedRewrite) compare(is *Snapshot, err error) ([]File, error) {
 	if err != nil {
 		return nil, err
 	}
-	want := p.wanted()
-	i := slices.IndexFunc(is.Sources, func(s Source) bool { return s.OperatorID == p.operator })
-	if i < 0 {
-		return nil, fmt.Errorf("operator %s is no longer a source", p.operator)
-	}
-	got := is.Sources[i].Partitions
-	if len(got) != len(want) {
-		return nil, fmt.Errorf("the source has %s, not %d", english.Count(len(got), "partition"), len(want))
-	}
-	for i := range want {
-		if got[i] != want[i] {
-			return nil, fmt.Errorf("%v is %+v, not %+v", want[i].TopicPartition, got[i], want[i])
-		}
-	}
-	for _, s := range is.Sources {
-		if j := slices.IndexFunc(p.snapshot.Sources, func(o Source) bool { return o.OperatorID == s.OperatorID }); s.OperatorID != p.operator && (j < 0 || !reflect.DeepEqual(p.snapshot.Sources[j], s)) {
-			return nil, fmt.Errorf("source %s differs", s.OperatorID)
-		}
-	}
 	if len(is.Sources) != len(p.snapshot.Sources) || is.Kind != p.snapshot.Kind || is.CheckpointID != p.snapshot.CheckpointID || is.MetadataVersion != p.snapshot.MetadataVersion {
 		return nil, errors.New("the snapshot kind, checkpoint id or sources differ")
+	}
+	for i, old := range p.snapshot.Sources {
+		now := is.Sources[i]
+		changes, rewritten := p.sources[old.OperatorID]
+		if now.OperatorID != old.OperatorID || !rewritten && !reflect.DeepEqual(old, now) {
+			return nil, fmt.Errorf("source %s differs", old.OperatorID)
+		}
+		got, want := now.Partitions, changes.appliedTo(old.Partitions)
+		if len(got) != len(want) {
+			return nil, fmt.Errorf("the source has %s, not %d", english.Count(len(got), "partition"), len(want))
+		}
+		for i := range want {
+			if got[i] != want[i] {
+				return nil, fmt.Errorf("%v is %+v, not %+v", want[i].TopicPartition, got[i], want[i])
+			}
+		}
 	}
 	return is.Files, p.compareStates(is)
 }
@@ -405,9 +420,9 @@ func (p *PreparedRewrite) compareStates(is *Snapshot) error {
 			if s.Name == committerState && p.dropping[op.ID] {
 				want[k] = 0
 			}
-			if op.ID == p.operator && (s.Name == readerState || s.Name == legacyState) {
-				for i := range p.changes {
-					if p.changes[i].How == SplitAdded {
+			if s.Name == readerState || s.Name == legacyState {
+				for _, change := range p.sources[op.ID].changes {
+					if change.How == SplitAdded {
 						want[k]++
 					}
 				}
@@ -429,11 +444,10 @@ func (p *PreparedRewrite) compareStates(is *Snapshot) error {
 	return nil
 }
 
-// wanted returns the expected positions of the source after the rewrite.
-func (p *PreparedRewrite) wanted() []offsetmap.Position {
-	i := slices.IndexFunc(p.snapshot.Sources, func(s Source) bool { return s.OperatorID == p.operator })
-	ps := slices.Clone(p.snapshot.Sources[i].Partitions)
-	at := make(map[offsetmap.TopicPartition]int, len(ps)) // only one cluster of a source is rewritten
+// appliedTo returns the expected positions of the source after the rewrite.
+func (p sourceChanges) appliedTo(old []offsetmap.Position) []offsetmap.Position {
+	ps := slices.Clone(old)
+	at := make(map[offsetmap.TopicPartition]int, len(ps))
 	for i := range ps {
 		if ps[i].Cluster == p.cluster {
 			at[ps[i].TopicPartition] = i

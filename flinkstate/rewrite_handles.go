@@ -61,7 +61,7 @@ func (w *rewriting) rewriteHandles() error {
 		return nil
 	}
 	changed := map[*handlePlace]*rewrittenState{}
-	for _, s := range w.states {
+	for _, s := range w.rewritten {
 		if s.changed {
 			changed[s.place] = s
 		}

@@ -14,36 +14,44 @@ import (
 
 // rewriting holds the state of one savepoint rewrite.
 type rewriting struct {
-	store    *store
-	snapshot *Snapshot
-	src      *Source
-	cluster  string // of src, where it has clusters
-	request  Rewrite
+	sourceRewriting
+	store               *store
+	snapshot            *Snapshot
+	withoutCommittables bool
 
-	metadata []byte
-	op       *operator
-	places   []handlePlace
-	handles  []int // the operator state handles among them
-	topics   *topicTable
+	metadata  []byte
+	operators []operator
+	places    []handlePlace
+	handles   []int // the operator state handles among them
+	topics    *topicTable
+
+	rewritten []*rewrittenState // of the sources that are done
+	problems  []RewriteProblem
+	splices   []edit // of the metadata
+	files     []copiedFile
+	names     map[string]bool // file names in the new directory
+	dropped   []Transaction
+	dropping  map[string]bool // operators whose committables are left out
+}
+
+// sourceRewriting is the part of a rewrite that concerns the current source.
+type sourceRewriting struct {
+	src     *Source
+	op      *operator
+	cluster string // of src, where it has clusters
+	request Rewrite
 
 	// The planned changes to existing splits, and the partitions that get a new split.
 	splits map[offsetmap.TopicPartition]*SplitChange
 	added  []offsetmap.TopicPartition
 
-	states   []*rewrittenState
-	changes  []SplitChange
-	problems []RewriteProblem
-	splices  []edit // of the metadata
-	files    []copiedFile
-	names    map[string]bool // file names in the new directory
-	dropped  []Transaction
-	dropping map[string]bool // operators whose committables are left out
+	states  []*rewrittenState
+	changes []SplitChange
 }
 
-func newRewriting(s *store, snap *Snapshot, b []byte, src *Source, r Rewrite) (*rewriting, error) {
+func newRewriting(s *store, snap *Snapshot, b []byte, withoutCommittables bool) (*rewriting, error) {
 	w := &rewriting{
-		store: s, snapshot: snap, src: src, request: r, metadata: b,
-		splits: map[offsetmap.TopicPartition]*SplitChange{},
+		store: s, snapshot: snap, metadata: b, withoutCommittables: withoutCommittables,
 		names:  map[string]bool{metadataName: true},
 		topics: newTopicTable(),
 	}
@@ -60,9 +68,57 @@ func newRewriting(s *store, snap *Snapshot, b []byte, src *Source, r Rewrite) (*
 			w.names[path.Clean(p.stream.path)] = true
 		}
 	}
-	i := slices.IndexFunc(m.operators, func(op operator) bool { return op.ID == src.OperatorID })
-	w.op = &m.operators[i]
+	w.operators = m.operators
 	return w, nil
+}
+
+// begin turns to a source.
+func (w *rewriting) begin(src *Source, r Rewrite) {
+	i := slices.IndexFunc(w.operators, func(op operator) bool { return op.ID == src.OperatorID })
+	w.sourceRewriting = sourceRewriting{src: src, op: &w.operators[i], request: r, splits: map[offsetmap.TopicPartition]*SplitChange{}}
+}
+
+// divide returns each source's share of the request. A partition goes to the source that has it,
+// or else to the reader of its topic.
+func (w *rewriting) divide(r Rewrite, sources Selection) []Rewrite {
+	if len(sources) == 1 {
+		return []Rewrite{r}
+	}
+	shares := make([]Rewrite, len(sources))
+	holder, readers := map[offsetmap.TopicPartition]*Rewrite{}, map[string][]*Rewrite{}
+	for i := range sources {
+		shares[i].Next = map[offsetmap.TopicPartition]offsetmap.NextOffset{}
+		for _, p := range sources[i].Partitions {
+			holder[p.TopicPartition] = &shares[i]
+		}
+		for _, topic := range sources[i : i+1].Topics() {
+			readers[topic] = append(readers[topic], &shares[i])
+		}
+	}
+	shareOf := func(tp offsetmap.TopicPartition) *Rewrite {
+		switch named := slices.IndexFunc(sources, func(s Source) bool { return s.OperatorID == r.Readers[tp.Topic] }); {
+		case holder[tp] != nil:
+			return holder[tp]
+		case named >= 0:
+			return &shares[named]
+		case len(readers[tp.Topic]) == 1:
+			return readers[tp.Topic][0]
+		}
+		w.problem(PartitionNotInState, tp, "the state has no split for this partition, and does not show which of the job's sources would read it: name that source in Rewrite.Readers")
+		return &Rewrite{Next: map[offsetmap.TopicPartition]offsetmap.NextOffset{}}
+	}
+	for tp, next := range r.Next {
+		shareOf(tp).Next[tp] = next
+	}
+	for _, tp := range r.Kept {
+		share := shareOf(tp)
+		share.Kept = append(share.Kept, tp)
+	}
+	for _, tp := range r.Added {
+		share := shareOf(tp)
+		share.Added = append(share.Added, tp)
+	}
+	return shares
 }
 
 // decide plans the change to each split, or records why it is impossible.
@@ -489,7 +545,7 @@ func (w *rewriting) onlyInEnumerator(tp offsetmap.TopicPartition) bool {
 // dropCommittables removes the prepared transactions from KafkaSink committers. Only
 // the element offsets are removed: the bytes stay in their files.
 func (w *rewriting) dropCommittables() {
-	if !w.request.WithoutCommittables {
+	if !w.withoutCommittables {
 		return
 	}
 	w.dropping = map[string]bool{}

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -535,5 +536,39 @@ func TestFilesFromElsewhereGetNamesOfTheirOwn(t *testing.T) {
 	is := contents(t, write(t, p))
 	if len(is) != 4 || string(is["a"]) != string(other) || string(is["state"]) != string(other) || len(is["1-a"]) != len(a) {
 		t.Errorf("files: %d", len(is))
+	}
+}
+
+func TestARewriteWithoutASelectorChangesAllSources(t *testing.T) {
+	t.Parallel()
+	const dir = "testdata/savepoints/flink-1.18-three-sources/savepoint"
+	old, err := flinkstate.ReadDir(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := flinkstate.Rewrite{Next: nextOffsets{}}
+	for _, src := range old.Sources {
+		maps.Copy(r.Next, golden.Beyond(src, "").Next)
+	}
+	later := offsetmap.TopicPartition{Topic: "later"}
+	r.Next[later], r.Added = next(t, 7), []offsetmap.TopicPartition{later}
+	_, err = flinkstate.PrepareRewriteDir(dir, r)
+	expectRefused(t, err, flinkstate.PartitionNotInState)
+
+	r.Readers = map[string]string{later.Topic: old.Sources[1].OperatorID}
+	p, err := flinkstate.PrepareRewriteDir(dir, r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	is, err := flinkstate.ReadDir(write(t, p))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, src := range old.Sources {
+		want := moved(src, r)
+		if i == 1 {
+			want.Partitions = append(want.Partitions, offsetmap.Position{TopicPartition: later, Next: next(t, 7)})
+		}
+		same(t, "source "+src.OperatorID, want, is.Sources[i])
 	}
 }

@@ -2,6 +2,7 @@ package flinkstate
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -29,6 +30,9 @@ type Snapshot struct {
 	// Sources has one entry for each Kafka source, sorted by operator id. It is never
 	// empty. Sources are never merged, even if they share a partition.
 	Sources []Source `json:"sources"`
+
+	// OtherClusters lists the clusters whose partitions [Snapshot.InCluster] has left out, sorted.
+	OtherClusters []string `json:"otherClusters,omitempty"`
 
 	// Sinks lists the transactions of Kafka sinks, sorted by operator id. A sink whose
 	// state could not be read is omitted, and [State.NotRead] says why.
@@ -304,8 +308,8 @@ const minPrefix = 4
 //
 // If the selector does not match exactly one source, the error is a [*SelectorError]
 // that lists the choices. This includes a selector that is the uid of one source and
-// the name of another, and the id or uid of an operator that is not a source. Sources
-// are never merged, because they may have different offsets for the same partition.
+// the name of another, and the id or uid of an operator that is not a source. [Snapshot.Select]
+// returns several sources.
 func (s *Snapshot) Source(selector string) (Source, error) {
 	if selector == "" {
 		if len(s.Sources) == 1 {
@@ -333,6 +337,52 @@ func (s *Snapshot) Source(selector string) (Source, error) {
 		}
 	}
 	return Source{}, s.selectorError(selector, fmt.Sprintf("%q matches no source", selector))
+}
+
+// Select is like [Snapshot.Source], but an empty selector matches all sources. That fails if two
+// of them share a partition.
+func (s *Snapshot) Select(selector string) (Selection, error) {
+	if selector != "" {
+		source, err := s.Source(selector)
+		if err != nil {
+			return nil, err
+		}
+		return Selection{source}, nil
+	}
+	if len(s.Sources) == 0 {
+		return nil, s.selectorError("", "the job has no sources")
+	}
+	if shared := sharedPartitions(s.Sources); len(shared) > 0 {
+		return nil, s.selectorError("", fmt.Sprintf("two of the job's %d sources read the same partition, and none was selected", len(s.Sources)))
+	}
+	return s.Sources, nil
+}
+
+// A Selection holds sources of one job.
+type Selection []Source
+
+// Positions returns the partitions of all sources, sorted.
+func (s Selection) Positions() []offsetmap.Position {
+	if len(s) == 1 {
+		return s[0].Partitions
+	}
+	var all []offsetmap.Position
+	for i := range s {
+		all = append(all, s[i].Partitions...)
+	}
+	slices.SortStableFunc(all, func(a, b offsetmap.Position) int { return a.Compare(b.TopicPartition) })
+	return all
+}
+
+// Topics returns the topics of all sources, sorted.
+func (s Selection) Topics() []string {
+	var topics []string
+	for _, p := range s.Positions() {
+		if len(topics) == 0 || topics[len(topics)-1] != p.Topic {
+			topics = append(topics, p.Topic)
+		}
+	}
+	return topics
 }
 
 func (s *Snapshot) sources(fits func(id, uid, name string) bool) []*Source {

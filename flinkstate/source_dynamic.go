@@ -179,6 +179,8 @@ func (s *Snapshot) InCluster(id string) (*Snapshot, error) {
 	found := false
 	for _, src := range s.Sources {
 		if src.Kind == DynamicKafkaSource {
+			others := slices.DeleteFunc(src.clusterIDs(), func(other string) bool { return other == id })
+			out.OtherClusters = slices.Compact(slices.Sorted(slices.Values(slices.Concat(out.OtherClusters, others))))
 			src = src.in(id)
 			if len(src.Partitions) == 0 {
 				out.leaveOut(src.OperatorID, fmt.Sprintf("is a DynamicKafkaSource without partitions of cluster %q", id))

@@ -2,6 +2,7 @@ package flinkrest
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -97,6 +98,18 @@ func (v Vertex) BeyondCopying() []string {
 		}
 	}
 	return out
+}
+
+// Sources returns the [Vertex.Operators] that are named like a source.
+func (v Vertex) Sources() []string {
+	return slices.DeleteFunc(v.Operators(), func(name string) bool { return !strings.HasPrefix(name, "Source: ") })
+}
+
+// Sinks returns the [Vertex.Operators] that are named like a sink. A committer belongs to a writer,
+// and is left out.
+func (v Vertex) Sinks() []string {
+	others := append(v.BeyondCopying(), v.Sources()...)
+	return slices.DeleteFunc(v.Operators(), func(name string) bool { return slices.Contains(others, name) || strings.Contains(name, "Committer") })
 }
 
 // isSinkOf114 recognizes "Sink " followed by the sink's name. Users can give any operator such
