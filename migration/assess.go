@@ -56,8 +56,9 @@ func (m *Migration) assessRunningJob(ctx context.Context, req PlanRequest, topic
 	for _, t := range result.Topics {
 		largest[t.Source] = t.LargestRecord
 		if !slices.Contains(topics, t.Source) {
-			warn(t.Source, fmt.Sprintf("the job also reads %s, which is not in this migration; nothing will copy that topic after the job has stopped", t.Source))
-		} else if t.DropsTombstones && len(reasons) == 0 {
+			continue // flink/not-replaced
+		}
+		if t.DropsTombstones && len(reasons) == 0 {
 			warn(t.Source, fmt.Sprintf("the job drops the tombstones of %s, but MirrorMaker 2 will copy them, so consumers will receive null values", t.Source))
 		}
 		if t.Foreign > 0 && len(reasons) == 0 {

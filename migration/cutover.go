@@ -57,6 +57,11 @@ type CutoverRequest struct {
 	Watch WatchOptions
 }
 
+// WithPartOfJob says that the migration replaces only the selected source of a job, and that
+// other migrations replace the rest. [Migration.Cutover] then reports the rest without blocking.
+// By default, a cutover must replace the whole job.
+func WithPartOfJob() Option { return func(m *Migration) { m.partOfJob = true } }
+
 // StageDrafted is reached by a cutover that has checked everything and has changed nothing.
 // [Migration.Status] never reports it, because there is no plan yet.
 const StageDrafted Stage = "drafted"
@@ -80,6 +85,15 @@ type CutoverResult struct {
 	Proof *Proof
 }
 
+// NotReplaced returns a sentence for each part of the job that nothing copies, because a waiver
+// has left it out of the plan. The job is fully replaced only if there is none.
+func (r *CutoverResult) NotReplaced() []string {
+	if r.Plan == nil {
+		return nil
+	}
+	return preflight.NotReplaced(r.Plan.Body.Findings)
+}
+
 // Cutover replaces the running Flink job with the connector. While the job runs, it runs every
 // check, makes a [Draft] and creates the connector. It then stops the job with a savepoint, makes
 // the plan, writes the offsets and reads them back. With an approval, it starts the connector and
@@ -96,7 +110,7 @@ type CutoverResult struct {
 // Other errors are those of the single steps.
 func (m *Migration) Cutover(ctx context.Context, req CutoverRequest) (*CutoverResult, error) {
 	own := *m
-	own.recent = &recentFacts{}
+	own.inCutover, own.recent = true, &recentFacts{}
 	own.cfg.Connect = &rememberingConnect{Connect: m.cfg.Connect}
 	c := &cutover{m: &own, req: req}
 	c.req.Observe, c.req.Running = true, false

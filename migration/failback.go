@@ -262,7 +262,7 @@ func (m *Migration) checkSavepointRestorable(ctx context.Context, plan *offsetma
 		unread.Unmade = true
 		return append(sortedFindings(kept), unread), nil
 	}
-	src, others, err := plannedSource(engine.OldSavepoint, plan, snap, cluster)
+	sources, others, err := plannedSources(engine.OldSavepoint, plan, snap, cluster)
 	if err != nil {
 		return nil, err
 	}
@@ -270,8 +270,9 @@ func (m *Migration) checkSavepointRestorable(ctx context.Context, plan *offsetma
 	for _, r := range plan.Body.Rows {
 		named[r.TopicPartition] = true
 	}
-	for _, p := range src.Partitions {
-		if _, listed := kept[p.TopicPartition]; !listed && !named[p.TopicPartition] {
+	uncopied := notReplaced(plan)
+	for _, p := range sources.Positions() {
+		if _, listed := kept[p.TopicPartition]; !listed && !named[p.TopicPartition] && !uncopied[p.Topic] {
 			kept[p.TopicPartition] = partitionKept(p.String(), "the partition is in the savepoint but not in the plan: the restored job reads it from the savepoint's offset, and duplicates any records that were copied since")
 		}
 	}

@@ -305,15 +305,15 @@ func TestTheSourceOfAPlanIsOfOneCluster(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			src, kept, err := plannedSource(engine.RewriteSavepoint, plan, c.snap, c.cluster)
+			src, kept, err := plannedSources(engine.RewriteSavepoint, plan, c.snap, c.cluster)
 			if c.refused != "" {
 				if err == nil || !strings.Contains(err.Error(), c.refused) {
 					t.Errorf("want %q, got %v", c.refused, err)
 				}
 				return
 			}
-			if err != nil || len(src.Partitions) != c.partitions {
-				t.Fatalf("%d partitions: %v", len(src.Partitions), err)
+			if err != nil || len(src.Positions()) != c.partitions {
+				t.Fatalf("%d partitions: %v", len(src.Positions()), err)
 			}
 			if (c.kept == "") != (len(kept) == 0) || len(kept) > 0 && !strings.Contains(kept[0].String(), c.kept) {
 				t.Errorf("want %q, got %v", c.kept, kept)
@@ -322,7 +322,7 @@ func TestTheSourceOfAPlanIsOfOneCluster(t *testing.T) {
 	}
 	changed := snapshot(position("", 0, "400"))
 	changed.Files[0].SHA256 = strings.Repeat("cd", 32)
-	if _, _, err := plannedSource(engine.RewriteSavepoint, plan, changed, ""); !errors.Is(err, ErrDrift) {
+	if _, _, err := plannedSources(engine.RewriteSavepoint, plan, changed, ""); !errors.Is(err, ErrDrift) {
 		t.Errorf("another savepoint: %v", err)
 	}
 }
@@ -348,7 +348,7 @@ func TestPartitionsInOnlyTheSavepointOrTheRollbackOffsetsAreReported(t *testing.
 	for _, partition := range []int32{0, 1, 2, 3, 9} {
 		b.Partitions = append(b.Partitions, offsetmap.Reverse{TopicPartition: offsetmap.TopicPartition{Topic: "orders", Partition: partition}, Next: next})
 	}
-	p, kept, err := prepareSavepoint(plan, b, SavepointFailback{})
+	p, kept, err := prepareSavepoint(plan, b, SavepointFailback{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -363,7 +363,7 @@ func TestPartitionsInOnlyTheSavepointOrTheRollbackOffsetsAreReported(t *testing.
 		t.Errorf("splits: %v", how)
 	}
 	b.Partitions = slices.Insert(b.Partitions, 4, offsetmap.Reverse{TopicPartition: offsetmap.TopicPartition{Topic: "orders", Partition: 4}, Next: next})
-	if _, kept, err := prepareSavepoint(plan, b, SavepointFailback{}); err != nil || len(kept) > 0 {
+	if _, kept, err := prepareSavepoint(plan, b, SavepointFailback{}, nil); err != nil || len(kept) > 0 {
 		t.Errorf("all of them: %+v, %v", kept, err)
 	}
 }

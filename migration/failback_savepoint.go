@@ -8,10 +8,12 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -120,7 +122,7 @@ func (m *Migration) rewriteSavepoint(ctx context.Context, plan *offsetmap.Plan, 
 	}
 	r.To = absoluteDirectory(r.To)
 	// Run the checks that need no wait first.
-	p, kept, err := prepareSavepoint(plan, b, r)
+	p, kept, err := prepareSavepoint(plan, b, r, m.connectorConfig)
 	if err != nil {
 		return nil, err
 	}
@@ -177,7 +179,7 @@ func (m *Migration) rewriteSavepoint(ctx context.Context, plan *offsetmap.Plan, 
 
 // prepareSavepoint computes the new savepoint. It returns a finding for each partition that
 // keeps its old offset.
-func prepareSavepoint(plan *offsetmap.Plan, b *FailbackOffsets, r SavepointFailback) (*flinkstate.PreparedRewrite, []offsetmap.Finding, error) {
+func prepareSavepoint(plan *offsetmap.Plan, b *FailbackOffsets, r SavepointFailback, config connectrest.Config) (*flinkstate.PreparedRewrite, []offsetmap.Finding, error) {
 	if plan.Body.Savepoint == nil {
 		return nil, nil, preflight.Blocked([]offsetmap.Finding{{
 			Check: "rollback/savepoint-changed", Severity: offsetmap.Block, Acceptable: offsetmap.Never,
@@ -193,18 +195,24 @@ func prepareSavepoint(plan *offsetmap.Plan, b *FailbackOffsets, r SavepointFailb
 	if err != nil {
 		return nil, nil, err
 	}
-	src, kept, err := plannedSource(engine.RewriteSavepoint, plan, snap, r.Cluster)
+	sources, kept, err := plannedSources(engine.RewriteSavepoint, plan, snap, r.Cluster)
 	if err != nil {
 		return nil, nil, err
 	}
-	rewrite := flinkstate.Rewrite{Source: src.OperatorID, Cluster: r.Cluster, WithoutCommittables: r.WithoutCommittables, Next: map[offsetmap.TopicPartition]offsetmap.NextOffset{}}
-	missing := map[offsetmap.TopicPartition]bool{}
+	rewrite := flinkstate.Rewrite{Cluster: r.Cluster, WithoutCommittables: r.WithoutCommittables, Next: map[offsetmap.TopicPartition]offsetmap.NextOffset{}}
+	if len(sources) == 1 {
+		rewrite.Source = sources[0].OperatorID
+	}
+	missing, uncopied := map[offsetmap.TopicPartition]bool{}, notReplaced(plan)
 	for _, p := range b.flinkOffsets() {
 		rewrite.Next[p.TopicPartition], missing[p.TopicPartition] = p.Next, true
 	}
-	for _, p := range src.Partitions {
-		if _, named := rewrite.Next[p.TopicPartition]; !named {
+	for _, p := range sources.Positions() {
+		_, named := rewrite.Next[p.TopicPartition]
+		if !named {
 			rewrite.Kept = append(rewrite.Kept, p.TopicPartition)
+		}
+		if !named && !uncopied[p.Topic] {
 			kept = append(kept, partitionKept(p.String(), "the partition is in the savepoint but not in the rollback offsets: the restored job reads it from the savepoint's offset, and duplicates any records that were copied since"))
 		}
 		if p.State != offsetmap.FinishedOrUnassigned {
@@ -212,11 +220,45 @@ func prepareSavepoint(plan *offsetmap.Plan, b *FailbackOffsets, r SavepointFailb
 		}
 	}
 	rewrite.Added = slices.SortedFunc(maps.Keys(missing), offsetmap.TopicPartition.Compare)
+	rewrite.Readers = readersByPattern(sources, rewrite.Added, config["topics"])
 	p, err := flinkstate.PrepareRewriteDir(from, rewrite, r.Read...)
 	if err != nil {
 		return nil, nil, err
 	}
 	return p, kept, sameSavepoint(engine.RewriteSavepoint, plan, p.Snapshot().Files)
+}
+
+// notReplaced returns the topics of the job that the plan has left out with a waiver. The connector
+// has not copied them, so their offsets in the savepoint are still right.
+func notReplaced(plan *offsetmap.Plan) map[string]bool {
+	topics := map[string]bool{}
+	for _, f := range plan.Body.Findings {
+		if f.Check == preflight.CheckNotReplaced && f.Accepted != nil {
+			topics[f.Scope] = true
+		}
+	}
+	return topics
+}
+
+// readersByPattern finds the source that would read each added topic: the only one whose topics
+// all match the same entry of the connector's topics.
+func readersByPattern(sources flinkstate.Selection, added []offsetmap.TopicPartition, topics string) map[string]string {
+	readers, known := map[string]string{}, sources.Topics()
+	for _, entry := range mm2config.SplitList(topics) {
+		pattern, err := mm2config.CompileJavaList(entry)
+		if err != nil {
+			continue // the rewrite refuses a topic without a reader
+		}
+		matching := slices.DeleteFunc(slices.Clone(sources), func(s flinkstate.Source) bool {
+			return len(s.Partitions) == 0 || slices.ContainsFunc(s.Partitions, func(p offsetmap.Position) bool { return !pattern.Matches(p.Topic) })
+		})
+		for _, tp := range added {
+			if len(matching) == 1 && pattern.Matches(tp.Topic) && !slices.Contains(known, tp.Topic) {
+				readers[tp.Topic] = matching[0].OperatorID
+			}
+		}
+	}
+	return readers
 }
 
 // sameSavepoint checks that the files are those that the plan was made from.
@@ -281,52 +323,54 @@ func absoluteDirectory(dir string) string {
 	return dir
 }
 
-// plannedSource returns the plan's source from the savepoint, and checks its files and
+// plannedSources returns the plan's sources from the savepoint, and checks its files and
 // offsets against the plan. For a DynamicKafkaSource with several clusters, it returns the
 // partitions of one cluster, and a finding for each other cluster.
-func plannedSource(goal engine.Goal, plan *offsetmap.Plan, snap *flinkstate.Snapshot, cluster string) (flinkstate.Source, []offsetmap.Finding, error) {
+func plannedSources(goal engine.Goal, plan *offsetmap.Plan, snap *flinkstate.Snapshot, cluster string) (flinkstate.Selection, []offsetmap.Finding, error) {
 	if err := sameSavepoint(goal, plan, snap.Files); err != nil {
-		return flinkstate.Source{}, nil, err
+		return nil, nil, err
 	}
-	whole, err := snap.Source(plan.Body.Savepoint.OperatorID)
-	if err != nil {
-		return flinkstate.Source{}, nil, err
-	}
-	src := whole
+	of := snap
 	if cluster != "" {
-		of, err := snap.InCluster(cluster)
-		if err != nil {
-			return flinkstate.Source{}, nil, err
-		}
-		src, err = of.Source(plan.Body.Savepoint.OperatorID)
-		if err != nil {
-			return flinkstate.Source{}, nil, err
+		var err error
+		if of, err = snap.InCluster(cluster); err != nil {
+			return nil, nil, err
 		}
 	}
-	if err := samePositions(goal, plan, src); err != nil {
-		return flinkstate.Source{}, nil, err
-	}
+	var sources flinkstate.Selection
 	others := map[string]int{}
-	for _, p := range whole.Partitions {
-		if cluster != "" && p.Cluster != cluster {
-			others[p.Cluster]++
+	for _, id := range plan.Body.Savepoint.Operators() {
+		source, err := of.Source(id)
+		if err != nil {
+			return nil, nil, err
 		}
+		sources = append(sources, source)
+		whole, _ := snap.Source(id) // it has every source of its clusters
+		for _, p := range whole.Partitions {
+			if cluster != "" && p.Cluster != "" && p.Cluster != cluster {
+				others[p.Cluster]++
+			}
+		}
+	}
+	if err := samePositions(goal, plan, sources.Positions()); err != nil {
+		return nil, nil, err
 	}
 	var kept []offsetmap.Finding
 	for _, other := range slices.Sorted(maps.Keys(others)) {
 		kept = append(kept, partitionKept(other, fmt.Sprintf("the savepoint also has %s of cluster %q: the restored job reads them from the savepoint's offsets, and duplicates any records that were copied since", english.Count(others[other], "partition"), other)))
 	}
-	return src, kept, nil
+	return sources, kept, nil
 }
 
 // samePositions compares the source's offsets with the plan's. Matching files are not
 // enough, because a plan does not record which of the source's clusters it was made from.
-func samePositions(goal engine.Goal, plan *offsetmap.Plan, src flinkstate.Source) error {
+func samePositions(goal engine.Goal, plan *offsetmap.Plan, positions []offsetmap.Position) error {
 	at, clusters := map[offsetmap.TopicPartition]offsetmap.Found{}, map[string]bool{}
-	for _, p := range src.Partitions {
+	for _, p := range positions {
 		at[p.TopicPartition] = offsetmap.Found{Next: p.Next, Unread: p.Unread, Stop: p.Stop, State: p.State, Start: p.Start}
 		clusters[p.Cluster] = true
 	}
+	delete(clusters, "") // only a DynamicKafkaSource names clusters
 	if len(clusters) > 1 {
 		return fmt.Errorf("the savepoint's source has partitions of clusters %q: name the cluster that the plan was made from", slices.Sorted(maps.Keys(clusters)))
 	}

@@ -139,7 +139,10 @@ type Migration struct {
 	deliverySet    bool
 	deliveryBounds preflight.DeliveryBounds
 
+	partOfJob bool
+
 	// These are set only in the copy that a cutover works with.
+	inCutover       bool
 	recent          *recentFacts
 	sealed          *offsetmap.Plan  // made by the cutover, whose caller cannot have changed it yet
 	factsBeforeStop *preflight.Facts // from just before the stop

@@ -42,7 +42,7 @@ type PlanRequest struct {
 	// the snapshot, or used as C with FromGroup. If it is empty, no group is read.
 	Group string
 	// Source chooses one of the snapshot's sources, by operator id, uid or name.
-	// It can be empty if the snapshot has only one source.
+	// By default, all sources are migrated.
 	Source string
 	// Attestations are the operator's statements about the Flink job.
 	Attestations offsetmap.Attestations
@@ -201,6 +201,7 @@ func (m *Migration) preflight(ctx context.Context, req PlanRequest) (oldOffsets,
 	question.EarlierFindings = m.earlierFindings(ctx, req.Earlier, facts)
 	question.OtherActs = otherActions(ctx)
 	question.Running, question.Assessed = req.Running, assessed
+	question.Job.Whole = m.inCutover && !m.partOfJob && question.Origin == offsetmap.FromSavepoint
 	if req.Observe {
 		question.Attestations = facts.Attest(question)
 		if a := question.Attestations.FlinkStopped; (a == nil || a.By == "") && !req.Running && m.stopOf(entries, question.Location) != nil {

@@ -85,22 +85,25 @@ func offsetsFromSavepoint(req PlanRequest) (oldOffsets, error) {
 	if err := checkHashed(req.Snapshot); err != nil {
 		return oldOffsets{}, err
 	}
-	source, err := req.Snapshot.Source(req.Source)
+	sources, err := req.Snapshot.Select(req.Source)
 	if err != nil {
 		return oldOffsets{}, err
 	}
 	s := req.Snapshot
 	warnings := s.Warnings
-	if req.Running && source.Kind == flinkstate.FlinkKafkaConsumer && s.Kind == flinkstate.KindSavepoint {
-		warnings = append(slices.Clone(warnings), flinkstate.Warning{
-			Code: flinkstate.OffsetsMayBeStale, OperatorID: source.OperatorID, UID: source.UID, Name: source.Name,
-			Text: "the stop will cancel this FlinkKafkaConsumer before its state is written, so the final savepoint may have the offsets of the last checkpoint",
-		})
+	for _, source := range sources {
+		if req.Running && source.Kind == flinkstate.FlinkKafkaConsumer && s.Kind == flinkstate.KindSavepoint {
+			warnings = append(slices.Clone(warnings), flinkstate.Warning{
+				Code: flinkstate.OffsetsMayBeStale, OperatorID: source.OperatorID, UID: source.UID, Name: source.Name,
+				Text: "the stop will cancel this FlinkKafkaConsumer before its state is written, so the final savepoint may have the offsets of the last checkpoint",
+			})
+		}
 	}
 	return oldOffsets{
 		question: preflight.Question{
 			Origin:          offsetmap.FromSavepoint,
-			Positions:       source.Partitions,
+			Positions:       sources.Positions(),
+			Job:             preflight.JobExtent{Topics: flinkstate.Selection(s.Sources).Topics(), Sources: len(s.Sources), OtherClusters: s.OtherClusters},
 			Warnings:        warnings,
 			Kind:            s.Kind,
 			KindReason:      s.KindReason,
@@ -110,7 +113,7 @@ func offsetsFromSavepoint(req PlanRequest) (oldOffsets, error) {
 			Operators:       s.Operators,
 			Sinks:           s.Sinks,
 		},
-		savepoint: savepointOf(s, source),
+		savepoint: savepointOf(s, sources),
 	}, nil
 }
 
@@ -131,10 +134,13 @@ func (m *Migration) offsetsFromGroup(ctx context.Context, req PlanRequest) (oldO
 }
 
 // savepointOf is what a plan records of the snapshot.
-func savepointOf(s *flinkstate.Snapshot, source flinkstate.Source) *offsetmap.Savepoint {
+func savepointOf(s *flinkstate.Snapshot, sources flinkstate.Selection) *offsetmap.Savepoint {
 	out := &offsetmap.Savepoint{
 		Location: withoutUser(s.Location), MetadataVersion: s.MetadataVersion, CheckpointID: s.CheckpointID,
-		OperatorID: source.OperatorID, UID: source.UID,
+		OperatorID: sources[0].OperatorID, UID: sources[0].UID,
+	}
+	for _, source := range sources[1:] {
+		out.OperatorID, out.UID = out.OperatorID+","+source.OperatorID, ""
 	}
 	for _, file := range s.Files {
 		out.Files = append(out.Files, offsetmap.File{Name: withoutUser(file.Name), SHA256: file.SHA256})

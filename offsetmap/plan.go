@@ -2,6 +2,7 @@ package offsetmap
 
 import (
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -87,10 +88,13 @@ type Savepoint struct {
 	Location        string `json:"location"`
 	MetadataVersion int    `json:"metadataVersion"`
 	CheckpointID    int64  `json:"checkpointId"`
-	OperatorID      string `json:"operatorId"`
-	UID             string `json:"uid"` // empty before metadata version 5
+	OperatorID      string `json:"operatorId"` // several are separated by commas
+	UID             string `json:"uid"`        // empty before metadata version 5, and for several operators
 	Files           []File `json:"files"`
 }
+
+// Operators returns the ids of the sources that the positions come from.
+func (s *Savepoint) Operators() []string { return strings.Split(s.OperatorID, ",") }
 
 // File is one file that was read: `_metadata` and each state file opened.
 type File struct {

@@ -190,7 +190,7 @@ func builtIn() []Check {
 		clusterConfigChecks(), topicConfigChecks(), consumerConfigChecks(), recordConfigChecks(), producerConfigChecks(), switchConfigChecks(), keyConfigChecks(),
 		confirmChecks(), withDefaultObservation(sawSinks, sinkChecks()...), withDefaultObservation(sawSinks, sinkGuaranteeChecks()...), lintChecks(), withDefaultObservation(sawStored, offsetChecks()...),
 		withDefaultObservation(sawState, flinkChecks()...), withDefaultObservation(sawState, flinkInventoryChecks()...), withDefaultObservation(sawFlink, flinkJobChecks()...),
-		brokerSurveyChecks(), withDefaultObservation(sawPredecessor, predecessorChecks()...),
+		withDefaultObservation(sawState, wholeJobChecks()...), brokerSurveyChecks(), withDefaultObservation(sawPredecessor, predecessorChecks()...),
 		withDefaultObservation(sawBoundary, boundaryChecks()...),
 	)
 }
@@ -270,8 +270,8 @@ func ruleChecks() []Check {
 			"The job never read a partition that was added after its last partition discovery. But if the job did read the partition, its records would be duplicated.",
 			"Make sure that the target has no records from the partition, then accept the finding. The cutover offset becomes the log start offset."),
 		rule("source/partition-missing", "Every offset of the job belongs to an existing partition", block, never, against,
-			"The job has an offset for a partition that does not exist on the source, or whose topic is not in the migration.",
-			"Find out whether the topic was deleted. If not, add it to the migration's topics. If a planned partition no longer exists, make a new plan."),
+			"The job has an offset for a partition that does not exist on the source.",
+			"Find out whether the topic was deleted. If so, remove it from the migration's topics. If a planned partition no longer exists, make a new plan."),
 		rule("source/no-partition", "The migration has at least one partition", block, never, against,
 			"There is nothing to migrate.",
 			"List the old job's topics in the migration file."),

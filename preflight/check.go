@@ -54,6 +54,7 @@ type Case struct {
 	selection  offsetmap.Fact[*mm2config.Selector]
 	stored     offsetmap.Fact[connectrest.MirrorOffsets]
 	measured   map[offsetmap.TopicPartition]offsetmap.Measured // each source partition
+	leftOut    map[string]bool                                 // topics of the positions that no plan has
 	storedDiff offsetmap.Diff                                  // stored offsets compared with the migration's
 	byTopic    map[string][]startPosition                      // see startPositions
 }

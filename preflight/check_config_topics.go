@@ -33,7 +33,7 @@ func topicConfigChecks() []Check {
 		Acceptable: offsetmap.ByScope,
 		Looks:      "all source topics that \"topics\" and \"topics.exclude\" select, and heartbeats topics, which are copied even if they are not selected",
 		Why:        "A topic outside the migration has no planned offsets, so the connector copies it from its first record. Any records that the old job already copied are duplicated.",
-		Remedy:     `Narrow "topics". An unescaped dot matches any character, so a.b also selects a-b. For heartbeats topics, set "heartbeats.replication.enabled": "false" (4.0 and later). Or add the topic to the migration.`,
+		Remedy:     `Narrow "topics". An unescaped dot matches any character, so a.b also selects a-b. For heartbeats topics, set "heartbeats.replication.enabled": "false" (4.0 and later). Or add the topic to the migration. If the job follows a pattern and the topic is new, wait until the job has discovered it.`,
 		Judge:      withConfig(topicsUnplanned),
 	}}
 }
@@ -85,10 +85,7 @@ func topicsUnplanned(c *Case, _ mm2config.Settings, r *Reporter) {
 	if !ok {
 		return
 	}
-	planned := c.earlierTopics()
-	for _, topic := range c.Facts.Topics {
-		planned[topic] = true
-	}
+	planned := c.plannedTopics()
 	for name, t := range source.Topics {
 		if planned[name] || t.Internal { // Admin.listTopics leaves internal ones out
 			continue

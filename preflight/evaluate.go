@@ -34,6 +34,8 @@ type Question struct {
 	LargestRecords map[string]map[string]int
 	// Positions holds the Flink job's offsets.
 	Positions []offsetmap.Position
+	// Job is compared with the migration's topics. Its zero value says nothing beyond Positions.
+	Job JobExtent
 	// Warnings are those of the snapshot that the positions come from.
 	Warnings []flinkstate.Warning
 	// Kind is the snapshot's type. Empty means [flinkstate.KindUnknown], so that a missing
@@ -138,6 +140,7 @@ func (r Report) Err() error {
 // the same input always gives the same report.
 func Judge(f Facts, q Question, own ...Check) Report {
 	c := &Case{Facts: f, Question: q, own: len(own)}
+	c.leftOut = c.leaveOutUnplanned()
 	c.policy = c.namingPolicy()
 	c.defined = fact(c.definedKeys())
 	c.selection = c.selector()
@@ -149,7 +152,7 @@ func Judge(f Facts, q Question, own ...Check) Report {
 	var results []Result
 	if _, ok := f.Source.Get(); ok {
 		c.Rows, findings = offsetmap.Resolve(offsetmap.Input{
-			Origin: q.Origin, Positions: q.Positions, Measured: slices.Collect(maps.Values(c.measured)), Isolation: q.isolation(), Acceptances: q.Acceptances,
+			Origin: q.Origin, Positions: c.Question.Positions, Measured: slices.Collect(maps.Values(c.measured)), Isolation: q.isolation(), Acceptances: q.Acceptances,
 		})
 		policy, _ := c.policy.Get()
 		f.Explain(findings, policy.Target)

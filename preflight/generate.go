@@ -41,6 +41,8 @@ type Template struct {
 	SourceBootstrap, TargetBootstrap []string // HOST:PORT
 	// Topics are names, not regexes.
 	Topics []string
+	// TopicPattern is a Java regex that also selects later topics. By default, there is none.
+	TopicPattern string
 	// Naming is required. It must produce the topic names that the old job wrote to.
 	Naming Naming
 	// Isolation is the old job's isolation level.
@@ -176,6 +178,9 @@ func (t Template) checkTopics(bad func(field, format string, args ...any)) {
 	if len(t.Topics) == 0 {
 		bad("topics", "missing")
 	}
+	if _, err := mm2config.CompileJavaList(t.TopicPattern); err != nil {
+		bad("topic pattern", "%w", err)
+	}
 	p := mm2config.Policy{SourceAlias: t.SourceAlias, TargetAlias: t.targetAlias(), Separator: ".", InternalSeparator: ".", Identity: t.Naming == KeepNames}
 	for i, topic := range t.Topics {
 		switch err := offsetmap.ValidateTopic(topic); {
@@ -257,11 +262,7 @@ func (g *GeneratedConfig) setCopyKeys(t Template) {
 	g.set(mm2config.KeyTargetAlias, t.targetAlias(), "must differ from the source alias, or every topic counts as a replication cycle")
 	g.set(mm2config.KeySourceBootstrap, strings.Join(t.SourceBootstrap, ","), "the cluster that records are read from")
 	g.set(mm2config.KeyTargetBootstrap, strings.Join(t.TargetBootstrap, ","), "used only by the admin client; the worker's producer writes the records")
-	quoted := make([]string, len(t.Topics))
-	for i, topic := range t.Topics {
-		quoted[i] = strings.ReplaceAll(topic, ".", `\.`)
-	}
-	g.set("topics", strings.Join(quoted, ","), "only the migration's topics; each entry is a regex, so dots are escaped")
+	g.setTopics(t)
 	if t.Naming == KeepNames {
 		g.set("replication.policy.class", mm2config.PolicyPackage+"IdentityReplicationPolicy", "keeps the names that the old job wrote to; no mirror may copy these topics in the opposite direction")
 	} else {
@@ -282,6 +283,22 @@ func (g *GeneratedConfig) setCopyKeys(t Template) {
 	g.Left["transforms"] = "a transform may drop or change records"
 	g.Left["topic.creation.*"] = "the Connect framework would create topics with its own settings"
 	g.Left["source.consumer.group.id"] = "the group's committed offsets would determine where a partition without a stored offset starts"
+}
+
+// setTopics selects the pattern, and each topic that it does not match.
+func (g *GeneratedConfig) setTopics(t Template) {
+	var entries []string
+	why := "only the migration's topics"
+	pattern, _ := mm2config.CompileJavaList(t.TopicPattern) // check has compiled it
+	if t.TopicPattern != "" {
+		entries, why = []string{t.TopicPattern}, "the job's topic pattern, and its other topics"
+	}
+	for _, topic := range t.Topics {
+		if t.TopicPattern == "" || !pattern.Matches(topic) {
+			entries = append(entries, strings.ReplaceAll(topic, ".", `\.`))
+		}
+	}
+	g.set("topics", strings.Join(entries, ","), why+"; each entry is a regex, so dots are escaped")
 }
 
 // byVersion sets the keys that not every version has.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -88,6 +89,9 @@ func New(s Sources) (*Document, error) {
 	d.Totals = totalsOf(d)
 	d.Proof, d.Acceptance = proofOf(s.Proof), acceptanceOf(s.Acceptance)
 	d.Verdict, d.Summary = d.verdict(), d.summary()
+	if parts := preflight.NotReplaced(b.Findings); len(parts) > 0 {
+		d.Summary += " Only part of the job is replaced. " + clean(strings.Join(parts, " "))
+	}
 	return d, nil
 }
 

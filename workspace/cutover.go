@@ -230,7 +230,7 @@ func unapproved(done *migration.CutoverResult) error {
 // prove compares both clusters, and writes the report and the evidence. It completes the result.
 func (w *Workspace) prove(ctx context.Context, o CutoverOptions, result *CutoverResult) error {
 	s := w.session()
-	s.Notef("note: connector %s has been started, and Flink must stay stopped", s.Connector.Name)
+	s.Notef("note: connector %s has been started; comparing both clusters", s.Connector.Name)
 	var verdict, reportErr, evidenceErr error
 	result.Proof, verdict = w.Watch(ctx, WatchOptions{Within: o.Within, Progress: o.Progress})
 	if verdict == nil {
@@ -242,7 +242,7 @@ func (w *Workspace) prove(ctx context.Context, o CutoverOptions, result *Cutover
 	result.Report, reportErr = w.Report("")
 	result.Evidence, evidenceErr = w.Evidence("")
 	if migration.ExitStatus(verdict) == migration.ExitNotProven {
-		verdict = fmt.Errorf("MirrorMaker 2 has replaced the job, but the cutover is not proven yet: %w", verdict)
+		verdict = fmt.Errorf("MirrorMaker 2 has been started, but the cutover is not proven yet: %w", verdict)
 	}
 	unwritten := errors.Join(reportErr, evidenceErr)
 	if verdict != nil && unwritten != nil { // the verdict alone decides the exit status

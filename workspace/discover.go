@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -41,10 +42,6 @@ func (n *initializer) fromRunningJob(ctx context.Context) error {
 	case len(r.Topics) == 0 || slices.ContainsFunc(r.Topics, lost):
 		return &hint.BlockedError{Err: fmt.Errorf("the job's topics are not all known, so no file was written%s", firstReason(r))}
 	}
-	if r.Sources > 1 {
-		return &hint.BlockedError{Err: fmt.Errorf("job %q has %d sources, and one migration transfers the offsets of one\n"+
-			"  -> run init for each Kafka source, with Setup.Savepoint, Setup.Operator and Setup.Isolation instead of Setup.Flink", r.JobName, r.Sources)}
-	}
 	if t.Isolation != "" && r.Isolation != "" && t.Isolation != r.Isolation {
 		return hint.Usagef("Setup.Isolation is %s, but aborted records show that the job uses %s: leave it out", t.Isolation, r.Isolation)
 	}
@@ -73,6 +70,34 @@ func (n *initializer) fromRunningJob(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// checkPattern compares the topic pattern, if there is one, with the job's topics and the source's.
+func (n *initializer) checkPattern(ctx context.Context) error {
+	m := n.m
+	if n.TopicPattern == "" {
+		return nil
+	}
+	pattern, err := mm2config.CompileJavaList(n.TopicPattern)
+	switch {
+	case err != nil:
+		return hint.Usagef("Setup.TopicPattern: %v", err)
+	case !slices.ContainsFunc(m.Topics, pattern.Matches):
+		return hint.Usagef("Setup.TopicPattern: %s matches none of the job's topics, %s: it must match a whole name", n.TopicPattern, english.List(m.Topics, 3))
+	case len(m.Rename) > 0:
+		return hint.Usagef("Setup.TopicPattern: the job renames %s, and a connector that renames topics cannot name or create later ones. "+
+			"If every target topic is PREFIX.TOPIC, give PREFIX as Setup.SourceAlias. Otherwise leave out the pattern", english.List(slices.Sorted(maps.Keys(m.Rename)), 3))
+	}
+	return session.AskCluster(ctx, m.SourceCluster, m.Source.Bootstrap, func(admin *kadm.Client) error {
+		source, err := kafkaread.Topics(ctx, admin)
+		unread := slices.DeleteFunc(slices.Sorted(maps.Keys(source.Topics)), func(topic string) bool {
+			return source.Topics[topic].Internal || !pattern.Matches(topic) || slices.Contains(m.Topics, topic)
+		})
+		if err == nil && len(unread) > 0 {
+			err = hint.Usagef("Setup.TopicPattern: %s also matches %s, which the job does not read: give the job's own pattern, or wait until the job has discovered every topic", n.TopicPattern, english.List(unread, 3))
+		}
+		return err
+	})
 }
 
 // connectorName derives a name that needs no escaping in a URL, a shell or a metric.
@@ -104,16 +129,18 @@ func savedJob(ctx context.Context, m *config.Migration, t *preflight.Template) (
 	if err != nil {
 		return nil, fmt.Errorf("Setup.Savepoint: %w", err)
 	}
-	job, err := snapshot.Source(p.Operator)
+	sources, err := snapshot.Select(p.Operator)
 	if err != nil {
 		return nil, err
 	}
-	m.Topics = session.TopicsOf(job.Partitions)
+	m.Topics = sources.Topics()
 	if len(m.Topics) == 0 {
 		return nil, flinkstate.ErrNoPosition
 	}
-	t.Tasks = cmp.Or(t.Tasks, min(job.Parallelism, len(job.Partitions)))
-	return job.Partitions, nil
+	positions := sources.Positions()
+	widest := slices.MaxFunc(sources, func(a, b flinkstate.Source) int { return cmp.Compare(a.Parallelism, b.Parallelism) })
+	t.Tasks = cmp.Or(t.Tasks, min(widest.Parallelism, len(positions)))
+	return positions, nil
 }
 
 // committedJob returns what the job's group, if one is named, has committed on the source.
@@ -187,7 +214,10 @@ func (n *initializer) survey(ctx context.Context) error {
 	if len(m.Topics) == 0 {
 		m.Topics = session.TopicsOf(committed)
 	}
-	t.Topics = m.Topics
+	t.Topics, t.TopicPattern = m.Topics, n.TopicPattern
+	if err := n.checkPattern(ctx); err != nil {
+		return err
+	}
 
 	var source, target kafkaread.Cluster
 	var limits map[string]int

@@ -85,7 +85,9 @@ func (w *Workspace) Evidence(path string) (*evidence.Bundle, error) {
 		return nil, err
 	}
 	for _, f := range skipped {
-		s.Notef("left out: %s: %s", f.Name, f.Why)
+		if f.Name != statedir.Lock && f.Name != statedir.Evidence { // nobody expects these in the archive
+			s.Notef("left out: %s: %s", f.Name, f.Why)
+		}
 	}
 	s.Notef("written: %s", path)
 	return bundle, nil

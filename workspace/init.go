@@ -52,6 +52,9 @@ type Setup struct {
 	// Rename maps source topics to the topics that the job copies them to. By default, those are
 	// found by their records.
 	Rename map[string]string
+	// TopicPattern is the job's topic pattern, a Java regex, which Flink does not show. The connector
+	// then also copies later topics that match it, from their first record. By default, it does not.
+	TopicPattern string
 	// Isolation is the job's isolation.level. By default, it is observed if the source has aborted
 	// records, and is otherwise Flink's default, read_uncommitted. Without Flink, it is required.
 	Isolation offsetmap.Isolation
@@ -70,7 +73,7 @@ type Setup struct {
 
 	// Savepoint is any savepoint of the job. Without one, set Tasks, and Group or Topics.
 	Savepoint string
-	// Operator chooses one of the savepoint's sources, by operator id, uid or name.
+	// Operator chooses one of the savepoint's sources, by operator id, uid or name. By default, all are migrated.
 	Operator string
 	// PathMap maps the prefixes of state files to the directories that now hold them.
 	PathMap map[string]string

@@ -43,8 +43,8 @@ type twin struct {
 // positionsOf returns the offsets that the request starts from.
 func positionsOf(ctx context.Context, s *session.Session, request migration.PlanRequest) ([]offsetmap.Position, error) {
 	if request.Snapshot != nil {
-		source, err := request.Snapshot.Source(request.Source)
-		return source.Partitions, err
+		sources, err := request.Snapshot.Select(request.Source)
+		return sources.Positions(), err
 	}
 	return positionsNow(ctx, s)
 }
@@ -94,7 +94,7 @@ func openTwin(ctx context.Context, s *session.Session, name shadow.Name, from mi
 		return nil, err
 	}
 	// The caller's own options are for the real migration: they may name its Flink job, locks or observers.
-	o := session.Options{Tool: s.Tool, StepsWith: []migration.Option{migration.WithDeliveryReader(nil), migration.WithPredecessor(given)}}
+	o := session.Options{Tool: s.Tool, StepsWith: []migration.Option{migration.WithDeliveryReader(nil), migration.WithPredecessor(given), migration.WithPartOfJob()}}
 	if s.Logger != nil { // the twin logs a stop of the job too
 		o.Logger = s.Logger.With("rehearsal", true)
 	}
@@ -193,8 +193,8 @@ func (t *twin) Stop(ctx context.Context, _ migration.StopRequest) (string, error
 	}
 	positions := t.positions
 	if snapshot, err := s.ReadSavepoint(ctx, cmp.Or(latest, job.Savepoint)); err == nil {
-		source, _ := snapshot.Source(t.request.Source)
-		positions = source.Partitions
+		sources, _ := snapshot.Select(t.request.Source)
+		positions = sources.Positions()
 	}
 	t.searchRealTarget(ctx, positions)
 	return t.request.Snapshot.Location, nil

@@ -43,7 +43,8 @@ linted. The job keeps running.
 
 With --flink and --job, init runs assess, and takes the topics, their target names and the
 number of tasks from the result. It refuses a job that MirrorMaker 2 cannot replace. You
-then fill in three lines of the attest section, and run cutover.
+then fill in three lines of the attest section, and run cutover. A job with several sources
+is one migration. Flink does not show a topic pattern, so give it with --topic-pattern.
 
 Without access to Flink, give --isolation and any savepoint of the job. The topic naming
 then comes from the topics on the target, and you fill in the whole attest section. Without
@@ -76,8 +77,9 @@ init changes nothing on the clusters and overwrites no file.`,
 	flags.StringVar(&f.setup.ConnectPrincipal, "connect-principal", "", "the Kafka principal of the workers and the connector, such as User:mm2")
 	flags.StringVar(&f.setup.Savepoint, "savepoint", "", "a savepoint of the job: a directory, or a URI such as hdfs:// or s3://")
 	flags.StringSliceVar(&f.setup.Topics, "topics", nil, "the topics that the job copies, if there is no savepoint (default the topics of --group)")
+	flags.StringVar(&f.setup.TopicPattern, "topic-pattern", "", "the job's topic pattern, a Java regex: later topics that match it are copied too")
 	flags.BoolVar(&f.setup.WorkersOnSource, "workers-on-source", false, "confirm that the workers' internal topics are on the source, and the clusters are not swapped")
-	flags.StringVar(&f.setup.Operator, "operator", "", "the Flink source to read, if the job has several: operator id, uid or name")
+	flags.StringVar(&f.setup.Operator, "operator", "", "migrate only this source of the job: operator id, uid or name (default all)")
 	flags.StringVar(&f.setup.SourceCluster, "cluster", "", "which cluster of a DynamicKafkaSource")
 	flags.StringArrayVar(&f.pathMap, "path-map", nil, "FROM=TO: read the state files under the absolute path FROM from TO instead (repeatable)")
 	flags.StringVar(&f.setup.Group, "group", "", "the job's consumer group: compared with the savepoint, or read instead of one")
@@ -127,6 +129,8 @@ var flagsOfSetup = strings.NewReplacer(
 	"Setup.Target.Bootstrap", "--target-bootstrap",
 	"Setup.WorkersOnSource", "--workers-on-source",
 	"Setup.SavepointDir", "--savepoint-dir",
+	"Setup.TopicPattern", "--topic-pattern",
+	"Setup.SourceAlias", "--source-alias",
 	"Setup.FlinkLogin", "the --flink-* flags",
 	"Setup.Connector", "--name",
 	"Setup.Isolation", "--isolation",

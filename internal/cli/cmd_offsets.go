@@ -235,9 +235,6 @@ func (a *app) savepointOffsets(ctx context.Context, r offsetsRequest) error {
 		return err
 	}
 	a.explainWarnings(p.Warnings)
-	if a.file != "" && len(p.Sources) > 1 {
-		a.note("the plan command uses only one of these %d sources: set positions.operator in %s", len(p.Sources), escape.Argument(a.file))
-	}
 	return a.savePositions(ctx, p)
 }
 

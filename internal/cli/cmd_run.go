@@ -216,7 +216,7 @@ func (g *guide) prepare(ctx context.Context) error {
 
 // advance continues the cutover of a stopped job. With the plan's digest, it starts the connector.
 func (g *guide) advance(ctx context.Context, digest string) (*workspace.CutoverResult, error) {
-	s, err := g.open(ctx, migration.WithLogger(slog.New(cutoverLog{router{g.app}})))
+	s, err := g.open(ctx, migration.WithLogger(slog.New(cutoverLog{router{g.app}})), migration.WithPartOfJob())
 	if err != nil {
 		return nil, err
 	}

@@ -99,7 +99,7 @@ positions: # where to read the job's next offsets, C
   # GOOGLE_APPLICATION_CREDENTIALS, OSS_* and so on.
   # With flink.rest, leave it out: the savepoint that stops the job is used.
   savepoint: savepoints/savepoint-1b4098-816b420504c2
-  # If the job has several Kafka sources, choose one by operator id, uid or name.
+  # To migrate only one of the job's Kafka sources, give its operator id, uid or name.
   # operator: orders-source
   # If a DynamicKafkaSource reads several clusters, choose one. flinkmm2 inspect lists them.
   # cluster: east

@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // Findings lists all findings.
@@ -112,6 +113,9 @@ func Draft(w io.Writer, d *migration.Draft) {
 	}
 	for _, topic := range slices.Sorted(maps.Keys(targets)) {
 		Line(w, "topic", fmt.Sprintf("%s -> %s (partitions: %d)", topic, targets[topic], partitions[topic]))
+	}
+	if later := preflight.LaterTopics(b.Findings); later != "" {
+		Line(w, "later", later)
 	}
 	Attestations(w, b.Attestations)
 	for _, a := range b.Acceptances { // some match a finding only after the stop

@@ -60,7 +60,7 @@ func (a *audit) positionsPoint() AuditPoint {
 	}
 	at := map[offsetmap.TopicPartition]offsetmap.Position{}
 	for _, s := range p.Sources {
-		if body.Savepoint != nil && s.OperatorID != body.Savepoint.OperatorID {
+		if body.Savepoint != nil && !slices.Contains(body.Savepoint.Operators(), s.OperatorID) {
 			continue
 		}
 		for _, one := range s.Partitions {

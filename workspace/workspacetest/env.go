@@ -126,6 +126,7 @@ func (e *Env) startKafka(id string) (*kfake.Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
+	fakekafka.WithoutAuthorizer(c)
 	e.closers = append(e.closers, c.Close)
 	return c, nil
 }

@@ -4,6 +4,7 @@ package fakekafka
 import (
 	"math"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -21,4 +22,13 @@ func NewCluster(opts ...kfake.Opt) (*kfake.Cluster, error) {
 		return &kmsg.GetTelemetrySubscriptionsResponse{Version: req.GetVersion(), PushIntervalMillis: math.MaxInt32}, nil, true
 	})
 	return c, nil
+}
+
+// WithoutAuthorizer makes a cluster answer a request for its ACLs as brokers without an authorizer
+// do. kfake returns an empty list.
+func WithoutAuthorizer(c *kfake.Cluster) {
+	c.ControlKey(int16(kmsg.DescribeACLs), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		c.KeepControl()
+		return &kmsg.DescribeACLsResponse{Version: req.GetVersion(), ErrorCode: kerr.SecurityDisabled.Code}, nil, true
+	})
 }

@@ -1,0 +1,157 @@
+package preflight
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// These findings say how much of the job the connector replaces.
+const (
+	// CheckNotReplaced is the id of the finding that a part of the job is not in the migration.
+	CheckNotReplaced = flinkArea + "not-replaced"
+	// CheckLaterTopics is the id of the finding that says whether later topics will be copied.
+	CheckLaterTopics = flinkArea + "later-topics"
+)
+
+// A JobExtent is everything that a job reads, whether or not it is in the migration.
+type JobExtent struct {
+	// Topics lists the topics of all Kafka sources, and Sources counts those sources.
+	Topics  []string
+	Sources int
+	// OtherClusters lists the clusters of a DynamicKafkaSource that the positions leave out.
+	OtherClusters []string
+	// Whole means that the migration must replace all of it, as a cutover must. Otherwise the
+	// sources that were not selected may be left for another migration.
+	Whole bool
+}
+
+func wholeJobChecks() []Check {
+	return []Check{{
+		ID:         CheckNotReplaced,
+		Title:      "The migration replaces everything that the job does",
+		Severity:   offsetmap.Block,
+		Acceptable: offsetmap.Exact,
+		Looks: "the topics and clusters of every source in the savepoint, and the job's numbers of sources and sinks, compared with the migration. The scope is a topic, cluster:NAME, sources or sinks. " +
+			"Outside a cutover, only a topic of the selected sources blocks",
+		Why:    "The stop ends the whole job. Nothing copies what the connector leaves out, and no error is reported.",
+		Remedy: "Add the topic to the migration and to the connector, and do not select a single source. If the job follows a topic pattern, give the connector that pattern. If something else takes over that part of the job, or nobody needs it, accept the finding by its scope.",
+		Judge:  notReplaced,
+	}, {
+		ID:         CheckLaterTopics,
+		Title:      "The approval says whether topics that are created later will be copied",
+		Severity:   offsetmap.Warn,
+		Acceptable: offsetmap.Never,
+		Looks:      "the connector's topics, in a cutover. The finding is a warning only if the connector follows a pattern and cannot create topics",
+		Why:        "Flink does not show whether a job follows a topic pattern. A connector that renames topics cannot create one, and a missing topic stalls its task.",
+		Remedy:     "Create each target topic before its source topic.",
+		Judge:      withConfig(laterTopics),
+	}}
+}
+
+// leaveOutUnplanned removes the positions of the topics that no plan has, and returns those topics.
+// flink/not-replaced reports them.
+func (c *Case) leaveOutUnplanned() (topics map[string]bool) {
+	if c.Question.Origin != offsetmap.FromSavepoint || len(c.Facts.Topics) == 0 { // source/no-partition
+		return nil
+	}
+	planned, topics := c.plannedTopics(), map[string]bool{}
+	c.Question.Positions = slices.DeleteFunc(slices.Clone(c.Question.Positions), func(p offsetmap.Position) bool {
+		if !planned[p.Topic] {
+			topics[p.Topic] = true
+		}
+		return !planned[p.Topic]
+	})
+	return topics
+}
+
+// plannedTopics returns the topics of the migration and of earlier plans.
+func (c *Case) plannedTopics() map[string]bool {
+	planned := c.earlierTopics()
+	for _, topic := range c.Facts.Topics {
+		planned[topic] = true
+	}
+	return planned
+}
+
+func notReplaced(c *Case, r *Reporter) {
+	job, report := c.Question.Job, r.Info
+	switch {
+	case job.Whole:
+		report = r.Block
+	case c.Question.Running:
+		report = r.Warn
+	}
+	const unread = "the job reads topic %s, which this migration does not copy"
+	for _, topic := range slices.Sorted(maps.Keys(c.leftOut)) {
+		r.Block(topic, unread, topic)
+	}
+	planned := c.plannedTopics()
+	for _, topic := range job.Topics {
+		if !planned[topic] && !c.leftOut[topic] {
+			report(topic, unread, topic)
+		}
+	}
+	for _, cluster := range job.OtherClusters {
+		report("cluster:"+cluster, "the job also reads cluster %q, which this migration does not copy", cluster)
+	}
+	evidence, _ := c.Facts.Flink.Get()
+	vertices, _ := evidence.Vertices.Get()
+	sources, sinks := 0, 0
+	for _, v := range vertices {
+		sources, sinks = sources+len(v.Sources()), sinks+len(v.Sinks())
+	}
+	switch {
+	case job.Sources == 0: // there is no savepoint to compare with
+	case sources > job.Sources:
+		report("sources", "the job has %s, and this migration knows the Kafka offsets of only %d", english.Count(sources, "source"), job.Sources)
+	case sinks > len(job.Topics):
+		report("sinks", "the job has %s for %s, and the connector writes only one copy of each topic", english.Count(sinks, "sink"), english.Count(len(job.Topics), "topic"))
+	}
+}
+
+func laterTopics(c *Case, s mm2config.Settings, r *Reporter) {
+	selected, err := s.GetOr("topics", ".*")
+	if err != nil || !c.Question.Job.Whole {
+		return // config/topics-unselected reports the error
+	}
+	patterns := slices.DeleteFunc(mm2config.SplitList(selected), func(entry string) bool {
+		return offsetmap.ValidateTopic(strings.ReplaceAll(entry, `\.`, ".")) == nil
+	})
+	switch policy, _ := c.policy.Get(); {
+	case len(patterns) == 0:
+		r.Info("", "the connector has a fixed list of topics, so later topics will not be copied, even if they match a topic pattern of the job")
+	case policy.HasRoutes():
+		r.Warn("", "later topics that match %s will be copied, but the connector cannot create their target topics", strings.Join(patterns, " or "))
+	default:
+		r.Info("", "later topics that match %s will be copied from their first record", strings.Join(patterns, " or "))
+	}
+}
+
+// NotReplaced returns a sentence for each part of the job that a plan with these findings leaves out.
+func NotReplaced(findings []offsetmap.Finding) []string {
+	var parts []string
+	for _, f := range findings {
+		if f.Check == CheckNotReplaced {
+			parts = append(parts, sentence(f.Detail))
+		}
+	}
+	return parts
+}
+
+// LaterTopics returns the sentence about later topics from the findings of a cutover, or "".
+func LaterTopics(findings []offsetmap.Finding) string {
+	if i := slices.IndexFunc(findings, func(f offsetmap.Finding) bool { return f.Check == CheckLaterTopics }); i >= 0 {
+		return sentence(findings[i].Detail)
+	}
+	return ""
+}
+
+func sentence(clause string) string {
+	first := min(1, len(clause))
+	return strings.ToUpper(clause[:first]) + clause[first:] + "."
+}

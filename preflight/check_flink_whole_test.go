@@ -1,0 +1,58 @@
+package preflight_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+func wholeJobBreakages() map[string]breakage {
+	return map[string]breakage{
+		preflight.CheckNotReplaced: func(l *lab) func() {
+			positions := l.question.Positions
+			l.question.Positions = append(slices.Clone(positions), at("refunds", 0, 3))
+			return func() { l.question.Positions = positions }
+		},
+		preflight.CheckLaterTopics: func(l *lab) func() {
+			l.question.Job.Whole = true
+			return func() { l.question.Job.Whole = false }
+		},
+	}
+}
+
+func TestNotReplacedNamesEachPartOfTheJobThatIsLeftOut(t *testing.T) {
+	t.Parallel()
+	const chain = "Source: Kafka -> Sink: Writer -> Sink: Committer"
+	planned := []string{"orders", "payments"}
+	for name, c := range map[string]struct {
+		job      preflight.JobExtent
+		vertices []string
+		want     []string
+	}{
+		"a statement set":      {preflight.JobExtent{Topics: planned, Sources: 2, Whole: true}, []string{chain, chain}, nil},
+		"another source":       {preflight.JobExtent{Topics: append(slices.Clone(planned), "refunds"), Sources: 2, Whole: true}, []string{chain, chain}, []string{"block refunds"}},
+		"a wave":               {preflight.JobExtent{Topics: append(slices.Clone(planned), "refunds"), Sources: 2}, []string{chain, chain}, []string{"info refunds"}},
+		"another cluster":      {preflight.JobExtent{Topics: planned, Sources: 1, OtherClusters: []string{"b"}, Whole: true}, []string{chain}, []string{"block cluster:b"}},
+		"a stateless source":   {preflight.JobExtent{Topics: planned, Sources: 1, Whole: true}, []string{chain, "Source: Custom -> Sink: Print"}, []string{"block sources"}},
+		"a topic copied twice": {preflight.JobExtent{Topics: planned, Sources: 2, Whole: true}, []string{chain, "Source: Kafka -> (a: Writer -> a: Committer, b: Writer -> b: Committer)"}, []string{"block sinks"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var vertices []flinkrest.Vertex
+			for _, name := range c.vertices {
+				vertices = append(vertices, flinkrest.Vertex{Name: name})
+			}
+			facts := preflight.Facts{Topics: planned, Flink: offsetmap.Known(flinkrest.Evidence{Vertices: offsetmap.Known(vertices)})}
+			var got []string
+			for _, f := range found(preflight.Judge(facts, preflight.Question{Origin: offsetmap.FromSavepoint, Job: c.job}), preflight.CheckNotReplaced) {
+				got = append(got, string(f.Severity)+" "+f.Scope)
+			}
+			if !slices.Equal(got, c.want) {
+				t.Errorf("findings %q, want %q", got, c.want)
+			}
+		})
+	}
+}
