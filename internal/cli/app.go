@@ -43,6 +43,7 @@ type app struct {
 	topics  map[string]string
 	metrics *prommetrics.Watch // served while watch runs; nil without --metrics-addr
 	reached bool               // a subcommand has begun; any earlier failure is a usage error
+	brief   bool               // written files are not listed
 	guided  bool               // the command is run, which says itself what comes next
 
 	rollingBack bool // the command is rollback or restore
@@ -101,6 +102,9 @@ func (a *app) execute(ctx context.Context) int {
 	cmd, err := root.ExecuteContextC(ctx)
 	if err == nil {
 		return 0
+	}
+	if errors.As(err, new(printedError)) {
+		return exitStatus(err)
 	}
 	if !a.reached {
 		err = &hint.UsageError{Err: withoutTypedSecrets(err)}
@@ -199,8 +203,9 @@ func (a *app) step(name, short, long, next string, do func(context.Context) erro
 // label. Any other message may be a warning, and is always printed.
 func (a *app) note(format string, args ...any) {
 	message := fmt.Sprintf(format, args...)
-	switch label, _, _ := strings.Cut(message, ": "); label {
-	case "next", "hint", "note", "written":
+	switch label, _, _ := strings.Cut(message, ": "); {
+	case label == "written" && a.brief:
+	case slices.Contains([]string{"next", "hint", "note", "written"}, label):
 		term.Tell(a.asides(), message)
 	default:
 		term.Tell(a.errs, message)

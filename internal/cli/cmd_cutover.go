@@ -8,6 +8,7 @@ import (
 	"io"
 	"log/slog"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -17,12 +18,14 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/preflight"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
@@ -56,6 +59,10 @@ On a terminal, cutover asks for these digests. Elsewhere it exits with status 3 
 The job is stopped through Flink's REST API, unless the migration file sets
 flink.stopCommand, or flink.stop: manual.
 
+It ends with what is being copied, the verdict and the next command. -o wide adds the
+table of the proof, the digests and the files that were written. If the source is idle, the
+exit status is 8.
+
 You can interrupt cutover at any point and run it again. It continues from the journal,
 and never sends a second, different stop. If it cannot continue after the stop, it prints
 how to restart the job.`,
@@ -87,6 +94,7 @@ type cutoverDocument struct {
 	Plan        string           `json:"plan,omitempty"`
 	Unapproved  string           `json:"unapproved,omitempty"`
 	PauseMillis int64            `json:"pauseMillis,omitempty"`
+	NotReplaced []string         `json:"notReplaced,omitempty"`
 }
 
 func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
@@ -107,6 +115,7 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 	if f.dryRun {
 		return a.dryRun(ctx, s, f)
 	}
+	a.brief = !a.wide
 	progress := a.progress()
 	o := workspace.CutoverOptions{Savepoint: f.savepoint, Within: f.within, Progress: progress.Show}
 	if f.approve != "" {
@@ -121,15 +130,22 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 	if printErr := a.printCutover(s, f, done, err); printErr != nil {
 		return errors.Join(err, printErr)
 	}
-	if err != nil {
+	switch {
+	case errors.Is(err, migration.ErrNotProven) && isIdle(done.Proof):
+		a.note("next: %s, when the source has new records", a.command("cutover"))
+		return printedError{err}
+	case err != nil:
 		return a.cutoverFailure(ctx, f, &done.CutoverResult, err)
-	}
-	if done.Stage == migration.StageApplied {
+	case done.Stage == migration.StageApplied:
 		a.note("the Flink job is stopped, and nothing is copied until the plan is approved")
 		a.next("cutover", "--approve", done.Plan.Digest)
+	default:
+		a.next("watch", "--follow")
 	}
 	return nil
 }
+
+func isIdle(p *migration.Proof) bool { return p != nil && p.Outcome == "nothing-to-copy" }
 
 func (a *app) dryRun(ctx context.Context, s *session.Session, f cutoverFlags) error {
 	draft, err := workspaceOf(s).DryRun(ctx)
@@ -201,30 +217,81 @@ func (a *app) printCutover(s *session.Session, f cutoverFlags, done *workspace.C
 	if !halted && done.Stage != migration.StageStarted && done.Stage != migration.StageProven {
 		return nil
 	}
-	document := cutoverDocument{Stage: done.Stage, Savepoint: done.Savepoint, Plan: done.Plan.Digest, Unapproved: done.Unapproved}
-	paused := ""
+	document := cutoverDocument{Stage: done.Stage, Savepoint: done.Savepoint, Plan: done.Plan.Digest, Unapproved: done.Unapproved, NotReplaced: done.NotReplaced()}
 	if p := done.Pause; p != nil {
 		document.PauseMillis = p.To.Sub(p.From).Milliseconds()
-		paused = fmt.Sprintf(" Copying paused for %s%.1f s.", map[bool]string{true: "at least "}[p.AtLeast], p.To.Sub(p.From).Seconds())
 	}
 	return a.printValue(document, func(w io.Writer) {
-		if halted && f.noStart {
+		switch {
+		case halted && f.noStart:
 			showTable(w, done.Plan)
-		}
-		if done.Proof != nil {
-			proofTable(w, done.Proof, maxRows)
-		}
-		if done.Report != nil {
-			fmt.Fprintln(w, escape.Line(done.Report.Summary))
-		}
-		if done.Evidence != nil {
-			fmt.Fprintf(w, "evidence %s\n", done.Evidence.Digest)
-		}
-		if done.Stage == migration.StageProven {
-			fmt.Fprintf(w, "\nThe cutover is done and proven.%s\nTo be able to roll back, keep %s and the final savepoint %s\n", paused, s.Dir, done.Savepoint)
-			fmt.Fprintf(w, "To keep verifying new records, run: %s\nTo prove that the workers survive a restart, begin with: %s\n", a.command("watch", "--follow"), a.command("watch", "--mark-restart"))
+		case halted:
+		default:
+			if a.wide && done.Proof != nil {
+				proofTable(w, done.Proof, maxRows)
+			}
+			if a.wide && done.Evidence != nil {
+				fmt.Fprintf(w, "evidence %s\n", done.Evidence.Digest)
+			}
+			lastScreen(w, done, s.Dir)
 		}
 	})
+}
+
+// lastScreen says in a few lines what is copying after the start, and what the proof has found.
+func lastScreen(w io.Writer, done *workspace.CutoverResult, dir string) {
+	b := done.Plan.Body
+	var topics []string
+	for i, r := range b.Rows {
+		switch {
+		case i > 0 && b.Rows[i-1].Topic == r.Topic:
+		case r.Topic == r.TargetTopic:
+			topics = append(topics, r.Topic)
+		default:
+			topics = append(topics, r.Topic+" to "+r.TargetTopic)
+		}
+	}
+	state := "was started for"
+	if done.Stage == migration.StageProven {
+		state = "is copying"
+	}
+	fmt.Fprintf(w, "\nConnector %s %s %s: %s.\n", escape.Name(b.Connector.Name), state, english.Count(len(topics), "topic"), english.Few(topics))
+	if later := preflight.LaterTopics(b.Findings); later != "" {
+		fmt.Fprintln(w, later)
+	}
+	fmt.Fprintln(w, "The old job must stay stopped.")
+	kept := dir
+	if done.Savepoint != "" {
+		kept += " and the final savepoint " + done.Savepoint
+	}
+	fmt.Fprintf(w, "To be able to roll back, keep %s\n", kept)
+	if done.Report != nil {
+		fmt.Fprintf(w, "The report is %s\n", filepath.Join(dir, "report.html"))
+	}
+	fmt.Fprintln(w)
+
+	verdict := "The cutover is not proven."
+	switch {
+	case isIdle(done.Proof):
+		verdict = "The source has had no new records since the stop, so the cutover is not proven yet."
+	case done.Stage == migration.StageProven && len(done.NotReplaced()) == 0:
+		verdict = "The cutover is done and proven."
+	case done.Stage == migration.StageProven:
+		verdict = "The copy is proven, but only part of the job is replaced."
+	}
+	if p := done.Pause; p != nil {
+		verdict += fmt.Sprintf(" Copying paused for %s%.1f s.", map[bool]string{true: "at least "}[p.AtLeast], p.To.Sub(p.From).Seconds())
+	}
+	fmt.Fprintln(w, verdict)
+	if p := done.Proof; p != nil && !isIdle(p) {
+		fmt.Fprintf(w, "The target has %d of %s since the stop: missing %d, altered %d, out of order %d, duplicates %d.\n", p.Copied, english.Count(p.Records, "record"), p.Missing, p.Altered, p.OutOfOrder, p.Repeated)
+		if p.Lost > 0 {
+			fmt.Fprintf(w, "A waiver has accepted the loss of %s.\n", english.Count(p.Lost, "expired offset"))
+		}
+	}
+	for _, part := range done.NotReplaced() {
+		fmt.Fprintln(w, escape.Line(part))
+	}
 }
 
 // answer reads one line. It returns "" if the line is too long, or if the input ends or the

@@ -85,6 +85,11 @@ func (a *app) report(w io.Writer, command string, err error) {
 	}
 }
 
+// A printedError only sets the exit status, because the command's output has explained it.
+type printedError struct{ error }
+
+func (e printedError) Unwrap() error { return e.error }
+
 // blocking returns the findings for which a step was refused.
 func blocking(err error) []offsetmap.Finding {
 	if blocked, ok := errors.AsType[*offsetmap.BlockedError](err); ok {
