@@ -14,6 +14,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -51,6 +52,7 @@ type jobCase struct {
 type route struct{ from, to string }
 
 func jobCases() []jobCase {
+	everyFlink := []string{flink113, flink115, flink1, flink2}
 	exactlyOnce := flinklab.Copy{Guarantee: offsetmap.SinkExactlyOnce}
 	return []jobCase{
 		{name: "application", usual: flink2, job: flinklab.Copy{Kind: flinklab.ValueOnly}, application: true, do: approveInAdvance},
@@ -58,7 +60,13 @@ func jobCases() []jobCase {
 		{name: "value-only", usual: flink1, job: flinklab.Copy{Kind: flinklab.ValueOnly}, do: approveInAdvance},
 		{name: "sql-raw", usual: flink2, job: flinklab.Copy{Kind: flinklab.SQLRaw}, do: approveAtTheHalt},
 		{name: "sql-json", usual: flink1, job: flinklab.Copy{Kind: flinklab.SQLJSON}, do: approveInAdvance},
-		{name: "renaming", usual: flink2, routes: []route{{"", "_dr"}}, do: approveInAdvance},
+		{name: "renaming", routes: []route{{"", "_dr"}}, do: approveInAdvance},
+		{
+			name: "statement-set", usual: flink2, versions: everyFlink, job: flinklab.Copy{Kind: flinklab.SQLRaw},
+			routes: []route{{".a", ".a"}, {".b", ".b_dr"}, {".c", ".c"}}, do: approveAndRollBack,
+		},
+		{name: "pattern", versions: everyFlink, job: flinklab.Copy{Pattern: `\..*`}, routes: []route{{".a", ".a"}, {".b", ".b"}}, do: addALaterTopic},
+		{name: "large-records", versions: everyFlink, job: flinklab.Copy{Producer: flinklab.LargeRecords(nil)}, do: approveInAdvance},
 		{name: "exactly-once", usual: flink1, job: exactlyOnce, do: approveInAdvance},
 		{name: "killed", usual: flink2, job: exactlyOnce, do: killAfterTheStop},
 		{name: "failed-savepoint", usual: flink1, do: failTheSavepoint},
@@ -140,9 +148,9 @@ func (c jobCase) start(u *user, version string, session func(testing.TB, string)
 	if c.application {
 		m.flink = flinklab.StartApplication(u.t, version, m.job).URL
 	} else {
-		cluster := session(u.t, version)
-		m.flink = cluster.URL
-		cluster.Submit(u.t, m.job)
+		m.session = session(u.t, version)
+		m.flink = m.session.URL
+		m.session.Submit(u.t, m.job)
 	}
 	m.awaitCopying()
 	return m
@@ -154,7 +162,8 @@ type migration struct {
 	job       flinklab.Copy
 	prefix    string // of the topics
 	routes    []route
-	flink     string // the URL of the REST API
+	flink     string            // the URL of the REST API
+	session   *flinklab.Session // nil in application mode
 	stopLoads []func()
 }
 
@@ -162,11 +171,38 @@ type migration struct {
 func (m *migration) addRoute(r route) route {
 	m.t.Helper()
 	r = route{m.prefix + r.from, m.prefix + r.to}
-	createTopic(m.t, m.Source, r.from, 6)
 	createTopic(m.t, m.Target, r.to, 6)
-	m.routes = append(m.routes, r)
-	m.stopLoads = append(m.stopLoads, load{topic: r.from, partitions: 6, backlog: 100, perSecond: 100, every: 200 * time.Millisecond}.start(m.t, m.Source))
+	m.addSource(r)
 	return r
+}
+
+// addSource creates the source topic of a route, and starts a load.
+func (m *migration) addSource(r route) {
+	m.t.Helper()
+	createTopic(m.t, m.Source, r.from, 6)
+	m.routes = append(m.routes, r)
+	l := load{topic: r.from, partitions: 6, backlog: 100, perSecond: 100, every: 200 * time.Millisecond, large: m.job.Producer["max.request.size"] != ""}
+	m.stopLoads = append(m.stopLoads, l.start(m.t, m.Source))
+}
+
+func approveAndRollBack(m *migration) {
+	m.approve(m.draft())
+	m.awaitCopying()
+	m.edit("flushTimeout: 30s", "flushTimeout: 5s") // the worker's; the rollback waits this long
+	m.run(0, "-f", "migration.yaml", "rollback", "--rewrite-savepoint", "back", "--flink-stopped", "stopped-with-savepoint", "--reason", "it was not restarted", "--by", "li")
+	m.job.Restore = filepath.Join(m.dir, "back")
+	m.session.Submit(m.t, m.job)
+	m.count()
+}
+
+// addALaterTopic leaves it to the connector to create the target topic.
+func addALaterTopic(m *migration) {
+	m.initialize(m.flink, m.job.Name, "--topic-pattern", m.job.Pattern)
+	m.approve(m.digest(m.run(0, cutover("--dry-run")...)))
+	later := m.prefix + ".later"
+	m.addSource(route{later, later})
+	m.expect(m.run(0, "-f", "migration.yaml", "watch", "-o", "wide").stdout, later+"-5")
+	m.count()
 }
 
 func approveInAdvance(m *migration) {
@@ -238,8 +274,19 @@ func (m *migration) draft() string {
 // finish approves the digest, and checks the result.
 func (m *migration) finish(digest string) {
 	m.t.Helper()
+	m.approve(digest)
+	m.count()
+}
+
+func (m *migration) approve(digest string) {
+	m.t.Helper()
 	m.expect(m.run(0, cutover("--approve", digest)...).stdout, "The cutover is done and proven. Copying paused for")
 	m.run(0, "audit", "state/evidence.tar")
+}
+
+// count checks that every topic is being copied, stops the load, and compares both clusters.
+func (m *migration) count() {
+	m.t.Helper()
 	m.awaitCopying()
 	for _, stop := range m.stopLoads {
 		stop()

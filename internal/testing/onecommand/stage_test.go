@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -85,13 +86,18 @@ type load struct {
 	backlog    int // records in each partition before the steady load begins
 	perSecond  int
 	every      time.Duration // between two bursts
+	large      bool          // every 500th value has 3 MB, and is small with gzip
 }
 
 // start writes the backlog, and then keeps writing until stop is called or the test ends. Each
 // value is unique. Every tenth contains "drop", and a JSON job re-encodes them all.
 func (l load) start(t testing.TB, source *lab.Broker) (stop func()) {
 	t.Helper()
-	c := client(t, source, kgo.DefaultProduceTopic(l.topic), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0))
+	opts := []kgo.Opt{kgo.DefaultProduceTopic(l.topic), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0)}
+	if l.large {
+		opts = append(opts, kgo.ProducerBatchMaxBytes(8<<20), kgo.ProducerBatchCompression(kgo.GzipCompression()))
+	}
+	c := client(t, source, opts...)
 	ctx := context.WithoutCancel(t.Context())
 	id := 0
 	write := func(partition int) {
@@ -99,10 +105,11 @@ func (l load) start(t testing.TB, source *lab.Broker) (stop func()) {
 		if id%10 == 3 {
 			name += " drop"
 		}
-		c.Produce(ctx, &kgo.Record{
-			Partition: int32(partition), Key: fmt.Appendf(nil, "customer-%d", partition),
-			Value: fmt.Appendf(nil, `{"id": %d, "name": %q, "amount": %d.50}`, id, name, id%1000),
-		}, func(_ *kgo.Record, err error) {
+		value := fmt.Appendf(nil, `{"id": %d, "name": %q, "amount": %d.50}`, id, name, id%1000)
+		if l.large && id%500 == 0 {
+			value = append(value, bytes.Repeat([]byte(" "), 3<<20)...)
+		}
+		c.Produce(ctx, &kgo.Record{Partition: int32(partition), Key: fmt.Appendf(nil, "customer-%d", partition), Value: value}, func(_ *kgo.Record, err error) {
 			if err != nil {
 				t.Errorf("produce: %v", err)
 			}
@@ -183,9 +190,9 @@ func (u *user) jobFlags(flink, job string) []string {
 }
 
 // initialize runs init, and edits only what the file's TODO comments ask for.
-func (u *user) initialize(flink, job string) {
+func (u *user) initialize(flink, job string, flags ...string) {
 	u.t.Helper()
-	u.run(0, append([]string{"init", "--connect", u.Worker.RESTURL}, u.jobFlags(flink, job)...)...)
+	u.run(0, slices.Concat([]string{"init", "--connect", u.Worker.RESTURL}, u.jobFlags(flink, job), flags)...)
 	edited := u.edit(`by: ""`, "by: li", "autoRestartOff: {value: false}", "autoRestartOff: {value: true}",
 		"# maxDuplicates:", "maxDuplicates:", "# accept:", "accept:")
 	if edited > 5 {

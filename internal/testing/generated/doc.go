@@ -1,0 +1,3 @@
+// Package generated runs the program on generated jobs, on in-memory Kafka, Connect and Flink.
+// It has only tests, behind the tag slow.
+package generated
