@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -196,6 +197,8 @@ func (r *Result) judgeTopic(s *topicStudy) {
 	switch {
 	case errors.Is(s.err, context.DeadlineExceeded):
 		decide(readCode, "Topic %s was not compared within the time limit.", s.Source)
+	case errors.Is(s.err, kerr.TopicAuthorizationFailed) && s.SourcePartitions == 0 && strings.Contains(s.Source, "_"):
+		decide(grantACLs+" Give it the topic's real name: Flink's metrics show a dot as an underscore.", "Topic %s was not compared: %v.", s.Source, s.err)
 	case errors.Is(s.err, kerr.TopicAuthorizationFailed):
 		decide(grantACLs, "Topic %s was not compared: %v.", s.Source, s.err)
 	case s.targetHidden:
@@ -287,8 +290,8 @@ func (r *Result) judgeSources(job *flinkJob) {
 		r.decide("", fmt.Sprintf("The job reads cluster %s, and not cluster %s.", clusters[0], job.cluster), "Check the cluster's name.")
 	case len(r.Positions) == 0 && len(other) > 0 && r.hasMetrics(job):
 		r.decide("", fmt.Sprintf("Flink's metrics do not show which Kafka partitions the job reads: %s has no Kafka metrics.", english.Few(other)),
-			"If the job copies Kafka topics, run init without --flink. Give init --savepoint any savepoint of the job. "+
-				"For a source whose savepoint cannot be read, such as SeaTunnel's, give init --group the job's consumer group.")
+			"Check in the job's code that it only copies Kafka topics. Then run init --savepoint with any savepoint of the job, which shows the topics. "+
+				"SeaTunnel's savepoints cannot be read: for such a job, run init --group with its consumer group, and without --flink.")
 	case len(r.Positions) == 0:
 		r.decide("", "Flink's metrics show no Kafka partition of the job.", "Check that the job's tasks are running, and assess the job again.")
 	}

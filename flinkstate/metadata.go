@@ -392,6 +392,8 @@ func (op *operator) completeInventory(src *Source) {
 		case s.Elements == 0 || s.Holds != "" || s.NotRead != "":
 		case s.Name == readerState && op.Skipped == skippedHybrid:
 			note("splits of a HybridSource: %d", s.Elements)
+		case s.Name == readerState && op.Skipped == skippedSeaTunnel:
+			note("splits of SeaTunnel's Kafka source: %d", s.Elements)
 		case s.Name == readerState:
 			note("splits of a non-Kafka source: %d", s.Elements)
 		default:

@@ -1,6 +1,7 @@
 package flinkstate
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"errors"
@@ -338,11 +339,12 @@ type sourceReader struct {
 	topics *topicTable
 	splits splitList
 
-	dynamic int      // splits of a DynamicKafkaSource
-	hybrid  bool     // an element wraps a split of a KafkaSource
-	newer   *foreign // the first that may be a split of a newer connector
-	other   int      // elements of anything else
-	first   *foreign // the first of dynamic and other
+	dynamic   int      // splits of a DynamicKafkaSource
+	hybrid    bool     // an element wraps a split of a KafkaSource
+	seaTunnel bool     // an element is a split of SeaTunnel's Kafka source
+	newer     *foreign // the first that may be a split of a newer connector
+	other     int      // elements of anything else
+	first     *foreign // the first of dynamic and other
 }
 
 // foreign is an element that is neither a KafkaSource split nor a FlinkKafkaConsumer offset.
@@ -390,6 +392,7 @@ func (r *sourceReader) join(fork stateReader) {
 	f := fork.(*sourceReader)
 	r.splits.join(&f.splits, r.topics.join(f.topics))
 	r.dynamic, r.other, r.hybrid = r.dynamic+f.dynamic, r.other+f.other, r.hybrid || f.hybrid
+	r.seaTunnel = r.seaTunnel || f.seaTunnel
 	r.first, r.newer = cmp.Or(r.first, f.first), cmp.Or(r.newer, f.newer)
 }
 
@@ -445,6 +448,7 @@ func (r *sourceReader) foreign(f *foreign, b []byte) {
 	}
 	r.other++
 	r.hybrid = r.hybrid || hybridWrapsKafka(f.version, b)
+	r.seaTunnel = r.seaTunnel || bytes.Contains(b, []byte(seaTunnelSplit))
 	if r.newer == nil && (isNewerSplit(f.version, b) || isNextDynamicSplit(f.version, b)) {
 		r.newer = f
 	}

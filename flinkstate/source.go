@@ -14,12 +14,16 @@ const (
 	skippedFinished     = "has fully finished and stores no state, so it is not known whether it was a source"
 	skippedOther        = "holds splits of another type of source"
 	skippedHybrid       = "is a HybridSource that has switched to Kafka; its splits are not supported"
+	skippedSeaTunnel    = "is SeaTunnel's Kafka source, whose splits are not supported: take the offsets from the job's consumer group instead"
 	skippedUnknownEnum  = "holds no split and has an unknown enumerator, so its source type is unknown"
 	skippedUnidentified = "holds no split and its enumerator lists no partition, so its source type is unknown"
 	skippedDynamic      = "is a DynamicKafkaSource whose readers and enumerator list no partition"
 	skippedBeam         = "is an Apache Beam reader (%s), whose positions are not supported"
 	skippedNoEnum       = "holds no split and has no enumerator, so its source type is unknown"
 )
+
+// seaTunnelSplit is the class of the Java objects in which SeaTunnel's Kafka source stores its splits.
+const seaTunnelSplit = "org.apache.seatunnel.connectors.seatunnel.kafka.source.KafkaSourceSplit"
 
 // source classifies the operator after all its elements are read. If the operator is
 // not a Kafka source, it returns nil and sets op.Skipped.
@@ -64,6 +68,9 @@ func (r *sourceReader) source(m *metadata) (*Source, []Warning, error) {
 	case r.other > 0 && r.hybrid:
 		op.Skipped = skippedHybrid
 		return nil, []Warning{op.warn(SourceUnidentified, "the operator "+skippedHybrid)}, nil
+	case r.other > 0 && r.seaTunnel:
+		op.Skipped = skippedSeaTunnel
+		return nil, []Warning{op.warn(SourceUnidentified, "the operator "+skippedSeaTunnel)}, nil
 	case r.other > 0:
 		op.Skipped = skippedOther
 		return nil, nil, nil

@@ -486,6 +486,18 @@ func TestSplitsThatStartWithANameArePassedOver(t *testing.T) {
 	}
 }
 
+func TestSeaTunnelsKafkaSourceIsNamed(t *testing.T) {
+	object := []byte("\xac\xed\x00\x05sr\x00Gorg.apache.seatunnel.connectors.seatunnel.kafka.source.KafkaSourceSplit")
+	_, err := flinkstate.Read(oneSource(t, enumerator(1, 0), reader(put(0, sized(object)))).fsys(nil), "sp")
+	none, is := errors.AsType[*flinkstate.NoPositionError](err)
+	if !is || !strings.Contains(err.Error(), "SeaTunnel") || !strings.Contains(err.Error(), "consumer group") {
+		t.Fatalf("got %v, want a refusal that names SeaTunnel and the consumer group", err)
+	}
+	if got := none.Operators[0].BeyondCopying; len(none.Warnings) != 1 || !slices.Equal(got, []string{"splits of SeaTunnel's Kafka source: 1"}) {
+		t.Errorf("the state is described as %q with the warnings %+v, want SeaTunnel's splits and one warning", got, none.Warnings)
+	}
+}
+
 // A HybridSource that has switched to Kafka must not be treated as a non-Kafka source. In a job
 // that also has a KafkaSource, its partitions would be silently left out of a plan.
 func TestHybridSourceOverKafkaIsNamed(t *testing.T) {

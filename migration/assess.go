@@ -53,6 +53,9 @@ func (m *Migration) assessRunningJob(ctx context.Context, req PlanRequest, topic
 		found = append(found, offsetmap.Finding{Check: preflight.CheckNotACopy, Severity: offsetmap.Warn, Acceptable: offsetmap.Never, Scope: scope, Detail: detail})
 	}
 	largest := map[string]map[string]int{}
+	if result.JobID != "" && len(result.Topics) == 0 {
+		warn("", "not proven: the job's input and output could not be compared, because Flink's metrics show no Kafka partition")
+	}
 	for _, t := range result.Topics {
 		largest[t.Source] = t.LargestRecord
 		if !slices.Contains(topics, t.Source) {

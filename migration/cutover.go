@@ -180,6 +180,9 @@ func (c *cutover) run(ctx context.Context) error {
 			return err
 		}
 	}
+	if c.req.Until == StageDrafted && c.req.Origin == offsetmap.FromGroup {
+		return hint.Usagef("there is no draft to make, because a consumer group shows the final offsets only after the stop: rehearse while the job runs, stop the job yourself, and then run the cutover")
+	}
 	if c.req.Until == StageDrafted {
 		return errors.New("there is no draft to make, because the job has already stopped: run the cutover to continue")
 	}

@@ -39,6 +39,9 @@ func (n *initializer) fromRunningJob(ctx context.Context) error {
 	switch {
 	case r.Verdict == assess.CannotBeReplaced:
 		return &hint.BlockedError{Err: fmt.Errorf("MirrorMaker 2 cannot replace job %q%s", r.JobName, firstReason(r))}
+	case len(r.Topics) > 0 && (n.Savepoint != "" || n.Naming != ""):
+		return hint.Usagef("Setup.Flink: the running job shows its topics, and cutover takes the savepoint: leave out Setup.Savepoint and Setup.Naming")
+	case n.Savepoint != "": // it shows the topics that the metrics do not
 	case len(r.Topics) == 0 || slices.ContainsFunc(r.Topics, lost):
 		return &hint.BlockedError{Err: fmt.Errorf("the job's topics are not all known, so no file was written%s", firstReason(r))}
 	}
@@ -53,6 +56,12 @@ func (n *initializer) fromRunningJob(ctx context.Context) error {
 	m.Flink.Job, m.Flink.Name = string(r.JobID), r.JobName
 	m.Connector.Name = cmp.Or(m.Connector.Name, connectorName(r.JobName))
 
+	if len(r.Topics) == 0 {
+		if m.Rename = n.Rename; len(m.Rename) > 0 {
+			t.Naming = cmp.Or(t.Naming, preflight.KeepNames)
+		}
+		return nil
+	}
 	t.Naming = preflight.AliasInFront
 	if slices.ContainsFunc(r.Topics, func(topic assess.Topic) bool { return topic.Target != t.SourceAlias+"."+topic.Source }) {
 		t.Naming = preflight.KeepNames
@@ -256,7 +265,7 @@ func (n *initializer) survey(ctx context.Context) error {
 		}
 		name = cmp.Or(m.Rename[topic], name)
 		one := discoveredTopic{topic, len(source.Topics[topic].Partitions), name, len(target.Topics[name].Partitions)}
-		if one.Partitions != one.TargetPartitions && m.Flink.REST == "" { // assess reports it
+		if one.Partitions != one.TargetPartitions && (d.Assessment == nil || len(d.Assessment.Topics) == 0) { // otherwise assess reports it
 			n.Warnf("%s needs %s on the target, but has %d: no plan can be made until you fix that", name, english.Count(one.Partitions, "partition"), one.TargetPartitions)
 		}
 		d.Topics = append(d.Topics, one)

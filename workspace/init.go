@@ -69,7 +69,8 @@ type Setup struct {
 	// SourceCluster chooses one cluster of a DynamicKafkaSource.
 	SourceCluster string
 
-	// Without access to Flink, the job is described by the remaining fields.
+	// Without access to Flink, the job is described by the remaining fields. With Flink, Savepoint and
+	// Naming are for a job whose source has no Kafka metrics.
 
 	// Savepoint is any savepoint of the job. Without one, set Tasks, and Group or Topics.
 	Savepoint string
@@ -340,8 +341,8 @@ func (n *initializer) checkRunningJob(p *config.Problems) {
 	} else if _, err := m.Flink.FlinkClient(m.Flink.REST); err != nil {
 		p.Add("Setup.Flink", "%w", err)
 	}
-	if m.Positions.Savepoint+m.Positions.Operator != "" || len(m.Topics) > 0 || n.Naming != "" || len(n.PathMap) > 0 {
-		p.Add("Setup.Flink", "the running job shows its topics, and cutover takes the savepoint: leave out Setup.Savepoint, Setup.Operator, Setup.PathMap, Setup.Topics and Setup.Naming")
+	if m.Positions.Operator != "" || len(m.Topics) > 0 || len(n.PathMap) > 0 {
+		p.Add("Setup.Flink", "the running job shows its topics, and cutover takes the savepoint: leave out Setup.Operator, Setup.PathMap and Setup.Topics")
 	}
 	if restapi.HoldsCredentials(m.Flink.SavepointDir) {
 		p.Add("Setup.SavepointDir", "the location contains credentials, which init does not write to a file: configure them in Flink")

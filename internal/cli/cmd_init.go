@@ -44,7 +44,8 @@ linted. The job keeps running.
 With --flink and --job, init runs assess, and takes the topics, their target names and the
 number of tasks from the result. It refuses a job that MirrorMaker 2 cannot replace. You
 then fill in three lines of the attest section, and run cutover. A job with several sources
-is one migration. Flink does not show a topic pattern, so give it with --topic-pattern.
+is one migration. Flink does not show a topic pattern, so give it with --topic-pattern. If
+the job's source has no Kafka metrics, also give any savepoint of the job with --savepoint.
 
 Without access to Flink, give --isolation and any savepoint of the job. The topic naming
 then comes from the topics on the target, and you fill in the whole attest section. Without
@@ -202,7 +203,7 @@ func linesToEdit(path string, setup workspace.Setup, r *assess.Result) string {
 }
 
 func discoveryTable(w io.Writer, d *workspace.Discovery) {
-	if d.Assessment != nil {
+	if d.Assessment != nil && len(d.Assessment.Topics) > 0 {
 		assessmentPage(w, d.Assessment)
 		if slices.ContainsFunc(d.Findings, func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Warn }) {
 			fmt.Fprintln(w, "\nFindings about the connector config:")

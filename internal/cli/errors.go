@@ -165,6 +165,8 @@ func (a *app) hintFor(command string, err error) string {
 		return a.missingFilesHint(command, missing)
 	case errors.Is(err, flinkstate.ErrNoMetadata):
 		return a.noMetadataHint(command)
+	case errors.Is(err, flinkstate.ErrNoPosition) && strings.Contains(err.Error(), "SeaTunnel's Kafka source"):
+		return program.Name + " init --group GROUP without --flink and --savepoint, which writes positions.from: group"
 	case errors.Is(err, flinkstate.ErrNoPosition):
 		return a.noPositionHint()
 	case errors.Is(err, predecessor.ErrNoPosition),
