@@ -429,8 +429,8 @@ var (
 	}
 	operations = map[kmsg.ACLOperation]string{
 		kmsg.ACLOperationAll: "All", kmsg.ACLOperationRead: "Read", kmsg.ACLOperationWrite: "Write",
-		kmsg.ACLOperationCreate: "Create", kmsg.ACLOperationDescribe: "Describe",
-		kmsg.ACLOperationDescribeConfigs: "DescribeConfigs",
+		kmsg.ACLOperationCreate: "Create", kmsg.ACLOperationDelete: "Delete", kmsg.ACLOperationDescribe: "Describe",
+		kmsg.ACLOperationDescribeConfigs: "DescribeConfigs", kmsg.ACLOperationAlter: "Alter",
 	}
 )
 

@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -15,11 +16,14 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// ToolNeeds lists the resources that flinkmm2's own Kafka clients access. The connector's
-// ACLs are checked separately (source/rights, target/rights).
+// ToolNeeds lists the resources that flinkmm2's own Kafka clients access. [ConnectNeeds] is
+// its counterpart for the connector.
 type ToolNeeds struct {
 	// Topics maps each source topic to its name on the target.
 	Topics map[string]string
+	// Prefixes maps the prefix of each topic pattern to the prefix on the target. The prefix ""
+	// stands for all topics.
+	Prefixes map[string]string
 	// Group is the Flink job's consumer group, if there is one.
 	Group string
 	// ConnectTopics lists the Connect workers' internal topics.
@@ -33,9 +37,11 @@ type ToolRight struct {
 	Resource   kmsg.ACLResourceType
 	Name       string // * means all; a placeholder such as <CONNECT-GROUP> means that the name is unknown
 	Operations []kmsg.ACLOperation
+	// Prefixed means that the right applies to every name that begins with Name.
+	Prefixed bool `json:",omitempty"`
 	// For says what the operations are needed for.
 	For string
-	// Only names the step that needs the operations, if only one step does.
+	// Only names the step or the case that needs the operations, if only one does.
 	Only string
 }
 
@@ -59,12 +65,17 @@ func ToolRights(n ToolNeeds) (source, target []ToolRight) {
 			target = append(target, topic(name)) // by IdentityReplicationPolicy
 		}
 	}
+	for _, prefix := range slices.Sorted(maps.Keys(n.Prefixes)) {
+		on, copies := topicsWith(prefix, "the topics of the pattern"), topicsWith(n.Prefixes[prefix], "the topics of the pattern")
+		on.Operations, copies.Operations = []kmsg.ACLOperation{describe, read, configs}, []kmsg.ACLOperation{describe, read, configs}
+		source, target = append(source, on), append(target, copies)
+	}
 	if n.Group != "" {
 		source = append(source,
 			ToolRight{Resource: kmsg.ACLResourceTypeGroup, Name: n.Group, Operations: []kmsg.ACLOperation{describe}, For: "the Flink job's committed offsets"},
 			ToolRight{Resource: kmsg.ACLResourceTypeGroup, Name: n.Group, Operations: []kmsg.ACLOperation{read}, For: "committing the rollback offsets", Only: "a rollback to the group"})
 	}
-	target = append(target, ToolRight{Resource: kmsg.ACLResourceTypeGroup, Name: "<CONNECT-GROUP>", Operations: []kmsg.ACLOperation{describe}, For: "the workers' group (their group.id)"})
+	target = append(target, ToolRight{Resource: kmsg.ACLResourceTypeGroup, Name: aclAny, Operations: []kmsg.ACLOperation{describe}, For: "the workers' group, and the check that no group's offsets were synchronized"})
 	for _, name := range sortedUnique(n.ConnectTopics) {
 		target = append(target, ToolRight{Resource: kmsg.ACLResourceTypeTopic, Name: name, Operations: []kmsg.ACLOperation{describe, configs}, For: "the configs of the workers' internal topics"},
 			ToolRight{Resource: kmsg.ACLResourceTypeTopic, Name: name, Operations: []kmsg.ACLOperation{kmsg.ACLOperationCreate}, For: "creating the topic if it is missing", Only: "flinkmm2 topics --create"})
@@ -75,24 +86,49 @@ func ToolRights(n ToolNeeds) (source, target []ToolRight) {
 	return source, target
 }
 
+// topicsWith returns a right on all topics with the prefix, without operations.
+func topicsWith(prefix, purpose string) ToolRight {
+	return ToolRight{Resource: kmsg.ACLResourceTypeTopic, Name: cmp.Or(prefix, aclAny), Prefixed: prefix != "", For: purpose}
+}
+
+// example returns a name that the right applies to. For a prefix or all topics, no literal ACL is
+// likely to have it.
+func (r ToolRight) example() string {
+	if r.Prefixed || r.Name == aclAny && r.Resource == kmsg.ACLResourceTypeTopic {
+		return strings.TrimPrefix(r.Name, aclAny) + "any-later-name"
+	}
+	return r.Name
+}
+
+// unknownConnectGroup is the placeholder for the workers' group.id.
+const unknownConnectGroup = "<CONNECT-GROUP>"
+
 // String returns the operations and the resource, such as "Describe and Read on topic:orders".
 func (r ToolRight) String() string {
 	ops := make([]string, len(r.Operations))
 	for i, op := range r.Operations {
 		ops[i] = operations[op]
 	}
-	return strings.Join(ops, " and ") + " on " + permission{action: action{kind: r.Resource, name: r.Name}}.scope()
+	text := strings.Join(ops, " and ") + " on " + permission{action: action{kind: r.Resource, name: r.Name}}.scope()
+	if r.Prefixed {
+		text += "*"
+	}
+	return text
 }
 
 // Allow returns the kafka-acls.sh command that grants r to a principal, such as User:me. The
 // side is "source" or "target". The cluster address is a placeholder for [Names.Fill].
 func (r ToolRight) Allow(side, principal string) string {
-	if principal == "" {
-		principal = "<PRINCIPAL>"
+	principal = cmp.Or(principal, UnknownPrincipal)
+	pattern := kadm.ACLPatternLiteral
+	if r.Prefixed {
+		pattern = kadm.ACLPatternPrefixed
 	}
-	line := clusterACLCheck{name: side}.line("--add", []string{"--allow-principal", principal}, r.Operations, r.Resource, r.Name, 0)
-	for _, placeholder := range []string{"<PRINCIPAL>", "<CONNECT-GROUP>"} {
-		line = strings.ReplaceAll(line, escape.Argument(placeholder), placeholder)
+	line := clusterACLCheck{name: side}.line("--add", []string{"--allow-principal", principal}, r.Operations, r.Resource, r.Name, pattern)
+	for _, word := range []string{principal, r.Name} { // a placeholder is not quoted, so that a shell does not run the command
+		if rest := placeholder.ReplaceAllString(word, "x"); rest != word && escape.Argument(rest) == rest {
+			line = strings.ReplaceAll(line, escape.Argument(word), word)
+		}
 	}
 	return line
 }
@@ -112,7 +148,7 @@ func LackingToolRights(ctx context.Context, brokers kmsg.Requestor, permissions 
 		var known bool
 		switch {
 		case r.Resource == kmsg.ACLResourceTypeTopic:
-			has, known = topics[r.Name]
+			has, known = topics[r.example()]
 		case r.Resource == kmsg.ACLResourceTypeCluster:
 			has, known, err = clusterOperations(ctx, brokers)
 		case r.Resource == kmsg.ACLResourceTypeGroup && !placeholder.MatchString(r.Name):
@@ -146,7 +182,7 @@ func topicOperations(ctx context.Context, brokers kmsg.Requestor, permissions []
 	for _, r := range permissions {
 		if r.Resource == kmsg.ACLResourceTypeTopic {
 			one := kmsg.NewMetadataRequestTopic()
-			one.Topic = new(r.Name)
+			one.Topic = new(r.example())
 			req.Topics = append(req.Topics, one)
 		}
 	}
@@ -209,7 +245,12 @@ func groupOperations(ctx context.Context, brokers kmsg.Requestor, group string) 
 	req := kmsg.NewPtrDescribeGroupsRequest()
 	req.Groups, req.IncludeAuthorizedOperations = []string{group}, true
 	resp, err := req.RequestWith(ctx, brokers)
-	if err != nil {
+	switch {
+	case errors.Is(err, kerr.GroupAuthorizationFailed): // from the search for the coordinator
+		return 0, true, nil
+	case errors.Is(err, kerr.CoordinatorNotAvailable): // a cluster that never had a group
+		return 0, false, nil
+	case err != nil:
 		return 0, false, err
 	}
 	for _, g := range resp.Groups {

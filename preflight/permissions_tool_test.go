@@ -44,7 +44,7 @@ func TestTheMinimalACLsOfTheTool(t *testing.T) {
 			"Describe on transactional-id:* | " + allow("TARGET", "--operation Describe --transactional-id '*'"),
 			"Describe and Read and DescribeConfigs on topic:a b | " + allow("TARGET", "--operation Describe --operation Read --operation DescribeConfigs --topic 'a b'"),
 			"Describe and Read and DescribeConfigs on topic:source.orders | " + allow("TARGET", "--operation Describe --operation Read --operation DescribeConfigs --topic source.orders"),
-			"Describe on group:<CONNECT-GROUP> | " + allow("TARGET", "--operation Describe --group <CONNECT-GROUP>"),
+			"Describe on group:* | " + allow("TARGET", "--operation Describe --group '*'"),
 			"Describe and DescribeConfigs on topic:connect-configs | " + allow("TARGET", "--operation Describe --operation DescribeConfigs --topic connect-configs"),
 			"Create on topic:connect-configs | " + allow("TARGET", "--operation Create --topic connect-configs") + " | flinkmm2 topics --create",
 			"Describe and Write on transactional-id:flinkmm2-lock-mm2 | " + allow("TARGET", "--operation Describe --operation Write --transactional-id flinkmm2-lock-mm2"),

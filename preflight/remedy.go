@@ -143,7 +143,7 @@ type Names struct {
 type Brokers struct {
 	Servers string // HOST:PORT, comma-separated
 	// CommandConfig is the client properties file for --command-config. It is empty if the
-	// tools need none.
+	// tools need none. kafka-acls.sh gets [SourceAdminVariable] or [TargetAdminVariable] in its place.
 	CommandConfig string
 }
 
@@ -255,7 +255,7 @@ func fill(text string, values map[string]string) string {
 		case command:
 			all := words(part)
 			for at, word := range all {
-				all[at] = fillWord(word, values)
+				all[at] = fillWord(word, values, all[0] == "kafka-acls.sh")
 			}
 			parts[i] = strings.Join(all, " ")
 		default:
@@ -274,7 +274,14 @@ func words(command string) []string {
 	})
 }
 
-func fillWord(word string, values map[string]string) string {
+// The shell variables that name an administrator's properties files in a kafka-acls.sh command.
+// The user who lacks an ACL cannot grant it.
+const (
+	SourceAdminVariable = "SOURCE_ADMIN_PROPERTIES"
+	TargetAdminVariable = "TARGET_ADMIN_PROPERTIES"
+)
+
+func fillWord(word string, values map[string]string, asAdmin bool) string {
 	switch {
 	case !placeholder.MatchString(word):
 		return word
@@ -295,7 +302,9 @@ func fillWord(word string, values map[string]string) string {
 		return put(escape.Argument) // a remaining placeholder is not quoted, so that a shell does not run the command
 	}
 	out := escape.Argument(put(func(value string) string { return value }))
-	if file := values[word+" --command-config"]; file != "" {
+	if file := values[word+" --command-config"]; file != "" && asAdmin {
+		out += ` --command-config "$` + map[string]string{"<SOURCE>": SourceAdminVariable, "<TARGET>": TargetAdminVariable}[word] + `"`
+	} else if file != "" {
 		out += " --command-config " + escape.Argument(file)
 	}
 	return out

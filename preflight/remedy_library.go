@@ -30,7 +30,7 @@ const withFile = "`" + programName + " -f <MIGRATION> "
 
 // libraryTerms maps the program's terms to the library's. A phrase comes before its prefixes.
 var libraryTerms = strings.NewReplacer(
-	withFile+"acls`", "preflight.ToolRights",
+	withFile+"acls`", "workspace.ACLs",
 	withFile+"apply`", "Migration.Apply",
 	withFile+"assess`", "assess.Job",
 	withFile+"create`", "Migration.Create",

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,91 +16,173 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/session"
-	"github.com/flinkmm2/flinkmm2/internal/shadow"
 	"github.com/flinkmm2/flinkmm2/preflight"
+	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
-// aclRow is an ACL that this program's own clients need, in its JSON form.
+// aclRow is an ACL in its JSON form.
 type aclRow struct {
-	Cluster string `json:"cluster"` // source or target
-	Right   string `json:"right"`
-	For     string `json:"for"`
-	Only    string `json:"only,omitempty"` // the one step that needs it
-	Command string `json:"command"`
+	Cluster   string `json:"cluster"` // source or target
+	Principal string `json:"principal"`
+	Right     string `json:"right"`
+	For       string `json:"for"`
+	Only      string `json:"only,omitempty"` // the one step or case that needs it
+	Command   string `json:"command"`
+}
+
+// aclFlags describe the migration if there is no migration file.
+type aclFlags struct {
+	setup                  workspace.ACLSetup
+	source, target         config.ClusterSection
+	renames, connectTopics []string
+	naming                 string
 }
 
 func (a *app) aclsCommand() *cobra.Command {
-	missing := false
-	cmd := a.step("acls", "List the ACLs that this program needs on both clusters",
-		`acls prints the ACLs that this program's own clients need on each cluster. Each comes
-with the command that grants it to the user in the client properties file. No broker is
-contacted.
+	var f aclFlags
+	var o workspace.ACLOptions
+	cmd := a.step("acls", "Print the ACLs that this program, the connector and the workers need",
+		`acls prints every ACL of a migration as a kafka-acls.sh command. It needs no permission,
+and contacts no broker. Before init, describe the migration with flags. Afterwards, give
+the migration file with -f.
 
-With --missing it connects to the brokers as that user, and prints only the missing
-ACLs. Brokers do not report permissions on transactional ids. A step that fails with an
-authorization error prints the missing ACLs too.
+The output is a shell script for an administrator, who first sets SOURCE_ADMIN_PROPERTIES
+and TARGET_ADMIN_PROPERTIES to the properties files of an administrator's login.
 
-preflight checks the connector's ACLs (source/rights, target/rights).`,
-		"", func(ctx context.Context) error { return a.acls(ctx, missing) })
-	cmd.Flags().BoolVar(&missing, "missing", false, "ask the brokers, and print only the missing ACLs")
+Workers that are running have the ACLs for their group and their topics. For new workers,
+give --connect-group and --connect-topics.
+
+ACLs match only prefixes, so --topic-pattern covers every topic that begins like the
+pattern. A pattern without a fixed beginning covers all topics.
+
+With --missing, acls connects to the brokers, and prints only the missing ACLs. It exits
+with status 3 if one of them is always needed. No API shows super users, so the connector's
+ACLs count as missing for one. A step that fails with an authorization error prints this
+program's missing ACLs too.`,
+		"", func(ctx context.Context) error { return a.acls(ctx, f, o) })
+	cmd.Example = "  flinkmm2 acls --source-properties source.properties --target-properties target.properties \\\n" +
+		"    --topics orders --rename pay=pay_dr --connect-principal User:mm2\n" +
+		"  flinkmm2 -f migration.yaml acls --missing"
+	flags := cmd.Flags()
+	flags.BoolVar(&o.Missing, "missing", false, "ask the brokers, and print only the missing ACLs")
+	flags.StringVar(&o.Principal, "principal", "", "this program's Kafka principal (default the user in each properties file)")
+	flags.StringVar(&o.ConnectGroup, "connect-group", "", "the workers' group.id")
+	clusterFlags(flags, "source", &f.source)
+	clusterFlags(flags, "target", &f.target)
+	flags.StringSliceVar(&f.setup.Topics, "topics", nil, "the topics that the job reads")
+	flags.StringSliceVar(&f.renames, "rename", nil, "SOURCE=TARGET: a topic that the job copies to another name")
+	flags.StringVar(&f.setup.TopicPattern, "topic-pattern", "", "the job's topic pattern, a Java regex")
+	flags.StringVar(&f.naming, "naming", "", "keep or alias: how topics are named on the target (default keep)")
+	flags.StringVar(&f.setup.SourceAlias, "source-alias", "", "the source cluster's alias (default source)")
+	flags.StringVar(&f.setup.Group, "group", "", "the job's consumer group")
+	flags.StringVar(&f.setup.ConnectPrincipal, "connect-principal", "", "the Kafka principal of the workers and the connector, such as User:mm2")
+	flags.StringVar(&f.setup.ConnectSourcePrincipal, "connect-source-principal", "", "the connector's principal on the source (default --connect-principal)")
+	flags.StringSliceVar(&f.connectTopics, "connect-topics", nil, "CONFIG,OFFSET,STATUS: the workers' three internal topics")
 	return cmd
 }
 
-func (a *app) acls(ctx context.Context, missing bool) error {
-	m, err := config.Read(a.file)
-	if err != nil {
-		return err
+// parsed returns the setup that the flags describe.
+func (f aclFlags) parsed() (workspace.ACLSetup, error) {
+	s := f.setup
+	s.Source = workspace.Cluster{Bootstrap: f.source.Bootstrap, Properties: f.source.Properties}
+	s.Target = workspace.Cluster{Bootstrap: f.target.Bootstrap, Properties: f.target.Properties}
+	if names := f.connectTopics; len(names) == 3 {
+		s.ConnectTopics = preflight.ConnectTopics{Config: names[0], Offset: names[1], Status: names[2]}
+	} else if len(names) > 0 {
+		return s, hint.Usagef("--connect-topics: want three topics, as in connect-configs,connect-offsets,connect-status")
 	}
-	a.read = m
-	var rows []aclRow
-	for _, c := range session.RequiredACLs(m, a.names().Topics) {
-		acls := c.Required
-		if missing {
-			if acls, _, err = c.Missing(ctx); err != nil {
-				return err
-			}
-		}
-		rows = append(rows, a.aclRows(c.Cluster, acls)...)
-	}
-	if !missing { // brokers do not report permissions on topics that do not exist
-		rows = append(rows, a.rehearsalACLs()...)
-	}
-	err = a.printValue(struct {
-		Rights []aclRow `json:"rights"`
-	}{rows}, func(w io.Writer) { aclTable(w, rows) })
-	n := 0
-	for _, r := range rows {
-		if r.Only == "" {
-			n++
-		}
-	}
-	if err == nil && missing && n > 0 {
-		return &hint.BlockedError{Err: fmt.Errorf("acls: %s missing", english.Phrase(n, "ACL is", "ACLs are")), Next: []string{"acls", "--missing"}}
-	}
-	return err
+	s.Naming = preflight.Naming(f.naming)
+	var err error
+	s.Rename, err = parseRename(f.renames)
+	return s, err
 }
 
-func aclTable(w io.Writer, rows []aclRow) {
+// flagsOfACLSetup replaces the fields that the library's errors name with the flags that set them.
+var flagsOfACLSetup = strings.NewReplacer(
+	"ACLSetup.Source.Bootstrap", "--source-bootstrap",
+	"ACLSetup.Target.Bootstrap", "--target-bootstrap",
+	"ACLSetup.ConnectSourcePrincipal", "--connect-source-principal",
+	"ACLSetup.ConnectPrincipal", "--connect-principal",
+	"ACLSetup.TopicPattern", "--topic-pattern",
+	"ACLSetup.Topics", "--topics",
+	"ACLSetup.ConnectTopics", "--connect-topics",
+	"ACLSetup.Naming", "--naming",
+	"ACLOptions.Principal", "--principal",
+)
+
+// readACLs returns the ACLs of the migration that the file or the flags describe.
+func (a *app) readACLs(ctx context.Context, f aclFlags, o workspace.ACLOptions) ([]preflight.ACL, error) {
+	switch described := !reflect.ValueOf(f).IsZero(); {
+	case described && a.file != "":
+		return nil, hint.Usagef("-f names the clusters, the topics and the connector: leave out either -f or those flags")
+	case described:
+		setup, err := f.parsed()
+		if err != nil {
+			return nil, err
+		}
+		return workspace.ACLs(ctx, setup, o)
+	case a.file == "":
+		return nil, hint.Usagef("give a migration file with -f. Before init, give --source-properties, --target-properties, --topics and --connect-principal instead")
+	}
+	w, err := workspace.Open(a.file, workspace.Options{})
+	if err != nil {
+		return nil, err
+	}
+	defer w.Close()
+	return w.ACLs(ctx, o)
+}
+
+func (a *app) acls(ctx context.Context, f aclFlags, o workspace.ACLOptions) error {
+	acls, err := a.readACLs(ctx, f, o)
+	if err != nil {
+		return restapi.WithText(err, flagsOfACLSetup.Replace(err.Error()))
+	}
+	var rows []aclRow
+	needed := 0
+	for _, acl := range acls {
+		rows = append(rows, aclRow{acl.Cluster, acl.Principal, acl.String(), acl.For, program.In(acl.Only), acl.Command})
+		if acl.Only == "" {
+			needed++
+		}
+	}
+	if err := a.printValue(struct {
+		Rights []aclRow `json:"rights"`
+	}{rows}, func(w io.Writer) { aclScript(w, rows) }); err != nil {
+		return err
+	}
+	for _, unknown := range [][2]string{
+		{preflight.UnknownPrincipal, "the properties do not show this program's principal: give --principal"},
+		{preflight.UnknownConnectPrincipal, "the connector's config does not show its principal: set connect.principal in the migration file"},
+	} {
+		if slices.ContainsFunc(rows, func(r aclRow) bool { return r.Principal == unknown[0] }) {
+			a.note("note: %s", unknown[1])
+		}
+	}
+	if o.Missing && needed > 0 {
+		return &hint.BlockedError{Err: fmt.Errorf("acls: %s missing", english.Phrase(needed, "ACL is", "ACLs are"))}
+	}
+	return nil
+}
+
+// aclScript prints commands and comments that a shell can run.
+func aclScript(w io.Writer, rows []aclRow) {
 	if len(rows) == 0 {
-		fmt.Fprintln(w, "the brokers report no missing ACLs")
+		fmt.Fprintln(w, "# the brokers report no missing ACLs")
+	}
+	for _, variable := range []string{preflight.SourceAdminVariable, preflight.TargetAdminVariable} {
+		if slices.ContainsFunc(rows, func(r aclRow) bool { return strings.Contains(r.Command, variable) }) {
+			fmt.Fprintf(w, "# First set %s to the properties file of a user who may change ACLs.\n", variable)
+		}
 	}
 	for _, r := range rows {
 		when := ""
 		if r.Only != "" {
 			when = " (only for " + r.Only + ")"
 		}
-		fmt.Fprintf(w, "%s: %s: %s%s\n  %s\n", r.Cluster, r.Right, r.For, when, r.Command)
+		fmt.Fprintf(w, "# %s\n%s\n", escape.Line(fmt.Sprintf("%s: %s: %s%s", r.Cluster, r.Right, r.For, when)), r.Command)
 	}
-}
-
-func (a *app) aclRows(c config.Cluster, acls []preflight.ToolRight) []aclRow {
-	out := make([]aclRow, 0, len(acls))
-	for _, r := range acls {
-		command := a.names().Fill(r.Allow(c.Side, c.Props.Principal()))
-		out = append(out, aclRow{c.Side, r.String(), r.For, program.In(r.Only), strings.Trim(command, "`")})
-	}
-	return out
 }
 
 // unauthorized reports whether err is an authorization failure from a broker. It matches text,
@@ -110,51 +194,45 @@ func unauthorized(err error) bool {
 	return strings.Contains(err.Error(), "_AUTHORIZATION_FAILED")
 }
 
-// printMissingACLs prints the missing ACLs after an authorization failure.
+// printMissingACLs prints this program's missing ACLs after an authorization failure.
 func (a *app) printMissingACLs(ctx context.Context) {
 	if a.read == nil {
 		return
 	}
-	var possible []aclRow
+	var possible []preflight.ACL
 	explained := false
-	for _, c := range session.RequiredACLs(a.read, a.names().Topics) {
-		missing, unreported, err := c.Missing(ctx)
+	for _, c := range session.RequiredACLs(a.read, session.ACLOptions{}) {
+		c.Own = slices.DeleteFunc(c.Own, forRehearsal) // rehearse prints its own
+		missing, unreported, err := c.MissingOwn(ctx)
 		if err != nil {
 			a.note("could not determine the missing ACLs: %v; %s lists all required ACLs", err, a.command("acls"))
 			continue
 		}
-		for _, r := range a.aclRows(c.Cluster, missing) {
-			a.note("missing ACL on the %s: %s: %s", r.Cluster, r.Right, r.Command)
-			explained = explained || r.Only == ""
+		for _, acl := range missing {
+			a.note("missing ACL on the %s: %s: %s", acl.Cluster, acl, acl.Command)
+			explained = explained || acl.Only == ""
 		}
-		possible = append(possible, a.aclRows(c.Cluster, unreported)...)
+		possible = append(possible, unreported...)
 	}
-	for _, r := range possible {
+	for _, acl := range possible {
 		if !explained {
-			a.note("possibly missing ACL on the %s (brokers do not report this one): %s: %s", r.Cluster, r.Right, r.Command)
+			a.note("possibly missing ACL on the %s (brokers do not report this one): %s: %s", acl.Cluster, acl, acl.Command)
 		}
+	}
+	if explained {
+		a.note("hint: %s prints all ACLs at once, with those of the connector", a.command("acls"))
 	}
 }
 
-// rehearsalACLs returns the ACLs for the scratch topics. They are prefixed ACLs, because the
-// names differ each time.
-func (a *app) rehearsalACLs() (all []aclRow) {
-	m := a.read
-	prefixes := []string{shadow.Prefix}
-	if m.Config["emit.offset-syncs.enabled"] != "false" {
-		prefixes = append(prefixes, shadow.SyncsPrefix)
-	}
-	for _, prefix := range prefixes {
-		allow := func(principal, placeholder, purpose string, operations ...string) {
-			if principal != "" {
-				placeholder = escape.Argument(principal)
+func forRehearsal(acl preflight.ACL) bool { return acl.Only == session.ForRehearsal }
+
+// printRehearsalACLs prints the ACLs for the scratch topics.
+func (a *app) printRehearsalACLs() {
+	for _, c := range session.RequiredACLs(a.read, session.ACLOptions{}) {
+		for _, acl := range slices.Concat(c.Own, c.Connect) {
+			if forRehearsal(acl) {
+				a.note("a rehearsal needs this ACL on the target: %s: %s", acl, acl.Command)
 			}
-			command := strings.Trim(a.names().Fill("`kafka-acls.sh --bootstrap-server <TARGET> --add`"), "`") + " --allow-principal " + placeholder +
-				" --operation " + strings.Join(operations, " --operation ") + " --resource-pattern-type prefixed --topic " + prefix
-			all = append(all, aclRow{"target", strings.Join(operations, " and ") + " on topic:" + prefix + "*", purpose, program.Name + " rehearse", command})
 		}
-		allow(m.TargetCluster.Props.Principal(), "<PRINCIPAL>", "scratch topics", "Create", "Delete", "Read", "DescribeConfigs")
-		allow(m.Connect.Principal, "<CONNECT-PRINCIPAL>", "the connector's copies in scratch topics", "Write")
 	}
-	return all
 }

@@ -130,9 +130,7 @@ func (a *app) rehearsalFailure(ctx context.Context, r *workspace.Rehearsal, save
 	case r != nil && r.Proof != nil && r.Proof.Records == 0:
 		when = ", when the source has records after these offsets, or with an older --savepoint"
 	case unauthorized(err), strings.Contains(err.Error(), "target/rights"):
-		for _, right := range a.rehearsalACLs() {
-			a.note("a rehearsal needs this ACL on the target: %s: %s", right.Right, right.Command)
-		}
+		a.printRehearsalACLs()
 	}
 	return &hint.NextError{Err: err, Next: next, When: when}
 }

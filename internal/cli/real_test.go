@@ -155,10 +155,10 @@ func (n *newcomer) grant(ts *testscript.TestScript, neg bool, args []string) {
 	for text := range strings.Lines(ts.ReadFile("stdout")) {
 		if _, command, found := strings.Cut(text, "kafka-acls.sh "); found {
 			on := n.target
-			if strings.Contains(command, "source.properties") {
+			if strings.Contains(command, "SOURCE_ADMIN_PROPERTIES") {
 				on = n.source
 			}
-			on.grant(n.t, strings.ReplaceAll(command, "<CONNECT-GROUP>", "secured"))
+			on.grant(n.t, command)
 		}
 	}
 }

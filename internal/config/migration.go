@@ -192,7 +192,7 @@ func (m *Migration) StopAttested() bool {
 // topics are used.
 func (m *Migration) Names(topics map[string]string) preflight.Names {
 	n := preflight.Names{
-		Source: preflight.Brokers{Servers: strings.Join(m.Source.Bootstrap, ","), CommandConfig: m.Source.Properties}, Target: preflight.Brokers{Servers: strings.Join(m.Target.Bootstrap, ","), CommandConfig: m.Target.Properties},
+		Source: m.Source.Brokers(), Target: m.Target.Brokers(),
 		Worker: m.Connect.URLs[0], Connector: m.Connector.Name, Alias: m.Config["source.cluster.alias"],
 		Group: m.Positions.Group, Job: string(m.Job.ID), Migration: m.Path, Program: program.Name, Topics: topics,
 	}
@@ -203,6 +203,11 @@ func (m *Migration) Names(topics map[string]string) preflight.Names {
 		}
 	}
 	return n
+}
+
+// Brokers returns the arguments with which Kafka's command-line tools reach the cluster.
+func (c ClusterSection) Brokers() preflight.Brokers {
+	return preflight.Brokers{Servers: strings.Join(c.Bootstrap, ","), CommandConfig: c.Properties}
 }
 
 // HoldCommand returns the command that sets the connector's config to that of

@@ -1,81 +1,192 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"maps"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/shadow"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// ClusterACLs lists the ACLs that a migration's own clients need on one cluster.
+// ACLOptions hold what a migration file does not say about its ACLs.
+type ACLOptions struct {
+	// Principal is this program's. By default, it is the user in each cluster's properties.
+	Principal string
+	// ConnectGroup is the workers' group.id.
+	ConnectGroup string
+	// Missing selects the ACLs that the brokers do not have.
+	Missing bool
+}
+
+// ClusterACLs lists the ACLs that a migration needs on one cluster.
 type ClusterACLs struct {
 	config.Cluster
-	Required []preflight.ToolRight
+	// Own are those of this program, and Connect those of the connector and the workers.
+	Own, Connect []preflight.ACL
 
+	brokers   preflight.Names
 	bootstrap []string
 }
 
-// RequiredACLs returns the ACLs that a migration needs on the source and on the target. topics has
-// the source topics as its keys. If it is empty, the topics come from the connector's config.
-func RequiredACLs(m *config.Migration, topics map[string]string) []ClusterACLs {
-	needs := preflight.ToolNeeds{Topics: maps.Clone(topics), Group: m.Positions.Group}
-	if len(needs.Topics) == 0 {
-		needs.Topics = plainTopics(m.Config["topics"])
-	}
-	for topic := range needs.Topics {
-		if target, err := preflight.TargetTopic(m.Config, topic); err == nil {
-			needs.Topics[topic] = target
+// ForRehearsal is the [preflight.ToolRight.Only] of the ACLs for scratch topics.
+const ForRehearsal = program.Default + " rehearse"
+
+// ACLs returns the ACLs of a migration, first on the source and then on the target.
+func ACLs(ctx context.Context, m *config.Migration, o ACLOptions) ([]preflight.ACL, error) {
+	var all []preflight.ACL
+	for _, c := range RequiredACLs(m, o) {
+		if o.Missing {
+			missing, unreported, err := c.MissingOwn(ctx)
+			if err != nil {
+				return nil, err
+			}
+			if len(missing) > 0 { // the user is no super user, so the list of ACLs decides the rest
+				c.Connect = slices.Concat(unreported, c.Connect)
+			}
+			c.Own = missing
+			if c.Connect, err = c.unlisted(ctx, c.Connect); err != nil {
+				return nil, err
+			}
 		}
+		all = slices.Concat(all, c.Own, c.Connect)
 	}
-	for _, topic := range []string{m.Connect.Topics.Config, m.Connect.Topics.Offset, m.Connect.Topics.Status} {
-		if topic != "" {
-			needs.ConnectTopics = append(needs.ConnectTopics, topic)
-		}
-	}
+	return all, nil
+}
+
+// RequiredACLs returns the ACLs that a migration needs on the source and on the target.
+func RequiredACLs(m *config.Migration, o ACLOptions) []ClusterACLs {
+	topics, prefixes := topicsOfACLs(m)
+	workers := slices.DeleteFunc([]string{m.Connect.Topics.Config, m.Connect.Topics.Offset, m.Connect.Topics.Status}, func(topic string) bool { return topic == "" })
+	needs := preflight.ToolNeeds{Topics: topics, Prefixes: prefixes, Group: m.Positions.Group, ConnectTopics: workers}
 	if m.Lock.Kafka {
 		needs.Lock = lock.KafkaID(m.Connector.Name)
 	}
-	source, target := preflight.ToolRights(needs)
-	return []ClusterACLs{{m.SourceCluster, source, m.Source.Bootstrap}, {m.TargetCluster, target, m.Target.Bootstrap}}
-}
-
-// plainTopics returns the plain names among the regexes of a connector's topics. Any other
-// regex becomes a placeholder for the operator to fill in.
-func plainTopics(patterns string) map[string]string {
-	out := map[string]string{}
-	for one := range strings.SplitSeq(patterns, ",") {
-		name := strings.ReplaceAll(userfile.Trim(one), `\.`, ".")
-		if offsetmap.ValidateTopic(name) != nil {
-			name = "<TOPIC>"
-		}
-		out[name] = ""
+	onSource, onTarget := preflight.ToolRights(needs)
+	connect := preflight.ConnectRights(preflight.ConnectNeeds{
+		Config: m.Config, Topics: topics, Prefixes: prefixes, Group: o.ConnectGroup, WorkerTopics: workers,
+		Principals: preflight.Principals{Source: cmp.Or(m.Connect.SourcePrincipal, m.Connect.Principal), Target: m.Connect.Principal},
+	})
+	writer := preflight.UnknownConnectPrincipal
+	if i := slices.IndexFunc(connect, func(acl preflight.ACL) bool { return acl.Cluster == "target" }); i >= 0 {
+		writer = connect[i].Principal
 	}
-	return out
+	for _, prefix := range scratchPrefixes(m) {
+		r := preflight.ToolRight{Resource: kmsg.ACLResourceTypeTopic, Name: prefix, Prefixed: true, For: "scratch topics", Only: ForRehearsal}
+		r.Operations = []kmsg.ACLOperation{kmsg.ACLOperationCreate, kmsg.ACLOperationDelete, kmsg.ACLOperationRead, kmsg.ACLOperationDescribeConfigs}
+		onTarget = append(onTarget, r)
+		r.Operations, r.For = []kmsg.ACLOperation{kmsg.ACLOperationWrite}, "the connector's copies in scratch topics"
+		connect = append(connect, preflight.ACL{ToolRight: r, Cluster: "target", Principal: writer})
+	}
+
+	of := func(cluster config.Cluster, bootstrap []string, own []preflight.ToolRight) ClusterACLs {
+		c := ClusterACLs{Cluster: cluster, bootstrap: bootstrap, brokers: preflight.Names{Source: m.Source.Brokers(), Target: m.Target.Brokers()}}
+		for _, r := range own {
+			c.Own = append(c.Own, c.acl(r, cmp.Or(o.Principal, c.Props.Principal(), preflight.UnknownPrincipal)))
+		}
+		for _, acl := range connect {
+			if acl.Cluster == c.Side {
+				c.Connect = append(c.Connect, c.acl(acl.ToolRight, acl.Principal))
+			}
+		}
+		return c
+	}
+	return []ClusterACLs{of(m.SourceCluster, m.Source.Bootstrap, onSource), of(m.TargetCluster, m.Target.Bootstrap, onTarget)}
 }
 
-// Missing returns the ACLs that the cluster's user lacks, and those that the brokers do not report.
-func (c ClusterACLs) Missing(ctx context.Context) (missing, unreported []preflight.ToolRight, err error) {
+func (c ClusterACLs) acl(r preflight.ToolRight, principal string) preflight.ACL {
+	return preflight.ACL{ToolRight: r, Cluster: c.Side, Principal: principal, Command: strings.Trim(c.brokers.Fill(r.Allow(c.Side, principal)), "`")}
+}
+
+// topicsOfACLs maps the source topics to their targets, and the prefixes of the connector's patterns
+// to those on the target.
+func topicsOfACLs(m *config.Migration) (topics, prefixes map[string]string) {
+	names, patterns := mm2config.NamesAndPrefixes(m.Config["topics"])
+	topics, prefixes = map[string]string{}, map[string]string{}
+	for _, topic := range slices.Concat(m.Topics, names) {
+		topics[topic] = m.Rename[topic]
+	}
+	if plan, err := ReadPlan(m.State.Dir); m.State.Dir != "" && err == nil {
+		for _, r := range plan.Body.Rows {
+			topics[r.Topic] = r.TargetTopic
+		}
+	}
+	for topic := range topics {
+		if target, err := preflight.TargetTopic(m.Config, topic); err == nil {
+			topics[topic] = target
+		}
+	}
+	for _, prefix := range patterns {
+		const rest = "x"                                          // makes a topic name of any prefix
+		target, _ := preflight.TargetTopic(m.Config, prefix+rest) // lint reports an unknown policy
+		prefixes[prefix] = strings.TrimSuffix(cmp.Or(target, prefix+rest), rest)
+	}
+	return topics, prefixes
+}
+
+// scratchPrefixes returns what the names of a rehearsal's topics begin with.
+func scratchPrefixes(m *config.Migration) []string {
+	if m.Config["emit.offset-syncs.enabled"] == "false" {
+		return []string{shadow.Prefix}
+	}
+	return []string{shadow.Prefix, shadow.SyncsPrefix}
+}
+
+// MissingOwn returns the ACLs that the cluster's user lacks, and those that the brokers do not report.
+func (c ClusterACLs) MissingOwn(ctx context.Context) (missing, unreported []preflight.ACL, err error) {
+	rights := make([]preflight.ToolRight, len(c.Own))
+	for i, acl := range c.Own {
+		rights[i] = acl.ToolRight
+	}
+	err = c.ask(ctx, func(ctx context.Context, client *kgo.Client) error {
+		lacking, unseen, err := preflight.LackingToolRights(ctx, client, rights)
+		for _, r := range lacking {
+			missing = append(missing, c.acl(r, c.Own[0].Principal))
+		}
+		for _, r := range unseen {
+			unreported = append(unreported, c.acl(r, c.Own[0].Principal))
+		}
+		return err
+	})
+	return missing, unreported, err
+}
+
+// unlisted returns those of the ACLs that the cluster does not list.
+func (c ClusterACLs) unlisted(ctx context.Context, wanted []preflight.ACL) (missing []preflight.ACL, err error) {
+	err = c.ask(ctx, func(ctx context.Context, client *kgo.Client) error {
+		lacking, err := preflight.LackingACLs(ctx, kadm.NewClient(client), wanted)
+		for _, acl := range lacking {
+			missing = append(missing, c.acl(acl.ToolRight, acl.Principal))
+		}
+		return err
+	})
+	return missing, err
+}
+
+func (c ClusterACLs) ask(ctx context.Context, do func(context.Context, *kgo.Client) error) error {
 	client, err := kgo.NewClient(c.Options(c.bootstrap)...)
 	if err != nil {
-		return nil, nil, fmt.Errorf("%s: %w", c.Side, err)
+		return fmt.Errorf("%s: %w", c.Side, err)
 	}
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	missing, unreported, err = preflight.LackingToolRights(ctx, client, c.Required)
+	err = do(ctx, client)
 	if cause := c.Props.Explain(err); cause != "" {
-		return nil, nil, &config.ConnectError{Cluster: c.Cluster, Err: err, Hint: cause}
+		return &config.ConnectError{Cluster: c.Cluster, Err: err, Hint: cause}
 	} else if err != nil {
-		return nil, nil, fmt.Errorf("%s: read the user's permissions: %w", c.Side, err)
+		return fmt.Errorf("%s: read the permissions: %w", c.Side, err)
 	}
-	return missing, unreported, nil
+	return nil
 }

@@ -45,7 +45,9 @@ type jobCase struct {
 	// routes are appended to the case's topic prefix. By default, one topic keeps its name.
 	routes      []route
 	application bool
-	do          func(*migration)
+	// secured gives the case its own brokers, which enforce ACLs, and no worker.
+	secured bool
+	do      func(*migration)
 }
 
 // A route is a source topic, and the target topic of its copies.
@@ -92,12 +94,18 @@ func TestInitAndCutover(t *testing.T) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	turns := make(chan struct{}, sideBySide)
-	for _, c := range jobCases() {
+	for _, c := range append(jobCases(), aclCases()...) {
 		for _, version := range c.selectedVersions() {
 			turns <- struct{}{}
 			wg.Go(func() { // t.Parallel would allow only one case for each core
 				defer func() { <-turns }()
-				t.Run(c.name+"/"+version, func(t *testing.T) { c.do(c.start(s.user(t), version, session)) })
+				t.Run(c.name+"/"+version, func(t *testing.T) {
+					on := s
+					if c.secured {
+						on = s.secured(t)
+					}
+					c.do(c.start(on.user(t), version, session))
+				})
 			})
 		}
 	}

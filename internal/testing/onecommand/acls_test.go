@@ -1,0 +1,200 @@
+//go:build e2e
+
+package onecommand
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/flinklab"
+	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
+)
+
+const (
+	scramListener = "SCRAM"
+	scramPassword = "correct-horse"
+	workerGroup   = "secured"
+)
+
+// aclCases start without any ACL, and grant once what the acls command prints.
+func aclCases() []jobCase {
+	return []jobCase{
+		{name: "acls", versions: []string{flink1}, secured: true, job: flinklab.Copy{Kind: flinklab.SQLRaw}, routes: []route{{".a", ".a"}, {".b", ".b_dr"}}, do: grantAndRollBack},
+		{name: "acls-pattern", versions: []string{flink1}, secured: true, job: flinklab.Copy{Pattern: `\..*`}, routes: []route{{".a", ".a"}}, do: grantAndAddATopic},
+	}
+}
+
+// secured returns a stage with its own brokers, which enforce ACLs, and no worker. The users li and mm2
+// log in with SCRAM. The test and the Flink job do not log in, and are super users.
+func (s *stage) secured(t testing.TB) *stage {
+	t.Helper()
+	listener := lab.Listener{Name: scramListener, Protocol: "SASL_PLAINTEXT", Properties: lab.Properties{
+		"sasl.enabled.mechanisms":        "SCRAM-SHA-512",
+		"scram-sha-512.sasl.jaas.config": "org.apache.kafka.common.security.scram.ScramLoginModule required;",
+	}}
+	guarded := lab.Properties{"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS"}
+	l := lab.Start(t, lab.Options{Listeners: []lab.Listener{listener}, Source: guarded, Target: guarded, BrokersOnly: true})
+	for _, broker := range []*lab.Broker{l.Source, l.Target} {
+		c := client(t, broker)
+		defer c.Close()
+		altered, err := kadm.NewClient(c).AlterUserSCRAMs(t.Context(), nil, []kadm.UpsertSCRAM{
+			{User: "li", Mechanism: kadm.ScramSha512, Iterations: 4096, Password: scramPassword},
+			{User: "mm2", Mechanism: kadm.ScramSha512, Iterations: 4096, Password: scramPassword},
+		})
+		must(t, errors.Join(err, altered.Error()))
+	}
+	return &stage{l, s.program}
+}
+
+func grantAndRollBack(m *migration) {
+	kept, renamed := m.routes[0], m.routes[1]
+	m.migrateWithACLs([]string{"--topics", kept.from, "--rename", renamed.from + "=" + renamed.to}, nil)
+	m.run(0, "-f", "migration.yaml", "rollback", "--rewrite-savepoint", "back", "--flink-stopped", "stopped-with-savepoint", "--reason", "the cutover stopped it", "--by", "li")
+	m.job.Restore = filepath.Join(m.dir, "back")
+	m.session.Submit(m.t, m.job)
+	m.count()
+}
+
+// grantAndAddATopic leaves it to the connector to create the later topic on the target.
+func grantAndAddATopic(m *migration) {
+	pattern := []string{"--topic-pattern", m.job.Pattern}
+	m.migrateWithACLs(pattern, pattern)
+	later := m.prefix + ".later"
+	m.addSource(route{later, later})
+	m.expect(m.run(0, "-f", "migration.yaml", "watch", "-o", "wide").stdout, later+"-5")
+	m.count()
+}
+
+// migrateWithACLs grants the ACLs that the program prints for the topic flags, and then runs every
+// step up to the proof. initFlags are added to those of init.
+func (m *migration) migrateWithACLs(topicFlags, initFlags []string) {
+	var logins []string
+	for side, broker := range map[string]*lab.Broker{"source": m.Source, "target": m.Target} {
+		text := "bootstrap.servers=" + broker.Listeners[scramListener] + "\n"
+		for key, value := range flinklab.SCRAM("SCRAM-SHA-512", "li", scramPassword) {
+			text += key + "=" + value + "\n"
+		}
+		must(m.t, os.WriteFile(filepath.Join(m.dir, side+".properties"), []byte(text), 0o600))
+		logins = append(logins, "--"+side+"-properties", side+".properties")
+	}
+	job := slices.Concat(logins, []string{"--flink", m.flink, "--job", m.job.Name})
+	page := m.run(0, append([]string{"assess"}, job...)...).stdout
+	if m.expect(page, "the source's ACLs do not let this user describe topic", "the acls command"); strings.Contains(page, "does not have") {
+		m.t.Error("assess says that a topic is missing, although it is only hidden")
+	}
+
+	acls := slices.Concat([]string{"acls", "--connect-principal", "User:mm2", "--group", m.job.Name, "--connect-group", workerGroup,
+		"--connect-topics", fmt.Sprintf("%s-configs,%[1]s-offsets,%[1]s-status", workerGroup)}, logins, topicFlags)
+	script, missing := m.run(0, acls...).stdout, m.run(3, append(acls, "--missing")...).stdout
+	if !slices.Equal(slices.Sorted(strings.Lines(script)), slices.Sorted(strings.Lines(missing))) {
+		m.t.Error("the brokers have no ACL, but --missing does not print all of them")
+	}
+	m.grant(script)
+
+	login := m.startSecuredWorker()
+	m.run(0, slices.Concat([]string{"init", "--connect", m.Worker.RESTURL, "--connect-principal", "User:mm2", "--group", m.job.Name,
+		"--source-security", login, "--target-security", login}, job, initFlags)...)
+	m.edit(`by: ""`, "by: li", "autoRestartOff: {value: false}", "autoRestartOff: {value: true}", "# maxDuplicates:", "maxDuplicates:",
+		"flushTimeout: 30s", "flushTimeout: 2s")
+	m.expect(m.run(0, "-f", "migration.yaml", "acls", "--missing").stdout, "no missing ACLs")
+	m.run(0, "-f", "migration.yaml", "rehearse")
+	draft := m.run(0, cutover("--dry-run")...)
+	if text := draft.stdout + draft.stderr; strings.Contains(text, "AUTHORIZATION_FAILED") || strings.Contains(text, "/rights") {
+		m.t.Error("the dry run has a finding about ACLs")
+	}
+	m.approve(m.digest(draft))
+	m.awaitCopying()
+	m.run(0, "-f", "migration.yaml", "watch")
+}
+
+// startSecuredWorker starts a worker that logs in as mm2, and returns the connector's login for init.
+func (m *migration) startSecuredWorker() string {
+	secrets := filepath.Join(m.t.TempDir(), "secrets")
+	properties := lab.Properties{
+		"offset.flush.timeout.ms": "2000", "config.providers": "file", "config.providers.file.class": "org.apache.kafka.common.config.provider.FileConfigProvider",
+	}
+	login := flinklab.SCRAM("SCRAM-SHA-512", "mm2", scramPassword)
+	for key, value := range login {
+		for _, prefix := range []string{"", "producer.", "consumer.", "admin."} {
+			properties[prefix+key] = value
+		}
+	}
+	must(m.t, os.WriteFile(secrets, []byte("jaas="+login["sasl.jaas.config"]+"\n"), 0o600))
+	m.Worker = m.StartWorker(m.t, lab.WorkerOptions{Bootstrap: m.Target.Listeners[scramListener], Group: workerGroup, Properties: properties, OffsetFlushInterval: time.Second})
+	return "sasl.jaas.config=${file:" + secrets + ":jaas}"
+}
+
+// grant runs the script in a shell, as an administrator would. In place of kafka-acls.sh, which takes
+// seconds to start, a function prints its arguments, and the test creates those ACLs.
+func (m *migration) grant(script string) {
+	const tool = `kafka-acls.sh() { printf '%s\t' "$@"; echo; }` + "\n"
+	shell := exec.CommandContext(m.t.Context(), "bash", "-euc", tool+script)
+	shell.Env = append(os.Environ(), "SOURCE_ADMIN_PROPERTIES=source admin", "TARGET_ADMIN_PROPERTIES=target admin")
+	out, err := shell.CombinedOutput()
+	if err != nil {
+		m.t.Fatalf("the script fails: %v\n%s", err, out)
+	}
+	for line := range strings.Lines(string(out)) {
+		args := strings.Split(strings.TrimSpace(line), "\t")
+		brokers := map[string]*lab.Broker{"source admin": m.Source, "target admin": m.Target}
+		broker := brokers[args[3]]
+		if broker == nil || !slices.Equal(args[:5], []string{"--bootstrap-server", broker.Listeners[scramListener], "--command-config", args[3], "--add"}) {
+			m.t.Fatalf("%q does not add an ACL as the cluster's administrator", args)
+		}
+		createACLs(m.t, broker, args[5:])
+	}
+}
+
+// createACLs does what kafka-acls.sh --add does with the arguments, and waits until the broker has the ACLs.
+func createACLs(t testing.TB, broker *lab.Broker, args []string) {
+	t.Helper()
+	acls := kadm.NewACLs().AllowHosts("*").ResourcePatternType(kadm.ACLPatternLiteral)
+	var operations []kadm.ACLOperation
+	for i := 0; i < len(args); i += 2 {
+		switch args[i] {
+		case "--allow-principal":
+			acls.Allow(args[i+1])
+		case "--operation":
+			op, err := kmsg.ParseACLOperation(args[i+1])
+			must(t, err)
+			operations = append(operations, op)
+		case "--resource-pattern-type":
+			pattern, err := kmsg.ParseACLResourcePatternType(args[i+1])
+			must(t, err)
+			acls.ResourcePatternType(pattern)
+		case "--topic":
+			acls.Topics(args[i+1])
+		case "--group":
+			acls.Groups(args[i+1])
+		case "--transactional-id":
+			acls.TransactionalIDs(args[i+1])
+		case "--cluster":
+			acls.Clusters()
+			i--
+		default:
+			t.Fatalf("%q has an unknown argument: %s", args, args[i])
+		}
+	}
+	c := client(t, broker)
+	defer c.Close()
+	admin := kadm.NewClient(c)
+	created, err := admin.CreateACLs(t.Context(), acls.Operations(operations...))
+	for _, one := range created {
+		err = errors.Join(err, one.Err)
+	}
+	must(t, err)
+	await(t, "the ACLs", func() bool {
+		all, err := admin.DescribeACLs(t.Context(), acls)
+		return err == nil && !slices.ContainsFunc(all, func(r kadm.DescribeACLsResult) bool { return len(r.Described) == 0 })
+	})
+}

@@ -1,0 +1,142 @@
+package preflight
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// An ACL allows one principal some operations on one resource.
+type ACL struct {
+	ToolRight
+	// Cluster is "source" or "target".
+	Cluster string
+	// Principal is a name such as User:mm2. If that is unknown, it is the placeholder <PRINCIPAL>
+	// for flinkmm2's own user, or <CONNECT-PRINCIPAL> for the connector and the workers.
+	Principal string
+	// Command is the kafka-acls.sh command that grants the ACL. [ConnectRights] leaves it empty,
+	// because it does not know the brokers: see [ToolRight.Allow].
+	Command string
+}
+
+// The placeholders for unknown principals.
+const (
+	UnknownPrincipal        = "<PRINCIPAL>"
+	UnknownConnectPrincipal = "<CONNECT-PRINCIPAL>"
+)
+
+// ConnectNeeds lists the resources that a MirrorSourceConnector and its workers access.
+type ConnectNeeds struct {
+	// Config is the connector's config.
+	Config connectrest.Config
+	// Topics and Prefixes are as in [ToolNeeds].
+	Topics, Prefixes map[string]string
+	// Principals are by default derived from the config.
+	Principals Principals
+	// Group is the workers' group.id, and WorkerTopics lists their internal topics, which are taken
+	// to be on the target. The ACLs for them are left out if they are empty.
+	Group        string
+	WorkerTopics []string
+}
+
+// ConnectRights returns the ACLs that a connector and its workers need, without asking a server.
+// They include those that the checks source/rights and target/rights require of such a config.
+func ConnectRights(n ConnectNeeds) []ACL {
+	const (
+		read, write, describe  = kmsg.ACLOperationRead, kmsg.ACLOperationWrite, kmsg.ACLOperationDescribe
+		create, alter, configs = kmsg.ACLOperationCreate, kmsg.ACLOperationAlter, kmsg.ACLOperationDescribeConfigs
+	)
+	s := mm2config.Settings{Config: n.Config}
+	var all []ACL
+	add := func(cluster, principal string, r ToolRight, ops ...kmsg.ACLOperation) {
+		r.Resource, r.Operations = cmp.Or(r.Resource, kmsg.ACLResourceTypeTopic), ops
+		all = append(all, ACL{ToolRight: r, Cluster: cluster, Principal: principal})
+	}
+	reader, writer := n.principals()
+	for _, topic := range slices.Sorted(maps.Keys(n.Topics)) {
+		target := cmp.Or(n.Topics[topic], topic)
+		add("source", reader, ToolRight{Name: topic, For: "the records that the connector reads"}, describe, read)
+		add("target", writer, ToolRight{Name: target, For: "the connector's copies"}, describe, write)
+		if n.Config["transforms"] == "" { // a connector that renames topics cannot add partitions
+			add("target", writer, ToolRight{Name: target, For: "the partitions that the connector adds", Only: "a target with fewer partitions than the source"}, alter)
+		}
+	}
+	for _, prefix := range slices.Sorted(maps.Keys(n.Prefixes)) {
+		add("source", reader, topicsWith(prefix, "the topics of the pattern, which the connector reads"), describe, read, configs)
+		add("target", writer, topicsWith(n.Prefixes[prefix], "the topics of the pattern, which the connector creates and writes"), describe, write, create, alter)
+	}
+	if group, _, err := s.Consumer(mm2config.KeyGroup); err == nil && group != "" {
+		add("source", reader, ToolRight{Resource: kmsg.ACLResourceTypeGroup, Name: group, For: "the connector's consumer group"}, read)
+	}
+	// With an unknown version, this is the topic of a config that does not disable the syncs.
+	if syncs, err := OffsetSyncsOf(n.Config, connectrest.Version{}); err == nil && syncs.Topic != "" {
+		r := ToolRight{Name: syncs.Topic, For: "the offset syncs, which MirrorMaker 2 always writes before Kafka 3.9"}
+		if syncs.OnTarget {
+			add("target", writer, r, write, create)
+		} else {
+			add("source", reader, r, write, create)
+		}
+	}
+	if own, _, err := s.Get("offsets.storage.topic"); err == nil && own != "" {
+		add("target", writer, ToolRight{Name: own, For: "the connector's own offsets topic"}, read, write, create)
+	}
+	if required, _ := s.ExactlyOnce(); required { // the ids are GROUP-CONNECTOR-TASK, and connect-cluster-GROUP for the leader
+		group := cmp.Or(n.Group, unknownConnectGroup)
+		add("target", writer, ToolRight{Resource: kmsg.ACLResourceTypeTransactionalId, Name: group + "-", Prefixed: true, For: "the tasks' transactions"}, describe, write)
+		add("target", writer, ToolRight{Resource: kmsg.ACLResourceTypeTransactionalId, Name: "connect-cluster-" + group, For: "the leading worker's transactions"}, describe, write)
+	}
+	if n.Group != "" {
+		add("target", writer, ToolRight{Resource: kmsg.ACLResourceTypeGroup, Name: n.Group, For: "the workers' group"}, read)
+	}
+	for _, topic := range sortedUnique(n.WorkerTopics) {
+		add("target", writer, ToolRight{Name: topic, For: "the workers' state"}, read, write)
+		add("target", writer, ToolRight{Name: topic, For: "creating and checking the topic", Only: "the first start of the workers"}, create, configs)
+	}
+	return all
+}
+
+// principals returns the connector's principals on the source and on the target. If the config does
+// not name the producer's, it is taken to be that of the target admin client.
+func (n ConnectNeeds) principals() (source, target string) {
+	of := func(client clientOf) string {
+		principal, _, _ := client.identify(mm2config.Settings{Config: n.Config}) // empty if it is unknown
+		return principal
+	}
+	return cmp.Or(n.Principals.Source, of(sourceConsumer), UnknownConnectPrincipal), cmp.Or(n.Principals.Target, of(dataProducer), of(targetAdmin), UnknownConnectPrincipal)
+}
+
+// LackingACLs compares the wanted ACLs of one cluster with those that it lists. Each
+// element of the result has only the missing operations. A super user needs no ACL, but no API
+// shows who is one. If the client may not list the ACLs, all of them count as lacking.
+func LackingACLs(ctx context.Context, admin Admin, wanted []ACL) ([]ACL, error) {
+	listed := readACLs(ctx, admin, offsetmap.Known(Cluster{}))
+	list, known := listed.Get()
+	switch err := listed.Err(); {
+	case errors.Is(err, kerr.SecurityDisabled):
+		return nil, nil
+	case errors.Is(err, kerr.ClusterAuthorizationFailed):
+		return wanted, nil
+	case !known:
+		return nil, err
+	}
+	granted := newACLs(list)
+	var lacking []ACL
+	for _, acl := range wanted {
+		acl.Operations = slices.DeleteFunc(slices.Clone(acl.Operations), func(op kmsg.ACLOperation) bool {
+			return !granted.permitsPermission(acl.Principal, action{acl.Resource, acl.example(), op}).refusedFromAllHosts()
+		})
+		if len(acl.Operations) > 0 {
+			lacking = append(lacking, acl)
+		}
+	}
+	return lacking, nil
+}

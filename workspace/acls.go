@@ -1,0 +1,138 @@
+package workspace
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// ACLOptions configure [ACLs] and [Workspace.ACLs]. The zero value is ready to use.
+type ACLOptions struct {
+	// Principal is the Kafka principal of this process, such as User:li. By default, it is the user
+	// in each cluster's properties file.
+	Principal string
+	// ConnectGroup is the workers' group.id. Without it, their own ACL for that group is left out.
+	ConnectGroup string
+	// Missing asks the brokers, and selects the ACLs that they lack. Brokers do not report every
+	// permission: see [preflight.LackingToolRights].
+	Missing bool
+}
+
+// An ACLSetup describes a migration for [ACLs]. Set Source, Target, ConnectPrincipal, and one of
+// Topics, Rename and TopicPattern.
+type ACLSetup struct {
+	// Source and Target are as in [Setup].
+	Source, Target Cluster
+	// Topics are the topics that the job reads. Those in Rename need not be listed.
+	Topics []string
+	// Rename maps source topics to the topics that the job copies them to.
+	Rename map[string]string
+	// TopicPattern is the job's topic pattern, a Java regex. ACLs match only prefixes, so they cover
+	// every topic that begins like the pattern. If it has no such beginning, they cover all topics.
+	TopicPattern string
+	// Naming and SourceAlias say how topics are named on the target. By default, they keep their
+	// names, and the alias is "source".
+	Naming      preflight.Naming
+	SourceAlias string
+	// Group is the job's consumer group. By default, its ACLs are left out.
+	Group string
+	// ConnectPrincipal is the Kafka principal of the workers and the connector, such as User:mm2.
+	// ConnectSourcePrincipal replaces it on the source.
+	ConnectPrincipal, ConnectSourcePrincipal string
+	// ConnectTopics are the workers' internal topics. By default, their ACLs are left out.
+	ConnectTopics preflight.ConnectTopics
+}
+
+// ACLs returns every ACL that a migration needs, before [Init] and without any permission: those of
+// this process, the connector and the workers. It contacts no server unless [ACLOptions.Missing] is set.
+//
+// The commands are for an administrator. For a cluster with a properties file, they take that
+// person's own file from the shell variable SOURCE_ADMIN_PROPERTIES or TARGET_ADMIN_PROPERTIES.
+func ACLs(ctx context.Context, setup ACLSetup, o ACLOptions) ([]preflight.ACL, error) {
+	m, err := setup.migration()
+	if err := errors.Join(err, o.check()); err != nil {
+		return nil, &hint.UsageError{Err: err}
+	}
+	return session.ACLs(ctx, m, session.ACLOptions(o))
+}
+
+// ACLs is like the function [ACLs], for the migration file and its connector config.
+func (w *Workspace) ACLs(ctx context.Context, o ACLOptions) ([]preflight.ACL, error) {
+	if err := o.check(); err != nil {
+		return nil, &hint.UsageError{Err: err}
+	}
+	return session.ACLs(ctx, w.session().Migration, session.ACLOptions(o))
+}
+
+func (o ACLOptions) check() error {
+	var p config.Problems
+	checkPrincipal("ACLOptions.Principal", o.Principal, &p)
+	return errors.Join(p.Renamed(nil)...)
+}
+
+func checkPrincipal(field, principal string, p *config.Problems) {
+	if (preflight.Principals{Target: principal}).Check() != nil {
+		p.Add(field, "%q is not TYPE:NAME, such as User:mm2", principal)
+	}
+}
+
+// migration returns the parts of the migration that [Init] would write and that decide the ACLs.
+func (s ACLSetup) migration() (*config.Migration, error) {
+	m := &config.Migration{File: config.File{
+		Source:    config.ClusterSection{Bootstrap: s.Source.Bootstrap, Properties: s.Source.Properties},
+		Target:    config.ClusterSection{Bootstrap: s.Target.Bootstrap, Properties: s.Target.Properties},
+		Connect:   config.ConnectSection{Principal: s.ConnectPrincipal, SourcePrincipal: s.ConnectSourcePrincipal},
+		Positions: config.PositionsSection{Group: s.Group},
+		Topics:    slices.AppendSeq(slices.Clone(s.Topics), maps.Keys(s.Rename)),
+	}}
+	m.Connect.Topics.Config, m.Connect.Topics.Offset, m.Connect.Topics.Status = s.ConnectTopics.Config, s.ConnectTopics.Offset, s.ConnectTopics.Status
+	var p config.Problems
+	m.SourceCluster, m.TargetCluster = config.CheckCluster(&m.Source, "source", &p), config.CheckCluster(&m.Target, "target", &p)
+	p.Require("ACLSetup.ConnectPrincipal", s.ConnectPrincipal, "the Kafka principal of the workers and the connector, such as User:mm2")
+	checkPrincipal("ACLSetup.ConnectPrincipal", s.ConnectPrincipal, &p)
+	checkPrincipal("ACLSetup.ConnectSourcePrincipal", s.ConnectSourcePrincipal, &p)
+	p.Require("ACLSetup.Topics", strings.Join(m.Topics, "")+s.TopicPattern, "the topics that the job reads, or ACLSetup.TopicPattern")
+	if err := s.ConnectTopics.Check(); err != nil {
+		p.Add("ACLSetup.ConnectTopics", "%w", err)
+	}
+	if !slices.Contains([]preflight.Naming{"", preflight.KeepNames, preflight.AliasInFront}, s.Naming) {
+		p.Add("ACLSetup.Naming", "%q, want %s or %s", s.Naming, preflight.KeepNames, preflight.AliasInFront)
+	}
+	var entries []string
+	for _, topic := range m.Topics {
+		if err := offsetmap.ValidateTopic(topic); err != nil {
+			p.Add("ACLSetup.Topics", "%w", err)
+		}
+		entries = append(entries, strings.ReplaceAll(topic, ".", `\.`))
+	}
+	if _, err := mm2config.CompileJavaList(s.TopicPattern); err != nil {
+		p.Add("ACLSetup.TopicPattern", "%w", err)
+	} else if s.TopicPattern != "" {
+		entries = append(entries, s.TopicPattern)
+	}
+	if len(p) > 0 {
+		return nil, errors.Join(p.Renamed(map[string]string{"source.bootstrap": "ACLSetup.Source.Bootstrap", "target.bootstrap": "ACLSetup.Target.Bootstrap"})...)
+	}
+	policy := mm2config.PolicyPackage + "IdentityReplicationPolicy"
+	if s.Naming == preflight.AliasInFront {
+		policy = mm2config.PolicyDefault
+	}
+	// The workers' version is unknown, so this is the config for those that write offset syncs.
+	var err error
+	m.Config, err = preflight.Renamed(connectrest.Config{
+		"topics": strings.Join(entries, ","), "replication.policy.class": policy, "offset-syncs.topic.location": "target",
+		mm2config.KeySourceAlias: cmp.Or(s.SourceAlias, "source"), mm2config.KeyTargetAlias: "target",
+	}, s.Rename)
+	return m, err
+}
