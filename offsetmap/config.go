@@ -30,8 +30,11 @@ var separatorRemover = strings.NewReplacer(".", "", "-", "", "_", "")
 // ${provider:[path:]key} (org.apache.kafka.common.config.ConfigTransformer).
 var providerReference = regexp.MustCompile(`\$\{[^}:]+:[^}]*\}`)
 
-// urlUser is the user and password of a URL, up to the last "@" of its host part.
-var urlUser = regexp.MustCompile(`://[^/?#\s]+@`)
+// urlUser is the start of a URL with a user and password, up to the last "@" of its host part.
+var urlUser = regexp.MustCompile(`[a-z]*://[^/?#\s]+@`)
+
+// azureContainer is the start of a location in Azure's storage, which has a container in place of a user.
+var azureContainer = regexp.MustCompile(`^(?:abfs|wasb)s?://[a-z0-9$][a-z0-9-]*@$`)
 
 // RedactConfig returns a copy of a connector's config with secrets replaced by
 // [SecretMark]. Secrets are the values of settings for which [IsSecretSetting] is true, and
@@ -49,8 +52,12 @@ func RedactSetting(key, value string) string {
 	if IsSecretSetting(key) {
 		return redact(value)
 	}
-	return urlUser.ReplaceAllStringFunc(value, func(user string) string {
-		return "://" + redact(user[len("://"):len(user)-1]) + "@"
+	return urlUser.ReplaceAllStringFunc(value, func(start string) string {
+		if azureContainer.MatchString(start) {
+			return start
+		}
+		scheme, user, _ := strings.Cut(start, "://")
+		return scheme + "://" + redact(user[:len(user)-1]) + "@"
 	})
 }
 

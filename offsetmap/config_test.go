@@ -120,3 +120,14 @@ func TestConfigThatIsNotTextHasNoDigest(t *testing.T) {
 		}
 	}
 }
+
+func TestRedactSetting_KeepsAnAzureContainer(t *testing.T) {
+	for location, kept := range map[string]bool{
+		"abfss://flink@account.dfs.core.windows.net/sp": true, "wasb://flink@account.blob.core.windows.net/sp": true,
+		"abfss://user:password@account/sp": false, "s3://key@bucket/sp": false,
+	} {
+		if got := offsetmap.RedactSetting("location", location); (got == location) != kept {
+			t.Errorf("%s is redacted to %s, want it kept: %t", location, got, kept)
+		}
+	}
+}
