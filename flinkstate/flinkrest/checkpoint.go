@@ -11,7 +11,7 @@ import (
 
 // CheckpointType is the type of a checkpoint
 // (org.apache.flink.runtime.rest.messages.checkpoints.CheckpointStatistics.RestAPICheckpointType).
-// Flink before 1.15 reports only whether a checkpoint is a savepoint.
+// Flink before 1.13 may report only whether a checkpoint is a savepoint.
 type CheckpointType string
 
 // The types of checkpoints.
@@ -72,6 +72,8 @@ type Checkpoints struct {
 	Restored  offsetmap.Fact[Restored]
 	// InProgress is the number of checkpoints in progress.
 	InProgress int
+	// Stopping is true if the latest checkpoint is the savepoint of a stop, and that stop has not failed.
+	Stopping bool
 }
 
 // CheckpointConfig says how a job takes checkpoints.
@@ -103,6 +105,7 @@ func (c *Client) Checkpoints(ctx context.Context, id JobID) (*Checkpoints, error
 			Failed    *checkpointJSON `json:"failed"`
 			Restored  *restoredJSON   `json:"restored"`
 		} `json:"latest"`
+		History []checkpointJSON `json:"history"` // the newest first
 	}
 	cp := new(Checkpoints)
 	err := c.getJob(ctx, id, "/checkpoints", &out, func() (err error) {
@@ -121,6 +124,11 @@ func (c *Client) Checkpoints(ctx context.Context, id JobID) (*Checkpoints, error
 		}
 		cp.Failed = out.Latest.Failed.failed(c.scrub)
 		cp.Restored = out.Latest.Restored.restored()
+		if len(out.History) > 0 {
+			newest := out.History[0]
+			restarted := out.Latest.Restored != nil && out.Latest.Restored.At >= newest.Triggered
+			cp.Stopping = newest.Type == string(SyncSavepoint) && (newest.Status == "IN_PROGRESS" || newest.Status == "COMPLETED" && !restarted)
+		}
 		return nil
 	})
 	if err != nil {

@@ -18,7 +18,7 @@
 //
 // # Calls that change something
 //
-// [Client.Stop] ends the job, and [Client.Savepoint] makes Flink write a savepoint.
+// [Client.Stop] and [Client.Cancel] end the job, and [Client.Savepoint] makes Flink write a savepoint.
 // [Client.StopResult] sends no stop, but an application cluster exits once the result of its
 // stop has been read. All other calls only read.
 //
@@ -56,7 +56,7 @@
 //
 // Requests are retried while the JobManager is electing a leader or is unreachable, until
 // the context ends or the [RetryPolicy] is used up. Flink ignores a repeated stop, because it
-// has the same trigger id. A repeated savepoint request may write a second savepoint.
+// has the same trigger id. Before Flink 1.15, a stop is not retried. A repeated savepoint request may write a second savepoint.
 //
 // Use [errors.Is] with [ErrJobNotFound], [ErrUnauthorized] and the other sentinel errors. Use
 // [errors.As] with [*Error] to get the URL, status, text and number of attempts. Only
@@ -67,7 +67,7 @@
 // Credentials come from [WithBasicAuth], [WithBearerToken] or the user-info of the base
 // URL. They are sent only to that scheme and host, and never appear in an error, log
 // line or printed value. Of a job's configuration, only the restart strategy is returned, and of
-// the cluster's configuration only the savepoint directory.
+// the cluster's configuration only the savepoint directory and the deployment mode.
 //
 // The test data are responses of the JobManager and history server of Flink 1.20.5 and
 // 2.2.1. The tests with real jobs query both releases.

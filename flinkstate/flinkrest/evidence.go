@@ -68,6 +68,13 @@ type Server struct {
 	NoSubmission bool
 }
 
+// Before reports whether the server is known to run a Flink version before major.minor.
+func (s Server) Before(major, minor int) bool {
+	var a, b int
+	_, err := fmt.Sscanf(s.FlinkVersion, "%d.%d", &a, &b)
+	return err == nil && (a < major || a == major && b < minor)
+}
+
 // Evidence holds what a Flink server reports about a job. A value that could not be determined
 // has an error that says why.
 type Evidence struct {
@@ -366,10 +373,11 @@ func (c *Client) Server(ctx context.Context) (Server, error) {
 	case out.Features != nil && out.Features.History != nil && *out.Features.History:
 		s.Kind = HistoryServer
 	case out.Features != nil && out.Features.History != nil:
-		s.Kind, s.NoSubmission = JobManager, out.Features.Submit != nil && !*out.Features.Submit
+		s.Kind = JobManager
 	default:
 		s.Kind, err = c.olderKind(ctx)
 	}
+	s.NoSubmission = s.Kind == JobManager && out.Features != nil && out.Features.Submit != nil && !*out.Features.Submit
 	return s, err
 }
 

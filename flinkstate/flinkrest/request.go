@@ -81,7 +81,7 @@ func (k *call) check(ctx context.Context, resp *http.Response, err error) bool {
 		if resp != nil {
 			e.StatusCode, e.Hint = resp.StatusCode, restapi.ProxyHint(resp, "JobManager", k.client.scrub)
 		}
-	case resp.StatusCode == http.StatusOK, resp.StatusCode == http.StatusAccepted && k.method == http.MethodPost:
+	case resp.StatusCode == http.StatusOK, resp.StatusCode == http.StatusAccepted && k.method != http.MethodGet:
 		k.failed = nil
 		return false
 	default:

@@ -1,13 +1,13 @@
 package flinkrest
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"strings"
 	"time"
@@ -19,9 +19,6 @@ import (
 // was not stopped, although it may have restarted. Any other error leaves the outcome unknown.
 var ErrSavepointFailed = errors.New("the savepoint failed")
 
-// ErrNoSuchStop means that a job is running, and Flink knows no stop with the trigger id.
-var ErrNoSuchStop = errors.New("the stop request has not reached Flink")
-
 // A SavepointRequest asks for a savepoint of a running job.
 type SavepointRequest struct {
 	Job JobID
@@ -31,6 +28,8 @@ type SavepointRequest struct {
 	// TriggerID identifies a stop: see [NewTriggerID]. Flink ignores a request that repeats
 	// an id. [Client.Stop] requires it, and [Client.Savepoint] does not use it.
 	TriggerID string
+	// FlinkVersion is [Server.FlinkVersion]. A stop needs it before Flink 1.15, which has no trigger ids.
+	FlinkVersion string
 }
 
 // NewTriggerID returns a random id for [SavepointRequest.TriggerID].
@@ -52,67 +51,6 @@ func (c *Client) Savepoint(ctx context.Context, req SavepointRequest) (string, e
 	return c.awaitSavepoint(ctx, req.Job, trigger)
 }
 
-// Stop stops a job with a savepoint, and returns the savepoint's location once the job has
-// finished. It needs Flink 1.15 or later.
-//
-// Two different stops of one job make both fail, and restart the job. Store the request before
-// you call Stop, and repeat the same request after any error other than [ErrSavepointFailed].
-// Stop then returns the result of the first request, if Flink received it.
-//
-// An application cluster exits as soon as the result has been read. Store the location at once.
-func (c *Client) Stop(ctx context.Context, req SavepointRequest) (string, error) {
-	if location, err := c.StopResult(ctx, req); !errors.Is(err, ErrNoSuchStop) {
-		return location, err
-	}
-	if _, err := c.trigger(ctx, req.Job, "/stop", struct {
-		Directory string `json:"targetDirectory,omitempty"`
-		TriggerID string `json:"triggerId"`
-		Drain     bool   `json:"drain"`
-	}{Directory: req.Directory, TriggerID: req.TriggerID}); err != nil {
-		return "", err
-	}
-	return c.awaitSavepoint(ctx, req.Job, req.TriggerID)
-}
-
-// StopResult waits for the result of an earlier [Client.Stop], and sends no stop itself. It
-// returns [ErrNoSuchStop] if there is nothing to wait for.
-func (c *Client) StopResult(ctx context.Context, req SavepointRequest) (string, error) {
-	if _, err := ParseJobID(req.TriggerID); err != nil { // both have 32 hex digits
-		return "", fmt.Errorf("the trigger id %q is not 32 hex digits", req.TriggerID)
-	}
-	location, err := c.awaitSavepoint(ctx, req.Job, req.TriggerID)
-	if e, ok := errors.AsType[*Error](err); !ok || e.StatusCode != http.StatusNotFound {
-		return location, err
-	}
-	// Flink never received the request, or has forgotten its result after five minutes.
-	jobs, err := c.Jobs(ctx)
-	if err != nil {
-		return "", err
-	}
-	listed, _ := Job{ID: req.Job}.pick(jobs)
-	if job, ok := listed.Get(); ok && !job.State.Ended() {
-		return "", ErrNoSuchStop
-	}
-	return c.stoppedAt(ctx, req.Job)
-}
-
-// stoppedAt returns the savepoint of a job that has already ended.
-func (c *Client) stoppedAt(ctx context.Context, id JobID) (string, error) {
-	e, err := c.Evidence(ctx, Job{ID: id})
-	if err != nil {
-		return "", err
-	}
-	stopped := e.StoppedWithSavepoint()
-	savepoint, _ := stopped.Get()
-	if path, ok := savepoint.Path.Get(); ok {
-		return path, nil
-	}
-	if stopped.IsAbsent() {
-		return "", fmt.Errorf("job %s has ended without a stop with savepoint", id)
-	}
-	return "", fmt.Errorf("the savepoint of job %s is not known: %w", id, reason(stopped))
-}
-
 // trigger starts a savepoint operation, and returns its id.
 func (c *Client) trigger(ctx context.Context, id JobID, below string, request any) (string, error) {
 	if _, err := ParseJobID(string(id)); err != nil {
@@ -131,11 +69,17 @@ func (c *Client) trigger(ctx context.Context, id JobID, below string, request an
 		}
 		return nil
 	})
-	// After a retry, the first attempt may still have arrived.
-	if e, ok := errors.AsType[*Error](err); ok && e.StatusCode/100 == 4 && e.Attempts == 1 {
+	if isRefusal(err) {
 		return "", fmt.Errorf("%w: %w", ErrSavepointFailed, err)
 	}
 	return out.ID, err
+}
+
+// isRefusal reports whether a request is certain to have had no effect. After a retry, the first
+// attempt may still have arrived.
+func isRefusal(err error) bool {
+	e, ok := errors.AsType[*Error](err)
+	return ok && e.StatusCode/100 == 4 && e.Attempts == 1
 }
 
 // awaitSavepoint polls a savepoint operation until it has completed.
@@ -162,7 +106,8 @@ func (c *Client) awaitSavepoint(ctx context.Context, id JobID, trigger string) (
 		case err != nil:
 			return "", err
 		case out.Operation.Failure != nil: // Flink reports a failure as COMPLETED too
-			return "", fmt.Errorf("%w: %s", ErrSavepointFailed, causes(c.scrub(out.Operation.Failure.Trace)))
+			trace := c.scrub(out.Operation.Failure.Trace)
+			return "", cmp.Or(FindJobFailure(trace), fmt.Errorf("%w: %s", ErrSavepointFailed, causes(trace)))
 		case out.Operation.Location != "":
 			return out.Operation.Location, nil
 		}
@@ -185,7 +130,8 @@ func causes(trace string) string {
 }
 
 // A Stopped describes a job whose stop with savepoint has completed. The caller fills it in
-// from the [Evidence] before the stop, and from the result of the stop.
+// from the [Evidence] before the stop, and from the result of the stop. If the state of Job is
+// [Canceled], the job was canceled after Savepoint.
 type Stopped struct {
 	Job       JobSummary
 	Server    Server
@@ -206,7 +152,7 @@ func (c *Client) EvidenceAfter(ctx context.Context, s Stopped) (Evidence, error)
 	jobs, err := c.jobsAfter(ctx, s)
 	listed, others := job.pick(jobs)
 	now, known := listed.Get()
-	if known && (now.State != Finished || !now.Start.Equal(s.Job.Start)) { // a restored job can keep its id
+	if known && (now.State != cmp.Or(s.Job.State, Finished) || !now.Start.Equal(s.Job.Start)) { // a restored job can keep its id
 		return c.Evidence(ctx, job)
 	}
 	if err != nil {
@@ -215,11 +161,15 @@ func (c *Client) EvidenceAfter(ctx context.Context, s Stopped) (Evidence, error)
 	if !known {
 		now = s.Job
 	}
+	kind := SyncSavepoint
+	if now.State == Canceled {
+		kind = Savepoint
+	}
 	return Evidence{
 		From: c.base, At: c.clock.Now(), Server: offsetmap.Known(s.Server), Job: offsetmap.Known(now), Namesakes: others,
 		Vertices: offsetmap.Known(s.Vertices),
 		Checkpoints: offsetmap.Known(Checkpoints{
-			Savepoint: offsetmap.Known(CompletedCheckpoint{ID: UnknownCheckpoint, Type: SyncSavepoint, IsSavepoint: true, Path: offsetmap.Known(s.Savepoint)}),
+			Savepoint: offsetmap.Known(CompletedCheckpoint{ID: UnknownCheckpoint, Type: kind, IsSavepoint: true, Path: offsetmap.Known(s.Savepoint)}),
 			Completed: offsetmap.Absent[CompletedCheckpoint](),
 		}),
 	}, nil
@@ -228,21 +178,19 @@ func (c *Client) EvidenceAfter(ctx context.Context, s Stopped) (Evidence, error)
 // exitsWithin is how long an application cluster may take to exit after its job has finished.
 const exitsWithin = time.Minute
 
-// jobsAfter lists the jobs. An application cluster has none if it refuses connections, or if it
-// fails to answer while it is exiting. A later failure may come from a restarted cluster.
+// jobsAfter lists the jobs. An application cluster that has exited has none, whether its address is
+// dead or a proxy answers for it. Only a restarted cluster elects a leader after it should have exited.
 func (c *Client) jobsAfter(ctx context.Context, s Stopped) ([]JobSummary, error) {
 	if !s.Application {
 		return c.Jobs(ctx)
 	}
-	once := *c
-	once.retry.Budget = -1
 	brief, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
-	jobs, err := once.Jobs(brief)
+	jobs, err := c.withBudget(-1).Jobs(brief)
 	end, _ := s.Job.End.Get()
-	dial, failed := errors.AsType[*net.OpError](err)
-	gone := failed && dial.Op == "dial" || c.clock.Now().Sub(end) < exitsWithin && !errors.Is(err, ErrUnauthorized)
-	if gone && ctx.Err() == nil {
+	e, answered := errors.AsType[*Error](err)
+	restarted := answered && strings.Contains(e.Message, "leader election") && c.clock.Now().Sub(end) >= exitsWithin
+	if !restarted && !errors.Is(err, ErrUnauthorized) && ctx.Err() == nil {
 		return jobs, nil
 	}
 	return jobs, err

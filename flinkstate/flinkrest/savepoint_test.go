@@ -110,6 +110,39 @@ func TestAStopWhoseAnswerIsLostKeepsItsTriggerID(t *testing.T) {
 	}
 }
 
+func TestStop_BeforeFlink115IsSentOnce(t *testing.T) {
+	t.Parallel()
+	posts := 0
+	flink, c, req := idleJob(t, flinktest.Config{Version: "1.13.6"}, WithTransport(afterPost(func() error {
+		posts++
+		return errors.New("connection reset")
+	})))
+	req.FlinkVersion = "1.13.6"
+	if _, err := c.StopResult(t.Context(), req); !errors.Is(err, ErrNoSuchStop) {
+		t.Fatalf("before the stop, got %v", err)
+	}
+	// The savepoint takes longer than the cache lasts.
+	defer time.AfterFunc(300*time.Millisecond, flink.HoldStops()).Stop()
+	location, err := c.Stop(t.Context(), req)
+	if again, _ := c.StopResult(t.Context(), req); err != nil || location == "" || again != location || posts != 1 || flink.Running() {
+		t.Errorf("%d requests gave %q and %v, and then %q; want one request, and one savepoint", posts, location, err, again)
+	}
+}
+
+func TestDeployment_RecognizesApplicationModeOnEveryVersion(t *testing.T) {
+	t.Parallel()
+	for _, version := range []string{"1.13.6", "1.15.4", "2.2.1"} {
+		for _, application := range []bool{false, true} {
+			_, c, _ := idleJob(t, flinktest.Config{Version: version, Application: application})
+			mode, err := c.Deployment(t.Context())
+			server, _ := c.Server(t.Context())
+			if err != nil || mode != (Deployment{application, application}) || server.Kind != JobManager || server.NoSubmission != application {
+				t.Errorf("%s, application mode %t: got %+v, %+v and %v", version, application, mode, server, err)
+			}
+		}
+	}
+}
+
 func TestAFailedStopIsNotTakenForACompletedOne(t *testing.T) {
 	t.Parallel()
 	for text, arrange := range map[string]func(*flinktest.Cluster, *SavepointRequest){
@@ -231,18 +264,22 @@ func TestEvidenceAfterAStop(t *testing.T) {
 
 func TestOnlyAnApplicationClusterMayBeSilentAfterAStop(t *testing.T) {
 	t.Parallel()
+	const election = `{"errors":["Service temporarily unavailable due to an ongoing leader election. Please refresh."]}`
 	for _, c := range []struct {
 		status             int
+		body               string
 		since              time.Duration
 		application, known bool
 	}{
-		{http.StatusBadGateway, time.Second, true, true},
-		{http.StatusBadGateway, time.Hour, true, false}, // a restarted cluster may be electing a leader
-		{http.StatusBadGateway, time.Second, false, false},
-		{http.StatusUnauthorized, time.Second, true, false},
+		{http.StatusBadGateway, "", time.Second, true, true},
+		{http.StatusServiceUnavailable, "no healthy upstream", time.Hour, true, true},
+		{http.StatusServiceUnavailable, election, time.Second, true, true},
+		{http.StatusServiceUnavailable, election, time.Hour, true, false}, // the cluster has been restarted
+		{http.StatusBadGateway, "", time.Second, false, false},
+		{http.StatusUnauthorized, "", time.Second, true, false},
 	} {
 		s := serve(t, nil)
-		s.with = func(w http.ResponseWriter, _ *http.Request) bool { w.WriteHeader(c.status); return true }
+		s.with = func(w http.ResponseWriter, _ *http.Request) bool { http.Error(w, c.body, c.status); return true }
 		client, _ := connect(t, s.URL)
 		job := JobSummary{ID: JobID(NewTriggerID()), Name: "copy", State: Finished, End: offsetmap.Known(client.clock.Now().Add(-c.since))}
 		e, err := client.EvidenceAfter(t.Context(), Stopped{Job: job, Server: Server{Kind: JobManager}, Savepoint: "file:/s", Application: c.application})
