@@ -36,21 +36,30 @@ func (f Facts) Attest(q Question) offsetmap.Attestations {
 	} else {
 		observe(&a.SinkGuarantee, offsetmap.SinkNone, "Flink does not show whether the sink is at-least-once, so no guarantee is assumed")
 	}
-	if q.Running {
-		return a
+	if !q.Running {
+		f.observeEnd(&a)
+		f.observeSinkEvidence(&a)
 	}
+	return a
+}
 
-	job, _ := e.Job.Get()
+// observeEnd attests how the job ended, and reports whether Flink shows that.
+func (f Facts) observeEnd(a *offsetmap.Attestations) bool {
+	e, _ := f.Flink.Get()
+	job := f.job()
 	for end, state := range endState {
 		// The check flink/end-contradicted blocks if a FINISHED job has no savepoint.
 		if job.State == state {
 			observe(&a.FlinkStopped, end, fmt.Sprintf("Flink at %s reports job %s as %s", e.From, job.ID, state))
 		}
 	}
+	return job.State.Ended()
+}
+
+func (f Facts) observeSinkEvidence(a *offsetmap.Attestations) {
 	if s := f.Surroundings; s != nil && !s.Delivery.IsAbsent() {
 		observe(&a.Confirm.SinkEvidence, "the target was searched for the last records before each cutover offset, and for open transactions", "the boundary/ checks and target/open-transaction")
 	}
-	return a
 }
 
 func (f Facts) targetNames() offsetmap.TargetNames {

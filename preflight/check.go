@@ -40,6 +40,7 @@ type Case struct {
 	Rows []offsetmap.Row
 
 	plannedJob plannedJob // zero while there is no plan
+	beforeStop *Case      // the facts as they were read, if Facts are those that the stop will produce
 	driver     *driver    // set only by LintDriver
 	own        int        // the number of custom checks
 	offline    bool       // only the config is checked: clusters and positions are unknown

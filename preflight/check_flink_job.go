@@ -130,6 +130,13 @@ func flinkJobChecks() []Check {
 	}}
 }
 
+// job returns the zero JobSummary unless Flink reports the job.
+func (f Facts) job() flinkrest.JobSummary {
+	e, _ := f.Flink.Get()
+	job, _ := e.Job.Get()
+	return job
+}
+
 // ended returns the job if it is known to have ended. Otherwise job-unknown or
 // job-running reports it.
 func (c *Case) ended() (flinkrest.Evidence, flinkrest.JobSummary, bool) {
@@ -407,7 +414,7 @@ func verticesBeyondCopying(c *Case, r *Reporter) {
 }
 
 func jobEvidence(c *Case, r *Reporter) {
-	e, _ := c.Facts.Flink.Get()
+	e, _ := c.observed().Facts.Flink.Get()
 	job, known := e.Job.Get()
 	if !known {
 		return

@@ -153,6 +153,10 @@ func sinkPrepared(c *Case, s *Surroundings, r *Reporter) {
 	if !ok {
 		return
 	}
+	if c.Question.Stop == StopByCancel { // the job has since reused the ids for records from the cutover offset onward
+		r.Saw("", "the cutover cancels the job only after the savepoint's transactions are committed")
+		return
+	}
 	prepared := preparedBy(c.Question.Sinks)
 	var unknown []string
 	for _, t := range prepared {
@@ -200,6 +204,7 @@ func judgePrepared(t flinkstate.Transaction, d kadm.DescribedTransaction, r *Rep
 		// The epoch is ignored, because a coordinator bumps it when it aborts on a timeout.
 		r.Block(id, "the transaction of producer %d was aborted (%s, epoch %d; prepared with epoch %d): its records before the cutover offset are lost", d.ProducerID, d.State, d.ProducerEpoch, t.Epoch)
 	case d.State == transactionCommitted && same && (t.Epoch < 0 || d.ProducerEpoch == t.Epoch):
+	case d.State == transactionEmpty && d.ProducerID == t.ProducerID && d.ProducerEpoch == t.Epoch: // it has no records
 	case slices.Contains([]string{transactionCommitted, transactionAborted, transactionEmpty}, d.State):
 		r.Warn(id, "not proven: the transaction was prepared with producer %d, epoch %d, but the id is now %s with producer %d, epoch %d; either the coordinator bumps the epoch after every transaction (transaction version 2), or the id was reused", t.ProducerID, t.Epoch, d.State, d.ProducerID, d.ProducerEpoch)
 	default:

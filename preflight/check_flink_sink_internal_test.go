@@ -26,6 +26,8 @@ func TestAPreparedTransactionIsJudgedByProducerAndEpoch(t *testing.T) {
 		"committed, and no epoch was kept":     {flinkstate.Transaction{ProducerID: 7, Epoch: -1}, transactionCommitted, 7, 9, ""},
 		"committed in epoch 1, prepared in 0":  {flinkstate.Transaction{ProducerID: 7, Epoch: 0}, transactionCommitted, 7, 1, "warn"},
 		"another's was committed":              {flinkstate.Transaction{ProducerID: 7, Epoch: 3}, transactionCommitted, 8, 3, "warn"},
+		"without records":                      {flinkstate.Transaction{ProducerID: 7, Epoch: 3}, transactionEmpty, 7, 3, ""},
+		"empty in a later epoch":               {flinkstate.Transaction{ProducerID: 7, Epoch: 3}, transactionEmpty, 7, 4, "warn"},
 		"open":                                 {flinkstate.Transaction{ProducerID: 7, Epoch: 3}, transactionOngoing, 7, 3, "block"},
 	} {
 		c.t.TransactionalID = "sink-1"

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -45,9 +46,7 @@ func flinkChecks() []Check {
 		warning(flinkstate.OffsetsEmpty, exact, "No FlinkKafkaConsumer has stored an empty offset list",
 			"Since Flink 1.15, stop-with-savepoint cancels this source before its state is written. If there was no earlier checkpoint, the offset list is empty even though records were copied.",
 			"If the operator read none of the migration's topics, accept the finding by the operator id. Otherwise use the last completed checkpoint, or restore the job and take a savepoint without stopping it (`flink savepoint <JOB> <DIR>`)."),
-		warning(flinkstate.OffsetsMayBeStale, exact, "A FlinkKafkaConsumer has stored its final offsets",
-			"Since Flink 1.15, stop-with-savepoint cancels this source before its state is written. The offsets may come from the last checkpoint, and the records copied after that checkpoint would be duplicated.",
-			"Compare each cutover offset with the target. The offsets are correct if the target has the record before the cutover offset and no later record. If they are correct, or duplicates are acceptable, accept the operator id."),
+		staleOffsetsCheck(),
 		warning(flinkstate.SeveralClusters, offsetmap.Never, "The positions belong to one source cluster",
 			"A DynamicKafkaSource reads several clusters, but a connector reads only one. An offset from one cluster has no meaning in another.",
 			"Set positions.cluster in the migration file to the cluster that you are migrating, and use one connector for each cluster. `flinkmm2 inspect --savepoint <DIR>` lists the clusters."),
@@ -78,13 +77,13 @@ func flinkChecks() []Check {
 			}
 		},
 	}, Check{
-		ID:         flinkArea + "unclean-stop",
+		ID:         checkUncleanStop,
 		Title:      "The job ended with stop-with-savepoint",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      "the attestation flinkStopped, if the positions come from a snapshot",
+		Looks:      "the attestation flinkStopped, if the positions come from a snapshot. The check only warns if the cutover itself cancels the job, after the sink has committed the savepoint's transactions, and maxDuplicates allows the duplicates",
 		Why:        "If the job was canceled after a savepoint, the records written since the last checkpoint may be in a transaction that stays open and is later aborted. The positions are then ahead of the visible records. If the job failed, the target may be ahead of the checkpoint, which causes duplicates.",
-		Remedy:     "Restore the job and stop it with a savepoint. Otherwise check that the target has the record before each cutover offset (or plan from the last completed checkpoint), and accept the check.",
+		Remedy:     "If the finding names maxDuplicates, attest a value that covers the duplicates. If the job has already ended, restore it and stop it with a savepoint. Otherwise check that the target has the record before each cutover offset (or plan from the last completed checkpoint), and accept the check.",
 		Judge:      uncleanStop,
 	}, Check{
 		ID:         flinkArea + "stop-contradicted",
@@ -147,7 +146,10 @@ func uncleanStop(c *Case, r *Reporter) {
 	if end == nil || c.Question.Origin != offsetmap.FromSavepoint {
 		return // attest/flink-stopped
 	}
-	if end.Value == offsetmap.Canceled || end.Value == offsetmap.Failed {
+	switch {
+	case end.Value == offsetmap.Canceled && c.Question.Stop == StopByCancel:
+		c.reportDuplicates(r, "", "a stop with savepoint fails for a FlinkKafkaConsumer on Flink 1.15 to 1.17, so the cutover cancels the job just after a savepoint")
+	case end.Value == offsetmap.Canceled, end.Value == offsetmap.Failed:
 		r.Block("", "the job is attested to have ended as %s", end.Value)
 	}
 }
@@ -169,10 +171,20 @@ func stopContradicted(c *Case, r *Reporter) {
 		r.Block("", "%s, but Flink wrote the snapshot as a %s, which does not stop the job", attested, q.Kind)
 	case q.Origin != offsetmap.FromSavepoint: // there is no state
 	case 0 < q.MetadataVersion && q.MetadataVersion < flinkstate.KindVersion:
-		r.Warn("", "%s, but the snapshot cannot confirm that: metadata version %d does not store the snapshot type", attested, q.MetadataVersion)
+		if !c.flinkConfirmsStop() {
+			r.Warn("", "%s, but the snapshot cannot confirm that: metadata version %d does not store the snapshot type", attested, q.MetadataVersion)
+		}
 	default:
 		r.Unmade(scopeKindUnknown, fmt.Errorf("%s, but it is unknown whether Flink wrote the snapshot for a stop: %s", attested, q.whyUnknown()))
 	}
+}
+
+// flinkConfirmsStop reports whether Flink names the snapshot as the savepoint of the job's stop.
+func (c *Case) flinkConfirmsStop() bool {
+	e, _ := c.Facts.Flink.Get()
+	stopped, _ := e.StoppedWithSavepoint().Get()
+	path, _ := stopped.Path.Get()
+	return flinkrest.MatchLocation(path, c.Question.Location) != flinkrest.MatchNone
 }
 
 func (q Question) whyUnknown() string {
@@ -246,7 +258,7 @@ func stateBeyondCopying(c *Case, r *Reporter) {
 }
 
 func stateEvidence(c *Case, r *Reporter) {
-	q := c.Question
+	q := c.observed().Question
 	if q.Origin != offsetmap.FromSavepoint || len(q.Operators) == 0 {
 		return
 	}

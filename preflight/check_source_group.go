@@ -214,6 +214,7 @@ func sourceGroupChecks() []Check {
 
 // groupCompared records in the plan how well the group confirms the savepoint.
 func groupCompared(c *Case, r *Reporter) {
+	c = c.observed()
 	compared, read := c.comparison()
 	if !read {
 		return
@@ -315,6 +316,10 @@ func groupActive(c *Case, r *Reporter) {
 }
 
 func groupAhead(c *Case, r *Reporter) {
+	if c.copiesPastItsOffsets() { // the job also commits past them, and boundary/delivered-beyond counts the records
+		r.NotAsked()
+		return
+	}
 	compared, _ := c.comparison()
 	for _, p := range compared {
 		switch p.Relation {

@@ -24,9 +24,11 @@ type Question struct {
 	// PredecessorRan means that the predecessor was running when Positions were read.
 	PredecessorRan bool
 	// Running means that the job has not been stopped yet, and Positions are from a recent
-	// savepoint or from its metrics. Judge then omits the findings that the stop will resolve,
-	// such as flink/job-running, and reports those that the stop will not.
+	// savepoint or from its metrics. Judge then gives every check the facts that the stop will
+	// produce, and so reports what a plan will find after the stop.
 	Running bool
+	// Stop says how a cutover will end the running job, or how it has ended the job.
+	Stop StopMethod
 	// Assessed holds the findings of a comparison of the running job's input and output.
 	Assessed []offsetmap.Finding
 	// LargestRecords holds the size in bytes of the largest sampled record, by source topic and then
@@ -140,6 +142,10 @@ func (r Report) Err() error {
 // the same input always gives the same report.
 func Judge(f Facts, q Question, own ...Check) Report {
 	c := &Case{Facts: f, Question: q, own: len(own)}
+	if q.Running {
+		c = c.afterStop()
+		f, q = c.Facts, c.Question
+	}
 	c.leftOut = c.leaveOutUnplanned()
 	c.policy = c.namingPolicy()
 	c.defined = fact(c.definedKeys())

@@ -9,16 +9,15 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// afterStop lists the checks that a running job fails only because it is running.
-var afterStop = []string{
-	"attest/flink-stopped", "confirm/sink-evidence",
-	checkJobRunning, "flink/stop-contradicted", "flink/unclean-stop", "flink/sink-transactions", "flink/sink-transactions-open",
-	"source/group-ahead", "source/group-moved", "boundary/delivered-beyond", checkTargetOpen, "target/other-writers",
-	"attest/predecessor-stopped", checkPredecessorRunning, "predecessor/moved",
-}
+// dependOnTheStop lists the checks whose findings can have a scope that only the stop reveals.
+var dependOnTheStop = []string{"flink/sink-transactions-open", "source/group-ahead", "boundary/delivered-beyond", checkTargetOpen, "target/other-writers", checkUncleanStop}
+
+// ofRunningPredecessor lists the checks that another replicator fails only because it is running.
+var ofRunningPredecessor = []string{"attest/predecessor-stopped", checkPredecessorRunning, "predecessor/moved"}
 
 // needSavepoint lists the checks that the positions in Flink's metrics cannot answer.
 var needSavepoint = []string{
+	"flink/stop-contradicted", "flink/savepoint-not-last",
 	"flink/state-beyond-copying", "flink/sink-guarantee-contradicted", "source/unread", "source/unread-earliest", "source/position-missing", offsetmap.CheckSinkNone,
 }
 
@@ -37,8 +36,8 @@ func notACopyCheck() Check {
 	}
 }
 
-// whileRunning removes the findings that the stop of the job will resolve. It keeps those about
-// a check that could not run, and about a transaction that will never end.
+// whileRunning removes the findings that need a savepoint if there is none, those that only repeat
+// flink/not-a-copy, and those about a previous replicator that is still to be stopped.
 func (q Question) whileRunning(findings []offsetmap.Finding) []offsetmap.Finding {
 	if q.Location == "" {
 		findings = slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return slices.Contains(needSavepoint, f.Check) })
@@ -46,19 +45,14 @@ func (q Question) whileRunning(findings []offsetmap.Finding) []offsetmap.Finding
 	if offsetmap.Blocked(offsetmap.Accept(slices.DeleteFunc(slices.Clone(q.Assessed), func(f offsetmap.Finding) bool { return f.Check != CheckNotACopy }), q.Acceptances)) != nil {
 		findings = slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return slices.Contains(causedByNotACopy, f.Check) })
 	}
-	hanging := map[string]bool{}
 	for i, f := range findings {
-		switch f.Check {
-		case "target/hanging-transaction":
-			hanging[f.Scope] = true
-		case "source/group-unproven": // the job can still be stopped with a savepoint, which then replaces the group
+		if f.Check == "source/group-unproven" { // the job can still be stopped with a savepoint, which then replaces the group
 			findings[i].Severity = offsetmap.Warn
 		}
 	}
 	return slices.DeleteFunc(findings, func(f offsetmap.Finding) bool {
-		stays := f.Unmade || f.Check == checkTargetOpen && hanging[f.Scope] || f.Check == "target/other-writers" && f.Scope == ""
 		replaced := f.Check == "connector/double-writer" && q.Origin == offsetmap.FromPredecessor && f.Scope == q.Predecessor.Name
-		return !stays && (replaced || slices.Contains(afterStop, f.Check))
+		return !f.Unmade && (replaced || slices.Contains(ofRunningPredecessor, f.Check))
 	})
 }
 
@@ -73,7 +67,7 @@ func (q Question) acceptances(findings []offsetmap.Finding) []offsetmap.Acceptan
 		found[f.Check] = true
 	}
 	return slices.DeleteFunc(slices.Clone(q.Acceptances), func(a offsetmap.Acceptance) bool {
-		return slices.Contains(afterStop, a.Check) && !found[a.Check]
+		return slices.Contains(dependOnTheStop, a.Check) && !found[a.Check]
 	})
 }
 

@@ -1,0 +1,147 @@
+package preflight
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// A running job is judged by the same checks as a stopped one. This file changes only their input,
+// to what it will be once the job has stopped at the given positions. A fact that is unknown stays unknown.
+
+// A StopMethod says how a cutover ends the job.
+type StopMethod string
+
+// The ways to end a job.
+const (
+	// StopByREST is a stop with savepoint through Flink's REST API. It is the zero value.
+	StopByREST StopMethod = ""
+	// StopByOthers is a stop with savepoint by a command or a person, at a time that is not known.
+	StopByOthers StopMethod = "others"
+	// StopByCancel takes a savepoint, waits until the sink has committed the savepoint's
+	// transactions, and cancels the job. See [StopFails].
+	StopByCancel StopMethod = "cancel"
+)
+
+// StopFails reports whether a stop with savepoint is likely to fail on a server if the job has a
+// FlinkKafkaConsumer. That is so from Flink 1.15 to 1.17 (FLINK-28758).
+func StopFails(s flinkrest.Server) bool { return s.Before(1, 18) && !s.Before(1, 15) }
+
+// afterStop returns the case of a running job as it will be after the stop.
+func (c *Case) afterStop() *Case {
+	f, q := c.Facts, c.Question
+	if f.Surroundings != nil {
+		f.Surroundings = new(*f.Surroundings)
+		f.endWrites(q)
+		f.endTransactions()
+	}
+	if q.Origin != offsetmap.FromPredecessor {
+		f.endCommits(q)
+		q.assumeStop(&f)
+	}
+	return &Case{Facts: f, Question: q, own: c.own, beforeStop: c}
+}
+
+// observed returns the case with the facts as they were read, for a finding that records them.
+func (c *Case) observed() *Case {
+	if c.beforeStop != nil {
+		return c.beforeStop
+	}
+	return c
+}
+
+// assumeStop ends the job, and makes the snapshot its last one.
+func (q *Question) assumeStop(f *Facts) {
+	end, kind := offsetmap.StoppedWithSavepoint, flinkrest.SyncSavepoint
+	switch stated := q.Attestations.FlinkStopped; {
+	case q.Stop == StopByCancel:
+		end, kind = offsetmap.Canceled, flinkrest.Savepoint
+	case q.Origin == offsetmap.FromGroup && stated != nil && endState[stated.Value] != "":
+		end = stated.Value
+	case q.Kind == flinkstate.KindSavepoint, q.Kind == flinkstate.KindCheckpoint:
+		q.Kind = flinkstate.KindStopWithSavepoint
+	}
+	e, _ := f.Flink.Get()
+	if job, known := e.Job.Get(); known && !job.State.Ended() {
+		job.State, job.End = endState[end], offsetmap.Known(f.At)
+		e.Job = offsetmap.Known(job)
+		e.Checkpoints = offsetmap.Known(flinkrest.Checkpoints{
+			Completed: offsetmap.Absent[flinkrest.CompletedCheckpoint](),
+			Savepoint: offsetmap.Known(flinkrest.CompletedCheckpoint{ID: flinkrest.UnknownCheckpoint, Type: kind, IsSavepoint: true, Path: offsetmap.Known(q.Location)}),
+		})
+		f.Flink = offsetmap.Known(e)
+	}
+	if !f.observeEnd(&q.Attestations) {
+		observe(&q.Attestations.FlinkStopped, end, "the stop is still to come")
+	}
+	f.observeSinkEvidence(&q.Attestations)
+}
+
+// endCommits removes what the job has committed to its group since it was at the positions.
+func (f *Facts) endCommits(q Question) {
+	f.GroupMovement.Moved = nil
+	committed, known := f.Group.Get()
+	if !known {
+		return
+	}
+	committed = maps.Clone(committed)
+	for _, p := range q.Positions {
+		switch {
+		case p.Next.IsNone():
+			delete(committed, p.TopicPartition)
+		case q.Origin == offsetmap.FromGroup, committed[p.TopicPartition].Compare(p.Next) > 0:
+			committed[p.TopicPartition] = p.Next
+		}
+	}
+	f.Group = offsetmap.Known(committed)
+}
+
+// endWrites removes what the job has written since it was at the positions, and commits the
+// transactions of its snapshot.
+func (f *Facts) endWrites(q Question) {
+	s := f.Surroundings
+	if m, known := s.Movement.Get(); known {
+		m.Target, m.Writers = nil, offsetmap.Absent[[]Writer]()
+		s.Movement = offsetmap.Known(m)
+	}
+	if found, known := s.Delivery.Get(); known {
+		found = maps.Clone(found)
+		for tp, d := range found {
+			d.Beyond, d.BeyondBytes, d.BeyondAtLeast = 0, 0, false
+			found[tp] = d
+		}
+		s.Delivery = offsetmap.Known(found)
+	}
+	if _, known := s.SinkTransactions.Get(); known {
+		committed := map[string]kadm.DescribedTransaction{}
+		for _, t := range preparedBy(q.Sinks) {
+			committed[t.TransactionalID] = kadm.DescribedTransaction{State: transactionCommitted, ProducerID: t.ProducerID, ProducerEpoch: t.Epoch}
+		}
+		s.SinkTransactions = offsetmap.Known(SinkTransactions{Prepared: committed})
+	}
+}
+
+// endTransactions ends the open transactions of the target, except those that are hanging.
+func (f *Facts) endTransactions() {
+	// target/hanging-transaction reports the error.
+	all, _ := (&Case{Facts: *f}).hung(f.TargetOpen, f.Surroundings.TargetOwners, &Reporter{})
+	var hanging []OpenTransaction
+	for _, h := range all {
+		hanging = append(hanging, h.OpenTransaction)
+	}
+	if hanging != nil {
+		f.TargetOpen = offsetmap.Known(hanging)
+	}
+	f.TargetTails = maps.Clone(f.TargetTails)
+	for tp, t := range f.TargetTails {
+		if isHeld(t.Stable, t.End) && !slices.ContainsFunc(hanging, func(o OpenTransaction) bool { return o.TopicPartition == tp }) {
+			t.Stable = t.End
+			f.TargetTails[tp] = t
+		}
+	}
+}

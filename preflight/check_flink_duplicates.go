@@ -1,0 +1,124 @@
+package preflight
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// From Flink 1.15 on, a job with a FlinkKafkaConsumer keeps copying for a moment after the last
+// offsets that it stores. That loses nothing, but MirrorMaker 2 copies those records again.
+
+const (
+	checkOffsetsStale = flinkArea + string(flinkstate.OffsetsMayBeStale)
+	checkUncleanStop  = flinkArea + "unclean-stop"
+)
+
+// AnnouncesDuplicates reports whether a finding says that the way in which the job ends causes
+// duplicates. After the stop, boundary/delivered-beyond counts them.
+func AnnouncesDuplicates(f offsetmap.Finding) bool {
+	return (f.Check == checkOffsetsStale || f.Check == checkUncleanStop) && f.Severity == offsetmap.Warn && f.Accepted == nil
+}
+
+func staleOffsetsCheck() Check {
+	check := warning(flinkstate.OffsetsMayBeStale, offsetmap.Exact, "A FlinkKafkaConsumer has stored its final offsets",
+		"Since Flink 1.15, stop-with-savepoint cancels this source before its state is written. The offsets then come from the previous checkpoint or savepoint, and the records copied after it will be duplicated. "+
+			"The cutover takes a savepoint just before the stop to keep them few. The check only warns if the target is searched for these records, and maxDuplicates allows them. From Flink 1.15 to 1.17, the stop itself usually fails (FLINK-28758).",
+		"Attest a maxDuplicates that covers the duplicates. Let the cutover stop the job through Flink's REST API, which causes the fewest. If you have verified the cutover offsets in another way, accept the operator id.")
+	check.Looks = "the state that the positions come from, Flink's version, and the attestation maxDuplicates. While the job runs, the duplicates are estimated from the rate at which it copies"
+	check.Judge = offsetsStale
+	return check
+}
+
+// copiesPastItsOffsets reports whether the way in which the job ends is known to cause duplicates,
+// and the target is searched for them.
+func (c *Case) copiesPastItsOffsets() bool {
+	e, _ := c.Facts.Flink.Get()
+	server, _ := e.Server.Get()
+	stale := !server.Before(1, 15) && slices.ContainsFunc(c.Question.Warnings, func(w flinkstate.Warning) bool { return w.Code == flinkstate.OffsetsMayBeStale })
+	s := c.Facts.Surroundings
+	return (stale || c.Question.Stop == StopByCancel) && s != nil && !s.Delivery.IsAbsent()
+}
+
+func offsetsStale(c *Case, r *Reporter) {
+	q := c.Question
+	e, _ := c.Facts.Flink.Get()
+	server, _ := e.Server.Get()
+	if server.Before(1, 15) || q.Stop == StopByCancel {
+		return
+	}
+	job := c.observed().Facts.job()
+	for _, w := range q.Warnings {
+		name := cmp.Or(w.UID, w.Name, w.OperatorID)
+		switch {
+		case w.Code != flinkstate.OffsetsMayBeStale:
+		case q.Running && job.State.Alive() && StopFails(server):
+			r.Block(w.OperatorID, "operator %s is a FlinkKafkaConsumer, which usually makes a stop with savepoint fail on Flink %s: let the cutover end the job through Flink's REST API", name, server.FlinkVersion)
+		default:
+			c.reportDuplicates(r, w.OperatorID, fmt.Sprintf("operator %s: %s", name, w.Text))
+		}
+	}
+}
+
+// reportDuplicates warns about a cause of duplicates if they will be counted and are allowed.
+// Otherwise it blocks.
+func (c *Case) reportDuplicates(r *Reporter, scope, cause string) {
+	allowed, s := c.Question.Attestations.MaxDuplicates, c.Facts.Surroundings
+	expected, known := c.expectedDuplicates()
+	amount := "the records copied since those offsets will be duplicated"
+	if known {
+		amount = "up to about " + english.Count(expected, "record") + " will be duplicated"
+	}
+	switch {
+	case s == nil || s.Delivery.IsAbsent() || allowed == nil:
+		r.Block(scope, "%s", cause)
+	case allowed.Value < max(expected, 1):
+		r.Block(scope, "%s; %s, but maxDuplicates allows %d", cause, amount, allowed.Value)
+	default:
+		r.Warn(scope, "%s; no record is lost, %s, and maxDuplicates allows %d", cause, amount, allowed.Value)
+	}
+}
+
+// expectedDuplicates estimates what a running job will copy between its last offsets and its end.
+func (c *Case) expectedDuplicates() (records int64, known bool) {
+	if c.beforeStop == nil || c.Facts.Surroundings == nil {
+		return 0, false
+	}
+	m, _ := c.beforeStop.Facts.Surroundings.Movement.Get()
+	written := max(offsetsMoved(m.Source), offsetsMoved(m.Target)) // a job with a backlog copies faster than the source grows
+	if written == 0 || m.Over < time.Second/2 {
+		return 0, false
+	}
+	return int64(math.Ceil(float64(written) * c.copiesOnFor().Seconds() / m.Over.Seconds())), true
+}
+
+func offsetsMoved(partitions map[offsetmap.TopicPartition]Moved) (n int64) {
+	for _, g := range growthByTopic(partitions) {
+		n += g.offsets
+	}
+	return n
+}
+
+// copiesOnFor returns how long the job may keep copying after its last offsets.
+func (c *Case) copiesOnFor() time.Duration {
+	// The cutover's own stop follows its savepoint within a fraction of this.
+	const atOnce = 2 * time.Second
+	q := c.Question
+	commits := slices.ContainsFunc(q.Sinks, func(s flinkstate.Sink) bool { return transactional(s) != "" })
+	if q.Stop == StopByREST || q.Stop == StopByCancel && !commits {
+		return atOnce
+	}
+	e, _ := c.Facts.Flink.Get()
+	config, _ := e.CheckpointConfig.Get()
+	interval, _ := config.Interval.Get()
+	if a := q.Attestations.Checkpointing; a != nil && interval == 0 {
+		interval, _ = time.ParseDuration(a.Value) // it may be "off"
+	}
+	return cmp.Or(interval, time.Minute) + atOnce
+}
