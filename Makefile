@@ -84,8 +84,9 @@ bench-pause: ## compare the pause of flinkmm2 cutover with that of a bare script
 bench-rehearsal: ## compare the pause that flinkmm2 rehearse reports with that of the cutover after it, on real servers
 	@go test -C internal/testing/onecommand -tags slow,e2e -run '^$$' -bench '^BenchmarkRehearsal$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)
 
-ordinary-jobs: ## run init and cutover on every kind of job, on both Flink 1.20 and Flink 2
-	@go test -tags slow,e2e ./internal/testing/onecommand -count=1 -v -timeout 30m -onecommand.all $(TESTFLAGS)
+ordinary-jobs: ## run init and cutover on every kind of job, on Flink 1.13, 1.15, 1.20 and 2
+	@go test -tags slow,e2e ./internal/testing/flinklab -count=1 -v -timeout 30m -run TestStatementSets -flinklab.all
+	@go test -tags slow,e2e ./internal/testing/onecommand -count=1 -v -timeout 60m -onecommand.all $(TESTFLAGS)
 
 bench-rebalance: ## measure how long tasks pause when one of three workers is replaced, for each rebalance delay (Docker)
 	@go test -C internal/e2e ./docker -run '^$$' -bench '^BenchmarkRebalanceDelay$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)

@@ -102,11 +102,14 @@ func (r *CutoverResult) NotReplaced() []string {
 //
 // The approval of a draft starts the connector only if [Draft.Difference] finds no difference.
 //
+// From Flink 1.15 on, a job with a FlinkKafkaConsumer copies some records after its last stored
+// offsets. The draft announces these duplicates, and the attestation MaxDuplicates must allow them.
+//
 // Cutover can be interrupted at any point and called again. It continues from the journal, and
 // never sends a second, different stop. It does not migrate later waves.
 //
 // The error is a [*StoppedError] if the job has stopped and nothing has copied records since. It
-// wraps [ErrNotStopped] if the stop failed, and [ErrOutcomeUnknown] if the job may have stopped.
+// wraps [ErrJobFailed] if the job failed during its stop, [ErrNotStopped] if only the stop failed, and [ErrOutcomeUnknown] if the job may have stopped.
 // Other errors are those of the single steps.
 func (m *Migration) Cutover(ctx context.Context, req CutoverRequest) (*CutoverResult, error) {
 	own := *m
@@ -126,7 +129,7 @@ func (m *Migration) Cutover(ctx context.Context, req CutoverRequest) (*CutoverRe
 		err = c.prove(ctx, m)
 	}
 	if err != nil && c.Savepoint != "" && req.Until != StageDrafted && !c.mayCopy(context.WithoutCancel(ctx), err) {
-		err = &StoppedError{Savepoint: c.Savepoint, Err: err}
+		err = &StoppedError{Savepoint: c.asFlinkNamedIt(context.WithoutCancel(ctx), c.Savepoint), Err: err}
 	}
 	return &c.CutoverResult, err
 }
@@ -214,11 +217,16 @@ func (c *cutover) finalSavepoint(ctx context.Context, plan *offsetmap.Plan) stri
 	if s == nil {
 		return ""
 	}
+	return c.asFlinkNamedIt(ctx, s.Location)
+}
+
+// asFlinkNamedIt returns the location that the stop reported for a savepoint, which may be a copy.
+func (c *cutover) asFlinkNamedIt(ctx context.Context, location string) string {
 	entries, _ := c.m.cfg.Journal.Read(ctx) // the start reports a journal that cannot be read
-	if stop := c.m.stopOf(entries, s.Location); stop != nil {
+	if stop := c.m.stopOf(entries, location); stop != nil {
 		return stop.Stop.Savepoint
 	}
-	return s.Location
+	return location
 }
 
 // lock takes the locks, unless the cutover has them. They are kept from before the stop until
@@ -343,7 +351,7 @@ func (c *cutover) plan(ctx context.Context, justStopped bool) (plan *offsetmap.P
 	if c.Savepoint != "" {
 		if req.Snapshot == nil || req.Snapshot.Location != c.Savepoint {
 			if req.Snapshot, err = c.req.Read(ctx, c.Savepoint); err != nil {
-				return nil, fmt.Errorf("the final savepoint: %w", err)
+				return nil, hint.WithFix(fmt.Errorf("the final savepoint: %w", err), "if this program cannot read that location, copy the savepoint to a local directory with the same name, and pass the copy with --savepoint")
 			}
 		}
 		if err := c.savePositions(ctx, req.Snapshot); err != nil {

@@ -32,6 +32,7 @@ type runningJob struct {
 	request    migration.CutoverRequest
 	noREST     bool // the migration is not told about Flink's REST API
 	wrap       func(migration.Connect) migration.Connect
+	toFlink    func(http.RoundTripper) http.RoundTripper // may be nil
 
 	// endLoad stops the producer that load has started.
 	endLoad func()
@@ -137,7 +138,11 @@ func (j *runningJob) process(options ...migration.Option) *process {
 	j.Cleanup(transport.CloseIdleConnections)
 	connect, err := connectrest.New(j.worker.URL, connectrest.WithTransport(wire{p, "Connect", transport}))
 	j.must(err)
-	flink, err := flinkrest.New(j.flink.URL, flinkrest.WithTransport(wire{p, "Flink", transport}), flinkrest.WithRetry(flinkrest.RetryPolicy{Budget: -1}))
+	var toFlink http.RoundTripper = transport
+	if j.toFlink != nil {
+		toFlink = j.toFlink(transport)
+	}
+	flink, err := flinkrest.New(j.flink.URL, flinkrest.WithTransport(wire{p, "Flink", toFlink}), flinkrest.WithRetry(flinkrest.RetryPolicy{Budget: -1}))
 	j.must(err)
 	w := *j.fixture
 	w.otherConnect, w.options = fastConnect{connect}, slices.Concat(w.options, options)

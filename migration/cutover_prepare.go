@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 	"time"
@@ -49,8 +50,11 @@ func (c *cutover) stopJob(ctx context.Context) error {
 		}
 		id = stop.ID // the earlier request may still arrive
 	}
-	state, err := m.JobState(ctx)
 	attested := req.Attestations.FlinkStopped != nil && req.Attestations.FlinkStopped.By != ""
+	if err := m.stillFailed(ctx, last); err != nil && !attested {
+		return err
+	}
+	state, err := m.JobState(ctx)
 	switch {
 	case state.Running:
 		m.flinkJob = state.Job
@@ -78,7 +82,7 @@ func (c *cutover) stopJob(ctx context.Context) error {
 // submitted again since then, the cutover starts over with the new job.
 func (c *cutover) endStop(ctx context.Context, e journal.Entry, result error) error {
 	m := c.m
-	if errors.Is(result, ErrNotStopped) {
+	if errors.Is(result, ErrNotStopped) || errors.Is(result, ErrJobFailed) {
 		return m.record(ctx, e, result)
 	}
 	if result == nil {
@@ -104,7 +108,7 @@ func (c *cutover) endStop(ctx context.Context, e journal.Entry, result error) er
 // adopt records a stop that the user made.
 func (c *cutover) adopt(ctx context.Context, last *journal.Entry, pending bool) error {
 	location := withoutUser(c.req.StoppedAt)
-	if last != nil && last.Phase == journal.PhaseDone && last.Stop.Savepoint == location {
+	if last != nil && last.Phase == journal.PhaseDone && flinkrest.MatchLocation(last.Stop.Savepoint, location) != flinkrest.MatchNone { // it may be a copy
 		c.Savepoint = location
 		return nil
 	}
@@ -112,14 +116,18 @@ func (c *cutover) adopt(ctx context.Context, last *journal.Entry, pending bool) 
 	if err != nil {
 		return fmt.Errorf("the final savepoint: %w", err)
 	}
-	if snapshot.Kind == flinkstate.KindSavepoint || snapshot.Kind == flinkstate.KindCheckpoint {
+	canceled := pending && flinkrest.MatchLocation(last.Stop.CancelAt, location) != flinkrest.MatchNone
+	if !canceled && (snapshot.Kind == flinkstate.KindSavepoint || snapshot.Kind == flinkstate.KindCheckpoint) {
 		return fmt.Errorf("%s was written as a %s, which does not stop the job: give the savepoint that flink stop printed", location, snapshot.Kind)
 	}
 	e := journal.Entry{Act: journal.OpStopJob, Stop: &journal.JobStop{ID: flinkrest.NewTriggerID()}}
 	if pending {
 		*e.Stop, e.Draft = *last.Stop, last.Draft
 	}
-	e.Stop.REST, e.Stop.Savepoint, c.Savepoint = false, location, location
+	if !canceled {
+		e.Stop.REST, e.Stop.CancelAt = false, ""
+	}
+	e.Stop.Savepoint, c.Savepoint = location, location
 	return c.m.record(ctx, e, nil)
 }
 
@@ -160,6 +168,9 @@ func (c *cutover) prepareAndStop(ctx context.Context, before []journal.Entry, id
 		return err
 	}
 	recheckErr := c.createAndRecheck(ctx, trial)
+	if recheckErr == nil {
+		recheckErr = c.saveLegacyOffsets(ctx, trial, stop)
+	}
 	entries, err := c.m.cfg.Journal.Read(ctx)
 	if c.m.lastStop(entriesAfter(entries, len(before))) != nil { // this wins, because recheckErr says that the job keeps running
 		return fmt.Errorf("%w: another cutover has begun to stop the job", ErrConflict)
@@ -206,23 +217,62 @@ type trial struct {
 // tests the directory for the final one.
 func (c *cutover) runTrial(ctx context.Context) (t trial, err error) {
 	c.m.groupWindow = 0 // a running job always commits
+	c.m.stoppedByOthers = c.req.Stopper != nil
 	t.request = c.req.PlanRequest
 	t.request.Running, t.request.Judged = true, nil
-	if t.request.Snapshot == nil || c.req.Stopper == nil {
+	given := t.request.Snapshot != nil && c.req.Stopper != nil
+	if !given {
 		location, err := c.m.TakeSavepoint(ctx, c.m.flinkJob, c.req.SavepointDir)
 		if err != nil {
 			return t, err
 		}
 		t.request.Snapshot, err = c.req.Read(ctx, location)
 		if err != nil {
-			return t, fmt.Errorf("the job keeps running, because its trial savepoint %s cannot be read from here: %w", withoutUser(location), err)
+			return t, unreadable("its trial savepoint "+withoutUser(location), err)
 		}
 	}
 	if err := checkRecordable(t.request.Snapshot.Location); err != nil {
 		return t, err
 	}
 	t.body, t.facts, err = c.m.draft(ctx, t.request)
+	if err == nil && given {
+		err = c.checkFinalIsReadable(ctx, t)
+	}
 	return t, err
+}
+
+// checkFinalIsReadable refuses a Stopper whose savepoint this program could not read. The given
+// savepoint does not show that, because it may be a local copy.
+func (c *cutover) checkFinalIsReadable(ctx context.Context, t trial) error {
+	evidence, _ := t.facts.Flink.Get()
+	checkpoints, _ := evidence.Checkpoints.Get()
+	latest, _ := checkpoints.Savepoint.Get()
+	original, _ := latest.Path.Get()
+	dir := c.req.SavepointDir
+	switch match := flinkrest.MatchLocation(original, t.request.Snapshot.Location); {
+	case dir != "":
+	case match == flinkrest.MatchPath:
+		return nil
+	case match == flinkrest.MatchName:
+		if _, err := c.req.Read(ctx, original); err != nil {
+			return unreadable("its latest savepoint "+withoutUser(original), err)
+		}
+		return nil
+	default:
+		if _, dir, _ = c.m.savepointsIn(ctx, ""); dir == "" { // only the Stopper knows the directory
+			return nil
+		}
+	}
+	// The directory is not a savepoint, so other errors are expected.
+	if _, err := c.req.Read(ctx, dir); errors.Is(err, flinkstate.ErrUnsupported) || errors.Is(err, fs.ErrPermission) {
+		return unreadable("the savepoint directory "+withoutUser(dir), err)
+	}
+	return nil
+}
+
+func unreadable(what string, err error) error {
+	return hint.WithFix(fmt.Errorf("the job keeps running, because %s cannot be read from here, and the final savepoint would not be readable either: %w", what, err),
+		"set flink.savepointDir to a directory that this program can read, and let a stop command write or copy its savepoint there")
 }
 
 // newStop describes the stop for the journal. A stop through the REST API gets its own directory.
@@ -236,10 +286,6 @@ func (c *cutover) newStop(ctx context.Context, facts preflight.Facts, id string)
 	_, dir, err := c.m.savepointsIn(ctx, c.req.SavepointDir)
 	if err != nil {
 		return nil, err
-	}
-	if !repeatsStops(stop.FlinkVersion) {
-		return nil, hint.WithFix(fmt.Errorf("a stop through the REST API cannot be repeated safely on Flink %s, so the job must be stopped in another way", stop.FlinkVersion),
-			"set flink.stop to manual, or set flink.stopCommand")
 	}
 	stop.Directory = strings.TrimSuffix(dir, "/") + "/flinkmm2-" + stop.ID[:8]
 	return stop, nil

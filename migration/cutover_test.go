@@ -137,7 +137,6 @@ func TestCutoverRefusesBeforeTheStop(t *testing.T) {
 			j.request.Read = func(context.Context, string) (*flinkstate.Snapshot, error) { return nil, os.ErrPermission }
 			return ""
 		}},
-		"Flink 1.14": {text: "cannot be repeated safely on Flink 1.14.6", flink: func(cfg *flinktest.Config) { cfg.Version = "1.14.6" }},
 		"a savepoint that did not stop the job": {text: "does not stop the job", arrange: func(j *runningJob) string {
 			var err error
 			j.request.StoppedAt, err = j.flink.Savepoint(j.savepoints)

@@ -11,6 +11,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // DraftKind is the kind of a [Draft] file.
@@ -106,12 +107,13 @@ func (d *Draft) Difference(plan offsetmap.Body) string {
 			return fmt.Sprintf("%d offsets of %s have expired, and the draft has %d", now.Lost, now.TopicPartition, r.Lost)
 		}
 	}
-	approved := map[[2]string]bool{}
+	approved, duplicates := map[[2]string]bool{}, slices.ContainsFunc(was.Findings, preflight.AnnouncesDuplicates)
 	for _, f := range was.Findings {
 		approved[subjectOf(f)] = approved[subjectOf(f)] || f.Severity != offsetmap.Info
 	}
 	for _, f := range plan.Findings {
-		if f.Severity != offsetmap.Info && !approved[subjectOf(f)] && !needsNoApproval(f) {
+		announced := duplicates && f.Check == "boundary/delivered-beyond" && f.Severity == offsetmap.Warn // within maxDuplicates
+		if f.Severity != offsetmap.Info && !approved[subjectOf(f)] && !announced && !needsNoApproval(f) {
 			return "there is a new finding: " + f.String()
 		}
 	}

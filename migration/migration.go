@@ -146,6 +146,7 @@ type Migration struct {
 	recent          *recentFacts
 	sealed          *offsetmap.Plan  // made by the cutover, whose caller cannot have changed it yet
 	factsBeforeStop *preflight.Facts // from just before the stop
+	stoppedByOthers bool             // a Stopper stops the job
 	approvedDraft   string           // the digest whose approval covers the start
 }
 

@@ -200,7 +200,7 @@ func (m *Migration) preflight(ctx context.Context, req PlanRequest) (oldOffsets,
 	question.OwnRuns = m.ownRuns(ctx, facts)
 	question.EarlierFindings = m.earlierFindings(ctx, req.Earlier, facts)
 	question.OtherActs = otherActions(ctx)
-	question.Running, question.Assessed = req.Running, assessed
+	question.Running, question.Assessed, question.Stop = req.Running, assessed, m.stopMethod(req, facts, entries)
 	question.Job.Whole = m.inCutover && !m.partOfJob && question.Origin == offsetmap.FromSavepoint
 	if req.Observe {
 		question.Attestations = facts.Attest(question)

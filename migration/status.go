@@ -285,6 +285,9 @@ func (s *Status) unplannedCutover(entries []journal.Entry) {
 		case e.Phase == journal.PhaseDone:
 			why = fmt.Sprintf("the Flink job was stopped at %s with savepoint %s, and the connector has not been started", at, e.Stop.Savepoint)
 			next = "to continue, because nothing is being copied; or restart the Flink job from that savepoint"
+		case e.Stop.RestartFrom != "":
+			why = fmt.Sprintf("the Flink job failed during its stop at %s, and nothing is copied until it is restarted from %s", at, e.Stop.RestartFrom)
+			next = "after you have restarted the job"
 		case e.Phase == journal.PhaseFailed:
 			why, next = fmt.Sprintf("the stop of the Flink job failed at %s: %s", at, e.Detail), "to try again, after you fix the cause"
 		default:

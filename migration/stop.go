@@ -7,7 +7,6 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -44,6 +43,8 @@ type StopRequest struct {
 	// Repeated means that an earlier call was interrupted. Wait for the result of that call. Do
 	// not send another stop, because two concurrent stops both fail and restart the job.
 	Repeated bool
+	// ClusterExits means that the cluster exits with the job, so it cannot be asked for the savepoint.
+	ClusterExits bool
 }
 
 // ErrNotStopped means that the stop of the Flink job failed, so there was no cutover.
@@ -122,18 +123,23 @@ func (f journaledFlink) Evidence(ctx context.Context, job flinkrest.Job) (flinkr
 		return f.m.flink.Evidence(ctx, job)
 	}
 	s := e.Stop
-	job = flinkrest.Job{ID: flinkrest.JobID(s.Job), Name: s.Name}
+	job = jobOf(s)
 	server, ok := f.m.flink.(jobManager)
-	if !ok || !s.REST && !s.Application { // only Flink can confirm a savepoint that somebody else reported
-		return f.m.flink.Evidence(ctx, job)
+	if !ok || !s.REST && !s.Application { // Flink confirms a savepoint that somebody else reported, until it forgets the job
+		if now, err := f.m.flink.Evidence(ctx, job); !ok || err != nil || !now.Job.IsAbsent() {
+			return now, err
+		}
 	}
 	stopped := flinkrest.Stopped{
 		Job:       flinkrest.JobSummary{ID: job.ID, Name: job.Name, State: flinkrest.Finished, Start: s.Submitted, End: offsetmap.Known(e.At)},
 		Server:    flinkrest.Server{Kind: flinkrest.JobManager, FlinkVersion: s.FlinkVersion},
 		Savepoint: s.Savepoint, Application: s.Application,
 	}
+	if s.CancelAt != "" {
+		stopped.Job.State = flinkrest.Canceled
+	}
 	for _, id := range slices.Sorted(maps.Keys(s.Vertices)) {
-		stopped.Vertices = append(stopped.Vertices, flinkrest.Vertex{ID: id, Name: s.Vertices[id]})
+		stopped.Vertices = append(stopped.Vertices, flinkrest.Vertex{ID: id, Name: s.Vertices[id], OnlySelects: slices.Contains(s.OnlySelects, id)})
 	}
 	return server.EvidenceAfter(ctx, stopped)
 }
@@ -179,6 +185,10 @@ func (m *Migration) JobState(ctx context.Context) (JobState, error) {
 		return JobState{}, hint.WithFix(fmt.Errorf("the Flink server at %s does not know job %s", e.From, m.flinkJob), "correct flink.rest or flink.job")
 	case !found:
 		return JobState{}, fmt.Errorf("the state of Flink job %s %w: %w", m.flinkJob, ErrNotKnown, e.Job.Err())
+	}
+	entries, _ := m.cfg.Journal.Read(ctx) // journal/unreadable blocks
+	if last := m.lastStop(entries); last != nil && job.State == flinkrest.Canceled && last.Stop.CancelAt != "" && last.Stop.Job == string(job.ID) && last.Stop.Submitted.Equal(job.Start) {
+		return JobState{Savepoint: last.Stop.Savepoint}, nil
 	}
 	stopped := e.StoppedWithSavepoint()
 	if err := stopped.Err(); err != nil {
@@ -245,57 +255,101 @@ func (m *Migration) describeStop(ctx context.Context, e flinkrest.Evidence) *jou
 	s.Vertices = map[string]string{}
 	for _, v := range vertices {
 		s.Vertices[v.ID] = v.Name
+		if v.OnlySelects {
+			s.OnlySelects = append(s.OnlySelects, v.ID)
+		}
 	}
-	if manager, ok := m.flink.(jobManager); ok && server.NoSubmission {
+	if cluster, ok := m.flink.(deployed); ok {
+		mode, _ := cluster.Deployment(ctx) // a gateway may hide the configuration
+		s.Application, s.ExitsWithJob = mode.Application, mode.ExitsWithJob
+	}
+	if manager, ok := m.flink.(jobManager); ok && !s.Application && server.NoSubmission {
 		jobs, err := manager.Jobs(ctx)
 		s.Application = err == nil && len(jobs) == 1
 	}
 	return s
 }
 
-// repeatsStops reports whether a Flink version recognizes a repeated stop request.
-func repeatsStops(version string) bool {
-	parts := strings.SplitN(version, ".", 3)
-	if len(parts) < 2 || parts[0] != "1" {
-		return true
-	}
-	minor, err := strconv.Atoi(parts[1])
-	return err != nil || minor >= 15
+// deployed is the part of [*flinkrest.Client] that reports the deployment mode.
+type deployed interface {
+	Deployment(context.Context) (flinkrest.Deployment, error)
+}
+
+func jobOf(s *journal.JobStop) flinkrest.Job {
+	return flinkrest.Job{ID: flinkrest.JobID(s.Job), Name: s.Name}
 }
 
 // sendStop stops the job, or waits for the result of an earlier attempt, and sets s.Savepoint.
-// An error wraps ErrNotStopped, ErrOutcomeUnknown or flinkrest.ErrNoSuchStop.
-func (m *Migration) sendStop(ctx context.Context, s *journal.JobStop, stopper Stopper, repeated bool) (err error) {
-	job := flinkrest.Job{ID: flinkrest.JobID(s.Job), Name: s.Name}
-	request := flinkrest.SavepointRequest{Job: job.ID, Directory: s.Directory, TriggerID: s.ID}
-	switch server, ok := m.flink.(jobManager); {
-	case s.REST && ok && repeated:
-		s.Savepoint = lastSavepointIn(s.Directory)
-		if s.Savepoint == "" || !s.Application || isReachable(ctx, server) {
-			s.Savepoint, err = server.StopResult(ctx, request)
-		}
-	case s.REST && ok:
-		s.Savepoint, err = server.Stop(ctx, request)
-	case s.REST || stopper == nil:
-		err = errors.New("the way in which the stop was begun is no longer configured")
-	default:
-		s.Savepoint, err = stopper.Stop(ctx, StopRequest{ID: s.ID, Job: job, Repeated: repeated})
-	}
-	s.Savepoint = withoutUser(strings.TrimSpace(s.Savepoint))
-	switch {
-	case errors.Is(err, flinkrest.ErrSavepointFailed):
-		return fmt.Errorf("%w: %s: %w", ErrNotStopped, m.afterFailedStop(ctx, job), err)
-	case errors.Is(err, ErrNotStopped), errors.Is(err, flinkrest.ErrNoSuchStop), err == nil && s.Savepoint != "":
+// An error wraps ErrNotStopped, ErrJobFailed, ErrOutcomeUnknown or flinkrest.ErrNoSuchStop.
+func (m *Migration) sendStop(ctx context.Context, s *journal.JobStop, stopper Stopper, repeated bool) error {
+	savepoint, err := m.requestStop(ctx, s, stopper, repeated)
+	savepoint = withoutUser(strings.TrimSpace(savepoint))
+	switch failed, jobHasFailed := errors.AsType[*flinkrest.JobFailedError](err); {
+	case err == nil && savepoint != "":
+		s.Savepoint = savepoint
+		return nil
+	case jobHasFailed:
+		return jobFailed(s, failed.Savepoint, failed)
+	case errors.Is(err, flinkrest.ErrSavepointFailed), errors.Is(err, flinkrest.ErrCancelRefused):
+		return m.afterFailedStop(ctx, s, err)
+	case errors.Is(err, ErrNotStopped), errors.Is(err, flinkrest.ErrNoSuchStop):
 		return err
 	case err == nil:
 		err = errors.New("no savepoint location was reported")
 	}
+	if snapshot := m.snapshotOfFailedJob(ctx, jobOf(s)); snapshot != "" {
+		return jobFailed(s, snapshot, err)
+	}
 	where := ""
-	if s.REST {
+	if s.CancelAt != "" {
+		where = ", which is " + s.CancelAt
+	} else if s.REST {
 		where = ", which is in " + withoutUser(s.Directory)
 	}
 	return hint.WithFix(fmt.Errorf("%w: the Flink job may have stopped: %w\nRun the cutover again to wait for the result. If the job has stopped and Flink no longer answers, the cutover needs the final savepoint%s",
 		ErrOutcomeUnknown, err, where), "only in that case, "+passSavepoint)
+}
+
+// requestStop ends the job in the way that s describes, and returns the final savepoint.
+func (m *Migration) requestStop(ctx context.Context, s *journal.JobStop, stopper Stopper, repeated bool) (string, error) {
+	job := jobOf(s)
+	server, stops := m.flink.(jobManager)
+	switch canceler, cancels := m.flink.(canceler); {
+	case s.CancelAt != "" && cancels && repeated:
+		return s.CancelAt, canceler.CancelResult(ctx, job.ID)
+	case s.CancelAt != "" && cancels:
+		return s.CancelAt, canceler.Cancel(ctx, job.ID, s.Application)
+	case s.CancelAt == "" && s.REST && stops:
+		return stopByREST(ctx, server, s, repeated)
+	case s.REST || stopper == nil:
+		return "", errors.New("the way in which the stop was begun is no longer configured")
+	}
+	return stopper.Stop(ctx, StopRequest{ID: s.ID, Job: job, Repeated: repeated, ClusterExits: s.ExitsWithJob})
+}
+
+// stopByREST finds the savepoint in the stop's own directory if an application cluster has exited
+// without an answer.
+func stopByREST(ctx context.Context, server jobManager, s *journal.JobStop, repeated bool) (string, error) {
+	leftBehind := func() string {
+		if savepoint := lastSavepointIn(s.Directory); savepoint != "" && s.Application && !isReachable(ctx, server) && ctx.Err() == nil {
+			return savepoint
+		}
+		return ""
+	}
+	send := server.Stop
+	if repeated {
+		if savepoint := leftBehind(); savepoint != "" {
+			return savepoint, nil
+		}
+		send = server.StopResult
+	}
+	savepoint, err := send(ctx, flinkrest.SavepointRequest{Job: flinkrest.JobID(s.Job), Directory: s.Directory, TriggerID: s.ID, FlinkVersion: s.FlinkVersion})
+	if _, unanswered := errors.AsType[*flinkrest.Error](err); unanswered && !errors.Is(err, flinkrest.ErrSavepointFailed) {
+		if savepoint := leftBehind(); savepoint != "" {
+			return savepoint, nil
+		}
+	}
+	return savepoint, err
 }
 
 // isReachable reports whether the JobManager still exists.
@@ -317,23 +371,4 @@ func lastSavepointIn(dir string) string {
 		return dir + "/" + filepath.Base(filepath.Dir(found[0]))
 	}
 	return ""
-}
-
-// afterFailedStop says whether the job is copying. A failed savepoint can restart the job.
-func (m *Migration) afterFailedStop(ctx context.Context, job flinkrest.Job) string {
-	state := flinkrest.State("not reported by Flink")
-	server, ok := m.flink.(jobManager)
-	for deadline := m.now().Add(15 * time.Second); ok && m.sleep(ctx, 250*time.Millisecond) == nil; {
-		jobs, _ := server.Jobs(ctx)
-		if i := slices.IndexFunc(jobs, func(j flinkrest.JobSummary) bool { return j.ID == job.ID }); i >= 0 {
-			state = jobs[i].State
-		}
-		if state == flinkrest.Running {
-			return fmt.Sprintf("job %s is RUNNING and still copies records", job)
-		}
-		if state.Ended() || !m.now().Before(deadline) {
-			break
-		}
-	}
-	return fmt.Sprintf("check job %s now, because its state is %s and it may not be copying", job, state)
 }

@@ -116,6 +116,8 @@ func describe(e journal.Entry) string {
 		return "Rollback begun"
 	case e.Phase == journal.PhaseBegin:
 		return ""
+	case e.Act == journal.OpStopJob && e.Stop != nil && e.Stop.CancelAt != "":
+		return "Flink job canceled just after a savepoint"
 	case e.Act == journal.OpStart && e.Draft != "":
 		return "Plan covered by the draft that " + e.Approved + " approved"
 	case e.Act == journal.OpStart:

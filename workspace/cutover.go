@@ -41,7 +41,7 @@ type CutoverOptions struct {
 	// Savepoint is the final savepoint of a job that you have stopped yourself.
 	Savepoint string
 	// AskSavepoint returns the final savepoint once a person has stopped the job. It is needed only
-	// if Flink's REST API is not configured.
+	// if Flink's REST API is not configured, or if the cluster exits with the job.
 	AskSavepoint func(context.Context) (string, error)
 
 	// Within limits how long the proof waits for all records. By default, ten minutes.
@@ -78,6 +78,7 @@ func (w *Workspace) DryRun(ctx context.Context) (*migration.Draft, error) {
 	case err != nil:
 		return nil, err
 	}
+	noteManualStop(ctx, w.session())
 	return done.Draft, nil
 }
 
@@ -174,7 +175,7 @@ func (w *Workspace) cutoverRequest(ctx context.Context, o CutoverOptions) (req m
 		return req, config.InFile(s.Path, errors.New("attest.by: missing: your name; also check the values of isolation, autoRestartOff and maxDuplicates under attest"))
 	}
 	req = migration.CutoverRequest{
-		Dir: s.Dir, Names: s.Names(nil), SavepointDir: s.Flink.SavepointDir, StoppedAt: o.Savepoint, Read: s.ReadSavepoint,
+		Dir: s.Dir, Names: s.Names(nil), SavepointDir: savepointDirOf(s.Flink.StopCommand, s.Flink.SavepointDir), StoppedAt: o.Savepoint, Read: s.ReadSavepoint,
 		Approval: o.Approval, Confirm: o.confirmDraft, Stopper: o.Stopper,
 	}
 	if req.Stopper == nil {

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -54,6 +55,9 @@ func stopperOf(s *session.Session, ask func(context.Context) (string, error)) (m
 			if status := cmd.ProcessState.ExitCode(); cmd.Process == nil || status == 126 || status == 127 { // a shell could not run it
 				return "", fmt.Errorf("%w: %w", migration.ErrNotStopped, err)
 			}
+			if failed := flinkrest.FindJobFailure(string(printed.all)); failed != nil {
+				return "", failed
+			}
 			return afterFailedCommand(ctx, s, req, bytes.Contains(printed.all, []byte(flinkGaveUp)), err)
 		}
 		if found := savepointPath.FindAll(printed.all, -1); found != nil {
@@ -84,16 +88,47 @@ const flinkGaveUp = "Could not stop with a savepoint"
 // savepointPath matches the location of a savepoint in the output of a command.
 var savepointPath = regexp.MustCompile(`(?:[a-z][a-z0-9+.-]*:)?/[^\s"']*/savepoint-[0-9a-f]{6}-[0-9a-f]{12}`)
 
+const clusterExits = "note: this application cluster exits with its job, so it cannot report the final savepoint. The cutover needs the path that flink stop prints. " +
+	"To avoid that, let the cutover stop the job: remove flink.stop and flink.stopCommand"
+
+// noteManualStop tells a person who will stop the job what the cutover then needs.
+func noteManualStop(ctx context.Context, s *session.Session) {
+	if s.Flink.Stop != config.StopManually || s.Flink.REST == "" {
+		return
+	}
+	if client, err := s.Flink.FlinkClient(s.Flink.REST); err == nil {
+		defer client.CloseIdleConnections()
+		if mode, _ := client.Deployment(ctx); mode.ExitsWithJob { // the checks report a server that does not answer
+			s.Notef("%s", clusterExits)
+		}
+	}
+}
+
+// savepointOption matches the directory of a flink stop that is the last command.
+var savepointOption = regexp.MustCompile(`\bflink stop\b[^;&|\n]* (?:-p|--savepointPath)[ =]["']?((?:[a-z][a-z0-9+.-]*:)?/[^\s"'$;&|]*)["']?(?: [^;&|\n]*)?\s*$`)
+
+// savepointDirOf returns where the final savepoint will be written, or "" if that is not configured.
+// The directory in a stop command takes precedence over flink.savepointDir.
+func savepointDirOf(stopCommand []string, configured string) string {
+	if found := savepointOption.FindStringSubmatch(strings.Join(stopCommand, " ")); found != nil {
+		return found[1]
+	}
+	return configured
+}
+
 // awaitStop waits until a person or another program has stopped the job, and returns the savepoint.
 func awaitStop(ctx context.Context, s *session.Session, ask func(context.Context) (string, error), req migration.StopRequest) (string, error) {
 	how := fmt.Sprintf("stop the job now: flink stop --savepointPath %s %s", cmp.Or(s.Flink.SavepointDir, "<DIR>"), cmp.Or(req.Job.ID, "<JOB>"))
 	if req.Repeated {
 		how = "waiting for the job to stop; if no stop is in progress, " + how
 	}
+	if req.ClusterExits {
+		s.Notef("%s", clusterExits)
+	}
 	s.Notef("%s", how)
-	if s.Flink.REST == "" {
+	if s.Flink.REST == "" || req.ClusterExits {
 		if ask == nil {
-			return "", &hint.BlockedError{Err: errors.New("without Flink's REST API, the cutover cannot see when the job stops: stop it, and set CutoverOptions.Savepoint")}
+			return "", &hint.BlockedError{Err: errors.New("the cutover cannot see when the job stops: stop it, and set CutoverOptions.Savepoint")}
 		}
 		return ask(ctx)
 	}

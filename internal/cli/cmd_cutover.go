@@ -161,7 +161,7 @@ func (a *app) dryRun(ctx context.Context, s *session.Session, f cutoverFlags) er
 	return nil
 }
 
-var errStopUnseen = &hint.BlockedError{Err: errors.New("without flink.rest, this program cannot see when the job stops")}
+var errStopUnseen = &hint.BlockedError{Err: errors.New("this program cannot see when the job stops")}
 
 // addQuestions makes the cutover print what is to be approved, and ask if a person can answer.
 func (a *app) addQuestions(o *workspace.CutoverOptions, f cutoverFlags) {
@@ -331,6 +331,8 @@ func (a *app) cutoverFailure(ctx context.Context, f cutoverFlags, done *migratio
 	switch {
 	case errors.Is(err, workspace.ErrUnapproved):
 		next, when = []string{"cutover", "--approve", done.Plan.Digest}, ", after you have reviewed the plan"
+	case errors.Is(err, migration.ErrJobFailed):
+		next, when = []string{"cutover", "--dry-run"}, ", after you have restarted the job, and set flink.job and flink.rest if they have changed"
 	case errors.Is(err, errStopUnseen):
 		err, next, when = errStopUnseen, append(next, "--savepoint", "PATH"), ", with the path that flink stop prints"
 	case done.Stage == migration.StageStarted && exitStatus(err) == migration.ExitNotProven:

@@ -40,6 +40,8 @@ func beforePlan(entries []journal.Entry) error {
 		case e.Act != journal.OpStopJob || e.Stop == nil:
 		case e.Phase == journal.PhaseDone:
 			return &migration.StoppedError{Savepoint: e.Stop.Savepoint, Err: err}
+		case e.Stop.RestartFrom != "":
+			return &migration.StoppedError{Savepoint: e.Stop.RestartFrom, Err: err}
 		case e.Phase == journal.PhaseFailed:
 			return err
 		default:

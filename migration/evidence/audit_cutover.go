@@ -48,7 +48,11 @@ func (a *audit) checkStops(f *finding) {
 	for _, id := range ids {
 		switch e := last[id]; e.Phase {
 		case journal.PhaseDone:
-			f.addEvidence("the Flink job was stopped with savepoint %s at %s by %s", e.Stop.Savepoint, offsetmap.At(e.At), journal.Actor(e))
+			how := "stopped with"
+			if e.Stop.CancelAt != "" {
+				how = "canceled after"
+			}
+			f.addEvidence("the Flink job was %s savepoint %s at %s by %s", how, e.Stop.Savepoint, offsetmap.At(e.At), journal.Actor(e))
 		case journal.PhaseFailed:
 			f.addEvidence("a stop of the Flink job failed at %s: %s", offsetmap.At(e.At), e.Detail)
 		case journal.PhaseBegin, journal.PhaseUnknown:

@@ -156,6 +156,11 @@ type JobStop struct {
 	Directory string `json:"directory,omitempty"`
 	// Savepoint is the location of the final savepoint. It is set when the stop is done.
 	Savepoint string `json:"savepoint,omitempty"`
+	// CancelAt is set if the job is canceled instead of stopped. It is the savepoint that was taken
+	// just before. The sink had committed that savepoint's transactions.
+	CancelAt string `json:"cancelAt,omitempty"`
+	// RestartFrom is set if the job failed during the stop. It is the job's latest snapshot.
+	RestartFrom string `json:"restartFrom,omitempty"`
 
 	Job          string    `json:"job,omitempty"`
 	Name         string    `json:"name,omitempty"`
@@ -163,8 +168,12 @@ type JobStop struct {
 	FlinkVersion string    `json:"flinkVersion,omitempty"`
 	// Vertices maps the id of each of the job's vertices to its name.
 	Vertices map[string]string `json:"vertices,omitempty"`
-	// Application is true if the cluster exits with the job.
+	// OnlySelects lists the vertices whose SQL Calc operators only select columns.
+	OnlySelects []string `json:"onlySelects,omitempty"`
+	// Application is true if the cluster has only this job, and may be gone after the stop.
 	Application bool `json:"application,omitempty"`
+	// ExitsWithJob is true if the cluster is configured to exit as soon as the job has ended.
+	ExitsWithJob bool `json:"exitsWithJob,omitempty"`
 }
 
 // A Pause is the time in which no records were copied. It ends when the first record that

@@ -58,8 +58,9 @@ func orders(t testing.TB, broker *lab.Broker, topic string) map[order]int {
 	return counts
 }
 
-// compare checks that the target has each source record exactly once. The load must have stopped.
-func (m *migration) compare(r route) {
+// compare checks that the target has every source record, and returns how many other records it
+// has. The load must have stopped.
+func (m *migration) compare(r route) int {
 	m.t.Helper()
 	source := orders(m.t, m.Source, r.from)
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(500 * time.Millisecond) {
@@ -74,10 +75,10 @@ func (m *migration) compare(r route) {
 		}
 		if missing == 0 || time.Now().After(deadline) {
 			m.t.Logf("independent comparison of %s: %d records, %d missing, %d duplicated or foreign", r.from, len(source), missing, extra)
-			if missing+extra > 0 {
-				m.t.Error("the target does not have each record exactly once")
+			if missing > 0 {
+				m.t.Errorf("%s lacks %d records", r.to, missing)
 			}
-			return
+			return extra
 		}
 	}
 }

@@ -56,6 +56,7 @@ type route struct{ from, to string }
 func jobCases() []jobCase {
 	everyFlink := []string{flink113, flink115, flink1, flink2}
 	exactlyOnce := flinklab.Copy{Guarantee: offsetmap.SinkExactlyOnce}
+	withLegacy := []string{flink113, flink115, flink1}
 	return []jobCase{
 		{name: "application", usual: flink2, job: flinklab.Copy{Kind: flinklab.ValueOnly}, application: true, do: approveInAdvance},
 		{name: "application-killed", usual: flink1, application: true, do: killAfterTheStop},
@@ -73,6 +74,10 @@ func jobCases() []jobCase {
 		{name: "killed", usual: flink2, job: exactlyOnce, do: killAfterTheStop},
 		{name: "failed-savepoint", usual: flink1, do: failTheSavepoint},
 		{name: "filter", usual: flink2, job: flinklab.Copy{Kind: flinklab.Filter}, do: refuseJob},
+		{name: "legacy", usual: flink113, versions: withLegacy, job: flinklab.Copy{Legacy: true}, do: approveWithoutWaiver},
+		{name: "legacy-exactly-once", versions: withLegacy, job: flinklab.Copy{Legacy: true, Guarantee: offsetmap.SinkExactlyOnce}, do: approveWithoutWaiver},
+		{name: "legacy-application", versions: []string{flink115}, job: flinklab.Copy{Legacy: true}, application: true, do: approveWithoutWaiver},
+		{name: "exact-application", versions: flinklab.ClusterVersions(), application: true, do: approveWithoutWaiver},
 	}
 }
 
@@ -138,7 +143,7 @@ func (o outliving) TempDir() string          { return o.parent.TempDir() }
 
 // start creates the topics, loads them, and returns when the job copies all of them.
 func (c jobCase) start(u *user, version string, session func(testing.TB, string) *flinklab.Session) *migration {
-	m := &migration{user: u, job: c.job, prefix: c.name + "-" + strings.ReplaceAll(version, ".", "")}
+	m := &migration{user: u, job: c.job, version: version, prefix: c.name + "-" + strings.ReplaceAll(version, ".", "")}
 	m.job.Name, m.job.Source, m.job.Target = "copy-"+m.prefix, u.Source.Bootstrap, u.Target.Bootstrap
 	m.job.Renames = map[string]string{}
 	if c.routes == nil {
@@ -168,6 +173,7 @@ func (c jobCase) start(u *user, version string, session func(testing.TB, string)
 type migration struct {
 	*user
 	job       flinklab.Copy
+	version   string
 	prefix    string // of the topics
 	routes    []route
 	flink     string            // the URL of the REST API
@@ -215,6 +221,16 @@ func addALaterTopic(m *migration) {
 
 func approveInAdvance(m *migration) {
 	m.finish(m.draft())
+}
+
+func approveWithoutWaiver(m *migration) {
+	draft := m.draft()
+	text, err := os.ReadFile(filepath.Join(m.dir, "migration.yaml"))
+	must(m.t, err)
+	if bytes.Contains(text, []byte("\naccept:")) || m.edited > 3 {
+		m.t.Errorf("%d lines were edited, want three and no waiver:\n%s", m.edited, text)
+	}
+	m.finish(draft)
 }
 
 func approveAtTheHalt(m *migration) {
@@ -299,9 +315,24 @@ func (m *migration) count() {
 	for _, stop := range m.stopLoads {
 		stop()
 	}
+	duplicates := 0
 	for _, r := range m.routes {
-		m.compare(r)
+		duplicates += m.compare(r)
 	}
+	if want := m.announcedDuplicates(); duplicates != want {
+		m.t.Errorf("the target has %d duplicated or foreign records, want %d", duplicates, want)
+	}
+}
+
+// announcedDuplicates returns how many records the cutover has found on the target beyond the
+// cutover offsets. Only a FlinkKafkaConsumer from Flink 1.15 on may cause any.
+func (m *migration) announcedDuplicates() int {
+	if !m.job.Legacy || m.version == flink113 {
+		return 0
+	}
+	text, err := os.ReadFile(filepath.Join(m.dir, "state", "preflight.json"))
+	must(m.t, err)
+	return decode[struct{ Forecast struct{ Records int } }](m.t, text).Forecast.Records
 }
 
 func (m *migration) expect(text string, phrases ...string) {

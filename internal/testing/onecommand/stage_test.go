@@ -143,11 +143,12 @@ func (l load) start(t testing.TB, source *lab.Broker) (stop func()) {
 // A user runs the program in a directory of their own.
 type user struct {
 	*stage
-	t   testing.TB
-	dir string
+	t      testing.TB
+	dir    string
+	edited int // how many lines of the file from init were changed
 }
 
-func (s *stage) user(t testing.TB) *user { return &user{s, t, t.TempDir()} }
+func (s *stage) user(t testing.TB) *user { return &user{stage: s, t: t, dir: t.TempDir()} }
 
 // An output is what one run of the program printed.
 type output struct{ stdout, stderr string }
@@ -193,10 +194,10 @@ func (u *user) jobFlags(flink, job string) []string {
 func (u *user) initialize(flink, job string, flags ...string) {
 	u.t.Helper()
 	u.run(0, slices.Concat([]string{"init", "--connect", u.Worker.RESTURL}, u.jobFlags(flink, job), flags)...)
-	edited := u.edit(`by: ""`, "by: li", "autoRestartOff: {value: false}", "autoRestartOff: {value: true}",
+	u.edited = u.edit(`by: ""`, "by: li", "autoRestartOff: {value: false}", "autoRestartOff: {value: true}",
 		"# maxDuplicates:", "maxDuplicates:", "# accept:", "accept:")
-	if edited > 5 {
-		u.t.Errorf("%d lines of the migration file had to be edited, want at most 5", edited)
+	if u.edited > 5 {
+		u.t.Errorf("%d lines of the migration file had to be edited, want at most 5", u.edited)
 	}
 }
 

@@ -1,0 +1,93 @@
+package migration
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// This file ends a job that has a FlinkKafkaConsumer. Before Flink 1.15, a stop works as for any
+// job. From 1.15 to 1.17, a stop fails, so the job is canceled after a savepoint. From 1.18 on, a stop
+// writes the offsets of the previous snapshot, so a savepoint is taken just before it.
+
+// canceler is the part of [*flinkrest.Client] that cancels a job.
+type canceler interface {
+	Cancel(ctx context.Context, id flinkrest.JobID, application bool) error
+	CancelResult(context.Context, flinkrest.JobID) error
+}
+
+func hasLegacySource(s *flinkstate.Snapshot) bool {
+	return s != nil && slices.ContainsFunc(s.Sources, func(source flinkstate.Source) bool { return source.Kind == flinkstate.FlinkKafkaConsumer })
+}
+
+// stopMethod returns how a cutover will end the running job of a request, or how it has ended it.
+func (m *Migration) stopMethod(req PlanRequest, facts preflight.Facts, entries []journal.Entry) preflight.StopMethod {
+	if req.Snapshot != nil {
+		if stop := m.stopOf(entries, req.Snapshot.Location); stop != nil && stop.Stop.CancelAt != "" {
+			return preflight.StopByCancel
+		}
+	}
+	e, _ := facts.Flink.Get()
+	server, _ := e.Server.Get()
+	job, _ := e.Job.Get()
+	switch _, cancels := m.flink.(canceler); {
+	case m.stoppedByOthers || m.flink == nil:
+		return preflight.StopByOthers
+	case req.Running && job.State.Alive() && cancels && hasLegacySource(req.Snapshot) && preflight.StopFails(server):
+		return preflight.StopByCancel
+	}
+	return preflight.StopByREST
+}
+
+// saveLegacyOffsets takes the savepoint that holds the last offsets of a FlinkKafkaConsumer, if the
+// job needs one. If the job is to be canceled, it sets stop.CancelAt.
+func (c *cutover) saveLegacyOffsets(ctx context.Context, t trial, stop *journal.JobStop) error {
+	m := c.m
+	if !hasLegacySource(t.request.Snapshot) || (flinkrest.Server{FlinkVersion: stop.FlinkVersion}).Before(1, 15) {
+		return nil
+	}
+	location, err := m.TakeSavepoint(ctx, m.flinkJob, c.req.SavepointDir)
+	switch method := m.stopMethod(t.request, t.facts, nil); {
+	case method == preflight.StopByOthers: // the draft has allowed for the offsets of the last checkpoint
+		return nil
+	case err != nil, method == preflight.StopByREST:
+		return err
+	}
+	snapshot, err := c.req.Read(ctx, location)
+	if err == nil {
+		err = m.awaitCommits(ctx, snapshot, t.facts)
+	}
+	if err != nil {
+		return fmt.Errorf("the job keeps running, because it cannot be canceled at savepoint %s: %w", withoutUser(location), err)
+	}
+	stop.Directory, stop.CancelAt = "", withoutUser(location)
+	return nil
+}
+
+// awaitCommits waits until the sink has committed the transactions of a savepoint. The next
+// checkpoint commits them, and a cancellation before it would lose their records.
+func (m *Migration) awaitCommits(ctx context.Context, s *flinkstate.Snapshot, facts preflight.Facts) error {
+	e, _ := facts.Flink.Get()
+	config, _ := e.CheckpointConfig.Get()
+	interval, _ := config.Interval.Get()
+	deadline := m.now().Add(2*interval + time.Minute)
+	for first := true; ; first = false {
+		err := offsetmap.Blocked(preflight.Probe{Target: m.cfg.Target.Admin, Sinks: s.Sinks}.SinksCommitted(ctx))
+		if err == nil || !m.now().Before(deadline) {
+			return err
+		}
+		if first {
+			m.log.InfoContext(ctx, LogWait, "for", "the job's next checkpoint, which commits the sink's transactions", "duration", interval)
+		}
+		if err := m.sleep(ctx, 50*time.Millisecond); err != nil {
+			return err
+		}
+	}
+}
