@@ -60,6 +60,9 @@ type Transaction struct {
 	CheckpointID int64 `json:"checkpointId,omitempty"`
 	// Subtask is the writer's subtask, or -1 if unknown.
 	Subtask int `json:"subtask"`
+	// Open means that a FlinkKafkaProducer began the transaction at the snapshot. It was not
+	// prepared, and holds no record from before the snapshot's positions.
+	Open bool `json:"open,omitempty"`
 }
 
 // maxSinkState is the size in bytes of the largest sink state that is read. A KafkaSink stores a
@@ -374,10 +377,10 @@ func (c *cursor) producer() sinkState {
 
 func (c *cursor) producerState(optional bool) (s sinkState) {
 	if !optional || c.flag("open transaction") {
-		c.producerTransaction(&s)
+		c.producerTransaction(&s, true)
 	}
 	for range c.count(19, "transactions to commit") {
-		c.producerTransaction(&s)
+		c.producerTransaction(&s, false)
 	}
 	if !c.flag("context") {
 		return s
@@ -390,8 +393,8 @@ func (c *cursor) producerState(optional bool) (s sinkState) {
 
 // producerTransaction reads a transaction and when it began. A producer without
 // transactions has neither id.
-func (c *cursor) producerTransaction(s *sinkState) {
-	t := Transaction{Subtask: unknownSubtask}
+func (c *cursor) producerTransaction(s *sinkState, open bool) {
+	t := Transaction{Subtask: unknownSubtask, Open: open}
 	if c.flag("transactional id") {
 		t.TransactionalID = c.transactionalID("transactional id")
 	}

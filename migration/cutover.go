@@ -102,7 +102,7 @@ func (r *CutoverResult) NotReplaced() []string {
 //
 // The approval of a draft starts the connector only if [Draft.Difference] finds no difference.
 //
-// From Flink 1.15 on, a job with a FlinkKafkaConsumer copies some records after its last stored
+// A job with a FlinkKafkaConsumer copies some records after its last stored
 // offsets. The draft announces these duplicates, and the attestation MaxDuplicates must allow them.
 //
 // Cutover can be interrupted at any point and called again. It continues from the journal, and

@@ -13,8 +13,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// This file ends a job that has a FlinkKafkaConsumer. Before Flink 1.15, a stop works as for any
-// job. From 1.15 to 1.17, a stop fails, so the job is canceled after a savepoint. From 1.18 on, a stop
+// This file ends a job that has a FlinkKafkaConsumer. Before Flink 1.15, a stop stores current
+// offsets. From 1.15 to 1.17, a stop fails, so the job is canceled after a savepoint. From 1.18 on, a stop
 // writes the offsets of the previous snapshot, so a savepoint is taken just before it.
 
 // canceler is the part of [*flinkrest.Client] that cancels a job.

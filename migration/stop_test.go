@@ -54,7 +54,7 @@ func warningsAboutFlink(b offsetmap.Body) (ids []string) {
 
 func TestCutover_AnApprovedDraftDoesNotHaltOnOldVersions(t *testing.T) {
 	t.Parallel()
-	for _, s := range []flinkSetup{{"1.13.6", true, false}, {"1.13.6", false, true}, {"1.15.4", false, false}, {"1.15.4", false, true}} {
+	for _, s := range []flinkSetup{{"1.13.6", false, false}, {"1.13.6", false, true}, {"1.15.4", false, false}, {"1.15.4", false, true}} {
 		t.Run(s.String(), func(t *testing.T) {
 			t.Parallel()
 			j := s.start(t)
@@ -140,7 +140,7 @@ func TestCutover_AFlinkKafkaConsumerCausesOnlyAnnouncedDuplicates(t *testing.T) 
 
 func TestCutover_RefusesAFlinkKafkaConsumerBeforeTheStop(t *testing.T) {
 	t.Parallel()
-	for _, version := range []string{"1.15.4", "1.20.3"} {
+	for _, version := range []string{"1.13.6", "1.15.4", "1.20.3"} {
 		j := flinkSetup{version: version, legacy: true}.start(t)
 		j.request.Attestations.MaxDuplicates.Value = 0
 		_, err := j.process().cutover("")

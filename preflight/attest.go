@@ -2,10 +2,8 @@ package preflight
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -31,7 +29,7 @@ func (f Facts) Attest(q Question) offsetmap.Attestations {
 		versions = "Flink " + server.FlinkVersion + ", " + versions
 	}
 	observe(&a.Confirm.FlinkVersions, versions, "Flink's REST API and the savepoint")
-	if slices.ContainsFunc(q.Sinks, func(s flinkstate.Sink) bool { return transactional(s) != "" }) {
+	if q.sinkIsTransactional() {
 		observe(&a.SinkGuarantee, offsetmap.SinkExactlyOnce, "the savepoint holds the sink's transactions")
 	} else {
 		observe(&a.SinkGuarantee, offsetmap.SinkNone, "Flink does not show whether the sink is at-least-once, so no guarantee is assumed")

@@ -12,8 +12,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// From Flink 1.15 on, a job with a FlinkKafkaConsumer keeps copying for a moment after the last
-// offsets that it stores. That loses nothing, but MirrorMaker 2 copies those records again.
+// A job with a FlinkKafkaConsumer keeps copying for a moment after the last offsets that it stores.
+// That loses nothing, but MirrorMaker 2 copies those records again.
 
 const (
 	checkOffsetsStale = flinkArea + string(flinkstate.OffsetsMayBeStale)
@@ -28,7 +28,8 @@ func AnnouncesDuplicates(f offsetmap.Finding) bool {
 
 func staleOffsetsCheck() Check {
 	check := warning(flinkstate.OffsetsMayBeStale, offsetmap.Exact, "A FlinkKafkaConsumer has stored its final offsets",
-		"Since Flink 1.15, stop-with-savepoint cancels this source before its state is written. The offsets then come from the previous checkpoint or savepoint, and the records copied after it will be duplicated. "+
+		"Before Flink 1.15, this source keeps reading until the savepoint of a stop is complete, which duplicates a few records unless the sink is exactly-once. "+
+			"Since Flink 1.15, stop-with-savepoint cancels this source before its state is written. The offsets then come from the previous checkpoint or savepoint, and the records copied after it will be duplicated. "+
 			"The cutover takes a savepoint just before the stop to keep them few. The check only warns if the target is searched for these records, and maxDuplicates allows them. From Flink 1.15 to 1.17, the stop itself usually fails (FLINK-28758).",
 		"Attest a maxDuplicates that covers the duplicates. Let the cutover stop the job through Flink's REST API, which causes the fewest. If you have verified the cutover offsets in another way, accept the operator id.")
 	check.Looks = "the state that the positions come from, Flink's version, and the attestation maxDuplicates. While the job runs, the duplicates are estimated from the rate at which it copies"
@@ -39,9 +40,7 @@ func staleOffsetsCheck() Check {
 // copiesPastItsOffsets reports whether the way in which the job ends is known to cause duplicates,
 // and the target is searched for them.
 func (c *Case) copiesPastItsOffsets() bool {
-	e, _ := c.Facts.Flink.Get()
-	server, _ := e.Server.Get()
-	stale := !server.Before(1, 15) && slices.ContainsFunc(c.Question.Warnings, func(w flinkstate.Warning) bool { return w.Code == flinkstate.OffsetsMayBeStale })
+	stale := slices.ContainsFunc(c.Question.Warnings, func(w flinkstate.Warning) bool { return w.Code == flinkstate.OffsetsMayBeStale })
 	s := c.Facts.Surroundings
 	return (stale || c.Question.Stop == StopByCancel) && s != nil && !s.Delivery.IsAbsent()
 }
@@ -50,7 +49,7 @@ func offsetsStale(c *Case, r *Reporter) {
 	q := c.Question
 	e, _ := c.Facts.Flink.Get()
 	server, _ := e.Server.Get()
-	if server.Before(1, 15) || q.Stop == StopByCancel {
+	if q.Stop == StopByCancel || server.Before(1, 15) && q.sinkIsTransactional() { // that sink aborts what follows the savepoint
 		return
 	}
 	job := c.observed().Facts.job()
@@ -60,6 +59,8 @@ func offsetsStale(c *Case, r *Reporter) {
 		case w.Code != flinkstate.OffsetsMayBeStale:
 		case q.Running && job.State.Alive() && StopFails(server):
 			r.Block(w.OperatorID, "operator %s is a FlinkKafkaConsumer, which usually makes a stop with savepoint fail on Flink %s: let the cutover end the job through Flink's REST API", name, server.FlinkVersion)
+		case server.Before(1, 15):
+			c.reportDuplicates(r, w.OperatorID, fmt.Sprintf("operator %s is a FlinkKafkaConsumer, which keeps reading on Flink %s until the savepoint of the stop is complete", name, server.FlinkVersion))
 		default:
 			c.reportDuplicates(r, w.OperatorID, fmt.Sprintf("operator %s: %s", name, w.Text))
 		}
@@ -110,11 +111,11 @@ func (c *Case) copiesOnFor() time.Duration {
 	// The cutover's own stop follows its savepoint within a fraction of this.
 	const atOnce = 2 * time.Second
 	q := c.Question
-	commits := slices.ContainsFunc(q.Sinks, func(s flinkstate.Sink) bool { return transactional(s) != "" })
-	if q.Stop == StopByREST || q.Stop == StopByCancel && !commits {
+	e, _ := c.Facts.Flink.Get()
+	server, _ := e.Server.Get()
+	if server.Before(1, 15) || q.Stop == StopByREST || q.Stop == StopByCancel && !q.sinkIsTransactional() {
 		return atOnce
 	}
-	e, _ := c.Facts.Flink.Get()
 	config, _ := e.CheckpointConfig.Get()
 	interval, _ := config.Interval.Get()
 	if a := q.Attestations.Checkpointing; a != nil && interval == 0 {

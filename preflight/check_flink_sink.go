@@ -80,15 +80,15 @@ func (p Probe) sinkTransactions(ctx context.Context, prepared []string, own func
 	return out, errs
 }
 
-// sinkIDs returns the sorted transactional ids in the state, and a function that matches
+// sinkIDs returns the sorted ids of the prepared transactions, and a function that matches
 // the sinks' ids. The function is nil if the sinks have no prefix and no pool.
 func sinkIDs(sinks []flinkstate.Sink) (prepared []string, own func(id string) bool) {
+	for _, t := range preparedBy(sinks) {
+		prepared = append(prepared, t.TransactionalID)
+	}
 	var prefixes []*regexp.Regexp
 	pool := map[string]bool{}
 	for _, s := range sinks {
-		for _, t := range s.Transactions {
-			prepared = append(prepared, t.TransactionalID)
-		}
 		for _, prefix := range s.TransactionalIDPrefixes {
 			if prefix != "" {
 				prefixes = append(prefixes, regexp.MustCompile("^"+regexp.QuoteMeta(prefix)+`-\d+-\d+$`))
@@ -103,7 +103,7 @@ func sinkIDs(sinks []flinkstate.Sink) (prepared []string, own func(id string) bo
 			return pool[id] || slices.ContainsFunc(prefixes, func(p *regexp.Regexp) bool { return p.MatchString(id) })
 		}
 	}
-	return sortedUnique(prepared), own
+	return prepared, own
 }
 
 func sinkChecks() []Check {
@@ -179,13 +179,14 @@ func sinkPrepared(c *Case, s *Surroundings, r *Reporter) {
 	}
 }
 
-// preparedBy returns the transactions in the state, one for each id, sorted. Since Flink 2,
+// preparedBy returns the prepared transactions in the state, one for each id, sorted. Since Flink 2,
 // both the writer and the committer store them. The entry with a producer id is kept.
 func preparedBy(sinks []flinkstate.Sink) []flinkstate.Transaction {
 	var all []flinkstate.Transaction
 	for _, s := range sinks {
 		all = append(all, s.Transactions...)
 	}
+	all = slices.DeleteFunc(all, func(t flinkstate.Transaction) bool { return t.Open })
 	slices.SortFunc(all, func(a, b flinkstate.Transaction) int {
 		return cmp.Or(cmp.Compare(a.TransactionalID, b.TransactionalID), cmp.Compare(b.ProducerID, a.ProducerID), cmp.Compare(b.Epoch, a.Epoch))
 	})
@@ -264,6 +265,10 @@ func sinkGuarantee(c *Case, r *Reporter) {
 	}
 	r.Block("", "the sink is attested as exactly-once by %s, but the snapshot has %s, and none has the state of an exactly-once Kafka sink",
 		g.By, english.Count(len(q.Operators), "operator"))
+}
+
+func (q Question) sinkIsTransactional() bool {
+	return slices.ContainsFunc(q.Sinks, func(s flinkstate.Sink) bool { return transactional(s) != "" })
 }
 
 // transactional describes the state that only an exactly-once sink has, or returns "". A

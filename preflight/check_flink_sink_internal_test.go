@@ -39,3 +39,11 @@ func TestAPreparedTransactionIsJudgedByProducerAndEpoch(t *testing.T) {
 		}
 	}
 }
+
+// A FlinkKafkaProducer aborts its open transaction at the end of the job, and that loses nothing.
+func TestPreparedBy_LeavesOutTheOpenTransaction(t *testing.T) {
+	got := preparedBy([]flinkstate.Sink{{Transactions: []flinkstate.Transaction{{TransactionalID: "sink-1"}, {TransactionalID: "sink-2", Open: true}}}})
+	if len(got) != 1 || got[0].TransactionalID != "sink-1" {
+		t.Errorf("got %+v, want only sink-1", got)
+	}
+}

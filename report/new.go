@@ -89,6 +89,9 @@ func New(s Sources) (*Document, error) {
 	d.Totals = totalsOf(d)
 	d.Proof, d.Acceptance = proofOf(s.Proof), acceptanceOf(s.Acceptance)
 	d.Verdict, d.Summary = d.verdict(), d.summary()
+	if f := d.Forecast; f != nil && f.Records > 0 && d.Stage == Started {
+		d.Summary += fmt.Sprintf(" The old job had already copied %s from the cutover offsets onward, which the target therefore has twice.", count(f.Records, "record"))
+	}
 	if parts := preflight.NotReplaced(b.Findings); len(parts) > 0 {
 		d.Summary += " Only part of the job is replaced. " + clean(strings.Join(parts, " "))
 	}

@@ -84,6 +84,11 @@ func (a *audit) proofPoint() AuditPoint {
 	if e := history.ProofsIn(a.entries, p.Connector, p.Plan).Acknowledged; e != nil {
 		f.addEvidence("at %s %s acknowledged %s", offsetmap.At(e.At), e.Approved, e.Detail)
 	}
+	for _, found := range a.plan.Body.Findings {
+		if found.Check == "boundary/delivered-beyond" {
+			f.addEvidence("the proof does not count the duplicates that the old job wrote: %s", found.Detail)
+		}
+	}
 	if lacking := a.addedNotInProof(p); lacking.N > 0 {
 		f.addUnknown("the proof has not compared %s after the start: %s", english.Phrase(lacking.N, "partition that was added", "partitions that were added"), lacking)
 	}

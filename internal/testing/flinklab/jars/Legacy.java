@@ -2,6 +2,7 @@ import java.util.Properties;
 import org.apache.flink.api.common.serialization.SimpleStringSchema;
 import org.apache.flink.api.common.typeinfo.TypeInformation;
 import org.apache.flink.streaming.api.datastream.DataStream;
+import org.apache.flink.streaming.api.datastream.DataStreamSink;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.connectors.kafka.FlinkKafkaConsumer;
 import org.apache.flink.streaming.connectors.kafka.FlinkKafkaProducer;
@@ -38,13 +39,20 @@ public final class Legacy implements Copies.Reader, Copies.Writer {
     public void records(DataStream<ConsumerRecord<byte[], byte[]>> records, Copies job) {
         KafkaSerializationSchema<ConsumerRecord<byte[], byte[]>> schema = (r, timestamp) -> job.copy(r);
         // Each record names its topic, so the default topic is not used.
-        records.addSink(new FlinkKafkaProducer<>("unused", schema, job.producer(), semantic(job)));
+        named(job, records.addSink(new FlinkKafkaProducer<>("unused", schema, job.producer(), semantic(job))));
     }
 
     @Override
     public void values(DataStream<String> values, Copies job) {
-        values.addSink(new FlinkKafkaProducer<>(job.to(job.get("from")), new SimpleStringSchema(), job.producer(), null,
-                semantic(job), FlinkKafkaProducer.DEFAULT_KAFKA_PRODUCERS_POOL_SIZE));
+        named(job, values.addSink(new FlinkKafkaProducer<>(job.to(job.get("from")), new SimpleStringSchema(), job.producer(), null,
+                semantic(job), FlinkKafkaProducer.DEFAULT_KAFKA_PRODUCERS_POOL_SIZE)));
+    }
+
+    /** The transactional ids come from the task's name, so jobs with equal names would abort each other's transactions. */
+    private static void named(Copies job, DataStreamSink<?> sink) {
+        if (job.transactional()) {
+            sink.name(job.get("group"));
+        }
     }
 
     private static FlinkKafkaProducer.Semantic semantic(Copies job) {
