@@ -172,13 +172,13 @@ func TestMigrationOnAWorkerWithoutInitialStates(t *testing.T) {
 	w.makePlan()
 	var found []string
 	for _, f := range w.plan.Body.Findings {
-		if f.Severity == offsetmap.Warn && (f.Check == "worker/version" || f.Check == "config/offset-syncs-unavoidable") {
+		if f.Severity == offsetmap.Info && f.Check == "worker/version" || f.Severity == offsetmap.Warn && f.Check == "config/offset-syncs-unavoidable" {
 			found = append(found, f.Check)
 		}
 	}
 	slices.Sort(found)
 	if diff := cmp.Diff([]string{"config/offset-syncs-unavoidable", "worker/version"}, found); diff != "" {
-		t.Errorf("warnings of the plan (-want +got):\n%s", diff)
+		t.Errorf("findings of the plan (-want +got):\n%s", diff)
 	}
 	if _, err := w.steps.Apply(ctx, w.plan); err != nil {
 		t.Fatal(err)

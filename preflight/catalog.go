@@ -134,7 +134,7 @@ func groupChecks(step func(id, title string, a offsetmap.Acceptable, examines, w
 			"Restore the job from its savepoint. Do not start it from its consumer group."),
 		step("rollback/not-settled", "The offsets no longer change", never, "the connector's stored offsets and the target's end offsets, read several times",
 			"A task that has not stopped yet, Flink, or another producer is still writing. Rollback offsets that are committed now could be wrong.",
-			"Find the writer, stop it, and run the step again. If other producers must keep writing to the target, give Flink the rollback offsets as its starting offsets (rollback --form initializer)."),
+			"Stop the writer that the finding names, and run the step again. If the rollback has finished and other producers must keep writing to the target, give Flink the rollback offsets as its starting offsets (rollback --form initializer)."),
 		step("rollback/boundary-changed", "The saved rollback offsets are still current", never, "the saved rollback offsets, compared with Connect's offsets and the source",
 			"The connector has run again, its offsets were changed, a partition was added, or the file belongs to another rollback. Records would be lost or duplicated.", again),
 		step("rollback/group-unknown", "The consumer group can be read", never, group,

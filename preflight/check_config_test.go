@@ -319,7 +319,7 @@ func TestOffsetSyncsBefore39(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			for version, more := range map[string][]string{"3.6.2": {"warn worker/version worker"}, "3.8.1": nil} {
+			for version, more := range map[string][]string{"3.6.2": {"info worker/version worker"}, "3.8.1": nil} {
 				l := newLab(t, setup{version: version})
 				fix := l.show(with(l.config, c.set...))
 				l.want(l.judge(), slices.Concat(c.want, more, []string{"warn config/offset-syncs-unavoidable"})...)

@@ -55,12 +55,12 @@ func targetChecks() []Check {
 		Judge:      targetMissing,
 	}, {
 		ID:         "target/partition-count",
-		Title:      "Target topics have as many partitions as their source",
+		Title:      "Target topics have every partition of their source",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.ByScope,
 		Looks:      "the partition count of each topic on both clusters",
-		Why:        "MirrorMaker 2 writes to the partition with the same number as on the source. If the target has fewer partitions, MirrorMaker 2 adds some, which changes the key placement for every other producer. If the target has more, keys that the Flink job placed by hash move to other partitions, and their order breaks at the cutover. A connector that renames topics adds no partitions, and stalls if one is missing.",
-		Remedy:     "Make the partition counts equal before the start (`kafka-topics.sh --bootstrap-server <TARGET> --alter --topic <TARGET-TOPIC> --partitions <PARTITIONS>`). Or waive the finding for the topic if no consumer depends on the order within a key. Missing partitions cannot be waived if the connector renames topics.",
+		Why:        "MirrorMaker 2 writes to the partition with the same number as on the source, and a record for a missing partition stalls its task. MirrorMaker 2 adds missing partitions only if it has the Alter ACL and renames no topic. Adding partitions changes the key placement for every other producer. Additional partitions on the target do no harm: boundary/key-order reports keys that would move.",
+		Remedy:     "Add the partitions before the cutover (`kafka-topics.sh --bootstrap-server <TARGET> --alter --topic <TARGET-TOPIC> --partitions <PARTITIONS>`). Or waive the finding for the topic to let MirrorMaker 2 add them, which needs the Alter ACL on the topic. Missing partitions cannot be waived if the connector renames topics.",
 		Judge:      partitionCount,
 	}, {
 		ID:         "target/name-collision",
@@ -133,9 +133,41 @@ func partitionCount(c *Case, r *Reporter) {
 		case t < s:
 			r.Block(name, "%s has %s, %s on the source has %d: MirrorMaker 2 would add %d to it", name, english.Count(t, "partition"), source.Name, s, s-t)
 		case t > s:
-			r.Block(name, "%s has %s, %s on the source has %d: nothing would be copied to the last %d", name, english.Count(t, "partition"), source.Name, s, t-s)
+			r.Info(name, "%s has %s, %s on the source has %d: nothing would be copied to the last %d", name, english.Count(t, "partition"), source.Name, s, t-s)
 		}
 	})
+}
+
+// leftToCreate returns the permissions with which MirrorMaker 2 creates the topics and partitions
+// whose absence is waived.
+func (c *Case) leftToCreate() (needed []permission) {
+	waived := func(check, name string) bool {
+		found := offsetmap.Finding{Check: check, Severity: offsetmap.Block, Scope: name, Acceptable: offsetmap.ByScope}
+		return offsetmap.Blocked(offsetmap.Accept([]offsetmap.Finding{found}, slices.DeleteFunc(slices.Clone(c.Question.Acceptances), func(a offsetmap.Acceptance) bool { return a.Check != check }))) == nil
+	}
+	c.eachTarget(func(source, target Topic, name string) {
+		switch {
+		case absent(target) && waived("target/topic-missing", name):
+			needed = append(needed, onTopic(name, kmsg.ACLOperationCreate, targetAdmin), onTopic(name, kmsg.ACLOperationDescribe, targetAdmin), onTopic(name, kmsg.ACLOperationWrite, dataProducer))
+		case !absent(target) && target.Err == nil && len(target.Partitions) < len(source.Partitions) && waived("target/partition-count", name):
+			needed = append(needed, onTopic(name, kmsg.ACLOperationAlter, targetAdmin))
+		}
+	})
+	return needed
+}
+
+// requireProof blocks if the ACLs could not be checked at all, although MirrorMaker 2 has to create
+// topics or partitions. Without the ACL, it would stall after the job has stopped.
+func requireProof(creating []permission, r *Reporter) {
+	if !slices.ContainsFunc(r.findings, func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Warn && f.Scope == "" }) {
+		return
+	}
+	for _, need := range creating {
+		reported := slices.ContainsFunc(r.findings, func(f offsetmap.Finding) bool { return f.Scope == need.scope() })
+		if !reported {
+			r.Block(need.scope(), "MirrorMaker 2 needs %s on topic %s to create its missing partitions, and that ACL could not be checked: create the partitions with kafka-topics.sh before the cutover", operations[need.op], need.name)
+		}
+	}
 }
 
 func nameCollision(c *Case, r *Reporter) {
@@ -349,7 +381,7 @@ func targetACLChecks() []Check {
 		Title:      "The connector has the ACLs to write to the target",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      "the ACLs that the target clients of the connector and the worker need: Describe and Write on the topics, Write on the tasks' transactional ids if exactly.once.support is required, Read and Write on the connector's own offsets.storage.topic if it has one, and the ACLs for the offset-syncs topic if one is written" + examinesACLs,
+		Looks:      "the ACLs that the target clients of the connector and the worker need: Describe and Write on the topics, Create or Alter if a missing topic or partition is waived, Write on the tasks' transactional ids if exactly.once.support is required, Read and Write on the connector's own offsets.storage.topic if it has one, and the ACLs for the offset-syncs topic if one is written" + examinesACLs,
 		Why:        "Without Write, the task fails. Without Describe, the connector treats the target topic as missing and keeps trying to create it.",
 		Remedy:     "Grant the missing ACL, or remove the ACL that denies access. For example: `kafka-acls.sh --bootstrap-server <TARGET> --add --allow-principal <PRINCIPAL> --operation Describe --operation Write --topic <NAME>`" + aclRemedy,
 		Judge: needsSurroundingsAndConfig(func(c *Case, s mm2config.Settings, sur *Surroundings, _, target Cluster, r *Reporter) {
@@ -357,7 +389,10 @@ func targetACLChecks() []Check {
 			side.servers, _ = s.Bootstrap(mm2config.TargetAdmin)
 			side.needed, side.incomplete = c.targetPermissions(s, sur, target)
 			side.needed = append(side.needed, c.workerPermissions(sur, c.Facts.Target)...)
+			creating := c.leftToCreate()
+			side.needed = append(side.needed, creating...)
 			side.judge(s, r)
+			requireProof(creating, r)
 		}),
 	}}
 }

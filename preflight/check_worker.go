@@ -9,6 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
@@ -102,7 +105,7 @@ func (f Facts) reportWorkerVersion(r *Reporter) {
 		_, err = connectrest.ParseVersion(w.Version.String())
 	}
 	if !tooOld(r, scope, "the worker", w.Version, err) && !w.Version.AtLeast(3, 7) {
-		r.Warn(scope, "the worker is %s, which cannot create a STOPPED connector: the connector is created with enabled=false and no matching topics, then stopped, and then given its real config", w.Version)
+		r.Info(scope, "the worker is %s, which cannot create a STOPPED connector: the connector is created with enabled=false and no matching topics, then stopped, and then given its real config", w.Version)
 	}
 }
 
@@ -299,7 +302,8 @@ func advertised(_ *Case, s *Surroundings, r *Reporter) {
 			r.Block(address, format, args...)
 		}
 	}
-	if all, ok := s.Workers.Get(); ok {
+	samples, ok := s.ConnectGroup.Get()
+	if all, known := s.Workers.Get(); known {
 		for _, f := range all.Findings {
 			switch f.Kind {
 			case connectrest.ProbeLoopback:
@@ -309,11 +313,12 @@ func advertised(_ *Case, s *Surroundings, r *Reporter) {
 					}
 				}
 			case connectrest.ProbeSharedAddress: // it may also be that one worker has all the work
-				r.Warn(strings.Join(all.Advertised, ","), "%s", f)
+				if len(samples.First.Members) < 2 { // otherwise the members' addresses decide
+					r.Warn(strings.Join(all.Advertised, ","), "%s", f)
+				}
 			}
 		}
 	}
-	samples, ok := s.ConnectGroup.Get()
 	if !ok {
 		return // worker/rebalancing reports that the group is unknown
 	}
@@ -360,9 +365,9 @@ func workerRebalanceChecks() []Check {
 		Title:      "The workers are not rebalancing",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      "whether the workers' group rebalances during the time that connect.calm sets, and whether any connector or task is UNASSIGNED. The scope is the connector, or empty",
+		Looks:      "whether the workers' group rebalances during the observation window or connect.calm, whichever is longer, and whether any connector or task is UNASSIGNED. The scope is the connector, or empty",
 		Why:        "During a rebalance, the REST API returns conflicts, and a stopped task may still run on a worker that is leaving. A change may also take effect although its response is lost.",
-		Remedy:     "Wait for any rolling restart or autoscaling to finish. Set connect.calm in the migration file to how long the workers must run without a rebalance. `kafka-consumer-groups.sh --bootstrap-server <WORKERS-CLUSTER> --describe --group <CONNECT-GROUP> --state` shows the group.",
+		Remedy:     "Wait for any rolling restart or autoscaling to finish. If the rebalances never end, look for a worker of another Connect cluster that has the same group.id. Set connect.calm in the migration file to how long the workers must run without a rebalance. `kafka-consumer-groups.sh --bootstrap-server <WORKERS-CLUSTER> --describe --group <CONNECT-GROUP> --state` shows the group.",
 		Judge:      needsWorkers(rebalancing),
 	}}
 }
@@ -378,14 +383,30 @@ func rebalancing(c *Case, s *Surroundings, r *Reporter) {
 		r.NotAsked()
 		return
 	}
+	if errors.Is(s.ConnectGroup.Err(), errNoConnectGroup) && errors.Is(c.workersACLs(s).Err(), kerr.SecurityDisabled) {
+		r.Saw("", "the brokers have no Connect group and no ACLs that could hide one, so the worker is standalone")
+		return
+	}
 	samples, _ := s.ConnectGroup.Get()
 	reportGroup(samples, s.ConnectGroup.Err(), r)
 }
 
+// workersACLs returns the ACLs of the cluster that hosts the workers' group.
+func (c *Case) workersACLs(s *Surroundings) offsetmap.Fact[[]kadm.DescribedACL] {
+	w, _ := c.Facts.Worker.Get()
+	if target, _ := c.Facts.Target.Get(); target.ClusterID == w.KafkaClusterID {
+		return s.TargetACLs
+	}
+	return s.SourceACLs
+}
+
 func reportGroup(samples ConnectLooks, err error, r *Reporter) {
 	switch {
+	case errors.Is(err, errOtherCluster): // the user can do nothing about it
+		r.Info("", "not proven: %v", err)
+		return
 	case errors.Is(err, errGroupUnseen):
-		r.Warn("", "not proven: %v", err)
+		r.Warn("", "not proven: %v; brokers with ACLs list a group only to a client that has Describe on it", err)
 		return
 	case err != nil:
 		r.Unmade("", err)
@@ -450,7 +471,7 @@ func (p Probe) sampleGroupOnce(ctx context.Context) (ConnectLooks, error) {
 		return ConnectLooks{}, err
 	}
 	f.Target, f.Source = fact(readCluster(ctx, p.Target, nil)), fact(readCluster(ctx, p.Source, nil))
-	admin, err := p.workerAdmin(f)
+	home, err := p.workersHome(f)
 	if err != nil {
 		return ConnectLooks{}, err
 	}
@@ -458,7 +479,7 @@ func (p Probe) sampleGroupOnce(ctx context.Context) (ConnectLooks, error) {
 	if err != nil {
 		return ConnectLooks{}, err
 	}
-	_, _, again, err := p.readWorkerGroup(ctx, admin, addressesOf(report))
+	_, _, again, err := p.readWorkerGroup(ctx, home, report, p.Calm)
 	if err != nil {
 		return ConnectLooks{}, err
 	}
@@ -499,9 +520,9 @@ func internalTopicChecks() []Check {
 			topics, ok := s.InternalTopics.Get()
 			switch {
 			case s.InternalTopics.IsAbsent():
-				r.Warn("", "not proven: connect.topics does not name the workers' internal topics, and no API shows them")
+				r.Info("", "not proven: connect.topics does not name the workers' internal topics, and no API shows them")
 			case errors.Is(s.InternalTopics.Err(), errGroupUnseen):
-				r.Warn("", "not proven: %v", s.InternalTopics.Err())
+				r.Info("", "not proven: %v", s.InternalTopics.Err())
 			case !ok:
 				r.Unmade("", s.InternalTopics.Err())
 			}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -235,7 +236,7 @@ func (m *member) take(ctx context.Context, joined *kmsg.JoinGroupResponse) error
 			if one.MemberID != m.id {
 				assigned.Assignment = nil
 			}
-			a.MemberAssignment = assigned.AppendTo(nil)
+			a.MemberAssignment = encodeAssignment(assigned)
 			req.GroupAssignment = append(req.GroupAssignment, a)
 		}
 	}
@@ -244,6 +245,20 @@ func (m *member) take(ctx context.Context, joined *kmsg.JoinGroupResponse) error
 		err = kerr.ErrorForCode(synced.ErrorCode)
 	}
 	return err
+}
+
+// encodeAssignment writes task numbers with 32 bits, as Connect does and kmsg does not.
+func encodeAssignment(a kmsg.ConnectMemberAssignment) []byte {
+	b := kbin.AppendInt16(kbin.AppendInt16(nil, a.Version), a.Error)
+	b = kbin.AppendInt64(kbin.AppendString(kbin.AppendString(b, a.Leader), a.LeaderURL), a.ConfigOffset)
+	b = kbin.AppendArrayLen(b, len(a.Assignment))
+	for _, one := range a.Assignment {
+		b = kbin.AppendArrayLen(kbin.AppendString(b, one.Connector), len(one.Tasks))
+		for _, task := range one.Tasks {
+			b = kbin.AppendInt32(b, int32(task))
+		}
+	}
+	return kbin.AppendInt32(kbin.AppendArrayLen(b, 0), a.ScheduledDelay)
 }
 
 func (m *member) heartbeat(ctx context.Context, generation int32) error {
@@ -437,8 +452,29 @@ func TestRebalancingWorkersAreReported(t *testing.T) {
 		severity offsetmap.Severity
 		say      string
 	}{
-		"looked at once": {func(l *lab) { l.probe.Calm = 0 }, warns, "not proven: group connect-cluster was read only once, and was Stable"},
-		"a worker came":  {func(l *lab) { l.during(func() { l.grow("http://10.0.0.8:8083/") }) }, blocks, "changed within 30s: its members were"},
+		"looked at once": {func(l *lab) { l.probe.Calm, l.probe.Window, l.probe.GroupLook.Window = 0, 0, 0 }, warns, "not proven: group connect-cluster was read only once, and was Stable"},
+		"a worker came during the observation window": {func(l *lab) {
+			l.probe.Calm, l.probe.Window = 0, time.Hour
+			l.during(sync.OnceFunc(func() { l.grow("http://10.0.0.8:8083/") }))
+		}, blocks, "its members were"},
+		"tasks keep moving during the observation window": {func(l *lab) {
+			l.probe.Calm, l.probe.Window = 0, time.Hour
+			work := &l.workerMember.assigned.Assignment[0]
+			l.during(func() { work.Tasks = append(work.Tasks, int16(len(work.Tasks))); l.grow() })
+		}, blocks, "had the assignment"},
+		"a rebalance began and ended between the samples": {func(l *lab) {
+			l.during(func() {
+				taken := make(chan struct{})
+				l.target.ControlKey(kmsg.DescribeGroups.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+					resp := req.ResponseKind().(*kmsg.DescribeGroupsResponse)
+					resp.Groups = []kmsg.DescribeGroupsResponseGroup{{Group: "connect-cluster", State: "CompletingRebalance"}}
+					close(taken)
+					return resp, nil, true
+				})
+				<-taken
+			})
+		}, blocks, "it was Stable and is CompletingRebalance"},
+		"a worker came": {func(l *lab) { l.during(func() { l.grow("http://10.0.0.8:8083/") }) }, blocks, "changed within 30s: its members were"},
 		"tasks moved": {func(l *lab) {
 			l.during(func() { l.workerMember.assigned.Assignment[0].Tasks = []int16{-1, 0}; l.grow() })
 		}, blocks, `had the assignment ["mm2"] and now has ["mm2" "mm2-0"]`},
@@ -448,7 +484,7 @@ func TestRebalancingWorkersAreReported(t *testing.T) {
 		"a rebalance is under way":  {func(l *lab) { l.during(func() { l.leftInRebalance("http://10.0.0.8:8083/") }) }, blocks, "changed within 30s: it was Stable and is PreparingRebalance"},
 		"a rebalance was under way": {func(l *lab) { l.leftInRebalance("http://10.0.0.8:8083/") }, blocks, "group connect-cluster is PreparingRebalance"},
 		"a brief rebalance is awaited": {func(l *lab) {
-			l.probe.Calm = 0
+			l.probe.Calm, l.probe.Window, l.probe.GroupLook.Window = 0, 0, 0
 			l.target.ControlKey(kmsg.DescribeGroups.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) { // answers once
 				resp := req.ResponseKind().(*kmsg.DescribeGroupsResponse)
 				resp.Groups = []kmsg.DescribeGroupsResponseGroup{{Group: "connect-cluster", State: "CompletingRebalance"}}
@@ -480,6 +516,22 @@ func TestRebalancingWorkersAreReported(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestOneRebalanceInTheObservationWindowDoesNotBlock(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, setup{})
+	l.probe.Calm, l.probe.Window = 0, time.Hour
+	l.during(sync.OnceFunc(func() { l.workerMember.assigned.Assignment[0].Tasks = []int16{-1, 0}; l.grow() }))
+	l.finds("worker/rebalancing")
+}
+
+func TestAWorkerWithOneConnectorAndTwoTasksIsStable(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, setup{})
+	l.workerMember.assigned.Assignment[0].Tasks = []int16{-1, 0, 1}
+	l.grow()
+	l.finds("worker/rebalancing")
 }
 
 // grow adds other members to the worker's group, or only rejoins.

@@ -430,7 +430,7 @@ func TestVersions(t *testing.T) {
 		t.Parallel()
 		l := newLab(t, setup{version: "3.6.2"})
 		r := l.judge()
-		l.want(r, "warn worker/version worker", "warn config/offset-syncs-unavoidable")
+		l.want(r, "info worker/version worker", "warn config/offset-syncs-unavoidable")
 		l.wantDetail(found(r, "worker/version")[0], "3.6.2", "enabled=false", "then stopped, and then given its real config")
 		l.wantDetail(found(r, "config/offset-syncs-unavoidable")[0], "3.6.2 always writes offset-syncs")
 		if diff := cmp.Diff(found(r, "worker/version"), l.observe().WorkerVersion()); diff != "" {
@@ -501,28 +501,30 @@ func TestStatesOfTheConnector(t *testing.T) {
 	})
 }
 
-func TestPartitionCounts(t *testing.T) {
+func TestMissingPartitionsBlockUnlessWaived(t *testing.T) {
 	t.Parallel()
-	for name, c := range map[string]struct {
-		target int32
-		says   string
-	}{"fewer": {1, "would add 1"}, "more": {5, "nothing would be copied to the last 3"}} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			l := newLab(t, setup{})
-			l.remove(l.target, "orders")
-			l.create(l.target, "orders", c.target)
-			r := l.judge()
-			l.want(r, "block target/partition-count orders")
-			l.wantDetail(r.Findings[0], c.says)
-			l.question.Acceptances = []offsetmap.Acceptance{{Check: "target/partition-count", Scope: "orders", By: "ann", Reason: "nobody needs the order"}}
-			r = l.judge()
-			l.want(r, "warn target/partition-count orders")
-			if len(r.Rows) != 3 || r.Rows[1].TargetEnd != next(0) {
-				t.Errorf("rows %v", r.Rows)
-			}
-		})
+	l := newLab(t, setup{})
+	l.remove(l.target, "orders")
+	l.create(l.target, "orders", 1)
+	r := l.judge()
+	l.want(r, "block target/partition-count orders")
+	l.wantDetail(r.Findings[0], "would add 1")
+	l.question.Acceptances = []offsetmap.Acceptance{{Check: "target/partition-count", Scope: "orders", By: "ann", Reason: "MirrorMaker 2 adds them"}}
+	r = l.judge()
+	l.want(r, "warn target/partition-count orders")
+	if len(r.Rows) != 3 || r.Rows[1].TargetEnd != next(0) {
+		t.Errorf("rows %v", r.Rows)
 	}
+}
+
+func TestAdditionalTargetPartitionsDoNotBlock(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, setup{})
+	l.remove(l.target, "orders")
+	l.create(l.target, "orders", 5)
+	r := l.judge()
+	l.want(r, "info target/partition-count orders")
+	l.wantDetail(found(r, "target/partition-count")[0], "nothing would be copied to the last 3")
 }
 
 func TestStoredOffsets(t *testing.T) {

@@ -186,6 +186,7 @@ func newLab(t *testing.T, s setup) *lab {
 	l.put()
 	l.probe = preflight.Probe{
 		Source: kadm.NewClient(l.from), Target: kadm.NewClient(l.to), Connect: client,
+		TargetOptions: append(quick(), kgo.SeedBrokers(l.target.ListenAddrs()...)),
 		SourceOptions: append(quick(), kgo.SeedBrokers(l.source.ListenAddrs()...)),
 		Connector:     connector, Topics: []string{"orders", "payments"},
 		ResolveProducer: preflight.ReachedBy("producer.override.bootstrap.servers", quick()...),

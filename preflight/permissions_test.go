@@ -91,6 +91,24 @@ func (l *lab) finds(id string, want ...string) {
 	}
 }
 
+func TestWaivedMissingPartitionsNeedTheAlterACL(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, setup{})
+	l.remove(l.target, "orders")
+	l.create(l.target, "orders", 1)
+	l.finds("target/rights") // the missing partitions are the only cause
+	l.question.Acceptances = []offsetmap.Acceptance{{Check: "target/partition-count", Scope: "orders", By: "ann", Reason: "MirrorMaker 2 adds them"}}
+	l.finds("target/rights")
+	l.grant(l.probe.Target, denyPrefix(anonymous, kadm.OpAlter, "orders"))
+	if f := l.one("target/rights"); f.Severity != offsetmap.Block || !strings.Contains(f.Detail, "Alter on topic:orders") {
+		t.Errorf("got %s, want a block for Alter", f)
+	}
+	l.target.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.DescribeACLs}, Err: kerr.ClusterAuthorizationFailed, Count: -1})
+	if got := found(l.judge(), "target/rights"); len(got) == 0 || got[0].Severity != offsetmap.Block || !strings.Contains(got[0].Detail, "that ACL could not be checked") {
+		t.Errorf("got %v, want a block because the ACLs cannot be read", got)
+	}
+}
+
 func TestEachMissingRightHasTheLineThatGivesIt(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})

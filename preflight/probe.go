@@ -67,6 +67,9 @@ type Probe struct {
 	// [Probe.Survey] uses it to look up offsets by timestamp, with one request to a broker
 	// for each timestamp. Without SourceOptions, the ages of records are unknown.
 	SourceOptions []kgo.Opt
+	// TargetOptions configure another client for the target. Without options for the workers'
+	// cluster, worker/rebalancing sees neither moved tasks nor a scheduled rebalance.
+	TargetOptions []kgo.Opt
 	// Connector is the connector's name.
 	Connector string
 	// Config is the connector's intended config. It provides the target topic names if the
@@ -97,8 +100,8 @@ type Probe struct {
 	// is given. If the connector overrides that key for its consumer or its source admin
 	// client, the key holds the override. Without ResolveSource, that check cannot run.
 	ResolveSource Resolver
-	// Calm is how long the workers must go without a rebalance. Zero takes one sample, and
-	// worker/rebalancing then warns that stability is not proven.
+	// Calm is how long the workers must go without a rebalance. [Probe.Survey] uses Window if
+	// that is longer. With zero, a group whose work moves is watched for a second Window. If both are zero, worker/rebalancing warns that stability is not proven.
 	Calm time.Duration
 	// Principals optionally names the principals of the connector's and the worker's
 	// clients, for the ACL checks of [Probe.Survey].

@@ -108,7 +108,7 @@ func TestTheWorkersTopicsKeepTheirState(t *testing.T) {
 		"sound": {func(*lab) {}, nil},
 		"not named": {
 			func(l *lab) { l.probe.ConnectTopics = preflight.ConnectTopics{} },
-			[]string{"warn : not proven: connect.topics does not name the workers' internal topics, and no API shows them"},
+			[]string{"info : not proven: connect.topics does not name the workers' internal topics, and no API shows them"},
 		},
 		"named as what is not there": {
 			func(l *lab) { l.probe.ConnectTopics.Offset = "offsets" },
@@ -170,7 +170,7 @@ func TestTheWorkersTopicsKeepTheirState(t *testing.T) {
 	t.Run("of a worker elsewhere", func(t *testing.T) {
 		t.Parallel()
 		l := newLab(t, setup{home: "third"})
-		l.finds("worker/internal-topics", `warn : not proven: the workers' group cannot be seen: the worker belongs to cluster "third-1", which is neither the source nor the target`)
+		l.finds("worker/internal-topics", `info : not proven: the workers' group cannot be seen: the worker belongs to cluster "third-1", which is neither the source nor the target`)
 	})
 	t.Run("of a worker of the source", func(t *testing.T) {
 		t.Parallel()
@@ -239,4 +239,18 @@ func TestAMemberWhoseSessionHasNotTimedOutIsNotTakenForItsSuccessor(t *testing.T
 	if got, want := g.MemberIDs(), map[string]string{"two:8083": "b"}; !maps.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
+}
+
+// Behind a Service, the workers' URL is not an address that they advertise.
+func TestFreshWorkersAreInTheOnlyGroupWithoutWork(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, setup{})
+	l.must(l.client.Delete(t.Context(), connector))
+	l.workerMember.url, l.workerMember.assigned.Assignment = "http://10.0.0.7:8083/", nil
+	l.grow()
+	l.together(l.member(l.target, "another-team", "http://10.9.9.9:8083/"))
+	if looks, _ := l.probe.Survey(t.Context()).Surroundings.ConnectGroup.Get(); looks.Later.ID != "connect-cluster" {
+		t.Errorf("the second reading is %+v, want one of group connect-cluster", looks.Later)
+	}
+	l.finds("worker/rebalancing")
 }

@@ -70,6 +70,7 @@ func TestOnRealBrokersAndARealWorker(t *testing.T) { //nolint:tparallel // its p
 		Source: source, Target: target, Connect: client, Connector: connector, Topics: []string{orders, payments},
 		ResolveProducer: preflight.ReachedBy("producer.override.bootstrap.servers"),
 		ResolveSource:   preflight.ReachedBy("source.cluster.bootstrap.servers"),
+		TargetOptions:   []kgo.Opt{kgo.SeedBrokers(stage.Target.Bootstrap)},
 		SourceOptions:   []kgo.Opt{kgo.SeedBrokers(stage.Source.Bootstrap)},
 		Calm:            time.Second, Window: time.Second,
 		ConnectTopics: preflight.ConnectTopics{Config: "connect-lab-configs", Offset: "connect-lab-offsets", Status: "connect-lab-status"},
@@ -206,6 +207,7 @@ func TestChecksAgreeWithWhatRealClientsCanDo(t *testing.T) {
 	l.probe = preflight.Probe{
 		Source: source, Target: target, Connect: l.client, Connector: connector, Topics: []string{orders},
 		ResolveSource: preflight.ReachedBy("source.cluster.bootstrap.servers"),
+		TargetOptions: []kgo.Opt{kgo.SeedBrokers(stage.Target.Bootstrap)},
 		SourceOptions: []kgo.Opt{kgo.SeedBrokers(stage.Source.Bootstrap)},
 	}
 	l.question.Attestations.Confirm.ClustersAndTopics = attest(jvm.SourceClusterID + " to " + jvm.TargetClusterID)

@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -207,6 +208,19 @@ func TestAGroupThatWaitsForAWorkerIsNotStable(t *testing.T) {
 	} {
 		got, _ := findings(func(r *Reporter) { reportGroup(c.samples, nil, r) })
 		agree(t, name, got, c.want)
+	}
+}
+
+// A worker of Kafka 4.3.1 had this assignment after its restart.
+func TestReadAssignmentOfARealWorker(t *testing.T) {
+	raw := []byte("\x00\x02\x00\x00\x00<connect-127.0.0.1:31083-fe8089c4-7fe4-48ae-b821-feccd0869d7c\x00\x17http://127.0.0.1:31083/\x00\x00\x00\x00\x00\x00\x00g" +
+		"\x00\x00\x00\x01\x00\x06p-copy\x00\x00\x00\x03\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00")
+	var m ConnectMember
+	if err := m.readAssignment(raw); err != nil || m.Delay != 0 || !slices.Equal(m.Assigned, []string{"p-copy", "p-copy-0", "p-copy-1"}) {
+		t.Errorf("got %+v, %v, want a connector with two tasks and no delay", m, err)
+	}
+	if err := m.readAssignment(raw[:len(raw)-1]); err == nil {
+		t.Error("a truncated assignment was accepted")
 	}
 }
 

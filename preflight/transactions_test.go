@@ -171,7 +171,7 @@ func TestATransactionOnAPartitionThatOnlyTheTargetHasBlocks(t *testing.T) {
 	l.remove(l.target, "orders")
 	l.create(l.target, "orders", 3)
 	defer l.openOn(l.target, "fl-0-9", "orders", 2, 1)()
-	l.want(l.judge(), "block target/partition-count orders", fmt.Sprintf("block target/open-transaction orders-2:%d", l.heldOnTarget("orders", 2)[0]))
+	l.want(l.judge(), fmt.Sprintf("block target/open-transaction orders-2:%d", l.heldOnTarget("orders", 2)[0]), "info target/partition-count orders")
 }
 
 func TestATransactionUnderTheNameThatThePolicyGivesBlocks(t *testing.T) {

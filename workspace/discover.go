@@ -265,7 +265,7 @@ func (n *initializer) survey(ctx context.Context) error {
 		}
 		name = cmp.Or(m.Rename[topic], name)
 		one := discoveredTopic{topic, len(source.Topics[topic].Partitions), name, len(target.Topics[name].Partitions)}
-		if one.Partitions != one.TargetPartitions && (d.Assessment == nil || len(d.Assessment.Topics) == 0) { // otherwise assess reports it
+		if one.Partitions > one.TargetPartitions && (d.Assessment == nil || len(d.Assessment.Topics) == 0) { // otherwise assess reports it
 			n.Warnf("%s needs %s on the target, but has %d: no plan can be made until you fix that", name, english.Count(one.Partitions, "partition"), one.TargetPartitions)
 		}
 		d.Topics = append(d.Topics, one)

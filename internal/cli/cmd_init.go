@@ -199,6 +199,9 @@ func linesToEdit(path string, setup workspace.Setup, r *assess.Result) string {
 	if len(config.ProposedWaivers(r)) > 0 {
 		edits += ", and decide on the waiver at the end of " + path
 	}
+	if slices.ContainsFunc(r.Topics, func(t assess.Topic) bool { return t.TargetPartitions < t.SourcePartitions }) {
+		edits += ", and add the missing partitions with the command in " + path
+	}
 	return edits
 }
 
