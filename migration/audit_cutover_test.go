@@ -68,7 +68,7 @@ func cutOverAfterRetries(t *testing.T) (*packed, *migration.Draft) {
 	w.must(err)
 	d, err := report.New(report.Sources{Plan: done.Plan, Journal: entries, Proof: done.Proof, At: w.now()})
 	w.must(err)
-	if n := len(d.Lag); d.Pause == nil || !d.Pause.AtLeast || d.Approval.Draft != drafted.Draft.Digest || n < 4 || d.Lag[0].Lag != 30 || d.Lag[1].Lag != 30 || d.Lag[2].Lag != 30 || d.Lag[n-1].Lag != 0 {
+	if n := len(d.Lag); d.Pause == nil || !d.Pause.AtLeast || d.Approval.Draft != drafted.Draft.Digest || n < 3 || d.Lag[0].Lag != 30 || d.Lag[1].Lag != 30 || d.Lag[n-1].Lag != 0 {
 		t.Errorf("the report has pause %+v, approval %+v and lag %+v", d.Pause, d.Approval, d.Lag)
 	}
 	var text strings.Builder

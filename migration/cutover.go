@@ -80,7 +80,8 @@ type CutoverResult struct {
 	Unapproved string
 	// Doubts are those of [Started], if this call started the connector.
 	Doubts []offsetmap.Finding
-	// Pause is nil unless this call started the connector, and saw it copy a record.
+	// Pause is nil unless this call started the connector, and had records to copy. It ends with
+	// the first copy of the slowest partition that had records waiting.
 	Pause *journal.Pause
 	Proof *Proof
 }
@@ -110,6 +111,7 @@ func (r *CutoverResult) NotReplaced() []string {
 //
 // The error is a [*StoppedError] if the job has stopped and nothing has copied records since. It
 // wraps [ErrJobFailed] if the job failed during its stop, [ErrNotStopped] if only the stop failed, and [ErrOutcomeUnknown] if the job may have stopped.
+// It wraps [ErrNoProgress] if a task does not run, or if a partition with waiting records gets no copy.
 // Other errors are those of the single steps.
 func (m *Migration) Cutover(ctx context.Context, req CutoverRequest) (*CutoverResult, error) {
 	own := *m
@@ -417,28 +419,32 @@ func (c *cutover) start(ctx context.Context) error {
 	case approval.Digest == c.Plan.Digest:
 	case resumed:
 		c.Stage, c.Unapproved = StageStarted, ""
-		return nil
+		return m.AwaitRunning(ctx)
 	case sent && c.connectorRuns(ctx): // only the checks after the resume are left of the approved start
 		i := slices.IndexFunc(entries, func(e journal.Entry) bool { return e.Act == journal.OpResume && e.Plan == c.Plan.Digest })
 		approval, c.Unapproved = Approval{Digest: c.Plan.Digest, By: entries[i].Approved}, ""
 	default:
 		return nil
 	}
-	var first *firstCopy
+	first := &firstCopies{m: m, plan: c.Plan}
+	defer first.stop()
 	if !sent {
-		first = m.awaitFirstCopy(ctx, c.Plan)
-		defer first.stop()
+		m.onResume = func(measured measuredByPartition) { first.begin(ctx, measured) }
 	}
 	started, err := m.Start(ctx, c.Plan, approval)
 	if err != nil {
 		return err
 	}
 	c.Stage, c.Doubts = StageStarted, started.Doubts
+	stall := first.await(ctx)
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
 	c.Pause = first.pause(entries, m.stopOf(entries, c.Savepoint))
 	if c.Pause == nil {
-		return nil
+		return stall
 	}
-	return m.record(ctx, journal.Entry{Act: journal.OpFirstCopy, Plan: c.Plan.Digest, Pause: c.Pause, Lag: first.lag}, nil)
+	return errors.Join(stall, m.record(ctx, journal.Entry{Act: journal.OpFirstCopy, Plan: c.Plan.Digest, Pause: c.Pause}, nil))
 }
 
 // prove compares both clusters, and saves the proof whatever its outcome. It uses the caller's
@@ -447,6 +453,11 @@ func (c *cutover) prove(ctx context.Context, m *Migration) (err error) {
 	c.Proof, err = m.Watch(ctx, c.Plan, c.req.Watch)
 	if c.Proof == nil {
 		return err
+	}
+	if err == nil || ExitStatus(err) == ExitNotProven {
+		if stopped := m.AwaitRunning(ctx); stopped != nil {
+			err = errors.Join(stopped, err)
+		}
 	}
 	_, saveErr := ReplaceProof(c.path(statedir.Proof), c.Proof)
 	if err == nil && saveErr == nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/delivery"
@@ -54,6 +55,18 @@ func TestCutoverHaltsUntilThePlanIsApproved(t *testing.T) {
 	}
 	j.process().reach(migration.StageStarted, "", until(migration.StageStarted))
 	j.wantExactCopy(1)
+}
+
+func TestCutoverIsNotDoneWithoutEveryTask(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	j.load()
+	j.request.Watch.Progress = func(migration.WatchProgress) { j.worker.Inject(connecttest.HideTask{ID: 0}) }
+	done, err := j.process().cutover(j.draft())
+	j.wantError(err, migration.ErrNoProgress, "connector mm2")
+	if done.Stage != migration.StageStarted || done.Proof == nil {
+		t.Errorf("stage %q and proof %v, want a proof of a cutover that is not done", done.Stage, done.Proof)
+	}
 }
 
 func TestCutoverWithAnApprovedDraftNeitherHaltsNorSleeps(t *testing.T) {

@@ -2,109 +2,263 @@ package migration
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// firstCopy waits for the first record that the connector writes to the target.
-type firstCopy struct {
-	cancel   context.CancelFunc
-	done     chan struct{}
-	at       time.Time     // zero unless a record was seen; set when done is closed
-	lag      *int64        // the source offsets from C on at that time; nil if they could not be read
-	patience time.Duration // how long to wait once the connector is RUNNING
+// This file measures the pause of a cutover. It ends when every busy partition has its first copy.
+// A partition is busy if the source had records for it when the connector was resumed.
+
+// idlePatience is how long to wait for any record if no partition is busy.
+const idlePatience = 2 * time.Second
+
+// firstCopies follows the target's end offsets from the resume on. It reads no record, so that it
+// takes little from the brokers while MirrorMaker 2 starts.
+type firstCopies struct {
+	m       *Migration
+	plan    *offsetmap.Plan
+	polling sync.WaitGroup
+	cancel  context.CancelFunc // nil until the polling has begun
+	changed chan struct{}
+
+	mu          sync.Mutex
+	waiting     map[offsetmap.TopicPartition]awaitedCopy // the target partitions without a copy
+	busy        int                                      // how many of them are busy
+	first, last time.Time                                // of any partition, and of the slowest busy one
 }
 
-// awaitFirstCopy reads the target from the plan's end offsets.
-func (m *Migration) awaitFirstCopy(ctx context.Context, plan *offsetmap.Plan) *firstCopy {
-	from, lags := map[string]map[int32]kgo.Offset{}, false
-	for _, r := range plan.Body.Rows {
-		lags = lags || r.LogEnd.Compare(r.Next) > 0
-		if from[r.TargetTopic] == nil {
-			from[r.TargetTopic] = map[int32]kgo.Offset{}
-		}
-		end, _ := r.TargetEnd.Value()
-		from[r.TargetTopic][r.Partition] = kgo.NewOffset().At(end)
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	f := &firstCopy{cancel: cancel, done: make(chan struct{}), patience: 2 * time.Second}
-	if lags {
-		f.patience = 15 * time.Second
-	}
-	go func() {
-		defer close(f.done)
-		if slices.ContainsFunc(plan.Body.Acceptances, func(a offsetmap.Acceptance) bool { return a.Check == "target/ends-moved" }) {
-			return // the first record may be another producer's
-		}
-		client, err := kgo.NewClient(append(slices.Clone(m.cfg.Target.Options), kgo.ConsumePartitions(from))...)
-		if err != nil {
-			return
-		}
-		defer client.Close()
-		for ctx.Err() == nil {
-			if client.PollRecords(ctx, 1).NumRecords() > 0 {
-				f.at = m.now()
-				f.lag = m.currentBacklog(ctx, plan)
-				return
-			}
-		}
-	}()
-	return f
+// An awaitedCopy is a partition whose first copy has not been seen.
+type awaitedCopy struct {
+	source    offsetmap.TopicPartition
+	from, to  int64 // the source offsets that were waiting at the resume
+	targetEnd int64
 }
 
-// currentBacklog reads the source's end offsets for [backlog].
-func (m *Migration) currentBacklog(ctx context.Context, plan *offsetmap.Plan) *int64 {
-	tails, _ := kafkaread.Tails(ctx, m.cfg.Source.Admin, slices.Sorted(maps.Keys(engine.WaveTopics(plan)))...)
-	return backlog(plan, func(tp offsetmap.TopicPartition) offsetmap.Range {
-		return offsetmap.Range{Stable: tails[tp].Stable, End: tails[tp].End}
+func (a awaitedCopy) busy() bool { return a.to > a.from }
+
+// begin starts the polling. The measurement is the last one before the resume.
+func (f *firstCopies) begin(ctx context.Context, measured measuredByPartition) {
+	if slices.ContainsFunc(f.plan.Body.Acceptances, func(a offsetmap.Acceptance) bool { return a.Check == "target/ends-moved" }) {
+		return // a first record may be another producer's
+	}
+	f.waiting, f.changed = map[offsetmap.TopicPartition]awaitedCopy{}, make(chan struct{}, 1)
+	for _, r := range f.plan.Body.Rows {
+		a := awaitedCopy{source: r.TopicPartition}
+		a.from, _ = r.Next.Value()
+		a.to, _ = readableEnd(f.plan, measured[r.TopicPartition].Range).Value()
+		a.targetEnd, _ = measured[r.TopicPartition].TargetEnd.Value()
+		f.waiting[offsetmap.TopicPartition{Topic: r.TargetTopic, Partition: r.Partition}] = a
+		if a.busy() {
+			f.busy++
+		}
+	}
+	ctx, f.cancel = context.WithCancel(ctx)
+	f.polling.Go(func() {
+		for fresh := false; ctx.Err() == nil; {
+			began := time.Now()
+			fresh = f.poll(ctx, fresh)
+			// The brokers spend about a tenth of the time on these requests.
+			_ = ctxtime.Sleep(ctx, min(max(9*time.Since(began), 10*time.Millisecond), 500*time.Millisecond))
+		}
 	})
 }
 
-// backlog counts the readable source offsets from C on. It returns nil if an end is not known.
-func backlog(plan *offsetmap.Plan, source func(offsetmap.TopicPartition) offsetmap.Range) *int64 {
-	var total int64
-	for _, r := range plan.Body.Rows {
-		end := source(r.TopicPartition).End
-		if plan.Body.Isolation == offsetmap.ReadCommitted {
-			end = source(r.TopicPartition).Stable
+// poll reads the end offsets once. It reports whether a partition was missing, which the client's
+// cached metadata would hide for a while after MirrorMaker 2 has added it.
+func (f *firstCopies) poll(ctx context.Context, freshMetadata bool) (missing bool) {
+	names := map[string]bool{}
+	f.mu.Lock()
+	for tp := range f.waiting {
+		names[tp.Topic] = true
+	}
+	f.mu.Unlock()
+	if len(names) == 0 {
+		return false
+	}
+	admin, topics := f.m.cfg.Target.Admin, slices.Collect(maps.Keys(names))
+	if freshMetadata {
+		_, _ = kafkaread.Topics(ctx, admin, topics...) // after a failure, the partitions keep waiting
+	}
+	ends, _ := admin.ListEndOffsets(ctx, topics...)
+	now := f.m.now()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for tp, a := range f.waiting {
+		end, listed := ends.Lookup(tp.Topic, tp.Partition)
+		missing = missing || !listed
+		if !listed || end.Err != nil || end.Offset <= a.targetEnd {
+			continue
 		}
-		if end.IsNone() {
+		delete(f.waiting, tp)
+		if f.first.IsZero() {
+			f.first = now
+		}
+		if a.busy() {
+			f.busy, f.last = f.busy-1, now
+		}
+	}
+	select {
+	case f.changed <- struct{}{}:
+	default:
+	}
+	return missing
+}
+
+func (f *firstCopies) stop() {
+	if f.cancel != nil {
+		f.cancel()
+		f.polling.Wait()
+	}
+}
+
+// stalled returns the busy partitions without a copy, by their target partition.
+func (f *firstCopies) stalled() map[offsetmap.TopicPartition]awaitedCopy {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	all := maps.Clone(f.waiting)
+	maps.DeleteFunc(all, func(_ offsetmap.TopicPartition, a awaitedCopy) bool { return !a.busy() })
+	return all
+}
+
+// forgetEmpty makes the partitions idle whose waiting offsets hold only transaction markers and
+// aborted records. A partition that cannot be read stays busy.
+func (f *firstCopies) forgetEmpty(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, copiedReadTimeout)
+	defer cancel()
+	client, err := kgo.NewClient(f.m.cfg.Source.Options...)
+	if err != nil {
+		return
+	}
+	defer client.Close()
+	reading := kafkaread.Reading{Isolation: kgo.ReadUncommitted(), Compacted: true, Bytes: 16 << 10, Skipped: func(int64) {}}
+	if f.plan.Body.Isolation == offsetmap.ReadCommitted {
+		reading.Isolation = kgo.ReadCommitted()
+	}
+	fetcher, stalled := kafkaread.NewFetcher(client), f.stalled()
+	targets := slices.Collect(maps.Keys(stalled))
+	_ = parallel.Try(ctx, len(targets), 4, func(ctx context.Context, i int) error { // it fails only if ctx ends
+		a, found := stalled[targets[i]], false
+		_, err := fetcher.Read(ctx, a.source, a.from, a.to, reading, func(*kgo.Record) bool { found = true; return false })
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		if _, waits := f.waiting[targets[i]]; waits && err == nil && !found {
+			a.to = a.from
+			f.waiting[targets[i]] = a
+			f.busy--
+		}
+		return nil
+	})
+}
+
+// await returns when every busy partition has its first copy. The error wraps [ErrNoProgress] if a
+// task fails, or if no further partition gets its first copy within the start timeout. It waits in
+// real time, as the comparison does.
+func (f *firstCopies) await(ctx context.Context) error {
+	if f.cancel == nil {
+		return nil
+	}
+	m, tick := f.m, time.NewTicker(time.Second)
+	defer tick.Stop()
+	began := time.Now()
+	progressed, before, checked, warned := began, -1, false, false
+	for {
+		f.mu.Lock()
+		busy, copies := f.busy, !f.first.IsZero()
+		f.mu.Unlock()
+		if busy == 0 && (copies || time.Since(began) >= idlePatience) {
 			return nil
 		}
-		offsets, _ := end.Sub(r.Next)
-		total += max(0, offsets)
+		if busy != before {
+			before, progressed = busy, time.Now()
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-f.changed:
+			continue
+		case <-tick.C:
+		}
+		if busy == 0 || time.Since(progressed) < time.Second/2 {
+			continue
+		}
+		if !checked {
+			f.forgetEmpty(ctx)
+			checked = true
+			continue
+		}
+		if tasks, err := m.readTasks(ctx); err == nil && tasks.failed {
+			return fmt.Errorf("start: %w: %s", ErrNoProgress, tasks.problem)
+		}
+		quiet := time.Since(progressed)
+		if quiet < m.startWait && (warned || quiet < warnAfter) {
+			continue
+		}
+		switch text := f.describeStall(ctx); {
+		case text == "":
+		case quiet >= m.startWait:
+			return fmt.Errorf("start: %w: after %s, %s", ErrNoProgress, time.Since(began).Round(time.Second), text)
+		default:
+			warned = true
+			m.log.WarnContext(ctx, "not every partition is being copied", "connector", m.cfg.Connector, "detail", text)
+		}
 	}
-	return &total
 }
 
-func (f *firstCopy) stop() {
-	f.cancel()
-	<-f.done
+// describeStall names the busy partitions without a copy, and the likely cause. It returns "" if there are none.
+func (f *firstCopies) describeStall(ctx context.Context) string {
+	var names []offsetmap.TopicPartition
+	for _, a := range f.stalled() {
+		names = append(names, a.source)
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	slices.SortFunc(names, offsetmap.TopicPartition.Compare)
+	f.mu.Lock()
+	othersCopy := !f.first.IsZero()
+	f.mu.Unlock()
+	return fmt.Sprintf("%s waiting records, but no copy yet: %s\n  %s", english.Phrase(len(names), "partition has", "partitions have"), english.List(names, 5), f.m.explainStall(ctx, f.plan, othersCopy))
 }
 
-// pause returns the time from the stop to the first record, or nil if either is not known.
-func (f *firstCopy) pause(entries []journal.Entry, stop *journal.Entry) *journal.Pause {
-	if f == nil || stop == nil {
+// pause returns the time from the stop to the first copy of the slowest busy partition. If none is busy,
+// the first copy of any partition ends the pause. It returns nil if the stop or the end is not known.
+func (f *firstCopies) pause(entries []journal.Entry, stop *journal.Entry) *journal.Pause {
+	f.stop()
+	end := f.last
+	switch {
+	case f.busy > 0:
+		end = f.m.now()
+	case end.IsZero():
+		end = f.first
+	}
+	if stop == nil || end.IsZero() {
 		return nil
 	}
-	defer time.AfterFunc(f.patience, f.cancel).Stop()
-	<-f.done
-	if f.at.IsZero() {
-		return nil
-	}
-	p := &journal.Pause{From: stop.At, To: f.at.UTC().Truncate(time.Microsecond), AtLeast: true}
+	p := &journal.Pause{From: stop.At, To: end.UTC().Truncate(time.Microsecond), AtLeast: true, Stalled: f.busy}
 	for _, e := range entries {
 		if stop.Stop.REST && e.Phase == journal.PhaseBegin && e.Stop != nil && e.Stop.ID == stop.Stop.ID {
-			p.From, p.AtLeast = e.At, false
+			p.From, p.AtLeast = e.At, f.busy > 0
 		}
 	}
 	return p
+}
+
+// readableEnd returns the end of a source partition at the plan's isolation level.
+func readableEnd(plan *offsetmap.Plan, r offsetmap.Range) offsetmap.NextOffset {
+	if plan.Body.Isolation == offsetmap.ReadCommitted {
+		return r.Stable
+	}
+	return r.End
 }

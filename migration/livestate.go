@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -21,8 +21,8 @@ type measuredByPartition = map[offsetmap.TopicPartition]offsetmap.Measured
 func (m *Migration) probe(topics []string) preflight.Probe {
 	return preflight.Probe{
 		Source: m.cfg.Source.Admin, Target: m.cfg.Target.Admin, Connect: m.cfg.Connect,
-		SourceOptions: m.cfg.Source.Options,
-		Connector:     m.cfg.Connector, Topics: topics,
+		SourceOptions: m.cfg.Source.Options, TargetOptions: m.cfg.Target.Options,
+		Connector: m.cfg.Connector, Topics: topics,
 		ResolveProducer: m.producer, ResolveSource: m.source, Now: m.now, Calm: m.rebalanceWindow, Principals: m.principals, ConnectTopics: m.connectTopics,
 	}
 }
@@ -49,7 +49,8 @@ type observer struct {
 	stableSince  time.Time
 	stored       history.Offsets
 	ends         history.Ends
-	lastChanges  []string // the most recent changes that were observed
+	lastChanges  []string                   // the most recent changes that were observed
+	movedTargets []offsetmap.TopicPartition // the target partitions among them, sorted
 
 	sawTasks bool // an observation showed the connector with tasks, or not STOPPED
 }
@@ -195,6 +196,13 @@ func (o *observer) settled(seen engine.Observed) bool {
 	if o.stored == nil || !maps.Equal(o.stored, stored.Offsets) || !maps.Equal(o.ends, ends) {
 		if o.stored != nil {
 			o.lastChanges = slices.Concat(differences("Connect's offset", o.stored, stored.Offsets), differences("the target end offset", o.ends, ends))
+			o.movedTargets = nil
+			for tp, end := range ends {
+				if end != o.ends[tp] {
+					o.movedTargets = append(o.movedTargets, offsetmap.TopicPartition{Topic: measured[tp].TargetTopic, Partition: tp.Partition})
+				}
+			}
+			slices.SortFunc(o.movedTargets, offsetmap.TopicPartition.Compare)
 		}
 		o.stableSince, o.stored, o.ends = o.m.now(), stored.Offsets, ends
 		return false
@@ -230,11 +238,14 @@ func differences[V fmt.Stringer](what string, before, after map[offsetmap.TopicP
 	return out
 }
 
-// unsettled returns the finding that offsets are still changing.
-func (o *observer) unsettled() []offsetmap.Finding {
+// unsettled returns the finding that offsets are still changing. writers may be empty.
+func (o *observer) unsettled(writers string) []offsetmap.Finding {
 	detail := "the connector's offsets and the target end offsets did not stay unchanged for longer than the flush timeout"
 	if len(o.lastChanges) > 0 {
-		detail += "; most recently, " + strings.Join(o.lastChanges, ", ")
+		detail += "; most recently, " + english.List(o.lastChanges, 5)
+	}
+	if writers != "" {
+		detail += "; " + writers
 	}
 	return []offsetmap.Finding{{Check: "rollback/not-settled", Severity: offsetmap.Block, Detail: detail, Acceptable: offsetmap.Never}}
 }

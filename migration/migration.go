@@ -144,10 +144,11 @@ type Migration struct {
 	// These are set only in the copy that a cutover works with.
 	inCutover       bool
 	recent          *recentFacts
-	sealed          *offsetmap.Plan  // made by the cutover, whose caller cannot have changed it yet
-	factsBeforeStop *preflight.Facts // from just before the stop
-	stoppedByOthers bool             // a Stopper stops the job
-	approvedDraft   string           // the digest whose approval covers the start
+	sealed          *offsetmap.Plan           // made by the cutover, whose caller cannot have changed it yet
+	factsBeforeStop *preflight.Facts          // from just before the stop
+	stoppedByOthers bool                      // a Stopper stops the job
+	approvedDraft   string                    // the digest whose approval covers the start
+	onResume        func(measuredByPartition) // receives the last measurement when the worker has accepted the resume
 }
 
 // New returns a Migration for cfg. It does not contact the clusters. It returns an error

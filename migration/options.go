@@ -71,7 +71,7 @@ func WithStopTimeout(d time.Duration) Option { return func(m *Migration) { m.sto
 // WithStartTimeout sets how long to wait for the tasks of a resumed connector. Tasks
 // normally appear within a second, and not at all if the source is unreachable. After an
 // interrupted start, the next Start waits for d before it concludes that the resume
-// request was never sent.
+// request was never sent. A cutover also waits for d for the next partition's first copy.
 // By default, one minute.
 func WithStartTimeout(d time.Duration) Option { return func(m *Migration) { m.startWait = d } }
 
@@ -137,8 +137,8 @@ func WithClock(now func() time.Time, sleep func(context.Context, time.Duration) 
 // WithRebalanceWindow requires the Connect workers to go d without a rebalance.
 // Preflight, MakePlan and Apply sample the worker group twice, d apart, and report changes
 // as worker/rebalancing. The migration file spells this setting connect.calm.
-// By default, planning takes one sample, which cannot detect a rebalance between samples,
-// and Apply takes none.
+// By default, planning watches the group during the window of [WithObservationWindow], which a
+// cutover does while the job runs, and Apply takes no sample.
 func WithRebalanceWindow(d time.Duration) Option { return func(m *Migration) { m.rebalanceWindow = d } }
 
 func (m *Migration) checkRebalanceWindow() error {

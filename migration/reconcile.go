@@ -22,8 +22,8 @@ import (
 // another process is interfering.
 const maxSteps = 24
 
-// maxSettles limits the waits for stable offsets before a failback. The offsets were stable
-// at the rollback, so any change now comes from another process.
+// maxSettles limits the waits for stable offsets in a rollback or a failback. A stopped task
+// commits only within the flush timeout, so changes that continue come from another process.
 const maxSettles = 3
 
 // goalResult is the result of working towards a goal.
@@ -103,7 +103,8 @@ type reconciler struct {
 	approvedBy string
 	observer   *observer
 
-	settles, stops int // how often the engine has asked for each
+	settles, stops int                    // how often the engine has asked for each
+	producers      map[producerState]bool // before the last wait for stable offsets
 }
 
 // observe replaces the observation from which the engine decides.
@@ -194,8 +195,12 @@ func (r *reconciler) perform(ctx context.Context, d engine.Decision) error {
 // settle waits for late offset commits.
 func (r *reconciler) settle(ctx context.Context) error {
 	r.settles++
-	if r.goal.IsFailback() && r.settles > maxSettles {
-		return preflight.Blocked(r.observer.unsettled())
+	switch {
+	case r.goal != engine.Rollback && !r.goal.IsFailback():
+	case r.settles > maxSettles:
+		return preflight.Blocked(r.observer.unsettled(r.observer.describeWriters(ctx, r.producers)))
+	case r.settles == maxSettles:
+		r.producers, _ = r.observer.readProducers(ctx) // the second reading reports a failure
 	}
 	return r.m.awaitLateCommits(ctx)
 }
@@ -377,10 +382,20 @@ func (m *Migration) recordStart(ctx context.Context, plan *offsetmap.Plan, seen 
 	return m.journal(ctx, journal.Entry{Act: journal.OpStart, Phase: journal.PhaseDone, Plan: plan.Digest, Approved: approvedBy, Draft: m.approvedDraft, Ends: targetEnds(plan, seen), Lag: lagBeforeStart(plan, seen), Baseline: m.baseline(ctx, plan), OtherTopics: m.otherTopics(ctx, plan)})
 }
 
-// lagBeforeStart counts the source offsets that the connector has to copy.
+// lagBeforeStart counts the source offsets that the connector has to copy. It returns nil if an
+// end offset is not known.
 func lagBeforeStart(plan *offsetmap.Plan, seen engine.Observed) *int64 {
 	measured, _ := seen.Measured.Get()
-	return backlog(plan, func(tp offsetmap.TopicPartition) offsetmap.Range { return measured[tp].Range })
+	var total int64
+	for _, r := range plan.Body.Rows {
+		end := readableEnd(plan, measured[r.TopicPartition].Range)
+		if end.IsNone() {
+			return nil
+		}
+		offsets, _ := end.Sub(r.Next)
+		total += max(0, offsets)
+	}
+	return &total
 }
 
 // targetEnds returns the observed target end offsets of the plan's partitions.
@@ -401,7 +416,13 @@ func (m *Migration) resume(ctx context.Context, plan *offsetmap.Plan, o *observe
 			intent.From = append(intent.From, journal.PartitionOffset{TopicPartition: tp, Offset: stored.Offsets[tp]})
 		}
 	}
-	return m.performAfter(ctx, o.entries, intent, func(ctx context.Context) error { return m.cfg.Connect.Resume(ctx, m.cfg.Connector) })
+	return m.performAfter(ctx, o.entries, intent, func(ctx context.Context) error {
+		err := m.cfg.Connect.Resume(ctx, m.cfg.Connector)
+		if measured, ok := seen.Measured.Get(); ok && err == nil && m.onResume != nil {
+			m.onResume(measured)
+		}
+		return err
+	})
 }
 
 // stopIntent returns the journal entry for a stop. A stop for another wave is recorded as

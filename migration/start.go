@@ -43,7 +43,7 @@ type Started struct {
 // call [Migration.Watch] next.
 //
 // The error wraps [ErrApproval] if approval is not for this plan, and [ErrNoProgress] if
-// the connector has no tasks or a task has failed. A failed check is a [*RefusedError].
+// a task has failed or does not start. A failed check is a [*RefusedError].
 // If the offsets or config changed between the final check and the resume, the refusal
 // is start/overtaken and wraps [ErrDrift]. The connector is running in that case: roll back.
 func (m *Migration) Start(ctx context.Context, plan *offsetmap.Plan, approval Approval) (*Started, error) {
@@ -72,30 +72,6 @@ func (m *Migration) confirmRunning(ctx context.Context, r resumeCheck) (*Started
 		return nil, err
 	}
 	return &Started{Digest: r.plan.Digest, Tasks: len(status.Tasks), Doubts: append([]offsetmap.Finding{}, doubts...)}, nil
-}
-
-// awaitRunning waits until the connector is RUNNING with every task RUNNING.
-func (m *Migration) awaitRunning(ctx context.Context) (connectrest.Status, error) {
-	const pause = 200 * time.Millisecond
-	deadline := m.now().Add(m.startWait)
-	for {
-		status, err := m.cfg.Connect.Status(ctx, m.cfg.Connector)
-		if err == nil && allRunning(status) {
-			return status, nil
-		}
-		if trace := m.failure(ctx, status); err == nil && trace != "" {
-			return status, fmt.Errorf("%w: %s", ErrNoProgress, trace)
-		}
-		if !m.now().Before(deadline) {
-			if err != nil {
-				return status, err
-			}
-			return status, fmt.Errorf("%w: connector %s is %s with %s, %s after its resume", ErrNoProgress, m.cfg.Connector, status.Connector.State, english.Count(len(status.Tasks), "task"), m.startWait)
-		}
-		if err := m.sleep(ctx, pause); err != nil {
-			return status, err
-		}
-	}
 }
 
 func allRunning(s connectrest.Status) bool {

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
@@ -99,12 +98,14 @@ type watcher struct {
 	plan *offsetmap.Plan
 	o    WatchOptions
 
-	startEnds history.Ends                 // the target's end offsets before the start
-	failed    []journal.Entry              // the failed and unprovable proofs that this one may supersede
-	topicIDs  map[string]offsetmap.TopicID // of added partitions, when they were first measured
-	stalls    map[string]string            // by source topic: why its target stalls the connector; set by remaining
-	marks     *progressMarks
-	lag       lagSeries
+	startEnds   history.Ends                 // the target's end offsets before the start
+	failed      []journal.Entry              // the failed and unprovable proofs that this one may supersede
+	topicIDs    map[string]offsetmap.TopicID // of added partitions, when they were first measured
+	stalls      map[string]string            // by source topic: why its target stalls the connector; set by remaining
+	marks       *progressMarks
+	lag         lagSeries
+	tasksDue    time.Time // when checkTasks asks the worker next
+	taskProblem string    // what it has found last
 
 	// The fields below are set by refresh.
 	entries    []journal.Entry
@@ -330,17 +331,21 @@ func joinReports(parts ...[]proof.PartitionReport) proof.Report {
 func (w *watcher) options(ctx context.Context, partitions []proof.Partition, within time.Duration, copied int64) (proof.Options, error) {
 	m := w.m
 	options := proof.Options{
-		Source:     proof.Cluster{Options: m.cfg.Source.Options, Isolation: w.plan.Body.Isolation, Admin: m.cfg.Source.Admin},
-		Target:     proof.Cluster{Options: m.cfg.Target.Options, Isolation: offsetmap.ReadCommitted, Admin: m.cfg.Target.Admin},
-		Partitions: partitions,
-		Until:      w.o.Until.proof(),
-		Bound:      within,
-		Quiet:      max(0, w.o.Quiet),
-		Window:     w.o.Window,
+		Source:        proof.Cluster{Options: m.cfg.Source.Options, Isolation: w.plan.Body.Isolation, Admin: m.cfg.Source.Admin},
+		Target:        proof.Cluster{Options: m.cfg.Target.Options, Isolation: offsetmap.ReadCommitted, Admin: m.cfg.Target.Admin},
+		Partitions:    partitions,
+		Until:         w.o.Until.proof(),
+		Bound:         within,
+		Quiet:         max(0, w.o.Quiet),
+		Window:        w.o.Window,
+		StampsUntimed: true,
 		Progress: func(p proof.Progress) {
 			if p.Measured && p.Partitions == len(w.partitions) { // a later run has only the added partitions
 				now := m.now().UTC().Truncate(time.Millisecond)
 				w.lag.add(LagPoint{At: offsetmap.At(now), MeasuredAt: now, Lag: p.ReplicationLag, Copied: copied + p.Counts.Copied})
+			}
+			if p.Decided < p.Partitions {
+				w.checkTasks(ctx)
 			}
 			if w.o.Progress != nil {
 				w.o.Progress(WatchProgress{Partitions: p.Partitions, Decided: p.Decided, Unread: p.Unread, ProofCounts: countsOf(p.Counts)})
@@ -353,6 +358,24 @@ func (w *watcher) options(ctx context.Context, partitions []proof.Partition, wit
 		}
 	}
 	return options, nil
+}
+
+// checkTasks warns of a task that does not run, because the watch may wait long for its records.
+func (w *watcher) checkTasks(ctx context.Context) {
+	if w.tasksDue.IsZero() {
+		w.tasksDue = time.Now().Add(warnAfter)
+	}
+	if time.Now().Before(w.tasksDue) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second) // the comparison waits for this call
+	defer cancel()
+	if tasks, err := w.m.readTasks(ctx); err == nil && tasks.problem != w.taskProblem {
+		if w.taskProblem = tasks.problem; tasks.problem != "" {
+			w.m.warnOfTasks(ctx, tasks)
+		}
+	}
+	w.tasksDue = time.Now().Add(warnAfter)
 }
 
 // conclude returns the proof of a report that was made just now, and its verdict.
@@ -375,7 +398,7 @@ func (w *watcher) conclude(ctx context.Context, operation string, r proof.Report
 	if unsure {
 		return out, fmt.Errorf("%s: %w: the compared partitions are complete, but there may be others: %w", operation, ErrNotProven, w.incomplete)
 	}
-	return out, m.verdict(ctx, operation, out, slices.Sorted(maps.Values(w.stalls))...)
+	return out, m.verdict(ctx, operation, w.plan, out, slices.Sorted(maps.Values(w.stalls))...)
 }
 
 // record writes a proof's outcome and digest to the journal, and returns the verdict.
@@ -449,7 +472,7 @@ func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([
 }
 
 // verdict returns the proof's error, with the connector's status and the known stalls added.
-func (m *Migration) verdict(ctx context.Context, operation string, p *Proof, stalls ...string) error {
+func (m *Migration) verdict(ctx context.Context, operation string, plan *offsetmap.Plan, p *Proof, stalls ...string) error {
 	err := p.Err()
 	if err == nil || p.Outcome == string(proof.NothingToCopy) {
 		return prefixed(operation, err)
@@ -457,18 +480,12 @@ func (m *Migration) verdict(ctx context.Context, operation string, p *Proof, sta
 	stalled := slices.ContainsFunc(p.Partitions, func(one PartitionProof) bool {
 		return one.Outcome == string(proof.PartitionPending) && one.Pending > 0 && one.First.IsNone()
 	})
-	said := ""
-	if status, err := m.cfg.Connect.Status(ctx, m.cfg.Connector); err == nil {
-		if trace := m.failure(ctx, status); trace != "" {
-			said = "\n  " + trace
-		} else if !allRunning(status) {
-			said = fmt.Sprintf("\n  connector %s is %s with %s", m.cfg.Connector, status.Connector.State, english.Count(len(status.Tasks), "task"))
-		} else if stalled && len(stalls) == 0 {
-			said = fmt.Sprintf("\n  connector %s and its tasks are RUNNING, but Connect also reports RUNNING when the worker cannot read the source. Search the worker's log for authentication, authorization or TLS warnings (check source.security.protocol, source.sasl.*, source.ssl.* and the topic ACLs)", m.cfg.Connector)
-		}
+	if stalled && len(stalls) == 0 {
+		stalls = []string{m.explainStall(ctx, plan, p.Copied > 0)}
+	} else if tasks, err := m.readTasks(ctx); err == nil && tasks.problem != "" {
+		stalls = append([]string{tasks.problem}, stalls...)
 	}
-	said = strings.Join(append([]string{said}, stalls...), "\n  ")
-	return fmt.Errorf("%s: %w%s", operation, err, said)
+	return fmt.Errorf("%s: %w%s", operation, err, strings.Join(append([]string{""}, stalls...), "\n  "))
 }
 
 func prefixed(operation string, err error) error {

@@ -91,9 +91,10 @@ func TestARunningConnectorThatCopiesNothingIsReported(t *testing.T) {
 		kind  error
 		exit  int
 		other string // the outcome of orders-1
+		cause string
 	}{
-		{"none moves", nil, migration.ErrNoProgress, migration.ExitNoProgress, "nothing-to-copy"},
-		{"one of two moves", []int32{1}, migration.ErrNotProven, migration.ExitNotProven, "proven"},
+		{"none moves", nil, migration.ErrNoProgress, migration.ExitNoProgress, "nothing-to-copy", "authentication"},
+		{"one of two moves", []int32{1}, migration.ErrNotProven, migration.ExitNotProven, "proven", "so the worker reaches both clusters"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -102,7 +103,7 @@ func TestARunningConnectorThatCopiesNothingIsReported(t *testing.T) {
 			if !errors.Is(err, tt.kind) || migration.ExitStatus(err) != tt.exit {
 				t.Fatalf("exit %d: %v", migration.ExitStatus(err), err)
 			}
-			for _, say := range []string{"orders-0: pending: 30 records are not on the target yet, and no record of this partition has arrived", "its tasks are RUNNING", "authentication", "worker's log"} {
+			for _, say := range []string{"orders-0: pending: 30 records are not on the target yet, and no record of this partition has arrived", "its tasks are RUNNING", tt.cause, "worker's log"} {
 				if !strings.Contains(err.Error(), say) {
 					t.Errorf("%v, want %q", err, say)
 				}

@@ -96,9 +96,12 @@ func (d *Document) headlines() []headline {
 	topics := headline{"topics", "Topics", d.topicNames(), count(int64(d.Totals.Topics), "topic") + ", " + count(int64(d.Totals.Partitions), "partition")}
 	pause := headline{"pause", "Pause", "not measured", "the journal does not record the first copied record"}
 	if p := d.Pause; p != nil {
-		pause.Value, pause.Note = seconds(p.To.Sub(p.From)), "from the stop request to the first record on the target"
+		pause.Value, pause.Note = seconds(p.To.Sub(p.From)), "from the stop request to the first copy of the slowest busy partition"
 		if p.AtLeast {
-			pause.Value, pause.Note = "at least "+pause.Value, "from when the stop was reported to the first record on the target"
+			pause.Value, pause.Note = "at least "+pause.Value, "from when the stop was reported to the first copy of the slowest busy partition"
+		}
+		if p.Stalled > 0 {
+			pause.Note = english.Phrase(p.Stalled, "partition was", "partitions were") + " still stalled when the measurement ended"
 		}
 	}
 	return []headline{job, topics, pause}

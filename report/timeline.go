@@ -91,6 +91,9 @@ func (c cutover) timeline() (out []Event) {
 		at := len(out)
 		if e.Pause != nil { // a record can arrive before the resume is confirmed
 			event.At = e.Pause.To.UTC()
+			if e.Pause.Stalled > 0 {
+				event.What = "No copy yet in " + count(int64(e.Pause.Stalled), "busy partition")
+			}
 			if at > 0 && out[at-1].Act == journal.OpResume && out[at-1].At.After(event.At) {
 				at--
 			}

@@ -92,7 +92,8 @@ func (w *Workspace) DryRun(ctx context.Context) (*migration.Draft, error) {
 //
 // Nothing is being copied if the error wraps [ErrUnapproved] or is a [*migration.StoppedError]. If it
 // wraps [migration.ErrOutcomeUnknown], call Cutover again. If it wraps [migration.ErrNotProven], the
-// connector is copying, but the proof is incomplete, for example because the source is idle.
+// connector is copying, but the proof is incomplete, for example because the source is idle. If it wraps
+// [migration.ErrNoProgress], a task does not run or a partition is stalled: fix the cause, and call Cutover again.
 func (w *Workspace) Cutover(ctx context.Context, o CutoverOptions) (*CutoverResult, error) {
 	done, err := w.start(ctx, o)
 	result := &CutoverResult{CutoverResult: *done}
@@ -234,6 +235,11 @@ func (w *Workspace) prove(ctx context.Context, o CutoverOptions, result *Cutover
 	s.Notef("note: connector %s has been started; comparing both clusters", s.Connector.Name)
 	var verdict, reportErr, evidenceErr error
 	result.Proof, verdict = w.Watch(ctx, WatchOptions{Within: o.Within, Progress: o.Progress})
+	if verdict == nil || migration.ExitStatus(verdict) == migration.ExitNotProven {
+		if err := s.Steps.AwaitRunning(ctx); err != nil {
+			verdict = errors.Join(err, verdict)
+		}
+	}
 	if verdict == nil {
 		result.Stage = migration.StageProven
 	}

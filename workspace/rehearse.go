@@ -49,7 +49,7 @@ type Rehearsal struct {
 	// precedes the pause, then the parts of the pause, and then the proof.
 	Steps []timedStep `json:"steps"`
 	// PauseMillis estimates the pause of a cutover: the time from the request to stop the job until
-	// the first record is on the target. CaughtUpMillis is the time from then to the end of the proof.
+	// the slowest busy partition has its first copy. CaughtUpMillis is the time from then to the end of the proof.
 	// Both are zero unless the proof passed. The job keeps running, so saturated brokers make the estimate too long.
 	PauseMillis    int64            `json:"pauseMillis,omitempty"`
 	CaughtUpMillis int64            `json:"caughtUpMillis,omitempty"`

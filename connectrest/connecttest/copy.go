@@ -193,6 +193,9 @@ func (t *task) convert(r *kgo.Record, topic string) (*kgo.Record, error) {
 		Partition: r.Partition,
 		Timestamp: r.Timestamp,
 	}
+	if r.Timestamp.UnixMilli() < 0 { // the producer stamps a record without a timestamp
+		out.Timestamp = time.Now()
+	}
 	var err error
 	if out.Key, err = t.converters.key.data(r.Key, true); err != nil {
 		return nil, err

@@ -60,7 +60,7 @@
 //   - a connector that runs although it was created stopped: [IgnoreInitialState]
 //   - bugs that a test of a migration must notice: [WrongSeek], [IgnoreAlias],
 //     [DropRecord], [RepeatRecord], [AlterRecord], [SwapRecords],
-//     [SilencePartition], [FailTask]
+//     [SilencePartition], [FailTask], [HideTask]
 //
 // [Injected.Hits] reports whether a fault took effect. [Worker.Kill] ends the worker
 // as SIGKILL does, and [Worker.Restart] starts it again under the same URL.

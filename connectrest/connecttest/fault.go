@@ -267,6 +267,10 @@ type SilencePartition struct {
 // FailTask makes a task fail, with a trace, before it writes the record.
 type FailTask struct{ Record }
 
+// HideTask leaves a task out of the connector's status, as a worker does with a task that has
+// never started. The task still copies, unless its partitions are silenced.
+type HideTask struct{ ID int }
+
 // SlowStop delays the last commit of stopping tasks, so the connector is STOPPED
 // while its tasks are still RUNNING. A task that exceeds the worker's graceful
 // timeout is abandoned: it disappears from the status, and commits when it finishes.
@@ -290,6 +294,7 @@ func (AlterRecord) fault()      {}
 func (SwapRecords) fault()      {}
 func (SilencePartition) fault() {}
 func (FailTask) fault()         {}
+func (HideTask) fault()         {}
 func (SlowStop) fault()         {}
 func (StragglingCommit) fault() {}
 
@@ -322,6 +327,16 @@ func (s *faultSet) recordFault(r Record) Fault {
 // silenced reports whether a partition is silenced.
 func (s *faultSet) silenced(tp topicPartition) bool {
 	_, i := find(s, func(f SilencePartition) bool { return topicPartition{f.Topic, f.Partition} == tp })
+	if i == nil {
+		return false
+	}
+	i.hits.Add(1)
+	return true
+}
+
+// hidden reports whether a task is left out of the status.
+func (s *faultSet) hidden(task int) bool {
+	_, i := find(s, func(f HideTask) bool { return f.ID == task })
 	if i == nil {
 		return false
 	}

@@ -152,6 +152,6 @@ func rehearsalTable(w io.Writer, r *workspace.Rehearsal) {
 	for _, step := range r.Steps {
 		tables.Line(w, strings.Replace(step.Name, "create", "create (before the pause)", 1), seconds(step.Millis))
 	}
-	fmt.Fprintf(w, "\npause: %s from the request to stop the job until the first record on the target; all records were proven %s later\n", seconds(r.PauseMillis), seconds(r.CaughtUpMillis))
+	fmt.Fprintf(w, "\npause: %s from the request to stop the job until the first copy of the slowest busy partition; all records were proven %s later\n", seconds(r.PauseMillis), seconds(r.CaughtUpMillis))
 	fmt.Fprintln(w, "not included: the last commit of an exactly-once sink, and a stop or an approval by hand")
 }

@@ -43,6 +43,10 @@ type sought struct {
 func (l *tails) inspect(ctx context.Context, p Stopped) Delivery {
 	t := &tail{tails: l, Stopped: p, digester: l.digester.Clone(), stamps: l.sides[targetSide].topics[p.Target.Topic].Timestamps, at: map[sum]int{}}
 	out, err := t.deliver(ctx)
+	if t.stamps == Kept && t.oldest < 0 { // MirrorMaker 2 gives a timestamp to a record without one
+		t = &tail{tails: l, Stopped: p, digester: t.digester, stamps: Stamped, at: map[sum]int{}}
+		out, err = t.deliver(ctx)
+	}
 	if err != nil {
 		return p.undetermined("%v", err)
 	}

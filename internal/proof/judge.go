@@ -263,6 +263,8 @@ func (p *partition) verdict(o *Options, c Counts, moved bool) (PartitionOutcome,
 		return PartitionWaiting, fmt.Sprintf("an open transaction on the source holds back the records from offset %d to %d, so the connector is waiting for the transaction to end", s, e)
 	case c.Source == 0:
 		return PartitionNothingToCopy, ""
+	case p.untimedSource:
+		return PartitionProven, "timestamps were not compared, because the source topic has records without one"
 	default:
 		return PartitionProven, ""
 	}

@@ -1,7 +1,9 @@
 package proof
 
 import (
+	"context"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 )
@@ -40,5 +42,37 @@ func TestReplicationLagIsWhatTheTargetLacks(t *testing.T) {
 				t.Errorf("%v, want from %d to %d", lags, tt.first, tt.last)
 			}
 		})
+	}
+}
+
+func TestReplicationLagEndsAtZeroIfTheTargetIsCompletedDuringAMeasurement(t *testing.T) {
+	t.Parallel()
+	c, topic := startClusters(t), topicName(t)
+	c.topic(topic, 1, nil)
+	rs := records(topic, 0, 0, 100)
+	c.source.write(t, rs...)
+	o := c.proof(c.from(topic, 0, 0, 100, 0))
+	o.setDefaults()
+	last := int64(-1)
+	o.Progress = func(p Progress) { last = p.ReplicationLag }
+	r, err := prepare(t.Context(), &o, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The run has measured an empty target. The readers decide the partition before it evaluates that.
+	c.target.write(t, copyOf(rs...)...)
+	reading, stop := context.WithCancel(t.Context())
+	var readers sync.WaitGroup
+	r.evaluateAll()
+	r.admission.admit(admittedRecords)
+	for _, reader := range r.readers {
+		readers.Go(func() { reader.stream.Run(reading) })
+	}
+	r.resolve()
+	<-r.finished
+	stop()
+	readers.Wait()
+	if err := r.watch(t.Context()); err != nil || last != 0 {
+		t.Errorf("the last lag is %d, with the error %v, want 0", last, err)
 	}
 }

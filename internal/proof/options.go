@@ -93,6 +93,10 @@ type Options struct {
 	// Ignore names the parts of a record that the copy need not keep.
 	Ignore Ignore
 
+	// StampsUntimed says that the copier gives a timestamp to a record without one, as MirrorMaker 2
+	// does. If [Run] meets such a record, it begins again, and does not compare that topic's timestamps.
+	StampsUntimed bool
+
 	// OtherWriters is [Partition.OtherWriters] for every group of [RunUnordered].
 	OtherWriters bool
 

@@ -3,6 +3,7 @@ package proof
 import (
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -15,6 +16,10 @@ type partition struct {
 	next, end, targetEnd int64
 	from                 int64 // source records from C up to here are compared
 	timestamps           Timestamps
+	// untimedSource says that timestamps are not compared because the source topic has records without one.
+	// metUntimed says that such a record was read while they are compared. The source is then read no further.
+	untimedSource bool
+	metUntimed    atomic.Bool
 
 	// limit is how many target records may wait for the source to be read; hold
 	// and release stop and restart reading a side. They are called with mu held,

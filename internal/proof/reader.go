@@ -68,6 +68,9 @@ func (r *runner) taker(w sideID) func(int, *kafkaread.Piece) {
 	var prints []Print
 	return func(id int, piece *kafkaread.Piece) {
 		p := r.parts[id]
+		if w == sourceSide && r.StampsUntimed && p.timestamps == Kept && p.meetsUntimed(piece.Records) {
+			return
+		}
 		prints = slices.Grow(prints[:0], len(piece.Records))[:len(piece.Records)]
 		for i := range piece.Records {
 			r.digester.digest(&prints[i], &piece.Records[i], p.timestamps)
@@ -75,6 +78,16 @@ func (r *runner) taker(w sideID) func(int, *kafkaread.Piece) {
 		p.take(w, fetched{prints: prints, next: piece.Next, markers: piece.Markers, logStart: piece.LogStart, last: piece.Last})
 		r.update(p)
 	}
+}
+
+// meetsUntimed reports whether these source records or earlier ones include one from C on that has no timestamp.
+func (p *partition) meetsUntimed(records []kafkaread.Record) bool {
+	for i := range records {
+		if records[i].Timestamp < 0 && records[i].Offset >= p.next {
+			p.metUntimed.Store(true)
+		}
+	}
+	return p.metUntimed.Load()
 }
 
 // failedToRead notes a stream's error. An out-of-range offset is checked against fresh bounds.

@@ -32,15 +32,19 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	o.setDefaults()
 	bounded, cancel := context.WithTimeout(ctx, o.Bound)
 	defer cancel()
-	r, err := prepare(bounded, &o)
-	if err != nil {
-		return Report{}, err
+	var r *runner
+	var stopped error
+	for untimed := map[string]bool{}; r == nil || stopped == nil && bounded.Err() == nil && r.addUntimed(untimed); {
+		var err error
+		if r, err = prepare(bounded, &o, untimed); err != nil {
+			return Report{}, err
+		}
+		if err := r.reread(bounded); err != nil {
+			r.close()
+			return Report{}, err
+		}
+		stopped = r.watch(bounded)
 	}
-	if err := r.reread(bounded); err != nil {
-		r.close()
-		return Report{}, err
-	}
-	stopped := r.watch(bounded)
 	var parts []PartitionReport
 	for _, p := range r.parts {
 		p.mu.Lock()
@@ -78,6 +82,7 @@ type runner struct {
 	undecided      atomic.Int64
 	finished       chan struct{} // closed when every partition is decided
 	lagged         bool          // the latest replication lag was not zero
+	measuredAtEnd  bool          // every partition was decided before the latest measurement
 	progressed     int64
 	lastProgressed time.Time
 	pace           *pace
@@ -92,8 +97,9 @@ func (r *runner) cluster(w sideID) Cluster {
 	return r.Target
 }
 
-// prepare reads the log offsets, describes the topics and creates the clients.
-func prepare(ctx context.Context, o *Options) (*runner, error) {
+// prepare reads the log offsets, describes the topics and creates the clients. The timestamps of the
+// source topics in untimed are not compared.
+func prepare(ctx context.Context, o *Options, untimed map[string]bool) (*runner, error) {
 	r := &runner{Options: o, lastProgressed: time.Now(), progressed: -1, finished: make(chan struct{})}
 	r.topics[sourceSide] = topicsOf(o.Partitions, func(p Partition) offsetmap.TopicPartition { return p.Source })
 	r.topics[targetSide] = topicsOf(o.Partitions, func(p Partition) offsetmap.TopicPartition { return p.Target })
@@ -112,7 +118,12 @@ func prepare(ctx context.Context, o *Options) (*runner, error) {
 	r.pace = newPace(o.BytesPerSecond)
 	r.digester = NewDigester(o.Ignore)
 	for _, spec := range o.Partitions {
-		p := newPartition(spec, o, policies[sourceSide][spec.Source.Topic], policies[targetSide][spec.Target.Topic])
+		target := policies[targetSide][spec.Target.Topic]
+		if untimed[spec.Source.Topic] {
+			target.Timestamps = Stamped
+		}
+		p := newPartition(spec, o, policies[sourceSide][spec.Source.Topic], target)
+		p.untimedSource = untimed[spec.Source.Topic]
 		p.begin(r.ranges[sourceSide][p.Source], r.ranges[targetSide][p.Target], o.Lookback)
 		r.parts = append(r.parts, p)
 	}
@@ -134,6 +145,17 @@ func prepare(ctx context.Context, o *Options) (*runner, error) {
 	}
 	r.undecided.Store(int64(len(r.parts)))
 	return r, nil
+}
+
+// addUntimed adds the source topics in which this run has met a record without a timestamp, and
+// reports whether there are any. The comparison must then begin again.
+func (r *runner) addUntimed(topics map[string]bool) (some bool) {
+	for _, p := range r.parts {
+		if p.metUntimed.Load() {
+			topics[p.Source.Topic], some = true, true
+		}
+	}
+	return some
 }
 
 func (r *runner) close() {
@@ -164,7 +186,11 @@ func (r *runner) watch(ctx context.Context) error {
 	defer tick.Stop()
 	for room := int64(admittedRecords); ; room = 0 {
 		done := r.evaluateAll()
-		if r.isQuiet() || done {
+		if done && r.lagged && !r.measuredAtEnd { // the target was completed after the last measurement
+			r.measureAll(reading)
+			r.evaluateAll()
+		}
+		if r.isQuiet() || done || slices.ContainsFunc(r.parts, func(p *partition) bool { return p.metUntimed.Load() }) {
 			return nil
 		}
 		r.admission.admit(room)
@@ -199,7 +225,7 @@ func (r *runner) measure(ctx context.Context) {
 }
 
 func (r *runner) measureAll(ctx context.Context) {
-	r.measuredAt = time.Now()
+	r.measuredAt, r.measuredAtEnd = time.Now(), r.undecided.Load() == 0
 	for _, w := range []sideID{targetSide, sourceSide} {
 		var err error
 		r.ranges[w], err = kafkaread.Ranges(ctx, r.cluster(w).Admin, r.topics[w]...)

@@ -102,8 +102,8 @@ type Entry struct {
 	Draft string `json:"draft,omitempty"`
 	// Stop describes the Flink job and its stop. It is set by [OpStopJob].
 	Stop *JobStop `json:"stop,omitempty"`
-	// Lag counts the source offsets from C on. It is set by a start, just before the first resume,
-	// and by [OpFirstCopy], at the end of the pause.
+	// Lag counts the source offsets from C on. It is set by a start, just before the first resume.
+	// Older journals also have it in [OpFirstCopy], for the end of the pause.
 	Lag *int64 `json:"lag,omitempty"`
 	// Pause is set by [OpFirstCopy].
 	Pause *Pause `json:"pause,omitempty"`
@@ -176,14 +176,16 @@ type JobStop struct {
 	ExitsWithJob bool `json:"exitsWithJob,omitempty"`
 }
 
-// A Pause is the time in which no records were copied. It ends when the first record that
-// MirrorMaker 2 copied was read from the target.
+// A Pause is the time in which no records were copied. It ends when the target has the first copy
+// of every partition that had records waiting at the start.
 type Pause struct {
-	// From is when the stop was requested. If AtLeast is set, the job was not stopped through
-	// Flink's REST API, and From is when the stop was known to be done.
+	// From is when the stop was requested. If the job was not stopped through Flink's REST API,
+	// AtLeast is set, and From is when the stop was known to be done.
 	From    time.Time `json:"from"`
 	To      time.Time `json:"to"`
 	AtLeast bool      `json:"atLeast"`
+	// Stalled counts the partitions that still had no copy at To. If there are any, AtLeast is set too.
+	Stalled int `json:"stalled,omitempty"`
 }
 
 // PartitionOffset is the Connect offset of one partition.

@@ -1,0 +1,159 @@
+package migration
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// This file finds out whether the connector's tasks run, and why a partition is not being copied.
+
+// warnAfter is how long a task or a partition may be late before a warning names it.
+const warnAfter = 5 * time.Second
+
+// AwaitRunning returns when the connector and every one of its tasks are RUNNING. A proof covers only
+// the records up to its end offsets, so a cutover is done only if this succeeds after the proof.
+// [Migration.Start] and [Migration.Cutover] call it themselves.
+//
+// The error wraps [ErrNoProgress] if a task has failed, or is not running within [WithStartTimeout].
+func (m *Migration) AwaitRunning(ctx context.Context) error {
+	_, err := m.awaitRunning(ctx)
+	return err
+}
+
+func (m *Migration) awaitRunning(ctx context.Context) (connectrest.Status, error) {
+	const pause = 200 * time.Millisecond
+	began, warned := m.now(), false
+	for {
+		tasks, err := m.readTasks(ctx)
+		switch waited := m.now().Sub(began); {
+		case err != nil && waited >= m.startWait:
+			return tasks.status, err
+		case err != nil:
+		case tasks.problem == "":
+			return tasks.status, nil
+		case tasks.failed:
+			return tasks.status, fmt.Errorf("%w: %s", ErrNoProgress, tasks.problem)
+		case waited >= m.startWait:
+			return tasks.status, fmt.Errorf("%w: after %s, %s", ErrNoProgress, m.startWait, tasks.problem)
+		case waited >= warnAfter && !warned:
+			warned = true
+			m.warnOfTasks(ctx, tasks)
+		}
+		if err := m.sleep(ctx, pause); err != nil {
+			return tasks.status, err
+		}
+	}
+}
+
+// taskHealth says whether the connector and its tasks run.
+type taskHealth struct {
+	status  connectrest.Status
+	problem string // empty if all are RUNNING
+	failed  bool   // the problem lasts until a person restarts the task
+}
+
+// readTasks compares the status with the configured tasks, because a task that has never started
+// has no status.
+func (m *Migration) readTasks(ctx context.Context) (taskHealth, error) {
+	status, err := m.cfg.Connect.Status(ctx, m.cfg.Connector)
+	h := taskHealth{status: status}
+	if err != nil {
+		return h, err
+	}
+	if h.problem = m.failure(ctx, status); h.problem != "" {
+		h.failed = true
+		return h, nil
+	}
+	if status.Connector.State != connectrest.StateRunning || len(status.Tasks) == 0 {
+		h.problem = fmt.Sprintf("connector %s is %s with %s", m.cfg.Connector, status.Connector.State, english.Count(len(status.Tasks), "task"))
+		return h, nil
+	}
+	info, err := m.cfg.Connect.Connector(ctx, m.cfg.Connector)
+	if err != nil {
+		return h, err
+	}
+	states := map[int]string{}
+	for _, t := range info.Tasks {
+		states[t.Task] = "has not started"
+	}
+	for _, t := range status.Tasks {
+		states[t.ID] = "is " + string(t.State)
+	}
+	var late []string
+	for _, id := range slices.Sorted(maps.Keys(states)) {
+		if states[id] != "is "+string(connectrest.StateRunning) {
+			late = append(late, fmt.Sprintf("task %d %s", id, states[id]))
+		}
+	}
+	if running := len(states) - len(late); len(late) > 0 {
+		h.problem = fmt.Sprintf("only %d of %s of connector %s %s: %s. Search the workers' logs for rebalances, which a lost worker or another cluster's worker with the same group.id can cause",
+			running, english.Count(len(states), "task"), m.cfg.Connector, english.Agree(running, "runs", "run"), english.List(late, 5))
+	}
+	return h, nil
+}
+
+func (m *Migration) warnOfTasks(ctx context.Context, h taskHealth) {
+	m.log.WarnContext(ctx, "not every task is running", "connector", m.cfg.Connector, "detail", h.problem)
+}
+
+// explainStall says why partitions with waiting records have no copy. othersCopy says whether any other
+// partition has one.
+func (m *Migration) explainStall(ctx context.Context, plan *offsetmap.Plan, othersCopy bool) string {
+	tasks, err := m.readTasks(ctx)
+	if err != nil {
+		return fmt.Sprintf("the status of connector %s could not be read: %v", m.cfg.Connector, err)
+	}
+	if tasks.problem != "" {
+		return tasks.problem
+	}
+	if missing := m.missingOnTarget(ctx, plan); len(missing) > 0 {
+		return strings.Join(missing, "\n  ")
+	}
+	running := fmt.Sprintf("connector %s and its tasks are RUNNING", m.cfg.Connector)
+	if othersCopy {
+		return running + ", and other partitions are being copied, so the worker reaches both clusters. Check that the stalled partitions have a leader and enough in-sync replicas, and that their topics have their ACLs. Search the worker's log for their names"
+	}
+	return running + ", but Connect also reports RUNNING when the worker cannot read the source or write to the target. Search the worker's log for authentication, authorization or TLS warnings (check the security settings of both clusters, and the topic ACLs)"
+}
+
+// missingOnTarget describes the target topics that lack a partition of the plan. A record for such a
+// partition stalls every partition of its task.
+func (m *Migration) missingOnTarget(ctx context.Context, plan *offsetmap.Plan) (texts []string) {
+	target, err := kafkaread.Topics(ctx, m.cfg.Target.Admin)
+	info, errInfo := m.cfg.Connect.Connector(ctx, m.cfg.Connector)
+	if err != nil || errInfo != nil {
+		return nil
+	}
+	last := map[string]offsetmap.Row{} // the rows are sorted
+	for _, r := range plan.Body.Rows {
+		last[r.Topic] = r
+	}
+	for _, topic := range slices.Sorted(maps.Keys(last)) {
+		r := last[topic]
+		wanted, has := int(r.Partition)+1, len(target.Topics[r.TargetTopic].Partitions)
+		if has >= wanted {
+			continue
+		}
+		text := preflight.MissingPartitions(info.Config, topic, wanted, has)
+		if text == "" {
+			acl, flag := "Alter", "--alter"
+			if has == 0 {
+				acl, flag = "Create", "--create"
+			}
+			text = fmt.Sprintf("topic %s on the target has %d of %s, and a record for a missing partition stalls its task. MirrorMaker 2 needs the %s ACL on the topic to add them. Run `kafka-topics.sh --bootstrap-server <TARGET> %s --topic %s --partitions %d`",
+				r.TargetTopic, has, english.Count(wanted, "partition"), acl, flag, r.TargetTopic, wanted)
+		}
+		texts = append(texts, text)
+	}
+	return texts
+}
