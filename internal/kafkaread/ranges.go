@@ -69,8 +69,15 @@ func (e *UnmeasuredError) Unwrap() []error {
 // Every existing partition is in the map. An offset that could not be read is unset, and
 // the error, an [*UnmeasuredError], says why. The rest of the map is still valid.
 func Ranges(ctx context.Context, admin Admin, topics ...string) (map[offsetmap.TopicPartition]offsetmap.Range, error) {
-	m := newMeasuring(topics)
-	m.known(ctx, admin)
+	return describe(ctx, admin, topics).measureRanges(ctx, admin)
+}
+
+// RangesOf is like [Ranges], for topics that [Topics] has just read with the same client.
+func RangesOf(ctx context.Context, admin Admin, topics []Topic) (map[offsetmap.TopicPartition]offsetmap.Range, error) {
+	return newMeasuring(topics).measureRanges(ctx, admin)
+}
+
+func (m *measuring) measureRanges(ctx context.Context, admin Admin) (map[offsetmap.TopicPartition]offsetmap.Range, error) {
 	m.list(ctx, "log start", admin.ListStartOffsets, func(r *offsetmap.Range, o offsetmap.NextOffset) { r.Start = o })
 	m.list(ctx, "high watermark", admin.ListEndOffsets, func(r *offsetmap.Range, o offsetmap.NextOffset) { r.End = o })
 	// In the opposite order, a record written between the requests would look like an open transaction.
@@ -95,8 +102,15 @@ type Tail struct {
 // Tails measures the high watermark and then the last stable offset of every
 // partition of the topics. The map and the error are as for [Ranges].
 func Tails(ctx context.Context, admin Admin, topics ...string) (map[offsetmap.TopicPartition]Tail, error) {
-	m := newMeasuring(topics)
-	m.known(ctx, admin)
+	return describe(ctx, admin, topics).measureTails(ctx, admin)
+}
+
+// TailsOf is like [Tails], for topics that [Topics] has just read with the same client.
+func TailsOf(ctx context.Context, admin Admin, topics []Topic) (map[offsetmap.TopicPartition]Tail, error) {
+	return newMeasuring(topics).measureTails(ctx, admin)
+}
+
+func (m *measuring) measureTails(ctx context.Context, admin Admin) (map[offsetmap.TopicPartition]Tail, error) {
 	m.list(ctx, "high watermark", admin.ListEndOffsets, func(r *offsetmap.Range, o offsetmap.NextOffset) { r.End = o })
 	m.list(ctx, "last stable offset", admin.ListCommittedOffsets, func(r *offsetmap.Range, o offsetmap.NextOffset) { r.Stable = o })
 	tails := make(map[offsetmap.TopicPartition]Tail, len(m.ranges))
@@ -116,12 +130,9 @@ type Listed struct {
 // argument what names that kind in errors. The map and the error are as for [Ranges], but a
 // partition whose offset was not measured is not in the map.
 func List(ctx context.Context, admin Admin, what string, list Listing, topics ...string) (map[offsetmap.TopicPartition]Listed, error) {
-	m := newMeasuring(topics)
-	m.known(ctx, admin)
+	m := describe(ctx, admin, topics)
 	out := make(map[offsetmap.TopicPartition]Listed, len(m.ranges))
-	// known has just refreshed the client's metadata cache, so the listing can use it.
-	cached := func(_ context.Context, topics ...string) (kadm.ListedOffsets, error) { return list(ctx, topics...) }
-	m.each(ctx, what, cached, func(tp offsetmap.TopicPartition, o kadm.ListedOffset) error {
+	m.each(ctx, what, list, func(tp offsetmap.TopicPartition, o kadm.ListedOffset) error {
 		found := Listed{Timestamp: o.Timestamp}
 		if o.Offset >= 0 {
 			next, err := offsetmap.Next(o.Offset)
@@ -143,42 +154,46 @@ type measuring struct {
 	reasons UnmeasuredError
 }
 
-func newMeasuring(topics []string) *measuring {
-	return &measuring{
-		topics:  slices.Compact(slices.Sorted(slices.Values(topics))),
-		ranges:  map[offsetmap.TopicPartition]offsetmap.Range{},
+// newMeasuring puts every partition that exists into the map: a listing leaves out
+// those whose leader did not answer.
+func newMeasuring(topics []Topic) *measuring {
+	n := 0
+	for _, t := range topics {
+		n += len(t.Partitions)
+	}
+	m := &measuring{
+		ranges:  make(map[offsetmap.TopicPartition]offsetmap.Range, n),
 		reasons: UnmeasuredError{Topics: map[string]error{}, Partitions: map[offsetmap.TopicPartition]error{}},
 	}
+	for _, t := range topics {
+		if t.Err != nil {
+			m.reasons.Topics[t.Name] = t.Err
+			continue
+		}
+		m.topics = append(m.topics, t.Name)
+		for _, p := range t.Partitions {
+			m.ranges[offsetmap.TopicPartition{Topic: t.Name, Partition: p}] = offsetmap.Range{}
+		}
+	}
+	return m
 }
 
-// known puts every partition that exists into the map: a listing leaves out
-// those whose leader did not answer.
-func (m *measuring) known(ctx context.Context, admin Admin) {
-	if len(m.topics) == 0 {
-		return
+// describe reads the partitions of the topics to measure.
+func describe(ctx context.Context, admin Admin, names []string) *measuring {
+	if len(names) == 0 { // Topics would read all topics
+		return newMeasuring(nil)
 	}
-	c, err := Topics(ctx, admin, m.topics...)
-	if err != nil && !errors.Is(err, ErrNoClusterID) {
-		m.failTopics(err)
-		return
-	}
-	m.topics = slices.DeleteFunc(m.topics, func(name string) bool {
-		if err := c.Topics[name].Err; err != nil {
-			m.reasons.Topics[name] = err
-			return true
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	c, err := Topics(ctx, admin, names...)
+	topics := make([]Topic, len(names))
+	for i, name := range names {
+		topics[i] = c.Topics[name]
+		topics[i].Name = name
+		if err != nil && !errors.Is(err, ErrNoClusterID) {
+			topics[i].Err = err
 		}
-		for _, p := range c.Topics[name].Partitions {
-			m.ranges[offsetmap.TopicPartition{Topic: name, Partition: p}] = offsetmap.Range{}
-		}
-		return false
-	})
-}
-
-func (m *measuring) failTopics(err error) {
-	for _, name := range m.topics {
-		m.reasons.Topics[name] = err
 	}
-	m.topics = nil
+	return newMeasuring(topics)
 }
 
 // Listing is a function that requests one kind of offset for every partition of the topics.
@@ -205,8 +220,10 @@ func (m *measuring) each(ctx context.Context, kind string, list Listing, take fu
 	}
 	answered := make(map[offsetmap.TopicPartition]bool, len(m.ranges))
 	failed := map[offsetmap.TopicPartition]error{}
+	listCtx := ctx // the client's metadata was just refreshed, so the first attempt can use it
 	retry(ctx, func() (wait time.Duration) {
-		listed, err := list(uncached(ctx), m.topics...)
+		listed, err := list(listCtx, m.topics...)
+		listCtx = uncached(ctx)
 		m.noteTopics(kind, listed)
 		reasons, other := shardReasons(err)
 		for tp := range m.ranges {
