@@ -28,6 +28,9 @@ type DeliveryRequest struct {
 	Positions []offsetmap.Position
 	// Ranges holds the bounds of each partition of Positions.
 	Ranges map[offsetmap.TopicPartition]offsetmap.Range
+	// TargetTails optionally holds the end offsets of the target's partitions, if they were just
+	// read. The search then ends at these offsets. Otherwise the reader measures them.
+	TargetTails map[offsetmap.TopicPartition]Tail
 	// From optionally sets a lower bound for the records before C. Records below the
 	// bound were copied by another writer and are ignored.
 	From map[offsetmap.TopicPartition]offsetmap.NextOffset
@@ -151,8 +154,8 @@ type Delivery struct {
 var errNoNames = errors.New("the target topic names are unknown without the connector's config")
 
 // deliverySurvey searches the target for the records around each position, if all facts
-// that the search needs are known.
-func (p Probe) deliverySurvey(ctx context.Context, f Facts, s *Surroundings) {
+// that the search needs are known. The tails are [DeliveryRequest.TargetTails].
+func (p Probe) deliverySurvey(ctx context.Context, f Facts, s *Surroundings, tails map[offsetmap.TopicPartition]Tail) {
 	s.Delivery = offsetmap.Absent[map[offsetmap.TopicPartition]Delivery]()
 	if p.Delivery == nil {
 		return
@@ -181,7 +184,7 @@ func (p Probe) deliverySurvey(ctx context.Context, f Facts, s *Surroundings) {
 		there = append(there, at)
 	}
 	s.Delivery = fact(p.Delivery.Deliveries(ctx, DeliveryRequest{
-		Positions: there, Ranges: f.Ranges, TargetTopic: func(topic string) string { return names[topic] }, Isolation: p.Isolation, Sample: p.Sample, Running: p.Running,
+		Positions: there, Ranges: f.Ranges, TargetTails: tails, TargetTopic: func(topic string) string { return names[topic] }, Isolation: p.Isolation, Sample: p.Sample, Running: p.Running,
 		MayBeCompacted: mayBeCompacted(s.TargetConfigs), SourceMayBeCompacted: mayBeCompacted(s.SourceConfigs),
 	}))
 }

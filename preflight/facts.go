@@ -222,6 +222,14 @@ func (c Cluster) existing(names []string) []string {
 	})
 }
 
+// described returns the named topics that exist, to be measured.
+func (c Cluster) described(names []string) (topics []kafkaread.Topic) {
+	for _, name := range sortedUnique(c.existing(names)) {
+		topics = append(topics, kafkaread.Topic(c.Topics[name]))
+	}
+	return topics
+}
+
 // readCluster reads all topics of a cluster, and then requests any missing names explicitly.
 // Brokers omit denied topics from the full list, and report a denial only for a request by
 // name.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -62,8 +63,12 @@ func (p Probe) move(ctx context.Context, f Facts, due time.Time) offsetmap.Fact[
 	for tp, t := range f.TargetTails {
 		tails[tp] = t.End
 	}
-	source, errSource := first.resample(ctx, p.Source)
-	target, errTarget := tails.resample(ctx, p.Target)
+	var source, target map[offsetmap.TopicPartition]kafkaread.Listed
+	var errSource, errTarget error
+	parallel.Do(
+		func() { source, errSource = first.resample(ctx, p.Source) },
+		func() { target, errTarget = tails.resample(ctx, p.Target) },
+	)
 	if err := errors.Join(errSource, errTarget); err != nil {
 		return offsetmap.NotKnown[Movement](fmt.Errorf("the second sample: %w", err))
 	}

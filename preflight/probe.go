@@ -16,6 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/predecessor"
@@ -59,7 +60,8 @@ type Connect interface {
 type Resolver func(ctx context.Context, config connectrest.Config) (clusterID string, err error)
 
 // A Probe reads the [Facts] of a migration from the clusters, Connect and Flink. The
-// fields Source, Target, Connect, Connector and Topics are required.
+// fields Source, Target, Connect, Connector and Topics are required. The clients and the
+// resolvers are used concurrently.
 type Probe struct {
 	Source, Target Admin
 	Connect        Connect
@@ -152,9 +154,11 @@ func (p Probe) Observe(ctx context.Context) Facts {
 	p.observeFlink(ctx, &f)
 	f.At = now()
 	p.observeConnect(ctx, &f)
-	p.observeSource(ctx, &f)
+	// The clusters are read after Connect's offsets, which can take long to become stable, and
+	// would exceed earlier end offsets if the connector is running.
+	config := f.config()
+	parallel.Do(func() { p.observeSource(ctx, &f) }, func() { p.observeTarget(ctx, &f, config) })
 	f.Earlier = p.observeEarlier(ctx, f)
-	p.observeTarget(ctx, &f)
 	f.measuredAt = now()
 	// The group is read last, because it may wait for a second sample.
 	p.observeGroup(ctx, &f)
@@ -171,24 +175,37 @@ func (p Probe) observeConnect(ctx context.Context, f *Facts) {
 		f.Active = offsetmap.NotKnown[[]string](err)
 		return
 	}
-	f.Plugins = fact(p.Connect.Plugins(ctx))
 	f.Connector = connectorFact(p.Connect.Connector(ctx, p.Connector))
 	if f.Connector.IsAbsent() {
 		f.Status = offsetmap.Absent[connectrest.Status]()
 		f.Active = offsetmap.Absent[[]string]()
 	} else {
 		f.Status = connectorFact(p.Connect.Status(ctx, p.Connector))
+	}
+	p.assumeConnector(f)
+	parallel.Do(func() { p.observeOffsets(ctx, f) }, func() { p.observeSetup(ctx, f) })
+}
+
+// observeOffsets reads the connector's active topics and its offsets. The offsets remain after
+// their connector is deleted, but a worker shows them only for a connector that exists.
+func (p Probe) observeOffsets(ctx context.Context, f *Facts) {
+	if f.assumed {
+		return
+	}
+	if !f.Connector.IsAbsent() {
 		active, err := p.Connect.ActiveTopics(ctx, p.Connector)
 		f.Active = connectorFact(active, err)
 		if errors.Is(err, connectrest.ErrUnsupported) { // topic.tracking.enable=false
 			f.Active = offsetmap.Absent[[]string]()
 		}
 	}
-	// Offsets remain after their connector is deleted, but a worker shows them only for a
-	// connector that exists.
 	status, _ := f.Status.Get()
 	f.Stored = connectorFact(p.storedOffsets(ctx, status.Connector.State == connectrest.StateRunning))
-	p.assumeConnector(f)
+}
+
+// observeSetup reads the worker's plugins, and finds the clusters that the connector's config points to.
+func (p Probe) observeSetup(ctx context.Context, f *Facts) {
+	f.Plugins = fact(p.Connect.Plugins(ctx))
 	c, ok := f.Connector.Get()
 	if !ok {
 		// The clusters that the connector's config points to are unknown for the same reason.
@@ -258,7 +275,7 @@ func (p Probe) observeSource(ctx context.Context, f *Facts) {
 	if !ok {
 		return
 	}
-	f.Ranges, f.unmeasured = measured(kafkaread.Ranges(ctx, p.Source, source.existing(f.Topics)...))
+	f.Ranges, f.unmeasured = measured(kafkaread.RangesOf(ctx, p.Source, source.described(f.Topics)))
 	held := kadm.TopicsSet{}
 	for tp, r := range f.Ranges {
 		if isHeld(r.Stable, r.End) {
@@ -277,18 +294,18 @@ func (p Probe) observeEarlier(ctx context.Context, all Facts) offsetmap.Fact[map
 	f := Facts{Topics: sortedUnique(p.Earlier), Connector: all.Connector, given: all.given}
 	f.Source = fact(readCluster(ctx, p.Source, f.Topics))
 	if source, ok := f.Source.Get(); ok {
-		f.Ranges, f.unmeasured = measured(kafkaread.Ranges(ctx, p.Source, source.existing(f.Topics)...))
+		f.Ranges, f.unmeasured = measured(kafkaread.RangesOf(ctx, p.Source, source.described(f.Topics)))
 	}
-	p.observeTarget(ctx, &f)
+	p.observeTarget(ctx, &f, f.config())
 	return fact(f.Measured(func(topic string) string {
 		name, _ := TargetTopic(f.config(), topic)
 		return name
 	}))
 }
 
-func (p Probe) observeTarget(ctx context.Context, f *Facts) {
+func (p Probe) observeTarget(ctx context.Context, f *Facts, config connectrest.Config) {
 	var names []string
-	if config := f.config(); config != nil {
+	if config != nil {
 		for _, t := range f.Topics {
 			if name, err := TargetTopic(config, t); err == nil {
 				names = append(names, name)
@@ -301,7 +318,7 @@ func (p Probe) observeTarget(ctx context.Context, f *Facts) {
 		return
 	}
 	var tails map[offsetmap.TopicPartition]kafkaread.Tail
-	tails, f.unfinishedStates = measured(kafkaread.Tails(ctx, p.Target, target.existing(names)...))
+	tails, f.unfinishedStates = measured(kafkaread.TailsOf(ctx, p.Target, target.described(names)))
 	f.TargetTails = make(map[offsetmap.TopicPartition]Tail, len(tails))
 	held := kadm.TopicsSet{}
 	for tp, t := range tails {
@@ -385,7 +402,7 @@ func (p Probe) Survey(ctx context.Context) Facts {
 	s.ConnectorLater = p.rereadConnector(ctx, f)
 	p.lintSurvey(ctx, f, &s)
 	p.sinkSurvey(ctx, &s)
-	p.deliverySurvey(ctx, f, &s)
+	p.deliverySurvey(ctx, f, &s, nil) // the target's end offsets are from before the window
 	f.Predecessor = p.readPredecessor(ctx)
 	f.Surroundings = &s
 	return f

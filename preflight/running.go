@@ -98,7 +98,7 @@ func (p Probe) Resurvey(ctx context.Context, before Facts) Facts {
 	s.ConnectorLater = offsetmap.Absent[ConnectorLook]()
 	if !p.Running {
 		p.sinkSurvey(ctx, &s)
-		p.deliverySurvey(ctx, f, &s)
+		p.deliverySurvey(ctx, f, &s, f.TargetTails)
 		s.Movement = p.move(ctx, f, time.Time{})
 	}
 	f.Surroundings = &s

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -24,7 +22,7 @@ const (
 	firstTwoSteps = firstStep + firstStep*stepFactor
 )
 
-// sample is a source record to search for on the target.
+// sample is a hashed record: one of the source to search for, or one of the target.
 type sample struct {
 	content
 	raw      digest // of the value's bytes
@@ -97,16 +95,15 @@ func (p *part) read(ctx context.Context, l *topicCheck, t *topic, position offse
 		p.nothing, p.reason = preflight.CannotTell, fmt.Sprintf("the source no longer has any record before the cutover offset C = %d: the log start is %d", p.c, start)
 		return
 	}
-	compacted := l.request.SourceMayBeCompacted(p.tp.Topic)
 	p.next = p.c
 	from, bound := l.request.From[p.tp].Value()
 	bound = bound && from > start
 	if bound {
 		start = from
 	}
-	p.compacted = compacted && start > 0 // unless readBefore finds that no record near C is gone
+	p.compacted = t.compacted && start > 0 // unless readBefore finds that no record near C is gone
 	if p.c > start && p.nothing == "" {
-		p.err = p.readBefore(ctx, l, t, start, end, compacted)
+		p.err = p.readBefore(ctx, l, t, start, end)
 		if p.err != nil {
 			return
 		}
@@ -115,7 +112,7 @@ func (p *part) read(ctx context.Context, l *topicCheck, t *topic, position offse
 	case p.nothing != "" || len(p.before) > 0:
 	case bound && p.c <= from:
 		p.nothing, p.reason = preflight.NothingBefore, fmt.Sprintf("there are no records between offset %d and the cutover offset", from)
-	case (bound || start == 0) && !compacted:
+	case (bound || start == 0) && !t.compacted:
 		p.nothing, p.reason = preflight.NothingBefore, "there are only transaction markers and aborted records before the cutover offset"
 	default:
 		p.nothing, p.reason = preflight.CannotTell, fmt.Sprintf("the source has no readable record between its log start %d and the cutover offset C = %d", start, p.c)
@@ -127,17 +124,17 @@ func (p *part) read(ctx context.Context, l *topicCheck, t *topic, position offse
 
 // readNear reads from..to-1 with one fetch. It keeps the records only if that fetch reaches C,
 // which it does unless they are large.
-func (p *part) readNear(ctx context.Context, l *topicCheck, t *topic, from, to int64, compacted bool) (reached bool, err error) {
+func (p *part) readNear(ctx context.Context, t *topic, from, to int64) (reached bool, err error) {
 	near := make([]sample, 0, to-from)
 	var skipped []int64
 	before := 0
-	read, err := t.read(ctx, p.tp.Partition, from, to, reading{most: firstReadBytes, compacted: compacted, once: true, skipped: func(offset int64) {
+	read, err := t.read(ctx, p.tp.Partition, from, to, reading{most: firstReadBytes, once: true, skipped: func(offset int64) {
 		if offset < p.c {
 			skipped = append(skipped, offset)
 		}
-	}}, func(r *kgo.Record) bool {
-		near = append(near, l.sample(r, r.Offset < p.c))
-		if r.Offset < p.c {
+	}}, func(one *sample) bool {
+		near = append(near, *one)
+		if one.offset < p.c {
 			before++
 		}
 		return true
@@ -150,31 +147,31 @@ func (p *part) readNear(ctx context.Context, l *topicCheck, t *topic, from, to i
 }
 
 // readBefore reads backward in growing steps, until it has enough records.
-func (p *part) readBefore(ctx context.Context, l *topicCheck, t *topic, start, end int64, compacted bool) error {
+func (p *part) readBefore(ctx context.Context, l *topicCheck, t *topic, start, end int64) error {
 	if l.request.Running {
 		end = p.c
 	}
 	to, step := max(start, p.c-firstTwoSteps), int64(firstStep*stepFactor*stepFactor)
-	reached, err := p.readNear(ctx, l, t, to, min(end, p.c+neighbors), compacted)
+	reached, err := p.readNear(ctx, t, to, min(end, p.c+neighbors))
 	if err != nil {
 		return err
 	}
 	if !reached {
 		to, step = p.c, firstStep
 	}
-	how := reading{most: firstReadBytes, compacted: compacted, skipped: func(offset int64) { p.skipped = append(p.skipped, offset) }}
+	how := reading{most: firstReadBytes, skipped: func(offset int64) { p.skipped = append(p.skipped, offset) }}
 	for ; to > start && (len(p.seen) < l.samples || len(p.seen) < neighbors && sizeOf(p.seen) < neighborBytes); step *= stepFactor {
 		from := max(start, to-step)
 		var earlier []sample
-		if _, err := t.read(ctx, p.tp.Partition, from, to, how, func(r *kgo.Record) bool {
-			earlier = append(earlier, l.sample(r, true))
+		if _, err := t.read(ctx, p.tp.Partition, from, to, how, func(one *sample) bool {
+			earlier = append(earlier, *one)
 			return true
 		}); err != nil {
 			return err
 		}
 		p.seen, to = append(earlier, p.seen...), from
 	}
-	p.compacted = int64(len(p.seen)+len(p.skipped)) < p.c-to || compacted && to == start && start > 0
+	p.compacted = int64(len(p.seen)+len(p.skipped)) < p.c-to || t.compacted && to == start && start > 0
 	p.whole = to == 0
 	first := max(0, len(p.seen)-l.samples)
 	p.before = p.seen[first:]
@@ -188,9 +185,8 @@ func (p *part) readAfter(ctx context.Context, l *topicCheck, t *topic, most int)
 	end, _ := t.readable(t.ranges[p.tp.Partition])
 	wanted := func() bool { return len(p.after) < most && size < mostSize }
 	if wanted() {
-		p.next, err = t.read(ctx, p.tp.Partition, p.next, end, reading{most: firstReadBytes, compacted: l.request.SourceMayBeCompacted(p.tp.Topic)}, func(r *kgo.Record) bool {
-			one := l.sample(r, false)
-			p.after, size = append(p.after, one), size+one.size
+		p.next, err = t.read(ctx, p.tp.Partition, p.next, end, reading{most: firstReadBytes}, func(one *sample) bool {
+			p.after, size = append(p.after, *one), size+one.size
 			return wanted()
 		})
 	}

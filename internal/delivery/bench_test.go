@@ -81,21 +81,29 @@ func benchmarkJobs(b *testing.B, sourceOpts, targetOpts []kgo.Opt, partitions in
 		b.Run(job.name, func(b *testing.B) {
 			fill(targetOpts, name+job.name, c, job.copy)
 			request.TargetTopic = func(string) string { return name + job.name }
-			fastest := time.Hour // on a busy machine, this says more than the mean
-			for b.Loop() {
+			reader := delivery.New(sourceOpts, targetOpts, preflight.DeliveryBounds{})
+			session, err := reader.Open()
+			must(err)
+			defer session.Close()
+			session.ReadAhead(b.Context(), request)
+			search := func(with preflight.DeliveryReader) time.Duration {
 				begin := time.Now()
-				found, err := delivery.New(sourceOpts, targetOpts, preflight.DeliveryBounds{}).Deliveries(b.Context(), request)
-				if err != nil {
-					b.Fatal(err)
-				}
-				fastest = min(fastest, time.Since(begin))
+				found, err := with.Deliveries(b.Context(), request)
+				took := time.Since(begin)
+				must(err)
 				for tp := range ranges {
 					if d := found[tp]; d.Outcome != preflight.Delivered || d.Beyond != 0 {
 						b.Fatalf("%s: %+v", tp, d)
 					}
 				}
+				return took
+			}
+			fastest, readAhead := time.Hour, time.Hour // on a busy machine, these say more than the mean
+			for b.Loop() {
+				fastest, readAhead = min(fastest, search(reader)), min(readAhead, search(session))
 			}
 			b.ReportMetric(fastest.Seconds()*1000, "fastest-ms")
+			b.ReportMetric(readAhead.Seconds()*1000, "read-ahead-ms")
 		})
 	}
 }

@@ -56,7 +56,7 @@ func (l *topicCheck) continueCount(ctx context.Context, source, target *cluster)
 // recountBeyond evaluates the partitions again, with up to most records from C onward. An error
 // means that not all the necessary records were read.
 func (l *topicCheck) recountBeyond(ctx context.Context, source, target *cluster, on []*part, most int) (map[offsetmap.TopicPartition]preflight.Delivery, error) {
-	from, err := source.topic(l.name, l.budget)
+	from, err := l.sourceTopic(source)
 	if err != nil {
 		return nil, err
 	}

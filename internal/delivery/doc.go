@@ -40,6 +40,13 @@
 // are found. The result is the number of duplicates, or a lower bound if a limit is reached
 // first.
 //
+// # Reading ahead
+//
+// A cutover searches while nothing is copied. [Session.ReadAhead] reads the end of both topics
+// while the job still runs, so that the search fetches only what was written since. The search
+// and its rules are the same with and without it. Nothing is remembered of a topic that may be
+// compacted, and a partition is read again if its topic id or leader epoch has changed.
+//
 // # Limits
 //
 // The package reads a sample, so it does not detect a gap before the last few records. The

@@ -38,6 +38,7 @@ type testEnv struct {
 	compacted      bool // of both sides
 	sample         func(preflight.DeliverySample)
 	from           map[offsetmap.TopicPartition]offsetmap.NextOffset
+	tails          map[offsetmap.TopicPartition]preflight.Tail
 }
 
 func newTestEnv(t testing.TB, partitions int32) *testEnv {
@@ -148,15 +149,29 @@ func at(t testing.TB, partition int32, c int64) offsetmap.Position {
 // check runs the delivery check at the positions.
 func (env *testEnv) check(positions ...offsetmap.Position) map[offsetmap.TopicPartition]preflight.Delivery {
 	env.t.Helper()
+	return env.checkWith(env.reader(), positions...)
+}
+
+func (env *testEnv) reader() *delivery.Reader {
+	return delivery.New(env.source.options(), env.target.options(), env.bounds)
+}
+
+// request returns a request for the positions, without their ranges.
+func (env *testEnv) request(positions []offsetmap.Position) preflight.DeliveryRequest {
 	compacted := func(string) bool { return env.compacted }
-	ranges, err := kafkaread.Ranges(env.t.Context(), kadm.NewClient(env.source.client), orders)
-	if err != nil {
-		env.t.Fatal(err)
-	}
-	got, err := delivery.New(env.source.options(), env.target.options(), env.bounds).Deliveries(env.t.Context(), preflight.DeliveryRequest{
-		Positions: positions, Ranges: ranges, From: env.from, TargetTopic: func(topic string) string { return topic }, Isolation: env.isolation,
+	return preflight.DeliveryRequest{
+		Positions: positions, From: env.from, TargetTopic: func(topic string) string { return topic }, Isolation: env.isolation, TargetTails: env.tails,
 		MayBeCompacted: compacted, SourceMayBeCompacted: compacted, Sample: env.sample, Running: env.running,
-	})
+	}
+}
+
+func (env *testEnv) checkWith(reader preflight.DeliveryReader, positions ...offsetmap.Position) map[offsetmap.TopicPartition]preflight.Delivery {
+	env.t.Helper()
+	request := env.request(positions)
+	var err error
+	request.Ranges, err = kafkaread.Ranges(env.t.Context(), kadm.NewClient(env.source.client), orders)
+	env.source.must(err)
+	got, err := reader.Deliveries(env.t.Context(), request)
 	if err != nil {
 		env.t.Fatal(err)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // maxConcurrentReads is how many partitions of a cluster are read at once. Their fetches share requests.
@@ -23,27 +25,23 @@ var errReadLimit = errors.New("the read limit was reached")
 // cluster reads one cluster with explicit fetch requests. A consumer would silently skip
 // aborted and compacted records, so the range that was read would be unknown.
 type cluster struct {
-	side      string
-	client    *kgo.Client
+	connection
 	admin     *kadm.Client
 	isolation kgo.IsolationLevel
 	fetcher   *kafkaread.Fetcher
 	slots     chan struct{} // one for each read in progress
 	described map[string]kafkaread.Topic
+	epochs    map[offsetmap.TopicPartition]kafkaread.Epoch // from before the first read
 	ranges    map[offsetmap.TopicPartition]offsetmap.Range
+	learned   *memory // receives what is read; nil unless the session reads ahead
 }
 
-func open(side string, opts []kgo.Opt, isolation offsetmap.Isolation) (*cluster, error) {
-	// The caller's options must not turn this client into a consumer.
-	client, err := kgo.NewClient(append(append([]kgo.Opt{}, opts...), kgo.ConsumeTopics(), kgo.DisableClientMetrics())...)
-	if err != nil {
-		return nil, fmt.Errorf("%s client: %w", side, err)
-	}
-	c := &cluster{side: side, client: client, admin: kadm.NewClient(client), fetcher: kafkaread.NewFetcher(client), isolation: kgo.ReadUncommitted(), slots: make(chan struct{}, maxConcurrentReads)}
+func newCluster(to connection, isolation offsetmap.Isolation) *cluster {
+	c := &cluster{connection: to, admin: kadm.NewClient(to.client), fetcher: kafkaread.NewFetcher(to.client), isolation: kgo.ReadUncommitted(), slots: make(chan struct{}, maxConcurrentReads)}
 	if isolation == offsetmap.ReadCommitted {
 		c.isolation = kgo.ReadCommitted()
 	}
-	return c, nil
+	return c
 }
 
 // readable returns the end offset that is visible at the isolation level.
@@ -61,6 +59,34 @@ type topic struct {
 	partitions []int32 // sorted
 	ranges     map[int32]offsetmap.Range
 	budget     *budget
+	hash       hasher
+	compacted  bool // compaction may remove records
+	reveal     bool // samples include the contents of their records
+}
+
+// view identifies a partition in a [memory], and reports whether the partition can be remembered.
+func (t *topic) view(partition int32) (logView, bool) {
+	tp := offsetmap.TopicPartition{Topic: t.name, Partition: partition}
+	epoch, has := t.epochs[tp]
+	return logView{tp, epoch, t.isolation == kgo.ReadCommitted(), t.hash.asJSON}, has && !t.compacted && !t.reveal
+}
+
+// recall returns what was read ahead of a partition, or nil.
+func (t *topic) recall(partition int32) *knownLog {
+	if view, ok := t.view(partition); ok {
+		return t.known.logs[view]
+	}
+	return nil
+}
+
+// learn adds to what is remembered of a partition, if the session reads ahead.
+func (t *topic) learn(partition int32, change func(*knownLog)) {
+	if t.learned == nil {
+		return
+	}
+	if view, ok := t.view(partition); ok {
+		t.learned.add(view, change)
+	}
 }
 
 // budget bounds what is read of a topic, on both sides.
@@ -90,21 +116,35 @@ func (c *cluster) describe(ctx context.Context, names []string) error {
 	}
 	c.described = found.Topics
 	c.fetcher.Prepare(ctx, names...)
+	c.epochs = c.fetcher.Epochs()
 	return nil
 }
 
-// measure reads the bounds of every described partition. A partition that fails has none.
-func (c *cluster) measure(ctx context.Context) {
+// measure reads the bounds of every described partition. A partition that fails has none. If the
+// tails have the end offsets of all partitions, only the log start offsets are read.
+func (c *cluster) measure(ctx context.Context, tails map[offsetmap.TopicPartition]preflight.Tail) {
 	var all []offsetmap.TopicPartition
 	for name, t := range c.described {
 		for _, partition := range t.Partitions {
 			all = append(all, offsetmap.TopicPartition{Topic: name, Partition: partition})
 		}
 	}
-	c.ranges = kafkaread.Bounds(ctx, c.client, all...)
+	if slices.ContainsFunc(all, func(tp offsetmap.TopicPartition) bool { return tails[tp].End.IsNone() || tails[tp].Stable.IsNone() }) {
+		c.ranges = kafkaread.Bounds(ctx, c.client, all...)
+		return
+	}
+	c.ranges = make(map[offsetmap.TopicPartition]offsetmap.Range, len(all))
+	for tp, start := range kafkaread.Starts(ctx, c.client, all...) {
+		r := offsetmap.Range{Start: start.Offset, Stable: tails[tp].Stable, End: tails[tp].End}
+		if r.Stable.Compare(r.End) > 0 { // it was read later
+			r.Stable = r.End
+		}
+		c.ranges[tp] = r
+	}
 }
 
-func (c *cluster) topic(name string, b *budget) (*topic, error) {
+// topic returns a described topic, to be read for a check.
+func (c *cluster) topic(name string, l *topicCheck, compacted bool) (*topic, error) {
 	d, told := c.described[name]
 	switch {
 	case !told:
@@ -112,7 +152,7 @@ func (c *cluster) topic(name string, b *budget) (*topic, error) {
 	case d.Err != nil:
 		return nil, fmt.Errorf("%s topic %s: %w", c.side, name, d.Err)
 	}
-	t := &topic{cluster: c, name: name, budget: b, partitions: d.Partitions, ranges: make(map[int32]offsetmap.Range, len(d.Partitions))}
+	t := &topic{cluster: c, name: name, budget: l.budget, hash: l.hash, compacted: compacted, partitions: d.Partitions, ranges: make(map[int32]offsetmap.Range, len(d.Partitions))}
 	for _, partition := range d.Partitions {
 		t.ranges[partition] = c.ranges[offsetmap.TopicPartition{Topic: name, Partition: partition}]
 	}
@@ -124,28 +164,56 @@ const maxFetchBytes = 1 << 20
 
 // reading says how a range is read.
 type reading struct {
-	most      int32 // bytes of one fetch
-	compacted bool
-	once      bool        // the read ends after one fetch
-	skipped   func(int64) // see [kafkaread.Reading]
-	free      func() bool // if not nil, whether the read is now exempt from the limits on records and bytes
+	most    int32       // bytes of one fetch
+	once    bool        // the read ends after one fetch
+	skipped func(int64) // see [kafkaread.Reading]
+	free    func() bool // if not nil, whether the read is now exempt from the limits on records and bytes
 }
 
 var errFetchedOnce = errors.New("one fetch was made")
 
 // read calls each with the readable records of from..to-1, in order, until each returns
 // false. It returns the offset up to which everything was read, and the error that stopped
-// it, if any.
-func (t *topic) read(ctx context.Context, partition int32, from, to int64, how reading, each func(*kgo.Record) bool) (int64, error) {
+// it, if any. A sample is valid only during the call of each, which must not change it.
+func (t *topic) read(ctx context.Context, partition int32, from, to int64, how reading, each func(*sample) bool) (at int64, err error) {
+	if how.skipped == nil {
+		how.skipped = func(int64) {}
+	}
+	if t.learned != nil {
+		r, skipped, take := run{from: from}, how.skipped, each
+		how.skipped = func(offset int64) { r.skipped = append(r.skipped, offset); skipped(offset) }
+		each = func(one *sample) bool { r.records = append(r.records, *one); return take(one) }
+		defer func() {
+			if r.to = at; err == nil {
+				t.learn(partition, func(l *knownLog) { l.addRun(r) })
+			}
+		}()
+	}
+	var records, bytes int64
+	at, ended := t.recall(partition).replay(from, to, how.skipped, func(one *sample) bool {
+		records, bytes = records+1, bytes+one.size
+		return each(one)
+	})
+	t.budget.usedRecords.Add(records)
+	t.budget.usedBytes.Add(bytes)
+	if ended {
+		return at, nil
+	}
+	return t.fetch(ctx, partition, at, to, how, each)
+}
+
+// fetch is like read, but reads every record from the brokers.
+func (t *topic) fetch(ctx context.Context, partition int32, from, to int64, how reading, each func(*sample) bool) (int64, error) {
 	t.slots <- struct{}{}
 	defer func() { <-t.slots }()
 	charged := func() bool { return how.free == nil || !how.free() }
 	var records int64
+	var one sample
 	fetched := false
 	charge := func() { t.budget.usedRecords.Add(records); records = 0 }
 	defer charge()
 	at, err := t.fetcher.Read(ctx, offsetmap.TopicPartition{Topic: t.name, Partition: partition}, from, to, kafkaread.Reading{
-		Isolation: t.isolation, Compacted: how.compacted, Bytes: how.most, Skipped: how.skipped,
+		Isolation: t.isolation, Compacted: t.compacted, Bytes: how.most, Skipped: how.skipped,
 		Ahead: func() error {
 			charge()
 			switch {
@@ -166,7 +234,8 @@ func (t *topic) read(ctx context.Context, partition int32, from, to int64, how r
 		if charged() {
 			records++
 		}
-		return each(r)
+		one = t.sample(r)
+		return each(&one)
 	})
 	switch {
 	case err == nil, errors.Is(err, errFetchedOnce):

@@ -3,6 +3,8 @@ package delivery
 import (
 	"math"
 	"slices"
+
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // matchedParts returns the parts by which a record is matched: those that the sink preserves,
@@ -71,6 +73,18 @@ func (s *search) compare() {
 		}
 	}
 	s.findChanged()
+	s.findUnfound()
+}
+
+func (s *search) findUnfound() {
+	s.unfound = nil
+	for _, p := range s.sought {
+		for _, b := range p.before {
+			if s.copied(b.content) == preflight.NotDelivered {
+				s.unfound = append(s.unfound, b)
+			}
+		}
+	}
 }
 
 func (s *search) tallyFor(c content) *tally {

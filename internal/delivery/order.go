@@ -2,8 +2,6 @@ package delivery
 
 import (
 	"slices"
-
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // order says where a source partition's C falls among the copies on the target.
@@ -121,12 +119,12 @@ type version struct {
 	offset int64
 }
 
-func (s *search) noteVersion(c content, r *kgo.Record) {
+func (s *search) noteVersion(partition int32, r *sample) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	key := partitionKey{r.Partition, c.key}
-	if known, some := s.latest[key]; !some || known.offset < r.Offset {
-		s.latest[key] = version{c, r.Offset}
+	key := partitionKey{partition, r.key}
+	if known, some := s.latest[key]; !some || known.offset < r.offset {
+		s.latest[key] = version{r.content, r.offset}
 	}
 }
 

@@ -115,6 +115,7 @@ func (s *search) locate(ctx context.Context, places []*searchRange, end []int64)
 		from[i] = make([]int64, len(firsts))
 		for n, f := range firsts {
 			from[i][n] = f.offset
+			s.target.learn(s.target.partitions[n], func(l *knownLog) { l.addMark(mark{f.offset, p.since}) })
 		}
 	}
 	for i, p := range slices.Backward(places) {
@@ -135,16 +136,25 @@ func (s *search) locate(ctx context.Context, places []*searchRange, end []int64)
 // first is a partition's first record at or after some time, or its log end if there is none.
 type first struct{ offset, time int64 }
 
+// noneBefore is the first of a log that has no such record below its end offset.
+func noneBefore(end int64) first { return first{end, math.MaxInt64} }
+
 // advanceTo moves each partition's first record on to a later time. It asks the brokers only
-// about partitions whose record is older than that time. Time 0 stands for the log start, because
-// negative timestamps have special meanings in ListOffsets.
+// about partitions whose record is older than that time, and whose next one was not read ahead.
+// Time 0 stands for the log start, because negative timestamps have special meanings in ListOffsets.
 func (s *search) advanceTo(ctx context.Context, since int64, firsts []first) error {
 	var ask []offsetmap.TopicPartition
 	for n, partition := range s.target.partitions {
-		if since <= 0 {
-			firsts[n].offset, _ = s.target.ranges[partition].Start.Value()
-		} else if firsts[n].time < since {
-			ask = append(ask, offsetmap.TopicPartition{Topic: s.target.name, Partition: partition})
+		start, _ := s.target.ranges[partition].Start.Value()
+		end, _ := s.target.ranges[partition].End.Value()
+		switch {
+		case since <= 0:
+			firsts[n].offset = start
+		case firsts[n].time < since:
+			var known bool
+			if firsts[n], known = s.target.recall(partition).firstSince(since, start, end); !known {
+				ask = append(ask, offsetmap.TopicPartition{Topic: s.target.name, Partition: partition})
+			}
 		}
 	}
 	listed, err := kafkaread.Since(ctx, s.target.client, since, ask...)
@@ -157,7 +167,7 @@ func (s *search) advanceTo(ctx context.Context, since int64, firsts []first) err
 			firsts[n] = first{at, found.Timestamp}
 		} else { // records written after the end offsets were measured are ignored
 			end, _ := s.target.ranges[tp.Partition].End.Value()
-			firsts[n] = first{end, math.MaxInt64}
+			firsts[n] = noneBefore(end)
 		}
 	}
 	return nil

@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -73,86 +71,14 @@ func (r *Reader) budget(partitions int, until time.Time) *budget {
 	return b
 }
 
-// Deliveries checks the topics concurrently. It closes its clients before it returns.
+// Deliveries is [Session.Deliveries] in a session of its own.
 func (r *Reader) Deliveries(ctx context.Context, req preflight.DeliveryRequest) (map[offsetmap.TopicPartition]preflight.Delivery, error) {
-	until := time.Now().Add(r.within(len(req.Positions)))
-	bounded, cancel := context.WithDeadline(ctx, until)
-	defer cancel()
-	source, err := open("source", r.source, req.Isolation)
+	s, err := r.Open()
 	if err != nil {
 		return nil, err
 	}
-	defer source.client.Close()
-	isolation := offsetmap.ReadCommitted
-	if req.Running { // an exactly-once sink commits at its next checkpoint
-		isolation = offsetmap.ReadUncommitted
-	}
-	target, err := open("target", r.target, isolation)
-	if err != nil {
-		return nil, err
-	}
-	defer target.client.Close()
-
-	out := map[offsetmap.TopicPartition]preflight.Delivery{}
-	byTopic := map[string][]offsetmap.Position{}
-	targets := map[string]bool{}
-	for _, p := range req.Positions {
-		byTopic[p.Topic] = append(byTopic[p.Topic], p)
-		targets[req.TargetTopic(p.Topic)] = true
-	}
-	if len(byTopic) == 0 {
-		return out, nil
-	}
-	topics := slices.Sorted(maps.Keys(byTopic))
-	var wg sync.WaitGroup
-	var targetErr error
-	wg.Go(func() {
-		targetErr = target.describe(bounded, slices.Sorted(maps.Keys(targets)))
-		if targetErr == nil {
-			target.measure(bounded)
-		}
-	})
-	err = source.describe(bounded, topics)
-	wg.Wait()
-	if err := errors.Join(err, targetErr); err != nil {
-		if ctx.Err() == nil && bounded.Err() != nil {
-			err = errTime
-		}
-		return nil, err
-	}
-	source.ranges = req.Ranges
-	checks, hash := make([]*topicCheck, len(topics)), newHasher()
-	check := func(i int) {
-		name := topics[i]
-		partitions := max(len(byTopic[name]), len(target.described[req.TargetTopic(name)].Partitions))
-		checks[i] = searchTopic(bounded, func(asJSON bool) *topicCheck {
-			l := &topicCheck{request: req, samples: r.bounds.Samples, hash: hash, name: name, positions: byTopic[name], budget: r.budget(partitions, until)}
-			l.hash.asJSON = asJSON
-			l.start(bounded, source, target)
-			return l
-		})
-	}
-	parallel.Each(len(checks), maxConcurrentReads, check)
-	if req.Running {
-		awaitInFlight(bounded, target, checks, check)
-	}
-	for _, l := range checks { // one at a time, because this calls req.Sample
-		l.found = l.results(bounded)
-	}
-	for _, l := range checks { // with the time that is left after every topic was checked
-		l.continueCount(bounded, source, target)
-	}
-	if err := ctx.Err(); err != nil {
-		return nil, fmt.Errorf("search for delivered records: %w", err)
-	}
-	for _, l := range checks {
-		for tp, d := range l.found {
-			d.ReadRecords, d.ReadBytes = l.budget.usedRecords.Load(), l.budget.usedBytes.Load()
-			d.Reencoded = l.reencoded
-			out[tp] = d
-		}
-	}
-	return out, nil
+	defer s.Close()
+	return s.Deliveries(ctx, req)
 }
 
 // awaitInFlight checks a topic with missing records again, for as long as their number falls.
@@ -172,7 +98,7 @@ func awaitInFlight(ctx context.Context, target *cluster, checks []*topicCheck, c
 		if len(again) == 0 || ctxtime.Sleep(ctx, inFlight) != nil {
 			return
 		}
-		target.measure(ctx)
+		target.measure(ctx, nil)
 		parallel.Each(len(again), maxConcurrentReads, func(i int) { check(again[i]) })
 	}
 }
@@ -194,9 +120,18 @@ type topicCheck struct {
 	found     map[offsetmap.TopicPartition]preflight.Delivery
 }
 
+// sourceTopic returns the checked topic on the source.
+func (l *topicCheck) sourceTopic(source *cluster) (*topic, error) {
+	t, err := source.topic(l.name, l, l.request.SourceMayBeCompacted(l.name))
+	if err == nil {
+		t.reveal = l.request.Sample != nil
+	}
+	return t, err
+}
+
 // start reads the source around each C, and begins the search on the target.
 func (l *topicCheck) start(ctx context.Context, source, target *cluster) {
-	from, err := source.topic(l.name, l.budget)
+	from, err := l.sourceTopic(source)
 	if err != nil {
 		for _, p := range l.positions {
 			l.parts = append(l.parts, &part{tp: p.TopicPartition, err: err})

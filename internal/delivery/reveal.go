@@ -11,10 +11,10 @@ import (
 
 // sample makes a sample of a record. It includes the contents only if the caller asked for
 // them.
-func (l *topicCheck) sample(r *kgo.Record, before bool) sample {
-	value, raw := l.hash.value(r.Value)
-	s := sample{content: l.hash.content(r, value), raw: raw, json: looksLikeJSON(r.Value), offset: r.Offset, size: int64(len(r.Key) + len(r.Value))}
-	if l.request.Sample == nil {
+func (t *topic) sample(r *kgo.Record) sample {
+	value, raw := t.hash.value(r.Value)
+	s := sample{content: t.hash.content(r, value), raw: raw, json: looksLikeJSON(r.Value), offset: r.Offset, size: int64(len(r.Key) + len(r.Value))}
+	if !t.reveal {
 		return s
 	}
 	offset, err := offsetmap.Next(r.Offset)
@@ -22,7 +22,7 @@ func (l *topicCheck) sample(r *kgo.Record, before bool) sample {
 		return s
 	}
 	s.revealed = &preflight.DeliverySample{
-		TopicPartition: offsetmap.TopicPartition{Topic: r.Topic, Partition: r.Partition}, Offset: offset, Before: before,
+		TopicPartition: offsetmap.TopicPartition{Topic: r.Topic, Partition: r.Partition}, Offset: offset,
 		Key: cut(r.Key), Value: cut(r.Value), KeySize: len(r.Key), ValueSize: len(r.Value),
 	}
 	return s
@@ -50,6 +50,9 @@ func (s *search) reveal(one sample, state preflight.SampleState) {
 
 // revealBefore reports the search's result for a record before C.
 func (s *search) revealBefore(b sample, found preflight.DeliveryOutcome) {
+	if b.revealed != nil {
+		b.revealed.Before = true
+	}
 	switch {
 	case found == preflight.CannotTell:
 		s.reveal(b, preflight.SampleUnclear)

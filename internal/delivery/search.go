@@ -9,11 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
-	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // firstReadBytes is the number of bytes that are read first at each range.
@@ -62,6 +59,7 @@ type search struct {
 	compared  bool // the following fields cover everything that was read
 	preserved preservedParts
 	classes   map[content]*tally
+	unfound   []sample       // the records before C that have too few copies
 	changed   map[stamp]bool // the entries of lookalikes with a value that the source does not have
 	// countedAfter is the timestamp after which every source record before C was read.
 	countedAfter int64
@@ -77,7 +75,8 @@ type stamp struct {
 
 // newSearch prepares the search for the samples in all of the target topic.
 func (l *topicCheck) newSearch(ctx context.Context, target *cluster) (*search, error) {
-	t, err := target.topic(l.request.TargetTopic(l.name), l.budget)
+	name := l.request.TargetTopic(l.name)
+	t, err := target.topic(name, l, l.request.MayBeCompacted(name))
 	if err != nil {
 		return nil, err
 	}
@@ -87,8 +86,8 @@ func (l *topicCheck) newSearch(ctx context.Context, target *cluster) (*search, e
 	}
 	s := &search{
 		topicCheck: l, target: t,
-		taken: map[content]int{}, values: make(map[digest]bool, n), want: map[stamp]bool{}, hits: map[content]*hit{}, lookalikes: map[stamp][]digest{},
-		tails: map[int32]tail{}, skipped: map[int32][]int64{}, latest: map[partitionKey]version{}, compactedKeys: map[digest]bool{},
+		taken: map[content]int{}, values: make(map[digest]bool, n), want: make(map[stamp]bool, n), hits: make(map[content]*hit, n), lookalikes: map[stamp][]digest{},
+		tails: make(map[int32]tail, len(t.partitions)), skipped: map[int32][]int64{}, latest: map[partitionKey]version{}, compactedKeys: map[digest]bool{},
 	}
 	times := make([]int64, 0, n)
 	for _, p := range l.sought {
@@ -215,37 +214,27 @@ func (s *search) next() int {
 // notFound returns the records before C that have too few copies so far.
 func (s *search) notFound() []sample {
 	s.compare()
-	var out []sample
-	for _, p := range s.sought {
-		for _, b := range p.before {
-			if s.copied(b.content) == preflight.NotDelivered {
-				out = append(out, b)
-			}
-		}
-	}
-	return out
+	return s.unfound
 }
 
 // read reads each span to its end, or up to the given number of bytes.
 func (s *search) read(ctx context.Context, spans []*span, most int32) {
-	compacted := s.request.MayBeCompacted(s.target.name)
 	parallel.Each(len(spans), maxConcurrentReads, func(i int) {
 		one := spans[i]
 		var size int64
 		var skipped []int64
 		last := tail{offset: -1}
-		how := reading{most: cmp.Or(most, maxFetchBytes), compacted: compacted, skipped: func(offset int64) { skipped = append(skipped, offset) }}
+		how := reading{most: cmp.Or(most, maxFetchBytes), skipped: func(offset int64) { skipped = append(skipped, offset) }}
 		if s.request.Running { // the search after the stop will not meet the records that follow the copies
 			how.free = func() bool { return one.newer && s.arrived.Load() }
 		}
-		read, err := s.target.read(ctx, one.partition, one.read, one.to, how, func(r *kgo.Record) bool {
-			value, raw := s.hash.value(r.Value)
-			if s.take(r, value, raw) && one.searchRange == s.ranges[len(s.ranges)-1] {
+		read, err := s.target.read(ctx, one.partition, one.read, one.to, how, func(r *sample) bool {
+			if s.take(one.partition, r) && one.searchRange == s.ranges[len(s.ranges)-1] {
 				s.arrived.Store(true)
 			}
-			one.newer = one.newer || r.Timestamp.UnixMilli() > s.newest
-			last = tail{r.Offset, value, looksLikeJSON(r.Value)}
-			size += int64(len(r.Key) + len(r.Value))
+			one.newer = one.newer || r.time > s.newest
+			last = tail{r.offset, r.value, r.json}
+			size += r.size
 			return most == 0 || size < int64(most)
 		})
 		one.read = read
@@ -265,30 +254,28 @@ func (s *search) read(ctx context.Context, spans []*span, most int32) {
 }
 
 // take notes a record of the target. It reports whether the record may be the copy of a sample.
-func (s *search) take(r *kgo.Record, value, raw digest) bool {
-	key := s.hash.Bytes(r.Key)
-	if s.compactedKeys[key] {
-		s.noteVersion(s.hash.content(r, value), r)
+func (s *search) take(partition int32, r *sample) bool {
+	if s.compactedKeys[r.key] {
+		s.noteVersion(partition, r)
 	}
-	if s.values[value] {
-		c := s.hash.content(r, value)
+	if s.values[r.value] {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		h := s.hits[c]
+		h := s.hits[r.content]
 		if h == nil {
 			h = &hit{}
-			s.hits[c] = h
+			s.hits[r.content] = h
 		}
-		h.at, s.compared = append(h.at, location{r.Partition, r.Offset}), false
-		if value != raw {
-			h.raws = append(h.raws, raw)
+		h.at, s.compared = append(h.at, location{partition, r.offset}), false
+		if r.value != r.raw {
+			h.raws = append(h.raws, r.raw)
 		}
 		return true
 	}
-	if at := (stamp{key, r.Timestamp.UnixMilli()}); r.Key != nil && s.want[at] {
+	if at := (stamp{r.key, r.time}); s.want[at] {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.lookalikes[at], s.compared = append(s.lookalikes[at], value), false
+		s.lookalikes[at], s.compared = append(s.lookalikes[at], r.value), false
 		return true
 	}
 	return false

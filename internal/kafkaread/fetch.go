@@ -68,6 +68,27 @@ func (f *Fetcher) Prepare(ctx context.Context, topics ...string) {
 	}
 }
 
+// An Epoch identifies a period in which a partition has one leader. Its log is not truncated
+// at the end during that period.
+type Epoch struct {
+	topicID [16]byte
+	leader  int32
+}
+
+// Epochs returns the epoch of each partition whose leader was looked up. It leaves out those
+// for which the brokers report no topic id or no leader epoch.
+func (f *Fetcher) Epochs() map[offsetmap.TopicPartition]Epoch {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	out := make(map[offsetmap.TopicPartition]Epoch, len(f.routes))
+	for tp, r := range f.routes {
+		if r.topicID != [16]byte{} && r.epoch >= 0 {
+			out[tp] = Epoch{r.topicID, r.epoch}
+		}
+	}
+	return out
+}
+
 // lookUp refreshes the routes of the topics. The map says why a partition has no route;
 // partition -1 stands for a whole topic.
 func (f *Fetcher) lookUp(ctx context.Context, topics ...string) (map[offsetmap.TopicPartition]error, error) {

@@ -38,10 +38,18 @@ func Since(ctx context.Context, client Sharder, moment int64, partitions ...offs
 	return map[offsetmap.TopicPartition]Listed{}, &failed
 }
 
+// The timestamps with which ListOffsets requests the log start and end offsets.
+const earliest, latest = -2, -1
+
+// Starts is like [Bounds], but reads only the log start offsets.
+func Starts(ctx context.Context, client Sharder, partitions ...offsetmap.TopicPartition) map[offsetmap.TopicPartition]Listed {
+	listed, _ := listAt(ctx, client, earliest, kgo.ReadUncommitted(), partitions)
+	return listed
+}
+
 // Bounds is [Ranges] for a caller that knows the partitions, so it needs no Metadata requests.
 // A partition that could not be measured is not in the map.
 func Bounds(ctx context.Context, client Sharder, partitions ...offsetmap.TopicPartition) map[offsetmap.TopicPartition]offsetmap.Range {
-	const earliest, latest = -2, -1
 	partitions = slices.Clone(partitions)
 	list := func(moment int64, isolation kgo.IsolationLevel) map[offsetmap.TopicPartition]Listed {
 		listed, _ := listAt(ctx, client, moment, isolation, partitions)

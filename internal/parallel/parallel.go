@@ -1,4 +1,4 @@
-// Package parallel runs the iterations of a loop in a limited number of goroutines.
+// Package parallel runs functions, or the iterations of a loop, in a limited number of goroutines.
 package parallel
 
 import (
@@ -21,6 +21,9 @@ func Each(n, limit int, do func(i int)) {
 	}
 	workers.Wait()
 }
+
+// Do calls the functions at the same time, and waits for all of them.
+func Do(all ...func()) { Each(len(all), len(all), func(i int) { all[i]() }) }
 
 // Try is like [Each], but stops when a call fails or ctx is done. It then cancels the running
 // calls, starts no more, and returns the first error or the cause of ctx.
