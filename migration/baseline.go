@@ -19,6 +19,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -67,13 +68,15 @@ func (m *Migration) readBaselineValues(ctx context.Context, plan *offsetmap.Plan
 	defer cancel()
 	topics := targetTopics(plan)
 	source, target := m.cfg.Source.Admin, m.cfg.Target.Admin
-	return baselineValues{
-		topicConfigs:     factOf(topicConfigs(ctx, target, topics)),
-		acls:             factOf(topicACLs(ctx, target, topics)),
-		groups:           factOf(idleGroups(ctx, target)),
-		sourceFlowTopics: factOf(flowTopics(ctx, source)),
-		targetFlowTopics: factOf(flowTopics(ctx, target)),
-	}
+	var v baselineValues
+	parallel.Do(
+		func() { v.topicConfigs = factOf(topicConfigs(ctx, target, topics)) },
+		func() { v.acls = factOf(topicACLs(ctx, target, topics)) },
+		func() { v.groups = factOf(idleGroups(ctx, target)) },
+		func() { v.sourceFlowTopics = factOf(flowTopics(ctx, source)) },
+		func() { v.targetFlowTopics = factOf(flowTopics(ctx, target)) },
+	)
+	return v
 }
 
 // targetTopics are the target's topics of a plan, sorted.

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -142,9 +143,11 @@ type cutover struct {
 	m   *Migration // a copy, whose job and windows the cutover changes
 	req CutoverRequest
 
-	checked *Draft // read before the stop, so that the pause does not include the read
-	held    heldLocks
-	release func() // nil until the locks are held
+	checked       *Draft // read before the stop, so that the pause does not include the read
+	held          heldLocks
+	release       func()         // nil until the locks are held
+	closeDelivery func()         // nil unless the cutover has read ahead
+	saving        sync.WaitGroup // the results of the checks are being saved
 }
 
 // check validates the request.
@@ -168,6 +171,9 @@ func (c *cutover) run(ctx context.Context) error {
 		return err
 	}
 	defer func() {
+		if c.closeDelivery != nil {
+			c.closeDelivery()
+		}
 		if c.release != nil {
 			c.release()
 		}
@@ -370,6 +376,7 @@ func (c *cutover) plan(ctx context.Context, justStopped bool) (plan *offsetmap.P
 		}
 		if err == nil {
 			plan, err = m.MakePlan(ctx, req)
+			c.saving.Wait()
 		}
 		blocked, _ := errors.AsType[*offsetmap.BlockedError](err)
 		if blocked == nil || !mayWait || slices.ContainsFunc(blocked.Findings, func(f offsetmap.Finding) bool { return !slices.Contains(transientAfterStop, f.Check) }) {

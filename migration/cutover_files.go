@@ -43,18 +43,23 @@ func (c *cutover) alsoSavingInDir(save func(context.Context, *OffsetsBackup) err
 	}
 }
 
-// alsoSavingResults returns a function that saves the results of the checks, and passes them to
-// judged, which may be nil. The job has stopped by then, so a failure is only logged.
+// alsoSavingResults returns a function that saves the results of the checks while the plan is
+// sealed, and passes them to judged, which may be nil. The job has stopped by then, so a failure
+// is only logged.
 func (c *cutover) alsoSavingResults(ctx context.Context, judged func(preflight.Report)) func(preflight.Report) {
 	return func(r preflight.Report) {
-		text, err := r.Document(c.m.now(), c.req.Names).Encode()
-		if err == nil {
-			err = WriteFile(c.path(statedir.Preflight), text)
-		}
-		if err != nil {
-			c.m.log.WarnContext(ctx, "the results of the checks could not be saved", "reason", err)
-		}
+		document := r.Document(c.m.now(), c.req.Names)
+		c.saving.Go(func() {
+			text, err := document.Encode()
+			if err == nil {
+				err = WriteFile(c.path(statedir.Preflight), text)
+			}
+			if err != nil {
+				c.m.log.WarnContext(ctx, "the results of the checks could not be saved", "reason", err)
+			}
+		})
 		if judged != nil {
+			c.saving.Wait() // judged may read the file, or change the report
 			judged(r)
 		}
 	}

@@ -169,6 +169,7 @@ func (c *cutover) prepareAndStop(ctx context.Context, before []journal.Entry, id
 	}
 	recheckErr := c.createAndRecheck(ctx, trial)
 	if recheckErr == nil {
+		c.readAhead(ctx)
 		recheckErr = c.saveLegacyOffsets(ctx, trial, stop)
 	}
 	entries, err := c.m.cfg.Journal.Read(ctx)

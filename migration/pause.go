@@ -2,12 +2,15 @@ package migration
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/delivery"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
@@ -81,4 +84,43 @@ func (c *rememberingConnect) AwaitStableOffsets(ctx context.Context, name string
 	all, err := c.Connect.AwaitStableOffsets(ctx, name, quiet, within)
 	c.last, c.read = all, err == nil
 	return all, err
+}
+
+// readAhead reads the last records of both clusters while the job runs, so that the search for
+// delivered records after the stop fetches only those that are written from now on.
+func (c *cutover) readAhead(ctx context.Context) {
+	m := c.m
+	reader, builtIn := m.delivery.(*delivery.Reader)
+	if !builtIn {
+		return
+	}
+	session, err := reader.Open()
+	if err != nil {
+		return // the search reports it
+	}
+	m.delivery = session
+	c.closeDelivery = func() {
+		m.delivery = reader
+		session.Close()
+	}
+	request, targets := preflight.DeliveryRequest{Isolation: c.Draft.Body.Isolation}, map[string]string{}
+	for _, row := range c.Draft.Body.Rows {
+		request.Positions = append(request.Positions, offsetmap.Position{TopicPartition: row.TopicPartition})
+		targets[row.Topic] = row.TargetTopic
+	}
+	request.TargetTopic = func(topic string) string { return targets[topic] }
+	request.SourceMayBeCompacted = compacted(ctx, m.cfg.Source.Admin, slices.Sorted(maps.Keys(targets)))
+	request.MayBeCompacted = compacted(ctx, m.cfg.Target.Admin, slices.Compact(slices.Sorted(maps.Values(targets))))
+	for range delivery.ReadsAhead {
+		session.ReadAhead(ctx, request)
+	}
+}
+
+// offsetsPerRequest limits one write of offsets. A cutover sends fewer and larger requests,
+// because each has a fixed cost on the worker.
+func (m *Migration) offsetsPerRequest() int {
+	if m.recent != nil {
+		return 5 * connectrest.DefaultPartEntries
+	}
+	return connectrest.DefaultPartEntries
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -339,7 +340,8 @@ func (m *Migration) writeOffsets(ctx context.Context, intent journal.Entry, plan
 	}
 	intent.Request = request
 	return m.performAfter(ctx, o.entries, intent, func(ctx context.Context) error {
-		err := m.cfg.Connect.AlterOffsetsInParts(ctx, m.cfg.Connector, entries, connectrest.WithoutPartsReadBack(), connectrest.WithPartsProgress(m.writeProgressLogger(ctx)))
+		err := m.cfg.Connect.AlterOffsetsInParts(ctx, m.cfg.Connector, entries, connectrest.WithPartSize(m.offsetsPerRequest(), connectrest.DefaultPartBytes),
+			connectrest.WithoutPartsReadBack(), connectrest.WithPartsProgress(m.writeProgressLogger(ctx)))
 		if err != nil {
 			return err
 		}
@@ -379,7 +381,9 @@ func (m *Migration) recordStart(ctx context.Context, plan *offsetmap.Plan, seen 
 	if _, ok := seen.Measured.Get(); !ok {
 		return errors.New("the target end offsets could not be read")
 	}
-	return m.journal(ctx, journal.Entry{Act: journal.OpStart, Phase: journal.PhaseDone, Plan: plan.Digest, Approved: approvedBy, Draft: m.approvedDraft, Ends: targetEnds(plan, seen), Lag: lagBeforeStart(plan, seen), Baseline: m.baseline(ctx, plan), OtherTopics: m.otherTopics(ctx, plan)})
+	e := journal.Entry{Act: journal.OpStart, Phase: journal.PhaseDone, Plan: plan.Digest, Approved: approvedBy, Draft: m.approvedDraft, Ends: targetEnds(plan, seen), Lag: lagBeforeStart(plan, seen)}
+	parallel.Do(func() { e.Baseline = m.baseline(ctx, plan) }, func() { e.OtherTopics = m.otherTopics(ctx, plan) })
+	return m.journal(ctx, e)
 }
 
 // lagBeforeStart counts the source offsets that the connector has to copy. It returns nil if an

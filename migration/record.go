@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -243,14 +244,17 @@ func entriesAfter(all []journal.Entry, entries int) []journal.Entry {
 // write identical entries. It takes the last match, so that no run wrongly concludes that
 // it was first.
 func indexOfAppended(e journal.Entry, gained []journal.Entry) (int, error) {
-	want, err := fieldsOf(e)
-	if err != nil {
-		return 0, err
-	}
 	why := "is not listed after the earlier entries: Read must return all entries, oldest first"
 	for i, got := range slices.Backward(gained) {
 		if got.Act != e.Act || got.Phase != e.Phase {
 			continue
+		}
+		if got.Prev, got.AfterTorn = e.Prev, e.AfterTorn; reflect.DeepEqual(got, e) { // much faster for a large entry
+			return i, nil
+		}
+		want, err := fieldsOf(e)
+		if err != nil {
+			return 0, err
 		}
 		has, err := fieldsOf(got)
 		if err != nil {

@@ -498,14 +498,18 @@ func prefixed(operation string, err error) error {
 // checkSameClusters checks that Cluster.Options and Cluster.Admin connect to the same cluster.
 // If the target's options led to the source, the proof would compare the source with itself.
 func (m *Migration) checkSameClusters(ctx context.Context, f preflight.Facts) error {
+	before := cmp.Or(m.factsBeforeStop, &preflight.Facts{})
 	for _, side := range []struct {
-		name    string
-		cluster Cluster
-		admin   offsetmap.Fact[preflight.Cluster]
-	}{{"source", m.cfg.Source, f.Source}, {"target", m.cfg.Target, f.Target}} {
+		name           string
+		cluster        Cluster
+		admin, checked offsetmap.Fact[preflight.Cluster]
+	}{{"source", m.cfg.Source, f.Source, before.Source}, {"target", m.cfg.Target, f.Target, before.Target}} {
 		admin, ok := side.admin.Get()
 		if !ok {
 			continue // a separate finding reports this
+		}
+		if checked, ok := side.checked.Get(); ok && checked.ClusterID == admin.ClusterID {
+			continue // the same options were checked against the same id just before the stop
 		}
 		if err := m.checkClusterID(ctx, side.name, side.cluster, admin.ClusterID); err != nil {
 			return err

@@ -37,7 +37,8 @@ type twin struct {
 	real      *session.Session
 	request   migration.PlanRequest
 	positions []offsetmap.Position
-	stopped   time.Time // when the job would have been asked to stop
+	search    *delivery.Session // of the real topics
+	stopped   time.Time         // when the job would have been asked to stop
 }
 
 // positionsOf returns the offsets that the request starts from.
@@ -152,9 +153,16 @@ func (t *twin) survey(ctx context.Context, name shadow.Name, kafka connectrest.V
 
 // cutover runs the steps of a real cutover up to the start, and approves them itself.
 func (t *twin) cutover(ctx context.Context) (*migration.CutoverResult, error) {
+	s := t.real
+	search, err := delivery.New(s.SourceCluster.Options(s.Source.Bootstrap), s.TargetCluster.Options(s.Target.Bootstrap), s.Bounds).Open()
+	if err != nil {
+		return nil, err
+	}
+	defer search.Close()
+	t.search = search
 	if t.request.Snapshot == nil { // a cutover stops only a Flink job, and only with a savepoint
 		t.stopped = time.Now()
-		t.searchRealTarget(ctx, t.positions)
+		t.readRealTopics(ctx, t.positions)
 	}
 	approve := func(digest string) (migration.Approval, error) {
 		return migration.Approval{Digest: digest, By: session.StandInName}, nil
@@ -184,6 +192,13 @@ func (t *twin) Stop(ctx context.Context, _ migration.StopRequest) (string, error
 	if latest == "" {
 		job, _ = s.Steps.JobState(ctx) // the checks of the real migration report a failure
 	}
+	ends := make([]offsetmap.Position, len(t.positions))
+	for i, p := range t.positions {
+		ends[i].TopicPartition = p.TopicPartition
+	}
+	for range delivery.ReadsAhead {
+		t.readRealTopics(ctx, ends)
+	}
 	t.stopped = time.Now()
 	if job.Running {
 		var err error
@@ -196,28 +211,22 @@ func (t *twin) Stop(ctx context.Context, _ migration.StopRequest) (string, error
 		sources, _ := snapshot.Select(t.request.Source)
 		positions = sources.Positions()
 	}
-	t.searchRealTarget(ctx, positions)
+	t.readRealTopics(ctx, positions)
 	return t.request.Snapshot.Location, nil
 }
 
-// searchRealTarget searches the real target for the records before the positions, as a plan does.
-// Only its duration matters: the checks of the real migration have judged the same search.
-func (t *twin) searchRealTarget(ctx context.Context, positions []offsetmap.Position) {
-	s := t.real
-	ranges, err := kafkaread.Ranges(ctx, kadm.NewClient(s.SourceClient), t.Topics...)
-	if err != nil {
-		return
-	}
+// readRealTopics reads what a search of the real target at the positions would read. Only its
+// duration matters: the checks of the real migration have judged that search.
+func (t *twin) readRealTopics(ctx context.Context, positions []offsetmap.Position) {
 	targets := map[string]string{}
 	for _, topic := range t.Topics {
-		targets[topic], _ = preflight.TargetTopic(s.Config, topic) // survey has checked it
+		targets[topic], _ = preflight.TargetTopic(t.real.Config, topic) // survey has checked it
 	}
 	never := func(string) bool { return false }
-	reader := delivery.New(s.SourceCluster.Options(s.Source.Bootstrap), s.TargetCluster.Options(s.Target.Bootstrap), s.Bounds)
-	_, _ = reader.Deliveries(ctx, preflight.DeliveryRequest{
-		Positions: slices.DeleteFunc(slices.Clone(positions), func(p offsetmap.Position) bool { return targets[p.Topic] == "" || p.Next.IsNone() }),
-		Ranges:    ranges, TargetTopic: func(topic string) string { return targets[topic] }, Isolation: t.request.Attestations.Isolation.Value,
-		MayBeCompacted: never, SourceMayBeCompacted: never, Running: true,
+	t.search.ReadAhead(ctx, preflight.DeliveryRequest{
+		Positions:   slices.DeleteFunc(slices.Clone(positions), func(p offsetmap.Position) bool { return targets[p.Topic] == "" }),
+		TargetTopic: func(topic string) string { return targets[topic] }, Isolation: t.request.Attestations.Isolation.Value,
+		MayBeCompacted: never, SourceMayBeCompacted: never,
 	})
 }
 

@@ -1,0 +1,36 @@
+package migration_test
+
+import (
+	"slices"
+	"sync/atomic"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+func TestCutoverReadsTheJobsLastRecordsBeforeTheStop(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	draft := j.draft()
+	var paused atomic.Bool
+	var fetches atomic.Int64
+	for _, cluster := range []*side{j.source, j.target} {
+		cluster.ControlKey(int16(kmsg.Fetch), func(req kmsg.Request) (kmsg.Response, error, bool) {
+			if fetch, _ := req.(*kmsg.FetchRequest); paused.Load() && fetch.MaxWaitMillis == 0 { // a consumer's fetch waits
+				fetches.Add(1)
+			}
+			return nil, nil, false
+		})
+	}
+	p := j.process().on(beforeStop, func() { paused.Store(true) }).on(afterResume, func() { paused.Store(false) })
+	done := p.reach(migration.StageStarted, draft, until(migration.StageStarted))
+	if n := fetches.Load(); n > 0 {
+		t.Errorf("the pause includes %d fetches, want none, because no record was written", n)
+	}
+	if !slices.ContainsFunc(done.Plan.Body.Findings, func(f offsetmap.Finding) bool { return f.Check == "boundary/delivered-evidence" }) {
+		t.Errorf("want evidence of the delivery among the findings %v", done.Plan.Body.Findings)
+	}
+}
