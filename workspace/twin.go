@@ -75,6 +75,8 @@ func openTwin(ctx context.Context, s *session.Session, name shadow.Name, from mi
 	if from.Snapshot != nil {
 		final := *from.Snapshot
 		final.Kind, final.Sinks = flinkstate.KindStopWithSavepoint, nil // the sinks' transactions are on the real topics
+		// The checks of the real migration have judged the duplicates, and the scratch topics have none.
+		final.Warnings = slices.DeleteFunc(slices.Clone(final.Warnings), func(w flinkstate.Warning) bool { return w.Code == flinkstate.OffsetsMayBeStale })
 		t.request.Snapshot = &final
 	} else {
 		next := map[offsetmap.TopicPartition]offsetmap.NextOffset{}

@@ -289,6 +289,9 @@ func lastScreen(w io.Writer, done *workspace.CutoverResult, dir string) {
 			fmt.Fprintf(w, "A waiver has accepted the loss of %s.\n", english.Count(p.Lost, "expired offset"))
 		}
 	}
+	if r := done.Report; r != nil && r.Forecast != nil && r.Forecast.Records > 0 {
+		fmt.Fprintf(w, "The old job had already copied %s from the cutover offsets onward, which the target therefore has twice.\n", english.Count(r.Forecast.Records, "record"))
+	}
 	for _, part := range done.NotReplaced() {
 		fmt.Fprintln(w, escape.Line(part))
 	}

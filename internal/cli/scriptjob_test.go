@@ -20,6 +20,8 @@ import (
 // jobCommand controls a Flink job that really copies the topic orders.
 //
 //	job start [application]  starts it, and waits until it has copied everything: $FLINK, $SAVEPOINTS, $JOB
+//	job start legacy VERSION  the same with a FlinkKafkaConsumer
+//	job catch-up             waits until it has copied everything
 //	job load                 from now on, records arrive in orders-1
 //	job savepoint|stop       as the flink program does: $SAVEPOINT
 //	job stop-when-asked      stops it once the program has begun to wait for that
@@ -33,10 +35,15 @@ func jobCommand(ts *testscript.TestScript, neg bool, args []string) {
 	case "start":
 		ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
 		defer cancel()
+		version := ""
+		if len(args) == 3 {
+			version = args[2]
+		}
 		var err error
 		s.job, err = flinktest.NewCluster(ctx, flinktest.Config{
 			Source: stageOf(ts).source.ListenAddrs(), Target: stageOf(ts).target.ListenAddrs(), Topics: []string{"orders"},
-			SavepointDir: "file://" + dir, Application: len(args) > 1,
+			SavepointDir: "file://" + dir, Application: args[len(args)-1] == "application",
+			LegacySource: version != "", Version: version,
 		})
 		ts.Check(err)
 		ts.Defer(func() { // before the brokers close
@@ -56,6 +63,8 @@ func jobCommand(ts *testscript.TestScript, neg bool, args []string) {
 		location, err := take(dir)
 		ts.Check(err)
 		ts.Setenv("SAVEPOINT", location)
+	case "catch-up":
+		ts.Check(s.job.CatchUp(s.t.Context()))
 	case "load":
 		n := 1000
 		repeat(ts, func(ctx context.Context) bool { n++; return s.stage.source.produce(ctx, "orders", 1, n, n+1) == nil })
