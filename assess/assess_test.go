@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/assess"
@@ -375,6 +376,21 @@ func TestTheSinkGuaranteeIsUnknownWithoutItsMetric(t *testing.T) {
 	if r := s.expect(assess.NeedsDecision, "no brokers"); r.ExactlyOnce || r.ExactlyOnceUnknown {
 		t.Errorf("got %+v, want a sink that is known not to be exactly-once", r)
 	}
+}
+
+func TestATopicThatACLsHideIsNotCalledMissing(t *testing.T) {
+	t.Parallel()
+	s := newStage(t)
+	s.topic("orders", 1)
+	s.run(s.records("orders", 1, 10), exact)
+	denying := func() side { return newSide(t, "c", kfake.EnableACLs(), kfake.User("PLAIN", "other", "x")) }
+	source := s.source
+	s.source = denying()
+	s.expect(assess.NeedsDecision, "the source's ACLs do not let this user describe topic orders")
+	s.source, s.target = source, denying()
+	s.expect(assess.NeedsDecision, "among the target's topics that this user may describe")
+	s.known = map[string]string{"orders": "dr"}
+	s.expect(assess.NeedsDecision, "the target's ACLs do not let this user describe topic dr")
 }
 
 func TestAWrongJobNameListsTheRunningJobs(t *testing.T) {

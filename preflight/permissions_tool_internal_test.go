@@ -55,6 +55,9 @@ func TestARightIsLackingOnlyWhereBrokersSaySo(t *testing.T) {
 			t.Errorf("%s %s of %+v: %s, want %s", kind, name, brokers, got, want)
 		}
 	}
+	// The client returns these errors from its search for the group's coordinator.
+	ask(authorizing{key: kmsg.DescribeGroups, err: kerr.GroupAuthorizationFailed}, kmsg.ACLResourceTypeGroup, "a", "[READ DESCRIBE]")
+	ask(authorizing{key: kmsg.DescribeGroups, err: kerr.CoordinatorNotAvailable}, kmsg.ACLResourceTypeGroup, "a", "unseen")
 	for kind, c := range map[kmsg.ACLResourceType]struct {
 		key     kmsg.Key
 		refusal *kerr.Error
