@@ -220,10 +220,14 @@ func (m *measuring) each(ctx context.Context, kind string, list Listing, take fu
 	}
 	answered := make(map[offsetmap.TopicPartition]bool, len(m.ranges))
 	failed := map[offsetmap.TopicPartition]error{}
-	listCtx := ctx // the client's metadata was just refreshed, so the first attempt can use it
+	repeated := false // the client's metadata was just refreshed, so the first attempt can use it
 	retry(ctx, func() (wait time.Duration) {
+		listCtx := ctx
+		if repeated {
+			listCtx = uncached(ctx)
+		}
+		repeated = true
 		listed, err := list(listCtx, m.topics...)
-		listCtx = uncached(ctx)
 		m.noteTopics(kind, listed)
 		reasons, other := shardReasons(err)
 		for tp := range m.ranges {
