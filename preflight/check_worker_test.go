@@ -457,6 +457,21 @@ func TestRebalancingWorkersAreReported(t *testing.T) {
 			l.probe.Calm, l.probe.Window = 0, time.Hour
 			l.during(sync.OnceFunc(func() { l.grow("http://10.0.0.8:8083/") }))
 		}, blocks, "its members were"},
+		"a worker with an old config offset is watched beyond the observation window": {func(l *lab) {
+			l.probe.Calm, l.probe.Window = 0, 10*time.Second
+			l.workerMember.assigned.ConfigOffset = 7
+			l.grow()
+			var waited time.Duration
+			start := time.Now()
+			come := sync.OnceFunc(func() { l.grow("http://10.0.0.8:8083/") })
+			l.probe.Now = func() time.Time { return start.Add(waited) }
+			l.probe.Sleep = func(_ context.Context, d time.Duration) error {
+				if waited += d; waited > 15*time.Second {
+					come()
+				}
+				return nil
+			}
+		}, blocks, "its members were"},
 		"tasks keep moving during the observation window": {func(l *lab) {
 			l.probe.Calm, l.probe.Window = 0, time.Hour
 			work := &l.workerMember.assigned.Assignment[0]
@@ -523,6 +538,15 @@ func TestOneRebalanceInTheObservationWindowDoesNotBlock(t *testing.T) {
 	l := newLab(t, setup{})
 	l.probe.Calm, l.probe.Window = 0, time.Hour
 	l.during(sync.OnceFunc(func() { l.workerMember.assigned.Assignment[0].Tasks = []int16{-1, 0}; l.grow() }))
+	l.finds("worker/rebalancing")
+}
+
+func TestAWorkerThatJoinedWithAnOldConfigOffsetAndStaysDoesNotBlock(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, setup{})
+	l.probe.Calm, l.probe.Window = 0, 10*time.Second
+	l.workerMember.assigned.ConfigOffset = 7
+	l.grow()
 	l.finds("worker/rebalancing")
 }
 

@@ -63,13 +63,8 @@ func (p Probe) workersSurvey(ctx context.Context, f Facts, s *Surroundings) (due
 	if err == nil && over > 0 {
 		due, again = stableAt, func() {
 			samples, err := later()
-			// Any change of a connector causes a rebalance. Unless Calm forbids even that, a
-			// rebalance among the same workers counts only if another follows in the next window.
-			rebalanced := samples.First.State != groupStable || samples.movedBetween() != ""
-			if err == nil && p.Calm == 0 && rebalanced && slices.Equal(samples.First.memberIDs(), samples.Later.memberIDs()) {
-				if samples, _, later, err = p.readWorkerGroup(ctx, home, report, p.window()); err == nil {
-					samples, err = later()
-				}
+			if err == nil {
+				samples, err = p.watchLonger(ctx, home, report, samples)
 			}
 			s.ConnectGroup = fact(samples, err)
 		}

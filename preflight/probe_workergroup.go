@@ -56,7 +56,8 @@ type ConnectMember struct {
 	// that worker's tasks (scheduled.rebalance.max.delay.ms).
 	Delay time.Duration
 
-	idle bool // the worker has no connector and no task
+	idle   bool // the worker has no connector and no task
+	behind bool // it joined before it had read the config topic as far as another member
 }
 
 // ConnectLooks holds one or two readings of the workers' group.
@@ -122,6 +123,37 @@ func (p Probe) readWorkerGroup(ctx context.Context, home workersHome, report con
 		}
 		return looks, err
 	}, nil
+}
+
+// strangerLeavesWithin limits the wait for a member that cannot read the group's config topic to its end,
+// because it belongs to another Connect cluster. On Kafka 4.3.1, it left and joined again every 12 seconds.
+const strangerLeavesWithin = 30 * time.Second
+
+// watchLonger watches a group for further windows if the readings are not conclusive:
+//
+//   - Any change of a connector causes a rebalance. Unless Calm forbids even that, a rebalance among the
+//     same workers counts only if another follows.
+//   - A member that joined with an old config offset has either caught up since, or will soon leave.
+func (p Probe) watchLonger(ctx context.Context, home workersHome, report connectrest.ProbeReport, looks ConnectLooks) (ConnectLooks, error) {
+	first, watched, forgiven := looks.First, looks.Over, p.Calm > 0
+	for slices.Equal(first.memberIDs(), looks.Later.memberIDs()) {
+		rebalanced := looks.First.State != groupStable || looks.movedBetween() != ""
+		behind := slices.ContainsFunc(looks.Later.Members, func(m ConnectMember) bool { return m.behind })
+		// A window below a second asks for no wait, as after the stop of the job.
+		if rebalanced && forgiven || !rebalanced && (!behind || watched >= strangerLeavesWithin || p.window() < time.Second) {
+			return looks, nil
+		}
+		forgiven = forgiven || rebalanced
+		_, _, again, err := p.readWorkerGroup(ctx, home, report, p.window())
+		if err == nil {
+			looks, err = again()
+		}
+		if err != nil {
+			return looks, err
+		}
+		watched += looks.Over
+	}
+	return ConnectLooks{First: first, Later: looks.Later, Over: watched}, nil
 }
 
 // watchGroup reads a group repeatedly, because brokers do not report its generation, and a group
@@ -275,6 +307,7 @@ func connectMember(m kadm.DescribedGroupMember) (ConnectMember, error) {
 		return out, errors.New("the member's assignment is not in Kafka Connect's format")
 	}
 	out.LeaderURL, out.idle = assigned.LeaderURL, len(assigned.Assignment) == 0
+	out.behind = joined.ConfigOffset < assigned.ConfigOffset
 	return out, nil
 }
 

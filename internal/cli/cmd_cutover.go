@@ -340,6 +340,7 @@ func (a *app) cutoverFailure(ctx context.Context, f cutoverFlags, done *migratio
 		err, next, when = errStopUnseen, append(next, "--savepoint", "PATH"), ", with the path that flink stop prints"
 	case done.Stage == migration.StageStarted && exitStatus(err) == migration.ExitNotProven:
 		next, when = []string{"cutover"}, ", which repeats the proof and updates the report"
+	case done.Plan != nil && !stopped && exitStatus(err) == migration.ExitNoProgress: // the connector keeps running
 	case exitStatus(err) == exitUsage, errors.As(err, new(*config.ConnectError)), asked && ctx.Err() == nil, done.Plan != nil && !stopped && ctx.Err() == nil:
 		return err // these have their own hints
 	case ctx.Err() != nil, errors.Is(err, migration.ErrOutcomeUnknown):
