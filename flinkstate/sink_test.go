@@ -125,7 +125,7 @@ func TestFixtureSinkTransactions(t *testing.T) {
 		OperatorID: "d7cde53fb7b9b634efe656289b8861d2", Kind: flinkstate.FlinkKafkaProducer,
 		TransactionalIDs: []string{id + "0", id + "1", id + "2", id + "3", id + "4"},
 		Transactions: []flinkstate.Transaction{
-			{TransactionalID: id + "3", ProducerID: 737, Epoch: 5, Subtask: -1},
+			{TransactionalID: id + "3", ProducerID: 737, Epoch: 5, Subtask: -1, Open: true},
 			{TransactionalID: id + "4", ProducerID: 735, Epoch: 7, Subtask: -1},
 		},
 	}}
@@ -343,7 +343,7 @@ func TestProducerWithTheFirstHintIsKnown(t *testing.T) {
 	want := []flinkstate.Sink{{
 		OperatorID: otherID, Kind: flinkstate.FlinkKafkaProducer, TransactionalIDs: []string{"Sink: out-0", "Sink: out-1"},
 		Transactions: []flinkstate.Transaction{
-			{TransactionalID: "Sink: out-0", ProducerID: 11, Epoch: 4, Subtask: -1},
+			{TransactionalID: "Sink: out-0", ProducerID: 11, Epoch: 4, Subtask: -1, Open: true},
 			{TransactionalID: "Sink: out-1", ProducerID: 12, Epoch: 4, Subtask: -1},
 		},
 	}}

@@ -104,8 +104,8 @@ func (r *CutoverResult) NotReplaced() []string {
 //
 // The approval of a draft starts the connector only if [Draft.Difference] finds no difference.
 //
-// A job with a FlinkKafkaConsumer copies some records after its last stored
-// offsets. The draft announces these duplicates, and the attestation MaxDuplicates must allow them.
+// A job with a FlinkKafkaConsumer, and any job before Flink 1.15, copies some records after its last
+// stored offsets. The draft announces these duplicates, and the attestation MaxDuplicates must allow them.
 //
 // Cutover can be interrupted at any point and called again. It continues from the journal, and
 // never sends a second, different stop. It does not migrate later waves.

@@ -12,8 +12,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// A job with a FlinkKafkaConsumer keeps copying for a moment after the last offsets that it stores.
-// That loses nothing, but MirrorMaker 2 copies those records again.
+// A job with a FlinkKafkaConsumer, and any job before Flink 1.15, keeps copying for a moment after the
+// last offsets that it stores. That loses nothing, but MirrorMaker 2 copies those records again.
 
 const (
 	checkOffsetsStale = flinkArea + string(flinkstate.OffsetsMayBeStale)
@@ -28,8 +28,7 @@ func AnnouncesDuplicates(f offsetmap.Finding) bool {
 
 func staleOffsetsCheck() Check {
 	check := warning(flinkstate.OffsetsMayBeStale, offsetmap.Exact, "A FlinkKafkaConsumer has stored its final offsets",
-		"Before Flink 1.15, this source keeps reading until the savepoint of a stop is complete, which duplicates a few records unless the sink is exactly-once. "+
-			"Since Flink 1.15, stop-with-savepoint cancels this source before its state is written. The offsets then come from the previous checkpoint or savepoint, and the records copied after it will be duplicated. "+
+		"Since Flink 1.15, stop-with-savepoint cancels this source before its state is written. The offsets then come from the previous checkpoint or savepoint, and the records copied after it will be duplicated. "+
 			"The cutover takes a savepoint just before the stop to keep them few. The check only warns if the target is searched for these records, and maxDuplicates allows them. From Flink 1.15 to 1.17, the stop itself usually fails (FLINK-28758).",
 		"Attest a maxDuplicates that covers the duplicates. Let the cutover stop the job through Flink's REST API, which causes the fewest. If you have verified the cutover offsets in another way, accept the operator id.")
 	check.Looks = "the state that the positions come from, Flink's version, and the attestation maxDuplicates. While the job runs, the duplicates are estimated from the rate at which it copies"
@@ -49,7 +48,7 @@ func offsetsStale(c *Case, r *Reporter) {
 	q := c.Question
 	e, _ := c.Facts.Flink.Get()
 	server, _ := e.Server.Get()
-	if q.Stop == StopByCancel || server.Before(1, 15) && q.sinkIsTransactional() { // that sink aborts what follows the savepoint
+	if q.Stop == StopByCancel || server.Before(1, 15) { // flink/unclean-stop reports their duplicates
 		return
 	}
 	job := c.observed().Facts.job()
@@ -59,11 +58,27 @@ func offsetsStale(c *Case, r *Reporter) {
 		case w.Code != flinkstate.OffsetsMayBeStale:
 		case q.Running && job.State.Alive() && StopFails(server):
 			r.Block(w.OperatorID, "operator %s is a FlinkKafkaConsumer, which usually makes a stop with savepoint fail on Flink %s: let the cutover end the job through Flink's REST API", name, server.FlinkVersion)
-		case server.Before(1, 15):
-			c.reportDuplicates(r, w.OperatorID, fmt.Sprintf("operator %s is a FlinkKafkaConsumer, which keeps reading on Flink %s until the savepoint of the stop is complete", name, server.FlinkVersion))
 		default:
 			c.reportDuplicates(r, w.OperatorID, fmt.Sprintf("operator %s: %s", name, w.Text))
 		}
+	}
+}
+
+// announceReadingOn reports the duplicates of a stop before Flink 1.15, whose sources keep reading until
+// the savepoint is complete. An exactly-once sink aborts those records. Once the job has stopped,
+// boundary/delivered-beyond shows whether there are any.
+func announceReadingOn(c *Case, r *Reporter) {
+	const cause = "before Flink 1.15, a job keeps copying until the savepoint of its stop is complete"
+	q := c.Question
+	if !q.Running || q.Location == "" || q.sinkIsTransactional() || c.observed().Facts.job().State.Ended() {
+		return
+	}
+	e, _ := c.Facts.Flink.Get()
+	switch server, known := e.Server.Get(); {
+	case server.Before(1, 15):
+		c.reportDuplicates(r, "", cause)
+	case !known && q.MetadataVersion < flinkstate.KindVersion && q.Attestations.MaxDuplicates != nil && q.Attestations.MaxDuplicates.Value > 0:
+		r.Warn("", "%s, which duplicates a few records; this job's Flink version is not known", cause)
 	}
 }
 

@@ -81,7 +81,7 @@ func flinkChecks() []Check {
 		Title:      "The job ended with stop-with-savepoint",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      "the attestation flinkStopped, if the positions come from a snapshot. The check only warns if the cutover itself cancels the job, after the sink has committed the savepoint's transactions, and maxDuplicates allows the duplicates",
+		Looks:      "the attestation flinkStopped, if the positions come from a snapshot. The check only warns if the cutover itself cancels the job, after the sink has committed the savepoint's transactions, and maxDuplicates allows the duplicates. It announces the duplicates of a stop before Flink 1.15 in the same way",
 		Why:        "If the job was canceled after a savepoint, the records written since the last checkpoint may be in a transaction that stays open and is later aborted. The positions are then ahead of the visible records. If the job failed, the target may be ahead of the checkpoint, which causes duplicates.",
 		Remedy:     "If the finding names maxDuplicates, attest a value that covers the duplicates. If the job has already ended, restore it and stop it with a savepoint. Otherwise check that the target has the record before each cutover offset (or plan from the last completed checkpoint), and accept the check.",
 		Judge:      uncleanStop,
@@ -151,6 +151,8 @@ func uncleanStop(c *Case, r *Reporter) {
 		c.reportDuplicates(r, "", "a stop with savepoint fails for a FlinkKafkaConsumer on Flink 1.15 to 1.17, so the cutover cancels the job just after a savepoint")
 	case end.Value == offsetmap.Canceled, end.Value == offsetmap.Failed:
 		r.Block("", "the job is attested to have ended as %s", end.Value)
+	default:
+		announceReadingOn(c, r)
 	}
 }
 

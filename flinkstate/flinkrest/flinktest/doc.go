@@ -35,7 +35,7 @@
 //
 //   - One job runs at a time. Its sources have parallelism 1.
 //   - The job reads uncommitted records, commits no offsets and takes no checkpoints.
-//   - Nothing is copied during a stop. Before Flink 1.15, a real FlinkKafkaConsumer keeps reading.
+//   - Nothing is copied during a stop. Before Flink 1.15, a real job keeps copying.
 //   - The job discovers new partitions only if it has a topic pattern.
 //   - Savepoints are written to the local file system only. Flink cannot restore them.
 //   - Neither the REST API nor the Kafka clients use TLS or authentication.

@@ -325,9 +325,9 @@ func (m *migration) count() {
 }
 
 // announcedDuplicates returns how many records the cutover has found on the target beyond the
-// cutover offsets. Only a FlinkKafkaConsumer may cause any, which SQL uses on Flink 1.13.
+// cutover offsets. Only a FlinkKafkaConsumer and Flink 1.13 may cause any.
 func (m *migration) announcedDuplicates() int {
-	if sql := strings.HasPrefix(string(m.job.Kind), "sql-"); !m.job.Legacy && (!sql || m.version != flink113) {
+	if !m.job.Legacy && m.version != flink113 {
 		return 0
 	}
 	text, err := os.ReadFile(filepath.Join(m.dir, "state", "preflight.json"))
