@@ -111,9 +111,9 @@ func (r *CutoverResult) NotReplaced() []string {
 // never sends a second, different stop. It does not migrate later waves.
 //
 // The error is a [*StoppedError] if the job has stopped and nothing has copied records since. It
-// wraps [ErrJobFailed] if the job failed during its stop, [ErrNotStopped] if only the stop failed, and [ErrOutcomeUnknown] if the job may have stopped.
-// It wraps [ErrNoProgress] if a task does not run, or if a partition with waiting records gets no copy.
-// Other errors are those of the single steps.
+// wraps [ErrJobFailed] if the job failed during its stop, [ErrNotStopped] if only the stop failed,
+// and [ErrOutcomeUnknown] if the job may have stopped. It wraps [ErrNoProgress] if a task does not
+// run, or if a partition with waiting records gets no copy. Other errors are those of the single steps.
 func (m *Migration) Cutover(ctx context.Context, req CutoverRequest) (*CutoverResult, error) {
 	own := *m
 	own.inCutover, own.recent = true, &recentFacts{}

@@ -60,6 +60,7 @@ func TestACutoverReplacesTheWholeJobWithoutAHalt(t *testing.T) {
 type owner struct {
 	*world
 	program, dir string
+	savepoint    string // with which the owner has stopped the job
 }
 
 var digest = regexp.MustCompile(`cutover --approve (sha256:[0-9a-f]{64})`)
@@ -74,7 +75,12 @@ func (o *owner) migrate() {
 	if strings.Contains(draft, "\nwarn") && !o.legacy {
 		o.t.Errorf("a healthy setup gets a warning:\n%s", draft)
 	}
-	status, out := o.run("cutover", "--by", "li", "--approve", digest.FindStringSubmatch(draft)[1])
+	approve := []string{"cutover", "--by", "li", "--approve", digest.FindStringSubmatch(draft)[1]}
+	status, out := o.run(approve...)
+	// Only a terminal is asked for the savepoint that a person has taken of an application cluster.
+	if o.stop == "manual" && o.application && strings.Contains(draft, "needs the path that flink stop prints") {
+		status, out = o.run(append(approve, "--savepoint", o.savepoint)...)
+	}
 	if status != 0 {
 		o.t.Fatalf("the approved cutover has ended with status %d:\n%s", status, out)
 	}
@@ -107,7 +113,11 @@ func (o *owner) migrate() {
 // checkRefusal allows a refusal only for a reason that the job has, and only while the job runs.
 func (o *owner) checkRefusal(out string) {
 	all := o.topics()
-	if !o.omits || !strings.Contains(out, "flink/not-replaced "+all[len(all)-1].from) {
+	stopFails := o.legacy && o.stop != "rest" && o.version >= "1.15" && o.version < "1.18" // FLINK-28758
+	switch {
+	case o.omits && strings.Contains(out, "flink/not-replaced "+all[len(all)-1].from):
+	case stopFails && strings.Contains(out, "let the cutover end the job through Flink's REST API"):
+	default:
 		o.t.Errorf("the dry run refuses the job:\n%s", out)
 	}
 	if !o.flink.Running() || o.checkCopying() > 0 {
@@ -187,11 +197,11 @@ func (s *screen) Write(p []byte) (int, error) {
 		if named := regexp.MustCompile(`--savepointPath (file:\S+)`).FindStringSubmatch(s.text.String()); named != nil {
 			dir = named[1]
 		}
-		savepoint, err := o.flink.Stop(dir)
-		if err != nil {
+		var err error
+		if o.savepoint, err = o.flink.Stop(dir); err != nil {
 			o.t.Errorf("the stop that the program has asked for: %v", err)
 		}
-		if err := os.WriteFile(filepath.Join(o.dir, "stopped"), []byte(savepoint+"\n"), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(o.dir, "stopped"), []byte(o.savepoint+"\n"), 0o600); err != nil {
 			o.t.Error(err)
 		}
 	}
