@@ -58,6 +58,7 @@ func TestInitFitsTheProducerToLargeCompressedRecords(t *testing.T) {
 }
 
 func TestDryRunBlocksASampledRecordThatCannotFit(t *testing.T) {
+	t.Parallel()
 	for key, want := range map[string]string{
 		"producer.override.max.request.size": "producer.override.max.request.size is 1048576: set it to 6000000 or more",
 		"producer.override.compression.type": "fits only compressed: set producer.override.compression.type to",
@@ -81,6 +82,7 @@ func TestDryRunBlocksASampledRecordThatCannotFit(t *testing.T) {
 }
 
 func TestInitKeepsTheJobsCompressionIfTheWorkersAllowIt(t *testing.T) {
+	t.Parallel()
 	for policy, want := range map[connecttest.OverridePolicy]string{connecttest.OverrideAll: "gzip", connecttest.OverrideNone: ""} {
 		t.Run(want, func(t *testing.T) {
 			f := startJob(t, withGzipSink(), workspacetest.WithWorker(connecttest.WithOverridePolicy(policy)))
