@@ -1,9 +1,9 @@
 package config
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -33,7 +33,7 @@ func TestGenerated_WriteEscapesControlCharactersInTheJobsName(t *testing.T) {
 	if m.Flink.Name != name {
 		t.Errorf("the job's name is read as %q, want %q", m.Flink.Name, name)
 	}
-	if text, err := os.ReadFile(path); err != nil || strings.ContainsRune(string(text), '\u202e') {
+	if text, err := os.ReadFile(path); err != nil || bytes.ContainsRune(text, '\u202e') {
 		t.Errorf("the file has a raw U+202E, or cannot be read: %v", err)
 	}
 }

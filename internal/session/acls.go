@@ -48,19 +48,14 @@ func ACLs(ctx context.Context, m *config.Migration, o ACLOptions) ([]preflight.A
 	var all []preflight.ACL
 	for _, c := range RequiredACLs(m, o) {
 		if o.Missing {
-			missing, unreported, err := c.MissingOwn(ctx)
+			missing, err := c.missing(ctx)
 			if err != nil {
 				return nil, err
 			}
-			if len(missing) > 0 { // the user is no super user, so the list of ACLs decides the rest
-				c.Connect = slices.Concat(unreported, c.Connect)
-			}
-			c.Own = missing
-			if c.Connect, err = c.unlisted(ctx, c.Connect); err != nil {
-				return nil, err
-			}
+			all = append(all, missing...)
+		} else {
+			all = slices.Concat(all, c.Own, c.Connect)
 		}
-		all = slices.Concat(all, c.Own, c.Connect)
 	}
 	return all, nil
 }
@@ -141,6 +136,25 @@ func scratchPrefixes(m *config.Migration) []string {
 		return []string{shadow.Prefix}
 	}
 	return []string{shadow.Prefix, shadow.SyncsPrefix}
+}
+
+// missing returns the ACLs that the cluster lacks. Its list of ACLs decides about the permissions
+// that the brokers do not report, unless this program is a super user.
+func (c ClusterACLs) missing(ctx context.Context) ([]preflight.ACL, error) {
+	denied, unreported, err := c.MissingOwn(ctx)
+	if err != nil {
+		return nil, err
+	}
+	onCluster := slices.DeleteFunc(slices.Clone(c.Own), func(acl preflight.ACL) bool { return acl.Resource != kmsg.ACLResourceTypeCluster })
+	unlisted, err := c.unlisted(ctx, onCluster)
+	if err != nil {
+		return nil, err
+	}
+	if len(denied) == 0 && len(unlisted) > 0 { // it is allowed what no ACL grants
+		unreported = nil
+	}
+	unlisted, err = c.unlisted(ctx, slices.Concat(unreported, c.Connect))
+	return append(denied, unlisted...), err
 }
 
 // MissingOwn returns the ACLs that the cluster's user lacks, and those that the brokers do not report.

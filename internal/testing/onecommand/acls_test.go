@@ -80,11 +80,11 @@ func grantAndAddATopic(m *migration) {
 func (m *migration) migrateWithACLs(topicFlags, initFlags []string) {
 	var logins []string
 	for side, broker := range map[string]*lab.Broker{"source": m.Source, "target": m.Target} {
-		text := "bootstrap.servers=" + broker.Listeners[scramListener] + "\n"
+		text := []byte("bootstrap.servers=" + broker.Listeners[scramListener] + "\n")
 		for key, value := range flinklab.SCRAM("SCRAM-SHA-512", "li", scramPassword) {
-			text += key + "=" + value + "\n"
+			text = fmt.Appendf(text, "%s=%s\n", key, value)
 		}
-		must(m.t, os.WriteFile(filepath.Join(m.dir, side+".properties"), []byte(text), 0o600))
+		must(m.t, os.WriteFile(filepath.Join(m.dir, side+".properties"), text, 0o600))
 		logins = append(logins, "--"+side+"-properties", side+".properties")
 	}
 	job := slices.Concat(logins, []string{"--flink", m.flink, "--job", m.job.Name})
@@ -93,8 +93,8 @@ func (m *migration) migrateWithACLs(topicFlags, initFlags []string) {
 		m.t.Error("assess says that a topic is missing, although it is only hidden")
 	}
 
-	acls := slices.Concat([]string{"acls", "--connect-principal", "User:mm2", "--group", m.job.Name, "--connect-group", workerGroup,
-		"--connect-topics", fmt.Sprintf("%s-configs,%[1]s-offsets,%[1]s-status", workerGroup)}, logins, topicFlags)
+	workers := []string{"--connect-group", workerGroup, "--connect-topics", fmt.Sprintf("%s-configs,%[1]s-offsets,%[1]s-status", workerGroup)}
+	acls := slices.Concat([]string{"acls", "--connect-principal", "User:mm2", "--group", m.job.Name}, workers, logins, topicFlags)
 	script, missing := m.run(0, acls...).stdout, m.run(3, append(acls, "--missing")...).stdout
 	if !slices.Equal(slices.Sorted(strings.Lines(script)), slices.Sorted(strings.Lines(missing))) {
 		m.t.Error("the brokers have no ACL, but --missing does not print all of them")
@@ -102,8 +102,8 @@ func (m *migration) migrateWithACLs(topicFlags, initFlags []string) {
 	m.grant(script)
 
 	login := m.startSecuredWorker()
-	m.run(0, slices.Concat([]string{"init", "--connect", m.Worker.RESTURL, "--connect-principal", "User:mm2", "--group", m.job.Name,
-		"--source-security", login, "--target-security", login}, job, initFlags)...)
+	connector := []string{"--connect", m.Worker.RESTURL, "--connect-principal", "User:mm2", "--source-security", login, "--target-security", login}
+	m.run(0, slices.Concat([]string{"init", "--group", m.job.Name}, connector, job, initFlags)...)
 	m.edit(`by: ""`, "by: li", "autoRestartOff: {value: false}", "autoRestartOff: {value: true}", "# maxDuplicates:", "maxDuplicates:",
 		"flushTimeout: 30s", "flushTimeout: 2s")
 	m.expect(m.run(0, "-f", "migration.yaml", "acls", "--missing").stdout, "no missing ACLs")
