@@ -97,3 +97,15 @@ func TestInitKeepsTheJobsCompressionIfTheWorkersAllowIt(t *testing.T) {
 		})
 	}
 }
+
+func TestInitNamesARecordAboveTheDefaultRequestSize(t *testing.T) {
+	f := startJob(t, withGzipSink())
+	f.StopLoad()
+	f.produceLarge(3_000_000)
+	f.must(f.JobManager.CatchUp(t.Context()))
+	found, err := workspace.Init(t.Context(), f.path, f.setup(), workspace.Options{})
+	f.must(err)
+	if notes := strings.Join(found.Assessment.Notes, "\n"); !strings.Contains(notes, "The largest record in the sample of topic orders has 3000000 bytes") {
+		t.Errorf("the notes are %q, want one that names the record's size", notes)
+	}
+}
