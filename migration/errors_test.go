@@ -25,6 +25,7 @@ func TestTheLibraryPageListsEveryErrorWithItsExitStatus(t *testing.T) {
 		"journal.ErrInconsistent":        journal.ErrInconsistent,
 		"journal.ErrAltered":             journal.ErrAltered,
 		"ErrNotKnown":                    migration.ErrNotKnown,
+		"ErrJobFailed":                   migration.ErrJobFailed,
 		"ErrNotStopped":                  migration.ErrNotStopped,
 		"ErrConflict":                    migration.ErrConflict,
 		"ErrPartlyCommitted":             migration.ErrPartlyCommitted,
