@@ -37,12 +37,12 @@ func (c *Case) afterStop() *Case {
 	f, q := c.Facts, c.Question
 	if f.Surroundings != nil {
 		f.Surroundings = new(*f.Surroundings)
-		f.endWrites(q)
-		f.endTransactions()
+		endWrites(f.Surroundings, q)
+		endTransactions(&f)
 	}
 	if q.Origin != offsetmap.FromPredecessor {
-		f.endCommits(q)
-		q.assumeStop(&f)
+		endCommits(&f, q)
+		assumeStop(&f, &q)
 	}
 	return &Case{Facts: f, Question: q, own: c.own, beforeStop: c}
 }
@@ -56,7 +56,7 @@ func (c *Case) observed() *Case {
 }
 
 // assumeStop ends the job, and makes the snapshot its last one.
-func (q *Question) assumeStop(f *Facts) {
+func assumeStop(f *Facts, q *Question) {
 	end, kind := offsetmap.StoppedWithSavepoint, flinkrest.SyncSavepoint
 	switch stated := q.Attestations.FlinkStopped; {
 	case q.Stop == StopByCancel:
@@ -83,7 +83,7 @@ func (q *Question) assumeStop(f *Facts) {
 }
 
 // endCommits removes what the job has committed to its group since it was at the positions.
-func (f *Facts) endCommits(q Question) {
+func endCommits(f *Facts, q Question) {
 	f.GroupMovement.Moved = nil
 	committed, known := f.Group.Get()
 	if !known {
@@ -103,8 +103,7 @@ func (f *Facts) endCommits(q Question) {
 
 // endWrites removes what the job has written since it was at the positions, and commits the
 // transactions of its snapshot.
-func (f *Facts) endWrites(q Question) {
-	s := f.Surroundings
+func endWrites(s *Surroundings, q Question) {
 	if m, known := s.Movement.Get(); known {
 		m.Target, m.Writers = nil, offsetmap.Absent[[]Writer]()
 		s.Movement = offsetmap.Known(m)
@@ -127,7 +126,7 @@ func (f *Facts) endWrites(q Question) {
 }
 
 // endTransactions ends the open transactions of the target, except those that are hanging.
-func (f *Facts) endTransactions() {
+func endTransactions(f *Facts) {
 	// target/hanging-transaction reports the error.
 	all, _ := (&Case{Facts: *f}).hung(f.TargetOpen, f.Surroundings.TargetOwners, &Reporter{})
 	var hanging []OpenTransaction

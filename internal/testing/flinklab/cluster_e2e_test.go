@@ -85,6 +85,7 @@ func TestStatementSetsPatternsAndLegacyJobsCopy(t *testing.T) {
 	}
 	for _, version := range ClusterVersions() {
 		t.Run(version, func(t *testing.T) {
+			t.Parallel()
 			broker, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.MaxVersions(kversion.V3_6_0()), kfake.SeedTopics(1, "in.a", "large", "set-a", "set-large", "later", "legacy"),
 				kfake.EnableSASL(), kfake.Superuser("SCRAM-SHA-512", "flink", "secret"))
 			if err != nil {
