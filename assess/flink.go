@@ -75,7 +75,7 @@ func (r *Result) readJob(ctx context.Context, req Request) (*flinkJob, error) {
 		return nil, err
 	}
 	r.JobID, r.JobName, r.FlinkVersion = id, job.Name, server.FlinkVersion
-	r.Sources = job.sources()
+	r.Sources = job.count(flinkrest.Vertex.Sources)
 	if job.where, err = flink.WhereClauses(ctx, id); err != nil {
 		return nil, err
 	}
@@ -288,24 +288,10 @@ func (j *flinkJob) otherSources() []string {
 	return other
 }
 
-func (j *flinkJob) sources() int {
-	n := 0
+// count returns the number of operators of a kind, such as [flinkrest.Vertex.Sinks].
+func (j *flinkJob) count(kind func(flinkrest.Vertex) []string) (n int) {
 	for _, v := range j.Vertices {
-		n += len(matching(v.Operators(), func(name string) bool { return strings.HasPrefix(name, "Source: ") }))
-	}
-	return n
-}
-
-// sinks counts the operators that write. A committer belongs to a writer.
-func (j *flinkJob) sinks() int {
-	n := 0
-	for _, v := range j.Vertices {
-		intermediate := v.Intermediate()
-		for _, name := range v.Operators() {
-			if !slices.Contains(intermediate, name) && !strings.HasPrefix(name, "Source: ") && !strings.Contains(name, "Committer") {
-				n++
-			}
-		}
+		n += len(kind(v))
 	}
 	return n
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -275,8 +276,9 @@ func (r *Result) judgeJob(job *flinkJob) {
 		}
 	}
 	r.judgeSources(job)
-	if sinks := job.sinks(); sinks > len(r.Topics) && len(r.Topics) > 0 && len(job.shared) == 0 {
-		r.decide("", fmt.Sprintf("The job has more sinks (%d) than source topics (%d).", sinks, len(r.Topics)), "Check that nothing depends on the other sinks, because the cutover stops the whole job.")
+	if sinks := job.count(flinkrest.Vertex.Sinks); sinks > r.Sources && len(r.Topics) > 0 && len(job.shared) == 0 {
+		r.decide("", fmt.Sprintf("The job has more sinks (%d) than sources (%d).", sinks, r.Sources),
+			"Check that nothing depends on the other sinks, because the cutover stops the whole job. Then waive flink/not-replaced.")
 	}
 }
 

@@ -59,7 +59,10 @@ func (m *Migration) assessRunningJob(ctx context.Context, req PlanRequest, topic
 	for _, t := range result.Topics {
 		largest[t.Source] = t.LargestRecord
 		if !slices.Contains(topics, t.Source) {
-			continue // flink/not-replaced
+			if req.Origin == offsetmap.FromGroup { // with a savepoint, flink/not-replaced reports it
+				warn(t.Source, fmt.Sprintf("the job also reads %s, which is not in this migration; nothing will copy that topic after the job has stopped", t.Source))
+			}
+			continue
 		}
 		if t.DropsTombstones && len(reasons) == 0 {
 			warn(t.Source, fmt.Sprintf("the job drops the tombstones of %s, but MirrorMaker 2 will copy them, so consumers will receive null values", t.Source))

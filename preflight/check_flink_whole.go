@@ -109,8 +109,8 @@ func notReplaced(c *Case, r *Reporter) {
 	case job.Sources == 0: // there is no savepoint to compare with
 	case sources > job.Sources:
 		report("sources", "the job has %s, and this migration knows the Kafka offsets of only %d", english.Count(sources, "source"), job.Sources)
-	case sinks > len(job.Topics):
-		report("sinks", "the job has %s for %s, and the connector writes only one copy of each topic", english.Count(sinks, "sink"), english.Count(len(job.Topics), "topic"))
+	case sinks > job.Sources:
+		report("sinks", "the job has %s for %s, and the connector writes only one copy of each topic", english.Count(sinks, "sink"), english.Count(job.Sources, "source"))
 	}
 }
 

@@ -32,12 +32,14 @@ func TestNotReplacedNamesEachPartOfTheJobThatIsLeftOut(t *testing.T) {
 		vertices []string
 		want     []string
 	}{
-		"a statement set":      {preflight.JobExtent{Topics: planned, Sources: 2, Whole: true}, []string{chain, chain}, nil},
-		"another source":       {preflight.JobExtent{Topics: append(slices.Clone(planned), "refunds"), Sources: 2, Whole: true}, []string{chain, chain}, []string{"block refunds"}},
-		"a wave":               {preflight.JobExtent{Topics: append(slices.Clone(planned), "refunds"), Sources: 2}, []string{chain, chain}, []string{"info refunds"}},
-		"another cluster":      {preflight.JobExtent{Topics: planned, Sources: 1, OtherClusters: []string{"b"}, Whole: true}, []string{chain}, []string{"block cluster:b"}},
-		"a stateless source":   {preflight.JobExtent{Topics: planned, Sources: 1, Whole: true}, []string{chain, "Source: Custom -> Sink: Print"}, []string{"block sources"}},
-		"a topic copied twice": {preflight.JobExtent{Topics: planned, Sources: 2, Whole: true}, []string{chain, "Source: Kafka -> (a: Writer -> a: Committer, b: Writer -> b: Committer)"}, []string{"block sinks"}},
+		"a statement set":              {preflight.JobExtent{Topics: planned, Sources: 2, Whole: true}, []string{chain, chain}, nil},
+		"another source":               {preflight.JobExtent{Topics: append(slices.Clone(planned), "refunds"), Sources: 2, Whole: true}, []string{chain, chain}, []string{"block refunds"}},
+		"operators that Flink adds":    {preflight.JobExtent{Topics: planned, Sources: 1, Whole: true}, []string{"Source: src[1] -> Timestamps/Watermarks -> Calc[2] -> ConstraintEnforcer[3] -> dst[3]: Writer -> dst[3]: Committer"}, nil},
+		"a second sink for all topics": {preflight.JobExtent{Topics: planned, Sources: 1, Whole: true}, []string{"Source: Kafka -> (Sink: Writer, Sink: JDBC)"}, []string{"block sinks"}},
+		"a wave":                       {preflight.JobExtent{Topics: append(slices.Clone(planned), "refunds"), Sources: 2}, []string{chain, chain}, []string{"info refunds"}},
+		"another cluster":              {preflight.JobExtent{Topics: planned, Sources: 1, OtherClusters: []string{"b"}, Whole: true}, []string{chain}, []string{"block cluster:b"}},
+		"a stateless source":           {preflight.JobExtent{Topics: planned, Sources: 1, Whole: true}, []string{chain, "Source: Custom -> Sink: Print"}, []string{"block sources"}},
+		"a topic copied twice":         {preflight.JobExtent{Topics: planned, Sources: 2, Whole: true}, []string{chain, "Source: Kafka -> (a: Writer -> a: Committer, b: Writer -> b: Committer)"}, []string{"block sinks"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -108,7 +108,7 @@ func (v Vertex) Sources() []string {
 // Sinks returns the [Vertex.Operators] that are named like a sink. A committer belongs to a writer,
 // and is left out.
 func (v Vertex) Sinks() []string {
-	others := append(v.BeyondCopying(), v.Sources()...)
+	others := append(v.Intermediate(), v.Sources()...)
 	return slices.DeleteFunc(v.Operators(), func(name string) bool { return slices.Contains(others, name) || strings.Contains(name, "Committer") })
 }
 
