@@ -472,11 +472,10 @@ func TestRebalancingWorkersAreReported(t *testing.T) {
 				return nil
 			}
 		}, blocks, "its members were"},
-		"tasks keep moving during the observation window": {func(l *lab) {
+		"the leader keeps moving during the observation window": {func(l *lab) {
 			l.probe.Calm, l.probe.Window = 0, time.Hour
-			work := &l.workerMember.assigned.Assignment[0]
-			l.during(func() { work.Tasks = append(work.Tasks, int16(len(work.Tasks))); l.grow() })
-		}, blocks, "had the assignment"},
+			l.during(func() { l.workerMember.assigned.LeaderURL += "x"; l.grow() })
+		}, blocks, "its leader was"},
 		"a rebalance began and ended between the samples": {func(l *lab) {
 			l.during(func() {
 				taken := make(chan struct{})
@@ -538,6 +537,18 @@ func TestOneRebalanceInTheObservationWindowDoesNotBlock(t *testing.T) {
 	l := newLab(t, setup{})
 	l.probe.Calm, l.probe.Window = 0, time.Hour
 	l.during(sync.OnceFunc(func() { l.workerMember.assigned.Assignment[0].Tasks = []int16{-1, 0}; l.grow() }))
+	l.finds("worker/rebalancing")
+}
+
+func TestWorkersThatKeepGettingNewTasksDoNotBlock(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, setup{})
+	l.probe.Calm, l.probe.Window = 0, time.Hour
+	l.during(func() {
+		tasks := &l.workerMember.assigned.Assignment[0].Tasks
+		*tasks = append(*tasks, int16(len(*tasks)))
+		l.grow()
+	})
 	l.finds("worker/rebalancing")
 }
 

@@ -42,6 +42,15 @@ func (g ConnectGroup) memberIDs() (ids []string) {
 	return ids
 }
 
+// work returns the connectors and tasks of all members, sorted.
+func (g ConnectGroup) work() (all []string) {
+	for _, m := range g.Members {
+		all = append(all, m.Assigned...)
+	}
+	slices.Sort(all)
+	return all
+}
+
 // ConnectMember describes a Connect worker as a member of its [ConnectGroup].
 type ConnectMember struct {
 	ID string
@@ -131,12 +140,15 @@ const strangerLeavesWithin = 30 * time.Second
 
 // watchLonger watches a group for further windows if the readings are not conclusive:
 //
-//   - Any change of a connector causes a rebalance. Unless Calm forbids even that, a rebalance among the
-//     same workers counts only if another follows.
+//   - Any change of a connector causes a rebalance, so shared workers have many. Unless Calm forbids even
+//     those, a rebalance among the same workers counts only if their work is the same, and another follows.
 //   - A member that joined with an old config offset has either caught up since, or will soon leave.
 func (p Probe) watchLonger(ctx context.Context, home workersHome, report connectrest.ProbeReport, looks ConnectLooks) (ConnectLooks, error) {
 	first, watched, forgiven := looks.First, looks.Over, p.Calm > 0
 	for slices.Equal(first.memberIDs(), looks.Later.memberIDs()) {
+		if p.Calm == 0 && looks.Later.State == groupStable && looks.Later.work() != nil && !slices.Equal(looks.First.work(), looks.Later.work()) {
+			looks.First = looks.Later
+		}
 		rebalanced := looks.First.State != groupStable || looks.movedBetween() != ""
 		behind := slices.ContainsFunc(looks.Later.Members, func(m ConnectMember) bool { return m.behind })
 		// A window below a second asks for no wait, as after the stop of the job.
