@@ -285,6 +285,9 @@ func lastScreen(w io.Writer, done *workspace.CutoverResult, dir string) {
 	fmt.Fprintln(w, verdict)
 	if p := done.Proof; p != nil && !isIdle(p) {
 		fmt.Fprintf(w, "The target has %d of %s since the stop: missing %d, altered %d, out of order %d, duplicates %d.\n", p.Copied, english.Count(p.Records, "record"), p.Missing, p.Altered, p.OutOfOrder, p.Repeated)
+		if i := slices.IndexFunc(p.Partitions, func(one migration.PartitionProof) bool { return one.Outcome == "proven" && one.Reason != "" }); i >= 0 {
+			fmt.Fprintf(w, "In %s, %s.\n", p.Partitions[i].TopicPartition, p.Partitions[i].Reason)
+		}
 		if p.Lost > 0 {
 			fmt.Fprintf(w, "A waiver has accepted the loss of %s.\n", english.Count(p.Lost, "expired offset"))
 		}

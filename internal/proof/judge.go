@@ -264,7 +264,7 @@ func (p *partition) verdict(o *Options, c Counts, moved bool) (PartitionOutcome,
 	case c.Source == 0:
 		return PartitionNothingToCopy, ""
 	case p.untimedSource:
-		return PartitionProven, "timestamps were not compared, because the source topic has records without one"
+		return PartitionProven, "timestamps were not compared, because the source partition has records without one"
 	default:
 		return PartitionProven, ""
 	}

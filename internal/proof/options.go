@@ -94,7 +94,7 @@ type Options struct {
 	Ignore Ignore
 
 	// StampsUntimed says that the copier gives a timestamp to a record without one, as MirrorMaker 2
-	// does. If [Run] meets such a record, it begins again, and does not compare that topic's timestamps.
+	// does. If [Run] meets such a record, it begins again, and does not compare that partition's timestamps.
 	StampsUntimed bool
 
 	// OtherWriters is [Partition.OtherWriters] for every group of [RunUnordered].

@@ -16,7 +16,7 @@ type partition struct {
 	next, end, targetEnd int64
 	from                 int64 // source records from C up to here are compared
 	timestamps           Timestamps
-	// untimedSource says that timestamps are not compared because the source topic has records without one.
+	// untimedSource says that timestamps are not compared because the source partition has records without one.
 	// metUntimed says that such a record was read while they are compared. The source is then read no further.
 	untimedSource bool
 	metUntimed    atomic.Bool

@@ -34,7 +34,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	defer cancel()
 	var r *runner
 	var stopped error
-	for untimed := map[string]bool{}; r == nil || stopped == nil && bounded.Err() == nil && r.addUntimed(untimed); {
+	for untimed := map[offsetmap.TopicPartition]bool{}; r == nil || stopped == nil && bounded.Err() == nil && r.addUntimed(untimed); {
 		var err error
 		if r, err = prepare(bounded, &o, untimed); err != nil {
 			return Report{}, err
@@ -98,8 +98,8 @@ func (r *runner) cluster(w sideID) Cluster {
 }
 
 // prepare reads the log offsets, describes the topics and creates the clients. The timestamps of the
-// source topics in untimed are not compared.
-func prepare(ctx context.Context, o *Options, untimed map[string]bool) (*runner, error) {
+// source partitions in untimed are not compared.
+func prepare(ctx context.Context, o *Options, untimed map[offsetmap.TopicPartition]bool) (*runner, error) {
 	r := &runner{Options: o, lastProgressed: time.Now(), progressed: -1, finished: make(chan struct{})}
 	r.topics[sourceSide] = topicsOf(o.Partitions, func(p Partition) offsetmap.TopicPartition { return p.Source })
 	r.topics[targetSide] = topicsOf(o.Partitions, func(p Partition) offsetmap.TopicPartition { return p.Target })
@@ -119,11 +119,11 @@ func prepare(ctx context.Context, o *Options, untimed map[string]bool) (*runner,
 	r.digester = NewDigester(o.Ignore)
 	for _, spec := range o.Partitions {
 		target := policies[targetSide][spec.Target.Topic]
-		if untimed[spec.Source.Topic] {
+		if untimed[spec.Source] {
 			target.Timestamps = Stamped
 		}
 		p := newPartition(spec, o, policies[sourceSide][spec.Source.Topic], target)
-		p.untimedSource = untimed[spec.Source.Topic]
+		p.untimedSource = untimed[spec.Source]
 		p.begin(r.ranges[sourceSide][p.Source], r.ranges[targetSide][p.Target], o.Lookback)
 		r.parts = append(r.parts, p)
 	}
@@ -147,12 +147,12 @@ func prepare(ctx context.Context, o *Options, untimed map[string]bool) (*runner,
 	return r, nil
 }
 
-// addUntimed adds the source topics in which this run has met a record without a timestamp, and
+// addUntimed adds the source partitions in which this run has met a record without a timestamp, and
 // reports whether there are any. The comparison must then begin again.
-func (r *runner) addUntimed(topics map[string]bool) (some bool) {
+func (r *runner) addUntimed(partitions map[offsetmap.TopicPartition]bool) (some bool) {
 	for _, p := range r.parts {
 		if p.metUntimed.Load() {
-			topics[p.Source.Topic], some = true, true
+			partitions[p.Source], some = true, true
 		}
 	}
 	return some
