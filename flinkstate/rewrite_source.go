@@ -104,7 +104,7 @@ func (w *rewriting) divide(r Rewrite, sources Selection) []Rewrite {
 		case len(readers[tp.Topic]) == 1:
 			return readers[tp.Topic][0]
 		}
-		w.problem(PartitionNotInState, tp, "the state has no split for this partition, and does not show which of the job's sources would read it: name that source in Rewrite.Readers")
+		w.problem(PartitionNotInState, tp, "the state has no split for this partition, and does not show which of the job's sources would read it: name that source in Rewrite.Readers, or give Flink the rollback offsets in another form")
 		return &Rewrite{Next: map[offsetmap.TopicPartition]offsetmap.NextOffset{}}
 	}
 	for tp, next := range r.Next {

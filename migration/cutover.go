@@ -325,7 +325,7 @@ func (c *cutover) replacePlan(ctx context.Context, stop *journal.Entry, justStop
 		return hint.WithFix(fmt.Errorf("the job was stopped at %s, and without Flink's REST API the cutover cannot see whether it was restarted since. "+
 			"If it is still stopped, pass %s as its final savepoint. Otherwise stop it, and pass its new savepoint", offsetmap.At(stop.At), stop.Stop.Savepoint), passSavepoint)
 	}
-	c.Plan, err = c.plan(ctx, justStopped)
+	c.Plan, err = c.plan(ctx, justStopped, stop != nil && stop.Stop.CancelAt != "")
 	return err
 }
 
@@ -349,7 +349,7 @@ var transientAfterStop = []string{
 }
 
 // plan makes and stores the plan. Just after the stop, it waits for the settling findings to end.
-func (c *cutover) plan(ctx context.Context, justStopped bool) (plan *offsetmap.Plan, err error) {
+func (c *cutover) plan(ctx context.Context, justStopped, canceled bool) (plan *offsetmap.Plan, err error) {
 	m, req := c.m, c.req.PlanRequest
 	if m.factsBeforeStop == nil && m.connectorConfig != nil { // somebody else has stopped the job, or a rollback has deleted the connector
 		if _, err := m.Create(ctx); err != nil {
@@ -369,9 +369,10 @@ func (c *cutover) plan(ctx context.Context, justStopped bool) (plan *offsetmap.P
 	deadline := m.now().Add(30 * time.Second)
 	for pause := 10 * time.Millisecond; ; pause = min(2*pause, time.Second) {
 		mayWait := justStopped && m.now().Before(deadline)
-		// This is much faster than a plan, so an exactly-once sink does not cost a second one.
+		// This is much faster than a plan, so an exactly-once sink does not cost a second one. A job
+		// was canceled only after these commits, and may have reused their transactional ids.
 		err = nil
-		if mayWait {
+		if mayWait && !canceled {
 			err = offsetmap.Blocked(preflight.Probe{Target: m.cfg.Target.Admin, Sinks: req.Snapshot.Sinks}.SinksCommitted(ctx))
 		}
 		if err == nil {

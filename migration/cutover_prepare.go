@@ -169,7 +169,7 @@ func (c *cutover) prepareAndStop(ctx context.Context, before []journal.Entry, id
 	}
 	recheckErr := c.createAndRecheck(ctx, trial)
 	if recheckErr == nil {
-		c.readAhead(ctx)
+		c.readAhead(ctx) // first, because the job duplicates what it copies after the next savepoint
 		recheckErr = c.saveLegacyOffsets(ctx, trial, stop)
 	}
 	entries, err := c.m.cfg.Journal.Read(ctx)
@@ -273,7 +273,7 @@ func (c *cutover) checkFinalIsReadable(ctx context.Context, t trial) error {
 
 func unreadable(what string, err error) error {
 	return hint.WithFix(fmt.Errorf("the job keeps running, because %s cannot be read from here, and the final savepoint would not be readable either: %w", what, err),
-		"set flink.savepointDir to a directory that this program can read, and let a stop command write or copy its savepoint there")
+		"set flink.savepointDir to a directory that this program can read; if there is a stop command, give it the same directory")
 }
 
 // newStop describes the stop for the journal. A stop through the REST API gets its own directory.

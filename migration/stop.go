@@ -318,7 +318,7 @@ func (m *Migration) requestStop(ctx context.Context, s *journal.JobStop, stopper
 	case s.CancelAt != "" && cancels && repeated:
 		return s.CancelAt, canceler.CancelResult(ctx, job.ID)
 	case s.CancelAt != "" && cancels:
-		return s.CancelAt, canceler.Cancel(ctx, job.ID, s.Application)
+		return s.CancelAt, canceler.Cancel(ctx, job.ID, s.ExitsWithJob)
 	case s.CancelAt == "" && s.REST && stops:
 		return stopByREST(ctx, server, s, repeated)
 	case s.REST || stopper == nil:

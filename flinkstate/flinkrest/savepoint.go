@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"strings"
 	"time"
@@ -178,20 +179,34 @@ func (c *Client) EvidenceAfter(ctx context.Context, s Stopped) (Evidence, error)
 // exitsWithin is how long an application cluster may take to exit after its job has finished.
 const exitsWithin = time.Minute
 
-// jobsAfter lists the jobs. An application cluster that has exited has none, whether its address is
-// dead or a proxy answers for it. Only a restarted cluster elects a leader after it should have exited.
+// jobsAfter lists the jobs. An application cluster that has exited has none. While it exits, it may
+// fail in any way.
 func (c *Client) jobsAfter(ctx context.Context, s Stopped) ([]JobSummary, error) {
 	if !s.Application {
 		return c.Jobs(ctx)
 	}
-	brief, cancel := context.WithTimeout(ctx, 2*time.Second)
-	defer cancel()
-	jobs, err := c.withBudget(-1).Jobs(brief)
 	end, _ := s.Job.End.Get()
-	e, answered := errors.AsType[*Error](err)
-	restarted := answered && strings.Contains(e.Message, "leader election") && c.clock.Now().Sub(end) >= exitsWithin
-	if !restarted && !errors.Is(err, ErrUnauthorized) && ctx.Err() == nil {
+	asking, exiting := ctx, c.clock.Now().Sub(end) < exitsWithin
+	if exiting {
+		var cancel context.CancelFunc
+		asking, cancel = context.WithTimeout(ctx, 2*time.Second)
+		defer cancel()
+	}
+	jobs, err := c.withBudget(-1).Jobs(asking)
+	if ctx.Err() == nil && (hasExited(err) || exiting && !errors.Is(err, ErrUnauthorized)) {
 		return jobs, nil
 	}
 	return jobs, err
+}
+
+// hasExited reports whether an error shows that no JobManager is at the address: the address is dead,
+// or a proxy answers for it. A JobManager that is slow, or that elects a leader, still exists.
+func hasExited(err error) bool {
+	e, failed := errors.AsType[*Error](err)
+	if !failed {
+		return false
+	}
+	timeout, _ := errors.AsType[net.Error](err)
+	hungUp := errors.Is(err, ErrNoAnswer) && (timeout == nil || !timeout.Timeout())
+	return hungUp || errors.Is(err, ErrUnreachable) || e.StatusCode == http.StatusNotFound || errors.Is(err, ErrNotReady) && !strings.Contains(e.Message, "leader election")
 }

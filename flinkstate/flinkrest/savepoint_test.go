@@ -275,6 +275,8 @@ func TestOnlyAnApplicationClusterMayBeSilentAfterAStop(t *testing.T) {
 		{http.StatusServiceUnavailable, "no healthy upstream", time.Hour, true, true},
 		{http.StatusServiceUnavailable, election, time.Second, true, true},
 		{http.StatusServiceUnavailable, election, time.Hour, true, false}, // the cluster has been restarted
+		{http.StatusInternalServerError, "", time.Second, true, true},
+		{http.StatusInternalServerError, "", time.Hour, true, false},
 		{http.StatusBadGateway, "", time.Second, false, false},
 		{http.StatusUnauthorized, "", time.Second, true, false},
 	} {
