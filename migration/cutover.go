@@ -427,7 +427,7 @@ func (c *cutover) start(ctx context.Context) error {
 	case approval.Digest == c.Plan.Digest:
 	case resumed:
 		c.Stage, c.Unapproved = StageStarted, ""
-		return m.AwaitRunning(ctx)
+		return m.ConfirmCopying(ctx, c.Plan)
 	case sent && c.connectorRuns(ctx): // only the checks after the resume are left of the approved start
 		i := slices.IndexFunc(entries, func(e journal.Entry) bool { return e.Act == journal.OpResume && e.Plan == c.Plan.Digest })
 		approval, c.Unapproved = Approval{Digest: c.Plan.Digest, By: entries[i].Approved}, ""
@@ -463,7 +463,7 @@ func (c *cutover) prove(ctx context.Context, m *Migration) (err error) {
 		return err
 	}
 	if err == nil || ExitStatus(err) == ExitNotProven {
-		if stopped := m.AwaitRunning(ctx); stopped != nil {
+		if stopped := m.ConfirmCopying(ctx, c.Plan); stopped != nil {
 			err = errors.Join(stopped, err)
 		}
 	}

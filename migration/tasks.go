@@ -10,6 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -20,14 +21,42 @@ import (
 // warnAfter is how long a task or a partition may be late before a warning names it.
 const warnAfter = 5 * time.Second
 
-// AwaitRunning returns when the connector and every one of its tasks are RUNNING. A proof covers only
-// the records up to its end offsets, so a cutover is done only if this succeeds after the proof.
-// [Migration.Start] and [Migration.Cutover] call it themselves.
+// ConfirmCopying checks that the connector has replaced the job of a started plan now: the connector
+// and all its tasks are RUNNING, and Flink does not run the job again. A proof covers only the records up
+// to its end offsets, so a cutover is done only if this succeeds after the proof. [Migration.Cutover]
+// calls it itself.
 //
-// The error wraps [ErrNoProgress] if a task has failed, or is not running within [WithStartTimeout].
-func (m *Migration) AwaitRunning(ctx context.Context) error {
+// The error wraps [ErrDrift] if the job runs again. It wraps [ErrNoProgress] if a task has failed, or
+// is not running within [WithStartTimeout].
+func (m *Migration) ConfirmCopying(ctx context.Context, plan *offsetmap.Plan) error {
+	if plan == nil {
+		return plan.Check()
+	}
+	if again := m.restartedJob(ctx, plan); again != "" {
+		return &hint.NextError{
+			Err:  fmt.Errorf("%w: the old job runs again, and duplicates what connector %s copies: cancel job %s, and turn off whatever has restarted it", ErrDrift, m.cfg.Connector, again),
+			Next: []string{"cutover"}, When: ", after the job has ended",
+		}
+	}
 	_, err := m.awaitRunning(ctx)
 	return err
+}
+
+// restartedJob returns the id of a running job that is the plan's job or has its name, or "". The Flink
+// cluster may be gone for good, so no answer is needed. A job that was only partly replaced may run again.
+func (m *Migration) restartedJob(ctx context.Context, plan *offsetmap.Plan) string {
+	if m.flink == nil || m.partOfJob || len(preflight.NotReplaced(plan.Body.Findings)) > 0 {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	facts := preflight.Facts{FlinkJob: m.flinkJob, Flink: factOf(m.flinkServer().Evidence(ctx, m.flinkJob))}
+	for _, f := range offsetmap.Accept(facts.AgainstPlan(plan), plan.Body.Acceptances) {
+		if preflight.JobRuns(f) && f.Accepted == nil {
+			return f.Scope
+		}
+	}
+	return ""
 }
 
 func (m *Migration) awaitRunning(ctx context.Context) (connectrest.Status, error) {

@@ -236,7 +236,7 @@ func (w *Workspace) prove(ctx context.Context, o CutoverOptions, result *Cutover
 	var verdict, reportErr, evidenceErr error
 	result.Proof, verdict = w.Watch(ctx, WatchOptions{Within: o.Within, Progress: o.Progress})
 	if verdict == nil || migration.ExitStatus(verdict) == migration.ExitNotProven {
-		if err := s.Steps.AwaitRunning(ctx); err != nil {
+		if err := s.Steps.ConfirmCopying(ctx, result.Plan); err != nil {
 			verdict = errors.Join(err, verdict)
 		}
 	}
