@@ -64,6 +64,9 @@ func (m *Migration) assessRunningJob(ctx context.Context, req PlanRequest, topic
 			}
 			continue
 		}
+		if t.Compared == 0 && t.Target == t.Source && slices.ContainsFunc(result.Topics, func(other assess.Topic) bool { return other.Renames }) {
+			warn(t.Source, fmt.Sprintf("not proven: the job renames other topics, and no record of %s could be compared; check that the job writes it under the same name", t.Source))
+		}
 		if t.DropsTombstones && len(reasons) == 0 {
 			warn(t.Source, fmt.Sprintf("the job drops the tombstones of %s, but MirrorMaker 2 will copy them, so consumers will receive null values", t.Source))
 		}

@@ -3,6 +3,7 @@ package migration
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -79,6 +80,14 @@ func DecodeDraft(text []byte) (*Draft, error) {
 // warning that the draft lacks. Only then does the draft's approval cover the plan.
 func (d *Draft) Difference(plan offsetmap.Body) string {
 	was := d.Body
+	before, after := partitionCounts(was), partitionCounts(plan)
+	for _, topic := range slices.Sorted(maps.Keys(after)) {
+		if before[topic] == 0 {
+			return fmt.Sprintf("the job now also reads topic %s, which the draft does not have", topic)
+		} else if before[topic] != after[topic] {
+			return fmt.Sprintf("the number of partitions of topic %s has changed from %d to %d since the draft", topic, before[topic], after[topic])
+		}
+	}
 	for _, part := range []struct {
 		what string
 		same bool
@@ -118,6 +127,14 @@ func (d *Draft) Difference(plan offsetmap.Body) string {
 		}
 	}
 	return ""
+}
+
+func partitionCounts(b offsetmap.Body) map[string]int {
+	counts := map[string]int{}
+	for _, r := range b.Rows {
+		counts[r.Topic]++
+	}
+	return counts
 }
 
 // sameButUntracked compares a connector that did not exist yet with one whose worker does not

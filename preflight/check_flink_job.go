@@ -80,7 +80,7 @@ func flinkJobChecks() []Check {
 		Acceptable: offsetmap.Exact,
 		Looks:      examines + ", and the other jobs with the same name. The scope is the id of the running job. A history server knows only ended jobs, so the check warns if one answers",
 		Why:        "A restored or resubmitted job usually has a new id but the same name. It writes to the same target as the original job.",
-		Remedy:     again + " If it is an unrelated job with the same name, accept the finding by that job's id.",
+		Remedy:     strings.Replace(again, "<JOB>", "<SCOPE>", 1) + " If it is an unrelated job with the same name, accept the finding by that job's id.",
 		Judge:      sameNameRunning,
 	}, {
 		ID:         flinkArea + "namesake-ran",

@@ -39,7 +39,7 @@ func wholeJobChecks() []Check {
 		Looks: "the topics and clusters of every source in the savepoint, and the job's numbers of sources and sinks, compared with the migration. The scope is a topic, cluster:NAME, sources or sinks. " +
 			"Outside a cutover, only a topic of the selected sources blocks",
 		Why:    "The stop ends the whole job. Nothing copies what the connector leaves out, and no error is reported.",
-		Remedy: "Add the topic to the migration and to the connector, and do not select a single source. If the job follows a topic pattern, give the connector that pattern. If something else takes over that part of the job, or nobody needs it, accept the finding by its scope.",
+		Remedy: "If the job has gained a topic, run init again in a new directory, with its topic pattern if it has one. Otherwise migrate all sources, and list the topic both in the migration's topics and in the connector's. If something else takes over that part of the job, or nobody needs it, accept the finding by its scope.",
 		Judge:  notReplaced,
 	}, {
 		ID:         CheckLaterTopics,

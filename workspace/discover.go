@@ -95,7 +95,7 @@ func (n *initializer) checkPattern(ctx context.Context) error {
 		return hint.Usagef("Setup.TopicPattern: %s matches none of the job's topics, %s: it must match a whole name", n.TopicPattern, english.List(m.Topics, 3))
 	case len(m.Rename) > 0:
 		return hint.Usagef("Setup.TopicPattern: the job renames %s, and a connector that renames topics cannot name or create later ones. "+
-			"If every target topic is PREFIX.TOPIC, give PREFIX as Setup.SourceAlias. Otherwise leave out the pattern", english.List(slices.Sorted(maps.Keys(m.Rename)), 3))
+			"Only a common prefix that ends with a dot works: for dc1.TOPIC, give dc1 as Setup.SourceAlias. Otherwise leave out the pattern", english.List(slices.Sorted(maps.Keys(m.Rename)), 3))
 	}
 	return session.AskCluster(ctx, m.SourceCluster, m.Source.Bootstrap, func(admin *kadm.Client) error {
 		source, err := kafkaread.Topics(ctx, admin)

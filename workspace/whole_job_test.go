@@ -12,18 +12,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
+	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 	"github.com/flinkmm2/flinkmm2/workspace"
 	"github.com/flinkmm2/flinkmm2/workspace/workspacetest"
 )
 
-func createTopic(t *testing.T, brokers []string, name string) {
+func createTopic(t *testing.T, brokers []string, name string, partitions int32) {
 	t.Helper()
 	admin, err := kadm.NewOptClient(kgo.SeedBrokers(brokers...))
 	if err == nil {
 		defer admin.Close()
-		_, err = admin.CreateTopic(t.Context(), 1, 1, nil, name)
+		_, err = admin.CreateTopic(t.Context(), partitions, 1, nil, name)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -33,8 +34,8 @@ func createTopic(t *testing.T, brokers []string, name string) {
 // withSecondSource adds a source that reads an empty topic.
 func withSecondSource(t *testing.T, topic string) workspacetest.Option {
 	return workspacetest.WithFlink(func(c *flinktest.Config) {
-		createTopic(t, c.Source, topic)
-		createTopic(t, c.Target, topic)
+		createTopic(t, c.Source, topic, 1)
+		createTopic(t, c.Target, topic, 1)
 		c.MoreSources = [][]string{{topic}}
 	})
 }
@@ -78,7 +79,7 @@ func TestRehearseCoversEverySourceOfAJobWithAPattern(t *testing.T) {
 
 func TestInitRefusesAPatternThatIsNotTheJobs(t *testing.T) {
 	f := startJob(t)
-	createTopic(t, f.Source, "ordinary")
+	createTopic(t, f.Source, "ordinary", 1)
 	for pattern, want := range map[string]string{
 		"ord":   "matches none of the job's topics",
 		"ord.*": "also matches ordinary, which the job does not read",
@@ -89,5 +90,29 @@ func TestInitRefusesAPatternThatIsNotTheJobs(t *testing.T) {
 		if _, err := workspace.Init(t.Context(), f.path, setup, workspace.Options{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", pattern, err, want)
 		}
+	}
+}
+
+func TestCutoverIsNotDoneWhileTheJobRunsAgain(t *testing.T) {
+	f, w := initialized(t)
+	done := f.cutover(w, workspace.CutoverOptions{})
+	f.must(f.JobManager.Restore(t.Context(), done.Savepoint))
+	again, err := w.Cutover(t.Context(), workspace.CutoverOptions{})
+	f.wantError(err, migration.ErrDrift, "cancel job "+f.JobManager.JobID())
+	if again.Stage != migration.StageStarted {
+		t.Errorf("the stage is %q, want %q", again.Stage, migration.StageStarted)
+	}
+}
+
+func TestDryRunWarnsOfAnEmptyTopicWhoseTargetIsOnlyAssumed(t *testing.T) {
+	f := startJob(t, withSecondSource(t, "refunds"), workspacetest.WithFlink(func(c *flinktest.Config) {
+		createTopic(t, c.Target, "dr_orders", workspacetest.Partitions)
+		c.Change = func(r *kgo.Record) bool { r.Topic = "dr_" + r.Topic; return true }
+	}))
+	f.initialize(f.setup())
+	draft, err := f.open().DryRun(t.Context())
+	f.must(err)
+	if !slices.ContainsFunc(draft.Body.Findings, func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Warn && f.Scope == "refunds" }) {
+		t.Errorf("the draft has no warning about the empty topic: %v", draft.Body.Findings)
 	}
 }

@@ -43,7 +43,7 @@ type app struct {
 	topics  map[string]string
 	metrics *prommetrics.Watch // served while watch runs; nil without --metrics-addr
 	reached bool               // a subcommand has begun; any earlier failure is a usage error
-	brief   bool               // written files are not listed
+	brief   bool               // the files that were written or left out are not listed
 	guided  bool               // the command is run, which says itself what comes next
 
 	rollingBack bool // the command is rollback or restore
@@ -204,7 +204,7 @@ func (a *app) step(name, short, long, next string, do func(context.Context) erro
 func (a *app) note(format string, args ...any) {
 	message := fmt.Sprintf(format, args...)
 	switch label, _, _ := strings.Cut(message, ": "); {
-	case label == "written" && a.brief:
+	case a.brief && (label == "written" || label == "left out"):
 	case slices.Contains([]string{"next", "hint", "note", "written"}, label):
 		term.Tell(a.asides(), message)
 	default:

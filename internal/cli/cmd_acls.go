@@ -116,7 +116,7 @@ var flagsOfACLSetup = strings.NewReplacer(
 func (a *app) readACLs(ctx context.Context, f aclFlags, o workspace.ACLOptions) ([]preflight.ACL, error) {
 	switch described := !reflect.ValueOf(f).IsZero(); {
 	case described && a.file != "":
-		return nil, hint.Usagef("-f names the clusters, the topics and the connector: leave out either -f or those flags")
+		return nil, hint.Usagef("-f names the clusters, the topics, the connector and its principal: leave out either -f or those flags")
 	case described:
 		setup, err := f.parsed()
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"os/signal"
 	"path/filepath"
 	"slices"
@@ -241,14 +242,19 @@ func (a *app) printCutover(s *session.Session, f cutoverFlags, done *workspace.C
 // lastScreen says in a few lines what is copying after the start, and what the proof has found.
 func lastScreen(w io.Writer, done *workspace.CutoverResult, dir string) {
 	b := done.Plan.Body
-	var topics []string
-	for i, r := range b.Rows {
-		switch {
-		case i > 0 && b.Rows[i-1].Topic == r.Topic:
-		case r.Topic == r.TargetTopic:
-			topics = append(topics, r.Topic)
-		default:
-			topics = append(topics, r.Topic+" to "+r.TargetTopic)
+	targets := map[string]string{}
+	for _, r := range b.Rows {
+		targets[r.Topic] = r.TargetTopic
+	}
+	if done.Proof != nil { // it also has later topics
+		for _, p := range done.Proof.Partitions {
+			targets[p.Topic] = p.TargetTopic
+		}
+	}
+	topics := slices.Sorted(maps.Keys(targets))
+	for i, topic := range topics {
+		if targets[topic] != topic {
+			topics[i] += " (as " + targets[topic] + ")"
 		}
 	}
 	state := "was started for"
@@ -287,6 +293,9 @@ func lastScreen(w io.Writer, done *workspace.CutoverResult, dir string) {
 		fmt.Fprintf(w, "The target has %d of %s since the stop: missing %d, altered %d, out of order %d, duplicates %d.\n", p.Copied, english.Count(p.Records, "record"), p.Missing, p.Altered, p.OutOfOrder, p.Repeated)
 		if i := slices.IndexFunc(p.Partitions, func(one migration.PartitionProof) bool { return one.Outcome == "proven" && one.Reason != "" }); i >= 0 {
 			fmt.Fprintf(w, "In %s, %s.\n", p.Partitions[i].TopicPartition, p.Partitions[i].Reason)
+		}
+		if p.Foreign > 0 {
+			fmt.Fprintf(w, "The target also has %s that another producer wrote.\n", english.Count(p.Foreign, "record"))
 		}
 		if p.Lost > 0 {
 			fmt.Fprintf(w, "A waiver has accepted the loss of %s.\n", english.Count(p.Lost, "expired offset"))
@@ -348,7 +357,7 @@ func (a *app) cutoverFailure(ctx context.Context, f cutoverFlags, done *migratio
 		return err // these have their own hints
 	case ctx.Err() != nil, errors.Is(err, migration.ErrOutcomeUnknown):
 		when = ", which continues where this run ended"
-	case errors.Is(err, migration.ErrApproval):
+	case errors.Is(err, migration.ErrApproval), f.approve != "" && done.Savepoint == "" && len(blocking(err)) > 0: // a fix can change the draft
 		next, when = []string{"cutover", "--dry-run"}, ", which prints a new draft"
 	case refusal != nil && errors.Is(err, migration.ErrDrift):
 		next, when = []string{"cutover"}, ", after you fix the cause and run "+a.command("plan", "--replace")

@@ -61,7 +61,7 @@ brokers. The connector has its own login: set it with --source-security and
 the SASL mechanism and the Kerberos service name are copied from the properties.
 
 init changes nothing on the clusters and overwrites no file.`,
-		"flinkmm2 -f migration.yaml cutover",
+		"flinkmm2 -f migration.yaml cutover --dry-run",
 		func(ctx context.Context) error { return a.initialize(ctx, f) })
 	cmd.Example = "  flinkmm2 init --flink http://jobmanager:8081 --job copy-orders --connect http://connect-1:8083 \\\n" +
 		"    --source-bootstrap kafka-a:9092 --target-bootstrap kafka-b:9092"
@@ -166,7 +166,7 @@ func (a *app) initialize(ctx context.Context, f initFlags) error {
 	written := fmt.Sprintf("written: %s, %s", path, filepath.Join(filepath.Dir(path), config.ConnectorFileName))
 	if d.Assessment != nil {
 		a.note("%s; fill in %s", written, linesToEdit(path, setup, d.Assessment))
-		a.next("cutover")
+		a.next("cutover", "--dry-run")
 		return nil
 	}
 	a.note("%s; review both, and fill in the attest section", written)
