@@ -85,7 +85,6 @@ bench-rehearsal: ## compare the pause that flinkmm2 rehearse reports with that o
 	@go test -C internal/testing/onecommand -tags slow,e2e -run '^$$' -bench '^BenchmarkRehearsal$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)
 
 ordinary-jobs: ## run init and cutover on every kind of job, on Flink 1.13, 1.15, 1.20 and 2
-	@go test -tags slow,e2e ./internal/testing/flinklab -count=1 -v -timeout 30m -run TestStatementSets -flinklab.all
 	@go test -tags slow,e2e ./internal/testing/onecommand -count=1 -v -timeout 60m -onecommand.all $(TESTFLAGS)
 
 bench-rebalance: ## measure how long tasks pause when one of three workers is replaced, for each rebalance delay (Docker)

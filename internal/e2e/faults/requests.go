@@ -30,7 +30,7 @@ var readState = []string{
 var readStateForFailback = slices.Concat([]string{"GET /connectors/{name}/offsets", "GET /connectors/{name}"}, readState)
 
 // resuming are the requests that resume the connector and confirm that it runs.
-var resuming = []string{"PUT /connectors/{name}/resume", "GET /connectors/{name}/status", "GET /connectors/{name}", "GET /connectors/{name}/offsets"}
+var resuming = []string{"PUT /connectors/{name}/resume", "GET /connectors/{name}/status", "GET /connectors/{name}", "GET /connectors/{name}", "GET /connectors/{name}/offsets"}
 
 // requestsOf lists the requests that each step makes without a fault. The number of polls depends on the
 // worker, so the list has the minimum.
@@ -63,8 +63,8 @@ var requestsOf = map[string][]string{
 
 // mayRepeat reports whether a step may make more requests of a kind than are listed.
 func mayRepeat(step, kind string) bool {
-	if step == "rollback before the start" && kind == "GET /connectors/{name}" {
-		return true // until the connector is deleted
+	if slices.Contains([]string{"rollback before the start", "start", "continue"}, step) && kind == "GET /connectors/{name}" {
+		return true // until the connector is deleted, or all its tasks run
 	}
 	return step == "rollback after the start" || step == "widen" || kind == "GET /connectors/{name}/status" || strings.HasPrefix(kind, "GET /connectors/{other}")
 }

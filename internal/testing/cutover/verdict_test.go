@@ -90,7 +90,6 @@ func simulated(tp topicPartition, log []simcopy.Record) []*kgo.Record {
 	return out
 }
 
-// A producer gives a record without a timestamp the current time, and so does MirrorMaker 2.
 func TestAnAlteredRecordIsReportedWithThePartThatDiffers(t *testing.T) {
 	t.Parallel()
 	stage, _ := embedded(t)
@@ -100,7 +99,7 @@ func TestAnAlteredRecordIsReportedWithThePartThatDiffers(t *testing.T) {
 	m, plan := env.startFromZero(t, []string{tp.Topic}, 1, 0)
 	env.stopCopying(t)
 	original := record(tp, 0)
-	original.Timestamp = time.UnixMilli(-1)
+	original.Timestamp = time.UnixMilli(1)
 	must(t, env.source.ProduceSync(ctx, original).FirstErr(), produce(ctx, env.target, tp, 0, 1))
 	_, err := m.Watch(ctx, plan, migration.WatchOptions{Within: env.Patience})
 	if want := "altered: source offset 0, target offset 0, differs in timestamp"; !errors.Is(err, migration.ErrProofFailed) || !strings.Contains(err.Error(), want) {

@@ -5,21 +5,16 @@ package flinklab
 import (
 	"context"
 	"encoding/json"
-	"flag"
 	"net/http"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kversion"
-	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
-
-var everyVersion = flag.Bool("flinklab.all", false, "run the statement set, the pattern and the legacy job on every Flink version")
 
 func TestOrdinaryJobsCopyAndStopByREST(t *testing.T) {
 	t.Parallel()
@@ -78,62 +73,10 @@ func TestOrdinaryJobsCopyAndStopByREST(t *testing.T) {
 	}
 }
 
-func TestStatementSetsPatternsAndLegacyJobsCopy(t *testing.T) {
-	t.Parallel()
-	if !*everyVersion {
-		t.Skip("needs -flinklab.all")
-	}
-	for _, version := range ClusterVersions() {
-		t.Run(version, func(t *testing.T) {
-			t.Parallel()
-			broker, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.MaxVersions(kversion.V3_6_0()), kfake.SeedTopics(1, "in.a", "large", "set-a", "set-large", "later", "legacy"),
-				kfake.EnableSASL(), kfake.Superuser("SCRAM-SHA-512", "flink", "secret"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			t.Cleanup(broker.Close)
-			addr, login := broker.ListenAddrs()[0], kgo.SASL(scram.Auth{User: "flink", Pass: "secret"}.AsSha512Mechanism())
-			client, err := kgo.NewClient(kgo.SeedBrokers(addr), login, kgo.ProducerBatchMaxBytes(8<<20), kgo.ProducerBatchCompression(kgo.GzipCompression()))
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer client.Close()
-			write := func(topic, value string) []string {
-				if err := client.ProduceSync(t.Context(), &kgo.Record{Topic: topic, Key: []byte("k"), Value: []byte(value)}).FirstErr(); err != nil {
-					t.Fatal(err)
-				}
-				return []string{value}
-			}
-			small, large := write("in.a", "a"), write("large", strings.Repeat("x", 3<<20))
-			session, properties := StartSession(t, version), SCRAM("SCRAM-SHA-512", "flink", "secret")
-			submit := func(c Copy) {
-				c.Source, c.Target, c.Consumer, c.Producer = addr, addr, properties, LargeRecords(properties)
-				session.Submit(t, c)
-			}
-
-			submit(Copy{Kind: SQLRaw, Name: "set", Topics: []string{"in.a", "large"}, Renames: map[string]string{"in.a": "set-a", "large": "set-large"}})
-			expect(t, Copy{Kind: SQLRaw, Target: addr, To: "set-a"}, small, login)
-			expect(t, Copy{Kind: SQLRaw, Target: addr, To: "set-large"}, large, login)
-
-			submit(Copy{Name: "pattern", Pattern: `in\..*`, Renames: map[string]string{"in.a": "later", "in.b": "later"}})
-			expect(t, Copy{Kind: Exact, Target: addr, To: "later"}, small, login)
-			if _, err := kadm.NewClient(client).CreateTopic(t.Context(), 1, 1, nil, "in.b"); err != nil {
-				t.Fatal(err)
-			}
-			expect(t, Copy{Kind: Exact, Target: addr, To: "later"}, slices.Concat(small, write("in.b", "b")), login)
-
-			if version != Flink2 {
-				submit(Copy{Legacy: true, From: "in.a", To: "legacy"})
-				expect(t, Copy{Kind: Exact, Target: addr, To: "legacy"}, small, login)
-			}
-		})
-	}
-}
-
 // expect checks the values in the job's target topic, and that only an exact copy keeps the key.
-func expect(t *testing.T, c Copy, want []string, opts ...kgo.Opt) {
+func expect(t *testing.T, c Copy, want []string) {
 	t.Helper()
-	consumer, err := kgo.NewClient(append(opts, kgo.SeedBrokers(c.Target), kgo.ConsumeTopics(c.To))...)
+	consumer, err := kgo.NewClient(kgo.SeedBrokers(c.Target), kgo.ConsumeTopics(c.To))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -50,7 +50,7 @@ type topic struct {
 }
 
 func draw(seed uint64) job {
-	r := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // the same seed must give the same job
+	r := rand.New(rand.NewPCG(seed, 0))
 	oneIn := func(n int) bool { return r.IntN(n) == 0 }
 	j := job{
 		version: []string{"1.13.6", "1.14.6", "1.15.4", "1.17.2", "1.18.1", "1.20.3", "2.2.1"}[r.IntN(7)],
