@@ -19,7 +19,6 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
-	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -69,7 +68,7 @@ func (m *Migration) readBaselineValues(ctx context.Context, plan *offsetmap.Plan
 	topics := targetTopics(plan)
 	source, target := m.cfg.Source.Admin, m.cfg.Target.Admin
 	var v baselineValues
-	parallel.Do(
+	m.readAll(
 		func() { v.topicConfigs = factOf(topicConfigs(ctx, target, topics)) },
 		func() { v.acls = factOf(topicACLs(ctx, target, topics)) },
 		func() { v.groups = factOf(idleGroups(ctx, target)) },

@@ -22,7 +22,7 @@ func (m *Migration) probe(topics []string) preflight.Probe {
 	return preflight.Probe{
 		Source: m.cfg.Source.Admin, Target: m.cfg.Target.Admin, Connect: m.cfg.Connect,
 		SourceOptions: m.cfg.Source.Options, TargetOptions: m.cfg.Target.Options,
-		Connector: m.cfg.Connector, Topics: topics,
+		Connector: m.cfg.Connector, Topics: topics, Concurrent: m.readsConcurrently(),
 		ResolveProducer: m.producer, ResolveSource: m.source, Now: m.now, Calm: m.rebalanceWindow, Principals: m.principals, ConnectTopics: m.connectTopics,
 	}
 }

@@ -39,7 +39,7 @@ type Cluster struct {
 }
 
 // Admin is the part of a Kafka admin client that a migration needs.
-// *kadm.Client satisfies it. It must be safe for concurrent use.
+// *kadm.Client satisfies it. A cutover uses it concurrently.
 type Admin interface {
 	preflight.Admin
 
@@ -55,7 +55,7 @@ type Admin interface {
 }
 
 // Connect is the part of a Connect REST client that a migration needs.
-// *connectrest.Client satisfies it. It must be safe for concurrent use.
+// *connectrest.Client satisfies it. A cutover uses it concurrently.
 type Connect interface {
 	preflight.Connect
 	Create(ctx context.Context, req connectrest.CreateRequest) (connectrest.ConnectorInfo, error)

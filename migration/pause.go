@@ -8,6 +8,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/delivery"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -123,4 +124,22 @@ func (m *Migration) offsetsPerRequest() int {
 		return 5 * connectrest.DefaultPartEntries
 	}
 	return connectrest.DefaultPartEntries
+}
+
+// readsConcurrently reports whether independent requests are sent at the same time. That shortens
+// the pause, but holds both clusters' responses in memory, so a very large migration does without.
+func (m *Migration) readsConcurrently() bool {
+	const mostPartitions = 20_000
+	return m.factsBeforeStop != nil && len(m.factsBeforeStop.Ranges) <= mostPartitions
+}
+
+// readAll runs independent reads.
+func (m *Migration) readAll(reads ...func()) {
+	if m.readsConcurrently() {
+		parallel.Do(reads...)
+		return
+	}
+	for _, read := range reads {
+		read()
+	}
 }

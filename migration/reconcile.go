@@ -12,7 +12,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
-	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -382,7 +381,7 @@ func (m *Migration) recordStart(ctx context.Context, plan *offsetmap.Plan, seen 
 		return errors.New("the target end offsets could not be read")
 	}
 	e := journal.Entry{Act: journal.OpStart, Phase: journal.PhaseDone, Plan: plan.Digest, Approved: approvedBy, Draft: m.approvedDraft, Ends: targetEnds(plan, seen), Lag: lagBeforeStart(plan, seen)}
-	parallel.Do(func() { e.Baseline = m.baseline(ctx, plan) }, func() { e.OtherTopics = m.otherTopics(ctx, plan) })
+	m.readAll(func() { e.Baseline = m.baseline(ctx, plan) }, func() { e.OtherTopics = m.otherTopics(ctx, plan) })
 	return m.journal(ctx, e)
 }
 

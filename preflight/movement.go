@@ -12,7 +12,6 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
-	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -65,7 +64,7 @@ func (p Probe) move(ctx context.Context, f Facts, due time.Time) offsetmap.Fact[
 	}
 	var source, target map[offsetmap.TopicPartition]kafkaread.Listed
 	var errSource, errTarget error
-	parallel.Do(
+	p.both(
 		func() { source, errSource = first.resample(ctx, p.Source) },
 		func() { target, errTarget = tails.resample(ctx, p.Target) },
 	)

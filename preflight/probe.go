@@ -60,8 +60,7 @@ type Connect interface {
 type Resolver func(ctx context.Context, config connectrest.Config) (clusterID string, err error)
 
 // A Probe reads the [Facts] of a migration from the clusters, Connect and Flink. The
-// fields Source, Target, Connect, Connector and Topics are required. The clients and the
-// resolvers are used concurrently.
+// fields Source, Target, Connect, Connector and Topics are required.
 type Probe struct {
 	Source, Target Admin
 	Connect        Connect
@@ -130,6 +129,9 @@ type Probe struct {
 	// both. Survey also uses Positions to narrow down when the record at each C expires.
 	Positions []offsetmap.Position
 	Isolation offsetmap.Isolation
+	// Concurrent sends independent requests at the same time. That is faster, but needs more memory,
+	// and clients and resolvers that are safe for concurrent use.
+	Concurrent bool
 	// Now returns the current time, and Sleep waits. Both default to the real clock.
 	Now   func() time.Time
 	Sleep func(context.Context, time.Duration) error
@@ -157,13 +159,23 @@ func (p Probe) Observe(ctx context.Context) Facts {
 	// The clusters are read after Connect's offsets, which can take long to become stable, and
 	// would exceed earlier end offsets if the connector is running.
 	config := f.config()
-	parallel.Do(func() { p.observeSource(ctx, &f) }, func() { p.observeTarget(ctx, &f, config) })
+	p.both(func() { p.observeSource(ctx, &f) }, func() { p.observeTarget(ctx, &f, config) })
 	f.Earlier = p.observeEarlier(ctx, f)
 	f.measuredAt = now()
 	// The group is read last, because it may wait for a second sample.
 	p.observeGroup(ctx, &f)
 	f.Predecessor = p.readPredecessor(ctx)
 	return f
+}
+
+// both runs two independent reads.
+func (p Probe) both(first, second func()) {
+	if p.Concurrent {
+		parallel.Do(first, second)
+		return
+	}
+	first()
+	second()
 }
 
 func (p Probe) observeConnect(ctx context.Context, f *Facts) {
@@ -183,7 +195,7 @@ func (p Probe) observeConnect(ctx context.Context, f *Facts) {
 		f.Status = connectorFact(p.Connect.Status(ctx, p.Connector))
 	}
 	p.assumeConnector(f)
-	parallel.Do(func() { p.observeOffsets(ctx, f) }, func() { p.observeSetup(ctx, f) })
+	p.both(func() { p.observeOffsets(ctx, f) }, func() { p.observeSetup(ctx, f) })
 }
 
 // observeOffsets reads the connector's active topics and its offsets. The offsets remain after
