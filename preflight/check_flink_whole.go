@@ -60,12 +60,14 @@ func (c *Case) leaveOutUnplanned() (topics map[string]bool) {
 		return nil
 	}
 	planned, topics := c.plannedTopics(), map[string]bool{}
-	c.Question.Positions = slices.DeleteFunc(slices.Clone(c.Question.Positions), func(p offsetmap.Position) bool {
+	for _, p := range c.Question.Positions {
 		if !planned[p.Topic] {
 			topics[p.Topic] = true
 		}
-		return !planned[p.Topic]
-	})
+	}
+	if len(topics) > 0 { // a copy of many positions is large
+		c.Question.Positions = slices.DeleteFunc(slices.Clone(c.Question.Positions), func(p offsetmap.Position) bool { return topics[p.Topic] })
+	}
 	return topics
 }
 
