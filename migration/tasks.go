@@ -43,7 +43,7 @@ func (m *Migration) ConfirmCopying(ctx context.Context, plan *offsetmap.Plan) er
 }
 
 // restartedJob returns the id of a running job that is the plan's job or has its name, or "". The Flink
-// cluster may be gone for good, so no answer is needed. A job that was only partly replaced may run again.
+// cluster may be gone for good, so silence counts as no job. A job that was only partly replaced is allowed to run.
 func (m *Migration) restartedJob(ctx context.Context, plan *offsetmap.Plan) string {
 	if m.flink == nil || m.partOfJob || len(preflight.NotReplaced(plan.Body.Findings)) > 0 {
 		return ""

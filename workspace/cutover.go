@@ -94,6 +94,9 @@ func (w *Workspace) DryRun(ctx context.Context) (*migration.Draft, error) {
 // wraps [migration.ErrOutcomeUnknown], call Cutover again. If it wraps [migration.ErrNotProven], the
 // connector is copying, but the proof is incomplete, for example because the source is idle. If it wraps
 // [migration.ErrNoProgress], a task does not run or a partition is stalled: fix the cause, and call Cutover again.
+// If it wraps [migration.ErrDrift] after the start, the old job may be running again: the error names it.
+//
+// A waiver can leave a part of the job out. Check [migration.CutoverResult.NotReplaced] even if the error is nil.
 func (w *Workspace) Cutover(ctx context.Context, o CutoverOptions) (*CutoverResult, error) {
 	done, err := w.start(ctx, o)
 	result := &CutoverResult{CutoverResult: *done}

@@ -16,7 +16,7 @@ const maxRemembered = 256
 // answer is the one that the brokers would give. That holds because a log without compaction
 // only grows at its end and shrinks at its start, for as long as its leader epoch is the same.
 type memory struct {
-	mu   sync.Mutex // held to add; a memory is complete before it is read
+	mu   sync.Mutex // guards additions; nothing reads the memory until they have ended
 	logs map[logView]*knownLog
 }
 
