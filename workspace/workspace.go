@@ -6,6 +6,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/kube"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -21,10 +22,13 @@ type Options struct {
 	// Steps are applied after the settings of the migration file. Use them for your own checks,
 	// observers or actor. Init and the scratch copy of a rehearsal ignore them.
 	Steps []migration.Option
+	// Kubernetes is needed if an operator owns the job or the connector, and for a Lease. Set it to
+	// kubeclient.Open. This package does not import that one, so that other programs do not compile client-go.
+	Kubernetes kube.Opener
 }
 
 func (o Options) internal() session.Options {
-	return session.Options{Logger: o.Logger, Tool: o.Tool, StepsWith: o.Steps}
+	return session.Options{Logger: o.Logger, Tool: o.Tool, StepsWith: o.Steps, OpenKubernetes: o.Kubernetes}
 }
 
 // A Workspace is an open migration. It must not be used by several goroutines at once. Several

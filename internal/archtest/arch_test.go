@@ -21,10 +21,11 @@ const (
 var layers = []string{
 	"workspace",
 	"internal/session",
-	"internal/config internal/shadow internal/kubelease",
+	"internal/config internal/shadow kube/kubeclient",
 	"drill report telemetry/otelobserver telemetry/prommetrics telemetry/promobserver telemetry/slogobserver migration/evidence diagnose",
 	"internal/tables",
 	"compare migration delay loops schemaids translate",
+	"kube",
 	"migration/lock migration/internal/history internal/delivery flow",
 	"assess migration/journal preflight",
 	"predecessor stores clientprops connectrest/connecttest flinkstate/flinkrest/flinktest",
@@ -37,7 +38,7 @@ var layers = []string{
 
 // Adapters exist to wrap other modules. The rest of the library imports only coreModules.
 var (
-	adapters    = []string{"clientprops", "internal/awscreds", "internal/config", "internal/krb5", "internal/session", "internal/strictyaml", "stores", "telemetry/otelobserver", "telemetry/prommetrics", "telemetry/promobserver", "workspace"}
+	adapters    = []string{"clientprops", "internal/awscreds", "internal/config", "internal/krb5", "internal/session", "internal/strictyaml", "kube/kubeclient", "stores", "telemetry/otelobserver", "telemetry/prommetrics", "telemetry/promobserver", "workspace"}
 	coreModules = []string{"github.com/twmb/franz-go", "github.com/hashicorp/go-retryablehttp", "github.com/klauspost/compress", "github.com/pierrec/lz4"}
 )
 
@@ -112,6 +113,14 @@ func TestAnImporterCompilesOnlyWhatItNeeds(t *testing.T) {
 		slices.Sort(got)
 		if got = slices.Compact(got); !slices.Equal(got, want) {
 			t.Errorf("%s is compiled from the modules %v, want %v", name, got, want)
+		}
+	}
+}
+
+func TestOnlyImportersOfKubeclientCompileClientGo(t *testing.T) {
+	for _, path := range goList(t, "-deps", "./workspace/...", "./kube") {
+		if strings.HasPrefix(path, "k8s.io/") {
+			t.Errorf("package workspace compiles %s: only kube/kubeclient may import it", path)
 		}
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/kube/kubeclient"
 	"github.com/flinkmm2/flinkmm2/preflight"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
@@ -126,7 +127,7 @@ func (a *app) readACLs(ctx context.Context, f aclFlags, o workspace.ACLOptions) 
 	case a.file == "":
 		return nil, hint.Usagef("give a migration file with -f. Before init, give --source-properties, --target-properties, --topics and --connect-principal instead")
 	}
-	w, err := workspace.Open(a.file, workspace.Options{})
+	w, err := workspace.Open(a.file, workspace.Options{Kubernetes: kubeclient.Open})
 	if err != nil {
 		return nil, err
 	}

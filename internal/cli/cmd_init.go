@@ -155,7 +155,7 @@ func (a *app) initialize(ctx context.Context, f initFlags) error {
 	}
 	path := cmp.Or(a.file, "migration.yaml")
 	o := a.options()
-	d, err := workspace.Init(ctx, path, setup, workspace.Options{Logger: o.Logger, Tool: o.Tool})
+	d, err := workspace.Init(ctx, path, setup, workspace.Options{Logger: o.Logger, Tool: o.Tool, Kubernetes: o.OpenKubernetes})
 	if err != nil {
 		return a.initFailure(d, err)
 	}

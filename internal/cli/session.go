@@ -7,6 +7,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/kube/kubeclient"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/workspace"
@@ -14,7 +15,7 @@ import (
 
 // options returns the library's options for this run of the program.
 func (a *app) options(more ...migration.Option) session.Options {
-	return session.Options{Logger: slog.New(router{a}), Tool: offsetmap.Tool{Name: program.Earlier, Version: version()}, StepsWith: more}
+	return session.Options{Logger: slog.New(router{a}), Tool: offsetmap.Tool{Name: program.Earlier, Version: version()}, StepsWith: more, OpenKubernetes: kubeclient.Open}
 }
 
 // open reads migration.yaml and creates the clients. It tests the connection to each cluster

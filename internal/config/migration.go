@@ -42,6 +42,7 @@ type File struct {
 	Earlier []string               `json:"earlier"`
 	State   StateSection           `json:"state"`
 	Lock    LockSection            `json:"lock"`
+	Kube    KubernetesSection      `json:"kubernetes"`
 	Attest  AttestSection          `json:"attest"`
 	Accept  []offsetmap.Acceptance `json:"accept"`
 	// Acceptance holds the attestations for the accept command, by criterion.

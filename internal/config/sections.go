@@ -176,6 +176,12 @@ func (m *Migration) checkFlink(p *Problems) {
 	}
 }
 
+// KubernetesSection says which Kubernetes cluster holds the resources and the Lease that the file names.
+type KubernetesSection struct {
+	// Context is a context of the kubeconfig. By default, the current context is used, or the pod's service account.
+	Context string `json:"context"`
+}
+
 // LockSection names the locks that are held in addition to that of state.dir.
 type LockSection struct {
 	// Kafka is a transactional id on the target that is named for the connector.

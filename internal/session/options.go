@@ -10,15 +10,17 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/kube"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // Options hold what the migration file does not say.
 type Options struct {
-	Logger    *slog.Logger   // nil logs nothing
-	Tool      offsetmap.Tool // see Program
-	StepsWith []migration.Option
+	Logger         *slog.Logger   // nil logs nothing
+	Tool           offsetmap.Tool // see Program
+	StepsWith      []migration.Option
+	OpenKubernetes kube.Opener // nil if the program has no client for Kubernetes
 }
 
 // From is the key of the attribute that says which part has logged a record. The steps of package

@@ -18,10 +18,11 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
-	"github.com/flinkmm2/flinkmm2/internal/kubelease"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/kube"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
@@ -43,6 +44,8 @@ type Session struct {
 	Predecessor  predecessor.Reader // nil if the offsets are Flink's
 	SourceClient *kgo.Client
 	TargetClient *kgo.Client
+
+	kubernetes kube.API // see Kubernetes
 }
 
 // A Handle holds a Session, and shows nothing of it. The public type Workspace is defined as a
@@ -179,6 +182,22 @@ func (f noFlink) Evidence(context.Context, flinkrest.Job) (flinkrest.Evidence, e
 	return flinkrest.Evidence{}, f.why
 }
 
+// Kubernetes returns the API of the cluster that the migration file names. It contacts no server.
+func (s *Session) Kubernetes() (_ kube.API, err error) {
+	if s.kubernetes == nil {
+		s.kubernetes, err = s.KubernetesOf(s.Kube.Context)
+	}
+	return s.kubernetes, err
+}
+
+// KubernetesOf returns the API of a kubeconfig context, or of the current one if context is empty.
+func (o Options) KubernetesOf(context string) (kube.API, error) {
+	if o.OpenKubernetes == nil {
+		return nil, hint.Usagef("this needs a client for Kubernetes: set Options.Kubernetes to kubeclient.Open")
+	}
+	return o.OpenKubernetes(context)
+}
+
 // locks returns the migration's locks, the cheapest first.
 func (s *Session) locks() (all []lock.Locker, err error) {
 	if localfs.Locks {
@@ -186,11 +205,11 @@ func (s *Session) locks() (all []lock.Locker, err error) {
 	}
 	if s.Lock.Lease != "" {
 		namespace, name, _ := strings.Cut(s.Lock.Lease, "/")
-		l, err := kubelease.New(namespace, name)
+		api, err := s.Kubernetes()
 		if err != nil {
 			return nil, fmt.Errorf("lock.lease: %w", err)
 		}
-		all = append(all, l)
+		all = append(all, api.Lease(namespace, name))
 	}
 	if s.Lock.Kafka {
 		kafka, err := KafkaLock(s.Migration)

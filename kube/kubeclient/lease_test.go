@@ -1,14 +1,11 @@
-package kubelease
+package kubeclient
 
 import (
 	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
@@ -16,6 +13,7 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+	"k8s.io/client-go/rest"
 
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 )
@@ -37,6 +35,10 @@ func (s *leaseServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer s.mu.Unlock()
 	w.Header().Set("Date", time.Now().Add(s.skew).UTC().Format(http.TimeFormat))
 	answer := func(status int, v any) {
+		if status >= http.StatusBadRequest {
+			v = map[string]any{"apiVersion": "v1", "kind": "Status", "status": "Failure", "code": status, "message": v.(map[string]any)["message"]}
+		}
+		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(status)
 		_ = json.NewEncoder(w).Encode(v) //nolint:errchkjson // a client that went away
 	}
@@ -109,13 +111,16 @@ func (s *leaseServer) spec() map[string]any {
 	return s.leases["mm2"]["spec"].(map[string]any)
 }
 
-func leaseStage(t *testing.T) (*leaseServer, *Lock) {
+func leaseStage(t *testing.T) (*leaseServer, *leaseLock) {
 	t.Helper()
 	s := &leaseServer{leases: map[string]map[string]any{}}
 	server := httptest.NewServer(s)
 	t.Cleanup(server.Close)
-	api := &kubeAPI{base: server.URL, token: func() (string, error) { return "the-token", nil }, client: server.Client()}
-	return s, &Lock{namespace: "kafka", name: "mm2", api: api, lasts: leaseLasts}
+	api, err := New(&rest.Config{Host: server.URL, BearerToken: "the-token"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s, api.Lease("kafka", "mm2").(*leaseLock)
 }
 
 // leavesNothing checks that no goroutine outlives a test and its server.
@@ -125,7 +130,7 @@ func leavesNothing(t *testing.T) {
 	t.Cleanup(func() { goleak.VerifyNone(t, before) })
 }
 
-func acquired(t *testing.T, l *Lock, by string) lock.Handle {
+func acquired(t *testing.T, l *leaseLock, by string) lock.Handle {
 	t.Helper()
 	held, err := l.Acquire(t.Context(), lock.Owner{Connector: "mm2", By: by})
 	if err != nil {
@@ -258,7 +263,7 @@ func TestLeaseThatCannotBeJudgedIsNotTaken(t *testing.T) {
 		return err
 	}
 	s.refuse = http.StatusForbidden
-	if err := acquire(); err == nil || !strings.Contains(err.Error(), "403 Forbidden: leases.coordination.k8s.io is forbidden") {
+	if err := acquire(); err == nil || !strings.Contains(err.Error(), "leases.coordination.k8s.io is forbidden") {
 		t.Errorf("%v", err)
 	}
 	s.refuse = 0
@@ -268,48 +273,5 @@ func TestLeaseThatCannotBeJudgedIsNotTaken(t *testing.T) {
 		if err := acquire(); err == nil || !strings.Contains(err.Error(), "expiry cannot be computed") {
 			t.Errorf("%v: %v", spec, err)
 		}
-	}
-	l.api.token = func() (string, error) { return "another", nil }
-	if err := acquire(); err == nil || !strings.Contains(err.Error(), "401") || strings.Contains(err.Error(), "another") {
-		t.Errorf("%v", err)
-	}
-	l.api.token = func() (string, error) { return "", os.ErrNotExist }
-	if err := acquire(); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("%v", err)
-	}
-}
-
-func TestLeaseByTheServiceAccountOfAPod(t *testing.T) {
-	s := &leaseServer{leases: map[string]map[string]any{}}
-	server := httptest.NewTLSServer(s)
-	defer server.Close()
-	dir := t.TempDir()
-	env := map[string]string{}
-	none := func(what string) {
-		t.Helper()
-		if _, err := inCluster(func(name string) string { return env[name] }, dir); err == nil || !strings.Contains(err.Error(), what) {
-			t.Errorf("%v", err)
-		}
-	}
-	none("only be used inside a pod")
-	host, port, _ := strings.Cut(strings.TrimPrefix(server.URL, "https://"), ":")
-	env["KUBERNETES_SERVICE_HOST"], env["KUBERNETES_SERVICE_PORT"] = host, port
-	none("ca.crt")
-	write := func(name string, content []byte) {
-		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	write("ca.crt", []byte("none"))
-	none("no certificate")
-	write("ca.crt", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}))
-	write("token", []byte("the-token\n"))
-	api, err := inCluster(func(name string) string { return env[name] }, dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	held := acquired(t, &Lock{namespace: "kafka", name: "mm2", api: api, lasts: leaseLasts}, "li")
-	if err := held.Release(); err != nil {
-		t.Error(err)
 	}
 }

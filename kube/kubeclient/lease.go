@@ -1,39 +1,36 @@
-// Package kubelease locks a connector with a Kubernetes Lease.
-package kubelease
+package kubeclient
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/url"
-	"os"
-	"strings"
 	"sync"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/dynamic"
+
+	"github.com/flinkmm2/flinkmm2/kube"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 )
 
-// Lock is a [lock.Locker] for the pods of one cluster. It uses a coordination.k8s.io/v1
+// leaseLock is a [lock.Locker] for the users of one cluster. It uses a coordination.k8s.io/v1
 // Lease, as Kubernetes leader election does. The Lease expires when its holder stops
 // renewing it. All times come from the Date header of the API server's responses, so node
 // clocks do not matter. Every write names the version that it is based on, so only one of
 // two concurrent writes succeeds.
-type Lock struct {
+type leaseLock struct {
 	namespace, name string
-	api             *kubeAPI
+	leases          dynamic.ResourceInterface
 	lasts           time.Duration // without renewal
 }
 
-// New returns the lock of a Lease in the cluster that this pod runs in. It fails outside
-// a pod, and if the pod's service account cannot be read.
-func New(namespace, name string) (*Lock, error) {
-	api, err := inCluster(os.Getenv, serviceAccount)
-	if err != nil {
-		return nil, err
-	}
-	return &Lock{namespace: namespace, name: name, api: api, lasts: leaseLasts}, nil
+func (c *client) Lease(namespace, name string) lock.Locker {
+	leases := c.dynamic.Resource(schema.GroupVersionResource{Group: "coordination.k8s.io", Version: "v1", Resource: "leases"})
+	return &leaseLock{namespace: namespace, name: name, leases: leases.Namespace(namespace), lasts: leaseLasts}
 }
 
 const (
@@ -47,10 +44,9 @@ const (
 
 // lease is the part of a Lease that is used.
 type lease struct {
-	APIVersion string         `json:"apiVersion"`
-	Kind       string         `json:"kind"`
-	Metadata   map[string]any `json:"metadata"` // preserves metadata that other clients set
-	Spec       leaseSpec      `json:"spec"`
+	metav1.TypeMeta
+	Metadata metav1.ObjectMeta `json:"metadata"`
+	Spec     leaseSpec         `json:"spec"`
 }
 
 type leaseSpec struct {
@@ -73,22 +69,53 @@ func (l *lease) ended(server time.Time) (bool, error) {
 	return server.After(renewed.Add(time.Duration(l.Spec.Lasts)*time.Second + leaseGrace)), nil
 }
 
-func (l *Lock) path() string {
-	return "/apis/coordination.k8s.io/v1/namespaces/" + url.PathEscape(l.namespace) + "/leases/" + url.PathEscape(l.name)
+// read returns the Lease and the API server's time, which it also returns if there is no Lease.
+func (l *leaseLock) read(ctx context.Context) (now lease, server time.Time, err error) {
+	object, err := l.leases.Get(context.WithValue(ctx, serverTimeKey{}, &server), l.name, metav1.GetOptions{})
+	if err = classified(err); server.IsZero() && (err == nil || errors.Is(err, kube.ErrNotFound)) {
+		return now, server, errors.New("the response has no Date header, which is needed to check the Lease's expiry")
+	}
+	if err == nil {
+		err = convert(object, &now)
+	}
+	return now, server, err
 }
 
-func (l *Lock) String() string { return "Lease " + l.namespace + "/" + l.name }
+// write updates the Lease, or creates it if it has no version.
+func (l *leaseLock) write(ctx context.Context, next lease) (written lease, err error) {
+	object := &unstructured.Unstructured{}
+	if err := convert(&next, object); err != nil {
+		return written, err
+	}
+	if next.Metadata.ResourceVersion == "" {
+		object, err = l.leases.Create(ctx, object, metav1.CreateOptions{FieldManager: fieldManager})
+	} else {
+		object, err = l.leases.Update(ctx, object, metav1.UpdateOptions{FieldManager: fieldManager})
+	}
+	if err != nil {
+		return written, classified(err)
+	}
+	err = convert(object, &written)
+	return written, err
+}
+
+func convert[From, To lease | unstructured.Unstructured](from *From, to *To) error {
+	text, err := json.Marshal(from)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, to)
+}
+
+func (l *leaseLock) String() string { return "Lease " + l.namespace + "/" + l.name }
 
 // Acquire takes the Lease if it has no holder or has expired.
-func (l *Lock) Acquire(ctx context.Context, who lock.Owner) (lock.Handle, error) {
-	h := &heldLease{Lock: l, holder: who.String(), stop: make(chan struct{}), ended: make(chan struct{})}
-	var now lease
-	server, err := l.api.do(ctx, http.MethodGet, l.path(), nil, &now)
-	method, path := http.MethodPut, l.path()
+func (l *leaseLock) Acquire(ctx context.Context, who lock.Owner) (lock.Handle, error) {
+	h := &heldLease{leaseLock: l, holder: who.String(), stop: make(chan struct{}), ended: make(chan struct{})}
+	now, server, err := l.read(ctx)
 	switch {
-	case errors.Is(err, errNoLease):
-		method, path = http.MethodPost, strings.TrimSuffix(l.path(), "/"+url.PathEscape(l.name))
-		now = lease{APIVersion: "coordination.k8s.io/v1", Kind: "Lease", Metadata: map[string]any{"name": l.name, "namespace": l.namespace}}
+	case errors.Is(err, kube.ErrNotFound):
+		now = lease{TypeMeta: metav1.TypeMeta{APIVersion: "coordination.k8s.io/v1", Kind: "Lease"}, Metadata: metav1.ObjectMeta{Name: l.name, Namespace: l.namespace}}
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", l, err)
 	default:
@@ -103,9 +130,9 @@ func (l *Lock) Acquire(ctx context.Context, who lock.Owner) (lock.Handle, error)
 	}
 	at := server.UTC().Format(leaseTime)
 	now.Spec = leaseSpec{Holder: h.holder, Lasts: int32(l.lasts / time.Second), Acquired: at, Renewed: at, Transitions: now.Spec.Transitions}
-	_, err = l.api.do(ctx, method, path, now, &h.lease)
+	h.lease, err = l.write(ctx, now)
 	switch {
-	case errors.Is(err, errLeaseConflict):
+	case errors.Is(err, kube.ErrConflict):
 		return nil, &lock.LockedError{Lock: l.String(), Holder: "another process that acquired it at the same moment"}
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", l, err)
@@ -116,7 +143,7 @@ func (l *Lock) Acquire(ctx context.Context, who lock.Owner) (lock.Handle, error)
 
 // heldLease is a Lease that is renewed until it is released.
 type heldLease struct {
-	*Lock
+	*leaseLock
 	holder      string
 	stop, ended chan struct{}
 
@@ -149,10 +176,9 @@ func (h *heldLease) renew(ctx context.Context) error {
 	if h.lost != nil {
 		return h.lost
 	}
-	var now lease
-	server, err := h.api.do(ctx, http.MethodGet, h.path(), nil, &now)
+	now, server, err := h.read(ctx)
 	switch {
-	case errors.Is(err, errNoLease):
+	case errors.Is(err, kube.ErrNotFound):
 		h.lost = fmt.Errorf("%w: %s was deleted", lock.ErrLost, h)
 		return h.lost
 	case err != nil:
@@ -162,9 +188,10 @@ func (h *heldLease) renew(ctx context.Context) error {
 		return h.lost
 	}
 	now.Spec.Renewed = server.UTC().Format(leaseTime)
-	if _, err := h.api.do(ctx, http.MethodPut, h.path(), now, &h.lease); err != nil {
+	if now, err = h.write(ctx, now); err != nil {
 		return fmt.Errorf("%s: %w", h, err) // also after a conflict: the next read shows the holder
 	}
+	h.lease = now
 	return nil
 }
 
@@ -185,7 +212,7 @@ func (h *heldLease) Release() error {
 	}
 	free := h.lease
 	free.Spec = leaseSpec{Transitions: free.Spec.Transitions}
-	if _, err := h.api.do(ctx, http.MethodPut, h.path(), free, nil); err != nil {
+	if _, err := h.write(ctx, free); err != nil {
 		return fmt.Errorf("%s: %w", h, err)
 	}
 	return nil
