@@ -27,13 +27,13 @@ test: ## the default tests, which need only Go
 slow: ## the default and the slow tests
 	go test -tags slow -timeout 30m $(TESTFLAGS) ./...
 
-e2e: ## all tests of the product (Java 17, Maven, Chromium, promtool, Python)
+e2e: ## all tests of the product (Java 17, Maven, Chromium, promtool, Python, .ci/kubernetes-tools.sh)
 	go test -tags slow,e2e -timeout 30m -p 1 $(TESTFLAGS) ./...
 
 race: ## the tests of make e2e, with the race detector
 	go test -tags slow,e2e -timeout 60m -p 1 -race $(TESTFLAGS) ./...
 
-containers: ## the module internal/e2e: images, manifests and part of the fault matrix (Docker, Java 17, Maven, kubernetes-validate)
+containers: ## the module internal/e2e: images, manifests and part of the fault matrix (Docker, Java 17, Maven, Helm, kubernetes-validate)
 	go test -C internal/e2e -timeout 30m -p 1 $(TESTFLAGS) ./...
 
 runbook-image: ## build the image of the program as IMAGE (flinkmm2/runbook:dev), for GOARCH

@@ -19,5 +19,8 @@ jobs:
         with: {go-version: 1.26.x, check-latest: true, cache: false}
       - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
         with: {distribution: temurin, java-version: "17"}
+      - uses: mamba-org/setup-micromamba@add3a49764cedee8ee24e82dfde87f5bc2914462 # v2.0.7
+        with: {init-shell: none}
+      - run: .ci/kubernetes-tools.sh
       - run: sudo apt-get install -y prometheus # for promtool; the runner has Chromium
       - run: make race

@@ -2,9 +2,9 @@ package lab
 
 import "regexp"
 
-// portTaken matches what a broker (Kafka's SocketServer) and a worker (Jetty) log about a port
+// portTaken matches what a broker (Kafka's SocketServer), a worker (Jetty) and a Go program log about a port
 // that is in use.
-var portTaken = regexp.MustCompile(`BindException|Address already in use`)
+var portTaken = regexp.MustCompile(`BindException|[Aa]ddress already in use`)
 
 // ports are those of one process.
 type ports struct {

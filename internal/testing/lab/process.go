@@ -31,7 +31,7 @@ const (
 	pollEvery       = 50 * time.Millisecond
 )
 
-// Process is one JVM of the lab. Its methods fail the test that calls them when they cannot do their work; they are
+// Process is one server of the lab. Its methods fail the test that calls them when they cannot do their work; they are
 // safe for concurrent use as long as only one of them starts or ends the process at a time.
 type Process struct {
 	name  string

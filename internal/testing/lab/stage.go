@@ -19,7 +19,7 @@ const (
 	Docker Stage = "docker"
 	// Promtool is the stage of rules and dashboards: Prometheus and its promtool.
 	Promtool Stage = "promtool"
-	// Kubernetes is the stage of manifests, whose tests ask for it by [RequireParts]: the schemas of Kubernetes.
+	// Kubernetes is the stage of manifests and of package kubelab, which ask for it by [RequireParts].
 	Kubernetes Stage = "kubernetes"
 )
 
