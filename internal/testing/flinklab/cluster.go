@@ -24,6 +24,7 @@ type Cluster struct {
 	// [WithoutSavepointDir].
 	SavepointDir string
 
+	settings     []string
 	lineProtocol *lineProtocol
 }
 
@@ -32,6 +33,14 @@ type ClusterOption func(*Cluster)
 
 // WithoutSavepointDir leaves the cluster without a default savepoint directory.
 func WithoutSavepointDir() ClusterOption { return func(c *Cluster) { c.SavepointDir = "" } }
+
+// WithSavepointDir sets the cluster's default savepoint directory, as a file: URI.
+func WithSavepointDir(uri string) ClusterOption { return func(c *Cluster) { c.SavepointDir = uri } }
+
+// WithSetting sets a key of the cluster's Flink configuration.
+func WithSetting(key, value string) ClusterOption {
+	return func(c *Cluster) { c.settings = append(c.settings, key+"="+value) }
+}
 
 // Session is a session cluster with 32 slots. A job takes one slot for each unit of parallelism.
 type Session struct {
@@ -84,9 +93,9 @@ func StartApplication(t testing.TB, version string, c Copy, options ...ClusterOp
 // Running reports whether the cluster's JVM is alive.
 func (c *Cluster) Running() bool { return c.lineProtocol.process.Running() }
 
-func startCluster(t testing.TB, version, mode string, job []string, options []ClusterOption) Cluster {
+// FetchCluster puts the jars for a [Cluster] of a release into the cache, and returns their directory.
+func FetchCluster(t testing.TB, version string) string {
 	t.Helper()
-	version = cmp.Or(version, Flink2)
 	if !slices.Contains(ClusterVersions(), version) {
 		t.Fatalf("flink version %q: want one of %q", version, ClusterVersions())
 	}
@@ -95,6 +104,13 @@ func startCluster(t testing.TB, version, mode string, job []string, options []Cl
 	if err != nil {
 		lab.RequireParts(t, lab.Flink, err.Error())
 	}
+	return dir
+}
+
+func startCluster(t testing.TB, version, mode string, job []string, options []ClusterOption) Cluster {
+	t.Helper()
+	version = cmp.Or(version, Flink2)
+	dir := FetchCluster(t, version)
 	c := Cluster{SavepointDir: "file://" + t.TempDir()}
 	for _, option := range options {
 		option(&c)
@@ -114,7 +130,7 @@ func startCluster(t testing.TB, version, mode string, job []string, options []Cl
 	if c.SavepointDir != "" {
 		args = append(args, savepoints+"="+c.SavepointDir)
 	}
-	c.lineProtocol = start(t, "flink-"+mode+"-"+version, "READY", append(args, job...)...)
+	c.lineProtocol = start(t, "flink-"+mode+"-"+version, "READY", slices.Concat(args, c.settings, job)...)
 	c.URL = c.lineProtocol.await(t, answerWithin, "REST")
 	return c
 }

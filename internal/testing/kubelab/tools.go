@@ -8,7 +8,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
 )
 
-// Find returns the path of etcd, helm or a program of Kubernetes, such as kubectl. The pinned version in the tool cache
+// Find returns the path of etcd, coredns, helm or a program of Kubernetes, such as kubectl. The pinned version in the tool cache
 // comes before PATH. The error names the command that installs the program.
 func Find(name string) (string, error) {
 	cache, err := lab.CacheDir()

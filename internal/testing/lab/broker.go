@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -51,7 +52,7 @@ func (l *Lab) startBroker(ctx context.Context, name, clusterID string, o Options
 		}
 		b.Listeners = map[string]string{}
 		for i, listener := range o.Listeners {
-			b.Listeners[listener.Name] = net.JoinHostPort("127.0.0.1", strconv.Itoa(p[4+i]))
+			b.Listeners[listener.Name] = net.JoinHostPort(cmp.Or(listener.Host, "127.0.0.1"), strconv.Itoa(p[4+i]))
 			properties.listen(listener, b.Listeners[listener.Name])
 		}
 		if o.Front != nil {

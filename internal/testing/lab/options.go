@@ -55,6 +55,8 @@ type Listener struct {
 	Name string
 	// Protocol is a security.protocol, such as SASL_SSL.
 	Protocol string
+	// Host is the IP address of the listener. By default, 127.0.0.1.
+	Host string
 	// Properties are those of the listener, without their prefix: ssl.client.auth.
 	Properties Properties
 }
