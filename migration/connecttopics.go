@@ -15,12 +15,16 @@ import (
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
-// ConnectTopicSizes configures [CreateConnectTopics]. Every field must be above zero. The config
-// topic always has one partition.
+// ConnectTopicSizes configures [CreateConnectTopics]. The config topic always has one partition.
 type ConnectTopicSizes struct {
-	ReplicationFactor                  int16
+	// ReplicationFactor is by default 3, or the number of brokers if there are fewer.
+	ReplicationFactor int16
+	// OffsetPartitions and StatusPartitions must be above zero. Connect's defaults are 25 and 5.
 	OffsetPartitions, StatusPartitions int32
 }
+
+// usualReplicas is Connect's default replication factor for its internal topics.
+const usualReplicas = 3
 
 // CreateConnectTopics creates those of the workers' internal topics that are missing, as compacted
 // topics. It never changes an existing topic, and creates nothing while one has a blocking
@@ -29,7 +33,7 @@ type ConnectTopicSizes struct {
 // It fails if a size is invalid, or if the brokers refuse a request. It waits up to 20 seconds for
 // the brokers to report the new topics, and then returns what they report.
 func CreateConnectTopics(ctx context.Context, admin *kadm.Client, names preflight.ConnectTopics, sizes ConnectTopicSizes) (state preflight.ConnectTopicsLook, created []string, err error) {
-	if admin == nil || sizes.ReplicationFactor < 1 || sizes.OffsetPartitions < 1 || sizes.StatusPartitions < 1 {
+	if admin == nil || sizes.ReplicationFactor < 0 || sizes.OffsetPartitions < 1 || sizes.StatusPartitions < 1 {
 		return state, nil, errors.New("creating the workers' internal topics needs a client, and sizes above 0")
 	}
 	state, err = names.Look(ctx, admin)
@@ -38,6 +42,13 @@ func CreateConnectTopics(ctx context.Context, admin *kadm.Client, names prefligh
 	}
 	if len(state.Missing()) == 0 || offsetmap.Blocked(state.Findings) != nil {
 		return state, nil, nil //nolint:nilerr // the state has the blocking findings
+	}
+	if sizes.ReplicationFactor == 0 {
+		brokers, err := admin.ListBrokers(ctx)
+		if err != nil {
+			return state, nil, fmt.Errorf("count the brokers: %w", err)
+		}
+		sizes.ReplicationFactor = int16(min(len(brokers), usualReplicas)) //nolint:gosec // at most 3
 	}
 	partitions := map[string]int32{names.Config: 1, names.Offset: sizes.OffsetPartitions, names.Status: sizes.StatusPartitions}
 	for _, t := range state.Missing() {

@@ -54,14 +54,14 @@ It can be run again. It writes nothing to state.dir and contacts no worker.`,
 		func(ctx context.Context) error { return a.connectTopics(ctx, create, sizes) })
 	flags := cmd.Flags()
 	flags.BoolVar(&create, "create", false, "create the missing topics")
-	flags.Int16Var(&sizes.ReplicationFactor, "replication-factor", 3, "replication factor of new topics")
+	flags.Int16Var(&sizes.ReplicationFactor, "replication-factor", 0, "replication factor of new topics (default 3, or the number of brokers if there are fewer)")
 	flags.Int32Var(&sizes.OffsetPartitions, "offset-partitions", 25, "partitions of a new offset topic")
 	flags.Int32Var(&sizes.StatusPartitions, "status-partitions", 5, "partitions of a new status topic")
 	return cmd
 }
 
 func (a *app) connectTopics(ctx context.Context, create bool, sizes migration.ConnectTopicSizes) error {
-	if sizes.ReplicationFactor < 1 || sizes.OffsetPartitions < 1 || sizes.StatusPartitions < 1 {
+	if sizes.ReplicationFactor < 0 || sizes.OffsetPartitions < 1 || sizes.StatusPartitions < 1 {
 		return hint.Usagef("--replication-factor, --offset-partitions and --status-partitions: want a number above 0")
 	}
 	m, err := config.Read(a.file)
