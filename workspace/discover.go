@@ -343,6 +343,7 @@ func (n *initializer) generateConfig(ctx context.Context, limits map[string]int)
 		t.ProducerBootstrap, t.ProducerSecurity = t.TargetBootstrap, t.TargetSecurity
 	}
 	switch _, err := workers.Connector(ctx, m.Connector.Name); {
+	case err == nil && m.Connector.Name == n.created:
 	case err == nil:
 		return hint.Usagef("connector %s already exists on the workers: choose another Setup.Connector", m.Connector.Name)
 	case !errors.Is(err, connectrest.ErrNotFound):

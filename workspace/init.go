@@ -161,7 +161,11 @@ func Init(ctx context.Context, path string, setup Setup, o Options) (*Discovery,
 	if err := checkUnused(path); err != nil {
 		return nil, err
 	}
-	n := newInitializer(path, setup, o.internal())
+	return newInitializer(path, setup, o.internal()).run(ctx)
+}
+
+// run discovers the job, and writes the files.
+func (n *initializer) run(ctx context.Context) (*Discovery, error) {
 	if err := n.check(); err != nil {
 		return nil, err
 	}
@@ -200,6 +204,8 @@ type initializer struct {
 	m        *config.Migration
 	template preflight.Template
 	found    *Discovery
+	// created is the name of a connector that the migration has created, and that may therefore exist.
+	created string
 }
 
 func newInitializer(path string, s Setup, o session.Options) *initializer {

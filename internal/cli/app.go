@@ -47,6 +47,8 @@ type app struct {
 	guided  bool               // the command is run, which says itself what comes next
 
 	rollingBack bool // the command is rollback or restore
+
+	chart *chartJob // nil unless the program runs as a Job of the Helm chart
 }
 
 const longHelp = `flinkmm2 performs the cutover from a Flink job that copies Kafka topics to
@@ -93,18 +95,17 @@ func run(ctx context.Context, args []string, out, errs io.Writer) (status int) {
 }
 
 // execute runs the command that was typed.
-func (a *app) execute(ctx context.Context) int {
+func (a *app) execute(ctx context.Context) int { return exitStatus(a.perform(ctx, a.root())) }
+
+// perform runs the command that was typed, and prints its error.
+func (a *app) perform(ctx context.Context, root *cobra.Command) error {
 	args, out, errs := a.typed, a.out, a.errs
-	root := a.root()
 	root.SetArgs(args)
 	root.SetOut(out)
 	root.SetErr(errs)
 	cmd, err := root.ExecuteContextC(ctx)
-	if err == nil {
-		return 0
-	}
-	if errors.As(err, new(printedError)) {
-		return exitStatus(err)
+	if err == nil || errors.As(err, new(printedError)) {
+		return err
 	}
 	if !a.reached {
 		err = &hint.UsageError{Err: withoutTypedSecrets(err)}
@@ -120,7 +121,7 @@ func (a *app) execute(ctx context.Context) int {
 	if unauthorized(err) && ctx.Err() == nil {
 		a.printMissingACLs(ctx)
 	}
-	return exitStatus(err)
+	return err
 }
 
 // keepCommandOrder makes help list commands in the order in which they were added. Cobra
@@ -160,7 +161,7 @@ func (a *app) root() *cobra.Command {
 	group("waves", "Migrate topics in waves:", a.widenCommand(), a.continueCommand())
 	group("failover", "Fail over to another cluster:", a.translateCommand(), a.drillCommand())
 	a.addFlowsCommands(root)
-	group("other", "Other:", a.versionCommand(), a.manualCommand())
+	group("other", "Other:", a.jobCommand(), a.versionCommand(), a.manualCommand())
 	root.SetHelpCommandGroupID("other")
 	root.SetCompletionCommandGroupID("other")
 	return a.withManners(root)

@@ -167,6 +167,9 @@ var errStopUnseen = &hint.BlockedError{Err: errors.New("this program cannot see 
 // addQuestions makes the cutover print what is to be approved, and ask if a person can answer.
 func (a *app) addQuestions(o *workspace.CutoverOptions, f cutoverFlags) {
 	o.ConfirmDraft = func(ctx context.Context, d *migration.Draft) (migration.Approval, error) {
+		if a.chart != nil { // the log must offer only the plan's digest
+			return migration.Approval{}, nil
+		}
 		if err := a.printPage(func(w io.Writer) { tables.Draft(w, d) }); err != nil || f.in == nil {
 			return migration.Approval{}, err
 		}

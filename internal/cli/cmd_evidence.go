@@ -16,7 +16,6 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
@@ -218,7 +217,7 @@ func (a *app) packEvidence(out string) error {
 	}); err != nil {
 		return err
 	}
-	a.note("next: %s audit %s --digest %s", program.Name, escape.Argument(cmp.Or(out, s.PathOf(statedir.Evidence))), e.Digest)
+	a.note("next: %s", a.commandWithoutFile("audit", cmp.Or(out, s.PathOf(statedir.Evidence)), "--digest", e.Digest))
 	return nil
 }
 

@@ -154,8 +154,7 @@ func (a *app) initialize(ctx context.Context, f initFlags) error {
 		return err
 	}
 	path := cmp.Or(a.file, "migration.yaml")
-	o := a.options()
-	d, err := workspace.Init(ctx, path, setup, workspace.Options{Logger: o.Logger, Tool: o.Tool, Kubernetes: o.OpenKubernetes})
+	d, err := workspace.Init(ctx, path, setup, a.workspaceOptions())
 	if err != nil {
 		return a.initFailure(d, err)
 	}

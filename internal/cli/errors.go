@@ -55,6 +55,8 @@ var errInterrupted = errors.New("interrupted")
 // exitStatus extends the library's exit statuses with those of this program.
 func exitStatus(err error) int {
 	switch status := migration.ExitStatus(err); {
+	case errors.Is(err, errPodEnded):
+		return exitPodEnded
 	case status == exitUsage, errors.As(err, new(*hint.BlockedError)):
 		return status
 	case errors.Is(err, compare.ErrFailed):
@@ -144,6 +146,8 @@ func (a *app) hintFor(command string, err error) string {
 		return a.asTyped() + again.when
 	case errors.As(err, &hinted):
 		return a.command(hinted.Next...) + hinted.When
+	case errors.As(err, &usage) && a.chart != nil:
+		return a.asTyped() + ", after you fix the values or the command; the chart's values.yaml explains each value"
 	case errors.Is(err, config.ErrNoMigration):
 		return program.Name + " init --help, if you have no migration file yet"
 	case errors.As(err, &usage) && usage.InFile:
@@ -320,6 +324,9 @@ func (a *app) again(command string) string {
 }
 
 func (a *app) asTyped() string {
+	if a.chart != nil {
+		return a.command(a.chart.words...)
+	}
 	parts := []string{program.Name}
 	for _, arg := range a.typed {
 		parts = append(parts, escape.Argument(arg))
@@ -329,6 +336,9 @@ func (a *app) asTyped() string {
 
 // command returns the command line that runs a subcommand on the same file.
 func (a *app) command(args ...string) string {
+	if a.chart != nil {
+		return a.chart.command(args)
+	}
 	parts := []string{program.Name}
 	if a.file != "" {
 		parts = append(parts, "-f", escape.Argument(a.file))
@@ -337,6 +347,11 @@ func (a *app) command(args ...string) string {
 		parts = append(parts, escape.Argument(arg))
 	}
 	return strings.Join(parts, " ")
+}
+
+// commandWithoutFile returns the command line of a subcommand that needs no migration file.
+func (a *app) commandWithoutFile(args ...string) string {
+	return (&app{chart: a.chart}).command(args...)
 }
 
 // isAboutFailback reports whether a finding is about the group or savepoint that receives C'.

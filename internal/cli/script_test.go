@@ -61,7 +61,7 @@ func TestMain(m *testing.M) {
 // sampleScripts are the scripts of the default tier, chosen to cover the commands.
 // The tag slow adds the other scripts.
 var sampleScripts = []string{
-	"accepted", "assess", "rollback-to-group-before-start", "backup-restored", "c-below-the-log-start", "compare", "config-generate", "cutover", "cutover-halts", "demo", "drill",
+	"accepted", "assess", "rollback-to-group-before-start", "backup-restored", "c-below-the-log-start", "chart-approval", "compare", "config-generate", "cutover", "cutover-halts", "demo", "drill",
 	"evidence", "field-unknown", "from-the-driver", "init", "inspect", "lint", "lint-mirror", "locks", "plan-edited", "program-name", "record-dropped", "rehearse",
 	"run", "typing-errors", "state-converted", "topics", "translate", "usage", "watch-metrics", "waves",
 }
@@ -420,7 +420,7 @@ func programOf(ctx context.Context, ts *testscript.TestScript, args []string) *e
 	cmd.Dir = ts.MkAbs(".")
 	cmd.Env = append(bucketEnv(ts), "PATH="+ts.Getenv("PATH"), "HOME="+cmd.Dir, "GORACE=atexit_sleep_ms=0") // it waits a second at each exit otherwise
 	cmd.Env = append(cmd.Env, fakeaws.Env()...)
-	for _, name := range []string{indexVariable, config.PasswordVariable} {
+	for _, name := range []string{indexVariable, jobUIDVariable, config.PasswordVariable} {
 		if value := ts.Getenv(name); value != "" {
 			cmd.Env = append(cmd.Env, name+"="+value)
 		}

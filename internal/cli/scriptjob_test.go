@@ -24,6 +24,7 @@ import (
 //	job catch-up             waits until it has copied everything
 //	job load                 from now on, records arrive in orders-1
 //	job savepoint|stop       as the flink program does: $SAVEPOINT
+//	job restore SAVEPOINT    starts it again, with a new id: $JOB
 //	job stop-when-asked      stops it once the program has begun to wait for that
 //	job produce-after-savepoint  five records arrive once the job has written a savepoint
 //	job fail-next-stop       the savepoint of the next stop fails
@@ -63,6 +64,10 @@ func jobCommand(ts *testscript.TestScript, neg bool, args []string) {
 		location, err := take(dir)
 		ts.Check(err)
 		ts.Setenv("SAVEPOINT", location)
+	case "restore":
+		usage(ts, false, len(args) == 2, "job restore SAVEPOINT")
+		ts.Check(s.job.Restore(s.t.Context(), args[1]))
+		ts.Setenv("JOB", s.job.JobID())
 	case "catch-up":
 		ts.Check(s.job.CatchUp(s.t.Context()))
 	case "load":

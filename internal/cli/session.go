@@ -18,6 +18,12 @@ func (a *app) options(more ...migration.Option) session.Options {
 	return session.Options{Logger: slog.New(router{a}), Tool: offsetmap.Tool{Name: program.Earlier, Version: version()}, StepsWith: more, OpenKubernetes: kubeclient.Open}
 }
 
+// workspaceOptions returns the same options for package workspace.
+func (a *app) workspaceOptions() workspace.Options {
+	o := a.options()
+	return workspace.Options{Logger: o.Logger, Tool: o.Tool, Kubernetes: o.OpenKubernetes}
+}
+
 // open reads migration.yaml and creates the clients. It tests the connection to each cluster
 // that has a properties file.
 func (a *app) open(ctx context.Context, more ...migration.Option) (*session.Session, error) {

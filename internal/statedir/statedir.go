@@ -32,6 +32,11 @@ const (
 	// OtherProofs is the directory of the proofs other than the current one. Next to proof.json,
 	// they would be mistaken for additional proofs.
 	OtherProofs = "proofs"
+	// Jobs is the directory of the files that only unattended runs, such as Kubernetes Jobs, need.
+	Jobs       = "jobs"
+	Requests   = Jobs + "/requests.json"   // which run has used each request
+	Discovered = Jobs + "/discovered.json" // what was last found out about the job
+	Pinned     = Jobs + "/pinned.json"     // the connector that the plan was made for
 	// Rehearsal is the directory of the rehearsals' files.
 	Rehearsal       = "rehearsal"
 	RehearsalLedger = Rehearsal + "/ledger.json" // what is still to be removed

@@ -1,0 +1,174 @@
+package cli
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"unicode"
+
+	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/workspace"
+)
+
+// This file words the output for a user of the Helm chart, who cannot run the program directly.
+// The chart's values have the names of the migration file's fields, so fixes need no translation.
+
+// A chartJob is a Job of the Helm chart.
+type chartJob struct {
+	upgrade string   // the helm command, without its values
+	attempt int      // the chart's value
+	words   []string // the Job's command
+	dir     string   // state.dir
+	files   []string // the migration files, which the user does not see
+}
+
+// command returns the helm command that makes a Job run the program with the arguments.
+func (j *chartJob) command(args []string) string {
+	c, _ := parseStep(args) // a placeholder need not be a valid value
+	own, _ := parseStep(j.words)
+	attempt := 0 // unchanged
+	if c.changes() {
+		if last, _ := (workspace.Request{Dir: j.dir, Action: c.action()}).LastAttempt(); last > 0 { // the Job reports a file that cannot be read
+			attempt = last + 1
+		}
+	} else if c.action() == own.action() { // the same values would create no new Job
+		attempt = j.attempt + 1
+	}
+	if i := slices.Index(args, "--by"); i >= 0 && i+1 < len(args) { // each decision names its own person
+		args = slices.Delete(slices.Clone(args), i, i+2)
+	}
+	if c.flags["approve"]+c.flags["digest"]+c.flags["flink-stopped"]+c.flags["acknowledge-duplicates"] != "" && c.changes() {
+		args = append(slices.Clone(args), "--by", "NAME")
+	}
+	values := "step=" + helmEscapes.Replace(joinWords(args))
+	switch action := c.action(); {
+	case action == "cutover --approve="+c.flags["approve"] && attempt == 0:
+		values = "approve=" + c.flags["approve"] + ",by=NAME"
+	case c.name == "watch" && c.flags["follow"] == "true":
+		values, attempt = "follow=true", 0
+	case c.isDryRun():
+		values = "step=,approve="
+	case c.changes():
+		values += ",approve="
+	}
+	if attempt > 0 {
+		values += ",attempt=" + strconv.Itoa(attempt)
+	}
+	if rest := strings.ReplaceAll(values, "=", ""); escape.Argument(rest) != rest {
+		values = escape.Argument(values)
+	}
+	return j.upgrade + " --reuse-values --set " + values
+}
+
+// configDigest matches the digest of a connector's config, which must not look like one to approve.
+var configDigest = regexp.MustCompile(`config sha256:([0-9a-f]{12})[0-9a-f]{52}`)
+
+var helmEscapes = strings.NewReplacer(`\`, `\\`, ",", `\,`)
+
+// reword replaces the commands in a text, and its references to the migration file.
+func (j *chartJob) reword(text string) string {
+	name := "(?:" + regexp.QuoteMeta(program.Name) + "|" + program.Default + ")"
+	offered := regexp.MustCompile("([`\"])" + name + ` (?:-f \S+ )?([a-z][^` + "`" + `"\n]*)[` + "`" + `"]|()\b` + name + ` (explain(?: CHECK| [a-z-]+/[a-z0-9-]+)?)`)
+	text = offered.ReplaceAllStringFunc(text, func(found string) string {
+		m := offered.FindStringSubmatch(found)
+		words, err := splitWords(m[2] + m[4])
+		if _, unknown := parseStep(words); err != nil || unknown != nil {
+			return found
+		}
+		return m[1] + j.command(words) + m[1]
+	})
+	text = configDigest.ReplaceAllString(text, "config $1")
+	pairs := []string{"the migration file", "the values file", "migration.yaml", "the values file"}
+	for _, file := range j.files {
+		pairs = append(pairs, file, "the values file")
+	}
+	return strings.NewReplacer(pairs...).Replace(text)
+}
+
+// rewording returns a writer that rewords each line, while applies returns true.
+func (j *chartJob) rewording(to io.Writer, applies func() bool) *lineFilter {
+	return &lineFilter{to: to, change: func(text string) string {
+		if !applies() {
+			return text
+		}
+		return j.reword(text)
+	}}
+}
+
+// A lineFilter changes whole lines before it writes them.
+type lineFilter struct {
+	to     io.Writer
+	change func(string) string
+
+	mu   sync.Mutex
+	rest []byte // the beginning of a line
+}
+
+func (f *lineFilter) Write(p []byte) (int, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.rest = append(f.rest, p...)
+	end := bytes.LastIndexByte(f.rest, '\n') + 1
+	if end == 0 {
+		return len(p), nil
+	}
+	lines := string(f.rest[:end])
+	f.rest = f.rest[end:]
+	_, err := io.WriteString(f.to, f.change(lines))
+	return len(p), err
+}
+
+// flush ends an incomplete last line.
+func (f *lineFilter) flush() {
+	if len(f.rest) > 0 {
+		_, _ = f.Write([]byte("\n"))
+	}
+}
+
+// splitWords splits a command line at white space. As in a shell, quotes keep a word together, and
+// a backslash outside single quotes takes the next character literally.
+func splitWords(line string) (words []string, _ error) {
+	var word strings.Builder
+	var quote rune
+	begun, escaped := false, false
+	for _, r := range line + " " {
+		switch {
+		case escaped:
+			word.WriteRune(r)
+			escaped = false
+		case r == '\\' && quote != '\'':
+			begun, escaped = true, true
+		case quote != 0 && r == quote:
+			quote = 0
+		case quote == 0 && (r == '"' || r == '\''):
+			begun, quote = true, r
+		case quote != 0 || !unicode.IsSpace(r):
+			word.WriteRune(r)
+			begun = true
+		case begun:
+			words, begun = append(words, word.String()), false
+			word.Reset()
+		}
+	}
+	if begun {
+		return nil, errors.New("a quote is not closed, or a backslash ends the command")
+	}
+	return words, nil
+}
+
+// joinWords is the inverse of splitWords. It uses double quotes, which need no escape inside a shell's single quotes.
+func joinWords(words []string) string {
+	quoted := slices.Clone(words)
+	for i, word := range words {
+		if word == "" || strings.ContainsAny(word, `"'\`) || strings.ContainsFunc(word, unicode.IsSpace) {
+			quoted[i] = `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(word) + `"`
+		}
+	}
+	return strings.Join(quoted, " ")
+}

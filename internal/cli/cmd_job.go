@@ -1,0 +1,246 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/workspace"
+)
+
+// jobUIDVariable holds the UID of the pod's Job, which differs when a Job is created again under its name.
+const jobUIDVariable = "JOB_UID"
+
+// errPodEnded reports that Kubernetes has ended the pod. Its exit status, that of SIGTERM, makes the Job retry.
+var errPodEnded = errors.New("the pod was ended")
+
+const exitPodEnded = 143
+
+// leaseExpiry is longer than the Lease of a killed pod lasts.
+const leaseExpiry = 2 * time.Minute
+
+func (a *app) jobCommand() *cobra.Command {
+	j := &chartJob{}
+	cmd := a.step("job COMMAND", "Run a command as a Job of the Helm chart",
+		`job is what the Jobs of the Helm chart run. COMMAND is one argument, which holds any other
+command with its flags. The file of -f may leave out what init discovers: a dry run fills
+that in, and keeps it in state.dir/jobs. Hints are printed as helm commands.
+
+A command that changes something is carried out only by the first Job that runs it, as
+JOB_UID identifies it. If that Job's pod is killed, its next pod continues. Any other Job
+changes nothing until a person raises --attempt. It exits with status 3, or with 0 if the
+command has succeeded and no other has followed it.
+
+After SIGTERM, the exit status is 143.`, "", nil)
+	cmd.Example = "  flinkmm2 -f /work/migration.yaml job --upgrade 'helm upgrade mm2 ./chart' 'cutover --dry-run'"
+	cmd.Args = cobra.ExactArgs(1)
+	cmd.Flags().IntVar(&j.attempt, "attempt", 1, "raise it to run a command again that changes something")
+	cmd.Flags().StringVar(&j.upgrade, "upgrade", "helm upgrade RELEASE CHART", "how the hints begin")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		a.reached = true
+		err := a.job(cmd.Context(), j, args[0])
+		if err != nil && cmd.Context().Err() != nil {
+			err = errors.Join(errPodEnded, err)
+		}
+		if err != nil {
+			return printedError{err}
+		}
+		return nil
+	}
+	return cmd
+}
+
+// job runs a command line, and prints its error.
+func (a *app) job(ctx context.Context, j *chartJob, line string) error {
+	inner := &app{file: a.file, chart: j}
+	out, errs := j.rewording(a.out, func() bool { return inner.output == "table" }), j.rewording(a.errs, func() bool { return true })
+	defer out.flush()
+	defer errs.flush()
+	inner.out, inner.errs = out, errs
+	j.files = []string{a.file}
+	return inner.asJob(ctx, line)
+}
+
+// asJob claims the command if it changes something, completes the migration file, and runs the command.
+func (a *app) asJob(ctx context.Context, line string) (err error) {
+	j := a.chart
+	fail := func(err error) error {
+		a.report(a.errs, "job", err)
+		return err
+	}
+	if j.words, err = splitWords(line); err != nil {
+		return fail(hint.Usagef("step: %w", err))
+	}
+	c, err := parseStep(j.words)
+	if err != nil {
+		return fail(hint.Usagef("step: %w", withoutTypedSecrets(err)))
+	}
+	if slices.Contains([]string{"explain", "version"}, c.name) {
+		return a.performStep(ctx)
+	}
+	declared, err := workspace.ReadDeclaration(a.file, a.workspaceOptions())
+	if err != nil {
+		return fail(err)
+	}
+	j.dir = declared.Dir()
+	resumed := false
+	if c.changes() {
+		request := workspace.Request{Dir: j.dir, Action: c.action(), Attempt: j.attempt, Run: os.Getenv(jobUIDVariable), Name: "Job " + os.Getenv(journal.EnvJob)}
+		resumed, err = request.Claim(ctx)
+		switch {
+		case errors.Is(err, workspace.ErrDone):
+			a.note("%v", err)
+			return nil
+		case errors.Is(err, workspace.ErrSpent):
+			return fail(&hint.NextError{Err: err, Next: j.words, When: ", if you want it to run again"})
+		case err != nil:
+			return fail(err)
+		}
+		defer func() {
+			if err != nil && ctx.Err() != nil {
+				return // the next pod continues
+			}
+			if lost := request.End(context.WithoutCancel(ctx), err); lost != nil {
+				a.note("warning: the result could not be recorded: %v", lost)
+			}
+		}()
+	}
+	path, found, err := declared.Complete(ctx, workspace.CompleteOptions{Refresh: c.isDryRun(), Pin: c.changes()})
+	if err != nil {
+		return fail(a.discoveryFailure(found, err))
+	}
+	a.file, j.files = path, append(j.files, path)
+	if resumed {
+		a.note("note: an earlier pod of this Job was killed, so this one continues")
+		a.awaitLocks(ctx)
+	}
+	return a.performStep(ctx)
+}
+
+// performStep runs the command of a Job.
+func (a *app) performStep(ctx context.Context) error {
+	a.typed = append([]string{"-f", a.file}, a.chart.words...)
+	root := a.root()
+	for _, cmd := range commandsOf(root) {
+		if by := cmd.Flags().Lookup("by"); by != nil {
+			_ = by.Value.Set("") // the image's user is not a person
+		}
+	}
+	return a.perform(ctx, root)
+}
+
+func (a *app) awaitLocks(ctx context.Context) {
+	if s, err := a.openFiles(); err == nil { // otherwise the command reports it
+		ctx, cancel := context.WithTimeout(ctx, leaseExpiry)
+		defer cancel()
+		s.AwaitLocks(ctx)
+	}
+}
+
+// valuesOfSetup replaces the fields that the library's errors name with the chart's values.
+var valuesOfSetup = strings.NewReplacer(
+	"Setup.Source.ConnectorSecurity", "generate.sourceSecurity",
+	"Setup.Target.ConnectorSecurity", "generate.targetSecurity",
+	"Setup.Source.Properties", "source.security",
+	"Setup.Target.Properties", "target.security",
+	"Setup.Source.Bootstrap", "source.bootstrap",
+	"Setup.Target.Bootstrap", "target.bootstrap",
+	"Setup.Source and Setup.Target", "source and target",
+	"; or, if they are right, with Setup.WorkersOnSource", "; or, if they are right, with the connector's config in connector.file",
+	"Setup.SavepointDir", "flink.savepointDir",
+	"Setup.TopicPattern", "generate.topicPattern",
+	"Setup.SourceAlias", "generate.sourceAlias",
+	"Setup.ConnectorResource", "connector.resource",
+	"Setup.FlinkResource", "flink.resource",
+	"Setup.Connector", "connector.name",
+	"Setup.Isolation", "attest.isolation",
+	"Setup.Savepoint", "generate.savepoint",
+	"Setup.Connect", "connect.urls",
+	"Setup.Naming", "generate.naming",
+	"Setup.Rename", "rename",
+	"Setup.Flink", "flink.rest",
+	"Setup.Group", "positions.group",
+	"Setup.Tasks", "generate.tasks",
+	"Setup.Job", "flink.job",
+)
+
+// discoveryFailure prints the assessment of a job that was refused, and words the error for the chart.
+func (a *app) discoveryFailure(d *workspace.Discovery, err error) error {
+	a.output = "table"
+	if about, ok := errors.AsType[*session.FileError](err); ok {
+		a.read = about.Migration // so that remedies name the brokers
+	} else if d != nil && d.Assessment != nil && exitStatus(err) == migration.ExitBlocked {
+		err = cmp.Or(a.printPage(func(w io.Writer) { assessmentPage(w, d.Assessment) }), err)
+	}
+	err = restapi.WithText(err, valuesOfSetup.Replace(err.Error()))
+	return &hint.NextError{Err: err, Next: a.chart.words, When: ", after you fix the cause"}
+}
+
+// A stepCommand is a parsed command line.
+type stepCommand struct {
+	name  string // such as "proof merge"
+	flags map[string]string
+	args  []string
+}
+
+// parseStep parses a command line without running it. It returns what it has read even with an error.
+func parseStep(words []string) (stepCommand, error) {
+	root := (&app{out: io.Discard, errs: io.Discard}).root()
+	cmd, rest, err := root.Find(words)
+	c := stepCommand{name: strings.TrimPrefix(cmd.CommandPath(), root.Name()+" "), flags: map[string]string{}}
+	if err != nil {
+		return c, err
+	}
+	if cmd == root || cmd.Name() == "job" {
+		return c, errors.New("want a command, such as status")
+	}
+	err = cmd.ParseFlags(rest)
+	cmd.Flags().Visit(func(f *pflag.Flag) { c.flags[f.Name] = f.Value.String() })
+	c.args = cmd.Flags().Args()
+	if err == nil && c.flags["file"] != "" {
+		err = errors.New("leave out -f: the chart's values are the migration file")
+	}
+	return c, err
+}
+
+func (c stepCommand) isDryRun() bool { return c.name == "cutover" && c.flags["dry-run"] == "true" }
+
+// changes reports whether the command may stop or start something, or records a person's decision.
+func (c stepCommand) changes() bool {
+	switch c.name {
+	case "accept", "acls", "assess", "audit", "compare", "evidence", "explain", "inspect", "lint", "preflight", "proof merge", "report", "show", "status", "verify", "version":
+		return false
+	case "watch":
+		return c.flags["acknowledge-duplicates"] != ""
+	case "rollback":
+		return c.flags["choices"] != "true"
+	default:
+		return !c.isDryRun()
+	}
+}
+
+// action identifies what the command decides. Another name or time limit does not make it a new decision.
+func (c stepCommand) action() string {
+	var flags []string
+	for name, value := range c.flags {
+		if !slices.Contains([]string{"by", "reason", "within", "output", "quiet"}, name) {
+			flags = append(flags, fmt.Sprintf("--%s=%s", name, value))
+		}
+	}
+	slices.Sort(flags)
+	return strings.Join(slices.Concat([]string{c.name}, flags, c.args), " ")
+}

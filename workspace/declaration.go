@@ -1,0 +1,326 @@
+package workspace
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// A Declaration is a migration file that leaves out what [Init] can discover. It suits a file that a
+// deployment tool owns, such as the Helm chart's: nothing writes to it, and it may change at any time.
+//
+// It has the fields of a migration file, with absolute paths. Unless it has connector.file, the
+// connector's config is generated, and connector.config overrides single keys. It has two more sections:
+//
+//	generate: {topicPattern, tasks, sourceAlias, savepoint, naming, sourceSecurity, targetSecurity} # as in [Setup]
+//	workers: {group, count} # the group.id and the number of workers that are deployed with the migration
+type Declaration struct {
+	o    session.Options
+	path string
+	file declaredFile
+	tree fields // the same file, with only the fields that it has
+}
+
+type declaredFile struct {
+	config.File
+	Generate struct {
+		TopicPattern   string            `json:"topicPattern"`
+		Tasks          int               `json:"tasks"`
+		SourceAlias    string            `json:"sourceAlias"`
+		Savepoint      string            `json:"savepoint"`
+		Naming         preflight.Naming  `json:"naming"`
+		SourceSecurity map[string]string `json:"sourceSecurity"`
+		TargetSecurity map[string]string `json:"targetSecurity"`
+	} `json:"generate"`
+	Workers struct {
+		Group string `json:"group"`
+		Count int    `json:"count"`
+	} `json:"workers"`
+}
+
+// ReadDeclaration reads a declaration. It fails if a field is unknown, or if state.dir is not absolute.
+func ReadDeclaration(path string, o Options) (*Declaration, error) {
+	text, err := userfile.Read(path, userfile.ConfigFile)
+	if err != nil {
+		return nil, &hint.UsageError{Err: err}
+	}
+	d := &Declaration{o: o.internal(), path: path}
+	if err := cmp.Or(strictyaml.Unmarshal(text, &d.file), strictyaml.Unmarshal(text, &d.tree)); err != nil {
+		return nil, config.InFile(path, err)
+	}
+	if !filepath.IsAbs(d.Dir()) {
+		return nil, config.InFile(path, errors.New("state.dir: want an absolute path"))
+	}
+	delete(d.tree, "generate")
+	delete(d.tree, "workers")
+	return d, nil
+}
+
+// Dir returns the state directory.
+func (d *Declaration) Dir() string { return d.file.State.Dir }
+
+// CompleteOptions say what the migration file is needed for.
+type CompleteOptions struct {
+	// Refresh is for a dry run. It creates the internal topics of the declared workers, waits for the
+	// workers, and discovers the job again unless a cutover has stopped it. If the migration has left a
+	// STOPPED connector, that connector gets the new config.
+	Refresh bool
+	// Pin is for an operation that may make a plan. Until that plan is rolled back, every migration
+	// file has the same connector and topics, whatever the declaration says.
+	Pin bool
+}
+
+// Complete writes a migration file to the state directory, and returns its path, for [Open]. The
+// file has the declared fields, and the discovered ones where none is declared. The job is discovered
+// by the first call, and later only for Refresh. The Discovery is nil otherwise.
+//
+// The errors and the Discovery are those of [Init].
+func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path string, found *Discovery, err error) {
+	var known discovered
+	have, err := readRecord(filepath.Join(d.Dir(), statedir.Discovered), &known)
+	if err != nil {
+		return "", nil, err
+	}
+	progress := d.progress(ctx)
+	generated := d.file.Connector.File == ""
+	if generated && !have && progress.planned {
+		return "", nil, config.InFile(d.path, fmt.Errorf("connector.file: missing: %s has a plan, and its connector's config was not generated here", d.Dir()))
+	}
+	fresh := o.Refresh && !progress.stopped && !progress.planned || generated && !have
+	if fresh {
+		if err := d.prepareWorkers(ctx); err != nil {
+			return "", nil, err
+		}
+	}
+	if fresh && generated {
+		if known, found, err = d.discover(ctx, progress.created); err != nil {
+			return "", found, err
+		}
+	}
+	file := d.tree
+	if generated {
+		connector, err := d.connector(known, progress.planned, o.Pin)
+		if err != nil {
+			return "", found, err
+		}
+		file = d.merged(known, connector)
+	}
+	text, err := json.Marshal(file)
+	if err != nil {
+		return "", found, err
+	}
+	// Runs with different declarations may overlap, so each file has a name of its own.
+	path = filepath.Join(d.Dir(), statedir.Jobs, "migration-"+statedir.Hash(text)+".yaml")
+	if err := writeRecord(path, file); err != nil {
+		return "", found, err
+	}
+	if fresh && progress.created != "" {
+		err = d.reconfigure(ctx, path, progress.created)
+	}
+	return path, found, err
+}
+
+// declaredProgress is how far the migration in the state directory has come.
+type declaredProgress struct {
+	created string // the connector that it has created
+	stopped bool   // it has begun to stop the job, and has not rolled back since
+	planned bool   // it has a plan that was not rolled back
+}
+
+func (d *Declaration) progress(ctx context.Context) (p declaredProgress) {
+	entries, err := journal.NewFile(filepath.Join(d.Dir(), statedir.Journal)).Read(ctx)
+	if err != nil {
+		// The steps report a journal that cannot be read, and a rollback must still get its file.
+		return declaredProgress{stopped: true, planned: true}
+	}
+	for _, e := range entries {
+		switch {
+		case e.Act == journal.OpCreate:
+			p.created = e.Connector
+		case e.Act == journal.OpStopJob:
+			p.stopped = e.Phase != journal.PhaseFailed
+		case e.Act == journal.OpPlan && e.Phase == journal.PhaseDone:
+			p.planned = true
+		case e.Act == journal.OpRollback && e.Phase == journal.PhaseDone:
+			p.stopped, p.planned = false, false
+		}
+	}
+	return p
+}
+
+// discovered holds the fields of the migration file that [Init] has filled in.
+type discovered struct {
+	Job       string              `json:"job,omitempty"`
+	JobName   string              `json:"jobName,omitempty"`
+	Isolation offsetmap.Isolation `json:"isolation"`
+	Connector copier              `json:"connector"`
+}
+
+// A copier is a connector with its topics.
+type copier struct {
+	Name   string            `json:"name"`
+	Config map[string]string `json:"config"`
+	Topics []string          `json:"topics,omitempty"`
+	Rename map[string]string `json:"rename,omitempty"`
+}
+
+// setup returns the declaration as the input of [Init].
+func (d *Declaration) setup() Setup {
+	f, g := d.file, d.file.Generate
+	s := Setup{
+		Flink: f.Flink.REST, Job: cmp.Or(f.Flink.Job, f.Flink.Name), FlinkLogin: Login(f.Flink.Access), SavepointDir: f.Flink.SavepointDir,
+		Source:  Cluster{Bootstrap: f.Source.Bootstrap, Properties: f.Source.Properties, ConnectorSecurity: g.SourceSecurity},
+		Target:  Cluster{Bootstrap: f.Target.Bootstrap, Properties: f.Target.Properties, ConnectorSecurity: g.TargetSecurity},
+		Connect: f.Connect.URLs, ConnectLogin: Login(f.Connect.Access), ConnectPrincipal: f.Connect.Principal,
+		Connector: f.Connector.Name, Rename: f.Rename, Group: f.Positions.Group, SourceCluster: f.Positions.Cluster,
+		TopicPattern: g.TopicPattern, Tasks: g.Tasks, SourceAlias: g.SourceAlias, Savepoint: g.Savepoint, Naming: g.Naming,
+	}
+	if f.Attest.Isolation != nil {
+		s.Isolation = f.Attest.Isolation.Value
+	}
+	return s
+}
+
+// discover runs [Init] in a temporary directory, and stores what it has found.
+func (d *Declaration) discover(ctx context.Context, created string) (discovered, *Discovery, error) {
+	if err := os.MkdirAll(d.Dir(), 0o700); err != nil {
+		return discovered{}, nil, err
+	}
+	dir, err := os.MkdirTemp(d.Dir(), ".init-")
+	if err != nil {
+		return discovered{}, nil, err
+	}
+	defer os.RemoveAll(dir)
+	setup := d.setup()
+	setup.Connector = cmp.Or(setup.Connector, created) // the job may have another name by now
+	n := newInitializer(filepath.Join(dir, "migration.yaml"), setup, d.o)
+	n.created = created
+	found, err := n.run(ctx)
+	if err != nil {
+		return discovered{}, found, err
+	}
+	text, err := userfile.ReadStored(n.m.Path)
+	if err != nil {
+		return discovered{}, found, err
+	}
+	var f config.File
+	if err := strictyaml.Unmarshal(text, &f); err != nil {
+		return discovered{}, found, err
+	}
+	now := discovered{
+		Job: f.Flink.Job, JobName: f.Flink.Name, Isolation: n.template.Isolation,
+		Connector: copier{Name: f.Connector.Name, Config: found.Connector.Config, Topics: f.Topics, Rename: f.Rename},
+	}
+	return now, found, writeRecord(filepath.Join(d.Dir(), statedir.Discovered), now)
+}
+
+// connector returns the discovered connector with the declared changes, or the pinned one if there is a plan.
+func (d *Declaration) connector(known discovered, planned, pin bool) (copier, error) {
+	c, path := known.Connector, filepath.Join(d.Dir(), statedir.Pinned)
+	c.Name, c.Config = cmp.Or(d.file.Connector.Name, c.Name), maps.Clone(c.Config)
+	maps.Copy(c.Config, d.file.Connector.Config)
+	if len(d.file.Topics) > 0 {
+		c.Topics = d.file.Topics
+	}
+	if !planned && pin {
+		return c, writeRecord(path, c)
+	} else if !planned {
+		return c, nil
+	}
+	var pinned copier
+	if have, err := readRecord(path, &pinned); !have {
+		return c, err
+	}
+	if c.Name != pinned.Name || !maps.Equal(c.Config, pinned.Config) || !slices.Equal(c.Topics, pinned.Topics) {
+		d.o.Warnf("changes to connector and topics are ignored until a rollback, because the plan was made for connector %s as it is", pinned.Name)
+	}
+	return pinned, nil
+}
+
+// merged returns the fields of the migration file.
+func (d *Declaration) merged(known discovered, c copier) fields {
+	f := maps.Clone(d.tree)
+	f.set("connector", "name", c.Name)
+	f.set("connector", "config", c.Config)
+	f["topics"], f["rename"] = encoded(c.Topics), encoded(c.Rename)
+	if d.file.Attest.Isolation == nil {
+		f.set("attest", "isolation", map[string]offsetmap.Isolation{"value": known.Isolation})
+	}
+	// A name stands for the job that was running when it was discovered.
+	if job := cmp.Or(d.file.Flink.Job, d.file.Flink.Name); known.Job != "" && (job == known.Job || job == known.JobName) {
+		f.set("flink", "job", known.Job)
+		f.set("flink", "name", known.JobName)
+	}
+	return f
+}
+
+// fields is a YAML mapping, with its values as JSON.
+type fields map[string]json.RawMessage
+
+// set sets a field of a section.
+func (f fields) set(section, field string, value any) {
+	var members fields
+	_ = json.Unmarshal(f[section], &members) // the section was validated, or is absent
+	if members == nil {
+		members = fields{}
+	}
+	members[field] = encoded(value)
+	f[section] = encoded(members)
+}
+
+func encoded(value any) json.RawMessage {
+	text, _ := json.Marshal(value) //nolint:errchkjson // only strings, and maps and lists of them
+	return text
+}
+
+// reconfigure gives the config of a migration file to the STOPPED connector that a failed stop or a
+// rollback has left. The checks would refuse its earlier config.
+func (d *Declaration) reconfigure(ctx context.Context, path, created string) error {
+	m, err := config.Read(path)
+	if err != nil || m.Connector.Name != created {
+		return err
+	}
+	release, err := session.LockDir(ctx, d.Dir(), created)
+	if err != nil {
+		return err
+	}
+	defer release()
+	if now := d.progress(ctx); now.stopped || now.planned {
+		return nil
+	}
+	workers, err := d.o.ImpatientWorkers(m.Connect)
+	if err != nil {
+		return err
+	}
+	defer workers.CloseIdleConnections()
+	status, err := workers.Status(ctx, created)
+	if errors.Is(err, connectrest.ErrNotFound) {
+		return nil
+	} else if err != nil || status.Connector.State != connectrest.StateStopped {
+		return err
+	}
+	wanted := session.WithName(m.Config, created)
+	if has, err := workers.Config(ctx, created); err != nil || maps.Equal(has, wanted) {
+		return err
+	}
+	d.o.Notef("note: connector %s gets the new config, and stays STOPPED", created)
+	_, err = workers.ReplaceConfig(ctx, created, wanted)
+	return err
+}

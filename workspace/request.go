@@ -1,0 +1,173 @@
+package workspace
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/lock"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// A Request is a person's decision to stop or start something, which a scheduler carries out. A
+// scheduler may do so again much later: Helm and Argo CD recreate Jobs. [Request.Claim] lets only
+// the first run act on the decision.
+type Request struct {
+	// Dir is the state directory.
+	Dir string `json:"-"`
+	// Action says what was decided, such as "cutover --approve DIGEST".
+	Action string `json:"action"`
+	// Attempt is a number that a person raises to have the same action carried out again.
+	Attempt int `json:"attempt"`
+	// Run identifies the run, such as the UID of a Kubernetes Job. It must stay the same when a
+	// killed process is replaced, and must differ when the run is created again.
+	Run string `json:"run"`
+	// Name is the run's name, for messages.
+	Name string `json:"name"`
+}
+
+var (
+	// ErrSpent means that another run has claimed the request, or that this run has already ended.
+	ErrSpent = errors.New("a request is carried out only once")
+	// ErrDone means that the action has succeeded, and that no other action was requested since.
+	ErrDone = errors.New("there is nothing left to do")
+)
+
+// claim is the stored record of a request.
+type claim struct {
+	Request
+	At      offsetmap.Time `json:"at"`
+	Outcome string         `json:"outcome,omitempty"` // empty until the run has ended
+}
+
+const (
+	outcomeSucceeded = "succeeded"
+	outcomeFailed    = "failed"
+)
+
+// Claim records in the state directory that this run carries out the request. Call it before the
+// action, and call [Request.End] afterwards. It reports whether an earlier process of the same run has
+// claimed the request and was killed: the action must then continue, because copying may be paused.
+// A run is not resumed after a later request, which overrules it.
+//
+// The action must not be carried out if Claim fails. If this or a higher attempt was claimed
+// before, the error wraps [ErrDone] or [ErrSpent].
+func (r Request) Claim(ctx context.Context) (resumed bool, err error) {
+	if r.Dir == "" || r.Action == "" || r.Run == "" || r.Attempt < 1 {
+		return false, hint.Usagef("a request needs a state directory, an action, the id of its run, and an attempt from 1 on")
+	}
+	err = r.update(ctx, func(all []claim) ([]claim, error) {
+		for i, c := range slices.Backward(all) {
+			switch {
+			case c.Action != r.Action || c.Attempt < r.Attempt:
+			case c.Run == r.Run && c.Outcome == "" && i == len(all)-1:
+				resumed = true
+				return all, nil
+			case c.Outcome == outcomeSucceeded && i == len(all)-1:
+				return nil, fmt.Errorf("%w: %s", ErrDone, c)
+			default:
+				return nil, &hint.BlockedError{Err: fmt.Errorf("nothing was changed, because %w: %s", ErrSpent, c)}
+			}
+		}
+		return append(all, claim{Request: r, At: offsetmap.At(time.Now())}), nil
+	})
+	return resumed, err
+}
+
+// String says what became of the request.
+func (c claim) String() string {
+	outcome := c.Outcome
+	if outcome == "" {
+		outcome = "has not ended"
+	}
+	return fmt.Sprintf("%s began attempt %d at %s, and %s", c.Name, c.Attempt, c.At, outcome)
+}
+
+// End records the result of a claimed request. Do not call it after an interruption that the same
+// run will continue from.
+func (r Request) End(ctx context.Context, result error) error {
+	return r.update(ctx, func(all []claim) ([]claim, error) {
+		i := slices.IndexFunc(all, func(c claim) bool { return c.Action == r.Action && c.Attempt == r.Attempt && c.Run == r.Run })
+		if i < 0 {
+			return nil, fmt.Errorf("%s has not claimed %q", r.Name, r.Action)
+		}
+		all[i].Outcome = outcomeSucceeded
+		if result != nil {
+			all[i].Outcome = outcomeFailed
+		}
+		return all, nil
+	})
+}
+
+// LastAttempt returns the highest attempt of the action that was claimed, or 0 if there is none.
+func (r Request) LastAttempt() (last int, err error) {
+	var all []claim
+	_, err = readRecord(filepath.Join(r.Dir, statedir.Requests), &all)
+	for _, c := range all {
+		if c.Action == r.Action {
+			last = max(last, c.Attempt)
+		}
+	}
+	return last, err
+}
+
+// update changes the stored claims, under a lock of their own.
+func (r Request) update(ctx context.Context, change func([]claim) ([]claim, error)) error {
+	dir := filepath.Join(r.Dir, statedir.Jobs)
+	release, err := session.LockDir(ctx, dir, "")
+	for errors.Is(err, lock.ErrLocked) && ctxtime.Sleep(ctx, 20*time.Millisecond) == nil {
+		release, err = session.LockDir(ctx, dir, "")
+	}
+	if err != nil {
+		return err
+	}
+	defer release()
+	var all []claim
+	path := filepath.Join(r.Dir, statedir.Requests)
+	if _, err := readRecord(path, &all); err != nil {
+		return err
+	}
+	if all, err = change(all); err != nil {
+		return err
+	}
+	return writeRecord(path, all)
+}
+
+// readRecord decodes a JSON file into v, and reports whether the file exists.
+func readRecord[T any](path string, v *T) (bool, error) {
+	text, err := userfile.ReadStored(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	} else if err != nil {
+		return false, err
+	}
+	if err := json.Unmarshal(text, v); err != nil {
+		return false, fmt.Errorf("%s: %w", path, err)
+	}
+	return true, nil
+}
+
+// writeRecord replaces a JSON file atomically.
+func writeRecord[T any](path string, v T) error {
+	text, err := jsonfile.Encode(v)
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return err
+	}
+	return migration.WriteFile(path, text)
+}

@@ -1,0 +1,87 @@
+package workspace
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/preflight"
+)
+
+// This file prepares workers that are deployed at the same time as the migration.
+
+// workersStart limits the wait for workers, whose image may still have to be pulled.
+const workersStart = 10 * time.Minute
+
+// prepareWorkers creates the internal topics of the declared workers, and waits until all of them
+// have joined their group. The checks would take a worker that joins later for a fault.
+func (d *Declaration) prepareWorkers(ctx context.Context) error {
+	want := d.file.Workers
+	if want.Count == 0 {
+		return nil
+	}
+	var p config.Problems
+	target := d.file.Target
+	cluster := config.CheckCluster(&target, "target", &p)
+	if len(p) > 0 {
+		return config.InFile(d.path, errors.Join(p...))
+	}
+	workers, err := d.file.Connect.ConnectClient(d.file.Connect.URLs, connectrest.WithRetry(connectrest.RetryPolicy{Budget: time.Second}))
+	if err != nil {
+		return config.InFile(d.path, fmt.Errorf("connect: %w", err))
+	}
+	defer workers.CloseIdleConnections()
+	if err := session.AskCluster(ctx, cluster, target.Bootstrap, func(admin *kadm.Client) error {
+		sizes := migration.ConnectTopicSizes{OffsetPartitions: 25, StatusPartitions: 5}
+		state, created, err := migration.CreateConnectTopics(ctx, admin, preflight.ConnectTopics(d.file.Connect.Topics), sizes)
+		if len(created) > 0 {
+			d.o.Notef("created the workers' internal topics: %s", english.Few(created))
+		}
+		return errors.Join(err, preflight.Blocked(state.Findings))
+	}); err != nil {
+		return err
+	}
+	return d.awaitWorkers(ctx, func(ctx context.Context) error {
+		if _, err := workers.Connectors(ctx); err != nil {
+			return err
+		}
+		return session.AskCluster(ctx, cluster, target.Bootstrap, func(admin *kadm.Client) error {
+			groups, err := admin.DescribeGroups(ctx, want.Group)
+			if g := groups[want.Group]; err == nil && g.Err == nil && (g.State != "Stable" || len(g.Members) < want.Count) {
+				return fmt.Errorf("group %s is %s, with %d of %s", want.Group, g.State, len(g.Members), english.Count(want.Count, "worker"))
+			}
+			return nil // the checks report a group that cannot be read
+		})
+	})
+}
+
+// awaitWorkers calls ready until it succeeds, and reports the reason for the wait twice a minute.
+func (d *Declaration) awaitWorkers(ctx context.Context, ready func(context.Context) error) error {
+	var reported time.Time
+	for end := time.Now().Add(workersStart); ; {
+		attempt, cancel := context.WithTimeout(ctx, session.FirstAnswer)
+		err := ready(attempt)
+		cancel()
+		switch {
+		case err == nil:
+			return nil
+		case time.Now().After(end):
+			return fmt.Errorf("the workers are not ready after %s; read their logs: %w", workersStart, err)
+		case time.Since(reported) > 30*time.Second:
+			reported = time.Now()
+			d.o.Notef("waiting for the workers: %v", err)
+		}
+		if err := ctxtime.Sleep(ctx, time.Second); err != nil {
+			return err
+		}
+	}
+}
