@@ -1,0 +1,30 @@
+# Continues a migration that began with the Kustomize manifests of earlier releases. Give this file after your own values,
+# which must have the brokers, flink, attest and accept of your migration.yaml. The workers' group and internal topics, the
+# Lease and the Secret mm2-connect-auth keep their names.
+step: status
+state:
+  existingClaim: flink-mm2-migration-state
+  dir: /state/flink-to-mm2-source
+# Copy these from your migration.yaml too.
+connector:
+  name: flink-to-mm2-source
+topics: [orders, payments]
+positions:
+  group: copy-orders
+attest:
+  isolation: {value: read_uncommitted}
+
+source:
+  security: {security.protocol: SASL_PLAINTEXT, sasl.mechanism: PLAIN}
+target:
+  security: {security.protocol: SASL_PLAINTEXT, sasl.mechanism: PLAIN}
+jobs:
+  clientsSecret: flink-mm2-migration-clients
+  envFrom:
+    - secretRef: {name: flink-mm2-migration-store, optional: true}
+
+# After the production overlay, change both protocols to SASL_SSL, and add these values:
+#   caSecret: mm2-connect-tls
+#   workers.tls: {secret: mm2-connect-tls, passwordSecret: mm2-connect-tls-password}
+#   jobs.extraVolumeMounts: [{name: ca, mountPath: /tls, readOnly: true}]
+# Also carry over metrics and networkPolicy, as values-production.yaml shows.
