@@ -137,6 +137,10 @@ func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path str
 	return path, found, err
 }
 
+// HasStopped reports whether a cutover has begun to stop the job, and was not rolled back. It also
+// returns true if the journal cannot be read.
+func (d *Declaration) HasStopped(ctx context.Context) bool { return d.progress(ctx).stopped }
+
 // declaredProgress is how far the migration in the state directory has come.
 type declaredProgress struct {
 	created string // the connector that it has created

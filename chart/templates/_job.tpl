@@ -112,7 +112,7 @@ template:
     restartPolicy: Never
     serviceAccountName: {{ $v.name }}-migration
     automountServiceAccountToken: true
-    terminationGracePeriodSeconds: 60
+    terminationGracePeriodSeconds: 600 # a pod that is deleted first completes a cutover or a rollback
     {{- include "flinkmm2.pod" (list $root $v.jobs) | nindent 4 }}
     {{- include "flinkmm2.nearVolume" $root | nindent 4 }}
     containers:

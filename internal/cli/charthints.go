@@ -12,7 +12,6 @@ import (
 	"unicode"
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
-	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/workspace"
 )
 
@@ -25,7 +24,6 @@ type chartJob struct {
 	attempt int      // the chart's value
 	words   []string // the Job's command
 	dir     string   // state.dir
-	files   []string // the migration files, which the user does not see
 }
 
 // command returns the helm command that makes a Job run the program with the arguments.
@@ -66,29 +64,29 @@ func (j *chartJob) command(args []string) string {
 	return j.upgrade + " --reuse-values --set " + values
 }
 
+// offered matches a command in a text that does not come from [app.command]: one in quotes, or explain.
+var offered = regexp.MustCompile(`([\x60"])(?:flinkmm2|runbook) (?:-f \S+ )?([a-z][^\x60"\n]*)[\x60"]|\b(?:flinkmm2|runbook) (explain(?: CHECK| [a-z-]+/[a-z0-9-]+)?)`)
+
 // configDigest matches the digest of a connector's config, which must not look like one to approve.
 var configDigest = regexp.MustCompile(`config sha256:([0-9a-f]{12})[0-9a-f]{52}`)
+
+// migrationFile matches the names of the files that the chart and [workspace.Declaration] write.
+var migrationFile = regexp.MustCompile(`the migration file|(/[\w./-]*/)?migration(-[0-9a-f]{12})?\.yaml`)
 
 var helmEscapes = strings.NewReplacer(`\`, `\\`, ",", `\,`)
 
 // reword replaces the commands in a text, and its references to the migration file.
 func (j *chartJob) reword(text string) string {
-	name := "(?:" + regexp.QuoteMeta(program.Name) + "|" + program.Default + ")"
-	offered := regexp.MustCompile("([`\"])" + name + ` (?:-f \S+ )?([a-z][^` + "`" + `"\n]*)[` + "`" + `"]|()\b` + name + ` (explain(?: CHECK| [a-z-]+/[a-z0-9-]+)?)`)
 	text = offered.ReplaceAllStringFunc(text, func(found string) string {
 		m := offered.FindStringSubmatch(found)
-		words, err := splitWords(m[2] + m[4])
+		words, err := splitWords(m[2] + m[3])
 		if _, unknown := parseStep(words); err != nil || unknown != nil {
 			return found
 		}
 		return m[1] + j.command(words) + m[1]
 	})
 	text = configDigest.ReplaceAllString(text, "config $1")
-	pairs := []string{"the migration file", "the values file", "migration.yaml", "the values file"}
-	for _, file := range j.files {
-		pairs = append(pairs, file, "the values file")
-	}
-	return strings.NewReplacer(pairs...).Replace(text)
+	return migrationFile.ReplaceAllString(text, "the values file")
 }
 
 // rewording returns a writer that rewords each line, while applies returns true.

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -45,18 +46,15 @@ JOB_UID identifies it. If that Job's pod is killed, its next pod continues. Any 
 changes nothing until a person raises --attempt. It exits with status 3, or with 0 if the
 command has succeeded and no other has followed it.
 
-After SIGTERM, the exit status is 143.`, "", nil)
+SIGTERM does not end such a command, unless it is a cutover that has not begun to stop the
+job. A command that SIGTERM has ended exits with status 143.`, "", nil)
 	cmd.Example = "  flinkmm2 -f /work/migration.yaml job --upgrade 'helm upgrade mm2 ./chart' 'cutover --dry-run'"
 	cmd.Args = cobra.ExactArgs(1)
 	cmd.Flags().IntVar(&j.attempt, "attempt", 1, "raise it to run a command again that changes something")
 	cmd.Flags().StringVar(&j.upgrade, "upgrade", "helm upgrade RELEASE CHART", "how the hints begin")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		a.reached = true
-		err := a.job(cmd.Context(), j, args[0])
-		if err != nil && cmd.Context().Err() != nil {
-			err = errors.Join(errPodEnded, err)
-		}
-		if err != nil {
+		if err := a.job(cmd.Context(), j, args[0]); err != nil {
 			return printedError{err}
 		}
 		return nil
@@ -64,71 +62,107 @@ After SIGTERM, the exit status is 143.`, "", nil)
 	return cmd
 }
 
-// job runs a command line, and prints its error.
+// job runs a command line with reworded output, and prints its error.
 func (a *app) job(ctx context.Context, j *chartJob, line string) error {
-	inner := &app{file: a.file, chart: j}
+	inner := &app{file: a.file, output: "table", chart: j}
 	out, errs := j.rewording(a.out, func() bool { return inner.output == "table" }), j.rewording(a.errs, func() bool { return true })
 	defer out.flush()
 	defer errs.flush()
 	inner.out, inner.errs = out, errs
-	j.files = []string{a.file}
 	return inner.asJob(ctx, line)
 }
 
-// asJob claims the command if it changes something, completes the migration file, and runs the command.
+// asJob parses and runs the command of a Job.
 func (a *app) asJob(ctx context.Context, line string) (err error) {
 	j := a.chart
-	fail := func(err error) error {
-		a.report(a.errs, "job", err)
-		return err
+	var c stepCommand
+	if j.words, err = splitWords(line); err == nil {
+		c, err = parseStep(j.words)
 	}
-	if j.words, err = splitWords(line); err != nil {
-		return fail(hint.Usagef("step: %w", err))
-	}
-	c, err := parseStep(j.words)
 	if err != nil {
-		return fail(hint.Usagef("step: %w", withoutTypedSecrets(err)))
+		a.note("%s: step: %v", program.Name, withoutTypedSecrets(err))
+		return &hint.UsageError{Err: err}
 	}
-	if slices.Contains([]string{"explain", "version"}, c.name) {
+	if c.name == "explain" || c.name == "version" {
 		return a.performStep(ctx)
 	}
 	declared, err := workspace.ReadDeclaration(a.file, a.workspaceOptions())
 	if err != nil {
-		return fail(err)
+		return a.failJob(err)
 	}
 	j.dir = declared.Dir()
-	resumed := false
 	if c.changes() {
-		request := workspace.Request{Dir: j.dir, Action: c.action(), Attempt: j.attempt, Run: os.Getenv(jobUIDVariable), Name: "Job " + os.Getenv(journal.EnvJob)}
-		resumed, err = request.Claim(ctx)
-		switch {
-		case errors.Is(err, workspace.ErrDone):
-			a.note("%v", err)
-			return nil
-		case errors.Is(err, workspace.ErrSpent):
-			return fail(&hint.NextError{Err: err, Next: j.words, When: ", if you want it to run again"})
-		case err != nil:
-			return fail(err)
-		}
-		defer func() {
-			if err != nil && ctx.Err() != nil {
-				return // the next pod continues
-			}
-			if lost := request.End(context.WithoutCancel(ctx), err); lost != nil {
-				a.note("warning: the result could not be recorded: %v", lost)
-			}
-		}()
+		return a.performOnce(ctx, c, declared)
 	}
-	path, found, err := declared.Complete(ctx, workspace.CompleteOptions{Refresh: c.isDryRun(), Pin: c.changes()})
+	if err = a.complete(ctx, declared, workspace.CompleteOptions{Refresh: c.isDryRun()}); err == nil {
+		err = a.performStep(ctx)
+	}
+	return markEnded(ctx, err)
+}
+
+// failJob prints an error that occurred before the command of a Job began.
+func (a *app) failJob(err error) error {
+	a.report(a.errs, "job", err)
+	return err
+}
+
+// markEnded marks an error that may be the result of a signal.
+func markEnded(ctx context.Context, err error) error {
+	if err != nil && ctx.Err() != nil {
+		return errors.Join(errPodEnded, err)
+	}
+	return err
+}
+
+// complete writes the migration file that the command reads.
+func (a *app) complete(ctx context.Context, declared *workspace.Declaration, o workspace.CompleteOptions) error {
+	path, found, err := declared.Complete(ctx, o)
 	if err != nil {
-		return fail(a.discoveryFailure(found, err))
+		return a.failJob(a.discoveryFailure(found, err))
 	}
-	a.file, j.files = path, append(j.files, path)
-	if resumed {
-		a.note("note: an earlier pod of this Job was killed, so this one continues")
-		a.awaitLocks(ctx)
+	a.file = path
+	return nil
+}
+
+// performOnce runs a command that changes something, unless another Job has claimed it.
+func (a *app) performOnce(ctx context.Context, c stepCommand, declared *workspace.Declaration) error {
+	j := a.chart
+	request := workspace.Request{Dir: j.dir, Action: c.action(), Attempt: j.attempt, Run: os.Getenv(jobUIDVariable), Name: "Job " + os.Getenv(journal.EnvJob)}
+	resumed, err := request.Claim(ctx)
+	switch {
+	case errors.Is(err, workspace.ErrDone):
+		a.note("%v", err)
+		return nil
+	case errors.Is(err, workspace.ErrSpent):
+		return a.failJob(&hint.NextError{Err: err, Next: j.words, When: ", if you want it to run again"})
+	case err != nil:
+		return markEnded(ctx, a.failJob(err))
 	}
-	return a.performStep(ctx)
+	// An upgrade deletes the Jobs that it no longer renders, so there may be no next pod. A signal
+	// therefore ends only a cutover that has not begun to stop the job.
+	work, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(ctx, func() {
+		if c.name == "cutover" && !declared.HasStopped(work) {
+			cancel()
+		} else {
+			a.note("note: the pod is being ended, but the command continues, because copying may be paused")
+		}
+	})()
+	if err = a.complete(work, declared, workspace.CompleteOptions{Pin: true}); err == nil {
+		if resumed {
+			a.note("note: an earlier pod of this Job was killed, so this one continues")
+			a.awaitLocks(work)
+		}
+		err = a.performStep(work)
+	}
+	if err = markEnded(work, err); errors.Is(err, errPodEnded) {
+		return err
+	}
+	if lost := request.End(context.WithoutCancel(ctx), err); lost != nil {
+		a.note("warning: the result could not be recorded: %v", lost)
+	}
+	return err
 }
 
 // performStep runs the command of a Job.
@@ -180,7 +214,6 @@ var valuesOfSetup = strings.NewReplacer(
 
 // discoveryFailure prints the assessment of a job that was refused, and words the error for the chart.
 func (a *app) discoveryFailure(d *workspace.Discovery, err error) error {
-	a.output = "table"
 	if about, ok := errors.AsType[*session.FileError](err); ok {
 		a.read = about.Migration // so that remedies name the brokers
 	} else if d != nil && d.Assessment != nil && exitStatus(err) == migration.ExitBlocked {
@@ -212,7 +245,7 @@ func parseStep(words []string) (stepCommand, error) {
 	cmd.Flags().Visit(func(f *pflag.Flag) { c.flags[f.Name] = f.Value.String() })
 	c.args = cmd.Flags().Args()
 	if err == nil && c.flags["file"] != "" {
-		err = errors.New("leave out -f: the chart's values are the migration file")
+		err = errors.New("leave out -f, because the chart's values describe the migration")
 	}
 	return c, err
 }

@@ -114,6 +114,7 @@ var sampleScripts = []string{
 //	[!] runbook ARGS...          runs the program; $DIGEST is the last plan's or draft's that it printed, $BACKUP the last backup's that it kept
 //	runbook ? ARGS...            runs it where success depends on who is faster
 //	interrupted METHOD PATH ARGS...  runs it, and sends SIGINT when the worker has executed that request
+//	killed METHOD PATH ARGS...   the same with SIGKILL
 //	status N                     checks the exit status
 //	writes N                     checks the number of write requests since the last such check; ? for any
 func TestScripts(t *testing.T) {
@@ -154,7 +155,7 @@ func runScripts(t *testing.T, names []string) {
 			"recreate": recreateCommand, "connector": connectorCommand, "config": configCommand, "setoffset": setOffsetCommand, "commit": commitCommand, "locked": lockedCommand, "moves": movesCommand, "transacted": transactedCommand, "committed": committedCommand, "join": joinCommand, "lost": lostCommand, "opened": openedCommand, "fault": faultCommand, "bucket": bucketCommand, "flink": flinkCommand, "fill": fillCommand, "edit": editCommand, "stored": storedCommand, "replacebytes": replaceBytesCommand,
 			"crlf": crlfCommand, "setquoted": setQuotedCommand, "gateway": gatewayCommand, "record": recordCommand, "forget": forgetCommand, "oldworkers": oldWorkersCommand, "withoutflink": withoutFlinkCommand,
 			"planted": plantedCommand, "mirror": mirrorCommand, "readonly": readOnlyCommand,
-			"runbook": runbookCommand, "scraped": scrapedCommand, "status": statusCommand, "writes": writesCommand, "interrupted": interruptedCommand,
+			"runbook": runbookCommand, "scraped": scrapedCommand, "status": statusCommand, "writes": writesCommand, "interrupted": interruptedCommand, "killed": killedCommand,
 		},
 	})
 }
@@ -186,6 +187,8 @@ type story struct {
 	program string    // the executable to run, if it is not theProgram
 	answers string    // for the next run
 	shown   io.Writer // gets what the program prints, as it comes; may be nil
+
+	afterSignal func() // is called once the next signal has been sent; may be nil
 }
 
 func storyOf(ts *testscript.TestScript) *story { return ts.Value(key).(*story) }

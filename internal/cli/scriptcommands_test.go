@@ -224,6 +224,15 @@ func (c cue) Write(p []byte) (int, error) {
 // interruptedCommand sends SIGINT to the program while it waits for an answer, or
 // once it has said something.
 func interruptedCommand(ts *testscript.TestScript, neg bool, args []string) {
+	signalOnCue(ts, neg, args, os.Interrupt)
+}
+
+// killedCommand is like interruptedCommand, with SIGKILL.
+func killedCommand(ts *testscript.TestScript, neg bool, args []string) {
+	signalOnCue(ts, neg, args, os.Kill)
+}
+
+func signalOnCue(ts *testscript.TestScript, neg bool, args []string, signal os.Signal) {
 	usage(ts, neg, len(args) > 2, "interrupted METHOD END-OF-PATH ARGS..., or interrupted stderr TEXT ARGS...")
 	h := &heldRequest{args[0], args[1], make(chan struct{})}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
@@ -243,7 +252,11 @@ func interruptedCommand(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("the program ended before its cue: %v", err)
 	case <-h.done:
 	}
-	ts.Check(cmd.Process.Signal(os.Interrupt))
+	ts.Check(cmd.Process.Signal(signal))
+	if after := storyOf(ts).afterSignal; after != nil {
+		storyOf(ts).afterSignal = nil
+		after()
+	}
 	<-ended
 	storyOf(ts).status = cmd.ProcessState.ExitCode()
 }

@@ -26,6 +26,7 @@ import (
 //	job savepoint|stop       as the flink program does: $SAVEPOINT
 //	job restore SAVEPOINT    starts it again, with a new id: $JOB
 //	job stop-when-asked      stops it once the program has begun to wait for that
+//	job stop-after-signal    stops it once the program has been interrupted
 //	job produce-after-savepoint  five records arrive once the job has written a savepoint
 //	job fail-next-stop       the savepoint of the next stop fails
 //	[!] job running N        it is running, and has received N different stops
@@ -83,6 +84,11 @@ func jobCommand(ts *testscript.TestScript, neg bool, args []string) {
 			_, _ = s.job.Stop(dir) // after a failure, the program keeps waiting and the script fails
 			return false
 		})
+	case "stop-after-signal":
+		s.afterSignal = func() {
+			_, err := s.job.Stop(dir)
+			ts.Check(err)
+		}
 	case "produce-after-savepoint":
 		ctx, cancel := context.WithCancel(context.Background())
 		var producer sync.WaitGroup

@@ -1,0 +1,72 @@
+package workspace_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/workspace"
+)
+
+func TestRequest_Claim_AdmitsOneOfSeveralRuns(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	var admitted atomic.Int32
+	var runs sync.WaitGroup
+	for i := range 8 {
+		runs.Go(func() {
+			_, err := workspace.Request{Dir: dir, Action: "rollback", Attempt: 1, Run: strconv.Itoa(i)}.Claim(t.Context())
+			if err == nil {
+				admitted.Add(1)
+			} else if !errors.Is(err, workspace.ErrSpent) {
+				t.Errorf("got %v, want ErrSpent", err)
+			}
+		})
+	}
+	runs.Wait()
+	if n := admitted.Load(); n != 1 {
+		t.Errorf("%d runs were admitted, want 1", n)
+	}
+}
+
+func TestRequest_Claim_ResumesOnlyTheLastRunThatHasNotEnded(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	claim := func(r workspace.Request, wantResumed bool, want error) {
+		t.Helper()
+		if resumed, err := r.Claim(t.Context()); resumed != wantResumed || !errors.Is(err, want) {
+			t.Errorf("%s, attempt %d: got %t, %v; want %t, %v", r.Action, r.Attempt, resumed, err, wantResumed, want)
+		}
+	}
+	halt := workspace.Request{Dir: dir, Action: "halt", Attempt: 2, Run: "a"}
+	claim(halt, false, nil)
+	claim(halt, true, nil)
+	claim(workspace.Request{Dir: dir, Action: "halt", Attempt: 1, Run: "b"}, false, workspace.ErrSpent)
+
+	rollback := workspace.Request{Dir: dir, Action: "rollback", Attempt: 1, Run: "c"}
+	claim(rollback, false, nil)
+	claim(halt, false, workspace.ErrSpent)
+	if err := rollback.End(t.Context(), errors.New("refused")); err != nil {
+		t.Fatal(err)
+	}
+	claim(rollback, false, workspace.ErrSpent)
+}
+
+func TestRequest_Claim_FailsIfTheRecordIsDamaged(t *testing.T) {
+	t.Parallel()
+	r := workspace.Request{Dir: t.TempDir(), Action: "rollback", Attempt: 1, Run: "a"}
+	if _, err := r.Claim(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(r.Dir, statedir.Requests), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := r.Claim(t.Context()); err == nil {
+		t.Error("an empty record admitted a run")
+	}
+}
