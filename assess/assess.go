@@ -73,6 +73,9 @@ type Result struct {
 	// SavepointDirectory is the cluster's default. It is empty if there is none. A directory
 	// that contains credentials is replaced by [offsetmap.SecretMark].
 	SavepointDirectory string `json:"savepointDirectory,omitempty"`
+	// Resource is empty unless the Flink Kubernetes Operator runs the job's cluster. It has the form of
+	// [flinkrest.Deployment.Resource].
+	Resource string `json:"resource,omitempty"`
 	// ExactlyOnce means that the sink writes in transactions.
 	ExactlyOnce bool `json:"exactlyOnce"`
 	// ExactlyOnceUnknown means that neither a metric nor a copied record shows whether it does.

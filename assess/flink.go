@@ -30,6 +30,11 @@ type Flink interface {
 	Metrics(ctx context.Context, id flinkrest.JobID, vertex string, names ...string) (map[string]flinkrest.Metric, error)
 }
 
+// deployed is the part of [*flinkrest.Client] that shows an operator.
+type deployed interface {
+	Deployment(context.Context) (flinkrest.Deployment, error)
+}
+
 var _ Flink = (*flinkrest.Client)(nil)
 
 const (
@@ -89,6 +94,10 @@ func (r *Result) readJob(ctx context.Context, req Request) (*flinkJob, error) {
 		r.note("The default savepoint directory could not be read: %v", err)
 	} else if restapi.HoldsCredentials(r.SavepointDirectory) {
 		r.SavepointDirectory = offsetmap.SecretMark
+	}
+	if cluster, ok := flink.(deployed); ok {
+		mode, _ := cluster.Deployment(ctx) // the note above has the reason
+		r.Resource = mode.Resource
 	}
 	for deadline := time.Now().Add(metricsWait); ; {
 		if err := r.readMetrics(ctx, job); err != nil {

@@ -25,7 +25,7 @@ func (m *Migration) assessRunningJob(ctx context.Context, req PlanRequest, topic
 			}
 		}
 		var err error
-		result, err = assess.Job(ctx, assess.Request{Flink: server, Job: m.flinkJob, Source: m.cfg.Source.Options, Target: m.cfg.Target.Options, Topics: names})
+		result, err = assess.Job(ctx, assess.Request{Flink: server, Job: m.selectedJob(ctx), Source: m.cfg.Source.Options, Target: m.cfg.Target.Options, Topics: names})
 		if err != nil {
 			return []offsetmap.Finding{{
 				Check: preflight.CheckNotACopy, Severity: offsetmap.Warn, Acceptable: offsetmap.Never,

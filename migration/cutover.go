@@ -35,10 +35,11 @@ type CutoverRequest struct {
 	// Names fill the placeholders of the remedies in Dir/preflight.json. They are optional.
 	Names preflight.Names
 
-	// Stopper stops the job. By default, the job is stopped through the REST API of [WithFlink].
+	// Stopper stops the job. By default, the job is stopped through the REST API of [WithFlink],
+	// or through the resource of [WithFlinkOperator].
 	Stopper Stopper
 	// SavepointDir is where Flink writes savepoints that are requested through its REST API.
-	// By default, the cluster's savepoint directory is used.
+	// By default, the cluster's savepoint directory is used. With [WithFlinkOperator], the operator decides.
 	SavepointDir string
 	// StoppedAt is the final savepoint of a job that you have stopped yourself.
 	StoppedAt string
@@ -79,6 +80,8 @@ type CutoverResult struct {
 	Plan      *offsetmap.Plan
 	// Unapproved says why the approval of a draft does not cover Plan.
 	Unapproved string
+	// Resume is the command that abandons a cutover at StageApplied, by restarting the job from Savepoint.
+	Resume string
 	// Doubts are those of [Started], if this call started the connector.
 	Doubts []offsetmap.Finding
 	// Pause is nil unless this call started the connector, and had records to copy. It ends with
@@ -133,6 +136,12 @@ func (m *Migration) Cutover(ctx context.Context, req CutoverRequest) (*CutoverRe
 	}
 	if err != nil && c.Savepoint != "" && req.Until != StageDrafted && !c.mayCopy(context.WithoutCancel(ctx), err) {
 		err = &StoppedError{Savepoint: c.asFlinkNamedIt(context.WithoutCancel(ctx), c.Savepoint), Err: err}
+	}
+	if stopped, ok := errors.AsType[*StoppedError](err); ok && m.operator != nil {
+		stopped.Resume = m.ResumeCommand(context.WithoutCancel(ctx), stopped.Savepoint)
+	}
+	if c.Stage == StageApplied && c.Savepoint != "" {
+		c.Resume = m.ResumeCommand(ctx, c.Savepoint)
 	}
 	return &c.CutoverResult, err
 }
@@ -205,6 +214,9 @@ func (c *cutover) run(ctx context.Context) error {
 		if err := c.apply(ctx, stored); err != nil {
 			return err
 		}
+	}
+	if c.m.operator != nil {
+		return c.startWithoutJobManager(ctx)
 	}
 	return c.start(ctx)
 }

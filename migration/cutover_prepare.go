@@ -36,13 +36,13 @@ func (c *cutover) stopJob(ctx context.Context) error {
 		return c.adopt(ctx, last, pending)
 	}
 	var id string
-	if pending && !last.Stop.REST && req.Stopper != nil && m.now().Sub(last.At) >= freshFor {
+	if pending && !last.Stop.IsOwn() && req.Stopper != nil && m.now().Sub(last.At) >= freshFor {
 		if state, _ := m.JobState(ctx); state.Running { // check again before anybody is asked to stop it
 			m.flinkJob = state.Job
 			return c.prepareAndStop(ctx, entries, last.Stop.ID)
 		}
 	}
-	if pending && (last.Stop.REST || req.Until != StageDrafted) { // a Stopper may ask a person to stop the job
+	if pending && (last.Stop.IsOwn() || req.Until != StageDrafted) { // a Stopper may ask a person to stop the job
 		stop := *last.Stop
 		m.log.WarnContext(ctx, "an earlier cutover has begun to stop the job, so this one waits for the result")
 		if err := m.sendStop(ctx, &stop, req.Stopper, true); !errors.Is(err, flinkrest.ErrNoSuchStop) {
@@ -55,7 +55,7 @@ func (c *cutover) stopJob(ctx context.Context) error {
 		return err
 	}
 	state, err := m.JobState(ctx)
-	switch {
+	switch returned := m.stopOf(entries, state.Savepoint) != nil && m.lastStop(afterLastFailback(entries)) == nil; {
 	case state.Running:
 		m.flinkJob = state.Job
 	case req.Snapshot != nil && attested:
@@ -63,12 +63,14 @@ func (c *cutover) stopJob(ctx context.Context) error {
 		return nil // the plan's checks compare the attestation with Flink's answer
 	case err != nil:
 		return err
-	case m.stopOf(entries, state.Savepoint) != nil && m.lastStop(afterLastFailback(entries)) == nil:
+	case returned && m.operator != nil:
+		return &hint.BlockedError{Err: fmt.Errorf("a rollback has returned the topics to Flink, and %s is still suspended: resume the job as the rollback said, and make a new draft", m.operator.Ref)}
+	case returned:
 		return hint.WithFix(&hint.BlockedError{Err: fmt.Errorf("a rollback has returned the topics to Flink, and job %s has not run since: restart the job, give the migration its new id and address, and make a new draft", m.flinkJob)},
 			"after the restart, set flink.job, and flink.rest if it has changed")
 	case state.Savepoint != "":
 		c.Savepoint = state.Savepoint
-		return nil
+		return c.adoptSuspend(ctx, entries)
 	case m.flink != nil:
 		return hint.WithFix(fmt.Errorf("job %s has ended without a savepoint: restart it, or plan from its last checkpoint", m.flinkJob),
 			"set positions.savepoint to that checkpoint, and attest flinkStopped")
@@ -125,7 +127,7 @@ func (c *cutover) adopt(ctx context.Context, last *journal.Entry, pending bool) 
 		*e.Stop, e.Draft = *last.Stop, last.Draft
 	}
 	if !canceled {
-		e.Stop.REST, e.Stop.CancelAt = false, ""
+		e.Stop.REST, e.Stop.Suspend, e.Stop.CancelAt = false, false, ""
 	}
 	e.Stop.Savepoint, c.Savepoint = location, location
 	return c.m.record(ctx, e, nil)
@@ -143,6 +145,9 @@ func (c *cutover) prepareAndStop(ctx context.Context, before []journal.Entry, id
 		return err
 	}
 	if err := c.prepareConnector(ctx, before); err != nil {
+		return err
+	}
+	if err := c.checkSuspend(ctx); err != nil {
 		return err
 	}
 	trial, err := c.runTrial(ctx)
@@ -179,13 +184,16 @@ func (c *cutover) prepareAndStop(ctx context.Context, before []journal.Entry, id
 	if err := cmp.Or(recheckErr, err); err != nil {
 		return err
 	}
-	return c.performStop(ctx, len(entries), stop, id != "" && !stop.REST)
+	return c.performStop(ctx, len(entries), stop, id != "" && !stop.IsOwn())
 }
 
 // draftOfApproval returns the draft that the request approves, or nil if it has no approval.
 func (c *cutover) draftOfApproval(entries []journal.Entry) (*Draft, error) {
 	if c.req.Approval.Digest == "" {
 		return nil, nil //nolint:nilnil // the draft is still to be made
+	}
+	if slices.ContainsFunc(entries, func(e journal.Entry) bool { return e.Act == journal.OpPlan && e.Plan == c.req.Approval.Digest }) {
+		return nil, fmt.Errorf("%w: plan %s belongs to an earlier stop, and the job runs again", ErrApproval, c.req.Approval.Digest)
 	}
 	return c.approvedDraft(entries, c.req.Approval.Digest, "")
 }
@@ -280,7 +288,8 @@ func unreadable(what string, err error) error {
 func (c *cutover) newStop(ctx context.Context, facts preflight.Facts, id string) (*journal.JobStop, error) {
 	evidence, _ := facts.Flink.Get()
 	stop := c.m.describeStop(ctx, evidence)
-	stop.ID, stop.REST = cmp.Or(id, stop.ID), c.req.Stopper == nil
+	own := c.req.Stopper == nil
+	stop.ID, stop.REST, stop.Suspend = cmp.Or(id, stop.ID), own && c.m.operator == nil, own && c.m.operator != nil
 	if !stop.REST {
 		return stop, nil
 	}

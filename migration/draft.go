@@ -161,6 +161,7 @@ func subjectOf(f offsetmap.Finding) [2]string {
 // statedAttestations returns the attestations without those that were observed.
 func statedAttestations(a offsetmap.Attestations) offsetmap.Attestations {
 	unlessObserved(&a.FlinkStopped)
+	unlessObserved(&a.AutoRestartOff)
 	unlessObserved(&a.SinkGuarantee)
 	unlessObserved(&a.Confirm.FlinkVersions)
 	unlessObserved(&a.Confirm.SinkEvidence)

@@ -248,7 +248,7 @@ func (f *firstCopies) pause(entries []journal.Entry, stop *journal.Entry) *journ
 	}
 	p := &journal.Pause{From: stop.At, To: end.UTC().Truncate(time.Microsecond), AtLeast: true, Stalled: f.busy}
 	for _, e := range entries {
-		if stop.Stop.REST && e.Phase == journal.PhaseBegin && e.Stop != nil && e.Stop.ID == stop.Stop.ID {
+		if stop.Stop.IsOwn() && e.Phase == journal.PhaseBegin && e.Stop != nil && e.Stop.ID == stop.Stop.ID {
 			p.From, p.AtLeast = e.At, f.busy > 0
 		}
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
+	"github.com/flinkmm2/flinkmm2/kube/flinkoperator"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -128,6 +129,7 @@ type Migration struct {
 	source          preflight.Resolver
 	flink           preflight.Flink
 	flinkJob        flinkrest.Job
+	operator        *flinkoperator.Job
 	predecessor     predecessor.Reader
 	checks          []preflight.Check
 	saveBackup      func(context.Context, *OffsetsBackup) error
@@ -222,7 +224,10 @@ func New(cfg Config, opts ...Option) (*Migration, error) {
 	if !m.deliverySet {
 		m.delivery = delivery.New(cfg.Source.Options, cfg.Target.Options, m.deliveryBounds)
 	}
-	if m.flink != nil {
+	if m.operator != nil && (m.flink == nil || jsonfile.IsNil(m.operator.API)) {
+		return nil, errors.New("new migration: WithFlinkOperator needs a job with an API, and WithFlink")
+	}
+	if m.flink != nil && (m.operator == nil || m.flinkJob != flinkrest.Job{}) {
 		if err := m.flinkJob.Check(); err != nil {
 			return nil, fmt.Errorf("new migration: the job passed to WithFlink: %w", err)
 		}

@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,7 +21,7 @@ import (
 )
 
 // A Stopper stops a Flink job with a savepoint, for [Migration.Cutover]. Implement it if the job
-// must be stopped through YARN, a Kubernetes operator or your own platform.
+// must be stopped through YARN or your own platform. For the Flink Kubernetes Operator, use [WithFlinkOperator].
 type Stopper interface {
 	// Stop returns the location of the final savepoint once the job has finished. Its error
 	// must wrap [ErrNotStopped] only if the job is certain to keep running. After any other
@@ -56,12 +57,14 @@ var ErrNotStopped = errors.New("the Flink job was not stopped")
 type StoppedError struct {
 	Savepoint string
 	Err       error
+	// Resume is the command that restarts the job. If it is empty, the text gives flink run.
+	Resume string
 }
 
 // Error says first how to restart the job, and then why the cutover could not continue.
 func (e *StoppedError) Error() string {
 	return fmt.Sprintf("the Flink job is stopped, and nothing is being copied. To resume copying with Flink, restart the job from its savepoint:\n"+
-		"  flink run --fromSavepoint %s JOB.jar\nThe cutover could not continue: %v", withoutUser(e.Savepoint), e.Err)
+		"  %s\nThe cutover could not continue: %v", cmp.Or(e.Resume, flinkRun(e.Savepoint)), e.Err)
 }
 
 // Unwrap returns the reason why the cutover could not continue.
@@ -117,31 +120,62 @@ func (m *Migration) flinkServer() preflight.Flink {
 type journaledFlink struct{ m *Migration }
 
 func (f journaledFlink) Evidence(ctx context.Context, job flinkrest.Job) (flinkrest.Evidence, error) {
-	entries, _ := f.m.cfg.Journal.Read(ctx) // journal/unreadable blocks
-	e := f.m.lastStop(entries)
-	if e == nil || e.Phase != journal.PhaseDone || e.Stop.Job == "" || job.ID != "" && string(job.ID) != e.Stop.Job || job.Name != "" && job.Name != e.Stop.Name {
-		return f.m.flink.Evidence(ctx, job)
+	m := f.m
+	entries, _ := m.cfg.Journal.Read(ctx) // journal/unreadable blocks
+	stop := m.lastStop(entries)
+	if stop != nil && stop.Phase != journal.PhaseDone {
+		stop = nil
 	}
-	s := e.Stop
-	job = jobOf(s)
-	server, ok := f.m.flink.(jobManager)
-	if !ok || !s.REST && !s.Application { // Flink confirms a savepoint that somebody else reported, until it forgets the job
-		if now, err := f.m.flink.Evidence(ctx, job); !ok || err != nil || !now.Job.IsAbsent() {
+	if m.operator != nil {
+		return m.ownedEvidence(ctx, job, stop)
+	}
+	e, err := m.evidence(ctx, job, stop)
+	var resource string
+	if _, known := e.Job.Get(); stopped(stop, job) {
+		resource = stop.Stop.Resource
+	} else if known {
+		resource = m.clusterConfig(ctx).Deployment().Resource
+	}
+	if resource != "" {
+		e.Owner = &flinkrest.Owner{Resource: resource, State: offsetmap.Absent[flinkrest.OwnerState]()}
+	}
+	return e, err
+}
+
+// stopped reports whether a completed stop, which may be nil, is that of the job.
+func stopped(e *journal.Entry, job flinkrest.Job) bool {
+	return e != nil && e.Stop.Job != "" && (job.ID == "" || string(job.ID) == e.Stop.Job) && (job.Name == "" || job.Name == e.Stop.Name)
+}
+
+// evidence asks Flink about the job. stop is the journal's last completed stop, or nil.
+func (m *Migration) evidence(ctx context.Context, job flinkrest.Job, stop *journal.Entry) (flinkrest.Evidence, error) {
+	if !stopped(stop, job) {
+		return m.flink.Evidence(ctx, job)
+	}
+	server, ok := m.flink.(jobManager)
+	if s := stop.Stop; !ok || !s.IsOwn() && !s.Application { // Flink confirms a savepoint that somebody else reported, until it forgets the job
+		if now, err := m.flink.Evidence(ctx, jobOf(s)); !ok || err != nil || !now.Job.IsAbsent() {
 			return now, err
 		}
 	}
-	stopped := flinkrest.Stopped{
-		Job:       flinkrest.JobSummary{ID: job.ID, Name: job.Name, State: flinkrest.Finished, Start: s.Submitted, End: offsetmap.Known(e.At)},
+	return server.EvidenceAfter(ctx, stoppedJob(stop))
+}
+
+// stoppedJob returns what the journal has recorded about a job at its stop.
+func stoppedJob(e *journal.Entry) flinkrest.Stopped {
+	s := e.Stop
+	job := flinkrest.Stopped{
+		Job:       flinkrest.JobSummary{ID: flinkrest.JobID(s.Job), Name: s.Name, State: flinkrest.Finished, Start: s.Submitted, End: offsetmap.Known(e.At)},
 		Server:    flinkrest.Server{Kind: flinkrest.JobManager, FlinkVersion: s.FlinkVersion},
 		Savepoint: s.Savepoint, Application: s.Application,
 	}
 	if s.CancelAt != "" {
-		stopped.Job.State = flinkrest.Canceled
+		job.Job.State = flinkrest.Canceled
 	}
 	for _, id := range slices.Sorted(maps.Keys(s.Vertices)) {
-		stopped.Vertices = append(stopped.Vertices, flinkrest.Vertex{ID: id, Name: s.Vertices[id], OnlySelects: slices.Contains(s.OnlySelects, id)})
+		job.Vertices = append(job.Vertices, flinkrest.Vertex{ID: id, Name: s.Vertices[id], OnlySelects: slices.Contains(s.OnlySelects, id)})
 	}
-	return server.EvidenceAfter(ctx, stopped)
+	return job
 }
 
 // A JobState says whether the Flink job runs. If Running is false and Savepoint is empty, the
@@ -165,6 +199,11 @@ func (m *Migration) JobState(ctx context.Context) (JobState, error) {
 		}
 		return JobState{}, err
 	}
+	if m.operator != nil {
+		if state, _ := m.operator.State(ctx); state.Savepoint != "" { // the evidence reports a failure
+			return JobState{Savepoint: state.Savepoint}, nil
+		}
+	}
 	e, err := m.flinkServer().Evidence(ctx, m.flinkJob)
 	if errors.Is(e.Checkpoints.Err(), flinkrest.ErrContradiction) { // the job ended between two requests
 		e, err = m.flinkServer().Evidence(ctx, m.flinkJob)
@@ -182,7 +221,9 @@ func (m *Migration) JobState(ctx context.Context) (JobState, error) {
 		return JobState{}, hint.WithFix(fmt.Errorf("job %s is not running, but job %s with the same name is: if that is the restarted job, the migration needs its id", m.flinkJob.ID, running[0].ID),
 			"set flink.job to "+string(running[0].ID))
 	case e.Job.IsAbsent():
-		return JobState{}, hint.WithFix(fmt.Errorf("the Flink server at %s does not know job %s", e.From, m.flinkJob), "correct flink.rest or flink.job")
+		return JobState{}, hint.WithFix(fmt.Errorf("the Flink server at %s does not know job %s", e.From, m.selectedJob(ctx)), "correct flink.rest or flink.job")
+	case !found && m.operator != nil:
+		return JobState{}, hint.WithFix(fmt.Errorf("the state of the job of %s %w: %w", m.operator.Ref, ErrNotKnown, e.Job.Err()), "outside Kubernetes, run kubectl port-forward to the JobManager's Service, and set flink.rest")
 	case !found:
 		return JobState{}, fmt.Errorf("the state of Flink job %s %w: %w", m.flinkJob, ErrNotKnown, e.Job.Err())
 	}
@@ -222,6 +263,10 @@ func (m *Migration) savepointsIn(ctx context.Context, dir string) (jobManager, s
 	if !ok {
 		return nil, "", hint.WithFix(errors.New("a savepoint of the job is needed: configure Flink's REST API, or give a recent savepoint"), "set flink.rest or positions.savepoint")
 	}
+	if m.operator != nil { // a trial savepoint tests the directory of the final one
+		state, _ := m.operator.State(ctx) // flink/operator reports a failure
+		dir = state.SavepointDir
+	}
 	if dir == "" {
 		var err error
 		if dir, err = server.SavepointDirectory(ctx); err != nil {
@@ -259,9 +304,10 @@ func (m *Migration) describeStop(ctx context.Context, e flinkrest.Evidence) *jou
 			s.OnlySelects = append(s.OnlySelects, v.ID)
 		}
 	}
-	if cluster, ok := m.flink.(deployed); ok {
-		mode, _ := cluster.Deployment(ctx) // a gateway may hide the configuration
-		s.Application, s.ExitsWithJob = mode.Application, mode.ExitsWithJob
+	mode := m.clusterConfig(ctx).Deployment()
+	s.Application, s.ExitsWithJob = mode.Application, mode.ExitsWithJob
+	if e.Owner != nil {
+		s.Resource = e.Owner.Resource
 	}
 	if manager, ok := m.flink.(jobManager); ok && !s.Application && server.NoSubmission {
 		jobs, err := manager.Jobs(ctx)
@@ -270,9 +316,17 @@ func (m *Migration) describeStop(ctx context.Context, e flinkrest.Evidence) *jou
 	return s
 }
 
-// deployed is the part of [*flinkrest.Client] that reports the deployment mode.
-type deployed interface {
-	Deployment(context.Context) (flinkrest.Deployment, error)
+// clusterConfig returns nil if the cluster's configuration cannot be read, because a gateway may hide it.
+func (m *Migration) clusterConfig(ctx context.Context) (config flinkrest.Config) {
+	if cluster, ok := m.flink.(configured); ok {
+		config, _ = cluster.Config(ctx)
+	}
+	return config
+}
+
+// configured is the part of [*flinkrest.Client] that reports the cluster's configuration.
+type configured interface {
+	Config(context.Context) (flinkrest.Config, error)
 }
 
 func jobOf(s *journal.JobStop) flinkrest.Job {
@@ -321,7 +375,9 @@ func (m *Migration) requestStop(ctx context.Context, s *journal.JobStop, stopper
 		return s.CancelAt, canceler.Cancel(ctx, job.ID, s.ExitsWithJob)
 	case s.CancelAt == "" && s.REST && stops:
 		return stopByREST(ctx, server, s, repeated)
-	case s.REST || stopper == nil:
+	case s.Suspend && m.operator != nil:
+		return m.suspend(ctx, job.ID, repeated)
+	case s.IsOwn() || stopper == nil:
 		return "", errors.New("the way in which the stop was begun is no longer configured")
 	}
 	return stopper.Stop(ctx, StopRequest{ID: s.ID, Job: job, Repeated: repeated, ClusterExits: s.ExitsWithJob})

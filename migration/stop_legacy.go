@@ -40,10 +40,12 @@ func (m *Migration) stopMethod(req PlanRequest, facts preflight.Facts, entries [
 	switch _, cancels := m.flink.(canceler); {
 	case m.stoppedByOthers || m.flink == nil:
 		return preflight.StopByOthers
-	case req.Running && job.State.Alive() && cancels && hasLegacySource(req.Snapshot) && preflight.StopFails(server):
-		return preflight.StopByCancel
+	case !req.Running || !job.State.Alive() || !cancels || !hasLegacySource(req.Snapshot) || !preflight.StopFails(server):
+		return preflight.StopByREST
+	case m.operator != nil: // it can only stop the job, which flink/offsets-may-be-stale refuses
+		return preflight.StopByOthers
 	}
-	return preflight.StopByREST
+	return preflight.StopByCancel
 }
 
 // saveLegacyOffsets takes the savepoint that holds the last offsets of a FlinkKafkaConsumer, if the

@@ -76,6 +76,11 @@ func assumeStop(f *Facts, q *Question) {
 		})
 		f.Flink = offsetmap.Known(e)
 	}
+	if owner, state, known := f.owner(); known {
+		state.Suspended, state.JobManagerStays = true, false
+		e.Owner = &flinkrest.Owner{Resource: owner.Resource, State: offsetmap.Known(state)}
+		f.Flink = offsetmap.Known(e)
+	}
 	if !f.observeEnd(&q.Attestations) {
 		observe(&q.Attestations.FlinkStopped, end, "the stop is still to come")
 	}

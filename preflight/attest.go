@@ -11,8 +11,8 @@ import (
 // as the author, and the checklist that the approval confirms, with [offsetmap.ByApprover].
 // It never replaces an attestation that has an author.
 //
-// A person must still attest Isolation, AutoRestartOff and MaxDuplicates. Without a Flink
-// server, a person must also attest how the job ended.
+// A person must still attest Isolation and MaxDuplicates, and AutoRestartOff unless the Flink Kubernetes
+// Operator alone owns the job. Without a Flink server, a person must also attest how the job ended.
 func (f Facts) Attest(q Question) offsetmap.Attestations {
 	a := q.Attestations.WithChecklist()
 	source, _ := f.Source.Get()
@@ -34,6 +34,7 @@ func (f Facts) Attest(q Question) offsetmap.Attestations {
 	} else {
 		observe(&a.SinkGuarantee, offsetmap.SinkNone, "Flink does not show whether the sink is at-least-once, so no guarantee is assumed")
 	}
+	f.observeNoRestart(&a)
 	if !q.Running {
 		f.observeEnd(&a)
 		f.observeSinkEvidence(&a)

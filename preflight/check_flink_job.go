@@ -39,7 +39,7 @@ const (
 func flinkJobChecks() []Check {
 	const (
 		examines = "the job as reported by Flink's REST API or history server (\"flink\" in the migration file)"
-		again    = "Stop the job: `flink stop --savepointPath <DIR> <JOB>`. Disable whatever started it (a Kubernetes operator or deployment, a supervisor, a schedule). Then plan from the savepoint of that stop."
+		again    = "Stop the job with the command that the finding gives, or else: `flink stop --savepointPath <DIR> <JOB>`. Disable whatever started it (a Kubernetes deployment, a supervisor, a schedule). Then plan from the savepoint of that stop."
 	)
 	return []Check{{
 		ID:         flinkArea + "rest-not-asked",
@@ -118,7 +118,7 @@ func flinkJobChecks() []Check {
 		Why:        "An operator between source and sink may filter, change or delay records. MirrorMaker 2 would not do that.",
 		Remedy:     "Review the code of the operator that the finding names. If the operator passes every record through unchanged, accept the finding by the vertex id. Otherwise MirrorMaker 2 cannot replace this job.",
 		Judge:      verticesBeyondCopying,
-	}, {
+	}, flinkOperatorCheck(), {
 		ID:         checkJobEvidence,
 		Title:      "The plan records what Flink reported about the job",
 		Severity:   offsetmap.Info,
@@ -206,6 +206,9 @@ func jobScope(job flinkrest.Job) string {
 }
 
 func jobRunning(c *Case, r *Reporter) {
+	if ownerRunsJob(c, r) {
+		return
+	}
 	e, _ := c.Facts.Flink.Get()
 	if job, known := e.Job.Get(); known && !job.State.Ended() {
 		r.Block(string(job.ID), "Flink at %s: job %s has not ended; its state is %s", e.From, describeJob(job), job.State)

@@ -163,6 +163,11 @@ func flinkJobBreakages() map[string]breakage {
 			return func() { l.question.Location = recordedState }
 		},
 		"flink/vertices-beyond-copying": changed("/jobs/"+string(recordedJob), `"name": "Source: `, `"name": "Source: a -> Filter -> `),
+		"flink/operator": func(l *lab) func() {
+			return l.editEvidence(func(e *flinkrest.Evidence) {
+				e.Owner = &flinkrest.Owner{Resource: "flink/flinkdeployment/copy", State: offsetmap.NotKnown[flinkrest.OwnerState](errors.New("the API server is unreachable"))}
+			})
+		},
 		"flink/job-evidence": func(l *lab) func() {
 			before := l.probe.Flink
 			return func() { l.probe.Flink = before.(*asked).without() }

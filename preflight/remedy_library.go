@@ -82,6 +82,7 @@ var libraryTerms = strings.NewReplacer(
 	"the address (connect.urls)", "the address in Config.Connect",
 	"flink.rest and flink.job in the migration file", "the server and the job with migration.WithFlink",
 	"the address (flink.rest), the credentials (flink.user, flink.tokenFile) or the certificates (flink.caFile, flink.certFile)", "or the address, credentials or certificates of the client in migration.WithFlink",
+	"Set flink.resource to the job's resource", "Name the job's resource with migration.WithFlinkOperator",
 	"flink.job", "Job.ID",
 	"flink.name", "Job.Name",
 )

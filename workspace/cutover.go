@@ -13,7 +13,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/evidence"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/report"
 )
 
@@ -36,7 +35,7 @@ type CutoverOptions struct {
 	Until migration.Stage
 
 	// Stopper stops the job. By default, it is stopped as the migration file says: through Flink's
-	// REST API, by a command, or by a person.
+	// REST API, through the operator's resource, by a command, or by a person.
 	Stopper migration.Stopper
 	// Savepoint is the final savepoint of a job that you have stopped yourself.
 	Savepoint string
@@ -176,7 +175,7 @@ func (w *Workspace) cutoverRequest(ctx context.Context, o CutoverOptions) (req m
 		return req, err
 	}
 	if by := s.Attest.By; by != nil && strings.TrimSpace(*by) == "" && (s.Attest.Isolation == nil || s.Attest.Isolation.By == "") { // as init leaves it
-		return req, config.InFile(s.Path, errors.New("attest.by: missing: your name; also check the values of isolation, autoRestartOff and maxDuplicates under attest"))
+		return req, config.InFile(s.Path, errors.New("attest.by: missing: your name; also check the other values under attest"))
 	}
 	req = migration.CutoverRequest{
 		Dir: s.Dir, Names: s.Names(nil), SavepointDir: savepointDirOf(s.Flink.StopCommand, s.Flink.SavepointDir), StoppedAt: o.Savepoint, Read: s.ReadSavepoint,
@@ -227,7 +226,7 @@ func unapproved(done *migration.CutoverResult) error {
 		more = "\nThe approval does not cover this plan: " + done.Unapproved
 	}
 	if done.Savepoint != "" {
-		more += fmt.Sprintf("\nTo abandon the cutover instead, restart the job from its savepoint:\n  flink run --fromSavepoint %s JOB.jar", offsetmap.RedactSetting("location", done.Savepoint))
+		more += fmt.Sprintf("\nTo abandon the cutover instead, restart the job from its savepoint:\n  %s", done.Resume)
 	}
 	return &hint.BlockedError{Err: fmt.Errorf("%w. The job is stopped, and nothing is copied until the plan is approved.%s", ErrUnapproved, more)}
 }

@@ -189,7 +189,7 @@ type copier struct {
 func (d *Declaration) setup() Setup {
 	f, g := d.file, d.file.Generate
 	s := Setup{
-		Flink: f.Flink.REST, Job: cmp.Or(f.Flink.Job, f.Flink.Name), FlinkLogin: Login(f.Flink.Access), SavepointDir: f.Flink.SavepointDir,
+		Flink: f.Flink.REST, FlinkResource: f.Flink.Resource, Job: cmp.Or(f.Flink.Job, f.Flink.Name), FlinkLogin: Login(f.Flink.Access), SavepointDir: f.Flink.SavepointDir,
 		Source:  Cluster{Bootstrap: f.Source.Bootstrap, Properties: f.Source.Properties, ConnectorSecurity: g.SourceSecurity},
 		Target:  Cluster{Bootstrap: f.Target.Bootstrap, Properties: f.Target.Properties, ConnectorSecurity: g.TargetSecurity},
 		Connect: f.Connect.URLs, ConnectLogin: Login(f.Connect.Access), ConnectPrincipal: f.Connect.Principal,
@@ -215,7 +215,7 @@ func (d *Declaration) discover(ctx context.Context, created string) (discovered,
 	setup := d.setup()
 	setup.Connector = cmp.Or(setup.Connector, created) // the job may have another name by now
 	n := newInitializer(filepath.Join(dir, "migration.yaml"), setup, d.o)
-	n.created = created
+	n.created, n.m.Kube = created, d.file.Kube
 	found, err := n.run(ctx)
 	if err != nil {
 		return discovered{}, found, err

@@ -48,12 +48,15 @@ func (n *initializer) fromRunningJob(ctx context.Context) error {
 	if t.Isolation != "" && r.Isolation != "" && t.Isolation != r.Isolation {
 		return hint.Usagef("Setup.Isolation is %s, but aborted records show that the job uses %s: leave it out", t.Isolation, r.Isolation)
 	}
-	if n.Attest != nil && n.SavepointDir == "" && r.SavepointDirectory == "" { // otherwise a person fills it in
+	m.Flink.Job, m.Flink.Name = string(r.JobID), r.JobName
+	if err := n.findResource(ctx, r); err != nil {
+		return err
+	}
+	if n.Attest != nil && n.SavepointDir == "" && r.SavepointDirectory == "" && m.Flink.Resource == "" { // otherwise a person fills it in
 		return hint.Usagef("Setup.SavepointDir: missing: the Flink cluster has no default savepoint directory, so give one that Flink can write and this process can read")
 	}
 	t.Isolation = cmp.Or(t.Isolation, r.Isolation, offsetmap.ReadUncommitted)
 	t.Tasks = cmp.Or(t.Tasks, min(r.Parallelism, len(r.Positions)))
-	m.Flink.Job, m.Flink.Name = string(r.JobID), r.JobName
 	m.Connector.Name = cmp.Or(m.Connector.Name, connectorName(r.JobName))
 
 	if len(r.Topics) == 0 {

@@ -28,6 +28,10 @@ import (
 type Setup struct {
 	// Flink is the URL of the JobManager's REST API, and Job is the name or id of the running job.
 	Flink, Job string
+	// FlinkResource is the FlinkDeployment or FlinkSessionJob that owns the job, as NAMESPACE/KIND/NAME. With
+	// it, Job is optional, and so is Flink inside the Kubernetes cluster. By default, it is detected. It
+	// needs [Options.Kubernetes].
+	FlinkResource string
 	// Source and Target are the Kafka clusters that the job reads and writes.
 	Source, Target Cluster
 	// Connect holds the URLs of the workers of one Connect cluster.
@@ -110,7 +114,7 @@ type Attestation struct {
 	// By is the person who states them. That person also attests [Setup.Isolation].
 	By string
 	// AutoRestartOff states that no operator, YARN attempt or scheduler will restart the job. The
-	// cutover is refused unless it is true.
+	// cutover is refused unless it is true, or unless [Setup.FlinkResource] shows it.
 	AutoRestartOff bool
 	// MaxDuplicates is how many duplicates consumers tolerate after a worker crash.
 	MaxDuplicates int64
@@ -130,6 +134,9 @@ type Discovery struct {
 	Findings []offsetmap.Finding `json:"findings"`
 	// Assessment says what the running job does. It is nil without [Setup.Flink].
 	Assessment *assess.Result `json:"assessment,omitempty"`
+	// ObservesRestart means that the cutover suspends the job through its resource, which no GitOps
+	// tool is known to own. Nobody then has to attest that nothing restarts the job.
+	ObservesRestart bool `json:"observesRestart,omitempty"`
 	// PasswordVariables are the environment variables that replace the passwords of URLs in the
 	// migration file: first Flink's, then the workers'. Set them before you call [Open].
 	PasswordVariables []string `json:"-"`
@@ -169,7 +176,7 @@ func (n *initializer) run(ctx context.Context) (*Discovery, error) {
 	if err := n.check(); err != nil {
 		return nil, err
 	}
-	if n.m.Flink.REST != "" {
+	if n.m.Flink.Configured() {
 		if err := n.fromRunningJob(ctx); err != nil {
 			return n.found, fmt.Errorf("init: %w", err)
 		}
@@ -213,7 +220,7 @@ func newInitializer(path string, s Setup, o session.Options) *initializer {
 		Source:    config.ClusterSection{Bootstrap: s.Source.Bootstrap, Properties: s.Source.Properties},
 		Target:    config.ClusterSection{Bootstrap: s.Target.Bootstrap, Properties: s.Target.Properties},
 		Connect:   config.ConnectSection{URLs: slices.Clone(s.Connect), Access: config.Access(s.ConnectLogin), Principal: s.ConnectPrincipal}, // validation inserts the passwords
-		Flink:     config.FlinkSection{REST: s.Flink, Job: s.Job, Access: config.Access(s.FlinkLogin), SavepointDir: s.SavepointDir},
+		Flink:     config.FlinkSection{Resource: s.FlinkResource, REST: s.Flink, Job: s.Job, Access: config.Access(s.FlinkLogin), SavepointDir: s.SavepointDir},
 		Connector: config.ConnectorSection{Name: s.Connector},
 		Positions: config.PositionsSection{Savepoint: s.Savepoint, Operator: s.Operator, Cluster: s.SourceCluster, Group: s.Group, PathMap: map[string]string{}},
 		Topics:    slices.Clone(s.Topics),
@@ -244,7 +251,7 @@ func (n *initializer) check() error {
 	if len(m.Connect.URLs) == 0 {
 		p.Add("Setup.Connect", "missing: a worker, such as http://connect-1:8083")
 	}
-	if m.Flink.REST != "" {
+	if m.Flink.Configured() {
 		n.checkRunningJob(&p)
 	} else {
 		m.Connector.Name = cmp.Or(m.Connector.Name, defaultConnector)
@@ -259,7 +266,7 @@ func (n *initializer) check() error {
 	}
 	if a := n.Attest; a != nil {
 		p.Require("Setup.Attest.By", strings.TrimSpace(a.By), "the name of the person who attests")
-		if !a.AutoRestartOff {
+		if !a.AutoRestartOff && n.FlinkResource == "" {
 			p.Add("Setup.Attest.AutoRestartOff", "false: first turn off everything that restarts the job, and then attest that")
 		}
 		if a.MaxDuplicates < 0 {
@@ -341,10 +348,16 @@ func (n *initializer) checkJob(p *config.Problems) {
 func (n *initializer) checkRunningJob(p *config.Problems) {
 	m := n.m
 	m.Positions.From, m.NoPositions, m.Job = "savepoint", true, session.JobNamed(m.Flink.Job)
-	p.Require("Setup.Job", m.Flink.Job, "the name or id of the running job")
-	if !strings.Contains(m.Flink.REST, "://") {
+	if m.Flink.Resource == "" {
+		p.Require("Setup.Job", m.Flink.Job, "the name or id of the running job")
+	} else {
+		var ofResource config.Problems
+		m.Flink.CheckResource(&ofResource)
+		*p = append(*p, ofResource.Renamed(map[string]string{"flink.resource": "Setup.FlinkResource", "flink.savepointDir": "Setup.SavepointDir"})...)
+	}
+	if m.Flink.REST != "" && !strings.Contains(m.Flink.REST, "://") {
 		p.Add("Setup.Flink", "want a URL that begins with http:// or https://, such as http://jobmanager:8081")
-	} else if _, err := m.Flink.FlinkClient(m.Flink.REST); err != nil {
+	} else if _, err := m.Flink.FlinkClient(m.Flink.REST); err != nil && m.Flink.REST != "" {
 		p.Add("Setup.Flink", "%w", err)
 	}
 	if m.Positions.Operator != "" || len(m.Topics) > 0 || len(n.PathMap) > 0 {
@@ -365,7 +378,7 @@ func (n *initializer) write() error {
 	file.Connect.URLs = urls
 	g := config.Generated[*Discovery]{
 		File: file, Found: n.found, Template: n.template, FlushTimeout: cmp.Or(n.FlushTimeout, 30*time.Second),
-		Assessment: n.found.Assessment, Attest: (*config.ShortAttest)(n.Attest),
+		Assessment: n.found.Assessment, ObservesRestart: n.found.ObservesRestart, Attest: (*config.ShortAttest)(n.Attest),
 	}
 	if err := g.Write(n.m.Path, n.found.Connector.Config); err != nil {
 		return err

@@ -63,6 +63,9 @@ type RollbackResult struct {
 	Failback  *migration.FailbackResult
 	// Code is the Java or SQL of a Form with starting offsets.
 	Code string
+	// Resume is the kubectl command that resumes a job of flink.resource at the result. It is empty for
+	// other jobs, and until one of the three ways is chosen.
+	Resume string
 	// OffsetsFile holds the offsets for a previous replicator other than Flink, in the format of its
 	// own tools. It is empty if there is no such format.
 	OffsetsFile string
@@ -100,7 +103,26 @@ func (w *Workspace) Rollback(ctx context.Context, o RollbackOptions) (*RollbackR
 	default:
 		err = r.undo(ctx)
 	}
+	if back := r.result.RolledBack; plan != nil && s.Operator != nil && (err == nil || back != nil && !back.Started) {
+		r.result.Resume = r.resumeCommand(ctx)
+	}
 	return &r.result, err
+}
+
+// resumeCommand returns the command that resumes the job through its resource, or "" if no way is chosen.
+func (r *rollback) resumeCommand(ctx context.Context) string {
+	done, steps := r.result, r.s.Steps
+	switch neverRan := done.RolledBack != nil && !done.RolledBack.Started; {
+	case done.Savepoint != nil:
+		dir, _ := filepath.Abs(done.Savepoint.Location) // it has been written
+		return steps.ResumeCommand(ctx, (&url.URL{Scheme: "file", Path: filepath.ToSlash(dir)}).String())
+	case (neverRan || r.Form == journal.FormOldSavepoint) && r.plan.Body.Savepoint != nil:
+		return steps.ResumeCommand(ctx, cmp.Or(r.reportedSavepoint(), strings.TrimSuffix(r.plan.Body.Savepoint.Location, "/_metadata")))
+	case done.Committed != nil, done.Failback != nil:
+		return steps.ResumeCommand(ctx, "")
+	default:
+		return ""
+	}
 }
 
 // rollback is one call of [Workspace.Rollback].
@@ -261,19 +283,22 @@ func (r *rollback) finalSavepoint() (string, error) {
 	if planned == nil {
 		return "", refused(&hint.BlockedError{Err: session.ErrNoSavepoint})
 	}
-	if r.From == "" && r.s.Positions.Savepoint != "" && r.stoppedByCutover() {
+	if r.From == "" && r.s.Positions.Savepoint != "" && r.reportedSavepoint() != "" {
 		return strings.TrimSuffix(planned.Location, "/_metadata"), nil
 	}
 	return cmp.Or(r.From, r.s.Positions.Savepoint, strings.TrimSuffix(planned.Location, "/_metadata")), nil
 }
 
-// stoppedByCutover reports whether the journal records the stop that wrote the plan's savepoint. The
-// savepoint in the migration file is then an earlier one, which only served for the draft.
-func (r *rollback) stoppedByCutover() bool {
+// reportedSavepoint returns the plan's savepoint as the stop reported it, or "" if the journal does not
+// record that stop. If it does, the savepoint in the migration file only served for the draft.
+func (r *rollback) reportedSavepoint() string {
 	entries, _ := r.s.Journal().Read(context.Background()) // the rollback reports a journal that cannot be read
-	return slices.ContainsFunc(entries, func(e journal.Entry) bool {
-		return e.Stop != nil && e.Phase == journal.PhaseDone && flinkrest.MatchLocation(e.Stop.Savepoint, r.plan.Body.Savepoint.Location) != flinkrest.MatchNone
-	})
+	for _, e := range entries {
+		if e.Stop != nil && e.Phase == journal.PhaseDone && flinkrest.MatchLocation(e.Stop.Savepoint, r.plan.Body.Savepoint.Location) != flinkrest.MatchNone {
+			return e.Stop.Savepoint
+		}
+	}
+	return ""
 }
 
 func (r *rollback) toSavepoint(ctx context.Context) error {

@@ -21,8 +21,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/migration"
 )
 
-// stopperOf returns the way in which the migration file stops the job. It returns nil for Flink's
-// REST API. ask may be nil.
+// stopperOf returns the way in which the migration file stops the job. It returns nil if the cutover
+// stops the job itself. ask may be nil.
 func stopperOf(s *session.Session, ask func(context.Context) (string, error)) (migration.Stopper, error) {
 	wait := func(ctx context.Context, req migration.StopRequest) (string, error) {
 		return awaitStop(ctx, s, ask, req)
@@ -119,6 +119,13 @@ func savepointDirOf(stopCommand []string, configured string) string {
 // awaitStop waits until a person or another program has stopped the job, and returns the savepoint.
 func awaitStop(ctx context.Context, s *session.Session, ask func(context.Context) (string, error), req migration.StopRequest) (string, error) {
 	how := fmt.Sprintf("stop the job now: flink stop --savepointPath %s %s", cmp.Or(s.Flink.SavepointDir, "<DIR>"), cmp.Or(req.Job.ID, "<JOB>"))
+	if s.Operator != nil {
+		state, err := s.Operator.State(ctx)
+		if err != nil {
+			return "", err
+		}
+		how = "suspend the job now, with this change of its resource: " + state.SuspendCommand
+	}
 	if req.Repeated {
 		how = "waiting for the job to stop; if no stop is in progress, " + how
 	}

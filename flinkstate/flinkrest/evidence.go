@@ -100,6 +100,10 @@ type Evidence struct {
 	// RestartStrategy is Flink's description of the strategy, such as "Restart
 	// deactivated.". It may say only that the cluster's default applies.
 	RestartStrategy offsetmap.Fact[string]
+
+	// Owner is nil unless the Flink Kubernetes Operator is known to own the job. [Client.Evidence] does
+	// not set it.
+	Owner *Owner
 }
 
 // Running returns the jobs with this name that have not ended, including the requested

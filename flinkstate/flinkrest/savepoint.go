@@ -159,21 +159,28 @@ func (c *Client) EvidenceAfter(ctx context.Context, s Stopped) (Evidence, error)
 	if err != nil {
 		others = offsetmap.NotKnown[[]JobSummary](err)
 	}
-	if !known {
-		now = s.Job
+	if known {
+		s.Job = now
 	}
+	e := s.Evidence(c.base, c.clock.Now())
+	e.Namesakes = others
+	return e, nil
+}
+
+// Evidence returns the evidence about a stopped job whose cluster is known to have no other job.
+func (s Stopped) Evidence(from string, at time.Time) Evidence {
 	kind := SyncSavepoint
-	if now.State == Canceled {
+	if s.Job.State == Canceled {
 		kind = Savepoint
 	}
 	return Evidence{
-		From: c.base, At: c.clock.Now(), Server: offsetmap.Known(s.Server), Job: offsetmap.Known(now), Namesakes: others,
+		From: from, At: at, Server: offsetmap.Known(s.Server), Job: offsetmap.Known(s.Job), Namesakes: offsetmap.Known([]JobSummary{}),
 		Vertices: offsetmap.Known(s.Vertices),
 		Checkpoints: offsetmap.Known(Checkpoints{
 			Savepoint: offsetmap.Known(CompletedCheckpoint{ID: UnknownCheckpoint, Type: kind, IsSavepoint: true, Path: offsetmap.Known(s.Savepoint)}),
 			Completed: offsetmap.Absent[CompletedCheckpoint](),
 		}),
-	}, nil
+	}
 }
 
 // exitsWithin is how long an application cluster may take to exit after its job has finished.

@@ -172,7 +172,7 @@ func (a *app) assessFile(ctx context.Context) error {
 		return err
 	}
 	a.read = m
-	if m.Flink.REST == "" {
+	if !m.Flink.Configured() {
 		return config.InFile(m.Path, errors.New("flink.rest: missing: assess needs the URL of the JobManager, and flink.job"))
 	}
 	known := map[string]string{}
@@ -376,6 +376,9 @@ func assessmentPage(w io.Writer, r *assess.Result) {
 	}
 	tables.Line(w, "job", fmt.Sprintf("%s (%s)", escape.Name(r.JobName), r.JobID))
 	tables.Line(w, "Flink", fmt.Sprintf("%s, parallelism %d, %s", r.FlinkVersion, r.Parallelism, checkpoints))
+	if r.Resource != "" {
+		tables.Line(w, "owner", "the Flink Kubernetes Operator ("+r.Resource+")")
+	}
 	tables.Line(w, "savepoints", cmp.Or(r.SavepointDirectory, "no default directory: the cutover needs flink.savepointDir"))
 	tables.Line(w, "sink", sink)
 	tables.Line(w, "isolation", cmp.Or(string(r.Isolation), "not observed; Flink's default is read_uncommitted"))

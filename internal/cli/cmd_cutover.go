@@ -57,8 +57,8 @@ There are two ways to approve:
 
 On a terminal, cutover asks for these digests. Elsewhere it exits with status 3 at the halt.
 
-The job is stopped through Flink's REST API, unless the migration file sets
-flink.stopCommand, or flink.stop: manual.
+The job is stopped through Flink's REST API, or through flink.resource if the Flink Kubernetes
+Operator owns it, unless the migration file sets flink.stopCommand, or flink.stop: manual.
 
 It ends with what is being copied, the verdict and the next command. -o wide adds the
 table of the proof, the digests and the files that were written. If the source is idle, the

@@ -47,6 +47,9 @@ then fill in three lines of the attest section, and run cutover. A job with seve
 is one migration. Flink does not show a topic pattern, so give it with --topic-pattern. If
 the job's source has no Kafka metrics, also give any savepoint of the job with --savepoint.
 
+If the Flink Kubernetes Operator owns the job, init writes flink.resource and the current
+kubeconfig context. Inside that cluster, --flink-resource replaces --flink and --job.
+
 Without access to Flink, give --isolation and any savepoint of the job. The topic naming
 then comes from the topics on the target, and you fill in the whole attest section. Without
 a savepoint, give --tasks, and the job's --group or --topics.
@@ -67,6 +70,7 @@ init changes nothing on the clusters and overwrites no file.`,
 		"    --source-bootstrap kafka-a:9092 --target-bootstrap kafka-b:9092"
 	flags := cmd.Flags()
 	flags.StringVar(&f.setup.Flink, "flink", "", "the URL of the JobManager's REST API")
+	flags.StringVar(&f.setup.FlinkResource, "flink-resource", "", "the FlinkDeployment or FlinkSessionJob that owns the job, as NAMESPACE/KIND/NAME (default detected)")
 	jobFlags(flags, &f.flink, &f.renames)
 	flags.StringVar(&f.setup.SavepointDir, "savepoint-dir", "", "where Flink writes the savepoint of the cutover (default the Flink cluster's savepoint directory)")
 	for i, side := range []string{"source", "target"} {
@@ -132,6 +136,7 @@ var flagsOfSetup = strings.NewReplacer(
 	"Setup.SavepointDir", "--savepoint-dir",
 	"Setup.TopicPattern", "--topic-pattern",
 	"Setup.SourceAlias", "--source-alias",
+	"Setup.FlinkResource", "--flink-resource",
 	"Setup.FlinkLogin", "the --flink-* flags",
 	"Setup.Connector", "--name",
 	"Setup.Isolation", "--isolation",
@@ -164,7 +169,7 @@ func (a *app) initialize(ctx context.Context, f initFlags) error {
 	}
 	written := fmt.Sprintf("written: %s, %s", path, filepath.Join(filepath.Dir(path), config.ConnectorFileName))
 	if d.Assessment != nil {
-		a.note("%s; fill in %s", written, linesToEdit(path, setup, d.Assessment))
+		a.note("%s; fill in %s", written, linesToEdit(path, setup, d))
 		a.next("cutover", "--dry-run")
 		return nil
 	}
@@ -190,9 +195,11 @@ func (a *app) initFailure(d *workspace.Discovery, err error) error {
 }
 
 // linesToEdit says what is left to do in a file that was written for a running job.
-func linesToEdit(path string, setup workspace.Setup, r *assess.Result) string {
-	edits := "attest.by, attest.autoRestartOff and attest.maxDuplicates"
-	if setup.SavepointDir == "" && r.SavepointDirectory == "" {
+func linesToEdit(path string, setup workspace.Setup, d *workspace.Discovery) string {
+	r, edits := d.Assessment, "attest.by, attest.autoRestartOff and attest.maxDuplicates"
+	if d.ObservesRestart {
+		edits = "attest.by and attest.maxDuplicates"
+	} else if setup.SavepointDir == "" && r.SavepointDirectory == "" {
 		edits = "flink.savepointDir, " + edits
 	}
 	if len(config.ProposedWaivers(r)) > 0 {

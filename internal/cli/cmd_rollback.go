@@ -100,7 +100,23 @@ func (a *app) rollback(ctx context.Context, f rollbackFlags) error {
 		return a.choices(ctx, s, plan)
 	}
 	done, err := w.Rollback(ctx, f.options())
-	return errors.Join(f.withRetry(plan, err), a.printRollback(s, plan, done, err))
+	printErr := a.printRollback(s, plan, done, err)
+	if done.Resume != "" {
+		a.note("%s", resumeText(done))
+	}
+	return errors.Join(f.withRetry(plan, err), printErr)
+}
+
+// resumeText says how to resume a job of the Flink Kubernetes Operator.
+func resumeText(done *workspace.RollbackResult) string {
+	text := "To resume the job, run this command. If a GitOps tool owns the resource, make the same change in Git.\n  " + done.Resume
+	switch {
+	case done.Savepoint != nil:
+		text += "\nIf the JobManager does not see the savepoint at that path, first copy the savepoint, and change initialSavepointPath."
+	case done.Committed != nil, done.Code != "":
+		text += "\nWhen the job runs, set spec.job.upgradeMode to its usual value again."
+	}
+	return text
 }
 
 // printRollback prints the result of the chosen method. After a failure, it prints only a rollback
@@ -111,7 +127,7 @@ func (a *app) printRollback(s *session.Session, plan *offsetmap.Plan, done *work
 		return nil
 	case done.Savepoint != nil:
 		return a.printValue(done.Savepoint, func(w io.Writer) {
-			rewrittenTable(w, done.Savepoint, a.oneWriterText(plan, done.Savepoint.ResumePending))
+			rewrittenTable(w, done.Savepoint, done.Resume == "", a.oneWriterText(plan, done.Savepoint.ResumePending))
 		})
 	case done.Committed != nil:
 		return a.printValue(done.Committed, func(w io.Writer) {
@@ -371,7 +387,7 @@ func resumeCommands(s *session.Session, old offsetmap.Predecessor, file string) 
 	return fmt.Sprintf("%s --group %s --reset-offsets --from-file %s --execute", command, group, escape.Argument(file))
 }
 
-func rewrittenTable(w io.Writer, s *migration.RewrittenSavepoint, last string) {
+func rewrittenTable(w io.Writer, s *migration.RewrittenSavepoint, byFlinkRun bool, last string) {
 	how := "written and read back"
 	if !s.Written {
 		how = "already written by an earlier run"
@@ -389,15 +405,19 @@ func rewrittenTable(w io.Writer, s *migration.RewrittenSavepoint, last string) {
 	for _, f := range s.Findings {
 		fmt.Fprintln(w, f)
 	}
+	restore := ""
+	if byFlinkRun {
+		restore = ": flink run -s " + escape.Argument(s.Location) + " ..."
+	}
 	fmt.Fprintf(w, `Flink %s, attested by %s: %s
 
-in Flink, restore the job from this savepoint: flink run -s %s ...
+in Flink, restore the job from this savepoint%s
 the directory is self-contained, so you can copy it to where Flink can read it
 the job must keep its source's uid and its topics, and must read from source
 cluster %s: the offsets are only valid there, and a savepoint does not record the cluster
 %s
 %s
-`, s.FlinkStopped.Value, s.FlinkStopped.By, s.FlinkStopped.Reason, escape.Argument(s.Location), escape.Name(s.SourceID), committablesText(s), last)
+`, s.FlinkStopped.Value, s.FlinkStopped.By, s.FlinkStopped.Reason, restore, escape.Name(s.SourceID), committablesText(s), last)
 }
 
 // committablesText says what a restored exactly-once sink does with its transactions.

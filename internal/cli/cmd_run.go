@@ -158,6 +158,8 @@ func (g *guide) stopJob(ctx context.Context) error {
 	case m.Positions.OfPredecessor():
 		g.say("Copying pauses from here. Stop the previous replicator, and disable anything that restarts it. If its offsets come from a file, export them again.")
 		g.say("Then attest predecessorStopped and autoRestartOff in %s.", g.file)
+	case m.Flink.Resource != "":
+		return &hint.BlockedError{Err: errors.New("run: the job belongs to the Flink Kubernetes Operator, and only the cutover command suspends it"), Next: []string{"cutover", "--dry-run"}}
 	case stopObserved(m):
 		g.say("%s", stop)
 		g.say("Flink's REST API must still answer after the stop. If the cluster exits with the job, as in application mode, do not stop the job: run %s instead.", g.command("cutover"))
@@ -201,7 +203,7 @@ func (g *guide) stopJob(ctx context.Context) error {
 
 // stopObserved reports whether Flink shows how the job ended, so that the migration file needs
 // no edit after the stop.
-func stopObserved(m *config.Migration) bool { return m.Attest.By != nil && m.Flink.REST != "" }
+func stopObserved(m *config.Migration) bool { return m.Attest.By != nil && m.Flink.Configured() }
 
 // prepare takes the cutover from the stopped job to the read-back.
 func (g *guide) prepare(ctx context.Context) error {

@@ -258,7 +258,7 @@ func (m *Migration) CheckPositions(p *Problems) {
 	}
 	switch s.From {
 	case "savepoint":
-		p.Require("positions.savepoint", s.Savepoint+m.Flink.REST, "the directory of the savepoint")
+		p.Require("positions.savepoint", s.Savepoint+m.Flink.REST+m.Flink.Resource, "the directory of the savepoint")
 	case "group":
 		p.Require("positions.group", s.Group, "the consumer group of the old job")
 		if s.Operator != "" {

@@ -60,6 +60,9 @@ func (m *Migration) SetJob(id, rest string) error {
 	if err != nil {
 		return &hint.UsageError{Err: err}
 	}
+	if m.Flink.Resource != "" {
+		return hint.Usagef("the migration takes the job's id from flink.resource, so it needs no change")
+	}
 	if m.Flink.REST == "" {
 		return hint.Usagef("the migration has no access to Flink's REST API, so it names no job")
 	}

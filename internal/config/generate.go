@@ -44,6 +44,8 @@ type Generated[F any] struct {
 	FlushTimeout time.Duration
 	// Assessment is nil unless a running job was assessed.
 	Assessment *assess.Result
+	// ObservesRestart means that nobody has to attest autoRestartOff.
+	ObservesRestart bool
 	// Attest is nil if the attestations are left for a person to fill in.
 	Attest *ShortAttest
 }

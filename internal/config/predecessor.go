@@ -47,7 +47,7 @@ func (m *Migration) CheckPredecessor(p *Problems) {
 			"savepoint": s.Savepoint != "", "operator": s.Operator != "", "cluster": s.Cluster != "", "pathMap": len(s.PathMap) > 0,
 			"group": s.Group != "", "groupWindow": s.Window != "",
 		})
-		if m.Flink.REST != "" {
+		if m.Flink.Configured() {
 			p.Add("flink", "with positions.from: %s there is no Flink job: leave this field out", s.From)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/kube/flinkoperator"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -119,15 +120,33 @@ func (m *Migration) checkBoundary(p *Problems) {
 // FlinkSection says how to reach Flink. Without this section, the program cannot check
 // that the job has stopped, and relies on the user's attestation.
 type FlinkSection struct {
-	REST string `json:"rest"`
-	Job  string `json:"job"`
-	Name string `json:"name"`
+	// Resource is the FlinkDeployment or FlinkSessionJob that owns the job, as NAMESPACE/KIND/NAME.
+	Resource string `json:"resource"`
+	REST     string `json:"rest"`
+	Job      string `json:"job"`
+	Name     string `json:"name"`
 	Access
 	// SavepointDir is where Flink writes the savepoints that are requested through REST.
 	SavepointDir string `json:"savepointDir"`
 	// Stop is rest or manual. StopCommand replaces it with a program and its arguments.
 	Stop        string   `json:"stop"`
 	StopCommand []string `json:"stopCommand"`
+}
+
+// Configured reports whether the section says how to reach Flink.
+func (f FlinkSection) Configured() bool { return f.REST != "" || f.Resource != "" }
+
+// CheckResource validates a flink.resource that is set.
+func (f FlinkSection) CheckResource(p *Problems) {
+	if _, err := flinkoperator.ParseRef(f.Resource); err != nil {
+		p.Add("flink.resource", "%w", err)
+	}
+	if f.SavepointDir != "" {
+		p.Add("flink.savepointDir", "the operator writes the final savepoint to the state.savepoints.dir of its resource: leave this out")
+	}
+	if f.Stop == "rest" {
+		p.Add("flink.stop", "the job is stopped through flink.resource: leave this out")
+	}
 }
 
 // StopManually is the value of flink.stop with which cutover waits for the user to stop the job.
@@ -153,8 +172,12 @@ func (f FlinkSection) checkStop(p *Problems) {
 func (m *Migration) checkFlink(p *Problems) {
 	f := m.Flink
 	f.checkStop(p)
-	if f.REST+f.Job+f.Name+f.SavepointDir == "" && f.Access == (Access{}) && f.Stop != "rest" {
+	if f.Resource+f.REST+f.Job+f.Name+f.SavepointDir == "" && f.Access == (Access{}) && f.Stop != "rest" {
 		return
+	}
+	if f.Resource != "" {
+		f.CheckResource(p)
+		f.REST = cmp.Or(f.REST, "http://the-operators-service")
 	}
 	if f.REST == "" {
 		p.Add("flink.rest", "missing: the base URL of Flink's REST API or history server, such as http://jobmanager:8081")
@@ -165,7 +188,8 @@ func (m *Migration) checkFlink(p *Problems) {
 	}
 	id, err := flinkrest.ParseJobID(f.Job)
 	switch {
-	case f.Job == "" && f.Name == "":
+	case f.Job+f.Name == "" && f.Resource != "":
+	case f.Job+f.Name == "":
 		p.Add("flink.job", "missing: the id of the old job, or its name")
 	case err == nil:
 		m.Job = flinkrest.Job{ID: id, Name: f.Name}

@@ -102,12 +102,20 @@ func AddBrokers(ctx context.Context, m *config.Migration, req *assess.Request) e
 
 // Assess assesses the job of a migration. known maps source topics to their targets.
 func (o Options) Assess(ctx context.Context, m *config.Migration, known map[string]string) (*assess.Result, error) {
+	job := m.Job
+	if operator := o.OperatorOf(ctx, m); operator != nil && job == (flinkrest.Job{}) {
+		state, err := operator.State(ctx)
+		if err != nil {
+			return nil, err
+		}
+		job = state.Job
+	}
 	client, err := o.FlinkClient(m.Flink.Access, m.Flink.REST)
 	if err != nil {
 		return nil, hint.Usagef("flink: %w", err)
 	}
 	defer client.CloseIdleConnections()
-	req := assess.Request{Flink: client, Job: m.Job, Topics: known, Cluster: m.Positions.Cluster}
+	req := assess.Request{Flink: client, Job: job, Topics: known, Cluster: m.Positions.Cluster}
 	if err := AddBrokers(ctx, m, &req); err != nil {
 		return nil, err
 	}

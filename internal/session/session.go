@@ -16,13 +16,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/kube"
+	"github.com/flinkmm2/flinkmm2/kube/flinkoperator"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
@@ -42,6 +42,7 @@ type Session struct {
 	StepOptions  []migration.Option // the options that Steps was created with
 	Workers      *connectrest.Client
 	Predecessor  predecessor.Reader // nil if the offsets are Flink's
+	Operator     *flinkoperator.Job // nil without flink.resource
 	SourceClient *kgo.Client
 	TargetClient *kgo.Client
 
@@ -117,7 +118,7 @@ func (s *Session) connect(ctx context.Context) (err error) {
 		return fmt.Errorf("connect: %w", err)
 	}
 	s.Predecessor = s.openPredecessor(logged)
-	if s.StepOptions, err = s.stepOptions(); err != nil {
+	if s.StepOptions, err = s.stepOptions(ctx); err != nil {
 		return err
 	}
 	s.Steps, err = migration.New(migration.Config{
@@ -133,7 +134,7 @@ func (s *Session) connect(ctx context.Context) (err error) {
 }
 
 // stepOptions translates the migration file into options. The caller's own options come last, and win.
-func (s *Session) stepOptions() ([]migration.Option, error) {
+func (s *Session) stepOptions(ctx context.Context) ([]migration.Option, error) {
 	job, err := journal.JobFromEnv(os.Getenv)
 	if err != nil {
 		return nil, err
@@ -159,27 +160,8 @@ func (s *Session) stepOptions() ([]migration.Option, error) {
 	if s.GroupWindow > 0 {
 		options = append(options, migration.WithGroupWindow(s.GroupWindow))
 	}
-	if s.Flink.REST != "" {
-		options = append(options, migration.WithFlink(s.openFlink(), s.Job))
-	}
+	options = append(options, s.flinkOptions(ctx)...)
 	return append(options, s.StepsWith...), nil
-}
-
-// openFlink never fails. Flink's credentials may be gone with the job, and that must not block
-// a rollback. A step that needs Flink gets the error when it queries Flink.
-func (s *Session) openFlink() preflight.Flink {
-	client, err := s.FlinkClient(s.Flink.Access, s.Flink.REST)
-	if err != nil {
-		s.Warnf("Flink cannot be queried: flink: %v", err)
-		return noFlink{fmt.Errorf("flink: %w", err)}
-	}
-	return client
-}
-
-type noFlink struct{ why error }
-
-func (f noFlink) Evidence(context.Context, flinkrest.Job) (flinkrest.Evidence, error) {
-	return flinkrest.Evidence{}, f.why
 }
 
 // Kubernetes returns the API of the cluster that the migration file names. It contacts no server.

@@ -152,6 +152,10 @@ type JobStop struct {
 	ID string `json:"id"`
 	// REST is true if the stop was requested through Flink's REST API.
 	REST bool `json:"rest"`
+	// Suspend is true if the stop was requested through the resource of the Flink Kubernetes Operator.
+	Suspend bool `json:"suspend,omitempty"`
+	// Resource is that resource, if the operator is known to run the job's cluster.
+	Resource string `json:"resource,omitempty"`
 	// Directory is where Flink was told to write the savepoint, if REST is true.
 	Directory string `json:"directory,omitempty"`
 	// Savepoint is the location of the final savepoint. It is set when the stop is done.
@@ -176,10 +180,13 @@ type JobStop struct {
 	ExitsWithJob bool `json:"exitsWithJob,omitempty"`
 }
 
+// IsOwn reports whether the cutover has sent the stop itself, and not through a command or a person.
+func (s *JobStop) IsOwn() bool { return s.REST || s.Suspend }
+
 // A Pause is the time in which no records were copied. It ends when the target has the first copy
 // of every partition that had records waiting at the start.
 type Pause struct {
-	// From is when the stop was requested. If the job was not stopped through Flink's REST API,
+	// From is when the stop was requested. If the job was stopped by a Stopper,
 	// AtLeast is set, and From is when the stop was known to be done.
 	From    time.Time `json:"from"`
 	To      time.Time `json:"to"`

@@ -49,6 +49,9 @@ type Config struct {
 	SavepointDir string
 	// Application selects application mode. By default, the cluster is a session cluster.
 	Application bool
+	// Settings are added to the configuration that the JobManager reports. If
+	// execution.shutdown-on-application-finish is false, an application cluster stays after its job has ended.
+	Settings map[string]string
 	// Version is the version of Flink, from 1.13 on: see the package comment. By default, 1.20.3.
 	Version string
 	// Refresh is web.refresh-interval, how long responses are cached. By default, 20 ms.
@@ -208,6 +211,10 @@ func (c *Cluster) endOffsets(ctx context.Context) (offsets, error) {
 	return ends, nil
 }
 
+func (c *Cluster) exitsWithJob() bool {
+	return c.cfg.Application && c.cfg.Settings["execution.shutdown-on-application-finish"] != "false"
+}
+
 // latest returns the latest job. The caller holds c.mu.
 func (c *Cluster) latest() *job { return c.jobs[len(c.jobs)-1] }
 
@@ -271,7 +278,7 @@ func (c *Cluster) Stop(dir string) (string, error) {
 	defer c.mu.Unlock()
 	c.stops = append(c.stops, randomHex(16))
 	location, err := c.stop(c.latest(), dir)
-	c.exited = c.cfg.Application && c.latest().state != running
+	c.exited = c.exitsWithJob() && c.latest().state != running
 	return location, err
 }
 
@@ -297,6 +304,15 @@ func (c *Cluster) stop(j *job, dir string) (string, error) {
 
 // Cancel ends the job without a savepoint. It does not change the state of a job that has ended.
 func (c *Cluster) Cancel() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.latest().finish(canceled)
+	c.exited = c.exitsWithJob()
+}
+
+// Exit ends the job, and makes an application cluster exit even if it was told to stay. The next
+// [Cluster.Submit] starts the cluster again.
+func (c *Cluster) Exit() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.latest().finish(canceled)
@@ -345,5 +361,5 @@ func (c *Cluster) ExpireResults() {
 			delete(c.operations, id)
 		}
 	}
-	c.exited = c.cfg.Application && c.latest().state != running
+	c.exited = c.exitsWithJob() && c.latest().state != running
 }

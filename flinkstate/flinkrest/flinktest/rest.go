@@ -40,7 +40,7 @@ func (c *Cluster) handler() http.Handler {
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			// Before Flink 1.15, a cluster that is shutting down serves only the result of the stop.
-			if c.exited || c.cfg.Application && c.release < 15 && c.latest().state != running && r.PathValue("trigger") == "" {
+			if c.exited || c.exitsWithJob() && c.release < 15 && c.latest().state != running && r.PathValue("trigger") == "" {
 				panic(http.ErrAbortHandler)
 			}
 			var body any
@@ -76,6 +76,9 @@ func (c *Cluster) handler() http.Handler {
 	}
 	if c.cfg.Application {
 		settings = append(settings, object{"key": "execution.target", "value": "embedded"})
+	}
+	for key, value := range c.cfg.Settings {
+		settings = append(settings, object{"key": key, "value": value})
 	}
 	fixed("GET /jobmanager/config", settings)
 	fixed("GET /taskmanagers", object{"taskmanagers": []object{{"id": "127.0.0.1:6122-000000"}}})
@@ -172,7 +175,7 @@ func (c *Cluster) cancel(j *job, _ *http.Request) any {
 	case running:
 		c.stops = append(c.stops, randomHex(16))
 		j.finish(canceled)
-		c.exited = c.cfg.Application
+		c.exited = c.exitsWithJob()
 	case finished, failed:
 		return refusal{http.StatusConflict, "Job cancellation failed because the job has already reached another terminal state (" + j.state + ")."}
 	}
@@ -267,7 +270,7 @@ func (c *Cluster) result(j *job, r *http.Request) any {
 	case !op.completed():
 		return object{"status": object{"id": "IN_PROGRESS"}, "operation": nil}
 	}
-	c.exited = c.cfg.Application && op.stop && j.state != running
+	c.exited = c.exitsWithJob() && op.stop && j.state != running
 	if op.failure != "" {
 		trace := "java.util.concurrent.CompletionException: The savepoint could not be completed.\n\tat java.base/java.lang.Thread.run(Thread.java:840)\nCaused by: " + op.failure + "\n\t... 3 more\n"
 		return object{"status": completed, "operation": object{"failure-cause": object{"class": "java.util.concurrent.CompletionException", "stack-trace": trace}}}

@@ -1,0 +1,95 @@
+package flinkoperator_test
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/kube"
+	"github.com/flinkmm2/flinkmm2/kube/flinkoperator"
+)
+
+// fixed is an API whose one resource never changes. Package internal/testing/operators has the tests
+// with a real API server.
+type fixed struct {
+	kube.API
+	resource string
+}
+
+func (f fixed) Get(context.Context, kube.Ref) ([]byte, error)               { return []byte(f.resource), nil }
+func (f fixed) Patch(context.Context, kube.Ref, kube.Patch) ([]byte, error) { return nil, nil }
+func (f fixed) Context() string                                             { return "" }
+
+func jobOf(kind kube.Kind, resource string) *flinkoperator.Job {
+	return &flinkoperator.Job{API: fixed{resource: resource}, Ref: kube.Ref{Namespace: "flink", Kind: kind, Name: "copy"}}
+}
+
+const suspendedResource = `{"metadata":{"generation":2},"spec":{"job":{"state":"suspended"}},"status":{
+	"observedGeneration":2,"lifecycleState":"SUSPENDED","jobStatus":{"jobId":"a1","state":"FINISHED","upgradeSavepointPath":"s3://b/final"},
+	"reconciliationStatus":{"lastReconciledSpec":"{\"spec\":{\"job\":{\"upgradeMode\":\"savepoint\"}}}"}}}`
+
+func TestState_HasASavepointOnlyIfTheSuspendWroteIt(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ from, to, want string }{
+		"suspended":            {"", "", "s3://b/final"},
+		"before operator 1.10": {`"upgradeSavepointPath":"s3://b/final"`, `"savepointInfo":{"lastSavepoint":{"location":"s3://b/old-form"}}`, "s3://b/old-form"},
+		"not yet reconciled":   {`"SUSPENDED"`, `"STABLE"`, ""},
+		"resumed":              {`"suspended"`, `"running"`, ""},
+		"last state":           {`\"savepoint\"`, `\"last-state\"`, ""},
+		"failed":               {`"FINISHED"`, `"FAILED"`, ""},
+	} {
+		state, err := jobOf(kube.FlinkDeployment, strings.Replace(suspendedResource, c.from, c.to, 1)).State(t.Context())
+		if err != nil || state.Savepoint != c.want {
+			t.Errorf("%s: got %q, %v; want %q", name, state.Savepoint, err, c.want)
+		}
+	}
+}
+
+func TestAwaitSuspend_SaysThatNothingCopiesAfterASuspendWithoutASavepoint(t *testing.T) {
+	t.Parallel()
+	_, err := jobOf(kube.FlinkDeployment, strings.Replace(suspendedResource, `\"savepoint\"`, `\"last-state\"`, 1)).AwaitSuspend(t.Context())
+	if err == nil || errors.Is(err, flinkoperator.ErrKeepsRunning) || !strings.Contains(err.Error(), `-p '{"spec":{"job":{"state":"running"}}}'`) {
+		t.Errorf("got %v, want an error with the patch that resumes the job", err)
+	}
+}
+
+func TestURL_ReadsNestedSettings(t *testing.T) {
+	t.Parallel()
+	for resource, want := range map[string]string{
+		`{"spec":{"job":{}}}`: "http://copy-rest.flink:8081",
+		`{"spec":{"job":{},"flinkConfiguration":{"rest.port":"9000"}}}`:                          "http://copy-rest.flink:9000",
+		`{"spec":{"job":{},"deploymentName":"all","flinkConfiguration":{"rest":{"port":9001}}}}`: "http://all-rest.flink:9001",
+	} {
+		if got, err := jobOf(kube.FlinkDeployment, resource).URL(t.Context()); err != nil || got != want {
+			t.Errorf("%s: got %s, %v; want %s", resource, got, err, want)
+		}
+	}
+	if _, err := jobOf(kube.FlinkDeployment, `{"spec":{}}`).URL(t.Context()); err == nil || !strings.Contains(err.Error(), "is a session cluster") {
+		t.Errorf("got %v, want an error about a session cluster", err)
+	}
+}
+
+func TestCheckSuspend_NeedsAStableJob(t *testing.T) {
+	t.Parallel()
+	const stable = `{"metadata":{"generation":2},"spec":{"job":{"upgradeMode":"last-state"}},"status":{"observedGeneration":2,"lifecycleState":"STABLE","jobStatus":{"jobId":"a1","state":"RUNNING"}}}`
+	cluster := flinkrest.Config{"execution.checkpointing.savepoint-dir": "s3://b"}
+	if err := jobOf(kube.FlinkDeployment, stable).CheckSuspend(t.Context(), "a1", cluster); err != nil {
+		t.Error(err)
+	}
+	if err := jobOf(kube.FlinkDeployment, stable).CheckSuspend(t.Context(), "a1", nil); err == nil || !strings.Contains(err.Error(), "state.savepoints.dir") {
+		t.Errorf("got %v, want an error about the savepoint directory", err)
+	}
+	for want, edit := range map[string][2]string{
+		"has not applied the latest change": {`"generation":2`, `"generation":3`},
+		"is UPGRADING":                      {"STABLE", "UPGRADING"},
+		"that is RESTARTING":                {"RUNNING", "RESTARTING"},
+		"is suspended, but job a1 runs":     {`"upgradeMode"`, `"state":"suspended","upgradeMode"`},
+	} {
+		err := jobOf(kube.FlinkDeployment, strings.Replace(stable, edit[0], edit[1], 1)).CheckSuspend(t.Context(), "a1", cluster)
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want an error with %q", err, want)
+		}
+	}
+}

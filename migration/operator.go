@@ -1,0 +1,136 @@
+package migration
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/kube"
+	"github.com/flinkmm2/flinkmm2/kube/flinkoperator"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// This file holds what differs for a job that the Flink Kubernetes Operator owns.
+
+// WithFlinkOperator names the resource that owns the job of [WithFlink], whose job may then be left empty.
+// [Migration.Cutover] suspends the job through the resource, unless it has a [Stopper], and has the
+// JobManager removed. Unless a GitOps tool owns the resource, the attestation AutoRestartOff is observed.
+// By default, a cutover refuses a job whose cluster looks like the operator's.
+func WithFlinkOperator(job *flinkoperator.Job) Option { return func(m *Migration) { m.operator = job } }
+
+// ResumeCommand returns the command with which a person restarts the stopped job from a savepoint. With
+// [WithFlinkOperator], it is a patch of the resource, and an empty savepoint starts the job without state.
+func (m *Migration) ResumeCommand(ctx context.Context, savepoint string) string {
+	if m.operator != nil {
+		return m.operator.ResumeCommand(ctx, withoutUser(savepoint))
+	}
+	return flinkRun(savepoint)
+}
+
+func flinkRun(savepoint string) string {
+	return fmt.Sprintf("flink run --fromSavepoint %s JOB.jar", escape.Argument(withoutUser(savepoint)))
+}
+
+// ownedEvidence returns what Flink and the resource say about the job. stop is the journal's last
+// completed stop, or nil.
+func (m *Migration) ownedEvidence(ctx context.Context, job flinkrest.Job, stop *journal.Entry) (flinkrest.Evidence, error) {
+	state, err := m.operator.State(ctx)
+	if errors.Is(err, kube.ErrNotFound) && stop != nil { // it has been cleaned up
+		state.Suspended, err = true, nil
+	}
+	if stop != nil && state.Savepoint != "" && flinkrest.MatchLocation(stop.Stop.Savepoint, state.Savepoint) == flinkrest.MatchNone {
+		stop = nil // the job has run and was suspended again since
+	}
+	switch {
+	case job != flinkrest.Job{}:
+	case stopped(stop, job) && (err != nil || state.Suspended):
+		job = jobOf(stop.Stop)
+	default:
+		job = state.Job
+	}
+	var e flinkrest.Evidence
+	switch {
+	case job.Check() != nil:
+		return e, cmp.Or(err, fmt.Errorf("%s has no job yet", m.operator.Ref))
+	case state.JobManagerGone && state.Savepoint != "" && !stopped(stop, job): // somebody else has suspended it
+		e = flinkrest.Stopped{Job: flinkrest.JobSummary{ID: state.Job.ID, Name: job.Name, State: flinkrest.Finished}, Server: flinkrest.Server{Kind: flinkrest.JobManager}, Savepoint: state.Savepoint}.Evidence(m.operator.Ref.String(), m.now())
+		e.Vertices = offsetmap.NotKnown[[]flinkrest.Vertex](errors.New("the JobManager has been removed"))
+	case state.JobManagerGone && stopped(stop, job):
+		e = stoppedJob(stop).Evidence(m.operator.Ref.String(), m.now())
+	default:
+		var invalid error
+		if e, invalid = m.evidence(ctx, job, stop); invalid != nil {
+			return e, invalid
+		}
+	}
+	e.Owner = &flinkrest.Owner{Resource: m.operator.Ref.String(), State: factOf(state.OwnerState, err)}
+	return e, nil
+}
+
+// selectedJob returns the job of [WithFlink], or else the one that the resource has.
+func (m *Migration) selectedJob(ctx context.Context) flinkrest.Job {
+	if m.operator == nil || m.flinkJob != (flinkrest.Job{}) {
+		return m.flinkJob
+	}
+	state, _ := m.operator.State(ctx) // flink/operator reports a failure
+	return state.Job
+}
+
+// checkSuspend refuses a job that its operator cannot suspend.
+func (c *cutover) checkSuspend(ctx context.Context) error {
+	if c.m.operator == nil {
+		return nil
+	}
+	if err := c.m.operator.CheckSuspend(ctx, c.m.flinkJob.ID, c.m.clusterConfig(ctx)); err != nil {
+		return &hint.BlockedError{Err: fmt.Errorf("the job keeps running, because it cannot be suspended: %w", err)}
+	}
+	return nil
+}
+
+// suspend stops the job through its resource, or waits for the result of an earlier attempt.
+func (m *Migration) suspend(ctx context.Context, job flinkrest.JobID, repeated bool) (savepoint string, err error) {
+	if repeated {
+		savepoint, err = m.operator.AwaitSuspend(ctx)
+	} else {
+		savepoint, err = m.operator.Suspend(ctx, job)
+	}
+	if errors.Is(err, flinkoperator.ErrKeepsRunning) {
+		err = fmt.Errorf("%w: %w", ErrNotStopped, err)
+	}
+	return savepoint, err
+}
+
+// adoptSuspend records a suspend that somebody else has made, if Flink confirms it. The journal then
+// knows the job after its JobManager has been removed.
+func (c *cutover) adoptSuspend(ctx context.Context, entries []journal.Entry) error {
+	m := c.m
+	if m.operator == nil || m.stopOf(entries, c.Savepoint) != nil {
+		return nil
+	}
+	e, _ := m.flinkServer().Evidence(ctx, m.flinkJob) // the plan's checks report whatever is unknown
+	last, _ := e.StoppedWithSavepoint().Get()
+	path, _ := last.Path.Get()
+	if e.Vertices.Err() != nil || flinkrest.MatchLocation(path, c.Savepoint) == flinkrest.MatchNone {
+		return nil
+	}
+	stop := m.describeStop(ctx, e)
+	stop.Savepoint = withoutUser(c.Savepoint)
+	return m.record(ctx, journal.Entry{Act: journal.OpStopJob, Stop: stop}, nil)
+}
+
+// startWithoutJobManager is start for a job whose JobManager may have to be removed. The removal takes
+// seconds, and is awaited only after the start, so that it does not add to the pause.
+func (c *cutover) startWithoutJobManager(ctx context.Context) error {
+	if err := c.m.operator.RemoveJobManager(ctx); err != nil {
+		return fmt.Errorf("the removal of the JobManager: %w", err)
+	}
+	if err := c.start(ctx); err != nil || c.Stage != StageStarted {
+		return err
+	}
+	return c.m.operator.AwaitRemoval(ctx)
+}
