@@ -1,5 +1,5 @@
 # Alerts on MirrorMaker 2 workers and the records that they copy. Each alert links to its section of alerts.md, which names
-# the thresholds that depend on your traffic. The pod name pattern matches examples/kubernetes; change it if your names differ.
+# the thresholds that depend on your traffic. The pod name pattern matches the Helm chart; change it if your names differ.
 groups:
   - name: flinkmm2-alerts
     rules:

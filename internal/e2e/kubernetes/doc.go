@@ -1,2 +1,2 @@
-// Package kubernetes builds and checks the manifests of examples/kubernetes.
+// Package kubernetes lints and renders the Helm chart, and checks the result.
 package kubernetes

@@ -1,374 +1,255 @@
 package kubernetes
 
 import (
-	"crypto/ed25519"
-	"crypto/rand"
-	"crypto/x509"
-	"encoding/json"
-	"encoding/pem"
-	"fmt"
-	"math/big"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
-	"time"
 
+	"github.com/google/go-cmp/cmp"
 	batch "k8s.io/api/batch/v1"
 	core "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
-	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/workspace"
+	"github.com/flinkmm2/flinkmm2/workspace/workspacetest"
 )
 
-// migrationFile is the part of migration.yaml that the manifests have to agree with.
-type migrationFile struct {
-	Source, Target struct {
-		Bootstrap  []string
-		Properties string
-	}
-	Connect struct {
-		URLs   []string
-		Topics struct{ Config, Offset, Status string }
-	}
-	Connector struct{ Name, File string }
-	State     struct{ Dir string }
-	Lock      struct{ Lease string }
-}
-
-// settings is the ConfigMap of the Jobs, which all of them have to share.
-func settings(t *testing.T, overlay string) map[string]string {
+// job returns the Job of a step.
+func job(t *testing.T, all []object, step string) *batch.Job {
 	t.Helper()
-	all := everything(t, overlay)
-	names := map[string]bool{}
-	for _, p := range pods(all) {
-		for _, v := range p.Spec.Volumes {
-			if v.Name == "migration" {
-				names[v.ConfigMap.Name] = true
-			}
-		}
+	jobs := of[*batch.Job](all)
+	i := slices.IndexFunc(jobs, func(j *batch.Job) bool { return j.Labels["flink-mm2/step"] == step })
+	if i < 0 {
+		t.Fatalf("there is no Job for %s", step)
 	}
-	if len(names) != 1 {
-		t.Fatalf("%s: Jobs read %d files of a migration", overlay, len(names))
-	}
-	for name := range names {
-		return named[*core.ConfigMap](t, all, name).Data
-	}
-	return nil
+	return jobs[i]
 }
 
-func migrationOf(t *testing.T, overlay string) (m migrationFile) {
+func command(p core.PodTemplateSpec) string {
+	args := p.Spec.Containers[0].Args
+	return args[len(args)-1]
+}
+
+// mount writes a Job's files to dir, which takes the place of the root directory. It returns a
+// function that moves the paths in a text there.
+func mount(t *testing.T, j *batch.Job, dir string) func(string) string {
 	t.Helper()
-	if err := yaml.Unmarshal([]byte(settings(t, overlay)["migration.yaml"]), &m); err != nil {
-		t.Fatal(err)
+	move := strings.NewReplacer("/work/", dir+"/", "/state/", dir+"/state/").Replace
+	for _, item := range j.Spec.Template.Spec.Volumes[0].DownwardAPI.Items {
+		text := j.Spec.Template.Annotations[find(t, `\['(.*)'\]`, item.FieldRef.FieldPath)[0]]
+		must(t, os.WriteFile(filepath.Join(dir, item.Path), []byte(move(text)), 0o600))
 	}
-	return m
+	return move
 }
 
-func leaseOf(t *testing.T, overlay string) (namespace, name string) {
+// declared returns the fields of a Job's migration file.
+func declared(t *testing.T, j *batch.Job) config.File {
 	t.Helper()
-	namespace, name, _ = strings.Cut(migrationOf(t, overlay).Lock.Lease, "/")
-	return namespace, name
+	var file config.File
+	text := j.Spec.Template.Annotations["flink-mm2/migration.yaml"]
+	for _, brokers := range find(t, `"bootstrap": (".*")`, text) {
+		text = strings.Replace(text, `"bootstrap": `+brokers, `"bootstrap": [`+brokers+"]", 1)
+	}
+	must(t, yaml.Unmarshal([]byte(text), &file))
+	return file
 }
 
-func TestTheMigrationAgreesWithTheManifests(t *testing.T) {
+// The program runs the rendered Jobs on in-memory servers, and each log leads to the next Job.
+func TestJobs_MigrateWithTheCommandsInTheirLogs(t *testing.T) {
 	t.Parallel()
-	for _, overlay := range overlays {
-		all, m, has := everything(t, overlay), migrationOf(t, overlay), variables(t, overlay)
-		if got, want := m.Connect.Topics, [3]string{has["CONNECT_CONFIG_STORAGE_TOPIC"].Value, has["CONNECT_OFFSET_STORAGE_TOPIC"].Value, has["CONNECT_STATUS_STORAGE_TOPIC"].Value}; [3]string{got.Config, got.Offset, got.Status} != want {
-			t.Errorf("%s: connect.topics are %v, and the workers' %v", overlay, got, want)
-		}
-		if got, want := strings.Join(m.Target.Bootstrap, ","), has["CONNECT_BOOTSTRAP_SERVERS"].Value; got != want {
-			t.Errorf("%s: the target is %s, and the workers' %s", overlay, got, want)
-		}
-		namespace := of[*core.Namespace](all)[0].Name
-		if in, _ := leaseOf(t, overlay); in != namespace {
-			t.Errorf("%s: lock.lease is of namespace %s, and the Jobs of %s", overlay, in, namespace)
-		}
-		want := "http://" + workersName + ":8088"
-		if overlay == "production" { // by a name that the certificate covers
-			want = "https://" + workersName + "." + namespace + ".svc:8088"
-		}
-		if !slices.Equal(m.Connect.URLs, []string{want}) {
-			t.Errorf("%s: connect.urls are %v, want %s", overlay, m.Connect.URLs, want)
-		}
-		var config map[string]string
-		if err := json.Unmarshal([]byte(settings(t, overlay)[m.Connector.File]), &config); err != nil {
-			t.Fatalf("%s: %s: %v", overlay, m.Connector.File, err)
-		}
-		for key, got := range map[string][]string{"source.cluster.bootstrap.servers": m.Source.Bootstrap, "target.cluster.bootstrap.servers": m.Target.Bootstrap} {
-			if strings.Join(got, ",") != config[key] {
-				t.Errorf("%s: %s is %s, and in migration.yaml %v", overlay, key, config[key], got)
-			}
-		}
-		for key, value := range config {
-			if name, is := strings.CutPrefix(value, "${env:"); is {
-				if _, there := has[strings.TrimSuffix(name, "}")]; !there {
-					t.Errorf("%s: %s is %s, and workers have no such variable", overlay, key, value)
-				}
-			}
-		}
-		for _, p := range pods(all) {
-			if p.owner.kind != "Job" {
-				continue
-			}
-			for what, path := range map[string]string{"state.dir": m.State.Dir, "source.properties": m.Source.Properties, "target.properties": m.Target.Properties} {
-				if !slices.ContainsFunc(p.Spec.Containers[0].VolumeMounts, func(v core.VolumeMount) bool {
-					return strings.HasPrefix(path, v.MountPath+"/") && v.ReadOnly == (what != "state.dir")
-				}) {
-					t.Errorf("%s: %s mounts nothing for %s, %q", overlay, p.owner.name, what, path)
-				}
-			}
-		}
-	}
-}
-
-// runbook is the program of the Jobs.
-var runbook = sync.OnceValues(func() (string, error) {
-	dir, err := filepath.Abs("../runbook")
-	if err != nil {
-		return "", err
-	}
-	file := filepath.Join(buildDir, "runbook")
-	cmd := exec.Command("go", "build", "-o", file, ".")
-	cmd.Dir = dir
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("go build in %s: %w\n%s", dir, err, out)
-	}
-	return file, nil
-})
-
-// clients returns the files of the Secret flink-mm2-migration-clients, filled in for the overlay.
-func clients(t *testing.T, overlay, dir string) map[string]string {
-	t.Helper()
-	secret := named[*core.Secret](t, documents(t, []byte(read(t, "secrets.example.yaml"))), "flink-mm2-migration-clients")
-	files := map[string]string{}
-	for name, text := range secret.StringData {
-		if overlay == "production" {
-			ca := filepath.Join(dir, "ca.crt")
-			write(t, ca, authority(t))
-			text = strings.TrimSpace(strings.Replace(text, "SASL_PLAINTEXT", "SASL_SSL", 1)) + "\nssl.truststore.type=PEM\nssl.truststore.location=" + ca + "\n"
-		}
-		files[name] = text
-	}
-	return files
-}
-
-// authority is a certificate as ca.crt holds one.
-func authority(t *testing.T) string {
-	t.Helper()
-	public, private, err := ed25519.GenerateKey(rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), IsCA: true, BasicConstraintsValid: true, NotAfter: time.Now().Add(time.Hour)}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
-}
-
-// run runs the program in a directory with the settings of an overlay, and returns its output.
-func run(t *testing.T, overlay string, args ...string) (string, error) {
-	t.Helper()
-	program, err := runbook()
-	if err != nil {
-		t.Fatal(err)
-	}
 	dir := t.TempDir()
-	for name, text := range settings(t, overlay) {
-		write(t, filepath.Join(dir, name), strings.ReplaceAll(text, "/clients/", dir+"/"))
+	program := filepath.Join(dir, "runbook")
+	if out, err := exec.Command("go", "build", "-C", root+"examples/runbook", "-o", program, ".").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
 	}
-	for name, text := range clients(t, overlay, dir) {
-		write(t, filepath.Join(dir, name), text)
+	env, err := workspacetest.Start(t.Context())
+	must(t, err)
+	defer env.Close()
+	values := example("workers.enabled=false,window=20ms,connect.flushTimeout=300ms,connect.urls={"+env.Connect+"}",
+		"flink.rest="+env.Flink+",flink.job="+env.Job+",source.bootstrap="+env.Source[0]+",target.bootstrap="+env.Target[0])
+	run := func(step, uid string, want int) string {
+		t.Helper()
+		j := job(t, render(t, values...), step)
+		// There is no API server here for the Lease.
+		files := j.Spec.Template.Annotations
+		files["flink-mm2/migration.yaml"] = strings.Replace(files["flink-mm2/migration.yaml"], "mm2/flink-mm2-migration-lock", "", 1)
+		move := mount(t, j, dir)
+		cmd := exec.CommandContext(t.Context(), program)
+		for _, arg := range j.Spec.Template.Spec.Containers[0].Args {
+			cmd.Args = append(cmd.Args, move(arg))
+		}
+		cmd.Env = []string{"JOB_UID=" + uid, "JOB_NAME=" + j.Name}
+		out, _ := cmd.CombinedOutput()
+		if got := cmd.ProcessState.ExitCode(); got != want {
+			t.Fatalf("%q: exit status %d, want %d\n%s", cmd.Args, got, want, out)
+		}
+		return string(out)
 	}
-	cmd := exec.Command(program, args...)
-	cmd.Dir = dir
-	out, err := cmd.CombinedOutput()
-	return string(out), err
+	follow := func(log, name string) {
+		t.Helper()
+		hints := find(t, `(?m)^(?:next|hint): helm upgrade release \./chart -n mm2 --reuse-values --set ('.*'|\S*[^\s,])`, log)
+		values = append(values, "--set", strings.Replace(strings.Trim(hints[0], "'"), "NAME", name, 1))
+	}
+	follow(run("draft", "1", 0), `Ana "A" O'Neil`)
+	follow(run("approve", "2", 0), "")
+	must(t, env.CheckCopy(t.Context()))
+	job(t, render(t, values...), "follow")
+	if text := read(t, dir+"/state/migration/journal.jsonl"); !strings.Contains(text, `"approvedBy":"Ana \"A\" O'Neil"`) {
+		t.Errorf("the journal lacks the approver:\n%s", text)
+	}
+	values = append(values, "--set", "step=rollback")
+	run("rollback", "3", 0)
+	follow(run("approve", "4", 3), "bo")
+	if log := run("cutover", "5", 3); !strings.Contains(log, "a rollback has returned the topics to Flink") {
+		t.Errorf("the second attempt did not reach the journal:\n%s", log)
+	}
 }
 
-// The program itself reads the files, and refuses unknown fields.
-func TestTheProgramReadsTheMigrationAndPassesTheConnector(t *testing.T) {
+func TestJobs_AgreeWithTheProgramAndTheWorkers(t *testing.T) {
 	t.Parallel()
-	for _, overlay := range overlays {
-		if out, err := run(t, overlay, "-f", "migration.yaml", "explain", "source/retention"); err != nil {
-			t.Errorf("%s: %v\n%s", overlay, err, out)
-		}
-		for _, kafka := range []string{"3.9", "4.3"} {
-			if out, err := run(t, overlay, "lint", "connector.json", "--kafka", kafka); err != nil {
-				t.Errorf("%s: by %s: %v\n%s", overlay, kafka, err, out)
-			}
-		}
+	identity := map[string]string{
+		journal.EnvNamespace: "metadata.namespace", journal.EnvPod: "metadata.name", journal.EnvPodUID: "metadata.uid",
+		journal.EnvJob: "metadata.labels['job-name']", "JOB_UID": "metadata.labels['controller-uid']",
 	}
-}
-
-// steps are the Jobs that are applied, each with the arguments after the file.
-var steps = map[string]string{
-	"topics": "topics --create", "draft": "cutover --dry-run", "cutover": "cutover --no-start",
-	"prove": "watch --shard auto/4 --resume --within 30m", "merge": "proof merge", "follow": "watch --follow --metrics-addr :9464 --resume",
-	"mark": "watch --mark-restart", "restarted": "watch --after-restart", "accept": "accept", "report": "report", "evidence": "evidence",
-}
-
-func TestStepJobsAreSuspendedAndRunTheirCommands(t *testing.T) {
-	t.Parallel()
-	for _, overlay := range overlays {
-		seen := map[string]bool{}
-		for _, j := range of[*batch.Job](build(t, "overlays/"+overlay+"/migration")) {
-			step := strings.TrimPrefix(j.Name, jobsLabel+"-")
-			seen[step] = true
-			if j.Labels["flink-mm2/step"] != step {
-				t.Errorf("%s: %s has label %s", overlay, j.Name, j.Labels["flink-mm2/step"])
-			}
-			if j.Spec.Suspend == nil || !*j.Spec.Suspend {
-				t.Errorf("%s: %s runs as soon as it is applied", overlay, j.Name)
-			}
-			if got := strings.Join(j.Spec.Template.Spec.Containers[0].Args, " "); got != "-f /work/migration.yaml "+steps[step] {
-				t.Errorf("%s: %s runs %q", overlay, j.Name, got)
-			}
-		}
-		for step := range steps {
-			if !seen[step] {
-				t.Errorf("%s has no step %s", overlay, step)
-			}
-		}
-	}
-	for step, args := range steps { // the program has them
-		out, err := run(t, "dev", append(strings.Fields(args), "--help")...)
-		if err != nil || !strings.Contains(out, "Usage:") {
-			t.Errorf("%s: %v\n%s", step, err, out)
-		}
-	}
-}
-
-// The Jobs that start the connector or roll back are not applied with the others, and are not retried. The
-// start is refused until an operator has filled in the approval and the plan's digest.
-func TestStartAndRollbackJobsRequireAnOperator(t *testing.T) {
-	t.Parallel()
-	forbidden := []string{"start", "--approve", "run", "rollback", "continue", "widen", "restore"}
-	commands := map[string]string{"start": "cutover --approve ", "rollback": "rollback"}
-	for _, overlay := range overlays {
-		for _, part := range builds {
-			for _, j := range of[*batch.Job](build(t, "overlays/"+overlay+"/"+part)) {
-				args := j.Spec.Template.Spec.Containers[0].Args
-				if slices.Contains(manual, part) {
-					if !strings.HasPrefix(strings.Join(args[2:], " "), commands[part]) {
-						t.Errorf("%s: %s runs %v", overlay, j.Name, args)
-					}
-					if *j.Spec.BackoffLimit != 0 || j.Spec.PodFailurePolicy != nil || *j.Spec.Suspend {
-						t.Errorf("%s: %s is tried again, or waits", overlay, j.Name)
-					}
-				} else if slices.ContainsFunc(args, func(a string) bool { return slices.Contains(forbidden, a) }) {
-					t.Errorf("%s: %s is applied with the others, and runs %v", overlay, j.Name, args)
+	each(t, func(t *testing.T, all []object) {
+		for _, j := range of[*batch.Job](all) {
+			dir, c, file := t.TempDir(), j.Spec.Template.Spec.Containers[0], declared(t, j)
+			mount(t, j, dir)
+			_, err := workspace.ReadDeclaration(dir+"/migration.yaml", workspace.Options{})
+			must(t, err)
+			has := variables(c)
+			for name, field := range identity {
+				if has[name] != field {
+					t.Errorf("%s has %s from %q, want %s", j.Name, name, has[name], field)
 				}
 			}
-		}
-		if jobs := of[*batch.Job](build(t, "overlays/"+overlay)); len(jobs) > 0 {
-			t.Errorf("%s: %s is applied with the workers", overlay, jobs[0].Name)
-		}
-		args := of[*batch.Job](build(t, "overlays/"+overlay+"/start"))[0].Spec.Template.Spec.Containers[0].Args
-		if out, err := run(t, overlay, append([]string{"-f", "migration.yaml"}, args[2:]...)...); err == nil || !strings.Contains(out, `--approve "THE_DIGEST_OF_THE_PLAN"`) {
-			t.Errorf("%s: start without a digest: %v\n%s", overlay, err, out)
-		}
-	}
-}
-
-func TestJobsAreNotRetriedWhenAnOperatorMustDecide(t *testing.T) {
-	t.Parallel()
-	for _, overlay := range overlays {
-		for _, j := range of[*batch.Job](build(t, "overlays/"+overlay+"/migration")) {
-			fails := map[int32]bool{}
-			for _, r := range j.Spec.PodFailurePolicy.Rules {
-				if r.Action == batch.PodFailurePolicyActionFailJob && r.OnExitCodes.Operator == batch.PodFailurePolicyOnExitCodesOpIn {
-					for _, code := range r.OnExitCodes.Values {
-						fails[code] = true
-					}
+			for _, path := range []string{file.State.Dir, file.Source.Properties, file.Target.Properties, file.Connect.CAFile, file.Connector.File} {
+				mounted := func(m core.VolumeMount) bool {
+					return strings.HasPrefix(path, m.MountPath+"/") && m.ReadOnly == (path != file.State.Dir)
+				}
+				if path != "" && !slices.ContainsFunc(c.VolumeMounts, mounted) {
+					t.Errorf("%s mounts nothing for %s", j.Name, path)
 				}
 			}
-			for _, code := range []int32{2, migration.ExitBlocked, migration.ExitDrift, migration.ExitUnknown, migration.ExitNoProgress, migration.ExitProof} {
-				if !fails[code] {
-					t.Errorf("%s: %s is tried again after %d", overlay, j.Name, code)
-				}
-			}
-			for _, code := range []int32{migration.ExitFailed, migration.ExitNotProven} {
-				if fails[code] {
-					t.Errorf("%s: %s is not tried again after %d", overlay, j.Name, code)
-				}
-			}
-			want := int32(1)
-			if j.Name == jobsLabel+"-prove" {
-				want = *j.Spec.Completions // one for each part
-				if j.Spec.CompletionMode == nil || *j.Spec.CompletionMode != batch.IndexedCompletion || *j.Spec.Parallelism != *j.Spec.Completions {
-					t.Errorf("%s: %s is not indexed", overlay, j.Name)
-				}
-				if !slices.Contains(j.Spec.Template.Spec.Containers[0].Args, fmt.Sprintf("auto/%d", *j.Spec.Completions)) {
-					t.Errorf("%s: %s watches other parts than its %d", overlay, j.Name, *j.Spec.Completions)
-				}
-			}
-			if *j.Spec.BackoffLimit != want || j.Spec.Template.Spec.RestartPolicy != core.RestartPolicyNever {
-				t.Errorf("%s: %s is tried %d times again, by %s", overlay, j.Name, *j.Spec.BackoffLimit, j.Spec.Template.Spec.RestartPolicy)
-			}
-		}
-	}
-}
-
-// The journal names the Job and the pod, by what the library reads.
-func TestJobsIdentifyThemselvesInTheJournal(t *testing.T) {
-	t.Parallel()
-	fields := map[string]string{
-		journal.EnvNamespace: "metadata.namespace", journal.EnvPod: "metadata.name", journal.EnvPodUID: "metadata.uid", journal.EnvJob: "metadata.labels['job-name']",
-	}
-	for _, overlay := range overlays {
-		for _, p := range pods(everything(t, overlay)) {
-			if p.owner.kind != "Job" {
+			if _, own := pods(all)[workersName]; !own {
 				continue
 			}
-			got := map[string]string{}
-			for _, e := range p.Spec.Containers[0].Env {
-				if e.ValueFrom != nil && e.ValueFrom.FieldRef != nil {
-					got[e.Name] = e.ValueFrom.FieldRef.FieldPath
-				}
+			workers := workerVariables(t, all)
+			got := []string{file.Target.Bootstrap[0], file.Connect.Topics.Config, file.Connect.Topics.Offset, file.Connect.Topics.Status}
+			if want := []string{workers["CONNECT_BOOTSTRAP_SERVERS"], workers["CONNECT_CONFIG_STORAGE_TOPIC"], workers["CONNECT_OFFSET_STORAGE_TOPIC"], workers["CONNECT_STATUS_STORAGE_TOPIC"]}; !slices.Equal(got, want) {
+				t.Errorf("%s has %q, and the workers %q", j.Name, got, want)
 			}
-			for name, field := range fields {
-				if got[name] != field {
-					t.Errorf("%s: %s has %s from %q, want %s", overlay, p.owner.name, name, got[name], field)
+			for name, text := range j.Spec.Template.Annotations {
+				reader := workers // the connector's settings
+				if strings.HasSuffix(name, ".properties") {
+					reader = has
 				}
+				os.Expand(text, func(ref string) string {
+					if reader[strings.TrimPrefix(ref, "env:")] == "" {
+						t.Errorf("%s: nothing sets %s", name, ref)
+					}
+					return ""
+				})
 			}
+		}
+	})
+}
+
+func TestJobs_HaveANewNameExactlyIfTheyChange(t *testing.T) {
+	t.Parallel()
+	first := job(t, render(t, example(approval)...), "approve")
+	for change, same := range map[string]bool{
+		"step=rollback,attempt=2,follow=true,files=true,workers.resources.limits.memory=4Gi": true,
+		"window=1s": false, "images.runbook=other": false,
+	} {
+		if later := job(t, render(t, append(example(approval, change), "--is-upgrade")...), "approve"); (later.Name == first.Name) != same || cmp.Equal(later.Spec, first.Spec) != same {
+			t.Errorf("%s: %s became %s, want the same Job: %t", change, first.Name, later.Name, same)
+		}
+	}
+	if jobs := of[*batch.Job](render(t, example(approval)...)); len(jobs) != 1 {
+		t.Errorf("an approval has %d Jobs, want no dry run with it", len(jobs))
+	}
+}
+
+func TestJobs_RunEveryStepOfThePage(t *testing.T) {
+	t.Parallel()
+	for _, step := range find(t, "`step=('[^']+'|[a-z]+)`", read(t, chart+"/README.md")) {
+		step = strings.Trim(step, "'")
+		j := job(t, render(t, example("step="+step)...), strings.Fields(step)[0])
+		if got := command(j.Spec.Template); got != step {
+			t.Errorf("%s runs %q, want %q", j.Name, got, step)
+		}
+		// A killed pod is replaced, and a verdict of the program is final.
+		verdict, want := j.Spec.PodFailurePolicy.Rules[1], batch.PodFailurePolicyActionFailJob
+		if strings.Contains(step, "auto/4") {
+			want = batch.PodFailurePolicyActionFailIndex
+			if *j.Spec.CompletionMode != batch.IndexedCompletion || *j.Spec.Completions != 4 || *j.Spec.Parallelism != 4 {
+				t.Errorf("%s does not run four shards", j.Name)
+			}
+		} else if *j.Spec.BackoffLimit == 0 {
+			t.Errorf("%s does not replace a killed pod", j.Name)
+		}
+		if verdict.Action != want || !slices.Equal(verdict.OnExitCodes.Values, []int32{1, 2, 3, 4, 5, 6, 7, 8}) {
+			t.Errorf("%s has the rule %v", j.Name, verdict)
 		}
 	}
 }
 
-// An operator who follows the page releases every step, and fills in the values that start needs.
-func TestThePageReleasesTheSteps(t *testing.T) {
+// The scheduler does not keep the pods of a ReadWriteOnce volume together by itself.
+func TestVolume_IsKeptAndSharedOnOneNode(t *testing.T) {
 	t.Parallel()
-	page := read(t, "README.md")
-	at := -1
-	for _, step := range []string{"topics", "draft", "cutover", "prove", "merge", "mark", "restarted", "accept", "report", "evidence", "follow"} {
-		if steps[step] == "" {
-			t.Errorf("there is no step %s", step)
-		}
-		next := strings.Index(page, "\nrelease "+step+" ")
-		if next <= at {
-			t.Errorf("the page does not release %s, or not in its turn", step)
-		}
-		at = next
+	all := render(t, setups["production"]...)
+	if claim := named[*core.PersistentVolumeClaim](t, all, "flink-mm2-migration-state"); claim.Annotations["helm.sh/resource-policy"] != "keep" {
+		t.Error("an uninstall deletes the journal")
 	}
-	for _, j := range of[*batch.Job](build(t, "overlays/production/start")) {
-		filled := 0
-		for _, arg := range j.Spec.Template.Spec.Containers[0].Args {
-			if strings.HasPrefix(arg, "THE_") && strings.Contains(page, "s/"+arg+"/") {
-				filled++
+	users := pods(all)
+	delete(users, workersName)
+	for name, p := range users {
+		term := p.Spec.Affinity.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution[0]
+		for other, q := range users {
+			if term.TopologyKey != core.LabelHostname || !selects(t, term.LabelSelector, q.Labels) {
+				t.Errorf("%s is not kept on the node of %s", name, other)
 			}
 		}
-		if filled != 2 {
-			t.Errorf("the page fills in %d of the words of %s", filled, j.Name)
+	}
+	if c := users["flink-mm2-files"].Spec.Containers[0]; len(c.VolumeMounts) != 1 || !c.VolumeMounts[0].ReadOnly || len(c.Env)+len(c.EnvFrom) > 0 {
+		t.Errorf("the pod for files has %v, want only to read the volume", c)
+	}
+	savepoints := job(t, render(t, setups["existing"]...), "draft").Spec.Template.Spec.Volumes[2].PersistentVolumeClaim
+	if savepoints.ClaimName != "flink" || !savepoints.ReadOnly {
+		t.Errorf("the savepoints come from %v", savepoints)
+	}
+}
+
+func TestValuesContinue_KeepWhatTheEarlierManifestsHad(t *testing.T) {
+	t.Parallel()
+	all := render(t, setups["continued"]...)
+	j := job(t, all, "status")
+	var before config.File
+	must(t, yaml.UnmarshalStrict([]byte(read(t, "testdata/migration.yaml")), &before))
+	now, workers := declared(t, j), workerVariables(t, all)
+	for what, pair := range map[string][2]string{
+		"state.dir": {before.State.Dir, now.State.Dir}, "connector.name": {before.Connector.Name, now.Connector.Name},
+		"the Lease":          {filepath.Base(before.Lock.Lease), filepath.Base(now.Lock.Lease)},
+		"the offset topic":   {before.Connect.Topics.Offset, workers["CONNECT_OFFSET_STORAGE_TOPIC"]},
+		"the config topic":   {before.Connect.Topics.Config, workers["CONNECT_CONFIG_STORAGE_TOPIC"]},
+		"the status topic":   {before.Connect.Topics.Status, workers["CONNECT_STATUS_STORAGE_TOPIC"]},
+		"source.properties":  {before.Source.Properties, now.Source.Properties},
+		"the config":         {read(t, "testdata/connector.json"), j.Spec.Template.Annotations["flink-mm2/connector.json"]},
+		"the group":          {"flink-mm2-connect", workers["CONNECT_GROUP_ID"]},
+		"the source's login": {"mm2-connect-auth/source-sasl-jaas-config", workers["MM2_SOURCE_SASL_JAAS_CONFIG"]},
+		"the volume":         {"flink-mm2-migration-state", j.Spec.Template.Spec.Volumes[1].PersistentVolumeClaim.ClaimName},
+	} {
+		if pair[0] != pair[1] {
+			t.Errorf("%s was %q, and is %q", what, pair[0], pair[1])
 		}
 	}
-	if len(steps) != strings.Count(page, "\nrelease ")-strings.Count(page, "\nrelease ()") {
-		t.Errorf("the page releases other steps than the %d that there are", len(steps))
+	if len(of[*core.PersistentVolumeClaim](all)) > 0 {
+		t.Error("the chart claims a volume that exists")
 	}
 }

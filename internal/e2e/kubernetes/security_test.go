@@ -1,107 +1,145 @@
 package kubernetes
 
 import (
-	"reflect"
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	core "k8s.io/api/core/v1"
+	networking "k8s.io/api/networking/v1"
 	rbac "k8s.io/api/rbac/v1"
 	"k8s.io/pod-security-admission/api"
 	"k8s.io/pod-security-admission/policy"
 )
 
-// The test uses the code with which an API server enforces the level, for the oldest and the newest version.
-func TestEveryPodIsRestricted(t *testing.T) {
+// The test uses the code with which an API server enforces the level.
+func TestPods_AreRestricted(t *testing.T) {
 	t.Parallel()
 	evaluator, err := policy.NewEvaluator(policy.DefaultChecks(), nil)
-	if err != nil {
-		t.Fatal(err)
+	must(t, err)
+	evaluate := func(p core.PodTemplateSpec, v api.Version) policy.AggregateCheckResult {
+		return policy.AggregateCheckResults(evaluator.EvaluatePod(api.LevelVersion{Level: api.LevelRestricted, Version: v}, &p.ObjectMeta, &p.Spec))
 	}
-	for _, overlay := range overlays {
-		for _, p := range pods(everything(t, overlay)) {
-			for _, version := range []api.Version{api.MajorMinorVersion(1, 25), api.LatestVersion()} {
-				results := evaluator.EvaluatePod(api.LevelVersion{Level: api.LevelRestricted, Version: version}, &p.ObjectMeta, &p.Spec)
-				if got := policy.AggregateCheckResults(results); !got.Allowed {
-					t.Errorf("%s: %s is refused by %s: %s", overlay, p.owner.name, version.String(), got.ForbiddenDetail())
+	each(t, func(t *testing.T, all []object) {
+		for name, p := range pods(all) {
+			for _, version := range []api.Version{api.MajorMinorVersion(1, 26), api.LatestVersion()} {
+				if got := evaluate(p, version); !got.Allowed {
+					t.Errorf("%s is refused by %s: %s", name, version.String(), got.ForbiddenDetail())
 				}
 			}
 			s, c := p.Spec.SecurityContext, p.Spec.Containers[0]
-			if *s.RunAsUser != 10001 || *s.RunAsGroup != 10001 || *s.FSGroup != 10001 {
-				t.Errorf("%s: %s runs as %d:%d, with volumes of %d", overlay, p.owner.name, *s.RunAsUser, *s.RunAsGroup, *s.FSGroup)
-			}
-			if read := c.SecurityContext.ReadOnlyRootFilesystem; read == nil || !*read {
-				t.Errorf("%s: %s writes to its root", overlay, p.owner.name)
+			if *s.RunAsUser != 10001 || *s.RunAsGroup != 10001 || *s.FSGroup != 10001 || !*c.SecurityContext.ReadOnlyRootFilesystem {
+				t.Errorf("%s runs with %v and %v, want the image's user and a read-only root", name, s, c.SecurityContext)
 			}
 			if c.Resources.Requests.Memory().IsZero() || c.Resources.Requests.Cpu().IsZero() || c.Resources.Limits.Memory().IsZero() {
-				t.Errorf("%s: %s has no resources of its own", overlay, p.owner.name)
+				t.Errorf("%s has no resources of its own", name)
+			}
+			if got := *p.Spec.AutomountServiceAccountToken; got != strings.HasPrefix(name, jobsName) || len(p.Spec.InitContainers) > 0 {
+				t.Errorf("%s: token %t, init containers %v; want a token only for Jobs, and no init container", name, got, p.Spec.InitContainers)
+			}
+			c.SecurityContext.Capabilities = nil
+			if evaluate(p, api.LatestVersion()).Allowed {
+				t.Errorf("%s is also allowed with capabilities", name)
 			}
 		}
-	}
+	})
 }
 
-// A pod that the evaluator lets pass whatever it is would make the test above worthless.
-func TestAPodThatMayWriteAsRootIsNoticed(t *testing.T) {
+func TestRoles_AllowOnlyTheNamedResources(t *testing.T) {
 	t.Parallel()
-	evaluator, err := policy.NewEvaluator(policy.DefaultChecks(), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	p := workers(t, build(t, "overlays/dev"))
-	p.Spec.Containers[0].SecurityContext.Capabilities = &core.Capabilities{}
-	results := evaluator.EvaluatePod(api.LevelVersion{Level: api.LevelRestricted, Version: api.LatestVersion()}, &p.ObjectMeta, &p.Spec)
-	if policy.AggregateCheckResults(results).Allowed {
-		t.Error("a pod with capabilities is restricted")
-	}
-}
-
-// Workers have no permission and no token. Jobs may hold one Lease, and read no other.
-func TestPermissionsAreMinimal(t *testing.T) {
-	t.Parallel()
-	for _, overlay := range overlays {
-		all := everything(t, overlay)
-		accounts := map[string]bool{}
-		for _, a := range of[*core.ServiceAccount](all) {
-			accounts[a.Name] = true
-			if a.AutomountServiceAccountToken == nil || *a.AutomountServiceAccountToken {
-				t.Errorf("%s: account %s gives its token to every pod", overlay, a.Name)
-			}
-		}
-		for _, p := range pods(all) {
-			account := workersName
-			switch p.owner.kind {
-			case "Job":
-				account = jobsLabel
-			case "Pod":
-				account = ""
-			}
-			if p.Spec.ServiceAccountName != account || account != "" && !accounts[account] {
-				t.Errorf("%s: %s runs by account %q", overlay, p.owner.name, p.Spec.ServiceAccountName)
-			}
-			if mounts := p.Spec.AutomountServiceAccountToken; mounts == nil || *mounts != (account == jobsLabel) {
-				t.Errorf("%s: whether %s has a token is not said, or wrong", overlay, p.owner.name)
-			}
-		}
+	lease := []string{"mm2 [coordination.k8s.io] [leases] [] [create]", "mm2 [coordination.k8s.io] [leases] [flink-mm2-migration-lock] [get update]"}
+	for _, c := range []struct{ args, want []string }{
+		{setups["default"], nil},
+		{setups["operators"], []string{
+			"flink [flink.apache.org] [flinkdeployments] [session] [get]", "flink [flink.apache.org] [flinksessionjobs] [copy] [get patch]",
+			"kafka [kafka.strimzi.io] [kafkaconnectors] [copy] [get patch]", "kafka [kafka.strimzi.io] [kafkaconnects] [dr] [get]",
+		}},
+		{
+			example("flink.resource=a/flinkdeployment/b,connector.resource=a/kafkamirrormaker2/c,workers.enabled=false,connect.urls={http://c-mirrormaker2-api:8083}"),
+			[]string{"a [flink.apache.org] [flinkdeployments] [b] [get patch]", "a [kafka.strimzi.io] [kafkamirrormaker2s] [c] [get patch]"},
+		},
+	} {
+		all := render(t, c.args...)
+		var got []string
 		for _, b := range of[*rbac.RoleBinding](all) {
-			for _, s := range b.Subjects {
-				if s.Kind != "ServiceAccount" || s.Name != jobsLabel || s.Namespace != b.Namespace {
-					t.Errorf("%s: %s gives permissions to %s %s/%s", overlay, b.Name, s.Kind, s.Namespace, s.Name)
+			role := named[*rbac.Role](t, all, b.RoleRef.Name)
+			if role.Namespace != b.Namespace || !slices.Equal(b.Subjects, []rbac.Subject{{Kind: "ServiceAccount", Name: jobsName, Namespace: namespace}}) {
+				t.Errorf("%s/%s gives a role of namespace %s to %v", b.Namespace, b.Name, role.Namespace, b.Subjects)
+			}
+			for _, r := range role.Rules {
+				got = append(got, fmt.Sprint(role.Namespace+" ", r.APIGroups, r.Resources, r.ResourceNames, r.Verbs))
+			}
+		}
+		slices.Sort(got)
+		if diff := cmp.Diff(append(c.want, lease...), got); diff != "" {
+			t.Error(diff)
+		}
+	}
+}
+
+// A place is a pod with its namespace.
+type place struct {
+	namespace string
+	labels    map[string]string
+}
+
+// admits reports whether the policies let a pod exchange traffic with a peer in one direction.
+func admits(t *testing.T, all []object, pod place, direction networking.PolicyType, peer place, port int32) bool {
+	t.Helper()
+	closed, open := false, false
+	for _, p := range of[*networking.NetworkPolicy](all) {
+		if p.Namespace != pod.namespace || !selects(t, &p.Spec.PodSelector, pod.labels) || !slices.Contains(p.Spec.PolicyTypes, direction) {
+			continue
+		}
+		closed = true
+		rules := p.Spec.Ingress
+		if direction == networking.PolicyTypeEgress {
+			rules = nil
+			for _, r := range p.Spec.Egress {
+				rules = append(rules, networking.NetworkPolicyIngressRule{From: r.To, Ports: r.Ports})
+			}
+		}
+		for _, r := range rules {
+			hasPort := slices.ContainsFunc(r.Ports, func(p networking.NetworkPolicyPort) bool { return p.Port.IntVal == port })
+			hasPeer := slices.ContainsFunc(r.From, func(one networking.NetworkPolicyPeer) bool {
+				inside := peer.namespace == p.Namespace
+				if one.NamespaceSelector != nil {
+					inside = selects(t, one.NamespaceSelector, map[string]string{core.LabelMetadataName: peer.namespace})
 				}
-			}
-			if b.RoleRef.Kind != "Role" || b.RoleRef.Name != jobsLabel {
-				t.Errorf("%s: %s gives %s %s", overlay, b.Name, b.RoleRef.Kind, b.RoleRef.Name)
-			}
+				return inside && one.PodSelector != nil && selects(t, one.PodSelector, peer.labels)
+			})
+			open = open || (hasPort || len(r.Ports) == 0) && (hasPeer || len(r.From) == 0)
 		}
-		_, lease := leaseOf(t, overlay)
-		leases := []string{"leases"}
-		group := []string{"coordination.k8s.io"}
-		want := []rbac.PolicyRule{
-			{APIGroups: group, Resources: leases, Verbs: []string{"create"}},
-			{APIGroups: group, Resources: leases, ResourceNames: []string{lease}, Verbs: []string{"get", "update"}},
-		}
-		roles := of[*rbac.Role](all)
-		if len(roles) != 1 || !slices.EqualFunc(roles[0].Rules, want, func(a, b rbac.PolicyRule) bool { return reflect.DeepEqual(a, b) }) {
-			t.Errorf("%s: the roles are %+v", overlay, roles)
+	}
+	return !closed || open
+}
+
+func TestNetworkPolicies_AllowOnlyNeededConnections(t *testing.T) {
+	t.Parallel()
+	production := render(t, setups["production"]...)
+	prometheus := map[string]string{"app.kubernetes.io/name": "prometheus"}
+	places := map[string]place{
+		"worker": {namespace, pods(production)[workersName].Labels}, "job": {namespace, job(t, production, "follow").Spec.Template.Labels},
+		"other": {namespace, nil}, "prometheus": {"monitoring", prometheus}, "stranger": {"other", prometheus},
+		"dns": {"kube-system", map[string]string{"k8s-app": "kube-dns"}}, "strimzi": {"kafka", map[string]string{"strimzi.io/name": "dr-connect"}},
+	}
+	for setup, connections := range map[string]map[string]bool{
+		"production": {
+			"worker worker 8088": true, "job worker 8088": true, "other worker 8088": false, "worker other 8088": false,
+			"prometheus worker 18088": true, "prometheus worker 8088": false, "stranger worker 18088": false, "job worker 18088": false,
+			"prometheus job 9464": true, "worker job 9464": false, "worker dns 53": true, "job dns 53": true, "job strimzi 8083": false,
+		},
+		"operators": {"job strimzi 8083": true, "other strimzi 8083": false},
+	} {
+		all := render(t, setups[setup]...)
+		for connection, want := range connections {
+			f := strings.Fields(connection)
+			from, to, port := places[f[0]], places[f[1]], int32(number(t, f[2]))
+			if got := admits(t, all, from, networking.PolicyTypeEgress, to, port) && admits(t, all, to, networking.PolicyTypeIngress, from, port); got != want {
+				t.Errorf("%s: %s: allowed is %t, want %t", setup, connection, got, want)
+			}
 		}
 	}
 }

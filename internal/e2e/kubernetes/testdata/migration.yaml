@@ -1,5 +1,4 @@
-# The migration file for flinkmm2. docs/configuration.md describes each field. Review this file like code, because it
-# contains people's attestations.
+# The migration file of the Kustomize manifests, which earlier releases had.
 source:
   bootstrap: [kafka-source-1.example.com:9092, kafka-source-2.example.com:9092]
   properties: /clients/source.properties # from the Secret flink-mm2-migration-clients
@@ -26,9 +25,3 @@ state:
   dir: /state/flink-to-mm2-source # use a separate directory for each migration
 lock:
   lease: flink-mm2-dev/flink-mm2-migration-lock
-attest: # what no API shows; the cutover does not stop the job until these are filled in
-  by: "" # your name
-  isolation: {value: ""} # read_uncommitted or read_committed, as in the job and in connector.json
-  autoRestartOff: {value: false} # true, if no operator or scheduler will restart the job
-  # maxDuplicates: {value: RECORDS} # how many duplicates consumers tolerate after a worker crash
-accept: []

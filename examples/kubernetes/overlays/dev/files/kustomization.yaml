@@ -1,5 +1,0 @@
-apiVersion: kustomize.config.k8s.io/v1beta1
-kind: Kustomization
-namespace: flink-mm2-dev
-resources: [../../../migration/files]
-components: [../images]
