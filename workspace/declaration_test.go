@@ -1,0 +1,82 @@
+package workspace_test
+
+import (
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/flinkmm2/flinkmm2/workspace"
+	"github.com/flinkmm2/flinkmm2/workspace/workspacetest"
+)
+
+// onLine is a log destination that calls a function for each line.
+type onLine func(string)
+
+func (f onLine) Write(p []byte) (int, error) {
+	f(string(p))
+	return len(p), nil
+}
+
+func TestDeclaration_Complete_WaitsForNewWorkersOnOneBroker(t *testing.T) {
+	t.Parallel()
+	env, err := workspacetest.Start(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer env.Close()
+	worker, err := url.Parse(env.Connect)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var started atomic.Bool
+	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !started.Load() {
+			w.WriteHeader(http.StatusServiceUnavailable)
+			return
+		}
+		httputil.NewSingleHostReverseProxy(worker).ServeHTTP(w, r)
+	}))
+	defer service.Close()
+	logger := slog.New(slog.NewTextHandler(onLine(func(line string) {
+		if strings.Contains(line, "waiting for the workers") {
+			started.Store(true)
+		}
+	}), nil))
+
+	dir := t.TempDir()
+	path := filepath.Join(dir, "declared.yaml")
+	if err := os.WriteFile(path, fmt.Appendf(nil, `
+flink: {rest: %q, job: %q}
+source: {bootstrap: %q}
+target: {bootstrap: %q}
+connect: {urls: [%q], topics: {config: configs, offset: offsets, status: status}}
+workers: {group: workers, count: 1}
+positions: {from: savepoint}
+state: {dir: %q}
+attest: {by: li, autoRestartOff: {value: true}, maxDuplicates: {value: 0}}
+`, env.Flink, env.Job, env.Source[0], env.Target[0], service.URL, dir), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	declared, err := workspace.ReadDeclaration(path, workspace.Options{Logger: logger})
+	if err != nil {
+		t.Fatal(err)
+	}
+	completed, found, err := declared.Complete(t.Context(), workspace.CompleteOptions{Refresh: true})
+	if err != nil || found.Topics[0].Name != workspacetest.Topic {
+		t.Fatalf("got %v, %v; want the job's topic", found, err)
+	}
+	if _, err := workspace.Open(completed, workspace.Options{}); err != nil {
+		t.Error(err)
+	}
+	if again, found, err := declared.Complete(t.Context(), workspace.CompleteOptions{}); again != completed || found != nil || err != nil {
+		t.Errorf("the second call returned %s, %v, %v; want the same file without a discovery", again, found, err)
+	}
+}
