@@ -1,0 +1,95 @@
+//go:build kubernetes && linux
+
+package helmchart
+
+import (
+	"context"
+	"strconv"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
+)
+
+const partitions = 4
+
+// records writes numbered records to the source, and counts them on the target without any code of the product.
+type records struct {
+	source        *kgo.Client
+	target, topic string
+	written       int // Each partition has the values from 0 to written-1.
+	// pause waits until the load has stopped.
+	pause func()
+}
+
+func startRecords(t *testing.T, l *lab.Lab, topic string) *records {
+	r := &records{source: createTopic(t, l.Source, topic), target: l.Target.Bootstrap, topic: topic}
+	createTopic(t, l.Target, topic)
+	r.resume(t)
+	return r
+}
+
+func createTopic(t *testing.T, broker *lab.Broker, topic string) *kgo.Client {
+	c, err := kgo.NewClient(kgo.SeedBrokers(broker.Bootstrap), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.UnknownTopicRetries(-1))
+	must(t, err)
+	t.Cleanup(c.Close)
+	_, err = kadm.NewClient(c).CreateTopic(t.Context(), partitions, 1, nil, topic)
+	must(t, err)
+	return c
+}
+
+// resume writes up to 400 records a second.
+func (r *records) resume(t *testing.T) {
+	running, cancel := context.WithCancel(t.Context())
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for ; running.Err() == nil; time.Sleep(100 * time.Millisecond) {
+			var batch []*kgo.Record
+			for range 10 {
+				for partition := range int32(partitions) {
+					batch = append(batch, &kgo.Record{Topic: r.topic, Partition: partition, Key: []byte("order"), Value: []byte(strconv.Itoa(r.written))})
+				}
+				r.written++
+			}
+			if err := r.source.ProduceSync(context.WithoutCancel(running), batch...).FirstErr(); err != nil {
+				t.Errorf("writing to the source: %v", err)
+				return
+			}
+		}
+	})
+	r.pause = func() { cancel(); wg.Wait() }
+	t.Cleanup(r.pause)
+}
+
+// count requires that the target has every record exactly once and in order. It pauses the load, and waits for the
+// last record. The load runs for a while before that, so that whatever copies now must continue from the right offsets.
+func (r *records) count(t *testing.T) {
+	t.Helper()
+	time.Sleep(2 * time.Second)
+	r.pause()
+	defer r.resume(t)
+	c, err := kgo.NewClient(kgo.SeedBrokers(r.target), kgo.ConsumeTopics(r.topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+	must(t, err)
+	defer c.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	var next [partitions]int
+	for total := 0; total < partitions*r.written; {
+		fetches := c.PollFetches(ctx)
+		if err := fetches.Err(); err != nil {
+			t.Fatalf("the target's partitions have %v records, want %d in each: %v", next, r.written, err)
+		}
+		for record := range fetches.RecordsAll() {
+			if want := strconv.Itoa(next[record.Partition]); string(record.Value) != want {
+				t.Fatalf("offset %d of partition %d on the target is record %s, want record %s", record.Offset, record.Partition, record.Value, want)
+			}
+			next[record.Partition]++
+			total++
+		}
+	}
+	t.Logf("the target has all %d records exactly once and in order", partitions*r.written)
+}
