@@ -73,7 +73,8 @@ state:
 savepoints:
   claim: ""
   mountPath: /savepoints
-  # Lets a rollback write a savepoint there. Kubernetes may then give the volume's files to group 10001.
+  # Lets a rollback write a savepoint there, into a directory that user 10001 can write. Kubernetes may give the volume's files
+  # to group 10001, but not on NFS, or while another pod on the node has mounted the volume.
   writable: false
 
 jobs:
