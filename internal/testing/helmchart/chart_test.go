@@ -102,14 +102,12 @@ func migrateAndRollBack(m *migration) {
 	stage(t, "follow", m.follow)
 	stage(t, "the rollback", func() {
 		m.set("step=rollback")
-		const back = savepointDir + "/back"
-		m.set("savepoints.writable=true,step='rollback --rewrite-savepoint " + back + " --flink-stopped stopped-with-savepoint --reason unscheduled --by li'")
-		m.servers.startJob(t, m.records.topic, "file://"+back)
-		m.records.count(t)
+		m.set("follow=false,approve=," + rewriteSavepoint("/state/migration/back"))
+		notes := m.shell(upgrade + "files=true")
+		m.shell(m.find(notes, `(kubectl rollout status .*)`) + " && " + m.find(notes, `(kubectl cp .*)`))
+		m.resumeFlink(filepath.Join(m.home, "state", "back"))
 	})
 	stage(t, "helm rollback to the approval", func() {
-		// Without its Job, the revision creates the approval again, as a GitOps tool would.
-		m.shell("kubectl delete jobs -l flink-mm2/step=approve")
 		m.find(m.step("helm rollback mm2 "+approval, failed), "(nothing was changed)")
 		m.requireStoppedConnector()
 		m.records.count(t) // The load's last records arrive only if Flink still runs.
@@ -148,8 +146,8 @@ func haltAndApprove(m *migration) {
 
 	stage(t, "helm install with values-production.yaml", func() {
 		// The cluster has one small node, and no object store.
-		m.step("helm install mm2 ./chart -f chart/values-production.yaml -f values.yaml --set workers.groupId=production"+
-			",workers.antiAffinity=preferred,workers.resources.requests.cpu=100m,jobs.envFrom=null,flink.savepointDir=file://"+savepointDir, complete)
+		m.step("helm install mm2 ./chart -f chart/values-production.yaml -f values.yaml --set-json 'jobs.envFrom=[]' --set workers.groupId=production"+
+			",workers.antiAffinity=preferred,workers.resources.requests.cpu=100m,flink.savepointDir=file://"+savepointDir, complete)
 	})
 	var plan string
 	stage(t, "the halt for approval", func() { plan = m.set("step='cutover --no-start'") })
@@ -158,6 +156,21 @@ func haltAndApprove(m *migration) {
 	stage(t, "the workers' metrics", func() {
 		m.find(m.scrape("app.kubernetes.io/name=flink-mm2-connect", "18088"), `(?m)^(kafka_connect_\w+)`)
 	})
+	stage(t, "a rollback that writes to the savepoints' volume", func() {
+		const dir = savepointDir + "/rollback"
+		m.shell("install -d -o 10001 " + dir)
+		m.set("savepoints.writable=true,approve=," + rewriteSavepoint(dir+"/back"))
+		m.resumeFlink(dir + "/back")
+	})
+}
+
+func rewriteSavepoint(dir string) string {
+	return "step='rollback --rewrite-savepoint " + dir + ` --flink-stopped stopped-with-savepoint --reason "flink list is empty" --by li'`
+}
+
+func (m *migration) resumeFlink(savepoint string) {
+	m.servers.startJob(m.t, m.records.topic, "file://"+savepoint)
+	m.records.count(m.t)
 }
 
 func (m *migration) restartWorkers(kind string) {
@@ -175,9 +188,7 @@ func (m *migration) restartWorkers(kind string) {
 
 // follow leaves its Job running, as a user would until the rollback.
 func (m *migration) follow() {
-	if created := m.helm(upgrade + "follow=true"); len(created) != 1 {
-		m.t.Fatalf("follow=true created the Jobs %q, want one", created)
-	}
+	m.helm(upgrade + "follow=true")
 	proven := fmt.Sprintf("flinkmm2_proof_partitions{outcome=\"proven\"} %d\n", partitions)
 	await(m.t, "the metric "+proven, func() bool { return strings.Contains(m.scrape("flink-mm2/step=follow", "9464"), proven) })
 }

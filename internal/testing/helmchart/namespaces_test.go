@@ -50,7 +50,7 @@ func runInNamespaces(t *testing.T) {
 	must(t, err)
 	kubectl, err := kubelab.Find("kubectl")
 	must(t, err)
-	cmd := exec.CommandContext(ctx, "./node.sh", slices.Concat([]string{nodeAddress, kubelab.ServiceRange}, os.Args, []string{"-test.run=^" + t.Name() + "$"})...)
+	cmd := exec.CommandContext(ctx, "./node.sh", slices.Concat([]string{nodeAddress, kubelab.ServiceRange}, os.Args)...)
 	cmd.Env = []string{
 		nodeDirEnv + "=" + dir, "HOME=" + dir, "TMPDIR=" + dir, "FLINKMM2_CACHE=" + cache, "JAVA_HOME=" + os.Getenv("JAVA_HOME"),
 		"PATH=" + filepath.Dir(kubectl) + ":" + os.Getenv("PATH"),
@@ -127,7 +127,9 @@ func try(program string, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	path, _ := kubelab.Find(program)
-	out, err := exec.CommandContext(ctx, cmp.Or(path, program), args...).CombinedOutput()
+	cmd := exec.CommandContext(ctx, cmp.Or(path, program), args...)
+	cmd.WaitDelay = time.Minute // The children of a killed shell keep its output open.
+	out, err := cmd.CombinedOutput()
 	return strings.TrimSpace(string(out)), err
 }
 

@@ -18,7 +18,7 @@ type release struct {
 	t         *testing.T
 	namespace string
 	home      string   // has ./chart and values.yaml
-	seen      []string // the UIDs of the Jobs whose logs were read
+	seen      []string // the UIDs of the Jobs that earlier commands have created
 }
 
 func (n *node) newRelease(t *testing.T) *release {
@@ -98,27 +98,36 @@ func get[T any](r *release, what string) (value T) {
 	return value
 }
 
-// helm runs a helm command, and returns the names of the Jobs that it has created.
-func (r *release) helm(line string) (created []string) {
+// helm runs a helm command that must create one Job, and returns that Job's name.
+func (r *release) helm(line string) string {
 	r.t.Helper()
 	r.t.Log("$ " + line)
 	r.shell(line)
+	var created []string
 	for _, j := range get[struct{ Items []job }](r, "-o json jobs").Items {
 		if !slices.Contains(r.seen, j.Metadata.UID) {
 			r.seen, created = append(r.seen, j.Metadata.UID), append(created, j.Metadata.Name)
 		}
 	}
-	return created
-}
-
-// step runs a helm command that must create one Job, and returns the Job's log after it has ended with the outcome.
-func (r *release) step(line, outcome string) string {
-	r.t.Helper()
-	created := r.helm(line)
 	if len(created) != 1 {
 		r.t.Fatalf("the command created the Jobs %q, want one", created)
 	}
-	return r.awaitJob(created[0], outcome)
+	return created[0]
+}
+
+// step runs a helm command, and reads the log of its Job with the command in the chart's notes. It returns the log
+// after the Job has ended with the wanted outcome.
+func (r *release) step(line, want string) (log string) {
+	r.t.Helper()
+	name := r.helm(line)
+	log = r.shell(r.find(r.shell("helm get notes mm2"), `(.*kubectl logs .*job/`+name+`.*)`) + " 2>/dev/null")
+	r.t.Logf("the log of Job %s:\n%s", name, log)
+	var got string
+	await(r.t, "Job "+name, func() bool { got = get[job](r, "-o json job/"+name).outcome(); return got != "" })
+	if got != want {
+		r.t.Fatalf("Job %s is %s, want %s", name, got, want)
+	}
+	return log
 }
 
 // set is a step that sets values and succeeds.
@@ -129,20 +138,8 @@ func (r *release) set(values string) string {
 
 const upgrade = "helm upgrade mm2 ./chart --reuse-values --set "
 
-func (r *release) awaitJob(name, want string) (log string) {
-	r.t.Helper()
-	var got string
-	await(r.t, "Job "+name, func() bool { got = get[job](r, "-o json job/"+name).outcome(); return got != "" })
-	log = r.shell("kubectl logs --tail=-1 -l job-name=" + name)
-	r.t.Logf("Job %s: %s\n%s", name, got, log)
-	if got != want {
-		r.t.Fatalf("Job %s is %s, want %s", name, got, want)
-	}
-	return log
-}
-
 func (r *release) showPods() {
 	out, _ := try("bash", "-c", `kubectl get pods,jobs,pvc -o wide; kubectl events --types=Warning
-for pod in $(kubectl get pods -o name --field-selector status.phase!=Succeeded); do echo "--- $pod"; kubectl logs --tail=40 "$pod"; done`)
+for pod in $(kubectl get pods -o name --field-selector status.phase!=Succeeded); do echo "--- $pod"; kubectl logs --tail=200 "$pod" | grep -v kube-probe | tail -n 30; done`)
 	r.t.Log(out)
 }
