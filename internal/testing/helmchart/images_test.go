@@ -26,18 +26,18 @@ const (
 
 // importImages assembles the images from this machine's files, because the node reaches no registry.
 func (n *node) importImages(t *testing.T) {
-	pause := n.newImage(t)
+	pause := newImage(t)
 	pause.addPrograms("busybox")
 	pause.config.Entrypoint = []string{"/bin/busybox", "sleep", "365d"}
 	pause.importAs(pauseImage)
 
-	runbook := n.newImage(t)
+	runbook := newImage(t)
 	runbook.followDockerfile("runbook", n.dir)
 	runbook.importAs(runbookImage)
 
-	worker := n.newImage(t)
+	worker := newImage(t)
 	worker.addPrograms("bash", "busybox")
-	for _, applet := range strings.Fields(run(t, "busybox", "--list")) {
+	for applet := range strings.FieldsSeq(run(t, "busybox", "--list")) {
 		if applet != "busybox" {
 			must(t, os.Symlink("busybox", worker.path("/bin/"+applet)))
 		}
@@ -64,10 +64,8 @@ type image struct {
 	}
 }
 
-func (n *node) newImage(t *testing.T) *image {
-	dir, err := os.MkdirTemp(n.dir, "image-")
-	must(t, err)
-	i := &image{t: t, dir: dir}
+func newImage(t *testing.T) *image {
+	i := &image{t: t, dir: t.TempDir()}
 	i.config.Env = []string{"PATH=/bin:/opt/java/bin"}
 	must(t, os.WriteFile(i.path("/etc/passwd"), []byte("user:x:10001:10001::/:/nonexistent\n"), 0o644))
 	return i
@@ -161,5 +159,4 @@ func (i *image) importAs(name string) {
 	must(t, os.WriteFile(filepath.Join(i.dir, "manifest.json"), manifest, 0o600))
 	run(t, "tar", "-cf", i.dir+"/image.tar", "-C", i.dir, "manifest.json", "config.json", "layer.tar")
 	run(t, "ctr", "--namespace=k8s.io", "images", "import", i.dir+"/image.tar")
-	must(t, os.RemoveAll(i.dir))
 }

@@ -30,7 +30,7 @@ const (
 	cgroups     = "/sys/fs/cgroup"
 )
 
-// runInNamespaces does everything that needs the machine's network, and then runs t again in the node's namespaces.
+// runInNamespaces does everything that needs the machine's network, and then runs the test binary again in the node's namespaces.
 func runInNamespaces(t *testing.T) {
 	requireTools(t)
 	// The name is short because sockets are stored below it. It is also the name of the pods' cgroup.

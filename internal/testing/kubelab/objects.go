@@ -51,7 +51,8 @@ func (s *Server) Apply(ctx context.Context, documents string) error {
 // version is the stored one. Define returns when every version is served.
 func (s *Server) Define(ctx context.Context, group, kind string, versions ...string) error {
 	resource, _ := meta.UnsafeGuessKindToResource(schema.GroupVersionKind{Group: group, Kind: kind})
-	definition := fmt.Sprintf(`
+	var definition strings.Builder
+	fmt.Fprintf(&definition, `
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: %[1]s.%[2]s}
@@ -61,11 +62,11 @@ spec:
   names: {kind: %[3]s, plural: %[1]s}
   versions:`, resource.Resource, group, kind)
 	for i, version := range versions {
-		definition += fmt.Sprintf(`
+		fmt.Fprintf(&definition, `
   - {name: %s, served: true, storage: %t, subresources: {status: {}},
      schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}`, version, i == 0)
 	}
-	if err := s.Apply(ctx, definition); err != nil {
+	if err := s.Apply(ctx, definition.String()); err != nil {
 		return err
 	}
 	for _, version := range versions {
