@@ -71,6 +71,7 @@ const (
 	AcceptFirstRecord       AcceptanceID = "first-record"
 	AcceptNothingMissing    AcceptanceID = "nothing-missing"
 	AcceptRunning           AcceptanceID = "running"
+	AcceptOneWriter         AcceptanceID = "one-writer"
 	AcceptImage             AcceptanceID = "image"
 	AcceptRestart           AcceptanceID = "restart"
 	AcceptNoCompanions      AcceptanceID = "no-companions"
@@ -83,7 +84,7 @@ const (
 // connector's state, cannot be attested.
 func (id AcceptanceID) Attestable() bool {
 	switch id {
-	case AcceptFirstRecord, AcceptImage, AcceptRestart, AcceptNoSynchronisation, AcceptAsBefore:
+	case AcceptFirstRecord, AcceptOneWriter, AcceptImage, AcceptRestart, AcceptNoSynchronisation, AcceptAsBefore:
 		return true
 	default:
 		return false
@@ -102,18 +103,24 @@ type AcceptanceRequest struct {
 	// [AcceptanceID.Attestable] is an error.
 	Attested map[AcceptanceID]offsetmap.Attestation[string]
 	// Between is the time between the two samples of the running connector.
-	// By default, ten seconds.
+	// By default, ten seconds. Just after a proof, the second sample also waits up to 70 seconds
+	// until Connect has stored the offsets of the copied records.
 	Between time.Duration
 }
 
-const defaultSampleInterval = 10 * time.Second
+const (
+	defaultSampleInterval = 10 * time.Second
+	// flushWithin is the default of offset.flush.interval.ms, with time for the flush itself.
+	flushWithin = 70 * time.Second
+)
 
 // AcceptanceList evaluates the sign-off criteria of a started migration. It changes nothing.
 // It compares topic configs, ACLs and group offsets with the values that
 // [Migration.Start] recorded, and names any changes.
 //
 // If a criterion is not proven, AcceptanceList returns the list together with an error that
-// wraps [ErrNotProven]. The error wraps [ErrDrift] if the plan was rolled back.
+// wraps [ErrNotProven], and also [ErrDisrupted] if the job runs again or the connector was deleted,
+// stopped or paused. The error wraps [ErrDrift] if the plan was rolled back.
 func (m *Migration) AcceptanceList(ctx context.Context, plan *offsetmap.Plan, r AcceptanceRequest) (*AcceptanceList, error) {
 	return observedStep(ctx, m, "accept", plan, func(ctx context.Context) (*AcceptanceList, error) { return m.acceptanceList(ctx, plan, r) })
 }
@@ -155,7 +162,7 @@ func (m *Migration) acceptanceList(ctx context.Context, plan *offsetmap.Plan, r 
 		}
 	}
 	if !list.Complete {
-		return list, fmt.Errorf("acceptance list: %w:%s", ErrNotProven, strings.Join(open, ""))
+		return list, errors.Join(fmt.Errorf("acceptance list: %w:%s", ErrNotProven, strings.Join(open, "")), seen.disruptions.Err())
 	}
 	return list, nil
 }
@@ -232,6 +239,10 @@ type acceptanceFacts struct {
 	incomplete   error          // why covered may lack partitions
 	acknowledged *journal.Entry // the last acknowledgement of duplicates, or nil
 
+	disruptions Disruptions
+	// sourceEnds were read after targetEnds, so they include every record that had been copied.
+	targetEnds, sourceEnds offsetmap.Fact[map[offsetmap.TopicPartition]offsetmap.Range]
+
 	// first and later are the two samples of the connector, and between is the time between them.
 	first, later   connectorSample
 	sampleInterval time.Duration
@@ -273,10 +284,37 @@ func (m *Migration) readAcceptanceFacts(ctx context.Context, plan *offsetmap.Pla
 			return f // the caller has canceled
 		}
 	}
+	m.awaitFlush(ctx, f)
 	f.covered, f.incomplete = m.coveredPartitions(ctx, plan, entries)
 	f.acknowledged = history.ProofsIn(entries, m.cfg.Connector, plan.Digest).Acknowledged
 	f.later = m.sampleConnector(ctx, plan)
+	f.disruptions, _ = (&disruptionFinder{m: m, plan: plan}).find(ctx)
+	f.targetEnds = factOf(kafkaread.Ranges(ctx, m.cfg.Target.Admin, targetTopics(plan)...))
+	f.sourceEnds = factOf(kafkaread.Ranges(ctx, m.cfg.Source.Admin, slices.Sorted(maps.Keys(sources))...))
 	return f
+}
+
+// awaitFlush waits until a running connector has stored an offset for each partition in which a recent
+// proof found a copy.
+func (m *Migration) awaitFlush(ctx context.Context, f acceptanceFacts) {
+	if f.proof == nil || !f.proof.ShowsEveryRecord() {
+		return
+	}
+	left := min(flushWithin, flushWithin-m.now().Sub(f.proof.CreatedAt.Time))
+	for sample, logged := f.first, false; left > 0; left -= time.Second {
+		status, _ := sample.status.Get()
+		stored, known := sample.stored.Get()
+		if !allRunning(status) || !known || notFlushed(f.plan, f.proof, stored).N == 0 {
+			return
+		}
+		if !logged {
+			m.log.InfoContext(ctx, LogWait, "for", "Connect's next offset flush, or less", "duration", left)
+		}
+		if logged = true; m.sleep(ctx, time.Second) != nil {
+			return
+		}
+		sample = m.sampleConnector(ctx, f.plan)
+	}
 }
 
 func (m *Migration) sampleConnector(ctx context.Context, plan *offsetmap.Plan) connectorSample {

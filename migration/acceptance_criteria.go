@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -25,7 +26,9 @@ type criterion struct {
 type evaluation struct {
 	evidence, unverified []string
 	violated             bool // an observation contradicts the criterion, so it cannot be attested
+	disrupted            bool // the criterion is open because of a disruption
 	attested             *offsetmap.Attestation[string]
+	next                 string              // replaces the criterion's usual advice
 	idle                 english.ListBuilder // idle partitions that an attestation covers
 }
 
@@ -70,8 +73,8 @@ func (p criterion) evaluate(f acceptanceFacts, r AcceptanceRequest) Criterion {
 	case j.attested != nil:
 		out.Open = append(out.Open, redactedf("the attestation by %s cannot override what was observed", []any{j.attested.By}))
 	}
-	out.State, out.Next = NotProven, p.next
-	if next, final := f.proof.Next(); final && slices.Contains([]AcceptanceID{AcceptFirstRecord, AcceptNothingMissing, AcceptRunning}, p.id) {
+	out.State, out.Next = NotProven, cmp.Or(j.next, p.next)
+	if next, final := f.proof.Next(); final && !j.disrupted && slices.Contains([]AcceptanceID{AcceptFirstRecord, AcceptNothingMissing, AcceptRunning}, p.id) {
 		out.Next = fmt.Sprintf("`flinkmm2 -f <MIGRATION> %s`: %s", strings.Join(next.Command, " "), next.Why)
 	}
 	return out
@@ -87,6 +90,7 @@ func criteria() []criterion {
 		{AcceptFirstRecord, "MirrorMaker 2 reads each partition from the cutover offset, or from the first visible record after it", watch + ". If a partition receives no records, attest this criterion", checkFirstRecord},
 		{AcceptNothingMissing, "No record after the cutover offset is missing", watch + back, checkNothingMissing},
 		{AcceptRunning, "The connector and its tasks are RUNNING, the source offsets advance, and the lag reaches zero", "Read the worker's log, and `curl <WORKER>/connectors/<CONNECTOR>/status`. Compare again: `flinkmm2 -f <MIGRATION> watch --until caught-up`" + back, checkRunning},
+		{AcceptOneWriter, "The connector is the only producer on the target: the old job does not run again", watch, checkOneWriter},
 		{AcceptImage, "The workers run the agreed image: non-root, advertising the pod's address, logging to stdout", "No API reports this. Attest it with attest.confirm.image and attest.confirm.kubernetes before planning, or attest the criterion image now", checkImage},
 		{AcceptRestart, "After a restart of the workers, copying resumes from Connect's offsets", "Run `flinkmm2 -f <MIGRATION> watch --mark-restart`, restart the workers one by one, then run `flinkmm2 -f <MIGRATION> watch --after-restart`. If the workers were already restarted without a mark, attest what you observed", checkRestart},
 		{AcceptNoCompanions, "There is no MirrorCheckpointConnector and no MirrorHeartbeatConnector", "Delete the other connector: `curl -X DELETE <WORKER>/connectors/<OTHER>`", checkNoCompanions},
@@ -247,7 +251,90 @@ func AcceptanceIDs() []AcceptanceID {
 	return ids
 }
 
+// addDisruptions notes the disruptions with the given causes, and reports whether there is one.
+func (j *evaluation) addDisruptions(all Disruptions, causes ...DisruptionCause) bool {
+	for _, d := range all {
+		if slices.Contains(causes, d.Cause) {
+			j.addViolation("%s", d.Detail)
+			j.disrupted = true
+			j.next = "Fix that, and compare again: `flinkmm2 -f <MIGRATION> watch --until caught-up`; or roll back: `flinkmm2 -f <MIGRATION> rollback`"
+		}
+	}
+	return j.disrupted
+}
+
+func checkOneWriter(f acceptanceFacts, j *evaluation) {
+	if j.addDisruptions(f.disruptions, CauseJobRunning) {
+		return
+	}
+	p := f.proofOf(j)
+	if p == nil || !reachesSourceEnd(p, j) {
+		return
+	}
+	switch records, where := p.otherWriters(); {
+	case records > 0:
+		j.addUnknown("the proof of %s found %s that another producer wrote, in %s", p.CreatedAt, english.Count(records, "record"), where)
+		j.next = "Stop that producer, which may be the old job at another address. If the consumers tolerate its records, attest this criterion under acceptance.one-writer; otherwise roll back: `flinkmm2 -f <MIGRATION> rollback`"
+	case p.Early+p.Older > 0:
+		j.addUnknown("the proof of %s found %s from before the cutover offset or of unknown origin", p.CreatedAt, english.Count(p.Early+p.Older, "record"))
+	case p.Foreign > 0:
+		j.addEvidence("the proof of %s found %s that a waiver, an added partition, retention or compaction explains", p.CreatedAt, english.Count(p.Foreign, "foreign record"))
+	default:
+		j.addEvidence("the proof of %s found no record of another producer", p.CreatedAt)
+	}
+	checkGrowthSince(f, p, j)
+}
+
+// checkGrowthSince looks for records that a second writer has added since the proof. The connector writes
+// one record for each source record, so the target cannot have grown by more offsets than the source.
+func checkGrowthSince(f acceptanceFacts, p *Proof, j *evaluation) {
+	target, ok := f.targetEnds.Get()
+	source, ok2 := f.sourceEnds.Get()
+	switch {
+	case f.journal.record == nil:
+		j.addUnknown("the journal has no start record of the plan")
+		return
+	case !ok || !ok2:
+		j.addUnknown("the current end offsets are not known: %v", cmp.Or(f.targetEnds.Err(), f.sourceEnds.Err()))
+		return
+	}
+	atStart, shared := history.EndsOf(f.journal.record.Ends), sharedTargets(f.plan)
+	var grown english.ListBuilder
+	checked := 0
+	for _, one := range p.Partitions {
+		if one.Added || one.TargetGaps || waivesWriters(f.plan, shared, one) {
+			continue
+		}
+		checked++
+		written, _ := target[offsetmap.TopicPartition{Topic: one.TargetTopic, Partition: one.Partition}].End.Sub(atStart[one.TopicPartition])
+		later, _ := source[one.TopicPartition].End.Sub(one.End)
+		if extra := written - later - (one.Records + one.Repeated + one.Early + one.Foreign + one.Older); extra > 0 {
+			grown.Add("%s-%d (%d more)", one.TargetTopic, one.Partition, extra)
+		}
+	}
+	if grown.N > 0 {
+		j.addUnknown("since that proof, the target has grown by more offsets than the source, so it has new duplicates or another producer's records: %s", &grown)
+		return
+	}
+	j.addEvidence("since that proof, the target has not grown by more offsets than the source, in the %d of %s whose offsets can be compared", checked, english.Count(len(p.Partitions), "partition"))
+}
+
+// notFlushed lists the partitions that have a copy in the proof, and still the planned offset in Connect.
+func notFlushed(plan *offsetmap.Plan, p *Proof, stored history.Offsets) *english.ListBuilder {
+	still := new(english.ListBuilder)
+	for _, r := range plan.Body.Rows {
+		is := stored[r.TopicPartition]
+		if one, _ := p.Partition(r.TopicPartition); one.Copied > 0 && (is == r.Write.Result() || is.IsNone()) {
+			still.Add("%s (%s)", r.TopicPartition, is)
+		}
+	}
+	return still
+}
+
 func checkRunning(f acceptanceFacts, j *evaluation) {
+	if j.addDisruptions(f.disruptions, CauseConnectorDeleted, CauseConnectorStopped) {
+		return
+	}
 	for _, sample := range []connectorSample{f.first, f.later} {
 		s, ok := sample.status.Get()
 		switch {
@@ -271,11 +358,7 @@ func checkRunning(f acceptanceFacts, j *evaluation) {
 	if p == nil {
 		return
 	}
-	copied := map[offsetmap.TopicPartition]bool{}
-	for _, one := range p.Partitions {
-		copied[one.TopicPartition] = one.Copied > 0
-	}
-	var backwards, still english.ListBuilder
+	var backwards english.ListBuilder
 	advanced := 0
 	for _, r := range f.plan.Body.Rows {
 		was, is, planned := before[r.TopicPartition], after[r.TopicPartition], r.Write.Result()
@@ -284,15 +367,14 @@ func checkRunning(f acceptanceFacts, j *evaluation) {
 			backwards.Add("%s (%s after %s)", r.TopicPartition, is, was)
 		case is != planned && !is.IsNone():
 			advanced++
-		case copied[r.TopicPartition]:
-			still.Add("%s (%s)", r.TopicPartition, is)
 		}
 	}
 	if backwards.N > 0 {
 		j.addViolation("the offsets of %s were rewound between the two samples: %s", english.Count(backwards.N, "partition"), &backwards)
 	}
-	if still.N > 0 {
-		j.addUnknown("records of %s were copied, but Connect still has the planned offsets (it stores offsets every offset.flush.interval.ms): %s", english.Count(still.N, "partition"), &still)
+	if still := notFlushed(f.plan, p, after); still.N > 0 {
+		j.next = "Wait for the workers' offset.flush.interval.ms, and run `flinkmm2 -f <MIGRATION> accept` again. If the offsets stay the same, search the worker's log for failed offset commits"
+		j.addUnknown("records of %s were copied, but Connect still has the planned offsets (it stores offsets every offset.flush.interval.ms): %s", english.Count(still.N, "partition"), still)
 	}
 	if advanced > 0 {
 		j.addEvidence("Connect's offsets of %d of %d partitions have advanced beyond the plan", advanced, len(f.plan.Body.Rows))
@@ -301,6 +383,9 @@ func checkRunning(f acceptanceFacts, j *evaluation) {
 	}
 	checkCaughtUp(p, j)
 }
+
+// caughtUpWithin is the limit of [UntilCaughtUp].
+const caughtUpWithin = 10 * time.Second
 
 // checkCaughtUp checks that the lag reached zero: the target had every record up to a source end
 // offset that was still current, or nearly so.
@@ -315,6 +400,8 @@ func checkCaughtUp(p *Proof, j *evaluation) {
 	case p.Until == UntilCaughtUp():
 		j.addEvidence("the proof of %s shows no lag: the target caught up with the source", p.CreatedAt)
 	case !reachesSourceEnd(p, j):
+	case lag > 0 && len(p.Lag) > 0 && p.CreatedAt.Sub(p.Lag[0].MeasuredAt) <= caughtUpWithin:
+		j.addEvidence("the proof of %s reached the source's end offsets within %s after they were read, so the target had caught up", p.CreatedAt, caughtUpWithin)
 	case lag > 0:
 		j.addUnknown("the proof of %s reached its end offsets, but the lag was then %s: watch until the connector has caught up", p.CreatedAt, english.Count(lag, "record"))
 	default:

@@ -102,7 +102,7 @@ func TestAMigrationIsAccepted(t *testing.T) {
 	}
 	want := []migration.AcceptanceID{
 		migration.AcceptImported, migration.AcceptFirstRecord, migration.AcceptNothingMissing, migration.AcceptRunning,
-		migration.AcceptNoCompanions, migration.AcceptNoSynchronisation, migration.AcceptAsBefore,
+		migration.AcceptOneWriter, migration.AcceptNoCompanions, migration.AcceptNoSynchronisation, migration.AcceptAsBefore,
 	}
 	if got := states(list, migration.Verified); !slices.Equal(got, want) || !list.Complete {
 		t.Errorf("shown are %s, complete %t\n%s", got, list.Complete, raw)
@@ -133,7 +133,7 @@ func TestAcceptanceListVerifiesOnlyWhatWasObserved(t *testing.T) {
 	}
 	want := []migration.AcceptanceID{
 		migration.AcceptImported, migration.AcceptFirstRecord, migration.AcceptNothingMissing, migration.AcceptRunning,
-		migration.AcceptNoSynchronisation, migration.AcceptAsBefore,
+		migration.AcceptOneWriter, migration.AcceptNoSynchronisation, migration.AcceptAsBefore,
 	}
 	if got := states(list, migration.NotProven); !slices.Equal(got, want) || list.Complete {
 		t.Errorf("not proven are %s", got)
@@ -198,7 +198,7 @@ func TestAcceptanceListNamesEachUnmetCriterion(t *testing.T) {
 					t.Fatal(err)
 				}
 				w.await(connectrest.StatePaused)
-			}, id: migration.AcceptRunning, want: "the connector is PAUSED",
+			}, id: migration.AcceptRunning, want: "connector mm2 is PAUSED",
 		},
 		"the proof lacks a record": {
 			happens: func(_ *testing.T, _ *fixture, r *migration.AcceptanceRequest) {
@@ -228,8 +228,10 @@ func TestAcceptanceListNamesEachUnmetCriterion(t *testing.T) {
 			id: migration.AcceptAsBefore, want: `was limited to "records=3"`,
 		},
 		"the target is behind again": {
-			happens: func(_ *testing.T, _ *fixture, r *migration.AcceptanceRequest) { r.Proof.Partitions[0].Lag = 7 },
-			id:      migration.AcceptRunning, want: "the lag was then 7 records",
+			happens: func(_ *testing.T, _ *fixture, r *migration.AcceptanceRequest) {
+				r.Proof.Partitions[0].Lag, r.Proof.CreatedAt = 7, offsetmap.At(r.Proof.CreatedAt.Add(time.Minute)) // the proof took long
+			},
+			id: migration.AcceptRunning, want: "the lag was then 7 records",
 		},
 		"the proof is of some partitions": {
 			happens: func(_ *testing.T, _ *fixture, r *migration.AcceptanceRequest) {
@@ -295,6 +297,16 @@ func TestAcceptanceListNamesEachUnmetCriterion(t *testing.T) {
 				t.Errorf("%s: %q, want %q", got.State, got.Open, c.want)
 			}
 		})
+	}
+}
+
+// A busy source always has a record on its way when a proof ends.
+func TestAcceptanceListTakesAQuickProofForCaughtUp(t *testing.T) {
+	t.Parallel()
+	w, proof := copied(t, prepared(t))
+	proof.Partitions[0].Lag, proof.Lag = 7, []migration.LagPoint{{MeasuredAt: proof.CreatedAt.Add(-2 * time.Second)}}
+	if _, err := w.steps.AcceptanceList(t.Context(), w.plan, migration.AcceptanceRequest{Proof: proof, Attested: criterionAttestations()}); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -474,7 +474,7 @@ func (c *cutover) prove(ctx context.Context, m *Migration) (err error) {
 	if c.Proof == nil {
 		return err
 	}
-	if err == nil || ExitStatus(err) == ExitNotProven {
+	if len(c.Proof.Disruptions) == 0 && (err == nil || ExitStatus(err) == ExitNotProven) {
 		if stopped := m.ConfirmCopying(ctx, c.Plan); stopped != nil {
 			err = errors.Join(stopped, err)
 		}

@@ -40,6 +40,10 @@ func acknowledgeCommand(counted int64) []string {
 	return []string{"watch", "--acknowledge-duplicates", strconv.FormatInt(counted, 10), "--reason", "WHY"}
 }
 
+func acknowledgeStep(counted int64) NextStep {
+	return NextStep{acknowledgeCommand(counted), "if the old job does not run again and the consumers tolerate the duplicates; otherwise roll back"}
+}
+
 // AcknowledgeDuplicates records in the journal that a named person accepts the
 // duplicates that proofs of the plan have counted. The value must be exactly that number,
 // as a [DuplicatesError] gives it; for shards it is their sum. It then replaces the plan's

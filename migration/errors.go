@@ -18,6 +18,10 @@ import (
 var (
 	// ErrDrift means that the clusters, the connector or the plan file changed since planning.
 	ErrDrift = errors.New("no longer matches the plan")
+	// ErrDisrupted means that the old job runs again, that another producer writes to the target, or
+	// that the connector was deleted, stopped or paused after the start. See [Disruption]. An error
+	// that wraps it also wraps [ErrDrift].
+	ErrDisrupted = errors.New("the cutover is disrupted")
 	// ErrNotKnown means that a fact that a step needs could not be read.
 	ErrNotKnown = errors.New("could not be determined")
 	// ErrOutcomeUnknown means that a write could not be read back, so it may or may not
@@ -125,7 +129,7 @@ func ExitStatus(err error) int {
 		return ExitNotProven
 	case errors.Is(err, ErrOutcomeUnknown), errors.Is(err, connectrest.ErrOutcomeUnknown), errors.Is(err, connectrest.ErrReadBack):
 		return ExitUnknown
-	case errors.Is(err, ErrDrift), errors.Is(err, offsetmap.ErrPlan), errors.Is(err, offsetmap.ErrEdited), errors.Is(err, offsetmap.ErrExpired), errors.Is(err, ErrApproval), errors.Is(err, ErrShardMismatch), errors.Is(err, ErrEvidence), errors.Is(err, lock.ErrLocked), errors.Is(err, lock.ErrLost):
+	case errors.Is(err, ErrDrift), errors.Is(err, ErrDisrupted), errors.Is(err, offsetmap.ErrPlan), errors.Is(err, offsetmap.ErrEdited), errors.Is(err, offsetmap.ErrExpired), errors.Is(err, ErrApproval), errors.Is(err, ErrShardMismatch), errors.Is(err, ErrEvidence), errors.Is(err, lock.ErrLocked), errors.Is(err, lock.ErrLost):
 		return ExitDrift
 	case errors.As(err, &blocked), noPosition(err):
 		return ExitBlocked

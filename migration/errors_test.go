@@ -30,6 +30,7 @@ func TestTheLibraryPageListsEveryErrorWithItsExitStatus(t *testing.T) {
 		"ErrConflict":                    migration.ErrConflict,
 		"ErrPartlyCommitted":             migration.ErrPartlyCommitted,
 		"ErrDrift":                       migration.ErrDrift,
+		"ErrDisrupted":                   migration.ErrDisrupted,
 		"ErrApproval":                    migration.ErrApproval,
 		"lock.ErrLocked":                 lock.ErrLocked,
 		"lock.ErrLost":                   lock.ErrLost,

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/proof"
@@ -46,8 +47,8 @@ const (
 // partition or topic is pending in the round that notices it, and is compared from the
 // next round on.
 //
-// The journal records the first round, the last round, each round whose outcome differs
-// from the previous one, and the last of each series of proven rounds.
+// The journal records the first round, the last round, each round whose outcome or disruptions
+// differ from the previous one, and the last of each series of proven rounds.
 //
 // Follow returns the last proof. It ends:
 //
@@ -56,7 +57,7 @@ const (
 //     [ErrProgressWithoutRecords], because no later round can fix the fault;
 //   - when ctx is done.
 //
-// Too many duplicates do not end Follow early.
+// Too many duplicates and a [Disruption] do not end Follow early. Each round reports them again.
 func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOptions) (*Proof, error) {
 	return observedStep(ctx, m, "follow", plan, func(ctx context.Context) (*Proof, error) { return m.follow(ctx, plan, o) })
 }
@@ -153,6 +154,7 @@ func (w *watcher) rounds(ctx context.Context, o FollowOptions, length time.Durat
 // differsForJournal reports whether a later round changes what the journal must know.
 func differsForJournal(entered, later *Proof) bool {
 	return entered.Outcome != later.Outcome || len(entered.Partitions) != len(later.Partitions) ||
+		!slices.Equal(entered.Disruptions.causes(), later.Disruptions.causes()) ||
 		later.Outcome == history.OutcomeTooManyRepeated && entered.Repeated != later.Repeated
 }
 

@@ -34,6 +34,8 @@ type observer struct {
 	plan *offsetmap.Plan
 	goal engine.Goal
 	wave wave
+	// replaced says that the connector has replaced the job. Flink may then be gone, and blocks no step.
+	replaced bool
 
 	facts   preflight.Facts   // from the last observation
 	targets map[string]string // the name of each source topic on the target
@@ -103,6 +105,9 @@ func (o *observer) readClusterState(ctx context.Context) engine.Observed {
 	if starts || o.goal == engine.Continue || o.goal.IsFailback() { // a rollback must not wait for Flink
 		probe.Flink, probe.FlinkJob, probe.Predecessor = o.m.flinkServer(), o.m.flinkJob, o.m.predecessor
 	}
+	if o.replaced && probe.Flink != nil {
+		probe.Flink = impatientFlink{probe.Flink}
+	}
 	facts := o.m.gatherFacts(ctx, probe)
 	o.facts, o.waveFindings = facts, facts.AgainstWave(o.plan)
 	clusterID := func(c preflight.Cluster) (string, error) { return c.ClusterID, nil }
@@ -170,6 +175,9 @@ func (o *observer) needsEarlierWaves() bool {
 // flinkFindings returns the findings about Flink or the predecessor. For a failback, only a running
 // job blocks, because Flink may have dropped the old job from its history.
 func (o *observer) flinkFindings() []offsetmap.Finding {
+	if o.replaced {
+		return nil
+	}
 	if o.goal == engine.Continue {
 		return o.waveFindings
 	}

@@ -1,12 +1,15 @@
 package migration
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
@@ -43,6 +46,9 @@ type Proof struct {
 	Bearable *DuplicateLimit `json:"bearable"`
 	// Restart is the evidence of a worker restart. Only [Migration.AfterRestart] sets it.
 	Restart *RestartProof `json:"restart"`
+	// Disruptions lists what undid the cutover when the proof was made. Outcome is only about the
+	// source's records, so it may be "proven" nevertheless.
+	Disruptions Disruptions `json:"disruptions,omitempty"`
 }
 
 // A DuplicateLimit is the limit on [ProofCounts.Repeated], and who set it. The limit is the
@@ -91,6 +97,12 @@ type PartitionProof struct {
 	// lags far behind. At most this many records are pending in addition to Lag.
 	Unread int64 `json:"unread"`
 	ProofCounts
+	// ForeignExpected is true if the foreign records do not show an unknown writer. The plan waives
+	// other writers, the partition was added, or the source no longer has records that were copied.
+	ForeignExpected bool `json:"foreignExpected,omitempty"`
+	// TargetGaps is true if the target has offsets without a record, such as transaction markers.
+	TargetGaps bool `json:"targetGaps,omitempty"`
+
 	Lost     int64          `json:"lost"`
 	Examples []ProofExample `json:"examples,omitempty"`
 }
@@ -106,10 +118,13 @@ type ProofExample struct {
 // Encode returns the proof as JSON, in the format of a proof file.
 func (p *Proof) Encode() ([]byte, error) { return jsonfile.Encode(p) }
 
-// Err returns nil if the outcome is "proven". Otherwise the error wraps [ErrProofFailed],
-// [ErrTooManyDuplicates], [ErrNoProgress], [ErrProgressWithoutRecords] or [ErrNotProven].
+// Err returns nil if the outcome is "proven" and nothing disrupted the cutover. For another outcome,
+// the error wraps [ErrProofFailed], [ErrTooManyDuplicates], [ErrNoProgress],
+// [ErrProgressWithoutRecords] or [ErrNotProven]. With disruptions, it also wraps [ErrDisrupted].
 // The message has a line for each partition that has records and is not proven.
-func (p *Proof) Err() error {
+func (p *Proof) Err() error { return errors.Join(p.Disruptions.Err(), p.outcomeErr()) }
+
+func (p *Proof) outcomeErr() error {
 	var kind error
 	switch proof.Outcome(p.Outcome) {
 	case history.OutcomeTooManyRepeated:
@@ -159,6 +174,18 @@ func (p *Proof) ShowsEveryRecord() bool {
 	return p.Outcome == history.OutcomeProven || p.Outcome == history.OutcomeRestartNotProven
 }
 
+// otherWriters counts the records that an unknown producer wrote, and lists their target partitions.
+func (p *Proof) otherWriters() (records int64, where string) {
+	var partitions english.ListBuilder
+	for _, one := range p.Partitions {
+		if one.Foreign > 0 && !one.ForeignExpected {
+			records += one.Foreign
+			partitions.Add("%s-%d", one.TargetTopic, one.Partition)
+		}
+	}
+	return records, partitions.String()
+}
+
 // reachesEnd reports whether the watch was to compare up to the source's end.
 func (p *Proof) reachesEnd() bool { return p.Until == (Until{}) || p.Until == UntilCaughtUp() }
 
@@ -177,7 +204,7 @@ func (p *Proof) Next() (NextStep, bool) {
 	case p.Outcome == string(proof.Failed), p.Outcome == string(proof.ProgressWithoutRecords):
 		return NextStep{[]string{"rollback"}, "the target is not a correct copy"}, true
 	case p.Outcome == history.OutcomeTooManyRepeated:
-		return NextStep{acknowledgeCommand(p.Repeated), "if the consumers tolerate the duplicates; otherwise roll back"}, true
+		return acknowledgeStep(p.Repeated), true
 	case slices.ContainsFunc(p.Partitions, func(one PartitionProof) bool { return one.Outcome == string(proof.PartitionUnprovable) }):
 		return unprovableAdvice(), true
 	}
@@ -201,13 +228,30 @@ func (c ProofCounts) engine() proof.Counts {
 
 func (c ProofCounts) plus(o ProofCounts) ProofCounts { return countsOf(c.engine().Plus(o.engine())) }
 
+// sharedTargets returns the target topics whose other writers the plan waives.
+func sharedTargets(plan *offsetmap.Plan) map[string]bool {
+	shared := map[string]bool{}
+	for _, a := range plan.Body.Acceptances {
+		if a.Check == "target/other-writers" {
+			shared[a.Scope] = true
+		}
+	}
+	return shared
+}
+
+// waivesWriters reports whether the plan allows other producers in a partition. shared is the result
+// of sharedTargets.
+func waivesWriters(plan *offsetmap.Plan, shared map[string]bool, p PartitionProof) bool {
+	return shared[p.TargetTopic] || engine.MayMove(plan, p.TopicPartition.String())
+}
+
 // proofOf converts a report to a Proof.
 func proofOf(plan *offsetmap.Plan, r proof.Report) *Proof {
 	p := &Proof{
 		APIVersion: offsetmap.APIVersion, Kind: ProofKind, Plan: plan.Digest, Connector: plan.Body.Connector.Name,
 		Outcome: string(r.Outcome), ProofCounts: countsOf(r.Total), Partitions: make([]PartitionProof, 0, len(r.Partitions)),
 	}
-	lost := map[offsetmap.TopicPartition]int64{}
+	lost, shared := map[offsetmap.TopicPartition]int64{}, sharedTargets(plan)
 	for _, row := range plan.Body.Rows {
 		lost[row.TopicPartition] = row.Lost
 	}
@@ -218,6 +262,9 @@ func proofOf(plan *offsetmap.Plan, r proof.Report) *Proof {
 		}
 		_, planned := lost[one.Source]
 		part.Added = !planned
+		part.ForeignExpected = part.Foreign > 0 && (waivesWriters(plan, shared, part) || part.Added || one.Compacted || one.SourceExpired > 0)
+		read, _ := one.TargetRead.Sub(one.TargetEnd)
+		part.TargetGaps = read > one.Counts.Target
 		for _, e := range one.Examples {
 			part.Examples = append(part.Examples, ProofExample{Fault: string(e.Fault), Source: e.Source, Target: e.Target, Differs: e.Differs})
 		}

@@ -86,8 +86,8 @@ func TestWatchProvesTheFirstRecordsWhileTheRestArePending(t *testing.T) {
 	w.await("STOPPED")
 	w.source.produce(t, 0, 5)
 	o := migration.WatchOptions{Until: migration.UntilFirst(1), Within: time.Minute}
-	if proof, err := w.steps.Watch(t.Context(), w.plan, o); err != nil || proof.Outcome != "proven" {
-		t.Errorf("%v", err)
+	if proof, err := w.steps.Watch(t.Context(), w.plan, o); migration.ExitStatus(err) != migration.ExitDrift || proof.Outcome != "proven" {
+		t.Errorf("got %v, want a proof of the first records that names the stopped connector", err)
 	}
 	o = migration.WatchOptions{Until: migration.UntilCaughtUp(), Within: 2 * time.Second}
 	proof, err := w.steps.Watch(t.Context(), w.plan, o)

@@ -161,14 +161,11 @@ func (w *watcher) afterRestart(ctx context.Context, mark *RestartMark) (*Proof, 
 		}
 	}
 	p.Restart.Open = append(p.Restart.Open, lacks...)
-	switch {
-	case err != nil:
-		return p, fmt.Errorf("after restart: %w", err)
-	case len(lacks) > 0:
+	if len(lacks) > 0 && p.Outcome == history.OutcomeProven {
 		p.Outcome = history.OutcomeRestartNotProven
-		return p, fmt.Errorf("after restart: %w", p.Err())
+		err = p.Err()
 	}
-	return p, nil
+	return p, prefixed("after restart", err)
 }
 
 // compareWith fills in p.Restart, and returns the conditions that are not met.

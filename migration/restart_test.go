@@ -233,7 +233,7 @@ func TestWhatDoesNotShowARestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.await("STOPPED")
-	if m, p, err := w.steps.MarkRestart(t.Context(), w.plan, o); m != nil || p == nil || !errors.Is(err, migration.ErrNotProven) {
+	if m, p, err := w.steps.MarkRestart(t.Context(), w.plan, o); m != nil || p == nil || !errors.Is(err, migration.ErrDisrupted) {
 		t.Errorf("a connector that is STOPPED is marked: %v", err)
 	}
 	if _, err := w.steps.AfterRestart(t.Context(), w.plan, none, o); !errors.Is(err, migration.ErrNotProven) || !strings.Contains(err.Error(), "is STOPPED") {

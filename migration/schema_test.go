@@ -55,14 +55,16 @@ func TestSchemasListTheConstants(t *testing.T) {
 		"relation": {member(positions.Def("relation"), "relation"), texts(
 			flinkstate.Equal, flinkstate.Behind, flinkstate.Ahead, flinkstate.Missing, flinkstate.Unread)},
 		"point of the acceptance list": {member(lists.Def("point"), "id"), texts(
-			migration.AcceptImported, migration.AcceptFirstRecord, migration.AcceptNothingMissing, migration.AcceptRunning, migration.AcceptImage,
+			migration.AcceptImported, migration.AcceptFirstRecord, migration.AcceptNothingMissing, migration.AcceptRunning, migration.AcceptOneWriter, migration.AcceptImage,
 			migration.AcceptRestart, migration.AcceptNoCompanions, migration.AcceptNoSynchronisation, migration.AcceptAsBefore)},
 		"stage": {member(schematest.New(t, migration.StatusSchema()).Root, "stage"), texts(
 			migration.StageNoConnector, migration.StageCreated, migration.StagePlanned, migration.StageApplying, migration.StageApplied, migration.StageStarted,
 			migration.StageRunning, migration.StageProven, migration.StageFailed, migration.StageConflict, migration.StageStopped, migration.StageAdopted, migration.StageHalted, migration.StageRollingBack, migration.StageRolledBack,
 			migration.StageHandedBack, migration.StageSuperseded, migration.StageDrifted, migration.StageUnknown)},
-		"state of a point": {member(lists.Def("point"), "state"), texts(migration.Verified, migration.Attested, migration.NotProven)},
-		"outcome":          {proofs.Def("outcome"), texts(proof.Proven, proof.Failed, proof.NotProven, proof.NoProgress, proof.NothingToCopy, proof.ProgressWithoutRecords, "too-many-repeated", "restart-not-proven")},
+		"cause in a proof":  {member(proofs.Def("disruption"), "cause"), texts(migration.DisruptionCauses()...)},
+		"cause in a status": {member(schematest.New(t, migration.StatusSchema()).Def("disruption"), "cause"), texts(migration.DisruptionCauses()...)},
+		"state of a point":  {member(lists.Def("point"), "state"), texts(migration.Verified, migration.Attested, migration.NotProven)},
+		"outcome":           {proofs.Def("outcome"), texts(proof.Proven, proof.Failed, proof.NotProven, proof.NoProgress, proof.NothingToCopy, proof.ProgressWithoutRecords, "too-many-repeated", "restart-not-proven")},
 		"outcome of a partition": {member(proofs.Def("partitionProof"), "outcome"), texts(
 			proof.PartitionProven, proof.PartitionFailed, proof.PartitionNothingToCopy, proof.PartitionPending,
 			proof.PartitionUnread, proof.PartitionUnprovable, proof.PartitionHidden, proof.PartitionWaiting, proof.PartitionWithoutRecords)},

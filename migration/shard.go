@@ -162,9 +162,26 @@ func MergeProofs(plan *offsetmap.Plan, parts ...*Proof) (*Proof, error) {
 		return nil, fmt.Errorf("merge proofs: %w", err)
 	}
 	slices.SortFunc(out.Partitions, func(a, b PartitionProof) int { return a.Compare(b.TopicPartition) })
-	out.Lag = mergeLag(lags)
+	out.Lag, out.Disruptions = mergeLag(lags), mergedDisruptions(out, parts)
 	out.Outcome = mergedOutcome(out.Partitions, parts)
 	return out.HeldTo(plan), nil
+}
+
+// mergedDisruptions returns each disruption that a part has, whatever the order of the parts.
+func mergedDisruptions(whole *Proof, parts []*Proof) (out Disruptions) {
+	var all Disruptions
+	for _, p := range slices.SortedFunc(slices.Values(parts), func(a, b *Proof) int { return a.Shard.Index - b.Shard.Index }) {
+		all = append(all, p.Disruptions...)
+	}
+	for _, d := range all {
+		if d.Cause == CauseOtherWriter {
+			d = otherWriter(whole.otherWriters())
+		}
+		if !out.Has(d.Cause) {
+			out = append(out, d)
+		}
+	}
+	return out
 }
 
 // checkShardParts returns every reason why the parts are not the shards of the plan.

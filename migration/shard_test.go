@@ -64,8 +64,8 @@ func TestShardsTogetherAreTheWhole(t *testing.T) {
 	w := started(t)
 	w.target.produce(t, 2, 1) // of another writer
 	whole, err := w.steps.Watch(t.Context(), w.plan, migration.WatchOptions{Within: time.Minute})
-	if err != nil {
-		t.Fatal(err)
+	if !errors.Is(err, migration.ErrDisrupted) || whole.Outcome != "proven" {
+		t.Fatalf("got %v, want a proof of every record that names the other writer", err)
 	}
 	for _, of := range []int{1, 2, len(w.plan.Body.Rows)} {
 		merged, err := migration.MergeProofs(w.plan, w.shards(of, migration.WatchOptions{})...)

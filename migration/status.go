@@ -76,6 +76,9 @@ type Status struct {
 	Why        []string       `json:"why"` // the observations that determine Stage
 	// Failure says what has failed. It is empty unless the stage is StageFailed.
 	Failure Failure `json:"failure,omitempty"`
+	// Disruptions lists what has undone the cutover since the start. Why has their details too. Only a
+	// proof finds another writer, so that disruption is as recent as the last one.
+	Disruptions Disruptions `json:"disruptions,omitempty"`
 	// Next is the step to run next.
 	Next NextStep `json:"next"`
 	// Against lists the findings that would block Next now, sorted.
@@ -133,7 +136,8 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 	}
 	readCtx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	o := &observer{m: m, plan: plan, goal: engine.Start} // this goal reads every fact
+	disruptions, copying := (&disruptionFinder{m: m, plan: plan}).find(readCtx)
+	o := &observer{m: m, plan: plan, goal: engine.Start, replaced: copying} // this goal reads every fact
 	seen, stage := o.readStage(readCtx)
 	s.Plan, s.Stage = plan.Digest, Stage(stage.Stage)
 	s.Why, s.Against, s.Unknown = append(s.Why, stage.Reasons...), append(s.Against, stage.Blockers...), append(s.Unknown, unknownFindings(plan, seen)...)
@@ -145,17 +149,56 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 	}
 	m.addFailures(readCtx, s, plan, o.facts)
 	s.Earlier = append(s.Earlier, earlierDigests(plan)...)
+	if copying {
+		m.addDisruptions(readCtx, s, disruptions)
+	}
 	m.fillDeadlines(readCtx, s, plan, o.facts, seen)
 	return s, ctx.Err()
+}
+
+// addDisruptions adds those of Flink and the workers, and the other writer that the last proof found.
+// A disrupted migration is neither running nor proven.
+func (m *Migration) addDisruptions(ctx context.Context, s *Status, found Disruptions) {
+	entries, _ := m.cfg.Journal.Read(ctx) // Status.Unknown reports an error
+	switch records, writing := history.ProofsIn(entries, m.cfg.Connector, s.Plan).OtherWriters(); {
+	case writing:
+		found = append(found, otherWriter(records, ""))
+	case records > 0:
+		s.Why = append(s.Why, fmt.Sprintf("another producer wrote %s to the target, but the last proof found no new ones", english.Count(records, "record")))
+	}
+	if len(found) == 0 {
+		return
+	}
+	s.Disruptions = found
+	switch s.Stage { // the disruptions replace the first reason, which explains the stage
+	case StageRunning, StageProven, StageAdopted:
+		s.Stage, s.Why = StageDrifted, s.Why[1:]
+	case StageStarted, StageStopped:
+		s.Stage, s.Why, s.Against = StageStopped, s.Why[1:], []offsetmap.Finding{}
+	case StageNoConnector:
+		s.Why = s.Why[1:]
+	}
+	s.Why = append(found.details(), s.Why...)
+	if s.Failure != FailureProof && s.Stage != StageConflict {
+		s.Next = NextStep{[]string{"watch"}, "after you fix what disrupts the cutover; or roll back"}
+	}
 }
 
 // Err returns nil if the migration can continue. Otherwise the error wraps:
 //
 //   - [ErrNotKnown] if state that the next step needs could not be read;
 //   - [ErrDrift] if the plan cannot continue as it is;
+//   - [ErrDisrupted] if [Status.Disruptions] is not empty;
 //   - [ErrProofFailed], [ErrNoProgress] or [ErrTooManyDuplicates] in [StageFailed].
 func (s *Status) Err() error {
-	why := strings.Join(s.Why, "; ")
+	if len(s.Disruptions) > 0 && s.Failure == "" {
+		return s.Disruptions.Err()
+	}
+	return errors.Join(s.Disruptions.Err(), s.stageErr())
+}
+
+func (s *Status) stageErr() error {
+	why := strings.Join(s.Why[min(len(s.Disruptions), len(s.Why)):], "; ")
 	onlyUnchecked := !slices.ContainsFunc(s.Against, func(f offsetmap.Finding) bool { return !f.Unmade })
 	switch {
 	case s.Failure == FailureProof:
@@ -199,7 +242,7 @@ func (m *Migration) addFailures(ctx context.Context, s *Status, plan *offsetmap.
 	}
 	if excess := excessDuplicates(proofs, plan); excess != nil {
 		fail(FailureDuplicates, fmt.Sprintf("%s counted, and %s allowed %d", english.Phrase(excess.Counted, "duplicate was", "duplicates were"), escape.Line(excess.Limit.By), excess.Limit.MaxDuplicates),
-			NextStep{excess.Command(), "if the consumers tolerate the duplicates; otherwise roll back"})
+			acknowledgeStep(excess.Counted))
 	}
 	if s.Stage != StageFailed {
 		s.Why = append(s.Why, why...)
@@ -413,8 +456,8 @@ func (m *Migration) fillDeadlines(ctx context.Context, s *Status, plan *offsetma
 		s.LatestStart = &latest
 	}
 	s.LatestRollback = append(s.LatestRollback, RollbackPath{result, preflight.LatestOf(rollback)})
-	switch s.Stage {
-	case StageRunning, StageProven, StageFailed, StageStopped, StageAdopted, StageHalted, StageRollingBack, StageRolledBack, StageHandedBack, StageConflict:
+	started := []Stage{StageRunning, StageProven, StageFailed, StageStopped, StageAdopted, StageHalted, StageRollingBack, StageRolledBack, StageHandedBack, StageConflict}
+	if slices.Contains(started, s.Stage) || len(s.Disruptions) > 0 {
 		if offsets, ran := currentRollbackOffsets(plan, seen); ran {
 			records, _ := probe.Deadlines(ctx, facts, preflight.Question{Origin: offsetmap.FromSavepoint, Positions: offsets})
 			s.LatestRollback = append(s.LatestRollback, RollbackPath{"boundary", preflight.LatestOf(records)})

@@ -10,7 +10,6 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/english"
-	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -26,17 +25,14 @@ const warnAfter = 5 * time.Second
 // to its end offsets, so a cutover is done only if this succeeds after the proof. [Migration.Cutover]
 // calls it itself.
 //
-// The error wraps [ErrDrift] if the job runs again. It wraps [ErrNoProgress] if a task has failed, or
-// is not running within [WithStartTimeout].
+// The error wraps [ErrDisrupted] if the job runs again, or if the connector was deleted, stopped or paused.
+// It wraps [ErrNoProgress] if a task has failed, or is not running within [WithStartTimeout].
 func (m *Migration) ConfirmCopying(ctx context.Context, plan *offsetmap.Plan) error {
 	if plan == nil {
 		return plan.Check()
 	}
-	if again := m.restartedJob(ctx, plan); again != "" {
-		return &hint.NextError{
-			Err:  fmt.Errorf("%w: the old job runs again, and duplicates what connector %s copies: cancel job %s, and turn off whatever has restarted it", ErrDrift, m.cfg.Connector, again),
-			Next: []string{"cutover"}, When: ", after the job has ended",
-		}
+	if found, _ := (&disruptionFinder{m: m, plan: plan}).find(ctx); len(found) > 0 {
+		return found.Err()
 	}
 	_, err := m.awaitRunning(ctx)
 	return err

@@ -74,6 +74,7 @@ const defaultWatchTimeout = 10 * time.Minute
 //
 // The error wraps:
 //
+//   - [ErrDisrupted] if [Proof.Disruptions] is not empty, whatever the outcome is;
 //   - [ErrProofFailed] if records are missing, altered or out of order;
 //   - [ErrTooManyDuplicates] if the duplicates exceed the limit;
 //   - [ErrNoProgress] if the connector is running but no records arrive;
@@ -106,6 +107,8 @@ type watcher struct {
 	lag         lagSeries
 	tasksDue    time.Time // when checkTasks asks the worker next
 	taskProblem string    // what it has found last
+	finder      disruptionFinder
+	foreign     int64 // the most records of another producer that a proof of the shard has counted
 
 	// The fields below are set by refresh.
 	entries    []journal.Entry
@@ -207,6 +210,10 @@ func (w *watcher) begin(ctx context.Context) error {
 		return fmt.Errorf("shard %s has no partition: the plan has %d", w.o.Shard, len(plan.Body.Rows))
 	}
 	earlier := history.ProofsIn(w.entries, m.cfg.Connector, plan.Digest)
+	w.finder, w.foreign = disruptionFinder{m: m, plan: plan}, earlier.Foreign[""]
+	if w.o.Shard.Of > 0 {
+		w.foreign = earlier.Foreign[w.o.Shard.String()]
+	}
 	w.failed, w.topicIDs = earlier.Unprovable, map[string]offsetmap.TopicID{}
 	if w.o.Checkpoint == nil { // a checkpoint skips records, so it cannot disprove a fault
 		w.failed = append(w.failed, earlier.Failed...)
@@ -370,8 +377,13 @@ func (w *watcher) checkTasks(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Second) // the comparison waits for this call
 	defer cancel()
-	if tasks, err := w.m.readTasks(ctx); err == nil && tasks.problem != w.taskProblem {
-		if w.taskProblem = tasks.problem; tasks.problem != "" {
+	tasks, err := w.m.readTasks(ctx)
+	if errors.Is(err, connectrest.ErrNoStatus) || errors.Is(err, connectrest.ErrNotFound) {
+		tasks.problem, err = "the workers report no connector "+w.m.cfg.Connector, nil
+	}
+	if err == nil && tasks.problem != w.taskProblem {
+		w.taskProblem = tasks.problem
+		if _, _, copying := w.finder.currentRun(ctx); copying && tasks.problem != "" {
 			w.m.warnOfTasks(ctx, tasks)
 		}
 	}
@@ -395,10 +407,26 @@ func (w *watcher) conclude(ctx context.Context, operation string, r proof.Report
 	if len(out.Lag) > 0 {
 		out.Lag[len(out.Lag)-1].Copied = r.Total.Copied
 	}
+	out.Disruptions = w.disruptions(ctx, out)
+	var err error
 	if unsure {
-		return out, fmt.Errorf("%s: %w: the compared partitions are complete, but there may be others: %w", operation, ErrNotProven, w.incomplete)
+		err = fmt.Errorf("%w: the compared partitions are complete, but there may be others: %w", ErrNotProven, w.incomplete)
+	} else {
+		err = m.verdict(ctx, w.plan, out, slices.Sorted(maps.Values(w.stalls))...)
 	}
-	return out, m.verdict(ctx, operation, w.plan, out, slices.Sorted(maps.Values(w.stalls))...)
+	return out, prefixed(operation, errors.Join(out.Disruptions.Err(), err))
+}
+
+// disruptions returns what Flink, the workers and a new proof show. Another producer's records stay on
+// the target, so only new ones are a disruption.
+func (w *watcher) disruptions(ctx context.Context, p *Proof) Disruptions {
+	found, copying := w.finder.find(ctx)
+	records, where := p.otherWriters()
+	if copying && records > w.foreign {
+		found = append(found, otherWriter(records, where))
+	}
+	w.foreign = max(w.foreign, records)
+	return found
 }
 
 // record writes a proof's outcome and digest to the journal, and returns the verdict.
@@ -430,12 +458,7 @@ func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([
 	if err != nil && !errors.As(err, &unmeasured) {
 		return nil, err
 	}
-	shared := map[string]bool{} // target topics whose other writers are waived
-	for _, a := range w.plan.Body.Acceptances {
-		if a.Check == "target/other-writers" {
-			shared[a.Scope] = true
-		}
-	}
+	shared := sharedTargets(w.plan)
 	var moved []offsetmap.Finding
 	out := make([]proof.Partition, 0, len(partitions))
 	for _, p := range partitions {
@@ -471,11 +494,11 @@ func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([
 	return out, nil
 }
 
-// verdict returns the proof's error, with the connector's status and the known stalls added.
-func (m *Migration) verdict(ctx context.Context, operation string, plan *offsetmap.Plan, p *Proof, stalls ...string) error {
-	err := p.Err()
-	if err == nil || p.Outcome == string(proof.NothingToCopy) {
-		return prefixed(operation, err)
+// verdict returns the error of the proof's outcome, with the connector's status and the known stalls added.
+func (m *Migration) verdict(ctx context.Context, plan *offsetmap.Plan, p *Proof, stalls ...string) error {
+	err := p.outcomeErr()
+	if err == nil || p.Outcome == string(proof.NothingToCopy) || p.Disruptions.ofConnector() {
+		return err
 	}
 	stalled := slices.ContainsFunc(p.Partitions, func(one PartitionProof) bool {
 		return one.Outcome == string(proof.PartitionPending) && one.Pending > 0 && one.First.IsNone()
@@ -485,7 +508,7 @@ func (m *Migration) verdict(ctx context.Context, operation string, plan *offsetm
 	} else if tasks, err := m.readTasks(ctx); err == nil && tasks.problem != "" {
 		stalls = append([]string{tasks.problem}, stalls...)
 	}
-	return fmt.Errorf("%s: %w%s", operation, err, strings.Join(append([]string{""}, stalls...), "\n  "))
+	return fmt.Errorf("%w%s", err, strings.Join(append([]string{""}, stalls...), "\n  "))
 }
 
 func prefixed(operation string, err error) error {

@@ -138,6 +138,8 @@ type Proof struct {
 	// Added are the compared partitions that the plan does not have, sorted. The counts
 	// above include them.
 	Added []AddedPartition `json:"added,omitempty"`
+	// Disruptions says what undid the cutover when the proof was made.
+	Disruptions []string `json:"disruptions,omitempty"`
 }
 
 // AddedPartition is the proof of a partition that was added after the start.

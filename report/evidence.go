@@ -126,6 +126,9 @@ func proofOf(p *migration.Proof) *Proof {
 		return nil
 	}
 	out := &Proof{CreatedAt: p.CreatedAt, Outcome: p.Outcome, ProofCounts: p.ProofCounts, Outcomes: []OutcomeCount{}}
+	for _, d := range p.Disruptions {
+		out.Disruptions = append(out.Disruptions, clean(d.Detail))
+	}
 	count := map[string]int{}
 	for _, one := range p.Partitions {
 		count[one.Outcome]++

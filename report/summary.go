@@ -57,6 +57,9 @@ func (d *Document) tone() tone {
 		if d.Proof == nil {
 			return open
 		}
+		if len(d.Proof.Disruptions) > 0 {
+			return bad
+		}
 		return toneOf(d.Proof.Outcome)
 	case Planned, Applied, WentBack, HandedBack:
 	}
@@ -81,6 +84,9 @@ func (d *Document) summary() string {
 		s = "Started. Nothing is proven yet: there is no proof of this plan."
 		if d.Proof != nil {
 			s = d.Proof.sentence()
+			if all := d.Proof.Disruptions; len(all) > 0 {
+				s = fmt.Sprintf("The cutover is disrupted: %s. %s", strings.Join(all, "; "), s)
+			}
 		}
 	case GoingBack:
 		s = "A rollback has begun, but the journal does not show that it completed."

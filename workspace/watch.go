@@ -42,8 +42,9 @@ type WatchOptions struct {
 // Watch compares both clusters record by record, and saves the proof in the state directory,
 // whatever its outcome. It changes nothing on the clusters.
 //
-// The error is nil only if all records that Until and Shard select are proven. Otherwise it is the verdict of
-// [migration.Migration.Watch], and the proof says what was found. The proof is nil if nothing was compared.
+// The error is nil only if all records that Until and Shard select are proven, and there is no
+// [migration.Disruption]. Otherwise it is the verdict of [migration.Migration.Watch], and
+// the proof says what was found. The proof is nil if nothing was compared.
 func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof, error) {
 	if o.BeforeRestart && o.AfterRestart || o.Follow != nil && (o.BeforeRestart || o.AfterRestart) {
 		return nil, hint.Usagef("WatchOptions: set only one of Follow, BeforeRestart and AfterRestart")

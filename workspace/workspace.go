@@ -64,7 +64,7 @@ func (w *Workspace) Dir() string { return w.session().Dir }
 // Plan reads the current plan. The error wraps [ErrNoPlan] if there is none.
 func (w *Workspace) Plan() (*offsetmap.Plan, error) { return session.ReadPlan(w.Dir()) }
 
-// Steps returns the single steps of the migration, such as [migration.Migration.Status]. They use
+// Steps returns the single steps of the migration, such as [migration.Migration.Verify]. They use
 // the workspace's clients, journal and locks, and are valid until Close or SetJob.
 func (w *Workspace) Steps(ctx context.Context) (*migration.Migration, error) {
 	s := w.session()

@@ -201,6 +201,36 @@ groups:
           summary: 'The target has more duplicates than allowed'
           description: 'The target has {{ $value }} duplicates, which is more than maxDuplicates in the plan.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrortoomanyrepeated
+      - alert: MirrorOldJobRunning
+        expr: 'max by (namespace, job) (max_over_time(flinkmm2_disrupted{cause="job-running"}[30m])) > 0'
+        labels: {severity: critical}
+        annotations:
+          summary: 'The old Flink job runs again'
+          description: 'The job and the connector both write to the target, so every record is duplicated.'
+          runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirroroldjobrunning
+      - alert: MirrorOtherWriter
+        expr: 'max by (namespace, job) (max_over_time(flinkmm2_disrupted{cause="other-writer"}[30m])) > 0'
+        labels: {severity: critical}
+        annotations:
+          summary: 'Another producer writes to the target'
+          description: 'The target received records that are not copies in the last 30 minutes. The old Flink job may run at another address.'
+          runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorotherwriter
+      - alert: MirrorConnectorDeleted
+        expr: 'max by (namespace, job) (flinkmm2_disrupted{cause="connector-deleted"}) > 0'
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The connector of the migration was deleted'
+          description: 'Nothing is copied, and the journal records no rollback.'
+          runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorconnectordeleted
+      - alert: MirrorConnectorStopped
+        expr: 'max by (namespace, job) (flinkmm2_disrupted{cause="connector-stopped"}) > 0'
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The connector of the migration is stopped or paused'
+          description: 'Nothing is copied, and the journal records neither a rollback nor a later wave.'
+          runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorconnectorstopped
       - alert: MirrorBoundaryNotReached
         expr: 'count by (namespace, job) (flinkmm2_lag_records > 0 unless on (namespace, job, topic, partition) flinkmm2_first_copied_offset) > 0'
         for: 15m

@@ -653,6 +653,94 @@ tests:
       - eval_time: 8m
         alertname: MirrorTooManyRepeated
         exp_alerts: []
+  - name: 'MirrorOldJobRunning: in one round'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_disrupted{job="mm2",namespace="mm2",cause="job-running"}', values: '0x5 1 0x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorOldJobRunning
+        exp_alerts:
+          - exp_labels: {job: 'mm2', namespace: 'mm2', severity: 'critical'}
+            exp_annotations:
+              summary: 'The old Flink job runs again'
+              description: 'The job and the connector both write to the target, so every record is duplicated.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirroroldjobrunning'
+  - name: 'MirrorOldJobRunning: another cause'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_disrupted{job="mm2",namespace="mm2",cause="job-running"}', values: '0x30'}
+      - {series: 'flinkmm2_disrupted{job="mm2",namespace="mm2",cause="connector-stopped"}', values: '1x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorOldJobRunning
+        exp_alerts: []
+  - name: 'MirrorOtherWriter: in one round'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_disrupted{job="mm2",namespace="mm2",cause="other-writer"}', values: '0x5 1 0x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorOtherWriter
+        exp_alerts:
+          - exp_labels: {job: 'mm2', namespace: 'mm2', severity: 'critical'}
+            exp_annotations:
+              summary: 'Another producer writes to the target'
+              description: 'The target received records that are not copies in the last 30 minutes. The old Flink job may run at another address.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorotherwriter'
+  - name: 'MirrorOtherWriter: another cause'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_disrupted{job="mm2",namespace="mm2",cause="other-writer"}', values: '0x30'}
+      - {series: 'flinkmm2_disrupted{job="mm2",namespace="mm2",cause="connector-stopped"}', values: '1x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorOtherWriter
+        exp_alerts: []
+  - name: 'MirrorConnectorDeleted: in every round'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_disrupted{job="mm2",namespace="mm2",cause="connector-deleted"}', values: '0x5 1x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorConnectorDeleted
+        exp_alerts:
+          - exp_labels: {job: 'mm2', namespace: 'mm2', severity: 'critical'}
+            exp_annotations:
+              summary: 'The connector of the migration was deleted'
+              description: 'Nothing is copied, and the journal records no rollback.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorconnectordeleted'
+  - name: 'MirrorConnectorDeleted: another cause, and one round of its own'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_disrupted{job="mm2",namespace="mm2",cause="connector-deleted"}', values: '0x19 1 0x10'}
+      - {series: 'flinkmm2_disrupted{job="mm2",namespace="mm2",cause="connector-stopped"}', values: '1x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorConnectorDeleted
+        exp_alerts: []
+  - name: 'MirrorConnectorStopped: in every round'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_disrupted{job="mm2",namespace="mm2",cause="connector-stopped"}', values: '0x5 1x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorConnectorStopped
+        exp_alerts:
+          - exp_labels: {job: 'mm2', namespace: 'mm2', severity: 'critical'}
+            exp_annotations:
+              summary: 'The connector of the migration is stopped or paused'
+              description: 'Nothing is copied, and the journal records neither a rollback nor a later wave.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorconnectorstopped'
+  - name: 'MirrorConnectorStopped: another cause, and one round of its own'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_disrupted{job="mm2",namespace="mm2",cause="connector-stopped"}', values: '0x19 1 0x10'}
+      - {series: 'flinkmm2_disrupted{job="mm2",namespace="mm2",cause="job-running"}', values: '1x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorConnectorStopped
+        exp_alerts: []
   - name: 'MirrorBoundaryNotReached: records wait, and none is there'
     interval: 1m
     input_series:

@@ -132,7 +132,7 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 		return errors.Join(err, printErr)
 	}
 	switch {
-	case errors.Is(err, migration.ErrNotProven) && isIdle(done.Proof):
+	case errors.Is(err, migration.ErrNotProven) && isIdle(done.Proof) && !errors.Is(err, migration.ErrDisrupted):
 		a.note("next: %s, when the source has new records", a.command("cutover"))
 		return printedError{err}
 	case err != nil:
@@ -281,6 +281,8 @@ func lastScreen(w io.Writer, done *workspace.CutoverResult, dir string) {
 
 	verdict := "The cutover is not proven."
 	switch {
+	case done.Proof != nil && len(done.Proof.Disruptions) > 0:
+		verdict = "The cutover is disrupted."
 	case isIdle(done.Proof):
 		verdict = "The source has had no new records since the stop, so the cutover is not proven yet."
 	case done.Stage == migration.StageProven && len(done.NotReplaced()) == 0:
@@ -351,6 +353,8 @@ func (a *app) cutoverFailure(ctx context.Context, f cutoverFlags, done *migratio
 		next, when = []string{"cutover", "--approve", done.Plan.Digest}, ", after you have reviewed the plan"
 	case errors.Is(err, migration.ErrJobFailed):
 		next, when = []string{"cutover", "--dry-run"}, ", after you have restarted the job, and set flink.job and flink.rest if they have changed"
+	case errors.Is(err, migration.ErrDisrupted):
+		next, when = []string{"cutover"}, afterDisruption
 	case errors.Is(err, errStopUnseen):
 		err, next, when = errStopUnseen, append(next, "--savepoint", "PATH"), ", with the path that flink stop prints"
 	case done.Stage == migration.StageStarted && exitStatus(err) == migration.ExitNotProven:

@@ -29,9 +29,12 @@ func (a *app) acceptCommand() *cobra.Command {
 	cmd := a.step("accept", "Check the acceptance criteria, to sign off the migration",
 		`accept checks a started migration against the acceptance criteria: all offsets were
 imported and read back, copying began at the cutover offsets, no record is missing, the
-connector is running and caught up, the image is the agreed one, a restart was survived,
-there are no companion connectors, nothing but records is synchronized, and topics and
-records are as before.
+connector is running and caught up, it is the only writer, the image is the agreed one, a
+restart was survived, there are no companion connectors, nothing but records is
+synchronized, and topics and records are as before.
+
+cutover does not restart the workers. After it, prove a restart with watch --mark-restart
+and watch --after-restart, or attest one.
 
 Each criterion is shown (by an observation), attested (by you, under acceptance in the
 migration file), or not proven. This command does not waive findings: the accept section
@@ -43,7 +46,7 @@ groups and MirrorMaker's own topics with the state that the start command record
 journal.
 
 It writes state.dir/acceptance.json and changes nothing on the clusters. It exits with
-status 8 if any criterion is not proven.`,
+status 8 if any criterion is not proven, and its last lines say what to do.`,
 		"flinkmm2 -f migration.yaml report",
 		func(ctx context.Context) error { return a.accept(ctx, between, proofPath) })
 	cmd.Flags().DurationVar(&between, "between", between, "the time between the two samples of the connector")
@@ -80,8 +83,14 @@ func (a *app) accept(ctx context.Context, between time.Duration, proofPath strin
 		if !errors.Is(verdict, migration.ErrNotProven) {
 			return verdict
 		}
-		// The table already shows why.
 		err = fmt.Errorf("accept: %w: %d of %d criteria", migration.ErrNotProven, len(notProven(list)), len(list.Points))
+		if errors.Is(verdict, migration.ErrDisrupted) {
+			return &hint.NextError{Err: fmt.Errorf("%w%s", err, remainingSteps(list)), Next: watchAgain, When: afterDisruption}
+		}
+		// Without a proof of every record, most criteria are open for that one reason, which the hint names.
+		if !slices.Contains(notProven(list), migration.AcceptNothingMissing) {
+			err = fmt.Errorf("%w%s", err, remainingSteps(list))
+		}
 		if hinted, ok := errors.AsType[*hint.NextError](verdict); ok {
 			return &hint.NextError{Err: err, Next: hinted.Next, When: hinted.When}
 		}
@@ -99,6 +108,24 @@ func notProven(list *migration.AcceptanceList) (out []migration.AcceptanceID) {
 	return out
 }
 
+// remainingSteps says what each open criterion needs.
+func remainingSteps(list *migration.AcceptanceList) string {
+	var steps, attestations strings.Builder
+	for _, p := range list.Points {
+		if p.State != migration.NotProven {
+			continue
+		}
+		fmt.Fprintf(&steps, "\n  %s: %s\n    -> %s", p.ID, escape.Line(p.Open[0]), escape.Line(p.Next))
+		if p.ID.Attestable() && strings.Contains(p.Next, "attest") {
+			fmt.Fprintf(&attestations, "\n  %s: {value: \"\", by: \"\", reason: \"\"}", p.ID)
+		}
+	}
+	if attestations.Len() > 0 {
+		steps.WriteString("\nto attest a criterion, add its line to the migration file and fill it in:\nacceptance:" + attestations.String())
+	}
+	return steps.String()
+}
+
 // acceptanceHint names the next command: the missing step, or the attestations to add.
 func acceptanceHint(list *migration.AcceptanceList, err error) error {
 	open := notProven(list)
@@ -112,7 +139,7 @@ func acceptanceHint(list *migration.AcceptanceList, err error) error {
 	switch {
 	case first.ID == migration.AcceptImported && len(first.Evidence) == 0:
 		return notStarted(err)
-	case slices.Contains(open, migration.AcceptNothingMissing), slices.Contains(open, migration.AcceptRunning):
+	case slices.Contains(open, migration.AcceptNothingMissing), slices.Contains(open, migration.AcceptRunning), slices.Contains(open, migration.AcceptOneWriter):
 		return &hint.NextError{Err: err, Next: watchAgain}
 	case len(open) == 1 && open[0] == migration.AcceptRestart:
 		return &hint.NextError{Err: err, Next: []string{"watch", "--mark-restart"}, When: ", then restart the workers and run watch --after-restart; or attest the restart under acceptance.restart"}

@@ -20,6 +20,10 @@ of the clusters, the workers, Flink and state.dir/journal.jsonl; it does not rel
 which command ran last. If there is no plan, it shows whether the connector exists.
 After a successful proof, it uses the proofs and the acceptance list to say what remains.
 
+After the start, it reports an old job that runs again, a connector that was deleted,
+stopped or paused, and another producer that the last proof found. It then exits with
+status 4.
+
 It also shows two kinds of deadline, each with its cause: until when the plan can be
 started without losing records, and until when each rollback method works. A deadline
 that cannot be determined is marked as such.
@@ -36,15 +40,12 @@ or a task is FAILED.`,
 				return err
 			}
 			defer s.Close()
-			status, err := s.Status(ctx)
+			status, err := workspaceOf(s).Status(ctx)
 			if err != nil {
 				return err
 			}
 			if status.Stage == migration.StageApplied && slices.Contains(status.Next.Command, "start") {
 				status.Next = migration.NextStep{Command: []string{"show"}, Why: readFirst}
-			}
-			if status.Failure == migration.FailureConnector {
-				status.Next.Why = a.names().Fill(status.Next.Why)
 			}
 			if err := a.printValue(status, func(w io.Writer) { a.statusTable(w, status) }); err != nil {
 				return err

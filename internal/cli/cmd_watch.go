@@ -44,6 +44,11 @@ acknowledges them: --acknowledge-duplicates N --reason WHY. That records your na
 the journal, raises the limit to exactly N, and watches again. Missing, altered or
 reordered records cannot be acknowledged.
 
+watch also reports what disrupts the cutover: an old job that runs again, new records of
+another producer on the target, and a connector that was deleted, stopped or paused. It
+then exits with status 4, even if every record is proven. After a rollback, and during
+the stop for a later wave, none of these is reported.
+
 --until sets where the comparison ends: boundary after the first record of each
 partition, records=N after N records, and caught-up when the lag is zero. --within
 always limits the time. The proof records which end was used.
@@ -67,12 +72,12 @@ state.dir/proof-0-of-4.json and so on, which proof merge combines.
 
 --follow keeps verifying during the rollback window. Every minute (--every) it reads on
 to the source's end offset and replaces proof.json. --bytes-per-second limits the load
-on the clusters. It exits with status 7 at the first round that fails. Otherwise it ends
-after --for, or when the attested rollbackWindow has passed since the start. Add --resume
-to continue after a kill.
+on the clusters. It exits with status 7 at the first round that fails. A disruption is
+reported in each round, and does not end it. It ends after --for, or when the attested
+rollbackWindow has passed since the start. Add --resume to continue after a kill.
 
 --metrics-addr :9464 serves Prometheus metrics on /metrics while watch runs: offsets, lag,
-outcomes, Connect's stored offsets and their age, and failed requests by cause. Offsets
+outcomes, disruptions, Connect's stored offsets and their age, and failed requests. Offsets
 and lag by partition are updated in each round of --follow. Before it exits, watch waits
 up to two minutes for a final scrape. The endpoint has no authentication, and it reveals
 topic names.
@@ -143,8 +148,30 @@ func (a *app) printRound(p *migration.Proof, _ error) error {
 	if a.metrics != nil {
 		a.metrics.Proof(p)
 	}
-	a.note("%s %s: %s, %d copied, missing %d, pending %d, duplicates %d", p.CreatedAt, p.Outcome, english.Count(p.Records, "record"), p.Copied, p.Missing, p.Pending, p.Repeated)
+	a.note("%s %s: %s, %d copied, missing %d, pending %d, duplicates %d%s", p.CreatedAt, outcomeLabel(p), english.Count(p.Records, "record"), p.Copied, p.Missing, p.Pending, p.Repeated, otherRecords(p))
+	for _, d := range p.Disruptions {
+		a.note("warning: %s", escape.Line(d.Detail))
+	}
 	return nil
+}
+
+// outcomeLabel keeps the proof of a disrupted cutover from reading as a plain success.
+func outcomeLabel(p *migration.Proof) string {
+	if len(p.Disruptions) > 0 {
+		return fmt.Sprintf("disrupted (%s)", p.Outcome)
+	}
+	return p.Outcome
+}
+
+// otherRecords continues a list of counts with the target's records that are not copies, if it has any.
+func otherRecords(p *migration.Proof) (text string) {
+	if p.Foreign > 0 {
+		text += fmt.Sprintf(", foreign %d", p.Foreign)
+	}
+	if p.Older > 0 {
+		text += fmt.Sprintf(", could not be counted %d", p.Older)
+	}
+	return text
 }
 
 // printProof prints a proof, which may be nil, and returns its verdict.
@@ -161,7 +188,7 @@ func (a *app) printProof(proof *migration.Proof, verdict error) error {
 
 // afterWatch prints the next step, or adds it to the verdict.
 func (a *app) afterWatch(o workspace.WatchOptions, proof *migration.Proof, verdict error) error {
-	unproven := exitStatus(verdict) == migration.ExitNotProven && !errors.As(verdict, new(*hint.NextError))
+	unproven := exitStatus(verdict) == migration.ExitNotProven && !errors.As(verdict, new(*hint.NextError)) && !errors.Is(verdict, migration.ErrDisrupted)
 	switch {
 	case unproven && proof == nil && !errors.As(verdict, new(*migration.RefusedError)): // the journal records no start
 		return notStarted(verdict)
@@ -212,18 +239,15 @@ func proofTable(w io.Writer, p *migration.Proof, most int) {
 			fmt.Fprintf(w, "task %d: %s -> %s, %s\n", t.ID, cmp.Or(t.Before, "none"), t.After, how)
 		}
 	}
-	older, about := "", ""
+	about := ""
 	if p.Shard != nil {
 		about = fmt.Sprintf("shard %s, ", p.Shard)
 	}
 	if p.Until != (migration.Until{}) {
 		about += fmt.Sprintf("until %s, ", p.Until)
 	}
-	if p.Older > 0 {
-		older = fmt.Sprintf(", could not be counted %d", p.Older)
-	}
 	fmt.Fprintf(w, "\n%s: %s%s, %s, %d copied, missing %d, altered %d, out of order %d, duplicates %d%s, accepted as lost %d\nplan %s\n",
-		p.Outcome, about, english.Count(len(p.Partitions), "partition"), english.Count(p.Records, "record"), p.Copied, p.Missing, p.Altered, p.OutOfOrder, p.Repeated, older, p.Lost, p.Plan)
+		outcomeLabel(p), about, english.Count(len(p.Partitions), "partition"), english.Count(p.Records, "record"), p.Copied, p.Missing, p.Altered, p.OutOfOrder, p.Repeated, otherRecords(p), p.Lost, p.Plan)
 }
 
 // watchFlags are the flags of watch.

@@ -48,6 +48,8 @@ func notStarted(err error) error {
 
 const readFirst = "review the plan, then start it with the digest that the show command prints"
 
+const afterDisruption = ", after you fix what disrupts the cutover"
+
 // errInterrupted reports that a signal ended a command. It does not change the exit status, which
 // still distinguishes a write with an unknown outcome from an interrupted read.
 var errInterrupted = errors.New("interrupted")
@@ -180,7 +182,7 @@ func (a *app) hintFor(command string, err error) string {
 		return a.names().Fill("`kafka-consumer-groups.sh --bootstrap-server <SOURCE> --list`") + " shows the groups; the offsets may also have expired: " + flinkstate.OffsetExpiry
 	case errors.As(err, &unread):
 		return a.names().Fill(unread.hint())
-	case command == "status" && (errors.Is(err, migration.ErrProofFailed) || errors.Is(err, migration.ErrNoProgress) || errors.Is(err, migration.ErrTooManyDuplicates)):
+	case command == "status" && (errors.Is(err, migration.ErrDisrupted) || errors.Is(err, migration.ErrProofFailed) || errors.Is(err, migration.ErrNoProgress) || errors.Is(err, migration.ErrTooManyDuplicates)):
 		return "" // status has printed what to do
 	case command == "audit": // the migration may be long gone
 		return ""
@@ -188,10 +190,12 @@ func (a *app) hintFor(command string, err error) string {
 		return a.again(command) + ", after the lock holder has finished; if it was killed, first run " + a.command("unlock")
 	case errors.Is(err, lock.ErrLocked):
 		return a.again(command) + ", after the lock holder has finished"
+	case errors.Is(err, migration.ErrDisrupted):
+		return a.command("watch") + afterDisruption + "; or " + a.command("rollback")
 	case errors.Is(err, migration.ErrProofFailed), errors.Is(err, migration.ErrProgressWithoutRecords):
 		return a.command("rollback")
 	case errors.As(err, &duplicates):
-		return a.command(duplicates.Command()...) + ", if the consumers tolerate the duplicates; otherwise " + a.command("rollback")
+		return a.command(duplicates.Command()...) + ", if the old job does not run again and the consumers tolerate the duplicates; otherwise " + a.command("rollback")
 	case errors.Is(err, migration.ErrNoProgress):
 		return a.command("watch") + ", after you check the worker's log; or " + a.command("rollback")
 	case errors.Is(err, migration.ErrNotProven):

@@ -14,6 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 )
 
@@ -24,7 +25,8 @@ import (
 //	job catch-up             waits until it has copied everything
 //	job load                 from now on, records arrive in orders-1
 //	job savepoint|stop       as the flink program does: $SAVEPOINT
-//	job restore SAVEPOINT    starts it again, with a new id: $JOB
+//	job restore [SAVEPOINT]  starts it again with a new id, by default from the plan's savepoint: $JOB
+//	job cancel               cancels it
 //	job stop-when-asked      stops it once the program has begun to wait for that
 //	job stop-after-signal    stops it once the program has been interrupted
 //	job produce-after-savepoint  five records arrive once the job has written a savepoint
@@ -66,9 +68,15 @@ func jobCommand(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Check(err)
 		ts.Setenv("SAVEPOINT", location)
 	case "restore":
-		usage(ts, false, len(args) == 2, "job restore SAVEPOINT")
+		if len(args) == 1 {
+			plan, err := session.ReadPlan(ts.MkAbs("state"))
+			ts.Check(err)
+			args = append(args, plan.Body.Savepoint.Location)
+		}
 		ts.Check(s.job.Restore(s.t.Context(), args[1]))
 		ts.Setenv("JOB", s.job.JobID())
+	case "cancel":
+		s.job.Cancel()
 	case "catch-up":
 		ts.Check(s.job.CatchUp(s.t.Context()))
 	case "load":

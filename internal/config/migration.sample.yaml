@@ -200,7 +200,8 @@ accept: []
 #    by: ana
 
 # For flinkmm2 accept, after the cutover: attest the criteria that cannot be observed. They are
-# first-record (for partitions without a record since C), image, restart, no-synchronisation
-# and as-before. An attestation never overrides an observation, such as a missing record.
+# first-record (for partitions without a record since C), one-writer, image, restart,
+# no-synchronisation and as-before. An attestation never overrides an observation, such as a
+# missing record.
 # acceptance:
 #   restart: {value: "all workers replaced one by one", by: li, reason: "lag went back to 0, dashboard of 14:05"}

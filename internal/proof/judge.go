@@ -178,8 +178,8 @@ func (p *partition) reportOf(o *Options, r Result, moved bool) PartitionReport {
 	report := PartitionReport{
 		Source: p.Source, Target: p.Target, Next: p.Next, End: p.End, TargetEnd: p.TargetEnd,
 		SourceRead: place(p.source.position), TargetRead: place(p.target.position), SourceExpired: p.expired,
-		Unread: p.unreadOffsets(),
-		Moved:  moved, Lag: r.Lag, Waits: r.Waits, First: r.First, Counts: r.Counts, Examples: r.Examples,
+		Unread: p.unreadOffsets(), Compacted: p.source.compacted && p.cmp.removed > 0,
+		Moved: moved, Lag: r.Lag, Waits: r.Waits, First: r.First, Counts: r.Counts, Examples: r.Examples,
 	}
 	report.Outcome, report.Reason = p.verdict(o, r.Counts, moved)
 	complete := report.Outcome == PartitionProven || report.Outcome == PartitionNothingToCopy

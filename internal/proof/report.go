@@ -85,6 +85,8 @@ type PartitionReport struct {
 	// SourceExpired is how many offsets from C to the end were gone before they
 	// could be read. They may or may not have held records.
 	SourceExpired int64 `json:"sourceExpired"`
+	// Compacted says that compaction had removed source records, whose copies count as foreign.
+	Compacted bool `json:"compacted,omitempty"`
 	// Moved says whether any record of the source was seen on the target.
 	Moved bool `json:"moved"`
 	// Lag is how many readable source records, those read beyond the end

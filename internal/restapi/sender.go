@@ -34,6 +34,14 @@ const (
 	UntilEnd               // until the context's deadline; without one, as Patiently
 )
 
+type withoutRetries struct{}
+
+// WithoutRetries returns a context whose requests are not retried after a pause. It is for a server
+// that may be gone for good.
+func WithoutRetries(ctx context.Context) context.Context {
+	return context.WithValue(ctx, withoutRetries{}, true)
+}
+
 // A Policy bounds the pauses between the attempts of one request.
 type Policy struct {
 	// MinPause is the first pause. Each later pause doubles, up to MaxPause.
@@ -139,7 +147,7 @@ func (s *Sender) ReadError(resp *http.Response) []byte {
 // and if so schedules and returns the pause before it. retryAfter is the pause that the
 // server asked for, or 0. If Check asks for a retry without Backoff, there is no pause.
 func (s *Sender) Backoff(ctx context.Context, kind Retry, retryAfter time.Duration) (time.Duration, bool) {
-	if kind == Never || kind == Quickly && s.quick == quickRetries {
+	if kind == Never || kind == Quickly && s.quick == quickRetries || ctx.Value(withoutRetries{}) != nil {
 		return 0, false
 	}
 	if kind == Quickly {

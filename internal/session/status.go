@@ -91,7 +91,7 @@ func (s *Session) afterProof(plan *offsetmap.Plan, status *migration.Status, ope
 	switch {
 	case restart != nil && !restart.ShowsEveryRecord():
 		return migration.NextStep{Command: afterRestart, Why: "the proof of the restart ended with " + restart.Outcome}
-	case restart != nil && restart.Err() != nil && !attested:
+	case restart != nil && restart.Outcome != "proven" && !attested:
 		return migration.NextStep{Command: afterRestart, Why: "the proof of the restart ended with " + restart.Outcome + "; if the restart cannot be proven, attest it under acceptance.restart"}
 	case len(open) > 0:
 		return migration.NextStep{Command: []string{"watch", "--until", "caught-up"}, Why: "the last proof ended with " + slices.Min(slices.Collect(maps.Values(open)))}

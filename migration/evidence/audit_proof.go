@@ -81,6 +81,13 @@ func (a *audit) proofPoint() AuditPoint {
 	if !p.ShowsEveryRecord() && !limited.ShowsEveryRecord() { // the restart is a criterion of the acceptance list
 		f.addUnknown("the proof's outcome is %s", p.Outcome)
 	}
+	for _, d := range p.Disruptions {
+		if a.timeline.rollback == nil {
+			f.addUnknown("when the proof was made, %s", d.Detail)
+		} else {
+			f.addEvidence("before the rollback, %s", d.Detail)
+		}
+	}
 	if e := history.ProofsIn(a.entries, p.Connector, p.Plan).Acknowledged; e != nil {
 		f.addEvidence("at %s %s acknowledged %s", offsetmap.At(e.At), e.Approved, e.Detail)
 	}
@@ -182,6 +189,7 @@ func (a *audit) acceptancePoint() AuditPoint {
 	for _, want := range migration.AcceptanceIDs() {
 		i := slices.IndexFunc(list.Points, func(p migration.Criterion) bool { return p.ID == want })
 		switch {
+		case i < 0 && want == migration.AcceptOneWriter && len(list.Points) == len(migration.AcceptanceIDs())-1: // a list of an earlier release
 		case i < 0:
 			f.addViolation("the acceptance list has no criterion %s", want)
 		case list.Points[i].State == migration.NotProven:

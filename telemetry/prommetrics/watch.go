@@ -30,6 +30,7 @@ type Watch struct {
 	boundary, first, stored       *prometheus.GaugeVec // by topic and partition
 	lag, unread, storedAge        *prometheus.GaugeVec
 	lastPoll, plan, maxDuplicates *prometheus.GaugeVec   // without labels: not served until they are known
+	disrupted                     *prometheus.GaugeVec   // by cause
 	errors                        *prometheus.CounterVec // by meaning
 
 	changed map[offsetmap.TopicPartition]storedSince
@@ -55,6 +56,7 @@ func NewWatch(now func() time.Time) *Watch {
 		lastPoll:      gauges("stored_offset_timestamp_seconds", "When Connect last answered with its stored offsets."),
 		plan:          gauges("plan_partitions", "Partitions of the plan that are watched."),
 		maxDuplicates: gauges("max_duplicates", "Number of duplicates that the plan's attestation allows."),
+		disrupted:     gauges("disrupted", "Whether the last proof found the cutover disrupted, by cause.", "cause"),
 		errors: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "flinkmm2_connect_request_errors_total", Help: "Failed request attempts to Kafka Connect, by cause.",
 		}, []string{"meaning"}),
@@ -62,7 +64,7 @@ func NewWatch(now func() time.Time) *Watch {
 	for _, one := range causes {
 		m.errors.WithLabelValues(one.name) // start at 0, so that the first increase is visible
 	}
-	m.registry.MustRegister(m.boundary, m.first, m.stored, m.storedAge, m.lag, m.unread, m.lastPoll, m.plan, m.maxDuplicates, m.errors)
+	m.registry.MustRegister(m.boundary, m.first, m.stored, m.storedAge, m.lag, m.unread, m.lastPoll, m.plan, m.maxDuplicates, m.disrupted, m.errors)
 	return m
 }
 
@@ -92,6 +94,13 @@ func (m *Watch) Proof(p *migration.Proof) {
 	m.count(p.ProofCounts)
 	if p.Bearable != nil {
 		m.maxDuplicates.WithLabelValues().Set(float64(p.Bearable.MaxDuplicates))
+	}
+	for _, cause := range migration.DisruptionCauses() {
+		value := 0.0
+		if p.Disruptions.Has(cause) {
+			value = 1
+		}
+		m.disrupted.WithLabelValues(string(cause)).Set(value)
 	}
 	m.lastProof.WithLabelValues().Set(float64(p.CreatedAt.Unix()))
 	m.plan.WithLabelValues().Set(float64(len(p.Partitions)))

@@ -61,6 +61,19 @@ func TestPartitionsAboveTheBoundAreAddedUpByTopic(t *testing.T) {
 	}
 }
 
+func TestDisruptedIsOneOnlyWhileTheLastProofHasTheCause(t *testing.T) {
+	t.Parallel()
+	m := NewWatch(time.Now)
+	for _, cause := range migration.DisruptionCauses() {
+		m.Proof(&migration.Proof{Disruptions: migration.Disruptions{{Cause: cause}}})
+		for _, other := range migration.DisruptionCauses() {
+			if got := testutil.ToFloat64(m.disrupted.WithLabelValues(string(other))); (got == 1) != (other == cause) {
+				t.Errorf("after a proof with %s, the gauge of %s is %v", cause, other, got)
+			}
+		}
+	}
+}
+
 // A watch that ends at a fault waits for a scrape, or its last metrics would be lost.
 func TestTheLastProofWaitsUntilItIsRead(t *testing.T) {
 	t.Parallel()

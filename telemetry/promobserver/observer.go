@@ -7,11 +7,12 @@
 //
 // One observer serves any number of migrations. Every metric has the label connector:
 //
-//	flinkmm2_steps_running{step}                  gauge
-//	flinkmm2_step_duration_seconds{step,outcome}  histogram
-//	flinkmm2_journal_entries_total{act,phase}     counter
-//	flinkmm2_last_proof_proven{plan,shard}        gauge, 1 or 0
-//	flinkmm2_last_proof_records{plan,shard,state} gauge
+//	flinkmm2_steps_running{step}                    gauge
+//	flinkmm2_step_duration_seconds{step,outcome}    histogram
+//	flinkmm2_journal_entries_total{act,phase}       counter
+//	flinkmm2_last_proof_proven{plan,shard}          gauge, 1 or 0
+//	flinkmm2_last_proof_records{plan,shard,state}   gauge
+//	flinkmm2_last_proof_disrupted{plan,shard,cause} gauge, 1 or 0
 //
 // Proof metrics are labelled by plan and shard, so one wave's success never hides another
 // wave's failure. No label contains a topic or a partition.
@@ -28,9 +29,9 @@ import (
 
 // Observer is a [migration.Observer] and a [prometheus.Collector].
 type Observer struct {
-	running, proven, records *prometheus.GaugeVec
-	duration                 *prometheus.HistogramVec
-	entries                  *prometheus.CounterVec
+	running, proven, records, disrupted *prometheus.GaugeVec
+	duration                            *prometheus.HistogramVec
+	entries                             *prometheus.CounterVec
 }
 
 var _ migration.Observer = (*Observer)(nil)
@@ -49,11 +50,14 @@ func New() *Observer {
 			Name: "flinkmm2_journal_entries_total", Help: "Entries written to the journal.",
 		}, []string{"connector", "act", "phase"}),
 		proven: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "flinkmm2_last_proof_proven", Help: "Whether the outcome of the last proof was proven.",
+			Name: "flinkmm2_last_proof_proven", Help: "Whether the last proof was proven, and found no disruption.",
 		}, []string{"connector", "plan", "shard"}),
 		records: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "flinkmm2_last_proof_records", Help: "Records as the last proof counted them.",
 		}, []string{"connector", "plan", "shard", "state"}),
+		disrupted: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "flinkmm2_last_proof_disrupted", Help: "Whether the last proof found the cutover disrupted, by cause.",
+		}, []string{"connector", "plan", "shard", "cause"}),
 	}
 }
 
@@ -82,6 +86,13 @@ func (o *Observer) Compared(_ context.Context, p *migration.Proof) {
 		proven = 1
 	}
 	o.proven.WithLabelValues(p.Connector, p.Plan, shard).Set(proven)
+	for _, cause := range migration.DisruptionCauses() {
+		value := 0.0
+		if p.Disruptions.Has(cause) {
+			value = 1
+		}
+		o.disrupted.WithLabelValues(p.Connector, p.Plan, shard, string(cause)).Set(value)
+	}
 	for state, n := range map[string]int64{
 		"copied": p.Copied, "missing": p.Missing, "altered": p.Altered, "out-of-order": p.OutOfOrder, "early": p.Early,
 		"pending": p.Pending, "unprovable": p.Unprovable, "repeated": p.Repeated, "foreign": p.Foreign, "older": p.Older,
@@ -112,5 +123,5 @@ func (o *Observer) Collect(to chan<- prometheus.Metric) {
 }
 
 func (o *Observer) vectors() []*prometheus.MetricVec {
-	return []*prometheus.MetricVec{o.running.MetricVec, o.duration.MetricVec, o.entries.MetricVec, o.proven.MetricVec, o.records.MetricVec}
+	return []*prometheus.MetricVec{o.running.MetricVec, o.duration.MetricVec, o.entries.MetricVec, o.proven.MetricVec, o.records.MetricVec, o.disrupted.MetricVec}
 }

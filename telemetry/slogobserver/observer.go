@@ -65,6 +65,9 @@ func (o *Observer) Compared(ctx context.Context, p *migration.Proof) {
 	if p.Shard != nil {
 		log = log.With("shard", p.Shard.String())
 	}
+	if len(p.Disruptions) > 0 {
+		log = log.With("disruptions", p.Disruptions)
+	}
 	log.Log(ctx, level, "compared", "outcome", p.Outcome, "records", p.Records, "copied", p.Copied,
 		"missing", p.Missing, "altered", p.Altered, "outOfOrder", p.OutOfOrder, "repeated", p.Repeated)
 }

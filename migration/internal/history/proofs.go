@@ -26,19 +26,26 @@ type Proofs struct {
 	TopicIDs map[string]offsetmap.TopicID
 	// duplicates is the highest count of each shard, of proofs that found every record.
 	duplicates map[string]int64
+	// Foreign is the highest count of each shard of the records that another producer wrote.
+	Foreign map[string]int64
+	// writing has the shards in which the last proof that read all those records found new ones.
+	writing map[string]bool
 	// Acknowledged is the last acknowledgement of duplicates, or nil.
 	Acknowledged *journal.Entry
 }
 
 // ProofsIn summarizes the proofs that the journal holds for one connector and plan.
 func ProofsIn(entries []journal.Entry, connector, digest string) Proofs {
-	h := Proofs{Added: map[offsetmap.TopicPartition]journal.AddedPartition{}, duplicates: map[string]int64{}}
+	h := Proofs{Added: map[offsetmap.TopicPartition]journal.AddedPartition{}, duplicates: map[string]int64{}, Foreign: map[string]int64{}, writing: map[string]bool{}}
 	for _, e := range entries {
 		if e.Connector != connector || e.Plan != digest {
 			continue
 		}
 		for _, p := range e.Added {
 			h = h.with(p)
+		}
+		if e.Foreign > 0 {
+			h.addForeign(e)
 		}
 		switch {
 		case e.Act == journal.OpAcknowledge && e.Phase == journal.PhaseDone && e.Duplicates <= h.Counted():
@@ -69,6 +76,28 @@ func (h Proofs) with(p journal.AddedPartition) Proofs {
 		h.TopicIDs[p.Topic] = p.TopicID
 	}
 	return h
+}
+
+// OtherWriter is the cause of a disruption by another producer's records.
+const OtherWriter = "other-writer"
+
+func (h Proofs) addForeign(e journal.Entry) {
+	switch {
+	case slices.Contains(e.Disruptions, OtherWriter):
+		h.writing[e.Shard] = true
+	case e.Foreign < h.Foreign[e.Shard]: // the proof has not read as far as an earlier one
+	case e.Shard == "":
+		clear(h.writing)
+	default:
+		delete(h.writing, e.Shard)
+	}
+	h.Foreign[e.Shard] = max(h.Foreign[e.Shard], e.Foreign)
+}
+
+// OtherWriters returns the most records of other producers that a proof, or the shards of one, have
+// counted, and whether the last proof found new ones.
+func (h Proofs) OtherWriters() (records int64, writing bool) {
+	return highestSum(h.Foreign), len(h.writing) > 0
 }
 
 // ProvenEnd returns the offset up to which an added partition of the topic with the given
@@ -110,9 +139,12 @@ func countedDuplicates(e journal.Entry) int64 {
 }
 
 // Counted is the most duplicates that a proof, or the shards of one, have counted.
-func (h Proofs) Counted() (most int64) {
+func (h Proofs) Counted() int64 { return highestSum(h.duplicates) }
+
+// highestSum adds up the counts of the shards of each split, and returns the highest sum.
+func highestSum(byShard map[string]int64) (most int64) {
 	sums := map[string]int64{}
-	for shard, n := range h.duplicates {
+	for shard, n := range byShard {
 		_, of, _ := strings.Cut(shard, "/") // empty for the whole plan
 		sums[of] += n
 		most = max(most, sums[of])
