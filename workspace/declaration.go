@@ -211,7 +211,7 @@ func (d *Declaration) discover(ctx context.Context, created string) (discovered,
 	if err != nil {
 		return discovered{}, nil, err
 	}
-	defer os.RemoveAll(dir)
+	defer func() { _ = os.RemoveAll(dir) }() // nothing reads a directory that is left
 	setup := d.setup()
 	setup.Connector = cmp.Or(setup.Connector, created) // the job may have another name by now
 	n := newInitializer(filepath.Join(dir, "migration.yaml"), setup, d.o)

@@ -155,7 +155,12 @@ func (a *app) dryRun(ctx context.Context, s *session.Session, f cutoverFlags) er
 	} else if err != nil {
 		return a.cutoverFailure(ctx, f, &migration.CutoverResult{}, err)
 	}
-	if err := a.printValue(cutoverDocument{Stage: migration.StageDrafted, Draft: draft}, func(w io.Writer) { tables.Draft(w, draft) }); err != nil {
+	if err := a.printValue(cutoverDocument{Stage: migration.StageDrafted, Draft: draft}, func(w io.Writer) {
+		if a.chart != nil { // the approver has no file to read it in
+			configLines(w, s.Config)
+		}
+		tables.Draft(w, draft)
+	}); err != nil {
 		return err
 	}
 	a.next("cutover", "--approve", draft.Digest)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -14,10 +15,12 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/workspace"
@@ -182,6 +185,14 @@ func (a *app) awaitLocks(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, leaseExpiry)
 		defer cancel()
 		s.AwaitLocks(ctx)
+	}
+}
+
+// configLines prints a connector's config without its secrets.
+func configLines(w io.Writer, config connectrest.Config) {
+	shown := config.Redacted()
+	for _, key := range slices.Sorted(maps.Keys(shown)) {
+		tables.Line(w, "config", key+"="+shown[key])
 	}
 }
 
