@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/assess"
+	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -15,12 +16,12 @@ import (
 // assessRunningJob compares the input and the output of the running job, and returns the findings that
 // only this comparison can give before the stop. It needs a Flink server that reports metrics.
 // It also returns [preflight.Question.LargestRecords].
-func (m *Migration) assessRunningJob(ctx context.Context, req PlanRequest, topics []string) ([]offsetmap.Finding, map[string]map[string]int) {
+func (m *Migration) assessRunningJob(ctx context.Context, req PlanRequest, config connectrest.Config, topics []string) ([]offsetmap.Finding, map[string]map[string]int) {
 	result := req.Assessment
 	if server, ok := m.flink.(assess.Flink); result == nil && ok {
 		names := map[string]string{}
 		for _, topic := range topics {
-			if name, err := preflight.TargetTopic(m.connectorConfig, topic); err == nil {
+			if name, err := preflight.TargetTopic(config, topic); err == nil {
 				names[topic] = name
 			}
 		}

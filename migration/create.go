@@ -11,6 +11,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/kube/strimzi"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -35,6 +36,10 @@ type Created struct {
 // Create never changes any other existing connector. It succeeds if that connector is
 // STOPPED and has the same config, so Create can be run again.
 //
+// With [WithConnectorResource], Create creates the connector only if the reconciliation of its
+// KafkaConnector is paused, and then ends that pause. It also adds [strimzi.ProbeKey] to the resource
+// and removes it again, to show that the operator passes changes on to these workers.
+//
 // The error is an [*offsetmap.BlockedError] if an existing connector has another state or
 // config, or if the worker is older than 3.6 and so cannot alter offsets. Nothing is
 // written in those cases. If the worker starts the connector anyway, Create stops it at
@@ -44,11 +49,18 @@ func (m *Migration) Create(ctx context.Context) (*Created, error) {
 }
 
 func (m *Migration) createLocked(ctx context.Context) (*Created, error) {
-	config := m.connectorConfig
+	config, err := m.intendedConfig(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("create: %w", err)
+	}
 	if config == nil {
 		return nil, errors.New("create: no connector config was given")
 	}
-	want, err := offsetmap.ConfigDigest(config)
+	final := maps.Clone(config)
+	if m.resource != nil {
+		delete(final, strimzi.ProbeKey) // an interrupted call may have left it
+	}
+	want, err := offsetmap.ConfigDigest(final)
 	if err != nil {
 		return nil, fmt.Errorf("create: %w", err)
 	}
@@ -57,22 +69,30 @@ func (m *Migration) createLocked(ctx context.Context) (*Created, error) {
 	}
 	out := &Created{Name: m.cfg.Connector, ConfigDigest: want}
 
-	info, err := m.cfg.Connect.Connector(ctx, m.cfg.Connector)
-	switch {
-	case err == nil && !hasIdleConfig(config, info.Config):
-		out.Existed = true
-	case err != nil && !errors.Is(err, connectrest.ErrNotFound):
-		return nil, fmt.Errorf("create: %w", err)
-	default:
-		err = m.perform(ctx, journal.Entry{Act: journal.OpCreate, Detail: want, Request: &journal.Request{Method: http.MethodPost, Path: "/connectors", BodyDigest: want}}, func(ctx context.Context) error { return m.createStopped(ctx, config) })
-		if err != nil {
-			return nil, fmt.Errorf("create: %w", err)
-		}
+	if m.resource != nil {
+		out.Existed, err = m.createOwned(ctx, config)
+	} else {
+		out.Existed, err = m.createUnlessExists(ctx, config, want)
 	}
-	if err := m.confirmStopped(ctx, config, out.Existed); err != nil {
+	if err == nil {
+		err = m.confirmStopped(ctx, final, out.Existed)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("create: %w", err)
 	}
 	return out, nil
+}
+
+// createUnlessExists creates the connector with the config, which has the given digest.
+func (m *Migration) createUnlessExists(ctx context.Context, config connectrest.Config, digest string) (existed bool, _ error) {
+	switch info, err := m.cfg.Connect.Connector(ctx, m.cfg.Connector); {
+	case err == nil && !hasIdleConfig(config, info.Config):
+		return true, nil
+	case err != nil && !errors.Is(err, connectrest.ErrNotFound):
+		return false, err
+	}
+	intent := journal.Entry{Act: journal.OpCreate, Detail: digest, Request: &journal.Request{Method: http.MethodPost, Path: "/connectors", BodyDigest: digest}}
+	return false, m.perform(ctx, intent, func(ctx context.Context) error { return m.createStopped(ctx, config) })
 }
 
 // checkCanAlterOffsets blocks if the worker's version cannot alter offsets. An unrecognized
@@ -175,5 +195,6 @@ func (m *Migration) configMismatch(f preflight.Facts) []offsetmap.Finding {
 	if m.connectorConfig == nil {
 		return nil
 	}
-	return f.OtherConfig(m.connectorConfig)
+	info, _ := f.Connector.Get()
+	return f.OtherConfig(m.intendedFor(info.Config))
 }

@@ -363,7 +363,7 @@ var transientAfterStop = []string{
 // plan makes and stores the plan. Just after the stop, it waits for the settling findings to end.
 func (c *cutover) plan(ctx context.Context, justStopped, canceled bool) (plan *offsetmap.Plan, err error) {
 	m, req := c.m, c.req.PlanRequest
-	if m.factsBeforeStop == nil && m.connectorConfig != nil { // somebody else has stopped the job, or a rollback has deleted the connector
+	if m.factsBeforeStop == nil && m.canCreate() { // somebody else has stopped the job, or a rollback has deleted the connector
 		if _, err := m.Create(ctx); err != nil {
 			return nil, err
 		}

@@ -204,12 +204,12 @@ func (c *cutover) prepareConnector(ctx context.Context, entries []journal.Entry)
 	m := c.m
 	isCreate := func(e journal.Entry) bool { return e.Act == journal.OpCreate && e.Connector == m.cfg.Connector }
 	endsWithCreate := len(entries) > 0 && isCreate(entries[len(entries)-1])
-	if endsWithCreate && m.connectorConfig != nil && c.req.Until != StageDrafted {
+	if endsWithCreate && m.canCreate() && c.req.Until != StageDrafted {
 		if _, err := m.Create(ctx); err != nil {
 			return fmt.Errorf("the job keeps running: %w", err)
 		}
 	}
-	if c.connectorRuns(ctx) && !slices.ContainsFunc(entries, isCreate) {
+	if m.resource == nil && c.connectorRuns(ctx) && !slices.ContainsFunc(entries, isCreate) {
 		return hint.WithFix(fmt.Errorf("connector %s is already RUNNING, and this migration did not create it: the new connector needs another name", m.cfg.Connector), "change connector.name")
 	}
 	return nil
@@ -355,7 +355,7 @@ func (m *Migration) draft(ctx context.Context, req PlanRequest) (offsetmap.Body,
 // the offsets that a deleted connector of the same name has left.
 func (c *cutover) createAndRecheck(ctx context.Context, t trial) error {
 	m := c.m
-	if m.connectorConfig != nil {
+	if m.canCreate() {
 		if _, err := m.Create(ctx); err != nil {
 			return fmt.Errorf("the job keeps running: %w", err)
 		}

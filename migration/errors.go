@@ -96,6 +96,14 @@ func newRefusedError(goal engine.Goal, r *engine.Refusal, before []string) error
 	return &RefusedError{Act: string(goal), Findings: r.Findings, Before: before, kind: kind}
 }
 
+// inOperation prefixes an error with the name of the goal, unless it is nil or already has that name.
+func inOperation(goal engine.Goal, err error) error {
+	if _, isRefusal := errors.AsType[*RefusedError](err); err == nil || isRefusal || strings.HasPrefix(err.Error(), string(goal)+": ") {
+		return err
+	}
+	return fmt.Errorf("%s: %w", goal, err)
+}
+
 // These are the exit statuses for programs that use this package. A program defines
 // success (0) and usage errors (2) itself.
 const (

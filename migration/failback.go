@@ -105,10 +105,7 @@ func (m *Migration) Failback(ctx context.Context, plan *offsetmap.Plan, b *Failb
 
 func (m *Migration) failbackLocked(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, h Failback) (*FailbackResult, error) {
 	out, err := m.failback(ctx, plan, b, h)
-	if _, isRefusal := errors.AsType[*RefusedError](err); err != nil && !isRefusal {
-		return nil, fmt.Errorf("%s: %w", h.goal(), err)
-	}
-	return out, err
+	return out, inOperation(h.goal(), err)
 }
 
 func (m *Migration) failback(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, h Failback) (*FailbackResult, error) {
@@ -140,7 +137,7 @@ func (m *Migration) failback(ctx context.Context, plan *offsetmap.Plan, b *Failb
 	if err := preflight.Blocked(offsetmap.Accept(slices.Concat(first.findings, kept), h.Acceptances)); err != nil {
 		return nil, err
 	}
-	result, err := m.reachGoal(ctx, goal, plan, "")
+	result, err := m.reachRollbackGoal(ctx, goal, plan, h.Acceptances)
 	if err != nil {
 		return nil, err
 	}
@@ -150,7 +147,7 @@ func (m *Migration) failback(ctx context.Context, plan *offsetmap.Plan, b *Failb
 	}
 	out := &FailbackResult{Digest: plan.Digest, Form: h.Form, FlinkStopped: *h.FlinkStopped, Partitions: make([]StartingOffset, 0, len(plan.Body.Rows))}
 	out.ResumePending = result.resumePending()
-	found := slices.Concat(second.findings, kept, first.changesUntil(second))
+	found := slices.Concat(second.findings, kept, result.operator, first.changesUntil(second))
 	var moved []offsetmap.Finding
 	if h.Form == journal.FormOldSavepoint {
 		measured, _ := result.seen.Measured.Get()

@@ -124,25 +124,17 @@ func (m *Migration) CommitBoundary(ctx context.Context, plan *offsetmap.Plan, b 
 func (m *Migration) commitRollbackOffsetsLocked(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, r GroupFailback) (*CommittedBoundary, error) {
 	first, err := m.checkBeforeCommit(ctx, plan, b, r)
 	if err != nil {
-		return nil, wrapCommitError(err)
+		return nil, inOperation(engine.CommitToGroup, err)
 	}
-	result, err := m.reachGoal(ctx, engine.CommitToGroup, plan, "")
+	result, err := m.reachRollbackGoal(ctx, engine.CommitToGroup, plan, r.Acceptances)
 	if err != nil {
 		return nil, err
 	}
 	out, err := m.recheckAndCommit(ctx, plan, b, r, result, first)
 	if err != nil {
-		return nil, wrapCommitError(err)
+		return nil, inOperation(engine.CommitToGroup, err)
 	}
 	return out, nil
-}
-
-// wrapCommitError prefixes an error with the operation's name, unless the error already has it.
-func wrapCommitError(err error) error {
-	if _, isRefusal := errors.AsType[*RefusedError](err); isRefusal {
-		return err
-	}
-	return fmt.Errorf("%s: %w", engine.CommitToGroup, err)
 }
 
 // checkBeforeCommit runs the checks that need no wait, and returns the first sample of the groups.
@@ -180,7 +172,7 @@ func (m *Migration) recheckAndCommit(ctx context.Context, plan *offsetmap.Plan, 
 	if rows != nil {
 		moved = m.checkOffsetsCurrent(ctx, plan, b, rows, result.seen)
 	}
-	findings := slices.Concat(r.findings(), second.findings(plan, b.flinkOffsets(), earlier), earlier.Findings(r.form()), first.changesUntil(second), blockers, moved)
+	findings := slices.Concat(r.findings(), second.findings(plan, b.flinkOffsets(), earlier), earlier.Findings(r.form()), first.changesUntil(second), result.operator, blockers, moved)
 	findings = offsetmap.Accept(findings, r.Acceptances)
 	if err := preflight.Blocked(findings); err != nil {
 		if len(moved) > 0 {

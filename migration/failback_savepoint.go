@@ -110,10 +110,7 @@ func (m *Migration) RewriteSavepoint(ctx context.Context, plan *offsetmap.Plan, 
 
 func (m *Migration) rewriteSavepointLocked(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, r SavepointFailback) (*RewrittenSavepoint, error) {
 	out, err := m.rewriteSavepoint(ctx, plan, b, r)
-	if _, isRefusal := errors.AsType[*RefusedError](err); err != nil && !isRefusal {
-		return nil, fmt.Errorf("%s: %w", engine.RewriteSavepoint, err)
-	}
-	return out, err
+	return out, inOperation(engine.RewriteSavepoint, err)
 }
 
 func (m *Migration) rewriteSavepoint(ctx context.Context, plan *offsetmap.Plan, b *FailbackOffsets, r SavepointFailback) (*RewrittenSavepoint, error) {
@@ -122,7 +119,11 @@ func (m *Migration) rewriteSavepoint(ctx context.Context, plan *offsetmap.Plan, 
 	}
 	r.To = absoluteDirectory(r.To)
 	// Run the checks that need no wait first.
-	p, kept, err := prepareSavepoint(plan, b, r, m.connectorConfig)
+	config, err := m.intendedConfig(ctx)
+	if err != nil {
+		return nil, err
+	}
+	p, kept, err := prepareSavepoint(plan, b, r, config)
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +140,7 @@ func (m *Migration) rewriteSavepoint(ctx context.Context, plan *offsetmap.Plan, 
 	if err := preflight.Blocked(offsetmap.Accept(slices.Concat(first.findings, kept), r.Acceptances)); err != nil {
 		return nil, err
 	}
-	result, err := m.reachGoal(ctx, engine.RewriteSavepoint, plan, "")
+	result, err := m.reachRollbackGoal(ctx, engine.RewriteSavepoint, plan, r.Acceptances)
 	if err != nil {
 		return nil, err
 	}
@@ -152,7 +153,7 @@ func (m *Migration) rewriteSavepoint(ctx context.Context, plan *offsetmap.Plan, 
 	if rows != nil {
 		moved = m.checkOffsetsCurrent(ctx, plan, b, rows, result.seen)
 	}
-	findings := offsetmap.Accept(slices.Concat(second.findings, kept, first.changesUntil(second), blockers, moved), r.Acceptances)
+	findings := offsetmap.Accept(slices.Concat(second.findings, kept, result.operator, first.changesUntil(second), blockers, moved), r.Acceptances)
 	if err := preflight.Blocked(findings); err != nil {
 		if len(moved) > 0 {
 			return nil, &RefusedError{Act: string(engine.RewriteSavepoint), Findings: blocking(findings), kind: ErrDrift}

@@ -131,14 +131,14 @@ func prepared(t *testing.T) *fixture {
 
 // preparedOn is prepared on a worker of a version, with changes of the connector's
 // config; an empty value removes a key.
-func preparedOn(t *testing.T, version string, changes map[string]string) *fixture {
+func preparedOn(t *testing.T, version string, changes map[string]string, more ...connecttest.Option) *fixture {
 	t.Helper()
 	w := &fixture{T: t, clock: &clock{}, changes: changes, source: newSide(t, "the-source"), target: newSide(t, "the-target")}
 	w.source.produce(t, 0, 50)
 	w.source.produce(t, 1, 32)
 	w.target.produce(t, 0, 20)
 	w.target.produce(t, 1, 32)
-	worker, err := connecttest.NewWorker(t.Context(), w.target.ListenAddrs(), connecttest.WithOffsetFlushInterval(50*time.Millisecond), connecttest.WithVersion(version))
+	worker, err := connecttest.NewWorker(t.Context(), w.target.ListenAddrs(), append(more, connecttest.WithOffsetFlushInterval(50*time.Millisecond), connecttest.WithVersion(version))...)
 	if err != nil {
 		t.Fatal(err)
 	}

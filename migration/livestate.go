@@ -67,7 +67,9 @@ func (o *observer) observe(ctx context.Context) engine.Observed {
 	if err != nil {
 		seen.History = offsetmap.NotKnown[engine.History](err)
 	} else {
-		seen.History = offsetmap.Known(history.Replay(entries, o.m.cfg.Connector, o.plan.Digest, o.stopAccepted, o.wave.aborted.Digests()...))
+		h := history.Replay(entries, o.m.cfg.Connector, o.plan.Digest, o.stopAccepted, o.wave.aborted.Digests()...)
+		h.Created = h.Created && o.m.resource == nil // an operator would recreate a deleted connector, possibly running
+		seen.History = offsetmap.Known(h)
 		seen.Earlier = history.EarlierHistories(entries, o.m.cfg.Connector, o.plan.Body.Earlier)
 	}
 	seen.WantedConfig, seen.AbortedTopics, seen.Acceptances = o.wave.wantedConfig, o.wave.aborted.Topics(), o.wave.acceptances
@@ -130,6 +132,7 @@ func (o *observer) readClusterState(ctx context.Context) engine.Observed {
 			return mirrorOffsets(o.plan.Body.Connector.SourceAlias, all)
 		}),
 		OtherConfig: o.m.configMismatch(facts),
+		Resource:    o.resourceFindings(ctx, facts),
 		Active:      facts.Active,
 		Open:        facts.OpenOnTarget(),
 		Group:       facts.Group,

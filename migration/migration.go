@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/kube/flinkoperator"
+	"github.com/flinkmm2/flinkmm2/kube/strimzi"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -82,7 +84,7 @@ type Config struct {
 	// ConnectorConfig is the config that Create gives the connector. Preflight, MakePlan,
 	// Apply, Verify and Start refuse a connector whose config differs, except in secrets.
 	// If it is nil, those steps use the config that the worker has, and Create fails.
-	// Watch and the rollback methods ignore it.
+	// Watch and the rollback methods ignore it. With Strimzi, see [WithConnectorResource].
 	ConnectorConfig connectrest.Config
 	// Rename maps source topics to target topics of another name. [preflight.Renamed] adds the
 	// settings for it to ConnectorConfig, which must be set. Include the topics of earlier waves.
@@ -104,6 +106,8 @@ type Config struct {
 type Migration struct {
 	cfg             Config
 	connectorConfig connectrest.Config // as the worker shows it; nil when none was given
+
+	resource *connectorResource // nil unless Strimzi owns the connector
 
 	log             *slog.Logger
 	now             func() time.Time
@@ -217,6 +221,11 @@ func New(cfg Config, opts ...Option) (*Migration, error) {
 	}
 	if m.flink != nil && jsonfile.IsNil(m.flink) {
 		return nil, errors.New("new migration: the server passed to WithFlink is nil")
+	}
+	if r := m.resource; r != nil {
+		if _, err := strimzi.ParseRef(r.ref.String()); err != nil || jsonfile.IsNil(r.api) {
+			return nil, fmt.Errorf("new migration: WithConnectorResource: %w", cmp.Or(err, errors.New("the API is nil")))
+		}
 	}
 	if strings.TrimSpace(m.actor) == "" {
 		return nil, errors.New("new migration: the name passed to WithActor is blank")

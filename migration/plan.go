@@ -163,7 +163,9 @@ func (m *Migration) preflight(ctx context.Context, req PlanRequest) (oldOffsets,
 	probe.Predecessor = m.predecessor
 	probe.Flink, probe.FlinkJob = m.flinkServer(), m.flinkJob
 	probe.Sinks = from.question.Sinks
-	probe.Config = m.connectorConfig
+	if probe.Config, err = m.intendedConfig(ctx); err != nil {
+		return from, preflight.Facts{}, none, err
+	}
 	probe.Spans = []time.Duration{m.planLifetime()}
 	if a := req.Attestations.RollbackWindow; a != nil {
 		if window, err := time.ParseDuration(a.Value); err == nil { // attest/rollback-window reports an invalid value
@@ -178,7 +180,7 @@ func (m *Migration) preflight(ctx context.Context, req PlanRequest) (oldOffsets,
 	entries, _ := m.cfg.Journal.Read(ctx) // checkNoLaterFailback reports the error
 	var assessed []offsetmap.Finding
 	if req.Running && m.factsBeforeStop == nil {
-		assessed, from.question.LargestRecords = m.assessRunningJob(ctx, req, topics)
+		assessed, from.question.LargestRecords = m.assessRunningJob(ctx, req, probe.Config, topics)
 	}
 	var facts preflight.Facts
 	if m.factsBeforeStop != nil {
@@ -186,6 +188,7 @@ func (m *Migration) preflight(ctx context.Context, req PlanRequest) (oldOffsets,
 	} else {
 		facts = probe.Survey(ctx)
 	}
+	facts = m.withResource(ctx, facts)
 	if !req.Running {
 		m.recent.keep(facts, m.now(), len(entries))
 	}
@@ -196,7 +199,7 @@ func (m *Migration) preflight(ctx context.Context, req PlanRequest) (oldOffsets,
 		return from, facts, none, err
 	}
 	question := from.question
-	question.Config, question.Attestations, question.Acceptances, question.Earlier = m.connectorConfig, req.Attestations, req.Acceptances, earlierWaves(req.Earlier, facts)
+	question.Config, question.Attestations, question.Acceptances, question.Earlier = probe.Config, req.Attestations, req.Acceptances, earlierWaves(req.Earlier, facts)
 	question.OwnRuns = m.ownRuns(ctx, facts)
 	question.EarlierFindings = m.earlierFindings(ctx, req.Earlier, facts)
 	question.OtherActs = otherActions(ctx)

@@ -38,6 +38,8 @@ type goalResult struct {
 	// untouched has the target end offsets that matched the plan, from the last observation
 	// that had any. The target topics are unknown once the connector is deleted.
 	untouched []journal.PartitionEnd
+	// operator has the waived findings about an operator that might resume the connector.
+	operator []offsetmap.Finding
 }
 
 // did reports whether the operation a was performed.
@@ -69,6 +71,14 @@ func (m *Migration) reachGoal(ctx context.Context, goal engine.Goal, plan *offse
 		return goalResult{}, fmt.Errorf("%s: %w", goal, err)
 	}
 	return m.walk(ctx, goal, plan, approvedBy, wave{})
+}
+
+// reachRollbackGoal is reachGoal for a rollback or a failback, which have waivers of their own.
+func (m *Migration) reachRollbackGoal(ctx context.Context, goal engine.Goal, plan *offsetmap.Plan, waivers []offsetmap.Acceptance) (goalResult, error) {
+	if err := m.checkPlan(plan); err != nil {
+		return goalResult{}, fmt.Errorf("%s: %w", goal, err)
+	}
+	return m.walk(ctx, goal, plan, "", wave{rollbackWaivers: waivers})
 }
 
 // walk is like reachGoal, but does not validate the plan, which may represent a backup.
@@ -133,6 +143,11 @@ func (r *reconciler) step(ctx context.Context, d engine.Decision) (done bool, er
 		// the next observation.
 		return false, r.beginRollback(ctx)
 	}
+	if isFinal(d.Action) && (r.goal == engine.Rollback || r.goal.IsFailback()) {
+		if err := r.checkOperator(ctx, true); err != nil {
+			return false, err
+		}
+	}
 	r.m.log.DebugContext(ctx, "next act", "goal", r.goal, "act", d.Action, "writes", len(d.Writes))
 	if isFinal(d.Action) {
 		return true, nil
@@ -159,7 +174,17 @@ func (r *reconciler) step(ctx context.Context, d engine.Decision) (done bool, er
 	return false, err
 }
 
+// checkOperator blocks if an operator might resume the connector, unless that is waived.
+func (r *reconciler) checkOperator(ctx context.Context, stopped bool) error {
+	found := offsetmap.Accept(r.m.operatorFindings(ctx, r.plan, r.observer.facts, stopped), r.observer.wave.rollbackWaivers)
+	r.operator = slices.DeleteFunc(found, func(f offsetmap.Finding) bool { return f.Check != checkOperator })
+	return preflight.Blocked(r.operator)
+}
+
 func (r *reconciler) beginRollback(ctx context.Context) error {
+	if err := r.checkOperator(ctx, false); err != nil {
+		return fmt.Errorf("nothing was changed: %w", err)
+	}
 	err := r.m.journal(ctx, journal.Entry{Act: journal.OpRollback, Phase: journal.PhaseBegin, Plan: r.plan.Digest})
 	r.rollbackBegun = err == nil
 	return err
@@ -232,9 +257,7 @@ func (r *reconciler) stop(ctx context.Context) error {
 			return err
 		}
 	}
-	err := m.performAfter(ctx, r.entries, m.stopIntent(r.goal, r.plan, r.seen), func(ctx context.Context) error {
-		return m.cfg.Connect.Stop(ctx, m.cfg.Connector)
-	})
+	err := m.performAfter(ctx, r.entries, m.stopIntent(r.goal, r.plan, r.seen), m.stopConnector)
 	r.observer.stopAccepted = err == nil
 	r.observer.stored = nil // stability before the stop does not count
 	return err
@@ -412,7 +435,7 @@ func targetEnds(plan *offsetmap.Plan, seen engine.Observed) []journal.PartitionE
 }
 
 func (m *Migration) resume(ctx context.Context, plan *offsetmap.Plan, o *observer, seen engine.Observed, approvedBy string, accepted []offsetmap.Finding) error {
-	intent := journal.Entry{Accepted: accepted, Act: journal.OpResume, Plan: plan.Digest, Approved: approvedBy, Request: m.request(http.MethodPut, "/resume")}
+	intent := journal.Entry{Accepted: accepted, Act: journal.OpResume, Plan: plan.Digest, Approved: approvedBy, Request: m.changeRequest("/resume")}
 	if o.goal == engine.Continue {
 		stored, _ := seen.Stored.Get()
 		for _, tp := range slices.SortedFunc(maps.Keys(stored.Offsets), offsetmap.TopicPartition.Compare) {
@@ -420,7 +443,7 @@ func (m *Migration) resume(ctx context.Context, plan *offsetmap.Plan, o *observe
 		}
 	}
 	return m.performAfter(ctx, o.entries, intent, func(ctx context.Context) error {
-		err := m.cfg.Connect.Resume(ctx, m.cfg.Connector)
+		err := m.resumeConnector(ctx)
 		if measured, ok := seen.Measured.Get(); ok && err == nil && m.onResume != nil {
 			m.onResume(measured)
 		}
@@ -431,7 +454,7 @@ func (m *Migration) resume(ctx context.Context, plan *offsetmap.Plan, o *observe
 // stopIntent returns the journal entry for a stop. A stop for another wave is recorded as
 // halting the running wave, and not as a rollback.
 func (m *Migration) stopIntent(goal engine.Goal, plan *offsetmap.Plan, seen engine.Observed) journal.Entry {
-	e := journal.Entry{Act: journal.OpStop, Plan: plan.Digest, Request: m.request(http.MethodPut, "/stop")}
+	e := journal.Entry{Act: journal.OpStop, Plan: plan.Digest, Request: m.changeRequest("/stop")}
 	switch h, _ := seen.History.Get(); {
 	case goal == engine.Widen:
 		e.Act = journal.OpReconfigureStop

@@ -74,8 +74,10 @@ type RolledBack struct {
 // duplicates. Resuming at the rollback offsets loses no record, even if this comparison
 // is inconclusive.
 //
-// Two cases block until they are waived in [RollbackOptions.Acceptances]:
+// Three cases block until they are waived in [RollbackOptions.Acceptances]:
 //
+//   - rollback/operator: Strimzi might resume the connector. With [WithConnectorResource], Rollback
+//     sets the resource's state to stopped, and never deletes the connector.
 //   - rollback/start-unrecorded: the offsets have advanced, but the journal has no start
 //     record, so it is unknown whether the connector started at the cutover offsets.
 //   - rollback/proof-failed: a proof has failed. Records before M are not compared again,
@@ -95,7 +97,7 @@ func (m *Migration) rollbackLocked(ctx context.Context, plan *offsetmap.Plan, o 
 	if err := o.Tail.check(); err != nil {
 		return nil, fmt.Errorf("rollback: %w", err)
 	}
-	r, err := m.reachGoal(ctx, engine.Rollback, plan, "")
+	r, err := m.reachRollbackGoal(ctx, engine.Rollback, plan, o.Acceptances)
 	var out *RolledBack
 	if err == nil {
 		out, err = m.rolledBack(ctx, plan, r, o)
@@ -104,6 +106,9 @@ func (m *Migration) rollbackLocked(ctx context.Context, plan *offsetmap.Plan, o 
 		return nil, err
 	}
 	end := journal.Entry{Act: journal.OpRollback, Phase: journal.PhaseDone, Plan: plan.Digest}
+	if err == nil {
+		end.Accepted = r.operator
+	}
 	if r.seen.Settled { // even if no rollback offsets were computed
 		stored, _ := r.seen.Stored.Get()
 		end.Stood, end.Ends = topicOffsets(engine.EarlierTopics(plan), stored.Offsets), earlierEnds(r.seen)

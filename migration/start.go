@@ -63,6 +63,9 @@ func (m *Migration) startLocked(ctx context.Context, plan *offsetmap.Plan, appro
 
 // confirmRunning waits until the connector is running, and checks the offsets that it resumed from.
 func (m *Migration) confirmRunning(ctx context.Context, r resumeCheck) (*Started, error) {
+	if err := m.awaitResumed(ctx); err != nil {
+		return nil, fmt.Errorf("%s: %w", r.goal, err)
+	}
 	status, err := m.awaitRunning(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", r.goal, err)

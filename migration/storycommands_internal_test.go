@@ -568,7 +568,7 @@ func (s *story) widen(args []string) {
 	err := m.checkAborted(s.t.Context(), p, o.GivenUp)
 	var done *ReconfigureResult
 	if err == nil {
-		done, err = m.widenTo(s.t.Context(), p, wave{wantedConfig: s.wanted, aborted: o.abortedWaves(), acceptances: o.Acceptances}, nil)
+		done, err = m.widenTo(s.t.Context(), p, wave{config: m.connectorConfig, wantedConfig: s.wanted, aborted: o.abortedWaves(), acceptances: o.Acceptances}, nil)
 	}
 	how := ""
 	if err == nil {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"time"
 
@@ -20,10 +19,13 @@ import (
 
 // wave holds the extra inputs of a step on a connector that has several waves.
 type wave struct {
-	wantedConfig string // digest of the config to put
+	config       connectrest.Config // the config to put
+	wantedConfig string             // its digest
 	aborted      history.Aborted
 	acceptances  []offsetmap.Acceptance
 	accepted     []offsetmap.Finding // waived findings about the new config
+
+	rollbackWaivers []offsetmap.Acceptance
 }
 
 // ReconfigureOptions configures [Migration.Reconfigure] and [Migration.ResumeWave].
@@ -81,28 +83,29 @@ func (m *Migration) Reconfigure(ctx context.Context, plan *offsetmap.Plan, o Rec
 
 func (m *Migration) widenLocked(ctx context.Context, plan *offsetmap.Plan, o ReconfigureOptions) (*ReconfigureResult, error) {
 	out, err := m.widen(ctx, plan, o)
-	if _, isRefusal := errors.AsType[*RefusedError](err); err != nil && !isRefusal {
-		return nil, fmt.Errorf("%s: %w", engine.Widen, err)
-	}
-	return out, err
+	return out, inOperation(engine.Widen, err)
 }
 
 func (m *Migration) widen(ctx context.Context, plan *offsetmap.Plan, o ReconfigureOptions) (*ReconfigureResult, error) {
 	if m.connectorConfig == nil {
 		return nil, errors.New("no connector config was given")
 	}
-	wanted, err := offsetmap.ConfigDigest(m.connectorConfig)
+	config, err := m.intendedConfig(ctx)
+	if err != nil {
+		return nil, err
+	}
+	wanted, err := offsetmap.ConfigDigest(config)
 	if err != nil {
 		return nil, err
 	}
 	if err := errors.Join(m.checkPlan(plan), m.checkAborted(ctx, plan, o.GivenUp)); err != nil {
 		return nil, err
 	}
-	added, accepted, err := m.checkNewConfig(ctx, plan, o.Acceptances)
+	added, accepted, err := m.checkNewConfig(ctx, plan, config, o.Acceptances)
 	if err != nil {
 		return nil, err
 	}
-	w := wave{wantedConfig: wanted, aborted: o.abortedWaves(), acceptances: o.Acceptances, accepted: accepted}
+	w := wave{config: config, wantedConfig: wanted, aborted: o.abortedWaves(), acceptances: o.Acceptances, accepted: accepted}
 	return m.widenTo(ctx, plan, w, added)
 }
 
@@ -147,7 +150,7 @@ func (m *Migration) checkAborted(ctx context.Context, plan *offsetmap.Plan, late
 
 // checkNewConfig validates the new config before the connector is stopped. It returns the topics
 // that the config adds, and the findings that the caller has waived.
-func (m *Migration) checkNewConfig(ctx context.Context, plan *offsetmap.Plan, acceptances []offsetmap.Acceptance) (added []string, accepted []offsetmap.Finding, err error) {
+func (m *Migration) checkNewConfig(ctx context.Context, plan *offsetmap.Plan, config connectrest.Config, acceptances []offsetmap.Acceptance) (added []string, accepted []offsetmap.Finding, err error) {
 	topics := engine.WaveTopics(plan)
 	for _, t := range m.cfg.Topics {
 		topics[t] = true
@@ -156,28 +159,28 @@ func (m *Migration) checkNewConfig(ctx context.Context, plan *offsetmap.Plan, ac
 	if err := ctx.Err(); err != nil {
 		return nil, nil, err
 	}
-	var findings []offsetmap.Finding
+	findings := withoutFindings(m.withResource(ctx, facts).ResourceFindings(), preflight.ResourceState)
 	version, err := facts.MirrorVersion()
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: the version of MirrorMaker 2: %w", ErrNotKnown, err)
 	}
-	for _, f := range preflight.Lint(m.connectorConfig, preflight.LintOptions{Version: version, Topics: slices.Sorted(maps.Keys(topics))}) {
+	for _, f := range preflight.Lint(config, preflight.LintOptions{Version: version, Topics: slices.Sorted(maps.Keys(topics))}) {
 		if !f.Unmade { // the next preflight runs the checks that need a cluster
 			findings = append(findings, f)
 		}
 	}
-	differences := facts.OtherConfig(m.connectorConfig)
-	if info, ok := facts.Connector.Get(); ok && keepsTargets(plan, info.Config, m.connectorConfig) {
+	differences := facts.OtherConfig(config)
+	if info, ok := facts.Connector.Get(); ok && keepsTargets(plan, info.Config, config) {
 		differences = slices.DeleteFunc(differences, func(d offsetmap.Finding) bool { return mm2config.IsNamingKey(d.Scope) })
 	}
 	findings = append(findings, otherSettings(differences)...)
-	if alias := m.connectorConfig["source.cluster.alias"]; alias != plan.Body.Connector.SourceAlias {
+	if alias := config["source.cluster.alias"]; alias != plan.Body.Connector.SourceAlias {
 		findings = append(findings, offsetmap.Finding{
 			Check: "offsets/foreign", Severity: offsetmap.Block, Scope: alias, Acceptable: offsetmap.Never,
 			Detail: fmt.Sprintf("the config has source.cluster.alias %q, but Connect's offsets are stored under %q, so no task would read them", alias, plan.Body.Connector.SourceAlias),
 		})
 	}
-	added, err = facts.NewlyCopied(m.connectorConfig)
+	added, err = facts.NewlyCopied(config)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: which topics the config selects: %w", ErrNotKnown, err)
 	}
@@ -233,16 +236,16 @@ func (m *Migration) putConfig(ctx context.Context, plan *offsetmap.Plan, o *obse
 	ends := append(targetEnds(plan, seen), earlierEnds(seen)...)
 	stored, _ := seen.Stored.Get()
 	intent := journal.Entry{
-		Act: journal.OpReconfigure, Plan: plan.Digest, Detail: "config " + o.wave.wantedConfig, Request: m.request(http.MethodPut, "/config"),
+		Act: journal.OpReconfigure, Plan: plan.Digest, Detail: "config " + o.wave.wantedConfig, Request: m.changeRequest("/config"),
 		Accepted: slices.Concat(o.wave.accepted, accepted),
 		Stood:    topicOffsets(engine.WaveTopics(plan), stored.Offsets), Ends: ends, CameTo: progressOf(ends, stored.Offsets),
 		Settled: settledAt(stored.Offsets, seen.Active),
 	}
 	return m.performAfter(ctx, o.entries, intent, func(ctx context.Context) error {
-		if _, err := m.cfg.Connect.ReplaceConfig(ctx, m.cfg.Connector, m.connectorConfig); err != nil {
+		if err := m.replaceConfig(ctx, o.wave.config); err != nil {
 			return err
 		}
-		if err := m.awaitConfig(ctx); err != nil {
+		if err := m.awaitConfig(ctx, o.wave.config); err != nil {
 			return err
 		}
 		status, err := m.awaitFirstStatus(ctx)
@@ -253,7 +256,7 @@ func (m *Migration) putConfig(ctx context.Context, plan *offsetmap.Plan, o *obse
 			return nil
 		}
 		stopped := "and was stopped again at once"
-		if err := m.cfg.Connect.Stop(ctx, m.cfg.Connector); err != nil {
+		if err := m.stopConnector(ctx); err != nil {
 			stopped = fmt.Sprintf("and could not be stopped: %v", err)
 		}
 		return &RefusedError{
@@ -267,11 +270,11 @@ func (m *Migration) putConfig(ctx context.Context, plan *offsetmap.Plan, o *obse
 }
 
 // awaitConfig waits until the worker reports the new config.
-func (m *Migration) awaitConfig(ctx context.Context) error {
+func (m *Migration) awaitConfig(ctx context.Context, config connectrest.Config) error {
 	const pause = 100 * time.Millisecond
 	for deadline := m.now().Add(m.readBack); ; {
 		info, err := m.cfg.Connect.Connector(ctx, m.cfg.Connector)
-		if err == nil && maps.Equal(info.Config.Redacted(), m.connectorConfig.Redacted()) {
+		if err == nil && maps.Equal(info.Config.Redacted(), config.Redacted()) {
 			return nil
 		}
 		if !m.now().Before(deadline) {

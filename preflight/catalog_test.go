@@ -224,7 +224,7 @@ func TestTheRemedyOfALaterStepSaysHowToAccept(t *testing.T) {
 			scope = "for <CONNECTOR>"
 		case "earlier/offsets-changed":
 			scope = "for <TOPIC>"
-		case "earlier/journal-missing":
+		case "earlier/journal-missing", "rollback/operator":
 			scope = "for <SCOPE>"
 		case "widen/other-setting":
 			scope = "for <SCOPE>, the setting that the finding names"
@@ -334,6 +334,7 @@ var reportedElsewhere = map[string]testedBy{
 	"rollback/group-moved":            {contradicted, committed},
 	"rollback/group-unknown":          {contradicted, committed},
 	"rollback/not-done":               {rollbackTest, rollbackTest},
+	"rollback/operator":               {"migration.TestRollbackRefusesWhileStrimziMayResumeTheConnector", committed},
 	"rollback/not-settled":            {"migration.TestACommitBetweenTwoSamplesIsDetected", committed},
 	"rollback/nothing-started":        {rollbackTest, rollbackTest},
 	"rollback/offset-absent":          {rollbackTest, rollbackTest},

@@ -35,9 +35,9 @@ func keyConfigChecks() []Check {
 	}}
 }
 
-func unreadPrefix(_ *Case, s mm2config.Settings, r *Reporter) {
+func unreadPrefix(c *Case, s mm2config.Settings, r *Reporter) {
 	for _, key := range s.SortedKeys() {
-		if why := whyIgnored(key); why != "" {
+		if why := whyIgnored(key); why != "" && !c.Facts.isGenerated(key) {
 			r.Warn(key, "MirrorMaker 2 does not read %s: %s", key, why)
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -345,17 +344,19 @@ func (p Probe) rereadConnector(ctx context.Context, f Facts) offsetmap.Fact[Conn
 	return offsetmap.Known(reading)
 }
 
+const checkOtherController = "connector/other-controller"
+
 func controllerChecks() []Check {
-	return []Check{{
-		ID:         "connector/other-controller",
+	return append(connectorResourceChecks(), Check{
+		ID:         checkOtherController,
 		Title:      "Nothing else controls the connector",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
-		Looks:      "the connector's existence, state, config and tasks, before and after the wait for a rebalance (connect.calm); connector names and worker addresses that follow Strimzi's patterns; other users' operations in the journal. The scope is the connector, journal, or the custom resource",
+		Looks:      "the connector's existence, state, config and tasks, before and after the wait for a rebalance (connect.calm); URLs, worker addresses and connector names that follow Strimzi's patterns; other users' operations in the journal. The scope is the connector, journal, or the custom resource",
 		Why:        "Another controller may restart a stopped connector. The connector would then copy from its old offsets before the plan is applied, or copy again after a rollback. A Kubernetes operator restores its own state and config at every reconciliation, and deletes connectors that have no custom resource.",
-		Remedy:     "Stop all other pipelines, scripts and runbooks that change the connector until the migration is complete. With Strimzi, pause reconciliation: `kubectl annotate <KIND> <NAME> strimzi.io/pause-reconciliation=true`. If there is a KafkaConnector resource, pause it too. Do not start the connector by changing the field \"state\" in that resource, because such a start has no proof.",
+		Remedy:     "Stop all other pipelines, scripts and runbooks that change the connector until the migration is complete. With Strimzi, set connector.resource in the migration file to the KafkaConnector or KafkaMirrorMaker2. Accept the finding only if Strimzi does not manage the connector: the KafkaConnect lacks the annotation strimzi.io/use-connector-resources, or both it and the connector's resource have strimzi.io/pause-reconciliation=true. Before you end such a pause, give the resource the connector's config and state.",
 		Judge:      needsWorkers(otherController),
-	}}
+	})
 }
 
 func otherController(c *Case, s *Surroundings, r *Reporter) {
@@ -365,12 +366,8 @@ func otherController(c *Case, s *Surroundings, r *Reporter) {
 		r.Saw("", "the connector was read only once")
 	}
 	c.reportOtherOperators(r)
-	resources := c.strimzi(s)
-	for _, one := range resources {
-		r.Warn(one.scope(), "not proven: %s has a Strimzi-style name, and the Connect API cannot show whether Strimzi manages the connector; if it does, the operator restores its own state and config unless you pause it: %s", one.seen, one.pause())
-	}
-	if len(resources) == 0 {
-		r.Saw("", "no name or address follows Strimzi's patterns")
+	if c.Facts.Resource == nil {
+		c.reportStrimzi(r)
 	}
 }
 
@@ -441,58 +438,6 @@ func (c *Case) reportOtherOperators(r *Reporter) {
 	case len(before) > 0:
 		r.Warn(scope, "another user ran the latest operations: %s; agree on who continues", strings.Join(before, ", "))
 	}
-}
-
-// strimziResource is a custom resource of Strimzi that may control the connector.
-type strimziResource struct {
-	kind, name, namespace string
-	seen                  string
-}
-
-func (s strimziResource) scope() string { return strings.TrimSuffix(s.kind+":"+s.name, ":") }
-
-func (s strimziResource) pause() string {
-	if s.name == "" {
-		return "kubectl annotate " + s.kind + " NAME strimzi.io/pause-reconciliation=true"
-	}
-	return "kubectl annotate -n " + s.namespace + " " + s.kind + " " + s.name + " strimzi.io/pause-reconciliation=true"
-}
-
-var (
-	// strimziPod matches the address that a Strimzi worker advertises: its pod name under the
-	// resource's headless service.
-	strimziPod = regexp.MustCompile(`^(.+)-(connect|mirrormaker2)-\d+\.(.+)-(?:connect|mirrormaker2)\.([^.]+)\.svc(?:\.|:|$)`)
-	// strimziMirror is the name of a connector of a KafkaMirrorMaker2.
-	strimziMirror = regexp.MustCompile(`^.+->.+\.Mirror(?:Source|Checkpoint|Heartbeat)Connector$`)
-	strimziKinds  = map[string]string{"connect": "KafkaConnect", "mirrormaker2": "KafkaMirrorMaker2"}
-)
-
-func (c *Case) strimzi(s *Surroundings) []strimziResource {
-	var addresses []string
-	if report, ok := s.Workers.Get(); ok {
-		addresses = append(addresses, report.Advertised...)
-	}
-	if samples, ok := s.ConnectGroup.Get(); ok {
-		for _, m := range samples.First.Members {
-			addresses = append(addresses, hostPort(m.URL))
-		}
-	}
-	found := map[string]strimziResource{}
-	for _, address := range sortedUnique(addresses) {
-		if m := strimziPod.FindStringSubmatch(address); m != nil && m[1] == m[3] {
-			one := strimziResource{kind: strimziKinds[m[2]], name: m[1], namespace: m[4], seen: "the worker at " + address}
-			found[one.scope()] = one
-		}
-	}
-	if len(found) == 0 && strimziMirror.MatchString(c.Facts.Name) {
-		one := strimziResource{kind: "KafkaMirrorMaker2", seen: "the connector " + c.Facts.Name}
-		found[one.scope()] = one
-	}
-	out := make([]strimziResource, 0, len(found))
-	for _, scope := range slices.Sorted(maps.Keys(found)) {
-		out = append(out, found[scope])
-	}
-	return out
 }
 
 func otherConfigCheck() Check {

@@ -375,43 +375,6 @@ func TestAnOutsideChangeRevealsAnotherController(t *testing.T) {
 	})
 }
 
-func TestWhatStrimziRunsMayBeControlledByIt(t *testing.T) {
-	t.Parallel()
-	for url, want := range map[string]string{
-		"http://my-connect-connect-0.my-connect-connect.kafka.svc:8083/":             "KafkaConnect:my-connect kubectl annotate -n kafka KafkaConnect my-connect strimzi.io/pause-reconciliation=true",
-		"http://copy-mirrormaker2-12.copy-mirrormaker2.prod.svc.cluster.local:8083/": "KafkaMirrorMaker2:copy kubectl annotate -n prod KafkaMirrorMaker2 copy strimzi.io/pause-reconciliation=true",
-		"http://a-connect-0.b-connect.kafka.svc:8083/":                               "",
-		"http://connect-0.connect.kafka.svc:8083/":                                   "",
-		"http://my-connect-connect-0.example.com:8083/":                              "",
-	} {
-		t.Run(url, func(t *testing.T) {
-			t.Parallel()
-			l := newLab(t, setup{})
-			second := l.member(l.target, "connect-cluster", url)
-			l.together(l.workerMember, second)
-			f := found(l.whole(), "connector/other-controller")
-			switch {
-			case want == "" && len(f) == 0:
-			case len(f) != 1 || f[0].Scope+" "+f[0].Detail[len(f[0].Detail)-len(want)+len(f[0].Scope)+1:] != want:
-				t.Errorf("findings %v, want %q", f, want)
-			}
-		})
-	}
-	t.Run("by its name", func(t *testing.T) {
-		t.Parallel()
-		l := newLab(t, setup{})
-		const name = "east->west.MirrorSourceConnector"
-		_, err := l.client.Create(t.Context(), connectrest.CreateRequest{Name: name, Config: l.config, InitialState: connectrest.StateStopped})
-		l.must(err)
-		l.probe.Connector = name
-		f := found(l.whole(), "connector/other-controller")
-		if len(f) != 1 || f[0].Scope != "KafkaMirrorMaker2" {
-			t.Fatalf("findings %v", f)
-		}
-		l.wantDetail(f[0], "not proven: the connector "+name+" has a Strimzi-style name", "kubectl annotate KafkaMirrorMaker2 NAME strimzi.io/pause-reconciliation=true")
-	})
-}
-
 func TestOtherOperatorsOperationsAreReported(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, setup{})

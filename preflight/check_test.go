@@ -59,7 +59,7 @@ var scripted = []string{
 
 // alwaysReported lists the checks that report a finding whenever they run, so they never end as
 // passed.
-var alwaysReported = []string{"flink/job-evidence", "source/group-compared"}
+var alwaysReported = []string{"connector/resource", "flink/job-evidence", "source/group-compared"}
 
 func TestEveryCheckFiresAndPasses(t *testing.T) {
 	t.Parallel()

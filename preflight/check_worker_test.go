@@ -398,6 +398,16 @@ func workersBreakages() map[string]breakage {
 			})
 		},
 		"worker/internal-topics": altered(targetOf, "connect-offsets", "cleanup.policy", "compact,delete", "compact"),
+		"connector/gitops": func(l *lab) func() {
+			r := stoppedResource()
+			r.GitOps = "Flux"
+			l.resource = new(offsetmap.Known(r))
+			return func() { l.resource = new(offsetmap.Known(stoppedResource())) }
+		},
+		"connector/resource": func(l *lab) func() {
+			l.resource = new(offsetmap.Known(stoppedResource())) // the lab's worker is not Strimzi's
+			return func() { l.resource = nil }
+		},
 		"connector/other-controller": func(l *lab) func() {
 			return l.during(func() { // runs at each sample
 				l.config["tasks.max"] += "0"

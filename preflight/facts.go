@@ -68,6 +68,10 @@ type Facts struct {
 	// there is no connector.
 	Stored offsetmap.Fact[[]connectrest.Offset]
 
+	// Resource is the resource through which Strimzi owns the connector. A [Probe] does not read it.
+	// It is nil if the migration names none.
+	Resource *offsetmap.Fact[ConnectorResource]
+
 	// ProducerReached is the id of the cluster that the data producer writes to.
 	ProducerReached offsetmap.Fact[string]
 	// SourceReached is the id of the cluster that the connector's consumer reads from.

@@ -67,6 +67,7 @@ const (
 // topic orders, with 2 partitions of 10 records, and payments, with 1 empty partition. The
 // connector is STOPPED. The old job's deliveries are not searched for until looks is called.
 type lab struct {
+	resource       *offsetmap.Fact[preflight.ConnectorResource]
 	t              *testing.T
 	source, target *kfake.Cluster
 	from, to       *kgo.Client
@@ -388,7 +389,9 @@ func (l *lab) observe() preflight.Facts {
 	if a := l.question.Attestations.Isolation; a != nil {
 		l.probe.Isolation = a.Value
 	}
-	return l.probe.Survey(ctx)
+	facts := l.probe.Survey(ctx)
+	facts.Resource = l.resource
+	return facts
 }
 
 // found returns the findings with the id.

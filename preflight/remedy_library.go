@@ -74,6 +74,8 @@ var libraryTerms = strings.NewReplacer(
 	"that config in the migration file", "that config in Config.ConnectorConfig",
 	"settings into the migration file", "settings into Config.ConnectorConfig",
 	"If the file is correct", "If Config.ConnectorConfig is correct",
+	"set connector.resource in the migration file to the KafkaConnector or KafkaMirrorMaker2", "name the KafkaConnector or KafkaMirrorMaker2 with migration.WithConnectorResource or Setup.ConnectorResource",
+	"connector.resource and kubernetes.context in the migration file", "the resource and the Kubernetes cluster of migration.WithConnectorResource",
 	"state.dir", "Config.Journal",
 	"connect.calm in the migration file", "migration.WithRebalanceWindow",
 	"connect.topics in the migration file", "migration.WithConnectTopics",

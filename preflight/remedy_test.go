@@ -26,7 +26,7 @@ var shownNames = preflight.Names{
 var (
 	fillable = []string{"<SOURCE>", "<TARGET>", "<WORKER>", "<CONNECTOR>", "<ALIAS>", "<GROUP>", "<JOB>", "<MIGRATION>", "<SCOPE>", "<OTHER>", "<PARTITION>", "<N>", "<COUNT>", "<TOPIC>", "<TARGET-TOPIC>", "<TRANSACTIONAL-ID>"}
 	open     = []string{
-		"<DIR>", "<FILE>", "<FOLDER>", "<TEXT>", "<END>", "<SERVERS>", "<WORKERS-CLUSTER>", "<CONNECT-GROUP>", "<CONSUMER-GROUP>", "<RETURN-GROUP>", "<PRINCIPAL>", "<USER>", "<NAME>", "<NUMBER>", "<KIND>",
+		"<DIR>", "<FILE>", "<FOLDER>", "<TEXT>", "<END>", "<SERVERS>", "<WORKERS-CLUSTER>", "<CONNECT-GROUP>", "<CONSUMER-GROUP>", "<RETURN-GROUP>", "<PRINCIPAL>", "<USER>", "<NAME>", "<NUMBER>",
 		"<OFFSET>", "<M>", "<MS>", "<BYTES>", "<POLICY>", "<REPLICAS>", "<PARTITIONS>",
 	}
 	anyPlaceholder = regexp.MustCompile(`<[^<>\s]*>`)

@@ -72,6 +72,9 @@ func (w *Workspace) ACLs(ctx context.Context, o ACLOptions) ([]preflight.ACL, er
 	if err := o.check(); err != nil {
 		return nil, &hint.UsageError{Err: err}
 	}
+	if err := w.session().ReadConnectorConfig(ctx, w.session().Migration); err != nil {
+		return nil, err
+	}
 	return session.ACLs(ctx, w.session().Migration, session.ACLOptions(o))
 }
 

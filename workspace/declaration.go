@@ -91,7 +91,8 @@ type CompleteOptions struct {
 // file has the declared fields, and the discovered ones where none is declared. The job is discovered
 // by the first call, and later only for Refresh. The Discovery is nil otherwise.
 //
-// The errors and the Discovery are those of [Init].
+// The errors and the Discovery are those of [Init]. If connector.resource names a KafkaConnector that does
+// not exist, Complete fails, and the Discovery has its manifest.
 func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path string, found *Discovery, err error) {
 	var known discovered
 	have, err := readRecord(filepath.Join(d.Dir(), statedir.Discovered), &known)
@@ -193,7 +194,7 @@ func (d *Declaration) setup() Setup {
 		Source:  Cluster{Bootstrap: f.Source.Bootstrap, Properties: f.Source.Properties, ConnectorSecurity: g.SourceSecurity},
 		Target:  Cluster{Bootstrap: f.Target.Bootstrap, Properties: f.Target.Properties, ConnectorSecurity: g.TargetSecurity},
 		Connect: f.Connect.URLs, ConnectLogin: Login(f.Connect.Access), ConnectPrincipal: f.Connect.Principal,
-		Connector: f.Connector.Name, Rename: f.Rename, Group: f.Positions.Group, SourceCluster: f.Positions.Cluster,
+		Connector: f.Connector.Name, ConnectorResource: f.Connector.Resource, Rename: f.Rename, Group: f.Positions.Group, SourceCluster: f.Positions.Cluster,
 		TopicPattern: g.TopicPattern, Tasks: g.Tasks, SourceAlias: g.SourceAlias, Savepoint: g.Savepoint, Naming: g.Naming,
 	}
 	if f.Attest.Isolation != nil {
@@ -215,10 +216,13 @@ func (d *Declaration) discover(ctx context.Context, created string) (discovered,
 	setup := d.setup()
 	setup.Connector = cmp.Or(setup.Connector, created) // the job may have another name by now
 	n := newInitializer(filepath.Join(dir, "migration.yaml"), setup, d.o)
-	n.created, n.m.Kube = created, d.file.Kube
+	n.created, n.m.Kube, n.overrides = created, d.file.Kube, d.file.Connector.Config
 	found, err := n.run(ctx)
 	if err != nil {
 		return discovered{}, found, err
+	}
+	if found.Manifest != "" {
+		return discovered{}, found, &hint.BlockedError{Err: fmt.Errorf("%s does not exist yet: create it from the generated manifest", setup.ConnectorResource)}
 	}
 	text, err := userfile.ReadStored(n.m.Path)
 	if err != nil {
@@ -231,6 +235,9 @@ func (d *Declaration) discover(ctx context.Context, created string) (discovered,
 	now := discovered{
 		Job: f.Flink.Job, JobName: f.Flink.Name, Isolation: n.template.Isolation,
 		Connector: copier{Name: f.Connector.Name, Config: found.Connector.Config, Topics: f.Topics, Rename: f.Rename},
+	}
+	if setup.ConnectorResource != "" {
+		now.Connector.Config = map[string]string{} // the resource holds it
 	}
 	return now, found, writeRecord(filepath.Join(d.Dir(), statedir.Discovered), now)
 }
@@ -298,7 +305,7 @@ func encoded(value any) json.RawMessage {
 // rollback has left. The checks would refuse its earlier config.
 func (d *Declaration) reconfigure(ctx context.Context, path, created string) error {
 	m, err := config.Read(path)
-	if err != nil || m.Connector.Name != created {
+	if err != nil || m.Connector.Name != created || m.Connector.Resource != "" {
 		return err
 	}
 	release, err := session.LockDir(ctx, d.Dir(), created)

@@ -346,7 +346,7 @@ func (n *initializer) generateConfig(ctx context.Context, limits map[string]int)
 		t.ProducerBootstrap, t.ProducerSecurity = t.TargetBootstrap, t.TargetSecurity
 	}
 	switch _, err := workers.Connector(ctx, m.Connector.Name); {
-	case err == nil && m.Connector.Name == n.created:
+	case err == nil && (m.Connector.Name == n.created || n.existing != nil):
 	case err == nil:
 		return hint.Usagef("connector %s already exists on the workers: choose another Setup.Connector", m.Connector.Name)
 	case !errors.Is(err, connectrest.ErrNotFound):
@@ -359,11 +359,20 @@ func (n *initializer) generateConfig(ctx context.Context, limits map[string]int)
 	if t.Version, err = (preflight.Facts{Plugins: offsetmap.Known(plugins)}).MirrorVersion(); err != nil {
 		return err
 	}
+	if err := n.fitConfig(ctx, workers, limits); err != nil {
+		return err
+	}
+	return n.fitStrimzi(ctx, workers, info.KafkaClusterID)
+}
+
+// fitConfig generates the config, with the producer settings that the sampled records need if the workers allow them.
+func (n *initializer) fitConfig(ctx context.Context, workers *connectrest.Client, limits map[string]int) error {
+	t, d := &n.template, n.found
 	if d.Assessment == nil {
 		return n.validateConfig(ctx, workers, *t)
 	}
 	fitted := fitProducer(*t, d.Assessment.Topics, limits)
-	err = n.validateConfig(ctx, workers, fitted)
+	err := n.validateConfig(ctx, workers, fitted)
 	refusesOverride := func(f offsetmap.Finding) bool {
 		return f.Check == "config/refused" && strings.HasPrefix(f.Scope, mm2config.ProducerPrefix)
 	}
@@ -386,7 +395,12 @@ func (n *initializer) validateConfig(ctx context.Context, workers *connectrest.C
 	if err != nil {
 		return err
 	}
-	config := session.WithName(renamed, m.Connector.Name)
+	return n.lint(ctx, workers, session.WithName(renamed, m.Connector.Name))
+}
+
+// lint validates a config with the workers and the linter, and stores the findings.
+func (n *initializer) lint(ctx context.Context, workers *connectrest.Client, config connectrest.Config) error {
+	t, d := n.template, n.found
 	validation, err := workers.Validate(ctx, config["connector.class"], config)
 	if err != nil {
 		return err

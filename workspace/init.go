@@ -19,6 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/session"
+	"github.com/flinkmm2/flinkmm2/kube/strimzi"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -64,6 +65,10 @@ type Setup struct {
 	Isolation offsetmap.Isolation
 	// Connector is the connector's name. By default, it is derived from the job's name.
 	Connector string
+	// ConnectorResource is NAMESPACE/kafkaconnector/NAME or NAMESPACE/kafkamirrormaker2/NAME, if Strimzi
+	// runs the workers. Init checks the config of a resource that exists. For a KafkaConnector that does
+	// not exist, it writes [Discovery.Manifest]. It needs [Options.Kubernetes].
+	ConnectorResource string
 	// SourceAlias is part of the key of every stored offset. By default, it is "source".
 	SourceAlias string
 	// Tasks is the number of the connector's tasks. By default, it is the parallelism of the job's source.
@@ -137,6 +142,12 @@ type Discovery struct {
 	// ObservesRestart means that the cutover suspends the job through its resource, which no GitOps
 	// tool is known to own. Nobody then has to attest that nothing restarts the job.
 	ObservesRestart bool `json:"observesRestart,omitempty"`
+	// Manifest is a new KafkaConnector as YAML, which you must apply before the cutover. Init also writes
+	// it to connector.yaml. It is empty unless [Setup.ConnectorResource] names one that does not exist.
+	Manifest string `json:"manifest,omitempty"`
+	// StrimziResource is the value that [Setup.ConnectorResource] needs, if that is empty and the workers'
+	// addresses are Strimzi's.
+	StrimziResource string `json:"strimziResource,omitempty"`
 	// PasswordVariables are the environment variables that replace the passwords of URLs in the
 	// migration file: first Flink's, then the workers'. Set them before you call [Open].
 	PasswordVariables []string `json:"-"`
@@ -157,7 +168,8 @@ type generatedConfig = struct {
 }
 
 // Init finds out what a job does, and writes a migration file at path, with connector.json next to it.
-// The workers validate that config. Init changes nothing on the clusters, and the job keeps running.
+// With [Setup.ConnectorResource], the resource holds the config instead. The workers validate that config.
+// Init changes nothing on the clusters, and the job keeps running.
 //
 // Init never overwrites a file. If the migration file exists, it contacts no server, and its error
 // wraps [fs.ErrExist]: a tool that continues after a crash can ignore that error, and call [Open].
@@ -175,6 +187,9 @@ func Init(ctx context.Context, path string, setup Setup, o Options) (*Discovery,
 func (n *initializer) run(ctx context.Context) (*Discovery, error) {
 	if err := n.check(); err != nil {
 		return nil, err
+	}
+	if err := n.readConnectorResource(ctx); err != nil {
+		return nil, fmt.Errorf("init: %w", err)
 	}
 	if n.m.Flink.Configured() {
 		if err := n.fromRunningJob(ctx); err != nil {
@@ -213,6 +228,9 @@ type initializer struct {
 	found    *Discovery
 	// created is the name of a connector that the migration has created, and that may therefore exist.
 	created string
+	// overrides replace generated settings in a new resource.
+	overrides connectrest.Config
+	existing  *strimzi.Resource // the connector's resource, if it exists
 }
 
 func newInitializer(path string, s Setup, o session.Options) *initializer {
@@ -221,7 +239,7 @@ func newInitializer(path string, s Setup, o session.Options) *initializer {
 		Target:    config.ClusterSection{Bootstrap: s.Target.Bootstrap, Properties: s.Target.Properties},
 		Connect:   config.ConnectSection{URLs: slices.Clone(s.Connect), Access: config.Access(s.ConnectLogin), Principal: s.ConnectPrincipal}, // validation inserts the passwords
 		Flink:     config.FlinkSection{Resource: s.FlinkResource, REST: s.Flink, Job: s.Job, Access: config.Access(s.FlinkLogin), SavepointDir: s.SavepointDir},
-		Connector: config.ConnectorSection{Name: s.Connector},
+		Connector: config.ConnectorSection{Name: s.Connector, Resource: s.ConnectorResource},
 		Positions: config.PositionsSection{Savepoint: s.Savepoint, Operator: s.Operator, Cluster: s.SourceCluster, Group: s.Group, PathMap: map[string]string{}},
 		Topics:    slices.Clone(s.Topics),
 	}
@@ -248,6 +266,7 @@ func (n *initializer) check() error {
 			p.Require(field+".Bootstrap", c.Properties, "the brokers, or "+field+".Properties")
 		}
 	}
+	m.CheckConnectorResource(&p)
 	if len(m.Connect.URLs) == 0 {
 		p.Add("Setup.Connect", "missing: a worker, such as http://connect-1:8083")
 	}
@@ -282,7 +301,10 @@ func (n *initializer) check() error {
 		t.SourceSecurity, t.TargetSecurity = forConnector(m.SourceCluster, n.Source.ConnectorSecurity, &p), forConnector(m.TargetCluster, n.Target.ConnectorSecurity, &p)
 	}
 	if len(p) > 0 {
-		fields := map[string]string{"connect.urls": "Setup.Connect", "source.bootstrap": "Setup.Source.Bootstrap", "target.bootstrap": "Setup.Target.Bootstrap"}
+		fields := map[string]string{
+			"connector.resource": "Setup.ConnectorResource", "connector.name": "Setup.Connector",
+			"connect.urls": "Setup.Connect", "source.bootstrap": "Setup.Source.Bootstrap", "target.bootstrap": "Setup.Target.Bootstrap",
+		}
 		return &hint.UsageError{Err: errors.Join(p.Renamed(fields)...)}
 	}
 	t.SourceBootstrap, t.TargetBootstrap = m.Source.Bootstrap, m.Target.Bootstrap
@@ -374,11 +396,14 @@ func (n *initializer) checkRunningJob(p *config.Problems) {
 func (n *initializer) write() error {
 	file := n.m.File
 	file.Flink.REST = config.WithoutFlinkPassword(n.Flink)
+	if n.ConnectorResource != "" {
+		file.Rename = nil // the resource's config has it
+	}
 	urls, variables := config.WithoutPasswords(n.Connect)
 	file.Connect.URLs = urls
 	g := config.Generated[*Discovery]{
 		File: file, Found: n.found, Template: n.template, FlushTimeout: cmp.Or(n.FlushTimeout, 30*time.Second),
-		Assessment: n.found.Assessment, ObservesRestart: n.found.ObservesRestart, Attest: (*config.ShortAttest)(n.Attest),
+		Assessment: n.found.Assessment, ObservesRestart: n.found.ObservesRestart, Attest: (*config.ShortAttest)(n.Attest), Manifest: n.found.Manifest,
 	}
 	if err := g.Write(n.m.Path, n.found.Connector.Config); err != nil {
 		return err

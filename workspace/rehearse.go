@@ -71,11 +71,18 @@ type timedStep = struct {
 // It deletes its connector, offsets and topics at the end, even if ctx is canceled. It first removes
 // what a killed rehearsal left.
 //
+// It refuses a migration with connector.resource, because Strimzi would delete the temporary connector.
 // It fails if the proof fails, or if a finding would block the real cutover. The result then holds
 // what was found. It is nil if the rehearsal did not begin.
 func (w *Workspace) Rehearse(ctx context.Context, o RehearseOptions) (*Rehearsal, error) {
 	if o.Within < 0 {
 		return nil, hint.Usagef("RehearseOptions.Within is negative: %s", o.Within)
+	}
+	if resource := w.session().Connector.Resource; resource != "" && !o.CleanupOnly {
+		return nil, &hint.BlockedError{
+			Err:  fmt.Errorf("rehearse: Strimzi runs the workers of %s, and would delete the rehearsal's connector, which has no resource; a dry run of the cutover runs every check without one", resource),
+			Next: []string{"cutover", "--dry-run"},
+		}
 	}
 	if err := w.session().Dial(ctx); err != nil {
 		return nil, err

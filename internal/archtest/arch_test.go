@@ -25,7 +25,7 @@ var layers = []string{
 	"drill report telemetry/otelobserver telemetry/prommetrics telemetry/promobserver telemetry/slogobserver migration/evidence diagnose",
 	"internal/tables",
 	"compare migration delay loops schemaids translate",
-	"kube/flinkoperator",
+	"kube/flinkoperator kube/strimzi",
 	"kube",
 	"migration/lock migration/internal/history internal/delivery flow",
 	"assess migration/journal preflight",

@@ -175,6 +175,9 @@ func (a *app) assessFile(ctx context.Context) error {
 	if !m.Flink.Configured() {
 		return config.InFile(m.Path, errors.New("flink.rest: missing: assess needs the URL of the JobManager, and flink.job"))
 	}
+	if err := a.options().ReadConnectorConfig(ctx, m); err != nil {
+		return err
+	}
 	known := map[string]string{}
 	for _, topic := range m.Topics {
 		if known[topic], err = preflight.TargetTopic(m.Config, topic); err != nil {

@@ -43,7 +43,7 @@ func (f *rollbackFlags) add(cmd *cobra.Command) {
 	flags.BoolVar(&f.choices, "choices", false, "only count the records that each rollback method would duplicate and lose; safe at any time")
 	flags.StringVar(&f.flinkStopped, "flink-stopped", "", "attest how Flink ended: stopped-with-savepoint, canceled or failed")
 	flags.StringVar(&f.reason, "reason", "", "how you know that the job ended that way and is not running now")
-	flags.StringVar(&f.by, "by", osuser.Name(), "who attests it")
+	flags.StringVar(&f.by, "by", osuser.Name(), "who attests it; attest.by of the migration file replaces the default")
 }
 
 // check refuses several rollback methods at once, and flags that need a method when none is given.
@@ -181,6 +181,10 @@ func (a *app) oneWriterText(plan *offsetmap.Plan, pending bool) string {
 
 // pendingText warns that a resume request may still reach the connector.
 func (a *app) pendingText() string {
+	if resource := a.read.Connector.Resource; resource != "" {
+		return `a request to start the connector was sent, and its outcome is unknown. Just before you start
+the job, check that ` + resource + " still has state: stopped."
+	}
 	return `a resume request was sent, and its outcome is unknown. If it still reaches the worker,
 the connector will run at the same time as Flink. After you give the rollback offsets to Flink,
 and before you start the job, delete the connector (its offsets are kept):

@@ -54,6 +54,10 @@ Without access to Flink, give --isolation and any savepoint of the job. The topi
 then comes from the topics on the target, and you fill in the whole attest section. Without
 a savepoint, give --tasks, and the job's --group or --topics.
 
+If Strimzi runs the workers, name the connector's resource with --connector-resource. It
+holds the config, so there is no connector.json. init checks a resource that exists. For a
+new KafkaConnector, it writes connector.yaml and prints the command that applies it.
+
 init refuses if source and target look swapped. A password in --connect or --flink is not
 written to the file. The file refers to the variable CONNECT_PASSWORD (then
 CONNECT_PASSWORD_2, and so on) or FLINK_PASSWORD instead.
@@ -89,6 +93,7 @@ init changes nothing on the clusters and overwrites no file.`,
 	flags.StringArrayVar(&f.pathMap, "path-map", nil, "FROM=TO: read the state files under the absolute path FROM from TO instead (repeatable)")
 	flags.StringVar(&f.setup.Group, "group", "", "the job's consumer group: compared with the savepoint, or read instead of one")
 	flags.StringVar(&f.setup.Connector, "name", "", "the connector's name (default derived from the name of --job, or flink-to-mm2)")
+	flags.StringVar(&f.setup.ConnectorResource, "connector-resource", "", "if Strimzi runs the workers: NAMESPACE/kafkaconnector/NAME or NAMESPACE/kafkamirrormaker2/NAME")
 	flags.StringVar(&f.connector.isolation, "isolation", "", "the job's isolation.level: read_committed or read_uncommitted (required without --flink)")
 	flags.StringVar(&f.connector.naming, "naming", "", "keep or alias: how topics are named on the target (default detected from the target's topics)")
 	flags.StringVar(&f.setup.SourceAlias, "source-alias", "source", "the source cluster's alias, which is part of the key of every stored offset")
@@ -132,6 +137,7 @@ var flagsOfSetup = strings.NewReplacer(
 	"Setup.Target.Properties", "--target-properties",
 	"Setup.Source.Bootstrap", "--source-bootstrap",
 	"Setup.Target.Bootstrap", "--target-bootstrap",
+	"Setup.ConnectorResource", "--connector-resource",
 	"Setup.WorkersOnSource", "--workers-on-source",
 	"Setup.SavepointDir", "--savepoint-dir",
 	"Setup.TopicPattern", "--topic-pattern",
@@ -164,16 +170,32 @@ func (a *app) initialize(ctx context.Context, f initFlags) error {
 		return a.initFailure(d, err)
 	}
 	a.file = path
-	if err := a.printValue(d, func(w io.Writer) { discoveryTable(w, d) }); err != nil {
+	if err := a.printValue(d, func(w io.Writer) {
+		discoveryTable(w, d)
+		manifestText(w, d)
+	}); err != nil {
 		return err
 	}
-	written := fmt.Sprintf("written: %s, %s", path, filepath.Join(filepath.Dir(path), config.ConnectorFileName))
+	if d.StrimziResource != "" {
+		a.note("hint: remove the files, and run init again with --connector-resource %s", d.StrimziResource)
+	}
+	written := "written: " + path
+	switch {
+	case d.Manifest != "":
+		written += ", " + filepath.Join(filepath.Dir(path), config.ManifestFileName)
+	case setup.ConnectorResource == "":
+		written += ", " + filepath.Join(filepath.Dir(path), config.ConnectorFileName)
+	}
 	if d.Assessment != nil {
 		a.note("%s; fill in %s", written, linesToEdit(path, setup, d))
 		a.next("cutover", "--dry-run")
 		return nil
 	}
 	a.note("%s; review both, and fill in the attest section", written)
+	if setup.ConnectorResource != "" {
+		a.next("preflight")
+		return nil
+	}
 	if setup.Savepoint+setup.Group == "" {
 		a.note("note: positions.savepoint is empty; flink savepoint JOB takes a savepoint without stopping the job")
 		a.next("rehearse", "--savepoint", "FOLDER")
@@ -230,4 +252,12 @@ func discoveryTable(w io.Writer, d *workspace.Discovery) {
 	}
 	fmt.Fprintf(w, "\nThe connector config has %s. The workers and the lint command have checked it:\n", english.Count(len(d.Connector.Config), "key"))
 	tables.Findings(w, d.Findings)
+}
+
+// manifestText prints the command that creates a new KafkaConnector, if there is one. It names no
+// file, because the reader of a Job's log has none.
+func manifestText(w io.Writer, d *workspace.Discovery) {
+	if d.Manifest != "" {
+		fmt.Fprintf(w, "\nCreate the connector's resource before the dry run. It starts nothing:\n\nkubectl create -f - <<'EOF'\n%sEOF\n", d.Manifest)
+	}
 }

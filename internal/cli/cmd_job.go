@@ -227,6 +227,8 @@ var valuesOfSetup = strings.NewReplacer(
 func (a *app) discoveryFailure(d *workspace.Discovery, err error) error {
 	if about, ok := errors.AsType[*session.FileError](err); ok {
 		a.read = about.Migration // so that remedies name the brokers
+	} else if d != nil && d.Manifest != "" {
+		err = cmp.Or(a.printPage(func(w io.Writer) { manifestText(w, d) }), err)
 	} else if d != nil && d.Assessment != nil && exitStatus(err) == migration.ExitBlocked {
 		err = cmp.Or(a.printPage(func(w io.Writer) { assessmentPage(w, d.Assessment) }), err)
 	}

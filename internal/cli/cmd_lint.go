@@ -98,6 +98,9 @@ func (a *app) lint(ctx context.Context, file, kafka string, mirror bool) error {
 		if err != nil {
 			return err
 		}
+		if err := a.options().ReadConnectorConfig(ctx, m); err != nil {
+			return err
+		}
 		a.options().LogProperties(m.SourceCluster, m.TargetCluster)
 		a.read, req.Migration, names = m, m, m.Names(nil)
 		req.File.Configs = []connectrest.Config{session.WithName(m.Config, m.Connector.Name)}

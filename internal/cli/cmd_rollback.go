@@ -30,7 +30,8 @@ func (a *app) rollbackCommand() *cobra.Command {
 		`rollback undoes the cutover for all partitions of the plan.
 
 Before the start, it restores the offsets that Connect had at planning and reads them
-back. It deletes the connector if create made it. Flink then resumes from its savepoint.
+back. It deletes the connector if create made it, unless Strimzi owns it. Flink then
+resumes from its savepoint.
 
 After the start, it stops the connector, waits until the offsets no longer change, and
 compares the end of the target with the source. It then prints each partition's rollback
@@ -98,6 +99,9 @@ func (a *app) rollback(ctx context.Context, f rollbackFlags) error {
 		return hint.Usagef("these flags only apply to a rollback to Flink, but this plan replaced %s: run rollback without them to see how to resume it", plan.Body.Predecessor)
 	case f.choices:
 		return a.choices(ctx, s, plan)
+	}
+	if by := s.Attest.By; by != nil && strings.TrimSpace(*by) != "" && !f.cmd.Flags().Changed("by") {
+		f.by = *by
 	}
 	done, err := w.Rollback(ctx, f.options())
 	printErr := a.printRollback(s, plan, done, err)
@@ -352,7 +356,9 @@ func (a *app) printPredecessorRollback(s *session.Session, plan *offsetmap.Plan,
 		fmt.Fprintf(w, "connector %s is STOPPED and was not deleted; C' is the rollback offset, C the cutover offset\n\n", plan.Body.Connector.Name)
 		copied, lost := boundaryRows(w, back)
 		fmt.Fprintf(w, "\n%s\n", a.lossText(back, lost))
-		if back.ResumePending {
+		if back.ResumePending && s.Connector.Resource != "" {
+			fmt.Fprintln(w, a.pendingText())
+		} else if back.ResumePending {
 			fmt.Fprintf(w, "a resume request may still reach the worker, so delete the connector first (its offsets are kept):\n    curl -X DELETE %s\n", escape.Argument(s.ConnectorURL()))
 		}
 		fmt.Fprintf(w, "to roll back to %s:\n", name)

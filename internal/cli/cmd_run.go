@@ -129,6 +129,10 @@ func (g *guide) deployed(ctx context.Context) error {
 }
 
 func (g *guide) rehearseOrSkip(ctx context.Context) error {
+	if g.read.Connector.Resource != "" {
+		g.say("skipped, because Strimzi would delete the rehearsal's connector")
+		return nil
+	}
 	if at, passed := session.Rehearsed(g.read); passed {
 		g.say("passed at %s, with these clusters and this config", at)
 		return nil

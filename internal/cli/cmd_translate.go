@@ -17,6 +17,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/osuser"
 	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
@@ -255,6 +256,7 @@ func (a *app) printCommitted(plan *translate.Plan, which string, written int) er
 // are used, since the source may be gone.
 type translation struct {
 	*config.Migration
+	options  session.Options
 	store    translate.Store
 	from, to *kgo.Client
 }
@@ -277,7 +279,7 @@ func (a *app) translating(do func(context.Context, *translation) error) func(con
 		}
 		a.read = m
 		a.options().LogProperties(m.SourceCluster, m.TargetCluster)
-		t := &translation{Migration: m, store: translationStore(m)}
+		t := &translation{Migration: m, options: a.options(), store: translationStore(m)}
 		if t.from, err = kgo.NewClient(m.SourceCluster.Options(m.Source.Bootstrap)...); err != nil {
 			return fmt.Errorf("source.bootstrap: %w", err)
 		}
@@ -332,6 +334,9 @@ func translatedFlow(m *config.Migration) (translate.Flow, error) {
 }
 
 func (t *translation) record(ctx context.Context, groups []string, previous *translate.Recording) (*translate.Recording, error) {
+	if err := t.options.ReadConnectorConfig(ctx, t.Migration); err != nil {
+		return nil, err
+	}
 	flow, err := translatedFlow(t.Migration)
 	if err != nil {
 		return nil, err

@@ -70,6 +70,7 @@ func (m *Migration) check() error {
 	m.checkFlink(&p)
 	m.checkConnector(&p)
 	m.checkRename(&p)
+	m.Settings = m.Config
 	if !m.NoPositions {
 		m.CheckPositions(&p)
 		m.CheckPredecessor(&p)
@@ -192,7 +193,10 @@ func (m *Migration) checkWindow(p *Problems) {
 }
 
 func (m *Migration) checkConnector(p *Problems) {
+	m.CheckConnectorResource(p)
 	switch err := connectrest.CheckName(m.Connector.Name); {
+	case m.Connector.Name == "" && m.Connector.Resource != "":
+		p.Add("connector.name", "missing: in a KafkaMirrorMaker2, it is SOURCE->TARGET.MirrorSourceConnector, with the aliases of the mirror")
 	case m.Connector.Name == "":
 		p.Add("connector.name", "missing: the connector's name")
 	case err != nil:
@@ -203,6 +207,10 @@ func (m *Migration) checkConnector(p *Problems) {
 		p.Add("connector.file", "connector.config is also set; keep only one of the two")
 	case len(m.Connector.Config) > 0:
 		m.Config = m.Connector.Config
+	case m.Connector.File == "" && m.Connector.Resource != "":
+		if len(m.Rename) > 0 {
+			p.Add("rename", "the config in connector.resource says how topics are renamed: remove rename")
+		}
 	case m.Connector.File == "":
 		p.Add("connector.config", "missing: the connector's settings, here or in connector.file")
 	default:

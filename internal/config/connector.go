@@ -233,7 +233,7 @@ func (m *Migration) readConnectorFile() error {
 	case f.Form == Dedicated:
 		return errors.New("this is a file for connect-mirror-maker.sh: make a connector config from it with the command config convert")
 	case f.Form == Strimzi:
-		return errors.New("this is a resource of Strimzi, whose operator would undo what a migration does through the REST API: give the connector's settings alone")
+		return errors.New("this is a resource of Strimzi, whose operator would undo what a migration does through the REST API: name the resource in connector.resource instead, as NAMESPACE/KIND/NAME")
 	}
 	for _, w := range f.Warnings {
 		if w.Kind == userfile.Repeated {

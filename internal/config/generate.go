@@ -25,6 +25,9 @@ import (
 // ConnectorFileName is the name of the connector config that is generated next to the migration file.
 const ConnectorFileName = "connector.json"
 
+// ManifestFileName is the name of a new KafkaConnector that is generated next to the migration file.
+const ManifestFileName = "connector.yaml"
+
 // NeverOverwritten follows the name of a file that is in the way.
 const NeverOverwritten = " exists, and init never overwrites a file: move it away, or put the migration file in another directory"
 
@@ -48,6 +51,8 @@ type Generated[F any] struct {
 	ObservesRestart bool
 	// Attest is nil if the attestations are left for a person to fill in.
 	Attest *ShortAttest
+	// Manifest is the connector's resource, if that does not exist yet.
+	Manifest string
 }
 
 // ShortAttest holds the attestations that no API can replace.
@@ -57,7 +62,7 @@ type ShortAttest struct {
 	MaxDuplicates  int64
 }
 
-// Write writes the migration file and the connector's config, or neither.
+// Write writes the migration file and the connector's config or manifest, or neither.
 func (g Generated[F]) Write(path string, connector map[string]string) error {
 	dir, err := filepath.Abs(filepath.Dir(path))
 	if err != nil {
@@ -92,6 +97,11 @@ func (g Generated[F]) Write(path string, connector map[string]string) error {
 		return err
 	}
 	connectorFile := filepath.Join(filepath.Dir(path), ConnectorFileName)
+	if g.Manifest != "" {
+		connectorFile, config = filepath.Join(filepath.Dir(path), ManifestFileName), []byte(g.Manifest)
+	} else if g.File.Connector.Resource != "" {
+		return localfs.WriteFile(path, text.Bytes())
+	}
 	if _, err := os.Lstat(connectorFile); err == nil { // an init that was killed may have written it
 		if existing, _ := userfile.Read(connectorFile, userfile.ConfigFile); !bytes.Equal(existing, config) {
 			return hint.Usagef("%s%s", connectorFile, NeverOverwritten)

@@ -20,6 +20,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/kube"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -83,6 +84,8 @@ type ConnectorSection struct {
 	Name   string            `json:"name"`
 	Config map[string]string `json:"config"`
 	File   string            `json:"file"`
+	// Resource is the KafkaConnector or KafkaMirrorMaker2 that owns the connector and holds its config.
+	Resource string `json:"resource"`
 }
 
 // PositionsSection says where the old job's next offsets are read from.
@@ -118,10 +121,13 @@ type Migration struct {
 	Calm              time.Duration
 	Bounds            preflight.DeliveryBounds
 	Config            connectrest.Config // including the settings for Rename
-	SourceCluster     Cluster
-	TargetCluster     Cluster
-	NoPositions       bool // the command needs none
-	RollingBack       bool // the command is rollback or restore, which ignore attest
+	ConnectorRef      kube.Ref           // connector.resource
+	// Settings is Config as the file has it. With a resource, Config lacks the resource's settings until they are read.
+	Settings      connectrest.Config
+	SourceCluster Cluster
+	TargetCluster Cluster
+	NoPositions   bool // the command needs none
+	RollingBack   bool // the command is rollback or restore, which ignore attest
 
 	Warnings      []string // about the file, for the user
 	SavepointFlag string   // the flag that has replaced positions.savepoint, for messages
@@ -214,6 +220,9 @@ func (c ClusterSection) Brokers() preflight.Brokers {
 // HoldCommand returns the command that sets the connector's config to that of
 // migration.yaml. A STOPPED connector stays STOPPED.
 func (m *Migration) HoldCommand() string {
+	if ref := m.ConnectorRef; ref.Name != "" {
+		return fmt.Sprintf("kubectl -n %s edit %s %s", ref.Namespace, ref.Kind, ref.Name)
+	}
 	if len(m.Rename) > 0 { // no file has the settings for rename
 		return "curl -X DELETE " + escape.Argument(m.ConnectorURL()) + " and then " + program.Name + " -f " + escape.Argument(m.Path) + " create"
 	}

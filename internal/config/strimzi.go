@@ -5,20 +5,17 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"regexp"
-	"slices"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
+	"github.com/flinkmm2/flinkmm2/kube"
+	"github.com/flinkmm2/flinkmm2/kube/strimzi"
 )
 
 var strimziAPI = regexp.MustCompile(`(?m)^[^#\n]*\bapiVersion"?\s*:\s*["']?kafka\.strimzi\.io\\?/`)
 
-// A resource has the fields of KafkaConnector, KafkaMirrorMaker2 and List that decide the
-// connectors' configs. Credentials are left out: no check without a cluster needs them.
+// A resource is one document of a manifest.
 type resource struct {
 	Kind     string     `json:"kind"`
 	Items    []resource `json:"items"`
@@ -26,39 +23,6 @@ type resource struct {
 		Name string `json:"name"`
 	} `json:"metadata"`
 	Spec json.RawMessage `json:"spec"`
-}
-
-type connectorSpec struct {
-	Class    string          `json:"class"`
-	TasksMax json.Number     `json:"tasksMax"`
-	Config   json.RawMessage `json:"config"`
-}
-
-type mirrorMakerSpec struct {
-	Clusters []clusterSpec `json:"clusters"` // v1beta2
-	Target   *clusterSpec  `json:"target"`   // v1
-	Mirrors  []mirrorSpec  `json:"mirrors"`
-}
-
-type clusterSpec struct {
-	Alias     string          `json:"alias"`
-	Bootstrap string          `json:"bootstrapServers"`
-	Config    json.RawMessage `json:"config"`
-}
-
-type mirrorSpec struct {
-	SourceCluster   string         `json:"sourceCluster"` // v1beta2
-	TargetCluster   string         `json:"targetCluster"` // v1beta2
-	Source          *clusterSpec   `json:"source"`        // v1
-	Topics          *string        `json:"topicsPattern"`
-	TopicsExclude   *string        `json:"topicsExcludePattern"`
-	TopicsBlacklist *string        `json:"topicsBlacklistPattern"`
-	Groups          *string        `json:"groupsPattern"`
-	GroupsExclude   *string        `json:"groupsExcludePattern"`
-	GroupsBlacklist *string        `json:"groupsBlacklistPattern"`
-	Copying         *connectorSpec `json:"sourceConnector"`
-	Checkpoints     *connectorSpec `json:"checkpointConnector"`
-	Heartbeats      *connectorSpec `json:"heartbeatConnector"`
 }
 
 // readStrimzi returns the configs that Strimzi's operator gives the MirrorMaker 2 connectors
@@ -69,17 +33,22 @@ func readStrimzi(text string) (ConnectorFile, error) {
 		return ConnectorFile{}, err
 	}
 	f := ConnectorFile{Form: Strimzi, Warnings: warnings}
-	for _, document := range documents {
+	for i, document := range documents {
 		var top resource
-		if err := decodeResource(document, &top); err != nil {
-			return ConnectorFile{}, err
+		if json.Unmarshal(document, &top) != nil {
+			return ConnectorFile{}, fmt.Errorf("document %d is not a Kubernetes resource", i+1)
 		}
 		for _, r := range append(top.Items, top) {
-			configs, err := r.connectors()
+			specs, err := strimzi.Specs(kube.Kind(strings.ToLower(r.Kind)), r.Metadata.Name, r.Spec)
 			if err != nil {
 				return ConnectorFile{}, fmt.Errorf("%s %s: spec: %w", r.Kind, r.Metadata.Name, err)
 			}
-			f.Configs = append(f.Configs, configs...)
+			for _, s := range specs {
+				if strings.Contains(s.Config["connector.class"], "Mirror") {
+					addWorkersConverters(s)
+					f.Configs = append(f.Configs, s.Config)
+				}
+			}
 		}
 	}
 	if len(f.Configs) == 0 {
@@ -88,126 +57,32 @@ func readStrimzi(text string) (ConnectorFile, error) {
 	return f, nil
 }
 
-// decodeResource ignores unknown fields, which are for Kubernetes to judge.
-func decodeResource(document json.RawMessage, v any) error {
-	if document == nil {
-		return errors.New("missing")
-	}
-	err := json.Unmarshal(document, v)
-	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		found, _, _ := strings.Cut(e.Value, " ")
-		return fmt.Errorf("%s cannot be a value of type %s", cmp.Or(e.Field, "it"), found)
-	}
-	return err
-}
-
-func (r resource) connectors() ([]connectrest.Config, error) {
-	switch r.Kind {
-	case "KafkaConnector":
-		var spec connectorSpec
-		if err := decodeResource(r.Spec, &spec); err != nil || !strings.Contains(spec.Class, "Mirror") {
-			return nil, err
-		}
-		config, err := spec.config(r.Metadata.Name, spec.Class)
-		return []connectrest.Config{config}, err
-	case "KafkaMirrorMaker2":
-		var spec mirrorMakerSpec
-		if err := decodeResource(r.Spec, &spec); err != nil {
-			return nil, err
-		}
-		var all []connectrest.Config
-		for i, m := range spec.Mirrors {
-			configs, err := spec.connectors(m)
-			if err != nil {
-				return nil, fmt.Errorf("mirrors[%d]: %w", i, err)
-			}
-			all = append(all, configs...)
-		}
-		return all, nil
-	}
-	return nil, nil
-}
-
-// settings reads a config section, whose numbers and booleans need no quotes.
-func settings(section json.RawMessage) (connectrest.Config, error) {
-	config := connectrest.Config{}
-	if err := strictyaml.Unmarshal(section, &config); err != nil {
-		return nil, fmt.Errorf("config: %w", err)
-	}
-	return config, nil
-}
-
-func (s connectorSpec) config(name, class string) (connectrest.Config, error) {
-	config, err := settings(s.Config)
-	if err != nil {
-		return nil, err
-	}
-	config["name"], config["connector.class"] = name, class
-	if s.TasksMax != "" {
-		config["tasks.max"] = s.TasksMax.String()
-	}
-	return config, nil
-}
-
-// cluster returns a cluster that is given in place, or listed under its alias, with its settings.
-func (s mirrorMakerSpec) cluster(c *clusterSpec, alias string) (connectrest.Config, error) {
-	if c == nil {
-		i := slices.IndexFunc(s.Clusters, func(c clusterSpec) bool { return c.Alias == alias })
-		if i < 0 {
-			return nil, fmt.Errorf("clusters has no alias %q", alias)
-		}
-		c = &s.Clusters[i]
-	}
-	config, err := settings(c.Config)
-	if err != nil {
-		return nil, err
-	}
-	config["alias"], config[mm2config.BootstrapServers] = c.Alias, c.Bootstrap
-	return config, nil
-}
-
-func (s mirrorMakerSpec) connectors(m mirrorSpec) ([]connectrest.Config, error) {
-	source, errSource := s.cluster(m.Source, m.SourceCluster)
-	target, errTarget := s.cluster(s.Target, m.TargetCluster)
-	if err := cmp.Or(errSource, errTarget); err != nil {
-		return nil, err
-	}
-	shared := connectrest.Config{}
-	for key, value := range source {
-		shared["source.cluster."+key] = value
-	}
-	for key, value := range target {
-		if key == "alias" || mm2config.IsConnectionSetting(key) { // the others configure the workers
-			shared["target.cluster."+key] = value
-		}
+// addWorkersConverters adds the converters that a connector inherits from the workers of a KafkaMirrorMaker2.
+func addWorkersConverters(s strimzi.Spec) {
+	if s.Workers == nil {
+		return
 	}
 	for _, key := range []string{"key.converter", "value.converter", "header.converter"} {
-		shared[key] = cmp.Or(target[key], "org.apache.kafka.connect.converters.ByteArrayConverter")
+		s.Config[key] = cmp.Or(s.Config[key], s.Workers[key], "org.apache.kafka.connect.converters.ByteArrayConverter")
 	}
-	topics := map[string]*string{"topics": m.Topics, "topics.exclude": cmp.Or(m.TopicsExclude, m.TopicsBlacklist)}
-	groups := map[string]*string{"groups": m.Groups, "groups.exclude": cmp.Or(m.GroupsExclude, m.GroupsBlacklist)}
-	maps.Copy(groups, topics)
-	var all []connectrest.Config
-	for _, c := range []struct {
-		class    string
-		spec     *connectorSpec
-		patterns map[string]*string
-	}{{"MirrorSourceConnector", m.Copying, topics}, {"MirrorCheckpointConnector", m.Checkpoints, groups}, {"MirrorHeartbeatConnector", m.Heartbeats, nil}} {
-		if c.spec == nil {
-			continue
-		}
-		own, err := c.spec.config(source["alias"]+"->"+target["alias"]+"."+c.class, mm2config.PolicyPackage+c.class)
-		if err != nil {
-			return nil, err
-		}
-		config := maps.Clone(shared)
-		maps.Copy(config, own)
-		for key, pattern := range c.patterns {
-			if pattern != nil {
-				config[key] = *pattern
-			}
-		}
-		all = append(all, config)
+}
+
+// CheckConnectorResource parses connector.resource, if it is set. A KafkaConnector gives the connector its name.
+func (m *Migration) CheckConnectorResource(p *Problems) {
+	c := &m.Connector
+	if c.Resource == "" {
+		return
 	}
-	return all, nil
+	ref, err := strimzi.ParseRef(c.Resource)
+	if err != nil {
+		p.Add("connector.resource", "%w", err)
+		return
+	}
+	m.ConnectorRef = ref
+	if ref.Kind != kube.KafkaConnector {
+		return
+	}
+	if c.Name = cmp.Or(c.Name, ref.Name); c.Name != ref.Name {
+		p.Add("connector.name", "is %q, but Strimzi names the connector %q, like its resource: leave the name out", c.Name, ref.Name)
+	}
 }

@@ -166,6 +166,7 @@ func (d *decider) checkConfig() {
 	for _, f := range d.seen.OtherConfig {
 		d.add(Moved, f)
 	}
+	d.addAllUnlessAccepted(d.seen.Resource)
 }
 
 // checkStopped requires the connector to be STOPPED, and returns the number of remaining tasks.

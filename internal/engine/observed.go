@@ -47,7 +47,10 @@ type Observed struct {
 	// OtherConfig has a finding for each setting in which the connector's config differs
 	// from the caller's. It is empty if the caller gives no config.
 	OtherConfig []offsetmap.Finding
-	Stored      offsetmap.Fact[Stored] // its Connect offsets
+	// Resource has a finding for each reason why the resource that owns the connector would not keep
+	// it stopped, or could not start it.
+	Resource []offsetmap.Finding
+	Stored   offsetmap.Fact[Stored] // its Connect offsets
 	// Settled is true if Stored and the target end offsets were the same in two reads. The
 	// reads are further apart than the worker's flush timeout, with no task in between. End
 	// offsets that other writers may move (OtherWriters) are ignored. It is also true if the

@@ -19,6 +19,7 @@ func (d *decider) restore() Decision {
 	_, journal := known(d, d.seen.History, "journal/unreadable", "journal")
 	d.checkClusters()
 	tasks := d.checkStopped()
+	d.addAllUnlessAccepted(d.seen.Resource)
 	stored, read := d.storedOffsets()
 	if d.refused() || !journal || !read {
 		return d.refusal()

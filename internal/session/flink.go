@@ -55,7 +55,7 @@ func (f noFlink) Evidence(context.Context, flinkrest.Job) (flinkrest.Evidence, e
 	return flinkrest.Evidence{}, f.why
 }
 
-// noKubernetes fails every request of a [flinkoperator.Job].
+// noKubernetes fails to read a resource, and so is never asked to patch one.
 type noKubernetes struct {
 	kube.API
 	why error

@@ -27,9 +27,13 @@ func (s *Session) WithoutPlan(err error) error {
 	if len(entries) > 0 && !slices.ContainsFunc(entries, func(e journal.Entry) bool { return e.Plan != "" }) {
 		return &hint.BlockedError{Err: beforePlan(entries), Next: []string{"status"}}
 	}
+	stop := ": curl -X PUT " + escape.Argument(s.ConnectorURL()+"/stop")
+	if s.Connector.Resource != "" {
+		stop = ", set its state to stopped in " + s.Connector.Resource
+	}
 	return &hint.BlockedError{Err: fmt.Errorf("%w; if a cutover was begun, a rollback needs the state.dir in which the plan was made: run rollback on that machine, or copy the directory here. "+
-		"If the directory is lost, stop the connector, wait until it is STOPPED with no tasks, and restore the job from its savepoint. That duplicates everything copied since the cutover, and loses nothing that the source still has. To stop the connector: curl -X PUT %s",
-		err, escape.Argument(s.ConnectorURL()+"/stop"))}
+		"If the directory is lost, stop the connector, wait until it is STOPPED with no tasks, and restore the job from its savepoint. That duplicates everything copied since the cutover, and loses nothing that the source still has. To stop the connector%s",
+		err, stop)}
 }
 
 // beforePlan says where a cutover that has made no plan has left the job.

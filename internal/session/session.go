@@ -126,7 +126,7 @@ func (s *Session) connect(ctx context.Context) (err error) {
 		Target:          migration.Cluster{Admin: kadm.NewClient(s.TargetClient), Options: s.TargetCluster.Options(s.Target.Bootstrap)},
 		Connect:         s.Workers,
 		Connector:       s.Connector.Name,
-		ConnectorConfig: s.Config,
+		ConnectorConfig: s.connectorConfig(),
 		Topics:          s.Topics,
 		Journal:         s.Journal(),
 	}, s.StepOptions...)
@@ -150,6 +150,9 @@ func (s *Session) stepOptions(ctx context.Context) ([]migration.Option, error) {
 		migration.WithPrincipals(preflight.Principals{Source: cmp.Or(s.Connect.SourcePrincipal, s.Connect.Principal), Target: s.Connect.Principal}),
 		migration.WithConnectTopics(preflight.ConnectTopics(s.Connect.Topics)),
 		migration.WithBackup(func(_ context.Context, b *migration.OffsetsBackup) error { return s.Save(statedir.Backup(b.Digest), b) }),
+	}
+	if s.Connector.Resource != "" {
+		options = append(options, s.withConnectorResource())
 	}
 	if s.FlushTimeout > 0 {
 		options = append(options, migration.WithFlushTimeout(s.FlushTimeout))

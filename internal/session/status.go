@@ -42,6 +42,9 @@ func (s *Session) Status(ctx context.Context) (*migration.Status, error) {
 
 // beforeStop returns the next step while the old job still runs.
 func (s *Session) beforeStop() migration.NextStep {
+	if s.Connector.Resource != "" {
+		return migration.NextStep{Command: []string{"preflight"}, Why: "the checks can run while the old job runs"}
+	}
 	if _, passed := Rehearsed(s.Migration); !passed {
 		return migration.NextStep{Command: []string{"rehearse"}, Why: "a rehearsal tries the migration while the old job runs"}
 	}

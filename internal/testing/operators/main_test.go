@@ -5,6 +5,7 @@ package operators
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"testing"
@@ -29,6 +30,10 @@ var (
 func (k kind) apiVersion() string { return k.group + "/" + k.version }
 
 func TestMain(m *testing.M) {
+	// These tests mostly wait, so they can outnumber the CPUs.
+	if err := flag.Set("test.parallel", "6"); err != nil {
+		panic(err)
+	}
 	code, err := withServer(m)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)

@@ -1,0 +1,126 @@
+package strimzi
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/kube"
+)
+
+// A Change is a JSON patch of a resource. Changes can be appended to each other.
+type Change []operation
+
+type operation struct {
+	Op    string `json:"op"`
+	Path  string `json:"path"`
+	Value any    `json:"value,omitempty"`
+}
+
+func (c Change) encode() []byte {
+	text, _ := json.Marshal(c) //nolint:errchkjson // the values are strings, integers and empty maps
+	return text
+}
+
+// pointer appends a key to a JSON pointer.
+func pointer(path, key string) string {
+	return path + "/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(key)
+}
+
+// SetState returns the change that sets the connector's state.
+func (s Spec) SetState(state string) Change { return Change{{"add", s.path + "/state", state}} }
+
+// SetConfig returns the change that sets the given keys of a stopped connector. It keeps the other
+// keys. The change fails unless the resource says that the connector is stopped, because a running
+// connector would copy a new topic from its first record.
+func (s Spec) SetConfig(settings connectrest.Config) Change {
+	c := Change{{"test", s.path + "/state", Stopped}}
+	if !s.hasConfig {
+		c = append(c, operation{"add", s.path + "/config", struct{}{}})
+	}
+	patterns := map[string]string{"topics": "topicsPattern", "topics.exclude": "topicsExcludePattern"}
+	for _, key := range slices.Sorted(maps.Keys(settings)) {
+		value := settings[key]
+		switch tasks, err := strconv.Atoi(value); {
+		case key == "tasks.max" && err == nil:
+			c = append(c, operation{"add", s.path + "/tasksMax", tasks})
+		case s.mirror != "" && patterns[key] != "":
+			c = append(c, operation{"add", pointer(s.mirror, patterns[key]), value})
+		default:
+			c = append(c, operation{"add", pointer(s.path+"/config", key), value})
+		}
+	}
+	return c
+}
+
+// RemoveProbe returns the change that removes [ProbeKey], if the config has it.
+func (s Spec) RemoveProbe() Change {
+	if _, has := s.Config[ProbeKey]; !has {
+		return nil
+	}
+	return Change{{Op: "remove", Path: pointer(s.path+"/config", ProbeKey)}}
+}
+
+// Unpause returns the change that lets the operator reconcile the resource, if it is paused.
+func (r *Resource) Unpause() Change {
+	if !r.Paused() {
+		return nil
+	}
+	return Change{{Op: "remove", Path: pointer("/metadata/annotations", pauseAnnotation)}}
+}
+
+// Apply changes the resource, unless its spec has changed since it was read. It does not wait for the
+// operator. The error wraps [kube.ErrRefused] if the resource is certain to be unchanged.
+func (r *Resource) Apply(ctx context.Context, c Change) error {
+	if len(c) == 0 {
+		return nil
+	}
+	// The resourceVersion would also change with every status that the operator writes.
+	unchanged := Change{{"test", "/metadata/uid", r.Meta.UID}, {"test", "/metadata/generation", r.Meta.Generation}}
+	_, err := r.api.Patch(ctx, r.Ref, kube.Patch{Body: append(unchanged, c...).encode()})
+	return err
+}
+
+// Command returns the kubectl command with which a person makes a change.
+func (r *Resource) Command(c Change) string {
+	return kube.Kubectl(r.api.Context(), r.Ref, kube.Patch{Body: c.encode()})
+}
+
+// Manifest returns a new KafkaConnector as YAML. cluster is the name of its KafkaConnect.
+//
+// Its reconciliation is paused, because operators before 1.2.0 first create a stopped connector as a
+// running one. A migration creates the connector STOPPED, and then ends the pause.
+func Manifest(apiVersion string, ref kube.Ref, cluster string, config connectrest.Config) string {
+	quoted := func(s string) []byte {
+		text, _ := json.Marshal(s) //nolint:errchkjson // a string is always encoded
+		return escape.JSON(text)
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, `apiVersion: %s
+kind: KafkaConnector
+metadata:
+  name: %s
+  namespace: %s
+  labels:
+    %s: %s
+  annotations:
+    %s: "true" # the cutover removes this, once the connector exists and is STOPPED
+spec:
+  class: %s
+  tasksMax: %s
+  state: %s # the cutover sets this to running
+  config:
+`, apiVersion, quoted(ref.Name), quoted(ref.Namespace), clusterLabel, quoted(cluster), pauseAnnotation, config["connector.class"], config["tasks.max"], Stopped)
+	for _, key := range slices.Sorted(maps.Keys(config)) {
+		if key != "name" && key != "connector.class" && key != "tasks.max" {
+			fmt.Fprintf(&b, "    %s: %s\n", quoted(key), quoted(config[key]))
+		}
+	}
+	return b.String()
+}

@@ -1,0 +1,93 @@
+package strimzi_test
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/kube"
+	"github.com/flinkmm2/flinkmm2/kube/strimzi"
+)
+
+// oneResource is an API that has only the given JSON.
+type oneResource struct {
+	kube.API
+	text string
+}
+
+func (o oneResource) Get(context.Context, kube.Ref) ([]byte, error) { return []byte(o.text), nil }
+func (oneResource) Context() string                                 { return "" }
+
+const (
+	connector = `{"spec": {"class": "MirrorSourceConnector", "tasksMax": 2, "config": {"topics": "orders", "replication.factor": 3, "ssl.key.password": "one"}}}`
+	mirrors   = `{"spec": {"target": {"alias": "b", "bootstrapServers": "b:1"}, "mirrors": [
+		{"source": {"alias": "x", "bootstrapServers": "x:1"}, "sourceConnector": {"pause": true}, "checkpointConnector": {}},
+		{"source": {"alias": "a", "bootstrapServers": "a:1"}, "topicsPattern": "orders", "sourceConnector": {"state": "stopped"}}]}}`
+)
+
+func read(t *testing.T, text, name string) (*strimzi.Resource, error) {
+	t.Helper()
+	ref := kube.Ref{Namespace: "kafka", Kind: kube.KafkaConnector, Name: "copy"}
+	if text == mirrors {
+		ref.Kind = kube.KafkaMirrorMaker2
+	}
+	return strimzi.Read(t.Context(), oneResource{text: text}, ref, name)
+}
+
+func TestReadChoosesTheConnector(t *testing.T) {
+	for _, c := range []struct{ text, name, state string }{
+		{connector, "", "running"},
+		{connector, "copy", "running"},
+		{connector, "other", ""},
+		{mirrors, "a->b.MirrorSourceConnector", "stopped"},
+		{mirrors, "x->b.MirrorSourceConnector", "paused"},
+		{mirrors, "x->b.MirrorCheckpointConnector", ""},
+		{mirrors, "", ""},
+	} {
+		r, err := read(t, c.text, c.name)
+		if c.state == "" && !errors.Is(err, strimzi.ErrNoConnector) || c.state != "" && (err != nil || r.State != c.state) {
+			t.Errorf("%q: %+v, %v, want the state %q", c.name, r, err, c.state)
+		}
+	}
+}
+
+func TestDifferences(t *testing.T) {
+	for name, c := range map[string]struct {
+		text, connector string
+		changes         connectrest.Config
+		want            []string
+	}{
+		"a value":                  {connector, "", connectrest.Config{"tasks.max": "1", "replication.factor": "3"}, []string{"tasks.max"}},
+		"a key that would be lost": {connector, "", connectrest.Config{"transforms": ""}, []string{"transforms"}},
+		"a secret and the probe":   {connector, "", connectrest.Config{"ssl.key.password": "two", strimzi.ProbeKey: "x"}, nil},
+		"generated keys":           {mirrors, "a->b.MirrorSourceConnector", connectrest.Config{"source.cluster.security.protocol": "SSL"}, nil},
+		"other brokers":            {mirrors, "a->b.MirrorSourceConnector", connectrest.Config{"source.cluster.bootstrap.servers": "c:1"}, []string{"source.cluster.bootstrap.servers"}},
+	} {
+		r, err := read(t, c.text, c.connector)
+		if err != nil {
+			t.Fatal(err)
+		}
+		has := maps.Clone(r.Config)
+		maps.Copy(has, c.changes)
+		if got := r.Differences(has); !slices.Equal(got, c.want) {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestSetConfigChangesOnlyItsStoppedMirror(t *testing.T) {
+	r, err := read(t, mirrors, "a->b.MirrorSourceConnector")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const own = `"path":"/spec/mirrors/1/sourceConnector`
+	want := `[{"op":"test",` + own + `/state","value":"stopped"},{"op":"add",` + own + `/config","value":{}},{"op":"add",` + own + `/config/a~1b","value":""},` +
+		`{"op":"add",` + own + `/tasksMax","value":4},{"op":"add","path":"/spec/mirrors/1/topicsPattern","value":"a,b"}]`
+	if got := r.Command(r.SetConfig(connectrest.Config{"topics": "a,b", "tasks.max": "4", "a/b": ""})); !strings.HasSuffix(got, "--type json -p '"+want+"'") {
+		t.Errorf("got %s, want the patch %s", got, want)
+	}
+}
