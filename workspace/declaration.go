@@ -272,7 +272,7 @@ func (d *Declaration) merged(known discovered, c copier) fields {
 	f.set("connector", "config", c.Config)
 	f["topics"], f["rename"] = encoded(c.Topics), encoded(c.Rename)
 	if d.file.Attest.Isolation == nil {
-		f.set("attest", "isolation", map[string]offsetmap.Isolation{"value": known.Isolation})
+		f.set("attest", "isolation", map[string]string{"value": string(known.Isolation), "reason": "not declared; Flink's default, unless aborted records showed another level"})
 	}
 	// A name stands for the job that was running when it was discovered.
 	if job := cmp.Or(d.file.Flink.Job, d.file.Flink.Name); known.Job != "" && (job == known.Job || job == known.JobName) {
