@@ -146,8 +146,15 @@ func (f *disruptionFinder) ofJob(ctx context.Context, resume *journal.Entry) Dis
 	if job == "" || slices.ContainsFunc(resume.Accepted, func(waived offsetmap.Finding) bool { return waived.Scope == job }) {
 		return nil
 	}
+	stop := "cancel job " + job
+	if owner := f.m.operator; owner != nil { // its JobManager would run a canceled job again
+		stop = fmt.Sprintf("suspend %s and remove its JobManager", owner.Ref)
+		if state, err := owner.State(ctx); err == nil {
+			stop += " with `" + state.SuspendCommand + "`"
+		}
+	}
 	return Disruptions{{CauseJobRunning, fmt.Sprintf(
-		"the old job runs again, and duplicates what connector %s copies: cancel job %s, and turn off whatever has restarted it", f.m.cfg.Connector, job)}}
+		"the old job runs again, and duplicates what connector %s copies: %s, and turn off whatever has restarted it", f.m.cfg.Connector, stop)}}
 }
 
 // impatientFlink does not wait long for a cluster that may be gone.

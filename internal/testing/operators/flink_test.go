@@ -292,8 +292,11 @@ func TestFlinkOperator_AResumedResourceIsReportedWithoutFlinksAPI(t *testing.T) 
 	must(t, err)
 	j.operator.stop()
 	must(t, j.operator.patch(t.Context(), "spec: {job: {state: running}}"))
-	if _, err := w.Cutover(t.Context(), workspace.CutoverOptions{}); !errors.Is(err, migration.ErrDrift) || !strings.Contains(err.Error(), j.operator.String()) {
+	if _, err := w.Cutover(t.Context(), workspace.CutoverOptions{}); !errors.Is(err, migration.ErrDrift) || !strings.Contains(err.Error(), "suspend "+j.operator.String()) {
 		t.Errorf("got %v, want ErrDrift with the resource", err)
+	}
+	if status, err := w.Status(t.Context()); err != nil || !status.Disruptions.Has(migration.CauseJobRunning) {
+		t.Errorf("got the status %+v and %v, want a job that runs again", status, err)
 	}
 
 	must(t, j.operator.delete(t.Context()))

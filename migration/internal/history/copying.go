@@ -39,7 +39,7 @@ func CurrentRun(entries []journal.Entry, connector, digest string) (Run, bool) {
 			next = state{Run{i, e.Phase == journal.PhaseDone}, true, now.started || own}
 		case own && (e.Act == journal.OpStop || e.Act == journal.OpDelete || e.Act == journal.OpRollback || IsFailback(e.Act)):
 			next = state{}
-		case e.Act == journal.OpStop, e.Act == journal.OpReconfigureStop:
+		case e.Act == journal.OpStop, e.Act == journal.OpReconfigureStop, e.Act == journal.OpReconfigure: // a wave may find the connector stopped
 			next.resumed = false
 		default:
 			continue

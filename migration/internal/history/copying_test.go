@@ -22,6 +22,7 @@ func TestCurrentRunEndsOnlyWithAStopOfTheMigration(t *testing.T) {
 		started + "stop a begin,stop a unknown":               "none",
 		started + "stop a done,rollback a failed":             "none",
 		started + "rollback a done,resume b done":             "none",
+		started + "widen a done":                              "none",
 		started + "widen-stop a done":                         "none",
 		started + "widen-stop a done,resume b done":           "confirmed",
 		started + "resume b done,stop b done":                 "none",
