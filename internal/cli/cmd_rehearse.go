@@ -120,7 +120,7 @@ func (a *app) rehearsalFailure(ctx context.Context, r *workspace.Rehearsal, save
 	hinted, _ := errors.AsType[*hint.NextError](err)
 	blocked, _ := errors.AsType[*hint.BlockedError](err)
 	switch {
-	case hinted != nil && slices.Contains(hinted.Next, "rehearse"), blocked != nil && slices.Contains(blocked.Next, "rehearse"):
+	case hinted != nil && slices.Contains(hinted.Next, "rehearse"), blocked != nil && (slices.Contains(blocked.Next, "rehearse") || slices.Contains(blocked.Next, "--dry-run")):
 		return err
 	case ctx.Err() != nil:
 		err, when = fmt.Errorf("rehearse: interrupted: %w", ctx.Err()), ""
