@@ -105,8 +105,8 @@ func TestJobs_MigrateWithTheCommandsInTheirLogs(t *testing.T) {
 	values = append(values, "--set", "step=rollback")
 	run("rollback", "3", 0)
 	follow(run("approve", "4", 3), "bo")
-	if log := run("cutover", "5", 3); !strings.Contains(log, "a rollback has returned the topics to Flink") {
-		t.Errorf("the second attempt did not reach the journal:\n%s", log)
+	if log := run("cutover", "5", 3); !strings.Contains(log, "offsets/rewind") {
+		t.Errorf("the second attempt was not refused by the checks:\n%s", log)
 	}
 }
 

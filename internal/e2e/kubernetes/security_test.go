@@ -125,9 +125,10 @@ func TestNetworkPolicies_AllowOnlyNeededConnections(t *testing.T) {
 		"other": {namespace, nil}, "prometheus": {"monitoring", prometheus}, "stranger": {"other", prometheus},
 		"dns": {"kube-system", map[string]string{"k8s-app": "kube-dns"}}, "strimzi": {"kafka", map[string]string{"strimzi.io/name": "dr-connect"}},
 	}
+	places["peer"] = places["worker"]
 	for setup, connections := range map[string]map[string]bool{
 		"production": {
-			"worker worker 8088": true, "job worker 8088": true, "other worker 8088": false, "worker other 8088": false,
+			"worker peer 8088": true, "job worker 8088": true, "other worker 8088": false, "worker other 8088": false,
 			"prometheus worker 18088": true, "prometheus worker 8088": false, "stranger worker 18088": false, "job worker 18088": false,
 			"prometheus job 9464": true, "worker job 9464": false, "worker dns 53": true, "job dns 53": true, "job strimzi 8083": false,
 		},
