@@ -56,8 +56,6 @@ connector: {}
 # How the config is generated, as with the flags of init: topicPattern, tasks, sourceAlias, savepoint, naming, sourceSecurity
 # and targetSecurity. Existing workers need the last two, with references that their own config providers resolve.
 generate: {}
-# If flink.resource is a FlinkSessionJob, the name of its FlinkDeployment, which the Jobs must read.
-flinkSessionCluster: ""
 
 # The volume with the journal, the plan and the proofs. It outlives the release. Keep it until the rollback window has passed.
 # Its file system must support locks. A ConfigMap is too small for these files, and an object store cannot append to a journal.

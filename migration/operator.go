@@ -116,7 +116,7 @@ func (c *cutover) adoptSuspend(ctx context.Context, entries []journal.Entry) err
 	last, _ := e.StoppedWithSavepoint().Get()
 	path, _ := last.Path.Get()
 	if e.Vertices.Err() != nil || flinkrest.MatchLocation(path, c.Savepoint) == flinkrest.MatchNone {
-		return nil
+		return nil //nolint:nilerr // see above
 	}
 	stop := m.describeStop(ctx, e)
 	stop.Savepoint = withoutUser(c.Savepoint)

@@ -8,10 +8,7 @@
     {{- $ref := splitList "/" . }}
     {{- $kind := index $ref 1 }}
     {{- $rules := list (dict "apiGroups" (list $group) "resources" (list (print $kind "s")) "resourceNames" (list (last $ref)) "verbs" (list "get" "patch")) }}
-    {{- if eq $kind "flinksessionjob" }}
-      {{- $cluster := required "flinkSessionCluster: missing: the spec.deploymentName of the FlinkSessionJob" $.Values.flinkSessionCluster }}
-      {{- $rules = append $rules (dict "apiGroups" (list $group) "resources" (list "flinkdeployments") "resourceNames" (list $cluster) "verbs" (list "get")) }}
-    {{- else if eq $kind "kafkaconnector" }}
+    {{- if eq $kind "kafkaconnector" }}
       {{- $cluster := (include "flinkmm2.strimzi" $ | fromYaml).name }}
       {{- $rules = append $rules (dict "apiGroups" (list $group) "resources" (list "kafkaconnects") "resourceNames" (list $cluster) "verbs" (list "get")) }}
     {{- end }}

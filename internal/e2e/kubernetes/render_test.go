@@ -40,7 +40,7 @@ var setups = map[string][]string{
 	"production": {"-f", chart + "/values-production.yaml", "--set", approval + ",follow=true,files=true,step=watch --shard auto/4"},
 	"existing":   example("workers.enabled=false,connect.urls={http://connect:8083},images.worker=,savepoints.claim=flink,state.accessMode=ReadWriteMany"),
 	"operators": {"-f", chart + "/values-production.yaml", "--set", "workers.enabled=false,connect.urls={http://dr-connect-api.kafka:8083}," +
-		"connector.resource=kafka/kafkaconnector/copy,flink.resource=flink/flinksessionjob/copy,flinkSessionCluster=session"},
+		"connector.resource=kafka/kafkaconnector/copy,flink.resource=flink/flinksessionjob/copy"},
 	"continued": append(example(), "-f", chart+"/values-continue.yaml", "--set-file", "connector.file=testdata/connector.json"),
 }
 

@@ -21,18 +21,17 @@ func TestLint(t *testing.T) {
 func TestValues_MistakesAreRefused(t *testing.T) {
 	t.Parallel()
 	for change, want := range map[string]string{
-		"aprove=" + digest:                   "aprove",
-		"approve=" + digest:                  "by",
-		"approve=0123,by=li":                 "approve",
-		"attest.maxDuplicates=null":          "maxDuplicates",
-		"attest.autoRestartOff=null":         "autoRestartOff",
-		"flink.job=null":                     "job",
-		"workers.replicas=0":                 "replicas",
-		"workers.enabled=false":              "urls",
-		"connect.urls={http://a:8083}":       "enabled",
-		"state.dir=/tmp/state":               "dir",
-		"networkPolicy.enabled=true":         "networkPolicy.brokers",
-		"flink.resource=a/flinksessionjob/b": "flinkSessionCluster",
+		"aprove=" + digest:             "aprove",
+		"approve=" + digest:            "by",
+		"approve=0123,by=li":           "approve",
+		"attest.maxDuplicates=null":    "maxDuplicates",
+		"attest.autoRestartOff=null":   "autoRestartOff",
+		"flink.job=null":               "job",
+		"workers.replicas=0":           "replicas",
+		"workers.enabled=false":        "urls",
+		"connect.urls={http://a:8083}": "enabled",
+		"state.dir=/tmp/state":         "dir",
+		"networkPolicy.enabled=true":   "networkPolicy.brokers",
 	} {
 		_, err := template(example(change)...)
 		if _, message, _ := strings.Cut(fmt.Sprint(err), "Error:"); !strings.Contains(message, want) {

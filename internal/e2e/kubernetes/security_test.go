@@ -53,7 +53,7 @@ func TestRoles_AllowOnlyTheNamedResources(t *testing.T) {
 	for _, c := range []struct{ args, want []string }{
 		{setups["default"], nil},
 		{setups["operators"], []string{
-			"flink [flink.apache.org] [flinkdeployments] [session] [get]", "flink [flink.apache.org] [flinksessionjobs] [copy] [get patch]",
+			"flink [flink.apache.org] [flinksessionjobs] [copy] [get patch]",
 			"kafka [kafka.strimzi.io] [kafkaconnectors] [copy] [get patch]", "kafka [kafka.strimzi.io] [kafkaconnects] [dr] [get]",
 		}},
 		{
