@@ -143,7 +143,7 @@ func (f *disruptionFinder) ofJob(ctx context.Context, resume *journal.Entry) Dis
 	if job == "" && time.Since(began) >= silentFlink {
 		f.skip = silentRounds
 	}
-	if job == "" || slices.ContainsFunc(resume.Accepted, func(waived offsetmap.Finding) bool { return waived.Scope == job }) {
+	if job == "" || slices.ContainsFunc(resume.Accepted, func(waived offsetmap.Finding) bool { return waived.Check == "flink/namesake-running" && waived.Scope == job }) {
 		return nil
 	}
 	stop := "cancel job " + job
