@@ -71,8 +71,11 @@ func (g Generated[F]) Write(path string, connector map[string]string) error {
 	form, err := template.New("migration").Funcs(template.FuncMap{
 		// JSON is valid YAML, and its quoted strings cannot be misread as another type.
 		"json": func(v any) (string, error) {
-			text, err := json.Marshal(v)
-			return string(escape.JSON(text)), err
+			var text bytes.Buffer
+			encoder := json.NewEncoder(&text)
+			encoder.SetEscapeHTML(false) // Strimzi's connectors have "->" in their names
+			err := encoder.Encode(v)
+			return string(escape.JSON(bytes.TrimSpace(text.Bytes()))), err
 		},
 		"path":    func(typed string) (string, error) { return seenFrom(dir, typed) },
 		"rest":    restOfSample,
