@@ -48,7 +48,7 @@ func CreateConnectTopics(ctx context.Context, admin *kadm.Client, names prefligh
 		if err != nil {
 			return state, nil, fmt.Errorf("count the brokers: %w", err)
 		}
-		sizes.ReplicationFactor = int16(min(len(brokers), usualReplicas)) //nolint:gosec // at most 3
+		sizes.ReplicationFactor = int16(min(len(brokers), usualReplicas))
 	}
 	partitions := map[string]int32{names.Config: 1, names.Offset: sizes.OffsetPartitions, names.Status: sizes.StatusPartitions}
 	for _, t := range state.Missing() {

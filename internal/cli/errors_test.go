@@ -298,7 +298,7 @@ func TestTheJobOfTheFlinkSection(t *testing.T) {
 		"{rest: 'f:8081', job: copy}":                                         {flinkrest.Job{}, "flink.rest: base URL of Flink: "},
 		"{rest: 'http://li:hunter2@f:8081/#/job', job: copy}":                 {flinkrest.Job{}, "the URL must not have a query or fragment"},
 		"{rest: 'http://li:hunter2/@f:8081', job: copy}":                      {flinkrest.Job{}, "flink.rest: base URL of Flink: the URL cannot be parsed"},
-		"{rest: http://f:8081, job: copy, login: li}":                         {flinkrest.Job{}, "flink.login: unknown field; flink has: rest, job, name"},
+		"{rest: http://f:8081, job: copy, login: li}":                         {flinkrest.Job{}, "flink.login: unknown field; flink has: resource, rest, job, name"},
 		"{rest: http://f:8081, job: " + id + ", name: copy}\nflink: {job: a}": {flinkrest.Job{}, "is repeated with another value"},
 	} {
 		if text != "" {
