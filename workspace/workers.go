@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
@@ -56,12 +57,25 @@ func (d *Declaration) prepareWorkers(ctx context.Context) error {
 		}
 		return session.AskCluster(ctx, cluster, target.Bootstrap, func(admin *kadm.Client) error {
 			groups, err := admin.DescribeGroups(ctx, want.Group)
-			if g := groups[want.Group]; err == nil && g.Err == nil && (g.State != "Stable" || len(g.Members) < want.Count) {
-				return fmt.Errorf("group %s is %s, with %d of %s", want.Group, g.State, len(g.Members), english.Count(want.Count, "worker"))
-			}
-			return nil // the checks report a group that cannot be read
+			return groupReady(groups[want.Group], err, want.Count)
 		})
 	})
+}
+
+// groupReady judges the description of the workers' group. A request that has timed out shows nothing, so the wait
+// continues. The checks report a group that may not be read.
+func groupReady(g kadm.DescribedGroup, err error, workers int) error {
+	switch {
+	case errors.As(err, new(*kadm.AuthError)), errors.Is(err, kerr.GroupAuthorizationFailed): // the latter is from FindCoordinator
+		return nil
+	case err != nil:
+		return err
+	case kerr.IsRetriable(g.Err):
+		return g.Err
+	case g.Err == nil && (g.State != "Stable" || len(g.Members) < workers):
+		return fmt.Errorf("group %s is %s, with %d of %s", g.Group, g.State, len(g.Members), english.Count(workers, "worker"))
+	}
+	return nil
 }
 
 // awaitWorkers calls ready until it succeeds, and reports the reason for the wait twice a minute.
