@@ -273,7 +273,8 @@ func (c *cutover) mayCopy(ctx context.Context, failure error) bool {
 		found = refusal.Findings
 	}
 	copies := func(f offsetmap.Finding) bool {
-		return preflight.JobRuns(f) || !f.Unmade && slices.Contains([]string{"connector/state", "journal/handed-back", "flink/stop-contradicted"}, f.Check)
+		ranOn := f.Check == "flink/stop-contradicted" && c.m.operator == nil // otherwise the resource shows whether the job runs
+		return preflight.JobRuns(f) || !f.Unmade && (ranOn || f.Check == "connector/state" || f.Check == "journal/handed-back")
 	}
 	entries, err := c.m.cfg.Journal.Read(ctx)
 	if err != nil || slices.ContainsFunc(found, copies) || errors.Is(failure, lock.ErrLocked) || errors.Is(failure, lock.ErrLost) || errors.Is(failure, ErrConflict) {
@@ -443,6 +444,8 @@ func (c *cutover) start(ctx context.Context) error {
 	case sent && c.connectorRuns(ctx): // only the checks after the resume are left of the approved start
 		i := slices.IndexFunc(entries, func(e journal.Entry) bool { return e.Act == journal.OpResume && e.Plan == c.Plan.Digest })
 		approval, c.Unapproved = Approval{Digest: c.Plan.Digest, By: entries[i].Approved}, ""
+	case sent && m.resource != nil:
+		return fmt.Errorf("%w: an approved start was sent to %s, and the operator may still carry it out: keep the job stopped, and approve plan %s again, or roll back", ErrOutcomeUnknown, m.resource.ref, c.Plan.Digest)
 	default:
 		return nil
 	}

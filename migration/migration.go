@@ -157,6 +157,8 @@ type Migration struct {
 	onResume        func(measuredByPartition) // receives the last measurement when the worker has accepted the resume
 }
 
+const defaultStartWait = time.Minute
+
 // New returns a Migration for cfg. It does not contact the clusters. It returns an error
 // if a client, client options or the journal is missing, or if the connector name or an
 // option is invalid.
@@ -203,7 +205,7 @@ func New(cfg Config, opts ...Option) (*Migration, error) {
 		flushTimeout:    30 * time.Second,
 		readBack:        time.Minute,
 		stopWait:        2 * time.Minute,
-		startWait:       time.Minute,
+		startWait:       defaultStartWait,
 		window:          defaultWindow,
 		readState:       func(ctx context.Context, o *observer) engine.Observed { return o.readClusterState(ctx) },
 		configDigest:    offsetmap.ConfigDigest,

@@ -27,10 +27,16 @@ import (
 //
 // The resource holds the connector's config, so [Config.ConnectorConfig] is optional. If it is given,
 // it needs only the keys that the connector must have, such as the topics for [Migration.Reconfigure].
-// [WithStartTimeout] limits each wait for the operator.
+// [WithStartTimeout] limits each wait for the operator. Its default becomes 150 seconds, because Strimzi
+// repeats a change that has failed only after two minutes.
 // By default, a sign of Strimzi blocks the plan and the rollback.
 func WithConnectorResource(api kube.API, ref kube.Ref) Option {
-	return func(m *Migration) { m.resource = &connectorResource{api, ref} }
+	return func(m *Migration) {
+		m.resource = &connectorResource{api, ref}
+		if m.startWait == defaultStartWait {
+			m.startWait = 150 * time.Second
+		}
+	}
 }
 
 // connectorResource is where the connector's resource is.
@@ -239,7 +245,7 @@ func (m *Migration) awaitOperator(ctx context.Context, state string, arrived fun
 			if r != nil && r.Failure() != "" {
 				err = fmt.Errorf("%w; the resource's status says: %s", err, escape.Line(r.Failure()))
 			}
-			return fmt.Errorf("%s was changed %s ago, but %w", m.resource.ref, m.startWait, err)
+			return fmt.Errorf("the change of %s was not applied within %s: %w", m.resource.ref, m.startWait, err)
 		}
 		if err := m.sleep(ctx, pause); err != nil {
 			return err
@@ -372,15 +378,15 @@ func (m *Migration) operatorFindings(ctx context.Context, plan *offsetmap.Plan, 
 		block(name, offsetmap.Exact, "it is not known whether the operator would resume the connector: %v", fact.Err())
 		found[0].Unmade = true
 		return found
-	case len(r.OtherConfig) > 0:
-		block(name, offsetmap.Exact, "the resource may be in another Kubernetes cluster than the workers, because %s", configDiffers(r.OtherConfig))
-		return found
 	case r.State != strimzi.Stopped && stopped:
 		block(preflight.ResourceState, offsetmap.Never, "%s has the state %s, which the operator restores; set it to stopped: %s", name, r.State, r.StopCommand)
 	case r.State != strimzi.Stopped && r.PatchErr != nil:
 		block(preflight.ResourceState, offsetmap.Never, "%v; set the state to stopped with another account: %s", r.PatchErr, r.StopCommand)
 	case stopped && !r.Reconciled && !r.Paused:
 		block(preflight.ResourceOperator, offsetmap.Exact, "the operator has not acted on the state stopped of %s, and may still act on an earlier state: check that the operator is running", name)
+	}
+	if len(r.OtherConfig) > 0 {
+		block("config", offsetmap.Exact, "%s may be in another Kubernetes cluster than the workers, because %s", name, configDiffers(r.OtherConfig))
 	}
 	if planned := preflight.PlannedResource(plan); planned != "" && r.UID != planned {
 		block("uid:"+r.UID, offsetmap.Exact, "%s %s", name, otherUID)

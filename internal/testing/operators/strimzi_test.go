@@ -3,8 +3,10 @@
 package operators
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net/http"
 	"net/http/httptest"
@@ -460,4 +462,50 @@ func TestStrimziRollbackRefusesUntilTheConnectorStaysStopped(t *testing.T) {
 	s.awaitOperator()
 	_, err = s.rollBack(s.open())
 	must(t, err)
+}
+
+func TestStrimziRollbackNeedsTheStateStoppedDespiteAWaivedConfig(t *testing.T) {
+	t.Parallel()
+	s := strimziInitialized(t, kafkaConnectors)
+	_, err := s.cutover(s.open())
+	must(t, err)
+	s.controller.stop()
+	must(t, s.resource.patch(t.Context(), "spec: {config: {refresh.topics.interval.seconds: '5'}}"))
+	s.edit("\nstate:", "\naccept: [{check: rollback/operator, scope: config, reason: it is the right cluster}]\nstate:")
+	_, err = s.open().Rollback(t.Context(), workspace.RollbackOptions{})
+	s.blockedBy(err, "rollback/operator state")
+}
+
+// lostResponses applies each patch, and loses its response.
+type lostResponses struct{ kube.API }
+
+func (l lostResponses) Patch(ctx context.Context, ref kube.Ref, p kube.Patch) ([]byte, error) {
+	result, err := l.API.Patch(ctx, ref, p)
+	if err == nil && !p.DryRun {
+		err = io.ErrUnexpectedEOF
+	}
+	return result, err
+}
+
+func TestStrimziPendingStartIsNotReportedAsAHalt(t *testing.T) {
+	t.Parallel()
+	s := strimziInitialized(t, kafkaConnectors)
+	halted, err := s.open().Cutover(t.Context(), workspace.CutoverOptions{Until: migration.StageApplied})
+	must(t, err)
+	s.controller.stop()
+	w, err := workspace.Open(s.path, workspace.Options{
+		Steps: []migration.Option{migration.WithStartTimeout(200 * time.Millisecond)},
+		Kubernetes: func(context string) (kube.API, error) {
+			api, err := kubeclient.FromFile(s.kubeconfig)(context)
+			return lostResponses{api}, err
+		},
+	})
+	must(t, err)
+	defer w.Close()
+	for _, approval := range []migration.Approval{{Digest: halted.Plan.Digest, By: "ana"}, {}} {
+		done, err := w.Cutover(t.Context(), workspace.CutoverOptions{Approval: approval})
+		if !errors.Is(err, migration.ErrOutcomeUnknown) || done.Resume != "" {
+			t.Errorf("with the approval %v: got %v and the command %q, want ErrOutcomeUnknown and no restart of Flink", approval, err, done.Resume)
+		}
+	}
 }
