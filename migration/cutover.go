@@ -140,7 +140,7 @@ func (m *Migration) Cutover(ctx context.Context, req CutoverRequest) (*CutoverRe
 	if stopped, ok := errors.AsType[*StoppedError](err); ok && m.operator != nil {
 		stopped.Resume = m.ResumeCommand(context.WithoutCancel(ctx), stopped.Savepoint)
 	}
-	if c.Stage == StageApplied && c.Savepoint != "" {
+	if err == nil && c.Stage == StageApplied && c.Savepoint != "" {
 		c.Resume = m.ResumeCommand(ctx, c.Savepoint)
 	}
 	return &c.CutoverResult, err

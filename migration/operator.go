@@ -92,19 +92,6 @@ func (c *cutover) checkSuspend(ctx context.Context) error {
 	return nil
 }
 
-// suspend stops the job through its resource, or waits for the result of an earlier attempt.
-func (m *Migration) suspend(ctx context.Context, job flinkrest.JobID, repeated bool) (savepoint string, err error) {
-	if repeated {
-		savepoint, err = m.operator.AwaitSuspend(ctx)
-	} else {
-		savepoint, err = m.operator.Suspend(ctx, job)
-	}
-	if errors.Is(err, flinkoperator.ErrKeepsRunning) {
-		err = fmt.Errorf("%w: %w", ErrNotStopped, err)
-	}
-	return savepoint, err
-}
-
 // adoptSuspend records a suspend that somebody else has made, if Flink confirms it. The journal then
 // knows the job after its JobManager has been removed.
 func (c *cutover) adoptSuspend(ctx context.Context, entries []journal.Entry) error {

@@ -14,6 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
+	"github.com/flinkmm2/flinkmm2/kube/flinkoperator"
 	"github.com/flinkmm2/flinkmm2/migration/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -344,7 +345,7 @@ func (m *Migration) sendStop(ctx context.Context, s *journal.JobStop, stopper St
 		return nil
 	case jobHasFailed:
 		return jobFailed(s, failed.Savepoint, failed)
-	case errors.Is(err, flinkrest.ErrSavepointFailed), errors.Is(err, flinkrest.ErrCancelRefused):
+	case errors.Is(err, flinkrest.ErrSavepointFailed), errors.Is(err, flinkrest.ErrCancelRefused), errors.Is(err, flinkoperator.ErrNotSuspended):
 		return m.afterFailedStop(ctx, s, err)
 	case errors.Is(err, ErrNotStopped), errors.Is(err, flinkrest.ErrNoSuchStop):
 		return err
@@ -375,8 +376,10 @@ func (m *Migration) requestStop(ctx context.Context, s *journal.JobStop, stopper
 		return s.CancelAt, canceler.Cancel(ctx, job.ID, s.ExitsWithJob)
 	case s.CancelAt == "" && s.REST && stops:
 		return stopByREST(ctx, server, s, repeated)
+	case s.Suspend && m.operator != nil && repeated:
+		return m.operator.AwaitSuspend(ctx)
 	case s.Suspend && m.operator != nil:
-		return m.suspend(ctx, job.ID, repeated)
+		return m.operator.Suspend(ctx, job.ID)
 	case s.IsOwn() || stopper == nil:
 		return "", errors.New("the way in which the stop was begun is no longer configured")
 	}

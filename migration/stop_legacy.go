@@ -42,7 +42,7 @@ func (m *Migration) stopMethod(req PlanRequest, facts preflight.Facts, entries [
 		return preflight.StopByOthers
 	case !req.Running || !job.State.Alive() || !cancels || !hasLegacySource(req.Snapshot) || !preflight.StopFails(server):
 		return preflight.StopByREST
-	case m.operator != nil: // it can only stop the job, which flink/offsets-may-be-stale refuses
+	case e.Owner != nil: // the operator deploys a canceled job again, so flink/offsets-may-be-stale refuses the job
 		return preflight.StopByOthers
 	}
 	return preflight.StopByCancel

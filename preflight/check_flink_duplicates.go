@@ -57,7 +57,11 @@ func offsetsStale(c *Case, r *Reporter) {
 		switch {
 		case w.Code != flinkstate.OffsetsMayBeStale:
 		case q.Running && job.State.Alive() && StopFails(server):
-			r.Block(w.OperatorID, "operator %s is a FlinkKafkaConsumer, which usually makes a stop with savepoint fail on Flink %s: let the cutover end the job through Flink's REST API", name, server.FlinkVersion)
+			way := "let the cutover end the job through Flink's REST API"
+			if owner, _, _ := c.Facts.owner(); owner != nil {
+				way = "the Flink Kubernetes Operator would deploy a canceled job again, so follow docs/operators.md"
+			}
+			r.Block(w.OperatorID, "operator %s is a FlinkKafkaConsumer, which usually makes a stop with savepoint fail on Flink %s: %s", name, server.FlinkVersion, way)
 		default:
 			c.reportDuplicates(r, w.OperatorID, fmt.Sprintf("operator %s: %s", name, w.Text))
 		}

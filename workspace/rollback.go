@@ -64,7 +64,8 @@ type RollbackResult struct {
 	// Code is the Java or SQL of a Form with starting offsets.
 	Code string
 	// Resume is the kubectl command that resumes a job of flink.resource at the result. It is empty for
-	// other jobs, and until one of the three ways is chosen.
+	// other jobs, and until one of the three ways is chosen. With Group or Code, it starts the job without
+	// state, so first change the job to start from that group or that code.
 	Resume string
 	// OffsetsFile holds the offsets for a previous replicator other than Flink, in the format of its
 	// own tools. It is empty if there is no such format.
@@ -88,7 +89,7 @@ func (w *Workspace) Rollback(ctx context.Context, o RollbackOptions) (*RollbackR
 	r := &rollback{RollbackOptions: o, s: s, plan: plan}
 	switch ways := len(slices.DeleteFunc([]string{o.NewSavepoint, o.Group, string(o.Form)}, func(way string) bool { return way == "" })); {
 	case errors.Is(err, ErrNoPlan):
-		err = w.session().WithoutPlan(err)
+		err = w.session().WithoutPlan(ctx, err)
 	case err != nil:
 	case ways > 1:
 		err = hint.Usagef("RollbackOptions: set only one of NewSavepoint, Group and Form")

@@ -136,7 +136,7 @@ func TestDeployment_RecognizesApplicationModeOnEveryVersion(t *testing.T) {
 			_, c, _ := idleJob(t, flinktest.Config{Version: version, Application: application})
 			mode, err := c.Deployment(t.Context())
 			server, _ := c.Server(t.Context())
-			if err != nil || mode != (Deployment{application, application}) || server.Kind != JobManager || server.NoSubmission != application {
+			if err != nil || mode != (Deployment{Application: application, ExitsWithJob: application}) || server.Kind != JobManager || server.NoSubmission != application {
 				t.Errorf("%s, application mode %t: got %+v, %+v and %v", version, application, mode, server, err)
 			}
 		}

@@ -92,7 +92,7 @@ func (a *app) rollback(ctx context.Context, f rollbackFlags) error {
 	plan, err := w.Plan()
 	switch {
 	case errors.Is(err, workspace.ErrNoPlan):
-		return s.WithoutPlan(err)
+		return s.WithoutPlan(ctx, err)
 	case err != nil:
 		return err
 	case plan.Body.Predecessor != nil && (f.choices || f.Group+f.NewSavepoint+f.form != ""):
@@ -113,13 +113,17 @@ func (a *app) rollback(ctx context.Context, f rollbackFlags) error {
 
 // resumeText says how to resume a job of the Flink Kubernetes Operator.
 func resumeText(done *workspace.RollbackResult) string {
-	text := "To resume the job, run this command. If a GitOps tool owns the resource, make the same change in Git.\n  " + done.Resume
+	const stateless = " while the resource stays suspended, or the job loses or duplicates records. Then start it without state with this command, and set spec.job.upgradeMode back when it runs"
+	text := "To resume the job, run this command"
 	switch {
 	case done.Savepoint != nil:
-		text += "\nIf the JobManager does not see the savepoint at that path, first copy the savepoint, and change initialSavepointPath."
-	case done.Committed != nil, done.Code != "":
-		text += "\nWhen the job runs, set spec.job.upgradeMode to its usual value again."
+		text = "The JobManager must be able to read the savepoint at initialSavepointPath, so copy it and change that path if needed. Then resume the job with this command"
+	case done.Committed != nil:
+		text = "First make the job start from its group's committed offsets," + stateless
+	case done.Code != "":
+		text = "First deploy the job with these starting offsets," + stateless
 	}
+	text += ". If a GitOps tool owns the resource, make the same change in Git.\n  " + done.Resume
 	return text
 }
 

@@ -147,6 +147,9 @@ func (f FlinkSection) CheckResource(p *Problems) {
 	if f.Stop == "rest" {
 		p.Add("flink.stop", "the job is stopped through flink.resource: leave this out")
 	}
+	if f.StopCommand != nil {
+		p.Add("flink.stopCommand", "the job is stopped through flink.resource: leave this out, or set flink.stop to manual instead")
+	}
 }
 
 // StopManually is the value of flink.stop with which cutover waits for the user to stop the job.

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -22,10 +23,14 @@ var ErrNeverRan = errors.New("the connector never ran, so there are no rollback 
 
 // WithoutPlan explains why there is no rollback without a plan. Unless the journal shows that none
 // was made, the plan or its directory may be lost, and a new plan would not help.
-func (s *Session) WithoutPlan(err error) error {
+func (s *Session) WithoutPlan(ctx context.Context, err error) error {
 	entries := entriesIn(s.Dir)
 	if len(entries) > 0 && !slices.ContainsFunc(entries, func(e journal.Entry) bool { return e.Plan != "" }) {
-		return &hint.BlockedError{Err: beforePlan(entries), Next: []string{"status"}}
+		err = beforePlan(entries)
+		if stopped, ok := errors.AsType[*migration.StoppedError](err); ok && s.Operator != nil {
+			stopped.Resume = s.Steps.ResumeCommand(ctx, stopped.Savepoint)
+		}
+		return &hint.BlockedError{Err: err, Next: []string{"status"}}
 	}
 	stop := ": curl -X PUT " + escape.Argument(s.ConnectorURL()+"/stop")
 	if s.Connector.Resource != "" {

@@ -50,7 +50,7 @@ func TestState_HasASavepointOnlyIfTheSuspendWroteIt(t *testing.T) {
 func TestAwaitSuspend_SaysThatNothingCopiesAfterASuspendWithoutASavepoint(t *testing.T) {
 	t.Parallel()
 	_, err := jobOf(kube.FlinkDeployment, strings.Replace(suspendedResource, `\"savepoint\"`, `\"last-state\"`, 1)).AwaitSuspend(t.Context())
-	if err == nil || errors.Is(err, flinkoperator.ErrKeepsRunning) || !strings.Contains(err.Error(), `-p '{"spec":{"job":{"state":"running"}}}'`) {
+	if err == nil || errors.Is(err, flinkoperator.ErrNotSuspended) || !strings.Contains(err.Error(), `-p '{"spec":{"job":{"state":"running"}}}'`) {
 		t.Errorf("got %v, want an error with the patch that resumes the job", err)
 	}
 }

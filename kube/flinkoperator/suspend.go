@@ -34,8 +34,9 @@ const (
 	removeWithin  = 5 * time.Minute
 )
 
-// ErrKeepsRunning means that the resource's state is running, so the operator will not stop the job.
-var ErrKeepsRunning = errors.New("the operator keeps the job running")
+// ErrNotSuspended means that the resource's state is running, so the operator will not stop the job later.
+// Only Flink can say whether a failed attempt has stopped it.
+var ErrNotSuspended = errors.New("the resource is not suspended")
 
 // patch is a JSON merge patch, in which nil removes a key.
 type patch struct {
@@ -56,19 +57,18 @@ func (p patch) encode() kube.Patch {
 	return kube.Patch{Body: body}
 }
 
-// suspension returns the least that a person must change to end the job for good.
+// suspension returns the change that ends the job for good, with a savepoint that can be restored.
 func (j *Job) suspension() patch {
-	p := patch{Spec: specPatch{Job: jobSpec{State: suspended, UpgradeMode: withSavepoint}, Config: map[string]*string{}}}
+	p := patch{Spec: specPatch{Job: jobSpec{State: suspended, UpgradeMode: withSavepoint}, Config: map[string]*string{drain: new("false"), lastStateFallback: new("false")}}}
 	if j.hasJobManager() {
 		p.Spec.Config[shutdownTTL] = new(atOnce)
 	}
 	return p
 }
 
-// suspensionOf returns the patch that suspends this version of the resource with a plain savepoint.
+// suspensionOf returns the patch that suspends this version of the resource, and keeps the values that it replaces.
 func (j *Job) suspensionOf(r resource) patch {
 	p := j.suspension()
-	p.Spec.Config[drain], p.Spec.Config[lastStateFallback] = new("false"), new("false")
 	p.Metadata.ResourceVersion = r.Metadata.ResourceVersion
 	if _, kept := r.Metadata.Annotations[beforeSuspend]; kept { // an earlier suspend was withdrawn
 		return p
@@ -160,11 +160,11 @@ func (e unsentError) Unwrap() error { return e.error }
 //
 // If the operator reports a failure, or does nothing for 11 minutes, Suspend sets the state to running
 // again, because the operator could otherwise stop the job when nobody is waiting for it. The error
-// then wraps [ErrKeepsRunning]. After any other error, call [Job.AwaitSuspend].
+// then wraps [ErrNotSuspended]. After any other error, call [Job.AwaitSuspend].
 func (j *Job) Suspend(ctx context.Context, job flinkrest.JobID) (savepoint string, err error) {
 	before, err := j.sendSuspend(ctx, job, false)
 	if errors.Is(err, kube.ErrRefused) || errors.As(err, new(unsentError)) {
-		return "", fmt.Errorf("%w: %w", ErrKeepsRunning, err)
+		return "", fmt.Errorf("%w: %w", ErrNotSuspended, err)
 	} else if err != nil {
 		return "", err
 	}
@@ -198,7 +198,7 @@ func (j *Job) awaitSuspend(ctx context.Context, before resource) (string, error)
 		case r.isSuspended():
 			return "", fmt.Errorf("the operator has suspended %s without a savepoint, so nothing is being copied: resume the job with\n  %s", j.Ref, kube.Kubectl(j.API.Context(), j.Ref, j.withdrawal(r).encode()))
 		case r.Spec.Job.State != suspended:
-			return "", fmt.Errorf("%w: %s has set the state of %s to running again", ErrKeepsRunning, cmp.Or(r.Metadata.GitOpsOwner(), "somebody"), j.Ref)
+			return "", fmt.Errorf("%w: %s has set the state of %s to running again", ErrNotSuspended, cmp.Or(r.Metadata.GitOpsOwner(), "somebody"), j.Ref)
 		case late || r.Status.Error != "" && r.Status.Error != before.Status.Error:
 			p := j.withdrawal(r)
 			p.Metadata.ResourceVersion = r.Metadata.ResourceVersion
@@ -228,7 +228,7 @@ func (j *Job) withdrawn(r resource, patchErr error) error {
 	if patchErr != nil {
 		return fmt.Errorf("%s. It keeps trying, because the suspend could not be withdrawn: %w", why, patchErr)
 	}
-	return fmt.Errorf("%w: %s. The resource's state is running again, and its upgradeMode stays savepoint", ErrKeepsRunning, why)
+	return fmt.Errorf("%w: %s. The resource's state is running again, and its upgradeMode stays savepoint", ErrNotSuspended, why)
 }
 
 // RemoveJobManager asks the operator to remove the JobManager of a suspended job, unless that has been
@@ -236,7 +236,7 @@ func (j *Job) withdrawn(r resource, patchErr error) error {
 func (j *Job) RemoveJobManager(ctx context.Context) error {
 	s, err := j.State(ctx)
 	if err == nil && s.Suspended && s.JobManagerStays {
-		_, err = j.API.Patch(ctx, j.Ref, patch{Spec: specPatch{Config: j.suspension().Spec.Config}}.encode())
+		_, err = j.API.Patch(ctx, j.Ref, patch{Spec: specPatch{Config: map[string]*string{shutdownTTL: new(atOnce)}}}.encode())
 	}
 	if errors.Is(err, kube.ErrNotFound) {
 		return nil

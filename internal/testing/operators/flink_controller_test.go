@@ -58,6 +58,8 @@ type flinkOperator struct {
 	cluster *flinktest.Cluster
 	// failSavepoints makes every suspend fail. The operator reports that, and tries again.
 	failSavepoints atomic.Bool
+	// failJob makes the job end just before a suspend. The operator then records its last snapshot.
+	failJob atomic.Bool
 
 	uid     string
 	applied flinkSpec
@@ -129,9 +131,13 @@ func (op *flinkOperator) reconcile(ctx context.Context) error {
 
 func (op *flinkOperator) suspend(spec flinkSpec) (err error) {
 	s := &op.status
-	if spec.Job.UpgradeMode == "savepoint" {
-		s.Job.Savepoint, err = op.cluster.Stop(spec.Config["state.savepoints.dir"])
-	} else {
+	switch dir := spec.Config["state.savepoints.dir"]; {
+	case op.failJob.Load():
+		s.Job.Savepoint, err = op.cluster.Savepoint(dir)
+		op.cluster.Cancel()
+	case spec.Job.UpgradeMode == "savepoint":
+		s.Job.Savepoint, err = op.cluster.Stop(dir)
+	default:
 		op.cluster.Cancel()
 	}
 	s.Lifecycle, s.Job.State = "SUSPENDED", "FINISHED"

@@ -34,15 +34,17 @@ type ownedJob struct {
 }
 
 // startOwnedJob starts a job whose upgradeMode is stateless. The account may get and patch its resource.
-func startOwnedJob(t *testing.T, k kind) *ownedJob {
+func startOwnedJob(t *testing.T, k kind, changes ...func(*flinktest.Config)) *ownedJob {
 	t.Helper()
-	t.Parallel()
 	namespace, savepoints := server.Namespace(t), "file://"+t.TempDir()
 	env, err := workspacetest.Start(t.Context(), workspacetest.WithFlink(func(cfg *flinktest.Config) {
 		cfg.SavepointDir = ""
 		cfg.Settings = map[string]string{"$internal.flink.version": "v1_20", "kubernetes.namespace": namespace, "kubernetes.cluster-id": "copy-orders"}
 		if cfg.Application = k == flinkDeployments; cfg.Application {
 			cfg.SavepointDir, cfg.Settings["execution.shutdown-on-application-finish"] = savepoints, "false"
+		}
+		for _, change := range changes {
+			change(cfg)
 		}
 	}))
 	must(t, err)
@@ -111,8 +113,10 @@ func (j *ownedJob) wantRefusal(t *testing.T, err error, text string) {
 }
 
 func TestFlinkOperator_CutoverStaysDoneAndRollsBack(t *testing.T) {
+	t.Parallel()
 	for _, k := range []kind{flinkDeployments, flinkSessionJobs} {
 		t.Run(k.name, func(t *testing.T) {
+			t.Parallel()
 			j := startOwnedJob(t, k)
 			before := j.operator.resource(t).Spec
 			w := j.open(t)
@@ -155,8 +159,10 @@ func TestFlinkOperator_CutoverStaysDoneAndRollsBack(t *testing.T) {
 }
 
 func TestFlinkOperator_InitFindsTheResource(t *testing.T) {
+	t.Parallel()
 	for _, k := range []kind{flinkDeployments, flinkSessionJobs} {
 		t.Run(k.name, func(t *testing.T) {
+			t.Parallel()
 			j := startOwnedJob(t, k)
 			j.setup.FlinkResource, j.setup.Job, j.setup.Attest = "", j.Job, nil
 			found, err := workspace.Init(t.Context(), j.file, j.setup, j.options)
@@ -172,6 +178,7 @@ func TestFlinkOperator_InitFindsTheResource(t *testing.T) {
 }
 
 func TestFlinkOperator_AStopThroughRESTNeedsAWaiver(t *testing.T) {
+	t.Parallel()
 	j := startOwnedJob(t, flinkDeployments)
 	j.setup.Attest.AutoRestartOff = true
 	w := j.open(t, `resource: "`+j.operator.String()+`"`, "job: "+j.Job)
@@ -187,6 +194,7 @@ func TestFlinkOperator_AStopThroughRESTNeedsAWaiver(t *testing.T) {
 }
 
 func TestFlinkOperator_RefusesBeforeTheStop(t *testing.T) {
+	t.Parallel()
 	for want, change := range map[string]func(*testing.T, *ownedJob){
 		"cannot patch": func(t *testing.T, j *ownedJob) {
 			j.options.Kubernetes = kubeclient.FromFile(server.Account(t, j.operator.namespace, j.operator.rule("get")))
@@ -201,6 +209,7 @@ func TestFlinkOperator_RefusesBeforeTheStop(t *testing.T) {
 		"set Options.Kubernetes": func(_ *testing.T, j *ownedJob) { j.options.Kubernetes = nil },
 	} {
 		t.Run(want, func(t *testing.T) {
+			t.Parallel()
 			j := startOwnedJob(t, flinkDeployments)
 			j.open(t)
 			change(t, j)
@@ -211,6 +220,7 @@ func TestFlinkOperator_RefusesBeforeTheStop(t *testing.T) {
 }
 
 func TestFlinkOperator_RefusesTheResourceOfAnotherJob(t *testing.T) {
+	t.Parallel()
 	j := startOwnedJob(t, flinkDeployments)
 	w := j.open(t, "flink:\n", "flink:\n  job: "+j.Job+"\n")
 	j.operator.stop()
@@ -222,6 +232,7 @@ func TestFlinkOperator_RefusesTheResourceOfAnotherJob(t *testing.T) {
 }
 
 func TestFlinkOperator_WithdrawsASuspendThatFails(t *testing.T) {
+	t.Parallel()
 	j := startOwnedJob(t, flinkDeployments)
 	w := j.open(t)
 	approved := approvedDraft(t, w)
@@ -231,7 +242,7 @@ func TestFlinkOperator_WithdrawsASuspendThatFails(t *testing.T) {
 		t.Errorf("got %v, want ErrNotStopped", err)
 	}
 	j.operator.failSavepoints.Store(false)
-	j.wantRefusal(t, err, "Savepoint Error")
+	j.wantRefusal(t, err, "still copies records: the resource is not suspended: the operator could not suspend")
 
 	// The settings from before the first suspend are still known.
 	halted, err := w.Cutover(t.Context(), workspace.CutoverOptions{Until: migration.StageApplied})
@@ -246,6 +257,7 @@ func TestFlinkOperator_WithdrawsASuspendThatFails(t *testing.T) {
 }
 
 func TestFlinkOperator_ContinuesAnInterruptedSuspend(t *testing.T) {
+	t.Parallel()
 	j := startOwnedJob(t, flinkDeployments)
 	w := j.open(t)
 	approved := approvedDraft(t, w)
@@ -273,6 +285,7 @@ func TestFlinkOperator_ContinuesAnInterruptedSuspend(t *testing.T) {
 }
 
 func TestFlinkOperator_RemovesTheJobManagerAfterASuspendByHand(t *testing.T) {
+	t.Parallel()
 	j := startOwnedJob(t, flinkDeployments)
 	w := j.open(t)
 	must(t, j.operator.patch(t.Context(), "spec: {job: {state: suspended, upgradeMode: savepoint}}"))
@@ -286,6 +299,7 @@ func TestFlinkOperator_RemovesTheJobManagerAfterASuspendByHand(t *testing.T) {
 }
 
 func TestFlinkOperator_AResumedResourceIsReportedWithoutFlinksAPI(t *testing.T) {
+	t.Parallel()
 	j := startOwnedJob(t, flinkDeployments)
 	w := j.open(t)
 	_, err := w.Cutover(t.Context(), approvedDraft(t, w))
@@ -302,4 +316,29 @@ func TestFlinkOperator_AResumedResourceIsReportedWithoutFlinksAPI(t *testing.T) 
 	must(t, j.operator.delete(t.Context()))
 	_, err = w.Cutover(t.Context(), workspace.CutoverOptions{})
 	must(t, err)
+}
+
+func TestFlinkOperator_NeverCancelsAJob(t *testing.T) {
+	t.Parallel()
+	j := startOwnedJob(t, flinkDeployments, func(cfg *flinktest.Config) { cfg.Version, cfg.LegacySource = "1.15.4", true })
+	j.setup.Attest = &workspace.Attestation{By: "li", AutoRestartOff: true, MaxDuplicates: 1_000_000}
+	w := j.open(t, `resource: "`+j.operator.String()+`"`, "job: "+j.Job)
+	must(t, w.Waive(offsetmap.Acceptance{Check: "flink/operator", Scope: j.operator.String(), By: "li", Reason: "I delete the resource"}))
+	_, err := w.Cutover(t.Context(), workspace.CutoverOptions{Until: migration.StageApplied})
+	j.wantRefusal(t, err, "would deploy a canceled job again")
+}
+
+func TestFlinkOperator_AJobThatFailsDuringItsSuspendGetsItsResumeCommand(t *testing.T) {
+	t.Parallel()
+	j := startOwnedJob(t, flinkDeployments)
+	w := j.open(t)
+	approved := approvedDraft(t, w)
+	j.operator.failJob.Store(true)
+	_, err := w.Cutover(t.Context(), approved)
+	_, again := w.Rollback(t.Context(), workspace.RollbackOptions{})
+	for _, err := range []error{err, again} {
+		if stopped, ok := errors.AsType[*migration.StoppedError](err); !ok || !strings.HasPrefix(stopped.Resume, "kubectl ") {
+			t.Errorf("got %v, want a StoppedError with a patch", err)
+		}
+	}
 }
