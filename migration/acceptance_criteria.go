@@ -271,10 +271,10 @@ func checkOneWriter(f acceptanceFacts, j *evaluation) {
 	if p == nil || !reachesSourceEnd(p, j) {
 		return
 	}
-	switch records, where := p.otherWriters(); {
+	switch records, where := withWaivers(p, f.plan).otherWriters(); {
 	case records > 0:
 		j.addUnknown("the proof of %s found %s that another producer wrote, in %s", p.CreatedAt, english.Count(records, "record"), where)
-		j.next = "Stop that producer, which may be the old job at another address. If the consumers tolerate its records, attest this criterion under acceptance.one-writer; otherwise roll back: `flinkmm2 -f <MIGRATION> rollback`"
+		j.next = "Stop that producer, which may be the old job at another address. If an earlier version made the proof, compare again first: `flinkmm2 -f <MIGRATION> watch --until caught-up`. If the consumers tolerate its records, attest this criterion under acceptance.one-writer; otherwise roll back: `flinkmm2 -f <MIGRATION> rollback`"
 	case p.Early+p.Older > 0:
 		j.addUnknown("the proof of %s found %s from before the cutover offset or of unknown origin", p.CreatedAt, english.Count(p.Early+p.Older, "record"))
 	case p.Foreign > 0:
@@ -283,6 +283,16 @@ func checkOneWriter(f acceptanceFacts, j *evaluation) {
 		j.addEvidence("the proof of %s found no record of another producer", p.CreatedAt)
 	}
 	checkGrowthSince(f, p, j)
+}
+
+// withWaivers marks the foreign records that the plan explains, because a proof of an earlier version does not.
+func withWaivers(p *Proof, plan *offsetmap.Plan) *Proof {
+	out, shared := *p, sharedTargets(plan)
+	out.Partitions = slices.Clone(p.Partitions)
+	for i, one := range out.Partitions {
+		out.Partitions[i].ForeignExpected = one.ForeignExpected || one.Added || waivesWriters(plan, shared, one)
+	}
+	return &out
 }
 
 // checkGrowthSince looks for records that a second writer has added since the proof. The connector writes
@@ -313,7 +323,7 @@ func checkGrowthSince(f acceptanceFacts, p *Proof, j *evaluation) {
 		}
 	}
 	if grown.N > 0 {
-		j.addUnknown("since that proof, the target has grown by more offsets than the source, so it has new duplicates or another producer's records: %s", &grown)
+		j.addUnknown("since that proof, the target has grown by more offsets than the source, which only a new proof can explain as duplicates, transaction markers or another producer's records: %s", &grown)
 		return
 	}
 	j.addEvidence("since that proof, the target has not grown by more offsets than the source, in the %d of %s whose offsets can be compared", checked, english.Count(len(p.Partitions), "partition"))

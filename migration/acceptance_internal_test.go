@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -46,6 +47,34 @@ func TestACompanionThatThePlanAcceptsIsNamed(t *testing.T) {
 		checkNoCompanions(f, &j)
 		if j.violated != blockers || !blockers && !strings.Contains(strings.Join(j.evidence, "\n"), "which ana accepted in the plan: it is for the rollback") {
 			t.Errorf("accepted for %s: seen %q, open %q", scope, j.evidence, j.unverified)
+		}
+	}
+}
+
+// Such a proof has neither foreignExpected nor targetGaps.
+func TestCheckOneWriter_ReadsAProofOfAnEarlierVersion(t *testing.T) {
+	t.Parallel()
+	orders := offsetmap.TopicPartition{Topic: "orders"}
+	at := func(n int64) offsetmap.NextOffset { o, _ := offsetmap.Next(n); return o }
+	evaluate := func(foreign int64, waivers ...offsetmap.Acceptance) Criterion {
+		f := acceptanceFacts{
+			plan: &offsetmap.Plan{Body: offsetmap.Body{Rows: []offsetmap.Row{{TopicPartition: orders, TargetTopic: "orders"}}, Acceptances: waivers}},
+			proof: &Proof{Outcome: "proven", Partitions: []PartitionProof{
+				{TopicPartition: orders, TargetTopic: "orders", End: at(5), ProofCounts: ProofCounts{Records: 5, Foreign: foreign}},
+			}},
+			journal:    startEntries{record: &journal.Entry{Ends: []journal.PartitionEnd{{TopicPartition: orders, End: at(0)}}}},
+			sourceEnds: offsetmap.Known(map[offsetmap.TopicPartition]offsetmap.Range{orders: {End: at(5)}}),
+			targetEnds: offsetmap.Known(map[offsetmap.TopicPartition]offsetmap.Range{orders: {End: at(8)}}),
+		}
+		all := criteria()
+		return all[slices.IndexFunc(all, func(c criterion) bool { return c.id == AcceptOneWriter })].evaluate(f, AcceptanceRequest{})
+	}
+	if got := evaluate(3, offsetmap.Acceptance{Check: "target/other-writers", Scope: "orders"}); got.State != Verified {
+		t.Errorf("with a waived writer: %+v, want it verified", got)
+	}
+	for foreign, reason := range map[int64]string{0: "transaction markers", 3: "another producer wrote"} {
+		if got := evaluate(foreign); got.State != NotProven || !strings.Contains(got.Open[0], reason) || !strings.Contains(got.Next, " watch ") {
+			t.Errorf("with %d foreign records: %+v, want %q and the advice to watch again", foreign, got, reason)
 		}
 	}
 }
