@@ -186,6 +186,17 @@ func (p *Proof) otherWriters() (records int64, where string) {
 	return records, partitions.String()
 }
 
+// unexpectedForeign counts the records that an unknown producer wrote, by source partition.
+func (p *Proof) unexpectedForeign() map[string]int64 {
+	counts := map[string]int64{}
+	for _, one := range p.Partitions {
+		if one.Foreign > 0 && !one.ForeignExpected {
+			counts[one.TopicPartition.String()] = one.Foreign
+		}
+	}
+	return counts
+}
+
 // reachesEnd reports whether the watch was to compare up to the source's end.
 func (p *Proof) reachesEnd() bool { return p.Until == (Until{}) || p.Until == UntilCaughtUp() }
 

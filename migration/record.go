@@ -82,7 +82,7 @@ func proofEntry(p *Proof, earlier []journal.Entry, ids map[string]offsetmap.Topi
 	e := journal.Entry{Act: journal.OpWatch, Plan: p.Plan, Outcome: p.Outcome, File: jsonfile.SumText(sha256.Sum256(text))}
 	e.Detail = fmt.Sprintf("%s: %d of %d records copied; %d missing, %d altered, %d out of order, %d early, %d pending, %d repeated, %d foreign, %d unprovable",
 		p.Outcome, p.Copied, p.Records, p.Missing, p.Altered, p.OutOfOrder, p.Early, p.Pending, p.Repeated, p.Foreign, p.Unprovable)
-	e.Foreign, _ = p.otherWriters()
+	e.Foreign, e.Limited = p.unexpectedForeign(), !p.reachesEnd()
 	e.Disruptions = p.Disruptions.causes()
 	for _, d := range p.Disruptions {
 		e.Detail += "; " + d.Detail

@@ -108,7 +108,7 @@ type watcher struct {
 	tasksDue    time.Time // when checkTasks asks the worker next
 	taskProblem string    // what it has found last
 	finder      disruptionFinder
-	foreign     int64 // the most records of another producer that a proof of the shard has counted
+	foreign     map[string]int64 // as in [history.Proofs]
 
 	// The fields below are set by refresh.
 	entries    []journal.Entry
@@ -210,10 +210,7 @@ func (w *watcher) begin(ctx context.Context) error {
 		return fmt.Errorf("shard %s has no partition: the plan has %d", w.o.Shard, len(plan.Body.Rows))
 	}
 	earlier := history.ProofsIn(w.entries, m.cfg.Connector, plan.Digest)
-	w.finder, w.foreign = disruptionFinder{m: m, plan: plan}, earlier.Foreign[""]
-	if w.o.Shard.Of > 0 {
-		w.foreign = earlier.Foreign[w.o.Shard.String()]
-	}
+	w.finder, w.foreign = disruptionFinder{m: m, plan: plan}, earlier.Foreign
 	w.failed, w.topicIDs = earlier.Unprovable, map[string]offsetmap.TopicID{}
 	if w.o.Checkpoint == nil { // a checkpoint skips records, so it cannot disprove a fault
 		w.failed = append(w.failed, earlier.Failed...)
@@ -421,11 +418,15 @@ func (w *watcher) conclude(ctx context.Context, operation string, r proof.Report
 // the target, so only new ones are a disruption.
 func (w *watcher) disruptions(ctx context.Context, p *Proof) Disruptions {
 	found, copying := w.finder.find(ctx)
-	records, where := p.otherWriters()
-	if copying && records > w.foreign {
-		found = append(found, otherWriter(records, where))
+	grown := false
+	for partition, records := range p.unexpectedForeign() {
+		if records > w.foreign[partition] {
+			grown, w.foreign[partition] = true, records
+		}
 	}
-	w.foreign = max(w.foreign, records)
+	if copying && grown {
+		found = append(found, otherWriter(p.otherWriters()))
+	}
 	return found
 }
 

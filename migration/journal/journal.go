@@ -79,10 +79,12 @@ type Entry struct {
 	// File of each failed or unprovable proof whose records were all compared again.
 	Duplicates int64    `json:"duplicates,omitempty"`
 	Supersedes []string `json:"supersedes,omitempty"`
-	// Foreign and Disruptions are set by a watch. Foreign is the number of records that another
-	// producer wrote without a waiver. Disruptions has the cause of each disruption of the cutover.
-	Foreign     int64    `json:"foreign,omitempty"`
-	Disruptions []string `json:"disruptions,omitempty"`
+	// Foreign and Disruptions are set by a watch. Foreign counts, by source partition, the records that
+	// another producer wrote without a waiver. Disruptions has the cause of each disruption of the cutover.
+	Foreign     map[string]int64 `json:"foreign,omitempty"`
+	Disruptions []string         `json:"disruptions,omitempty"`
+	// Limited is set by a watch that compared only the first records of each partition.
+	Limited bool `json:"limited,omitempty"`
 	// Stood maps each topic to a digest of its Connect offsets while the connector was stopped.
 	// A widen records the stopped wave and its earlier waves. The end of a rollback records the
 	// earlier waves. An overtaken entry records the earlier waves' topics that another client

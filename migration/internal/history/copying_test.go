@@ -47,19 +47,27 @@ func TestCurrentRunEndsOnlyWithAStopOfTheMigration(t *testing.T) {
 
 func TestOtherWritersAreClearedOnlyByAProofThatReadAllTheirRecords(t *testing.T) {
 	t.Parallel()
-	var entries []journal.Entry
-	for i, step := range []struct {
-		shard            string
-		foreign          int64
-		grown, isWriting bool
-	}{{"", 5, true, true}, {"", 2, false, true}, {"0/2", 1, true, true}, {"0/2", 1, false, true}, {"", 5, false, false}} {
-		e := journal.Entry{Connector: "mm2", Plan: "a", Act: journal.OpWatch, Outcome: OutcomeProven, Shard: step.shard, Foreign: step.foreign}
-		if step.grown {
-			e.Disruptions = []string{OtherWriter}
+	five, two, grown := map[string]int64{"orders-0": 5}, map[string]int64{"orders-0": 2}, []string{OtherWriter}
+	for name, c := range map[string]struct {
+		later     journal.Entry
+		isWriting bool
+	}{
+		"the same count":              {journal.Entry{Outcome: "not-proven", Foreign: five}, false},
+		"the same count in a shard":   {journal.Entry{Outcome: OutcomeProven, Shard: "0/4", Foreign: five}, false},
+		"fewer in a complete proof":   {journal.Entry{Outcome: OutcomeProven, Foreign: two}, false},
+		"none in a complete proof":    {journal.Entry{Outcome: OutcomeProven}, false},
+		"none in the same shard":      {journal.Entry{Outcome: OutcomeProven, Shard: "0/2"}, false},
+		"none in another shard":       {journal.Entry{Outcome: OutcomeProven, Shard: "1/2"}, true},
+		"fewer in an unfinished one":  {journal.Entry{Outcome: "not-proven", Foreign: two}, true},
+		"fewer in the first records":  {journal.Entry{Outcome: OutcomeProven, Limited: true, Foreign: two}, true},
+		"a report by another watcher": {journal.Entry{Outcome: OutcomeProven, Foreign: five, Disruptions: grown}, true},
+	} {
+		entries := []journal.Entry{{Outcome: OutcomeProven, Shard: "0/2", Foreign: five, Disruptions: grown}, c.later}
+		for i := range entries {
+			entries[i].Connector, entries[i].Plan, entries[i].Act = "mm2", "a", journal.OpWatch
 		}
-		entries = append(entries, e)
-		if records, writing := ProofsIn(entries, "mm2", "a").OtherWriters(); records != 5 || writing != step.isWriting {
-			t.Errorf("after proof %d: %d records, writing %t; want 5 and %t", i, records, writing, step.isWriting)
+		if records, writing := ProofsIn(entries, "mm2", "a").OtherWriters(); records != 5 || writing != c.isWriting {
+			t.Errorf("%s: %d records, writing %t; want 5 and %t", name, records, writing, c.isWriting)
 		}
 	}
 }

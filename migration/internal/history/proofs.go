@@ -26,17 +26,17 @@ type Proofs struct {
 	TopicIDs map[string]offsetmap.TopicID
 	// duplicates is the highest count of each shard, of proofs that found every record.
 	duplicates map[string]int64
-	// Foreign is the highest count of each shard of the records that another producer wrote.
+	// Foreign is the highest count of the records that another producer wrote, by source partition.
 	Foreign map[string]int64
-	// writing has the shards in which the last proof that read all those records found new ones.
-	writing map[string]bool
+	// writing maps the partitions in which that producer may still write to the shard that reported them.
+	writing map[string]string
 	// Acknowledged is the last acknowledgement of duplicates, or nil.
 	Acknowledged *journal.Entry
 }
 
 // ProofsIn summarizes the proofs that the journal holds for one connector and plan.
 func ProofsIn(entries []journal.Entry, connector, digest string) Proofs {
-	h := Proofs{Added: map[offsetmap.TopicPartition]journal.AddedPartition{}, duplicates: map[string]int64{}, Foreign: map[string]int64{}, writing: map[string]bool{}}
+	h := Proofs{Added: map[offsetmap.TopicPartition]journal.AddedPartition{}, duplicates: map[string]int64{}, Foreign: map[string]int64{}, writing: map[string]string{}}
 	for _, e := range entries {
 		if e.Connector != connector || e.Plan != digest {
 			continue
@@ -44,7 +44,7 @@ func ProofsIn(entries []journal.Entry, connector, digest string) Proofs {
 		for _, p := range e.Added {
 			h = h.with(p)
 		}
-		if e.Foreign > 0 {
+		if e.Act == journal.OpWatch {
 			h.addForeign(e)
 		}
 		switch {
@@ -81,23 +81,32 @@ func (h Proofs) with(p journal.AddedPartition) Proofs {
 // OtherWriter is the cause of a disruption by another producer's records.
 const OtherWriter = "other-writer"
 
+// addForeign clears a partition if a proof has read all its foreign records and found no new ones. A
+// complete proof may count fewer than an earlier one, because retention removes them.
 func (h Proofs) addForeign(e journal.Entry) {
-	switch {
-	case slices.Contains(e.Disruptions, OtherWriter):
-		h.writing[e.Shard] = true
-	case e.Foreign < h.Foreign[e.Shard]: // the proof has not read as far as an earlier one
-	case e.Shard == "":
-		clear(h.writing)
-	default:
-		delete(h.writing, e.Shard)
+	outcome := e.ProofOutcome()
+	complete := !e.Limited && (FoundEveryRecord(outcome) || outcome == OutcomeNothingToCopy)
+	for partition, shard := range h.writing {
+		records, listed := e.Foreign[partition]
+		if records >= h.Foreign[partition] || complete && (listed || e.Shard == "" || e.Shard == shard) {
+			delete(h.writing, partition)
+		}
 	}
-	h.Foreign[e.Shard] = max(h.Foreign[e.Shard], e.Foreign)
+	for partition, records := range e.Foreign {
+		h.Foreign[partition] = max(h.Foreign[partition], records)
+		if slices.Contains(e.Disruptions, OtherWriter) {
+			h.writing[partition] = e.Shard
+		}
+	}
 }
 
-// OtherWriters returns the most records of other producers that a proof, or the shards of one, have
-// counted, and whether the last proof found new ones.
+// OtherWriters returns the most records of other producers that proofs have counted, and whether the
+// last proof of a partition found new ones.
 func (h Proofs) OtherWriters() (records int64, writing bool) {
-	return highestSum(h.Foreign), len(h.writing) > 0
+	for _, n := range h.Foreign {
+		records += n
+	}
+	return records, len(h.writing) > 0
 }
 
 // ProvenEnd returns the offset up to which an added partition of the topic with the given
