@@ -225,6 +225,8 @@ func TestASecondWriterIsReportedWhileFlinkIsUnreachable(t *testing.T) {
 
 	_, err = w.Watch(t.Context(), workspace.WatchOptions{}) // the writer has stopped
 	f.must(err)
+	_, err = w.Watch(t.Context(), workspace.WatchOptions{Shard: migration.Shard{Of: 2}}) // the records are not new to a shard either
+	f.must(err)
 	f.wantStatus(w, migration.StageProven, 0)
 	if open, _ := f.accept(w, migration.AcceptRestart); !strings.Contains(open[migration.AcceptOneWriter], "3 records that another producer wrote") {
 		t.Errorf("the open criteria are %v, want one-writer", open)
@@ -242,4 +244,32 @@ func TestNothingIsDisruptedAfterARollback(t *testing.T) {
 	f.must(f.JobManager.Restore(t.Context(), back.Savepoint.Location))
 	f.followUntil(w)
 	f.wantStatus(w, migration.StageHandedBack, 0)
+}
+
+func TestFollowLeavesTheFilesToTheNextPlan(t *testing.T) {
+	f, w, _ := idleAfterCutover(t)
+	ctx, next := t.Context(), f.open()
+	var second *workspace.CutoverResult
+	_, err := w.Watch(ctx, workspace.WatchOptions{Resume: true, Follow: &migration.FollowOptions{
+		Every: 100 * time.Millisecond, For: 5 * time.Minute,
+		Round: func(*migration.Proof, error) error {
+			if second != nil {
+				return errors.New("the earlier plan is still followed")
+			}
+			f.rollBack(next)
+			f.must(next.SetJob(f.JobManager.JobID(), ""))
+			var err error
+			second, err = next.Cutover(ctx, f.busyAtStart())
+			f.must(err)
+			return nil
+		},
+	}})
+	if migration.ExitStatus(err) != 1 || !strings.Contains(err.Error(), "has been replaced") {
+		t.Fatalf("Follow has ended with %v, want the exit status 1 for a replaced plan", err)
+	}
+	if kept, err := migration.ReadProof(filepath.Join(w.Dir(), "proof.json")); err != nil || kept.Plan != second.Plan.Digest {
+		t.Errorf("the stored proof is %+v, %v; want that of the second plan", kept, err)
+	}
+	_, err = next.Watch(ctx, workspace.WatchOptions{Resume: true})
+	f.must(err)
 }

@@ -2,9 +2,11 @@ package workspace
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -13,6 +15,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -25,13 +28,14 @@ type WatchOptions struct {
 	Shard    migration.Shard
 	Within   time.Duration
 	Progress func(migration.WatchProgress)
-	// Resume saves the progress, and continues where the last such watch of the plan ended.
+	// Resume saves the progress, and continues where the last such watch of the plan ended. The
+	// progress of another plan is moved to another file.
 	Resume bool
 
 	// At most one of the next three fields may be set.
 
 	// Follow keeps verifying in rounds, and saves the proof after each. Shard and Resume above
-	// replace its Shard and Checkpoint.
+	// replace its Shard and Checkpoint. It ends with an error once another plan has been started.
 	Follow *migration.FollowOptions
 	// BeforeRestart saves the state of the tasks before a planned restart of the workers.
 	BeforeRestart bool
@@ -44,7 +48,7 @@ type WatchOptions struct {
 //
 // The error is nil only if all records that Until and Shard select are proven, and there is no
 // [migration.Disruption]. Otherwise it is the verdict of [migration.Migration.Watch], and
-// the proof says what was found. The proof is nil if nothing was compared.
+// the proof says what was found. The proof is nil if nothing was compared, or if the plan was replaced meanwhile.
 func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof, error) {
 	if o.BeforeRestart && o.AfterRestart || o.Follow != nil && (o.BeforeRestart || o.AfterRestart) {
 		return nil, hint.Usagef("WatchOptions: set only one of Follow, BeforeRestart and AfterRestart")
@@ -56,6 +60,9 @@ func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof
 	proof, verdict := o.run(ctx, s, plan)
 	if proof == nil {
 		return nil, verdict
+	}
+	if successor(s, plan) != "" { // the exit status 1 makes a Job watch the new plan
+		return nil, fmt.Errorf("plan %s has been replaced, so its proof was not saved: watch again to prove the new plan", plan.Digest)
 	}
 	verdict = s.KeepVerdict(shardFile(statedir.Proof, o.Shard), proof, verdict)
 	status := migration.ExitStatus(verdict)
@@ -69,7 +76,11 @@ func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof
 func (o WatchOptions) run(ctx context.Context, s *session.Session, plan *offsetmap.Plan) (*migration.Proof, error) {
 	once := migration.WatchOptions{Until: o.Until, Shard: o.Shard, Within: o.Within, Progress: o.Progress}
 	if o.Resume {
-		once.Checkpoint = migration.FileCheckpoint(s.PathOf(shardFile(statedir.Checkpoint, o.Shard)))
+		path := s.PathOf(shardFile(statedir.Checkpoint, o.Shard))
+		if err := setAsideOtherCheckpoint(s, path, plan); err != nil {
+			return nil, err
+		}
+		once.Checkpoint = migration.FileCheckpoint(path)
 	}
 	switch {
 	case o.BeforeRestart:
@@ -83,6 +94,29 @@ func (o WatchOptions) run(ctx context.Context, s *session.Session, plan *offsetm
 	default:
 		return s.Steps.Watch(ctx, plan, once)
 	}
+}
+
+// successor returns the digest of the plan that has replaced a plan in the state directory, or "".
+func successor(s *session.Session, plan *offsetmap.Plan) string {
+	if now, err := session.ReadPlan(s.Dir); err == nil && now.Digest != plan.Digest {
+		return now.Digest
+	}
+	return ""
+}
+
+// setAsideOtherCheckpoint renames the checkpoint of another plan, so that the watch begins at the cutover offsets.
+func setAsideOtherCheckpoint(s *session.Session, path string, plan *offsetmap.Plan) error {
+	var head struct {
+		Plan string `json:"plan"`
+	}
+	text, _ := userfile.ReadStored(path) // the watch reports a file that cannot be read
+	_ = json.Unmarshal(text, &head)
+	if head.Plan == "" || head.Plan == plan.Digest {
+		return nil
+	}
+	aside := path + "." + statedir.Hash(text)
+	s.Notef("note: the saved progress is for another plan, and is moved to %s", aside)
+	return os.Rename(path, aside)
 }
 
 func markRestart(ctx context.Context, s *session.Session, plan *offsetmap.Plan, o migration.WatchOptions) (*migration.Proof, error) {
@@ -117,7 +151,11 @@ func follow(ctx context.Context, s *session.Session, plan *offsetmap.Plan, o mig
 	name, round := shardFile(statedir.Proof, o.Shard), o.Round
 	last := s.PathOf(name)
 	o.Round = func(p *migration.Proof, verdict error) (err error) {
-		last, err = s.KeepProof(name, p)
+		if next := successor(s, plan); next == "" {
+			last, err = s.KeepProof(name, p)
+		} else if session.JournaledOf(s.Dir, next).Started { // before that, a new watch would fail
+			err = errors.New("another plan has been started")
+		}
 		if err != nil || round == nil {
 			return err
 		}
