@@ -343,14 +343,8 @@ func (d *driver) convert(f DriverFlow, config connectrest.Config) GeneratedConfi
 			g.Left[key] = why
 		}
 	}
-	for key, value := range g.Config {
-		name := key
-		if strings.HasSuffix(key, ".sasl.jaas.config") {
-			name = "sasl.jaas.config"
-		}
-		if hasSecret(name, value) {
-			g.omit(key, "this setting is required, but is a plaintext secret: add it as a reference to a config provider on the workers")
-		}
+	for _, key := range PlaintextSecrets(g.Config) {
+		g.omit(key, "this setting is required, but is a plaintext secret: add it as a reference to a config provider on the workers")
 	}
 	return g
 }

@@ -369,6 +369,21 @@ func isKerberosSwitch(name, value string) bool {
 // onlyReferences matches a value that consists only of config provider references.
 var onlyReferences = regexp.MustCompile(`^(?:\$\{[^}:]+:[^}]*\})+$`)
 
+// PlaintextSecrets returns the sorted keys of a connector's config whose values contain a secret
+// instead of a reference to a config provider.
+func PlaintextSecrets(config connectrest.Config) (keys []string) {
+	for _, key := range slices.Sorted(maps.Keys(config)) {
+		name := key
+		if strings.HasSuffix(key, ".sasl.jaas.config") {
+			name = "sasl.jaas.config"
+		}
+		if hasSecret(name, config[key]) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
 // hasSecret reports whether a value contains a plaintext secret. A JAAS config does if it
 // cannot be parsed, or if an option that may be secret is not a reference. Any other secret
 // setting does unless its whole value is a reference.

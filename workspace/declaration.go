@@ -55,7 +55,8 @@ type declaredFile struct {
 	} `json:"workers"`
 }
 
-// ReadDeclaration reads a declaration. It fails if a field is unknown, or if state.dir is not absolute.
+// ReadDeclaration reads a declaration. It fails if a field is unknown, if state.dir is not absolute, or if
+// a setting of the connector has a plaintext secret, which would be copied to files and logs.
 func ReadDeclaration(path string, o Options) (*Declaration, error) {
 	text, err := userfile.Read(path, userfile.ConfigFile)
 	if err != nil {
@@ -68,9 +69,28 @@ func ReadDeclaration(path string, o Options) (*Declaration, error) {
 	if !filepath.IsAbs(d.Dir()) {
 		return nil, config.InFile(path, errors.New("state.dir: want an absolute path"))
 	}
+	if err := d.file.checkSecrets(); err != nil {
+		return nil, config.InFile(path, err)
+	}
 	delete(d.tree, "generate")
 	delete(d.tree, "workers")
 	return d, nil
+}
+
+func (f declaredFile) checkSecrets() error {
+	sections := map[string]map[string]string{
+		"connector.config": f.Connector.Config, "generate.sourceSecurity": f.Generate.SourceSecurity, "generate.targetSecurity": f.Generate.TargetSecurity,
+	}
+	if file, err := config.ReadConnectors(f.Connector.File); err == nil { // otherwise there is none, or Open reports it
+		sections["connector.file"] = file.Configs[0]
+	}
+	var p config.Problems
+	for _, name := range slices.Sorted(maps.Keys(sections)) {
+		for _, key := range preflight.PlaintextSecrets(sections[name]) {
+			p.Add(name, "%s contains a secret: replace it with a reference that the workers resolve, such as ${env:MM2_PASSWORD}", key)
+		}
+	}
+	return errors.Join(p...)
 }
 
 // Dir returns the state directory.
@@ -79,8 +99,8 @@ func (d *Declaration) Dir() string { return d.file.State.Dir }
 // CompleteOptions say what the migration file is needed for.
 type CompleteOptions struct {
 	// Refresh is for a dry run. It creates the internal topics of the declared workers, waits for the
-	// workers, and discovers the job again unless a cutover has stopped it. If the migration has left a
-	// STOPPED connector, that connector gets the new config.
+	// workers, and discovers the job again if it runs. If the migration has left a
+	// STOPPED connector and no plan, that connector gets the new config.
 	Refresh bool
 	// Pin is for an operation that may make a plan. Until that plan is rolled back, every migration
 	// file has the same connector and topics, whatever the declaration says.
@@ -104,15 +124,23 @@ func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path str
 	if generated && !have && progress.planned {
 		return "", nil, config.InFile(d.path, fmt.Errorf("connector.file: missing: %s has a plan, and its connector's config was not generated here", d.Dir()))
 	}
-	fresh := o.Refresh && !progress.stopped && !progress.planned || generated && !have
+	fresh := o.Refresh && !progress.started || generated && !have
 	if fresh {
 		if err := d.prepareWorkers(ctx); err != nil {
 			return "", nil, err
 		}
 	}
+	stopped := progress.stop > 0
 	if fresh && generated {
-		if known, found, err = d.discover(ctx, progress.created); err != nil {
+		var now discovered
+		now, found, err = d.discover(ctx, progress.created)
+		switch running := found != nil && found.Assessment != nil; {
+		case err == nil:
+			known, stopped = now, false
+		case running || !have || !stopped:
 			return "", found, err
+		default: // the dry run says how to continue with a job that is still stopped
+			found = nil
 		}
 	}
 	file := d.tree
@@ -132,39 +160,40 @@ func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path str
 	if err := writeRecord(path, file); err != nil {
 		return "", found, err
 	}
-	if fresh && progress.created != "" {
-		err = d.reconfigure(ctx, path, progress.created)
+	if fresh && progress.created != "" && !stopped && !progress.planned {
+		err = d.reconfigure(ctx, path, progress)
 	}
 	return path, found, err
 }
 
-// HasStopped reports whether a cutover has begun to stop the job, and was not rolled back. It also
-// returns true if the journal cannot be read.
-func (d *Declaration) HasStopped(ctx context.Context) bool { return d.progress(ctx).stopped }
-
 // declaredProgress is how far the migration in the state directory has come.
 type declaredProgress struct {
 	created string // the connector that it has created
-	stopped bool   // it has begun to stop the job, and has not rolled back since
+	stop    int    // the position of its last stop in the journal, from 1; 0 if the job has been seen running since
+	started bool   // it has begun to start the connector, and has not rolled back since
 	planned bool   // it has a plan that was not rolled back
 }
 
 func (d *Declaration) progress(ctx context.Context) (p declaredProgress) {
-	entries, err := journal.NewFile(filepath.Join(d.Dir(), statedir.Journal)).Read(ctx)
+	entries, err := readJournal(ctx, d.Dir())
 	if err != nil {
 		// The steps report a journal that cannot be read, and a rollback must still get its file.
-		return declaredProgress{stopped: true, planned: true}
+		return declaredProgress{started: true, planned: true}
 	}
-	for _, e := range entries {
+	for i, e := range entries {
 		switch {
 		case e.Act == journal.OpCreate:
 			p.created = e.Connector
+		case e.Act == journal.OpDraft, e.Act == journal.OpStopJob && e.Phase == journal.PhaseFailed:
+			p.stop = 0
 		case e.Act == journal.OpStopJob:
-			p.stopped = e.Phase != journal.PhaseFailed
+			p.stop = i + 1
+		case e.Act == journal.OpResume:
+			p.started = e.Phase != journal.PhaseFailed
 		case e.Act == journal.OpPlan && e.Phase == journal.PhaseDone:
 			p.planned = true
 		case e.Act == journal.OpRollback && e.Phase == journal.PhaseDone:
-			p.stopped, p.planned = false, false
+			p = declaredProgress{created: p.created}
 		}
 	}
 	return p
@@ -303,7 +332,8 @@ func encoded(value any) json.RawMessage {
 
 // reconfigure gives the config of a migration file to the STOPPED connector that a failed stop or a
 // rollback has left. The checks would refuse its earlier config.
-func (d *Declaration) reconfigure(ctx context.Context, path, created string) error {
+func (d *Declaration) reconfigure(ctx context.Context, path string, seen declaredProgress) error {
+	created := seen.created
 	m, err := config.Read(path)
 	if err != nil || m.Connector.Name != created || m.Connector.Resource != "" {
 		return err
@@ -313,7 +343,7 @@ func (d *Declaration) reconfigure(ctx context.Context, path, created string) err
 		return err
 	}
 	defer release()
-	if now := d.progress(ctx); now.stopped || now.planned {
+	if d.progress(ctx) != seen { // another run has begun a cutover
 		return nil
 	}
 	workers, err := d.o.ImpatientWorkers(m.Connect)

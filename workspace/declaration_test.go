@@ -1,6 +1,7 @@
 package workspace_test
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -78,5 +79,23 @@ attest: {by: li, autoRestartOff: {value: true}, maxDuplicates: {value: 0}}
 	}
 	if again, found, err := declared.Complete(t.Context(), workspace.CompleteOptions{}); again != completed || found != nil || err != nil {
 		t.Errorf("the second call returned %s, %v, %v; want the same file without a discovery", again, found, err)
+	}
+}
+
+func TestReadDeclaration_RefusesPlaintextSecrets(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	path, file := filepath.Join(dir, "declared.yaml"), filepath.Join(dir, "connector.json")
+	for secret, refused := range map[string]bool{"hunter2": true, "${env:MM2_PASSWORD}": false} {
+		settings := fmt.Sprintf(`{"source.cluster.sasl.jaas.config": "a.PlainLoginModule required username=\"mm2\" password=\"%s\";"}`, secret)
+		for _, section := range []string{"connector: {config: " + settings, "generate: {sourceSecurity: " + settings, "generate: {targetSecurity: " + settings, fmt.Sprintf("connector: {file: %q", file)} {
+			if err := errors.Join(os.WriteFile(file, []byte(settings), 0o600), os.WriteFile(path, fmt.Appendf(nil, "state: {dir: %q}\n%s}", dir, section), 0o600)); err != nil {
+				t.Fatal(err)
+			}
+			_, err := workspace.ReadDeclaration(path, workspace.Options{})
+			if (err != nil) != refused || refused && (!strings.Contains(err.Error(), "contains a secret") || strings.Contains(err.Error(), secret)) {
+				t.Errorf("%s: got %v, want a refusal that hides the secret: %t", section, err, refused)
+			}
+		}
 	}
 }

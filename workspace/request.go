@@ -1,6 +1,7 @@
 package workspace
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -18,6 +19,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -27,7 +29,10 @@ import (
 // the first run act on the decision.
 type Request struct {
 	// Dir is the state directory.
-	Dir string `json:"-"`
+	Dir string `json:"dir"`
+	// Claims is the directory that records the claims. By default, Dir. Migrations that one deployment
+	// runs in turn must share it, so that a request for one is not carried out again for the next.
+	Claims string `json:"-"`
 	// Action says what was decided, such as "cutover --approve DIGEST".
 	Action string `json:"action"`
 	// Attempt is a number that a person raises to have the same action carried out again.
@@ -50,6 +55,7 @@ var (
 type claim struct {
 	Request
 	At      offsetmap.Time `json:"at"`
+	Entries int            `json:"entries"`           // the length of the journal at that time
 	Outcome string         `json:"outcome,omitempty"` // empty until the run has ended
 }
 
@@ -58,10 +64,10 @@ const (
 	outcomeFailed    = "failed"
 )
 
-// Claim records in the state directory that this run carries out the request. Call it before the
+// Claim records that this run carries out the request. Call it before the
 // action, and call [Request.End] afterwards. It reports whether an earlier process of the same run has
 // claimed the request and was killed: the action must then continue, because copying may be paused.
-// A run is not resumed after a later request, which overrules it.
+// A run is not resumed after a later request for its migration, which overrules it.
 //
 // The action must not be carried out if Claim fails. If this or a higher attempt was claimed
 // before, the error wraps [ErrDone] or [ErrSpent].
@@ -71,20 +77,45 @@ func (r Request) Claim(ctx context.Context) (resumed bool, err error) {
 	}
 	err = r.update(ctx, func(all []claim) ([]claim, error) {
 		for i, c := range slices.Backward(all) {
-			switch {
+			switch last := c.Dir == r.Dir && !slices.ContainsFunc(all[i+1:], func(later claim) bool { return later.Dir == r.Dir }); {
 			case c.Action != r.Action || c.Attempt < r.Attempt:
-			case c.Run == r.Run && c.Outcome == "" && i == len(all)-1:
+			case c.Run == r.Run && c.Outcome == "" && last:
 				resumed = true
 				return all, nil
-			case c.Outcome == outcomeSucceeded && i == len(all)-1:
+			case c.Outcome == outcomeSucceeded && last:
 				return nil, fmt.Errorf("%w: %s", ErrDone, c)
 			default:
 				return nil, &hint.BlockedError{Err: fmt.Errorf("nothing was changed, because %w: %s", ErrSpent, c)}
 			}
 		}
-		return append(all, claim{Request: r, At: offsetmap.At(time.Now())}), nil
+		entries, _ := readJournal(ctx, r.Dir) // the action reports a journal that cannot be read
+		return append(all, claim{Request: r, At: offsetmap.At(time.Now()), Entries: len(entries)}), nil
 	})
 	return resumed, err
+}
+
+// HasPaused reports whether the run has begun to stop the job, or to continue a cutover that had stopped
+// it. Until then, the run can be canceled without causing a pause. If that is not known, it returns true.
+func (r Request) HasPaused(ctx context.Context) (paused bool) {
+	all, _ := r.claims() // the claim is then not found
+	entries, err := readJournal(ctx, r.Dir)
+	i := slices.IndexFunc(all, r.owns)
+	if err != nil || i < 0 || all[i].Entries > len(entries) {
+		return true
+	}
+	for _, e := range entries[all[i].Entries:] {
+		switch e.Act {
+		case journal.OpStopJob:
+			paused = e.Phase != journal.PhaseFailed
+		case journal.OpPlan, journal.OpApply, journal.OpStart, journal.OpResume:
+			paused = true
+		}
+	}
+	return paused
+}
+
+func (r Request) owns(c claim) bool {
+	return c.Action == r.Action && c.Attempt == r.Attempt && c.Run == r.Run
 }
 
 // String says what became of the request.
@@ -100,7 +131,7 @@ func (c claim) String() string {
 // run will continue from.
 func (r Request) End(ctx context.Context, result error) error {
 	return r.update(ctx, func(all []claim) ([]claim, error) {
-		i := slices.IndexFunc(all, func(c claim) bool { return c.Action == r.Action && c.Attempt == r.Attempt && c.Run == r.Run })
+		i := slices.IndexFunc(all, r.owns)
 		if i < 0 {
 			return nil, fmt.Errorf("%s has not claimed %q", r.Name, r.Action)
 		}
@@ -114,8 +145,7 @@ func (r Request) End(ctx context.Context, result error) error {
 
 // LastAttempt returns the highest attempt of the action that was claimed, or 0 if there is none.
 func (r Request) LastAttempt() (last int, err error) {
-	var all []claim
-	_, err = readRecord(filepath.Join(r.Dir, statedir.Requests), &all)
+	all, err := r.claims()
 	for _, c := range all {
 		if c.Action == r.Action {
 			last = max(last, c.Attempt)
@@ -124,9 +154,16 @@ func (r Request) LastAttempt() (last int, err error) {
 	return last, err
 }
 
+func (r Request) path() string { return filepath.Join(cmp.Or(r.Claims, r.Dir), statedir.Requests) }
+
+func (r Request) claims() (all []claim, err error) {
+	_, err = readRecord(r.path(), &all)
+	return all, err
+}
+
 // update changes the stored claims, under a lock of their own.
 func (r Request) update(ctx context.Context, change func([]claim) ([]claim, error)) error {
-	dir := filepath.Join(r.Dir, statedir.Jobs)
+	dir := filepath.Dir(r.path())
 	release, err := session.LockDir(ctx, dir, "")
 	for errors.Is(err, lock.ErrLocked) && ctxtime.Sleep(ctx, 20*time.Millisecond) == nil {
 		release, err = session.LockDir(ctx, dir, "")
@@ -135,15 +172,18 @@ func (r Request) update(ctx context.Context, change func([]claim) ([]claim, erro
 		return err
 	}
 	defer release()
-	var all []claim
-	path := filepath.Join(r.Dir, statedir.Requests)
-	if _, err := readRecord(path, &all); err != nil {
+	all, err := r.claims()
+	if err != nil {
 		return err
 	}
 	if all, err = change(all); err != nil {
 		return err
 	}
-	return writeRecord(path, all)
+	return writeRecord(r.path(), all)
+}
+
+func readJournal(ctx context.Context, dir string) ([]journal.Entry, error) {
+	return journal.NewFile(filepath.Join(dir, statedir.Journal)).Read(ctx)
 }
 
 // readRecord decodes a JSON file into v, and reports whether the file exists.

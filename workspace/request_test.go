@@ -70,3 +70,21 @@ func TestRequest_Claim_FailsIfTheRecordIsDamaged(t *testing.T) {
 		t.Error("an empty record admitted a run")
 	}
 }
+
+func TestRequest_Claim_IsSpentForAnotherMigrationWithTheSameClaims(t *testing.T) {
+	t.Parallel()
+	first := workspace.Request{Dir: t.TempDir(), Claims: t.TempDir(), Action: "halt", Attempt: 1, Run: "a"}
+	_, err := first.Claim(t.Context())
+	if err := errors.Join(err, first.End(t.Context(), nil)); err != nil {
+		t.Fatal(err)
+	}
+	second := first
+	second.Dir, second.Run = t.TempDir(), "b"
+	if _, err := second.Claim(t.Context()); !errors.Is(err, workspace.ErrSpent) {
+		t.Errorf("got %v, want ErrSpent", err)
+	}
+	second.Attempt++
+	if _, err := second.Claim(t.Context()); err != nil {
+		t.Errorf("a new attempt: %v, want it admitted", err)
+	}
+}

@@ -24,6 +24,8 @@ type chartJob struct {
 	attempt int      // the chart's value
 	words   []string // the Job's command
 	dir     string   // state.dir
+	claims  string   // as in [workspace.Request]
+	proving func()   // if not nil, is called repeatedly during the proof of a cutover
 }
 
 // command returns the helm command that makes a Job run the program with the arguments.
@@ -32,7 +34,7 @@ func (j *chartJob) command(args []string) string {
 	own, _ := parseStep(j.words)
 	attempt := 0 // unchanged
 	if c.changes() {
-		if last, _ := (workspace.Request{Dir: j.dir, Action: c.action()}).LastAttempt(); last > 0 { // the Job reports a file that cannot be read
+		if last, _ := (workspace.Request{Dir: j.dir, Claims: j.claims, Action: c.action()}).LastAttempt(); last > 0 { // the Job reports a file that cannot be read
 			attempt = last + 1
 		}
 	} else if c.action() == own.action() { // the same values would create no new Job
@@ -48,6 +50,9 @@ func (j *chartJob) command(args []string) string {
 	switch action := c.action(); {
 	case action == "cutover --approve="+c.flags["approve"] && attempt == 0:
 		values = "approve=" + c.flags["approve"] + ",by=NAME"
+		if own.changes() { // the halt must not stay in the release's values
+			values += ",step="
+		}
 	case c.name == "watch" && c.flags["follow"] == "true":
 		values, attempt = "follow=true", 0
 	case c.isDryRun():

@@ -119,6 +119,9 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 	a.brief = !a.wide
 	progress := a.progress()
 	o := workspace.CutoverOptions{Savepoint: f.savepoint, Within: f.within, Progress: progress.Show}
+	if a.chart != nil && a.chart.proving != nil {
+		o.Progress = func(p migration.WatchProgress) { a.chart.proving(); progress.Show(p) }
+	}
 	if f.approve != "" {
 		o.Approval = migration.Approval{Digest: f.approve, By: f.by}
 	}

@@ -49,11 +49,12 @@ JOB_UID identifies it. If that Job's pod is killed, its next pod continues. Any 
 changes nothing until a person raises --attempt. It exits with status 3, or with 0 if the
 command has succeeded and no other has followed it.
 
-SIGTERM does not end such a command, unless it is a cutover that has not begun to stop the
-job. A command that SIGTERM has ended exits with status 143.`, "", nil)
+SIGTERM does not end such a command, except a cutover before its stop of the job or during
+its proof. A command that SIGTERM has ended exits with status 143.`, "", nil)
 	cmd.Example = "  flinkmm2 -f /work/migration.yaml job --upgrade 'helm upgrade mm2 ./chart' 'cutover --dry-run'"
 	cmd.Args = cobra.ExactArgs(1)
 	cmd.Flags().IntVar(&j.attempt, "attempt", 1, "raise it to run a command again that changes something")
+	cmd.Flags().StringVar(&j.claims, "claims", "", "the directory that records which Job has run each command; by default, state.dir")
 	cmd.Flags().StringVar(&j.upgrade, "upgrade", "helm upgrade RELEASE CHART", "how the hints begin")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		a.reached = true
@@ -130,7 +131,7 @@ func (a *app) complete(ctx context.Context, declared *workspace.Declaration, o w
 // performOnce runs a command that changes something, unless another Job has claimed it.
 func (a *app) performOnce(ctx context.Context, c stepCommand, declared *workspace.Declaration) error {
 	j := a.chart
-	request := workspace.Request{Dir: j.dir, Action: c.action(), Attempt: j.attempt, Run: os.Getenv(jobUIDVariable), Name: "Job " + os.Getenv(journal.EnvJob)}
+	request := workspace.Request{Dir: j.dir, Claims: j.claims, Action: c.action(), Attempt: j.attempt, Run: os.Getenv(jobUIDVariable), Name: "Job " + os.Getenv(journal.EnvJob)}
 	resumed, err := request.Claim(ctx)
 	switch {
 	case errors.Is(err, workspace.ErrDone):
@@ -142,16 +143,21 @@ func (a *app) performOnce(ctx context.Context, c stepCommand, declared *workspac
 		return markEnded(ctx, a.failJob(err))
 	}
 	// An upgrade deletes the Jobs that it no longer renders, so there may be no next pod. A signal
-	// therefore ends only a cutover that has not begun to stop the job.
+	// therefore ends only a cutover, and not in its pause.
 	work, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() {
-		if c.name == "cutover" && !declared.HasStopped(work) {
+		if c.name == "cutover" && !request.HasPaused(work) {
 			cancel()
 		} else {
-			a.note("note: the pod is being ended, but the command continues, because copying may be paused")
+			a.note("note: the pod is being ended, but the command continues while copying may be paused")
 		}
 	})()
+	j.proving = func() {
+		if ctx.Err() != nil {
+			cancel()
+		}
+	}
 	if err = a.complete(work, declared, workspace.CompleteOptions{Pin: true}); err == nil {
 		if resumed {
 			a.note("note: an earlier pod of this Job was killed, so this one continues")
