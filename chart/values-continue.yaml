@@ -22,9 +22,13 @@ jobs:
   clientsSecret: flink-mm2-migration-clients
   envFrom:
     - secretRef: {name: flink-mm2-migration-store, optional: true}
+networkPolicy:
+  enabled: true # these policies replace the earlier ones
+  brokers: [] # required: the egress rules of the NetworkPolicy flink-mm2-kafka
+  jobs: [] # required: those of flink-mm2-migration-outside
 
 # After the production overlay, change both protocols to SASL_SSL, and add these values:
 #   caSecret: mm2-connect-tls
 #   workers.tls: {secret: mm2-connect-tls, passwordSecret: mm2-connect-tls-password}
 #   jobs.extraVolumeMounts: [{name: ca, mountPath: /tls, readOnly: true}]
-# Also carry over metrics and networkPolicy, as values-production.yaml shows.
+# Also carry over metrics, as values-production.yaml shows.

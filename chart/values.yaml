@@ -1,8 +1,8 @@
 # Every value, with its default. Start from values-example.yaml.
 
-# The beginning of every object's name. It does not depend on the release, so that a new install finds the volume. The alerts
-# of examples/monitoring expect the default. Each migration on the same target needs its own name, also in another namespace,
-# because the workers' group and internal topics are named after it.
+# The beginning of every object's name. The alerts of examples/monitoring expect the default.
+# Each migration on the same target needs its own name, also in another namespace, because the workers' group and internal
+# topics are named after it.
 name: flink-mm2
 chart: ./chart # how the commands in the Jobs' logs name this chart
 
@@ -19,7 +19,7 @@ by: ""
 within: 30m # how long that proof waits for all records
 # Any flinkmm2 command with its flags, such as "rollback". If step and approve are both empty, the dry run runs.
 step: ""
-attempt: 1 # raise it to run the same step again
+attempt: 1 # raise it to run the same step again; it does not apply to approve
 follow: false # keeps proving until the rollback window has passed, with metrics on port 9464
 files: false # a pod for kubectl cp, which reads the volume and has no credentials
 
@@ -34,6 +34,7 @@ target:
   security: {}
 # A Secret with the JAAS config of each cluster that uses SASL: sasl-jaas-config for the target, and source-sasl-jaas-config.
 # For example: org.apache.kafka.common.security.scram.ScramLoginModule required username="mm2" password="...";
+# Write any other secret as ${env:MM2_NAME}, and set that variable from a Secret in jobs.env and workers.env.
 authSecret: mm2-connect-auth
 # A Secret whose ca.crt holds the CAs of the brokers and of workers.tls. It is mounted as /etc/mm2/tls/ca.crt.
 caSecret: ""
@@ -50,8 +51,9 @@ positions: {}
 boundary: {}
 window: ""
 connect: {} # with existing workers, set urls
-# connector.config overrides keys of the generated config. connector.file replaces it, and nothing is then discovered:
-# --set-file connector.file=connector.json. Changes to a generated config are ignored from the plan until its rollback.
+# The dry run generates the connector's config, and connector.config overrides single keys. Once there is a plan, changes
+# have no effect until you roll back. To use your own config instead, pass --set-file connector.file=connector.json.
+# The dry run then discovers nothing, so also set connector.name, topics and attest.isolation.
 connector: {}
 # How the config is generated, as with the flags of init: topicPattern, tasks, sourceAlias, savepoint, naming, sourceSecurity
 # and targetSecurity. Existing workers need the last two, with references that their own config providers resolve.
@@ -71,8 +73,8 @@ state:
 savepoints:
   claim: ""
   mountPath: /savepoints
-  # Lets a rollback write a savepoint there, into a directory that user 10001 can write. Kubernetes may give the volume's files
-  # to group 10001, but not on NFS, or while another pod on the node has mounted the volume.
+  # Lets a rollback write a new savepoint to this volume. First create a directory for it that user 10001 can write.
+  # Kubernetes may then change the group of all files on the volume to 10001.
   writable: false
 
 jobs:

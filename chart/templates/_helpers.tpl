@@ -19,6 +19,18 @@ app.kubernetes.io/part-of: flink-mm2
 {{ end }}
 {{- end }}
 
+{{/* Fails if a setting has a plaintext secret, which would reach annotations and ConfigMaps. The argument is the values. */}}
+{{- define "flinkmm2.refuseSecrets" -}}
+{{- $secret := `(?i)(password|passphrase|secret|token|keystore\.key|user\.info|(api|access|private)[._-]?key)["']?[ \t]*[=:][ \t]*\\*["']?[^"'\\\s]|://[^/\s:@]+:[^/\s'@]+@` }}
+{{- range $name, $settings := dict "source.security" .source.security "target.security" .target.security "workers.properties" .workers.properties
+  "generate.sourceSecurity" .generate.sourceSecurity "generate.targetSecurity" .generate.targetSecurity "connector.config" .connector.config "connector.file" .connector.file }}
+  {{- $text := kindIs "string" $settings | ternary $settings (toJson $settings) }}
+  {{- if regexReplaceAll `\$\{[^}:]+:[^}]*\}` $text "''" | regexMatch $secret }}
+    {{- fail (printf "%s contains a plaintext secret: replace it with ${env:MM2_NAME}, and set that variable from a Secret in jobs.env and workers.env" $name) }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
 {{/* The variable and the key of authSecret that hold each cluster's JAAS config. */}}
 {{- define "flinkmm2.logins" -}}
 source: {variable: MM2_SOURCE_SASL_JAAS_CONFIG, key: source-sasl-jaas-config}

@@ -3,6 +3,7 @@ The Jobs that the values ask for, as JSON. The approval's Job does not depend on
 */}}
 {{- define "flinkmm2.jobs" -}}
 {{- $v := .Values }}
+{{- include "flinkmm2.refuseSecrets" $v }}
 {{- $jobs := list }}
 {{- if $v.follow }}
   {{- $jobs = append $jobs (dict "step" "follow" "command" "watch --follow --resume --metrics-addr :9464" "attempt" 1) }}
@@ -122,6 +123,7 @@ template:
           - --file=/work/migration.yaml
           - job
           - {{ printf "--upgrade=helm upgrade %s %s -n %s" $root.Release.Name $v.chart $root.Release.Namespace | quote }}
+          - --claims=/state/.claims # of the whole volume, so that another state.dir repeats no command
           - --attempt={{ int $job.attempt }}
           - {{ $job.command | replace "$" "$$" | quote }}
         env:

@@ -4,7 +4,7 @@
   (dict "apiGroups" (list "coordination.k8s.io") "resources" (list "leases") "verbs" (list "create"))
   (dict "apiGroups" (list "coordination.k8s.io") "resources" (list "leases") "resourceNames" (list (print $account "-lock")) "verbs" (list "get" "update")))) }}
 {{- range $section, $group := dict "flink" "flink.apache.org" "connector" "kafka.strimzi.io" }}
-  {{- with (get $.Values $section).resource }}
+  {{- with (get $.Values $section | default dict).resource }}
     {{- $ref := splitList "/" . }}
     {{- $kind := index $ref 1 }}
     {{- $rules := list (dict "apiGroups" (list $group) "resources" (list (print $kind "s")) "resourceNames" (list (last $ref)) "verbs" (list "get" "patch")) }}

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	batch "k8s.io/api/batch/v1"
 	core "k8s.io/api/core/v1"
+	networking "k8s.io/api/networking/v1"
 	"sigs.k8s.io/yaml"
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
@@ -104,6 +105,11 @@ func TestJobs_MigrateWithTheCommandsInTheirLogs(t *testing.T) {
 	}
 	values = append(values, "--set", "step=rollback")
 	run("rollback", "3", 0)
+	values = append(values, "--set", "state.dir=/state/second")
+	if log := run("approve", "other", 3); !strings.Contains(log, "only once") {
+		t.Errorf("the approval was not spent in another state.dir:\n%s", log)
+	}
+	values = append(values, "--set", "state.dir=/state/migration")
 	follow(run("approve", "4", 3), "bo")
 	if log := run("cutover", "5", 3); !strings.Contains(log, "offsets/rewind") {
 		t.Errorf("the second attempt was not refused by the checks:\n%s", log)
@@ -178,7 +184,7 @@ func TestJobs_HaveANewNameExactlyIfTheyChange(t *testing.T) {
 
 func TestJobs_RunEveryStepOfThePage(t *testing.T) {
 	t.Parallel()
-	for _, step := range find(t, "`step=('[^']+'|[a-z]+)`", read(t, chart+"/README.md")) {
+	for _, step := range find(t, "`step=('[^']+'|[a-z]+)[`,]", read(t, chart+"/README.md")) {
 		step = strings.Trim(step, "'")
 		j := job(t, render(t, example("step="+step)...), strings.Fields(step)[0])
 		if got := command(j.Spec.Template); got != step {
@@ -249,6 +255,7 @@ func TestValuesContinue_KeepWhatTheEarlierManifestsHad(t *testing.T) {
 			t.Errorf("%s was %q, and is %q", what, pair[0], pair[1])
 		}
 	}
+	named[*networking.NetworkPolicy](t, all, workersName)
 	if len(of[*core.PersistentVolumeClaim](all)) > 0 {
 		t.Error("the chart claims a volume that exists")
 	}

@@ -41,7 +41,8 @@ var setups = map[string][]string{
 	"existing":   example("workers.enabled=false,connect.urls={http://connect:8083},images.worker=,savepoints.claim=flink,state.accessMode=ReadWriteMany"),
 	"operators": {"-f", chart + "/values-production.yaml", "--set", "workers.enabled=false,connect.urls={http://dr-connect-api.kafka:8083}," +
 		"connector.resource=kafka/kafkaconnector/copy,flink.resource=flink/flinksessionjob/copy"},
-	"continued": append(example(), "-f", chart+"/values-continue.yaml", "--set-file", "connector.file=testdata/connector.json"),
+	"continued": append(example(), "-f", chart+"/values-continue.yaml", "--set-file", "connector.file=testdata/connector.json",
+		"--set", "networkPolicy.brokers[0].ports[0].port=9092,networkPolicy.jobs[0].ports[0].port=443"),
 }
 
 // example returns the arguments for the example values, with some changes.

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -37,6 +38,35 @@ func TestValues_MistakesAreRefused(t *testing.T) {
 		if _, message, _ := strings.Cut(fmt.Sprint(err), "Error:"); !strings.Contains(message, want) {
 			t.Errorf("%s: got %v, want an error about %s", change, err, want)
 		}
+	}
+}
+
+func TestValues_SecretsMustBeReferences(t *testing.T) {
+	t.Parallel()
+	const jaas = `"a.Module required username=\"mm2\" password=\"SECRET\";"`
+	var references []string
+	for name, value := range map[string]string{
+		"source.security": `{"sasl.jaas.config":` + jaas + "}", "target.security": `{"ssl.key.password":"SECRET"}`,
+		"generate.sourceSecurity": `{"ssl.keystore.key":"SECRET"}`, "generate.targetSecurity": `{"sasl.jaas.config":` + jaas + "}",
+		"workers.properties": `{"admin.ssl.truststore.password":"SECRET"}`, "connector.config": `{"registry.url":"https://li:SECRET@registry"}`,
+		"connector.file": strconv.Quote(`{"source.cluster.sasl.jaas.config": ` + jaas + "}"),
+	} {
+		with := func(secret string) []string {
+			return []string{"--set-json", name + "=" + strings.Replace(value, "SECRET", secret, 1)}
+		}
+		_, err := template(append(example("connector.name=copy"), with("hunter2")...)...)
+		if _, message, _ := strings.Cut(fmt.Sprint(err), "Error:"); !strings.Contains(message, name+" contains a plaintext secret") || strings.Contains(message, "hunter2") {
+			t.Errorf("%s: got %v, want a refusal that hides the secret", name, err)
+		}
+		references = append(references, with("${file:/etc/secret:password}")...)
+	}
+	render(t, append(example("connector.name=copy"), references...)...)
+}
+
+func TestValues_FlinkCanBeRemoved(t *testing.T) {
+	t.Parallel()
+	if got := declared(t, job(t, render(t, example("flink=null,step=status")...), "status")).Flink; got.REST != "" || got.Job != "" {
+		t.Errorf("the migration file still has %+v", got)
 	}
 }
 

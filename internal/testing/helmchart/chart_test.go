@@ -80,10 +80,11 @@ func (m *migration) writeFile(name string, content []byte) {
 	must(m.t, os.WriteFile(filepath.Join(m.home, name), content, 0o600))
 }
 
-// approve runs the README's second command with the digest that a log offers.
+// approve runs the README's second command with the digest that a log offers. After a halt, it also clears step.
 func (m *migration) approve(log string) {
 	digest := m.find(log, `--set approve=(sha256:[0-9a-f]{64}),by=NAME`)
-	m.step(strings.NewReplacer("DIGEST", digest, "NAME", "li").Replace(m.readme("helm upgrade")), complete)
+	rest := m.find(log, `--set approve=\S+,by=NAME(\S*)`)
+	m.step(strings.NewReplacer("DIGEST", digest, "NAME", "li"+rest).Replace(m.readme("helm upgrade")), complete)
 	m.records.count(m.t)
 }
 
@@ -101,7 +102,7 @@ func migrateAndRollBack(m *migration) {
 	})
 	stage(t, "follow", m.follow)
 	stage(t, "the rollback", func() {
-		m.set("step=rollback")
+		m.set("step=rollback,approve=")
 		m.set("follow=false,approve=," + rewriteSavepoint("/state/migration/back"))
 		notes := m.shell(upgrade + "files=true")
 		m.shell(m.find(notes, `(kubectl rollout status .*)`) + " && " + m.find(notes, `(kubectl cp .*)`))
