@@ -63,10 +63,14 @@ func TestShardsTogetherAreTheWhole(t *testing.T) {
 	t.Parallel()
 	w := started(t)
 	w.target.produce(t, 2, 1) // of another writer
-	whole, err := w.steps.Watch(t.Context(), w.plan, migration.WatchOptions{Within: time.Minute})
-	if !errors.Is(err, migration.ErrDisrupted) || whole.Outcome != "proven" {
+	first, err := migration.MergeProofs(w.plan, w.shards(2, migration.WatchOptions{})...)
+	w.must(err)
+	if err := first.Err(); !errors.Is(err, migration.ErrDisrupted) || first.Outcome != "proven" || !strings.Contains(err.Error(), "1 record to the target in orders-2") {
 		t.Fatalf("got %v, want a proof of every record that names the other writer", err)
 	}
+	// The record is not new to any later proof, whatever its shards are.
+	whole, err := w.steps.Watch(t.Context(), w.plan, migration.WatchOptions{Within: time.Minute})
+	w.must(err)
 	for _, of := range []int{1, 2, len(w.plan.Body.Rows)} {
 		merged, err := migration.MergeProofs(w.plan, w.shards(of, migration.WatchOptions{})...)
 		if err != nil {
