@@ -338,6 +338,15 @@ func checkDirectories(from, to string) error {
 			return hint.Usagef("%s: the path exists and is not a savepoint: give a directory that does not exist yet", escape.Argument(to))
 		}
 	}
+	if _, err := os.Stat(to); err != nil {
+		probe, err := os.MkdirTemp(filepath.Dir(to), ".flinkmm2-")
+		if err == nil {
+			err = os.Remove(probe)
+		}
+		if err != nil && !errors.Is(err, fs.ErrNotExist) { // the rewrite decides on a missing parent
+			return refused(hint.WithFix(fmt.Errorf("%s cannot be created: %w", escape.Argument(to), errors.Unwrap(err)), "give a directory that this program can write"))
+		}
+	}
 	if isRemote(from) {
 		return refused(fmt.Errorf("%w; copy all files of %s to a local directory", session.ErrRemoteSavepoint, escape.Argument(offsetmap.RedactSetting("location", from))))
 	}
