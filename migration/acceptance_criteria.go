@@ -326,7 +326,9 @@ func checkGrowthSince(f acceptanceFacts, p *Proof, j *evaluation) {
 		j.addUnknown("since that proof, the target has grown by more offsets than the source, which only a new proof can explain as duplicates, transaction markers or another producer's records: %s", &grown)
 		return
 	}
-	j.addEvidence("since that proof, the target has not grown by more offsets than the source, in the %d of %s whose offsets can be compared", checked, english.Count(len(p.Partitions), "partition"))
+	if checked > 0 {
+		j.addEvidence("since that proof, the target has not grown by more offsets than the source, in the %d of %s whose offsets can be compared", checked, english.Count(len(p.Partitions), "partition"))
+	}
 }
 
 // notFlushed lists the partitions that have a copy in the proof, and still the planned offset in Connect.

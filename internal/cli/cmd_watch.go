@@ -158,7 +158,7 @@ func (a *app) printRound(p *migration.Proof, _ error) error {
 // outcomeLabel keeps the proof of a disrupted cutover from reading as a plain success.
 func outcomeLabel(p *migration.Proof) string {
 	if len(p.Disruptions) > 0 {
-		return fmt.Sprintf("disrupted (%s)", p.Outcome)
+		return fmt.Sprintf("disrupted (records: %s)", p.Outcome)
 	}
 	return p.Outcome
 }
