@@ -11,8 +11,6 @@ connector:
 topics: [orders, payments]
 positions:
   group: copy-orders
-attest:
-  isolation: {value: read_uncommitted}
 
 source:
   security: {security.protocol: SASL_PLAINTEXT, sasl.mechanism: PLAIN}

@@ -12,4 +12,5 @@ target:
 attest:
   by: li
   autoRestartOff: {value: true} # no operator or scheduler will restart the job
+  isolation: {value: read_uncommitted} # the job's isolation.level; this is Flink's default
   maxDuplicates: {value: 10000} # how many duplicates consumers tolerate after a worker crash

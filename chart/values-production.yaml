@@ -17,6 +17,7 @@ caSecret: mm2-connect-tls
 attest:
   by: li
   autoRestartOff: {value: true}
+  isolation: {value: read_uncommitted}
   maxDuplicates: {value: 10000}
   rollbackWindow: {value: 72h}
 connect:

@@ -39,10 +39,10 @@ authSecret: mm2-connect-auth
 # A Secret whose ca.crt holds the CAs of the brokers and of workers.tls. It is mounted as /etc/mm2/tls/ca.crt.
 caSecret: ""
 
-# These values are the fields of migration.yaml (docs/configuration.md). The dry run discovers the topics, their target names,
-# the connector's name and attest.isolation. flink needs rest and job, or resource.
-flink: {}
-attest: {}
+# These values are the fields of migration.yaml (docs/configuration.md). The dry run discovers the topics, their target names
+# and the connector's name.
+flink: {} # rest and job, or a resource such as flink/flinkdeployment/copy-orders
+attest: {} # as in values-example.yaml
 accept: []
 acceptance: {}
 topics: []
@@ -53,10 +53,11 @@ window: ""
 connect: {} # with existing workers, set urls
 # The dry run generates the connector's config, and connector.config overrides single keys. Once there is a plan, changes
 # have no effect until you roll back. To use your own config instead, pass --set-file connector.file=connector.json.
-# The dry run then discovers nothing, so also set connector.name, topics and attest.isolation.
+# The dry run then discovers nothing, so also set connector.name and topics. With Strimzi, set a resource such as
+# kafka/kafkaconnector/copy-orders.
 connector: {}
 # How the config is generated, as with the flags of init: topicPattern, tasks, sourceAlias, savepoint, naming, sourceSecurity
-# and targetSecurity. Existing workers need the last two, with references that their own config providers resolve.
+# and targetSecurity. Set the last two if existing workers need TLS or SASL. Write secrets as references to their config providers.
 generate: {}
 
 # The volume with the journal, the plan and the proofs. It outlives the release. Keep it until the rollback window has passed.

@@ -19,14 +19,14 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // A Declaration is a migration file that leaves out what [Init] can discover. It suits a file that a
 // deployment tool owns, such as the Helm chart's: nothing writes to it, and it may change at any time.
 //
-// It has the fields of a migration file, with absolute paths. Unless it has connector.file, the
+// It has the fields of a migration file, with absolute paths. It needs attest.isolation, which the job rarely shows.
+// Unless it has connector.file, the
 // connector's config is generated, and connector.config overrides single keys. It has two more sections:
 //
 //	generate: {topicPattern, tasks, sourceAlias, savepoint, naming, sourceSecurity, targetSecurity} # as in [Setup]
@@ -201,10 +201,9 @@ func (d *Declaration) progress(ctx context.Context) (p declaredProgress) {
 
 // discovered holds the fields of the migration file that [Init] has filled in.
 type discovered struct {
-	Job       string              `json:"job,omitempty"`
-	JobName   string              `json:"jobName,omitempty"`
-	Isolation offsetmap.Isolation `json:"isolation"`
-	Connector copier              `json:"connector"`
+	Job       string `json:"job,omitempty"`
+	JobName   string `json:"jobName,omitempty"`
+	Connector copier `json:"connector"`
 }
 
 // A copier is a connector with its topics.
@@ -262,7 +261,7 @@ func (d *Declaration) discover(ctx context.Context, created string) (discovered,
 		return discovered{}, found, err
 	}
 	now := discovered{
-		Job: f.Flink.Job, JobName: f.Flink.Name, Isolation: n.template.Isolation,
+		Job: f.Flink.Job, JobName: f.Flink.Name,
 		Connector: copier{Name: f.Connector.Name, Config: found.Connector.Config, Topics: f.Topics, Rename: f.Rename},
 	}
 	if setup.ConnectorResource != "" {
@@ -300,9 +299,6 @@ func (d *Declaration) merged(known discovered, c copier) fields {
 	f.set("connector", "name", c.Name)
 	f.set("connector", "config", c.Config)
 	f["topics"], f["rename"] = encoded(c.Topics), encoded(c.Rename)
-	if d.file.Attest.Isolation == nil {
-		f.set("attest", "isolation", map[string]string{"value": string(known.Isolation), "reason": "not declared; Flink's default, unless aborted records showed another level"})
-	}
 	// A name stands for the job that was running when it was discovered.
 	if job := cmp.Or(d.file.Flink.Job, d.file.Flink.Name); known.Job != "" && (job == known.Job || job == known.JobName) {
 		f.set("flink", "job", known.Job)

@@ -62,7 +62,7 @@ connect: {urls: [%q], topics: {config: configs, offset: offsets, status: status}
 workers: {group: workers, count: 1}
 positions: {from: savepoint}
 state: {dir: %q}
-attest: {by: li, autoRestartOff: {value: true}, maxDuplicates: {value: 0}}
+attest: {by: li, isolation: {value: read_uncommitted}, autoRestartOff: {value: true}, maxDuplicates: {value: 0}}
 `, env.Flink, env.Job, env.Source[0], env.Target[0], service.URL, dir), 0o600); err != nil {
 		t.Fatal(err)
 	}

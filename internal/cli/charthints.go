@@ -16,7 +16,7 @@ import (
 )
 
 // This file words the output for a user of the Helm chart, who cannot run the program directly.
-// The chart's values have the names of the migration file's fields, so fixes need no translation.
+// The chart's values have the names of the migration file's fields, so few fixes need translation.
 
 // A chartJob is a Job of the Helm chart.
 type chartJob struct {
@@ -27,6 +27,9 @@ type chartJob struct {
 	claims  string   // as in [workspace.Request]
 	proving func()   // if not nil, is called repeatedly during the proof of a cutover
 }
+
+// namePlaceholder stands for a person's name in a hint.
+const namePlaceholder = "NAME"
 
 // command returns the helm command that makes a Job run the program with the arguments.
 func (j *chartJob) command(args []string) string {
@@ -44,12 +47,12 @@ func (j *chartJob) command(args []string) string {
 		args = slices.Delete(slices.Clone(args), i, i+2)
 	}
 	if c.flags["approve"]+c.flags["digest"]+c.flags["flink-stopped"]+c.flags["acknowledge-duplicates"] != "" && c.changes() {
-		args = append(slices.Clone(args), "--by", "NAME")
+		args = append(slices.Clone(args), "--by", namePlaceholder)
 	}
 	values := "step=" + helmEscapes.Replace(joinWords(args))
 	switch action := c.action(); {
 	case action == "cutover --approve="+c.flags["approve"] && attempt == 0:
-		values = "approve=" + c.flags["approve"] + ",by=NAME"
+		values = "approve=" + c.flags["approve"] + ",by=" + namePlaceholder
 		if own.changes() { // the halt must not stay in the release's values
 			values += ",step="
 		}
@@ -78,6 +81,13 @@ var configDigest = regexp.MustCompile(`config sha256:([0-9a-f]{12})[0-9a-f]{52}`
 // migrationFile matches the names of the files that the chart and [workspace.Declaration] write.
 var migrationFile = regexp.MustCompile(`the migration file|(/[\w./-]*/)?migration(-[0-9a-f]{12})?\.yaml`)
 
+// volumeFixes adds the values that mount a volume to the fixes for a directory that a Job cannot use.
+var volumeFixes = strings.NewReplacer(
+	"set flink.savepointDir to a directory that this program can read; if there is a stop command, give it the same directory",
+	"for savepoints on a volume, set savepoints.claim, and set savepoints.mountPath to where Flink mounts it; for an object store, set jobs.envFrom",
+	"give a directory that this program can write", "give a directory below /state, or add savepoints.writable=true",
+)
+
 var helmEscapes = strings.NewReplacer(`\`, `\\`, ",", `\,`)
 
 // reword replaces the commands in a text, and its references to the migration file.
@@ -90,6 +100,7 @@ func (j *chartJob) reword(text string) string {
 		}
 		return m[1] + j.command(words) + m[1]
 	})
+	text = volumeFixes.Replace(text)
 	text = configDigest.ReplaceAllString(text, "config $1")
 	return migrationFile.ReplaceAllString(text, "the values file")
 }

@@ -83,6 +83,9 @@ func (a *app) asJob(ctx context.Context, line string) (err error) {
 	if j.words, err = splitWords(line); err == nil {
 		c, err = parseStep(j.words)
 	}
+	if err == nil && c.flags["by"] == namePlaceholder {
+		err = errors.New("--by: write your own name in place of " + namePlaceholder)
+	}
 	if err != nil {
 		a.note("%s: step: %v", program.Name, withoutTypedSecrets(err))
 		return &hint.UsageError{Err: err}
@@ -138,6 +141,9 @@ func (a *app) performOnce(ctx context.Context, c stepCommand, declared *workspac
 		a.note("%v", err)
 		return nil
 	case errors.Is(err, workspace.ErrSpent):
+		if plan, _ := session.ReadPlan(j.dir); c.name == "cutover" && plan != nil && session.JournaledOf(j.dir, plan.Digest).RolledBack {
+			return a.failJob(&hint.NextError{Err: err, Next: []string{"cutover", "--dry-run"}, When: ", if you want a new cutover: the last one was rolled back"})
+		}
 		return a.failJob(&hint.NextError{Err: err, Next: j.words, When: ", if you want it to run again"})
 	case err != nil:
 		return markEnded(ctx, a.failJob(err))

@@ -9,4 +9,4 @@ connector: {}
 positions: {from: savepoint}
 window: 20ms
 state: {dir: "$WORK/state"}
-attest: {by: li, autoRestartOff: {value: true}, maxDuplicates: {value: 0}}
+attest: {by: li, isolation: {value: read_uncommitted}, autoRestartOff: {value: true}, maxDuplicates: {value: 0}}

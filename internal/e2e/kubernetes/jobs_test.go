@@ -110,7 +110,11 @@ func TestJobs_MigrateWithTheCommandsInTheirLogs(t *testing.T) {
 		t.Errorf("the approval was not spent in another state.dir:\n%s", log)
 	}
 	values = append(values, "--set", "state.dir=/state/migration")
-	follow(run("approve", "4", 3), "bo")
+	if log := run("approve", "4", 3); !strings.Contains(log, "step=,approve=, if you want a new cutover") {
+		t.Errorf("the hint after a rollback is not a new draft:\n%s", log)
+	}
+	digest := find(t, `approve=(sha256:\w+)`, strings.Join(values, " "))[0]
+	values = append(values, "--set", "step=cutover --approve "+digest+" --by bo,approve=,attempt=2")
 	if log := run("cutover", "5", 3); !strings.Contains(log, "offsets/rewind") {
 		t.Errorf("the second attempt was not refused by the checks:\n%s", log)
 	}

@@ -25,6 +25,8 @@ func TestValues_MistakesAreRefused(t *testing.T) {
 		"aprove=" + digest:             "aprove",
 		"approve=" + digest:            "by",
 		"approve=0123,by=li":           "approve",
+		"attest.isolation=null":        "isolation",
+		"by=NAME":                      "by",
 		"attest.maxDuplicates=null":    "maxDuplicates",
 		"attest.autoRestartOff=null":   "autoRestartOff",
 		"flink.job=null":               "job",

@@ -68,7 +68,7 @@ flink: {rest: %q, job: copy-%s}
 source: {bootstrap: %q, security: &login {security.protocol: %s, sasl.mechanism: %s}}
 target: {bootstrap: %q, security: *login}
 savepoints: {claim: savepoints, mountPath: %s}
-attest: {by: li, autoRestartOff: {value: true}, maxDuplicates: {value: 10000}}
+attest: {by: li, isolation: {value: read_uncommitted}, autoRestartOff: {value: true}, maxDuplicates: {value: 10000}}
 # With the default of five minutes, a restart of the workers takes 16 minutes.
 workers: {properties: {scheduled.rebalance.max.delay.ms: 5000}}
 `, workerImage, runbookImage, m.servers.flinkURL(), topic,

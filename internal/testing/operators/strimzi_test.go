@@ -322,7 +322,7 @@ func TestStrimziDeclarationGivesTheManifestAndThenUsesTheResource(t *testing.T) 
 	ctx := t.Context()
 	must(t, os.WriteFile(s.path, fmt.Appendf(nil, `{flink: {rest: %q, job: %q}, source: {bootstrap: [%q]}, target: {bootstrap: [%q]}, connect: {urls: [%q]},
 connector: {resource: %s, config: {tasks.max: "2"}}, positions: {from: savepoint}, window: 100ms, state: {dir: %q},
-attest: {by: li, autoRestartOff: {value: true}, maxDuplicates: {value: 0}}}`, s.Flink, s.Job, s.Source[0], s.Target[0], s.service, s.resource, t.TempDir()), 0o600))
+attest: {by: li, isolation: {value: read_uncommitted}, autoRestartOff: {value: true}, maxDuplicates: {value: 0}}}`, s.Flink, s.Job, s.Source[0], s.Target[0], s.service, s.resource, t.TempDir()), 0o600))
 	declared, err := workspace.ReadDeclaration(s.path, workspace.Options{Kubernetes: kubeclient.FromFile(s.kubeconfig)})
 	must(t, err)
 	_, found, err := declared.Complete(ctx, workspace.CompleteOptions{Refresh: true})
