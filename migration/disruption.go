@@ -143,7 +143,8 @@ func (f *disruptionFinder) ofJob(ctx context.Context, resume *journal.Entry) Dis
 	if job == "" && time.Since(began) >= silentFlink {
 		f.skip = silentRounds
 	}
-	if job == "" || slices.ContainsFunc(resume.Accepted, func(waived offsetmap.Finding) bool { return waived.Check == "flink/namesake-running" && waived.Scope == job }) {
+	waived := func(f offsetmap.Finding) bool { return f.Check == "flink/namesake-running" && f.Scope == job }
+	if job == "" || slices.ContainsFunc(resume.Accepted, waived) {
 		return nil
 	}
 	stop := "cancel job " + job
