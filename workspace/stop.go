@@ -118,14 +118,10 @@ func savepointDirOf(stopCommand []string, configured string) string {
 
 // awaitStop waits until a person or another program has stopped the job, and returns the savepoint.
 func awaitStop(ctx context.Context, s *session.Session, ask func(context.Context) (string, error), req migration.StopRequest) (string, error) {
-	how := fmt.Sprintf("stop the job now: flink stop --savepointPath %s %s", cmp.Or(s.Flink.SavepointDir, "<DIR>"), cmp.Or(req.Job.ID, "<JOB>"))
 	if s.Operator != nil {
-		state, err := s.Operator.State(ctx)
-		if err != nil {
-			return "", err
-		}
-		how = "suspend the job now, with this change of its resource: " + state.SuspendCommand
+		return awaitSuspend(ctx, s)
 	}
+	how := fmt.Sprintf("stop the job now: flink stop --savepointPath %s %s", cmp.Or(s.Flink.SavepointDir, "<DIR>"), cmp.Or(req.Job.ID, "<JOB>"))
 	if req.Repeated {
 		how = "waiting for the job to stop; if no stop is in progress, " + how
 	}
@@ -142,6 +138,23 @@ func awaitStop(ctx context.Context, s *session.Session, ask func(context.Context
 	for {
 		if state, err := s.Steps.JobState(ctx); err != nil || !state.Running {
 			return state.Savepoint, err
+		}
+		if err := ctxtime.Sleep(ctx, 200*time.Millisecond); err != nil {
+			return "", err
+		}
+	}
+}
+
+// awaitSuspend is awaitStop for a job with a resource. It does not ask Flink, whose JobManager is
+// removed just after the stop.
+func awaitSuspend(ctx context.Context, s *session.Session) (string, error) {
+	for first := true; ; first = false {
+		state, err := s.Operator.State(ctx)
+		if err != nil || state.Stopped {
+			return state.Savepoint, err
+		}
+		if first && !state.Suspended {
+			s.Notef("suspend the job now, with this change of its resource: %s", state.SuspendCommand)
 		}
 		if err := ctxtime.Sleep(ctx, 200*time.Millisecond); err != nil {
 			return "", err

@@ -37,6 +37,8 @@ type State struct {
 	flinkrest.OwnerState
 	// Job has the id of the latest run. A suspended session job has only its name.
 	Job flinkrest.Job
+	// Stopped means that the operator has carried out the suspend.
+	Stopped bool
 	// Savepoint is the final savepoint. It is empty unless the operator has suspended the job with one.
 	Savepoint string
 	// SavepointDir is where the operator writes savepoints. If it is empty, that is the cluster's default.
@@ -51,7 +53,7 @@ func (j *Job) State(ctx context.Context) (State, error) {
 	if err != nil {
 		return State{}, err
 	}
-	s := State{Savepoint: r.finalSavepoint(), SavepointDir: r.setting(flinkrest.SavepointDirKeys()...), JobManagerGone: r.jobManagerGone()}
+	s := State{Stopped: r.isSuspended(), Savepoint: r.finalSavepoint(), SavepointDir: r.setting(flinkrest.SavepointDirKeys()...), JobManagerGone: r.jobManagerGone()}
 	s.Suspended, s.GitOps = r.Spec.Job.State == suspended, r.Metadata.GitOpsOwner()
 	s.JobManagerStays = j.hasJobManager() && !s.JobManagerGone && r.setting(shutdownTTL) != atOnce
 	s.SuspendCommand = kube.Kubectl(j.API.Context(), j.Ref, j.suspension().encode())

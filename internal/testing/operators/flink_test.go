@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"os"
 	"os/exec"
@@ -341,4 +342,45 @@ func TestFlinkOperator_AJobThatFailsDuringItsSuspendGetsItsResumeCommand(t *test
 			t.Errorf("got %v, want a StoppedError with a patch", err)
 		}
 	}
+}
+
+// messages sends each logged message that begins with a prefix to a channel, without the prefix.
+type messages struct {
+	slog.Handler
+	prefix string
+	to     chan string
+}
+
+func (messages) Enabled(context.Context, slog.Level) bool { return true }
+func (m messages) WithAttrs([]slog.Attr) slog.Handler     { return m }
+
+func (m messages) Handle(_ context.Context, r slog.Record) error {
+	if rest, found := strings.CutPrefix(r.Message, m.prefix); found {
+		m.to <- rest
+	}
+	return nil
+}
+
+func TestFlinkOperator_WaitsForASuspendThroughGitOps(t *testing.T) {
+	t.Parallel()
+	j := startOwnedJob(t, flinkDeployments)
+	must(t, j.operator.patch(t.Context(), "metadata: {annotations: {argocd.argoproj.io/tracking-id: copy}}"))
+	asked := make(chan string, 1)
+	j.setup.Attest.AutoRestartOff = true
+	j.options.Logger = slog.New(messages{slog.DiscardHandler, "suspend the job now, with this change of its resource: ", asked})
+	w := j.open(t, "flink:\n", "flink:\n  stop: manual\n")
+	approved, ended := approvedDraft(t, w), make(chan error, 1)
+	go func() {
+		_, err := w.Cutover(t.Context(), approved)
+		ended <- err
+	}()
+	select {
+	case command := <-asked:
+		j.kubectl(t, command)
+	case err := <-ended:
+		t.Fatalf("the cutover ended without asking for the suspend: %v", err)
+	}
+	must(t, <-ended)
+	j.operator.replaceJobManagerPod(t)
+	must(t, j.CheckCopy(t.Context()))
 }
