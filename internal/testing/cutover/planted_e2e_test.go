@@ -18,6 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/flinkmm2/flinkmm2/connectrest/connecttest"
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -99,6 +100,9 @@ func (p planted) run(ctx context.Context, env *testEnv) (caught, error) {
 		}
 	}
 	err = start(ctx, m, plan)
+	for isRestarting(err) && ctxtime.Sleep(ctx, 200*time.Millisecond) == nil {
+		err = start(ctx, m, plan)
+	}
 	if refused, ok := errors.AsType[*migration.RefusedError](err); ok {
 		return caught{"start", idsOf(refused.Findings), migration.ExitStatus(err), err}, nil
 	} else if err != nil {
@@ -109,6 +113,15 @@ func (p planted) run(ctx context.Context, env *testEnv) (caught, error) {
 		return caught{}, fmt.Errorf("no proof: %w", err)
 	}
 	return caught{"proof", proofSummary(proof), migration.ExitStatus(err), err}, nil
+}
+
+// isRestarting reports whether a start was refused while the worker restarted the connector. After a
+// change of the config, the worker reports STOPPED, then UNASSIGNED for a moment, and then STOPPED again.
+func isRestarting(err error) bool {
+	refused, ok := errors.AsType[*migration.RefusedError](err)
+	return ok && slices.ContainsFunc(refused.Findings, func(f offsetmap.Finding) bool {
+		return f.Check == "connector/state" && strings.Contains(f.Detail, "is UNASSIGNED")
+	})
 }
 
 // idsOf are the checks whose findings block, each once.
