@@ -39,7 +39,7 @@ const (
 func flinkJobChecks() []Check {
 	const (
 		examines = "the job as reported by Flink's REST API or history server (\"flink\" in the migration file)"
-		again    = "Stop the job with the command that the finding gives, or else: `flink stop --savepointPath <DIR> <JOB>`. Disable whatever started it (a Kubernetes deployment, a supervisor, a schedule). Then plan from the savepoint of that stop."
+		again    = "Stop the job: `flink stop --savepointPath <DIR> <JOB>`. If an operator owns the job, suspend its resource instead. Disable whatever started it (a Kubernetes deployment, a supervisor, a schedule). Then plan from the savepoint of that stop."
 	)
 	return []Check{{
 		ID:         flinkArea + "rest-not-asked",
