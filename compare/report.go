@@ -90,6 +90,8 @@ type Partition struct {
 	Reason      string  `json:"reason,omitempty"` // why it failed or is not proven
 	Method      Method  `json:"method"`
 	Ignored     Ignore  `json:"ignored,omitzero"`
+	// Limits lists why the outcome says less than that the copy is exact. A plain copy has none.
+	Limits []Limit `json:"limits,omitempty"`
 	// From..To-1 are the source offsets that the outcome covers.
 	From int64 `json:"from"`
 	To   int64 `json:"to"`
@@ -153,6 +155,7 @@ func (c Counts) faults() string {
 // take records the engine's result.
 func (p *Partition) take(r proof.PartitionReport) {
 	p.Counts, p.Reason, p.missing = countsOf(r.Counts, r.Unread), r.Reason, r.Missing
+	p.Limits = append(p.Limits, r.Limits...)
 	switch r.Outcome {
 	case proof.PartitionProven:
 		p.Outcome = Proven
@@ -170,10 +173,12 @@ func (p *Partition) take(r proof.PartitionReport) {
 	}
 }
 
-// conclude sets the totals and the outcome.
+// conclude completes the limits, and sets the totals and the outcome.
 func (r *Report) conclude() {
 	has := map[Outcome]bool{}
-	for _, p := range r.Partitions {
+	for i := range r.Partitions {
+		p := &r.Partitions[i]
+		p.Limits = append(p.limitsOfMethod(), p.Limits...)
 		r.Counts, has[p.Outcome] = r.plus(p.Counts), true
 	}
 	switch {

@@ -92,7 +92,9 @@ type PartitionProof struct {
 	First   offsetmap.NextOffset `json:"first"`
 	Outcome string               `json:"outcome"`
 	Reason  string               `json:"reason,omitempty"`
-	Lag     int64                `json:"lag"` // readable source records that the target has not reached
+	// Limits lists why the outcome says less than that the copy is exact. A plain copy has none.
+	Limits []Limit `json:"limits,omitempty"`
+	Lag    int64   `json:"lag"` // readable source records that the target has not reached
 	// Unread counts the source offsets before End that were not read, because the target
 	// lags far behind. At most this many records are pending in addition to Lag.
 	Unread int64 `json:"unread"`
@@ -269,7 +271,7 @@ func proofOf(plan *offsetmap.Plan, r proof.Report) *Proof {
 	for _, one := range r.Partitions {
 		part := PartitionProof{
 			TopicPartition: one.Source, TargetTopic: one.Target.Topic, Next: one.Next, End: one.End, First: one.First.Source,
-			Outcome: string(one.Outcome), Reason: one.Reason, Lag: one.Lag, Unread: one.Unread, ProofCounts: countsOf(one.Counts), Lost: lost[one.Source],
+			Outcome: string(one.Outcome), Reason: one.Reason, Limits: one.Limits, Lag: one.Lag, Unread: one.Unread, ProofCounts: countsOf(one.Counts), Lost: lost[one.Source],
 		}
 		_, planned := lost[one.Source]
 		part.Added = !planned

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,6 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/compare"
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
@@ -346,9 +346,6 @@ func comparisonTable(w io.Writer, r *compare.Report) {
 	}
 	screenOfRows(w, []any{"PARTITION", "RECORD", "SOURCE OFFSET", "TARGET OFFSET", "DIFFERS"}, append(faults, lesser...))
 	screenOfRows(w, []any{"PARTITION", "OUTCOME", "REASON"}, append(failed, undecided...))
-	for _, text := range caveats(r) {
-		tables.Line(w, text)
-	}
 	tables.Line(w, verdictLine(r))
 }
 
@@ -377,29 +374,7 @@ func offsetCell(offset int64) any {
 	return offset
 }
 
-// caveats names the topics for which the verdict means less than an exact copy.
-func caveats(r *compare.Report) (lines []string) {
-	topics := map[string][]string{}
-	add := func(caveat, topic string) { topics[caveat] = append(topics[caveat], topic) }
-	for _, p := range r.Partitions {
-		if p.Ignored != 0 {
-			add("compared without "+p.Ignored.String(), p.Topic)
-		}
-		switch p.Method {
-		case compare.LatestValue:
-			add("compared by the latest value of each key, so each key counts as one record", p.Topic)
-		case compare.AnyPartition:
-			add("compared in any order", p.Topic)
-		case compare.InOrder:
-		}
-	}
-	for _, caveat := range slices.Sorted(maps.Keys(topics)) {
-		lines = append(lines, caveat+": "+english.Few(topics[caveat]))
-	}
-	return lines
-}
-
-// verdictLine gives the outcome, what it covers, and every count that is not zero.
+// verdictLine gives the outcome, what it covers, every count that is not zero, and every limit.
 func verdictLine(r *compare.Report) string {
 	var parts []string
 	if r.Shards > 1 {
@@ -426,5 +401,10 @@ func verdictLine(r *compare.Report) string {
 			parts = append(parts, count.text)
 		}
 	}
-	return fmt.Sprintf("%s: %s", r.Outcome, strings.Join(parts, ", "))
+	return fmt.Sprintf("%s: %s%s", r.Outcome, strings.Join(parts, ", "), limitClauses(r.Limits()))
+}
+
+// limitClauses continues a verdict line with its limits.
+func limitClauses(limits []string) string {
+	return escape.Line(strings.Join(append([]string{""}, limits...), "; "))
 }

@@ -148,7 +148,7 @@ func (a *app) printRound(p *migration.Proof, _ error) error {
 	if a.metrics != nil {
 		a.metrics.Proof(p)
 	}
-	a.note("%s %s: %s, %d copied, missing %d, pending %d, duplicates %d%s", p.CreatedAt, outcomeLabel(p), english.Count(p.Records, "record"), p.Copied, p.Missing, p.Pending, p.Repeated, otherRecords(p))
+	a.note("%s %s: %s, %d copied, missing %d, pending %d, duplicates %d%s%s", p.CreatedAt, outcomeLabel(p), english.Count(p.Records, "record"), p.Copied, p.Missing, p.Pending, p.Repeated, otherRecords(p), limitClauses(p.Limits()))
 	for _, d := range p.Disruptions {
 		a.note("warning: %s", escape.Line(d.Detail))
 	}
@@ -246,8 +246,8 @@ func proofTable(w io.Writer, p *migration.Proof, most int) {
 	if p.Until != (migration.Until{}) {
 		about += fmt.Sprintf("until %s, ", p.Until)
 	}
-	fmt.Fprintf(w, "\n%s: %s%s, %s, %d copied, missing %d, altered %d, out of order %d, duplicates %d%s, accepted as lost %d\nplan %s\n",
-		outcomeLabel(p), about, english.Count(len(p.Partitions), "partition"), english.Count(p.Records, "record"), p.Copied, p.Missing, p.Altered, p.OutOfOrder, p.Repeated, otherRecords(p), p.Lost, p.Plan)
+	fmt.Fprintf(w, "\nplan %s\n%s: %s%s, %s, %d copied, missing %d, altered %d, out of order %d, duplicates %d%s, accepted as lost %d%s\n",
+		p.Plan, outcomeLabel(p), about, english.Count(len(p.Partitions), "partition"), english.Count(p.Records, "record"), p.Copied, p.Missing, p.Altered, p.OutOfOrder, p.Repeated, otherRecords(p), p.Lost, limitClauses(p.Limits()))
 }
 
 // watchFlags are the flags of watch.

@@ -78,6 +78,8 @@ type PartitionReport struct {
 
 	Outcome PartitionOutcome `json:"outcome"`
 	Reason  string           `json:"reason,omitempty"`
+	// Limits lists what the engine knows to limit the outcome. The caller adds those of its options.
+	Limits []Limit `json:"limits,omitempty"`
 
 	// SourceRead and TargetRead are the offsets up to which the logs were read.
 	SourceRead offsetmap.NextOffset `json:"sourceRead"`

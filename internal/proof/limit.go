@@ -1,0 +1,94 @@
+package proof
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/flinkmm2/flinkmm2/internal/english"
+)
+
+// A Limit is one reason why the outcome of a partition says less than "the target is an exact copy
+// of the source, and this run has read all of it". A plain healthy copy has no limit.
+type Limit struct {
+	Kind LimitKind `json:"kind"`
+	// Count is the number of records or offsets that the limit concerns, if its kind has one.
+	Count int64 `json:"count,omitempty"`
+	// Detail completes the kind, for example with the names of the ignored parts.
+	Detail string `json:"detail,omitempty"`
+}
+
+// A LimitKind identifies the kind of a [Limit].
+type LimitKind string
+
+// The kinds of limits. Packages compare and migration export and document them.
+const (
+	LimitHidden       LimitKind = "hidden-offsets"
+	LimitOtherWriter  LimitKind = "other-writer"
+	LimitUnmatched    LimitKind = "unmatched-records"
+	LimitIgnored      LimitKind = "ignored-parts"
+	LimitLatestValues LimitKind = "latest-values"
+	LimitAnyOrder     LimitKind = "any-order"
+	LimitResumed      LimitKind = "resumed"
+)
+
+// String returns a clause for a verdict line.
+func (l Limit) String() string {
+	switch l.Kind {
+	case LimitHidden:
+		return "an open transaction hides " + english.Count(l.Count, "source offset")
+	case LimitOtherWriter:
+		return "another producer wrote " + english.Count(l.Count, "target record")
+	case LimitUnmatched:
+		return english.Phrase(l.Count, "target record is", "target records are") + " from another producer or from " + l.Detail
+	case LimitIgnored:
+		return "compared without " + l.Detail
+	case LimitLatestValues:
+		return "compared only by the latest value of each key"
+	case LimitAnyOrder:
+		return "compared in any order"
+	case LimitResumed:
+		return english.Count(l.Count, "record") + " taken on trust from an earlier run"
+	}
+	return cmp.Or(l.Detail, string(l.Kind))
+}
+
+// A LimitSummary adds up the limits of many partitions. The zero value is empty.
+type LimitSummary struct {
+	sums   []limitSum
+	topics map[string]bool
+}
+
+type limitSum struct {
+	Limit
+	topics map[string]bool
+}
+
+// Add adds the limits of one partition. Call it also for a partition that has none.
+func (s *LimitSummary) Add(topic string, limits []Limit) {
+	if s.topics == nil {
+		s.topics = map[string]bool{}
+	}
+	s.topics[topic] = true
+	for _, l := range limits {
+		i := slices.IndexFunc(s.sums, func(sum limitSum) bool { return sum.Kind == l.Kind && sum.Detail == l.Detail })
+		if i < 0 {
+			i, s.sums = len(s.sums), append(s.sums, limitSum{Limit{Kind: l.Kind, Detail: l.Detail}, map[string]bool{}})
+		}
+		s.sums[i].Count += l.Count
+		s.sums[i].topics[topic] = true
+	}
+}
+
+// Clauses describes each limit once. It names the topics of a limit that not all topics have.
+func (s *LimitSummary) Clauses() (clauses []string) {
+	for _, sum := range s.sums {
+		text := sum.String()
+		if len(sum.topics) < len(s.topics) {
+			text = fmt.Sprintf("%s (%s)", text, english.Few(slices.Collect(maps.Keys(sum.topics))))
+		}
+		clauses = append(clauses, text)
+	}
+	return clauses
+}

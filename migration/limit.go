@@ -1,0 +1,37 @@
+package migration
+
+import "github.com/flinkmm2/flinkmm2/internal/proof"
+
+// A Limit is one reason why the outcome of a [PartitionProof] says less than "the target is an exact
+// copy of the source from C on, and this watch has read all of it". It has the fields Kind, Count and
+// Detail, and its String method describes it.
+type Limit = proof.Limit
+
+// A LimitKind identifies the kind of a [Limit]. Later versions may add kinds.
+type LimitKind = proof.LimitKind
+
+// The kinds of limits.
+const (
+	// LimitHidden means that an open transaction hides Count source offsets after the compared ones.
+	LimitHidden = proof.LimitHidden
+	// LimitOtherWriter means that another producer wrote Count target records.
+	LimitOtherWriter = proof.LimitOtherWriter
+	// LimitUnmatched means that Count target records equal no compared source record. They may be
+	// another producer's, or copies of the source records that Detail names, such as expired ones.
+	LimitUnmatched = proof.LimitUnmatched
+	// LimitIgnored means that the parts of a record that Detail names were not compared.
+	LimitIgnored = proof.LimitIgnored
+	// LimitLatestValues means that only the latest value of each key was compared.
+	LimitLatestValues = proof.LimitLatestValues
+	// LimitResumed means that Count records were not read, because an earlier watch has compared them.
+	LimitResumed = proof.LimitResumed
+)
+
+// Limits describes the limits of all partitions, each once, as clauses for a verdict line.
+func (p *Proof) Limits() []string {
+	var all proof.LimitSummary
+	for _, one := range p.Partitions {
+		all.Add(one.Topic, one.Limits)
+	}
+	return all.Clauses()
+}
