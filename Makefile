@@ -72,7 +72,7 @@ fuzz: ## run every fuzz target for FUZZTIME (30s, or total=1h for all); FUZZPACK
 bench-flink: ## compare the savepoint reader's speed with Flink's (Java 17, Maven)
 	@go run ./internal/bench/flink $(BENCHFLAGS)
 
-bench-proof: ## time and peak memory of flinkmm2 compare, a plain consumer and kcat on real brokers (Linux, kcat)
+bench-proof: ## time and peak memory of flinkmm2 compare, a plain consumer and kcat on real brokers, local and 40 ms away (Linux, kcat)
 	@go test -C internal/bench/proof -tags slow,e2e -run '^$$' -bench '^BenchmarkCompare$$' -benchtime 1x -timeout 60m $(BENCHFLAGS)
 
 bench-connect: ## time offset writes: compared with curl, and in batches of several sizes on a real worker

@@ -3,7 +3,7 @@
 // Proof holds the child processes of BenchmarkCompare (make bench-proof), which measures
 // flinkmm2 compare on two real brokers.
 //
-//	proof floor|consumer TOPIC RECORDS ADDRESS...
+//	proof floor|consumer TOPIC ADDRESS=RECORDS...
 //
 // reads RECORDS records from each cluster, all clusters at once, and prints how many it read.
 //
@@ -21,6 +21,7 @@ import (
 	"os"
 	"os/exec"
 	"strconv"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -37,18 +38,20 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	if len(args) >= 3 && args[0] == "measure" {
 		return measure(ctx, args[1], args[2:], out)
 	}
-	if len(args) < 4 || readers[args[0]] == nil {
+	if len(args) < 3 || readers[args[0]] == nil {
 		return errors.New("this program is a part of a benchmark; run make bench-proof")
 	}
-	want, err := strconv.ParseInt(args[2], 10, 64)
-	if err != nil {
-		return err
-	}
-	addresses := args[3:]
-	counts, errs := make([]int64, len(addresses)), make([]error, len(addresses))
+	clusters := args[2:]
+	counts, errs := make([]int64, len(clusters)), make([]error, len(clusters))
 	var wg sync.WaitGroup
-	for i, address := range addresses {
-		wg.Go(func() { counts[i], errs[i] = readers[args[0]](ctx, address, args[1], want) })
+	for i, cluster := range clusters {
+		wg.Go(func() {
+			address, records, _ := strings.Cut(cluster, "=")
+			var want int64
+			if want, errs[i] = strconv.ParseInt(records, 10, 64); errs[i] == nil {
+				counts[i], errs[i] = readers[args[0]](ctx, address, args[1], want)
+			}
+		})
 	}
 	wg.Wait()
 	if err := errors.Join(errs...); err != nil {

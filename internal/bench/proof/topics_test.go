@@ -23,50 +23,80 @@ const valueBytes = 200
 type topic struct {
 	name       string
 	partitions int
-	times      int // the number of records, as a multiple of -pairs
-	lz4        bool
-	timed      bool // all readers run, and the speed has a target
+	share      float64 // the number of records, as a multiple of -pairs
+	codec      kgo.CompressionCodec
+	small      bool // a record is only a 4-byte value
+	expires    bool // the source has lost its oldest records, and the target still has their copies
+	distant    bool // the readers use the link
+	unordered  bool // compare also runs with --ignore partition
+
+	// A case has at most one of these targets.
+	leastSpeed float64 // relative to the faster of kcat and the plain consumer
+	mostTime   float64 // relative to the floor
 }
 
 var topics = []topic{
-	{name: "uncompressed", partitions: 8, times: 1, timed: true},
-	{name: "lz4", partitions: 8, times: 1, lz4: true, timed: true},
-	{name: "long", partitions: 8, times: 10, lz4: true},
-	{name: "wide", partitions: 5000, times: 1, lz4: true},
+	{name: "distant-1", partitions: 1, share: 0.25, distant: true, leastSpeed: 2},
+	{name: "distant-12", partitions: 12, share: 0.25, distant: true, unordered: true, leastSpeed: 2},
+	{name: "distant-small", partitions: 1, share: 0.5, codec: kgo.ZstdCompression(), small: true, distant: true, leastSpeed: 1},
+	{name: "uncompressed", partitions: 8, share: 1, leastSpeed: 1.2},
+	{name: "lz4", partitions: 8, share: 1, codec: kgo.Lz4Compression(), leastSpeed: 1.6},
+	{name: "wide", partitions: 5000, share: 1, codec: kgo.Lz4Compression(), expires: true, mostTime: 3},
+	{name: "long", partitions: 8, share: 10, codec: kgo.Lz4Compression()},
 }
 
-func (t topic) perPartition() int { return max(*pairs*t.times/t.partitions, 1) }
-func (t topic) records() int64    { return int64(t.perPartition() * t.partitions) }
+// perPartition is the number of records that a source partition has, and expired the number that it has lost.
+func (t topic) perPartition() int { return max(int(float64(*pairs)*t.share)/t.partitions, 1) }
+
+func (t topic) expired() int {
+	if t.expires {
+		return max(t.perPartition()/20, 1)
+	}
+	return 0
+}
+
+// records returns the number of records on the source and on the target.
+func (t topic) records() [2]int64 {
+	return [2]int64{int64(t.perPartition() * t.partitions), int64((t.perPartition() + t.expired()) * t.partitions)}
+}
 
 // diskBytes is a little more than the topic takes on both brokers.
 func (t topic) diskBytes() int64 {
-	if t.lz4 {
-		return 2 * t.records() * 150
+	each := int64(150)
+	switch {
+	case t.small:
+		each = 15
+	case t.codec == kgo.NoCompression():
+		each = 250
 	}
-	return 2 * t.records() * 250
+	return 2 * t.records()[1] * each
+}
+
+// A layout is what differs between the logs of the two clusters.
+type layout struct {
+	batchRecords int
+	first        int // the offset of the first record
+	start        int // the log start offset
 }
 
 // fill writes the topic to both clusters. As in a real copy, the offsets and the batches differ.
-func (t topic) fill(ctx context.Context, source, target string) error {
+func (t topic) fill(ctx context.Context, addresses [2]string) error {
 	oldest := time.Now().Add(-24 * time.Hour)
-	var sourceErr, targetErr error
+	layouts := [2]layout{{batchRecords: 2000, start: t.expired()}, {batchRecords: 1900, first: 17, start: 17}}
+	var errs [2]error
 	var wg sync.WaitGroup
-	wg.Go(func() { sourceErr = t.write(ctx, source, oldest, 2000, 0) })
-	wg.Go(func() { targetErr = t.write(ctx, target, oldest, 1900, 17) })
+	for i, address := range addresses {
+		wg.Go(func() { errs[i] = t.write(ctx, address, oldest, layouts[i]) })
+	}
 	wg.Wait()
 	syscall.Sync() // or the kernel writes the logs to disk during the measurement
-	return errors.Join(sourceErr, targetErr)
+	return errors.Join(errs[:]...)
 }
 
-// write creates the topic on one cluster, with records that begin at offset start. Half of each
-// value is noise, which does not compress.
-func (t topic) write(ctx context.Context, address string, oldest time.Time, batchRecords int, start int64) error {
-	codec := kgo.NoCompression()
-	if t.lz4 {
-		codec = kgo.Lz4Compression()
-	}
+// write creates the topic on one cluster.
+func (t topic) write(ctx context.Context, address string, oldest time.Time, l layout) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.DefaultProduceTopic(t.name), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.ProducerBatchCompression(codec), kgo.UnknownTopicRetries(-1), kgo.MetadataMinAge(100*time.Millisecond), kgo.RetryTimeout(5*time.Minute))
+		kgo.ProducerBatchCompression(t.codec), kgo.UnknownTopicRetries(-1), kgo.MetadataMinAge(100*time.Millisecond), kgo.RetryTimeout(5*time.Minute))
 	if err != nil {
 		return err
 	}
@@ -76,49 +106,51 @@ func (t topic) write(ctx context.Context, address string, oldest time.Time, batc
 	if _, err := admin.CreateTopic(ctx, int32(t.partitions), 1, nil, t.name); err != nil {
 		return fmt.Errorf("creating %s: %w", t.name, err)
 	}
-	if err := t.skip(ctx, client, admin, oldest, start); err != nil {
-		return fmt.Errorf("moving the start of %s: %w", t.name, err)
+	var filler []*kgo.Record
+	var starts kadm.Offsets
+	for p := range int32(t.partitions) {
+		starts.AddOffset(t.name, p, int64(l.start), -1)
+		for range l.first {
+			filler = append(filler, &kgo.Record{Partition: p, Timestamp: oldest})
+		}
+	}
+	if err := client.ProduceSync(ctx, filler...).FirstErr(); err != nil {
+		return fmt.Errorf("writing %s: %w", t.name, err)
 	}
 	random := rand.New(rand.NewPCG(1, 2))
-	each := t.perPartition()
-	for p := range t.partitions {
-		for first := 0; first < each; first += batchRecords {
-			batch := make([]*kgo.Record, 0, batchRecords)
-			for i := first; i < min(first+batchRecords, each); i++ {
-				value := make([]byte, valueBytes)
-				for at := 0; at < valueBytes/2; at += 4 {
-					binary.BigEndian.PutUint32(value[at:], random.Uint32())
-				}
-				batch = append(batch, &kgo.Record{
-					Partition: int32(p), Timestamp: oldest.Add(time.Duration(i) * time.Millisecond),
-					Key: strconv.AppendInt(nil, int64(i), 10), Value: value,
-					Headers: []kgo.RecordHeader{{Key: "trace", Value: strconv.AppendInt(nil, int64(i), 16)}},
-				})
+	each := t.expired() + t.perPartition()
+	for p := range int32(t.partitions) {
+		for first := 0; first < each; first += l.batchRecords {
+			batch := make([]*kgo.Record, 0, l.batchRecords)
+			for i := first; i < min(first+l.batchRecords, each); i++ {
+				r := t.record(i, random)
+				r.Partition, r.Timestamp = p, oldest.Add(time.Duration(i)*time.Millisecond)
+				batch = append(batch, r)
 			}
 			if err := client.ProduceSync(ctx, batch...).FirstErr(); err != nil {
 				return fmt.Errorf("writing %s: %w", t.name, err)
 			}
 		}
 	}
+	deleted, err := admin.DeleteRecords(ctx, starts)
+	if err := errors.Join(err, deleted.Error()); err != nil {
+		return fmt.Errorf("moving the start of %s: %w", t.name, err)
+	}
 	return nil
 }
 
-// skip moves the start of every partition to offset start, by writing records and deleting them.
-func (t topic) skip(ctx context.Context, client *kgo.Client, admin *kadm.Client, oldest time.Time, start int64) error {
-	if start == 0 {
-		return nil
+// record returns the contents of a partition's record i. Half of a large value is noise, which
+// does not compress.
+func (t topic) record(i int, random *rand.Rand) *kgo.Record {
+	if t.small {
+		return &kgo.Record{Value: binary.BigEndian.AppendUint32(nil, uint32(i))}
 	}
-	var filler []*kgo.Record
-	var starts kadm.Offsets
-	for p := range int32(t.partitions) {
-		starts.AddOffset(t.name, p, start, -1)
-		for range start {
-			filler = append(filler, &kgo.Record{Partition: p, Timestamp: oldest})
-		}
+	value := make([]byte, valueBytes)
+	for at := 0; at < valueBytes/2; at += 4 {
+		binary.BigEndian.PutUint32(value[at:], random.Uint32())
 	}
-	if err := client.ProduceSync(ctx, filler...).FirstErr(); err != nil {
-		return err
+	return &kgo.Record{
+		Key: strconv.AppendInt(nil, int64(i), 10), Value: value,
+		Headers: []kgo.RecordHeader{{Key: "trace", Value: strconv.AppendInt(nil, int64(i), 16)}},
 	}
-	deleted, err := admin.DeleteRecords(ctx, starts)
-	return errors.Join(err, deleted.Error())
 }
