@@ -19,11 +19,13 @@ const checkpointKind = "CompareCheckpoint"
 // checkpoint is the progress of the partitions that are compared in order. It lasts from one
 // round to the next, and is the format of Options.Checkpoint.
 type checkpoint struct {
-	APIVersion      string `json:"apiVersion"`
-	Kind            string `json:"kind"`
-	Since           int64  `json:"since"` // in milliseconds; 0 is the log start
-	Ignore          Ignore `json:"ignore"`
-	ReadUncommitted bool   `json:"readUncommitted"`
+	APIVersion      string   `json:"apiVersion"`
+	Kind            string   `json:"kind"`
+	Since           int64    `json:"since"` // in milliseconds; 0 is the log start
+	Ignore          Ignore   `json:"ignore"`
+	ReadUncommitted bool     `json:"readUncommitted"`
+	IgnoredHeaders  []string `json:"ignoredHeaders,omitempty"`
+	EqualJSON       bool     `json:"equalJSON,omitempty"`
 	// Topics is by source topic.
 	Topics map[string]*topicProgress `json:"topics"`
 
@@ -46,7 +48,7 @@ type partitionProgress struct {
 func openCheckpoint(o *Options) (*checkpoint, error) {
 	c := &checkpoint{
 		APIVersion: offsetmap.APIVersion, Kind: checkpointKind, Ignore: o.Ignore, ReadUncommitted: o.ReadUncommitted,
-		Topics: map[string]*topicProgress{}, path: o.Checkpoint,
+		Topics: map[string]*topicProgress{}, path: o.Checkpoint, IgnoredHeaders: o.ignoredHeaders(), EqualJSON: o.EqualJSON,
 	}
 	if !o.Since.IsZero() {
 		c.Since = o.Since.UnixMilli()
@@ -65,7 +67,7 @@ func openCheckpoint(o *Options) (*checkpoint, error) {
 	switch err := offsetmap.DecodeKind(text, checkpointKind, &saved); {
 	case err != nil:
 		return nil, invalidf("%s is not a checkpoint of a comparison: %w", c.path, err)
-	case saved.Ignore != c.Ignore || saved.ReadUncommitted != c.ReadUncommitted:
+	case saved.Ignore != c.Ignore || saved.ReadUncommitted != c.ReadUncommitted || !slices.Equal(saved.IgnoredHeaders, c.IgnoredHeaders) || saved.EqualJSON != c.EqualJSON:
 		return nil, c.outdated("it was written with other ignored parts or another isolation level")
 	case saved.Since > c.Since:
 		return nil, c.outdated("it covers only the records since " + saved.since().Format(time.RFC3339))

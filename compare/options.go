@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -27,6 +28,13 @@ type Options struct {
 	// Ignore names the parts of a record that the copy does not keep. Timestamps are always
 	// ignored for a target topic with message.timestamp.type=LogAppendTime.
 	Ignore Ignore
+	// IgnoredHeaders names headers that are not compared, such as one that the replicator adds.
+	// Names are case-sensitive. The other headers are compared in their order.
+	IgnoredHeaders []string
+	// EqualJSON compares values that are JSON regardless of white space, escapes, the order of
+	// members and the notation of numbers. No digit is rounded, a null member differs from an
+	// absent one, and every member with a repeated name counts. Other values are compared as bytes.
+	EqualJSON bool
 	// ReadUncommitted also requires the records of aborted and open transactions, which
 	// MirrorMaker 2 copies by default. The target is always read as read_committed.
 	ReadUncommitted bool
@@ -88,6 +96,16 @@ func (o *Options) validate() error {
 		bad("the time %s is before 1970", o.Since.Format(time.RFC3339))
 	}
 	return errors.Join(errs...)
+}
+
+// ignoredHeaders returns IgnoredHeaders in the form that reports and checkpoints have.
+func (o *Options) ignoredHeaders() []string {
+	return slices.Compact(slices.Sorted(slices.Values(o.IgnoredHeaders)))
+}
+
+// ignored returns what the digests of records leave out.
+func (o *Options) ignored() proof.Ignore {
+	return proof.Ignore{Key: o.Ignore&IgnoreKey != 0, Headers: o.Ignore&IgnoreHeaders != 0, NamedHeaders: o.IgnoredHeaders, JSONNotation: o.EqualJSON}
 }
 
 // selects reports whether a source partition belongs to the shard.

@@ -63,6 +63,9 @@ type Report struct {
 	Since   time.Time `json:"since,omitzero"` // after a resume, that of the first run
 	Shard   int       `json:"shard"`
 	Shards  int       `json:"shards"` // 1 if everything was compared
+	// IgnoredHeaders and EqualJSON repeat the options, which apply to every partition.
+	IgnoredHeaders []string `json:"ignoredHeaders,omitempty"`
+	EqualJSON      bool     `json:"equalJSON,omitempty"`
 	Counts
 	Partitions []Partition `json:"partitions"` // sorted
 }

@@ -34,6 +34,7 @@ type round struct {
 // round is incomplete.
 func (c *comparison) round(ctx context.Context) (*Report, error) {
 	r := &round{comparison: c, report: &Report{Since: c.Since, Shard: c.Shard, Shards: max(c.Shards, 1), Partitions: []Partition{}}}
+	r.report.IgnoredHeaders, r.report.EqualJSON = c.ignoredHeaders(), c.EqualJSON
 	if err := r.survey(ctx); err != nil {
 		return nil, err
 	}
@@ -186,7 +187,7 @@ func (r *round) unorderedSources() (sources []offsetmap.TopicPartition) {
 func (r *round) engineOptions(sources []offsetmap.TopicPartition) proof.Options {
 	o := proof.Options{
 		Source: r.source.engine, Target: r.target.engine, Bound: unbounded, Quiet: r.Wait, Window: window, Lookback: -1,
-		Ignore:         proof.Ignore{Key: r.Ignore&IgnoreKey != 0, Headers: r.Ignore&IgnoreHeaders != 0},
+		Ignore:         r.ignored(),
 		BytesPerSecond: r.BytesPerSecond, OtherWriters: r.OtherWriters, Interval: min(time.Second, max(r.Wait/4, 10*time.Millisecond)),
 	}
 	if r.Progress == nil {

@@ -33,6 +33,7 @@ type compareFlags struct {
 	since, isolation string
 	ignore           []string
 	otherWriters     bool
+	equalJSON        bool
 	wait, within     time.Duration
 	resume, export   string
 }
@@ -65,7 +66,8 @@ The connector's Kafka credentials are never used.`, "", nil)
 	flags.StringVar(&f.connector, "connector", "", "the MirrorSourceConnector that makes the copy")
 	connectLoginFlags(flags, &f.connect.Access)
 	flags.StringVar(&f.since, "since", "", "compare the records since a time, such as 2026-03-01T00:00:00Z, or of the last period, such as 24h (default all)")
-	flags.StringSliceVar(&f.ignore, "ignore", nil, "what the copy does not keep: key, headers, timestamp, partition")
+	flags.StringSliceVar(&f.ignore, "ignore", nil, "what the copy does not keep: key, headers, timestamp, partition, or header:NAME for one header (repeatable)")
+	flags.BoolVar(&f.equalJSON, "equal-json", false, "compare JSON values regardless of white space, escapes, the order of members and the notation of numbers")
 	flags.StringVar(&f.isolation, "isolation", "", "the replicator's isolation.level: read_uncommitted also requires aborted records (default the connector's, or read_committed)")
 	flags.BoolVar(&f.otherWriters, "other-writers", false, "other producers also write to the target topics")
 	flags.DurationVar(&f.wait, "wait", 30*time.Second, "how long to wait for a lagging copy that makes no progress")
@@ -93,6 +95,9 @@ The connector's Kafka credentials are never used.`, "", nil)
 	return cmd
 }
 
+// headerPrefix precedes the name of a header in --ignore.
+const headerPrefix = "header:"
+
 // options converts the flags that say how to compare.
 func (f *compareFlags) options(changed func(flag string) bool, now time.Time) (o compare.Options, err error) {
 	if err := f.follow.check(changed, []string{"every", "for"}, []string{"within"}); err != nil {
@@ -109,11 +114,19 @@ func (f *compareFlags) options(changed func(flag string) bool, now time.Time) (o
 		return o, err
 	}
 	o = compare.Options{
-		OtherWriters: f.otherWriters, Wait: f.wait, Shard: shard.Index, Shards: shard.Of,
+		OtherWriters: f.otherWriters, EqualJSON: f.equalJSON, Wait: f.wait, Shard: shard.Index, Shards: shard.Of,
 		Checkpoint: f.resume, BytesPerSecond: f.follow.bytesPerSecond,
 	}
-	if o.Ignore, err = compare.ParseIgnore(strings.Join(f.ignore, ",")); err != nil {
-		return o, hint.Usagef("--ignore: %v", err)
+	for _, part := range f.ignore {
+		if name, named := strings.CutPrefix(strings.TrimLeft(part, " "), headerPrefix); named && name != "" {
+			o.IgnoredHeaders = append(o.IgnoredHeaders, name)
+			continue
+		}
+		set, err := compare.ParseIgnore(part)
+		if err != nil {
+			return o, hint.Usagef("--ignore: %v; for one header, write %sNAME", err, headerPrefix)
+		}
+		o.Ignore |= set
 	}
 	if o.Since, err = parseSince(f.since, now); err != nil {
 		return o, err

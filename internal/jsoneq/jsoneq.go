@@ -13,18 +13,25 @@ import (
 // maxDepth is the deepest nesting that Flink's JSON parser accepts by default.
 const maxDepth = 1000
 
-// Canonical returns bytes that are the same for two values exactly if the values are equal as JSON.
+// Canonical returns bytes that are the same for a value and for what a Flink job makes of it.
 //
 // It ignores what Flink SQL's json format changes: the order of members, white space, escapes, the
 // notation of numbers (1, 1.0 and 1E0 are equal; no digit is rounded), and whether a member is null or
 // absent. Of two members with one name, the last counts. An unpaired surrogate escape reads as U+FFFD.
 //
 // ok is false unless value is one JSON value in UTF-8, at most 1,000 levels deep, whose exponents fit in 32 bits.
-func Canonical(value []byte) (canonical []byte, ok bool) {
+func Canonical(value []byte) (canonical []byte, ok bool) { return rewrite(value, false) }
+
+// Strict is like [Canonical], but keeps every difference that a parser could notice. It keeps null
+// members, all members with one name in their order, and the sign of zero. ok is also false for a
+// string with both an escape and U+FFFD, which may stand for an unpaired surrogate.
+func Strict(value []byte) (canonical []byte, ok bool) { return rewrite(value, true) }
+
+func rewrite(value []byte, strict bool) (canonical []byte, ok bool) {
 	if !json.Valid(value) || !utf8.Valid(value) {
 		return nil, false
 	}
-	w := writer{rest: value, out: make([]byte, 0, 2*len(value)+16)}
+	w := writer{rest: value, out: make([]byte, 0, 2*len(value)+16), strict: strict}
 	if !w.value(0) {
 		return nil, false
 	}
@@ -33,7 +40,10 @@ func Canonical(value []byte) (canonical []byte, ok bool) {
 
 // writer turns valid JSON into its canonical form in one pass. Decoding it into maps takes
 // several times as long, and the delivery check calls it during the pause of a cutover.
-type writer struct{ rest, out []byte }
+type writer struct {
+	rest, out []byte
+	strict    bool
+}
 
 // next skips white space and separators, and returns the first byte of the next token.
 func (w *writer) next() byte {
@@ -73,7 +83,7 @@ func (w *writer) value(depth int) (ok bool) {
 		for n < len(w.rest) && strings.IndexByte("0123456789.-+eE", w.rest[n]) >= 0 {
 			n++
 		}
-		w.out, ok = appendNumber(w.out, string(w.rest[:n]))
+		w.out, ok = appendNumber(w.out, string(w.rest[:n]), w.strict)
 		w.rest = w.rest[n:]
 		return ok
 	}
@@ -101,7 +111,7 @@ func (w *writer) object(depth int) bool {
 	slices.SortStableFunc(members, byName)
 	sorted := len(w.out)
 	for i, m := range members {
-		if replaced := i+1 < len(members) && byName(m, members[i+1]) == 0; !replaced && w.out[m.value] != 'n' {
+		if replaced := i+1 < len(members) && byName(m, members[i+1]) == 0; w.strict || !replaced && w.out[m.value] != 'n' {
 			w.out = append(append(w.out, w.out[m.name:m.end]...), ',')
 		}
 	}
@@ -123,7 +133,7 @@ func (w *writer) text() bool {
 		return true
 	}
 	var decoded string
-	if json.Unmarshal(w.rest[:n+1], &decoded) != nil {
+	if json.Unmarshal(w.rest[:n+1], &decoded) != nil || w.strict && strings.Contains(decoded, "\uFFFD") {
 		return false
 	}
 	w.out, w.rest = append(w.out, '"'), w.rest[n+1:]
@@ -138,7 +148,7 @@ func (w *writer) text() bool {
 }
 
 // appendNumber writes the significant digits and a power of ten. It never expands the exponent.
-func appendNumber(out []byte, number string) (_ []byte, ok bool) {
+func appendNumber(out []byte, number string, signedZero bool) (_ []byte, ok bool) {
 	var exponent int64
 	if i := strings.IndexAny(number, "eE"); i >= 0 {
 		var err error
@@ -151,11 +161,11 @@ func appendNumber(out []byte, number string) (_ []byte, ok bool) {
 	whole, fraction, _ := strings.Cut(number, ".")
 	digits := strings.TrimLeft(whole+fraction, "0")
 	significant := strings.TrimRight(digits, "0")
+	if negative && (significant != "" || signedZero) {
+		out = append(out, '-')
+	}
 	if significant == "" {
 		return append(out, '0'), true
-	}
-	if negative {
-		out = append(out, '-')
 	}
 	out = append(append(out, significant...), 'e')
 	return strconv.AppendInt(out, exponent+int64(len(digits)-len(significant)-len(fraction)), 10), true

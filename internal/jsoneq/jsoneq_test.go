@@ -53,3 +53,28 @@ func TestOtherInputIsRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestStrictIgnoresOnlyTheNotation(t *testing.T) {
+	for _, c := range []struct {
+		a, b  string
+		equal bool
+	}{
+		{`{"a":1,"b":"é/"}`, ` { "b" : "\u00e9\/", "a" : 1.0 } `, true},
+		{`{"a":1,"b":null,"a":2}`, `{"b": null, "a": 1, "a": 2}`, true},
+		{`{"a":2,"a":1}`, `{"a":1}`, false},
+		{`{"a":1,"a":1}`, `{"a":1}`, false},
+		{`{"a":2,"a":1}`, `{"a":1,"a":2}`, false},
+		{`{"a":null}`, `{}`, false},
+		{`9007199254740993`, `9007199254740992`, false},
+		{`0.1`, `0.10000000000000001`, false},
+		{`1e400`, `1e401`, false},
+		{`-0.0`, `0`, false},
+		{`"\ud800"`, `"\ud801"`, false},
+	} {
+		a, okA := jsoneq.Strict([]byte(c.a))
+		b, okB := jsoneq.Strict([]byte(c.b))
+		if equal := okA && okB && bytes.Equal(a, b); equal != c.equal {
+			t.Errorf("%s and %s: equal is %t, want %t", c.a, c.b, equal, c.equal)
+		}
+	}
+}

@@ -1,13 +1,16 @@
 package proof
 
 import (
+	"encoding/binary"
 	"fmt"
 	"hash/maphash"
 	"math"
 	"math/bits"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/jsoneq"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 )
 
@@ -54,21 +57,31 @@ type Digester struct {
 // seeds is the key of one half of a sum.
 type seeds struct {
 	key, value, headers maphash.Seed
-	time                uint64 // odd
+	json                maphash.Seed // not the seed of values, because one of them may equal a canonical form
+	time                uint64       // odd
 }
 
 func newSeeds() seeds {
-	return seeds{maphash.MakeSeed(), maphash.MakeSeed(), maphash.MakeSeed(), maphash.String(maphash.MakeSeed(), "time") | 1}
+	return seeds{maphash.MakeSeed(), maphash.MakeSeed(), maphash.MakeSeed(), maphash.MakeSeed(), maphash.String(maphash.MakeSeed(), "time") | 1}
 }
 
 // Ignore names the parts of a record that are not compared. An ignored part counts as null.
-type Ignore struct{ Key, Headers bool }
+type Ignore struct {
+	Key, Headers bool
+	// NamedHeaders are left out of a record's headers. The others are compared in their order.
+	NamedHeaders []string
+	// JSONNotation compares values that are JSON by [jsoneq.Strict].
+	JSONNotation bool
+}
 
 // NewDigester returns a Digester with seeds of its own, which leaves out the ignored parts.
 func NewDigester(ignore ...Ignore) *Digester {
 	d := &Digester{a: newSeeds(), b: newSeeds()}
 	for _, i := range ignore {
-		d.ignore = Ignore{d.ignore.Key || i.Key, d.ignore.Headers || i.Headers}
+		d.ignore = Ignore{
+			d.ignore.Key || i.Key, d.ignore.Headers || i.Headers,
+			append(d.ignore.NamedHeaders, i.NamedHeaders...), d.ignore.JSONNotation || i.JSONNotation,
+		}
 	}
 	return d
 }
@@ -109,10 +122,17 @@ func (d *Digester) digest(p *Print, r *kafkaread.Record, ts Timestamps) {
 	if r.Key != nil && !d.ignore.Key {
 		key = sum{hash(d.a.key, r.Key), hash(d.b.key, r.Key)}
 	}
-	if r.Headers != nil && !d.ignore.Headers {
+	switch {
+	case r.Headers == nil || d.ignore.Headers:
+	case d.ignore.NamedHeaders != nil:
+		headers = d.otherHeaders(r.Headers)
+	default:
 		headers = sum{hash(d.a.headers, r.Headers), hash(d.b.headers, r.Headers)}
 	}
 	value := sum{hash(d.a.value, r.Value), hash(d.b.value, r.Value)}
+	if d.ignore.JSONNotation {
+		value = d.asJSON(r.Value, value)
+	}
 	time := int64(untimed)
 	if ts == Kept {
 		time = r.Timestamp
@@ -120,6 +140,36 @@ func (d *Digester) digest(p *Print, r *kafkaread.Record, ts Timestamps) {
 	p.offset = r.Offset
 	p.sum = sum{join(key.a, value.a, headers.a, uint64(time)*d.a.time), join(key.b, value.b, headers.b, uint64(time)*d.b.time)}
 	p.parts = parts{key: key.a, value: narrow(value.a), headers: narrow(headers.a), time: time}
+}
+
+// otherHeaders digests the encoded headers that are not ignored by name.
+func (d *Digester) otherHeaders(encoded []byte) sum {
+	var usual [256]byte
+	kept := usual[:0]
+	for len(encoded) > 0 {
+		length, n := binary.Varint(encoded)
+		name := encoded[n : n+int(length)]
+		end := n + len(name)
+		length, n = binary.Varint(encoded[end:])
+		end += n + int(max(length, 0))
+		if !slices.ContainsFunc(d.ignore.NamedHeaders, func(ignored string) bool { return ignored == string(name) }) {
+			kept = append(kept, encoded[:end]...)
+		}
+		encoded = encoded[end:]
+	}
+	if len(kept) == 0 {
+		return sum{null, null}
+	}
+	return sum{hash(d.a.headers, kept), hash(d.b.headers, kept)}
+}
+
+// asJSON digests a value without its JSON notation. A value that is not JSON keeps its digest raw.
+func (d *Digester) asJSON(value []byte, raw sum) sum {
+	canonical, ok := jsoneq.Strict(value)
+	if !ok {
+		return raw
+	}
+	return sum{hash(d.a.json, canonical), hash(d.b.json, canonical)}
 }
 
 func hash(seed maphash.Seed, b []byte) uint64 {
