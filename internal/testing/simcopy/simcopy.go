@@ -1,5 +1,8 @@
 // Package simcopy generates the history of one copied partition, and checks a verdict
 // against it. It is the oracle of the property tests, and shares no code with the proof.
+//
+// [Draw] generates any copy, a [Broker] serves it, and [Copy.Judge] checks the result of a
+// comparison. [Generate] and [History.Check] cover the copy after a cutover, whose start is recorded.
 package simcopy
 
 import (

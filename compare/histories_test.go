@@ -1,0 +1,143 @@
+//go:build pending
+
+package compare_test
+
+import (
+	"cmp"
+	"errors"
+	"flag"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/compare"
+	"github.com/flinkmm2/flinkmm2/internal/testing/simcopy"
+)
+
+var (
+	oracleSeed      = flag.Uint64("oracle.seed", 1, "the seed of the generated histories")
+	oracleHistories = flag.Int("oracle.histories", 5120, "how many histories to generate")
+	oracleExamples  = flag.Int("oracle.examples", 2, "how many histories to print for each kind of wrong result")
+)
+
+// scenarios returns the comparisons by name. Each gets an equal share of the histories.
+func scenarios() map[string]simcopy.Scenario {
+	all := map[string]simcopy.Scenario{}
+	for name, s := range map[string]simcopy.Scenario{
+		"plain-1":                 {},
+		"plain-2":                 {},
+		"plain-3":                 {},
+		"restamped":               {Restamped: true},
+		"repartitioned":           {Repartitioned: true},
+		"repartitioned-restamped": {Repartitioned: true, Restamped: true},
+		"uncommitted":             {Uncommitted: true},
+		"other-writers":           {OtherWriters: true},
+	} {
+		all[name+",all"] = s
+		s.Since = true
+		all[name+",since"] = s
+	}
+	return all
+}
+
+func TestRunAgreesWithTheOracle(t *testing.T) {
+	t.Parallel()
+	found := &findings{counts: map[string]int{}, wrong: map[string][]string{}}
+	t.Cleanup(func() { found.report(t) })
+	all := scenarios()
+	for i, name := range slices.Sorted(maps.Keys(all)) {
+		for j, brokers := range []string{"reliable", "unreliable"} {
+			t.Run(name+","+brokers, func(t *testing.T) {
+				t.Parallel()
+				// The clock of the bubble makes the waits free, and independent of the machine's load.
+				synctest.Test(t, func(t *testing.T) {
+					r := rand.New(rand.NewPCG(*oracleSeed, uint64(2*i+j)))
+					copies := make([]*simcopy.Copy, max(1, *oracleHistories/(2*len(all))))
+					for n := range copies {
+						copies[n] = simcopy.Draw(r, all[name])
+					}
+					for n, p := range compareCopies(t, r, copies, j == 1) {
+						found.judge(t.Name(), copies[n], p)
+					}
+					time.Sleep(time.Minute) // the brokers' delayed responses end
+				})
+			})
+		}
+	}
+}
+
+// compareCopies gives each copy a topic, and compares them all in one run.
+func compareCopies(t *testing.T, r *rand.Rand, copies []*simcopy.Copy, unreliable bool) []compare.Partition {
+	s := copies[0].Scenario
+	o := compare.Options{Topics: map[string]string{}, ReadUncommitted: s.Uncommitted, OtherWriters: s.OtherWriters}
+	if s.Since {
+		o.Since = time.UnixMilli(simcopy.Epoch)
+	}
+	if s.Restamped {
+		o.Ignore |= compare.IgnoreTimestamp
+	}
+	if s.Repartitioned {
+		o.Ignore |= compare.IgnorePartition
+	}
+	var sources, targets []simcopy.Topic
+	for n, c := range copies {
+		name := fmt.Sprintf("history-%06d", n)
+		o.Topics[name] = name
+		sources = append(sources, simcopy.Topic{Name: name, Compacted: c.SourceCompacted, Partitions: []*simcopy.Log{c.Source}})
+		targets = append(targets, simcopy.Topic{Name: name, Compacted: c.TargetCompacted, LogAppendTime: c.LogAppendTime, Partitions: c.Target})
+	}
+	source, err := simcopy.StartBroker(t.Context(), r, unreliable, sources)
+	check(t, err)
+	defer source.Close()
+	target, err := simcopy.StartBroker(t.Context(), r, unreliable, targets)
+	check(t, err)
+	defer target.Close()
+	o.Source, o.Target = source.Options, target.Options
+	report, err := compare.Run(t.Context(), o)
+	if report == nil || len(report.Partitions) != len(copies) {
+		t.Errorf("the error %v, want a result for each of %d histories", err, len(copies))
+		return nil
+	}
+	return report.Partitions
+}
+
+// findings collects the oracle's judgements of all scenarios.
+type findings struct {
+	mu     sync.Mutex
+	counts map[string]int      // by outcome, and by doubt
+	wrong  map[string][]string // the histories, by kind of error
+}
+
+func (f *findings) judge(scenario string, c *simcopy.Copy, p compare.Partition) {
+	doubt, err := c.Judge(simcopy.Result{Outcome: string(p.Outcome), Reason: p.Reason, Missing: p.Missing, Altered: p.Altered, Duplicates: p.Duplicates})
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.counts[string(p.Outcome)]++
+	if doubt != "" {
+		f.counts["accepted: "+string(doubt)]++
+	}
+	if err != nil {
+		kind := fmt.Sprintf("%v (%s)", cmp.Or(errors.Unwrap(err), err), p.Method)
+		f.wrong[kind] = append(f.wrong[kind], fmt.Sprintf("%s %s: %v\n%s\n%s from target offset %d (%s) %+v", scenario, p.Topic, err, c, p.Outcome, p.TargetFrom, p.Reason, p.Counts))
+	}
+}
+
+// report prints the counts, and the shortest histories with a wrong result.
+func (f *findings) report(t *testing.T) {
+	for _, what := range slices.Sorted(maps.Keys(f.counts)) {
+		t.Logf("%5d %s", f.counts[what], what)
+	}
+	for _, kind := range slices.Sorted(maps.Keys(f.wrong)) {
+		histories := f.wrong[kind]
+		t.Errorf("%5d WRONG: %s", len(histories), kind)
+		slices.SortFunc(histories, func(a, b string) int { return cmp.Or(len(a)-len(b), cmp.Compare(a, b)) })
+		for _, history := range histories[:min(len(histories), *oracleExamples)] {
+			t.Log(history)
+		}
+	}
+}

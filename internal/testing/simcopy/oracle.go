@@ -1,0 +1,353 @@
+package simcopy
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Result is what a comparison says of a [Copy].
+type Result struct {
+	Outcome                      string // proven, failed, not-proven or empty
+	Reason                       string
+	Missing, Altered, Duplicates int64
+}
+
+// Doubt names a result that is not true to the history, but is accepted because the logs fit
+// another history too.
+type Doubt string
+
+// The doubts.
+const (
+	HiddenLoss    Doubt = "proven, and an equal record stands in for one that was not copied"
+	SeemingLoss   Doubt = "failed without a loss, because the copy of an unreadable record resembles a later one"
+	UnknownOrigin Doubt = "complete, but not proven because of equal records"
+)
+
+// The ways in which a result can be wrong.
+var (
+	errIncomplete    = errors.New("proven, but the copy is not complete")
+	errHidden        = errors.New("proven or empty, but an open transaction hides offsets")
+	errStandIn       = errors.New("proven, but only equal records hide a loss, and no faultless copier leaves such logs")
+	errDuplicates    = errors.New("the count of duplicates is wrong")
+	errEmpty         = errors.New("empty, but the source has records")
+	errNotEmpty      = errors.New("not empty, but the source has no record")
+	errComplete      = errors.New("failed, but the copy is complete")
+	errNoLoss        = errors.New("failed, but the copier lost nothing")
+	errUnproven      = errors.New("not proven, but the copy is complete")
+	errExactUnproven = errors.New("not proven, but the copy is exact")
+	errUnnoticed     = errors.New("not failed, but a record is certainly lost")
+	errMissing       = errors.New("the count of lost records is wrong")
+)
+
+// view is what can be read of a copy now.
+type view struct {
+	*Copy
+	from    int64
+	source  []entry // the records that are compared
+	logs    []*Log  // the target partitions that are compared
+	target  []entry
+	copied  map[int64]bool // by source offset: a committed copy was written at some time
+	trimmed bool           // the target
+}
+
+func (c *Copy) view() view {
+	v := view{Copy: c, from: c.from(), logs: c.Target, copied: map[int64]bool{}}
+	v.source = filter(c.Source.visible(c.Uncommitted), func(e entry) bool { return e.Offset >= v.from })
+	if !c.Repartitioned {
+		v.logs = v.logs[:1]
+	}
+	for _, l := range v.logs {
+		v.target, v.trimmed = append(v.target, l.visible(false)...), v.trimmed || l.start > 0
+		for _, e := range l.written(false) {
+			v.copied[e.origin] = true
+		}
+	}
+	return v
+}
+
+// Judge returns an error if a result is wrong. [errors.Unwrap] of the error, if not nil, is the
+// error without its details.
+//
+// A copy is complete if the source's records are on the target, in order, possibly among others.
+// Order does not matter for a repartitioned copy. The copy of a compacted source is complete
+// if the latest values agree.
+func (c *Copy) Judge(r Result) (Doubt, error) {
+	v := c.view()
+	hidden := !c.Uncommitted && max(v.from, c.Source.stable()) < c.Source.end()
+	switch {
+	case hidden && (r.Outcome == "proven" || r.Outcome == "empty"):
+		return "", errHidden
+	case r.Outcome == "empty" && len(v.source) > 0:
+		return "", errEmpty
+	case r.Outcome == "empty":
+		return "", nil
+	case r.Outcome == "proven":
+		return v.judgeProven(r)
+	case r.Outcome == "failed":
+		return v.judgeFailed(r)
+	}
+	switch certain, _ := v.losses(); {
+	case certain > 0:
+		return "", errUnnoticed
+	case !c.Uncommitted && c.Source.stable() < c.Source.end(), !v.complete(true):
+		return "", nil
+	case len(v.source) == 0:
+		return "", errNotEmpty
+	case v.exact():
+		return "", errExactUnproven
+	case v.from > 0 && v.hasEqual(c.Source.written(true)) && strings.Contains(r.Reason, "equal records"):
+		return UnknownOrigin, nil
+	}
+	return "", errUnproven
+}
+
+func (v view) judgeProven(r Result) (Doubt, error) {
+	switch {
+	case !v.complete(false):
+		return "", errIncomplete
+	case v.SourceCompacted:
+		return "", nil
+	case len(v.source) == 0:
+		return "", errNotEmpty
+	case !slices.ContainsFunc(v.source, func(e entry) bool { return !v.copied[e.Offset] }):
+		if want, known := v.duplicates(); known && r.Duplicates != want {
+			return "", fmt.Errorf("%w: want %d", errDuplicates, want)
+		}
+		return "", nil
+	case strings.Contains(r.Reason, "equal records"):
+		return "", nil
+	case v.Repartitioned, v.fitsFullCopy(), v.fitsLateStart():
+		return HiddenLoss, nil
+	}
+	return "", errStandIn
+}
+
+func (v view) judgeFailed(r Result) (Doubt, error) {
+	faulty := v.lastFault >= v.from || v.scattered || v.SourceCompacted && (v.copiesAborted || v.lastFault >= 0 && !v.complete(false))
+	switch {
+	case v.complete(true):
+		return "", errComplete
+	case !faulty && v.resemblesLoss(r):
+		return SeemingLoss, nil
+	case !faulty:
+		return "", errNoLoss
+	}
+	// Another record in the place of a lost one makes it altered.
+	if least, most := v.losses(); least > 0 && (r.Missing+r.Altered < least || r.Missing+r.Altered > most) {
+		return "", fmt.Errorf("%w: want %d to %d", errMissing, least, most)
+	}
+	return "", nil
+}
+
+// content is the part of a record that is compared.
+func (v view) content(e entry) Record {
+	if e.Offset = 0; v.LogAppendTime || v.Restamped {
+		e.Time = 0
+	}
+	return e.Record
+}
+
+func (v view) count(records []entry) map[Record]int {
+	counts := make(map[Record]int, len(records))
+	for _, e := range records {
+		counts[v.content(e)]++
+	}
+	return counts
+}
+
+func (v view) hasEqual(records []entry) bool { return len(v.count(records)) < len(records) }
+
+// complete applies the rule. Only latest values have a strict and a lenient reading.
+func (v view) complete(strict bool) bool {
+	switch {
+	case v.SourceCompacted:
+		return v.latestAgree(strict)
+	case v.Repartitioned:
+		have := v.count(v.target)
+		for content, want := range v.count(v.source) {
+			if have[content] < want {
+				return false
+			}
+		}
+		return true
+	}
+	_, found := v.match(v.source, v.target)
+	return found
+}
+
+// match reports whether source is a subsequence of target, and returns the target records after it.
+func (v view) match(source, target []entry) (rest []entry, found bool) {
+	for ; len(source) > 0 && len(target) > 0; target = target[1:] {
+		if v.content(source[0]) == v.content(target[0]) {
+			source = source[1:]
+		}
+	}
+	return target, len(source) == 0
+}
+
+func latest(records []entry) map[string]entry {
+	byKey := map[string]entry{}
+	for _, e := range records {
+		byKey[e.Key] = e
+	}
+	return byKey
+}
+
+// latestAgree compares the latest value of each key. The strict reading also compares
+// timestamps, and requires a tombstone unless the target's cleaner can have removed it.
+func (v view) latestAgree(strict bool) bool {
+	source, target := latest(v.source), latest(v.target)
+	for key, want := range source {
+		got, present := target[key]
+		if got.Value != want.Value || strict && (present && v.content(got) != v.content(want) || !present && !v.TargetCompacted) {
+			return false
+		}
+	}
+	// A key that only the target has can be older, or another writer's. If the source has expired
+	// records, it can also be that of a lost tombstone.
+	if v.OtherWriters || !strict && (v.Since || v.from > 0) {
+		return true
+	}
+	source = latest(v.Source.visible(v.Uncommitted))
+	for key, got := range target {
+		if _, present := source[key]; !present && got.Value != "" {
+			return false
+		}
+	}
+	return true
+}
+
+// exact reports whether the target has one copy of each source record since the very first, and
+// nothing else. It is false if transactions have expired, because their offsets hide how many
+// records there were.
+func (v view) exact() bool {
+	all := v.Source.written(v.Uncommitted)
+	expired := filter(all, func(e entry) bool { return e.Offset < v.Source.start })
+	if v.trimmed || len(v.target) != len(all) || int64(len(expired)) != v.Source.start {
+		return false
+	}
+	if v.Repartitioned {
+		return !slices.ContainsFunc(all, func(e entry) bool { return !v.copied[e.Offset] })
+	}
+	return slices.EqualFunc(all, v.target, func(s, t entry) bool { return t.origin == s.Offset })
+}
+
+// duplicates returns their number, if both logs are whole and the last target record is needed.
+func (v view) duplicates() (n int64, known bool) {
+	copies := filter(v.target, func(e entry) bool { return e.origin != foreign })
+	rest, _ := v.match(v.source, v.target)
+	whole := v.from == 0 && !v.trimmed && !v.TargetCompacted && !v.scattered
+	alone := !v.SecondWriter && !v.copiesAborted
+	return int64(len(copies) - len(v.source)), whole && alone && v.lastFault < 0 && len(rest) == 0 && !v.Repartitioned
+}
+
+// fitsFullCopy reports whether a copier that began at offset 0 and lost nothing can have left
+// the logs. An expired offset, on either side, can have held any record.
+func (v view) fitsFullCopy() bool {
+	source, target := v.Source.visible(v.Uncommitted), v.target
+	if ahead := v.Source.start - v.logs[0].start; ahead > 0 {
+		target = target[min(ahead, int64(len(target))):]
+	} else {
+		source = source[min(int(-ahead), len(source)-len(v.source)):]
+	}
+	_, found := v.match(source, target)
+	return found
+}
+
+// fitsLateStart reports whether a copier that began no later than the comparison, may have
+// been rewound and never skipped a record can have left the logs.
+func (v view) fitsLateStart() bool {
+	known, next := v.count(v.Source.visible(v.Uncommitted)), 0
+	for _, e := range v.target {
+		if known[v.content(e)] == 0 {
+			continue // another writer's
+		}
+		for next >= 0 && v.content(v.source[next]) != v.content(e) {
+			next--
+		}
+		if next++; next == len(v.source) {
+			return true
+		}
+	}
+	return false
+}
+
+// resemblesLoss reports whether the target has the copy of a record that the comparison cannot
+// account for, and that looks like a compared record.
+func (v view) resemblesLoss(r Result) bool {
+	compared := v.count(v.source)
+	return slices.ContainsFunc(v.target, func(e entry) bool {
+		if e.origin == foreign {
+			return v.lastFault >= 0 && r.Altered > 0
+		}
+		original := v.Source.entries[e.origin]
+		if !v.Uncommitted && (original.state == aborted || e.origin >= v.Source.stable()) {
+			return compared[v.content(e)] > 0 || r.Altered > 0
+		}
+		// After an earlier fault, the records before Since do not show where the copy begins.
+		unaccounted := original.cleaned || e.origin < v.Source.start || e.origin < v.from && v.lastFault >= 0
+		return unaccounted && compared[v.content(e)] > 0
+	})
+}
+
+// losses returns how many lost records a comparison must report, and how many it may. It demands
+// none unless all records differ.
+func (v view) losses() (least, most int64) {
+	others := filter(v.target, func(e entry) bool { return e.origin == foreign })
+	switch {
+	case v.hasEqual(slices.Concat(v.Source.written(true), others)), v.scattered:
+		return 0, 0
+	case v.TargetCompacted && !v.SourceCompacted: // the cleaner can have removed any copy
+		return 0, 0
+	case v.OtherWriters && (v.LogAppendTime || v.Restamped): // a later record can be another writer's
+		return 0, 0
+	case v.rewound && (v.SourceCompacted && !v.caughtUp || v.Repartitioned && v.trimmed): // a replay can be under way
+		return 0, 0
+	}
+	present, last := map[int64]bool{}, int64(-1)
+	for _, e := range v.target {
+		present[e.origin] = true
+	}
+	for _, e := range v.source {
+		if present[e.Offset] {
+			last = e.Offset
+		}
+	}
+	byKey, safe := latest(v.source), v.expiredBelow()
+	// Another record can pass for the altered copy of one that has not arrived.
+	mixed := slices.ContainsFunc(v.target, func(e entry) bool { return e.origin == foreign || e.origin > last })
+	for _, e := range v.source {
+		if !present[e.Offset] && (e.Offset < last || mixed) {
+			most++
+		}
+		required := !v.SourceCompacted || byKey[e.Key].Offset == e.Offset && e.Value != ""
+		if required && !v.copied[e.Offset] && safe <= e.Offset && e.Offset < last {
+			least++
+		}
+	}
+	if v.SourceCompacted { // the counts are keys, including those that the source has deleted
+		most = int64(len(latest(slices.Concat(v.source, v.target))))
+	}
+	return least, most
+}
+
+// expiredBelow returns the lowest source offset whose copy cannot have expired on the target.
+func (v view) expiredBelow() (offset int64) {
+	for _, l := range v.logs {
+		if l.start == 0 {
+			continue
+		}
+		// Only the copy of a compared record shows where the target begins.
+		left := filter(l.visible(false), func(e entry) bool {
+			_, compared := slices.BinarySearchFunc(v.source, e.origin, func(s entry, offset int64) int { return int(s.Offset - offset) })
+			return compared
+		})
+		if len(left) == 0 {
+			return v.Source.end()
+		}
+		offset = max(offset, left[0].origin)
+	}
+	return offset
+}
