@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -73,8 +74,14 @@ func openCheckpoint(o *Options) (*checkpoint, error) {
 		return nil, c.outdated("it covers only the records since " + saved.since().Format(time.RFC3339))
 	}
 	for name, t := range saved.Topics {
-		if t != nil && slices.ContainsFunc(t.Partitions, func(p *partitionProgress) bool { return p != nil && p.Mark != nil && hasFaults(p.Mark) }) {
-			return nil, c.outdated("its counts for the topic " + name + " are damaged")
+		for _, p := range cmp.Or(t, new(topicProgress)).Partitions {
+			if p == nil || p.Mark == nil {
+				continue
+			}
+			if hasFaults(p.Mark) {
+				return nil, c.outdated("its counts for the topic " + name + " are damaged")
+			}
+			p.Mark.Trust()
 		}
 	}
 	if c.Since = saved.Since; saved.Topics != nil {
@@ -88,6 +95,10 @@ func (c *checkpoint) outdated(why string) error {
 		return invalidf("%s", why)
 	}
 	return invalidf("the checkpoint %s cannot be used, because %s: delete the file to start again", c.path, why)
+}
+
+func (c *checkpoint) recreated(topic string) error {
+	return c.outdated(fmt.Sprintf("the topic %s or its copy was recreated, or is not the one that was compared before", topic))
 }
 
 func (c *checkpoint) since() time.Time {
@@ -105,7 +116,7 @@ func (c *checkpoint) attach(topic, source, target string, partitions int) error 
 		c.Topics[topic] = t
 	}
 	if t.Source != source || t.Target != target {
-		return c.outdated(fmt.Sprintf("the topic %s or its copy was recreated, or is not the one that was compared before", topic))
+		return c.recreated(topic)
 	}
 	t.Partitions = append(t.Partitions, make([]*partitionProgress, max(0, partitions-len(t.Partitions)))...)
 	return nil

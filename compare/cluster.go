@@ -29,8 +29,8 @@ type cluster struct {
 }
 
 // span is the readable offsets start..end-1 of a log. From is the first offset at or after
-// Options.Since.
-type span struct{ start, from, end int64 }
+// Options.Since. An open transaction hides the offsets end..written-1.
+type span struct{ start, from, end, written int64 }
 
 func connect(side string, options []kgo.Opt, isolation offsetmap.Isolation) (*cluster, error) {
 	client, err := kgo.NewClient(options...)
@@ -66,11 +66,12 @@ func (c *cluster) measure(ctx context.Context, since time.Time) error {
 	}
 	c.logs = make(map[offsetmap.TopicPartition]span, len(ranges))
 	for tp, r := range ranges {
+		written := offsetOf(r.End)
 		if c.engine.Isolation == offsetmap.ReadCommitted {
 			r.End = r.Stable
 		}
-		if start, end := offsetOf(r.Start), offsetOf(r.End); start >= 0 && end >= 0 {
-			c.logs[tp] = span{start, start, max(start, end)}
+		if start, end := offsetOf(r.Start), offsetOf(r.End); min(start, end, written) >= 0 {
+			c.logs[tp] = span{start, start, max(start, end), max(start, written)}
 		}
 	}
 	if since.IsZero() {
@@ -81,8 +82,8 @@ func (c *cluster) measure(ctx context.Context, since time.Time) error {
 		return fmt.Errorf("%s: find the offsets at %s: %w", c.side, since.Format(time.RFC3339), err)
 	}
 	for tp, s := range c.logs {
-		if s.from = s.end; !listed[tp].Offset.IsNone() {
-			s.from = min(offsetOf(listed[tp].Offset), s.end)
+		if s.from = s.written; !listed[tp].Offset.IsNone() {
+			s.from = min(offsetOf(listed[tp].Offset), s.written)
 		}
 		c.logs[tp] = s
 	}

@@ -7,11 +7,12 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // Run compares the topics once, up to the source's current end offsets. It waits for a
-// lagging copy as long as that copy makes progress.
+// lagging copy as long as that copy makes progress, and up to [Options.Wait] for open transactions.
 //
 // With a report, the error is [Report.Err], joined with the cause if the comparison ended
 // early or its checkpoint could not be saved. Without a report nothing was compared: the error
@@ -31,7 +32,8 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 
 // Follow is like [Run], but starts a new round at every interval, and calls round, if it is
 // not nil, after each. A round continues where the previous one ended, and includes new
-// partitions. It waits for a stalled copy no longer than the interval. After the first round,
+// partitions. It waits for a stalled copy no longer than the interval, but it waits for
+// open transactions as Run does. After the first round,
 // an unreachable cluster only makes a round not proven.
 //
 // Follow ends when a round fails, when round returns an error, at [ErrInvalid], or when ctx is
@@ -41,12 +43,12 @@ func Follow(ctx context.Context, o Options, every time.Duration, round func(*Rep
 	if every <= 0 {
 		return nil, invalidf("the interval %s is not positive", every)
 	}
-	o.Wait = min(cmp.Or(o.Wait, defaultWait), every)
 	c, err := open(o)
 	if err != nil {
 		return nil, err
 	}
 	defer c.close()
+	c.Wait = min(c.Wait, every)
 	var last *Report
 	for err == nil {
 		next := time.Now().Add(every)
@@ -56,6 +58,9 @@ func Follow(ctx context.Context, o Options, every time.Duration, round func(*Rep
 			last = r
 		case ctx.Err() == nil && !errors.Is(err, ErrInvalid):
 			last, err = last.interrupted(err), nil
+		case errors.Is(err, ErrInvalid): // the earlier rounds may be about a topic that no longer exists
+			last = last.interrupted(err)
+			return last, err
 		}
 		if err == nil && round != nil {
 			err = round(last)
@@ -88,6 +93,10 @@ type comparison struct {
 	Options
 	source, target *cluster
 	progress       *checkpoint
+	// transactionWait is Options.Wait, which Follow does not shorten for open transactions.
+	transactionWait time.Duration
+	// hidden has the source offsets that open transactions hid after the last wait.
+	hidden map[offsetmap.TopicPartition]proof.OffsetRun
 }
 
 func open(o Options) (*comparison, error) {
@@ -100,6 +109,7 @@ func open(o Options) (*comparison, error) {
 		return nil, err
 	}
 	c.Since, c.Wait = c.progress.since(), cmp.Or(o.Wait, defaultWait)
+	c.transactionWait = c.Wait
 	isolation := offsetmap.ReadCommitted
 	if o.ReadUncommitted {
 		isolation = offsetmap.ReadUncommitted

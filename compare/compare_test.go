@@ -3,6 +3,7 @@ package compare_test
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -37,7 +38,7 @@ type cluster struct {
 
 func start(t *testing.T, partitions int32, settings ...string) *cluster {
 	t.Helper()
-	broker, err := fakekafka.NewCluster(kfake.NumBrokers(1))
+	broker, err := fakekafka.NewCluster(kfake.NumBrokers(1), kfake.ClusterID(rand.Text()))
 	check(t, err)
 	t.Cleanup(broker.Close)
 	c := &cluster{t: t, broker: broker, options: []kgo.Opt{kgo.SeedBrokers(broker.ListenAddrs()...)}}

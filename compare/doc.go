@@ -16,7 +16,7 @@
 //
 // A partition is proven when the target has every source record, unaltered and in order, up
 // to the end offset that the source had when the comparison began. Without ReadUncommitted,
-// that is the last stable offset. Duplicates and records of other producers are counted, but
+// the transactions that were open then must end within [Options.Wait]. Duplicates and records of other producers are counted, but
 // are not faults. A record is missing only if a later record of its partition is on the
 // target; otherwise it is pending, and the result is not proven. The result is also not
 // proven if retention may have removed a record's copy.

@@ -1,6 +1,11 @@
 package compare
 
-import "github.com/flinkmm2/flinkmm2/internal/proof"
+import (
+	"slices"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/internal/proof"
+)
 
 // A Limit is one reason why the outcome of a partition says less than "the target is an exact copy
 // of the source, and this run has read all of it". It has the fields Kind, Count and Detail, and
@@ -27,6 +32,9 @@ const (
 	LimitAnyOrder = proof.LimitAnyOrder
 	// LimitResumed means that Count records were not read, because an earlier run has compared them.
 	LimitResumed = proof.LimitResumed
+	// LimitUnchecked means that a topic that was recreated after an earlier run or round would go
+	// unnoticed. The brokers have no topic ids, and the records that could tell are gone.
+	LimitUnchecked = proof.LimitUnchecked
 )
 
 // Limits describes the limits of all partitions, each once, as clauses for a verdict line.
@@ -51,4 +59,60 @@ func (p *Partition) limitsOfMethod() (limits []Limit) {
 	case InOrder:
 	}
 	return limits
+}
+
+// explainExtra says who wrote the extra records of a topic's complete partitions. In an incomplete
+// partition, they may also be altered or repartitioned copies.
+func (r *round) explainExtra(topic []*Partition) {
+	var ofTopic []string
+	complete := true
+	for _, p := range topic {
+		ofTopic = append(ofTopic, r.uncompared(p)...)
+		complete = complete && (p.Outcome == Proven || p.Outcome == Empty)
+	}
+	ofTopic = slices.Compact(slices.Sorted(slices.Values(ofTopic)))
+	for _, p := range topic {
+		kinds := r.uncompared(p)
+		if p.Ignored&IgnorePartition != 0 {
+			kinds = ofTopic
+		}
+		switch {
+		case p.Extra == 0, p.Outcome != Proven && !complete:
+		case len(kinds) == 0:
+			p.Limits = append(p.Limits, Limit{Kind: LimitOtherWriter, Count: p.Extra})
+		default:
+			p.Limits = append(p.Limits, Limit{Kind: LimitUnmatched, Count: p.Extra, Detail: strings.Join(kinds, " or ") + " records"})
+		}
+	}
+}
+
+// uncompared lists the kinds of source records that were not compared, and whose copies count as extra.
+func (r *round) uncompared(p *Partition) (kinds []string) {
+	log, compacted := r.source.logs[p.source()], r.source.engine.Topics[p.Topic].Compacted
+	if !r.ReadUncommitted && !compacted && p.Method != LatestValue && p.Records < p.To-p.From {
+		kinds = append(kinds, "aborted")
+	}
+	if compacted {
+		kinds = append(kinds, "compacted")
+	}
+	if p.From > log.start {
+		kinds = append(kinds, "earlier")
+	}
+	if log.start > 0 {
+		kinds = append(kinds, "expired")
+	}
+	return kinds
+}
+
+// explain completes the limits of all partitions, once they are compared.
+func (r *round) explain() {
+	topics := map[string][]*Partition{}
+	for i := range r.report.Partitions {
+		p := &r.report.Partitions[i]
+		r.explainHidden(p)
+		topics[p.Topic] = append(topics[p.Topic], p)
+	}
+	for _, partitions := range topics {
+		r.explainExtra(partitions)
+	}
 }

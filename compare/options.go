@@ -41,15 +41,15 @@ type Options struct {
 	// OtherWriters says that other producers also write to the target topics. A record that
 	// resembles the expected one then counts as altered only once a later copy has arrived.
 	OtherWriters bool
-	// Wait is how long to wait for a lagging copy that makes no progress. The default is 30
-	// seconds. The context limits the total time.
+	// Wait is how long to wait for a lagging copy that makes no progress, and for an open
+	// transaction on the source. The default is 30 seconds. The context limits the total time.
 	Wait time.Duration
 
 	// Shard and Shards select a part of the work: shard 0 to Shards-1. A partition's shard
 	// depends only on its name. By default, everything is compared.
 	Shard, Shards int
 	// Checkpoint is a file in which progress is saved, and from which a later comparison
-	// resumes. It holds offsets and counts, but no record contents.
+	// resumes. It holds offsets, counts and timestamps, but no keys, values or headers.
 	Checkpoint string
 	// BytesPerSecond limits what is read from both clusters together. By default, there is
 	// no limit.

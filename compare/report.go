@@ -104,9 +104,10 @@ type Partition struct {
 	// Faults names the first ten records of each kind.
 	Faults []Fault `json:"faults,omitempty"`
 
-	missing []proof.OffsetRun
-	topicID offsetmap.TopicID
-	skipped error // why the partition could not be compared at all
+	missing   []proof.OffsetRun
+	topicID   offsetmap.TopicID
+	recreated bool  // the records that an earlier run or round compared have changed
+	skipped   error // why the partition could not be compared, if a caller can branch on that
 }
 
 // A Fault names one record by its offsets. An offset is -1 if there is none, or it is not known.
@@ -158,12 +159,12 @@ func (c Counts) faults() string {
 // take records the engine's result.
 func (p *Partition) take(r proof.PartitionReport) {
 	p.Counts, p.Reason, p.missing = countsOf(r.Counts, r.Unread), r.Reason, r.Missing
-	p.Limits = append(p.Limits, r.Limits...)
+	p.Limits, p.recreated = append(p.Limits, r.Limits...), r.Recreated
 	switch r.Outcome {
 	case proof.PartitionProven:
 		p.Outcome = Proven
-	case proof.PartitionNothingToCopy:
-		p.Outcome = Empty
+	case proof.PartitionNothingToCopy, proof.PartitionWaiting: // explainHidden knows whether the transaction matters
+		p.Outcome, p.Reason = Empty, ""
 	case proof.PartitionFailed:
 		p.Outcome, p.Reason = Failed, p.faults()
 	default:

@@ -38,6 +38,7 @@ func (c *comparison) round(ctx context.Context) (*Report, error) {
 	if err := r.survey(ctx); err != nil {
 		return nil, err
 	}
+	r.awaitTransactions(ctx)
 	r.divide()
 	err := r.compareInOrder(ctx)
 	if err == nil && len(r.groups) > 0 {
@@ -45,6 +46,10 @@ func (c *comparison) round(ctx context.Context) (*Report, error) {
 		found, err = proof.RunUnordered(ctx, r.engineOptions(r.unorderedSources()), r.groups)
 		r.take(found)
 	}
+	if i := slices.IndexFunc(r.report.Partitions, func(p Partition) bool { return p.recreated }); i >= 0 {
+		return nil, r.progress.recreated(r.report.Partitions[i].Topic)
+	}
+	r.explain()
 	r.report.conclude()
 	return r.report, err
 }
@@ -234,7 +239,7 @@ func (r *round) align(ctx context.Context) error {
 	for _, p := range r.ordered {
 		at := *r.saved(p.Source)
 		if at != nil {
-			p.From = at.Start.Source
+			p.From = min(p.From, at.Start.Source)
 		}
 		if at == nil || at.Mark == nil {
 			fresh = append(fresh, p)
@@ -271,6 +276,7 @@ func (r *round) compareInOrder(ctx context.Context) error {
 		partitions = append(partitions, proof.Partition{
 			Source: p.Source, Next: nextOffset(at.Start.Source), End: nextOffset(p.End),
 			Target: p.Target, TargetEnd: nextOffset(at.Start.Target), OtherWriters: r.OtherWriters, From: at.Mark,
+			NoTopicID: r.source.Topics[p.Source.Topic].ID == offsetmap.TopicID{} || r.target.Topics[p.Target.Topic].ID == offsetmap.TopicID{},
 		})
 	}
 	if len(partitions) == 0 {

@@ -33,6 +33,8 @@ type AcceptanceList struct {
 	// Complete is true if every criterion is verified or attested.
 	Complete bool        `json:"complete"`
 	Points   []Criterion `json:"points"` // in the order in which a migration satisfies them
+	// OtherWriterRecords counts the target records that an unknown producer wrote since the start.
+	OtherWriterRecords int64 `json:"otherWriterRecords,omitempty"`
 }
 
 // A Criterion is one item of an [AcceptanceList]. JSON calls the criteria "points".
@@ -152,6 +154,7 @@ func (m *Migration) acceptanceList(ctx context.Context, plan *offsetmap.Plan, r 
 		APIVersion: offsetmap.APIVersion, Kind: AcceptanceListKind, CreatedAt: offsetmap.At(m.now()),
 		Plan: plan.Digest, Connector: plan.Body.Connector.Name, Complete: true, Points: []Criterion{},
 	}
+	list.OtherWriterRecords, _ = seen.otherWriters()
 	var open []string
 	for _, p := range criteria() {
 		point := p.evaluate(seen, r)
@@ -238,6 +241,7 @@ type acceptanceFacts struct {
 	covered      []coveredPartition
 	incomplete   error          // why covered may lack partitions
 	acknowledged *journal.Entry // the last acknowledgement of duplicates, or nil
+	foreign      int64          // the most records of an unknown producer that the journal's proofs have counted
 
 	disruptions Disruptions
 	// sourceEnds were read after targetEnds, so they include every record that had been copied.
@@ -286,7 +290,9 @@ func (m *Migration) readAcceptanceFacts(ctx context.Context, plan *offsetmap.Pla
 	}
 	m.awaitFlush(ctx, f)
 	f.covered, f.incomplete = m.coveredPartitions(ctx, plan, entries)
-	f.acknowledged = history.ProofsIn(entries, m.cfg.Connector, plan.Digest).Acknowledged
+	proofs := history.ProofsIn(entries, m.cfg.Connector, plan.Digest)
+	f.acknowledged = proofs.Acknowledged
+	f.foreign, _ = proofs.OtherWriters()
 	f.later = m.sampleConnector(ctx, plan)
 	f.disruptions, _ = (&disruptionFinder{m: m, plan: plan}).find(ctx)
 	f.targetEnds = factOf(kafkaread.Ranges(ctx, m.cfg.Target.Admin, targetTopics(plan)...))

@@ -234,6 +234,9 @@ func checkNothingMissing(f acceptanceFacts, j *evaluation) {
 		return
 	}
 	j.addEvidence("the proof of %s compared %s from the cutover offsets to the source's end offsets and found %d on the target: none missing, altered or out of order; %s", p.CreatedAt, english.Count(p.Records, "record"), p.Copied, english.Count(p.Repeated, "duplicate"))
+	if limits := p.Limits(); len(limits) > 0 {
+		j.addEvidence("that proof has limits: %s", strings.Join(limits, "; "))
+	}
 	if a := f.acknowledged; a != nil {
 		j.addEvidence("at %s %s acknowledged %s", offsetmap.At(a.At), a.Approved, a.Detail)
 	}
@@ -264,17 +267,21 @@ func (j *evaluation) addDisruptions(all Disruptions, causes ...DisruptionCause) 
 }
 
 func checkOneWriter(f acceptanceFacts, j *evaluation) {
-	if j.addDisruptions(f.disruptions, CauseJobRunning) {
+	disrupted := j.addDisruptions(f.disruptions, CauseJobRunning)
+	records, found := f.otherWriters()
+	if records > 0 {
+		j.addUnknown("%s", found)
+		j.next = cmp.Or(j.next, "Stop that producer, which may be the old job at another address. If an earlier version made the proof, compare again first: `flinkmm2 -f <MIGRATION> watch --until caught-up`. If the consumers tolerate its records, attest this criterion under acceptance.one-writer; otherwise roll back: `flinkmm2 -f <MIGRATION> rollback`")
+	}
+	if disrupted {
 		return
 	}
 	p := f.proofOf(j)
 	if p == nil || !reachesSourceEnd(p, j) {
 		return
 	}
-	switch records, where := withWaivers(p, f.plan).otherWriters(); {
+	switch {
 	case records > 0:
-		j.addUnknown("the proof of %s found %s that another producer wrote, in %s", p.CreatedAt, english.Count(records, "record"), where)
-		j.next = "Stop that producer, which may be the old job at another address. If an earlier version made the proof, compare again first: `flinkmm2 -f <MIGRATION> watch --until caught-up`. If the consumers tolerate its records, attest this criterion under acceptance.one-writer; otherwise roll back: `flinkmm2 -f <MIGRATION> rollback`"
 	case p.Early+p.Older > 0:
 		j.addUnknown("the proof of %s found %s from before the cutover offset or of unknown origin", p.CreatedAt, english.Count(p.Early+p.Older, "record"))
 	case p.Foreign > 0:
@@ -283,6 +290,17 @@ func checkOneWriter(f acceptanceFacts, j *evaluation) {
 		j.addEvidence("the proof of %s found no record of another producer", p.CreatedAt)
 	}
 	checkGrowthSince(f, p, j)
+}
+
+// otherWriters counts and describes the records that an unknown producer wrote. The last proof may
+// not show them all, because it may be incomplete or limited.
+func (f acceptanceFacts) otherWriters() (records int64, found string) {
+	if p := f.proof; p != nil {
+		if records, where := withWaivers(p, f.plan).otherWriters(); records > 0 && records >= f.foreign {
+			return records, fmt.Sprintf("the proof of %s found %s that another producer wrote, in %s", p.CreatedAt, english.Count(records, "record"), where)
+		}
+	}
+	return f.foreign, fmt.Sprintf("the journal has proofs that found %s that another producer wrote", english.Count(f.foreign, "record"))
 }
 
 // withWaivers marks the foreign records that the plan explains, because a proof of an earlier version does not.

@@ -19,8 +19,8 @@ import (
 // CheckpointKind is the kind of the data that Watch saves in a [CheckpointStore].
 const CheckpointKind = "ProofCheckpoint"
 
-// A CheckpointStore saves the progress of a proof. The data is JSON with offsets and
-// counts, and has no record contents; see [CheckpointSchema].
+// A CheckpointStore saves the progress of a proof. The data is JSON with offsets, counts and
+// timestamps, and has no keys, values or headers; see [CheckpointSchema].
 type CheckpointStore interface {
 	// Load returns the last saved checkpoint. If there is none, the error wraps
 	// [fs.ErrNotExist].
@@ -126,6 +126,7 @@ func (m *Migration) loadMarks(ctx context.Context, plan *offsetmap.Plan, store C
 		if _, added := k.sources[p.Topic]; duplicate || !planned[p.TopicPartition] && !added {
 			return nil, fmt.Errorf("%s is not a partition of the plan, or is listed twice", p.TopicPartition)
 		}
+		p.Trust()
 		k.at[p.TopicPartition] = p.Mark
 	}
 	return k, nil
@@ -136,7 +137,9 @@ func (k *progressMarks) attach(ctx context.Context, o *proof.Options, covered []
 	if err := k.checkTargets(ctx, o.Partitions); err != nil {
 		return err
 	}
+	noID := map[string]bool{} // by source topic
 	for _, p := range covered {
+		noID[p.Topic] = p.TopicID == offsetmap.TopicID{} || k.targets[p.TargetTopic] == offsetmap.TopicID{}
 		if !p.Added {
 			continue
 		}
@@ -146,6 +149,7 @@ func (k *progressMarks) attach(ctx context.Context, o *proof.Options, covered []
 		k.sources[p.Topic] = p.TopicID
 	}
 	for i, p := range o.Partitions {
+		o.Partitions[i].NoTopicID = noID[p.Source.Topic]
 		if mark, some := k.at[p.Source]; some {
 			o.Partitions[i].From = &mark
 		}

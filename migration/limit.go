@@ -25,6 +25,9 @@ const (
 	LimitLatestValues = proof.LimitLatestValues
 	// LimitResumed means that Count records were not read, because an earlier watch has compared them.
 	LimitResumed = proof.LimitResumed
+	// LimitUnchecked means that a topic that was recreated after an earlier watch or round would go
+	// unnoticed. The brokers have no topic ids, and the records that could tell are gone.
+	LimitUnchecked = proof.LimitUnchecked
 )
 
 // Limits describes the limits of all partitions, each once, as clauses for a verdict line.
@@ -34,4 +37,22 @@ func (p *Proof) Limits() []string {
 		all.Add(one.Topic, one.Limits)
 	}
 	return all.Clauses()
+}
+
+// limitsOf returns all limits of a partition's report.
+func limitsOf(r proof.PartitionReport, added bool) (limits []Limit) {
+	if r.Untimed {
+		limits = append(limits, Limit{Kind: LimitIgnored, Detail: "timestamp"})
+	}
+	limits = append(limits, r.Limits...)
+	switch n := r.Counts.Foreign; {
+	case n == 0:
+	case r.Compacted:
+		limits = append(limits, Limit{Kind: LimitUnmatched, Count: n, Detail: "compacted records"})
+	case r.SourceExpired > 0, added: // an added partition is compared from its log start
+		limits = append(limits, Limit{Kind: LimitUnmatched, Count: n, Detail: "expired records"})
+	default:
+		limits = append(limits, Limit{Kind: LimitOtherWriter, Count: n})
+	}
+	return limits
 }

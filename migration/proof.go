@@ -49,6 +49,8 @@ type Proof struct {
 	// Disruptions lists what undid the cutover when the proof was made. Outcome is only about the
 	// source's records, so it may be "proven" nevertheless.
 	Disruptions Disruptions `json:"disruptions,omitempty"`
+	// RolledBack is true if the plan had been rolled back, so the connector was no longer copying.
+	RolledBack bool `json:"rolledBack,omitempty"`
 }
 
 // A DuplicateLimit is the limit on [ProofCounts.Repeated], and who set it. The limit is the
@@ -176,6 +178,13 @@ func (p *Proof) ShowsEveryRecord() bool {
 	return p.Outcome == history.OutcomeProven || p.Outcome == history.OutcomeRestartNotProven
 }
 
+// OtherWriterRecords counts the target records that an unknown producer wrote. Unlike a [Disruption],
+// they remain after that producer has stopped.
+func (p *Proof) OtherWriterRecords() int64 {
+	records, _ := p.otherWriters()
+	return records
+}
+
 // otherWriters counts the records that an unknown producer wrote, and lists their target partitions.
 func (p *Proof) otherWriters() (records int64, where string) {
 	var partitions english.ListBuilder
@@ -200,7 +209,9 @@ func (p *Proof) unexpectedForeign() map[string]int64 {
 }
 
 // reachesEnd reports whether the watch was to compare up to the source's end.
-func (p *Proof) reachesEnd() bool { return p.Until == (Until{}) || p.Until == UntilCaughtUp() }
+func (p *Proof) reachesEnd() bool { return p.Until.reachesEnd() }
+
+func (u Until) reachesEnd() bool { return u == (Until{}) || u == UntilCaughtUp() }
 
 // unprovableAdvice is what an operator can do about an unprovable partition.
 func unprovableAdvice() NextStep {
@@ -271,11 +282,12 @@ func proofOf(plan *offsetmap.Plan, r proof.Report) *Proof {
 	for _, one := range r.Partitions {
 		part := PartitionProof{
 			TopicPartition: one.Source, TargetTopic: one.Target.Topic, Next: one.Next, End: one.End, First: one.First.Source,
-			Outcome: string(one.Outcome), Reason: one.Reason, Limits: one.Limits, Lag: one.Lag, Unread: one.Unread, ProofCounts: countsOf(one.Counts), Lost: lost[one.Source],
+			Outcome: string(one.Outcome), Reason: one.Reason, Lag: one.Lag, Unread: one.Unread, ProofCounts: countsOf(one.Counts), Lost: lost[one.Source],
 		}
 		_, planned := lost[one.Source]
 		part.Added = !planned
 		part.ForeignExpected = part.Foreign > 0 && (waivesWriters(plan, shared, part) || part.Added || one.Compacted || one.SourceExpired > 0)
+		part.Limits = limitsOf(one, part.Added)
 		read, _ := one.TargetRead.Sub(one.TargetEnd)
 		part.TargetGaps = read > one.Counts.Target
 		for _, e := range one.Examples {

@@ -156,7 +156,7 @@ func MergeProofs(plan *offsetmap.Plan, parts ...*Proof) (*Proof, error) {
 		}
 		out.ProofCounts, out.Lost = out.plus(p.ProofCounts), out.Lost+p.Lost
 		out.Partitions = append(out.Partitions, p.Partitions...)
-		lags = append(lags, p.Lag)
+		lags, out.RolledBack = append(lags, p.Lag), out.RolledBack || p.RolledBack
 	}
 	if err := errors.Join(checkShardParts(plan, parts)...); err != nil {
 		return nil, fmt.Errorf("merge proofs: %w", err)

@@ -33,6 +33,11 @@ type WatchOptions struct {
 	// Note that Connect replaces a lost worker only after scheduled.rebalance.max.delay.ms
 	// (five minutes by default). By default, only Within applies.
 	Quiet time.Duration
+	// VisibleOnly accepts a proof up to the last stable offset under read_committed, which names the
+	// offsets that an open transaction hides as a [Limit]. Watch then waits for a transaction only in
+	// a partition without a visible offset. By default, it waits in every partition, for at most half of
+	// Within or for Quiet, and a partition whose offsets stay hidden is not proven.
+	VisibleOnly bool
 	// Window is how many source records are remembered, over all partitions. Older
 	// duplicates are counted by reading both logs again. Each record takes about 60
 	// bytes, and each partition has at least 1024. By default, 2^21.
@@ -50,6 +55,8 @@ type WatchProgress struct {
 	Decided    int // those that need no more reading
 	// Unread is how many source offsets are still to be read: Records grows by at most as many.
 	Unread int64
+	// WaitsFor is the first partition that is not decided, if there is one.
+	WaitsFor offsetmap.TopicPartition
 	ProofCounts
 }
 
@@ -109,6 +116,7 @@ type watcher struct {
 	taskProblem string    // what it has found last
 	finder      disruptionFinder
 	foreign     map[string]int64 // as in [history.Proofs]
+	hidden      map[offsetmap.TopicPartition]hiddenOffsets
 
 	// The fields below are set by refresh.
 	entries    []journal.Entry
@@ -153,10 +161,17 @@ func (w *watcher) compareAll(ctx context.Context) (proof.Report, error) {
 			return report, nil
 		}
 		if len(ready) == 0 {
+			if i := slices.IndexFunc(waiting, isPending); i >= 0 && w.o.Progress != nil {
+				w.o.Progress(WatchProgress{
+					Partitions: len(report.Partitions), Decided: len(report.Partitions) - report.Count(proof.PartitionPending),
+					WaitsFor: waiting[i].Source, ProofCounts: countsOf(report.Total),
+				})
+			}
 			if err := sleepRealTime(ctx, refreshInterval); err != nil {
 				return proof.Report{}, err
 			}
 		} else {
+			left -= w.awaitTransactions(ctx, ready, left/2)
 			options, err := w.options(ctx, ready, left, report.Total.Copied)
 			if err != nil {
 				return proof.Report{}, err
@@ -211,6 +226,7 @@ func (w *watcher) begin(ctx context.Context) error {
 	}
 	earlier := history.ProofsIn(w.entries, m.cfg.Connector, plan.Digest)
 	w.finder, w.foreign = disruptionFinder{m: m, plan: plan}, earlier.Foreign
+	w.hidden = map[offsetmap.TopicPartition]hiddenOffsets{}
 	w.failed, w.topicIDs = earlier.Unprovable, map[string]offsetmap.TopicID{}
 	if w.o.Checkpoint == nil { // a checkpoint skips records, so it cannot disprove a fault
 		w.failed = append(w.failed, earlier.Failed...)
@@ -352,7 +368,7 @@ func (w *watcher) options(ctx context.Context, partitions []proof.Partition, wit
 				w.checkTasks(ctx)
 			}
 			if w.o.Progress != nil {
-				w.o.Progress(WatchProgress{Partitions: p.Partitions, Decided: p.Decided, Unread: p.Unread, ProofCounts: countsOf(p.Counts)})
+				w.o.Progress(WatchProgress{Partitions: p.Partitions, Decided: p.Decided, Unread: p.Unread, WaitsFor: p.WaitsFor, ProofCounts: countsOf(p.Counts)})
 			}
 		},
 	}
@@ -390,6 +406,7 @@ func (w *watcher) checkTasks(ctx context.Context) {
 // conclude returns the proof of a report that was made just now, and its verdict.
 func (w *watcher) conclude(ctx context.Context, operation string, r proof.Report) (*Proof, error) {
 	m := w.m
+	w.judgeHidden(&r)
 	m.progressWithoutRecords(ctx, w.plan, &r)
 	unsure := w.incomplete != nil && (r.Outcome == proof.Proven || r.Outcome == proof.NothingToCopy)
 	if unsure {
@@ -397,6 +414,7 @@ func (w *watcher) conclude(ctx context.Context, operation string, r proof.Report
 	}
 	out := proofOf(w.plan, r).WithJournal(w.plan, w.entries)
 	out.CreatedAt, out.Until = offsetmap.At(m.now()), w.o.Until
+	out.RolledBack = history.RolledBack(w.entries, m.cfg.Connector, w.plan.Digest)
 	if shard := w.o.Shard; shard.Of > 0 {
 		out.Shard = &shard
 	}
@@ -486,7 +504,7 @@ func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([
 		}
 		out = append(out, proof.Partition{
 			Source: p.TopicPartition, Next: p.Next, End: end, Target: p.target(), TargetEnd: targetEnd, OtherWriters: shared[p.TargetTopic],
-			FromLogStart: p.Old && rg.Start.Compare(firstOffset()) > 0,
+			FromLogStart: p.Old && rg.Start.Compare(firstOffset()) > 0, Hidden: proof.HiddenIn(rg, w.plan.Body.Isolation),
 		})
 	}
 	if len(moved) > 0 {

@@ -140,6 +140,8 @@ type Proof struct {
 	Added []AddedPartition `json:"added,omitempty"`
 	// Disruptions says what undid the cutover when the proof was made.
 	Disruptions []string `json:"disruptions,omitempty"`
+	// Limits says why the outcome means less than an exact copy.
+	Limits []string `json:"limits,omitempty"`
 }
 
 // AddedPartition is the proof of a partition that was added after the start.

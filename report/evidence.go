@@ -129,6 +129,9 @@ func proofOf(p *migration.Proof) *Proof {
 	for _, d := range p.Disruptions {
 		out.Disruptions = append(out.Disruptions, clean(d.Detail))
 	}
+	for _, limit := range p.Limits() {
+		out.Limits = append(out.Limits, clean(limit))
+	}
 	count := map[string]int{}
 	for _, one := range p.Partitions {
 		count[one.Outcome]++

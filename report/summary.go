@@ -116,8 +116,8 @@ func (p *Proof) addedSentence() string {
 }
 
 func (p *Proof) sentence() string {
-	counts := fmt.Sprintf("%s of %s copied; missing %s, altered %s, out of order %s, duplicates %s.",
-		group(p.Copied), count(p.Records, "record"), group(p.Missing), group(p.Altered), group(p.OutOfOrder), group(p.Repeated))
+	counts := fmt.Sprintf("%s of %s copied; missing %s, altered %s, out of order %s, duplicates %s%s.",
+		group(p.Copied), count(p.Records, "record"), group(p.Missing), group(p.Altered), group(p.OutOfOrder), group(p.Repeated), strings.Join(append([]string{""}, p.Limits...), "; "))
 	switch p.Outcome {
 	case "proven":
 		return "Proven: " + counts

@@ -236,7 +236,7 @@ func (w *Workspace) prove(ctx context.Context, o CutoverOptions, result *Cutover
 	s := w.session()
 	s.Notef("note: connector %s has been started; comparing both clusters", s.Connector.Name)
 	var verdict, reportErr, evidenceErr error
-	result.Proof, verdict = w.Watch(ctx, WatchOptions{Within: o.Within, Progress: o.Progress})
+	result.Proof, verdict = w.Watch(ctx, WatchOptions{Within: o.Within, VisibleOnly: true, Progress: o.Progress})
 	if verdict == nil || migration.ExitStatus(verdict) == migration.ExitNotProven && !errors.Is(verdict, migration.ErrDisrupted) {
 		if err := s.Steps.ConfirmCopying(ctx, result.Plan); err != nil {
 			verdict = errors.Join(err, verdict)

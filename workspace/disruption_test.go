@@ -223,7 +223,33 @@ func TestASecondWriterIsReportedWhileFlinkIsUnreachable(t *testing.T) {
 	})
 	f.wantError(f.wantStatus(w, migration.StageDrifted, migration.ExitDrift).Err(), migration.ErrDisrupted, "another producer has written 3 records")
 
-	_, err = w.Watch(t.Context(), workspace.WatchOptions{}) // the writer has stopped
+	// The writer has stopped. Every later round names it, also after a restart and a resume.
+	for _, resume := range []bool{false, true, true} {
+		f.must(f.Produce(t.Context(), 1))
+		rounds, enough := 0, errors.New("enough")
+		_, err = w.Watch(t.Context(), workspace.WatchOptions{Resume: resume, Follow: &migration.FollowOptions{
+			Every: 100 * time.Millisecond, For: 2 * time.Minute,
+			Round: func(p *migration.Proof, _ error) error {
+				if p.Outcome != "proven" {
+					return nil
+				}
+				if !slices.Contains(p.Limits(), "another producer wrote 3 target records") || p.OtherWriterRecords() != 3 {
+					t.Errorf("a round has the limits %q, want the other producer", p.Limits())
+				}
+				if rounds++; rounds == 2 {
+					return enough
+				}
+				return nil
+			},
+		}})
+		f.wantError(err, enough, "")
+	}
+	_, err = w.Watch(t.Context(), workspace.WatchOptions{Until: migration.UntilFirst(1)})
+	f.must(err)
+	if open, _ := f.accept(w); !strings.Contains(open[migration.AcceptOneWriter], "3 records that another producer wrote") {
+		t.Errorf("after a proof that ends before the records, the open criteria are %v, want the other producer", open)
+	}
+	_, err = w.Watch(t.Context(), workspace.WatchOptions{})
 	f.must(err)
 	_, err = w.Watch(t.Context(), workspace.WatchOptions{Shard: migration.Shard{Of: 2}}) // the records are not new to a shard either
 	f.must(err)
@@ -243,6 +269,12 @@ func TestNothingIsDisruptedAfterARollback(t *testing.T) {
 	f.must(err)
 	f.must(f.JobManager.Restore(t.Context(), back.Savepoint.Location))
 	f.followUntil(w)
+	f.follow(w, func(p *migration.Proof, _ error) bool {
+		if !p.RolledBack {
+			t.Error("a round does not say that the plan was rolled back")
+		}
+		return true
+	})
 	f.wantStatus(w, migration.StageHandedBack, 0)
 }
 

@@ -200,7 +200,7 @@ func rehearse(ctx context.Context, s *session.Session, o RehearseOptions) (*Rehe
 func (r *Rehearsal) prove(ctx context.Context, t *twin, done *migration.CutoverResult, o RehearseOptions) error {
 	watch := func(step string, until migration.Until) (err error) {
 		t.Notef("rehearsing: %s", step)
-		r.Proof, err = t.Steps.Watch(ctx, done.Plan, migration.WatchOptions{Until: until, Within: o.Within, Progress: o.Progress})
+		r.Proof, err = t.Steps.Watch(ctx, done.Plan, migration.WatchOptions{Until: until, Within: o.Within, VisibleOnly: true, Progress: o.Progress})
 		if r.Proof == nil {
 			return err
 		}

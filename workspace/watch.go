@@ -23,11 +23,12 @@ import (
 // WatchOptions configure [Workspace.Watch]. The zero value compares all partitions from the cutover
 // offsets to the source's current end offsets.
 type WatchOptions struct {
-	// Until, Shard, Within and Progress are those of [migration.WatchOptions].
-	Until    migration.Until
-	Shard    migration.Shard
-	Within   time.Duration
-	Progress func(migration.WatchProgress)
+	// Until, Shard, Within, VisibleOnly and Progress are those of [migration.WatchOptions].
+	Until       migration.Until
+	Shard       migration.Shard
+	Within      time.Duration
+	VisibleOnly bool
+	Progress    func(migration.WatchProgress)
 	// Resume saves the progress, and continues where the last such watch of the plan ended. The
 	// progress of another plan is moved to another file.
 	Resume bool
@@ -74,7 +75,7 @@ func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof
 }
 
 func (o WatchOptions) run(ctx context.Context, s *session.Session, plan *offsetmap.Plan) (*migration.Proof, error) {
-	once := migration.WatchOptions{Until: o.Until, Shard: o.Shard, Within: o.Within, Progress: o.Progress}
+	once := migration.WatchOptions{Until: o.Until, Shard: o.Shard, Within: o.Within, VisibleOnly: o.VisibleOnly, Progress: o.Progress}
 	if o.Resume {
 		path := s.PathOf(shardFile(statedir.Checkpoint, o.Shard))
 		if err := setAsideOtherCheckpoint(s, path, plan); err != nil {

@@ -215,6 +215,13 @@ groups:
           summary: 'Another producer writes to the target'
           description: 'The target received records that are not copies in the last 30 minutes. The old Flink job may run at another address.'
           runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorotherwriter
+      - alert: MirrorOtherWriterRecords
+        expr: 'max by (namespace, job) (flinkmm2_other_writer_records) > 0'
+        labels: {severity: warning}
+        annotations:
+          summary: 'The target has records of another producer'
+          description: 'Another producer has written {{ $value }} records to the target since the start.'
+          runbook_url: https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorotherwriterrecords
       - alert: MirrorConnectorDeleted
         expr: 'max by (namespace, job) (flinkmm2_disrupted{cause="connector-deleted"}) > 0'
         for: 2m

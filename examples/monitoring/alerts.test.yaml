@@ -697,6 +697,28 @@ tests:
       - eval_time: 20m
         alertname: MirrorOtherWriter
         exp_alerts: []
+  - name: 'MirrorOtherWriterRecords: the producer has stopped before watch began'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_other_writer_records{job="mm2",namespace="mm2"}', values: '45288x60'}
+    alert_rule_test:
+      - eval_time: 50m
+        alertname: MirrorOtherWriterRecords
+        exp_alerts:
+          - exp_labels: {job: 'mm2', namespace: 'mm2', severity: 'warning'}
+            exp_annotations:
+              summary: 'The target has records of another producer'
+              description: 'Another producer has written 45288 records to the target since the start.'
+              runbook_url: 'https://github.com/flinkmm2/flinkmm2/blob/main/examples/monitoring/alerts.md#mirrorotherwriterrecords'
+  - name: 'MirrorOtherWriterRecords: the plan waives the producer'
+    interval: 1m
+    input_series:
+      - {series: 'flinkmm2_other_writer_records{job="mm2",namespace="mm2"}', values: '0x30'}
+      - {series: 'flinkmm2_proof_records{job="mm2",namespace="mm2",state="foreign"}', values: '5x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: MirrorOtherWriterRecords
+        exp_alerts: []
   - name: 'MirrorConnectorDeleted: in every round'
     interval: 1m
     input_series:

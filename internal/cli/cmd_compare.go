@@ -70,7 +70,7 @@ The connector's Kafka credentials are never used.`, "", nil)
 	flags.BoolVar(&f.equalJSON, "equal-json", false, "compare JSON values regardless of white space, escapes, the order of members and the notation of numbers")
 	flags.StringVar(&f.isolation, "isolation", "", "the replicator's isolation.level: read_uncommitted also requires aborted records (default the connector's, or read_committed)")
 	flags.BoolVar(&f.otherWriters, "other-writers", false, "other producers also write to the target topics")
-	flags.DurationVar(&f.wait, "wait", 30*time.Second, "how long to wait for a lagging copy that makes no progress")
+	flags.DurationVar(&f.wait, "wait", 30*time.Second, "how long to wait for a lagging copy that makes no progress, and for an open transaction on the source")
 	flags.DurationVar(&f.within, "within", 0, "the time limit of the comparison (default no limit)")
 	flags.StringVar(&f.resume, "resume", "", "save progress in this file, and continue from it if it exists")
 	flags.StringVar(&f.export, "export-missing", "", "write the missing records to this file as JSON lines; only you can read it")
@@ -311,6 +311,8 @@ func compareHint(err error) string {
 		return "run the same command again; with --resume FILE, a run continues where the last one stopped"
 	case unauthorized(err):
 		return "grant the Read, Describe and DescribeConfigs ACLs on the topics of both clusters, then run the same command again"
+	case errors.Is(err, compare.ErrOpenTransaction):
+		return "run the same command with a --wait above the producer's transaction.timeout.ms; kafka-transactions.sh find-hanging finds a transaction that never ends"
 	case errors.Is(err, compare.ErrNoTopic):
 		return "check the topic's name; if the copy has another name, use --topic SOURCE=TARGET or --target-prefix"
 	case errors.Is(err, compare.ErrNoPartition):

@@ -84,6 +84,9 @@ func (a *app) accept(ctx context.Context, between time.Duration, proofPath strin
 			return verdict
 		}
 		err = fmt.Errorf("accept: %w: %d of %d criteria", migration.ErrNotProven, len(notProven(list)), len(list.Points))
+		if n := list.OtherWriterRecords; n > 0 && slices.Contains(notProven(list), migration.AcceptOneWriter) {
+			err = fmt.Errorf("%w; %s", err, migration.Limit{Kind: migration.LimitOtherWriter, Count: n})
+		}
 		if errors.Is(verdict, migration.ErrDisrupted) {
 			return &hint.NextError{Err: fmt.Errorf("%w%s", err, remainingSteps(list)), Next: watchAgain, When: afterDisruption}
 		}

@@ -294,7 +294,7 @@ func (g *guide) startAndProve(ctx context.Context) error {
 		}
 		g.say("connector %s is RUNNING, started by %s; no record is verified yet", g.read.Connector.Name, escape.Line(g.by))
 	}
-	return g.watch(ctx, workspace.WatchOptions{})
+	return g.watch(ctx, workspace.WatchOptions{VisibleOnly: true})
 }
 
 func (g *guide) proveRestart(ctx context.Context) error {

@@ -35,6 +35,9 @@ end offset. For each partition it reports the first copied record, and any recor
 are missing, duplicated, altered or out of order. It waits until all records have arrived,
 or until --within has passed. You can run it as often as you like.
 
+The last line names what limits the verdict, such as another producer's records. Under
+read_committed, watch waits up to half of --within for open source transactions to end.
+
 Partitions that were added after the start, and topics that the connector selected
 later, are compared from their first record.
 
@@ -148,17 +151,30 @@ func (a *app) printRound(p *migration.Proof, _ error) error {
 	if a.metrics != nil {
 		a.metrics.Proof(p)
 	}
-	a.note("%s %s: %s, %d copied, missing %d, pending %d, duplicates %d%s%s", p.CreatedAt, outcomeLabel(p), english.Count(p.Records, "record"), p.Copied, p.Missing, p.Pending, p.Repeated, otherRecords(p), limitClauses(p.Limits()))
+	var open []offsetmap.TopicPartition
+	for _, one := range p.Partitions {
+		if one.Outcome != "proven" && one.Outcome != "nothing-to-copy" {
+			open = append(open, one.TopicPartition)
+		}
+	}
+	clauses := p.Limits()
+	if len(open) > 0 {
+		clauses = append(clauses, "no proof of "+english.List(open, 3))
+	}
+	a.note("%s %s: %s, %d copied, missing %d, pending %d, duplicates %d%s%s", p.CreatedAt, outcomeLabel(p), english.Count(p.Records, "record"), p.Copied, p.Missing, p.Pending, p.Repeated, otherRecords(p), limitClauses(clauses))
 	for _, d := range p.Disruptions {
 		a.note("warning: %s", escape.Line(d.Detail))
 	}
 	return nil
 }
 
-// outcomeLabel keeps the proof of a disrupted cutover from reading as a plain success.
+// outcomeLabel keeps the proof of a disrupted or undone cutover from reading as a plain success.
 func outcomeLabel(p *migration.Proof) string {
-	if len(p.Disruptions) > 0 {
+	switch {
+	case len(p.Disruptions) > 0:
 		return fmt.Sprintf("disrupted (records: %s)", p.Outcome)
+	case p.RolledBack:
+		return fmt.Sprintf("rolled back (records: %s)", p.Outcome)
 	}
 	return p.Outcome
 }

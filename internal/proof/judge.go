@@ -180,6 +180,7 @@ func (p *partition) reportOf(o *Options, r Result, moved bool) PartitionReport {
 		SourceRead: place(p.source.position), TargetRead: place(p.target.position), SourceExpired: p.expired,
 		Unread: p.unreadOffsets(), Compacted: p.source.compacted && p.cmp.removed > 0,
 		Moved: moved, Lag: r.Lag, Waits: r.Waits, First: r.First, Counts: r.Counts, Examples: r.Examples,
+		Limits: p.limits(), Untimed: p.timestamps == Stamped, Recreated: p.isRecreated(),
 	}
 	report.Outcome, report.Reason = p.verdict(o, r.Counts, moved)
 	complete := report.Outcome == PartitionProven || report.Outcome == PartitionNothingToCopy

@@ -31,6 +31,7 @@ const (
 	LimitLatestValues LimitKind = "latest-values"
 	LimitAnyOrder     LimitKind = "any-order"
 	LimitResumed      LimitKind = "resumed"
+	LimitUnchecked    LimitKind = "unchecked-topic"
 )
 
 // String returns a clause for a verdict line.
@@ -41,7 +42,7 @@ func (l Limit) String() string {
 	case LimitOtherWriter:
 		return "another producer wrote " + english.Count(l.Count, "target record")
 	case LimitUnmatched:
-		return english.Phrase(l.Count, "target record is", "target records are") + " from another producer or from " + l.Detail
+		return english.Phrase(l.Count, "target record is another producer's, or among the copies of ", "target records are another producer's, or copies of ") + l.Detail
 	case LimitIgnored:
 		return "compared without " + l.Detail
 	case LimitLatestValues:
@@ -50,8 +51,24 @@ func (l Limit) String() string {
 		return "compared in any order"
 	case LimitResumed:
 		return english.Count(l.Count, "record") + " taken on trust from an earlier run"
+	case LimitUnchecked:
+		return "not checked for a recreated topic, because the brokers have no topic ids"
 	}
 	return cmp.Or(l.Detail, string(l.Kind))
+}
+
+// limits returns those of a partition that only the engine knows.
+func (p *partition) limits() (limits []Limit) {
+	if n := p.Hidden.To - max(p.Hidden.From, p.end); n > 0 {
+		limits = append(limits, Limit{Kind: LimitHidden, Count: n})
+	}
+	if p.From != nil && p.From.Trusted > 0 {
+		limits = append(limits, Limit{Kind: LimitResumed, Count: p.From.Trusted})
+	}
+	if p.unchecked {
+		limits = append(limits, Limit{Kind: LimitUnchecked})
+	}
+	return limits
 }
 
 // A LimitSummary adds up the limits of many partitions. The zero value is empty.

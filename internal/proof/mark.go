@@ -27,6 +27,13 @@ type Mark struct {
 	Older      int64 `json:"older"`
 	Expired    int64 `json:"expired"` // source offsets that were gone before they could be read
 
+	// Timestamp is that of the last compared source record. It is set only for a topic without an id.
+	Timestamp int64 `json:"timestamp,omitempty"`
+	// Untimed says that timestamps were not compared, because a source record has none.
+	Untimed bool `json:"untimed,omitempty"`
+	// Trusted counts the source records that another process has compared; see [Mark.Trust].
+	Trusted int64 `json:"-"`
+
 	First    First       `json:"first"`
 	Gaps     []GapRun    `json:"gaps"`    // skipped records, which may still arrive late
 	Repeats  []RepeatRun `json:"repeats"` // duplicated records within the window
@@ -130,8 +137,10 @@ func (c *Comparer) capture() Mark {
 	switch {
 	case c.head > 0:
 		m.Source, m.Window = c.src.offsets.at(c.head-1)+1, c.src.offsets.at(c.low())
+		m.Timestamp = c.src.record(c.head - 1).parts.time
 	default:
 		m.Source, m.Window = c.marks.resumed.Source, c.marks.resumed.Source
+		m.Timestamp = c.marks.resumed.Timestamp
 	}
 	c.captureGaps(&m)
 	c.captureRepeats(&m)

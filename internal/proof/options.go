@@ -77,6 +77,12 @@ type Partition struct {
 	// From is the saved progress of an earlier run on the same source and target logs.
 	// Without it, the run starts at Next.
 	From *Mark
+	// NoTopicID says that a recreated topic on either side has to be noticed by its records, at the
+	// start of a resumed run and after each round.
+	NoTopicID bool
+
+	// Hidden is the source offsets that an open transaction hid when End was measured.
+	Hidden OffsetRun
 }
 
 // PartitionMark is the saved progress of one partition.

@@ -44,6 +44,9 @@ type partition struct {
 	// lookback is the first offset that is read before C.
 	lookback int64
 	mark     *Mark
+	// anchor is the mark that checkMarks checks next, and unchecked says that its last check was inconclusive.
+	anchor    *Mark
+	unchecked bool
 	// The most recently measured log bounds.
 	sourceRange, targetRange offsetmap.Range
 	sourceEnd                int64 // the readable end of sourceRange
@@ -89,6 +92,7 @@ func newPartition(spec Partition, o *Options, source, target Topic) *partition {
 	}
 	p := &partition{
 		Partition:  spec,
+		anchor:     spec.From,
 		timestamps: target.Timestamps,
 		window:     window,
 		limit:      maxWaiting,

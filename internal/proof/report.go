@@ -89,6 +89,10 @@ type PartitionReport struct {
 	SourceExpired int64 `json:"sourceExpired"`
 	// Compacted says that compaction had removed source records, whose copies count as foreign.
 	Compacted bool `json:"compacted,omitempty"`
+	// Untimed says that timestamps were not compared.
+	Untimed bool `json:"untimed,omitempty"`
+	// Recreated says that the records of a topic without an id are not those that were compared earlier.
+	Recreated bool `json:"recreated,omitempty"`
 	// Moved says whether any record of the source was seen on the target.
 	Moved bool `json:"moved"`
 	// Lag is how many readable source records, those read beyond the end
@@ -131,7 +135,9 @@ func withOffset(runs []OffsetRun, offset int64) []OffsetRun {
 type Progress struct {
 	Partitions int // all
 	Decided    int // those that need no more reading
-	Counts     Counts
+	// WaitsFor is the first source partition that is not decided, if there is one.
+	WaitsFor offsetmap.TopicPartition
+	Counts   Counts
 	// Lag and Unread are the totals over all partitions; see [PartitionReport].
 	Lag, Unread int64
 	// ReplicationLag counts the source records that are not on the target yet, whether or not

@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,19 +9,47 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // noteMark saves the partition's progress.
 func (p *partition) noteMark() {
-	if m, some := p.cmp.Mark(); some {
-		m.Expired = p.expired
-		p.mark = &m
+	m, some := p.cmp.Mark()
+	if !some || p.isRecreated() {
+		return
 	}
+	m.Expired, m.Untimed = p.expired, p.untimedSource
+	if !p.NoTopicID || p.timestamps == Stamped {
+		m.Timestamp = 0
+	}
+	if p.From != nil {
+		m.Trusted = p.From.Trusted
+		if m.Source == p.From.Source {
+			m.Timestamp = p.From.Timestamp // only the run that compared the record can vouch for it
+		}
+	}
+	p.mark, p.anchor = &m, cmp.Or(p.anchor, &m)
+}
+
+func (p *partition) isRecreated() bool { return errors.Is(p.source.fatal, errRecreated) }
+
+// Trust notes that the Mark was read from a file. Reports then say how many records they take on trust.
+func (m *Mark) Trust() { m.Trusted = m.Copied + m.Missing + m.Altered + m.Unprovable }
+
+// untimedEarlier returns the source partitions in which an earlier run has met a record without a timestamp.
+func (o *Options) untimedEarlier() map[offsetmap.TopicPartition]bool {
+	untimed := map[offsetmap.TopicPartition]bool{}
+	for _, p := range o.Partitions {
+		untimed[p.Source] = p.From != nil && p.From.Untimed
+	}
+	return untimed
 }
 
 // reportMarks reports the progress of the partitions to the caller.
-func (r *runner) reportMarks() {
-	var marks []PartitionMark
+func (r *runner) reportMarks() { r.Marks(r.noteMarks()) }
+
+// noteMarks saves and returns the progress of the partitions.
+func (r *runner) noteMarks() (marks []PartitionMark) {
 	for _, p := range r.parts {
 		p.mu.Lock()
 		if !p.decided {
@@ -31,7 +60,7 @@ func (r *runner) reportMarks() {
 		}
 		p.mu.Unlock()
 	}
-	r.Marks(marks)
+	return marks
 }
 
 // rereadConcurrency bounds the partitions whose old records are read at once, and
@@ -44,6 +73,9 @@ const (
 // reread reads the records that a resumed partition needs and that its reader will not
 // fetch: those before C, and the skipped records before the window.
 func (r *runner) reread(ctx context.Context) error {
+	if err := r.checkMarks(ctx); err != nil {
+		return err
+	}
 	errs := make([]error, len(r.parts))
 	parallel.Each(len(r.parts), rereadConcurrency, func(i int) {
 		p := r.parts[i]

@@ -89,12 +89,13 @@ func (r *runner) round(ctx context.Context) (done bool, err error) {
 	if !over && time.Since(r.began) < r.Every {
 		return false, nil
 	}
-	if r.Marks != nil {
-		r.reportMarks()
-	}
+	r.checkMarksOfRound(ctx)
 	parts := make([]PartitionReport, 0, len(r.parts))
 	for _, p := range r.parts {
 		parts = append(parts, p.currentReport(r.Options))
+	}
+	if r.Marks != nil {
+		r.reportMarks()
 	}
 	if err := r.Round(Conclude(parts)); err != nil {
 		return true, err
@@ -114,6 +115,7 @@ func (r *runner) round(ctx context.Context) (done bool, err error) {
 func (r *runner) extend(to []int64) {
 	for i, p := range r.parts {
 		p.extend(to[i])
+		p.noteHidden(r.ranges[sourceSide][p.Source], r.Source.Isolation)
 	}
 	r.began, r.reachedAt = r.measuredAt, time.Time{}
 }

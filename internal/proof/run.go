@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -34,7 +35,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	defer cancel()
 	var r *runner
 	var stopped error
-	for untimed := map[offsetmap.TopicPartition]bool{}; r == nil || stopped == nil && bounded.Err() == nil && r.addUntimed(untimed); {
+	for untimed := o.untimedEarlier(); r == nil || stopped == nil && bounded.Err() == nil && r.addUntimed(untimed); {
 		var err error
 		if r, err = prepare(bounded, &o, untimed); err != nil {
 			return Report{}, err
@@ -286,6 +287,8 @@ func (r *runner) evaluateAll() (done bool) {
 		progressed += s.counts.Copied + s.counts.Altered + s.counts.Repeated + s.counts.Early + s.read
 		if s.decided {
 			progress.Decided++
+		} else {
+			progress.WaitsFor = cmp.Or(progress.WaitsFor, p.Source)
 		}
 	}
 	works := progressed != r.progressed

@@ -30,6 +30,7 @@ type Watch struct {
 	boundary, first, stored       *prometheus.GaugeVec // by topic and partition
 	lag, unread, storedAge        *prometheus.GaugeVec
 	lastPoll, plan, maxDuplicates *prometheus.GaugeVec   // without labels: not served until they are known
+	otherWriter                   *prometheus.GaugeVec   // likewise
 	disrupted                     *prometheus.GaugeVec   // by cause
 	errors                        *prometheus.CounterVec // by meaning
 
@@ -57,6 +58,7 @@ func NewWatch(now func() time.Time) *Watch {
 		plan:          gauges("plan_partitions", "Partitions of the plan that are watched."),
 		maxDuplicates: gauges("max_duplicates", "Number of duplicates that the plan's attestation allows."),
 		disrupted:     gauges("disrupted", "Whether the last proof found the cutover disrupted, by cause.", "cause"),
+		otherWriter:   gauges("other_writer_records", "Target records that an unknown producer wrote since the start, as of the last proof."),
 		errors: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "flinkmm2_connect_request_errors_total", Help: "Failed request attempts to Kafka Connect, by cause.",
 		}, []string{"meaning"}),
@@ -64,7 +66,7 @@ func NewWatch(now func() time.Time) *Watch {
 	for _, one := range causes {
 		m.errors.WithLabelValues(one.name) // start at 0, so that the first increase is visible
 	}
-	m.registry.MustRegister(m.boundary, m.first, m.stored, m.storedAge, m.lag, m.unread, m.lastPoll, m.plan, m.maxDuplicates, m.disrupted, m.errors)
+	m.registry.MustRegister(m.boundary, m.first, m.stored, m.storedAge, m.lag, m.unread, m.lastPoll, m.plan, m.maxDuplicates, m.disrupted, m.otherWriter, m.errors)
 	return m
 }
 
@@ -107,6 +109,7 @@ func (m *Watch) Proof(p *migration.Proof) {
 	for _, v := range []*prometheus.GaugeVec{m.partitions, m.boundary, m.first, m.lag, m.unread} {
 		v.Reset()
 	}
+	m.otherWriter.WithLabelValues().Set(float64(p.OtherWriterRecords()))
 	each := len(p.Partitions) <= maxPartitions
 	for _, one := range p.Partitions {
 		m.partitions.WithLabelValues(one.Outcome).Inc()

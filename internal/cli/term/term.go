@@ -205,12 +205,16 @@ func NewProgress(w io.Writer) *Progress { return &Progress{to: w, now: time.Now}
 
 // Show reports the progress of a comparison of source and target.
 func (p *Progress) Show(w migration.WatchProgress) {
+	waits := ""
+	if w.WaitsFor.Topic != "" {
+		waits = "; waiting for " + w.WaitsFor.String()
+	}
 	if t := Of(p.to); t != nil {
-		t.Show(fmt.Sprintf("%d copied, %d missing, %d of %d partitions decided", w.Copied, w.Missing, w.Decided, w.Partitions), w.Copied, w.Records+w.Unread)
+		t.Show(fmt.Sprintf("%d copied, %d missing, %d of %d partitions decided%s", w.Copied, w.Missing, w.Decided, w.Partitions, waits), w.Copied, w.Records+w.Unread)
 		return
 	}
 	if p.due() {
-		fmt.Fprintf(p.to, "watching: %d of %d partitions decided, %d of %d records copied, missing %d\n", w.Decided, w.Partitions, w.Copied, w.Records, w.Missing)
+		fmt.Fprintf(p.to, "watching: %d of %d partitions decided, %d of %d records copied, missing %d%s\n", w.Decided, w.Partitions, w.Copied, w.Records, w.Missing, waits)
 	}
 }
 

@@ -96,7 +96,7 @@ func openFromC(ctx context.Context, env *testEnv) error {
 	if err != nil {
 		return err
 	}
-	if proof, err := m.Watch(ctx, plan, migration.WatchOptions{Within: env.Patience}); !errors.Is(err, migration.ErrNotProven) || proof == nil || proof.Outcome != "not-proven" || proof.Partitions[0].Outcome != "waits-for-open-transaction" {
+	if proof, err := m.Watch(ctx, plan, migration.WatchOptions{Within: env.Patience, Quiet: env.Patience / 20}); !errors.Is(err, migration.ErrNotProven) || proof == nil || proof.Outcome != "not-proven" || proof.Partitions[0].Outcome != "waits-for-open-transaction" {
 		return fmt.Errorf("a watch while the transaction is open: %+v, %w", proof, err)
 	}
 	if err := env.expectUntouched(ctx, before, topic); err != nil {
