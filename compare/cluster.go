@@ -1,18 +1,20 @@
 package compare
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -20,7 +22,7 @@ import (
 // cluster is the source or the target, as it was at the start of a round.
 type cluster struct {
 	side   string
-	client *kgo.Client
+	client *kgo.Client // for everything but fetches; the engine has another
 	engine proof.Cluster
 
 	kafkaread.Cluster
@@ -33,37 +35,76 @@ type cluster struct {
 type span struct{ start, from, end, written int64 }
 
 func connect(side string, options []kgo.Opt, isolation offsetmap.Isolation) (*cluster, error) {
-	client, err := kgo.NewClient(options...)
+	client, err := kafkaread.NewClient(options...)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", side, err)
+		return nil, invalidf("%s: %w", side, err)
 	}
-	return &cluster{side: side, client: client, engine: proof.Cluster{Options: options, Isolation: isolation, Admin: kadm.NewClient(client)}}, nil
+	// A client opens its connections to one broker one after the other, so two clients are ready sooner.
+	reader, err := kafkaread.NewClient(options...)
+	if err != nil {
+		client.Close()
+		return nil, invalidf("%s: %w", side, err)
+	}
+	engine := proof.Cluster{Options: options, Isolation: isolation, Admin: kadm.NewClient(client), Connection: proof.Connection{Client: reader}}
+	return &cluster{side: side, client: client, engine: engine}, nil
 }
 
-// describe reads the partitions and the settings of those topics that exist.
-func (c *cluster) describe(ctx context.Context, topics []string, configs func(context.Context, proof.Admin, ...string) (map[string]proof.Topic, error)) (err error) {
-	if c.Cluster, err = kafkaread.Topics(ctx, c.engine.Admin, topics...); err != nil && !errors.Is(err, kafkaread.ErrNoClusterID) {
+func (c *cluster) close() {
+	c.client.Close()
+	c.engine.Connection.Client.Close()
+}
+
+// describe reads the partitions of the topics. Meanwhile, the engine's client finds their leaders.
+func (c *cluster) describe(ctx context.Context, topics []string) (err error) {
+	finding, stop := context.WithCancel(ctx)
+	defer stop()
+	fetcher := kafkaread.NewFetcher(c.engine.Connection.Client)
+	parallel.Do(func() { fetcher.Prepare(finding, topics...) }, func() {
+		if c.Cluster, err = kafkaread.Topics(ctx, c.engine.Admin, topics...); errors.Is(err, kafkaread.ErrNoClusterID) {
+			err = nil
+		} else if err != nil {
+			stop()
+		}
+	})
+	c.engine.Connection.Fetcher = fetcher
+	if _, denied := errors.AsType[*kadm.AuthError](err); denied {
 		return fmt.Errorf("%s: %w", c.side, err)
+	} else if err != nil {
+		return &ClusterError{c.side, err}
 	}
-	var existing []string
 	for _, name := range topics {
-		switch t := c.Topics[name]; {
-		case t.Err == nil:
-			existing = append(existing, name)
-		case !t.Missing():
+		if t := c.Topics[name]; t.Err != nil && !t.Missing() {
 			return fmt.Errorf("%s topic %s: %w", c.side, name, t.Err)
 		}
 	}
-	c.engine.Topics, err = configs(ctx, c.engine.Admin, existing...)
+	return nil
+}
+
+// dial opens the connections to the leaders in the background.
+func (c *cluster) dial(ctx context.Context, wg *sync.WaitGroup) {
+	leaders, reader := c.Leaders, c.engine.Connection.Client
+	wg.Go(func() { kafkaread.Connect(ctx, c.client, kmsg.ListOffsets, leaders) })
+	wg.Go(func() { kafkaread.Connect(ctx, reader, kmsg.Fetch, leaders) })
+}
+
+// readSettings reads the settings of those topics that exist.
+func (c *cluster) readSettings(ctx context.Context, describe func(context.Context, proof.Admin, ...string) (map[string]proof.Topic, error)) (err error) {
+	existing := slices.DeleteFunc(slices.Sorted(maps.Keys(c.Topics)), func(name string) bool { return c.Topics[name].Missing() })
+	c.engine.Topics, err = describe(ctx, c.engine.Admin, existing...)
 	return err
 }
 
 // measure reads the bounds of every partition. One that cannot be measured is not in logs.
 func (c *cluster) measure(ctx context.Context, since time.Time) error {
-	ranges, err := kafkaread.Ranges(ctx, c.engine.Admin, slices.Sorted(maps.Keys(c.engine.Topics))...)
-	if c.unmeasured = nil; err != nil && !errors.As(err, &c.unmeasured) {
-		return fmt.Errorf("%s: %w", c.side, err)
+	var all []offsetmap.TopicPartition
+	for name, t := range c.Topics {
+		for _, partition := range t.Partitions {
+			all = append(all, offsetmap.TopicPartition{Topic: name, Partition: partition})
+		}
 	}
+	ranges, err := kafkaread.Bounds(ctx, c.client, all...)
+	c.engine.Ranges = ranges
+	c.unmeasured, _ = errors.AsType[*kafkaread.UnmeasuredError](err)
 	c.logs = make(map[offsetmap.TopicPartition]span, len(ranges))
 	for tp, r := range ranges {
 		written := offsetOf(r.End)
@@ -101,10 +142,8 @@ func (c *cluster) log(tp offsetmap.TopicPartition) (span, error) {
 	case !t.Has(tp.Partition):
 		return s, fmt.Errorf("the %s has %w %s; if the copy repartitions records, ignore partition numbers", c.side, ErrNoPartition, tp)
 	}
-	return s, fmt.Errorf("the %s offsets of %s could not be read: %w", c.side, tp, cmp.Or(c.unmeasured.Reason(tp), errNoOffsets))
+	return s, fmt.Errorf("the %s offsets of %s could not be read: %w", c.side, tp, c.unmeasured.Reason(tp))
 }
-
-var errNoOffsets = errors.New("the broker returned none")
 
 // identity distinguishes a topic from all others, and from a recreated one if the brokers
 // have topic ids.

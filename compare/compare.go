@@ -16,7 +16,8 @@ import (
 //
 // With a report, the error is [Report.Err], joined with the cause if the comparison ended
 // early or its checkpoint could not be saved. Without a report nothing was compared: the error
-// wraps [ErrInvalid], or a cluster could not be read.
+// wraps [ErrInvalid], or a cluster could not be read. It is a [*ClusterError] if a cluster
+// does not answer.
 func Run(ctx context.Context, o Options) (*Report, error) {
 	c, err := open(o)
 	if err != nil {
@@ -118,13 +119,13 @@ func open(o Options) (*comparison, error) {
 		return nil, err
 	}
 	if c.target, err = connect("target", o.Target, offsetmap.ReadCommitted); err != nil {
-		c.source.client.Close()
+		c.source.close()
 		return nil, err
 	}
 	return c, nil
 }
 
 func (c *comparison) close() {
-	c.source.client.Close()
-	c.target.client.Close()
+	c.source.close()
+	c.target.close()
 }

@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -35,13 +37,20 @@ type round struct {
 func (c *comparison) round(ctx context.Context) (*Report, error) {
 	r := &round{comparison: c, report: &Report{Since: c.Since, Shard: c.Shard, Shards: max(c.Shards, 1), Partitions: []Partition{}}}
 	r.report.IgnoredHeaders, r.report.EqualJSON = c.ignoredHeaders(), c.EqualJSON
-	if err := r.survey(ctx); err != nil {
+	var dialing sync.WaitGroup
+	defer dialing.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	if err := r.survey(ctx, &dialing); err != nil {
 		return nil, err
 	}
 	r.awaitTransactions(ctx)
 	r.divide()
 	err := r.compareInOrder(ctx)
 	if err == nil && len(r.groups) > 0 {
+		if len(r.ordered) > 0 { // that comparison may have taken hours
+			r.source.engine.Ranges, r.target.engine.Ranges = nil, nil
+		}
 		var found proof.Report
 		found, err = proof.RunUnordered(ctx, r.engineOptions(r.unorderedSources()), r.groups)
 		r.take(found)
@@ -54,14 +63,31 @@ func (c *comparison) round(ctx context.Context) (*Report, error) {
 	return r.report, err
 }
 
-// survey describes and measures both clusters, and lists the source partitions.
-func (r *round) survey(ctx context.Context) error {
+// survey describes and measures both clusters, and lists the source partitions. It also begins to
+// open the connections that the round will need.
+func (r *round) survey(ctx context.Context, dialing *sync.WaitGroup) error {
 	topics := slices.Sorted(maps.Keys(r.Topics))
-	described := make(chan error)
-	go func() {
-		described <- r.target.describe(ctx, slices.Sorted(maps.Values(r.Topics)), proof.DescribeTarget)
-	}()
-	if err := errors.Join(r.source.describe(ctx, topics, proof.DescribeSource), <-described); err != nil {
+	var sourceErr, targetErr, measureErr error
+	parallel.Do(
+		func() { sourceErr = r.source.describe(ctx, topics) },
+		func() { targetErr = r.target.describe(ctx, slices.Sorted(maps.Values(r.Topics))) },
+	)
+	if err := errors.Join(sourceErr, targetErr); err != nil {
+		return err
+	}
+	r.source.dial(ctx, dialing)
+	r.target.dial(ctx, dialing)
+	parallel.Do(
+		func() { sourceErr = r.source.readSettings(ctx, proof.DescribeSource) },
+		func() { targetErr = r.target.readSettings(ctx, proof.DescribeTarget) },
+		func() {
+			// In this order, every target record that was measured has its original below the source's end.
+			if measureErr = r.target.measure(ctx, r.Since); measureErr == nil {
+				measureErr = r.source.measure(ctx, r.Since)
+			}
+		},
+	)
+	if err := errors.Join(sourceErr, targetErr); err != nil {
 		return err
 	}
 	for _, topic := range topics {
@@ -69,11 +95,7 @@ func (r *round) survey(ctx context.Context) error {
 			return err
 		}
 	}
-	// In this order, every target record that was measured has its original below the source's end.
-	if err := r.target.measure(ctx, r.Since); err != nil {
-		return err
-	}
-	return r.source.measure(ctx, r.Since)
+	return measureErr
 }
 
 // list adds the shard's partitions of a source topic to the report, as not compared.
@@ -252,14 +274,15 @@ func (r *round) align(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	unread := map[offsetmap.TopicPartition]bool{}
 	for i, p := range fresh {
 		if errs[i] == nil {
 			*r.saved(p.Source) = &partitionProgress{Start: starts[i]}
 			continue
 		}
-		r.results[p.Source].Reason = errs[i].Error()
-		r.ordered = slices.DeleteFunc(r.ordered, func(other proof.Unaligned) bool { return other.Source == p.Source })
+		r.results[p.Source].Reason, unread[p.Source] = errs[i].Error(), true
 	}
+	r.ordered = slices.DeleteFunc(r.ordered, func(p proof.Unaligned) bool { return unread[p.Source] })
 	return nil
 }
 

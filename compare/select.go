@@ -11,7 +11,9 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flow"
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -30,7 +32,8 @@ type Selection struct {
 
 // Select adds the chosen topics to [Options.Topics], and names each copy whose name is empty.
 // With a connector, it also sets [Options.ReadUncommitted], and returns a warning for each
-// setting that could make a good copy differ. Source and Target must be set.
+// setting that could make a good copy differ. Source and Target must be set. Select connects
+// to them only for a pattern or a connector.
 //
 // After an error, the options are unchanged. The error wraps [ErrInvalid] if the selection is
 // wrong or matches no topic, and is a [*ClusterError] if a cluster does not answer.
@@ -39,16 +42,22 @@ func (o *Options) Select(ctx context.Context, s Selection) (warnings []string, e
 	if err != nil {
 		return nil, err
 	}
-	source, err := identify(ctx, "source", o.Source)
-	if err != nil {
-		return nil, err
+	var source, target *flow.Cluster
+	if pattern != nil || s.Connector != nil {
+		var sourceErr, targetErr error
+		parallel.Do(
+			func() { source, sourceErr = identify(ctx, "source", o.Source) },
+			func() { target, targetErr = identify(ctx, "target", o.Target) },
+		)
+		for _, c := range []*flow.Cluster{source, target} {
+			if c != nil {
+				defer c.Client.Close()
+			}
+		}
+		if err := cmp.Or(sourceErr, targetErr); err != nil {
+			return nil, err
+		}
 	}
-	defer source.Client.Close()
-	target, err := identify(ctx, "target", o.Target)
-	if err != nil {
-		return nil, err
-	}
-	defer target.Client.Close()
 
 	list, uncommitted := source.Topics, o.ReadUncommitted
 	targetOf := func(topic string) (string, error) { return s.Prefix + topic, nil }
@@ -140,7 +149,7 @@ func identify(ctx context.Context, side string, options []kgo.Opt) (*flow.Cluste
 	if len(options) == 0 {
 		return nil, invalidf("the %s needs client options with seed brokers", side)
 	}
-	client, err := kgo.NewClient(options...)
+	client, err := kafkaread.NewClient(options...)
 	if err != nil {
 		return nil, invalidf("%s: %w", side, err)
 	}

@@ -183,7 +183,7 @@ func (a *app) compare(ctx context.Context, f *compareFlags, o compare.Options) e
 	}
 	r, verdict := a.compared(ctx, f, o, m)
 	if r == nil {
-		return invalidAsUsage(verdict)
+		return invalidAsUsage(f.explainLogin(verdict))
 	}
 	m.Report(r)
 	if err := a.printValue(r, func(w io.Writer) { comparisonTable(w, r) }); err != nil {

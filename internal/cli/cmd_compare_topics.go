@@ -24,6 +24,8 @@ type copyFlags struct {
 	pattern, prefix string
 	connect         config.ConnectSection
 	connector       string
+
+	clusters map[string]config.Cluster // by side; selectCopy sets it
 }
 
 // namedTopics validates the flags, and returns the topics of --topic. A copy without a typed
@@ -67,19 +69,26 @@ func (a *app) selectCopy(ctx context.Context, f *copyFlags, o *compare.Options) 
 	if err := errors.Join(sourceErr, targetErr); err != nil {
 		return err
 	}
+	f.clusters = map[string]config.Cluster{"source": source, "target": target}
 	typed := len(o.Topics)
 	warnings, err := o.Select(ctx, s)
-	if failed, ok := errors.AsType[*compare.ClusterError](err); ok {
-		c := map[string]config.Cluster{"source": source, "target": target}[failed.Side]
-		if hint := c.Props.Explain(err); hint != "" && c.File != "" {
-			return &config.ConnectError{Cluster: c, Err: failed.Err, Hint: hint}
-		}
-	}
 	for _, w := range warnings {
 		a.note("warning: %s", w)
 	}
 	if len(o.Topics) > typed {
 		a.note("note: comparing %s: %s", english.Count(len(o.Topics), "topic"), english.Few(slices.Collect(maps.Keys(o.Topics))))
+	}
+	return f.explainLogin(err)
+}
+
+// explainLogin names the setting of a properties file because of which a cluster does not answer.
+// It returns other errors unchanged.
+func (f *copyFlags) explainLogin(err error) error {
+	if failed, ok := errors.AsType[*compare.ClusterError](err); ok {
+		c := f.clusters[failed.Side]
+		if hint := c.Props.Explain(failed); hint != "" && c.File != "" {
+			return &config.ConnectError{Cluster: c, Err: failed.Err, Hint: hint}
+		}
 	}
 	return err
 }

@@ -130,7 +130,7 @@ func (c *cluster) measure(ctx context.Context, tails map[offsetmap.TopicPartitio
 		}
 	}
 	if slices.ContainsFunc(all, func(tp offsetmap.TopicPartition) bool { return tails[tp].End.IsNone() || tails[tp].Stable.IsNone() }) {
-		c.ranges = kafkaread.Bounds(ctx, c.client, all...)
+		c.ranges, _ = kafkaread.Bounds(ctx, c.client, all...)
 		return
 	}
 	c.ranges = make(map[offsetmap.TopicPartition]offsetmap.Range, len(all))

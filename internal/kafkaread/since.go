@@ -3,15 +3,16 @@ package kafkaread
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -47,22 +48,62 @@ func Starts(ctx context.Context, client Sharder, partitions ...offsetmap.TopicPa
 	return listed
 }
 
-// Bounds is [Ranges] for a caller that knows the partitions, so it needs no Metadata requests.
-// A partition that could not be measured is not in the map.
-func Bounds(ctx context.Context, client Sharder, partitions ...offsetmap.TopicPartition) map[offsetmap.TopicPartition]offsetmap.Range {
-	partitions = slices.Clone(partitions)
-	list := func(moment int64, isolation kgo.IsolationLevel) map[offsetmap.TopicPartition]Listed {
-		listed, _ := listAt(ctx, client, moment, isolation, partitions)
-		partitions = slices.DeleteFunc(partitions, func(tp offsetmap.TopicPartition) bool { return listed[tp].Offset.IsNone() })
-		return listed
-	}
-	// This order keeps stable <= end, although both can grow between the requests.
-	start, stable, end := list(earliest, kgo.ReadUncommitted()), list(latest, kgo.ReadCommitted()), list(latest, kgo.ReadUncommitted())
-	out := make(map[offsetmap.TopicPartition]offsetmap.Range, len(partitions))
+// Bounds is [Ranges] for a caller that knows the partitions. It needs no Metadata requests, and
+// usually takes one round trip. A partition that could not be measured is not in the map, and the
+// error, an [*UnmeasuredError], says why.
+func Bounds(ctx context.Context, client Sharder, partitions ...offsetmap.TopicPartition) (map[offsetmap.TopicPartition]offsetmap.Range, error) {
+	var start, end, stable map[offsetmap.TopicPartition]Listed
+	var errs [4]error
+	parallel.Do(
+		func() { start, errs[0] = listAt(ctx, client, earliest, kgo.ReadUncommitted(), partitions) },
+		func() { end, errs[1] = listAt(ctx, client, latest, kgo.ReadUncommitted(), partitions) },
+		func() { stable, errs[2] = listAt(ctx, client, latest, kgo.ReadCommitted(), partitions) },
+	)
+	// A record that was written between the requests looks like an open transaction. Only a last
+	// stable offset that was read after the end tells them apart.
+	var behind []offsetmap.TopicPartition
 	for _, tp := range partitions {
-		out[tp] = offsetmap.Range{Start: start[tp].Offset, Stable: stable[tp].Offset, End: end[tp].Offset}
+		if s, e := stable[tp].Offset, end[tp].Offset; !s.IsNone() && !e.IsNone() && s.Compare(e) < 0 {
+			behind = append(behind, tp)
+			delete(stable, tp)
+		}
 	}
-	return out
+	var later map[offsetmap.TopicPartition]Listed
+	later, errs[3] = listAt(ctx, client, latest, kgo.ReadCommitted(), behind)
+	maps.Copy(stable, later)
+
+	out := make(map[offsetmap.TopicPartition]offsetmap.Range, len(partitions))
+	failed := UnmeasuredError{Partitions: map[offsetmap.TopicPartition]error{}}
+	for _, tp := range partitions {
+		r := offsetmap.Range{Start: start[tp].Offset, Stable: stable[tp].Offset, End: end[tp].Offset}
+		if r.Start.IsNone() || r.Stable.IsNone() || r.End.IsNone() {
+			failed.Partitions[tp] = firstReason(tp, errs[:])
+			continue
+		}
+		if r.Stable.Compare(r.End) > 0 {
+			r.Stable = r.End
+		}
+		if r.Start.Compare(r.End) > 0 { // the log was written and emptied between the requests
+			r.Start = r.End
+		}
+		out[tp] = r
+	}
+	if len(failed.Partitions) > 0 {
+		return out, &failed
+	}
+	return out, nil
+}
+
+var errNoOffset = errors.New("the broker returned no offset")
+
+// firstReason returns why the first of several listings has no offset for a partition.
+func firstReason(tp offsetmap.TopicPartition, errs []error) error {
+	for _, err := range errs {
+		if unmeasured, _ := errors.AsType[*UnmeasuredError](err); unmeasured.Reason(tp) != nil {
+			return unmeasured.Reason(tp)
+		}
+	}
+	return errNoOffset
 }
 
 func listAt(ctx context.Context, client Sharder, moment int64, isolation kgo.IsolationLevel, partitions []offsetmap.TopicPartition) (map[offsetmap.TopicPartition]Listed, error) {

@@ -1,6 +1,7 @@
 package kafkaread_test
 
 import (
+	"context"
 	"errors"
 	"maps"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -83,4 +85,80 @@ func TestAFailedTimestampLookupHasItsReason(t *testing.T) {
 	if _, err := kafkaread.Since(t.Context(), cl, 1, tp("orders", 0)); !errors.Is(err, kgo.ErrClientClosed) {
 		t.Errorf("no broker: %v", err)
 	}
+}
+
+// writesAfterTheStableOffset makes Bounds read the last stable offset, then lets a producer write,
+// and only then lets Bounds read the end offset.
+type writesAfterTheStableOffset struct {
+	*kgo.Client
+	write   func() // at most once
+	written chan struct{}
+}
+
+func (w writesAfterTheStableOffset) RequestSharded(ctx context.Context, req kmsg.Request) []kgo.ResponseShard {
+	if req.(*kmsg.ListOffsetsRequest).IsolationLevel == 1 {
+		defer w.write()
+	} else {
+		<-w.written
+	}
+	return w.Client.RequestSharded(ctx, req)
+}
+
+func TestBoundsDoesNotMistakeAWriterForAnOpenTransaction(t *testing.T) {
+	c, cl, _ := cluster(t)
+	create(t, c, "orders", 1)
+	produce(t, cl, "orders", 0, 4)
+	written := make(chan struct{})
+	write := sync.OnceFunc(func() {
+		defer close(written)
+		produce(t, cl, "orders", 0, 2)
+	})
+	got, err := kafkaread.Bounds(t.Context(), writesAfterTheStableOffset{cl, write, written}, tp("orders", 0), tp("payments", 0))
+	if len(got) != 1 || got[tp("orders", 0)] != rng(t, 0, 6, 6) {
+		t.Errorf("got %v, want only orders-0, with the last stable offset at its end", got)
+	}
+	if unmeasured, _ := errors.AsType[*kafkaread.UnmeasuredError](err); !errors.Is(unmeasured.Reason(tp("payments", 0)), kerr.UnknownTopicOrPartition) {
+		t.Errorf("got the error %v, want a reason for payments-0", err)
+	}
+}
+
+func TestConnectOpensAConnectionAndSendsNoRequest(t *testing.T) {
+	c, _, _ := cluster(t)
+	create(t, c, "orders", 1)
+	var sent sentRequests
+	cl, err := kafkaread.NewClient(kgo.SeedBrokers(c.ListenAddrs()...), kgo.WithHooks(&sent))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer cl.Close()
+	found, err := kafkaread.Topics(t.Context(), kadm.NewClient(cl), "orders")
+	if err != nil {
+		t.Fatal(err)
+	}
+	kafkaread.Connect(t.Context(), cl, kmsg.ListOffsets, found.Leaders)
+	want := []kmsg.Key{kmsg.ApiVersions, kmsg.Metadata, kmsg.ApiVersions}
+	if got := sent.keys(); !slices.Equal(got, want) {
+		t.Errorf("sent %v, want %v", got, want)
+	}
+	kafkaread.Starts(t.Context(), cl, tp("orders", 0))
+	if got := sent.keys(); !slices.Equal(got, append(want, kmsg.ListOffsets)) {
+		t.Errorf("sent %v, want ListOffsets on the open connection", got)
+	}
+}
+
+type sentRequests struct {
+	mu   sync.Mutex
+	sent []kmsg.Key
+}
+
+func (s *sentRequests) OnBrokerWrite(_ kgo.BrokerMetadata, key int16, _ int, _, _ time.Duration, _ error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.sent = append(s.sent, kmsg.Key(key))
+}
+
+func (s *sentRequests) keys() []kmsg.Key {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.sent)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -21,6 +22,7 @@ var ErrNoClusterID = errors.New("the brokers report no cluster id")
 type Cluster struct {
 	ClusterID string
 	Brokers   []int32 // their node ids, sorted
+	Leaders   []int32 // the brokers that lead a partition of Topics, sorted
 	// Topics holds every topic that was asked for, also those that do not exist
 	// or could not be read: see Topic.Err.
 	Topics map[string]Topic
@@ -81,6 +83,7 @@ func Topics(ctx context.Context, admin Admin, topics ...string) (Cluster, error)
 
 func clusterOf(meta kadm.Metadata) (Cluster, error) {
 	c := Cluster{ClusterID: meta.Cluster, Brokers: slices.Sorted(slices.Values(meta.Brokers.NodeIDs())), Topics: make(map[string]Topic, len(meta.Topics))}
+	leaders := map[int32]bool{}
 	for name, d := range meta.Topics {
 		t := Topic{Name: name, ID: offsetmap.TopicID(d.ID), Internal: d.IsInternal, Err: d.Err}
 		for p, pd := range d.Partitions {
@@ -89,6 +92,8 @@ func clusterOf(meta kadm.Metadata) (Cluster, error) {
 			// with a leader.
 			if pd.Leader < 0 || errors.Is(pd.Err, kerr.LeaderNotAvailable) {
 				t.Leaderless = append(t.Leaderless, p)
+			} else {
+				leaders[pd.Leader] = true
 			}
 		}
 		slices.Sort(t.Partitions)
@@ -98,7 +103,7 @@ func clusterOf(meta kadm.Metadata) (Cluster, error) {
 		}
 		c.Topics[name] = t
 	}
-	if c.ClusterID == "" {
+	if c.Leaders = slices.Sorted(maps.Keys(leaders)); c.ClusterID == "" {
 		return c, ErrNoClusterID
 	}
 	return c, nil
@@ -117,6 +122,7 @@ func oneByOne(ctx context.Context, admin Admin, topics []string) (Cluster, error
 			return Cluster{}, err
 		}
 		all.ClusterID, all.Brokers = c.ClusterID, c.Brokers
+		all.Leaders = slices.Compact(slices.Sorted(slices.Values(append(all.Leaders, c.Leaders...))))
 		all.Topics[name] = c.Topics[name]
 	}
 	if all.ClusterID == "" {

@@ -57,12 +57,12 @@ const (
 func Align(ctx context.Context, o Options, partitions []Unaligned) ([]Alignment, []error, error) {
 	a := aligner{Options: &o, pace: newPace(o.BytesPerSecond)}
 	for w, c := range []Cluster{sourceSide: o.Source, targetSide: o.Target} {
-		client, err := kgo.NewClient(append(a.pace.options(), c.Options...)...)
+		conn, err := c.connect(sideID(w), a.pace)
 		if err != nil {
-			return nil, nil, fmt.Errorf("%s client: %w", sideID(w), err)
+			return nil, nil, err
 		}
-		defer client.Close()
-		a.clusters[w], a.clients[w], a.fetchers[w] = c, client, kafkaread.NewFetcher(client)
+		defer conn.close()
+		a.clusters[w], a.clients[w], a.fetchers[w] = c, conn.Client, conn.Fetcher
 	}
 	found, errs := make([]Alignment, len(partitions)), make([]error, len(partitions))
 	parallel.Each(len(partitions), alignConcurrency, func(i int) { found[i], errs[i] = a.align(ctx, partitions[i]) })

@@ -51,11 +51,11 @@ func Count(ctx context.Context, c Cluster, spans []Span, bounds CountBounds) ([]
 	for _, s := range spans {
 		names = append(names, s.Topic)
 	}
-	side, err := openTail(reading, sourceSide, c, names)
+	side, err := openTail(reading, sourceSide, c, nil, names)
 	if err != nil {
 		return nil, err
 	}
-	defer side.client.Close()
+	defer side.conn.close()
 	out := make([]Counted, len(spans))
 	parallel.Each(len(spans), deliveredConcurrency, func(i int) { out[i] = side.count(reading, spans[i], bounds) })
 	return out, ctx.Err()

@@ -90,7 +90,7 @@ func Delivered(ctx context.Context, o DeliveredOptions) ([]Delivery, error) {
 		names[sourceSide], names[targetSide] = append(names[sourceSide], p.Source.Topic), append(names[targetSide], p.Target.Topic)
 	}
 	for w, c := range [2]Cluster{sourceSide: o.Source, targetSide: o.Target} {
-		if l.sides[w], err = openTail(bounded, sideID(w), c, names[w]); err != nil {
+		if l.sides[w], err = openTail(bounded, sideID(w), c, nil, names[w]); err != nil {
 			return nil, fmt.Errorf("%s: %w", sideID(w), err)
 		}
 	}
@@ -113,7 +113,7 @@ type tails struct {
 
 // tailSide is one cluster, read with explicit fetch requests.
 type tailSide struct {
-	client    *kgo.Client
+	conn      Connection
 	isolation kgo.IsolationLevel
 	fetcher   *kafkaread.Fetcher
 	ranges    map[offsetmap.TopicPartition]offsetmap.Range
@@ -123,12 +123,12 @@ type tailSide struct {
 func (l *tails) close() {
 	for _, s := range l.sides {
 		if s != nil {
-			s.client.Close()
+			s.conn.close()
 		}
 	}
 }
 
-func openTail(ctx context.Context, w sideID, c Cluster, names []string) (*tailSide, error) {
+func openTail(ctx context.Context, w sideID, c Cluster, p *pace, names []string) (*tailSide, error) {
 	names = topicNames(names)
 	s := &tailSide{isolation: isolation(c.Isolation)}
 	var err error
@@ -136,15 +136,16 @@ func openTail(ctx context.Context, w sideID, c Cluster, names []string) (*tailSi
 		return nil, err
 	}
 	// A partition whose offsets could not be read has no bounds, and is not checked.
-	s.ranges, err = kafkaread.Ranges(ctx, c.Admin, names...)
+	s.ranges, err = c.measure(ctx, names)
 	if len(s.ranges) == 0 && err != nil {
 		return nil, err
 	}
-	if s.client, err = kgo.NewClient(append(append([]kgo.Opt{}, c.Options...), kgo.ConsumeTopics())...); err != nil {
+	if s.conn, err = c.connect(w, p); err != nil {
 		return nil, err
 	}
-	s.fetcher = kafkaread.NewFetcher(s.client)
-	s.fetcher.Prepare(ctx, names...)
+	if s.fetcher = s.conn.Fetcher; s.conn.own {
+		s.fetcher.Prepare(ctx, names...)
+	}
 	return s, nil
 }
 

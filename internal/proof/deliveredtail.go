@@ -171,7 +171,7 @@ func (t *tail) since(ctx context.Context, w sideID, tp offsetmap.TopicPartition,
 	if t.stamps == Stamped || t.oldest < 1 || len(t.sought) == 0 {
 		return begin, nil
 	}
-	first, err := kafkaread.FirstSince(ctx, s.client, tp, t.oldest-1)
+	first, err := kafkaread.FirstSince(ctx, s.conn.Client, tp, t.oldest-1)
 	if err != nil {
 		return begin, err
 	}

@@ -39,6 +39,13 @@ type Cluster struct {
 	// Topics holds the topic configs that the caller already knows. Admin describes the
 	// other topics, which needs the DescribeConfigs ACL.
 	Topics map[string]Topic
+
+	// Connection, if set, reads the records instead of a new client, unless BytesPerSecond is set.
+	Connection Connection
+
+	// Ranges, if set, replaces a run's first measurement of the logs. The caller has measured
+	// every partition of the run, and the target before the source.
+	Ranges map[offsetmap.TopicPartition]offsetmap.Range
 }
 
 // Topic holds the topic settings that the comparison depends on.

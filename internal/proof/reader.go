@@ -3,7 +3,6 @@ package proof
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -16,7 +15,7 @@ import (
 
 // reader reads one side of all partitions with one client.
 type reader struct {
-	client  *kgo.Client
+	conn    Connection
 	fetcher *kafkaread.Fetcher
 	stream  *kafkaread.Stream
 }
@@ -33,13 +32,9 @@ const (
 
 func (r *runner) newReader(w sideID) (*reader, error) {
 	c := r.cluster(w)
-	client, err := kgo.NewClient(slices.Concat(c.Options, []kgo.Opt{kgo.ConsumeTopics()}, r.pace.options())...)
-	if err == nil && client.OptValue(kgo.ConsumerGroup) != "" {
-		client.Close()
-		err = errors.New("the options name a consumer group, but a proof joins none")
-	}
+	conn, err := c.connect(w, r.pace)
 	if err != nil {
-		return nil, fmt.Errorf("%s client: %w", w, err)
+		return nil, err
 	}
 	o := kafkaread.Streaming{
 		Isolation: isolation(c.Isolation), Records: fetchRecords, Poll: min(r.Interval/pollsPerInterval, slowestPoll),
@@ -52,8 +47,7 @@ func (r *runner) newReader(w sideID) (*reader, error) {
 	if r.pace != nil {
 		o.Wait = r.pace.wait
 	}
-	fetcher := kafkaread.NewFetcher(client)
-	return &reader{client: client, fetcher: fetcher, stream: fetcher.Stream(o)}, nil
+	return &reader{conn: conn, fetcher: conn.Fetcher, stream: conn.Fetcher.Stream(o)}, nil
 }
 
 func isolation(i offsetmap.Isolation) kgo.IsolationLevel {

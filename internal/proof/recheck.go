@@ -422,7 +422,7 @@ func (l brokerLogs) scan(ctx context.Context, w sideID, from, to int64, fn func(
 }
 
 func (l brokerLogs) since(ctx context.Context, timestamp int64) (int64, bool, error) {
-	first, err := kafkaread.FirstSince(ctx, l.readers[sourceSide].client, l.p.Source, timestamp)
+	first, err := kafkaread.FirstSince(ctx, l.readers[sourceSide].conn.Client, l.p.Source, timestamp)
 	offset, found := first.Value()
 	return offset, found, err
 }

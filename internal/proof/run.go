@@ -91,11 +91,11 @@ type runner struct {
 	rounds
 }
 
-func (r *runner) cluster(w sideID) Cluster {
+func (r *runner) cluster(w sideID) *Cluster {
 	if w == sourceSide {
-		return r.Source
+		return &r.Source
 	}
-	return r.Target
+	return &r.Target
 }
 
 // prepare reads the log offsets, describes the topics and creates the clients. The timestamps of the
@@ -108,10 +108,10 @@ func prepare(ctx context.Context, o *Options, untimed map[offsetmap.TopicPartiti
 	var unmeasured [2]error
 	for _, w := range []sideID{targetSide, sourceSide} {
 		var err error
-		if policies[w], err = describe(ctx, w, r.cluster(w), r.topics[w]); err != nil {
+		if policies[w], err = describe(ctx, w, *r.cluster(w), r.topics[w]); err != nil {
 			return nil, err
 		}
-		r.ranges[w], unmeasured[w] = kafkaread.Ranges(ctx, r.cluster(w).Admin, r.topics[w]...)
+		r.ranges[w], unmeasured[w] = r.cluster(w).measure(ctx, r.topics[w])
 		if unmeasured[w] != nil && len(r.ranges[w]) == 0 {
 			return nil, fmt.Errorf("%s log ends: %w", w, unmeasured[w])
 		}
@@ -162,7 +162,7 @@ func (r *runner) addUntimed(partitions map[offsetmap.TopicPartition]bool) (some 
 func (r *runner) close() {
 	for _, reader := range r.readers {
 		if reader != nil {
-			reader.client.Close()
+			reader.conn.close()
 		}
 	}
 }

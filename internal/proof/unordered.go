@@ -48,11 +48,10 @@ func RunUnordered(ctx context.Context, o Options, groups []Group) (Report, error
 	}
 	defer u.entries.close()
 	for w, c := range u.clusters {
-		c.Options = slices.Concat(c.Options, u.pace.options())
-		if u.sides[w], err = openTail(ctx, sideID(w), c, u.topics(sideID(w))); err != nil {
+		if u.sides[w], err = openTail(ctx, sideID(w), c, u.pace, u.topics(sideID(w))); err != nil {
 			break
 		}
-		defer u.sides[w].client.Close()
+		defer u.sides[w].conn.close()
 	}
 	if err == nil {
 		err = u.run(ctx)
@@ -216,7 +215,7 @@ func (u *unordered) run(ctx context.Context) error {
 
 // measure sets the offsets between which this round reads the logs of one side.
 func (u *unordered) measure(ctx context.Context, w sideID) {
-	ranges, err := kafkaread.Ranges(ctx, u.clusters[w].Admin, u.topics(w)...)
+	ranges, err := u.clusters[w].measure(ctx, u.topics(w))
 	if ctx.Err() != nil {
 		return
 	}

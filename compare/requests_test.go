@@ -1,0 +1,92 @@
+package compare_test
+
+import (
+	"errors"
+	"maps"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/flinkmm2/flinkmm2/compare"
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
+)
+
+// startInBubble is like start, for a test whose clock advances only while every goroutine waits.
+func startInBubble(t *testing.T, partitions int32) *cluster {
+	t.Helper()
+	network := new(kfake.VirtualNetwork)
+	broker, err := fakekafka.NewCluster(kfake.NumBrokers(1), kfake.ListenFn(network.Listen), kfake.SeedTopics(partitions, "orders"))
+	check(t, err)
+	t.Cleanup(broker.Close)
+	c := &cluster{t: t, broker: broker, options: []kgo.Opt{kgo.SeedBrokers(broker.ListenAddrs()...), kgo.Dialer(network.DialContext)}}
+	c.client, err = kgo.NewClient(append([]kgo.Opt{kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DisableClientMetrics()}, c.options...)...)
+	check(t, err)
+	t.Cleanup(c.client.Close)
+	return c
+}
+
+// countRequests returns a function that counts the requests since then, except those for records
+// and for offsets by timestamp.
+func (c *cluster) countRequests() func() map[string]int {
+	var mu sync.Mutex
+	counts := map[string]int{}
+	c.broker.Control(func(req kmsg.Request) (kmsg.Response, error, bool) {
+		c.broker.KeepControl()
+		mu.Lock()
+		defer mu.Unlock()
+		list, lists := req.(*kmsg.ListOffsetsRequest)
+		if req.Key() != int16(kmsg.Fetch) && (!lists || list.Topics[0].Partitions[0].Timestamp < 0) {
+			counts[kmsg.NameForKey(req.Key())]++
+		}
+		return nil, nil, false
+	})
+	return func() map[string]int {
+		mu.Lock()
+		defer mu.Unlock()
+		return maps.Clone(counts)
+	}
+}
+
+// Over a distant link, each request and each connection costs round trips.
+func TestRunAsksEachClusterOnlyOnce(t *testing.T) {
+	t.Parallel()
+	for _, ignore := range []compare.Ignore{0, compare.IgnorePartition} {
+		synctest.Test(t, func(t *testing.T) {
+			source, target := startInBubble(t, 12).write(spread(orders(0, 120), 12)), startInBubble(t, 12).write(spread(orders(0, 120), 12))
+			synctest.Wait()
+			counters := map[string]func() map[string]int{"source": source.countRequests(), "target": target.countRequests()}
+			o, began := options(source, target), time.Now()
+			o.Ignore = ignore
+			_, err := o.Select(t.Context(), compare.Selection{})
+			check(t, err)
+			run(t, o, compare.Proven)
+			if waited := time.Since(began); waited >= time.Second {
+				t.Errorf("ignoring %q: the comparison of a complete copy slept for %s", ignore, waited)
+			}
+			// Each of the two clients connects to the seed and to the leader.
+			want := map[string]int{"ApiVersions": 4, "Metadata": 2, "DescribeConfigs": 1, "ListOffsets": 3}
+			for side, count := range counters {
+				if got := count(); !maps.Equal(got, want) {
+					t.Errorf("ignoring %q: the %s got the requests %v, want %v", ignore, side, got, want)
+				}
+			}
+		})
+	}
+}
+
+func TestRunNamesTheClusterThatDoesNotAnswer(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		source, target := startInBubble(t, 1), startInBubble(t, 1)
+		target.broker.Close()
+		r, err := compare.Run(t.Context(), options(source, target))
+		if failed, ok := errors.AsType[*compare.ClusterError](err); r != nil || !ok || failed.Side != "target" {
+			t.Errorf("got %v and %v, want only a ClusterError of the target", r, err)
+		}
+	})
+}
