@@ -43,14 +43,14 @@ func (c *cluster) beginTransaction(id string, records []kgo.Record) (commit func
 	}
 }
 
-// whenAwaited calls fn, in its own goroutine, when a comparison reads the last stable offsets a second
-// time. The returned function waits for fn.
+// whenAwaited calls fn, in its own goroutine, when a comparison reads the last stable offsets a third
+// time. The survey reads them twice if a transaction is open. The returned function waits for fn.
 func (c *cluster) whenAwaited(fn func()) (wait func()) {
 	var done sync.WaitGroup
 	readings := 0
 	c.broker.ControlKey(int16(kmsg.ListOffsets), func(req kmsg.Request) (kmsg.Response, error, bool) {
 		if req.(*kmsg.ListOffsetsRequest).IsolationLevel == 1 {
-			if readings++; readings == 2 {
+			if readings++; readings == 3 {
 				done.Go(fn)
 			}
 		}
