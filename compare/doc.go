@@ -21,7 +21,8 @@
 // target; otherwise it is pending, and the result is not proven. The result is also not
 // proven if retention may have removed a record's copy.
 //
-// If either topic is compacted, the latest value of each key is compared instead. With
+// If the source is compacted, the latest value of each key is compared instead. A compacted target
+// of another source is compared in that way only with [Options.LatestValues]. With
 // [IgnorePartition], the records of a whole topic are compared, and their order is not. Both
 // methods keep digests in temporary files, and read everything again in each run.
 //

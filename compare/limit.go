@@ -28,6 +28,9 @@ const (
 	LimitIgnored = proof.LimitIgnored
 	// LimitLatestValues means that only the latest value of each key was compared.
 	LimitLatestValues = proof.LimitLatestValues
+	// LimitCompactedTarget means that the target is compacted and the source is not, so the target
+	// keeps only the latest record of each key.
+	LimitCompactedTarget = proof.LimitCompactedTarget
 	// LimitAnyOrder means that the order of the records was not compared.
 	LimitAnyOrder = proof.LimitAnyOrder
 	// LimitResumed means that Count records were not read, because an earlier run has compared them.

@@ -41,6 +41,10 @@ type Options struct {
 	// OtherWriters says that other producers also write to the target topics. A record that
 	// resembles the expected one then counts as altered only once a later copy has arrived.
 	OtherWriters bool
+	// LatestValues accepts a compacted target of a source that is not compacted: it needs only the
+	// latest value of each key. By default, such a target must have every record, and is not proven
+	// once compaction has removed one. A compacted source is always compared by its latest values.
+	LatestValues bool
 	// Wait is how long to wait for a lagging copy that makes no progress, and for an open
 	// transaction on the source. The default is 30 seconds. The context limits the total time.
 	Wait time.Duration

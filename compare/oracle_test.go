@@ -51,7 +51,7 @@ func checkVerdicts(t *testing.T, setup simcopy.Setup, random *rand.Rand) {
 	}
 
 	o := options(source, target)
-	o.OtherWriters, o.Wait = setup.SecondWriter, 3*time.Second
+	o.OtherWriters, o.LatestValues, o.Wait = setup.SecondWriter, true, 3*time.Second
 	r, err := compare.Run(t.Context(), o)
 	if r == nil {
 		t.Fatal(err)

@@ -114,7 +114,7 @@ func (r *round) list(topic string) error {
 		r.target.engine.Topics[target] = settings
 	}
 	switch {
-	case (settings.Compacted || r.source.engine.Topics[topic].Compacted) && r.Ignore&IgnoreKey == 0:
+	case (r.source.engine.Topics[topic].Compacted || settings.Compacted && r.LatestValues) && r.Ignore&IgnoreKey == 0:
 		p.Method = LatestValue
 	case r.Ignore&IgnorePartition != 0:
 		p.Method = AnyPartition
@@ -245,7 +245,20 @@ func (r *round) engineOptions(sources []offsetmap.TopicPartition) proof.Options 
 func (r *round) take(found proof.Report) {
 	for _, p := range found.Partitions {
 		r.results[p.Source].take(p)
+		r.results[p.Source].excuseCleanedStart(p)
 	}
+}
+
+// excuseCleanedStart withdraws the faults of a compacted target that lacks its first records. The
+// comparison began at the first copy that is left, so it has not seen what the cleaner removed.
+func (p *Partition) excuseCleanedStart(found proof.PartitionReport) {
+	mismatch := Limit{Kind: LimitCompactedTarget}
+	if p.Outcome != Failed || found.First.Fault != proof.TooLate || offsetOf(found.TargetEnd) == 0 || !slices.Contains(p.Limits, mismatch) {
+		return
+	}
+	p.Unprovable += p.Missing + p.Altered
+	p.Outcome, p.Missing, p.Altered, p.Reordered, p.Faults, p.missing = NotProven, 0, 0, 0, nil, nil
+	p.Reason = fmt.Sprintf("%s, so the target keeps only the latest record of each key: compaction may have removed its first records", mismatch)
 }
 
 // saved returns the place of a partition's progress in the checkpoint.

@@ -330,7 +330,7 @@ func checkGrowthSince(f acceptanceFacts, p *Proof, j *evaluation) {
 	var grown english.ListBuilder
 	checked := 0
 	for _, one := range p.Partitions {
-		if one.Added || one.TargetGaps || waivesWriters(f.plan, shared, one) {
+		if one.Added || one.TargetGaps || one.byLatestValues() || waivesWriters(f.plan, shared, one) {
 			continue
 		}
 		checked++

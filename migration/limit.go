@@ -23,6 +23,9 @@ const (
 	LimitIgnored = proof.LimitIgnored
 	// LimitLatestValues means that only the latest value of each key was compared.
 	LimitLatestValues = proof.LimitLatestValues
+	// LimitCompactedTarget means that the target is compacted and the source is not, so the target
+	// keeps only the latest record of each key.
+	LimitCompactedTarget = proof.LimitCompactedTarget
 	// LimitResumed means that Count records were not read, because an earlier watch has compared them.
 	LimitResumed = proof.LimitResumed
 	// LimitUnchecked means that a topic that was recreated after an earlier watch or round would go

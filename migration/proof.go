@@ -254,13 +254,23 @@ func (c ProofCounts) plus(o ProofCounts) ProofCounts { return countsOf(c.engine(
 
 // sharedTargets returns the target topics whose other writers the plan waives.
 func sharedTargets(plan *offsetmap.Plan) map[string]bool {
-	shared := map[string]bool{}
+	return waivedScopes(plan, "target/other-writers")
+}
+
+// waivedScopes returns the scopes in which the plan waives a check.
+func waivedScopes(plan *offsetmap.Plan, check string) map[string]bool {
+	scopes := map[string]bool{}
 	for _, a := range plan.Body.Acceptances {
-		if a.Check == "target/other-writers" {
-			shared[a.Scope] = true
+		if a.Check == check {
+			scopes[a.Scope] = true
 		}
 	}
-	return shared
+	return scopes
+}
+
+// byLatestValues reports whether only the latest values were compared, so that the counts may be keys.
+func (p PartitionProof) byLatestValues() bool {
+	return slices.Contains(p.Limits, Limit{Kind: LimitLatestValues})
 }
 
 // waivesWriters reports whether the plan allows other producers in a partition. shared is the result

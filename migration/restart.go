@@ -48,13 +48,15 @@ type MarkedPartition struct {
 	Copied   int64                  `json:"copied"`
 	Repeated int64                  `json:"repeated"`        // duplicates before the mark
 	Added    bool                   `json:"added,omitempty"` // the plan does not have the partition
+	// End is the source offset up to which the partition was proven. It is zero in marks of earlier versions.
+	End int64 `json:"end,omitempty"`
 }
 
 // A RestartProof is the part of a [Proof] that covers a restart of the workers.
 type RestartProof struct {
 	MarkedAt offsetmap.Time `json:"markedAt"`
 	// Copied counts the records copied since the mark, and Repeated the duplicates since
-	// the mark.
+	// the mark. For a partition that was compared by its latest values, Copied counts offsets.
 	Copied   int64 `json:"copied"`
 	Repeated int64 `json:"repeated"`
 	// Allowed is the most duplicates that one restart can cause: the number of source
@@ -100,7 +102,8 @@ func (m *Migration) MarkRestart(ctx context.Context, plan *offsetmap.Plan, o Wat
 		Plan: plan.Digest, Connector: plan.Body.Connector.Name, Tasks: tasks,
 	}
 	for _, one := range p.Partitions {
-		mark.Partitions = append(mark.Partitions, MarkedPartition{one.TopicPartition, stored[one.TopicPartition], one.Copied, one.Repeated, one.Added})
+		end, _ := one.End.Value()
+		mark.Partitions = append(mark.Partitions, MarkedPartition{one.TopicPartition, stored[one.TopicPartition], one.Copied, one.Repeated, one.Added, end})
 	}
 	return mark, p, nil
 }
@@ -184,8 +187,14 @@ func (r *RestartMark) compareWith(p *Proof) (lacks []string) {
 		}
 		allowed, _ := one.End.Sub(from)
 		allowed = max(0, allowed)
-		repeated := one.Repeated - was.Repeated
-		out.Copied, out.Repeated, out.Allowed = out.Copied+one.Copied-was.Copied, out.Repeated+repeated, out.Allowed+allowed
+		copied, repeated := one.Copied-was.Copied, one.Repeated-was.Repeated
+		if end, _ := one.End.Value(); one.byLatestValues() { // the number of keys does not show progress
+			copied, repeated = max(0, copied), max(0, repeated)
+			if was.End > 0 {
+				copied = end - was.End
+			}
+		}
+		out.Copied, out.Repeated, out.Allowed = out.Copied+copied, out.Repeated+repeated, out.Allowed+allowed
 		if repeated > allowed {
 			lacks = append(lacks, fmt.Sprintf("%s: %s since the last check before the restart (up to %d expected from one restart): the task did not resume from Connect's offset, or was restarted more than once", one.TopicPartition, english.Count(repeated, "duplicate"), allowed))
 		}

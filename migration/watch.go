@@ -73,6 +73,10 @@ const defaultWatchTimeout = 10 * time.Minute
 // They fail the proof only if they exceed the plan's attested maxDuplicates, or the
 // number that [Migration.AcknowledgeDuplicates] has accepted since.
 //
+// Once compaction has changed a compacted topic, only the latest value of each key is compared, and
+// the partition has [LimitLatestValues]. A compacted target of a source that is not compacted is
+// compared in that way only if the plan waives the check target/cleanup-policy.
+//
 // Watch also compares every partition that was added to the plan's topics and every
 // topic that the connector has begun to select, even during the comparison. They are compared
 // from offset 0 on both clusters, or from the log start if the partition is older than the
@@ -477,7 +481,7 @@ func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([
 	if err != nil && !errors.As(err, &unmeasured) {
 		return nil, err
 	}
-	shared := sharedTargets(w.plan)
+	shared, compacted := sharedTargets(w.plan), waivedScopes(w.plan, "target/cleanup-policy")
 	var moved []offsetmap.Finding
 	out := make([]proof.Partition, 0, len(partitions))
 	for _, p := range partitions {
@@ -504,6 +508,7 @@ func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([
 		}
 		out = append(out, proof.Partition{
 			Source: p.TopicPartition, Next: p.Next, End: end, Target: p.target(), TargetEnd: targetEnd, OtherWriters: shared[p.TargetTopic],
+			LatestValues: compacted[p.TargetTopic],
 			FromLogStart: p.Old && rg.Start.Compare(firstOffset()) > 0, Hidden: proof.HiddenIn(rg, w.plan.Body.Isolation),
 		})
 	}

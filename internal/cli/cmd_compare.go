@@ -33,6 +33,7 @@ type compareFlags struct {
 	since, isolation string
 	ignore           []string
 	otherWriters     bool
+	latestValues     bool
 	equalJSON        bool
 	wait, within     time.Duration
 	resume, export   string
@@ -43,7 +44,7 @@ func (a *app) compareCommand() *cobra.Command {
 	cmd := a.step("compare", "Compare topics with their copies record by record, whatever made the copy",
 		`compare verifies that the target has every record of the source topics, unaltered and in
 order, up to the source's current end offsets. It finds the start of the copy by content,
-so the offsets may differ. Compacted topics are compared by the latest value of each key.
+so the offsets may differ. A compacted source is compared by the latest value of each key.
 
 It needs no migration file, and writes nothing to the clusters. It exits with status 0 only
 if everything is proven, 7 if records are missing, altered or reordered, and 8 if it could
@@ -70,6 +71,7 @@ The connector's Kafka credentials are never used.`, "", nil)
 	flags.BoolVar(&f.equalJSON, "equal-json", false, "compare JSON values regardless of white space, escapes, the order of members and the notation of numbers")
 	flags.StringVar(&f.isolation, "isolation", "", "the replicator's isolation.level: read_uncommitted also requires aborted records (default the connector's, or read_committed)")
 	flags.BoolVar(&f.otherWriters, "other-writers", false, "other producers also write to the target topics")
+	flags.BoolVar(&f.latestValues, "latest-values", false, "accept a compacted target of a source that is not compacted: compare only the latest value of each key")
 	flags.DurationVar(&f.wait, "wait", 30*time.Second, "how long to wait for a lagging copy that makes no progress, and for an open transaction on the source")
 	flags.DurationVar(&f.within, "within", 0, "the time limit of the comparison (default no limit)")
 	flags.StringVar(&f.resume, "resume", "", "save progress in this file, and continue from it if it exists")
@@ -114,7 +116,7 @@ func (f *compareFlags) options(changed func(flag string) bool, now time.Time) (o
 		return o, err
 	}
 	o = compare.Options{
-		OtherWriters: f.otherWriters, EqualJSON: f.equalJSON, Wait: f.wait, Shard: shard.Index, Shards: shard.Of,
+		OtherWriters: f.otherWriters, LatestValues: f.latestValues, EqualJSON: f.equalJSON, Wait: f.wait, Shard: shard.Index, Shards: shard.Of,
 		Checkpoint: f.resume, BytesPerSecond: f.follow.bytesPerSecond,
 	}
 	for _, part := range f.ignore {
@@ -201,10 +203,17 @@ func (a *app) compare(ctx context.Context, f *compareFlags, o compare.Options) e
 	switch {
 	case r.Outcome == compare.Empty && errors.Is(verdict, compare.ErrNotProven) && ctx.Err() == nil:
 		return verdictError{verdict, "check --source and the topics, or give an earlier --since"}
+	case r.Outcome == compare.NotProven && !o.LatestValues && slices.ContainsFunc(r.Partitions, lostToCompaction):
+		return verdictError{verdict, "if the target is meant to keep only the latest value of each key, add --latest-values; otherwise give it the source's cleanup.policy, and copy the topic again"}
 	case r.Outcome == compare.Failed:
 		return verdictError{verdict, differsHint(r, f.export != "")}
 	}
 	return verdict
+}
+
+// lostToCompaction reports whether a compacted target lacks records of a source that is not compacted.
+func lostToCompaction(p compare.Partition) bool {
+	return p.Unprovable > 0 && p.Ignored&compare.IgnoreKey == 0 && slices.Contains(p.Limits, compare.Limit{Kind: compare.LimitCompactedTarget})
 }
 
 func invalidAsUsage(err error) error {

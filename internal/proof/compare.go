@@ -68,7 +68,6 @@ import (
 // Each search reads the rest of the source. The number of searches is logarithmic in
 // the number of consecutive target records that match no source record.
 type Comparer struct {
-	compacted    bool
 	otherWriters bool
 	maxExamples  int
 	window       extent
@@ -138,13 +137,6 @@ type firstRecord struct {
 // A CompareOption configures a [Comparer].
 type CompareOption func(*Comparer)
 
-// WithCompaction declares that the source or target may be compacted. An absent record
-// is then unprovable instead of missing if it is a tombstone, or if a later source
-// record has its key.
-//
-// By default neither is compacted.
-func WithCompaction() CompareOption { return func(c *Comparer) { c.compacted = true } }
-
 // WithOtherWriters declares that other producers also write to the target. A record that
 // resembles the expected one then counts as altered only after a later record arrives.
 // Without timestamps, even an equal record may be another producer's.
@@ -178,9 +170,6 @@ func NewComparer(opts ...CompareOption) *Comparer {
 	}
 	c.examples = examples{most: c.maxExamples, named: map[Fault][]Example{}}
 	c.gaps = newGaps(c.window.before + c.window.ahead)
-	if c.compacted {
-		c.gaps.byKey = map[uint64]int32{}
-	}
 	return c
 }
 
@@ -323,7 +312,6 @@ func (c *Comparer) placed(t Print) bool {
 	} else if !settled {
 		return false // it may equal the next source record
 	}
-	c.open.extras = c.compacted
 	c.restoreRepeats()
 	if id, found := c.gaps.lowest(t.sum); found {
 		c.matchLate(id, t)
@@ -414,16 +402,7 @@ func (c *Comparer) moveHead(to int) {
 
 // take notes that the target has the next source record.
 func (c *Comparer) take(position int) {
-	c.cover(position)
 	c.set(position, open, copied)
-}
-
-// cover notes that a source record follows the skipped ones, so compaction may have removed
-// those with its key. It is called for every record, in order.
-func (c *Comparer) cover(position int) {
-	if c.compacted && c.gaps.live > 0 {
-		c.gaps.cover(c.src.parts.at(position).key)
-	}
 }
 
 // set changes the state of a source record.

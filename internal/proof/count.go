@@ -51,7 +51,7 @@ func Count(ctx context.Context, c Cluster, spans []Span, bounds CountBounds) ([]
 	for _, s := range spans {
 		names = append(names, s.Topic)
 	}
-	side, err := openTail(reading, sourceSide, c, nil, names)
+	side, err := openTail(reading, sourceSide, c, names)
 	if err != nil {
 		return nil, err
 	}

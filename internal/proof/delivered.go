@@ -90,7 +90,7 @@ func Delivered(ctx context.Context, o DeliveredOptions) ([]Delivery, error) {
 		names[sourceSide], names[targetSide] = append(names[sourceSide], p.Source.Topic), append(names[targetSide], p.Target.Topic)
 	}
 	for w, c := range [2]Cluster{sourceSide: o.Source, targetSide: o.Target} {
-		if l.sides[w], err = openTail(bounded, sideID(w), c, nil, names[w]); err != nil {
+		if l.sides[w], err = openTail(bounded, sideID(w), c, names[w]); err != nil {
 			return nil, fmt.Errorf("%s: %w", sideID(w), err)
 		}
 	}
@@ -128,7 +128,7 @@ func (l *tails) close() {
 	}
 }
 
-func openTail(ctx context.Context, w sideID, c Cluster, p *pace, names []string) (*tailSide, error) {
+func openTail(ctx context.Context, w sideID, c Cluster, names []string) (*tailSide, error) {
 	names = topicNames(names)
 	s := &tailSide{isolation: isolation(c.Isolation)}
 	var err error
@@ -140,7 +140,7 @@ func openTail(ctx context.Context, w sideID, c Cluster, p *pace, names []string)
 	if len(s.ranges) == 0 && err != nil {
 		return nil, err
 	}
-	if s.conn, err = c.connect(w, p); err != nil {
+	if s.conn, err = c.connect(w, nil); err != nil {
 		return nil, err
 	}
 	if s.fetcher = s.conn.Fetcher; s.conn.own {

@@ -25,7 +25,8 @@
 // partition is not proven.
 //
 // A record that retention or compaction may have removed, on either side, is unprovable.
-// It is never reported as missing, and its partition is never reported as proven.
+// It is never reported as missing, and its partition is never reported as proven. The exception
+// is a compacted source, whose copy needs only the latest record of each key.
 //
 // # What is readable
 //
@@ -63,23 +64,22 @@
 // Then m <= missing <= m + older + repeated. If all source records differ and none is
 // older, missing = m. A window therefore never hides a loss. If identical records are
 // further apart than the window, a replay can look like a fault; the recheck detects this,
-// and the partition is unprovable. Under compaction, a skipped record that does not fit
-// in the window is unprovable, because the record that replaced it may still arrive.
+// and the partition is unprovable.
 //
 // # Compacted topics
 //
-// The target can hold copies of records that compaction has since removed from the
-// source, and such a copy can equal a later record. Once the source has a compacted
-// offset, a later record on the target therefore shows no loss: the comparison waits
-// for the next expected record. Duplicates are then distinguished from copies of removed
-// records by their number; see duplicatesAfterCompaction. Once the target has a compacted
-// offset, every record that it lacks is unprovable.
+// A compacted partition is compared in order for as long as the two logs have a common order. Once
+// the target was cleaned, or has copies of what the source has lost, the latest value of each key
+// decides, and the report has [LimitLatestValues]. Both logs are then read again in each round. A
+// compacted target of a source that is not compacted needs [Partition.LatestValues] for that;
+// otherwise every record that it lacks is unprovable. If a partition is proven in order and has
+// additional records, its latest values must agree too.
 //
-// If the target has exactly one extra record for each offset removed from the source, the copy
-// counts as correct. With any other number, every possible duplicate is counted as a duplicate.
-//
-// If the target holds anything but the source's sequence, a recheck also compares the
-// latest value of every key. The partition is proven only if they all agree.
+// The target can hold copies of records that compaction has since removed from the source, and such
+// a copy can equal a later record. Duplicates are then told from those copies by their number. If
+// the target has exactly one additional record for each offset removed from the source, the copy
+// counts as correct. With any other number, every possible duplicate is counted. Duplicates that
+// the target's cleaner has removed cannot be counted.
 //
 // # Without order
 //

@@ -22,7 +22,6 @@ type gaps struct {
 	newest int32
 	live   int
 	bySum  map[sum]span
-	byKey  map[uint64]int32 // only under compaction: the one that no later record covers
 }
 
 // span is the first and the last of the gaps with equal sums.
@@ -35,7 +34,6 @@ type skippedRecord struct {
 	position  int
 	offset    int64
 	state     state
-	covered   bool // a later record has its key, so compaction may have removed it
 	prev      int32
 	next      int32
 	nextEqual int32
@@ -79,9 +77,6 @@ func (g *gaps) add(p skippedRecord) int32 {
 		equal = span{id, id}
 	}
 	g.bySum[p.sum] = equal
-	if g.byKey != nil && p.parts.key != null {
-		g.byKey[p.parts.key] = id
-	}
 	g.live++
 	return id
 }
@@ -113,18 +108,7 @@ func (g *gaps) remove(id int32) {
 	} else {
 		delete(g.bySum, p.sum)
 	}
-	if open, some := g.byKey[p.parts.key]; some && open == id {
-		delete(g.byKey, p.parts.key)
-	}
 	p.state = copied
 	g.unused = append(g.unused, id)
 	g.live--
-}
-
-// cover says that a source record with the key follows every gap so far.
-func (g *gaps) cover(key uint64) {
-	if id, some := g.byKey[key]; some {
-		g.at(id).covered = true
-		delete(g.byKey, key)
-	}
 }

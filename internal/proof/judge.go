@@ -123,7 +123,7 @@ func (p *partition) progressState() progressState {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.decided {
-		return progressState{p.report.Counts, p.report.Lag, p.report.Unread, p.source.position, true}
+		return progressState{p.report.Counts, p.report.Lag, p.report.Unread, p.source.position, !p.moving || !p.latest.only}
 	}
 	return progressState{p.cmp.Counts(), int64(p.cmp.Ahead()), p.unreadOffsets(), min(p.source.position, max(p.end, p.next)), false}
 }
@@ -143,9 +143,13 @@ func (p *partition) decide(o *Options) {
 	p.noteMark()
 	p.lastShift = p.shift()
 	moved := p.cmp.Moved()
+	p.latest.only = p.hasNoCommonOrder()
 	p.report = p.reportOf(o, p.cmp.Result(), moved)
 	if p.report.Counts.Missing > 0 {
 		p.report.Missing = p.cmp.missing
+	}
+	if p.latest.only {
+		p.discardOrderedResult()
 	}
 	p.decided = true
 	p.cmp = nil // frees what was remembered
@@ -158,7 +162,7 @@ func (p *partition) decide(o *Options) {
 func (p *partition) currentReport(o *Options) PartitionReport {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.decided {
+	if p.leaveOrder(o); p.decided {
 		return p.report
 	}
 	p.takeReached()
@@ -166,14 +170,8 @@ func (p *partition) currentReport(o *Options) PartitionReport {
 }
 
 func (p *partition) reportOf(o *Options, r Result, moved bool) PartitionReport {
-	if p.source.compacted && p.cmp.removed > 0 && !p.OtherWriters {
-		r.Repeated, r.Foreign = duplicatesAfterCompaction(r.Repeated, r.Foreign, p.cmp.removed)
-	}
 	if p.onlyAmbiguous() {
 		r = r.withoutFaults()
-	}
-	if l := p.rechecks.latest; l.differing > 0 && p.latestIsCurrent() && !p.OtherWriters && r.Waits.IsNone() {
-		r.Waits = place(l.first)
 	}
 	report := PartitionReport{
 		Source: p.Source, Target: p.Target, Next: p.Next, End: p.End, TargetEnd: p.TargetEnd,
@@ -189,18 +187,6 @@ func (p *partition) reportOf(o *Options, r Result, moved bool) PartitionReport {
 		report.Reason = "the target does not begin with the first record that the source still has, so records may have expired after the copying began"
 	}
 	return report
-}
-
-// duplicatesAfterCompaction divides the additional target records into duplicates and copies
-// of records that compaction removed from the source. Content cannot tell them apart, so
-// their number decides: a faultless copy has exactly one for each removed offset. With any
-// other number, every record that may be a duplicate counts as one.
-func duplicatesAfterCompaction(repeated, foreign, removed int64) (duplicates, copies int64) {
-	additional := repeated + foreign
-	if additional != removed {
-		duplicates = max(repeated, additional-removed)
-	}
-	return duplicates, additional - duplicates
 }
 
 // onlyAmbiguous reports whether every fault may be due to equal records that are further
@@ -224,7 +210,6 @@ func (r Result) withoutFaults() Result {
 func (p *partition) verdict(o *Options, c Counts, moved bool) (PartitionOutcome, string) {
 	stable, knownStable := p.targetRange.Stable.Value()
 	end, knownEnd := p.targetRange.End.Value()
-	latest := p.rechecks.latest
 	switch {
 	case c.Faults() > 0:
 		return PartitionFailed, c.faults() + p.beyondWindow(c)
@@ -242,12 +227,6 @@ func (p *partition) verdict(o *Options, c Counts, moved bool) (PartitionOutcome,
 			none = ", and no record of this partition has arrived"
 		}
 		return PartitionPending, fmt.Sprintf("%s not on the target yet%s%s%s", english.Phrase(c.Pending, "record is", "records are"), none+p.unsure(c), p.unread(), p.errors())
-	case latest.differing > 0:
-		return PartitionPending, fmt.Sprintf("the latest value of %s differs between source and target; the first is the key of source offset %d%s", english.Count(latest.differing, "key"), latest.first, p.errors())
-	case latest.orphans > 0:
-		return PartitionUnprovable, english.Phrase(latest.orphans,
-			"key has a value on the target and no record left on the compacted source: a tombstone was not copied, or another writer wrote it",
-			"keys have a value on the target and no record left on the compacted source: a tombstone was not copied, or another writer wrote them")
 	case p.cmp.needsRecheck():
 		return PartitionPending, fmt.Sprintf("the target has additional records, and reading the logs a second time to check them has not finished%s", p.errors())
 	case !p.complete:

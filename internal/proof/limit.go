@@ -24,14 +24,15 @@ type LimitKind string
 
 // The kinds of limits. Packages compare and migration export and document them.
 const (
-	LimitHidden       LimitKind = "hidden-offsets"
-	LimitOtherWriter  LimitKind = "other-writer"
-	LimitUnmatched    LimitKind = "unmatched-records"
-	LimitIgnored      LimitKind = "ignored-parts"
-	LimitLatestValues LimitKind = "latest-values"
-	LimitAnyOrder     LimitKind = "any-order"
-	LimitResumed      LimitKind = "resumed"
-	LimitUnchecked    LimitKind = "unchecked-topic"
+	LimitHidden          LimitKind = "hidden-offsets"
+	LimitOtherWriter     LimitKind = "other-writer"
+	LimitUnmatched       LimitKind = "unmatched-records"
+	LimitIgnored         LimitKind = "ignored-parts"
+	LimitLatestValues    LimitKind = "latest-values"
+	LimitAnyOrder        LimitKind = "any-order"
+	LimitCompactedTarget LimitKind = "compacted-target"
+	LimitResumed         LimitKind = "resumed"
+	LimitUnchecked       LimitKind = "unchecked-topic"
 )
 
 // String returns a clause for a verdict line.
@@ -47,6 +48,8 @@ func (l Limit) String() string {
 		return "compared without " + l.Detail
 	case LimitLatestValues:
 		return "compared only by the latest value of each key"
+	case LimitCompactedTarget:
+		return "the target is compacted and the source is not"
 	case LimitAnyOrder:
 		return "compared in any order"
 	case LimitResumed:

@@ -45,7 +45,7 @@ type GapRun struct {
 	From    int64    `json:"from"`
 	To      int64    `json:"to"`
 	State   GapState `json:"state"`
-	Covered bool     `json:"covered"` // compaction may have removed them
+	Covered bool     `json:"covered"` // not used; stored marks have it
 }
 
 // GapState is the current classification of a skipped record.
@@ -91,9 +91,8 @@ type marks struct {
 	last   Mark
 	some   bool
 
-	resumed     *Mark // the Mark that this comparison resumed from
-	repeated    []resumedRepeat
-	notOnSource int64 // records that were missing then and are not on the source any more
+	resumed  *Mark // the Mark that this comparison resumed from
+	repeated []resumedRepeat
 }
 
 type resumedRepeat struct {
@@ -151,27 +150,16 @@ func (c *Comparer) captureGaps(m *Mark) {
 	m.Gaps = []GapRun{}
 	for id := c.gaps.oldest; id != none; id = c.gaps.at(id).next {
 		p := c.gaps.at(id)
-		r := GapRun{From: p.offset, To: p.offset, State: gapStates[p.state], Covered: p.covered}
+		r := GapRun{From: p.offset, To: p.offset, State: gapStates[p.state]}
 		if n := len(m.Gaps); n > 0 {
-			if last := &m.Gaps[n-1]; last.To+1 == r.From && last.State == r.State && last.Covered == r.Covered {
+			if last := &m.Gaps[n-1]; last.To+1 == r.From && last.State == r.State {
 				last.To = r.To
 				continue
 			}
 		}
 		m.Gaps = append(m.Gaps, r)
 	}
-	rest := max(0, len(m.Gaps)-maxRuns)
-	unsure := c.marks.notOnSource
-	for _, r := range m.Gaps[:rest] {
-		if r.State == GapMissing {
-			unsure += r.To - r.From + 1
-		}
-	}
-	if c.compacted { // as for those that do not fit into gaps
-		m.Missing -= unsure
-		m.Unprovable += unsure
-	}
-	m.Gaps = m.Gaps[rest:]
+	m.Gaps = m.Gaps[max(0, len(m.Gaps)-maxRuns):]
 }
 
 func (c *Comparer) captureRepeats(m *Mark) {
@@ -218,11 +206,6 @@ func (c *Comparer) Resume(m Mark) {
 	for _, e := range m.Examples {
 		c.examples.add(e.Fault, func() Example { return e })
 	}
-	for _, r := range m.Gaps {
-		if r.State == GapMissing {
-			c.marks.notOnSource += r.To - r.From + 1
-		}
-	}
 	c.marks.resumed, c.marks.last, c.marks.some = &m, m, true
 }
 
@@ -239,10 +222,7 @@ func (c *Comparer) Known(p Print) {
 	if i := sort.Search(len(m.Gaps), func(i int) bool { return m.Gaps[i].To >= p.offset }); i < len(m.Gaps) && m.Gaps[i].From <= p.offset {
 		if r := m.Gaps[i]; !c.gaps.full() {
 			s := map[GapState]state{GapMissing: gap, GapUnprovable: hidden, GapAltered: altered}[r.State]
-			c.gaps.add(skippedRecord{sum: p.sum, parts: p.parts, position: position, offset: p.offset, state: s, covered: r.Covered})
-			if s == gap {
-				c.marks.notOnSource--
-			}
+			c.gaps.add(skippedRecord{sum: p.sum, parts: p.parts, position: position, offset: p.offset, state: s})
 		}
 		return
 	}

@@ -76,9 +76,6 @@ func TestAResumedComparisonEqualsAnUninterruptedOne(t *testing.T) {
 		}
 		target, _ := withForeign(t, written)
 		opts := []CompareOption{WithWindow(rapid.IntRange(1, 30).Draw(t, "behind"), rapid.IntRange(1, 20).Draw(t, "ahead"))}
-		if rapid.Bool().Draw(t, "compacted") {
-			opts = append(opts, WithCompaction())
-		}
 		s, d := word(source, sourceFrom), word(target, targetFrom)
 		whole := drive(s, d, opts...)
 		want, _ := whole.result()

@@ -76,6 +76,10 @@ type Partition struct {
 	// OtherWriters says that others are known to write to the target partition too.
 	OtherWriters bool
 
+	// LatestValues accepts a compacted target of a source that is not compacted, if every key
+	// has the same latest value.
+	LatestValues bool
+
 	// FromLogStart says that the log is older than the replication, so records that
 	// expired before the connector's first read are not required. The target must then
 	// begin with the copy of the source's first record.

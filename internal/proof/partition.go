@@ -39,6 +39,7 @@ type partition struct {
 	barrier  *barrier
 	stall    stallState
 	rechecks rechecks
+	latest   latestState
 	backlog  backlog
 	admitted bool // the partition takes room in the admission
 	// lookback is the first offset that is read before C.
@@ -78,9 +79,6 @@ type logSide struct {
 func newPartition(spec Partition, o *Options, source, target Topic) *partition {
 	window := o.share()
 	opts := []CompareOption{WithExamples(o.Examples), WithWindow(window.before, window.ahead)}
-	if source.Compacted || target.Compacted {
-		opts = append(opts, WithCompaction())
-	}
 	if spec.OtherWriters {
 		opts = append(opts, WithOtherWriters(target.Timestamps))
 	}
@@ -104,6 +102,7 @@ func newPartition(spec Partition, o *Options, source, target Topic) *partition {
 	p.end, _ = spec.End.Value()
 	p.targetEnd, _ = spec.TargetEnd.Value()
 	p.from = p.next
+	p.latest.suffices = !o.Ignore.Key && (source.Compacted || target.Compacted && spec.LatestValues)
 	p.moving, p.stopsAtLastRequired = o.moving(), o.Until.kind == untilRecords
 	if o.Until.kind == untilFirst {
 		p.limitTo(o.Until.records)
@@ -112,11 +111,12 @@ func newPartition(spec Partition, o *Options, source, target Topic) *partition {
 		p.from, p.targetEnd, p.expired = m.Source, m.Target, m.Expired
 		p.cmp.Resume(*m)
 		if recorded, _ := spec.TargetEnd.Value(); target.Compacted && m.Target-recorded > m.Read {
-			p.cmp.Cleaned()
+			p.targetCleaned()
 		}
 		// Compaction may also have removed records since the earlier run.
 		if source.Compacted || m.Expired > 0 && p.timestamps == Stamped {
-			p.cmp.Removed(max(0, m.Source-p.next-(m.Copied+m.Missing+m.Altered+m.Unprovable)))
+			p.cmp.Removed(0)
+			p.removed(m.Source - p.next - (m.Copied + m.Missing + m.Altered + m.Unprovable))
 		}
 	}
 	return p
@@ -180,7 +180,7 @@ func (p *partition) noteRemoved(w sideID, from, to int64) {
 		if to > from {
 			p.cmp.Hole(to - from)
 			if p.target.compacted || p.timestamps == Stamped {
-				p.cmp.Cleaned()
+				p.targetCleaned()
 			}
 		}
 		return
@@ -197,8 +197,15 @@ func (p *partition) noteRemoved(w sideID, from, to int64) {
 
 func (p *partition) removed(n int64) {
 	if n > 0 {
+		p.noteCleaned()
 		p.cmp.Removed(n)
 	}
+}
+
+func (p *partition) targetCleaned() {
+	p.noteCleaned()
+	p.latest.targetCleaned = true
+	p.cmp.Cleaned()
 }
 
 // compactedAway notes that a compacted log has no records at the offsets from..to-1.
@@ -206,7 +213,7 @@ func (p *partition) compactedAway(w sideID, from, to int64) {
 	switch {
 	case !p.side(w).compacted, to <= from:
 	case w == targetSide:
-		p.cmp.Cleaned()
+		p.targetCleaned()
 	default:
 		p.removed(to - max(from, p.from))
 	}

@@ -209,14 +209,3 @@ func TestExpiryCountsFromTheCutoverOffsetToTheEnd(t *testing.T) {
 		t.Errorf("%d expired, want 4", p.expired)
 	}
 }
-
-func TestCompactionOnEitherSideCounts(t *testing.T) {
-	for _, tt := range []struct{ source, target, want bool }{{false, false, false}, {true, false, true}, {false, true, true}} {
-		tp := offsetmap.TopicPartition{Topic: "orders"}
-		o := &Options{Partitions: []Partition{{Source: tp, Target: tp}}}
-		p := newPartition(o.Partitions[0], o, Topic{Compacted: tt.source}, Topic{Compacted: tt.target})
-		if p.cmp.compacted != tt.want || p.source.compacted != tt.source || p.target.compacted != tt.target {
-			t.Errorf("%+v: compared as compacted: %t", tt, p.cmp.compacted)
-		}
-	}
-}

@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -228,6 +229,15 @@ func TestCompactedTopics(t *testing.T) { //nolint:tparallel // the subtests take
 		}
 		if got := p.Counts.Copied + p.Counts.Unprovable; got != 9 {
 			t.Errorf("copied and unprovable are %d of 9", got)
+		}
+		if want := "the target is compacted and the source is not"; !strings.HasPrefix(p.Reason, want) {
+			t.Errorf("the reason is %q, want %q", p.Reason, want)
+		}
+		o := c.proof(c.from(topic, 0, 0, 9, 0))
+		o.Partitions[0].LatestValues = true
+		outcome, p = onlyPartition(t, o)
+		if want := []Limit{{Kind: LimitLatestValues}, {Kind: LimitCompactedTarget}}; outcome != Proven || !slices.Equal(p.Limits, want) {
+			t.Errorf("accepted: %s (%s) with the limits %v, want proven with %v", outcome, p.Reason, p.Limits, want)
 		}
 	})
 	t.Run("compaction is no excuse for the last record of a key", func(t *testing.T) {

@@ -31,21 +31,25 @@ const (
 )
 
 func (r *runner) newReader(w sideID) (*reader, error) {
-	c := r.cluster(w)
-	conn, err := c.connect(w, r.pace)
+	taker := func() func(int, *kafkaread.Piece) { return r.taker(w) }
+	return openReader(w, *r.cluster(w), r.pace, r.Interval, taker, func(id int, err error, stopped bool) {
+		r.parts[id].failedToRead(w, err, stopped)
+		r.update(r.parts[id])
+	})
+}
+
+// openReader connects to one side. The callbacks are those of [kafkaread.Streaming].
+func openReader(w sideID, c Cluster, pace *pace, interval time.Duration, taker func() func(int, *kafkaread.Piece), failed func(int, error, bool)) (*reader, error) {
+	conn, err := c.connect(w, pace)
 	if err != nil {
 		return nil, err
 	}
 	o := kafkaread.Streaming{
-		Isolation: isolation(c.Isolation), Records: fetchRecords, Poll: min(r.Interval/pollsPerInterval, slowestPoll),
-		Taker: func() func(int, *kafkaread.Piece) { return r.taker(w) },
-		Failed: func(id int, err error, stopped bool) {
-			r.parts[id].failedToRead(w, err, stopped)
-			r.update(r.parts[id])
-		},
+		Isolation: isolation(c.Isolation), Records: fetchRecords, Poll: min(interval/pollsPerInterval, slowestPoll),
+		Taker: taker, Failed: failed,
 	}
-	if r.pace != nil {
-		o.Wait = r.pace.wait
+	if pace != nil {
+		o.Wait = pace.wait
 	}
 	return &reader{conn: conn, fetcher: conn.Fetcher, stream: conn.Fetcher.Stream(o)}, nil
 }

@@ -10,18 +10,17 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 )
 
-// A Comparer sees both logs once, through a window. That leaves three questions
+// A Comparer sees both logs once, through a window. That leaves two questions
 // open, which a recheck answers by reading the logs again:
 //
 //   - Is a target record that matches nothing in the window a duplicate of an older
 //     source record, or another writer's?
 //   - Was a fault caused only by equal records that are further apart than the window?
-//   - Does every key of a compacted topic have the same latest value on both sides?
 //
 // A partition whose target holds exactly the source's sequence needs no recheck.
 
 const (
-	// recheckBatch is how many digests or keys a recheck holds at a time.
+	// recheckBatch is how many digests a recheck holds at a time.
 	recheckBatch = 1 << 18
 	// recheckConcurrency bounds the memory of all rechecks together.
 	recheckConcurrency = 2
@@ -40,12 +39,9 @@ type suspect struct {
 type recheckInput struct {
 	older    offsets // of the target records that are counted as Older
 	suspects []suspect
-	// extras is set when a compacted partition has a target record that was not the next
-	// of the source. Such a record can replace the latest value of its key.
-	extras bool
 }
 
-func (q *recheckInput) any() bool { return q.older.n > 0 || len(q.suspects) > 0 || q.extras }
+func (q *recheckInput) any() bool { return q.older.n > 0 || len(q.suspects) > 0 }
 
 // suspect notes that t is about to cause a fault.
 func (c *Comparer) suspect(t Print) {
@@ -97,9 +93,7 @@ type recheck struct {
 
 	next, head, sourceEnd int64 // C, the end of what is compared, and the end of the log
 	sourceStart           int64 // of the log; above next, records have expired
-	targetFrom, targetTo  int64
-	targetExpired         bool // retention has removed target records
-	sourceRemoved         bool // compaction has removed source records
+	targetFrom            int64
 
 	recheckResult
 }
@@ -108,26 +102,13 @@ type recheck struct {
 type recheckResult struct {
 	duplicates, foreign int64 // of the older records; the rest could not be classified
 	confirmed           bool  // a suspect equals no earlier source record
-	latest              latestValues
 }
-
-// latestValues counts the keys whose latest values differ.
-type latestValues struct {
-	differing int64 // keys that the source has
-	first     int64 // the lowest source offset among their latest records
-	orphans   int64 // keys with a value on the target, of which the source has no record left
-}
-
-func (l latestValues) agree() bool { return l.differing == 0 && l.orphans == 0 }
 
 func (r *recheck) run(ctx context.Context, l logs) error {
 	if err := r.confirmSuspects(ctx, l); err != nil || r.confirmed {
 		return err
 	}
-	if err := r.countDuplicates(ctx, l); err != nil || !r.extras {
-		return err
-	}
-	return r.compareLatest(ctx, l, 0, math.MaxUint64)
+	return r.countDuplicates(ctx, l)
 }
 
 func (r *recheck) confirmSuspects(ctx context.Context, l logs) error {
@@ -195,81 +176,13 @@ func (r *recheck) countDuplicates(ctx context.Context, l logs) error {
 	return nil
 }
 
-// latest holds the last record of one key on each side.
-type latest struct {
-	source, target       sum
-	offset               int64 // of the source record
-	inSource, inTarget   bool
-	sourceDel, targetDel bool // the record is a tombstone
-	updated              bool // the source has a record that is not compared yet
-}
-
-// compareLatest compares the keys whose hashes are in [low, high]. If they are more
-// than a batch, it splits the range and reads the logs once for each half.
-func (r *recheck) compareLatest(ctx context.Context, l logs, low, high uint64) error {
-	keys := map[uint64]latest{}
-	read := func(w sideID, from, to int64, update func(*latest, Print)) error {
-		return l.scan(ctx, w, from, to, func(p Print) bool {
-			if k := p.parts.key; k != null && low <= k && k <= high {
-				v := keys[k]
-				update(&v, p)
-				keys[k] = v
-			}
-			return len(keys) > r.batch
-		})
-	}
-	err := read(targetSide, r.targetFrom, r.targetTo, func(v *latest, p Print) {
-		v.inTarget, v.target, v.targetDel = true, p.sum, p.parts.value == null
-	})
-	if err == nil && len(keys) <= r.batch {
-		err = read(sourceSide, max(r.next, r.sourceStart), r.sourceEnd, func(v *latest, p Print) {
-			if p.offset >= r.head {
-				v.updated = true
-				return
-			}
-			v.inSource, v.source, v.sourceDel, v.offset = true, p.sum, p.parts.value == null, p.offset
-		})
-	}
-	if err != nil {
-		return err
-	}
-	if len(keys) > r.batch {
-		keys = nil
-		middle := low + (high-low)/2
-		if err := r.compareLatest(ctx, l, low, middle); err != nil {
-			return err
-		}
-		return r.compareLatest(ctx, l, middle+1, high)
-	}
-	for _, v := range keys {
-		switch {
-		case !v.inSource:
-			// Compaction eventually removes a tombstone, so the target may have missed one.
-			if v.inTarget && !v.targetDel && !v.updated && r.sourceRemoved {
-				r.latest.orphans++
-			}
-		case v.inTarget && (v.target == v.source || v.targetDel && v.sourceDel):
-		case !v.inTarget && (v.sourceDel || v.updated || r.targetExpired):
-		default:
-			r.latest.differing++
-			if r.latest.differing == 1 || v.offset < r.latest.first {
-				r.latest.first = v.offset
-			}
-		}
-	}
-	return nil
-}
-
 // rechecks is the state of a partition's rechecks.
 type rechecks struct {
 	running *recheck
 	started bool
 	passed  bool // a final recheck left nothing open, and the Comparer is still paused
-	// notBefore keeps a partition that stays open from being read again and again.
+	// notBefore keeps a partition whose recheck fails from being read again and again.
 	notBefore time.Time
-	// latest is the last comparison of latest values, made with the target classified up to at.
-	latest latestValues
-	at     int64
 }
 
 // rechecked reports whether the verdict needs no recheck, and asks for one otherwise.
@@ -278,29 +191,21 @@ func (p *partition) rechecked(final bool) bool {
 	if !c.needsRecheck() {
 		return true
 	}
-	unchanged := p.latestIsCurrent()
-	if s.running != nil || p.stall.searching || unchanged || time.Now().Before(s.notBefore) {
+	if s.running != nil || p.stall.searching || time.Now().Before(s.notBefore) {
 		return false
 	}
 	r := &recheck{
 		recheckInput: c.open, batch: recheckBatch, final: final, midway: p.mustRecheckNow(),
-		next: p.next, head: c.headOffset(), sourceEnd: max(p.source.position, p.sourceEnd), targetTo: c.judgedTo,
-		sourceRemoved: c.removed > 0,
+		next: p.next, head: c.headOffset(), sourceEnd: max(p.source.position, p.sourceEnd),
 	}
-	r.extras = r.extras && !r.midway // the latest values matter at the end only
 	r.sourceStart, _ = p.sourceRange.Start.Value()
 	r.targetFrom, _ = p.TargetEnd.Value()
 	if start, _ := p.targetRange.Start.Value(); start > r.targetFrom {
-		r.targetFrom, r.targetExpired = start, true
+		r.targetFrom = start
 	}
 	s.running, s.started, c.paused = r, false, true
 	p.throttle()
 	return false
-}
-
-// latestIsCurrent reports whether latest values differed and the target has not moved since.
-func (p *partition) latestIsCurrent() bool {
-	return !p.rechecks.latest.agree() && p.rechecks.at == p.cmp.judgedTo
 }
 
 // mustRecheckNow reports whether a recheck cannot wait until the target has everything.
@@ -343,14 +248,11 @@ func (p *partition) recheckDone(r *recheck, took time.Duration, err error) {
 	}
 	if err == nil {
 		c.answer(r)
-		if r.extras {
-			s.latest, s.at = r.latest, r.targetTo
-		}
 	} else {
 		p.source.err = fmt.Errorf("read the logs a second time: %w", err)
 	}
 	switch {
-	case err != nil, !r.latest.agree() && c.needsRecheck():
+	case err != nil:
 		s.notBefore = time.Now().Add(2 * took)
 	case !c.needsRecheck() && c.Reached() && r.final:
 		s.passed = true
@@ -376,7 +278,7 @@ func (c *Comparer) answer(r *recheck) {
 		return
 	}
 	c.ambiguous = c.ambiguous || len(r.suspects) > 0
-	c.open = recheckInput{extras: c.open.extras && (!r.extras || !r.latest.agree())}
+	c.open = recheckInput{}
 	older := &c.tally.others[kindOlder]
 	duplicates := min(r.duplicates, *older)
 	foreign := min(r.foreign, *older-duplicates)

@@ -132,15 +132,8 @@ func (c *Comparer) finish() {
 		c.confirmed = true
 		c.skipWithoutMatch(c.pairs[n-1].position+1, c.pairs[n-1].record)
 	}
-	for i := c.head; i < c.src.len(); i++ {
-		c.cover(i)
-	}
 	for id := c.gaps.oldest; id != none; id = c.gaps.at(id).next {
 		c.conclude(id)
-	}
-	if c.compacted { // the record that replaced them was not skipped
-		c.tally.add(window, gap, -c.marks.notOnSource)
-		c.tally.add(window, hidden, c.marks.notOnSource)
 	}
 	due := c.head
 	for i := c.head; i < c.Required() && c.hole > 0; i++ {
@@ -154,14 +147,9 @@ func (c *Comparer) finish() {
 	}
 }
 
-// conclude classifies a skipped record once nothing more will be compared with it. In a
-// compacted topic, compaction may have removed a tombstone, or a record whose key occurs
-// again. Until the whole source has been read, it may have removed any record with a key.
+// conclude reports a skipped record once nothing more will be compared with it.
 func (c *Comparer) conclude(id int32) {
 	p := c.gaps.at(id)
-	if p.state == gap && c.compacted && p.parts.key != null && (p.covered || p.parts.value == null || !c.done) {
-		c.change(id, hidden)
-	}
 	if !c.names(p.position) {
 		return
 	}

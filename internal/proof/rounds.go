@@ -97,6 +97,9 @@ func (r *runner) round(ctx context.Context) (done bool, err error) {
 	if r.Marks != nil {
 		r.reportMarks()
 	}
+	if r.compareByKey(ctx, parts, max(r.Every-time.Since(r.began), r.Every/2)); ctx.Err() != nil {
+		return true, nil
+	}
 	if err := r.Round(Conclude(parts)); err != nil {
 		return true, err
 	}

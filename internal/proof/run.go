@@ -59,6 +59,10 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	if o.Marks != nil {
 		r.reportMarks()
 	}
+	if o.Round != nil {
+		cancel() // only rounds wait for latest values
+	}
+	r.concludeByKey(bounded, parts)
 	report := Conclude(parts)
 	if o.Until.kind == untilCaughtUp && !r.caughtUp && report.Outcome == Proven {
 		report.Outcome = NotProven
@@ -86,6 +90,7 @@ type runner struct {
 	measuredAtEnd  bool          // every partition was decided before the latest measurement
 	progressed     int64
 	lastProgressed time.Time
+	lastProgress   Progress
 	pace           *pace
 	digester       *Digester
 	rounds
@@ -255,7 +260,7 @@ func (r *runner) note(w sideID, err error) {
 // The readers call it too, so that neither waits for the next measurement.
 func (r *runner) update(p *partition) {
 	p.mu.Lock()
-	decided := !p.decided && p.isFinished(r.Options) && p.finish(r.Options)
+	decided := p.leaveOrder(r.Options) && !p.moving || !p.decided && p.isFinished(r.Options) && p.finish(r.Options)
 	room := p.leave()
 	p.mu.Unlock()
 	if room > 0 {
@@ -302,6 +307,7 @@ func (r *runner) evaluateAll() (done bool) {
 	if r.Progress != nil {
 		progress.ReplicationLag, progress.Measured = r.replicationLag()
 		r.lagged = progress.ReplicationLag > 0 || r.lagged && !progress.Measured
+		r.lastProgress = progress
 		r.Progress(progress)
 	}
 	return progress.Decided == len(r.parts)

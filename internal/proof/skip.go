@@ -33,7 +33,6 @@ func (c *Comparer) skipTo(to int, by Print) {
 				was = copied
 			}
 			if kept[i-c.stretch.base] {
-				c.cover(i)
 				c.set(i, was, copied)
 			} else {
 				c.pass(i, was)
@@ -72,7 +71,6 @@ func (c *Comparer) skipTo(to int, by Print) {
 // target. A later copy does not prove them, because it does not show their order.
 func (c *Comparer) skipUnprovable(to int) {
 	for i := c.head; i < to; i++ {
-		c.cover(i)
 		c.set(i, open, hidden)
 		if c.names(i) {
 			c.name(Unprovable, c.src.record(i), unknownOffset)
@@ -83,7 +81,6 @@ func (c *Comparer) skipUnprovable(to int) {
 
 // pass records a position as a gap.
 func (c *Comparer) pass(position int, was state) {
-	c.cover(position)
 	c.set(position, was, gap)
 	c.keepGap(position)
 }

@@ -42,6 +42,6 @@ func (l *list[T]) clone() list[T] {
 func (g *gaps) clone() gaps {
 	o := *g
 	o.all, o.unused = slices.Clone(g.all), slices.Clone(g.unused)
-	o.bySum, o.byKey = maps.Clone(g.bySum), maps.Clone(g.byKey)
+	o.bySum = maps.Clone(g.bySum)
 	return o
 }

@@ -30,9 +30,6 @@ func anyCalls(t *rapid.T) (calls []call, opts []CompareOption) {
 	s, g := word(source, sourceFrom), word(target, targetFrom)
 	end := rapid.IntRange(0, len(s)).Draw(t, "end")
 	opts = append(opts, WithMovingEnd())
-	if rapid.Bool().Draw(t, "compacted") {
-		opts = append(opts, WithCompaction())
-	}
 	if rapid.Bool().Draw(t, "windowed") {
 		opts = append(opts, WithWindow(rapid.IntRange(1, 4).Draw(t, "behind"), rapid.IntRange(1, 4).Draw(t, "ahead")))
 	}

@@ -7,17 +7,11 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
-	"github.com/flinkmm2/flinkmm2/internal/parallel"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // Group is a set of source partitions whose records may be in any of a set of target partitions.
@@ -37,26 +31,30 @@ type Group struct {
 //
 // It reads both sides in rounds until nothing is pending, or until nothing has improved for
 // Quiet. Only then is a record missing, and only if a later record of its source partition
-// is on the target. Digests that do not fit in memory are kept in a temporary file.
+// is on the target. The latest values of a single pair of partitions need no such wait, because
+// their order is kept. A log that cannot be read is tried again for as long. Digests that do not
+// fit in memory are kept in a temporary file.
 //
 // An error that wraps ctx's error comes with the report so far. A problem with one partition
 // is in the reports of its group.
 func RunUnordered(ctx context.Context, o Options, groups []Group) (Report, error) {
+	for w, c := range []*Cluster{sourceSide: &o.Source, targetSide: &o.Target} {
+		var names []string
+		for _, g := range groups {
+			for _, s := range g.spans()[w] {
+				names = append(names, s.Topic)
+			}
+		}
+		var err error
+		if c.Topics, err = describe(ctx, sideID(w), *c, topicNames(names)); err != nil {
+			return Report{}, err
+		}
+	}
 	u, err := newUnordered(o, groups)
 	if err != nil {
 		return Report{}, fmt.Errorf("proof options: %w", err)
 	}
-	defer u.entries.close()
-	for w, c := range u.clusters {
-		if u.sides[w], err = openTail(ctx, sideID(w), c, u.pace, u.topics(sideID(w))); err != nil {
-			break
-		}
-		defer u.sides[w].conn.close()
-	}
-	if err == nil {
-		err = u.run(ctx)
-	}
-	switch {
+	switch err = u.run(ctx); {
 	case err == nil:
 		return u.report(), nil
 	case ctx.Err() != nil:
@@ -65,28 +63,69 @@ func RunUnordered(ctx context.Context, o Options, groups []Group) (Report, error
 	return Report{}, err
 }
 
+func (g Group) spans() [2][]Span { return [2][]Span{sourceSide: g.Source, targetSide: g.Target} }
+
 // unordered is one call of RunUnordered.
 type unordered struct {
 	Options
 	clusters [2]Cluster
-	sides    [2]*tailSide
+	streams  [2]*kafkaread.Stream
 	groups   []*groupState
 	logs     []*logState
 	digester *Digester
 	pace     *pace
+	// patience, if it is not zero, limits the wait after the first round. Unlike Quiet, it leaves
+	// the remaining groups undecided.
+	patience time.Duration
+	idle     chan struct{} // signals that no log is being read
 
-	mu      sync.Mutex // guards entries while the logs are read
-	entries *spill
+	// mu guards the fields below, and the groups and logs, while the streams run.
+	mu                  sync.Mutex
+	entries             *spill
+	unstored            error     // why entries could not be stored
+	cursors             int       // how many logs are being read
+	caughtUp            bool      // records that existed at the start were read in this round
+	compared            int       // the number of entries at the last pass
+	compareAgain        bool      // another pass can use the witnesses of the last
+	firstAt, improvedAt time.Time // the ends of the first round, and of the last that improved anything
 }
 
 type groupState struct {
-	logs    [2][]*logState
-	latest  bool
-	timed   bool // timestamps are compared
-	settled bool // every log is read to its end, and no old transaction hides a copy
-	decided bool
+	logs         [2][]*logState
+	latest       bool
+	timed        bool // timestamps are compared
+	otherWriters bool
+	// aligned says that the target's span has only what was written since the copier began at the source's.
+	aligned bool
+	// wholeTarget says that the target is also read before its span, for the values that keys have there.
+	wholeTarget bool
+	// These end an aligned group early, so that it is compared again with other settings.
+	metUntimed, needsWholeTarget bool
+
+	settled     bool // the pass may find faults: every log is read, and no old transaction hides a copy
+	decided     bool
+	onlyOrphans bool // the previous round left nothing else open
 	// The best values so far. Only an improvement on them prolongs the wait.
 	arrived, copied, orphans int64
+}
+
+// keepsOrder reports whether no copy can arrive after that of a later record, except in a replay.
+func (g *groupState) keepsOrder() bool {
+	return g.latest && len(g.logs[sourceSide]) == 1 && len(g.logs[targetSide]) == 1
+}
+
+// mayHaveEarlierValues reports whether a part of the target that is not read may have a key's value.
+func (g *groupState) mayHaveEarlierValues() bool {
+	return !g.wholeTarget && g.any(targetSide, (*logState).partial)
+}
+
+// mayLoseTombstones reports whether a key that only the target has may be due to a lost tombstone,
+// which the source has purged since.
+func (g *groupState) mayLoseTombstones() bool {
+	if g.aligned {
+		return g.any(sourceSide, (*logState).compacted)
+	}
+	return !g.otherWriters && !g.any(sourceSide, (*logState).partial)
 }
 
 func (g *groupState) any(w sideID, is func(*logState) bool) bool {
@@ -101,13 +140,21 @@ type logState struct {
 	group *groupState
 	peer  *logState // the partition of the other side that shares a report with this one
 
-	from     int64        // the start of the span
-	end      int64        // the fixed end of a source partition
-	at       atomic.Int64 // the next offset to read
-	readable int64        // the end of the current round
-	written  int64        // the high watermark of the current round
-	awaited  int64        // the high watermark at the last improvement
-	err      error
+	topic Topic
+
+	from     int64 // the start of the span
+	end      int64 // the fixed end of a source partition
+	trusted  int64 // an earlier comparison has proven the source records below this offset
+	at       int64 // the next offset to read
+	readable int64 // the end of the current round
+	existing int64 // the end of the first round
+	written  int64 // the high watermark of the current round
+	awaited  int64 // the high watermark at the last improvement
+
+	cursor                     *kafkaread.Cursor // nil while the log is not being read
+	reads                      int               // how many cursors it has had
+	measured                   bool
+	unmeasured, failing, fatal error // only the last is permanent
 
 	records, first        int64 // how many were read, and the offset of the first
 	skipsStart            bool  // the span begins above the log start
@@ -120,24 +167,24 @@ type logState struct {
 func (l *logState) partial() bool    { return l.skipsStart }
 func (l *logState) hasExpired() bool { return l.expired > 0 || l.found.beginsLate }
 func (l *logState) compacted() bool  { return l.removed > 0 }
-func (l *logState) hidden() bool     { return l.at.Load() < l.awaited }
-func (l *logState) unread() int64    { return max(0, l.end-max(l.from, l.at.Load())) }
+func (l *logState) hidden() bool     { return l.at < l.awaited }
+func (l *logState) unread() int64    { return max(0, l.end-max(l.from, l.at)) }
 
 func newUnordered(o Options, groups []Group) (*unordered, error) {
 	o.setDefaults()
-	u := &unordered{Options: o, digester: NewDigester(o.Ignore), pace: newPace(o.BytesPerSecond), entries: &spill{limit: spillEntries}}
+	u := &unordered{Options: o, digester: NewDigester(o.Ignore), pace: newPace(o.BytesPerSecond), entries: &spill{limit: spillEntries}, idle: make(chan struct{}, 1)}
 	u.clusters[sourceSide], u.clusters[targetSide] = o.Source, o.Target
 	if len(groups) == 0 {
 		return nil, errors.New("no partitions")
 	}
 	for _, group := range groups {
-		g := &groupState{latest: group.Latest}
-		for w, spans := range [2][]Span{sourceSide: group.Source, targetSide: group.Target} {
+		g := &groupState{latest: group.Latest, otherWriters: o.OtherWriters}
+		for w, spans := range group.spans() {
 			if len(spans) == 0 {
 				return nil, fmt.Errorf("a group has no %s partition", sideID(w))
 			}
 			for _, s := range spans {
-				l := &logState{Span: s, side: sideID(w), index: uint32(len(u.logs)), group: g}
+				l := &logState{Span: s, side: sideID(w), index: uint32(len(u.logs)), group: g, topic: u.clusters[w].Topics[s.Topic]}
 				from, known := s.From.Value()
 				l.from = from
 				if known && l.side == sourceSide {
@@ -146,7 +193,7 @@ func newUnordered(o Options, groups []Group) (*unordered, error) {
 						from = 0 // see match.earlier
 					}
 				}
-				l.at.Store(from)
+				l.at = from
 				if !known {
 					return nil, fmt.Errorf("%s %s: no start or end offset", l.side, s.TopicPartition)
 				}
@@ -158,6 +205,7 @@ func newUnordered(o Options, groups []Group) (*unordered, error) {
 				l.peer = g.logs[1-w][i%len(g.logs[1-w])]
 			}
 		}
+		g.timed = g.logs[targetSide][0].topic.Timestamps == Kept
 		u.groups = append(u.groups, g)
 	}
 	return u, nil
@@ -168,44 +216,30 @@ func (u *unordered) undecided(w sideID) []*logState {
 	return slices.DeleteFunc(slices.Clone(u.logs), func(l *logState) bool { return l.side != w || l.group.decided })
 }
 
-func (u *unordered) topics(w sideID) []string {
-	var names []string
-	for _, l := range u.undecided(w) {
-		names = append(names, l.Topic)
-	}
-	return topicNames(names)
-}
-
 func (u *unordered) run(ctx context.Context) error {
-	var improvedAt time.Time
-	for {
-		began, stored := time.Now(), u.entries.entries
+	defer u.entries.close()
+	stop, err := u.startStreams(ctx)
+	if err != nil {
+		return err
+	}
+	defer stop()
+	for round := 0; ; round++ {
+		began := time.Now()
 		// In this order, every copy that is read has its original below the source's end.
 		u.measure(ctx, targetSide)
 		u.measure(ctx, sourceSide)
-		if err := u.readAll(ctx); err != nil {
+		if err := u.awaitReads(ctx); err != nil {
 			return err
 		}
-		if u.entries.entries > stored {
-			if err := u.compare(ctx, false); err != nil {
-				return err
-			}
+		if err := u.judge(ctx, began); err != nil {
+			return err
 		}
-		if u.decide() || improvedAt.IsZero() {
-			improvedAt = time.Now()
-			for _, l := range u.undecided(targetSide) {
-				l.awaited = l.written
-			}
-		}
-		done := len(u.undecided(sourceSide)) == 0
-		if !done && u.Quiet > 0 && began.Sub(improvedAt) >= u.Quiet {
-			if err := u.finish(ctx); err != nil {
-				return err
-			}
-			done = true
-		}
-		if u.progress(); done {
+		u.progress()
+		switch open := u.undecided(sourceSide); {
+		case len(open) == 0, u.patience > 0 && began.Sub(u.firstAt) >= u.patience:
 			return nil
+		case round == 0 && slices.ContainsFunc(open, func(l *logState) bool { return l.group.keepsOrder() }):
+			continue // the second round can confirm a fault
 		}
 		if err := ctxtime.Sleep(ctx, u.Interval); err != nil {
 			return err
@@ -213,153 +247,54 @@ func (u *unordered) run(ctx context.Context) error {
 	}
 }
 
-// measure sets the offsets between which this round reads the logs of one side.
-func (u *unordered) measure(ctx context.Context, w sideID) {
-	ranges, err := u.clusters[w].measure(ctx, u.topics(w))
-	if ctx.Err() != nil {
-		return
-	}
-	unmeasured, _ := errors.AsType[*kafkaread.UnmeasuredError](err)
-	for _, l := range u.undecided(w) {
-		r, at := ranges[l.TopicPartition], l.at.Load()
-		start, _ := r.Start.Value()
-		l.written, _ = r.End.Value()
-		l.readable, l.err = l.written, nil
-		if u.clusters[w].Isolation == offsetmap.ReadCommitted {
-			l.readable, _ = r.Stable.Value()
-		}
-		switch {
-		case r.Start.IsNone() || r.End.IsNone() || r.Stable.IsNone():
-			l.err = cmp.Or(unmeasured.Reason(l.TopicPartition), errNoPartition)
-		case l.written < max(at, l.end):
-			l.err = fmt.Errorf("the log ends at offset %d, below offset %d, so it was truncated or recreated", l.written, max(at, l.end))
-		case start > at:
-			to := start
-			if w == sourceSide {
-				to = min(start, l.end) // offsets beyond the end are not required
-			}
-			l.expired += max(0, to-max(at, l.from))
-			l.at.Store(start)
-		}
-		l.skipsStart = l.skipsStart || l.From.Compare(r.Start) > 0
-	}
-}
-
-// The readers of a round and the size of their fetches bound the memory for records.
-const (
-	unorderedReaders = 16
-	unorderedFetch   = 512 << 10
-)
-
-// readAll reads the new records of the undecided groups, and reports progress meanwhile.
-func (u *unordered) readAll(ctx context.Context) error {
-	ctx, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
-	var logs []*logState
-	for _, g := range u.groups {
-		if !g.decided && g.failure() == nil {
-			logs = append(logs, slices.Concat(g.logs[:]...)...)
-		}
-	}
-	logs = slices.DeleteFunc(logs, func(l *logState) bool { return l.at.Load() >= l.readable })
-	finished := make(chan struct{})
-	go func() {
-		defer close(finished)
-		parallel.Each(len(logs), unorderedReaders, func(i int) { u.read(ctx, logs[i], stop) })
-	}()
-	for {
-		select {
-		case <-finished:
-			return context.Cause(ctx)
-		case <-time.After(u.Interval):
-			u.progress()
-		}
-	}
-}
-
-// read stores the entries of one log. It calls fail if they cannot be stored.
-func (u *unordered) read(ctx context.Context, l *logState, fail func(error)) {
-	side, digester := u.sides[l.side], u.digester.Clone()
-	stamps := u.sides[targetSide].topics[l.group.logs[targetSide][0].Topic].Timestamps
-	var batch []entry
-	next := l.at.Load()
-	store := func() {
-		u.mu.Lock()
-		defer u.mu.Unlock()
-		for i := 0; i < len(batch) && ctx.Err() == nil; i++ {
-			if err := u.entries.add(batch[i]); err != nil {
-				fail(err)
-			}
-		}
-		batch = batch[:0]
-		l.at.Store(next)
-	}
-	reading := kafkaread.Reading{
-		Isolation: side.isolation, Compacted: side.topics[l.Topic].Compacted, Bytes: unorderedFetch,
-		Ahead: func() error {
-			store()
-			u.pace.wait(ctx)
-			return ctx.Err()
-		},
-	}
-	if u.BytesPerSecond > 0 {
-		reading.Bytes = int32(min(max(u.BytesPerSecond/unorderedReaders, minFetch), unorderedFetch))
-	}
-	reach := func(offset int64) {
-		if reading.Compacted {
-			l.noteRemoved(next, offset)
-		}
-		next = offset + 1
-	}
-	if reading.Compacted {
-		reading.Skipped = reach
-	}
-	var timed bool
-	at, err := side.fetcher.Read(ctx, l.TopicPartition, next, l.readable, reading, func(r *kgo.Record) bool {
-		reach(r.Offset)
-		p := digester.Print(r, stamps)
-		batch, timed = l.appendEntries(batch, p), p.parts.time != untimed
-		return true
-	})
-	reach(at)
-	next = at
-	if store(); ctx.Err() == nil {
-		l.err = err
-	}
+// judge ends the round that began at the given time.
+func (u *unordered) judge(ctx context.Context, began time.Time) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	l.group.timed = l.group.timed || timed
-}
-
-// noteRemoved records that compaction has removed the offsets [from, to).
-func (l *logState) noteRemoved(from, to int64) {
-	if l.removed == 0 {
-		l.firstRemoved = from
+	if u.unstored != nil {
+		return u.unstored
 	}
-	l.removed += max(0, to-from)
-}
-
-// appendEntries files a record by its digest, and also by its key if latest values are compared.
-func (l *logState) appendEntries(to []entry, p Print) []entry {
-	l.records++
-	if l.records == 1 {
-		l.first = p.offset
-	}
-	byKey := l.group.latest && p.parts.key != null
-	if byKey {
-		to = append(to, entry{sum: p.sum, key: p.parts.key, offset: p.offset, log: l.index, tombstone: p.parts.value == null})
-	}
-	return append(to, entry{sum: p.sum, offset: p.offset, log: l.index, superseded: byKey})
-}
-
-// failure returns the first error of the group's logs in this round.
-func (g *groupState) failure() error {
-	for _, l := range slices.Concat(g.logs[:]...) {
-		if l.err != nil {
-			return fmt.Errorf("%s %s: %w", l.side, l.TopicPartition, l.err)
+	grown := u.entries.entries > u.compared
+	if grown || u.compareAgain {
+		if err := u.compare(ctx, false); err != nil {
+			return err
 		}
 	}
+	improved := u.decide() || u.caughtUp
+	u.compared, u.caughtUp = u.entries.entries, false
+	u.compareAgain = slices.ContainsFunc(u.groups, func(g *groupState) bool { return !g.decided && g.keepsOrder() && (grown || !g.settled) })
+	if u.firstAt.IsZero() {
+		u.firstAt, improved = time.Now(), true
+	}
+	if improved {
+		u.improvedAt = time.Now()
+		for _, l := range u.undecided(targetSide) {
+			l.awaited = l.written
+		}
+	}
+	if u.Quiet > 0 && began.Sub(u.improvedAt) >= u.Quiet && len(u.undecided(sourceSide)) > 0 {
+		return u.finish(ctx)
+	}
 	return nil
+}
+
+// failure returns the first error of the group's logs, preferring a permanent one.
+func (g *groupState) failure() (permanent bool, err error) {
+	for _, l := range slices.Concat(g.logs[:]...) {
+		if l.fatal != nil {
+			return true, fmt.Errorf("%s %s: %w", l.side, l.TopicPartition, l.fatal)
+		}
+		if passing := cmp.Or(l.failing, l.unmeasured); passing != nil && err == nil {
+			err = fmt.Errorf("%s %s: %w", l.side, l.TopicPartition, passing)
+		}
+	}
+	return false, err
+}
+
+// isRead reports whether every log was measured in this round, and read up to there.
+func (g *groupState) isRead() bool {
+	open := func(l *logState) bool { return l.at < l.readable || l.unmeasured != nil || l.fatal != nil }
+	return !g.any(sourceSide, open) && !g.any(targetSide, open)
 }
 
 // decide ends the groups that have nothing to wait for, and reports whether any has improved.
@@ -369,31 +304,42 @@ func (u *unordered) decide() (improved bool) {
 			continue
 		}
 		var arrived, copied, orphans, open int64
+		changing := false
 		for _, l := range g.logs[sourceSide] {
-			arrived, copied, orphans = arrived+l.found.arrived, copied+l.found.Copied, orphans+l.found.orphans
-			open += l.found.Pending + l.found.orphans + l.unread()
+			f := &l.found
+			arrived, copied, orphans = arrived+f.arrived, copied+f.Copied, orphans+f.orphans
+			open, changing = open+f.Pending+l.unread(), changing || f.changing
+			g.needsWholeTarget = g.aligned && len(f.purged) > 0 && len(f.witnesses) > 0 && f.witnesses[0].offset > f.purged[0]
 		}
 		if arrived > g.arrived || copied > g.copied || orphans < g.orphans {
 			improved = true
 			g.arrived, g.copied, g.orphans = max(arrived, g.arrived), max(copied, g.copied), orphans
 		}
-		// The Fetcher has already retried. Only retention that overtook a read needs another round.
-		err := g.failure()
-		g.decided = err == nil && open == 0 || err != nil && !errors.Is(err, kerr.OffsetOutOfRange)
+		// A key can seem to be an orphan for one round, if the source was cleaned while it was read.
+		complete := open == 0 && g.isRead()
+		lasting := g.onlyOrphans && !changing && g.keepsOrder()
+		g.onlyOrphans = complete && !changing
+		if broken, _ := g.failure(); broken || g.metUntimed || g.needsWholeTarget || complete && (orphans == 0 || lasting) {
+			u.end(g)
+		}
 	}
 	return improved
 }
 
+func (u *unordered) end(g *groupState) {
+	g.decided = true
+	for _, l := range slices.Concat(g.logs[:]...) {
+		u.stopReading(l)
+	}
+}
+
 // finish decides the remaining groups, once waiting no longer helps.
 func (u *unordered) finish(ctx context.Context) error {
-	for _, g := range u.groups {
-		g.settled = g.failure() == nil && !g.any(targetSide, (*logState).hidden)
-	}
 	if err := u.compare(ctx, true); err != nil {
 		return err
 	}
 	for _, g := range u.groups {
-		g.decided = true
+		u.end(g)
 	}
 	return nil
 }
@@ -403,6 +349,7 @@ func (u *unordered) progress() {
 		return
 	}
 	var p Progress
+	u.mu.Lock()
 	for _, g := range u.groups {
 		for _, l := range g.logs[sourceSide] {
 			p.Partitions++
@@ -412,6 +359,7 @@ func (u *unordered) progress() {
 			}
 		}
 	}
+	u.mu.Unlock()
 	p.Lag = p.Counts.Pending
 	u.Progress(p)
 }
@@ -419,31 +367,73 @@ func (u *unordered) progress() {
 func (u *unordered) report() Report {
 	var parts []PartitionReport
 	for _, g := range u.groups {
-		records, err := map[*logState]int64{}, g.failure()
-		for _, l := range g.logs[targetSide] {
-			records[l.peer] += l.records
-		}
-		orphans := g.any(sourceSide, func(l *logState) bool { return l.found.orphans > 0 })
-		for _, l := range g.logs[sourceSide] {
-			f := &l.found
-			p := PartitionReport{
-				Source: l.TopicPartition, Target: l.peer.TopicPartition, Next: l.From, End: l.To, TargetEnd: l.peer.From,
-				SourceRead: place(l.at.Load()), TargetRead: place(l.peer.at.Load()), SourceExpired: l.expired,
-				Moved: f.arrived > 0, Lag: f.Pending, Unread: l.unread(), Counts: f.Counts, Missing: f.missingRuns(),
-			}
-			p.Counts.Target = records[l]
-			if len(f.waits) > 0 {
-				p.Waits = place(f.waits[0])
-			}
-			for _, fault := range faultOrder {
-				p.Examples = append(p.Examples, f.examples[fault]...)
-			}
-			p.Outcome, p.Reason = l.outcome(err, orphans)
+		for i, p := range g.reports() {
+			l := g.logs[sourceSide][i]
+			p.nameCompactedTarget(l.topic.Compacted, l.peer.topic.Compacted, g.latest)
 			parts = append(parts, p)
 		}
 	}
 	slices.SortFunc(parts, func(a, b PartitionReport) int { return a.Source.Compare(b.Source) })
 	return Conclude(parts)
+}
+
+// reports returns a report for each source span.
+func (g *groupState) reports() (parts []PartitionReport) {
+	records := map[*logState]int64{}
+	for _, l := range g.logs[targetSide] {
+		records[l.peer] += l.records
+	}
+	var err error
+	if !g.isRead() {
+		_, err = g.failure()
+	}
+	orphans := g.any(sourceSide, func(l *logState) bool { return l.found.orphans > 0 })
+	for _, l := range g.logs[sourceSide] {
+		f := &l.found
+		p := PartitionReport{
+			Source: l.TopicPartition, Target: l.peer.TopicPartition, Next: l.From, End: l.To, TargetEnd: l.peer.From,
+			SourceRead: place(l.at), TargetRead: place(l.peer.at), SourceExpired: l.expired, Compacted: l.compacted(),
+			Moved: f.arrived > 0, Lag: f.Pending, Unread: l.unread(), Counts: f.Counts, Missing: f.missingRuns(),
+		}
+		p.Counts.Target, p.Counts.Repeated = records[l], l.duplicates()
+		if g.aligned && !l.compacted() {
+			p.Counts.Foreign = max(f.Foreign, f.unmatched) // records instead of keys
+		}
+		if len(f.awaited) > 0 {
+			p.Waits = place(f.awaited[0])
+		}
+		if g.aligned && len(f.first) > 0 {
+			p.First = f.first[0]
+		}
+		for _, fault := range faultOrder {
+			if fault != Repeated || p.Counts.Repeated > 0 {
+				p.Examples = append(p.Examples, f.examples[fault]...)
+			}
+		}
+		p.Outcome, p.Reason = l.outcome(err, orphans)
+		parts = append(parts, p)
+	}
+	return parts
+}
+
+// duplicates tells the duplicates of a source partition from copies of the records that compaction
+// has removed from it. Content cannot tell them apart, so their number decides: a faultless copy has
+// at most one for each removed offset, and exactly one unless it was cleaned too or lagged. With any
+// other number, every further copy of a remaining record counts, except where it shows nothing.
+func (l *logState) duplicates() int64 {
+	f, g := &l.found, l.group
+	surplus := f.Repeated + f.unmatched - l.removed - l.expired
+	switch {
+	case !l.compacted() || !g.keepsOrder() || g.otherWriters:
+		return f.Repeated
+	case surplus == 0:
+		return 0
+	case !g.aligned:
+		return f.Repeated
+	case !g.timed && l.peer.compacted():
+		return max(0, surplus)
+	}
+	return max(f.Repeated, surplus)
 }
 
 // outcome judges a source partition. The arguments describe its whole group.
@@ -457,7 +447,7 @@ func (l *logState) outcome(err error, orphans bool) (PartitionOutcome, string) {
 		return PartitionFailed, f.faults()
 	case err != nil:
 		return PartitionUnread, err.Error()
-	case !g.decided:
+	case !g.decided && (f.Pending == 0 || !g.isRead()):
 		return PartitionPending, "the comparison ended before the partition was decided"
 	case f.Pending > 0 && g.any(targetSide, (*logState).hidden):
 		return PartitionHidden, english.Phrase(f.Pending, unit+" is", unit+"s are") + " pending, and an open transaction on the target hides later records"

@@ -10,11 +10,17 @@ import (
 // findings is what one pass over the entries found for a partition.
 type findings struct {
 	Counts
-	arrived   int64     // records below the end that have a copy; unlike keys, they show all progress
-	orphans   int64     // keys with a value on the target and no record on the source
-	ambiguous bool      // a key, or a record that lacks a copy, is also in another partition
-	witnesses []witness // the highest source offsets, in descending order
-	waits     []int64   // the lowest pending offset, if any
+	arrived   int64                  // records below the end that have a copy; unlike keys, they show all progress
+	orphans   int64                  // keys with a value on the target and no record on the source
+	ambiguous bool                   // a key, or a record that lacks a copy, is also in another partition
+	witnesses []witness              // the highest source offsets, in descending order
+	waits     []int64                // the lowest pending offset, if any
+	awaited   []int64                // the same, but only of records whose copy would be sure to be seen
+	purged    []int64                // the same, of tombstones whose copy compaction may have removed
+	first     []First                // the lowest source record that has a copy, if any
+	unmatched int64                  // target records that equal no source record
+	changing  bool                   // the source has a record after the end for an orphan's key
+	retained  map[*logState]retained // by target partition, if retention has trimmed it
 	missing   map[int64]uint64
 	examples  map[Fault][]Example
 
@@ -59,6 +65,8 @@ type match struct {
 	// earlier counts the equal source records before the span, whose copies may be among those
 	// that were read. Timestamps rule that out, so these records are read only without them.
 	earlier int64
+	// staysLive says that the target's latest record of the key before its span has a value.
+	staysLive bool
 }
 
 type matchID struct {
@@ -70,14 +78,17 @@ type matchID struct {
 // matching is one pass over the entries of the undecided groups.
 type matching struct {
 	*unordered
-	// final makes faults of the pending records that the previous pass has witnesses for.
-	final bool
-	found []findings // by log
+	final    bool       // nothing more is waited for
+	found    []findings // by log
+	expiries map[*groupState]*expiry
 }
 
 // compare replaces the findings of the undecided groups, unless it fails.
 func (u *unordered) compare(ctx context.Context, final bool) error {
-	m := matching{u, final, make([]findings, len(u.logs))}
+	m := matching{u, final, make([]findings, len(u.logs)), map[*groupState]*expiry{}}
+	for _, g := range u.groups {
+		g.settled = (final || g.keepsOrder()) && g.isRead() && !g.any(targetSide, (*logState).hidden)
+	}
 	index := map[matchID]int{}
 	var matches []match
 	err := u.entries.eachBucket(func(scan entryScan) error {
@@ -115,6 +126,7 @@ func (u *unordered) compare(ctx context.Context, final bool) error {
 	if err != nil {
 		return err
 	}
+	m.shareExpired()
 	for i, l := range u.logs {
 		if !l.group.decided {
 			l.found = m.found[i]
@@ -125,11 +137,14 @@ func (u *unordered) compare(ctx context.Context, final bool) error {
 
 func (m matching) collect(x *match, e entry) {
 	l := m.logs[e.log]
-	if l.side == targetSide {
+	switch {
+	case l.side == targetSide && e.offset < l.from:
+		x.staysLive = !e.tombstone
+		return
+	case l.side == targetSide:
 		x.target.add(e)
 		return
-	}
-	if e.offset < l.from {
+	case e.offset < l.from:
 		x.earlier++
 		return
 	}
@@ -148,11 +163,11 @@ func (m matching) collect(x *match, e entry) {
 func (m matching) classify(x *match, e entry) {
 	l, f := m.logs[e.log], &m.found[e.log]
 	switch {
-	case l.side == targetSide:
-		if e.offset == l.first && e.key == null {
-			f.beginsLate = l.from > 0 && !l.partial() && x.source.n > 0
-		}
 	case e.offset < l.from:
+	case l.side == targetSide:
+		if e.key == null {
+			m.noteRetained(x, e)
+		}
 	case e.key != null && e.offset >= l.end:
 		x.updated = x.updated || x.agrees(e, l.group)
 	case e.key != null:
@@ -179,7 +194,7 @@ func (m matching) classify(x *match, e entry) {
 		} else {
 			unsure := x.earlier > 0 && x.target.n > 0
 			f.equalsEarlier = f.equalsEarlier || unsure
-			m.lacks(e, nil, unsure || l.group.any(targetSide, (*logState).compacted))
+			m.lacks(absence{record: e, earliest: x.earliest(), excused: unsure || l.group.any(targetSide, (*logState).compacted)})
 		}
 	}
 }
@@ -187,8 +202,7 @@ func (m matching) classify(x *match, e entry) {
 // agrees reports whether the target's latest record of a key is the source record e.
 func (x *match) agrees(e entry, g *groupState) bool {
 	if x.target.n == 0 {
-		// The part of the target that is not read may still have a value.
-		return e.tombstone && !g.any(targetSide, (*logState).partial)
+		return e.tombstone && !x.staysLive && !g.mayHaveEarlierValues()
 	}
 	return e.sum == x.target.last.sum || e.tombstone && x.target.last.tombstone
 }
@@ -199,12 +213,14 @@ func (m matching) concludeDigest(x *match) {
 	}
 	t := x.target.last
 	if x.source.n == 0 {
+		m.found[m.logs[t.log].peer.index].unmatched += x.target.n
 		if !t.superseded {
 			m.foreign(t, x.target.n)
 		}
 		return
 	}
 	f := &m.found[x.source.last.log]
+	f.first = keepLowest(f.first, First{Source: place(x.first), Target: place(t.offset)}, 1, func(a, b First) int { return a.Source.Compare(b.Source) })
 	f.Later += max(0, min(x.target.n, x.source.n)-x.required)
 	if surplus := x.target.n - x.source.n - x.earlier; surplus > 0 {
 		f.Repeated += surplus
@@ -222,23 +238,32 @@ func (m matching) concludeKey(x *match, g *groupState) {
 			return
 		}
 		m.foreign(t, 1)
-		if !m.OtherWriters && !g.any(sourceSide, (*logState).partial) {
-			m.found[m.logs[t.log].peer.index].orphans++
+		if g.mayLoseTombstones() {
+			f := &m.found[m.logs[t.log].peer.index]
+			f.orphans, f.changing = f.orphans+1, f.changing || x.source.n > 0
 		}
 		return
 	}
 	f := &m.found[s.log]
 	f.Source++
+	lacking := absence{record: s, earliest: s.offset, changing: x.source.n > x.required}
 	switch {
 	case x.source.spread || x.target.spread:
 		f.Unprovable++
 		m.name(f, Example{Fault: Unprovable, Source: place(s.offset), SourceDigest: s.sum.String()})
 	case x.updated || x.agrees(s, g):
 		f.Copied++
-	case x.target.n == 0:
-		m.lacks(s, nil, s.tombstone && g.any(targetSide, (*logState).compacted))
+	case x.target.n > 0:
+		lacking.instead, lacking.excused = &t, g.otherWriters
+		m.lacks(lacking)
+	case s.offset < m.logs[s.log].trusted && g.any(targetSide, (*logState).hasExpired):
+		f.Copied++
 	default:
-		m.lacks(s, &t, m.OtherWriters)
+		lacking.excused = s.tombstone && g.mayHaveEarlierValues() && g.any(targetSide, (*logState).compacted)
+		if lacking.excused {
+			f.purged = keepLowest(f.purged, s.offset, 1, cmp.Compare)
+		}
+		m.lacks(lacking)
 	}
 }
 
@@ -248,19 +273,47 @@ func (m matching) foreign(t entry, n int64) {
 	m.name(f, Example{Fault: Foreign, Target: place(t.offset), TargetDigest: t.sum.String()})
 }
 
-// lacks counts a source record without a copy. The target has the record "instead" for its
-// key, if that is not nil. Excused says that the copy may have been removed or overwritten.
-func (m matching) lacks(s entry, instead *entry, excused bool) {
-	l, f := m.logs[s.log], &m.found[s.log]
-	example := Example{Fault: Missing}
+// absence is a source record without a copy.
+type absence struct {
+	record  entry
+	instead *entry // the target's latest record of the key, if it has one
+	// earliest is the lowest offset at which the record may be, among equal records.
+	earliest int64
+	excused  bool // the copy may have been compacted or overwritten
+	// changing says that the key has a later record on the source, for which a cleaner may have
+	// removed records while they were read.
+	changing bool
+}
+
+// lacks counts a source record without a copy.
+func (m matching) lacks(a absence) {
+	l, f := m.logs[a.record.log], &m.found[a.record.log]
+	passed := m.passed(a.record, a.instead) && (m.final || !a.changing)
+	excused, expiry := a.excused || l.expired > 0, l.chanceOfExpiry(a)
 	switch {
-	case m.final && (l.expired > 0 || l.group.any(targetSide, (*logState).hasExpired) || excused):
-		f.Unprovable++
-		example.Fault = Unprovable
-	case !m.passed(s, instead):
+	case (passed || m.final) && excused, !passed && m.final && expiry == likely:
+		m.count(a, Unprovable)
+	case !passed:
 		f.Pending++
-		f.waits = keepLowest(f.waits, s.offset, 1, cmp.Compare)
-		return
+		f.waits = keepLowest(f.waits, a.record.offset, 1, cmp.Compare)
+		if !excused && expiry == impossible {
+			f.awaited = keepLowest(f.awaited, a.record.offset, 1, cmp.Compare)
+		}
+	case expiry != impossible:
+		m.claimExpired(a, expiry)
+	default:
+		m.count(a, Missing)
+	}
+}
+
+// count counts an absent record as unprovable or missing. If the target has another record for
+// its key, a missing record is altered.
+func (m matching) count(a absence, fault Fault) {
+	s, instead, f := a.record, a.instead, &m.found[a.record.log]
+	example := Example{Fault: fault}
+	switch {
+	case fault == Unprovable:
+		f.Unprovable++
 	case instead == nil:
 		f.Missing++
 	default:
@@ -280,12 +333,12 @@ func (m matching) lacks(s entry, instead *entry, excused bool) {
 	m.name(f, example)
 }
 
-// passed reports whether the copier has certainly gone beyond the source record s. If the
-// target has another record for the key, the copier must have done so after writing that
-// record, which may be part of an unfinished replay.
+// passed reports whether the witnesses of the previous pass show that the copier has gone beyond
+// the source record s. If the target has another record for the key, the copier must have done so
+// after writing that record, which may be part of an unfinished replay.
 func (m matching) passed(s entry, instead *entry) bool {
 	l := m.logs[s.log]
-	if !m.final || !l.group.settled {
+	if !l.group.settled {
 		return false
 	}
 	// A false witness is the copy of an equal record that compaction has removed from before s,
@@ -296,7 +349,7 @@ func (m matching) passed(s entry, instead *entry) bool {
 	}
 	if l.group.timed {
 		need = min(need, maxWitnesses)
-	} else if m.OtherWriters {
+	} else if l.group.otherWriters {
 		need = max(need, maxWitnesses)
 	}
 	for _, w := range l.found.witnesses {

@@ -42,31 +42,37 @@ func unorderedInMemory(t *testing.T, r *rand.Rand, setup simcopy.Setup, logs [2]
 		stamps = Stamped
 	}
 	for w, log := range logs {
-		next := int64(0)
+		prints := make([][]Print, len(g.logs[w]))
 		for _, rec := range log {
-			l := g.logs[w][r.IntN(len(g.logs[w]))]
-			l.noteRemoved(next, rec.Offset)
-			next = rec.Offset + 1
-			l.at.Store(next)
 			record := &kgo.Record{Offset: rec.Offset, Key: []byte(rec.Key), Timestamp: time.UnixMilli(rec.Time)}
 			if rec.Value != "" {
 				record.Value = []byte(rec.Value)
 			}
-			for _, e := range l.appendEntries(nil, u.digester.Print(record, stamps)) {
-				if err := u.entries.add(e); err != nil {
-					t.Fatal(err)
-				}
-			}
+			i := r.IntN(len(prints))
+			prints[i] = append(prints[i], u.digester.Print(record, stamps))
+		}
+		for i, l := range g.logs[w] {
+			l.topic.Compacted = latest
+			feedLog(u, l, logRange(0, log[len(log)-1].Offset+1), prints[i])
 		}
 	}
-	if err := u.compare(t.Context(), false); err != nil {
-		t.Fatal(err)
-	}
-	u.decide()
-	if err := u.finish(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	judgeUntilQuiet(t, u)
 	return u.report().Partitions[0]
+}
+
+// feedLog measures and reads a log that is in memory.
+func feedLog(u *unordered, l *logState, r offsetmap.Range, log []Print) {
+	u.setRange(l, r)
+	unread := slices.DeleteFunc(slices.Clone(log), func(p Print) bool { return p.offset < l.at })
+	u.take(l, fetched{prints: unread, next: l.readable})
+}
+
+// judgeUntilQuiet runs the rounds of a comparison whose logs do not change.
+func judgeUntilQuiet(t *testing.T, u *unordered) {
+	t.Helper()
+	if err := errors.Join(u.judge(t.Context(), time.Time{}), u.judge(t.Context(), time.Time{}), u.finish(t.Context())); err != nil {
+		t.Fatal(err)
+	}
 }
 
 func naiveContent(setup simcopy.Setup, rec simcopy.Record) simcopy.Record {
@@ -304,7 +310,7 @@ func TestUnorderedDistrustsCopiesOfRemovedRecords(t *testing.T) {
 	o := c.proof()
 	o.Quiet = 50 * time.Millisecond
 	r, err := RunUnordered(t.Context(), o, groups)
-	if err != nil || r.Partitions[0].Outcome != PartitionPending || !slices.Equal(r.Partitions[1].Missing, []OffsetRun{{2, 3}}) || r.Partitions[1].Counts.Repeated != 1 {
+	if err != nil || r.Partitions[0].Outcome != PartitionPending || !slices.Equal(r.Partitions[1].Missing, []OffsetRun{{2, 3}}) || r.Partitions[1].Counts.Repeated != 0 {
 		t.Errorf("error %v, report %+v", err, r)
 	}
 }

@@ -46,59 +46,6 @@ func TestWhatRetentionTookFromTheTargetIsUnprovable(t *testing.T) {
 	}
 }
 
-func TestWhatCompactionMayHaveTakenIsUnprovable(t *testing.T) {
-	key := func(p Print, k uint64) Print { p.parts.key = k; return p }
-	tombstone := func(p Print) Print { p.parts.value = null; return p }
-	source := word("ABCDEF", sourceFrom)
-	source[1] = key(source[1], 7)               // B: its key comes again
-	source[2] = tombstone(key(source[2], 9))    // C: a tombstone
-	source[3] = key(source[3], 11)              // D: the last of its key
-	source[4] = tombstone(key(source[4], null)) // E: no key
-	source[5] = key(source[5], 7)
-	for _, tt := range []struct {
-		name string
-		opts []CompareOption
-		want counts
-	}{
-		{"compacted", []CompareOption{WithCompaction()}, counts{Copied: 2, Unprovable: 2, Missing: 2}},
-		{"not compacted", nil, counts{Copied: 2, Missing: 4}},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			c := NewComparer(tt.opts...)
-			for _, p := range source {
-				c.Source(p)
-			}
-			c.End()
-			for _, i := range []int{0, 5} {
-				p := source[i]
-				p.offset = targetFrom + int64(i)
-				c.Target(p)
-			}
-			r := c.Result()
-			if d := cmp.Diff(tt.want, short(r.Counts)); d != "" {
-				t.Errorf("(-want +got):\n%s", d)
-			}
-		})
-	}
-	t.Run("the key comes again beyond the end", func(t *testing.T) {
-		c := NewComparer(WithCompaction())
-		for i, p := range source {
-			if i == 3 {
-				c.End()
-			}
-			c.Source(p)
-		}
-		for _, i := range []int{0, 2, 5} {
-			p := source[i]
-			p.offset = targetFrom + int64(i)
-			c.Target(p)
-		}
-		if d := cmp.Diff(counts{Copied: 2, Unprovable: 1, Later: 1}, short(c.Result().Counts)); d != "" {
-			t.Errorf("(-want +got):\n%s", d)
-		}
-	})
-}
-
 func TestReachedCountsWhatRetentionTookAndWhatIsAltered(t *testing.T) {
 	for _, tt := range []struct {
 		target string

@@ -104,8 +104,8 @@ func (m memoryProof) run(t *testing.T, r *rand.Rand) (PartitionReport, *Mark) {
 				p.take(w, fetched{next: logs.end(w) + m.aborted, markers: 1})
 			}
 		}
-		if p.evaluate(o, ranges[targetSide], ranges[sourceSide]) {
-			return p.report, p.mark
+		if p.leaveOrder(o) || p.evaluate(o, ranges[targetSide], ranges[sourceSide]) {
+			break
 		}
 		if x, from, to, due := p.startSearch(); due {
 			background = append(background, func() { p.found(x, true, logs.scan(t.Context(), sourceSide, from, to, x.See)) })
@@ -119,8 +119,27 @@ func (m memoryProof) run(t *testing.T, r *rand.Rand) (PartitionReport, *Mark) {
 			background, idle = background[1:], 0
 		}
 	}
-	p.decide(o)
-	return p.report, p.mark
+	if !p.decided {
+		p.decide(o)
+	}
+	report := p.report
+	for again := p.needsLatest(o, &report); again; {
+		u, err := newUnordered(*o, []Group{p.latestGroup(report.End, offsetmap.Range{}, "")})
+		if err != nil {
+			t.Fatal(err)
+		}
+		g := u.groups[0]
+		p.configure(g)
+		for w, log := range logs {
+			feedLog(u, g.logs[w][0], ranges[w], log)
+		}
+		judgeUntilQuiet(t, u)
+		if again = p.adapt(g); !again {
+			p.takeLatest(&report, g)
+		}
+	}
+	p.nameCompaction(&report)
+	return report, p.mark
 }
 
 func TestTheVerdictAgreesWithTheOracle(t *testing.T) {
@@ -143,8 +162,13 @@ func TestTheVerdictAgreesWithTheOracle(t *testing.T) {
 			}
 			p, _ := memoryProof{Setup: setup, source: source, target: target, window: window}.run(t, r)
 			v := simcopy.Verdict{Proven: p.Outcome == PartitionProven, Failed: p.Outcome == PartitionFailed, Duplicates: p.Counts.Repeated, SmallWindow: seed%2 == 1}
+			v.LatestValues = slices.Contains(p.Limits, Limit{Kind: LimitLatestValues})
 			if err := h.Check(source, target, v); err != nil {
 				t.Errorf("%+v, seed %d, window %v: %v\nsource %v\ntarget %v\n%s (%s) %+v", setup, seed, window, err, source, target, p.Outcome, p.Reason, p.Counts)
+				break
+			}
+			if setup.SourceCompacted && !v.Proven && !h.Lost && !h.Lagging && !setup.SecondWriter && (!v.SmallWindow || h.Duplicates == 0) {
+				t.Errorf("%+v, seed %d: the copy is complete, but %s (%s)\nsource %v\ntarget %v", setup, seed, p.Outcome, p.Reason, source, target)
 				break
 			}
 			if v.Proven {

@@ -307,38 +307,6 @@ func TestGapsThatDoNotFitStayMissing(t *testing.T) {
 	}
 }
 
-func TestCompactionIsJudgedAsTheSourceStreams(t *testing.T) {
-	const n, w = 4_000, 20
-	source := manyPrints(n, 0)
-	for i := range source { // each key comes twice, 2000 records apart, but the odd ones of the second half are the first of theirs
-		source[i].parts.key = uint64(i%(n/2)) + 10
-		if i < n/2 && i%2 == 1 {
-			source[i].parts.key += n
-		}
-	}
-	for _, tt := range []struct {
-		name    string
-		behind  int
-		missing int64
-	}{
-		{"gaps that are remembered", n, n / 4},
-		{"gaps that are not are unprovable", w, 2 * w / 2},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			var target []Print
-			for i := range source {
-				if i >= n/2 || i == 0 {
-					target = append(target, source[i])
-				}
-			}
-			r, _ := drive(source, renumber(target), WithWindow(tt.behind, w), WithCompaction()).result()
-			if r.Missing+r.Unprovable != n/2-1 || r.Missing > n/4 || tt.behind == n && r.Missing != n/4 || r.Missing == 0 && tt.behind == n {
-				t.Errorf("%+v", r.Counts)
-			}
-		})
-	}
-}
-
 func TestTheIndexIsTheFirstInItsRange(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var s source

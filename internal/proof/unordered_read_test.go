@@ -1,0 +1,71 @@
+package proof
+
+import (
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
+)
+
+// The leader drops every fetch until the comparison has reported progress several times, which
+// it does between rounds too. Another broker then takes over.
+func TestUnorderedSurvivesALostLeader(t *testing.T) {
+	t.Parallel()
+	for _, w := range []sideID{sourceSide, targetSide} {
+		cluster, err := fakekafka.NewCluster(kfake.NumBrokers(2))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(cluster.Close)
+		failing := connect(t, cluster.ListenAddrs()[0])
+		failing.Cluster = cluster
+		c := &clusters{t: t, source: failing, target: startBrokers(t)}
+		if w == targetSide {
+			c.source, c.target = c.target, c.source
+		}
+		groups := []Group{c.wholeTopic("moved", "a=1 b=1", "b=1 a=1@1", false), c.wholeTopic("keyed", "a=1 a=2", "a=2", true)}
+		var dropped atomic.Int64
+		var recovered atomic.Bool
+		cluster.ControlKey(int16(kmsg.Fetch), func(kmsg.Request) (kmsg.Response, error, bool) {
+			if cluster.KeepControl(); recovered.Load() {
+				return nil, nil, false
+			}
+			dropped.Add(1)
+			return nil, errNoPartition, true // any error closes the connection
+		})
+		o, reports := c.proof(), 0
+		o.Quiet = time.Minute
+		o.Progress = func(p Progress) {
+			if dropped.Load() == 0 || recovered.Load() {
+				return
+			}
+			if reports++; p.Decided > 0 {
+				t.Errorf("%s: %d partitions were decided without a leader", w, p.Decided)
+			}
+			if reports == 6 {
+				cluster.ShufflePartitionLeaders()
+				recovered.Store(true)
+			}
+		}
+		if r, err := RunUnordered(t.Context(), o, groups); err != nil || r.Outcome != Proven || !recovered.Load() {
+			t.Errorf("%s: error %v, want proven after the election: %+v", w, err, r)
+		}
+	}
+}
+
+func TestUnorderedDoesNotWaitForWhatIsDecided(t *testing.T) {
+	t.Parallel()
+	c := startClusters(t)
+	lost := c.wholeTopic("lost", "a=1 b=1 c=1", "a=1 c=1", true)
+	lost.Source, lost.Target = lost.Source[:1], lost.Target[:1]
+	o := c.proof()
+	o.Interval, o.Quiet = time.Hour, time.Hour
+	r, err := RunUnordered(t.Context(), o, []Group{c.wholeTopic("complete", "a=1 b=1", "b=1 a=1@1", false), lost})
+	if err != nil || r.Count(PartitionProven) != 1 || r.Count(PartitionFailed) != 1 || r.Total.Missing != 1 {
+		t.Errorf("error %v, want one proven partition and one with a missing key: %+v", err, r)
+	}
+}
