@@ -102,9 +102,10 @@ type groupState struct {
 	// These end an aligned group early, so that it is compared again with other settings.
 	metUntimed, needsWholeTarget bool
 
-	settled     bool // the pass may find faults: every log is read, and no old transaction hides a copy
-	decided     bool
-	onlyOrphans bool // the previous round left nothing else open
+	settled      bool // the pass may find faults: every log is read, and no old transaction hides a copy
+	sourceIsRead bool
+	decided      bool
+	onlyOrphans  bool // the previous round left nothing else open
 	// The best values so far. Only an improvement on them prolongs the wait.
 	arrived, copied, orphans int64
 }
@@ -293,9 +294,10 @@ func (g *groupState) failure() (permanent bool, err error) {
 
 // isRead reports whether every log was measured in this round, and read up to there.
 func (g *groupState) isRead() bool {
-	open := func(l *logState) bool { return l.at < l.readable || l.unmeasured != nil || l.fatal != nil }
-	return !g.any(sourceSide, open) && !g.any(targetSide, open)
+	return !g.any(sourceSide, (*logState).isOpen) && !g.any(targetSide, (*logState).isOpen)
 }
+
+func (l *logState) isOpen() bool { return l.at < l.readable || l.unmeasured != nil || l.fatal != nil }
 
 // decide ends the groups that have nothing to wait for, and reports whether any has improved.
 func (u *unordered) decide() (improved bool) {

@@ -87,6 +87,7 @@ type matching struct {
 func (u *unordered) compare(ctx context.Context, final bool) error {
 	m := matching{u, final, make([]findings, len(u.logs)), map[*groupState]*expiry{}}
 	for _, g := range u.groups {
+		g.sourceIsRead = !g.any(sourceSide, (*logState).isOpen)
 		g.settled = (final || g.keepsOrder()) && g.isRead() && !g.any(targetSide, (*logState).hidden)
 	}
 	index := map[matchID]int{}
@@ -115,10 +116,12 @@ func (u *unordered) compare(ctx context.Context, final bool) error {
 			}
 		}
 		for id, i := range index {
-			if id.key == null {
-				m.concludeDigest(&matches[i])
-			} else {
-				m.concludeKey(&matches[i], id.group)
+			switch x := &matches[i]; {
+			case x.source.n == 0 && !id.group.sourceIsRead: // the original may still be found
+			case id.key == null:
+				m.concludeDigest(x)
+			default:
+				m.concludeKey(x, id.group)
 			}
 		}
 		return ctx.Err()
