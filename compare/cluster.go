@@ -26,8 +26,9 @@ type cluster struct {
 	engine proof.Cluster
 
 	kafkaread.Cluster
-	logs       map[offsetmap.TopicPartition]span
-	unmeasured *kafkaread.UnmeasuredError
+	logs        map[offsetmap.TopicPartition]span
+	unmeasured  *kafkaread.UnmeasuredError
+	undescribed map[string]error // why the settings of a topic are unknown
 }
 
 // span is the readable offsets start..end-1 of a log. From is the first offset at or after
@@ -88,10 +89,12 @@ func (c *cluster) dial(ctx context.Context, wg *sync.WaitGroup) {
 }
 
 // readSettings reads the settings of those topics that exist.
-func (c *cluster) readSettings(ctx context.Context, describe func(context.Context, proof.Admin, ...string) (map[string]proof.Topic, error)) (err error) {
+func (c *cluster) readSettings(ctx context.Context) (err error) {
 	existing := slices.DeleteFunc(slices.Sorted(maps.Keys(c.Topics)), func(name string) bool { return c.Topics[name].Missing() })
-	c.engine.Topics, err = describe(ctx, c.engine.Admin, existing...)
-	return err
+	if c.engine.Topics, c.undescribed, err = proof.DescribeOrAssume(ctx, c.engine.Admin, existing...); err != nil {
+		return fmt.Errorf("%s: %w", c.side, err)
+	}
+	return nil
 }
 
 // measure reads the bounds of every partition. One that cannot be measured is not in logs.

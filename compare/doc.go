@@ -8,7 +8,7 @@
 //
 // It works with any replicator, because it finds the start of the copy by content and not by
 // offset. It writes nothing to either cluster and joins no consumer group. Its clients need
-// the Read and DescribeConfigs ACLs on the topics.
+// the Read ACL on the topics. Without DescribeConfigs, the report has [LimitUnknownSettings].
 //
 // [Options.Select] chooses the topics by a pattern, or from a MirrorSourceConnector.
 //

@@ -29,6 +29,9 @@ func (r *round) awaitTransactions(ctx context.Context) {
 			}
 		}
 	}
+	if len(awaited) > 0 {
+		r.forgetRanges()
+	}
 	proof.AwaitStable(ctx, r.source.engine.Admin, awaited, r.transactionWait)
 	for tp, s := range r.source.logs {
 		s.end = max(s.end, awaited[tp].From)

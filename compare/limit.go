@@ -38,6 +38,9 @@ const (
 	// LimitUnchecked means that a topic that was recreated after an earlier run or round would go
 	// unnoticed. The brokers have no topic ids, and the records that could tell are gone.
 	LimitUnchecked = proof.LimitUnchecked
+	// LimitUnknownSettings means that the brokers did not report a topic's settings. Detail says
+	// what was assumed.
+	LimitUnknownSettings = proof.LimitUnknownSettings
 )
 
 // Limits describes the limits of all partitions, each once, as clauses for a verdict line.
@@ -95,7 +98,7 @@ func (r *round) uncompared(p *Partition) (kinds []string) {
 	if !r.ReadUncommitted && !compacted && p.Method != LatestValue && p.Records < p.To-p.From {
 		kinds = append(kinds, "aborted")
 	}
-	if compacted {
+	if compacted || r.source.undescribed[p.Topic] != nil && p.Records < p.To-p.From {
 		kinds = append(kinds, "compacted")
 	}
 	if p.From > log.start {
@@ -113,6 +116,7 @@ func (r *round) explain() {
 	for i := range r.report.Partitions {
 		p := &r.report.Partitions[i]
 		r.explainHidden(p)
+		p.Limits = append(p.Limits, r.limitsOfSettings(p)...)
 		topics[p.Topic] = append(topics[p.Topic], p)
 	}
 	for _, partitions := range topics {

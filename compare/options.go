@@ -47,6 +47,7 @@ type Options struct {
 	LatestValues bool
 	// Wait is how long to wait for a lagging copy that makes no progress, and for an open
 	// transaction on the source. The default is 30 seconds. The context limits the total time.
+	// It also limits how long a passing error, such as a missing leader, delays the first measurement.
 	Wait time.Duration
 
 	// Shard and Shards select a part of the work: shard 0 to Shards-1. A partition's shard

@@ -17,10 +17,10 @@ import (
 )
 
 // startInBubble is like start, for a test whose clock advances only while every goroutine waits.
-func startInBubble(t *testing.T, partitions int32) *cluster {
+func startInBubble(t *testing.T, partitions int32, more ...kfake.Opt) *cluster {
 	t.Helper()
 	network := new(kfake.VirtualNetwork)
-	broker, err := fakekafka.NewCluster(kfake.NumBrokers(1), kfake.ListenFn(network.Listen), kfake.SeedTopics(partitions, "orders"))
+	broker, err := fakekafka.NewCluster(append(more, kfake.NumBrokers(1), kfake.ListenFn(network.Listen), kfake.SeedTopics(partitions, "orders"))...)
 	check(t, err)
 	t.Cleanup(broker.Close)
 	c := &cluster{t: t, broker: broker, options: []kgo.Opt{kgo.SeedBrokers(broker.ListenAddrs()...), kgo.Dialer(network.DialContext)}}

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -49,7 +50,7 @@ func (c *comparison) round(ctx context.Context) (*Report, error) {
 	err := r.compareInOrder(ctx)
 	if err == nil && len(r.groups) > 0 {
 		if len(r.ordered) > 0 { // that comparison may have taken hours
-			r.source.engine.Ranges, r.target.engine.Ranges = nil, nil
+			r.forgetRanges()
 		}
 		var found proof.Report
 		found, err = proof.RunUnordered(ctx, r.engineOptions(r.unorderedSources()), r.groups)
@@ -66,6 +67,7 @@ func (c *comparison) round(ctx context.Context) (*Report, error) {
 // survey describes and measures both clusters, and lists the source partitions. It also begins to
 // open the connections that the round will need.
 func (r *round) survey(ctx context.Context, dialing *sync.WaitGroup) error {
+	ctx = kafkaread.WithPatience(ctx, r.Wait)
 	topics := slices.Sorted(maps.Keys(r.Topics))
 	var sourceErr, targetErr, measureErr error
 	parallel.Do(
@@ -78,8 +80,8 @@ func (r *round) survey(ctx context.Context, dialing *sync.WaitGroup) error {
 	r.source.dial(ctx, dialing)
 	r.target.dial(ctx, dialing)
 	parallel.Do(
-		func() { sourceErr = r.source.readSettings(ctx, proof.DescribeSource) },
-		func() { targetErr = r.target.readSettings(ctx, proof.DescribeTarget) },
+		func() { sourceErr = r.source.readSettings(ctx) },
+		func() { targetErr = r.target.readSettings(ctx) },
 		func() {
 			// In this order, every target record that was measured has its original below the source's end.
 			if measureErr = r.target.measure(ctx, r.Since); measureErr == nil {
@@ -98,6 +100,9 @@ func (r *round) survey(ctx context.Context, dialing *sync.WaitGroup) error {
 	return measureErr
 }
 
+// forgetRanges makes the engine measure the logs itself, once the survey is out of date.
+func (r *round) forgetRanges() { r.source.engine.Ranges, r.target.engine.Ranges = nil, nil }
+
 // list adds the shard's partitions of a source topic to the report, as not compared.
 func (r *round) list(topic string) error {
 	target, t := r.Topics[topic], r.source.Topics[topic]
@@ -111,6 +116,10 @@ func (r *round) list(topic string) error {
 	settings, exists := r.target.engine.Topics[target]
 	if exists && (r.Ignore&IgnoreTimestamp != 0 || settings.Timestamps == proof.Stamped) {
 		settings.Timestamps, p.Ignored = proof.Stamped, p.Ignored|IgnoreTimestamp
+		r.target.engine.Topics[target] = settings
+	}
+	if r.LatestValues && r.target.undescribed[target] != nil {
+		settings.Compacted = true
 		r.target.engine.Topics[target] = settings
 	}
 	switch {
@@ -246,6 +255,7 @@ func (r *round) take(found proof.Report) {
 	for _, p := range found.Partitions {
 		r.results[p.Source].take(p)
 		r.results[p.Source].excuseCleanedStart(p)
+		r.doubtSettings(r.results[p.Source], p)
 	}
 }
 

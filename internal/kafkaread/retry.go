@@ -38,8 +38,9 @@ func retry(ctx context.Context, try func() time.Duration) {
 
 // Transient reports whether a broker's error can clear without an operator's action. A failed
 // login can: a token may have expired, or a new password may not have reached every broker.
+// Java's consumer also retries UNKNOWN_SERVER_ERROR, which tiered storage answers after a failed read.
 func Transient(err error) bool {
-	return kerr.IsRetriable(err) || errors.Is(err, kerr.SaslAuthenticationFailed)
+	return kerr.IsRetriable(err) || errors.Is(err, kerr.SaslAuthenticationFailed) || errors.Is(err, kerr.UnknownServerError)
 }
 
 // listingWait says for how long a failed ListOffsets is repeated. franz-go has already

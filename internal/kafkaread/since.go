@@ -122,7 +122,7 @@ func listAt(ctx context.Context, client Sharder, moment int64, isolation kgo.Iso
 					continue
 				}
 				failed.Partitions[tp] = cmp.Or(reasons[tp], errNotAnswered)
-				left, wait = append(left, tp), max(wait, listingWait(failed.Partitions[tp]))
+				left, wait = append(left, tp), max(wait, listingWait(failed.Partitions[tp]), patientWait(ctx, failed.Partitions[tp]))
 			}
 			partitions = left
 			return wait

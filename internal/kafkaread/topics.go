@@ -61,13 +61,18 @@ func (t Topic) Has(partition int32) bool {
 func Topics(ctx context.Context, admin Admin, topics ...string) (Cluster, error) {
 	var meta kadm.Metadata
 	var err error
-	retry(ctx, func() time.Duration {
-		// franz-go retries every other transient error, on other brokers too.
+	retry(ctx, func() (wait time.Duration) {
+		// franz-go retries every other transient error of a whole request, on other brokers too.
 		meta, err = admin.Metadata(uncached(ctx), topics...)
 		if errors.Is(err, kerr.SaslAuthenticationFailed) {
 			return briefWait
 		}
-		return 0
+		for _, t := range meta.Topics {
+			if Transient(t.Err) && !errors.Is(t.Err, kerr.UnknownTopicOrPartition) {
+				wait = max(wait, briefWait, patientWait(ctx, t.Err))
+			}
+		}
+		return wait
 	})
 	var denied *kadm.AuthError
 	if errors.As(err, &denied) && len(topics) > 1 {

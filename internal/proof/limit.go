@@ -33,6 +33,7 @@ const (
 	LimitCompactedTarget LimitKind = "compacted-target"
 	LimitResumed         LimitKind = "resumed"
 	LimitUnchecked       LimitKind = "unchecked-topic"
+	LimitUnknownSettings LimitKind = "unknown-settings"
 )
 
 // String returns a clause for a verdict line.
@@ -56,6 +57,7 @@ func (l Limit) String() string {
 		return english.Count(l.Count, "record") + " taken on trust from an earlier run"
 	case LimitUnchecked:
 		return "not checked for a recreated topic, because the brokers have no topic ids"
+	case LimitUnknownSettings: // Detail is the whole clause
 	}
 	return cmp.Or(l.Detail, string(l.Kind))
 }

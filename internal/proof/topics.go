@@ -12,6 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -110,3 +112,41 @@ func DescribeTarget(ctx context.Context, admin Admin, names ...string) (map[stri
 func DescribeSource(ctx context.Context, admin Admin, names ...string) (map[string]Topic, error) {
 	return describe(ctx, sourceSide, Cluster{Admin: admin}, names)
 }
+
+// DescribeOrAssume is like [DescribeTarget], for either side. A topic whose settings the brokers do
+// not report gets the zero [Topic], and the second result says why. A topic that does not exist is
+// an error.
+func DescribeOrAssume(ctx context.Context, admin Admin, names ...string) (topics map[string]Topic, unknown map[string]error, err error) {
+	topics, unknown = map[string]Topic{}, map[string]error{}
+	if len(names) == 0 {
+		return topics, unknown, nil
+	}
+	described, failed := admin.DescribeTopicConfigs(ctx, names...)
+	// kadm drops the rest of a response at its first authorization failure.
+	_, cut := errors.AsType[*kadm.AuthError](failed)
+	found, errs := make([]Topic, len(names)), make([]error, len(names))
+	parallel.Each(len(names), describeConcurrency, func(i int) {
+		if errs[i] = failed; failed == nil {
+			found[i], errs[i] = topicOf(names[i], described)
+		}
+		if !cut && (failed != nil || !kafkaread.Transient(errs[i]) || errors.Is(errs[i], kerr.UnknownTopicOrPartition)) {
+			return
+		}
+		var alone kadm.ResourceConfigs
+		if alone, errs[i] = admin.DescribeTopicConfigs(ctx, names[i]); errs[i] == nil {
+			found[i], errs[i] = topicOf(names[i], alone)
+		}
+	})
+	for i, name := range names {
+		if errors.Is(errs[i], kerr.UnknownTopicOrPartition) {
+			return nil, nil, fmt.Errorf("topic %s: %w", name, errs[i])
+		}
+		if topics[name] = found[i]; errs[i] != nil {
+			unknown[name] = errs[i]
+		}
+	}
+	return topics, unknown, ctx.Err()
+}
+
+// describeConcurrency bounds the requests for the settings of single topics.
+const describeConcurrency = 16
