@@ -138,7 +138,7 @@ func (c *checkpoint) note(marks []proof.PartitionMark) {
 		}
 		m.Window = max(m.Window, m.Source-rereadOffsets)
 		m.Repeats = slices.DeleteFunc(slices.Clone(m.Repeats), func(r proof.RepeatRun) bool { return r.From < m.Window })
-		c.Topics[p.Source.Topic].Partitions[p.Source.Partition].Mark = &m
+		*c.Topics[p.Source.Topic].Partitions[p.Source.Partition] = partitionProgress{Start: p.Start, Mark: &m}
 	}
 }
 

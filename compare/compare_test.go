@@ -147,7 +147,7 @@ func TestCopies(t *testing.T) {
 		{name: "other records precede the copy", source: orders(0, 100), target: orders(-3000, 100), outcome: compare.Proven, copied: 100},
 		{name: "the source has expired further", source: orders(0, 100), sourceStart: 40, target: orders(0, 100), targetStart: 10, outcome: compare.Proven, copied: 60},
 		{name: "both have expired alike", source: orders(0, 100), sourceStart: 40, target: orders(0, 100), targetStart: 40, outcome: compare.Proven, copied: 60},
-		{name: "the target has expired further", source: orders(0, 200), target: orders(0, 200), targetStart: 150, outcome: compare.NotProven, copied: 50, reason: at(151).UTC().Format(time.RFC3339Nano)},
+		{name: "the target has expired further", source: orders(0, 200), target: orders(0, 200), targetStart: 150, outcome: compare.NotProven, copied: 50, reason: "the target begins at source offset 150"},
 		{name: "since the target begins", source: orders(0, 200), target: orders(0, 200), targetStart: 150, since: 151, outcome: compare.Proven, copied: 49},
 		{name: "a fault before since", source: orders(0, 100), target: join(orders(0, 5), orders(6, 100)), since: 50, outcome: compare.Proven, copied: 50},
 		{name: "the copy lags", source: orders(0, 100), target: orders(0, 60), outcome: compare.NotProven, copied: 60, pending: 40, reason: "not on the target yet"},
@@ -168,7 +168,7 @@ func TestCopies(t *testing.T) {
 		},
 		{
 			name: "the first record is altered", source: orders(0, 100), target: join(orders(-5, 0), rewritten(orders(0, 1)), orders(1, 100)),
-			outcome: compare.Failed, copied: 99, faults: []compare.Fault{{Kind: "altered", Source: 0, Target: 5, Differs: []string{"value"}}, {Kind: "extra", Source: -1, Target: 4}},
+			outcome: compare.Failed, copied: 99, faults: []compare.Fault{{Kind: "altered", Source: 0, Target: 5, Differs: []string{"value"}}},
 		},
 		{
 			name: "the first two records are swapped", source: orders(0, 100), target: restamped(join(orders(-1, 0), orders(1, 2), orders(0, 1), orders(2, 100))),
@@ -176,8 +176,8 @@ func TestCopies(t *testing.T) {
 		},
 		{name: "new timestamps", source: orders(0, 100), target: restamped(orders(0, 100)), outcome: compare.Failed, reason: "altered"},
 		{name: "new timestamps, ignored", source: orders(0, 100), target: restamped(orders(-3000, 100)), since: 20, ignore: compare.IgnoreTimestamp, outcome: compare.Proven, copied: 80},
-		{name: "an old copy equals a lost record", source: pings, target: pings[:15], since: 15, ignore: compare.IgnoreTimestamp, outcome: compare.NotProven, copied: 15, pending: 5},
-		{name: "an expired record equals a lost one", source: pings, sourceStart: 15, target: pings[:15], ignore: compare.IgnoreTimestamp, outcome: compare.NotProven, copied: 5, duplicate: 10, reason: "equal records"},
+		{name: "an old copy equals a lost record", source: pings, target: pings[:15], since: 15, ignore: compare.IgnoreTimestamp, outcome: compare.NotProven, copied: 5, reason: "equal records"},
+		{name: "an expired record equals a lost one", source: pings, sourceStart: 15, target: pings[:15], ignore: compare.IgnoreTimestamp, outcome: compare.NotProven, copied: 5, reason: "equal records"},
 		{
 			name: "keys and headers are dropped", source: orders(0, 100), ignore: compare.IgnoreKey | compare.IgnoreHeaders, outcome: compare.Proven, copied: 100,
 			target: changed(orders(0, 100), func(_ int, r *kgo.Record) { r.Key, r.Headers = nil, nil }),

@@ -33,6 +33,9 @@ const (
 	LimitCompactedTarget = proof.LimitCompactedTarget
 	// LimitAnyOrder means that the order of the records was not compared.
 	LimitAnyOrder = proof.LimitAnyOrder
+	// LimitEqualRecords means that the source has equal records and the target has duplicates, so a
+	// duplicate can stand in for an equal record that was lost.
+	LimitEqualRecords = proof.LimitEqualRecords
 	// LimitResumed means that Count records were not read, because an earlier run has compared them.
 	LimitResumed = proof.LimitResumed
 	// LimitUnchecked means that a topic that was recreated after an earlier run or round would go

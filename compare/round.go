@@ -29,7 +29,7 @@ type round struct {
 	report  *Report
 	results map[offsetmap.TopicPartition]*Partition // the elements of report.Partitions
 
-	ordered []proof.Unaligned
+	ordered []proof.Partition
 	groups  []proof.Group
 }
 
@@ -183,10 +183,7 @@ func (r *round) assign(p *Partition) error {
 		case err != nil:
 			return err
 		case p.Method == InOrder:
-			r.ordered = append(r.ordered, proof.Unaligned{
-				Source: p.source(), SourceStart: source.start, From: source.from, End: source.end,
-				Target: tp, TargetStart: target.start, TargetEnd: target.end,
-			})
+			r.ordered = append(r.ordered, r.inOrder(p, source, tp, target))
 			return nil
 		}
 		group.Target = append(group.Target, proof.Span{TopicPartition: tp, From: nextOffset(unorderedStart(target))})
@@ -276,86 +273,54 @@ func (r *round) saved(tp offsetmap.TopicPartition) **partitionProgress {
 	return &r.progress.Topics[tp.Topic].Partitions[tp.Partition]
 }
 
-// align finds the start of the partitions without a mark, and drops those that cannot be read.
-// A partition keeps the source offset of an earlier round, so that records that have expired
-// since are not left out.
-func (r *round) align(ctx context.Context) error {
-	var fresh []proof.Unaligned
-	for _, p := range r.ordered {
-		at := *r.saved(p.Source)
-		if at != nil {
-			p.From = min(p.From, at.Start.Source)
+// inOrder describes a partition to the engine, with the progress of earlier rounds.
+func (r *round) inOrder(p *Partition, source span, copied offsetmap.TopicPartition, target span) proof.Partition {
+	saved := r.saved(p.source())
+	if *saved == nil {
+		*saved = &partitionProgress{Start: proof.Alignment{Source: source.from}}
+	}
+	at := *saved
+	if at.Mark == nil {
+		// The source offset of an earlier round is kept, so that records that have expired since are not left out.
+		at.Start = proof.Alignment{Source: min(source.from, at.Start.Source), Target: target.from}
+		switch {
+		case at.Start.Source >= source.end:
+			at.Start.Target = target.end
+		case p.Ignored&IgnoreTimestamp != 0:
+			at.Start.Target = target.start
 		}
-		if at == nil || at.Mark == nil {
-			fresh = append(fresh, p)
-		}
 	}
-	if len(fresh) == 0 {
-		return nil
+	p.From = at.Start.Source
+	return proof.Partition{
+		Source: p.source(), Next: nextOffset(p.From), End: nextOffset(source.end),
+		Target: copied, TargetEnd: nextOffset(at.Start.Target), OtherWriters: r.OtherWriters,
+		Align: at.Mark == nil && p.From < source.end, Start: at.Start, From: at.Mark,
+		NoTopicID: r.source.Topics[p.Topic].ID == offsetmap.TopicID{} || r.target.Topics[p.TargetTopic].ID == offsetmap.TopicID{},
 	}
-	starts, errs, err := proof.Align(ctx, r.engineOptions(nil), fresh)
-	if err != nil {
-		return err
-	}
-	unread := map[offsetmap.TopicPartition]bool{}
-	for i, p := range fresh {
-		if errs[i] == nil {
-			*r.saved(p.Source) = &partitionProgress{Start: starts[i]}
-			continue
-		}
-		r.results[p.Source].Reason, unread[p.Source] = errs[i].Error(), true
-	}
-	r.ordered = slices.DeleteFunc(r.ordered, func(p proof.Unaligned) bool { return unread[p.Source] })
-	return nil
 }
 
 func (r *round) compareInOrder(ctx context.Context) error {
-	if err := r.align(ctx); err != nil {
-		return err
+	if len(r.ordered) == 0 {
+		return nil
 	}
-	var partitions []proof.Partition
 	var sources []offsetmap.TopicPartition
 	for _, p := range r.ordered {
-		at, result := *r.saved(p.Source), r.results[p.Source]
-		result.From, result.TargetFrom = at.Start.Source, max(at.Start.Target, 0)
 		sources = append(sources, p.Source)
-		partitions = append(partitions, proof.Partition{
-			Source: p.Source, Next: nextOffset(at.Start.Source), End: nextOffset(p.End),
-			Target: p.Target, TargetEnd: nextOffset(at.Start.Target), OtherWriters: r.OtherWriters, From: at.Mark,
-			NoTopicID: r.source.Topics[p.Source.Topic].ID == offsetmap.TopicID{} || r.target.Topics[p.Target.Topic].ID == offsetmap.TopicID{},
-		})
-	}
-	if len(partitions) == 0 {
-		return nil
 	}
 	var unsaved error
 	o := r.engineOptions(sources)
-	o.Partitions, o.Marks = partitions, func(marks []proof.PartitionMark) {
+	o.Partitions, o.Marks = r.ordered, func(marks []proof.PartitionMark) {
 		r.progress.note(marks)
 		unsaved = r.progress.save()
 	}
 	found, err := proof.Run(ctx, o)
 	r.take(found)
 	for _, p := range found.Partitions {
-		r.results[p.Source].explainStart(*r.saved(p.Source), p.First)
+		result := r.results[p.Source]
+		result.TargetFrom = p.Start.Target
+		if offsetOf(p.First.Source) > result.From && (p.First.Fault == proof.TooLate || result.Unprovable > 0) {
+			result.Reason += fmt.Sprintf("; the target begins at source offset %s", p.First.Source)
+		}
 	}
 	return cmp.Or(unsaved, err) // a deadline must not hide the failure to save
-}
-
-// explainStart adds what the alignment shows to a partition's result.
-func (p *Partition) explainStart(at *partitionProgress, first proof.First) {
-	start := at.Start
-	late := offsetOf(first.Source) > p.From && (first.Fault == proof.TooLate || p.Unprovable > 0)
-	switch begins, known := start.BeginsAt(); {
-	case start.Ambiguous && (p.Outcome == Proven || p.Outcome == Failed):
-		p.Outcome = NotProven
-		p.Reason = "the source has equal records and its oldest records have expired, so the start of the copy cannot be found without timestamps"
-	case start.Guessed && at.Mark == nil && p.Outcome == Failed:
-		p.Outcome = NotProven
-		p.Reason += ", but the first records are not on the target, and without timestamps these faults may be due to copies of earlier records"
-	case late && known:
-		p.Reason += fmt.Sprintf("; the target begins at source offset %s: if that is expected, compare the records since %s", first.Source, begins.Format(time.RFC3339Nano))
-	case late:
-		p.Reason += fmt.Sprintf("; the target begins at source offset %s: if that is expected, compare only the later records", first.Source)
-	}
 }

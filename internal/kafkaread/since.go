@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -37,6 +38,11 @@ func Since(ctx context.Context, client Sharder, moment int64, partitions ...offs
 		failed.Partitions[tp] = fmt.Errorf("invalid timestamp %d", moment)
 	}
 	return map[offsetmap.TopicPartition]Listed{}, &failed
+}
+
+// SinceEach is like [Since], with a moment for each partition. No moment may be negative.
+func SinceEach(ctx context.Context, client Sharder, moments map[offsetmap.TopicPartition]int64) (map[offsetmap.TopicPartition]Listed, error) {
+	return listEach(ctx, client, func(tp offsetmap.TopicPartition) int64 { return moments[tp] }, kgo.ReadUncommitted(), slices.Collect(maps.Keys(moments)))
 }
 
 // The timestamps with which ListOffsets requests the log start and end offsets.
@@ -107,6 +113,10 @@ func firstReason(tp offsetmap.TopicPartition, errs []error) error {
 }
 
 func listAt(ctx context.Context, client Sharder, moment int64, isolation kgo.IsolationLevel, partitions []offsetmap.TopicPartition) (map[offsetmap.TopicPartition]Listed, error) {
+	return listEach(ctx, client, func(offsetmap.TopicPartition) int64 { return moment }, isolation, partitions)
+}
+
+func listEach(ctx context.Context, client Sharder, moment func(offsetmap.TopicPartition) int64, isolation kgo.IsolationLevel, partitions []offsetmap.TopicPartition) (map[offsetmap.TopicPartition]Listed, error) {
 	failed := UnmeasuredError{Partitions: map[offsetmap.TopicPartition]error{}}
 	out := make(map[offsetmap.TopicPartition]Listed, len(partitions))
 	if len(partitions) > 0 {
@@ -134,7 +144,7 @@ func listAt(ctx context.Context, client Sharder, moment int64, isolation kgo.Iso
 	return out, nil
 }
 
-func sinceRequest(moment int64, isolation kgo.IsolationLevel, partitions []offsetmap.TopicPartition) *kmsg.ListOffsetsRequest {
+func sinceRequest(moment func(offsetmap.TopicPartition) int64, isolation kgo.IsolationLevel, partitions []offsetmap.TopicPartition) *kmsg.ListOffsetsRequest {
 	req := kmsg.NewPtrListOffsetsRequest()
 	if isolation == kgo.ReadCommitted() {
 		req.IsolationLevel = 1
@@ -150,7 +160,7 @@ func sinceRequest(moment int64, isolation kgo.IsolationLevel, partitions []offse
 			req.Topics = append(req.Topics, topic)
 		}
 		part := kmsg.NewListOffsetsRequestTopicPartition()
-		part.Partition, part.Timestamp = tp.Partition, moment
+		part.Partition, part.Timestamp = tp.Partition, moment(tp)
 		req.Topics[i].Partitions = append(req.Topics[i].Partitions, part)
 	}
 	return req

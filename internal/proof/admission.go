@@ -26,6 +26,8 @@ func (a *admission) enqueue(p *partition) {
 	if !p.stopsAtLastRequired {
 		p.weight = min(max(p.end-p.source.position, minWeight), fetchRecords)
 	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	a.waiting = append(a.waiting, p)
 }
 

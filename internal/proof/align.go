@@ -1,241 +1,389 @@
 package proof
 
 import (
+	"cmp"
 	"context"
-	"fmt"
-	"time"
-
-	"github.com/twmb/franz-go/pkg/kgo"
+	"math/bits"
+	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
-	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// Unaligned is a partition for which it is not known where the copy begins on the target.
-type Unaligned struct {
-	Source, Target offsetmap.TopicPartition
-	// From..End-1 are the source offsets to compare. SourceStart is the log start, which
-	// may have passed From.
-	SourceStart, From, End int64
-	// TargetStart and TargetEnd bound the readable target log. They were measured before End.
-	TargetStart, TargetEnd int64
-}
+// The copy of a partition's first records is found by its content. Usually it is obvious from
+// the first fetches of both logs; see [partition.alignByFirstFetches]. Otherwise an aligner reads
+// them separately, and the partition is restarted with the result.
+//
+// An alignment only leaves out a prefix of the target, so it cannot hide a missing record. One
+// that is wrong cannot fail a complete copy either; see [departure].
 
-// Alignment is a pair of offsets from which both logs can be compared.
+// Alignment is a pair of offsets from which both logs are compared.
 type Alignment struct {
-	// Source is the partition's From. If timestamps are not compared and an earlier source
-	// record equals the first one, it is the offset of that record, whose copy could
-	// otherwise be taken for the first one's.
 	Source int64 `json:"source"`
 	// Target is below the log start if copies may have expired.
 	Target int64 `json:"target"`
-	// Ambiguous says that copies of expired source records may equal later ones.
+	// Ambiguous says that copies of earlier source records may stand in for the compared ones.
 	Ambiguous bool `json:"ambiguous"`
-	// Guessed says that timestamps are not compared and the first records were not found, so
-	// copies of earlier source records may look like faults.
+	// Guessed says that equal records allow other alignments, and that the logs do not agree for
+	// long enough to rule those out.
 	Guessed bool `json:"guessed"`
-	// Begins is the time of the target's first record, in milliseconds, if that is later than
-	// the first source record and the latter was not found. Otherwise it is zero.
+	// Begins is unused. Checkpoints of earlier releases have it.
 	Begins int64 `json:"begins"`
 }
 
+// alignState says how far the alignment of a partition is.
+type alignState uint8
+
 const (
-	alignConcurrency = 64
-	// alignSample is how many of the first source records are looked for on the target.
-	alignSample = 64
-	// alignSearchLimit is how many target records are searched from the sample's timestamp on.
-	alignSearchLimit = 1024
-	alignBytes       = 16 << 10
+	aligned alignState = iota
+	alignByFetches
+	alignDue
+	alignRunning
 )
 
-// Align finds the copy of each partition's first records on the target, by their content. It
-// uses the clusters, Ignore and BytesPerSecond of o. Both clusters must have their Topics.
-// A partition that could not be read has its error in the second result.
-//
-// Aligning only leaves out a prefix of the target, so it cannot hide a missing record.
-func Align(ctx context.Context, o Options, partitions []Unaligned) ([]Alignment, []error, error) {
-	a := aligner{Options: &o, pace: newPace(o.BytesPerSecond)}
-	for w, c := range []Cluster{sourceSide: o.Source, targetSide: o.Target} {
-		conn, err := c.connect(sideID(w), a.pace)
-		if err != nil {
-			return nil, nil, err
-		}
-		defer conn.close()
-		a.clusters[w], a.clients[w], a.fetchers[w] = c, conn.Client, conn.Fetcher
-	}
-	found, errs := make([]Alignment, len(partitions)), make([]error, len(partitions))
-	parallel.Each(len(partitions), alignConcurrency, func(i int) { found[i], errs[i] = a.align(ctx, partitions[i]) })
-	return found, errs, ctx.Err()
-}
+const (
+	alignConcurrency = 64
+	alignBytes       = 64 << 10
+	// alignPatience is how many target records an alignment passes before it tries another way.
+	alignPatience = 1024
+)
 
-type aligner struct {
-	*Options
-	pace     *pace
-	clusters [2]Cluster
-	clients  [2]*kgo.Client
-	fetchers [2]*kafkaread.Fetcher
-}
-
-// scanFunc calls each with the readable records at from..to-1, until each returns false.
-type scanFunc func(w sideID, from, to int64, fetchBytes int32, each func(Print) bool) error
-
-func (a *aligner) scanner(ctx context.Context, p Unaligned, timestamps Timestamps) scanFunc {
-	digester := NewDigester(a.Ignore)
-	return func(w sideID, from, to int64, fetchBytes int32, each func(Print) bool) error {
-		tp, c := [...]offsetmap.TopicPartition{sourceSide: p.Source, targetSide: p.Target}[w], a.clusters[w]
-		_, err := a.fetchers[w].Scan(ctx, tp, from, to, kafkaread.Reading{
-			Isolation: isolation(c.Isolation), Compacted: c.Topics[tp.Topic].Compacted, Bytes: fetchBytes,
-			Ahead: func() error {
-				a.pace.wait(ctx)
-				return ctx.Err()
-			},
-		}, func(r *kafkaread.Record) bool { return each(digester.printOf(r, timestamps)) })
-		if err != nil {
-			return fmt.Errorf("%s: %w", w, err)
-		}
-		return nil
-	}
-}
-
-// sample holds the first source records.
+// sample is the first records of a log, at most certainRun. It finds them in another log with the
+// Shift-And algorithm.
 type sample struct {
-	index  map[sum]int64 // the position of the first record with each sum
-	first  sum
-	size   int64
-	oldest int64 // the lowest timestamp
+	records        []Print
+	positions      map[sum]uint64 // one bit for each position with the sum
+	oldest, newest int64          // timestamps
+
+	runs        uint64 // bit n is set if the records seen last are the first n+1 of the sample
+	once, twice uint64 // the positions whose records were seen at least that often
+	seen        int
+	offsets     [certainRun]int64 // of the records seen last
 }
 
-func readSample(scan scanFunc, from, to int64) (sample, error) {
-	s := sample{index: map[sum]int64{}}
-	err := scan(sourceSide, from, to, alignBytes, func(r Print) bool {
-		if s.size == 0 {
-			s.first, s.oldest = r.sum, r.parts.time
+func newSample(records []Print) *sample {
+	s := &sample{records: records, positions: make(map[sum]uint64, len(records))}
+	for i, r := range records {
+		s.positions[r.sum] |= 1 << i
+		if i == 0 {
+			s.oldest, s.newest = r.parts.time, r.parts.time
 		}
-		if _, seen := s.index[r.sum]; !seen {
-			s.index[r.sum] = s.size
-		}
-		s.oldest = min(s.oldest, r.parts.time)
-		s.size++
-		return s.size < alignSample
-	})
-	return s, err
-}
-
-func (a *aligner) align(ctx context.Context, p Unaligned) (Alignment, error) {
-	timestamps := a.Target.Topics[p.Target.Topic].Timestamps
-	scan := a.scanner(ctx, p, timestamps)
-	s, err := readSample(scan, max(p.From, p.SourceStart), p.End)
-	switch {
-	case err != nil || s.size == 0:
-		return Alignment{Source: p.From, Target: p.TargetEnd}, err
-	case timestamps == Stamped:
-		return alignUntimed(scan, p, s)
+		s.oldest, s.newest = min(s.oldest, r.parts.time), max(s.newest, r.parts.time)
 	}
-	// A copy keeps its timestamp, so the target's time index leads close to it.
-	out, from := Alignment{Source: p.From}, p.TargetStart
-	var first *Print
-	err = scan(targetSide, from, p.TargetEnd, alignBytes, func(r Print) bool {
-		first = &r
+	return s
+}
+
+// see returns the longest run of the sample's first records that ends with r.
+func (s *sample) see(r Print) sampleRun {
+	at := s.positions[r.sum]
+	s.runs, s.once, s.twice = (s.runs<<1|1)&at, s.once|at, s.twice|s.once&at
+	s.offsets[s.seen%certainRun] = r.offset
+	s.seen++
+	n := bits.Len64(s.runs)
+	return sampleRun{n, s.offsets[(s.seen-n)%certainRun]}
+}
+
+// sampleRun is a run of a sample's first records in another log.
+type sampleRun struct {
+	length int
+	offset int64
+}
+
+func (s *sample) isWhole(m sampleRun) bool { return m.length == len(s.records) }
+
+func (s *sample) hasEqualRecords() bool { return len(s.positions) < len(s.records) }
+
+// isPeriodic reports whether the sample repeats a shorter sequence.
+func (s *sample) isPeriodic() bool {
+	n := len(s.records)
+	for period := 1; 2*period <= n && s.hasEqualRecords(); period++ {
+		if slices.EqualFunc(s.records[period:], s.records[:n-period], func(a, b Print) bool { return a.sum == b.sum }) {
+			return true
+		}
+	}
+	return false
+}
+
+// isUnique reports whether the whole sample is unlikely to occur twice in a log.
+func (s *sample) isUnique() bool { return len(s.records) == certainRun && !s.isPeriodic() }
+
+// alignByFirstFetches aligns the partition if the target's first records leave no doubt: after a
+// few that are not in the source's sample, they begin with the sample.
+func (p *partition) alignByFirstFetches() {
+	c := p.cmp
+	if p.alignment != alignByFetches || c.queue.len() == 0 && !p.target.last || c.src.len() < certainRun && !p.ended {
+		return
+	}
+	first := make([]Print, min(c.Required(), certainRun))
+	for i := range first {
+		first[i] = c.src.record(i)
+	}
+	s := newSample(first)
+	for q := &c.queue; q.len() > 0 && s.positions[q.front().record.sum] == 0; q.pop() {
+		p.passed++
+		c.tally.read--
+		if p.passed > alignPatience || q.front().hole > 0 || p.next == 0 && q.front().record.parts.time > s.newest {
+			p.alignment = alignDue
+			return
+		}
+	}
+	n := min(len(first), c.queue.len())
+	if n < len(first) && !p.target.last {
+		return
+	}
+	queued := c.queue.items[c.queue.from:][:n]
+	targetStart, _ := p.targetRange.Start.Value()
+	certain := p.next == 0 && targetStart == 0 || n == len(first) && s.isUnique() || p.timestamps == Kept && !s.hasEqualRecords()
+	if n == 0 || !certain || !slices.EqualFunc(queued, first[:n], func(t item, r Print) bool { return t.record.sum == r.sum }) {
+		p.alignment = alignDue
+		return
+	}
+	p.targetEnd, p.firstRead = queued[0].record.offset, queued[0].record.offset
+	p.alignment, p.Align, p.Start.Target, p.TargetEnd = aligned, false, p.targetEnd, place(p.targetEnd)
+	c.paused = false
+	c.drain()
+}
+
+// aligner finds the start of a copy by reading both logs.
+type aligner struct {
+	logs
+	stamped bool
+	// from..end-1 are the compared source offsets. The others are the bounds of the readable logs.
+	from, end                                      int64
+	sourceStart, sourceEnd, targetStart, targetEnd int64
+}
+
+// start is the result of an aligner.
+type start struct {
+	Alignment
+	// first is the source offset of the target's first record, if the earlier copies have expired.
+	first int64
+	// rival is an earlier target offset at which the copy may begin, or unknownOffset.
+	rival int64
+	// equal says that the source has equal records near the start.
+	equal bool
+	// oneTime says that the first source records share a timestamp, so earlier ones may have it too.
+	oneTime bool
+}
+
+func (a aligner) sample(ctx context.Context, w sideID, from, to int64) (*sample, error) {
+	var records []Print
+	err := a.scan(ctx, w, from, to, alignBytes, func(r Print) bool {
+		records = append(records, r)
+		return len(records) == certainRun
+	})
+	return newSample(records), err
+}
+
+// longest returns the first of the longest runs of a sample in a part of the source. It leaves in
+// the sample which of its records it has seen.
+func (a aligner) longest(ctx context.Context, s *sample, from, to int64) (best sampleRun, err error) {
+	s.runs, s.once, s.twice = 0, 0, 0
+	err = a.scan(ctx, sourceSide, from, to, searchBytes, func(r Print) bool {
+		if run := s.see(r); run.length > best.length {
+			best = run
+		}
+		return s.isWhole(best)
+	})
+	return best, err
+}
+
+// count returns the number of readable records at the offsets from..to-1.
+func (a aligner) count(ctx context.Context, w sideID, from, to int64) (n int64, err error) {
+	err = a.scan(ctx, w, from, to, searchBytes, func(Print) bool {
+		n++
 		return false
 	})
-	switch {
-	case err != nil || first == nil:
-		return out, err
-	case first.parts.time > s.oldest:
-		out.Begins = first.parts.time
-	case first.parts.time < s.oldest && s.oldest >= 0:
-		at, err := kafkaread.FirstSince(ctx, a.clients[targetSide], p.Target, s.oldest)
-		if err != nil {
-			return out, fmt.Errorf("target: %w", err)
-		}
-		from = p.TargetEnd
-		if !at.IsNone() {
-			offset, _ := at.Value()
-			from = min(from, offset)
-		}
-		out.Target = from
-	}
-	read, found := 0, false
-	err = scan(targetSide, from, p.TargetEnd, alignBytes, func(r Print) bool {
-		var position int64
-		position, found = s.index[r.sum]
-		if found && position == 0 {
-			out.Target, out.Begins = r.offset, 0
-		} else if found { // the copies of the records before it may be altered, or may have expired
-			out.Target = max(0, from-position)
-		}
-		read++
-		return !found && read < alignSearchLimit
-	})
-	if err != nil || found || out.Target == 0 || p.TargetStart == 0 {
-		return out, err
-	}
-	// The target's first record is older than the sample. It may still be the copy of a later
-	// source record, and then the copies of the sample may have expired.
-	err = scan(sourceSide, max(p.From, p.SourceStart), p.End, tailBytes, func(r Print) bool {
-		if r.sum == first.sum {
-			out.Target = 0
-		}
-		return out.Target > 0
-	})
-	return out, err
+	return n, err
 }
 
-// alignUntimed searches the whole target, because timestamps neither locate a copy nor
-// distinguish equal records.
-func alignUntimed(scan scanFunc, p Unaligned, s sample) (Alignment, error) {
-	out := Alignment{Source: p.From}
-	err := scan(sourceSide, p.SourceStart, p.From, tailBytes, func(r Print) bool {
-		if r.sum == s.first {
-			out.Source = r.offset
+// sighting is what the target has of the source's sample. An index counts the target's records, and
+// the offsets before the search.
+type sighting struct {
+	best      sampleRun // the most likely copy of the sample's first records
+	bestIndex int64
+	atEnd     bool  // best ends with the target's last record
+	first     int64 // the first copy of the sample's first record, or unknownOffset
+	implied   int64 // the start that the first copy of any sample record implies, or unknownOffset
+	lastIndex int64 // of the last copy of any sample record
+	adjacent  bool  // two records of the sample follow each other
+}
+
+// look searches the target for the source's sample, from an offset on. Of several whole runs, it
+// takes the last one up to the index likely.
+func (a aligner) look(ctx context.Context, s *sample, from, likely int64) (sighting, error) {
+	x := sighting{first: unknownOffset, implied: unknownOffset}
+	var previous uint64
+	var newer int // records in a row that are newer than the sample
+	err := a.scan(ctx, targetSide, from, a.targetEnd, alignBytes, func(r Print) bool {
+		at, run := s.positions[r.sum], s.see(r)
+		index := from + int64(s.seen-run.length)
+		if at != 0 {
+			x.lastIndex = from + int64(s.seen) - 1
 		}
-		return r.sum != s.first
+		if at != 0 && x.implied < 0 {
+			x.implied = max(from, r.offset-int64(bits.TrailingZeros64(at)))
+		}
+		if at&1 != 0 && x.first < 0 {
+			x.first = r.offset
+		}
+		if x.atEnd = run.length > x.best.length || s.isWhole(run) && index <= likely; x.atEnd {
+			x.best, x.bestIndex = run, index
+		}
+		x.adjacent, previous = x.adjacent || previous<<1&at != 0, at
+		if newer++; r.parts.time <= s.newest {
+			newer = 0
+		}
+		switch {
+		case s.isWhole(x.best):
+			return x.bestIndex >= likely || index > likely
+		case a.from == 0:
+			return newer > 0 || a.targetStart == 0 && at != 0
+		}
+		return newer > alignPatience
 	})
-	if err == nil && out.Source < p.From {
-		s, err = readSample(scan, out.Source, p.End)
+	return x, err
+}
+
+// likelyStart returns the index at which an exact copy begins, and how many source records precede the
+// compared ones. The target is counted from an offset on.
+func (a aligner) likelyStart(ctx context.Context, from int64) (index, earlier int64, err error) {
+	var readable int64
+	if earlier = a.from; a.stamped && a.from > a.sourceStart {
+		readable, err = a.count(ctx, sourceSide, a.sourceStart, a.from)
+		earlier = a.sourceStart + readable
 	}
+	source, sourceErr := a.count(ctx, sourceSide, max(a.from, a.sourceStart), a.sourceEnd)
+	target, targetErr := a.count(ctx, targetSide, from, a.targetEnd)
+	return min(earlier, from+target-source), earlier, cmp.Or(err, sourceErr, targetErr)
+}
+
+func (a aligner) run(ctx context.Context) (start, error) {
+	out := start{Alignment: Alignment{Source: a.from, Target: a.targetEnd}, rival: unknownOffset}
+	from := max(a.from, a.sourceStart)
+	s, err := a.sample(ctx, sourceSide, from, a.end)
+	if err != nil || len(s.records) == 0 {
+		return out, err
+	}
+	target, err := a.sample(ctx, targetSide, a.targetStart, a.targetEnd)
+	if out.Target = 0; err != nil || len(target.records) == 0 {
+		return out, err
+	}
+	// A copy keeps its timestamp, so the target's time index leads close to it.
+	near, beginsBefore := a.targetStart, target.records[0].parts.time < s.oldest
+	if beginsBefore && s.oldest >= 0 {
+		offset, found, err := a.since(ctx, targetSide, s.oldest)
+		if near = a.targetEnd; err != nil {
+			return out, err
+		} else if found {
+			near = min(near, offset)
+		}
+	}
+	var likely, earlier int64
+	if a.from > 0 && !s.isUnique() {
+		if likely, earlier, err = a.likelyStart(ctx, near); err != nil {
+			return out, err
+		}
+	}
+	x, err := a.look(ctx, s, near, likely)
 	if err != nil {
 		return out, err
 	}
-	out.Ambiguous = p.SourceStart > 0 && int64(len(s.index)) < s.size
-	// The first record equals no earlier one that the source still has. If it may equal an
-	// expired one, the second record must follow it.
-	need := int64(1)
-	if p.SourceStart > 0 && !out.Ambiguous {
-		need = min(2, s.size)
+	whole := s.isWhole(x.best)
+	out.equal, out.oneTime = s.hasEqualRecords(), !a.stamped && s.oldest == s.newest
+	shifts := s.isPeriodic() && (a.stamped || x.first < x.best.offset)
+	if a.stamped && (!whole || len(s.records) < certainRun) { // earlier records may equal those of the sample
+		run, err := a.longest(ctx, s, a.sourceStart, a.from)
+		if err != nil {
+			return out, err
+		}
+		out.equal, shifts = out.equal || s.once != 0, shifts || s.isWhole(run)
 	}
-	var run, runFrom int64
-	matched := false
-	err = scan(targetSide, p.TargetStart, p.TargetEnd, tailBytes, func(r Print) bool {
-		position, found := s.index[r.sum]
-		switch {
-		case !found:
-			return true
-		case position == 0:
-			run, runFrom = 1, r.offset
-		case position == run:
-			run++
-		default:
-			run = 0
+	if !whole && a.targetStart > 0 { // the target may begin in the middle of the copy
+		begins, err := a.longest(ctx, target, from, a.end)
+		if err != nil {
+			return out, err
 		}
-		switch {
-		case run == need:
-			out.Target = runFrom
-		case !matched && position == 0:
-			out.Target = r.offset
-		case !matched:
-			out.Target = max(0, p.TargetStart-position)
+		if begins.length > 0 && begins.offset > s.records[0].offset && begins.length >= x.best.length {
+			out.equal = out.equal || target.twice != 0
+			out.first, out.Guessed = begins.offset, out.equal && begins.length < certainRun
+			return out, nil
 		}
-		matched = true
-		return run < need && out.Source > 0
-	})
-	out.Guessed = run < need && out.Source > 0
-	return out, err
+	}
+	switch hasEarlier := a.from > 0; {
+	case x.best.length > 0 && (whole || hasEarlier && (out.equal || x.atEnd) || x.implied == x.best.offset && x.first == x.implied):
+		out.Target = x.best.offset
+		if x.first < out.Target {
+			out.rival = x.first
+		}
+	case a.targetStart > 0 && !beginsBefore: // the first copies may have expired
+	default:
+		out.Target = max(near, x.implied)
+	}
+	// A run that follows as many records as the source had before is not the copy of earlier ones.
+	out.Ambiguous = whole && shifts && x.bestIndex < earlier
+	// The target may have only copies of earlier records.
+	unseen := a.from > 0 && x.implied < 0 || a.stamped && !x.adjacent && x.lastIndex < a.sourceStart
+	out.Guessed = out.Ambiguous || !whole && (out.equal && (a.from > 0 || a.targetStart > 0) || unseen)
+	return out, nil
 }
 
-// BeginsAt returns the time from which the target has every copy that it ever received, or
-// false if Begins is not known.
-func (a Alignment) BeginsAt() (time.Time, bool) {
-	return time.UnixMilli(a.Begins + 1).UTC(), a.Begins > 0
+// takeAligner returns the aligner of a partition that needs one.
+func (p *partition) takeAligner(o *Options) (a aligner, due bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.decided || p.alignment != alignDue || p.sourceRange.End.IsNone() || p.targetRange.End.IsNone() {
+		return a, false
+	}
+	p.alignment = alignRunning
+	a = aligner{stamped: p.timestamps == Stamped, from: p.next, end: p.end, sourceEnd: max(p.sourceEnd, p.end)}
+	a.sourceStart, _ = p.sourceRange.Start.Value()
+	a.targetStart, _ = p.targetRange.Start.Value()
+	a.targetEnd, _ = readable(p.targetRange, o.Target.Isolation)
+	return a, true
+}
+
+// alignerDone asks for a restart with the result, or for another attempt.
+func (p *partition) alignerDone(s start, err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.backlog.finished(err); err != nil {
+		p.alignment, p.source.err = alignDue, err
+		return
+	}
+	again := p.hindsight
+	again.start = &s
+	p.again = &again
+}
+
+// startOfCopy returns the alignment, without the doubt that the comparison has removed.
+func (p *partition) startOfCopy() Alignment {
+	a := p.Start
+	a.Guessed = a.Guessed && p.startHasEquals() && !p.cmp.startIsCertain()
+	return a
+}
+
+// guessStarts looks up where the copy of each trimmed source partition begins, by the timestamp of
+// its first record. A partition without a guess only takes longer to align.
+func (r *runner) guessStarts(ctx context.Context) {
+	var trimmed []offsetmap.TopicPartition
+	for _, p := range r.Partitions {
+		start := r.ranges[sourceSide][p.Source].Start
+		if p.Align && p.Next == start && start != place(0) && r.policies[targetSide][p.Target.Topic].Timestamps == Kept {
+			trimmed = append(trimmed, p.Source)
+		}
+	}
+	first, _ := kafkaread.Since(ctx, r.readers[sourceSide].conn.Client, 0, trimmed...)
+	moments := map[offsetmap.TopicPartition]int64{}
+	for _, p := range r.Partitions {
+		if record, found := first[p.Source]; found && record.Timestamp >= 0 {
+			moments[p.Target] = record.Timestamp
+		}
+	}
+	copies, _ := kafkaread.SinceEach(ctx, r.readers[targetSide].conn.Client, moments)
+	for i, p := range r.Partitions {
+		if offset := copies[p.Target].Offset; !offset.IsNone() {
+			r.Partitions[i].TargetEnd = offset
+		}
+	}
 }

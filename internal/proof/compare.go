@@ -24,7 +24,8 @@ import (
 //  2. It equals a skipped record: copied, out of order.
 //  3. It equals a record before the head: a duplicate (repeated). The head does
 //     not move. A replay is a run of duplicates, so nested replays, partial replays
-//     and single duplicates need no rule of their own.
+//     and single duplicates need no rule of their own. The exception is a long run
+//     of such records that the source has only after the head; rule 4 applies to it.
 //  4. It equals a record after the head: copied, and all records from the head
 //     up to it are skipped. The head moves to the record after it.
 //  5. It equals a record before C: early.
@@ -58,8 +59,8 @@ import (
 // copy. After Cleaned the head cannot wait, because that copy may be gone, so every
 // skipped record is unprovable.
 //
-// The target therefore has no fault exactly when it could have been written by a
-// replicator that only advances by one record or rewinds. If all source records
+// A target without a fault therefore has the source's records in order. One with a fault
+// may have them too; see [departure]. If all source records
 // differ, every count is exact. With equal records, the totals of missing, repeated
 // and foreign records are exact, and so is whether there is a fault. Which of several
 // equal records is missing cannot be known.
@@ -107,6 +108,16 @@ type Comparer struct {
 	paused    bool // a recheck is under way
 	confirmed bool // a fault has no other explanation
 	ambiguous bool // a fault may be due to equal records that are further apart than the window
+
+	departure departure
+	// faultsAreFinal says that no departure is noted, because the rule cannot be applied again.
+	faultsAreFinal bool
+	hasRival       bool // see [start]
+	// inOrderTo is known from an earlier attempt. No target record below it shows a skip.
+	inOrderTo inOrderTo
+	agreement agreement
+	// equivocal says that a duplicate equals several source records, and no new record has followed in order.
+	equivocal bool
 
 	tally    tally
 	start    firstRecord
@@ -298,6 +309,9 @@ func (c *Comparer) judge(t Print) bool {
 		return false
 	}
 	c.judgedTo = max(c.judgedTo, t.offset+1)
+	if d := &c.departure; d.exists && d.awaited == t.sum {
+		d.moved = true
+	}
 	return true
 }
 
@@ -313,20 +327,34 @@ func (c *Comparer) placed(t Print) bool {
 		return false // it may equal the next source record
 	}
 	c.restoreRepeats()
+	c.interrupt(c.head)
 	if id, found := c.gaps.lowest(t.sum); found {
 		c.matchLate(id, t)
 		return true
 	}
 	reach := min(c.src.len(), c.windowEnd())
 	first, known := c.src.find(t.sum, c.low(), reach)
+	explained := t.offset < c.inOrderTo.target
+	if known && first < c.head && !explained && c.maySkip() && c.checksRun(first) {
+		if reach < c.windowEnd() && !settled {
+			return false // the run may be in source records that are not read yet
+		}
+		if position, found := c.runAhead(first); found {
+			first, c.confirmed = position, true
+		}
+	}
 	switch {
 	case known && first < c.head:
 		c.repeat(first, t)
+	case known && explained:
+		c.duplicate(first, t)
 	case known && c.maySkip():
 		c.arrive()
 		c.matchAhead(first, t)
 	case known:
 		c.foreign(other{record: t})
+	case explained && (reach == c.windowEnd() || settled):
+		c.classifyOther(other{t, true})
 	case reach < c.src.len(), reach == c.windowEnd() && !settled:
 		c.unmatched.add(t)
 		c.limitUnmatched()
@@ -341,6 +369,10 @@ func (c *Comparer) placed(t Print) bool {
 
 // matchHead is rule 1.
 func (c *Comparer) matchHead(t Print) {
+	if c.equivocal {
+		first, _ := c.src.find(t.sum, c.low(), min(c.src.len(), c.windowEnd()))
+		c.equivocal = first < c.head
+	}
 	c.take(c.head)
 	c.begin(c.head, t)
 	c.stretch.follow(c.head, t.sum)
@@ -354,13 +386,19 @@ func (c *Comparer) matchLate(id int32, t Print) {
 
 // repeat is rule 3.
 func (c *Comparer) repeat(first int, t Print) {
-	c.repeated = true
-	c.src.index.links.at(first).repeats++
-	c.tally.repeated[c.zone(first)]++
-	if c.names(first) {
-		c.name(Repeated, c.src.record(first), t.offset)
-	}
+	link := c.src.index.links.at(first)
+	link.repeats++
+	c.repeated, c.equivocal = true, c.equivocal || link.next != 0
+	c.duplicate(first, t)
 	c.stretch.repeat(c.head, first, t)
+}
+
+// duplicate counts t as a further copy of the record at a position.
+func (c *Comparer) duplicate(position int, t Print) {
+	c.tally.repeated[c.zone(position)]++
+	if c.names(position) {
+		c.name(Repeated, c.src.record(position), t.offset)
+	}
 }
 
 // matchAhead is rule 4.
@@ -369,6 +407,7 @@ func (c *Comparer) matchAhead(position int, t Print) {
 	c.take(position)
 	c.begin(position, t)
 	c.stretch.forget()
+	c.equivocal = false
 	c.moveHead(position + 1)
 }
 

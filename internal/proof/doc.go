@@ -14,15 +14,17 @@
 //
 // # What is proven
 //
-// A partition is proven when every readable source record from C to the end offset is
-// on the target, at or after the target's recorded end offset, unaltered and in order.
+// A copy is complete if the source's records are on the target, in order, possibly among
+// duplicates. A partition is proven when that holds for every readable source record from C to
+// the end offset, and the target from its recorded end offset on.
 // The comparison covers the key, the value, the headers and their order, and the
 // timestamp unless the target sets its own. Duplicates are counted but are not faults,
 // because MirrorMaker 2 delivers at least once. Other producers' records are not faults.
 //
 // A record is missing only when a later record of its partition is on the target,
 // which shows that the record was skipped. Until then the record is pending, and the
-// partition is not proven.
+// partition is not proven. A copier that is rewound over a gap completes the copy, so a partition
+// fails only when the target has been read as far as it went at the start of the run.
 //
 // A record that retention or compaction may have removed, on either side, is unprovable.
 // It is never reported as missing, and its partition is never reported as proven. The exception
@@ -63,8 +65,15 @@
 // Let m be the number of missing records with an unlimited window, reading equally far.
 // Then m <= missing <= m + older + repeated. If all source records differ and none is
 // older, missing = m. A window therefore never hides a loss. If identical records are
-// further apart than the window, a replay can look like a fault; the recheck detects this,
-// and the partition is unprovable.
+// further apart than the window, a replay can look like a fault. The recheck detects this,
+// and the partition is compared again.
+//
+// # The start of the copy
+//
+// With [Partition.Align], the copy of the first source records is found by its content. Equal
+// records can allow several starts. The partition is then proven only if the target has exactly the
+// source's sequence, and fails only if the logs also agree for 64 records in a row. Otherwise it is
+// unprovable, and the reason names the equal records.
 //
 // # Compacted topics
 //

@@ -44,6 +44,8 @@ func (p *partition) evaluate(o *Options, target, source offsetmap.Range) bool {
 		return true
 	}
 	switch {
+	case p.alignment != aligned, p.again != nil:
+		return false
 	case p.rechecks.passed, p.limitReached() && p.rechecked(true):
 		return p.finish(o)
 	case p.rechecks.running != nil, p.limitReached(), p.mustRecheckNow() && !p.rechecked(false):
@@ -77,6 +79,9 @@ func (p *partition) evaluate(o *Options, target, source offsetmap.Range) bool {
 		return false
 	}
 	p.barrier = nil
+	if !b.final && p.cmp.departure.moved {
+		p.rechecked(false)
+	}
 	return b.final && p.rechecked(true) && p.finish(o)
 }
 
@@ -87,7 +92,7 @@ func (p *partition) evaluate(o *Options, target, source offsetmap.Range) bool {
 func (p *partition) isFinished(o *Options) bool {
 	c := p.cmp
 	switch {
-	case p.moving, !p.ended, c.head < c.end, p.source.fatal != nil, p.target.fatal != nil:
+	case p.moving, p.again != nil, !p.ended, c.head < c.end, p.source.fatal != nil, p.target.fatal != nil:
 		return false
 	case c.paused, p.stall.searching, c.needsRecheck():
 		return false
@@ -180,7 +185,11 @@ func (p *partition) reportOf(o *Options, r Result, moved bool) PartitionReport {
 		Moved: moved, Lag: r.Lag, Waits: r.Waits, First: r.First, Counts: r.Counts, Examples: r.Examples,
 		Limits: p.limits(), Untimed: p.timestamps == Stamped, Recreated: p.isRecreated(),
 	}
+	report.Start = p.startOfCopy()
 	report.Outcome, report.Reason = p.verdict(o, r.Counts, moved)
+	if p.cmp.equivocal && report.Outcome == PartitionProven {
+		report.Limits = append(report.Limits, Limit{Kind: LimitEqualRecords})
+	}
 	complete := report.Outcome == PartitionProven || report.Outcome == PartitionNothingToCopy
 	if complete && p.FromLogStart && p.target.position > 0 && r.First.Target != place(0) {
 		report.Outcome = PartitionUnprovable
@@ -211,6 +220,10 @@ func (p *partition) verdict(o *Options, c Counts, moved bool) (PartitionOutcome,
 	stable, knownStable := p.targetRange.Stable.Value()
 	end, knownEnd := p.targetRange.End.Value()
 	switch {
+	case c.Faults() > 0 && p.mayBeRepaired():
+		return PartitionPending, fmt.Sprintf("%s so far; the rest of the target has not been checked, and a rewound copier may have copied them again%s", c.faults(), p.errors())
+	case c.Faults() > 0 && p.startIsInDoubt(c):
+		return PartitionUnprovable, c.faults() + ", but " + equalFaults
 	case c.Faults() > 0:
 		return PartitionFailed, c.faults() + p.beyondWindow(c)
 	case p.source.fatal != nil:
@@ -226,24 +239,28 @@ func (p *partition) verdict(o *Options, c Counts, moved bool) (PartitionOutcome,
 		if !moved {
 			none = ", and no record of this partition has arrived"
 		}
-		return PartitionPending, fmt.Sprintf("%s not on the target yet%s%s%s", english.Phrase(c.Pending, "record is", "records are"), none+p.unsure(c), p.unread(), p.errors())
+		return PartitionPending, fmt.Sprintf("%s not on the target yet%s%s%s", english.Phrase(c.Pending, "record is", "records are"), none+p.unsure(c)+p.equalRecords(c), p.unread(), p.errors())
 	case p.cmp.needsRecheck():
 		return PartitionPending, fmt.Sprintf("the target has additional records, and reading the logs a second time to check them has not finished%s", p.errors())
 	case !p.complete:
 		return PartitionPending, fmt.Sprintf("the target has been read only up to offset %d, and may have more records%s", p.target.position, p.errors())
 	case p.onlyAmbiguous():
-		return PartitionUnprovable, fmt.Sprintf("equal source records are further apart than the comparison window of %s, so a duplicate cannot be told from a loss: run the proof again with a larger window", english.Count(p.window.before, "record"))
+		return PartitionUnprovable, equalAtEnd
 	case c.Unprovable > 0 || p.expired > 0:
 		return PartitionUnprovable, p.describeUnprovable(c)
 	case c.Older > 0:
 		return PartitionUnprovable, english.Phrase(c.Older, "target record could not be counted: it may be a duplicate of a record", "target records could not be counted: they may be duplicates of records") + " that retention or compaction has removed"
+	case c.Source > 0 && p.startIsInDoubt(c):
+		return PartitionUnprovable, equalAtStart
+	case p.cmp.mayUseLaterCopies():
+		return PartitionPending, equalAtEnd
 	case c.Source == 0 && p.heldBack(o):
 		s, _ := p.sourceRange.Stable.Value()
 		e, _ := p.sourceRange.End.Value()
 		return PartitionWaiting, fmt.Sprintf("an open transaction on the source holds back the records from offset %d to %d, so the connector is waiting for the transaction to end", s, e)
 	case c.Source == 0:
 		return PartitionNothingToCopy, ""
-	case p.untimedSource:
+	case p.hindsight.untimed:
 		return PartitionProven, "timestamps were not compared, because the source partition has records without one"
 	default:
 		return PartitionProven, ""

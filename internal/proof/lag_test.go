@@ -55,7 +55,7 @@ func TestReplicationLagEndsAtZeroIfTheTargetIsCompletedDuringAMeasurement(t *tes
 	o.setDefaults()
 	last := int64(-1)
 	o.Progress = func(p Progress) { last = p.ReplicationLag }
-	r, err := prepare(t.Context(), &o, nil)
+	r, err := prepare(t.Context(), &o)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,6 +31,7 @@ const (
 	LimitLatestValues    LimitKind = "latest-values"
 	LimitAnyOrder        LimitKind = "any-order"
 	LimitCompactedTarget LimitKind = "compacted-target"
+	LimitEqualRecords    LimitKind = "equal-records"
 	LimitResumed         LimitKind = "resumed"
 	LimitUnchecked       LimitKind = "unchecked-topic"
 	LimitUnknownSettings LimitKind = "unknown-settings"
@@ -53,6 +54,8 @@ func (l Limit) String() string {
 		return "the target is compacted and the source is not"
 	case LimitAnyOrder:
 		return "compared in any order"
+	case LimitEqualRecords:
+		return "the source has equal records, so a duplicate can stand in for a lost record"
 	case LimitResumed:
 		return english.Count(l.Count, "record") + " taken on trust from an earlier run"
 	case LimitUnchecked:

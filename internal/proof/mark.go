@@ -203,6 +203,8 @@ func (c *Comparer) Resume(m Mark) {
 	c.tally.others[kindForeign], c.tally.others[kindOlder] = m.Foreign, m.Older
 	c.first, c.judgedTo = m.First, m.Target
 	c.confirmed = m.Missing+m.Altered+m.OutOfOrder+m.Early > 0
+	c.faultsAreFinal = c.faultsAreFinal || c.confirmed
+	c.agreement = agreement{interrupted: m.Read > m.Copied, longest: int(min(m.Copied, certainRun))}
 	for _, e := range m.Examples {
 		c.examples.add(e.Fault, func() Example { return e })
 	}

@@ -73,6 +73,11 @@ type Partition struct {
 	// started. Target records are compared from this offset on.
 	TargetEnd offsetmap.NextOffset
 
+	// Align makes Run find where the copy begins on the target. TargetEnd then only says where to look first.
+	Align bool
+	// Start is the alignment that an earlier run has reported with From.
+	Start Alignment
+
 	// OtherWriters says that others are known to write to the target partition too.
 	OtherWriters bool
 
@@ -100,6 +105,7 @@ type Partition struct {
 type PartitionMark struct {
 	Source offsetmap.TopicPartition
 	Mark   Mark
+	Start  Alignment
 }
 
 // Options configures [Run]. The zero value of an optional field selects its default.
@@ -111,7 +117,7 @@ type Options struct {
 	Ignore Ignore
 
 	// StampsUntimed says that the copier gives a timestamp to a record without one, as MirrorMaker 2
-	// does. If [Run] meets such a record, it begins again, and does not compare that partition's timestamps.
+	// does. If [Run] meets such a record, it begins that partition again, and does not compare its timestamps.
 	StampsUntimed bool
 
 	// OtherWriters is [Partition.OtherWriters] for every group of [RunUnordered].

@@ -3,7 +3,6 @@ package proof
 import (
 	"fmt"
 	"sync"
-	"sync/atomic"
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -16,10 +15,11 @@ type partition struct {
 	next, end, targetEnd int64
 	from                 int64 // source records from C up to here are compared
 	timestamps           Timestamps
-	// untimedSource says that timestamps are not compared because the source partition has records without one.
-	// metUntimed says that such a record was read while they are compared. The source is then read no further.
-	untimedSource bool
-	metUntimed    atomic.Bool
+	id                   int        // of the cursors
+	previous             *partition // the attempt that this one has replaced
+	hindsight            hindsight
+	// targetEndAtStart is the target's readable end offset at the start of the run.
+	targetEndAtStart int64
 
 	// limit is how many target records may wait for the source to be read; hold
 	// and release stop and restart reading a side. They are called with mu held,
@@ -30,18 +30,22 @@ type partition struct {
 	cursors       []*kafkaread.Cursor // by side
 	weight        int64               // see admission
 
-	mu       sync.Mutex
-	cmp      *Comparer
-	source   logSide
-	target   logSide
-	ended    bool // all source records up to End were fed
-	expired  int64
-	barrier  *barrier
-	stall    stallState
-	rechecks rechecks
-	latest   latestState
-	backlog  backlog
-	admitted bool // the partition takes room in the admission
+	mu        sync.Mutex
+	again     *hindsight // set when the partition must be restarted
+	alignment alignState
+	passed    int   // target records that alignByFirstFetches has passed
+	firstRead int64 // the lowest target offset that is compared
+	cmp       *Comparer
+	source    logSide
+	target    logSide
+	ended     bool // all source records up to End were fed
+	expired   int64
+	barrier   *barrier
+	stall     stallState
+	rechecks  rechecks
+	latest    latestState
+	backlog   backlog
+	admitted  bool // the partition takes room in the admission
 	// lookback is the first offset that is read before C.
 	lookback int64
 	mark     *Mark
@@ -107,6 +111,11 @@ func newPartition(spec Partition, o *Options, source, target Topic) *partition {
 	if o.Until.kind == untilFirst {
 		p.limitTo(o.Until.records)
 	}
+	p.cmp.faultsAreFinal = p.stopsAtLastRequired || target.Compacted
+	if spec.Align {
+		p.alignment, p.cmp.paused = alignByFetches, true
+	}
+	p.Start.Source, p.Start.Target = p.next, p.targetEnd
 	if m := spec.From; m != nil {
 		p.from, p.targetEnd, p.expired = m.Source, m.Target, m.Expired
 		p.cmp.Resume(*m)
@@ -169,6 +178,9 @@ func (p *partition) begin(source, target offsetmap.Range, lookback int64) {
 		p.target.fatal = fmt.Errorf("the log ends at %d, below the recorded end offset %d: the log was truncated, or the topic was recreated", end, p.targetEnd)
 	}
 	p.target.position = max(p.targetEnd, start)
+	if p.firstRead = p.Start.Target; p.From == nil {
+		p.firstRead = p.target.position
+	}
 	p.noteRemoved(targetSide, p.targetEnd, start)
 }
 
@@ -179,7 +191,8 @@ func (p *partition) noteRemoved(w sideID, from, to int64) {
 	if w == targetSide {
 		if to > from {
 			p.cmp.Hole(to - from)
-			if p.target.compacted || p.timestamps == Stamped {
+			// Without timestamps, only an aligner can tell which records the hole had.
+			if p.target.compacted || p.timestamps == Stamped && !p.cmp.skippingToMatch() {
 				p.targetCleaned()
 			}
 		}
@@ -283,6 +296,7 @@ func (p *partition) take(w sideID, f fetched) {
 		}
 	}
 	p.advance(w, f.next)
+	p.alignByFirstFetches()
 	p.throttle()
 }
 
@@ -290,7 +304,7 @@ func (p *partition) take(w sideID, f fetched) {
 // and the source further than the target needs.
 func (p *partition) throttle() {
 	n, ahead := p.cmp.queue.records, p.cmp.Ahead()
-	waits := p.cmp.Blocked() || p.cmp.paused || p.olderFull() && p.cmp.needsRecheck()
+	waits := p.cmp.Blocked() || p.cmp.paused && p.alignment != alignByFetches || p.olderFull() && p.cmp.needsRecheck()
 	p.holdIf(targetSide, n > p.limit || waits, n <= p.limit/2 && !waits)
 	beyond, slack := ahead-p.window.ahead, min(p.window.ahead, 2*fetchRecords)
 	p.holdIf(sourceSide, beyond >= slack, 2*beyond < slack)

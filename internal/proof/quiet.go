@@ -45,5 +45,5 @@ func (p *partition) hasBacklog(o *Options, progressed bool) bool {
 		b.done, b.jobs = done, 0
 		return true
 	}
-	return reads || (p.stall.searching || p.rechecks.running != nil) && b.jobs < backlogJobs
+	return reads || (p.stall.searching || p.rechecks.running != nil || p.alignment >= alignDue || p.again != nil) && b.jobs < backlogJobs
 }

@@ -33,8 +33,9 @@ const (
 func (r *runner) newReader(w sideID) (*reader, error) {
 	taker := func() func(int, *kafkaread.Piece) { return r.taker(w) }
 	return openReader(w, *r.cluster(w), r.pace, r.Interval, taker, func(id int, err error, stopped bool) {
-		r.parts[id].failedToRead(w, err, stopped)
-		r.update(r.parts[id])
+		p := r.attempts.of(id)
+		p.failedToRead(w, err, stopped)
+		r.update(p)
 	})
 }
 
@@ -65,8 +66,9 @@ func isolation(i offsetmap.Isolation) kgo.IsolationLevel {
 func (r *runner) taker(w sideID) func(int, *kafkaread.Piece) {
 	var prints []Print
 	return func(id int, piece *kafkaread.Piece) {
-		p := r.parts[id]
+		p := r.attempts.of(id)
 		if w == sourceSide && r.StampsUntimed && p.timestamps == Kept && p.meetsUntimed(piece.Records) {
+			r.update(p)
 			return
 		}
 		prints = slices.Grow(prints[:0], len(piece.Records))[:len(piece.Records)]
@@ -78,14 +80,18 @@ func (r *runner) taker(w sideID) func(int, *kafkaread.Piece) {
 	}
 }
 
-// meetsUntimed reports whether these source records or earlier ones include one from C on that has no timestamp.
+// meetsUntimed asks for a restart if a source record from C on has no timestamp. It reports whether
+// the partition will be restarted, and must therefore read no further.
 func (p *partition) meetsUntimed(records []kafkaread.Record) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	for i := range records {
 		if records[i].Timestamp < 0 && records[i].Offset >= p.next {
-			p.metUntimed.Store(true)
+			p.again = &hindsight{untimed: true}
+			break
 		}
 	}
-	return p.metUntimed.Load()
+	return p.again != nil
 }
 
 // failedToRead notes a stream's error. An out-of-range offset is checked against fresh bounds.

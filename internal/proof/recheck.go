@@ -10,11 +10,12 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 )
 
-// A Comparer sees both logs once, through a window. That leaves two questions
+// A Comparer sees both logs once, through a window. That leaves three questions
 // open, which a recheck answers by reading the logs again:
 //
 //   - Is a target record that matches nothing in the window a duplicate of an older
 //     source record, or another writer's?
+//   - Is the copy complete, although the Comparer has skipped records? See [departure].
 //   - Was a fault caused only by equal records that are further apart than the window?
 //
 // A partition whose target holds exactly the source's sequence needs no recheck.
@@ -46,7 +47,7 @@ func (q *recheckInput) any() bool { return q.older.n > 0 || len(q.suspects) > 0 
 // suspect notes that t is about to cause a fault.
 func (c *Comparer) suspect(t Print) {
 	switch {
-	case !c.forgotten():
+	case c.confirmed, !c.forgotten():
 		c.confirmed = true
 	case len(c.open.suspects) < maxSuspects:
 		c.open.suspects = append(c.open.suspects, suspect{t.sum, c.headOffset()})
@@ -71,14 +72,14 @@ func (c *Comparer) failed() bool { return c.confirmed && c.Counts().Faults() > 0
 func (c *Comparer) pairsInDoubt() bool { return len(c.pairs) > 0 && c.open.older.n > 0 && !c.failed() }
 
 // needsRecheck reports whether the verdict depends on a recheck.
-func (c *Comparer) needsRecheck() bool { return c.open.any() && !c.failed() }
+func (c *Comparer) needsRecheck() bool { return c.open.any() && !c.failed() || c.departure.moved }
 
 // logs reads the two logs of one partition again.
 type logs interface {
 	// scan calls fn with each readable record of [from, to), in order, until fn returns true.
-	scan(ctx context.Context, w sideID, from, to int64, fn func(Print) (stop bool)) error
-	// since returns the first source offset whose record has the timestamp or a later one.
-	since(ctx context.Context, timestamp int64) (offset int64, found bool, err error)
+	scan(ctx context.Context, w sideID, from, to int64, fetchBytes int32, fn func(Print) (stop bool)) error
+	// since returns the first offset whose record has the timestamp or a later one.
+	since(ctx context.Context, w sideID, timestamp int64) (offset int64, found bool, err error)
 }
 
 // recheck is one second reading of a partition. It runs without the partition's lock,
@@ -90,10 +91,13 @@ type recheck struct {
 	final bool
 	// midway is set when the comparison continues after the recheck.
 	midway bool
+	rule   *ruleCheck // nil if the rule need not be applied
+	// inOrderTo is the source offset that the target is known to reach, which may be beyond head.
+	inOrderTo int64
 
-	next, head, sourceEnd int64 // C, the end of what is compared, and the end of the log
-	sourceStart           int64 // of the log; above next, records have expired
-	targetFrom            int64
+	next, head, sourceEnd    int64 // C, the end of what is compared, and the end of the log
+	sourceStart, targetStart int64 // of the logs; above next, source records have expired
+	targetFrom, targetTo     int64
 
 	recheckResult
 }
@@ -105,7 +109,11 @@ type recheckResult struct {
 }
 
 func (r *recheck) run(ctx context.Context, l logs) error {
-	if err := r.confirmSuspects(ctx, l); err != nil || r.confirmed {
+	err := r.confirmSuspects(ctx, l)
+	if err == nil && r.rule != nil {
+		err = r.applyRule(ctx, l)
+	}
+	if err != nil || r.confirmed || r.rule != nil && r.rule.complete {
 		return err
 	}
 	return r.countDuplicates(ctx, l)
@@ -121,7 +129,7 @@ func (r *recheck) confirmSuspects(ctx context.Context, l logs) error {
 			below[s.sum] = s.below
 		}
 	}
-	err := l.scan(ctx, sourceSide, max(r.next, r.sourceStart), r.head, func(p Print) bool {
+	err := l.scan(ctx, sourceSide, max(r.next, r.sourceStart), r.head, searchBytes, func(p Print) bool {
 		if p.offset < below[p.sum] {
 			delete(below, p.sum)
 		}
@@ -136,7 +144,7 @@ func (r *recheck) countDuplicates(ctx context.Context, l logs) error {
 	for first := 0; first < r.older.n; first += r.batch {
 		last := min(first+r.batch, r.older.n) - 1
 		sought, oldest := map[sum]int64{}, int64(math.MaxInt64)
-		err := l.scan(ctx, targetSide, max(r.older.at(first), r.targetFrom), r.older.at(last)+1, func(p Print) bool {
+		err := l.scan(ctx, targetSide, max(r.older.at(first), r.targetFrom), r.older.at(last)+1, searchBytes, func(p Print) bool {
 			if r.older.has(p.offset) {
 				sought[p.sum]++
 				oldest = min(oldest, p.parts.time)
@@ -149,7 +157,7 @@ func (r *recheck) countDuplicates(ctx context.Context, l logs) error {
 		// A copy has the timestamp of its original, unless the target sets its own.
 		from := max(r.next, r.sourceStart)
 		if oldest > 0 && len(sought) > 0 {
-			at, found, err := l.since(ctx, oldest-1)
+			at, found, err := l.since(ctx, sourceSide, oldest-1)
 			if err != nil {
 				return err
 			}
@@ -158,7 +166,7 @@ func (r *recheck) countDuplicates(ctx context.Context, l logs) error {
 			}
 			from = max(from, at)
 		}
-		err = l.scan(ctx, sourceSide, from, r.head, func(p Print) bool {
+		err = l.scan(ctx, sourceSide, from, max(r.head, r.inOrderTo), searchBytes, func(p Print) bool {
 			r.duplicates += sought[p.sum]
 			delete(sought, p.sum)
 			return len(sought) == 0
@@ -197,12 +205,18 @@ func (p *partition) rechecked(final bool) bool {
 	r := &recheck{
 		recheckInput: c.open, batch: recheckBatch, final: final, midway: p.mustRecheckNow(),
 		next: p.next, head: c.headOffset(), sourceEnd: max(p.source.position, p.sourceEnd),
+		targetTo: c.judgedTo, inOrderTo: c.inOrderTo.source,
+	}
+	if c.departure.moved && !r.midway {
+		r.rule = &ruleCheck{departure: c.departure, rival: unknownOffset, unconfirmed: p.onlyAmbiguous()}
+		if c.hasRival {
+			r.rule.rival = p.hindsight.start.rival
+		}
 	}
 	r.sourceStart, _ = p.sourceRange.Start.Value()
 	r.targetFrom, _ = p.TargetEnd.Value()
-	if start, _ := p.targetRange.Start.Value(); start > r.targetFrom {
-		r.targetFrom = start
-	}
+	r.targetStart, _ = p.targetRange.Start.Value()
+	r.targetFrom = max(r.targetFrom, r.targetStart)
 	s.running, s.started, c.paused = r, false, true
 	p.throttle()
 	return false
@@ -243,7 +257,7 @@ func (p *partition) recheckDone(r *recheck, took time.Duration, err error) {
 	c, s := p.cmp, &p.rechecks
 	p.backlog.finished(err)
 	s.running = nil
-	if p.decided {
+	if p.decided || err == nil && r.rule != nil && p.ruleChecked(r.rule) {
 		return
 	}
 	if err == nil {
@@ -308,6 +322,7 @@ func (r *runner) recheck(ctx context.Context, wg *sync.WaitGroup, slots chan str
 			err := job.run(ctx, brokerLogs{r, p})
 			if ctx.Err() == nil {
 				p.recheckDone(job, time.Since(began), err)
+				r.update(p)
 			}
 		})
 	}
@@ -319,12 +334,12 @@ type brokerLogs struct {
 	p *partition
 }
 
-func (l brokerLogs) scan(ctx context.Context, w sideID, from, to int64, fn func(Print) bool) error {
-	return l.runner.scan(ctx, l.p, w, from, to, searchBytes, fn)
+func (l brokerLogs) scan(ctx context.Context, w sideID, from, to int64, fetchBytes int32, fn func(Print) bool) error {
+	return l.runner.scan(ctx, l.p, w, from, to, fetchBytes, fn)
 }
 
-func (l brokerLogs) since(ctx context.Context, timestamp int64) (int64, bool, error) {
-	first, err := kafkaread.FirstSince(ctx, l.readers[sourceSide].conn.Client, l.p.Source, timestamp)
+func (l brokerLogs) since(ctx context.Context, w sideID, timestamp int64) (int64, bool, error) {
+	first, err := kafkaread.FirstSince(ctx, l.readers[w].conn.Client, l.p.name(w), timestamp)
 	offset, found := first.Value()
 	return offset, found, err
 }

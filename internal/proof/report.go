@@ -106,6 +106,9 @@ type PartitionReport struct {
 	// yet, null when none is known.
 	Waits offsetmap.NextOffset `json:"waits"`
 
+	// Start is where the comparison began.
+	Start Alignment `json:"-"`
+
 	First    First     `json:"first"`
 	Counts   Counts    `json:"counts"`
 	Examples []Example `json:"examples,omitempty"`

@@ -9,7 +9,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // noteMark saves the partition's progress.
@@ -18,7 +17,7 @@ func (p *partition) noteMark() {
 	if !some || p.isRecreated() {
 		return
 	}
-	m.Expired, m.Untimed = p.expired, p.untimedSource
+	m.Expired, m.Untimed = p.expired, p.hindsight.untimed
 	if !p.NoTopicID || p.timestamps == Stamped {
 		m.Timestamp = 0
 	}
@@ -28,22 +27,13 @@ func (p *partition) noteMark() {
 			m.Timestamp = p.From.Timestamp // only the run that compared the record can vouch for it
 		}
 	}
-	p.mark, p.anchor = &m, cmp.Or(p.anchor, &m)
+	p.mark, p.anchor, p.Start = &m, cmp.Or(p.anchor, &m), p.startOfCopy()
 }
 
 func (p *partition) isRecreated() bool { return errors.Is(p.source.fatal, errRecreated) }
 
 // Trust notes that the Mark was read from a file. Reports then say how many records they take on trust.
 func (m *Mark) Trust() { m.Trusted = m.Copied + m.Missing + m.Altered + m.Unprovable }
-
-// untimedEarlier returns the source partitions in which an earlier run has met a record without a timestamp.
-func (o *Options) untimedEarlier() map[offsetmap.TopicPartition]bool {
-	untimed := map[offsetmap.TopicPartition]bool{}
-	for _, p := range o.Partitions {
-		untimed[p.Source] = p.From != nil && p.From.Untimed
-	}
-	return untimed
-}
 
 // reportMarks reports the progress of the partitions to the caller.
 func (r *runner) reportMarks() { r.Marks(r.noteMarks()) }
@@ -56,7 +46,7 @@ func (r *runner) noteMarks() (marks []PartitionMark) {
 			p.noteMark()
 		}
 		if p.mark != nil {
-			marks = append(marks, PartitionMark{p.Source, *p.mark})
+			marks = append(marks, PartitionMark{p.Source, *p.mark, p.Start})
 		}
 		p.mu.Unlock()
 	}

@@ -33,19 +33,15 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	o.setDefaults()
 	bounded, cancel := context.WithTimeout(ctx, o.Bound)
 	defer cancel()
-	var r *runner
-	var stopped error
-	for untimed := o.untimedEarlier(); r == nil || stopped == nil && bounded.Err() == nil && r.addUntimed(untimed); {
-		var err error
-		if r, err = prepare(bounded, &o, untimed); err != nil {
-			return Report{}, err
-		}
-		if err := r.reread(bounded); err != nil {
-			r.close()
-			return Report{}, err
-		}
-		stopped = r.watch(bounded)
+	r, err := prepare(bounded, &o)
+	if err != nil {
+		return Report{}, err
 	}
+	if err := r.reread(bounded); err != nil {
+		r.close()
+		return Report{}, err
+	}
+	stopped := r.watch(bounded)
 	var parts []PartitionReport
 	for _, p := range r.parts {
 		p.mu.Lock()
@@ -80,6 +76,9 @@ func Run(ctx context.Context, o Options) (Report, error) {
 type runner struct {
 	*Options
 	parts          []*partition
+	attempts       attempts
+	policies       [2]map[string]Topic
+	restarts       chan struct{} // signals that a partition needs an aligner or a restart
 	readers        [2]*reader
 	topics         [2][]string
 	ranges         [2]map[offsetmap.TopicPartition]offsetmap.Range
@@ -103,17 +102,15 @@ func (r *runner) cluster(w sideID) *Cluster {
 	return &r.Target
 }
 
-// prepare reads the log offsets, describes the topics and creates the clients. The timestamps of the
-// source partitions in untimed are not compared.
-func prepare(ctx context.Context, o *Options, untimed map[offsetmap.TopicPartition]bool) (*runner, error) {
-	r := &runner{Options: o, lastProgressed: time.Now(), progressed: -1, finished: make(chan struct{})}
+// prepare reads the log offsets, describes the topics and creates the clients.
+func prepare(ctx context.Context, o *Options) (*runner, error) {
+	r := &runner{Options: o, lastProgressed: time.Now(), progressed: -1, finished: make(chan struct{}), restarts: make(chan struct{}, 1)}
 	r.topics[sourceSide] = topicsOf(o.Partitions, func(p Partition) offsetmap.TopicPartition { return p.Source })
 	r.topics[targetSide] = topicsOf(o.Partitions, func(p Partition) offsetmap.TopicPartition { return p.Target })
-	var policies [2]map[string]Topic
 	var unmeasured [2]error
 	for _, w := range []sideID{targetSide, sourceSide} {
 		var err error
-		if policies[w], err = describe(ctx, w, *r.cluster(w), r.topics[w]); err != nil {
+		if r.policies[w], err = describe(ctx, w, *r.cluster(w), r.topics[w]); err != nil {
 			return nil, err
 		}
 		r.ranges[w], unmeasured[w] = r.cluster(w).measure(ctx, r.topics[w])
@@ -123,45 +120,22 @@ func prepare(ctx context.Context, o *Options, untimed map[offsetmap.TopicPartiti
 	}
 	r.pace = newPace(o.BytesPerSecond)
 	r.digester = NewDigester(o.Ignore)
-	for _, spec := range o.Partitions {
-		target := policies[targetSide][spec.Target.Topic]
-		if untimed[spec.Source] {
-			target.Timestamps = Stamped
-		}
-		p := newPartition(spec, o, policies[sourceSide][spec.Source.Topic], target)
-		p.untimedSource = untimed[spec.Source]
-		p.begin(r.ranges[sourceSide][p.Source], r.ranges[targetSide][p.Target], o.Lookback)
-		r.parts = append(r.parts, p)
-	}
 	for _, w := range []sideID{sourceSide, targetSide} {
-		r.note(w, unmeasured[w])
 		var err error
 		if r.readers[w], err = r.newReader(w); err != nil {
 			r.close()
 			return nil, err
 		}
 	}
-	for id, p := range r.parts {
-		for w, reader := range r.readers {
-			p.cursors = append(p.cursors, reader.stream.Add(id, p.name(sideID(w)), p.side(sideID(w)).compacted))
-		}
-		p.hold = func(w sideID) { p.cursors[w].Pause() }
-		p.release = func(w sideID) { p.cursors[w].Resume() }
-		r.admission.enqueue(p)
+	r.guessStarts(ctx)
+	r.parts, r.attempts = make([]*partition, len(o.Partitions)), make(attempts, len(o.Partitions))
+	for i, spec := range o.Partitions {
+		r.admission.enqueue(r.newAttempt(i, spec, hindsight{untimed: spec.From != nil && spec.From.Untimed}, nil))
 	}
+	r.note(sourceSide, unmeasured[sourceSide])
+	r.note(targetSide, unmeasured[targetSide])
 	r.undecided.Store(int64(len(r.parts)))
 	return r, nil
-}
-
-// addUntimed adds the source partitions in which this run has met a record without a timestamp, and
-// reports whether there are any. The comparison must then begin again.
-func (r *runner) addUntimed(partitions map[offsetmap.TopicPartition]bool) (some bool) {
-	for _, p := range r.parts {
-		if p.metUntimed.Load() {
-			partitions[p.Source], some = true, true
-		}
-	}
-	return some
 }
 
 func (r *runner) close() {
@@ -181,6 +155,7 @@ func (r *runner) watch(ctx context.Context) error {
 		wg.Go(func() { reader.stream.Run(reading) })
 	}
 	searches, rechecks := make(chan struct{}, searchConcurrency), make(chan struct{}, recheckConcurrency)
+	aligners := make(chan struct{}, alignConcurrency)
 	defer func() {
 		stop()
 		wg.Wait()
@@ -196,7 +171,7 @@ func (r *runner) watch(ctx context.Context) error {
 			r.measureAll(reading)
 			r.evaluateAll()
 		}
-		if r.isQuiet() || done || slices.ContainsFunc(r.parts, func(p *partition) bool { return p.metUntimed.Load() }) {
+		if r.isQuiet() || done {
 			return nil
 		}
 		r.admission.admit(room)
@@ -206,11 +181,17 @@ func (r *runner) watch(ctx context.Context) error {
 		r.resolve()
 		r.search(reading, &wg, searches)
 		r.recheck(reading, &wg, rechecks)
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-r.finished:
-		case <-tick.C:
+		for woken := true; woken; {
+			r.restart(reading, &wg, aligners)
+			select {
+			case <-ctx.Done():
+				return nil
+			case <-r.restarts:
+			case <-r.finished:
+				woken = false
+			case <-tick.C:
+				woken = false
+			}
 		}
 		if r.Marks != nil && time.Since(marked) >= r.MarkInterval {
 			r.reportMarks()
@@ -262,7 +243,14 @@ func (r *runner) update(p *partition) {
 	p.mu.Lock()
 	decided := p.leaveOrder(r.Options) && !p.moving || !p.decided && p.isFinished(r.Options) && p.finish(r.Options)
 	room := p.leave()
+	restarts := !p.decided && (p.again != nil || p.alignment == alignDue && p.backlog.jobs < backlogJobs)
 	p.mu.Unlock()
+	if restarts {
+		select {
+		case r.restarts <- struct{}{}:
+		default:
+		}
+	}
 	if room > 0 {
 		r.admission.admit(room)
 	}

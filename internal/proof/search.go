@@ -93,8 +93,12 @@ func (c *Comparer) skipToMatch() {
 	if !there && c.Ahead() < c.window.ahead {
 		return
 	}
+	var by Print // none if an aligner found the match, and the target is not read yet
+	if c.queue.len() > 0 {
+		by = c.queue.front().record
+	}
 	for c.head < to {
-		c.skipWithoutMatch(min(to, c.windowEnd()), c.queue.front().record)
+		c.skipWithoutMatch(min(to, c.windowEnd()), by)
 	}
 	if there {
 		c.unmatched.passTo = unknownOffset

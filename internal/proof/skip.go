@@ -20,12 +20,16 @@ const (
 // record by shows that they can no longer arrive in order.
 func (c *Comparer) skipTo(to int, by Print) {
 	c.restoreRepeats()
+	c.depart()
+	c.interrupt(to)
 	c.newGapIndexes = c.newGapIndexes[:0]
 	if c.cleaned {
 		c.skipUnprovable(to)
 		return
 	}
-	c.suspect(by)
+	if c.hole < int64(to-c.head) {
+		c.suspect(by)
+	}
 	if kept, used, ok := c.stretch.matchSubsequence(&c.src, to); ok {
 		for i := c.stretch.base; i < to; i++ {
 			was := open
@@ -93,17 +97,21 @@ func (c *Comparer) change(id int32, to state) {
 }
 
 // fill matches a gap with a target record. If the target lost records to retention, an
-// earlier copy may have arrived in order, so the late one is not reported as out of order.
+// earlier copy may have arrived in order, so a late one is a duplicate and proves nothing.
 func (c *Comparer) fill(id int32, target int64, o order) {
 	p := *c.gaps.at(id)
-	c.change(id, copied)
 	c.gaps.remove(id)
+	if p.state == hidden && o == outOfOrder {
+		c.tally.repeated[c.zone(p.position)]++
+		return
+	}
+	c.set(p.position, p.state, copied)
 	if p.state == altered {
 		c.tally.others[kindForeign]++ // the record that was in its place
 		at := place(p.offset)
 		c.examples.remove(Altered, func(e Example) bool { return e.Source == at })
 	}
-	if o == inOrder || p.state == hidden {
+	if o == inOrder {
 		return
 	}
 	zone := c.zone(p.position)
@@ -161,7 +169,7 @@ func (c *Comparer) foreign(o other) {
 	from := max(c.pairAt, c.head)
 	due := c.Required()
 	switch {
-	case c.otherWriters || c.unsure():
+	case c.otherWriters || c.unsure() || o.record.offset < c.inOrderTo.target:
 		due = from // resemblance is not enough evidence
 	case c.moving:
 		due = c.src.len()

@@ -14,6 +14,7 @@ type stretch struct {
 	base    int // the head where it begins
 	records []stretchRecord
 	run     int // records in order since the last repeat
+	checked int // how many records there were at the last [Comparer.runAhead]
 }
 
 type stretchRecord struct {
@@ -46,7 +47,7 @@ func (s *stretch) repeat(head, first int, t Print) {
 	s.records = append(s.records, stretchRecord{like: first, sum: t.sum, repeat: true, offset: t.offset})
 }
 
-func (s *stretch) forget() { s.records, s.run = s.records[:0], 0 }
+func (s *stretch) forget() { s.records, s.run, s.checked = s.records[:0], 0, 0 }
 
 // sinceHead returns the repeats since the head last moved.
 func (s *stretch) sinceHead() []stretchRecord {

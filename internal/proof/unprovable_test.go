@@ -20,7 +20,7 @@ func TestWhatRetentionTookFromTheTargetIsUnprovable(t *testing.T) {
 		{"not what a record that differs stands for", []any{"A", 1, "bDE"}, counts{Copied: 3, Altered: 1, Unprovable: 1}},
 		{"at the end, behind a record that differs", []any{"ABc", 1}, counts{Copied: 2, Altered: 1, Unprovable: 1, Pending: 1}},
 		{"at the end", []any{"ABC", 1}, counts{Copied: 3, Unprovable: 1, Pending: 1}},
-		{"a replay after it is not out of order", []any{"A", 2, "DBCDE"}, counts{Copied: 5, Repeated: 1}},
+		{"a replay after it is not out of order", []any{"A", 2, "DBCDE"}, counts{Copied: 3, Unprovable: 2, Repeated: 3}},
 		{"behind a record that waits", []any{"0", 2, "CDE"}, counts{Copied: 3, Unprovable: 2, Foreign: 1}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

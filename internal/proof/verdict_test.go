@@ -22,7 +22,7 @@ var histories = flag.Uint64("proof.histories", 1000, "how many histories of each
 // memoryLogs are the two logs of a partition, indexed by side.
 type memoryLogs [2][]Print
 
-func (l memoryLogs) scan(_ context.Context, w sideID, from, to int64, fn func(Print) bool) error {
+func (l memoryLogs) scan(_ context.Context, w sideID, from, to int64, _ int32, fn func(Print) bool) error {
 	for _, p := range l[w] {
 		if p.offset >= from && (p.offset >= to || fn(p)) {
 			break
@@ -31,12 +31,12 @@ func (l memoryLogs) scan(_ context.Context, w sideID, from, to int64, fn func(Pr
 	return nil
 }
 
-func (l memoryLogs) since(_ context.Context, timestamp int64) (int64, bool, error) {
-	i := slices.IndexFunc(l[sourceSide], func(p Print) bool { return p.parts.time >= timestamp })
+func (l memoryLogs) since(_ context.Context, w sideID, timestamp int64) (int64, bool, error) {
+	i := slices.IndexFunc(l[w], func(p Print) bool { return p.parts.time >= timestamp })
 	if i < 0 {
 		return 0, false, nil
 	}
-	return l[sourceSide][i].offset, true, nil
+	return l[w][i].offset, true, nil
 }
 
 func (l memoryLogs) end(w sideID) int64 { return l[w][len(l[w])-1].offset + 1 }
@@ -108,7 +108,7 @@ func (m memoryProof) run(t *testing.T, r *rand.Rand) (PartitionReport, *Mark) {
 			break
 		}
 		if x, from, to, due := p.startSearch(); due {
-			background = append(background, func() { p.found(x, true, logs.scan(t.Context(), sourceSide, from, to, x.See)) })
+			background = append(background, func() { p.found(x, true, logs.scan(t.Context(), sourceSide, from, to, 0, x.See)) })
 		}
 		if job := p.takeRecheck(); job != nil {
 			job.batch = max(1+r.IntN(10), len(m.source)/4)

@@ -1,0 +1,84 @@
+package compare_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/compare"
+)
+
+// letters returns a record for each letter. They all have the same timestamp.
+func letters(text string) (log []kgo.Record) {
+	for _, letter := range text {
+		log = append(log, kgo.Record{Value: []byte{byte(letter)}, Timestamp: at(0)})
+	}
+	return log
+}
+
+// readings returns n records with three different values, and so many of them for each timestamp.
+func readings(n, perTimestamp int) (log []kgo.Record) {
+	random := rand.New(rand.NewPCG(1, 1))
+	for i := range n {
+		log = append(log, kgo.Record{Value: fmt.Append(nil, random.IntN(3)), Timestamp: at(i / perTimestamp)})
+	}
+	return log
+}
+
+func TestTheVerdictFollowsTheRule(t *testing.T) {
+	t.Parallel()
+	type log = []kgo.Record
+	join := slices.Concat[log]
+	coarse, few := readings(2000, 50), readings(1100, 1)
+	replayed := join(orders(0, 100), orders(40, 200))
+	for _, tt := range []struct {
+		name                     string
+		source, target           log
+		sourceStart, targetStart int64
+		since                    int
+		appendTime               bool
+		outcome                  compare.Outcome
+		missing, duplicates      int64
+		reason                   string
+	}{
+		{name: "expired records equal later ones", source: letters("ABACB"), sourceStart: 2, target: letters("ABACB"), outcome: compare.Proven},
+		{name: "coarse timestamps and a trimmed source", source: coarse, sourceStart: 130, target: coarse, outcome: compare.Proven},
+		{name: "coarse timestamps and a lagging copy", source: coarse, sourceStart: 130, target: coarse[:160], outcome: compare.NotProven, reason: "not on the target yet"},
+		{name: "coarse timestamps and a trimmed target", source: coarse, target: coarse, targetStart: 130, outcome: compare.NotProven, reason: "may have removed 130 records"},
+		{name: "coarse timestamps and a loss", source: coarse, sourceStart: 130, target: join(coarse[:1020], coarse[1023:]), outcome: compare.Failed, missing: 3},
+		{name: "the source holds a replay", source: replayed, sourceStart: 90, target: replayed, outcome: compare.Proven},
+		{name: "everything again after 1,000 records", source: orders(0, 3000), target: join(orders(2000, 3000), orders(0, 3000)), outcome: compare.Proven, duplicates: 1000},
+		{name: "everything again after 1,100 records", source: orders(0, 3000), target: join(orders(1900, 3000), orders(0, 3000)), outcome: compare.Proven, duplicates: 1100},
+		{name: "rewound over a gap", source: orders(0, 300), target: join(orders(0, 100), orders(105, 200), orders(90, 300)), outcome: compare.Proven, duplicates: 105},
+		{name: "rewound over one of two gaps", source: orders(0, 300), target: join(orders(0, 50), orders(51, 100), orders(105, 200), orders(90, 300)), outcome: compare.Failed, missing: 1, duplicates: 105},
+		{name: "only the gap is copied again", source: orders(0, 300), target: join(orders(0, 100), orders(105, 300), orders(100, 105)), outcome: compare.Failed, reason: "5 reordered"},
+		{name: "few values and a late start", source: few, target: few[100:], since: 100, appendTime: true, outcome: compare.Proven},
+		{name: "few values, a late start and a loss", source: few, target: join(few[100:117], few[120:]), since: 100, appendTime: true, outcome: compare.Failed, missing: 3},
+		{name: "few values and a replay", source: few, target: join(few[:700], few[300:]), appendTime: true, outcome: compare.Proven, duplicates: 400},
+		{name: "few values and a loss at the end", source: few, target: join(few[:1080], few[1083:]), appendTime: true, outcome: compare.NotProven, duplicates: -1, reason: "equal records"},
+		{
+			name: "expired records can stand in for lost ones", source: few, sourceStart: 800, target: join(few[:900], few[903:]), appendTime: true,
+			outcome: compare.NotProven, duplicates: -1, reason: "equal records",
+		},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			t.Parallel()
+			stamps := map[bool]string{false: "message.timestamp.type=CreateTime", true: "message.timestamp.type=LogAppendTime"}
+			source, target := start(t, 1).write(tt.source), start(t, 1, stamps[tt.appendTime]).write(tt.target)
+			source.expire(tt.sourceStart)
+			target.expire(tt.targetStart)
+			o := options(source, target)
+			if tt.since > 0 {
+				o.Since = at(tt.since)
+			}
+			p := run(t, o, tt.outcome).Partitions[0]
+			if p.Missing != tt.missing || tt.duplicates >= 0 && p.Duplicates != tt.duplicates || p.Extra != 0 || !strings.Contains(p.Reason, tt.reason) {
+				t.Errorf("%+v (%s), want %d missing, %d duplicates, no extra record and the reason %q", p.Counts, p.Reason, tt.missing, tt.duplicates, tt.reason)
+			}
+		})
+	}
+}

@@ -1,0 +1,59 @@
+package proof
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"time"
+)
+
+func TestACopierThatWasRewoundOverAGapIsProven(t *testing.T) {
+	t.Parallel()
+	const topic, n = "orders", 6 * minBefore
+	c := startClusters(t)
+	c.topic(topic, 1, nil)
+	rs := records(topic, 0, 0, n)
+	writeAll(t, c.source, rs)
+	// The gap and the replay are both longer than the smallest window.
+	writeAll(t, c.target, copyOf(slices.Concat(rs[:100], rs[2*minBefore:5*minBefore], rs[90:])...))
+	check := func(t *testing.T, r Report) {
+		t.Helper()
+		if p := r.Partitions[0]; r.Outcome != Proven || p.Counts.Copied != n || p.Counts.Repeated != 3*minBefore+10 || p.Counts.Foreign != 0 {
+			t.Errorf("%s (%s), %+v; want proven with %d duplicates", r.Outcome, p.Reason, p.Counts, 3*minBefore+10)
+		}
+	}
+	for name, window := range map[string]int{"the smallest window": 1, "the default window": 0} {
+		o := c.proof(c.from(topic, 0, 0, n, 0))
+		o.Window = window
+		t.Run(name, func(t *testing.T) { check(t, mustRun(t, o)) })
+		t.Run(name+", in rounds", func(t *testing.T) {
+			decided := errors.New("decided")
+			o.Every, o.Round = 20*time.Millisecond, func(r Report) error {
+				if r.Outcome != Proven && r.Outcome != Failed {
+					return nil
+				}
+				check(t, r)
+				return decided
+			}
+			if _, err := Run(t.Context(), o); !errors.Is(err, decided) {
+				t.Errorf("no round was decided: %v", err)
+			}
+		})
+	}
+}
+
+func TestEqualRecordsFurtherApartThanTheWindowDoNotChangeTheVerdict(t *testing.T) {
+	t.Parallel()
+	const topic = "orders"
+	c := startClusters(t)
+	c.topic(topic, 1, nil)
+	rs := records(topic, 0, 0, 3*minBefore)
+	source := copyOf(slices.Concat(rs[:2*minBefore+50], rs[:10], rs[2*minBefore+50:])...)
+	writeAll(t, c.source, source)
+	writeAll(t, c.target, copyOf(slices.Concat(source[:2*minBefore], source)...))
+	o := c.proof(c.from(topic, 0, 0, int64(len(source)), 0))
+	o.Window = 1
+	if outcome, p := onlyPartition(t, o); outcome != Proven || p.Counts.Repeated != 2*minBefore {
+		t.Errorf("%s (%s), %+v; want proven with %d duplicates", outcome, p.Reason, p.Counts, 2*minBefore)
+	}
+}

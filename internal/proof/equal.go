@@ -1,0 +1,99 @@
+package proof
+
+// Equal records cannot be told apart. Where the source has many, a duplicate looks like the
+// record after a lost one, and the copy of an earlier record looks like the start of the copy. A
+// long run of records in order is the evidence that settles both.
+
+// agreement measures the runs of target records that follow the source.
+type agreement struct {
+	interrupted bool // a target record was not the head
+	firstIsLong bool // the first run had certainRun records
+	since       int  // the position at which the current run began
+	longest     int
+}
+
+// interrupt ends the current run. The next one begins at the given position.
+func (c *Comparer) interrupt(next int) {
+	a := &c.agreement
+	a.firstIsLong = c.startIsCertain()
+	a.interrupted, a.longest, a.since = true, max(a.longest, c.head-a.since), next
+}
+
+// startIsCertain reports whether the target began with a long run.
+func (c *Comparer) startIsCertain() bool {
+	return c.agreement.firstIsLong || !c.agreement.interrupted && c.tally.byState[window][copied] >= certainRun
+}
+
+// hasAgreed reports whether there has been a long run.
+func (c *Comparer) hasAgreed() bool {
+	return max(c.agreement.longest, c.head-c.agreement.since) >= certainRun
+}
+
+// checksRun reports whether a target record that equals the source record at first, before the
+// head, is the occasion for runAhead. The distance between two occasions doubles.
+func (c *Comparer) checksRun(first int) bool {
+	x := &c.src.index
+	next := x.links.at(first).next
+	return len(c.stretch.records) >= max(certainRun, 2*c.stretch.checked) && next != 0 && x.decode(next) < c.head
+}
+
+// runAhead returns the position of t's original, if the source has the last certainRun target records
+// only beyond the head. The copier has then skipped records, although each single one that it wrote
+// looks like a duplicate.
+func (c *Comparer) runAhead(first int) (position int, found bool) {
+	s, x := &c.stretch, &c.src.index
+	s.checked = len(s.records)
+	before := s.records[len(s.records)-certainRun+1:]
+	for position = first; ; position = x.decode(x.links.at(position).next) {
+		n, from := 0, position-len(before)
+		for from >= c.low() && n < len(before) && *c.src.sums.at(from + n) == before[n].sum {
+			n++
+		}
+		if n == len(before) {
+			return position, position > c.head
+		}
+		if x.links.at(position).next == 0 {
+			return 0, false
+		}
+	}
+}
+
+// mayUseLaterCopies reports whether the copies of records beyond the end may have been matched in
+// place of lost ones.
+func (c *Comparer) mayUseLaterCopies() bool {
+	return c.equivocal && len(c.stretch.records) > 0 && c.src.len() > c.Required()
+}
+
+const (
+	equalAtStart = "the source has equal records, so the start of the copy cannot be told from copies of earlier records"
+	equalFaults  = "the start of the copy is not certain, and similar or equal records from another part of the source may only look like faults"
+	equalAtEnd   = "the source has equal records, so a duplicate on the target cannot be told from a record that follows a lost one"
+)
+
+// startHasEquals reports whether copies of earlier records may equal the first compared ones.
+func (p *partition) startHasEquals() bool {
+	return p.next > 0 && (p.hindsight.start == nil || p.hindsight.start.equal)
+}
+
+// startIsInDoubt reports whether another alignment may give another verdict than the counts do.
+func (p *partition) startIsInDoubt(c Counts) bool {
+	if c.Faults() == 0 {
+		return p.Start.Ambiguous || p.startOfCopy().Guessed && p.cmp.agreement.interrupted
+	}
+	allAltered := c.Altered >= certainRun || c.Altered == c.Source && c.Foreign+c.Older == 0
+	if start := p.hindsight.start; start != nil && start.oneTime {
+		allAltered = false
+	}
+	return p.Start.Guessed && !p.cmp.hasAgreed() && !allAltered
+}
+
+// equalRecords explains why pending records may be lost, or may be on the target after all.
+func (p *partition) equalRecords(c Counts) string {
+	switch {
+	case p.cmp.equivocal:
+		return "; " + equalAtEnd
+	case p.startIsInDoubt(c) || p.cmp.hasRival && p.startHasEquals():
+		return "; " + equalAtStart
+	}
+	return ""
+}

@@ -1,0 +1,112 @@
+package proof
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+)
+
+// hindsight is what the comparison of a partition has learned too late. The partition is then
+// replaced by one that knows it from the start. The other partitions continue.
+type hindsight struct {
+	// untimed says that the source partition has records without a timestamp.
+	untimed bool
+	// start says where the copy begins, if an aligner or a recheck has found that.
+	start     *start
+	inOrderTo inOrderTo
+}
+
+// newAttempt makes the partition at an index of r.parts, and queues it for reading.
+func (r *runner) newAttempt(index int, spec Partition, h hindsight, previous *partition) *partition {
+	target := r.policies[targetSide][spec.Target.Topic]
+	if h.untimed {
+		target.Timestamps = Stamped
+	}
+	if h.start != nil {
+		spec.Align, spec.Start, spec.TargetEnd = false, h.start.Alignment, place(h.start.Target)
+	}
+	p := newPartition(spec, r.Options, r.policies[sourceSide][spec.Source.Topic], target)
+	p.id, p.previous = index, previous
+	source, targetRange := r.ranges[sourceSide][p.Source], r.ranges[targetSide][p.Target]
+	p.targetEndAtStart, _ = readable(targetRange, r.Target.Isolation)
+	if previous != nil {
+		p.id, p.targetEndAtStart = previous.id+len(r.parts), previous.targetEndAtStart
+		source, targetRange = previous.sourceRange, previous.targetRange
+		p.sourceRange, p.sourceEnd, p.targetRange = source, previous.sourceEnd, targetRange
+	}
+	p.learn(h)
+	p.begin(source, targetRange, r.Lookback)
+	for w, reader := range r.readers {
+		p.cursors = append(p.cursors, reader.stream.Add(p.id, p.name(sideID(w)), p.side(sideID(w)).compacted))
+	}
+	p.hold = func(w sideID) { p.cursors[w].Pause() }
+	p.release = func(w sideID) { p.cursors[w].Resume() }
+	r.parts[index] = p
+	r.attempts[index].Store(p)
+	return p
+}
+
+// learn applies the hindsight to a new partition.
+func (p *partition) learn(h hindsight) {
+	p.hindsight, p.cmp.inOrderTo = h, h.inOrderTo
+	if h.start == nil {
+		return
+	}
+	p.cmp.hasRival = h.start.rival != unknownOffset
+	if h.start.first > 0 {
+		p.cmp.unmatched.passTo = h.start.first
+	}
+}
+
+// attempts holds the latest attempt at each partition, for the readers.
+type attempts []atomic.Pointer[partition]
+
+// of returns the partition with a cursor id. One that was replaced is decided, and ignores what it is given.
+func (a attempts) of(id int) *partition {
+	p := a[id%len(a)].Load()
+	for p.id != id {
+		p = p.previous
+	}
+	return p
+}
+
+// restart starts the aligners that are due, and replaces the partitions that have asked for it.
+func (r *runner) restart(ctx context.Context, wg *sync.WaitGroup, slots chan struct{}) {
+	for i, p := range r.parts {
+		if a, due := p.takeAligner(r.Options); due {
+			a.logs = brokerLogs{r, p}
+			wg.Go(func() {
+				slots <- struct{}{}
+				defer func() { <-slots }()
+				if s, err := a.run(ctx); ctx.Err() == nil {
+					p.alignerDone(s, err)
+					r.update(p)
+				}
+			})
+		}
+		h, due := p.retire(r.Options)
+		if !due {
+			continue
+		}
+		r.update(p)
+		next := r.newAttempt(i, p.Partition, h, p)
+		if next.From != nil {
+			if err := r.readKnown(ctx, next); err != nil {
+				next.fail(sourceSide, err, true)
+			}
+		}
+		r.admission.enqueue(next)
+		r.admission.admit(0)
+	}
+}
+
+// retire ends a partition that has asked for a restart.
+func (p *partition) retire(o *Options) (h hindsight, due bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.decided || p.again == nil {
+		return h, false
+	}
+	p.decide(o)
+	return *p.again, true
+}
