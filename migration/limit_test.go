@@ -2,6 +2,7 @@ package migration_test
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -107,5 +108,58 @@ func TestAResumedWatchNamesWhatItTrustsAndThatItIgnoresTimestamps(t *testing.T) 
 	store.text = strings.Replace(store.text, `"first":`, `"untimed":true,"first":`, 1)
 	for range 2 {
 		want("compared without timestamp", "30 records taken on trust from an earlier run")
+	}
+}
+
+// The old job runs again at another address. The connector copies more records after it has stopped.
+func TestEveryRoundNamesAJobThatCopiesWithoutKeys(t *testing.T) {
+	t.Parallel()
+	w, store := started(t), &memoryCheckpoint{}
+	write := func(to *side, from, below int, keyed bool) {
+		var all []*kgo.Record
+		for n := from; n < below; n++ {
+			r := &kgo.Record{Topic: "orders", Value: fmt.Append(nil, "late order ", n), Timestamp: began.Add(time.Duration(100+n) * time.Millisecond)}
+			if keyed {
+				r.Key = fmt.Append(nil, n%7)
+			}
+			all = append(all, r)
+		}
+		if err := to.client.ProduceSync(t.Context(), all...).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	follow := func(store migration.CheckpointStore, records, foreign int64) *migration.Proof {
+		t.Helper()
+		enough, rounds := errors.New("enough"), 0
+		last, err := w.steps.Follow(t.Context(), w.plan, migration.FollowOptions{Every: 200 * time.Millisecond, For: 5 * time.Minute, Checkpoint: store, Round: func(p *migration.Proof, _ error) error {
+			if p.Outcome != "proven" {
+				return nil
+			}
+			named := slices.Contains(p.Limits(), fmt.Sprintf("another producer wrote %d target records", foreign))
+			if p.Copied != records || p.OtherWriterRecords() != foreign || named != (foreign > 0) {
+				t.Errorf("a round has %+v and the limits %q, want %d copies and %d records of another producer", p.ProofCounts, p.Limits(), records, foreign)
+			}
+			if rounds++; rounds == 2 {
+				return enough
+			}
+			return nil
+		}})
+		if !errors.Is(err, enough) {
+			t.Fatalf("Follow has ended with %v", err)
+		}
+		return last
+	}
+	const copies = 45288
+	write(w.source, 0, copies, true)
+	follow(store, 30+copies, 0)
+	write(w.target, 0, copies, false)
+	write(w.source, copies, copies+10, true)
+	follow(store, 40+copies, copies)
+	follow(store, 40+copies, copies)
+	list, _ := w.steps.AcceptanceList(t.Context(), w.plan, migration.AcceptanceRequest{Proof: follow(nil, 40+copies, copies), Between: time.Millisecond})
+	if !slices.ContainsFunc(list.Points, func(c migration.Criterion) bool {
+		return c.ID == migration.AcceptOneWriter && c.State == migration.NotProven
+	}) || list.OtherWriterRecords != copies {
+		t.Errorf("got %+v, want the criterion one-writer to be open", list)
 	}
 }
