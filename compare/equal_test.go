@@ -51,6 +51,10 @@ func TestTheVerdictFollowsTheRule(t *testing.T) {
 		{name: "coarse timestamps and a trimmed target", source: coarse, target: coarse, targetStart: 130, outcome: compare.NotProven, reason: "may have removed 130 records"},
 		{name: "coarse timestamps and a loss", source: coarse, sourceStart: 130, target: join(coarse[:1020], coarse[1023:]), outcome: compare.Failed, missing: 3},
 		{name: "the source holds a replay", source: replayed, sourceStart: 90, target: replayed, outcome: compare.Proven},
+		{
+			name: "the target begins in a replay that the source holds", source: join(orders(0, 200), orders(50, 300)),
+			target: join(orders(0, 200), orders(50, 300)), targetStart: 210, outcome: compare.NotProven, reason: "may have removed 210 records",
+		},
 		{name: "everything again after 1,000 records", source: orders(0, 3000), target: join(orders(2000, 3000), orders(0, 3000)), outcome: compare.Proven, duplicates: 1000},
 		{name: "everything again after 1,100 records", source: orders(0, 3000), target: join(orders(1900, 3000), orders(0, 3000)), outcome: compare.Proven, duplicates: 1100},
 		{name: "rewound over a gap", source: orders(0, 300), target: join(orders(0, 100), orders(105, 200), orders(90, 300)), outcome: compare.Proven, duplicates: 105},

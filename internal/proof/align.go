@@ -175,15 +175,18 @@ func (a aligner) sample(ctx context.Context, w sideID, from, to int64) (*sample,
 	return newSample(records), err
 }
 
-// longest returns the first of the longest runs of a sample in a part of the source. It leaves in
-// the sample which of its records it has seen.
-func (a aligner) longest(ctx context.Context, s *sample, from, to int64) (best sampleRun, err error) {
-	s.runs, s.once, s.twice = 0, 0, 0
+// longest returns the longest run of a sample in a part of the source. Of several whole runs, it
+// takes the last one that follows at most so many records. It leaves in the sample which of its
+// records it has seen.
+func (a aligner) longest(ctx context.Context, s *sample, from, to, most int64) (best sampleRun, err error) {
+	s.runs, s.once, s.twice, s.seen = 0, 0, 0, 0
 	err = a.scan(ctx, sourceSide, from, to, searchBytes, func(r Print) bool {
-		if run := s.see(r); run.length > best.length {
+		run := s.see(r)
+		before := int64(s.seen - run.length)
+		if run.length > best.length || s.isWhole(run) && before <= most {
 			best = run
 		}
-		return s.isWhole(best)
+		return s.isWhole(best) && before >= most
 	})
 	return best, err
 }
@@ -293,14 +296,15 @@ func (a aligner) run(ctx context.Context) (start, error) {
 	out.equal, out.oneTime = s.hasEqualRecords(), !a.stamped && s.oldest == s.newest
 	shifts := s.isPeriodic() && (a.stamped || x.first < x.best.offset)
 	if a.stamped && (!whole || len(s.records) < certainRun) { // earlier records may equal those of the sample
-		run, err := a.longest(ctx, s, a.sourceStart, a.from)
+		run, err := a.longest(ctx, s, a.sourceStart, a.from, 0)
 		if err != nil {
 			return out, err
 		}
 		out.equal, shifts = out.equal || s.once != 0, shifts || s.isWhole(run)
 	}
 	if !whole && a.targetStart > 0 { // the target may begin in the middle of the copy
-		begins, err := a.longest(ctx, target, from, a.end)
+		// A start that is too late makes more records unprovable. One that is too early shows a false loss.
+		begins, err := a.longest(ctx, target, from, a.end, a.targetStart)
 		if err != nil {
 			return out, err
 		}
