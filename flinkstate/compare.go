@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -249,20 +249,16 @@ func (c Comparison) Explain(ctx context.Context, client *kgo.Client, isolation o
 		e.fetcher = kafkaread.NewFetcher(client)
 		e.fetcher.Prepare(ctx, slices.Compact(topics)...)
 	}
-	for _, p := range asked {
-		if err == nil {
-			err = ctx.Err() // for this one and the rest
+	errs := make([]error, len(asked))
+	parallel.Each(len(asked), explainReaders, func(i int) {
+		if errs[i] = cmp.Or(err, ctx.Err()); errs[i] == nil {
+			asked[i].Between, errs[i] = e.explain(ctx, asked[i])
 		}
+	})
+	for i, err := range errs {
 		if err != nil {
-			failed.Reasons[p.TopicPartition] = err
-			continue
+			failed.Reasons[asked[i].TopicPartition] = err
 		}
-		between, err := e.explain(ctx, p)
-		if err != nil {
-			failed.Reasons[p.TopicPartition] = err
-			continue
-		}
-		p.Between = between
 	}
 	if len(failed.Reasons) > 0 {
 		return out, failed
@@ -319,6 +315,9 @@ type explainer struct {
 // fetchBytes limits one fetch. A fetch still returns at least one batch, of any size.
 const fetchBytes = 1 << 20
 
+// explainReaders is how many partitions are read at once. Their fetches share requests.
+const explainReaders = 32
+
 func (e *explainer) isolate(isolation offsetmap.Isolation) error {
 	switch isolation {
 	case offsetmap.ReadCommitted:
@@ -335,27 +334,22 @@ func (e *explainer) isolate(isolation offsetmap.Isolation) error {
 // record.
 func (e *explainer) explain(ctx context.Context, p *Compared) (Between, error) {
 	from, goal := p.bounds()
-	var found tally
-	for at := from; at < goal; {
-		answer, err := e.fetcher.Fetch(ctx, p.TopicPartition, at, fetchBytes, e.isolation)
-		if err != nil {
-			return "", err
-		}
-		next, err := found.add(e.isolation, p.TopicPartition, answer, at, goal)
-		switch {
-		case err != nil:
-			return "", err
-		case found.shown > 0:
-			return BetweenRecords, nil
-		case next <= at:
-			return "", fmt.Errorf("the broker returned no data from offset %d, but the range ends at %d", at, goal)
-		}
-		at = next
-	}
-	switch hidden := found.markers + found.aborted; {
+	var hidden, aborted int64
+	var shown bool
+	_, err := e.fetcher.Read(ctx, p.TopicPartition, from, goal, kafkaread.Reading{
+		Isolation: e.isolation, Bytes: fetchBytes, Skipped: func(int64) { hidden++ }, Aborted: func(int64) { aborted++ },
+	}, func(*kgo.Record) bool {
+		shown = true
+		return false
+	})
+	switch {
+	case err != nil:
+		return "", err
+	case shown:
+		return BetweenRecords, nil
 	case hidden < goal-from:
 		return BetweenGaps, nil
-	case found.aborted > 0:
+	case aborted > 0:
 		return BetweenAborted, nil
 	default:
 		return BetweenMarkers, nil
@@ -367,39 +361,4 @@ func (c Compared) bounds() (from, to int64) {
 	n, _ := c.Next.Value()
 	m, _ := c.Committed.Value()
 	return min(n, m), max(n, m)
-}
-
-// tally counts offsets by what they hold.
-type tally struct{ shown, aborted, markers int64 }
-
-// add counts the offsets of a fetch response in [from, goal), and returns the offset
-// that it reached.
-func (t *tally) add(isolation kgo.IsolationLevel, tp offsetmap.TopicPartition, answer *kmsg.FetchResponseTopicPartition, from, goal int64) (int64, error) {
-	opts := kgo.ProcessFetchPartitionOpts{KeepControlRecords: true, Offset: from, IsolationLevel: isolation, Topic: tp.Topic, Partition: tp.Partition}
-	shown, _ := kgo.ProcessFetchPartition(opts, answer, kgo.DefaultDecompressor(), nil)
-	// The response contains every batch at either isolation level. Aborted transactions
-	// are listed separately.
-	opts.IsolationLevel = kgo.ReadUncommitted()
-	all, next := kgo.ProcessFetchPartition(opts, answer, kgo.DefaultDecompressor(), nil)
-	if err := cmp.Or(shown.Err, all.Err); err != nil {
-		return from, err
-	}
-	data := func(records []*kgo.Record) (n, markers int64) {
-		for _, r := range records {
-			switch {
-			case r.Offset < from || r.Offset >= goal:
-			case r.Attrs.IsControl():
-				markers++
-			default:
-				n++
-			}
-		}
-		return n, markers
-	}
-	visible, _ := data(shown.Records)
-	stored, markers := data(all.Records)
-	t.shown += visible
-	t.aborted += stored - visible
-	t.markers += markers
-	return next, nil
 }

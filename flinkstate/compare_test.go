@@ -251,10 +251,10 @@ func explainTellsMarkersFromRecords(t *testing.T, s *source, topic string) {
 		"aborted, read uncommitted":            {1, 0, 5, uncommitted, "ahead 5", ""},
 		"the marker of an abort":               {1, 2, 3, uncommitted, "ahead 1, only transaction markers between", ""},
 		"records":                              {2, 5, 1, uncommitted, "behind 4", ""},
-		"an open transaction":                  {3, 3, 0, committed, "behind 3", "returned no data from offset 0"},
+		"an open transaction":                  {3, 3, 0, committed, "behind 3", "from offset 0: the broker returned no batch"},
 		"an open transaction, uncommitted":     {3, 3, 0, uncommitted, "behind 3", ""},
 		"expired":                              {4, 6, 2, uncommitted, "behind 4", "OFFSET_OUT_OF_RANGE"},
-		"beyond the end":                       {2, 5, 7, uncommitted, "ahead 2", "returned no data from offset 5"},
+		"beyond the end":                       {2, 5, 7, uncommitted, "ahead 2", "from offset 5: the broker returned no batch"},
 		"a partition that does not exist":      {9, 5, 6, uncommitted, "ahead 1", "UNKNOWN_TOPIC_OR_PARTITION"},
 		"an isolation level that was not told": {0, 3, 2, "", "behind 1", "isolation level"},
 	} {

@@ -5,8 +5,8 @@
 // default), and its List*Offsets methods take the partition set from that cache. A topic
 // that was just recreated then silently shows its old id, and one that was just expanded
 // its old partitions. This package is the only place that bypasses the cache. It also
-// fetches what a consumer would silently skip ([Fetcher]), reads many partitions without
-// allocating records ([Stream]), and waits for a coordinator that is still being created ([Coordinated]).
+// reads records, and says how far a log was read ([Fetcher], [Stream]), and waits for a
+// coordinator that is still being created ([Coordinated]).
 //
 // Results are only as current as the brokers that responded: a controller's change takes
 // a moment to reach every broker.

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
+	"strconv"
 	"sync"
 	"time"
 
@@ -26,21 +28,19 @@ var (
 // records, transaction markers and batches that compaction has emptied, so it cannot tell
 // whether a range of offsets was read to its end. A Fetcher can.
 //
-// Like a consumer, it waits out quotas for as long as the context allows. It follows leader
-// changes, and it retries broken connections and failed logins for the client's
-// [kgo.RetryTimeout]. It is safe for concurrent use, and concurrent fetches from one broker
-// share a request.
+// All reading is done by a [Stream]. [Fetcher.Read] and [Fetcher.Scan] use one that concurrent
+// calls share, so their fetches from one broker share a request. A Fetcher is safe for
+// concurrent use.
 type Fetcher struct {
-	client       *kgo.Client
-	retryWait    time.Duration
-	decompressor kgo.Decompressor
-	decoders     sync.Pool
-	lookingUp    chan struct{} // held while a missing route is looked up
+	client    *kgo.Client
+	retryWait time.Duration
+	decoders  sync.Pool
+	shared    map[kgo.IsolationLevel]*sharedStream
 
-	mu     sync.Mutex
-	queues map[fetchGroup]*queue
-	routes map[offsetmap.TopicPartition]route
-	ids    map[string][16]byte // the first id that each topic was seen with
+	mu        sync.Mutex
+	routes    map[offsetmap.TopicPartition]route
+	addresses map[int32]string    // of the brokers
+	ids       map[string][16]byte // the first id that each topic was seen with
 }
 
 // route says where a partition is fetched from.
@@ -52,12 +52,15 @@ type route struct {
 // NewFetcher returns a Fetcher that sends its requests through client.
 func NewFetcher(client *kgo.Client) *Fetcher {
 	wait, _ := client.OptValue(kgo.RetryTimeout).(time.Duration)
-	return &Fetcher{
-		client: client, retryWait: cmp.Or(wait, failoverWait),
-		decompressor: kgo.DefaultDecompressor(), lookingUp: make(chan struct{}, 1), queues: map[fetchGroup]*queue{},
-		routes: map[offsetmap.TopicPartition]route{}, ids: map[string][16]byte{},
+	f := &Fetcher{
+		client: client, retryWait: cmp.Or(wait, failoverWait), shared: map[kgo.IsolationLevel]*sharedStream{},
+		routes: map[offsetmap.TopicPartition]route{}, addresses: map[int32]string{}, ids: map[string][16]byte{},
 		decoders: sync.Pool{New: func() any { return newDecoder() }},
 	}
+	for _, isolation := range []kgo.IsolationLevel{kgo.ReadUncommitted(), kgo.ReadCommitted()} {
+		f.shared[isolation] = &sharedStream{Stream: f.Stream(Streaming{Isolation: isolation})}
+	}
+	return f
 }
 
 // Prepare looks up the leaders of many topics with one request, which saves one request for
@@ -104,6 +107,9 @@ func (f *Fetcher) lookUp(ctx context.Context, topics ...string) (map[offsetmap.T
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	for _, b := range resp.Brokers {
+		f.addresses[b.NodeID] = net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))
+	}
 	failed := map[offsetmap.TopicPartition]error{}
 	for _, t := range resp.Topics {
 		if t.Topic == nil {
@@ -131,27 +137,6 @@ func (f *Fetcher) lookUp(ctx context.Context, topics ...string) (map[offsetmap.T
 	return failed, nil
 }
 
-func (f *Fetcher) route(ctx context.Context, tp offsetmap.TopicPartition) (route, error) {
-	if r, known := f.knownRoute(tp); known {
-		return r, nil
-	}
-	// A failed request leaves many partitions without a route. One lookup serves all of a topic.
-	select {
-	case f.lookingUp <- struct{}{}:
-		defer func() { <-f.lookingUp }()
-	case <-ctx.Done():
-		return route{}, fmt.Errorf("read metadata: %w", ctx.Err())
-	}
-	if r, known := f.knownRoute(tp); known {
-		return r, nil
-	}
-	failed, err := f.lookUp(ctx, tp.Topic)
-	if r, known := f.knownRoute(tp); known {
-		return r, nil
-	}
-	return route{}, cmp.Or(err, whyNoRoute(failed, tp))
-}
-
 func whyNoRoute(failed map[offsetmap.TopicPartition]error, tp offsetmap.TopicPartition) error {
 	return cmp.Or[error](failed[offsetmap.TopicPartition{Topic: tp.Topic, Partition: -1}], failed[tp], kerr.UnknownTopicOrPartition)
 }
@@ -177,62 +162,8 @@ func (f *Fetcher) knownRoute(tp offsetmap.TopicPartition) (route, bool) {
 	return r, known
 }
 
-// Fetch returns the batches of a partition from an offset on, without waiting for new
-// records: up to maxBytes, but at least one batch if there is one. A response that is empty
-// because of a quota is never returned.
-func (f *Fetcher) Fetch(ctx context.Context, tp offsetmap.TopicPartition, from int64, maxBytes int32, isolation kgo.IsolationLevel) (*kmsg.FetchResponseTopicPartition, error) {
-	return f.fetch(ctx, tp, from, maxBytes, isolation, func(*kmsg.FetchResponseTopicPartition) error { return nil })
-}
-
-// fetch is Fetch that also retries a response for which check returns an error.
-func (f *Fetcher) fetch(ctx context.Context, tp offsetmap.TopicPartition, from int64, maxBytes int32, isolation kgo.IsolationLevel, check func(*kmsg.FetchResponseTopicPartition) error) (got *kmsg.FetchResponseTopicPartition, err error) {
-	for {
-		retry(ctx, func() time.Duration {
-			previous := err
-			got, err = f.fetchOnce(ctx, tp, from, maxBytes, isolation)
-			if err == nil {
-				err = check(got)
-			} else if ctx.Err() != nil {
-				err = cmp.Or(previous, err) // the previous error is more useful than the context's
-			}
-			return f.fetchWait(err)
-		})
-		switch {
-		case err == nil:
-			return got, nil
-		case ctx.Err() != nil && !errors.Is(err, ctx.Err()):
-			return nil, fmt.Errorf("%w: %w", ctx.Err(), err)
-		case !errors.Is(err, errThrottled):
-			return nil, err
-		}
-		// franz-go holds the next request back until the throttle time has passed.
-	}
-}
-
-// fetchWait says for how long a failed fetch is repeated.
-func (f *Fetcher) fetchWait(err error) time.Duration {
-	switch {
-	case err == nil, errors.Is(err, errThrottled), errors.Is(err, kgo.ErrClientClosed), isPermanent(err):
-		return 0
-	case errors.Is(err, ErrNoBatch), errors.Is(err, kerr.UnknownTopicOrPartition):
-		return briefWait
-	default:
-		return f.retryWait
-	}
-}
-
-// fetchOnce sends one request, and corrects the partition's route for the next one.
-func (f *Fetcher) fetchOnce(ctx context.Context, tp offsetmap.TopicPartition, from int64, maxBytes int32, isolation kgo.IsolationLevel) (*kmsg.FetchResponseTopicPartition, error) {
-	to, err := f.route(ctx, tp)
-	if err != nil {
-		return nil, err
-	}
-	got, err := f.submit(ctx, &call{route: to, tp: tp, from: from, maxBytes: maxBytes}, isolation)
-	switch {
-	case errors.Is(err, errRedirected):
-		f.redirect(tp, to, got.PreferredReadReplica)
-	case err != nil && !errors.Is(err, errThrottled):
-		f.forget(tp)
-	}
-	return got, err
+func (f *Fetcher) address(broker int32) string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.addresses[broker]
 }

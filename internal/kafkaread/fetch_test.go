@@ -31,10 +31,10 @@ func connect(t *testing.T, c *kfake.Cluster, opts ...kgo.Opt) *kgo.Client {
 	return cl
 }
 
-// readOrders reads offsets 0..9 of orders-0 as a compacted log, one batch for each fetch, and
+// readOrders reads offsets 0..9 of orders-0, one batch for each fetch, and
 // calls halfway after the fifth record.
 func readOrders(ctx context.Context, cl *kgo.Client, halfway func()) (offsets []int64, at int64, err error) {
-	at, err = kafkaread.NewFetcher(cl).Read(ctx, tp("orders", 0), 0, 10, kafkaread.Reading{Compacted: true, Bytes: 1}, func(r *kgo.Record) bool {
+	at, err = kafkaread.NewFetcher(cl).Read(ctx, tp("orders", 0), 0, 10, kafkaread.Reading{Bytes: 1}, func(r *kgo.Record) bool {
 		if offsets = append(offsets, r.Offset); len(offsets) == 5 {
 			halfway()
 		}
@@ -86,6 +86,7 @@ func disturbances() map[string]func(*kfake.Cluster) error {
 		"a new leader that is catching up":  empty(func(r *kmsg.FetchResponse) { r.Topics[0].Partitions[0].HighWatermark = 5 }),
 		"a preferred read replica":          empty(func(r *kmsg.FetchResponse) { r.Topics[0].Partitions[0].PreferredReadReplica = 1 }),
 		"an empty answer that passes":       empty(func(*kmsg.FetchResponse) {}),
+		"UNKNOWN_SERVER_ERROR":              empty(func(r *kmsg.FetchResponse) { r.Topics[0].Partitions[0].ErrorCode = kerr.UnknownServerError.Code }),
 		"a leader that always redirects":    redirectToBroker0,
 		"a leader change":                   func(c *kfake.Cluster) error { return c.MoveTopicPartition("orders", 0, 0) },
 		"a leader that is gone":             func(c *kfake.Cluster) error { return c.RemoveNode(1) },
@@ -122,13 +123,75 @@ func TestAReadSurvivesTheSameFailuresAsAConsumer(t *testing.T) {
 	}
 }
 
-func TestOnlyAnUnthrottledEmptyResponseEndsACompactedLog(t *testing.T) {
+// Kafka answers without data and without an error when a read from tiered storage is late.
+func TestAnEmptyAnswerNeverEndsARead(t *testing.T) {
+	t.Parallel()
+	c := orders(t)
+	expectAllOrders(t, connect(t, c), func() { answerEmpty(c, 4, func(*kmsg.FetchResponse) {}) })
+	_, at, err := readOrders(t.Context(), connect(t, c, kgo.RetryTimeout(200*time.Millisecond)), func() {
+		answerEmpty(c, 100, func(*kmsg.FetchResponse) {})
+	})
+	if at != 5 || !errors.Is(err, kafkaread.ErrNoBatch) {
+		t.Errorf("read up to %d: %v; want 5 and an error", at, err)
+	}
+}
+
+// Kafka 3.6 and 3.7 use a request's maximum wait as the time limit of a read from tiered storage.
+func TestEveryFetchAllowsTimeForTieredStorage(t *testing.T) {
+	t.Parallel()
+	c := orders(t)
+	c.ControlKey(int16(kmsg.Fetch), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		c.KeepControl()
+		return emptyAnswer(r), nil, r.(*kmsg.FetchRequest).MaxWaitMillis < 1000
+	})
+	expectAllOrders(t, connect(t, c), func() {})
+	streamOrders(t, c, func() {}, nil).expectAll(t)
+}
+
+// The cleaner may remove every batch before an open transaction. A committed fetch there is empty.
+func TestAHoleBeforeAnOpenTransactionIsReadOnlyIfTheNextBatchShowsIt(t *testing.T) {
+	t.Parallel()
+	for nextBatch, want := range map[int64]int64{5: 5, 8: 8} {
+		c := orders(t)
+		c.ControlKey(int16(kmsg.Fetch), func(r kmsg.Request) (kmsg.Response, error, bool) {
+			c.KeepControl()
+			req, resp := r.(*kmsg.FetchRequest), emptyAnswer(r)
+			resp.Topics[0].Partitions[0].LastStableOffset = 8
+			if req.IsolationLevel == 0 {
+				req.Topics[0].Partitions[0].FetchOffset = nextBatch
+			}
+			return resp, nil, req.IsolationLevel == 1
+		})
+		wait := 200 * time.Millisecond
+		if want == 8 {
+			wait = time.Minute
+		}
+		f := kafkaread.NewFetcher(connect(t, c, kgo.RetryTimeout(wait)))
+		at, err := f.Read(t.Context(), tp("orders", 0), 5, 8, kafkaread.Reading{Isolation: kgo.ReadCommitted(), Bytes: 1}, func(r *kgo.Record) bool {
+			t.Errorf("offset %d was read without isolation", r.Offset)
+			return true
+		})
+		if at != want || (err == nil) != (want == 8) {
+			t.Errorf("the next batch is at %d: read up to %d: %v; want %d", nextBatch, at, err, want)
+		}
+	}
+}
+
+func TestABrokerWithoutOffsetForLeaderEpochIsRead(t *testing.T) {
+	t.Parallel()
+	for _, most := range []int16{-1, 2} {
+		versions := kversion.Stable()
+		versions.SetMaxKeyVersion(int16(kmsg.OffsetForLeaderEpoch), most)
+		c := orders(t, kfake.MaxVersions(versions))
+		expectAllOrders(t, connect(t, c), c.ShufflePartitionLeaders)
+		streamOrders(t, c, c.ShufflePartitionLeaders, nil).expectAll(t)
+	}
+}
+
+func TestAReadWaitsOutAQuotaUntilItsContextEnds(t *testing.T) {
 	c, cl, _ := cluster(t)
 	create(t, c, "orders", 1)
 	produce(t, cl, "orders", 0, 10)
-	if _, at, err := readOrders(t.Context(), cl, func() { answerEmpty(c, 3, func(*kmsg.FetchResponse) {}) }); at != 10 || err != nil {
-		t.Errorf("not throttled: read up to %d: %v", at, err)
-	}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	responses := 0

@@ -4,21 +4,24 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// ErrNoBatch says that the broker returned no batch at an offset below the end of a read.
-var ErrNoBatch = errors.New("the broker returned no batch")
+var (
+	// ErrNoBatch says that the broker returned no batch at an offset below the end of a read.
+	// That never shows that the offset holds no record.
+	ErrNoBatch = errors.New("the broker returned no batch")
+	// errBeyondEnd says that the broker also reported that the readable log ends at the offset.
+	errBeyondEnd = fmt.Errorf("%w", ErrNoBatch)
+)
 
-// emptyAnswers is how many empty answers show that compaction has removed the last batches of a
-// log. A single one may only mean that the broker could not serve them at that moment.
-const emptyAnswers = 3
+// aheadAfter is how much a Scan reads at least before it fetches ahead.
+const aheadAfter = 256 << 10
 
 // TimeFor returns the default time limit for reading around one offset in each of the given
 // number of partitions. The limit is 200 ms for each partition, with the argument "least" as
@@ -30,7 +33,7 @@ func TimeFor(partitions int, least time.Duration) time.Duration {
 // Reading configures [Fetcher.Read]. The functions may be nil.
 type Reading struct {
 	Isolation kgo.IsolationLevel
-	// Compacted says that the last offsets of the log may have no batch.
+	// Compacted is not used.
 	Compacted bool
 	// Bytes is the size limit of one fetch. A fetch still returns at least one batch.
 	Bytes int32
@@ -41,120 +44,179 @@ type Reading struct {
 	// Skipped is told the offset of each transaction marker and aborted record that the read
 	// passes. Any other offset without a record was removed by compaction.
 	Skipped func(offset int64)
+	// Aborted is also told the offset of each aborted record.
+	Aborted func(offset int64)
 }
 
 // Read passes the readable records at offsets from..to-1 to the function "each", in order,
 // until that function returns false. It returns the offset up to which everything was read, and
 // the error that ended the read early, if any.
+//
+// It retries what a [Stream] retries, but gives up after the client's [kgo.RetryTimeout] without
+// progress, or after a second if the partition or the offset does not exist. It waits out quotas
+// for as long as ctx allows.
 func (f *Fetcher) Read(ctx context.Context, tp offsetmap.TopicPartition, from, to int64, r Reading, each func(*kgo.Record) bool) (int64, error) {
-	return f.read(ctx, tp, from, to, r, func(from int64, got *kmsg.FetchResponseTopicPartition) (int64, bool, error) {
-		readable, stored, next, err := r.decode(tp, from, got, f.decompressor)
-		if err != nil {
-			return from, true, err
+	return f.read(ctx, tp, from, to, r, true, func(p *Piece, record *Record) bool {
+		if p.kind == readableRecord {
+			owned := p.own(record)
+			owned.Topic, owned.Partition = tp.Topic, tp.Partition
+			return each(owned)
 		}
-		for _, record := range stored {
-			switch {
-			case record.Offset >= to:
-				return to, true, nil
-			case len(readable) == 0 || readable[0].Offset != record.Offset:
-				r.Skipped(record.Offset)
-			case !each(readable[0]):
-				return record.Offset + 1, true, nil
-			default:
-				readable = readable[1:]
-			}
+		if r.Skipped != nil {
+			r.Skipped(record.Offset)
 		}
-		return next, false, nil
+		if r.Aborted != nil && p.kind == abortedRecord {
+			r.Aborted(record.Offset)
+		}
+		return true
 	})
 }
 
-// Scan is a faster [Fetcher.Read] whose records are valid only during the call of each. It does
-// not call Skipped.
+// Scan is a faster [Fetcher.Read] whose records are valid only during the call of each. It calls
+// neither Skipped nor Aborted. A long scan fetches ahead, in larger fetches, by up to twice as much
+// as it has read. Ahead is then called before a response is used.
 func (f *Fetcher) Scan(ctx context.Context, tp offsetmap.TopicPartition, from, to int64, r Reading, each func(*Record) bool) (int64, error) {
-	return f.read(ctx, tp, from, to, r, func(from int64, got *kmsg.FetchResponseTopicPartition) (next int64, over bool, err error) {
-		d, _ := f.decoders.Get().(*decoder)
-		defer f.decoders.Put(d)
-		_, err = d.decode(got, r.Isolation, &position{next: from}, math.MaxInt, func(p *Piece) bool {
-			for i := range p.Records {
-				if record := &p.Records[i]; record.Offset >= to || !each(record) {
-					next, over = min(record.Offset+1, to), true
-					return false
-				}
-			}
-			next = p.Next
-			return true
-		})
-		return next, over, err
-	})
+	return f.read(ctx, tp, from, to, r, false, func(_ *Piece, record *Record) bool { return each(record) })
 }
 
-// read passes each response to take, which returns how far it has read and whether that is enough.
-func (f *Fetcher) read(ctx context.Context, tp offsetmap.TopicPartition, from, to int64, r Reading, take func(from int64, got *kmsg.FetchResponseTopicPartition) (next int64, over bool, err error)) (int64, error) {
-	// An empty response ends a read only if compaction can have removed the last batches and
-	// the broker has the whole range. Otherwise a new leader is still catching up, or tiered
-	// storage was slow.
-	empty := 0
-	check := func(got *kmsg.FetchResponseTopicPartition) error {
-		if len(got.RecordBatches) > 0 {
-			empty = 0
-			return nil
-		}
-		if r.Compacted && readableEnd(got, r.Isolation) >= to {
-			empty++
-			if empty >= emptyAnswers {
-				return nil
-			}
-		}
-		return fmt.Errorf("%w below offset %d", ErrNoBatch, to)
+// caller is the state of a cursor that Read or Scan decodes. The Stream's mutex guards it.
+type caller struct {
+	to, bytes int64
+	wake      chan struct{}
+
+	ahead   int64 // how many bytes may be fetched before they are needed
+	waits   bool
+	err     error // the last failure
+	stopped bool
+}
+
+// read is Read if detailed is set, and otherwise Scan.
+func (f *Fetcher) read(ctx context.Context, tp offsetmap.TopicPartition, from, to int64, r Reading, detailed bool, each func(*Piece, *Record) bool) (int64, error) {
+	if from >= to {
+		return to, nil
 	}
-	for from < to {
-		if r.Ahead != nil {
-			if err := r.Ahead(); err != nil {
-				return from, err
+	s := f.shared[r.Isolation]
+	defer s.join(ctx)()
+	c := &Cursor{stream: s.Stream, tp: tp, end: to, caller: &caller{to: to, bytes: int64(r.Bytes), wake: make(chan struct{}, 1)}}
+	c.Start(from)
+	defer c.finish(ctx)
+
+	stoppedAt := int64(-1)
+	take := func(p *Piece) bool {
+		for i := range p.Records {
+			if record := &p.Records[i]; record.Offset >= to || !each(p, record) {
+				stoppedAt = min(record.Offset+1, to)
+				return false
 			}
 		}
-		got, err := f.fetch(ctx, tp, from, r.Bytes, r.Isolation, check)
+		return true
+	}
+	var fetched, ahead int64
+	for failed := false; c.next < to; {
+		if r.Ahead != nil && !failed {
+			if err := r.Ahead(); err != nil {
+				return c.next, err
+			}
+		}
+		sp, err := c.await(ctx, ahead)
+		if errors.Is(err, ErrNoBatch) {
+			err = fmt.Errorf("%w below offset %d", err, to)
+		}
 		if err != nil {
-			return from, fmt.Errorf("%s from offset %d: %w", tp, from, err)
+			return c.next, fmt.Errorf("%s from offset %d: %w", tp, c.next, err)
 		}
-		if r.Fetched != nil {
-			r.Fetched(len(got.RecordBatches))
+		before, size := c.next, len(sp.answer.batches)
+		if r.Fetched != nil && size > 0 {
+			r.Fetched(size)
 		}
-		if len(got.RecordBatches) == 0 {
-			return to, nil
+		d, _ := f.decoders.Get().(*decoder)
+		d.detailed = detailed
+		c.consume(d, sp, func(next int64) bool { return next < to }, take)
+		f.decoders.Put(d)
+		if stoppedAt >= 0 {
+			return stoppedAt, nil
 		}
-		got.RecordBatches = batchesBelow(got.RecordBatches, to)
-		next, over, err := take(from, got)
-		if err != nil {
-			return min(next, to), fmt.Errorf("%s from offset %d: %w", tp, from, err)
+		failed = c.next == before || sp.err != nil
+		if fetched += int64(size); !detailed && fetched > max(aheadAfter, int64(r.Bytes)) {
+			ahead = 2 * fetched
 		}
-		if over {
-			return next, nil
-		}
-		if next <= from {
-			return from, fmt.Errorf("%s from offset %d: %w below offset %d", tp, from, ErrNoBatch, to)
-		}
-		from = next
 	}
 	return to, nil
 }
 
-// decode returns the readable records of a response and the offset to fetch next. Stored
-// holds the same records, and also markers and aborted records if Skipped is set.
-func (r Reading) decode(tp offsetmap.TopicPartition, from int64, got *kmsg.FetchResponseTopicPartition, with kgo.Decompressor) (readable, stored []*kgo.Record, next int64, err error) {
-	opts := kgo.ProcessFetchPartitionOpts{Offset: from, IsolationLevel: r.Isolation, Topic: tp.Topic, Partition: tp.Partition}
-	shown, next := kgo.ProcessFetchPartition(opts, got, with, nil)
-	if shown.Err != nil || r.Skipped == nil || int64(len(shown.Records)) == next-from {
-		return shown.Records, shown.Records, next, shown.Err
+// await returns the span that the cursor reaches next, and makes the cursor busy.
+func (c *Cursor) await(ctx context.Context, ahead int64) (*span, error) {
+	s, caller := c.stream, c.caller
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	caller.waits, caller.ahead = true, ahead
+	defer func() { caller.waits = false }()
+	for {
+		switch sp := c.reached(); {
+		case caller.stopped:
+			return nil, caller.err
+		case ctx.Err() != nil && c.throttled:
+			return nil, fmt.Errorf("%w: %w", ctx.Err(), errThrottled)
+		case ctx.Err() != nil && !c.failures.since.IsZero():
+			return nil, fmt.Errorf("%w: %w", ctx.Err(), caller.err)
+		case ctx.Err() != nil:
+			return nil, ctx.Err()
+		case sp != nil:
+			c.busy, s.busy = true, s.busy+1
+			return sp, nil
+		}
+		signal(s.wake)
+		c.sleep(ctx)
 	}
-	opts.KeepControlRecords, opts.IsolationLevel = true, kgo.ReadUncommitted()
-	all, _ := kgo.ProcessFetchPartition(opts, got, with, nil)
-	return shown.Records, all.Records, next, all.Err
 }
 
-func readableEnd(p *kmsg.FetchResponseTopicPartition, isolation kgo.IsolationLevel) int64 {
-	if isolation == kgo.ReadCommitted() {
-		return p.LastStableOffset
+// sleep releases the Stream's mutex until something has happened to the caller's cursor.
+func (c *Cursor) sleep(ctx context.Context) {
+	c.stream.mu.Unlock()
+	defer c.stream.mu.Lock()
+	select {
+	case <-ctx.Done():
+	case <-c.caller.wake:
 	}
-	return p.HighWatermark
+}
+
+// finish closes the cursor and waits for the fetches that it no longer needs. Canceling one would
+// break the connection, which others use too.
+func (c *Cursor) finish(ctx context.Context) {
+	c.Close()
+	c.stream.mu.Lock()
+	defer c.stream.mu.Unlock()
+	for c.flying > 0 && ctx.Err() == nil {
+		c.sleep(ctx)
+	}
+}
+
+// sharedStream is a Stream that runs while any Read or Scan uses it.
+type sharedStream struct {
+	*Stream
+	life  sync.Mutex
+	users int
+	stop  func()
+}
+
+// join adds a user until leave is called.
+func (s *sharedStream) join(ctx context.Context) (leave func()) {
+	s.life.Lock()
+	defer s.life.Unlock()
+	if s.users++; s.users == 1 {
+		ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+		var wg sync.WaitGroup
+		wg.Go(func() { s.Run(ctx) })
+		s.stop = func() {
+			cancel()
+			wg.Wait()
+		}
+	}
+	return func() {
+		s.life.Lock()
+		defer s.life.Unlock()
+		if s.users--; s.users == 0 {
+			s.stop()
+		}
+	}
 }

@@ -23,22 +23,20 @@ func TestReadStopsAtTheGivenOffset(t *testing.T) {
 		from, to int64
 		stopAt   int64 // each returns false there
 		fetches  int   // how many are allowed
-		compact  bool
 		got, at  int64
 		want     string
 	}{
-		"a part":                            {2, 7, -1, 99, false, 5, 7, ""},
-		"nothing":                           {4, 4, -1, 99, false, 0, 4, ""},
-		"stopped by the reader":             {0, 10, 3, 99, false, 4, 4, ""},
-		"stopped by the bound":              {0, 10, -1, 0, false, 0, 0, "enough"},
-		"beyond the end":                    {8, 12, -1, 99, false, 2, 10, "from offset 10: the broker returned no batch below offset 12"},
-		"beyond the end of a compacted log": {8, 12, -1, 99, true, 2, 10, "no batch"},
+		"a part":                {2, 7, -1, 99, 5, 7, ""},
+		"nothing":               {4, 4, -1, 99, 0, 4, ""},
+		"stopped by the reader": {0, 10, 3, 99, 4, 4, ""},
+		"stopped by the bound":  {0, 10, -1, 0, 0, 0, "enough"},
+		"beyond the end":        {8, 12, -1, 99, 2, 10, "from offset 10: the broker returned no batch below offset 12"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var got, bytes int64
 			fetches := tt.fetches
 			at, err := kafkaread.NewFetcher(cl).Read(t.Context(), tp, tt.from, tt.to, kafkaread.Reading{
-				Isolation: kgo.ReadCommitted(), Bytes: 1 << 20, Compacted: tt.compact,
+				Isolation: kgo.ReadCommitted(), Bytes: 1 << 20,
 				Ahead: func() error {
 					if fetches--; fetches < 0 {
 						return bound

@@ -1,6 +1,7 @@
 package kafkaread
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -53,13 +54,50 @@ type Piece struct {
 	LogStart int64
 	// Last says that the log had nothing readable after the range when the broker answered.
 	Last bool
+
+	// A detailed decoder passes each batch on separately, and also its markers and aborted records.
+	kind  recordKind
+	batch kgo.Record // the fields that the records of the batch share
 }
 
-// The layout of a record batch (message format 2), after the fields that all formats share.
+// recordKind says whether a consumer is given a record, or why not.
+type recordKind uint8
+
 const (
+	readableRecord recordKind = iota
+	markerRecord
+	abortedRecord
+)
+
+// own converts a record of a detailed Piece into one that has its own bytes.
+func (p *Piece) own(r *Record) *kgo.Record {
+	out := new(p.batch)
+	out.Offset, out.Timestamp = r.Offset, time.UnixMilli(r.Timestamp)
+	buf := make([]byte, 0, len(r.Key)+len(r.Value)+len(r.Headers))
+	keep := func(b []byte) []byte {
+		if b == nil {
+			return nil
+		}
+		buf = append(buf, b...)
+		return slices.Clip(buf[len(buf)-len(b):])
+	}
+	out.Key, out.Value = keep(r.Key), keep(r.Value)
+	for at := 0; at < len(r.Headers); {
+		var key, value []byte
+		key, at = field(r.Headers, at)
+		value, at = field(r.Headers, at)
+		out.Headers = append(out.Headers, kgo.RecordHeader{Key: string(key), Value: keep(value)})
+	}
+	return out
+}
+
+// The layout of a record batch (message format 2). All formats begin with an offset, and share
+// the fields in the first line.
+const (
+	lengthAt, afterLength, magicAt            = 8, 12, 16
 	epochAt, crcAt, attributesAt, lastDeltaAt = 12, 17, 21, 23
 	firstTimeAt, maxTimeAt, producerAt        = 27, 35, 43
-	countAt, recordsAt                        = 57, 61
+	producerEpochAt, countAt, recordsAt       = 51, 57, 61
 
 	codecBits, appendTimeBit, transactionalBit, controlBit = 0x07, 0x08, 0x10, 0x20
 )
@@ -75,7 +113,34 @@ const (
 	keptBuffer = 16 << 20
 )
 
-var errMalformed = errors.New("the batch is malformed")
+var (
+	errUndecodable = errors.New("decode the batch")
+	errMalformed   = errors.New("the batch is malformed")
+)
+
+// batchSize returns the size of the first batch, or 0 if the batch is incomplete.
+func batchSize(batches []byte) int {
+	if len(batches) <= magicAt {
+		return 0
+	}
+	size := afterLength + int64(binary.BigEndian.Uint32(batches[lengthAt:]))
+	if size > int64(len(batches)) {
+		return 0
+	}
+	return int(size)
+}
+
+// batchOffsets returns the offsets that a whole batch covers. The formats before version 2 state
+// only their last offset.
+func batchOffsets(b []byte) (first, end int64, ok bool) {
+	switch first = int64At(b, 0); {
+	case len(b) >= smallestMessage && b[magicAt] < 2:
+		return first, first + 1, true
+	case len(b) >= recordsAt && b[magicAt] == 2:
+		return first, first + int32At(b, lastDeltaAt) + 1, true
+	}
+	return 0, 0, false
+}
 
 // position is how far a log was read.
 type position struct {
@@ -92,15 +157,14 @@ type decoder struct {
 	buf          []byte // the records of the current batch, if it is compressed
 	castagnoli   *crc32.Table
 
-	piece   Piece
-	take    func(*Piece) bool
-	stopped bool // take wants no more
-	read    amount
-	aborted map[int64][]int64 // the first offsets of each producer's aborted transactions
+	detailed bool // see [Piece]
+	piece    Piece
+	take     func(*Piece) bool
+	stopped  bool // take wants no more
 }
 
 func newDecoder() *decoder {
-	d := &decoder{castagnoli: crc32.MakeTable(crc32.Castagnoli), aborted: map[int64][]int64{}}
+	d := &decoder{castagnoli: crc32.MakeTable(crc32.Castagnoli)}
 	d.decompressor = kgo.DefaultDecompressor(d)
 	return d
 }
@@ -111,52 +175,62 @@ func (d *decoder) GetDecompressBytes([]byte, kgo.CompressionCodecType) []byte { 
 // PutDecompressBytes implements [kgo.PoolDecompressBytes].
 func (*decoder) PutDecompressBytes([]byte) {}
 
-// amount is how much of a response was read. Records counts those that are not readable too.
-type amount struct{ bytes, batches, records int }
+// answer is a broker's answer for one partition, as far as it is not decoded yet.
+type answer struct {
+	batches       []byte
+	logStart, end int64 // end is the readable end of the log
+	emptyUntil    int64 // the log has no batch from the fetched offset up to here
 
-// decode passes the whole batches of a response to take, until take returns false, and advances
-// at. It begins no batch after most records. After an error, everything below at was passed.
-func (d *decoder) decode(got *kmsg.FetchResponseTopicPartition, isolation kgo.IsolationLevel, at *position, most int, take func(*Piece) bool) (_ amount, err error) {
-	d.piece = Piece{Records: d.piece.Records[:0], Next: at.next, LogStart: got.LogStartOffset}
-	d.take, d.stopped, d.read = take, false, amount{}
-	clear(d.aborted)
-	if isolation == kgo.ReadCommitted() {
-		for _, t := range got.AbortedTransactions {
-			d.aborted[t.ProducerID] = append(d.aborted[t.ProducerID], t.FirstOffset)
-		}
-		for _, offsets := range d.aborted {
-			slices.Sort(offsets)
-		}
+	// A producer's batches are aborted from the first offset of one of its listed transactions
+	// until its next abort marker. As in Java's consumer, the producers are a set, so a
+	// transaction that is listed twice ends at one marker.
+	listed   []kmsg.FetchResponseTopicPartitionAbortedTransaction // not begun yet, in order
+	aborting map[int64]bool
+}
+
+func answerOf(got *kmsg.FetchResponseTopicPartition, isolation kgo.IsolationLevel) answer {
+	a := answer{batches: got.RecordBatches, logStart: got.LogStartOffset, end: got.HighWatermark}
+	if isolation != kgo.ReadCommitted() {
+		return a
 	}
-	for d.read.records < most && err == nil && !d.stopped {
-		rest := got.RecordBatches[d.read.bytes:]
-		size := batchSize(rest)
-		if size == 0 {
-			break
-		}
-		before := d.piece.Next
-		switch batch := rest[:size]; {
+	if a.end = got.LastStableOffset; len(got.AbortedTransactions) > 0 {
+		a.aborting = map[int64]bool{}
+		a.listed = slices.SortedFunc(slices.Values(got.AbortedTransactions), func(a, b kmsg.FetchResponseTopicPartitionAbortedTransaction) int {
+			return cmp.Compare(a.FirstOffset, b.FirstOffset)
+		})
+	}
+	return a
+}
+
+// decode passes the whole batches of an answer to take, and advances the answer and at. It ends
+// when take returns false, and begins no batch unless more returns true. After an error,
+// everything below at was passed.
+func (d *decoder) decode(a *answer, at *position, more func(next int64) bool, take func(*Piece) bool) (last bool, err error) {
+	d.piece = Piece{Records: d.piece.Records[:0], Next: max(at.next, a.emptyUntil), LogStart: a.logStart}
+	d.take, d.stopped = take, false
+	for size := batchSize(a.batches); size > 0 && err == nil && !d.stopped && more(d.piece.Next); size = batchSize(a.batches) {
+		before, batch := d.piece.Next, a.batches[:size]
+		switch {
 		case size < smallestMessage:
 			err = errMalformed
 		case batch[magicAt] != 2:
 			err = d.messages(batch)
 		default:
-			err = d.batch(batch)
+			err = d.batch(a, batch)
 			if d.piece.Next > before {
-				at.epoch, at.epochEnd = int32(binary.BigEndian.Uint32(batch[epochAt:])), d.piece.Next
+				at.epoch, at.epochEnd = int32(int32At(batch, epochAt)), d.piece.Next
 			}
 		}
-		d.read.batches++
-		d.read.bytes += size
-		if err != nil {
-			err = fmt.Errorf("decode the batch at offset %d: %w", int64At(rest, 0), err)
+		if a.batches = a.batches[size:]; err != nil {
+			err = fmt.Errorf("%w at offset %d: %w", errUndecodable, int64At(batch, 0), err)
 		}
 	}
 	at.next = d.piece.Next
-	d.piece.Last = err == nil && at.next >= readableEnd(got, isolation)
+	d.piece.Last = err == nil && at.next >= a.end
 	d.flush()
 	clear(d.piece.Records[:cap(d.piece.Records)]) // they would keep the response in memory
-	return d.read, err
+	d.take = nil
+	return d.piece.Last, err
 }
 
 func (d *decoder) flush() {
@@ -173,8 +247,9 @@ func (d *decoder) messages(b []byte) error {
 	}
 	for _, r := range got.Records {
 		d.piece.Records = append(d.piece.Records, RecordOf(r, nil))
+		d.piece.kind = readableRecord
+		d.piece.batch = kgo.Record{Attrs: r.Attrs, ProducerID: r.ProducerID, ProducerEpoch: r.ProducerEpoch, LeaderEpoch: r.LeaderEpoch}
 	}
-	d.read.records += len(got.Records)
 	d.piece.Next = next
 	d.flush()
 	return nil
@@ -184,7 +259,7 @@ func int64At(b []byte, at int) int64 { return int64(binary.BigEndian.Uint64(b[at
 
 func int32At(b []byte, at int) int64 { return int64(int32(binary.BigEndian.Uint32(b[at:]))) }
 
-func (d *decoder) batch(b []byte) error {
+func (d *decoder) batch(a *answer, b []byte) error {
 	if len(b) < recordsAt {
 		return errMalformed
 	}
@@ -192,10 +267,21 @@ func (d *decoder) batch(b []byte) error {
 		return fmt.Errorf("its checksum is %08x, but its contents give %08x", stored, computed)
 	}
 	end := int64At(b, 0) + int32At(b, lastDeltaAt) + 1
-	if end <= d.piece.Next {
+	for ; len(a.listed) > 0 && a.listed[0].FirstOffset < end; a.listed = a.listed[1:] {
+		a.aborting[a.listed[0].ProducerID] = true
+	}
+	// Answers can overlap. A marker that was already passed on still ends a transaction of this answer.
+	attributes := b[attributesAt+1]
+	if end <= d.piece.Next && attributes&controlBit == 0 {
 		return nil
 	}
-	records, codec := b[recordsAt:], kgo.CompressionCodecType(b[attributesAt+1]&codecBits)
+	records, codec := b[recordsAt:], kgo.CompressionCodecType(attributes&codecBits)
+	if d.detailed {
+		d.piece.batch = kgo.Record{
+			ProducerID: int64At(b, producerAt), ProducerEpoch: int16(binary.BigEndian.Uint16(b[producerEpochAt:])), LeaderEpoch: int32(int32At(b, epochAt)),
+			Attrs: kgo.NewRecordAttrs(kgo.RecordAttrsOpts{Codec: codec, TimestampType: int8(attributes & appendTimeBit), Transactional: attributes&transactionalBit != 0}),
+		}
+	}
 	if codec != kgo.CodecNone {
 		var err error
 		if records, err = d.decompress(records, codec); err != nil {
@@ -205,12 +291,12 @@ func (d *decoder) batch(b []byte) error {
 			d.buf = records
 		}
 	}
-	if err := d.records(b, records); err != nil {
+	if err := d.records(a, b, records); err != nil || d.stopped {
 		return err
 	}
-	d.piece.Next = max(d.piece.Next, end) // compaction may have removed the last records
-	if codec != kgo.CodecNone {
-		d.flush() // the next batch overwrites the buffer
+	d.piece.Next = max(d.piece.Next, end)     // compaction may have removed the last records
+	if codec != kgo.CodecNone || d.detailed { // the next batch overwrites the buffer
+		d.flush()
 	}
 	return nil
 }
@@ -226,16 +312,22 @@ func (d *decoder) decompress(in []byte, codec kgo.CompressionCodecType) ([]byte,
 }
 
 // records reads the uncompressed records of the batch with the given header.
-func (d *decoder) records(header, in []byte) error {
+func (d *decoder) records(a *answer, header, in []byte) error {
 	attributes, producer, count := header[attributesAt+1], int64At(header, producerAt), int32At(header, countAt)
 	firstOffset, firstTime, maxTime := int64At(header, 0), int64At(header, firstTimeAt), int64At(header, maxTimeAt)
-	open := d.aborted[producer]
-	aborted := attributes&transactionalBit != 0 && len(open) > 0 && firstOffset >= open[0]
 	if count < 0 {
 		return errMalformed
 	}
-	d.read.records += int(count)
 	p := &d.piece
+	switch {
+	case attributes&controlBit != 0:
+		p.kind = markerRecord
+	case attributes&transactionalBit != 0 && a.aborting[producer]:
+		p.kind = abortedRecord
+	default:
+		p.kind = readableRecord
+	}
+	marker, passed := p.kind == markerRecord, p.kind == readableRecord || d.detailed
 	for at := 0; count > 0; count-- {
 		if len(p.Records) >= pieceRecords {
 			if d.flush(); d.stopped {
@@ -260,15 +352,15 @@ func (d *decoder) records(header, in []byte) error {
 			return errMalformed
 		}
 		offset := firstOffset + offsetDelta
-		switch {
-		case attributes&controlBit != 0:
-			if aborted && len(key) >= 4 && key[2] == 0 && key[3] == 0 { // an abort marker
-				d.aborted[producer] = open[1:]
+		if marker {
+			if len(key) >= 4 && key[2] == 0 && key[3] == 0 { // an abort marker
+				delete(a.aborting, producer)
 			}
 			if offset >= p.Next {
 				p.Markers++
 			}
-		case !aborted && offset >= p.Next:
+		}
+		if passed && offset >= p.Next {
 			millis := firstTime + timeDelta
 			if attributes&appendTimeBit != 0 {
 				millis = maxTime

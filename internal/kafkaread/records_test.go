@@ -129,8 +129,10 @@ type decoded struct {
 	markers, next int64
 }
 
+func always(int64) bool { return true }
+
 func decodeAll(d *decoder, got *kmsg.FetchResponseTopicPartition, from int64, isolation kgo.IsolationLevel) (out decoded, err error) {
-	_, err = d.decode(got, isolation, &position{next: from}, math.MaxInt, func(p *Piece) bool {
+	_, err = d.decode(new(answerOf(got, isolation)), &position{next: from}, always, func(p *Piece) bool {
 		for _, r := range p.Records {
 			out.records = append(out.records, Record{r.Offset, r.Timestamp, bytes.Clone(r.Key), bytes.Clone(r.Value), bytes.Clone(r.Headers)})
 		}
@@ -140,17 +142,24 @@ func decodeAll(d *decoder, got *kmsg.FetchResponseTopicPartition, from int64, is
 	return out, err
 }
 
+// consume decodes as franz-go does. It begins at offset 0, because a consumer never gets a marker
+// from below its offset, and would ignore it.
+func consume(got *kmsg.FetchResponseTopicPartition, from int64, isolation kgo.IsolationLevel, with kgo.Decompressor) ([]*kgo.Record, int64, error) {
+	p, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{IsolationLevel: isolation, KeepControlRecords: true}, got, with, nil)
+	return slices.DeleteFunc(p.Records, func(r *kgo.Record) bool { return r.Offset < from }), max(from, next), p.Err
+}
+
 func decodeAsAConsumer(got *kmsg.FetchResponseTopicPartition, from int64, isolation kgo.IsolationLevel, with kgo.Decompressor) (out decoded, err error) {
-	p, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Offset: from, IsolationLevel: isolation, KeepControlRecords: true}, got, with, nil)
-	for _, r := range p.Records {
+	var records []*kgo.Record
+	records, out.next, err = consume(got, from, isolation, with)
+	for _, r := range records {
 		if r.Attrs.IsControl() {
 			out.markers++
 		} else {
 			out.records = append(out.records, RecordOf(r, nil))
 		}
 	}
-	out.next = next
-	return out, p.Err
+	return out, err
 }
 
 func TestBatchesAreDecodedAsByAConsumer(t *testing.T) {
@@ -161,9 +170,49 @@ func TestBatchesAreDecodedAsByAConsumer(t *testing.T) {
 		m.log()
 		from, isolation := m.Int64N(m.next/4+1), []kgo.IsolationLevel{kgo.ReadCommitted(), kgo.ReadUncommitted()}[seed%2]
 		want, wantErr := decodeAsAConsumer(&m.got, from, isolation, with)
+		// A transaction that is listed twice still ends at its marker.
+		m.got.AbortedTransactions = slices.Repeat(m.got.AbortedTransactions, 1+m.IntN(2))
 		if got, err := decodeAll(d, &m.got, from, isolation); err != nil || wantErr != nil || !reflect.DeepEqual(got, want) {
 			t.Fatalf("seed %d: %d records and %d markers up to %d (%v), want %d and %d up to %d (%v)",
 				seed, len(got.records), got.markers, got.next, err, len(want.records), want.markers, want.next, wantErr)
+		}
+	}
+}
+
+// The decoder is interrupted after every batch, as it is for a cursor that is paused.
+func TestADetailedDecoderGivesTheRecordsOfAConsumer(t *testing.T) {
+	t.Parallel()
+	d, all, with := newDecoder(), compressors(t), kgo.DefaultDecompressor()
+	d.detailed = true
+	for seed := range uint64(100) {
+		m := logMaker{Rand: rand.New(rand.NewPCG(seed, 1)), compressors: all}
+		m.log()
+		stored, _, _ := consume(&m.got, 0, kgo.ReadUncommitted(), with)
+		want, _, _ := consume(&m.got, 0, kgo.ReadCommitted(), with)
+		want = slices.DeleteFunc(want, func(r *kgo.Record) bool { return r.Attrs.IsControl() })
+		var got []*kgo.Record
+		var at position
+		hidden := 0
+		for a := answerOf(&m.got, kgo.ReadCommitted()); batchSize(a.batches) > 0; {
+			left := len(a.batches)
+			if _, err := d.decode(&a, &at, func(int64) bool { return len(a.batches) == left }, func(p *Piece) bool {
+				for i := range p.Records {
+					if p.kind == readableRecord {
+						got = append(got, p.own(&p.Records[i]))
+					} else {
+						hidden++
+					}
+				}
+				return true
+			}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if hidden != len(stored)-len(want) || !slices.EqualFunc(got, want, func(a, b *kgo.Record) bool {
+			return reflect.DeepEqual(RecordOf(a, nil), RecordOf(b, nil)) && a.Attrs == b.Attrs && a.ProducerID == b.ProducerID &&
+				a.ProducerEpoch == b.ProducerEpoch && a.LeaderEpoch == b.LeaderEpoch && a.Timestamp.IsZero() == b.Timestamp.IsZero()
+		}) {
+			t.Fatalf("seed %d: %d records and %d hidden ones, want %d and %d", seed, len(got), hidden, len(want), len(stored)-len(want))
 		}
 	}
 }

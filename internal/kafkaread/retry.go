@@ -43,6 +43,47 @@ func Transient(err error) bool {
 	return kerr.IsRetriable(err) || errors.Is(err, kerr.SaslAuthenticationFailed) || errors.Is(err, kerr.UnknownServerError)
 }
 
+// isPermanent reports whether a failure to read a partition will not clear by itself. Every
+// other failure is retried.
+func isPermanent(err error) bool {
+	for _, lasting := range []error{errRecreated, errTruncated, errUndecodable, kgo.ErrClientClosed} {
+		if errors.Is(err, lasting) {
+			return true
+		}
+	}
+	return isBrokerError(err) && !Transient(err)
+}
+
+// patience says for how long a read with an end is retried after a failure that may clear. A
+// partition or an offset that does not exist is usually a lasting state.
+func (f *Fetcher) patience(err error) time.Duration {
+	if errors.Is(err, errBeyondEnd) || errors.Is(err, kerr.UnknownTopicOrPartition) {
+		return briefWait
+	}
+	return f.retryWait
+}
+
+// failures is the series of failures of a cursor since it last advanced.
+type failures struct {
+	since    time.Time
+	patience time.Duration // the longest that any of them allows
+	backoff  time.Duration
+	retryAt  time.Time
+}
+
+// add notes a failure, and reports whether the next attempt is within the patience. The first
+// retry is immediate.
+func (f *failures) add(patience time.Duration) bool {
+	now := time.Now()
+	if f.since.IsZero() {
+		f.since = now
+	} else {
+		f.backoff = min(max(2*f.backoff, firstBackoff), maxBackoff)
+	}
+	f.patience, f.retryAt = max(f.patience, patience), now.Add(f.backoff)
+	return f.retryAt.Sub(f.since) < f.patience
+}
+
 // listingWait says for how long a failed ListOffsets is repeated. franz-go has already
 // retried broken connections and NOT_LEADER_OR_FOLLOWER, but it gives up at once on a
 // leader that refuses connections or has not established its high watermark yet.

@@ -31,12 +31,12 @@ type streamed struct {
 
 // streamOrders reads orders-0, one batch for each fetch, until offset 10 or an error that done
 // accepts. It calls halfway after the fifth record.
-func streamOrders(t *testing.T, c *kfake.Cluster, compacted bool, halfway func(), done func(error) bool, opts ...kgo.Opt) (got streamed) {
+func streamOrders(t *testing.T, c *kfake.Cluster, halfway func(), done func(error) bool, opts ...kgo.Opt) (got streamed) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
-	s := kafkaread.NewFetcher(connect(t, c, append(opts, kgo.FetchMaxPartitionBytes(1))...)).Stream(kafkaread.Streaming{
-		Records: 1, Poll: time.Millisecond,
+	s := kafkaread.NewFetcher(connect(t, c, append(opts, kgo.FetchMaxBytes(1))...)).Stream(kafkaread.Streaming{
+		Poll: time.Millisecond,
 		Taker: func() func(int, *kafkaread.Piece) {
 			return func(_ int, p *kafkaread.Piece) {
 				for _, r := range p.Records {
@@ -60,7 +60,7 @@ func streamOrders(t *testing.T, c *kfake.Cluster, compacted bool, halfway func()
 			}
 		},
 	})
-	s.Add(0, tp("orders", 0), compacted).Start(0)
+	s.Add(0, tp("orders", 0)).Start(0)
 	s.Run(ctx)
 	return got
 }
@@ -90,7 +90,7 @@ func TestAStreamSurvivesTheSameFailuresAsAConsumer(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := orders(t)
-			streamOrders(t, c, true, func() {
+			streamOrders(t, c, func() {
 				if err := disturb(c); err != nil {
 					t.Error(err)
 				}
@@ -100,7 +100,7 @@ func TestAStreamSurvivesTheSameFailuresAsAConsumer(t *testing.T) {
 	t.Run("brokers without topic ids", func(t *testing.T) {
 		t.Parallel()
 		c := orders(t, kfake.MaxVersions(kversion.V2_4_0()))
-		streamOrders(t, c, false, c.ShufflePartitionLeaders, nil).expectAll(t)
+		streamOrders(t, c, c.ShufflePartitionLeaders, nil).expectAll(t)
 	})
 	t.Run("a failed login", func(t *testing.T) {
 		t.Parallel()
@@ -116,7 +116,7 @@ func TestAStreamSurvivesTheSameFailuresAsAConsumer(t *testing.T) {
 			n := logins.Add(1)
 			return resp, nil, n == 1 || n == 3 // for metadata, and for the first fetch
 		})
-		got := streamOrders(t, c, false, func() {}, nil, login)
+		got := streamOrders(t, c, func() {}, nil, login)
 		if got.expectAll(t); !errors.Is(got.passing, kerr.SaslAuthenticationFailed) {
 			t.Errorf("the failure was not reported: %v", got.passing)
 		}
@@ -154,7 +154,7 @@ func TestAStreamStopsAtWhatWillNotClear(t *testing.T) {
 		t.Run(say, func(t *testing.T) {
 			t.Parallel()
 			c := orders(t)
-			got := streamOrders(t, c, true, func() {
+			got := streamOrders(t, c, func() {
 				if err := disturb(t, c); err != nil {
 					t.Error(err)
 				}
@@ -166,20 +166,20 @@ func TestAStreamStopsAtWhatWillNotClear(t *testing.T) {
 	}
 }
 
-func TestAnEmptyAnswerEndsOnlyACompactedLog(t *testing.T) {
+func TestAnEmptyAnswerNeverAdvancesAStream(t *testing.T) {
 	t.Parallel()
-	for compacted, want := range map[bool]int64{true: 10, false: 5} {
-		c := orders(t)
-		noBatch := func(err error) bool { return errors.Is(err, kafkaread.ErrNoBatch) }
-		got := streamOrders(t, c, compacted, func() { answerEmpty(c, 3, func(*kmsg.FetchResponse) {}) }, noBatch)
-		if got.next != want || len(got.offsets) != 5 || noBatch(got.passing) == compacted {
-			t.Errorf("compacted %t: %+v", compacted, got)
-		}
+	c, failures := orders(t), 0
+	got := streamOrders(t, c, func() { answerEmpty(c, 100, func(*kmsg.FetchResponse) {}) }, func(error) bool {
+		failures++
+		return failures == 4
+	})
+	if got.next != 5 || len(got.offsets) != 5 || !errors.Is(got.passing, kafkaread.ErrNoBatch) || got.isPermanent != nil {
+		t.Errorf("%+v, want offset 5 and a failure that is retried", got)
 	}
 }
 
 // A response has room for one batch, so the answers for all other partitions are empty.
-func TestAFullResponseEndsNoCompactedLog(t *testing.T) {
+func TestAFullResponseEndsNoLog(t *testing.T) {
 	t.Parallel()
 	const partitions, each = 6, 4
 	c, cl, _ := cluster(t)
@@ -190,8 +190,7 @@ func TestAFullResponseEndsNoCompactedLog(t *testing.T) {
 	var records, ended int
 	var cursors []*kafkaread.Cursor
 	s := kafkaread.NewFetcher(connect(t, c, kgo.FetchMaxBytes(1), kgo.FetchMaxPartitionBytes(1))).Stream(kafkaread.Streaming{
-		Records: 100,
-		Failed:  func(_ int, err error, _ bool) { t.Error(err) },
+		Failed: func(_ int, err error, _ bool) { t.Error(err) },
 		Taker: func() func(int, *kafkaread.Piece) {
 			return func(id int, p *kafkaread.Piece) {
 				mu.Lock()
@@ -207,7 +206,7 @@ func TestAFullResponseEndsNoCompactedLog(t *testing.T) {
 	})
 	for p := range int32(partitions) {
 		produce(t, cl, "orders", p, each)
-		cursors = append(cursors, s.Add(int(p), tp("orders", p), true))
+		cursors = append(cursors, s.Add(int(p), tp("orders", p)))
 		cursors[p].Start(0)
 	}
 	if s.Run(ctx); records != partitions*each || ended != partitions {
@@ -229,9 +228,8 @@ func TestABusyTopicDoesNotStarveAnother(t *testing.T) {
 	before.Store(backlog)
 	f := kafkaread.NewFetcher(connect(t, c, kgo.FetchMaxBytes(1), kgo.FetchMaxPartitionBytes(1)))
 	s := f.Stream(kafkaread.Streaming{
-		Records: 1,
-		Wait:    func(context.Context) { time.Sleep(2 * time.Millisecond) }, // a poll is always due
-		Failed:  func(_ int, err error, _ bool) { t.Error(err) },
+		Wait:   func(context.Context) { time.Sleep(2 * time.Millisecond) }, // a poll is always due
+		Failed: func(_ int, err error, _ bool) { t.Error(err) },
 		Taker: func() func(int, *kafkaread.Piece) {
 			return func(id int, p *kafkaread.Piece) {
 				if id == 1 {
@@ -253,7 +251,7 @@ func TestABusyTopicDoesNotStarveAnother(t *testing.T) {
 	produce(t, cl, "other", 0, 1)
 	f.Prepare(ctx, "busy", "other")
 	for id, p := range all {
-		s.Add(id, p, false).Start(0)
+		s.Add(id, p).Start(0)
 	}
 	if s.Run(ctx); before.Load() > backlog/3 {
 		t.Errorf("%d batches of the busy topic came first", before.Load())

@@ -1,6 +1,10 @@
 package proof
 
-import "sync"
+import (
+	"sync"
+
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
 
 // admission bounds the partitions that are read at full speed. Each of them may hold a whole
 // fetch of one side until the other side arrives, so reading all at once would take memory in
@@ -48,6 +52,9 @@ func (p *partition) start() int64 {
 		return 0
 	}
 	for w, cursor := range p.cursors {
+		if end, known := [...]offsetmap.Range{sourceSide: p.sourceRange, targetSide: p.targetRange}[w].End.Value(); known {
+			cursor.Expect(end)
+		}
 		cursor.Start(p.side(sideID(w)).position)
 	}
 	p.admitted = true

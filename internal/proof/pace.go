@@ -35,7 +35,7 @@ func newPace(bytesPerSecond int64) *pace {
 // Bounds on the fetch size of a rate-limited client.
 const (
 	minFetch = 16 << 10
-	maxFetch = 1 << 20
+	maxFetch = 4 << 20
 )
 
 // options limits each fetch to the client's share of one second. A broker still returns

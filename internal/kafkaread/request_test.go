@@ -15,7 +15,7 @@ import (
 )
 
 // A broker returns a batch that exceeds the size limit only for the first partition of a request.
-// For the others, the empty answer must not pass for the end of a compacted log.
+// For the others, the empty answer must not pass for the end of the log.
 func TestConcurrentReadsShareRequests(t *testing.T) {
 	t.Parallel()
 	const partitions, large = 100, 5
@@ -46,7 +46,7 @@ func TestConcurrentReadsShareRequests(t *testing.T) {
 	for i := range int32(2 * partitions) { // each partition twice
 		wg.Go(func() {
 			p, n := i%partitions, 0
-			_, err := fetcher.Read(t.Context(), tp("orders", p), 0, 1, kafkaread.Reading{Compacted: true, Bytes: 1000}, func(r *kgo.Record) bool {
+			_, err := fetcher.Read(t.Context(), tp("orders", p), 0, 1, kafkaread.Reading{Bytes: 1000}, func(r *kgo.Record) bool {
 				n += len(r.Value)
 				return true
 			})
@@ -80,6 +80,23 @@ func TestAReadOutlivesTheOneWhoseRequestItShares(t *testing.T) {
 			at, err := fetcher.Read(reading, tp("orders", 0), 0, 10, kafkaread.Reading{Bytes: 1}, func(*kgo.Record) bool { return true })
 			if reading != ctx && (at != 10 || err != nil) {
 				t.Errorf("read up to %d: %v", at, err)
+			}
+		})
+	}
+	wg.Wait()
+}
+
+// A response has one answer for each partition, which would be taken for the answer to both reads.
+func TestConcurrentReadsOfOnePartitionGetTheirOwnOffsets(t *testing.T) {
+	t.Parallel()
+	fetcher := kafkaread.NewFetcher(connect(t, orders(t)))
+	var wg sync.WaitGroup
+	for from := range int64(10) {
+		wg.Go(func() {
+			n := int64(0)
+			_, err := fetcher.Read(t.Context(), tp("orders", 0), from, 10, kafkaread.Reading{Bytes: 1}, func(*kgo.Record) bool { n++; return true })
+			if err != nil || n != 10-from {
+				t.Errorf("from offset %d: %d records: %v", from, n, err)
 			}
 		})
 	}

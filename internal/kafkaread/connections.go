@@ -1,0 +1,88 @@
+package kafkaread
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+const (
+	// A Stream has at most laneConnections to one broker, and at most extraConnections in
+	// addition to those of its client.
+	laneConnections, extraConnections = 8, 16
+	// connectionBytes is the smallest response that is worth a connection of its own. A broker's
+	// send buffer holds 100 KB by default, so a larger response takes several round trips.
+	connectionBytes = 128 << 10
+)
+
+// connection is a connection for fetches. A broker answers the requests of one connection one
+// after the other, and a client has only one to each broker, so an extra connection has its own
+// client. The Stream's mutex guards ready and flying.
+type connection struct {
+	broker *kgo.Broker
+	extra  *kgo.Client // nil for the Fetcher's client
+	ready  bool
+	flying int
+}
+
+func (c *connection) close() {
+	if c.extra != nil {
+		c.extra.Close()
+	}
+}
+
+// connection returns the lane's least busy connection. If that one is busy,
+// it opens another for later requests.
+func (s *Stream) connection(ctx context.Context, l *lane) *connection {
+	best := l.conns[0]
+	for _, c := range l.conns {
+		if c.ready && c.flying < best.flying {
+			best = c
+		}
+	}
+	if best.flying > 0 && l.large && s.fastest >= distantLatency && len(l.conns) < min(laneConnections, l.flying+1) && s.extras < extraConnections {
+		c := new(connection)
+		l.conns = append(l.conns, c)
+		s.extras++
+		s.running.Go(func() { s.open(ctx, l, c) })
+	}
+	return best
+}
+
+// open makes an extra connection ready. If the broker refuses it, the others are used without it.
+func (s *Stream) open(ctx context.Context, l *lane, c *connection) {
+	f := s.fetcher
+	if cmp.Or(f.client.OptValue(kgo.ConsumerGroup), "") != "" || cmp.Or(f.client.OptValue(kgo.ShareGroup), "") != "" {
+		return // a second client would join the group
+	}
+	client, err := kgo.NewClient(slices.Concat(f.client.Opts(), []kgo.Opt{
+		kgo.SeedBrokers(f.address(l.broker)), kgo.ConsumeTopics(), kgo.ConsumePartitions(nil), kgo.DisableClientMetrics(),
+	})...)
+	if err != nil {
+		return
+	}
+	broker := client.SeedBrokers()[0]
+	if _, err := broker.Request(ctx, (&request{lane: l, limit: 1}).message(s.Isolation)); err != nil { // it names no partition
+		client.Close()
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	c.broker, c.extra, c.ready = broker, client, true
+}
+
+// disconnect closes the extra connections, once no request is in flight.
+func (s *Stream) disconnect() {
+	var extras []*connection
+	s.mu.Lock()
+	for _, l := range s.lanes {
+		extras, l.conns = append(extras, l.conns[1:]...), slices.Clip(l.conns[:1])
+	}
+	s.extras = 0
+	s.mu.Unlock()
+	for _, c := range extras {
+		c.close()
+	}
+}
