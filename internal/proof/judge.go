@@ -232,6 +232,8 @@ func (p *partition) verdict(o *Options, c Counts, moved bool) (PartitionOutcome,
 		return PartitionUnread, fmt.Sprintf("target: %v", p.target.fatal)
 	case !p.ended && !p.source.held:
 		return PartitionPending, fmt.Sprintf("the source has been read up to offset %d of %d%s", p.source.position, p.end, p.errors())
+	case c.Pending > 0 && p.target.failing && p.target.position < end:
+		return PartitionPending, fmt.Sprintf("the target has been read only up to offset %d of %d%s", p.target.position, end, p.errors())
 	case c.Pending > 0 && o.Target.Isolation == offsetmap.ReadCommitted && knownStable && knownEnd && stable < end:
 		return PartitionHidden, fmt.Sprintf("%s not on the target yet, and an open transaction hides the target's records from offset %d to %d", english.Phrase(c.Pending, "record is", "records are"), stable, end)
 	case c.Pending > 0 || !p.ended:
