@@ -33,11 +33,6 @@ func (r *round) awaitTransactions(ctx context.Context) {
 		r.forgetRanges()
 	}
 	proof.AwaitStable(ctx, r.source.engine.Admin, awaited, r.transactionWait)
-	for tp, run := range awaited {
-		measured := r.source.engine.Ranges[tp]
-		measured.Stable = nextOffset(run.From)
-		r.source.engine.Ranges[tp] = measured
-	}
 	for tp, s := range r.source.logs {
 		s.end = max(s.end, awaited[tp].From)
 		if s.end < s.written && s.from < s.written {
