@@ -133,11 +133,18 @@ func prepared(t *testing.T) *fixture {
 // config; an empty value removes a key.
 func preparedOn(t *testing.T, version string, changes map[string]string, more ...connecttest.Option) *fixture {
 	t.Helper()
-	w := &fixture{T: t, clock: &clock{}, changes: changes, source: newSide(t, "the-source"), target: newSide(t, "the-target")}
+	w := preparedEmpty(t, version, changes, more...)
 	w.source.produce(t, 0, 50)
 	w.source.produce(t, 1, 32)
 	w.target.produce(t, 0, 20)
 	w.target.produce(t, 1, 32)
+	return w
+}
+
+// preparedEmpty is preparedOn without records.
+func preparedEmpty(t *testing.T, version string, changes map[string]string, more ...connecttest.Option) *fixture {
+	t.Helper()
+	w := &fixture{T: t, clock: &clock{}, changes: changes, source: newSide(t, "the-source"), target: newSide(t, "the-target")}
 	worker, err := connecttest.NewWorker(t.Context(), w.target.ListenAddrs(), append(more, connecttest.WithOffsetFlushInterval(50*time.Millisecond), connecttest.WithVersion(version))...)
 	if err != nil {
 		t.Fatal(err)

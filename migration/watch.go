@@ -508,7 +508,7 @@ func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([
 		}
 		out = append(out, proof.Partition{
 			Source: p.TopicPartition, Next: p.Next, End: end, Target: p.target(), TargetEnd: targetEnd, OtherWriters: shared[p.TargetTopic],
-			LatestValues: compacted[p.TargetTopic],
+			LatestValues: compacted[p.TargetTopic], Age: w.m.now().Sub(w.plan.Body.CreatedAt.Time),
 			FromLogStart: p.Old && rg.Start.Compare(firstOffset()) > 0, Hidden: proof.HiddenIn(rg, w.plan.Body.Isolation),
 		})
 	}

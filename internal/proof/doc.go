@@ -84,6 +84,11 @@
 // otherwise every record that it lacks is unprovable. If a partition is proven in order and has
 // additional records, its latest values must agree too.
 //
+// A lost tombstone leaves no trace on the source once it is purged. If delete.retention.ms has
+// passed since C was written, or since the latest values last agreed, both logs are therefore read
+// from their start, and every key with a value on the target must be on the source. That check is
+// impossible with other writers, or once retention has removed the start of the source.
+//
 // The target can hold copies of records that compaction has since removed from the source, and such
 // a copy can equal a later record. Duplicates are then told from those copies by their number. If
 // the target has exactly one additional record for each offset removed from the source, the copy

@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,12 +11,13 @@ import (
 )
 
 // Run compares a compacted partition in order for as long as the two logs have a common order. It
-// hands the partition to the comparison without order, which compares latest values, in two cases:
+// hands the partition to the comparison without order, which compares latest values, in these cases:
 //
 //   - The target was cleaned, or the source was and the target is not its remaining sequence. The
 //     latest values then decide the partition.
 //   - The partition is proven, but the target has additional records. One of them may have replaced
 //     the latest value of its key.
+//   - The partition is proven, but the source may have purged a tombstone that was never copied.
 
 // latestState is what a partition knows about its latest values.
 type latestState struct {
@@ -28,7 +30,26 @@ type latestState struct {
 	agreed   int64 // the number of additional target records when the latest values last agreed
 	trusted  int64 // the source offset up to which they did
 
+	// The source has every tombstone that was not compared yet for keepsTombstones after since.
+	since           time.Time
+	keepsTombstones time.Duration
+
 	untimed, wholeTarget bool // see groupState
+}
+
+// defaultKeepsTombstones is Kafka's default of delete.retention.ms.
+const defaultKeepsTombstones = 24 * time.Hour
+
+func newLatestState(spec Partition, o *Options, source, target Topic) latestState {
+	return latestState{
+		suffices: !o.Ignore.Key && (source.Compacted || target.Compacted && spec.LatestValues),
+		since:    time.Now().Add(-spec.Age), keepsTombstones: cmp.Or(source.KeepsTombstones, defaultKeepsTombstones),
+	}
+}
+
+// mayHavePurged reports whether a tombstone can be gone from the source without having been compared.
+func (p *partition) mayHavePurged() bool {
+	return p.source.compacted && p.latest.cleaned && !p.OtherWriters && time.Since(p.latest.since) >= p.latest.keepsTombstones
 }
 
 // noteCleaned is called before the Comparer is told of removed records. After that, it may take
@@ -72,7 +93,7 @@ func (p *partition) needsLatest(o *Options, r *PartitionReport) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	compacted := (p.source.compacted || p.target.compacted) && !o.Ignore.Key
-	return p.latest.only || compacted && r.Outcome == PartitionProven && r.Counts.additional() != p.latest.agreed
+	return p.latest.only || compacted && r.Outcome == PartitionProven && (r.Counts.additional() != p.latest.agreed || p.mayHavePurged())
 }
 
 // concludeByKey completes the final reports of a run.
@@ -168,7 +189,10 @@ func (p *partition) configure(g *groupState) {
 	source, target := g.logs[sourceSide][0], g.logs[targetSide][0]
 	source.topic.Compacted, target.topic.Compacted = p.source.compacted, p.target.compacted
 	g.aligned, g.otherWriters, g.timed = true, p.OtherWriters, p.timestamps == Kept && !p.latest.untimed
-	if g.wholeTarget = p.latest.wholeTarget; g.wholeTarget {
+	if g.wholeSource = p.mayHavePurged(); g.wholeSource {
+		source.at = 0
+	}
+	if g.wholeTarget = p.latest.wholeTarget || g.wholeSource; g.wholeTarget {
 		target.at = 0
 	}
 	source.trusted = p.latest.trusted
@@ -197,14 +221,14 @@ func (p *partition) takeLatest(r *PartitionReport, g *groupState) {
 	found, s := g.reports()[0], &p.latest
 	agree := found.Outcome == PartitionProven || found.Outcome == PartitionNothingToCopy
 	if agree {
-		s.agreed, s.trusted = r.Counts.additional(), g.logs[sourceSide][0].end
+		s.agreed, s.trusted, s.since = r.Counts.additional(), g.logs[sourceSide][0].end, g.began
 	}
 	if agree && !s.only {
 		return
 	}
 	r.Outcome, r.Reason, r.Waits, r.TargetRead = found.Outcome, found.Reason, found.Waits, found.TargetRead
 	if !s.only && found.Outcome != PartitionFailed {
-		r.Reason = fmt.Sprintf("every record is on the target, but additional records may have replaced latest values: %s", r.Reason)
+		r.Reason = "every record is on the target, but the latest values are not proven: " + r.Reason
 		return
 	}
 	s.repeated = max(s.repeated, r.Counts.Repeated, found.Counts.Repeated)

@@ -146,6 +146,32 @@ func TestLatestValuesAfterACutover(t *testing.T) {
 	}
 }
 
+func TestALostTombstoneThatTheSourceHasPurgedIsNotProven(t *testing.T) {
+	t.Parallel()
+	c := startClusters(t)
+	var partitions []Partition
+	for _, topic := range []string{"copied", "lost"} {
+		c.source.create(t, topic, 1, map[string]string{"cleanup.policy": "compact", "delete.retention.ms": "0"})
+		c.target.create(t, topic, 1, compactedTopic)
+		for _, b := range []*brokers{c.source, c.target} {
+			text := "first=1 deleted=1 kept=1 deleted= a=1"
+			if b == c.target && topic == "lost" {
+				text = "first=1 deleted=1 kept=1 a=1"
+			}
+			rs, _ := keyValues(topic, text)
+			for _, r := range rs {
+				b.write(t, r)
+			}
+		}
+		partitions = append(partitions, c.from(topic, 0, 3, 5, 3))
+	}
+	c.source.Compact()
+	r := mustRun(t, c.proof(partitions...))
+	if copied, lost := r.Partitions[0], r.Partitions[1]; !provenByLatestValues(copied) || lost.Outcome != PartitionUnprovable {
+		t.Errorf("want the copied tombstone proven, and the lost one unprovable:\n%+v\n%+v", copied, lost)
+	}
+}
+
 func TestAnUnfinishedReplayOnACompactedTopicIsNotProven(t *testing.T) {
 	t.Parallel()
 	c := startClusters(t)

@@ -52,6 +52,8 @@ type Cluster struct {
 type Topic struct {
 	// Compacted says that cleanup.policy has compact in it.
 	Compacted bool
+	// KeepsTombstones is the delete.retention.ms of a compacted topic. Zero is Kafka's default.
+	KeepsTombstones time.Duration
 	// Timestamps is Stamped when message.timestamp.type is LogAppendTime. It
 	// matters on the target.
 	Timestamps Timestamps
@@ -84,6 +86,9 @@ type Partition struct {
 	// LatestValues accepts a compacted target of a source that is not compacted, if every key
 	// has the same latest value.
 	LatestValues bool
+	// Age is about how long ago the record at Next was written. It shows whether a compacted source
+	// can have purged a later tombstone.
+	Age time.Duration
 
 	// FromLogStart says that the log is older than the replication, so records that
 	// expired before the connector's first read are not required. The target must then

@@ -106,7 +106,7 @@ func newPartition(spec Partition, o *Options, source, target Topic) *partition {
 	p.end, _ = spec.End.Value()
 	p.targetEnd, _ = spec.TargetEnd.Value()
 	p.from = p.next
-	p.latest.suffices = !o.Ignore.Key && (source.Compacted || target.Compacted && spec.LatestValues)
+	p.latest = newLatestState(spec, o, source, target)
 	p.moving, p.stopsAtLastRequired = o.moving(), o.Until.kind == untilRecords
 	if o.Until.kind == untilFirst {
 		p.limitTo(o.Until.records)

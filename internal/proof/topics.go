@@ -5,8 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -92,6 +95,9 @@ func topicOf(name string, described kadm.ResourceConfigs) (Topic, error) {
 		return Topic{}, errors.New("the brokers did not report message.timestamp.type")
 	}
 	t := Topic{Compacted: slices.Contains(strings.Split(strings.ReplaceAll(policy, " ", ""), ","), "compact")}
+	if ms, err := strconv.ParseInt(values["delete.retention.ms"], 10, 64); err == nil && t.Compacted {
+		t.KeepsTombstones = max(time.Duration(min(ms, math.MaxInt64/int64(time.Millisecond)))*time.Millisecond, time.Nanosecond)
+	}
 	switch stamp {
 	case "CreateTime":
 	case "LogAppendTime":

@@ -99,6 +99,9 @@ type groupState struct {
 	aligned bool
 	// wholeTarget says that the target is also read before its span, for the values that keys have there.
 	wholeTarget bool
+	// wholeSource says that the source is too, for the keys that it has.
+	wholeSource bool
+	began       time.Time
 	// These end an aligned group early, so that it is compared again with other settings.
 	metUntimed, needsWholeTarget bool
 
@@ -158,6 +161,7 @@ type logState struct {
 	unmeasured, failing, fatal error // only the last is permanent
 
 	records, first        int64 // how many were read, and the offset of the first
+	trimmed               bool  // the log starts above offset 0
 	skipsStart            bool  // the span begins above the log start
 	expired               int64 // offsets that retention removed before they were read
 	removed, firstRemoved int64 // offsets that compaction removed
@@ -179,7 +183,7 @@ func newUnordered(o Options, groups []Group) (*unordered, error) {
 		return nil, errors.New("no partitions")
 	}
 	for _, group := range groups {
-		g := &groupState{latest: group.Latest, otherWriters: o.OtherWriters}
+		g := &groupState{latest: group.Latest, otherWriters: o.OtherWriters, began: time.Now()}
 		for w, spans := range group.spans() {
 			if len(spans) == 0 {
 				return nil, fmt.Errorf("a group has no %s partition", sideID(w))

@@ -236,6 +236,12 @@ func (m matching) concludeDigest(x *match) {
 
 func (m matching) concludeKey(x *match, g *groupState) {
 	s, t := x.newest, x.target.last
+	if x.source.n+x.earlier+x.target.n == 0 && x.staysLive && g.wholeSource {
+		// Unless retention explains it, the source has deleted a key from before the spans.
+		if l := g.logs[sourceSide][0]; l.compacted() && !l.trimmed {
+			m.found[l.index].orphans++
+		}
+	}
 	if x.required == 0 {
 		if x.target.n == 0 || x.updated || t.tombstone && !x.target.spread {
 			return

@@ -84,7 +84,7 @@ func (u *unordered) setRange(l *logState, r offsetmap.Range) {
 		l.existing = l.readable
 	}
 	l.written, l.measured, l.unmeasured = written, true, nil
-	l.skipsStart = l.skipsStart || l.from > start
+	l.skipsStart, l.trimmed = l.skipsStart || l.from > start, start > 0
 	if start <= l.at {
 		return
 	}
@@ -208,15 +208,18 @@ func (u *unordered) take(l *logState, f fetched) {
 		n--
 	}
 	markers := max(0, f.markers-(f.next-to-int64(len(f.prints)-n)))
-	firstGap := from
+	first := max(from, l.from) // gaps before the span do not matter
+	gaps, firstGap := to-first-markers, first
 	for _, p := range f.prints[:n] {
 		if p.offset == firstGap {
 			firstGap++
 		}
-		u.store(l, p)
+		if u.store(l, p); p.offset >= first {
+			gaps--
+		}
 	}
 	if l.topic.Compacted {
-		l.noteRemoved(firstGap, to-from-int64(n)-markers)
+		l.noteRemoved(firstGap, gaps)
 	}
 	l.at, l.failing, u.caughtUp = to, nil, u.caughtUp || from < l.existing
 }
@@ -236,7 +239,7 @@ func (u *unordered) store(l *logState, p Print) {
 	if byKey && u.unstored == nil {
 		u.unstored = u.entries.add(entry{sum: p.sum, key: p.parts.key, offset: p.offset, log: l.index, tombstone: p.parts.value == null})
 	}
-	if l.side == targetSide && p.offset < l.from {
+	if g.latest && p.offset < l.from {
 		return
 	}
 	if l.records++; l.records == 1 {
