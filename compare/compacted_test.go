@@ -32,6 +32,12 @@ func TestACompactedTargetOfASourceThatIsNotCompacted(t *testing.T) {
 				t.Errorf("after compaction: want unprovable records, and the mismatch as the reason: %+v", p)
 			}
 
+			since := o
+			since.Since = at(500)
+			if p := run(t, since, compare.NotProven).Partitions[0]; p.Missing > 0 || !strings.HasPrefix(p.Reason, mismatch.String()) {
+				t.Errorf("with Since: want no missing record, and the mismatch as the reason: %+v", p)
+			}
+
 			o.LatestValues = true
 			if p := run(t, o, compare.Proven).Partitions[0]; p.Method != compare.LatestValue || p.Copied != 7 || !slices.Contains(p.Limits, mismatch) {
 				t.Errorf("with LatestValues: want 7 keys, and the mismatch as a limit: %+v", p)

@@ -74,6 +74,7 @@ var sampleScripts = []string{
 //	renamed TOPIC-N ALL TO P     ALL records on the source, and their copies in partition P of the target topic TO
 //	delivered TOPIC-N C          the source's records before C on the target, as the job reads them
 //	planted TOPIC-N AS N[=VALUE]...  copies of these records in the target topic AS, in this order, optionally with another value
+//	compacted TOPIC              makes the target topic compacted, and cleans it
 //	mirror NAME FILE             creates a running connector from a file of KEY=VALUE lines, outside the program
 //	readonly ARGS...             runs the program, and fails if a broker gets a request that is not a read
 //	produce TOPIC-N COUNT        produces that many records on the source
@@ -154,7 +155,7 @@ func runScripts(t *testing.T, names []string) {
 			"stage": startStage, "topic": topicCommand, "copied": copiedCommand, "renamed": renamedCommand, "delivered": deliveredCommand, "produce": produceCommand, "expire": expireCommand,
 			"recreate": recreateCommand, "connector": connectorCommand, "config": configCommand, "setoffset": setOffsetCommand, "commit": commitCommand, "locked": lockedCommand, "moves": movesCommand, "transacted": transactedCommand, "committed": committedCommand, "join": joinCommand, "lost": lostCommand, "opened": openedCommand, "fault": faultCommand, "bucket": bucketCommand, "flink": flinkCommand, "fill": fillCommand, "edit": editCommand, "stored": storedCommand, "replacebytes": replaceBytesCommand,
 			"crlf": crlfCommand, "setquoted": setQuotedCommand, "gateway": gatewayCommand, "record": recordCommand, "forget": forgetCommand, "oldworkers": oldWorkersCommand, "withoutflink": withoutFlinkCommand,
-			"planted": plantedCommand, "mirror": mirrorCommand, "readonly": readOnlyCommand,
+			"planted": plantedCommand, "compacted": compactedCommand, "mirror": mirrorCommand, "readonly": readOnlyCommand,
 			"runbook": runbookCommand, "scraped": scrapedCommand, "status": statusCommand, "writes": writesCommand, "interrupted": interruptedCommand, "killed": killedCommand,
 		},
 	})

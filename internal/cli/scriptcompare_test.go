@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/rogpeppe/go-internal/testscript"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -27,6 +28,17 @@ func plantedCommand(ts *testscript.TestScript, neg bool, args []string) {
 	ctx, cancel := within()
 	defer cancel()
 	ts.Check(stageOf(ts).target.client.ProduceSync(ctx, copies...).FirstErr())
+}
+
+// compactedCommand makes a target topic compacted, and runs the target's cleaner.
+func compactedCommand(ts *testscript.TestScript, neg bool, args []string) {
+	usage(ts, neg, len(args) == 1, "compacted TARGET-TOPIC")
+	ctx, cancel := within()
+	defer cancel()
+	target := stageOf(ts).target
+	_, err := kadm.NewClient(target.client).AlterTopicConfigs(ctx, []kadm.AlterConfig{{Name: "cleanup.policy", Value: new("compact")}}, args[0])
+	ts.Check(err)
+	target.Compact()
 }
 
 func mirrorCommand(ts *testscript.TestScript, neg bool, args []string) {
