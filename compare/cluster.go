@@ -143,7 +143,7 @@ func (c *cluster) log(tp offsetmap.TopicPartition) (span, error) {
 	case t.Missing():
 		return s, fmt.Errorf("the %s has %w %s", c.side, ErrNoTopic, tp.Topic)
 	case !t.Has(tp.Partition):
-		return s, fmt.Errorf("the %s has %w %s; if the copy repartitions records, ignore partition numbers", c.side, ErrNoPartition, tp)
+		return s, fmt.Errorf("the %s has %w %s", c.side, ErrNoPartition, tp)
 	}
 	return s, fmt.Errorf("the %s offsets of %s could not be read: %w", c.side, tp, c.unmeasured.Reason(tp))
 }

@@ -212,7 +212,7 @@ func TestARepartitionedCopy(t *testing.T) {
 	t.Parallel()
 	source := start(t, 3).write(spread(orders(0, 90), 3))
 	o := options(source, start(t, 2).write(spread(orders(0, 90), 2)))
-	if r := run(t, o, compare.Failed); !strings.Contains(r.Partitions[2].Reason, "ignore partition numbers") {
+	if r := run(t, o, compare.Failed); !strings.Contains(r.Partitions[2].Reason, "has no partition orders-2") {
 		t.Errorf("the partition that the target lacks: %+v", r.Partitions[2])
 	}
 	o.Ignore = compare.IgnorePartition

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
 )
 
@@ -56,9 +57,15 @@ func (r *Report) Limits() []string {
 }
 
 // limitsOfMethod returns the limits that follow from how the partition is compared.
-func (p *Partition) limitsOfMethod() (limits []Limit) {
+func (p *Partition) limitsOfMethod(r *Report) (limits []Limit) {
 	if p.Ignored != 0 {
 		limits = append(limits, Limit{Kind: LimitIgnored, Detail: p.Ignored.String()})
+	}
+	for _, name := range r.IgnoredHeaders {
+		limits = append(limits, Limit{Kind: LimitIgnored, Detail: "the header " + escape.Name(name)})
+	}
+	if r.EqualJSON {
+		limits = append(limits, Limit{Kind: LimitIgnored, Detail: "the notation of JSON values"})
 	}
 	switch p.Method {
 	case LatestValue:

@@ -68,6 +68,9 @@ type Report struct {
 	EqualJSON      bool     `json:"equalJSON,omitempty"`
 	Counts
 	Partitions []Partition `json:"partitions"` // sorted
+	// Causes explains an outcome that is not proven, as far as a sample of 16 topics shows. Single
+	// faults and lag have no cause. See also [Report.Accepting].
+	Causes []Cause `json:"causes,omitempty"`
 }
 
 // Counts classifies records. Records = Copied + Missing + Altered + Pending + Unprovable.
@@ -105,6 +108,7 @@ type Partition struct {
 	Faults []Fault `json:"faults,omitempty"`
 
 	missing   []proof.OffsetRun
+	found     proof.PartitionReport // zero if the engine has not compared the partition
 	topicID   offsetmap.TopicID
 	recreated bool  // the records that an earlier run or round compared have changed
 	skipped   error // why the partition could not be compared, if a caller can branch on that
@@ -158,7 +162,7 @@ func (c Counts) faults() string {
 
 // take records the engine's result.
 func (p *Partition) take(r proof.PartitionReport) {
-	p.Counts, p.Reason, p.missing = countsOf(r.Counts, r.Unread), r.Reason, r.Missing
+	p.Counts, p.Reason, p.missing, p.found = countsOf(r.Counts, r.Unread), r.Reason, r.Missing, r
 	p.Limits, p.recreated = append(p.Limits, r.Limits...), r.Recreated
 	switch r.Outcome {
 	case proof.PartitionProven:
@@ -182,7 +186,7 @@ func (r *Report) conclude() {
 	has := map[Outcome]bool{}
 	for i := range r.Partitions {
 		p := &r.Partitions[i]
-		p.Limits = append(p.limitsOfMethod(), p.Limits...)
+		p.Limits = append(p.limitsOfMethod(r), p.Limits...)
 		r.Counts, has[p.Outcome] = r.plus(p.Counts), true
 	}
 	switch {
@@ -204,6 +208,7 @@ func (r *Report) interrupted(err error) *Report {
 	for i := range out.Partitions {
 		p := &out.Partitions[i]
 		p.Outcome, p.Reason, p.skipped = NotProven, err.Error(), nil
+		p.found.Outcome = proof.PartitionUnread
 	}
 	return &out
 }

@@ -53,7 +53,7 @@ func (c *comparison) round(ctx context.Context) (*Report, error) {
 			r.forgetRanges()
 		}
 		var found proof.Report
-		found, err = proof.RunUnordered(ctx, r.engineOptions(r.unorderedSources()), r.groups)
+		found, err = proof.RunUnordered(ctx, r.engineOptions(ctx, r.unorderedSources()), r.groups)
 		r.take(found)
 	}
 	if i := slices.IndexFunc(r.report.Partitions, func(p Partition) bool { return p.recreated }); i >= 0 {
@@ -61,6 +61,9 @@ func (c *comparison) round(ctx context.Context) (*Report, error) {
 	}
 	r.explain()
 	r.report.conclude()
+	if err == nil {
+		r.findCauses(ctx)
+	}
 	return r.report, err
 }
 
@@ -217,12 +220,13 @@ func (r *round) unorderedSources() (sources []offsetmap.TopicPartition) {
 
 // engineOptions returns the options for comparing some of the partitions. The reported
 // progress covers all of them.
-func (r *round) engineOptions(sources []offsetmap.TopicPartition) proof.Options {
+func (r *round) engineOptions(ctx context.Context, sources []offsetmap.TopicPartition) proof.Options {
 	o := proof.Options{
 		Source: r.source.engine, Target: r.target.engine, Bound: unbounded, Quiet: r.Wait, Window: window, Lookback: -1,
 		Ignore:         r.ignored(),
 		BytesPerSecond: r.BytesPerSecond, OtherWriters: r.OtherWriters, Interval: min(time.Second, max(r.Wait/4, 10*time.Millisecond)),
 	}
+	o.Futile = r.futile(ctx, sources)
 	if r.Progress == nil {
 		return o
 	}
@@ -308,7 +312,7 @@ func (r *round) compareInOrder(ctx context.Context) error {
 		sources = append(sources, p.Source)
 	}
 	var unsaved error
-	o := r.engineOptions(sources)
+	o := r.engineOptions(ctx, sources)
 	o.Partitions, o.Marks = r.ordered, func(marks []proof.PartitionMark) {
 		r.progress.note(marks)
 		unsaved = r.progress.save()

@@ -63,7 +63,7 @@ func (m *Migration) Follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 }
 
 func (m *Migration) follow(ctx context.Context, plan *offsetmap.Plan, o FollowOptions) (*Proof, error) {
-	w := &watcher{m: m, plan: plan, o: WatchOptions{Shard: o.Shard, Window: o.Window, Checkpoint: o.Checkpoint}}
+	w := &watcher{m: m, plan: plan, o: WatchOptions{Shard: o.Shard, Window: o.Window, Checkpoint: o.Checkpoint}, bytesPerSecond: o.BytesPerSecond}
 	if err := w.begin(ctx); err != nil {
 		return nil, fmt.Errorf("follow: %w", err)
 	}

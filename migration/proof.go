@@ -49,6 +49,9 @@ type Proof struct {
 	// Disruptions lists what undid the cutover when the proof was made. Outcome is only about the
 	// source's records, so it may be "proven" nevertheless.
 	Disruptions Disruptions `json:"disruptions,omitempty"`
+	// Causes describes how the copies differ throughout, as far as a sample of the records shows.
+	// Single faults and lag have no cause.
+	Causes []string `json:"causes,omitempty"`
 	// RolledBack is true if the plan had been rolled back, so the connector was no longer copying.
 	RolledBack bool `json:"rolledBack,omitempty"`
 }
@@ -166,6 +169,9 @@ func (p *Proof) outcomeErr() error {
 				b.WriteString(", differs in " + strings.Join(e.Differs, " and "))
 			}
 		}
+	}
+	for _, text := range p.Causes {
+		b.WriteString("\n  cause: " + text)
 	}
 	if p.Until == UntilCaughtUp() && b.Len() == 0 {
 		b.WriteString("\n  the target never caught up: it reached each sampled end offset too late, because the source is written as fast as it is copied")

@@ -163,6 +163,11 @@ func MergeProofs(plan *offsetmap.Plan, parts ...*Proof) (*Proof, error) {
 	}
 	slices.SortFunc(out.Partitions, func(a, b PartitionProof) int { return a.Compare(b.TopicPartition) })
 	out.Lag, out.Disruptions = mergeLag(lags), mergedDisruptions(out, parts)
+	var causes []string
+	for _, p := range parts {
+		causes = append(causes, p.Causes...)
+	}
+	out.Causes = slices.Compact(slices.Sorted(slices.Values(causes)))
 	out.Outcome = mergedOutcome(out.Partitions, parts)
 	return out.HeldTo(plan), nil
 }

@@ -109,6 +109,8 @@ type watcher struct {
 	m    *Migration
 	plan *offsetmap.Plan
 	o    WatchOptions
+	// bytesPerSecond is the read limit of Follow.
+	bytesPerSecond int64
 
 	startEnds   history.Ends                 // the target's end offsets before the start
 	failed      []journal.Entry              // the failed and unprovable proofs that this one may supersede
@@ -426,6 +428,7 @@ func (w *watcher) conclude(ctx context.Context, operation string, r proof.Report
 	if len(out.Lag) > 0 {
 		out.Lag[len(out.Lag)-1].Copied = r.Total.Copied
 	}
+	out.Causes = w.findCauses(ctx, r)
 	out.Disruptions = w.disruptions(ctx, out)
 	var err error
 	if unsure {

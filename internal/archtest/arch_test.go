@@ -30,6 +30,7 @@ var layers = []string{
 	"migration/lock migration/internal/history internal/delivery flow",
 	"assess migration/journal preflight",
 	"predecessor stores clientprops connectrest/connecttest flinkstate/flinkrest/flinktest",
+	"internal/cause",
 	"internal/krb5 internal/peek",
 	"internal/proof flinkstate flinkstate/flinkrest connectrest mm2record internal/engine",
 	"internal/kafkaread internal/statedir internal/restapi internal/mm2config",

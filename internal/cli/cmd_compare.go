@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,9 +13,9 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/flinkmm2/flinkmm2/compare"
-	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -37,6 +36,10 @@ type compareFlags struct {
 	equalJSON        bool
 	wait, within     time.Duration
 	resume, export   string
+
+	// flags defines the flags above, and given holds them as the user gave them.
+	flags *pflag.FlagSet
+	given givenFlags
 }
 
 func (a *app) compareCommand() *cobra.Command {
@@ -48,7 +51,8 @@ so the offsets may differ. A compacted source is compared by the latest value of
 
 It needs no migration file, and writes nothing to the clusters. It exits with status 0 only
 if everything is proven, 7 if records are missing, altered or reordered, and 8 if it could
-not decide. Duplicates are counted, but are not faults.
+not decide. Duplicates are counted, but are not faults. If the copy differs throughout,
+compare names the cause, and prints the command that accepts it unless it is damage.
 
 With --connect and --connector, the brokers, the topics, their target names and the
 isolation level come from a MirrorSourceConnector's config. Other flags override them.
@@ -82,6 +86,7 @@ The connector's Kafka credentials are never used.`, "", nil)
 	flags.Int64Var(&f.follow.bytesPerSecond, "bytes-per-second", 0, "the read limit for both clusters together (default no limit)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		a.reached = true
+		f.flags, f.given = cmd.Flags(), flagsGiven(cmd.Flags())
 		o, err := f.options(cmd.Flags().Changed, time.Now())
 		if err != nil {
 			return err
@@ -191,29 +196,16 @@ func (a *app) compare(ctx context.Context, f *compareFlags, o compare.Options) e
 	if err := a.printValue(r, func(w io.Writer) { comparisonTable(w, r) }); err != nil {
 		return errors.Join(verdict, err)
 	}
-	if r.Extra > 0 && !o.ReadUncommitted && r.Outcome != compare.Proven {
-		a.note("note: the target has extra records; if the replicator copies aborted records, as MirrorMaker 2 does by default, add --isolation read_uncommitted")
-	}
 	if f.export != "" {
 		verdict = errors.Join(verdict, a.exportMissing(ctx, f.export, r, o))
 	}
 	if f.metricsAddr != "" {
 		a.awaitScrape(ctx, m)
 	}
-	switch {
-	case r.Outcome == compare.Empty && errors.Is(verdict, compare.ErrNotProven) && ctx.Err() == nil:
-		return verdictError{verdict, "check --source and the topics, or give an earlier --since"}
-	case r.Outcome == compare.NotProven && !o.LatestValues && slices.ContainsFunc(r.Partitions, lostToCompaction):
-		return verdictError{verdict, "if the target is meant to keep only the latest value of each key, add --latest-values; otherwise give it the source's cleanup.policy, and copy the topic again"}
-	case r.Outcome == compare.Failed:
-		return verdictError{verdict, differsHint(r, f.export != "")}
+	if ctx.Err() != nil {
+		return verdict
 	}
-	return verdict
-}
-
-// lostToCompaction reports whether a compacted target lacks records of a source that is not compacted.
-func lostToCompaction(p compare.Partition) bool {
-	return p.Unprovable > 0 && p.Ignored&compare.IgnoreKey == 0 && slices.Contains(p.Limits, compare.Limit{Kind: compare.LimitCompactedTarget})
+	return f.withHint(verdict, r, o)
 }
 
 func invalidAsUsage(err error) error {
@@ -221,33 +213,6 @@ func invalidAsUsage(err error) error {
 		return &hint.UsageError{Err: err}
 	}
 	return err
-}
-
-// verdictError is the verdict of a comparison, with a hint that fits its report.
-type verdictError struct {
-	error
-	hint string
-}
-
-func (e verdictError) Unwrap() error { return e.error }
-
-// differsHint names the flags that could explain the faults of a failed comparison.
-func differsHint(r *compare.Report, exported bool) string {
-	var parts []string
-	for _, p := range r.Partitions {
-		for _, f := range p.Faults {
-			parts = append(parts, f.Differs...)
-		}
-	}
-	slices.Sort(parts)
-	const meant = "if the copy is meant to differ, add --since (it began later), --ignore partition (it repartitions records) or --other-writers"
-	switch {
-	case r.Missing > 0 && !exported:
-		return "--export-missing FILE saves the missing records; " + meant
-	case r.Missing == 0 && len(parts) > 0 && !slices.Contains(parts, "value"):
-		return "if the copy is meant to differ, add --ignore " + strings.Join(slices.Compact(parts), ",")
-	}
-	return meant
 }
 
 // compared runs one comparison, or follows, within the time limit.
@@ -281,7 +246,7 @@ func (a *app) compared(ctx context.Context, f *compareFlags, o compare.Options, 
 	case errors.Is(err, context.DeadlineExceeded) && r == nil:
 		return nil, fmt.Errorf("%w: the time limit of %s passed before the comparison began: %w", compare.ErrNotProven, limit, err)
 	case errors.Is(err, context.DeadlineExceeded):
-		return r, fmt.Errorf("the time limit of %s has passed: %w", limit, cmp.Or(r.Err(), err))
+		return r, fmt.Errorf("%w of %s has passed: %w", errTimeLimit, limit, cmp.Or(r.Err(), err))
 	case r == nil:
 		return nil, err
 	}
@@ -306,39 +271,6 @@ func (a *app) exportMissing(ctx context.Context, path string, r *compare.Report,
 		a.note("warning: the export lacks %s: the source no longer has them, or a partition has too many gaps to list", english.Count(r.Missing-written, "missing record"))
 	}
 	return nil
-}
-
-// compareHint returns the next step after an error. It does not repeat the command, which may
-// hold a password.
-func compareHint(err error) string {
-	_, unreached := errors.AsType[*compare.ClusterError](err)
-	verdict, hinted := errors.AsType[verdictError](err)
-	switch {
-	case hinted:
-		return verdict.hint
-	case errors.Is(err, errInterrupted):
-		return "run the same command again; with --resume FILE, a run continues where the last one stopped"
-	case unauthorized(err):
-		return "grant the Read, Describe and DescribeConfigs ACLs on the topics of both clusters, then run the same command again"
-	case errors.Is(err, compare.ErrOpenTransaction):
-		return "run the same command with a --wait above the producer's transaction.timeout.ms; kafka-transactions.sh find-hanging finds a transaction that never ends"
-	case errors.Is(err, compare.ErrNoTopic):
-		return "check the topic's name; if the copy has another name, use --topic SOURCE=TARGET or --target-prefix"
-	case errors.Is(err, compare.ErrNoPartition):
-		return "if the copy repartitions records, add --ignore partition"
-	case errors.Is(err, compare.ErrNotProven):
-		return "if the copy lags, run the same command with more time (--wait, --within); if old records have expired, add --since"
-	case accessHint("compare", err) != "":
-		return accessHint("compare", err)
-	case errors.Is(err, connectrest.ErrUnreachable):
-		return "check --connect and the network, then run the same command again"
-	case unreached:
-		return "check the brokers' addresses (--source, --target), and their TLS and SASL settings (--source-properties, --target-properties)"
-	case errors.Is(err, fs.ErrPermission), errors.Is(err, fs.ErrNotExist):
-		return "check that the file's directory exists and is writable, then run the same command again"
-	default:
-		return "fix the cause, then run the same command again"
-	}
 }
 
 // comparisonTable lists what needs attention, and ends with the verdict. -o wide lists every partition.
@@ -370,6 +302,9 @@ func comparisonTable(w io.Writer, r *compare.Report) {
 	}
 	screenOfRows(w, []any{"PARTITION", "RECORD", "SOURCE OFFSET", "TARGET OFFSET", "DIFFERS"}, append(faults, lesser...))
 	screenOfRows(w, []any{"PARTITION", "OUTCOME", "REASON"}, append(failed, undecided...))
+	for _, text := range r.Explanation() {
+		tables.Line(w, "cause: "+text)
+	}
 	tables.Line(w, verdictLine(r))
 }
 

@@ -245,6 +245,9 @@ func proofTable(w io.Writer, p *migration.Proof, most int) {
 	if more := len(p.Partitions) - len(rows); more > 0 {
 		fmt.Fprintf(w, "and %s (unproven ones are listed first): -o wide lists all\n", english.Count(more, "more partition"))
 	}
+	for _, text := range p.Causes {
+		fmt.Fprintf(w, "\ncause: %s", escape.Line(text))
+	}
 	if r := p.Restart; r != nil {
 		fmt.Fprintf(w, "\nsince the last check before the restart, at %s: %s copied, %s (up to %d expected from the restart)\n", r.MarkedAt, english.Count(r.Copied, "record"), english.Count(r.Repeated, "duplicate"), r.Allowed)
 		for _, t := range r.Tasks {

@@ -149,6 +149,9 @@ type Options struct {
 	// partition, and the records that existed before were all dealt with or cannot be read.
 	// Zero waits until Bound.
 	Quiet time.Duration
+	// Futile, if not nil, is asked at each check once the run has been quiet for two seconds. If
+	// it reports that more waiting is useless, the run ends as if Quiet had passed.
+	Futile func() bool
 
 	// Interval is the time between two measurements of log ends, which is when the
 	// partitions are decided that a fetch does not decide. Zero is one second.

@@ -1,5 +1,7 @@
 package proof
 
+import "time"
+
 // A run is quiet when it only waits for the copier. It is not quiet while it works through
 // records that existed when the copy last made progress. Records that arrive later do not
 // count, because another writer could otherwise keep the run alive for ever.
@@ -46,4 +48,12 @@ func (p *partition) hasBacklog(o *Options, progressed bool) bool {
 		return true
 	}
 	return reads || (p.stall.searching || p.rechecks.running != nil || p.alignment >= alignDue || p.again != nil) && b.jobs < backlogJobs
+}
+
+// futileAfter is how long a run is quiet before it asks whether waiting is futile.
+const futileAfter = 2 * time.Second
+
+// endsWait reports whether a run that has been quiet for some time waits no longer.
+func (o *Options) endsWait(quiet time.Duration) bool {
+	return o.Quiet > 0 && (quiet >= o.Quiet || quiet >= futileAfter && o.Futile != nil && o.Futile())
 }

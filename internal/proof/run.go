@@ -302,7 +302,7 @@ func (r *runner) evaluateAll() (done bool) {
 }
 
 func (r *runner) isQuiet() bool {
-	return r.Quiet > 0 && time.Since(r.lastProgressed) >= r.Quiet
+	return r.endsWait(time.Since(r.lastProgressed))
 }
 
 // resolve resumes the partitions whose position is out of range.

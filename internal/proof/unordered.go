@@ -277,7 +277,7 @@ func (u *unordered) judge(ctx context.Context, began time.Time) error {
 			l.awaited = l.written
 		}
 	}
-	if u.Quiet > 0 && began.Sub(u.improvedAt) >= u.Quiet && len(u.undecided(sourceSide)) > 0 {
+	if len(u.undecided(sourceSide)) > 0 && u.endsWait(began.Sub(u.improvedAt)) {
 		return u.finish(ctx)
 	}
 	return nil

@@ -1,0 +1,195 @@
+package compare
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/flinkmm2/flinkmm2/internal/cause"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// A Cause is one way in which the copy of a topic differs, as a sample of its records shows. Its
+// String method describes it. It has these fields:
+//
+//   - Kind, Topic, and the TargetTopic in which the copies were found;
+//   - Header, the name of an added, lost or changed header;
+//   - Since, for a late start or a shorter retention: a time from which every copy seems complete.
+//     It is zero if none is known, or if it would leave out other faults;
+//   - Records and Sampled: how many sampled records show the cause, and how many could have;
+//   - Partition and Offset of one such source record, or of the first record that has a copy.
+type Cause = cause.Cause
+
+// A CauseKind identifies the kind of a [Cause]. Later versions may add kinds.
+type CauseKind = cause.Kind
+
+// The causes that [Report.Accepting] has an option for.
+const (
+	// CauseOtherTopic means that the copy is in TargetTopic, and not in the topic that was compared.
+	CauseOtherTopic = cause.OtherTopic
+	// CauseOtherPartitioner means that copies are in partitions with other numbers.
+	CauseOtherPartitioner = cause.OtherPartitioner
+	// CauseDroppedKeys means that the copies have no keys.
+	CauseDroppedKeys = cause.DroppedKeys
+	// CauseDroppedHeaders means that the copies have no headers at all.
+	CauseDroppedHeaders = cause.DroppedHeaders
+	// CauseAddedHeader means that the copier adds Header.
+	CauseAddedHeader = cause.AddedHeader
+	// CauseNewTimestamps means that the copies have other timestamps.
+	CauseNewTimestamps = cause.NewTimestamps
+	// CauseReencodedJSON means that values differ only as [Options.EqualJSON] allows.
+	CauseReencodedJSON = cause.ReencodedJSON
+	// CauseAbortedCopied means that the target has records of aborted transactions.
+	CauseAbortedCopied = cause.AbortedCopied
+	// CauseAbortedSkipped means that [Options.ReadUncommitted] requires aborted records, which the
+	// copier leaves out.
+	CauseAbortedSkipped = cause.AbortedSkipped
+	// CauseLateStart means that the source's first records were never copied.
+	CauseLateStart = cause.LateStart
+	// CauseShorterRetention means that the target has deleted records that the source still has.
+	CauseShorterRetention = cause.ShorterRetention
+)
+
+// The causes that are damage, for which no option is suggested.
+const (
+	// CauseBase64Headers means that header values are in base64, as Connect's default
+	// header.converter writes them.
+	CauseBase64Headers = cause.Base64Headers
+	// CauseLostHeader means that the copies have headers, but not Header.
+	CauseLostHeader = cause.LostHeader
+	// CauseChangedHeader means that Header has other values in the copies.
+	CauseChangedHeader = cause.ChangedHeader
+	// CauseChangedJSON means that values differ in JSON members that are null or repeated.
+	CauseChangedJSON = cause.ChangedJSON
+)
+
+// Accepting returns the options of a comparison that accepts the report's causes, given the options
+// that made the report. Causes that are damage stay faults, and so does every lost record after
+// Since. The result has no Checkpoint, because a checkpoint is bound to its options. It returns
+// false if no cause has an option.
+func (r *Report) Accepting(o Options) (_ Options, ok bool) {
+	o.Topics, o.IgnoredHeaders, o.Checkpoint = maps.Clone(o.Topics), slices.Clone(o.IgnoredHeaders), ""
+	if !r.Since.IsZero() {
+		o.Since = r.Since
+	}
+	for _, c := range r.Causes {
+		// An option applies to all topics, so it must not cover the damage of another one.
+		if !slices.ContainsFunc(r.Causes, func(damage Cause) bool { return wouldHide(c, damage) }) {
+			ok = o.accept(c) || ok
+		}
+	}
+	o.IgnoredHeaders = o.ignoredHeaders()
+	return o, ok
+}
+
+// wouldHide reports whether the option for a cause also accepts some damage.
+func wouldHide(c, damage Cause) bool {
+	named := damage.Kind == CauseLostHeader || damage.Kind == CauseChangedHeader
+	return c.Kind == CauseDroppedHeaders && (named || damage.Kind == CauseBase64Headers) ||
+		c.Kind == CauseAddedHeader && named && c.Header == damage.Header
+}
+
+func (o *Options) accept(c Cause) bool {
+	switch c.Kind {
+	case CauseOtherTopic:
+		if o.Topics != nil {
+			o.Topics[c.Topic] = c.TargetTopic
+		}
+	case CauseOtherPartitioner:
+		o.Ignore |= IgnorePartition
+	case CauseDroppedKeys:
+		o.Ignore |= IgnoreKey
+	case CauseDroppedHeaders:
+		o.Ignore |= IgnoreHeaders
+	case CauseNewTimestamps:
+		o.Ignore |= IgnoreTimestamp
+	case CauseAddedHeader:
+		o.IgnoredHeaders = append(o.IgnoredHeaders, c.Header)
+	case CauseReencodedJSON:
+		o.EqualJSON = true
+	case CauseAbortedCopied, CauseAbortedSkipped:
+		o.ReadUncommitted = c.Kind == CauseAbortedCopied
+	case CauseLateStart, CauseShorterRetention:
+		if !c.Since.After(o.Since) {
+			return false
+		}
+		o.Since = c.Since
+	default:
+		return false
+	}
+	return true
+}
+
+// Explanation returns one line for each distinct cause, with its topics and its evidence.
+func (r *Report) Explanation() []string { return cause.Describe(r.Causes) }
+
+// Lags reports whether more time may change the outcome: the target lacks the newest records of a
+// partition, every log could be read, and no cause keeps copies from matching. The report must come
+// from [Run] or [Follow], not from JSON.
+func (r *Report) Lags() bool {
+	lags := false
+	for _, p := range r.Partitions {
+		switch {
+		case p.Outcome != NotProven:
+		case p.skipped != nil || p.found.Outcome == "" || p.found.Outcome == proof.PartitionUnread:
+			return false
+		case p.found.Outcome == proof.PartitionPending || p.found.Outcome == proof.PartitionHidden:
+			lags = true
+		}
+	}
+	return lags && !slices.ContainsFunc(r.Causes, Cause.AffectsEveryRecord)
+}
+
+// findCauses explains the partitions that are not proven.
+func (r *round) findCauses(ctx context.Context) {
+	if r.report.Outcome != Failed && r.report.Outcome != NotProven {
+		return
+	}
+	partitions := make([]proof.PartitionReport, len(r.report.Partitions))
+	for i, p := range r.report.Partitions {
+		if partitions[i] = p.found; p.found.Outcome != "" {
+			continue
+		}
+		partitions[i] = p.uncompared()
+		if !errors.Is(p.skipped, ErrNoTopic) && !errors.Is(p.skipped, ErrNoPartition) {
+			partitions[i].Outcome = proof.PartitionUnread
+		}
+	}
+	r.report.Causes = r.finder().Find(ctx, partitions)
+}
+
+// futile returns a function that reports whether the copies of some partitions differ so plainly
+// that waiting for more of them is useless. It samples them only once.
+func (r *round) futile(ctx context.Context, sources []offsetmap.TopicPartition) func() bool {
+	return sync.OnceValue(func() bool {
+		partitions := make([]proof.PartitionReport, len(sources))
+		for i, tp := range sources {
+			partitions[i] = r.results[tp].uncompared()
+		}
+		return slices.ContainsFunc(r.finder().Find(ctx, partitions), func(c Cause) bool {
+			// Another partitioner moves at least about half of the records.
+			return c.AffectsEveryRecord() && 3*c.Records >= c.Sampled
+		})
+	})
+}
+
+func (p *Partition) uncompared() proof.PartitionReport {
+	return proof.PartitionReport{
+		Source: p.source(), Target: offsetmap.TopicPartition{Topic: p.TargetTopic, Partition: p.Partition},
+		Next: nextOffset(p.From), End: nextOffset(p.To),
+	}
+}
+
+func (r *round) finder() cause.Finder {
+	f := cause.Finder{
+		Source: r.Source, Target: r.Target, Isolation: r.source.engine.Isolation, Ignore: r.ignored(), BytesPerSecond: r.BytesPerSecond,
+		IgnoreTimestamps: r.Ignore&IgnoreTimestamp != 0, IgnorePartition: r.Ignore&IgnorePartition != 0, Compacted: map[string]bool{},
+	}
+	for source, target := range r.Topics {
+		f.Compacted[source] = r.source.engine.Topics[source].Compacted || r.target.engine.Topics[target].Compacted
+	}
+	return f
+}

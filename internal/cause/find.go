@@ -1,0 +1,154 @@
+package cause
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+const (
+	// timeLimit bounds a search, which only explains a verdict that is already known.
+	timeLimit = 30 * time.Second
+	// mostTopics is how many topics are sampled. Further ones usually have the same causes.
+	mostTopics = 16
+	// mostNames is how many other target topics are tried for one source topic.
+	mostNames = 3
+)
+
+// A Finder describes a comparison whose differences are to be explained.
+type Finder struct {
+	// Source and Target are the client options of each cluster.
+	Source, Target []kgo.Opt
+	// Isolation is the level with which the source was compared.
+	Isolation offsetmap.Isolation
+	// What the comparison has ignored is not a cause.
+	Ignore                            proof.Ignore
+	IgnoreTimestamps, IgnorePartition bool
+	// Planned says that the target topics and the start of the copy are known, so that neither can
+	// be a cause. The copy of a record without a timestamp may then have one.
+	Planned bool
+	// Compacted holds the source topics whose records compaction may remove on either cluster.
+	Compacted map[string]bool
+	// BytesPerSecond limits the reads from both clusters together. By default, there is no limit.
+	BytesPerSecond int64
+}
+
+// Find returns the causes for the partitions that are not proven, by topic. The argument lists
+// every partition of the comparison. One that was not compared needs only Source, Target, Next
+// and End. What cannot be read within 30 seconds has no cause.
+func (f Finder) Find(ctx context.Context, partitions []proof.PartitionReport) []Cause {
+	ctx, cancel := context.WithTimeout(ctx, timeLimit)
+	defer cancel()
+	r, err := newReader(f)
+	if err != nil {
+		return nil
+	}
+	defer r.close()
+	s := search{Finder: f, reader: r}
+	byTopic := map[string][]proof.PartitionReport{}
+	for _, p := range partitions {
+		byTopic[p.Source.Topic] = append(byTopic[p.Source.Topic], p)
+	}
+	var causes []Cause
+	var studies []*study
+	for _, topic := range slices.Sorted(maps.Keys(byTopic)) {
+		switch all := byTopic[topic]; {
+		case !slices.ContainsFunc(all, isSuspect):
+		case len(studies) < mostTopics:
+			t := s.study(ctx, all)
+			studies, causes = append(studies, t), append(causes, t.causes...)
+		default:
+			causes = append(causes, s.renamedAlike(causes, all[0])...)
+		}
+	}
+	since := s.commonStart(ctx, studies, partitions)
+	for i, c := range causes {
+		if c.Kind == LateStart || c.Kind == ShorterRetention {
+			causes[i].Since = since
+		}
+	}
+	return causes
+}
+
+// isSuspect reports whether records may explain a partition's outcome. They do not explain a failed read.
+func isSuspect(p proof.PartitionReport) bool {
+	return !slices.Contains([]proof.PartitionOutcome{proof.PartitionProven, proof.PartitionNothingToCopy, proof.PartitionUnread, proof.PartitionWaiting}, p.Outcome)
+}
+
+// search is one call of Find.
+type search struct {
+	Finder
+	*reader
+	// targets lists the target's topics, once a copy has been looked for under another name.
+	targets *kafkaread.Cluster
+}
+
+// study explains one topic. If its target has no copy at all, it tries the topics with similar names.
+func (s *search) study(ctx context.Context, partitions []proof.PartitionReport) *study {
+	t := s.newStudy(ctx, partitions, partitions[0].Target.Topic)
+	if len(t.pairs) > 0 || s.Planned || slices.ContainsFunc(partitions, func(p proof.PartitionReport) bool { return p.Counts.Copied > 0 }) {
+		t.explain()
+		return t
+	}
+	var uncompared []proof.PartitionReport
+	for _, p := range partitions {
+		uncompared = append(uncompared, proof.PartitionReport{Source: p.Source, Next: p.Next, End: p.End})
+	}
+	for _, name := range s.similarNames(ctx, t) {
+		if other := s.newStudy(ctx, uncompared, name); len(other.pairs) > 0 {
+			other.causes = []Cause{{Kind: OtherTopic, Topic: t.source.topic, TargetTopic: name}}
+			other.explain()
+			return other
+		}
+	}
+	return t
+}
+
+// similarNames returns the other target topics whose name is the source topic's, with or without a prefix.
+func (s *search) similarNames(ctx context.Context, t *study) (names []string) {
+	if s.targets == nil {
+		listed, _ := kafkaread.Topics(ctx, kadm.NewClient(s.targetClient)) // a failed listing has no topics
+		s.targets = &listed
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.targets.Topics)) {
+		prefix, similar := strings.CutSuffix(name, t.source.topic)
+		if prefix == "" {
+			similar = similar && s.targets.ClusterID != t.source.clusterID
+		} else {
+			similar = similar && strings.ContainsAny(prefix[len(prefix)-1:], "._-")
+		}
+		if similar && name != t.target.topic {
+			names = append(names, name)
+		}
+	}
+	return names[:min(len(names), mostNames)]
+}
+
+// renamedAlike gives a topic that is not sampled, and whose target does not exist, the prefix that
+// the sampled ones have.
+func (s *search) renamedAlike(found []Cause, p proof.PartitionReport) []Cause {
+	i := slices.IndexFunc(found, func(c Cause) bool { return c.Kind == OtherTopic })
+	if i < 0 {
+		return nil
+	}
+	name := strings.TrimSuffix(found[i].TargetTopic, found[i].Topic) + p.Source.Topic
+	if len(s.targets.Topics[p.Target.Topic].Partitions) > 0 || len(s.targets.Topics[name].Partitions) == 0 {
+		return nil
+	}
+	return []Cause{{Kind: OtherTopic, Topic: p.Source.Topic, TargetTopic: name}}
+}
+
+// offsetOf returns -1 for none.
+func offsetOf(o offsetmap.NextOffset) int64 {
+	v, _ := o.Value()
+	return v
+}

@@ -1,0 +1,210 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/flinkmm2/flinkmm2/compare"
+	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/program"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// verdictError is the verdict of a comparison, with a hint that fits its report. The hint may be empty.
+type verdictError struct {
+	error
+	hint string
+}
+
+func (e verdictError) Unwrap() error { return e.error }
+
+// withHint adds the next step that the report shows, if it shows one, to a verdict.
+func (f *compareFlags) withHint(verdict error, r *compare.Report, o compare.Options) error {
+	accepting, acceptable := r.Accepting(o)
+	switch {
+	case !errors.Is(verdict, compare.ErrFailed) && !errors.Is(verdict, compare.ErrNotProven):
+		return verdict
+	case acceptable:
+		return verdictError{verdict, f.acceptingHint(o, accepting)}
+	case r.Outcome == compare.NotProven && !o.LatestValues && slices.ContainsFunc(r.Partitions, lostToCompaction):
+		return verdictError{verdict, "if the target is meant to keep only the latest value of each key, add --latest-values; otherwise give it the source's cleanup.policy, and copy the topic again"}
+	case r.Outcome == compare.Empty && o.Since.IsZero():
+		return verdictError{verdict, "check --source and the topics"}
+	case r.Outcome == compare.Empty:
+		return verdictError{verdict, "check --source and the topics, or give an earlier --since"}
+	case r.Missing > 0 && f.export == "":
+		return verdictError{verdict, "--export-missing FILE saves the missing records"}
+	case r.Outcome == compare.Failed:
+		return verdictError{verdict, ""}
+	case errors.Is(verdict, errTimeLimit):
+		return verdictError{verdict, "run the same command with a longer time limit"}
+	case r.Lags():
+		return verdictError{verdict, "if the copy lags, run the same command with a longer --wait"}
+	}
+	return verdict
+}
+
+// lostToCompaction reports whether a compacted target lacks records of a source that is not compacted.
+func lostToCompaction(p compare.Partition) bool {
+	return p.Unprovable > 0 && p.Ignored&compare.IgnoreKey == 0 && slices.Contains(p.Limits, compare.Limit{Kind: compare.LimitCompactedTarget})
+}
+
+// errTimeLimit reports that --within or --for has ended a comparison.
+var errTimeLimit = errors.New("the time limit")
+
+// givenFlags holds the values of the flags that the user gave, by name.
+type givenFlags map[string][]string
+
+// flagsGiven must be called before a reference to a password is resolved.
+func flagsGiven(flags *pflag.FlagSet) givenFlags {
+	given := givenFlags{}
+	flags.Visit(func(f *pflag.Flag) {
+		if list, ok := f.Value.(pflag.SliceValue); ok {
+			given[f.Name] = slices.Clone(list.GetSlice())
+		} else {
+			given[f.Name] = []string{f.Value.String()}
+		}
+	})
+	return given
+}
+
+// acceptingHint returns the user's command, changed from the options o to the options next.
+func (f *compareFlags) acceptingHint(o, next compare.Options) string {
+	flags := maps.Clone(f.given)
+	delete(flags, "resume") // the checkpoint is bound to the earlier options
+	flags["ignore"] = strings.FieldsFunc(next.Ignore.String(), func(r rune) bool { return r == ',' })
+	for _, name := range next.IgnoredHeaders {
+		flags["ignore"] = append(flags["ignore"], headerPrefix+name)
+	}
+	if next.EqualJSON {
+		flags["equal-json"] = []string{"true"}
+	}
+	if next.ReadUncommitted != o.ReadUncommitted {
+		flags["isolation"] = []string{string(offsetmap.ReadCommitted)}
+		if next.ReadUncommitted {
+			flags["isolation"] = []string{string(offsetmap.ReadUncommitted)}
+		}
+	}
+	if !next.Since.Equal(o.Since) {
+		flags["since"] = []string{next.Since.UTC().Format(time.RFC3339Nano)}
+	}
+	if !maps.Equal(next.Topics, o.Topics) {
+		f.nameTargets(flags, o.Topics, next.Topics)
+	}
+	condition := "if the copy is meant to differ like this"
+	var variables []string
+	if flags["connect"], variables = config.WithoutPasswords(flags["connect"]); len(variables) > 0 {
+		condition += ", export the password as " + strings.Join(variables, " and ") + ", and"
+	} else {
+		condition += ","
+	}
+	return condition + " run: " + program.Name + " compare " + flags.commandLine(f.flags)
+}
+
+// nameTargets changes the flags that name the target topics. It prefers one prefix to a list.
+func (f *compareFlags) nameTargets(flags givenFlags, before, after map[string]string) {
+	named, _ := f.namedTopics() // they have been validated
+	var prefixes []string
+	for source, target := range after {
+		if target != before[source] {
+			named[source] = target
+		}
+		prefix, found := strings.CutSuffix(target, source)
+		if !found {
+			prefix = "/" + source
+		}
+		prefixes = append(prefixes, prefix)
+	}
+	prefixes = slices.Compact(slices.Sorted(slices.Values(prefixes)))
+	if f.connector == "" && len(prefixes) == 1 && !strings.HasPrefix(prefixes[0], "/") && !strings.Contains(strings.Join(f.topics, ""), "=") {
+		flags["target-prefix"] = slices.DeleteFunc(prefixes, func(p string) bool { return p == "" })
+		return
+	}
+	if f.pattern == "" { // with a connector, --topic replaces its selection
+		for source := range after {
+			if _, listed := named[source]; !listed {
+				named[source] = ""
+			}
+		}
+	}
+	flags["topic"] = nil
+	for _, source := range slices.Sorted(maps.Keys(named)) {
+		flags["topic"] = append(flags["topic"], strings.TrimSuffix(source+"="+named[source], "="))
+	}
+}
+
+// commandLine writes the flags for a shell: first the clusters and the topics, then the others by name.
+func (g givenFlags) commandLine(defined *pflag.FlagSet) string {
+	first := []string{"connect", "connector", "source", "source-properties", "target", "target-properties", "topic", "topic-pattern", "target-prefix"}
+	others := slices.DeleteFunc(slices.Sorted(maps.Keys(g)), func(name string) bool { return slices.Contains(first, name) })
+	var words []string
+	for _, name := range append(first, others...) {
+		values, flag := g[name], defined.Lookup(name)
+		switch {
+		case len(values) == 0:
+		case flag.NoOptDefVal == "":
+			if flag.Value.Type() == "stringSlice" {
+				values = []string{commaSeparated(values)}
+			}
+			words = append(words, "--"+name, escape.Argument(values[0]))
+		case values[0] == flag.NoOptDefVal:
+			words = append(words, "--"+name)
+		default:
+			words = append(words, "--"+name+"="+escape.Argument(values[0]))
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// commaSeparated writes a list as a line of CSV, which is how a flag reads it.
+func commaSeparated(values []string) string {
+	values = slices.Clone(values)
+	for i, v := range values {
+		if strings.ContainsAny(v, ",\"\r\n") {
+			values[i] = `"` + strings.ReplaceAll(v, `"`, `""`) + `"`
+		}
+	}
+	return strings.Join(values, ",")
+}
+
+// compareHint returns the next step after an error. It does not repeat the command as it was typed,
+// which may hold a password.
+func compareHint(err error) string {
+	_, unreached := errors.AsType[*compare.ClusterError](err)
+	verdict, hinted := errors.AsType[verdictError](err)
+	switch {
+	case hinted:
+		return verdict.hint
+	case errors.Is(err, errInterrupted):
+		return "run the same command again; with --resume FILE, a run continues where the last one stopped"
+	case unauthorized(err):
+		return "grant the Read, Describe and DescribeConfigs ACLs on the topics of both clusters, then run the same command again"
+	case errors.Is(err, compare.ErrNoTopic):
+		return "check the topic's name; if the copy has another name, use --topic SOURCE=TARGET or --target-prefix"
+	case errors.Is(err, compare.ErrNoPartition):
+		return "add the partition to the target topic, and run the same command when its records are copied"
+	case errors.Is(err, compare.ErrNotProven) && errors.Is(err, context.DeadlineExceeded):
+		return "check that both clusters answer, then run the same command again"
+	case errors.Is(err, compare.ErrNotProven):
+		return "" // the report gives the reason for each partition
+	case accessHint("compare", err) != "":
+		return accessHint("compare", err)
+	case errors.Is(err, connectrest.ErrUnreachable):
+		return "check --connect and the network, then run the same command again"
+	case unreached:
+		return "check the brokers' addresses (--source, --target), and their TLS and SASL settings (--source-properties, --target-properties)"
+	case errors.Is(err, fs.ErrPermission), errors.Is(err, fs.ErrNotExist):
+		return "check that the file's directory exists and is writable, then run the same command again"
+	default:
+		return "fix the cause, then run the same command again"
+	}
+}

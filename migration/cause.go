@@ -1,0 +1,23 @@
+package migration
+
+import (
+	"context"
+	"slices"
+
+	"github.com/flinkmm2/flinkmm2/internal/cause"
+	"github.com/flinkmm2/flinkmm2/internal/proof"
+)
+
+// findCauses describes what the faults of a report have in common. It reads nothing for a copy that
+// only lags.
+func (w *watcher) findCauses(ctx context.Context, r proof.Report) []string {
+	differs := func(p proof.PartitionReport) bool {
+		c := p.Counts
+		return c.Faults() > 0 || p.Outcome == proof.PartitionWithoutRecords || c.Pending > 0 && c.Foreign+c.Older+c.Undecided > 0
+	}
+	if !slices.ContainsFunc(r.Partitions, differs) {
+		return nil
+	}
+	f := cause.Finder{Source: w.m.cfg.Source.Options, Target: w.m.cfg.Target.Options, Isolation: w.plan.Body.Isolation, Planned: true, BytesPerSecond: w.bytesPerSecond}
+	return cause.Describe(f.Find(ctx, r.Partitions))
+}
