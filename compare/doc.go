@@ -29,4 +29,14 @@
 // Records that are equal in every compared part cannot be told apart. With [IgnoreTimestamp],
 // a duplicate, or the copy of an expired record, can therefore stand in for a later record
 // that equals it.
+//
+// # Why a copy differs
+//
+// If the result is not proven, [Report.Causes] says what a sample of the records has in common,
+// such as another partitioner or an added header. [Report.Accepting] returns the options that
+// accept those causes, except for those that are damage:
+//
+//	if next, ok := report.Accepting(options); ok {
+//		report, err = compare.Run(ctx, next)
+//	}
 package compare
