@@ -159,6 +159,17 @@ func (r *round) findCauses(ctx context.Context) {
 		}
 	}
 	r.report.Causes = r.finder().Find(ctx, partitions)
+
+	// Copies that differ from their originals look like the records of another producer.
+	differs := map[string]bool{}
+	for _, c := range r.report.Causes {
+		differs[c.Topic] = differs[c.Topic] || c.AffectsEveryRecord() && c.Kind != CauseOtherTopic
+	}
+	for i := range r.report.Partitions {
+		if p := &r.report.Partitions[i]; differs[p.Topic] && p.Outcome != Proven {
+			p.Limits = slices.DeleteFunc(p.Limits, func(l Limit) bool { return l.Kind == LimitOtherWriter || l.Kind == LimitUnmatched })
+		}
+	}
 }
 
 // futile returns a function that reports whether the copies of some partitions differ so plainly

@@ -8,6 +8,7 @@ import (
 	"hash/crc32"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -91,6 +92,8 @@ func expectCauses(t *testing.T, o compare.Options, want string) (r *compare.Repo
 func TestCauses(t *testing.T) {
 	t.Parallel()
 	const refused compare.Outcome = ""
+	var cases sync.WaitGroup // they mostly wait, so all of them run at once
+	defer cases.Wait()
 	for _, tt := range []struct {
 		name             string
 		records          int // 120 by default, in three partitions
@@ -140,8 +143,7 @@ func TestCauses(t *testing.T) {
 		{name: "a loss among equal values", source: each(func(_ int, r *kgo.Record) { r.Value = []byte("ping") }), copiers: []copier{without(30, 60)}, then: refused},
 		{name: "lag", copiers: []copier{without(60, 120)}, then: refused},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
-			t.Parallel()
+		test := func(t *testing.T) {
 			log := spread(asJSON(orders(0, max(tt.records, 120)), `{"secret": %d}`), 3)
 			if tt.source != nil {
 				log = tt.source(log)
@@ -157,10 +159,14 @@ func TestCauses(t *testing.T) {
 			if acceptable != (tt.then != refused) || r.Lags() != (tt.name == "lag") {
 				t.Fatalf("acceptable is %t and Lags is %t: %+v", acceptable, r.Lags(), r)
 			}
+			if limits := fmt.Sprint(r.Limits()); strings.Contains(tt.causes, "other-partitioner") && strings.Contains(limits, "another producer") {
+				t.Errorf("the copies are called another producer's records: %s", limits)
+			}
 			if acceptable {
 				run(t, next, tt.then)
 			}
-		})
+		}
+		cases.Go(func() { t.Run(tt.name, test) })
 	}
 }
 
@@ -264,5 +270,13 @@ func TestACopyThatPlainlyDiffersIsNotAwaited(t *testing.T) {
 				t.Errorf("the report is %+v and the error is %v, want causes", r, err)
 			}
 		})
+	}
+}
+
+func TestAnOptionForOneTopicDoesNotHideTheDamageOfAnother(t *testing.T) {
+	t.Parallel()
+	r := compare.Report{Causes: []compare.Cause{{Kind: compare.CauseDroppedHeaders, Topic: "a"}, {Kind: compare.CauseBase64Headers, Topic: "b"}}}
+	if next, ok := r.Accepting(compare.Options{}); ok || next.Ignore != 0 {
+		t.Errorf("the options %+v accept damaged headers", next)
 	}
 }

@@ -59,13 +59,13 @@ func (f Finder) Find(ctx context.Context, partitions []proof.PartitionReport) []
 		byTopic[p.Source.Topic] = append(byTopic[p.Source.Topic], p)
 	}
 	var causes []Cause
-	var studies []*study
+	studies := map[string]*study{}
 	for _, topic := range slices.Sorted(maps.Keys(byTopic)) {
 		switch all := byTopic[topic]; {
 		case !slices.ContainsFunc(all, isSuspect):
 		case len(studies) < mostTopics:
-			t := s.study(ctx, all)
-			studies, causes = append(studies, t), append(causes, t.causes...)
+			studies[topic] = s.study(ctx, all)
+			causes = append(causes, studies[topic].causes...)
 		default:
 			causes = append(causes, s.renamedAlike(causes, all[0])...)
 		}

@@ -139,6 +139,7 @@ type sample struct {
 	clusterID, topic string
 	// withAborted also reads the records of aborted transactions.
 	withAborted bool
+	compacted   bool
 	logs        peek.Topic
 	// partitions are those that are sampled. Their records before the offset in from are not.
 	partitions []int32
@@ -240,6 +241,7 @@ func (s *sample) readRange(ctx context.Context, from position) (records []*recor
 		return nil, false
 	}
 	committed := s.logs.Log(from.partition)
+	committed.Compacted = s.compacted
 	log, to := committed, min(from.offset+rangeOffsets, committed.End)
 	if s.withAborted {
 		log = committed.Uncommitted()

@@ -2,6 +2,7 @@ package cause
 
 import (
 	"context"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -65,7 +66,7 @@ func (t *study) firstCopied(p proof.PartitionReport) (offset int64, late bool) {
 		}
 	}
 	begins := head != nil && first.to.offset < head.offset+rangeOffsets && slices.ContainsFunc(t.pairs, func(one pair) bool { return one.to == head })
-	return first.from.offset, lacking && begins && (lacksBefore(first.from.offset) || !t.trustsComparison() && !t.Compacted[t.source.topic])
+	return first.from.offset, lacking && begins && (lacksBefore(first.from.offset) || !t.trustsComparison() && !t.source.compacted)
 }
 
 // mostAttempts bounds the search for a time that no record without a copy has reached.
@@ -73,8 +74,8 @@ const mostAttempts = 8
 
 // commonStart returns one time from which all late copies are complete. It returns the zero time if
 // a comparison from then on would have no record, or would leave out a fault that is not a late start.
-func (s *search) commonStart(ctx context.Context, studies []*study, all []proof.PartitionReport) time.Time {
-	late := slices.DeleteFunc(slices.Clone(studies), func(t *study) bool { return len(t.firsts) == 0 })
+func (s *search) commonStart(ctx context.Context, studies map[string]*study, all []proof.PartitionReport) time.Time {
+	late := slices.DeleteFunc(slices.Collect(maps.Values(studies)), func(t *study) bool { return len(t.firsts) == 0 })
 	if len(late) == 0 {
 		return time.Time{}
 	}
@@ -105,7 +106,9 @@ func (s *search) commonStart(ctx context.Context, studies []*study, all []proof.
 		if again {
 			continue
 		}
-		if !left || slices.ContainsFunc(studies, func(t *study) bool { return t.hasDamageBefore(starts) }) {
+		if !left || slices.ContainsFunc(all, func(p proof.PartitionReport) bool {
+			return hasDamageBefore(studies[p.Source.Topic], p, starts[p.Source])
+		}) {
 			break
 		}
 		return time.UnixMilli(since).UTC()
@@ -156,19 +159,22 @@ func (t *study) readUncopied(ctx context.Context, starts map[offsetmap.TopicPart
 	return len(ranges) > 0
 }
 
-// hasDamageBefore reports whether a comparison from starts would leave out a fault that comes after
-// the first copy of its partition.
-func (t *study) hasDamageBefore(starts map[offsetmap.TopicPartition]int64) bool {
-	return slices.ContainsFunc(t.partitions, func(p proof.PartitionReport) bool {
-		first, start := t.firsts[p.Source.Partition], starts[p.Source]
-		if !t.trustsComparison() {
-			return t.lacksBetween(p.Source.Partition, first, start)
-		}
-		return slices.ContainsFunc(p.Missing, func(run proof.OffsetRun) bool { return max(run.From, first) < min(run.To, start) }) ||
-			slices.ContainsFunc(p.Examples, func(e proof.Example) bool {
-				return (e.Fault == proof.Altered || e.Fault == proof.OutOfOrder) && offsetOf(e.Source) < start
-			})
-	})
+// hasDamageBefore reports whether a comparison from the offset start would leave out a fault that
+// comes after the first copy of a partition. The study is nil for a topic that was not sampled.
+func hasDamageBefore(t *study, p proof.PartitionReport, start int64) bool {
+	var first int64
+	switch {
+	case t != nil && !t.trustsComparison():
+		return t.lacksBetween(p.Source.Partition, t.firsts[p.Source.Partition], start)
+	case t != nil:
+		first = t.firsts[p.Source.Partition]
+	case len(p.Missing) > 0 && p.Missing[0].From == offsetOf(p.Next):
+		first = max(p.Missing[0].To, offsetOf(p.First.Source))
+	}
+	return slices.ContainsFunc(p.Missing, func(run proof.OffsetRun) bool { return max(run.From, first) < min(run.To, start) }) ||
+		slices.ContainsFunc(p.Examples, func(e proof.Example) bool {
+			return (e.Fault == proof.Altered || e.Fault == proof.OutOfOrder) && offsetOf(e.Source) < start
+		})
 }
 
 // lacksBetween reports whether the sample shows a gap in the copy of the offsets from..to-1.

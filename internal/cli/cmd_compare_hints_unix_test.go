@@ -103,7 +103,7 @@ func TestTheCommandOfACauseProvesTheCopy(t *testing.T) {
 func TestTheCommandOfACauseHasNoPasswordAndKeepsAConnectorsTopics(t *testing.T) {
 	t.Parallel()
 	f := compareFlags{flags: pflag.NewFlagSet("compare", pflag.ContinueOnError)}
-	f.flags.StringSlice("connect", nil, "")
+	f.flags.StringSliceVar(&f.connect.URLs, "connect", nil, "")
 	f.flags.StringSlice("topic", nil, "")
 	f.flags.StringVar(&f.connector, "connector", "", "")
 	if err := f.flags.Parse([]string{"--connect", "https://me:hunter2@connect:8083", "--connector", "my mirror"}); err != nil {
