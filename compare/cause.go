@@ -195,12 +195,9 @@ func (p *Partition) uncompared() proof.PartitionReport {
 }
 
 func (r *round) finder() cause.Finder {
-	f := cause.Finder{
-		Source: r.Source, Target: r.Target, Isolation: r.source.engine.Isolation, Ignore: r.ignored(), BytesPerSecond: r.BytesPerSecond,
-		IgnoreTimestamps: r.Ignore&IgnoreTimestamp != 0, IgnorePartition: r.Ignore&IgnorePartition != 0, Compacted: map[string]bool{},
+	return cause.Finder{
+		Source: r.Source, Target: r.Target, SourceTopics: r.source.engine.Topics, TargetTopics: r.target.engine.Topics,
+		Isolation: r.source.engine.Isolation, BytesPerSecond: r.BytesPerSecond,
+		Ignore: r.ignored(), IgnoreTimestamps: r.Ignore&IgnoreTimestamp != 0, IgnorePartition: r.Ignore&IgnorePartition != 0,
 	}
-	for source, target := range r.Topics {
-		f.Compacted[source] = r.source.engine.Topics[source].Compacted || r.target.engine.Topics[target].Compacted
-	}
-	return f
 }

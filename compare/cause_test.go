@@ -193,6 +193,11 @@ func TestAGapAtSinceIsNoLateStart(t *testing.T) {
 	expectCauses(t, o, "")
 }
 
+func TestRecordsThatOnlyTheTargetHasCompactedAreNoLateStart(t *testing.T) {
+	t.Parallel()
+	expectCauses(t, options(start(t, 1).write(orders(0, 200)), start(t, 1, "cleanup.policy=compact").write(orders(193, 200))), "")
+}
+
 // writeTo creates another topic with one partition.
 func (c *cluster) writeTo(topic string, log []kgo.Record) {
 	c.t.Helper()

@@ -36,8 +36,8 @@ type Finder struct {
 	// Planned says that the target topics and the start of the copy are known, so that neither can
 	// be a cause. The copy of a record without a timestamp may then have one.
 	Planned bool
-	// Compacted holds the source topics whose records compaction may remove on either cluster.
-	Compacted map[string]bool
+	// SourceTopics and TargetTopics hold the settings that are known, by topic.
+	SourceTopics, TargetTopics map[string]proof.Topic
 	// BytesPerSecond limits the reads from both clusters together. By default, there is no limit.
 	BytesPerSecond int64
 }

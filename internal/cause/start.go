@@ -14,6 +14,9 @@ import (
 
 // explainStart notes whether the target begins with the copy of a record that is not the source's first.
 func (t *study) explainStart() {
+	if t.target.compacted && !t.source.compacted {
+		return // the cleaner may have removed the first copies, which is a loss
+	}
 	t.firsts = map[int32]int64{}
 	start := Cause{Kind: LateStart, Topic: t.source.topic, TargetTopic: t.target.topic}
 	for _, p := range slices.Backward(t.partitions) {

@@ -39,7 +39,7 @@ func (s *search) newStudy(ctx context.Context, partitions []proof.PartitionRepor
 		return t
 	}
 	t.source.withAborted = true
-	t.source.compacted, t.target.compacted = t.Compacted[t.source.topic], t.Compacted[t.source.topic]
+	t.source.compacted, t.target.compacted = t.SourceTopics[t.source.topic].Compacted, t.TargetTopics[target].Compacted
 	inSource, inTarget := t.choose()
 	sourceRanges, targetRanges := t.source.ends(), t.target.ends()
 	for _, p := range inSource {
