@@ -50,6 +50,7 @@ func AppendHeaders(b []byte, headers []kgo.RecordHeader) []byte {
 type Piece struct {
 	Records  []Record
 	Markers  int64 // transaction markers in the range
+	Aborted  int64 // records of aborted transactions in the range
 	Next     int64 // the offset after the range
 	LogStart int64
 	// Last says that the log had nothing readable after the range when the broker answered.
@@ -235,7 +236,7 @@ func (d *decoder) decode(a *answer, at *position, more func(next int64) bool, ta
 
 func (d *decoder) flush() {
 	d.stopped = d.stopped || !d.take(&d.piece)
-	d.piece.Records, d.piece.Markers = d.piece.Records[:0], 0
+	d.piece.Records, d.piece.Markers, d.piece.Aborted = d.piece.Records[:0], 0, 0
 }
 
 // messages reads a message of the formats before Kafka 0.11, which may wrap several others.
@@ -359,6 +360,8 @@ func (d *decoder) records(a *answer, header, in []byte) error {
 			if offset >= p.Next {
 				p.Markers++
 			}
+		} else if p.kind == abortedRecord && offset >= p.Next {
+			p.Aborted++
 		}
 		if passed && offset >= p.Next {
 			millis := firstTime + timeDelta

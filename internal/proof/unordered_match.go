@@ -55,6 +55,7 @@ func (o *occurrences) add(e entry) {
 // match is everything known about one digest or key of a group. Its size does not depend on
 // the number of entries.
 type match struct {
+	matchID
 	source, target occurrences
 	first          int64 // the offset of the first source entry
 	required       int64 // source entries below the end
@@ -75,6 +76,31 @@ type matchID struct {
 	key   uint64
 }
 
+// matchTable holds the matches of one bucket. A map is several times as fast with a plain
+// integer as its key, so a match whose hash is taken uses the next one.
+type matchTable struct {
+	index   map[uint64]int
+	matches []match
+}
+
+// find returns the match of an entry, which is valid until the next call.
+func (t *matchTable) find(g *groupState, e entry) *match {
+	id := matchID{group: g, key: e.key}
+	if e.key == null {
+		id.sum = e.sum
+	}
+	for hash := e.hash() + uint64(g.logs[sourceSide][0].index)<<32; ; hash++ {
+		i, known := t.index[hash]
+		if !known {
+			i = len(t.matches)
+			t.index[hash], t.matches = i, append(t.matches, match{matchID: id})
+		}
+		if t.matches[i].matchID == id {
+			return &t.matches[i]
+		}
+	}
+}
+
 // matching is one pass over the entries of the undecided groups.
 type matching struct {
 	*unordered
@@ -90,38 +116,27 @@ func (u *unordered) compare(ctx context.Context, final bool) error {
 		g.sourceIsRead = !g.any(sourceSide, (*logState).isOpen)
 		g.settled = (final || g.keepsOrder()) && g.isRead() && !g.any(targetSide, (*logState).hidden)
 	}
-	index := map[matchID]int{}
-	var matches []match
+	table := matchTable{index: map[uint64]int{}}
 	err := u.entries.eachBucket(func(scan entryScan) error {
-		clear(index)
-		matches = matches[:0]
+		clear(table.index)
+		table.matches = table.matches[:0]
 		for _, step := range []func(*match, entry){m.collect, m.classify} {
 			err := scan(func(e entry) {
-				id := matchID{group: u.logs[e.log].group, key: e.key}
-				if id.group.decided {
-					return
+				if g := u.logs[e.log].group; !g.decided {
+					step(table.find(g, e), e)
 				}
-				if e.key == null {
-					id.sum = e.sum
-				}
-				i, known := index[id]
-				if !known {
-					i = len(matches)
-					index[id], matches = i, append(matches, match{})
-				}
-				step(&matches[i], e)
 			})
 			if err != nil {
 				return err
 			}
 		}
-		for id, i := range index {
-			switch x := &matches[i]; {
-			case x.source.n == 0 && !id.group.sourceIsRead: // the original may still be found
-			case id.key == null:
+		for i := range table.matches {
+			switch x := &table.matches[i]; {
+			case x.source.n == 0 && !x.group.sourceIsRead: // the original may still be found
+			case x.key == null:
 				m.concludeDigest(x)
 			default:
-				m.concludeKey(x, id.group)
+				m.concludeKey(x, x.group)
 			}
 		}
 		return ctx.Err()
@@ -383,10 +398,10 @@ func (m matching) name(f *findings, e Example) {
 
 // keepLowest inserts v into a sorted list of at most n elements.
 func keepLowest[T any](list []T, v T, n int, compare func(a, b T) int) []T {
-	i, _ := slices.BinarySearchFunc(list, v, compare)
-	if i >= n {
+	if n == 0 || len(list) == n && compare(v, list[n-1]) >= 0 {
 		return list
 	}
+	i, _ := slices.BinarySearchFunc(list, v, compare)
 	return slices.Insert(list[:min(len(list), n-1)], i, v)
 }
 

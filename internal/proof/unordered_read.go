@@ -190,13 +190,13 @@ func (u *unordered) taker() func(int, *kafkaread.Piece) {
 		if !u.isCurrent(id) {
 			return
 		}
-		if u.take(l, fetched{prints: prints, next: piece.Next, markers: piece.Markers}); l.at >= l.readable || u.unstored != nil {
+		if u.take(l, fetched{prints: prints, next: piece.Next, markers: piece.Markers + piece.Aborted}); l.at >= l.readable || u.unstored != nil {
 			u.stopReading(l)
 		}
 	}
 }
 
-// take stores what was fetched, up to the end of the round.
+// take stores what was fetched, up to the end of the round. Aborted records count as markers.
 func (u *unordered) take(l *logState, f fetched) {
 	from, to := l.at, min(f.next, l.readable)
 	if to <= from {

@@ -6,9 +6,11 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // The leader drops every fetch until the comparison has reported progress several times, which
@@ -54,6 +56,26 @@ func TestUnorderedSurvivesALostLeader(t *testing.T) {
 		if r, err := RunUnordered(t.Context(), o, groups); err != nil || r.Outcome != Proven || !recovered.Load() {
 			t.Errorf("%s: error %v, want proven after the election: %+v", w, err, r)
 		}
+	}
+}
+
+// Aborted records leave gaps in the offsets, as compaction does, but excuse nothing.
+func TestUnorderedTellsAbortedRecordsFromCompactedOnes(t *testing.T) {
+	t.Parallel()
+	c := startClusters(t)
+	const topic = "prices"
+	for b, text := range map[*brokers]string{c.source: "a=1 b=1 c=1", c.target: "a=1 c=1"} {
+		b.create(t, topic, 1, compactedTopic)
+		aborted, _ := keyValues(topic, "x=1 y=1")
+		b.transact(t, kgo.TryAbort, aborted...)
+		committed, _ := keyValues(topic, text)
+		b.write(t, committed...)
+	}
+	o := c.proof()
+	o.Quiet, o.Source.Isolation, o.Target.Isolation = time.Second, offsetmap.ReadCommitted, offsetmap.ReadCommitted
+	r, err := RunUnordered(t.Context(), o, []Group{{spansOf(topic, 6), spansOf(topic, 0), true}})
+	if err != nil || r.Total.Missing != 1 || r.Partitions[0].Compacted {
+		t.Errorf("error %v, want one missing key, and no compaction: %+v", err, r)
 	}
 }
 
