@@ -90,3 +90,28 @@ func TestRunNamesTheClusterThatDoesNotAnswer(t *testing.T) {
 		}
 	})
 }
+
+func TestRunDoesNotFinishAMeasurementThatItNoLongerNeeds(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		source, target := startInBubble(t, 1).write(orders(0, 10)), startInBubble(t, 1).write(orders(0, 10))
+		began, measured := time.Now(), false
+		answersAt := map[kmsg.Key]time.Time{kmsg.Fetch: began.Add(2 * time.Second), kmsg.ListOffsets: began.Add(9 * time.Second)}
+		for key, at := range answersAt {
+			target.broker.ControlKey(int16(key), func(kmsg.Request) (kmsg.Response, error, bool) {
+				target.broker.KeepControl()
+				if measures := key == kmsg.ListOffsets && time.Now().After(began); measures || key == kmsg.Fetch {
+					measured = measured || measures
+					target.broker.SleepControl(func() { time.Sleep(time.Until(at)) })
+				}
+				return nil, nil, false
+			})
+		}
+		run(t, options(source, target), compare.Proven)
+		ended := time.Now()
+		time.Sleep(time.Minute) // lets the broker answer
+		if !measured || !ended.Before(answersAt[kmsg.ListOffsets]) {
+			t.Errorf("measured %t, and ended after %s; want it to end during the measurement", measured, ended.Sub(began))
+		}
+	})
+}

@@ -206,9 +206,25 @@ func (r *runner) watch(ctx context.Context) error {
 // decision uses stale values.
 func (r *runner) measure(ctx context.Context) {
 	r.ranges = [2]map[offsetmap.TopicPartition]offsetmap.Range{}
-	if r.lagIsDue() || slices.ContainsFunc(r.parts, (*partition).needsEndOffsets) {
-		r.measureAll(ctx)
+	if !r.lagIsDue() && !slices.ContainsFunc(r.parts, (*partition).needsEndOffsets) {
+		return
 	}
+	// A measurement takes eight round trips, and the readers may decide the last partition meanwhile.
+	ctx, stop := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	defer stop()
+	if r.undecided.Load() > 0 {
+		wg.Go(func() {
+			select {
+			case <-r.finished:
+				stop()
+			case <-ctx.Done():
+			}
+		})
+	}
+	r.measureAll(ctx)
+	r.measuredAtEnd = r.measuredAtEnd && ctx.Err() == nil
 }
 
 func (r *runner) measureAll(ctx context.Context) {
