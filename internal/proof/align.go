@@ -186,7 +186,7 @@ func (a aligner) longest(ctx context.Context, s *sample, from, to, most int64) (
 		if run.length > best.length || s.isWhole(run) && before <= most {
 			best = run
 		}
-		return s.isWhole(best) && before >= most
+		return s.isWhole(best) && before > most
 	})
 	return best, err
 }

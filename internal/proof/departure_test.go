@@ -25,17 +25,21 @@ func TestACopierThatWasRewoundOverAGapIsProven(t *testing.T) {
 	for name, window := range map[string]int{"the smallest window": 1, "the default window": 0} {
 		o := c.proof(c.from(topic, 0, 0, n, 0))
 		o.Window = window
-		t.Run(name, func(t *testing.T) { check(t, mustRun(t, o)) })
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			check(t, mustRun(t, o))
+		})
 		t.Run(name+", in rounds", func(t *testing.T) {
-			decided := errors.New("decided")
-			o.Every, o.Round = 20*time.Millisecond, func(r Report) error {
+			t.Parallel()
+			inRounds, decided := o, errors.New("decided")
+			inRounds.Every, inRounds.Round = 20*time.Millisecond, func(r Report) error {
 				if r.Outcome != Proven && r.Outcome != Failed {
 					return nil
 				}
 				check(t, r)
 				return decided
 			}
-			if _, err := Run(t.Context(), o); !errors.Is(err, decided) {
+			if _, err := Run(t.Context(), inRounds); !errors.Is(err, decided) {
 				t.Errorf("no round was decided: %v", err)
 			}
 		})

@@ -1,5 +1,7 @@
 package proof
 
+import "cmp"
+
 // Equal records cannot be told apart. Where the source has many, a duplicate looks like the
 // record after a lost one, and the copy of an earlier record looks like the start of the copy. A
 // long run of records in order is the evidence that settles both.
@@ -80,11 +82,11 @@ func (p *partition) startIsInDoubt(c Counts) bool {
 	if c.Faults() == 0 {
 		return p.Start.Ambiguous || p.startOfCopy().Guessed && p.cmp.agreement.interrupted
 	}
-	allAltered := c.Altered >= certainRun || c.Altered == c.Source && c.Foreign+c.Older == 0
-	if start := p.hindsight.start; start != nil && start.oneTime {
-		allAltered = false
-	}
-	return p.Start.Guessed && !p.cmp.hasAgreed() && !allAltered
+	// Many matches confirm the start, unless equal records or equal timestamps can explain them.
+	found := cmp.Or(p.hindsight.start, new(start))
+	copied := !found.equal && c.Copied >= certainRun
+	altered := !found.oneTime && (c.Altered >= certainRun || c.Altered == c.Source && c.Foreign+c.Older == 0)
+	return p.Start.Guessed && !p.cmp.hasAgreed() && !copied && !altered
 }
 
 // equalRecords explains why pending records may be lost, or may be on the target after all.

@@ -47,8 +47,9 @@ type partition struct {
 	backlog   backlog
 	admitted  bool // the partition takes room in the admission
 	// lookback is the first offset that is read before C.
-	lookback int64
-	mark     *Mark
+	lookback    int64
+	mark        *Mark
+	markedStart Alignment // belongs to mark
 	// anchor is the mark that checkMarks checks next, and unchecked says that its last check was inconclusive.
 	anchor    *Mark
 	unchecked bool
@@ -111,7 +112,7 @@ func newPartition(spec Partition, o *Options, source, target Topic) *partition {
 	if o.Until.kind == untilFirst {
 		p.limitTo(o.Until.records)
 	}
-	p.cmp.faultsAreFinal = p.stopsAtLastRequired || target.Compacted
+	p.cmp.faultsAreFinal = p.stopsAtLastRequired
 	if spec.Align {
 		p.alignment, p.cmp.paused = alignByFetches, true
 	}

@@ -36,6 +36,9 @@ func (r *runner) newAttempt(index int, spec Partition, h hindsight, previous *pa
 	}
 	p.learn(h)
 	p.begin(source, targetRange, r.Lookback)
+	if h.start != nil && target.Compacted && p.TargetEnd.Compare(targetRange.Start) > 0 && previous.Align {
+		p.targetCleaned() // the offsets before the start may have had the first copies
+	}
 	for w, reader := range r.readers {
 		p.cursors = append(p.cursors, reader.stream.Add(p.id, p.name(sideID(w)), p.side(sideID(w)).compacted))
 	}

@@ -27,7 +27,7 @@ func (p *partition) noteMark() {
 			m.Timestamp = p.From.Timestamp // only the run that compared the record can vouch for it
 		}
 	}
-	p.mark, p.anchor, p.Start = &m, cmp.Or(p.anchor, &m), p.startOfCopy()
+	p.mark, p.anchor, p.markedStart = &m, cmp.Or(p.anchor, &m), p.startOfCopy()
 }
 
 func (p *partition) isRecreated() bool { return errors.Is(p.source.fatal, errRecreated) }
@@ -46,7 +46,7 @@ func (r *runner) noteMarks() (marks []PartitionMark) {
 			p.noteMark()
 		}
 		if p.mark != nil {
-			marks = append(marks, PartitionMark{p.Source, *p.mark, p.Start})
+			marks = append(marks, PartitionMark{p.Source, *p.mark, p.markedStart})
 		}
 		p.mu.Unlock()
 	}
