@@ -19,6 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/compare"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 )
 
@@ -83,7 +84,7 @@ func TestTheCommandOfACauseProvesTheCopy(t *testing.T) {
 			if !hinted {
 				return
 			}
-			_, command, _ := strings.Cut(hint, "run: flinkmm2 ")
+			_, command, _ := strings.Cut(hint, "run: "+program.Name+" ")
 			words, err := exec.CommandContext(t.Context(), "sh", "-c", `printf '%s\n' `+command).Output() //nolint:gosec // the test is what a shell makes of the command
 			if err != nil {
 				t.Fatal(err)
@@ -93,7 +94,7 @@ func TestTheCommandOfACauseProvesTheCopy(t *testing.T) {
 			if status := run(t.Context(), args, &out, &out); status != 0 {
 				t.Errorf("%s exits with status %d:\n%s", command, status, &out)
 			}
-			if slices.Contains(args, "--equal-json") && !(strings.Contains(out.String(), "without the header") && strings.Contains(out.String(), "JSON")) {
+			if slices.Contains(args, "--equal-json") && (!strings.Contains(out.String(), "without the header") || !strings.Contains(out.String(), "JSON")) {
 				t.Errorf("the verdict does not name what was ignored: %s", &out)
 			}
 		})
@@ -111,7 +112,7 @@ func TestTheCommandOfACauseHasNoPasswordAndKeepsAConnectorsTopics(t *testing.T) 
 	}
 	f.given = flagsGiven(f.flags)
 	got := f.acceptingHint(compare.Options{Topics: map[string]string{"a": "a", "b": "b"}}, compare.Options{Topics: map[string]string{"a": "x.a", "b": "b"}})
-	want := "export the password as CONNECT_PASSWORD, and run: flinkmm2 compare --connect 'https://me:${env:CONNECT_PASSWORD}@connect:8083' --connector 'my mirror' --topic 'a=x.a,b'"
+	want := "export the password as CONNECT_PASSWORD, and run: " + program.Name + " compare --connect 'https://me:${env:CONNECT_PASSWORD}@connect:8083' --connector 'my mirror' --topic 'a=x.a,b'"
 	if !strings.HasSuffix(got, want) {
 		t.Errorf("the hint is %q, want it to end with %q", got, want)
 	}
