@@ -261,20 +261,20 @@ func (p *partition) nameCompaction(r *PartitionReport) {
 
 // nameCompactedTarget names a compacted target of a source that is not compacted. Unless that is
 // accepted, it is also the reason why records are unprovable.
-func (r *PartitionReport) nameCompactedTarget(source, target, accepted bool) {
+func (p *PartitionReport) nameCompactedTarget(source, target, accepted bool) {
 	if source || !target {
 		return
 	}
-	if r.addLimit(LimitCompactedTarget) && !accepted && r.Outcome == PartitionUnprovable && r.Counts.Unprovable > 0 {
-		r.Reason = fmt.Sprintf("%s, so the target keeps only the latest record of each key: %s", Limit{Kind: LimitCompactedTarget}, r.Reason)
+	if p.addLimit(LimitCompactedTarget) && !accepted && p.Outcome == PartitionUnprovable && p.Counts.Unprovable > 0 {
+		p.Reason = fmt.Sprintf("%s, so the target keeps only the latest record of each key: %s", Limit{Kind: LimitCompactedTarget}, p.Reason)
 	}
 }
 
 // addLimit adds a limit without a count, and reports whether it is new.
-func (r *PartitionReport) addLimit(kind LimitKind) bool {
-	if slices.Contains(r.Limits, Limit{Kind: kind}) {
+func (p *PartitionReport) addLimit(kind LimitKind) bool {
+	if slices.Contains(p.Limits, Limit{Kind: kind}) {
 		return false
 	}
-	r.Limits = append(slices.Clip(r.Limits), Limit{Kind: kind})
+	p.Limits = append(slices.Clip(p.Limits), Limit{Kind: kind})
 	return true
 }
