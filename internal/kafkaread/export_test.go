@@ -9,6 +9,3 @@ func (s *Stream) Buffered() int64 {
 	defer s.mu.Unlock()
 	return s.buffered
 }
-
-// DistantLatency is how long a fetch must take for its cluster to count as distant.
-const DistantLatency = distantLatency

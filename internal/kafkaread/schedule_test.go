@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -16,34 +17,55 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 )
 
-// link delays each fetch response, as a distant cluster does, and counts the fetches.
-type link struct {
-	sent, answered, bytes atomic.Int64
-	// hold, if set, is called with the number of each response before it arrives.
-	hold func(n int64)
-}
+const roundTrip = 40 * time.Millisecond
 
-func (l *link) OnBrokerWrite(_ kgo.BrokerMetadata, key int16, _ int, _, _ time.Duration, _ error) {
-	if key == int16(kmsg.Fetch) {
-		l.sent.Add(1)
-	}
+// link makes a cluster distant, and counts the fetches. A connection carries one response in each
+// round trip, as it does when the broker's send buffer is the limit.
+type link struct {
+	fetches, bytes atomic.Int64
+	perByte        time.Duration
 }
 
 func (l *link) OnBrokerRead(_ kgo.BrokerMetadata, key int16, bytes int, _, _ time.Duration, _ error) {
-	if key != int16(kmsg.Fetch) {
-		return
+	time.Sleep(roundTrip + time.Duration(bytes)*l.perByte)
+	if key == int16(kmsg.Fetch) {
+		l.fetches.Add(1)
+		l.bytes.Add(int64(bytes))
 	}
-	time.Sleep(kafkaread.DistantLatency)
-	l.bytes.Add(int64(bytes))
-	if n := l.answered.Add(1); l.hold != nil {
-		l.hold(n)
-	}
+}
+
+// bubble is a cluster in a test whose clock advances only while every goroutine waits, so times
+// count round trips.
+type bubble struct {
+	*kfake.Cluster
+	network kfake.VirtualNetwork
+}
+
+func inBubble(t *testing.T, test func(*testing.T, *bubble)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		b := new(bubble)
+		var err error
+		if b.Cluster, err = kfake.NewCluster(kfake.Ports(9092, 9093), kfake.ListenFn(b.network.Listen)); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() {
+			b.Close()
+			time.Sleep(time.Hour) // the link may still hold a response
+		})
+		test(t, b)
+	})
+}
+
+func (b *bubble) connect(t *testing.T, opts ...kgo.Opt) *kgo.Client {
+	t.Helper()
+	return connect(t, b.Cluster, append(opts, kgo.Dialer(b.network.DialContext), kgo.DisableClientMetrics())...)
 }
 
 // stream reads partitions of orders from offset 0 to their ends. The calls of take do not overlap.
 func stream(t *testing.T, cl *kgo.Client, partitions int, room int64, take func(id int, c *kafkaread.Cursor, p *kafkaread.Piece)) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 	defer cancel()
 	var mu sync.Mutex
 	cursors, left := make([]*kafkaread.Cursor, partitions), partitions
@@ -81,14 +103,14 @@ func stream(t *testing.T, cl *kgo.Client, partitions int, room int64, take func(
 }
 
 // fill writes records of one size to each partition of orders, in batches of 64 KB.
-func fill(t *testing.T, c *kfake.Cluster, partitions, records, size int) {
+func fill(t *testing.T, c *bubble, partitions, records, size int) {
 	t.Helper()
-	create(t, c, "orders", int32(partitions))
+	create(t, c.Cluster, "orders", int32(partitions))
 	all, value := make([]*kgo.Record, partitions*records), make([]byte, size)
 	for i := range all {
 		all[i] = &kgo.Record{Topic: "orders", Partition: int32(i / records), Value: value}
 	}
-	cl := connect(t, c, kgo.ProducerBatchMaxBytes(64<<10), kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.MaxBufferedRecords(len(all)))
+	cl := c.connect(t, kgo.ProducerBatchMaxBytes(64<<10), kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.MaxBufferedRecords(len(all)))
 	if err := cl.ProduceSync(t.Context(), all...).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
@@ -96,77 +118,83 @@ func fill(t *testing.T, c *kfake.Cluster, partitions, records, size int) {
 
 func TestFetchesAreSizedInBytesAndPausesWasteNone(t *testing.T) {
 	t.Parallel()
-	const records = 100_000
-	c, _, _ := cluster(t)
-	fill(t, c, 1, records, 4)
-	var l link
-	var wg sync.WaitGroup
-	n := 0
-	stream(t, connect(t, c, kgo.WithHooks(&l)), 1, 0, func(_ int, c *kafkaread.Cursor, p *kafkaread.Piece) {
-		n += len(p.Records)
-		c.Pause()
-		wg.Go(c.Resume)
+	inBubble(t, func(t *testing.T, c *bubble) {
+		const records = 50_000
+		fill(t, c, 1, records, 4)
+		var l link
+		var wg sync.WaitGroup
+		n := 0
+		stream(t, c.connect(t, kgo.WithHooks(&l)), 1, 0, func(_ int, c *kafkaread.Cursor, p *kafkaread.Piece) {
+			n += len(p.Records)
+			c.Pause()
+			wg.Go(c.Resume)
+		})
+		if wg.Wait(); n != records || l.fetches.Load() != 1 {
+			t.Errorf("%d records in %d requests, want %d in one", n, l.fetches.Load(), records)
+		}
 	})
-	if wg.Wait(); n != records || l.sent.Load() != 1 {
-		t.Errorf("%d records in %d requests, want %d in one", n, l.sent.Load(), records)
-	}
 }
 
+// With one fetch in flight, the 48 MB would take 16 round trips after the 5 before the first fetch.
 func TestSeveralRangesOfADistantPartitionAreFetchedAtOnce(t *testing.T) {
 	t.Parallel()
-	const records, size = 20_000, 1000
-	c, _, _ := cluster(t)
-	fill(t, c, 1, records, size)
-	for name, read := range map[string]func(*kgo.Client, func(*kafkaread.Record) bool){
-		"Stream": func(cl *kgo.Client, each func(*kafkaread.Record) bool) {
-			stream(t, cl, 1, 0, func(_ int, _ *kafkaread.Cursor, p *kafkaread.Piece) {
-				for i := range p.Records {
-					each(&p.Records[i])
+	inBubble(t, func(t *testing.T, c *bubble) {
+		const records, size = 12_000, 4000
+		fill(t, c, 1, records, size)
+		for name, read := range map[string]func(*kgo.Client, func(*kafkaread.Record) bool){
+			"Stream": func(cl *kgo.Client, each func(*kafkaread.Record) bool) {
+				stream(t, cl, 1, 0, func(_ int, _ *kafkaread.Cursor, p *kafkaread.Piece) {
+					for i := range p.Records {
+						each(&p.Records[i])
+					}
+				})
+			},
+			"Scan": func(cl *kgo.Client, each func(*kafkaread.Record) bool) {
+				if _, err := kafkaread.NewFetcher(cl).Scan(t.Context(), tp("orders", 0), 0, records, kafkaread.Reading{Bytes: 1 << 20}, each); err != nil {
+					t.Error(err)
 				}
+			},
+		} {
+			var l link
+			next, began := int64(0), time.Now()
+			read(c.connect(t, kgo.WithHooks(&l)), func(r *kafkaread.Record) bool {
+				if r.Offset != next {
+					t.Errorf("%s: offset %d, want %d", name, r.Offset, next)
+				}
+				next = r.Offset + 1
+				return true
 			})
-		},
-		"Scan": func(cl *kgo.Client, each func(*kafkaread.Record) bool) {
-			if _, err := kafkaread.NewFetcher(cl).Scan(t.Context(), tp("orders", 0), 0, records, kafkaread.Reading{Bytes: 1 << 20}, each); err != nil {
-				t.Error(err)
-			}
-		},
-	} {
-		var l link
-		var most atomic.Int64 // requests in flight
-		l.hold = func(n int64) {
-			// The client may be slow to write the requests that it has begun.
-			for began := time.Now(); n > 1 && l.sent.Load() <= n && most.Load() < 2 && time.Since(began) < 100*time.Millisecond; {
-				time.Sleep(time.Millisecond)
-			}
-			if flying := l.sent.Load() - n + 1; flying > most.Load() {
-				most.Store(flying)
+			trips := int(time.Since(began) / roundTrip)
+			if next != records || trips > 16 || l.fetches.Load() > 35 || l.bytes.Load() > records*size*9/8 {
+				t.Errorf("%s: %d records in %d round trips, with %d requests and %d bytes", name, next, trips, l.fetches.Load(), l.bytes.Load())
 			}
 		}
-		next := int64(0)
-		read(connect(t, c, kgo.WithHooks(&l)), func(r *kafkaread.Record) bool {
-			if r.Offset == next {
-				next++
-			} else {
-				next = -1
-			}
-			return true
-		})
-		if next != records || most.Load() < 2 || l.sent.Load() > 60 || l.bytes.Load() > records*size*5/4 {
-			t.Errorf("%s: %d records in order, with %d requests, %d at once, and %d bytes", name, next, l.sent.Load(), most.Load(), l.bytes.Load())
+	})
+}
+
+// A response that takes more than ten seconds would time out every time.
+func TestASlowLinkGetsSmallerResponses(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, c *bubble) {
+		fill(t, c, 1, 2000, 4000)
+		l := link{perByte: 20 * time.Microsecond}
+		stream(t, c.connect(t, kgo.WithHooks(&l)), 1, 4<<20, func(int, *kafkaread.Cursor, *kafkaread.Piece) {})
+		if mean := l.bytes.Load() / l.fetches.Load(); mean > 200<<10 {
+			t.Errorf("the mean response has %d bytes, want far less than the first one's 512 KiB", mean)
 		}
-	}
+	})
 }
 
 // transactions writes interleaved transactions whose records change in size, so that estimates of
 // offsets are wrong. It returns the offsets of the committed records.
-func transactions(t *testing.T, c *kfake.Cluster) (committed []int64) {
+func transactions(t *testing.T, c *bubble) (committed []int64) {
 	t.Helper()
-	create(t, c, "orders", 1)
+	create(t, c.Cluster, "orders", 1)
 	random := rand.New(rand.NewPCG(1, 2))
 	var producers [2]*kgo.Client
 	var open [2][]*kgo.Record
 	for i, id := range []string{"a", "b"} {
-		producers[i] = connect(t, c, kgo.TransactionalID(id), kgo.TransactionTimeout(10*time.Minute), kgo.ProducerLinger(0), kgo.ProducerBatchCompression(kgo.NoCompression()))
+		producers[i] = c.connect(t, kgo.TransactionalID(id), kgo.TransactionTimeout(10*time.Minute), kgo.ProducerLinger(0), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	}
 	end := func(i int) {
 		commit := random.IntN(2) == 0
@@ -203,52 +231,54 @@ func transactions(t *testing.T, c *kfake.Cluster) (committed []int64) {
 
 func TestRangesThatOverlapOrLeaveGapsGiveEachCommittedRecordOnce(t *testing.T) {
 	t.Parallel()
-	c, _, _ := cluster(t)
-	want := transactions(t, c)
-	for _, room := range []int64{16 << 10, 40 << 10} {
-		var got []int64
-		var wg sync.WaitGroup
-		pieces := 0
-		stream(t, connect(t, c, kgo.WithHooks(new(link))), 1, room, func(_ int, cursor *kafkaread.Cursor, p *kafkaread.Piece) {
-			for _, r := range p.Records {
-				got = append(got, r.Offset)
+	inBubble(t, func(t *testing.T, c *bubble) {
+		want := transactions(t, c)
+		for _, room := range []int64{16 << 10, 40 << 10} {
+			var got []int64
+			var wg sync.WaitGroup
+			pieces := 0
+			stream(t, c.connect(t, kgo.WithHooks(new(link))), 1, room, func(_ int, cursor *kafkaread.Cursor, p *kafkaread.Piece) {
+				for _, r := range p.Records {
+					got = append(got, r.Offset)
+				}
+				if pieces++; pieces%3 == 0 {
+					cursor.Pause()
+					wg.Go(cursor.Resume)
+				}
+				if pieces%11 == 0 {
+					c.ShufflePartitionLeaders()
+				}
+			})
+			if wg.Wait(); !slices.Equal(got, want) {
+				t.Errorf("room %d: got the offsets %v, want %v", room, got, want)
 			}
-			if pieces++; pieces%3 == 0 {
-				cursor.Pause()
-				wg.Go(cursor.Resume)
-			}
-			if pieces%11 == 0 {
-				c.ShufflePartitionLeaders()
-			}
-		})
-		if wg.Wait(); !slices.Equal(got, want) {
-			t.Errorf("room %d: got the offsets %v, want %v", room, got, want)
 		}
-	}
+	})
 }
 
 // Each partition pauses at its first record until all have had one, and they do not fit at once.
 func TestPausedCursorsGiveWayToThoseThatWait(t *testing.T) {
 	t.Parallel()
 	const partitions, records = 8, 300
-	c, cl, _ := cluster(t)
-	fill(t, c, partitions, records, 1000)
-	var paused []*kafkaread.Cursor
-	var next [partitions]int64
-	stream(t, cl, partitions, 200<<10, func(id int, c *kafkaread.Cursor, p *kafkaread.Piece) {
-		if next[id] == 0 && len(p.Records) > 0 {
-			c.Pause()
-			if paused = append(paused, c); len(paused) == partitions {
-				for _, c := range paused {
-					c.Resume()
+	inBubble(t, func(t *testing.T, c *bubble) {
+		fill(t, c, partitions, records, 1000)
+		var paused []*kafkaread.Cursor
+		var next [partitions]int64
+		stream(t, c.connect(t), partitions, 200<<10, func(id int, c *kafkaread.Cursor, p *kafkaread.Piece) {
+			if next[id] == 0 && len(p.Records) > 0 {
+				c.Pause()
+				if paused = append(paused, c); len(paused) == partitions {
+					for _, c := range paused {
+						c.Resume()
+					}
 				}
 			}
-		}
-		for _, r := range p.Records {
-			if r.Offset != next[id] {
-				t.Errorf("partition %d: offset %d, want %d", id, r.Offset, next[id])
+			for _, r := range p.Records {
+				if r.Offset != next[id] {
+					t.Errorf("partition %d: offset %d, want %d", id, r.Offset, next[id])
+				}
+				next[id] = r.Offset + 1
 			}
-			next[id] = r.Offset + 1
-		}
+		})
 	})
 }
