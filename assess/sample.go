@@ -186,7 +186,7 @@ func (c *cluster) read(ctx context.Context, topic string, spans []span) (sample,
 func readingOf(s span, isolation kgo.IsolationLevel, skipped func(int64)) kafkaread.Reading {
 	const usualRecord, least, most = 1 << 10, 16 << 10, 1 << 20
 	size := int32(min(max((s.to-s.from)*usualRecord, least), most))
-	return kafkaread.Reading{Isolation: isolation, Compacted: true, Bytes: size, Skipped: skipped}
+	return kafkaread.Reading{Isolation: isolation, Bytes: size, Skipped: skipped}
 }
 
 // markAborted marks the records of aborted transactions. The records are sorted.

@@ -75,7 +75,7 @@ const nearOffsets = 10_000
 
 func (e *exporter) write(ctx context.Context, p *Partition, runs []proof.OffsetRun) error {
 	// The runs hold only records that were compared, so the isolation level makes no difference.
-	reading := kafkaread.Reading{Isolation: kgo.ReadUncommitted(), Compacted: true, Bytes: 1 << 20}
+	reading := kafkaread.Reading{Isolation: kgo.ReadUncommitted(), Bytes: 1 << 20}
 	for len(runs) > 0 {
 		n := 1
 		for n < len(runs) && runs[n].From-runs[n-1].To < nearOffsets {

@@ -142,7 +142,7 @@ func (f *firstCopies) forgetEmpty(ctx context.Context) {
 		return
 	}
 	defer client.Close()
-	reading := kafkaread.Reading{Isolation: kgo.ReadUncommitted(), Compacted: true, Bytes: 16 << 10, Skipped: func(int64) {}}
+	reading := kafkaread.Reading{Isolation: kgo.ReadUncommitted(), Bytes: 16 << 10}
 	if f.plan.Body.Isolation == offsetmap.ReadCommitted {
 		reading.Isolation = kgo.ReadCommitted()
 	}

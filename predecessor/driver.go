@@ -85,7 +85,6 @@ func (l offsetLog) read(ctx context.Context, client *kgo.Client, topic string) e
 		if log.End != log.High {
 			return fmt.Errorf("%s is being written to, or has an open transaction: stop connect-mirror-maker.sh, and wait for the transaction to end", log.TopicPartition)
 		}
-		log.Compacted = true
 		if err := log.ReadAll(ctx, func(r *kgo.Record) bool {
 			l[logKey{log.Partition, string(r.Key)}] = bytes.Clone(r.Value) // clone, or the whole fetch stays in memory
 			return true

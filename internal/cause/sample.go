@@ -241,7 +241,6 @@ func (s *sample) readRange(ctx context.Context, from position) (records []*recor
 		return nil, false
 	}
 	committed := s.logs.Log(from.partition)
-	committed.Compacted = s.compacted
 	log, to := committed, min(from.offset+rangeOffsets, committed.End)
 	if s.withAborted {
 		log = committed.Uncommitted()

@@ -20,7 +20,7 @@ const collectAt = 200
 
 // collectStreamAt is the default GOGC of a command that discards what it fetches, and would
 // fill any room with garbage.
-const collectStreamAt = 125
+const collectStreamAt = 80
 
 func collectGarbageAt(percent int) {
 	if os.Getenv("GOGC") == "" {

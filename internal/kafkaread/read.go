@@ -33,8 +33,6 @@ func TimeFor(partitions int, least time.Duration) time.Duration {
 // Reading configures [Fetcher.Read]. The functions may be nil.
 type Reading struct {
 	Isolation kgo.IsolationLevel
-	// Compacted is not used.
-	Compacted bool
 	// Bytes is the size limit of one fetch. A fetch still returns at least one batch.
 	Bytes int32
 	// Ahead is called before each fetch. Its error ends the read.

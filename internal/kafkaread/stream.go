@@ -26,8 +26,6 @@ const (
 // Streaming configures a [Stream].
 type Streaming struct {
 	Isolation kgo.IsolationLevel
-	// Records is not used.
-	Records int
 	// Poll is the time between two fetches of a partition that was read to its end.
 	Poll time.Duration
 	// Wait, if set, is called before each fetch, and only one fetch is in flight at a time.
@@ -129,7 +127,7 @@ func (f *Fetcher) Stream(o Streaming) *Stream {
 }
 
 // Add returns a stopped cursor. The id identifies it in the callbacks.
-func (s *Stream) Add(id int, tp offsetmap.TopicPartition, _ ...bool) *Cursor {
+func (s *Stream) Add(id int, tp offsetmap.TopicPartition) *Cursor {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.topics[tp.Topic] = true

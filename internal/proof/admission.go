@@ -7,7 +7,7 @@ import (
 )
 
 // admission bounds the partitions that are read at full speed. Each of them may hold a whole
-// fetch of one side until the other side arrives, so reading all at once would take memory in
+// batch of one side until the other side arrives, so reading all at once would take memory in
 // proportion to their number.
 //
 // A partition counts only until it is decided or has to wait for anything but a fetch. It is
@@ -19,16 +19,16 @@ type admission struct {
 }
 
 const (
-	// admittedRecords is the room for all partitions, and minWeight what the smallest takes.
-	admittedRecords = 16 * fetchRecords
-	minWeight       = 64
+	// admittedRecords is the room for all partitions. Each takes as much as it has records, within bounds.
+	admittedRecords      = 16 * maxWeight
+	minWeight, maxWeight = 64, 1 << 12
 )
 
 // enqueue adds a partition that has not been started. A brief partition takes no room, because
 // its run may need a first record of every partition.
 func (a *admission) enqueue(p *partition) {
 	if !p.stopsAtLastRequired {
-		p.weight = min(max(p.end-p.source.position, minWeight), fetchRecords)
+		p.weight = min(max(p.end-p.source.position, minWeight), maxWeight)
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -232,7 +232,7 @@ func (t *tail) twins(ctx context.Context, next int64) (gone, err error) {
 func (t *tail) read(ctx context.Context, w sideID, tp offsetmap.TopicPartition, from, to int64, each func(*kgo.Record) bool) (int64, error) {
 	s := t.sides[w]
 	at, err := s.fetcher.Read(ctx, tp, from, to, kafkaread.Reading{
-		Isolation: s.isolation, Compacted: s.topics[tp.Topic].Compacted, Bytes: tailBytes,
+		Isolation: s.isolation, Bytes: tailBytes,
 		Ahead: func() error {
 			if t.readRecords >= t.Records || t.readBytes >= t.Bytes {
 				return fmt.Errorf("%w: %s, %s", errTailBound, english.Count(t.readRecords, "record"), english.Count(t.readBytes, "byte"))

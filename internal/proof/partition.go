@@ -301,13 +301,17 @@ func (p *partition) take(w sideID, f fetched) {
 	p.throttle()
 }
 
+// sourceSlack is how many records the source may be read beyond the window, so that it is not
+// paused and resumed for every piece.
+const sourceSlack = 1 << 13
+
 // throttle keeps the target from being read further than the source explains,
 // and the source further than the target needs.
 func (p *partition) throttle() {
 	n, ahead := p.cmp.queue.records, p.cmp.Ahead()
 	waits := p.cmp.Blocked() || p.cmp.paused && p.alignment != alignByFetches || p.olderFull() && p.cmp.needsRecheck()
 	p.holdIf(targetSide, n > p.limit || waits, n <= p.limit/2 && !waits)
-	beyond, slack := ahead-p.window.ahead, min(p.window.ahead, 2*fetchRecords)
+	beyond, slack := ahead-p.window.ahead, min(p.window.ahead, sourceSlack)
 	p.holdIf(sourceSide, beyond >= slack, 2*beyond < slack)
 }
 

@@ -21,9 +21,6 @@ type reader struct {
 }
 
 const (
-	// fetchRecords is about how many records of a partition are fetched at a time. They may
-	// all have to wait for the other side.
-	fetchRecords = 1 << 12
 	// A log that was read to its end is polled pollsPerInterval times in each Interval, and
 	// at least once in slowestPoll.
 	pollsPerInterval = 4
@@ -46,7 +43,7 @@ func openReader(w sideID, c Cluster, pace *pace, interval time.Duration, taker f
 		return nil, err
 	}
 	o := kafkaread.Streaming{
-		Isolation: isolation(c.Isolation), Records: fetchRecords, Poll: min(interval/pollsPerInterval, slowestPoll),
+		Isolation: isolation(c.Isolation), Poll: min(interval/pollsPerInterval, slowestPoll),
 		Taker: taker, Failed: failed,
 	}
 	if pace != nil {
@@ -111,7 +108,7 @@ func (p *partition) failedToRead(w sideID, err error, stopped bool) {
 // stop. Each fetch is limited to the given number of bytes.
 func (r *runner) scan(ctx context.Context, p *partition, w sideID, from, to int64, most int32, fn func(Print) (over bool)) error {
 	_, err := r.readers[w].fetcher.Scan(ctx, p.name(w), from, to, kafkaread.Reading{
-		Isolation: isolation(r.cluster(w).Isolation), Compacted: p.side(w).compacted, Bytes: most,
+		Isolation: isolation(r.cluster(w).Isolation), Bytes: most,
 		Ahead: func() error {
 			r.pace.wait(ctx)
 			return ctx.Err()

@@ -95,16 +95,16 @@ func TestOnlyAFetchThatLeavesNothingOpenDecidesAPartition(t *testing.T) {
 func TestPartitionsThatWaitLeaveTheirRoomToOthers(t *testing.T) {
 	t.Parallel()
 	c := startClusters(t)
-	const fit, topic = admittedRecords / fetchRecords, "z"
+	const fit, topic = admittedRecords / maxWeight, "z"
 	c.topic("lags", fit+1, nil)
 	c.topic("ill", fit+1, nil)
 	var parts []Partition
 	for p := range int32(fit + 1) {
-		parts = append(parts, c.from("lags", p, 0, fetchRecords, 0), c.from("ill", p, 0, fetchRecords, 0))
+		parts = append(parts, c.from("lags", p, 0, maxWeight, 0), c.from("ill", p, 0, maxWeight, 0))
 	}
 	c.source.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Fetch}, Topic: "ill", Err: kerr.KafkaStorageError, Count: -1})
 	o := c.proof(append(parts, c.copied(topic, 1, 10)...)...)
-	o.Source.Admin, o.Quiet = sameEndAdmin{o.Source.Admin, fetchRecords}, 300*time.Millisecond
+	o.Source.Admin, o.Quiet = sameEndAdmin{o.Source.Admin, maxWeight}, 300*time.Millisecond
 	var first atomic.Int32
 	c.source.onFetch(func(req *kmsg.FetchRequest) kmsg.Response {
 		first.CompareAndSwap(0, int32(len(req.Topics[0].Partitions)))

@@ -40,7 +40,7 @@ func (r *runner) newAttempt(index int, spec Partition, h hindsight, previous *pa
 		p.targetCleaned() // the offsets before the start may have had the first copies
 	}
 	for w, reader := range r.readers {
-		p.cursors = append(p.cursors, reader.stream.Add(p.id, p.name(sideID(w)), p.side(sideID(w)).compacted))
+		p.cursors = append(p.cursors, reader.stream.Add(p.id, p.name(sideID(w))))
 	}
 	p.hold = func(w sideID) { p.cursors[w].Pause() }
 	p.release = func(w sideID) { p.cursors[w].Resume() }

@@ -105,7 +105,7 @@ func (u *unordered) read(l *logState) {
 		u.stopReading(l)
 	} else if l.cursor == nil && l.fatal == nil {
 		l.reads, l.failing = l.reads+1, nil
-		l.cursor = u.streams[l.side].Add(l.reads*len(u.logs)+int(l.index), l.TopicPartition, l.topic.Compacted)
+		l.cursor = u.streams[l.side].Add(l.reads*len(u.logs)+int(l.index), l.TopicPartition)
 		l.cursor.Expect(l.readable)
 		l.cursor.Start(l.at)
 		u.cursors++
