@@ -3,7 +3,9 @@ package kafkaread
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -21,16 +23,27 @@ const (
 // after the other, and a client has only one to each broker, so an extra connection has its own
 // client. The Stream's mutex guards ready and flying.
 type connection struct {
-	broker *kgo.Broker
-	extra  *kgo.Client // nil for the Fetcher's client
-	ready  bool
-	flying int
+	broker  *kgo.Broker
+	extra   *kgo.Client // nil for the Fetcher's client
+	ready   bool
+	flying  int
+	closing sync.Once
 }
 
 func (c *connection) close() {
 	if c.extra != nil {
-		c.extra.Close()
+		c.closing.Do(c.extra.Close)
 	}
+}
+
+// failed closes an extra connection, and returns the failure for the spans of a request. The
+// failure of an extra connection is never permanent, because the Fetcher's client can take its place.
+func (c *connection) failed(err error) error {
+	if c.extra == nil {
+		return err
+	}
+	c.close()
+	return errors.New(err.Error())
 }
 
 // connection returns the lane's least busy connection. If that one is busy,

@@ -58,7 +58,9 @@ func NewFetcher(client *kgo.Client) *Fetcher {
 		decoders: sync.Pool{New: func() any { return newDecoder() }},
 	}
 	for _, isolation := range []kgo.IsolationLevel{kgo.ReadUncommitted(), kgo.ReadCommitted()} {
-		f.shared[isolation] = &sharedStream{Stream: f.Stream(Streaming{Isolation: isolation})}
+		s := f.Stream(Streaming{Isolation: isolation})
+		s.room, s.mostRoom = sharedRoom, sharedRoom
+		f.shared[isolation] = &sharedStream{Stream: s}
 	}
 	return f
 }

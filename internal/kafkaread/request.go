@@ -97,8 +97,7 @@ func (s *Stream) send(ctx context.Context, r *request) {
 	took := time.Since(began)
 	resp, _ := raw.(*kmsg.FetchResponse)
 	if err != nil {
-		r.conn.close()
-		resp, err = new(kmsg.FetchResponse), fmt.Errorf("broker %d: fetch: %w", r.lane.broker, err)
+		resp, err = new(kmsg.FetchResponse), fmt.Errorf("broker %d: fetch: %w", r.lane.broker, r.conn.failed(err))
 	}
 	parts, size := partitionsOf(resp)
 	found := make([]survey, len(r.calls))

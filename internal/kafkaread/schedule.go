@@ -12,6 +12,8 @@ const (
 	// A Stream fetches ahead until its responses, in flight or not yet decoded, fill its room. Over
 	// a distant link, the room for each round trip is its highest speed.
 	nearRoom, distantRoom = 12 << 20, 24 << 20
+	// sharedRoom is the room of all scans together. They often run while a Stream has filled its own.
+	sharedRoom = 16 << 20
 	// leastRoom is what a slow link can reduce the room to.
 	leastRoom = 256 << 10
 	// The room is divided among at least this many responses.

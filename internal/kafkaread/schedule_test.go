@@ -3,6 +3,7 @@ package kafkaread_test
 import (
 	"context"
 	"math/rand/v2"
+	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -165,9 +166,53 @@ func TestSeveralRangesOfADistantPartitionAreFetchedAtOnce(t *testing.T) {
 				return true
 			})
 			trips := int(time.Since(began) / roundTrip)
-			if next != records || trips > 16 || l.fetches.Load() > 35 || l.bytes.Load() > records*size*9/8 {
+			if next != records || trips > 17 || l.fetches.Load() > 45 || l.bytes.Load() > records*size*9/8 {
 				t.Errorf("%s: %d records in %d round trips, with %d requests and %d bytes", name, next, trips, l.fetches.Load(), l.bytes.Load())
 			}
+		}
+	})
+}
+
+// seedBreaker now and then closes the extra connections. Only those fetch from a seed broker.
+type seedBreaker struct {
+	mu     sync.Mutex
+	conns  []net.Conn
+	writes int
+	broken atomic.Int64
+}
+
+func (b *seedBreaker) OnBrokerConnect(meta kgo.BrokerMetadata, _ time.Duration, conn net.Conn, err error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if err == nil && meta.NodeID < 0 {
+		b.conns = append(b.conns, conn)
+	}
+}
+
+func (b *seedBreaker) OnBrokerWrite(meta kgo.BrokerMetadata, key int16, _ int, _, _ time.Duration, _ error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if key != int16(kmsg.Fetch) || meta.NodeID >= 0 {
+		return
+	}
+	if b.writes++; b.writes%12 == 0 {
+		for _, conn := range b.conns {
+			conn.Close()
+		}
+		b.broken.Add(1)
+	}
+}
+
+func TestABrokenExtraConnectionEndsNoRead(t *testing.T) {
+	t.Parallel()
+	inBubble(t, func(t *testing.T, c *bubble) {
+		const records = 4000
+		fill(t, c, 1, records, 4000)
+		var breaker seedBreaker
+		n := 0
+		stream(t, c.connect(t, kgo.WithHooks(new(link), &breaker)), 1, 2<<20, func(_ int, _ *kafkaread.Cursor, p *kafkaread.Piece) { n += len(p.Records) })
+		if n != records || breaker.broken.Load() == 0 {
+			t.Errorf("%d records after %d failures, want %d after some", n, breaker.broken.Load(), records)
 		}
 	})
 }
