@@ -236,7 +236,12 @@ func (u *unordered) run(ctx context.Context) error {
 		if err := u.awaitReads(ctx); err != nil {
 			return err
 		}
-		if err := u.judge(ctx, began); err != nil {
+		err := u.judge(ctx)
+		// endsWait calls the caller, who may read from the clusters, so it runs without the lock.
+		if err == nil && len(u.undecided(sourceSide)) > 0 && u.endsWait(began.Sub(u.improvedAt)) {
+			err = u.finish(ctx)
+		}
+		if err != nil {
 			return err
 		}
 		u.progress()
@@ -252,8 +257,8 @@ func (u *unordered) run(ctx context.Context) error {
 	}
 }
 
-// judge ends the round that began at the given time.
-func (u *unordered) judge(ctx context.Context, began time.Time) error {
+// judge decides the groups that the round has completed.
+func (u *unordered) judge(ctx context.Context) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.unstored != nil {
@@ -276,9 +281,6 @@ func (u *unordered) judge(ctx context.Context, began time.Time) error {
 		for _, l := range u.undecided(targetSide) {
 			l.awaited = l.written
 		}
-	}
-	if len(u.undecided(sourceSide)) > 0 && u.endsWait(began.Sub(u.improvedAt)) {
-		return u.finish(ctx)
 	}
 	return nil
 }
@@ -341,6 +343,8 @@ func (u *unordered) end(g *groupState) {
 
 // finish decides the remaining groups, once waiting no longer helps.
 func (u *unordered) finish(ctx context.Context) error {
+	u.mu.Lock()
+	defer u.mu.Unlock()
 	if err := u.compare(ctx, true); err != nil {
 		return err
 	}

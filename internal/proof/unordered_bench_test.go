@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 )
@@ -29,7 +28,7 @@ func BenchmarkUnordered(b *testing.B) {
 			u.setRange(l, logRange(0, each))
 			u.take(l, fetched{prints: logs[l.Partition], next: each})
 		}
-		if err := u.judge(b.Context(), time.Time{}); err != nil || u.report().Outcome != Proven {
+		if err := u.judge(b.Context()); err != nil || u.report().Outcome != Proven {
 			b.Fatalf("error %v, want proven: %+v", err, u.report().Total)
 		}
 		u.entries.close()

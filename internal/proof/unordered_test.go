@@ -70,7 +70,7 @@ func feedLog(u *unordered, l *logState, r offsetmap.Range, log []Print) {
 // judgeUntilQuiet runs the rounds of a comparison whose logs do not change.
 func judgeUntilQuiet(t *testing.T, u *unordered) {
 	t.Helper()
-	if err := errors.Join(u.judge(t.Context(), time.Time{}), u.judge(t.Context(), time.Time{}), u.finish(t.Context())); err != nil {
+	if err := errors.Join(u.judge(t.Context()), u.judge(t.Context()), u.finish(t.Context())); err != nil {
 		t.Fatal(err)
 	}
 }
