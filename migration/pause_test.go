@@ -19,7 +19,7 @@ func TestCutoverReadsTheJobsLastRecordsBeforeTheStop(t *testing.T) {
 	var fetches atomic.Int64
 	for _, cluster := range []*side{j.source, j.target} {
 		cluster.ControlKey(int16(kmsg.Fetch), func(req kmsg.Request) (kmsg.Response, error, bool) {
-			if fetch, _ := req.(*kmsg.FetchRequest); paused.Load() && fetch.MaxWaitMillis == 0 { // a consumer's fetch waits
+			if fetch, _ := req.(*kmsg.FetchRequest); paused.Load() && fetch.MinBytes == 0 { // a consumer's fetch waits for a record
 				fetches.Add(1)
 			}
 			return nil, nil, false

@@ -266,7 +266,8 @@ func (p *partition) take(w sideID, f fetched) {
 	at := max(s.position, min(first, f.logStart))
 	holes := f.next-at > int64(len(f.prints))+f.markers
 	if w == targetSide && (p.cmp.queue.len() > 0 || p.cmp.Ahead() == 0) {
-		p.cmp.queue.reserve(len(f.prints))
+		end, _ := p.targetRange.End.Value()
+		p.cmp.queue.reserve(max(len(f.prints), int(min(end-at, int64(p.limit)))))
 	}
 	for _, r := range f.prints {
 		if holes {
