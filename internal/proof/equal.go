@@ -84,7 +84,7 @@ func (p *partition) startIsInDoubt(c Counts) bool {
 	}
 	// Many matches confirm the start, unless equal records or equal timestamps can explain them.
 	found := cmp.Or(p.hindsight.start, new(start))
-	copied := !found.equal && c.Copied >= certainRun
+	copied := !found.equal && (c.Copied >= certainRun || c.Copied > 0 && p.timestamps == Kept)
 	altered := !found.oneTime && (c.Altered >= certainRun || c.Altered == c.Source && c.Foreign+c.Older == 0)
 	return p.Start.Guessed && !p.cmp.hasAgreed() && !copied && !altered
 }
