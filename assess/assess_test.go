@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
@@ -420,5 +421,27 @@ func TestErrors(t *testing.T) {
 		if _, err := assess.Job(t.Context(), req); !errors.Is(err, want) {
 			t.Errorf("got %v, want %v", err, want)
 		}
+	}
+}
+
+// Kafka answers without data and without an error when a read from tiered storage is late.
+func TestASilentTargetIsNotTakenForAJobThatFilters(t *testing.T) {
+	t.Parallel()
+	s := newStage(t)
+	s.topic("orders", 1)
+	s.run(s.records("orders", 1, 100), exact)
+	s.target.broker.ControlKey(int16(kmsg.Fetch), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		s.target.broker.KeepControl()
+		asked, part := r.(*kmsg.FetchRequest).Topics[0], kmsg.NewFetchResponseTopicPartition()
+		part.HighWatermark, part.LastStableOffset = 100, 100
+		resp := r.ResponseKind().(*kmsg.FetchResponse)
+		resp.Topics = []kmsg.FetchResponseTopic{{Topic: asked.Topic, TopicID: asked.TopicID, Partitions: []kmsg.FetchResponseTopicPartition{part}}}
+		return resp, nil, true
+	})
+	request := s.request()
+	request.Target = append(slices.Clone(request.Target), kgo.RetryTimeout(500*time.Millisecond))
+	r, err := assess.Job(t.Context(), request)
+	if got := fmt.Sprintf("%+v %v", r, err); !strings.Contains(got, "no batch") || strings.Contains(got, "filters") {
+		t.Errorf("got %s, want it to say that the target could not be read", got)
 	}
 }

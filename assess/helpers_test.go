@@ -92,9 +92,10 @@ func (f *fakeFlink) hasRead(topic string, partition int32, offset int64) {
 }
 
 type side struct {
-	t    *testing.T
-	addr string
-	opts []kgo.Opt
+	t      *testing.T
+	addr   string
+	broker *kfake.Cluster
+	opts   []kgo.Opt
 	*kgo.Client
 }
 
@@ -105,7 +106,7 @@ func newSide(t *testing.T, id string, opts ...kfake.Opt) side {
 		t.Fatal(err)
 	}
 	t.Cleanup(cluster.Close)
-	return side{t: t, addr: cluster.ListenAddrs()[0], opts: []kgo.Opt{kgo.SeedBrokers(cluster.ListenAddrs()...)}}.with()
+	return side{t: t, broker: cluster, addr: cluster.ListenAddrs()[0], opts: []kgo.Opt{kgo.SeedBrokers(cluster.ListenAddrs()...)}}.with()
 }
 
 // with returns the side with another producer.
