@@ -62,6 +62,9 @@ fixtures: ## write savepoints of real jobs of FLINK (1.20.5) for SCENARIOS (all)
 other-replicators: ## test the readers for other replicators against Kafka's own tools of VERSIONS; rewrites predecessor/testdata
 	@go test -tags slow,e2e ./internal/testing/cutover -count=1 -timeout 30m -run '^TestJVM$$/./^programs$$' -cutover.versions $(VERSIONS) -cutover.programs $(TESTFLAGS)
 
+hard-copies: ## compare on Kafka 2.4.1, on the tiered storage of 3.7.2, and while a leader is killed
+	@go test -tags slow,e2e,hardcopies ./internal/testing/cutover -count=1 -v -timeout 30m -run '^TestHardCopies$$' $(TESTFLAGS)
+
 conformance: ## run the same cases on connecttest and on real workers of CONNECT_VERSIONS; writes connectrest/connecttest/conformance.md
 	@nice go test -tags slow,e2e ./connectrest/connecttest -count=1 -timeout 60m -run '^TestConformance$$' -conformance.versions $(CONNECT_VERSIONS) \
 		-conformance.table "$(abspath $(CONNECT_TABLE))" $(TESTFLAGS)

@@ -96,7 +96,10 @@ func keep(t *testing.T, table string) {
 func TestVerdictsOnARealWorker(t *testing.T) {
 	options := labOptions(lab.DefaultVersion)
 	options.OffsetFlushInterval = time.Hour // a killed worker repeats everything
+	options.Target["log.cleaner.backoff.ms"] = "200"
 	stage := jvms(t, lab.Start(t, options))
+
+	t.Run("copies", func(t *testing.T) { realCopies(t, stage) })
 
 	t.Run("equal records on a compacted topic", func(t *testing.T) {
 		env, ctx := newTestEnv(t, stage), t.Context()

@@ -80,8 +80,13 @@ func (l *Lab) startBroker(ctx context.Context, name, clusterID string, o Options
 
 // serves reports whether this run of a node accepts connections.
 func (p *Process) serves(ctx context.Context, address string) bool {
+	return p.log.serves(ctx, p.since, "Kafka Server started", address)
+}
+
+// serves reports whether a server has logged the text from a position on, and accepts connections.
+func (l logFile) serves(ctx context.Context, since int64, text, address string) bool {
 	// Both are needed: the log line may be from before a restart, and the port opens too early.
-	if !strings.Contains(p.log.from(p.since), "Kafka Server started") {
+	if !strings.Contains(l.from(since), text) {
 		return false
 	}
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)

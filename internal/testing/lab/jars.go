@@ -20,7 +20,7 @@ import (
 
 // The script is embedded, because a test binary may run far away from the source tree.
 //
-//go:embed jars/fetch.sh jars/pom.xml jars/tiered.xml jars/tools.xml jars/agent.xml jars/kdc.xml jars/hdfs.xml
+//go:embed jars/fetch.sh jars/pom.xml jars/tiered.xml jars/tools.xml jars/agent.xml jars/kdc.xml jars/hdfs.xml jars/zookeeper.xml
 var jarsFS embed.FS
 
 // fetchWithin is ample for 100 MB, and shorter than the timeout of a test binary.
@@ -28,12 +28,13 @@ const fetchWithin = 5 * time.Minute
 
 // The parts of a release, each named by its Maven file.
 const (
-	stageJars  = "pom.xml"
-	tieredJars = "tiered.xml"
-	toolsJars  = "tools.xml"
-	agentJars  = "agent.xml" // of the metrics agent's release, not of Kafka's
-	kdcJars    = "kdc.xml"   // of Kerby's release
-	hdfsJars   = "hdfs.xml"  // of Hadoop's release
+	stageJars     = "pom.xml"
+	tieredJars    = "tiered.xml"
+	toolsJars     = "tools.xml"
+	zooKeeperJars = "zookeeper.xml"
+	agentJars     = "agent.xml" // of the metrics agent's release, not of Kafka's
+	kdcJars       = "kdc.xml"   // of Kerby's release
+	hdfsJars      = "hdfs.xml"  // of Hadoop's release
 )
 
 var versionForm = regexp.MustCompile(`^[0-9]+(\.[0-9]+)+$`)
