@@ -22,7 +22,7 @@ type Connection struct {
 
 // connect returns the cluster's Connection. It creates one if there is none, or if the client
 // must keep a pace. The caller closes it.
-func (c Cluster) connect(w sideID, p *pace) (Connection, error) {
+func (c *Cluster) connect(w sideID, p *pace) (Connection, error) {
 	conn := c.Connection
 	if conn.Client == nil || p != nil {
 		client, err := kafkaread.NewClient(slices.Concat(c.Options, p.options())...)

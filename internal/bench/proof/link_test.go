@@ -24,7 +24,7 @@ const roundTrip = 40 * time.Millisecond
 type link struct {
 	requests, fetches atomic.Int64 // that clients have sent
 
-	ctx     context.Context // ends the connections
+	t       testing.TB // its end closes the connections
 	wg      sync.WaitGroup
 	buffers sync.Pool
 }
@@ -43,18 +43,18 @@ const chunksInFlight = 4096
 
 // newLink returns a link that works until the end of t.
 func newLink(t testing.TB) *link {
-	l := &link{ctx: t.Context(), buffers: sync.Pool{New: func() any { return new(chunkBuffer) }}}
+	l := &link{t: t, buffers: sync.Pool{New: func() any { return new(chunkBuffer) }}}
 	t.Cleanup(l.wg.Wait)
 	return l
 }
 
 // front returns an address at which clients reach the broker through the link.
 func (l *link) front(_, broker string) (string, error) {
-	listener, err := new(net.ListenConfig).Listen(l.ctx, "tcp", "127.0.0.1:0")
+	listener, err := new(net.ListenConfig).Listen(l.t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		return "", err
 	}
-	context.AfterFunc(l.ctx, func() { _ = listener.Close() })
+	context.AfterFunc(l.t.Context(), func() { _ = listener.Close() })
 	l.wg.Go(func() {
 		for {
 			client, err := listener.Accept()
@@ -72,12 +72,12 @@ func (l *link) serve(client net.Conn, address string) {
 	// The kernel has already completed the handshake, so the first request waits in its place.
 	established := time.Now().Add(roundTrip)
 	defer client.Close()
-	broker, err := new(net.Dialer).DialContext(l.ctx, "tcp", address)
+	broker, err := new(net.Dialer).DialContext(l.t.Context(), "tcp", address)
 	if err != nil {
 		return
 	}
 	defer broker.Close()
-	defer context.AfterFunc(l.ctx, func() { _ = client.Close() })()
+	defer context.AfterFunc(l.t.Context(), func() { _ = client.Close() })()
 	var wg sync.WaitGroup
 	wg.Go(func() { l.carry(broker, io.TeeReader(client, &requestCounter{link: l}), established) })
 	l.carry(client, broker, established)
