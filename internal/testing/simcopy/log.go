@@ -77,7 +77,7 @@ func filter(all []entry, keep func(entry) bool) []entry {
 func (l *Log) add(s state, records ...entry) {
 	begin := l.end()
 	for _, e := range records {
-		e.Offset, e.state, e.begin = l.end(), s, begin
+		e.Offset, e.state, e.begin, e.cleaned = l.end(), s, begin, false
 		l.entries = append(l.entries, e)
 	}
 	if s == committed || s == aborted {
