@@ -368,12 +368,15 @@ func (p *partition) startOfCopy() Alignment {
 }
 
 // guessStarts looks up where the copy of each trimmed source partition begins, by the timestamp of
-// its first record. A partition without a guess only takes longer to align.
+// its first record. That costs a broker two reads, so it is done only if the target has many more offsets
+// than the source. A partition without a guess only takes longer to align.
 func (r *runner) guessStarts(ctx context.Context) {
 	var trimmed []offsetmap.TopicPartition
 	for _, p := range r.Partitions {
 		start := r.ranges[sourceSide][p.Source].Start
-		if p.Align && p.Next == start && start != place(0) && r.policies[targetSide][p.Target.Topic].Timestamps == Kept {
+		source, _ := p.End.Sub(p.Next)
+		target, _ := r.ranges[targetSide][p.Target].End.Sub(p.TargetEnd)
+		if p.Align && p.Next == start && start != place(0) && target-source > alignPatience && r.policies[targetSide][p.Target.Topic].Timestamps == Kept {
 			trimmed = append(trimmed, p.Source)
 		}
 	}
