@@ -16,14 +16,22 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/compare"
+	"github.com/flinkmm2/flinkmm2/internal/testing/norace"
 	"github.com/flinkmm2/flinkmm2/internal/testing/simcopy"
 )
 
 var (
 	oracleSeed      = flag.Uint64("oracle.seed", 1, "the seed of the generated histories")
-	oracleHistories = flag.Int("oracle.histories", 5120, "how many histories to generate")
+	oracleHistories = flag.Int("oracle.histories", defaultHistories(), "how many histories to generate")
 	oracleExamples  = flag.Int("oracle.examples", 2, "how many histories to print for each kind of wrong result")
 )
+
+func defaultHistories() int {
+	if norace.Race {
+		return 640 // the race detector is about ten times slower
+	}
+	return 5120
+}
 
 // scenarios returns the comparisons by name. Each gets an equal share of the histories.
 func scenarios() map[string]simcopy.Scenario {
