@@ -1,5 +1,3 @@
-//go:build pending
-
 package compare_test
 
 import (

@@ -208,6 +208,7 @@ type sighting struct {
 	atEnd     bool  // best ends with the target's last record
 	first     int64 // the first copy of the sample's first record, or unknownOffset
 	implied   int64 // the start that the first copy of any sample record implies, or unknownOffset
+	position  int   // of that record in the sample
 	lastIndex int64 // of the last copy of any sample record
 	adjacent  bool  // two records of the sample follow each other
 }
@@ -225,7 +226,8 @@ func (a aligner) look(ctx context.Context, s *sample, from, likely int64) (sight
 			x.lastIndex = from + int64(s.seen) - 1
 		}
 		if at != 0 && x.implied < 0 {
-			x.implied = max(from, r.offset-int64(bits.TrailingZeros64(at)))
+			x.position = bits.TrailingZeros64(at)
+			x.implied = max(from, r.offset-int64(x.position))
 		}
 		if at&1 != 0 && x.first < 0 {
 			x.first = r.offset
@@ -321,6 +323,9 @@ func (a aligner) run(ctx context.Context) (start, error) {
 			out.rival = x.first
 		}
 	case a.targetStart > 0 && !beginsBefore: // the first copies may have expired
+		if x.position > 0 && !out.equal {
+			out.first = s.records[x.position].offset
+		}
 	default:
 		out.Target = max(near, x.implied)
 	}

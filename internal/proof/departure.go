@@ -101,7 +101,7 @@ func (p *partition) ruleChecked(x *ruleCheck) (restarts bool) {
 	}
 	again := p.hindsight
 	again.inOrderTo = x.inOrderTo
-	again.start = &start{Alignment: p.Start, rival: unknownOffset}
+	again.start = &start{Alignment: p.Start, rival: unknownOffset, equal: p.startHasEquals()}
 	again.start.Target = p.firstRead // no copy that is needed has expired
 	if x.rival != unknownOffset {
 		equal := p.hindsight.start.equal

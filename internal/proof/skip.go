@@ -67,7 +67,9 @@ func (c *Comparer) skipTo(to int, by Print) {
 		}
 	}
 	c.fillFromRepeats()
-	c.pairAltered()
+	if c.hole == 0 || !c.otherWriters { // else the copy may have expired, and the record in its place be another's
+		c.pairAltered()
+	}
 	c.hideInHole()
 }
 

@@ -93,6 +93,8 @@ func (c *Copy) Judge(r Result) (Doubt, error) {
 		return "", errUnnoticed
 	case !c.Uncommitted && c.Source.stable() < c.Source.end(), !v.complete(true):
 		return "", nil
+	case c.TargetCompacted && !v.latestAgree(true): // the cleaner will keep a wrong value
+		return "", nil
 	case len(v.source) == 0:
 		return "", errNotEmpty
 	case v.exact():
@@ -323,7 +325,7 @@ func (v view) losses() (least, most int64) {
 			most++
 		}
 		required := !v.SourceCompacted || byKey[e.Key].Offset == e.Offset && e.Value != ""
-		if required && !v.copied[e.Offset] && safe <= e.Offset && e.Offset < last {
+		if required && !v.copied[e.Offset] && safe <= e.Offset && v.isPassed(e, present) {
 			least++
 		}
 	}
@@ -331,6 +333,26 @@ func (v view) losses() (least, most int64) {
 		most = int64(len(latest(slices.Concat(v.source, v.target))))
 	}
 	return least, most
+}
+
+// isPassed reports whether the target shows that the copier has passed a source record. A later
+// record on the target does, unless it can be the copy of an equal record that the source no longer has.
+// Compaction removes single records. Retention leaves only the untimed ones in doubt.
+func (v view) isPassed(e entry, present map[int64]bool) bool {
+	for _, l := range v.logs {
+		// During a replay, a trimmed partition can have lost the copy of any record beyond those that it has.
+		if v.Repartitioned && l.start > 0 && !slices.ContainsFunc(l.visible(false), func(t entry) bool { return t.origin > e.Offset }) {
+			return false
+		}
+	}
+	var gone int64
+	if isCleaned := func(e entry) bool { return e.cleaned }; slices.ContainsFunc(v.Source.entries[:e.Offset], isCleaned) {
+		gone = int64(len(filter(v.Source.entries, isCleaned)))
+	}
+	if v.LogAppendTime || v.Restamped {
+		gone = max(gone, min(v.Source.start, 1))
+	}
+	return int64(len(filter(v.source, func(later entry) bool { return later.Offset > e.Offset && present[later.Offset] }))) > min(gone, 64)
 }
 
 // expiredBelow returns the lowest source offset whose copy cannot have expired on the target.
