@@ -86,7 +86,7 @@ type unordered struct {
 	cursors             int       // how many logs are being read
 	caughtUp            bool      // records that existed at the start were read in this round
 	compared            int       // the number of entries at the last pass
-	compareAgain        bool      // another pass can use the witnesses of the last
+	compareAgain        bool      // another pass can use the witnesses of the last, or a source that is now read
 	firstAt, improvedAt time.Time // the ends of the first round, and of the last that improved anything
 }
 
@@ -272,7 +272,9 @@ func (u *unordered) judge(ctx context.Context) error {
 	}
 	improved := u.decide() || u.caughtUp
 	u.compared, u.caughtUp = u.entries.entries, false
-	u.compareAgain = slices.ContainsFunc(u.groups, func(g *groupState) bool { return !g.decided && g.keepsOrder() && (grown || !g.settled) })
+	u.compareAgain = slices.ContainsFunc(u.groups, func(g *groupState) bool {
+		return !g.decided && (!g.sourceIsRead || g.keepsOrder() && (grown || !g.settled))
+	})
 	if u.firstAt.IsZero() {
 		u.firstAt, improved = time.Now(), true
 	}

@@ -91,3 +91,27 @@ func TestUnorderedDoesNotWaitForWhatIsDecided(t *testing.T) {
 		t.Errorf("error %v, want one proven partition and one with a missing key: %+v", err, r)
 	}
 }
+
+func TestUnorderedFindsALostTombstoneAfterAFailedMeasurement(t *testing.T) {
+	t.Parallel()
+	u, err := newUnordered(Options{}, []Group{{spansOf("t", 1, 0), spansOf("t", 0), true}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer u.entries.close()
+	keyed := func(offset int64, key string) Print {
+		return u.digester.Print(&kgo.Record{Offset: offset, Key: []byte(key), Value: []byte("1"), Timestamp: written}, Kept)
+	}
+	source, target := u.groups[0].logs[sourceSide], u.groups[0].logs[targetSide]
+	feedLog(u, source[0], logRange(0, 1), []Print{keyed(0, "kept")})
+	feedLog(u, target[0], logRange(0, 2), []Print{keyed(0, "deleted"), keyed(1, "kept")})
+	source[1].unmeasured = errNoPartition
+	if err := u.judge(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	feedLog(u, source[1], logRange(0, 0), nil)
+	judgeUntilQuiet(t, u)
+	if p := u.report().Partitions[0]; p.Outcome != PartitionUnprovable {
+		t.Errorf("want it unprovable, because only the target has a key: %+v", p)
+	}
+}
