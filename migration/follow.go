@@ -41,8 +41,9 @@ const (
 
 // Follow proves repeatedly that the target has every source record from the cutover
 // offset onward. Use it while a rollback must remain possible. Each round reads the
-// source's end offsets, and compares up to there from where the previous round ended. No
-// record is read twice, and memory use depends only on [FollowOptions.Window]. A round
+// source's end offsets, and compares up to there from where the previous round ended. Only
+// a partition that is compared by its latest values is read again in each round, with a temporary
+// file if necessary. Otherwise memory use depends only on [FollowOptions.Window]. A round
 // that has not finished when the next one is due reports the pending records. A new
 // partition or topic is pending in the round that notices it, and is compared from the
 // next round on.

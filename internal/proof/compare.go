@@ -113,6 +113,8 @@ type Comparer struct {
 	// faultsAreFinal says that no departure is noted, because the rule cannot be applied again.
 	faultsAreFinal bool
 	hasRival       bool // see [start]
+	// sourceIsCompacted says that a record that was added may be gone before the copier reads it.
+	sourceIsCompacted bool
 	// inOrderTo is known from an earlier attempt. No target record below it shows a skip.
 	inOrderTo inOrderTo
 	agreement agreement

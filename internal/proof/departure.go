@@ -1,6 +1,9 @@
 package proof
 
-import "context"
+import (
+	"cmp"
+	"context"
+)
 
 // A copy is complete if the source's records are on the target, in order, possibly among
 // duplicates. A Comparer follows that rule until it skips a record. It skips in order to count what
@@ -10,6 +13,9 @@ import "context"
 // If a skipped record arrives after all, a recheck therefore applies the rule itself, which needs
 // neither a window nor a search distance. If the rule gets as far as the Comparer, the partition is
 // restarted with that knowledge.
+//
+// On a compacted source, the rule is applied after any skip. The cleaner may have removed the
+// skipped records after the Comparer has read them, and before the copier has.
 
 // inOrderTo says that the source records below one offset are on the target, in order, below another.
 type inOrderTo struct{ source, target int64 }
@@ -27,7 +33,7 @@ type departure struct {
 func (c *Comparer) depart() {
 	if d := &c.departure; !d.exists && !c.faultsAreFinal && !c.done && c.head < c.src.len() {
 		head := c.src.record(c.head)
-		d.inOrderTo, d.awaited, d.exists, d.moved = inOrderTo{head.offset, c.judgedTo}, head.sum, true, c.hasRival
+		d.inOrderTo, d.awaited, d.exists, d.moved = inOrderTo{head.offset, c.judgedTo}, head.sum, true, c.hasRival || c.sourceIsCompacted
 	}
 }
 
@@ -101,11 +107,11 @@ func (p *partition) ruleChecked(x *ruleCheck) (restarts bool) {
 	}
 	again := p.hindsight
 	again.inOrderTo = x.inOrderTo
-	again.start = &start{Alignment: p.Start, rival: unknownOffset, equal: p.startHasEquals()}
+	found := cmp.Or(p.hindsight.start, &start{equal: p.Start.Guessed})
+	again.start = &start{Alignment: p.Start, rival: unknownOffset, equal: found.equal, oneTime: found.oneTime}
 	again.start.Target = p.firstRead // no copy that is needed has expired
 	if x.rival != unknownOffset {
-		equal := p.hindsight.start.equal
-		again.start.Target, again.start.Ambiguous, again.start.Guessed = x.rival, equal, equal
+		again.start.Target, again.start.Ambiguous, again.start.Guessed = x.rival, found.equal, found.equal
 	}
 	p.again = &again
 	return true
@@ -116,5 +122,5 @@ func (p *partition) ruleChecked(x *ruleCheck) (restarts bool) {
 func (p *partition) mayBeRepaired() bool {
 	c := p.cmp
 	unread := p.target.position < p.targetEndAtStart || c.queue.len() > 0 && c.queue.front().record.offset < p.targetEndAtStart
-	return !c.faultsAreFinal && c.tally.early == 0 && (unread || p.again != nil || c.departure.moved && !c.departure.checked)
+	return !c.faultsAreFinal && c.tally.early == 0 && (unread && !p.stopsAtLastRequired || p.again != nil || c.departure.moved && !c.departure.checked)
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 func TestACopierThatWasRewoundOverAGapIsProven(t *testing.T) {
@@ -59,5 +61,24 @@ func TestEqualRecordsFurtherApartThanTheWindowDoNotChangeTheVerdict(t *testing.T
 	o.Window = 1
 	if outcome, p := onlyPartition(t, o); outcome != Proven || p.Counts.Repeated != 2*minBefore {
 		t.Errorf("%s (%s), %+v; want proven with %d duplicates", outcome, p.Reason, p.Counts, 2*minBefore)
+	}
+}
+
+func TestARewoundCopierDoesNotRemoveTheDoubtAboutTheStart(t *testing.T) {
+	t.Parallel()
+	const topic = "doors"
+	c := startClusters(t)
+	c.topic(topic, 1, nil)
+	// The target's first two records may be the copies of the two that the source no longer has.
+	for b, values := range map[*brokers]string{c.source: "ABABACD", c.target: "ABDACD"} {
+		for _, v := range values {
+			b.write(t, &kgo.Record{Topic: topic, Value: []byte{byte(v)}, Timestamp: written})
+		}
+	}
+	c.source.deleteBefore(t, topic, 2)
+	o := c.proof(c.from(topic, 0, 2, 7, 0))
+	o.Partitions[0].Align = true
+	if _, p := onlyPartition(t, o); p.Outcome != PartitionUnprovable || p.Reason != equalAtStart {
+		t.Errorf("want it unprovable because of equal records: %+v", p)
 	}
 }

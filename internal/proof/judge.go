@@ -79,7 +79,7 @@ func (p *partition) evaluate(o *Options, target, source offsetmap.Range) bool {
 		return false
 	}
 	p.barrier = nil
-	if !b.final && p.cmp.departure.moved {
+	if !b.final && !p.stopsAtLastRequired && p.cmp.departure.moved {
 		p.rechecked(false)
 	}
 	return b.final && p.rechecked(true) && p.finish(o)

@@ -213,3 +213,33 @@ func TestLatestValuesOfRecordsWithoutATimestamp(t *testing.T) {
 		t.Errorf("want the latest values proven without timestamps: %+v", p)
 	}
 }
+
+// The comparison reads the source ahead of a copier that lags, so it can see records that the
+// cleaner removes before the copier reads them.
+func TestRecordsThatWereCompactedBeforeTheCopierReadThemAreNotMissing(t *testing.T) {
+	t.Parallel()
+	const topic, end = "prices", 201
+	for name, until := range map[string]Until{"end": {}, "caught up": UntilCaughtUp(), "first": UntilFirst(end), "records": UntilRecords(10)} {
+		for _, lost := range []int{0, 1} {
+			t.Run(fmt.Sprintf("%s, %d lost", name, lost), func(t *testing.T) {
+				t.Parallel()
+				c := startClusters(t)
+				c.source.create(t, topic, 1, compactedTopic)
+				c.target.create(t, topic, 1, compactedTopic)
+				c.source.write(t, hotKeys(topic, 0, end-1)...)
+				c.source.write(t, hotKeys(topic, end-1, end)...)
+				o, copied := c.proof(c.from(topic, 0, 0, end, 0)), false
+				o.Until, o.Progress = until, func(p Progress) {
+					if p.Counts.Source == end && !copied {
+						copied = true
+						c.source.Compact()
+						c.target.write(t, slices.Concat(hotKeys(topic, 0, 1), hotKeys(topic, end-54, end-50), hotKeys(topic, end-50+lost, end))...)
+					}
+				}
+				if _, p := onlyPartition(t, o); lost == 0 && !provenByLatestValues(p) || lost > 0 && p.Outcome != PartitionFailed {
+					t.Errorf("want it proven unless a latest value is lost, and failed otherwise: %+v", p)
+				}
+			})
+		}
+	}
+}

@@ -112,7 +112,7 @@ func newPartition(spec Partition, o *Options, source, target Topic) *partition {
 	if o.Until.kind == untilFirst {
 		p.limitTo(o.Until.records)
 	}
-	p.cmp.faultsAreFinal = p.stopsAtLastRequired
+	p.cmp.faultsAreFinal, p.cmp.sourceIsCompacted = p.stopsAtLastRequired && !source.Compacted, source.Compacted
 	if spec.Align {
 		p.alignment, p.cmp.paused = alignByFetches, true
 	}

@@ -36,7 +36,7 @@ type PartitionOutcome string
 // The outcomes of a partition, the first that applies.
 const (
 	// PartitionFailed: records are missing, altered, out of order or early.
-	// Later records cannot change this outcome.
+	// Only a copier that is rewound can repair the copy, for a later run.
 	PartitionFailed PartitionOutcome = "failed"
 	// PartitionUnread: a log could not be read completely; Reason says why.
 	PartitionUnread PartitionOutcome = "unread"
