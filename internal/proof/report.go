@@ -173,7 +173,7 @@ func (r Report) Stalled() []offsetmap.TopicPartition {
 	return stalled
 }
 
-func (p PartitionReport) stalled() bool {
+func (p *PartitionReport) stalled() bool {
 	return p.Outcome == PartitionPending && p.Counts.Pending > 0 && !p.Moved
 }
 

@@ -98,7 +98,7 @@ func (r *runner) round(ctx context.Context) (done bool, err error) {
 		r.reportMarks()
 	}
 	if r.compareByKey(ctx, parts, max(r.Every-time.Since(r.began), r.Every/2)); ctx.Err() != nil {
-		return true, nil
+		return true, nil //nolint:nilerr // Run reports an interruption, and the bound is no error
 	}
 	if err := r.Round(Conclude(parts)); err != nil {
 		return true, err
