@@ -133,7 +133,7 @@ func (f *firstCopies) stalled() map[offsetmap.TopicPartition]awaitedCopy {
 }
 
 // forgetEmpty makes the partitions idle whose waiting offsets hold only transaction markers and
-// aborted records. A partition that cannot be read stays busy.
+// aborted records, or were emptied by compaction. A partition that cannot be read stays busy.
 func (f *firstCopies) forgetEmpty(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, copiedReadTimeout)
 	defer cancel()
@@ -142,7 +142,7 @@ func (f *firstCopies) forgetEmpty(ctx context.Context) {
 		return
 	}
 	defer client.Close()
-	reading := kafkaread.Reading{Isolation: kgo.ReadUncommitted(), Bytes: 16 << 10}
+	reading := kafkaread.Reading{Isolation: kgo.ReadUncommitted(), Compacted: true, Bytes: 16 << 10}
 	if f.plan.Body.Isolation == offsetmap.ReadCommitted {
 		reading.Isolation = kgo.ReadCommitted()
 	}

@@ -213,7 +213,7 @@ func (t *topic) fetch(ctx context.Context, partition int32, from, to int64, how 
 	charge := func() { t.budget.usedRecords.Add(records); records = 0 }
 	defer charge()
 	at, err := t.fetcher.Read(ctx, offsetmap.TopicPartition{Topic: t.name, Partition: partition}, from, to, kafkaread.Reading{
-		Isolation: t.isolation, Bytes: how.most, Skipped: how.skipped,
+		Isolation: t.isolation, Compacted: t.compacted, Bytes: how.most, Skipped: how.skipped,
 		Ahead: func() error {
 			charge()
 			switch {

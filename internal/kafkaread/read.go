@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -14,7 +15,7 @@ import (
 
 var (
 	// ErrNoBatch says that the broker returned no batch at an offset below the end of a read.
-	// That never shows that the offset holds no record.
+	// That does not prove that the offset holds no record.
 	ErrNoBatch = errors.New("the broker returned no batch")
 	// errBeyondEnd says that the broker also reported that the readable log ends at the offset.
 	errBeyondEnd = fmt.Errorf("%w", ErrNoBatch)
@@ -33,6 +34,11 @@ func TimeFor(partitions int, least time.Duration) time.Duration {
 // Reading configures [Fetcher.Read]. The functions may be nil.
 type Reading struct {
 	Isolation kgo.IsolationLevel
+	// Compacted says that compaction may have removed the last batches of the log, as Kafka does
+	// before 3.9.2. The read then counts offsets as empty if the broker keeps returning no batch
+	// for them for about a second, and says that they are not in tiered storage. That is too little
+	// for a proof. It is for callers that only sample, and must not fail after a job has stopped.
+	Compacted bool
 	// Bytes is the size limit of one fetch. A fetch still returns at least one batch.
 	Bytes int32
 	// Ahead is called before each fetch. Its error ends the read.
@@ -80,6 +86,7 @@ func (f *Fetcher) Scan(ctx context.Context, tp offsetmap.TopicPartition, from, t
 // caller is the state of a cursor that Read or Scan decodes. The Stream's mutex guards it.
 type caller struct {
 	to, bytes int64
+	compacted bool
 	wake      chan struct{}
 
 	ahead   int64 // how many bytes may be fetched before they are needed
@@ -95,7 +102,7 @@ func (f *Fetcher) read(ctx context.Context, tp offsetmap.TopicPartition, from, t
 	}
 	s := f.shared[r.Isolation]
 	defer s.join(ctx)()
-	c := &Cursor{stream: s.Stream, tp: tp, end: to, caller: &caller{to: to, bytes: int64(r.Bytes), wake: make(chan struct{}, 1)}}
+	c := &Cursor{stream: s.Stream, tp: tp, end: to, caller: &caller{to: to, bytes: int64(r.Bytes), compacted: r.Compacted, wake: make(chan struct{}, 1)}}
 	c.Start(from)
 	defer c.finish(ctx)
 
@@ -117,6 +124,13 @@ func (f *Fetcher) read(ctx context.Context, tp offsetmap.TopicPartition, from, t
 			}
 		}
 		sp, err := c.await(ctx, ahead)
+		if errors.Is(err, ErrNoBatch) && r.Compacted && ctx.Err() == nil {
+			if c.end >= to && f.isLocal(ctx, tp, c.next) {
+				return to, nil
+			}
+			r.Compacted = false // the batches may still come
+			return f.read(ctx, tp, c.next, to, r, detailed, each)
+		}
 		if errors.Is(err, ErrNoBatch) {
 			err = fmt.Errorf("%w below offset %d", err, to)
 		}
@@ -140,6 +154,18 @@ func (f *Fetcher) read(ctx context.Context, tp offsetmap.TopicPartition, from, t
 		}
 	}
 	return to, nil
+}
+
+// isLocal reports whether a partition's leader says that an offset is not only in tiered storage.
+// Brokers before Kafka 3.5 have no tiered storage. They refuse the request, or return the log's
+// first record, if there is one.
+func (f *Fetcher) isLocal(ctx context.Context, tp offsetmap.TopicPartition, offset int64) bool {
+	listed, err := listAt(ctx, f.client, earliestLocal, kgo.ReadUncommitted(), []offsetmap.TopicPartition{tp})
+	if err != nil {
+		return errors.Is(err, kerr.UnsupportedVersion)
+	}
+	start, some := listed[tp].Offset.Value()
+	return !some || start <= offset
 }
 
 // await returns the span that the cursor reaches next, and makes the cursor busy.

@@ -55,12 +55,14 @@ func isPermanent(err error) bool {
 }
 
 // patience says for how long a read with an end is retried after a failure that may clear. A
-// partition or an offset that does not exist is usually a lasting state.
-func (f *Fetcher) patience(err error) time.Duration {
-	if errors.Is(err, errBeyondEnd) || errors.Is(err, kerr.UnknownTopicOrPartition) {
+// partition or an offset that does not exist is usually a lasting state, and so is a missing batch
+// in a compacted log.
+func (c *Cursor) patience(err error) time.Duration {
+	compacted := c.caller != nil && c.caller.compacted
+	if errors.Is(err, errBeyondEnd) || errors.Is(err, kerr.UnknownTopicOrPartition) || compacted && errors.Is(err, ErrNoBatch) {
 		return briefWait
 	}
-	return f.retryWait
+	return c.stream.fetcher.retryWait
 }
 
 // failures is the series of failures of a cursor since it last advanced.

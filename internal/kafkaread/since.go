@@ -45,8 +45,9 @@ func SinceEach(ctx context.Context, client Sharder, moments map[offsetmap.TopicP
 	return listEach(ctx, client, func(tp offsetmap.TopicPartition) int64 { return moments[tp] }, kgo.ReadUncommitted(), slices.Collect(maps.Keys(moments)))
 }
 
-// The timestamps with which ListOffsets requests the log start and end offsets.
-const earliest, latest = -2, -1
+// The timestamps with which ListOffsets requests the log start offset, the end offset, and the
+// first offset on the broker's own disk.
+const earliest, latest, earliestLocal = -2, -1, -4
 
 // Starts is like [Bounds], but reads only the log start offsets.
 func Starts(ctx context.Context, client Sharder, partitions ...offsetmap.TopicPartition) map[offsetmap.TopicPartition]Listed {

@@ -281,7 +281,7 @@ func (c *Cursor) leave() {
 // again after a backoff.
 func (s *Stream) retry(c *Cursor, err error, report bool) {
 	s.mu.Lock()
-	patient := c.failures.add(s.fetcher.patience(err))
+	patient := c.failures.add(c.patience(err))
 	stop := isPermanent(err) || c.caller != nil && !patient
 	if c.caller != nil {
 		c.caller.err, c.caller.stopped = err, stop
