@@ -88,8 +88,9 @@ func (r *Report) Accepting(o Options) (_ Options, ok bool) {
 // wouldHide reports whether the option for a cause also accepts some damage.
 func wouldHide(c, damage Cause) bool {
 	named := damage.Kind == CauseLostHeader || damage.Kind == CauseChangedHeader
-	return c.Kind == CauseDroppedHeaders && (named || damage.Kind == CauseBase64Headers) ||
-		c.Kind == CauseAddedHeader && named && c.Header == damage.Header
+	encoded := damage.Kind == CauseBase64Headers // it may be in a header of any name
+	return c.Kind == CauseDroppedHeaders && (named || encoded) ||
+		c.Kind == CauseAddedHeader && (encoded || named && c.Header == damage.Header)
 }
 
 func (o *Options) accept(c Cause) bool {

@@ -280,8 +280,10 @@ func TestACopyThatPlainlyDiffersIsNotAwaited(t *testing.T) {
 
 func TestAnOptionForOneTopicDoesNotHideTheDamageOfAnother(t *testing.T) {
 	t.Parallel()
-	r := compare.Report{Causes: []compare.Cause{{Kind: compare.CauseDroppedHeaders, Topic: "a"}, {Kind: compare.CauseBase64Headers, Topic: "b"}}}
-	if next, ok := r.Accepting(compare.Options{}); ok || next.Ignore != 0 {
-		t.Errorf("the options %+v accept damaged headers", next)
+	for _, c := range []compare.Cause{{Kind: compare.CauseDroppedHeaders, Topic: "a"}, {Kind: compare.CauseAddedHeader, Topic: "a", Header: "id"}} {
+		r := compare.Report{Causes: []compare.Cause{c, {Kind: compare.CauseBase64Headers, Topic: "b"}}}
+		if next, ok := r.Accepting(compare.Options{}); ok || next.Ignore != 0 || len(next.IgnoredHeaders) > 0 {
+			t.Errorf("%s: the options %+v accept damaged headers", c.Kind, next)
+		}
 	}
 }
