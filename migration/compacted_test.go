@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -85,7 +86,7 @@ func TestWatchAndFollowProveHotKeysByTheirLatestValues(t *testing.T) {
 		if p.Outcome != "proven" && len(cleaners) == 2 && !slices.Contains(p.Partitions[2].Limits, migration.Limit{Kind: migration.LimitLatestValues}) {
 			return nil // a slow machine has not read the first gap yet
 		}
-		if one := p.Partitions[2]; one.Outcome != "proven" || one.Copied != 54 || one.End.String() != fmt.Sprint(w.source.wrote[2]) {
+		if one := p.Partitions[2]; one.Outcome != "proven" || one.Copied != 54 || one.End.String() != strconv.Itoa(w.source.wrote[2]) {
 			t.Errorf("error %v, want a round that proves 54 keys up to the end: %+v", err, one)
 		}
 		if len(cleaners) == 0 {
