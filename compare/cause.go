@@ -17,8 +17,9 @@ import (
 //
 //   - Kind, Topic, and the TargetTopic in which the copies were found;
 //   - Header, the name of an added, lost or changed header;
-//   - Since, for a late start or a shorter retention: a time from which every copy seems complete.
-//     It is zero if none is known, or if it would leave out other faults;
+//   - Since, for the late start or shorter retention that begins last: a time from which every copy
+//     seems complete. LeftOut counts the source offsets before it. Since is zero if there are other
+//     causes, or if it would leave out damaged or pending records. NoSince then gives the reason;
 //   - Records and Sampled: how many sampled records show the cause, and how many could have;
 //   - Partition and Offset of one such source record, or of the first record that has a copy.
 type Cause = cause.Cause
@@ -51,6 +52,8 @@ const (
 	CauseLateStart = cause.LateStart
 	// CauseShorterRetention means that the target has deleted records that the source still has.
 	CauseShorterRetention = cause.ShorterRetention
+	// CauseCompactedTarget means that only the target is compacted, and that it lacks records.
+	CauseCompactedTarget = cause.CompactedTarget
 )
 
 // The causes that are damage, for which no option is suggested.
@@ -68,8 +71,9 @@ const (
 
 // Accepting returns the options of a comparison that accepts the report's causes, given the options
 // that made the report. Causes that are damage stay faults, and so does every lost record after
-// Since. The result has no Checkpoint, because a checkpoint is bound to its options. It returns
-// false if no cause has an option.
+// Since. Since is never changed together with another option, so a second call may be needed after
+// the next comparison. The result has no Checkpoint, because a checkpoint is bound to its options.
+// Accepting returns false if no cause has an option.
 func (r *Report) Accepting(o Options) (_ Options, ok bool) {
 	o.Topics, o.IgnoredHeaders, o.Checkpoint = maps.Clone(o.Topics), slices.Clone(o.IgnoredHeaders), ""
 	if !r.Since.IsZero() {
@@ -111,6 +115,8 @@ func (o *Options) accept(c Cause) bool {
 		o.IgnoredHeaders = append(o.IgnoredHeaders, c.Header)
 	case CauseReencodedJSON:
 		o.EqualJSON = true
+	case CauseCompactedTarget:
+		o.LatestValues = true
 	case CauseAbortedCopied, CauseAbortedSkipped:
 		o.ReadUncommitted = c.Kind == CauseAbortedCopied
 	case CauseLateStart, CauseShorterRetention:
@@ -149,8 +155,14 @@ func (r *round) findCauses(ctx context.Context) {
 	if r.report.Outcome != Failed && r.report.Outcome != NotProven {
 		return
 	}
+	finder := r.finder()
+	finder.Cleaned = map[string]bool{}
 	partitions := make([]proof.PartitionReport, len(r.report.Partitions))
 	for i, p := range r.report.Partitions {
+		// After a failure, a comparison of the latest values could hide the damage.
+		if r.report.Outcome == NotProven && p.lostToCompaction() {
+			finder.Cleaned[p.Topic] = true
+		}
 		if partitions[i] = p.found; p.found.Outcome != "" {
 			continue
 		}
@@ -159,7 +171,7 @@ func (r *round) findCauses(ctx context.Context) {
 			partitions[i].Outcome = proof.PartitionUnread
 		}
 	}
-	r.report.Causes = r.finder().Find(ctx, partitions)
+	r.report.Causes = finder.Find(ctx, partitions)
 
 	// Copies that differ from their originals look like the records of another producer.
 	differs := map[string]bool{}
@@ -167,10 +179,15 @@ func (r *round) findCauses(ctx context.Context) {
 		differs[c.Topic] = differs[c.Topic] || c.AffectsEveryRecord() && c.Kind != CauseOtherTopic
 	}
 	for i := range r.report.Partitions {
-		if p := &r.report.Partitions[i]; differs[p.Topic] && p.Outcome != Proven {
+		if p := &r.report.Partitions[i]; differs[p.Topic] {
 			p.Limits = slices.DeleteFunc(p.Limits, func(l Limit) bool { return l.Kind == LimitOtherWriter || l.Kind == LimitUnmatched })
 		}
 	}
+}
+
+// lostToCompaction reports whether a compacted target lacks records of a source that is not compacted.
+func (p *Partition) lostToCompaction() bool {
+	return p.Unprovable > 0 && p.Method != LatestValue && p.Ignored&IgnoreKey == 0 && slices.Contains(p.Limits, Limit{Kind: LimitCompactedTarget})
 }
 
 // futile returns a function that reports whether the copies of some partitions differ so plainly

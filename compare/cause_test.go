@@ -89,6 +89,97 @@ func expectCauses(t *testing.T, o compare.Options, want string) (r *compare.Repo
 	return r, next, acceptable
 }
 
+// withSince checks that a late start among other causes gets no time, and takes it from a second run.
+func withSince(t *testing.T, r *compare.Report, next compare.Options) compare.Options {
+	t.Helper()
+	last := r.Causes[len(r.Causes)-1]
+	if len(r.Causes) == 1 || last.Kind != compare.CauseLateStart && last.Kind != compare.CauseShorterRetention {
+		return next
+	}
+	if !next.Since.IsZero() || last.NoSince == "" {
+		t.Fatalf("Since is %s, want a reason instead: %+v", next.Since, r.Causes)
+	}
+	_, next, _ = expectCauses(t, next, string(last.Kind))
+	return next
+}
+
+// lacking leaves out the offsets from..to-1 of a partition, in a log that is spread over two.
+func lacking(partition int32, from, to int) copier {
+	return func(log []kgo.Record) []kgo.Record {
+		return slices.DeleteFunc(slices.Clone(log), func(r kgo.Record) bool {
+			return r.Partition == partition && !r.Timestamp.Before(at(2*from)) && r.Timestamp.Before(at(2*to))
+		})
+	}
+}
+
+func TestSinceHidesNoFault(t *testing.T) {
+	t.Parallel()
+	log := spread(asJSON(orders(0, 4000), `{"n": %d}`), 2)
+	late := lacking(1, 0, 1500)
+	damage := only(2000, each(func(_ int, r *kgo.Record) { r.Value = []byte(`{"n":7}`) }))
+	for name, tt := range map[string]struct {
+		target []kgo.Record
+		first  string // the causes of a first run
+		hides  int
+	}{
+		"damage outside the sample": {late(damage(compactJSON(log))), "reencoded-json late-start", 1000},
+		"a copy that stopped":       {late(lacking(0, 700, 2000)(log)), "", 700},
+		"a copy that never began":   {late(lacking(0, 0, 2000)(log)), "", 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			o := options(start(t, 2).write(log), start(t, 2).write(tt.target))
+			if tt.first != "" {
+				_, o, _ = expectCauses(t, o, tt.first)
+			}
+			r, _, acceptable := expectCauses(t, o, "late-start")
+			if want := fmt.Sprint("it would hide orders-0 offset ", tt.hides); acceptable || r.Causes[0].NoSince != want {
+				t.Errorf("the causes are %+v, want no time, because %s", r.Causes, want)
+			}
+		})
+	}
+}
+
+func TestALateStartNamesThePartitionThatSetsTheTime(t *testing.T) {
+	t.Parallel()
+	log := spread(orders(0, 200), 2)
+	r, _, _ := expectCauses(t, options(start(t, 2).write(log), start(t, 2).write(lacking(0, 0, 10)(lacking(1, 0, 80)(log)))), "late-start")
+	if c := r.Causes[0]; c.Partition != 1 || c.Offset != 80 || c.LeftOut != 160 {
+		t.Errorf("the cause is %+v, want offset 80 of partition 1, and 160 offsets left out", c)
+	}
+}
+
+func TestARewoundCopierIsNoLateStart(t *testing.T) {
+	t.Parallel()
+	source := start(t, 1).write(orders(0, 300))
+	expectCauses(t, options(source, start(t, 1).write(orders(200, 250), orders(0, 100))), "")
+	expectCauses(t, options(source, start(t, 1).write(orders(200, 250), orders(0, 100), orders(101, 300))), "")
+}
+
+// sensorLog returns records with few values, five for each second.
+func sensorLog(n int) []kgo.Record {
+	return changed(orders(0, n), func(i int, r *kgo.Record) {
+		*r = kgo.Record{Value: fmt.Append(nil, crc32.ChecksumIEEE(r.Value)%3), Timestamp: at(i / 5 * 1000)}
+	})
+}
+
+func TestAForgottenPrefixIsFoundAmongFewValues(t *testing.T) {
+	t.Parallel()
+	target := start(t, 1)
+	target.writeTo("a.orders", sensorLog(50))
+	_, next, _ := expectCauses(t, options(start(t, 1).write(sensorLog(50)), target), "other-topic")
+	run(t, next, compare.Proven)
+}
+
+func TestAProvenPartitionHasNoOtherWriterIfThePartitionerDiffers(t *testing.T) {
+	t.Parallel()
+	log := spread(orders(0, 200), 2)
+	r, _, _ := expectCauses(t, options(start(t, 2).write(log), start(t, 2).write(sticky(1)(log))), "other-partitioner")
+	if limits := r.Limits(); len(limits) > 0 {
+		t.Errorf("the limits are %q, want none", limits)
+	}
+}
+
 func TestCauses(t *testing.T) {
 	t.Parallel()
 	const refused compare.Outcome = ""
@@ -163,7 +254,7 @@ func TestCauses(t *testing.T) {
 				t.Errorf("the copies are called another producer's records: %s", limits)
 			}
 			if acceptable {
-				run(t, next, tt.then)
+				run(t, withSince(t, r, next), tt.then)
 			}
 		}
 		cases.Go(func() { t.Run(tt.name, test) })
@@ -178,7 +269,8 @@ func TestAShorterRetentionIsACause(t *testing.T) {
 			t.Parallel()
 			target := start(t, 2).write(copied)
 			target.expire(500)
-			_, next, _ := expectCauses(t, options(start(t, 2).write(log), target), want)
+			r, next, _ := expectCauses(t, options(start(t, 2).write(log), target), want)
+			next = withSince(t, r, next)
 			if r := run(t, next, compare.Proven); r.Copied < 750 {
 				t.Errorf("%d records since %s, want about 800", r.Copied, next.Since)
 			}

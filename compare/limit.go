@@ -27,12 +27,14 @@ const (
 	LimitUnmatched = proof.LimitUnmatched
 	// LimitIgnored means that the parts of a record that Detail names were not compared.
 	LimitIgnored = proof.LimitIgnored
+	// LimitEqualJSON means that JSON values were compared by content, and not as bytes.
+	LimitEqualJSON = proof.LimitEqualJSON
 	// LimitLatestValues means that only the latest value of each key was compared.
 	LimitLatestValues = proof.LimitLatestValues
 	// LimitCompactedTarget means that the target is compacted and the source is not, so the target
 	// keeps only the latest record of each key.
 	LimitCompactedTarget = proof.LimitCompactedTarget
-	// LimitAnyOrder means that the order of the records was not compared.
+	// LimitAnyOrder means that the partitions and the order of the records were not compared.
 	LimitAnyOrder = proof.LimitAnyOrder
 	// LimitEqualRecords means that the source has equal records and the target has duplicates, so a
 	// duplicate can stand in for an equal record that was lost.
@@ -58,14 +60,18 @@ func (r *Report) Limits() []string {
 
 // limitsOfMethod returns the limits that follow from how the partition is compared.
 func (p *Partition) limitsOfMethod(r *Report) (limits []Limit) {
-	if p.Ignored != 0 {
-		limits = append(limits, Limit{Kind: LimitIgnored, Detail: p.Ignored.String()})
+	ignored := p.Ignored
+	if p.Method == AnyPartition {
+		ignored &^= IgnorePartition // LimitAnyOrder says so
+	}
+	if ignored != 0 {
+		limits = append(limits, Limit{Kind: LimitIgnored, Detail: ignored.String()})
 	}
 	for _, name := range r.IgnoredHeaders {
 		limits = append(limits, Limit{Kind: LimitIgnored, Detail: "the header " + escape.Name(name)})
 	}
 	if r.EqualJSON {
-		limits = append(limits, Limit{Kind: LimitIgnored, Detail: "the notation of JSON values"})
+		limits = append(limits, Limit{Kind: LimitEqualJSON})
 	}
 	switch p.Method {
 	case LatestValue:

@@ -159,7 +159,7 @@ func TestExtraRecordsAreAnotherWritersOnlyIfTheyCannotBeCopies(t *testing.T) {
 		"a copy of expired records":    {target: orders(0, 20), expired: 10},
 		"another writer":               {target: slices.Concat(orders(0, 20), strangers), want: "another producer wrote 3 target records"},
 		"another writer, or a replay":  {target: slices.Concat(orders(0, 20), strangers), expired: 10, want: "3 target records are another producer's, or copies of expired records"},
-		"another writer, in any order": {target: slices.Concat(strangers, orders(0, 20)), ignore: compare.IgnorePartition, want: "compared without partition; compared in any order; another producer wrote 3 target records"},
+		"another writer, in any order": {target: slices.Concat(strangers, orders(0, 20)), ignore: compare.IgnorePartition, want: "compared in any partition and order; another producer wrote 3 target records"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

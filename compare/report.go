@@ -19,7 +19,8 @@ var (
 	ErrNotProven = errors.New("not proven")
 	// ErrInvalid means that the options are wrong, or do not fit the clusters or the checkpoint.
 	ErrInvalid = errors.New("invalid comparison")
-	// ErrNoTopic accompanies [ErrNotProven] if the target lacks the topic of a copy.
+	// ErrNoTopic accompanies [ErrNotProven] if the target lacks the topic of a copy, and [ErrInvalid]
+	// if the source lacks a topic.
 	ErrNoTopic = errors.New("no topic")
 	// ErrNoPartition accompanies [ErrNotProven] if the target lacks a partition of a copy.
 	ErrNoPartition = errors.New("no partition")

@@ -111,7 +111,7 @@ func (r *round) list(topic string) error {
 	target, t := r.Topics[topic], r.source.Topics[topic]
 	switch {
 	case t.Missing():
-		return invalidf("the source has no topic %s", topic)
+		return invalidf("the source has %w %s", ErrNoTopic, topic)
 	case r.source.identity(topic) == r.target.identity(target):
 		return invalidf("the source and the target are the same topic %s of the same cluster", topic)
 	}
@@ -269,7 +269,7 @@ func (p *Partition) excuseCleanedStart(found proof.PartitionReport) {
 	}
 	p.Unprovable += p.Missing + p.Altered
 	p.Outcome, p.Missing, p.Altered, p.Reordered, p.Faults, p.missing = NotProven, 0, 0, 0, nil, nil
-	p.Reason = fmt.Sprintf("%s, so the target keeps only the latest record of each key: compaction may have removed its first records", mismatch)
+	p.Reason = fmt.Sprintf("%s, so compaction may have removed the first records", mismatch)
 }
 
 // saved returns the place of a partition's progress in the checkpoint.

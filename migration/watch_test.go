@@ -103,7 +103,7 @@ func TestARunningConnectorThatCopiesNothingIsReported(t *testing.T) {
 			if !errors.Is(err, tt.kind) || migration.ExitStatus(err) != tt.exit {
 				t.Fatalf("exit %d: %v", migration.ExitStatus(err), err)
 			}
-			for _, say := range []string{"orders-0: pending: 30 records are not on the target yet, and no record of this partition has arrived", "its tasks are RUNNING", tt.cause, "worker's log"} {
+			for _, say := range []string{"orders-0: pending: 30 records are not on the target yet, and no target record matches", "its tasks are RUNNING", tt.cause, "worker's log"} {
 				if !strings.Contains(err.Error(), say) {
 					t.Errorf("%v, want %q", err, say)
 				}

@@ -37,6 +37,7 @@ const (
 	AbortedSkipped   Kind = "aborted-skipped"
 	LateStart        Kind = "late-start"
 	ShorterRetention Kind = "shorter-retention"
+	CompactedTarget  Kind = "compacted-target"
 )
 
 // A Cause is one way in which the copy of a topic differs, with its evidence.
@@ -48,8 +49,11 @@ type Cause struct {
 	// Header is the name of an added, lost or changed header.
 	Header string `json:"header,omitempty"`
 	// Since is a time from which the target seems to have the records of every partition of every
-	// topic. It is zero if no such time is known, or if it would leave out other faults.
-	Since time.Time `json:"since,omitzero"`
+	// topic, and LeftOut counts the source offsets before it. If no such time is safe, NoSince says
+	// why. Only the cause of the copy that begins last has these fields.
+	Since   time.Time `json:"since,omitzero"`
+	LeftOut int64     `json:"leftOut,omitempty"`
+	NoSince string    `json:"noSince,omitempty"`
 	// Records counts the sampled source records that show the cause, and Sampled those that could
 	// have shown it. Both are 0 if the evidence is not a count.
 	Records int `json:"records"`
@@ -94,6 +98,8 @@ func (c Cause) String() string {
 		return "the copy begins later than the source, and the earlier records are not on the target"
 	case ShorterRetention:
 		return "the target has deleted its oldest records, so the source's earlier records are not on the target"
+	case CompactedTarget:
+		return "only the target is compacted; to keep every record, give it the source's cleanup.policy, and copy the topic again"
 	}
 	return string(c.Kind)
 }
@@ -101,8 +107,11 @@ func (c Cause) String() string {
 // AffectsEveryRecord reports whether the cause keeps further copies from matching too, so that
 // waiting for them is useless.
 func (c Cause) AffectsEveryRecord() bool {
-	return !slices.Contains([]Kind{AbortedCopied, AbortedSkipped, LateStart, ShorterRetention}, c.Kind)
+	return !slices.Contains([]Kind{AbortedCopied, AbortedSkipped, LateStart, ShorterRetention, CompactedTarget}, c.Kind)
 }
+
+// isLate reports whether the target lacks the source's first records.
+func (c Cause) isLate() bool { return c.Kind == LateStart || c.Kind == ShorterRetention }
 
 // Describe returns one line for each distinct cause, with its topics and its evidence.
 func Describe(causes []Cause) (lines []string) {
@@ -114,12 +123,15 @@ func Describe(causes []Cause) (lines []string) {
 			same := c.String() == first.String()
 			if same {
 				topics, records, sampled = append(topics, c.Topic), records+c.Records, sampled+c.Sampled
+				if !c.Since.IsZero() || c.NoSince != "" {
+					first = c
+				}
 			}
 			return same
 		})
 		line, example := english.Few(topics)+": "+first.String(), fmt.Sprintf("offset %d of %s-%d", first.Offset, first.Topic, first.Partition)
 		switch {
-		case first.Kind == LateStart || first.Kind == ShorterRetention:
+		case first.isLate():
 			line += fmt.Sprintf(" (the first copied record is at %s)", example)
 		case first.Sampled > 0:
 			line += fmt.Sprintf(" (%d of %s, such as %s)", records, english.Count(sampled, "sampled record"), example)

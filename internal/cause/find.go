@@ -38,6 +38,8 @@ type Finder struct {
 	Planned bool
 	// SourceTopics and TargetTopics hold the settings that are known, by topic.
 	SourceTopics, TargetTopics map[string]proof.Topic
+	// Cleaned holds the source topics whose records the cleaner of a compacted target may have removed.
+	Cleaned map[string]bool
 	// BytesPerSecond limits the reads from both clusters together. By default, there is no limit.
 	BytesPerSecond int64
 }
@@ -70,12 +72,7 @@ func (f Finder) Find(ctx context.Context, partitions []proof.PartitionReport) []
 			causes = append(causes, s.renamedAlike(causes, all[0])...)
 		}
 	}
-	since := s.commonStart(ctx, studies, partitions)
-	for i, c := range causes {
-		if c.Kind == LateStart || c.Kind == ShorterRetention {
-			causes[i].Since = since
-		}
-	}
+	s.suggestSince(ctx, causes, studies, partitions)
 	return causes
 }
 
@@ -95,7 +92,7 @@ type search struct {
 // study explains one topic. If its target has no copy at all, it tries the topics with similar names.
 func (s *search) study(ctx context.Context, partitions []proof.PartitionReport) *study {
 	t := s.newStudy(ctx, partitions, partitions[0].Target.Topic)
-	if len(t.pairs) > 0 || s.Planned || slices.ContainsFunc(partitions, func(p proof.PartitionReport) bool { return p.Counts.Copied > 0 }) {
+	if t.hasCopies() || s.Planned || slices.ContainsFunc(partitions, func(p proof.PartitionReport) bool { return p.Counts.Copied > 0 }) {
 		t.explain()
 		return t
 	}
@@ -104,7 +101,7 @@ func (s *search) study(ctx context.Context, partitions []proof.PartitionReport) 
 		uncompared = append(uncompared, proof.PartitionReport{Source: p.Source, Next: p.Next, End: p.End})
 	}
 	for _, name := range s.similarNames(ctx, t) {
-		if other := s.newStudy(ctx, uncompared, name); len(other.pairs) > 0 {
+		if other := s.newStudy(ctx, uncompared, name); other.hasCopies() {
 			other.causes = []Cause{{Kind: OtherTopic, Topic: t.source.topic, TargetTopic: name}}
 			other.explain()
 			return other

@@ -148,8 +148,6 @@ type sample struct {
 	mu      sync.Mutex
 	begun   map[position]bool // the first offset of each range
 	records map[position]*record
-	// incomplete says that a range ended early, so that a record may be absent only from the sample.
-	incomplete bool
 }
 
 func (r *reader) open(ctx context.Context, client *kgo.Client, topic string) *sample {
@@ -207,11 +205,6 @@ func (s *sample) hasAll(partition int32) bool {
 	return s.logs.Log(partition).End-s.start(partition) <= 2*rangeOffsets
 }
 
-// isComplete reports whether the sample has every record of the topic.
-func (s *sample) isComplete() bool {
-	return !s.incomplete && len(s.partitions) == len(s.logs.Logs) && !slices.ContainsFunc(s.partitions, func(p int32) bool { return !s.hasAll(p) })
-}
-
 // read adds the ranges that begin at the given positions.
 func (s *sample) read(ctx context.Context, ranges []position) {
 	var fresh []position
@@ -226,19 +219,18 @@ func (s *sample) read(ctx context.Context, ranges []position) {
 		concurrent = 1
 	}
 	parallel.Each(len(fresh), concurrent, func(i int) {
-		records, whole := s.readRange(ctx, fresh[i])
+		records := s.readRange(ctx, fresh[i])
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.incomplete = s.incomplete || !whole
 		for _, r := range records {
 			s.records[r.position()] = r
 		}
 	})
 }
 
-func (s *sample) readRange(ctx context.Context, from position) (records []*record, whole bool) {
+func (s *sample) readRange(ctx context.Context, from position) (records []*record) {
 	if s.pace.wait(ctx) != nil {
-		return nil, false
+		return nil
 	}
 	committed := s.logs.Log(from.partition)
 	log, to := committed, min(from.offset+rangeOffsets, committed.End)
@@ -246,20 +238,21 @@ func (s *sample) readRange(ctx context.Context, from position) (records []*recor
 		log = committed.Uncommitted()
 	}
 	size, transactional := 0, false
-	err := log.Read(ctx, from.offset, to, func(r *kgo.Record) bool {
+	// A failed read leaves a shorter sample.
+	_ = log.Read(ctx, from.offset, to, func(r *kgo.Record) bool {
 		records, size, transactional = append(records, s.hashed(r)), size+len(r.Value), transactional || r.Attrs.IsTransactional()
 		return size < rangeBytes
 	})
 	if s.withAborted && transactional {
 		visible := map[int64]bool{}
 		if committed.Read(ctx, from.offset, records[len(records)-1].offset+1, func(r *kgo.Record) bool { visible[r.Offset] = true; return true }) != nil {
-			return nil, false
+			return nil
 		}
 		for _, r := range records {
 			r.aborted = !visible[r.offset]
 		}
 	}
-	return records, err == nil && size < rangeBytes
+	return records
 }
 
 // sorted returns the records by partition and offset.

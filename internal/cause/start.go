@@ -2,7 +2,7 @@ package cause
 
 import (
 	"context"
-	"maps"
+	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -15,6 +15,9 @@ import (
 // explainStart notes whether the target begins with the copy of a record that is not the source's first.
 func (t *study) explainStart() {
 	if t.target.compacted && !t.source.compacted {
+		if t.Cleaned[t.source.topic] && t.trustsComparison() {
+			t.causes = append(t.causes, Cause{Kind: CompactedTarget, Topic: t.source.topic, TargetTopic: t.target.topic})
+		}
 		return // the cleaner may have removed the first copies, which is a loss
 	}
 	t.firsts = map[int32]int64{}
@@ -44,9 +47,10 @@ func (t *study) trustsComparison() bool {
 func (t *study) firstCopied(p proof.PartitionReport) (offset int64, late bool) {
 	number := p.Source.Partition
 	lacksBefore := func(offset int64) bool {
-		return slices.ContainsFunc(p.Examples, func(e proof.Example) bool {
-			return (e.Fault == proof.Missing || e.Fault == proof.Unprovable) && offsetOf(e.Source) < offset
-		})
+		has := func(faults ...proof.Fault) bool {
+			return slices.ContainsFunc(p.Examples, func(e proof.Example) bool { return slices.Contains(faults, e.Fault) && offsetOf(e.Source) < offset })
+		}
+		return has(proof.Missing, proof.Unprovable) && !has(proof.OutOfOrder) // a rewound copier brings them later
 	}
 	if first := offsetOf(p.First.Source); t.trustsComparison() && first >= 0 {
 		head := t.target.start(number)
@@ -75,78 +79,112 @@ func (t *study) firstCopied(p proof.PartitionReport) (offset int64, late bool) {
 // mostAttempts bounds the search for a time that no record without a copy has reached.
 const mostAttempts = 8
 
-// commonStart returns one time from which all late copies are complete. It returns the zero time if
-// a comparison from then on would have no record, or would leave out a fault that is not a late start.
-func (s *search) commonStart(ctx context.Context, studies map[string]*study, all []proof.PartitionReport) time.Time {
-	late := slices.DeleteFunc(slices.Collect(maps.Values(studies)), func(t *study) bool { return len(t.firsts) == 0 })
-	if len(late) == 0 {
-		return time.Time{}
+// suggestSince completes the cause of the copy that begins last: with a time from which all copies
+// are complete, or with the reason why there is none.
+func (s *search) suggestSince(ctx context.Context, causes []Cause, studies map[string]*study, all []proof.PartitionReport) {
+	var late []*study
+	for _, c := range causes {
+		if c.isLate() {
+			late = append(late, studies[c.Topic])
+		}
 	}
+	if len(late) == 0 {
+		return
+	}
+	// Only a full comparison in which copies match shows every fault that a time would leave out.
+	if len(late) < len(causes) {
+		causes[slices.IndexFunc(causes, Cause.isLate)].NoSince = "it could hide damage until the other causes are resolved"
+		return
+	}
+	since, setBy, starts := s.commonStart(ctx, late, all)
+	c := &causes[max(0, slices.IndexFunc(causes, func(c Cause) bool { return c.Topic == setBy.Topic }))]
+	if first, known := studies[c.Topic].firsts[setBy.Partition]; known {
+		c.Partition, c.Offset = setBy.Partition, first
+	}
+	if starts == nil {
+		c.NoSince = "no time was found from which the copy is complete"
+		return
+	}
+	var leftOut, kept int64
+	for _, p := range all {
+		start := max(starts[p.Source], offsetOf(p.Next))
+		if fault := firstFault(studies[p.Source.Topic], p); fault < start {
+			c.NoSince = fmt.Sprintf("it would hide %s-%d offset %d", p.Source.Topic, p.Source.Partition, fault)
+			return
+		}
+		leftOut, kept = leftOut+start-offsetOf(p.Next), kept+offsetOf(p.End)-start
+	}
+	if kept == 0 {
+		c.NoSince = "it would leave no record to compare"
+		return
+	}
+	c.Since, c.LeftOut = time.UnixMilli(since).UTC(), leftOut
+}
+
+// commonStart returns a time that is after every record before a late start, the partition that
+// needs this time, and the offsets at which a comparison would then start. They are nil if the
+// search fails.
+func (s *search) commonStart(ctx context.Context, late []*study, all []proof.PartitionReport) (since int64, setBy offsetmap.TopicPartition, starts map[offsetmap.TopicPartition]int64) {
 	var partitions []offsetmap.TopicPartition
 	for _, p := range all {
 		partitions = append(partitions, p.Source)
 	}
-	var since int64
 	for range mostAttempts {
 		for _, t := range late {
-			since = max(since, t.earliestStart())
+			if needed, partition := t.earliestStart(); needed > since {
+				since, setBy = needed, offsetmap.TopicPartition{Topic: t.source.topic, Partition: partition}
+			}
 		}
 		listed, err := kafkaread.Since(ctx, s.sourceClient, since, partitions...)
 		if err != nil {
 			break
 		}
-		starts, left := map[offsetmap.TopicPartition]int64{}, false
+		starts = map[offsetmap.TopicPartition]int64{}
 		for _, p := range all {
-			starts[p.Source] = math.MaxInt64
+			starts[p.Source] = offsetOf(p.End)
 			if offset, some := listed[p.Source].Offset.Value(); some {
-				starts[p.Source], left = offset, left || offset < offsetOf(p.End)
+				starts[p.Source] = min(offset, offsetOf(p.End))
 			}
 		}
 		again := false
 		for _, t := range late {
 			again = t.readUncopied(ctx, starts) || again
 		}
-		if again {
-			continue
+		if !again {
+			return since, setBy, starts
 		}
-		if !left || slices.ContainsFunc(all, func(p proof.PartitionReport) bool {
-			return hasDamageBefore(studies[p.Source.Topic], p, starts[p.Source])
-		}) {
-			break
-		}
-		return time.UnixMilli(since).UTC()
 	}
-	return time.Time{}
+	return since, setBy, nil
 }
 
 // earliestStart returns the time of the oldest first copy, or a later one if a sampled record
-// without a copy needs it.
-func (t *study) earliestStart() int64 {
-	var since int64
-	oldest := int64(math.MaxInt64)
-	for at, r := range t.source.records {
-		switch first, late := t.firsts[at.partition]; {
-		case late && at.offset < first:
-			since = max(since, r.time+1)
-		case late && at.offset == first:
-			oldest = min(oldest, r.time)
+// without a copy needs it. It also returns the partition of the record that sets the time.
+func (t *study) earliestStart() (since int64, partition int32) {
+	need := func(moment int64, r *record) {
+		if moment > since {
+			since, partition = moment, r.partition
+		}
+	}
+	var oldest *record
+	for _, r := range t.source.sorted() {
+		switch first, late := t.firsts[r.partition]; {
+		case late && r.offset < first:
+			need(r.time+1, r)
+		case late && r.offset == first && (oldest == nil || r.time < oldest.time):
+			oldest = r
 		}
 	}
 	// Retention cuts each target partition at another time. With another partitioner, every source
 	// partition has gaps until the last of them.
 	for _, p := range t.pairs {
-		if t.isRepartitioned() && t.target.start(p.to.partition) > 0 && p.to == t.target.head(p.to.partition) {
-			since = max(since, p.from.time)
+		if t.IgnorePartition && t.target.start(p.to.partition) > 0 && p.to == t.target.head(p.to.partition) {
+			need(p.from.time, p.from)
 		}
 	}
-	if oldest == math.MaxInt64 {
-		return since
+	if oldest != nil {
+		need(oldest.time, oldest)
 	}
-	return max(since, oldest)
-}
-
-func (t *study) isRepartitioned() bool {
-	return t.IgnorePartition || slices.ContainsFunc(t.causes, func(c Cause) bool { return c.Kind == OtherPartitioner })
+	return since, partition
 }
 
 // readUncopied samples the records without a copy that a comparison from starts would still
@@ -162,34 +200,36 @@ func (t *study) readUncopied(ctx context.Context, starts map[offsetmap.TopicPart
 	return len(ranges) > 0
 }
 
-// hasDamageBefore reports whether a comparison from the offset start would leave out a fault that
-// comes after the first copy of a partition. The study is nil for a topic that was not sampled.
-func hasDamageBefore(t *study, p proof.PartitionReport, start int64) bool {
+// firstFault returns the lowest offset of a partition that is damaged, pending or unread, apart from
+// those before a late start. It returns math.MaxInt64 for none. The study is nil for a topic that
+// was not sampled.
+func firstFault(t *study, p proof.PartitionReport) int64 {
+	if p.Outcome == "" || p.Outcome == proof.PartitionUnread {
+		return offsetOf(p.Next)
+	}
 	var first int64
 	switch {
-	case t != nil && !t.trustsComparison():
-		return t.lacksBetween(p.Source.Partition, t.firsts[p.Source.Partition], start)
 	case t != nil:
 		first = t.firsts[p.Source.Partition]
 	case len(p.Missing) > 0 && p.Missing[0].From == offsetOf(p.Next):
 		first = max(p.Missing[0].To, offsetOf(p.First.Source))
 	}
-	return slices.ContainsFunc(p.Missing, func(run proof.OffsetRun) bool { return max(run.From, first) < min(run.To, start) }) ||
-		slices.ContainsFunc(p.Examples, func(e proof.Example) bool {
-			return (e.Fault == proof.Altered || e.Fault == proof.OutOfOrder) && offsetOf(e.Source) < start
-		})
-}
-
-// lacksBetween reports whether the sample shows a gap in the copy of the offsets from..to-1.
-func (t *study) lacksBetween(partition int32, from, to int64) bool {
-	if !t.target.isComplete() || t.isRepartitioned() && slices.ContainsFunc(t.causes, func(c Cause) bool { return c.Kind == ShorterRetention }) {
-		return false
-	}
-	moved := slices.ContainsFunc(t.pairs, func(p pair) bool { return p.from.partition == partition })
-	for at := range t.absent {
-		if moved && at.partition == partition && from <= at.offset && at.offset < to && !t.source.records[at].aborted {
-			return true
+	fault := int64(math.MaxInt64)
+	for _, run := range p.Missing {
+		if run.To > first {
+			fault = min(fault, max(run.From, first))
 		}
 	}
-	return false
+	for _, e := range p.Examples {
+		if e.Fault == proof.Altered || e.Fault == proof.OutOfOrder {
+			fault = min(fault, offsetOf(e.Source))
+		}
+	}
+	if p.Counts.Pending > 0 {
+		fault = min(fault, max(offsetOf(p.Waits), offsetOf(p.Next)))
+	}
+	if p.Unread > 0 {
+		fault = min(fault, offsetOf(p.End)-p.Unread)
+	}
+	return fault
 }

@@ -169,6 +169,16 @@ func (t *study) pair() {
 	}
 }
 
+// hasCopies reports whether the target seems to be a copy. Records with few values have no pairs.
+func (t *study) hasCopies() bool {
+	var equal tally
+	originals := index(t.source.sorted(), byValueAndTime)
+	for _, r := range t.target.records {
+		equal.add(r, len(originals[byValueAndTime(r)]) > 0)
+	}
+	return len(t.pairs) > 0 || equal.isCommon()
+}
+
 // distance counts the parts in which two records differ.
 func (r *record) distance(o *record) (n int) {
 	for _, same := range []bool{r.partition == o.partition, r.time == o.time, r.key == o.key, r.bytes == o.bytes, slices.Equal(r.headers, o.headers)} {

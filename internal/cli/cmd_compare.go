@@ -305,6 +305,11 @@ func comparisonTable(w io.Writer, r *compare.Report) {
 	for _, text := range r.Explanation() {
 		tables.Line(w, "cause: "+text)
 	}
+	for _, c := range r.Causes {
+		if c.NoSince != "" {
+			tables.Line(w, "note: --since is not suggested, because "+c.NoSince)
+		}
+	}
 	tables.Line(w, verdictLine(r))
 }
 
@@ -339,10 +344,20 @@ func verdictLine(r *compare.Report) string {
 	if r.Shards > 1 {
 		parts = append(parts, fmt.Sprintf("shard %d/%d", r.Shard, r.Shards))
 	}
+	partitions := english.Count(len(r.Partitions), "partition")
 	if !r.Since.IsZero() {
-		parts = append(parts, "since "+r.Since.UTC().Format(time.RFC3339))
+		parts = append(parts, "since "+r.Since.UTC().Truncate(time.Millisecond).Format(time.RFC3339Nano))
+		empty := 0
+		for _, p := range r.Partitions {
+			if p.Outcome == compare.Empty {
+				empty++
+			}
+		}
+		if empty > 0 {
+			partitions += fmt.Sprintf(" (%d empty)", empty)
+		}
 	}
-	parts = append(parts, english.Count(len(r.Partitions), "partition"), english.Count(r.Records, "record"), fmt.Sprint(r.Copied, " copied"))
+	parts = append(parts, partitions, english.Count(r.Records, "record"), fmt.Sprint(r.Copied, " copied"))
 	for _, count := range []struct {
 		n    int64
 		text string

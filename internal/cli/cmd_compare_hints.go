@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"maps"
 	"slices"
@@ -34,13 +35,13 @@ func (f *compareFlags) withHint(verdict error, r *compare.Report, o compare.Opti
 	case !errors.Is(verdict, compare.ErrFailed) && !errors.Is(verdict, compare.ErrNotProven):
 		return verdict
 	case acceptable:
-		return verdictError{verdict, f.acceptingHint(o, accepting)}
-	case r.Outcome == compare.NotProven && !o.LatestValues && slices.ContainsFunc(r.Partitions, lostToCompaction):
-		return verdictError{verdict, "if the target is meant to keep only the latest value of each key, add --latest-values; otherwise give it the source's cleanup.policy, and copy the topic again"}
+		return verdictError{verdict, f.acceptingHint(r, o, accepting)}
 	case r.Outcome == compare.Empty && o.Since.IsZero():
 		return verdictError{verdict, "check --source and the topics"}
 	case r.Outcome == compare.Empty:
 		return verdictError{verdict, "check --source and the topics, or give an earlier --since"}
+	case r.Reordered > 0:
+		return verdictError{verdict, "appended records do not restore the order: rewind the copier to an offset before the first fault, unless that is done, and run the same command when it has caught up"}
 	case r.Missing > 0 && f.export == "":
 		return verdictError{verdict, "--export-missing FILE saves the missing records"}
 	case r.Outcome == compare.Failed:
@@ -51,11 +52,6 @@ func (f *compareFlags) withHint(verdict error, r *compare.Report, o compare.Opti
 		return verdictError{verdict, "if the copy lags, run the same command with a longer --wait"}
 	}
 	return verdict
-}
-
-// lostToCompaction reports whether a compacted target lacks records of a source that is not compacted.
-func lostToCompaction(p compare.Partition) bool {
-	return p.Unprovable > 0 && p.Ignored&compare.IgnoreKey == 0 && slices.Contains(p.Limits, compare.Limit{Kind: compare.LimitCompactedTarget})
 }
 
 // errTimeLimit reports that --within or --for has ended a comparison.
@@ -78,9 +74,8 @@ func flagsGiven(flags *pflag.FlagSet) givenFlags {
 }
 
 // acceptingHint returns the user's command, changed from the options o to the options next.
-func (f *compareFlags) acceptingHint(o, next compare.Options) string {
+func (f *compareFlags) acceptingHint(r *compare.Report, o, next compare.Options) string {
 	flags := maps.Clone(f.given)
-	delete(flags, "resume") // the checkpoint is bound to the earlier options
 	flags["ignore"] = strings.FieldsFunc(next.Ignore.String(), func(r rune) bool { return r == ',' })
 	for _, name := range next.IgnoredHeaders {
 		flags["ignore"] = append(flags["ignore"], headerPrefix+name)
@@ -88,35 +83,66 @@ func (f *compareFlags) acceptingHint(o, next compare.Options) string {
 	if next.EqualJSON {
 		flags["equal-json"] = []string{"true"}
 	}
+	if next.LatestValues {
+		flags["latest-values"] = []string{"true"}
+	}
 	if next.ReadUncommitted != o.ReadUncommitted {
 		flags["isolation"] = []string{string(offsetmap.ReadCommitted)}
 		if next.ReadUncommitted {
 			flags["isolation"] = []string{string(offsetmap.ReadUncommitted)}
 		}
 	}
+	steps := []string{"if the copy is meant to differ like this"}
+	if !slices.ContainsFunc(r.Causes, func(c compare.Cause) bool { return c.Kind != compare.CauseOtherTopic }) {
+		steps[0] = "to compare with that copy"
+	}
 	if !next.Since.Equal(o.Since) {
 		flags["since"] = []string{next.Since.UTC().Format(time.RFC3339Nano)}
+		steps[0] = leftOutBySince(r) + "; if they need no proof"
 	}
 	if !maps.Equal(next.Topics, o.Topics) {
-		f.nameTargets(flags, o.Topics, next.Topics)
+		f.nameTargets(flags, r, o.Topics, next.Topics)
 	}
-	condition := "if the copy is meant to differ like this"
+	if f.resume != "" {
+		delete(flags, "resume")
+		steps = append(steps, "drop --resume (its file fits only the earlier flags)")
+	}
 	var variables []string
 	if flags["connect"], variables = config.WithoutPasswords(flags["connect"]); len(variables) > 0 {
-		condition += ", export the password as " + strings.Join(variables, " and ") + ", and"
-	} else {
-		condition += ","
+		steps = append(steps, "export the password as "+strings.Join(variables, " and "))
 	}
-	return condition + " run: " + program.Name + " compare " + flags.commandLine(f.flags)
+	last := ", run: "
+	if len(steps) > 1 {
+		last = ", and run: "
+	}
+	return strings.Join(steps, ", ") + last + program.Name + " compare " + flags.commandLine(f.flags)
+}
+
+// leftOutBySince says how much of the source the suggested time leaves out.
+func leftOutBySince(r *compare.Report) string {
+	var leftOut, all int64
+	for _, c := range r.Causes {
+		leftOut += c.LeftOut
+	}
+	for _, p := range r.Partitions {
+		all += p.To - p.From
+	}
+	return fmt.Sprintf("--since leaves out %d of %d source offsets, whether they were copied or not", leftOut, all)
 }
 
 // nameTargets changes the flags that name the target topics. It prefers one prefix to a list.
-func (f *compareFlags) nameTargets(flags givenFlags, before, after map[string]string) {
+func (f *compareFlags) nameTargets(flags givenFlags, r *compare.Report, before, after map[string]string) {
 	named, _ := f.namedTopics() // they have been validated
+	inPlace := map[string]bool{}
+	for _, p := range r.Partitions {
+		inPlace[p.Topic] = inPlace[p.Topic] || p.Copied+p.Altered+p.Extra > 0
+	}
 	var prefixes []string
 	for source, target := range after {
 		if target != before[source] {
 			named[source] = target
+		} else if !inPlace[source] {
+			continue // no record speaks for the earlier name
 		}
 		prefix, found := strings.CutSuffix(target, source)
 		if !found {
@@ -188,6 +214,10 @@ func compareHint(err error) string {
 		return "run the same command again; with --resume FILE, a run continues where the last one stopped"
 	case unauthorized(err):
 		return "grant the Read, Describe and DescribeConfigs ACLs on the topics of both clusters, then run the same command again"
+	case errors.Is(err, compare.ErrOpenTransaction):
+		return "run the same command when the transaction has ended, or with a longer --wait; kafka-transactions.sh find-hanging finds one that never ends"
+	case errors.Is(err, compare.ErrNoTopic) && errors.Is(err, compare.ErrInvalid):
+		return "check --source and the name in --topic; kafka-topics.sh --list lists the source's topics"
 	case errors.Is(err, compare.ErrNoTopic):
 		return "check the topic's name; if the copy has another name, use --topic SOURCE=TARGET or --target-prefix"
 	case errors.Is(err, compare.ErrNoPartition):

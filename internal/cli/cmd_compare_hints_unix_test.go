@@ -64,10 +64,11 @@ func TestTheCommandOfACauseProvesTheCopy(t *testing.T) {
 			r.Key, r.Headers, r.Timestamp, r.Partition = nil, nil, time.Now(), int32(n/30)
 			return true
 		}, "another partitioner", "--topic orders --ignore key,headers,timestamp,partition --wait 1s"},
-		{"a prefix, a late start, JSON and a header whose name needs quotes", "source.orders", func(n int, r *kgo.Record) bool {
+		{"a prefix, JSON and a header whose name needs quotes", "source.orders", func(_ int, r *kgo.Record) bool {
 			r.Value, r.Headers = bytes.ReplaceAll(r.Value, []byte(" "), nil), append(r.Headers, kgo.RecordHeader{Key: `it's, "$x"`})
-			return n > 20
-		}, "the earlier records are not on the target", `--target-prefix source. --equal-json --ignore '"header:it'\''s, ""$x"""' --since 2023-11-14T22:13:20.021Z --wait 1s`},
+			return true
+		}, "the copy is in the topic", `--target-prefix source. --equal-json --ignore '"header:it'\''s, ""$x"""' --wait 1s`},
+		{"a late start", "orders", func(n int, _ *kgo.Record) bool { return n > 20 }, "the earlier records are not on the target", "--since 2023-11-14T22:13:20.021Z --wait 1s"},
 		{"base64 headers", "orders", func(_ int, r *kgo.Record) bool {
 			r.Headers[0].Value = base64.StdEncoding.AppendEncode(nil, r.Headers[0].Value)
 			return true
@@ -83,6 +84,9 @@ func TestTheCommandOfACauseProvesTheCopy(t *testing.T) {
 			}
 			if !hinted {
 				return
+			}
+			if !strings.Contains(hint, "drop --resume") || strings.Contains(hint, "--since") != strings.Contains(hint, "leaves out 21 of 60 source offsets") {
+				t.Errorf("the hint does not say what it leaves out: %s", hint)
 			}
 			_, command, _ := strings.Cut(hint, "run: "+program.Name+" ")
 			words, err := exec.CommandContext(t.Context(), "sh", "-c", `printf '%s\n' `+command).Output() //nolint:gosec // the test is what a shell makes of the command
@@ -111,10 +115,43 @@ func TestTheCommandOfACauseHasNoPasswordAndKeepsAConnectorsTopics(t *testing.T) 
 		t.Fatal(err)
 	}
 	f.given = flagsGiven(f.flags)
-	got := f.acceptingHint(compare.Options{Topics: map[string]string{"a": "a", "b": "b"}}, compare.Options{Topics: map[string]string{"a": "x.a", "b": "b"}})
+	r := &compare.Report{Partitions: []compare.Partition{{Topic: "b", Counts: compare.Counts{Copied: 1}}}}
+	got := f.acceptingHint(r, compare.Options{Topics: map[string]string{"a": "a", "b": "b"}}, compare.Options{Topics: map[string]string{"a": "x.a", "b": "b"}})
 	want := "export the password as CONNECT_PASSWORD, and run: " + program.Name + " compare --connect 'https://me:${env:CONNECT_PASSWORD}@connect:8083' --connector 'my mirror' --topic 'a=x.a,b'"
 	if !strings.HasSuffix(got, want) {
 		t.Errorf("the hint is %q, want it to end with %q", got, want)
+	}
+}
+
+func TestTheCommandOfACauseReplacesAWrongPrefix(t *testing.T) {
+	t.Parallel()
+	f := compareFlags{flags: pflag.NewFlagSet("compare", pflag.ContinueOnError), given: givenFlags{"target-prefix": {"a"}}}
+	f.flags.String("target-prefix", "", "")
+	f.pattern = ".*"
+	got := f.acceptingHint(&compare.Report{}, compare.Options{Topics: map[string]string{"x": "ax", "idle": "aidle"}}, compare.Options{Topics: map[string]string{"x": "a.x", "idle": "aidle"}})
+	if want := "to compare with that copy, run: " + program.Name + " compare --target-prefix a."; got != want {
+		t.Errorf("the hint is %q, want %q", got, want)
+	}
+}
+
+func TestTheOutputSaysWhatSinceHides(t *testing.T) {
+	t.Parallel()
+	command := fmt.Sprintf("compare --source %s --target %s --topic orders --wait=1s", brokerWith(t, "orders", nil),
+		brokerWith(t, "orders", func(n int, _ *kgo.Record) bool { return n%2 == 1 && n > 20 }))
+	for flags, want := range map[string]string{
+		"":                                  "note: --since is not suggested, because it would hide orders-0 offset 0\n",
+		" --since 2023-11-14T22:13:20.059Z": "since 2023-11-14T22:13:20.059Z, 2 partitions (1 empty), ",
+	} {
+		if stdout, stderr, _ := typeIn(t, command+flags); !strings.Contains(stdout, want) {
+			t.Errorf("want %q:\n%s%s", want, stdout, stderr)
+		}
+	}
+}
+
+func TestAnOpenTransactionGetsAHint(t *testing.T) {
+	t.Parallel()
+	if hint := compareHint(errors.Join(compare.ErrNotProven, compare.ErrOpenTransaction)); !strings.Contains(hint, "longer --wait") {
+		t.Errorf("the hint is %q, want a longer --wait", hint)
 	}
 }
 

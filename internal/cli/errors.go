@@ -154,7 +154,7 @@ func (a *app) hintFor(command string, err error) string {
 		return program.Name + " init --help, if you have no migration file yet"
 	case errors.As(err, &usage) && usage.InFile:
 		return a.command(command) + ", after you fix the file; docs/configuration.md explains each field"
-	case errors.As(err, &usage):
+	case errors.As(err, &usage) && !errors.Is(err, compare.ErrNoTopic):
 		return strings.TrimSpace(program.Name+" "+command) + " --help"
 	case command == "compare":
 		return compareHint(err)

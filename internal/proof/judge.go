@@ -239,7 +239,7 @@ func (p *partition) verdict(o *Options, c Counts, moved bool) (PartitionOutcome,
 	case c.Pending > 0 || !p.ended:
 		none := ""
 		if !moved {
-			none = ", and no record of this partition has arrived"
+			none = ", and no target record matches"
 		}
 		return PartitionPending, fmt.Sprintf("%s not on the target yet%s%s%s", english.Phrase(c.Pending, "record is", "records are"), none+p.unsure(c)+p.equalRecords(c), p.unread(), p.errors())
 	case p.cmp.needsRecheck():

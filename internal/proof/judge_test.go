@@ -65,9 +65,9 @@ func TestPendingRecordsAreReportedWithTheirReason(t *testing.T) {
 		say       string
 	}{
 		{"an open transaction hides it", offsetmap.ReadCommitted, open, "AB", PartitionHidden, "2 records are not on the target yet, and an open transaction hides the target's records from offset 5000"},
-		{"no transaction is open", offsetmap.ReadCommitted, shut, "AB", PartitionPending, "2 records are not on the target yet, and no record of this partition has arrived; target: ill"},
-		{"an open transaction hides nothing", offsetmap.ReadUncommitted, open, "AB", PartitionPending, "2 records are not on the target yet, and no record of this partition has arrived; target: ill"},
-		{"the target was not measured", offsetmap.ReadCommitted, offsetmap.Range{}, "AB", PartitionPending, "2 records are not on the target yet, and no record of this partition has arrived; target: ill"},
+		{"no transaction is open", offsetmap.ReadCommitted, shut, "AB", PartitionPending, "2 records are not on the target yet, and no target record matches; target: ill"},
+		{"an open transaction hides nothing", offsetmap.ReadUncommitted, open, "AB", PartitionPending, "2 records are not on the target yet, and no target record matches; target: ill"},
+		{"the target was not measured", offsetmap.ReadCommitted, offsetmap.Range{}, "AB", PartitionPending, "2 records are not on the target yet, and no target record matches; target: ill"},
 		{"the source is not read", offsetmap.ReadCommitted, open, "A", PartitionPending, "the source has been read up to offset 101 of 102; target: ill"},
 		{"nothing of the source is read", offsetmap.ReadCommitted, shut, "", PartitionPending, "the source has been read up to offset 100 of 102; target: ill"},
 	} {

@@ -266,7 +266,7 @@ func (p *PartitionReport) nameCompactedTarget(source, target, accepted bool) {
 		return
 	}
 	if p.addLimit(LimitCompactedTarget) && !accepted && p.Outcome == PartitionUnprovable && p.Counts.Unprovable > 0 {
-		p.Reason = fmt.Sprintf("%s, so the target keeps only the latest record of each key: %s", Limit{Kind: LimitCompactedTarget}, p.Reason)
+		p.Reason = fmt.Sprintf("%s, and %s", Limit{Kind: LimitCompactedTarget}, p.Reason)
 	}
 }
 

@@ -28,6 +28,7 @@ const (
 	LimitOtherWriter     LimitKind = "other-writer"
 	LimitUnmatched       LimitKind = "unmatched-records"
 	LimitIgnored         LimitKind = "ignored-parts"
+	LimitEqualJSON       LimitKind = "equal-json"
 	LimitLatestValues    LimitKind = "latest-values"
 	LimitAnyOrder        LimitKind = "any-order"
 	LimitCompactedTarget LimitKind = "compacted-target"
@@ -48,12 +49,14 @@ func (l Limit) String() string {
 		return english.Phrase(l.Count, "target record is another producer's, or among the copies of ", "target records are another producer's, or copies of ") + l.Detail
 	case LimitIgnored:
 		return "compared without " + l.Detail
+	case LimitEqualJSON:
+		return "JSON values were compared by content"
 	case LimitLatestValues:
 		return "compared only by the latest value of each key"
 	case LimitCompactedTarget:
 		return "the target is compacted and the source is not"
 	case LimitAnyOrder:
-		return "compared in any order"
+		return "compared in any partition and order"
 	case LimitEqualRecords:
 		return "the source has equal records, so a duplicate can stand in for a lost record"
 	case LimitResumed:
