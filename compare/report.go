@@ -172,6 +172,9 @@ func (p *Partition) take(r proof.PartitionReport) {
 		p.Outcome, p.Reason = Empty, ""
 	case proof.PartitionFailed:
 		p.Outcome, p.Reason = Failed, p.faults()
+		if _, remarks, some := strings.Cut(r.Reason, ";"); some {
+			p.Reason += ";" + remarks
+		}
 	default:
 		p.Outcome = NotProven
 	}

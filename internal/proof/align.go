@@ -156,7 +156,7 @@ type aligner struct {
 // start is the result of an aligner.
 type start struct {
 	Alignment
-	// first is the source offset of the target's first record, if the earlier copies have expired.
+	// first is the source offset of the target's first copy, if it is not that of the first record.
 	first int64
 	// rival is an earlier target offset at which the copy may begin, or unknownOffset.
 	rival int64
@@ -304,7 +304,8 @@ func (a aligner) run(ctx context.Context) (start, error) {
 		}
 		out.equal, shifts = out.equal || s.once != 0, shifts || s.isWhole(run)
 	}
-	if !whole && a.targetStart > 0 { // the target may begin in the middle of the copy
+	// The target may begin in the middle of the source.
+	if !whole && (a.targetStart > 0 || x.best.length == 0 && target.records[0].parts.time > s.oldest) {
 		// A start that is too late makes more records unprovable. One that is too early shows a false loss.
 		begins, err := a.longest(ctx, target, from, a.end, a.targetStart)
 		if err != nil {
@@ -312,12 +313,12 @@ func (a aligner) run(ctx context.Context) (start, error) {
 		}
 		if begins.length > 0 && begins.offset > s.records[0].offset && begins.length >= x.best.length {
 			out.equal = out.equal || target.twice != 0
-			out.first, out.Guessed = begins.offset, out.equal && begins.length < certainRun
+			out.first, out.Guessed = begins.offset, out.equal && begins.length < certainRun && a.from+a.targetStart > 0
 			return out, nil
 		}
 	}
 	switch hasEarlier := a.from > 0; {
-	case x.best.length > 0 && (whole || hasEarlier && (out.equal || x.atEnd) || x.implied == x.best.offset && x.first == x.implied):
+	case x.best.length > 0 && (whole || hasEarlier && (out.equal || a.stamped && x.atEnd) || x.implied == x.best.offset && x.first == x.implied):
 		out.Target = x.best.offset
 		if x.first < out.Target {
 			out.rival = x.first

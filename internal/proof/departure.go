@@ -3,6 +3,7 @@ package proof
 import (
 	"cmp"
 	"context"
+	"fmt"
 )
 
 // A copy is complete if the source's records are on the target, in order, possibly among
@@ -27,6 +28,7 @@ type departure struct {
 	exists  bool
 	moved   bool // the rule may get further now
 	checked bool // a recheck has applied the rule
+	atTail  bool // the rule's last match was the target's last record
 }
 
 // depart is called before the head is skipped.
@@ -88,7 +90,7 @@ func (r *recheck) applyRule(ctx context.Context, l logs) error {
 	if x.complete {
 		return nil
 	}
-	x.awaited, x.target = awaited.sum, r.targetTo
+	x.awaited, x.target, x.atTail = awaited.sum, r.targetTo, at != from && at.target == r.targetTo
 	if rival == unknownOffset || r.next < r.sourceStart || rival < r.targetStart {
 		return nil
 	}
@@ -123,4 +125,12 @@ func (p *partition) mayBeRepaired() bool {
 	c := p.cmp
 	unread := p.target.position < p.targetEndAtStart || c.queue.len() > 0 && c.queue.front().record.offset < p.targetEndAtStart
 	return !c.faultsAreFinal && c.tally.early == 0 && (unread && !p.stopsAtLastRequired || p.again != nil || c.departure.moved && !c.departure.checked)
+}
+
+// rewound says that a repair may be under way, if the target's last record continues one.
+func (p *partition) rewound() string {
+	if d := p.cmp.departure; d.atTail && d.target == p.cmp.judgedTo {
+		return fmt.Sprintf("; if the copier was rewound, it has reached source offset %d, and the copy will be complete when it has caught up", d.source)
+	}
+	return ""
 }

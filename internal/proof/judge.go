@@ -225,7 +225,7 @@ func (p *partition) verdict(o *Options, c Counts, moved bool) (PartitionOutcome,
 	case c.Faults() > 0 && p.startIsInDoubt(c):
 		return PartitionUnprovable, c.faults() + ", but " + equalFaults
 	case c.Faults() > 0:
-		return PartitionFailed, c.faults() + p.beyondWindow(c)
+		return PartitionFailed, c.faults() + p.beyondWindow(c) + p.rewound()
 	case p.source.fatal != nil:
 		return PartitionUnread, fmt.Sprintf("source: %v", p.source.fatal)
 	case p.target.fatal != nil:
