@@ -157,7 +157,8 @@ func (p *partition) decide(o *Options) {
 		p.discardOrderedResult()
 	}
 	p.decided = true
-	p.cmp = nil // frees what was remembered
+	p.cmp.recycle()
+	p.cmp = nil
 	for _, cursor := range p.cursors {
 		cursor.Close()
 	}
@@ -317,7 +318,7 @@ func (p *partition) beyondWindow(c Counts) string {
 	if c.Older == 0 {
 		return ""
 	}
-	return fmt.Sprintf("; %s nothing in the comparison window of %s, so the counts may be too high: a larger window makes them exact", english.Phrase(c.Older, "target record matches", "target records match"), english.Count(p.window.before, "record"))
+	return fmt.Sprintf("; %s nothing in the comparison window of %s, so the counts may be too high", english.Phrase(c.Older, "target record matches", "target records match"), english.Count(p.window.before, "record"))
 }
 
 // unread says how far the source has been read, if it has not been read to the end.

@@ -8,6 +8,7 @@ type queue struct {
 	items   []item
 	from    int // items before are done
 	records int // the number of items that are not holes
+	spares  *spares[item]
 }
 
 type item struct {
@@ -28,6 +29,9 @@ func (q *queue) push(it item) {
 
 // reserve makes room for more items at once, so that the queue is not copied again and again.
 func (q *queue) reserve(more int) {
+	if cap(q.items) == 0 {
+		q.items = q.spares.get()
+	}
 	if len(q.items)+more > cap(q.items) {
 		q.items = slices.Grow(q.items, max(more, len(q.items)))
 	}
@@ -46,4 +50,8 @@ func (q *queue) pop() {
 }
 
 // trim frees the memory that no waiting item uses.
-func (q *queue) trim() { q.items, q.from = append([]item(nil), q.items[q.from:]...), 0 }
+func (q *queue) trim() {
+	all := q.items
+	q.items, q.from = append([]item(nil), all[q.from:]...), 0
+	q.spares.put(all)
+}

@@ -27,6 +27,7 @@ func (r *runner) newAttempt(index int, spec Partition, h hindsight, previous *pa
 	}
 	p := newPartition(spec, r.Options, r.policies[sourceSide][spec.Source.Topic], target)
 	p.id, p.previous = index, previous
+	p.cmp.share(&r.memory)
 	source, targetRange := r.ranges[sourceSide][p.Source], r.ranges[targetSide][p.Target]
 	p.targetEndAtStart, _ = readable(targetRange, r.Target.Isolation)
 	if previous != nil {

@@ -76,6 +76,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 type runner struct {
 	*Options
 	parts          []*partition
+	memory         memory
 	attempts       attempts
 	policies       [2]map[string]Topic
 	restarts       chan struct{} // signals that a partition needs an aligner or a restart

@@ -23,6 +23,7 @@ func (c *Comparer) Snapshot() Result {
 func (s *source) clone() source {
 	o := *s
 	o.sums.chunks, o.parts.chunks = slices.Clone(s.sums.chunks), slices.Clone(s.parts.chunks)
+	o.sums.spares, o.parts.spares = nil, nil
 	o.offsets.runs = slices.Clone(s.offsets.runs)
 	o.index.slots = slices.Clone(s.index.slots)
 	o.index.links = s.index.links.clone()

@@ -51,6 +51,7 @@ type list[T any] struct {
 	first  int // the number of chunks dropped from the front
 	n      int
 	spare  []T // the memory of the chunk that was dropped last
+	spares *spares[T]
 }
 
 const chunk = 512
@@ -60,7 +61,9 @@ func (l *list[T]) push(v T) {
 	switch {
 	case last < 0 || len(l.chunks[last]) == chunk:
 		c := l.spare
-		l.spare = nil
+		if l.spare = nil; c == nil {
+			c = l.spares.get()
+		}
 		if c == nil && l.first+last >= 0 { // the first chunk of a short sequence stays short
 			c = make([]T, 0, chunk)
 		}
@@ -79,6 +82,7 @@ func (l *list[T]) oldest() int { return l.first * chunk }
 // drop frees the chunks that hold only positions below the given one.
 func (l *list[T]) drop(below int) {
 	for len(l.chunks) > 1 && (l.first+1)*chunk <= below {
+		l.spares.put(l.spare)
 		l.spare = l.chunks[0][:0]
 		l.chunks[0] = nil
 		l.chunks = l.chunks[1:]
