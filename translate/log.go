@@ -86,6 +86,7 @@ func (s *site) partition(tp offsetmap.TopicPartition) peek.Log {
 
 func (s *site) log(ctx context.Context, tp offsetmap.TopicPartition, topic proof.Topic) log {
 	l := s.partition(tp)
+	l.Compacted = topic.Compacted
 	return log{
 		start: l.Start, watermark: l.High, end: l.End, compacted: topic.Compacted, stamped: topic.Timestamps == proof.Stamped,
 		read: func(from, to int64, each func(fingerprint) bool) error {
@@ -114,6 +115,7 @@ func (s *site) named(err error) error {
 func (s *site) readToEnd(ctx context.Context, tp offsetmap.TopicPartition, from int64, each func(key, value []byte) error) error {
 	var refused error
 	l := s.partition(tp)
+	l.Compacted = true
 	err := l.Scan(ctx, from, l.End, func(r *kgo.Record) bool {
 		if err := each(r.Key, r.Value); err != nil {
 			refused = fmt.Errorf("%s, offset %d: %w", tp, r.Offset, err)

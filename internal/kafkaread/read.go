@@ -37,7 +37,7 @@ type Reading struct {
 	// Compacted says that compaction may have removed the last batches of the log, as Kafka does
 	// before 3.9.2. The read then counts offsets as empty if the broker keeps returning no batch
 	// for them for about a second, and says that they are not in tiered storage. That is too little
-	// for a proof. It is for callers that only sample, and must not fail after a job has stopped.
+	// for a proof. It is for the other callers, which must not fail after a job has stopped.
 	Compacted bool
 	// Bytes is the size limit of one fetch. A fetch still returns at least one batch.
 	Bytes int32

@@ -33,6 +33,8 @@ type Log struct {
 	Start, End, High int64
 	// Err says why the partition cannot be read. Every read returns it.
 	Err error
+	// Compacted is as in [kafkaread.Reading]. Open leaves it false, because it does not read the topic's config.
+	Compacted bool
 
 	client    *kgo.Client
 	fetcher   *kafkaread.Fetcher
@@ -144,7 +146,7 @@ func (l Log) read(ctx context.Context, from, to int64, left *int, each func(*kgo
 		return l.Err
 	}
 	_, err := l.fetcher.Read(ctx, l.TopicPartition, max(from, l.Start), min(to, l.End), kafkaread.Reading{
-		Isolation: l.isolation, Bytes: fetchBytes,
+		Isolation: l.isolation, Compacted: l.Compacted, Bytes: fetchBytes,
 		Fetched: func(n int) { *left -= n },
 		Ahead: func() error {
 			if *left <= 0 {

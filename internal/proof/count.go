@@ -74,7 +74,7 @@ func (s *tailSide) count(ctx context.Context, span Span, bounds CountBounds) Cou
 	}
 	var bytes int64
 	at, err := s.fetcher.Scan(ctx, span.TopicPartition, from, to, kafkaread.Reading{
-		Isolation: s.isolation, Bytes: tailBytes,
+		Isolation: s.isolation, Compacted: s.topics[span.Topic].Compacted, Bytes: tailBytes,
 		Ahead: func() error {
 			if bytes >= bounds.Bytes {
 				return fmt.Errorf("%w: %d bytes", errTailBound, bytes)
