@@ -171,6 +171,17 @@ func TestAForgottenPrefixIsFoundAmongFewValues(t *testing.T) {
 	run(t, next, compare.Proven)
 }
 
+func TestALateStartAmongFewValuesGetsATime(t *testing.T) {
+	t.Parallel()
+	source := start(t, 1).write(sensorLog(600))
+	source.expire(203)
+	r, next, _ := expectCauses(t, options(source, start(t, 1).write(sensorLog(600)[252:])), "late-start")
+	if next.Since.IsZero() {
+		t.Fatalf("the causes are %+v, want a time", r.Causes)
+	}
+	run(t, next, compare.Proven)
+}
+
 func TestAProvenPartitionHasNoOtherWriterIfThePartitionerDiffers(t *testing.T) {
 	t.Parallel()
 	log := spread(orders(0, 200), 2)
