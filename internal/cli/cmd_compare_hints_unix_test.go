@@ -89,7 +89,7 @@ func TestTheCommandOfACauseProvesTheCopy(t *testing.T) {
 				t.Errorf("the hint does not say what it leaves out: %s", hint)
 			}
 			_, command, _ := strings.Cut(hint, "run: "+program.Name+" ")
-			words, err := exec.CommandContext(t.Context(), "sh", "-c", `printf '%s\n' `+command).Output() //nolint:gosec // the test is what a shell makes of the command
+			words, err := exec.CommandContext(t.Context(), "sh", "-c", `printf '%s\n' `+command).Output()
 			if err != nil {
 				t.Fatal(err)
 			}
