@@ -11,15 +11,15 @@ import (
 const (
 	// A Stream fetches ahead until its responses, in flight or not yet decoded, fill its room. Over
 	// a distant link, the room for each round trip is its highest speed.
-	nearRoom, distantRoom = 12 << 20, 24 << 20
+	nearRoom, distantRoom = 20 << 20, 24 << 20
 	// sharedRoom is the room of all scans together. They often run while a Stream has filled its own.
 	sharedRoom = 16 << 20
 	// leastRoom is what a slow link can reduce the room to.
 	leastRoom = 256 << 10
 	// The room is divided among at least this many responses.
-	nearResponses, distantResponses = 3, 8
+	nearResponses, distantResponses = 4, 8
 	// At most this many requests to one broker are in flight.
-	nearFlying, distantFlying = 2, 16
+	nearFlying, distantFlying = 3, 16
 	// distantLatency is how long the fastest fetch from a distant cluster takes at least.
 	distantLatency = 10 * time.Millisecond
 	// A response that takes slowResponse halves the room, long before a request times out.
