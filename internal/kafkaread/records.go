@@ -371,7 +371,7 @@ func (d *decoder) records(a *answer, header, in []byte) error {
 			if most := int64(math.MaxInt64 / time.Millisecond); millis > most || millis < -most {
 				millis = time.Unix(0, millis*int64(time.Millisecond)).UnixMilli() // overflows as in franz-go
 			}
-			p.Records = append(p.Records, Record{})
+			p.Records = slices.Grow(p.Records, 1)[:len(p.Records)+1] // clearing the element would cost a write barrier
 			r := &p.Records[len(p.Records)-1]
 			r.Offset, r.Timestamp, r.Key, r.Value, r.Headers = offset, millis, key, value, headers
 		}
@@ -399,7 +399,12 @@ func varint(b []byte, at int) (int64, int) {
 
 // field returns the bytes whose length is at an index, and the index after them.
 func field(b []byte, at int) ([]byte, int) {
-	n, at := varint(b, at)
+	var n int64
+	if uint(at) < uint(len(b)) && b[at] < 0x80 { // most keys and headers are short
+		n, at = int64(b[at]>>1)^-int64(b[at]&1), at+1
+	} else {
+		n, at = varint(b, at)
+	}
 	switch {
 	case n < 0:
 		return nil, at
