@@ -14,21 +14,21 @@
 //
 // # What is proven
 //
-// A partition is proven when the target has every source record, unaltered and in order, up
-// to the end offset that the source had when the comparison began. Without ReadUncommitted,
-// the transactions that were open then must end within [Options.Wait]. Duplicates and records of other producers are counted, but
-// are not faults. A record is missing only if a later record of its partition is on the
-// target; otherwise it is pending, and the result is not proven. The result is also not
-// proven if retention may have removed a record's copy.
+// A copy is complete if the source's records are on the target, in order, possibly among
+// duplicates. A partition is proven when that holds up to the end offset that the source had when
+// the comparison began. Without ReadUncommitted, the transactions that were open then must end
+// within [Options.Wait]. Duplicates and records of other producers are counted, but are not faults.
+// A record is missing only if a later record of its partition is on the target; otherwise it is
+// pending, and the result is not proven. The result is also not proven if retention may have
+// removed a record's copy.
 //
-// If the source is compacted, the latest value of each key is compared instead. A compacted target
-// of another source is compared in that way only with [Options.LatestValues]. With
+// If the source is compacted, the latest value of each key is compared instead. If only the target
+// is compacted, that needs [Options.LatestValues]. With
 // [IgnorePartition], the records of a whole topic are compared, and their order is not. Both
 // methods keep digests in temporary files, and read everything again in each run.
 //
-// Records that are equal in every compared part cannot be told apart. With [IgnoreTimestamp],
-// a duplicate, or the copy of an expired record, can therefore stand in for a later record
-// that equals it.
+// Records that are equal in every compared part cannot be told apart. Where they leave the answer
+// open, the result is not proven, or has [LimitEqualRecords].
 //
 // # Why a copy differs
 //

@@ -176,6 +176,9 @@ func (r *round) assign(p *Partition) error {
 		return nil
 	}
 	group := proof.Group{Source: sources, Latest: p.Method == LatestValue}
+	if source.from > source.start {
+		group.Since = r.progress.Since
+	}
 	for _, number := range targets {
 		tp := offsetmap.TopicPartition{Topic: p.TargetTopic, Partition: number}
 		target, err := r.target.log(tp)

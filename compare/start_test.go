@@ -177,3 +177,11 @@ func TestALateEventAtTheTargetsStartShowsNoLossWithoutOrder(t *testing.T) {
 	o.Ignore, o.Since = compare.IgnorePartition, at(100)
 	run(t, o, compare.NotProven)
 }
+
+func TestACopyThatHasNotReachedSinceShowsNoLossWithoutOrder(t *testing.T) {
+	t.Parallel()
+	source := start(t, 1).write(orders(0, 20), orders(5, 10)) // the producer sent old records again
+	o := options(source, start(t, 1).write(orders(0, 10)))
+	o.Ignore, o.Since = compare.IgnorePartition, at(15)
+	run(t, o, compare.NotProven)
+}

@@ -362,7 +362,7 @@ func (m matching) count(a absence, fault Fault) {
 // after writing that record, which may be part of an unfinished replay.
 func (m matching) passed(s entry, instead *entry) bool {
 	l := m.logs[s.log]
-	if !l.group.settled {
+	if !l.group.settled || l.group.awaited != 0 {
 		return false
 	}
 	// A false witness is the copy of an equal record that compaction has removed from before s,
