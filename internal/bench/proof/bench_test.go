@@ -29,7 +29,7 @@ import (
 var (
 	cases  = flag.String("cases", "distant-1,distant-12,distant-small,uncompressed,lz4,wide", "the cases to run; there is also long, with ten times the records")
 	pairs  = flag.Int("pairs", 4_000_000, "records of a local case on each cluster; distant-1 and distant-12 have a quarter, and distant-small has half")
-	rounds = flag.Int("rounds", 3, "measured rounds, after one that warms up")
+	rounds = flag.Int("rounds", 5, "measured rounds, after one that warms up")
 	keep   = flag.Bool("keep", false, "measure nothing: fill the brokers, print their addresses and wait for an interrupt")
 )
 
