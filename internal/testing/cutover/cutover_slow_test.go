@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -153,6 +154,10 @@ func TestWatchAgreesWithTheOracle(t *testing.T) {
 		tp, h := p.TopicPartition, histories[p.TopicPartition]
 		delete(histories, tp)
 		v := simcopy.Verdict{Proven: p.Outcome == "proven", Failed: p.Outcome == "failed", Duplicates: p.Repeated}
+		v.LatestValues = slices.ContainsFunc(p.Limits, func(l migration.Limit) bool { return l.Kind == migration.LimitLatestValues })
+		if v.LatestValues && !h.SourceCompacted && !h.TargetCompacted {
+			t.Errorf("%s was compared by latest values, although neither side is compacted", tp)
+		}
 		if err := h.Check(source[tp], target[tp], v); err != nil {
 			t.Errorf("%s, %+v: %v\nsource %v\ntarget %v\n%s (%s) %+v", tp, h.Setup, err, source[tp], target[tp], p.Outcome, p.Reason, p.ProofCounts)
 		}
