@@ -176,9 +176,6 @@ func (r *round) assign(p *Partition) error {
 		return nil
 	}
 	group := proof.Group{Source: sources, Latest: p.Method == LatestValue}
-	if source.from > source.start {
-		group.Since = r.progress.Since
-	}
 	for _, number := range targets {
 		tp := offsetmap.TopicPartition{Topic: p.TargetTopic, Partition: number}
 		target, err := r.target.log(tp)
@@ -225,7 +222,7 @@ func (r *round) unorderedSources() (sources []offsetmap.TopicPartition) {
 // progress covers all of them.
 func (r *round) engineOptions(ctx context.Context, sources []offsetmap.TopicPartition) proof.Options {
 	o := proof.Options{
-		Source: r.source.engine, Target: r.target.engine, Bound: unbounded, Quiet: r.Wait, Window: window, Lookback: -1,
+		Source: r.source.engine, Target: r.target.engine, Bound: unbounded, Quiet: r.Wait, Window: window, Lookback: -1, Since: r.progress.Since,
 		Ignore:         r.ignored(),
 		BytesPerSecond: r.BytesPerSecond, OtherWriters: r.OtherWriters, Interval: min(time.Second, max(r.Wait/4, 10*time.Millisecond)),
 	}

@@ -128,6 +128,9 @@ type Options struct {
 	// OtherWriters is [Partition.OtherWriters] for every group of [RunUnordered].
 	OtherWriters bool
 
+	// Since, if not zero, tells [RunUnordered] that every source record before a span has an earlier timestamp.
+	Since int64
+
 	// Until says how far the run goes. Zero is each partition's End.
 	Until Until
 

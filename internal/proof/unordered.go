@@ -22,8 +22,6 @@ type Group struct {
 	// The target may also have a later record of the key, and a tombstone equals an absent key.
 	// Without Latest, and for records without a key, each source record needs its own copy.
 	Latest bool
-	// Since, if not zero, says that every source record before the spans has an earlier timestamp.
-	Since int64
 }
 
 // RunUnordered compares groups of partitions without regard to the order of their records,
@@ -97,7 +95,7 @@ type groupState struct {
 	latest       bool
 	timed        bool // timestamps are compared
 	otherWriters bool
-	// awaited is [Group.Since], until the target has a record from that time on. Until then, its records
+	// awaited is [Options.Since], until the target has a record from that time on. Until then, its records
 	// may all be copies of those before the spans, and show no loss.
 	awaited int64
 	// aligned says that the target's span has only what was written since the copier began at the source's.
@@ -188,7 +186,7 @@ func newUnordered(o Options, groups []Group) (*unordered, error) {
 		return nil, errors.New("no partitions")
 	}
 	for _, group := range groups {
-		g := &groupState{latest: group.Latest, awaited: group.Since, otherWriters: o.OtherWriters, began: time.Now()}
+		g := &groupState{latest: group.Latest, awaited: o.Since, otherWriters: o.OtherWriters, began: time.Now()}
 		for w, spans := range group.spans() {
 			if len(spans) == 0 {
 				return nil, fmt.Errorf("a group has no %s partition", sideID(w))
