@@ -34,6 +34,7 @@ func TestTheVerdictFollowsTheRule(t *testing.T) {
 	type log = []kgo.Record
 	join := slices.Concat[log]
 	coarse, few := readings(2000, 50), readings(1100, 1)
+	periodic := join(letters(strings.Repeat("ABCD", 100)), orders(1, 100))
 	replayed := join(orders(0, 100), orders(40, 200))
 	for _, tt := range []struct {
 		name                     string
@@ -60,6 +61,14 @@ func TestTheVerdictFollowsTheRule(t *testing.T) {
 		{name: "rewound over a gap", source: orders(0, 300), target: join(orders(0, 100), orders(105, 200), orders(90, 300)), outcome: compare.Proven, duplicates: 105},
 		{name: "rewound over one of two gaps", source: orders(0, 300), target: join(orders(0, 50), orders(51, 100), orders(105, 200), orders(90, 300)), outcome: compare.Failed, missing: 1, duplicates: 105},
 		{name: "only the gap is copied again", source: orders(0, 300), target: join(orders(0, 100), orders(105, 300), orders(100, 105)), outcome: compare.Failed, reason: "5 reordered; if the copier was rewound, it has reached source offset 105"},
+		{
+			name: "a lagging copy of a source that repeats a record from before since", source: join(orders(0, 20), orders(9, 10)), target: orders(0, 10), since: 15,
+			outcome: compare.NotProven, missing: 5, reason: "may only look like faults",
+		},
+		{
+			name: "a trimmed target of a source that repeats a sequence", source: periodic, target: periodic, targetStart: 40,
+			outcome: compare.NotProven, missing: 40, reason: "may only look like faults",
+		},
 		{name: "coarse timestamps and a late start", source: coarse, target: coarse[130:], outcome: compare.Failed, missing: 130, reason: "130 missing; the target begins"},
 		{name: "few values and a late start", source: few, target: few[100:], since: 100, appendTime: true, outcome: compare.Proven},
 		{name: "few values, a late start and a loss", source: few, target: join(few[100:117], few[120:]), since: 100, appendTime: true, outcome: compare.Failed, missing: 3},
@@ -85,5 +94,51 @@ func TestTheVerdictFollowsTheRule(t *testing.T) {
 				t.Errorf("%+v (%s), want %d missing, %d duplicates, no extra record and the reason %q", p.Counts, p.Reason, tt.missing, tt.duplicates, tt.reason)
 			}
 		})
+	}
+}
+
+// The engine has limits for its samples, searches and stretches. A verdict is the same on both sides of each.
+func TestTheVerdictDoesNotDependOnDistances(t *testing.T) {
+	t.Parallel()
+	join := slices.Concat[[]kgo.Record]
+	for _, n := range []int{1, 63, 64, 65, 1023, 1024, 1025, 4095, 4096, 4097} {
+		t.Run(fmt.Sprint(n), func(t *testing.T) {
+			t.Parallel()
+			end := 2*n + 10
+			source := start(t, 1).write(orders(-5, end))
+			source.expire(5)
+			for name, tt := range map[string]struct {
+				target  []kgo.Record
+				missing int
+			}{
+				"older records":          {target: orders(-n, end)},
+				"a replay":               {target: join(orders(0, n), orders(0, end))},
+				"everything again":       {target: join(orders(end-n, end), orders(0, end))},
+				"rewound over a gap":     {target: join(orders(0, 1), orders(2, n+2), orders(1, end))},
+				"a late start":           {orders(n, end), n},
+				"a long gap":             {join(orders(0, 1), orders(n+1, end)), n},
+				"a loss after a run":     {join(orders(0, n), orders(n+1, end)), 1},
+				"a loss before a replay": {join(orders(0, 1), orders(2, n+2), orders(2, end)), 1},
+			} {
+				want := compare.Proven
+				if tt.missing > 0 {
+					want = compare.Failed
+				}
+				r, _ := compare.Run(t.Context(), options(source, start(t, 1).write(tt.target)))
+				if r == nil || r.Outcome != want || r.Missing != int64(tt.missing) {
+					t.Errorf("%s: the report is %+v, want %s with %d missing", name, r, want, tt.missing)
+				}
+			}
+		})
+	}
+}
+
+func TestAReplayOfExpiredRecordsAltersNothing(t *testing.T) {
+	t.Parallel()
+	log := changed(orders(0, 20), func(_ int, r *kgo.Record) { r.Timestamp = at(0) })
+	source := start(t, 1).write(log)
+	source.expire(10)
+	if r := run(t, options(source, start(t, 1).write(log[:18], log[:12])), compare.NotProven); r.Pending != 2 {
+		t.Errorf("%+v, want 2 pending", r.Counts)
 	}
 }

@@ -120,7 +120,7 @@ type findings struct {
 }
 
 func (f *findings) judge(scenario string, c *simcopy.Copy, p compare.Partition) {
-	doubt, err := c.Judge(simcopy.Result{Outcome: string(p.Outcome), Reason: p.Reason, Missing: p.Missing, Altered: p.Altered, Duplicates: p.Duplicates})
+	doubt, err := c.Judge(simcopy.Result{Outcome: string(p.Outcome), Reason: fmt.Sprint(p.Reason, p.Limits), Missing: p.Missing, Altered: p.Altered, Duplicates: p.Duplicates})
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.counts[string(p.Outcome)]++

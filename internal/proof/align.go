@@ -148,6 +148,7 @@ func (p *partition) alignByFirstFetches() {
 type aligner struct {
 	logs
 	stamped bool
+	before  int64 // see [Options.Since]
 	// from..end-1 are the compared source offsets. The others are the bounds of the readable logs.
 	from, end                                      int64
 	sourceStart, sourceEnd, targetStart, targetEnd int64
@@ -164,6 +165,11 @@ type start struct {
 	equal bool
 	// oneTime says that the first source records share a timestamp, so earlier ones may have it too.
 	oneTime bool
+	// whole says that the target has the source's sample without an interruption.
+	whole bool
+	// shift is how many records the start may be too early, because the source repeats a sequence,
+	// and the target has lost so many offsets before it.
+	shift int64
 }
 
 func (a aligner) sample(ctx context.Context, w sideID, from, to int64) (*sample, error) {
@@ -189,6 +195,19 @@ func (a aligner) longest(ctx context.Context, s *sample, from, to, most int64) (
 		return s.isWhole(best) && before > most
 	})
 	return best, err
+}
+
+// longestEarlier returns the longest run of a sample before the compared source records.
+func (a aligner) longestEarlier(ctx context.Context, s *sample) (sampleRun, error) {
+	from := a.sourceStart
+	if !a.stamped && s.oldest >= 0 { // an equal record has the same timestamp
+		offset, _, err := a.since(ctx, sourceSide, s.oldest)
+		if err != nil {
+			return sampleRun{}, err
+		}
+		from = max(from, offset)
+	}
+	return a.longest(ctx, s, from, a.from, 0)
 }
 
 // count returns the number of readable records at the offsets from..to-1.
@@ -295,10 +314,10 @@ func (a aligner) run(ctx context.Context) (start, error) {
 		return out, err
 	}
 	whole := s.isWhole(x.best)
-	out.equal, out.oneTime = s.hasEqualRecords(), !a.stamped && s.oldest == s.newest
+	out.equal, out.oneTime, out.whole = s.hasEqualRecords(), !a.stamped && s.oldest == s.newest, whole
 	shifts := s.isPeriodic() && (a.stamped || x.first < x.best.offset)
-	if a.stamped && (!whole || len(s.records) < certainRun) { // earlier records may equal those of the sample
-		run, err := a.longest(ctx, s, a.sourceStart, a.from, 0)
+	if a.stamped && (!whole || len(s.records) < certainRun) || !a.stamped && !whole && s.oldest < a.before {
+		run, err := a.longestEarlier(ctx, s)
 		if err != nil {
 			return out, err
 		}
@@ -319,7 +338,9 @@ func (a aligner) run(ctx context.Context) (start, error) {
 	}
 	switch hasEarlier := a.from > 0; {
 	case x.best.length > 0 && (whole || hasEarlier && (out.equal || a.stamped && x.atEnd) || x.implied == x.best.offset && x.first == x.implied):
-		out.Target = x.best.offset
+		if out.Target = x.best.offset; s.isPeriodic() && out.Target == target.records[0].offset {
+			out.shift = a.targetStart
+		}
 		if x.first < out.Target {
 			out.rival = x.first
 		}
@@ -346,7 +367,7 @@ func (p *partition) takeAligner(o *Options) (a aligner, due bool) {
 		return a, false
 	}
 	p.alignment = alignRunning
-	a = aligner{stamped: p.timestamps == Stamped, from: p.next, end: p.end, sourceEnd: max(p.sourceEnd, p.end)}
+	a = aligner{stamped: p.timestamps == Stamped, before: o.Since, from: p.next, end: p.end, sourceEnd: max(p.sourceEnd, p.end)}
 	a.sourceStart, _ = p.sourceRange.Start.Value()
 	a.targetStart, _ = p.targetRange.Start.Value()
 	a.targetEnd, _ = readable(p.targetRange, o.Target.Isolation)

@@ -113,6 +113,8 @@ type Comparer struct {
 	// faultsAreFinal says that no departure is noted, because the rule cannot be applied again.
 	faultsAreFinal bool
 	hasRival       bool // see [start]
+	// hasUnreadEarlier says that the copier may have read records before the first one that was added.
+	hasUnreadEarlier bool
 	// sourceIsCompacted says that a record that was added may be gone before the copier reads it.
 	sourceIsCompacted bool
 	// inOrderTo is known from an earlier attempt. No target record below it shows a skip.
@@ -242,7 +244,9 @@ func (c *Comparer) End() {
 func (c *Comparer) Target(p Print) {
 	c.tally.read++
 	if c.queue.len() > 0 || c.targetWaits() || !c.judge(p) {
-		c.queue.push(item{record: p})
+		if c.queue.push(item{record: p}); c.queue.len() == 1 && c.skippingToMatch() {
+			c.skipToMatch()
+		}
 		return
 	}
 	c.markIfWanted()

@@ -164,6 +164,21 @@ func TestMovedIsAboutTheSourcesRecords(t *testing.T) {
 	}
 }
 
+// The source may be read long before the first fetch of the target returns.
+func TestALateStartIsJudgedOnlyWithTheTargetsFirstRecord(t *testing.T) {
+	c, log := NewComparer(), word("ABC", sourceFrom)
+	c.unmatched.passTo = log[2].offset
+	for _, p := range log {
+		c.Source(p)
+	}
+	c.End()
+	c.Cleaned()
+	c.Target(log[2])
+	if d := cmp.Diff(counts{Copied: 1, Unprovable: 2}, short(c.Result().Counts)); d != "" {
+		t.Errorf("(-want +got):\n%s", d)
+	}
+}
+
 // A much earlier duplicate does not affect how a loss among equal records is reported.
 // A run in order that a duplicate interrupts does not count as certain.
 func TestAStretchEndsOnlyWithALongRunInOrder(t *testing.T) {

@@ -77,13 +77,23 @@ func (p *partition) startHasEquals() bool {
 	return p.next > 0 && (p.hindsight.start == nil || p.hindsight.start.equal)
 }
 
+// mayUseEarlierCopies reports whether the first matches may be copies of equal records that have
+// expired on the source. The true copies then look like duplicates.
+func (p *partition) mayUseEarlierCopies(c Counts) bool {
+	found := p.hindsight.start
+	return found != nil && p.next > 0 && c.Repeated > 0 && !p.cmp.startIsCertain() && !found.whole
+}
+
 // startIsInDoubt reports whether another alignment may give another verdict than the counts do.
 func (p *partition) startIsInDoubt(c Counts) bool {
 	if c.Faults() == 0 {
 		return p.Start.Ambiguous || p.startOfCopy().Guessed && p.cmp.agreement.interrupted
 	}
-	// Many matches confirm the start, unless equal records or equal timestamps can explain them.
 	found := cmp.Or(p.hindsight.start, new(start))
+	if c.Faults() == c.Missing && c.Missing <= found.shift {
+		return true
+	}
+	// Many matches confirm the start, unless equal records or equal timestamps can explain them.
 	copied := !found.equal && (c.Copied >= certainRun || c.Copied > 0 && p.timestamps == Kept)
 	altered := !found.oneTime && (c.Altered >= certainRun || c.Altered == c.Source && c.Foreign+c.Older == 0)
 	return p.Start.Guessed && !p.cmp.hasAgreed() && !copied && !altered

@@ -188,7 +188,7 @@ func (p *partition) reportOf(o *Options, r Result, moved bool) PartitionReport {
 	}
 	report.Start = p.startOfCopy()
 	report.Outcome, report.Reason = p.verdict(o, r.Counts, moved)
-	if p.cmp.equivocal && report.Outcome == PartitionProven {
+	if (p.cmp.equivocal || p.mayUseEarlierCopies(r.Counts)) && report.Outcome == PartitionProven {
 		report.Limits = append(report.Limits, Limit{Kind: LimitEqualRecords})
 	}
 	complete := report.Outcome == PartitionProven || report.Outcome == PartitionNothingToCopy

@@ -58,7 +58,7 @@ func (l Limit) String() string {
 	case LimitAnyOrder:
 		return "compared in any partition and order"
 	case LimitEqualRecords:
-		return "the source has equal records, so a duplicate can stand in for a lost record"
+		return "where the source has or had equal records, a duplicate can stand in for a lost record"
 	case LimitResumed:
 		return english.Count(l.Count, "record") + " taken on trust from an earlier run"
 	case LimitUnchecked:

@@ -128,7 +128,7 @@ type Options struct {
 	// OtherWriters is [Partition.OtherWriters] for every group of [RunUnordered].
 	OtherWriters bool
 
-	// Since, if not zero, tells [RunUnordered] that every source record before a span has an earlier timestamp.
+	// Since, if not zero, says that every source record before the compared ones has an earlier timestamp.
 	Since int64
 
 	// Until says how far the run goes. Zero is each partition's End.

@@ -113,6 +113,7 @@ func newPartition(spec Partition, o *Options, source, target Topic) *partition {
 		p.limitTo(o.Until.records)
 	}
 	p.cmp.faultsAreFinal, p.cmp.sourceIsCompacted = p.stopsAtLastRequired && !source.Compacted, source.Compacted
+	p.cmp.hasUnreadEarlier = p.next > 0 && o.Lookback == 0
 	if spec.Align {
 		p.alignment, p.cmp.paused = alignByFetches, true
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -70,6 +71,13 @@ func (c *Comparer) failed() bool { return c.confirmed && c.Counts().Faults() > 0
 
 // pairsInDoubt reports whether what seems to be altered copies may be duplicates.
 func (c *Comparer) pairsInDoubt() bool { return len(c.pairs) > 0 && c.open.older.n > 0 && !c.failed() }
+
+// mayReplayEarlier reports whether the target may end in a replay of records that are not compared.
+// Some of those can resemble the pending ones, but they do not all have their timestamps.
+func (c *Comparer) mayReplayEarlier() bool {
+	restamped := func(p pair) bool { return p.record.parts.time != c.src.parts.at(p.position).time }
+	return c.hasUnreadEarlier && c.Counts().Copied > 0 && (len(c.others)+len(c.stretch.sinceHead()) > 0 || slices.ContainsFunc(c.pairs, restamped))
+}
 
 // needsRecheck reports whether the verdict depends on a recheck.
 func (c *Comparer) needsRecheck() bool { return c.open.any() && !c.failed() || c.departure.moved }

@@ -57,7 +57,7 @@ func (p *partition) learn(h hindsight) {
 		return
 	}
 	p.cmp.hasRival = h.start.rival != unknownOffset
-	if h.start.first > 0 {
+	if h.start.first > 0 && p.cmp.maySkip() {
 		p.cmp.unmatched.passTo = h.start.first
 	}
 }

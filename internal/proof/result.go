@@ -128,7 +128,7 @@ func (c *Comparer) Counts() Counts {
 
 // finish resolves what is still open, and divides the gaps into missing and unprovable records.
 func (c *Comparer) finish() {
-	if n := len(c.pairs); n > 0 && !c.pairsInDoubt() {
+	if n := len(c.pairs); n > 0 && !c.pairsInDoubt() && !c.mayReplayEarlier() {
 		c.confirmed = true
 		c.skipWithoutMatch(c.pairs[n-1].position+1, c.pairs[n-1].record)
 	}

@@ -86,17 +86,15 @@ func (c *Comparer) Conclude(x *Search, complete bool) {
 func (c *Comparer) skippingToMatch() bool { return c.unmatched.passTo != unknownOffset }
 
 // skipToMatch skips the source records before a search's match, as far as they have been
-// added.
+// added. If an aligner found the match, it first waits for a target record, because what the target
+// has lost before that record may excuse them.
 func (c *Comparer) skipToMatch() {
 	to := c.src.offsets.position(c.unmatched.passTo)
 	there := to < c.src.len()
-	if !there && c.Ahead() < c.window.ahead {
+	if c.queue.len() == 0 || !there && c.Ahead() < c.window.ahead {
 		return
 	}
-	var by Print // none if an aligner found the match, and the target is not read yet
-	if c.queue.len() > 0 {
-		by = c.queue.front().record
-	}
+	by := c.queue.front().record
 	for c.head < to {
 		c.skipWithoutMatch(min(to, c.windowEnd()), by)
 	}

@@ -95,9 +95,6 @@ type groupState struct {
 	latest       bool
 	timed        bool // timestamps are compared
 	otherWriters bool
-	// awaited is [Options.Since], until the target has a record from that time on. Until then, its records
-	// may all be copies of those before the spans, and show no loss.
-	awaited int64
 	// aligned says that the target's span has only what was written since the copier began at the source's.
 	aligned bool
 	// wholeTarget says that the target is also read before its span, for the values that keys have there.
@@ -186,7 +183,7 @@ func newUnordered(o Options, groups []Group) (*unordered, error) {
 		return nil, errors.New("no partitions")
 	}
 	for _, group := range groups {
-		g := &groupState{latest: group.Latest, awaited: o.Since, otherWriters: o.OtherWriters, began: time.Now()}
+		g := &groupState{latest: group.Latest, otherWriters: o.OtherWriters, began: time.Now()}
 		for w, spans := range group.spans() {
 			if len(spans) == 0 {
 				return nil, fmt.Errorf("a group has no %s partition", sideID(w))

@@ -20,12 +20,17 @@ type retained struct {
 	high int64 // the highest source offset that has a copy
 }
 
+// mayBeginLate reports whether a target partition is read from a log start that retention has moved.
+func (l *logState) mayBeginLate() bool { return l.from > 0 && !l.partial() && !l.group.aligned }
+
 // noteRetained sees a target entry that is filed by digest.
 func (m matching) noteRetained(x *match, e entry) {
 	l := m.logs[e.log]
-	mayBeginLate := l.from > 0 && !l.partial() && !l.group.aligned
+	mayBeginLate := l.mayBeginLate()
 	if e.offset == l.first {
-		m.found[e.log].beginsLate = mayBeginLate && x.source.n > 0
+		// Without timestamps, nothing dates the copy of a record that compaction has removed.
+		undated := !l.group.timed && x.earlier == 0 && l.group.any(sourceSide, (*logState).compacted)
+		m.found[e.log].beginsLate = mayBeginLate && (x.source.n > 0 || undated)
 	}
 	if l.expired == 0 && !mayBeginLate || x.source.n == 0 || x.earliest() < 0 || l.group.otherWriters && !l.group.timed {
 		return
@@ -65,11 +70,17 @@ const (
 // chanceOfExpiry judges an absent record of l by what the previous pass has found.
 func (l *logState) chanceOfExpiry(a absence) (c chance) {
 	for _, target := range l.group.logs[targetSide] {
-		switch r, known := l.found.retained[target]; {
+		r, known := l.found.retained[target]
+		// A rewound copier may have filled this partition with older records, but not yet the others.
+		replaying := len(l.group.logs[targetSide]) > 1 && (!known || a.record.offset >= r.high)
+		switch {
 		case !target.hasExpired():
+			if replaying && target.mayBeginLate() {
+				c = possible
+			}
 		case a.earliest < 0, known && a.earliest <= r.low, !known && len(l.found.retained) == 0 && !l.hasCopyBefore(a.earliest):
 			return likely
-		case !known, len(l.group.logs[targetSide]) > 1 && a.record.offset >= r.high:
+		case !known, replaying:
 			c = possible
 		}
 	}
@@ -96,7 +107,7 @@ func (m matching) claimExpired(a absence, c chance) {
 	if e == nil {
 		e = &expiry{}
 		for _, l := range g.logs[targetSide] {
-			if e.offsets += l.expired; l.found.beginsLate {
+			if e.offsets += l.expired; l.mayBeginLate() {
 				e.offsets += l.from
 			}
 		}

@@ -244,7 +244,7 @@ func (m matching) concludeDigest(x *match) {
 		f.Repeated += surplus
 		m.name(f, Example{Fault: Repeated, Source: place(x.source.last.offset), Target: place(t.offset), TargetDigest: t.sum.String()})
 	}
-	if !x.source.spread && x.earlier == 0 {
+	if !x.source.spread && x.earlier == 0 && !(t.early && m.logs[x.source.last.log].from > 0) {
 		f.witnesses = keepLowest(f.witnesses, witness{x.first, t}, maxWitnesses, func(a, b witness) int { return cmp.Compare(b.offset, a.offset) })
 	}
 }
@@ -362,22 +362,32 @@ func (m matching) count(a absence, fault Fault) {
 // after writing that record, which may be part of an unfinished replay.
 func (m matching) passed(s entry, instead *entry) bool {
 	l := m.logs[s.log]
-	if !l.group.settled || l.group.awaited != 0 {
+	if !l.group.settled {
 		return false
 	}
 	// A false witness is the copy of an equal record that compaction has removed from before s,
-	// or another writer's equal record. Without timestamps, such records are common.
+	// of one before the span, or another writer's equal record. Without timestamps, such records are common.
 	need := int64(1)
 	if l.compacted() && s.offset > l.firstRemoved {
 		need += l.removed
 	}
-	if l.group.timed {
+	switch g := l.group; {
+	case g.timed:
 		need = min(need, maxWitnesses)
-	} else if l.group.otherWriters {
+	case g.otherWriters:
 		need = max(need, maxWitnesses)
+	case g.latest && !g.aligned && l.partial():
+		need = max(need, min(need+l.from, maxWitnesses))
+	}
+	// Only a witness in the same target partition can show that a replay has gone on.
+	follows := func(w entry) bool {
+		if w.log != instead.log {
+			return !instead.early && l.found.Repeated == 0
+		}
+		return w.offset > instead.offset
 	}
 	for _, w := range l.found.witnesses {
-		if w.offset > s.offset && (instead == nil || w.copied.log != instead.log || w.copied.offset > instead.offset) {
+		if w.offset > s.offset && (instead == nil || follows(w.copied)) {
 			need--
 			if need == 0 {
 				return true

@@ -235,12 +235,9 @@ func (l *logState) noteRemoved(first, n int64) {
 // store files a record by its digest, and also by its key if latest values are compared.
 func (u *unordered) store(l *logState, p Print) {
 	g := l.group
-	if l.side == targetSide && (!g.timed || p.parts.time >= g.awaited) {
-		g.awaited = 0
-	}
-	byKey := g.latest && p.parts.key != null
+	byKey, early := g.latest && p.parts.key != null, g.timed && u.Since != 0 && p.parts.time < u.Since
 	if byKey && u.unstored == nil {
-		u.unstored = u.entries.add(entry{sum: p.sum, key: p.parts.key, offset: p.offset, log: l.index, tombstone: p.parts.value == null})
+		u.unstored = u.entries.add(entry{sum: p.sum, key: p.parts.key, offset: p.offset, log: l.index, tombstone: p.parts.value == null, early: early})
 	}
 	if g.latest && p.offset < l.from {
 		return
@@ -252,6 +249,6 @@ func (u *unordered) store(l *logState, p Print) {
 		g.metUntimed = true
 	}
 	if u.unstored == nil {
-		u.unstored = u.entries.add(entry{sum: p.sum, offset: p.offset, log: l.index, superseded: byKey})
+		u.unstored = u.entries.add(entry{sum: p.sum, offset: p.offset, log: l.index, superseded: byKey, early: early})
 	}
 }

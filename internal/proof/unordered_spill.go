@@ -16,10 +16,12 @@ type entry struct {
 	// tombstone is set if the entry is filed by key and the record has no value. An entry
 	// that is filed by digest has superseded set if another entry files the record by key.
 	tombstone, superseded bool
+	// early is set if the record is older than [Options.Since], so it may equal one before the span.
+	early bool
 }
 
 const (
-	entryBytes = 38
+	entryBytes = 37
 	// spillEntries is how many entries stay in memory.
 	spillEntries = 1 << 19
 )
@@ -37,18 +39,18 @@ func (e entry) appendTo(b []byte) []byte {
 		b = binary.LittleEndian.AppendUint64(b, n)
 	}
 	b = binary.LittleEndian.AppendUint32(b, e.log)
-	for _, set := range [...]bool{e.tombstone, e.superseded} {
-		b = append(b, 0)
+	var flags byte
+	for bit, set := range [...]bool{e.tombstone, e.superseded, e.early} {
 		if set {
-			b[len(b)-1] = 1
+			flags |= 1 << bit
 		}
 	}
-	return b
+	return append(b, flags)
 }
 
 func decodeEntry(b []byte) entry {
 	le := binary.LittleEndian
-	return entry{sum{le.Uint64(b), le.Uint64(b[8:])}, le.Uint64(b[16:]), int64(le.Uint64(b[24:])), le.Uint32(b[32:]), b[36] == 1, b[37] == 1}
+	return entry{sum{le.Uint64(b), le.Uint64(b[8:])}, le.Uint64(b[16:]), int64(le.Uint64(b[24:])), le.Uint32(b[32:]), b[36]&1 != 0, b[36]&2 != 0, b[36]&4 != 0}
 }
 
 // spill divides entries into buckets by one byte of their hash, and moves them to a temporary

@@ -129,7 +129,7 @@ func (v view) judgeProven(r Result) (Doubt, error) {
 func (v view) judgeFailed(r Result) (Doubt, error) {
 	faulty := v.lastFault >= v.from || v.scattered || v.SourceCompacted && (v.copiesAborted || v.lastFault >= 0 && !v.complete(false))
 	switch {
-	case v.complete(true):
+	case v.complete(true) && (!v.TargetCompacted || v.latestAgree(true)):
 		return "", errComplete
 	case !faulty && v.resemblesLoss(r):
 		return SeemingLoss, nil
@@ -351,8 +351,16 @@ func (v view) isPassed(e entry, present map[int64]bool) bool {
 	}
 	if v.LogAppendTime || v.Restamped {
 		gone = max(gone, min(v.Source.start, 1))
+		if v.SourceCompacted && v.from > v.Source.start {
+			gone += v.from
+		}
 	}
-	return int64(len(filter(v.source, func(later entry) bool { return later.Offset > e.Offset && present[later.Offset] }))) > min(gone, 64)
+	// Without order, a record from before Since can be the copy of one that is not compared.
+	undated := func(later entry) bool {
+		return v.Since && v.from > 0 && later.Time < 0 && !v.LogAppendTime && !v.Restamped && (v.Repartitioned || v.SourceCompacted)
+	}
+	shows := func(later entry) bool { return later.Offset > e.Offset && present[later.Offset] && !undated(later) }
+	return int64(len(filter(v.source, shows))) > min(gone, 64)
 }
 
 // expiredBelow returns the lowest source offset whose copy cannot have expired on the target.
