@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -51,9 +52,9 @@ intended one), values that a worker rejects, and settings that would lose, dupli
 misroute or stall records.
 
 FILE is a connector config (JSON, YAML or properties), the body of POST /connectors, the
-response of GET /connectors/NAME, Strimzi's KafkaConnector or KafkaMirrorMaker2, or the
-mm2.properties of connect-mirror-maker.sh. Without FILE, lint checks the config in the
-migration file.
+response of GET /connectors/NAME, a KafkaConnector or KafkaMirrorMaker2 of Strimzi or IBM
+Event Streams, or the mm2.properties of connect-mirror-maker.sh. For a Helm chart, give the
+output of helm template. Without FILE, lint checks the config in the migration file.
 
 The connector of a migration must only copy records. An ordinary mirror may also sync ACLs,
 topic configs and consumer groups, and transform records. lint checks mm2.properties and
@@ -107,7 +108,7 @@ func (a *app) lint(ctx context.Context, file, kafka string, mirror bool) error {
 	}
 	if file != "" {
 		if req.File, err = a.readConnectors(file); err != nil {
-			return config.NotRead(file, err)
+			return notLinted(file, kafka, err)
 		}
 	}
 	r, err := a.options().Lint(ctx, req)
@@ -133,6 +134,20 @@ func (a *app) lint(ctx context.Context, file, kafka string, mirror bool) error {
 		return shownError{fmt.Errorf("lint: %w", blocked)}
 	}
 	return nil
+}
+
+// notLinted reports a file that cannot be read. If the config must be extracted from the file,
+// the next command lints the result.
+func notLinted(file, kafka string, err error) error {
+	deployment, ok := errors.AsType[*config.DeploymentError](err)
+	if !ok {
+		return config.NotRead(file, err)
+	}
+	next := []string{"lint", deployment.File}
+	if kafka != "" {
+		next = append(next, "--kafka", kafka)
+	}
+	return &hint.NextError{Err: config.NotRead(file, err), Next: next, When: ", after you have saved that file"}
 }
 
 func lintTable(w io.Writer, d lintDocument) {

@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -26,7 +27,7 @@ const (
 	FlatJSON  Form = iota + 1 // the body of PUT /connectors/NAME/config
 	Connector                 // YAML, properties, the body of POST /connectors, or the response of GET /connectors/NAME
 	Dedicated                 // the properties of connect-mirror-maker.sh
-	Strimzi                   // KafkaConnector or KafkaMirrorMaker2 resources
+	Strimzi                   // KafkaConnector or KafkaMirrorMaker2 resources, also those of IBM Event Streams
 )
 
 // A ConnectorFile is what [ReadConnectors] found in a file.
@@ -36,6 +37,8 @@ type ConnectorFile struct {
 	// element holds the properties.
 	Configs  []connectrest.Config
 	Warnings []userfile.Warning
+
+	eventStreams bool // the resources are those of IBM Event Streams
 }
 
 // ErrNotDedicated is the error about a file that should have the form [Dedicated].
@@ -71,7 +74,7 @@ func ReadConnectors(path string) (ConnectorFile, error) {
 	}
 	switch {
 	case err != nil:
-		return ConnectorFile{}, err
+		return ConnectorFile{}, cmp.Or(deploymentFile(text), err)
 	case len(f.Configs[0]) == 0:
 		return ConnectorFile{}, errNoConfig
 	case isDedicated(f.Configs[0]):
@@ -200,7 +203,7 @@ func otherDocument(members map[string]json.RawMessage) string {
 	case members["connector"] != nil && members["tasks"] != nil:
 		return "a connector's status" + instead
 	case members["apiVersion"] != nil && members["metadata"] != nil:
-		return "a Kubernetes resource other than Strimzi's: save the config that it contains in a file of its own"
+		return otherResource
 	}
 	for _, member := range members {
 		if bytes.HasPrefix(member, []byte(`{"info":`)) || bytes.HasPrefix(member, []byte(`{"status":`)) {
@@ -232,6 +235,8 @@ func (m *Migration) readConnectorFile() error {
 		return err
 	case f.Form == Dedicated:
 		return errors.New("this is a file for connect-mirror-maker.sh: make a connector config from it with the command config convert")
+	case f.eventStreams:
+		return errors.New("this is a resource of IBM Event Streams, whose operator would undo what a migration does, and which connector.resource does not support: use a plain connector config, on workers whose connectors no operator manages")
 	case f.Form == Strimzi:
 		return errors.New("this is a resource of Strimzi, whose operator would undo what a migration does through the REST API: name the resource in connector.resource instead, as NAMESPACE/KIND/NAME")
 	}

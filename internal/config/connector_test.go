@@ -23,6 +23,8 @@ func connectorFileOf(t *testing.T, name, text string) string {
 
 const kafkaConnector = "apiVersion: kafka.strimzi.io/v1beta2\nkind: KafkaConnector\nmetadata: {name: copy}\nspec:\n  class: MirrorSource\n  tasksMax: 2\n  config: {enabled: true}\n"
 
+var eventStreamsConnector = strings.Replace(kafkaConnector, "kafka.strimzi.io", "eventstreams.ibm.com", 1)
+
 func TestEveryFormOfAConnectorGivesTheSameConfig(t *testing.T) {
 	t.Parallel()
 	const flat = `{"name": "copy", "connector.class": "MirrorSource", "tasks.max": 2, "enabled": true}`
@@ -34,7 +36,9 @@ func TestEveryFormOfAConnectorGivesTheSameConfig(t *testing.T) {
 		"# a=b\nname: copy\nconnector.class: MirrorSource\ntasks.max: 2\nenabled: true\n":                         Connector,
 		"name: copy\nconfig:\n  connector.class: MirrorSource\n  tasks.max: 2\n  enabled: true\n":                 Connector,
 		"\ufeffname: copy\r\nconnector.class = MirrorSource\r\ntasks.max 2\r\nenabled=true\r\n":                   Connector,
-		kafkaConnector: Strimzi,
+		kafkaConnector:        Strimzi,
+		eventStreamsConnector: Strimzi,
+		"# Made from {{ .Values.mirror }}\n" + kafkaConnector:                       Strimzi,
 		"kind: Secret\nspec: [a]\n---\n" + kafkaConnector + "---\n":                 Strimzi,
 		"kind: List\nitems:\n- " + strings.ReplaceAll(kafkaConnector, "\n", "\n  "): Strimzi,
 	} {
@@ -91,6 +95,7 @@ func TestAMigrationRefusesAFileThatIsNotOneClearConfig(t *testing.T) {
 		"// ours\n{\n\"a\": 1}\n":                             "line 1: a // comment",
 		"[mirror]\n---\nclusters = a, b\n":                    "config convert",
 		kafkaConnector:                                        "Strimzi",
+		eventStreamsConnector:                                 "connector.resource does not support",
 		"topics: a\ntopics: b\n":                              `line 2: "topics" is repeated`,
 		"apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\n": "run no MirrorMaker 2 connector",
 		"apiVersion: kafka.strimzi.io/v1\nkind: KafkaMirrorMaker2\nspec: {mirrors: [{sourceCluster: a}]}\n": `mirrors[0]: clusters has no alias "a"`,
@@ -109,6 +114,24 @@ func TestJSONThatAWorkerRefusesGetsAWarning(t *testing.T) {
 		f, err := ReadConnectors(connectorFileOf(t, "c.json", text))
 		if err != nil || f.Configs[0]["a"] != "b" || len(f.Warnings) != min(line, 1) || line > 0 && f.Warnings[0].Line != line {
 			t.Errorf("%q: %+v, %v; want a warning about line %d", text, f, err, line)
+		}
+	}
+}
+
+func TestReadConnectorsNamesAFileThatDeploysTheMirror(t *testing.T) {
+	t.Parallel()
+	const configMap = "apiVersion: v1\nkind: ConfigMap\ndata:\n  mm2.properties: |\n    clusters = a, b\n"
+	for text, want := range map[string]string{
+		"{{- if .Values.enabled }}\n" + kafkaConnector + "{{- end }}\n":                        "a Helm template",
+		strings.Replace(kafkaConnector, "tasksMax: 2", "tasksMax: {{ .Values.tasks }}", 1):     "a Helm template",
+		configMap + "metadata:\n  name: {{ include \"mirror.name\" . }}\n":                     "a Helm template",
+		"version: '3'\r\nservices:\r\n  mm2:\r\n    image: kafka\r\n":                          "a Docker Compose file",
+		"services:\n  mm2:\n    build: .\n    ports: !reset []\n    environment:\n    - A=b\n": "a Docker Compose file",
+		"---\n" + configMap + "---\napiVersion: apps/v1\nkind: Deployment\n":                   "a Kubernetes resource other than Strimzi's",
+		"# Made from {{ .Values.mirror }}\n" + kafkaConnector + "status: [\n":                  "invalid YAML",
+	} {
+		if _, err := ReadConnectors(connectorFileOf(t, "mirror.yaml", text)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %q", text, err, want)
 		}
 	}
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/kube/strimzi"
 )
 
-var strimziAPI = regexp.MustCompile(`(?m)^[^#\n]*\bapiVersion"?\s*:\s*["']?kafka\.strimzi\.io\\?/`)
+// IBM Event Streams has Strimzi's resources in an API group of its own.
+var strimziAPI = regexp.MustCompile(`(?m)^[^#\n]*\bapiVersion"?\s*:\s*["']?(?:kafka\.strimzi\.io|(eventstreams\.ibm\.com))\\?/`)
 
 // A resource is one document of a manifest.
 type resource struct {
@@ -32,7 +33,7 @@ func readStrimzi(text string) (ConnectorFile, error) {
 	if err != nil {
 		return ConnectorFile{}, err
 	}
-	f := ConnectorFile{Form: Strimzi, Warnings: warnings}
+	f := ConnectorFile{Form: Strimzi, Warnings: warnings, eventStreams: strimziAPI.FindStringSubmatch(text)[1] != ""}
 	for i, document := range documents {
 		var top resource
 		if json.Unmarshal(document, &top) != nil {
