@@ -257,13 +257,38 @@ func driverUnknownKeys(d *driver, c *Case, r *Reporter) {
 		case name == key && isClient(key):
 			r.Warn(key, "dedicated mode reads client settings only with an alias prefix: ALIAS.%s", key)
 		default:
-			if near := mm2config.Suggest(name, d.known(defined)); len(near) > 0 {
-				r.Warn(key, "nothing reads %s; %s", key, strings.ReplaceAll(didYouMean(near), "did you mean ", "did you mean "+strings.TrimSuffix(key, name)))
+			if advice := d.suggest(defined, strings.TrimSuffix(key, name), name); advice != "" {
+				r.Warn(key, "nothing reads %s; %s", key, advice)
 				continue
 			}
 			r.Warn(key, "nothing reads %s%s", key, describeLookalike(key))
 		}
 	}
+}
+
+// suggest says what to write instead of an unread property, or returns "". It names only keys
+// that are read. A key keeps the prefix, which is an alias or a flow, if it is read there.
+func (d *driver) suggest(defined mm2config.DefinedKeys, prefix, name string) string {
+	var read []mm2config.Suggestion
+	for _, near := range mm2config.Suggest(name, d.known(defined)) {
+		if d.reads(defined, prefix+near.Key) {
+			read = append(read, mm2config.Suggestion{Key: prefix + near.Key})
+			continue
+		}
+		if d.reads(defined, near.Key) {
+			read = append(read, near)
+		}
+		if d.keys[near.Key] {
+			read = append(read, mm2config.Suggestion{Key: "SOURCE->TARGET." + near.Key})
+		}
+	}
+	if len(read) > 0 {
+		return didYouMean(read)
+	}
+	if _, exists := defined.Source[name]; exists {
+		return "this version of MirrorMaker 2 does not have the key"
+	}
+	return ""
 }
 
 // reads reports whether dedicated mode, or a component that it starts, reads a property.

@@ -255,6 +255,10 @@ func TestAPropertyThatNothingReadsIsExplained(t *testing.T) {
 		"exactly.once.support": "dedicated mode reads this key only with a flow prefix: SOURCE->TARGET.exactly.once.support",
 		"sasl.mechanisms":      "nothing reads sasl.mechanisms; did you mean sasl.mechanism?",
 		"task.max":             "nothing reads task.max; did you mean tasks.max?",
+		"A.replication.factor": "nothing reads A.replication.factor; did you mean replication.factor, or SOURCE->TARGET.replication.factor?",
+		"B.task.max":           "nothing reads B.task.max; did you mean tasks.max, or SOURCE->TARGET.tasks.max?",
+		"A.sasl.mechanisms":    "nothing reads A.sasl.mechanisms; did you mean A.sasl.mechanism?",
+		"topics.blacklist":     "nothing reads topics.blacklist; this version of MirrorMaker 2 does not have the key",
 		"zzzz.qqqq.wwww":       "nothing reads zzzz.qqqq.wwww",
 	} {
 		_, findings := preflight.LintDriver(validDriver(key, "1"), connectrest.KafkaVersion(4, 3))
@@ -376,5 +380,36 @@ func TestSpacesAroundTheArrowAreNamed(t *testing.T) {
 	findings = slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return f.Scope != "A" })
 	if len(findings) != 1 || findings[0].Severity != offsetmap.Block || !strings.Contains(findings[0].Detail, "without spaces around the arrow") {
 		t.Errorf("findings: %v", findings)
+	}
+}
+
+func TestLintDriverSuggestsOnlyKeysThatAreRead(t *testing.T) {
+	t.Parallel()
+	unread := func(key string) string {
+		_, findings := preflight.LintDriver(validDriver(key, "1"), connectrest.KafkaVersion(3, 8))
+		for _, f := range findings {
+			if f.Check == "driver/unknown-key" && f.Scope == key {
+				return f.Detail
+			}
+		}
+		return ""
+	}
+	suggested := 0
+	for _, prefix := range []string{"", "A.", "A->B."} {
+		for _, name := range []string{"topics", "group", "clusters", "emit.offset-syncs.enabled", "sync.group.offsets.enable", "exactly.once.suport", "emit.enabled"} {
+			_, keys, ok := strings.Cut(unread(prefix+name), "did you mean ")
+			if !ok {
+				continue
+			}
+			for key := range strings.SplitSeq(strings.TrimSuffix(keys, "?"), ", or ") {
+				suggested++
+				if detail := unread(strings.Replace(key, "SOURCE->TARGET", "A->B", 1)); detail != "" {
+					t.Errorf("%s is suggested for %s, but %s", key, prefix+name, detail)
+				}
+			}
+		}
+	}
+	if suggested < 10 {
+		t.Errorf("%d keys were suggested, want at least 10", suggested)
 	}
 }
