@@ -270,6 +270,7 @@ type testedBy struct{ fires, passes string }
 // of the linter only, and those of rules that no facts can trigger.
 var reportedElsewhere = map[string]testedBy{
 	"config/checkpoints":            {"preflight.TestLintKeepsTheOffsetSyncsOfAFlowThatSyncsGroups", "preflight.TestLintKeepsTheOffsetSyncsOfAFlowThatSyncsGroups"},
+	"config/checkpoints-differ":     {"preflight.TestLintComparesTheSourceAndCheckpointConnectors", "preflight.TestLintComparesTheSourceAndCheckpointConnectors"},
 	"config/heartbeats-replication": {"preflight.TestLintOneByOne", "preflight.TestLintOneByOne"},
 	"config/identity-loop":          {"preflight.TestLintSaysThatALoopCannotBeSeen", "preflight.TestLintSaysThatALoopCannotBeSeen"},
 	"config/refused":                {"preflight.TestLintReportsWhatTheWorkerRefuses", "preflight.TestLintReportsWhatTheWorkerRefuses"},

@@ -47,7 +47,7 @@ type Case struct {
 
 	// Set only by Lint: see LintOptions.
 	mirror, checkpointsByDefault bool
-	checkpoints                  connectrest.Config
+	checkpoints, workerConfig    connectrest.Config
 
 	// Values that several checks need, computed once.
 	policy     offsetmap.Fact[mm2config.Policy]

@@ -1,11 +1,13 @@
 package preflight
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -47,6 +49,87 @@ func checkpointsNeedSyncs(c *Case, s mm2config.Settings, r *Reporter) {
 		return
 	}
 	r.Block(key, text+", and a MirrorCheckpointConnector cannot run", key)
+}
+
+func sharedSettingsCheck() Check {
+	return Check{
+		ID:         "config/checkpoints-differ",
+		Title:      "The source and checkpoint connectors of a flow agree on its topics",
+		Severity:   offsetmap.Block,
+		Acceptable: offsetmap.Never,
+		Looks:      "replication.policy.class, .separator, .internal.topic.separator.enabled and offset-syncs.topic.location of both connectors, if one file has both",
+		Why:        "MirrorCheckpointConnector finds the offset syncs and the target topics with its own settings. If they differ from those of MirrorSourceConnector, both connectors show RUNNING, but no consumer group gets offsets for the copied topics.",
+		Remedy:     "Give the MirrorCheckpointConnector the value that the MirrorSourceConnector has. Do not change the policy or the separator of a running MirrorSourceConnector: it would continue in other target topics, which lack the earlier records.",
+		Judge:      withConfig(sharedSettings),
+	}
+}
+
+// The keys that name and place the topics of a flow.
+const (
+	keyPolicy            = "replication.policy.class"
+	keySeparator         = "replication.policy.separator"
+	keyInternalSeparator = "replication.policy.internal.topic.separator.enabled"
+	keySyncsLocation     = "offset-syncs.topic.location"
+)
+
+func sharedSettings(c *Case, s mm2config.Settings, r *Reporter) {
+	if !runsCheckpoints(c.checkpoints) {
+		return
+	}
+	p, errP := mm2config.PolicyOf(s)
+	q, errQ := mm2config.PolicyOf(mm2config.Settings{Config: c.checkpoints})
+	bothKnown := errP == nil && errQ == nil
+	sameSyncsTopic := bothKnown && p.InternalSeparator == q.InternalSeparator
+	// A custom policy or a transform may arrive at the same names in another way.
+	namesKnown := bothKnown && userfile.Trim(s.Config["transforms"]) == ""
+	for _, setting := range []struct {
+		key, def          string
+		harmless, certain bool // what a difference is
+	}{
+		{keyPolicy, mm2config.PolicyDefault, bothKnown && p.KeepsNames() && q.KeepsNames(), namesKnown},
+		{keySeparator, ".", sameSyncsTopic && p.Identity && q.Identity, namesKnown || bothKnown && !sameSyncsTopic},
+		{keyInternalSeparator, "true", sameSyncsTopic, bothKnown},
+		{keySyncsLocation, "source", false, true},
+	} {
+		own, other := sharedValue(s.Config, setting.key, setting.def), sharedValue(c.checkpoints, setting.key, setting.def)
+		if own == other || setting.harmless {
+			continue
+		}
+		report, effect := r.Block, "no consumer group is synced"
+		if !setting.certain || mm2config.Reference(own+other) != "" {
+			report, effect = r.Warn, "consumer groups may not be synced"
+		}
+		report(setting.key, "%s differs, so %s: MirrorSourceConnector has %s, and MirrorCheckpointConnector has %s",
+			setting.key, effect, describeShared(own, setting.def), describeShared(other, setting.def))
+	}
+}
+
+// sharedValue returns a setting in a form in which values with the same meaning are equal.
+func sharedValue(config connectrest.Config, key, def string) string {
+	v, set := config[key]
+	switch {
+	case !set:
+		return def
+	case key == keySeparator: // the policy does not trim it
+		return v
+	case key == keyInternalSeparator:
+		return strings.ToLower(v)
+	}
+	return userfile.Trim(v)
+}
+
+// printableShared matches the values that cannot be a misplaced secret.
+var printableShared = regexp.MustCompile(`^(?:[._-]{0,3}|true|false|source|target|` + regexp.QuoteMeta(mm2config.PolicyPackage) + `(?:Default|Identity)ReplicationPolicy)$`)
+
+func describeShared(value, def string) string {
+	if !printableShared.MatchString(value) {
+		return "a custom value"
+	}
+	text := `"` + strings.TrimPrefix(value, mm2config.PolicyPackage) + `"`
+	if value == def {
+		text += " (the default)"
+	}
+	return text
 }
 
 // MentionsGroups reports whether a config asks for the offsets of consumer groups to be

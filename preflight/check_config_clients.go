@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -290,8 +291,8 @@ func producerConfigChecks() []Check {
 		Title:      "The producer retries indefinitely",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
-		Looks:      "producer.override.retries, .delivery.timeout.ms and .max.block.ms (a worker's defaults are unlimited)",
-		Why:        "When the limit is reached, the task fails and is not restarted automatically. No record is lost, because the failed record's offset is not committed. Later records that already reached the target are duplicated.",
+		Looks:      "producer.override.retries, .delivery.timeout.ms and .max.block.ms (a worker's defaults are unlimited), and the worker's version. In dedicated mode, also the producer settings of the target's alias",
+		Why:        "When the limit is reached, the task fails and is not restarted automatically. The failed record's offset is not committed, so a restart copies the record again and duplicates later records. On workers before 3.9.2, 4.0.2 and 4.1.2, a delivery timeout can also corrupt the target: the producer reuses the buffer of a batch that expires in flight, so records can be written to another topic (KAFKA-19012).",
 		Remedy:     "Remove the keys, or monitor for FAILED tasks and restart them: `curl -X POST <WORKER>/connectors/<CONNECTOR>/restart?includeTasks=true&onlyFailed=true`.",
 		Judge:      withConfig(producerTimeouts),
 	}}
@@ -357,15 +358,44 @@ func producerTransactions(_ *Case, s mm2config.Settings, r *Reporter) {
 	}
 }
 
-func producerTimeouts(_ *Case, s mm2config.Settings, r *Reporter) {
-	const endless, endlessBlock = "2147483647", "9223372036854775807"
-	for _, c := range []struct{ name, endless string }{{"retries", endless}, {"delivery.timeout.ms", endless}, {"max.block.ms", endlessBlock}} {
-		key := mm2config.ProducerPrefix + c.name
-		switch v, err := s.GetOr(key, c.endless); {
+func producerTimeouts(c *Case, s mm2config.Settings, r *Reporter) {
+	const delivery, endless, endlessBlock = "delivery.timeout.ms", "2147483647", "9223372036854775807"
+	for _, limit := range []struct{ name, endless string }{{"retries", endless}, {delivery, endless}, {"max.block.ms", endlessBlock}} {
+		key := mm2config.ProducerPrefix + limit.name
+		if _, ofWorker := c.workerConfig["producer."+limit.name]; ofWorker && !s.IsSet(key) {
+			key = "target.producer." + limit.name // where dedicated mode repeats it for the connector
+		}
+		var bug string
+		if limit.name == delivery && c.mayReuseExpiredBatches() {
+			bug = "; before Kafka 3.9.2, 4.0.2 and 4.1.2, a batch that expires in flight can put records in another topic (KAFKA-19012), so remove the key or upgrade the workers"
+		}
+		switch v, err := s.GetOr(key, limit.endless); {
 		case err != nil:
-			r.Warn(key, "cannot tell whether the setting is unlimited: %v", err)
-		case v != c.endless:
-			r.Warn(key, "%s is %s: the task fails when this limit is reached", key, v)
+			r.Warn(key, "cannot tell whether the setting is unlimited: %v%s", err, bug)
+		case v != limit.endless:
+			if _, err := strconv.ParseInt(v, 10, 64); err != nil {
+				r.Warn(key, "%s is not a number", key)
+				continue
+			}
+			r.Warn(key, "%s is %s: the task fails when this limit is reached%s", key, v, bug)
 		}
 	}
+}
+
+// mayReuseExpiredBatches reports whether the producer may have KAFKA-19012. The producer belongs
+// to the worker, so the plugin's version counts only if the worker's is unknown.
+func (c *Case) mayReuseExpiredBatches() bool {
+	worker, _ := c.Facts.Worker.Get()
+	v := worker.Version
+	if !v.Known() {
+		v, _ = c.Facts.MirrorVersion()
+	}
+	for _, release := range []string{"3.9", "4.0", "4.1"} {
+		first, _ := connectrest.ParseVersion(release)
+		fixed, _ := connectrest.ParseVersion(release + ".2")
+		if v.Compare(first) >= 0 && v.Compare(fixed) < 0 {
+			return true
+		}
+	}
+	return !v.AtLeast(3, 9)
 }

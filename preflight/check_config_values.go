@@ -495,7 +495,7 @@ func lintOnlyChecks() []Check {
 		Why:        "A worker validates a config only when the config is submitted. After an upgrade or a change to the worker's properties, an existing config can become invalid. The connector may then fail when it starts, or config changes may be rejected.",
 		Remedy:     "Fix the errors that the worker reports. If a producer.override.* key is rejected, set connector.client.config.override.policy=All in the worker's properties file. All is the default since 3.0.",
 		Judge:      refusedConfig,
-	}, checkpointsCheck()}
+	}, checkpointsCheck(), sharedSettingsCheck()}
 }
 
 func heartbeatsReplication(c *Case, s mm2config.Settings, r *Reporter) {

@@ -42,6 +42,7 @@ var notReportedByJudge = map[string]string{
 	"driver/no-rest":                "Lint alone reports it, of a file of the driver: see TestLintDriver",
 	"config/identity-loop":          "Lint alone reports it, see TestLintSaysThatALoopCannotBeSeen",
 	"config/checkpoints":            "Lint alone reports it, see TestLintKeepsTheOffsetSyncsOfAFlowThatSyncsGroups",
+	"config/checkpoints-differ":     "Lint alone reports it, see TestLintComparesTheSourceAndCheckpointConnectors",
 	"config/refused":                "Lint alone reports it, see TestLintReportsWhatTheWorkerRefuses",
 	"config/heartbeats-replication": "Lint alone reports it, see TestLintOneByOne",
 	"source/topic-recreated":        "Row.Recheck reports it, see TestARecreatedTopicIsDetected",

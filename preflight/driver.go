@@ -46,7 +46,8 @@ func LintDriver(properties map[string]string, v connectrest.Version) ([]DriverFl
 		if !f.Enabled {
 			continue
 		}
-		for _, finding := range Lint(d.withWorkerConverters(f.Copying), LintOptions{Version: v, Mirror: true, Checkpoints: f.Checkpoints, checkpointsByDefault: !MentionsGroups(f.Checkpoints)}) {
+		o := LintOptions{Version: v, Mirror: true, Checkpoints: f.Checkpoints, checkpointsByDefault: !MentionsGroups(f.Checkpoints), workerConfig: d.cluster(f.Target)}
+		for _, finding := range Lint(d.withWorkerConverters(f.Copying), o) {
 			flow := f.Source + "->" + f.Target + "."
 			if d.ofConnect(flow, finding) {
 				continue

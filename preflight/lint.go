@@ -34,7 +34,8 @@ type LintOptions struct {
 	// Checkpoints is the config of the flow's MirrorCheckpointConnector, or nil if none is known.
 	Checkpoints connectrest.Config
 
-	checkpointsByDefault bool // dedicated mode runs that connector without being asked
+	checkpointsByDefault bool               // dedicated mode runs that connector without being asked
+	workerConfig         connectrest.Config // known only in dedicated mode
 }
 
 // Lint checks a connector's config without a cluster. It runs all config/ checks,
@@ -54,7 +55,7 @@ func Lint(config connectrest.Config, o LintOptions) []offsetmap.Finding {
 	if o.Keys != nil {
 		f.Surroundings.KnownKeys = offsetmap.Known(o.Keys)
 	}
-	c := &Case{Facts: f, offline: true, mirror: o.Mirror, checkpoints: o.Checkpoints, checkpointsByDefault: o.checkpointsByDefault}
+	c := &Case{Facts: f, offline: true, mirror: o.Mirror, checkpoints: o.Checkpoints, checkpointsByDefault: o.checkpointsByDefault, workerConfig: o.workerConfig}
 	c.policy = c.namingPolicy()
 	c.defined = fact(c.definedKeys())
 	c.selection = c.selector()

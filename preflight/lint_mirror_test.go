@@ -83,3 +83,75 @@ func TestAnEmptyAliasAndSeparatorKeepTheNames(t *testing.T) {
 		t.Errorf("a migration with an empty separator: %q", got)
 	}
 }
+
+func TestLintComparesTheSourceAndCheckpointConnectors(t *testing.T) {
+	t.Parallel()
+	const (
+		policy    = "replication.policy.class"
+		separator = "replication.policy.separator"
+		internal  = "replication.policy.internal.topic.separator.enabled"
+		location  = "offset-syncs.topic.location"
+	)
+	for name, c := range map[string]struct {
+		source, checkpoints []string
+		want                []string
+	}{
+		"the same":                   {[]string{location, "target", separator, "_"}, []string{location, " target", separator, "_"}, nil},
+		"defaults that are written":  {[]string{policy, prefixes, separator, ".", internal, "TRUE", location, "source"}, []string{policy, ""}, nil},
+		"policy":                     {nil, []string{policy, ""}, []string{"block " + policy}},
+		"separator":                  {[]string{separator, "_"}, nil, []string{"block " + separator}},
+		"separator of target topics": {[]string{policy, "", separator, "_", internal, "false"}, []string{policy, "", internal, "false"}, []string{"block " + separator}},
+		"separator that is not used": {[]string{separator, "_", internal, "false"}, nil, nil},
+		"internal separator":         {[]string{separator, "_", internal, "false"}, []string{separator, "_"}, []string{"block " + internal}},
+		"location":                   {nil, []string{location, "target"}, []string{"block " + location}},
+		"no checkpoints":             {nil, []string{location, "target", "emit.checkpoints.enabled", "false"}, nil},
+		"the same reference":         {[]string{location, "${env:AT}"}, []string{location, "${env:AT}"}, nil},
+		"a reference":                {[]string{location, "${env:AT}"}, nil, []string{"warn " + location}},
+		"a custom policy":            {nil, []string{policy, "com.example.hunter2"}, []string{"warn " + policy}},
+		"a transform that may route": {[]string{policy, "", "transforms", "route"}, nil, []string{"warn " + policy}},
+	} {
+		_, findings := lint(t, validConfig(c.source...), preflight.LintOptions{Version: version("4.3"), Mirror: true, Checkpoints: validConfig(c.checkpoints...)})
+		var got []string
+		for _, f := range findings {
+			if f.Check != "config/checkpoints-differ" {
+				continue
+			}
+			got = append(got, string(f.Severity)+" "+f.Scope)
+			if strings.Contains(f.Detail, "hunter2") {
+				t.Errorf("%s: a value that may be a secret is printed: %s", name, f.Detail)
+			}
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestLintNamesTheProducerBugOnlyForVersionsThatHaveIt(t *testing.T) {
+	t.Parallel()
+	names := func(findings []offsetmap.Finding) bool {
+		return slices.ContainsFunc(findings, func(f offsetmap.Finding) bool { return strings.Contains(f.Detail, "KAFKA-19012") })
+	}
+	const key = "producer.override.delivery.timeout.ms"
+	for v, want := range map[string]bool{
+		"3.6.2": true, "3.8.1": true, "3.9": true, "3.9.1": true, "4.0.1": true, "4.1.1": true, "7.6.1-ccs": true,
+		"3.9.2": false, "4.0.2": false, "4.1.2": false, "4.2.0": false, "4.3": false,
+	} {
+		if got := names(preflight.Lint(validConfig(key, "90000"), preflight.LintOptions{Version: version(v)})); got != want {
+			t.Errorf("a connector on %s: the bug is named: %t, want %t", v, got, want)
+		}
+		if _, findings := preflight.LintDriver(validDriver("B.producer.delivery.timeout.ms", "90000"), version(v)); names(findings) != want {
+			t.Errorf("dedicated mode on %s: want the bug to be named: %t, got %v", v, want, findings)
+		}
+	}
+	for _, set := range [][]string{
+		nil,
+		{"B.producer.max.block.ms", "1000", "B.producer.retries", "3"},
+		{"A.producer.delivery.timeout.ms", "90000"},
+		{"B.producer.delivery.timeout.ms", "90000", "A->B." + key, "2147483647"},
+	} {
+		if _, findings := preflight.LintDriver(validDriver(set...), version("3.8.1")); names(findings) {
+			t.Errorf("%q lets no copied batch expire, but the findings are %v", set, findings)
+		}
+	}
+}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -91,16 +92,38 @@ func (o Options) isMirror(req LintRequest) bool {
 // checkpointsOf returns the config of the MirrorCheckpointConnector that belongs to a
 // connector's flow, or nil if the file does not show that there is one.
 func checkpointsOf(c connectrest.Config, all []connectrest.Config) connectrest.Config {
-	const source, target = "source.cluster.alias", "target.cluster.alias"
-	for _, other := range all {
-		if class, _ := preflight.Companion(other); class == "MirrorCheckpointConnector" && other[source] == c[source] && other[target] == c[target] {
-			return other
+	for _, checkpoints := range all {
+		if class, _ := preflight.Companion(checkpoints); class != "MirrorCheckpointConnector" {
+			continue
+		}
+		own := likeness(c, checkpoints)
+		closer := func(other connectrest.Config) bool {
+			_, companion := preflight.Companion(other)
+			return !companion && likeness(other, checkpoints) > own
+		}
+		if own > 0 && !slices.ContainsFunc(all, closer) {
+			return checkpoints
 		}
 	}
 	if preflight.MentionsGroups(c) {
 		return c
 	}
 	return nil
+}
+
+// likeness is 0 for connectors with different aliases. Several mirrors of a file can have the
+// same aliases, so it grows with each further setting of a flow that both connectors share.
+func likeness(a, b connectrest.Config) int {
+	if a[mm2config.KeySourceAlias] != b[mm2config.KeySourceAlias] || a[mm2config.KeyTargetAlias] != b[mm2config.KeyTargetAlias] {
+		return 0
+	}
+	n := 1
+	for _, key := range []string{mm2config.KeySourceBootstrap, mm2config.KeyTargetBootstrap, "topics"} {
+		if a[key] == b[key] {
+			n++
+		}
+	}
+	return n
 }
 
 func blocksLessAsMirror(c connectrest.Config, o preflight.LintOptions) bool {
