@@ -4,14 +4,11 @@ import (
 	"bytes"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
 	"golang.org/x/crypto/cryptobyte"
-
-	"github.com/flinkmm2/flinkmm2/internal/credfile"
 )
 
 // loadJKS checks the store's digest only if there is a password, as Java does.
@@ -51,7 +48,7 @@ func wholeJKS(s cryptobyte.String) bool {
 
 // trustedInJKS returns what Java trusts: the trusted entries, and each key's own certificate.
 func trustedInJKS(store keystore.KeyStore) ([]*x509.Certificate, error) {
-	var bundle []byte
+	var trusted [][]byte
 	for _, alias := range store.Aliases() {
 		entry, err := store.GetTrustedCertificateEntry(alias)
 		if err != nil {
@@ -61,12 +58,9 @@ func trustedInJKS(store keystore.KeyStore) ([]*x509.Certificate, error) {
 			}
 			entry.Certificate = chain[0]
 		}
-		bundle = append(bundle, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: entry.Certificate.Content})...)
+		trusted = append(trusted, entry.Certificate.Content)
 	}
-	if bundle == nil {
-		return nil, errors.New("the store contains no trusted certificate")
-	}
-	return credfile.Authorities(bundle) // a copy of cacerts has roots that Go rejects
+	return parseTrusted(trusted)
 }
 
 // clientCertificatesInJKS returns every usable key. The handshake picks one whose CA the broker accepts, as in Java.

@@ -1,10 +1,6 @@
 package clientprops
 
 import (
-	"bytes"
-	"crypto/cipher"
-	"crypto/des"  //nolint:gosec // to read existing keys
-	"crypto/sha1" //nolint:gosec // to read existing keys
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
@@ -13,8 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
-	"unicode/utf16"
 
 	"github.com/youmark/pkcs8"
 
@@ -56,11 +50,6 @@ func fromPEM(keyText, chainText []byte, password string) ([]tls.Certificate, err
 	return nil, errors.New("no PEM private key found (-----BEGIN PRIVATE KEY-----)")
 }
 
-var (
-	oidPBES2       = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 5, 13}
-	oidPBESHA13DES = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 12, 1, 3}
-)
-
 // decryptKey reads an EncryptedPrivateKeyInfo (RFC 5208, section 6).
 func decryptKey(der []byte, password string) (key any, err error) {
 	var info struct {
@@ -76,7 +65,10 @@ func decryptKey(der []byte, password string) (key any, err error) {
 	case scheme.Equal(oidPBES2):
 		key, err = decryptPBES2(der, password)
 	case scheme.Equal(oidPBESHA13DES):
-		key, err = decrypt3DES(info.Data, info.Scheme.Parameters.FullBytes, password)
+		var plain []byte
+		if plain, err = decrypt(info.Scheme, info.Data, password); err == nil {
+			key, err = x509.ParsePKCS8PrivateKey(plain)
+		}
 	default:
 		return nil, fmt.Errorf("the key's encryption scheme %s is not supported: encrypt the key again with openssl pkcs8 -topk8 -v1 PBE-SHA1-3DES", scheme)
 	}
@@ -93,53 +85,4 @@ func decryptPBES2(der []byte, password string) (key any, err error) {
 		}
 	}()
 	return pkcs8.ParsePKCS8PrivateKey(der, []byte(password))
-}
-
-// maxIterations is Java's limit for PKCS #12.
-const maxIterations = 5_000_000
-
-// decrypt3DES implements pbeWithSHAAnd3-KeyTripleDES-CBC (RFC 7292, appendix C), which
-// go-pkcs12 has but does not export.
-func decrypt3DES(data, parameters []byte, password string) (any, error) {
-	var p struct {
-		Salt       []byte
-		Iterations int
-	}
-	if _, err := asn1.Unmarshal(parameters, &p); err != nil || p.Iterations > maxIterations || len(data)%des.BlockSize != 0 {
-		return nil, errors.New("invalid parameters")
-	}
-	block, err := des.NewTripleDESCipher(derive(1, 24, password, p.Salt, p.Iterations)) //nolint:gosec // to read existing keys
-	if err != nil {
-		return nil, err
-	}
-	plain := make([]byte, len(data))
-	cipher.NewCBCDecrypter(block, derive(2, des.BlockSize, password, p.Salt, p.Iterations)).CryptBlocks(plain, data)
-	return x509.ParsePKCS8PrivateKey(plain) // which ignores the padding after the key
-}
-
-// derive is the key derivation of RFC 7292, appendix B.2. Purpose 1 gives a key, and 2 an IV.
-func derive(purpose byte, size int, password string, salt []byte, iterations int) []byte {
-	const v = sha1.BlockSize
-	fill := func(b []byte) []byte { return bytes.Repeat(b, v)[:(len(b)+v-1)/v*v] }
-	var wide []byte
-	for _, c := range utf16.Encode([]rune(password + "\x00")) {
-		wide = append(wide, byte(c>>8), byte(c&0xff))
-	}
-	input := slices.Concat(fill([]byte{purpose}), fill(salt), fill(wide))
-	var out []byte
-	for len(out) < size {
-		sum := sha1.Sum(input) //nolint:gosec // to read existing keys
-		for range iterations - 1 {
-			sum = sha1.Sum(sum[:]) //nolint:gosec // to read existing keys
-		}
-		out = append(out, sum[:]...)
-		for block := range slices.Chunk(input[v:], v) {
-			carry := 1
-			for i := v - 1; i >= 0; i-- {
-				carry += int(block[i]) + int(sum[i%sha1.Size])
-				block[i], carry = byte(carry&0xff), carry>>8
-			}
-		}
-	}
-	return out[:size]
 }

@@ -5,6 +5,7 @@ import (
 	"crypto"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"regexp"
@@ -57,9 +58,6 @@ func (r *reader) trusted() *x509.CertPool {
 		if err == nil {
 			all, err = trustedIn(data, kind, secret, hasSecret)
 		}
-	}
-	if err == nil && len(all) == 0 {
-		err = errors.New("the store contains no trusted certificate")
 	}
 	if err != nil {
 		r.fail(key, "%w", withPasswordHint(err, secret))
@@ -137,51 +135,19 @@ func trustedIn(data []byte, kind, password string, hasPassword bool) ([]*x509.Ce
 		}
 		return trustedInJKS(store)
 	}
-	all, err := pkcs12.DecodeTrustStore(data, password)
-	if err == nil || errors.Is(err, pkcs12.ErrIncorrectPassword) {
-		return all, storeError(err, hasPassword)
-	}
-	if strings.Contains(err.Error(), "no MAC") { // Java ignores the password of such a store, which cacerts is since Java 18
-		all, err = pkcs12.DecodeTrustStore(data, "")
-		return all, storeError(err, hasPassword)
-	}
-	key, first, others, errKey := pkcs12.DecodeChain(data, password)
-	if errKey == nil {
-		return trustedInKeystore(key, slices.Insert(others, 0, first), hasTrustMark(data, password))
-	}
-	if !strings.Contains(errKey.Error(), "private key missing") {
-		err = errKey
-	}
-	return nil, storeError(err, hasPassword)
+	return trustedInPKCS12(data, password, hasPassword)
 }
 
-// hasTrustMark reports whether a PKCS12 store has a certificate with keytool's attribute for
-// trusted entries. go-pkcs12 shows the attribute only in this error.
-func hasTrustMark(data []byte, password string) bool {
-	_, err := pkcs12.ToPEM(data, password) //nolint:staticcheck // the blocks are not used
-	return err != nil && strings.Contains(err.Error(), "2.16.840.1.113894.746875.1.1")
-}
-
-// trustedInKeystore returns what Java trusts in a PKCS12 store with a key: the key's own
-// certificate and the marked ones, but not the key's issuers. go-pkcs12 does not tell which are
-// marked. keytool writes the issuers directly after the key's certificate, and writes a second
-// copy of one that is also trusted.
-func trustedInKeystore(key any, all []*x509.Certificate, marked bool) ([]*x509.Certificate, error) {
-	own, err := indexOfKey(key, all)
-	if err != nil {
-		return nil, err
+// parseTrusted parses the trusted certificates of a binary store.
+func parseTrusted(all [][]byte) ([]*x509.Certificate, error) {
+	if len(all) == 0 {
+		return nil, errors.New("the store contains no trusted certificate")
 	}
-	if !marked {
-		return all[own : own+1], nil
+	var bundle []byte
+	for _, der := range all {
+		bundle = append(bundle, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
 	}
-	end := own + 1
-	for end < len(all) && issued(all[end], all[end-1]) && !issued(all[end-1], all[end-1]) {
-		end++
-	}
-	if own == 0 && end == len(all) && end > 1 { // no other entry is left to have the mark
-		end--
-	}
-	return slices.Delete(all, own+1, end), nil
+	return credfile.Authorities(bundle) // a copy of cacerts has roots that Go rejects
 }
 
 // storeError matches texts, because go-pkcs12 has no names for most of its errors.
@@ -196,9 +162,7 @@ func storeError(err error, hasPassword bool) error {
 	case strings.Contains(err.Error(), "private key missing"):
 		return errNoKey
 	case strings.Contains(err.Error(), "exactly one key bag"):
-		return errors.New("a PKCS12 store with several keys is not supported: convert it with keytool -importkeystore -deststoretype JKS")
-	case strings.Contains(err.Error(), "not marked as trusted"):
-		return errors.New("a certificate is not marked as trusted, so Java ignores it too: import it with keytool -importcert, or use a PEM store")
+		return errors.New("a PKCS12 keystore with several keys is not supported: convert it with keytool -importkeystore -deststoretype JKS")
 	case strings.Contains(err.Error(), "error reading P12 data"):
 		return errors.New("the file is not a PKCS12 store in DER encoding, or is truncated: rewrite it with keytool -importkeystore")
 	default:

@@ -113,8 +113,8 @@ func TestTheCAInTheChainOfAKeyIsTrustedOnlyIfItWasImported(t *testing.T) {
 		"own.jks":                 "me",
 		"own.pkcs12":              "me",
 		"own-openssl.pkcs12":      "me",
-		"own-trusts-other.pkcs12": "me other",
-		"own-trusts-ca.pkcs12":    "me ca",
+		"own-trusts-other.pkcs12": "other me",
+		"own-trusts-ca.pkcs12":    "ca me",
 		"both.pkcs12":             "ca other me",
 	} {
 		data, err := os.ReadFile("testdata/stores/" + file)
@@ -175,7 +175,8 @@ func TestStoresThatAreRefused(t *testing.T) {
 		"ssl.truststore.location=": "ssl.truststore.location: the value is empty",
 		trust + "ca.pem":           "ssl.truststore.location: the file is in PEM format: set the store type to PEM",
 		trust + "README.md":        "the file is neither a JKS nor a PKCS12 store",
-		trust + "trust.jceks\nssl.truststore.password=changeit": "JCEKS stores are not supported",
+		trust + "trust.jceks\nssl.truststore.password=changeit":       "JCEKS stores are not supported",
+		trust + "java/unmarked.p12\nssl.truststore.password=changeit": "a certificate is not marked as trusted",
 		trust + "trust.pkcs12":                                                     "the store needs a password, but none is set",
 		trust + "trust.jks\nssl.truststore.password=hunter2":                       "the password is wrong",
 		trust + "trust.pkcs12\nssl.truststore.password=hunter2":                    "the password is wrong",
