@@ -75,7 +75,7 @@ func (r *reader) kerberos(options map[string]string) sasl.Mechanism {
 
 var kerberosSettings = krb5.Settings{
 	Principal: "the principal in " + keyJAAS, Keytab: "the keyTab in " + keyJAAS, Cache: "useTicketCache in " + keyJAAS,
-	Service: "compare " + keyService + " with the brokers' principal; the host is taken literally from bootstrap.servers or advertised.listeners",
+	Service: "compare " + keyService + " with the brokers' principal; the host is taken literally from bootstrap.servers or advertised.listeners, so an alias or IP address does not work",
 }
 
 // gssapiLogin is the SASL mechanism GSSAPI.

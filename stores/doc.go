@@ -31,12 +31,17 @@
 //   - S3: the AWS SDK's default credential chain. AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL
 //     and AWS_REGION select the endpoint.
 //   - OSS, COS and OBS: the vendor's variables, such as OSS_ENDPOINT; then keys such as
-//     fs.oss.endpoint in FLINK_CONF_DIR; then the same keys in HADOOP_CONF_DIR.
-//   - HDFS: the configuration in HADOOP_CONF_DIR, and HADOOP_USER_NAME. With Kerberos,
-//     the ticket cache in KRB5CCNAME, or KRB5KEYTAB and KRB5PRINCIPAL.
+//     fs.oss.endpoint in FLINK_CONF_DIR; then the same keys in the Hadoop configuration;
+//     then, for COS, COSN_SECRET_ID and COSN_SECRET_KEY.
+//   - HDFS: the Hadoop configuration, and HADOOP_USER_NAME. With Kerberos, the ticket
+//     cache in KRB5CCNAME, or KRB5KEYTAB and KRB5PRINCIPAL. _HOST in the NameNode's
+//     principal is its canonical host name or, if that login fails, the host as written.
 //   - GCS: application default credentials, including GOOGLE_APPLICATION_CREDENTIALS.
 //     STORAGE_EMULATOR_HOST selects an emulator, which gets no credentials.
 //   - WebHDFS: the user name in HADOOP_USER_NAME, or [WithWebHDFSToken].
+//
+// The Hadoop configuration is core-site.xml and hdfs-site.xml in HADOOP_CONF_DIR. The
+// flink.hadoop.* keys in FLINK_CONF_DIR override those files.
 //
 // # Guarantees
 //

@@ -15,14 +15,18 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
-// hadoopConf holds the properties of core-site.xml and hdfs-site.xml. The HDFS client's own
-// parser is not used: it ignores includes and variables, keeps the whitespace around values,
-// and mixes the NameNodes of all nameservices.
+// hadoopConf holds the properties of core-site.xml and hdfs-site.xml, and the flink.hadoop.* keys
+// of Flink's configuration. The HDFS client's own parser is not used: it ignores includes and
+// variables, keeps the whitespace around values, and mixes the NameNodes of all nameservices.
 type hadoopConf struct {
 	dir    string // "" if the environment names none
 	values map[string]string
+	final  map[string]bool // the properties that a later file cannot change
 	getenv func(string) string
 	files  int // read so far
+	// flinkErr says why Flink's configuration cannot be read. That is not fatal, because the
+	// XML files are usually enough, and the file often belongs to another user.
+	flinkErr error
 }
 
 // Limits for includes and variables, which may be circular.
@@ -31,28 +35,61 @@ const (
 	maxSubstitution = 20 // as in Hadoop
 )
 
-// readHadoopConf finds the configuration where Flink does.
+// readHadoopConf finds the configuration where Flink does. As in Flink, a flink.hadoop.* key
+// overrides the files, even if the property is final.
 func readHadoopConf(getenv func(string) string) (*hadoopConf, error) {
-	c := &hadoopConf{dir: getenv("HADOOP_CONF_DIR"), values: map[string]string{}, getenv: getenv}
+	c := &hadoopConf{dir: getenv("HADOOP_CONF_DIR"), values: map[string]string{}, final: map[string]bool{}, getenv: getenv}
 	if home := getenv("HADOOP_HOME"); c.dir == "" && home != "" {
 		c.dir = filepath.Join(home, "etc", "hadoop")
 		if _, err := os.Stat(c.dir); err != nil {
 			c.dir = filepath.Join(home, "conf")
 		}
 	}
-	if c.dir == "" {
-		return c, nil
-	}
 	for _, name := range []string{"core-site.xml", "hdfs-site.xml"} {
 		file := filepath.Join(c.dir, name)
-		if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
+		if _, err := os.Stat(file); c.dir == "" || errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
 		if err := c.read(file); err != nil {
 			return nil, fmt.Errorf("read the Hadoop configuration: %w", err)
 		}
 	}
+	var flink map[string]string
+	flink, c.flinkErr = readFlinkConf(getenv)
+	for key, value := range flink {
+		if name, ok := strings.CutPrefix(key, "flink.hadoop."); ok && value != "" {
+			c.values[name] = value
+		}
+	}
 	return c, nil
+}
+
+// confElement is a property or an include. A property's fields are child elements or attributes.
+type confElement struct {
+	XMLName   xml.Name
+	Name      string    `xml:"name"`
+	Value     string    `xml:"value"`
+	Final     string    `xml:"final"`
+	NameAttr  string    `xml:"name,attr"`
+	ValueAttr *string   `xml:"value,attr"`
+	FinalAttr string    `xml:"final,attr"`
+	Href      string    `xml:"href,attr"`
+	Fallback  *struct{} `xml:"fallback"`
+}
+
+// set stores a property. As in Hadoop, an element overrides an attribute, and an empty element counts as absent.
+func (c *hadoopConf) set(e confElement) {
+	name, value := userfile.Trim(cmp.Or(e.Name, e.NameAttr)), e.ValueAttr
+	if c.final[name] {
+		return
+	}
+	if e.Value != "" {
+		value = &e.Value
+	}
+	if value != nil {
+		c.values[name] = userfile.Trim(*value)
+	}
+	c.final[name] = cmp.Or(e.Final, e.FinalAttr) == "true"
 }
 
 func (c *hadoopConf) read(file string) error {
@@ -67,13 +104,7 @@ func (c *hadoopConf) read(file string) error {
 	d := xml.NewDecoder(strings.NewReader(text))
 	d.CharsetReader = func(_ string, in io.Reader) (io.Reader, error) { return in, nil }
 	var root struct {
-		Elements []struct {
-			XMLName  xml.Name
-			Name     string    `xml:"name"`
-			Value    string    `xml:"value"`
-			Href     string    `xml:"href,attr"`
-			Fallback *struct{} `xml:"fallback"`
-		} `xml:",any"`
+		Elements []confElement `xml:",any"`
 	}
 	if err := d.Decode(&root); err != nil {
 		line, _ := d.InputPos()
@@ -82,7 +113,7 @@ func (c *hadoopConf) read(file string) error {
 	for _, e := range root.Elements {
 		switch e.XMLName.Local {
 		case "property":
-			c.values[userfile.Trim(e.Name)] = userfile.Trim(e.Value)
+			c.set(e)
 		case "include":
 			included := strings.TrimPrefix(e.Href, "file:")
 			if !filepath.IsAbs(included) {
@@ -136,7 +167,10 @@ func (c *hadoopConf) get(key string) string {
 
 // advice says where the configuration was looked for, and how to supply the right one.
 func (c *hadoopConf) advice() string {
-	const fix = "set HADOOP_CONF_DIR to the directory with the cluster's core-site.xml and hdfs-site.xml"
+	fix := "set HADOOP_CONF_DIR to the directory with the cluster's core-site.xml and hdfs-site.xml, or FLINK_CONF_DIR if Flink's configuration has flink.hadoop.* keys"
+	if c.flinkErr != nil {
+		fix += fmt.Sprintf(" (Flink's configuration was ignored: %v)", c.flinkErr)
+	}
 	switch {
 	case c.dir == "":
 		return fix

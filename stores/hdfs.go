@@ -27,6 +27,7 @@ type hdfsCluster struct {
 	addresses []string
 	options   hdfs.ClientOptions
 	login     *krb5.Login // nil without Kerberos
+	dns       resolver
 	conf      *hadoopConf
 	// guessed is the authority if it has no port and is not a known nameservice.
 	guessed string
@@ -49,7 +50,7 @@ func newHDFS(ctx context.Context, o *options, authority string) (objects, func()
 	if err != nil {
 		return nil, nil, err
 	}
-	h := &hdfsCluster{conf: conf}
+	h := &hdfsCluster{conf: conf, dns: o.dns}
 	if h.addresses, err = conf.nameNodes(authority); err != nil {
 		return nil, nil, err
 	}
@@ -172,9 +173,6 @@ func (h *hdfsCluster) connect(ctx context.Context) error {
 			if err == nil || ctx.Err() != nil {
 				return ctx.Err()
 			}
-			if e, ok := errors.AsType[*krb5.Error](err); ok {
-				err = fmt.Errorf("%w; %s", err, e.Hint)
-			}
 			standby = standby || errors.Is(err, errStandby)
 			causes = append(causes, fmt.Sprintf("NameNode %s: %v", address, err))
 		}
@@ -193,13 +191,37 @@ func (h *hdfsCluster) connect(ctx context.Context) error {
 	}
 }
 
-func (h *hdfsCluster) connectTo(ctx context.Context, address string) (err error) {
+// connectTo tries each principal that the NameNode may have. A KDC may issue a ticket that the
+// NameNode then refuses, so only a connection shows which principal is right.
+func (h *hdfsCluster) connectTo(ctx context.Context, address string) error {
+	if h.login == nil {
+		return h.connectAs(ctx, address, "")
+	}
+	var failure error
+	for _, principal := range servicePrincipals(ctx, h.dns, h.options.KerberosServicePrincipleName, address) {
+		err := h.connectAs(ctx, address, principal)
+		if e, ok := errors.AsType[*net.OpError](err); ok && e.Op == "dial" || err == nil || errors.Is(err, errStandby) {
+			return err
+		}
+		switch {
+		case failure == nil:
+			failure = err
+		case failure.Error() != err.Error():
+			failure = fmt.Errorf("%w; with the principal %s: %w", failure, principal, err)
+		}
+	}
+	if e, ok := errors.AsType[*krb5.Error](failure); ok {
+		return fmt.Errorf("%w; %s", failure, e.Hint)
+	}
+	return failure
+}
+
+// connectAs connects to a NameNode that has the given principal, which is empty without Kerberos.
+func (h *hdfsCluster) connectAs(ctx context.Context, address, principal string) (err error) {
 	options := h.options
-	options.Addresses = []string{address}
+	options.Addresses, options.KerberosServicePrincipleName = []string{address}, principal
 	if h.login != nil {
-		host, _, _ := net.SplitHostPort(address)
-		options.KerberosServicePrincipleName = strings.Replace(options.KerberosServicePrincipleName, "/_HOST", "/"+strings.ToLower(host), 1)
-		if options.KerberosClient, err = h.login.Client(ctx, options.KerberosServicePrincipleName); err != nil {
+		if options.KerberosClient, err = h.login.Client(ctx, principal); err != nil {
 			return err
 		}
 	}

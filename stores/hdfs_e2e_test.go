@@ -28,14 +28,14 @@ func TestSavepointsInARealHDFS(t *testing.T) {
 	if err := os.CopyFS(filepath.Join(files, "savepoint-1"), os.DirFS(local)); err != nil {
 		t.Fatal(err)
 	}
-	kdc := lab.StartKDC(t, service, "flink")
+	kdc := lab.StartKDC(t, service, "nn/other.test", "flink")
 	cluster := lab.StartHDFS(t, files)
 	conf := func(ports []string, more ...string) string {
 		return dirWith(t, "core-site.xml", site(append(more, "fs.defaultFS=hdfs://prod")...), "hdfs-site.xml", site(
 			"dfs.ha.namenodes.prod=nn1,nn2", "dfs.namenode.rpc-address.prod.nn1=localhost:"+ports[0], "dfs.namenode.rpc-address.prod.nn2=localhost:"+ports[1]))
 	}
 	read := func(at string, env stores.Option) error {
-		_, err := stores.ReadSavepoint(t.Context(), at, nil, env)
+		_, err := stores.ReadSavepoint(t.Context(), at, nil, env, stores.WithDNS(nil))
 		return err
 	}
 
@@ -92,8 +92,15 @@ func TestSavepointsInARealHDFS(t *testing.T) {
 			return withEnv(env)
 		}
 		cache := map[string]string{"KRB5CCNAME": "FILE:" + kdc.Caches["flink"]}
-		storetest.ReadsAs(t, want, "hdfs://prod"+name, login("nn", cache))
-		storetest.ReadsAs(t, want, "hdfs:"+name, login("nn", map[string]string{"KRB5KEYTAB": kdc.Keytabs["flink"], "KRB5PRINCIPAL": "flink"}))
+		storetest.ReadsAs(t, want, "hdfs://prod"+name, login("nn", cache), stores.WithDNS(nil))
+		storetest.ReadsAs(t, want, "hdfs:"+name, login("nn", map[string]string{"KRB5KEYTAB": kdc.Keytabs["flink"], "KRB5PRINCIPAL": "flink"}), stores.WithDNS(nil))
+		canonical := func(name string) stores.Option {
+			return stores.WithDNS(map[string]string{"localhost": "127.0.0.1", "127.0.0.1": name})
+		}
+		storetest.ReadsAs(t, want, "hdfs://127.0.0.1:"+ports[1]+name, login("nn", cache), canonical("localhost."))
+		// The written host still works if the KDC, or only the NameNode, refuses the canonical name.
+		storetest.ReadsAs(t, want, "hdfs:"+name, login("nn", cache), canonical("unknown.test."))
+		storetest.ReadsAs(t, want, "hdfs:"+name, login("nn", cache), canonical("other.test."))
 		wantError(t, read("hdfs:"+name, login("other", cache)), "the KDC does not know other/localhost", "dfs.namenode.kerberos.principal")
 		wantError(t, read("hdfs://localhost:"+ports[1]+name, stores.WithEnv(noEnv)), "Kerberos", "HADOOP_CONF_DIR")
 

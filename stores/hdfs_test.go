@@ -15,7 +15,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/testing/krb5test"
 	"github.com/flinkmm2/flinkmm2/internal/testing/storetest"
 	"github.com/flinkmm2/flinkmm2/stores"
 )
@@ -112,11 +114,30 @@ func TestProblemsOfTheHadoopConfigurationAreNamed(t *testing.T) {
 		dir := dirWith(t, "core-site.xml", tc.core, "krb5.conf", "[libdefaults]\ndns_lookup_kdc = false\n")
 		env := map[string]string{"HADOOP_CONF_DIR": dir, "KRB5_CONFIG": filepath.Join(dir, "krb5.conf")}
 		maps.Copy(env, tc.env)
-		_, err := stores.ReadSavepoint(t.Context(), "hdfs:/flink/sp", nil, withEnv(env))
+		_, err := stores.ReadSavepoint(t.Context(), "hdfs:/flink/sp", nil, withEnv(env), stores.WithDNS(nil))
 		wantError(t, err, want)
 	}
 	_, err := stores.ReadSavepoint(t.Context(), "hdfs:///flink/sp", nil, stores.WithEnv(noEnv))
 	wantError(t, err, "hdfs:///flink/sp", "set HADOOP_CONF_DIR", "hdfs dfs -get")
+}
+
+func TestNameNodesComeFromFlinksConfiguration(t *testing.T) {
+	at := closedPort()
+	read := func(text string) error {
+		_, err := stores.ReadSavepoint(t.Context(), "hdfs:/flink/sp", nil, withEnv(map[string]string{"FLINK_CONF_DIR": dirWith(t, "config.yaml", text)}))
+		return err
+	}
+	wantError(t, read("flink.hadoop.fs.defaultFS: hdfs://prod\nflink.hadoop.dfs.namenode.rpc-address.prod: "+at), "NameNode "+at+": ")
+	wantError(t, read("a: [sesame"), "fs.defaultFS is not set", "Flink's configuration was ignored", "config.yaml is not valid YAML")
+}
+
+func TestAFailedLoginNamesTheCanonicalHostAndTheWrittenOne(t *testing.T) {
+	dir := dirWith(t, "core-site.xml", site("hadoop.security.authentication=kerberos", "dfs.namenode.kerberos.principal=nn/_HOST@A.TEST"),
+		"krb5.conf", "[libdefaults]\nudp_preference_limit = 1\n[realms]\nA.TEST = {\nkdc = "+closedPort()+"\n}\n",
+		"cache", string(krb5test.Cache(t, time.Now().Add(time.Hour))))
+	env := withEnv(map[string]string{"HADOOP_CONF_DIR": dir, "KRB5_CONFIG": filepath.Join(dir, "krb5.conf"), "KRB5CCNAME": filepath.Join(dir, "cache")})
+	_, err := stores.ReadSavepoint(t.Context(), "hdfs://"+closedPort()+"/sp", nil, env, stores.WithDNS(map[string]string{"127.0.0.1": "nn1.a.test."}))
+	wantError(t, err, "kerberos: nn/nn1.a.test@A.TEST", "; with the principal nn/127.0.0.1: ", "no KDC of the realm A.TEST responds")
 }
 
 // A job that writes to hdfs:///path names its state files without an authority.

@@ -2,9 +2,13 @@ package stores
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"net"
+	"net/netip"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,7 +25,7 @@ func hdfsLogin(getenv func(string) string) (*krb5.Login, error) {
 	}
 	login := &krb5.Login{Conf: conf, Now: time.Now, Keytab: strings.TrimPrefix(getenv("KRB5KEYTAB"), "FILE:"), Settings: krb5.Settings{
 		Principal: "the HDFS user", Keytab: "the keytab in KRB5KEYTAB", Cache: "without KRB5KEYTAB and KRB5PRINCIPAL, HDFS",
-		Service: "check " + keyNameNodePrincipal + "; _HOST is replaced with the host of the NameNode's address",
+		Service: "check " + keyNameNodePrincipal + " and the reverse DNS entry of the NameNode; _HOST must become the host name in the NameNode's principal",
 	}}
 	if name, realm, _ := strings.Cut(getenv("KRB5PRINCIPAL"), "@"); name != "" {
 		login.User = krb5.Principal{Name: name, Realm: cmp.Or(realm, conf.DefaultRealm())}
@@ -41,4 +45,40 @@ func hdfsLogin(getenv func(string) string) (*krb5.Login, error) {
 		return nil, fmt.Errorf("KRB5CCNAME names a ticket cache of type %s, but only FILE is supported: run %s, and `export KRB5CCNAME=FILE:%s`", kind, krb5.Kinit(byDefault, ""), byDefault)
 	}
 	return login, nil
+}
+
+// resolver is the part of [net.Resolver] that finds a canonical host name.
+type resolver interface {
+	LookupNetIP(ctx context.Context, network, host string) ([]netip.Addr, error)
+	LookupAddr(ctx context.Context, addr string) ([]string, error)
+}
+
+// servicePrincipals returns the principals that a NameNode may have, in the order in which to try
+// them. Hadoop replaces _HOST with the canonical host name. The host as it is written comes second,
+// because reverse DNS outside the cluster often differs, for example through a tunnel.
+func servicePrincipals(ctx context.Context, dns resolver, pattern, address string) []string {
+	service, ok := strings.CutSuffix(pattern, "/_HOST")
+	if !ok {
+		return []string{pattern}
+	}
+	host, _, _ := net.SplitHostPort(address)
+	principal := func(host string) string { return service + "/" + strings.ToLower(strings.TrimSuffix(host, ".")) }
+	return slices.Compact([]string{principal(canonicalHost(ctx, dns, host)), principal(host)})
+}
+
+// canonicalHost returns the name that reverse DNS gives for a host's first address, or else that
+// address. Like Java, it prefers IPv4. A host without an address is returned unchanged.
+func canonicalHost(ctx context.Context, dns resolver, host string) string {
+	ctx, cancel := context.WithTimeout(ctx, hdfsDialTimeout)
+	defer cancel()
+	all, err := dns.LookupNetIP(ctx, "ip", host)
+	if err != nil || len(all) == 0 {
+		return host
+	}
+	first := max(0, slices.IndexFunc(all, func(a netip.Addr) bool { return a.Unmap().Is4() }))
+	ip := all[first].Unmap().String()
+	if names, _ := dns.LookupAddr(ctx, ip); len(names) > 0 { // an error may come with the valid names
+		return names[0]
+	}
+	return ip
 }

@@ -3,6 +3,7 @@ package stores
 import (
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -19,6 +20,7 @@ type Option func(*options) error
 type options struct {
 	transport http.RoundTripper
 	getenv    func(string) string
+	dns       resolver
 	read      []flinkstate.Option
 
 	s3Endpoint, s3Region string
@@ -34,7 +36,7 @@ type options struct {
 }
 
 func newOptions(opts []Option) (*options, error) {
-	o := &options{getenv: os.Getenv}
+	o := &options{getenv: os.Getenv, dns: net.DefaultResolver}
 	for _, opt := range opts {
 		if err := opt(o); err != nil {
 			return nil, err

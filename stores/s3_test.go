@@ -67,6 +67,14 @@ func TestVendorsAreReadThroughTheirS3Endpoints(t *testing.T) {
 			"env.java.opts: -Da=b: c\r\nfs.oss.endpoint: https://flink.oss-cn-beijing.aliyuncs.com # north\r\nfs.oss.accessKeyId: 0123\r\nfs.oss.accessKeySecret: sesame\r\n")}},
 		"config.yaml": {"obs", "obs.cn-north-4.myhuaweicloud.com", "cn-north-4", map[string]string{"FLINK_CONF_DIR": dirWith(t, "config.yaml",
 			"fs.obs.endpoint: obs.cn-north-4.myhuaweicloud.com\nfs:\n  obs:\n    access.key: 0123\n    secret:\n      key: 'sesame'\n")}},
+		"flink.hadoop keys and the variables of hadoop-cos": {"cosn", "cos.ap-beijing.myqcloud.com", "ap-beijing", map[string]string{
+			"COSN_SECRET_ID": " 0123\n", "COSN_SECRET_KEY": "sesame",
+			"FLINK_CONF_DIR": dirWith(t, "config.yaml", "flink.hadoop.fs.cosn.bucket.region: ap-beijing\n"),
+		}},
+		"core-site.xml before the variables of hadoop-cos": {"cosn", "cos.ap-beijing.myqcloud.com", "ap-beijing", map[string]string{
+			"COSN_SECRET_ID": "other", "COSN_SECRET_KEY": "other",
+			"HADOOP_CONF_DIR": dirWith(t, "core-site.xml", site("fs.cosn.bucket.region=ap-beijing", "fs.cosn.userinfo.secretId=0123", "fs.cosn.userinfo.secretKey=sesame")),
+		}},
 		"core-site.xml and variables": {"cosn", "cos.ap-guangzhou.myqcloud.com", "ap-guangzhou", map[string]string{
 			"COS_SECRET_ID": "0123", "COS_SECRET_KEY": "sesame",
 			"HADOOP_CONF_DIR": dirWith(t, "core-site.xml", site("fs.cosn.bucket.region=ap-guangzhou", "fs.cosn.userinfo.secretId=other", "fs.cosn.userinfo.secretKey=other")),

@@ -2,15 +2,11 @@ package stores
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"io/fs"
-	"path/filepath"
 	"regexp"
 	"strings"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
-	"go.yaml.in/yaml/v3"
 )
 
 // vendorNames are the names of a vendor's settings in one kind of source.
@@ -22,28 +18,34 @@ var vendors = map[string]struct {
 	env, conf vendorNames
 	// byRegion is the format of a region's endpoint.
 	byRegion string
+	// fallback are the variables that the Hadoop file system reads if its configuration has no keys.
+	fallback vendorNames
 }{
 	"oss": {
 		vendorNames{"OSS_ENDPOINT", "OSS_REGION", "OSS_ACCESS_KEY_ID", "OSS_ACCESS_KEY_SECRET", "OSS_SESSION_TOKEN"},
 		vendorNames{"fs.oss.endpoint", "fs.oss.region", "fs.oss.accessKeyId", "fs.oss.accessKeySecret", "fs.oss.securityToken"},
 		"oss-%s.aliyuncs.com",
+		vendorNames{},
 	},
 	"cosn": {
 		vendorNames{"COS_ENDPOINT", "COS_REGION", "COS_SECRET_ID", "COS_SECRET_KEY", "COS_SESSION_TOKEN"},
 		vendorNames{"fs.cosn.bucket.endpoint_suffix", "fs.cosn.bucket.region", "fs.cosn.userinfo.secretId", "fs.cosn.userinfo.secretKey", "fs.cosn.userinfo.sessionToken"},
 		"cos.%s.myqcloud.com",
+		vendorNames{access: "COSN_SECRET_ID", secret: "COSN_SECRET_KEY"}, //nolint:gosec // names
 	},
 	"obs": {
 		vendorNames{"OBS_ENDPOINT", "OBS_REGION", "OBS_ACCESS_KEY_ID", "OBS_SECRET_ACCESS_KEY", "OBS_SECURITY_TOKEN"},
 		vendorNames{"fs.obs.endpoint", "fs.obs.region", "fs.obs.access.key", "fs.obs.secret.key", "fs.obs.session.token"},
 		"obs.%s.myhuaweicloud.com",
+		vendorNames{},
 	},
 }
 
 var regionInEndpoint = regexp.MustCompile(`[/.](?:oss-|cos\.|cos-internal\.|obs\.)([a-z0-9-]+?)(?:-internal)?\.`)
 
 // vendorService takes the endpoint and the keys each from the first source that has them: the
-// environment, Flink's configuration, or Hadoop's. AWS credentials are never sent to a vendor.
+// SDK's variables, Flink's configuration, Hadoop's, or the variables of the Hadoop file system.
+// AWS credentials are never sent to a vendor.
 func vendorService(o *options, scheme string) (s3Service, error) {
 	v := vendors[scheme]
 	s := s3Service{scheme: scheme, virtualHost: true, regionSetting: v.env.endpoint + " or " + v.conf.endpoint}
@@ -52,8 +54,14 @@ func vendorService(o *options, scheme string) (s3Service, error) {
 		open  func() (func(string) string, error)
 	}{
 		{v.env, func() (func(string) string, error) { return o.getenv, nil }},
-		{v.conf, func() (func(string) string, error) { return readFlinkConf(o.getenv) }},
+		{v.conf, func() (func(string) string, error) {
+			conf, err := readFlinkConf(o.getenv)
+			return func(key string) string { return conf[key] }, err
+		}},
 		{v.conf, func() (func(string) string, error) { conf, err := o.hadoop(); return conf.get, err }},
+		{v.fallback, func() (func(string) string, error) {
+			return func(name string) string { return strings.TrimSpace(o.getenv(name)) }, nil
+		}},
 	} {
 		get, err := source.open()
 		if err != nil {
@@ -85,53 +93,4 @@ func vendorService(o *options, scheme string) (s3Service, error) {
 		return s, fmt.Errorf("the endpoint is not known: set %s to %s, or set %s %s", v.env.endpoint, fmt.Sprintf(v.byRegion, "REGION"), v.conf.endpoint, where)
 	}
 	return s, fmt.Errorf("no access key is set: set %s and %s, or set %s and %s %s", v.env.access, v.env.secret, v.conf.access, v.conf.secret, where)
-}
-
-// readFlinkConf returns a lookup function for Flink's configuration, which may be absent.
-func readFlinkConf(getenv func(string) string) (func(string) string, error) {
-	values := map[string]string{}
-	get := func(key string) string { return values[key] }
-	dir := getenv("FLINK_CONF_DIR")
-	if home := getenv("FLINK_HOME"); dir == "" && home != "" {
-		dir = filepath.Join(home, "conf")
-	}
-	if dir == "" {
-		return get, nil
-	}
-	// Flink 1.x prefers the older file, and does not read it as YAML.
-	text, err := readSettings(filepath.Join(dir, "flink-conf.yaml"))
-	if !errors.Is(err, fs.ErrNotExist) {
-		for line := range strings.Lines(text) {
-			line, _, _ = strings.Cut(line, "#")
-			key, value, _ := strings.Cut(line, ": ")
-			values[strings.TrimSpace(key)] = strings.TrimSpace(value)
-		}
-		return get, err
-	}
-	file := filepath.Join(dir, "config.yaml")
-	text, err = readSettings(file)
-	if errors.Is(err, fs.ErrNotExist) {
-		return get, nil
-	}
-	var document yaml.Node
-	if yaml.Unmarshal([]byte(text), &document) != nil {
-		return nil, fmt.Errorf("%s is not valid YAML", file) // the parser's message may quote a secret
-	}
-	for _, root := range document.Content {
-		flatten(values, "", root)
-	}
-	return get, err
-}
-
-// flatten joins nested keys with dots. Values keep their text, because a key may look like a number.
-func flatten(into map[string]string, prefix string, n *yaml.Node) {
-	for i := 0; n.Kind == yaml.MappingNode && i+1 < len(n.Content); i += 2 {
-		key, value := prefix+n.Content[i].Value, n.Content[i+1]
-		if value.Alias != nil {
-			into[key] = value.Alias.Value
-			continue
-		}
-		into[key] = value.Value
-		flatten(into, key+".", value)
-	}
 }

@@ -34,7 +34,7 @@ func (s *Login) refused(of Principal, err error) error {
 	case says("KRB_AP_ERR_SKEW", "KRB_AP_ERR_TKT_NYV", "KDC_ERR_NEVER_VALID", "clock skew"):
 		hint = "the clocks of this machine and the KDC differ by more than the allowed skew (5 minutes by default): correct the clock"
 	case says("KDC_ERR_S_PRINCIPAL_UNKNOWN"):
-		hint = fmt.Sprintf("the KDC does not know %s: %s, so an alias or IP address does not work; the realm comes from [domain_realm] in %s", of, s.Settings.Service, s.Conf.Files)
+		hint = fmt.Sprintf("the KDC does not know %s: %s; the realm comes from [domain_realm] in %s", of, s.Settings.Service, s.Conf.Files)
 	case says("KDC_ERR_C_PRINCIPAL_UNKNOWN", "KDC_ERR_CLIENT_REVOKED", "KDC_ERR_NAME_EXP", "KDC_ERR_KEY_EXPIRED"):
 		hint = s.Settings.Principal + " is unknown to the KDC, locked or expired"
 	case says("KDC_ERR_ETYPE_NOSUPP"):
