@@ -1,7 +1,9 @@
 package flinkrest
 
 import (
+	"cmp"
 	"context"
+	"regexp"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -69,16 +71,37 @@ func (c Config) Deployment() Deployment {
 	cluster, namespace := c["kubernetes.cluster-id"], c["kubernetes.namespace"]
 	// Only the operator sets this key. It tells every application to stay, also in standalone mode.
 	operator := cluster != "" && namespace != "" && (c["$internal.flink.version"] != "" || stays)
+	owner := c.ownerName()
+	if owner != "" {
+		operator, cluster, namespace = true, owner, cmp.Or(namespace, "default")
+	}
 	d := Deployment{Application: target == "embedded" || target == "yarn-per-job" || strings.HasSuffix(target, "-application") || operator && stays}
 	d.ExitsWithJob = d.Application && !stays
 	switch {
-	case operator && d.Application:
+	case operator && d.Application, owner != "" && target == "": // without a target, nothing shows a session cluster
 		d.Resource = namespace + "/flinkdeployment/" + cluster
 	case operator:
 		d.Resource = namespace + "/flinksessionjob/" + UnknownName
 	}
 	d.Resource = plainText(d.Resource)
 	return d
+}
+
+// Flink writes an owner reference as "kind:a,name:b" or as YAML, with the fields in any order.
+var (
+	ownerKindField = regexp.MustCompile(`\bkind['"]?:\s*['"]?FlinkDeployment\b`)
+	ownerNameField = regexp.MustCompile(`\bname['"]?:\s*['"]?([a-z0-9.-]+)`)
+)
+
+// ownerName returns the name of the FlinkDeployment that owns the JobManager, or "" if none is set.
+func (c Config) ownerName() string {
+	references := strings.FieldsFunc(c["kubernetes.jobmanager.owner.reference"], func(r rune) bool { return r == ';' || r == '}' })
+	for _, reference := range references {
+		if name := ownerNameField.FindStringSubmatch(reference); name != nil && ownerKindField.MatchString(reference) {
+			return name[1]
+		}
+	}
+	return ""
 }
 
 // Deployment reads the deployment mode from the cluster's configuration.
