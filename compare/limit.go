@@ -36,8 +36,8 @@ const (
 	LimitCompactedTarget = proof.LimitCompactedTarget
 	// LimitAnyOrder means that the partitions and the order of the records were not compared.
 	LimitAnyOrder = proof.LimitAnyOrder
-	// LimitEqualRecords means that the source has equal records and the target has duplicates, so a
-	// duplicate can stand in for an equal record that was lost.
+	// LimitEqualRecords means that the target has duplicates, and the source has equal records or may
+	// have had them. A duplicate can then stand in for an equal record that was lost.
 	LimitEqualRecords = proof.LimitEqualRecords
 	// LimitResumed means that Count records were not read, because an earlier run has compared them.
 	LimitResumed = proof.LimitResumed

@@ -165,7 +165,7 @@ func (req CutoverRequest) check() error {
 	case req.Dir == "":
 		return errors.New("the cutover needs a directory for its files")
 	case len(req.Earlier) > 0:
-		return errors.New("a later wave cannot be migrated in one step: follow docs/waves.md")
+		return errors.New("a later wave cannot be migrated in one step: follow docs/steps.md#waves")
 	case req.Until != "" && req.Until != StageDrafted && req.Until != StageStarted:
 		return fmt.Errorf("a cutover cannot end at the stage %q", req.Until)
 	case req.Approval != Approval{} && strings.TrimSpace(req.Approval.By) == "":

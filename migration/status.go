@@ -375,7 +375,7 @@ func nextStep(plan *offsetmap.Plan, s engine.Status) NextStep {
 	case engine.StageCarried:
 		return NextStep{[]string{"watch"}, "to prove this plan's records; for other steps, see the status of the later plan"}
 	case engine.StageHalted:
-		return refused([]string{"continue", "--digest", plan.Digest}, replan, "only if you abort the next wave of topics; otherwise plan that wave (docs/waves.md)")
+		return refused([]string{"continue", "--digest", plan.Digest}, replan, "only if you abort the next wave of topics; otherwise plan that wave (docs/steps.md#waves)")
 	case engine.StageRollingBack:
 		return refused([]string{"rollback"}, []string{"rollback"}, "to finish the interrupted rollback")
 	case engine.StageRolledBack:
@@ -576,7 +576,7 @@ func (s *Status) adjustForWaves(plan *offsetmap.Plan, seen engine.Observed, stag
 	config, known := seen.Config.Get()
 	switch {
 	case s.Stage == StageHalted && len(seen.AbortedTopics) > 0 && known && config != plan.Body.Connector.Config:
-		s.Next = NextStep{[]string{"widen"}, "a later wave of topics was aborted: use this wave's config, then run \"flinkmm2 continue\"; or plan the later wave again (docs/waves.md)"}
+		s.Next = NextStep{[]string{"widen"}, "a later wave of topics was aborted: use this wave's config, then run \"flinkmm2 continue\"; or plan the later wave again (docs/steps.md#waves)"}
 	case s.Stage == StageRolledBack && h.OtherStarted != "" && stage.Next == "" && !engine.EarlierResumed(plan, h):
 		s.Next = NextStep{[]string{}, "for the next step, see the status of plan " + h.OtherStarted}
 	case s.Stage == StageHandedBack && len(plan.Body.Earlier) > 0 && c.State == string(connectrest.StateStopped):

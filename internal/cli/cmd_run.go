@@ -455,7 +455,7 @@ func (g *guide) resume(ctx context.Context) (int, error) {
 	}
 	defer s.Close()
 	if len(s.Earlier) > 0 {
-		return 0, &hint.BlockedError{Err: errors.New("run: only the first wave of topics is guided; docs/waves.md describes the steps of a later wave"), Next: []string{"status"}}
+		return 0, &hint.BlockedError{Err: errors.New("run: only the first wave of topics is guided; docs/steps.md#waves describes the steps of a later wave"), Next: []string{"status"}}
 	}
 	if session.RehearsalLeft(s.Migration) {
 		g.say("$ %s", g.command("rehearse", "--cleanup"))

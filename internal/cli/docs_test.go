@@ -155,7 +155,7 @@ func TestDocsCommandsExist(t *testing.T) {
 func TestDocsNameChecksThatExist(t *testing.T) {
 	t.Parallel()
 	pages, id := docPages(t, docsRoot), regexp.MustCompile(`^[a-z]+/[a-z-]+$`)
-	for _, span := range slices.Concat(pages["docs/troubleshooting.md"].spans, pages["docs/getting-started.md"].spans, pages["docs/rollback.md"].spans, pages["docs/waves.md"].spans) {
+	for _, span := range slices.Concat(pages["docs/troubleshooting.md"].spans, pages["docs/getting-started.md"].spans, pages["docs/rollback.md"].spans, pages["docs/steps.md"].spans) {
 		if !id.MatchString(span) {
 			continue
 		}

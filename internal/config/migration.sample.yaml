@@ -124,10 +124,10 @@ positions: # where to read the job's next offsets, C
 
 topics: [orders, payments.eu] # by default, the topics in the savepoint
 
-# Topics that have another name on the target: see docs/renamed-topics.md.
+# Topics that have another name on the target: see docs/configuration.md#renamed-topics.
 # rename: {orders: orders_dr}
 
-# The plans of earlier waves of the same connector, in order: see docs/waves.md.
+# The plans of earlier waves of the same connector, in order: see docs/steps.md#waves.
 earlier: []
 #  - state/plan-0123456789ab.json
 
