@@ -3,6 +3,7 @@ package faults
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
@@ -14,19 +15,7 @@ func brokersFail() []Case {
 	for _, side := range []string{"source", "target"} {
 		fault := "broker of the " + side + " killed (SIGKILL) and started again"
 		cases = append(cases, Case{Step: "copying", Fault: fault, When: "under load", run: brokerKilledWhileCopying(side)})
-		for _, w := range []struct {
-			step string
-			at   request
-		}{
-			{"create", request{"POST /connectors", 1}},
-			{"plan", request{"GET /connectors/{name}/offsets", 1}},
-			{"apply", request{"PATCH /connectors/{name}/offsets", 1}},
-			{"verify", request{"GET /connectors/{name}/offsets", 1}},
-			{"start", request{"PUT /connectors/{name}/resume", 1}},
-			{"rollback before the start", request{"PATCH /connectors/{name}/offsets", 1}},
-			{"rollback after the start", request{"PUT /connectors/{name}/stop", 1}},
-			{"return to a group", request{"GET /", 2}}, // the group has its offsets, and the connector is checked again
-		} {
+		for _, w := range append(slices.Clone(mainPath), point{"return to a group", secondReading}) {
 			if side == "source" && !needsSource(w.step) {
 				continue
 			}
@@ -41,7 +30,7 @@ func brokersFail() []Case {
 
 // needsSource reports whether a step reads the source after the request at which the broker is killed.
 func needsSource(step string) bool {
-	return step == "plan" || step == "start" || step == "return to a group"
+	return step == oneCommand || step == "return to a group"
 }
 
 func (s *Setup) broker(side string) *lab.Broker {

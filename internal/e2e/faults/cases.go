@@ -51,8 +51,9 @@ func (c Case) ID() string {
 // Family names the kind of fault. A sample has cases of each family.
 func (c Case) Family() string { return c.family }
 
-// Exclusive reports whether the case needs the setup for itself.
-func (c Case) Exclusive() bool { return c.exclusive }
+// Exclusive reports whether the case needs the setup for itself. A cutover does, because the
+// connectors of other cases would make the workers rebalance while it checks them.
+func (c Case) Exclusive() bool { return c.exclusive || c.Step == oneCommand }
 
 // InMemory reports whether the case also runs on in-memory brokers and an in-memory worker.
 func (c Case) InMemory() bool { return c.memory }

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 )
@@ -17,18 +18,7 @@ import (
 // clock is not affected, as when a machine's time is set.
 func clocksJump() []Case {
 	var cases []Case
-	for _, w := range []struct {
-		step string
-		at   request
-	}{
-		{"plan", request{"GET /connectors/{name}/offsets", 1}},
-		{"apply", request{"PATCH /connectors/{name}/offsets", 1}},
-		{"start", request{"GET /", 2}},
-		{"start", request{"PUT /connectors/{name}/resume", 1}},
-		{"rollback before the start", request{"PATCH /connectors/{name}/offsets", 1}},
-		{"rollback after the start", request{"PUT /connectors/{name}/stop", 1}},
-		{"return to a group", request{"GET /", 2}},
-	} {
+	for _, w := range append(slices.Clone(mainPath), point{"plan", readOffsets}, point{"return to a group", secondReading}) {
 		for _, jump := range []int{-3600, 3600} {
 			how := "forward"
 			if jump < 0 {

@@ -7,7 +7,7 @@ import (
 // connectionsFail cuts or delays the program's connections to the brokers.
 func connectionsFail() []Case {
 	var cases []Case
-	for _, step := range []string{"plan", "apply", "start", "rollback after the start", "return to a group"} {
+	for _, step := range []string{oneCommand, "rollback after the start", "return to a group"} {
 		for _, side := range []string{"source", "target"} {
 			for _, f := range []struct {
 				fault string

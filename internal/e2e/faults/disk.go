@@ -14,7 +14,7 @@ import (
 // records it.
 func disksFill() []Case {
 	var cases []Case
-	for _, step := range steps {
+	for _, step := range stepsOf(allPoints()) {
 		if step == "verify" {
 			continue // writes nothing
 		}
@@ -28,16 +28,7 @@ func disksFill() []Case {
 			})
 		}
 	}
-	for _, w := range []struct {
-		step string
-		at   request
-	}{
-		{"create", request{"POST /connectors", 1}},
-		{"apply", request{"PATCH /connectors/{name}/offsets", 1}},
-		{"start", request{"PUT /connectors/{name}/resume", 1}},
-		{"rollback before the start", request{"PATCH /connectors/{name}/offsets", 1}},
-		{"rollback after the start", request{"PUT /connectors/{name}/stop", 1}},
-	} {
+	for _, w := range mainPath {
 		cases = append(cases, Case{
 			Step: w.step, Fault: "disk full", When: "from " + w.at.String() + " on", family: "disk", memory: true,
 			run: func(ctx context.Context, tr *trial) (*Outcome, error) { return tr.diskFills(ctx, w.step, w.at) },

@@ -8,10 +8,13 @@
 // if a Connect offset is rewound, or if there are more duplicates than records that were copied but
 // not committed when a worker or a broker died.
 //
+// Most faults meet the command cutover and the rollbacks. Its Flink job runs in memory, copies
+// between the real brokers, and must get exactly one stop. The single steps are killed, and meet a full disk.
+//
 // The faults are injected as follows:
 //
 //   - The program gets SIGKILL before a request reaches the worker, after half of the response, or
-//     after the whole response. A case without a fault checks that the list of requests is complete.
+//     after the whole response. A case without a fault checks that the list of writes is complete.
 //   - Workers and brokers get SIGKILL and restart with the same address and data, or get SIGSTOP.
 //   - Toxiproxy cuts, resets or delays connections for up to 30 seconds.
 //   - A response is truncated, dropped or delayed beyond the program's timeout, or a request is

@@ -16,38 +16,28 @@ const (
 	after  = "directly after"
 )
 
-// moments returns when the program is killed at a request. A read changes nothing, so a kill during it equals
-// a kill before the next request. Outside the forward steps, only a step's last read therefore gets all three
-// moments.
-func moments(step string, nth int) []string {
-	if slices.Contains(forwardSteps, step) || nth == len(requestsOf[step])-1 || !strings.HasPrefix(requestsOf[step][nth], "GET ") {
-		return []string{before, during, after}
-	}
-	return []string{before}
-}
-
-// programKilled kills the program before, during and after the requests of each step. A case without a fault
-// checks that the step makes no other request.
+// programKilled kills the program before, during and after each request. A case without a fault
+// checks that the step makes no other write.
 func programKilled() []Case {
 	var all []Case
-	for _, step := range steps {
+	for _, step := range stepsOf(allPoints()) {
 		all = append(all, Case{
-			Step: step, Fault: "no fault", When: "only the listed requests are made", family: "kill", memory: true,
+			Step: step, Fault: "no fault", When: "only the listed writes are made", family: "kill", memory: true,
 			run: func(ctx context.Context, tr *trial) (*Outcome, error) { return tr.runWithoutFault(ctx, step) },
 		})
-		for nth, at := range requests(step) {
-			for _, when := range moments(step, nth) {
-				all = append(all, Case{
-					Step: step, Fault: "program killed", When: when, At: at.String(), family: "kill", memory: true,
-					run: func(ctx context.Context, tr *trial) (*Outcome, error) { return tr.killedAt(ctx, step, when, at) },
-				})
-			}
+	}
+	for _, p := range allPoints() {
+		for _, when := range []string{before, during, after} {
+			all = append(all, Case{
+				Step: p.step, Fault: "program killed", When: when, At: p.at.String(), family: "kill", memory: true,
+				run: func(ctx context.Context, tr *trial) (*Outcome, error) { return tr.killedAt(ctx, p.step, when, p.at) },
+			})
 		}
 	}
 	return all
 }
 
-// runWithoutFault runs a step, and compares its requests with requestsOf.
+// runWithoutFault runs a step, and checks that each of its writes is a point of the matrix.
 func (tr *trial) runWithoutFault(ctx context.Context, step string) (*Outcome, error) {
 	if err := tr.runUpTo(ctx, step); err != nil {
 		return nil, err
@@ -56,16 +46,11 @@ func (tr *trial) runWithoutFault(ctx context.Context, step string) (*Outcome, er
 	if err := tr.must(ctx, step); err != nil {
 		return nil, err
 	}
-	left := map[string]int{}
+	times := map[string]int{}
 	for _, kind := range tr.proxy.Seen() {
-		left[kind]++
-	}
-	for _, kind := range requestsOf[step] {
-		left[kind]--
-	}
-	for kind, n := range left {
-		if n < 0 || n > 0 && !mayRepeat(step, kind) {
-			return nil, fmt.Errorf("%s makes %+d requests %s compared with the list: %v", step, n, kind, tr.proxy.Seen())
+		times[kind]++
+		if at := (request{kind, times[kind]}); !strings.HasPrefix(kind, "GET ") && !slices.Contains(allPoints(), point{step, at}) {
+			return nil, fmt.Errorf("%s makes the request %s, at which no fault is injected: %v", step, at, tr.proxy.Seen())
 		}
 	}
 	_, on := stepsAround(step)

@@ -24,6 +24,7 @@ type Proxy struct {
 	seen      []string       // the kinds of the requests, in order
 	times     map[string]int // the number of requests of each kind
 	intercept func(*Exchange) bool
+	onResume  func()
 }
 
 // Exchange is a request that a [Proxy] has received.
@@ -64,6 +65,13 @@ func (f *Proxy) Intercept(intercept func(*Exchange) bool) {
 	f.seen, f.times, f.intercept = nil, map[string]int{}, intercept
 }
 
+// OnResume makes the proxy call fn before it handles a request to resume the connector.
+func (f *Proxy) OnResume(fn func()) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.onResume = fn
+}
+
 // Seen returns the kinds of the requests since Intercept, in order.
 func (f *Proxy) Seen() []string {
 	f.mu.Lock()
@@ -78,6 +86,9 @@ func (f *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	e := &Exchange{Kind: r.Method + " " + f.path(r), proxy: f, w: w, r: r, body: body}
 	f.mu.Lock()
+	if e.Kind == resume.kind && f.onResume != nil {
+		f.onResume()
+	}
 	f.times[e.Kind]++
 	e.Nth = f.times[e.Kind]
 	f.seen = append(f.seen, e.Kind)

@@ -3,7 +3,6 @@ package faults
 import (
 	"fmt"
 	"slices"
-	"strings"
 )
 
 // request is the nth request of a kind that a step makes.
@@ -19,66 +18,61 @@ func (r request) String() string {
 	return fmt.Sprintf("%s (no. %d)", r.kind, r.nth)
 }
 
-// readState lists the requests with which a step reads the state of a migration.
-var readState = []string{
-	"GET /", "GET /connector-plugins", "GET /connectors/{name}", "GET /connectors/{name}/status", "GET /connectors/{name}/topics",
-	"GET /connectors/{name}/offsets", "GET /connectors/{name}/offsets",
+// The first request of each kind.
+var (
+	createConnector = request{"POST /connectors", 1}
+	deleteConnector = request{"DELETE /connectors/{name}", 1}
+	writeConfig     = request{"PUT /connectors/{name}/config", 1}
+	readOffsets     = request{"GET /connectors/{name}/offsets", 1}
+	writeOffsets    = request{"PATCH /connectors/{name}/offsets", 1}
+	resume          = request{"PUT /connectors/{name}/resume", 1}
+	stop            = request{"PUT /connectors/{name}/stop", 1}
+)
+
+// secondReading begins the second reading of Connect's state. A failback has then written its offsets.
+var secondReading = request{"GET /", 2}
+
+// A point is a request of a step at which a fault is injected.
+type point struct {
+	step string
+	at   request
 }
 
-// readStateForFailback lists the requests with which a failback reads the state of a started migration. The
-// first two find the topics that were added since the plan.
-var readStateForFailback = slices.Concat([]string{"GET /connectors/{name}/offsets", "GET /connectors/{name}"}, readState)
-
-// resuming are the requests that resume the connector and confirm that it runs.
-var resuming = []string{"PUT /connectors/{name}/resume", "GET /connectors/{name}/status", "GET /connectors/{name}", "GET /connectors/{name}", "GET /connectors/{name}/offsets"}
-
-// requestsOf lists the requests that each step makes without a fault. The number of polls depends on the
-// worker, so the list has the minimum.
-var requestsOf = map[string][]string{
-	"create": {
-		"GET /", "GET /connectors/{name}", "GET /", "GET /connectors/{name}", "POST /connectors", "GET /connectors/{name}/status",
-		"GET /connectors/{name}", "GET /connectors/{name}/status", "GET /connectors/{name}",
-	},
-	"plan": slices.Concat(readState, []string{
-		"GET /", "GET /health", "GET /connectors", "GET /connector-plugins/org.apache.kafka.connect.mirror.MirrorSourceConnector/config",
-		"GET /connectors/{name}", "GET /connectors/{name}/status", // the second sample
-	}),
-	"apply":  slices.Concat(readState, []string{"PATCH /connectors/{name}/offsets", "GET /connectors/{name}/offsets"}, readState),
-	"verify": readState,
-	"start":  slices.Concat(readState, readState, resuming),
-	"rollback before the start": slices.Concat(
-		readState, readState, []string{"PATCH /connectors/{name}/offsets", "GET /connectors/{name}/offsets"}, readState,
-		[]string{"DELETE /connectors/{name}", "GET /connectors/{name}", "GET /", "GET /connector-plugins", "GET /connectors/{name}", "GET /connectors/{name}/offsets"},
-	),
-	"rollback after the start": slices.Concat(readState, readState, []string{"PUT /connectors/{name}/stop"}, readState, readState),
-	"return to a group":        slices.Concat(readStateForFailback, readStateForFailback),
-	"rewrite the savepoint":    slices.Concat(readStateForFailback, readStateForFailback),
-	"restore":                  slices.Concat(readState, []string{"PATCH /connectors/{name}/offsets", "GET /connectors/{name}/offsets"}, readState),
-	"widen": slices.Concat(
-		readState, readState, []string{"PUT /connectors/{name}/stop"}, readState, readState,
-		[]string{"GET /connectors/{name}", "PUT /connectors/{name}/config", "GET /connectors/{name}", "GET /connectors/{name}/status"}, readState,
-	),
-	"continue": slices.Concat(readState, resuming),
+// mainPath has every write to Connect of a cutover and of its rollbacks.
+var mainPath = []point{
+	{oneCommand, createConnector},
+	{oneCommand, writeOffsets},
+	{oneCommand, resume},
+	{"rollback before the start", writeOffsets},
+	{"rollback before the start", deleteConnector},
+	{"rollback after the start", stop},
 }
 
-// mayRepeat reports whether a step may make more requests of a kind than are listed.
-func mayRepeat(step, kind string) bool {
-	if slices.Contains([]string{"rollback before the start", "start", "continue"}, step) && kind == "GET /connectors/{name}" {
-		return true // until the connector is deleted, or all its tasks run
+// singleSteps has the writes of the other steps, and one read of each step that writes nothing to
+// Connect. A read changes nothing, so a fault there equals one at the next write.
+var singleSteps = []point{
+	{"create", createConnector},
+	{"plan", readOffsets},
+	{"apply", writeOffsets},
+	{"verify", readOffsets},
+	{"start", resume},
+	{"return to a group", secondReading},
+	{"rewrite the savepoint", secondReading},
+	{"restore", writeOffsets},
+	{"widen", stop},
+	{"widen", writeConfig},
+	{"continue", resume},
+}
+
+// stepsOf returns the steps of some points, in order.
+func stepsOf(points []point) (steps []string) {
+	for _, p := range points {
+		if len(steps) == 0 || steps[len(steps)-1] != p.step {
+			steps = append(steps, p.step)
+		}
 	}
-	return step == "rollback after the start" || step == "widen" || kind == "GET /connectors/{name}/status" || strings.HasPrefix(kind, "GET /connectors/{other}")
+	return steps
 }
 
-// steps are the keys of requestsOf, in order.
-var steps = append(slices.Clone(forwardSteps), "rollback before the start", "rollback after the start", "return to a group", "rewrite the savepoint", "restore", "widen", "continue")
-
-// requests numbers the requests of a step by their kinds.
-func requests(step string) []request {
-	times := map[string]int{}
-	var all []request
-	for _, kind := range requestsOf[step] {
-		times[kind]++
-		all = append(all, request{kind, times[kind]})
-	}
-	return all
-}
+// allPoints returns the points of all steps.
+func allPoints() []point { return slices.Concat(mainPath, singleSteps) }

@@ -14,16 +14,8 @@ func responsesFail() []Case {
 		c.family = "responses"
 		cases = append(cases, c)
 	}
-	for _, w := range []struct{ step, kind string }{
-		{"create", "POST /connectors"},
-		{"apply", "PATCH /connectors/{name}/offsets"},
-		{"start", "PUT /connectors/{name}/resume"},
-		{"rollback before the start", "PATCH /connectors/{name}/offsets"},
-		{"rollback before the start", "DELETE /connectors/{name}"},
-		{"rollback after the start", "PUT /connectors/{name}/stop"},
-		{"verify", "GET /connectors/{name}/offsets"},
-	} {
-		add(Case{Step: w.step, Fault: "response truncated", When: w.kind, memory: true, run: withResponse(w.step, w.kind, func(e *Exchange) error {
+	for _, w := range mainPath {
+		add(Case{Step: w.step, Fault: "response truncated", When: w.at.kind, memory: true, run: withResponse(w.step, w.at.kind, func(e *Exchange) error {
 			a, err := e.Forward()
 			if err == nil {
 				e.ReplyHalf(a)
@@ -31,14 +23,14 @@ func responsesFail() []Case {
 			}
 			return err
 		})})
-		add(Case{Step: w.step, Fault: "request executed, connection cut without a response", When: w.kind, memory: true, run: withResponse(w.step, w.kind, func(e *Exchange) error {
+		add(Case{Step: w.step, Fault: "request executed, connection cut without a response", When: w.at.kind, memory: true, run: withResponse(w.step, w.at.kind, func(e *Exchange) error {
 			_, err := e.Forward()
 			if err == nil {
 				e.Cut()
 			}
 			return err
 		})})
-		add(Case{Step: w.step, Fault: "request sent twice by a proxy, second response returned", When: w.kind, memory: true, run: withResponse(w.step, w.kind, func(e *Exchange) error {
+		add(Case{Step: w.step, Fault: "request sent twice by a proxy, second response returned", When: w.at.kind, memory: true, run: withResponse(w.step, w.at.kind, func(e *Exchange) error {
 			_, err := e.Forward()
 			if err != nil {
 				return err
@@ -49,7 +41,7 @@ func responsesFail() []Case {
 			}
 			return err
 		})})
-		add(Case{Step: w.step, Fault: "response delayed beyond the timeout", When: w.kind, run: withResponse(w.step, w.kind, func(e *Exchange) error {
+		add(Case{Step: w.step, Fault: "response delayed beyond the timeout", When: w.at.kind, run: withResponse(w.step, w.at.kind, func(e *Exchange) error {
 			_, err := e.Forward()
 			if err != nil {
 				return err
@@ -62,7 +54,7 @@ func responsesFail() []Case {
 			return nil
 		})})
 	}
-	for _, step := range steps {
+	for _, step := range append(stepsOf(mainPath), "return to a group", "widen") {
 		add(Case{Step: step, Fault: "connections to the worker cut after some bytes", When: "throughout", memory: true, run: withRESTToxic(step, func(tr *trial) Toxic {
 			return Toxic{Type: "limit_data", Stream: "downstream", Attributes: map[string]int64{"bytes": 100 + int64(tr.Seed*37%400)}}
 		})})

@@ -28,6 +28,8 @@ func stepsAround(step string) (to, on []string) {
 		}
 	}
 	switch step {
+	case oneCommand:
+		return nil, nil
 	case "rollback before the start":
 		return forwardSteps[:len(forwardSteps)-1], nil
 	case "rollback after the start":
@@ -39,7 +41,10 @@ func stepsAround(step string) (to, on []string) {
 
 // runUpTo brings the migration to the point before a step.
 func (tr *trial) runUpTo(ctx context.Context, step string) error {
-	if step == "widen" || step == "continue" {
+	switch step {
+	case oneCommand:
+		return tr.prepareCutover(ctx)
+	case "widen", "continue":
 		if err := tr.prepareWave(ctx); err != nil {
 			return err
 		}
@@ -105,6 +110,9 @@ func (tr *trial) checkResult(ctx context.Context, step string, out *Outcome) (er
 		err = tr.checkNothingLeft(ctx)
 	case "rollback after the start", "return to a group", "rewrite the savepoint":
 		out.Lost, out.Duplicates, err = tr.countFailback(ctx, step)
+	case oneCommand:
+		out.Lost, out.Duplicates, err = tr.count(ctx)
+		err = errors.Join(err, tr.checkStoppedOnce())
 	case "restore":
 		out.Lost, out.Duplicates, err = tr.count(ctx)
 		err = errors.Join(err, tr.restoredExactly())

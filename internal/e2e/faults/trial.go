@@ -17,6 +17,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/testing/cutover"
 	"github.com/flinkmm2/flinkmm2/internal/testing/lab"
@@ -64,6 +65,8 @@ type trial struct {
 	cutoverOffsets map[offsetmap.TopicPartition]int64 // C
 	expected       map[offsetmap.TopicPartition]cutover.Span
 	watch          *offsetWatch
+	flink          *flinktest.Cluster // only for a cutover
+	draft          string             // the digest of its dry run
 
 	mu    sync.Mutex
 	began time.Time
@@ -190,7 +193,7 @@ func (tr *trial) launch(ctx context.Context, args ...string) (*process, error) {
 }
 
 // run runs a step to its end, and logs the result. Other cases share the worker, so its group may rebalance
-// during a plan. Such a plan is retried, as the refusal advises.
+// during the checks. Such a step is retried, as the refusal advises.
 func (tr *trial) run(ctx context.Context, args ...string) (Exit, error) {
 	for deadline := time.Now().Add(time.Minute); ; {
 		p, err := tr.launch(ctx, args...)
@@ -198,7 +201,7 @@ func (tr *trial) run(ctx context.Context, args ...string) (Exit, error) {
 			return Exit{}, err
 		}
 		e, err := tr.wait(p, args)
-		if err != nil || args[0] != "plan" || e.Status == 0 || !strings.Contains(e.stderr, "worker/rebalancing") || time.Now().After(deadline) {
+		if err != nil || args[0] != "plan" && args[0] != oneCommand || e.Status == 0 || !strings.Contains(e.stderr, "worker/rebalancing") || time.Now().After(deadline) {
 			return e, err
 		}
 		if err := ctxtime.Sleep(ctx, time.Second); err != nil {
@@ -237,6 +240,8 @@ func (tr *trial) group() string { return "back-" + tr.name }
 // args returns the arguments of a step.
 func (tr *trial) args(step string) ([]string, error) {
 	switch step {
+	case oneCommand:
+		return []string{step, "--approve", tr.draft, "--by", "faults"}, nil
 	case "restore":
 		return tr.restoreArgs()
 	case "plan again":

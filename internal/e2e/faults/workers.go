@@ -19,15 +19,9 @@ func workersFail() []Case {
 		{Step: "copying", Fault: "both of two workers stopped and started, one by one", When: "under load", run: replaced((*lab.Process).Stop)},
 		{Step: "copying", Fault: "both of two workers killed and started, one by one", When: "under load", run: replaced((*lab.Process).Kill)},
 	}
-	for _, w := range []struct{ step, kind string }{
-		{"apply", "PATCH /connectors/{name}/offsets"},
-		{"start", "PUT /connectors/{name}/resume"},
-		{"rollback before the start", "PATCH /connectors/{name}/offsets"},
-		{"rollback before the start", "DELETE /connectors/{name}"},
-		{"rollback after the start", "PUT /connectors/{name}/stop"},
-	} {
+	for _, w := range mainPath {
 		for _, when := range []string{before, during, after} {
-			cases = append(cases, Case{Step: w.step, Fault: fault, When: when + " " + w.kind, run: workerKilledAt(w.step, when, w.kind)})
+			cases = append(cases, Case{Step: w.step, Fault: fault, When: when + " " + w.at.kind, run: workerKilledAt(w.step, when, w.at.kind)})
 		}
 	}
 	for i := range cases {
@@ -79,7 +73,7 @@ func workerKilledAt(step, when, kind string) func(context.Context, *trial) (*Out
 		out := &Outcome{}
 		// No offset has been committed yet, so the records that were copied before the kill may be duplicated.
 		c := &copying{trial: tr}
-		if step == "start" || step == "rollback after the start" {
+		if kind == resume.kind || kind == stop.kind {
 			if out.Allowed, err = c.uncommitted(ctx); err != nil {
 				return out, err
 			}
