@@ -46,11 +46,11 @@ func (r *reader) checkUnreadKeys() {
 		case strings.HasPrefix(key, "sasl.") && !withLogin(r.out.protocol) && known[key]:
 			r.warn(key, "ignored, because security.protocol is %s", r.out.protocol)
 		case refused:
-			r.fail(key, "%s", why)
+			r.fail(r.name(key), "%s", why)
 		case known[key]:
 			r.note(key, "ignored by this client")
 		case slices.ContainsFunc(foreignPrefixes, func(p string) bool { return strings.HasPrefix(key, p) }):
-			r.note(key, "ignored: the setting belongs to a serializer or another program")
+			r.note(r.name(key), "ignored: the setting belongs to a serializer or another program")
 		default:
 			unknown = append(unknown, key)
 		}
@@ -74,17 +74,16 @@ var (
 	secureValue = regexp.MustCompile(`(?i)(^|[\s=:'"])(ssl|sasl_ssl|sasl_plaintext)\W*$`)
 )
 
-// printable returns the key, or "" if it may be part of a secret: the rest of a broken line,
-// or a whole line whose "=" is missing or is another character.
+// printable returns the key, or "" if it may contain a part of a secret.
 func (r *reader) printable(key string) string {
-	if !ordinaryKey.MatchString(key) || strings.Trim(r.values[key], "= ") == "" && !clientKeys()[key] {
+	if r.shown[key].Key != key {
 		return ""
 	}
 	return key
 }
 
 func (r *reader) name(key string) string {
-	return cmp.Or(r.printable(key), fmt.Sprintf("line %d", r.lines[key]))
+	return cmp.Or(r.printable(key), fmt.Sprintf("line %d", r.shown[key].Line))
 }
 
 // unknown ignores a key as Java does, unless the connection might then be less secure than

@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -19,7 +20,7 @@ import (
 // reader reads settings one by one, and tracks which keys were not read.
 type reader struct {
 	values   map[string]string
-	lines    map[string]int
+	shown    map[string]mm2config.PrintableSetting
 	taken    map[string]bool
 	lookup   func(string) (string, bool)
 	now      func() time.Time
@@ -37,13 +38,38 @@ func newReader(text []byte, opts []Option) (*reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.values, r.lines = file.Values, file.Lines
+	r.values, r.shown = file.Values, mm2config.Printable(file)
+	r.withhold()
 	for _, w := range file.Warnings {
 		r.warn(r.printable(w.Key), "%s", w)
 	}
 	r.expand()
 	return r, nil
 }
+
+// withhold replaces the values that messages may quote with their printable parts, so that a
+// broken line is reported without the secret in it.
+func (r *reader) withhold() {
+	for key, s := range r.shown {
+		if !s.Broken || !clientKeys()[key] || key == "client.id" || key == "sasl.oauthbearer.scope" { // these two take any text, and are never quoted
+			continue
+		}
+		if strings.HasSuffix(key, ".location") {
+			if _, err := os.Stat(reference.ReplaceAllStringFunc(userfile.Trim(r.values[key]), r.variable)); err == nil {
+				continue
+			}
+		}
+		r.values[key] = s.Value
+		report := r.warn
+		if key == keyTokenURL || key == keyService { // no later step would refuse the shortened value
+			report = r.fail
+		}
+		report(key, "line %d: %s", s.Line, mm2config.BrokenLine)
+	}
+}
+
+// variable returns the value of a reference such as ${env:NAME}.
+func (r *reader) variable(ref string) string { return r.env(reference.FindStringSubmatch(ref)[4]) }
 
 // read reads all settings, each one before those that depend on it.
 func (r *reader) read() {

@@ -258,6 +258,12 @@ func ConvertFlow(properties map[string]string, flow string, v connectrest.Versio
 	if err := cmp.Or(c.defined.Err(), err); err != nil {
 		return ConvertedFlow{}, err
 	}
+	for _, key := range slices.Sorted(maps.Keys(f.Copying)) {
+		// The default of an omitted setting, such as that of topics, would change what is copied.
+		if value := f.Copying[key]; mm2config.Withheld(value) != "" && mm2config.Withheld(value) != value && !mm2config.OwnKey(key) {
+			return ConvertedFlow{}, fmt.Errorf("%s is %q: fix that line first", key, value)
+		}
+	}
 	out := ConvertedFlow{d.convert(f, f.Copying), d.convert(f, f.Checkpoints), d.convert(f, f.Heartbeats)}
 	for key := range out.Copying.Config {
 		if why := withoutEffect(d.defined, key); why != "" {
@@ -342,6 +348,11 @@ func (d *driver) convert(f DriverFlow, config connectrest.Config) GeneratedConfi
 	for key := range d.properties {
 		if why := d.whyDropped(f, config, key); why != "" {
 			g.Left[key] = why
+		}
+	}
+	for key, value := range g.Config {
+		if mark := cmp.Or(mm2config.Withheld(key), mm2config.Withheld(value)); mark != "" {
+			g.omit(key, strings.Trim(mark, "<>")+" may contain a secret, so it is not copied: check that line, and add the setting yourself")
 		}
 	}
 	for _, key := range PlaintextSecrets(g.Config) {

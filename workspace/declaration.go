@@ -82,7 +82,7 @@ func (f declaredFile) checkSecrets() error {
 		"connector.config": f.Connector.Config, "generate.sourceSecurity": f.Generate.SourceSecurity, "generate.targetSecurity": f.Generate.TargetSecurity,
 	}
 	if file, err := config.ReadConnectors(f.Connector.File); err == nil { // otherwise there is none, or Open reports it
-		sections["connector.file"] = file.Configs[0]
+		sections["connector.file"], _ = file.Exact() // Open reports a malformed line
 	}
 	var p config.Problems
 	for _, name := range slices.Sorted(maps.Keys(sections)) {

@@ -14,9 +14,9 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // A Form is one of the ways in which people keep the config of MirrorMaker 2.
@@ -34,11 +34,28 @@ const (
 type ConnectorFile struct {
 	Form Form
 	// Configs has at least one element, and more only for [Strimzi]. For [Dedicated], the
-	// element holds the properties.
-	Configs  []connectrest.Config
+	// element holds the properties. Of a properties file, it holds only the text that
+	// [mm2config.Printable] keeps.
+	Configs []connectrest.Config
+	// exact is the whole config of a properties file.
+	exact    connectrest.Config
 	Warnings []userfile.Warning
 
 	eventStreams bool // the resources are those of IBM Event Streams
+}
+
+// Exact returns the first config as it is written, for sending it to a worker. It fails for a
+// malformed line, whose secret would be printed in plans and findings.
+func (f ConnectorFile) Exact() (connectrest.Config, error) {
+	for _, w := range f.Warnings {
+		if w.Kind == userfile.Malformed {
+			return nil, fmt.Errorf("%s; if the line is correct, write the config as JSON", w)
+		}
+	}
+	if f.exact != nil {
+		return f.exact, nil
+	}
+	return f.Configs[0], nil
 }
 
 // ErrNotDedicated is the error about a file that should have the form [Dedicated].
@@ -111,40 +128,29 @@ func readProperties(data []byte, named bool) (ConnectorFile, error) {
 	if _, class := p.Values["connector.class"]; !named && !class && !dedicated && len(p.Values) > 0 { // any text is valid as properties
 		return ConnectorFile{}, errors.New("it is neither JSON, nor YAML, nor properties that set connector.class or clusters")
 	}
-	for _, w := range p.Warnings {
-		if dedicated && w.Kind == userfile.AfterMark && p.Lines[w.Key] == w.Line { // only Kafka runs this file, so its reading counts
-			p.Values["\uFEFF"+w.Key] = p.Values[w.Key]
-			delete(p.Values, w.Key)
+	printable, config := mm2config.Printable(p), connectrest.Config{}
+	var malformed []userfile.Warning
+	for _, s := range printable {
+		config[s.Key] = s.Value
+		if s.Broken {
+			malformed = append(malformed, userfile.Warning{Kind: userfile.Malformed, Line: s.Line, Key: s.Key, Text: mm2config.BrokenLine})
 		}
 	}
-	if dedicated {
-		withholdSecretKeys(p)
-	}
-	return ConnectorFile{Form: Connector, Configs: []connectrest.Config{p.Values}, Warnings: p.Warnings}, nil
-}
-
-var (
-	base64Line    = regexp.MustCompile(`^[a-z]*[A-Z0-9+/][A-Za-z0-9+/]*$`)
-	wideSeparator = regexp.MustCompile(`^(.+?[：＝]).`)
-)
-
-// withholdSecretKeys renames the keys that Java makes of a secret: a line of PEM after a
-// missing backslash, or a password after a full-width separator. Kafka reads no such key, but
-// lint and config convert would print it.
-func withholdSecretKeys(p userfile.PropertyFile) {
-	for key, line := range p.Lines {
-		var name string
-		switch m := wideSeparator.FindStringSubmatch(key); {
-		case m != nil && offsetmap.IsSecretSetting(m[1]):
-			name = m[1] + offsetmap.SecretMark
-		case base64Line.MatchString(key) && strings.Trim(p.Values[key], "= ") == "":
-			name = fmt.Sprintf("<line %d>", line)
-		default:
+	for i, w := range p.Warnings {
+		if w.Key == "" {
 			continue
 		}
-		delete(p.Values, key)
-		p.Values[name] = ""
+		s := printable[w.Key]
+		p.Warnings[i].Key = s.Key
+		if dedicated && w.Kind == userfile.AfterMark && s.Line == w.Line { // only Kafka runs this file, so its reading counts
+			config["\uFEFF"+s.Key] = s.Value
+			delete(config, s.Key)
+		}
 	}
+	slices.SortFunc(malformed, func(a, b userfile.Warning) int { return a.Line - b.Line })
+	const most = 5 // a pasted certificate has dozens of lines
+	warnings := slices.Concat(p.Warnings, malformed[:min(len(malformed), most)])
+	return ConnectorFile{Form: Connector, Configs: []connectrest.Config{config}, exact: p.Values, Warnings: warnings}, nil
 }
 
 // isDedicated reports whether properties name clusters or flows, and no connector class.
@@ -245,6 +251,7 @@ func (m *Migration) readConnectorFile() error {
 			return fmt.Errorf("line %d: %q is repeated with another value: remove one of the two", w.Line, w.Key)
 		}
 	}
-	m.Config, m.connectorForm = f.Configs[0], f.Form
-	return nil
+	m.Config, err = f.Exact()
+	m.connectorForm = f.Form
+	return err
 }

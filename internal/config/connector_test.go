@@ -96,6 +96,7 @@ func TestAMigrationRefusesAFileThatIsNotOneClearConfig(t *testing.T) {
 		"[mirror]\n---\nclusters = a, b\n":                    "config convert",
 		kafkaConnector:                                        "Strimzi",
 		eventStreamsConnector:                                 "connector.resource does not support",
+		"connector.class=a\nssl.key.password=\nhunter2\n":     "line 3: the line is not one well-formed setting",
 		"topics: a\ntopics: b\n":                              `line 2: "topics" is repeated`,
 		"apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\n": "run no MirrorMaker 2 connector",
 		"apiVersion: kafka.strimzi.io/v1\nkind: KafkaMirrorMaker2\nspec: {mirrors: [{sourceCluster: a}]}\n": `mirrors[0]: clusters has no alias "a"`,
@@ -105,6 +106,16 @@ func TestAMigrationRefusesAFileThatIsNotOneClearConfig(t *testing.T) {
 		if err := m.readConnectorFile(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", text, err, want)
 		}
+	}
+}
+
+func TestAMigrationKeepsTheValueOfACustomKey(t *testing.T) {
+	t.Parallel()
+	var m Migration
+	m.Connector.File = connectorFileOf(t, "c.properties", "ssl.key.password=hunter2\ncom.acme.filter=a=b c\n")
+	want := connectrest.Config{"ssl.key.password": "hunter2", "com.acme.filter": "a=b c"}
+	if err := m.readConnectorFile(); err != nil || !maps.Equal(m.Config, want) {
+		t.Errorf("got %v, %v; want the config as it is written", m.Config, err)
 	}
 }
 

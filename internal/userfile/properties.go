@@ -31,13 +31,14 @@ func (w Warning) String() string { return fmt.Sprintf("line %d: %s", w.Line, w.T
 // WarningKind is the cause of a [Warning].
 type WarningKind int
 
-// Only a Repeated key is read as Java reads it. The other kinds are read as they were meant.
+// Only Repeated and Malformed lines are read as Java reads them. The other kinds are read as they were meant.
 const (
 	Repeated  WarningKind = iota + 1 // the key had another value before; the last one counts
 	AfterMark                        // Java takes the byte order mark as part of this key, so Kafka ignores the setting
 	InUTF8                           // Java reads the setting's UTF-8 as ISO-8859-1
 	InUTF16                          // Java reads no setting of this file
 	NotJSON                          // the file is valid only as YAML, so a Connect worker refuses it
+	Malformed                        // the line is not one well-formed setting, so a part of it is not printed
 )
 
 const (

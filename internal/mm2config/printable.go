@@ -1,0 +1,233 @@
+package mm2config
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"unicode"
+
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// A PrintableSetting is a setting of a properties file, with a mark such as "<line 7>" in place
+// of the text that is not known to be harmless.
+type PrintableSetting struct {
+	// Value is unchanged if [offsetmap.IsSecretSetting] is true of Key, because every output
+	// redacts such a value.
+	Key, Value string
+	Line       int
+	// Broken means that the line is not one well-formed setting. It is false if a value is
+	// withheld only because its key belongs to a class that this package does not know.
+	Broken bool
+}
+
+// BrokenLine is the message about a line that is [PrintableSetting.Broken].
+const BrokenLine = "the line is not one well-formed setting, and is not shown in full because it may contain a secret: " +
+	"write each setting as KEY=VALUE on a line of its own, and end a line with a backslash only to continue its value"
+
+var lineMark = regexp.MustCompile(`<line \d+>$`)
+
+// Withheld returns the mark that [Printable] has put into a key or value, or "".
+func Withheld(text string) string { return lineMark.FindString(text) }
+
+// Printable returns what may be printed of each setting of a file, by its key. Java reads any
+// text as properties, so one typing error turns a secret into a key, or into a part of another
+// value. A key is therefore kept only if it reads as the name of a setting, and a value only as
+// far as it has the form that its key allows.
+func Printable(f userfile.PropertyFile) map[string]PrintableSetting {
+	clusters, _ := printableValue("clusters", f.Values["clusters"])
+	aliases := map[string]bool{}
+	for _, word := range keyWords(clusters) {
+		aliases[word] = true
+	}
+	out := make(map[string]PrintableSetting, len(f.Values))
+	afterSecret := false
+	for _, key := range slices.SortedFunc(maps.Keys(f.Values), func(a, b string) int { return cmp.Compare(f.Lines[a], f.Lines[b]) }) {
+		s := PrintableSetting{Key: key, Line: f.Lines[key]}
+		mark := fmt.Sprintf("<line %d>", s.Line)
+		name := key[:endOfName(key)]
+		hasValue := name != key || strings.Trim(f.Values[key], "= ") != "" // base64 ends with "="
+		switch {
+		case !isName(name, aliases, hasValue, afterSecret):
+			s.Key, s.Broken = mark, true
+		case name != key:
+			s.Key, s.Broken = name+mark, true
+		default:
+			if s.Value, s.Broken = printableValue(key, f.Values[key]); s.Value != f.Values[key] {
+				s.Value += mark
+			}
+		}
+		out[key], afterSecret = s, s.Broken || offsetmap.IsSecretSetting(key)
+	}
+	return out
+}
+
+// vocabulary holds the names of the settings of all components and versions.
+type vocabulary struct {
+	names, words map[string]bool
+	secrets      []string // the names of type PASSWORD
+}
+
+var kafkaVocabulary = sync.OnceValue(func() vocabulary {
+	v := vocabulary{names: map[string]bool{}, words: map[string]bool{}}
+	definitions, _ := Names() // without a table, less is printed
+	for _, names := range definitions {
+		for name := range names {
+			v.names[name] = true
+		}
+	}
+	source, _ := Source()
+	for _, k := range source {
+		v.names[k.Name] = true
+		if k.Kind == "PASSWORD" {
+			v.secrets = append(v.secrets, k.Name)
+		}
+	}
+	for name := range v.names {
+		for _, word := range keyWords(name) {
+			v.words[word] = true
+		}
+	}
+	return v
+})
+
+// keyWords splits a key at everything but letters and digits.
+func keyWords(key string) []string {
+	return strings.FieldsFunc(key, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+}
+
+// endOfName returns where the name in a key ends if Java has not recognized the separator.
+func endOfName(key string) int {
+	end := len(key)
+	for _, secret := range kafkaVocabulary().secrets {
+		if at := strings.Index(key, secret); at >= 0 {
+			end = min(end, at+len(secret))
+		}
+	}
+	if at := strings.IndexAny(key, "＝："); at >= 0 && at <= end {
+		return at + len("＝")
+	}
+	return end
+}
+
+var (
+	// customName and customWord are the form of a key that only a plugin or another program knows.
+	customName = regexp.MustCompile(`^[^[:punct:]\s](?:[\w.>-]|[^[:ascii:]]){0,200}$`)
+	customWord = regexp.MustCompile(`^(?:[a-z0-9]+|[A-Z0-9]+|[A-Za-z][a-z]+(?:[A-Z][a-z]+)*\d?)$`)
+)
+
+// isName reports whether a key consists of Kafka's words, is a misspelled setting, or has the
+// form of a custom setting.
+func isName(key string, aliases map[string]bool, hasValue, afterSecret bool) bool {
+	v, dotted := kafkaVocabulary(), strings.Contains(key, ".")
+	if v.names[key] {
+		return true
+	}
+	words := keyWords(key)
+	if len(words) == 0 || !hasValue && !dotted {
+		return false
+	}
+	words = slices.DeleteFunc(words, func(word string) bool { return aliases[word] || v.words[strings.ToLower(word)] })
+	if len(words) == 0 {
+		return true
+	}
+	if customName.MatchString(key) && (OwnKey(key) || settingIn(key) != "" ||
+		hasValue && (dotted || !afterSecret) && !slices.ContainsFunc(words, func(word string) bool { return !customWord.MatchString(word) })) {
+		return true
+	}
+	for name := range v.names {
+		if d := typos(key, name); d <= MostTypos && d < len(key)/2 {
+			return true
+		}
+	}
+	return false
+}
+
+// settingIn returns the known setting that a key names after its prefixes, or "".
+func settingIn(key string) string {
+	for more := true; more; _, key, more = strings.Cut(key, ".") {
+		if kafkaVocabulary().names[key] {
+			return key
+		}
+	}
+	return ""
+}
+
+// isMisspelledSecret reports whether a key ends with a secret setting, apart from typos.
+func isMisspelledSecret(key string) bool {
+	for more := true; more; _, key, more = strings.Cut(key, ".") {
+		if slices.ContainsFunc(kafkaVocabulary().secrets, func(secret string) bool { return typos(key, secret) <= MostTypos }) {
+			return true
+		}
+	}
+	return false
+}
+
+// Each form matches the harmless beginning of a value.
+var (
+	// listForm is a list of words, numbers, classes, addresses or regexes.
+	listForm = regexp.MustCompile(`^\s*(?:\$\{[^}]*\}|\(\?[a-z<-]*[:=]|\[[\w:.%^-]*\]|(?:\s+[\w.-]+)?:+\d+\b|:[/\\]|\s*,\s*|[^\s#=:＝：])*`)
+	// textForm is a name, path or URL. It ends at a comment, or at the separator of another setting.
+	textForm = regexp.MustCompile(`^\s*(?:\$\{[^}]*\}|[?&][\w-]+=[^\s&]*|\s+/?[^\s#/=＝：]|[^\s=＝：])*`)
+	// switchForm is all that is harmless under an unknown key. "->" is the rest of "A -> B".
+	switchForm = regexp.MustCompile(`^(?:(?i:true|false|-?\d+|\$\{[^}]*\})\s*$|->)?`)
+	// afterForm matches the character that ended a form, which tells the user what is wrong.
+	afterForm = regexp.MustCompile(`^\s*(?:#|//|[=:＝：])?`)
+)
+
+var (
+	textSetting = regexp.MustCompile(`(?:^|\.)(?:name|id|rack|location|path|file|cmd|url|scope|aud|iss|sub|audience|issuer|separator|listeners|origin|config|version)$`)
+	ownSetting  = regexp.MustCompile(`(?:^|\.)(?:converter|transforms|predicates|topic\.creation|config\.providers|replication\.policy)\.`)
+	// keyMaterial matches PEM, or a key store in base64, which is often pasted in place of a path.
+	keyMaterial = regexp.MustCompile(`-----[A-Z]|^(?:MI|/u3\+7Q|LS0tLS)[A-Za-z0-9+/]{60}`)
+	reference   = regexp.MustCompile(`\$\{[^}]*\}`)
+	assignment  = regexp.MustCompile(`([\w.-]+)(\s*[=:＝：]|\s+\S)`)
+)
+
+// printableValue returns the harmless beginning of a value, and whether the line is broken.
+func printableValue(key, value string) (shown string, broken bool) {
+	name, form := settingIn(key), listForm
+	switch {
+	case offsetmap.IsSecretSetting(cmp.Or(name, key)), userfile.Trim(value) == "":
+		return value, false
+	case name == "" && isMisspelledSecret(key):
+		return "", true
+	case textSetting.MatchString(name), name == "" && ownSetting.MatchString(key):
+		form = textForm
+	case name == "":
+		form = switchForm
+	}
+	if form == textForm && keyMaterial.MatchString(value) {
+		return "", name != ""
+	}
+	end := len(form.FindString(value))
+	if form != switchForm {
+		end += len(afterForm.FindString(value[end:]))
+	}
+	secret := endOfSecretName(value)
+	shown = value[:min(end, secret)]
+	return shown, secret < len(value) || name != "" && shown != value
+}
+
+// endOfSecretName returns where the value of a second, secret setting begins in a value. It
+// returns the value's length if there is none.
+func endOfSecretName(value string) int {
+	value = reference.ReplaceAllStringFunc(value, func(ref string) string { return strings.Repeat("$", len(ref)) })
+	for at := 0; ; {
+		m := assignment.FindStringSubmatchIndex(value[at:])
+		if m == nil {
+			return len(value)
+		}
+		name, end := value[at+m[2]:at+m[3]], at+m[3]
+		if strings.HasSuffix(value[:at+m[1]], "=") && offsetmap.IsSecretSetting(name) ||
+			slices.ContainsFunc(kafkaVocabulary().secrets, func(secret string) bool { return strings.HasSuffix(name, secret) }) {
+			return end + len(afterForm.FindString(value[end:]))
+		}
+		at = end
+	}
+}

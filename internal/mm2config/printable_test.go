@@ -1,0 +1,66 @@
+package mm2config
+
+import (
+	"testing"
+
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
+)
+
+// printableOf returns the setting in line 3 of a file whose line 2 is a secret setting.
+func printableOf(t *testing.T, line string) (key, value string, s PrintableSetting) {
+	t.Helper()
+	f, err := userfile.Properties([]byte("clusters=east,west\nssl.keystore.password=\n" + line))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for key, s := range Printable(f) {
+		if s.Line == 3 {
+			return key, f.Values[key], s
+		}
+	}
+	t.Fatalf("%q is no setting", line)
+	return "", "", s
+}
+
+func TestPrintable_KeepsSoundSettings(t *testing.T) {
+	t.Parallel()
+	for _, line := range []string{
+		`topics = orders, password-resets ,(?i:a)(?=b)[^:]{1, 3}\\.x `,
+		"east.bootstrap.servers=SSL://secret-kafka:9092, [fe80::a]:9092",
+		"DC1->dr_2.topics.exclude=",
+		"name=Orders to the west",
+		`ssl.truststore.location=C:\\Program Files\\ssl.keystore.key.jks`,
+		"ssl.truststore.location=${file:/etc/sasl.jaas.config:path}",
+		"sasl.oauthbearer.token.endpoint.url=https://auth:8443/token?p=b2c&v=2",
+		"sasl.login.callback.handler.class=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler",
+		"east->west.transforms.Route.replacement=copy of $1",
+		"com.acme.batchSize=5",
+		"sasl.jaas.config=any text=at all",
+		"topics=\"orders，payments\"",
+	} {
+		if key, value, s := printableOf(t, line); s.Key != key || s.Value != value || s.Broken {
+			t.Errorf("%s: got %+v, want it unchanged", line, s)
+		}
+	}
+}
+
+func TestPrintable_NamesTheLineInPlaceOfOtherText(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]PrintableSetting{
+		"hunter2":                               {"<line 3>", "", 3, true},
+		"hunter=2":                              {"<line 3>", "", 3, true},
+		"password1":                             {"<line 3>", "", 3, true},
+		"ssl.key.password＝secret":               {"ssl.key.password＝<line 3>", "", 3, true},
+		"ssl.key.passwordhunter=2":              {"ssl.key.password<line 3>", "", 3, true},
+		"east.ssl.key.pasword=1234":             {"east.ssl.key.pasword", "<line 3>", 3, true},
+		"topics=a,\\\nssl.key.password:1234":    {"topics", "a,ssl.key.password:<line 3>", 3, true},
+		"tasks.max=1 # hunter2":                 {"tasks.max", "1 #<line 3>", 3, true},
+		"ssl.keystore.location=-----BEGIN hunt": {"ssl.keystore.location", "<line 3>", 3, true},
+		"topcis=orders":                         {"topcis", "<line 3>", 3, false},
+		"com.acme.pin=hunter2":                  {"com.acme.pin", "<line 3>", 3, false},
+	} {
+		if _, _, got := printableOf(t, line); got != want {
+			t.Errorf("%s: got %+v, want %+v", line, got, want)
+		}
+	}
+}
