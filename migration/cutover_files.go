@@ -11,6 +11,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
+	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -92,7 +93,7 @@ func ReplacePlan(path string, plan *offsetmap.Plan) error {
 // ReplaceProof writes a proof atomically. If the file holds a proof of the same plan that found
 // every record, and the new one does not, the earlier proof is first copied to the subdirectory
 // proofs. ReplaceProof returns the path of that copy, or "". It writes the new proof even if the
-// copy fails.
+// copy fails. An earlier proof that does not fit in memory is kept whatever its outcome.
 func ReplaceProof(path string, p *Proof) (kept string, err error) {
 	text, err := p.Encode()
 	if err != nil {
@@ -101,6 +102,8 @@ func ReplaceProof(path string, p *Proof) (kept string, err error) {
 	before, unread := ReadProof(path)
 	if unread == nil && before.Plan == p.Plan && before.ShowsEveryRecord() && !p.ShowsEveryRecord() {
 		kept, err = keepProof(path)
+	} else if errors.Is(unread, ErrMemory) && !p.ShowsEveryRecord() {
+		kept, err = keepUnreadProof(path)
 	}
 	return kept, errors.Join(err, WriteFile(path, text))
 }
@@ -111,6 +114,18 @@ func keepProof(path string) (string, error) {
 	err = errors.Join(err, os.MkdirAll(filepath.Dir(kept), 0o700))
 	if err == nil {
 		err = WriteFile(kept, text)
+	}
+	if err != nil {
+		return "", fmt.Errorf("the previous proof could not be saved: %w", err)
+	}
+	return kept, nil
+}
+
+func keepUnreadProof(path string) (string, error) {
+	kept := filepath.Join(filepath.Dir(path), statedir.OtherProofs, "previous-"+filepath.Base(path))
+	err := os.MkdirAll(filepath.Dir(kept), 0o700)
+	if err == nil {
+		err = localfs.Copy(kept, path)
 	}
 	if err != nil {
 		return "", fmt.Errorf("the previous proof could not be saved: %w", err)

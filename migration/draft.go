@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -29,11 +30,7 @@ type Draft struct {
 
 func sealDraft(body offsetmap.Body) (*Draft, error) {
 	body.Acceptances, body.Findings, body.Earlier = nonNilCopy(body.Acceptances), nonNilCopy(body.Findings), nonNilCopy(body.Earlier)
-	text, err := json.Marshal(body)
-	if err != nil {
-		return nil, err
-	}
-	digest, err := offsetmap.Digest(text)
+	digest, err := body.Digest()
 	return &Draft{APIVersion: offsetmap.APIVersion, Kind: DraftKind, Digest: digest, Body: body}, err
 }
 
@@ -50,9 +47,10 @@ func DraftFile(digest string) string {
 func (d *Draft) Encode() ([]byte, error) { return jsonfile.Encode(d) }
 
 // ReadDraft reads a draft file. The error wraps [offsetmap.ErrPlan] if the file is not a draft,
-// and [offsetmap.ErrEdited] if its content does not match its digest.
+// [offsetmap.ErrEdited] if its content does not match its digest, and [ErrMemory] if it does not
+// fit in memory.
 func ReadDraft(path string) (*Draft, error) {
-	text, err := userfile.ReadStored(path)
+	text, err := userfile.ReadKind(path, DraftKind)
 	if err != nil {
 		return nil, fmt.Errorf("read draft: %w", err)
 	}
@@ -66,6 +64,7 @@ func ReadDraft(path string) (*Draft, error) {
 // DecodeDraft is like [ReadDraft], for the content of a draft file.
 func DecodeDraft(text []byte) (*Draft, error) {
 	var d Draft
+	d.Body.Rows = slices.Grow(d.Body.Rows, bytes.Count(text, []byte(`"topicId":`))) // growing would copy the rows
 	if err := json.Unmarshal(text, &d); err != nil || d.APIVersion != offsetmap.APIVersion || d.Kind != DraftKind {
 		return nil, fmt.Errorf("%w: the file is not the draft of a cutover", offsetmap.ErrPlan)
 	}

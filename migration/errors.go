@@ -9,6 +9,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/memory"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/predecessor"
@@ -156,3 +157,9 @@ func noPosition(err error) bool {
 // ErrEvidence means that an evidence bundle was modified after it was packed, or that its
 // files contradict each other.
 var ErrEvidence = errors.New("the evidence is inconsistent")
+
+// ErrMemory means that a plan, draft, proof or archive was not read, because it does not fit in the
+// memory that the process may use. The message gives the limit and the memory that is needed.
+// GOMEMLIMIT causes no refusal. A program that runs under a hard limit should set it below that
+// limit, so that garbage is collected in time.
+var ErrMemory = memory.ErrNotEnough

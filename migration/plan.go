@@ -1,7 +1,6 @@
 package migration
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -559,13 +558,14 @@ func WritePlan(path string, p *offsetmap.Plan) error {
 	return WriteFile(path, data)
 }
 
-// ReadPlan reads and validates a plan file; see [offsetmap.ReadPlan].
+// ReadPlan reads and validates a plan file; see [offsetmap.ReadPlan]. The error wraps [ErrMemory]
+// if the plan does not fit in memory.
 func ReadPlan(path string) (*offsetmap.Plan, error) {
-	raw, err := userfile.ReadStored(path)
+	raw, err := userfile.ReadKind(path, offsetmap.PlanKind)
 	if err != nil {
 		return nil, fmt.Errorf("read plan: %w", err)
 	}
-	p, err := offsetmap.ReadPlan(bytes.NewReader(raw))
+	p, err := offsetmap.DecodePlan(raw)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}

@@ -87,9 +87,9 @@ func (s Shard) hasAdded(tp offsetmap.TopicPartition) bool {
 }
 
 // ReadProof reads a proof file. It returns an error for unknown or missing fields, and
-// if [Proof.Validate] fails.
+// if [Proof.Validate] fails. The error wraps [ErrMemory] if the proof does not fit in memory.
 func ReadProof(path string) (*Proof, error) {
-	text, err := userfile.ReadStored(path)
+	text, err := userfile.ReadKind(path, ProofKind)
 	if err != nil {
 		return nil, err
 	}

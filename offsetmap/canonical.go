@@ -64,12 +64,24 @@ type canonicalizer struct {
 
 // append appends the canonical form of src to dst.
 func (c *canonicalizer) append(dst, src []byte) ([]byte, error) {
+	if err := checkSyntax(src); err != nil {
+		return nil, err
+	}
+	return c.appendValid(dst, src)
+}
+
+func checkSyntax(src []byte) error {
 	if !utf8.Valid(src) {
-		return nil, errors.New("not valid UTF-8")
+		return errors.New("not valid UTF-8")
 	}
 	if !json.Valid(src) {
-		return nil, syntaxError(src)
+		return syntaxError(src)
 	}
+	return nil
+}
+
+// appendValid is like append, for a text that has passed checkSyntax.
+func (c *canonicalizer) appendValid(dst, src []byte) ([]byte, error) {
 	c.src, c.pos, c.place, c.members = src, 0, c.place[:0], c.members[:0]
 	return c.value(dst)
 }

@@ -1,17 +1,20 @@
 package offsetmap
 
-import "iter"
+import (
+	"bytes"
+	"iter"
+)
 
-// These functions split canonical JSON without copying it. A plan has up to 100,000 rows,
-// which should not be in memory twice.
+// These functions take a JSON text apart without copying it. The text must be valid, and have no
+// white space around it.
 
-// elements returns the elements of a canonical array.
+// elements yields the elements of an array.
 func elements(array []byte) iter.Seq2[int, []byte] {
 	return func(yield func(int, []byte) bool) {
-		rest := array[1 : len(array)-1]
+		rest := bytes.TrimSpace(array[1 : len(array)-1])
 		for i := 0; len(rest) > 0; i++ {
 			n := valueLength(rest)
-			if !yield(i, rest[:n]) {
+			if !yield(i, bytes.TrimSpace(rest[:n])) {
 				return
 			}
 			rest = rest[min(n+1, len(rest)):] // the comma
@@ -19,15 +22,37 @@ func elements(array []byte) iter.Seq2[int, []byte] {
 	}
 }
 
-// find returns the bounds of the value of one member of a canonical object,
-// and false when it has none of that name.
+// A span is a member of an object: its name, and the position of its value.
+type span struct {
+	name       string
+	start, end int
+}
+
+// members yields the members of an object.
+func members(object []byte) iter.Seq[span] {
+	return func(yield func(span) bool) {
+		for at := 1; ; {
+			quote := bytes.IndexByte(object[at:], '"')
+			if quote < 0 {
+				return
+			}
+			at += quote
+			name := object[at : at+stringLength(object[at:])]
+			at += len(name)
+			start := len(object) - len(bytes.TrimLeft(object[at:], ": \t\r\n"))
+			at = start + valueLength(object[start:])
+			if !yield(span{unquote(name), start, start + len(bytes.TrimSpace(object[start:at]))}) {
+				return
+			}
+		}
+	}
+}
+
+// find returns the position of the value of an object's member.
 func find(object []byte, name string) (start, end int, ok bool) {
-	for at := 1; at < len(object)-1; at = end + 1 {
-		n := stringLength(object[at:])
-		start = at + n + 1 // the colon
-		end = start + valueLength(object[start:])
-		if string(object[at+1:at+n-1]) == name {
-			return start, end, true
+	for m := range members(object) {
+		if m.name == name {
+			return m.start, m.end, true
 		}
 	}
 	return 0, 0, false

@@ -137,11 +137,11 @@ func TestDigestOfABodyIsTheDigestOfItsJSON(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := b.digest(); err != nil || got != want {
+		if got, err := b.Digest(); err != nil || got != want {
 			t.Errorf("with %d rows: got %s, %v, want %s", n, got, err, want)
 		}
 	}
-	if _, err := (&Body{Rows: []Row{{}}}).digest(); err == nil {
+	if _, err := (&Body{Rows: []Row{{}}}).Digest(); err == nil {
 		t.Error("a row that writes nothing has a digest")
 	}
 }

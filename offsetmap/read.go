@@ -2,12 +2,14 @@ package offsetmap
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"io"
 	"reflect"
-	"strings"
+	"slices"
+
+	"github.com/flinkmm2/flinkmm2/internal/memory"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
 // maxPlan limits how much ReadPlan reads into memory. A plan has about 500 bytes per
@@ -21,23 +23,31 @@ const maxPlan = 1 << 29
 //     breaks a rule
 //   - [ErrEdited] if the content does not match the digest
 //
+// If r is a file that does not fit in memory, ReadPlan refuses it before reading it.
+//
 // ReadPlan does not check expiry, because an expired plan can still be watched and rolled
 // back. Apply and start call [Plan.CheckExpiry].
 func ReadPlan(r io.Reader) (*Plan, error) { return readPlan(r, maxPlan) }
 
 func readPlan(r io.Reader, most int64) (*Plan, error) {
+	size := min(userfile.Size(r), most)
+	if err := memory.Check(size + memory.Decoded(PlanKind, size)); err != nil {
+		return nil, fmt.Errorf("read plan: %w", err)
+	}
 	var raw bytes.Buffer
+	raw.Grow(int(size) + bytes.MinRead)
 	switch n, err := raw.ReadFrom(io.LimitReader(r, most+1)); {
 	case err != nil:
 		return nil, fmt.Errorf("read plan: %w", err)
 	case n > most:
 		return nil, fmt.Errorf("%w: more than %d bytes", ErrPlan, most)
 	}
-	canonical, err := Canonical(raw.Bytes())
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrPlan, err)
-	}
-	p, digest, err := decodePlan(canonical)
+	return DecodePlan(raw.Bytes())
+}
+
+// DecodePlan is like [ReadPlan], for the content of a plan file. It does not copy the text.
+func DecodePlan(text []byte) (*Plan, error) {
+	p, digest, err := decodePlan(text)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrPlan, err)
 	}
@@ -47,64 +57,63 @@ func readPlan(r io.Reader, most int64) (*Plan, error) {
 	return p, nil
 }
 
-// decodePlan returns the plan and the computed digest of its body. It decodes one row at a
-// time, so that the rows are not in memory three times.
-func decodePlan(canonical []byte) (*Plan, string, error) {
-	if canonical[0] != '{' {
-		return nil, "", fmt.Errorf("%s is not an object", shorten(canonical))
+// decodePlan returns the plan and the computed digest of its body.
+func decodePlan(text []byte) (*Plan, string, error) {
+	var p Plan
+	head, lists, err := split(text, &p)
+	if err != nil {
+		return nil, "", err
 	}
-	head, body, rows := takeRows(canonical)
+	if head[0] != '{' {
+		return nil, "", fmt.Errorf("%s is not an object", shorten(head))
+	}
 	if err := checkHead(head); err != nil {
 		return nil, "", err
 	}
-	var p Plan
 	var e encoder
 	if err := decodeStrictly(&e, head, &p, func() { normalize(&p.Body) }); err != nil {
 		return nil, "", err
 	}
-	count := 0
-	for range elements(rows) {
-		count++
-	}
-	p.Body.Rows = make([]Row, 0, count)
-	for i, raw := range elements(rows) {
-		row, err := decodeRow(&e, raw)
-		if err != nil {
-			err.Place = strings.TrimSuffix(fmt.Sprintf("body.rows[%d].%s", i, err.Place), ".")
+	var rows *list
+	for _, l := range lists {
+		if slices.Equal(l.place, []string{"body", "rows"}) {
+			rows = &l
+		} else if err := l.decode(&e, visitNone); err != nil {
 			return nil, "", err
 		}
-		p.Body.Rows = append(p.Body.Rows, row)
 	}
-	sum := sha256.Sum256(body)
-	return &p, digestText(sum[:]), nil
+	digest, err := p.Body.digestWith(func(sum io.Writer) error {
+		if rows == nil {
+			return nil
+		}
+		return rows.decode(&e, func(i int, row []byte) *PlaceError {
+			writeElement(sum, i, row)
+			return checkRow(row)
+		})
+	})
+	return &p, digest, err
 }
 
-func decodeRow(e *encoder, raw []byte) (Row, *PlaceError) {
+func checkRow(raw []byte) *PlaceError {
 	if raw[0] != '{' {
-		return Row{}, &PlaceError{Problem: shorten(raw) + " is not an object"}
+		return &PlaceError{Problem: shorten(raw) + " is not an object"}
 	}
 	if _, _, ok := find(raw, "write"); !ok { // Connect would treat a missing write as a deletion
-		return Row{}, &PlaceError{"write", "missing"}
+		return &PlaceError{"write", "missing"}
 	}
-	var row Row
-	err := decodeStrictly(e, raw, &row, func() {})
-	return row, err
+	return nil
 }
 
-// takeRows takes the rows out of a plan. When there are no rows to take, head
-// is the whole text.
-func takeRows(canonical []byte) (head, body, rows []byte) {
-	start, end, ok := find(canonical, "body")
-	if !ok || canonical[start] != '{' {
-		return canonical, nil, []byte("[]")
+// split checks the syntax of a text that belongs in v. It returns the text's lists, and the
+// canonical form of the rest.
+func split(text []byte, v any) (head []byte, lists []list, err error) {
+	if err := checkSyntax(text); err != nil {
+		return nil, nil, err
 	}
-	body = canonical[start:end]
-	from, to, ok := find(body, "rows")
-	if !ok || body[from] != '[' {
-		return canonical, body, []byte("[]")
-	}
-	head = append(append(bytes.Clone(canonical[:start+from]), "[]"...), canonical[start+to:]...)
-	return head, body, body[from:to]
+	head, lists = takeLists(bytes.TrimSpace(text), reflect.ValueOf(v).Elem(), nil)
+	var c canonicalizer
+	head, err = c.appendValid(make([]byte, 0, len(head)), head)
+	return head, lists, err
 }
 
 // checkHead checks only the version and kind, so that a plan of another version is reported
@@ -147,22 +156,27 @@ func DecodeKind[T any](text []byte, kind string, v *T) error {
 // returns an error with the location if a field is unknown, missing, duplicated or spelled
 // in another case, or if a value has another form.
 func DecodeStrictly[T any](text []byte, v *T) error {
-	canonical, err := Canonical(text)
+	head, lists, err := split(text, v)
 	if err != nil {
 		return err
 	}
 	var e encoder
-	if err := decodeStrictly(&e, canonical, v, func() {}); err != nil {
+	if err := decodeStrictly(&e, head, v, func() {}); err != nil {
 		return err
+	}
+	for _, l := range lists {
+		if err := l.decode(&e, visitNone); err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
 // decodeStrictly decodes a canonical text, calls tidy, and requires v to encode to the same
 // text. This finds every field that is unknown, missing or misspelled.
-func decodeStrictly[T any](e *encoder, text []byte, v *T, tidy func()) *PlaceError {
+func decodeStrictly(e *encoder, text []byte, v any, tidy func()) *PlaceError {
 	if err := json.Unmarshal(text, v); err != nil {
-		if e := locate(nil, reflect.TypeFor[T](), text); e != nil {
+		if e := locate(nil, reflect.TypeOf(v).Elem(), text); e != nil {
 			return e
 		}
 		return &PlaceError{Problem: err.Error()}

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"time"
 )
@@ -30,7 +31,7 @@ func Seal(body Body) (*Plan, error) {
 	if err := body.validate(); err != nil {
 		return nil, err
 	}
-	digest, err := body.digest()
+	digest, err := body.Digest()
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrPlan, err)
 	}
@@ -58,31 +59,47 @@ func normalize(b *Body) {
 // cloneNonNil returns a copy that is never nil, since nil would become null.
 func cloneNonNil[T any](list []T) []T { return append(make([]T, 0, len(list)), list...) }
 
-// digest returns the Digest of the body's JSON. It encodes one row at a time to save
-// memory.
-func (b *Body) digest() (string, error) {
+// Digest returns the [Digest] of the body's JSON text. It encodes one row at a time, so that the
+// text is never in memory as a whole.
+func (b *Body) Digest() (string, error) {
+	return b.digestWith(func(sum io.Writer) error {
+		var e encoder
+		for i := range b.Rows {
+			raw, err := e.canonical(&b.Rows[i])
+			if err != nil {
+				return fmt.Errorf("row %s: %w", b.Rows[i], err)
+			}
+			writeElement(sum, i, raw)
+		}
+		return nil
+	})
+}
+
+// digestWith returns the digest of the body with the canonical rows that writeRows writes.
+func (b *Body) digestWith(writeRows func(sum io.Writer) error) (string, error) {
 	var e encoder
-	rows, bare := b.Rows, *b
-	bare.Rows = []Row{}
+	bare := *b
+	bare.Rows = b.Rows[:0] // nil stays nil
 	head, err := e.canonical(&bare)
 	if err != nil {
 		return "", err
 	}
-	from, to, _ := find(head, "rows")
-	sum, tail := sha256.New(), bytes.Clone(head[to-1:]) // from the closing bracket on
-	sum.Write(head[:from+1])
-	for i := range rows {
-		raw, err := e.canonical(&rows[i])
-		if err != nil {
-			return "", fmt.Errorf("row %s: %w", rows[i], err)
-		}
-		if i > 0 {
-			sum.Write([]byte{','})
-		}
-		sum.Write(raw)
+	from, _, _ := find(head, "rows")
+	sum := sha256.New()
+	sum.Write(head[:from+1]) // up to the opening bracket
+	if err := writeRows(sum); err != nil {
+		return "", err
 	}
-	sum.Write(tail)
+	sum.Write(head[from+1:])
 	return digestText(sum.Sum(nil)), nil
+}
+
+// writeElement writes an element of an array to a hash, which cannot fail.
+func writeElement(sum io.Writer, i int, element []byte) {
+	if i > 0 {
+		_, _ = sum.Write([]byte{','})
+	}
+	_, _ = sum.Write(element)
 }
 
 // encoder writes one value after the other in canonical form.
@@ -115,7 +132,7 @@ func (p *Plan) Check() error {
 	if p.APIVersion != APIVersion || p.Kind != PlanKind {
 		return fmt.Errorf("%w: version %q and kind %q, want %q and %q", ErrPlan, p.APIVersion, p.Kind, APIVersion, PlanKind)
 	}
-	digest, err := p.Body.digest()
+	digest, err := p.Body.Digest()
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrPlan, err)
 	}

@@ -1,9 +1,12 @@
 package workspace
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"io"
 	"io/fs"
@@ -13,6 +16,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/localfs"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -35,17 +39,21 @@ func (w *Workspace) Report(dir string) (*report.Document, error) {
 		name  string
 		write func(io.Writer) error
 	}{{"report.html", d.WriteHTML}, {"report.md", d.WriteMarkdown}, {"report.json", d.WriteJSON}} {
-		var text bytes.Buffer
-		if err := file.write(&text); err != nil {
-			return nil, err
-		}
 		path := filepath.Join(cmp.Or(dir, s.Dir), file.name)
-		if err := migration.WriteFile(path, text.Bytes()); err != nil {
+		if err := localfs.Replace(path, buffered(file.write)); err != nil {
 			return nil, err
 		}
 		s.Notef("written: %s", path)
 	}
 	return d, nil
+}
+
+// buffered gives write a buffer, because a report is written in many small pieces.
+func buffered(write func(io.Writer) error) func(io.Writer) error {
+	return func(w io.Writer) error {
+		out := bufio.NewWriterSize(w, 1<<16)
+		return cmp.Or(write(out), out.Flush())
+	}
 }
 
 // Evidence packs the files of the migration into an archive at path, or into evidence.tar in the
@@ -74,14 +82,14 @@ func (w *Workspace) Evidence(path string) (*evidence.Bundle, error) {
 	if err != nil {
 		return nil, err
 	}
-	var archive bytes.Buffer
-	if err := bundle.Encode(&archive); err != nil {
+	sum := sha256.New()
+	if err := bundle.Encode(sum); err != nil {
 		return nil, err
 	}
-	if err := keepArchive(s, path, archive.Bytes()); err != nil {
+	if err := keepArchive(s, path, sum.Sum(nil)); err != nil {
 		return nil, err
 	}
-	if err := migration.WriteFile(path, archive.Bytes()); err != nil {
+	if err := localfs.Replace(path, bundle.Encode); err != nil {
 		return nil, err
 	}
 	for _, f := range skipped {
@@ -146,23 +154,34 @@ func isOf(s *session.Session, plan *offsetmap.Plan, digest, name string) bool {
 }
 
 // keepArchive saves the file that a new archive is about to replace. Its digest may be recorded
-// in a ticket, and its files cannot be packed again.
+// in a ticket, and its files cannot be packed again. next is the SHA-256 of the new archive.
 func keepArchive(s *session.Session, path string, next []byte) error {
 	there, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !there.Mode().IsRegular() {
 		return nil
 	}
-	before, err := userfile.Read(path, userfile.EvidenceArchive)
-	if err != nil || bytes.Equal(before, next) {
+	before, err := os.Open(path)
+	if err != nil {
 		return err
 	}
-	what, id := "the previous file", statedir.Hash(before)
-	if e, err := evidence.Read(bytes.NewReader(before)); err == nil {
+	defer before.Close() //nolint:errcheck // it was only read
+	if err := userfile.EvidenceArchive.Check(userfile.Size(before)); err != nil {
+		return &fs.PathError{Op: "read", Path: path, Err: err}
+	}
+	sum := sha256.New()
+	if _, err := io.Copy(sum, before); err != nil || bytes.Equal(sum.Sum(nil), next) {
+		return err
+	}
+	if _, err := before.Seek(0, io.SeekStart); err != nil {
+		return err
+	}
+	what, id := "the previous file", hex.EncodeToString(sum.Sum(nil)[:6])
+	if e, err := evidence.Read(before); err == nil {
 		what, id = "the previous archive, evidence "+e.Digest+",", strings.TrimPrefix(e.Digest, "sha256:")[:len(id)]
 	}
 	ext := filepath.Ext(path)
 	name := strings.TrimSuffix(path, ext) + "-" + id + ext
-	if err := migration.WriteFile(name, before); err != nil {
+	if err := localfs.Copy(name, path); err != nil {
 		return err
 	}
 	s.Notef("%s is saved as %s", what, name)

@@ -36,6 +36,7 @@ var layers = []string{
 	"internal/kafkaread internal/statedir internal/restapi internal/mm2config",
 	"offsetmap internal/awscreds internal/credfile internal/ctxtime internal/escape internal/hint internal/jaas internal/jsoneq internal/jsonfile internal/localfs internal/osuser internal/parallel internal/program internal/strictyaml",
 	"internal/english internal/userfile",
+	"internal/memory",
 }
 
 // Adapters exist to wrap other modules. The rest of the library imports only coreModules.

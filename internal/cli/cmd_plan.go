@@ -56,15 +56,18 @@ func (a *app) plan(ctx context.Context, replace bool) error {
 
 // printPlan prints a table of the plan, its deadlines and expected duplicates, and a footer.
 func (a *app) printPlan(s *session.Session, plan *offsetmap.Plan, table func(io.Writer, *offsetmap.Plan), footer string) error {
-	document, err := plan.Encode()
-	if err != nil {
-		return err
+	if a.output == "json" || a.output == "yaml" { // only these need the text, which may be large
+		document, err := plan.Encode()
+		if err != nil {
+			return err
+		}
+		return a.print(document, nil)
 	}
 	var outlook bytes.Buffer
 	if err := plannedOutlook(a.tableTo(&outlook), s.Dir, plan); err != nil {
 		return err
 	}
-	return a.print(document, func(w io.Writer) {
+	return a.print(nil, func(w io.Writer) {
 		table(w, plan)
 		fmt.Fprint(w, &outlook, footer)
 	})

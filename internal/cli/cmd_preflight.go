@@ -1,14 +1,13 @@
 package cli
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -238,14 +237,8 @@ func plannedOutlook(w io.Writer, dir string, plan *offsetmap.Plan) error {
 	why := ""
 	if kept == nil {
 		why = statedir.Preflight + " is missing"
-	} else {
-		same, err := sameRows(kept.Rows, plan.Body.Rows)
-		if err != nil {
-			return err
-		}
-		if !same {
-			why = statedir.Preflight + " belongs to another plan"
-		}
+	} else if !sameRows(kept.Rows, plan.Body.Rows) {
+		why = statedir.Preflight + " belongs to another plan"
 	}
 	fmt.Fprintln(w)
 	if why != "" {
@@ -258,11 +251,6 @@ func plannedOutlook(w io.Writer, dir string, plan *offsetmap.Plan) error {
 	return nil
 }
 
-func sameRows(a, b []offsetmap.Row) (bool, error) {
-	one, err := json.Marshal(a)
-	if err != nil {
-		return false, err
-	}
-	other, err := json.Marshal(b)
-	return bytes.Equal(one, other), err
+func sameRows(a, b []offsetmap.Row) bool {
+	return slices.EqualFunc(a, b, func(one, other offsetmap.Row) bool { return reflect.DeepEqual(one, other) })
 }

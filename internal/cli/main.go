@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/memory"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 )
 
@@ -32,6 +33,9 @@ func collectGarbageAt(percent int) {
 func Main(r Release) {
 	release, program.Name = r, program.NameOf(os.Args[0])
 	collectGarbageAt(collectAt)
+	if limit, known := memory.SoftLimit(); known && os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(limit) // otherwise garbage alone could exhaust a container
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	// After a signal, a step may still read back a write and release its locks. A second signal
 	// ends that too. A signal that follows at once is a copy sent to the whole process group.

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 )
 
 // WriteFile replaces the file at path atomically and durably, with mode 0600.
@@ -40,7 +42,21 @@ func Replace(path string, write func(io.Writer) error) (err error) {
 	if err := os.Rename(f.Name(), path); err != nil {
 		return err
 	}
+	userfile.MarkOwn(path)
 	return SyncDir(filepath.Dir(path))
+}
+
+// Copy is like [WriteFile], with the content of another file, which it does not hold in memory.
+func Copy(path, from string) error {
+	f, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer f.Close() //nolint:errcheck // it was only read
+	return Replace(path, func(w io.Writer) error {
+		_, err := io.Copy(w, f)
+		return err
+	})
 }
 
 // SyncDir makes new entries in a directory durable. It does nothing on Windows, which does

@@ -59,6 +59,9 @@ func (s *Session) unchangedPlan(ctx context.Context, path string, request migrat
 		return &hint.BlockedError{Err: fmt.Errorf("%s: %w", path, fmt.Errorf(format, args...)), Next: []string{"plan", "--replace"}}
 	}
 	old, err := migration.ReadPlan(path)
+	if errors.Is(err, migration.ErrMemory) { // the plan may be good
+		return nil, err
+	}
 	if err == nil {
 		err = old.CheckExpiry(time.Now())
 	}

@@ -58,7 +58,7 @@ func Hash(content []byte) string {
 
 // Read reads a file of one kind strictly. It returns nil if there is no such file.
 func Read[T any](path, kind string) (*T, error) {
-	raw, err := userfile.ReadStored(path)
+	raw, err := userfile.ReadKind(path, kind)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil //nolint:nilnil // a missing file is not a failure
 	}

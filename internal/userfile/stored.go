@@ -1,23 +1,67 @@
 package userfile
 
-import "bytes"
+import (
+	"bytes"
+	"io/fs"
+	"os"
+	"sync"
+
+	"github.com/flinkmm2/flinkmm2/internal/memory"
+)
 
 // ReadStored reads a file that the program wrote, up to [StateFile], and returns it
-// [AsWritten].
-func ReadStored(path string) ([]byte, error) {
+// [AsWritten]. The error wraps [memory.ErrNotEnough] if the file does not fit in memory.
+func ReadStored(path string) ([]byte, error) { return ReadKind(path, "") }
+
+// ReadKind is like [ReadStored], for a file of a kind, such as "Plan", that the caller decodes.
+// The text and the decoded value must fit in memory together.
+func ReadKind(path, kind string) ([]byte, error) {
+	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && StateFile.Check(info.Size()) == nil && !isOwn(path, info) {
+		if err := memory.Check(info.Size() + memory.Decoded(kind, info.Size())); err != nil {
+			return nil, &fs.PathError{Op: "read", Path: path, Err: err}
+		}
+	}
 	data, err := Read(path, StateFile)
-	return AsWritten(data), err
+	return asWritten(data, data[:0]), err
+}
+
+// own holds an [fs.FileInfo] for each path that was given to [MarkOwn]. Like memory, it belongs to
+// the whole process.
+var own sync.Map
+
+// MarkOwn records that this process has just written a file. The file is then not refused for lack
+// of memory until it changes. A cutover depends on that, because it reads its own files again after
+// the job has stopped.
+func MarkOwn(path string) {
+	if info, err := os.Stat(path); err == nil {
+		own.Store(path, info)
+	}
+}
+
+func isOwn(path string, now fs.FileInfo) bool {
+	value, _ := own.Load(path)
+	was, ok := value.(fs.FileInfo)
+	return ok && os.SameFile(was, now) && was.Size() == now.Size() && was.ModTime().Equal(now.ModTime())
 }
 
 // AsWritten undoes what git and editors do to a file that the program wrote: it removes a
 // byte order mark and converts CRLF to LF. The program writes neither, so the result has the
 // original digest. Every other change is kept.
-func AsWritten(data []byte) []byte {
+func AsWritten(data []byte) []byte { return asWritten(data, nil) }
+
+// asWritten appends to out if it has to convert line ends. out may be the start of data.
+func asWritten(data, out []byte) []byte {
 	data = bytes.TrimPrefix(data, []byte(byteOrderMark))
 	if !bytes.Contains(data, []byte("\r\n")) {
 		return data
 	}
-	return bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n"))
+	for {
+		line, rest, found := bytes.Cut(data, []byte("\r\n"))
+		if out = append(out, line...); !found {
+			return out
+		}
+		out, data = append(out, '\n'), rest
+	}
 }
 
 // IsUTF16 reports whether data begins as UTF-16 text.

@@ -3,9 +3,12 @@ package evidence
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash"
 	"io"
 	"maps"
 	"slices"
@@ -13,6 +16,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
+	"github.com/flinkmm2/flinkmm2/internal/memory"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -60,42 +64,47 @@ func (e *Bundle) Encode(w io.Writer) error {
 // attribute, if a file is extra or missing, or if the archive has a link, a path or
 // non-empty padding. An archive may have up to 2 GiB. Any other kind of file is refused
 // by its first block.
+//
+// The error wraps [migration.ErrMemory] if the files that the manifest lists do not fit in memory.
 func Read(r io.Reader) (*Bundle, error) {
-	in := &recorder{r: io.LimitReader(r, userfile.EvidenceArchive.Bytes+1)}
+	in := &recorder{r: io.LimitReader(r, userfile.EvidenceArchive.Bytes+1), sum: sha256.New()}
 	var e *Bundle
 	err := userfile.EvidenceArchive.Check(userfile.Size(r))
 	if err == nil {
-		e, err = decodeEvidence(in)
+		e, err = decodeEvidence(in, cmp.Or(userfile.Size(r), userfile.EvidenceArchive.Bytes))
 	}
 	switch {
 	case in.err != nil:
 		return nil, fmt.Errorf("read evidence: %w", in.err)
+	case errors.Is(err, migration.ErrMemory):
+		return nil, fmt.Errorf("read evidence: %w", err)
 	case err != nil:
 		return nil, fmt.Errorf("read evidence: %w: %w", migration.ErrEvidence, err)
 	}
 	return e, nil
 }
 
-// recorder keeps the bytes that were read, and the reader's own failure.
+// recorder keeps the hash of the bytes that were read, and the reader's own failure.
 type recorder struct {
-	r    io.Reader
-	read bytes.Buffer
-	err  error
+	r   io.Reader
+	sum hash.Hash
+	err error
 }
 
 func (r *recorder) Read(p []byte) (int, error) {
 	n, err := r.r.Read(p)
-	r.read.Write(p[:n])
+	r.sum.Write(p[:n])
 	if err != nil && !errors.Is(err, io.EOF) {
 		r.err = err
 	}
 	return n, err
 }
 
-func decodeEvidence(in *recorder) (*Bundle, error) {
+// decodeEvidence reads an archive that has at most size bytes.
+func decodeEvidence(in *recorder, size int64) (*Bundle, error) {
 	said := &Bundle{}
 	var files []File
-	var total int64
+	var total, reserved int64
 	for t := tar.NewReader(in); ; {
 		h, err := t.Next()
 		if said.Kind == "" && (err != nil || h.Name != evidenceHead) {
@@ -117,10 +126,14 @@ func decodeEvidence(in *recorder) (*Bundle, error) {
 		if len(files) > maxEvidence {
 			return nil, fmt.Errorf("more than %d files", maxEvidence)
 		}
-		content, err := io.ReadAll(t)
-		if err != nil {
+		var buffer bytes.Buffer
+		room := min(h.Size, reserved) // a header alone cannot make this allocate
+		buffer.Grow(int(room) + bytes.MinRead)
+		reserved -= room
+		if _, err := buffer.ReadFrom(t); err != nil {
 			return nil, fmt.Errorf("%q: %w", h.Name, err)
 		}
+		content := buffer.Bytes()
 		if h.Name != evidenceHead {
 			files = append(files, File{h.Name, content})
 			continue
@@ -130,6 +143,9 @@ func decodeEvidence(in *recorder) (*Bundle, error) {
 		}
 		if err := offsetmap.DecodeKind(content, Kind, said); err != nil {
 			return nil, fmt.Errorf("%s: %w", evidenceHead, err)
+		}
+		if reserved, err = reserve(said.Body.Files, size); err != nil {
+			return nil, err
 		}
 	}
 	listed := map[string]Member{}
@@ -156,27 +172,32 @@ func decodeEvidence(in *recorder) (*Bundle, error) {
 	if is.Digest != said.Digest {
 		return nil, fmt.Errorf("the content has the digest %s, but the manifest says %s", is.Digest, said.Digest)
 	}
-	again := &sameBytes{want: in.read.Bytes()}
+	read, again := in.sum.Sum(nil), sha256.New()
 	if err := is.Encode(again); err != nil {
 		return nil, err
 	}
-	_, _ = io.CopyN(io.Discard, in, 1) // in keeps its error
-	if in.read.Len() > again.at {
+	if !bytes.Equal(read, again.Sum(nil)) {
+		return nil, errors.New("the archive was changed after packing, in a header or in the padding")
+	}
+	if n, _ := io.CopyN(io.Discard, in, 1); n > 0 { // in keeps its error
 		return nil, errors.New("extra bytes follow the archive")
 	}
 	return is, nil
 }
 
-// sameBytes is a writer that fails unless it receives exactly the expected bytes.
-type sameBytes struct {
-	want []byte
-	at   int
-}
-
-func (s *sameBytes) Write(p []byte) (int, error) {
-	if !bytes.HasPrefix(s.want, p) {
-		return 0, fmt.Errorf("the archive was changed after packing, between bytes %d and %d", s.at, s.at+len(p))
+// reserve returns the total size of the files that a manifest lists, or an error if they and the
+// decoded plan do not fit in memory. It returns 0 if an archive of the size cannot hold them: the
+// comparison with the manifest then names the file.
+func reserve(files []Member, size int64) (total int64, _ error) {
+	var plan int64
+	for _, f := range files {
+		if f.Size < 0 || f.Size > size-total {
+			return 0, nil
+		}
+		total += f.Size
+		if f.Name == evidencePlan {
+			plan = f.Size
+		}
 	}
-	s.want, s.at = s.want[len(p):], s.at+len(p)
-	return len(p), nil
+	return total, memory.Check(total + memory.Decoded(offsetmap.PlanKind, plan))
 }

@@ -1,12 +1,12 @@
 package evidence
 
 import (
-	"bytes"
 	"fmt"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
+	"github.com/flinkmm2/flinkmm2/internal/memory"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -72,9 +72,13 @@ const (
 //
 // The error wraps [migration.ErrEvidence] if files contradict each other, or else
 // [migration.ErrNotProven] if evidence is missing. The report is returned in both cases,
-// unless the plan cannot be read.
+// unless the plan cannot be read. The error wraps [migration.ErrMemory] if the decoded plan and
+// proof do not fit in memory.
 func (e *Bundle) Audit() (*AuditReport, error) {
-	plan, err := offsetmap.ReadPlan(bytes.NewReader(e.contents[evidencePlan]))
+	if err := memory.Check(memory.Decoded(offsetmap.PlanKind, int64(len(e.file(RolePlan)))) + memory.Decoded(migration.ProofKind, int64(len(e.file(RoleProof))))); err != nil {
+		return nil, fmt.Errorf("audit: %w", err)
+	}
+	plan, err := offsetmap.DecodePlan(e.contents[evidencePlan])
 	if err != nil {
 		return nil, fmt.Errorf("audit: %w: %s: %w", migration.ErrEvidence, evidencePlan, err)
 	}

@@ -2,7 +2,6 @@
 package evidence
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -115,7 +114,7 @@ func New(tool offsetmap.Tool, files ...File) (*Bundle, error) {
 		e.Body.Files = append(e.Body.Files, Member{f.Name, role, int64(len(f.Content)), fmt.Sprintf("%x", sha256.Sum256(f.Content))})
 	}
 	slices.SortFunc(e.Body.Files, func(a, b Member) int { return strings.Compare(a.Name, b.Name) })
-	plan, err := offsetmap.ReadPlan(bytes.NewReader(e.contents[evidencePlan]))
+	plan, err := offsetmap.DecodePlan(e.contents[evidencePlan])
 	if err != nil {
 		return nil, fmt.Errorf("evidence: %s: %w", evidencePlan, err)
 	}

@@ -1,7 +1,6 @@
 package evidence
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -27,14 +26,15 @@ type Skipped struct {
 //
 // It returns an error if plan.json is not a valid plan, or if a file cannot be read.
 func Collect(dir string) (files []File, left []Skipped, err error) {
-	raw, err := userfile.ReadStored(filepath.Join(dir, evidencePlan))
+	raw, err := userfile.ReadKind(filepath.Join(dir, evidencePlan), offsetmap.PlanKind)
 	if err != nil {
 		return nil, nil, fmt.Errorf("collect evidence: %w", err)
 	}
-	plan, err := offsetmap.ReadPlan(bytes.NewReader(raw))
+	plan, err := offsetmap.DecodePlan(raw)
 	if err != nil {
 		return nil, nil, fmt.Errorf("collect evidence: %s: %w", filepath.Join(dir, evidencePlan), err)
 	}
+	digest := plan.Digest // the rows need not stay in memory
 	all, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, nil, fmt.Errorf("collect evidence: %w", err)
@@ -50,7 +50,9 @@ func Collect(dir string) (files []File, left []Skipped, err error) {
 			left = append(left, Skipped{f.Name, "not an evidence file"})
 			continue
 		}
-		f.Content, err = userfile.ReadStored(filepath.Join(dir, f.Name))
+		if f.Content = raw; f.Name != evidencePlan {
+			f.Content, err = userfile.ReadStored(filepath.Join(dir, f.Name))
+		}
 		if err != nil {
 			return nil, nil, fmt.Errorf("collect evidence: %w", err)
 		}
@@ -62,7 +64,7 @@ func Collect(dir string) (files []File, left []Skipped, err error) {
 		if err != nil {
 			return nil, nil, fmt.Errorf("collect evidence: %s: %w", f.Name, err)
 		}
-		if of := planOf(role, f.Content); of != "" && of != plan.Digest {
+		if of := planOf(role, f.Content); of != "" && of != digest {
 			left = append(left, Skipped{f.Name, "belongs to another plan, " + of})
 			continue
 		}

@@ -101,7 +101,7 @@ func plan(t testing.TB, partitions int) []byte {
 	body.Rows = nil
 	for i := range partitions {
 		row.TopicPartition, row.TargetTopic = partition(i), partition(i).Topic
-		row.TopicID = offsetmap.TopicID{1, byte(i / 10), byte(i / 10 >> 8)}
+		row.TopicID = offsetmap.TopicID{1, byte(i / 10), byte(i / 10 >> 8), byte(i / 10 >> 16)}
 		body.Rows = append(body.Rows, row)
 	}
 	p, err = offsetmap.Seal(body)

@@ -19,7 +19,12 @@ import (
 const (
 	usual     = 5000    // partitions; the configuration files name a topic for every ten
 	oversized = 4 << 30 // bytes, in a sparse file
+
+	gigabyte = 1_000_000_000 // the usual memory cap
 )
+
+// large gives, by kind, the partitions of a file of about 400 MB.
+var large = map[string]int{"plan": 1_110_000, "proof": 880_000, "archive": 1_110_000}
 
 // A kind is one kind of input, and a command that reads it without contacting a cluster.
 type kind struct {
@@ -34,6 +39,7 @@ type kind struct {
 
 const (
 	tooLarge   = "too large: the limit for "
+	notEnough  = "not enough memory: it needs at least"
 	configFile = tooLarge + "a configuration file is 8 MiB"
 	stateFile  = tooLarge + "a file of the state directory is 512 MiB"
 )
@@ -79,11 +85,11 @@ func (k kind) directory(t testing.TB, partitions int) string {
 	return dir
 }
 
-// run runs the program with at most 1 GB of memory. The limit is on data, because Go reserves
-// more address space than that when it starts.
-func (k kind) run(t testing.TB, program, dir string) (stderr string, state *os.ProcessState) {
+// run runs the program with a cap on its memory, in bytes. The cap is on data, because Go reserves
+// more than 1 GB of address space when it starts.
+func (k kind) run(t testing.TB, program, dir string, memory int) (stderr string, state *os.ProcessState) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "sh", append([]string{"-c", `ulimit -d 976562 && exec "$@"`, "sh", program}, strings.Fields(k.args)...)...)
+	cmd := exec.CommandContext(t.Context(), "sh", append([]string{"-c", fmt.Sprintf(`ulimit -d %d && exec "$@"`, memory/1024), "sh", program}, strings.Fields(k.args)...)...)
 	var errs strings.Builder
 	cmd.Dir, cmd.Stderr, cmd.Env = dir, &errs, []string{"HOME=" + dir}
 	if err := cmd.Run(); cmd.ProcessState == nil {
@@ -103,9 +109,23 @@ func TestOversizedInputIsRefusedWithinAMemoryCap(t *testing.T) {
 	program := build(t)
 	for _, k := range kinds {
 		t.Run(k.name, func(t *testing.T) {
-			stderr, state := k.run(t, program, k.directory(t, 0))
+			stderr, state := k.run(t, program, k.directory(t, 0), gigabyte)
 			k.checkRefusal(t, stderr, state)
 		})
+	}
+}
+
+func TestAFileBelowItsLimitIsRefusedIfItExceedsTheMemoryCap(t *testing.T) {
+	program := build(t)
+	for _, k := range kinds {
+		if k.name != "plan" && k.name != "proof" {
+			continue
+		}
+		dir := k.directory(t, 0)
+		check(t, os.Truncate(filepath.Join(dir, k.file), 400_000_000))
+		k.refusal = notEnough
+		stderr, state := k.run(t, program, dir, gigabyte/2)
+		k.checkRefusal(t, stderr, state)
 	}
 }
 
@@ -119,22 +139,30 @@ func BenchmarkInput(b *testing.B) {
 			} else if k.content == nil {
 				continue
 			}
-			b.Run(k.name+"/"+size, func(b *testing.B) { k.measure(b, program, partitions) })
+			b.Run(k.name+"/"+size, func(b *testing.B) { k.measure(b, program, k.directory(b, partitions), gigabyte, partitions == 0) })
 		}
+		if large[k.name] == 0 {
+			continue
+		}
+		b.Run(k.name+"/large", func(b *testing.B) {
+			dir := k.directory(b, large[k.name])
+			b.Run("cap=1GB", func(b *testing.B) { k.measure(b, program, dir, gigabyte, false) })
+			k.refusal = notEnough
+			b.Run("cap=500MB", func(b *testing.B) { k.measure(b, program, dir, gigabyte/2, true) })
+		})
 	}
 }
 
-func (k kind) measure(b *testing.B, program string, partitions int) {
-	dir := k.directory(b, partitions)
+func (k kind) measure(b *testing.B, program, dir string, memory int, refused bool) {
 	// A child's peak memory starts at its parent's, so reset the peak of this process.
 	debug.FreeOSMemory()
 	check(b, os.WriteFile("/proc/self/clear_refs", []byte("5"), 0o600))
 	var peak int64
 	var cpu time.Duration
 	for b.Loop() {
-		stderr, state := k.run(b, program, dir)
+		stderr, state := k.run(b, program, dir, memory)
 		incomplete := k.name == "archive" && state.ExitCode() == 8 // it holds only a plan
-		if partitions == 0 {
+		if refused {
 			k.checkRefusal(b, stderr, state)
 		} else if !state.Success() && !incomplete {
 			b.Fatalf("%s:\n%.1000s", state, stderr)
@@ -146,7 +174,7 @@ func (k kind) measure(b *testing.B, program string, partitions int) {
 	b.ReportMetric(b.Elapsed().Seconds()/float64(b.N), "s/op")
 	b.ReportMetric(cpu.Seconds()/float64(b.N), "cpu-s/op")
 	b.ReportMetric(float64(peak)/1024, "peak-MiB")
-	if info, err := os.Stat(filepath.Join(dir, k.file)); err == nil && partitions > 0 {
+	if info, err := os.Stat(filepath.Join(dir, k.file)); err == nil && !refused {
 		b.ReportMetric(float64(info.Size())/1e6, "input-MB")
 	}
 }

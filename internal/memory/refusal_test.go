@@ -1,0 +1,151 @@
+package memory_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"strings"
+	"testing"
+	"testing/fstest"
+	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/memory"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/evidence"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/workspace"
+	"github.com/flinkmm2/flinkmm2/workspace/workspacetest"
+)
+
+// The limit belongs to the process, so the tests of all readers are here, and none is parallel.
+
+const released = "../compat/testdata/544b173/"
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// container returns a cgroup with a limit, in which the process has not used any memory.
+func container(limit int64) fstest.MapFS {
+	return fstest.MapFS{
+		"proc/meminfo":             {Data: []byte("SwapTotal: 0 kB\n")},
+		"proc/self/status":         {Data: []byte("RssAnon:\t0 kB\nVmSwap:\t0 kB\n")},
+		"proc/self/cgroup":         {Data: []byte("0::/\n")},
+		"sys/fs/cgroup/memory.max": {Data: fmt.Appendf(nil, "%d\n", limit)},
+	}
+}
+
+func fromFile[T any](read func(*os.File) (T, error)) func(string) error {
+	return func(path string) error {
+		f, err := os.Open(path)
+		if err != nil {
+			return err
+		}
+		_, err = read(f)
+		return errors.Join(err, f.Close())
+	}
+}
+
+func TestAStoredFileOpensOrIsRefusedForMemory(t *testing.T) {
+	plan, err := migration.ReadPlan(released + "plan.json")
+	must(t, err)
+	text, err := (&migration.Draft{APIVersion: plan.APIVersion, Kind: migration.DraftKind, Digest: plan.Digest, Body: plan.Body}).Encode()
+	must(t, err)
+	draft := filepath.Join(t.TempDir(), "draft.json")
+	must(t, os.WriteFile(draft, text, 0o600))
+	before := debug.SetMemoryLimit(-1)
+	for name, c := range map[string]struct {
+		path string
+		read func(string) error
+	}{
+		"plan":      {released + "plan.json", func(path string) error { _, err := migration.ReadPlan(path); return err }},
+		"open plan": {released + "plan.json", fromFile(func(f *os.File) (*offsetmap.Plan, error) { return offsetmap.ReadPlan(f) })},
+		"draft":     {draft, func(path string) error { _, err := migration.ReadDraft(path); return err }},
+		"proof":     {released + "proof.json", func(path string) error { _, err := migration.ReadProof(path); return err }},
+		"archive":   {released + "evidence.tar", fromFile(func(f *os.File) (*evidence.Bundle, error) { return evidence.Read(f) })},
+	} {
+		t.Run(name, func(t *testing.T) {
+			info, err := os.Stat(c.path)
+			must(t, err)
+			memory.Inject(t, container(info.Size()/2))
+			if err := c.read(c.path); !errors.Is(err, migration.ErrMemory) || migration.ExitStatus(err) != migration.ExitFailed {
+				t.Errorf("got %v, want a refusal that does not blame the file", err)
+			}
+			memory.Inject(t, container(2*info.Size()))
+			debug.SetMemoryLimit(1)
+			defer debug.SetMemoryLimit(before)
+			if err := c.read(c.path); err != nil {
+				t.Errorf("got %v, want the file to open, whatever the soft limit is", err)
+			}
+		})
+	}
+}
+
+func TestAPlanIsRefusedOnceAnotherProcessHasReplacedIt(t *testing.T) {
+	plan, err := migration.ReadPlan(released + "plan.json")
+	must(t, err)
+	path := filepath.Join(t.TempDir(), "plan.json")
+	must(t, migration.WritePlan(path, plan))
+	memory.Inject(t, container(1))
+	_, err = migration.ReadPlan(path)
+	must(t, err)
+	must(t, os.WriteFile(path, []byte("not read"), 0o600))
+	if _, err := migration.ReadPlan(path); !errors.Is(err, migration.ErrMemory) || !strings.Contains(err.Error(), path) {
+		t.Errorf("got %v, want a refusal that names the file", err)
+	}
+}
+
+func TestReplaceProofKeepsAProofThatDoesNotFit(t *testing.T) {
+	proof, err := migration.ReadProof(released + "proof.json")
+	must(t, err)
+	text, err := proof.Encode()
+	must(t, err)
+	path := filepath.Join(t.TempDir(), "proof.json")
+	must(t, os.WriteFile(path, text, 0o600))
+	memory.Inject(t, container(1))
+	proof.Outcome = "incomplete"
+	kept, err := migration.ReplaceProof(path, proof)
+	must(t, err)
+	if copied, err := os.ReadFile(kept); err != nil || !bytes.Equal(copied, text) {
+		t.Errorf("%q is not the earlier proof: %v", kept, err)
+	}
+}
+
+func TestACutoverIsNotRefusedAfterTheStop(t *testing.T) {
+	env, err := workspacetest.Start(t.Context())
+	must(t, err)
+	defer env.Close()
+	path := filepath.Join(t.TempDir(), "migration.yaml")
+	_, err = workspace.Init(t.Context(), path, workspace.Setup{
+		Flink: env.Flink, Job: env.Job, Connect: []string{env.Connect}, Source: workspace.Cluster{Bootstrap: env.Source}, Target: workspace.Cluster{Bootstrap: env.Target},
+		Attest: &workspace.Attestation{By: "li", AutoRestartOff: true}, FlushTimeout: 200 * time.Millisecond,
+	}, workspace.Options{})
+	must(t, err)
+	text, err := os.ReadFile(path)
+	must(t, err)
+	must(t, os.WriteFile(path, []byte(strings.Replace(string(text), "\nwindow: 5s", "\n", 1)+"window: 100ms\n"), 0o600))
+	w, err := workspace.Open(path, workspace.Options{})
+	must(t, err)
+	defer w.Close()
+	memory.Inject(t, container(1))
+	done, err := w.Cutover(t.Context(), workspace.CutoverOptions{
+		ConfirmDraft: func(context.Context, *migration.Draft) (migration.Approval, error) { return migration.Approval{}, nil },
+		ConfirmPlan: func(_ context.Context, halted *migration.CutoverResult) (migration.Approval, error) {
+			return migration.Approval{Digest: halted.Plan.Digest, By: "ana"}, nil
+		},
+	})
+	if done == nil || done.Stage != migration.StageProven || done.Report == nil {
+		t.Fatalf("got %v, want a proven cutover with its report", err)
+	}
+	// The archive comes last. It holds the journal, to which other processes append too.
+	if !errors.Is(err, migration.ErrMemory) || !strings.Contains(err.Error(), "journal.jsonl") {
+		t.Errorf("got %v, want only the archive to be refused", err)
+	}
+}
