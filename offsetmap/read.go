@@ -31,8 +31,10 @@ func ReadPlan(r io.Reader) (*Plan, error) { return readPlan(r, maxPlan) }
 
 func readPlan(r io.Reader, most int64) (*Plan, error) {
 	size := min(userfile.Size(r), most)
-	if err := memory.Check(size + memory.Decoded(PlanKind, size)); err != nil {
-		return nil, fmt.Errorf("read plan: %w", err)
+	if file, ok := r.(io.ReaderAt); ok {
+		if err := memory.Check(size + memory.Decoded(PlanKind, file, size)); err != nil {
+			return nil, fmt.Errorf("read plan: %w", err)
+		}
 	}
 	var raw bytes.Buffer
 	raw.Grow(int(size) + bytes.MinRead)

@@ -14,14 +14,6 @@ import (
 // ErrNotEnough is wrapped by the error of [Check].
 var ErrNotEnough = errors.New("not enough memory")
 
-// decodedPercent is, by kind, the size of a decoded file as a percentage of its text. A draft and
-// the results of the checks have the rows of a plan, but indented.
-var decodedPercent = map[string]int64{"Plan": 60, "Proof": 60, "Draft": 40, "Preflight": 40}
-
-// Decoded returns the least memory that a file of a kind takes once it is decoded, without its
-// text. It returns 0 for a kind that has no estimate.
-func Decoded(kind string, size int64) int64 { return size * decodedPercent[kind] / 100 }
-
 // Check returns an error that wraps [ErrNotEnough] if the process cannot allocate need more bytes.
 // It collects garbage before it refuses.
 func Check(need int64) error {
@@ -41,8 +33,8 @@ func check(need int64) error {
 		if need == 0 || need <= l.bytes-used {
 			continue
 		}
-		// The advice leaves room for the garbage collector, and for files above the lower bound.
-		enough := used + need + need/2 + 64*mib
+		// The advice leaves room for the garbage collector, and for what the estimate leaves out.
+		enough := used + need + need/4 + 64*mib
 		return fmt.Errorf("%w: it needs at least %d MiB, but only %d MiB are left of %s, which is %d MiB: %s at least %d MiB, and try again",
 			ErrNotEnough, (need+mib-1)/mib, max(l.bytes-used, 0)/mib, l.name, l.bytes/mib, l.remedy, (enough+mib-1)/mib)
 	}

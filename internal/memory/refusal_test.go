@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -85,6 +87,37 @@ func TestAStoredFileOpensOrIsRefusedForMemory(t *testing.T) {
 				t.Errorf("got %v, want the file to open, whatever the soft limit is", err)
 			}
 		})
+	}
+}
+
+func TestDecodedIsALittleBelowTheSizeOfTheValue(t *testing.T) {
+	const partitions = 3000 // more than the samples cover
+	plan, err := migration.ReadPlan(released + "plan.json")
+	must(t, err)
+	proof, err := migration.ReadProof(released + "proof.json")
+	must(t, err)
+	for _, topic := range []string{"a", strings.Repeat("a", 249)} {
+		row, one := plan.Body.Rows[0], proof.Partitions[0]
+		row.Topic, row.TargetTopic, one.Topic, one.TargetTopic = topic, topic, topic, topic
+		plan.Body.Rows, proof.Partitions = slices.Repeat([]offsetmap.Row{row}, partitions), slices.Repeat([]migration.PartitionProof{one}, partitions)
+		const foundAllocated = 48
+		ofRow := int(reflect.TypeOf(row).Size()) + foundAllocated + len(row.Origin) + len(row.Rule)
+		for _, c := range []struct {
+			kind   string
+			encode func() ([]byte, error)
+			each   int
+		}{
+			{offsetmap.PlanKind, plan.Encode, ofRow},
+			{migration.DraftKind, (&migration.Draft{Body: plan.Body}).Encode, ofRow},
+			{migration.ProofKind, proof.Encode, int(reflect.TypeOf(one).Size()) + len(one.Outcome)},
+		} {
+			text, err := c.encode()
+			must(t, err)
+			got, want := memory.Decoded(c.kind, bytes.NewReader(text), int64(len(text))), int64(partitions*(c.each+2*len(topic)))
+			if got > want || got < want*9/10 {
+				t.Errorf("a %s with names of %d bytes: got %d bytes, want a little less than %d", c.kind, len(topic), got, want)
+			}
+		}
 	}
 }
 

@@ -16,13 +16,22 @@ func ReadStored(path string) ([]byte, error) { return ReadKind(path, "") }
 // ReadKind is like [ReadStored], for a file of a kind, such as "Plan", that the caller decodes.
 // The text and the decoded value must fit in memory together.
 func ReadKind(path, kind string) ([]byte, error) {
-	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && StateFile.Check(info.Size()) == nil && !isOwn(path, info) {
-		if err := memory.Check(info.Size() + memory.Decoded(kind, info.Size())); err != nil {
-			return nil, &fs.PathError{Op: "read", Path: path, Err: err}
-		}
+	if err := checkMemory(path, kind); err != nil {
+		return nil, &fs.PathError{Op: "read", Path: path, Err: err}
 	}
 	data, err := Read(path, StateFile)
 	return asWritten(data, data[:0]), err
+}
+
+// checkMemory leaves every other problem of the file to [Read].
+func checkMemory(path, kind string) error {
+	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && info.Size() <= StateFile.Bytes && !isOwn(path, info) {
+		if f, err := os.Open(path); err == nil {
+			defer f.Close() //nolint:errcheck // it was only read
+			return memory.Check(info.Size() + memory.Decoded(kind, f, info.Size()))
+		}
+	}
+	return nil
 }
 
 // own holds an [fs.FileInfo] for each path that was given to [MarkOwn]. Like memory, it belongs to

@@ -71,7 +71,7 @@ func Read(r io.Reader) (*Bundle, error) {
 	var e *Bundle
 	err := userfile.EvidenceArchive.Check(userfile.Size(r))
 	if err == nil {
-		e, err = decodeEvidence(in, cmp.Or(userfile.Size(r), userfile.EvidenceArchive.Bytes))
+		e, err = decodeEvidence(in, r)
 	}
 	switch {
 	case in.err != nil:
@@ -100,8 +100,8 @@ func (r *recorder) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// decodeEvidence reads an archive that has at most size bytes.
-func decodeEvidence(in *recorder, size int64) (*Bundle, error) {
+// decodeEvidence reads an archive through in, which wraps source.
+func decodeEvidence(in *recorder, source io.Reader) (*Bundle, error) {
 	said := &Bundle{}
 	var files []File
 	var total, reserved int64
@@ -144,7 +144,7 @@ func decodeEvidence(in *recorder, size int64) (*Bundle, error) {
 		if err := offsetmap.DecodeKind(content, Kind, said); err != nil {
 			return nil, fmt.Errorf("%s: %w", evidenceHead, err)
 		}
-		if reserved, err = reserve(said.Body.Files, size); err != nil {
+		if reserved, err = reserve(source, h.Size, said.Body.Files); err != nil {
 			return nil, err
 		}
 	}
@@ -186,18 +186,21 @@ func decodeEvidence(in *recorder, size int64) (*Bundle, error) {
 }
 
 // reserve returns the total size of the files that a manifest lists, or an error if they and the
-// decoded plan do not fit in memory. It returns 0 if an archive of the size cannot hold them: the
-// comparison with the manifest then names the file.
-func reserve(files []Member, size int64) (total int64, _ error) {
-	var plan int64
+// decoded plan do not fit in memory. It returns 0 if the archive cannot hold them: the comparison
+// with the manifest then names the file.
+func reserve(archive io.Reader, manifestSize int64, files []Member) (total int64, _ error) {
+	const block = 512
+	withHeader := func(size int64) int64 { return block + (size+block-1)/block*block }
+	most := cmp.Or(userfile.Size(archive), userfile.EvidenceArchive.Bytes)
+	at, plan := withHeader(manifestSize), int64(0)
 	for _, f := range files {
-		if f.Size < 0 || f.Size > size-total {
+		if f.Size < 0 || f.Size > most-total {
 			return 0, nil
 		}
-		total += f.Size
-		if f.Name == evidencePlan {
-			plan = f.Size
+		if file, ok := archive.(io.ReaderAt); ok && f.Name == evidencePlan {
+			plan = memory.Decoded(offsetmap.PlanKind, io.NewSectionReader(file, at+block, f.Size), f.Size)
 		}
+		total, at = total+f.Size, at+withHeader(f.Size)
 	}
-	return total, memory.Check(total + memory.Decoded(offsetmap.PlanKind, plan))
+	return total, memory.Check(total + plan)
 }

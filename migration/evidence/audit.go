@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
 
@@ -75,7 +76,10 @@ const (
 // unless the plan cannot be read. The error wraps [migration.ErrMemory] if the decoded plan and
 // proof do not fit in memory.
 func (e *Bundle) Audit() (*AuditReport, error) {
-	if err := memory.Check(memory.Decoded(offsetmap.PlanKind, int64(len(e.file(RolePlan)))) + memory.Decoded(migration.ProofKind, int64(len(e.file(RoleProof))))); err != nil {
+	decoded := func(kind string, role Role) int64 {
+		return memory.Decoded(kind, bytes.NewReader(e.file(role)), int64(len(e.file(role))))
+	}
+	if err := memory.Check(decoded(offsetmap.PlanKind, RolePlan) + decoded(migration.ProofKind, RoleProof)); err != nil {
 		return nil, fmt.Errorf("audit: %w", err)
 	}
 	plan, err := offsetmap.DecodePlan(e.contents[evidencePlan])

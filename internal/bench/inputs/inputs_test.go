@@ -124,7 +124,7 @@ func TestAFileBelowItsLimitIsRefusedIfItExceedsTheMemoryCap(t *testing.T) {
 		dir := k.directory(t, 0)
 		check(t, os.Truncate(filepath.Join(dir, k.file), 400_000_000))
 		k.refusal = notEnough
-		stderr, state := k.run(t, program, dir, gigabyte/2)
+		stderr, state := k.run(t, program, dir, gigabyte/4)
 		k.checkRefusal(t, stderr, state)
 	}
 }
