@@ -44,6 +44,18 @@ func plant(r *rand.Rand, sound, prefix string) *plantedFile {
 	return f
 }
 
+// damaged plants secrets until the damage applies to one: not every setting has a backslash.
+func damaged(r *rand.Rand, sound, prefix string, damage func(*plantedFile)) *plantedFile {
+	for {
+		f := plant(r, sound, prefix)
+		before := slices.Clone(f.lines)
+		damage(f)
+		if !slices.Equal(before, f.lines) {
+			return f
+		}
+	}
+}
+
 func (f *plantedFile) replace(old, with string, n int) {
 	f.lines[f.at] = strings.Replace(f.lines[f.at], old, with, n)
 }
@@ -160,8 +172,8 @@ func TestNoCommandPrintsTheSecretOfABrokenLine(t *testing.T) {
 			named := map[string]bool{} // the commands that have named a line, and so have read the file
 			for seed := range c.seeds * *secretRounds {
 				r := rand.New(rand.NewPCG(uint64(seed), 0))
-				f, damage := plant(r, c.sound, pick(r, c.prefixes...)), damages[seed%len(damages)]
-				damage.do(f)
+				damage := damages[seed%len(damages)]
+				f := damaged(r, c.sound, pick(r, c.prefixes...), damage.do)
 				inputs["planted.properties"] = strings.Join(f.lines, "\n")
 				for name, text := range inputs {
 					if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {

@@ -75,7 +75,8 @@ type vocabulary struct {
 
 var kafkaVocabulary = sync.OnceValue(func() vocabulary {
 	v := vocabulary{names: map[string]bool{}, words: map[string]bool{}}
-	definitions, _ := Names() // without a table, less is printed
+	v.names["use.defaults.from"] = true // read by DefaultConfigPropertyFilter, so no connector defines it
+	definitions, _ := Names()           // without a table, less is printed
 	for _, names := range definitions {
 		for name := range names {
 			v.names[name] = true

@@ -35,6 +35,7 @@ func TestPrintable_KeepsSoundSettings(t *testing.T) {
 		"sasl.login.callback.handler.class=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler",
 		"east->west.transforms.Route.replacement=copy of $1",
 		"com.acme.batchSize=5",
+		"east->west.use.defaults.from=source",
 		"sasl.jaas.config=any text=at all",
 		"topics=\"orders，payments\"",
 	} {
