@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -113,13 +114,26 @@ func checkpointsOf(c connectrest.Config, all []connectrest.Config) connectrest.C
 
 // likeness is 0 for connectors with different aliases. Several mirrors of a file can have the
 // same aliases, so it grows with each further setting of a flow that both connectors share.
+// The settings that name and place the topics only break a tie, because they may differ by mistake.
 func likeness(a, b connectrest.Config) int {
 	if a[mm2config.KeySourceAlias] != b[mm2config.KeySourceAlias] || a[mm2config.KeyTargetAlias] != b[mm2config.KeyTargetAlias] {
 		return 0
 	}
+	defaults := map[string]string{
+		"replication.policy.class":     mm2config.PolicyDefault,
+		"replication.policy.separator": ".",
+		"offset-syncs.topic.location":  "source",
+
+		"replication.policy.internal.topic.separator.enabled": "true",
+	}
 	n := 1
 	for _, key := range []string{mm2config.KeySourceBootstrap, mm2config.KeyTargetBootstrap, "topics"} {
 		if a[key] == b[key] {
+			n += len(defaults) + 1
+		}
+	}
+	for key, def := range defaults {
+		if cmp.Or(a[key], def) == cmp.Or(b[key], def) {
 			n++
 		}
 	}
