@@ -121,9 +121,11 @@ func keepProof(path string) (string, error) {
 	return kept, nil
 }
 
+// keepUnreadProof names the copy after its content, so that a worse proof never replaces it.
 func keepUnreadProof(path string) (string, error) {
-	kept := filepath.Join(filepath.Dir(path), statedir.OtherProofs, "previous-"+filepath.Base(path))
-	err := os.MkdirAll(filepath.Dir(kept), 0o700)
+	hash, err := statedir.HashFile(path)
+	kept := filepath.Join(filepath.Dir(path), statedir.OtherProofs, "previous-"+hash+"-"+filepath.Base(path))
+	err = errors.Join(err, os.MkdirAll(filepath.Dir(kept), 0o700))
 	if err == nil {
 		err = localfs.Copy(kept, path)
 	}

@@ -146,6 +146,12 @@ func TestReplaceProofKeepsAProofThatDoesNotFit(t *testing.T) {
 	proof.Outcome = "incomplete"
 	kept, err := migration.ReplaceProof(path, proof)
 	must(t, err)
+	// The next process cannot read the incomplete proof either, and must not save it over the first.
+	incomplete, err := proof.Encode()
+	must(t, err)
+	must(t, os.WriteFile(path, append(incomplete, '\n'), 0o600))
+	_, err = migration.ReplaceProof(path, proof)
+	must(t, err)
 	if copied, err := os.ReadFile(kept); err != nil || !bytes.Equal(copied, text) {
 		t.Errorf("%q is not the earlier proof: %v", kept, err)
 	}
