@@ -260,7 +260,7 @@ func ConvertFlow(properties map[string]string, flow string, v connectrest.Versio
 	}
 	for _, key := range slices.Sorted(maps.Keys(f.Copying)) {
 		// The default of an omitted setting, such as that of topics, would change what is copied.
-		if value := f.Copying[key]; mm2config.Withheld(value) != "" && mm2config.Withheld(value) != value && !mm2config.OwnKey(key) {
+		if value := f.Copying[key]; mm2config.Withheld(value) != "" && mm2config.Withheld(value) != value && !mm2config.PluginKey(key) {
 			return ConvertedFlow{}, fmt.Errorf("%s is %q: fix that line first", key, value)
 		}
 	}

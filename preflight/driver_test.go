@@ -413,3 +413,15 @@ func TestLintDriverSuggestsOnlyKeysThatAreRead(t *testing.T) {
 		t.Errorf("%d keys were suggested, want at least 10", suggested)
 	}
 }
+
+func TestConvertFlow_ListsAWithheldSettingOfACustomPolicy(t *testing.T) {
+	t.Parallel()
+	const key = "replication.policy.mapping"
+	got, err := preflight.ConvertFlow(oneFlow(key, "orders=<line 5>"), "A->B", version("4.3.1"))
+	if err != nil || !strings.Contains(got.Copying.Left[key], "line 5") {
+		t.Errorf("got %q and %v, want %s to be left out with its line", got.Copying.Left, err, key)
+	}
+	if _, err := preflight.ConvertFlow(oneFlow("replication.policy.class", "a.B #<line 5>"), "A->B", version("4.3.1")); err == nil {
+		t.Error("a broken replication.policy.class was converted; want an error")
+	}
+}

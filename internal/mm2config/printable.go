@@ -40,11 +40,7 @@ func Withheld(text string) string { return lineMark.FindString(text) }
 // value. A key is therefore kept only if it reads as the name of a setting, and a value only as
 // far as it has the form that its key allows.
 func Printable(f userfile.PropertyFile) map[string]PrintableSetting {
-	clusters, _ := printableValue("clusters", f.Values["clusters"])
-	aliases := map[string]bool{}
-	for _, word := range keyWords(clusters) {
-		aliases[word] = true
-	}
+	aliases := declaredAliases(f.Values)
 	out := make(map[string]PrintableSetting, len(f.Values))
 	afterSecret := false
 	for _, key := range slices.SortedFunc(maps.Keys(f.Values), func(a, b string) int { return cmp.Compare(f.Lines[a], f.Lines[b]) }) {
@@ -65,6 +61,22 @@ func Printable(f userfile.PropertyFile) map[string]PrintableSetting {
 		out[key], afterSecret = s, s.Broken || offsetmap.IsSecretSetting(key)
 	}
 	return out
+}
+
+var aliasList = regexp.MustCompile(`^clusters$|(?:^|\.)(?:transforms|predicates|config\.providers|topic\.creation\.groups)$`)
+
+// declaredAliases returns the words of the names that a file defines for use in its keys.
+func declaredAliases(values map[string]string) map[string]bool {
+	aliases := map[string]bool{}
+	for key, value := range values {
+		if aliasList.MatchString(key) {
+			list, _ := printableValue(key, value)
+			for _, word := range keyWords(list) {
+				aliases[word] = true
+			}
+		}
+	}
+	return aliases
 }
 
 // vocabulary holds the names of the settings of all components and versions.
@@ -172,9 +184,9 @@ func isMisspelledSecret(key string) bool {
 // Each form matches the harmless beginning of a value.
 var (
 	// listForm is a list of words, numbers, classes, addresses or regexes.
-	listForm = regexp.MustCompile(`^\s*(?:\$\{[^}]*\}|\(\?[a-z<-]*[:=]|\[[\w:.%^-]*\]|(?:\s+[\w.-]+)?:+\d+\b|:[/\\]|\s*,\s*|[^\s#=:＝：])*`)
-	// textForm is a name, path or URL. It ends at a comment, or at the separator of another setting.
-	textForm = regexp.MustCompile(`^\s*(?:\$\{[^}]*\}|[?&][\w-]+=[^\s&]*|\s+/?[^\s#/=＝：]|[^\s=＝：])*`)
+	listForm = regexp.MustCompile(`^\s*(?::?\$\{[^}]*\}|\(\?[a-z<-]*[:=]|\[[\w:.%^-]*\]|(?:\s+[\w.-]+)?:+\d+\b|:[/\\]|\s*,\s*|[^\s#=:＝：])*`)
+	// textForm is a name, path, URL or regex. It ends at a comment, or at the separator of another setting.
+	textForm = regexp.MustCompile(`^\s*(?:\$\{[^}]*\}|\(\?<?=|[?&][\w-]+=[^\s&]*|\s+/?[^\s#/=＝：]|[^\s=＝：])*`)
 	// switchForm is all that is harmless under an unknown key. "->" is the rest of "A -> B".
 	switchForm = regexp.MustCompile(`^(?:(?i:true|false|-?\d+|\$\{[^}]*\})\s*$|->)?`)
 	// afterForm matches the character that ended a form, which tells the user what is wrong.
@@ -182,13 +194,19 @@ var (
 )
 
 var (
-	textSetting = regexp.MustCompile(`(?:^|\.)(?:name|id|rack|location|path|file|cmd|url|scope|aud|iss|sub|audience|issuer|separator|listeners|origin|config|version)$`)
+	textSetting = regexp.MustCompile(`(?:^|\.)(?:name|id|rack|location|path|file|cmd|url|scope|aud|iss|sub|audience|issuer|separator|listeners|origin|config|version|groups(?:\.exclude|\.blacklist)?)$`)
 	ownSetting  = regexp.MustCompile(`(?:^|\.)(?:converter|transforms|predicates|topic\.creation|config\.providers|replication\.policy)\.`)
 	// keyMaterial matches PEM, or a key store in base64, which is often pasted in place of a path.
 	keyMaterial = regexp.MustCompile(`-----[A-Z]|^(?:MI|/u3\+7Q|LS0tLS)[A-Za-z0-9+/]{60}`)
 	reference   = regexp.MustCompile(`\$\{[^}]*\}`)
 	assignment  = regexp.MustCompile(`([\w.-]+)(\s*[=:＝：]|\s+\S)`)
 )
+
+// PluginKey reports whether a key belongs to a class that the config names, which may be a
+// replication policy. The form of its value is not known.
+func PluginKey(key string) bool {
+	return OwnKey(key) || settingIn(key) == "" && ownSetting.MatchString(key)
+}
 
 // printableValue returns the harmless beginning of a value, and whether the line is broken.
 func printableValue(key, value string) (shown string, broken bool) {
@@ -225,7 +243,8 @@ func endOfSecretName(value string) int {
 			return len(value)
 		}
 		name, end := value[at+m[2]:at+m[3]], at+m[3]
-		if strings.HasSuffix(value[:at+m[1]], "=") && offsetmap.IsSecretSetting(name) ||
+		assigned := strings.HasSuffix(value[:at+m[1]], "=") || strings.HasPrefix(value[end:], ": ") // "secret-kafka:9092" is an address
+		if assigned && offsetmap.IsSecretSetting(name) ||
 			slices.ContainsFunc(kafkaVocabulary().secrets, func(secret string) bool { return strings.HasSuffix(name, secret) }) {
 			return end + len(afterForm.FindString(value[end:]))
 		}

@@ -9,7 +9,7 @@ import (
 // printableOf returns the setting in line 3 of a file whose line 2 is a secret setting.
 func printableOf(t *testing.T, line string) (key, value string, s PrintableSetting) {
 	t.Helper()
-	f, err := userfile.Properties([]byte("clusters=east,west\nssl.keystore.password=\n" + line))
+	f, err := userfile.Properties([]byte("clusters=east,west\nssl.keystore.password=\n" + line + "\neast->west.transforms=addHDR"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,6 +34,11 @@ func TestPrintable_KeepsSoundSettings(t *testing.T) {
 		"sasl.oauthbearer.token.endpoint.url=https://auth:8443/token?p=b2c&v=2",
 		"sasl.login.callback.handler.class=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler",
 		"east->west.transforms.Route.replacement=copy of $1",
+		"east->west.transforms.addHDR.header=origin",
+		"east->west.transforms.Route.regex=(?<=a)b(?=c)",
+		"east.bootstrap.servers=${env:HOST}:${env:PORT},kafka:${env:PORT}",
+		"groups=urn:acme:billing.*, Monthly Reports",
+		"east->west.groups.exclude=team:test",
 		"com.acme.batchSize=5",
 		"east->west.use.defaults.from=source",
 		"sasl.jaas.config=any text=at all",
@@ -57,6 +62,8 @@ func TestPrintable_NamesTheLineInPlaceOfOtherText(t *testing.T) {
 		"topics=a,\\\nssl.key.password:1234":    {"topics", "a,ssl.key.password:<line 3>", 3, true},
 		"tasks.max=1 # hunter2":                 {"tasks.max", "1 #<line 3>", 3, true},
 		"ssl.keystore.location=-----BEGIN hunt": {"ssl.keystore.location", "<line 3>", 3, true},
+		"ssl.keystore.location=k (password: x)": {"ssl.keystore.location", "k (password:<line 3>", 3, true},
+		"groups=a,\\\nssl.key.password:1234":    {"groups", "a,ssl.key.password:<line 3>", 3, true},
 		"topcis=orders":                         {"topcis", "<line 3>", 3, false},
 		"com.acme.pin=hunter2":                  {"com.acme.pin", "<line 3>", 3, false},
 	} {
