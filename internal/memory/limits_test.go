@@ -12,7 +12,7 @@ func TestCheckRefusesOnlyByAHardLimit(t *testing.T) {
 		gib     = 1 << 30
 		machine = "MemTotal:       16777216 kB\nMemAvailable:       1024 kB\nSwapTotal:             0 kB\n"
 		swapped = "MemTotal:       16777216 kB\nSwapTotal:       2097152 kB\n"
-		ulimits = "Max data size             unlimited            unlimited            bytes\nMax address space         unlimited            unlimited            bytes\n"
+		ulimits = "Max data size             unlimited\nMax address space         unlimited\n"
 	)
 	for name, c := range map[string]struct {
 		files map[string]string

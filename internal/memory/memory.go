@@ -54,5 +54,5 @@ func SoftLimit() (bytes int64, known bool) {
 func metric(name string) int64 {
 	sample := []metrics.Sample{{Name: name}}
 	metrics.Read(sample)
-	return int64(sample[0].Value.Uint64()) //nolint:gosec // a size in memory
+	return int64(sample[0].Value.Uint64())
 }

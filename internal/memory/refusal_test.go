@@ -101,7 +101,7 @@ func TestDecodedIsALittleBelowTheSizeOfTheValue(t *testing.T) {
 		row.Topic, row.TargetTopic, one.Topic, one.TargetTopic = topic, topic, topic, topic
 		plan.Body.Rows, proof.Partitions = slices.Repeat([]offsetmap.Row{row}, partitions), slices.Repeat([]migration.PartitionProof{one}, partitions)
 		const foundAllocated = 48
-		ofRow := int(reflect.TypeOf(row).Size()) + foundAllocated + len(row.Origin) + len(row.Rule)
+		ofRow := int(reflect.TypeFor[offsetmap.Row]().Size()) + foundAllocated + len(row.Origin) + len(row.Rule)
 		for _, c := range []struct {
 			kind   string
 			encode func() ([]byte, error)
@@ -109,7 +109,7 @@ func TestDecodedIsALittleBelowTheSizeOfTheValue(t *testing.T) {
 		}{
 			{offsetmap.PlanKind, plan.Encode, ofRow},
 			{migration.DraftKind, (&migration.Draft{Body: plan.Body}).Encode, ofRow},
-			{migration.ProofKind, proof.Encode, int(reflect.TypeOf(one).Size()) + len(one.Outcome)},
+			{migration.ProofKind, proof.Encode, int(reflect.TypeFor[migration.PartitionProof]().Size()) + len(one.Outcome)},
 		} {
 			text, err := c.encode()
 			must(t, err)
