@@ -16,10 +16,18 @@ var (
 
 // validator collects the problems of a body, each with its location.
 type validator struct {
-	errs []error
+	errs     []error
+	unlisted int
 }
 
+// maxProblems bounds the memory and the message for a large plan in which every row is damaged.
+const maxProblems = 100
+
 func (v *validator) bad(place, format string, args ...any) {
+	if len(v.errs) >= maxProblems {
+		v.unlisted++
+		return
+	}
 	v.errs = append(v.errs, &PlaceError{"body." + place, fmt.Sprintf(format, args...)})
 }
 
@@ -41,7 +49,7 @@ func (v *validator) need(place, s string) {
 }
 
 // validate checks the body against the rules that Resolve follows, so that plans from other
-// sources obey them too. The error wraps ErrPlan and lists every problem.
+// sources obey them too. The error wraps ErrPlan and lists the first problems.
 func (b *Body) validate() error {
 	var v validator
 	v.head(b)
@@ -51,6 +59,9 @@ func (b *Body) validate() error {
 	v.rows(b)
 	if v.errs == nil {
 		return nil
+	}
+	if v.unlisted > 0 {
+		v.errs = append(v.errs, fmt.Errorf("and %d more", v.unlisted))
 	}
 	return fmt.Errorf("%w: %w", ErrPlan, errors.Join(v.errs...))
 }
