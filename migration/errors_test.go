@@ -28,6 +28,7 @@ func TestTheLibraryPageListsEveryErrorWithItsExitStatus(t *testing.T) {
 		"ErrJobFailed":                   migration.ErrJobFailed,
 		"ErrNotStopped":                  migration.ErrNotStopped,
 		"ErrConflict":                    migration.ErrConflict,
+		"ErrMemory":                      migration.ErrMemory,
 		"ErrPartlyCommitted":             migration.ErrPartlyCommitted,
 		"ErrDrift":                       migration.ErrDrift,
 		"ErrDisrupted":                   migration.ErrDisrupted,
