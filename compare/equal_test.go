@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -102,7 +103,7 @@ func TestTheVerdictDoesNotDependOnDistances(t *testing.T) {
 	t.Parallel()
 	join := slices.Concat[[]kgo.Record]
 	for _, n := range []int{1, 63, 64, 65, 1023, 1024, 1025, 4095, 4096, 4097} {
-		t.Run(fmt.Sprint(n), func(t *testing.T) {
+		t.Run(strconv.Itoa(n), func(t *testing.T) {
 			t.Parallel()
 			end := 2*n + 10
 			source := start(t, 1).write(orders(-5, end))

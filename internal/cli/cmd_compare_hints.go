@@ -213,7 +213,7 @@ func compareHint(err error) string {
 	case errors.Is(err, errInterrupted):
 		return "run the same command again; with --resume FILE, a run continues where the last one stopped"
 	case unauthorized(err):
-		return "grant the Read and Describe ACLs on the topics of both clusters, then run the same command again"
+		return "grant the Read, Describe and DescribeConfigs ACLs on the topics of both clusters, then run the same command again"
 	case errors.Is(err, compare.ErrOpenTransaction):
 		return "run the same command when the transaction has ended, or with a longer --wait; kafka-transactions.sh find-hanging finds one that never ends"
 	case errors.Is(err, compare.ErrNoTopic) && errors.Is(err, compare.ErrInvalid):

@@ -244,7 +244,7 @@ func (m matching) concludeDigest(x *match) {
 		f.Repeated += surplus
 		m.name(f, Example{Fault: Repeated, Source: place(x.source.last.offset), Target: place(t.offset), TargetDigest: t.sum.String()})
 	}
-	if !x.source.spread && x.earlier == 0 && !(t.early && m.logs[x.source.last.log].from > 0) {
+	if !x.source.spread && x.earlier == 0 && (!t.early || m.logs[x.source.last.log].from == 0) {
 		f.witnesses = keepLowest(f.witnesses, witness{x.first, t}, maxWitnesses, func(a, b witness) int { return cmp.Compare(b.offset, a.offset) })
 	}
 }
