@@ -73,7 +73,8 @@
 // With [Partition.Align], the copy of the first source records is found by its content. Equal
 // records can allow several starts. The partition is then proven only if the target has exactly the
 // source's sequence, and fails only if the logs also agree for 64 records in a row. Otherwise it is
-// unprovable, and the reason names the equal records.
+// unprovable, and the reason names the equal records. So is a partition whose source begins with a
+// repeating sequence, if it lacks no more records than retention has removed from the target.
 //
 // # Compacted topics
 //

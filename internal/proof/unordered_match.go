@@ -366,7 +366,8 @@ func (m matching) passed(s entry, instead *entry) bool {
 		return false
 	}
 	// A false witness is the copy of an equal record that compaction has removed from before s,
-	// of one before the span, or another writer's equal record. Without timestamps, such records are common.
+	// of one before the span, or another writer's equal record. Without timestamps, such records
+	// are common.
 	need := int64(1)
 	if l.compacted() && s.offset > l.firstRemoved {
 		need += l.removed
