@@ -38,14 +38,14 @@ func TestTheVerdictFollowsTheRule(t *testing.T) {
 	periodic := join(letters(strings.Repeat("ABCD", 100)), orders(1, 100))
 	replayed := join(orders(0, 100), orders(40, 200))
 	for _, tt := range []struct {
-		name                     string
-		source, target           log
-		sourceStart, targetStart int64
-		since                    int
-		appendTime               bool
-		outcome                  compare.Outcome
-		missing, duplicates      int64
-		reason                   string
+		name                       string
+		source, target             log
+		sourceStart, targetStart   int64
+		since                      int
+		appendTime                 bool
+		outcome                    compare.Outcome
+		missing, duplicates, extra int64
+		reason                     string
 	}{
 		{name: "expired records equal later ones", source: letters("ABACB"), sourceStart: 2, target: letters("ABACB"), outcome: compare.Proven},
 		{name: "coarse timestamps and a trimmed source", source: coarse, sourceStart: 130, target: coarse, outcome: compare.Proven},
@@ -70,6 +70,10 @@ func TestTheVerdictFollowsTheRule(t *testing.T) {
 			name: "a trimmed target of a source that repeats a sequence", source: periodic, target: periodic, targetStart: 40,
 			outcome: compare.NotProven, missing: 40, reason: "may only look like faults",
 		},
+		{
+			name: "copies from before since can stand in for lost ones", source: changed(letters("XABYZABCD"), func(i int, r *kgo.Record) { r.Timestamp = at(i) }), target: letters("XABYCD"), since: 5, appendTime: true,
+			outcome: compare.NotProven, extra: 1, reason: "equal records",
+		},
 		{name: "coarse timestamps and a late start", source: coarse, target: coarse[130:], outcome: compare.Failed, missing: 130, reason: "130 missing; the target begins"},
 		{name: "few values and a late start", source: few, target: few[100:], since: 100, appendTime: true, outcome: compare.Proven},
 		{name: "few values, a late start and a loss", source: few, target: join(few[100:117], few[120:]), since: 100, appendTime: true, outcome: compare.Failed, missing: 3},
@@ -91,7 +95,7 @@ func TestTheVerdictFollowsTheRule(t *testing.T) {
 				o.Since = at(tt.since)
 			}
 			p := run(t, o, tt.outcome).Partitions[0]
-			if p.Missing != tt.missing || tt.duplicates >= 0 && p.Duplicates != tt.duplicates || p.Extra != 0 || !strings.Contains(p.Reason, tt.reason) {
+			if p.Missing != tt.missing || tt.duplicates >= 0 && p.Duplicates != tt.duplicates || p.Extra != tt.extra || !strings.Contains(p.Reason, tt.reason) {
 				t.Errorf("%+v (%s), want %d missing, %d duplicates, no extra record and the reason %q", p.Counts, p.Reason, tt.missing, tt.duplicates, tt.reason)
 			}
 		})
@@ -134,12 +138,52 @@ func TestTheVerdictDoesNotDependOnDistances(t *testing.T) {
 	}
 }
 
+// Among equal records too, no length decides whether a target that has every record is proven.
+func TestTheVerdictDoesNotDependOnTheLengthOfARepetition(t *testing.T) {
+	t.Parallel()
+	join := slices.Concat[[]kgo.Record]
+	for _, n := range []int{2, 31, 32, 33, 63, 64, 65, 1025, 4097} {
+		t.Run(strconv.Itoa(n), func(t *testing.T) {
+			t.Parallel()
+			cycle, equal, few := slices.Repeat(orders(0, n), 6), letters(strings.Repeat("A", n+3)), readings(n+400, 1)
+			expired := 2*n + 1
+			for name, tt := range map[string]struct {
+				source, target []kgo.Record
+				sourceStart    int
+				duplicates     int64 // or -1 if the copy is ambiguous
+			}{
+				"an exact copy of a cycle":          {cycle, cycle, expired, 0},
+				"a cycle that lags by one record":   {cycle, cycle[:6*n-1], expired, -1},
+				"a cycle that lags by a repetition": {cycle, cycle[:5*n], expired, -1},
+				"a cycle that lacks a record":       {cycle, join(cycle[:3*n+1], cycle[3*n+2:]), expired, -1},
+				"equal records, then others":        {join(equal, orders(0, 9)), join(equal[3:], orders(0, 9)), 3, 0},
+				"a replay after a full copy":        {few, join(few[:120+n], few[110+n:]), 100, 10},
+				"a replay after a late start":       {few, join(few[100:120+n], few[110+n:]), 100, -1},
+			} {
+				source, target := start(t, 1).write(tt.source), start(t, 1, "message.timestamp.type=LogAppendTime").write(tt.target)
+				source.expire(int64(tt.sourceStart))
+				r, err := compare.Run(t.Context(), options(source, target))
+				if r == nil {
+					t.Fatal(err)
+				}
+				p := r.Partitions[0]
+				ambiguous := p.Outcome == compare.NotProven && strings.Contains(p.Reason, "equal records")
+				if tt.duplicates < 0 && !ambiguous || tt.duplicates >= 0 && (p.Outcome != compare.Proven || p.Duplicates != tt.duplicates) {
+					t.Errorf("%s: %s with %+v (%s), want %d duplicates", name, p.Outcome, p.Counts, p.Reason, tt.duplicates)
+				}
+			}
+		})
+	}
+}
+
 func TestAReplayOfExpiredRecordsAltersNothing(t *testing.T) {
 	t.Parallel()
 	log := changed(orders(0, 20), func(_ int, r *kgo.Record) { r.Timestamp = at(0) })
 	source := start(t, 1).write(log)
 	source.expire(10)
-	if r := run(t, options(source, start(t, 1).write(log[:18], log[:12])), compare.NotProven); r.Pending != 2 {
-		t.Errorf("%+v, want 2 pending", r.Counts)
+	for _, replay := range [][]kgo.Record{log[:12], log[:2]} {
+		if r := run(t, options(source, start(t, 1).write(log[:18], replay)), compare.NotProven); r.Pending != 2 {
+			t.Errorf("after a replay of %d records: %+v, want 2 pending", len(replay), r.Counts)
+		}
 	}
 }

@@ -93,19 +93,19 @@ func (s *sample) isWhole(m sampleRun) bool { return m.length == len(s.records) }
 
 func (s *sample) hasEqualRecords() bool { return len(s.positions) < len(s.records) }
 
-// isPeriodic reports whether the sample repeats a shorter sequence.
-func (s *sample) isPeriodic() bool {
+// period returns the length of the shortest sequence that the sample repeats, or zero.
+func (s *sample) period() int {
 	n := len(s.records)
 	for period := 1; 2*period <= n && s.hasEqualRecords(); period++ {
 		if slices.EqualFunc(s.records[period:], s.records[:n-period], func(a, b Print) bool { return a.sum == b.sum }) {
-			return true
+			return period
 		}
 	}
-	return false
+	return 0
 }
 
 // isUnique reports whether the whole sample is unlikely to occur twice in a log.
-func (s *sample) isUnique() bool { return len(s.records) == certainRun && !s.isPeriodic() }
+func (s *sample) isUnique() bool { return len(s.records) == certainRun && s.period() == 0 }
 
 // alignByFirstFetches aligns the partition if the target's first records leave no doubt: after a
 // few that are not in the source's sample, they begin with the sample.
@@ -134,7 +134,7 @@ func (p *partition) alignByFirstFetches() {
 	queued := c.queue.items[c.queue.from:][:n]
 	targetStart, _ := p.targetRange.Start.Value()
 	certain := p.next == 0 && targetStart == 0 || n == len(first) && s.isUnique() || p.timestamps == Kept && !s.hasEqualRecords()
-	if n == 0 || !certain || !slices.EqualFunc(queued, first[:n], func(t item, r Print) bool { return t.record.sum == r.sum }) {
+	if n == 0 || !certain || p.hindsight.repeats || !slices.EqualFunc(queued, first[:n], func(t item, r Print) bool { return t.record.sum == r.sum }) {
 		p.alignment = alignDue
 		return
 	}
@@ -148,6 +148,7 @@ func (p *partition) alignByFirstFetches() {
 type aligner struct {
 	logs
 	stamped bool
+	repeats bool  // see [hindsight]
 	before  int64 // see [Options.Since]
 	// from..end-1 are the compared source offsets. The others are the bounds of the readable logs.
 	from, end                                      int64
@@ -163,10 +164,15 @@ type start struct {
 	rival int64
 	// equal says that the source has equal records near the start.
 	equal bool
-	// oneTime says that the first source records share a timestamp, so earlier ones may have it too.
+	// oneTime says that the timestamps of the first source records do not rise, so earlier ones may have them too.
 	oneTime bool
 	// whole says that the target has the source's sample without an interruption.
 	whole bool
+	// repeatsAtFirst says that only the first source records repeat a sequence, and that copies of
+	// earlier records may stand in for them.
+	repeatsAtFirst bool
+	// earlier says that the target's first run may be the copy of earlier records.
+	earlier bool
 	// shift is how many records the start may be too early, because the source repeats a sequence,
 	// and the target has lost so many offsets before it.
 	shift int64
@@ -217,6 +223,17 @@ func (a aligner) count(ctx context.Context, w sideID, from, to int64) (n int64, 
 		return false
 	})
 	return n, err
+}
+
+// keepsPeriod reports whether the source repeats the sequence of its sample up to its end.
+func (a aligner) keepsPeriod(ctx context.Context, s *sample) (keeps bool, err error) {
+	n, period := 0, s.period()
+	err = a.scan(ctx, sourceSide, s.records[0].offset, a.end, searchBytes, func(r Print) bool {
+		keeps = r.sum == s.records[n%period].sum
+		n++
+		return !keeps
+	})
+	return keeps, err
 }
 
 // sighting is what the target has of the source's sample. An index counts the target's records, and
@@ -304,7 +321,7 @@ func (a aligner) run(ctx context.Context) (start, error) {
 		}
 	}
 	var likely, earlier int64
-	if a.from > 0 && !s.isUnique() {
+	if a.from > 0 && (a.repeats || !s.isUnique()) {
 		if likely, earlier, err = a.likelyStart(ctx, near); err != nil {
 			return out, err
 		}
@@ -314,14 +331,21 @@ func (a aligner) run(ctx context.Context) (start, error) {
 		return out, err
 	}
 	whole := s.isWhole(x.best)
-	out.equal, out.oneTime, out.whole = s.hasEqualRecords(), !a.stamped && s.oldest == s.newest, whole
-	shifts := s.isPeriodic() && (a.stamped || x.first < x.best.offset)
+	out.equal, out.oneTime, out.whole = s.hasEqualRecords(), !a.stamped && s.records[0].parts.time == s.newest, whole
+	shifts := (a.repeats || s.period() > 0) && (a.stamped || x.first < x.best.offset)
+	if shifts && !a.repeats && whole && x.bestIndex < earlier {
+		if shifts, err = a.keepsPeriod(ctx, s); err != nil {
+			return out, err
+		}
+		out.repeatsAtFirst = !shifts
+	}
 	if a.stamped && (!whole || len(s.records) < certainRun) || !a.stamped && !whole && s.oldest < a.before {
 		run, err := a.longestEarlier(ctx, s)
 		if err != nil {
 			return out, err
 		}
 		out.equal, shifts = out.equal || s.once != 0, shifts || s.isWhole(run)
+		out.earlier = !whole && run.length >= max(1, x.best.length)
 	}
 	// The target may begin in the middle of the source.
 	if !whole && (a.targetStart > 0 || x.best.length == 0 && target.records[0].parts.time > s.oldest) {
@@ -338,7 +362,7 @@ func (a aligner) run(ctx context.Context) (start, error) {
 	}
 	switch hasEarlier := a.from > 0; {
 	case x.best.length > 0 && (whole || hasEarlier && (out.equal || a.stamped && x.atEnd) || x.implied == x.best.offset && x.first == x.implied):
-		if out.Target = x.best.offset; s.isPeriodic() && out.Target == target.records[0].offset {
+		if out.Target = x.best.offset; s.period() > 0 && out.Target == target.records[0].offset {
 			out.shift = a.targetStart
 		}
 		if x.first < out.Target {
@@ -355,6 +379,7 @@ func (a aligner) run(ctx context.Context) (start, error) {
 	out.Ambiguous = whole && shifts && x.bestIndex < earlier
 	// The target may have only copies of earlier records.
 	unseen := a.from > 0 && x.implied < 0 || a.stamped && !x.adjacent && x.lastIndex < a.sourceStart
+	out.earlier = out.earlier || !whole && unseen
 	out.Guessed = out.Ambiguous || !whole && (out.equal && (a.from > 0 || a.targetStart > 0) || unseen)
 	return out, nil
 }
@@ -367,7 +392,7 @@ func (p *partition) takeAligner(o *Options) (a aligner, due bool) {
 		return a, false
 	}
 	p.alignment = alignRunning
-	a = aligner{stamped: p.timestamps == Stamped, before: o.Since, from: p.next, end: p.end, sourceEnd: max(p.sourceEnd, p.end)}
+	a = aligner{stamped: p.timestamps == Stamped, repeats: p.hindsight.repeats, before: o.Since, from: p.next, end: p.end, sourceEnd: max(p.sourceEnd, p.end)}
 	a.sourceStart, _ = p.sourceRange.Start.Value()
 	a.targetStart, _ = p.targetRange.Start.Value()
 	a.targetEnd, _ = readable(p.targetRange, o.Target.Isolation)
@@ -387,10 +412,22 @@ func (p *partition) alignerDone(s start, err error) {
 	p.again = &again
 }
 
+// alignsAgain asks for a restart if the start is ambiguous because the source repeats itself. The
+// first repetition on the target may be the copy of earlier records, and a later one the start.
+func (p *partition) alignsAgain() bool {
+	h := p.hindsight
+	if !h.searched || h.repeats || p.Start.Ambiguous || !p.cmp.repeatsItself() || !p.startIsAmbiguous() {
+		return false
+	}
+	p.again = &hindsight{untimed: h.untimed, searched: true, repeats: true}
+	return true
+}
+
 // startOfCopy returns the alignment, without the doubt that the comparison has removed.
 func (p *partition) startOfCopy() Alignment {
 	a := p.Start
-	a.Guessed = a.Guessed && p.startHasEquals() && !p.cmp.startIsCertain()
+	a.Guessed = a.Guessed && p.startHasEquals() && !p.cmp.startIsCertain() || p.startsEarly() && p.cmp.repeatsItself()
+	a.Ambiguous = p.startIsAmbiguous()
 	return a
 }
 

@@ -110,7 +110,7 @@ func (p *partition) ruleChecked(x *ruleCheck) (restarts bool) {
 	again := p.hindsight
 	again.inOrderTo = x.inOrderTo
 	found := cmp.Or(p.hindsight.start, &start{equal: p.Start.Guessed})
-	again.start = &start{Alignment: p.Start, rival: unknownOffset, equal: found.equal, oneTime: found.oneTime}
+	again.start = &start{Alignment: p.Start, rival: unknownOffset, equal: found.equal, oneTime: found.oneTime, earlier: found.earlier}
 	again.start.Target = p.firstRead // no copy that is needed has expired
 	if x.rival != unknownOffset {
 		again.start.Target, again.start.Ambiguous, again.start.Guessed = x.rival, found.equal, found.equal

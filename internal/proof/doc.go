@@ -71,10 +71,15 @@
 // # The start of the copy
 //
 // With [Partition.Align], the copy of the first source records is found by its content. Equal
-// records can allow several starts. The partition is then proven only if the target has exactly the
-// source's sequence, and fails only if the logs also agree for 64 records in a row. Otherwise it is
-// unprovable, and the reason names the equal records. So is a partition whose source begins with a
-// repeating sequence, if it lacks no more records than retention has removed from the target.
+// records can allow several starts. A target that has the source's records in order is proven, unless
+// copies of earlier records may be what completes it: it has fewer offsets before the start than the
+// source, and either the source only repeats a sequence, or the copy is interrupted and its first run is
+// not the only place where the source has those records.
+//
+// A target that lacks records after an uncertain start fails only if the logs agree for 64 records in
+// a row. Otherwise it may only lag, so it is unprovable, and the reason names the equal records. So is
+// a partition whose source begins with a repeating sequence, if it lacks no more records than retention
+// has removed from the target.
 //
 // # Compacted topics
 //

@@ -3,13 +3,16 @@ package proof
 import "cmp"
 
 // Equal records cannot be told apart. Where the source has many, a duplicate looks like the
-// record after a lost one, and the copy of an earlier record looks like the start of the copy. A
-// long run of records in order is the evidence that settles both.
+// record after a lost one, and the copy of an earlier record looks like the start of the copy.
+//
+// If the target has the source's records in order, positions and counts decide whether that is
+// ambiguous. If it does not, a long run of records in order is the evidence that tells a fault from lag.
 
 // agreement measures the runs of target records that follow the source.
 type agreement struct {
 	interrupted bool // a target record was not the head
-	firstIsLong bool // the first run had certainRun records
+	first       int  // the length of the first run, once it is interrupted
+	firstIsLong bool // it had certainRun records
 	since       int  // the position at which the current run began
 	longest     int
 }
@@ -17,6 +20,9 @@ type agreement struct {
 // interrupt ends the current run. The next one begins at the given position.
 func (c *Comparer) interrupt(next int) {
 	a := &c.agreement
+	if !a.interrupted {
+		a.first = c.head
+	}
 	a.firstIsLong = c.startIsCertain()
 	a.interrupted, a.longest, a.since = true, max(a.longest, c.head-a.since), next
 }
@@ -29,6 +35,18 @@ func (c *Comparer) startIsCertain() bool {
 // hasAgreed reports whether there has been a long run.
 func (c *Comparer) hasAgreed() bool {
 	return max(c.agreement.longest, c.head-c.agreement.since) >= certainRun
+}
+
+// repeatsItself reports whether the source has its first record again in its second half, as every
+// source does that repeats a sequence.
+func (c *Comparer) repeatsItself() bool {
+	return c.src.firstRecurs > 0 && 2*c.src.firstRecurs >= c.src.len()
+}
+
+// mayStartLater reports whether the source has its first record again so late that the copy could
+// begin after the first interruption.
+func (c *Comparer) mayStartLater() bool {
+	return c.repeatsItself() || c.src.firstRecurs >= max(1, c.agreement.first)
 }
 
 // checksRun reports whether a target record that equals the source record at first, before the
@@ -81,13 +99,25 @@ func (p *partition) startHasEquals() bool {
 // expired on the source. The true copies then look like duplicates.
 func (p *partition) mayUseEarlierCopies(c Counts) bool {
 	found := p.hindsight.start
-	return found != nil && p.next > 0 && c.Repeated > 0 && !p.cmp.startIsCertain() && !found.whole
+	return found != nil && (found.repeatsAtFirst || p.next > 0 && c.Repeated > 0 && !p.cmp.startIsCertain() && !found.whole)
+}
+
+// startsEarly reports whether a start that was found by content follows fewer target offsets than
+// the source had before. The records there may then be copies of earlier ones.
+func (p *partition) startsEarly() bool {
+	return (p.hindsight.searched || p.Start.Guessed) && p.Start.Target < p.next
+}
+
+// startIsAmbiguous reports whether copies of earlier records may be what makes the copy complete.
+func (p *partition) startIsAmbiguous() bool {
+	earlier := p.hindsight.start != nil && p.hindsight.start.earlier
+	return p.Start.Ambiguous || p.startsEarly() && p.cmp.agreement.interrupted && (earlier || p.cmp.mayStartLater())
 }
 
 // startIsInDoubt reports whether another alignment may give another verdict than the counts do.
 func (p *partition) startIsInDoubt(c Counts) bool {
 	if c.Faults() == 0 {
-		return p.Start.Ambiguous || p.startOfCopy().Guessed && p.cmp.agreement.interrupted
+		return p.startIsAmbiguous()
 	}
 	found := cmp.Or(p.hindsight.start, new(start))
 	if c.Faults() == c.Missing && c.Missing <= found.shift {
@@ -95,7 +125,9 @@ func (p *partition) startIsInDoubt(c Counts) bool {
 	}
 	// Many matches confirm the start, unless equal records or equal timestamps can explain them.
 	copied := !found.equal && (c.Copied >= certainRun || c.Copied > 0 && p.timestamps == Kept)
-	altered := !found.oneTime && (c.Altered >= certainRun || c.Altered == c.Source && c.Foreign+c.Older == 0)
+	// A target that ends before the compared offsets begin may have nothing but copies of earlier records.
+	allAltered := c.Altered == c.Source && c.Foreign+c.Older == 0 && p.Start.Target+c.Target > p.next
+	altered := !found.oneTime && (c.Altered >= certainRun || allAltered)
 	return p.Start.Guessed && !p.cmp.hasAgreed() && !copied && !altered
 }
 

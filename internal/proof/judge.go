@@ -111,6 +111,9 @@ func (p *partition) finish(o *Options) bool {
 		p.reached = true
 		return false
 	}
+	if p.alignsAgain() {
+		return false
+	}
 	p.complete = true
 	p.decide(o)
 	return true

@@ -3,6 +3,7 @@ package proof
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"sort"
 )
@@ -204,7 +205,7 @@ func (c *Comparer) Resume(m Mark) {
 	c.first, c.judgedTo = m.First, m.Target
 	c.confirmed = m.Missing+m.Altered+m.OutOfOrder+m.Early > 0
 	c.faultsAreFinal = c.faultsAreFinal || c.confirmed
-	c.agreement = agreement{interrupted: m.Read > m.Copied, longest: int(min(m.Copied, certainRun))}
+	c.agreement = agreement{interrupted: m.Read > m.Copied, first: math.MaxInt, longest: int(min(m.Copied, certainRun))}
 	for _, e := range m.Examples {
 		c.examples.add(e.Fault, func() Example { return e })
 	}

@@ -73,10 +73,15 @@ func (c *Comparer) failed() bool { return c.confirmed && c.Counts().Faults() > 0
 func (c *Comparer) pairsInDoubt() bool { return len(c.pairs) > 0 && c.open.older.n > 0 && !c.failed() }
 
 // mayReplayEarlier reports whether the target may end in a replay of records that are not compared.
-// Some of those can resemble the pending ones, but they do not all have their timestamps.
+// Some of those can resemble the pending ones. They then do not all have their timestamps, or are
+// no newer than the first compared record.
 func (c *Comparer) mayReplayEarlier() bool {
 	restamped := func(p pair) bool { return p.record.parts.time != c.src.parts.at(p.position).time }
-	return c.hasUnreadEarlier && c.Counts().Copied > 0 && (len(c.others)+len(c.stretch.sinceHead()) > 0 || slices.ContainsFunc(c.pairs, restamped))
+	newer := func(p pair) bool {
+		return p.record.parts.time == untimed || p.record.parts.time > c.src.first.parts.time
+	}
+	return c.hasUnreadEarlier && c.Counts().Copied > 0 &&
+		(len(c.others)+len(c.stretch.sinceHead()) > 0 || slices.ContainsFunc(c.pairs, restamped) || !slices.ContainsFunc(c.pairs, newer))
 }
 
 // needsRecheck reports whether the verdict depends on a recheck.

@@ -11,6 +11,10 @@ import (
 type hindsight struct {
 	// untimed says that the source partition has records without a timestamp.
 	untimed bool
+	// searched says that this run finds the start by content.
+	searched bool
+	// repeats says that the source may repeat a sequence that is longer than the aligner's sample.
+	repeats bool
 	// start says where the copy begins, if an aligner or a recheck has found that.
 	start     *start
 	inOrderTo inOrderTo
@@ -22,7 +26,8 @@ func (r *runner) newAttempt(index int, spec Partition, h hindsight, previous *pa
 	if h.untimed {
 		target.Timestamps = Stamped
 	}
-	if h.start != nil {
+	h.searched = h.searched || spec.Align
+	if spec.Align = spec.Align || h.repeats; h.start != nil {
 		spec.Align, spec.Start, spec.TargetEnd = false, h.start.Alignment, place(h.start.Target)
 	}
 	p := newPartition(spec, r.Options, r.policies[sourceSide][spec.Source.Topic], target)

@@ -102,6 +102,8 @@ type groupState struct {
 	// wholeSource says that the source is too, for the keys that it has.
 	wholeSource bool
 	began       time.Time
+	replayed    bool // the target has duplicates of records that the source does not have
+
 	// These end an aligned group early, so that it is compared again with other settings.
 	metUntimed, needsWholeTarget bool
 

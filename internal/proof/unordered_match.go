@@ -19,6 +19,7 @@ type findings struct {
 	purged    []int64                // the same, of tombstones whose copy compaction may have removed
 	first     []First                // the lowest source record that has a copy, if any
 	unmatched int64                  // target records that equal no source record
+	replayed  bool                   // two of those are equal
 	changing  bool                   // the source has a record after the end for an orphan's key
 	retained  map[*logState]retained // by target partition, if retention has trimmed it
 	missing   map[int64]uint64
@@ -148,6 +149,7 @@ func (u *unordered) compare(ctx context.Context, final bool) error {
 	for i, l := range u.logs {
 		if !l.group.decided {
 			l.found = m.found[i]
+			l.group.replayed = l.group.replayed || l.found.replayed
 		}
 	}
 	return nil
@@ -231,7 +233,8 @@ func (m matching) concludeDigest(x *match) {
 	}
 	t := x.target.last
 	if x.source.n == 0 {
-		m.found[m.logs[t.log].peer.index].unmatched += x.target.n
+		f := &m.found[m.logs[t.log].peer.index]
+		f.unmatched, f.replayed = f.unmatched+x.target.n, f.replayed || x.target.n > 1
 		if !t.superseded {
 			m.foreign(t, x.target.n)
 		}
@@ -383,7 +386,7 @@ func (m matching) passed(s entry, instead *entry) bool {
 	// Only a witness in the same target partition can show that a replay has gone on.
 	follows := func(w entry) bool {
 		if w.log != instead.log {
-			return !instead.early && l.found.Repeated == 0
+			return !instead.early && l.found.Repeated == 0 && !l.group.replayed
 		}
 		return w.offset > instead.offset
 	}

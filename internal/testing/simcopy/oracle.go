@@ -21,6 +21,7 @@ type Doubt string
 // The doubts.
 const (
 	HiddenLoss    Doubt = "proven, and an equal record stands in for one that was not copied"
+	NamedLoss     Doubt = "proven with the warning that an equal record can stand in, and one does"
 	SeemingLoss   Doubt = "failed without a loss, because the copy of an unreadable record resembles a later one"
 	UnknownOrigin Doubt = "complete, but not proven because of equal records"
 )
@@ -119,7 +120,7 @@ func (v view) judgeProven(r Result) (Doubt, error) {
 		}
 		return "", nil
 	case strings.Contains(r.Reason, "equal records"):
-		return "", nil
+		return NamedLoss, nil
 	case v.Repartitioned, v.fitsFullCopy(), v.fitsLateStart():
 		return HiddenLoss, nil
 	}
