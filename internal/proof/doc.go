@@ -72,8 +72,8 @@
 //
 // With [Partition.Align], the copy of the first source records is found by its content. Equal
 // records can allow several starts. A target that has the source's records in order is proven, unless
-// copies of earlier records may be what completes it: it has fewer offsets before the start than the
-// source, and either the source only repeats a sequence, or the copy is interrupted and its first run is
+// copies of earlier records may be what completes it: it may have fewer records before the start than
+// the source, and either the source only repeats a sequence, or the copy is interrupted and its first run is
 // not the only place where the source has those records.
 //
 // A target that lacks records after an uncertain start fails only if the logs agree for 64 records in

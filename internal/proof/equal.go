@@ -102,16 +102,18 @@ func (p *partition) mayUseEarlierCopies(c Counts) bool {
 	return found != nil && (found.repeatsAtFirst || p.next > 0 && c.Repeated > 0 && !p.cmp.startIsCertain() && !found.whole)
 }
 
-// startsEarly reports whether a start that was found by content follows fewer target offsets than
-// the source had before. The records there may then be copies of earlier ones.
+// startsEarly reports whether a start that was found by content may follow fewer target records than
+// the source had before. The records there may then be copies of earlier ones. Offsets count records
+// only if the target has no gaps, such as transaction markers.
 func (p *partition) startsEarly() bool {
-	return (p.hindsight.searched || p.Start.Guessed) && p.Start.Target < p.next
+	hasGaps := p.target.position-p.Start.Target > p.cmp.tally.read
+	return (p.hindsight.searched || p.Start.Guessed) && p.next > 0 && (p.Start.Target < p.next || hasGaps)
 }
 
 // startIsAmbiguous reports whether copies of earlier records may be what makes the copy complete.
 func (p *partition) startIsAmbiguous() bool {
 	earlier := p.hindsight.start != nil && p.hindsight.start.earlier
-	return p.Start.Ambiguous || p.startsEarly() && p.cmp.agreement.interrupted && (earlier || p.cmp.mayStartLater())
+	return p.Start.Ambiguous || p.cmp.agreement.interrupted && (earlier || p.startsEarly() && p.cmp.mayStartLater())
 }
 
 // startIsInDoubt reports whether another alignment may give another verdict than the counts do.
