@@ -98,7 +98,8 @@ bench-rebalance: ## measure how long tasks pause when one of three workers is re
 	@go test -C internal/e2e ./docker -run '^$$' -bench '^BenchmarkRebalanceDelay$$' -benchtime 1x -timeout 30m $(BENCHFLAGS)
 
 faults: ## run the fault matrix, or the cases that match FAULTS, on real brokers and workers; prints each outcome
-	@nice go test -C internal/e2e ./faults -count=1 -v -timeout 180m -run '^TestMatrix$$' -faults.cases '$(FAULTS)' $(TESTFLAGS)
+	@nice go test -C internal/e2e ./faults -count=1 -v -timeout 180m -run '^TestMatrix$$' -faults.cases '$(FAULTS)' \
+		-faults.labs 3 -faults.at-once 1 $(TESTFLAGS)
 
 diagnose: ## produce each fault that flinkmm2 diagnose names, on real brokers and a worker of CONNECT_WORKER (4.3.1)
 	@go test -tags slow,e2e ./diagnose -count=1 -v -timeout 20m -run '^TestFaultTable$$/^real$$' -diagnose.kafka $(CONNECT_WORKER) $(TESTFLAGS)

@@ -56,7 +56,7 @@ func TestInMemory(t *testing.T) {
 func TestPlantedBugsAreNoticed(t *testing.T) {
 	s, w := inMemory(t)
 	s.Patience = 3 * time.Second
-	buildPrograms(t, s)
+	buildPrograms(t, nil, s)
 	var start faults.Case
 	for _, c := range faults.Cases() {
 		if c.Step == "start" && c.Fault == "no fault" {
