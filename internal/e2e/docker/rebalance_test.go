@@ -92,7 +92,7 @@ func allTasksRun(ctx context.Context, connect *connectrest.Client) error {
 
 // BenchmarkRebalanceDelay measures how long copying pauses after a worker has restarted, for two values of
 // scheduled.rebalance.max.delay.ms. The tasks usually wait for the whole delay, although a worker is
-// available. The figures are in docker/mm2/README.md.
+// available.
 func BenchmarkRebalanceDelay(b *testing.B) {
 	s := containers.Start(b, containers.Build(b, lab.DefaultVersion))
 	runs := 0
