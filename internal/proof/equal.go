@@ -129,7 +129,7 @@ func (p *partition) startIsInDoubt(c Counts) bool {
 	copied := !found.equal && (c.Copied >= certainRun || c.Copied > 0 && p.timestamps == Kept)
 	// A target that ends before the compared offsets begin may have nothing but copies of earlier records.
 	allAltered := c.Altered == c.Source && c.Foreign+c.Older == 0 && p.Start.Target+c.Target > p.next
-	altered := !found.oneTime && (c.Altered >= certainRun || allAltered)
+	altered := !found.oneTime && (c.Altered >= max(certainRun, c.Missing+c.OutOfOrder) || allAltered)
 	return p.Start.Guessed && !p.cmp.hasAgreed() && !copied && !altered
 }
 
