@@ -129,11 +129,11 @@ const rereadOffsets = 1024
 func hasFaults(m *proof.Mark) bool { return max(m.Missing, m.Altered, m.OutOfOrder, m.Early) > 0 }
 
 // note keeps the marks without faults. A later run therefore finds each fault again, and can
-// list the missing records.
+// list the missing records. It also looks again for a start that may be too early.
 func (c *checkpoint) note(marks []proof.PartitionMark) {
 	for _, p := range marks {
 		m := p.Mark
-		if hasFaults(&m) {
+		if hasFaults(&m) || p.Start.Ambiguous || p.Start.Guessed && p.Start.Target < p.Start.Source {
 			continue
 		}
 		m.Window = max(m.Window, m.Source-rereadOffsets)

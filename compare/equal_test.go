@@ -3,6 +3,7 @@ package compare_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -155,8 +156,11 @@ func TestTheVerdictDoesNotDependOnTheLengthOfARepetition(t *testing.T) {
 				"an exact copy of a cycle":          {cycle, cycle, expired, 0},
 				"a cycle that lags by one record":   {cycle, cycle[:6*n-1], expired, -1},
 				"a cycle that lags by a repetition": {cycle, cycle[:5*n], expired, -1},
+				"a cycle that lags by what expired": {cycle, cycle[:4*n], expired, -1},
+				"a cycle with a replay":             {cycle, join(cycle[:3*n], cycle[3*n-1:]), expired, 1},
+				"a cycle with an early replay":      {cycle, join(cycle[:n+2], cycle[n+1:]), 1, 1},
 				"a cycle that lacks a record":       {cycle, join(cycle[:3*n+1], cycle[3*n+2:]), expired, -1},
-				"equal records, then others":        {join(equal, orders(0, 9)), join(equal[3:], orders(0, 9)), 3, 0},
+				"equal records, then others":        {join(equal, orders(0, n+9)), join(equal[3:], orders(0, n+9)), 3, 0},
 				"a replay after a full copy":        {few, join(few[:120+n], few[110+n:]), 100, 10},
 				"a replay after a late start":       {few, join(few[100:120+n], few[110+n:]), 100, -1},
 			} {
@@ -186,4 +190,27 @@ func TestAReplayOfExpiredRecordsAltersNothing(t *testing.T) {
 			t.Errorf("after a replay of %d records: %+v, want 2 pending", len(replay), r.Counts)
 		}
 	}
+}
+
+// The first run cannot tell which repetition is the start, so it must not save one.
+func TestAResumedRunLooksAgainForAStartAmongRepetitions(t *testing.T) {
+	t.Parallel()
+	cycle := slices.Repeat(orders(0, 100), 9)
+	source, target := start(t, 1).write(cycle), start(t, 1).write(cycle[:600])
+	source.expire(250)
+	o := options(source, target)
+	o.Checkpoint = filepath.Join(t.TempDir(), "checkpoint.json")
+	run(t, o, compare.NotProven)
+	target.write(cycle[600:])
+	if r := run(t, o, compare.Proven); r.Duplicates != 0 {
+		t.Errorf("%+v, want no duplicate", r.Counts)
+	}
+}
+
+func TestALaggingCopyOfACycleDoesNotFail(t *testing.T) {
+	t.Parallel()
+	cycle := slices.Repeat(orders(0, 100), 3)
+	source := start(t, 1).write(cycle)
+	source.expire(78)
+	run(t, options(source, start(t, 1).write(cycle[:107])), compare.NotProven)
 }

@@ -93,19 +93,19 @@ func (s *sample) isWhole(m sampleRun) bool { return m.length == len(s.records) }
 
 func (s *sample) hasEqualRecords() bool { return len(s.positions) < len(s.records) }
 
-// period returns the length of the shortest sequence that the sample repeats, or zero.
-func (s *sample) period() int {
+// isPeriodic reports whether the sample repeats a shorter sequence.
+func (s *sample) isPeriodic() bool {
 	n := len(s.records)
 	for period := 1; 2*period <= n && s.hasEqualRecords(); period++ {
 		if slices.EqualFunc(s.records[period:], s.records[:n-period], func(a, b Print) bool { return a.sum == b.sum }) {
-			return period
+			return true
 		}
 	}
-	return 0
+	return false
 }
 
 // isUnique reports whether the whole sample is unlikely to occur twice in a log.
-func (s *sample) isUnique() bool { return len(s.records) == certainRun && s.period() == 0 }
+func (s *sample) isUnique() bool { return len(s.records) == certainRun && !s.isPeriodic() }
 
 // alignByFirstFetches aligns the partition if the target's first records leave no doubt: after a
 // few that are not in the source's sample, they begin with the sample.
@@ -168,9 +168,8 @@ type start struct {
 	oneTime bool
 	// whole says that the target has the source's sample without an interruption.
 	whole bool
-	// repeatsAtFirst says that only the first source records repeat a sequence, and that copies of
-	// earlier records may stand in for them.
-	repeatsAtFirst bool
+	// isRepeated says that the target has the whole sample before the start too.
+	isRepeated bool
 	// earlier says that the target's first run may be the copy of earlier records.
 	earlier bool
 	// shift is how many records the start may be too early, because the source repeats a sequence,
@@ -225,17 +224,6 @@ func (a aligner) count(ctx context.Context, w sideID, from, to int64) (n int64, 
 	return n, err
 }
 
-// keepsPeriod reports whether the source repeats the sequence of its sample up to its end.
-func (a aligner) keepsPeriod(ctx context.Context, s *sample) (keeps bool, err error) {
-	n, period := 0, s.period()
-	err = a.scan(ctx, sourceSide, s.records[0].offset, a.end, searchBytes, func(r Print) bool {
-		keeps = r.sum == s.records[n%period].sum
-		n++
-		return !keeps
-	})
-	return keeps, err
-}
-
 // sighting is what the target has of the source's sample. An index counts the target's records, and
 // the offsets before the search.
 type sighting struct {
@@ -247,12 +235,15 @@ type sighting struct {
 	position  int   // of that record in the sample
 	lastIndex int64 // of the last copy of any sample record
 	adjacent  bool  // two records of the sample follow each other
+
+	isRepeated bool  // best is not the first whole run
+	atLikely   int64 // the offset at the likely index, if it has the sample's first record, or unknownOffset
 }
 
 // look searches the target for the source's sample, from an offset on. Of several whole runs, it
 // takes the last one up to the index likely.
 func (a aligner) look(ctx context.Context, s *sample, from, likely int64) (sighting, error) {
-	x := sighting{first: unknownOffset, implied: unknownOffset}
+	x := sighting{first: unknownOffset, implied: unknownOffset, atLikely: unknownOffset}
 	var previous uint64
 	var newer int // records in a row that are newer than the sample
 	err := a.scan(ctx, targetSide, from, a.targetEnd, alignBytes, func(r Print) bool {
@@ -265,11 +256,14 @@ func (a aligner) look(ctx context.Context, s *sample, from, likely int64) (sight
 			x.position = bits.TrailingZeros64(at)
 			x.implied = max(from, r.offset-int64(x.position))
 		}
+		if at&1 != 0 && from+int64(s.seen)-1 == likely {
+			x.atLikely = r.offset
+		}
 		if at&1 != 0 && x.first < 0 {
 			x.first = r.offset
 		}
 		if x.atEnd = run.length > x.best.length || s.isWhole(run) && index <= likely; x.atEnd {
-			x.best, x.bestIndex = run, index
+			x.isRepeated, x.best, x.bestIndex = s.isWhole(x.best), run, index
 		}
 		x.adjacent, previous = x.adjacent || previous<<1&at != 0, at
 		if newer++; r.parts.time <= s.newest {
@@ -290,7 +284,7 @@ func (a aligner) look(ctx context.Context, s *sample, from, likely int64) (sight
 // compared ones. The target is counted from an offset on.
 func (a aligner) likelyStart(ctx context.Context, from int64) (index, earlier int64, err error) {
 	var readable int64
-	if earlier = a.from; a.stamped && a.from > a.sourceStart {
+	if earlier = a.from; (a.stamped || a.repeats) && a.from > a.sourceStart {
 		readable, err = a.count(ctx, sourceSide, a.sourceStart, a.from)
 		earlier = a.sourceStart + readable
 	}
@@ -332,13 +326,16 @@ func (a aligner) run(ctx context.Context) (start, error) {
 	}
 	whole := s.isWhole(x.best)
 	out.equal, out.oneTime, out.whole = s.hasEqualRecords(), !a.stamped && s.records[0].parts.time == s.newest, whole
-	shifts := (a.repeats || s.period() > 0) && (a.stamped || x.first < x.best.offset)
-	if shifts && !a.repeats && whole && x.bestIndex < earlier {
-		if shifts, err = a.keepsPeriod(ctx, s); err != nil {
-			return out, err
+	// Every repetition has the sample, so the number of earlier records decides, if the target has enough.
+	if (a.repeats || s.isPeriodic()) && earlier > 0 && likely == earlier && x.atLikely != unknownOffset && x.bestIndex != likely {
+		out.Target, out.equal, out.whole, out.Guessed = x.atLikely, true, false, true
+		if x.first < out.Target {
+			out.rival = x.first
 		}
-		out.repeatsAtFirst = !shifts
+		return out, nil
 	}
+	out.isRepeated = x.isRepeated
+	shifts := a.repeats // the sample may be a repetition of earlier records
 	if a.stamped && (!whole || len(s.records) < certainRun) || !a.stamped && !whole && s.oldest < a.before {
 		run, err := a.longestEarlier(ctx, s)
 		if err != nil {
@@ -362,7 +359,7 @@ func (a aligner) run(ctx context.Context) (start, error) {
 	}
 	switch hasEarlier := a.from > 0; {
 	case x.best.length > 0 && (whole || hasEarlier && (out.equal || a.stamped && x.atEnd) || x.implied == x.best.offset && x.first == x.implied):
-		if out.Target = x.best.offset; s.period() > 0 && out.Target == target.records[0].offset {
+		if out.Target = x.best.offset; s.isPeriodic() && out.Target == target.records[0].offset {
 			out.shift = a.targetStart
 		}
 		if x.first < out.Target {
@@ -412,11 +409,11 @@ func (p *partition) alignerDone(s start, err error) {
 	p.again = &again
 }
 
-// alignsAgain asks for a restart if the start is ambiguous because the source repeats itself. The
-// first repetition on the target may be the copy of earlier records, and a later one the start.
+// alignsAgain asks for a restart if the source repeats a sequence. Another repetition on the target
+// may then be the start of the copy.
 func (p *partition) alignsAgain() bool {
 	h := p.hindsight
-	if !h.searched || h.repeats || p.Start.Ambiguous || !p.cmp.repeatsItself() || !p.startIsAmbiguous() {
+	if !h.searched || h.repeats || !p.startsEarly() && !p.cmp.hasRival || !p.cmp.src.repeats() {
 		return false
 	}
 	p.again = &hindsight{untimed: h.untimed, searched: true, repeats: true}
@@ -426,7 +423,7 @@ func (p *partition) alignsAgain() bool {
 // startOfCopy returns the alignment, without the doubt that the comparison has removed.
 func (p *partition) startOfCopy() Alignment {
 	a := p.Start
-	a.Guessed = a.Guessed && p.startHasEquals() && !p.cmp.startIsCertain() || p.startsEarly() && p.cmp.repeatsItself()
+	a.Guessed = a.Guessed && p.startHasEquals() && !p.cmp.startIsCertain() || p.startsEarly() && p.cmp.src.recursLate()
 	a.Ambiguous = p.startIsAmbiguous()
 	return a
 }

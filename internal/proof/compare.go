@@ -122,6 +122,7 @@ type Comparer struct {
 	agreement agreement
 	// equivocal says that a duplicate equals several source records, and no new record has followed in order.
 	equivocal bool
+	restamped bool // an altered copy has another timestamp
 
 	tally    tally
 	start    firstRecord

@@ -71,15 +71,16 @@
 // # The start of the copy
 //
 // With [Partition.Align], the copy of the first source records is found by its content. Equal
-// records can allow several starts. A target that has the source's records in order is proven, unless
-// copies of earlier records may be what completes it: it may have fewer records before the start than
-// the source, and either the source only repeats a sequence, or the copy is interrupted and its first run is
-// not the only place where the source has those records.
+// records can allow several starts. A target that has the source's records in order is never
+// failed. It is unprovable if it may have fewer records before the start than the source had, and:
 //
-// A target that lacks records after an uncertain start fails only if the logs agree for 64 records in
-// a row. Otherwise it may only lag, so it is unprovable, and the reason names the equal records. So is
-// a partition whose source begins with a repeating sequence, if it lacks no more records than retention
-// has removed from the target.
+//   - the source repeats a sequence, however long that is; or
+//   - the copy is interrupted, and the source has its first record again after that point or in its
+//     second half.
+//
+// A target that lacks records after an uncertain start may just be lagging. It fails only if the logs
+// agree for 64 records in a row. It does not fail if the source repeats a sequence and the start may be
+// too early, or if retention on the target can explain the gap among repeating records.
 //
 // # Compacted topics
 //

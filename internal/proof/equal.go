@@ -1,6 +1,9 @@
 package proof
 
-import "cmp"
+import (
+	"cmp"
+	"math/bits"
+)
 
 // Equal records cannot be told apart. Where the source has many, a duplicate looks like the
 // record after a lost one, and the copy of an earlier record looks like the start of the copy.
@@ -37,16 +40,49 @@ func (c *Comparer) hasAgreed() bool {
 	return max(c.agreement.longest, c.head-c.agreement.since) >= certainRun
 }
 
-// repeatsItself reports whether the source has its first record again in its second half, as every
-// source does that repeats a sequence.
-func (c *Comparer) repeatsItself() bool {
-	return c.src.firstRecurs > 0 && 2*c.src.firstRecurs >= c.src.len()
+// opening notes where the source has its first records again.
+type opening struct {
+	sums    []sum  // at most certainRun
+	runs    uint64 // bit n is set if the last records are the first n+1 again
+	longest int    // of those runs
+	last    int    // the last position whose record equals the first
+	oldest  int64  // the lowest timestamp
+}
+
+func (o *opening) see(position int, p Print) {
+	if position < certainRun {
+		o.sums = append(o.sums, p.sum)
+	}
+	if position == 0 || p.parts.time < o.oldest {
+		o.oldest = p.parts.time
+	}
+	if position == 0 || o.runs == 0 && p.sum != o.sums[0] {
+		return
+	}
+	o.runs = o.runs<<1 | 1
+	for rest := o.runs; rest != 0; rest &= rest - 1 {
+		if n := bits.TrailingZeros64(rest); o.sums[n] != p.sum {
+			o.runs &^= 1 << n
+		}
+	}
+	if o.longest = max(o.longest, bits.Len64(o.runs)); o.runs&1 != 0 {
+		o.last = position
+	}
+}
+
+// recursLate reports whether the source has its first record again in its second half.
+func (s *source) recursLate() bool { return s.opening.last > 0 && 2*s.opening.last >= s.len() }
+
+// repeats reports whether the source may repeat a sequence. That is so for every source that does,
+// however long the sequence is.
+func (s *source) repeats() bool {
+	return s.recursLate() && s.opening.longest >= min(certainRun, s.len()/4)
 }
 
 // mayStartLater reports whether the source has its first record again so late that the copy could
 // begin after the first interruption.
 func (c *Comparer) mayStartLater() bool {
-	return c.repeatsItself() || c.src.firstRecurs >= max(1, c.agreement.first)
+	return c.src.recursLate() || c.src.opening.last >= max(1, c.agreement.first)
 }
 
 // checksRun reports whether a target record that equals the source record at first, before the
@@ -99,7 +135,10 @@ func (p *partition) startHasEquals() bool {
 // expired on the source. The true copies then look like duplicates.
 func (p *partition) mayUseEarlierCopies(c Counts) bool {
 	found := p.hindsight.start
-	return found != nil && (found.repeatsAtFirst || p.next > 0 && c.Repeated > 0 && !p.cmp.startIsCertain() && !found.whole)
+	if p.startsEarly() && (found != nil && found.isRepeated || c.Repeated > 0 && p.timestamps == Stamped) {
+		return true
+	}
+	return found != nil && p.next > 0 && c.Repeated > 0 && !p.cmp.startIsCertain() && !found.whole
 }
 
 // startsEarly reports whether a start that was found by content may follow fewer target records than
@@ -122,13 +161,15 @@ func (p *partition) startIsInDoubt(c Counts) bool {
 		return p.startIsAmbiguous()
 	}
 	found := cmp.Or(p.hindsight.start, new(start))
-	if c.Faults() == c.Missing && c.Missing <= found.shift {
+	if c.Faults() == c.Missing && c.Missing <= found.shift || p.startsEarly() && p.cmp.src.repeats() {
 		return true
 	}
 	// Many matches confirm the start, unless equal records or equal timestamps can explain them.
 	copied := !found.equal && (c.Copied >= certainRun || c.Copied > 0 && p.timestamps == Kept)
-	// A target that ends before the compared offsets begin may have nothing but copies of earlier records.
-	allAltered := c.Altered == c.Source && c.Foreign+c.Older == 0 && p.Start.Target+c.Target > p.next
+	// With other timestamps, a target that ends before the compared offsets begin may have nothing but
+	// copies of earlier records.
+	mayBeEarlier := (p.cmp.restamped || p.timestamps == Stamped) && p.Start.Target+c.Target <= p.next
+	allAltered := c.Altered == c.Source && c.Foreign+c.Older == 0 && !mayBeEarlier
 	altered := !found.oneTime && (c.Altered >= max(certainRun, c.Missing+c.OutOfOrder) || allAltered)
 	return p.Start.Guessed && !p.cmp.hasAgreed() && !copied && !altered
 }

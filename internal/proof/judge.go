@@ -44,7 +44,7 @@ func (p *partition) evaluate(o *Options, target, source offsetmap.Range) bool {
 		return true
 	}
 	switch {
-	case p.alignment != aligned, p.again != nil:
+	case p.alignment != aligned, p.again != nil, (p.ended || p.source.held) && p.alignsAgain():
 		return false
 	case p.rechecks.passed, p.limitReached() && p.rechecked(true):
 		return p.finish(o)

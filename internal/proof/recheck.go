@@ -74,11 +74,11 @@ func (c *Comparer) pairsInDoubt() bool { return len(c.pairs) > 0 && c.open.older
 
 // mayReplayEarlier reports whether the target may end in a replay of records that are not compared.
 // Some of those can resemble the pending ones. They then do not all have their timestamps, or are
-// no newer than the first compared record.
+// no newer than the oldest compared record.
 func (c *Comparer) mayReplayEarlier() bool {
 	restamped := func(p pair) bool { return p.record.parts.time != c.src.parts.at(p.position).time }
 	newer := func(p pair) bool {
-		return p.record.parts.time == untimed || p.record.parts.time > c.src.first.parts.time
+		return p.record.parts.time == untimed || p.record.parts.time > c.src.opening.oldest
 	}
 	return c.hasUnreadEarlier && c.Counts().Copied > 0 &&
 		(len(c.others)+len(c.stretch.sinceHead()) > 0 || slices.ContainsFunc(c.pairs, restamped) || !slices.ContainsFunc(c.pairs, newer))

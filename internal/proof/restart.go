@@ -13,7 +13,7 @@ type hindsight struct {
 	untimed bool
 	// searched says that this run finds the start by content.
 	searched bool
-	// repeats says that the source may repeat a sequence that is longer than the aligner's sample.
+	// repeats says that the source may repeat a sequence.
 	repeats bool
 	// start says where the copy begins, if an aligner or a recheck has found that.
 	start     *start

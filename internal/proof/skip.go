@@ -227,6 +227,7 @@ func (c *Comparer) alter(id int32, o other) {
 	}
 	c.tally.others[o.kind()]--
 	p := c.gaps.at(id)
+	c.restamped = c.restamped || o.record.parts.time != p.parts.time
 	if !c.names(p.position) {
 		return
 	}

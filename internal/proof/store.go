@@ -11,19 +11,13 @@ type source struct {
 	parts   list[parts]
 	offsets offsets
 	index   index
-
-	first       Print
-	firstRecurs int // the last position whose record equals the first
+	opening opening
 }
 
 func (s *source) len() int { return s.sums.n }
 
 func (s *source) push(p Print) {
-	if s.len() == 0 {
-		s.first = p
-	} else if p.sum == s.first.sum {
-		s.firstRecurs = s.len()
-	}
+	s.opening.see(s.len(), p)
 	s.sums.push(p.sum)
 	s.parts.push(p.parts)
 	s.offsets.push(p.offset)
