@@ -156,6 +156,15 @@ func TestCutoverRefusesBeforeTheStop(t *testing.T) {
 			j.must(err)
 			return ""
 		}},
+		"workers that keep rebalancing": {text: "its members were", arrange: func(j *runningJob) string {
+			leave := j.joinWorkers()
+			j.options = append(j.options, migration.WithObservationWindow(time.Minute), migration.WithClock(nil, func(ctx context.Context, d time.Duration) error {
+				leave()
+				leave = j.joinWorkers()
+				return j.sleep(ctx, min(d, time.Millisecond))
+			}))
+			return ""
+		}},
 		"no way to stop the job": {text: "cannot stop the job", arrange: func(j *runningJob) string { j.noREST = true; return "" }},
 	} {
 		t.Run(name, func(t *testing.T) {
