@@ -258,16 +258,17 @@ func ConvertFlow(properties map[string]string, flow string, v connectrest.Versio
 	if err := cmp.Or(c.defined.Err(), err); err != nil {
 		return ConvertedFlow{}, err
 	}
+	from := d.origins(f)
 	for _, key := range slices.Sorted(maps.Keys(f.Copying)) {
 		// The default of an omitted setting, such as that of topics, would change what is copied.
 		if value := f.Copying[key]; mm2config.Withheld(value) != "" && mm2config.Withheld(value) != value && !mm2config.PluginKey(key) {
-			return ConvertedFlow{}, fmt.Errorf("%s is %q: fix that line first", key, value)
+			return ConvertedFlow{}, fmt.Errorf("%s is %q: fix that line first", from[key], value)
 		}
 	}
 	out := ConvertedFlow{d.convert(f, f.Copying), d.convert(f, f.Checkpoints), d.convert(f, f.Heartbeats)}
 	for key := range out.Copying.Config {
 		if why := withoutEffect(d.defined, key); why != "" {
-			out.Copying.omit(key, "MirrorSourceConnector does not read it; "+why)
+			out.Copying.omit(key, from[key], "MirrorSourceConnector does not read it; "+why)
 		}
 	}
 	return out, nil
@@ -318,9 +319,27 @@ func (d *driver) flow(name string) (DriverFlow, error) {
 	return DriverFlow{}, fmt.Errorf("the properties define no replication flow %q; the flows are %q", name, names)
 }
 
+// origins returns the property that each key of a converted flow comes from. It derives the
+// configs from properties whose values are their own keys.
+func (d *driver) origins(f DriverFlow) map[string]string {
+	named := *d
+	named.properties = map[string]string{}
+	for key := range d.properties {
+		named.properties[key] = key
+	}
+	from := named.cluster(f.Target) // for the converters
+	for key, property := range named.cluster(f.Target) {
+		if name, is := strings.CutPrefix(key, "producer."); is {
+			from[mm2config.ProducerPrefix+name] = property
+		}
+	}
+	maps.Copy(from, named.connector(f, ""))
+	return from
+}
+
 func (d *driver) convert(f DriverFlow, config connectrest.Config) GeneratedConfig {
-	g := GeneratedConfig{Config: connectrest.Config{}, Reasons: map[string]string{}, Left: map[string]string{}}
-	worker := d.cluster(f.Target)
+	g := GeneratedConfig{Config: connectrest.Config{}, Reasons: map[string]string{}, Left: map[string]string{}, LeftFrom: map[string][]string{}}
+	worker, from := d.cluster(f.Target), d.origins(f)
 	for key, value := range d.withWorkerConverters(connectrest.Config{}) {
 		g.set(key, cmp.Or(worker[key], value), "dedicated mode uses this converter; Connect workers may have a different default")
 	}
@@ -333,47 +352,44 @@ func (d *driver) convert(f DriverFlow, config connectrest.Config) GeneratedConfi
 		switch {
 		case key == "name", key == "enabled" && f.Enabled, repeatsCluster(config, key):
 		case strings.HasPrefix(key, "config.providers"):
-			g.Left[key] = "it belongs in the workers' properties file"
+			g.list(key, from[key], "it belongs in the workers' properties file")
 		case strings.HasPrefix(key, "target.producer.") && worker[strings.TrimPrefix(key, "target.")] == value: // already converted to an override
 			override := mm2config.ProducerPrefix + strings.TrimPrefix(key, "target.producer.")
 			if own, set := config[override]; set && own != value {
-				g.Left[key] = override + " overrides it"
+				g.list(key, from[key], override+" overrides it")
 			}
 		case whyIgnored(key) != "":
-			g.Left[key] = whyIgnored(key)
+			g.list(key, from[key], whyIgnored(key))
 		default:
 			g.set(key, value, "the same value as in dedicated mode")
 		}
 	}
 	for key := range d.properties {
-		if why := d.whyDropped(f, config, key); why != "" {
-			g.Left[key] = why
+		if why := d.whyDropped(f, from, key); why != "" {
+			g.list(key, key, why)
 		}
 	}
 	for key, value := range g.Config {
-		if mark := cmp.Or(mm2config.Withheld(key), mm2config.Withheld(value)); mark != "" {
-			g.omit(key, strings.Trim(mark, "<>")+" may contain a secret, so it is not copied: check that line, and add the setting yourself")
+		if mm2config.Withheld(key) != "" || mm2config.Withheld(value) != "" {
+			g.omit(key, from[key], "it may contain a secret, so it is not printed: check its line, and add the setting yourself")
 		}
 	}
 	for _, key := range PlaintextSecrets(g.Config) {
-		g.omit(key, "this setting is required, but is a plaintext secret: add it as a reference to a config provider on the workers")
+		g.omit(key, from[key], "this setting is required, but is a plaintext secret: add it as a reference to a config provider on the workers")
 	}
 	return g
 }
 
 // whyDropped says why a property does not reach a connector of a flow, or returns "" if it does.
-func (d *driver) whyDropped(f DriverFlow, config connectrest.Config, key string) string {
+func (d *driver) whyDropped(f DriverFlow, from map[string]string, key string) string {
 	flow := f.Source + "->" + f.Target + "."
 	has := func(prefix string) bool { return strings.HasPrefix(key, prefix) }
 	source, target, _, ofFlow := flowKey(key)
-	value, passed := config[key]
 	_, overridden := d.properties[flow+key]
 	switch {
 	case key == "name", key == flow+"name":
 		return "the connector gets its name when it is created"
-	case key == "clusters", has(flow), has(f.Source + "."), has(f.Target + "."):
-		return ""
-	case passed && value == d.properties[key]:
+	case key == "clusters", has(flow), has(f.Source + "."), has(f.Target + "."), from[key] == key:
 		return ""
 	case d.ofEveryClient(key):
 		if d.cluster(f.Source)[key] == d.properties[key] || d.cluster(f.Target)[key] == d.properties[key] {
@@ -402,8 +418,14 @@ func repeatsCluster(config connectrest.Config, key string) bool {
 	return isClient(client) && set && value == config[key] && whyIgnored(ofCluster) == ""
 }
 
-func (g *GeneratedConfig) omit(key, why string) {
+// list says why the config lacks a property, which would have had the given key.
+func (g *GeneratedConfig) list(key, property, why string) {
+	g.Left[key] = why
+	g.LeftFrom[key] = append(g.LeftFrom[key], property)
+}
+
+func (g *GeneratedConfig) omit(key, property, why string) {
 	delete(g.Config, key)
 	delete(g.Reasons, key)
-	g.Left[key] = why
+	g.list(key, property, why)
 }

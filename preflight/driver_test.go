@@ -418,10 +418,31 @@ func TestConvertFlow_ListsAWithheldSettingOfACustomPolicy(t *testing.T) {
 	t.Parallel()
 	const key = "replication.policy.mapping"
 	got, err := preflight.ConvertFlow(oneFlow(key, "orders=<line 5>"), "A->B", version("4.3.1"))
-	if err != nil || !strings.Contains(got.Copying.Left[key], "line 5") {
-		t.Errorf("got %q and %v, want %s to be left out with its line", got.Copying.Left, err, key)
+	if err != nil || !strings.Contains(got.Copying.Left[key], "add the setting yourself") {
+		t.Errorf("got %q and %v, want %s to be listed as left out", got.Copying.Left, err, key)
 	}
 	if _, err := preflight.ConvertFlow(oneFlow("replication.policy.class", "a.B #<line 5>"), "A->B", version("4.3.1")); err == nil {
 		t.Error("a broken replication.policy.class was converted; want an error")
+	}
+}
+
+func TestConvertFlow_NamesThePropertiesAsTheyAreWritten(t *testing.T) {
+	t.Parallel()
+	got, err := preflight.ConvertFlow(oneFlow(
+		"A.ssl.key.password", password, "source.cluster.ssl.key.password", password, "B.producer.pin", "<line 5>", "A->B.groups", "billing", "B.key.converter", "<line 6>",
+	), "A->B", version("4.3.1"))
+	if diff := cmp.Diff(map[string][]string{
+		"source.cluster.ssl.key.password": {"source.cluster.ssl.key.password", "A.ssl.key.password"},
+		"producer.override.pin":           {"B.producer.pin"},
+		"groups":                          {"A->B.groups"},
+		"key.converter":                   {"B.key.converter"},
+		"target.cluster.key.converter":    {"B.key.converter"},
+	}, got.Copying.LeftFrom); err != nil || diff != "" {
+		t.Errorf("%v\n%s", err, diff)
+	}
+	for _, key := range []string{"A.security.protocol", "B.producer.acks", "A->B.topics", "tasks.max"} {
+		if _, err := preflight.ConvertFlow(oneFlow(key, "1 #<line 5>"), "A->B", version("4.3.1")); err == nil || !strings.HasPrefix(err.Error(), key+" is ") {
+			t.Errorf("got %v, want a refusal that names %s", err, key)
+		}
 	}
 }

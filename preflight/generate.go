@@ -74,6 +74,9 @@ type GeneratedConfig struct {
 	Reasons map[string]string `json:"reasons"`
 	// Left explains why keys that a reader might expect are omitted.
 	Left map[string]string `json:"left"`
+	// LeftFrom holds the properties, as they are written, that each key in Left stands for.
+	// Only [ConvertFlow] sets it.
+	LeftFrom map[string][]string `json:"leftFrom,omitempty"`
 }
 
 // GenerateConfig generates the config of a MirrorSourceConnector that only copies
@@ -349,12 +352,13 @@ var optionInLine = regexp.MustCompile(`([\w.-]+)\s*=\s*(?:"([^"]*)"|'([^']*)'|([
 // else, such as a comment or a mistyped option, may hold a password.
 var aroundOptions = regexp.MustCompile(`^(?:[\w.$]+|\$\{[^}:]+:[^}]*\})\s+(?i:required|requisite|sufficient|optional)(?:[\s;]|\$\{[^}:]+:[^}]*\})*$`)
 
-// publicOptions are options of Kafka's and Java's login modules that name no secret.
+// publicOptions are options of the login modules of Kafka, Java and Amazon MSK that name no secret.
 // Every other option must be a config provider reference.
 func publicOptions() []string {
 	return []string{
 		"username", "clientId", "scope", "serviceName", "principal", "realm", "keyTab", "useKeyTab", "storeKey", "useTicketCache", "ticketCache",
 		"doNotPrompt", "refreshKrb5Config", "renewTGT", "isInitiator", "debug", "tokenauth",
+		"awsProfileName", "awsRoleArn", "awsRoleSessionName", "awsStsRegion", "awsDebugCreds", "awsMaxRetries", "awsMaxBackOffTimeMs", "awsAddDefaultProviders",
 	}
 }
 

@@ -16,3 +16,18 @@ func TestTheSwitchesOfKerberosAreNoSecrets(t *testing.T) {
 		}
 	}
 }
+
+func TestHasSecret_KnowsTheOptionsOfMSK(t *testing.T) {
+	t.Parallel()
+	for options, want := range map[string]bool{
+		`;`: false,
+		` awsProfileName="mm2" awsDebugCreds=true;`:                                                            false,
+		` awsRoleArn="arn:aws:iam::123456789012:role/mm2" awsRoleSessionName="copy" awsStsRegion="us-west-2";`: false,
+		` awsRoleArn="arn:aws:iam::123456789012:role/mm2" awsRoleSecretAccessKey="hunter2";`:                   true,
+		` awsRoleSessionToken="hunter2";`:                                                                      true,
+	} {
+		if got := hasSecret("sasl.jaas.config", "software.amazon.msk.auth.iam.IAMLoginModule required"+options); got != want {
+			t.Errorf("%s: a secret: %t, want %t", options, got, want)
+		}
+	}
+}

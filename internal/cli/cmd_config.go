@@ -219,8 +219,9 @@ func (a *app) convertCommand() *cobra.Command {
 		Long: `convert prints a connector config that does on a Connect cluster what one flow of
 mm2.properties does in dedicated mode (connect-mirror-maker.sh). Settings that dedicated
 mode adds at the worker level, such as converters and producer settings, move into the
-config. Each omitted key is listed with the reason. Plain-text secrets are omitted too:
-add them again as config provider references.
+config. Each omitted key is listed with the reason and its line. Plain-text secrets are
+omitted too: add them again as config provider references. So is a custom setting whose
+value could be a secret: add it again yourself.
 
 convert preserves the flow's behavior, including mistakes: check the result with lint. It
 contacts no cluster and writes no file.`,
@@ -259,6 +260,13 @@ func (a *app) convert(file, kafka, flow, kind string) error {
 	g, known := map[string]preflight.GeneratedConfig{"source": all.Copying, "checkpoint": all.Checkpoints, "heartbeat": all.Heartbeats}[kind]
 	if !known {
 		return hint.Usagef("--kind %q: want source, checkpoint or heartbeat", kind)
+	}
+	for key, properties := range g.LeftFrom {
+		for _, property := range properties {
+			if line, known := f.Lines[property]; known {
+				g.Left[key] += fmt.Sprintf(" (line %d)", line)
+			}
+		}
 	}
 	if kind == "checkpoint" {
 		for _, finding := range preflight.Lint(g.Config, preflight.LintOptions{Version: v, Mirror: true, Checkpoints: g.Config}) {

@@ -199,6 +199,33 @@ func TestNoCommandPrintsTheSecretOfABrokenLine(t *testing.T) {
 	}
 }
 
+func TestConvertListsASecretWithAnUnusualNameByItsLine(t *testing.T) {
+	t.Parallel()
+	keys := []string{
+		"source.cluster.my.callback.credential", "east.my.callback.credential", "foo.token.value", "east->west.foo.token.value", "west.producer.pin",
+		"east->west.pin", "east->west.transforms.mask.salt", "east->west.value.converter.seed", "replication.policy.login",
+	}
+	path := filepath.Join(t.TempDir(), "mm2.properties")
+	for _, secret := range []string{"hunter2", "830174"} {
+		text := strings.Join(keys, "="+secret+"\n") + "=" + secret + "\n" + soundDedicated
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		for _, format := range [][]string{nil, {"-o", "json"}} {
+			var out bytes.Buffer
+			run(t.Context(), append([]string{"config", "convert", path, "--flow", "east->west", "--kafka", "3.9"}, format...), &out, &out)
+			if strings.Contains(out.String(), secret) {
+				t.Errorf("the secret %s is printed:\n%s", secret, &out)
+			}
+			for i, key := range keys {
+				if !strings.Contains(out.String(), fmt.Sprintf("(line %d)", i+1)) {
+					t.Errorf("want %s to be listed with line %d:\n%s", key, i+1, &out)
+				}
+			}
+		}
+	}
+}
+
 // writtenFiles returns the content of all files in a directory that are not inputs.
 func writtenFiles(t *testing.T, dir string, inputs map[string]string) string {
 	t.Helper()

@@ -37,6 +37,8 @@ type ConnectorFile struct {
 	// element holds the properties. Of a properties file, it holds only the text that
 	// [mm2config.Printable] keeps.
 	Configs []connectrest.Config
+	// Lines holds the line of each key in Configs, if the file has properties.
+	Lines map[string]int
 	// exact is the whole config of a properties file.
 	exact    connectrest.Config
 	Warnings []userfile.Warning
@@ -92,6 +94,8 @@ func ReadConnectors(path string) (ConnectorFile, error) {
 	switch {
 	case err != nil:
 		return ConnectorFile{}, cmp.Or(deploymentFile(text), err)
+	case helmAction.MatchString(text) && slices.ContainsFunc(f.Configs, hasAction): // in quotes, an action is valid YAML
+		return ConnectorFile{}, deploymentFile(text)
 	case len(f.Configs[0]) == 0:
 		return ConnectorFile{}, errNoConfig
 	case isDedicated(f.Configs[0]):
@@ -128,10 +132,10 @@ func readProperties(data []byte, named bool) (ConnectorFile, error) {
 	if _, class := p.Values["connector.class"]; !named && !class && !dedicated && len(p.Values) > 0 { // any text is valid as properties
 		return ConnectorFile{}, errors.New("it is neither JSON, nor YAML, nor properties that set connector.class or clusters")
 	}
-	printable, config := mm2config.Printable(p), connectrest.Config{}
+	printable, config, lines := mm2config.Printable(p), connectrest.Config{}, map[string]int{}
 	var malformed []userfile.Warning
 	for _, s := range printable {
-		config[s.Key] = s.Value
+		config[s.Key], lines[s.Key] = s.Value, s.Line
 		if s.Broken {
 			malformed = append(malformed, userfile.Warning{Kind: userfile.Malformed, Line: s.Line, Key: s.Key, Text: mm2config.BrokenLine})
 		}
@@ -143,14 +147,14 @@ func readProperties(data []byte, named bool) (ConnectorFile, error) {
 		s := printable[w.Key]
 		p.Warnings[i].Key = s.Key
 		if dedicated && w.Kind == userfile.AfterMark && s.Line == w.Line { // only Kafka runs this file, so its reading counts
-			config["\uFEFF"+s.Key] = s.Value
+			config["\uFEFF"+s.Key], lines["\uFEFF"+s.Key] = s.Value, s.Line
 			delete(config, s.Key)
 		}
 	}
 	slices.SortFunc(malformed, func(a, b userfile.Warning) int { return a.Line - b.Line })
 	const most = 5 // a pasted certificate has dozens of lines
 	warnings := slices.Concat(p.Warnings, malformed[:min(len(malformed), most)])
-	return ConnectorFile{Form: Connector, Configs: []connectrest.Config{config}, exact: p.Values, Warnings: warnings}, nil
+	return ConnectorFile{Form: Connector, Configs: []connectrest.Config{config}, Lines: lines, exact: p.Values, Warnings: warnings}, nil
 }
 
 // isDedicated reports whether properties name clusters or flows, and no connector class.

@@ -39,6 +39,7 @@ func TestEveryFormOfAConnectorGivesTheSameConfig(t *testing.T) {
 		kafkaConnector:        Strimzi,
 		eventStreamsConnector: Strimzi,
 		"# Made from {{ .Values.mirror }}\n" + kafkaConnector:                       Strimzi,
+		"data: {alert: '{{ template \"slack\" . }}'}\n---\n" + kafkaConnector:       Strimzi,
 		"kind: Secret\nspec: [a]\n---\n" + kafkaConnector + "---\n":                 Strimzi,
 		"kind: List\nitems:\n- " + strings.ReplaceAll(kafkaConnector, "\n", "\n  "): Strimzi,
 	} {
@@ -136,6 +137,9 @@ func TestReadConnectorsNamesAFileThatDeploysTheMirror(t *testing.T) {
 		"{{- if .Values.enabled }}\n" + kafkaConnector + "{{- end }}\n":                        "a Helm template",
 		strings.Replace(kafkaConnector, "tasksMax: 2", "tasksMax: {{ .Values.tasks }}", 1):     "a Helm template",
 		configMap + "metadata:\n  name: {{ include \"mirror.name\" . }}\n":                     "a Helm template",
+		strings.Replace(kafkaConnector, "enabled: true", `enabled: "{{ .Values.on }}"`, 1):     "a Helm template",
+		`{"connector.class": "MirrorSource", "tasks.max": "{{ .Values.tasks }}"}`:              "a Helm template",
+		"clusters = a, b\na.bootstrap.servers = {{ .Values.source }}\n":                        "a Helm template",
 		"version: '3'\r\nservices:\r\n  mm2:\r\n    image: kafka\r\n":                          "a Docker Compose file",
 		"services:\n  mm2:\n    build: .\n    ports: !reset []\n    environment:\n    - A=b\n": "a Docker Compose file",
 		"---\n" + configMap + "---\napiVersion: apps/v1\nkind: Deployment\n":                   "a Kubernetes resource other than Strimzi's",

@@ -1,6 +1,11 @@
 package config
 
-import "regexp"
+import (
+	"regexp"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/connectrest"
+)
 
 // A DeploymentError reports a file that deploys MirrorMaker 2, and from which the config must
 // be extracted first. Its text has the command that does so.
@@ -20,8 +25,19 @@ var (
 	resourceHeader = regexp.MustCompile(`(?m)^apiVersion:\s`)
 )
 
+// hasAction reports whether a config contains an action of a template. Other resources of a
+// rendered manifest may contain one too, such as the message of an alert.
+func hasAction(config connectrest.Config) bool {
+	for _, value := range config {
+		if strings.Contains(value, "{{") {
+			return true
+		}
+	}
+	return false
+}
+
 // deploymentFile returns a [DeploymentError] if a text is of such a file, and otherwise nil.
-// It matches patterns, because a template is not valid YAML.
+// It matches patterns, because a template is often not valid YAML.
 func deploymentFile(text string) error {
 	switch {
 	case helmAction.MatchString(text):

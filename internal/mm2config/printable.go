@@ -187,26 +187,30 @@ var (
 	listForm = regexp.MustCompile(`^\s*(?::?\$\{[^}]*\}|\(\?[a-z<-]*[:=]|\[[\w:.%^-]*\]|(?:\s+[\w.-]+)?:+\d+\b|:[/\\]|\s*,\s*|[^\s#=:＝：])*`)
 	// textForm is a name, path, URL or regex. It ends at a comment, or at the separator of another setting.
 	textForm = regexp.MustCompile(`^\s*(?:\$\{[^}]*\}|\(\?<?=|[?&][\w-]+=[^\s&]*|\s+/?[^\s#/=＝：]|[^\s=＝：])*`)
-	// switchForm is all that is harmless under an unknown key. "->" is the rest of "A -> B".
-	switchForm = regexp.MustCompile(`^(?:(?i:true|false|-?\d+|\$\{[^}]*\})\s*$|->)?`)
+	// switchForm is all that is harmless under an unknown key. A longer number may be a PIN.
+	// "->" is the rest of "A -> B".
+	switchForm = regexp.MustCompile(`^(?:(?i:true|false|-?\d{1,3}|\$\{[^}]*\})\s*$|->)?`)
 	// afterForm matches the character that ended a form, which tells the user what is wrong.
 	afterForm = regexp.MustCompile(`^\s*(?:#|//|[=:＝：])?`)
 )
 
 var (
 	textSetting = regexp.MustCompile(`(?:^|\.)(?:name|id|rack|location|path|file|cmd|url|scope|aud|iss|sub|audience|issuer|separator|listeners|origin|config|version|groups(?:\.exclude|\.blacklist)?)$`)
-	ownSetting  = regexp.MustCompile(`(?:^|\.)(?:converter|transforms|predicates|topic\.creation|config\.providers|replication\.policy)\.`)
+	// pluginSetting matches the settings of Kafka's own plugins that name a class, a field, a header
+	// or a topic. It leaves out the literals that a transformation inserts.
+	pluginSetting = regexp.MustCompile(`(?:^|\.)(?:topic\.creation\..+|config\.providers\.[^.]+\.class|converter\.schema\.registry\.url|` +
+		`(?:transforms|predicates)\..+\.(?:type|predicate|regex|replacement|pattern|headers?|operation|fields?|include|exclude|renames|spec|format))$`)
+	// quantity matches a setting whose key says what its number counts.
+	quantity = regexp.MustCompile(`^[^=]*\.(?:ms|seconds|bytes|size|records)=-?\d+\s*$`)
 	// keyMaterial matches PEM, or a key store in base64, which is often pasted in place of a path.
 	keyMaterial = regexp.MustCompile(`-----[A-Z]|^(?:MI|/u3\+7Q|LS0tLS)[A-Za-z0-9+/]{60}`)
 	reference   = regexp.MustCompile(`\$\{[^}]*\}`)
 	assignment  = regexp.MustCompile(`([\w.-]+)(\s*[=:＝：]|\s+\S)`)
 )
 
-// PluginKey reports whether a key belongs to a class that the config names, which may be a
-// replication policy. The form of its value is not known.
-func PluginKey(key string) bool {
-	return OwnKey(key) || settingIn(key) == "" && ownSetting.MatchString(key)
-}
+// PluginKey reports whether a key can be read only by a class that the config names, which may be
+// a replication policy. The form of its value is not known.
+func PluginKey(key string) bool { return OwnKey(key) || settingIn(key) == "" }
 
 // printableValue returns the harmless beginning of a value, and whether the line is broken.
 func printableValue(key, value string) (shown string, broken bool) {
@@ -216,8 +220,10 @@ func printableValue(key, value string) (shown string, broken bool) {
 		return value, false
 	case name == "" && isMisspelledSecret(key):
 		return "", true
-	case textSetting.MatchString(name), name == "" && ownSetting.MatchString(key):
+	case textSetting.MatchString(name), name == "" && pluginSetting.MatchString(key):
 		form = textForm
+	case quantity.MatchString(key + "=" + value):
+		return value, false
 	case name == "":
 		form = switchForm
 	}

@@ -40,6 +40,9 @@ func TestPrintable_KeepsSoundSettings(t *testing.T) {
 		"groups=urn:acme:billing.*, Monthly Reports",
 		"east->west.groups.exclude=team:test",
 		"com.acme.batchSize=5",
+		"com.acme.timeout.ms=30000",
+		"config.providers.vault.class=com.acme.Vault",
+		"east->west.topic.creation.default.cleanup.policy=compact",
 		"east->west.use.defaults.from=source",
 		"sasl.jaas.config=any text=at all",
 		"topics=\"orders，payments\"",
@@ -65,6 +68,12 @@ func TestPrintable_NamesTheLineInPlaceOfOtherText(t *testing.T) {
 		"ssl.keystore.location=k (password: x)": {"ssl.keystore.location", "k (password:<line 3>", 3, true},
 		"groups=a,\\\nssl.key.password:1234":    {"groups", "a,ssl.key.password:<line 3>", 3, true},
 		"topcis=orders":                         {"topcis", "<line 3>", 3, false},
+		"com.acme.pin=4711":                     {"com.acme.pin", "<line 3>", 3, false},
+		"com.acme.timeout.ms=1 pin.ms=4711":     {"com.acme.timeout.ms", "<line 3>", 3, false},
+		"transforms.mask.salt=hunter2":          {"transforms.mask.salt", "<line 3>", 3, false},
+		"transforms.auth.value.literal=hunter2": {"transforms.auth.value.literal", "<line 3>", 3, false},
+		"value.converter.seed=hunter2":          {"value.converter.seed", "<line 3>", 3, false},
+		"replication.policy.login=hunter2":      {"replication.policy.login", "<line 3>", 3, false},
 		"com.acme.pin=hunter2":                  {"com.acme.pin", "<line 3>", 3, false},
 	} {
 		if _, _, got := printableOf(t, line); got != want {
