@@ -314,7 +314,7 @@ func (m *Migration) awaitFlush(ctx context.Context, f acceptanceFacts) {
 			return
 		}
 		if !logged {
-			m.log.InfoContext(ctx, LogWait, "for", "Connect's next offset flush, or less", "duration", left)
+			m.log.InfoContext(ctx, LogWait, "for", "Connect's next offset flush", "duration", left, "limit", true)
 		}
 		if logged = true; m.sleep(ctx, time.Second) != nil {
 			return

@@ -91,7 +91,7 @@ func criteria() []criterion {
 		{AcceptNothingMissing, "No record after the cutover offset is missing", watch + back, checkNothingMissing},
 		{AcceptRunning, "The connector and its tasks are RUNNING, the source offsets advance, and the lag reaches zero", "Read the worker's log, and `curl <WORKER>/connectors/<CONNECTOR>/status`. Compare again: `flinkmm2 -f <MIGRATION> watch --until caught-up`" + back, checkRunning},
 		{AcceptOneWriter, "The connector is the only producer on the target: the old job does not run again", watch, checkOneWriter},
-		{AcceptImage, "The workers run the agreed image: non-root, advertising the pod's address, logging to stdout", "No API reports this. Attest it with attest.confirm.image and attest.confirm.kubernetes before planning, or attest the criterion image now", checkImage},
+		{AcceptImage, "The workers' image and deployment are confirmed", "No API reports this. Attest it with attest.confirm.image and attest.confirm.kubernetes before planning, or attest the criterion image now", checkImage},
 		{AcceptRestart, "After a restart of the workers, copying resumes from Connect's offsets", "Run `flinkmm2 -f <MIGRATION> watch --mark-restart`, restart the workers one by one, then run `flinkmm2 -f <MIGRATION> watch --after-restart`. If the workers were already restarted without a mark, attest what you observed", checkRestart},
 		{AcceptNoCompanions, "There is no MirrorCheckpointConnector and no MirrorHeartbeatConnector", "Delete the other connector: `curl -X DELETE <WORKER>/connectors/<OTHER>`", checkNoCompanions},
 		{AcceptNoSynchronisation, "No offset-sync, group offset, topic config or ACL was synchronised since the start", "Find out who made the change: `kafka-configs.sh --bootstrap-server <TARGET> --describe --topic <NAME>`, `kafka-acls.sh --bootstrap-server <TARGET> --list --topic <NAME>`, `kafka-consumer-groups.sh --bootstrap-server <TARGET> --describe --group <CONSUMER-GROUP>`. Then attest what you found", checkNoSync},
@@ -477,7 +477,7 @@ func checkImage(f acceptanceFacts, j *evaluation) {
 	if c.Image != nil && c.Kubernetes != nil {
 		j.attested = c.Image
 	}
-	j.addUnknown("no API reports which user a worker runs as, or where it logs to")
+	j.addUnknown("no API reports whether a worker runs as a non-root user and logs to stdout; an attestation covers that only if it says so")
 }
 
 // workerAddresses are the workers of a connector and its tasks, sorted.

@@ -116,9 +116,12 @@ func (m *Migration) follow(ctx context.Context, plan *offsetmap.Plan, o FollowOp
 	for errors.Is(err, errAdded) && time.Until(deadline) >= refreshInterval {
 		err = w.rounds(ctx, o, time.Until(deadline), round)
 	}
-	if err == nil || errors.Is(err, errFault) || errors.Is(err, errAdded) {
+	switch {
+	case err == nil || errors.Is(err, errFault) || errors.Is(err, errAdded):
 		err = verdict
-	} else {
+	case ctx.Err() != nil && errors.Is(err, context.Canceled):
+		err = followCanceledError{err}
+	default:
 		err = fmt.Errorf("follow: %w", err)
 	}
 	if last != entered {
@@ -158,6 +161,12 @@ func differsForJournal(entered, later *Proof) bool {
 		!slices.Equal(entered.Disruptions.causes(), later.Disruptions.causes()) ||
 		later.Outcome == history.OutcomeTooManyRepeated && entered.Repeated != later.Repeated
 }
+
+// followCanceledError reports the usual way to end Follow early, which is not a fault of the proof.
+type followCanceledError struct{ error }
+
+func (followCanceledError) Error() string   { return "the comparison was stopped" }
+func (e followCanceledError) Unwrap() error { return e.error }
 
 // errAdded ends the rounds so that they can start again with more partitions.
 var errAdded = errors.New("partitions were added")

@@ -23,7 +23,8 @@ const (
 	// detail.
 	LogAct = "act"
 	// LogWait is logged before a step waits. Its attributes are for (a description) and
-	// duration. It also has connector if the connector is STOPPED during the wait.
+	// duration. It also has connector if the connector is STOPPED during the wait, and
+	// limit (true) if the wait can end before the duration has passed.
 	LogWait = "wait"
 	// LogProgress is logged periodically during long work. Its attributes are what (a
 	// description), done, total and connector.

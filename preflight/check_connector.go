@@ -373,7 +373,7 @@ func otherController(c *Case, s *Surroundings, r *Reporter) {
 
 // connectorMoved reports what changed between the two readings.
 func (c *Case) connectorMoved(reading ConnectorLook, r *Reporter) {
-	name, over := c.Facts.Name, reading.Over.Round(time.Second)
+	name, over := c.Facts.Name, roundInterval(reading.Over)
 	if err := errors.Join(reading.Connector.Err(), reading.Status.Err()); err != nil {
 		r.Unmade(name, fmt.Errorf("reading the connector a second time: %w", err))
 		return

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
@@ -68,26 +67,26 @@ func topicMissing(c *Case, r *Reporter) {
 func absent(t Topic) bool { return t.Name == "" || t.Missing() }
 
 func stillWritten(m Movement, r *Reporter) {
-	r.Saw("", "source end offsets sampled twice, %s apart: %s changed", m.Over.Round(time.Second), english.Count(len(m.Source), "partition"))
+	r.Saw("", "source end offsets %s", m.describe(len(m.Source), "measure a write rate"))
 	topics := growthByTopic(m.Source)
 	for _, name := range slices.Sorted(maps.Keys(topics)) {
 		g := topics[name]
 		rate := ""
-		if m.Over > 0 {
+		if m.Over >= shortInterval {
 			rate = fmt.Sprintf(", %.1f per second", float64(g.offsets)/m.Over.Seconds())
 		}
-		r.Info(name, "the end offsets advanced by %d in %s%s: %s", g.offsets, m.Over.Round(time.Second), rate, english.List(g.partitions, maxListed))
+		r.Info(name, "the end offsets advanced by %d in %s%s: %s", g.offsets, roundInterval(m.Over), rate, english.List(g.partitions, maxListed))
 	}
 }
 
 func partitionsMoved(m Movement, r *Reporter) {
-	r.Saw("", "source partitions listed twice, %s apart: %d %s added", m.Over.Round(time.Second), len(m.Added), english.Agree(len(m.Added), "was", "were"))
+	r.Saw("", "source partitions listed twice, %s apart: %d %s added", roundInterval(m.Over), len(m.Added), english.Agree(len(m.Added), "was", "were"))
 	byTopic := map[string][]offsetmap.TopicPartition{}
 	for _, tp := range m.Added {
 		byTopic[tp.Topic] = append(byTopic[tp.Topic], tp)
 	}
 	for topic, added := range byTopic {
-		r.Block(topic, "%s added within %s: %s", english.Phrase(len(added), "partition was", "partitions were"), m.Over.Round(time.Second), english.List(added, maxListed))
+		r.Block(topic, "%s added within %s: %s", english.Phrase(len(added), "partition was", "partitions were"), roundInterval(m.Over), english.List(added, maxListed))
 	}
 }
 
@@ -149,7 +148,7 @@ func sourceReplicaChecks() []Check {
 func sourceMovementChecks() []Check {
 	return []Check{{
 		ID:         "source/still-written",
-		Title:      "The write rate of the source is known",
+		Title:      "The source is sampled for new records",
 		Severity:   offsetmap.Info,
 		Acceptable: offsetmap.Never,
 		Looks:      "the end offsets of the source partitions, at the start and at the end of the observation window",

@@ -29,6 +29,26 @@ type Movement struct {
 	Writers offsetmap.Fact[[]Writer]
 }
 
+// shortInterval is the time between two samples below which they can miss a steady producer.
+const shortInterval = time.Second
+
+// roundInterval rounds the time between two samples to seconds, or a short one to milliseconds.
+func roundInterval(d time.Duration) time.Duration {
+	if d < shortInterval {
+		return d.Round(time.Millisecond)
+	}
+	return d.Round(time.Second)
+}
+
+// describe says how many partitions changed, and whether the interval was too short for its purpose.
+func (m Movement) describe(changed int, purpose string) string {
+	text := fmt.Sprintf("sampled twice, %s apart: %s changed", roundInterval(m.Over), english.Count(changed, "partition"))
+	if m.Over < shortInterval {
+		text += "; this interval is too short to " + purpose
+	}
+	return text
+}
+
 // Moved holds a partition's end offset in each of the two samples of a [Movement].
 type Moved struct{ From, To offsetmap.NextOffset }
 
@@ -210,11 +230,11 @@ type growth struct {
 }
 
 func movedOnTarget(m Movement, r *Reporter) {
-	r.Saw("", "target end offsets sampled twice, %s apart: %s changed", m.Over.Round(time.Second), english.Count(len(m.Target), "partition"))
+	r.Saw("", "target end offsets %s", m.describe(len(m.Target), "rule out another producer"))
 	topics := growthByTopic(m.Target)
 	for _, name := range slices.Sorted(maps.Keys(topics)) {
 		g := topics[name]
-		r.Block(name, "the end offsets advanced by %d in %s, while the connector is STOPPED: %s; %s", g.offsets, m.Over.Round(time.Second), english.List(g.partitions, maxListed), m.describeProducers(name))
+		r.Block(name, "the end offsets advanced by %d in %s, while the connector is STOPPED: %s; %s", g.offsets, roundInterval(m.Over), english.List(g.partitions, maxListed), m.describeProducers(name))
 	}
 }
 

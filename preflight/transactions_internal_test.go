@@ -172,6 +172,27 @@ func TestRatesAreReportedIfTimeHasPassed(t *testing.T) {
 	}
 }
 
+func TestAShortSampleSaysWhatItCannotShow(t *testing.T) {
+	moved := map[offsetmap.TopicPartition]Moved{partition("a", 0): {offset(t, 5), offset(t, 6)}}
+	const short = 12300 * time.Microsecond
+	for _, c := range []struct {
+		judge      func(Movement, *Reporter)
+		sample     Movement
+		saw, found string
+	}{
+		{stillWritten, Movement{Over: short}, "source end offsets sampled twice, 12ms apart: 0 partitions changed; this interval is too short to measure a write rate", ""},
+		{stillWritten, Movement{Over: short, Source: moved}, "source end offsets sampled twice, 12ms apart: 1 partition changed; this interval is too short to measure a write rate", "info a the end offsets advanced by 1 in 12ms: a-0"},
+		{movedOnTarget, Movement{Over: short}, "target end offsets sampled twice, 12ms apart: 0 partitions changed; this interval is too short to rule out another producer", ""},
+		{movedOnTarget, Movement{Over: 5*time.Second + short}, "target end offsets sampled twice, 5s apart: 0 partitions changed", ""},
+		{partitionsMoved, Movement{Over: short}, "source partitions listed twice, 12ms apart: 0 were added", ""},
+	} {
+		found, saw := findings(func(r *Reporter) { c.judge(c.sample, r) })
+		if strings.Join(saw, "; ") != c.saw || strings.Join(found, "; ") != c.found {
+			t.Errorf("saw %q and found %q, want %q and %q", saw, found, c.saw, c.found)
+		}
+	}
+}
+
 // A dot in quoted text or in a character class is not a wildcard.
 func TestWhatIsQuotedInARegexIsLeftOut(t *testing.T) {
 	for entry, want := range map[string]string{

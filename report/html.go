@@ -10,6 +10,7 @@ import (
 	"io"
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -27,7 +28,7 @@ var (
 // forbids network access. Without JavaScript the page shows only the first partitions, but
 // everything else.
 func (d *Document) WriteHTML(w io.Writer) error {
-	t, err := template.New("page").Funcs(template.FuncMap{"group": groupAny}).Parse(pageText)
+	t, err := template.New("page").Funcs(template.FuncMap{"group": groupAny, "tool": program.Shown}).Parse(pageText)
 	if err != nil {
 		return fmt.Errorf("report: %w", err)
 	}

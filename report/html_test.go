@@ -293,3 +293,17 @@ func TestTheBarShowsThePositionOfC(t *testing.T) {
 		}
 	}
 }
+
+// Stored files record the program under its earlier name, which the reader has never typed.
+func TestTheReportNamesTheProgramByItsCurrentName(t *testing.T) {
+	t.Parallel()
+	d := newDocument(t, small(t))
+	for _, text := range []string{written(t, d.WriteHTML), written(t, d.WriteMarkdown)} {
+		if !strings.Contains(text, "by flinkmm2 v1.2.3") || strings.Contains(text, "by runbook") {
+			t.Errorf("want flinkmm2 as the only tool in:\n%s", text)
+		}
+	}
+	if d.Plan.Tool.Name != "runbook" {
+		t.Errorf("the document records %q, want the plan's own tool", d.Plan.Tool.Name)
+	}
+}

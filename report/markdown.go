@@ -9,6 +9,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 )
 
 // WriteMarkdown writes the document as GitHub-flavored Markdown, for a review or a ticket.
@@ -133,7 +134,7 @@ func (m *markdown) approval(d *Document) {
 	m.row("duplicates expected", d.duplicates())
 	m.row("start possible at least until", d.LatestStart)
 	m.row("rollback to the cutover offsets possible at least until (as of the plan; status shows the current deadlines)", d.LatestRollback)
-	m.row("plan created, expires", fmt.Sprintf("%s by %s %s, %s", p.CreatedAt, p.Tool.Name, p.Tool.Version, p.ExpiresAt))
+	m.row("plan created, expires", fmt.Sprintf("%s by %s %s, %s", p.CreatedAt, program.Shown(p.Tool.Name), p.Tool.Version, p.ExpiresAt))
 	for _, e := range p.Earlier {
 		m.row("earlier plan", e)
 	}

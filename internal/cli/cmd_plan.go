@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -183,7 +184,7 @@ func againstGroup(rows []offsetmap.Row) flinkstate.Comparison {
 func showTable(w io.Writer, plan *offsetmap.Plan) {
 	b := plan.Body
 	tables.Line(w, "plan", plan.Digest)
-	tables.Line(w, "made", fmt.Sprintf("%s by %s %s", b.CreatedAt, b.Tool.Name, b.Tool.Version))
+	tables.Line(w, "made", fmt.Sprintf("%s by %s %s", b.CreatedAt, program.Shown(b.Tool.Name), b.Tool.Version))
 	tables.Line(w, "expires", b.ExpiresAt)
 	tables.Line(w, "source", "cluster "+b.Source.ID)
 	tables.Line(w, "target", "cluster "+b.Target.ID)

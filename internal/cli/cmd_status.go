@@ -57,6 +57,22 @@ or a task is FAILED.`,
 		})
 }
 
+// rollbackLabel describes a [migration.RollbackPath.Way] in plain words.
+func rollbackLabel(way string) string {
+	switch way {
+	case "savepoint":
+		return "rollback to the old savepoint"
+	case "committed offsets":
+		return "rollback to the cutover offsets"
+	case "boundary":
+		return "rollback to Connect's offsets"
+	case "rollbackWindow":
+		return "agreed rollback window"
+	default:
+		return "rollback to " + way
+	}
+}
+
 func (a *app) statusTable(w io.Writer, s *migration.Status) {
 	tables.Line(w, "connector", s.Connector)
 	tables.Line(w, "plan", tables.Dash(s.Plan))
@@ -80,7 +96,7 @@ func (a *app) statusTable(w io.Writer, s *migration.Status) {
 		tables.Line(w, "start", *s.LatestStart)
 	}
 	for _, path := range s.LatestRollback {
-		tables.Line(w, "rollback by "+path.Way, path.Latest)
+		tables.Line(w, rollbackLabel(path.Way), path.Latest)
 	}
 	if len(s.Against) > 0 {
 		fmt.Fprintf(w, "\nWhat blocks the next step:\n\n")

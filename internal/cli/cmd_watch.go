@@ -262,8 +262,8 @@ func proofTable(w io.Writer, p *migration.Proof, most int) {
 	if p.Shard != nil {
 		about = fmt.Sprintf("shard %s, ", p.Shard)
 	}
-	if p.Until != (migration.Until{}) {
-		about += fmt.Sprintf("until %s, ", p.Until)
+	if p.Until != (migration.Until{}) && p.Until != migration.UntilCaughtUp() { // both reach the source's end offsets
+		about += fmt.Sprintf("limited by --until %s, ", p.Until)
 	}
 	fmt.Fprintf(w, "\nplan %s\n%s: %s%s, %s, %d copied, missing %d, altered %d, out of order %d, duplicates %d%s, accepted as lost %d%s\n",
 		p.Plan, outcomeLabel(p), about, english.Count(len(p.Partitions), "partition"), english.Count(p.Records, "record"), p.Copied, p.Missing, p.Altered, p.OutOfOrder, p.Repeated, otherRecords(p), p.Lost, limitClauses(p.Limits()))

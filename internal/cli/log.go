@@ -173,7 +173,7 @@ func printWait(w io.Writer, r slog.Record) {
 	if r.Message != migration.LogWait && r.Message != migration.LogProgress {
 		return
 	}
-	var why, what, connector string
+	var why, what, connector, upTo string
 	var d time.Duration
 	var done, total int64
 	r.Attrs(func(a slog.Attr) bool {
@@ -184,6 +184,8 @@ func printWait(w io.Writer, r slog.Record) {
 			connector = a.Value.String()
 		case "duration":
 			d = a.Value.Duration()
+		case "limit":
+			upTo = "up to "
 		case "what":
 			what = a.Value.String()
 		case "done":
@@ -198,10 +200,10 @@ func printWait(w io.Writer, r slog.Record) {
 		return
 	}
 	if connector == "" {
-		term.TellWait(w, d, fmt.Sprintf("waiting %s for %s", rounded(d), why))
+		term.TellWait(w, d, fmt.Sprintf("waiting %s%s for %s", upTo, rounded(d), why))
 		return
 	}
-	term.TellWait(w, d, fmt.Sprintf("connector %s is STOPPED; waiting %s for %s", connector, rounded(d), why))
+	term.TellWait(w, d, fmt.Sprintf("connector %s is STOPPED; waiting %s%s for %s", connector, upTo, rounded(d), why))
 }
 
 // rounded rounds a wait to a readable precision.

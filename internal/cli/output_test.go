@@ -60,6 +60,15 @@ func TestWaitsAreRounded(t *testing.T) {
 	}
 }
 
+func TestAWaitThatCanEndEarlySaysSo(t *testing.T) {
+	t.Parallel()
+	var out bytes.Buffer
+	slog.New(router{&app{errs: &out}}).Info(migration.LogWait, "for", "a flush", "duration", 52*time.Second, "limit", true) //nolint:sloglint // it is a constant, of another package
+	if got, want := out.String(), "waiting up to 52s for a flush\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestAnEndlessAnswerIsRefused(t *testing.T) {
 	t.Parallel()
 	var errs strings.Builder

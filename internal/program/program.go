@@ -33,6 +33,14 @@ func NameOf(argv0 string) string {
 	return name
 }
 
+// Shown returns the name to print for the tool that a stored file records.
+func Shown(tool string) string {
+	if tool == Earlier {
+		return Name
+	}
+	return tool
+}
+
 // In replaces the program's name with [Name] in the commands that a help text or message shows.
 // The text
 // must hold nothing that a user or a cluster has chosen.

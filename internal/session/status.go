@@ -102,6 +102,8 @@ func (s *Session) afterProof(plan *offsetmap.Plan, status *migration.Status, ope
 		return migration.NextStep{Command: afterRestart, Why: "a restart was marked; restart the workers one by one first"}
 	case list != nil && list.Plan == status.Plan && list.Complete:
 		return migration.NextStep{Command: []string{}, Why: fmt.Sprintf("the migration is done, accepted at %s; keep its report, its evidence and the savepoint until the rollback window has passed", list.CreatedAt)}
+	case restart == nil && !attested:
+		return migration.NextStep{Command: status.Next.Command, Why: status.Next.Why + "; it needs a restart test first (watch --mark-restart, restart the workers, watch --after-restart), or an attestation under acceptance.restart"}
 	default:
 		return status.Next
 	}
