@@ -271,8 +271,13 @@ func (r *Result) judgeJob(job *flinkJob) {
 		case op.RecordsOut-op.RecordsIn > tolerance:
 			r.refuse("", fmt.Sprintf("The job adds records: operator %q has received %d and emitted %d.", op.Name, op.RecordsIn, op.RecordsOut))
 		case !op.Passive:
-			r.decide("", fmt.Sprintf("Operator %q runs between the source and the sink. A sample cannot show what it does to every record.", op.Name),
-				"Check in the job's code that the operator passes every record on unchanged.")
+			text := fmt.Sprintf("Operator %q may filter or change records in a way that a sample does not show.", op.Name)
+			for _, v := range job.Vertices {
+				if calc := v.ExplainCalc(op.Name); v.ID == op.Vertex && calc != "" {
+					text += " " + calc + "."
+				}
+			}
+			r.decide("", text, "Check in the job's code or SQL that every record is passed on unchanged. If so, waive flink/vertices-beyond-copying.")
 		}
 	}
 	r.judgeSources(job)

@@ -222,6 +222,10 @@ type trial struct {
 	facts   preflight.Facts
 }
 
+// LogTrialSavepoint is the message of the log record whose attribute "location" names a trial savepoint
+// of [Migration.Cutover]. Nothing deletes that savepoint, and nothing needs it after the cutover.
+const LogTrialSavepoint = "trial savepoint"
+
 // runTrial runs every check. A stop through the REST API always takes a trial savepoint, which also
 // tests the directory for the final one.
 func (c *cutover) runTrial(ctx context.Context) (t trial, err error) {
@@ -235,6 +239,7 @@ func (c *cutover) runTrial(ctx context.Context) (t trial, err error) {
 		if err != nil {
 			return t, err
 		}
+		c.m.log.InfoContext(ctx, LogTrialSavepoint, "location", withoutUser(location))
 		t.request.Snapshot, err = c.req.Read(ctx, location)
 		if err != nil {
 			return t, unreadable("its trial savepoint "+withoutUser(location), err)

@@ -106,6 +106,14 @@ const (
 	ByApprover = "the approver"
 )
 
+// These are the defaults of attestations, as drafts and plans store them.
+const (
+	// DefaultReason is the reason of an attestation for which the migration file gives none.
+	DefaultReason = "stated in the migration file"
+	// DefaultRollbackWindow is the rollback window that [Attestations.WithChecklist] fills in.
+	DefaultRollbackWindow = "72h"
+)
+
 // WithChecklist returns a with each open point that has no author put on the checklist that
 // the approval confirms. The rollback window is 72 hours unless a has one.
 func (a Attestations) WithChecklist() Attestations {
@@ -114,7 +122,7 @@ func (a Attestations) WithChecklist() Attestations {
 		answer **Attestation[string]
 		value  string
 	}{
-		{&a.RollbackWindow, "72h"},
+		{&a.RollbackWindow, DefaultRollbackWindow},
 		{&a.Confirm.Image, "The workers run a pinned image with enough resources, and their internal topics are replicated."},
 		{&a.Confirm.Kubernetes, "The workers' secrets, network policies, logs and alerts are in place."},
 		{&a.Confirm.Limits, "Consumers tolerate the pause, and nobody changes the topics or the workers during the cutover."},

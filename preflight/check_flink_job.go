@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -410,9 +411,19 @@ func verticesBeyondCopying(c *Case, r *Reporter) {
 		return
 	}
 	for _, v := range vertices {
-		if beyond := v.BeyondCopying(); beyond != nil {
-			r.Block(v.ID, "job %s has operators whose names indicate neither a source nor a sink: %q (vertex %q)", describeJob(job), beyond, v.Name)
+		beyond := v.BeyondCopying()
+		if beyond == nil {
+			continue
 		}
+		names := make([]string, len(beyond))
+		for i, name := range beyond {
+			names[i] = strconv.Quote(name)
+		}
+		text := fmt.Sprintf("%s %s may filter or change records (vertex %q)", english.Agree(len(names), "operator", "operators"), strings.Join(names, ", "), v.Name)
+		if calc := v.ExplainCalc(beyond...); calc != "" {
+			text += "; " + calc
+		}
+		r.Block(v.ID, "%s", text)
 	}
 }
 

@@ -116,6 +116,9 @@ func notReplaced(c *Case, r *Reporter) {
 	}
 }
 
+// fixedTopics is stored in drafts and plans, and [LaterTopics] recognizes it.
+const fixedTopics = "the connector has a fixed list of topics, so later topics will not be copied, even if they match a topic pattern of the job"
+
 func laterTopics(c *Case, s mm2config.Settings, r *Reporter) {
 	selected, err := s.GetOr("topics", ".*")
 	if err != nil || !c.Question.Job.Whole {
@@ -126,7 +129,7 @@ func laterTopics(c *Case, s mm2config.Settings, r *Reporter) {
 	})
 	switch policy, _ := c.policy.Get(); {
 	case len(patterns) == 0:
-		r.Info("", "the connector has a fixed list of topics, so later topics will not be copied, even if they match a topic pattern of the job")
+		r.Info("", fixedTopics)
 	case policy.HasRoutes():
 		r.Warn("", "later topics that match %s will be copied, but the connector cannot create their target topics", strings.Join(patterns, " or "))
 	default:
@@ -147,10 +150,14 @@ func NotReplaced(findings []offsetmap.Finding) []string {
 
 // LaterTopics returns the sentence about later topics from the findings of a cutover, or "".
 func LaterTopics(findings []offsetmap.Finding) string {
-	if i := slices.IndexFunc(findings, func(f offsetmap.Finding) bool { return f.Check == CheckLaterTopics }); i >= 0 {
+	switch i := slices.IndexFunc(findings, func(f offsetmap.Finding) bool { return f.Check == CheckLaterTopics }); {
+	case i < 0:
+		return ""
+	case findings[i].Detail == fixedTopics:
+		return "The list of topics is fixed, so later topics will not be copied. That matters only if the job has a topic pattern, which Flink does not show."
+	default:
 		return sentence(findings[i].Detail)
 	}
-	return ""
 }
 
 func sentence(clause string) string {

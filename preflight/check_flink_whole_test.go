@@ -2,6 +2,7 @@ package preflight_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
@@ -56,5 +57,17 @@ func TestNotReplacedNamesEachPartOfTheJobThatIsLeftOut(t *testing.T) {
 				t.Errorf("findings %q, want %q", got, c.want)
 			}
 		})
+	}
+}
+
+func TestTheFindingAboutACalcExplainsIt(t *testing.T) {
+	t.Parallel()
+	facts := preflight.Facts{Flink: offsetmap.Known(flinkrest.Evidence{
+		Job:      offsetmap.Known(flinkrest.JobSummary{State: flinkrest.Finished}),
+		Vertices: offsetmap.Known([]flinkrest.Vertex{{ID: "v", Name: "Source: a[1] -> Calc[2] -> b[3]: Writer", Where: flinkrest.WhereAbsent}}),
+	})}
+	got := found(preflight.Judge(facts, preflight.Question{Origin: offsetmap.FromSavepoint}), "flink/vertices-beyond-copying")
+	if len(got) != 1 || got[0].Severity != offsetmap.Block || !strings.HasPrefix(got[0].Detail, `operator "Calc[2]" may filter or change records`) || !strings.HasSuffix(got[0].Detail, "no WHERE clause here") {
+		t.Errorf("findings %v, want one that blocks, names the Calc, and says that it has no WHERE clause", got)
 	}
 }

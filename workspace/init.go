@@ -135,6 +135,8 @@ type Discovery struct {
 	Topics []discoveredTopic `json:"topics"`
 	// Connector has the Config, with the Reasons for its keys and those for the keys that were Left out.
 	Connector generatedConfig `json:"connector"`
+	// Renames means that the migration file has rename, whose transforms the cutover adds to that config.
+	Renames bool `json:"renames,omitempty"`
 	// Findings are about the connector config.
 	Findings []offsetmap.Finding `json:"findings"`
 	// Assessment says what the running job does. It is nil without [Setup.Flink].
@@ -399,6 +401,7 @@ func (n *initializer) write() error {
 	if n.ConnectorResource != "" {
 		file.Rename = nil // the resource's config has it
 	}
+	n.found.Renames = len(file.Rename) > 0
 	urls, variables := config.WithoutPasswords(n.Connect)
 	file.Connect.URLs = urls
 	g := config.Generated[*Discovery]{

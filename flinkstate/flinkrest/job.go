@@ -89,6 +89,8 @@ type Vertex struct {
 	// OnlySelects means that the vertex has SQL Calc operators, and that the job's plan shows
 	// neither a condition nor an expression in them.
 	OnlySelects bool
+	// Where says whether the vertex's SQL Calc operators have a WHERE clause.
+	Where Where
 	// ReadRecords and WriteRecords count the records exchanged with other vertices, not
 	// those read from Kafka. Before Flink 2, both are zero for a source that is chained
 	// to its sink. They are unknown until all subtasks have reported, and are reset
@@ -161,6 +163,7 @@ func (c *Client) Job(ctx context.Context, id JobID) (*JobDetails, error) {
 			}
 			d.Vertices = append(d.Vertices, v.vertex())
 			d.Vertices[i].OnlySelects = out.Plan.onlySelects(v.ID)
+			d.Vertices[i].Where = out.Plan.where(v.ID)
 		}
 		return nil
 	})

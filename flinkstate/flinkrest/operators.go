@@ -77,6 +77,7 @@ func (v Vertex) Intermediate() []string {
 var (
 	addedByFlink  = regexp.MustCompile(`^(?:Timestamps/Watermarks|(?:\[\d+\]:)?(?:ConstraintEnforcer|NotNullEnforcer|StreamRecordTimestampInserter|WatermarkAssigner)(?:\[.*\]|\([\w ]+[=:].*\))?)$`)
 	numberedCalc  = regexp.MustCompile(`^Calc\[\d+\]$`)
+	anyCalc       = regexp.MustCompile(`^(?:\[\d+\]:)?Calc(?:\[\d+\]$|\(select=)`)
 	selectingCalc = regexp.MustCompile(`^(?:\[\d+\]:)?Calc\(select=\[` + column + `(?:, ` + column + `)*\]\)$`)
 )
 
@@ -98,6 +99,23 @@ func (v Vertex) BeyondCopying() []string {
 		}
 	}
 	return out
+}
+
+// ExplainCalc says why Flink SQL has added a Calc, and whether the plan shows a WHERE clause in the
+// vertex. It quotes nothing from the SQL. It returns "" if none of the operators is a Calc.
+func (v Vertex) ExplainCalc(operators ...string) string {
+	if !slices.ContainsFunc(operators, anyCalc.MatchString) {
+		return ""
+	}
+	const why = "Flink SQL adds a Calc for casts, metadata columns, expressions and WHERE clauses"
+	switch v.Where {
+	case WhereAbsent:
+		return why + ", and the job's plan shows no WHERE clause here"
+	case WherePresent:
+		return why + ", and the job's plan shows a WHERE clause here"
+	default:
+		return why
+	}
 }
 
 // Sources returns the [Vertex.Operators] that are named like a source.

@@ -78,6 +78,25 @@ func TestThePlanShowsWhatANumberedCalcDoes(t *testing.T) {
 	}
 }
 
+func TestExplainCalcSaysWhetherThePlanHasAWhereClause(t *testing.T) {
+	for calc, want := range map[string]string{
+		"[2]:Calc(select=[k, CAST(ts AS TIMESTAMP(3)) AS ts, 'secret' AS s])":                 "shows no WHERE clause here",
+		"[2]:Calc(select=[k], where=[(k = 'secret')])":                                        "shows a WHERE clause here",
+		"[2]:Calc(select=[CAST(k AS INT)])<br/>:- [3]:Calc(select=[k], where=[(k &gt; 1)])":   "shows a WHERE clause here",
+		"[2]:Calc(select=[CAST(k AS INT)])<br/>:- [3]:Calc(select=[k, 'a<br/>b'], where=[k])": "and WHERE clauses",
+		"": "and WHERE clauses",
+	} {
+		plan := planJSON{Nodes: []nodeJSON{{"other", "[9]:Calc(select=[id], where=[paid])"}, {"v", "[1]:TableSourceScan()<br/>+- " + calc}}}
+		v := Vertex{Where: plan.where("v")}
+		if got := v.ExplainCalc("Map", "Calc[2]"); !strings.HasSuffix(got, want) || strings.Contains(got, "secret") {
+			t.Errorf("%q: got %q, want it to end with %q and to have no literal", calc, got, want)
+		}
+		if got := v.ExplainCalc("Calc(tax)", "Map"); got != "" {
+			t.Errorf("%q: got %q for operators that are not from SQL, want nothing", calc, got)
+		}
+	}
+}
+
 // No character of an operator's name may be lost, or the operator could be mistaken for part of
 // a source or sink.
 func FuzzOperators(f *testing.F) {

@@ -48,6 +48,37 @@ func (p planJSON) onlySelects(vertex string) bool {
 	return found
 }
 
+// Where says what a job's plan shows about WHERE clauses in a vertex.
+type Where int
+
+// The values of [Vertex.Where].
+const (
+	WhereUnknown Where = iota // the plan has no Calc for the vertex, or an incomplete one
+	WhereAbsent               // no Calc has a WHERE clause
+	WherePresent              // a Calc has a WHERE clause
+)
+
+func (p planJSON) where(vertex string) Where {
+	found := WhereUnknown
+	for _, node := range p.Nodes {
+		if node.ID != vertex {
+			continue
+		}
+		for _, operator := range node.operators() {
+			switch {
+			case !strings.Contains(operator, "Calc("):
+			case whereClause.MatchString(operator):
+				return WherePresent
+			case !strings.HasSuffix(operator, "])"):
+				return WhereUnknown
+			default:
+				found = WhereAbsent
+			}
+		}
+	}
+	return found
+}
+
 // WhereClauses returns the conditions by which a SQL or Table API job filters rows, as its
 // plan shows them. The rest of the plan may contain table options with secrets, and is not
 // returned.

@@ -422,7 +422,11 @@ func assessmentPage(w io.Writer, r *assess.Result) {
 	for _, note := range r.Notes {
 		tables.Line(w, "  - "+note)
 	}
-	fmt.Fprintf(w, "\nVerdict: %s\n", r.Verdict)
+	verdict := string(r.Verdict)
+	if r.Verdict == assess.NeedsDecision {
+		verdict += " on " + english.Agree(len(r.Reasons), "this point:", "each of these points:")
+	}
+	fmt.Fprintf(w, "\nVerdict: %s\n", verdict)
 	for _, reason := range r.Reasons {
 		if reason.Verdict != r.Verdict { // decisions are moot for a job that cannot be replaced
 			continue

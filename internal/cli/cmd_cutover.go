@@ -76,7 +76,7 @@ how to restart the job.`,
 		})
 	cmd.Example = "  flinkmm2 -f migration.yaml cutover --dry-run\n  flinkmm2 -f migration.yaml cutover --approve sha256:..."
 	flags := cmd.Flags()
-	flags.BoolVar(&f.dryRun, "dry-run", false, "only run the checks and print the draft; the job keeps running")
+	flags.BoolVar(&f.dryRun, "dry-run", false, "only run the checks and print the draft, with the connector's config under -o wide; the job keeps running")
 	flags.StringVar(&f.approve, "approve", "", "the digest of the draft or the plan that you approve")
 	flags.StringVar(&f.by, "by", f.by, "who approves")
 	flags.BoolVar(&f.noStart, "no-start", false, "exit with status 0 after the read-back, for a Kubernetes Job that runs up to the approval")
@@ -159,12 +159,15 @@ func (a *app) dryRun(ctx context.Context, s *session.Session, f cutoverFlags) er
 		return a.cutoverFailure(ctx, f, &migration.CutoverResult{}, err)
 	}
 	if err := a.printValue(cutoverDocument{Stage: migration.StageDrafted, Draft: draft}, func(w io.Writer) {
-		if a.chart != nil { // the approver has no file to read it in
+		if a.chart != nil || a.wide { // the approver of a chart has no file to read it in
 			configLines(w, s.Config)
 		}
 		tables.Draft(w, draft)
 	}); err != nil {
 		return err
+	}
+	if a.chart == nil && f.by == osuser.Name() {
+		a.note("note: the approver is recorded as %s, unless you add --by NAME to the next command", escape.Name(f.by))
 	}
 	a.next("cutover", "--approve", draft.Digest)
 	return nil

@@ -188,6 +188,10 @@ func (a *app) initialize(ctx context.Context, f initFlags) error {
 	}
 	if d.Assessment != nil {
 		a.note("%s; fill in %s", written, linesToEdit(path, setup, d))
+		if d.Renames {
+			a.note("note: %s is not the whole config, because cutover adds transforms for rename in %s; %s prints the config that will run",
+				config.ConnectorFileName, path, a.command("cutover", "--dry-run", "-o", "wide"))
+		}
 		a.next("cutover", "--dry-run")
 		return nil
 	}
@@ -224,8 +228,8 @@ func linesToEdit(path string, setup workspace.Setup, d *workspace.Discovery) str
 	} else if setup.SavepointDir == "" && r.SavepointDirectory == "" {
 		edits = "flink.savepointDir, " + edits
 	}
-	if len(config.ProposedWaivers(r)) > 0 {
-		edits += ", and decide on the waiver at the end of " + path
+	if n := len(config.ProposedWaivers(r)); n > 0 {
+		edits += ", and decide on the " + english.Agree(n, "waiver", "waivers") + " at the end of " + path
 	}
 	if slices.ContainsFunc(r.Topics, func(t assess.Topic) bool { return t.TargetPartitions < t.SourcePartitions }) {
 		edits += ", and add the missing partitions with the command in " + path

@@ -74,6 +74,9 @@ func (l cutoverLog) Handle(ctx context.Context, r slog.Record) error {
 		if text := cutoverChanges[a.Value.String()]; r.Message == migration.LogAct && a.Key == "name" && text != "" {
 			term.Tell(l.asides(), text)
 		}
+		if r.Message == migration.LogTrialSavepoint && a.Key == "location" {
+			term.Tell(l.asides(), "the trial savepoint is "+escape.Line(a.Value.String())+"; you can delete it after the cutover")
+		}
 		return true
 	})
 	return l.router.Handle(ctx, r)

@@ -148,20 +148,31 @@ func restOfSample(t preflight.Template) string {
 }
 
 // A ProposedWaiver is a finding that the cutover will meet, and what waiving it states.
-type ProposedWaiver struct{ Check, Scope, Reason string }
+type ProposedWaiver struct {
+	Check, Scope, Reason string
+	// Operators names the operators that the waiver is about, if its scope is a vertex.
+	Operators []string
+}
 
 // ProposedWaivers returns the waivers that the cutover of an assessed job needs.
 func ProposedWaivers(r *assess.Result) []ProposedWaiver {
 	var waivers []ProposedWaiver
 	for _, t := range r.Topics {
 		if t.MovesKeys {
-			waivers = append(waivers, ProposedWaiver{"boundary/key-order", t.Source, "consumers tolerate that keys move to other partitions"})
+			waivers = append(waivers, ProposedWaiver{Check: "boundary/key-order", Scope: t.Source, Reason: "consumers tolerate that keys move to other partitions"})
 		}
 	}
+	const check = "flink/vertices-beyond-copying"
 	for _, op := range r.Operators {
-		if !op.Passive {
-			waivers = append(waivers, ProposedWaiver{"flink/vertices-beyond-copying", op.Vertex, "the job's operators pass every record on unchanged"})
+		if op.Passive {
+			continue
 		}
+		i := slices.IndexFunc(waivers, func(w ProposedWaiver) bool { return w.Check == check && w.Scope == op.Vertex })
+		if i < 0 {
+			i, waivers = len(waivers), append(waivers, ProposedWaiver{Check: check, Scope: op.Vertex, Reason: "the job's operators pass every record on unchanged"})
+		}
+		name, _, _ := strings.Cut(op.Name, "(select=") // the rest may have literals of the job's SQL
+		waivers[i].Operators = append(waivers[i].Operators, name)
 	}
-	return slices.Compact(waivers)
+	return waivers
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -35,5 +36,41 @@ func TestGenerated_WriteEscapesControlCharactersInTheJobsName(t *testing.T) {
 	}
 	if text, err := os.ReadFile(path); err != nil || bytes.ContainsRune(text, '\u202e') {
 		t.Errorf("the file has a raw U+202E, or cannot be read: %v", err)
+	}
+}
+
+func TestGenerated_WriteProposesOneWaiverOnEachLine(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "migration.yaml")
+	g := Generated[any]{
+		File: File{
+			Source: ClusterSection{Bootstrap: []string{"a:9092"}}, Target: ClusterSection{Bootstrap: []string{"b:9092"}},
+			Connect: ConnectSection{URLs: []string{"http://connect:8083"}}, Connector: ConnectorSection{Name: "copy"}, Topics: []string{"orders"},
+			Flink: FlinkSection{REST: "http://flink:8081", Job: "5e1f0c3a9b7d4e62a8c4d0f1b2a39876"},
+		},
+		Template: preflight.Template{Isolation: offsetmap.ReadUncommitted}, FlushTimeout: time.Second, Attest: &ShortAttest{By: "li"},
+		Assessment: &assess.Result{Operators: []assess.Operator{
+			{Name: "Calc[2]", Vertex: "a"}, {Name: "two\nlines", Vertex: "a"}, {Name: "Calc(select=['secret' AS s])", Vertex: "b"}, {Name: "Calc[5]", Vertex: "c", Passive: true},
+		}},
+	}
+	if err := g.Write(path, map[string]string{"topics": "orders"}); err != nil {
+		t.Fatal(err)
+	}
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	before, block, _ := strings.Cut(string(text), "\n# accept:")
+	if !strings.Contains(block, `} # "Calc[2]", "two\nlines"`+"\n") || !strings.HasSuffix(block, `} # "Calc"`+"\n") {
+		t.Errorf("want the operators' names, without literals, after each waiver:\n%s", block)
+	}
+	if err := os.WriteFile(path, []byte(before+"\naccept:"+strings.ReplaceAll(block, "\n# ", "\n")), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	m, err := Read(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if a := m.Accept; len(a) != 2 || a[0].Scope != "a" || a[1].Scope != "b" || a[0].By != "li" || a[1].By != "li" {
+		t.Errorf("the uncommented waivers are %+v, want those of vertices a and b, by li", a)
 	}
 }

@@ -55,7 +55,7 @@ func (m *Migration) sign() {
 
 func signed[T any](a *offsetmap.Attestation[T], by string) {
 	if a != nil && fmt.Sprint(a.Value) != "" {
-		a.By, a.Reason = cmp.Or(a.By, by), cmp.Or(a.Reason, "stated in the migration file")
+		a.By, a.Reason = cmp.Or(a.By, by), cmp.Or(a.Reason, offsetmap.DefaultReason)
 	}
 }
 

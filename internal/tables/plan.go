@@ -62,41 +62,84 @@ func folded(findings []offsetmap.Finding, most int) (shown []offsetmap.Finding, 
 	return shown, left
 }
 
-// Attestations lists who has stated or observed what, and the checklist for the approver.
+// Attestations lists who has stated or observed what, and then the checklist for the approver.
 func Attestations(w io.Writer, a offsetmap.Attestations) {
-	attested(w, "copyOnly", a.CopyOnly)
-	attested(w, "flinkStopped", a.FlinkStopped)
-	attested(w, "predecessorStopped", a.PredecessorStopped)
-	attested(w, "autoRestartOff", a.AutoRestartOff)
-	attested(w, "sinkGuarantee", a.SinkGuarantee)
-	attested(w, "isolation", a.Isolation)
-	attested(w, "checkpointing", a.Checkpointing)
-	attested(w, "rollbackWindow", a.RollbackWindow)
-	attested(w, "maxDuplicates", a.MaxDuplicates)
+	rows := map[string][]string{}
+	addRow(rows, "copyOnly", a.CopyOnly)
+	addRow(rows, "flinkStopped", a.FlinkStopped)
+	addRow(rows, "predecessorStopped", a.PredecessorStopped)
+	addRow(rows, "autoRestartOff", a.AutoRestartOff)
+	addRow(rows, "sinkGuarantee", a.SinkGuarantee)
+	addRow(rows, "isolation", a.Isolation)
+	addRow(rows, "checkpointing", a.Checkpointing)
+	addRow(rows, "rollbackWindow", a.RollbackWindow)
+	addRow(rows, "maxDuplicates", a.MaxDuplicates)
 	c := a.Confirm
-	attested(w, "confirm.flinkVersions", c.FlinkVersions)
-	attested(w, "confirm.sinkEvidence", c.SinkEvidence)
-	attested(w, "confirm.clustersAndTopics", c.ClustersAndTopics)
-	attested(w, "confirm.targetNames", c.TargetNames)
-	attested(w, "confirm.image", c.Image)
-	attested(w, "confirm.kubernetes", c.Kubernetes)
-	attested(w, "confirm.limits", c.Limits)
+	addRow(rows, "confirm.flinkVersions", c.FlinkVersions)
+	addRow(rows, "confirm.sinkEvidence", c.SinkEvidence)
+	addRow(rows, "confirm.clustersAndTopics", c.ClustersAndTopics)
+	addRow(rows, "confirm.targetNames", c.TargetNames)
+	addRow(rows, "confirm.image", c.Image)
+	addRow(rows, "confirm.kubernetes", c.Kubernetes)
+	addRow(rows, "confirm.limits", c.Limits)
+	for _, kind := range []string{"attested", "observed", "assumed", "checklist"} {
+		for _, text := range rows[kind] {
+			Line(w, kind, text)
+		}
+	}
 }
 
-func attested[T any](w io.Writer, name string, a *offsetmap.Attestation[T]) {
-	switch {
-	case a == nil:
-	case a.By == offsetmap.ByObservation:
-		Line(w, "observed", fmt.Sprintf("%s: %v (%s)", name, a.Value, a.Reason))
-	case a.By == offsetmap.ByApprover && name == "copyOnly":
-		Line(w, "checklist", "The job only copies. A sample cannot show a filter that rarely applies.")
-	case a.By == offsetmap.ByApprover && name == "rollbackWindow":
-		Line(w, "checklist", fmt.Sprintf("A rollback must remain possible for %v.", a.Value))
-	case a.By == offsetmap.ByApprover:
-		Line(w, "checklist", a.Value)
-	default:
-		Line(w, "attested", fmt.Sprintf("%s: %v, by %s: %s", name, a.Value, a.By, strings.TrimSpace(a.Reason)))
+// addRow adds an attestation to the rows of its kind.
+func addRow[T any](rows map[string][]string, name string, a *offsetmap.Attestation[T]) {
+	if a == nil {
+		return
 	}
+	kind, value := "checklist", fmt.Sprint(a.Value)
+	text := value
+	switch {
+	case a.By == offsetmap.ByObservation && name == "sinkGuarantee" && value == string(offsetmap.SinkNone):
+		kind, text = "assumed", "Flink does not show the sink's delivery guarantee, so the checks rely on none."
+	case a.By == offsetmap.ByObservation:
+		kind, text = "observed", fmt.Sprintf("%s: %s (%s)", name, value, a.Reason)
+	case name == "isolation" && value == string(offsetmap.ReadUncommitted) && a.Reason == offsetmap.DefaultReason: // init writes it unasked
+		text = "The job reads with Flink's default isolation.level, read_uncommitted. If not, change attest.isolation and the connector's config."
+	case a.By != offsetmap.ByApprover:
+		kind, text = "attested", fmt.Sprintf("%s: %s, by %s: %s", name, value, a.By, strings.TrimSpace(a.Reason))
+	case name == "copyOnly":
+		text = "The job only copies. A sample cannot show a filter that rarely applies."
+	case name == "rollbackWindow":
+		text = fmt.Sprintf("A rollback must remain possible for %s.", value)
+		if value == offsetmap.DefaultRollbackWindow {
+			text += " That is the default, which attest.rollbackWindow changes."
+		}
+	}
+	rows[kind] = append(rows[kind], text)
+}
+
+// waivers lists each waiver above the findings that it accepts, and returns the other findings.
+func waivers(w io.Writer, all []offsetmap.Acceptance, findings []offsetmap.Finding) (others []offsetmap.Finding) {
+	accepted := map[offsetmap.Acceptance][]offsetmap.Finding{}
+	for _, f := range findings {
+		if f.Accepted != nil && slices.Contains(all, *f.Accepted) {
+			accepted[*f.Accepted] = append(accepted[*f.Accepted], f)
+		} else {
+			others = append(others, f)
+		}
+	}
+	for _, a := range all { // some match a finding only after the stop
+		Line(w, "waiver", fmt.Sprintf("%s for %s, by %s: %s", a.Check, Dash(a.Scope), a.By, a.Reason))
+		shown, left := folded(accepted[a], Limit(w, MostOfACheck))
+		for _, f := range shown {
+			if f.Scope != a.Scope {
+				f.Detail = fmt.Sprintf("%s: %s", Dash(f.Scope), f.Detail)
+			}
+			Line(w, "", "  "+f.Detail)
+		}
+		for _, l := range left {
+			Line(w, "", "  "+l)
+		}
+	}
+	return others
 }
 
 // Draft prints everything that the approval of a draft covers.
@@ -118,12 +161,12 @@ func Draft(w io.Writer, d *migration.Draft) {
 		Line(w, "later", later)
 	}
 	Attestations(w, b.Attestations)
-	for _, a := range b.Acceptances { // some match a finding only after the stop
-		Line(w, "waiver", fmt.Sprintf("%s for %s, by %s: %s", a.Check, Dash(a.Scope), a.By, a.Reason))
-	}
-	fmt.Fprintln(w)
 	warnings := slices.DeleteFunc(slices.Clone(b.Findings), func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info })
-	FoldedFindings(w, warnings)
+	others := waivers(w, b.Acceptances, warnings)
+	fmt.Fprintln(w)
+	if len(others) > 0 || len(warnings) == 0 {
+		FoldedFindings(w, others)
+	}
 	if len(warnings) > 0 {
 		fmt.Fprintf(w, "%s explain CHECK describes a finding.\n", program.Name)
 	}

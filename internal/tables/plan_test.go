@@ -1,0 +1,51 @@
+package tables_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/flinkmm2/flinkmm2/internal/tables"
+	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+func TestDraftGroupsItsRowsAndShowsEachWaiverOnce(t *testing.T) {
+	waiver := offsetmap.Acceptance{Check: "a/b", Scope: "orders", By: "li", Reason: "agreed"}
+	var page strings.Builder
+	tables.Draft(&page, &migration.Draft{Body: offsetmap.Body{
+		Attestations: offsetmap.Attestations{
+			SinkGuarantee: offsetmap.Attest(offsetmap.SinkNone, offsetmap.ByObservation, "not shown"),
+			Isolation:     offsetmap.Attest(offsetmap.ReadUncommitted, "li", offsetmap.DefaultReason),
+			MaxDuplicates: offsetmap.Attest[int64](5, "li", "agreed"),
+		}.WithChecklist(),
+		Acceptances: []offsetmap.Acceptance{waiver, {Check: "c/d", Scope: "pay", By: "li", Reason: "for later"}},
+		Findings: []offsetmap.Finding{
+			{Severity: offsetmap.Warn, Check: "a/b", Scope: "orders-0", Detail: "waived", Accepted: &waiver},
+			{Severity: offsetmap.Warn, Check: "e/f", Scope: "pay", Detail: "not waived"},
+		},
+	}})
+	for _, want := range []string{
+		"attested\tmaxDuplicates: 5, by li: agreed\nassumed\tFlink does not show the sink's delivery guarantee, so the checks rely on none.\nchecklist\tThe job only copies.",
+		"checklist\tThe job reads with Flink's default isolation.level, read_uncommitted.",
+		"for 72h. That is the default, which attest.rollbackWindow changes.\n",
+		"waiver\ta/b for orders, by li: agreed\n\t  orders-0: waived\nwaiver\tc/d for pay, by li: for later\n\n",
+		"WHAT\nwarn\te/f\tpay\tnot waived\n",
+	} {
+		if !strings.Contains(page.String(), want) {
+			t.Errorf("the page lacks %q:\n%s", want, &page)
+		}
+	}
+}
+
+func TestAttestationsNamesWhoChoseAnIsolationLevel(t *testing.T) {
+	for _, a := range []*offsetmap.Attestation[offsetmap.Isolation]{
+		offsetmap.Attest(offsetmap.ReadCommitted, "li", offsetmap.DefaultReason),
+		offsetmap.Attest(offsetmap.ReadUncommitted, "li", "read its source"),
+	} {
+		var page strings.Builder
+		tables.Attestations(&page, offsetmap.Attestations{Isolation: a})
+		if want := "attested\tisolation: " + string(a.Value) + ", by li: " + a.Reason + "\n"; page.String() != want {
+			t.Errorf("got %q, want %q", &page, want)
+		}
+	}
+}
