@@ -385,7 +385,7 @@ func (a *app) schemasCommand() *cobra.Command {
 	cmd := a.flowsCommand("schemas", "Check that schema ids match in both schema registries",
 		`schemas samples the records of each copied topic and looks up their schema ids in the
 source and target registries. The schema type, text and references must be equal. Each
-cluster needs registry: {url: ...} in the flows file.
+cluster needs registry: {url: ...} in a flows file; a migration file has no registries.
 
 It exits with status 3 unless every topic is equal, not-framed or empty.`,
 		func(ctx context.Context, flows *config.Flows) error {
