@@ -272,10 +272,9 @@ func (r *Result) judgeJob(job *flinkJob) {
 			r.refuse("", fmt.Sprintf("The job adds records: operator %q has received %d and emitted %d.", op.Name, op.RecordsIn, op.RecordsOut))
 		case !op.Passive:
 			text := fmt.Sprintf("Operator %q may filter or change records in a way that a sample does not show.", op.Name)
-			for _, v := range job.Vertices {
-				if calc := v.ExplainCalc(op.Name); v.ID == op.Vertex && calc != "" {
-					text += " " + calc + "."
-				}
+			vertex := job.Vertices[slices.IndexFunc(job.Vertices, func(v flinkrest.Vertex) bool { return v.ID == op.Vertex })]
+			if calc := vertex.ExplainCalc(op.Name); calc != "" {
+				text += " " + calc + "."
 			}
 			r.decide("", text, "Check in the job's code or SQL that every record is passed on unchanged. If so, waive flink/vertices-beyond-copying.")
 		}
