@@ -84,7 +84,7 @@ func (p *partition) meetsUntimed(records []kafkaread.Record) bool {
 	defer p.mu.Unlock()
 	for i := range records {
 		if records[i].Timestamp < 0 && records[i].Offset >= p.next {
-			p.again = &hindsight{untimed: true}
+			p.again = &hindsight{untimed: true, searched: p.hindsight.searched}
 			break
 		}
 	}
