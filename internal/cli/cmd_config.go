@@ -220,8 +220,8 @@ func (a *app) convertCommand() *cobra.Command {
 mm2.properties does in dedicated mode (connect-mirror-maker.sh). Settings that dedicated
 mode adds at the worker level, such as converters and producer settings, move into the
 config. Each omitted key is listed with the reason and its line. Plain-text secrets are
-omitted too: add them again as config provider references. So is a custom setting whose
-value could be a secret: add it again yourself.
+omitted too: add them again as config provider references. A custom setting whose value
+could be a secret is also omitted: add it again yourself.
 
 convert preserves the flow's behavior, including mistakes: check the result with lint. It
 contacts no cluster and writes no file.`,

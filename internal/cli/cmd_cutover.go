@@ -158,6 +158,11 @@ func (a *app) dryRun(ctx context.Context, s *session.Session, f cutoverFlags) er
 	} else if err != nil {
 		return a.cutoverFailure(ctx, f, &migration.CutoverResult{}, err)
 	}
+	if a.wide {
+		if err := a.options().ReadConnectorConfig(ctx, s.Migration); err != nil {
+			return err
+		}
+	}
 	if err := a.printValue(cutoverDocument{Stage: migration.StageDrafted, Draft: draft}, func(w io.Writer) {
 		if a.chart != nil || a.wide { // the approver of a chart has no file to read it in
 			configLines(w, s.Config)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/session"
@@ -204,6 +205,9 @@ func (a *app) awaitLocks(ctx context.Context) {
 func configLines(w io.Writer, config connectrest.Config) {
 	shown := config.Redacted()
 	for _, key := range slices.Sorted(maps.Keys(shown)) {
+		if mm2config.MayBeSecret(key, shown[key]) {
+			shown[key] = "<not printed, because it may be a secret>"
+		}
 		tables.Line(w, "config", key+"="+shown[key])
 	}
 }

@@ -212,6 +212,12 @@ var (
 // a replication policy. The form of its value is not known.
 func PluginKey(key string) bool { return OwnKey(key) || settingIn(key) == "" }
 
+// MayBeSecret reports whether a value belongs to a plugin or an unknown key, and is not known to be harmless.
+func MayBeSecret(key, value string) bool {
+	shown, _ := printableValue(key, value)
+	return settingIn(key) == "" && shown != value
+}
+
 // printableValue returns the harmless beginning of a value, and whether the line is broken.
 func printableValue(key, value string) (shown string, broken bool) {
 	name, form := settingIn(key), listForm

@@ -81,3 +81,16 @@ func TestPrintable_NamesTheLineInPlaceOfOtherText(t *testing.T) {
 		}
 	}
 }
+
+func TestMayBeSecret(t *testing.T) {
+	for setting, want := range map[[2]string]bool{
+		{"transforms.h.value.literal", "Bearer abc"}: true,
+		{"custom.pin", "48151623"}:                   true,
+		{"transforms.r.replacement", "orders-copy"}:  false,
+		{"topics", "orders,payments"}:                false,
+	} {
+		if got := MayBeSecret(setting[0], setting[1]); got != want {
+			t.Errorf("%q: got %t, want %t", setting, got, want)
+		}
+	}
+}

@@ -101,10 +101,11 @@ func addRow[T any](rows map[string][]string, name string, a *offsetmap.Attestati
 		kind, text = "assumed", "Flink does not show the sink's delivery guarantee, so the checks rely on none."
 	case a.By == offsetmap.ByObservation:
 		kind, text = "observed", fmt.Sprintf("%s: %s (%s)", name, value, a.Reason)
-	case name == "isolation" && value == string(offsetmap.ReadUncommitted) && a.Reason == offsetmap.DefaultReason: // init writes it unasked
-		text = "The job reads with Flink's default isolation.level, read_uncommitted. If not, change attest.isolation and the connector's config."
 	case a.By != offsetmap.ByApprover:
 		kind, text = "attested", fmt.Sprintf("%s: %s, by %s: %s", name, value, a.By, strings.TrimSpace(a.Reason))
+		if name == "isolation" && value == string(offsetmap.ReadUncommitted) && a.Reason == offsetmap.DefaultReason {
+			text += " (please check: init writes this default if it cannot observe the level)"
+		}
 	case name == "copyOnly":
 		text = "The job only copies. A sample cannot show a filter that rarely applies."
 	case name == "rollbackWindow":
