@@ -213,4 +213,8 @@ func TestALaggingCopyOfACycleDoesNotFail(t *testing.T) {
 	source := start(t, 1).write(cycle)
 	source.expire(78)
 	run(t, options(source, start(t, 1).write(cycle[:107])), compare.NotProven)
+
+	trimmed := start(t, 1).write(cycle[:250])
+	trimmed.expire(130)
+	run(t, options(start(t, 1).write(cycle), trimmed), compare.NotProven)
 }

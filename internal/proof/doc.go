@@ -79,8 +79,8 @@
 //     second half.
 //
 // A target that lacks records after an uncertain start may just be lagging. It fails only if the logs
-// agree for 64 records in a row. It does not fail if the source repeats a sequence and the start may be
-// too early, or if retention on the target can explain the gap among repeating records.
+// agree for 64 records in a row. It does not fail if the source repeats a sequence, and the start may be
+// too early or retention has trimmed the target.
 //
 // # Compacted topics
 //

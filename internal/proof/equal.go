@@ -161,7 +161,8 @@ func (p *partition) startIsInDoubt(c Counts) bool {
 		return p.startIsAmbiguous()
 	}
 	found := cmp.Or(p.hindsight.start, new(start))
-	if c.Faults() == c.Missing && c.Missing <= found.shift || p.startsEarly() && p.cmp.src.repeats() {
+	trimmed := p.hindsight.searched && p.targetRange.Start != place(0)
+	if c.Faults() == c.Missing && c.Missing <= found.shift || (trimmed || p.startsEarly()) && p.cmp.src.repeats() {
 		return true
 	}
 	// Many matches confirm the start, unless equal records or equal timestamps can explain them.
