@@ -120,6 +120,11 @@ func brokerKilledWhileCopying(side string) func(context.Context, *trial) (*Outco
 			return nil, err
 		}
 		tr.broker(side).Kill(tr.t)
+		if side == "target" { // it may have received more since its end offsets were read
+			if ends, err = c.endsOfFullCopy(ctx); err != nil {
+				return nil, err
+			}
+		}
 		// A batch whose response is lost is sent again, and a failed task resumes at the Connect offset.
 		out := &Outcome{Allowed: c.countUncommitted(stored, ends)}
 		c.logf("broker of the %s killed; %d records copied that are not committed", side, out.Allowed)

@@ -114,6 +114,16 @@ func (c *copying) settledEnds(ctx context.Context) (ends map[offsetmap.TopicPart
 	return ends, err
 }
 
+// endsOfFullCopy returns the end offsets that the target would have with every record that the source has now.
+func (c *copying) endsOfFullCopy(ctx context.Context) (map[offsetmap.TopicPartition]int64, error) {
+	listed, err := c.Env.Source().ListEndOffsets(ctx, c.name)
+	ends := map[offsetmap.TopicPartition]int64{}
+	for tp, from := range c.cutoverOffsets {
+		ends[tp] = c.targetEnds[tp] + listed[tp.Topic][tp.Partition].Offset - from
+	}
+	return ends, errors.Join(err, listed.Error())
+}
+
 // uncommitted counts the records that are on the target but not committed by Connect. A restarted worker
 // duplicates those records. No record may be in flight.
 func (c *copying) uncommitted(ctx context.Context) (int, error) {
