@@ -78,6 +78,8 @@
 //   - the copy is interrupted, and the source has its first record again after that point or in its
 //     second half.
 //
+// An interrupted copy is also unprovable if its first run may be the copy of earlier records.
+//
 // A target that lacks records after an uncertain start may just be lagging. It fails only if the logs
 // agree for 64 records in a row. It does not fail if the source repeats a sequence, and the start may be
 // too early or retention has trimmed the target.
