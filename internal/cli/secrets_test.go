@@ -205,9 +205,10 @@ func TestConvertListsASecretWithAnUnusualNameByItsLine(t *testing.T) {
 		"source.cluster.my.callback.credential", "east.my.callback.credential", "foo.token.value", "east->west.foo.token.value", "west.producer.pin",
 		"east->west.pin", "east->west.transforms.mask.salt", "east->west.value.converter.seed", "replication.policy.login",
 	}
-	path := filepath.Join(t.TempDir(), "mm2.properties")
-	for _, secret := range []string{"hunter2", "830174"} {
-		text := strings.Join(keys, "="+secret+"\n") + "=" + secret + "\n" + soundDedicated
+	path := filepath.Join(t.TempDir(), "mm2.conf")
+	for _, c := range [][2]string{{"=", "hunter2"}, {"=", "830174"}, {": ", "hunter2"}} { // with colons, the file is also valid YAML
+		separator, secret := c[0], c[1]
+		text := strings.ReplaceAll(strings.Join(keys, "="+secret+"\n")+"="+secret+"\n"+soundDedicated, "=", separator)
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}

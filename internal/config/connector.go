@@ -34,10 +34,10 @@ const (
 type ConnectorFile struct {
 	Form Form
 	// Configs has at least one element, and more only for [Strimzi]. For [Dedicated], the
-	// element holds the properties. Of a properties file, it holds only the text that
-	// [mm2config.Printable] keeps.
+	// element holds the properties. Of those and of a properties file, it holds only the text
+	// that [mm2config.Printable] keeps.
 	Configs []connectrest.Config
-	// Lines holds the line of each key in Configs, if the file has properties.
+	// Lines holds the line of each key in Configs, for [Dedicated] and for a properties file.
 	Lines map[string]int
 	// exact is the whole config of a properties file.
 	exact    connectrest.Config
@@ -99,6 +99,9 @@ func ReadConnectors(path string) (ConnectorFile, error) {
 	case len(f.Configs[0]) == 0:
 		return ConnectorFile{}, errNoConfig
 	case isDedicated(f.Configs[0]):
+		if f.exact == nil { // "key: value" lines were read as YAML, but can have the same slips
+			f = printableFile(userfile.PropertyFile{Values: f.Configs[0], Lines: strictyaml.KeyLines(data), Warnings: f.Warnings})
+		}
 		f.Form = Dedicated
 	}
 	return f, nil
@@ -128,10 +131,15 @@ func readProperties(data []byte, named bool) (ConnectorFile, error) {
 	if err != nil {
 		return ConnectorFile{}, err
 	}
-	dedicated := isDedicated(p.Values)
-	if _, class := p.Values["connector.class"]; !named && !class && !dedicated && len(p.Values) > 0 { // any text is valid as properties
+	if _, class := p.Values["connector.class"]; !named && !class && !isDedicated(p.Values) && len(p.Values) > 0 { // any text is valid as properties
 		return ConnectorFile{}, errors.New("it is neither JSON, nor YAML, nor properties that set connector.class or clusters")
 	}
+	return printableFile(p), nil
+}
+
+// printableFile replaces the text that may be a secret with its line, and warns of broken lines.
+func printableFile(p userfile.PropertyFile) ConnectorFile {
+	dedicated := isDedicated(p.Values)
 	printable, config, lines := mm2config.Printable(p), connectrest.Config{}, map[string]int{}
 	var malformed []userfile.Warning
 	for _, s := range printable {
@@ -154,7 +162,7 @@ func readProperties(data []byte, named bool) (ConnectorFile, error) {
 	slices.SortFunc(malformed, func(a, b userfile.Warning) int { return a.Line - b.Line })
 	const most = 5 // a pasted certificate has dozens of lines
 	warnings := slices.Concat(p.Warnings, malformed[:min(len(malformed), most)])
-	return ConnectorFile{Form: Connector, Configs: []connectrest.Config{config}, Lines: lines, exact: p.Values, Warnings: warnings}, nil
+	return ConnectorFile{Form: Connector, Configs: []connectrest.Config{config}, Lines: lines, exact: p.Values, Warnings: warnings}
 }
 
 // isDedicated reports whether properties name clusters or flows, and no connector class.
