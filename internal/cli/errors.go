@@ -450,6 +450,9 @@ func (a *app) filled(err error) string {
 	}
 	const arrow = "    -> "
 	lines := strings.Split(err.Error(), "\n")
+	if errors.Is(err, errInterrupted) { // the line already begins with that cause
+		lines[0] = strings.TrimSuffix(lines[0], ": "+context.Canceled.Error())
+	}
 	for i := 1; i < len(lines); i++ {
 		if !strings.HasPrefix(lines[i], arrow) {
 			continue

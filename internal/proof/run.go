@@ -67,7 +67,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 		return report, stopped
 	}
 	if err := ctx.Err(); err != nil {
-		return report, fmt.Errorf("proof was interrupted: %w", err)
+		return report, fmt.Errorf("the comparison was stopped: %w", err)
 	}
 	return report, nil
 }

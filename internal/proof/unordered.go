@@ -58,7 +58,7 @@ func RunUnordered(ctx context.Context, o Options, groups []Group) (Report, error
 	case err == nil:
 		return u.report(), nil
 	case ctx.Err() != nil:
-		return u.report(), fmt.Errorf("proof was interrupted: %w", ctx.Err())
+		return u.report(), fmt.Errorf("the comparison was stopped: %w", ctx.Err())
 	}
 	return Report{}, err
 }
