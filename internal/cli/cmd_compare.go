@@ -267,8 +267,14 @@ func (a *app) exportMissing(ctx context.Context, path string, r *compare.Report,
 		return fmt.Errorf("--export-missing: %w", err)
 	}
 	a.note("written: %s, %s", path, english.Count(written, "record"))
-	if written < r.Missing {
-		a.note("warning: the export lacks %s: the source no longer has them, or a partition has too many gaps to list", english.Count(r.Missing-written, "missing record"))
+	lacking := r.Missing - written
+	for _, p := range r.Partitions {
+		if p.Method == compare.LatestValue { // the latest record of an altered key is exported too
+			lacking += p.Altered
+		}
+	}
+	if lacking > 0 {
+		a.note("warning: the export lacks %s: the source no longer has them, or a partition has too many gaps to list", english.Count(lacking, "missing record"))
 	}
 	return nil
 }
