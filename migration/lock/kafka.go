@@ -16,7 +16,7 @@ import (
 
 // Kafka is a [Locker] for all processes that can reach the target cluster. It uses a
 // transactional id named after the connector, and needs the Describe and Write ACLs on that
-// id. It never begins a transaction or writes a record.
+// id, and brokers of Kafka 3.0 or later. It never begins a transaction or writes a record.
 //
 // Each InitProducerId request raises the id's epoch by one and fences earlier producers. An
 // even epoch means that the lock is held, and an odd epoch means that it is free. A holder
