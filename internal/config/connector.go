@@ -34,10 +34,10 @@ const (
 type ConnectorFile struct {
 	Form Form
 	// Configs has at least one element, and more only for [Strimzi]. For [Dedicated], the
-	// element holds the properties. Of those and of a properties file, it holds only the text
-	// that [mm2config.Printable] keeps.
+	// element holds the properties. Of a properties file, it holds only the text that
+	// [mm2config.Printable] keeps.
 	Configs []connectrest.Config
-	// Lines holds the line of each key in Configs, for [Dedicated] and for a properties file.
+	// Lines holds the line of each key in Configs, if the file has properties.
 	Lines map[string]int
 	// exact is the whole config of a properties file.
 	exact    connectrest.Config
@@ -79,14 +79,14 @@ func ReadConnectors(path string) (ConnectorFile, error) {
 		return ConnectorFile{}, err
 	}
 	var f ConnectorFile
-	named := strings.EqualFold(filepath.Ext(path), ".properties")
+	meant := meantAsProperties(path, text)
 	switch {
 	case strings.HasPrefix(text, "HTTP/"):
 		err = errors.New("the file begins with HTTP headers: save the response again, without curl's option -i")
 	case strimziAPI.MatchString(text):
 		f, err = readStrimzi(text)
-	case isProperties(text, named):
-		f, err = readProperties(data, named)
+	case isProperties(text, meant):
+		f, err = readProperties(data, meant)
 	default:
 		f, err = readDocument(data)
 		f.Warnings = append(f.Warnings, notJSON(text)...)
@@ -99,9 +99,6 @@ func ReadConnectors(path string) (ConnectorFile, error) {
 	case len(f.Configs[0]) == 0:
 		return ConnectorFile{}, errNoConfig
 	case isDedicated(f.Configs[0]):
-		if f.exact == nil { // "key: value" lines were read as YAML, but can have the same slips
-			f = printableFile(userfile.PropertyFile{Values: f.Configs[0], Lines: strictyaml.KeyLines(data), Warnings: f.Warnings})
-		}
 		f.Form = Dedicated
 	}
 	return f, nil
@@ -112,34 +109,37 @@ var (
 	onlyYAML   = regexp.MustCompile(`(?m)^(---|config:)[ \t]*$`)
 	withEquals = regexp.MustCompile(`(?m)^[^\s:#!"'=]+[ \t]*=`)
 	withColon  = regexp.MustCompile(`(?m)^[ \t]*[^\s:#!=]+[ \t]*:(\s|$)`)
+	flowKey    = regexp.MustCompile(`(?m)^(clusters|[^\s:#!"']+->[^\s:]+)[ \t]*:`)
 )
 
+// meantAsProperties reports whether a file is named as properties, or has the keys of dedicated
+// mode and is not named as YAML. connect-mirror-maker.sh reads a file of any name as properties.
+func meantAsProperties(path, text string) bool {
+	extension := strings.ToLower(filepath.Ext(path))
+	return extension == ".properties" || extension != ".yaml" && extension != ".yml" && flowKey.MatchString(text)
+}
+
 // isProperties tells properties from JSON and YAML. Lines such as "key: value" are valid in
-// both, with different rules for quotes and backslashes. Only then does the extension decide.
-func isProperties(text string, named bool) bool {
+// both, with different rules for quotes and backslashes. Only then does [meantAsProperties] decide.
+func isProperties(text string, meant bool) bool {
 	switch {
 	case inBraces.MatchString(text):
 		return false
 	case withEquals.MatchString(text):
 		return true
 	}
-	return !onlyYAML.MatchString(text) && (named || !withColon.MatchString(text))
+	return !onlyYAML.MatchString(text) && (meant || !withColon.MatchString(text))
 }
 
-func readProperties(data []byte, named bool) (ConnectorFile, error) {
+func readProperties(data []byte, meant bool) (ConnectorFile, error) {
 	p, err := userfile.Properties(data)
 	if err != nil {
 		return ConnectorFile{}, err
 	}
-	if _, class := p.Values["connector.class"]; !named && !class && !isDedicated(p.Values) && len(p.Values) > 0 { // any text is valid as properties
+	dedicated := isDedicated(p.Values)
+	if _, class := p.Values["connector.class"]; !meant && !class && !dedicated && len(p.Values) > 0 { // any text is valid as properties
 		return ConnectorFile{}, errors.New("it is neither JSON, nor YAML, nor properties that set connector.class or clusters")
 	}
-	return printableFile(p), nil
-}
-
-// printableFile replaces the text that may be a secret with its line, and warns of broken lines.
-func printableFile(p userfile.PropertyFile) ConnectorFile {
-	dedicated := isDedicated(p.Values)
 	printable, config, lines := mm2config.Printable(p), connectrest.Config{}, map[string]int{}
 	var malformed []userfile.Warning
 	for _, s := range printable {
@@ -162,7 +162,7 @@ func printableFile(p userfile.PropertyFile) ConnectorFile {
 	slices.SortFunc(malformed, func(a, b userfile.Warning) int { return a.Line - b.Line })
 	const most = 5 // a pasted certificate has dozens of lines
 	warnings := slices.Concat(p.Warnings, malformed[:min(len(malformed), most)])
-	return ConnectorFile{Form: Connector, Configs: []connectrest.Config{config}, Lines: lines, exact: p.Values, Warnings: warnings}
+	return ConnectorFile{Form: Connector, Configs: []connectrest.Config{config}, Lines: lines, exact: p.Values, Warnings: warnings}, nil
 }
 
 // isDedicated reports whether properties name clusters or flows, and no connector class.

@@ -59,23 +59,6 @@ func Documents(data []byte) ([]json.RawMessage, []userfile.Warning, error) {
 	return documents, repeated, nil
 }
 
-// KeyLines returns the line of each key of a document's mappings. It returns no lines for a
-// document that [Unmarshal] cannot parse.
-func KeyLines(data []byte) map[string]int {
-	lines := map[string]int{}
-	var add func(*node)
-	add = func(n *node) {
-		for key, member := range n.members {
-			add(member)
-			lines[key] = member.keyLine
-		}
-	}
-	if root, _, err := parse(data, yamlDocument); err == nil {
-		add(root)
-	}
-	return lines
-}
-
 const (
 	maxProblems = 100
 	wholeNumber = "a whole number"
