@@ -274,7 +274,7 @@ func (a *app) exportMissing(ctx context.Context, path string, r *compare.Report,
 		}
 	}
 	if lacking > 0 {
-		a.note("warning: the export lacks %s: the source no longer has them, or a partition has too many gaps to list", english.Count(lacking, "missing record"))
+		a.note("warning: the export lacks %s: the source no longer has them, or a partition has too many gaps to list", english.Count(lacking, "record"))
 	}
 	return nil
 }

@@ -354,7 +354,7 @@ func (a *app) printPredecessorRollback(s *session.Session, plan *offsetmap.Plan,
 		return known && c == 0
 	}
 	if old.Kind == offsetmap.PredecessorConnector && slices.ContainsFunc(at, cleared) {
-		a.note("warning: where the rollback offset is 0, the stored offset is cleared: %s must have source.consumer.auto.offset.reset=earliest, its default, or it skips those partitions' records", name)
+		a.note("warning: where the rollback offset is 0, the stored offset is cleared: set source.consumer.auto.offset.reset=earliest on %s, or it may skip those partitions' records", name)
 	}
 	return a.printValue(back, func(w io.Writer) {
 		fmt.Fprintf(w, "connector %s is STOPPED and was not deleted; C' is the rollback offset, C the cutover offset\n\n", plan.Body.Connector.Name)
