@@ -161,7 +161,7 @@ type Topic struct {
 	// Foreign is the number of recent target records that another producer wrote. It is zero
 	// whenever the job could have written them, so zero does not rule out another producer.
 	Foreign int64 `json:"foreign"`
-	// Changes says what consumers of the target will see change under MirrorMaker 2.
+	// Changes lists the changes that consumers of the target will see under MirrorMaker 2.
 	Changes []string `json:"changes,omitempty"`
 }
 

@@ -204,7 +204,7 @@ func (c *cutover) run(ctx context.Context) error {
 		return hint.Usagef("there is no draft to make, because a consumer group shows the final offsets only after the stop: rehearse while the job runs, stop the job yourself, and then run the cutover")
 	}
 	if c.req.Until == StageDrafted {
-		return errors.New("there is no draft to make, because the job has already stopped: run the cutover to continue")
+		return errors.New("there is no draft to make, because the job has already stopped: run the cutover to finish it, or to prove it again")
 	}
 	ctx, err = c.lock(ctx)
 	if err != nil {

@@ -117,7 +117,7 @@ func notReplaced(c *Case, r *Reporter) {
 }
 
 // fixedTopics is stored in drafts and plans, and [LaterTopics] recognizes it.
-const fixedTopics = "the connector has a fixed list of topics, so later topics will not be copied, even if they match a topic pattern of the job"
+const fixedTopics = "the connector has a fixed list of topics, so topics created later will not be copied, even if they match a topic pattern of the job"
 
 func laterTopics(c *Case, s mm2config.Settings, r *Reporter) {
 	selected, err := s.GetOr("topics", ".*")
@@ -154,7 +154,7 @@ func LaterTopics(findings []offsetmap.Finding) string {
 	case i < 0:
 		return ""
 	case findings[i].Detail == fixedTopics:
-		return "The list of topics is fixed, so later topics will not be copied. That matters only if the job has a topic pattern, which Flink does not show."
+		return "The list of topics is fixed, so topics created later will not be copied. That matters only if the job has a topic pattern, which Flink does not show."
 	default:
 		return sentence(findings[i].Detail)
 	}

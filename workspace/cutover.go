@@ -175,7 +175,7 @@ func (w *Workspace) cutoverRequest(ctx context.Context, o CutoverOptions) (req m
 		return req, err
 	}
 	if by := s.Attest.By; by != nil && strings.TrimSpace(*by) == "" && (s.Attest.Isolation == nil || s.Attest.Isolation.By == "") { // as init leaves it
-		return req, config.InFile(s.Path, errors.New("attest.by: missing: your name; also check the other values under attest"))
+		return req, config.InFile(s.Path, errors.New("attest.by: missing: your name; also fill in the other lines that are marked TODO"))
 	}
 	req = migration.CutoverRequest{
 		Dir: s.Dir, Names: s.Names(nil), SavepointDir: savepointDirOf(s.Flink.StopCommand, s.Flink.SavepointDir), StoppedAt: o.Savepoint, Read: s.ReadSavepoint,

@@ -49,9 +49,9 @@ func (a *app) assessCommand() *cobra.Command {
 		`assess reads Flink's REST API and about 1,000 recent records of each topic on both
 clusters. It changes nothing, and the job keeps running.
 
-It shows what the job does to records, what consumers will see change under MirrorMaker 2,
-and a verdict: ready, needs a decision, or cannot be replaced. The exit status is 3 if a
-job cannot be replaced, and 0 for the other two verdicts.
+It shows what the job does to records, the changes that consumers will see under
+MirrorMaker 2, and a verdict: ready, needs a decision, or cannot be replaced. The exit
+status is 3 if a job cannot be replaced, and 0 for the other two verdicts.
 
 Without --job, assess lists the running jobs of every --flink address, one row each.
 Without brokers, it reports only what Flink shows. With -f, it takes the job and the
@@ -405,7 +405,7 @@ func assessmentPage(w io.Writer, r *assess.Result) {
 		}
 	}
 	if r.Verdict != assess.CannotBeReplaced && slices.ContainsFunc(r.Topics, func(t assess.Topic) bool { return t.Compared > 0 }) {
-		fmt.Fprintln(w, "\nWhat consumers will see change under MirrorMaker 2:")
+		fmt.Fprintln(w, "\nChanges that consumers will see under MirrorMaker 2:")
 		if len(changes) == 0 {
 			fmt.Fprintln(w, "  Nothing, for the records that were compared.")
 		}

@@ -86,6 +86,7 @@ refuses a plan that was edited.
   WRITE     what apply does in Connect: set M = C - 1, or clear the offset if C is 0
   LOG       the source's log start offset and high watermark
   LOST      the number of offsets before C that expired before they were copied
+  GROUP     how the consumer group's offset compares with C, if a group was read
   POSSIBLE  until when MirrorMaker 2 can start, or the old job can be restored, before
             the source deletes records that are needed; estimated at planning
 

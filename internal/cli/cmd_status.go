@@ -45,7 +45,7 @@ or a task is FAILED.`,
 				return err
 			}
 			if status.Stage == migration.StageApplied && slices.Contains(status.Next.Command, "start") {
-				status.Next = migration.NextStep{Command: []string{"show"}, Why: readFirst}
+				status.Next = migration.NextStep{Command: []string{"show"}, Why: "MirrorMaker 2 is not copying yet; " + readFirst}
 			}
 			if err := a.printValue(status, func(w io.Writer) { a.statusTable(w, status) }); err != nil {
 				return err

@@ -98,7 +98,7 @@ func addRow[T any](rows map[string][]string, name string, a *offsetmap.Attestati
 	text := value
 	switch {
 	case a.By == offsetmap.ByObservation && name == "sinkGuarantee" && value == string(offsetmap.SinkNone):
-		kind, text = "assumed", "Flink does not show the sink's delivery guarantee, so the checks rely on none."
+		kind, text = "assumed", "Flink does not show whether the sink is at-least-once, so the checks do not assume it."
 	case a.By == offsetmap.ByObservation:
 		kind, text = "observed", fmt.Sprintf("%s: %s (%s)", name, value, a.Reason)
 	case a.By != offsetmap.ByApprover:
@@ -107,7 +107,7 @@ func addRow[T any](rows map[string][]string, name string, a *offsetmap.Attestati
 			text += " (please check: init writes this default if it cannot observe the level)"
 		}
 	case name == "copyOnly":
-		text = "The job only copies. A sample cannot show a filter that rarely applies."
+		text = "The job only copies. flinkmm2 has seen only a sample, which can miss a filter that rarely applies."
 	case name == "rollbackWindow":
 		text = fmt.Sprintf("A rollback must remain possible for %s.", value)
 		if value == offsetmap.DefaultRollbackWindow {

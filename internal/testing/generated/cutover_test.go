@@ -90,8 +90,8 @@ func (o *owner) migrate() {
 	}
 	if o.told {
 		o.add(topic{"s0.later", "s0.later", 2})
-	} else if !strings.Contains(draft, "later topics will not be copied") {
-		o.t.Errorf("the approval does not say that later topics will not be copied:\n%s", draft)
+	} else if !strings.Contains(draft, "topics created later will not be copied") {
+		o.t.Errorf("the approval does not say that topics created later will not be copied:\n%s", draft)
 	}
 	duplicates := o.checkCopying()
 	if duplicates > 0 && !strings.Contains(draft, "duplicate") {
