@@ -198,7 +198,7 @@ func (a *app) addQuestions(o *workspace.CutoverOptions, f cutoverFlags) {
 		if halted.Unapproved != "" {
 			a.note("warning: the approval does not cover this plan: %s", halted.Unapproved)
 		}
-		a.note("note: show --help explains the columns of the plan")
+		a.note("note: the help of the show command explains the columns of this table")
 		return migration.Approval{Digest: a.answer(ctx, f.in, "\nFlink is stopped, and copying has paused. To start MirrorMaker 2, type the plan's digest"), By: f.by}, nil
 	}
 	o.AskSavepoint = func(ctx context.Context) (string, error) {
