@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -187,6 +188,9 @@ func (h *heldKafka) describe(ctx context.Context) (at producerEpoch, err error) 
 	})
 	if errors.Is(err, kerr.TransactionalIDNotFound) {
 		return producerEpoch{}, nil
+	}
+	if err != nil && strings.Contains(err.Error(), "broker is too old") { // franz-go does not export this error
+		return producerEpoch{}, errors.New("kafka lock: the target's brokers cannot describe a transactional id, which needs Kafka 3.0 or later: use a lock file or a Kubernetes Lease instead")
 	}
 	if err != nil {
 		return producerEpoch{}, fmt.Errorf("kafka lock: describe transactional id %s: %w", h.id, err)

@@ -13,14 +13,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/flinkmm2/flinkmm2/internal/testing/fakekafka"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 )
 
-func newCluster(t *testing.T) *kfake.Cluster {
+func newCluster(t *testing.T, opts ...kfake.Opt) *kfake.Cluster {
 	t.Helper()
-	c, err := fakekafka.NewCluster(kfake.NumBrokers(2))
+	c, err := fakekafka.NewCluster(append(opts, kfake.NumBrokers(2))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -169,5 +170,13 @@ func TestKafkaLockWithoutBrokersIsAnErrorAndNotLocked(t *testing.T) {
 	}
 	if _, err := lock.NewKafka(""); err == nil {
 		t.Error("a lock of no connector")
+	}
+}
+
+func TestKafkaLockNamesTheBrokerVersionThatItNeeds(t *testing.T) {
+	old := newCluster(t, kfake.MaxVersions(kversion.V2_8_0()))
+	_, err := kafkaLock(t, old, "mm2").Acquire(t.Context(), owner("li"))
+	if want := "Kafka 3.0 or later"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an error with %q", err, want)
 	}
 }
