@@ -21,6 +21,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest/flinktest"
 	"github.com/flinkmm2/flinkmm2/internal/delivery"
+	"github.com/flinkmm2/flinkmm2/internal/tables"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
@@ -194,6 +195,18 @@ func TestCutoverRefusesAJobThatFilters(t *testing.T) {
 		t.Errorf("got %v, want one finding about the filter", err)
 	}
 	j.wantUntouched(0)
+}
+
+func TestDraftSaysThatRecordsWithoutKeysWillChangePartitions(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t, func(cfg *flinktest.Config) {
+		cfg.Change = func(r *kgo.Record) bool { r.Key, r.Partition = nil, 0; return true }
+	})
+	var page strings.Builder
+	tables.Draft(&page, j.process().reach(migration.StageDrafted, "", until(migration.StageDrafted)).Draft)
+	if want := "the job moves records of orders to other partitions"; !strings.Contains(page.String(), want) {
+		t.Errorf("want %q in the draft:\n%s", want, &page)
+	}
 }
 
 // onceStopped is a check that reports a finding after the job has stopped, while on is set.

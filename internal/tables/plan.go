@@ -161,6 +161,11 @@ func Draft(w io.Writer, d *migration.Draft) {
 	if later := preflight.LaterTopics(b.Findings); later != "" {
 		Line(w, "later", later)
 	}
+	for _, f := range b.Findings {
+		if f.Check == preflight.CheckNotACopy && f.Severity == offsetmap.Info {
+			Line(w, "change", f.Detail)
+		}
+	}
 	Attestations(w, b.Attestations)
 	warnings := slices.DeleteFunc(slices.Clone(b.Findings), func(f offsetmap.Finding) bool { return f.Severity == offsetmap.Info })
 	others := waivers(w, b.Acceptances, warnings)
