@@ -144,6 +144,7 @@ func (a *app) cutover(ctx context.Context, f cutoverFlags) error {
 		a.note("the Flink job is stopped, and nothing is copied until the plan is approved")
 		a.next("cutover", "--approve", done.Plan.Digest)
 	default:
+		a.note("note: the next command is optional; it keeps verifying the copy")
 		a.next("watch", "--follow")
 	}
 	return nil
