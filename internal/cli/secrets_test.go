@@ -199,6 +199,48 @@ func TestNoCommandPrintsTheSecretOfABrokenLine(t *testing.T) {
 	}
 }
 
+func TestNoCommandPrintsTheSecretOfABrokenDocument(t *testing.T) {
+	t.Parallel()
+	const key, secret = "source.cluster.ssl.key.password", "Zq7hunter2Xw"
+	asYAML := func(properties string) string { return strings.ReplaceAll(properties, "=", ": ") + "\nSLIP" }
+	inYAML := []string{
+		"refresh.topics.enabled: true\n  KEY=SECRET", "topics.exclude: a\n  KEY:SECRET", "offset.lag.max: 2 KEY＝SECRET",
+		"KEY=SECRET:", "KEY=SECRET: x", "KEY:\nSECRET", "KEY: *SECRET", "KEY: {SECRET}", "KEY SECRET: x", "KEY=SECRET: {a: b}",
+		"transforms.r.type: x\n  KEY=SECRET", "offset.lag.max: 2\n  KEY SECRET", "offset.lag.max: 2\n  \"KEY\":\"SECRET\"",
+	}
+	for name, c := range map[string]struct {
+		command, head, body string
+		slips               []string
+	}{
+		"YAML":      {"lint", "", asYAML(soundConnector), inYAML},
+		"Strimzi":   {"lint", "apiVersion: kafka.strimzi.io/v1\nkind: KafkaConnector\nmetadata: {name: copy}\nspec:\n  class: MirrorSourceConnector\n  config:", asYAML(soundConnector), inYAML},
+		"dedicated": {"config convert --flow east->west", "", asYAML(soundDedicated), inYAML},
+		"JSON":      {"lint", "", `{"connector.class": "MirrorSourceConnector", SLIP}`, []string{`"KEY=SECRET"`, `"KEY", "SECRET"`, `"KEY": a,SECRET`, `"KEY=SECRET": ""`, `"tasks.max": "2 KEY=SECRET"`}},
+		"migration": {"lint -f", "source: {bootstrap: [host.invalid:9092]}\ntarget: {bootstrap: [host.invalid:9092]}\nconnect: {urls: [http://host.invalid]}\n" +
+			"positions: {from: savepoint, savepoint: savepoint}\nstate: {dir: state}\nconnector:\n  name: copy\n  config:", asYAML(soundConnector), inYAML},
+	} {
+		path := filepath.Join(t.TempDir(), "planted.yaml")
+		output := func(slip string) string {
+			body := strings.NewReplacer("KEY", key, "SECRET", secret).Replace(strings.Replace(c.body, "SLIP", slip, 1))
+			if err := os.WriteFile(path, []byte(c.head+strings.ReplaceAll("\n"+body, "\n", "\n    ")), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			var out bytes.Buffer
+			run(t.Context(), append(strings.Fields(c.command), path, "--kafka", "3.9"), &out, &out)
+			return out.String()
+		}
+		sound := output("")
+		if !strings.Contains(sound, "converter") {
+			t.Fatalf("%s: want the sound file to be read, got:\n%s", name, sound)
+		}
+		for _, slip := range c.slips {
+			if out := output(slip); strings.Contains(out, secret) || out == sound {
+				t.Errorf("%s with %q: want the mistake to be reported without the secret, got:\n%s", name, slip, out)
+			}
+		}
+	}
+}
+
 func TestConvertListsASecretWithAnUnusualNameByItsLine(t *testing.T) {
 	t.Parallel()
 	keys := []string{

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -206,6 +207,10 @@ func (m *Migration) checkConnector(p *Problems) {
 	case len(m.Connector.Config) > 0 && m.Connector.File != "":
 		p.Add("connector.file", "connector.config is also set; keep only one of the two")
 	case len(m.Connector.Config) > 0:
+		if err := mm2config.CheckSecretsApart(m.Connector.Config); err != nil {
+			p.Add("connector.config", "%w", err)
+			return
+		}
 		m.Config = m.Connector.Config
 	case m.Connector.File == "" && m.Connector.Resource != "":
 		if len(m.Rename) > 0 {

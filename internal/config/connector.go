@@ -101,6 +101,11 @@ func ReadConnectors(path string) (ConnectorFile, error) {
 	case isDedicated(f.Configs[0]):
 		f.Form = Dedicated
 	}
+	for _, config := range f.Configs {
+		if err := mm2config.CheckSecretsApart(config); err != nil && f.exact == nil { // properties have their line marks
+			return ConnectorFile{}, err
+		}
+	}
 	return f, nil
 }
 
@@ -202,7 +207,7 @@ func readDocument(data []byte) (ConnectorFile, error) {
 	}
 	if body.Name != "" && len(body.Config) > 0 {
 		if own, set := body.Config["name"]; set && own != body.Name {
-			return ConnectorFile{}, fmt.Errorf("name: %q, but its config has name %q", body.Name, own)
+			return ConnectorFile{}, fmt.Errorf("name: %q, but its config has name %q", userfile.KeyName(body.Name), userfile.KeyName(own))
 		}
 		body.Config["name"] = body.Name
 	}

@@ -63,6 +63,28 @@ func Printable(f userfile.PropertyFile) map[string]PrintableSetting {
 	return out
 }
 
+var valueFollows = regexp.MustCompile(`^["']?[=:＝：\s]+[^,\s]`)
+
+// CheckSecretsApart fails if a typing error in JSON or YAML has made one of Kafka's secret settings
+// a part of another key or value, where it would not be redacted. [Printable] is too strict for
+// these formats: their syntax exposes most errors, and sound files have keys and values of any form.
+func CheckSecretsApart(config map[string]string) error {
+	for _, key := range slices.Sorted(maps.Keys(config)) {
+		for _, secret := range kafkaVocabulary().secrets {
+			if prefix, rest, _ := strings.Cut(key, secret); valueFollows.MatchString(rest) {
+				return fmt.Errorf("the key %q includes its value: separate the two with a colon and a space", userfile.KeyName(prefix+secret))
+			}
+			if !strings.Contains(config[key], secret) || offsetmap.IsSecretSetting(key) || settingIn(key) == "" && !pluginSetting.MatchString(key) {
+				continue // a plugin may take several settings as one value
+			}
+			if _, rest, _ := strings.Cut(reference.ReplaceAllString(config[key], ""), secret); valueFollows.MatchString(rest) {
+				return fmt.Errorf("the value of %q includes the setting %s: give that setting a key of its own, with the same indentation as the other keys", key, secret)
+			}
+		}
+	}
+	return nil
+}
+
 var aliasList = regexp.MustCompile(`^clusters$|(?:^|\.)(?:transforms|predicates|config\.providers|topic\.creation\.groups)$`)
 
 // declaredAliases returns the words of the names that a file defines for use in its keys.

@@ -94,3 +94,17 @@ func TestMayBeSecret(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckSecretsApartAcceptsValuesThatOnlyNameASecret(t *testing.T) {
+	t.Parallel()
+	if err := CheckSecretsApart(map[string]string{
+		"_comment":                  "sasl.jaas.config: see the vault",
+		"client.id":                 "${vault:ssl.key.password:id}",
+		"config.properties.exclude": "ssl.key.password , sasl.jaas.config",
+		"com.acme.client":           "ssl.key.password=${env:KEY}",
+		"ssl.key.password ":         "a",
+		"sasl.jaas.configs":         "a",
+	}); err != nil {
+		t.Errorf("got %v, want no error", err)
+	}
+}

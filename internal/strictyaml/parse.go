@@ -39,6 +39,7 @@ type node struct {
 	kind          kind
 	text          string // of a scalar, as it is written
 	plain         bool   // a scalar without quotes
+	implied       bool   // the null of a key in braces that has no value
 	line, keyLine int
 	items         []*node
 	members       map[string]*node
@@ -163,6 +164,7 @@ func (p *parser) build(from *yaml.Node, depth int) (*node, error) {
 		if err != nil {
 			return nil, err
 		}
+		item.implied = from.Style&yaml.FlowStyle != 0 && item.kind == null && item.text == ""
 		n.items = append(n.items, item)
 	}
 	if n.kind == mapping {

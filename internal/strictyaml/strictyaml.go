@@ -112,7 +112,11 @@ func (d *decoder) decode(path string, n *node, v reflect.Value) {
 		v.Set(reflect.MakeMap(v.Type()))
 		for _, key := range slices.Sorted(maps.Keys(n.members)) {
 			one := reflect.New(v.Type().Elem()).Elem()
-			d.decode(fmt.Sprintf("%s[%.300q]", path, key), n.members[key], one)
+			at, member := fmt.Sprintf("%s[%.300q]", path, userfile.KeyName(key)), n.members[key]
+			if member.implied { // the key may be a secret that follows a stray comma
+				at = fmt.Sprintf("%s, line %d", orTop(path), member.keyLine)
+			}
+			d.decode(at, member, one)
 			v.SetMapIndex(reflect.ValueOf(key).Convert(v.Type().Key()), one)
 		}
 	default:
@@ -134,14 +138,14 @@ func (d *decoder) decodeStruct(path string, n *node, v reflect.Value) {
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(n.members)) {
-		at, member := strings.TrimPrefix(path+"."+key, "."), n.members[key]
+		at, member := strings.TrimPrefix(path+"."+userfile.KeyName(key), "."), n.members[key]
 		switch f, ok := fields[key]; {
 		case len(d.problems) >= maxProblems:
 		case !ok:
 			problem := fmt.Errorf("%.300s: unknown field; %s has: %s", at, orTop(path), strings.Join(known, ", "))
 			if odd := userfile.Lookalike(key); odd != "" {
 				problem = fmt.Errorf("%.300s: unknown field: line %d has %s", at, member.keyLine, odd)
-			} else if section, field, dotted := strings.Cut(key, "."); dotted && path == "" && slices.Contains(known, section) {
+			} else if section, field, dotted := strings.Cut(userfile.KeyName(key), "."); dotted && path == "" && slices.Contains(known, section) {
 				problem = fmt.Errorf("%.300s: unknown field: write %.300s on an indented line below \"%s:\"", at, field, section)
 			} else if noted, ok := reflect.TypeAssert[interface{ Note() string }](v); ok {
 				problem = fmt.Errorf("%w (%s)", problem, noted.Note())

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf16"
@@ -103,3 +104,9 @@ func Lookalike(s string) string {
 	}
 	return ""
 }
+
+var afterSeparator = regexp.MustCompile(`(?s)(\S[=:＝：\s])(?:[^/]|/[^/]).*`)
+
+// KeyName returns a key of JSON or YAML for use in an error. If a separator was mistyped, the key
+// includes its value, which may be a secret. That part is replaced with "...".
+func KeyName(key string) string { return afterSeparator.ReplaceAllString(key, "$1...") }

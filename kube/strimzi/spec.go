@@ -12,6 +12,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
+	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/kube"
 )
 
@@ -131,7 +132,7 @@ func settings(section json.RawMessage) (connectrest.Config, error) {
 		case string, json.Number, bool:
 			config[key] = fmt.Sprint(value)
 		default:
-			return nil, fmt.Errorf("config: %q must be a string, a number or a boolean", key)
+			return nil, fmt.Errorf("config: %q must be a string, a number or a boolean", userfile.KeyName(key))
 		}
 	}
 	return config, nil
