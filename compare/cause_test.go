@@ -66,6 +66,11 @@ func only(n int, c copier) copier {
 	return func(log []kgo.Record) []kgo.Record { return slices.Concat(log[:n], c(log[n:n+1]), log[n+1:]) }
 }
 
+// upTo applies a copier to the first n records.
+func upTo(n int, c copier) copier {
+	return func(log []kgo.Record) []kgo.Record { return slices.Concat(c(log[:n]), log[n:]) }
+}
+
 // expectCauses compares, checks the causes, and returns the options that accept them.
 func expectCauses(t *testing.T, o compare.Options, want string) (r *compare.Report, next compare.Options, acceptable bool) {
 	t.Helper()
@@ -214,6 +219,14 @@ func TestCauses(t *testing.T) {
 			causes: "other-partitioner dropped-keys dropped-headers new-timestamps", then: compare.Proven,
 		},
 		{name: "a kcat pipe with keys", copiers: []copier{dropHeaders, restamp, byKey(3)}, causes: "other-partitioner dropped-headers new-timestamps", then: compare.Proven},
+		{
+			name: "a job that fills one partition, and then MirrorMaker 2", records: 3000, source: dropKeys, copiers: []copier{upTo(2400, restamp), upTo(2400, sticky(1))},
+			causes: "other-partitioner new-timestamps", then: compare.Proven,
+		},
+		{
+			name: "a SQL job, and then MirrorMaker 2", copiers: []copier{upTo(60, dropKeys), upTo(60, dropHeaders), upTo(60, compactJSON), upTo(60, sticky(3))},
+			causes: "other-partitioner dropped-keys dropped-headers reencoded-json", then: compare.Proven,
+		},
 		{name: "dropped keys", copiers: []copier{dropKeys}, causes: "dropped-keys", then: compare.Proven},
 		{name: "an added header", copiers: []copier{addVia}, causes: "added-header:via", then: compare.Proven},
 		{name: "new timestamps", copiers: []copier{restamp}, causes: "new-timestamps", then: compare.Proven},
@@ -241,6 +254,7 @@ func TestCauses(t *testing.T) {
 		{name: "null members", copiers: []copier{each(func(_ int, r *kgo.Record) { r.Value = append([]byte(`{"a":null,`), r.Value[1:]...) })}, causes: "changed-json", then: refused},
 		{name: "a loss", copiers: []copier{without(30, 60)}, then: refused},
 		{name: "single damaged records", copiers: []copier{only(9, dropKeys), only(20, dropHeaders), only(31, restamp), only(42, addVia), only(53, sticky(1))}, then: refused},
+		{name: "a few first records without keys", copiers: []copier{upTo(6, dropKeys)}, then: refused},
 		{name: "a damaged first record", copiers: []copier{only(0, each(func(_ int, r *kgo.Record) { r.Value = []byte("other") }))}, then: refused},
 		{name: "a loss among equal values", source: each(func(_ int, r *kgo.Record) { r.Value = []byte("ping") }), copiers: []copier{without(30, 60)}, then: refused},
 		{name: "lag", copiers: []copier{without(60, 120)}, then: refused},
