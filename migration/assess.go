@@ -72,10 +72,11 @@ func (m *Migration) assessRunningJob(ctx context.Context, req PlanRequest, confi
 			warn(t.Source, fmt.Sprintf("the job drops the tombstones of %s, but MirrorMaker 2 will copy them, so consumers will receive null values", t.Source))
 		}
 		if t.ChangesPartitions && !t.MovesKeys && len(reasons) == 0 { // boundary/key-order reports keys that move
-			found = append(found, offsetmap.Finding{
-				Check: preflight.CheckNotACopy, Severity: offsetmap.Info, Acceptable: offsetmap.Never, Scope: t.Source,
-				Detail: fmt.Sprintf("the job moves records of %s to other partitions, but MirrorMaker 2 will keep each record's partition number", t.Source),
-			})
+			detail := fmt.Sprintf("the job moves records of %s to other partitions, but MirrorMaker 2 will keep each record's partition number", t.Source)
+			if t.TargetPartitions > t.SourcePartitions {
+				detail += fmt.Sprintf(", so partitions %d and above of the target will get no records", t.SourcePartitions)
+			}
+			found = append(found, offsetmap.Finding{Check: preflight.CheckNotACopy, Severity: offsetmap.Info, Acceptable: offsetmap.Never, Scope: t.Source, Detail: detail})
 		}
 		if t.Foreign > 0 && len(reasons) == 0 {
 			block("target/other-writers", t.Target, fmt.Sprintf("%d recent records of %s are not copies of records of %s, so another producer writes to it", t.Foreign, t.Target, t.Source))

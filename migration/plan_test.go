@@ -44,7 +44,7 @@ func TestAPlanExpiresBeforeRetentionDeletesItsRecords(t *testing.T) {
 			said = append(said, f)
 		}
 	}
-	if len(said) != 1 || said[0].Severity != offsetmap.Info || said[0].Scope != "orders-0" || !strings.Contains(said[0].Detail, "the records from offset 20 onward may reach the age of retention.ms = 3h0m0s at that time, but not earlier") {
+	if len(said) != 1 || said[0].Severity != offsetmap.Info || said[0].Scope != "orders-0" || !strings.Contains(said[0].Detail, "retention.ms = 3h0m0s keeps the records from offset 20 onward at least until then") {
 		t.Errorf("findings %v", said)
 	}
 

@@ -154,7 +154,7 @@ func LaterTopics(findings []offsetmap.Finding) string {
 	case i < 0:
 		return ""
 	case findings[i].Detail == fixedTopics:
-		return "The list of topics is fixed, so topics created later will not be copied. That matters only if the job has a topic pattern, which Flink does not show."
+		return "The list of topics is fixed, so topics created later will not be copied. Flink does not show whether the job uses a topic pattern, so check that yourself."
 	default:
 		return sentence(findings[i].Detail)
 	}

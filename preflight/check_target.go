@@ -60,7 +60,7 @@ func targetChecks() []Check {
 		Acceptable: offsetmap.ByScope,
 		Looks:      "the partition count of each topic on both clusters",
 		Why:        "MirrorMaker 2 writes to the partition with the same number as on the source, and a record for a missing partition stalls its task. MirrorMaker 2 adds missing partitions only if it has the Alter ACL and renames no topic. Adding partitions changes the key placement for every other producer. Additional partitions on the target do no harm: boundary/key-order reports keys that would move.",
-		Remedy:     "Add the partitions before the cutover (`kafka-topics.sh --bootstrap-server <TARGET> --alter --topic <TARGET-TOPIC> --partitions <PARTITIONS>`). Or waive the finding for the topic to let MirrorMaker 2 add them, which needs the Alter ACL on the topic. Missing partitions cannot be waived if the connector renames topics.",
+		Remedy:     "Add the partitions before the cutover (`kafka-topics.sh --bootstrap-server <TARGET> --alter --topic <TARGET-TOPIC> --partitions <PARTITIONS>`). If the connector renames no topic at all, you can waive the finding instead. MirrorMaker 2 then adds the partitions, and needs the Alter ACL on the topic.",
 		Judge:      partitionCount,
 	}, {
 		ID:         "target/name-collision",

@@ -177,7 +177,7 @@ func (c *Case) addTopic(d *deadlines, s *Surroundings, topic string, rule cleanu
 			if err != nil {
 				d.unknown(fmt.Errorf("%s: %w", at, err))
 			} else {
-				d.add(now.Add(atLeast), at.String(), fmt.Sprintf("the records from offset %s onward may reach the age of %s = %s at that time, but not earlier", at.next, keyRetention, formatMillis(rule.ms)), false)
+				d.add(now.Add(atLeast), at.String(), fmt.Sprintf("%s = %s keeps the records from offset %s onward at least until then, and possibly longer", keyRetention, formatMillis(rule.ms), at.next), false)
 			}
 		}
 		if rule.bytes < 0 {
