@@ -153,7 +153,7 @@ func (a *app) hintFor(command string, err error) string {
 	case errors.Is(err, config.ErrNoMigration):
 		return program.Name + " init --help, if you have no migration file yet"
 	case errors.As(err, &usage) && usage.InFile:
-		return a.command(command) + ", after you fix the file; docs/configuration.md explains each field"
+		return a.again(command) + ", after you fix the file; docs/configuration.md explains each field"
 	case errors.As(err, &usage) && !errors.Is(err, compare.ErrNoTopic):
 		return strings.TrimSpace(program.Name+" "+command) + " --help"
 	case command == "compare":
@@ -270,7 +270,7 @@ func (a *app) refusalHint(command string, e *migration.RefusedError) string {
 	case command == "continue" && has["flink/job-unknown"] && len(has) == 1:
 		return a.again(command) + ", when Flink reports the job again; if it never will, accept flink/job-unknown in the migration file"
 	case errors.Is(e, migration.ErrNotKnown) && has["flink/job-unknown"]:
-		return a.command(command) + ", when Flink reports the job again; if it never will, accept flink/job-unknown in the migration file and run " + a.command("plan", "--replace")
+		return a.again(command) + ", when Flink reports the job again; if it never will, accept flink/job-unknown in the migration file and run " + a.command("plan", "--replace")
 	case errors.Is(e, migration.ErrNotKnown):
 		return a.again(command) + ", after you fix the cause of the failed read"
 	case has["start/overtaken"]:
@@ -319,9 +319,10 @@ func (a *app) holdHint() string {
 // their results.
 var resumable = []string{"widen", "continue", "restore", "rollback", "run"}
 
-// again returns the command as it was typed, for a retry that needs the same flags.
+// again returns the command as it was typed, for a retry that needs the same flags. Without
+// its flags, a dry run of cutover or drill would become a real one.
 func (a *app) again(command string) string {
-	if !slices.Contains(resumable, command) {
+	if !slices.Contains(resumable, command) && command != "cutover" && command != "drill" {
 		return a.command(command)
 	}
 	return a.asTyped()
@@ -333,7 +334,7 @@ func (a *app) asTyped() string {
 	}
 	parts := []string{program.Name}
 	for _, arg := range a.typed {
-		parts = append(parts, escape.Argument(arg))
+		parts = append(parts, escape.Argument(offsetmap.RedactSetting("location", arg)))
 	}
 	return strings.Join(parts, " ")
 }

@@ -22,7 +22,7 @@ func (a *app) missingFilesHint(command string, e *flinkstate.MissingFilesError) 
 		}
 		mapped = mapped && f.Path != ""
 	}
-	again := a.command(command)
+	again := a.again(command)
 	if a.file == "" {
 		again = "the same command"
 	}
@@ -83,15 +83,15 @@ func (a *app) selectorHint(command string, e *flinkstate.SelectorError) string {
 	case len(e.Choices) == 0 && a.file == "":
 		return "the same command without --cluster"
 	case len(e.Choices) == 0:
-		return a.command(command) + ", after you remove positions.cluster"
+		return a.again(command) + ", after you remove positions.cluster"
 	case len(e.Clusters) > 0 && a.file == "":
 		return "the same command with --cluster and one of these"
 	case len(e.Clusters) > 0:
-		return a.command(command) + ", after you set positions.cluster to one of these"
+		return a.again(command) + ", after you set positions.cluster to one of these"
 	case a.file == "":
 		return "the same command with --operator and one of these"
 	case command == "offsets":
-		return a.command(command) + ", after you set positions.operator to one of these"
+		return a.again(command) + ", after you set positions.operator to one of these"
 	default:
 		return a.command("offsets") + ", which shows what each source has read; then set positions.operator"
 	}
@@ -101,7 +101,7 @@ func (a *app) noMetadataHint(command string) string {
 	if a.file == "" {
 		return "the same command with the directory that contains _metadata"
 	}
-	return a.command(command) + ", after you set positions.savepoint to the directory that contains _metadata"
+	return a.again(command) + ", after you set positions.savepoint to the directory that contains _metadata"
 }
 
 func (a *app) noPositionHint() string {
