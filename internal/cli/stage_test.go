@@ -105,6 +105,10 @@ func newStage(ctx context.Context, workerOnSource bool) (*stage, error) {
 			s.mu.Lock()
 			s.writes = append(s.writes, r.Method+" "+r.URL.Path)
 			s.mu.Unlock()
+			// The server closes the body when the response begins. If the proxy has not seen its end
+			// yet, it cuts the response, and the program's retry would count as a second write.
+			body, _ := io.ReadAll(r.Body) // the proxy reports a short body
+			r.Body = io.NopCloser(bytes.NewReader(body))
 		}
 		if !s.answerHeld(forward, r) && !s.answersLost(forward, w, r) {
 			forward.ServeHTTP(w, r)
