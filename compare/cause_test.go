@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"hash/crc32"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -35,6 +36,16 @@ func byKey(partitions uint32) copier {
 // sticky fills one partition after the other, as a producer does with records without keys.
 func sticky(partitions int) copier {
 	return each(func(i int, r *kgo.Record) { r.Partition = int32(i / 20 % partitions) })
+}
+
+// backlog puts the records in the order in which a consumer reads old records: one partition after the other.
+func backlog(log []kgo.Record) []kgo.Record {
+	return slices.SortedStableFunc(slices.Values(log), func(a, b kgo.Record) int { return int(a.Partition - b.Partition) })
+}
+
+// inBatches writes each 60 records to a partition that is drawn from a seed.
+func inBatches(seed uint64) copier {
+	return each(func(i int, r *kgo.Record) { r.Partition = rand.New(rand.NewPCG(seed, uint64(i/60))).Int32N(3) })
 }
 
 func dropKeys(log []kgo.Record) []kgo.Record {
@@ -212,6 +223,7 @@ func TestCauses(t *testing.T) {
 	}{
 		{name: "MirrorMaker 1", records: 3000, copiers: []copier{byKey(3)}, causes: "other-partitioner", then: compare.Proven},
 		{name: "MirrorMaker 1 without keys", source: dropKeys, copiers: []copier{sticky(3)}, causes: "other-partitioner", then: compare.Proven},
+		{name: "MirrorMaker 1 with a backlog", records: 3000, source: dropKeys, copiers: []copier{backlog, inBatches(1)}, causes: "other-partitioner", then: compare.Proven},
 		{name: "fewer partitions", targetPartitions: 2, copiers: []copier{byKey(2)}, causes: "other-partitioner", then: compare.Proven},
 		{name: "more partitions", targetPartitions: 5, copiers: []copier{byKey(5)}, causes: "other-partitioner", then: compare.Proven},
 		{
@@ -300,6 +312,16 @@ func TestAShorterRetentionIsACause(t *testing.T) {
 				t.Errorf("%d records since %s, want about 800", r.Copied, next.Since)
 			}
 		})
+	}
+}
+
+func TestAnotherPartitionerDoesNotHideTheLostStartOfOnePartition(t *testing.T) {
+	t.Parallel()
+	log := spread(orders(0, 3000), 3)
+	copied := byKey(3)(slices.DeleteFunc(slices.Clone(log), func(r kgo.Record) bool { return r.Partition == 0 && r.Timestamp.Before(at(300)) }))
+	_, next, _ := expectCauses(t, options(start(t, 3).write(log), start(t, 3).write(copied)), "other-partitioner")
+	if r := run(t, next, compare.Failed); r.Missing != 100 {
+		t.Errorf("%d records are missing, want 100", r.Missing)
 	}
 }
 

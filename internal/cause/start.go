@@ -20,6 +20,12 @@ func (t *study) explainStart() {
 		}
 		return // the cleaner may have removed the first copies, which is a loss
 	}
+	// With another partitioner, a copy can be anywhere outside the sample. If one partition's first record
+	// has a copy, only a comparison that ignores partitions can tell whether records are missing.
+	moved := slices.ContainsFunc(t.causes, func(c Cause) bool { return c.Kind == OtherPartitioner })
+	if moved && slices.ContainsFunc(t.pairs, func(p pair) bool { return p.from == t.source.head(p.from.partition) }) {
+		return
+	}
 	t.firsts = map[int32]int64{}
 	start := Cause{Kind: LateStart, Topic: t.source.topic, TargetTopic: t.target.topic}
 	for _, p := range slices.Backward(t.partitions) {
