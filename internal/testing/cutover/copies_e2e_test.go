@@ -320,7 +320,8 @@ func mirrorMaker1(p *pair) {
 	consumer, producer := filepath.Join(p.dir, "consumer.properties"), filepath.Join(p.dir, "producer.properties")
 	must(p.t,
 		os.WriteFile(consumer, fmt.Appendf(nil, "bootstrap.servers=%s\ngroup.id=%s\nauto.offset.reset=earliest\n", p.Source, p.prefix), 0o600),
-		os.WriteFile(producer, fmt.Appendf(nil, "bootstrap.servers=%s\n", p.Target), 0o600))
+		// With the default size, each keyless partition is one batch, and one run in 27 makes an exact copy.
+		os.WriteFile(producer, fmt.Appendf(nil, "bootstrap.servers=%s\nbatch.size=1024\n", p.Target), 0o600))
 	lab.StartProgram(p.t, lab.Program{
 		Name: "mirror-maker-1",
 		Args: []string{
