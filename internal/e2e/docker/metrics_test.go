@@ -27,16 +27,18 @@ const monitoring = "../../../examples/monitoring"
 func metrics(t *testing.T, s *containers.Environment) {
 	lab.Require(t, lab.Promtool)
 	for _, version := range []string{lab.DefaultVersion, "3.9.2"} {
+		images := containers.Build(t, version) // before any time limit starts
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
-			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+			ctx, cancel := context.WithTimeout(t.Context(), 6*time.Minute)
 			defer cancel()
 			other := s.WithGroup(t, "metrics-"+version)
-			other.Images = containers.Build(t, version)
+			other.Images = images
 			w := other.StartWorker(t, "metrics-"+version, map[string]string{"JMX_EXPORTER_PORT": "18088"})
 			// A name with dots: releases write it in different ways.
 			const partitions = "2"
 			copies(ctx, t, other, w, "metrics.of."+version, 2)
+			get(ctx, t, w.Metrics) // the first response can take longer than a scrape may
 			p := startPrometheus(ctx, t, w.Metrics)
 
 			p.hasSamples(ctx, t, `count(kafka_consumer_fetch_manager_records_lag{topic!~".*[.].*"}) == `+partitions)

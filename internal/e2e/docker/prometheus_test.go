@@ -16,7 +16,8 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/e2e/containers"
 )
 
-// prometheus is a real one, which scrapes a worker every two seconds and keeps the rules of examples/monitoring.
+// prometheus is a real one, which scrapes a worker every five seconds and keeps the rules of examples/monitoring.
+// The interval is also the timeout of a scrape, so a shorter one leaves a busy machine without data.
 type prometheus struct{ url string }
 
 func startPrometheus(ctx context.Context, t *testing.T, metrics string) prometheus {
@@ -31,7 +32,7 @@ func startPrometheus(ctx context.Context, t *testing.T, metrics string) promethe
 	}
 	dir := t.TempDir()
 	config := filepath.Join(dir, "prometheus.yaml")
-	text := fmt.Sprintf(`global: {scrape_interval: 2s, evaluation_interval: 1s}
+	text := fmt.Sprintf(`global: {scrape_interval: 5s, evaluation_interval: 1s}
 rule_files: [%q, %q]
 scrape_configs:
   - job_name: flink-mm2-connect
@@ -97,7 +98,7 @@ func (p prometheus) query(ctx context.Context, expr string) ([]map[string]string
 // hasSamples waits until an expression has a sample, and reports whether it got one.
 func (p prometheus) hasSamples(ctx context.Context, t *testing.T, expr string) bool {
 	t.Helper()
-	for until := time.Now().Add(time.Minute); ; {
+	for until := time.Now().Add(2 * time.Minute); ; {
 		samples, err := p.query(ctx, expr)
 		if len(samples) > 0 {
 			return true
@@ -106,16 +107,16 @@ func (p prometheus) hasSamples(ctx context.Context, t *testing.T, expr string) b
 			t.Errorf("no data: %s: %v", expr, err)
 			return false
 		}
-		time.Sleep(200 * time.Millisecond)
+		time.Sleep(time.Second)
 	}
 }
 
-// wantNoAlerts checks that no alert has fired for a healthy connector, and waits for five seconds without a
+// wantNoAlerts checks that no alert has fired for a healthy connector, and waits for ten seconds without a
 // pending alert. A scrape that times out on a busy machine rightly leaves MirrorNoWorkers pending for a while.
 func (p prometheus) wantNoAlerts(ctx context.Context, t *testing.T) {
 	t.Helper()
-	if !p.hasSamples(ctx, t, `min_over_time(up[5s]) == 1 unless on () count_over_time(ALERTS[5s])`) {
-		pending, err := p.query(ctx, `count_over_time(ALERTS[5s])`)
+	if !p.hasSamples(ctx, t, `min_over_time(up[10s]) == 1 unless on () count_over_time(ALERTS[10s])`) {
+		pending, err := p.query(ctx, `count_over_time(ALERTS[10s])`)
 		t.Errorf("alerts that are pending over a connector that copies: %v, %v", pending, err)
 	}
 	if fired, err := p.query(ctx, `count_over_time(ALERTS{alertstate="firing"}[10m])`); err != nil || len(fired) > 0 {
@@ -141,7 +142,7 @@ func queriesOfTheDashboard(t *testing.T) (all []string) {
 			if strings.Contains(target.Expr, "flinkmm2_") {
 				continue // the tool's own
 			}
-			all = append(all, strings.NewReplacer("$connector", ".+", "$__rate_interval", "10s").Replace(target.Expr))
+			all = append(all, strings.NewReplacer("$connector", ".+", "$__rate_interval", "20s").Replace(target.Expr))
 		}
 	}
 	if len(all) == 0 {
