@@ -50,31 +50,10 @@ func (t *study) noteHabit(kind Kind, name string, evidence tally, holds bool) bo
 	return t.note(kind, name, evidence, holds && evidence.shown >= min(fewestRecords, len(t.pairs)))
 }
 
-// pairsOfFirstCopier leaves out the exact copies at the end of each partition, if the earlier copies
-// are changed. After a migration, MirrorMaker 2's copies would otherwise hide what the old job did.
-func (t *study) pairsOfFirstCopier() []pair {
-	changed, last := 0, map[int32]int64{}
-	for _, p := range t.pairs {
-		if p.from.distance(p.to) > 0 {
-			changed, last[p.from.partition] = changed+1, p.from.offset
-		}
-	}
-	earlier := slices.DeleteFunc(slices.Clone(t.pairs), func(p pair) bool {
-		offset, some := last[p.from.partition]
-		return some && p.from.offset > offset
-	})
-	ofEarlier, ofAll := tally{shown: changed, of: len(earlier)}, tally{shown: changed, of: len(t.pairs)}
-	if ofEarlier.isUsual() && ofAll.isCommon() && !t.Planned {
-		return earlier
-	}
-	return t.pairs
-}
-
 // explain finds the causes.
 func (t *study) explain() {
-	pairs := t.pairsOfFirstCopier()
 	var keys, times, notation, members, partitions tally
-	for _, p := range pairs {
+	for _, p := range t.pairs {
 		if p.from.key != 0 {
 			keys.add(p.from, p.to.key == 0)
 		}
@@ -84,16 +63,16 @@ func (t *study) explain() {
 		notation.add(p.from, p.from.strict == p.to.strict && p.from.bytes != p.to.bytes)
 		members.add(p.from, p.from.strict != p.to.strict)
 	}
-	for _, p := range pairs {
+	for _, p := range t.pairs {
 		// A pair with another difference of its own may be two unrelated records.
 		if (p.from.key == p.to.key || keys.isUsual()) && (p.from.time == p.to.time || times.isUsual() || times.of == 0) {
 			partitions.add(p.from, p.from.partition != p.to.partition)
 		}
 	}
-	stamped := slices.ContainsFunc(pairs, func(p pair) bool { return p.to.stamped })
+	stamped := slices.ContainsFunc(t.pairs, func(p pair) bool { return p.to.stamped })
 	t.noteHabit(OtherPartitioner, "", partitions, partitions.isCommon() && !t.IgnorePartition)
 	t.noteHabit(DroppedKeys, "", keys, keys.isUsual())
-	t.explainHeaders(pairs)
+	t.explainHeaders()
 	t.noteHabit(NewTimestamps, "", times, times.isUsual() && !t.IgnoreTimestamps && !stamped)
 	t.note(ReencodedJSON, "", notation, true)
 	t.noteHabit(ChangedJSON, "", members, members.isCommon())
@@ -106,17 +85,17 @@ func (t *study) explain() {
 // headerTallies describes the headers with one name.
 type headerTallies struct{ added, lost, changed tally }
 
-func (t *study) explainHeaders(pairs []pair) {
+func (t *study) explainHeaders() {
 	var none, encoded tally
 	named := map[string]*headerTallies{}
-	for _, p := range pairs {
+	for _, p := range t.pairs {
 		if len(p.from.headers) > 0 {
 			none.add(p.from, len(p.to.headers) == 0)
 		}
 		from, to := p.from.headersByName(), p.to.headersByName()
 		for _, h := range slices.Concat(p.from.headers, p.to.headers) {
 			if named[h.name] == nil {
-				named[h.name] = &headerTallies{added: tally{of: len(pairs)}}
+				named[h.name] = &headerTallies{added: tally{of: len(t.pairs)}}
 			}
 		}
 		inBase64 := false

@@ -20,10 +20,15 @@ func (t *study) explainStart() {
 		}
 		return // the cleaner may have removed the first copies, which is a loss
 	}
-	// With another partitioner, a copy can be anywhere outside the sample. If one partition's first record
+	// If records change partitions, a copy can be anywhere outside the sample. If one partition's first record
 	// has a copy, only a comparison that ignores partitions can tell whether records are missing.
-	moved := slices.ContainsFunc(t.causes, func(c Cause) bool { return c.Kind == OtherPartitioner })
-	if moved && slices.ContainsFunc(t.pairs, func(p pair) bool { return p.from == t.source.head(p.from.partition) }) {
+	var moved tally
+	hasFirst := false
+	for _, p := range t.pairs {
+		moved.add(p.from, p.from.partition != p.to.partition)
+		hasFirst = hasFirst || p.from == t.source.head(p.from.partition)
+	}
+	if moved.isCommon() && hasFirst && !t.IgnorePartition {
 		return
 	}
 	t.firsts = map[int32]int64{}
