@@ -207,13 +207,17 @@ func TestNoCommandPrintsTheSecretOfABrokenDocument(t *testing.T) {
 		"refresh.topics.enabled: true\n  KEY=SECRET", "topics.exclude: a\n  KEY:SECRET", "offset.lag.max: 2 KEY＝SECRET",
 		"KEY=SECRET:", "KEY=SECRET: x", "KEY:\nSECRET", "KEY: *SECRET", "KEY: {SECRET}", "KEY SECRET: x", "KEY=SECRET: {a: b}",
 		"transforms.r.type: x\n  KEY=SECRET", "offset.lag.max: 2\n  KEY SECRET", "offset.lag.max: 2\n  \"KEY\":\"SECRET\"",
+		"refresh.topics.enabled: true\n  value.converter.basic.auth.user.info=user:SECRET",
 	}
+	strayCommas := []string{`"KEY", "SECRET"`, `"KEY": a,SECRET`}
 	for name, c := range map[string]struct {
 		command, head, body string
 		slips               []string
 	}{
 		"YAML":      {"lint", "", asYAML(soundConnector), inYAML},
 		"Strimzi":   {"lint", "apiVersion: kafka.strimzi.io/v1\nkind: KafkaConnector\nmetadata: {name: copy}\nspec:\n  class: MirrorSourceConnector\n  config:", asYAML(soundConnector), inYAML},
+		"braces":    {"lint", "apiVersion: kafka.strimzi.io/v1\nkind: KafkaConnector\nmetadata: {name: copy}\nspec:\n  class: MirrorSourceConnector\n  config:", "{topics: a, SLIP}", strayCommas},
+		"request":   {"lint", "", `{"name": "copy", "config": {"connector.class": "MirrorSourceConnector"}, SLIP}`, strayCommas},
 		"dedicated": {"config convert --flow east->west", "", asYAML(soundDedicated), inYAML},
 		"JSON":      {"lint", "", `{"connector.class": "MirrorSourceConnector", SLIP}`, []string{`"KEY=SECRET"`, `"KEY", "SECRET"`, `"KEY": a,SECRET`, `"KEY=SECRET": ""`, `"tasks.max": "2 KEY=SECRET"`}},
 		"migration": {"lint -f", "source: {bootstrap: [host.invalid:9092]}\ntarget: {bootstrap: [host.invalid:9092]}\nconnect: {urls: [http://host.invalid]}\n" +

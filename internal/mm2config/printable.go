@@ -63,16 +63,25 @@ func Printable(f userfile.PropertyFile) map[string]PrintableSetting {
 	return out
 }
 
-var valueFollows = regexp.MustCompile(`^["']?[=:＝：\s]+[^,\s]`)
+var (
+	valueFollows = regexp.MustCompile(`^["']?[=:＝：\s]+[^,\s]`)
+	nextSetting  = regexp.MustCompile(`\s([a-z]+(?:\.[\w-]+)+)\s*[=＝]`)
+)
 
-// CheckSecretsApart fails if a typing error in JSON or YAML has made one of Kafka's secret settings
+// CheckSecretsApart fails if a typing error in JSON or YAML has made a secret setting
 // a part of another key or value, where it would not be redacted. [Printable] is too strict for
 // these formats: their syntax exposes most errors, and sound files have keys and values of any form.
 func CheckSecretsApart(config map[string]string) error {
 	for _, key := range slices.Sorted(maps.Keys(config)) {
-		for _, secret := range kafkaVocabulary().secrets {
+		secrets := slices.Clip(kafkaVocabulary().secrets)
+		for _, m := range nextSetting.FindAllStringSubmatch(config[key], 10) {
+			if KnownKey(key) && offsetmap.IsSecretSetting(m[1]) {
+				secrets = append(secrets, m[1])
+			}
+		}
+		for _, secret := range secrets {
 			if prefix, rest, _ := strings.Cut(key, secret); valueFollows.MatchString(rest) {
-				return fmt.Errorf("the key %q includes its value: separate the two with a colon and a space", userfile.KeyName(prefix+secret))
+				return fmt.Errorf("the key that begins with %q includes its value: separate the two with a colon and a space", userfile.KeyName(prefix+secret))
 			}
 			if !strings.Contains(config[key], secret) || offsetmap.IsSecretSetting(key) || settingIn(key) == "" && !pluginSetting.MatchString(key) {
 				continue // a plugin may take several settings as one value
@@ -233,6 +242,9 @@ var (
 // PluginKey reports whether a key can be read only by a class that the config names, which may be
 // a replication policy. The form of its value is not known.
 func PluginKey(key string) bool { return OwnKey(key) || settingIn(key) == "" }
+
+// KnownKey reports whether a key names one of Kafka's settings after its prefixes.
+func KnownKey(key string) bool { return settingIn(key) != "" }
 
 // MayBeSecret reports whether a value belongs to a plugin or an unknown key, and is not known to be harmless.
 func MayBeSecret(key, value string) bool {

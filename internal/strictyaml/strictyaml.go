@@ -141,6 +141,8 @@ func (d *decoder) decodeStruct(path string, n *node, v reflect.Value) {
 		at, member := strings.TrimPrefix(path+"."+userfile.KeyName(key), "."), n.members[key]
 		switch f, ok := fields[key]; {
 		case len(d.problems) >= maxProblems:
+		case !ok && member.implied: // the key may be a secret that follows a stray comma
+			d.problems = append(d.problems, fmt.Errorf("line %d: unknown field without a value; %s has: %s", member.keyLine, orTop(path), strings.Join(known, ", ")))
 		case !ok:
 			problem := fmt.Errorf("%.300s: unknown field; %s has: %s", at, orTop(path), strings.Join(known, ", "))
 			if odd := userfile.Lookalike(key); odd != "" {

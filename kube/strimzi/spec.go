@@ -132,6 +132,9 @@ func settings(section json.RawMessage) (connectrest.Config, error) {
 		case string, json.Number, bool:
 			config[key] = fmt.Sprint(value)
 		default:
+			if value == nil && !mm2config.KnownKey(key) { // the key may be a secret that follows a stray comma
+				return nil, errors.New("config: a key has no value: add the value, or put a value that contains a comma in quotes")
+			}
 			return nil, fmt.Errorf("config: %q must be a string, a number or a boolean", userfile.KeyName(key))
 		}
 	}
