@@ -98,7 +98,7 @@ func addRow[T any](rows map[string][]string, name string, a *offsetmap.Attestati
 	text := value
 	switch {
 	case a.By == offsetmap.ByObservation && name == "sinkGuarantee" && value == string(offsetmap.SinkNone):
-		kind, text = "assumed", "The sink has no delivery guarantee. This is the safe assumption, because Flink does not show whether a sink is at-least-once."
+		kind, text = "assumed", "The checks assume that the sink has no delivery guarantee, because Flink does not show whether it is at-least-once."
 	case a.By == offsetmap.ByObservation:
 		kind, text = "observed", fmt.Sprintf("%s: %s (%s)", name, value, a.Reason)
 	case a.By != offsetmap.ByApprover:

@@ -25,7 +25,7 @@ func TestDraftGroupsItsRowsAndShowsEachWaiverOnce(t *testing.T) {
 		},
 	}})
 	for _, want := range []string{
-		"attested\tmaxDuplicates: 5, by li: agreed\nassumed\tThe sink has no delivery guarantee. This is the safe assumption, because Flink does not show whether a sink is at-least-once.\nchecklist\tThe job only copies.",
+		"attested\tmaxDuplicates: 5, by li: agreed\nassumed\tThe checks assume that the sink has no delivery guarantee, because Flink does not show whether it is at-least-once.\nchecklist\tThe job only copies.",
 		"attested\tisolation: read_uncommitted, by li: stated in the migration file (please check: ",
 		"for 72h. That is the default, which attest.rollbackWindow changes.\n",
 		"waiver\ta/b for orders, by li: agreed\n\t  orders-0: waived\nwaiver\tc/d for pay, by li: for later\n\n",
