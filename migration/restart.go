@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -217,7 +218,7 @@ func (r *RestartMark) restarted(now []MarkedTask, out *RestartProof) (lacks []st
 			switch {
 			case one.Restarted:
 			case was.Member == "" || t.Member == "":
-				lacks = append(lacks, fmt.Sprintf("task %d still runs on worker %s, and it is unknown whether that worker restarted, because the worker group cannot be read", t.ID, t.Worker))
+				lacks = append(lacks, fmt.Sprintf("task %d still runs on worker %s, and it is unknown whether that worker restarted, because the worker group cannot be read or did not stop rebalancing", t.ID, t.Worker))
 			default:
 				lacks = append(lacks, fmt.Sprintf("task %d still runs on worker %s, in the same process as at the last check before the restart", t.ID, t.Worker))
 			}
@@ -230,40 +231,53 @@ func (r *RestartMark) restarted(now []MarkedTask, out *RestartProof) (lacks []st
 }
 
 // runningTasks returns the tasks and their workers. All tasks must be RUNNING.
+//
+// A restart of the workers causes several rebalances. The brokers show no addresses during a
+// rebalance, and a killed worker stays in the group until its session times out. runningTasks
+// therefore waits, for at most the start timeout, until each task's worker is one member of the group.
 func (m *Migration) runningTasks(ctx context.Context, plan *offsetmap.Plan) ([]MarkedTask, error) {
-	status, err := m.cfg.Connect.Status(ctx, m.cfg.Connector)
-	if err != nil {
-		return nil, fmt.Errorf("%w: the status of connector %s: %w", ErrNotKnown, m.cfg.Connector, err)
+	const pause = 200 * time.Millisecond
+	for deadline := m.now().Add(m.startWait); ; {
+		status, err := m.cfg.Connect.Status(ctx, m.cfg.Connector)
+		if err != nil {
+			return nil, fmt.Errorf("%w: the status of connector %s: %w", ErrNotKnown, m.cfg.Connector, err)
+		}
+		if !allRunning(status) {
+			return nil, fmt.Errorf("%w: connector %s is %s, and not all of its %d tasks are RUNNING", ErrNotProven, m.cfg.Connector, status.Connector.State, len(status.Tasks))
+		}
+		members, readable := m.members(ctx, plan, status)
+		tasks := make([]MarkedTask, 0, len(status.Tasks))
+		for _, t := range status.Tasks {
+			tasks = append(tasks, MarkedTask{ID: t.ID, Worker: t.WorkerID, Member: members[t.WorkerID]})
+		}
+		slices.SortFunc(tasks, func(a, b MarkedTask) int { return a.ID - b.ID })
+		changing := readable && slices.ContainsFunc(tasks, func(t MarkedTask) bool { return t.Member == "" })
+		if !changing || !m.now().Before(deadline) {
+			return tasks, nil
+		}
+		if err := m.sleep(ctx, pause); err != nil {
+			return nil, err
+		}
 	}
-	if !allRunning(status) {
-		return nil, fmt.Errorf("%w: connector %s is %s, and not all of its %d tasks are RUNNING", ErrNotProven, m.cfg.Connector, status.Connector.State, len(status.Tasks))
-	}
-	members := m.members(ctx, plan, status)
-	tasks := make([]MarkedTask, 0, len(status.Tasks))
-	for _, t := range status.Tasks {
-		tasks = append(tasks, MarkedTask{ID: t.ID, Worker: t.WorkerID, Member: members[t.WorkerID]})
-	}
-	slices.SortFunc(tasks, func(a, b MarkedTask) int { return a.ID - b.ID })
-	return tasks, nil
 }
 
-// members returns the workers' member IDs by advertised address, or nil if the group
-// cannot be read.
-func (m *Migration) members(ctx context.Context, plan *offsetmap.Plan, status connectrest.Status) map[string]string {
+// members returns the workers' member IDs by advertised address, and whether the group
+// can be read.
+func (m *Migration) members(ctx context.Context, plan *offsetmap.Plan, status connectrest.Status) (map[string]string, bool) {
 	admin := m.cfg.Target.Admin
 	switch plan.Body.Worker.ClusterID {
 	case plan.Body.Target.ID:
 	case plan.Body.Source.ID:
 		admin = m.cfg.Source.Admin
 	default:
-		return nil
+		return nil, false
 	}
 	group, err := preflight.FindConnectGroup(ctx, admin, workerAddresses(status)...)
 	if err != nil {
 		m.log.DebugContext(ctx, "the worker group cannot be read", "connector", m.cfg.Connector, "error", err)
-		return nil
+		return nil, false
 	}
-	return group.MemberIDs()
+	return group.MemberIDs(), true
 }
 
 // checkPartitions checks that the mark has the plan's partitions.

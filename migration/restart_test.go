@@ -2,6 +2,7 @@ package migration_test
 
 import (
 	"errors"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -24,11 +25,12 @@ func (s *side) duplicateLast(t *testing.T, partition int32, n int) {
 	s.produce(t, partition, n)
 }
 
+const workersGroup = "connect-cluster"
+
 // joinWorkers adds the worker to a Connect group on the target with a new member ID, as
 // happens when a worker process starts.
 func (w *fixture) joinWorkers() (leave func()) {
 	w.Helper()
-	const group = "connect-cluster"
 	ask := func(err error, code int16) {
 		w.Helper()
 		if err := errors.Join(err, kerr.ErrorForCode(code)); err != nil {
@@ -36,7 +38,7 @@ func (w *fixture) joinWorkers() (leave func()) {
 		}
 	}
 	join := kmsg.NewPtrJoinGroupRequest()
-	join.Group, join.ProtocolType, join.SessionTimeoutMillis, join.RebalanceTimeoutMillis = group, "connect", 60_000, 60_000
+	join.Group, join.ProtocolType, join.SessionTimeoutMillis, join.RebalanceTimeoutMillis = workersGroup, "connect", 60_000, 60_000
 	p := kmsg.NewJoinGroupRequestProtocol()
 	p.Name = "sessioned"
 	p.Metadata = (&kmsg.ConnectMemberMetadata{Version: 2, URL: w.worker.URL, ConfigOffset: 1}).AppendTo(nil)
@@ -52,7 +54,7 @@ func (w *fixture) joinWorkers() (leave func()) {
 	ask(nil, joined.ErrorCode)
 	sync := kmsg.NewPtrSyncGroupRequest()
 	protocol := "connect"
-	sync.Group, sync.MemberID, sync.Generation, sync.ProtocolType, sync.Protocol = group, joined.MemberID, joined.Generation, &protocol, joined.Protocol
+	sync.Group, sync.MemberID, sync.Generation, sync.ProtocolType, sync.Protocol = workersGroup, joined.MemberID, joined.Generation, &protocol, joined.Protocol
 	a := kmsg.NewSyncGroupRequestGroupAssignment()
 	a.MemberID = joined.MemberID
 	a.MemberAssignment = (&kmsg.ConnectMemberAssignment{Version: 2, Leader: joined.MemberID, LeaderURL: w.worker.URL}).AppendTo(nil)
@@ -65,7 +67,7 @@ func (w *fixture) joinWorkers() (leave func()) {
 	return func() {
 		w.Helper()
 		left := kmsg.NewPtrLeaveGroupRequest()
-		left.Group, left.MemberID = group, joined.MemberID
+		left.Group, left.MemberID = workersGroup, joined.MemberID
 		m := kmsg.NewLeaveGroupRequestMember()
 		m.MemberID = joined.MemberID
 		left.Members = append(left.Members, m)
@@ -137,6 +139,51 @@ func TestARestartIsShownByANewProcess(t *testing.T) {
 	p.Restart.Open = []string{"task 0 runs in the same process"}
 	if got := shown(p); got.State != migration.NotProven || !slices.Contains(got.Open, p.Restart.Open[0]) {
 		t.Errorf("the point of what is not shown: %+v", got)
+	}
+}
+
+// rebalance makes the target describe the workers' group as rebalancing for n requests.
+func (w *fixture) rebalance(n int) {
+	w.target.ControlKey(int16(kmsg.DescribeGroups), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		req, ok := r.(*kmsg.DescribeGroupsRequest)
+		if !ok || !slices.Equal(req.Groups, []string{workersGroup}) {
+			return nil, nil, false
+		}
+		if n--; n > 0 {
+			w.target.KeepControl()
+		} else {
+			w.target.DropControl()
+		}
+		group := kmsg.NewDescribeGroupsResponseGroup()
+		group.Group, group.State, group.ProtocolType = workersGroup, "PreparingRebalance", "connect"
+		group.Members = []kmsg.DescribeGroupsResponseGroupMember{{MemberID: "without an address"}}
+		return &kmsg.DescribeGroupsResponse{Version: req.Version, Groups: []kmsg.DescribeGroupsResponseGroup{group}}, nil, true
+	})
+}
+
+func TestAfterRestartWaitsForTheWorkersRebalance(t *testing.T) {
+	t.Parallel()
+	w := started(t)
+	leave := w.joinWorkers()
+	o := migration.WatchOptions{Within: time.Minute}
+	w.rebalance(5)
+	mark, _, err := w.steps.MarkRestart(t.Context(), w.plan, o)
+	if err != nil || mark.Tasks[0].Member == "" {
+		t.Fatalf("want a mark with the worker's member id, got %+v, %v", mark, err)
+	}
+
+	leave()
+	w.joinWorkers()
+	w.source.produce(t, 0, 5)
+	w.rebalance(5)
+	if _, err := w.steps.AfterRestart(t.Context(), w.plan, mark, o); err != nil {
+		t.Errorf("want the restart proven after the rebalance, got %v", err)
+	}
+
+	w.rebalance(math.MaxInt)
+	_, err = w.steps.AfterRestart(t.Context(), w.plan, mark, o)
+	if !errors.Is(err, migration.ErrNotProven) || !strings.Contains(err.Error(), "did not stop rebalancing") {
+		t.Errorf("want no proof while the rebalance lasts, got %v", err)
 	}
 }
 
