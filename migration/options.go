@@ -72,8 +72,8 @@ func WithStopTimeout(d time.Duration) Option { return func(m *Migration) { m.sto
 // WithStartTimeout sets how long to wait for the tasks of a resumed connector. Tasks
 // normally appear within a second, and not at all if the source is unreachable. After an
 // interrupted start, the next Start waits for d before it concludes that the resume
-// request was never sent. A cutover also waits for d for the next partition's first copy,
-// and the proof of a restart for the workers' rebalance to end.
+// request was never sent. A cutover also waits for d for the next partition's first copy.
+// The proof of a restart waits at most d for a rebalance of the workers to end.
 // By default, one minute.
 func WithStartTimeout(d time.Duration) Option { return func(m *Migration) { m.startWait = d } }
 

@@ -36,7 +36,7 @@ type MarkedTask struct {
 	ID     int    `json:"id"`
 	Worker string `json:"worker"` // worker_id: the host and port that it advertises
 	// Member is the worker's member ID in the Connect group. It changes whenever the worker
-	// process restarts. It is empty if the group cannot be read.
+	// process restarts. It is empty if the group cannot be read, or keeps rebalancing.
 	Member string `json:"member"`
 }
 
@@ -143,12 +143,19 @@ func (w *watcher) afterRestart(ctx context.Context, mark *RestartMark) (*Proof, 
 	if err := mark.checkPartitions(plan); err != nil {
 		return nil, fmt.Errorf("after restart: %w", err)
 	}
+	before, _ := m.runningTasks(ctx, plan) // the tasks may still start during the comparison
 	p, err := w.watch(ctx)
 	if p == nil {
 		return nil, fmt.Errorf("after restart: %w", err)
 	}
-	lacks := mark.compareWith(p)
 	tasks, running := m.runningTasks(ctx, plan)
+	if err == nil && running == nil && !slices.Equal(before, tasks) {
+		// The comparison may have ended before this restart, so it proves nothing about it.
+		if p, err = w.watch(ctx); p == nil {
+			return nil, fmt.Errorf("after restart: %w", err)
+		}
+	}
+	lacks := mark.compareWith(p)
 	if running != nil {
 		lacks = append(lacks, running.Error())
 	}
@@ -232,33 +239,42 @@ func (r *RestartMark) restarted(now []MarkedTask, out *RestartProof) (lacks []st
 
 // runningTasks returns the tasks and their workers. All tasks must be RUNNING.
 //
-// A restart of the workers causes several rebalances. The brokers show no addresses during a
-// rebalance, and a killed worker stays in the group until its session times out. runningTasks
-// therefore waits, for at most the start timeout, until each task's worker is one member of the group.
+// A restart of the workers causes several rebalances, during which tasks are unassigned and the
+// brokers show no addresses. A killed worker also stays in the group until its session times
+// out. runningTasks waits for these states to pass, for at most the start timeout.
 func (m *Migration) runningTasks(ctx context.Context, plan *offsetmap.Plan) ([]MarkedTask, error) {
 	const pause = 200 * time.Millisecond
 	for deadline := m.now().Add(m.startWait); ; {
-		status, err := m.cfg.Connect.Status(ctx, m.cfg.Connector)
-		if err != nil {
-			return nil, fmt.Errorf("%w: the status of connector %s: %w", ErrNotKnown, m.cfg.Connector, err)
-		}
-		if !allRunning(status) {
-			return nil, fmt.Errorf("%w: connector %s is %s, and not all of its %d tasks are RUNNING", ErrNotProven, m.cfg.Connector, status.Connector.State, len(status.Tasks))
-		}
-		members, readable := m.members(ctx, plan, status)
-		tasks := make([]MarkedTask, 0, len(status.Tasks))
-		for _, t := range status.Tasks {
-			tasks = append(tasks, MarkedTask{ID: t.ID, Worker: t.WorkerID, Member: members[t.WorkerID]})
-		}
-		slices.SortFunc(tasks, func(a, b MarkedTask) int { return a.ID - b.ID })
-		changing := readable && slices.ContainsFunc(tasks, func(t MarkedTask) bool { return t.Member == "" })
-		if !changing || !m.now().Before(deadline) {
-			return tasks, nil
+		tasks, rebalancing, err := m.readMarkedTasks(ctx, plan)
+		if !rebalancing || !m.now().Before(deadline) {
+			return tasks, err
 		}
 		if err := m.sleep(ctx, pause); err != nil {
 			return nil, err
 		}
 	}
+}
+
+// readMarkedTasks reads the tasks and their workers once.
+func (m *Migration) readMarkedTasks(ctx context.Context, plan *offsetmap.Plan) (tasks []MarkedTask, rebalancing bool, err error) {
+	status, err := m.cfg.Connect.Status(ctx, m.cfg.Connector)
+	if err != nil {
+		return nil, false, fmt.Errorf("%w: the status of connector %s: %w", ErrNotKnown, m.cfg.Connector, err)
+	}
+	if !allRunning(status) {
+		rebalancing = status.Connector.State == connectrest.StateUnassigned
+		for _, t := range status.Tasks {
+			rebalancing = rebalancing || t.State == connectrest.StateUnassigned
+		}
+		return nil, rebalancing, fmt.Errorf("%w: connector %s is %s, and not all of its %d tasks are RUNNING", ErrNotProven, m.cfg.Connector, status.Connector.State, len(status.Tasks))
+	}
+	members, readable := m.members(ctx, plan, status)
+	for _, t := range status.Tasks {
+		tasks = append(tasks, MarkedTask{ID: t.ID, Worker: t.WorkerID, Member: members[t.WorkerID]})
+		rebalancing = rebalancing || readable && members[t.WorkerID] == ""
+	}
+	slices.SortFunc(tasks, func(a, b MarkedTask) int { return a.ID - b.ID })
+	return tasks, rebalancing, nil
 }
 
 // members returns the workers' member IDs by advertised address, and whether the group

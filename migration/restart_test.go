@@ -1,18 +1,22 @@
 package migration_test
 
 import (
+	"context"
 	"errors"
 	"math"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/schematest"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -142,11 +146,16 @@ func TestARestartIsShownByANewProcess(t *testing.T) {
 	}
 }
 
-// rebalance makes the target describe the workers' group as rebalancing for n requests.
-func (w *fixture) rebalance(n int) {
+// rebalance makes the target describe the workers' group as rebalancing for n requests, after
+// it has answered skip requests as usual.
+func (w *fixture) rebalance(skip, n int) {
 	w.target.ControlKey(int16(kmsg.DescribeGroups), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		req, ok := r.(*kmsg.DescribeGroupsRequest)
 		if !ok || !slices.Equal(req.Groups, []string{workersGroup}) {
+			return nil, nil, false
+		}
+		if skip > 0 {
+			skip--
 			return nil, nil, false
 		}
 		if n--; n > 0 {
@@ -166,7 +175,7 @@ func TestAfterRestartWaitsForTheWorkersRebalance(t *testing.T) {
 	w := started(t)
 	leave := w.joinWorkers()
 	o := migration.WatchOptions{Within: time.Minute}
-	w.rebalance(5)
+	w.rebalance(0, 5)
 	mark, _, err := w.steps.MarkRestart(t.Context(), w.plan, o)
 	if err != nil || mark.Tasks[0].Member == "" {
 		t.Fatalf("want a mark with the worker's member id, got %+v, %v", mark, err)
@@ -175,15 +184,66 @@ func TestAfterRestartWaitsForTheWorkersRebalance(t *testing.T) {
 	leave()
 	w.joinWorkers()
 	w.source.produce(t, 0, 5)
-	w.rebalance(5)
+	w.rebalance(0, 5)
 	if _, err := w.steps.AfterRestart(t.Context(), w.plan, mark, o); err != nil {
 		t.Errorf("want the restart proven after the rebalance, got %v", err)
 	}
 
-	w.rebalance(math.MaxInt)
+	w.rebalance(0, math.MaxInt)
 	_, err = w.steps.AfterRestart(t.Context(), w.plan, mark, o)
 	if !errors.Is(err, migration.ErrNotProven) || !strings.Contains(err.Error(), "did not stop rebalancing") {
 		t.Errorf("want no proof while the rebalance lasts, got %v", err)
+	}
+}
+
+func TestAfterRestartComparesAgainIfAWorkerRestartsAfterTheComparison(t *testing.T) {
+	t.Parallel()
+	w := started(t)
+	leave := w.joinWorkers()
+	o := migration.WatchOptions{Within: time.Minute}
+	mark, _, err := w.steps.MarkRestart(t.Context(), w.plan, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.source.produce(t, 0, 5)
+	restart := sync.OnceFunc(func() {
+		leave()
+		w.joinWorkers()
+		w.target.wrote[0] = 0 // the new task copies from the beginning
+		w.target.produce(t, 0, 30)
+	})
+	w.options = append(w.options, migration.WithClock(w.now, func(ctx context.Context, d time.Duration) error {
+		restart()
+		return w.sleep(ctx, d)
+	}))
+	w.rebalance(1, 5)
+	if p, err := w.migration(w.source.admin).AfterRestart(t.Context(), w.plan, mark, o); !errors.Is(err, migration.ErrProofFailed) {
+		t.Errorf("want the proof to fail for records before the cutover offset, got %v, %+v", err, p)
+	}
+}
+
+// unassignedTask reports the first task as UNASSIGNED in the next few statuses.
+type unassignedTask struct {
+	fastConnect
+	left *atomic.Int32
+}
+
+func (c unassignedTask) Status(ctx context.Context, name string) (connectrest.Status, error) {
+	status, err := c.fastConnect.Status(ctx, name)
+	if err == nil && c.left.Add(-1) >= 0 {
+		status.Tasks[0].State = connectrest.StateUnassigned
+	}
+	return status, err
+}
+
+func TestMarkRestartWaitsForAnUnassignedTask(t *testing.T) {
+	t.Parallel()
+	w := started(t)
+	var left atomic.Int32
+	left.Store(20)
+	w.otherConnect = unassignedTask{fastConnect{w.connect}, &left}
+	if _, _, err := w.migration(w.source.admin).MarkRestart(t.Context(), w.plan, migration.WatchOptions{Within: time.Minute}); err != nil {
+		t.Errorf("want a mark once the task runs, got %v", err)
 	}
 }
 
