@@ -208,6 +208,7 @@ func TestNoCommandPrintsTheSecretOfABrokenDocument(t *testing.T) {
 		"KEY=SECRET:", "KEY=SECRET: x", "KEY:\nSECRET", "KEY: *SECRET", "KEY: {SECRET}", "KEY SECRET: x", "KEY=SECRET: {a: b}",
 		"transforms.r.type: x\n  KEY=SECRET", "offset.lag.max: 2\n  KEY SECRET", "offset.lag.max: 2\n  \"KEY\":\"SECRET\"",
 		"refresh.topics.enabled: true\n  value.converter.basic.auth.user.info=user:SECRET",
+		"offset.lag.max: 2\n  KEY=,SECRET", "source.cluster.ssl.key.pasword: SECRET",
 	}
 	strayCommas := []string{`"KEY", "SECRET"`, `"KEY": a,SECRET`}
 	for name, c := range map[string]struct {

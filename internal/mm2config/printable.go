@@ -64,15 +64,19 @@ func Printable(f userfile.PropertyFile) map[string]PrintableSetting {
 }
 
 var (
-	valueFollows = regexp.MustCompile(`^["']?[=:＝：\s]+[^,\s]`)
+	valueFollows = regexp.MustCompile(`^["']?(?:[=:＝：\s]+[^,\s]|\s*[=＝],)`)
 	nextSetting  = regexp.MustCompile(`\s([a-z]+(?:\.[\w-]+)+)\s*[=＝]`)
 )
 
 // CheckSecretsApart fails if a typing error in JSON or YAML has made a secret setting
-// a part of another key or value, where it would not be redacted. [Printable] is too strict for
-// these formats: their syntax exposes most errors, and sound files have keys and values of any form.
+// a part of another key or value, or has changed its name, so that it would not be redacted.
+// [Printable] is too strict for these formats: their syntax exposes most errors, and sound
+// files have keys and values of any form.
 func CheckSecretsApart(config map[string]string) error {
 	for _, key := range slices.Sorted(maps.Keys(config)) {
+		if MayBeSecret(key, config[key]) && isMisspelledSecret(key) && reference.ReplaceAllString(config[key], "") != "" {
+			return fmt.Errorf("the key %q looks like a misspelled secret setting, whose value would not be redacted: correct its name", userfile.KeyName(key))
+		}
 		secrets := slices.Clip(kafkaVocabulary().secrets)
 		for _, m := range nextSetting.FindAllStringSubmatch(config[key], 10) {
 			if KnownKey(key) && offsetmap.IsSecretSetting(m[1]) {

@@ -104,6 +104,7 @@ func TestCheckSecretsApartAcceptsValuesThatOnlyNameASecret(t *testing.T) {
 		"com.acme.client":           "ssl.key.password=${env:KEY}",
 		"ssl.key.password ":         "a",
 		"sasl.jaas.configs":         "a",
+		"ssl.key.pasword":           "${env:KEY}",
 	}); err != nil {
 		t.Errorf("got %v, want no error", err)
 	}
