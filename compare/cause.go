@@ -56,7 +56,7 @@ const (
 	CauseCompactedTarget = cause.CompactedTarget
 )
 
-// The causes that are damage, for which no option is suggested.
+// The causes that are or may be damage, for which no option is suggested.
 const (
 	// CauseBase64Headers means that header values are in base64, as Connect's default
 	// header.converter writes them.
@@ -67,6 +67,10 @@ const (
 	CauseChangedHeader = cause.ChangedHeader
 	// CauseChangedJSON means that values differ in JSON members that are null or repeated.
 	CauseChangedJSON = cause.ChangedJSON
+	// CauseOlderCopies means that only the older copies have other timestamps or no keys, as after
+	// a cutover from a job that changed them. A record that counts as missing may then be in
+	// another partition. [Options.Since] can leave the older copies out.
+	CauseOlderCopies = cause.OlderCopies
 )
 
 // Accepting returns the options of a comparison that accepts the report's causes, given the options

@@ -258,8 +258,9 @@ func TestCauses(t *testing.T) {
 		{name: "null members", copiers: []copier{each(func(_ int, r *kgo.Record) { r.Value = append([]byte(`{"a":null,`), r.Value[1:]...) })}, causes: "changed-json", then: refused},
 		{name: "a loss", copiers: []copier{without(30, 60)}, then: refused},
 		{name: "single damaged records", copiers: []copier{only(9, dropKeys), only(20, dropHeaders), only(31, restamp), only(42, addVia), only(53, sticky(1))}, then: refused},
-		{name: "the first records without keys", records: 3000, copiers: []copier{upTo(300, dropKeys)}, then: refused},
-		{name: "a job that fills one partition, and then MirrorMaker 2", records: 3000, source: dropKeys, copiers: []copier{upTo(2400, restamp), upTo(2400, sticky(1))}, then: refused},
+		{name: "the first records without keys", records: 3000, copiers: []copier{upTo(300, dropKeys)}, causes: "older-copies", then: refused},
+		{name: "a job that fills one partition, and then MirrorMaker 2", records: 3000, source: dropKeys, copiers: []copier{upTo(2400, restamp), upTo(2400, sticky(1))}, causes: "older-copies", then: refused},
+		{name: "new timestamps in the middle", copiers: []copier{only(30, restamp), only(33, restamp), only(36, restamp), only(39, restamp)}, then: refused},
 		{name: "a damaged first record", copiers: []copier{only(0, each(func(_ int, r *kgo.Record) { r.Value = []byte("other") }))}, then: refused},
 		{name: "a loss among equal values", source: each(func(_ int, r *kgo.Record) { r.Value = []byte("ping") }), copiers: []copier{without(30, 60)}, then: refused},
 		{name: "lag", copiers: []copier{without(60, 120)}, then: refused},
@@ -289,6 +290,15 @@ func TestCauses(t *testing.T) {
 		}
 		cases.Go(func() { t.Run(tt.name, test) })
 	}
+}
+
+func TestAnotherPartitionerIsACauseAmongIgnoredTimestamps(t *testing.T) {
+	t.Parallel()
+	log := spread(orders(0, 120), 3)
+	o := options(start(t, 3).write(log), start(t, 3).write(upTo(60, sticky(1))(upTo(60, restamp)(log))))
+	o.Ignore = compare.IgnoreTimestamp
+	_, next, _ := expectCauses(t, o, "other-partitioner")
+	run(t, next, compare.Proven)
 }
 
 func TestAShorterRetentionIsACause(t *testing.T) {

@@ -38,6 +38,7 @@ const (
 	LateStart        Kind = "late-start"
 	ShorterRetention Kind = "shorter-retention"
 	CompactedTarget  Kind = "compacted-target"
+	OlderCopies      Kind = "older-copies"
 )
 
 // A Cause is one way in which the copy of a topic differs, with its evidence.
@@ -100,6 +101,8 @@ func (c Cause) String() string {
 		return "the target has deleted its oldest records, so the source's earlier records are not on the target"
 	case CompactedTarget:
 		return "only the target is compacted; to keep every record, give it the source's cleanup.policy, and copy the topic again"
+	case OlderCopies:
+		return "only the older copies have new timestamps or have lost their keys, so another copier may have written them"
 	}
 	return string(c.Kind)
 }
@@ -107,7 +110,7 @@ func (c Cause) String() string {
 // AffectsEveryRecord reports whether the cause keeps further copies from matching too, so that
 // waiting for them is useless.
 func (c Cause) AffectsEveryRecord() bool {
-	return !slices.Contains([]Kind{AbortedCopied, AbortedSkipped, LateStart, ShorterRetention, CompactedTarget}, c.Kind)
+	return !slices.Contains([]Kind{AbortedCopied, AbortedSkipped, LateStart, ShorterRetention, CompactedTarget, OlderCopies}, c.Kind)
 }
 
 // isLate reports whether the target lacks the source's first records.

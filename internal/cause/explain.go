@@ -65,7 +65,7 @@ func (t *study) explain() {
 	}
 	for _, p := range t.pairs {
 		// A pair with another difference of its own may be two unrelated records.
-		if (p.from.key == p.to.key || keys.isUsual()) && (p.from.time == p.to.time || times.isUsual() || times.of == 0) {
+		if (p.from.key == p.to.key || keys.isUsual()) && (p.from.time == p.to.time || times.isUsual() || times.of == 0 || t.IgnoreTimestamps) {
 			partitions.add(p.from, p.from.partition != p.to.partition)
 		}
 	}
@@ -80,6 +80,25 @@ func (t *study) explain() {
 		t.explainStart()
 	}
 	t.explainAborted()
+	if !t.Planned && !keys.isUsual() && !times.isUsual() {
+		t.explainOlderCopies()
+	}
+}
+
+// explainOlderCopies notes whether the changed copies of each partition precede its exact copies, as
+// they do after a cutover from a job that changed its records.
+func (t *study) explainOlderCopies() {
+	var older tally
+	hasExact := map[int32]bool{}
+	for _, p := range t.pairs { // in the source's order
+		changed := p.from.key != 0 && p.to.key == 0 || p.from.time != p.to.time && !t.IgnoreTimestamps && !p.to.stamped
+		if changed && hasExact[p.from.partition] {
+			return
+		}
+		hasExact[p.from.partition] = hasExact[p.from.partition] || !changed
+		older.add(p.from, changed)
+	}
+	t.noteHabit(OlderCopies, "", older, older.isCommon())
 }
 
 // headerTallies describes the headers with one name.

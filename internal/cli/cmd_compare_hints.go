@@ -42,6 +42,8 @@ func (f *compareFlags) withHint(verdict error, r *compare.Report, o compare.Opti
 		return verdictError{verdict, "check --source and the topics, or give an earlier --since"}
 	case r.Reordered > 0:
 		return verdictError{verdict, "appended records do not restore the order: rewind the copier to an offset before the first fault, unless that is done, and run the same command when it has caught up"}
+	case slices.ContainsFunc(r.Causes, func(c compare.Cause) bool { return c.Kind == compare.CauseOlderCopies }):
+		return verdictError{verdict, "if another copier wrote the older copies, such as Flink before a cutover, give --since a time after it stopped; an older record that counts as missing may be in another partition"}
 	case r.Missing > 0 && f.export == "":
 		return verdictError{verdict, "--export-missing FILE saves the missing records"}
 	case r.Outcome == compare.Failed:

@@ -148,6 +148,20 @@ func TestTheOutputSaysWhatSinceHides(t *testing.T) {
 	}
 }
 
+func TestTheOlderCopiesOfAnotherCopierGetAHintInsteadOfAnExport(t *testing.T) {
+	t.Parallel()
+	target := brokerWith(t, "orders", func(n int, r *kgo.Record) bool {
+		if n < 30 {
+			r.Partition, r.Timestamp = 0, r.Timestamp.Add(time.Second)
+		}
+		return true
+	})
+	stdout, stderr, _ := typeIn(t, fmt.Sprintf("compare --source %s --target %s --topic orders --wait=1s", brokerWith(t, "orders", nil), target))
+	if !strings.Contains(stdout, "only the older copies") || !strings.Contains(stderr, "give --since a time after it stopped") {
+		t.Errorf("want the older copies as the cause, and a hint about --since:\n%s%s", stdout, stderr)
+	}
+}
+
 func TestAnOpenTransactionGetsAHint(t *testing.T) {
 	t.Parallel()
 	if hint := compareHint(errors.Join(compare.ErrNotProven, compare.ErrOpenTransaction)); !strings.Contains(hint, "longer --wait") {
