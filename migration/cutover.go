@@ -203,8 +203,11 @@ func (c *cutover) run(ctx context.Context) error {
 	if c.req.Until == StageDrafted && c.req.Origin == offsetmap.FromGroup {
 		return hint.Usagef("there is no draft to make, because a consumer group shows the final offsets only after the stop: rehearse while the job runs, stop the job yourself, and then run the cutover")
 	}
+	if c.req.Until == StageDrafted && resumed {
+		return errors.New("there is no draft to make, because the connector has already been started: run the cutover to compare both clusters again")
+	}
 	if c.req.Until == StageDrafted {
-		return errors.New("there is no draft to make, because the job has already stopped: run the cutover to finish it, or to prove it again")
+		return errors.New("there is no draft to make, because the job has already stopped: run the cutover to finish it")
 	}
 	ctx, err = c.lock(ctx)
 	if err != nil {

@@ -367,7 +367,7 @@ func nextStep(plan *offsetmap.Plan, s engine.Status) NextStep {
 	case engine.StageRunning:
 		return NextStep{[]string{"watch"}, "the connector is running, but the copy is not proven yet"}
 	case engine.StageProven:
-		return NextStep{[]string{"accept"}, "every record was found on the target, and only this optional sign-off remains"}
+		return NextStep{[]string{"accept"}, "the migration is done, and this sign-off is optional"}
 	case engine.StageOvertaken:
 		return NextStep{[]string{"rollback"}, "roll back now: records before the connector's offset may never be copied"}
 	case engine.StageStopped:

@@ -154,7 +154,7 @@ func areasTable(w io.Writer, results []preflight.Result, findings []offsetmap.Fi
 
 // deadlinesTable prints the deadlines for the start and for a rollback, with their causes.
 func deadlinesTable(w io.Writer, start, rollback preflight.Latest) {
-	tables.Line(w, "POSSIBLE", "AT LEAST UNTIL")
+	tables.Line(w, "ACTION", "POSSIBLE AT LEAST UNTIL")
 	tables.Line(w, "start", start)
 	tables.Line(w, "rollback", rollback)
 }

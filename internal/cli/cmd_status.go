@@ -90,7 +90,7 @@ func (a *app) statusTable(w io.Writer, s *migration.Status) {
 	}
 	if s.LatestStart != nil || len(s.LatestRollback) > 0 {
 		fmt.Fprintln(w)
-		tables.Line(w, "POSSIBLE", "AT LEAST UNTIL")
+		tables.Line(w, "ACTION", "POSSIBLE AT LEAST UNTIL")
 	}
 	if s.LatestStart != nil {
 		tables.Line(w, "start", *s.LatestStart)
