@@ -73,7 +73,7 @@ func WithStopTimeout(d time.Duration) Option { return func(m *Migration) { m.sto
 // normally appear within a second, and not at all if the source is unreachable. After an
 // interrupted start, the next Start waits for d before it concludes that the resume
 // request was never sent. A cutover also waits for d for the next partition's first copy.
-// The proof of a restart waits at most d for a rebalance of the workers to end.
+// The proof of a restart waits at most d for each rebalance of the workers to end.
 // By default, one minute.
 func WithStartTimeout(d time.Duration) Option { return func(m *Migration) { m.startWait = d } }
 

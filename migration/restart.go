@@ -86,6 +86,7 @@ func (m *Migration) MarkRestart(ctx context.Context, plan *offsetmap.Plan, o Wat
 	if o.Shard != (Shard{}) {
 		return nil, nil, errors.New("mark restart: a restart affects all shards: mark the whole plan")
 	}
+	_, _ = m.runningTasks(ctx, plan) // the duplicates of a rebalance belong before the mark; the second call reports errors
 	p, err := m.Watch(ctx, plan, o)
 	if err != nil {
 		return nil, p, fmt.Errorf("mark restart: %w", err)
@@ -118,8 +119,10 @@ func (m *Migration) MarkRestart(ctx context.Context, plan *offsetmap.Plan, o Wat
 //   - no stored offset was rewound;
 //   - there are no more duplicates than one restart can cause.
 //
-// If a condition is not met, the error wraps [ErrNotProven], and [Proof.Restart] has the
-// details. The other errors are those of [Migration.Watch].
+// If a task changes its worker during the comparison, the comparison is repeated once, and
+// [WatchOptions.Within] applies again. If a condition is not met, the error wraps
+// [ErrNotProven], and [Proof.Restart] has the details. The other errors are those of
+// [Migration.Watch].
 func (m *Migration) AfterRestart(ctx context.Context, plan *offsetmap.Plan, mark *RestartMark, o WatchOptions) (*Proof, error) {
 	return observedStep(ctx, m, "after-restart", plan, func(ctx context.Context) (*Proof, error) {
 		o.Until = UntilCaughtUp()
@@ -143,16 +146,21 @@ func (w *watcher) afterRestart(ctx context.Context, mark *RestartMark) (*Proof, 
 	if err := mark.checkPartitions(plan); err != nil {
 		return nil, fmt.Errorf("after restart: %w", err)
 	}
-	before, _ := m.runningTasks(ctx, plan) // the tasks may still start during the comparison
-	p, err := w.watch(ctx)
-	if p == nil {
-		return nil, fmt.Errorf("after restart: %w", err)
-	}
+	// A comparison proves nothing about a restart during or after it, so the tasks must be the same on both sides of it.
+	var p *Proof
+	var err error
 	tasks, running := m.runningTasks(ctx, plan)
-	if err == nil && running == nil && !slices.Equal(before, tasks) {
-		// The comparison may have ended before this restart, so it proves nothing about it.
+	for attempt := 1; ; attempt++ {
+		before := tasks
 		if p, err = w.watch(ctx); p == nil {
 			return nil, fmt.Errorf("after restart: %w", err)
+		}
+		if tasks, running = m.runningTasks(ctx, plan); running != nil || p.Outcome != history.OutcomeProven || slices.Equal(before, tasks) {
+			break
+		}
+		if attempt == 2 {
+			running = errors.New("the tasks changed their workers during two comparisons: run the step again when the restart has ended")
+			break
 		}
 	}
 	lacks := mark.compareWith(p)
