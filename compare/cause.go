@@ -98,6 +98,7 @@ func wouldHide(c, damage Cause) bool {
 	named := damage.Kind == CauseLostHeader || damage.Kind == CauseChangedHeader
 	encoded := damage.Kind == CauseBase64Headers // it may be in a header of any name
 	return c.Kind == CauseDroppedHeaders && (named || encoded) ||
+		(c.Kind == CauseNewTimestamps || c.Kind == CauseDroppedKeys) && damage.Kind == CauseOlderCopies ||
 		c.Kind == CauseAddedHeader && (encoded || named && c.Header == damage.Header)
 }
 

@@ -260,6 +260,11 @@ func TestCauses(t *testing.T) {
 		{name: "single damaged records", copiers: []copier{only(9, dropKeys), only(20, dropHeaders), only(31, restamp), only(42, addVia), only(53, sticky(1))}, then: refused},
 		{name: "the first records without keys", records: 3000, copiers: []copier{upTo(300, dropKeys)}, causes: "older-copies", then: refused},
 		{name: "a job that fills one partition, and then MirrorMaker 2", records: 3000, source: dropKeys, copiers: []copier{upTo(2400, restamp), upTo(2400, sticky(1))}, causes: "older-copies", then: refused},
+		{name: "one partition without keys, and a loss in the others", copiers: []copier{without(61, 63), each(func(_ int, r *kgo.Record) {
+			if r.Partition == 0 {
+				r.Key = nil
+			}
+		})}, then: refused},
 		{name: "new timestamps in the middle", copiers: []copier{only(30, restamp), only(33, restamp), only(36, restamp), only(39, restamp)}, then: refused},
 		{name: "a damaged first record", copiers: []copier{only(0, each(func(_ int, r *kgo.Record) { r.Value = []byte("other") }))}, then: refused},
 		{name: "a loss among equal values", source: each(func(_ int, r *kgo.Record) { r.Value = []byte("ping") }), copiers: []copier{without(30, 60)}, then: refused},
@@ -427,5 +432,9 @@ func TestAnOptionForOneTopicDoesNotHideTheDamageOfAnother(t *testing.T) {
 		if next, ok := r.Accepting(compare.Options{}); ok || next.Ignore != 0 || len(next.IgnoredHeaders) > 0 {
 			t.Errorf("%s: the options %+v accept damaged headers", c.Kind, next)
 		}
+	}
+	r := compare.Report{Causes: []compare.Cause{{Kind: compare.CauseDroppedKeys, Topic: "a"}, {Kind: compare.CauseOlderCopies, Topic: "b"}}}
+	if next, ok := r.Accepting(compare.Options{}); ok {
+		t.Errorf("the options %+v accept the older copies of b", next)
 	}
 }

@@ -90,15 +90,20 @@ func (t *study) explain() {
 func (t *study) explainOlderCopies() {
 	var older tally
 	hasExact := map[int32]bool{}
+	var changedIn []int32
 	for _, p := range t.pairs { // in the source's order
 		changed := p.from.key != 0 && p.to.key == 0 || p.from.time != p.to.time && !t.IgnoreTimestamps && !p.to.stamped
 		if changed && hasExact[p.from.partition] {
 			return
 		}
-		hasExact[p.from.partition] = hasExact[p.from.partition] || !changed
+		if changed {
+			changedIn = append(changedIn, p.from.partition)
+		} else {
+			hasExact[p.from.partition] = true
+		}
 		older.add(p.from, changed)
 	}
-	t.noteHabit(OlderCopies, "", older, older.isCommon())
+	t.noteHabit(OlderCopies, "", older, older.isCommon() && slices.ContainsFunc(changedIn, func(p int32) bool { return hasExact[p] }))
 }
 
 // headerTallies describes the headers with one name.

@@ -42,8 +42,9 @@ func (f *compareFlags) withHint(verdict error, r *compare.Report, o compare.Opti
 		return verdictError{verdict, "check --source and the topics, or give an earlier --since"}
 	case r.Reordered > 0:
 		return verdictError{verdict, "appended records do not restore the order: rewind the copier to an offset before the first fault, unless that is done, and run the same command when it has caught up"}
-	case slices.ContainsFunc(r.Causes, func(c compare.Cause) bool { return c.Kind == compare.CauseOlderCopies }):
-		return verdictError{verdict, "if another copier wrote the older copies, such as Flink before a cutover, give --since a time after it stopped; an older record that counts as missing may be in another partition"}
+	case olderCopiesExplain(r):
+		return verdictError{verdict, "if another copier wrote the older copies, its records may be in other partitions and count as missing. After a cutover, use watch, which compares from the cutover offsets. " +
+			"Otherwise give --since a time after that copier stopped; earlier records are then not compared"}
 	case r.Missing > 0 && f.export == "":
 		return verdictError{verdict, "--export-missing FILE saves the missing records"}
 	case r.Outcome == compare.Failed:
@@ -54,6 +55,18 @@ func (f *compareFlags) withHint(verdict error, r *compare.Report, o compare.Opti
 		return verdictError{verdict, "if the copy lags, run the same command with a longer --wait"}
 	}
 	return verdict
+}
+
+// olderCopiesExplain reports whether differing older copies are the only cause, and every topic with a fault has them.
+func olderCopiesExplain(r *compare.Report) bool {
+	explained := map[string]bool{}
+	for _, c := range r.Causes {
+		if c.Kind != compare.CauseOlderCopies {
+			return false
+		}
+		explained[c.Topic] = true
+	}
+	return len(explained) > 0 && !slices.ContainsFunc(r.Partitions, func(p compare.Partition) bool { return p.Outcome == compare.Failed && !explained[p.Topic] })
 }
 
 // errTimeLimit reports that --within or --for has ended a comparison.

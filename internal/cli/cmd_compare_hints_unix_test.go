@@ -157,8 +157,18 @@ func TestTheOlderCopiesOfAnotherCopierGetAHintInsteadOfAnExport(t *testing.T) {
 		return true
 	})
 	stdout, stderr, _ := typeIn(t, fmt.Sprintf("compare --source %s --target %s --topic orders --wait=1s", brokerWith(t, "orders", nil), target))
-	if !strings.Contains(stdout, "only the older copies") || !strings.Contains(stderr, "give --since a time after it stopped") {
+	if !strings.Contains(stdout, "only the older copies") || !strings.Contains(stderr, "give --since a time after that copier stopped") {
 		t.Errorf("want the older copies as the cause, and a hint about --since:\n%s%s", stdout, stderr)
+	}
+}
+
+func TestOlderCopiesDoNotExplainTheFaultOfAnotherTopic(t *testing.T) {
+	t.Parallel()
+	if olderCopiesExplain(&compare.Report{
+		Causes:     []compare.Cause{{Kind: compare.CauseOlderCopies, Topic: "orders"}},
+		Partitions: []compare.Partition{{Topic: "orders", Outcome: compare.Failed}, {Topic: "payments", Outcome: compare.Failed}},
+	}) {
+		t.Error("want no hint about --since, which could hide the fault of payments")
 	}
 }
 
