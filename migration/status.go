@@ -367,6 +367,9 @@ func nextStep(plan *offsetmap.Plan, s engine.Status) NextStep {
 	case engine.StageRunning:
 		return NextStep{[]string{"watch"}, "the connector is running, but the copy is not proven yet"}
 	case engine.StageProven:
+		if len(preflight.NotReplaced(plan.Body.Findings)) > 0 {
+			return NextStep{[]string{"accept"}, "the copy is proven, but only part of the job is replaced; this sign-off is optional"}
+		}
 		return NextStep{[]string{"accept"}, "the migration is done, and this sign-off is optional"}
 	case engine.StageOvertaken:
 		return NextStep{[]string{"rollback"}, "roll back now: records before the connector's offset may never be copied"}

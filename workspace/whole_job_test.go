@@ -62,6 +62,11 @@ func TestCutoverNamesASourceThatAWaiverLeavesOut(t *testing.T) {
 	if !slices.Equal(done.NotReplaced(), []string{want}) || !strings.HasSuffix(done.Report.Summary, want) {
 		t.Errorf("the result says %q and the report %q, want %q in both", done.NotReplaced(), done.Report.Summary, want)
 	}
+	status, err := w.Status(t.Context())
+	f.must(err)
+	if !strings.Contains(status.Next.Why, "only part of the job is replaced") {
+		t.Errorf("the status says %q, want it to say that only part of the job is replaced", status.Next.Why)
+	}
 	f.rollBack(w)
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
+	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // Status returns the stage of the migration. It refines the next step with what package migration
@@ -101,9 +102,13 @@ func (s *Session) afterProof(plan *offsetmap.Plan, status *migration.Status, ope
 	case restart == nil && marked && !attested:
 		return migration.NextStep{Command: afterRestart, Why: "a restart was marked; restart the workers one by one first"}
 	case list != nil && list.Plan == status.Plan && list.Complete:
-		return migration.NextStep{Command: []string{}, Why: fmt.Sprintf("the migration is done, accepted at %s; keep its report, its evidence and the savepoint until the rollback window has passed", list.CreatedAt)}
+		state := "the migration is done,"
+		if len(preflight.NotReplaced(plan.Body.Findings)) > 0 {
+			state = "only part of the job is replaced, and that part was"
+		}
+		return migration.NextStep{Command: []string{}, Why: fmt.Sprintf("%s accepted at %s; keep its report, its evidence and the savepoint until the rollback window has passed", state, list.CreatedAt)}
 	case restart == nil && !attested:
-		return migration.NextStep{Command: status.Next.Command, Why: status.Next.Why + "; it needs a restart test first (watch --mark-restart, restart the workers, watch --after-restart), or an attestation under acceptance.restart"}
+		return migration.NextStep{Command: status.Next.Command, Why: status.Next.Why + "; the sign-off needs a restart test first (watch --mark-restart, restart the workers, watch --after-restart), or an attestation under acceptance.restart"}
 	default:
 		return status.Next
 	}
