@@ -148,8 +148,8 @@ func (w *watcher) afterRestart(ctx context.Context, mark *RestartMark) (*Proof, 
 	}
 	// A comparison proves nothing about a restart during or after it, so the tasks must be the same on both sides of it.
 	var p *Proof
-	var err error
-	tasks, running := m.runningTasks(ctx, plan)
+	var err, running error
+	tasks, _ := m.runningTasks(ctx, plan) // only the reading after the comparison decides whether they run
 	for attempt := 1; ; attempt++ {
 		before := tasks
 		if p, err = w.watch(ctx); p == nil {
