@@ -162,27 +162,39 @@ func (u *user) run(status int, args ...string) output {
 // killed is the exit status of a process that was ended by a signal.
 const killed = -1
 
+// busyWorkers is how a cutover refuses to stop the job if a rebalance is its only finding.
+const busyWorkers = "the job keeps running, because the cutover would fail: blocked by 1 finding\n  worker/rebalancing:"
+
 // runUntil is like run, and sends SIGKILL when the context ends.
+//
+// The cases share one worker, which rebalances whenever one of them changes its connector. If that
+// makes a cutover refuse to stop the job, the user follows the hint and tries again, at most twice.
 func (u *user) runUntil(ctx context.Context, status int, args ...string) output {
 	u.t.Helper()
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	var stdout, stderr bytes.Buffer
-	cmd := exec.CommandContext(ctx, u.program, args...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = u.dir, &stdout, &stderr
-	began := time.Now()
-	err := cmd.Run()
-	if _, exited := errors.AsType[*exec.ExitError](err); !exited {
-		must(u.t, err)
+	for attempt := 1; ; attempt++ {
+		var stdout, stderr bytes.Buffer
+		cmd := exec.CommandContext(ctx, u.program, args...)
+		cmd.Dir, cmd.Stdout, cmd.Stderr = u.dir, &stdout, &stderr
+		began := time.Now()
+		err := cmd.Run()
+		if _, exited := errors.AsType[*exec.ExitError](err); !exited {
+			must(u.t, err)
+		}
+		transcript := fmt.Sprintf("$ flinkmm2 %s (%.1f s)\n%s%s", strings.Join(args, " "), time.Since(began).Seconds(), &stdout, &stderr)
+		if attempt < 3 && strings.Contains(stderr.String(), busyWorkers) {
+			u.t.Log(transcript)
+			continue
+		}
+		if got := cmd.ProcessState.ExitCode(); got != status {
+			u.t.Fatalf("exit status %d, want %d\n%s", got, status, transcript)
+		}
+		if _, isTest := u.t.(*testing.T); isTest { // a benchmark always prints its log
+			u.t.Log(transcript)
+		}
+		return output{stdout.String(), stderr.String()}
 	}
-	transcript := fmt.Sprintf("$ flinkmm2 %s (%.1f s)\n%s%s", strings.Join(args, " "), time.Since(began).Seconds(), &stdout, &stderr)
-	if got := cmd.ProcessState.ExitCode(); got != status {
-		u.t.Fatalf("exit status %d, want %d\n%s", got, status, transcript)
-	}
-	if _, isTest := u.t.(*testing.T); isTest { // a benchmark always prints its log
-		u.t.Log(transcript)
-	}
-	return output{stdout.String(), stderr.String()}
 }
 
 // jobFlags identify a job and its clusters for assess and init.
