@@ -121,6 +121,11 @@ type reconciler struct {
 func (r *reconciler) observe(ctx context.Context) {
 	r.freeObservation()
 	r.seen = r.observer.observe(ctx)
+	if r.appliesNewConfig() {
+		_, _ = r.m.awaitFirstStatus(ctx) // the next observation reports a failure
+		r.freeObservation()
+		r.seen = r.observer.observe(ctx)
+	}
 	r.entries = r.observer.entries
 	if r.goal != engine.Rollback {
 		return
@@ -128,6 +133,14 @@ func (r *reconciler) observe(ctx context.Context) {
 	if ends := unchangedTargetEnds(r.plan, r.seen); len(ends) > 0 {
 		r.untouched = ends
 	}
+}
+
+// appliesNewConfig reports whether a worker may be restarting the stopped connector with a wave's
+// config. The status can still be STOPPED just after the change, and become UNASSIGNED only later.
+func (r *reconciler) appliesNewConfig() bool {
+	c, _ := r.seen.Connector.Get()
+	config, _ := r.seen.Config.Get()
+	return r.goal == engine.Widen && config == r.seen.WantedConfig && c.State == string(connectrest.StateUnassigned) && c.Tasks == 0
 }
 
 // freeObservation drops the last observation, which is large with 100,000 partitions.

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -312,6 +314,40 @@ func TestAWaveThatWouldChangeOthersStopsNothing(t *testing.T) {
 	o := migration.ReconfigureOptions{Acceptances: []offsetmap.Acceptance{{Check: "widen/other-setting", Scope: "producer.override.linger.ms", By: "li", Reason: "it only waits"}}}
 	if _, err := w.wider.Reconfigure(t.Context(), w.first, o); err != nil {
 		t.Errorf("accepted: %v", err)
+	}
+}
+
+// reloading shows how a worker applies a new config to a stopped connector: the old status
+// remains for one read, and the connector is then UNASSIGNED for a number of reads.
+type reloading struct {
+	fastConnect
+	reads      *atomic.Int32 // since the config changed
+	unassigned int32
+}
+
+func (c reloading) Status(ctx context.Context, name string) (connectrest.Status, error) {
+	config, err := c.Config(ctx, name)
+	if err != nil {
+		return connectrest.Status{}, err
+	}
+	status, err := c.fastConnect.Status(ctx, name)
+	if config["topics"] != "orders" {
+		if n := c.reads.Add(1) - 1; n > 0 && n <= c.unassigned {
+			status.Connector.State = connectrest.StateUnassigned
+		}
+	}
+	return status, err
+}
+
+func TestReconfigureWaitsWhileTheWorkerAppliesTheConfig(t *testing.T) {
+	t.Parallel()
+	for unassigned, want := range map[int32]error{3: nil, math.MaxInt32: migration.ErrDrift} {
+		w := newWaves(t, nil)
+		w.otherConnect = reloading{fastConnect{w.connect}, new(atomic.Int32), unassigned}
+		if _, err := w.migration(w.source.admin).Reconfigure(t.Context(), w.first, migration.ReconfigureOptions{}); !errors.Is(err, want) {
+			t.Errorf("UNASSIGNED for %d reads: got %v, want %v", unassigned, err, want)
+		}
+		w.isIn(connectrest.StateStopped, "orders,pay")
 	}
 }
 
