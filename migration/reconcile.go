@@ -121,8 +121,10 @@ type reconciler struct {
 func (r *reconciler) observe(ctx context.Context) {
 	r.freeObservation()
 	r.seen = r.observer.observe(ctx)
-	if r.appliesNewConfig() {
-		_, _ = r.m.awaitFirstStatus(ctx) // the next observation reports a failure
+	for deadline := r.m.now().Add(r.m.readBack); r.appliesNewConfig() && r.m.now().Before(deadline); {
+		if r.m.sleep(ctx, 200*time.Millisecond) != nil {
+			break // the caller checks the context
+		}
 		r.freeObservation()
 		r.seen = r.observer.observe(ctx)
 	}
@@ -135,12 +137,11 @@ func (r *reconciler) observe(ctx context.Context) {
 	}
 }
 
-// appliesNewConfig reports whether a worker may be restarting the stopped connector with a wave's
-// config. The status can still be STOPPED just after the change, and become UNASSIGNED only later.
+// appliesNewConfig reports whether a worker may be restarting the stopped connector with the config that
+// was just set. The status can still be STOPPED after the change, and become UNASSIGNED only later.
 func (r *reconciler) appliesNewConfig() bool {
 	c, _ := r.seen.Connector.Get()
-	config, _ := r.seen.Config.Get()
-	return r.goal == engine.Widen && config == r.seen.WantedConfig && c.State == string(connectrest.StateUnassigned) && c.Tasks == 0
+	return r.did(engine.PutConfig) && c.State == string(connectrest.StateUnassigned) && c.Tasks == 0
 }
 
 // freeObservation drops the last observation, which is large with 100,000 partitions.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -318,11 +317,11 @@ func TestAWaveThatWouldChangeOthersStopsNothing(t *testing.T) {
 }
 
 // reloading shows how a worker applies a new config to a stopped connector: the old status
-// remains for one read, and the connector is then UNASSIGNED for a number of reads.
+// remains for one read, and the next reads show the given states.
 type reloading struct {
 	fastConnect
-	reads      *atomic.Int32 // since the config changed
-	unassigned int32
+	reads  *atomic.Int32 // since the config changed
+	states []connectrest.State
 }
 
 func (c reloading) Status(ctx context.Context, name string) (connectrest.Status, error) {
@@ -332,8 +331,8 @@ func (c reloading) Status(ctx context.Context, name string) (connectrest.Status,
 	}
 	status, err := c.fastConnect.Status(ctx, name)
 	if config["topics"] != "orders" {
-		if n := c.reads.Add(1) - 1; n > 0 && n <= c.unassigned {
-			status.Connector.State = connectrest.StateUnassigned
+		if i := int(c.reads.Add(1)) - 2; i >= 0 && i < len(c.states) {
+			status.Connector.State = c.states[i]
 		}
 	}
 	return status, err
@@ -341,13 +340,24 @@ func (c reloading) Status(ctx context.Context, name string) (connectrest.Status,
 
 func TestReconfigureWaitsWhileTheWorkerAppliesTheConfig(t *testing.T) {
 	t.Parallel()
-	for unassigned, want := range map[int32]error{3: nil, math.MaxInt32: migration.ErrDrift} {
-		w := newWaves(t, nil)
-		w.otherConnect = reloading{fastConnect{w.connect}, new(atomic.Int32), unassigned}
-		if _, err := w.migration(w.source.admin).Reconfigure(t.Context(), w.first, migration.ReconfigureOptions{}); !errors.Is(err, want) {
-			t.Errorf("UNASSIGNED for %d reads: got %v, want %v", unassigned, err, want)
-		}
-		w.isIn(connectrest.StateStopped, "orders,pay")
+	unassigned := []connectrest.State{connectrest.StateUnassigned}
+	for name, c := range map[string]struct {
+		states []connectrest.State
+		want   error
+	}{
+		"briefly unassigned": {slices.Repeat(unassigned, 3), nil},
+		"stays unassigned":   {slices.Repeat(unassigned, 10_000), migration.ErrDrift},
+		"runs in between":    {[]connectrest.State{connectrest.StateUnassigned, connectrest.StateRunning}, migration.ErrDrift},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newWaves(t, nil)
+			w.otherConnect = reloading{fastConnect{w.connect}, new(atomic.Int32), c.states}
+			if _, err := w.migration(w.source.admin).Reconfigure(t.Context(), w.first, migration.ReconfigureOptions{}); !errors.Is(err, c.want) {
+				t.Errorf("got %v, want %v", err, c.want)
+			}
+			w.isIn(connectrest.StateStopped, "orders,pay")
+		})
 	}
 }
 
