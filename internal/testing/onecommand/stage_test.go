@@ -162,17 +162,19 @@ func (u *user) run(status int, args ...string) output {
 // killed is the exit status of a process that was ended by a signal.
 const killed = -1
 
-// busyWorkers is how a cutover refuses to stop the job if a rebalance is its only finding.
-const busyWorkers = "the job keeps running, because the cutover would fail: blocked by 1 finding\n  worker/rebalancing:"
+// busyWorkers is the error of a cutover whose only finding is a rebalance of the workers' group.
+const busyWorkers = "the job keeps running, because the cutover would fail: blocked by 1 finding\n  worker/rebalancing: group "
 
 // runUntil is like run, and sends SIGKILL when the context ends.
 //
-// The cases share one worker, which rebalances whenever one of them changes its connector. If that
-// makes a cutover refuse to stop the job, the user follows the hint and tries again, at most twice.
+// The cases of a test share one worker, which rebalances whenever one of them changes its connector. If that
+// makes a cutover refuse to stop the job, the user tries again, at most twice. A benchmark has
+// the worker to itself, so it does not try again.
 func (u *user) runUntil(ctx context.Context, status int, args ...string) output {
 	u.t.Helper()
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
+	_, isTest := u.t.(*testing.T)
 	for attempt := 1; ; attempt++ {
 		var stdout, stderr bytes.Buffer
 		cmd := exec.CommandContext(ctx, u.program, args...)
@@ -183,14 +185,14 @@ func (u *user) runUntil(ctx context.Context, status int, args ...string) output 
 			must(u.t, err)
 		}
 		transcript := fmt.Sprintf("$ flinkmm2 %s (%.1f s)\n%s%s", strings.Join(args, " "), time.Since(began).Seconds(), &stdout, &stderr)
-		if attempt < 3 && strings.Contains(stderr.String(), busyWorkers) {
+		if isTest && attempt < 3 && strings.Contains(stderr.String(), busyWorkers) {
 			u.t.Log(transcript)
 			continue
 		}
 		if got := cmd.ProcessState.ExitCode(); got != status {
 			u.t.Fatalf("exit status %d, want %d\n%s", got, status, transcript)
 		}
-		if _, isTest := u.t.(*testing.T); isTest { // a benchmark always prints its log
+		if isTest { // a benchmark always prints its log
 			u.t.Log(transcript)
 		}
 		return output{stdout.String(), stderr.String()}
