@@ -149,7 +149,7 @@ func (w *watcher) afterRestart(ctx context.Context, mark *RestartMark) (*Proof, 
 	// A comparison proves nothing about a restart during or after it, so the tasks must be the same on both sides of it.
 	var p *Proof
 	var err, running error
-	tasks, _ := m.runningTasks(ctx, plan) // only the reading after the comparison decides whether they run
+	tasks, _ := m.runningTasks(ctx, plan) // whether the tasks are running is checked after the comparison
 	for attempt := 1; ; attempt++ {
 		before := tasks
 		if p, err = w.watch(ctx); p == nil {
