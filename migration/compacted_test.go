@@ -26,7 +26,14 @@ func (s *side) setCompacted(t *testing.T) {
 
 // updateKeys writes new values of 53 keys to orders-2, and waits until they are on the target. The
 // first record has a key of its own, because kfake would otherwise move the log start when it compacts.
+// The last record is copied in a batch of its own, because kfake never compacts the last batch.
 func (w *fixture) updateKeys(n int) {
+	w.Helper()
+	w.copyKeys(n - 1)
+	w.copyKeys(1)
+}
+
+func (w *fixture) copyKeys(n int) {
 	w.Helper()
 	for range n {
 		i := w.source.wrote[2]
