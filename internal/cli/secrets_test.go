@@ -209,6 +209,7 @@ func TestNoCommandPrintsTheSecretOfABrokenDocument(t *testing.T) {
 		"transforms.r.type: x\n  KEY=SECRET", "offset.lag.max: 2\n  KEY SECRET", "offset.lag.max: 2\n  \"KEY\":\"SECRET\"",
 		"refresh.topics.enabled: true\n  value.converter.basic.auth.user.info=user:SECRET",
 		"offset.lag.max: 2\n  KEY=,SECRET", "source.cluster.ssl.key.pasword: SECRET",
+		"offset.lag.max: 2\n  ScramLoginModule required username=\"u\" password=\"SECRET\";", "offset.lag.max: 2\n  clientId=\"c\"\n  clientSecret=\"SECRET\";",
 	}
 	strayCommas := []string{`"KEY", "SECRET"`, `"KEY": a,SECRET`}
 	for name, c := range map[string]struct {
