@@ -286,7 +286,7 @@ func (m *Migration) readMarkedTasks(ctx context.Context, plan *offsetmap.Plan) (
 }
 
 // members returns the workers' member IDs by advertised address, and whether the group
-// can be read.
+// can be read, now or after its rebalance.
 func (m *Migration) members(ctx context.Context, plan *offsetmap.Plan, status connectrest.Status) (map[string]string, bool) {
 	admin := m.cfg.Target.Admin
 	switch plan.Body.Worker.ClusterID {
@@ -299,7 +299,7 @@ func (m *Migration) members(ctx context.Context, plan *offsetmap.Plan, status co
 	group, err := preflight.FindConnectGroup(ctx, admin, workerAddresses(status)...)
 	if err != nil {
 		m.log.DebugContext(ctx, "the worker group cannot be read", "connector", m.cfg.Connector, "error", err)
-		return nil, false
+		return nil, group.ID != ""
 	}
 	return group.MemberIDs(), true
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -35,6 +36,11 @@ const workersGroup = "connect-cluster"
 // happens when a worker process starts.
 func (w *fixture) joinWorkers() (leave func()) {
 	w.Helper()
+	return w.joinConnectGroup(workersGroup)
+}
+
+func (w *fixture) joinConnectGroup(group string) (leave func()) {
+	w.Helper()
 	ask := func(err error, code int16) {
 		w.Helper()
 		if err := errors.Join(err, kerr.ErrorForCode(code)); err != nil {
@@ -42,7 +48,7 @@ func (w *fixture) joinWorkers() (leave func()) {
 		}
 	}
 	join := kmsg.NewPtrJoinGroupRequest()
-	join.Group, join.ProtocolType, join.SessionTimeoutMillis, join.RebalanceTimeoutMillis = workersGroup, "connect", 60_000, 60_000
+	join.Group, join.ProtocolType, join.SessionTimeoutMillis, join.RebalanceTimeoutMillis = group, "connect", 60_000, 60_000
 	p := kmsg.NewJoinGroupRequestProtocol()
 	p.Name = "sessioned"
 	p.Metadata = (&kmsg.ConnectMemberMetadata{Version: 2, URL: w.worker.URL, ConfigOffset: 1}).AppendTo(nil)
@@ -58,7 +64,7 @@ func (w *fixture) joinWorkers() (leave func()) {
 	ask(nil, joined.ErrorCode)
 	sync := kmsg.NewPtrSyncGroupRequest()
 	protocol := "connect"
-	sync.Group, sync.MemberID, sync.Generation, sync.ProtocolType, sync.Protocol = workersGroup, joined.MemberID, joined.Generation, &protocol, joined.Protocol
+	sync.Group, sync.MemberID, sync.Generation, sync.ProtocolType, sync.Protocol = group, joined.MemberID, joined.Generation, &protocol, joined.Protocol
 	a := kmsg.NewSyncGroupRequestGroupAssignment()
 	a.MemberID = joined.MemberID
 	a.MemberAssignment = (&kmsg.ConnectMemberAssignment{Version: 2, Leader: joined.MemberID, LeaderURL: w.worker.URL}).AppendTo(nil)
@@ -71,7 +77,7 @@ func (w *fixture) joinWorkers() (leave func()) {
 	return func() {
 		w.Helper()
 		left := kmsg.NewPtrLeaveGroupRequest()
-		left.Group, left.MemberID = workersGroup, joined.MemberID
+		left.Group, left.MemberID = group, joined.MemberID
 		m := kmsg.NewLeaveGroupRequestMember()
 		m.MemberID = joined.MemberID
 		left.Members = append(left.Members, m)
@@ -187,6 +193,13 @@ func TestAfterRestartWaitsForTheWorkersRebalance(t *testing.T) {
 	w.rebalance(0, 5)
 	if _, err := w.steps.AfterRestart(t.Context(), w.plan, mark, o); err != nil {
 		t.Errorf("want the restart proven after the rebalance, got %v", err)
+	}
+
+	w.joinConnectGroup("another-team")
+	w.target.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.DescribeGroups}, Group: "another-team", Err: kerr.GroupAuthorizationFailed, Count: -1})
+	w.rebalance(0, 5)
+	if _, err := w.steps.AfterRestart(t.Context(), w.plan, mark, o); err != nil {
+		t.Errorf("beside a group that may not be described: want the restart proven after the rebalance, got %v", err)
 	}
 
 	w.rebalance(0, math.MaxInt)

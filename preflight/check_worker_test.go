@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -510,6 +511,25 @@ func TestRebalancingWorkersAreReported(t *testing.T) {
 		"a brief rebalance is awaited": {func(l *lab) {
 			l.probe.Calm, l.probe.Window, l.probe.GroupLook.Window = 0, 0, 0
 			l.target.ControlKey(kmsg.DescribeGroups.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) { // answers once
+				resp := req.ResponseKind().(*kmsg.DescribeGroupsResponse)
+				resp.Groups = []kmsg.DescribeGroupsResponseGroup{{Group: "connect-cluster", State: "CompletingRebalance"}}
+				return resp, nil, true
+			})
+		}, warns, "was read only once, and was Stable"},
+		"a brief rebalance is awaited beside a denied group": {func(l *lab) {
+			l.probe.Calm, l.probe.Window, l.probe.GroupLook.Window = 0, 0, 0
+			l.together(l.member(l.target, "another-team", "http://10.9.9.9:8083/"))
+			l.target.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.DescribeGroups}, Group: "another-team", Err: kerr.GroupAuthorizationFailed, Count: -1})
+			left := 2 // the first request may be a part of the one for all groups
+			l.target.ControlKey(kmsg.DescribeGroups.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+				if !slices.Equal(req.(*kmsg.DescribeGroupsRequest).Groups, []string{"connect-cluster"}) {
+					return nil, nil, false
+				}
+				if left--; left > 0 {
+					l.target.KeepControl()
+				} else {
+					l.target.DropControl()
+				}
 				resp := req.ResponseKind().(*kmsg.DescribeGroupsResponse)
 				resp.Groups = []kmsg.DescribeGroupsResponseGroup{{Group: "connect-cluster", State: "CompletingRebalance"}}
 				return resp, nil, true

@@ -98,11 +98,11 @@ func (p Probe) readWorkerGroup(ctx context.Context, home workersHome, report con
 	addresses, fresh := addressesOf(report), len(report.Advertised) == 0
 	first, err := findGroup(ctx, home.admin, addresses, fresh)
 	// Every connector that is created or started causes a brief rebalance.
-	for waited := time.Duration(0); err == nil && first.rebalancing() && p.Calm == 0 && waited < givenWithin; waited += givenPause {
-		err = p.wait(ctx, givenPause)
-		if err == nil {
-			first, err = findGroup(ctx, home.admin, addresses, fresh)
+	for waited := time.Duration(0); first.rebalancing() && p.Calm == 0 && waited < givenWithin; waited += givenPause {
+		if err = p.wait(ctx, givenPause); err != nil {
+			break
 		}
+		first, err = findGroup(ctx, home.admin, addresses, fresh)
 	}
 	brief := first
 	if err == nil {
@@ -193,7 +193,9 @@ func (h workersHome) watchGroup(ctx context.Context, was ConnectGroup) func() (C
 }
 
 // FindConnectGroup returns the Connect group that has a member at one of the addresses. Each
-// address is a host and port, as in a worker_id.
+// address is a host and port, as in a worker_id. A group shows no addresses while it rebalances,
+// so such a group is returned if no other matches. It is returned even with the error about a
+// group that may not be described, because another call may succeed after the rebalance.
 func FindConnectGroup(ctx context.Context, admin Admin, addresses ...string) (ConnectGroup, error) {
 	wanted := make(map[string]bool, len(addresses))
 	for _, a := range addresses {
@@ -217,9 +219,8 @@ func (g ConnectGroup) MemberIDs() map[string]string {
 	return out
 }
 
-// findGroup finds the group with a member at one of the addresses. A rebalancing group reports
-// no addresses, so it may be the worker's group if no other group matches. Fresh workers, which have
-// no connector, do not show their addresses. Their group is the only one that has nothing assigned.
+// findGroup implements [FindConnectGroup]. Fresh workers, which have no connector, do not show
+// their addresses. Their group is the only one that has nothing assigned.
 func findGroup(ctx context.Context, admin Admin, addresses map[string]bool, fresh bool) (ConnectGroup, error) {
 	listed, err := admin.ListGroups(ctx)
 	if err != nil {
@@ -251,10 +252,10 @@ func findGroup(ctx context.Context, admin Admin, addresses map[string]bool, fres
 		}
 	}
 	switch {
+	case len(moving) > 0:
+		return moving[0], denied
 	case denied != nil: // the denied group may be the worker's
 		return ConnectGroup{}, denied
-	case len(moving) > 0:
-		return moving[0], nil
 	case fresh && len(idle) == 1:
 		return idle[0], nil
 	}
