@@ -529,7 +529,7 @@ func (m *Migration) attestedWindow(ctx context.Context, plan *offsetmap.Plan) []
 		return nil // attest/rollback-window has reported the error
 	}
 	end := offsetmap.At(entries[i].At.Add(window))
-	return []RollbackPath{{"rollbackWindow", preflight.Latest{At: &end, Why: fmt.Sprintf("the end of the window of %s that %s attested, counted from the resume", attestation.Value, escape.Line(attestation.By))}}}
+	return []RollbackPath{{"rollbackWindow", preflight.Latest{At: &end, Why: fmt.Sprintf("the end of the window of %s, counted from the resume", attestation.Value)}}}
 }
 
 // groupOffsetsExpiry returns when the offsets C' may expire in each group that they were committed to.

@@ -362,7 +362,7 @@ const keyIDExpiration = "transactional.id.expiration.ms"
 func rollbackChecks() []Check {
 	return []Check{{
 		ID:         "source/rollback-until",
-		Title:      "Rollback to the Flink job stays possible for the attested window",
+		Title:      "Rollback to the Flink job stays possible for the whole rollback window",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
 		Looks:      "how long the source retains the records from the cutover offset onward (see source/retention); offsets.retention.minutes on the source, if the positions come from a group; transactional.id.expiration.ms on the target, if the sink is exactly-once; and the job's end time from Flink's REST API. The earliest expiry is compared with the attestation rollbackWindow. The scope is the partition or topic whose records expire first, or empty",
@@ -485,7 +485,7 @@ func rollbackUntil(c *Case, _ *Surroundings, r *Reporter) {
 	}
 	switch {
 	case known && d.At.Before(over):
-		r.Block(d.Scope, "rollback may become impossible at %s, before the end of the %s window that %s attested: at that time %s%s", d.At, w.Value, w.By, d.Why, and(unknown))
+		r.Block(d.Scope, "rollback may become impossible at %s, before the end of the rollback window of %s: at that time %s%s", d.At, w.Value, d.Why, and(unknown))
 	case unknown != "":
 		r.Warn("", "not proven: rollback may not stay possible for the window of %s: %s", w.Value, unknown)
 	}
