@@ -65,7 +65,7 @@ func Printable(f userfile.PropertyFile) map[string]PrintableSetting {
 
 var (
 	valueFollows = regexp.MustCompile(`^["']?(?:[=:＝：\s]+[^,\s]|\s*[=＝],)`)
-	nextSetting  = regexp.MustCompile(`\s([a-zA-Z]+(?:\.[\w-]+)*)\s*[=＝]`)
+	nextSetting  = regexp.MustCompile(`\s([a-zA-Z][\w.-]*)\s*[=＝]`)
 )
 
 // CheckSecretsApart fails if a typing error in JSON or YAML has made a secret setting
@@ -77,21 +77,22 @@ func CheckSecretsApart(config map[string]string) error {
 		if MayBeSecret(key, config[key]) && isMisspelledSecret(key) && reference.ReplaceAllString(config[key], "") != "" {
 			return fmt.Errorf("the key %q looks like a misspelled secret setting, whose value would not be redacted: correct its name", userfile.KeyName(key))
 		}
-		secrets := slices.Clip(kafkaVocabulary().secrets)
-		for _, m := range nextSetting.FindAllStringSubmatch(config[key], 10) {
-			if KnownKey(key) && offsetmap.IsSecretSetting(m[1]) {
-				secrets = append(secrets, m[1])
-			}
+		value, redacted := reference.ReplaceAllString(config[key], ""), offsetmap.IsSecretSetting(key)
+		included := func(setting string) error {
+			return fmt.Errorf("the value of %q includes %s: give that setting a key of its own, with the same indentation as the other keys", key, setting)
 		}
-		for _, secret := range secrets {
+		for _, secret := range kafkaVocabulary().secrets {
 			if prefix, rest, _ := strings.Cut(key, secret); valueFollows.MatchString(rest) {
 				return fmt.Errorf("the key that begins with %q includes its value: separate the two with a colon and a space", userfile.KeyName(prefix+secret))
 			}
-			if !strings.Contains(config[key], secret) || offsetmap.IsSecretSetting(key) || settingIn(key) == "" && !pluginSetting.MatchString(key) {
-				continue // a plugin may take several settings as one value
+			// A plugin may take several settings as one value.
+			if _, rest, _ := strings.Cut(value, secret); valueFollows.MatchString(rest) && !redacted && (KnownKey(key) || pluginSetting.MatchString(key)) {
+				return included("the setting " + secret)
 			}
-			if _, rest, _ := strings.Cut(reference.ReplaceAllString(config[key], ""), secret); valueFollows.MatchString(rest) {
-				return fmt.Errorf("the value of %q includes the setting %s: give that setting a key of its own, with the same indentation as the other keys", key, secret)
+		}
+		for _, m := range nextSetting.FindAllStringSubmatchIndex(value, -1) {
+			if !redacted && KnownKey(key) && offsetmap.IsSecretSetting(value[m[2]:m[3]]) && valueFollows.MatchString(value[m[3]:]) {
+				return included("a secret setting") // the name may be a part of the secret
 			}
 		}
 	}
