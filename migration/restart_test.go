@@ -48,7 +48,7 @@ func (w *fixture) joinConnectGroup(group string) (leave func()) {
 		}
 	}
 	join := kmsg.NewPtrJoinGroupRequest()
-	join.Group, join.ProtocolType, join.SessionTimeoutMillis, join.RebalanceTimeoutMillis = group, "connect", 60_000, 60_000
+	join.Group, join.ProtocolType, join.SessionTimeoutMillis, join.RebalanceTimeoutMillis = group, "connect", 300_000, 60_000
 	p := kmsg.NewJoinGroupRequestProtocol()
 	p.Name = "sessioned"
 	p.Metadata = (&kmsg.ConnectMemberMetadata{Version: 2, URL: w.worker.URL, ConfigOffset: 1}).AppendTo(nil)
@@ -195,12 +195,14 @@ func TestAfterRestartWaitsForTheWorkersRebalance(t *testing.T) {
 		t.Errorf("want the restart proven after the rebalance, got %v", err)
 	}
 
-	w.joinConnectGroup("another-team")
-	w.target.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.DescribeGroups}, Group: "another-team", Err: kerr.GroupAuthorizationFailed, Count: -1})
+	leave = w.joinConnectGroup("another-team")
+	denial := w.target.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.DescribeGroups}, Group: "another-team", Err: kerr.GroupAuthorizationFailed, Count: -1})
 	w.rebalance(0, 5)
 	if _, err := w.steps.AfterRestart(t.Context(), w.plan, mark, o); err != nil {
-		t.Errorf("beside a group that may not be described: want the restart proven after the rebalance, got %v", err)
+		t.Errorf("beside a denied group: want the restart proven after the rebalance, got %v", err)
 	}
+	denial.Remove()
+	leave()
 
 	w.rebalance(0, math.MaxInt)
 	_, err = w.steps.AfterRestart(t.Context(), w.plan, mark, o)

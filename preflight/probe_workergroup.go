@@ -194,8 +194,8 @@ func (h workersHome) watchGroup(ctx context.Context, was ConnectGroup) func() (C
 
 // FindConnectGroup returns the Connect group that has a member at one of the addresses. Each
 // address is a host and port, as in a worker_id. A group shows no addresses while it rebalances,
-// so such a group is returned if no other matches. It is returned even with the error about a
-// group that may not be described, because another call may succeed after the rebalance.
+// so such a group is returned if no other matches. If the client is not authorized to describe some
+// group, the rebalancing group is returned together with that error, and a later call may succeed.
 func FindConnectGroup(ctx context.Context, admin Admin, addresses ...string) (ConnectGroup, error) {
 	wanted := make(map[string]bool, len(addresses))
 	for _, a := range addresses {
