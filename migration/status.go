@@ -109,7 +109,7 @@ type RollbackPath struct {
 	//   - "savepoint" or "committed offsets": the origin of the plan;
 	//   - "boundary": the current rollback offsets C';
 	//   - "group NAME": a group to which C' was committed;
-	//   - "rollbackWindow": the attested rollback window.
+	//   - "rollbackWindow": the plan's rollback window.
 	Way string `json:"way"`
 	preflight.Latest
 }
@@ -465,7 +465,7 @@ func (m *Migration) fillDeadlines(ctx context.Context, s *Status, plan *offsetma
 			records, _ := probe.Deadlines(ctx, facts, preflight.Question{Origin: offsetmap.FromSavepoint, Positions: offsets})
 			s.LatestRollback = append(s.LatestRollback, RollbackPath{"boundary", preflight.LatestOf(records)})
 		}
-		s.LatestRollback = append(s.LatestRollback, m.attestedWindow(ctx, plan)...)
+		s.LatestRollback = append(s.LatestRollback, m.rollbackWindow(ctx, plan)...)
 		s.LatestRollback = append(s.LatestRollback, m.groupOffsetsExpiry(ctx, plan)...)
 	}
 	slices.SortStableFunc(s.LatestRollback, compareDeadlines)
@@ -514,8 +514,8 @@ func currentRollbackOffsets(plan *offsetmap.Plan, seen engine.Observed) (at []of
 	return at, true
 }
 
-// attestedWindow returns the end of the attested rollback window, counted from the first resume.
-func (m *Migration) attestedWindow(ctx context.Context, plan *offsetmap.Plan) []RollbackPath {
+// rollbackWindow returns the end of the plan's rollback window, counted from the first resume.
+func (m *Migration) rollbackWindow(ctx context.Context, plan *offsetmap.Plan) []RollbackPath {
 	entries, _ := m.cfg.Journal.Read(ctx) // Status.Unknown reports an error
 	i := slices.IndexFunc(entries, func(e journal.Entry) bool {
 		return e.Act == journal.OpResume && e.Phase == journal.PhaseBegin && e.Plan == plan.Digest && e.Connector == m.cfg.Connector

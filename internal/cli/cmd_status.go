@@ -67,7 +67,7 @@ func rollbackLabel(way string) string {
 	case "boundary":
 		return "rollback to Connect's offsets"
 	case "rollbackWindow":
-		return "agreed rollback window"
+		return "rollback window"
 	default:
 		return "rollback to " + way
 	}
