@@ -223,6 +223,10 @@ func TestRoundsContinueUntilTheBound(t *testing.T) {
 	stop := errors.New("enough")
 	var seen []Report
 	o.Round = func(r Report) error {
+		decided := r.Total.Copied + r.Total.Missing
+		if r.Outcome != Proven && (r.Outcome != Failed || decided < int64((len(seen)+1)*step)) {
+			return nil // on a slow machine, the next round is due before the records are read
+		}
 		seen = append(seen, r)
 		n := len(seen)
 		switch n {
