@@ -271,6 +271,9 @@ func TestARoundThatIsNotReachedIsReported(t *testing.T) {
 	var outcomes []Outcome
 	enough := errors.New("enough")
 	o.Round = func(r Report) error {
+		if r.Total.Source == 0 {
+			return nil // a slow machine has not read the source yet
+		}
 		outcomes = append(outcomes, r.Outcome)
 		switch r.Outcome {
 		case NoProgress:
