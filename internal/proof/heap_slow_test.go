@@ -120,7 +120,10 @@ func heapOfSynthetic(t *testing.T, n int64) uint64 {
 	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	var live []uint64
 	o.Interval = 10 * time.Millisecond
-	o.Progress = func(Progress) {
+	o.Progress = func(p Progress) {
+		if p.Counts.Copied == 0 {
+			return // the heap is almost empty until the first fetch returns
+		}
 		runtime.GC()
 		metrics.Read(sample)
 		live = append(live, sample[0].Value.Uint64())
