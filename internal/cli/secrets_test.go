@@ -211,6 +211,7 @@ func TestNoCommandPrintsTheSecretOfABrokenDocument(t *testing.T) {
 		"offset.lag.max: 2\n  KEY=,SECRET", "source.cluster.ssl.key.pasword: SECRET",
 		"offset.lag.max: 2\n  ScramLoginModule required username=\"u\" password=\"SECRET\";", "offset.lag.max: 2\n  clientId=\"c\"\n  clientSecret=\"SECRET\";",
 		"offset.lag.max: 2\n  oauth2_secret=SECRET", "offset.lag.max: 2\n  username=password-user password=SECRET",
+		"offset.lag.max:\n  password=SECRET", "offset.lag.max:\n  value.converter.basic.auth.user.info=u:SECRET", "offset.lag.max: 2\n  username=\"u\",password=\"SECRET\"",
 		"offset.lag.max: 2\n " + strings.Repeat(" a=1", 20) + " password=SECRET",
 	}
 	strayCommas := []string{`"KEY", "SECRET"`, `"KEY": a,SECRET`}

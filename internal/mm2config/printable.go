@@ -65,7 +65,7 @@ func Printable(f userfile.PropertyFile) map[string]PrintableSetting {
 
 var (
 	valueFollows = regexp.MustCompile(`^["']?(?:[=:＝：\s]+[^,\s]|\s*[=＝],)`)
-	nextSetting  = regexp.MustCompile(`\s([a-zA-Z][\w.-]*)\s*[=＝]`)
+	nextSetting  = regexp.MustCompile(`(?:^|[\s,;])([a-zA-Z][\w.-]*)\s*[=＝]`)
 )
 
 // CheckSecretsApart fails if a typing error in JSON or YAML has made a secret setting
