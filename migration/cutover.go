@@ -55,7 +55,8 @@ type CutoverRequest struct {
 	Confirm func(context.Context, *Draft) (Approval, error)
 	// Until ends the cutover at [StageDrafted] or [StageStarted]. By default, it ends with the proof.
 	Until Stage
-	// Watch configures the proof.
+	// Watch configures the proof. If it selects a shard or only the first records, the cutover
+	// ends at [StageStarted].
 	Watch WatchOptions
 }
 
@@ -486,7 +487,7 @@ func (c *cutover) prove(ctx context.Context, m *Migration) (err error) {
 		}
 	}
 	_, saveErr := ReplaceProof(c.path(statedir.Proof), c.Proof)
-	if err == nil && saveErr == nil {
+	if err == nil && saveErr == nil && c.Proof.reachesEnd() && c.Proof.Shard == nil {
 		c.Stage = StageProven
 	}
 	return errors.Join(err, saveErr)

@@ -35,6 +35,21 @@ const (
 	afterResume = "after Connect PUT /connectors/mm2/resume #1"
 )
 
+func TestALimitedProofDoesNotProveTheCutover(t *testing.T) {
+	t.Parallel()
+	j := newRunningJob(t)
+	j.load()
+	digest := j.process().reach(migration.StageApplied, "").Plan.Digest
+	for _, limited := range []migration.WatchOptions{{Until: migration.UntilFirst(1)}, {Shard: migration.Shard{Of: 2}}} {
+		limited.Within = time.Minute
+		done := j.process().reach(migration.StageStarted, digest, func(r *migration.CutoverRequest) { r.Watch = limited })
+		if done.Proof == nil || !done.Proof.ShowsEveryRecord() {
+			t.Errorf("with %+v, the proof is %+v; want one without a fault", limited, done.Proof)
+		}
+	}
+	j.process().reach(migration.StageProven, digest)
+}
+
 func TestCutoverHaltsUntilThePlanIsApproved(t *testing.T) {
 	t.Parallel()
 	j := newRunningJob(t)

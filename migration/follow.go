@@ -22,7 +22,7 @@ type FollowOptions struct {
 	// over a few seconds. Set it above the combined write rate of both clusters, or the
 	// rounds lag and report pending records. By default, there is no limit.
 	BytesPerSecond int64
-	// For is how long to follow. By default, Follow runs until the plan's attested rollback
+	// For is how long to follow. By default, Follow runs until the plan's rollback
 	// window ends, counted from the start.
 	For time.Duration
 	// Shard, Window and Checkpoint have the same meaning as in [WatchOptions].

@@ -87,8 +87,9 @@ refuses a plan that was edited.
   LOG       the source's log start offset and high watermark
   LOST      the number of offsets before C that expired before they were copied
   GROUP     how the consumer group's offset compares with C, if a group was read
-  POSSIBLE  until when MirrorMaker 2 can start, or the old job can be restored, before
-            the source deletes records that are needed; estimated at planning
+
+POSSIBLE AT LEAST UNTIL says how long MirrorMaker 2 can start, or the old job can be
+restored, before the source deletes records that are needed. It is estimated at planning.
 
 show writes nothing and contacts no cluster.`,
 		"flinkmm2 -f migration.yaml apply; once it is applied, start --digest DIGEST",

@@ -54,7 +54,8 @@ the stop for a later wave, none of these is reported.
 
 --until sets where the comparison ends: boundary after the first record of each
 partition, records=N after N records, and caught-up when the lag is zero. --within
-always limits the time. The proof records which end was used.
+always limits the time. A proof that ends at boundary or records=N does not complete
+the migration: status stays at "running" until a proof has reached the end.
 
 watch writes state.dir/proof.json for every outcome, and records the file's SHA-256 in
 state.dir/journal.jsonl. It changes nothing on the clusters. It exits with status 0 only
@@ -76,8 +77,8 @@ state.dir/proof-0-of-4.json and so on, which proof merge combines.
 --follow keeps verifying during the rollback window. Every minute (--every) it reads on
 to the source's end offset and replaces proof.json. --bytes-per-second limits the load
 on the clusters. It exits with status 7 at the first round that fails. A disruption is
-reported in each round, and does not end it. It ends after --for, or when the attested
-rollbackWindow has passed since the start. Add --resume to continue after a kill.
+reported in each round, and does not end it. It ends after --for, or when the rollback
+window has passed since the start. Add --resume to continue after a kill.
 
 --metrics-addr :9464 serves Prometheus metrics on /metrics while watch runs: offsets, lag,
 outcomes, disruptions, Connect's stored offsets and their age, and failed requests. Offsets
@@ -213,10 +214,18 @@ func (a *app) afterWatch(o workspace.WatchOptions, proof *migration.Proof, verdi
 	case verdict != nil:
 	case o.BeforeRestart:
 		a.next("watch", "--after-restart")
-	case proof.Shard == nil && !session.JournaledOf(a.read.State.Dir, proof.Plan).RolledBack:
+	case proof.Shard != nil || session.JournaledOf(a.read.State.Dir, proof.Plan).RolledBack:
+	case isLimited(proof):
+		a.next("watch")
+	default:
 		a.next("accept")
 	}
 	return verdict
+}
+
+// isLimited reports whether --until ended a proof before the source's end offsets.
+func isLimited(p *migration.Proof) bool {
+	return p.Until != (migration.Until{}) && p.Until != migration.UntilCaughtUp()
 }
 
 // screenRows is how many partitions leave room on a screen for what follows them.
@@ -262,7 +271,7 @@ func proofTable(w io.Writer, p *migration.Proof, most int) {
 	if p.Shard != nil {
 		about = fmt.Sprintf("shard %s, ", p.Shard)
 	}
-	if p.Until != (migration.Until{}) && p.Until != migration.UntilCaughtUp() { // both reach the source's end offsets
+	if isLimited(p) {
 		about += fmt.Sprintf("limited by --until %s, ", p.Until)
 	}
 	fmt.Fprintf(w, "\nplan %s\n%s: %s%s, %s, %d copied, missing %d, altered %d, out of order %d, duplicates %d%s, accepted as lost %d%s\n",
@@ -319,7 +328,7 @@ func (f *watchFlags) add(cmd *cobra.Command) {
 	flags.StringVar(&f.until, "until", f.until, "where to stop: end (the source's current end offset), boundary or boundary=N (the first N records of each partition), records=N (N records in total), caught-up (when the lag is zero)")
 	f.runFlags.add(flags)
 	flags.BoolVar(&f.follow.on, "follow", false, "keep verifying, in rounds, until the rollback window has passed")
-	flags.DurationVar(&f.follow.length, "for", 0, "with --follow, how long (default until the attested rollbackWindow has passed since the start)")
+	flags.DurationVar(&f.follow.length, "for", 0, "with --follow, how long (default until the rollback window has passed since the start)")
 	flags.Int64Var(&f.follow.bytesPerSecond, "bytes-per-second", 0, "with --follow, the read limit for both clusters together (default no limit)")
 	flags.BoolVar(&f.mark, "mark-restart", false, "before a planned restart of the workers: watch until the lag is zero, then save the task assignments and Connect's offsets in restart.json")
 	flags.BoolVar(&f.after, "after-restart", false, "after the restart: prove that all tasks are running again and resumed from the saved offsets")

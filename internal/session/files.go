@@ -57,7 +57,7 @@ type Journaled struct {
 	Started    bool // a start was begun
 	RolledBack bool // the last rollback completed
 	// Open holds, by shard, the outcome of each watch that did not find every record, unless a later
-	// watch did.
+	// watch found every record up to the end of the source.
 	Open map[string]string
 }
 
@@ -78,6 +78,7 @@ func JournaledOf(dir, digest string) (j Journaled) {
 		case e.Act != "watch":
 		case e.Phase != journal.PhaseDone && !(&migration.Proof{Outcome: e.ProofOutcome()}).ShowsEveryRecord():
 			j.Open[e.Shard] = cmp.Or(e.ProofOutcome(), "an error")
+		case e.Limited:
 		case e.Shard == "":
 			clear(j.Open)
 		default:

@@ -35,7 +35,7 @@ func (s *Session) Status(ctx context.Context) (*migration.Status, error) {
 		open := JournaledOf(s.Dir, status.Plan).Open
 		status.Next = s.afterProof(plan, status, open)
 		if len(open) > 0 {
-			status.Stage, status.Why = migration.StageRunning, []string{"the connector is RUNNING; an earlier proof found every record, but the last proof did not"}
+			status.Stage, status.Why = migration.StageRunning, []string{"the connector is RUNNING; an earlier proof found every record, but a later proof did not"}
 		}
 	}
 	return status, nil

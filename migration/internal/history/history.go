@@ -143,7 +143,7 @@ func (r *replay) addOwnEntry(e journal.Entry) {
 		}
 	case journal.OpWatch:
 		foundAll := e.Phase == journal.PhaseDone || e.ProofOutcome() == OutcomeTooManyRepeated
-		if foundAll && e.Shard == "" {
+		if foundAll && e.Shard == "" && !e.Limited {
 			h.Proven = true
 		}
 	case journal.OpStop:
