@@ -34,6 +34,9 @@ func (f *compareFlags) withHint(verdict error, r *compare.Report, o compare.Opti
 	switch {
 	case !errors.Is(verdict, compare.ErrFailed) && !errors.Is(verdict, compare.ErrNotProven):
 		return verdict
+	case olderCopiesExplain(r) && (acceptable || r.Reordered == 0):
+		return verdictError{verdict, "if another copier wrote the older copies, its records may be in other partitions and count as missing. After a cutover, use watch, which compares from the cutover offsets. " +
+			"Otherwise give --since a time after that copier stopped; earlier records are then not compared"}
 	case acceptable:
 		return verdictError{verdict, f.acceptingHint(r, o, accepting)}
 	case r.Outcome == compare.Empty && o.Since.IsZero():
@@ -42,9 +45,6 @@ func (f *compareFlags) withHint(verdict error, r *compare.Report, o compare.Opti
 		return verdictError{verdict, "check --source and the topics, or give an earlier --since"}
 	case r.Reordered > 0:
 		return verdictError{verdict, "appended records do not restore the order: rewind the copier to an offset before the first fault, unless that is done, and run the same command when it has caught up"}
-	case olderCopiesExplain(r):
-		return verdictError{verdict, "if another copier wrote the older copies, its records may be in other partitions and count as missing. After a cutover, use watch, which compares from the cutover offsets. " +
-			"Otherwise give --since a time after that copier stopped; earlier records are then not compared"}
 	case r.Missing > 0 && f.export == "":
 		return verdictError{verdict, "--export-missing FILE saves the missing records"}
 	case r.Outcome == compare.Failed:
@@ -57,16 +57,21 @@ func (f *compareFlags) withHint(verdict error, r *compare.Report, o compare.Opti
 	return verdict
 }
 
-// olderCopiesExplain reports whether differing older copies are the only cause, and every topic with a fault has them.
+// olderCopiesExplain reports whether older copies differ, and every topic with a fault has only causes
+// that the copier of those would explain. No option of [compare.Report.Accepting] proves such a copy.
 func olderCopiesExplain(r *compare.Report) bool {
-	explained := map[string]bool{}
+	older, explained := false, map[string]bool{}
 	for _, c := range r.Causes {
-		if c.Kind != compare.CauseOlderCopies {
+		switch c.Kind {
+		case compare.CauseOlderCopies:
+			older = true
+		case compare.CauseOtherPartitioner, compare.CauseNewTimestamps, compare.CauseDroppedKeys:
+		default:
 			return false
 		}
 		explained[c.Topic] = true
 	}
-	return len(explained) > 0 && !slices.ContainsFunc(r.Partitions, func(p compare.Partition) bool { return p.Outcome == compare.Failed && !explained[p.Topic] })
+	return older && !slices.ContainsFunc(r.Partitions, func(p compare.Partition) bool { return p.Outcome == compare.Failed && !explained[p.Topic] })
 }
 
 // errTimeLimit reports that --within or --for has ended a comparison.

@@ -162,6 +162,17 @@ func TestTheOlderCopiesOfAnotherCopierGetAHintInsteadOfAnExport(t *testing.T) {
 	}
 }
 
+func TestOlderCopiesInOtherPartitionsGetTheSameHint(t *testing.T) {
+	t.Parallel()
+	r := &compare.Report{
+		Causes:     []compare.Cause{{Kind: compare.CauseOlderCopies, Topic: "orders"}, {Kind: compare.CauseOtherPartitioner, Topic: "stock"}, {Kind: compare.CauseNewTimestamps, Topic: "stock"}},
+		Partitions: []compare.Partition{{Topic: "orders", Outcome: compare.Failed}, {Topic: "stock", Outcome: compare.Failed}},
+	}
+	if hint := compareHint(new(compareFlags).withHint(compare.ErrFailed, r, compare.Options{})); !strings.Contains(hint, "give --since") {
+		t.Errorf("the hint is %q, want --since, because --ignore partition alone would count the older copies as missing", hint)
+	}
+}
+
 func TestOlderCopiesDoNotExplainTheFaultOfAnotherTopic(t *testing.T) {
 	t.Parallel()
 	if olderCopiesExplain(&compare.Report{
