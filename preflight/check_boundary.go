@@ -333,7 +333,7 @@ func boundaryChecks() []Check {
 		Acceptable: offsetmap.ByScope,
 		Looks:      "which target partitions hold the copies of the last records before the cutover offset. MirrorMaker 2 writes to the partition with the same number as on the source. The scope is the topic. Keys are shown as hashes that differ in each run",
 		Why:        "Unless it has a custom partitioner, Flink's sink lets the producer choose the partition by the hash of the key. From the cutover offset onward the records of a key then go to a different partition, and a consumer may see a later record before an earlier one.",
-		Remedy:     "Drain the topic before the start. After the Flink job has stopped, wait until every consumer group of the topic has reached the end of all partitions (`kafka-consumer-groups.sh --bootstrap-server <TARGET> --describe --group <CONSUMER-GROUP>` shows LAG 0). Run the start command only after that. Accept the topic if you drain it, or if no consumer depends on the order within a key.",
+		Remedy:     "Drain the topic before the start, and do not approve the draft in advance. After the Flink job has stopped, wait until every consumer group of the topic has reached the end of all partitions (`kafka-consumer-groups.sh --bootstrap-server <TARGET> --describe --group <CONSUMER-GROUP>` shows LAG 0). Approve the plan only after that. Add a waiver for the topic if you will drain it, or if no consumer depends on the order within a key.",
 		Judge:      boundary(keyOrder),
 	}}
 }

@@ -117,7 +117,7 @@ func flinkJobChecks() []Check {
 		Acceptable: offsetmap.Exact,
 		Looks:      examines + ". The operators in its vertex names are compared with the attestation copyOnly. The scope is the vertex id",
 		Why:        "An operator between source and sink may filter, change or delay records. MirrorMaker 2 would not do that.",
-		Remedy:     "Review the code of the operator that the finding names. If the operator passes every record through unchanged, accept the finding by the vertex id. Otherwise MirrorMaker 2 cannot replace this job.",
+		Remedy:     "Review the code of the operator that the finding names. If the operator passes every record through unchanged, add a waiver with the vertex id as its scope. Otherwise MirrorMaker 2 cannot replace this job.",
 		Judge:      verticesBeyondCopying,
 	}, flinkOperatorCheck(), {
 		ID:         checkJobEvidence,

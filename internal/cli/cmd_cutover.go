@@ -50,8 +50,8 @@ the evidence to state.dir.
 There are two ways to approve:
 
   before the stop  cutover --dry-run prints the draft and its digest. Pass that digest to
-                   --approve. The connector starts without a halt if the final plan differs
-                   only in offsets that moved forward, and has no new warning.
+                   --approve. cutover asks for a second approval only if the final plan has
+                   a new warning, or any change other than higher offsets.
   after the stop   Without --approve, cutover halts after the read-back and prints the
                    plan. Nothing is copied until you pass the plan's digest to --approve.
 
@@ -61,8 +61,8 @@ The job is stopped through Flink's REST API, or through flink.resource if the Fl
 Operator owns it, unless the migration file sets flink.stopCommand, or flink.stop: manual.
 
 It ends with what is being copied, the verdict and the next command. -o wide adds the
-table of the proof, the digests and the files that were written. If the source is idle, the
-exit status is 8.
+table of the proof, the digests and the files that were written. If no source topic receives
+a record, the exit status is 8.
 
 You can interrupt cutover at any point and run it again. It continues from the journal,
 and never sends a second, different stop. If it cannot continue after the stop, it prints

@@ -137,7 +137,7 @@ func rolledBackStatus(c Connector, h History) Status {
 func resumedStatus(plan *offsetmap.Plan, seen Observed, c Connector, h History) Status {
 	switch {
 	case c.State == "RUNNING" && c.Tasks > 0 && h.Proven:
-		return newStatus(StageProven, "", "the connector is RUNNING, tasks: %d, and a proof after the resume found every record on the target", c.Tasks)
+		return newStatus(StageProven, "", "the connector is RUNNING, tasks: %d, and a proof since its start found every record on the target", c.Tasks)
 	case c.State == "RUNNING" && c.Tasks > 0:
 		return newStatus(StageRunning, "", "the connector is RUNNING, tasks: %d", c.Tasks)
 	case c.State != stateStopped:
