@@ -36,7 +36,8 @@ func (f *compareFlags) withHint(verdict error, r *compare.Report, o compare.Opti
 		return verdict
 	case olderCopiesExplain(r) && (acceptable || r.Reordered == 0):
 		return verdictError{verdict, "if another copier wrote the older copies, its records may be in other partitions and count as missing. After a cutover, use watch, which compares from the cutover offsets. " +
-			"Otherwise give --since a time after that copier stopped; earlier records are then not compared"}
+			"Otherwise give --since a time after that copier stopped; earlier records are then not compared. " +
+			"To check those for loss, compare once more without --since, and with --ignore partition,timestamp,key"}
 	case acceptable:
 		return verdictError{verdict, f.acceptingHint(r, o, accepting)}
 	case r.Outcome == compare.Empty && o.Since.IsZero():
@@ -57,8 +58,8 @@ func (f *compareFlags) withHint(verdict error, r *compare.Report, o compare.Opti
 	return verdict
 }
 
-// olderCopiesExplain reports whether older copies differ, and every topic with a fault has only causes
-// that the copier of those would explain. No option of [compare.Report.Accepting] proves such a copy.
+// olderCopiesExplain reports whether older copies differ, and every failed topic has only causes
+// that an earlier copier can explain. No option of [compare.Report.Accepting] proves such a copy.
 func olderCopiesExplain(r *compare.Report) bool {
 	older, explained := false, map[string]bool{}
 	for _, c := range r.Causes {

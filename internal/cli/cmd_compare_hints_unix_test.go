@@ -168,8 +168,8 @@ func TestOlderCopiesInOtherPartitionsGetTheSameHint(t *testing.T) {
 		Causes:     []compare.Cause{{Kind: compare.CauseOlderCopies, Topic: "orders"}, {Kind: compare.CauseOtherPartitioner, Topic: "stock"}, {Kind: compare.CauseNewTimestamps, Topic: "stock"}},
 		Partitions: []compare.Partition{{Topic: "orders", Outcome: compare.Failed}, {Topic: "stock", Outcome: compare.Failed}},
 	}
-	if hint := compareHint(new(compareFlags).withHint(compare.ErrFailed, r, compare.Options{})); !strings.Contains(hint, "give --since") {
-		t.Errorf("the hint is %q, want --since, because --ignore partition alone would count the older copies as missing", hint)
+	if hint := compareHint(new(compareFlags).withHint(compare.ErrFailed, r, compare.Options{})); !strings.Contains(hint, "give --since") || !strings.Contains(hint, "--ignore partition,timestamp,key") {
+		t.Errorf("the hint is %q, want --since for the newer copies, and a check of the older ones for loss", hint)
 	}
 }
 
