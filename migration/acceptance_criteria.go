@@ -176,7 +176,7 @@ func (f acceptanceFacts) coversPlan(p *Proof, j *evaluation) bool {
 // reachesSourceEnd reports whether a proof reaches the source's end offsets. A proof that is limited
 // to a number of records does not.
 func reachesSourceEnd(p *Proof, j *evaluation) bool {
-	if p.reachesEnd() {
+	if p.ReachesEnd() {
 		return true
 	}
 	j.addUnknown("the proof of %s was limited to %q, and does not cover later records", p.CreatedAt, p.Until)

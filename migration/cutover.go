@@ -487,7 +487,7 @@ func (c *cutover) prove(ctx context.Context, m *Migration) (err error) {
 		}
 	}
 	_, saveErr := ReplaceProof(c.path(statedir.Proof), c.Proof)
-	if err == nil && saveErr == nil && c.Proof.reachesEnd() && c.Proof.Shard == nil {
+	if err == nil && saveErr == nil && c.Proof.ReachesEnd() && c.Proof.Shard == nil {
 		c.Stage = StageProven
 	}
 	return errors.Join(err, saveErr)

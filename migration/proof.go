@@ -214,8 +214,9 @@ func (p *Proof) unexpectedForeign() map[string]int64 {
 	return counts
 }
 
-// reachesEnd reports whether the watch was to compare up to the source's end.
-func (p *Proof) reachesEnd() bool { return p.Until.reachesEnd() }
+// ReachesEnd reports whether the watch was to compare up to the source's end offsets. Otherwise
+// [Proof.Until] limited it, and the outcome says nothing about later records.
+func (p *Proof) ReachesEnd() bool { return p.Until.reachesEnd() }
 
 func (u Until) reachesEnd() bool { return u == (Until{}) || u == UntilCaughtUp() }
 

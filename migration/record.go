@@ -82,7 +82,7 @@ func proofEntry(p *Proof, earlier []journal.Entry, ids map[string]offsetmap.Topi
 	e := journal.Entry{Act: journal.OpWatch, Plan: p.Plan, Outcome: p.Outcome, File: jsonfile.SumText(sha256.Sum256(text))}
 	e.Detail = fmt.Sprintf("%s: %d of %d records copied; %d missing, %d altered, %d out of order, %d early, %d pending, %d repeated, %d foreign, %d unprovable",
 		p.Outcome, p.Copied, p.Records, p.Missing, p.Altered, p.OutOfOrder, p.Early, p.Pending, p.Repeated, p.Foreign, p.Unprovable)
-	e.Foreign, e.Limited = p.unexpectedForeign(), !p.reachesEnd()
+	e.Foreign, e.Limited = p.unexpectedForeign(), !p.ReachesEnd()
 	e.Disruptions = p.Disruptions.causes()
 	for _, d := range p.Disruptions {
 		e.Detail += "; " + d.Detail
@@ -100,7 +100,7 @@ func proofEntry(p *Proof, earlier []journal.Entry, ids map[string]offsetmap.Topi
 		}
 		if one.Added {
 			added := journal.AddedPartition{TopicPartition: one.TopicPartition, TopicID: ids[one.Topic]}
-			if p.reachesEnd() && (found || p.Outcome == history.OutcomeNothingToCopy) {
+			if p.ReachesEnd() && (found || p.Outcome == history.OutcomeNothingToCopy) {
 				added.Proven = one.End
 			}
 			e.Added = append(e.Added, added)
@@ -121,7 +121,7 @@ func proofEntry(p *Proof, earlier []journal.Entry, ids map[string]offsetmap.Topi
 // supersedes reports whether a proof that found every record has compared everything in
 // which an earlier proof found a fault or unprovable records.
 func (p *Proof) supersedes(failed journal.Entry) bool {
-	if !p.reachesEnd() {
+	if !p.ReachesEnd() {
 		return false
 	}
 	faults := slices.Concat(failed.Faults, failed.Unprovable)

@@ -129,7 +129,7 @@ type Totals struct {
 // Proof summarizes the record-by-record comparison of source and target.
 type Proof struct {
 	CreatedAt offsetmap.Time `json:"createdAt"`
-	Outcome   string         `json:"outcome"` // the outcome of the migration.Proof
+	Outcome   string         `json:"outcome"` // that of the migration.Proof, or "limited" if it proves only the first records
 	migration.ProofCounts
 	Lag    int64 `json:"lag"`    // readable source records that the target has not reached
 	Unread int64 `json:"unread"` // source offsets that were not read, beyond those of Lag

@@ -121,11 +121,19 @@ func (d *Document) compared() []Partition {
 	return all
 }
 
+// outcomeOf keeps a proof of only the first records from reading as a proof of the copy.
+func outcomeOf(outcome string, limited bool) string {
+	if limited && outcome == "proven" {
+		return "limited"
+	}
+	return outcome
+}
+
 func proofOf(p *migration.Proof) *Proof {
 	if p == nil {
 		return nil
 	}
-	out := &Proof{CreatedAt: p.CreatedAt, Outcome: p.Outcome, ProofCounts: p.ProofCounts, Outcomes: []OutcomeCount{}}
+	out := &Proof{CreatedAt: p.CreatedAt, Outcome: outcomeOf(p.Outcome, !p.ReachesEnd()), ProofCounts: p.ProofCounts, Outcomes: []OutcomeCount{}}
 	for _, d := range p.Disruptions {
 		out.Disruptions = append(out.Disruptions, clean(d.Detail))
 	}

@@ -121,6 +121,8 @@ func (p *Proof) sentence() string {
 	switch p.Outcome {
 	case "proven":
 		return "Proven: " + counts
+	case "limited":
+		return "Not proven yet, because only the first records were compared: " + counts
 	case "failed":
 		return "The proof failed: " + counts
 	case "too-many-repeated":

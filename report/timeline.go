@@ -76,8 +76,8 @@ func (c cutover) timeline() (out []Event) {
 	for _, e := range c.entries {
 		event := Event{At: e.At.UTC(), Act: e.Act, Phase: e.Phase, What: describe(e)}
 		switch {
-		case e.Act == journal.OpWatch && e.Shard == "" && e.ProofOutcome() != outcome:
-			outcome = e.ProofOutcome()
+		case e.Act == journal.OpWatch && e.Shard == "" && outcomeOf(e.ProofOutcome(), e.Limited) != outcome:
+			outcome = outcomeOf(e.ProofOutcome(), e.Limited)
 			event.What = "Records compared: " + outcome
 		case e.Act == journal.OpDraft, e.Act == journal.OpStart && (c.stop == nil || c.stop.Draft != e.Draft):
 			event.Digest = clean(e.Draft)

@@ -54,8 +54,9 @@ the stop for a later wave, none of these is reported.
 
 --until sets where the comparison ends: boundary after the first record of each
 partition, records=N after N records, and caught-up when the lag is zero. --within
-always limits the time. A proof that ends at boundary or records=N does not complete
-the migration: status stays at "running" until a proof has reached the end.
+always limits the time. The status command reports the stage "proven" only after a
+watch that has compared all partitions to their end, so not after boundary, records=N
+or --shard.
 
 watch writes state.dir/proof.json for every outcome, and records the file's SHA-256 in
 state.dir/journal.jsonl. It changes nothing on the clusters. It exits with status 0 only
@@ -215,17 +216,12 @@ func (a *app) afterWatch(o workspace.WatchOptions, proof *migration.Proof, verdi
 	case o.BeforeRestart:
 		a.next("watch", "--after-restart")
 	case proof.Shard != nil || session.JournaledOf(a.read.State.Dir, proof.Plan).RolledBack:
-	case isLimited(proof):
+	case !proof.ReachesEnd():
 		a.next("watch")
 	default:
 		a.next("accept")
 	}
 	return verdict
-}
-
-// isLimited reports whether --until ended a proof before the source's end offsets.
-func isLimited(p *migration.Proof) bool {
-	return p.Until != (migration.Until{}) && p.Until != migration.UntilCaughtUp()
 }
 
 // screenRows is how many partitions leave room on a screen for what follows them.
@@ -271,7 +267,7 @@ func proofTable(w io.Writer, p *migration.Proof, most int) {
 	if p.Shard != nil {
 		about = fmt.Sprintf("shard %s, ", p.Shard)
 	}
-	if isLimited(p) {
+	if !p.ReachesEnd() {
 		about += fmt.Sprintf("limited by --until %s, ", p.Until)
 	}
 	fmt.Fprintf(w, "\nplan %s\n%s: %s%s, %s, %d copied, missing %d, altered %d, out of order %d, duplicates %d%s, accepted as lost %d%s\n",
