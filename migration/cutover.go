@@ -339,7 +339,7 @@ func (c *cutover) replacePlan(ctx context.Context, stop *journal.Entry, justStop
 	}
 	if stop != nil && m.flink == nil && m.now().Sub(stop.At) >= freshFor && c.req.StoppedAt == "" {
 		c.Savepoint = "" // the job may be copying
-		return hint.WithFix(fmt.Errorf("the job was stopped at %s, and without Flink's REST API the cutover cannot see whether it was restarted since. "+
+		return hint.Fix(fmt.Errorf("the job was stopped at %s, and without Flink's REST API the cutover cannot see whether it was restarted since. "+
 			"If it is still stopped, pass %s as its final savepoint. Otherwise stop it, and pass its new savepoint", offsetmap.At(stop.At), stop.Stop.Savepoint), passSavepoint)
 	}
 	c.Plan, err = c.plan(ctx, justStopped, stop != nil && stop.Stop.CancelAt != "")
@@ -376,7 +376,7 @@ func (c *cutover) plan(ctx context.Context, justStopped, canceled bool) (plan *o
 	if c.Savepoint != "" {
 		if req.Snapshot == nil || req.Snapshot.Location != c.Savepoint {
 			if req.Snapshot, err = c.req.Read(ctx, c.Savepoint); err != nil {
-				return nil, hint.WithFix(fmt.Errorf("the final savepoint: %w", err), "if this program cannot read that location, copy the savepoint to a local directory with the same name, and pass the copy with --savepoint")
+				return nil, hint.Fix(fmt.Errorf("the final savepoint: %w", err), "if this program cannot read that location, copy the savepoint to a local directory with the same name, and pass the copy with --savepoint")
 			}
 		}
 		if err := c.savePositions(ctx, req.Snapshot); err != nil {

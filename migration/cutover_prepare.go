@@ -64,15 +64,15 @@ func (c *cutover) stopJob(ctx context.Context) error {
 	case err != nil:
 		return err
 	case returned && m.operator != nil:
-		return &hint.BlockedError{Err: fmt.Errorf("a rollback has returned the topics to Flink, and %s is still suspended: resume the job as the rollback said, and make a new draft", m.operator.Ref)}
+		return hint.Blockedf("a rollback has returned the topics to Flink, and %s is still suspended: resume the job as the rollback said, and make a new draft", m.operator.Ref)
 	case returned:
-		return hint.WithFix(&hint.BlockedError{Err: fmt.Errorf("a rollback has returned the topics to Flink, and job %s has not run since: restart the job, give the migration its new id and address, and make a new draft", m.flinkJob)},
+		return hint.Fix(hint.Blockedf("a rollback has returned the topics to Flink, and job %s has not run since: restart the job, give the migration its new id and address, and make a new draft", m.flinkJob),
 			"after the restart, set flink.job, and flink.rest if it has changed")
 	case state.Savepoint != "":
 		c.Savepoint = state.Savepoint
 		return c.adoptSuspend(ctx, entries)
 	case m.flink != nil:
-		return hint.WithFix(fmt.Errorf("job %s has ended without a savepoint: restart it, or plan from its last checkpoint", m.flinkJob),
+		return hint.Fix(fmt.Errorf("job %s has ended without a savepoint: restart it, or plan from its last checkpoint", m.flinkJob),
 			"set positions.savepoint to that checkpoint, and attest flinkStopped")
 	case req.Stopper == nil:
 		return errors.New("the cutover cannot stop the job: configure Flink's REST API, or give it another way to stop the job")
@@ -210,7 +210,7 @@ func (c *cutover) prepareConnector(ctx context.Context, entries []journal.Entry)
 		}
 	}
 	if m.resource == nil && c.connectorRuns(ctx) && !slices.ContainsFunc(entries, isCreate) {
-		return hint.WithFix(fmt.Errorf("connector %s is already RUNNING, and this migration did not create it: the new connector needs another name", m.cfg.Connector), "change connector.name")
+		return hint.Fix(fmt.Errorf("connector %s is already RUNNING, and this migration did not create it: the new connector needs another name", m.cfg.Connector), "change connector.name")
 	}
 	return nil
 }
@@ -285,7 +285,7 @@ func (c *cutover) checkFinalIsReadable(ctx context.Context, t trial) error {
 }
 
 func unreadable(what string, err error) error {
-	return hint.WithFix(fmt.Errorf("the job keeps running, because %s cannot be read from here, and the final savepoint would not be readable either: %w", what, err),
+	return hint.Fix(fmt.Errorf("the job keeps running, because %s cannot be read from here, and the final savepoint would not be readable either: %w", what, err),
 		"set flink.savepointDir to a directory that this program can read; if there is a stop command, give it the same directory")
 }
 

@@ -126,9 +126,9 @@ func ExitStatus(err error) int {
 	switch {
 	case err == nil:
 		return 0
-	case errors.As(err, new(*hint.UsageError)):
+	case hint.Of(err).Kind == hint.Misuse:
 		return exitUsage
-	case errors.As(err, new(*hint.BlockedError)):
+	case hint.Of(err).Kind == hint.Waiting:
 		return ExitBlocked
 	case errors.Is(err, ErrProofFailed), errors.Is(err, ErrTooManyDuplicates), errors.Is(err, ErrProgressWithoutRecords):
 		return ExitProof

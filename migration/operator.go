@@ -87,7 +87,7 @@ func (c *cutover) checkSuspend(ctx context.Context) error {
 		return nil
 	}
 	if err := c.m.operator.CheckSuspend(ctx, c.m.flinkJob.ID, c.m.clusterConfig(ctx)); err != nil {
-		return &hint.BlockedError{Err: fmt.Errorf("the job keeps running, because it cannot be suspended: %w", err)}
+		return hint.Blockedf("the job keeps running, because it cannot be suspended: %w", err)
 	}
 	return nil
 }

@@ -59,7 +59,7 @@ func (w *Workspace) Accept(ctx context.Context, req migration.AcceptanceRequest)
 		return p.ID == migration.AcceptFirstRecord && p.State == migration.NotProven
 	})
 	if firstRecordOpen && errors.Is(verdict, migration.ErrNotProven) && idleHaveRecords(ctx, s, req.Proof) {
-		verdict = &hint.NextError{Err: verdict, Next: []string{"watch", "--until", "caught-up"}, When: ": partitions that were idle during the proof have received records since"}
+		verdict = hint.Next(verdict, "{run:watch --until caught-up}: partitions that were idle during the proof have received records since")
 	}
 	return list, session.WithNextStep(session.WithJournal(s.Dir, plan, req.Proof), verdict)
 }

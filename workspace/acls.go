@@ -62,7 +62,7 @@ type ACLSetup struct {
 func ACLs(ctx context.Context, setup ACLSetup, o ACLOptions) ([]preflight.ACL, error) {
 	m, err := setup.migration()
 	if err := errors.Join(err, o.check()); err != nil {
-		return nil, &hint.UsageError{Err: err}
+		return nil, hint.Usage(err)
 	}
 	return session.ACLs(ctx, m, session.ACLOptions(o))
 }
@@ -70,7 +70,7 @@ func ACLs(ctx context.Context, setup ACLSetup, o ACLOptions) ([]preflight.ACL, e
 // ACLs is like the function [ACLs], for the migration file and its connector config.
 func (w *Workspace) ACLs(ctx context.Context, o ACLOptions) ([]preflight.ACL, error) {
 	if err := o.check(); err != nil {
-		return nil, &hint.UsageError{Err: err}
+		return nil, hint.Usage(err)
 	}
 	if err := w.session().ReadConnectorConfig(ctx, w.session().Migration); err != nil {
 		return nil, err

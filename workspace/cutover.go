@@ -73,7 +73,7 @@ func (w *Workspace) DryRun(ctx context.Context) (*migration.Draft, error) {
 	done, err := w.session().Steps.Cutover(ctx, req)
 	switch {
 	case err != nil && done.Savepoint != "":
-		return nil, &hint.NextError{Err: err, Next: []string{"cutover"}}
+		return nil, hint.Next(err, "{run:cutover}")
 	case err != nil:
 		return nil, err
 	}
@@ -228,7 +228,7 @@ func unapproved(done *migration.CutoverResult) error {
 	if done.Savepoint != "" {
 		more += fmt.Sprintf("\nTo abandon the cutover instead, restart the job from its savepoint:\n  %s", done.Resume)
 	}
-	return &hint.BlockedError{Err: fmt.Errorf("%w. The job is stopped, and nothing is copied until the plan is approved.%s", ErrUnapproved, more)}
+	return hint.Blockedf("%w. The job is stopped, and nothing is copied until the plan is approved.%s", ErrUnapproved, more)
 }
 
 // prove compares both clusters, and writes the report and the evidence. It completes the result.

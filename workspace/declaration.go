@@ -60,7 +60,7 @@ type declaredFile struct {
 func ReadDeclaration(path string, o Options) (*Declaration, error) {
 	text, err := userfile.Read(path, userfile.ConfigFile)
 	if err != nil {
-		return nil, &hint.UsageError{Err: err}
+		return nil, hint.Usage(err)
 	}
 	d := &Declaration{o: o.internal(), path: path}
 	if err := cmp.Or(strictyaml.Unmarshal(text, &d.file), strictyaml.Unmarshal(text, &d.tree)); err != nil {
@@ -250,7 +250,7 @@ func (d *Declaration) discover(ctx context.Context, created string) (discovered,
 		return discovered{}, found, err
 	}
 	if found.Manifest != "" {
-		return discovered{}, found, &hint.BlockedError{Err: fmt.Errorf("%s does not exist yet: create it from the generated manifest", setup.ConnectorResource)}
+		return discovered{}, found, hint.Blockedf("%s does not exist yet: create it from the generated manifest", setup.ConnectorResource)
 	}
 	text, err := userfile.ReadStored(n.m.Path)
 	if err != nil {

@@ -38,12 +38,12 @@ func (n *initializer) fromRunningJob(ctx context.Context) error {
 	n.found.Assessment = r
 	switch {
 	case r.Verdict == assess.CannotBeReplaced:
-		return &hint.BlockedError{Err: fmt.Errorf("MirrorMaker 2 cannot replace job %q%s", r.JobName, firstReason(r))}
+		return hint.Blockedf("MirrorMaker 2 cannot replace job %q%s", r.JobName, firstReason(r))
 	case len(r.Topics) > 0 && (n.Savepoint != "" || n.Naming != ""):
 		return hint.Usagef("Setup.Flink: the running job shows its topics, and cutover takes the savepoint: leave out Setup.Savepoint and Setup.Naming")
 	case n.Savepoint != "": // it shows the topics that the metrics do not
 	case len(r.Topics) == 0 || slices.ContainsFunc(r.Topics, lost):
-		return &hint.BlockedError{Err: fmt.Errorf("the job's topics are not all known, so no file was written%s", firstReason(r))}
+		return hint.Blockedf("the job's topics are not all known, so no file was written%s", firstReason(r))
 	}
 	if t.Isolation != "" && r.Isolation != "" && t.Isolation != r.Isolation {
 		return hint.Usagef("Setup.Isolation is %s, but aborted records show that the job uses %s: leave it out", t.Isolation, r.Isolation)
@@ -206,7 +206,7 @@ func checkDirection(ctx context.Context, m *config.Migration, positions []offset
 
 // swapped reports that source and target are swapped.
 func swapped(evidence, otherwise string) error {
-	return &hint.BlockedError{Err: fmt.Errorf("source and target look swapped: %s\n  -> run it again with Setup.Source and Setup.Target exchanged%s", evidence, otherwise)}
+	return hint.Blockedf("source and target look swapped: %s\n  -> run it again with Setup.Source and Setup.Target exchanged%s", evidence, otherwise)
 }
 
 // survey completes the template from the savepoint, the clusters and the workers, and
@@ -388,7 +388,7 @@ func (n *initializer) validateConfig(ctx context.Context, workers *connectrest.C
 	m, d := n.m, n.found
 	generated, err := preflight.GenerateConfig(t)
 	if err != nil {
-		return &hint.UsageError{Err: err}
+		return hint.Usage(err)
 	}
 	d.Connector = generatedConfig{generated.Config, generated.Reasons, generated.Left}
 	renamed, err := preflight.Renamed(d.Connector.Config, m.Rename)

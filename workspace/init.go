@@ -218,7 +218,7 @@ func checkUnused(path string) error {
 	} else if err != nil {
 		return err
 	}
-	return &hint.UsageError{Err: restapi.WithText(fs.ErrExist, path+config.NeverOverwritten)}
+	return hint.Usage(restapi.WithText(fs.ErrExist, path+config.NeverOverwritten))
 }
 
 // initializer is one call of [Init].
@@ -307,7 +307,7 @@ func (n *initializer) check() error {
 			"connector.resource": "Setup.ConnectorResource", "connector.name": "Setup.Connector",
 			"connect.urls": "Setup.Connect", "source.bootstrap": "Setup.Source.Bootstrap", "target.bootstrap": "Setup.Target.Bootstrap",
 		}
-		return &hint.UsageError{Err: errors.Join(p.Renamed(fields)...)}
+		return hint.Usage(errors.Join(p.Renamed(fields)...))
 	}
 	t.SourceBootstrap, t.TargetBootstrap = m.Source.Bootstrap, m.Target.Bootstrap
 	return nil

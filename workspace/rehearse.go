@@ -79,10 +79,7 @@ func (w *Workspace) Rehearse(ctx context.Context, o RehearseOptions) (*Rehearsal
 		return nil, hint.Usagef("RehearseOptions.Within is negative: %s", o.Within)
 	}
 	if resource := w.session().Connector.Resource; resource != "" && !o.CleanupOnly {
-		return nil, &hint.BlockedError{
-			Err:  fmt.Errorf("rehearse: Strimzi runs the workers of %s, and would delete the rehearsal's connector, which has no resource; a dry run of the cutover runs every check without one", resource),
-			Next: []string{"cutover", "--dry-run"},
-		}
+		return nil, hint.Next(hint.Blockedf("rehearse: Strimzi runs the workers of %s, and would delete the rehearsal's connector, which has no resource; a dry run of the cutover runs every check without one", resource), "{run:cutover --dry-run}")
 	}
 	if err := w.session().Dial(ctx); err != nil {
 		return nil, err
@@ -90,11 +87,11 @@ func (w *Workspace) Rehearse(ctx context.Context, o RehearseOptions) (*Rehearsal
 	s := withSavepoint(w.session(), o.Savepoint)
 	release, err := session.LockDir(ctx, s.PathOf(statedir.Rehearsal), s.Connector.Name)
 	if err != nil {
-		return nil, &hint.NextError{Err: fmt.Errorf("rehearse: %w", err), Next: []string{"rehearse"}, When: ", after the other rehearsal has finished"}
+		return nil, hint.Next(fmt.Errorf("rehearse: %w", err), "{run:rehearse}, after the other rehearsal has finished")
 	}
 	defer release()
 	if !localfs.Locks && session.RehearsalLeft(s.Migration) && !o.CleanupOnly {
-		return nil, &hint.BlockedError{Err: errors.New("rehearse: another rehearsal is running, or was killed"), Next: cleanupCommand}
+		return nil, hint.Next(hint.Blockedf("rehearse: another rehearsal is running, or was killed"), "%s", hint.Step(cleanupCommand))
 	}
 	removed, err := removeRehearsal(ctx, s)
 	if err != nil {
@@ -143,7 +140,7 @@ func removeRehearsal(ctx context.Context, s *session.Session) (shadow.Name, erro
 	}
 	name, err := site.Remove(context.WithoutCancel(ctx))
 	if err != nil {
-		return name, &hint.NextError{Err: fmt.Errorf("rehearse: the cleanup failed: %w", err), Next: cleanupCommand, When: ", after you fix the cause"}
+		return name, hint.Next(fmt.Errorf("rehearse: the cleanup failed: %w", err), "%s, after you fix the cause", hint.Step(cleanupCommand))
 	}
 	if name != "" {
 		s.Notef("removed: connector, offsets and topics of %s", name)

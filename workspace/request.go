@@ -85,7 +85,7 @@ func (r Request) Claim(ctx context.Context) (resumed bool, err error) {
 			case c.Outcome == outcomeSucceeded && last:
 				return nil, fmt.Errorf("%w: %s", ErrDone, c)
 			default:
-				return nil, &hint.BlockedError{Err: fmt.Errorf("nothing was changed, because %w: %s", ErrSpent, c)}
+				return nil, hint.Blockedf("nothing was changed, because %w: %s", ErrSpent, c)
 			}
 		}
 		entries, _ := readJournal(ctx, r.Dir) // the action reports a journal that cannot be read

@@ -209,7 +209,7 @@ func connectOffsets(old offsetmap.Predecessor, at []offsetmap.Position) ([]byte,
 func (r *rollback) otherOffsets() ([]byte, error) {
 	path := r.s.PathOf(statedir.Boundary)
 	if is, err := os.Stat(path); err == nil && is.IsDir() {
-		return nil, &hint.NextError{Err: fmt.Errorf("nothing was changed: %s is a directory, but the rollback offsets must be written to a file of that name", path), Next: []string{"rollback"}, When: ", after you move the directory away"}
+		return nil, hint.Next(fmt.Errorf("nothing was changed: %s is a directory, but the rollback offsets must be written to a file of that name", path), "{run:rollback}, after you move the directory away")
 	}
 	text, err := userfile.Read(path, userfile.StateFile)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(text) == 0 {
@@ -241,7 +241,7 @@ func (r *rollback) findOffsets(ctx context.Context, missing string) error {
 	case err == nil:
 		s.Notef("ignoring %s, which belongs to plan %s", path, written.Plan)
 	case !errors.Is(err, fs.ErrNotExist):
-		return &hint.NextError{Err: fmt.Errorf("nothing was changed: %w", err), Next: []string{"rollback"}, When: ", which writes the rollback offsets again; then repeat this command"}
+		return hint.Next(fmt.Errorf("nothing was changed: %w", err), "{run:rollback}, which writes the rollback offsets again; then repeat this command")
 	}
 	if err := r.undo(ctx); err != nil {
 		return err
@@ -251,7 +251,7 @@ func (r *rollback) findOffsets(ctx context.Context, missing string) error {
 		if planned := r.plan.Body.Savepoint; planned != nil {
 			where = ": " + strings.TrimSuffix(planned.Location, "/_metadata")
 		}
-		return &hint.BlockedError{Err: fmt.Errorf("the rollback is done, and %s: %w; start Flink from its savepoint, and not from its group%s", missing, session.ErrNeverRan, where)}
+		return hint.Blockedf("the rollback is done, and %s: %w; start Flink from its savepoint, and not from its group%s", missing, session.ErrNeverRan, where)
 	}
 	s.Notef("rolled back: connector %s is STOPPED and was not deleted", r.plan.Body.Connector.Name)
 	return nil
@@ -259,20 +259,20 @@ func (r *rollback) findOffsets(ctx context.Context, missing string) error {
 
 // refused wraps the reason why the options cannot work. The same call can be repeated once that is fixed.
 func refused(why error) error {
-	return &hint.NextError{Err: fmt.Errorf("rollback refused, nothing was changed: %w", why)}
+	return hint.Next(fmt.Errorf("rollback refused, nothing was changed: %w", why), "{again}")
 }
 
 // repeatable says when the same call can be repeated after an error.
 func (r *rollback) repeatable(err error) error {
 	switch {
 	case errors.Is(err, migration.ErrOutcomeUnknown), errors.Is(err, migration.ErrNotJournaled): // a retry reads back first, and sends only what is missing
-		return &hint.NextError{Err: err}
+		return hint.Next(err, "{again}")
 	case errors.Is(err, migration.ErrPartlyCommitted):
-		return &hint.NextError{Err: err, When: ", when the brokers accept the remaining partitions; do not start Flink before that"}
+		return hint.Next(err, "{again}, when the brokers accept the remaining partitions; do not start Flink before that")
 	case errors.Is(err, migration.ErrConflict):
-		return &hint.NextError{Err: err, When: ", after you check " + r.s.PathOf(statedir.Journal) + " to see who else is working on this migration"}
+		return hint.Next(err, "{again}, after you check %s to see who else is working on this migration", r.s.PathOf(statedir.Journal))
 	case errors.Is(err, migration.ErrNotKnown):
-		return &hint.NextError{Err: err, When: ", after you fix the cause of the failed read"}
+		return hint.Next(err, "{again}, after you fix the cause of the failed read")
 	default:
 		return err
 	}
@@ -282,7 +282,7 @@ func (r *rollback) repeatable(err error) error {
 func (r *rollback) finalSavepoint() (string, error) {
 	planned := r.plan.Body.Savepoint
 	if planned == nil {
-		return "", refused(&hint.BlockedError{Err: session.ErrNoSavepoint})
+		return "", refused(hint.Blocked(session.ErrNoSavepoint))
 	}
 	if r.From == "" && r.s.Positions.Savepoint != "" && r.reportedSavepoint() != "" {
 		return strings.TrimSuffix(planned.Location, "/_metadata"), nil
@@ -344,7 +344,7 @@ func checkDirectories(from, to string) error {
 			err = os.Remove(probe)
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) { // the rewrite decides on a missing parent
-			return refused(hint.WithFix(fmt.Errorf("%s cannot be created: %w", escape.Argument(to), errors.Unwrap(err)), "give a directory that this program can write"))
+			return refused(hint.Fix(fmt.Errorf("%s cannot be created: %w", escape.Argument(to), errors.Unwrap(err)), "give a directory that this program can write"))
 		}
 	}
 	if isRemote(from) {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -131,7 +130,7 @@ func awaitStop(ctx context.Context, s *session.Session, ask func(context.Context
 	s.Notef("%s", how)
 	if s.Flink.REST == "" || req.ClusterExits {
 		if ask == nil {
-			return "", &hint.BlockedError{Err: errors.New("the cutover cannot see when the job stops: stop it, and set CutoverOptions.Savepoint")}
+			return "", hint.Blockedf("the cutover cannot see when the job stops: stop it, and set CutoverOptions.Savepoint")
 		}
 		return ask(ctx)
 	}

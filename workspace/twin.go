@@ -68,7 +68,7 @@ func openTwin(ctx context.Context, s *session.Session, name shadow.Name, from mi
 		return nil, err
 	}
 	if m.Config, err = name.Config(s.Config, m.Topics, kafka); err != nil {
-		return nil, &hint.BlockedError{Err: err}
+		return nil, hint.Blocked(err)
 	}
 	t := &twin{real: s, positions: positions, request: migration.PlanRequest{Source: from.Source, Acceptances: from.Acceptances}}
 	var given predecessor.Reader
@@ -127,7 +127,7 @@ func (t *twin) survey(ctx context.Context, name shadow.Name, kafka connectrest.V
 		return nil, fmt.Errorf("target: %w", err)
 	}
 	if source.ClusterID == target.ClusterID {
-		return nil, &hint.BlockedError{Err: fmt.Errorf("source and target are the same cluster, %s", source.ClusterID)}
+		return nil, hint.Blockedf("source and target are the same cluster, %s", source.ClusterID)
 	}
 	if t.request.Attestations, err = standIns(s.Migration, source.ClusterID, target.ClusterID); err != nil {
 		return nil, err
@@ -140,7 +140,7 @@ func (t *twin) survey(ctx context.Context, name shadow.Name, kafka connectrest.V
 		}
 		// The twin's connector would add the missing partitions, but the real one would stall.
 		if text := preflight.MissingPartitions(s.Config, topic, len(source.Topics[topic].Partitions), len(target.Topics[model].Partitions)); text != "" {
-			return nil, &hint.BlockedError{Err: errors.New(text)}
+			return nil, hint.Blocked(errors.New(text))
 		}
 		like, err := topicLike(ctx, kadm.NewClient(s.TargetClient), model)
 		if err != nil {

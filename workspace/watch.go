@@ -69,7 +69,7 @@ func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof
 	status := migration.ExitStatus(verdict)
 	if (status == migration.ExitNotProven || status == migration.ExitNoProgress) && session.JournaledOf(s.Dir, plan.Digest).RolledBack {
 		// The usual advice to wait longer is wrong, because no more records will arrive.
-		verdict = &hint.NextError{Err: verdict, Next: []string{"status"}, When: ", which shows whether the connector is still stopped: the plan was rolled back"}
+		verdict = hint.Next(verdict, "{run:status}, which shows whether the connector is still stopped: the plan was rolled back")
 	}
 	return proof, verdict
 }
@@ -135,7 +135,7 @@ func markRestart(ctx context.Context, s *session.Session, plan *offsetmap.Plan, 
 func proveRestart(ctx context.Context, s *session.Session, plan *offsetmap.Plan, o migration.WatchOptions) (*migration.Proof, error) {
 	mark, err := migration.ReadRestartMark(s.PathOf(statedir.RestartMark))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, &hint.NextError{Err: fmt.Errorf("the state before the restart was not saved: %w", err), Next: []string{"watch", "--mark-restart"}}
+		return nil, hint.Next(fmt.Errorf("the state before the restart was not saved: %w", err), "{run:watch --mark-restart}")
 	}
 	if err != nil {
 		return nil, err

@@ -34,8 +34,10 @@ var layers = []string{
 	"internal/krb5 internal/peek",
 	"internal/proof flinkstate flinkstate/flinkrest connectrest mm2record internal/engine",
 	"internal/kafkaread internal/statedir internal/restapi internal/mm2config",
-	"offsetmap internal/awscreds internal/credfile internal/ctxtime internal/escape internal/hint internal/jaas internal/jsoneq internal/jsonfile internal/localfs internal/osuser internal/parallel internal/program internal/strictyaml",
-	"internal/english internal/userfile",
+	"offsetmap internal/awscreds internal/credfile internal/ctxtime internal/jaas internal/jsoneq internal/jsonfile internal/localfs internal/osuser internal/parallel internal/program internal/strictyaml",
+	"advice",
+	"internal/hint",
+	"internal/english internal/escape internal/userfile",
 	"internal/memory",
 }
 

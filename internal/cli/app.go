@@ -42,6 +42,7 @@ type app struct {
 	// topics maps each source topic that preflight checked to its name on the target.
 	topics  map[string]string
 	metrics *prommetrics.Watch // served while watch runs; nil without --metrics-addr
+	retry   []string           // the arguments that repeat a failed command, if they differ from those that were typed
 	reached bool               // a subcommand has begun; any earlier failure is a usage error
 	brief   bool               // the files that were written or left out are not listed
 	guided  bool               // the command is run, which says itself what comes next
@@ -108,13 +109,13 @@ func (a *app) perform(ctx context.Context, root *cobra.Command) error {
 		return err
 	}
 	if !a.reached {
-		err = &hint.UsageError{Err: withoutTypedSecrets(err)}
+		err = hint.Usage(withoutTypedSecrets(err))
 	}
 	name := ""
 	if cmd != nil && cmd != root && cmd.Name() != "help" {
 		name = strings.TrimPrefix(cmd.CommandPath(), root.Name()+" ")
 	}
-	if _, own := errors.AsType[*hint.NextError](err); ctx.Err() != nil && !own {
+	if ctx.Err() != nil && hint.Of(err).Next.IsZero() {
 		err = fmt.Errorf("%w: %w", errInterrupted, err)
 	}
 	a.report(errs, name, err)

@@ -162,7 +162,7 @@ func (a *app) acls(ctx context.Context, f aclFlags, o workspace.ACLOptions) erro
 		}
 	}
 	if o.Missing && needed > 0 {
-		return &hint.BlockedError{Err: fmt.Errorf("acls: %s missing", english.Phrase(needed, "ACL is", "ACLs are"))}
+		return hint.Blockedf("acls: %s missing", english.Phrase(needed, "ACL is", "ACLs are"))
 	}
 	return nil
 }

@@ -128,7 +128,7 @@ func (a *app) assess(ctx context.Context, f assessFlags) error {
 		var p config.Problems
 		m.SourceCluster, m.TargetCluster = config.CheckCluster(&m.Source, "source", &p), config.CheckCluster(&m.Target, "target", &p)
 		if len(p) > 0 {
-			return &hint.UsageError{Err: errors.Join(p.OfFlags()...)}
+			return hint.Usage(errors.Join(p.OfFlags()...))
 		}
 		if err := session.AddBrokers(ctx, m, &req); err != nil {
 			return err
@@ -235,7 +235,7 @@ func (a *app) printWithFindings(ctx context.Context, m *config.Migration, result
 // assessFailure returns a usage error if the job could not be assessed because of the flags.
 func assessFailure(err error) error {
 	if errors.Is(err, flinkrest.ErrAmbiguous) || errors.Is(err, assess.ErrSameCluster) {
-		return &hint.UsageError{Err: err}
+		return hint.Usage(err)
 	}
 	return err
 }
@@ -310,7 +310,7 @@ func (a *app) assessAll(ctx context.Context, clusters []*assessedJob, req assess
 		}
 	}
 	if len(failed) == 0 && refused > 0 {
-		return &hint.BlockedError{Err: fmt.Errorf("MirrorMaker 2 cannot replace %d of the %s", refused, english.Count(len(rows), "job"))}
+		return hint.Blockedf("MirrorMaker 2 cannot replace %d of the %s", refused, english.Count(len(rows), "job"))
 	}
 	return errors.Join(failed...)
 }
@@ -348,7 +348,7 @@ func (a *app) printAssessment(r *assess.Result) error {
 		return err
 	}
 	if r.Verdict == assess.CannotBeReplaced {
-		return &hint.BlockedError{Err: fmt.Errorf("MirrorMaker 2 cannot replace job %q", r.JobName)}
+		return hint.Blockedf("MirrorMaker 2 cannot replace job %q", r.JobName)
 	}
 	return nil
 }

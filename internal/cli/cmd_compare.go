@@ -210,7 +210,7 @@ func (a *app) compare(ctx context.Context, f *compareFlags, o compare.Options) e
 
 func invalidAsUsage(err error) error {
 	if errors.Is(err, compare.ErrInvalid) {
-		return &hint.UsageError{Err: err}
+		return hint.Usage(err)
 	}
 	return err
 }

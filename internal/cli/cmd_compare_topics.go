@@ -114,7 +114,7 @@ func (a *app) comparedCluster(side string, typed config.ClusterSection, ofConnec
 	var p config.Problems
 	brokers = p.Bootstrap("--"+side, brokers)
 	if len(p) > 0 {
-		return c, &hint.UsageError{Err: errors.Join(p...)}
+		return c, hint.Usage(errors.Join(p...))
 	}
 	*options = c.Options(brokers)
 	return c, nil
@@ -140,7 +140,7 @@ func (a *app) readConnector(ctx context.Context, f *copyFlags) (*compare.Connect
 		p.Add("--connector", "%w", err)
 	}
 	if f.connect.CheckWorkers("connect", f.connect.URLs, &p); len(p) > 0 {
-		return nil, &hint.UsageError{Err: errors.Join(p.OfFlags()...)}
+		return nil, hint.Usage(errors.Join(p.OfFlags()...))
 	}
 	connect, err := a.options().ImpatientWorkers(f.connect)
 	if err != nil {

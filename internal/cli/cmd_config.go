@@ -127,7 +127,7 @@ func (a *app) generate(ctx context.Context, f generateFlags) error {
 	}
 	g, err := preflight.GenerateConfig(t)
 	if err != nil {
-		return &hint.UsageError{Err: err}
+		return hint.Usage(err)
 	}
 	return a.printGenerated(g, t.Version)
 }

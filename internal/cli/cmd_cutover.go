@@ -154,7 +154,7 @@ func isIdle(p *migration.Proof) bool { return p != nil && p.Outcome == "nothing-
 
 func (a *app) dryRun(ctx context.Context, s *session.Session, f cutoverFlags) error {
 	draft, err := workspaceOf(s).DryRun(ctx)
-	if _, hinted := errors.AsType[*hint.NextError](err); hinted {
+	if !hint.Of(err).Next.IsZero() {
 		return err
 	} else if err != nil {
 		return a.cutoverFailure(ctx, f, &migration.CutoverResult{}, err)
@@ -179,7 +179,7 @@ func (a *app) dryRun(ctx context.Context, s *session.Session, f cutoverFlags) er
 	return nil
 }
 
-var errStopUnseen = &hint.BlockedError{Err: errors.New("this program cannot see when the job stops")}
+var errStopUnseen = hint.Blockedf("this program cannot see when the job stops")
 
 // addQuestions makes the cutover print what is to be approved, and ask if a person can answer.
 func (a *app) addQuestions(o *workspace.CutoverOptions, f cutoverFlags) {
@@ -226,7 +226,7 @@ func (a *app) confirmDraft(ctx context.Context, f cutoverFlags, d *migration.Dra
 	}
 	switch answer := a.answer(ctx, f.in, question); {
 	case !slices.Contains(wanted, answer):
-		return migration.Approval{}, &hint.BlockedError{Err: errors.New("the job keeps running, because that is not one of the requested answers"), Next: []string{"cutover"}}
+		return migration.Approval{}, hint.Next(hint.Blockedf("the job keeps running, because that is not one of the requested answers"), "{run:cutover}")
 	case answer == d.Digest:
 		return migration.Approval{Digest: answer, By: f.by}, nil
 	}
@@ -364,7 +364,7 @@ func (a *app) cutoverFailure(ctx context.Context, f cutoverFlags, done *migratio
 		next = append(next, "--approve", f.approve)
 	}
 	_, stopped := errors.AsType[*migration.StoppedError](err)
-	_, asked := errors.AsType[*hint.BlockedError](err)
+	asked := hint.Of(err).Kind == hint.Waiting
 	refusal, _ := errors.AsType[*migration.RefusedError](err)
 	switch {
 	case errors.Is(err, workspace.ErrUnapproved):
@@ -387,5 +387,5 @@ func (a *app) cutoverFailure(ctx context.Context, f cutoverFlags, done *migratio
 	case refusal != nil && errors.Is(err, migration.ErrDrift):
 		next, when = []string{"cutover"}, ", after you fix the cause and run "+a.command("plan", "--replace")
 	}
-	return &hint.NextError{Err: err, Next: next, When: when}
+	return hint.Next(err, "%s%s", hint.Step(next), when)
 }

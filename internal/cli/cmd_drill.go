@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"path/filepath"
@@ -70,7 +69,7 @@ func (a *app) drillCommand() *cobra.Command {
 			}
 			report, err := drill.ReadReport(filepath.Join(m.State.Dir, drillDir))
 			if errors.Is(err, fs.ErrNotExist) {
-				return &hint.BlockedError{Err: fmt.Errorf("no drill has been started in %s", m.State.Dir), Next: []string{"drill", "--help"}}
+				return hint.Next(hint.Blockedf("no drill has been started in %s", m.State.Dir), "{run:drill --help}")
 			} else if err != nil {
 				return err
 			}
@@ -138,7 +137,7 @@ func (a *app) openDrill(ctx context.Context, o *drillFlags) (*drill.Drill, error
 	}
 	d, err := drill.New(*c)
 	if err != nil {
-		return nil, &hint.UsageError{Err: err}
+		return nil, hint.Usage(err)
 	}
 	return d, nil
 }
@@ -210,13 +209,13 @@ func (a *app) printDrill(o *drillFlags, report *drill.Report, outcome error) err
 	}
 	switch {
 	case waits:
-		return &hint.BlockedError{Err: outcome, Next: append(o.again(), "--digest", approval.Digest)}
+		return hint.Next(hint.Blocked(outcome), "%s", hint.Step(append(o.again(), "--digest", approval.Digest)))
 	case errors.Is(outcome, drill.ErrFlowsLeftOut):
-		return &hint.BlockedError{Err: outcome, Next: append(o.again(), "--flows", "FILE")}
+		return hint.Next(hint.Blocked(outcome), "%s", hint.Step(append(o.again(), "--flows", "FILE")))
 	case errors.Is(outcome, migration.ErrProofFailed):
-		return &hint.NextError{Err: outcome, Next: []string{"drill", "report"}, When: "; do not fail over, and restart the applications on their original cluster"}
+		return hint.Next(outcome, "{run:drill report}; do not fail over, and restart the applications on their original cluster")
 	case outcome != nil:
-		return &hint.NextError{Err: outcome, Next: o.again(), When: ", after you resolve this"}
+		return hint.Next(outcome, "%s, after you resolve this", hint.Step(o.again()))
 	case o.back:
 		a.note("note: the drill is complete; archive the directory %s before the next drill", o.config.Dir)
 	case !o.dryRun:

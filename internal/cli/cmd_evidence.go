@@ -67,7 +67,7 @@ func (a *app) accept(ctx context.Context, between time.Duration, proofPath strin
 				return err
 			}
 			if request.Proof.Plan != plan.Digest {
-				return &hint.NextError{Err: fmt.Errorf("accept: --proof %s belongs to plan %s, not to %s", proofPath, request.Proof.Plan, plan.Digest), Next: watchAgain, When: ", then accept without --proof"}
+				return hint.Next(fmt.Errorf("accept: --proof %s belongs to plan %s, not to %s", proofPath, request.Proof.Plan, plan.Digest), "%s, then accept without --proof", hint.Step(watchAgain))
 			}
 		}
 		list, verdict := workspaceOf(s).Accept(ctx, request)
@@ -88,14 +88,14 @@ func (a *app) accept(ctx context.Context, between time.Duration, proofPath strin
 			err = fmt.Errorf("%w; %s", err, migration.Limit{Kind: migration.LimitOtherWriter, Count: n})
 		}
 		if errors.Is(verdict, migration.ErrDisrupted) {
-			return &hint.NextError{Err: fmt.Errorf("%w%s", err, remainingSteps(list)), Next: watchAgain, When: afterDisruption}
+			return hint.Next(fmt.Errorf("%w%s", err, remainingSteps(list)), "%s%s", hint.Step(watchAgain), afterDisruption)
 		}
 		// Without a proof of every record, most criteria are open for that one reason, which the hint names.
 		if !slices.Contains(notProven(list), migration.AcceptNothingMissing) {
 			err = fmt.Errorf("%w%s", err, remainingSteps(list))
 		}
-		if hinted, ok := errors.AsType[*hint.NextError](verdict); ok {
-			return &hint.NextError{Err: err, Next: hinted.Next, When: hinted.When}
+		if next := hint.Of(verdict).Next; !next.IsZero() {
+			return hint.Next(err, "%s", next)
 		}
 		return acceptanceHint(list, err)
 	})
@@ -143,13 +143,13 @@ func acceptanceHint(list *migration.AcceptanceList, err error) error {
 	case first.ID == migration.AcceptImported && len(first.Evidence) == 0:
 		return notStarted(err)
 	case slices.Contains(open, migration.AcceptNothingMissing), slices.Contains(open, migration.AcceptRunning), slices.Contains(open, migration.AcceptOneWriter):
-		return &hint.NextError{Err: err, Next: watchAgain}
+		return hint.Next(err, "%s", hint.Step(watchAgain))
 	case len(open) == 1 && open[0] == migration.AcceptRestart:
-		return &hint.NextError{Err: err, Next: []string{"watch", "--mark-restart"}, When: ", then restart the workers and run watch --after-restart; or attest the restart under acceptance.restart"}
+		return hint.Next(err, "{run:watch --mark-restart}, then restart the workers and run watch --after-restart; or attest the restart under acceptance.restart")
 	case len(attestable) == len(open):
-		return &hint.NextError{Err: err, Next: []string{"accept"}, When: ", after you attest these criteria under acceptance in the migration file: " + strings.Join(attestable, ", ")}
+		return hint.Next(err, "{run:accept}, after you attest these criteria under acceptance in the migration file: %s", strings.Join(attestable, ", "))
 	default:
-		return &hint.NextError{Err: err, Next: []string{"accept"}, When: ", after you do the next steps listed above"}
+		return hint.Next(err, "{run:accept}, after you do the next steps listed above")
 	}
 }
 

@@ -96,9 +96,8 @@ func (f *rollbackFlags) options() workspace.RollbackOptions {
 }
 
 // withRetry fills in the command of an error that asks for the same call again.
-func (f *rollbackFlags) withRetry(plan *offsetmap.Plan, err error) error {
-	hinted, ok := errors.AsType[*hint.NextError](err)
-	if !ok || hinted.Next != nil {
+func (a *app) withRetry(f *rollbackFlags, plan *offsetmap.Plan, err error) error {
+	if !hint.Of(err).Next.Repeats() {
 		return err
 	}
 	again := *f
@@ -108,13 +107,13 @@ func (f *rollbackFlags) withRetry(plan *offsetmap.Plan, err error) error {
 	switch {
 	case errors.Is(err, session.ErrNoSavepoint):
 		again.RollbackOptions = workspace.RollbackOptions{}
-		hinted.Next, hinted.When = again.with("--commit-group", plan.Body.Group.ID), ", to commit the rollback offsets to that group"
+		return hint.Next(err, "%s, to commit the rollback offsets to that group", hint.Step(again.with("--commit-group", plan.Body.Group.ID)))
 	case f.NewSavepoint != "":
-		hinted.Next = again.with("--rewrite-savepoint", f.NewSavepoint)
+		a.retry = again.with("--rewrite-savepoint", f.NewSavepoint)
 	case f.Group != "":
-		hinted.Next = again.with("--commit-group", f.Group)
+		a.retry = again.with("--commit-group", f.Group)
 	default:
-		hinted.Next = again.with("--form", f.form)
+		a.retry = again.with("--form", f.form)
 	}
 	return err
 }

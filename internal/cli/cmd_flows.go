@@ -102,7 +102,7 @@ func (a *app) showDelay(ctx context.Context, flows *config.Flows, f delayFlags) 
 		return err
 	}
 	if err := s.Check(f.limit); err != nil {
-		return &hint.BlockedError{Err: err, Next: []string{"diagnose"}}
+		return hint.Next(hint.Blocked(err), "{run:diagnose}")
 	}
 	return nil
 }
@@ -181,7 +181,7 @@ func (a *app) flowsCommand(name, short, long string, do func(context.Context, *c
 		flows.Without = without
 		err = do(ctx, flows)
 		if uncopied, ok := errors.AsType[*flow.NotCopiedError](err); ok {
-			return &hint.BlockedError{Err: err, Next: []string{"diagnose", "--topic", uncopied.Topics[0]}}
+			return hint.Next(hint.Blocked(err), "%s", hint.Step{"diagnose", "--topic", uncopied.Topics[0]})
 		}
 		return err
 	})
@@ -280,7 +280,7 @@ func (a *app) findLoops(ctx context.Context, flows *config.Flows, o loops.WatchO
 	if err := a.printValue(d, d.table); err != nil || len(blocking) == 0 {
 		return err
 	}
-	return &hint.BlockedError{Err: errors.New("blocked by " + english.Few(blocking))}
+	return hint.Blocked(errors.New("blocked by " + english.Few(blocking)))
 }
 
 func (d loopsDocument) table(w io.Writer) {
@@ -348,7 +348,7 @@ func (a *app) diagnoseFlows(ctx context.Context, flows *config.Flows, o diagnose
 			names = append(names, string(s))
 		}
 		if len(names) > 0 {
-			return &hint.BlockedError{Err: fmt.Errorf("%s: %s", v, strings.Join(names, ", "))}
+			return hint.Blockedf("%s: %s", v, strings.Join(names, ", "))
 		}
 	}
 	return nil
@@ -415,7 +415,7 @@ func (a *app) compareSchemas(ctx context.Context, flows *config.Flows, o schemai
 	if err := a.printValue(d, d.table); err != nil || r.Err() == nil {
 		return err
 	}
-	return &hint.BlockedError{Err: r.Err()}
+	return hint.Blocked(r.Err())
 }
 
 func (d schemasDocument) table(w io.Writer) {

@@ -89,7 +89,7 @@ func (a *app) asJob(ctx context.Context, line string) (err error) {
 	}
 	if err != nil {
 		a.note("%s: step: %v", program.Name, withoutTypedSecrets(err))
-		return &hint.UsageError{Err: err}
+		return hint.Usage(err)
 	}
 	if c.name == "explain" || c.name == "version" {
 		return a.performStep(ctx)
@@ -143,9 +143,9 @@ func (a *app) performOnce(ctx context.Context, c stepCommand, declared *workspac
 		return nil
 	case errors.Is(err, workspace.ErrSpent):
 		if plan, _ := session.ReadPlan(j.dir); c.name == "cutover" && plan != nil && session.JournaledOf(j.dir, plan.Digest).RolledBack {
-			return a.failJob(&hint.NextError{Err: err, Next: []string{"cutover", "--dry-run"}, When: ", if you want a new cutover: the last one was rolled back"})
+			return a.failJob(hint.Next(err, "{run:cutover --dry-run}, if you want a new cutover: the last one was rolled back"))
 		}
-		return a.failJob(&hint.NextError{Err: err, Next: j.words, When: ", if you want it to run again"})
+		return a.failJob(hint.Next(err, "%s, if you want it to run again", hint.Step(j.words)))
 	case err != nil:
 		return markEnded(ctx, a.failJob(err))
 	}
@@ -249,7 +249,7 @@ func (a *app) discoveryFailure(d *workspace.Discovery, err error) error {
 		err = cmp.Or(a.printPage(func(w io.Writer) { assessmentPage(w, d.Assessment) }), err)
 	}
 	err = restapi.WithText(err, valuesOfSetup.Replace(err.Error()))
-	return &hint.NextError{Err: err, Next: a.chart.words, When: ", after you fix the cause"}
+	return hint.Next(err, "%s, after you fix the cause", hint.Step(a.chart.words))
 }
 
 // A stepCommand is a parsed command line.

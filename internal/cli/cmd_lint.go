@@ -147,7 +147,7 @@ func notLinted(file, kafka string, err error) error {
 	if kafka != "" {
 		next = append(next, "--kafka", kafka)
 	}
-	return &hint.NextError{Err: config.NotRead(file, err), Next: next, When: ", after you have saved that file"}
+	return hint.Next(config.NotRead(file, err), "%s, after you have saved that file", hint.Step(next))
 }
 
 func lintTable(w io.Writer, d lintDocument) {

@@ -154,7 +154,7 @@ func (o offsetsFlags) request() (r offsetsRequest, err error) {
 		}
 	}
 	if len(p) > 0 {
-		return r, &hint.UsageError{Err: errors.Join(p...)}
+		return r, hint.Usage(errors.Join(p...))
 	}
 	return r, nil
 }

@@ -117,10 +117,9 @@ func (a *app) rehearsalFailure(ctx context.Context, r *workspace.Rehearsal, save
 		next = append(next, "--savepoint", offsetmap.RedactSetting("location", savepoint))
 	}
 	when := ", after you fix the cause; the real migration was not changed"
-	hinted, _ := errors.AsType[*hint.NextError](err)
-	blocked, _ := errors.AsType[*hint.BlockedError](err)
+	own := hint.Of(err).Next.Step()
 	switch {
-	case hinted != nil && slices.Contains(hinted.Next, "rehearse"), blocked != nil && (slices.Contains(blocked.Next, "rehearse") || slices.Contains(blocked.Next, "--dry-run")):
+	case slices.Contains(own, "rehearse"), slices.Contains(own, "--dry-run"):
 		return err
 	case ctx.Err() != nil:
 		err, when = fmt.Errorf("rehearse: interrupted: %w", ctx.Err()), ""
@@ -132,7 +131,7 @@ func (a *app) rehearsalFailure(ctx context.Context, r *workspace.Rehearsal, save
 	case unauthorized(err), strings.Contains(err.Error(), "target/rights"):
 		a.printRehearsalACLs()
 	}
-	return &hint.NextError{Err: err, Next: next, When: when}
+	return hint.Next(err, "%s%s", hint.Step(next), when)
 }
 
 func rehearsalTable(w io.Writer, r *workspace.Rehearsal) {

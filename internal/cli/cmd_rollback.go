@@ -108,7 +108,7 @@ func (a *app) rollback(ctx context.Context, f rollbackFlags) error {
 	if done.Resume != "" {
 		a.note("%s", resumeText(done))
 	}
-	return errors.Join(f.withRetry(plan, err), printErr)
+	return errors.Join(a.withRetry(&f, plan, err), printErr)
 }
 
 // resumeText says how to resume a job of the Flink Kubernetes Operator.

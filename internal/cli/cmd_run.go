@@ -103,7 +103,7 @@ func (g *guide) checkEarly(ctx context.Context) error {
 
 func (g *guide) blockedBy(findings []offsetmap.Finding) error {
 	if err := preflight.Blocked(findings); err != nil {
-		return &hint.NextError{Err: fmt.Errorf("run: step %d: %w", g.at, err), Next: []string{"run"}, When: ", after you fix the findings"}
+		return hint.Next(fmt.Errorf("run: step %d: %w", g.at, err), "{run:run}, after you fix the findings")
 	}
 	return nil
 }
@@ -163,7 +163,7 @@ func (g *guide) stopJob(ctx context.Context) error {
 		g.say("Copying pauses from here. Stop the previous replicator, and disable anything that restarts it. If its offsets come from a file, export them again.")
 		g.say("Then attest predecessorStopped and autoRestartOff in %s.", g.file)
 	case m.Flink.Resource != "":
-		return &hint.BlockedError{Err: errors.New("run: the job belongs to the Flink Kubernetes Operator, and only the cutover command suspends it"), Next: []string{"cutover", "--dry-run"}}
+		return hint.Next(hint.Blockedf("run: the job belongs to the Flink Kubernetes Operator, and only the cutover command suspends it"), "{run:cutover --dry-run}")
 	case stopObserved(m):
 		g.say("%s", stop)
 		g.say("Flink's REST API must still answer after the stop. If the cluster exits with the job, as in application mode, do not stop the job: run %s instead.", g.command("cutover"))
@@ -185,7 +185,7 @@ func (g *guide) stopJob(ctx context.Context) error {
 		return err
 	}
 	if session.SetupOf(m) != session.SetupOf(g.read) || m.State.Dir != g.read.State.Dir {
-		return &hint.BlockedError{Err: fmt.Errorf("run: the clusters, topics, connector or state.dir in %s have changed since they were checked", g.file), Next: []string{"run"}}
+		return hint.Next(hint.Blockedf("run: the clusters, topics, connector or state.dir in %s have changed since they were checked", g.file), "{run:run}")
 	}
 	g.read = m
 	origin := offsetmap.FromSavepoint
@@ -230,20 +230,20 @@ func (g *guide) advance(ctx context.Context, digest string) (*workspace.CutoverR
 	if job, running := stillRunning(ctx, s); running {
 		err := fmt.Errorf("run: step %d: job %s is running, and the run command never stops it: stop it with a savepoint", g.at, job)
 		if digest != "" {
-			return nil, &hint.NextError{Err: fmt.Errorf("%w: %w", migration.ErrDrift, err), Next: []string{"run"}, When: ", after the job has stopped"}
+			return nil, hint.Next(fmt.Errorf("%w: %w", migration.ErrDrift, err), "{run:run}, after the job has stopped")
 		}
-		return nil, &hint.BlockedError{Err: err, Next: []string{"run"}}
+		return nil, hint.Next(hint.Blocked(err), "{run:run}")
 	}
 	o := workspace.CutoverOptions{Until: migration.StageApplied}
 	if digest != "" {
 		o.Approval, o.Until = migration.Approval{Digest: digest, By: g.by}, migration.StageStarted
 	}
 	o.ConfirmDraft = func(context.Context, *migration.Draft) (migration.Approval, error) {
-		return migration.Approval{}, &hint.BlockedError{Err: errors.New("the job is not known to have stopped: stop it with a savepoint"), Next: []string{"run"}}
+		return migration.Approval{}, hint.Next(hint.Blockedf("the job is not known to have stopped: stop it with a savepoint"), "{run:run}")
 	}
 	done, err := workspaceOf(s).Cutover(ctx, o)
 	if errors.Is(err, workspace.ErrUnapproved) {
-		err = &hint.NextError{Err: fmt.Errorf("run: %w: the plan was replaced while you reviewed it", migration.ErrApproval), Next: []string{"run"}, When: ", which prints the new plan"}
+		err = hint.Next(fmt.Errorf("run: %w: the plan was replaced while you reviewed it", migration.ErrApproval), "{run:run}, which prints the new plan")
 	}
 	return done, err
 }
@@ -455,7 +455,7 @@ func (g *guide) resume(ctx context.Context) (int, error) {
 	}
 	defer s.Close()
 	if len(s.Earlier) > 0 {
-		return 0, &hint.BlockedError{Err: errors.New("run: only the first wave of topics is guided; docs/steps.md#waves describes the steps of a later wave"), Next: []string{"status"}}
+		return 0, hint.Next(hint.Blockedf("run: only the first wave of topics is guided; docs/steps.md#waves describes the steps of a later wave"), "{run:status}")
 	}
 	if session.RehearsalLeft(s.Migration) {
 		g.say("$ %s", g.command("rehearse", "--cleanup"))
@@ -482,13 +482,13 @@ func (g *guide) resume(ctx context.Context) (int, error) {
 		return stepStart, nil
 	}
 	if status.Stage == migration.StageFailed {
-		return 0, &hint.NextError{Err: fmt.Errorf("run: %w", status.Err()), Next: []string{"status"}, When: ", which says what to do"}
+		return 0, hint.Next(fmt.Errorf("run: %w", status.Err()), "{run:status}, which says what to do")
 	}
 	err = fmt.Errorf("run: cannot continue from the stage %s", status.Stage)
 	if why := status.Err(); why != nil {
-		return 0, &hint.NextError{Err: fmt.Errorf("%w: %w", err, why), Next: []string{"status"}}
+		return 0, hint.Next(fmt.Errorf("%w: %w", err, why), "{run:status}")
 	}
-	return 0, &hint.BlockedError{Err: err, Next: []string{"status"}}
+	return 0, hint.Next(hint.Blocked(err), "{run:status}")
 }
 
 // say prints part of the dialogue. Unlike a note, it is never suppressed by --quiet.
@@ -523,7 +523,7 @@ func (g *guide) ask(ctx context.Context, question string, wanted ...string) (str
 	switch {
 	case ctx.Err() != nil:
 		g.say("")
-		return "", &hint.NextError{Err: fmt.Errorf("run: stopped at step %d: %w", g.at, ctx.Err()), Next: []string{"run"}}
+		return "", hint.Next(fmt.Errorf("run: stopped at step %d: %w", g.at, ctx.Err()), "{run:run}")
 	case answer == "":
 		why = "no answer"
 	case slices.Contains(wanted, "sha256:"+answer):
@@ -535,7 +535,7 @@ func (g *guide) ask(ctx context.Context, question string, wanted ...string) (str
 		return answer, nil
 	}
 	g.say("")
-	return "", &hint.BlockedError{Err: fmt.Errorf("run: stopped at step %d: %s", g.at, why), Next: []string{"run"}}
+	return "", hint.Next(hint.Blockedf("run: stopped at step %d: %s", g.at, why), "{run:run}")
 }
 
 // confirm asks for a yes, and saves the answer.

@@ -123,7 +123,7 @@ func (a *app) printTopics(state preflight.ConnectTopicsLook, created []string) e
 		return shownError{fmt.Errorf("topics: %w", blocked)}
 	}
 	if len(missing) > 0 {
-		return &hint.BlockedError{Err: fmt.Errorf("topics: missing: %s", strings.Join(missing, ", ")), Next: []string{"topics", "--create"}}
+		return hint.Next(hint.Blockedf("topics: missing: %s", strings.Join(missing, ", ")), "{run:topics --create}")
 	}
 	a.next(cutoverOf(a.read))
 	return nil

@@ -89,7 +89,7 @@ func (a *app) translateCommand() *cobra.Command {
 			case err != nil:
 				return err
 			case recording == nil:
-				return &hint.BlockedError{Err: fmt.Errorf("there is no recording in %s; a recording can only be made while the source is available", t.store.Dir), Next: []string{"translate", "--record"}}
+				return hint.Next(hint.Blockedf("there is no recording in %s; a recording can only be made while the source is available", t.store.Dir), "{run:translate --record}")
 			}
 			return a.planTranslation(ctx, t, recording, o)
 		}))
@@ -297,9 +297,9 @@ func hintTranslation(err error) error {
 	_, blocked := errors.AsType[*offsetmap.BlockedError](err)
 	switch {
 	case errors.Is(err, translate.ErrNothingRecorded):
-		return &hint.BlockedError{Err: err}
+		return hint.Blocked(err)
 	case errors.Is(err, translate.ErrNoPlan):
-		return &hint.BlockedError{Err: err, Next: []string{"translate"}}
+		return hint.Next(hint.Blocked(err), "{run:translate}")
 	case errors.Is(err, translate.ErrIncomplete):
 		return &againError{err, ", which writes the missing offsets; keep the consumers stopped until it succeeds"}
 	case errors.Is(err, lock.ErrLocked):
@@ -307,9 +307,9 @@ func hintTranslation(err error) error {
 	case blocked:
 		return &againError{err, ", after you fix the findings; to waive one when planning, add --accept CHECK=SCOPE --reason TEXT"}
 	case errors.Is(err, errNotRecorded):
-		return &hint.NextError{Err: err, Next: []string{"translate", "--recorded"}, When: ", if the source is lost"}
+		return hint.Next(err, "{run:translate --recorded}, if the source is lost")
 	case exitStatus(err) == migration.ExitDrift:
-		return &hint.NextError{Err: err, Next: []string{"translate"}, When: ", for a new plan (with --recorded if the source is lost)"}
+		return hint.Next(err, "{run:translate}, for a new plan (with --recorded if the source is lost)")
 	}
 	return err
 }

@@ -206,12 +206,12 @@ func (a *app) printProof(proof *migration.Proof, verdict error) error {
 
 // afterWatch prints the next step, or adds it to the verdict.
 func (a *app) afterWatch(o workspace.WatchOptions, proof *migration.Proof, verdict error) error {
-	unproven := exitStatus(verdict) == migration.ExitNotProven && !errors.As(verdict, new(*hint.NextError)) && !errors.Is(verdict, migration.ErrDisrupted)
+	unproven := exitStatus(verdict) == migration.ExitNotProven && hint.Of(verdict).Next.IsZero() && !errors.Is(verdict, migration.ErrDisrupted)
 	switch {
 	case unproven && proof == nil && !errors.As(verdict, new(*migration.RefusedError)): // the journal records no start
 		return notStarted(verdict)
 	case unproven && o.AfterRestart: // a plain watch would pass
-		return &hint.NextError{Err: verdict, Next: []string{"watch", "--after-restart", "--within", o.Within.String()}, When: "; if the restart cannot be proven, attest it under acceptance.restart"}
+		return hint.Next(verdict, "%s; if the restart cannot be proven, attest it under acceptance.restart", hint.Step{"watch", "--after-restart", "--within", o.Within.String()})
 	case verdict != nil:
 	case o.BeforeRestart:
 		a.next("watch", "--after-restart")

@@ -43,7 +43,7 @@ const exitUsage = 2
 // notStarted points to show, not to a start command that could be pasted. Typing the digest
 // confirms that the operator has reviewed the plan.
 func notStarted(err error) error {
-	return &hint.NextError{Err: err, Next: []string{"show"}, When: ": " + readFirst}
+	return hint.Next(err, "{run:show}: %s", readFirst)
 }
 
 const readFirst = "review the plan, then start it with the digest that the show command prints"
@@ -59,7 +59,7 @@ func exitStatus(err error) int {
 	switch status := migration.ExitStatus(err); {
 	case errors.Is(err, errPodEnded):
 		return exitPodEnded
-	case status == exitUsage, errors.As(err, new(*hint.BlockedError)):
+	case status == exitUsage, hint.Of(err).Kind == hint.Waiting:
 		return status
 	case errors.Is(err, compare.ErrFailed):
 		return migration.ExitProof
@@ -80,8 +80,8 @@ func exitStatus(err error) int {
 // command.
 func (a *app) report(w io.Writer, command string, err error) {
 	term.Tell(w, program.Name+": "+a.fitted(err))
-	if fix, ok := errors.AsType[*hint.FixError](err); ok {
-		term.Tell(w, "  -> "+escape.Line(fix.Fix))
+	if fix := a.reader(command).Advice(err).Fix; fix != "" {
+		term.Tell(w, "  -> "+escape.Line(fix))
 	}
 	a.printWaivers(w, err)
 	if next := a.hintFor(command, err); next != "" {
@@ -125,11 +125,24 @@ func (a *app) printWaivers(w io.Writer, err error) {
 	term.Tell(w, `to accept a finding instead of fixing it, add its line to the migration file and fill in "by" and "reason":`+"\naccept:\n  "+strings.Join(items, "\n  "))
 }
 
+// reader words advice for this run of the program, in which command has failed.
+func (a *app) reader(command string) hint.Reader {
+	r := hint.Program(program.Name, a.file)
+	if a.chart != nil {
+		r = hint.Reader{Audience: hint.ForChart, Command: func(s hint.Step) string { return a.chart.command(s) }}
+	}
+	if a.retry != nil {
+		r.Again = a.command(a.retry...)
+	} else if command != "" {
+		r.Again = a.again(command)
+	}
+	return r
+}
+
 // hintFor returns the command to run next, or where to look.
 func (a *app) hintFor(command string, err error) string {
-	var usage *hint.UsageError
-	var waits *hint.BlockedError
-	var hinted *hint.NextError
+	h, r := hint.Of(err), a.reader(command)
+	usage := h.Kind == hint.Misuse
 	var again *againError
 	var blocked *offsetmap.BlockedError
 	var refused *migration.RefusedError
@@ -146,23 +159,20 @@ func (a *app) hintFor(command string, err error) string {
 		return connect.Hint + "; the file is " + connect.File
 	case errors.As(err, &again):
 		return a.asTyped() + again.when
-	case errors.As(err, &hinted):
-		return a.command(hinted.Next...) + hinted.When
-	case errors.As(err, &usage) && a.chart != nil:
+	case !h.Next.IsZero():
+		return r.Text(h.Next)
+	case usage && a.chart != nil:
 		return a.asTyped() + ", after you fix the values or the command; the chart's values.yaml explains each value"
 	case errors.Is(err, config.ErrNoMigration):
 		return program.Name + " init --help, if you have no migration file yet"
-	case errors.As(err, &usage) && usage.InFile:
-		return a.again(command) + ", after you fix the file; docs/configuration.md explains each field"
-	case errors.As(err, &usage) && !errors.Is(err, compare.ErrNoTopic):
+	case usage && !h.Usual.IsZero():
+		return r.Text(h.Usual)
+	case usage && !errors.Is(err, compare.ErrNoTopic):
 		return strings.TrimSpace(program.Name+" "+command) + " --help"
 	case command == "compare":
 		return compareHint(err)
-	case errors.As(err, &waits):
-		if waits.Next == nil {
-			return ""
-		}
-		return a.command(waits.Next...)
+	case h.Kind == hint.Waiting:
+		return ""
 	case errors.Is(err, session.ErrNoVersion) && command == "lint":
 		return "the same command with --kafka VERSION"
 	case errors.As(err, &selector):
@@ -450,7 +460,7 @@ func (a *app) filled(err error) string {
 		own[r.Check] = r.Text
 	}
 	const arrow = "    -> "
-	lines := strings.Split(err.Error(), "\n")
+	lines := strings.Split(a.reader("").Message(err), "\n")
 	if errors.Is(err, errInterrupted) { // the line already begins with that cause
 		lines[0] = strings.TrimSuffix(lines[0], ": "+context.Canceled.Error())
 	}

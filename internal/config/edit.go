@@ -32,7 +32,7 @@ func (m *Migration) AddWaivers(waivers []offsetmap.Acceptance) error {
 		}
 	}
 	if len(p) > 0 {
-		return &hint.UsageError{Err: errors.Join(p...)}
+		return hint.Usage(errors.Join(p...))
 	}
 	if len(added) == 0 {
 		return nil
@@ -58,7 +58,7 @@ func (m *Migration) AddWaivers(waivers []offsetmap.Acceptance) error {
 func (m *Migration) SetJob(id, rest string) error {
 	parsed, err := flinkrest.ParseJobID(id)
 	if err != nil {
-		return &hint.UsageError{Err: err}
+		return hint.Usage(err)
 	}
 	if m.Flink.Resource != "" {
 		return hint.Usagef("the migration takes the job's id from flink.resource, so it needs no change")
@@ -71,10 +71,10 @@ func (m *Migration) SetJob(id, rest string) error {
 		return hint.Usagef("the URL has a password, which is not written to a file: write ${env:%s} in its place", FlinkPasswordVariable)
 	}
 	if _, err := flinkrest.New(withAnyPassword(rest)); err != nil {
-		return &hint.UsageError{Err: err}
+		return hint.Usage(err)
 	}
 	if err := m.Flink.check(rest); err != nil {
-		return &hint.UsageError{Err: err}
+		return hint.Usage(err)
 	}
 	err = m.edit(func(f *File) { f.Flink.Job, f.Flink.REST = id, rest }, func(root *yaml.Node) {
 		setText(member(member(root, "flink"), "job"), id)

@@ -61,7 +61,7 @@ type flowsCopier struct {
 func ReadFlows(path string) (FlowsFile, error) {
 	var f FlowsFile
 	if path == "" {
-		return f, &hint.UsageError{Err: errors.New("no file: name clusters and workers with -f flows.yaml")}
+		return f, hint.Usagef("no file: name clusters and workers with -f flows.yaml")
 	}
 	text, err := userfile.Read(path, userfile.ConfigFile)
 	if err != nil {

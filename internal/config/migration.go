@@ -139,15 +139,15 @@ type Migration struct {
 // ErrNoMigration is returned when no migration file is given, or the file does not exist.
 var ErrNoMigration = errors.New("no migration file")
 
-// Read reads migration.yaml strictly. The error is a [hint.UsageError] that
+// Read reads migration.yaml strictly. The error is a usage error that
 // names the file, and lists every field with a problem.
 func Read(path string, adjust ...func(*Migration)) (*Migration, error) {
 	if path == "" {
-		return nil, &hint.UsageError{Err: fmt.Errorf("%w: give it with -f FILE before or after the subcommand", ErrNoMigration)}
+		return nil, hint.Usagef("%w: give it with -f FILE before or after the subcommand", ErrNoMigration)
 	}
 	text, err := userfile.Read(path, userfile.ConfigFile)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, &hint.UsageError{Err: restapi.WithText(errors.Join(ErrNoMigration, err), fmt.Sprintf("%v: %s does not exist", ErrNoMigration, path))}
+		return nil, hint.Usage(restapi.WithText(errors.Join(ErrNoMigration, err), fmt.Sprintf("%v: %s does not exist", ErrNoMigration, path)))
 	} else if errors.Is(err, userfile.ErrTooLarge) {
 		return nil, NotRead(path, errors.Unwrap(err))
 	} else if err != nil {
@@ -181,12 +181,12 @@ func InFile(path string, err error) error {
 	for line := range strings.SplitSeq(err.Error(), "\n") {
 		lines = append(lines, path+": "+line)
 	}
-	return &hint.UsageError{Err: errors.New(strings.Join(lines, "\n  ")), InFile: true}
+	return hint.With(errors.New(strings.Join(lines, "\n  ")), hint.Hint{Kind: hint.Misuse, Usual: hint.Textf("{again}, after you fix the file; docs/configuration.md explains each field")})
 }
 
 // NotRead reports a problem in a file other than migration.yaml.
 func NotRead(path string, err error) error {
-	return &hint.UsageError{Err: InFile(path, err)}
+	return hint.Usage(InFile(path, err))
 }
 
 // StopAttested reports whether the file attests that the old job has stopped.

@@ -154,7 +154,7 @@ func (s *Flows) Find(ctx context.Context) (flow.Set, error) {
 			continue
 		}
 		if i := slices.IndexFunc(set.Clusters, func(o *flow.Cluster) bool { return o.ID == one.ID }); i >= 0 {
-			return set, &hint.UsageError{Err: fmt.Errorf("clusters %s and %s have the same cluster id %s: list each cluster once", set.Clusters[i].Name, name, one.ID)}
+			return set, hint.Usagef("clusters %s and %s have the same cluster id %s: list each cluster once", set.Clusters[i].Name, name, one.ID)
 		}
 		one.Addresses = append(one.Addresses, s.file.Clusters[name].Addresses...)
 		set.Clusters, byName[name] = append(set.Clusters, one), one
@@ -173,7 +173,7 @@ func (s *Flows) Find(ctx context.Context) (flow.Set, error) {
 		add(&set)
 	}
 	if err := exclude(&set, s.Without); err != nil {
-		return set, &hint.UsageError{Err: err}
+		return set, hint.Usage(err)
 	}
 	if len(set.Flows)+len(set.Unread) == 0 {
 		return set, errors.New("no replication flow was found: the listed workers and configs have no MirrorSourceConnector")

@@ -1,51 +1,160 @@
-// Package hint defines errors that say what the operator should do next. The program prints
-// that advice. An error's text leaves it out, because it names commands, flags and YAML fields,
-// which a Go caller does not use.
+// Package hint attaches advice to errors, and words it for its reader: a Go caller, a user of
+// the program or a user of the Helm chart. Package advice gives the result to Go callers.
+//
+// Advice is written once, as a format with references. A [Reader] replaces each reference with
+// the name that the tables in names.go give:
+//
+//	{run:plan --replace}   a step, written as the program's arguments
+//	{again}                the command or the call that has failed
+//	{set:flink.rest}       a setting, written as a field of migration.yaml or of workspace.Setup
+//	{file}                 the place that holds the settings
+//	[[Go||program||chart]] wording that differs by reader; without the third part, the chart reads the second
+//
+// Only the format has references. Its arguments are never searched, so they may hold a user's text.
+// An argument that is a [Step], a [Text] or an error is worded for the same reader.
 package hint
 
-import "fmt"
+import (
+	"cmp"
+	"errors"
+	"fmt"
+)
 
-// A UsageError reports a wrong setting: a flag, an option or, if InFile is set, a field of the
-// migration file.
-type UsageError struct {
-	Err    error
-	InFile bool
+// A Kind classifies an error for its exit status. If an error has several kinds, the greatest counts.
+type Kind int
+
+// The kinds, in rising order of precedence.
+const (
+	Failure     Kind = iota
+	Finding          // a finding blocks, or the state has no offsets to resume from
+	Drift            // the clusters or a file changed since planning, or the approval or the lock is missing
+	Unknown          // the outcome of a write is unknown
+	NotProven        // the proof is incomplete
+	NoProgress       // the connector is running but is not copying
+	ProofFailed      // the copy is not correct
+	Waiting          // a step needs an earlier step or the operator's decision
+	Misuse           // a flag, an option or a field is wrong
+	Terminated       // Kubernetes has ended the pod
+)
+
+// Status returns the exit status of the kind.
+func (k Kind) Status() int {
+	return [...]int{
+		Failure: 1, Misuse: 2, Finding: 3, Waiting: 3, Drift: 4, Unknown: 5, NoProgress: 6, ProofFailed: 7, NotProven: 8,
+		Terminated: 143, // as after SIGTERM, which makes a Job retry
+	}[k]
 }
 
-func (e *UsageError) Error() string { return e.Err.Error() }
-func (e *UsageError) Unwrap() error { return e.Err }
+// A Hint is the advice of an error, before it is worded for a reader.
+type Hint struct {
+	Kind Kind
+	Fix  Text
+	// Next is the next step, as given where the cause was known.
+	Next Text
+	// Usual is the next step for any error of this sort. It applies if Next is empty.
+	Usual Text
 
-// Usagef formats a [UsageError].
-func Usagef(format string, args ...any) error { return &UsageError{Err: fmt.Errorf(format, args...)} }
-
-// A BlockedError reports that a step needs something else first, such as an earlier step or the
-// operator's decision.
-type BlockedError struct {
-	Err  error
-	Next []string // the arguments of the next command; nil if there is none
+	message Text // the error's text, if it was made from a format
 }
 
-func (e *BlockedError) Error() string { return e.Err.Error() }
-func (e *BlockedError) Unwrap() error { return e.Err }
-
-// A NextError adds the next command to an error, and does not change its exit status.
-type NextError struct {
-	Err  error
-	Next []string // the arguments of the command
-	When string   // what to do first, or what the command does; it may be empty
+// hintError is the one error type that carries advice.
+type hintError struct {
+	err  error
+	hint Hint
 }
 
-func (e *NextError) Error() string { return e.Err.Error() }
-func (e *NextError) Unwrap() error { return e.Err }
+func (e *hintError) Error() string { return e.err.Error() }
+func (e *hintError) Unwrap() error { return e.err }
 
-// A FixError adds to an error how to fix it with a flag or in the migration file.
-type FixError struct {
-	Err error
-	Fix string
+// Is matches nothing. It lets [Of] visit each error in a tree, also below a wrapper that hides
+// a secret and therefore has no Unwrap method.
+func (e *hintError) Is(target error) bool {
+	if c, ok := target.(*visitorError); ok {
+		c.hints = append(c.hints, e.hint)
+	}
+	return false
 }
 
-func (e *FixError) Error() string { return e.Err.Error() }
-func (e *FixError) Unwrap() error { return e.Err }
+// A visitorError is the target with which [Of] walks a tree of errors.
+type visitorError struct {
+	hints []Hint // the outermost first
+}
 
-// WithFix returns a [FixError].
-func WithFix(err error, fix string) error { return &FixError{err, fix} }
+func (*visitorError) Error() string { return "visitor" }
+
+// Of merges the advice of err and of all errors that it wraps. The outermost fix and next step
+// count. The usual step is that of the error whose kind counts.
+func Of(err error) (merged Hint) {
+	var c visitorError
+	_ = errors.Is(err, &c)
+	for _, h := range c.hints {
+		merged.Fix = merged.Fix.or(h.Fix)
+		merged.Next = merged.Next.or(h.Next)
+		merged.message = merged.message.or(h.message)
+		if h.Kind > merged.Kind {
+			merged.Kind, merged.Usual = h.Kind, h.Usual
+		} else if h.Kind == merged.Kind {
+			merged.Usual = merged.Usual.or(h.Usual)
+		}
+	}
+	return merged
+}
+
+// With adds advice to err. It returns nil if err is nil.
+func With(err error, h Hint) error {
+	if err == nil {
+		return nil
+	}
+	return &hintError{err, h}
+}
+
+// Sentinel returns an error for callers to test with [errors.Is]. usual is the format of its next
+// step, and may be empty.
+func Sentinel(kind Kind, text, usual string) error {
+	return With(errors.New(text), Hint{Kind: kind, Usual: Text{format: usual}})
+}
+
+func newError(kind Kind, message Text) error {
+	return With(fmt.Errorf(Go.format(message.format), message.args...), Hint{Kind: kind, message: message})
+}
+
+// Errorf is like [fmt.Errorf], for a format with references.
+func Errorf(format string, args ...any) error { return newError(Failure, Textf(format, args...)) }
+
+// Usagef is like [Errorf], and reports a wrong flag, option or field.
+func Usagef(format string, args ...any) error { return newError(Misuse, Textf(format, args...)) }
+
+// Blockedf is like [Errorf], and reports that a step needs an earlier step or the operator's decision.
+func Blockedf(format string, args ...any) error { return newError(Waiting, Textf(format, args...)) }
+
+// Usage marks err as the result of a wrong flag, option or field.
+func Usage(err error) error { return With(err, Hint{Kind: Misuse}) }
+
+// Blocked marks err as waiting for an earlier step or the operator's decision.
+func Blocked(err error) error { return With(err, Hint{Kind: Waiting}) }
+
+// Fix adds to err how to remove its cause.
+func Fix(err error, format string, args ...any) error {
+	return With(err, Hint{Fix: Textf(format, args...)})
+}
+
+// Next adds the next step to err, such as "{run:watch}, after you fix the cause".
+func Next(err error, format string, args ...any) error {
+	return With(err, Hint{Next: Textf(format, args...)})
+}
+
+// Advice has the fields of advice.Advice, which documents them.
+type Advice struct {
+	Fix     string
+	Next    string
+	Command []string
+	Setting string
+}
+
+// Advice words the advice of err for the reader.
+func (r Reader) Advice(err error) Advice {
+	h := Of(err)
+	next := h.Next.or(h.Usual)
+	setting := cmp.Or(h.Fix.setting(), next.setting(), h.message.setting())
+	return Advice{Fix: r.Text(h.Fix), Next: r.Text(next), Command: next.Step(), Setting: r.setting(setting)}
+}

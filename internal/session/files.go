@@ -45,7 +45,7 @@ var ErrNoPlan = errors.New("there is no plan yet")
 func ReadPlan(dir string) (*offsetmap.Plan, error) {
 	plan, err := migration.ReadPlan(filepath.Join(dir, statedir.Plan))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, &hint.BlockedError{Err: fmt.Errorf("%w: %w", ErrNoPlan, err), Next: []string{"plan"}}
+		return nil, hint.Next(hint.Blockedf("%w: %w", ErrNoPlan, err), "{run:plan}")
 	}
 	return plan, err
 }

@@ -56,7 +56,7 @@ func (s *Session) MakePlan(ctx context.Context, replace bool) (*offsetmap.Plan, 
 // blocks.
 func (s *Session) unchangedPlan(ctx context.Context, path string, request migration.PlanRequest) (*offsetmap.Plan, error) {
 	blocked := func(format string, args ...any) error {
-		return &hint.BlockedError{Err: fmt.Errorf("%s: %w", path, fmt.Errorf(format, args...)), Next: []string{"plan", "--replace"}}
+		return hint.Next(hint.Blockedf("%s: %w", path, fmt.Errorf(format, args...)), "{run:plan --replace}")
 	}
 	old, err := migration.ReadPlan(path)
 	if errors.Is(err, migration.ErrMemory) { // the plan may be good
@@ -127,7 +127,7 @@ func (s *Session) FindBackup(digest string) (*migration.OffsetsBackup, error) {
 		have = append(have, fmt.Sprintf("%s, taken at %s before plan %s", b.Digest, b.Body.CreatedAt, b.Body.Plan))
 	}
 	if len(have) == 0 {
-		return nil, &hint.BlockedError{Err: fmt.Errorf("there is no backup in %s: the apply command makes one before it writes offsets", s.Dir)}
+		return nil, hint.Blockedf("there is no backup in %s: the apply command makes one before it writes offsets", s.Dir)
 	}
-	return nil, &hint.BlockedError{Err: fmt.Errorf("there is no backup %s in %s; these backups exist:\n  %s", digest, s.Dir, strings.Join(have, "\n  "))}
+	return nil, hint.Blockedf("there is no backup %s in %s; these backups exist:\n  %s", digest, s.Dir, strings.Join(have, "\n  "))
 }

@@ -133,7 +133,7 @@ func StillMoving(group string, m flinkstate.Movement) error {
 	if m.Verdict != flinkstate.Moving {
 		return nil
 	}
-	return &hint.BlockedError{Err: fmt.Errorf("offsets: the offsets of group %s changed within %s, so the job is running, whatever the group's state; stop the job first: %s", group, m.Window, m)}
+	return hint.Blockedf("offsets: the offsets of group %s changed within %s, so the job is running, whatever the group's state; stop the job first: %s", group, m.Window, m)
 }
 
 // Encode returns the content of positions.json.
@@ -176,7 +176,7 @@ func (s *Session) ReadPredecessor(ctx context.Context) (*PredecessorPositions, e
 		Predecessor: now.Of, State: now.State, Sources: []PredecessorSource{{at}},
 	}
 	if runs, _ := now.Running.Get(); runs {
-		return p, &hint.BlockedError{Err: fmt.Errorf("offsets: %s has not stopped, so these offsets are not final: stop it first", now.Of)}
+		return p, hint.Blockedf("offsets: %s has not stopped, so these offsets are not final: stop it first", now.Of)
 	}
 	return p, nil
 }

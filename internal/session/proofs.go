@@ -45,7 +45,7 @@ func (s *Session) KeepVerdict(name string, proof *migration.Proof, verdict error
 // WithNextStep adds the proof's own next step to a verdict that more time would not change.
 func WithNextStep(proof *migration.Proof, verdict error) error {
 	if next, final := proof.Next(); final && errors.Is(verdict, migration.ErrNotProven) {
-		return &hint.NextError{Err: verdict, Next: next.Command, When: ": " + next.Why}
+		return hint.Next(verdict, "%s: %s", hint.Step(next.Command), next.Why)
 	}
 	return verdict
 }

@@ -75,7 +75,7 @@ func (s *Session) FinalSavepoint(ctx context.Context) (string, error) {
 	case err != nil:
 		return "", err
 	case state.Running:
-		return "", &hint.BlockedError{Err: fmt.Errorf("job %s is still running, so there is no final savepoint yet", state.Job), Next: []string{"cutover", "--dry-run"}}
+		return "", hint.Next(hint.Blockedf("job %s is still running, so there is no final savepoint yet", state.Job), "{run:cutover --dry-run}")
 	case state.Savepoint == "":
 		return "", config.InFile(s.Path, errors.New("positions.savepoint: missing: the job ended without a stop with savepoint, so give its last checkpoint"))
 	default:
@@ -178,7 +178,7 @@ func ProofStandIns(m *config.Migration) (offsetmap.Attestations, error) {
 	if given := m.Attest.Isolation; given != nil && given.Value != "" {
 		isolation = given.Value
 	} else if err != nil {
-		return offsetmap.Attestations{}, &hint.BlockedError{Err: fmt.Errorf("the proof needs the isolation level, and attest.isolation has no value: %w", err)}
+		return offsetmap.Attestations{}, hint.Blockedf("the proof needs the isolation level, and attest.isolation has no value: %w", err)
 	}
 	var duplicates int64
 	if given := m.Attest.MaxDuplicates; given != nil {

@@ -30,15 +30,15 @@ func (s *Session) WithoutPlan(ctx context.Context, err error) error {
 		if stopped, ok := errors.AsType[*migration.StoppedError](err); ok && s.Operator != nil {
 			stopped.Resume = s.Steps.ResumeCommand(ctx, stopped.Savepoint)
 		}
-		return &hint.BlockedError{Err: err, Next: []string{"status"}}
+		return hint.Next(hint.Blocked(err), "{run:status}")
 	}
 	stop := ": curl -X PUT " + escape.Argument(s.ConnectorURL()+"/stop")
 	if s.Connector.Resource != "" {
 		stop = ", set its state to stopped in " + s.Connector.Resource
 	}
-	return &hint.BlockedError{Err: fmt.Errorf("%w; if a cutover was begun, a rollback needs the state.dir in which the plan was made: run rollback on that machine, or copy the directory here. "+
+	return hint.Blockedf("%w; if a cutover was begun, a rollback needs the state.dir in which the plan was made: run rollback on that machine, or copy the directory here. "+
 		"If the directory is lost, stop the connector, wait until it is STOPPED with no tasks, and restore the job from its savepoint. That duplicates everything copied since the cutover, and loses nothing that the source still has. To stop the connector%s",
-		err, stop)}
+		err, stop)
 }
 
 // beforePlan says where a cutover that has made no plan has left the job.

@@ -2,7 +2,6 @@ package session
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -29,7 +28,7 @@ func (s *Session) Widen(ctx context.Context) (*migration.ReconfigureResult, *off
 	}
 	previous := known[file]
 	if previous == nil {
-		return nil, nil, &hint.BlockedError{Err: fmt.Errorf("%w: %s", ErrNoPlan, file), Next: []string{"plan"}}
+		return nil, nil, hint.Next(hint.Blockedf("%w: %s", ErrNoPlan, file), "{run:plan}")
 	}
 	o, err := s.waveOptions(ctx, previous, known)
 	if err != nil {
@@ -65,7 +64,7 @@ func (s *Session) ResumeWave(ctx context.Context, approval migration.Approval) (
 		}
 		return s.Steps.ResumeWave(ctx, plan, approval, o)
 	}
-	return nil, &hint.BlockedError{Err: fmt.Errorf("no plan in %s or in the migration file's earlier section has the digest %s", s.Dir, approval.Digest)}
+	return nil, hint.Blockedf("no plan in %s or in the migration file's earlier section has the digest %s", s.Dir, approval.Digest)
 }
 
 // plans reads every plan in the state directory and under earlier, keyed by file.
