@@ -103,13 +103,10 @@ func (f Facts) config() connectrest.Config {
 	return nil
 }
 
-// Tail holds the end offsets of one partition.
-type Tail struct {
-	End offsetmap.NextOffset // the high watermark
-	// Stable is the last stable offset, read after End. If it is less than End, an open
-	// transaction has a record before End.
-	Stable offsetmap.NextOffset
-}
+// Tail holds the end offsets of one partition, as [offsetmap.NextOffset] values. End is the high
+// watermark. Stable is the last stable offset, read after End. If Stable is less than End, an open
+// transaction has a record before End.
+type Tail = kafkaread.Tail
 
 // PluginVersion returns the version of the MirrorSourceConnector plugin as the worker
 // reports it. This version determines the connector's behavior, and may differ from the

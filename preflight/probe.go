@@ -334,7 +334,7 @@ func (p Probe) observeTarget(ctx context.Context, f *Facts, config connectrest.C
 	f.TargetTails = make(map[offsetmap.TopicPartition]Tail, len(tails))
 	held := kadm.TopicsSet{}
 	for tp, t := range tails {
-		f.TargetTails[tp] = Tail(t)
+		f.TargetTails[tp] = t
 		if isHeld(t.Stable, t.End) {
 			held.Add(tp.Topic, tp.Partition)
 		}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
-	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // How much to read around each C. At least neighbours records are read on each side, to
@@ -28,8 +27,8 @@ type sample struct {
 	raw      digest // of the value's bytes
 	json     bool   // the value looks like JSON
 	offset   int64
-	size     int64                     // of key and value
-	revealed *preflight.DeliverySample // nil unless the caller asked to see samples
+	size     int64   // of key and value
+	revealed *Sample // nil unless the caller asked to see samples
 }
 
 // part is one partition of the source around its C.
@@ -50,7 +49,7 @@ type part struct {
 	more bool
 	next int64 // the first offset from C on that was not read
 
-	nothing preflight.DeliveryOutcome // why no record before C is searched for
+	nothing Outcome // why no record before C is searched for
 	reason  string
 	err     error
 }
@@ -79,20 +78,20 @@ func (p *part) read(ctx context.Context, l *topicCheck, t *topic, position offse
 	if !read {
 		p.c = start // the C that a plan would use after an acceptance
 		if position.Unread != offsetmap.Earliest && position.Unread != 0 {
-			p.nothing, p.reason = preflight.NothingBefore, "the job's starting offset is not known"
+			p.nothing, p.reason = NothingBefore, "the job's starting offset is not known"
 			return
 		}
 	}
 	switch {
 	case !read:
-		p.nothing, p.reason = preflight.NothingBefore, "the job has read no record from this partition"
+		p.nothing, p.reason = NothingBefore, "the job has read no record from this partition"
 	case p.c == 0:
-		p.nothing, p.reason = preflight.NothingBefore, "C is 0"
+		p.nothing, p.reason = NothingBefore, "C is 0"
 	case p.c > end:
 		p.err = fmt.Errorf("the cutover offset C = %d is beyond the readable end offset %d", p.c, end)
 		return
 	case p.c < start:
-		p.nothing, p.reason = preflight.CannotTell, fmt.Sprintf("the source no longer has any record before the cutover offset C = %d: the log start is %d", p.c, start)
+		p.nothing, p.reason = CannotTell, fmt.Sprintf("the source no longer has any record before the cutover offset C = %d: the log start is %d", p.c, start)
 		return
 	}
 	p.next = p.c
@@ -111,11 +110,11 @@ func (p *part) read(ctx context.Context, l *topicCheck, t *topic, position offse
 	switch {
 	case p.nothing != "" || len(p.before) > 0:
 	case bound && p.c <= from:
-		p.nothing, p.reason = preflight.NothingBefore, fmt.Sprintf("there are no records between offset %d and the cutover offset", from)
+		p.nothing, p.reason = NothingBefore, fmt.Sprintf("there are no records between offset %d and the cutover offset", from)
 	case (bound || start == 0) && !t.compacted:
-		p.nothing, p.reason = preflight.NothingBefore, "there are only transaction markers and aborted records before the cutover offset"
+		p.nothing, p.reason = NothingBefore, "there are only transaction markers and aborted records before the cutover offset"
 	default:
-		p.nothing, p.reason = preflight.CannotTell, fmt.Sprintf("the source has no readable record between its log start %d and the cutover offset C = %d", start, p.c)
+		p.nothing, p.reason = CannotTell, fmt.Sprintf("the source has no readable record between its log start %d and the cutover offset C = %d", start, p.c)
 	}
 	if !l.request.Running {
 		p.err = p.readAfter(ctx, l, t, neighbors)

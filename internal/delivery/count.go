@@ -6,7 +6,6 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
-	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // countStep is the factor by which the number of records searched for grows, each time that
@@ -55,7 +54,7 @@ func (l *topicCheck) continueCount(ctx context.Context, source, target *cluster)
 
 // recountBeyond evaluates the partitions again, with up to most records from C onward. An error
 // means that not all the necessary records were read.
-func (l *topicCheck) recountBeyond(ctx context.Context, source, target *cluster, on []*part, most int) (map[offsetmap.TopicPartition]preflight.Delivery, error) {
+func (l *topicCheck) recountBeyond(ctx context.Context, source, target *cluster, on []*part, most int) (map[offsetmap.TopicPartition]Result, error) {
 	from, err := l.sourceTopic(source)
 	if err != nil {
 		return nil, err
@@ -71,7 +70,7 @@ func (l *topicCheck) recountBeyond(ctx context.Context, source, target *cluster,
 	}
 	s.start(ctx)
 	s.finish(ctx)
-	out := map[offsetmap.TopicPartition]preflight.Delivery{}
+	out := map[offsetmap.TopicPartition]Result{}
 	for _, p := range l.sought {
 		if d := s.judge(p); l.found[p.tp].BeyondAtLeast {
 			out[p.tp] = d

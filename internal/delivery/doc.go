@@ -1,8 +1,8 @@
 // Package delivery checks, before a start, that the target has the last records before C,
 // and counts the records from C onward that it already has.
 //
-//	reader := delivery.New(sourceOptions, targetOptions, preflight.DeliveryBounds{})
-//	found, err := reader.Deliveries(ctx, preflight.DeliveryRequest{Positions: positions, ...})
+//	reader := delivery.New(sourceOptions, targetOptions, Bounds{})
+//	found, err := reader.Deliveries(ctx, Request{Positions: positions, ...})
 //
 // For each topic, it reads a few source records around each C. It searches for them in
 // every partition of the target topic, because the old job's sink may have partitioned
@@ -52,5 +52,5 @@
 // The package reads a sample, so it does not detect a gap before the last few records. The
 // proof after the start compares everything from C onward. The package writes to neither
 // cluster and joins no consumer group. It keeps and reports only keyed hashes of records,
-// unless the caller sets DeliveryRequest.Sample.
+// unless the caller sets [Request.Sample].
 package delivery

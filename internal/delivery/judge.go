@@ -5,30 +5,29 @@ import (
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
-	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // judge returns the search's result for one partition. It is called once for each
 // partition.
-func (s *search) judge(p *part) preflight.Delivery {
-	d := preflight.Delivery{Looked: int64(len(p.before)), Ahead: int64(len(p.after)), NotCarried: s.preserved.notPreserved()}
+func (s *search) judge(p *part) Result {
+	d := Result{Looked: int64(len(p.before)), Ahead: int64(len(p.after)), NotCarried: s.preserved.notPreserved()}
 	repeated, unread, cut := 0, false, false
 	order := s.order(p)
 	for _, b := range p.before {
 		found := s.copied(b.content)
-		if found == preflight.CannotTell && order.exact {
-			found = preflight.Delivered
+		if found == CannotTell && order.exact {
+			found = Delivered
 		}
 		s.revealBefore(b, found)
 		switch found {
-		case preflight.NotDelivered:
+		case NotDelivered:
 			from := s.from(b.time)
 			unread, cut, repeated = unread || !s.readSince(from), cut || s.ranges[from].cut, 0
 			d.Missing++
 			if b.key != 0 && b.time >= 0 && s.changed[stamp{b.key, b.time}] {
 				d.Changed++
 			}
-		case preflight.CannotTell:
+		case CannotTell:
 			repeated++ // in a row: the last record decides
 		default:
 			repeated = 0
@@ -44,62 +43,62 @@ func (s *search) judge(p *part) preflight.Delivery {
 	case p.nothing != "":
 		d.Outcome, d.Reason = p.nothing, p.reason
 	case d.Missing > 0 && unread:
-		d.Outcome, d.Reason = preflight.Unproven, "the target was not fully read from the records' timestamp onward"
+		d.Outcome, d.Reason = Unproven, "the target was not fully read from the records' timestamp onward"
 	case d.Missing > 0:
 		d.Outcome, d.Reason = s.missing(&d, cut)
 	case repeated > 0:
-		d.Outcome, d.Reason = preflight.CannotTell, fmt.Sprintf("the last %s before the cutover offset cannot be told apart from other records by the fields that the sink copies", english.Count(repeated, "record"))
+		d.Outcome, d.Reason = CannotTell, fmt.Sprintf("the last %s before the cutover offset cannot be told apart from other records by the fields that the sink copies", english.Count(repeated, "record"))
 	default:
-		d.Outcome = preflight.Delivered
+		d.Outcome = Delivered
 	}
-	if d.Outcome != preflight.Delivered && d.Outcome != preflight.NothingBefore || len(p.after) == 0 {
+	if d.Outcome != Delivered && d.Outcome != NothingBefore || len(p.after) == 0 {
 		return d
 	}
 	switch {
 	case !s.readSince(s.firstRangeOf(p.after)):
-		d.Outcome, d.Reason = preflight.Unproven, "cannot tell whether the target already has records from the cutover offset onward: the target was not fully read from their timestamp onward"
+		d.Outcome, d.Reason = Unproven, "cannot tell whether the target already has records from the cutover offset onward: the target was not fully read from their timestamp onward"
 	case uncounted == len(p.after):
-		d.Outcome, d.Reason = preflight.CannotTell, "the records read from the cutover offset onward cannot be told apart from earlier records by the fields that the sink copies"
+		d.Outcome, d.Reason = CannotTell, "the records read from the cutover offset onward cannot be told apart from earlier records by the fields that the sink copies"
 	}
 	return d
 }
 
 // missing returns the outcome for records before C that a complete search did not find.
-func (s *search) missing(d *preflight.Delivery, cut bool) (preflight.DeliveryOutcome, string) {
+func (s *search) missing(d *Result, cut bool) (Outcome, string) {
 	switch {
 	case len(s.hidden) > 0:
-		return preflight.Unproven, fmt.Sprintf("an open transaction hides later records in %s", english.List(s.hidden, 5))
+		return Unproven, fmt.Sprintf("an open transaction hides later records in %s", english.List(s.hidden, 5))
 	case 2*d.Changed > d.Missing:
-		return preflight.ContentChanged, fmt.Sprintf("for %d of %s, the target has a record with the same key and timestamp but a different value", d.Changed, english.Count(d.Missing, "missing record"))
+		return ContentChanged, fmt.Sprintf("for %d of %s, the target has a record with the same key and timestamp but a different value", d.Changed, english.Count(d.Missing, "missing record"))
 	case cut:
-		return preflight.CannotTell, fmt.Sprintf("%s not on the target, but the target has deleted records from that time", english.Phrase(d.Missing, "record is", "records are"))
+		return CannotTell, fmt.Sprintf("%s not on the target, but the target has deleted records from that time", english.Phrase(d.Missing, "record is", "records are"))
 	case s.request.MayBeCompacted(s.target.name):
-		return preflight.CannotTell, fmt.Sprintf("%s not on the target, but compaction may have removed %s",
+		return CannotTell, fmt.Sprintf("%s not on the target, but compaction may have removed %s",
 			english.Phrase(d.Missing, "record is", "records are"), english.Agree(d.Missing, "it", "them"))
 	}
-	return preflight.NotDelivered, ""
+	return NotDelivered, ""
 }
 
 // copied says whether a record before C is on the target.
-func (s *search) copied(c content) preflight.DeliveryOutcome {
+func (s *search) copied(c content) Outcome {
 	t := s.tally(c)
 	have, need := len(t.copies), t.before
 	switch {
 	case have == 0:
-		return preflight.NotDelivered
+		return NotDelivered
 	case need+t.after == 1:
-		return preflight.Delivered
+		return Delivered
 	case !s.isCounted(c):
-		return preflight.CannotTell
+		return CannotTell
 	case have < need:
-		return preflight.NotDelivered
+		return NotDelivered
 	}
-	return preflight.Delivered
+	return Delivered
 }
 
 // beyond counts the records from C onward that are on the target. It returns the number for
 // which that cannot be determined.
-func (s *search) beyond(p *part, order order, d *preflight.Delivery) (uncounted int) {
+func (s *search) beyond(p *part, order order, d *Result) (uncounted int) {
 	taken := map[content]int{} // in this partition
 	for i, a := range p.after {
 		by := s.matchedParts(a.content)
@@ -117,7 +116,7 @@ func (s *search) beyond(p *part, order order, d *preflight.Delivery) (uncounted 
 				there = taken[class] < later
 			case unknown, p.compacted && len(p.before) == 0:
 				uncounted++
-				s.reveal(a, preflight.SampleUnclear)
+				s.reveal(a, SampleUnclear)
 				continue
 			default:
 				there = s.taken[class] < min(have-max(before, earlier), t.after)
@@ -127,7 +126,7 @@ func (s *search) beyond(p *part, order order, d *preflight.Delivery) (uncounted 
 			s.revealAbsent(p, a)
 			continue
 		}
-		s.reveal(a, preflight.SampleThere)
+		s.reveal(a, SampleThere)
 		s.taken[class]++
 		taken[class]++
 		d.Beyond++
@@ -139,7 +138,7 @@ func (s *search) beyond(p *part, order order, d *preflight.Delivery) (uncounted 
 
 // keyOrder records whether the copy of a keyed record is in another partition. If the sink
 // drops keys, the target has no order within a key that the cutover could break.
-func (s *search) keyOrder(p *part, c content, d *preflight.Delivery) {
+func (s *search) keyOrder(p *part, c content, d *Result) {
 	if c.key == 0 || slices.Contains(d.NotCarried, "key") {
 		return
 	}

@@ -13,7 +13,6 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
-	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // maxConcurrentReads is how many partitions of a cluster are read at once. Their fetches share requests.
@@ -122,7 +121,7 @@ func (c *cluster) describe(ctx context.Context, names []string) error {
 
 // measure reads the bounds of every described partition. A partition that fails has none. If the
 // tails have the end offsets of all partitions, only the log start offsets are read.
-func (c *cluster) measure(ctx context.Context, tails map[offsetmap.TopicPartition]preflight.Tail) {
+func (c *cluster) measure(ctx context.Context, tails map[offsetmap.TopicPartition]kafkaread.Tail) {
 	var all []offsetmap.TopicPartition
 	for name, t := range c.described {
 		for _, partition := range t.Partitions {

@@ -3,8 +3,6 @@ package delivery
 import (
 	"math"
 	"slices"
-
-	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // matchedParts returns the parts by which a record is matched: those that the sink preserves,
@@ -80,7 +78,7 @@ func (s *search) findUnfound() {
 	s.unfound = nil
 	for _, p := range s.sought {
 		for _, b := range p.before {
-			if s.copied(b.content) == preflight.NotDelivered {
+			if s.copied(b.content) == NotDelivered {
 				s.unfound = append(s.unfound, b)
 			}
 		}

@@ -8,7 +8,6 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
-	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // letter returns the content of a record that may repeat. Each letter has its own timestamp.
@@ -24,7 +23,7 @@ func TestAnyFewLettersAreJudgedAsCountingDoes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		logOf := rapid.SliceOfN(rapid.IntRange(0, letters-1), 0, 8)
 		s := &search{
-			topicCheck: &topicCheck{samples: samples, request: preflight.DeliveryRequest{MayBeCompacted: func(string) bool { return false }}},
+			topicCheck: &topicCheck{samples: samples, request: Request{MayBeCompacted: func(string) bool { return false }}},
 			target:     &topic{cluster: &cluster{}}, ranges: []*searchRange{{since: 0}},
 			hits: map[content]*hit{}, taken: map[content]int{},
 		}
@@ -49,7 +48,7 @@ func TestAnyFewLettersAreJudgedAsCountingDoes(t *testing.T) {
 				}
 			}
 			if c == 0 {
-				p.nothing = preflight.NothingBefore
+				p.nothing = NothingBefore
 			}
 			s.parts, s.sought = append(s.parts, p), append(s.sought, p)
 		}
@@ -63,13 +62,13 @@ func TestAnyFewLettersAreJudgedAsCountingDoes(t *testing.T) {
 		for _, p := range s.parts {
 			d := s.judge(p)
 			beyond += d.Beyond
-			want := preflight.Delivered
+			want := Delivered
 			if len(p.before) == 0 {
-				want = preflight.NothingBefore
+				want = NothingBefore
 			}
 			for _, l := range last[p.tp.Partition] {
 				if have[l] < before[l] {
-					want = preflight.NotDelivered
+					want = NotDelivered
 				}
 			}
 			if d.Outcome != want {

@@ -16,7 +16,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
-	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // Default bounds. Those of a topic grow with its partitions, because each partition is read
@@ -34,16 +33,14 @@ const (
 
 var errTime = errors.New("the time limit for the search was reached")
 
-// Reader is a preflight.DeliveryReader.
+// A Reader searches the target for the source records around each cutover offset.
 type Reader struct {
 	source, target []kgo.Opt
-	bounds         preflight.DeliveryBounds
+	bounds         Bounds
 }
 
-var _ preflight.DeliveryReader = (*Reader)(nil)
-
 // New returns a Reader for the source and target clusters that the options connect to.
-func New(source, target []kgo.Opt, bounds preflight.DeliveryBounds) *Reader {
+func New(source, target []kgo.Opt, bounds Bounds) *Reader {
 	b := bounds
 	if b.Samples <= 0 {
 		b.Samples = defaultSamples
@@ -72,7 +69,7 @@ func (r *Reader) budget(partitions int, until time.Time) *budget {
 }
 
 // Deliveries is [Session.Deliveries] in a session of its own.
-func (r *Reader) Deliveries(ctx context.Context, req preflight.DeliveryRequest) (map[offsetmap.TopicPartition]preflight.Delivery, error) {
+func (r *Reader) Deliveries(ctx context.Context, req Request) (map[offsetmap.TopicPartition]Result, error) {
 	s, err := r.Open()
 	if err != nil {
 		return nil, err
@@ -105,7 +102,7 @@ func awaitInFlight(ctx context.Context, target *cluster, checks []*topicCheck, c
 
 // topicCheck is the check of one topic, with one way to compare values.
 type topicCheck struct {
-	request   preflight.DeliveryRequest
+	request   Request
 	samples   int
 	hash      hasher
 	budget    *budget
@@ -117,7 +114,7 @@ type topicCheck struct {
 	search    *search // nil if nothing is sought, or if failure is set
 	failure   error
 	reencoded bool
-	found     map[offsetmap.TopicPartition]preflight.Delivery
+	found     map[offsetmap.TopicPartition]Result
 }
 
 // sourceTopic returns the checked topic on the source.
@@ -163,14 +160,14 @@ func (l *topicCheck) finish(ctx context.Context) {
 }
 
 // results returns the result of each partition, including any error.
-func (l *topicCheck) results(ctx context.Context) map[offsetmap.TopicPartition]preflight.Delivery {
-	out := make(map[offsetmap.TopicPartition]preflight.Delivery, len(l.parts))
+func (l *topicCheck) results(ctx context.Context) map[offsetmap.TopicPartition]Result {
+	out := make(map[offsetmap.TopicPartition]Result, len(l.parts))
 	for _, p := range l.parts {
 		switch {
 		case p.err != nil:
 			out[p.tp] = l.unproven(ctx, p.err)
 		case p.nothing != "":
-			out[p.tp] = preflight.Delivery{Outcome: p.nothing, Reason: p.reason}
+			out[p.tp] = Result{Outcome: p.nothing, Reason: p.reason}
 		}
 	}
 	s, err := l.search, l.failure
@@ -178,7 +175,7 @@ func (l *topicCheck) results(ctx context.Context) map[offsetmap.TopicPartition]p
 		switch {
 		case errors.Is(err, kerr.UnknownTopicOrPartition) && p.nothing == "":
 			missing := int64(len(p.before))
-			out[p.tp] = preflight.Delivery{Outcome: preflight.NotDelivered, Reason: "the target has no such topic", Looked: missing, Missing: missing}
+			out[p.tp] = Result{Outcome: NotDelivered, Reason: "the target has no such topic", Looked: missing, Missing: missing}
 			continue
 		case errors.Is(err, kerr.UnknownTopicOrPartition):
 			continue // nothing before C, and nothing beyond it
@@ -187,7 +184,7 @@ func (l *topicCheck) results(ctx context.Context) map[offsetmap.TopicPartition]p
 			continue
 		}
 		d := s.judge(p)
-		if d.Outcome == preflight.Unproven && s.err != nil {
+		if d.Outcome == Unproven && s.err != nil {
 			d.Reason = l.unproven(ctx, s.err).Reason
 		}
 		out[p.tp] = d
@@ -197,7 +194,7 @@ func (l *topicCheck) results(ctx context.Context) map[offsetmap.TopicPartition]p
 
 // unproven says why a partition is not proven. After the time limit, it reports the limit
 // and not the errors that the limit caused.
-func (l *topicCheck) unproven(ctx context.Context, err error) preflight.Delivery {
+func (l *topicCheck) unproven(ctx context.Context, err error) Result {
 	switch {
 	case ctx.Err() != nil || !time.Now().Before(l.budget.until):
 		err = errTime
@@ -205,5 +202,5 @@ func (l *topicCheck) unproven(ctx context.Context, err error) preflight.Delivery
 		err = fmt.Errorf("the topic's read limit was reached after %s and %s",
 			english.Count(l.budget.usedRecords.Load(), "record"), english.Count(l.budget.usedBytes.Load(), "byte"))
 	}
-	return preflight.Delivery{Outcome: preflight.Unproven, Reason: err.Error()}
+	return Result{Outcome: Unproven, Reason: err.Error()}
 }

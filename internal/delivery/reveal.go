@@ -6,7 +6,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/offsetmap"
-	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // sample makes a sample of a record. It includes the contents only if the caller asked for
@@ -21,7 +20,7 @@ func (t *topic) sample(r *kgo.Record) sample {
 	if err != nil { // a negative offset, which no record has
 		return s
 	}
-	s.revealed = &preflight.DeliverySample{
+	s.revealed = &Sample{
 		TopicPartition: offsetmap.TopicPartition{Topic: r.Topic, Partition: r.Partition}, Offset: offset,
 		Key: cut(r.Key), Value: cut(r.Value), KeySize: len(r.Key), ValueSize: len(r.Value),
 	}
@@ -37,11 +36,11 @@ func conceal(samples []sample) {
 
 // cut copies the start of b, so that the batch that contains b can be freed.
 func cut(b []byte) []byte {
-	return bytes.Clone(b[:min(len(b), preflight.MostSampleBytes)])
+	return bytes.Clone(b[:min(len(b), MostSampleBytes)])
 }
 
 // reveal passes a sample to the caller's callback, if there is one.
-func (s *search) reveal(one sample, state preflight.SampleState) {
+func (s *search) reveal(one sample, state SampleState) {
 	if one.revealed != nil {
 		one.revealed.Target = state
 		s.request.Sample(*one.revealed)
@@ -49,27 +48,27 @@ func (s *search) reveal(one sample, state preflight.SampleState) {
 }
 
 // revealBefore reports the search's result for a record before C.
-func (s *search) revealBefore(b sample, found preflight.DeliveryOutcome) {
+func (s *search) revealBefore(b sample, found Outcome) {
 	if b.revealed != nil {
 		b.revealed.Before = true
 	}
 	switch {
-	case found == preflight.CannotTell:
-		s.reveal(b, preflight.SampleUnclear)
-	case found != preflight.NotDelivered:
-		s.reveal(b, preflight.SampleThere)
+	case found == CannotTell:
+		s.reveal(b, SampleUnclear)
+	case found != NotDelivered:
+		s.reveal(b, SampleThere)
 	case s.readSince(s.from(b.time)):
-		s.reveal(b, preflight.SampleNotThere)
+		s.reveal(b, SampleNotThere)
 	default:
-		s.reveal(b, preflight.SampleNotRead)
+		s.reveal(b, SampleNotRead)
 	}
 }
 
 // revealAbsent reports that no copy was found of a record from C onward.
 func (s *search) revealAbsent(p *part, a sample) {
 	if s.readSince(s.firstRangeOf(p.after)) {
-		s.reveal(a, preflight.SampleNotThere)
+		s.reveal(a, SampleNotThere)
 	} else {
-		s.reveal(a, preflight.SampleNotRead)
+		s.reveal(a, SampleNotRead)
 	}
 }

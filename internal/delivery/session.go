@@ -12,7 +12,6 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
-	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // ReadsAhead is how often a cutover calls [Session.ReadAhead]. The second call is short, and reads
@@ -72,7 +71,7 @@ func (s *Session) Close() {
 //
 // ReadAhead measures the ranges itself. A position without an offset stands for the end of its
 // partition, which is where a job without a backlog will stop.
-func (s *Session) ReadAhead(ctx context.Context, req preflight.DeliveryRequest) {
+func (s *Session) ReadAhead(ctx context.Context, req Request) {
 	ctx, cancel := context.WithTimeout(ctx, min(readAheadLimit, s.reader.within(len(req.Positions))))
 	defer cancel()
 	req.Ranges, req.TargetTails, req.Sample, req.Running = nil, nil, nil, false
@@ -97,8 +96,8 @@ func (s *Session) ReadAhead(ctx context.Context, req preflight.DeliveryRequest) 
 }
 
 // Deliveries checks the topics concurrently.
-func (s *Session) Deliveries(ctx context.Context, req preflight.DeliveryRequest) (map[offsetmap.TopicPartition]preflight.Delivery, error) {
-	out := make(map[offsetmap.TopicPartition]preflight.Delivery, len(req.Positions))
+func (s *Session) Deliveries(ctx context.Context, req Request) (map[offsetmap.TopicPartition]Result, error) {
+	out := make(map[offsetmap.TopicPartition]Result, len(req.Positions))
 	if len(req.Positions) == 0 {
 		return out, nil
 	}
@@ -143,7 +142,7 @@ func (s *Session) Deliveries(ctx context.Context, req preflight.DeliveryRequest)
 // pass is one call of a session.
 type pass struct {
 	session        *Session
-	request        preflight.DeliveryRequest
+	request        Request
 	until          time.Time
 	source, target *cluster
 	topics         []string // sorted
@@ -151,7 +150,7 @@ type pass struct {
 }
 
 // begin describes the topics of a request on both clusters. The context must have a deadline.
-func (s *Session) begin(ctx context.Context, req preflight.DeliveryRequest) (*pass, error) {
+func (s *Session) begin(ctx context.Context, req Request) (*pass, error) {
 	isolation := offsetmap.ReadCommitted
 	if req.Running { // an exactly-once sink commits at its next checkpoint
 		isolation = offsetmap.ReadUncommitted

@@ -44,7 +44,7 @@ func (env *testEnv) measureTails() {
 	env.target.must(err)
 	env.tails = map[offsetmap.TopicPartition]preflight.Tail{}
 	for tp, tail := range tails {
-		env.tails[tp] = preflight.Tail(tail)
+		env.tails[tp] = tail
 	}
 }
 
