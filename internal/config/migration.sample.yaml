@@ -169,7 +169,7 @@ attest:
   rollbackWindow: {value: 72h, by: "", reason: ""}
   # How many duplicates consumers tolerate, in all partitions together. It is required and
   # has no default. Delivery is at least once: a worker crash repeats the records of up to
-  # one offset.flush.interval.ms. More can be accepted later with watch --acknowledge-duplicates.
+  # one offset.flush.interval.ms. More can be acknowledged later with watch --acknowledge-duplicates.
   # maxDuplicates: {value: RECORDS, by: "", reason: ""}
   # Points to settle before the cutover. Each blocks the plan until it is filled in.
   confirm:
