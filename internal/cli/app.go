@@ -47,7 +47,8 @@ type app struct {
 	brief   bool               // the files that were written or left out are not listed
 	guided  bool               // the command is run, which says itself what comes next
 
-	rollingBack bool // the command is rollback or restore
+	rollingBack  bool // the command is rollback or restore
+	fileExported bool // file comes from the environment
 
 	chart *chartJob // nil unless the program runs as a Job of the Helm chart
 }
@@ -161,10 +162,11 @@ func (a *app) root() *cobra.Command {
 	group("evidence", "Keep evidence:", a.proofCommand(), a.reportCommand(), a.evidenceCommand(), a.auditCommand())
 	group("waves", "Migrate topics in waves:", a.widenCommand(), a.continueCommand())
 	group("failover", "Fail over to another cluster:", a.translateCommand(), a.drillCommand())
-	a.addFlowsCommands(root)
+	group("flows", "For any MirrorMaker 2:", a.delayCommand(), a.loopsCommand(), a.schemasCommand(), a.diagnoseCommand())
 	group("other", "Other:", a.jobCommand(), a.versionCommand(), a.manualCommand())
 	root.SetHelpCommandGroupID("other")
 	root.SetCompletionCommandGroupID("other")
+	shortenHelp(root)
 	return a.withManners(root)
 }
 
@@ -259,12 +261,7 @@ func commandsOf(cmd *cobra.Command) []*cobra.Command {
 }
 
 // settleFlags runs before every command.
-func (a *app) settleFlags(cmd *cobra.Command, args []string) error {
-	if cmd.Name() == "help" { // cobra would print help and succeed for an unknown topic
-		if _, rest, err := cmd.Root().Find(args); err != nil || len(rest) > 0 {
-			return hint.Usagef("help: there is no command %q", strings.Join(args, " "))
-		}
-	}
+func (a *app) settleFlags(cmd *cobra.Command, _ []string) error {
 	if cmd.Name() == cobra.ShellCompRequestCmd || cmd.Name() == "help" || cmd.HasParent() && cmd.Parent().Name() == "completion" {
 		return nil // shell startup and completion must not print notes
 	}
@@ -384,7 +381,7 @@ func variableOf(f *pflag.Flag) string {
 func variableHelp(f *pflag.Flag) string { return " [$" + variableOf(f) + "]" }
 
 // fromEnvironment sets the flags that were not typed. A forgotten export can approve a
-// start or choose a file that accepts a loss, so each variable that decides more than the
+// start or choose a file that waives a loss, so each variable that decides more than the
 // form of the output is announced, also with --quiet. Its value is not: it may be a secret.
 func (a *app) fromEnvironment(cmd *cobra.Command) error {
 	var known []string
@@ -407,6 +404,9 @@ func (a *app) fromEnvironment(cmd *cobra.Command) error {
 			if cmd.Flags().Set(f.Name, v) != nil {
 				return hint.Usagef("%s is not a valid %s for --%s", name, f.Value.Type(), f.Name)
 			}
+		}
+		if f.Name == "file" {
+			a.fileExported = true
 		}
 		if f.Name != "output" && f.Name != "quiet" {
 			a.note("environment: --%s is set by %s", f.Name, name)

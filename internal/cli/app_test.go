@@ -236,3 +236,55 @@ func TestHelpLeadsWithAFirstMigrationAndListsTheStepsInOrder(t *testing.T) {
 		t.Errorf("commands without a group: %v", ungrouped)
 	}
 }
+
+func TestHelpFitsOnAScreenAndHelpAllHasEveryCommand(t *testing.T) {
+	t.Parallel()
+	listed := func(help string) (names []string) {
+		for _, m := range regexp.MustCompile(`(?m)^  ([a-z]+) +[A-Z]`).FindAllStringSubmatch(help, -1) {
+			names = append(names, m[1])
+		}
+		return names
+	}
+	all, _, _ := typeIn(t, "help all")
+	for _, cmd := range new(app).root().Commands() {
+		if !slices.Contains(listed(all), cmd.Name()) {
+			t.Errorf("help all lacks %s", cmd.Name())
+		}
+	}
+	for _, typed := range []string{"--help", "help", "-q"} {
+		out, _, status := typeIn(t, typed)
+		lines := strings.Split(out, "\n")
+		if status != 0 || len(lines) > 24 || slices.ContainsFunc(lines, func(line string) bool { return len(line) > 80 }) {
+			t.Errorf("%s: status %d, want 0 and at most 24 lines of 80 columns:\n%s", typed, status, out)
+		}
+		main := listed(out)
+		if len(main) != 10 || slices.ContainsFunc(main, func(name string) bool { return !slices.Contains(listed(all), name) }) {
+			t.Errorf("%s lists %q, want ten commands that exist", typed, main)
+		}
+	}
+}
+
+func TestAnExportedFileDoesNotFailACommandThatNeedsNone(t *testing.T) {
+	dir := t.TempDir()
+	connector := filepath.Join(dir, "connector.json")
+	if err := os.WriteFile(connector, []byte(`{"connector.class": "org.apache.kafka.connect.mirror.MirrorSourceConnector"}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, typed := range []string{
+		"audit " + filepath.Join(dir, "evidence.tar"), "inspect --savepoint " + dir, "offsets --savepoint " + dir, "assess --flink no-url",
+		"acls --source-bootstrap a:1 --target-bootstrap b:1 --topics orders --connect-principal User:mm2",
+		"explain source/offset-expired", "lint " + connector + " --kafka 4.3",
+		"config generate --kafka 4.3 --source-bootstrap a:1 --target-bootstrap b:1 --topics orders --naming keep --isolation read_committed",
+	} {
+		t.Run(strings.Fields(typed)[0], func(t *testing.T) {
+			wantOut, wantErrs, want := typeIn(t, typed)
+			t.Setenv("FLINKMM2_FILE", filepath.Join(dir, "migration.yaml"))
+			if out, errs, status := typeIn(t, typed); status != want || out != wantOut || !strings.HasSuffix(errs, wantErrs) {
+				t.Errorf("status %d:\n%s%s\nwant %d, as without the variable:\n%s%s", status, out, errs, want, wantOut, wantErrs)
+			}
+		})
+	}
+	if _, errs, status := typeIn(t, "-f migration.yaml audit evidence.tar"); status != 2 || !strings.Contains(errs, "leave -f out") {
+		t.Errorf("a typed -f: status %d, %s; want a usage error", status, errs)
+	}
+}

@@ -115,7 +115,11 @@ var flagsOfACLSetup = strings.NewReplacer(
 
 // readACLs returns the ACLs of the migration that the file or the flags describe.
 func (a *app) readACLs(ctx context.Context, f aclFlags, o workspace.ACLOptions) ([]preflight.ACL, error) {
-	switch described := !reflect.ValueOf(f).IsZero(); {
+	described := !reflect.ValueOf(f).IsZero()
+	if described {
+		a.ignoreExportedFile()
+	}
+	switch {
 	case described && a.file != "":
 		return nil, hint.Usagef("-f names the clusters, the topics, the connector and its principal: leave out either -f or those flags")
 	case described:

@@ -107,6 +107,9 @@ func parseRename(pairs []string) (map[string]string, error) {
 }
 
 func (a *app) assess(ctx context.Context, f assessFlags) error {
+	if len(f.urls) > 0 {
+		a.ignoreExportedFile()
+	}
 	typedBrokers := len(f.file.Source.Bootstrap)+len(f.file.Target.Bootstrap) > 0 || f.file.Source.Properties+f.file.Target.Properties != ""
 	switch {
 	case a.file != "" && (len(f.urls) > 0 || typedBrokers || len(f.rename) > 0 || f.file.Flink.Job != "" || f.file.Flink.Access != config.Access{}):

@@ -112,6 +112,7 @@ func (a *app) generate(ctx context.Context, f generateFlags) error {
 	if err != nil {
 		return err
 	}
+	a.ignoreUnwrittenFile()
 	if a.file != "" {
 		if err := a.options().CompleteTemplate(ctx, a.file, &t); err != nil {
 			return withVersionHint(err)

@@ -273,6 +273,7 @@ its files contradict each other, and 8 if evidence is missing.`,
 	cmd.Flags().StringVar(&digest, "digest", "", "the digest that evidence has printed")
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		a.reached = true
+		a.ignoreExportedFile()
 		if a.file != "" {
 			return hint.Usagef("audit reads only the archive: leave -f out")
 		}

@@ -49,6 +49,7 @@ defines. Without -f it reads no file. It never contacts a cluster.`,
 				return err
 			}
 			names := a.names()
+			a.ignoreUnwrittenFile()
 			if a.file != "" {
 				m, err := config.Read(a.file)
 				if err != nil {

@@ -185,15 +185,9 @@ func (a *app) flowsCommand(name, short, long string, do func(context.Context, *c
 		}
 		return err
 	})
-	cmd.GroupID = "flows"
 	cmd.Example = "  flinkmm2 -f flows.yaml " + name
 	cmd.Flags().StringArrayVar(&without, "without", nil, "exclude this connector, for example one that will stay stopped (repeatable)")
 	return cmd
-}
-
-func (a *app) addFlowsCommands(root *cobra.Command) {
-	root.AddGroup(&cobra.Group{ID: "flows", Title: "For any MirrorMaker 2:"})
-	root.AddCommand(a.delayCommand(), a.loopsCommand(), a.schemasCommand(), a.diagnoseCommand())
 }
 
 // flowsWindow returns a window that prints a note before it waits.

@@ -14,7 +14,61 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/program"
 )
+
+// overview is the program's own help. It fits a terminal of 80 columns and 24 lines.
+const overview = `flinkmm2 replaces a Flink job that copies Kafka topics with MirrorMaker 2, and
+proves that no record was lost. A migration needs only init and cutover.
+
+Usage:
+  flinkmm2 [-f migration.yaml] COMMAND [flags]
+
+Commands, in the order of a migration:
+  demo      Run a complete cutover on embedded clusters
+  assess    Show what a job does, and whether MirrorMaker 2 can replace it
+  init      Write migration.yaml and the connector config for a running job
+  rehearse  Try the cutover with scratch topics, and measure the pause
+  cutover   Stop the job, start MirrorMaker 2, and prove that nothing was lost
+  status    Show the stage of the migration and the next command
+  explain   Explain a check and how to fix its findings
+  watch     Prove the copy again, record by record
+  accept    Sign off the migration
+  rollback  Undo the cutover, and show where Flink resumes
+
+More help:
+  flinkmm2 help COMMAND   the description and the flags of a command
+  flinkmm2 help all       all commands, the global flags and the exit statuses
+`
+
+// shortenHelp makes the overview the help of root, and moves the list of all commands to "help all".
+func shortenHelp(root *cobra.Command) {
+	full := root.HelpFunc()
+	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
+		if cmd == root {
+			cmd.Print(program.In(overview))
+		} else {
+			full(cmd, args)
+		}
+	})
+	root.InitDefaultHelpCmd()
+	help, _, _ := root.Find([]string{"help"})
+	root.RemoveCommand(help) // cobra adds it when the program runs, and the manual leaves it out
+	help.RunE = func(_ *cobra.Command, args []string) error {
+		topic := strings.Join(args, " ")
+		if topic == "all" {
+			root.InitDefaultHelpFlag()
+			root.InitDefaultVersionFlag()
+			full(root, nil)
+			return nil
+		}
+		if _, rest, err := root.Find(args); err != nil || len(rest) > 0 { // cobra would print help and succeed
+			return hint.Usagef("help: there is no command %q", topic)
+		}
+		help.Run(help, args)
+		return nil
+	}
+}
 
 func (a *app) manualCommand() *cobra.Command {
 	var dir string
@@ -45,6 +99,7 @@ man page for each command instead. It reads no file and contacts no cluster.`, "
 func reference(root *cobra.Command) string {
 	var b strings.Builder
 	b.WriteString("# CLI reference\n\nGenerated from the commands by `make cli-docs`; do not edit. " +
+		"`flinkmm2 --help` lists the main commands, and `flinkmm2 help all` lists all of them. " +
 		"[Configuration](configuration.md#output-and-environment-variables) explains the output formats and environment variables.\n\n| command | purpose |\n|---|---|\n")
 	all := slices.DeleteFunc(commandsOf(root), func(c *cobra.Command) bool { return c.Hidden })
 	for _, c := range all {

@@ -83,6 +83,9 @@ savepoint without any Kafka offsets, which the offsets and plan commands refuse.
 }
 
 func (a *app) inspect(ctx context.Context, savepoint string, pathMap []string) error {
+	if savepoint != "" {
+		a.ignoreExportedFile()
+	}
 	switch {
 	case a.file != "" && (savepoint != "" || len(pathMap) > 0):
 		return hint.Usagef("the migration file already says which savepoint to read: give either -f or the flags of the inspect command")

@@ -80,6 +80,9 @@ preflight checks what depends on the clusters, such as which topics exist.`,
 }
 
 func (a *app) lint(ctx context.Context, file, kafka string, mirror bool) error {
+	if file != "" {
+		a.ignoreUnwrittenFile()
+	}
 	switch {
 	case file == "" && a.file == "":
 		return hint.Usagef("nothing to check: give a FILE, or a migration file with -f")

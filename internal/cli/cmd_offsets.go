@@ -112,6 +112,9 @@ func (o offsetsFlags) check(file string) error {
 }
 
 func (a *app) offsets(ctx context.Context, o offsetsFlags) error {
+	if o.savepoint != "" || o.Group != "" {
+		a.ignoreExportedFile()
+	}
 	if err := o.check(a.file); err != nil {
 		return err
 	}

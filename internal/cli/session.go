@@ -2,7 +2,10 @@ package cli
 
 import (
 	"context"
+	"errors"
+	"io/fs"
 	"log/slog"
+	"os"
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/program"
@@ -71,4 +74,20 @@ func (a *app) withPlan(ctx context.Context, do func(*session.Session, *offsetmap
 		}
 		return do(s, plan)
 	})
+}
+
+// ignoreExportedFile is for a command that needs no migration file, or whose flags replace it. A variable
+// that is exported for the other commands must not fail it. A typed -f stays.
+func (a *app) ignoreExportedFile() {
+	if a.fileExported {
+		a.file = ""
+		a.note("environment: --file is ignored, because this command does not need it")
+	}
+}
+
+// ignoreUnwrittenFile is ignoreExportedFile for a command that uses the file only if there is one.
+func (a *app) ignoreUnwrittenFile() {
+	if _, err := os.Stat(a.file); errors.Is(err, fs.ErrNotExist) {
+		a.ignoreExportedFile()
+	}
 }
