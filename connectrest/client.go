@@ -129,10 +129,7 @@ func (s *settings) client() (*http.Client, error) {
 	case s.transport != nil:
 		c.Transport = s.transport
 	default:
-		t, err := restapi.Transport(s.tls)
-		if err != nil {
-			return nil, err
-		}
+		t := restapi.Transport(s.tls)
 		if t.OnProxyConnectResponse == nil {
 			t.OnProxyConnectResponse = refusedByProxy
 		}

@@ -96,6 +96,7 @@ func WithHTTPClient(c *http.Client) Option {
 // WithTransport sends requests through t, which may add headers, tokens or tracing. t
 // must not retry writes, because that breaks this package's guarantees. The default is
 // a clone of [http.DefaultTransport].
+// If the program has wrapped that transport, the wrapper is not used.
 func WithTransport(t http.RoundTripper) Option {
 	return func(s *settings) error {
 		if t == nil {

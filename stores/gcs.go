@@ -45,10 +45,7 @@ func newGCS(ctx context.Context, o *options, bucket string) (objects, func(), er
 	if u.User != nil {
 		return nil, nil, fmt.Errorf("GCS endpoint: %s: the URL must not contain credentials", u.Host)
 	}
-	transport, closeIdle, err := o.httpTransport()
-	if err != nil {
-		return nil, nil, err
-	}
+	transport, closeIdle := o.httpTransport()
 	known := newSecrets(transport)
 	transport = known
 	if !anonymous {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/restapi"
 )
 
 // Option changes how a [Store] is opened.
@@ -49,6 +50,7 @@ func newOptions(opts []Option) (*options, error) {
 // WithTransport sends all HTTP requests through t, for example to set a TLS configuration or
 // a proxy. The default is a clone of [http.DefaultTransport], which takes HTTP proxies
 // from the environment.
+// If the program has wrapped that transport, the wrapper is not used.
 func WithTransport(t http.RoundTripper) Option {
 	return func(o *options) error {
 		if t == nil {
@@ -188,16 +190,12 @@ func endpointURL(of, s string) (*url.URL, error) {
 
 // httpTransport returns the transport of one client, and a function that closes its idle
 // connections.
-func (o *options) httpTransport() (http.RoundTripper, func(), error) {
+func (o *options) httpTransport() (http.RoundTripper, func()) {
 	if o.transport != nil {
-		return o.transport, func() {}, nil
+		return o.transport, func() {}
 	}
-	t, ok := http.DefaultTransport.(*http.Transport)
-	if !ok {
-		return nil, nil, fmt.Errorf("http.DefaultTransport is a %T: use WithTransport", http.DefaultTransport)
-	}
-	t = t.Clone()
+	t := restapi.Transport(nil)
 	// Only the context limits the time to read a response body, because a file may be large.
 	t.ResponseHeaderTimeout = time.Minute
-	return t, t.CloseIdleConnections, nil
+	return t, t.CloseIdleConnections
 }

@@ -49,10 +49,7 @@ func newS3(o *options, s s3Service, bucket string) (objects, func(), error) {
 	if u.Path != "" || u.User != nil {
 		return nil, nil, fmt.Errorf("%s endpoint: %s: the URL must not contain a path or credentials", of, u.Host)
 	}
-	transport, closeIdle, err := o.httpTransport()
-	if err != nil {
-		return nil, nil, err
-	}
+	transport, closeIdle := o.httpTransport()
 	known := newSecrets(transport, s.secret, o.getenv("AWS_SECRET_ACCESS_KEY"))
 	opts := &minio.Options{Creds: s.creds, Secure: u.Scheme == "https", Transport: proxyCheck{known}, MaxRetries: s3Attempts, Region: s.region}
 	if s.virtualHost {

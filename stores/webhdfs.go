@@ -39,10 +39,7 @@ func newWebHDFS(o *options, l location) (objects, func(), error) {
 		}
 		bases = []*url.URL{u}
 	}
-	transport, closeIdle, err := o.httpTransport()
-	if err != nil {
-		return nil, nil, err
-	}
+	transport, closeIdle := o.httpTransport()
 	q := url.Values{}
 	if o.hdfsToken != "" {
 		q.Set("delegation", o.hdfsToken)

@@ -101,7 +101,7 @@ func (s ACLSetup) migration() (*config.Migration, error) {
 	}}
 	m.Connect.Topics.Config, m.Connect.Topics.Offset, m.Connect.Topics.Status = s.ConnectTopics.Config, s.ConnectTopics.Offset, s.ConnectTopics.Status
 	var p config.Problems
-	m.SourceCluster, m.TargetCluster = config.CheckCluster(&m.Source, "source", &p), config.CheckCluster(&m.Target, "target", &p)
+	m.CheckClusters(&p)
 	p.Require("ACLSetup.ConnectPrincipal", s.ConnectPrincipal, "the Kafka principal of the workers and the connector, such as User:mm2")
 	checkPrincipal("ACLSetup.ConnectPrincipal", s.ConnectPrincipal, &p)
 	checkPrincipal("ACLSetup.ConnectSourcePrincipal", s.ConnectSourcePrincipal, &p)

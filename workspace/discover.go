@@ -100,7 +100,7 @@ func (n *initializer) checkPattern(ctx context.Context) error {
 		return hint.Usagef("Setup.TopicPattern: the job renames %s, and a connector that renames topics cannot name or create later ones. "+
 			"Only a common prefix that ends with a dot works: for dc1.TOPIC, give dc1 as Setup.SourceAlias. Otherwise leave out the pattern", english.List(slices.Sorted(maps.Keys(m.Rename)), 3))
 	}
-	return session.AskCluster(ctx, m.SourceCluster, m.Source.Bootstrap, func(admin *kadm.Client) error {
+	return m.SourceCluster.Ask(ctx, func(admin *kadm.Client) error {
 		source, err := kafkaread.Topics(ctx, admin)
 		unread := slices.DeleteFunc(slices.Sorted(maps.Keys(source.Topics)), func(topic string) bool {
 			return source.Topics[topic].Internal || !pattern.Matches(topic) || slices.Contains(m.Topics, topic)
@@ -165,12 +165,12 @@ func committedJob(ctx context.Context, m *config.Migration) ([]offsetmap.Positio
 		group, err = flinkstate.NewGroupReader(admin).Read(ctx, m.Positions.Group, m.Topics...)
 		return err
 	}
-	switch err := session.AskCluster(ctx, m.SourceCluster, m.Source.Bootstrap, read); {
+	switch err := m.SourceCluster.Ask(ctx, read); {
 	case err == nil:
 		return group.Positions, nil
 	case !errors.Is(err, flinkstate.ErrNoGroup) && !errors.Is(err, flinkstate.ErrNoCommit):
 		return nil, err
-	case session.AskCluster(ctx, m.TargetCluster, m.Target.Bootstrap, read) == nil:
+	case m.TargetCluster.Ask(ctx, read) == nil:
 		return nil, swapped("group "+m.Positions.Group+" has committed offsets on the target, but not on the source", "; or, if that is not the job's group, without Setup.Group")
 	case m.Positions.From == "group":
 		return nil, err
@@ -194,11 +194,11 @@ func checkDirection(ctx context.Context, m *config.Migration, positions []offset
 		})
 		return err
 	}
-	if err := session.AskCluster(ctx, m.SourceCluster, m.Source.Bootstrap, measure); err != nil || beyond < 0 {
+	if err := m.SourceCluster.Ask(ctx, measure); err != nil || beyond < 0 {
 		return err
 	}
 	p := positions[beyond]
-	if fits := session.AskCluster(ctx, m.TargetCluster, m.Target.Bootstrap, measure) == nil && beyond < 0; fits {
+	if fits := m.TargetCluster.Ask(ctx, measure) == nil && beyond < 0; fits {
 		return swapped(fmt.Sprintf("the job has read %s up to offset %s, which exists on the target but not on the source", p.TopicPartition, p.Next), "")
 	}
 	return nil
@@ -233,13 +233,13 @@ func (n *initializer) survey(ctx context.Context) error {
 
 	var source, target kafkaread.Cluster
 	var limits map[string]int
-	if err := session.AskCluster(ctx, m.SourceCluster, m.Source.Bootstrap, func(admin *kadm.Client) (err error) {
+	if err := m.SourceCluster.Ask(ctx, func(admin *kadm.Client) (err error) {
 		source, err = surveySource(ctx, admin, t)
 		return err
 	}); err != nil {
 		return err
 	}
-	if err := session.AskCluster(ctx, m.TargetCluster, m.Target.Bootstrap, func(admin *kadm.Client) (err error) {
+	if err := m.TargetCluster.Ask(ctx, func(admin *kadm.Client) (err error) {
 		if target, err = surveyTarget(ctx, admin, t); err == nil && d.Assessment != nil {
 			var names []string
 			for _, topic := range d.Assessment.Topics {
@@ -332,6 +332,7 @@ func (n *initializer) generateConfig(ctx context.Context, limits map[string]int)
 	if err != nil {
 		return err
 	}
+	defer workers.CloseIdleConnections()
 	first, cancel := context.WithTimeout(ctx, session.FirstAnswer)
 	defer cancel()
 	info, err := workers.Info(first)

@@ -295,7 +295,8 @@ func (n *initializer) check() error {
 		}
 	}
 	if len(p) == 0 {
-		m.SourceCluster, m.TargetCluster = config.CheckCluster(&m.Source, "source", &p), config.CheckCluster(&m.Target, "target", &p)
+		m.CheckClusters(&p)
+		n.ExtendClusters(m)
 		m.CheckConnect(&p)
 		if !m.NoPositions {
 			m.CheckPositions(&p)

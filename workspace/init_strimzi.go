@@ -14,7 +14,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
-	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/kube"
 	"github.com/flinkmm2/flinkmm2/kube/strimzi"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -64,12 +63,12 @@ func (n *initializer) fitStrimzi(ctx context.Context, workers *connectrest.Clien
 	if n.existing != nil {
 		return n.adoptResource(ctx, workers, generated)
 	}
-	home, bootstrap := m.TargetCluster, m.Target.Bootstrap
+	home := m.TargetCluster
 	if workersCluster == d.SourceID {
-		home, bootstrap = m.SourceCluster, m.Source.Bootstrap
+		home = m.SourceCluster
 	}
 	var found []preflight.StrimziCluster
-	if err := session.AskCluster(ctx, home, bootstrap, func(admin *kadm.Client) error {
+	if err := home.Ask(ctx, func(admin *kadm.Client) error {
 		found = preflight.FindStrimzi(ctx, workers, admin)
 		return nil
 	}); err != nil {

@@ -169,6 +169,7 @@ func afterFailedCommand(ctx context.Context, s *session.Session, req migration.S
 	if s.Flink.REST == "" || err != nil {
 		return "", failure
 	}
+	defer client.CloseIdleConnections()
 	for {
 		server, err := client.Server(ctx)
 		if err != nil || ctxtime.Sleep(ctx, server.Refresh) != nil { // older answers are cached

@@ -156,7 +156,7 @@ func (t *twin) survey(ctx context.Context, name shadow.Name, kafka connectrest.V
 // cutover runs the steps of a real cutover up to the start, and approves them itself.
 func (t *twin) cutover(ctx context.Context) (*migration.CutoverResult, error) {
 	s := t.real
-	search, err := delivery.New(s.SourceCluster.Options(s.Source.Bootstrap), s.TargetCluster.Options(s.Target.Bootstrap), s.Bounds).Open()
+	search, err := delivery.New(s.SourceCluster.Options(), s.TargetCluster.Options(), s.Bounds).Open()
 	if err != nil {
 		return nil, err
 	}

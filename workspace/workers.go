@@ -33,6 +33,7 @@ func (d *Declaration) prepareWorkers(ctx context.Context) error {
 	var p config.Problems
 	target := d.file.Target
 	cluster := config.CheckCluster(&target, "target", &p)
+	cluster.Extra = d.o.TargetKafka
 	if len(p) > 0 {
 		return config.InFile(d.path, errors.Join(p...))
 	}
@@ -41,7 +42,7 @@ func (d *Declaration) prepareWorkers(ctx context.Context) error {
 		return config.InFile(d.path, fmt.Errorf("connect: %w", err))
 	}
 	defer workers.CloseIdleConnections()
-	if err := session.AskCluster(ctx, cluster, target.Bootstrap, func(admin *kadm.Client) error {
+	if err := cluster.Ask(ctx, func(admin *kadm.Client) error {
 		sizes := migration.ConnectTopicSizes{OffsetPartitions: 25, StatusPartitions: 5}
 		state, created, err := migration.CreateConnectTopics(ctx, admin, preflight.ConnectTopics(d.file.Connect.Topics), sizes)
 		if len(created) > 0 {
@@ -55,7 +56,7 @@ func (d *Declaration) prepareWorkers(ctx context.Context) error {
 		if _, err := workers.Connectors(ctx); err != nil {
 			return err
 		}
-		return session.AskCluster(ctx, cluster, target.Bootstrap, func(admin *kadm.Client) error {
+		return cluster.Ask(ctx, func(admin *kadm.Client) error {
 			groups, err := admin.DescribeGroups(ctx, want.Group)
 			return groupReady(groups[want.Group], err, want.Count)
 		})

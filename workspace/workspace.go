@@ -4,6 +4,8 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/kube"
@@ -25,10 +27,17 @@ type Options struct {
 	// Kubernetes is needed if an operator owns the job or the connector, and for a Lease. Set it to
 	// kubeclient.Open. This package does not import that one, so that other programs do not compile client-go.
 	Kubernetes kube.Opener
+	// SourceKafka and TargetKafka are added to every client of that cluster, after the settings of its
+	// properties file. Use them for hooks, a logger, a dialer or a SASL mechanism. The brokers come from
+	// the migration file. Do not set options of a consumer or a producer: the steps set their own.
+	SourceKafka, TargetKafka []kgo.Opt
 }
 
 func (o Options) internal() session.Options {
-	return session.Options{Logger: o.Logger, Tool: o.Tool, StepsWith: o.Steps, OpenKubernetes: o.Kubernetes}
+	return session.Options{
+		Logger: o.Logger, Tool: o.Tool, StepsWith: o.Steps, OpenKubernetes: o.Kubernetes,
+		SourceKafka: o.SourceKafka, TargetKafka: o.TargetKafka,
+	}
 }
 
 // A Workspace is an open migration. It must not be used by several goroutines at once. Several
@@ -49,13 +58,14 @@ func Open(path string, o Options) (*Workspace, error) {
 		return nil, err
 	}
 	s := session.New(m, o.internal())
+	s.ExtendClusters(m)
 	if session.RehearsalLeft(m) {
 		s.Warnf("a rehearsal is running, or was killed and may still be copying: Rehearse with CleanupOnly removes what it left")
 	}
 	return (*Workspace)(session.HandleOf(s)), nil
 }
 
-// Close closes the connections.
+// Close closes the connections to Kafka, Connect and Flink.
 func (w *Workspace) Close() { w.session().Close() }
 
 // Dir returns the state directory. Keep it for as long as you may want to roll back.

@@ -81,7 +81,7 @@ func (s *settings) roundTripper() (http.RoundTripper, error) {
 	case s.transport != nil:
 		return s.transport, nil
 	}
-	return restapi.Transport(s.tls)
+	return restapi.Transport(s.tls), nil
 }
 
 func (p RetryPolicy) withDefaults() RetryPolicy {

@@ -53,6 +53,7 @@ type Clock interface {
 // WithTransport sends requests through t, which may add headers, tokens or
 // tracing. By default, a clone of [http.DefaultTransport], which takes HTTP
 // proxies from the environment.
+// If the program has wrapped that transport, the wrapper is not used.
 func WithTransport(t http.RoundTripper) Option {
 	return func(s *settings) error {
 		if t == nil {

@@ -129,7 +129,7 @@ func (a *app) assess(ctx context.Context, f assessFlags) error {
 	if typedBrokers {
 		m := &config.Migration{File: f.file}
 		var p config.Problems
-		m.SourceCluster, m.TargetCluster = config.CheckCluster(&m.Source, "source", &p), config.CheckCluster(&m.Target, "target", &p)
+		m.CheckClusters(&p)
 		if len(p) > 0 {
 			return hint.Usage(errors.Join(p.OfFlags()...))
 		}

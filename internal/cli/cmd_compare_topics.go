@@ -116,7 +116,8 @@ func (a *app) comparedCluster(side string, typed config.ClusterSection, ofConnec
 	if len(p) > 0 {
 		return c, hint.Usage(errors.Join(p...))
 	}
-	*options = c.Options(brokers)
+	c.Bootstrap = brokers
+	*options = c.Options()
 	return c, nil
 }
 

@@ -161,7 +161,7 @@ func (a *app) drillSite(ctx context.Context, file string, site *drill.Site) (*co
 	}
 	s.Close() // the drill has Kafka clients of its own
 	*site = drill.Site{
-		Client: m.SourceCluster.Options(m.Source.Bootstrap), Connect: s.Workers, Connector: m.Connector.Name, Config: m.Config,
+		Client: m.SourceCluster.Options(), Connect: s.Workers, Connector: m.Connector.Name, Config: m.Config,
 		Attestations: m.Attest.Attestations, Options: s.StepOptions,
 		Acceptances: m.Accepted(config.OfCutover),
 	}

@@ -46,7 +46,8 @@ func (a *app) predecessorOffsets(ctx context.Context) error {
 
 // dialGroup connects to the group's cluster, and announces the wait between two reads.
 func (a *app) dialGroup(ctx context.Context, r offsetsRequest) (*kgo.Client, error) {
-	client, err := a.options().Dial(ctx, r.brokers, r.Bootstrap)
+	r.brokers.Bootstrap = r.Bootstrap
+	client, err := a.options().Dial(ctx, r.brokers)
 	if err == nil && r.Window > 0 {
 		term.TellWait(a.asides(), r.Window, fmt.Sprintf("reading group %s twice, %s apart", r.Group, r.Window))
 	}

@@ -280,12 +280,12 @@ func (a *app) translating(do func(context.Context, *translation) error) func(con
 		a.read = m
 		a.options().LogProperties(m.SourceCluster, m.TargetCluster)
 		t := &translation{Migration: m, options: a.options(), store: translationStore(m)}
-		if t.from, err = kgo.NewClient(m.SourceCluster.Options(m.Source.Bootstrap)...); err != nil {
-			return fmt.Errorf("source.bootstrap: %w", err)
+		if t.from, err = m.SourceCluster.NewClient(); err != nil {
+			return err
 		}
 		defer t.from.Close()
-		if t.to, err = kgo.NewClient(m.TargetCluster.Options(m.Target.Bootstrap)...); err != nil {
-			return fmt.Errorf("target.bootstrap: %w", err)
+		if t.to, err = m.TargetCluster.NewClient(); err != nil {
+			return err
 		}
 		defer t.to.Close()
 		return hintTranslation(do(ctx, t))

@@ -308,7 +308,7 @@ func lockedCommand(ts *testscript.TestScript, neg bool, args []string) {
 	if args[0] == "file" {
 		locker = lock.NewFile(ts.MkAbs(args[1]))
 	} else {
-		l, err := lock.NewKafka(args[1], config.Cluster{}.Options(stageOf(ts).target.ListenAddrs())...)
+		l, err := lock.NewKafka(args[1], config.Cluster{Bootstrap: stageOf(ts).target.ListenAddrs()}.Options()...)
 		ts.Check(err)
 		locker = l
 	}

@@ -206,7 +206,7 @@ func TestBootstrapOfTheFileWinsOverThatOfTheProperties(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		client, err := kgo.NewClient(m.SourceCluster.Options(m.Source.Bootstrap)...)
+		client, err := kgo.NewClient(m.SourceCluster.Options()...)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue

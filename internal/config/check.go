@@ -64,7 +64,7 @@ func (p *Problems) Renamed(names map[string]string) []error {
 // check validates everything in the file that needs no cluster.
 func (m *Migration) check() error {
 	var p Problems
-	m.SourceCluster, m.TargetCluster = CheckCluster(&m.Source, "source", &p), CheckCluster(&m.Target, "target", &p)
+	m.CheckClusters(&p)
 	m.CheckConnect(&p)
 	m.checkCalm(&p)
 	m.checkWindow(&p)

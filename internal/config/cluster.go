@@ -2,6 +2,8 @@ package config
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -30,6 +32,9 @@ type Cluster struct {
 	File  string // of properties, empty without one
 	Flag  string // the flag that named File, if no section did
 	Props clientprops.Props
+
+	Bootstrap []string
+	Extra     []kgo.Opt // a Go caller's own options, which win over Props
 }
 
 // CheckCluster reads the properties of a section, and fills its bootstrap from them where
@@ -55,7 +60,14 @@ func CheckCluster(c *ClusterSection, side string, p *Problems) Cluster {
 		}
 	}
 	c.Bootstrap = p.Bootstrap(side+".bootstrap", c.Bootstrap)
+	out.Bootstrap = c.Bootstrap
 	return out
+}
+
+// CheckClusters reads the sections of the source and the target.
+func (m *Migration) CheckClusters(p *Problems) {
+	m.SourceCluster = CheckCluster(&m.Source, "source", p)
+	m.TargetCluster = CheckCluster(&m.Target, "target", p)
 }
 
 // ReadProperties reads a Kafka client properties file. It returns one error for each problem.
@@ -71,9 +83,34 @@ func ReadProperties(file string) (*clientprops.Props, []error) {
 
 // Options returns the client options. A person is waiting, so the timeouts are shorter than
 // a service would use, unless the properties file sets its own.
-func (c Cluster) Options(bootstrap []string) []kgo.Opt {
-	opts := []kgo.Opt{kgo.ClientID("flinkmm2-runbook"), kgo.DialTimeout(5 * time.Second), kgo.RetryTimeout(15 * time.Second)}
-	return append(append(opts, c.Props.Options()...), kgo.SeedBrokers(bootstrap...))
+func (c Cluster) Options() []kgo.Opt {
+	defaults := []kgo.Opt{kgo.ClientID(userAgent), kgo.DialTimeout(5 * time.Second), kgo.RetryTimeout(15 * time.Second)}
+	return append(slices.Concat(defaults, c.Props.Options(), c.Extra), kgo.SeedBrokers(c.Bootstrap...))
+}
+
+// NewClient returns a client that has not connected yet.
+func (c Cluster) NewClient() (*kgo.Client, error) {
+	client, err := kgo.NewClient(c.Options()...)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", c.Side, err)
+	}
+	return client, nil
+}
+
+// Ask calls do with a temporary client, after it has tested the TLS and SASL settings.
+func (c Cluster) Ask(ctx context.Context, do func(*kadm.Client) error) error {
+	client, err := c.NewClient()
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	if err := c.Reach(ctx, client); err != nil {
+		return err
+	}
+	if err := do(kadm.NewClient(client)); err != nil {
+		return fmt.Errorf("%s: %w", c.Side, err)
+	}
+	return nil
 }
 
 // ConnectError reports that a cluster refused the TLS or SASL settings.

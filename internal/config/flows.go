@@ -138,10 +138,7 @@ func (r registrySection) Open() (*sr.Client, func(), error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	transport, err := restapi.Transport(config)
-	if err != nil {
-		return nil, nil, err
-	}
+	transport := restapi.Transport(config)
 	opts := []sr.ClientOpt{
 		sr.URLs(strings.TrimSuffix(r.URL, "/")), sr.UserAgent(userAgent),
 		sr.HTTPClient(&http.Client{Transport: boundedAnswers{transport}, CheckRedirect: restapi.CheckRedirect, Timeout: 30 * time.Second}),

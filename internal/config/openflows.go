@@ -59,7 +59,7 @@ func OpenFlows(path string, log *slog.Logger) (*Flows, error) {
 		if len(p) > 0 {
 			continue
 		}
-		client, err := kgo.NewClient(c.Options(section.Bootstrap)...)
+		client, err := kgo.NewClient(c.Options()...)
 		if err != nil {
 			p.Add("clusters."+name, "%w", err)
 			continue

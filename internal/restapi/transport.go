@@ -3,7 +3,7 @@ package restapi
 import (
 	"context"
 	"crypto/tls"
-	"fmt"
+	"net"
 	"net/http"
 	"strconv"
 	"time"
@@ -13,17 +13,22 @@ import (
 
 // Transport returns a clone of [http.DefaultTransport] with the TLS configuration c, or
 // with the default configuration if c is nil.
-func Transport(c *tls.Config) (*http.Transport, error) {
-	// http.DefaultTransport is an interface, which a program may replace.
+//
+// If the program has wrapped the default, the result has net/http's own settings. A wrapper cannot
+// take a TLS configuration, and may retry a write whose outcome is unknown.
+func Transport(c *tls.Config) *http.Transport {
 	t, ok := http.DefaultTransport.(*http.Transport)
 	if !ok {
-		return nil, fmt.Errorf("http.DefaultTransport is a %T: use WithTransport", http.DefaultTransport)
+		t = &http.Transport{
+			Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: 30 * time.Second}).DialContext,
+			ForceAttemptHTTP2: true, IdleConnTimeout: 90 * time.Second, TLSHandshakeTimeout: 10 * time.Second,
+		}
 	}
 	t = t.Clone()
 	if c != nil {
 		t.TLSClientConfig = c
 	}
-	return t, nil
+	return t
 }
 
 // RetryAfter returns the delay in a Retry-After header given in seconds, or 0.

@@ -36,8 +36,7 @@ type ClusterACLs struct {
 	// Own are those of this program, and Connect those of the connector and the workers.
 	Own, Connect []preflight.ACL
 
-	brokers   preflight.Names
-	bootstrap []string
+	brokers preflight.Names
 }
 
 // ForRehearsal is the [preflight.ToolRight.Only] of the ACLs for scratch topics.
@@ -85,8 +84,8 @@ func RequiredACLs(m *config.Migration, o ACLOptions) []ClusterACLs {
 		connect = append(connect, preflight.ACL{ToolRight: r, Cluster: "target", Principal: writer})
 	}
 
-	of := func(cluster config.Cluster, bootstrap []string, own []preflight.ToolRight) ClusterACLs {
-		c := ClusterACLs{Cluster: cluster, bootstrap: bootstrap, brokers: preflight.Names{Source: m.Source.Brokers(), Target: m.Target.Brokers()}}
+	of := func(cluster config.Cluster, own []preflight.ToolRight) ClusterACLs {
+		c := ClusterACLs{Cluster: cluster, brokers: preflight.Names{Source: m.Source.Brokers(), Target: m.Target.Brokers()}}
 		for _, r := range own {
 			c.Own = append(c.Own, c.acl(r, cmp.Or(o.Principal, c.Props.Principal(), preflight.UnknownPrincipal)))
 		}
@@ -97,7 +96,7 @@ func RequiredACLs(m *config.Migration, o ACLOptions) []ClusterACLs {
 		}
 		return c
 	}
-	return []ClusterACLs{of(m.SourceCluster, m.Source.Bootstrap, onSource), of(m.TargetCluster, m.Target.Bootstrap, onTarget)}
+	return []ClusterACLs{of(m.SourceCluster, onSource), of(m.TargetCluster, onTarget)}
 }
 
 func (c ClusterACLs) acl(r preflight.ToolRight, principal string) preflight.ACL {
@@ -189,9 +188,9 @@ func (c ClusterACLs) unlisted(ctx context.Context, wanted []preflight.ACL) (miss
 }
 
 func (c ClusterACLs) ask(ctx context.Context, do func(context.Context, *kgo.Client) error) error {
-	client, err := kgo.NewClient(c.Options(c.bootstrap)...)
+	client, err := c.NewClient()
 	if err != nil {
-		return fmt.Errorf("%s: %w", c.Side, err)
+		return err
 	}
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)

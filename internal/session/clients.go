@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/connectrest"
@@ -19,22 +18,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
-
-// AskCluster calls do with a temporary client of the cluster.
-func AskCluster(ctx context.Context, c config.Cluster, bootstrap []string, do func(*kadm.Client) error) error {
-	client, err := kgo.NewClient(c.Options(bootstrap)...)
-	if err != nil {
-		return fmt.Errorf("%s: %w", c.Side, err)
-	}
-	defer client.Close()
-	if err := c.Reach(ctx, client); err != nil {
-		return err
-	}
-	if err := do(kadm.NewClient(client)); err != nil {
-		return fmt.Errorf("%s: %w", c.Side, err)
-	}
-	return nil
-}
 
 // ImpatientWorkers returns a Connect client that fails early instead of retrying for long. It is
 // for reads from an address that may be wrong.
@@ -53,6 +36,7 @@ func (o Options) AskWorker(ctx context.Context, c config.ConnectSection, config 
 	if err != nil {
 		return err
 	}
+	defer client.CloseIdleConnections()
 	first, cancel := context.WithTimeout(ctx, FirstAnswer)
 	defer cancel()
 	plugins, err := client.Plugins(first)
@@ -95,9 +79,9 @@ func (o Options) FlinkClient(access config.Access, url string) (*flinkrest.Clien
 
 // AddBrokers adds both clusters to a request, after it has tested their TLS and SASL settings.
 func AddBrokers(ctx context.Context, m *config.Migration, req *assess.Request) error {
-	req.Source, req.Target = m.SourceCluster.Options(m.Source.Bootstrap), m.TargetCluster.Options(m.Target.Bootstrap)
+	req.Source, req.Target = m.SourceCluster.Options(), m.TargetCluster.Options()
 	reached := func(*kadm.Client) error { return nil }
-	return errors.Join(AskCluster(ctx, m.SourceCluster, m.Source.Bootstrap, reached), AskCluster(ctx, m.TargetCluster, m.Target.Bootstrap, reached))
+	return errors.Join(m.SourceCluster.Ask(ctx, reached), m.TargetCluster.Ask(ctx, reached))
 }
 
 // Assess assesses the job of a migration. known maps source topics to their targets.

@@ -46,6 +46,7 @@ func (s *Session) openFlink() preflight.Flink {
 		s.Warnf("Flink cannot be queried: flink: %v", err)
 		return noFlink{fmt.Errorf("flink: %w", err)}
 	}
+	s.onClose(client.CloseIdleConnections)
 	return client
 }
 

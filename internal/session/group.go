@@ -20,10 +20,10 @@ import (
 )
 
 // Dial returns a client of the cluster, after it has tested the TLS and SASL settings.
-func (o Options) Dial(ctx context.Context, c config.Cluster, bootstrap []string) (*kgo.Client, error) {
-	client, err := kgo.NewClient(c.Options(bootstrap)...)
+func (o Options) Dial(ctx context.Context, c config.Cluster) (*kgo.Client, error) {
+	client, err := c.NewClient()
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", c.Side, err)
+		return nil, err
 	}
 	o.LogProperties(c)
 	if err := c.Reach(ctx, client); err != nil {

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/kube"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -21,6 +23,14 @@ type Options struct {
 	Tool           offsetmap.Tool // see Program
 	StepsWith      []migration.Option
 	OpenKubernetes kube.Opener // nil if the program has no client for Kubernetes
+
+	SourceKafka, TargetKafka []kgo.Opt // see ExtendClusters
+}
+
+// ExtendClusters adds the caller's Kafka options to every client that is made for the clusters of m.
+func (o Options) ExtendClusters(m *config.Migration) {
+	m.SourceCluster.Extra = o.SourceKafka
+	m.TargetCluster.Extra = o.TargetKafka
 }
 
 // From is the key of the attribute that says which part has logged a record. The steps of package

@@ -37,6 +37,7 @@ func (s *Session) openPredecessor(opts ...connectrest.Option) predecessor.Reader
 		if err != nil { // the old workers' credentials may be gone, and watch and rollback do not need them
 			return func(context.Context) (predecessor.Reading, error) { return predecessor.Reading{}, err }
 		}
+		s.onClose(workers.CloseIdleConnections)
 		location := strings.Join(config.PlainURLs(s.OldWorkers()), ",")
 		if p.Kind() == offsetmap.PredecessorReplicator {
 			return predecessor.Replicator(workers, p.Connector, location)

@@ -47,6 +47,7 @@ type Session struct {
 	TargetClient *kgo.Client
 
 	kubernetes kube.API // see Kubernetes
+	closers    []func() // of the clients
 }
 
 // A Handle holds a Session, and shows nothing of it. The public type Workspace is defined as a
@@ -89,23 +90,26 @@ func (s *Session) Dial(ctx context.Context) error {
 	return nil
 }
 
-// Close closes the Kafka clients, if there are any.
+// Close closes the connections, if there are any.
 func (s *Session) Close() {
-	for _, client := range []*kgo.Client{s.SourceClient, s.TargetClient} {
-		if client != nil {
-			client.Close()
-		}
+	for _, closeClient := range s.closers {
+		closeClient()
 	}
-	s.SourceClient, s.TargetClient, s.Steps = nil, nil, nil
+	s.closers = nil
+	s.Steps = nil
 }
 
+func (s *Session) onClose(closeClient func()) { s.closers = append(s.closers, closeClient) }
+
 func (s *Session) connect(ctx context.Context) (err error) {
-	if s.SourceClient, err = kgo.NewClient(s.SourceCluster.Options(s.Source.Bootstrap)...); err != nil {
-		return fmt.Errorf("source.bootstrap: %w", err)
+	if s.SourceClient, err = s.SourceCluster.NewClient(); err != nil {
+		return err
 	}
-	if s.TargetClient, err = kgo.NewClient(s.TargetCluster.Options(s.Target.Bootstrap)...); err != nil {
-		return fmt.Errorf("target.bootstrap: %w", err)
+	s.onClose(s.SourceClient.Close)
+	if s.TargetClient, err = s.TargetCluster.NewClient(); err != nil {
+		return err
 	}
+	s.onClose(s.TargetClient.Close)
 	for _, w := range s.Warnings {
 		s.Warnf("%s", w)
 	}
@@ -117,13 +121,14 @@ func (s *Session) connect(ctx context.Context) (err error) {
 	if s.Workers, err = s.Connect.ConnectClient(s.Connect.URLs, logged); err != nil {
 		return fmt.Errorf("connect: %w", err)
 	}
+	s.onClose(s.Workers.CloseIdleConnections)
 	s.Predecessor = s.openPredecessor(logged)
 	if s.StepOptions, err = s.stepOptions(ctx); err != nil {
 		return err
 	}
 	s.Steps, err = migration.New(migration.Config{
-		Source:          migration.Cluster{Admin: kadm.NewClient(s.SourceClient), Options: s.SourceCluster.Options(s.Source.Bootstrap)},
-		Target:          migration.Cluster{Admin: kadm.NewClient(s.TargetClient), Options: s.TargetCluster.Options(s.Target.Bootstrap)},
+		Source:          migration.Cluster{Admin: kadm.NewClient(s.SourceClient), Options: s.SourceCluster.Options()},
+		Target:          migration.Cluster{Admin: kadm.NewClient(s.TargetClient), Options: s.TargetCluster.Options()},
 		Connect:         s.Workers,
 		Connector:       s.Connector.Name,
 		ConnectorConfig: s.connectorConfig(),
@@ -208,7 +213,7 @@ func (s *Session) locks() (all []lock.Locker, err error) {
 
 // KafkaLock returns the migration's lock on the target.
 func KafkaLock(m *config.Migration) (*lock.Kafka, error) {
-	l, err := lock.NewKafka(m.Connector.Name, m.TargetCluster.Options(m.Target.Bootstrap)...)
+	l, err := lock.NewKafka(m.Connector.Name, m.TargetCluster.Options()...)
 	if err != nil {
 		return nil, fmt.Errorf("lock.kafka: %w", err)
 	}
