@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/internal/engine"
-	"github.com/flinkmm2/flinkmm2/migration/internal/history"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 

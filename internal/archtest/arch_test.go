@@ -27,7 +27,7 @@ var layers = []string{
 	"compare migration delay loops schemaids translate",
 	"kube/flinkoperator kube/strimzi",
 	"kube",
-	"migration/lock migration/internal/history flow",
+	"migration/lock internal/history flow",
 	"assess migration/journal preflight",
 	"predecessor stores clientprops connectrest/connecttest flinkstate/flinkrest/flinktest",
 	"internal/cause internal/delivery",
