@@ -138,15 +138,14 @@ func (m *Migration) acceptanceList(ctx context.Context, plan *offsetmap.Plan, r 
 	if err := r.check(plan); err != nil {
 		return fail(err)
 	}
-	entries, err := m.cfg.Journal.Read(ctx)
-	if err != nil {
-		return fail(fmt.Errorf("the journal could not be read: %w", err))
+	past := m.readJournal(ctx)
+	if past.Err != nil {
+		return fail(fmt.Errorf("the journal could not be read: %w", past.Err))
 	}
-	start := findStartEntries(entries, m.cfg.Connector, plan.Digest)
-	if u := start.undone; u != nil {
+	if u := past.Plan(plan.Digest).Undone; u != nil {
 		return fail(fmt.Errorf("%w: plan %s was rolled back (%s, %s): there is nothing to accept", ErrDrift, plan.Digest, u.Act, offsetmap.At(u.At)))
 	}
-	seen := m.readAcceptanceFacts(ctx, plan, r, entries, start)
+	seen := m.readAcceptanceFacts(ctx, plan, r, past)
 	if err := ctx.Err(); err != nil {
 		return fail(err)
 	}
@@ -201,42 +200,12 @@ func (r AcceptanceRequest) check(plan *offsetmap.Plan) error {
 // Encode returns the list as JSON, in the format of an acceptance list file.
 func (l *AcceptanceList) Encode() ([]byte, error) { return jsonfile.Encode(l) }
 
-// startEntries holds the journal entries about a plan's start.
-type startEntries struct {
-	record  *journal.Entry // the first; nil when there is none
-	applied *journal.Entry // the last apply that was read back
-	undone  *journal.Entry // the last rollback or failback operation
-}
-
-// findStartEntries returns the entries about the start of a plan.
-func findStartEntries(entries []journal.Entry, connector, digest string) (s startEntries) {
-	for i := range entries {
-		e := &entries[i]
-		if e.Connector != connector || e.Plan != digest {
-			continue
-		}
-		switch e.Act {
-		case journal.OpStart:
-			if s.record == nil {
-				s.record = e
-			}
-		case journal.OpApply:
-			if e.Phase == journal.PhaseDone {
-				s.applied = e
-			}
-		case journal.OpStop, journal.OpRestore, journal.OpDelete, journal.OpRollback, journal.OpFailback, journal.OpCommitBoundary, journal.OpRewriteSavepoint:
-			s.undone = e
-		}
-	}
-	return s
-}
-
 // acceptanceFacts holds the observations for an acceptance list.
 type acceptanceFacts struct {
 	plan    *offsetmap.Plan
 	proof   *Proof
 	restart *Proof // after a restart
-	journal startEntries
+	past    *history.Plan
 
 	covered      []coveredPartition
 	incomplete   error          // why covered may lack partitions
@@ -265,8 +234,11 @@ type connectorSample struct {
 
 // readAcceptanceFacts reads everything that the criteria need. It never fails: a fact that
 // cannot be read is unknown.
-func (m *Migration) readAcceptanceFacts(ctx context.Context, plan *offsetmap.Plan, r AcceptanceRequest, entries []journal.Entry, start startEntries) acceptanceFacts {
-	f := acceptanceFacts{plan: plan, proof: r.Proof.WithJournal(plan, entries), restart: r.AfterRestart.WithJournal(plan, entries), journal: start, sampleInterval: cmp.Or(max(r.Between, 0), defaultSampleInterval)}
+func (m *Migration) readAcceptanceFacts(ctx context.Context, plan *offsetmap.Plan, r AcceptanceRequest, past *history.View) acceptanceFacts {
+	f := acceptanceFacts{
+		plan: plan, past: past.Plan(plan.Digest), sampleInterval: cmp.Or(max(r.Between, 0), defaultSampleInterval),
+		proof: r.Proof.WithJournal(plan, past.Entries), restart: r.AfterRestart.WithJournal(plan, past.Entries),
+	}
 	if f.restart == nil && f.proof != nil && f.proof.Restart != nil {
 		f.restart = f.proof
 	}
@@ -289,8 +261,8 @@ func (m *Migration) readAcceptanceFacts(ctx context.Context, plan *offsetmap.Pla
 		}
 	}
 	m.awaitFlush(ctx, f)
-	f.covered, f.incomplete = m.coveredPartitions(ctx, plan, entries)
-	proofs := history.ProofsIn(entries, m.cfg.Connector, plan.Digest)
+	f.covered, f.incomplete = m.coveredPartitions(ctx, plan, f.past)
+	proofs := f.past.Proofs
 	f.acknowledged = proofs.Acknowledged
 	f.foreign, _ = proofs.OtherWriters()
 	f.later = m.sampleConnector(ctx, plan)

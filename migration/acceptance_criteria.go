@@ -102,12 +102,12 @@ func criteria() []criterion {
 // checkOffsetsImported relies on the start record: Start reads back every planned offset just before it
 // writes that record.
 func checkOffsetsImported(f acceptanceFacts, j *evaluation) {
-	start := f.journal.record
+	start := f.past.Start
 	if start == nil {
 		j.addUnknown("the journal has no start record of the plan")
 		return
 	}
-	if a := f.journal.applied; a != nil {
+	if a := f.past.Applied; a != nil {
 		j.addEvidence("the apply command wrote the offsets to Connect and read them back at %s: %s", offsetmap.At(a.At), a.Detail)
 	}
 	j.addEvidence("the offsets of %s matched the plan just before the start at %s, which %s approved", english.Count(len(f.plan.Body.Rows), "partition"), offsetmap.At(start.At), start.Approved)
@@ -319,14 +319,14 @@ func checkGrowthSince(f acceptanceFacts, p *Proof, j *evaluation) {
 	target, ok := f.targetEnds.Get()
 	source, ok2 := f.sourceEnds.Get()
 	switch {
-	case f.journal.record == nil:
+	case f.past.Start == nil:
 		j.addUnknown("the journal has no start record of the plan")
 		return
 	case !ok || !ok2:
 		j.addUnknown("the current end offsets are not known: %v", cmp.Or(f.targetEnds.Err(), f.sourceEnds.Err()))
 		return
 	}
-	atStart, shared := history.EndsOf(f.journal.record.Ends), sharedTargets(f.plan)
+	atStart, shared := history.EndsOf(f.past.Start.Ends), sharedTargets(f.plan)
 	var grown english.ListBuilder
 	checked := 0
 	for _, one := range p.Partitions {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
@@ -62,7 +63,7 @@ func TestCheckOneWriter_ReadsAProofOfAnEarlierVersion(t *testing.T) {
 			proof: &Proof{Outcome: "proven", Partitions: []PartitionProof{
 				{TopicPartition: orders, TargetTopic: "orders", End: at(5), ProofCounts: ProofCounts{Records: 5, Foreign: foreign}},
 			}},
-			journal:    startEntries{record: &journal.Entry{Ends: []journal.PartitionEnd{{TopicPartition: orders, End: at(0)}}}},
+			past:       &history.Plan{Start: &journal.Entry{Ends: []journal.PartitionEnd{{TopicPartition: orders, End: at(0)}}}},
 			sourceEnds: offsetmap.Known(map[offsetmap.TopicPartition]offsetmap.Range{orders: {End: at(5)}}),
 			targetEnds: offsetmap.Known(map[offsetmap.TopicPartition]offsetmap.Range{orders: {End: at(8)}}),
 		}

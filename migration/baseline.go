@@ -287,16 +287,16 @@ func changedSince(f journal.Fingerprints, now map[string]string) []string {
 // baseline. It attributes a change to this flow only if nothing else could have made it.
 func checkNoSync(f acceptanceFacts, j *evaluation) {
 	config := plannedConfig(f, j)
-	if f.journal.record == nil {
+	if f.past.Start == nil {
 		j.addUnknown("the journal has no start record of the plan")
 		return
 	}
-	base := f.journal.record.Baseline
+	base := f.past.Start.Baseline
 	if base == nil {
-		j.addUnknown("the start record of %s was written by an earlier version and has no snapshot of topic configs, ACLs and group offsets, so changes since the start are unknown", offsetmap.At(f.journal.record.At))
+		j.addUnknown("the start record of %s was written by an earlier version and has no snapshot of topic configs, ACLs and group offsets, so changes since the start are unknown", offsetmap.At(f.past.Start.At))
 		return
 	}
-	since := offsetmap.At(f.journal.record.At)
+	since := offsetmap.At(f.past.Start.At)
 	moved := func(what string, was journal.Fingerprints, is offsetmap.Fact[map[string]string]) (names []string, known bool) {
 		now, ok := is.Get()
 		switch {

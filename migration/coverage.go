@@ -11,9 +11,9 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
-	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -41,7 +41,7 @@ func (p coveredPartition) target() offsetmap.TopicPartition {
 // the plan, those that were added to its topics, and those of topics that the connector
 // has begun to select. An error means that the list may be incomplete. The list always
 // has the plan's partitions.
-func (m *Migration) coveredPartitions(ctx context.Context, plan *offsetmap.Plan, entries []journal.Entry) ([]coveredPartition, error) {
+func (m *Migration) coveredPartitions(ctx context.Context, plan *offsetmap.Plan, past *history.Plan) ([]coveredPartition, error) {
 	out := make([]coveredPartition, 0, len(plan.Body.Rows))
 	planned := make(map[offsetmap.TopicPartition]bool, len(plan.Body.Rows))
 	targets := map[string]string{}
@@ -53,7 +53,7 @@ func (m *Migration) coveredPartitions(ctx context.Context, plan *offsetmap.Plan,
 	if err != nil {
 		return out, fmt.Errorf("list the source's topics to find added partitions: %w", err)
 	}
-	if !m.laterWave(entries, plan) {
+	if !past.LaterWave {
 		var selected map[string]string
 		selected, err = m.newlySelected(ctx, plan, source)
 		if err != nil {
@@ -62,8 +62,8 @@ func (m *Migration) coveredPartitions(ctx context.Context, plan *offsetmap.Plan,
 		maps.Copy(targets, selected)
 	}
 	var old map[string]int
-	if start := findStartEntries(entries, m.cfg.Connector, plan.Digest).record; start != nil {
-		old = start.OtherTopics
+	if past.Start != nil {
+		old = past.Start.OtherTopics
 	}
 	for name, target := range targets {
 		topic := source.Topics[name]
@@ -98,17 +98,6 @@ func (m *Migration) otherTopics(ctx context.Context, plan *offsetmap.Plan) map[s
 		return nil // as a journal returns it
 	}
 	return out
-}
-
-// laterWave reports whether the connector was widened for another plan, or resumed by
-// one, since this plan last resumed it. New topics then belong to that plan.
-func (m *Migration) laterWave(entries []journal.Entry, plan *offsetmap.Plan) bool {
-	for _, e := range slices.Backward(entries) {
-		if e.Connector == m.cfg.Connector && e.Phase != journal.PhaseFailed && (e.Act == journal.OpReconfigure || e.Act == journal.OpResume) {
-			return e.Act == journal.OpReconfigure || e.Plan != plan.Digest
-		}
-	}
-	return false
 }
 
 // newlySelected returns the target name of each source topic that the connector selects

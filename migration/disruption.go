@@ -112,13 +112,12 @@ const (
 // find returns what Flink and the workers show now, and whether the connector should be copying.
 // Only a comparison can find another writer.
 func (f *disruptionFinder) find(ctx context.Context) (found Disruptions, copying bool) {
-	entries, run, copying := f.currentRun(ctx)
+	run, copying := f.currentRun(ctx)
 	if !copying {
 		return nil, false
 	}
-	resume := &entries[run.Resume]
-	found = slices.Concat(f.ofJob(ctx, resume), f.ofConnector(ctx, resume))
-	if _, later, copying := f.currentRun(ctx); !copying || later.Resume != run.Resume { // a rollback or a wave has begun meanwhile
+	found = slices.Concat(f.ofJob(ctx, run.Resume), f.ofConnector(ctx, run.Resume))
+	if later, copying := f.currentRun(ctx); !copying || later.Index != run.Index { // a rollback or a wave has begun meanwhile
 		return nil, false
 	}
 	if !run.Confirmed && found.Has(CauseConnectorStopped) { // the start has to be repeated
@@ -127,10 +126,8 @@ func (f *disruptionFinder) find(ctx context.Context) (found Disruptions, copying
 	return found, true
 }
 
-func (f *disruptionFinder) currentRun(ctx context.Context) (entries []journal.Entry, run history.Run, copying bool) {
-	entries, _ = f.m.cfg.Journal.Read(ctx) // every caller reports an unreadable journal
-	run, copying = history.CurrentRun(entries, f.m.cfg.Connector, f.plan.Digest)
-	return entries, run, copying
+func (f *disruptionFinder) currentRun(ctx context.Context) (history.Run, bool) {
+	return f.m.readJournal(ctx).CurrentRun(f.plan.Digest) // every caller reports an unreadable journal
 }
 
 func (f *disruptionFinder) ofJob(ctx context.Context, resume *journal.Entry) Disruptions {

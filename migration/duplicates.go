@@ -58,15 +58,15 @@ func (m *Migration) AcknowledgeDuplicates(ctx context.Context, plan *offsetmap.P
 	if err := errors.Join(plan.Check(), m.checkPlanConnector(plan), counted.Check()); err != nil {
 		return fmt.Errorf("acknowledge duplicates: %w", err)
 	}
-	entries, err := m.cfg.Journal.Read(ctx)
-	if err != nil {
-		return fmt.Errorf("acknowledge duplicates: %w: the journal: %w", ErrNotKnown, err)
+	past := m.readJournal(ctx)
+	if past.Err != nil {
+		return fmt.Errorf("acknowledge duplicates: %w: the journal: %w", ErrNotKnown, past.Err)
 	}
-	h := history.ProofsIn(entries, m.cfg.Connector, plan.Digest)
+	h := past.Plan(plan.Digest).Proofs
 	excess := excessDuplicates(h, plan)
 	switch {
 	case len(h.Failed) > 0:
-		return fmt.Errorf("acknowledge duplicates: %w: only duplicates can be acknowledged, and %s", ErrProofFailed, history.ProofFailure(h))
+		return fmt.Errorf("acknowledge duplicates: %w: only duplicates can be acknowledged, and %s", ErrProofFailed, h.Failure())
 	case excess == nil && h.Acknowledged != nil && h.Acknowledged.Duplicates == counted.Value:
 		return nil
 	case excess == nil:
@@ -93,7 +93,7 @@ func (p *Proof) WithJournal(plan *offsetmap.Plan, journal []journal.Entry) *Proo
 		return nil
 	}
 	out := *p
-	out.applyLimit(duplicateLimit(history.ProofsIn(journal, plan.Body.Connector.Name, plan.Digest), plan))
+	out.applyLimit(duplicateLimit(history.Of(journal, plan.Body.Connector.Name).Plan(plan.Digest).Proofs, plan))
 	return &out
 }
 

@@ -233,12 +233,9 @@ func (l jobSample) changesUntil(later jobSample) []offsetmap.Finding {
 	return l.group.changesUntil(*later.group)
 }
 
-func (m *Migration) failbackDestination(ctx context.Context, digest string, to history.Destination) (h history.Failbacks, err error) {
-	entries, err := m.cfg.Journal.Read(ctx)
-	if err != nil {
-		return h, err
-	}
-	return history.FailbacksOf(entries, m.cfg.Connector, digest, to), nil
+func (m *Migration) failbackDestination(ctx context.Context, digest string, to history.Destination) (history.Failbacks, error) {
+	past := m.readJournal(ctx)
+	return past.Failbacks(digest, to), past.Err
 }
 
 // checkSavepointRestorable returns the findings against restoring the plan's savepoint that do not depend
@@ -283,21 +280,13 @@ func sortedFindings(found map[offsetmap.TopicPartition]offsetmap.Finding) []offs
 // startedFrom finds the partitions of other plans that were made from the same savepoint
 // and started.
 func (m *Migration) startedFrom(ctx context.Context, plan *offsetmap.Plan) (map[offsetmap.TopicPartition]offsetmap.Finding, error) {
-	entries, err := m.cfg.Journal.Read(ctx)
-	if err != nil {
-		return nil, preflight.Blocked([]offsetmap.Finding{unreadableJournalFinding(err)})
+	past := m.readJournal(ctx)
+	if past.Err != nil {
+		return nil, preflight.Blocked([]offsetmap.Finding{unreadableJournalFinding(past.Err)})
 	}
-	same, found := map[string]bool{}, map[offsetmap.TopicPartition]offsetmap.Finding{}
-	for _, e := range entries {
-		switch {
-		case e.Plan == plan.Digest:
-		case e.Act == journal.OpPlan:
-			same[e.Plan] = e.Savepoint != "" && e.Savepoint == history.SavepointID(plan.Body.Savepoint)
-		case e.Act == journal.OpStart && same[e.Plan]:
-			for _, p := range e.Ends {
-				found[p.TopicPartition] = partitionKept(p.String(), fmt.Sprintf("plan %s was made from the same savepoint and was started: the restored job also reads this partition from the savepoint's offset, and duplicates the records that the connector has copied or is still copying", e.Plan))
-			}
-		}
+	found := map[offsetmap.TopicPartition]offsetmap.Finding{}
+	for tp, other := range past.StartedFrom(history.SavepointID(plan.Body.Savepoint), plan.Digest) {
+		found[tp] = partitionKept(tp.String(), "plan "+other+" was made from the same savepoint and was started: the restored job also reads this partition from the savepoint's offset, and duplicates the records that the connector has copied or is still copying")
 	}
 	for _, r := range plan.Body.Rows {
 		delete(found, r.TopicPartition)

@@ -61,20 +61,23 @@ type observer struct {
 // read is unknown, with the reason.
 func (o *observer) observe(ctx context.Context) engine.Observed {
 	// Read the journal first, so that any later entry invalidates this observation.
-	entries, err := o.m.cfg.Journal.Read(ctx)
-	o.entries = len(entries)
+	return o.observeAfter(ctx, o.m.readJournal(ctx))
+}
+
+// observeAfter is observe for a journal that has just been read.
+func (o *observer) observeAfter(ctx context.Context, past *history.View) engine.Observed {
+	o.entries = len(past.Entries)
 	seen := o.m.readState(ctx, o)
-	if err != nil {
-		seen.History = offsetmap.NotKnown[engine.History](err)
-	} else {
-		h := history.Replay(entries, o.m.cfg.Connector, o.plan.Digest, o.stopAccepted, o.wave.aborted.Digests()...)
+	seen.History = past.WithoutFailbacks(o.plan.Digest, o.wave.aborted.Has).History(o.plan.Digest)
+	if h, known := seen.History.Get(); known {
+		h.StoppedNow = o.stopAccepted
 		h.Created = h.Created && o.m.resource == nil // an operator would recreate a deleted connector, possibly running
 		seen.History = offsetmap.Known(h)
-		seen.Earlier = history.EarlierHistories(entries, o.m.cfg.Connector, o.plan.Body.Earlier)
+		seen.Earlier = past.EarlierHistories(o.plan.Body.Earlier)
 	}
 	seen.WantedConfig, seen.AbortedTopics, seen.Acceptances = o.wave.wantedConfig, o.wave.aborted.Topics(), o.wave.acceptances
-	waited, recorded := o.settled(seen), o.settledEarlier(entries, seen)
-	seen.Settled = waited || recorded && err == nil
+	waited, recorded := o.settled(seen), o.settledEarlier(past, seen)
+	seen.Settled = waited || recorded
 	seen.StayedStopped = o.stayedStopped(seen)
 	return seen
 }
@@ -148,11 +151,11 @@ func (o *observer) readClusterState(ctx context.Context) engine.Observed {
 // has been started. If they cannot be found, a rollback still stops the connector, and
 // reports the offsets of such topics as rollback/unplanned.
 func (o *observer) addedTopics(ctx context.Context) map[string]string {
-	entries, err := o.m.cfg.Journal.Read(ctx)
-	if err != nil || findStartEntries(entries, o.m.cfg.Connector, o.plan.Digest).record == nil {
+	past := o.m.readJournal(ctx).Plan(o.plan.Digest)
+	if past.Start == nil {
 		return nil
 	}
-	covered, _ := o.m.coveredPartitions(ctx, o.plan, entries)
+	covered, _ := o.m.coveredPartitions(ctx, o.plan, past)
 	out := map[string]string{}
 	for _, p := range covered {
 		if p.Added {

@@ -48,7 +48,7 @@ func (m *Migration) gatherFacts(ctx context.Context, probe preflight.Probe) pref
 		return probe.Observe(ctx)
 	}
 	entries, err := m.cfg.Journal.Read(ctx)
-	changed := slices.ContainsFunc(entriesAfter(entries, r.entries), func(e journal.Entry) bool { return !history.ReadOnlyOps[e.Act] && e.Act != journal.OpStart })
+	changed := slices.ContainsFunc(entriesAfter(entries, r.entries), func(e journal.Entry) bool { return !history.IsReadOnly(e.Act) && e.Act != journal.OpStart })
 	if err == nil && !changed && r.facts != nil && !m.now().After(r.until) {
 		return *r.facts
 	}

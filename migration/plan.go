@@ -237,12 +237,12 @@ func (m *Migration) earlierFindings(ctx context.Context, plans []*offsetmap.Plan
 	if len(plans) == 0 {
 		return nil
 	}
-	entries, err := m.cfg.Journal.Read(ctx)
-	if err != nil {
+	past := m.readJournal(ctx)
+	if past.Err != nil {
 		return nil // checkNoLaterFailback reports the error
 	}
 	waves := earlierWaves(plans, f)
-	histories := history.EarlierHistories(entries, m.cfg.Connector, waves)
+	histories := past.EarlierHistories(waves)
 	found := engine.CheckEarlierHistories(waves, histories)
 	if measured, ok := f.Earlier.Get(); ok { // else source/range-unknown
 		found = append(found, engine.CheckEarlierTargetEnds(waves, histories, measured)...)
@@ -356,11 +356,11 @@ func (m *Migration) planBody(req PlanRequest, at oldOffsets, f preflight.Facts, 
 // The attestation that Flink has stopped cannot override this, because the attestation
 // may predate the failback too.
 func (m *Migration) checkNoLaterFailback(ctx context.Context, s *offsetmap.Savepoint) []offsetmap.Finding {
-	entries, err := m.cfg.Journal.Read(ctx)
-	if err != nil {
-		return []offsetmap.Finding{unreadableJournalFinding(err)}
+	past := m.readJournal(ctx)
+	if past.Err != nil {
+		return []offsetmap.Finding{unreadableJournalFinding(past.Err)}
 	}
-	h := history.LastFailback(entries)
+	h := past.LastFailback()
 	if !h.Forbids(history.SavepointID(s)) {
 		return nil
 	}

@@ -63,13 +63,14 @@ func (m *Migration) request(method, below string) *journal.Request {
 	return &journal.Request{Method: method, Path: "/connectors/" + url.PathEscape(m.cfg.Connector) + below}
 }
 
+// readJournal returns the view of the journal for the connector. See [history.View.Err] for a failure.
+func (m *Migration) readJournal(ctx context.Context) *history.View {
+	return history.Read(ctx, m.cfg.Journal, m.cfg.Connector)
+}
+
 // history summarizes the journal entries of a plan.
 func (m *Migration) history(ctx context.Context, digest string) offsetmap.Fact[engine.History] {
-	entries, err := m.cfg.Journal.Read(ctx)
-	if err != nil {
-		return offsetmap.NotKnown[engine.History](err)
-	}
-	return offsetmap.Known(history.Replay(entries, m.cfg.Connector, digest, false))
+	return m.readJournal(ctx).History(digest)
 }
 
 // proofEntry is the journal entry of a proof. The proof may supersede the given earlier
@@ -205,13 +206,8 @@ func (m *Migration) checkIntentIsFirst(ctx context.Context, had, entries int, in
 
 // checkNoConflict returns ErrConflict if another operation began after the given number of entries.
 func checkNoConflict(all []journal.Entry, entries int, intent journal.Entry) error {
-	if entries < 0 {
-		return nil
-	}
-	for _, e := range entriesAfter(all, entries) {
-		if (e.Connector == intent.Connector || history.IsFailback(e.Act)) && e.Phase != journal.PhaseFailed && !history.ReadOnlyOps[e.Act] {
-			return ErrConflict
-		}
+	if entries >= 0 && history.Of(entriesAfter(all, entries), intent.Connector).Conflicts() {
+		return ErrConflict
 	}
 	return nil
 }
@@ -376,9 +372,10 @@ func (m *Migration) trackOtherOperators(ctx context.Context) func(context.Contex
 		var out []preflight.OtherAct
 		for i, e := range all {
 			meanwhile := i >= len(before)
-			changes := !history.ReadOnlyOps[e.Act] && e.Phase != journal.PhaseFailed && (meanwhile || e.Act != journal.OpStart && e.Phase != journal.PhaseBegin)
+			onlyBegins := e.Act == journal.OpStart || e.Phase == journal.PhaseBegin
 			switch {
-			case e.Connector != m.cfg.Connector || !changes:
+			case e.Connector != m.cfg.Connector, history.IsReadOnly(e.Act), e.Phase == journal.PhaseFailed:
+			case !meanwhile && onlyBegins:
 			case !meanwhile && e.By == m.actor:
 				out = nil
 			default:

@@ -166,15 +166,13 @@ func (m *Migration) rolledBack(ctx context.Context, plan *offsetmap.Plan, r goal
 		Plan: plan.Digest, SourceID: plan.Body.Source.ID, Connector: plan.Body.Connector.Name, Partitions: rows,
 		Delivered: m.readDelivered(ctx, plan, rows, r.seen, o.Tail),
 	}
-	entries, err := m.cfg.Journal.Read(context.WithoutCancel(ctx))
-	if err != nil {
-		return nil, fmt.Errorf("rollback: the connector is STOPPED: %w: the journal: %w", ErrNotKnown, err)
+	recorded := m.readJournal(context.WithoutCancel(ctx))
+	if recorded.Err != nil {
+		return nil, fmt.Errorf("rollback: the connector is STOPPED: %w: the journal: %w", ErrNotKnown, recorded.Err)
 	}
-	proofs := history.ProofsIn(entries, m.cfg.Connector, plan.Digest)
+	proofs := recorded.Plan(plan.Digest).Proofs
 	out.Unproven = history.Unproven(slices.Concat(proofs.Failed, proofs.Unprovable))
-	if len(proofs.Failed) > 0 {
-		out.ProofFailure = history.ProofFailure(proofs)
-	}
+	out.ProofFailure = proofs.Failure()
 	for _, row := range rows {
 		if end, _ := proofs.ProvenEnd(row.TopicPartition, row.TopicID); row.Added && row.Copied > end {
 			out.Uncompared = append(out.Uncompared, row.TopicPartition)

@@ -56,8 +56,8 @@ func settledAt(offsets history.Offsets, active offsetmap.Fact[[]string]) *journa
 
 // stillSettled reports whether the journal records the connector as settled, with the offsets
 // and active topics that it has now.
-func stillSettled(entries []journal.Entry, connector string, offsets history.Offsets, active offsetmap.Fact[[]string]) bool {
-	recorded := history.Settled(entries, connector)
+func stillSettled(past *history.View, offsets history.Offsets, active offsetmap.Fact[[]string]) bool {
+	recorded := past.Settled()
 	if len(recorded) == 0 || active.Err() != nil {
 		return false
 	}
@@ -69,7 +69,7 @@ func stillSettled(entries []journal.Entry, connector string, offsets history.Off
 }
 
 // settledEarlier reports whether the journal makes the wait for late commits unnecessary.
-func (o *observer) settledEarlier(entries []journal.Entry, seen engine.Observed) bool {
+func (o *observer) settledEarlier(past *history.View, seen engine.Observed) bool {
 	c, exists := seen.Connector.Get()
 	if exists && (c.State != string(connectrest.StateStopped) || c.Tasks > 0) {
 		o.sawTasks = true
@@ -92,15 +92,15 @@ func (o *observer) settledEarlier(entries []journal.Entry, seen engine.Observed)
 			}
 		}
 	}
-	return stillSettled(entries, o.m.cfg.Connector, stored.Offsets, seen.Active)
+	return stillSettled(past, stored.Offsets, seen.Active)
 }
 
 // ownRuns returns what the journal explains about the connector's offsets and active topics.
 func (m *Migration) ownRuns(ctx context.Context, f preflight.Facts) preflight.OwnRuns {
-	entries, _ := m.cfg.Journal.Read(ctx) // checkNoLaterFailback reports the error
+	past := m.readJournal(ctx) // checkNoLaterFailback reports the error
 	return preflight.OwnRuns{
-		Offsets:      history.OwnOffsets(entries, m.cfg.Connector, engine.DigestByTopic(storedIn(f))),
-		ActiveTopics: history.OwnActiveTopics(entries, m.cfg.Connector),
+		Offsets:      past.OwnOffsets(engine.DigestByTopic(storedIn(f))),
+		ActiveTopics: past.OwnActiveTopics(),
 	}
 }
 

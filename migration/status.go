@@ -160,7 +160,7 @@ func (m *Migration) Status(ctx context.Context, plan *offsetmap.Plan) (*Status, 
 // A disrupted migration is neither running nor proven.
 func (m *Migration) addDisruptions(ctx context.Context, s *Status, found Disruptions) {
 	entries, _ := m.cfg.Journal.Read(ctx) // Status.Unknown reports an error
-	switch records, writing := history.ProofsIn(entries, m.cfg.Connector, s.Plan).OtherWriters(); {
+	switch records, writing := history.Of(entries, m.cfg.Connector).Plan(s.Plan).Proofs.OtherWriters(); {
 	case writing:
 		found = append(found, otherWriter(records, ""))
 	case records > 0:
@@ -224,7 +224,7 @@ func (s *Status) stageErr() error {
 // StageProven if partitions are unprovable, or were added and not compared.
 func (m *Migration) addFailures(ctx context.Context, s *Status, plan *offsetmap.Plan, facts preflight.Facts) {
 	entries, _ := m.cfg.Journal.Read(ctx) // Status.Unknown reports an error
-	proofs := history.ProofsIn(entries, m.cfg.Connector, plan.Digest)
+	proofs := history.Of(entries, m.cfg.Connector).Plan(plan.Digest).Proofs
 	copying := s.Stage == StageRunning || s.Stage == StageProven
 	var why []string
 	fail := func(f Failure, what string, next NextStep) {
@@ -234,7 +234,7 @@ func (m *Migration) addFailures(ctx context.Context, s *Status, plan *offsetmap.
 		}
 	}
 	if len(proofs.Failed) > 0 {
-		fail(FailureProof, history.ProofFailure(proofs), NextStep{[]string{"rollback"}, "the target is not a correct copy, and the proof has example offsets; if you have fixed the cause, a complete run of \"flinkmm2 watch\" that finds every record clears the failure"})
+		fail(FailureProof, proofs.Failure(), NextStep{[]string{"rollback"}, "the target is not a correct copy, and the proof has example offsets; if you have fixed the cause, a complete run of \"flinkmm2 watch\" that finds every record clears the failure"})
 	}
 	status, _ := facts.Status.Get()
 	if trace := m.failure(ctx, status); trace != "" {
@@ -260,7 +260,7 @@ func (m *Migration) addFailures(ctx context.Context, s *Status, plan *offsetmap.
 	if s.Stage != StageProven {
 		return
 	}
-	covered, err := m.coveredPartitions(ctx, plan, entries)
+	covered, err := m.coveredPartitions(ctx, plan, history.Of(entries, m.cfg.Connector).Plan(plan.Digest))
 	if err != nil {
 		s.Unknown = append(s.Unknown, unknownFactFinding("source/range-unknown", "whether partitions were added", err))
 		slices.SortStableFunc(s.Unknown, offsetmap.Finding.Compare)
@@ -562,7 +562,7 @@ func (m *Migration) groupOffsetsExpiry(ctx context.Context, plan *offsetmap.Plan
 // ResumeWave does.
 func (o *observer) readStage(ctx context.Context) (engine.Observed, engine.Status) {
 	entries, _ := o.m.cfg.Journal.Read(ctx) // observe reports an error
-	o.wave.aborted = history.AbortedAfter(entries, o.m.cfg.Connector, o.plan.Digest, slices.Sorted(maps.Keys(engine.WaveTopics(o.plan))))
+	o.wave.aborted = history.Of(entries, o.m.cfg.Connector).AbortedAfter(o.plan.Digest, slices.Sorted(maps.Keys(engine.WaveTopics(o.plan))))
 	seen := o.observe(ctx)
 	stage := engine.StageOf(o.plan, seen)
 	if stage.Next == engine.Continue {

@@ -125,7 +125,7 @@ type watcher struct {
 	hidden      map[offsetmap.TopicPartition]hiddenOffsets
 
 	// The fields below are set by refresh.
-	entries    []journal.Entry
+	past       *history.View
 	partitions []coveredPartition // those of the shard
 	incomplete error              // why partitions may lack some
 }
@@ -212,12 +212,12 @@ func (w *watcher) begin(ctx context.Context) error {
 	if err := errors.Join(plan.Check(), w.o.Shard.validate()); err != nil {
 		return err
 	}
-	var err error
-	w.entries, err = m.cfg.Journal.Read(ctx)
-	if err != nil {
-		return fmt.Errorf("%w: the journal could not be read: %w", ErrNotProven, err)
+	w.past = m.readJournal(ctx)
+	if w.past.Err != nil {
+		return fmt.Errorf("%w: the journal could not be read: %w", ErrNotProven, w.past.Err)
 	}
-	w.startEnds = history.Replay(w.entries, m.cfg.Connector, plan.Digest, false).StartEnds
+	recorded := w.past.Plan(plan.Digest)
+	w.startEnds = recorded.StartEnds
 	if w.startEnds == nil {
 		return fmt.Errorf("%w: the journal has no start record of plan %s, so the target's end offsets before the start are unknown; either the plan was not started yet, or it was started with another journal (connector %q)", ErrNotProven, plan.Digest, m.cfg.Connector)
 	}
@@ -230,7 +230,7 @@ func (w *watcher) begin(ctx context.Context) error {
 	if len(w.o.Shard.rows(plan)) == 0 {
 		return fmt.Errorf("shard %s has no partition: the plan has %d", w.o.Shard, len(plan.Body.Rows))
 	}
-	earlier := history.ProofsIn(w.entries, m.cfg.Connector, plan.Digest)
+	earlier := recorded.Proofs
 	w.finder, w.foreign = disruptionFinder{m: m, plan: plan}, earlier.Foreign
 	w.hidden = map[offsetmap.TopicPartition]hiddenOffsets{}
 	w.failed, w.topicIDs = earlier.Unprovable, map[string]offsetmap.TopicID{}
@@ -238,6 +238,7 @@ func (w *watcher) begin(ctx context.Context) error {
 		w.failed = append(w.failed, earlier.Failed...)
 	}
 	w.refresh(ctx)
+	var err error
 	w.marks, err = m.loadMarks(ctx, plan, w.o.Checkpoint, w.partitions)
 	if err != nil {
 		return fmt.Errorf("checkpoint: %w", err)
@@ -247,10 +248,10 @@ func (w *watcher) begin(ctx context.Context) error {
 
 // refresh reads the journal and the covered partitions again.
 func (w *watcher) refresh(ctx context.Context) {
-	if entries, err := w.m.cfg.Journal.Read(ctx); err == nil { // else recording the proof reports the error
-		w.entries = entries
+	if past := w.m.readJournal(ctx); past.Err == nil { // else recording the proof reports the error
+		w.past = past
 	}
-	all, err := w.m.coveredPartitions(ctx, w.plan, w.entries)
+	all, err := w.m.coveredPartitions(ctx, w.plan, w.past.Plan(w.plan.Digest))
 	w.partitions, w.incomplete = w.o.Shard.partitions(all), err
 }
 
@@ -402,7 +403,7 @@ func (w *watcher) checkTasks(ctx context.Context) {
 	}
 	if err == nil && tasks.problem != w.taskProblem {
 		w.taskProblem = tasks.problem
-		if _, _, copying := w.finder.currentRun(ctx); copying && tasks.problem != "" {
+		if _, copying := w.finder.currentRun(ctx); copying && tasks.problem != "" {
 			w.m.warnOfTasks(ctx, tasks)
 		}
 	}
@@ -418,9 +419,9 @@ func (w *watcher) conclude(ctx context.Context, operation string, r proof.Report
 	if unsure {
 		r.Outcome = proof.NotProven
 	}
-	out := proofOf(w.plan, r).WithJournal(w.plan, w.entries)
+	out := proofOf(w.plan, r).WithJournal(w.plan, w.past.Entries)
 	out.CreatedAt, out.Until = offsetmap.At(m.now()), w.o.Until
-	out.RolledBack = history.RolledBack(w.entries, m.cfg.Connector, w.plan.Digest)
+	out.RolledBack = w.past.Plan(w.plan.Digest).Aborted
 	if shard := w.o.Shard; shard.Of > 0 {
 		out.Shard = &shard
 	}

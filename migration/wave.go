@@ -125,15 +125,15 @@ func (m *Migration) widenTo(ctx context.Context, plan *offsetmap.Plan, w wave, a
 // other topics.
 func (m *Migration) checkAborted(ctx context.Context, plan *offsetmap.Plan, later []*offsetmap.Plan) error {
 	topics := engine.WaveTopics(plan)
-	entries, err := m.cfg.Journal.Read(ctx)
-	if err != nil {
-		return preflight.Blocked([]offsetmap.Finding{unreadableJournalFinding(err)})
+	past := m.readJournal(ctx)
+	if past.Err != nil {
+		return preflight.Blocked([]offsetmap.Finding{unreadableJournalFinding(past.Err)})
 	}
 	for _, p := range later {
 		if err := m.checkPlan(p); err != nil {
 			return fmt.Errorf("the plan of an aborted wave: %w", err)
 		}
-		if !history.RolledBack(entries, m.cfg.Connector, p.Digest) {
+		if !past.Plan(p.Digest).Aborted {
 			return fmt.Errorf("%w: plan %s was not aborted: the journal has no finished rollback since its last start", ErrDrift, p.Digest)
 		}
 		if !slices.ContainsFunc(p.Body.Earlier, func(e offsetmap.EarlierPlan) bool { return e.Digest == plan.Digest }) {

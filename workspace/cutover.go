@@ -216,7 +216,7 @@ func (o CutoverOptions) confirmDraft(ctx context.Context, d *migration.Draft) (a
 // hasLivePlan reports whether there is a plan that was started, or that can still be started.
 func hasLivePlan(ctx context.Context, s *session.Session) bool {
 	plan, err := session.ReadPlan(s.Dir)
-	return err == nil && s.Steps.CheckApplicable(ctx, plan) == nil && (plan.CheckExpiry(time.Now()) == nil || session.JournaledOf(s.Dir, plan.Digest).Started)
+	return err == nil && s.Steps.CheckApplicable(ctx, plan) == nil && (plan.CheckExpiry(time.Now()) == nil || session.History(s.Dir).Plan(plan.Digest).Start != nil)
 }
 
 // unapproved describes the halt for an approval.

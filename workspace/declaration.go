@@ -14,11 +14,11 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
-	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
@@ -119,21 +119,21 @@ func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path str
 	if err != nil {
 		return "", nil, err
 	}
-	progress := d.progress(ctx)
+	progress := d.progress()
 	generated := d.file.Connector.File == ""
-	if generated && !have && progress.planned {
+	if generated && !have && progress.Planned {
 		return "", nil, config.InFile(d.path, fmt.Errorf("connector.file: missing: %s has a plan, and its connector's config was not generated here", d.Dir()))
 	}
-	fresh := o.Refresh && !progress.started || generated && !have
+	fresh := o.Refresh && !progress.Started || generated && !have
 	if fresh {
 		if err := d.prepareWorkers(ctx); err != nil {
 			return "", nil, err
 		}
 	}
-	stopped := progress.stop > 0
+	stopped := progress.Stop > 0
 	if fresh && generated {
 		var now discovered
-		now, found, err = d.discover(ctx, progress.created)
+		now, found, err = d.discover(ctx, progress.Created)
 		switch running := found != nil && found.Assessment != nil; {
 		case err == nil:
 			known, stopped = now, false
@@ -145,7 +145,7 @@ func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path str
 	}
 	file := d.tree
 	if generated {
-		connector, err := d.connector(known, progress.planned, o.Pin)
+		connector, err := d.connector(known, progress.Planned, o.Pin)
 		if err != nil {
 			return "", found, err
 		}
@@ -160,43 +160,20 @@ func (d *Declaration) Complete(ctx context.Context, o CompleteOptions) (path str
 	if err := writeRecord(path, file); err != nil {
 		return "", found, err
 	}
-	if fresh && progress.created != "" && !stopped && !progress.planned {
+	if fresh && progress.Created != "" && !stopped && !progress.Planned {
 		err = d.reconfigure(ctx, path, progress)
 	}
 	return path, found, err
 }
 
-// declaredProgress is how far the migration in the state directory has come.
-type declaredProgress struct {
-	created string // the connector that it has created
-	stop    int    // the position of its last stop in the journal, from 1; 0 if the job has been seen running since
-	started bool   // it has begun to start the connector, and has not rolled back since
-	planned bool   // it has a plan that was not rolled back
-}
-
-func (d *Declaration) progress(ctx context.Context) (p declaredProgress) {
-	entries, err := readJournal(ctx, d.Dir())
-	if err != nil {
+// progress returns how far the migration in the state directory has come.
+func (d *Declaration) progress() history.Progress {
+	past := session.History(d.Dir())
+	if past.Err != nil {
 		// The steps report a journal that cannot be read, and a rollback must still get its file.
-		return declaredProgress{started: true, planned: true}
+		return history.Progress{Started: true, Planned: true}
 	}
-	for i, e := range entries {
-		switch {
-		case e.Act == journal.OpCreate:
-			p.created = e.Connector
-		case e.Act == journal.OpDraft, e.Act == journal.OpStopJob && e.Phase == journal.PhaseFailed:
-			p.stop = 0
-		case e.Act == journal.OpStopJob:
-			p.stop = i + 1
-		case e.Act == journal.OpResume:
-			p.started = e.Phase != journal.PhaseFailed
-		case e.Act == journal.OpPlan && e.Phase == journal.PhaseDone:
-			p.planned = true
-		case e.Act == journal.OpRollback && e.Phase == journal.PhaseDone:
-			p = declaredProgress{created: p.created}
-		}
-	}
-	return p
+	return past.Progress
 }
 
 // discovered holds the fields of the migration file that [Init] has filled in.
@@ -328,8 +305,8 @@ func encoded(value any) json.RawMessage {
 
 // reconfigure gives the config of a migration file to the STOPPED connector that a failed stop or a
 // rollback has left. The checks would refuse its earlier config.
-func (d *Declaration) reconfigure(ctx context.Context, path string, seen declaredProgress) error {
-	created := seen.created
+func (d *Declaration) reconfigure(ctx context.Context, path string, seen history.Progress) error {
+	created := seen.Created
 	m, err := config.Read(path)
 	if err != nil || m.Connector.Name != created || m.Connector.Resource != "" {
 		return err
@@ -339,7 +316,7 @@ func (d *Declaration) reconfigure(ctx context.Context, path string, seen declare
 		return err
 	}
 	defer release()
-	if d.progress(ctx) != seen { // another run has begun a cutover
+	if d.progress() != seen { // another run has begun a cutover
 		return nil
 	}
 	workers, err := d.o.ImpatientWorkers(m.Connect)

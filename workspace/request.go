@@ -19,7 +19,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
-	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/migration/lock"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -88,7 +87,7 @@ func (r Request) Claim(ctx context.Context) (resumed bool, err error) {
 				return nil, hint.Blockedf("nothing was changed, because %w: %s", ErrSpent, c)
 			}
 		}
-		entries, _ := readJournal(ctx, r.Dir) // the action reports a journal that cannot be read
+		entries := session.History(r.Dir).Entries // the action reports a journal that cannot be read
 		return append(all, claim{Request: r, At: offsetmap.At(time.Now()), Entries: len(entries)}), nil
 	})
 	return resumed, err
@@ -96,22 +95,11 @@ func (r Request) Claim(ctx context.Context) (resumed bool, err error) {
 
 // HasPaused reports whether the run has begun to stop the job, or to continue a cutover that had stopped
 // it. Until then, the run can be canceled without causing a pause. If that is not known, it returns true.
-func (r Request) HasPaused(ctx context.Context) (paused bool) {
+func (r Request) HasPaused(_ context.Context) (paused bool) {
 	all, _ := r.claims() // the claim is then not found
-	entries, err := readJournal(ctx, r.Dir)
+	past := session.History(r.Dir)
 	i := slices.IndexFunc(all, r.owns)
-	if err != nil || i < 0 || all[i].Entries > len(entries) {
-		return true
-	}
-	for _, e := range entries[all[i].Entries:] {
-		switch e.Act {
-		case journal.OpStopJob:
-			paused = e.Phase != journal.PhaseFailed
-		case journal.OpPlan, journal.OpApply, journal.OpStart, journal.OpResume:
-			paused = true
-		}
-	}
-	return paused
+	return past.Err != nil || i < 0 || all[i].Entries > len(past.Entries) || past.Since(all[i].Entries).HasPaused()
 }
 
 func (r Request) owns(c claim) bool {
@@ -180,10 +168,6 @@ func (r Request) update(ctx context.Context, change func([]claim) ([]claim, erro
 		return err
 	}
 	return writeRecord(r.path(), all)
-}
-
-func readJournal(ctx context.Context, dir string) ([]journal.Entry, error) {
-	return journal.NewFile(filepath.Join(dir, statedir.Journal)).Read(ctx)
 }
 
 // readRecord decodes a JSON file into v, and reports whether the file exists.

@@ -15,7 +15,6 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
-	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -293,11 +292,8 @@ func (r *rollback) finalSavepoint() (string, error) {
 // reportedSavepoint returns the plan's savepoint as the stop reported it, or "" if the journal does not
 // record that stop. If it does, the savepoint in the migration file only served for the draft.
 func (r *rollback) reportedSavepoint() string {
-	entries, _ := r.s.Journal().Read(context.Background()) // the rollback reports a journal that cannot be read
-	for _, e := range entries {
-		if e.Stop != nil && e.Phase == journal.PhaseDone && flinkrest.MatchLocation(e.Stop.Savepoint, r.plan.Body.Savepoint.Location) != flinkrest.MatchNone {
-			return e.Stop.Savepoint
-		}
+	if e := session.History(r.s.Dir).AnyStopOf(r.plan.Body.Savepoint.Location); e != nil {
+		return e.Stop.Savepoint
 	}
 	return ""
 }
@@ -403,9 +399,9 @@ func (r *rollback) prepareOldSavepoint(ctx context.Context) (*flinkstate.Snapsho
 	if err != nil { // Failback reports a finding
 		r.s.Notef("the savepoint of the plan could not be read: %v", err)
 	}
-	entries, err := r.s.Journal().Read(ctx)
-	begun := slices.ContainsFunc(entries, func(e journal.Entry) bool { return e.Plan == r.plan.Digest && e.Act == journal.OpRollback })
-	if err == nil && !begun {
+	past := session.History(r.s.Dir)
+	err = past.Err
+	if err == nil && !past.Plan(r.plan.Digest).RolledBack {
 		err = r.undo(ctx)
 	}
 	r.result.Offsets = nil

@@ -67,7 +67,7 @@ func (w *Workspace) Watch(ctx context.Context, o WatchOptions) (*migration.Proof
 	}
 	verdict = s.KeepVerdict(shardFile(statedir.Proof, o.Shard), proof, verdict)
 	status := migration.ExitStatus(verdict)
-	if (status == migration.ExitNotProven || status == migration.ExitNoProgress) && session.JournaledOf(s.Dir, plan.Digest).RolledBack {
+	if (status == migration.ExitNotProven || status == migration.ExitNoProgress) && session.History(s.Dir).Plan(plan.Digest).LastRollbackDone {
 		// The usual advice to wait longer is wrong, because no more records will arrive.
 		verdict = hint.Next(verdict, "{run:status}, which shows whether the connector is still stopped: the plan was rolled back")
 	}
@@ -154,7 +154,7 @@ func follow(ctx context.Context, s *session.Session, plan *offsetmap.Plan, o mig
 	o.Round = func(p *migration.Proof, verdict error) (err error) {
 		if next := successor(s, plan); next == "" {
 			last, err = s.KeepProof(name, p)
-		} else if session.JournaledOf(s.Dir, next).Started { // before that, a new watch would fail
+		} else if session.History(s.Dir).Plan(next).Start != nil { // before that, a new watch would fail
 			err = errors.New("another plan has been started")
 		}
 		if err != nil || round == nil {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -47,7 +46,7 @@ With --verify it then runs verify, for a Job that does both.`,
 				if err != nil {
 					return err
 				}
-				if backup := lastBackup(ctx, s, plan); backup != "" && len(applied.Written) > 0 {
+				if backup := lastBackup(s, plan); backup != "" && len(applied.Written) > 0 {
 					a.note("Connect's previous offsets are saved in %s", backup)
 				}
 				said := func(w io.Writer) {
@@ -73,12 +72,9 @@ With --verify it then runs verify, for a Job that does both.`,
 }
 
 // lastBackup returns the file in which apply has saved Connect's previous offsets, or "".
-func lastBackup(ctx context.Context, s *session.Session, plan *offsetmap.Plan) string {
-	entries, _ := s.Journal().Read(ctx)
-	for _, e := range slices.Backward(entries) {
-		if e.Plan == plan.Digest && e.Backup != "" {
-			return s.PathOf(statedir.Backup(e.Backup))
-		}
+func lastBackup(s *session.Session, plan *offsetmap.Plan) string {
+	if digest := session.History(s.Dir).Plan(plan.Digest).Backup; digest != "" {
+		return s.PathOf(statedir.Backup(digest))
 	}
 	return ""
 }

@@ -142,7 +142,7 @@ func (a *app) performOnce(ctx context.Context, c stepCommand, declared *workspac
 		a.note("%v", err)
 		return nil
 	case errors.Is(err, workspace.ErrSpent):
-		if plan, _ := session.ReadPlan(j.dir); c.name == "cutover" && plan != nil && session.JournaledOf(j.dir, plan.Digest).RolledBack {
+		if plan, _ := session.ReadPlan(j.dir); c.name == "cutover" && plan != nil && session.History(j.dir).Plan(plan.Digest).LastRollbackDone {
 			return a.failJob(hint.Next(err, "{run:cutover --dry-run}, if you want a new cutover: the last one was rolled back"))
 		}
 		return a.failJob(hint.Next(err, "%s, if you want it to run again", hint.Step(j.words)))

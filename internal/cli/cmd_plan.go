@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
@@ -117,17 +118,17 @@ func (a *app) show(ctx context.Context) error {
 	if err := s.Dial(ctx); err != nil {
 		return err
 	}
-	a.nextOf(plan, session.JournaledOf(s.Dir, plan.Digest), s.Steps.CheckApplicable(ctx, plan))
+	a.nextOf(plan, session.History(s.Dir).Plan(plan.Digest), s.Steps.CheckApplicable(ctx, plan))
 	return nil
 }
 
 // nextOf prints the next step for a plan. err is the result of CheckApplicable.
-func (a *app) nextOf(plan *offsetmap.Plan, j session.Journaled, err error) {
+func (a *app) nextOf(plan *offsetmap.Plan, j *history.Plan, err error) {
 	var refused *migration.RefusedError
 	switch {
-	case err == nil && j.Started:
+	case err == nil && j.Start != nil:
 		a.next("status")
-	case err == nil && j.Applied:
+	case err == nil && j.Verified:
 		a.next("start", "--digest", plan.Digest)
 	case err == nil:
 		a.next("apply")

@@ -215,7 +215,7 @@ func (a *app) afterWatch(o workspace.WatchOptions, proof *migration.Proof, verdi
 	case verdict != nil:
 	case o.BeforeRestart:
 		a.next("watch", "--after-restart")
-	case proof.Shard != nil || session.JournaledOf(a.read.State.Dir, proof.Plan).RolledBack:
+	case proof.Shard != nil || session.History(a.read.State.Dir).Plan(proof.Plan).LastRollbackDone:
 	case !proof.ReachesEnd():
 		a.next("watch")
 	default:

@@ -34,7 +34,7 @@ func TestCurrentRunEndsOnlyWithAStopOfTheMigration(t *testing.T) {
 			entries = append(entries, journal.Entry{Connector: "mm2", Act: f[0], Plan: f[1], Phase: journal.Phase(f[2]), Outcome: OutcomeProven})
 		}
 		got := "none"
-		if run, copying := CurrentRun(entries, "mm2", "a"); copying && run.Confirmed {
+		if run, copying := Of(entries, "mm2").CurrentRun("a"); copying && run.Confirmed {
 			got = "confirmed"
 		} else if copying {
 			got = "unconfirmed"
@@ -66,7 +66,7 @@ func TestOtherWritersAreClearedOnlyByAProofThatReadAllTheirRecords(t *testing.T)
 		for i := range entries {
 			entries[i].Connector, entries[i].Plan, entries[i].Act = "mm2", "a", journal.OpWatch
 		}
-		if records, writing := ProofsIn(entries, "mm2", "a").OtherWriters(); records != 5 || writing != c.isWriting {
+		if records, writing := Of(entries, "mm2").Plan("a").Proofs.OtherWriters(); records != 5 || writing != c.isWriting {
 			t.Errorf("%s: %d records, writing %t; want 5 and %t", name, records, writing, c.isWriting)
 		}
 	}

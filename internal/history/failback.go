@@ -35,42 +35,42 @@ type Failback struct {
 
 // LastFailback returns the last failback. It reads the entries of every connector, because
 // a savepoint is outdated for all of them.
-func LastFailback(entries []journal.Entry) Failback {
-	sent := SentFailbacks(entries)
-	if len(sent) == 0 {
+func (v *View) LastFailback() Failback {
+	if len(v.failbacks) == 0 {
 		return Failback{}
 	}
-	last := sent[len(sent)-1]
-	h := Failback{Plan: entries[last].Plan, Destination: destinationOf(entries[last]), usedSavepoints: map[string]bool{}}
-	for _, i := range sent {
-		h.SavepointUnknown = h.SavepointUnknown || entries[i].Savepoint == ""
-	}
-	for _, e := range entries[:last+1] {
-		for _, id := range []string{e.Savepoint, e.Rewritten} {
-			if id != "" {
-				h.usedSavepoints[id] = true
-			}
-		}
+	at := v.failbacks[len(v.failbacks)-1]
+	last := &v.Entries[at]
+	h := Failback{Plan: last.Plan, Destination: destinationOf(last), usedSavepoints: map[string]bool{}}
+	h.SavepointUnknown = slices.ContainsFunc(v.failbacks, func(i int) bool { return v.Entries[i].Savepoint == "" })
+	for _, e := range v.Entries[:at+1] {
+		h.usedSavepoints[e.Savepoint] = true
+		h.usedSavepoints[e.Rewritten] = true
 	}
 	return h
 }
 
-// SentFailbacks returns the indexes of the entries that began a failback, except those that
-// certainly failed.
-func SentFailbacks(entries []journal.Entry) []int {
-	var sent []int
-	for i, e := range entries {
-		switch {
-		case !IsFailback(e.Act):
-		case e.Phase == journal.PhaseBegin:
-			sent = append(sent, i)
-		case e.Phase == journal.PhaseFailed:
-			same := func(i int) bool {
-				return entries[i].Plan == e.Plan && destinationOf(entries[i]) == destinationOf(e) && entries[i].Connector == e.Connector
-			}
-			if at := slices.IndexFunc(sent, same); at >= 0 {
-				sent = slices.Delete(sent, at, at+1)
-			}
+// addFailback records the failback entry with the index i, which may be of any connector.
+func (v *View) addFailback(i int) {
+	switch e := &v.Entries[i]; e.Phase {
+	case journal.PhaseBegin:
+		v.failbacks = append(v.failbacks, i)
+	case journal.PhaseFailed:
+		at := slices.IndexFunc(v.failbacks, func(i int) bool {
+			begin := &v.Entries[i]
+			return begin.Plan == e.Plan && destinationOf(begin) == destinationOf(e) && begin.Connector == e.Connector
+		})
+		if at >= 0 {
+			v.failbacks = slices.Delete(v.failbacks, at, at+1)
+		}
+	}
+}
+
+// SentFailbacks returns the entries that began a failback of the plan, except those that certainly failed.
+func (v *View) SentFailbacks(digest string) (sent []*journal.Entry) {
+	for _, i := range v.failbacks {
+		if e := &v.Entries[i]; e.Plan == digest && v.owns(e) {
+			sent = append(sent, e)
 		}
 	}
 	return sent
@@ -85,7 +85,7 @@ type Destination struct {
 }
 
 // destinationOf returns what a failback entry gave to Flink.
-func destinationOf(e journal.Entry) Destination {
+func destinationOf(e *journal.Entry) Destination {
 	f := Destination{e.Form, e.Group, e.Rewritten, e.Content}
 	switch e.Act {
 	case journal.OpCommitBoundary:
@@ -102,18 +102,7 @@ func (f Destination) restores() bool {
 	return f.Form == journal.FormSavepoint || f.Form == journal.FormOldSavepoint
 }
 
-// plannedFrom returns the savepoint that a plan was made from, or "" if the journal does
-// not record it.
-func plannedFrom(entries []journal.Entry, digest string) (savepoint string) {
-	for _, e := range entries {
-		if e.Act == journal.OpPlan && e.Plan == digest {
-			savepoint = e.Savepoint
-		}
-	}
-	return savepoint
-}
-
-// scope returns the scope for an acceptance, which includes the id of a group or savepoint.
+// scope returns the scope for a waiver, which includes the id of a group or savepoint.
 func (f Destination) scope() string {
 	switch f.Form {
 	case journal.FormGroup:
@@ -146,19 +135,16 @@ type Failbacks struct {
 	Since  time.Time
 	Sent   bool                   // a failback to the requested destination was, or may have been, sent
 	Others []Destination          // the other such destinations, sorted, each once
-	Plans  map[string]Destination // see OverlappingFailbacks
+	Plans  map[string]Destination // see overlappingFailbacks
 }
 
-// FailbacksOf returns what the entries say about the failbacks of one plan.
-func FailbacksOf(entries []journal.Entry, connector, digest string, to Destination) (h Failbacks) {
-	h.Plans = OverlappingFailbacks(entries, digest, to)
-	ours := func(e journal.Entry) bool { return IsFailback(e.Act) && e.Plan == digest && e.Connector == connector }
-	for _, i := range SentFailbacks(entries) {
-		switch e := entries[i]; {
-		case !ours(e):
-		case destinationOf(e) == to:
+// Failbacks returns the failbacks of one plan, as they concern a failback to the given destination.
+func (v *View) Failbacks(digest string, to Destination) (h Failbacks) {
+	h.Plans = v.overlappingFailbacks(digest, to)
+	for _, e := range v.SentFailbacks(digest) {
+		if destinationOf(e) == to {
 			h.Sent = true
-		default:
+		} else {
 			h.Others = append(h.Others, destinationOf(e))
 		}
 	}
@@ -167,8 +153,8 @@ func FailbacksOf(entries []journal.Entry, connector, digest string, to Destinati
 	})
 	h.Others = slices.CompactFunc(h.Others, func(a, b Destination) bool { return a.scope() == b.scope() })
 	var begun time.Time
-	for _, e := range entries {
-		if !ours(e) || destinationOf(e) != to {
+	for _, e := range v.own {
+		if !IsFailback(e.Act) || e.Plan != digest || destinationOf(e) != to {
 			continue
 		}
 		switch e.Phase {
@@ -209,7 +195,8 @@ func (h Failbacks) Findings(to Destination) []offsetmap.Finding {
 // Forbids reports whether a plan made from the savepoint could start a second writer.
 // Pass "" if the savepoint is not known.
 func (h Failback) Forbids(savepoint string) bool {
-	return h.Plan != "" && (h.SavepointUnknown || savepoint == "" || h.usedSavepoints[savepoint])
+	mayBeOutdated := h.SavepointUnknown || savepoint == "" || h.usedSavepoints[savepoint]
+	return h.Plan != "" && mayBeOutdated
 }
 
 // SavepointID identifies a savepoint by its content, not its location. The id is the

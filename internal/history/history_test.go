@@ -23,7 +23,7 @@ func TestAFailedProofIsKnownInOldAndNewJournals(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := history.Replay(entries, "mm2", "a", false).ProofFailed; got != failed {
+		if got := history.Of(entries, "mm2").Plan("a").ProofFailed; got != failed {
 			t.Errorf("%s: the proof has failed: %t, want %t", members, got, failed)
 		}
 	}
@@ -33,7 +33,7 @@ func TestAFailedProofIsKnownInOldAndNewJournals(t *testing.T) {
 func TestAProofThatIsJournaledLateClearsNoFault(t *testing.T) {
 	proven := journal.Entry{Act: journal.OpWatch, Phase: journal.PhaseDone, Plan: "a", Connector: "mm2", Outcome: history.OutcomeProven}
 	fault := journal.Entry{Act: journal.OpWatch, Phase: journal.PhaseFailed, Plan: "a", Connector: "mm2", Outcome: "failed"}
-	if !history.Replay([]journal.Entry{proven}, "mm2", "a", false).Proven || history.Replay([]journal.Entry{fault, proven}, "mm2", "a", false).Proven {
+	if !history.Of([]journal.Entry{proven}, "mm2").Plan("a").Proven || history.Of([]journal.Entry{fault, proven}, "mm2").Plan("a").Proven {
 		t.Error("want proven without the fault before it, and only then")
 	}
 }
@@ -60,7 +60,7 @@ func TestWhichFailbackOfAnotherPlanCounts(t *testing.T) {
 		"one savepoint, restored now":  {[]journal.Entry{own, plan("b", "1", "pay"), returned(journal.FormSQL, "1", journal.PhaseBegin)}, journal.FormSavepoint, true},
 		"one savepoint, restored then": {[]journal.Entry{own, plan("b", "1", "pay"), returned(journal.FormOldSavepoint, "1", journal.PhaseBegin)}, journal.FormSQL, true},
 	} {
-		if got := history.OverlappingFailbacks(c.entries, "a", history.Destination{Form: c.to}); (len(got) > 0) != c.counts {
+		if got := history.Of(c.entries, "mm2").Failbacks("a", history.Destination{Form: c.to}).Plans; (len(got) > 0) != c.counts {
 			t.Errorf("%s: %v", name, got)
 		}
 	}

@@ -5,49 +5,55 @@ import (
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// planEntries returns the index of each plan's plan entry, by digest.
-func planEntries(entries []journal.Entry) map[string]int {
-	out := map[string]int{}
-	for i, e := range entries {
-		if e.Act == journal.OpPlan {
-			out[e.Plan] = i
+// planEntry returns the entry that made a plan, or an empty one.
+func (v *View) planEntry(digest string) journal.Entry {
+	if i, found := v.planAt[digest]; found {
+		return v.Entries[i]
+	}
+	return journal.Entry{}
+}
+
+// mayShareTopics reports whether two sorted lists have a topic in common. It returns true if either is
+// empty, because older journals do not list the topics of a plan.
+func mayShareTopics(a, b []string) bool {
+	return len(a) == 0 || len(b) == 0 || slices.ContainsFunc(a, func(topic string) bool {
+		_, shared := slices.BinarySearch(b, topic)
+		return shared
+	})
+}
+
+// overlappingFailbacks returns, by digest, the failbacks of other plans that share a topic
+// with a failback to the given destination. Failbacks from before this plan was made do
+// not count, because the plan's savepoint ended those jobs (journal/handed-back).
+func (v *View) overlappingFailbacks(digest string, to Destination) map[string]Destination {
+	own, out := v.planEntry(digest), map[string]Destination{}
+	for _, i := range v.failbacks {
+		e := &v.Entries[i]
+		if e.Plan == digest || i < v.planAt[digest] {
+			continue
+		}
+		// A restored job reads every partition of its savepoint, regardless of the plan.
+		restores := to.restores() || destinationOf(e).restores()
+		whole := restores && e.Savepoint == own.Savepoint
+		if whole || mayShareTopics(own.Topics, v.planEntry(e.Plan).Topics) {
+			out[e.Plan] = destinationOf(e)
 		}
 	}
 	return out
 }
 
-// mayShareTopics reports whether two plan entries have a topic in common. It returns true
-// if either entry does not list its topics.
-func mayShareTopics(a, b journal.Entry) bool {
-	return len(a.Topics) == 0 || len(b.Topics) == 0 || slices.ContainsFunc(a.Topics, func(topic string) bool {
-		_, shared := slices.BinarySearch(b.Topics, topic)
-		return shared
-	})
-}
-
-// OverlappingFailbacks returns, by digest, the failbacks of other plans that share a topic
-// with a failback to the given destination. Failbacks from before this plan was made do
-// not count, because the plan's savepoint ended those jobs (journal/handed-back).
-func OverlappingFailbacks(entries []journal.Entry, digest string, to Destination) map[string]Destination {
-	made := planEntries(entries)
-	planned := func(digest string) journal.Entry {
-		if i, found := made[digest]; found {
-			return entries[i]
-		}
-		return journal.Entry{}
-	}
-	own, out := planned(digest), map[string]Destination{}
-	for _, i := range SentFailbacks(entries) {
-		e := entries[i]
-		if e.Plan == digest || i < made[digest] {
-			continue
-		}
-		// A restored job reads every partition of its savepoint, regardless of the plan.
-		whole := (to.restores() || destinationOf(e).restores()) && e.Savepoint == own.Savepoint
-		if whole || mayShareTopics(own, planned(e.Plan)) {
-			out[e.Plan] = destinationOf(e)
+// StartedFrom maps the partitions of the other plans that were made from the savepoint and started to
+// the digest of their plan. Those plans may be of any connector.
+func (v *View) StartedFrom(savepoint, except string) map[offsetmap.TopicPartition]string {
+	out := map[offsetmap.TopicPartition]string{}
+	for _, e := range v.Entries {
+		if e.Act == journal.OpStart && e.Plan != except && v.planEntry(e.Plan).Savepoint == savepoint {
+			for _, p := range e.Ends {
+				out[p.TopicPartition] = e.Plan
+			}
 		}
 	}
 	return out
@@ -56,34 +62,24 @@ func OverlappingFailbacks(entries []journal.Entry, digest string, to Destination
 // Aborted are the topics of later waves that were rolled back, by the digest of their plan.
 type Aborted map[string][]string
 
-// Digests returns the sorted digests of the plans.
-func (g Aborted) Digests() []string { return slices.Sorted(maps.Keys(g)) }
+// Has reports whether the plan with the digest is one of them.
+func (g Aborted) Has(digest string) bool {
+	_, found := g[digest]
+	return found
+}
 
 // Topics returns the topics of all the plans.
 func (g Aborted) Topics() []string { return slices.Concat(slices.Collect(maps.Values(g))...) }
 
 // AbortedAfter finds in the journal the plans that ReconfigureOptions.GivenUp would name for
 // a wave with the given topics. The topics must be sorted.
-func AbortedAfter(entries []journal.Entry, connector, digest string, topics []string) Aborted {
+func (v *View) AbortedAfter(digest string, topics []string) Aborted {
 	out := Aborted{}
-	for other, i := range planEntries(entries) {
-		if e := entries[i]; slices.Contains(e.Earlier, digest) && RolledBack(entries, connector, other) && !mayShareTopics(e, journal.Entry{Topics: topics}) {
+	for other := range v.planAt {
+		e := v.planEntry(other)
+		if slices.Contains(e.Earlier, digest) && v.Plan(other).Aborted && !mayShareTopics(e.Topics, topics) {
 			out[other] = e.Topics
 		}
 	}
 	return out
-}
-
-// RolledBack reports whether the plan was rolled back successfully and not resumed since.
-func RolledBack(entries []journal.Entry, connector, digest string) (rolledBack bool) {
-	for _, e := range entries {
-		switch {
-		case e.Connector != connector || e.Plan != digest || e.Phase == journal.PhaseFailed:
-		case e.Act == journal.OpRollback:
-			rolledBack = rolledBack || e.Phase == journal.PhaseDone // a failed rerun does not undo a finished rollback
-		case e.Act == journal.OpResume:
-			rolledBack = false
-		}
-	}
-	return rolledBack
 }

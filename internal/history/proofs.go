@@ -1,7 +1,9 @@
 package history
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -21,9 +23,12 @@ type Proofs struct {
 	Unprovable []journal.Entry
 	// Added has the last complete proof of each added partition.
 	Added map[offsetmap.TopicPartition]journal.AddedPartition
-	// TopicIDs has the first known id of each topic with added partitions. Only a complete
+	// Open holds, by shard, the outcome of each watch that did not find every record, unless a later
+	// watch found every record up to the end of the source.
+	Open map[string]string
+	// topicIDs has the first known id of each topic with added partitions. Only a complete
 	// proof of a recreated topic's records replaces it.
-	TopicIDs map[string]offsetmap.TopicID
+	topicIDs map[string]offsetmap.TopicID
 	// duplicates is the highest count of each shard, of proofs that found every record.
 	duplicates map[string]int64
 	// Foreign is the highest count of the records that another producer wrote, by source partition.
@@ -34,48 +39,68 @@ type Proofs struct {
 	Acknowledged *journal.Entry
 }
 
-// ProofsIn summarizes the proofs that the journal holds for one connector and plan.
-func ProofsIn(entries []journal.Entry, connector, digest string) Proofs {
-	h := Proofs{Added: map[offsetmap.TopicPartition]journal.AddedPartition{}, duplicates: map[string]int64{}, Foreign: map[string]int64{}, writing: map[string]string{}}
-	for _, e := range entries {
-		if e.Connector != connector || e.Plan != digest {
-			continue
-		}
-		for _, p := range e.Added {
-			h = h.with(p)
-		}
-		if e.Act == journal.OpWatch {
-			h.addForeign(e)
-		}
-		switch {
-		case e.Act == journal.OpAcknowledge && e.Phase == journal.PhaseDone && e.Duplicates <= h.Counted():
-			h.Acknowledged = &e
-		case e.Act != journal.OpWatch:
-		case provesAFault(e):
-			h.Failed = append(h.Failed, e)
-		case len(e.Unprovable) > 0:
-			h.Unprovable = append(h.Unprovable, e)
-		default:
-			superseded := func(f journal.Entry) bool { return slices.Contains(e.Supersedes, f.File) }
-			h.Failed, h.Unprovable = slices.DeleteFunc(h.Failed, superseded), slices.DeleteFunc(h.Unprovable, superseded)
-			h.duplicates[e.Shard] = max(h.duplicates[e.Shard], countedDuplicates(e))
-		}
+func newProofs() Proofs {
+	return Proofs{
+		Added: map[offsetmap.TopicPartition]journal.AddedPartition{}, Open: map[string]string{},
+		duplicates: map[string]int64{}, Foreign: map[string]int64{}, writing: map[string]string{},
 	}
-	return h
 }
 
-func (h Proofs) with(p journal.AddedPartition) Proofs {
+// add records an entry of the plan.
+func (h *Proofs) add(e *journal.Entry) {
+	for _, p := range e.Added {
+		h.addPartition(p)
+	}
+	switch e.Act {
+	case journal.OpAcknowledge:
+		maps.DeleteFunc(h.Open, func(_, outcome string) bool { return outcome == OutcomeTooManyRepeated })
+		if e.Phase == journal.PhaseDone && e.Duplicates <= h.Counted() {
+			h.Acknowledged = e
+		}
+	case journal.OpWatch:
+		h.addForeign(e)
+		h.addOpen(e)
+		h.addVerdict(e)
+	}
+}
+
+func (h *Proofs) addVerdict(e *journal.Entry) {
+	switch {
+	case provesAFault(e):
+		h.Failed = append(h.Failed, *e)
+	case len(e.Unprovable) > 0:
+		h.Unprovable = append(h.Unprovable, *e)
+	default:
+		superseded := func(f journal.Entry) bool { return slices.Contains(e.Supersedes, f.File) }
+		h.Failed = slices.DeleteFunc(h.Failed, superseded)
+		h.Unprovable = slices.DeleteFunc(h.Unprovable, superseded)
+		h.duplicates[e.Shard] = max(h.duplicates[e.Shard], countedDuplicates(e))
+	}
+}
+
+func (h *Proofs) addOpen(e *journal.Entry) {
+	switch outcome := e.ProofOutcome(); {
+	case e.Phase != journal.PhaseDone && outcome != OutcomeProven && outcome != OutcomeRestartNotProven:
+		h.Open[e.Shard] = cmp.Or(outcome, "an error")
+	case e.Limited:
+	case e.Shard == "":
+		clear(h.Open)
+	default:
+		delete(h.Open, e.Shard)
+	}
+}
+
+func (h *Proofs) addPartition(p journal.AddedPartition) {
 	end, proven := p.Proven.Value()
 	if proven {
 		h.Added[p.TopicPartition] = p
 	}
-	if h.TopicIDs == nil {
-		h.TopicIDs = map[string]offsetmap.TopicID{}
+	if h.topicIDs == nil {
+		h.topicIDs = map[string]offsetmap.TopicID{}
 	}
-	if _, known := h.TopicIDs[p.Topic]; !known || end > 0 {
-		h.TopicIDs[p.Topic] = p.TopicID
+	if _, known := h.topicIDs[p.Topic]; !known || end > 0 {
+		h.topicIDs[p.Topic] = p.TopicID
 	}
-	return h
 }
 
 // OtherWriter is the cause of a disruption by another producer's records.
@@ -83,12 +108,14 @@ const OtherWriter = "other-writer"
 
 // addForeign clears a partition if a proof has read all its foreign records and found no new ones. A
 // complete proof may count fewer than an earlier one, because retention removes them.
-func (h Proofs) addForeign(e journal.Entry) {
+func (h *Proofs) addForeign(e *journal.Entry) {
 	outcome := e.ProofOutcome()
-	complete := !e.Limited && (FoundEveryRecord(outcome) || outcome == OutcomeNothingToCopy)
+	foundAll := FoundEveryRecord(outcome) || outcome == OutcomeNothingToCopy
 	for partition, shard := range h.writing {
 		records, listed := e.Foreign[partition]
-		if records >= h.Foreign[partition] || complete && (listed || e.Shard == "" || e.Shard == shard) {
+		compared := listed || e.Shard == "" || e.Shard == shard
+		readToEnd := compared && foundAll && !e.Limited
+		if records >= h.Foreign[partition] || readToEnd {
 			delete(h.writing, partition)
 		}
 	}
@@ -102,7 +129,7 @@ func (h Proofs) addForeign(e journal.Entry) {
 
 // OtherWriters returns the most records of other producers that proofs have counted, and whether the
 // last proof of a partition found new ones.
-func (h Proofs) OtherWriters() (records int64, writing bool) {
+func (h *Proofs) OtherWriters() (records int64, writing bool) {
 	for _, n := range h.Foreign {
 		records += n
 	}
@@ -111,7 +138,7 @@ func (h Proofs) OtherWriters() (records int64, writing bool) {
 
 // ProvenEnd returns the offset up to which an added partition of the topic with the given
 // id is proven, and false if no complete proof has compared it.
-func (h Proofs) ProvenEnd(tp offsetmap.TopicPartition, id offsetmap.TopicID) (int64, bool) {
+func (h *Proofs) ProvenEnd(tp offsetmap.TopicPartition, id offsetmap.TopicID) (int64, bool) {
 	if p := h.Added[tp]; p.TopicID == id {
 		return p.Proven.Value()
 	}
@@ -135,7 +162,7 @@ var repeatedInDetail = regexp.MustCompile(`(\d+) repeated`)
 
 // countedDuplicates is the Duplicates of a watch. Older journals have the number only in
 // the detail text.
-func countedDuplicates(e journal.Entry) int64 {
+func countedDuplicates(e *journal.Entry) int64 {
 	if e.Duplicates > 0 || !FoundEveryRecord(e.ProofOutcome()) {
 		return e.Duplicates
 	}
@@ -148,7 +175,7 @@ func countedDuplicates(e journal.Entry) int64 {
 }
 
 // Counted is the most duplicates that a proof, or the shards of one, have counted.
-func (h Proofs) Counted() int64 { return highestSum(h.duplicates) }
+func (h *Proofs) Counted() int64 { return highestSum(h.duplicates) }
 
 // highestSum adds up the counts of the shards of each split, and returns the highest sum.
 func highestSum(byShard map[string]int64) (most int64) {
@@ -161,8 +188,11 @@ func highestSum(byShard map[string]int64) (most int64) {
 	return most
 }
 
-// ProofFailure describes the last failed proof. There must be one.
-func ProofFailure(h Proofs) string {
+// Failure describes the last failed proof. It is empty if there is none.
+func (h *Proofs) Failure() string {
+	if len(h.Failed) == 0 {
+		return ""
+	}
 	e := h.Failed[len(h.Failed)-1]
 	var where english.ListBuilder
 	for _, p := range e.Faults {
@@ -197,7 +227,7 @@ const OutcomeRestartNotProven = "restart-not-proven"
 
 // provesAFault reports whether a watch entry's proof found a fault on the target. An
 // incomplete proof does not count.
-func provesAFault(e journal.Entry) bool {
+func provesAFault(e *journal.Entry) bool {
 	outcome := e.ProofOutcome()
 	return outcome == string(proof.Failed) || outcome == string(proof.ProgressWithoutRecords)
 }

@@ -9,12 +9,11 @@ import (
 // sinceLastRun returns the connector's entries after its last resume or stop, newest first. It
 // leaves out the begin entries of operations that failed. The result ran is false if the journal
 // has no resume or stop.
-func sinceLastRun(entries []journal.Entry, connector string) (since []journal.Entry, ran bool) {
+func (v *View) sinceLastRun() (since []*journal.Entry, ran bool) {
 	failed := map[[2]string]int{} // by operation and plan
-	for _, e := range slices.Backward(entries) {
+	for _, e := range slices.Backward(v.own) {
 		op := [2]string{e.Act, e.Plan}
 		switch {
-		case e.Connector != connector:
 		case e.Act == journal.OpStop, e.Act == journal.OpReconfigureStop: // another client may have resumed it
 			return since, true
 		case e.Phase == journal.PhaseFailed:
@@ -34,9 +33,9 @@ func sinceLastRun(entries []journal.Entry, connector string) (since []journal.En
 // Settled returns the states that the journal recorded for the connector since its tasks could
 // last commit an offset. A connector that the journal created and never resumed is settled with
 // no offsets.
-func Settled(entries []journal.Entry, connector string) []journal.Settled {
+func (v *View) Settled() []journal.Settled {
 	var out []journal.Settled
-	since, ran := sinceLastRun(entries, connector)
+	since, ran := v.sinceLastRun()
 	for _, e := range since {
 		switch {
 		case e.Settled != nil:
@@ -52,15 +51,17 @@ func Settled(entries []journal.Entry, connector string) []journal.Settled {
 // for a plan that was not started. The parameter stored has a digest for each topic, as in
 // [journal.Settled]. A refused rollback counts only once Flink has returned to the old savepoint,
 // because the reason for the refusal may be an offset that another client wrote.
-func OwnOffsets(entries []journal.Entry, connector string, stored map[string]string) []string {
+func (v *View) OwnOffsets(stored map[string]string) []string {
 	var out []string
 	returned := map[string]bool{} // by plan
-	since, _ := sinceLastRun(entries, connector)
+	since, _ := v.sinceLastRun()
 	for _, e := range since {
 		if IsFailback(e.Act) && e.Form == journal.FormOldSavepoint && e.Phase == journal.PhaseDone {
 			returned[e.Plan] = true
 		}
-		own := e.Act == journal.OpApply || e.Act == journal.OpRollback && (e.Phase == journal.PhaseDone || returned[e.Plan])
+		finished := e.Phase == journal.PhaseDone || returned[e.Plan]
+		leftByRollback := e.Act == journal.OpRollback && finished
+		own := e.Act == journal.OpApply || leftByRollback
 		if e.Settled == nil || !own {
 			continue
 		}
@@ -76,16 +77,17 @@ func OwnOffsets(entries []journal.Entry, connector string, stored map[string]str
 
 // OwnActiveTopics returns the sorted target topics that the connector had written when the
 // journal ended a run that it had started.
-func OwnActiveTopics(entries []journal.Entry, connector string) []string {
+func (v *View) OwnActiveTopics() []string {
 	var out []string
 	resumed := false
-	for _, e := range entries {
-		switch {
-		case e.Connector != connector:
-		case e.Act == journal.OpResume:
+	for _, e := range v.own {
+		switch e.Act {
+		case journal.OpResume:
 			resumed = resumed || e.Phase != journal.PhaseFailed
-		case resumed && e.Settled != nil && (e.Act == journal.OpRollback || e.Act == journal.OpReconfigure):
-			out = append(out, e.Settled.ActiveTopics...)
+		case journal.OpRollback, journal.OpReconfigure:
+			if resumed && e.Settled != nil {
+				out = append(out, e.Settled.ActiveTopics...)
+			}
 		}
 	}
 	slices.Sort(out)

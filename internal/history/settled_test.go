@@ -41,11 +41,11 @@ func TestWhatTheJournalSaysAboutASettledConnector(t *testing.T) {
 			}
 			entries = append(entries, e)
 		}
-		settled, own := len(Settled(entries, "mm2")) > 0, len(OwnOffsets(entries, "mm2", offsets)) > 0
+		settled, own := len(Of(entries, "mm2").Settled()) > 0, len(Of(entries, "mm2").OwnOffsets(offsets)) > 0
 		if settled != c.settled || own != c.own {
 			t.Errorf("%s: settled %v and own offsets %v, want %v and %v", c.entries, settled, own, c.settled, c.own)
 		}
-		if got := Settled(entries, "another"); len(got) > 0 {
+		if got := Of(entries, "another").Settled(); len(got) > 0 {
 			t.Errorf("%s: another connector is settled: %v", c.entries, got)
 		}
 	}

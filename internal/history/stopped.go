@@ -21,7 +21,7 @@ type snapshot struct {
 }
 
 // Add processes the connector's next journal entry.
-func (s *StopRecord) Add(e journal.Entry) {
+func (s *StopRecord) Add(e *journal.Entry) {
 	switch {
 	case e.Act == journal.OpRestoreBackup:
 		if e.Phase == journal.PhaseDone && !s.restoresRecorded(e) {
@@ -40,7 +40,7 @@ func (s *StopRecord) Add(e journal.Entry) {
 
 // restoresRecorded reports whether a restore writes exactly the recorded offsets of each stopped
 // topic.
-func (s *StopRecord) restoresRecorded(restore journal.Entry) bool {
+func (s *StopRecord) restoresRecorded(restore *journal.Entry) bool {
 	for topic, was := range s.stored {
 		if restore.Stood[topic] != was {
 			return false
@@ -51,7 +51,7 @@ func (s *StopRecord) restoresRecorded(restore journal.Entry) bool {
 
 // KeepsPlanValid reports whether a restore, even a partial one, only resets the partitions of a
 // started plan to their offsets at the connector's stop. The started plan then stays valid.
-func (s *StopRecord) KeepsPlanValid(restore journal.Entry, started Ends) bool {
+func (s *StopRecord) KeepsPlanValid(restore *journal.Entry, started Ends) bool {
 	for tp := range started {
 		if _, recorded := s.stored[tp.Topic]; !recorded {
 			return false
@@ -78,7 +78,7 @@ func firstWins[K comparable, V any](first, later map[K]V) map[K]V {
 // A later record may have an offset that another client wrote.
 type progressRecord map[offsetmap.TopicPartition]offsetmap.CameTo
 
-func (p progressRecord) add(e journal.Entry) {
+func (p progressRecord) add(e *journal.Entry) {
 	for _, c := range e.CameTo {
 		if !c.TargetEnd.IsNone() && c.TargetEnd != p[c.TopicPartition].TargetEnd {
 			p[c.TopicPartition] = c

@@ -1,18 +1,17 @@
 package session
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -50,54 +49,17 @@ func ReadPlan(dir string) (*offsetmap.Plan, error) {
 	return plan, err
 }
 
-// Journaled is what the journal records about a plan. It only selects hints and file names.
-// Package migration decides whether a step is allowed.
-type Journaled struct {
-	Applied    bool // its offsets were read back
-	Started    bool // a start was begun
-	RolledBack bool // the last rollback completed
-	// Open holds, by shard, the outcome of each watch that did not find every record, unless a later
-	// watch found every record up to the end of the source.
-	Open map[string]string
-}
-
-// JournaledOf returns an empty result if the journal cannot be read. Each step reports that itself.
-func JournaledOf(dir, digest string) (j Journaled) {
-	j.Open = map[string]string{}
-	for _, e := range entriesIn(dir) {
-		switch {
-		case e.Plan != digest:
-		case (e.Act == "apply" || e.Act == "verify") && e.Phase == journal.PhaseDone:
-			j.Applied = true
-		case e.Act == "start":
-			j.Started = true
-		case e.Act == "rollback":
-			j.RolledBack = e.Phase == journal.PhaseDone
-		case e.Act == "acknowledge-duplicates":
-			maps.DeleteFunc(j.Open, func(_, outcome string) bool { return outcome == "too-many-repeated" })
-		case e.Act != "watch":
-		case e.Phase != journal.PhaseDone && !(&migration.Proof{Outcome: e.ProofOutcome()}).ShowsEveryRecord():
-			j.Open[e.Shard] = cmp.Or(e.ProofOutcome(), "an error")
-		case e.Limited:
-		case e.Shard == "":
-			clear(j.Open)
-		default:
-			delete(j.Open, e.Shard)
-		}
-	}
-	return j
+// History returns the view of the journal in a state directory, for every connector. It reads the journal
+// even after an interrupt, when the last round of a watch is saved. Use it to select hints and file names:
+// package migration decides whether a step is allowed, and reports a journal that cannot be read.
+func History(dir string) *history.View {
+	return history.Read(context.Background(), journal.NewFile(filepath.Join(dir, statedir.Journal)), "")
 }
 
 // WithJournal applies the duplicates that the journal acknowledges to a proof, which may be
 // nil. If the journal cannot be read, the plan's limit applies.
 func WithJournal(dir string, plan *offsetmap.Plan, p *migration.Proof) *migration.Proof {
-	return p.WithJournal(plan, entriesIn(dir))
-}
-
-// entriesIn reads the journal even after an interrupt, when the last round of a watch is saved.
-func entriesIn(dir string) []journal.Entry {
-	entries, _ := journal.NewFile(filepath.Join(dir, statedir.Journal)).Read(context.Background())
-	return entries
+	return p.WithJournal(plan, History(dir).Entries)
 }
 
 // RehearsalLeft reports whether a rehearsal may have anything on the clusters.

@@ -15,7 +15,7 @@ func TestAnUnfinishedRollbackDoesNotCount(t *testing.T) {
 		if err := journal.NewFile(filepath.Join(dir, statedir.Journal)).Append(t.Context(), journal.Entry{Act: "rollback", Phase: phase, Plan: "a"}); err != nil {
 			t.Fatal(err)
 		}
-		if got := JournaledOf(dir, "a").RolledBack; got != (phase == journal.PhaseDone) {
+		if got := History(dir).Plan("a").LastRollbackDone; got != (phase == journal.PhaseDone) {
 			t.Errorf("after %s RolledBack is: %t", phase, got)
 		}
 	}
@@ -29,7 +29,7 @@ func TestAnOlderJournalTellsOpenWatchesByTheirDetail(t *testing.T) {
 		if err := journal.NewFile(filepath.Join(dir, statedir.Journal)).Append(t.Context(), e); err != nil {
 			t.Fatal(err)
 		}
-		if got := JournaledOf(dir, "a").Open[""]; got != want {
+		if got := History(dir).Plan("a").Proofs.Open[""]; got != want {
 			t.Errorf("after a watch that was %s, open is %q, want %q", outcome, got, want)
 		}
 	}

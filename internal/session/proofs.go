@@ -17,7 +17,7 @@ import (
 func (s *Session) KeepProof(name string, proof *migration.Proof) (string, error) {
 	path := s.PathOf(name)
 	before, err := migration.ReadProof(path)
-	if err == nil && before.Plan == proof.Plan && outweighs(before, proof) && JournaledOf(s.Dir, proof.Plan).RolledBack {
+	if err == nil && before.Plan == proof.Plan && outweighs(before, proof) && History(s.Dir).Plan(proof.Plan).LastRollbackDone {
 		s.Notef("the plan was rolled back, so %s keeps its earlier result: %s at %s", path, before.Outcome, before.CreatedAt)
 		if err := os.MkdirAll(s.PathOf(statedir.OtherProofs), 0o700); err != nil {
 			return "", err

@@ -4,12 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration"
-	"github.com/flinkmm2/flinkmm2/migration/journal"
 )
 
 // These errors refuse a rollback method before anything is changed.
@@ -24,9 +23,8 @@ var ErrNeverRan = errors.New("the connector never ran, so there are no rollback 
 // WithoutPlan explains why there is no rollback without a plan. Unless the journal shows that none
 // was made, the plan or its directory may be lost, and a new plan would not help.
 func (s *Session) WithoutPlan(ctx context.Context, err error) error {
-	entries := entriesIn(s.Dir)
-	if len(entries) > 0 && !slices.ContainsFunc(entries, func(e journal.Entry) bool { return e.Plan != "" }) {
-		err = beforePlan(entries)
+	if past := History(s.Dir); len(past.Entries) > 0 && past.LastOfPlan == nil {
+		err = beforePlan(past)
 		if stopped, ok := errors.AsType[*migration.StoppedError](err); ok && s.Operator != nil {
 			stopped.Resume = s.Steps.ResumeCommand(ctx, stopped.Savepoint)
 		}
@@ -42,20 +40,16 @@ func (s *Session) WithoutPlan(ctx context.Context, err error) error {
 }
 
 // beforePlan says where a cutover that has made no plan has left the job.
-func beforePlan(entries []journal.Entry) error {
+func beforePlan(past *history.View) error {
 	err := fmt.Errorf("%w, so no offset was written, and there is nothing to roll back", ErrNoPlan)
-	for _, e := range slices.Backward(entries) {
-		switch {
-		case e.Act != journal.OpStopJob || e.Stop == nil:
-		case e.Phase == journal.PhaseDone:
-			return &migration.StoppedError{Savepoint: e.Stop.Savepoint, Err: err}
-		case e.Stop.RestartFrom != "":
-			return &migration.StoppedError{Savepoint: e.Stop.RestartFrom, Err: err}
-		case e.Phase == journal.PhaseFailed:
-			return err
-		default:
-			return fmt.Errorf("%w; the Flink job may have stopped: run the cutover without an approval to find its savepoint", err)
-		}
+	switch past.StopState {
+	case history.StopDone:
+		return &migration.StoppedError{Savepoint: past.Stop.Stop.Savepoint, Err: err}
+	case history.JobFailed:
+		return &migration.StoppedError{Savepoint: past.Stop.Stop.RestartFrom, Err: err}
+	case history.StopPending:
+		return fmt.Errorf("%w; the Flink job may have stopped: run the cutover without an approval to find its savepoint", err)
+	default:
+		return err
 	}
-	return err
 }

@@ -32,7 +32,7 @@ func (s *Session) Status(ctx context.Context) (*migration.Status, error) {
 	case plan == nil && status.Stage == migration.StageNoConnector && !s.StopAttested():
 		status.Next = s.beforeStop()
 	case status.Stage == migration.StageProven:
-		open := JournaledOf(s.Dir, status.Plan).Open
+		open := History(s.Dir).Plan(status.Plan).Proofs.Open
 		status.Next = s.afterProof(plan, status, open)
 		if len(open) > 0 {
 			status.Stage, status.Why = migration.StageRunning, []string{"the connector is RUNNING; an earlier proof found every record, but a later proof did not"}
@@ -60,7 +60,7 @@ func (s *Session) beforeStop() migration.NextStep {
 // job. The command has no digest that could be pasted, because an approval follows a review.
 func (s *Session) afterDraft(status *migration.Status) migration.NextStep {
 	digest := ""
-	for _, e := range entriesIn(s.Dir) {
+	for _, e := range History(s.Dir).Entries {
 		switch {
 		case e.Connector != s.Connector.Name:
 		case e.Act == journal.OpDraft:

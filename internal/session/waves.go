@@ -8,10 +8,10 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
-	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -88,20 +88,14 @@ func (s *Session) plans() (map[string]*offsetmap.Plan, error) {
 // waves that were rolled back. Package migration validates those plans against the journal.
 func (s *Session) waveOptions(ctx context.Context, plan *offsetmap.Plan, known map[string]*offsetmap.Plan) (migration.ReconfigureOptions, error) {
 	o := migration.ReconfigureOptions{Acceptances: s.Accepted(config.OfCutover)}
-	entries, err := s.Journal().Read(ctx)
-	if err != nil {
-		return o, err
-	}
-	rolledBack := map[string]bool{}
-	for _, e := range entries {
-		if e.Act == "rollback" {
-			rolledBack[e.Plan] = e.Phase == journal.PhaseDone
-		}
+	past := history.Read(ctx, s.Journal(), "")
+	if past.Err != nil {
+		return o, past.Err
 	}
 	byDigest := map[string]*offsetmap.Plan{}
 	for _, p := range known {
 		later := slices.ContainsFunc(p.Body.Earlier, func(e offsetmap.EarlierPlan) bool { return e.Digest == plan.Digest })
-		if later && rolledBack[p.Digest] {
+		if later && past.Plan(p.Digest).LastRollbackDone {
 			byDigest[p.Digest] = p
 		}
 	}

@@ -86,10 +86,10 @@ func (a *audit) orderPoint() AuditPoint {
 		if e.File != "" {
 			s.fileHashes[e.File] = true
 		}
-		if e.Act == journal.OpRestoreBackup && s.planned != nil && (s.start == nil || !s.stopRecord.KeepsPlanValid(*e, history.EndsOf(s.start.Ends))) {
+		if e.Act == journal.OpRestoreBackup && s.planned != nil && (s.start == nil || !s.stopRecord.KeepsPlanValid(e, history.EndsOf(s.start.Ends))) {
 			s.restored = e // even a failed restore may have written some offsets
 		}
-		s.stopRecord.Add(*e)
+		s.stopRecord.Add(e)
 		if e.Act == journal.OpStopJob {
 			s.addStop(f, a.plan, i+1, e)
 		}
@@ -142,7 +142,7 @@ func (s *timeline) add(f *finding, plan *offsetmap.Plan, n int, e *journal.Entry
 	if e.Act == journal.OpFirstCopy && s.resumed == nil {
 		f.addViolation("entry %d: the first copied record was seen before the connector was resumed", n)
 	}
-	if history.ReadOnlyOps[e.Act] && e.Act != journal.OpPlan || e.Phase == journal.PhaseFailed {
+	if history.IsReadOnly(e.Act) && e.Act != journal.OpPlan || e.Phase == journal.PhaseFailed {
 		return
 	}
 	forward := e.Act == journal.OpApply || e.Act == journal.OpStart || e.Act == journal.OpResume

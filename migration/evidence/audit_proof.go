@@ -88,7 +88,7 @@ func (a *audit) proofPoint() AuditPoint {
 			f.addEvidence("before the rollback, %s", d.Detail)
 		}
 	}
-	if e := history.ProofsIn(a.entries, p.Connector, p.Plan).Acknowledged; e != nil {
+	if e := history.Of(a.entries, p.Connector).Plan(p.Plan).Proofs.Acknowledged; e != nil {
 		f.addEvidence("at %s %s acknowledged %s", offsetmap.At(e.At), e.Approved, e.Detail)
 	}
 	for _, found := range a.plan.Body.Findings {
@@ -108,7 +108,7 @@ func (a *audit) proofPoint() AuditPoint {
 // addedNotInProof lists the added partitions that the journal or the boundary names and that
 // the proof does not have.
 func (a *audit) addedNotInProof(p *migration.Proof) *english.ListBuilder {
-	known := history.ProofsIn(a.entries, p.Connector, p.Plan).Added
+	known := history.Of(a.entries, p.Connector).Plan(p.Plan).Proofs.Added
 	if b, err := migration.DecodeFailbackOffsets(a.file(RoleBoundary)); err == nil { // boundaryPoint reports an error
 		for _, r := range b.Partitions {
 			if r.Added && r.Copied > 0 {
