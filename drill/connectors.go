@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -75,7 +76,7 @@ func (r *run) request(s *side) migration.PlanRequest {
 		return hasPrefix(a.Check, "drill/", "translate/") || isLoopCheck(a.Check)
 	})
 	if s.flow.SyncsTopic != "" {
-		accepted = append(accepted, offsetmap.Acceptance{Check: "config/offset-syncs", Scope: "emit.offset-syncs.enabled", By: "drill", Reason: "groups are translated by offset syncs"})
+		accepted = append(accepted, offsetmap.Acceptance{Check: checkid.ConfigOffsetSyncs, Scope: "emit.offset-syncs.enabled", By: "drill", Reason: "groups are translated by offset syncs"})
 	}
 	return migration.PlanRequest{Attestations: a, Acceptances: accepted}
 }
@@ -102,9 +103,9 @@ func (r *run) obstacles(ctx context.Context, from, to *side, logs ranges) error 
 	report, err := m.Preflight(ctx, r.request(from))
 	if err == nil {
 		err = preflight.Blocked(slices.DeleteFunc(report.Findings, func(f offsetmap.Finding) bool {
-			return hasPrefix(f.Check, "connector/absent", "connector/state", "offsets/skip", "offsets/rewind", "worker/rebalancing",
-				"source/open-transaction", "target/open-transaction", "target/other-writers") ||
-				f.Check == "connector/reverse-flow" && f.Scope == to.Connector
+			return hasPrefix(f.Check, checkid.ConnectorAbsent, checkid.ConnectorState, checkid.OffsetsSkip, checkid.OffsetsRewind, checkid.WorkerRebalancing,
+				checkid.SourceOpenTransaction, checkid.TargetOpenTransaction, checkid.TargetOtherWriters) ||
+				f.Check == checkid.ConnectorReverseFlow && f.Scope == to.Connector
 		}))
 	}
 	if err != nil {
@@ -232,7 +233,7 @@ func (r *run) planReverse(ctx context.Context, m *migration.Migration) error {
 	if b, ok := errors.AsType[*offsetmap.BlockedError](err); ok {
 		given := len(request.Acceptances)
 		for _, f := range b.Findings {
-			if f.Check == "offsets/skip" {
+			if f.Check == checkid.OffsetsSkip {
 				request.Acceptances = append(request.Acceptances, offsetmap.Acceptance{Check: f.Check, Scope: f.Scope, By: "drill", Reason: "records from before the switch must not be copied back"})
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -83,7 +84,7 @@ func (s *Set) AddDriver(properties map[string]string, version connectrest.Versio
 	flows, findings := preflight.LintDriver(properties, version)
 	for _, f := range findings {
 		// A driver/flow finding whose scope is not a key means only that no flow is enabled.
-		if f.Check == "driver/clusters" || f.Check == "driver/flow" && f.Scope != "" {
+		if f.Check == checkid.DriverClusters || f.Check == checkid.DriverFlow && f.Scope != "" {
 			s.Unread = append(s.Unread, Unread{cmp.Or(f.Scope, "mm2.properties"), f.Detail})
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -541,7 +542,7 @@ func checkNoCompanions(f acceptanceFacts, j *evaluation) {
 		all.Add("%s", name)
 		class, is := preflight.Companion(c.Info.Config)
 		a := slices.IndexFunc(f.plan.Body.Acceptances, func(a offsetmap.Acceptance) bool {
-			return a.Scope == name && (a.Check == "connector/checkpoint" || a.Check == "connector/heartbeat")
+			return a.Scope == name && (a.Check == checkid.ConnectorCheckpoint || a.Check == checkid.ConnectorHeartbeat)
 		})
 		switch {
 		case !is:
@@ -568,12 +569,12 @@ func checkTopicLayout(f acceptanceFacts, j *evaluation) {
 	checked := false
 	for _, found := range f.plan.Body.Findings {
 		switch {
-		case found.Check == "boundary/delivered-evidence":
+		case found.Check == checkid.BoundaryDeliveredEvidence:
 			checked = true
 			j.addEvidence("before the start %s", found.Detail)
-		case found.Check == "boundary/not-carried", found.Check == "boundary/re-encoded":
+		case found.Check == checkid.BoundaryNotCarried, found.Check == checkid.BoundaryReEncoded:
 			j.addUnknown("the record format changes at the cutover offset: topic %s: %s", found.Scope, found.Detail)
-		case found.Accepted != nil && slices.Contains([]string{"boundary/key-order", "boundary/content-changed"}, found.Check):
+		case found.Accepted != nil && slices.Contains([]string{checkid.BoundaryKeyOrder, checkid.BoundaryContentChanged}, found.Check):
 			j.addEvidence("%s accepted %s %s: %s", found.Accepted.By, found.Check, found.Scope, found.Detail)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -79,7 +80,7 @@ func (m *Migration) assessRunningJob(ctx context.Context, req PlanRequest, confi
 			found = append(found, offsetmap.Finding{Check: preflight.CheckNotACopy, Severity: offsetmap.Info, Acceptable: offsetmap.Never, Scope: t.Source, Detail: detail})
 		}
 		if t.Foreign > 0 && len(reasons) == 0 {
-			block("target/other-writers", t.Target, fmt.Sprintf("%d recent records of %s are not copies of records of %s, so another producer writes to it", t.Foreign, t.Target, t.Source))
+			block(checkid.TargetOtherWriters, t.Target, fmt.Sprintf("%d recent records of %s are not copies of records of %s, so another producer writes to it", t.Foreign, t.Target, t.Source))
 		}
 	}
 	return found, largest

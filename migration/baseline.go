@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -364,9 +365,9 @@ func checkNoSync(f acceptanceFacts, j *evaluation) {
 func offsetSyncsExpected(plan *offsetmap.Plan) string {
 	for _, found := range plan.Body.Findings {
 		switch {
-		case found.Check == "config/offset-syncs-unavoidable":
+		case found.Check == checkid.ConfigOffsetSyncsUnavoidable:
 			return found.Detail
-		case found.Check == "config/offset-syncs" && found.Accepted != nil:
+		case found.Check == checkid.ConfigOffsetSyncs && found.Accepted != nil:
 			return redactedf("%s accepted that %s", []any{found.Accepted.By, found.Detail})
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
@@ -107,7 +108,7 @@ func (m *Migration) otherTopics(ctx context.Context, plan *offsetmap.Plan) map[s
 func (m *Migration) newlySelected(ctx context.Context, plan *offsetmap.Plan, source kafkaread.Cluster) (map[string]string, error) {
 	known := engine.WaveTopics(plan)
 	for _, f := range plan.Body.Findings {
-		if f.Check == "config/topics-unplanned" {
+		if f.Check == checkid.ConfigTopicsUnplanned {
 			known[f.Scope] = true
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/kube/strimzi"
@@ -144,7 +145,7 @@ func (m *Migration) confirmStopped(ctx context.Context, config connectrest.Confi
 	found := preflight.Facts{Connector: offsetmap.Known(info)}.OtherConfig(config)
 	if s := status.Connector.State; s != connectrest.StateStopped || len(status.Tasks) > 0 {
 		found = append(found, offsetmap.Finding{
-			Check: "connector/state", Severity: offsetmap.Block, Acceptable: offsetmap.Never,
+			Check: checkid.ConnectorState, Severity: offsetmap.Block, Acceptable: offsetmap.Never,
 			Detail: fmt.Sprintf("connector %s already exists and is %s with %s; it must be STOPPED with no tasks", m.cfg.Connector, s, english.Count(len(status.Tasks), "task")),
 		})
 		if s == connectrest.StateRunning {
@@ -166,7 +167,7 @@ func (m *Migration) checkNotStarted(ctx context.Context) []offsetmap.Finding {
 			return nil
 		}
 		return []offsetmap.Finding{{
-			Check: "journal/started", Severity: offsetmap.Block, Acceptable: offsetmap.Never,
+			Check: checkid.JournalStarted, Severity: offsetmap.Block, Acceptable: offsetmap.Never,
 			Detail: fmt.Sprintf("plan %s was already started at %s", e.Plan, offsetmap.At(e.At)),
 		}}
 	}

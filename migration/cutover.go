@@ -13,6 +13,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
@@ -277,8 +278,8 @@ func (c *cutover) mayCopy(ctx context.Context, failure error) bool {
 		found = refusal.Findings
 	}
 	copies := func(f offsetmap.Finding) bool {
-		ranOn := f.Check == "flink/stop-contradicted" && c.m.operator == nil // otherwise the resource shows whether the job runs
-		return preflight.JobRuns(f) || !f.Unmade && (ranOn || f.Check == "connector/state" || f.Check == "journal/handed-back")
+		ranOn := f.Check == checkid.FlinkStopContradicted && c.m.operator == nil // otherwise the resource shows whether the job runs
+		return preflight.JobRuns(f) || !f.Unmade && (ranOn || f.Check == checkid.ConnectorState || f.Check == checkid.JournalHandedBack)
 	}
 	entries, err := c.m.cfg.Journal.Read(ctx)
 	if err != nil || slices.ContainsFunc(found, copies) || errors.Is(failure, lock.ErrLocked) || errors.Is(failure, lock.ErrLost) || errors.Is(failure, ErrConflict) {
@@ -361,8 +362,8 @@ func (c *cutover) isPlanReusable(ctx context.Context, plan *offsetmap.Plan) bool
 
 // transientAfterStop lists the findings that a job which has just stopped resolves within moments.
 var transientAfterStop = []string{
-	"flink/job-running", "flink/sink-transactions", "flink/sink-transactions-open",
-	"target/open-transaction", "target/other-writers", "source/offset-above-stable", "boundary/unproven", "attest/flink-stopped", "attest/sink-none",
+	checkid.FlinkJobRunning, checkid.FlinkSinkTransactions, checkid.FlinkSinkTransactionsOpen,
+	checkid.TargetOpenTransaction, checkid.TargetOtherWriters, checkid.SourceOffsetAboveStable, checkid.BoundaryUnproven, checkid.AttestFlinkStopped, checkid.AttestSinkNone,
 }
 
 // plan makes and stores the plan. Just after the stop, it waits for the settling findings to end.

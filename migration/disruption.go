@@ -10,6 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
@@ -140,7 +141,7 @@ func (f *disruptionFinder) ofJob(ctx context.Context, resume *journal.Entry) Dis
 	if job == "" && time.Since(began) >= silentFlink {
 		f.skip = silentRounds
 	}
-	waived := func(f offsetmap.Finding) bool { return f.Check == "flink/namesake-running" && f.Scope == job }
+	waived := func(f offsetmap.Finding) bool { return f.Check == checkid.FlinkNamesakeRunning && f.Scope == job }
 	if job == "" || slices.ContainsFunc(resume.Accepted, waived) {
 		return nil
 	}

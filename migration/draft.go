@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -120,7 +121,7 @@ func (d *Draft) Difference(plan offsetmap.Body) string {
 		approved[subjectOf(f)] = approved[subjectOf(f)] || f.Severity != offsetmap.Info
 	}
 	for _, f := range plan.Findings {
-		announced := duplicates && f.Check == "boundary/delivered-beyond" && f.Severity == offsetmap.Warn // within maxDuplicates
+		announced := duplicates && f.Check == checkid.BoundaryDeliveredBeyond && f.Severity == offsetmap.Warn // within maxDuplicates
 		if f.Severity != offsetmap.Info && !approved[subjectOf(f)] && !announced && !needsNoApproval(f) {
 			return "there is a new finding: " + f.String()
 		}
@@ -145,7 +146,7 @@ func sameButUntracked(was, now offsetmap.Connector) bool {
 // needsNoApproval reports whether a warning needs no new approval: the draft already has its waiver,
 // it is about such a waiver, or it names a transaction that happened to be open on the source.
 func needsNoApproval(f offsetmap.Finding) bool {
-	return f.Accepted != nil || f.Check == "plan/acceptance-unused" || f.Check == "source/open-transaction"
+	return f.Accepted != nil || f.Check == checkid.PlanAcceptanceUnused || f.Check == checkid.SourceOpenTransaction
 }
 
 // subjectOf identifies a finding by its check and topic. Counts and partitions vary with the load.

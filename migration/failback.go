@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
@@ -243,7 +244,7 @@ func (m *Migration) failbackDestination(ctx context.Context, digest string, to h
 func (m *Migration) checkSavepointRestorable(ctx context.Context, plan *offsetmap.Plan, snap *flinkstate.Snapshot, cluster string) ([]offsetmap.Finding, error) {
 	if plan.Body.Savepoint == nil {
 		return nil, preflight.Blocked([]offsetmap.Finding{{
-			Check: "rollback/savepoint-changed", Severity: offsetmap.Block, Acceptable: offsetmap.Never,
+			Check: checkid.RollbackSavepointChanged, Severity: offsetmap.Block, Acceptable: offsetmap.Never,
 			Detail: fmt.Sprintf("the plan was made from group %s, so no savepoint of the job is known. If the plan was started, commit the rollback offsets to a group; if not, the job can resume from the group's current offsets", plan.Body.Group.ID),
 		}})
 	}
@@ -297,7 +298,7 @@ func (m *Migration) startedFrom(ctx context.Context, plan *offsetmap.Plan) (map[
 // partitionKept reports what a restored job reads in addition to the plan's partitions. The
 // scope is a partition, another cluster of the source, or a savepoint that was not read.
 func partitionKept(scope, detail string) offsetmap.Finding {
-	return offsetmap.Finding{Check: "rollback/partition-kept", Severity: offsetmap.Block, Scope: scope, Acceptable: offsetmap.Exact, Detail: detail}
+	return offsetmap.Finding{Check: checkid.RollbackPartitionKept, Severity: offsetmap.Block, Scope: scope, Acceptable: offsetmap.Exact, Detail: detail}
 }
 
 // expiredSince reports the records that a job that resumes at C could no longer read.
@@ -305,7 +306,7 @@ func expiredSince(plan *offsetmap.Plan, measured measuredByPartition) []offsetma
 	var out []offsetmap.Finding
 	for _, row := range plan.Body.Rows {
 		now, found := measured[row.TopicPartition]
-		f := offsetmap.Finding{Check: "rollback/savepoint-expired", Severity: offsetmap.Block, Scope: row.String(), Acceptable: offsetmap.Never}
+		f := offsetmap.Finding{Check: checkid.RollbackSavepointExpired, Severity: offsetmap.Block, Scope: row.String(), Acceptable: offsetmap.Never}
 		expired, truncated, known := countUnreadable(row, now.Range)
 		switch {
 		case !found || now.TopicID != row.TopicID:

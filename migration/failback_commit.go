@@ -14,6 +14,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
@@ -99,7 +100,7 @@ func (m *Migration) readBackGroup(ctx context.Context, c sentCommit) error {
 			return &sentError{fmt.Errorf("%w: the brokers refused some offsets; %s, so do not start Flink from this group: %w", ErrPartlyCommitted, stage, c.refused.permanent)}
 		default:
 			return &sentError{&RefusedError{Act: string(engine.CommitToGroup), Before: []string{"commit"}, kind: ErrDrift, Findings: []offsetmap.Finding{{
-				Check: "rollback/group-active", Severity: offsetmap.Block, Acceptable: offsetmap.Never,
+				Check: checkid.RollbackGroupActive, Severity: offsetmap.Block, Acceptable: offsetmap.Never,
 				Detail: fmt.Sprintf("the brokers accepted the commit, but %s later %s: another client is committing to the group", m.readBack, stage),
 			}}}}
 		}
@@ -185,31 +186,31 @@ func (m *Migration) checkStillStopped(ctx context.Context, plan *offsetmap.Plan,
 		})
 	}
 	if c, ok := now.Connector.Get(); !ok {
-		miss("connector/state", "whether connector "+m.cfg.Connector+" is still STOPPED", now.Connector.Err())
+		miss(checkid.ConnectorState, "whether connector "+m.cfg.Connector+" is still STOPPED", now.Connector.Err())
 	} else if c.State != string(connectrest.StateStopped) || c.Tasks > 0 {
-		find("connector/state", "connector %s is %s now, with %s", m.cfg.Connector, c.State, english.Count(c.Tasks, "task"))
+		find(checkid.ConnectorState, "connector %s is %s now, with %s", m.cfg.Connector, c.State, english.Count(c.Tasks, "task"))
 	}
 	previous, _ := before.Stored.Get()
 	if stored, ok := now.Stored.Get(); !ok {
-		miss("offsets/unknown", "whether the connector's offsets are unchanged", now.Stored.Err())
+		miss(checkid.OffsetsUnknown, "whether the connector's offsets are unchanged", now.Stored.Err())
 	} else if d := differences("Connect's offset", previous.Offsets, stored.Offsets); len(d) > 0 {
-		find("rollback/boundary-changed", "the connector has run, or another process wrote its offsets: %s", strings.Join(d, ", "))
+		find(checkid.RollbackBoundaryChanged, "the connector has run, or another process wrote its offsets: %s", strings.Join(d, ", "))
 	}
 	ended, _ := before.Measured.Get()
 	measured, ok := now.Measured.Get()
 	was, is := fixedEnds(plan, ended), fixedEnds(plan, measured)
 	switch {
 	case !ok:
-		miss("source/range-unknown", "whether the target end offsets are unchanged", now.Measured.Err())
+		miss(checkid.SourceRangeUnknown, "whether the target end offsets are unchanged", now.Measured.Err())
 	default:
 		for tp, end := range is {
 			if end.IsNone() && !was[tp].IsNone() {
-				miss("source/range-unknown", fmt.Sprintf("the target end offset of %s", tp), errors.New("the offset was not read"))
+				miss(checkid.SourceRangeUnknown, fmt.Sprintf("the target end offset of %s", tp), errors.New("the offset was not read"))
 				is[tp] = was[tp]
 			}
 		}
 		if d := differences("the target end offset", was, is); len(d) > 0 {
-			find("rollback/boundary-changed", "the connector has run, or another producer is writing to the target: %s", strings.Join(d, ", "))
+			find(checkid.RollbackBoundaryChanged, "the connector has run, or another producer is writing to the target: %s", strings.Join(d, ", "))
 		}
 	}
 	if len(moved)+len(unknown) == 0 {
@@ -276,15 +277,15 @@ func (g groupSample) findings(plan *offsetmap.Plan, offsets []offsetmap.Reverse,
 		out = append(out, offsetmap.Finding{Check: check, Severity: offsetmap.Block, Scope: scope, Detail: fmt.Sprintf(format, args...), Acceptable: a})
 	}
 	if g.err != nil {
-		find("rollback/group-unknown", "", offsetmap.Never, "%v", g.err)
+		find(checkid.RollbackGroupUnknown, "", offsetmap.Never, "%v", g.err)
 		out[0].Unmade = true
 		return out
 	}
 	switch {
 	case g.state != "" && g.state != "Empty", len(g.members) > 0:
-		find("rollback/group-active", "", offsetmap.Never, "group %s is %s: %s", g.id, g.state, g.describeMembers())
+		find(checkid.RollbackGroupActive, "", offsetmap.Never, "group %s is %s: %s", g.id, g.state, g.describeMembers())
 	case g.joined:
-		find("rollback/group-expiring", "", offsetmap.Never,
+		find(checkid.RollbackGroupExpiring, "", offsetmap.Never,
 			"group %s has had members, so its offsets expire counting from when the last member left, not from the commit. No API reports that time, so the offsets could expire within minutes", g.id)
 	}
 	recorded, wasRecorded := recordedOffsets(plan, g.id)
@@ -299,16 +300,16 @@ func (g groupSample) findings(plan *offsetmap.Plan, offsets []offsetmap.Reverse,
 		case now.IsNone() || wasRecorded && now == planned && n <= 0:
 		case n == 0 && earlier.Sent:
 		case n == 0:
-			find("rollback/group-moved", p.String()+":0", offsetmap.Exact,
+			find(checkid.RollbackGroupMoved, p.String()+":0", offsetmap.Exact,
 				"group %s is already at the rollback offset %s (%s), but the journal has no such commit: another client has committed, possibly a running Flink job", g.id, now, held)
 		case n > 0:
-			find("rollback/group-ahead", fmt.Sprintf("%s:%d", p, n), offsetmap.Exact,
+			find(checkid.RollbackGroupAhead, fmt.Sprintf("%s:%d", p, n), offsetmap.Exact,
 				"group %s is at %s, which is %d after the rollback offset %s: a consumer has read further, and the commit makes the group read those records again", g.id, now, n, p.Next)
 		case !wasRecorded:
-			find("rollback/group-moved", fmt.Sprintf("%s:%d", p, -n), offsetmap.Exact,
+			find(checkid.RollbackGroupMoved, fmt.Sprintf("%s:%d", p, -n), offsetmap.Exact,
 				"group %s is at %s, and %s; committing the rollback offset %s advances the group by %d", g.id, now, held, p.Next, -n)
 		default:
-			find("rollback/group-moved", fmt.Sprintf("%s:%d", p, -n), offsetmap.Exact,
+			find(checkid.RollbackGroupMoved, fmt.Sprintf("%s:%d", p, -n), offsetmap.Exact,
 				"group %s is at %s, but %s: another client has committed since; committing the rollback offset %s advances the group by %d", g.id, now, held, p.Next, -n)
 		}
 	}
@@ -363,12 +364,12 @@ func (g groupSample) checkNoNewCommits(plan *offsetmap.Plan, offsets []offsetmap
 		out = append(out, offsetmap.Finding{Check: check, Severity: offsetmap.Block, Scope: scope, Detail: fmt.Sprintf(format, args...), Acceptable: a})
 	}
 	if g.err != nil {
-		find("rollback/group-unknown", g.id, offsetmap.Never, "the Flink job's own group: %v", g.err)
+		find(checkid.RollbackGroupUnknown, g.id, offsetmap.Never, "the Flink job's own group: %v", g.err)
 		out[0].Unmade = true
 		return out
 	}
 	if g.state != "" && g.state != "Empty" || len(g.members) > 0 {
-		find("rollback/group-active", g.id, offsetmap.Never, "the Flink job's own group %s is %s: %s", g.id, g.state, g.describeMembers())
+		find(checkid.RollbackGroupActive, g.id, offsetmap.Never, "the Flink job's own group %s is %s: %s", g.id, g.state, g.describeMembers())
 	}
 	recorded, _ := recordedOffsets(plan, g.id)
 	ours := history.Ends{}
@@ -380,7 +381,7 @@ func (g groupSample) checkNoNewCommits(plan *offsetmap.Plan, offsets []offsetmap
 	for _, row := range plan.Body.Rows {
 		now, planned := g.committed[row.TopicPartition], recorded[row.TopicPartition]
 		if !now.IsNone() && now != planned && now != ours[row.TopicPartition] {
-			find("rollback/group-moved", fmt.Sprintf("%s:%s:%s", g.id, row.TopicPartition, now), offsetmap.Exact,
+			find(checkid.RollbackGroupMoved, fmt.Sprintf("%s:%s:%s", g.id, row.TopicPartition, now), offsetmap.Exact,
 				"the Flink job's own group %s is at %s, but the plan recorded %s: a client has committed since, possibly the job", g.id, now, planned)
 		}
 	}
@@ -395,7 +396,7 @@ func (g groupSample) changesUntil(later groupSample) []offsetmap.Finding {
 	var out []offsetmap.Finding
 	for _, d := range differences("the offset", g.committed, later.committed) {
 		out = append(out, offsetmap.Finding{
-			Check: "rollback/group-active", Severity: offsetmap.Block, Acceptable: offsetmap.Never,
+			Check: checkid.RollbackGroupActive, Severity: offsetmap.Block, Acceptable: offsetmap.Never,
 			Detail: fmt.Sprintf("another client is committing to group %s: %s between two samples", g.id, d),
 		})
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
@@ -49,8 +50,8 @@ func (r GroupFailback) findings() []offsetmap.Finding { return checkFlinkEnded(r
 func checkFlinkEnded(attestation *offsetmap.Attestation[offsetmap.FlinkEnd]) []offsetmap.Finding {
 	var out []offsetmap.Finding
 	for _, f := range (offsetmap.Attestations{FlinkStopped: attestation}).Check() {
-		if f.Check == "attest/flink-stopped" {
-			f.Check = "rollback/flink-end"
+		if f.Check == checkid.AttestFlinkStopped {
+			f.Check = checkid.RollbackFlinkEnd
 			out = append(out, f)
 		}
 	}
@@ -262,7 +263,7 @@ func (b *FailbackOffsets) compareWith(rows []offsetmap.Reverse) []offsetmap.Find
 
 func offsetsChangedFinding(scope, format string, args ...any) offsetmap.Finding {
 	return offsetmap.Finding{
-		Check: "rollback/boundary-changed", Severity: offsetmap.Block, Scope: scope,
+		Check: checkid.RollbackBoundaryChanged, Severity: offsetmap.Block, Scope: scope,
 		Detail: fmt.Sprintf(format, args...), Acceptable: offsetmap.Never,
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
@@ -183,7 +184,7 @@ func (m *Migration) rewriteSavepoint(ctx context.Context, plan *offsetmap.Plan, 
 func prepareSavepoint(plan *offsetmap.Plan, b *FailbackOffsets, r SavepointFailback, config connectrest.Config) (*flinkstate.PreparedRewrite, []offsetmap.Finding, error) {
 	if plan.Body.Savepoint == nil {
 		return nil, nil, preflight.Blocked([]offsetmap.Finding{{
-			Check: "rollback/savepoint-changed", Severity: offsetmap.Block, Acceptable: offsetmap.Never,
+			Check: checkid.RollbackSavepointChanged, Severity: offsetmap.Block, Acceptable: offsetmap.Never,
 			Detail: "the plan was made from a consumer group, so there is no savepoint to rewrite: return the rollback offsets to Flink in another form",
 		}})
 	}
@@ -275,7 +276,7 @@ func sameSavepoint(goal engine.Goal, plan *offsetmap.Plan, files []flinkstate.Fi
 			if !found {
 				detail = fmt.Sprintf("the plan was made from file %s, which is not part of this savepoint", f.Name)
 			}
-			out = append(out, offsetmap.Finding{Check: "rollback/savepoint-changed", Severity: offsetmap.Block, Scope: f.Name, Detail: detail, Acceptable: offsetmap.Never})
+			out = append(out, offsetmap.Finding{Check: checkid.RollbackSavepointChanged, Severity: offsetmap.Block, Scope: f.Name, Detail: detail, Acceptable: offsetmap.Never})
 		}
 	}
 	if len(out) == 0 {
@@ -381,7 +382,7 @@ func samePositions(goal engine.Goal, plan *offsetmap.Plan, positions []offsetmap
 			continue
 		}
 		out = append(out, offsetmap.Finding{
-			Check: "rollback/savepoint-changed", Severity: offsetmap.Block, Scope: row.String(), Acceptable: offsetmap.Never,
+			Check: checkid.RollbackSavepointChanged, Severity: offsetmap.Block, Scope: row.String(), Acceptable: offsetmap.Never,
 			Detail: "the savepoint's offset differs from the plan's: the selected cluster is not the one that the plan was made from",
 		})
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
@@ -50,7 +51,7 @@ func (a awaitedCopy) busy() bool { return a.to > a.from }
 
 // begin starts the polling. The measurement is the last one before the resume.
 func (f *firstCopies) begin(ctx context.Context, measured measuredByPartition) {
-	if slices.ContainsFunc(f.plan.Body.Acceptances, func(a offsetmap.Acceptance) bool { return a.Check == "target/ends-moved" }) {
+	if slices.ContainsFunc(f.plan.Body.Acceptances, func(a offsetmap.Acceptance) bool { return a.Check == checkid.TargetEndsMoved }) {
 		return // a first record may be another producer's
 	}
 	f.waiting, f.changed = map[offsetmap.TopicPartition]awaitedCopy{}, make(chan struct{}, 1)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
@@ -261,7 +262,7 @@ func (o *observer) unsettled(writers string) []offsetmap.Finding {
 	if writers != "" {
 		detail += "; " + writers
 	}
-	return []offsetmap.Finding{{Check: "rollback/not-settled", Severity: offsetmap.Block, Detail: detail, Acceptable: offsetmap.Never}}
+	return []offsetmap.Finding{{Check: checkid.RollbackNotSettled, Severity: offsetmap.Block, Detail: detail, Acceptable: offsetmap.Never}}
 }
 
 // stayedStopped reports whether every observation has shown the connector STOPPED for longer

@@ -14,6 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
@@ -371,14 +372,14 @@ func (m *Migration) checkNoLaterFailback(ctx context.Context, s *offsetmap.Savep
 		why = "the journal does not show which savepoints were taken before that rollback"
 	}
 	return []offsetmap.Finding{{
-		Check: "journal/handed-back", Severity: offsetmap.Block, Acceptable: offsetmap.Never,
+		Check: checkid.JournalHandedBack, Severity: offsetmap.Block, Acceptable: offsetmap.Never,
 		Detail: fmt.Sprintf("plan %s was returned to Flink, to resume %s, so Flink may be running; %s", h.Plan, h.Destination, why),
 	}}
 }
 
 func unreadableJournalFinding(err error) offsetmap.Finding {
 	return offsetmap.Finding{
-		Check: "journal/unreadable", Severity: offsetmap.Block, Acceptable: offsetmap.Never, Unmade: true,
+		Check: checkid.JournalUnreadable, Severity: offsetmap.Block, Acceptable: offsetmap.Never, Unmade: true,
 		Detail: fmt.Sprintf("the journal could not be read: %v", err),
 	}
 }
@@ -473,7 +474,7 @@ func stateDifference(was, now offsetmap.Body) string {
 	}
 	// Two clusters of a DynamicKafkaSource can have the same C, so compare the evidence too.
 	// Older plans do not record it.
-	x, y := evidence(was, checkStateEvidence), evidence(now, checkStateEvidence)
+	x, y := evidence(was, checkid.FlinkStateEvidence), evidence(now, checkid.FlinkStateEvidence)
 	if x != nil && y != nil && dynamicClusters(x[0]) != dynamicClusters(y[0]) {
 		return fmt.Sprintf("the plan was based on %s; it would now be based on %s", x[0].Detail, y[0].Detail)
 	}
@@ -492,12 +493,6 @@ func dynamicClusters(f offsetmap.Finding) string {
 	return ""
 }
 
-// These findings record the evidence that a plan is based on.
-const (
-	checkStateEvidence = "flink/state-evidence"
-	checkJobEvidence   = "flink/job-evidence"
-)
-
 func evidence(b offsetmap.Body, check string) []offsetmap.Finding {
 	var out []offsetmap.Finding
 	for _, f := range b.Findings {
@@ -511,7 +506,7 @@ func evidence(b offsetmap.Body, check string) []offsetmap.Finding {
 // checkedJobs names the Flink jobs that the plan checked.
 func checkedJobs(b offsetmap.Body) string {
 	var jobs []string
-	for _, f := range evidence(b, checkJobEvidence) {
+	for _, f := range evidence(b, checkid.FlinkJobEvidence) {
 		jobs = append(jobs, "job "+f.Scope)
 	}
 	if jobs == nil {

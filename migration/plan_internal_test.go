@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -23,7 +24,7 @@ func nextOffset(t *testing.T, v int64) offsetmap.NextOffset {
 func TestDifferenceNamesWhatChangedInAPlan(t *testing.T) {
 	t.Parallel()
 	stateSays := func(text string) []offsetmap.Finding {
-		return []offsetmap.Finding{{Check: checkStateEvidence, Severity: offsetmap.Info, Detail: text}}
+		return []offsetmap.Finding{{Check: checkid.FlinkStateEvidence, Severity: offsetmap.Info, Detail: text}}
 	}
 	body := func() *offsetmap.Body {
 		return &offsetmap.Body{
@@ -33,7 +34,7 @@ func TestDifferenceNamesWhatChangedInAPlan(t *testing.T) {
 			Savepoint:    &offsetmap.Savepoint{Location: "sp/_metadata", OperatorID: "op1", Files: []offsetmap.File{{Name: "_metadata", SHA256: "aa"}}},
 			Attestations: offsetmap.Attestations{CopyOnly: offsetmap.Attest(true, "li", "read it")},
 			Acceptances:  []offsetmap.Acceptance{{Check: "c", Scope: "s", Reason: "r", By: "b"}},
-			Findings:     append(stateSays("checkpoint 5; the positions belong to cluster east"), offsetmap.Finding{Check: checkJobEvidence, Scope: "96ac"}),
+			Findings:     append(stateSays("checkpoint 5; the positions belong to cluster east"), offsetmap.Finding{Check: checkid.FlinkJobEvidence, Scope: "96ac"}),
 			Rows: []offsetmap.Row{{
 				TopicPartition: offsetmap.TopicPartition{Topic: "orders", Partition: 1}, TopicID: offsetmap.TopicID{1}, TargetTopic: "orders",
 				Rule: offsetmap.RuleStored, Next: nextOffset(t, 20), LogEnd: nextOffset(t, 50),
@@ -125,7 +126,7 @@ func TestDifferenceReportsANewGroupCommit(t *testing.T) {
 // With a wrong id, the comparison would find nothing to compare and report no difference.
 func TestTheEvidenceThatIsComparedIsOfTheCatalogue(t *testing.T) {
 	t.Parallel()
-	for _, id := range []string{checkStateEvidence, checkJobEvidence} {
+	for _, id := range []string{checkid.FlinkStateEvidence, checkid.FlinkJobEvidence} {
 		if check, known := preflight.Explain(id); !known || check.Severity != offsetmap.Info {
 			t.Errorf("%s: %+v", id, check)
 		}
@@ -134,7 +135,7 @@ func TestTheEvidenceThatIsComparedIsOfTheCatalogue(t *testing.T) {
 
 func TestRewordedEvidenceIsNoDifference(t *testing.T) {
 	body := func(detail string) offsetmap.Body {
-		return offsetmap.Body{Findings: []offsetmap.Finding{{Check: checkStateEvidence, Detail: detail}}}
+		return offsetmap.Body{Findings: []offsetmap.Finding{{Check: checkid.FlinkStateEvidence, Detail: detail}}}
 	}
 	released := body("checkpoint 5, metadata version 3, what it was written for is not stored; 4 operators; the positions are of east")
 	now := body("checkpoint 5, metadata version 3, snapshot type not stored; 4 operators; the positions belong to east")

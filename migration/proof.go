@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
@@ -261,7 +262,7 @@ func (c ProofCounts) plus(o ProofCounts) ProofCounts { return countsOf(c.engine(
 
 // sharedTargets returns the target topics whose other writers the plan waives.
 func sharedTargets(plan *offsetmap.Plan) map[string]bool {
-	return waivedScopes(plan, "target/other-writers")
+	return waivedScopes(plan, checkid.TargetOtherWriters)
 }
 
 // waivedScopes returns the scopes in which the plan waives a check.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
@@ -191,7 +192,7 @@ func (r *reconciler) step(ctx context.Context, d engine.Decision) (done bool, er
 // checkOperator blocks if an operator might resume the connector, unless that is waived.
 func (r *reconciler) checkOperator(ctx context.Context, stopped bool) error {
 	found := offsetmap.Accept(r.m.operatorFindings(ctx, r.plan, r.observer.facts, stopped), r.observer.wave.rollbackWaivers)
-	r.operator = slices.DeleteFunc(found, func(f offsetmap.Finding) bool { return f.Check != checkOperator })
+	r.operator = slices.DeleteFunc(found, func(f offsetmap.Finding) bool { return f.Check != checkid.RollbackOperator })
 	return preflight.Blocked(r.operator)
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
@@ -232,7 +233,7 @@ func (m *Migration) checkAfterResume(ctx context.Context, r resumeCheck) (doubts
 		texts = append(texts, strings.TrimSpace(f.Scope+" "+f.Detail))
 	}
 	refusal := &RefusedError{Act: string(r.goal), Findings: found, Before: actionsAfterResume(), kind: ErrDrift}
-	if !slices.ContainsFunc(found, func(f offsetmap.Finding) bool { return f.Check == engine.CheckStartConflict }) {
+	if !slices.ContainsFunc(found, func(f offsetmap.Finding) bool { return f.Check == checkid.StartOvertaken }) {
 		return nil, refusal
 	}
 	noted := m.journalEnd(ctx, journal.Entry{Act: journal.OpConflict, Phase: journal.PhaseDone, Plan: r.plan.Digest, Stood: r.earlierTopicOffsets(found), Detail: strings.Join(texts, "\n")})
@@ -267,7 +268,7 @@ func (m *Migration) configSinceResume(ctx context.Context, r resumeCheck) (conne
 	if r.sentByThisCall {
 		return info.Config, []offsetmap.Finding{engine.StartConflict(r.goal, "", detail)}, nil
 	}
-	return info.Config, []offsetmap.Finding{{Check: "connector/config", Severity: offsetmap.Block, Detail: detail, Acceptable: offsetmap.Never}}, nil
+	return info.Config, []offsetmap.Finding{{Check: checkid.ConnectorConfig, Severity: offsetmap.Block, Detail: detail, Acceptable: offsetmap.Never}}, nil
 }
 
 // checkForeignWrites distinguishes offsets that another process wrote from offsets that MirrorMaker 2
@@ -372,5 +373,5 @@ func compacted(ctx context.Context, admin Admin, topics []string) func(string) b
 }
 
 func undecidedWriteFinding(scope, detail string) offsetmap.Finding {
-	return offsetmap.Finding{Check: engine.CheckStartConflict, Severity: offsetmap.Warn, Scope: scope, Detail: detail, Acceptable: offsetmap.Never, Unmade: true}
+	return offsetmap.Finding{Check: checkid.StartOvertaken, Severity: offsetmap.Warn, Scope: scope, Detail: detail, Acceptable: offsetmap.Never, Unmade: true}
 }

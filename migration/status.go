@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
@@ -262,7 +263,7 @@ func (m *Migration) addFailures(ctx context.Context, s *Status, plan *offsetmap.
 	}
 	covered, err := m.coveredPartitions(ctx, plan, history.Of(entries, m.cfg.Connector).Plan(plan.Digest))
 	if err != nil {
-		s.Unknown = append(s.Unknown, unknownFactFinding("source/range-unknown", "whether partitions were added", err))
+		s.Unknown = append(s.Unknown, unknownFactFinding(checkid.SourceRangeUnknown, "whether partitions were added", err))
 		slices.SortStableFunc(s.Unknown, offsetmap.Finding.Compare)
 	}
 	var added english.ListBuilder
@@ -290,7 +291,7 @@ func (m *Migration) fillUnplanned(ctx context.Context, s *Status) {
 		s.Next = NextStep{[]string{"create"}, "to create the connector in the STOPPED state"}
 	case err != nil:
 		s.Stage, s.Why = StageUnknown, []string{fmt.Sprintf("the state of the connector could not be determined: %v", err)}
-		s.Unknown = []offsetmap.Finding{unknownFactFinding("connector/state", "connector "+m.cfg.Connector, err)}
+		s.Unknown = []offsetmap.Finding{unknownFactFinding(checkid.ConnectorState, "connector "+m.cfg.Connector, err)}
 		s.Next = nextStepRetry
 	default:
 		s.Stage, s.Why = StageCreated, []string{fmt.Sprintf("connector %s is %s, tasks: %d", m.cfg.Connector, status.Connector.State, len(status.Tasks))}
@@ -408,18 +409,18 @@ func unknownFindings(plan *offsetmap.Plan, seen engine.Observed) []offsetmap.Fin
 			out = append(out, unknownFactFinding(check, what, err))
 		}
 	}
-	add("source/cluster", "the id of the source cluster", seen.SourceID.Err())
-	add("target/cluster", "the id of the target cluster", seen.TargetID.Err())
-	add("worker/producer-cluster", "the id of the cluster that the connector's producer writes to", seen.ProducerID.Err())
-	add("worker/version", "the versions of worker and plugin", seen.Worker.Err())
-	add("connector/state", "the state of the connector", seen.Connector.Err())
-	add("connector/config", "the config of the connector", seen.Config.Err())
-	add("connector/active-topics", "the topics that the connector has written", seen.Active.Err())
-	add("offsets/unknown", "the connector's offsets", seen.Stored.Err())
-	add("source/range-unknown", "the source's log ranges and the target's end offsets", seen.Measured.Err())
-	add("journal/unreadable", "the journal", seen.History.Err())
+	add(checkid.SourceCluster, "the id of the source cluster", seen.SourceID.Err())
+	add(checkid.TargetCluster, "the id of the target cluster", seen.TargetID.Err())
+	add(checkid.WorkerProducerCluster, "the id of the cluster that the connector's producer writes to", seen.ProducerID.Err())
+	add(checkid.WorkerVersion, "the versions of worker and plugin", seen.Worker.Err())
+	add(checkid.ConnectorState, "the state of the connector", seen.Connector.Err())
+	add(checkid.ConnectorConfig, "the config of the connector", seen.Config.Err())
+	add(checkid.ConnectorActiveTopics, "the topics that the connector has written", seen.Active.Err())
+	add(checkid.OffsetsUnknown, "the connector's offsets", seen.Stored.Err())
+	add(checkid.SourceRangeUnknown, "the source's log ranges and the target's end offsets", seen.Measured.Err())
+	add(checkid.JournalUnreadable, "the journal", seen.History.Err())
 	if plan.Body.Group != nil {
-		add("source/group-unknown", "the offsets of group "+plan.Body.Group.ID, seen.Group.Err())
+		add(checkid.SourceGroupUnknown, "the offsets of group "+plan.Body.Group.ID, seen.Group.Err())
 	}
 	for _, f := range slices.Concat(seen.Flink, seen.Open) {
 		if f.Unmade {

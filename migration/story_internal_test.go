@@ -462,13 +462,11 @@ func TestEveryDecisionOfTheEngineIsInAStory(t *testing.T) {
 			return true
 		})
 		ast.Inspect(file, func(n ast.Node) bool {
-			if _, imported := n.(*ast.ImportSpec); imported {
-				return false
-			}
-			text, ok := n.(*ast.BasicLit)
-			if ok && text.Kind == token.STRING && checkID.MatchString(text.Value) {
+			if name, ok := n.(*ast.SelectorExpr); ok && fmt.Sprint(name.X) == "checkid" {
 				checks++
-				find("check", text.Value, `(?m)^ +`+strings.Trim(text.Value, `"`)+`( |$)`)
+				// An id is the letters of its constant, with a slash and hyphens between words.
+				id := strings.Join(strings.Split(strings.ToLower(name.Sel.Name), ""), "[/-]?")
+				find("check", name.Sel.Name, `(?m)^ +`+id+`( |$)`)
 			}
 			return true
 		})
@@ -477,8 +475,6 @@ func TestEveryDecisionOfTheEngineIsInAStory(t *testing.T) {
 		t.Errorf("%d actions, %d goals, %d stages and %d checks were found: the engine is not read", performed, goals, stages, checks)
 	}
 }
-
-var checkID = regexp.MustCompile(`^"[a-z]+/[a-z-]+"$`)
 
 func engineFiles(t *testing.T) []*ast.File {
 	t.Helper()

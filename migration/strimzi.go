@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
@@ -357,13 +358,11 @@ func (m *Migration) resourceRequest() *journal.Request {
 	return &journal.Request{Method: http.MethodPatch, Path: m.resource.ref.String()}
 }
 
-const checkOperator = "rollback/operator"
-
 // operatorFindings says why an operator might resume the connector after a rollback. Until the
 // connector is stopped, the resource need not say stopped, if it can be patched.
 func (m *Migration) operatorFindings(ctx context.Context, plan *offsetmap.Plan, f preflight.Facts, stopped bool) (found []offsetmap.Finding) {
 	block := func(scope string, acceptable offsetmap.Acceptable, format string, args ...any) {
-		found = append(found, offsetmap.Finding{Check: checkOperator, Severity: offsetmap.Block, Scope: scope, Acceptable: acceptable, Detail: fmt.Sprintf(format, args...)})
+		found = append(found, offsetmap.Finding{Check: checkid.RollbackOperator, Severity: offsetmap.Block, Scope: scope, Acceptable: acceptable, Detail: fmt.Sprintf(format, args...)})
 	}
 	if m.resource == nil {
 		for _, c := range f.Strimzi(plan) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
@@ -485,7 +486,7 @@ func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([
 	if err != nil && !errors.As(err, &unmeasured) {
 		return nil, err
 	}
-	shared, compacted := sharedTargets(w.plan), waivedScopes(w.plan, "target/cleanup-policy")
+	shared, compacted := sharedTargets(w.plan), waivedScopes(w.plan, checkid.TargetCleanupPolicy)
 	var moved []offsetmap.Finding
 	out := make([]proof.Partition, 0, len(partitions))
 	for _, p := range partitions {
@@ -506,9 +507,9 @@ func (w *watcher) measure(ctx context.Context, partitions []coveredPartition) ([
 				w.topicIDs[p.Topic] = id
 			}
 		case id != p.TopicID:
-			block("source/topic-recreated", "the topic's id is %s, but the plan has %s: the copied records no longer exist on the source", id, p.TopicID)
+			block(checkid.SourceTopicRecreated, "the topic's id is %s, but the plan has %s: the copied records no longer exist on the source", id, p.TopicID)
 		case end.IsNone():
-			block("source/range-unknown", "the end offset could not be read: %v", unmeasured.Reason(p.TopicPartition))
+			block(checkid.SourceRangeUnknown, "the end offset could not be read: %v", unmeasured.Reason(p.TopicPartition))
 		}
 		out = append(out, proof.Partition{
 			Source: p.TopicPartition, Next: p.Next, End: end, Target: p.target(), TargetEnd: targetEnd, OtherWriters: shared[p.TargetTopic],

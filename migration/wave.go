@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/engine"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
@@ -176,7 +177,7 @@ func (m *Migration) checkNewConfig(ctx context.Context, plan *offsetmap.Plan, co
 	findings = append(findings, otherSettings(differences)...)
 	if alias := config["source.cluster.alias"]; alias != plan.Body.Connector.SourceAlias {
 		findings = append(findings, offsetmap.Finding{
-			Check: "offsets/foreign", Severity: offsetmap.Block, Scope: alias, Acceptable: offsetmap.Never,
+			Check: checkid.OffsetsForeign, Severity: offsetmap.Block, Scope: alias, Acceptable: offsetmap.Never,
 			Detail: fmt.Sprintf("the config has source.cluster.alias %q, but Connect's offsets are stored under %q, so no task would read them", alias, plan.Body.Connector.SourceAlias),
 		})
 	}
@@ -187,7 +188,7 @@ func (m *Migration) checkNewConfig(ctx context.Context, plan *offsetmap.Plan, co
 	for _, topic := range added {
 		if len(m.cfg.Topics) > 0 && !topics[topic] {
 			findings = append(findings, offsetmap.Finding{
-				Check: "config/topics-unplanned", Severity: offsetmap.Block, Scope: topic, Acceptable: offsetmap.ByScope,
+				Check: checkid.ConfigTopicsUnplanned, Severity: offsetmap.Block, Scope: topic, Acceptable: offsetmap.ByScope,
 				Detail: fmt.Sprintf("the connector would copy the topic %s, which is not in the migration", topic),
 			})
 		}
@@ -211,7 +212,7 @@ func keepsTargets(plan *offsetmap.Plan, before, after connectrest.Config) bool {
 	}
 	copied := slices.Collect(maps.Keys(engine.WaveTopics(plan)))
 	for _, f := range plan.Body.Findings {
-		if f.Check == "config/topics-unplanned" {
+		if f.Check == checkid.ConfigTopicsUnplanned {
 			copied = append(copied, f.Scope)
 		}
 	}
@@ -224,7 +225,7 @@ func otherSettings(differences []offsetmap.Finding) []offsetmap.Finding {
 	var out []offsetmap.Finding
 	for _, d := range differences {
 		if !slices.Contains(free, d.Scope) {
-			out = append(out, offsetmap.Finding{Check: "widen/other-setting", Severity: offsetmap.Block, Scope: d.Scope, Detail: d.Detail, Acceptable: offsetmap.Exact})
+			out = append(out, offsetmap.Finding{Check: checkid.WidenOtherSetting, Severity: offsetmap.Block, Scope: d.Scope, Detail: d.Detail, Acceptable: offsetmap.Exact})
 		}
 	}
 	return out
@@ -262,7 +263,7 @@ func (m *Migration) putConfig(ctx context.Context, plan *offsetmap.Plan, o *obse
 		return &RefusedError{
 			Act: string(engine.Widen), kind: ErrDrift, Before: []string{string(engine.Stop), string(engine.PutConfig)},
 			Findings: []offsetmap.Finding{{
-				Check: "connector/topics-widened", Severity: offsetmap.Block, Acceptable: offsetmap.Never,
+				Check: checkid.ConnectorTopicsWidened, Severity: offsetmap.Block, Acceptable: offsetmap.Never,
 				Detail: fmt.Sprintf("another process resumed connector %s: it was %s with the new config, %s; the added topics may have been copied from their first records", m.cfg.Connector, status.Connector.State, stopped),
 			}},
 		}

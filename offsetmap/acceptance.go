@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 )
 
 // An Acceptance waives the blocking findings of one check. It has no effect unless it names
@@ -79,11 +81,6 @@ func (x acceptanceIndex) covering(f Finding) []int {
 	return out
 }
 
-const (
-	checkAcceptanceUnused     = "plan/acceptance-unused"
-	checkAcceptanceIncomplete = "plan/acceptance-incomplete"
-)
-
 // Accept applies acceptances to findings. It returns a sorted list and does not change its
 // input.
 //
@@ -99,7 +96,7 @@ func Accept(findings []Finding, acceptances []Acceptance) []Finding {
 	out := make([]Finding, 0, len(findings))
 	index, used := indexAcceptances(acceptances), make([]bool, len(acceptances))
 	for _, f := range findings {
-		if f.Check == checkAcceptanceUnused || f.Check == checkAcceptanceIncomplete {
+		if f.Check == checkid.PlanAcceptanceUnused || f.Check == checkid.PlanAcceptanceIncomplete {
 			continue
 		}
 		if f.Accepted != nil {
@@ -122,12 +119,12 @@ func Accept(findings []Finding, acceptances []Acceptance) []Finding {
 		switch {
 		case len(bad) > 0:
 			out = append(out, Finding{
-				Check: checkAcceptanceIncomplete, Severity: Block, Scope: a.Scope, Acceptable: Never,
+				Check: checkid.PlanAcceptanceIncomplete, Severity: Block, Scope: a.Scope, Acceptable: Never,
 				Detail: fmt.Sprintf("the acceptance of %q for %q is not valid: %s", a.Check, a.Scope, strings.Join(bad, ", ")),
 			})
 		case !used[i]:
 			out = append(out, Finding{
-				Check: checkAcceptanceUnused, Severity: Warn, Scope: a.Scope, Acceptable: Never,
+				Check: checkid.PlanAcceptanceUnused, Severity: Warn, Scope: a.Scope, Acceptable: Never,
 				Detail: fmt.Sprintf("the acceptance of %s for %q by %s matches no finding", a.Check, a.Scope, a.By) + nearest(a),
 			})
 		}

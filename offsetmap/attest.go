@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 )
 
 // An Attestation is a fact that no API can verify, confirmed by a named person.
@@ -82,7 +84,7 @@ func (g SinkGuarantee) Valid() bool { return slices.Contains(sinkGuarantees, g) 
 // the guarantee none, the job's positions may be ahead of the target. A caller that has
 // found the record before each cutover offset on the target replaces the finding with a
 // [Warn] finding of this check that gives the evidence. [Seal] requires that warning.
-const CheckSinkNone = "attest/sink-none"
+const CheckSinkNone = checkid.AttestSinkNone
 
 // Check returns a blocking finding for each:
 //
@@ -93,35 +95,35 @@ const CheckSinkNone = "attest/sink-none"
 // These findings cannot be waived.
 func (a Attestations) Check() []Finding {
 	var out blocks
-	require(&out, "copy-only", a.CopyOnly, func(v bool) string {
+	require(&out, checkid.AttestCopyOnly, a.CopyOnly, func(v bool) string {
 		return problem(!v, "a job that does more than copy cannot be replaced by MirrorMaker 2")
 	})
-	require(&out, "flink-stopped", a.FlinkStopped, func(v FlinkEnd) string {
+	require(&out, checkid.AttestFlinkStopped, a.FlinkStopped, func(v FlinkEnd) string {
 		return oneOf(v, StoppedWithSavepoint, Canceled, Failed)
 	})
-	require(&out, "auto-restart-off", a.AutoRestartOff, func(v bool) string {
+	require(&out, checkid.AttestAutoRestartOff, a.AutoRestartOff, func(v bool) string {
 		return problem(!v, "if the job can restart automatically, the target can have two writers")
 	})
-	require(&out, "sink-guarantee", a.SinkGuarantee, func(v SinkGuarantee) string {
+	require(&out, checkid.AttestSinkGuarantee, a.SinkGuarantee, func(v SinkGuarantee) string {
 		return oneOf(v, sinkGuarantees...)
 	})
 	if a.SinkGuarantee != nil && a.SinkGuarantee.Value == SinkNone {
-		out.add("sink-none", "with the sink guarantee none, the job's positions may be ahead of the target; this blocks until the records before C are found on the target")
+		out.add(checkid.AttestSinkNone, "with the sink guarantee none, the job's positions may be ahead of the target; this blocks until the records before C are found on the target")
 	}
-	require(&out, "isolation", a.Isolation, func(v Isolation) string {
+	require(&out, checkid.AttestIsolation, a.Isolation, func(v Isolation) string {
 		return oneOf(v, isolations...)
 	})
-	optional(&out, "checkpointing", a.Checkpointing, func(v string) string {
+	optional(&out, checkid.AttestCheckpointing, a.Checkpointing, func(v string) string {
 		if v == "off" {
 			return ""
 		}
 		return duration(v)
 	})
-	optional(&out, "predecessor-stopped", a.PredecessorStopped, func(v bool) string {
+	optional(&out, checkid.AttestPredecessorStopped, a.PredecessorStopped, func(v bool) string {
 		return problem(!v, "while the previous replicator runs, the target would have two writers")
 	})
-	optional(&out, "rollback-window", a.RollbackWindow, duration)
-	optional(&out, "max-duplicates", a.MaxDuplicates, func(v int64) string {
+	optional(&out, checkid.AttestRollbackWindow, a.RollbackWindow, duration)
+	optional(&out, checkid.AttestMaxDuplicates, a.MaxDuplicates, func(v int64) string {
 		return problem(v < 0, "the number of records must not be negative")
 	})
 	return append(out, a.unconfirmed()...)
@@ -132,33 +134,33 @@ func (a Attestations) Check() []Finding {
 func (a Attestations) CheckGroupPlan() []Finding {
 	var out blocks
 	if a.Checkpointing == nil {
-		out.add("checkpointing", "not attested; a plan from a consumer group needs the checkpoint interval, or off: without checkpoints the group's offsets are ahead of the target")
+		out.add(checkid.AttestCheckpointing, "not attested; a plan from a consumer group needs the checkpoint interval, or off: without checkpoints the group's offsets are ahead of the target")
 	}
 	return out
 }
 
 type blocks []Finding
 
-func (b *blocks) add(name, format string, args ...any) {
-	*b = append(*b, Finding{Check: "attest/" + name, Severity: Block, Detail: fmt.Sprintf(format, args...), Acceptable: Never})
+func (b *blocks) add(check, format string, args ...any) {
+	*b = append(*b, Finding{Check: check, Severity: Block, Detail: fmt.Sprintf(format, args...), Acceptable: Never})
 }
 
-func require[T any](out *blocks, name string, a *Attestation[T], wrong func(T) string) {
+func require[T any](out *blocks, check string, a *Attestation[T], wrong func(T) string) {
 	if a == nil {
-		out.add(name, "not attested; no API can verify this, so a person must attest it")
+		out.add(check, "not attested; no API can verify this, so a person must attest it")
 		return
 	}
-	optional(out, name, a, wrong)
+	optional(out, check, a, wrong)
 }
 
-func optional[T any](out *blocks, name string, a *Attestation[T], wrong func(T) string) {
+func optional[T any](out *blocks, check string, a *Attestation[T], wrong func(T) string) {
 	switch {
 	case a == nil:
 	case a.Check() != nil:
-		out.add(name, "%v", a.Check())
+		out.add(check, "%v", a.Check())
 	default:
 		if w := wrong(a.Value); w != "" {
-			out.add(name, "attested %v by %s: %s", a.Value, a.By, w)
+			out.add(check, "attested %v by %s: %s", a.Value, a.By, w)
 		}
 	}
 }

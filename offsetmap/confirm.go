@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 )
 
 // Confirmations is the checklist to complete before a migration. Each item has the answer
@@ -45,19 +47,19 @@ const (
 func (a Attestations) unconfirmed() []Finding {
 	var out blocks
 	c := a.Confirm
-	confirm(&out, "flink-versions", c.FlinkVersions, "the versions of Flink and its Kafka connector, and how those versions commit group offsets after a checkpoint", said)
-	confirm(&out, "sink-evidence", c.SinkEvidence, "the evidence that the sink flushed or committed all its records", said)
-	confirm(&out, "clusters-and-topics", c.ClustersAndTopics, "the ids of both clusters, and the topics", said)
-	confirm(&out, "target-names", c.TargetNames, "how topics are named on the target", func(v TargetNames) string {
+	confirm(&out, checkid.ConfirmFlinkVersions, c.FlinkVersions, "the versions of Flink and its Kafka connector, and how those versions commit group offsets after a checkpoint", said)
+	confirm(&out, checkid.ConfirmSinkEvidence, c.SinkEvidence, "the evidence that the sink flushed or committed all its records", said)
+	confirm(&out, checkid.ConfirmClustersAndTopics, c.ClustersAndTopics, "the ids of both clusters, and the topics", said)
+	confirm(&out, checkid.ConfirmTargetNames, c.TargetNames, "how topics are named on the target", func(v TargetNames) string {
 		return oneOf(v, SameNames, PrefixedNames, RenamedNames)
 	})
-	confirm(&out, "image", c.Image, "the worker's build, the number of workers, and how the internal topics are replicated", said)
-	confirm(&out, "kubernetes", c.Kubernetes, "how the workers are deployed, get their secrets and are monitored", said)
+	confirm(&out, checkid.ConfirmImage, c.Image, "the worker's build, the number of workers, and how the internal topics are replicated", said)
+	confirm(&out, checkid.ConfirmKubernetes, c.Kubernetes, "how the workers are deployed, get their secrets and are monitored", said)
 	if c.Limits != nil && c.Limits.By == ByApprover && a.RollbackWindow != nil && a.MaxDuplicates == nil {
-		out.add("max-duplicates", "not attested; a person must state how many duplicates the consumers tolerate")
+		out.add(checkid.AttestMaxDuplicates, "not attested; a person must state how many duplicates the consumers tolerate")
 		return out
 	}
-	confirm(&out, "limits", c.Limits, "the pause and the retention that the cutover assumes", func(v string) string {
+	confirm(&out, checkid.ConfirmLimits, c.Limits, "the pause and the retention that the cutover assumes", func(v string) string {
 		var without []string
 		if a.RollbackWindow == nil {
 			without = append(without, "rollbackWindow")
@@ -73,18 +75,12 @@ func (a Attestations) unconfirmed() []Finding {
 	return out
 }
 
-// confirm is like require, with the check id and description of a checklist item.
-func confirm[T any](out *blocks, name string, a *Attestation[T], what string, wrong func(T) string) {
-	var of blocks
+// confirm is like require, with the description of a checklist item.
+func confirm[T any](out *blocks, check string, a *Attestation[T], what string, wrong func(T) string) {
 	if a == nil {
-		of.add(name, "not confirmed: %s", what)
-	} else {
-		optional(&of, name, a, wrong)
+		out.add(check, "not confirmed: %s", what)
 	}
-	for _, f := range of {
-		f.Check = "confirm/" + name
-		*out = append(*out, f)
-	}
+	optional(out, check, a, wrong)
 }
 
 func said(v string) string {

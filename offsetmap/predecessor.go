@@ -3,6 +3,8 @@ package offsetmap
 import (
 	"slices"
 	"strings"
+
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 )
 
 // A Predecessor is the previous replicator of the topics, if that was not a Flink job.
@@ -82,20 +84,20 @@ func (a Attestations) checkWithoutFlink() []Finding {
 		check, field string
 		stated       bool
 	}{
-		{"attest/flink-stopped", "flinkStopped", a.FlinkStopped != nil},
-		{"attest/sink-guarantee", "sinkGuarantee", a.SinkGuarantee != nil},
+		{checkid.AttestFlinkStopped, "flinkStopped", a.FlinkStopped != nil},
+		{checkid.AttestSinkGuarantee, "sinkGuarantee", a.SinkGuarantee != nil},
 		{check: CheckSinkNone},
-		{"attest/checkpointing", "checkpointing", a.Checkpointing != nil},
-		{"confirm/flink-versions", "confirm.flinkVersions", a.Confirm.FlinkVersions != nil},
-		{"confirm/sink-evidence", "confirm.sinkEvidence", a.Confirm.SinkEvidence != nil},
+		{checkid.AttestCheckpointing, "checkpointing", a.Checkpointing != nil},
+		{checkid.ConfirmFlinkVersions, "confirm.flinkVersions", a.Confirm.FlinkVersions != nil},
+		{checkid.ConfirmSinkEvidence, "confirm.sinkEvidence", a.Confirm.SinkEvidence != nil},
 	} {
 		out = slices.DeleteFunc(out, func(f Finding) bool { return f.Check == ofFlink.check })
 		if ofFlink.stated {
-			out.add("predecessor-stopped", "%s applies to a Flink job, but the positions do not come from Flink: remove it", ofFlink.field)
+			out.add(checkid.AttestPredecessorStopped, "%s applies to a Flink job, but the positions do not come from Flink: remove it", ofFlink.field)
 		}
 	}
 	if a.PredecessorStopped == nil {
-		out.add("predecessor-stopped", "not attested; a person must attest that every instance of the previous replicator has stopped")
+		out.add(checkid.AttestPredecessorStopped, "not attested; a person must attest that every instance of the previous replicator has stopped")
 	}
 	return out
 }

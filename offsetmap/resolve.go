@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
@@ -42,11 +43,11 @@ func Resolve(in Input) ([]Row, []Finding) {
 	var topics topicChecker
 	for i, m := range measured {
 		if i > 0 && m.TopicPartition == measured[i-1].TopicPartition {
-			r.block("plan/duplicate-partition", m.String(), "the partition was measured twice")
+			r.block(checkid.PlanDuplicatePartition, m.String(), "the partition was measured twice")
 			continue
 		}
 		if text := topics.next(m.Topic, m.TopicID, m.TargetTopic); text != "" {
-			r.block("plan/topic-ambiguous", m.String(), "%s", text)
+			r.block(checkid.PlanTopicAmbiguous, m.String(), "%s", text)
 		}
 		if row, ok := r.row(m); ok {
 			rows = append(rows, row)
@@ -54,11 +55,11 @@ func Resolve(in Input) ([]Row, []Finding) {
 		delete(r.positions, m.TopicPartition)
 	}
 	for tp, p := range r.positions {
-		r.block(checkPartitionMissing, tp.String(),
+		r.block(checkid.SourcePartitionMissing, tp.String(),
 			"the job's position is %s, but the migration's topics on the source have no such partition: the partition was deleted, or the source cluster or topic list is wrong", describe(p))
 	}
 	if len(measured) == 0 {
-		r.block("source/no-partition", "", "no topic of the migration has a partition")
+		r.block(checkid.SourceNoPartition, "", "no topic of the migration has a partition")
 	}
 	findings := Accept(r.findings, in.Acceptances)
 	if Blocked(findings) != nil {
@@ -99,19 +100,19 @@ func (r *resolver) requireAcceptance(row *Row, format string, args ...any) bool 
 // collect validates the input as a whole, and indexes the positions.
 func (r *resolver) collect() {
 	if !slices.Contains([]Origin{FromSavepoint, FromGroup, FromPredecessor}, r.in.Origin) {
-		r.block("plan/origin-unknown", "", "positions come from %q, want %q, %q or %q", r.in.Origin, FromSavepoint, FromGroup, FromPredecessor)
+		r.block(checkid.PlanOriginUnknown, "", "positions come from %q, want %q, %q or %q", r.in.Origin, FromSavepoint, FromGroup, FromPredecessor)
 	}
 	if !slices.Contains(isolations, r.in.Isolation) {
-		r.block("plan/isolation-unknown", "", "isolation level %q, want one of %q", r.in.Isolation, isolations)
+		r.block(checkid.PlanIsolationUnknown, "", "isolation level %q, want one of %q", r.in.Isolation, isolations)
 	}
 	for _, p := range r.in.Positions {
 		if _, dup := r.positions[p.TopicPartition]; dup {
-			r.block("plan/duplicate-position", p.String(), "the partition has two positions")
+			r.block(checkid.PlanDuplicatePosition, p.String(), "the partition has two positions")
 			continue
 		}
 		r.positions[p.TopicPartition] = p
 		if err := p.Validate(); err != nil {
-			r.block("plan/position-invalid", p.String(), "%v", err)
+			r.block(checkid.PlanPositionInvalid, p.String(), "%v", err)
 		}
 	}
 }
@@ -156,19 +157,19 @@ func (r *resolver) row(m Measured) (Row, bool) {
 func (r *resolver) measured(m Measured) bool {
 	scope, before := m.String(), len(r.findings)
 	if err := m.Validate(); err != nil {
-		r.block("plan/partition-invalid", scope, "%v", err)
+		r.block(checkid.PlanPartitionInvalid, scope, "%v", err)
 	}
 	if err := ValidateTopic(m.TargetTopic); err != nil {
-		r.block("plan/partition-invalid", scope, "target topic: %v", err)
+		r.block(checkid.PlanPartitionInvalid, scope, "target topic: %v", err)
 	}
 	if m.TargetEnd.IsNone() {
-		r.couldNotRun("target/end-unknown", scope, "could not read the end offset of target partition %s-%d", m.TargetTopic, m.Partition)
+		r.couldNotRun(checkid.TargetEndUnknown, scope, "could not read the end offset of target partition %s-%d", m.TargetTopic, m.Partition)
 	}
 	switch rg := m.Range; {
 	case rg.Start.IsNone() || rg.End.IsNone() || rg.Stable.IsNone():
-		r.couldNotRun(checkRangeUnknown, scope, "log start %s, log end %s, last stable offset %s could not all be measured", rg.Start, rg.End, rg.Stable)
+		r.couldNotRun(checkid.SourceRangeUnknown, scope, "log start %s, log end %s, last stable offset %s could not all be measured", rg.Start, rg.End, rg.Stable)
 	case rg.Start.Compare(rg.End) > 0 || rg.Start.Compare(rg.Stable) > 0:
-		r.couldNotRun(checkRangeInconsistent, scope, "the log start %s is above the log end %s or the last stable offset %s: the offsets changed while they were read; try again", rg.Start, rg.End, rg.Stable)
+		r.couldNotRun(checkid.SourceRangeInconsistent, scope, "the log start %s is above the log end %s or the last stable offset %s: the offsets changed while they were read; try again", rg.Start, rg.End, rg.Stable)
 	}
 	return len(r.findings) == before
 }
@@ -177,15 +178,15 @@ func (r *resolver) stored(row *Row) bool {
 	c := row.Found.Next
 	row.Rule, row.Next = RuleStored, c
 	if row.Origin == FromGroup && row.Group != c {
-		r.block("source/group-moved", row.String(), "the cutover offset C = %s was read from the group, but its committed offset is now %s: a consumer is still committing", c, row.Group)
+		r.block(checkid.SourceGroupMoved, row.String(), "the cutover offset C = %s was read from the group, but its committed offset is now %s: a consumer is still committing", c, row.Group)
 		return false
 	}
 	if stop := row.Found.Stop; !stop.IsNone() {
-		r.find(Finding{Check: "source/split-bounded", Severity: Warn, Scope: row.String(), Acceptable: Never},
+		r.find(Finding{Check: checkid.SourceSplitBounded, Severity: Warn, Scope: row.String(), Acceptable: Never},
 			"the job was set to stop before offset %s; MirrorMaker 2 will copy past that offset", stop)
 	}
 	if c.Compare(row.LogEnd) > 0 {
-		r.block("source/offset-beyond-end", row.String(),
+		r.block(checkid.SourceOffsetBeyondEnd, row.String(),
 			"the cutover offset C = %s is beyond the log end %s: this is a different topic, the topic was recreated, or its log was truncated", c, row.LogEnd)
 		return false
 	}
@@ -197,7 +198,7 @@ func (r *resolver) stored(row *Row) bool {
 		if r.in.Isolation == ReadUncommitted {
 			return r.requireAcceptance(row, "the cutover offset C = %s is above the last stable offset %s: the job copied records of a transaction that is still open", c, row.LastStable)
 		}
-		r.block(checkAboveStable, row.String(),
+		r.block(checkid.SourceOffsetAboveStable, row.String(),
 			"the cutover offset C = %s is above the last stable offset %s, which a %s job cannot have passed", c, row.LastStable, r.in.Isolation)
 		return false
 	}
@@ -208,10 +209,10 @@ func (r *resolver) marked(row *Row) bool {
 	marker := row.Found.Unread
 	switch {
 	case r.in.Origin == FromGroup, r.in.Origin == FromPredecessor:
-		r.block("plan/position-invalid", row.String(), "a position from a %s cannot have a marker, but this one has %q", r.in.Origin, marker)
+		r.block(checkid.PlanPositionInvalid, row.String(), "a position from a %s cannot have a marker, but this one has %q", r.in.Origin, marker)
 		return false
 	case marker == Unknown:
-		r.block("source/marker-unknown", row.String(), "the split stores a negative number that Flink never writes: the state cannot be interpreted")
+		r.block(checkid.SourceMarkerUnknown, row.String(), "the split stores a negative number that Flink never writes: the state cannot be interpreted")
 		return false
 	case row.Range().Empty():
 		row.Rule, row.Next = RuleMarkedEmpty, row.LogEnd
@@ -222,7 +223,7 @@ func (r *resolver) marked(row *Row) bool {
 		r.expiredUnread(row)
 		return r.requireAcceptance(row, "the job was set to start at the earliest offset and had read nothing; an earlier run may already have copied records between the log start %s and the log end %s", row.LogStart, row.LogEnd)
 	default:
-		r.block("source/unread", row.String(),
+		r.block(checkid.SourceUnread, row.String(),
 			"the split has the marker %q instead of an offset, but the partition has records (log start %s, log end %s)", marker, row.LogStart, row.LogEnd)
 		return false
 	}
@@ -247,7 +248,7 @@ func (r *resolver) unnamed(row *Row) bool {
 // expired records were copied.
 func (r *resolver) expiredUnread(row *Row) {
 	if row.LogStart != offset0 {
-		r.find(Finding{Check: "source/unread-expired", Severity: Warn, Scope: row.String(), Acceptable: Never},
+		r.find(Finding{Check: checkid.SourceUnreadExpired, Severity: Warn, Scope: row.String(), Acceptable: Never},
 			"the job's state shows no record read, and the log start is %s, not 0: records may have expired unread", row.LogStart)
 	}
 }

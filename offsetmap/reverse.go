@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
@@ -116,19 +117,19 @@ func (p *Plan) Reverse(now Return) ([]Reverse, []Finding) {
 		switch {
 		case !ours && earlier[d.Topic]:
 		case !ours:
-			r.requireAcceptance(checkUnplanned, d.TopicPartition.String(), ByScope, "%s; the topic is not in the plan, so the rollback does not include it", d)
+			r.requireAcceptance(checkid.RollbackUnplanned, d.TopicPartition.String(), ByScope, "%s; the topic is not in the plan, so the rollback does not include it", d)
 		case !measured:
-			r.block(checkPartitionMissing, d.TopicPartition.String(), "%s, and the source has no such partition", d)
+			r.block(checkid.SourcePartitionMissing, d.TopicPartition.String(), "%s, and the source has no such partition", d)
 		}
 	}
 	if now.Unrecorded && r.hasRun {
-		r.requireAcceptance("rollback/start-unrecorded", p.Body.Connector.Name, Exact, "the journal has no start of the plan, but Connect's offsets are above the plan's: the connector was started manually or by another plan, perhaps not at the cutover offset, so records before the rollback offset may never have been copied")
+		r.requireAcceptance(checkid.RollbackStartUnrecorded, p.Body.Connector.Name, Exact, "the journal has no start of the plan, but Connect's offsets are above the plan's: the connector was started manually or by another plan, perhaps not at the cutover offset, so records before the rollback offset may never have been copied")
 	}
 	if now.Overtaken {
-		r.requireAcceptance("rollback/overtaken", p.Body.Connector.Name, Exact, "another client changed the offsets before the connector was resumed, so it may not have started at the cutover offset: records before the rollback offset may never have been copied")
+		r.requireAcceptance(checkid.RollbackOvertaken, p.Body.Connector.Name, Exact, "another client changed the offsets before the connector was resumed, so it may not have started at the cutover offset: records before the rollback offset may never have been copied")
 	}
 	if now.ProofFailed {
-		r.requireAcceptance("rollback/proof-failed", p.Body.Connector.Name, Exact, "a proof of the plan failed: resuming at the rollback offset does not repair earlier records that are missing or wrong on the target")
+		r.requireAcceptance(checkid.RollbackProofFailed, p.Body.Connector.Name, Exact, "a proof of the plan failed: resuming at the rollback offset does not repair earlier records that are missing or wrong on the target")
 	}
 	findings := Accept(r.findings, now.Acceptances)
 	if Blocked(findings) != nil {
@@ -138,15 +139,13 @@ func (p *Plan) Reverse(now Return) ([]Reverse, []Finding) {
 	return r.rows, findings
 }
 
-const checkUnplanned = "rollback/unplanned"
-
 // selectedTopics returns the Selected topics that no acceptance leaves out.
 func (now Return) selectedTopics() map[string]TopicID {
 	out := map[string]TopicID{}
 	maps.Copy(out, now.Selected)
 	waivers := indexAcceptances(now.Acceptances)
 	for tp := range now.Measured {
-		if len(waivers.covering(Finding{Check: checkUnplanned, Scope: tp.String(), Acceptable: ByScope})) > 0 {
+		if len(waivers.covering(Finding{Check: checkid.RollbackUnplanned, Scope: tp.String(), Acceptable: ByScope})) > 0 {
 			delete(out, tp.Topic)
 		}
 	}
@@ -199,29 +198,29 @@ func (r *reverser) rollbackOffset(b stateAtResume) {
 	}
 	switch {
 	case !there:
-		r.block(checkPartitionMissing, scope, "the partition no longer exists: its topic was deleted or recreated")
+		r.block(checkid.SourcePartitionMissing, scope, "the partition no longer exists: its topic was deleted or recreated")
 	case now.TopicID != b.id && b.added:
-		r.block(checkRecreated, scope, "the topic was recreated: its id is %s, but was %s when the connector copied it, so Connect's offset may belong to the old topic; if the topic is not in the plan, accept %s for %s to leave it out", now.TopicID, b.id, checkUnplanned, b.Topic)
+		r.block(checkid.SourceTopicRecreated, scope, "the topic was recreated: its id is %s, but was %s when the connector copied it, so Connect's offset may belong to the old topic; if the topic is not in the plan, accept %s for %s to leave it out", now.TopicID, b.id, checkid.RollbackUnplanned, b.Topic)
 	case now.TopicID != b.id:
-		r.block(checkRecreated, scope, "the topic was recreated: its id is %s, but the plan has %s, and the old offsets are not valid in the new topic", now.TopicID, b.id)
+		r.block(checkid.SourceTopicRecreated, scope, "the topic was recreated: its id is %s, but the plan has %s, and the old offsets are not valid in the new topic", now.TopicID, b.id)
 	case log.Start.IsNone() || log.End.IsNone():
-		r.couldNotRun(checkRangeUnknown, scope, "log start %s and log end %s could not both be measured", log.Start, log.End)
+		r.couldNotRun(checkid.SourceRangeUnknown, scope, "log start %s and log end %s could not both be measured", log.Start, log.End)
 	case log.Start.Compare(log.End) > 0:
-		r.couldNotRun(checkRangeInconsistent, scope, "the log start %s is above the log end %s: the offsets changed while they were read; try again", log.Start, log.End)
+		r.couldNotRun(checkid.SourceRangeInconsistent, scope, "the log start %s is above the log end %s: the offsets changed while they were read; try again", log.Start, log.End)
 	case log.End.Compare(b.logEnd) < 0:
-		r.block(checkTruncated, scope, "the log end is %s, but was %s when the plan was made: the log was truncated, so offsets up to the Connect offset %s may now hold different records", log.End, b.logEnd, m)
+		r.block(checkid.SourceLogTruncated, scope, "the log end is %s, but was %s when the plan was made: the log was truncated, so offsets up to the Connect offset %s may now hold different records", log.End, b.logEnd, m)
 	case m.IsNone() && !b.wrote.IsNone():
-		r.block("rollback/offset-absent", scope, "Connect has no offset, but the plan wrote %s: the offset was cleared later", b.wrote)
+		r.block(checkid.RollbackOffsetAbsent, scope, "Connect has no offset, but the plan wrote %s: the offset was cleared later", b.wrote)
 	case m.Compare(b.wrote) < 0:
-		r.block("rollback/offset-below-plan", scope, "the Connect offset %s is below the plan's %s: the offset was rewound later", m, b.wrote)
+		r.block(checkid.RollbackOffsetBelowPlan, scope, "the Connect offset %s is below the plan's %s: the offset was rewound later", m, b.wrote)
 	case m != b.wrote && (now.TargetEnd.IsNone() || b.end.IsNone()):
-		r.couldNotRun("rollback/target-unknown", scope, "cannot tell whether anything was copied: the target end offset was %s before the start, and is %s now", b.end, now.TargetEnd)
+		r.couldNotRun(checkid.RollbackTargetUnknown, scope, "cannot tell whether anything was copied: the target end offset was %s before the start, and is %s now", b.end, now.TargetEnd)
 	case m != b.wrote && now.TargetEnd.Compare(b.end) <= 0:
-		r.block("rollback/offset-without-records", scope, "the Connect offset moved from %s to %s, but the target end offset was %s before the start, and is %s now: the offset was set manually, or the copied records are gone", b.wrote, m, b.end, now.TargetEnd)
+		r.block(checkid.RollbackOffsetWithoutRecords, scope, "the Connect offset moved from %s to %s, but the target end offset was %s before the start, and is %s now: the offset was set manually, or the copied records are gone", b.wrote, m, b.end, now.TargetEnd)
 	case next.IsNone() || next.Compare(log.End) > 0:
-		r.block("rollback/offset-beyond-end", scope, "the Connect offset M = %s points beyond the log end %s: the offset was set manually, or the log was truncated", m, log.End)
+		r.block(checkid.RollbackOffsetBeyondEnd, scope, "the Connect offset M = %s points beyond the log end %s: the offset was set manually, or the log was truncated", m, log.End)
 	case noted && now.TargetEnd == progress.TargetEnd && m.Compare(progress.Offset) > 0:
-		r.block("rollback/offset-without-records", scope, "the Connect offset moved from %s to %s after the connector stopped, but the target end offset is still %s: the records in between were never copied", progress.Offset, m, now.TargetEnd)
+		r.block(checkid.RollbackOffsetWithoutRecords, scope, "the Connect offset moved from %s to %s after the connector stopped, but the target end offset is still %s: the records in between were never copied", progress.Offset, m, now.TargetEnd)
 	default:
 		r.row(b, next, m, log)
 	}
@@ -233,7 +232,7 @@ func (r *reverser) row(b stateAtResume, next NextOffset, m SourceOffset, log Ran
 	row.Copied, _ = next.Sub(b.next)
 	if n, _ := log.Start.Sub(next); n > 0 {
 		row.Next, row.Lost = log.Start, n
-		r.requireAcceptance("rollback/offset-expired", fmt.Sprintf("%s:%d", b, n), Exact,
+		r.requireAcceptance(checkid.RollbackOffsetExpired, fmt.Sprintf("%s:%d", b, n), Exact,
 			"the rollback offset %s is below the log start %s: %s expired, and Connect has no record that %s copied",
 			next, log.Start, english.Phrase(n, "offset has", "offsets have"), english.Agree(n, "it was", "they were"))
 	}

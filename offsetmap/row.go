@@ -3,6 +3,7 @@ package offsetmap
 import (
 	"fmt"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
@@ -89,24 +90,24 @@ func (r Row) Recheck(now Measured) []Finding {
 	rg := now.Range
 	switch {
 	case now.TopicPartition != r.TopicPartition:
-		block(checkRangeUnknown, "%s was measured instead", now)
+		block(checkid.SourceRangeUnknown, "%s was measured instead", now)
 		out[0].Unmade = true
 		return out
 	case now.TopicID != r.TopicID:
-		block(checkRecreated, "the topic was recreated after the plan was made: its id is %s, but the plan has %s", now.TopicID, r.TopicID)
+		block(checkid.SourceTopicRecreated, "the topic was recreated after the plan was made: its id is %s, but the plan has %s", now.TopicID, r.TopicID)
 		return out // the offsets refer to a different log
 	case rg.Start.IsNone() || rg.End.IsNone():
-		block(checkRangeUnknown, "log start %s and log end %s could not both be measured", rg.Start, rg.End)
+		block(checkid.SourceRangeUnknown, "log start %s and log end %s could not both be measured", rg.Start, rg.End)
 		out[0].Unmade = true
 		return out
 	}
 	if n, _ := rg.Start.Sub(r.Next); n > 0 {
 		last, _ := rg.Start.Value()
-		block(checkExpired, "%s from the cutover offset %s to %d %s deleted after the plan was made: the log start is %s, but was %s",
+		block(checkid.SourceOffsetExpired, "%s from the cutover offset %s to %d %s deleted after the plan was made: the log start is %s, but was %s",
 			english.Count(n, "offset"), r.Next, last-1, english.Agree(n, "was", "were"), rg.Start, r.LogStart)
 	}
 	if rg.End.Compare(r.LogEnd) < 0 {
-		block(checkTruncated, "the log was truncated: the log end is %s, but was %s when the plan was made", rg.End, r.LogEnd)
+		block(checkid.SourceLogTruncated, "the log was truncated: the log end is %s, but was %s when the plan was made", rg.End, r.LogEnd)
 	}
 	return out
 }

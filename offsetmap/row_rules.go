@@ -4,19 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-)
 
-// Check ids that are used in more than one place.
-const (
-	checkExpired           = "source/offset-expired"
-	checkAboveStable       = "source/offset-above-stable"
-	checkUnreadEarliest    = "source/unread-earliest"
-	checkPositionMissing   = "source/position-missing"
-	checkPartitionMissing  = "source/partition-missing"
-	checkRangeUnknown      = "source/range-unknown"
-	checkRangeInconsistent = "source/range-inconsistent"
-	checkRecreated         = "source/topic-recreated"
-	checkTruncated         = "source/log-truncated"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 )
 
 // needs returns the finding that must be accepted for the row to be valid. It returns false
@@ -26,13 +15,13 @@ func (r Row) needs() (Finding, bool) {
 	switch {
 	case r.Rule == RuleExpiredAccepted:
 		// The count is part of the scope, so accepting the loss of 200 offsets does not accept 300.
-		f.Check, f.Scope, f.Acceptable = checkExpired, fmt.Sprintf("%s:%d", r, r.Lost), Exact
+		f.Check, f.Scope, f.Acceptable = checkid.SourceOffsetExpired, fmt.Sprintf("%s:%d", r, r.Lost), Exact
 	case r.Rule == RuleEarliestAccepted:
-		f.Check = checkUnreadEarliest
+		f.Check = checkid.SourceUnreadEarliest
 	case r.Rule == RuleUnnamedAccepted:
-		f.Check = checkPositionMissing
+		f.Check = checkid.SourcePositionMissing
 	case r.Next.Compare(r.LastStable) > 0: // possible only with RuleStored: the other rules give the log start
-		f.Check = checkAboveStable
+		f.Check = checkid.SourceOffsetAboveStable
 	default:
 		return Finding{}, false
 	}

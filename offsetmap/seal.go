@@ -10,6 +10,8 @@ import (
 	"io"
 	"slices"
 	"time"
+
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 )
 
 var (
@@ -177,7 +179,7 @@ func (p *Plan) CheckExpiry(now time.Time) error {
 
 // CheckPlanLifetime is the id of the finding that says why a plan's lifetime was shortened.
 // Its scope is the partition or topic whose records expire first.
-const CheckPlanLifetime = "plan/lifetime"
+const CheckPlanLifetime = checkid.PlanLifetime
 
 // Encode returns the plan as a file: indented, one row a line, so that a person
 // can read and compare it. The digest does not depend on white space.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 )
 
@@ -79,7 +80,7 @@ func (s Standstill) recheck(otherLog, expired string, tp TopicPartition, all map
 		return other("the topic was recreated: its id is %s but was %s, and the target's records and Connect's offset M = %s belong to the old topic", now.TopicID, id, at)
 	case rg.Start.IsNone() || rg.End.IsNone():
 		return []Finding{{
-			Check: checkRangeUnknown, Severity: Block, Scope: tp.String(), Acceptable: Never, Unmade: true,
+			Check: checkid.SourceRangeUnknown, Severity: Block, Scope: tp.String(), Acceptable: Never, Unmade: true,
 			Detail: fmt.Sprintf("log start %s and log end %s could not both be measured", rg.Start, rg.End),
 		}}
 	case next.IsNone() || rg.End.Compare(next) < 0:

@@ -25,18 +25,13 @@ import (
 // reporting lists the packages that report findings, with the minimum number of ids in each.
 var reporting = map[string]int{"../offsetmap": 40, "../internal/engine": 20, "../migration": 4, ".": 60}
 
-var (
-	checkID = regexp.MustCompile(`^[a-z]+/[a-z]+(-[a-z]+)*$`)
-	// attestation matches how package offsetmap reports an attestation: by the last part of its
-	// id.
-	attestation = regexp.MustCompile(`^(require|optional|add)$`)
-)
+var checkID = regexp.MustCompile(`^[a-z]+/[a-z]+(-[a-z]+)*$`)
 
 // reportedIDs extracts the ids from a package's source files, so that the tests notice a new
 // id.
 func reportedIDs(t *testing.T, dir string) map[string]bool {
 	t.Helper()
-	return idsIn(t, dir, sourceFiles(t, dir))
+	return idsIn(t, sourceFiles(t, dir))
 }
 
 // goFiles returns the Go files in and below a directory.
@@ -106,9 +101,9 @@ func TestACheckIsDeclaredInTheFileThatItsIDNames(t *testing.T) {
 	}
 }
 
-func idsIn(t *testing.T, dir string, files []string) map[string]bool {
+func idsIn(t *testing.T, files []string) map[string]bool {
 	t.Helper()
-	ids := map[string]bool{}
+	ids, named := map[string]bool{}, constants(t)
 	for _, file := range files {
 		parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, 0)
 		if err != nil {
@@ -122,9 +117,9 @@ func idsIn(t *testing.T, dir string, files []string) map[string]bool {
 				if id := text(n); checkID.MatchString(id) {
 					ids[id] = true
 				}
-			case *ast.CallExpr:
-				if dir == "../offsetmap" {
-					maps.Copy(ids, attested(n))
+			case *ast.SelectorExpr:
+				if fmt.Sprint(n.X) == "checkid" {
+					ids[named[n.Sel.Name]] = true
 				}
 			}
 			return true
@@ -142,23 +137,16 @@ func text(e ast.Expr) string {
 	return s
 }
 
-// attested returns the id that a call reports an attestation under.
-func attested(call *ast.CallExpr) map[string]bool {
-	var name string
-	switch f := call.Fun.(type) {
-	case *ast.Ident:
-		name = f.Name
-	case *ast.SelectorExpr:
-		name = f.Sel.Name
+// constants returns the ids of package checkid by the names of their constants.
+func constants(t *testing.T) map[string]string {
+	t.Helper()
+	raw, err := os.ReadFile("../internal/checkid/checkid.go")
+	if err != nil {
+		t.Fatal(err)
 	}
-	ids := map[string]bool{}
-	if !attestation.MatchString(name) {
-		return ids
-	}
-	for _, arg := range call.Args[:min(2, len(call.Args))] {
-		if s := text(arg); regexp.MustCompile(`^[a-z]+(-[a-z]+)+$|^(isolation|checkpointing)$`).MatchString(s) {
-			ids["attest/"+s] = true
-		}
+	ids := map[string]string{}
+	for _, m := range regexp.MustCompile(`(?m)^\t(\w+) += "(.*)"`).FindAllStringSubmatch(string(raw), -1) {
+		ids[m[1]] = m[2]
 	}
 	return ids
 }
@@ -180,7 +168,7 @@ func later(t *testing.T) map[string]bool {
 
 func TestEveryIDThatIsReportedIsExplained(t *testing.T) {
 	t.Parallel()
-	reported := idsIn(t, ".", []string{"recheck.go"}) // other files here name the ids of steps only to explain them
+	reported := idsIn(t, []string{"recheck.go"}) // other files here name the ids of steps only to explain them
 	reported[preflight.CheckNotACopy] = strings.Contains(sourceTexts(t, "../migration")["../migration/assess.go"], "preflight.CheckNotACopy")
 	for dir, least := range reporting {
 		ids := reportedIDs(t, dir)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -20,11 +21,9 @@ func runsCheckpoints(config connectrest.Config) bool {
 	return config != nil && (emits || syncs || errEmits != nil || errSyncs != nil)
 }
 
-const checkCheckpoints = "config/checkpoints"
-
 func checkpointsCheck() Check {
 	return Check{
-		ID:         checkCheckpoints,
+		ID:         checkid.ConfigCheckpoints,
 		Title:      "A flow that translates consumer group offsets writes offset syncs",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -53,7 +52,7 @@ func checkpointsNeedSyncs(c *Case, s mm2config.Settings, r *Reporter) {
 
 func sharedSettingsCheck() Check {
 	return Check{
-		ID:         "config/checkpoints-differ",
+		ID:         checkid.ConfigCheckpointsDiffer,
 		Title:      "The source and checkpoint connectors of a flow agree on its topics",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -15,7 +16,7 @@ import (
 // clusterConfigChecks cover the cluster aliases, the addresses and the target topic names.
 func clusterConfigChecks() []Check {
 	return []Check{{
-		ID:         "config/source-alias",
+		ID:         checkid.ConfigSourceAlias,
 		Title:      "The source's alias is set",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -24,7 +25,7 @@ func clusterConfigChecks() []Check {
 		Remedy:     `Set "source.cluster.alias" before the connector first runs. Do not change it afterwards: the connector would copy every topic again.`,
 		Judge:      withConfig(sourceAlias),
 	}, {
-		ID:         "config/equal-aliases",
+		ID:         checkid.ConfigEqualAliases,
 		Title:      "Source and target have different aliases",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -33,7 +34,7 @@ func clusterConfigChecks() []Check {
 		Remedy:     `Set "target.cluster.alias" to a different name. Do not change the source alias, which is part of the stored offsets.`,
 		Judge:      withConfig(equalAliases),
 	}, {
-		ID:         "config/source-bootstrap",
+		ID:         checkid.ConfigSourceBootstrap,
 		Title:      "The source's bootstrap servers are set",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -42,7 +43,7 @@ func clusterConfigChecks() []Check {
 		Remedy:     `Set "source.cluster.bootstrap.servers", and remove any empty key that overrides it.`,
 		Judge:      withConfig(sourceBootstrap),
 	}, sourceClusterCheck(), {
-		ID:         "config/replication-policy",
+		ID:         checkid.ConfigReplicationPolicy,
 		Title:      "The replication policy is one of Kafka's built-in policies",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -93,11 +94,9 @@ func sourceBootstrap(_ *Case, s mm2config.Settings, r *Reporter) {
 	}
 }
 
-const checkSourceCluster = "config/source-cluster"
-
 func sourceClusterCheck() Check {
 	return Check{
-		ID:         checkSourceCluster,
+		ID:         checkid.ConfigSourceCluster,
 		Title:      "The connector reads from the source cluster",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -140,7 +139,7 @@ func (f Facts) otherSource() []offsetmap.Finding {
 // consumerConfigChecks are about the consumer that reads the source.
 func consumerConfigChecks() []Check {
 	return []Check{{
-		ID:         "config/reset-rule",
+		ID:         checkid.ConfigResetRule,
 		Title:      "A partition without a stored offset starts at its first record",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -149,7 +148,7 @@ func consumerConfigChecks() []Check {
 		Remedy:     `Set "source.consumer.auto.offset.reset": "earliest".`,
 		Judge:      withConfig(resetRule),
 	}, {
-		ID:         "config/consumer-group",
+		ID:         checkid.ConfigConsumerGroup,
 		Title:      "The connector's consumer has no group",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -158,7 +157,7 @@ func consumerConfigChecks() []Check {
 		Remedy:     `Remove "source.consumer.group.id" and "consumer.group.id".`,
 		Judge:      withConfig(consumerGroup),
 	}, {
-		ID:         "config/isolation",
+		ID:         checkid.ConfigIsolation,
 		Title:      "The connector reads with the old job's isolation level",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -251,7 +250,7 @@ func isolation(c *Case, s mm2config.Settings, r *Reporter) {
 // worker's properties file. The producer.override. keys take precedence over both.
 func producerConfigChecks() []Check {
 	return []Check{{
-		ID:         "config/producer-acks",
+		ID:         checkid.ConfigProducerAcks,
 		Title:      "The producer waits for all in-sync replicas",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -260,7 +259,7 @@ func producerConfigChecks() []Check {
 		Remedy:     `Set "producer.override.acks": "all". This also overrides the worker's properties file.`,
 		Judge:      withConfig(producerAcks),
 	}, {
-		ID:         "config/producer-order",
+		ID:         checkid.ConfigProducerOrder,
 		Title:      "Producer retries keep the order of records",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -269,7 +268,7 @@ func producerConfigChecks() []Check {
 		Remedy:     `Remove "producer.override.max.in.flight.requests.per.connection". Or set it to 5 or less, and also set "producer.override.enable.idempotence": "true".`,
 		Judge:      withConfig(producerOrder),
 	}, {
-		ID:         "config/producer-serializers",
+		ID:         checkid.ConfigProducerSerializers,
 		Title:      "The producer writes bytes unchanged",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -278,7 +277,7 @@ func producerConfigChecks() []Check {
 		Remedy:     `Remove "producer.override.key.serializer" and "producer.override.value.serializer".`,
 		Judge:      withConfig(producerSerializers),
 	}, {
-		ID:         "config/producer-transactions",
+		ID:         checkid.ConfigProducerTransactions,
 		Title:      "The config sets no transactional id for the producer",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -287,7 +286,7 @@ func producerConfigChecks() []Check {
 		Remedy:     `Remove "producer.override.transactional.id". To use transactions, set exactly.once.source.support on the workers.`,
 		Judge:      withConfig(producerTransactions),
 	}, {
-		ID:         "config/producer-timeouts",
+		ID:         checkid.ConfigProducerTimeouts,
 		Title:      "The producer retries indefinitely",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,

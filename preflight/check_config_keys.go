@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -15,7 +16,7 @@ import (
 // keyConfigChecks cover keys that have no effect. A worker accepts them silently.
 func keyConfigChecks() []Check {
 	return []Check{{
-		ID:         "config/unread-prefix",
+		ID:         checkid.ConfigUnreadPrefix,
 		Title:      "Client settings use a prefix that MirrorMaker 2 reads",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
@@ -24,7 +25,7 @@ func keyConfigChecks() []Check {
 		Remedy:     `Use "source.consumer.*" for the consumer and "producer.override.*" for the data producer.`,
 		Judge:      withConfig(unreadPrefix),
 	}, {
-		ID:         "config/key-without-effect",
+		ID:         checkid.ConfigKeyWithoutEffect,
 		Title:      "The config has no keys that belong to other tools",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
@@ -147,7 +148,7 @@ func adviceForNonexistentKey() map[string]string {
 // lintKeyChecks are about keys that nothing reads.
 func lintKeyChecks() []Check {
 	return []Check{{
-		ID:         "config/unknown-key",
+		ID:         checkid.ConfigUnknownKey,
 		Title:      "Every key is known",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -156,7 +157,7 @@ func lintKeyChecks() []Check {
 		Remedy:     "Correct the key as the finding suggests, or remove it. If a custom class reads the key, accept the finding.",
 		Judge:      withConfig(unknownKeys),
 	}, {
-		ID:         "config/key-of-other-version",
+		ID:         checkid.ConfigKeyOfOtherVersion,
 		Title:      "Every key exists in this version of MirrorMaker 2",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -165,7 +166,7 @@ func lintKeyChecks() []Check {
 		Remedy:     "Use the replacement that the finding names, or remove the key.",
 		Judge:      withConfig(keysOfOtherVersions),
 	}, {
-		ID:         "config/worker-key",
+		ID:         checkid.ConfigWorkerKey,
 		Title:      "The connector's config has no worker settings",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
@@ -174,7 +175,7 @@ func lintKeyChecks() []Check {
 		Remedy:     "Move the setting to the worker's properties file. For a client setting, use the prefix that the finding names.",
 		Judge:      withConfig(workerKeys),
 	}, {
-		ID:         "config/offset-syncs-keys",
+		ID:         checkid.ConfigOffsetSyncsKeys,
 		Title:      "No offset-syncs key is set while offset syncs are disabled",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -399,7 +400,7 @@ func offsetSyncsKeys(c *Case, s mm2config.Settings, r *Reporter) {
 // lintClassChecks are about code that the config names.
 func lintClassChecks() []Check {
 	return []Check{{
-		ID:         "config/foreign-class",
+		ID:         checkid.ConfigForeignClass,
 		Title:      "No custom class decides what is copied or created",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
@@ -412,7 +413,7 @@ func lintClassChecks() []Check {
 			}
 		}),
 	}, {
-		ID:         "config/plugin-version",
+		ID:         checkid.ConfigPluginVersion,
 		Title:      "The config does not select a plugin version",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,

@@ -7,16 +7,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-const checkMalformed = "config/malformed-value"
-
 func malformedValueCheck() Check {
 	return Check{
-		ID:         checkMalformed,
+		ID:         checkid.ConfigMalformedValue,
 		Title:      "Kafka reads every value as it was meant",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,

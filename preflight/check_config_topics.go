@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -18,7 +19,7 @@ import (
 // topicConfigChecks are about which topics the other connector copies.
 func topicConfigChecks() []Check {
 	return []Check{{
-		ID:         "config/topics-unselected",
+		ID:         checkid.ConfigTopicsUnselected,
 		Title:      "The connector selects every topic of the migration and of earlier plans",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -27,7 +28,7 @@ func topicConfigChecks() []Check {
 		Remedy:     `Add the topic to "topics" (a list of Java regexes that must match the whole name; escape dots as \.), or change "topics.exclude" so that it does not match the topic.`,
 		Judge:      withConfig(topicsUnselected),
 	}, {
-		ID:         "config/topics-unplanned",
+		ID:         checkid.ConfigTopicsUnplanned,
 		Title:      "The connector selects no topics outside the migration",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.ByScope,
@@ -108,7 +109,7 @@ func (c *Case) selected(r *Reporter, scope string) (*mm2config.Selector, bool) {
 // lintTopicChecks are about how topics are selected and named.
 func lintTopicChecks() []Check {
 	return []Check{{
-		ID:         "config/topics-wide",
+		ID:         checkid.ConfigTopicsWide,
 		Title:      "topics lists the topics of the migration",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
@@ -117,7 +118,7 @@ func lintTopicChecks() []Check {
 		Remedy:     `List the topics by name: "topics": "orders,payments". Each entry is a Java regex that must match the whole name.`,
 		Judge:      withConfig(topicsWide),
 	}, {
-		ID:         "config/topics-unquoted-dot",
+		ID:         checkid.ConfigTopicsUnquotedDot,
 		Title:      "Dots in topic names are escaped",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
@@ -126,7 +127,7 @@ func lintTopicChecks() []Check {
 		Remedy:     `Escape the dot: "ab\\.c" in JSON is the regex ab\.c.`,
 		Judge:      withConfig(topicsUnquotedDot),
 	}, {
-		ID:         "config/topics-comma",
+		ID:         checkid.ConfigTopicsComma,
 		Title:      "No regex contains a comma",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -135,7 +136,7 @@ func lintTopicChecks() []Check {
 		Remedy:     "Write the regex without the comma: a{1,2} as aa?, a{2,} as aaa*.",
 		Judge:      withConfig(topicsComma),
 	}, {
-		ID:         "config/topics-list",
+		ID:         checkid.ConfigTopicsList,
 		Title:      "Lists have no empty or duplicate entries",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -144,7 +145,7 @@ func lintTopicChecks() []Check {
 		Remedy:     "Remove the empty or duplicate entry.",
 		Judge:      withConfig(topicsList),
 	}, {
-		ID:         "config/heartbeats-suffix",
+		ID:         checkid.ConfigHeartbeatsSuffix,
 		Title:      "Every topic of the migration keeps its name",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -153,7 +154,7 @@ func lintTopicChecks() []Check {
 		Remedy:     "Remove the topic from the migration. Or move its consumers to the topic that the finding names, and accept the finding.",
 		Judge:      withConfig(heartbeatsSuffix),
 	}, {
-		ID:         "config/topics-refresh",
+		ID:         checkid.ConfigTopicsRefresh,
 		Title:      "The connector discovers new partitions",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -351,7 +352,7 @@ func topicsRefresh(c *Case, s mm2config.Settings, r *Reporter) {
 // lintTaskChecks cover the number of tasks and the topics that the connector creates.
 func lintTaskChecks() []Check {
 	return []Check{{
-		ID:         "config/tasks-max",
+		ID:         checkid.ConfigTasksMax,
 		Title:      "There are enough tasks for the number of partitions",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
@@ -360,7 +361,7 @@ func lintTaskChecks() []Check {
 		Remedy:     `Set "tasks.max" to the old job's parallelism. The connector never creates more tasks than there are partitions.`,
 		Judge:      withConfig(tasksMax),
 	}, {
-		ID:         "config/replication-factor",
+		ID:         checkid.ConfigReplicationFactor,
 		Title:      "The replication factor suits the target cluster",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,

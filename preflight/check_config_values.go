@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -17,7 +18,7 @@ import (
 // recordConfigChecks cover the settings that can change or drop a record.
 func recordConfigChecks() []Check {
 	return []Check{{
-		ID:         "config/converters",
+		ID:         checkid.ConfigConverters,
 		Title:      "Keys, values and headers are copied byte for byte",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -26,7 +27,7 @@ func recordConfigChecks() []Check {
 		Remedy:     `Set all three to "org.apache.kafka.connect.converters.ByteArrayConverter".`,
 		Judge:      withConfig(converters),
 	}, {
-		ID:         "config/errors-tolerance",
+		ID:         checkid.ConfigErrorsTolerance,
 		Title:      "Records that cannot be written are not skipped",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -35,7 +36,7 @@ func recordConfigChecks() []Check {
 		Remedy:     `Set "errors.tolerance": "none", or remove it.`,
 		Judge:      withConfig(errorsTolerance),
 	}, {
-		ID:         "config/transforms",
+		ID:         checkid.ConfigTransforms,
 		Title:      "No transform changes or drops records",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -44,7 +45,7 @@ func recordConfigChecks() []Check {
 		Remedy:     `Remove "transforms" and "predicates". To write a topic under another name, set rename in the migration file, as in rename: {pay: pay_dr}.`,
 		Judge:      withConfig(transforms),
 	}, {
-		ID:         "config/interceptors",
+		ID:         checkid.ConfigInterceptors,
 		Title:      "No interceptor changes or drops records",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -53,7 +54,7 @@ func recordConfigChecks() []Check {
 		Remedy:     `Remove the key. If the interceptor only observes records, accept the finding for that key.`,
 		Judge:      withConfig(interceptors),
 	}, {
-		ID:         "config/check-crcs",
+		ID:         checkid.ConfigCheckCRCs,
 		Title:      "Corrupt records are not copied",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -62,7 +63,7 @@ func recordConfigChecks() []Check {
 		Remedy:     `Remove "source.consumer.check.crcs" and "consumer.check.crcs".`,
 		Judge:      withConfig(checkCRCs),
 	}, {
-		ID:         "config/topic-creation",
+		ID:         checkid.ConfigTopicCreation,
 		Title:      "Topics are not created by the Connect framework",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
@@ -77,7 +78,7 @@ func recordConfigChecks() []Check {
 			}
 		}),
 	}, {
-		ID:         "config/exactly-once",
+		ID:         checkid.ConfigExactlyOnce,
 		Title:      "Exactly-once is compatible with the isolation level",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -169,7 +170,7 @@ func exactlyOnce(_ *Case, s mm2config.Settings, r *Reporter) {
 // switchConfigChecks cover the connector's features other than copying records.
 func switchConfigChecks() []Check {
 	return []Check{{
-		ID:         "config/disabled",
+		ID:         checkid.ConfigDisabled,
 		Title:      "The connector is enabled",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -185,7 +186,7 @@ func switchConfigChecks() []Check {
 			}
 		}),
 	}, {
-		ID:         "config/topic-config-sync",
+		ID:         checkid.ConfigTopicConfigSync,
 		Title:      "Topic config sync is disabled",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -194,7 +195,7 @@ func switchConfigChecks() []Check {
 		Remedy:     `Set "sync.topic.configs.enabled": "false".`,
 		Judge:      withConfig(mustBeOff("sync.topic.configs.enabled")),
 	}, {
-		ID:         "config/acl-sync",
+		ID:         checkid.ConfigACLSync,
 		Title:      "ACL sync is disabled",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.ByScope,
@@ -203,7 +204,7 @@ func switchConfigChecks() []Check {
 		Remedy:     `Set "sync.topic.acls.enabled": "false".`,
 		Judge:      withConfig(mustBeOff("sync.topic.acls.enabled")),
 	}, {
-		ID:         "config/offset-syncs",
+		ID:         checkid.ConfigOffsetSyncs,
 		Title:      "Offset syncs are disabled, or cannot stall replication",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -212,7 +213,7 @@ func switchConfigChecks() []Check {
 		Remedy:     `If consumer groups will fail over, keep the offset syncs: accept the finding, or run lint with --mirror. Otherwise, in 3.9 and later, set "emit.offset-syncs.enabled": "false" and remove every key that begins with offset-syncs. Before 3.9, set "offset-syncs.topic.location": "target", and set "offset-syncs.topic.replication.factor" to at most the number of target brokers.`,
 		Judge:      withConfig(offsetSyncs),
 	}, {
-		ID:         "config/offset-syncs-unavoidable",
+		ID:         checkid.ConfigOffsetSyncsUnavoidable,
 		Title:      "This version of MirrorMaker 2 can disable offset syncs",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
@@ -279,7 +280,7 @@ func offsetSyncs(c *Case, s mm2config.Settings, r *Reporter) {
 // lintValueChecks are about single values.
 func lintValueChecks() []Check {
 	return []Check{{
-		ID:         "config/invalid-value",
+		ID:         checkid.ConfigInvalidValue,
 		Title:      "Every value is valid for its key",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -288,7 +289,7 @@ func lintValueChecks() []Check {
 		Remedy:     "Correct the value.",
 		Judge:      withConfig(invalidValues),
 	}, malformedValueCheck(), {
-		ID:         "config/errors-log-messages",
+		ID:         checkid.ConfigErrorsLogMessages,
 		Title:      "Records are not written to the worker's log",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
@@ -297,7 +298,7 @@ func lintValueChecks() []Check {
 		Remedy:     `Remove "errors.log.include.messages". The topic, partition and offset are still logged.`,
 		Judge:      withConfig(errorsLogMessages),
 	}, {
-		ID:         "config/exactly-once-offsets",
+		ID:         checkid.ConfigExactlyOnceOffsets,
 		Title:      "Source offsets are stored in the worker's offsets topic",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
@@ -306,7 +307,7 @@ func lintValueChecks() []Check {
 		Remedy:     `Remove "offsets.storage.topic", unless the connector has already stored offsets there.`,
 		Judge:      withConfig(exactlyOnceOffsets),
 	}, {
-		ID:         "config/exactly-once-worker",
+		ID:         checkid.ConfigExactlyOnceWorker,
 		Title:      "The workers support exactly-once if the connector requires it",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
@@ -315,7 +316,7 @@ func lintValueChecks() []Check {
 		Remedy:     "Set exactly.once.source.support=enabled on every worker (first preparing, then enabled, in two rolling restarts), and allow the transactional ids: `kafka-acls.sh --bootstrap-server <WORKERS-CLUSTER> --add --allow-principal <PRINCIPAL> --transactional-id <CONNECT-GROUP> --resource-pattern-type prefixed --operation Write --operation Describe`.",
 		Judge:      withConfig(exactlyOnceWorker),
 	}, {
-		ID:         "config/action-reload",
+		ID:         checkid.ConfigActionReload,
 		Title:      "Config providers do not restart the connector",
 		Severity:   offsetmap.Info,
 		Acceptable: offsetmap.Never,
@@ -324,7 +325,7 @@ func lintValueChecks() []Check {
 		Remedy:     `If the provider's values expire, set "config.action.reload": "none", and restart the connector yourself after a secret changes.`,
 		Judge:      withConfig(actionReload),
 	}, {
-		ID:         "config/admin-timeout",
+		ID:         checkid.ConfigAdminTimeout,
 		Title:      "The admin timeout is long enough to list the topics",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
@@ -333,7 +334,7 @@ func lintValueChecks() []Check {
 		Remedy:     `Remove "admin.timeout.ms", or set it higher than the longest time that listing the topics takes.`,
 		Judge:      withConfig(adminTimeout),
 	}, {
-		ID:         "config/poll-timeout",
+		ID:         checkid.ConfigPollTimeout,
 		Title:      "Tasks stop within the worker's shutdown timeout",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
@@ -342,7 +343,7 @@ func lintValueChecks() []Check {
 		Remedy:     `Remove "consumer.poll.timeout.ms".`,
 		Judge:      withConfig(pollTimeout),
 	}, {
-		ID:         "config/separator",
+		ID:         checkid.ConfigSeparator,
 		Title:      "The separator is valid and does not occur in an alias",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -469,7 +470,7 @@ func separator(c *Case, s mm2config.Settings, r *Reporter) {
 // checks know more: which topics and connectors exist, and that the worker accepted the config.
 func lintOnlyChecks() []Check {
 	return []Check{{
-		ID:         "config/heartbeats-replication",
+		ID:         checkid.ConfigHeartbeatsReplication,
 		Title:      "Heartbeats topics are not copied automatically",
 		Severity:   offsetmap.Info,
 		Acceptable: offsetmap.Never,
@@ -478,7 +479,7 @@ func lintOnlyChecks() []Check {
 		Remedy:     `Set "heartbeats.replication.enabled": "false" (4.0 and later).`,
 		Judge:      withConfig(heartbeatsReplication),
 	}, {
-		ID:         "config/identity-loop",
+		ID:         checkid.ConfigIdentityLoop,
 		Title:      "No other mirror copies the topics back",
 		Severity:   offsetmap.Info,
 		Acceptable: offsetmap.Never,
@@ -487,7 +488,7 @@ func lintOnlyChecks() []Check {
 		Remedy:     "Review the configs of all mirrors between the two clusters. No mirror in the opposite direction may select these topics.",
 		Judge:      identityLoop,
 	}, {
-		ID:         "config/refused",
+		ID:         checkid.ConfigRefused,
 		Title:      "The worker accepts the config",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
@@ -20,7 +21,7 @@ import (
 
 func connectorChecks() []Check {
 	return []Check{{
-		ID:         "connector/unknown",
+		ID:         checkid.ConnectorUnknown,
 		Title:      "The connector's config can be read",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -33,7 +34,7 @@ func connectorChecks() []Check {
 			}
 		},
 	}, {
-		ID:         "connector/absent",
+		ID:         checkid.ConnectorAbsent,
 		Title:      "The connector exists",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -46,7 +47,7 @@ func connectorChecks() []Check {
 			}
 		},
 	}, {
-		ID:         "connector/class",
+		ID:         checkid.ConnectorClass,
 		Title:      "The connector is a MirrorSourceConnector",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -55,7 +56,7 @@ func connectorChecks() []Check {
 		Remedy:     `Set "connector.class": "` + mirrorSource + `".`,
 		Judge:      withConfig(connectorClass),
 	}, {
-		ID:         "connector/state",
+		ID:         checkid.ConnectorState,
 		Title:      "The connector is STOPPED and has no tasks",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -64,7 +65,7 @@ func connectorChecks() []Check {
 		Remedy:     "Run `curl -X PUT <WORKER>/connectors/<CONNECTOR>/stop`, then wait until the status shows STOPPED and \"tasks\": [].",
 		Judge:      withConfig(connectorState),
 	}, {
-		ID:         "connector/active-topics",
+		ID:         checkid.ConnectorActiveTopics,
 		Title:      "The connector has not copied anything yet",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
@@ -130,7 +131,7 @@ func otherConnectorChecks() []Check {
 	)
 	return []Check{
 		{
-			ID:         "connector/double-writer",
+			ID:         checkid.ConnectorDoubleWriter,
 			Title:      "No other connector writes to the target topics",
 			Severity:   offsetmap.Block,
 			Acceptable: offsetmap.Exact,
@@ -140,7 +141,7 @@ func otherConnectorChecks() []Check {
 			Judge:      needsWorkers(doubleWriter),
 		},
 		{
-			ID:         "connector/reverse-flow",
+			ID:         checkid.ConnectorReverseFlow,
 			Title:      "No other connector copies the target topics back",
 			Severity:   offsetmap.Block,
 			Acceptable: offsetmap.Exact,
@@ -344,11 +345,9 @@ func (p Probe) rereadConnector(ctx context.Context, f Facts) offsetmap.Fact[Conn
 	return offsetmap.Known(reading)
 }
 
-const checkOtherController = "connector/other-controller"
-
 func controllerChecks() []Check {
 	return append(connectorResourceChecks(), Check{
-		ID:         checkOtherController,
+		ID:         checkid.ConnectorOtherController,
 		Title:      "Nothing else controls the connector",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -442,7 +441,7 @@ func (c *Case) reportOtherOperators(r *Reporter) {
 
 func otherConfigCheck() Check {
 	return Check{
-		ID:         "connector/other-config",
+		ID:         checkid.ConnectorOtherConfig,
 		Title:      "The connector's config matches the migration file",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -492,7 +491,7 @@ func (f Facts) reportOtherConfig(r *Reporter, given connectrest.Config) {
 // widenedCheck reports a config that would add topics to a connector that is not STOPPED.
 func widenedCheck() Check {
 	return Check{
-		ID:         "connector/topics-widened",
+		ID:         checkid.ConnectorTopicsWidened,
 		Title:      "Topics are added only while the connector is STOPPED",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,

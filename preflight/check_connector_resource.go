@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -40,8 +41,8 @@ type ConnectorResource struct {
 
 // These are the ids of the findings about [Facts.Resource].
 const (
-	CheckConnectorResource = "connector/resource"
-	CheckConnectorGitOps   = "connector/gitops"
+	CheckConnectorResource = checkid.ConnectorResource
+	CheckConnectorGitOps   = checkid.ConnectorGitOps
 )
 
 // These are the scopes of [CheckConnectorResource] that the steps of a migration tell apart.
@@ -218,7 +219,7 @@ func (f Facts) Strimzi(plan *offsetmap.Plan) []StrimziCluster {
 	reported, _ := f.workerAddresses()
 	found := StrimziAt(reported...)
 	for _, finding := range plan.Body.Findings {
-		if m := strimziScope.FindStringSubmatch(finding.Scope); m != nil && finding.Check == checkOtherController && len(found) == 0 {
+		if m := strimziScope.FindStringSubmatch(finding.Scope); m != nil && finding.Check == checkid.ConnectorOtherController && len(found) == 0 {
 			found = append(found, StrimziCluster{Kind: m[1], Name: m[2]})
 		}
 	}

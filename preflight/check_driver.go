@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -14,7 +15,7 @@ import (
 // driverChecks are run only by [LintDriver].
 func driverChecks() []Check {
 	return []Check{{
-		ID:         "driver/clusters",
+		ID:         checkid.DriverClusters,
 		Title:      "Every cluster has a unique alias and bootstrap servers",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -23,7 +24,7 @@ func driverChecks() []Check {
 		Remedy:     "List the aliases in \"clusters\", and set bootstrap.servers for each alias, as in east.bootstrap.servers.",
 		Judge:      needsDriver(driverClusters),
 	}, {
-		ID:         "driver/flow",
+		ID:         checkid.DriverFlow,
 		Title:      "Flow keys are well formed, and a flow is enabled",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -32,7 +33,7 @@ func driverChecks() []Check {
 		Remedy:     "Write the key as in east->west.topics, with an alias from \"clusters\" on each side of the arrow.",
 		Judge:      needsDriver(driverFlowKeys),
 	}, {
-		ID:         "driver/loop",
+		ID:         checkid.DriverLoop,
 		Title:      "No topic is copied in both directions under the same name",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -41,7 +42,7 @@ func driverChecks() []Check {
 		Remedy:     "Use DefaultReplicationPolicy, or make sure that the two directions have no topics in common.",
 		Judge:      needsDriver(driverLoop),
 	}, {
-		ID:         "driver/unknown-key",
+		ID:         checkid.DriverUnknownKey,
 		Title:      "Dedicated mode reads every property",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
@@ -50,7 +51,7 @@ func driverChecks() []Check {
 		Remedy:     "Correct the property as the finding suggests, or remove it.",
 		Judge:      needsDriver(driverUnknownKeys),
 	}, {
-		ID:         "driver/default-on",
+		ID:         checkid.DriverDefaultOn,
 		Title:      "Heartbeats and checkpoints are configured explicitly",
 		Severity:   offsetmap.Info,
 		Acceptable: offsetmap.Never,
@@ -59,7 +60,7 @@ func driverChecks() []Check {
 		Remedy:     "If no consumer group will fail over and nothing monitors the heartbeats, set emit.heartbeats.enabled=false and emit.checkpoints.enabled=false.",
 		Judge:      needsDriver(driverDefaults),
 	}, {
-		ID:         "driver/no-rest",
+		ID:         checkid.DriverNoREST,
 		Title:      "Starting offsets can be set",
 		Severity:   offsetmap.Info,
 		Acceptable: offsetmap.Never,

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -112,7 +113,7 @@ func sinkChecks() []Check {
 		scope    = ". The scope is the transactional id"
 	)
 	return []Check{{
-		ID:         "flink/sink-transactions",
+		ID:         checkid.FlinkSinkTransactions,
 		Title:      "The transactions that the sink prepared are committed",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -121,7 +122,7 @@ func sinkChecks() []Check {
 		Remedy:     "Check the transaction: `kafka-transactions.sh --bootstrap-server <TARGET> describe --transactional-id <TRANSACTIONAL-ID>`. If it is open, restore the job from this savepoint, which commits the prepared transactions. Then stop the job with a savepoint and plan from the new savepoint. If it was aborted, plan from a snapshot taken before the transaction's first record.",
 		Judge:      needsSurroundings(sinkPrepared),
 	}, {
-		ID:         "flink/sink-transactions-open",
+		ID:         checkid.FlinkSinkTransactionsOpen,
 		Title:      "The sink has no other transaction open",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -229,7 +230,7 @@ func sinkOpen(_ *Case, s *Surroundings, r *Reporter) {
 
 func sinkGuaranteeChecks() []Check {
 	return []Check{{
-		ID:         "flink/sink-guarantee-contradicted",
+		ID:         checkid.FlinkSinkGuaranteeContradicted,
 		Title:      "The attested sink guarantee matches the Flink state",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -24,7 +25,7 @@ func patch(partition, offset string) string {
 
 func offsetChecks() []Check {
 	return []Check{{
-		ID:         "offsets/unknown",
+		ID:         checkid.OffsetsUnknown,
 		Title:      "The stored offsets can be read",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -33,7 +34,7 @@ func offsetChecks() []Check {
 		Remedy:     "Wait until the workers answer, and run the preflight command again.",
 		Judge:      withConfig(offsetsUnknown),
 	}, {
-		ID:         "offsets/foreign",
+		ID:         checkid.OffsetsForeign,
 		Title:      "Every stored offset has this connector's format and alias",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -42,7 +43,7 @@ func offsetChecks() []Check {
 		Remedy:     "Find out where the stored offset came from. Then remove the partition that the finding names, while the connector is STOPPED: " + patch(`<SCOPE>`, `null`) + ". If none of the connector's offsets are needed, remove them all: " + deleteAll + ".",
 		Judge:      offsetsForeign,
 	}, {
-		ID:         "offsets/unplanned",
+		ID:         checkid.OffsetsUnplanned,
 		Title:      "Every stored offset belongs to this plan or to a listed earlier plan",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -51,7 +52,7 @@ func offsetChecks() []Check {
 		Remedy:     "List the plan that wrote the offset under \"earlier\" in the migration file, or add the topic to the migration, and plan again. If that plan was rolled back, the offset is no longer needed. Remove it while the connector is STOPPED: " + patch(mirrorPartition, `null`) + ". If none of the connector's offsets are needed, remove them all: " + deleteAll + ".",
 		Judge:      offsetsUnplanned,
 	}, {
-		ID:         "offsets/earlier-rewound",
+		ID:         checkid.OffsetsEarlierRewound,
 		Title:      "No offset of an earlier plan was rewound",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -60,7 +61,7 @@ func offsetChecks() []Check {
 		Remedy:     "Find out who rewound the offset, and which offset the connector copied last. Unless the topic was recreated or truncated, write that offset while the connector is STOPPED: " + patch(mirrorPartition, `{"offset":<M>}`) + ". The offset must not be lower than the earlier plan's.",
 		Judge:      offsetsRewound,
 	}, {
-		ID:         "offsets/rewind",
+		ID:         checkid.OffsetsRewind,
 		Title:      "No stored offset is above the planned one",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -69,7 +70,7 @@ func offsetChecks() []Check {
 		Remedy:     "If the connector has copied beyond the cutover offset, the partition needs no offset migration. To rewind anyway, accept <PARTITION>:<COUNT>.",
 		Judge:      offsetsRewind,
 	}, {
-		ID:         "offsets/skip",
+		ID:         checkid.OffsetsSkip,
 		Title:      "No stored offset is below the planned one",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -147,11 +148,11 @@ func (c *Case) earlierCanResume() []offsetmap.Finding {
 	now, ok := c.Facts.Earlier.Get()
 	if !ok {
 		return []offsetmap.Finding{{
-			Check: "source/range-unknown", Severity: offsetmap.Block, Acceptable: offsetmap.Never, Unmade: true,
+			Check: checkid.SourceRangeUnknown, Severity: offsetmap.Block, Acceptable: offsetmap.Never, Unmade: true,
 			Detail: oneLine(fmt.Sprintf("the offset ranges of the topics of earlier plans could not be read: %v", c.Facts.Earlier.Err())),
 		}}
 	}
-	return at.Recheck("earlier/other-log", "earlier/offset-expired", now)
+	return at.Recheck(checkid.EarlierOtherLog, checkid.EarlierOffsetExpired, now)
 }
 
 func offsetsUnplanned(c *Case, r *Reporter) {

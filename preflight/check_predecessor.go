@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -15,12 +16,10 @@ import (
 	"github.com/flinkmm2/flinkmm2/predecessor"
 )
 
-const checkPredecessorRunning = "predecessor/running"
-
 // standstillChecks run before planning, and again before the start.
 func standstillChecks() []Check {
 	return []Check{{
-		ID:         "predecessor/unknown",
+		ID:         checkid.PredecessorUnknown,
 		Title:      "The previous replicator can be read again",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -33,7 +32,7 @@ func standstillChecks() []Check {
 			}
 		},
 	}, {
-		ID:         checkPredecessorRunning,
+		ID:         checkid.PredecessorRunning,
 		Title:      "The previous replicator is not running",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -42,7 +41,7 @@ func standstillChecks() []Check {
 		Remedy:     "Stop the old connector on its workers (PAUSED is not enough), or stop every process of the old consumer group or dedicated-mode cluster. If the previous replicator has copied records since the plan was made, make a new plan.",
 		Judge:      predecessorRunning,
 	}, {
-		ID:         "predecessor/moved",
+		ID:         checkid.PredecessorMoved,
 		Title:      "The previous replicator's offsets do not change",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -55,7 +54,7 @@ func standstillChecks() []Check {
 
 func predecessorChecks() []Check {
 	return append(standstillChecks(), Check{
-		ID:         "predecessor/contradicted",
+		ID:         checkid.PredecessorContradicted,
 		Title:      "The old connector's config matches the attestations",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -64,7 +63,7 @@ func predecessorChecks() []Check {
 		Remedy:     "Attest the old connector's isolation level, and set the same level on the new connector. If the difference is intended, accept the finding for that key.",
 		Judge:      ofPredecessor(predecessorContradicted),
 	}, Check{
-		ID:         "predecessor/topics-left",
+		ID:         checkid.PredecessorTopicsLeft,
 		Title:      "All of the previous replicator's topics are migrated",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
@@ -73,7 +72,7 @@ func predecessorChecks() []Check {
 		Remedy:     "If the remaining topics are still needed, add them to the migration and to the connector's config.",
 		Judge:      ofPredecessor(topicsNotMigrated),
 	}, Check{
-		ID:         "predecessor/unconfirmed",
+		ID:         checkid.PredecessorUnconfirmed,
 		Title:      "The previous replicator's offsets are verified against the target",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -125,7 +124,7 @@ func sawPredecessor(c *Case) string {
 
 // needsMissingFlinkJob reports whether the check is about a Flink job, and the migration has none.
 func (q Question) needsMissingFlinkJob(check Check) bool {
-	ofFlink := strings.HasPrefix(check.ID, flinkArea) || slices.Contains([]string{"confirm/flink-versions", "confirm/sink-evidence"}, check.ID)
+	ofFlink := strings.HasPrefix(check.ID, flinkArea) || slices.Contains([]string{checkid.ConfirmFlinkVersions, checkid.ConfirmSinkEvidence}, check.ID)
 	return q.Origin == offsetmap.FromPredecessor && ofFlink
 }
 

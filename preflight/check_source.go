@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -12,7 +13,7 @@ import (
 
 func sourceChecks() []Check {
 	return []Check{{
-		ID:         "source/unknown",
+		ID:         checkid.SourceUnknown,
 		Title:      "The source's topics can be read",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -27,7 +28,7 @@ func sourceChecks() []Check {
 			}
 		},
 	}, {
-		ID:         "source/topic-missing",
+		ID:         checkid.SourceTopicMissing,
 		Title:      "Every topic of the migration exists on the source",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -36,7 +37,7 @@ func sourceChecks() []Check {
 		Remedy:     "Correct the list of topics. If access to the topic is denied, grant Describe on it.",
 		Judge:      topicMissing,
 	}, {
-		ID:         "source/open-transaction",
+		ID:         checkid.SourceOpenTransaction,
 		Title:      "No transaction is open on a source partition",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
@@ -125,7 +126,7 @@ func sourceHanging(c *Case, s *Surroundings, r *Reporter) {
 
 func sourceReplicaChecks() []Check {
 	return []Check{{
-		ID:         "source/partition-leaderless",
+		ID:         checkid.SourcePartitionLeaderless,
 		Title:      "Every source partition has a leader",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -147,7 +148,7 @@ func sourceReplicaChecks() []Check {
 
 func sourceMovementChecks() []Check {
 	return []Check{{
-		ID:         "source/still-written",
+		ID:         checkid.SourceStillWritten,
 		Title:      "The source is sampled for new records",
 		Severity:   offsetmap.Info,
 		Acceptable: offsetmap.Never,
@@ -156,7 +157,7 @@ func sourceMovementChecks() []Check {
 		Remedy:     "No action is needed. Start soon, or allow time for the target to catch up.",
 		Judge:      needsMovement(stillWritten),
 	}, {
-		ID:         "source/partitions-moved",
+		ID:         checkid.SourcePartitionsMoved,
 		Title:      "No source partition is added during preflight",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -169,7 +170,7 @@ func sourceMovementChecks() []Check {
 
 func sourceHangingChecks() []Check {
 	return []Check{{
-		ID:         "source/hanging-transaction",
+		ID:         checkid.SourceHangingTransaction,
 		Title:      "The source has no hanging transaction",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -182,7 +183,7 @@ func sourceHangingChecks() []Check {
 
 func sourceACLChecks() []Check {
 	return []Check{{
-		ID:         "source/rights",
+		ID:         checkid.SourceRights,
 		Title:      "The connector has the ACLs to read the source",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -129,7 +130,7 @@ func (c *Case) comparison() (flinkstate.Comparison, bool) {
 func sourceGroupChecks() []Check {
 	const examines = "the Flink job's committed offsets (OffsetFetch, excluding offsets in open transactions)"
 	return []Check{{
-		ID:         "source/group-ahead",
+		ID:         checkid.SourceGroupAhead,
 		Title:      "The group is not ahead of the savepoint",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -138,7 +139,7 @@ func sourceGroupChecks() []Check {
 		Remedy:     "Find the job's latest savepoint and plan from it. If the group's offsets were changed manually, accept <PARTITION>:<COUNT>.",
 		Judge:      groupAhead,
 	}, {
-		ID:         "source/group-unknown",
+		ID:         checkid.SourceGroupUnknown,
 		Title:      "The configured consumer group can be read",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -152,7 +153,7 @@ func sourceGroupChecks() []Check {
 			}
 		},
 	}, {
-		ID:         "source/group-absent",
+		ID:         checkid.SourceGroupAbsent,
 		Title:      "The configured group is a consumer group with committed offsets for the topics",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -165,7 +166,7 @@ func sourceGroupChecks() []Check {
 			}
 		},
 	}, {
-		ID:         "source/group-compared",
+		ID:         checkid.SourceGroupCompared,
 		Title:      "The group is compared with the savepoint",
 		Severity:   offsetmap.Info,
 		Acceptable: offsetmap.Never,
@@ -174,7 +175,7 @@ func sourceGroupChecks() []Check {
 		Remedy:     "No action is needed. To sample the group twice, set positions.groupWindow to more than the job's checkpoint interval.",
 		Judge:      groupCompared,
 	}, {
-		ID:         "source/group-moved",
+		ID:         checkid.SourceGroupMoved,
 		Title:      "The group's offsets do not change",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -183,7 +184,7 @@ func sourceGroupChecks() []Check {
 		Remedy:     "Stop the job. Then make a new plan from its latest savepoint, or from the group's final offsets.",
 		Judge:      groupMoved,
 	}, {
-		ID:         "source/group-unproven",
+		ID:         checkid.SourceGroupUnproven,
 		Title:      "A group that provides the positions is proven to be idle",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -192,7 +193,7 @@ func sourceGroupChecks() []Check {
 		Remedy:     "Set positions.groupWindow to more than the job's checkpoint interval, or plan from a savepoint. If you know that the job has ended, accept the check with the scope <GROUP>.",
 		Judge:      groupUnproven,
 	}, {
-		ID:         "source/group-missing",
+		ID:         checkid.SourceGroupMissing,
 		Title:      "The group has an offset for every partition",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -201,7 +202,7 @@ func sourceGroupChecks() []Check {
 		Remedy:     "Plan from a savepoint. " + strings.ToUpper(flinkstate.OffsetExpiry[:1]) + flinkstate.OffsetExpiry[1:] + ".",
 		Judge:      groupMissing,
 	}, {
-		ID:         "source/group-active",
+		ID:         checkid.SourceGroupActive,
 		Title:      "The group has no members",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,

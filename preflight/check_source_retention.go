@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -25,7 +26,7 @@ var margins = [...]time.Duration{0, StartMargin, 6 * time.Hour, planMargin, 7 * 
 // retentionChecks are about what the source deletes before it is copied.
 func retentionChecks() []Check {
 	return []Check{{
-		ID:         "source/retention",
+		ID:         checkid.SourceRetention,
 		Title:      "Retention does not delete records from the cutover offset onward before the start",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -34,7 +35,7 @@ func retentionChecks() []Check {
 		Remedy:     "Increase retention until the records are copied: `kafka-configs.sh --bootstrap-server <SOURCE> --alter --entity-type topics --entity-name <TOPIC> --add-config retention.ms=<MS>`, or use retention.bytes=<BYTES> for a larger size. Restore the old value afterwards. Records that are already deleted are reported as source/offset-expired.",
 		Judge:      needsSurroundings(sourceRetention),
 	}, {
-		ID:         "source/tiered",
+		ID:         checkid.SourceTiered,
 		Title:      "The records from the cutover offset onward are on the brokers' local disks",
 		Severity:   offsetmap.Info,
 		Acceptable: offsetmap.Never,
@@ -280,7 +281,7 @@ const firstRecordTimestamp = 0
 
 func compactionChecks() []Check {
 	return []Check{{
-		ID:         "source/compacted",
+		ID:         checkid.SourceCompacted,
 		Title:      "The source keeps every record until it is copied",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -361,7 +362,7 @@ const keyIDExpiration = "transactional.id.expiration.ms"
 
 func rollbackChecks() []Check {
 	return []Check{{
-		ID:         "source/rollback-until",
+		ID:         checkid.SourceRollbackUntil,
 		Title:      "Rollback to the Flink job stays possible for the whole rollback window",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,

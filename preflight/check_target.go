@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -16,7 +17,7 @@ import (
 
 func targetChecks() []Check {
 	return []Check{{
-		ID:         "target/unknown",
+		ID:         checkid.TargetUnknown,
 		Title:      "The target's topics can be read",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -31,7 +32,7 @@ func targetChecks() []Check {
 			}
 		},
 	}, {
-		ID:         "target/same-cluster",
+		ID:         checkid.TargetSameCluster,
 		Title:      "The source and the target are different clusters",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -45,7 +46,7 @@ func targetChecks() []Check {
 			}
 		},
 	}, {
-		ID:         "target/topic-missing",
+		ID:         checkid.TargetTopicMissing,
 		Title:      "Every target topic exists",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.ByScope,
@@ -54,7 +55,7 @@ func targetChecks() []Check {
 		Remedy:     "Create the topic with the same number of partitions as on the source (`kafka-topics.sh --bootstrap-server <TARGET> --create --topic <TARGET-TOPIC> --partitions <PARTITIONS>`), or correct replication.policy.class and replication.policy.separator. If the job wrote to a topic of another name, set rename in the migration file, as in rename: {pay: pay_dr}.",
 		Judge:      targetMissing,
 	}, {
-		ID:         "target/partition-count",
+		ID:         checkid.TargetPartitionCount,
 		Title:      "Target topics have every partition of their source",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.ByScope,
@@ -63,7 +64,7 @@ func targetChecks() []Check {
 		Remedy:     "Add the partitions before the cutover (`kafka-topics.sh --bootstrap-server <TARGET> --alter --topic <TARGET-TOPIC> --partitions <PARTITIONS>`). If the connector renames no topic at all, you can waive the finding instead. MirrorMaker 2 then adds the partitions, and needs the Alter ACL on the topic.",
 		Judge:      partitionCount,
 	}, {
-		ID:         "target/name-collision",
+		ID:         checkid.TargetNameCollision,
 		Title:      "No two target topic names differ only in '.' and '_'",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
@@ -72,7 +73,7 @@ func targetChecks() []Check {
 		Remedy:     "No action is needed if both topics exist. If one still has to be created, use the replication policy to give it a different name.",
 		Judge:      nameCollision,
 	}, {
-		ID:         checkTargetOpen,
+		ID:         checkid.TargetOpenTransaction,
 		Title:      "No transaction is open on a target partition",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -147,9 +148,9 @@ func (c *Case) leftToCreate() (needed []permission) {
 	}
 	c.eachTarget(func(source, target Topic, name string) {
 		switch {
-		case absent(target) && waived("target/topic-missing", name):
+		case absent(target) && waived(checkid.TargetTopicMissing, name):
 			needed = append(needed, onTopic(name, kmsg.ACLOperationCreate, targetAdmin), onTopic(name, kmsg.ACLOperationDescribe, targetAdmin), onTopic(name, kmsg.ACLOperationWrite, dataProducer))
-		case !absent(target) && target.Err == nil && len(target.Partitions) < len(source.Partitions) && waived("target/partition-count", name):
+		case !absent(target) && target.Err == nil && len(target.Partitions) < len(source.Partitions) && waived(checkid.TargetPartitionCount, name):
 			needed = append(needed, onTopic(name, kmsg.ACLOperationAlter, targetAdmin))
 		}
 	})
@@ -292,8 +293,6 @@ func otherWriters(c *Case, r *Reporter) {
 	needsMovement(movedOnTarget)(c, r)
 }
 
-const checkTargetOpen = "target/open-transaction"
-
 func targetOpen(c *Case, r *Reporter) {
 	reported := map[offsetmap.TopicPartition]bool{} // as target/end-unknown, which cannot be waived
 	for _, m := range c.measured {
@@ -318,7 +317,7 @@ func targetHanging(c *Case, s *Surroundings, r *Reporter) {
 
 func targetReplicaChecks() []Check {
 	return []Check{{
-		ID:         "target/partition-leaderless",
+		ID:         checkid.TargetPartitionLeaderless,
 		Title:      "Every partition of a target topic has a leader",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -338,7 +337,7 @@ func targetReplicaChecks() []Check {
 			})
 		}),
 	}, {
-		ID:         "target/min-insync-replicas",
+		ID:         checkid.TargetMinInSyncReplicas,
 		Title:      "Target partitions have enough in-sync replicas to accept writes",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -351,7 +350,7 @@ func targetReplicaChecks() []Check {
 
 func targetMovementChecks() []Check {
 	return []Check{{
-		ID:         "target/other-writers",
+		ID:         checkid.TargetOtherWriters,
 		Title:      "No producer writes to the target topics before the start",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -364,7 +363,7 @@ func targetMovementChecks() []Check {
 
 func targetHangingChecks() []Check {
 	return []Check{{
-		ID:         "target/hanging-transaction",
+		ID:         checkid.TargetHangingTransaction,
 		Title:      "The target has no hanging transaction",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
@@ -377,7 +376,7 @@ func targetHangingChecks() []Check {
 
 func targetACLChecks() []Check {
 	return []Check{{
-		ID:         "target/rights",
+		ID:         checkid.TargetRights,
 		Title:      "The connector has the ACLs to write to the target",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -144,7 +145,7 @@ const (
 // records.
 func targetConfigChecks() []Check {
 	return []Check{{
-		ID:         "target/max-message-bytes",
+		ID:         checkid.TargetMaxMessageBytes,
 		Title:      "The producer and the target accept records as large as the source's",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -153,7 +154,7 @@ func targetConfigChecks() []Check {
 		Remedy:     "Use the source's value: `kafka-configs.sh --bootstrap-server <TARGET> --alter --entity-type topics --entity-name <TARGET-TOPIC> --add-config max.message.bytes=<BYTES>`. Also set \"producer.override.max.request.size\": \"<BYTES>\" in the connector's config. The producer's limit applies before compression, and the topic's limit after it, so a large record may also need \"producer.override.compression.type\". If you know that the largest record fits, accept the scope.",
 		Judge:      needsSurroundings(maxMessageBytes),
 	}, {
-		ID:         "target/cleanup-policy",
+		ID:         checkid.TargetCleanupPolicy,
 		Title:      "The target keeps what the source keeps",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -162,7 +163,7 @@ func targetConfigChecks() []Check {
 		Remedy:     "Use the source's policy: `kafka-configs.sh --bootstrap-server <TARGET> --alter --entity-type topics --entity-name <TARGET-TOPIC> --add-config 'cleanup.policy=[<POLICY>]'`.",
 		Judge:      eachPair(cleanupPolicies),
 	}, {
-		ID:         "target/compression",
+		ID:         checkid.TargetCompression,
 		Title:      "The target brokers do not recompress batches",
 		Severity:   offsetmap.Info,
 		Acceptable: offsetmap.Never,
@@ -310,7 +311,7 @@ const (
 // the timestamps of the source records.
 func targetTimeChecks() []Check {
 	return []Check{{
-		ID:         "target/retention",
+		ID:         checkid.TargetRetention,
 		Title:      "The target keeps copies as long as the source keeps records",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -319,7 +320,7 @@ func targetTimeChecks() []Check {
 		Remedy:     "Use the source's values, or larger ones until the consumers have caught up: `kafka-configs.sh --bootstrap-server <TARGET> --alter --entity-type topics --entity-name <TARGET-TOPIC> --add-config retention.ms=<MS>,retention.bytes=<BYTES>`.",
 		Judge:      eachPair(targetRetention),
 	}, {
-		ID:         "target/timestamp-type",
+		ID:         checkid.TargetTimestampType,
 		Title:      "Copies keep the timestamps of their records",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
@@ -328,7 +329,7 @@ func targetTimeChecks() []Check {
 		Remedy:     "If the Flink job's copies kept their original timestamps, use CreateTime: `kafka-configs.sh --bootstrap-server <TARGET> --alter --entity-type topics --entity-name <TARGET-TOPIC> --add-config message.timestamp.type=CreateTime`.",
 		Judge:      eachPair(timestampType),
 	}, {
-		ID:         "target/timestamp-limits",
+		ID:         checkid.TargetTimestampLimits,
 		Title:      "The target accepts the timestamps of the source records",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -23,7 +24,7 @@ const mirrorSource = "org.apache.kafka.connect.mirror.MirrorSourceConnector"
 
 func workerChecks() []Check {
 	return []Check{{
-		ID:         "worker/unknown",
+		ID:         checkid.WorkerUnknown,
 		Title:      "The Connect worker answers",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -36,7 +37,7 @@ func workerChecks() []Check {
 			}
 		},
 	}, workerVersionCheck(), {
-		ID:         "worker/plugin",
+		ID:         checkid.WorkerPlugin,
 		Title:      "The worker has a MirrorSourceConnector plugin of the same version",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -45,7 +46,7 @@ func workerChecks() []Check {
 		Remedy:     "Put Kafka's connect-mirror and connect-mirror-client jars on the worker's classpath or plugin.path; prefer those of the worker's version.",
 		Judge:      workerPlugin,
 	}, {
-		ID:         "worker/producer-cluster",
+		ID:         checkid.WorkerProducerCluster,
 		Title:      "The data producer writes to the target cluster",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -54,7 +55,7 @@ func workerChecks() []Check {
 		Remedy:     `Use a worker whose bootstrap.servers is the target, or set "producer.override.bootstrap.servers" and its security settings in the connector's config.`,
 		Judge:      producerCluster,
 	}, {
-		ID:         "worker/producer-override",
+		ID:         checkid.WorkerProducerOverride,
 		Title:      "The worker allows the producer override",
 		Severity:   offsetmap.Info,
 		Acceptable: offsetmap.Never,
@@ -67,7 +68,7 @@ func workerChecks() []Check {
 
 func workerVersionCheck() Check {
 	return Check{
-		ID:         "worker/version",
+		ID:         checkid.WorkerVersion,
 		Title:      "Worker and MirrorMaker 2 are Kafka 3.6 or later",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Never,
@@ -178,7 +179,7 @@ func producerOverride(c *Case, s mm2config.Settings, r *Reporter) {
 func workersProbeChecks() []Check {
 	const examines = "each configured worker's responses to the same requests"
 	return []Check{{
-		ID:         "worker/not-answering",
+		ID:         checkid.WorkerNotAnswering,
 		Title:      "Every configured worker answers",
 		Severity:   offsetmap.Warn,
 		Acceptable: offsetmap.Never,
@@ -187,7 +188,7 @@ func workersProbeChecks() []Check {
 		Remedy:     "Check the address (connect.urls) and whether the worker is running. Remove a decommissioned worker from the list.",
 		Judge:      needsWorkers(notAnswering),
 	}, {
-		ID:         "worker/unhealthy",
+		ID:         checkid.WorkerUnhealthy,
 		Title:      "The workers report that they are healthy",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -196,7 +197,7 @@ func workersProbeChecks() []Check {
 		Remedy:     "Wait until the worker has started. If it stays unhealthy, read its log.",
 		Judge:      needsWorkers(unhealthy),
 	}, {
-		ID:         "worker/views-differ",
+		ID:         checkid.WorkerViewsDiffer,
 		Title:      "The workers form one Connect cluster and have the same version and state",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -205,7 +206,7 @@ func workersProbeChecks() []Check {
 		Remedy:     "Give all workers the same group.id, bootstrap.servers and internal topics (config.storage.topic, offset.storage.topic, status.storage.topic). List only the workers of one cluster in connect.urls. Wait for any upgrade to finish.",
 		Judge:      needsWorkers(viewsDiffer),
 	}, {
-		ID:         "worker/forwarding",
+		ID:         checkid.WorkerForwarding,
 		Title:      "Every worker reaches the leader",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -214,7 +215,7 @@ func workersProbeChecks() []Check {
 		Remedy:     "Give each worker a rest.advertised.host.name and rest.advertised.port that the other workers can reach, and use the same listeners and certificates. Or list only the leader in connect.urls.",
 		Judge:      needsWorkers(forwarding),
 	}, {
-		ID:         "worker/advertised",
+		ID:         checkid.WorkerAdvertised,
 		Title:      "Each worker advertises a unique address that the others can reach",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -357,11 +358,9 @@ func allLoopback(byAddress map[string][]string) bool {
 	return true
 }
 
-const checkRebalancing = "worker/rebalancing"
-
 func workerRebalanceChecks() []Check {
 	return []Check{{
-		ID:         checkRebalancing,
+		ID:         checkid.WorkerRebalancing,
 		Title:      "The workers are not rebalancing",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,
@@ -505,7 +504,7 @@ func workersSurveyChecks() []Check {
 
 func internalTopicChecks() []Check {
 	return []Check{{
-		ID:         "worker/internal-topics",
+		ID:         checkid.WorkerInternalTopics,
 		Title:      "The workers' internal topics are durable",
 		Severity:   offsetmap.Block,
 		Acceptable: offsetmap.Exact,

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -232,9 +233,9 @@ func (d *driver) withWorkerConverters(config connectrest.Config) connectrest.Con
 // In dedicated mode the key is either read, or reported by driver/unknown-key.
 func (d *driver) ofConnect(flow string, f offsetmap.Finding) bool {
 	switch f.Check {
-	case "config/unknown-key", "config/key-without-effect", "config/worker-key":
+	case checkid.ConfigUnknownKey, checkid.ConfigKeyWithoutEffect, checkid.ConfigWorkerKey:
 		return true
-	case "config/unread-prefix":
+	case checkid.ConfigUnreadPrefix:
 		_, ofFlow := d.properties[flow+f.Scope]
 		return !ofFlow
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -127,7 +128,7 @@ type Report struct {
 func (r Report) Err() error {
 	err := Blocked(r.Findings)
 	if blocked, ok := errors.AsType[*offsetmap.BlockedError](err); ok {
-		blocked.Unused = slices.DeleteFunc(slices.Clone(r.Findings), func(f offsetmap.Finding) bool { return f.Check != "plan/acceptance-unused" })
+		blocked.Unused = slices.DeleteFunc(slices.Clone(r.Findings), func(f offsetmap.Finding) bool { return f.Check != checkid.PlanAcceptanceUnused })
 		for _, f := range blocked.Findings {
 			if own, has := r.remedies[f.Check]; has {
 				blocked.Remedies[f.Check] = cmp.Or(blocked.Remedies[f.Check], own)
@@ -188,7 +189,7 @@ func Judge(f Facts, q Question, own ...Check) Report {
 		findings = append(q.whileRunning(findings), q.Assessed...)
 	}
 	findings = offsetmap.Accept(append(findings, c.endsMovedFindings()...), q.acceptances(findings))
-	report := Report{Rows: c.Rows, Forecast: c.forecast(), Topics: c.topicNames(), Findings: slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return f.Check == checkEndsMoved })}
+	report := Report{Rows: c.Rows, Forecast: c.forecast(), Topics: c.topicNames(), Findings: slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return f.Check == checkid.TargetEndsMoved })}
 	report.remedies = remedies
 	if q.Running { // the final cutover offsets will be after the records that the job has copied since
 		report.Forecast = nil
@@ -267,9 +268,9 @@ func (f Facts) Explain(findings []offsetmap.Finding, target func(topic string) s
 		}
 		var reason error
 		switch finding.Check {
-		case "source/range-unknown":
+		case checkid.SourceRangeUnknown:
 			reason = f.unmeasured.Reason(tp)
-		case "target/end-unknown", checkEndsMoved:
+		case checkid.TargetEndUnknown, checkid.TargetEndsMoved:
 			reason = f.unfinishedStates.Reason(offsetmap.TopicPartition{Topic: target(tp.Topic), Partition: tp.Partition})
 		}
 		if reason != nil {
@@ -297,7 +298,7 @@ func misnamed(own []Check) []offsetmap.Finding {
 	var out []offsetmap.Finding
 	bad := func(c Check, what string) {
 		out = append(out, offsetmap.Finding{
-			Check: checkInvalid, Severity: offsetmap.Block, Scope: c.ID, Acceptable: offsetmap.Never,
+			Check: checkid.PlanCheckInvalid, Severity: offsetmap.Block, Scope: c.ID, Acceptable: offsetmap.Never,
 			Detail: fmt.Sprintf("the check %q %s", c.ID, what),
 		})
 	}

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -11,19 +12,19 @@ import (
 // copy what the old job copied and nothing else. An ordinary mirror may want these settings,
 // and the remedies of the checks would change what it does.
 var mirrorSeverities = map[string]offsetmap.Severity{
-	"config/acl-sync":                 offsetmap.Info,
-	"config/topic-config-sync":        offsetmap.Info,
-	"config/offset-syncs":             offsetmap.Info,
-	"config/offset-syncs-unavoidable": offsetmap.Info,
-	"config/topics-wide":              offsetmap.Info,
-	"config/transforms":               offsetmap.Info,
-	"config/interceptors":             offsetmap.Info,
-	"config/foreign-class":            offsetmap.Info,
-	"config/replication-policy":       offsetmap.Info,
-	"config/exactly-once-offsets":     offsetmap.Info,
-	"config/converters":               offsetmap.Warn,
-	"config/reset-rule":               offsetmap.Warn,
-	"config/consumer-group":           offsetmap.Warn,
+	checkid.ConfigACLSync:                offsetmap.Info,
+	checkid.ConfigTopicConfigSync:        offsetmap.Info,
+	checkid.ConfigOffsetSyncs:            offsetmap.Info,
+	checkid.ConfigOffsetSyncsUnavoidable: offsetmap.Info,
+	checkid.ConfigTopicsWide:             offsetmap.Info,
+	checkid.ConfigTransforms:             offsetmap.Info,
+	checkid.ConfigInterceptors:           offsetmap.Info,
+	checkid.ConfigForeignClass:           offsetmap.Info,
+	checkid.ConfigReplicationPolicy:      offsetmap.Info,
+	checkid.ConfigExactlyOnceOffsets:     offsetmap.Info,
+	checkid.ConfigConverters:             offsetmap.Warn,
+	checkid.ConfigResetRule:              offsetmap.Warn,
+	checkid.ConfigConsumerGroup:          offsetmap.Warn,
 }
 
 // forMirror lowers a finding to its severity for an ordinary mirror.
@@ -42,10 +43,10 @@ func forMirror(f offsetmap.Finding) offsetmap.Finding {
 // applies reports whether [Lint] runs a check.
 func (o LintOptions) applies(id string, config connectrest.Config) bool {
 	if _, companion := Companion(config); companion && o.Mirror {
-		return id == checkMalformed || id == checkCheckpoints // the others are about copying records
+		return id == checkid.ConfigMalformedValue || id == checkid.ConfigCheckpoints // the others are about copying records
 	}
-	if id == "config/offset-syncs" || id == "config/offset-syncs-unavoidable" {
+	if id == checkid.ConfigOffsetSyncs || id == checkid.ConfigOffsetSyncsUnavoidable {
 		return !o.Mirror || !runsCheckpoints(o.Checkpoints)
 	}
-	return strings.HasPrefix(id, "config/") || id == "connector/class" || id == "worker/version"
+	return strings.HasPrefix(id, "config/") || id == checkid.ConnectorClass || id == checkid.WorkerVersion
 }

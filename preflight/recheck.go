@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/predecessor"
 )
@@ -52,7 +53,7 @@ func (f Facts) recheckWith(plan *offsetmap.Plan, standstill []Check) []offsetmap
 // JobRuns reports whether a finding says that the Flink job or another previous
 // replicator is running.
 func JobRuns(f offsetmap.Finding) bool {
-	return slices.Contains([]string{checkJobRunning, checkSameNameRunning, checkPredecessorRunning}, f.Check) && f.Severity == offsetmap.Block && !f.Unmade
+	return slices.Contains([]string{checkJobRunning, checkSameNameRunning, checkid.PredecessorRunning}, f.Check) && f.Severity == offsetmap.Block && !f.Unmade
 }
 
 // plannedJob describes what Flink reported when a plan was made. The zero value means no plan.
@@ -96,7 +97,7 @@ func jobFindingPrefix(id flinkrest.JobID, name string) string {
 // that is running, may be running or has run since the plan, and a connector that reads from
 // a cluster other than the source.
 func (f Facts) AgainstWave(plan *offsetmap.Plan) []offsetmap.Finding {
-	moved, _ := Explain("continue/predecessor-moved")
+	moved, _ := Explain(checkid.ContinuePredecessorMoved)
 	moved.Judge = ofPredecessor(movedSinceWave)
 	against := slices.DeleteFunc(f.recheckWith(plan, append(standstillChecks(), moved)), func(found offsetmap.Finding) bool {
 		return found.Check != moved.ID && !JobRuns(found) && !found.Unmade

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -48,14 +49,14 @@ func Remedies(findings []offsetmap.Finding) map[string]string {
 func templates(findings []offsetmap.Finding) func(offsetmap.Finding) string {
 	all, started, more := byID(), false, false
 	for _, f := range findings {
-		if f.Check == "journal/started" {
+		if f.Check == checkid.JournalStarted {
 			started = true
 		} else if strings.HasPrefix(f.Check, "journal/") {
 			more = true
 		}
 	}
 	return func(f offsetmap.Finding) string {
-		if started && !more && (f.Check == "connector/state" || strings.HasPrefix(f.Check, "offsets/")) {
+		if started && !more && (f.Check == checkid.ConnectorState || strings.HasPrefix(f.Check, "offsets/")) {
 			return ""
 		}
 		return remedyOf(all[f.Check], f)
@@ -65,8 +66,8 @@ func templates(findings []offsetmap.Finding) func(offsetmap.Finding) string {
 // abortingChecks are the checks whose remedy aborts a transaction and so loses its records.
 // That remedy is given only for a transaction that was actually observed.
 var abortingChecks = []string{
-	"flink/sink-transactions", "flink/sink-transactions-open", checkTargetOpen, "source/open-transaction",
-	"source/hanging-transaction", "target/hanging-transaction",
+	checkid.FlinkSinkTransactions, checkid.FlinkSinkTransactionsOpen, checkid.TargetOpenTransaction, checkid.SourceOpenTransaction,
+	checkid.SourceHangingTransaction, checkid.TargetHangingTransaction,
 }
 
 const retryRemedy = "The transactions could not be read, so do not change them or the job yet. If a broker or a coordinator is unavailable, wait for it or restore it. If access is denied, grant the ACLs that `flinkmm2 -f <MIGRATION> acls` lists. Then run the step again."

@@ -6,26 +6,27 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // dependOnTheStop lists the checks whose findings can have a scope that only the stop reveals.
-var dependOnTheStop = []string{"flink/sink-transactions-open", "source/group-ahead", "boundary/delivered-beyond", checkTargetOpen, "target/other-writers", checkUncleanStop}
+var dependOnTheStop = []string{checkid.FlinkSinkTransactionsOpen, checkid.SourceGroupAhead, checkid.BoundaryDeliveredBeyond, checkid.TargetOpenTransaction, checkid.TargetOtherWriters, checkUncleanStop}
 
 // ofRunningPredecessor lists the checks that another replicator fails only because it is running.
-var ofRunningPredecessor = []string{"attest/predecessor-stopped", checkPredecessorRunning, "predecessor/moved"}
+var ofRunningPredecessor = []string{checkid.AttestPredecessorStopped, checkid.PredecessorRunning, checkid.PredecessorMoved}
 
 // needSavepoint lists the checks that the positions in Flink's metrics cannot answer.
 var needSavepoint = []string{
-	"flink/stop-contradicted", "flink/savepoint-not-last",
-	"flink/state-beyond-copying", "flink/sink-guarantee-contradicted", "source/unread", "source/unread-earliest", "source/position-missing", offsetmap.CheckSinkNone,
+	checkid.FlinkStopContradicted, checkid.FlinkSavepointNotLast,
+	checkid.FlinkStateBeyondCopying, checkid.FlinkSinkGuaranteeContradicted, checkid.SourceUnread, checkid.SourceUnreadEarliest, checkid.SourcePositionMissing, offsetmap.CheckSinkNone,
 }
 
 // CheckNotACopy is the id of the finding that a job filters or transforms records.
-const CheckNotACopy = "flink/not-a-copy"
+const CheckNotACopy = checkid.FlinkNotACopy
 
 // causedByNotACopy lists the checks that such a job fails too.
-var causedByNotACopy = []string{"flink/vertices-beyond-copying", "boundary/not-delivered", "boundary/content-changed", offsetmap.CheckSinkNone}
+var causedByNotACopy = []string{checkid.FlinkVerticesBeyondCopying, checkid.BoundaryNotDelivered, checkid.BoundaryContentChanged, offsetmap.CheckSinkNone}
 
 func notACopyCheck() Check {
 	return Check{
@@ -46,12 +47,12 @@ func (q Question) whileRunning(findings []offsetmap.Finding) []offsetmap.Finding
 		findings = slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return slices.Contains(causedByNotACopy, f.Check) })
 	}
 	for i, f := range findings {
-		if f.Check == "source/group-unproven" { // the job can still be stopped with a savepoint, which then replaces the group
+		if f.Check == checkid.SourceGroupUnproven { // the job can still be stopped with a savepoint, which then replaces the group
 			findings[i].Severity = offsetmap.Warn
 		}
 	}
 	return slices.DeleteFunc(findings, func(f offsetmap.Finding) bool {
-		replaced := f.Check == "connector/double-writer" && q.Origin == offsetmap.FromPredecessor && f.Scope == q.Predecessor.Name
+		replaced := f.Check == checkid.ConnectorDoubleWriter && q.Origin == offsetmap.FromPredecessor && f.Scope == q.Predecessor.Name
 		return !f.Unmade && (replaced || slices.Contains(ofRunningPredecessor, f.Check))
 	})
 }

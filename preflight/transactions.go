@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
@@ -77,7 +78,7 @@ func openTransactions(described kadm.DescribedProducersTopics, err error) offset
 // OpenOnTarget returns the unsorted findings of target/open-transaction. It reads nothing
 // from the clusters.
 func (f Facts) OpenOnTarget() []offsetmap.Finding {
-	r := Reporter{check: Check{ID: checkTargetOpen, Acceptable: offsetmap.Exact}}
+	r := Reporter{check: Check{ID: checkid.TargetOpenTransaction, Acceptable: offsetmap.Exact}}
 	f.reportOpenOnTarget(&r, nil)
 	return r.findings
 }

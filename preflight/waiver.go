@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -79,7 +80,7 @@ func byTopic(judge func(*Case, []delivery, *Reporter)) func(*Case, []delivery, *
 
 // blockedAsMissing returns the target topics for which target/topic-missing blocks despite the waivers.
 func (c *Case) blockedAsMissing() map[string]bool {
-	r := Reporter{check: byID()["target/topic-missing"]}
+	r := Reporter{check: byID()[checkid.TargetTopicMissing]}
 	targetMissing(c, &r)
 	names := map[string]bool{}
 	for _, f := range offsetmap.Accept(r.findings, c.Question.Acceptances) {

@@ -14,6 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
@@ -375,7 +376,7 @@ func (n *initializer) fitConfig(ctx context.Context, workers *connectrest.Client
 	fitted := fitProducer(*t, d.Assessment.Topics, limits)
 	err := n.validateConfig(ctx, workers, fitted)
 	refusesOverride := func(f offsetmap.Finding) bool {
-		return f.Check == "config/refused" && strings.HasPrefix(f.Scope, mm2config.ProducerPrefix)
+		return f.Check == checkid.ConfigRefused && strings.HasPrefix(f.Scope, mm2config.ProducerPrefix)
 	}
 	if slices.ContainsFunc(d.Findings, refusesOverride) && n.validateConfig(ctx, workers, *t) == nil {
 		n.Warnf("the workers do not allow producer overrides, so the config sets no compression and no request size; if the records need them, set them in the workers' config file")

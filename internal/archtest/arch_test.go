@@ -38,7 +38,7 @@ var layers = []string{
 	"advice",
 	"internal/hint",
 	"internal/english internal/escape internal/userfile",
-	"internal/memory",
+	"internal/checkid internal/memory",
 }
 
 // Adapters exist to wrap other modules. The rest of the library imports only coreModules.

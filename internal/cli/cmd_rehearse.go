@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/session"
@@ -128,7 +129,7 @@ func (a *app) rehearsalFailure(ctx context.Context, r *workspace.Rehearsal, save
 	case r != nil && r.PauseMillis > 0: // the findings are about the real migration
 	case r != nil && r.Proof != nil && r.Proof.Records == 0:
 		when = ", when the source has records after these offsets, or with an older --savepoint"
-	case unauthorized(err), strings.Contains(err.Error(), "target/rights"):
+	case unauthorized(err), strings.Contains(err.Error(), checkid.TargetRights):
 		a.printRehearsalACLs()
 	}
 	return hint.Next(err, "%s%s", hint.Step(next), when)

@@ -19,6 +19,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
@@ -92,7 +93,7 @@ func (g *guide) checkEarly(ctx context.Context) error {
 	found := report.Findings
 	g.topics = report.Topics
 	if !stopObserved(s.Migration) { // the operator attests these at step 5, with the stop
-		found = exceptChecks(found, session.CheckAutoRestart, session.CheckCheckpointing)
+		found = exceptChecks(found, checkid.AttestAutoRestartOff, checkid.AttestCheckpointing)
 	}
 	if err := g.blockedBy(found); err != nil {
 		return err
@@ -196,7 +197,7 @@ func (g *guide) stopJob(ctx context.Context) error {
 	missing := exceptChecks(m.Attest.CheckFor(origin), offsetmap.CheckSinkNone)
 	if m.Attest.By != nil { // the plan observes the other attestations
 		missing = slices.DeleteFunc(missing, func(f offsetmap.Finding) bool {
-			return stopObserved(m) || !slices.Contains([]string{"attest/flink-stopped", "attest/predecessor-stopped", session.CheckAutoRestart}, f.Check)
+			return stopObserved(m) || !slices.Contains([]string{checkid.AttestFlinkStopped, checkid.AttestPredecessorStopped, checkid.AttestAutoRestartOff}, f.Check)
 		})
 	}
 	if err := g.blockedBy(missing); err != nil {

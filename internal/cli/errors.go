@@ -18,6 +18,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/cli/term"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/english"
@@ -220,16 +221,16 @@ func (a *app) hintFor(command string, err error) string {
 	case errors.Is(err, offsetmap.ErrPlan), errors.Is(err, offsetmap.ErrEdited), errors.Is(err, offsetmap.ErrExpired):
 		return a.command("plan", "--replace")
 	case errors.As(err, &blocked):
-		if slices.ContainsFunc(blocked.Findings, func(f offsetmap.Finding) bool { return f.Check == "connector/topics-widened" }) {
+		if slices.ContainsFunc(blocked.Findings, func(f offsetmap.Finding) bool { return f.Check == checkid.ConnectorTopicsWidened }) {
 			return a.command("widen")
 		}
 		for _, f := range blocked.Findings {
 			switch f.Check {
-			case "connector/absent":
+			case checkid.ConnectorAbsent:
 				return a.command("create")
-			case "journal/started":
+			case checkid.JournalStarted:
 				return a.command("status") + ": this plan was already started"
-			case otherConfig:
+			case checkid.ConnectorOtherConfig:
 				return a.holdHint()
 			}
 		}
@@ -272,24 +273,24 @@ func (a *app) refusalHint(command string, e *migration.RefusedError) string {
 	for _, f := range e.Findings {
 		has[f.Check] = true
 		switch f.Check {
-		case "flink/job-running", "flink/namesake-running", "flink/namesake-ran", "predecessor/running":
+		case checkid.FlinkJobRunning, checkid.FlinkNamesakeRunning, checkid.FlinkNamesakeRan, checkid.PredecessorRunning:
 			runs = f.Check
 		}
 	}
 	switch {
-	case command == "continue" && has["flink/job-unknown"] && len(has) == 1:
+	case command == "continue" && has[checkid.FlinkJobUnknown] && len(has) == 1:
 		return a.again(command) + ", when Flink reports the job again; if it never will, accept flink/job-unknown in the migration file"
-	case errors.Is(e, migration.ErrNotKnown) && has["flink/job-unknown"]:
+	case errors.Is(e, migration.ErrNotKnown) && has[checkid.FlinkJobUnknown]:
 		return a.again(command) + ", when Flink reports the job again; if it never will, accept flink/job-unknown in the migration file and run " + a.command("plan", "--replace")
 	case errors.Is(e, migration.ErrNotKnown):
 		return a.again(command) + ", after you fix the cause of the failed read"
-	case has["start/overtaken"]:
+	case has[checkid.StartOvertaken]:
 		return a.command("rollback") + " now, because the connector is running; then " + program.Name + " explain start/overtaken"
 	case isAboutFailback(e.Findings):
 		return program.Name + " explain " + e.Findings[0].Check
 	case runs != "":
 		return program.Name + " explain " + runs
-	case has["journal/other-plan"] && slices.Contains([]string{"rollback", "commit-boundary", "hand-back", "old-savepoint"}, e.Act):
+	case has[checkid.JournalOtherPlan] && slices.Contains([]string{"rollback", "commit-boundary", "hand-back", "old-savepoint"}, e.Act):
 		return a.command("rollback") + ", after you swap " + filepath.Join(a.read.State.Dir, statedir.Plan) + " with the plan that the finding names; plan --replace keeps replaced plans in the same directory"
 	case e.Act == "commit-boundary":
 		return a.command("rollback") + ", which computes the rollback offsets again; then commit the new offsets"
@@ -297,19 +298,19 @@ func (a *app) refusalHint(command string, e *migration.RefusedError) string {
 		return a.command("rollback") + ", which computes the rollback offsets again; then give the new offsets to Flink"
 	case e.Act == "old-savepoint":
 		return a.command("rollback") + ", which stops the connector; then repeat this command"
-	case command == "continue" && has["connector/config"]:
+	case command == "continue" && has[checkid.ConnectorConfig]:
 		return a.command("widen") + ", with that wave's config in the migration file"
 	case command == "widen", command == "continue", command == "restore":
 		return program.Name + " explain " + e.Findings[0].Check
-	case has["journal/started"]:
+	case has[checkid.JournalStarted]:
 		return a.command("watch")
-	case has["journal/rolled-back"]:
+	case has[checkid.JournalRolledBack]:
 		return a.command("plan", "--replace")
-	case has[otherConfig] && len(has) == 1:
+	case has[checkid.ConnectorOtherConfig] && len(has) == 1:
 		return a.holdHint() + ", and make a new plan: " + a.command("plan", "--replace")
-	case has["connector/state"]:
+	case has[checkid.ConnectorState]:
 		return program.Name + " explain connector/state"
-	case has["offsets/not-applied"] && len(has) == 1:
+	case has[checkid.OffsetsNotApplied] && len(has) == 1:
 		return a.command("apply")
 	case command == "rollback", command == "watch":
 		return a.command("show")
@@ -317,9 +318,6 @@ func (a *app) refusalHint(command string, e *migration.RefusedError) string {
 		return a.command("plan", "--replace")
 	}
 }
-
-// otherConfig is the check that compares the connector's config with migration.yaml.
-const otherConfig = "connector/other-config"
 
 func (a *app) holdHint() string {
 	return "correct " + escape.Argument(a.file) + ", or give the connector the config in that file: use " + a.command("widen") + " if a plan has started the connector; otherwise, while it is STOPPED, use " + a.read.HoldCommand()
@@ -374,7 +372,7 @@ func (a *app) commandWithoutFile(args ...string) string {
 func isAboutFailback(findings []offsetmap.Finding) bool {
 	return slices.ContainsFunc(findings, func(f offsetmap.Finding) bool {
 		return strings.HasPrefix(f.Check, "rollback/group-") || strings.HasPrefix(f.Check, "rollback/another-") ||
-			f.Check == "rollback/savepoint-changed" || f.Check == "rollback/savepoint-expired" || f.Check == "rollback/partition-kept"
+			f.Check == checkid.RollbackSavepointChanged || f.Check == checkid.RollbackSavepointExpired || f.Check == checkid.RollbackPartitionKept
 	})
 }
 

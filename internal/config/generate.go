@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/assess"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
@@ -159,10 +160,10 @@ func ProposedWaivers(r *assess.Result) []ProposedWaiver {
 	var waivers []ProposedWaiver
 	for _, t := range r.Topics {
 		if t.MovesKeys {
-			waivers = append(waivers, ProposedWaiver{Check: "boundary/key-order", Scope: t.Source, Reason: "consumers tolerate that keys move to other partitions"})
+			waivers = append(waivers, ProposedWaiver{Check: checkid.BoundaryKeyOrder, Scope: t.Source, Reason: "consumers tolerate that keys move to other partitions"})
 		}
 	}
-	const check = "flink/vertices-beyond-copying"
+	const check = checkid.FlinkVerticesBeyondCopying
 	for _, op := range r.Operators {
 		if op.Passive {
 			continue

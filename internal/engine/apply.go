@@ -3,6 +3,7 @@ package engine
 import (
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -12,12 +13,12 @@ func (d *decider) apply(goal Goal) Decision {
 	if goal == Apply {
 		d.checkExpiry()
 	}
-	h, journal := known(d, d.seen.History, "journal/unreadable", "journal")
+	h, journal := known(d, d.seen.History, checkid.JournalUnreadable, "journal")
 	switch {
 	case !journal:
 	case d.refuseIfRolledBack(h):
 	case h.StartEnds != nil || h.Resumed:
-		d.find(Moved, "journal/started", "", "the plan was already started; applying it again would rewind the connector's offsets")
+		d.find(Moved, checkid.JournalStarted, "", "the plan was already started; applying it again would rewind the connector's offsets")
 	}
 	if journal {
 		d.checkNoOtherPlan(h)
@@ -47,7 +48,7 @@ func (d *decider) apply(goal Goal) Decision {
 	}
 	if goal == Verify {
 		for _, r := range diff.Only(offsetmap.AsBackup) {
-			d.find(Moved, "offsets/not-applied", r.TopicPartition.String(), "%s; the plan is not applied", r)
+			d.find(Moved, checkid.OffsetsNotApplied, r.TopicPartition.String(), "%s; the plan is not applied", r)
 		}
 		return d.refusal()
 	}
@@ -68,9 +69,9 @@ func (d *decider) checkNoNewActiveTopics() {
 	fresh, unknown := d.newlyActive()
 	switch {
 	case unknown != nil:
-		d.find(Unknown, "connector/active-topics", "", "could not read the connector's active topics: %v", unknown)
+		d.find(Unknown, checkid.ConnectorActiveTopics, "", "could not read the connector's active topics: %v", unknown)
 	case len(fresh) > 0:
-		d.find(Moved, "connector/active-topics", "", "the connector has written to %v since the plan was made, but the journal has no record of that run", fresh)
+		d.find(Moved, checkid.ConnectorActiveTopics, "", "the connector has written to %v since the plan was made, but the journal has no record of that run", fresh)
 	}
 }
 

@@ -5,14 +5,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
-
-// CheckStartConflict is the id of the check that Connect's offsets did not change between a start's
-// final check and its resume. Connect has no conditional write, and plans with separate
-// journals cannot see each other. Only the offsets at which the connector started can
-// reveal a conflict.
-const CheckStartConflict = "start/overtaken"
 
 // CheckSinceResume checks the offsets of a connector that a start has just resumed. MirrorMaker
 // 2 only advances from the Connect offset that the plan wrote, so a lower or absent
@@ -60,14 +55,16 @@ func foreignSince(goal Goal, plan *offsetmap.Plan, stored Stored) (found []offse
 	return found
 }
 
-// StartConflict returns the [CheckStartConflict] finding. The scope is a partition, or empty.
+// StartConflict returns the [checkid.StartOvertaken] finding. The scope is a partition, or empty.
+// Connect has no conditional write, and plans with separate journals cannot see each other, so only
+// the offsets at which the connector started can reveal a conflict.
 func StartConflict(goal Goal, scope, detail string) offsetmap.Finding {
 	where := "have started at C"
 	if goal == Continue {
 		where = "have resumed where it stopped"
 	}
 	return offsetmap.Finding{
-		Check: CheckStartConflict, Severity: offsetmap.Block, Scope: scope, Acceptable: offsetmap.Never,
+		Check: checkid.StartOvertaken, Severity: offsetmap.Block, Scope: scope, Acceptable: offsetmap.Never,
 		Detail: fmt.Sprintf("%s: the connector may not %s, which happens when another client writes between the final check and the resume; stop the connector now", detail, where),
 	}
 }

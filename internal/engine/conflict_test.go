@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -45,7 +46,7 @@ func TestOffsetsAreCheckedAfterTheResume(t *testing.T) {
 			found, ahead := CheckSinceResume(p, s)
 			var scopes []string
 			for _, f := range found {
-				if f.Check != CheckStartConflict || f.Severity != offsetmap.Block || f.Unmade {
+				if f.Check != checkid.StartOvertaken || f.Severity != offsetmap.Block || f.Unmade {
 					t.Errorf("%+v", f)
 				}
 				scopes = append(scopes, f.Scope)
@@ -92,7 +93,7 @@ func TestOffsetsAreCheckedAfterTheResumeOfAWave(t *testing.T) {
 			found, ahead := CheckSinceWaveResume(p, was, Stored{Offsets: c.now, Foreign: c.foreign})
 			var scopes []string
 			for _, f := range found {
-				if f.Check != CheckStartConflict || f.Severity != offsetmap.Block {
+				if f.Check != checkid.StartOvertaken || f.Severity != offsetmap.Block {
 					t.Errorf("%+v", f)
 				}
 				scopes = append(scopes, f.Scope)
@@ -110,12 +111,12 @@ func TestAConflictAtTheStartIsRemembered(t *testing.T) {
 	w := applied(t, p)
 	history(&w, func(h *History) { h.StartEnds, h.Resumed, h.StartConflict = ends(t, p), true, true })
 	w.Connector = offsetmap.Known(Connector{State: "RUNNING", Tasks: 1})
-	wantRefusal(t, Next(Start, p, w), Moved, CheckStartConflict)
+	wantRefusal(t, Next(Start, p, w), Moved, checkid.StartOvertaken)
 	wantAction(t, Next(Rollback, p, w), Stop)
 	for _, goal := range []Goal{Widen, Continue} {
 		w.Connector, w.Settled, w.StayedStopped = offsetmap.Known(Connector{State: "STOPPED"}), true, true
 		d := Next(goal, p, w)
-		if d.Refusal == nil || !slices.ContainsFunc(d.Refusal.Findings, func(f offsetmap.Finding) bool { return f.Check == CheckStartConflict }) {
+		if d.Refusal == nil || !slices.ContainsFunc(d.Refusal.Findings, func(f offsetmap.Finding) bool { return f.Check == checkid.StartOvertaken }) {
 			t.Errorf("%s: %+v", goal, d)
 		}
 	}

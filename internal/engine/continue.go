@@ -7,15 +7,16 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // resumeWave decides for Continue. A started wave that was stopped to add another wave resumes at
 // the offsets that it had reached.
 func (d *decider) resumeWave() Decision {
-	h, journal := known(d, d.seen.History, "journal/unreadable", "journal")
+	h, journal := known(d, d.seen.History, checkid.JournalUnreadable, "journal")
 	if journal {
-		d.checkWaveStarted(h, "continue/not-started", "the plan was never started, so there is no copying to resume: start the plan")
+		d.checkWaveStarted(h, checkid.ContinueNotStarted, "the plan was never started, so there is no copying to resume: start the plan")
 	}
 	d.checkClusters()
 	d.checkConfig()
@@ -25,7 +26,7 @@ func (d *decider) resumeWave() Decision {
 	case h.ResumedSinceStop:
 		return Decision{Action: Done}
 	default:
-		d.find(Moved, "connector/state", "", "connector %s is RUNNING, but the journal has no resume of the plan since the connector was stopped: another client resumed it, from offsets that were not checked", d.plan.Body.Connector.Name)
+		d.find(Moved, checkid.ConnectorState, "", "connector %s is RUNNING, but the journal has no resume of the plan since the connector was stopped: another client resumed it, from offsets that were not checked", d.plan.Body.Connector.Name)
 		return d.refusal()
 	}
 	if exists && c.State == "STOPPED" && !d.refused() && h.ResumedSinceStop && !d.seen.StayedStopped {
@@ -55,10 +56,10 @@ func (d *decider) checkTargetUnchanged(h History) {
 		switch {
 		case !recorded || was.IsNone() || m.TargetEnd == was || MayMove(d.plan, tp.String()):
 		case m.TargetEnd.IsNone():
-			d.find(Unknown, OtherWriters, tp.String(), "could not read the end offset of target partition %s-%d", m.TargetTopic, tp.Partition)
+			d.find(Unknown, checkid.TargetEndsMoved, tp.String(), "could not read the end offset of target partition %s-%d", m.TargetTopic, tp.Partition)
 		default:
 			f := offsetmap.Finding{
-				Check: "continue/target-moved", Severity: offsetmap.Block, Scope: tp.String(), Acceptable: offsetmap.Exact,
+				Check: checkid.ContinueTargetMoved, Severity: offsetmap.Block, Scope: tp.String(), Acceptable: offsetmap.Exact,
 				Detail: fmt.Sprintf("the end offset of target partition %s-%d is %s, but was %s when the connector stopped: another producer is writing, possibly Flink after a rollback recorded in another journal", m.TargetTopic, tp.Partition, m.TargetEnd, was),
 			}
 			if !d.waive(f) {
@@ -88,7 +89,7 @@ func (d *decider) checkFlinkForWave() {
 func (d *decider) checkOffsetsUnchanged(was, is map[string]string) {
 	for _, topic := range d.topics() {
 		if w, recorded := was[topic]; recorded && w != is[topic] {
-			d.find(Moved, "continue/offsets-changed", topic, "the topic's Connect offsets were changed after the connector was stopped")
+			d.find(Moved, checkid.ContinueOffsetsChanged, topic, "the topic's Connect offsets were changed after the connector was stopped")
 		}
 	}
 }
@@ -96,7 +97,7 @@ func (d *decider) checkOffsetsUnchanged(was, is map[string]string) {
 // checkReadable checks that the source still has the records after each offset of the wave and
 // its earlier waves, in the same log.
 func (d *decider) checkReadable() {
-	now, ok := known(d, MeasuredWaves(d.plan, d.seen), "source/range-unknown", "measurement of the source")
+	now, ok := known(d, MeasuredWaves(d.plan, d.seen), checkid.SourceRangeUnknown, "measurement of the source")
 	stored, read := d.seen.Stored.Get()
 	if !ok || !read {
 		return
@@ -105,7 +106,7 @@ func (d *decider) checkReadable() {
 	for _, r := range d.plan.Body.Rows {
 		at.Topics[r.Topic] = r.TopicID
 	}
-	for _, f := range at.Recheck("continue/other-log", "continue/offset-expired", now) {
+	for _, f := range at.Recheck(checkid.ContinueOtherLog, checkid.ContinueOffsetExpired, now) {
 		switch {
 		case d.waive(f):
 		case f.Unmade:

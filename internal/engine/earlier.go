@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -23,14 +24,14 @@ func (d *decider) checkEarlierWaves() {
 	if s, ok := d.seen.Stored.Get(); ok {
 		d.addAllUnlessAccepted(CheckEarlierOffsets(d.plan.Body.Earlier, resumePoints.Topics, d.seen.Earlier, s.Offsets))
 		for _, r := range d.plan.Diff(s.Offsets).Only(offsetmap.Raised) {
-			d.find(Moved, "offsets/earlier-raised", r.TopicPartition.String(), "%s", r)
+			d.find(Moved, checkid.OffsetsEarlierRaised, r.TopicPartition.String(), "%s", r)
 		}
 	}
 	if len(resumePoints.Topics) == 0 {
 		return
 	}
-	if now, ok := known(d, d.seen.MeasuredEarlier, "source/range-unknown", "measurement of the topics of earlier waves"); ok {
-		d.addAllUnlessAccepted(resumePoints.Recheck("earlier/other-log", "earlier/offset-expired", now))
+	if now, ok := known(d, d.seen.MeasuredEarlier, checkid.SourceRangeUnknown, "measurement of the topics of earlier waves"); ok {
+		d.addAllUnlessAccepted(resumePoints.Recheck(checkid.EarlierOtherLog, checkid.EarlierOffsetExpired, now))
 		d.addAllUnlessAccepted(CheckEarlierTargetEnds(d.plan.Body.Earlier, d.seen.Earlier, now))
 		d.dropRewoundOfOtherLogs()
 	}
@@ -41,11 +42,11 @@ func (d *decider) checkEarlierWaves() {
 func (d *decider) dropRewoundOfOtherLogs() {
 	other := map[string]bool{}
 	for _, f := range d.findings {
-		if f.Check == "earlier/other-log" {
+		if f.Check == checkid.EarlierOtherLog {
 			other[f.Scope] = true
 		}
 	}
-	d.findings = slices.DeleteFunc(d.findings, func(f reasoned) bool { return f.Check == "offsets/earlier-rewound" && other[f.Scope] })
+	d.findings = slices.DeleteFunc(d.findings, func(f reasoned) bool { return f.Check == checkid.OffsetsEarlierRewound && other[f.Scope] })
 }
 
 // addUnlessAccepted adds a finding unless the plan accepts it.
@@ -80,13 +81,13 @@ func CheckEarlierHistories(earlier []offsetmap.EarlierPlan, histories map[string
 		}
 		switch h := histories[e.Digest]; {
 		case !h.Planned && !h.Resumed && !h.RolledBack && !h.ReturnedToFlink && h.StartEnds == nil:
-			find("earlier/journal-missing", offsetmap.Exact, "the journal has no entry for this plan, so it cannot show that MirrorMaker 2, and not Flink, copies the plan's topics")
+			find(checkid.EarlierJournalMissing, offsetmap.Exact, "the journal has no entry for this plan, so it cannot show that MirrorMaker 2, and not Flink, copies the plan's topics")
 		case h.RolledBack || h.ReturnedToFlink:
-			find("earlier/gone-back", offsetmap.Never, "the plan was rolled back or returned to Flink: resuming the connector would give the plan's topics two writers")
+			find(checkid.EarlierGoneBack, offsetmap.Never, "the plan was rolled back or returned to Flink: resuming the connector would give the plan's topics two writers")
 		case h.OtherReturned != "":
-			find("earlier/gone-back", offsetmap.Never, "plan %s gave Flink the savepoint that this plan was made from, or a rewritten copy; that savepoint includes this plan's topics, so they would have two writers", h.OtherReturned)
+			find(checkid.EarlierGoneBack, offsetmap.Never, "plan %s gave Flink the savepoint that this plan was made from, or a rewritten copy; that savepoint includes this plan's topics, so they would have two writers", h.OtherReturned)
 		case h.StartEnds == nil || !h.Resumed:
-			find("earlier/not-started", offsetmap.Never, "the plan was never started: starting another plan would copy this plan's topics for the first time, without a proof for them")
+			find(checkid.EarlierNotStarted, offsetmap.Never, "the plan was never started: starting another plan would copy this plan's topics for the first time, without a proof for them")
 		case h.StartConflict:
 			out = append(out, StartConflict(Start, e.Digest, "the check after this plan's resume found a conflict"))
 		}
@@ -109,7 +110,7 @@ func CheckEarlierOffsets(earlier []offsetmap.EarlierPlan, topics map[string]offs
 			}
 			seen[p.Topic] = true
 			out = append(out, offsetmap.Finding{
-				Check: "earlier/offsets-changed", Severity: offsetmap.Block, Scope: p.Topic, Acceptable: offsetmap.Exact,
+				Check: checkid.EarlierOffsetsChanged, Severity: offsetmap.Block, Scope: p.Topic, Acceptable: offsetmap.Exact,
 				Detail: "the topic's Connect offsets were changed after the connector was stopped; an offset that was moved forward skips records",
 			})
 		}
@@ -121,7 +122,7 @@ func CheckEarlierOffsets(earlier []offsetmap.EarlierPlan, topics map[string]offs
 // the connector stopped. A change may come from Flink, after a rollback in another journal.
 // The findings are sorted.
 func CheckEarlierTargetEnds(earlier []offsetmap.EarlierPlan, histories map[string]History, now map[offsetmap.TopicPartition]offsetmap.Measured) []offsetmap.Finding {
-	const check = "earlier/target-moved"
+	const check = checkid.EarlierTargetMoved
 	endsAtStop := map[offsetmap.TopicPartition]offsetmap.NextOffset{}
 	for _, e := range earlier {
 		maps.Copy(endsAtStop, histories[e.Digest].EndsAtStop)

@@ -3,6 +3,7 @@ package engine
 import (
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -24,9 +25,9 @@ func EarlierResumed(plan *offsetmap.Plan, h History) bool {
 func (d *decider) rollbackWithEarlierWave(c Connector, h History) Decision {
 	ran := h.Resumed || h.Stopped
 	if c.State != stateStopped && (h.ReturnedToFlink || h.OtherReturned != "") {
-		d.find(Moved, "journal/other-plan", "", "plan %s was resumed, and %s: to return the plan to Flink again, stop the connector first", h.OtherStarted, returnedToFlink)
+		d.find(Moved, checkid.JournalOtherPlan, "", "plan %s was resumed, and %s: to return the plan to Flink again, stop the connector first", h.OtherStarted, returnedToFlink)
 	}
-	known(d, d.seen.Measured, "source/range-unknown", "measurement of source and target")
+	known(d, d.seen.Measured, checkid.SourceRangeUnknown, "measurement of source and target")
 	// The earlier wave writes to none of these topics, so a moved end offset may come from
 	// Flink.
 	d.checkTargetEnds("when the plan was aborted", func(r offsetmap.Row) offsetmap.NextOffset {
@@ -58,11 +59,11 @@ func (d *decider) refuseIfSuperseded(h History) bool {
 	case h.OtherStarted == "":
 		return false
 	case !EarlierResumed(d.plan, h):
-		d.find(Moved, "journal/other-plan", "", "plan %s was started on the connector later; roll back that plan to get the offsets for Flink", h.OtherStarted)
+		d.find(Moved, checkid.JournalOtherPlan, "", "plan %s was started on the connector later; roll back that plan to get the offsets for Flink", h.OtherStarted)
 	case c.State == stateStopped && !d.seen.Earlier[h.OtherStarted].ResumedSinceStop: // else its resume may still arrive
 		return false
 	default:
-		d.find(Blocked, "rollback/not-done", "", "an earlier wave of topics (plan %s) was resumed after the rollback: roll back this plan again, which stops that wave, return this plan to Flink, then resume that wave", h.OtherStarted)
+		d.find(Blocked, checkid.RollbackNotDone, "", "an earlier wave of topics (plan %s) was resumed after the rollback: roll back this plan again, which stops that wave, return this plan to Flink, then resume that wave", h.OtherStarted)
 	}
 	return true
 }

@@ -3,6 +3,7 @@ package engine
 import (
 	"testing"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -65,7 +66,7 @@ func TestAnEarlierWaveIsStoppedForAFailback(t *testing.T) {
 	p := planWithEarlierWave(t, "audit")
 	w := earlierResumedState(t, p)
 	edit(&w, 0, func(m *offsetmap.Measured) { m.TargetEnd = next(t, 99) })
-	wantRefusal(t, Next(Rollback, p, w), Moved, OtherWriters)
+	wantRefusal(t, Next(Rollback, p, w), Moved, checkid.TargetEndsMoved)
 	recordEnds(&w)
 	if s := StageOf(p, w); s.Stage != StageRolledBack || s.Next != Rollback {
 		t.Errorf("%+v", s)
@@ -117,8 +118,8 @@ func TestAnEarlierWaveIsNotStoppedNeedlessly(t *testing.T) {
 	}
 	wantAction(t, Next(Rollback, p, w), Done)
 	edit(&w, 0, func(m *offsetmap.Measured) { m.TargetEnd = next(t, 99) })
-	wantRefusal(t, Next(Rollback, p, w), Moved, OtherWriters)
-	wantAction(t, Next(Rollback, planWithEarlierWave(t, "audit", offsetmap.Acceptance{Check: OtherWriters, Scope: "orders", By: "test", Reason: "so"}), w), Done)
+	wantRefusal(t, Next(Rollback, p, w), Moved, checkid.TargetEndsMoved)
+	wantAction(t, Next(Rollback, planWithEarlierWave(t, "audit", offsetmap.Acceptance{Check: checkid.TargetEndsMoved, Scope: "orders", By: "test", Reason: "so"}), w), Done)
 
 	w = earlierResumedState(t, p)
 	w.Measured = offsetmap.NotKnown[map[offsetmap.TopicPartition]offsetmap.Measured](errLost)

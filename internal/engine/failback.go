@@ -1,22 +1,24 @@
 package engine
 
+import "github.com/flinkmm2/flinkmm2/internal/checkid"
+
 // failback decides for CommitToGroup, RewriteSavepoint and ManualFailback whether Flink may be
 // given the rollback offsets. It changes nothing and never stops the connector. A running
 // connector has moved past those offsets, and needs another rollback.
 func (d *decider) failback() Decision {
-	h, journal := known(d, d.seen.History, "journal/unreadable", "journal")
+	h, journal := known(d, d.seen.History, checkid.JournalUnreadable, "journal")
 	switch {
 	case !journal || d.refuseIfRestored(h) || d.refuseIfSuperseded(h):
 	case !h.RollbackDone:
-		d.find(Blocked, "rollback/not-done", "", "the journal has no completed rollback since the plan was last started, so the rollback offsets for Flink are not known")
+		d.find(Blocked, checkid.RollbackNotDone, "", "the journal has no completed rollback since the plan was last started, so the rollback offsets for Flink are not known")
 	case !h.Stopped:
-		d.find(Blocked, "rollback/nothing-started", "", "the plan was rolled back before it was started: nothing was copied, so there are no rollback offsets for Flink")
+		d.find(Blocked, checkid.RollbackNothingStarted, "", "the plan was rolled back before it was started: nothing was copied, so there are no rollback offsets for Flink")
 	}
 	d.checkFlinkForFailback()
 	d.checkClusters()
 	tasks := d.checkStopped()
-	known(d, d.seen.Stored, "offsets/unknown", "Connect offsets of connector "+d.plan.Body.Connector.Name)
-	known(d, d.seen.Measured, "source/range-unknown", "measurement of source and target")
+	known(d, d.seen.Stored, checkid.OffsetsUnknown, "Connect offsets of connector "+d.plan.Body.Connector.Name)
+	known(d, d.seen.Measured, checkid.SourceRangeUnknown, "measurement of source and target")
 	return d.onceSettled(tasks, Reverse)
 }
 
@@ -24,11 +26,11 @@ func (d *decider) failback() Decision {
 // since then is duplicated, so C' and moving offsets do not matter, provided that only
 // Flink will write.
 func (d *decider) oldSavepoint() Decision {
-	h, journal := known(d, d.seen.History, "journal/unreadable", "journal")
+	h, journal := known(d, d.seen.History, checkid.JournalUnreadable, "journal")
 	switch {
 	case !journal || d.refuseIfSuperseded(h):
 	case !h.RolledBack || h.Resumed && !h.Stopped:
-		d.find(Blocked, "rollback/not-done", "", "the journal has no rollback since the plan was last started, so the connector could be started again while Flink runs")
+		d.find(Blocked, checkid.RollbackNotDone, "", "the journal has no rollback since the plan was last started, so the connector could be started again while Flink runs")
 	}
 	d.checkFlinkForFailback()
 	tasks := 0
@@ -36,7 +38,7 @@ func (d *decider) oldSavepoint() Decision {
 		d.checkClusters()
 		tasks = d.checkStopped()
 	}
-	known(d, d.seen.Measured, "source/range-unknown", "measurement of source and target")
+	known(d, d.seen.Measured, checkid.SourceRangeUnknown, "measurement of source and target")
 	switch {
 	case d.refused():
 		return d.refusal()

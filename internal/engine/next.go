@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -36,7 +37,7 @@ func (d *decider) next(goal Goal) Decision {
 	case OldSavepoint:
 		return d.oldSavepoint()
 	default:
-		d.find(Blocked, "engine/goal", "", "no such goal: %q", goal)
+		d.find(Blocked, checkid.EngineGoal, "", "no such goal: %q", goal)
 		return d.refusal()
 	}
 }
@@ -116,19 +117,19 @@ func known[T any](d *decider, f offsetmap.Fact[T], check, what string) (T, bool)
 func (d *decider) checkNoOtherPlan(h History) {
 	d.refuseIfRestored(h)
 	if h.OtherStarted != "" {
-		d.find(Moved, "journal/other-plan", "", "plan %s was started on the connector after this plan was made", h.OtherStarted)
+		d.find(Moved, checkid.JournalOtherPlan, "", "plan %s was started on the connector after this plan was made", h.OtherStarted)
 	}
 	if h.OtherWriting != "" {
-		d.find(Moved, "journal/other-plan", "", "plan %s began an offset write that may still take effect: apply that plan again, roll it back, or make a new plan", h.OtherWriting)
+		d.find(Moved, checkid.JournalOtherPlan, "", "plan %s began an offset write that may still take effect: apply that plan again, roll it back, or make a new plan", h.OtherWriting)
 	}
 	if h.OtherReturned != "" {
-		d.find(Moved, "journal/handed-back", "", "plan %s was returned to Flink after this plan or its savepoint was made, so Flink may be running: the target could have two writers, and the cutover offsets may be out of date", h.OtherReturned)
+		d.find(Moved, checkid.JournalHandedBack, "", "plan %s was returned to Flink after this plan or its savepoint was made, so Flink may be running: the target could have two writers, and the cutover offsets may be out of date", h.OtherReturned)
 	}
 }
 
 func (d *decider) checkExpiry() {
 	if err := d.plan.CheckExpiry(d.seen.Now); err != nil {
-		d.find(Moved, "plan/expired", "", "%v", err)
+		d.find(Moved, checkid.PlanExpired, "", "%v", err)
 	}
 }
 
@@ -139,9 +140,9 @@ func (d *decider) checkClusters() {
 		check, what, want string
 		fact              offsetmap.Fact[string]
 	}{
-		{"source/cluster", "the id of the source cluster", b.Source.ID, d.seen.SourceID},
-		{"target/cluster", "the id of the target cluster", b.Target.ID, d.seen.TargetID},
-		{"worker/producer-cluster", "the id of the cluster that the data producer reaches", b.Worker.ProducerClusterID, d.seen.ProducerID},
+		{checkid.SourceCluster, "the id of the source cluster", b.Source.ID, d.seen.SourceID},
+		{checkid.TargetCluster, "the id of the target cluster", b.Target.ID, d.seen.TargetID},
+		{checkid.WorkerProducerCluster, "the id of the cluster that the data producer reaches", b.Worker.ProducerClusterID, d.seen.ProducerID},
 	} {
 		if id, ok := known(d, c.fact, c.check, c.what); ok && id != c.want {
 			d.find(Moved, c.check, "", "%s is %s, but the plan has %s", c.what, id, c.want)
@@ -152,16 +153,16 @@ func (d *decider) checkClusters() {
 // checkVersions compares the worker and plugin versions with the plan. The version affects which
 // topics a config selects, and where a partition without an offset starts.
 func (d *decider) checkVersions() {
-	v, ok := known(d, d.seen.Worker, "worker/version", "the versions of worker and plugin")
+	v, ok := known(d, d.seen.Worker, checkid.WorkerVersion, "the versions of worker and plugin")
 	want := Versions{Worker: d.plan.Body.Worker.Version, Plugin: d.plan.Body.Worker.PluginVersion}
 	if ok && v != want {
-		d.find(Moved, "worker/version", "", "the worker is version %s with MirrorSourceConnector %s, but the plan was made on %s with %s", v.Worker, v.Plugin, want.Worker, want.Plugin)
+		d.find(Moved, checkid.WorkerVersion, "", "the worker is version %s with MirrorSourceConnector %s, but the plan was made on %s with %s", v.Worker, v.Plugin, want.Worker, want.Plugin)
 	}
 }
 
 func (d *decider) checkConfig() {
-	if digest, ok := known(d, d.seen.Config, "connector/config", "config of connector "+d.plan.Body.Connector.Name); ok && digest != d.plan.Body.Connector.Config {
-		d.find(Moved, "connector/config", "", "the connector's config has changed: its digest is %s, but the plan has %s", digest, d.plan.Body.Connector.Config)
+	if digest, ok := known(d, d.seen.Config, checkid.ConnectorConfig, "config of connector "+d.plan.Body.Connector.Name); ok && digest != d.plan.Body.Connector.Config {
+		d.find(Moved, checkid.ConnectorConfig, "", "the connector's config has changed: its digest is %s, but the plan has %s", digest, d.plan.Body.Connector.Config)
 	}
 	for _, f := range d.seen.OtherConfig {
 		d.add(Moved, f)
@@ -171,9 +172,9 @@ func (d *decider) checkConfig() {
 
 // checkStopped requires the connector to be STOPPED, and returns the number of remaining tasks.
 func (d *decider) checkStopped() (tasks int) {
-	c, ok := known(d, d.seen.Connector, "connector/state", "connector "+d.plan.Body.Connector.Name)
+	c, ok := known(d, d.seen.Connector, checkid.ConnectorState, "connector "+d.plan.Body.Connector.Name)
 	if ok && c.State != "STOPPED" {
-		d.find(Moved, "connector/state", "", "connector %s is %s, but must be STOPPED (PAUSED is not enough)", d.plan.Body.Connector.Name, c.State)
+		d.find(Moved, checkid.ConnectorState, "", "connector %s is %s, but must be STOPPED (PAUSED is not enough)", d.plan.Body.Connector.Name, c.State)
 	}
 	return c.Tasks
 }
@@ -181,7 +182,7 @@ func (d *decider) checkStopped() (tasks int) {
 // checkPartitions checks the current source against the plan. It must have the same topics and
 // partitions, and each partition must still be readable at C.
 func (d *decider) checkPartitions() {
-	now, ok := known(d, d.seen.Measured, "source/range-unknown", "measurement of the source")
+	now, ok := known(d, d.seen.Measured, checkid.SourceRangeUnknown, "measurement of the source")
 	if !ok {
 		return
 	}
@@ -189,7 +190,7 @@ func (d *decider) checkPartitions() {
 	for _, r := range d.plan.Body.Rows {
 		m, exists := rest[r.TopicPartition]
 		if !exists {
-			d.find(Moved, "source/partition-missing", r.String(), "the partition no longer exists: the topic was deleted or recreated after the plan was made")
+			d.find(Moved, checkid.SourcePartitionMissing, r.String(), "the partition no longer exists: the topic was deleted or recreated after the plan was made")
 			continue
 		}
 		delete(rest, r.TopicPartition)
@@ -202,7 +203,7 @@ func (d *decider) checkPartitions() {
 		}
 	}
 	for tp := range rest {
-		d.find(Moved, "source/partition-added", tp.String(), "the partition is not in the plan: it was added later, or the topic was recreated")
+		d.find(Moved, checkid.SourcePartitionAdded, tp.String(), "the partition is not in the plan: it was added later, or the topic was recreated")
 	}
 }
 
@@ -219,9 +220,9 @@ func (d *decider) checkTargetEnds(since string, want func(offsetmap.Row) offsetm
 		switch {
 		case !exists || m.TargetEnd == w:
 		case m.TargetEnd.IsNone():
-			d.find(Unknown, OtherWriters, r.String(), "could not read the end offset of target partition %s-%d", r.TargetTopic, r.Partition)
+			d.find(Unknown, checkid.TargetEndsMoved, r.String(), "could not read the end offset of target partition %s-%d", r.TargetTopic, r.Partition)
 		default:
-			d.find(Moved, OtherWriters, r.String(), "the end offset of target partition %s-%d is %s, but %s it was %s: another producer is writing, or the connector has run", r.TargetTopic, r.Partition, m.TargetEnd, since, w)
+			d.find(Moved, checkid.TargetEndsMoved, r.String(), "the end offset of target partition %s-%d is %s, but %s it was %s: another producer is writing, or the connector has run", r.TargetTopic, r.Partition, m.TargetEnd, since, w)
 		}
 	}
 }
@@ -229,22 +230,22 @@ func (d *decider) checkTargetEnds(since string, want func(offsetmap.Row) offsetm
 // checkStoredOffsets compares Connect's offsets with the plan, and adds a finding for each entry that
 // the plan cannot explain.
 func (d *decider) checkStoredOffsets() (offsetmap.Diff, bool) {
-	s, ok := known(d, d.seen.Stored, "offsets/unknown", "Connect offsets of connector "+d.plan.Body.Connector.Name)
+	s, ok := known(d, d.seen.Stored, checkid.OffsetsUnknown, "Connect offsets of connector "+d.plan.Body.Connector.Name)
 	if !ok {
 		return offsetmap.Diff{}, false
 	}
 	for _, f := range s.Foreign {
-		d.find(Moved, "offsets/foreign", "", "Connect stores an offset entry that does not belong to source alias %q: %s", d.plan.Body.Connector.SourceAlias, f)
+		d.find(Moved, checkid.OffsetsForeign, "", "Connect stores an offset entry that does not belong to source alias %q: %s", d.plan.Body.Connector.SourceAlias, f)
 	}
 	diff := d.plan.Diff(s.Offsets)
 	for _, r := range diff.Only(offsetmap.Moved) {
-		d.find(Moved, "offsets/changed", r.TopicPartition.String(), "%s; another client changed the offset, or the connector has run", r)
+		d.find(Moved, checkid.OffsetsChanged, r.TopicPartition.String(), "%s; another client changed the offset, or the connector has run", r)
 	}
 	for _, r := range diff.Only(offsetmap.Unplanned) {
-		d.find(Moved, "offsets/unplanned", r.TopicPartition.String(), "%s", r)
+		d.find(Moved, checkid.OffsetsUnplanned, r.TopicPartition.String(), "%s", r)
 	}
 	for _, r := range diff.Only(offsetmap.Rewound) {
-		d.find(Moved, "offsets/earlier-rewound", r.TopicPartition.String(), "%s", r)
+		d.find(Moved, checkid.OffsetsEarlierRewound, r.TopicPartition.String(), "%s", r)
 	}
 	return diff, true
 }

@@ -53,7 +53,7 @@ type Observed struct {
 	Stored   offsetmap.Fact[Stored] // its Connect offsets
 	// Settled is true if Stored and the target end offsets were the same in two reads. The
 	// reads are further apart than the worker's flush timeout, with no task in between. End
-	// offsets that other writers may move (OtherWriters) are ignored. It is also true if the
+	// offsets that other writers may move (checkid.TargetEndsMoved) are ignored. It is also true if the
 	// journal shows that the connector had settled earlier, and nothing has changed since.
 	Settled bool
 	// StayedStopped is true if the connector has been STOPPED for longer than a resume takes to

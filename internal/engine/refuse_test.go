@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -194,13 +195,13 @@ func TestTheTargetDecidesWhenTheJournalIsLost(t *testing.T) {
 }
 
 func TestOtherWritersNeedAnAcceptance(t *testing.T) {
-	accept := offsetmap.Acceptance{Check: OtherWriters, Scope: "orders", Reason: "audit writes too", By: "li"}
+	accept := offsetmap.Acceptance{Check: checkid.TargetEndsMoved, Scope: "orders", Reason: "audit writes too", By: "li"}
 	for name, c := range map[string]struct {
 		acceptance offsetmap.Acceptance
 		refused    bool
 	}{
 		"accepted by topic": {accept, false},
-		"another topic":     {offsetmap.Acceptance{Check: OtherWriters, Scope: "payments", Reason: "r", By: "li"}, true},
+		"another topic":     {offsetmap.Acceptance{Check: checkid.TargetEndsMoved, Scope: "payments", Reason: "r", By: "li"}, true},
 		"another check":     {offsetmap.Acceptance{Check: "source/unread", Scope: "*", Reason: "r", By: "li"}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -209,12 +210,12 @@ func TestOtherWritersNeedAnAcceptance(t *testing.T) {
 			edit(&w, 2, func(m *offsetmap.Measured) { m.TargetEnd = next(t, 90) })
 			d := Next(Start, p, w)
 			if c.refused {
-				wantRefusal(t, d, Moved, OtherWriters)
+				wantRefusal(t, d, Moved, checkid.TargetEndsMoved)
 				return
 			}
 			wantAction(t, d, RecordStart)
 			edit(&w, 2, func(m *offsetmap.Measured) { m.TargetEnd = offsetmap.NextOffset{} })
-			wantRefusal(t, Next(Start, p, w), Unknown, OtherWriters)
+			wantRefusal(t, Next(Start, p, w), Unknown, checkid.TargetEndsMoved)
 		})
 	}
 }
@@ -255,7 +256,7 @@ func TestATransactionThatIsOpenAtTheStartIsRefused(t *testing.T) {
 	open := offsetmap.Finding{Check: "target/open-transaction", Severity: offsetmap.Block, Scope: "orders-0:4711", Detail: "open", Acceptable: offsetmap.Exact}
 	unchecked := open
 	unchecked.Scope, unchecked.Unmade = "orders-0:unmeasured", true
-	others := offsetmap.Acceptance{Check: OtherWriters, Scope: "*", By: "ann", Reason: "audit"}
+	others := offsetmap.Acceptance{Check: checkid.TargetEndsMoved, Scope: "*", By: "ann", Reason: "audit"}
 	accept := func(scope string) offsetmap.Acceptance {
 		return offsetmap.Acceptance{Check: open.Check, Scope: scope, By: "ann", Reason: "audit"}
 	}

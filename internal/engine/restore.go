@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -16,7 +17,7 @@ import (
 // Only the stored offsets matter, not whether the connector has run. Rewinding an offset
 // duplicates records and moving it forward skips records, whichever client changed it last.
 func (d *decider) restore() Decision {
-	_, journal := known(d, d.seen.History, "journal/unreadable", "journal")
+	_, journal := known(d, d.seen.History, checkid.JournalUnreadable, "journal")
 	d.checkClusters()
 	tasks := d.checkStopped()
 	d.addAllUnlessAccepted(d.seen.Resource)
@@ -26,7 +27,7 @@ func (d *decider) restore() Decision {
 	}
 	writes := d.changesTo(stored)
 	if len(writes) > 0 {
-		if _, measured := known(d, d.seen.Measured, "source/range-unknown", "measurement of the source"); !measured {
+		if _, measured := known(d, d.seen.Measured, checkid.SourceRangeUnknown, "measurement of the source"); !measured {
 			return d.refusal()
 		}
 	}
@@ -73,9 +74,9 @@ func (d *decider) changesTo(stored map[offsetmap.TopicPartition]offsetmap.Source
 
 // storedOffsets returns the stored offsets, and adds a finding for each entry of another alias.
 func (d *decider) storedOffsets() (map[offsetmap.TopicPartition]offsetmap.SourceOffset, bool) {
-	s, ok := known(d, d.seen.Stored, "offsets/unknown", "Connect offsets of connector "+d.plan.Body.Connector.Name)
+	s, ok := known(d, d.seen.Stored, checkid.OffsetsUnknown, "Connect offsets of connector "+d.plan.Body.Connector.Name)
 	for _, f := range s.Foreign {
-		d.find(Moved, "offsets/foreign", "", "Connect stores an offset entry that does not belong to source alias %q: %s", d.plan.Body.Connector.SourceAlias, f)
+		d.find(Moved, checkid.OffsetsForeign, "", "Connect stores an offset entry that does not belong to source alias %q: %s", d.plan.Body.Connector.SourceAlias, f)
 	}
 	return s.Offsets, ok
 }
@@ -93,7 +94,7 @@ func (d *decider) checkRewind(tp offsetmap.TopicPartition, from, to offsetmap.So
 		by, where = uint64(m-v), fmt.Sprintf("M = %d", v)
 	}
 	f := offsetmap.Finding{
-		Check: "restore/rewind", Severity: offsetmap.Block, Scope: fmt.Sprintf("%s:%d", tp, by), Acceptable: offsetmap.Exact,
+		Check: checkid.RestoreRewind, Severity: offsetmap.Block, Scope: fmt.Sprintf("%s:%d", tp, by), Acceptable: offsetmap.Exact,
 		Detail: fmt.Sprintf("Connect stores offset %s, but the backup has %s: %s would be copied again", from, where, english.Count(by, "offset")),
 	}
 	if !accepts(d.plan, f) {
@@ -115,7 +116,7 @@ func (d *decider) checkSkip(tp offsetmap.TopicPartition, from, to offsetmap.Sour
 		return
 	}
 	f := offsetmap.Finding{
-		Check: "restore/skip", Severity: offsetmap.Block, Scope: fmt.Sprintf("%s:%d", tp, skipped), Acceptable: offsetmap.Exact,
+		Check: checkid.RestoreSkip, Severity: offsetmap.Block, Scope: fmt.Sprintf("%s:%d", tp, skipped), Acceptable: offsetmap.Exact,
 		Detail: fmt.Sprintf("Connect stores %s, but the backup has offset %s: %s would be skipped, of which the source still has %s", where, to, english.Count(skipped, "offset"), formatRemaining(left, skipped, measured)),
 	}
 	if !accepts(d.plan, f) {
@@ -133,7 +134,7 @@ func formatRemaining(left, all int64, measured bool) string {
 // checkSameLog reports whether an offset to restore belongs to the current log, and adds a
 // finding if not.
 func (d *decider) checkSameLog(r offsetmap.Row, now map[offsetmap.TopicPartition]offsetmap.Measured) bool {
-	const check = "restore/other-log"
+	const check = checkid.RestoreOtherLog
 	m, exists := now[r.TopicPartition]
 	next := r.Write.Result().Next()
 	switch {
@@ -155,7 +156,7 @@ func (d *decider) checkSameLog(r offsetmap.Row, now map[offsetmap.TopicPartition
 // it did.
 func (d *decider) refuseIfRestored(h History) bool {
 	if h.Restored {
-		d.find(Moved, "journal/restored", "", "a backup of the connector's offsets was restored, perhaps only in part, after the plan was made: the plan is out of date")
+		d.find(Moved, checkid.JournalRestored, "", "a backup of the connector's offsets was restored, perhaps only in part, after the plan was made: the plan is out of date")
 	}
 	return h.Restored
 }

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -10,7 +11,7 @@ import (
 // the journal, the connector's state, the target end offsets and the active topics. It
 // refuses if one that it needs is unknown.
 func (d *decider) rollback() Decision {
-	h, journal := known(d, d.seen.History, "journal/unreadable", "journal")
+	h, journal := known(d, d.seen.History, checkid.JournalUnreadable, "journal")
 	if !journal {
 		return d.refusal()
 	}
@@ -19,14 +20,14 @@ func (d *decider) rollback() Decision {
 	}
 	earlierResumed := EarlierResumed(d.plan, h)
 	if h.OtherStarted != "" && !earlierResumed {
-		d.find(Moved, "journal/other-plan", "", "plan %s was started on the connector later; roll back that plan instead", h.OtherStarted)
+		d.find(Moved, checkid.JournalOtherPlan, "", "plan %s was started on the connector later; roll back that plan instead", h.OtherStarted)
 	}
 	d.checkClusters()
 	if d.seen.Connector.IsAbsent() && h.Deleted {
 		d.findings = nil // a deleted connector has no config to find the producer's cluster from
 		return Decision{Action: Done}
 	}
-	c, ok := known(d, d.seen.Connector, "connector/state", "connector "+d.plan.Body.Connector.Name+" (the rollback needs its offsets)")
+	c, ok := known(d, d.seen.Connector, checkid.ConnectorState, "connector "+d.plan.Body.Connector.Name+" (the rollback needs its offsets)")
 	if !ok || d.refused() {
 		return d.refusal()
 	}
@@ -45,7 +46,7 @@ func (d *decider) rollback() Decision {
 // wroteSincePlan reports whether the target or the active topics show that something was
 // written since the plan was made. It adds a finding for each required fact that is unknown.
 func (d *decider) wroteSincePlan() bool {
-	now, ok := known(d, d.seen.Measured, "source/range-unknown", "measurement of source and target")
+	now, ok := known(d, d.seen.Measured, checkid.SourceRangeUnknown, "measurement of source and target")
 	if !ok {
 		return false
 	}
@@ -55,14 +56,14 @@ func (d *decider) wroteSincePlan() bool {
 		switch {
 		case MayMove(d.plan, r.String()):
 		case !exists || m.TargetEnd.IsNone():
-			d.find(Unknown, OtherWriters, r.String(), "could not read the end offset of target partition %s-%d", r.TargetTopic, r.Partition)
+			d.find(Unknown, checkid.TargetEndsMoved, r.String(), "could not read the end offset of target partition %s-%d", r.TargetTopic, r.Partition)
 		case m.TargetEnd != r.TargetEnd:
 			moved = true
 		}
 	}
 	fresh, unknown := d.newlyActive()
 	if unknown != nil {
-		d.find(Unknown, "connector/active-topics", "", "could not read the connector's active topics: %v", unknown)
+		d.find(Unknown, checkid.ConnectorActiveTopics, "", "could not read the connector's active topics: %v", unknown)
 	}
 	return moved || len(fresh) > 0
 }
@@ -111,7 +112,7 @@ func (d *decider) rollbackAfterStart(c Connector, h History) Decision {
 	if !h.StoppedNow || c.State != "STOPPED" {
 		return Decision{Action: Stop}
 	}
-	known(d, d.seen.Stored, "offsets/unknown", "Connect offsets of connector "+d.plan.Body.Connector.Name)
-	known(d, d.seen.Measured, "source/range-unknown", "measurement of source and target")
+	known(d, d.seen.Stored, checkid.OffsetsUnknown, "Connect offsets of connector "+d.plan.Body.Connector.Name)
+	known(d, d.seen.Measured, checkid.SourceRangeUnknown, "measurement of source and target")
 	return d.onceSettled(c.Tasks, Reverse)
 }

@@ -1,15 +1,14 @@
 package engine
 
-import "github.com/flinkmm2/flinkmm2/offsetmap"
-
-// OtherWriters is the id of the check that a plan waives when producers other than Flink and
-// MirrorMaker 2 write to the target topics, so that the end offsets may move.
-const OtherWriters = "target/ends-moved"
+import (
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
 
 // start decides for Start. The live state must match the plan at this moment. That check,
 // and not a lock, ensures that at most one plan starts.
 func (d *decider) start() Decision {
-	h, journal := known(d, d.seen.History, "journal/unreadable", "journal")
+	h, journal := known(d, d.seen.History, checkid.JournalUnreadable, "journal")
 	if journal && d.refuseIfRolledBack(h) {
 		return d.refusal()
 	}
@@ -38,7 +37,7 @@ func (d *decider) start() Decision {
 	d.checkEarlierWaves()
 	if read {
 		for _, r := range diff.Only(offsetmap.AsBackup) {
-			d.find(Moved, "offsets/not-applied", r.TopicPartition.String(), "%s; the plan is not applied", r)
+			d.find(Moved, checkid.OffsetsNotApplied, r.TopicPartition.String(), "%s; the plan is not applied", r)
 		}
 	}
 	switch {
@@ -74,7 +73,7 @@ func (d *decider) start() Decision {
 func (d *decider) dropAccepted() {
 	kept := d.findings[:0]
 	for _, f := range d.findings {
-		if f.Check != OtherWriters || f.Unmade || !MayMove(d.plan, f.Scope) {
+		if f.Check != checkid.TargetEndsMoved || f.Unmade || !MayMove(d.plan, f.Scope) {
 			kept = append(kept, f)
 		}
 	}
@@ -100,12 +99,12 @@ func (d *decider) checkGroup() {
 	id := d.plan.Body.Group.ID
 	now, ok := d.seen.Group.Get()
 	if !ok {
-		d.find(Unknown, "source/group-unknown", id, "the offsets of group %s could not be read: %v", id, d.seen.Group.Err())
+		d.find(Unknown, checkid.SourceGroupUnknown, id, "the offsets of group %s could not be read: %v", id, d.seen.Group.Err())
 		return
 	}
 	for _, r := range d.plan.Body.Rows {
 		if c := now[r.TopicPartition]; !c.IsNone() && c != r.Group {
-			d.find(Moved, "source/group-moved", r.String(), "group %s has committed offset %s, but had %s when the plan was made: a consumer is still reading, possibly the old job", id, c, r.Group)
+			d.find(Moved, checkid.SourceGroupMoved, r.String(), "group %s has committed offset %s, but had %s when the plan was made: a consumer is still reading, possibly the old job", id, c, r.Group)
 		}
 	}
 }
@@ -113,7 +112,7 @@ func (d *decider) checkGroup() {
 // MayMove reports whether the plan accepts other producers on the target of the partition
 // with the given scope, so that its end offset may move.
 func MayMove(plan *offsetmap.Plan, scope string) bool {
-	return accepts(plan, offsetmap.Finding{Check: OtherWriters, Severity: offsetmap.Block, Scope: scope, Acceptable: offsetmap.ByScope})
+	return accepts(plan, offsetmap.Finding{Check: checkid.TargetEndsMoved, Severity: offsetmap.Block, Scope: scope, Acceptable: offsetmap.ByScope})
 }
 
 // accepts reports whether the plan's acceptances waive the finding.

@@ -1,12 +1,15 @@
 package engine
 
-import "github.com/flinkmm2/flinkmm2/offsetmap"
+import (
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
 
 // JournalRefusal returns the refusal that the journal alone causes for the goals [Apply] and
 // [Start]. It ignores the clusters and the worker. It returns nil if there is none.
 func JournalRefusal(history offsetmap.Fact[History]) *Refusal {
 	d := &decider{seen: Observed{History: history}}
-	if h, ok := known(d, history, "journal/unreadable", "journal"); ok {
+	if h, ok := known(d, history, checkid.JournalUnreadable, "journal"); ok {
 		d.refuseIfRolledBack(h)
 		d.checkNoOtherPlan(h)
 	}
@@ -19,7 +22,7 @@ func JournalRefusal(history offsetmap.Fact[History]) *Refusal {
 // refuseIfRolledBack refuses a plan that was rolled back, and reports whether it did.
 func (d *decider) refuseIfRolledBack(h History) bool {
 	if h.RolledBack {
-		d.find(Moved, "journal/rolled-back", "", "the plan was rolled back; another cutover needs a new plan")
+		d.find(Moved, checkid.JournalRolledBack, "", "the plan was rolled back; another cutover needs a new plan")
 	}
 	return h.RolledBack
 }

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"testing"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -164,7 +165,7 @@ func TestAWaveDoesNotResumeFromOtherOffsets(t *testing.T) {
 	wantAction(t, Next(Continue, p, w), Resume)
 	w.Acceptances = nil
 	w.Flink = nil
-	others := plan(t, none, offsetmap.Acceptance{Check: OtherWriters, Scope: "orders", By: "test", Reason: "audit writes too"})
+	others := plan(t, none, offsetmap.Acceptance{Check: checkid.TargetEndsMoved, Scope: "orders", By: "test", Reason: "audit writes too"})
 	wantAction(t, Next(Continue, others, w), Resume)
 	history(&w, func(h *History) { h.EndsAtStop = nil })
 	wantAction(t, Next(Continue, p, w), Resume)

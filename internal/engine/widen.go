@@ -3,6 +3,7 @@ package engine
 import (
 	"slices"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -13,13 +14,13 @@ import (
 // The stop is sent even if the connector shows STOPPED, because a pending resume would run
 // with the new config.
 func (d *decider) widen() Decision {
-	h, journal := known(d, d.seen.History, "journal/unreadable", "journal")
+	h, journal := known(d, d.seen.History, checkid.JournalUnreadable, "journal")
 	if journal {
-		d.checkWaveStarted(h, "widen/not-started", "the plan was never started, so a second wave of topics cannot be added to it: make one plan for all topics")
+		d.checkWaveStarted(h, checkid.WidenNotStarted, "the plan was never started, so a second wave of topics cannot be added to it: make one plan for all topics")
 	}
 	d.checkClusters()
-	has, configured := known(d, d.seen.Config, "connector/config", "config of connector "+d.plan.Body.Connector.Name)
-	c, exists := known(d, d.seen.Connector, "connector/state", "connector "+d.plan.Body.Connector.Name)
+	has, configured := known(d, d.seen.Config, checkid.ConnectorConfig, "config of connector "+d.plan.Body.Connector.Name)
+	c, exists := known(d, d.seen.Connector, checkid.ConnectorState, "connector "+d.plan.Body.Connector.Name)
 	if d.refused() || !configured || !exists {
 		return d.refusal()
 	}
@@ -27,7 +28,7 @@ func (d *decider) widen() Decision {
 		switch {
 		case has == d.plan.Body.Connector.Config:
 		case c.State != "STOPPED":
-			d.find(Moved, "connector/topics-widened", "", "the connector already has the new config and is %s: topics that are not in the plan may now be copied from their first record; stop the connector immediately", c.State)
+			d.find(Moved, checkid.ConnectorTopicsWidened, "", "the connector already has the new config and is %s: topics that are not in the plan may now be copied from their first record; stop the connector immediately", c.State)
 			return d.refusal()
 		case c.Tasks > 0:
 			return Decision{Action: AwaitTasks}
@@ -43,7 +44,7 @@ func (d *decider) widen() Decision {
 	case c.Tasks > 0:
 		return Decision{Action: AwaitTasks}
 	}
-	if _, ok := known(d, d.seen.Measured, "source/range-unknown", "measurement of source and target"); !ok {
+	if _, ok := known(d, d.seen.Measured, checkid.SourceRangeUnknown, "measurement of source and target"); !ok {
 		return d.refusal() // without it nothing settles
 	}
 	if !d.seen.Settled {
@@ -86,11 +87,11 @@ func (d *decider) checkWaveOffsets() {
 	later.Body.Earlier = append(later.Body.Earlier, d.plan.AsEarlier(stored).InLogs(stored, now))
 	diff := later.Diff(stored)
 	for _, r := range diff.Only(offsetmap.Rewound) {
-		d.find(Moved, "offsets/earlier-rewound", r.TopicPartition.String(), "%s", r)
+		d.find(Moved, checkid.OffsetsEarlierRewound, r.TopicPartition.String(), "%s", r)
 	}
 	for _, r := range diff.Only(offsetmap.Unplanned) {
 		if !slices.Contains(d.seen.AbortedTopics, r.Topic) {
-			d.find(Moved, "offsets/unplanned", r.TopicPartition.String(), "%s", r)
+			d.find(Moved, checkid.OffsetsUnplanned, r.TopicPartition.String(), "%s", r)
 		}
 	}
 }

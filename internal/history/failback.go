@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -179,13 +180,13 @@ func (h Failbacks) Findings(to Destination) []offsetmap.Finding {
 	var out []offsetmap.Finding
 	for _, other := range h.Others {
 		out = append(out, offsetmap.Finding{
-			Check: "rollback/another-form", Severity: offsetmap.Block, Scope: other.scope(), Acceptable: offsetmap.Exact,
+			Check: checkid.RollbackAnotherForm, Severity: offsetmap.Block, Scope: other.scope(), Acceptable: offsetmap.Exact,
 			Detail: fmt.Sprintf("the plan was, or may have been, returned to Flink to resume %s; a second job that resumes %s would be a second writer", other, to),
 		})
 	}
 	for _, plan := range slices.Sorted(maps.Keys(h.Plans)) {
 		out = append(out, offsetmap.Finding{
-			Check: "rollback/another-form", Severity: offsetmap.Block, Scope: plan, Acceptable: offsetmap.Exact,
+			Check: checkid.RollbackAnotherForm, Severity: offsetmap.Block, Scope: plan, Acceptable: offsetmap.Exact,
 			Detail: fmt.Sprintf("that plan was, or may have been, returned to Flink to resume %s; a second job that resumes from this plan would write to the same topic", h.Plans[plan]),
 		})
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/assess"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/config"
 	"github.com/flinkmm2/flinkmm2/internal/hint"
 	"github.com/flinkmm2/flinkmm2/internal/program"
@@ -132,12 +133,6 @@ func (s *Session) earlierPlans() ([]*offsetmap.Plan, error) {
 	return out, nil
 }
 
-// These attestations matter only once the job has stopped.
-const (
-	CheckAutoRestart   = "attest/auto-restart-off"
-	CheckCheckpointing = "attest/checkpointing"
-)
-
 // Foresee returns the report that a preflight would give after the stop of the old job, whether or
 // not the job has already stopped. The connector need not exist.
 func (s *Session) Foresee(ctx context.Context, request migration.PlanRequest) (preflight.Report, error) {
@@ -166,7 +161,7 @@ func (s *Session) ForeseeUnattested(ctx context.Context, request migration.PlanR
 	request.Observe, stated.Isolation, stated.MaxDuplicates = true, assumed.Isolation, assumed.MaxDuplicates
 	report, err := s.Foresee(ctx, request)
 	return slices.DeleteFunc(report.Findings, func(f offsetmap.Finding) bool {
-		return f.Severity == offsetmap.Info || f.Check == CheckAutoRestart || f.Check == CheckCheckpointing
+		return f.Severity == offsetmap.Info || f.Check == checkid.AttestAutoRestartOff || f.Check == checkid.AttestCheckpointing
 	}), err
 }
 

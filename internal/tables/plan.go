@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/migration"
@@ -183,7 +184,7 @@ func Draft(w io.Writer, d *migration.Draft) {
 // if no Flink server was configured.
 func JobOf(b offsetmap.Body) (id, name string) {
 	for _, f := range b.Findings {
-		if f.Check == "flink/job-evidence" { // its wording is part of the stored format
+		if f.Check == checkid.FlinkJobEvidence { // its wording is part of the stored format
 			_, rest, _ := strings.Cut(f.Detail, "says of "+f.Scope+" (")
 			quoted, _ := strconv.QuotedPrefix(rest)
 			name, _ := strconv.Unquote(quoted)

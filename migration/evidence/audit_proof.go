@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
@@ -92,7 +93,7 @@ func (a *audit) proofPoint() AuditPoint {
 		f.addEvidence("at %s %s acknowledged %s", offsetmap.At(e.At), e.Approved, e.Detail)
 	}
 	for _, found := range a.plan.Body.Findings {
-		if found.Check == "boundary/delivered-beyond" {
+		if found.Check == checkid.BoundaryDeliveredBeyond {
 			f.addEvidence("the proof does not count the duplicates that the old job wrote: %s", found.Detail)
 		}
 	}
