@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -21,11 +22,6 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
-
-// reporting lists the packages that report findings, with the minimum number of ids in each.
-var reporting = map[string]int{"../offsetmap": 40, "../internal/engine": 20, "../migration": 4, ".": 60}
-
-var checkID = regexp.MustCompile(`^[a-z]+/[a-z]+(-[a-z]+)*$`)
 
 // reportedIDs extracts the ids from a package's source files, so that the tests notice a new
 // id.
@@ -77,30 +73,6 @@ func sourceTexts(t *testing.T, dir string) map[string]string {
 	return texts
 }
 
-// A check is found by its title, because other files may mention its id.
-func TestACheckIsDeclaredInTheFileThatItsIDNames(t *testing.T) {
-	t.Parallel()
-	texts, located := sourceTexts(t, "."), 0
-	for _, c := range preflight.Checks() {
-		if c.Judge == nil {
-			continue // another package reports it, and catalog.go only describes it
-		}
-		area, _, _ := strings.Cut(c.ID, "/")
-		for file, source := range texts {
-			if !strings.Contains(source, strconv.Quote(c.Title)) {
-				continue
-			}
-			located++
-			if !strings.HasPrefix(file, "check_"+area) {
-				t.Errorf("%s is declared in %s: move it to check_%s*.go", c.ID, file, area)
-			}
-		}
-	}
-	if located < 150 {
-		t.Errorf("only %d checks were found by their titles", located)
-	}
-}
-
 func idsIn(t *testing.T, files []string) map[string]bool {
 	t.Helper()
 	ids, named := map[string]bool{}, constants(t)
@@ -110,17 +82,8 @@ func idsIn(t *testing.T, files []string) map[string]bool {
 			t.Fatal(err)
 		}
 		ast.Inspect(parsed, func(n ast.Node) bool {
-			switch n := n.(type) {
-			case *ast.ImportSpec:
-				return false
-			case *ast.BasicLit:
-				if id := text(n); checkID.MatchString(id) {
-					ids[id] = true
-				}
-			case *ast.SelectorExpr:
-				if fmt.Sprint(n.X) == "checkid" {
-					ids[named[n.Sel.Name]] = true
-				}
+			if n, ok := n.(*ast.SelectorExpr); ok && fmt.Sprint(n.X) == "checkid" {
+				ids[named[n.Sel.Name]] = true
 			}
 			return true
 		})
@@ -166,27 +129,78 @@ func later(t *testing.T) map[string]bool {
 	return out
 }
 
-func TestEveryIDThatIsReportedIsExplained(t *testing.T) {
+// productFiles returns the module's Go files, without tests, their support, and package checkid.
+func productFiles(t *testing.T) []string {
+	t.Helper()
+	other := regexp.MustCompile(`^\.\./(internal/(testing|e2e|bench|tools|compat|checkid)|examples)/|test/[^/]*$`)
+	return slices.DeleteFunc(sourceFiles(t, ".."), other.MatchString)
+}
+
+func TestEveryCheckHasAConstantAnEntryAndAJudge(t *testing.T) {
 	t.Parallel()
-	reported := idsIn(t, []string{"recheck.go"}) // other files here name the ids of steps only to explain them
-	reported[preflight.CheckNotACopy] = strings.Contains(sourceTexts(t, "../migration")["../migration/assess.go"], "preflight.CheckNotACopy")
-	for dir, least := range reporting {
-		ids := reportedIDs(t, dir)
-		if len(ids) < least {
-			t.Errorf("only %d ids were found in %s: %v", len(ids), dir, slices.Sorted(maps.Keys(ids)))
+	nameOf := map[string]string{}
+	for name, id := range constants(t) {
+		nameOf[id] = name
+		if !strings.EqualFold(name, strings.NewReplacer("/", "", "-", "").Replace(id)) {
+			t.Errorf("checkid.%s: name the constant after its id %s", name, id)
 		}
-		for id := range ids {
-			if _, ok := preflight.Explain(id); !ok {
-				t.Errorf("%s of %s is not in the catalogue", id, dir)
+		if _, ok := preflight.Explain(id); !ok {
+			t.Errorf("%s has no entry: add one to internal/catalog/%s.txt", id, path.Dir(id))
+		}
+	}
+	// The steps after planning and the rules of offsetmap report their findings without a judge.
+	reporters := slices.DeleteFunc(productFiles(t), func(file string) bool { return strings.HasPrefix(file, "../preflight/") })
+	reported := idsIn(t, append(reporters, "recheck.go"))
+	reported["plan/check-invalid"] = true
+	reported[preflight.CheckNotACopy] = true // it is reported under that released name
+	for _, c := range preflight.Checks() {
+		switch {
+		case nameOf[c.ID] == "":
+			t.Errorf("%s has no constant: add one to internal/checkid/checkid.go", c.ID)
+		case c.Judge == nil && !reported[c.ID]:
+			t.Errorf("nothing reports %s: add checkid.%s and its function to the table in preflight/check_%s*.go, "+
+				"and a new table to builtIn in preflight/catalog.go", c.ID, nameOf[c.ID], path.Dir(c.ID))
+		}
+	}
+}
+
+func TestEveryCheckIsInOneTableOfTheFileThatItsIDNames(t *testing.T) {
+	t.Parallel()
+	ids, fileOf := constants(t), map[string]string{}
+	for file, source := range sourceTexts(t, ".") {
+		if !strings.HasPrefix(filepath.Base(file), "check_") {
+			continue
+		}
+		for _, m := range regexp.MustCompile(`(?m)^\tcheckid\.(\w+): `).FindAllStringSubmatch(source, -1) {
+			id := ids[m[1]]
+			if other, twice := fileOf[id]; twice {
+				t.Errorf("%s is in a table of %s and in one of %s", id, other, file)
 			}
-			if dir != "." {
-				reported[id] = true
-			}
+			fileOf[id] = file
 		}
 	}
 	for _, c := range preflight.Checks() {
-		if c.Judge == nil && !reported[c.ID] && c.ID != "plan/check-invalid" {
-			t.Errorf("%s is in the catalogue, and nothing reports it", c.ID)
+		want := "check_" + path.Dir(c.ID)
+		if c.Judge != nil && !strings.HasPrefix(filepath.Base(fileOf[c.ID]), want) {
+			t.Errorf("%s is in a table of %q: move it to %s*.go", c.ID, fileOf[c.ID], want)
+		}
+	}
+}
+
+func TestEveryCheckIsNamedByItsConstant(t *testing.T) {
+	t.Parallel()
+	var areas []string
+	for _, area := range areasOfChecks {
+		areas = append(areas, area.name)
+	}
+	literal := regexp.MustCompile(`(?m)^[^/\n]*("(` + strings.Join(areas, "|") + `)/[a-z]+(-[a-z]+)*")`)
+	for _, file := range productFiles(t) {
+		raw, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range literal.FindAllSubmatch(raw, -1) {
+			t.Errorf("%s: use a constant of internal/checkid in place of %s", file, m[1])
 		}
 	}
 }

@@ -125,6 +125,14 @@ func (r *Reporter) Info(scope, format string, args ...any) {
 	r.report(offsetmap.Finding{Severity: offsetmap.Info, Scope: scope, Acceptable: offsetmap.Never}, format, args)
 }
 
+// blockIf returns [Reporter.Block] if blocks is true, and otherwise [Reporter.Warn].
+func (r *Reporter) blockIf(blocks bool) func(scope, format string, args ...any) {
+	if blocks {
+		return r.Block
+	}
+	return r.Warn
+}
+
 // Unmade reports that the check could not run. The finding blocks unless a waiver names
 // both the check and the scope. For a built-in check such a waiver is always allowed,
 // because the caller may lack permissions. For a custom check it is allowed only if
@@ -200,32 +208,6 @@ func (r *Reporter) result() Result {
 	}
 	if r.skipped {
 		out.State = NotAsked
-	}
-	return out
-}
-
-// What the rules examine. Attestations need only the Question.
-const (
-	examinesAttestations   = "the attestations"
-	examinesPositions      = "the job's positions, compared with the source partitions and their offset ranges"
-	examinesRanges         = "the log start offset, last stable offset and high watermark of each source partition"
-	examinesEndOffsets     = "the high watermark of each target partition"
-	examinesBothClusters   = "the topic names and partition counts on both clusters"
-	examinesNames          = "the topic ids and target topic names of all partitions"
-	examinesOrigin         = "the origin of the positions"
-	examinesGivenPositions = "the positions"
-	examinesAcceptances    = "the waivers (accept in the migration file)"
-	examinesCustomChecks   = "the custom checks that were added in Go"
-)
-
-// ruleResults returns the results of the offsetmap rules, which need the source cluster,
-// and of the attestation rules, which do not.
-func (c *Case) ruleResults() []Result {
-	var out []Result
-	for _, check := range ruleChecks() {
-		r := Reporter{check: check}
-		r.defaultObservation(c.sawRule(check))
-		out = append(out, r.result())
 	}
 	return out
 }

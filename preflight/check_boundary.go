@@ -9,9 +9,28 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
+
+// boundaryChecks say which records around C are on the target.
+var boundaryChecks = judges{
+	checkid.BoundaryNotLookedAt: needsSurroundings(func(_ *Case, s *Surroundings, r *Reporter) {
+		if s.Delivery.IsAbsent() {
+			r.Warn("", "not proven: the target was not searched for the records around the cutover offset")
+		}
+	}),
+	checkid.BoundaryDeliveredEvidence: boundary(deliveredEvidence),
+	checkid.BoundaryNotDelivered:      boundary(byTopic(notDelivered)),
+	checkid.BoundaryDeliveredBeyond:   boundary(byTopic(deliveredBeyond)),
+	checkid.BoundaryUnproven:          boundary(byTopic(unproven)),
+	checkid.BoundaryCannotTell:        boundary(byTopic(cannotTell)),
+	checkid.BoundaryContentChanged:    boundary(byTopic(contentChanged)),
+	checkid.BoundaryReEncoded:         boundary(reencoded),
+	checkid.BoundaryNotCarried:        boundary(notPreserved),
+	checkid.BoundaryKeyOrder:          boundary(keyOrder),
+}.observing(sawBoundary)
 
 // errNoNames means that the target name of a source topic is unknown.
 var errNoNames = errors.New("the target topic names are unknown without the connector's config")
@@ -92,113 +111,6 @@ func mayBeCompacted(settings offsetmap.Fact[map[string]Settings]) func(string) b
 		policy, told := topics[topic]["cleanup.policy"]
 		return !told || strings.Contains(policy, "compact")
 	}
-}
-
-const boundaryArea = "boundary/"
-
-// boundaryChecks returns the checks of which records around C are on the target.
-func boundaryChecks() []Check {
-	const (
-		examines = "the last readable records before each cutover offset and the first records from that offset onward, which are searched for by timestamp in all partitions of the target topic"
-		scope    = ". The scope is the source topic. A waiver may also name a single partition"
-		count    = ". The scope is PARTITION:COUNT, or TOPIC:COUNT if several partitions are affected"
-	)
-	return []Check{{
-		ID:         boundaryArea + "not-looked-at",
-		Title:      "The target was searched for the records around each cutover offset",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "whether the search for records on the target is enabled",
-		Why:        "Without the search, only an attestation says that the Flink job delivered everything before the cutover offset and nothing from that offset onward. Neither a savepoint nor a consumer group shows what the sink wrote.",
-		Remedy:     "Enable the search in the program that calls the library.",
-		Judge: needsSurroundings(func(_ *Case, s *Surroundings, r *Reporter) {
-			if s.Delivery.IsAbsent() {
-				r.Warn("", "not proven: the target was not searched for the records around the cutover offset")
-			}
-		}),
-	}, {
-		ID:         boundaryArea + "delivered-evidence",
-		Title:      "The records before the cutover offset are on the target",
-		Severity:   offsetmap.Info,
-		Acceptable: offsetmap.Never,
-		Looks:      examines,
-		Why:        "The plan records the search results, so that the approver can see the evidence for the cutover offsets.",
-		Remedy:     "No action is needed.",
-		Judge:      boundary(deliveredEvidence),
-	}, {
-		ID:         boundaryArea + "not-delivered",
-		Title:      "The Flink job delivered every record that it read",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      examines + ". The target was read completely from those timestamps onward" + count + ", where COUNT is the number of sampled records that are missing",
-		Why:        "MirrorMaker 2 starts at the cutover offset, so earlier records that the job read but did not deliver are never copied. The causes are a sink without a delivery guarantee, a canceled job, an aborted transaction, or a savepoint from another job.",
-		Remedy: "Check that the source, target, topic and savepoint belong to the same job. Then restore the job from the savepoint, let it deliver the records, stop it with a new savepoint (`flink stop --savepointPath <DIR> <JOB>`), and plan from the new savepoint. " +
-			"Or plan from an earlier checkpoint, which duplicates records instead of losing them. If the previous replicator is not Flink, rewind its positions to before the first missing record and plan again. If the records were deleted from the target on purpose, accept <PARTITION>:<COUNT>.",
-		Judge: boundary(byTopic(notDelivered)),
-	}, {
-		ID:         boundaryArea + "delivered-beyond",
-		Title:      "No record from the cutover offset onward is already on the target",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      examines + ", and the number of duplicates that the attestation maxDuplicates allows" + count,
-		Why:        "MirrorMaker 2 copies from the cutover offset onward, so these records will be duplicated on the target. They come from a job that is still running, or from a job that was canceled or failed after its last checkpoint.",
-		Remedy:     "Check that the job has ended. If it wrote a later savepoint, plan from that savepoint. If consumers can tolerate the duplicates, attest maxDuplicates as a total for all partitions. It is compared with the sum of the counts or, if the search reached its limits, with the most records that the source can have from the cutover offset onward. Otherwise accept <PARTITION>:<COUNT>.",
-		Judge:      boundary(byTopic(deliveredBeyond)),
-	}, {
-		ID:         boundaryArea + "unproven",
-		Title:      "Enough records were read to determine what was delivered",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      examines + ", within the limits on records, bytes and time" + scope,
-		Why:        "A record that was not found may be in the part that was not read. So there is no evidence that the job delivered everything before the cutover offset and nothing from that offset onward.",
-		Remedy:     "Fix the cause that the finding names: raise the limit that was reached (under \"boundary\" in the migration file), grant Read on the topics of both clusters, or end the open transaction that hides records. Then run the preflight command again. Otherwise accept the topic or each affected partition.",
-		Judge:      boundary(byTopic(unproven)),
-	}, {
-		ID:         boundaryArea + "cannot-tell",
-		Title:      "The records around the cutover offset show what was delivered",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      examines + scope,
-		Why:        "The target cannot show whether the job delivered everything in three cases: the source no longer has a readable record before the cutover offset; the records are identical in every field that the sink copies; or the target has deleted or compacted the records from that time.",
-		Remedy:     "Verify delivery in another way, for example with the metrics of the job's sink. Then accept the topic or each affected partition.",
-		Judge:      boundary(byTopic(cannotTell)),
-	}, {
-		ID:         boundaryArea + "content-changed",
-		Title:      "The Flink job copied values unchanged",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      examines + ". For each missing record, the check looks for a target record with the same key and timestamp but a different value" + scope,
-		Why:        "A changed value contradicts the attestation copyOnly. MirrorMaker 2 copies values unchanged, so it cannot replace a job that changes them. Consumers would see a different format from the cutover offset onward.",
-		Remedy:     "Review what the job does between source and sink, and compare one record on both clusters. Accept the topic or each affected partition only if the difference does not affect consumers, such as another serialization of the same data.",
-		Judge:      boundary(byTopic(contentChanged)),
-	}, {
-		ID:         boundaryArea + "re-encoded",
-		Title:      "The Flink job preserved the bytes of JSON values",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "whether copies on the target equal their originals as JSON, but not as bytes. The scope is the topic",
-		Why:        "Flink SQL's json format parses each value and writes it again. That changes the order of members, white space, escapes and the notation of numbers, and writes null for an absent member. MirrorMaker 2 copies the bytes, so consumers will see the source's encoding from the cutover offset onward.",
-		Remedy:     "No action is needed if the consumers parse the values as JSON. If a consumer compares or hashes the bytes, or requires members that the source omits, update it first.",
-		Judge:      boundary(reencoded),
-	}, {
-		ID:         boundaryArea + "not-carried",
-		Title:      "The Flink job preserved timestamps, keys and headers",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "which fields of the records before the cutover offset are not preserved in any copy on the target",
-		Why:        "MirrorMaker 2 preserves all of these fields, so consumers will see different records from the cutover offset onward. If timestamps change, so do the results of windows, retention and offset lookups by time.",
-		Remedy:     "Tell the owners of the consumers. If the consumers cannot tolerate the change, update them first, or change the records with a connector transform (transforms).",
-		Judge:      boundary(notPreserved),
-	}, {
-		ID:         boundaryArea + "key-order",
-		Title:      "Keys stay in their partitions",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.ByScope,
-		Looks:      "which target partitions hold the copies of the last records before the cutover offset. MirrorMaker 2 writes to the partition with the same number as on the source. The scope is the topic. Keys are shown as hashes that differ in each run",
-		Why:        "Unless it has a custom partitioner, Flink's sink lets the producer choose the partition by the hash of the key. From the cutover offset onward the records of a key then go to a different partition, and a consumer may see a later record before an earlier one.",
-		Remedy:     "Drain the topic before the start, and do not approve the draft in advance. After the Flink job has stopped, wait until every consumer group of the topic has reached the end of all partitions (`kafka-consumer-groups.sh --bootstrap-server <TARGET> --describe --group <CONSUMER-GROUP>` shows LAG 0). Approve the plan only after that. Add a waiver for the topic if you will drain it, or if no consumer depends on the order within a key.",
-		Judge:      boundary(keyOrder),
-	}}
 }
 
 // delivery holds the search results for one partition.

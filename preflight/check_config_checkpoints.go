@@ -6,10 +6,8 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
-	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // runsCheckpoints reports whether a config makes a MirrorCheckpointConnector translate offsets.
@@ -19,19 +17,6 @@ func runsCheckpoints(config connectrest.Config) bool {
 	emits, errEmits := s.Flag("emit.checkpoints.enabled", "true")
 	syncs, errSyncs := s.Flag("sync.group.offsets.enabled", "false")
 	return config != nil && (emits || syncs || errEmits != nil || errSyncs != nil)
-}
-
-func checkpointsCheck() Check {
-	return Check{
-		ID:         checkid.ConfigCheckpoints,
-		Title:      "A flow that translates consumer group offsets writes offset syncs",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "in 3.9 and later, emit.offset-syncs.enabled of a flow with a MirrorCheckpointConnector",
-		Why:        "MirrorCheckpointConnector translates offsets with the offset syncs. Without them, consumers cannot fail over to the target. A worker rejects a MirrorCheckpointConnector that has emit.offset-syncs.enabled=false.",
-		Remedy:     `Remove "emit.offset-syncs.enabled". If no consumer will fail over, remove the MirrorCheckpointConnector instead. In dedicated mode, set emit.checkpoints.enabled and sync.group.offsets.enabled to false.`,
-		Judge:      withConfig(checkpointsNeedSyncs),
-	}
 }
 
 func checkpointsNeedSyncs(c *Case, s mm2config.Settings, r *Reporter) {
@@ -48,19 +33,6 @@ func checkpointsNeedSyncs(c *Case, s mm2config.Settings, r *Reporter) {
 		return
 	}
 	r.Block(key, text+", and a MirrorCheckpointConnector cannot run", key)
-}
-
-func sharedSettingsCheck() Check {
-	return Check{
-		ID:         checkid.ConfigCheckpointsDiffer,
-		Title:      "The source and checkpoint connectors of a flow agree on its topics",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "replication.policy.class, .separator, .internal.topic.separator.enabled and offset-syncs.topic.location of both connectors, if one file has both",
-		Why:        "MirrorCheckpointConnector finds the offset syncs and the target topics with its own settings. If they differ from those of MirrorSourceConnector, both connectors show RUNNING, but no consumer group gets offsets for the copied topics.",
-		Remedy:     "Give the MirrorCheckpointConnector the value that the MirrorSourceConnector has. Do not change the policy or the separator of a running MirrorSourceConnector: it would continue in other target topics, which lack the earlier records.",
-		Judge:      withConfig(sharedSettings),
-	}
 }
 
 // The keys that name and place the topics of a flow.

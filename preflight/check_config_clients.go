@@ -13,51 +13,31 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// clusterConfigChecks cover the cluster aliases, the addresses and the target topic names.
-func clusterConfigChecks() []Check {
-	return []Check{{
-		ID:         checkid.ConfigSourceAlias,
-		Title:      "The source's alias is set",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      mm2config.KeySourceAlias,
-		Why:        "The alias is the \"cluster\" field of every stored offset. With a different alias, MirrorMaker 2 finds no stored offsets and starts according to auto.offset.reset.",
-		Remedy:     `Set "source.cluster.alias" before the connector first runs. Do not change it afterwards: the connector would copy every topic again.`,
-		Judge:      withConfig(sourceAlias),
-	}, {
-		ID:         checkid.ConfigEqualAliases,
-		Title:      "Source and target have different aliases",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      mm2config.KeySourceAlias + " and " + mm2config.KeyTargetAlias + " (default target)",
-		Why:        "With IdentityReplicationPolicy and equal aliases, MirrorMaker 2 treats every topic as a replication cycle. The connector shows RUNNING, but has no tasks and copies nothing.",
-		Remedy:     `Set "target.cluster.alias" to a different name. Do not change the source alias, which is part of the stored offsets.`,
-		Judge:      withConfig(equalAliases),
-	}, {
-		ID:         checkid.ConfigSourceBootstrap,
-		Title:      "The source's bootstrap servers are set",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      mm2config.KeySourceBootstrap + ", and the keys that override it for one client",
-		Why:        "A worker accepts a config without bootstrap servers (HTTP 201), and the connector then fails when it starts.",
-		Remedy:     `Set "source.cluster.bootstrap.servers", and remove any empty key that overrides it.`,
-		Judge:      withConfig(sourceBootstrap),
-	}, sourceClusterCheck(), {
-		ID:         checkid.ConfigReplicationPolicy,
-		Title:      "The replication policy is one of Kafka's built-in policies",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "replication.policy.class and the settings that the policy needs",
-		Why:        "The policy determines the target topic names. The plan, the partition count check and the proof all need those names.",
-		Remedy:     `Set "replication.policy.class" to org.apache.kafka.connect.mirror.IdentityReplicationPolicy (same names) or DefaultReplicationPolicy (names prefixed with the source alias).`,
-		Judge: withConfig(func(c *Case, _ mm2config.Settings, r *Reporter) {
-			if p, ok := c.policy.Get(); !ok {
-				r.Unknown("replication.policy.class", c.policy.Err())
-			} else if p.Separator == "" && p.SourceAlias != "" { // config/source-alias reports an empty alias
-				r.Block("replication.policy.class", "replication.policy.separator is empty")
-			}
-		}),
-	}}
+// clientConfigChecks cover the cluster aliases, the addresses, the consumer and the producer.
+//
+// A worker creates the producer with acks=all, one request in flight, no idempotence and unlimited retries
+// (Worker.baseProducerConfigs, 3.7 to 4.3). No API shows the producer settings in the
+// worker's properties file. The producer.override. keys take precedence over both.
+var clientConfigChecks = judges{
+	checkid.ConfigSourceAlias:     withConfig(sourceAlias),
+	checkid.ConfigEqualAliases:    withConfig(equalAliases),
+	checkid.ConfigSourceBootstrap: withConfig(sourceBootstrap),
+	checkid.ConfigReplicationPolicy: withConfig(func(c *Case, _ mm2config.Settings, r *Reporter) {
+		if p, ok := c.policy.Get(); !ok {
+			r.Unknown("replication.policy.class", c.policy.Err())
+		} else if p.Separator == "" && p.SourceAlias != "" { // config/source-alias reports an empty alias
+			r.Block("replication.policy.class", "replication.policy.separator is empty")
+		}
+	}),
+	checkid.ConfigSourceCluster:        withConfig(sourceCluster),
+	checkid.ConfigResetRule:            withConfig(resetRule),
+	checkid.ConfigConsumerGroup:        withConfig(consumerGroup),
+	checkid.ConfigIsolation:            withConfig(isolation),
+	checkid.ConfigProducerAcks:         withConfig(producerAcks),
+	checkid.ConfigProducerOrder:        withConfig(producerOrder),
+	checkid.ConfigProducerSerializers:  withConfig(producerSerializers),
+	checkid.ConfigProducerTransactions: withConfig(producerTransactions),
+	checkid.ConfigProducerTimeouts:     withConfig(producerTimeouts),
 }
 
 func sourceAlias(c *Case, s mm2config.Settings, r *Reporter) {
@@ -94,20 +74,6 @@ func sourceBootstrap(_ *Case, s mm2config.Settings, r *Reporter) {
 	}
 }
 
-func sourceClusterCheck() Check {
-	return Check{
-		ID:         checkid.ConfigSourceCluster,
-		Title:      "The connector reads from the source cluster",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks: "the cluster ids at the addresses of the consumer (source.consumer.bootstrap.servers, else consumer.bootstrap.servers) and of the source admin client " +
-			"(source.admin.bootstrap.servers, else admin.bootstrap.servers), compared with the source's id. Both default to " + mm2config.KeySourceBootstrap + ". The scope is the key",
-		Why:    "The offsets are valid on one cluster only. On another cluster with the same topics, such as a standby, the connector skips or duplicates records and reports no error.",
-		Remedy: `Set "source.cluster.bootstrap.servers" to the source's brokers. If the finding names another key, that key overrides it: remove that key.`,
-		Judge:  withConfig(sourceCluster),
-	}
-}
-
 func sourceCluster(c *Case, s mm2config.Settings, r *Reporter) {
 	source, ok := c.Facts.Source.Get()
 	if !ok {
@@ -131,41 +97,9 @@ func sourceCluster(c *Case, s mm2config.Settings, r *Reporter) {
 // otherSource reports source clients that are known to reach another cluster. Addresses that
 // cannot be resolved now are left out, because the plan has already checked or waived them.
 func (f Facts) otherSource() []offsetmap.Finding {
-	r := Reporter{check: sourceClusterCheck()}
-	r.check.Judge(&Case{Facts: f}, &r)
+	r := reporterOf(checkid.ConfigSourceCluster)
+	withConfig(sourceCluster)(&Case{Facts: f}, r)
 	return slices.DeleteFunc(r.findings, func(found offsetmap.Finding) bool { return found.Unmade })
-}
-
-// consumerConfigChecks are about the consumer that reads the source.
-func consumerConfigChecks() []Check {
-	return []Check{{
-		ID:         checkid.ConfigResetRule,
-		Title:      "A partition without a stored offset starts at its first record",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "source.consumer.auto.offset.reset, then consumer.auto.offset.reset (MirrorMaker 2's default is earliest)",
-		Why:        "For a cutover offset of 0, the stored offset would be -1, so the plan clears it and auto.offset.reset applies. With \"latest\", all existing records are skipped. With \"none\", the task shows RUNNING, copies nothing and floods the log. The setting also applies to partitions that are added later.",
-		Remedy:     `Set "source.consumer.auto.offset.reset": "earliest".`,
-		Judge:      withConfig(resetRule),
-	}, {
-		ID:         checkid.ConfigConsumerGroup,
-		Title:      "The connector's consumer has no group",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "source.consumer.group.id and consumer.group.id",
-		Why:        "With a group, a partition without a stored offset starts at the group's committed offset and not at its first record. The old job's group may have a stale offset.",
-		Remedy:     `Remove "source.consumer.group.id" and "consumer.group.id".`,
-		Judge:      withConfig(consumerGroup),
-	}, {
-		ID:         checkid.ConfigIsolation,
-		Title:      "The connector reads with the old job's isolation level",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "source.consumer.isolation.level, then consumer.isolation.level (Kafka's default is read_uncommitted), compared with the attestation",
-		Why:        "With a different level, the connector copies different records than the old job did. read_committed skips aborted records and waits for open transactions. read_uncommitted copies aborted records.",
-		Remedy:     `Set "source.consumer.isolation.level" to the old job's level. Flink's KafkaSource uses read_uncommitted unless its properties set another level. If the attestation is wrong, correct it.`,
-		Judge:      withConfig(isolation),
-	}}
 }
 
 // clearedPartitions lists the partitions whose stored offset the plan clears, sorted.
@@ -242,59 +176,6 @@ func isolation(c *Case, s mm2config.Settings, r *Reporter) {
 	case v != string(attested):
 		r.Block(key, "the connector uses %s (%s), but the old job's attested level is %s", v, from, attested)
 	}
-}
-
-// producerConfigChecks cover the producer that writes the copies. A worker creates it with
-// acks=all, one request in flight, no idempotence and unlimited retries
-// (Worker.baseProducerConfigs, 3.7 to 4.3). No API shows the producer settings in the
-// worker's properties file. The producer.override. keys take precedence over both.
-func producerConfigChecks() []Check {
-	return []Check{{
-		ID:         checkid.ConfigProducerAcks,
-		Title:      "The producer waits for all in-sync replicas",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "producer.override.acks (a worker's default is all)",
-		Why:        "With acks 0 or 1, a record's offset is committed before the record is replicated. If the leader fails, the record is silently lost.",
-		Remedy:     `Set "producer.override.acks": "all". This also overrides the worker's properties file.`,
-		Judge:      withConfig(producerAcks),
-	}, {
-		ID:         checkid.ConfigProducerOrder,
-		Title:      "Producer retries keep the order of records",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "producer.override.max.in.flight.requests.per.connection (a worker's default is 1) and producer.override.enable.idempotence (its default is false)",
-		Why:        "With several requests in flight and no idempotence, a retried batch can be written after a later batch. Records with the same key are then out of order, and a compacted topic keeps the older record.",
-		Remedy:     `Remove "producer.override.max.in.flight.requests.per.connection". Or set it to 5 or less, and also set "producer.override.enable.idempotence": "true".`,
-		Judge:      withConfig(producerOrder),
-	}, {
-		ID:         checkid.ConfigProducerSerializers,
-		Title:      "The producer writes bytes unchanged",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "producer.override.key.serializer and producer.override.value.serializer",
-		Why:        "The worker passes serialized bytes to the producer. Any serializer other than ByteArraySerializer changes the bytes or fails on every record.",
-		Remedy:     `Remove "producer.override.key.serializer" and "producer.override.value.serializer".`,
-		Judge:      withConfig(producerSerializers),
-	}, {
-		ID:         checkid.ConfigProducerTransactions,
-		Title:      "The config sets no transactional id for the producer",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "producer.override.transactional.id",
-		Why:        "Without exactly-once, tasks never begin a transaction. Each task fails at startup or on its first record, and tasks that share the id fence each other. With exactly-once, the worker replaces the id with its own.",
-		Remedy:     `Remove "producer.override.transactional.id". To use transactions, set exactly.once.source.support on the workers.`,
-		Judge:      withConfig(producerTransactions),
-	}, {
-		ID:         checkid.ConfigProducerTimeouts,
-		Title:      "The producer retries indefinitely",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "producer.override.retries, .delivery.timeout.ms and .max.block.ms (a worker's defaults are unlimited), and the worker's version. In dedicated mode, also the producer settings of the target's alias",
-		Why:        "When the limit is reached, the task fails and is not restarted automatically. The failed record's offset is not committed, so a restart copies the record again and duplicates later records. On workers before 3.9.2, 4.0.2 and 4.1.2, a delivery timeout can also corrupt the target: the producer reuses the buffer of a batch that expires in flight, so records can be written to another topic (KAFKA-19012).",
-		Remedy:     "Remove the keys, or monitor for FAILED tasks and restart them: `curl -X POST <WORKER>/connectors/<CONNECTOR>/restart?includeTasks=true&onlyFailed=true`.",
-		Judge:      withConfig(producerTimeouts),
-	}}
 }
 
 func producerAcks(_ *Case, s mm2config.Settings, r *Reporter) {

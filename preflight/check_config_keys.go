@@ -10,30 +10,29 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// keyConfigChecks cover keys that have no effect. A worker accepts them silently.
-func keyConfigChecks() []Check {
-	return []Check{{
-		ID:         checkid.ConfigUnreadPrefix,
-		Title:      "Client settings use a prefix that MirrorMaker 2 reads",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "keys that begin with source.cluster., target.cluster., consumer.override., producer., source.producer. and target.producer.",
-		Why:        "Under source.cluster.* and target.cluster.*, only bootstrap.servers, security.protocol, ssl.* and sasl.* are passed to a client. auto.offset.reset or isolation.level has no effect there.",
-		Remedy:     `Use "source.consumer.*" for the consumer and "producer.override.*" for the data producer.`,
-		Judge:      withConfig(unreadPrefix),
-	}, {
-		ID:         checkid.ConfigKeyWithoutEffect,
-		Title:      "The config has no keys that belong to other tools",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "keys from third-party guides and forks, from the other MirrorMaker 2 connectors, and from dedicated mode",
-		Why:        "Connect silently ignores unknown keys, so the intended setting is not applied.",
-		Remedy:     "Remove the key, or set the one that the finding names.",
-		Judge:      withConfig(keysWithoutEffect),
-	}}
+// keyConfigChecks cover keys that have no effect, which a worker accepts silently, and the classes
+// that the config names.
+var keyConfigChecks = judges{
+	checkid.ConfigUnreadPrefix:      withConfig(unreadPrefix),
+	checkid.ConfigKeyWithoutEffect:  withConfig(keysWithoutEffect),
+	checkid.ConfigUnknownKey:        withConfig(unknownKeys),
+	checkid.ConfigKeyOfOtherVersion: withConfig(keysOfOtherVersions),
+	checkid.ConfigWorkerKey:         withConfig(workerKeys),
+	checkid.ConfigOffsetSyncsKeys:   withConfig(offsetSyncsKeys),
+	checkid.ConfigForeignClass: withConfig(func(_ *Case, s mm2config.Settings, r *Reporter) {
+		for _, class := range foreignClassesOf(s) {
+			r.Warn(class.key, "%s is %s", class.key, class.name)
+		}
+	}),
+	checkid.ConfigPluginVersion: withConfig(func(_ *Case, s mm2config.Settings, r *Reporter) {
+		for _, key := range s.SortedKeys() {
+			if key == "connector.plugin.version" || strings.HasSuffix(key, ".converter.plugin.version") {
+				r.Warn(key, "%s is %q", key, s.Config[key])
+			}
+		}
+	}),
 }
 
 func unreadPrefix(c *Case, s mm2config.Settings, r *Reporter) {
@@ -143,47 +142,6 @@ func adviceForNonexistentKey() map[string]string {
 		"src.kafka.bootstrap.servers":         ofReplicator + "; here it is source.cluster.bootstrap.servers",
 		"dest.kafka.bootstrap.servers":        ofReplicator + "; here it is target.cluster.bootstrap.servers",
 	}
-}
-
-// lintKeyChecks are about keys that nothing reads.
-func lintKeyChecks() []Check {
-	return []Check{{
-		ID:         checkid.ConfigUnknownKey,
-		Title:      "Every key is known",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "every key, compared with the keys that the worker's plugin defines or with the built-in table for the version. Keys under a client prefix are compared with that client's settings",
-		Why:        "Connect silently ignores unknown keys. If a misspelled key controls what is copied, from where or how, its default stays in effect.",
-		Remedy:     "Correct the key as the finding suggests, or remove it. If a custom class reads the key, accept the finding.",
-		Judge:      withConfig(unknownKeys),
-	}, {
-		ID:         checkid.ConfigKeyOfOtherVersion,
-		Title:      "Every key exists in this version of MirrorMaker 2",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "keys that only other versions of MirrorSourceConnector have, according to the built-in table for 3.4 to 4.3",
-		Why:        "A key that was added in a later version, or was removed, is silently ignored. For example, 4.0 removed topics.blacklist, so the topics that it excluded are copied.",
-		Remedy:     "Use the replacement that the finding names, or remove the key.",
-		Judge:      withConfig(keysOfOtherVersions),
-	}, {
-		ID:         checkid.ConfigWorkerKey,
-		Title:      "The connector's config has no worker settings",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "worker settings, such as rest.*, offset.flush.*, offset.storage.*, group.id and bootstrap.servers",
-		Why:        "A worker reads these settings only from its properties file. In a connector's config they do not change how offsets are committed or where records are written.",
-		Remedy:     "Move the setting to the worker's properties file. For a client setting, use the prefix that the finding names.",
-		Judge:      withConfig(workerKeys),
-	}, {
-		ID:         checkid.ConfigOffsetSyncsKeys,
-		Title:      "No offset-syncs key is set while offset syncs are disabled",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "in 3.9 and later, emit.offset-syncs.enabled=false together with keys that begin with offset-syncs.topic. or offset-syncs-",
-		Why:        "In 3.9 and later, a worker rejects a config that has both (HTTP 400). An existing connector keeps running, but its next config change is rejected.",
-		Remedy:     `Remove every key that begins with "offset-syncs".`,
-		Judge:      withConfig(offsetSyncsKeys),
-	}}
 }
 
 // isKnownOrCovered reports whether a key is known, is covered by another check, or belongs to a
@@ -395,39 +353,6 @@ func offsetSyncsKeys(c *Case, s mm2config.Settings, r *Reporter) {
 			r.Block(key, "%s is set together with emit.offset-syncs.enabled=false, which MirrorMaker 2 %s rejects", key, v)
 		}
 	}
-}
-
-// lintClassChecks are about code that the config names.
-func lintClassChecks() []Check {
-	return []Check{{
-		ID:         checkid.ConfigForeignClass,
-		Title:      "No custom class decides what is copied or created",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "topic.filter.class, config.property.filter.class, forwarding.admin.class and metric.reporters",
-		Why:        "A filter decides which topics are copied. A forwarding admin decides whether target topics are created, expanded and configured. The preflight checks cannot evaluate custom code or the keys that it reads.",
-		Remedy:     "Remove the key, or review the class yourself. The topic checks assume Kafka's default classes.",
-		Judge: withConfig(func(_ *Case, s mm2config.Settings, r *Reporter) {
-			for _, class := range foreignClassesOf(s) {
-				r.Warn(class.key, "%s is %s", class.key, class.name)
-			}
-		}),
-	}, {
-		ID:         checkid.ConfigPluginVersion,
-		Title:      "The config does not select a plugin version",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "connector.plugin.version and *.converter.plugin.version (4.1 and later, KIP-891)",
-		Why:        "A worker can have several versions of a plugin. This key selects a version or a range, and the selected version determines the defaults and the valid keys.",
-		Remedy:     "Lint the config for the version that `curl <WORKER>/connectors/<CONNECTOR>/status` shows.",
-		Judge: withConfig(func(_ *Case, s mm2config.Settings, r *Reporter) {
-			for _, key := range s.SortedKeys() {
-				if key == "connector.plugin.version" || strings.HasSuffix(key, ".converter.plugin.version") {
-					r.Warn(key, "%s is %q", key, s.Config[key])
-				}
-			}
-		}),
-	}}
 }
 
 // foreignClass is a class that a config names and that is not Kafka's own.

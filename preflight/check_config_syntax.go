@@ -7,24 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
-
-func malformedValueCheck() Check {
-	return Check{
-		ID:         checkid.ConfigMalformedValue,
-		Title:      "Kafka reads every value as it was meant",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "entries of topics and topics.exclude that no topic name can match, addresses that are not HOST:PORT, Flink's shaded class names, and comments, quotes or invisible characters inside a value",
-		Why:        "Kafka removes only ASCII white space around a value. Anything else is part of the value. A worker accepts such a config, and the connector then fails, or shows RUNNING and copies nothing.",
-		Remedy:     "Correct the value. Use ASCII punctuation, no quotes around the value, and commas between the entries of a list. Put a comment on a line of its own.",
-		Judge:      withConfig(malformedValues),
-	}
-}
 
 func malformedValues(c *Case, s mm2config.Settings, r *Reporter) {
 	defined, _ := c.defined.Get() // config/unknown-key reports an error

@@ -13,30 +13,20 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// topicConfigChecks are about which topics the other connector copies.
-func topicConfigChecks() []Check {
-	return []Check{{
-		ID:         checkid.ConfigTopicsUnselected,
-		Title:      "The connector selects every topic of the migration and of earlier plans",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "topics and topics.exclude, evaluated as this version of MirrorMaker 2 does, for each topic of the migration",
-		Why:        "A planned topic that the connector does not select is never copied, and no error is reported.",
-		Remedy:     `Add the topic to "topics" (a list of Java regexes that must match the whole name; escape dots as \.), or change "topics.exclude" so that it does not match the topic.`,
-		Judge:      withConfig(topicsUnselected),
-	}, {
-		ID:         checkid.ConfigTopicsUnplanned,
-		Title:      "The connector selects no topics outside the migration",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.ByScope,
-		Looks:      "all source topics that \"topics\" and \"topics.exclude\" select, and heartbeats topics, which are copied even if they are not selected",
-		Why:        "A topic outside the migration has no planned offsets, so the connector copies it from its first record. Any records that the old job already copied are duplicated.",
-		Remedy:     `Narrow "topics". An unescaped dot matches any character, so a.b also selects a-b. For heartbeats topics, set "heartbeats.replication.enabled": "false" (4.0 and later). Or add the topic to the migration. If the job follows a pattern and the topic is new, wait until the job has discovered it.`,
-		Judge:      withConfig(topicsUnplanned),
-	}}
+// topicConfigChecks cover how topics are selected, named and created, and the number of tasks.
+var topicConfigChecks = judges{
+	checkid.ConfigTopicsUnselected:  withConfig(topicsUnselected),
+	checkid.ConfigTopicsUnplanned:   withConfig(topicsUnplanned),
+	checkid.ConfigTopicsWide:        withConfig(topicsWide),
+	checkid.ConfigTopicsUnquotedDot: withConfig(topicsUnquotedDot),
+	checkid.ConfigTopicsComma:       withConfig(topicsComma),
+	checkid.ConfigTopicsList:        withConfig(topicsList),
+	checkid.ConfigHeartbeatsSuffix:  withConfig(heartbeatsSuffix),
+	checkid.ConfigTopicsRefresh:     withConfig(topicsRefresh),
+	checkid.ConfigTasksMax:          withConfig(tasksMax),
+	checkid.ConfigReplicationFactor: withConfig(replicationFactor),
 }
 
 func topicsUnselected(c *Case, s mm2config.Settings, r *Reporter) {
@@ -104,65 +94,6 @@ func (c *Case) selected(r *Reporter, scope string) (*mm2config.Selector, bool) {
 		return nil, false
 	}
 	return needs(r, scope, c.selection)
-}
-
-// lintTopicChecks are about how topics are selected and named.
-func lintTopicChecks() []Check {
-	return []Check{{
-		ID:         checkid.ConfigTopicsWide,
-		Title:      "topics lists the topics of the migration",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "whether \"topics\" is set, and whether it matches arbitrary names",
-		Why:        "If a matching topic is created later, MirrorMaker 2 creates a target topic and copies all of its records.",
-		Remedy:     `List the topics by name: "topics": "orders,payments". Each entry is a Java regex that must match the whole name.`,
-		Judge:      withConfig(topicsWide),
-	}, {
-		ID:         checkid.ConfigTopicsUnquotedDot,
-		Title:      "Dots in topic names are escaped",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "dots in topics and topics.exclude that are neither escaped nor followed by a quantifier",
-		Why:        "Every entry is a regex, so a dot matches any character. In \"topics\", ab.c also selects abxc. In topics.exclude, it also excludes abxc. config/topics-unplanned reports an extra topic only after it exists.",
-		Remedy:     `Escape the dot: "ab\\.c" in JSON is the regex ab\.c.`,
-		Judge:      withConfig(topicsUnquotedDot),
-	}, {
-		ID:         checkid.ConfigTopicsComma,
-		Title:      "No regex contains a comma",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "commas inside a quantifier such as {1,2} in topics and topics.exclude",
-		Why:        "Kafka splits the list at every comma, including a comma inside a quantifier. The pieces are not valid regexes, and the connector fails when it starts.",
-		Remedy:     "Write the regex without the comma: a{1,2} as aa?, a{2,} as aaa*.",
-		Judge:      withConfig(topicsComma),
-	}, {
-		ID:         checkid.ConfigTopicsList,
-		Title:      "Lists have no empty or duplicate entries",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "topics, topics.exclude and config.properties.exclude, in 4.2 and later",
-		Why:        "MirrorMaker 2 4.2 and later reject these lists, which older versions accepted. After an upgrade, the connector fails when it starts.",
-		Remedy:     "Remove the empty or duplicate entry.",
-		Judge:      withConfig(topicsList),
-	}, {
-		ID:         checkid.ConfigHeartbeatsSuffix,
-		Title:      "Every topic of the migration keeps its name",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "topics of the migration whose names end in heartbeats, under IdentityReplicationPolicy",
-		Why:        "The policy treats such a topic as a MirrorMaker 2 heartbeats topic and prefixes its name with the source alias. The copies go to a different topic than the old job wrote to.",
-		Remedy:     "Remove the topic from the migration. Or move its consumers to the topic that the finding names, and accept the finding.",
-		Judge:      withConfig(heartbeatsSuffix),
-	}, {
-		ID:         checkid.ConfigTopicsRefresh,
-		Title:      "The connector discovers new partitions",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "refresh.topics.enabled (default true) and refresh.topics.interval.seconds (default 600)",
-		Why:        "Without the refresh, a new source partition is not copied until the connector restarts, and no error is reported. Records that expire before the restart are lost. An interval of 0 makes the connector fail when it starts. A negative interval disables the refresh.",
-		Remedy:     `Set "refresh.topics.enabled": "true" and "refresh.topics.interval.seconds": "60".`,
-		Judge:      withConfig(topicsRefresh),
-	}}
 }
 
 // topicLists are the keys whose values are lists of regexes.
@@ -347,29 +278,6 @@ func topicsRefresh(c *Case, s mm2config.Settings, r *Reporter) {
 	case n > int64(time.Hour/time.Second):
 		r.Warn(interval, "%s is %d, more than an hour", interval, n)
 	}
-}
-
-// lintTaskChecks cover the number of tasks and the topics that the connector creates.
-func lintTaskChecks() []Check {
-	return []Check{{
-		ID:         checkid.ConfigTasksMax,
-		Title:      "There are enough tasks for the number of partitions",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "tasks.max (default 1) and the partitions of the migration",
-		Why:        "Each task has one consumer and one producer, and gets an equal share of the partitions. A single task with many partitions may lag.",
-		Remedy:     `Set "tasks.max" to the old job's parallelism. The connector never creates more tasks than there are partitions.`,
-		Judge:      withConfig(tasksMax),
-	}, {
-		ID:         checkid.ConfigReplicationFactor,
-		Title:      "The replication factor suits the target cluster",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "replication.factor (default 2), compared with the number of target brokers, if target topics are missing or topics can match new names",
-		Why:        "MirrorMaker 2 creates missing topics with this replication factor. If there are too few brokers, the creation fails with only a log message. The connector then shows RUNNING, but waits for the topic forever and copies nothing. With a factor of 1, each partition is stored on only one broker.",
-		Remedy:     `Create the target topics in advance. Set "replication.factor" to 3, or to the number of brokers if there are fewer than 3.`,
-		Judge:      withConfig(replicationFactor),
-	}}
 }
 
 // manyPartitions is the most partitions that a single task copies without a warning.

@@ -15,78 +15,57 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// recordConfigChecks cover the settings that can change or drop a record.
-func recordConfigChecks() []Check {
-	return []Check{{
-		ID:         checkid.ConfigConverters,
-		Title:      "Keys, values and headers are copied byte for byte",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "key.converter, value.converter and header.converter",
-		Why:        "If a converter is not set, the worker's converter is used, and no API shows which one that is. The default header converter, SimpleHeaderConverter, writes binary headers as base64. JsonConverter wraps values and fails on a null value.",
-		Remedy:     `Set all three to "org.apache.kafka.connect.converters.ByteArrayConverter".`,
-		Judge:      withConfig(converters),
-	}, {
-		ID:         checkid.ConfigErrorsTolerance,
-		Title:      "Records that cannot be written are not skipped",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "errors.tolerance (default none)",
-		Why:        "With errors.tolerance=all, a record that the producer cannot write is skipped and its offset is committed. The record is silently lost.",
-		Remedy:     `Set "errors.tolerance": "none", or remove it.`,
-		Judge:      withConfig(errorsTolerance),
-	}, {
-		ID:         checkid.ConfigTransforms,
-		Title:      "No transform changes or drops records",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "transforms and predicates. RegexRouter, and Filter with TopicNameMatches, are evaluated for each topic. Any other transform blocks",
-		Why:        "The proof requires every record to be copied unchanged, and each source topic to have its own target topic.",
-		Remedy:     `Remove "transforms" and "predicates". To write a topic under another name, set rename in the migration file, as in rename: {pay: pay_dr}.`,
-		Judge:      withConfig(transforms),
-	}, {
-		ID:         checkid.ConfigInterceptors,
-		Title:      "No interceptor changes or drops records",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "interceptor.classes of the consumer (source.consumer. or consumer.) and of the producer (producer.override.)",
-		Why:        "An interceptor can drop or change any record, and the record's offset is still committed.",
-		Remedy:     `Remove the key. If the interceptor only observes records, accept the finding for that key.`,
-		Judge:      withConfig(interceptors),
-	}, {
-		ID:         checkid.ConfigCheckCRCs,
-		Title:      "Corrupt records are not copied",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "check.crcs of the consumer (default true)",
-		Why:        "Without the CRC check, a batch that was corrupted on disk or in transit is copied with a new, valid checksum.",
-		Remedy:     `Remove "source.consumer.check.crcs" and "consumer.check.crcs".`,
-		Judge:      withConfig(checkCRCs),
-	}, {
-		ID:         checkid.ConfigTopicCreation,
-		Title:      "Topics are not created by the Connect framework",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "topic.creation.* (KIP-158)",
-		Why:        "MirrorMaker 2 creates topics itself, with the source's partition count and configs. With these keys, the Connect framework creates them with different settings.",
-		Remedy:     `Remove "topic.creation.*", and create the target topics in advance.`,
-		Judge: withConfig(func(_ *Case, s mm2config.Settings, r *Reporter) {
-			for _, key := range s.SortedKeys() {
-				if strings.HasPrefix(key, "topic.creation.") {
-					r.Warn(key, "%s is set", key)
-				}
+// valueConfigChecks cover single values: those that can change or drop a record, and those that enable
+// features other than copying.
+var valueConfigChecks = judges{
+	checkid.ConfigConverters:      withConfig(converters),
+	checkid.ConfigErrorsTolerance: withConfig(errorsTolerance),
+	checkid.ConfigTransforms:      withConfig(transforms),
+	checkid.ConfigInterceptors:    withConfig(interceptors),
+	checkid.ConfigCheckCRCs:       withConfig(checkCRCs),
+	checkid.ConfigTopicCreation: withConfig(func(_ *Case, s mm2config.Settings, r *Reporter) {
+		for _, key := range s.SortedKeys() {
+			if strings.HasPrefix(key, "topic.creation.") {
+				r.Warn(key, "%s is set", key)
 			}
-		}),
-	}, {
-		ID:         checkid.ConfigExactlyOnce,
-		Title:      "Exactly-once is compatible with the isolation level",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "exactly.once.support, transaction.boundary and the effective isolation level",
-		Why:        "MirrorMaker 2 supports exactly-once only with read_committed, and does not support connector-defined transaction boundaries. Exactly-once writes control records to the target and needs ACLs on transactional ids there.",
-		Remedy:     `If the old job used read_committed, set "source.consumer.isolation.level": "read_committed". Otherwise remove "exactly.once.support".`,
-		Judge:      withConfig(exactlyOnce),
-	}}
+		}
+	}),
+	checkid.ConfigExactlyOnce: withConfig(exactlyOnce),
+	checkid.ConfigDisabled: withConfig(func(_ *Case, s mm2config.Settings, r *Reporter) {
+		switch on, err := s.Flag("enabled", "true"); {
+		case err != nil:
+			r.Unmade("enabled", err)
+		case !on:
+			r.Block("enabled", "enabled is false")
+		}
+	}),
+	checkid.ConfigTopicConfigSync: withConfig(mustBeOff("sync.topic.configs.enabled")),
+	checkid.ConfigACLSync:         withConfig(mustBeOff("sync.topic.acls.enabled")),
+	checkid.ConfigOffsetSyncs:     withConfig(offsetSyncs),
+	checkid.ConfigOffsetSyncsUnavoidable: withConfig(func(c *Case, _ mm2config.Settings, r *Reporter) {
+		if v, err := c.Facts.MirrorVersion(); err == nil && !v.AtLeast(3, 9) {
+			r.Warn("", "MirrorMaker 2 %s always writes offset-syncs", v)
+		}
+	}),
+	checkid.ConfigInvalidValue:       withConfig(invalidValues),
+	checkid.ConfigErrorsLogMessages:  withConfig(errorsLogMessages),
+	checkid.ConfigExactlyOnceOffsets: withConfig(exactlyOnceOffsets),
+	checkid.ConfigExactlyOnceWorker:  withConfig(exactlyOnceWorker),
+	checkid.ConfigActionReload:       withConfig(actionReload),
+	checkid.ConfigAdminTimeout:       withConfig(adminTimeout),
+	checkid.ConfigPollTimeout:        withConfig(pollTimeout),
+	checkid.ConfigSeparator:          withConfig(separator),
+	checkid.ConfigMalformedValue:     withConfig(malformedValues),
+}
+
+// lintOnlyChecks are run only by [Lint]. With access to the clusters and a worker, other
+// checks know more: which topics and connectors exist, and that the worker accepted the config.
+var lintOnlyChecks = judges{
+	checkid.ConfigHeartbeatsReplication: withConfig(heartbeatsReplication),
+	checkid.ConfigIdentityLoop:          identityLoop,
+	checkid.ConfigRefused:               refusedConfig,
+	checkid.ConfigCheckpoints:           withConfig(checkpointsNeedSyncs),
+	checkid.ConfigCheckpointsDiffer:     withConfig(sharedSettings),
 }
 
 func converters(_ *Case, s mm2config.Settings, r *Reporter) {
@@ -167,67 +146,6 @@ func exactlyOnce(_ *Case, s mm2config.Settings, r *Reporter) {
 	}
 }
 
-// switchConfigChecks cover the connector's features other than copying records.
-func switchConfigChecks() []Check {
-	return []Check{{
-		ID:         checkid.ConfigDisabled,
-		Title:      "The connector is enabled",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "enabled (default true)",
-		Why:        "With enabled=false, the connector shows RUNNING, but has no tasks and copies nothing.",
-		Remedy:     `Remove "enabled".`,
-		Judge: withConfig(func(_ *Case, s mm2config.Settings, r *Reporter) {
-			switch on, err := s.Flag("enabled", "true"); {
-			case err != nil:
-				r.Unmade("enabled", err)
-			case !on:
-				r.Block("enabled", "enabled is false")
-			}
-		}),
-	}, {
-		ID:         checkid.ConfigTopicConfigSync,
-		Title:      "Topic config sync is disabled",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "sync.topic.configs.enabled (default true)",
-		Why:        "The sync is enabled by default. Every ten minutes it overwrites the target topics' retention, compaction and size settings with the source's.",
-		Remedy:     `Set "sync.topic.configs.enabled": "false".`,
-		Judge:      withConfig(mustBeOff("sync.topic.configs.enabled")),
-	}, {
-		ID:         checkid.ConfigACLSync,
-		Title:      "ACL sync is disabled",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.ByScope,
-		Looks:      "sync.topic.acls.enabled (default true)",
-		Why:        "The sync is enabled by default. It copies topic ACLs to the target, but omits WRITE grants and downgrades ALL to READ.",
-		Remedy:     `Set "sync.topic.acls.enabled": "false".`,
-		Judge:      withConfig(mustBeOff("sync.topic.acls.enabled")),
-	}, {
-		ID:         checkid.ConfigOffsetSyncs,
-		Title:      "Offset syncs are disabled, or cannot stall replication",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "in 3.9 and later, emit.offset-syncs.enabled (KIP-1031). Before 3.9, offset-syncs.topic.location, and offset-syncs.topic.replication.factor compared with the number of target brokers",
-		Why:        "Offset syncs are written from the data producer's callback. If their topic cannot be created, replication stalls while the connector shows RUNNING with no error. Typical causes are missing write permission on the source, or a replication factor of 3 with fewer brokers. Versions before 3.9 silently ignore emit.offset-syncs.enabled.",
-		Remedy:     `If consumer groups will fail over, keep the offset syncs: accept the finding, or run lint with --mirror. Otherwise, in 3.9 and later, set "emit.offset-syncs.enabled": "false" and remove every key that begins with offset-syncs. Before 3.9, set "offset-syncs.topic.location": "target", and set "offset-syncs.topic.replication.factor" to at most the number of target brokers.`,
-		Judge:      withConfig(offsetSyncs),
-	}, {
-		ID:         checkid.ConfigOffsetSyncsUnavoidable,
-		Title:      "This version of MirrorMaker 2 can disable offset syncs",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "the version of MirrorMaker 2",
-		Why:        "Versions before 3.9 always create and write an offset-syncs topic.",
-		Remedy:     "Use a worker of version 3.9 or later, or tolerate one small compacted topic. With that topic, the final acceptance checklist cannot verify that no offset sync was written, so a person must confirm its point \"no-synchronisation\".",
-		Judge: withConfig(func(c *Case, _ mm2config.Settings, r *Reporter) {
-			if v, err := c.Facts.MirrorVersion(); err == nil && !v.AtLeast(3, 9) {
-				r.Warn("", "MirrorMaker 2 %s always writes offset-syncs", v)
-			}
-		}),
-	}}
-}
-
 // mustBeOff requires a setting that defaults to true to be false.
 func mustBeOff(key string) func(*Case, mm2config.Settings, *Reporter) {
 	return func(_ *Case, s mm2config.Settings, r *Reporter) {
@@ -275,83 +193,6 @@ func offsetSyncs(c *Case, s mm2config.Settings, r *Reporter) {
 	case ok && n > len(target.Brokers):
 		r.Block(factor, "%s is %d, but the target has %s: the topic cannot be created, and replication would stall", factor, n, english.Count(len(target.Brokers), "broker"))
 	}
-}
-
-// lintValueChecks are about single values.
-func lintValueChecks() []Check {
-	return []Check{{
-		ID:         checkid.ConfigInvalidValue,
-		Title:      "Every value is valid for its key",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "numbers, booleans and required keys, according to the built-in table for the version",
-		Why:        "A worker rejects a config with an invalid value (HTTP 400).",
-		Remedy:     "Correct the value.",
-		Judge:      withConfig(invalidValues),
-	}, malformedValueCheck(), {
-		ID:         checkid.ConfigErrorsLogMessages,
-		Title:      "Records are not written to the worker's log",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "errors.log.enable and errors.log.include.messages",
-		Why:        "With both settings enabled, the keys and values of failed records are written to the worker's log. Anyone who can read the log can see them.",
-		Remedy:     `Remove "errors.log.include.messages". The topic, partition and offset are still logged.`,
-		Judge:      withConfig(errorsLogMessages),
-	}, {
-		ID:         checkid.ConfigExactlyOnceOffsets,
-		Title:      "Source offsets are stored in the worker's offsets topic",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "offsets.storage.topic, and producer.override.bootstrap.servers with exactly-once",
-		Why:        "With exactly-once, the connector's offsets are stored in offsets.storage.topic on the producer's cluster (KIP-618). The worker's topic is used only for offsets that are missing there. A backup of the worker's topic may therefore be incomplete.",
-		Remedy:     `Remove "offsets.storage.topic", unless the connector has already stored offsets there.`,
-		Judge:      withConfig(exactlyOnceOffsets),
-	}, {
-		ID:         checkid.ConfigExactlyOnceWorker,
-		Title:      "The workers support exactly-once if the connector requires it",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "exactly.once.support=required",
-		Why:        "Every worker needs exactly.once.source.support=enabled in its properties file, which no API shows. The workers also need ACLs on the transactional ids GROUP-CONNECTOR-TASK and connect-cluster-GROUP on the target. Otherwise the tasks fail when they start.",
-		Remedy:     "Set exactly.once.source.support=enabled on every worker (first preparing, then enabled, in two rolling restarts), and allow the transactional ids: `kafka-acls.sh --bootstrap-server <WORKERS-CLUSTER> --add --allow-principal <PRINCIPAL> --transactional-id <CONNECT-GROUP> --resource-pattern-type prefixed --operation Write --operation Describe`.",
-		Judge:      withConfig(exactlyOnceWorker),
-	}, {
-		ID:         checkid.ConfigActionReload,
-		Title:      "Config providers do not restart the connector",
-		Severity:   offsetmap.Info,
-		Acceptable: offsetmap.Never,
-		Looks:      "config.action.reload (default restart), if the config refers to config providers",
-		Why:        "If a provider gives its value a time to live, the worker restarts the connector when the value expires. Records whose offsets were not committed are then duplicated.",
-		Remedy:     `If the provider's values expire, set "config.action.reload": "none", and restart the connector yourself after a secret changes.`,
-		Judge:      withConfig(actionReload),
-	}, {
-		ID:         checkid.ConfigAdminTimeout,
-		Title:      "The admin timeout is long enough to list the topics",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "admin.timeout.ms (default 60000)",
-		Why:        "At startup, the connector lists the topics of both clusters. After a timeout it logs one line and shows RUNNING with no tasks until the next refresh (refresh.topics.interval.seconds).",
-		Remedy:     `Remove "admin.timeout.ms", or set it higher than the longest time that listing the topics takes.`,
-		Judge:      withConfig(adminTimeout),
-	}, {
-		ID:         checkid.ConfigPollTimeout,
-		Title:      "Tasks stop within the worker's shutdown timeout",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "consumer.poll.timeout.ms (default 1000), compared with a worker's task.shutdown.graceful.timeout.ms (default 5000)",
-		Why:        "A task notices a stop request only between polls. If a poll outlasts the shutdown timeout, the worker abandons the task, which can commit offsets after the connector shows STOPPED.",
-		Remedy:     `Remove "consumer.poll.timeout.ms".`,
-		Judge:      withConfig(pollTimeout),
-	}, {
-		ID:         checkid.ConfigSeparator,
-		Title:      "The separator is valid and does not occur in an alias",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "replication.policy.separator (a dot by default) and the aliases, if the policy prefixes topic names",
-		Why:        "MirrorMaker 2 reads the text before the first separator as the alias. If an alias contains the separator, copied topics are not recognized, and two mirrors can copy them back and forth. A separator that is not allowed in topic names makes every target topic name invalid.",
-		Remedy:     "Choose a valid separator, and aliases that do not contain it. Do this before any offsets are stored, because the source alias is part of them.",
-		Judge:      withConfig(separator),
-	}}
 }
 
 func invalidValues(c *Case, s mm2config.Settings, r *Reporter) {
@@ -464,39 +305,6 @@ func separator(c *Case, s mm2config.Settings, r *Reporter) {
 			r.Warn(alias.key, "%s", fmt.Sprintf("%s is %q, which contains the separator %q", alias.key, alias.value, p.Separator))
 		}
 	}
-}
-
-// lintOnlyChecks are run only by [Lint]. With access to the clusters and a worker, other
-// checks know more: which topics and connectors exist, and that the worker accepted the config.
-func lintOnlyChecks() []Check {
-	return []Check{{
-		ID:         checkid.ConfigHeartbeatsReplication,
-		Title:      "Heartbeats topics are not copied automatically",
-		Severity:   offsetmap.Info,
-		Acceptable: offsetmap.Never,
-		Looks:      "heartbeats.replication.enabled (default true), which exists in 4.0 and later",
-		Why:        "MirrorMaker 2 copies topics named heartbeats, with or without an alias prefix, even if \"topics\" does not select them. It also creates their target topics.",
-		Remedy:     `Set "heartbeats.replication.enabled": "false" (4.0 and later).`,
-		Judge:      withConfig(heartbeatsReplication),
-	}, {
-		ID:         checkid.ConfigIdentityLoop,
-		Title:      "No other mirror copies the topics back",
-		Severity:   offsetmap.Info,
-		Acceptable: offsetmap.Never,
-		Looks:      "replication.policy.class. For a deployed connector, connector/reverse-flow checks the other connectors on the same workers",
-		Why:        "IdentityReplicationPolicy keeps topic names, so MirrorMaker 2 cannot recognize a copied topic (KAFKA-9726). Two mirrors that copy the same topics in opposite directions copy every record forever.",
-		Remedy:     "Review the configs of all mirrors between the two clusters. No mirror in the opposite direction may select these topics.",
-		Judge:      identityLoop,
-	}, {
-		ID:         checkid.ConfigRefused,
-		Title:      "The worker accepts the config",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "the worker's response to PUT /connector-plugins/MirrorSourceConnector/config/validate, if the linter was given one. It covers the values, the override policy (connector.client.config.override.policy) and the worker's exactly-once support",
-		Why:        "A worker validates a config only when the config is submitted. After an upgrade or a change to the worker's properties, an existing config can become invalid. The connector may then fail when it starts, or config changes may be rejected.",
-		Remedy:     "Fix the errors that the worker reports. If a producer.override.* key is rejected, set connector.client.config.override.policy=All in the worker's properties file. All is the default since 3.0.",
-		Judge:      refusedConfig,
-	}, checkpointsCheck(), sharedSettingsCheck()}
 }
 
 func heartbeatsReplication(c *Case, s mm2config.Settings, r *Reporter) {

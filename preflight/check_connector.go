@@ -19,61 +19,56 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-func connectorChecks() []Check {
-	return []Check{{
-		ID:         checkid.ConnectorUnknown,
-		Title:      "The connector's config can be read",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "GET /connectors/NAME",
-		Why:        "The plan records the digest of the config, and most checks need the config.",
-		Remedy:     "Wait until the workers answer, and run the preflight command again.",
-		Judge: func(c *Case, r *Reporter) {
-			if f := c.Facts.Connector; f.Err() != nil {
-				r.Unknown("", f.Err())
-			}
-		},
-	}, {
-		ID:         checkid.ConnectorAbsent,
-		Title:      "The connector exists",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "GET /connectors/NAME",
-		Why:        "The plan reads the connector's stored offsets, so the connector must exist and be STOPPED before planning.",
-		Remedy:     "Run `flinkmm2 -f <MIGRATION> create`, or POST <WORKER>/connectors with \"initial_state\": \"STOPPED\". Never create the connector with PUT, which starts it immediately.",
-		Judge: func(c *Case, r *Reporter) {
-			if c.Facts.Connector.IsAbsent() {
-				r.Block("", "the worker has no connector %s", c.Facts.Name)
-			}
-		},
-	}, {
-		ID:         checkid.ConnectorClass,
-		Title:      "The connector is a MirrorSourceConnector",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "connector.class",
-		Why:        "Other connector classes store offsets in a different format and copy records differently.",
-		Remedy:     `Set "connector.class": "` + mirrorSource + `".`,
-		Judge:      withConfig(connectorClass),
-	}, {
-		ID:         checkid.ConnectorState,
-		Title:      "The connector is STOPPED and has no tasks",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "GET /connectors/NAME/status, and the list of tasks in GET /connectors/NAME",
-		Why:        "Offsets can be altered only when the connector is STOPPED (PAUSED is not enough) and has no tasks. A task that is still running copies records and overwrites the new offsets.",
-		Remedy:     "Run `curl -X PUT <WORKER>/connectors/<CONNECTOR>/stop`, then wait until the status shows STOPPED and \"tasks\": [].",
-		Judge:      withConfig(connectorState),
-	}, {
-		ID:         checkid.ConnectorActiveTopics,
-		Title:      "The connector has not copied anything yet",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "GET /connectors/NAME/topics (KIP-558), except the topics of runs that the journal records",
-		Why:        "A connector that has run has written records and may have stored its own offsets. An abandoned task can still commit for up to the worker's offset.flush.timeout.ms.",
-		Remedy:     "Find out what the connector copied, and make a new plan. To start over, reset the connector while it is STOPPED: `curl -X PUT <WORKER>/connectors/<CONNECTOR>/topics/reset`, and " + deleteAll + ".",
-		Judge:      withConfig(activeTopics),
-	}}
+// connectorChecks cover the migration's connector.
+var connectorChecks = judges{
+	checkid.ConnectorUnknown: func(c *Case, r *Reporter) {
+		if f := c.Facts.Connector; f.Err() != nil {
+			r.Unknown("", f.Err())
+		}
+	},
+	checkid.ConnectorAbsent: func(c *Case, r *Reporter) {
+		if c.Facts.Connector.IsAbsent() {
+			r.Block("", "the worker has no connector %s", c.Facts.Name)
+		}
+	},
+	checkid.ConnectorClass:        withConfig(connectorClass),
+	checkid.ConnectorState:        withConfig(connectorState),
+	checkid.ConnectorActiveTopics: withConfig(activeTopics),
+}.observing(sawConnector)
+
+// intendedConfigChecks compare the connector with the migration's config.
+var intendedConfigChecks = judges{
+	checkid.ConnectorOtherConfig: func(c *Case, r *Reporter) {
+		if given := c.Question.Config; given != nil {
+			c.Facts.reportOtherConfig(r, given)
+		}
+	},
+	checkid.ConnectorTopicsWidened: func(c *Case, r *Reporter) {
+		status, known := c.Facts.Status.Get()
+		if c.Question.Config == nil || !known || status.Connector.State == connectrest.StateStopped {
+			return
+		}
+		topics, err := c.Facts.NewlyCopied(c.Question.Config)
+		if err != nil {
+			return // another check already blocks on the cause
+		}
+		for _, topic := range topics {
+			r.Block(topic, "the connector is %s and does not copy the topic; with the migration's config it would copy the topic from its first record", status.Connector.State)
+		}
+	},
+}.observing(sawBothConfigs)
+
+// otherConnectorChecks cover the other connectors on the same workers.
+var otherConnectorChecks = judges{
+	checkid.ConnectorDoubleWriter: needsWorkers(doubleWriter),
+	checkid.ConnectorReverseFlow:  needsWorkers(reverseFlow),
+	checkid.ConnectorCheckpoint:   needsWorkers(noCompanion(checkpointConnector)),
+	checkid.ConnectorHeartbeat:    needsWorkers(noCompanion(heartbeatConnector)),
+}.observing(sawOthers)
+
+// controllerChecks look for anything else that controls the connector.
+var controllerChecks = judges{
+	checkid.ConnectorOtherController: needsWorkers(otherController),
 }
 
 func connectorClass(_ *Case, s mm2config.Settings, r *Reporter) {
@@ -123,61 +118,6 @@ const (
 	checkpointConnector = "MirrorCheckpointConnector"
 	heartbeatConnector  = "MirrorHeartbeatConnector"
 )
-
-func otherConnectorChecks() []Check {
-	const (
-		examines = "the config, state and active topics (KIP-558) of the other connectors on the same workers"
-		scope    = ". The scope is the connector"
-	)
-	return []Check{
-		{
-			ID:         checkid.ConnectorDoubleWriter,
-			Title:      "No other connector writes to the target topics",
-			Severity:   offsetmap.Block,
-			Acceptable: offsetmap.Exact,
-			Looks:      examines + ". For a MirrorSourceConnector, also the topics that it selects and their target names" + scope,
-			Why:        "Two connectors that copy the same topics duplicate every record. Records from another writer also mix with the records that the proof compares.",
-			Remedy:     "Stop the other connector (`curl -X PUT <WORKER>/connectors/<OTHER>/stop`), or remove the topics from its config. If it is supposed to write to them, accept the finding for that connector. If it no longer writes to them, reset its active topics: `curl -X PUT <WORKER>/connectors/<OTHER>/topics/reset`.",
-			Judge:      needsWorkers(doubleWriter),
-		},
-		{
-			ID:         checkid.ConnectorReverseFlow,
-			Title:      "No other connector copies the target topics back",
-			Severity:   offsetmap.Block,
-			Acceptable: offsetmap.Exact,
-			Looks:      examines + ". The check finds a MirrorSourceConnector that copies the target topics to the source topics. It cannot see other Connect clusters" + scope,
-			Why:        "With IdentityReplicationPolicy, a copy cannot be distinguished from an original. Every record is copied back and forth forever, and both topics keep growing.",
-			Remedy:     "Stop the other connector (`curl -X PUT <WORKER>/connectors/<OTHER>/stop`), remove the topics from its config, or use a policy that prefixes topic names in one direction.",
-			Judge:      needsWorkers(reverseFlow),
-		},
-		companionCheck("checkpoint", checkpointConnector, "This connector translates consumer group offsets using offset syncs, which this migration does not write. With sync.group.offsets.enabled, it also overwrites group offsets on the target."),
-		companionCheck("heartbeat", heartbeatConnector, "This connector writes to a topic named heartbeats. MirrorSourceConnectors copy that topic even if they do not select it, and before 4.0 this cannot be disabled."),
-	}
-}
-
-// companionCheck reports a MirrorCheckpointConnector or a MirrorHeartbeatConnector.
-func companionCheck(name, class, why string) Check {
-	return Check{
-		ID:         "connector/" + name,
-		Title:      "There is no " + class,
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "the class of every other connector on the same workers. The scope is the connector",
-		Why:        why + " The old job did not do this.",
-		Remedy:     "Delete that connector (`curl -X DELETE <WORKER>/connectors/<OTHER>`), or stop it (`curl -X PUT <WORKER>/connectors/<OTHER>/stop`). If it belongs to another replication flow, accept the finding for that connector.",
-		Judge: needsWorkers(func(_ *Case, s *Surroundings, r *Reporter) {
-			others, ok := needs(r, "", s.Connectors)
-			if !ok {
-				return
-			}
-			for _, o := range others {
-				if simpleClass(o.Config["connector.class"]) == class {
-					o.report(r, "it is a "+class)
-				}
-			}
-		}),
-	}
-}
 
 // simpleClass returns the class name without its package. It expands an alias such as
 // MirrorCheckpoint, which workers also accept (PluginUtils.simpleName, prunedName).
@@ -345,19 +285,6 @@ func (p Probe) rereadConnector(ctx context.Context, f Facts) offsetmap.Fact[Conn
 	return offsetmap.Known(reading)
 }
 
-func controllerChecks() []Check {
-	return append(connectorResourceChecks(), Check{
-		ID:         checkid.ConnectorOtherController,
-		Title:      "Nothing else controls the connector",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "the connector's existence, state, config and tasks, before and after the wait for a rebalance (connect.calm); URLs, worker addresses and connector names that follow Strimzi's patterns; other users' operations in the journal. The scope is the connector, journal, or the custom resource",
-		Why:        "Another controller may restart a stopped connector. The connector would then copy from its old offsets before the plan is applied, or copy again after a rollback. A Kubernetes operator restores its own state and config at every reconciliation, and deletes connectors that have no custom resource.",
-		Remedy:     "Stop all other pipelines, scripts and runbooks that change the connector until the migration is complete. With Strimzi, set connector.resource in the migration file to the KafkaConnector or KafkaMirrorMaker2. Accept the finding only if Strimzi does not manage the connector: the KafkaConnect lacks the annotation strimzi.io/use-connector-resources, or both it and the connector's resource have strimzi.io/pause-reconciliation=true. Before you end such a pause, give the resource the connector's config and state. A rollback needs its own waiver, of rollback/operator.",
-		Judge:      needsWorkers(otherController),
-	})
-}
-
 func otherController(c *Case, s *Surroundings, r *Reporter) {
 	if reading, twice := s.ConnectorLater.Get(); twice {
 		c.connectorMoved(reading, r)
@@ -439,30 +366,12 @@ func (c *Case) reportOtherOperators(r *Reporter) {
 	}
 }
 
-func otherConfigCheck() Check {
-	return Check{
-		ID:         checkid.ConnectorOtherConfig,
-		Title:      "The connector's config matches the migration file",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "GET /connectors/NAME, compared with connector.config in the migration file, without secrets",
-		Why:        "Reviewers of the plan assume that the connector has the config in the migration file. Editing the file does not change an existing connector.",
-		Remedy: "If the connector's config is correct, copy its settings into the migration file. If the file is correct and a plan has started the connector, run `flinkmm2 -f <MIGRATION> widen`, which stops the connector, waits for its offsets to settle, and updates the config. Before the first start, save the config as one JSON object in a file and send it while the connector is STOPPED: " +
-			"`curl -X PUT -H 'Content-Type: application/json' <WORKER>/connectors/<CONNECTOR>/config -d @<FILE>`. The connector stays STOPPED. An existing plan was made for the old config, so make a new plan and apply it.",
-		Judge: func(c *Case, r *Reporter) {
-			if given := c.Question.Config; given != nil {
-				c.Facts.reportOtherConfig(r, given)
-			}
-		},
-	}
-}
-
 // OtherConfig runs only the check connector/other-config. It returns a finding for each
 // setting in which the connector differs from the given config. Secrets are neither
 // compared nor shown.
 func (f Facts) OtherConfig(given connectrest.Config) []offsetmap.Finding {
-	r := Reporter{check: otherConfigCheck()}
-	f.reportOtherConfig(&r, given)
+	r := reporterOf(checkid.ConnectorOtherConfig)
+	f.reportOtherConfig(r, given)
 	return r.findings
 }
 
@@ -485,32 +394,6 @@ func (f Facts) reportOtherConfig(r *Reporter, given connectrest.Config) {
 		case h != w:
 			r.Block(key, "%q on the connector, but %q in the migration's config", h, w)
 		}
-	}
-}
-
-// widenedCheck reports a config that would add topics to a connector that is not STOPPED.
-func widenedCheck() Check {
-	return Check{
-		ID:         checkid.ConnectorTopicsWidened,
-		Title:      "Topics are added only while the connector is STOPPED",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "the connector's state, and the topics that the migration's config selects but the connector's current config does not",
-		Why:        "A running connector copies a newly selected topic from its first record, and a paused connector does so when it resumes. The records that the old job copied are duplicated.",
-		Remedy:     "Do not update the connector's config manually. Run `flinkmm2 -f <MIGRATION> widen`, which stops the connector first, so that you can plan the new topics before it resumes.",
-		Judge: func(c *Case, r *Reporter) {
-			status, known := c.Facts.Status.Get()
-			if c.Question.Config == nil || !known || status.Connector.State == connectrest.StateStopped {
-				return
-			}
-			topics, err := c.Facts.NewlyCopied(c.Question.Config)
-			if err != nil {
-				return // another check already blocks on the cause
-			}
-			for _, topic := range topics {
-				r.Block(topic, "the connector is %s and does not copy the topic; with the migration's config it would copy the topic from its first record", status.Connector.State)
-			}
-		},
 	}
 }
 
@@ -553,4 +436,16 @@ func (f Facts) selects() (*mm2config.Selector, error) {
 		return nil, errors.New("there is no connector")
 	}
 	return nil, s.Err()
+}
+
+// noCompanion reports each connector of the class, a MirrorCheckpointConnector or a MirrorHeartbeatConnector.
+func noCompanion(class string) func(*Case, *Surroundings, *Reporter) {
+	return func(_ *Case, s *Surroundings, r *Reporter) {
+		others, _ := needs(r, "", s.Connectors)
+		for _, o := range others {
+			if simpleClass(o.Config["connector.class"]) == class {
+				o.report(r, "it is a "+class)
+			}
+		}
+	}
 }

@@ -11,6 +11,12 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
+// resourceChecks cover the resource through which Strimzi owns the connector.
+var resourceChecks = judges{
+	checkid.ConnectorResource: connectorResource,
+	checkid.ConnectorGitOps:   connectorGitOps,
+}
+
 // A ConnectorResource is the KafkaConnector or KafkaMirrorMaker2 through which Strimzi owns the
 // connector. Package strimzi reads it.
 type ConnectorResource struct {
@@ -52,28 +58,6 @@ const (
 	ResourcePaused   = "paused"   // the reconciliation is paused, and creating the connector ends that
 )
 
-func connectorResourceChecks() []Check {
-	return []Check{{
-		ID:         CheckConnectorResource,
-		Title:      "Strimzi's resource keeps the connector stopped, and can start it",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "the KafkaConnector or KafkaMirrorMaker2 in connector.resource: its state, config, Connect cluster, status and annotations, and a patch as a dry run",
-		Why:        "The operator gives the connector the state and config of its resource at every reconciliation. The start and the rollback work only by changing that resource.",
-		Remedy:     "Do what the finding says. If the resource is missing or belongs to other workers, check connector.resource and kubernetes.context in the migration file.",
-		Judge:      connectorResource,
-	}, {
-		ID:         CheckConnectorGitOps,
-		Title:      "No GitOps tool manages the connector's resource",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "the labels, annotations, field managers and owners of the resource in connector.resource. The scope is the resource",
-		Why:        "The tool would restore state: stopped after the start, and nothing would copy the topics.",
-		Remedy:     "Suspend the tool's sync of the resource, and accept the finding. After the cutover, commit state: running before you resume the sync.",
-		Judge:      connectorGitOps,
-	}}
-}
-
 // uidScope begins the scope of the finding that records the resource in a plan.
 const uidScope = "uid:"
 
@@ -89,13 +73,7 @@ func PlannedResource(plan *offsetmap.Plan) string {
 
 // ResourceFindings runs only the checks of [Facts.Resource], and returns their blocking findings.
 func (f Facts) ResourceFindings() []offsetmap.Finding {
-	var found []offsetmap.Finding
-	for _, check := range connectorResourceChecks() {
-		r := Reporter{check: check}
-		check.Judge(&Case{Facts: f}, &r)
-		found = append(found, r.findings...)
-	}
-	return slices.DeleteFunc(found, func(f offsetmap.Finding) bool { return f.Severity != offsetmap.Block })
+	return blocking(resourceChecks.run(&Case{Facts: f}))
 }
 
 func connectorGitOps(c *Case, r *Reporter) {

@@ -9,70 +9,20 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/escape"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
-	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // driverChecks are run only by [LintDriver].
-func driverChecks() []Check {
-	return []Check{{
-		ID:         checkid.DriverClusters,
-		Title:      "Every cluster has a unique alias and bootstrap servers",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "clusters, and ALIAS.bootstrap.servers for each alias",
-		Why:        "Dedicated mode creates a flow (one direction of replication) for each pair of aliases. With fewer than two aliases, or without bootstrap servers, it copies nothing or exits at startup.",
-		Remedy:     "List the aliases in \"clusters\", and set bootstrap.servers for each alias, as in east.bootstrap.servers.",
-		Judge:      needsDriver(driverClusters),
-	}, {
-		ID:         checkid.DriverFlow,
-		Title:      "Flow keys are well formed, and a flow is enabled",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "keys such as A->B.enabled, and keys that join two aliases in another way",
-		Why:        "Only A->B.enabled=true enables a flow. A key is ignored if it has no arrow, or uses an alias that is not in \"clusters\". The flow then stays disabled, or copies more topics than intended.",
-		Remedy:     "Write the key as in east->west.topics, with an alias from \"clusters\" on each side of the arrow.",
-		Judge:      needsDriver(driverFlowKeys),
-	}, {
-		ID:         checkid.DriverLoop,
-		Title:      "No topic is copied in both directions under the same name",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "flows in both directions with IdentityReplicationPolicy, and the topics of each",
-		Why:        "The policy keeps topic names, so a copy cannot be distinguished from an original (KAFKA-9726). Every record is copied back and forth forever.",
-		Remedy:     "Use DefaultReplicationPolicy, or make sure that the two directions have no topics in common.",
-		Judge:      needsDriver(driverLoop),
-	}, {
-		ID:         checkid.DriverUnknownKey,
-		Title:      "Dedicated mode reads every property",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "every property, compared with the settings of dedicated mode, its three connectors, its workers and their clients",
-		Why:        "Unknown properties are silently ignored, so the intended setting is not applied.",
-		Remedy:     "Correct the property as the finding suggests, or remove it.",
-		Judge:      needsDriver(driverUnknownKeys),
-	}, {
-		ID:         checkid.DriverDefaultOn,
-		Title:      "Heartbeats and checkpoints are configured explicitly",
-		Severity:   offsetmap.Info,
-		Acceptable: offsetmap.Never,
-		Looks:      "emit.heartbeats.enabled and emit.checkpoints.enabled, which are true by default",
-		Why:        "By default, dedicated mode runs a heartbeat connector for each pair of clusters, even without an enabled flow, and a checkpoint connector for each flow. These connectors create topics on the clusters.",
-		Remedy:     "If no consumer group will fail over and nothing monitors the heartbeats, set emit.heartbeats.enabled=false and emit.checkpoints.enabled=false.",
-		Judge:      needsDriver(driverDefaults),
-	}, {
-		ID:         checkid.DriverNoREST,
-		Title:      "Starting offsets can be set",
-		Severity:   offsetmap.Info,
-		Acceptable: offsetmap.Never,
-		Looks:      "whether the connectors run in dedicated mode",
-		Why:        "Dedicated mode has no public REST API, so you cannot create a STOPPED connector or alter its offsets. A new flow starts at the first record of every partition.",
-		Remedy:     "To set offsets, run the flow on a Connect cluster. `flinkmm2 config convert` creates the connector configs.",
-		Judge: needsDriver(func(d *driver, _ *Case, r *Reporter) {
-			if slices.ContainsFunc(d.running, func(f DriverFlow) bool { return f.Enabled }) {
-				r.Info("", "dedicated mode has no API for setting offsets; this matters only in a migration")
-			}
-		}),
-	}}
+var driverChecks = judges{
+	checkid.DriverClusters:   needsDriver(driverClusters),
+	checkid.DriverFlow:       needsDriver(driverFlowKeys),
+	checkid.DriverLoop:       needsDriver(driverLoop),
+	checkid.DriverUnknownKey: needsDriver(driverUnknownKeys),
+	checkid.DriverDefaultOn:  needsDriver(driverDefaults),
+	checkid.DriverNoREST: needsDriver(func(d *driver, _ *Case, r *Reporter) {
+		if slices.ContainsFunc(d.running, func(f DriverFlow) bool { return f.Enabled }) {
+			r.Info("", "dedicated mode has no API for setting offsets; this matters only in a migration")
+		}
+	}),
 }
 
 func needsDriver(judge func(*driver, *Case, *Reporter)) func(*Case, *Reporter) {

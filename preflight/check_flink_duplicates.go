@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -15,25 +16,10 @@ import (
 // A job with a FlinkKafkaConsumer, and any job before Flink 1.15, keeps copying for a moment after the
 // last offsets that it stores. That loses nothing, but MirrorMaker 2 copies those records again.
 
-const (
-	checkOffsetsStale = flinkArea + string(flinkstate.OffsetsMayBeStale)
-	checkUncleanStop  = flinkArea + "unclean-stop"
-)
-
 // AnnouncesDuplicates reports whether a finding says that the way in which the job ends causes
 // duplicates. After the stop, boundary/delivered-beyond counts them.
 func AnnouncesDuplicates(f offsetmap.Finding) bool {
-	return (f.Check == checkOffsetsStale || f.Check == checkUncleanStop) && f.Severity == offsetmap.Warn && f.Accepted == nil
-}
-
-func staleOffsetsCheck() Check {
-	check := warning(flinkstate.OffsetsMayBeStale, offsetmap.Exact, "A FlinkKafkaConsumer has stored its final offsets",
-		"Since Flink 1.15, stop-with-savepoint cancels this source before its state is written. The offsets then come from the previous checkpoint or savepoint, and the records copied after it will be duplicated. "+
-			"The cutover takes a savepoint just before the stop to keep them few. The check only warns if the target is searched for these records, and maxDuplicates allows them. From Flink 1.15 to 1.17, the stop itself usually fails (FLINK-28758).",
-		"Attest a maxDuplicates that covers the duplicates. Let the cutover stop the job through Flink's REST API, which causes the fewest. If you have verified the cutover offsets in another way, accept the operator id.")
-	check.Looks = "the state that the positions come from, Flink's version, and the attestation maxDuplicates. While the job runs, the duplicates are estimated from the rate at which it copies"
-	check.Judge = offsetsStale
-	return check
+	return (f.Check == checkid.FlinkOffsetsMayBeStale || f.Check == checkid.FlinkUncleanStop) && f.Severity == offsetmap.Warn && f.Accepted == nil
 }
 
 // copiesPastItsOffsets reports whether the way in which the job ends is known to cause duplicates,

@@ -9,9 +9,29 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
+
+// flinkJobChecks cover what Flink's REST API reports about the job. They run again immediately
+// before a start.
+var flinkJobChecks = judges{
+	checkid.FlinkRESTNotAsked: func(c *Case, r *Reporter) {
+		if c.Facts.Flink.IsAbsent() {
+			r.Warn("", "not proven: no Flink server is configured, so only an attestation says that the job has ended and was not restarted")
+		}
+	},
+	checkid.FlinkJobUnknown:            jobUnknown,
+	checkid.FlinkJobRunning:            jobRunning,
+	checkid.FlinkNamesakeRunning:       sameNameRunning,
+	checkid.FlinkNamesakeRan:           sameNameRan,
+	checkid.FlinkEndContradicted:       endContradicted,
+	checkid.FlinkSavepointNotLast:      savepointNotLast,
+	checkid.FlinkVerticesBeyondCopying: verticesBeyondCopying,
+	checkid.FlinkJobEvidence:           jobEvidence,
+	checkid.FlinkOperator:              judgeOperator,
+}.observing(sawFlink)
 
 // Flink provides evidence about the Flink job. [*flinkrest.Client] implements it. An
 // adapter for another source of information must leave unknown every fact that it cannot
@@ -27,108 +47,6 @@ func (p Probe) observeFlink(ctx context.Context, f *Facts) {
 	if p.Flink != nil {
 		f.FlinkJob, f.Flink = p.FlinkJob, fact(p.Flink.Evidence(ctx, p.FlinkJob))
 	}
-}
-
-const (
-	checkJobRunning      = flinkArea + "job-running"
-	checkSameNameRunning = flinkArea + "namesake-running"
-	checkJobEvidence     = flinkArea + "job-evidence"
-)
-
-// flinkJobChecks returns the checks of what Flink's REST API reports about the job. They
-// run again immediately before a start.
-func flinkJobChecks() []Check {
-	const (
-		examines = "the job as reported by Flink's REST API or history server (\"flink\" in the migration file)"
-		again    = "Stop the job: `flink stop --savepointPath <DIR> <JOB>`. If an operator owns the job, suspend its resource instead. Disable whatever started it (a Kubernetes deployment, a supervisor, a schedule). Then plan from the savepoint of that stop."
-	)
-	return []Check{{
-		ID:         flinkArea + "rest-not-asked",
-		Title:      "Flink's REST API was queried about the job",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "whether the migration names a Flink server and a job",
-		Why:        "Without Flink's REST API, only attestations say that the job has ended, how it ended, and that it was not restarted. The consumer group cannot show this, because Flink's source never joins its group.",
-		Remedy:     "Set flink.rest and flink.job in the migration file. An application cluster shuts down with its job, so use the history server in that case.",
-		Judge: func(c *Case, r *Reporter) {
-			if c.Facts.Flink.IsAbsent() {
-				r.Warn("", "not proven: no Flink server is configured, so only an attestation says that the job has ended and was not restarted")
-			}
-		},
-	}, {
-		ID:         flinkArea + "job-unknown",
-		Title:      "Flink's REST API reports the state of the job",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      examines + ". The scope is the job id, or the job name if no id is given",
-		Why:        "If a server does not know the job, that does not prove that the job has ended. The JobManager forgets an ended job (after jobstore.expiration-time, one hour by default), but the job may also be running on another cluster.",
-		Remedy: "If no server is configured, set flink.rest and flink.job in the migration file. If the server is unreachable or denies access, fix the network, the address (flink.rest), the credentials (flink.user, flink.tokenFile) or the certificates (flink.caFile, flink.certFile). If the server does not know the job, correct the job id or name, or use the history server. " +
-			"If several jobs have the same name, give the id of the job that wrote the savepoint. If the server knew the job when the plan was made and is still reachable, setting both flink.job and flink.name is enough for a start. Otherwise accept the check with the scope of the finding, and make a new plan.",
-		Judge: jobUnknown,
-	}, {
-		ID:         checkJobRunning,
-		Title:      "The job has ended",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      examines + ". Its state must be FINISHED, CANCELED or FAILED. The scope is the job id",
-		Why:        "The job and the connector would both write to the target. The job has continued past the cutover offset since its savepoint, so every record that it copies will be duplicated.",
-		Remedy:     again,
-		Judge:      jobRunning,
-	}, {
-		ID:         checkSameNameRunning,
-		Title:      "No other job with the same name is running",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      examines + ", and the other jobs with the same name. The scope is the id of the running job. A history server knows only ended jobs, so the check warns if one answers",
-		Why:        "A restored or resubmitted job usually has a new id but the same name. It writes to the same target as the original job.",
-		Remedy:     strings.Replace(again, "<JOB>", "<SCOPE>", 1) + " If it is an unrelated job with the same name, accept the finding by that job's id.",
-		Judge:      sameNameRunning,
-	}, {
-		ID:         flinkArea + "namesake-ran",
-		Title:      "No other job with the same name ran later",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      examines + ", and the other jobs with the same name that ended later. If the server has forgotten the job, the time of the plan is used as its end time. The scope is the id of the other job, or the job's own id if its end time is unknown",
-		Why:        "A job that was restored and stopped again, or that ran in parallel and ended later, has continued past the cutover offset. The records that it copied will be duplicated.",
-		Remedy:     "Plan from the savepoint with which the later job was stopped, and set flink.job to its id. If it is an unrelated job with the same name, accept the finding by that job's id.",
-		Judge:      sameNameRan,
-	}, {
-		ID:         flinkArea + "end-contradicted",
-		Title:      "The job ended as attested",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      examines + ", compared with the attestation flinkStopped. The scope is the job id",
-		Why:        "The checks of the savepoint and of the sink's transactions depend on how the job ended.",
-		Remedy:     "Correct the attestation to match the finding, and fix any findings that then block. Or restore the job and stop it with a savepoint: `flink stop --savepointPath <DIR> <JOB>`.",
-		Judge:      endContradicted,
-	}, {
-		ID:         flinkArea + "savepoint-not-last",
-		Title:      "The savepoint is the latest one that the job wrote",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      examines + ". The number and path of its latest savepoint or checkpoint are compared with the snapshot that the positions come from. The scope is Flink's latest snapshot, such as checkpoint-7, or the job id if that is unknown. A history server cannot show a later run with the same id, so the check warns if one answers",
-		Why:        "Records that the job copied between this snapshot and its latest one will be duplicated. A snapshot from another job says nothing about this job.",
-		Remedy:     "Plan from the path that the finding names as Flink's latest. If a history server answered, first check that the job was not restored later. If your snapshot is a copy of the latest one, or duplicates are acceptable, accept the finding by its scope.",
-		Judge:      savepointNotLast,
-	}, {
-		ID:         flinkArea + "vertices-beyond-copying",
-		Title:      "The job has only sources and sinks",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      examines + ". The operators in its vertex names are compared with the attestation copyOnly. The scope is the vertex id",
-		Why:        "An operator between source and sink may filter, change or delay records. MirrorMaker 2 would not do that.",
-		Remedy:     "Review the code of the operator that the finding names. If the operator passes every record through unchanged, add a waiver with the vertex id as its scope. Otherwise MirrorMaker 2 cannot replace this job.",
-		Judge:      verticesBeyondCopying,
-	}, flinkOperatorCheck(), {
-		ID:         checkJobEvidence,
-		Title:      "The plan records what Flink reported about the job",
-		Severity:   offsetmap.Info,
-		Acceptable: offsetmap.Never,
-		Looks:      examines,
-		Why:        "A later reader of the plan can see the evidence. If the server has forgotten the job by the time of the start, the plan shows that the job was known during planning.",
-		Remedy:     "No action is needed.",
-		Judge:      jobEvidence,
-	}}
 }
 
 // job returns the zero JobSummary unless Flink reports the job.

@@ -6,21 +6,9 @@ import (
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
-
-const checkOperator = flinkArea + "operator"
-
-func flinkOperatorCheck() Check {
-	return Check{
-		ID: checkOperator, Title: "A job of the Flink Kubernetes Operator is stopped through its resource", Severity: offsetmap.Block, Acceptable: offsetmap.Exact,
-		Looks: "the JobManager's configuration, or the FlinkDeployment or FlinkSessionJob that the migration names. The scope is the resource",
-		Why: "After a stop through Flink's REST API, the operator starts the job again at the next change of its resource. After a suspend, the JobManager stays for a day, " +
-			"and its next pod can run the job from its first start. A GitOps tool sets the state to running again. In each case, the job duplicates what the connector copies.",
-		Remedy: "Set flink.resource to the job's resource, or run the command that the finding gives. If no resource of the operator describes the job, or if you delete that resource yourself after the stop, accept the finding.",
-		Judge:  judgeOperator,
-	}
-}
 
 // owner returns the job's owner, or nil. The state is the zero value unless the migration names the resource.
 func (f Facts) owner() (owner *flinkrest.Owner, state flinkrest.OwnerState, known bool) {
@@ -33,7 +21,7 @@ func (f Facts) owner() (owner *flinkrest.Owner, state flinkrest.OwnerState, know
 
 func judgeOperator(c *Case, r *Reporter) {
 	owner, state, known := c.Facts.owner()
-	waived := slices.ContainsFunc(c.Question.Acceptances, func(a offsetmap.Acceptance) bool { return a.Check == checkOperator })
+	waived := slices.ContainsFunc(c.Question.Acceptances, func(a offsetmap.Acceptance) bool { return a.Check == checkid.FlinkOperator })
 	starting := !c.plannedJob.at.IsZero()
 	switch {
 	case owner == nil:

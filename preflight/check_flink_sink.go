@@ -19,6 +19,13 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
+// sinkChecks cover the transactions and the guarantee of the job's sinks.
+var sinkChecks = judges{
+	checkid.FlinkSinkTransactions:          needsSurroundings(sinkPrepared),
+	checkid.FlinkSinkTransactionsOpen:      needsSurroundings(sinkOpen),
+	checkid.FlinkSinkGuaranteeContradicted: sinkGuarantee,
+}.observing(sawSinks)
+
 // SinkTransactions holds what the target's transaction coordinators report about the
 // Flink sinks' transactional ids (DescribeTransactions and ListTransactions, KIP-664).
 type SinkTransactions struct {
@@ -107,40 +114,14 @@ func sinkIDs(sinks []flinkstate.Sink) (prepared []string, own func(id string) bo
 	return prepared, own
 }
 
-func sinkChecks() []Check {
-	const (
-		examines = "the sinks' transactions in the snapshot, compared with what the target's transaction coordinators report for the same transactional ids"
-		scope    = ". The scope is the transactional id"
-	)
-	return []Check{{
-		ID:         checkid.FlinkSinkTransactions,
-		Title:      "The transactions that the sink prepared are committed",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      examines + scope + ", or the number of ids that the coordinators do not know",
-		Why:        "An exactly-once sink writes the records before the cutover offset in transactions that Flink commits only after the snapshot is complete. If such a transaction was aborted, its records are lost. If it is still open, it will be aborted when it times out.",
-		Remedy:     "Check the transaction: `kafka-transactions.sh --bootstrap-server <TARGET> describe --transactional-id <TRANSACTIONAL-ID>`. If it is open, restore the job from this savepoint, which commits the prepared transactions. Then stop the job with a savepoint and plan from the new savepoint. If it was aborted, plan from a snapshot taken before the transaction's first record.",
-		Judge:      needsSurroundings(sinkPrepared),
-	}, {
-		ID:         checkid.FlinkSinkTransactionsOpen,
-		Title:      "The sink has no other transaction open",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "unfinished transactions with the sink's transactional ids, except the prepared transactions in the snapshot" + scope,
-		Why:        "The transaction belongs to the Flink job, which is still running or was killed. Until the transaction ends, read_committed consumers cannot see any later record.",
-		Remedy:     "Check that the job has ended. Then wait until the transaction times out (transaction.timeout.ms of the sink). Or list its partitions with `kafka-transactions.sh --bootstrap-server <TARGET> describe --transactional-id <TRANSACTIONAL-ID>` and abort it in each one: `kafka-transactions.sh --bootstrap-server <TARGET> abort --topic <NAME> --partition <NUMBER> --start-offset <OFFSET>`.",
-		Judge:      needsSurroundings(sinkOpen),
-	}}
-}
-
 // SinksCommitted checks that the transactions prepared by [Probe.Sinks] are committed.
 // Call it before removing those transactions from a savepoint. It returns the sorted
 // findings of flink/sink-transactions.
 func (p Probe) SinksCommitted(ctx context.Context) []offsetmap.Finding {
 	var s Surroundings
 	p.sinkSurvey(ctx, &s)
-	r := Reporter{check: sinkChecks()[0]}
-	sinkPrepared(&Case{Question: Question{Sinks: p.Sinks}}, &s, &r)
+	r := reporterOf(checkid.FlinkSinkTransactions)
+	sinkPrepared(&Case{Question: Question{Sinks: p.Sinks}}, &s, r)
 	slices.SortFunc(r.findings, offsetmap.Finding.Compare)
 	return r.findings
 }
@@ -226,19 +207,6 @@ func sinkOpen(_ *Case, s *Surroundings, r *Reporter) {
 	for _, l := range now.Open {
 		r.Block(l.TxnID, "producer %d has a transaction that is %s", l.ProducerID, l.State)
 	}
-}
-
-func sinkGuaranteeChecks() []Check {
-	return []Check{{
-		ID:         checkid.FlinkSinkGuaranteeContradicted,
-		Title:      "The attested sink guarantee matches the Flink state",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "the sinks' transaction state in the snapshot, compared with the attestation sinkGuarantee. The check warns if exactly-once is attested but cannot be confirmed, because no transaction was prepared or part of the state was not read",
-		Why:        "Only an exactly-once sink prepares transactions or keeps a pool of transactional ids, and an exactly-once Kafka sink always stores its transactional id prefix. A wrong attestation selects the wrong checks. Records from a sink that is not exactly-once are visible immediately, and a job with no delivery guarantee may have stored positions ahead of what it wrote.",
-		Remedy:     "Find the delivery guarantee in the job's code, and attest that value as sinkGuarantee. If the code already matches the attestation, the snapshot belongs to a different job.",
-		Judge:      sinkGuarantee,
-	}}
 }
 
 func sinkGuarantee(c *Case, r *Reporter) {

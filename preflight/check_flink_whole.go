@@ -5,17 +5,24 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
+// wholeJobChecks say how much of the job the connector replaces.
+var wholeJobChecks = judges{
+	checkid.FlinkNotReplaced: notReplaced,
+	checkid.FlinkLaterTopics: withConfig(laterTopics),
+}.observing(sawState)
+
 // These findings say how much of the job the connector replaces.
 const (
 	// CheckNotReplaced is the id of the finding that a part of the job is not in the migration.
-	CheckNotReplaced = flinkArea + "not-replaced"
+	CheckNotReplaced = checkid.FlinkNotReplaced
 	// CheckLaterTopics is the id of the finding that says whether later topics will be copied.
-	CheckLaterTopics = flinkArea + "later-topics"
+	CheckLaterTopics = checkid.FlinkLaterTopics
 )
 
 // A JobExtent is everything that a job reads, whether or not it is in the migration.
@@ -28,29 +35,6 @@ type JobExtent struct {
 	// Whole means that the migration must replace all of it, as a cutover must. Otherwise the
 	// sources that were not selected may be left for another migration.
 	Whole bool
-}
-
-func wholeJobChecks() []Check {
-	return []Check{{
-		ID:         CheckNotReplaced,
-		Title:      "The migration replaces everything that the job does",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks: "the topics and clusters of every source in the savepoint, and the job's numbers of sources and sinks, compared with the migration. The scope is a topic, cluster:NAME, sources or sinks. " +
-			"Outside a cutover, only a topic of the selected sources blocks",
-		Why:    "The stop ends the whole job. Nothing copies what the connector leaves out, and no error is reported.",
-		Remedy: "If the job has gained a topic, run init again in a new directory, with its topic pattern if it has one. Otherwise migrate all sources, and list the topic both in the migration's topics and in the connector's. If something else takes over that part of the job, or nobody needs it, accept the finding by its scope.",
-		Judge:  notReplaced,
-	}, {
-		ID:         CheckLaterTopics,
-		Title:      "The approval says whether topics that are created later will be copied",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "the connector's topics, in a cutover. The finding is a warning only if the connector follows a pattern and cannot create topics",
-		Why:        "Flink does not show whether a job follows a topic pattern. A connector that renames topics cannot create one, and a missing topic stalls its task.",
-		Remedy:     "Create each target topic before its source topic.",
-		Judge:      withConfig(laterTopics),
-	}}
 }
 
 // leaveOutUnplanned removes the positions of the topics that no plan has, and returns those topics.

@@ -12,74 +12,18 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// deleteAll and patch are the commands that change Connect's stored offsets. The worker
-// accepts them only while the connector is STOPPED and has no tasks.
-const deleteAll = "`curl -X DELETE <WORKER>/connectors/<CONNECTOR>/offsets`"
+// offsetChecks cover the connector's stored offsets.
+var offsetChecks = judges{
+	checkid.OffsetsUnknown:        withConfig(offsetsUnknown),
+	checkid.OffsetsForeign:        offsetsForeign,
+	checkid.OffsetsUnplanned:      offsetsUnplanned,
+	checkid.OffsetsEarlierRewound: offsetsRewound,
+	checkid.OffsetsRewind:         offsetsRewind,
+	checkid.OffsetsSkip:           offsetsSkip,
+}.observing(sawStored)
 
 // mirrorPartition is how Connect names a partition of this connector.
 const mirrorPartition = `{"cluster":"<ALIAS>","topic":"<TOPIC>","partition":<N>}`
-
-func patch(partition, offset string) string {
-	return "`curl -X PATCH -H 'Content-Type: application/json' <WORKER>/connectors/<CONNECTOR>/offsets -d '{\"offsets\":[{\"partition\":" + partition + `,"offset":` + offset + "}]}'`"
-}
-
-func offsetChecks() []Check {
-	return []Check{{
-		ID:         checkid.OffsetsUnknown,
-		Title:      "The stored offsets can be read",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "GET /connectors/NAME/offsets, repeated until two responses are equal",
-		Why:        "The plan keeps the stored offsets as a backup. Without the backup, they could not be restored.",
-		Remedy:     "Wait until the workers answer, and run the preflight command again.",
-		Judge:      withConfig(offsetsUnknown),
-	}, {
-		ID:         checkid.OffsetsForeign,
-		Title:      "Every stored offset has this connector's format and alias",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "stored offsets whose partition has a different alias, keys or types, or whose offset is not a number",
-		Why:        "No task reads these stored offsets. They come from an earlier alias or an incorrect import, so the progress that they record is ignored. The apply and start commands also refuse them.",
-		Remedy:     "Find out where the stored offset came from. Then remove the partition that the finding names, while the connector is STOPPED: " + patch(`<SCOPE>`, `null`) + ". If none of the connector's offsets are needed, remove them all: " + deleteAll + ".",
-		Judge:      offsetsForeign,
-	}, {
-		ID:         checkid.OffsetsUnplanned,
-		Title:      "Every stored offset belongs to this plan or to a listed earlier plan",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "stored partitions of this alias that neither the migration nor an earlier plan covers",
-		Why:        "Connect keeps offsets even after a connector is deleted. A partition that is not in the plan would resume from such a leftover offset. The apply and start commands also refuse these offsets.",
-		Remedy:     "List the plan that wrote the offset under \"earlier\" in the migration file, or add the topic to the migration, and plan again. If that plan was rolled back, the offset is no longer needed. Remove it while the connector is STOPPED: " + patch(mirrorPartition, `null`) + ". If none of the connector's offsets are needed, remove them all: " + deleteAll + ".",
-		Judge:      offsetsUnplanned,
-	}, {
-		ID:         checkid.OffsetsEarlierRewound,
-		Title:      "No offset of an earlier plan was rewound",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "the stored offsets of the partitions of earlier plans, compared with the offsets that those plans wrote",
-		Why:        "The connector would copy the partition again from the rewound offset, or from its first record if the offset was removed. This plan does not account for those duplicates.",
-		Remedy:     "Find out who rewound the offset, and which offset the connector copied last. Unless the topic was recreated or truncated, write that offset while the connector is STOPPED: " + patch(mirrorPartition, `{"offset":<M>}`) + ". The offset must not be lower than the earlier plan's.",
-		Judge:      offsetsRewound,
-	}, {
-		ID:         checkid.OffsetsRewind,
-		Title:      "No stored offset is above the planned one",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "each stored Connect offset, compared with the cutover offset minus 1",
-		Why:        "The connector or an earlier plan has already passed the cutover offset. Rewinding to that offset duplicates records.",
-		Remedy:     "If the connector has copied beyond the cutover offset, the partition needs no offset migration. To rewind anyway, accept <PARTITION>:<COUNT>.",
-		Judge:      offsetsRewind,
-	}, {
-		ID:         checkid.OffsetsSkip,
-		Title:      "No stored offset is below the planned one",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "each stored Connect offset, compared with the cutover offset minus 1",
-		Why:        "The connector or an earlier plan stopped before the cutover offset. Applying the plan skips the records in between, which only the old job can have copied. Offsets that the journal's own rollback or unstarted plan left do not block, because the boundary checks verify the job's copies.",
-		Remedy:     "Make sure that the old job copied those records (the target has the record before the cutover offset). Then accept <PARTITION>:<COUNT>.",
-		Judge:      offsetsSkip,
-	}}
-}
 
 // mirrorOffsets reads the stored offsets as the connector would.
 func (c *Case) mirrorOffsets() offsetmap.Fact[connectrest.MirrorOffsets] {

@@ -17,71 +17,22 @@ import (
 )
 
 // standstillChecks run before planning, and again before the start.
-func standstillChecks() []Check {
-	return []Check{{
-		ID:         checkid.PredecessorUnknown,
-		Title:      "The previous replicator can be read again",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "the replicator that the offsets come from, if it is not Flink. That replicator is read at the end of the observation window and before the start. The scope is its name",
-		Why:        "Only a new reading can show that the previous replicator has not been restarted. A connector that is not found may be running on other workers.",
-		Remedy:     "Configure the same previous replicator as for the plan (\"positions\" in the migration file). Keep it readable until the migration is accepted: stop it, but do not delete it.",
-		Judge: func(c *Case, r *Reporter) {
-			if _, err := c.predecessor(); c.Question.Origin == offsetmap.FromPredecessor && err != nil {
-				r.Unmade(c.Question.Predecessor.Name, err)
-			}
-		},
-	}, {
-		ID:         checkid.PredecessorRunning,
-		Title:      "The previous replicator is not running",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "the old connector's state and tasks, or the members of the old consumer group or dedicated-mode group. The check only warns if the state cannot be observed, as with offsets from a file",
-		Why:        "If both replicators run, every record is duplicated and records arrive out of order.",
-		Remedy:     "Stop the old connector on its workers (PAUSED is not enough), or stop every process of the old consumer group or dedicated-mode cluster. If the previous replicator has copied records since the plan was made, make a new plan.",
-		Judge:      predecessorRunning,
-	}, {
-		ID:         checkid.PredecessorMoved,
-		Title:      "The previous replicator's offsets do not change",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "the previous replicator's offsets before and after the observation window, which for a connector is at least the flush timeout. At the start, the offsets are compared with the plan",
-		Why:        "The previous replicator is still copying, a stopped task committed late, or its offsets were changed. The cutover offset is no longer the offset at which it stopped.",
-		Remedy:     "Make sure that the previous replicator has stopped, and make a new plan.",
-		Judge:      ofPredecessor(predecessorMoved),
-	}}
-}
+var standstillChecks = judges{
+	checkid.PredecessorUnknown: func(c *Case, r *Reporter) {
+		if _, err := c.predecessor(); c.Question.Origin == offsetmap.FromPredecessor && err != nil {
+			r.Unmade(c.Question.Predecessor.Name, err)
+		}
+	},
+	checkid.PredecessorRunning: predecessorRunning,
+	checkid.PredecessorMoved:   ofPredecessor(predecessorMoved),
+}.observing(sawPredecessor)
 
-func predecessorChecks() []Check {
-	return append(standstillChecks(), Check{
-		ID:         checkid.PredecessorContradicted,
-		Title:      "The old connector's config matches the attestations",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "the isolation level and transforms of an old MirrorSourceConnector, compared with the attestations isolation and copyOnly. The scope is the key",
-		Why:        "The new connector would copy different records than the old one, or write them in a different form.",
-		Remedy:     "Attest the old connector's isolation level, and set the same level on the new connector. If the difference is intended, accept the finding for that key.",
-		Judge:      ofPredecessor(predecessorContradicted),
-	}, Check{
-		ID:         checkid.PredecessorTopicsLeft,
-		Title:      "All of the previous replicator's topics are migrated",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "the topics that the previous replicator has offsets for, compared with the topics of the migration and of its earlier plans",
-		Why:        "The previous replicator stays stopped, so its remaining topics are no longer copied.",
-		Remedy:     "If the remaining topics are still needed, add them to the migration and to the connector's config.",
-		Judge:      ofPredecessor(topicsNotMigrated),
-	}, Check{
-		ID:         checkid.PredecessorUnconfirmed,
-		Title:      "The previous replicator's offsets are verified against the target",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "whether the target was searched for the records before each cutover offset, unless a program supplied the offsets. For Confluent Replicator, whose offset format is known only from public sources, the records must also be found",
-		Why:        "A consumer may commit before it delivers. An export may have the log end offset where nothing was committed. A connector's offsets may belong to another cluster. Only the records on the target reveal these errors.",
-		Remedy:     "Allow the preflight command to read the records, and fix the findings of the boundary/... checks.",
-		Judge:      needsSurroundings(unconfirmed),
-	})
-}
+// predecessorChecks run only before planning.
+var predecessorChecks = judges{
+	checkid.PredecessorContradicted: ofPredecessor(predecessorContradicted),
+	checkid.PredecessorTopicsLeft:   ofPredecessor(topicsNotMigrated),
+	checkid.PredecessorUnconfirmed:  needsSurroundings(unconfirmed),
+}.observing(sawPredecessor)
 
 func (p Probe) readPredecessor(ctx context.Context) offsetmap.Fact[predecessor.Reading] {
 	if p.Predecessor == nil {
@@ -123,8 +74,8 @@ func sawPredecessor(c *Case) string {
 }
 
 // needsMissingFlinkJob reports whether the check is about a Flink job, and the migration has none.
-func (q Question) needsMissingFlinkJob(check Check) bool {
-	ofFlink := strings.HasPrefix(check.ID, flinkArea) || slices.Contains([]string{checkid.ConfirmFlinkVersions, checkid.ConfirmSinkEvidence}, check.ID)
+func (q Question) needsMissingFlinkJob(id string) bool {
+	ofFlink := strings.HasPrefix(id, flinkArea) || slices.Contains([]string{checkid.ConfirmFlinkVersions, checkid.ConfirmSinkEvidence}, id)
 	return q.Origin == offsetmap.FromPredecessor && ofFlink
 }
 

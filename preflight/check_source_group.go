@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -14,6 +13,27 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
+
+// sourceGroupChecks cover the Flink job's consumer group.
+var sourceGroupChecks = judges{
+	checkid.SourceGroupAhead: groupAhead,
+	checkid.SourceGroupUnknown: func(c *Case, r *Reporter) {
+		_, known := c.Facts.Source.Get() // else source/unknown
+		if known && c.Facts.GroupID != "" && c.Facts.Group.Err() != nil {
+			r.Unmade(c.Facts.GroupID, c.Facts.Group.Err())
+		}
+	},
+	checkid.SourceGroupAbsent: func(c *Case, r *Reporter) {
+		if c.Facts.GroupID != "" && c.Facts.Group.IsAbsent() {
+			r.Block(c.Facts.GroupID, "%s", c.Facts.noCommit())
+		}
+	},
+	checkid.SourceGroupCompared: groupCompared,
+	checkid.SourceGroupMoved:    groupMoved,
+	checkid.SourceGroupUnproven: groupUnproven,
+	checkid.SourceGroupMissing:  groupMissing,
+	checkid.SourceGroupActive:   groupActive,
+}.observing(sawGroup)
 
 // GroupLook configures how the Flink job's consumer group is read. The zero value reads
 // the group once and does not explain differences from the positions.
@@ -125,92 +145,6 @@ func (c *Case) comparison() (flinkstate.Comparison, bool) {
 		return nil, false
 	}
 	return flinkstate.Compare(c.Question.Positions, committed).WithBetween(c.Facts.explained), true
-}
-
-func sourceGroupChecks() []Check {
-	const examines = "the Flink job's committed offsets (OffsetFetch, excluding offsets in open transactions)"
-	return []Check{{
-		ID:         checkid.SourceGroupAhead,
-		Title:      "The group is not ahead of the savepoint",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      examines + ", compared with the savepoint's positions. For a partition that the job never read, the log start offset is used as the cutover offset",
-		Why:        "If the group is ahead, a consumer kept reading after the savepoint: the job is running again, auto-commit is enabled, or the savepoint is not the latest. A group that lags is normal, because stop-with-savepoint leaves the offsets of the last periodic checkpoint. The check passes if reading the source shows that the difference contains only transaction markers, or aborted records that the job did not see.",
-		Remedy:     "Find the job's latest savepoint and plan from it. If the group's offsets were changed manually, accept <PARTITION>:<COUNT>.",
-		Judge:      groupAhead,
-	}, {
-		ID:         checkid.SourceGroupUnknown,
-		Title:      "The configured consumer group can be read",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      examines,
-		Why:        "On the source, a group that is ahead is the only sign that the job continued after the savepoint. If the group cannot be read, that sign is missed.",
-		Remedy:     "Grant Describe on the group and its topics (`kafka-acls.sh --bootstrap-server <SOURCE> --add --allow-principal User:<USER> --operation Describe --group <GROUP> --topic <NAME>`). If an open transaction is committing offsets, wait until it ends. Then run the preflight command again. An invalid committed offset, such as a negative one, was set manually. To skip the group, remove positions.group from the migration file.",
-		Judge: func(c *Case, r *Reporter) {
-			_, known := c.Facts.Source.Get() // else source/unknown
-			if known && c.Facts.GroupID != "" && c.Facts.Group.Err() != nil {
-				r.Unmade(c.Facts.GroupID, c.Facts.Group.Err())
-			}
-		},
-	}, {
-		ID:         checkid.SourceGroupAbsent,
-		Title:      "The configured group is a consumer group with committed offsets for the topics",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      examines,
-		Why:        "The group may not belong to the Flink job, in which case it gives no evidence. Or its offsets have expired, or the job never committed any (commit.offsets.on.checkpoint is false, or checkpointing is off). Share groups, streams groups and Connect worker groups never hold a Flink job's offsets.",
-		Remedy:     "Correct the group name (`kafka-consumer-groups.sh --bootstrap-server <SOURCE> --list`). The offsets of a group without members expire offsets.retention.minutes after their commit (7 days by default). If expiry or the job's settings explain the finding, accept the check with the scope <GROUP>, or remove positions.group. The positions come from the savepoint in either case.",
-		Judge: func(c *Case, r *Reporter) {
-			if c.Facts.GroupID != "" && c.Facts.Group.IsAbsent() {
-				r.Block(c.Facts.GroupID, "%s", c.Facts.noCommit())
-			}
-		},
-	}, {
-		ID:         checkid.SourceGroupCompared,
-		Title:      "The group is compared with the savepoint",
-		Severity:   offsetmap.Info,
-		Acceptable: offsetmap.Never,
-		Looks:      examines + ", compared with the savepoint's position in each partition",
-		Why:        "The comparison shows whether the savepoint and the group belong to the same job. The group's lag relative to the savepoint is the number of records that a plan from the group would duplicate. A partition is missing if it has no records or its offset has expired. The group's state proves nothing: a KafkaSource assigns its own partitions, so the group is Empty even while the job runs. Detecting new commits takes two samples.",
-		Remedy:     "No action is needed. To sample the group twice, set positions.groupWindow to more than the job's checkpoint interval.",
-		Judge:      groupCompared,
-	}, {
-		ID:         checkid.SourceGroupMoved,
-		Title:      "The group's offsets do not change",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "the group's offsets, sampled twice over the configured window. They are also compared with positions that were just read from the group, and with the plan at the start",
-		Why:        "New commits to the group mean that the job is still running.",
-		Remedy:     "Stop the job. Then make a new plan from its latest savepoint, or from the group's final offsets.",
-		Judge:      groupMoved,
-	}, {
-		ID:         checkid.SourceGroupUnproven,
-		Title:      "A group that provides the positions is proven to be idle",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "two samples of the group's offsets. The time between them is compared with the attested checkpoint interval",
-		Why:        "One sample cannot distinguish a stopped job from a running job, and the group's state is Empty in both cases. A running job commits at each checkpoint.",
-		Remedy:     "Set positions.groupWindow to more than the job's checkpoint interval, or plan from a savepoint. If you know that the job has ended, accept the check with the scope <GROUP>.",
-		Judge:      groupUnproven,
-	}, {
-		ID:         checkid.SourceGroupMissing,
-		Title:      "The group has an offset for every partition",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      examines + ", compared with the topics' partitions and with the savepoint's positions",
-		Why:        "If the positions come from the group, the job's offset in the partition is unknown, and neither 0 nor the end offset is a safe guess. If the positions come from a savepoint, the plan is not affected, and the finding only notes that the group gives less evidence.",
-		Remedy:     "Plan from a savepoint. " + strings.ToUpper(flinkstate.OffsetExpiry[:1]) + flinkstate.OffsetExpiry[1:] + ".",
-		Judge:      groupMissing,
-	}, {
-		ID:         checkid.SourceGroupActive,
-		Title:      "The group has no members",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "the group's state, type and members (DescribeGroups, ListGroups, ConsumerGroupDescribe)",
-		Why:        "A KafkaSource never joins its group. Any member is another consumer that commits its own offsets, so the group's offsets may not be the job's. The check warns if the positions come from a savepoint, and blocks if they come from the group.",
-		Remedy:     "Identify the members by client id and host. Then correct the group name, or stop the members. If you know that they never commit, accept the check with the scope <GROUP>.",
-		Judge:      groupActive,
-	}}
 }
 
 // groupCompared records in the plan how well the group confirms the savepoint.

@@ -12,6 +12,14 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
+// retentionChecks cover what the source deletes before it is copied, or before a rollback.
+var retentionChecks = judges{
+	checkid.SourceRetention:     needsSurroundings(sourceRetention),
+	checkid.SourceTiered:        needsSurroundings(tiered),
+	checkid.SourceCompacted:     needsSurroundings(compacted),
+	checkid.SourceRollbackUntil: needsSurroundings(rollbackUntil),
+}
+
 // StartMargin is the minimum time that must remain until retention can delete records
 // that are still to be copied. With less time, the check source/retention blocks, because
 // there is not enough time to approve and start a plan.
@@ -22,29 +30,6 @@ const planMargin = offsetmap.DefaultLifetime
 
 // margins are the steps at which the time left until deletion is measured.
 var margins = [...]time.Duration{0, StartMargin, 6 * time.Hour, planMargin, 7 * 24 * time.Hour}
-
-// retentionChecks are about what the source deletes before it is copied.
-func retentionChecks() []Check {
-	return []Check{{
-		ID:         checkid.SourceRetention,
-		Title:      "Retention does not delete records from the cutover offset onward before the start",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "cleanup.policy, retention.ms and retention.bytes of each source topic; which records exceed retention.ms now, in one hour, in six hours, in a day and in a week; and, if retention.bytes is set, the size (DescribeLogDirs) and growth rate of each log. If less than an hour is left, the scope is the partition, with the suffix :size for retention.bytes. Otherwise the scope is the topic",
-		Why:        "The source deletes records by age or by log size, even if no consumer has read them. Records that are deleted before MirrorMaker 2 starts are never copied. Brokers delete whole segments, so a record may be kept longer than its age suggests, but never shorter. Remote storage has the same limits: local.retention.ms and local.retention.bytes limit only the copy on the local disk.",
-		Remedy:     "Increase retention until the records are copied: `kafka-configs.sh --bootstrap-server <SOURCE> --alter --entity-type topics --entity-name <TOPIC> --add-config retention.ms=<MS>`, or use retention.bytes=<BYTES> for a larger size. Restore the old value afterwards. Records that are already deleted are reported as source/offset-expired.",
-		Judge:      needsSurroundings(sourceRetention),
-	}, {
-		ID:         checkid.SourceTiered,
-		Title:      "The records from the cutover offset onward are on the brokers' local disks",
-		Severity:   offsetmap.Info,
-		Acceptable: offsetmap.Never,
-		Looks:      "remote.storage.enable of each source topic, and the leader's local log start offset (ListOffsets -4, KIP-405)",
-		Why:        "Records before the local log start offset are read from remote storage, which is slower and must be available. The records are not lost: retention.ms applies to both tiers.",
-		Remedy:     "No action is needed if remote storage works. Expect the first records to be copied slowly.",
-		Judge:      needsSurroundings(tiered),
-	}}
-}
 
 // eachSource calls f for each of the topics whose settings were read.
 func (c *Case) eachSource(s *Surroundings, r *Reporter, topics []string, f func(name string, config Settings) error) {
@@ -279,19 +264,6 @@ const keyDeleteRetention = "delete.retention.ms"
 // record may be after the log start offset.
 const firstRecordTimestamp = 0
 
-func compactionChecks() []Check {
-	return []Check{{
-		ID:         checkid.SourceCompacted,
-		Title:      "The source keeps every record until it is copied",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "cleanup.policy and delete.retention.ms of each source topic, and whether any record from the cutover offset onward is older than delete.retention.ms. The scope is the topic, or the partition that has such records",
-		Why:        "The log cleaner removes a record when a later record has the same key. If it removes the record at the cutover offset, nothing is lost, because MirrorMaker 2 continues at the next record. But the proof cannot cover removed records. The cleaner removes a tombstone when delete.retention.ms has passed since it first saw the tombstone. If the tombstone has not been copied by then, the deleted key stays on the target forever.",
-		Remedy:     "Start soon. If tombstones could be removed before the start, keep them longer: `kafka-configs.sh --bootstrap-server <SOURCE> --alter --entity-type topics --entity-name <TOPIC> --add-config delete.retention.ms=<MS>`. Restore the old value afterwards. If records are already older than the limit, compare the keys on both clusters before the start, or accept the partition.",
-		Judge:      needsSurroundings(compacted),
-	}}
-}
-
 func compacted(c *Case, s *Surroundings, r *Reporter) {
 	none := true
 	c.eachSource(s, r, c.Facts.Topics, func(name string, config Settings) error {
@@ -359,19 +331,6 @@ func compactionTimestamps(now time.Time, topic string, config Settings, wanted t
 }
 
 const keyIDExpiration = "transactional.id.expiration.ms"
-
-func rollbackChecks() []Check {
-	return []Check{{
-		ID:         checkid.SourceRollbackUntil,
-		Title:      "Rollback to the Flink job stays possible for the whole rollback window",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "how long the source retains the records from the cutover offset onward (see source/retention); offsets.retention.minutes on the source, if the positions come from a group; transactional.id.expiration.ms on the target, if the sink is exactly-once; and the job's end time from Flink's REST API. The earliest expiry is compared with the attestation rollbackWindow. The scope is the partition or topic whose records expire first, or empty",
-		Why:        "A job that is restored from its savepoint reads from the cutover offset, so a rollback loses any records that were deleted by then. A group's offsets expire some time after its last commit, and Flink then applies its offset reset strategy. A restored exactly-once sink commits its prepared transactions again, and the job fails if their transactional ids have expired on the target.",
-		Remedy:     "Increase retention to cover the whole window: `kafka-configs.sh --bootstrap-server <SOURCE> --alter --entity-type topics --entity-name <TOPIC> --add-config retention.ms=<MS>`. Restore the old value afterwards. If the finding names offsets.retention.minutes or transactional.id.expiration.ms, increase that broker setting. Or attest a shorter rollbackWindow, or accept the finding if an earlier rollback deadline is tolerable.",
-		Judge:      needsSurroundings(rollbackUntil),
-	}}
-}
 
 // latestRollback returns the deadline for restoring the Flink job at its positions.
 func (c *Case) latestRollback() offsetmap.Fact[Deadline] {

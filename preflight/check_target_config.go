@@ -15,6 +15,17 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
+// targetConfigChecks cover the target topic settings that would reject, drop or rewrite copies, which
+// keep the timestamps of the source records.
+var targetConfigChecks = judges{
+	checkid.TargetMaxMessageBytes: needsSurroundings(maxMessageBytes),
+	checkid.TargetCleanupPolicy:   eachPair(cleanupPolicies),
+	checkid.TargetCompression:     eachPair(compression),
+	checkid.TargetRetention:       eachPair(targetRetention),
+	checkid.TargetTimestampType:   eachPair(timestampType),
+	checkid.TargetTimestampLimits: eachPair(timestampLimits),
+}
+
 // The settings of topics that more than one check reads (TopicConfig).
 const (
 	keyCleanup        = "cleanup.policy"
@@ -140,39 +151,6 @@ const (
 	// (Records.LOG_OVERHEAD).
 	logOverhead = 12
 )
-
-// targetConfigChecks cover the target topic settings that would reject, drop or rewrite copied
-// records.
-func targetConfigChecks() []Check {
-	return []Check{{
-		ID:         checkid.TargetMaxMessageBytes,
-		Title:      "The producer and the target accept records as large as the source's",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "the effective max.message.bytes of each topic on both clusters, producer.override.max.request.size and, while the job runs, the largest sampled record with the connector's compression. The producer's default is 1048576 unless the worker's config file changes it, which no API shows. The scope is the target topic, or the connector config key",
-		Why:        "A record that is too large for the target (RecordTooLargeException) fails its task, again after every restart, and no later record is copied. The producer checks the size before compression, so a record that was compressed on the source may exceed all the limits shown here.",
-		Remedy:     "Use the source's value: `kafka-configs.sh --bootstrap-server <TARGET> --alter --entity-type topics --entity-name <TARGET-TOPIC> --add-config max.message.bytes=<BYTES>`. Also set \"producer.override.max.request.size\": \"<BYTES>\" in the connector's config. The producer's limit applies before compression, and the topic's limit after it, so a large record may also need \"producer.override.compression.type\". If you know that the largest record fits, accept the scope.",
-		Judge:      needsSurroundings(maxMessageBytes),
-	}, {
-		ID:         checkid.TargetCleanupPolicy,
-		Title:      "The target keeps what the source keeps",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "cleanup.policy of each topic on both clusters. The scope is the target topic",
-		Why:        "A compacted target topic rejects records without a key (INVALID_RECORD), which fails the task. It also keeps only the latest record of each key. A target topic that deletes by time or size loses keys that a compacted source keeps forever.",
-		Remedy:     "Use the source's policy: `kafka-configs.sh --bootstrap-server <TARGET> --alter --entity-type topics --entity-name <TARGET-TOPIC> --add-config 'cleanup.policy=[<POLICY>]'`.",
-		Judge:      eachPair(cleanupPolicies),
-	}, {
-		ID:         checkid.TargetCompression,
-		Title:      "The target brokers do not recompress batches",
-		Severity:   offsetmap.Info,
-		Acceptable: offsetmap.Never,
-		Looks:      "compression.type of each target topic, compared with producer.override.compression.type. The producer's default is none unless the worker's config file changes it",
-		Why:        "If the two settings differ, the brokers recompress every batch. No record changes, but the target uses more CPU while MirrorMaker 2 catches up.",
-		Remedy:     `Optionally set "producer.override.compression.type" to the topic's compression type.`,
-		Judge:      eachPair(compression),
-	}}
-}
 
 func maxMessageBytes(c *Case, s *Surroundings, r *Reporter) {
 	var largest int64
@@ -306,39 +284,6 @@ const (
 	keyTimestampAfter      = "message.timestamp.after.max.ms"      // since 3.6; by default an hour from 4.0 on
 	keyTimestampDifference = "message.timestamp.difference.max.ms" // until 3.9
 )
-
-// targetTimeChecks returns the checks of how the target handles timestamps. Copies keep
-// the timestamps of the source records.
-func targetTimeChecks() []Check {
-	return []Check{{
-		ID:         checkid.TargetRetention,
-		Title:      "The target keeps copies as long as the source keeps records",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "retention.ms and retention.bytes of each topic on both clusters, and which source records are older than the target's retention. The scope is the target topic, or the target partition if records from the cutover offset onward are too old",
-		Why:        "Copies keep their original timestamps. A copy that is older than the target's retention.ms is deleted at the next cleanup, before consumers can read it.",
-		Remedy:     "Use the source's values, or larger ones until the consumers have caught up: `kafka-configs.sh --bootstrap-server <TARGET> --alter --entity-type topics --entity-name <TARGET-TOPIC> --add-config retention.ms=<MS>,retention.bytes=<BYTES>`.",
-		Judge:      eachPair(targetRetention),
-	}, {
-		ID:         checkid.TargetTimestampType,
-		Title:      "Copies keep the timestamps of their records",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      "message.timestamp.type of each target topic",
-		Why:        "With LogAppendTime, the brokers replace each record's timestamp with the time of the copy. Consumers see different timestamps, time-based retention restarts, and the proof cannot compare timestamps for that topic.",
-		Remedy:     "If the Flink job's copies kept their original timestamps, use CreateTime: `kafka-configs.sh --bootstrap-server <TARGET> --alter --entity-type topics --entity-name <TARGET-TOPIC> --add-config message.timestamp.type=CreateTime`.",
-		Judge:      eachPair(timestampType),
-	}, {
-		ID:         checkid.TargetTimestampLimits,
-		Title:      "The target accepts the timestamps of the source records",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "message.timestamp.before.max.ms and message.timestamp.after.max.ms of each target topic (or message.timestamp.difference.max.ms on older brokers), compared with the timestamps of the source records. The scope is the target partition",
-		Why:        "The target rejects a record outside these limits (INVALID_TIMESTAMP), which fails the task, again after every restart. Since Kafka 4.0, brokers by default reject timestamps that are more than one hour in the future.",
-		Remedy:     "Remove the limits until the records are copied: `kafka-configs.sh --bootstrap-server <TARGET> --alter --entity-type topics --entity-name <TARGET-TOPIC> --add-config message.timestamp.after.max.ms=9223372036854775807,message.timestamp.before.max.ms=9223372036854775807`.",
-		Judge:      eachPair(timestampLimits),
-	}}
-}
 
 // onTarget is the partition of the same number on the target.
 func (p pair) onTarget(at startPosition) string {

@@ -19,65 +19,53 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
+// workerChecks cover the worker that answered.
+var workerChecks = judges{
+	checkid.WorkerUnknown: func(c *Case, r *Reporter) {
+		if _, ok := c.Facts.Worker.Get(); !ok {
+			r.Unknown("", c.Facts.Worker.Err())
+		}
+	},
+	checkid.WorkerPlugin:           workerPlugin,
+	checkid.WorkerProducerCluster:  producerCluster,
+	checkid.WorkerProducerOverride: withConfig(producerOverride),
+	checkid.WorkerVersion:          workerVersion,
+}.observing(sawWorker)
+
+// workersProbeChecks compare the responses of all configured workers.
+var workersProbeChecks = judges{
+	checkid.WorkerNotAnswering: needsWorkers(notAnswering),
+	checkid.WorkerUnhealthy:    needsWorkers(unhealthy),
+	checkid.WorkerViewsDiffer:  needsWorkers(viewsDiffer),
+	checkid.WorkerForwarding:   needsWorkers(forwarding),
+	checkid.WorkerAdvertised:   needsWorkers(advertised),
+}.observing(sawWorkers)
+
+// workerStateChecks cover the workers' group and internal topics.
+var workerStateChecks = judges{
+	checkid.WorkerRebalancing: needsWorkers(rebalancing),
+	checkid.WorkerInternalTopics: needsWorkers(func(c *Case, s *Surroundings, r *Reporter) {
+		if _, _, known := c.clusters(); !known { // source/unknown, target/unknown
+			r.NotAsked()
+			return
+		}
+		topics, ok := s.InternalTopics.Get()
+		switch {
+		case s.InternalTopics.IsAbsent():
+			r.Info("", "not proven: connect.topics does not name the workers' internal topics, and no API shows them")
+		case errors.Is(s.InternalTopics.Err(), errGroupUnseen):
+			r.Info("", "not proven: %v", s.InternalTopics.Err())
+		case !ok:
+			r.Unmade("", s.InternalTopics.Err())
+		}
+		for _, name := range slices.Sorted(maps.Keys(topics)) {
+			topics[name].judge(r)
+		}
+	}),
+}
+
 // mirrorSource is the class of the connector.
 const mirrorSource = "org.apache.kafka.connect.mirror.MirrorSourceConnector"
-
-func workerChecks() []Check {
-	return []Check{{
-		ID:         checkid.WorkerUnknown,
-		Title:      "The Connect worker answers",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "GET / of the worker",
-		Why:        "The plan records the worker's version and cluster.",
-		Remedy:     "Check the worker's URL, credentials and network. A worker that is starting needs a few seconds before it answers.",
-		Judge: func(c *Case, r *Reporter) {
-			if _, ok := c.Facts.Worker.Get(); !ok {
-				r.Unknown("", c.Facts.Worker.Err())
-			}
-		},
-	}, workerVersionCheck(), {
-		ID:         checkid.WorkerPlugin,
-		Title:      "The worker has a MirrorSourceConnector plugin of the same version",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "GET /connector-plugins",
-		Why:        "Without the plugin, nothing is copied. If the versions differ, the plugin's version determines the defaults and the valid keys.",
-		Remedy:     "Put Kafka's connect-mirror and connect-mirror-client jars on the worker's classpath or plugin.path; prefer those of the worker's version.",
-		Judge:      workerPlugin,
-	}, {
-		ID:         checkid.WorkerProducerCluster,
-		Title:      "The data producer writes to the target cluster",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "kafka_cluster_id in GET /, or the cluster id at producer.override.bootstrap.servers, compared with the target's id",
-		Why:        "The worker's producer writes the records. Only the admin client uses target.cluster.bootstrap.servers. A producer that writes to the source creates an endless loop: in a test, 10 records became 24,662 in 5 s.",
-		Remedy:     `Use a worker whose bootstrap.servers is the target, or set "producer.override.bootstrap.servers" and its security settings in the connector's config.`,
-		Judge:      producerCluster,
-	}, {
-		ID:         checkid.WorkerProducerOverride,
-		Title:      "The worker allows the producer override",
-		Severity:   offsetmap.Info,
-		Acceptable: offsetmap.Never,
-		Looks:      "producer.override.bootstrap.servers",
-		Why:        "connector.client.config.override.policy must allow bootstrap.servers. All, the default since 3.0, allows it. None and Principal reject the config with HTTP 400. Offsets and configs are still stored in the worker's own cluster.",
-		Remedy:     "No action is needed. The policy is set in the worker's properties file, which no API shows.",
-		Judge:      withConfig(producerOverride),
-	}}
-}
-
-func workerVersionCheck() Check {
-	return Check{
-		ID:         checkid.WorkerVersion,
-		Title:      "Worker and MirrorMaker 2 are Kafka 3.6 or later",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Never,
-		Looks:      "the version in GET /, which determines the REST API, and the MirrorSourceConnector plugin's version, which determines how records are copied",
-		Why:        "Offsets cannot be altered before 3.6 (KIP-875). A connector cannot be created STOPPED before 3.7 (KIP-980), so on 3.6 it must start once with a config that copies nothing. Up to 3.6.1, MirrorMaker 2 starts a partition without a stored offset at 0 and ignores auto.offset.reset (KAFKA-13988). That gives the same result for the offsets that a plan clears.",
-		Remedy:     "Upgrade a worker that is older than 3.6. On 3.6 no action is needed: the create command starts the connector with a config that copies nothing, stops it, and then sets the real config. If a vendor's version is not recognized, find out which Kafka version it is based on, and accept the finding by its check and scope. A plan is valid only for the versions that it was made with, so make a new plan after an upgrade.",
-		Judge:      workerVersion,
-	}
-}
 
 func workerVersion(c *Case, r *Reporter) {
 	c.Facts.reportWorkerVersion(r)
@@ -90,8 +78,8 @@ func workerVersion(c *Case, r *Reporter) {
 // WorkerVersion runs the check worker/version on the worker only, without the plugin. Use it
 // before creating the connector.
 func (f Facts) WorkerVersion() []offsetmap.Finding {
-	r := Reporter{check: workerVersionCheck()}
-	f.reportWorkerVersion(&r)
+	r := reporterOf(checkid.WorkerVersion)
+	f.reportWorkerVersion(r)
 	return r.findings
 }
 
@@ -174,56 +162,6 @@ func producerOverride(c *Case, s mm2config.Settings, r *Reporter) {
 		id = "an unknown cluster"
 	}
 	r.Info(mm2config.KeyProducerBootstrap, "the data producer writes to %s; the worker's own cluster, which stores offsets and configs, is %s. The worker's connector.client.config.override.policy must allow this override", id, own)
-}
-
-func workersProbeChecks() []Check {
-	const examines = "each configured worker's responses to the same requests"
-	return []Check{{
-		ID:         checkid.WorkerNotAnswering,
-		Title:      "Every configured worker answers",
-		Severity:   offsetmap.Warn,
-		Acceptable: offsetmap.Never,
-		Looks:      examines,
-		Why:        "flinkmm2 continues with another worker. But if the missing worker returns, it causes a rebalance during the cutover.",
-		Remedy:     "Check the address (connect.urls) and whether the worker is running. Remove a decommissioned worker from the list.",
-		Judge:      needsWorkers(notAnswering),
-	}, {
-		ID:         checkid.WorkerUnhealthy,
-		Title:      "The workers report that they are healthy",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      examines + ": GET /health, in 3.9 and later (KIP-1017). The scope is the worker's URL",
-		Why:        "A worker that has not read its config topic or joined its group does not carry out requests.",
-		Remedy:     "Wait until the worker has started. If it stays unhealthy, read its log.",
-		Judge:      needsWorkers(unhealthy),
-	}, {
-		ID:         checkid.WorkerViewsDiffer,
-		Title:      "The workers form one Connect cluster and have the same version and state",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      examines + ": the Kafka cluster, the version, and the connectors with their states and configs. The scope is the item that differs",
-		Why:        "Workers in different Connect clusters do not share state, so both clusters could run the connector. During a rolling upgrade, the connector can move to a worker that interprets its config differently.",
-		Remedy:     "Give all workers the same group.id, bootstrap.servers and internal topics (config.storage.topic, offset.storage.topic, status.storage.topic). List only the workers of one cluster in connect.urls. Wait for any upgrade to finish.",
-		Judge:      needsWorkers(viewsDiffer),
-	}, {
-		ID:         checkid.WorkerForwarding,
-		Title:      "Every worker reaches the leader",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "if several workers are configured, each worker's response to a request that only the leader handles. The request resets the offsets of a nonexistent connector with a random name, so it changes nothing. The scope is the worker's URL",
-		Why:        "Only the leader alters offsets. If forwarding to the leader fails, a worker returns an error, possibly after the change was made.",
-		Remedy:     "Give each worker a rest.advertised.host.name and rest.advertised.port that the other workers can reach, and use the same listeners and certificates. Or list only the leader in connect.urls.",
-		Judge:      needsWorkers(forwarding),
-	}, {
-		ID:         checkid.WorkerAdvertised,
-		Title:      "Each worker advertises a unique address that the others can reach",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "the advertised addresses of the group's members, and the worker_id of connectors and tasks. The scope is the address",
-		Why:        "Workers forward requests to the leader's advertised address. A loopback address or a shared address, such as a load balancer's, reaches the wrong worker. Requests then fail or loop.",
-		Remedy:     "Set rest.advertised.host.name to the worker's own address (in Kubernetes the pod's IP, status.podIP), and restart the workers one by one.",
-		Judge:      needsWorkers(advertised),
-	}}
 }
 
 func notAnswering(_ *Case, s *Surroundings, r *Reporter) {
@@ -358,19 +296,6 @@ func allLoopback(byAddress map[string][]string) bool {
 	return true
 }
 
-func workerRebalanceChecks() []Check {
-	return []Check{{
-		ID:         checkid.WorkerRebalancing,
-		Title:      "The workers are not rebalancing",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "whether the workers' group rebalances during the observation window or connect.calm, whichever is longer, and whether any connector or task is UNASSIGNED. The scope is the connector, or empty",
-		Why:        "During a rebalance, the REST API returns conflicts, and a stopped task may still run on a worker that is leaving. A change may also take effect although its response is lost.",
-		Remedy:     "Wait for any rolling restart or autoscaling to finish. If the rebalances never end, look for a worker of another Connect cluster that has the same group.id. Set connect.calm in the migration file to how long the workers must run without a rebalance. `kafka-consumer-groups.sh --bootstrap-server <WORKERS-CLUSTER> --describe --group <CONNECT-GROUP> --state` shows the group.",
-		Judge:      needsWorkers(rebalancing),
-	}}
-}
-
 func rebalancing(c *Case, s *Surroundings, r *Reporter) {
 	report, _ := s.Workers.Get()
 	for _, name := range unassigned(report) {
@@ -457,9 +382,9 @@ func (p Probe) Rebalancing(ctx context.Context) []offsetmap.Finding {
 	if p.Calm <= 0 {
 		return nil
 	}
-	r := Reporter{check: workerRebalanceChecks()[0]}
+	r := reporterOf(checkid.WorkerRebalancing)
 	samples, err := p.sampleGroupOnce(ctx)
-	reportGroup(samples, err, &r)
+	reportGroup(samples, err, r)
 	return r.findings
 }
 
@@ -495,41 +420,6 @@ func needsWorkers(judge func(*Case, *Surroundings, *Reporter)) func(*Case, *Repo
 		}
 		judge(c, s, r)
 	})
-}
-
-// workersSurveyChecks cover the workers and their other connectors.
-func workersSurveyChecks() []Check {
-	return slices.Concat(withDefaultObservation(sawWorkers, workersProbeChecks()...), workerRebalanceChecks(), withDefaultObservation(sawOthers, otherConnectorChecks()...), internalTopicChecks(), controllerChecks())
-}
-
-func internalTopicChecks() []Check {
-	return []Check{{
-		ID:         checkid.WorkerInternalTopics,
-		Title:      "The workers' internal topics are durable",
-		Severity:   offsetmap.Block,
-		Acceptable: offsetmap.Exact,
-		Looks:      "the existence, cleanup.policy, partitions, replicas and min.insync.replicas of the topics in connect.topics, on the worker's cluster. The scope is the topic",
-		Why:        "One of these topics stores the connector's offsets. If its records expire or are lost with a broker, the connector copies everything again. A config topic with several partitions has no total order, so workers can disagree. With too few in-sync replicas, offsets cannot be stored.",
-		Remedy:     "If the finding says \"not proven\", set connect.topics in the migration file to the worker's config.storage.topic, offset.storage.topic and status.storage.topic. To fix the cleanup policy, run `kafka-configs.sh --bootstrap-server <WORKERS-CLUSTER> --alter --entity-type topics --entity-name <SCOPE> --add-config cleanup.policy=compact`. To add replicas, use kafka-reassign-partitions.sh. If the config topic has several partitions, stop all workers and recreate it with one partition from a copy of its records.",
-		Judge: needsWorkers(func(c *Case, s *Surroundings, r *Reporter) {
-			if _, _, known := c.clusters(); !known { // source/unknown, target/unknown
-				r.NotAsked()
-				return
-			}
-			topics, ok := s.InternalTopics.Get()
-			switch {
-			case s.InternalTopics.IsAbsent():
-				r.Info("", "not proven: connect.topics does not name the workers' internal topics, and no API shows them")
-			case errors.Is(s.InternalTopics.Err(), errGroupUnseen):
-				r.Info("", "not proven: %v", s.InternalTopics.Err())
-			case !ok:
-				r.Unmade("", s.InternalTopics.Err())
-			}
-			for _, name := range slices.Sorted(maps.Keys(topics)) {
-				topics[name].judge(r)
-			}
-		}),
-	}}
 }
 
 func (t InternalTopic) judge(r *Reporter) {

@@ -37,12 +37,7 @@ type DriverFlow struct {
 func LintDriver(properties map[string]string, v connectrest.Version) ([]DriverFlow, []offsetmap.Finding) {
 	c := driverCase(properties, v)
 	d, flows := c.driver, c.driver.running
-	var findings []offsetmap.Finding
-	for _, check := range driverChecks() {
-		r := Reporter{check: check}
-		check.Judge(c, &r)
-		findings = append(findings, r.findings...)
-	}
+	findings := driverChecks.run(c)
 	for _, f := range flows {
 		if !f.Enabled {
 			continue

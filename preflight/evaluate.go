@@ -9,6 +9,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/flinkstate"
+	"github.com/flinkmm2/flinkmm2/internal/catalog"
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -167,20 +168,21 @@ func Judge(f Facts, q Question, own ...Check) Report {
 	findings = append(findings, q.Attestations.CheckFor(q.Origin)...)
 	findings = append(append(findings, q.EarlierFindings...), c.earlierCanResume()...)
 	c.downgradeSinkNone(findings)
-	run := func(r Reporter) {
-		if r.check.Judge == nil {
-			return
-		}
-		r.check.Judge(c, &r)
+	run := func(judge func(*Case, *Reporter), r *Reporter) {
+		judge(c, r)
 		findings = append(findings, r.findings...)
 		results = append(results, r.result())
 	}
-	for _, check := range slices.DeleteFunc(builtIn(), q.needsMissingFlinkJob) {
-		run(Reporter{check: check})
+	for _, id := range slices.Sorted(maps.Keys(builtIn)) {
+		if !q.needsMissingFlinkJob(id) {
+			run(builtIn[id], reporterOf(id))
+		}
 	}
 	remedies := map[string]string{}
 	for _, check := range own {
-		run(ownReporter(check))
+		if check.Judge != nil {
+			run(check.Judge, ownReporter(check))
+		}
 		remedies[check.ID] = check.Remedy
 	}
 	findings = append(findings, misnamed(own)...)
@@ -281,20 +283,20 @@ func (f Facts) Explain(findings []offsetmap.Finding, target func(topic string) s
 
 // ownReporter returns the reporter for a custom check. A check that does not set Acceptable
 // cannot be waived, because the user who requests a plan also writes its waivers.
-func ownReporter(check Check) Reporter {
+func ownReporter(check Check) *Reporter {
 	switch check.Acceptable {
 	case offsetmap.Exact, offsetmap.ByScope:
-		return Reporter{check: check}
+		return &Reporter{check: check}
 	default:
 		check.Acceptable = offsetmap.Never
-		return Reporter{check: check, unwaivable: true}
+		return &Reporter{check: check, unwaivable: true}
 	}
 }
 
 // misnamed reports custom checks that have no id, no Judge function, or a duplicate id. One
 // waiver would cover both checks with a duplicate id.
 func misnamed(own []Check) []offsetmap.Finding {
-	taken := maps.Clone(byID())
+	taken := map[string]bool{}
 	var out []offsetmap.Finding
 	bad := func(c Check, what string) {
 		out = append(out, offsetmap.Finding{
@@ -303,15 +305,15 @@ func misnamed(own []Check) []offsetmap.Finding {
 		})
 	}
 	for _, c := range own {
-		switch {
+		switch _, isBuiltIn := catalog.Lookup(c.ID); {
 		case c.ID == "":
 			bad(c, "has no id")
 		case c.Judge == nil:
 			bad(c, "has no function Judge")
-		case taken[c.ID].ID != "":
+		case isBuiltIn || taken[c.ID]:
 			bad(c, "has the id of another check")
 		}
-		taken[c.ID] = c
+		taken[c.ID] = true
 	}
 	return out
 }
@@ -341,4 +343,19 @@ func (c *Case) selector() offsetmap.Fact[*mm2config.Selector] {
 		}
 		return mm2config.NewSelector(mm2config.Settings{Config: i.Config}, p, mm2)
 	})
+}
+
+// endsMovedFindings returns a target/ends-moved finding for every partition, if the input has any
+// acceptance of that check. Only later steps report the check, so planning needs these
+// findings to tell which of the acceptances are unused.
+func (c *Case) endsMovedFindings() []offsetmap.Finding {
+	of := func(a offsetmap.Acceptance) bool { return a.Check == checkid.TargetEndsMoved }
+	if !slices.ContainsFunc(c.Question.Acceptances, of) {
+		return nil
+	}
+	out := make([]offsetmap.Finding, 0, len(c.measured))
+	for tp := range c.measured {
+		out = append(out, offsetmap.Finding{Check: checkid.TargetEndsMoved, Severity: offsetmap.Block, Scope: tp.String(), Acceptable: offsetmap.ByScope})
+	}
+	return out
 }

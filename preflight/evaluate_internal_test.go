@@ -186,8 +186,8 @@ func TestAConfigBringsWhatTheConnectorDoesNotCopyYet(t *testing.T) {
 	} {
 		asked := &Case{Facts: facts(), Question: Question{Config: config("a,b")}}
 		c.change(asked)
-		r := Reporter{check: widenedCheck()}
-		if widenedCheck().Judge(asked, &r); len(r.findings) != c.want {
+		r := *reporterOf("connector/topics-widened")
+		if builtIn[r.check.ID](asked, &r); len(r.findings) != c.want {
 			t.Errorf("%s: %v, want %d", name, r.findings, c.want)
 		}
 	}

@@ -2,17 +2,13 @@ package preflight
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
-
-// lintChecks are further checks that need only the text of a config.
-func lintChecks() []Check {
-	return slices.Concat(lintKeyChecks(), lintValueChecks(), lintTopicChecks(), lintTaskChecks(), lintClassChecks())
-}
 
 // LintOptions configure [Lint].
 type LintOptions struct {
@@ -59,18 +55,12 @@ func Lint(config connectrest.Config, o LintOptions) []offsetmap.Finding {
 	c.policy = c.namingPolicy()
 	c.defined = fact(c.definedKeys())
 	c.selection = c.selector()
-	var findings []offsetmap.Finding
-	for _, check := range append(builtIn(), lintOnlyChecks()...) {
-		if check.Judge == nil || !o.applies(check.ID, config) {
-			continue
-		}
-		r := Reporter{check: check}
-		check.Judge(c, &r)
-		for _, f := range r.findings {
-			if o.Mirror {
-				f = forMirror(f)
-			}
-			findings = append(findings, f)
+	checks := join(builtIn, lintOnlyChecks)
+	maps.DeleteFunc(checks, func(id string, _ func(*Case, *Reporter)) bool { return !o.applies(id, config) })
+	findings := checks.run(c)
+	for i, f := range findings {
+		if o.Mirror {
+			findings[i] = forMirror(f)
 		}
 	}
 	slices.SortStableFunc(findings, offsetmap.Finding.Compare)

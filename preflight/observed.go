@@ -14,17 +14,16 @@ import (
 // nothing to examine.
 type observation func(*Case) string
 
-// withDefaultObservation gives each check a default observation, which is used if the check records none. A
+// observing gives each check a default observation, which is used if the check records none. A
 // check with nothing to examine is marked as skipped.
-func withDefaultObservation(looked observation, checks ...Check) []Check {
-	for i := range checks {
-		judge := checks[i].Judge
-		checks[i].Judge = func(c *Case, r *Reporter) {
+func (js judges) observing(saw observation) judges {
+	for id, judge := range js {
+		js[id] = func(c *Case, r *Reporter) {
 			judge(c, r)
-			r.defaultObservation(looked(c))
+			r.defaultObservation(saw(c))
 		}
 	}
-	return checks
+	return js
 }
 
 func (r *Reporter) defaultObservation(text string) {
@@ -221,70 +220,4 @@ func sawSinks(c *Case) string {
 		text += fmt.Sprintf("; attested as %s by %s", g.Value, brief(g.By))
 	}
 	return text
-}
-
-// sawRule describes the values that a rule of package offsetmap examines.
-func (c *Case) sawRule(check Check) string {
-	q := c.Question
-	if check.Looks == examinesAttestations {
-		return sawAttested(check.ID, q.Attestations)
-	}
-	if _, read := c.Facts.Source.Get(); !read {
-		return ""
-	}
-	switch check.Looks {
-	case examinesPositions:
-		return fmt.Sprintf("%s compared with %s", english.Count(len(q.Positions), "position"), english.Count(len(c.measured), "source partition"))
-	case examinesRanges:
-		return fmt.Sprintf("offset ranges of %s", english.Count(len(c.measured), "source partition"))
-	case examinesEndOffsets:
-		return fmt.Sprintf("end offsets of %s", english.Count(len(c.Facts.TargetTails), "target partition"))
-	case examinesBothClusters, examinesNames:
-		return fmt.Sprintf("%s of %s", english.Count(len(c.measured), "partition"), topicsCounted(len(c.Facts.Topics)))
-	case examinesOrigin:
-		return fmt.Sprintf("positions from a %s", q.Origin)
-	case examinesGivenPositions:
-		return english.Count(len(q.Positions), "position")
-	case examinesAcceptances:
-		if n := len(q.Acceptances); n > 0 {
-			return english.Count(n, "waiver")
-		}
-	case examinesCustomChecks:
-		if c.own > 0 {
-			return english.Count(c.own, "check")
-		}
-	}
-	return "" // it needs a plan
-}
-
-// sawAttested describes an attestation and its author.
-func sawAttested(id string, a offsetmap.Attestations) string {
-	switch strings.TrimPrefix(strings.TrimPrefix(id, "attest/"), "plan/") {
-	case "copy-only":
-		return attestedAs("copyOnly", a.CopyOnly)
-	case "flink-stopped":
-		return attestedAs("flinkStopped", a.FlinkStopped)
-	case "predecessor-stopped":
-		return attestedAs("predecessorStopped", a.PredecessorStopped)
-	case "auto-restart-off":
-		return attestedAs("autoRestartOff", a.AutoRestartOff)
-	case "sink-guarantee", "sink-none":
-		return attestedAs("sinkGuarantee", a.SinkGuarantee)
-	case "isolation", "isolation-unknown":
-		return attestedAs("isolation", a.Isolation)
-	case "checkpointing":
-		return attestedAs("checkpointing", a.Checkpointing)
-	case "rollback-window":
-		return attestedAs("rollbackWindow", a.RollbackWindow)
-	case "max-duplicates":
-		return attestedAs("maxDuplicates", a.MaxDuplicates)
-	}
-	return ""
-}
-
-func attestedAs[T any](name string, a *offsetmap.Attestation[T]) string {
-	if a == nil {
-		return ""
-	}
-	return fmt.Sprintf("%s: %v, attested by %s", name, a.Value, brief(a.By))
 }

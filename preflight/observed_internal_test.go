@@ -56,9 +56,10 @@ func TestNothingIsAddedToWhatACheckSaysThatItSaw(t *testing.T) {
 func TestKnownVersionsAreListedWithConfirmedOnes(t *testing.T) {
 	c := &Case{Question: Question{MetadataVersion: 4}, Facts: Facts{Plugins: offsetmap.Known([]connectrest.PluginInfo{{Class: mirrorSource, Version: "4.3.1"}})}}
 	word := offsetmap.Attest("so", "ann", "seen")
+	c.Question.Attestations.Confirm = offsetmap.Confirmations{FlinkVersions: word, Image: word}
 	_, saw := findings(func(r *Reporter) {
-		confirmFlinkVersions(c, offsetmap.Confirmations{FlinkVersions: word}, r)
-		confirmImage(c, offsetmap.Confirmations{Image: word}, r)
+		confirmFlinkVersions(c, r)
+		confirmImage(c, r)
 	})
 	agree(t, "versions", saw, []string{"answered by ann", "metadata version 4", "version 4.3.1"})
 }

@@ -433,9 +433,3 @@ var (
 		kmsg.ACLOperationDescribeConfigs: "DescribeConfigs", kmsg.ACLOperationAlter: "Alter",
 	}
 )
-
-// Texts that the source's check and the target's check share.
-const (
-	examinesACLs = ". They are compared with all ACLs of the cluster (DescribeAcls), using the rules of Kafka's built-in authorizers. The principals come from connect.principal and connect.sourcePrincipal, or else from the PLAIN or SCRAM user in the connector's config. The scope is the resource, such as topic:orders, or the principal if no ACL names it"
-	aclRemedy    = `. Each finding gives the exact command for your ACL administrator (add --command-config if the brokers require authentication). A super user (super.users) needs no ACL, but no API shows who is one, so accept the scope in that case. If the finding says "not proven", set the principals under connect in the migration file, and grant this program's client Describe on the cluster.`
-)

@@ -21,7 +21,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// surveyBrokers reads the facts for brokerSurveyChecks.
+// surveyBrokers reads the facts about the settings of brokers and topics, the ACLs and the age of records.
 func (p Probe) surveyBrokers(ctx context.Context, f Facts, s *Surroundings) {
 	sources, targets := slices.Concat(f.Topics, p.Earlier), f.targetTopics()
 	s.SourceConfigs = topicSettings(ctx, p.Source, f.Source, sources)

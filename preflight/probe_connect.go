@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -266,12 +267,12 @@ func (t ConnectTopics) Look(ctx context.Context, admin Admin) (ConnectTopicsLook
 		return ConnectTopicsLook{}, cmp.Or(fact.Err(), errors.New("the workers' internal topics are not named"))
 	}
 	var l ConnectTopicsLook
-	r := Reporter{check: internalTopicChecks()[0]}
+	r := reporterOf(checkid.WorkerInternalTopics)
 	for _, one := range t.each() {
 		topic := all[one.name]
 		l.Topics = append(l.Topics, topic)
 		if !topic.Missing() {
-			topic.judge(&r)
+			topic.judge(r)
 		}
 	}
 	slices.SortFunc(r.findings, offsetmap.Finding.Compare)

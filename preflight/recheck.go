@@ -23,37 +23,31 @@ import (
 // this replicator is still stopped. It also reports a connector that reads from a cluster
 // other than the source.
 func (f Facts) AgainstPlan(plan *offsetmap.Plan) []offsetmap.Finding {
-	return append(f.recheckWith(plan, standstillChecks()), f.otherSource()...)
+	return append(f.recheckWith(plan, standstillChecks), f.otherSource()...)
 }
 
 // recheckWith runs the Flink checks, or the given checks if the plan is from a predecessor.
-func (f Facts) recheckWith(plan *offsetmap.Plan, standstill []Check) []offsetmap.Finding {
+func (f Facts) recheckWith(plan *offsetmap.Plan, standstill judges) []offsetmap.Finding {
 	q := Question{Origin: offsetmap.FromGroup, Attestations: plan.Body.Attestations}
 	if s := plan.Body.Savepoint; s != nil {
 		q.Origin, q.Location, q.CheckpointID = offsetmap.FromSavepoint, s.Location, s.CheckpointID
 	}
-	checks := flinkJobChecks()
+	checks := flinkJobChecks
 	if plan.Body.Predecessor != nil {
 		q, checks = predecessorQuestion(plan), standstill
 	}
-	c := &Case{Facts: f, Question: q, plannedJob: plannedJobOf(plan)}
-	var out []offsetmap.Finding
-	for _, check := range checks {
-		r := Reporter{check: check}
-		check.Judge(c, &r)
-		for _, f := range r.findings {
-			if f.Severity == offsetmap.Block {
-				out = append(out, f)
-			}
-		}
-	}
-	return out
+	return blocking(checks.run(&Case{Facts: f, Question: q, plannedJob: plannedJobOf(plan)}))
+}
+
+// blocking removes the findings that do not block.
+func blocking(findings []offsetmap.Finding) []offsetmap.Finding {
+	return slices.DeleteFunc(findings, func(f offsetmap.Finding) bool { return f.Severity != offsetmap.Block })
 }
 
 // JobRuns reports whether a finding says that the Flink job or another previous
 // replicator is running.
 func JobRuns(f offsetmap.Finding) bool {
-	return slices.Contains([]string{checkJobRunning, checkSameNameRunning, checkid.PredecessorRunning}, f.Check) && f.Severity == offsetmap.Block && !f.Unmade
+	return slices.Contains([]string{checkid.FlinkJobRunning, checkid.FlinkNamesakeRunning, checkid.PredecessorRunning}, f.Check) && f.Severity == offsetmap.Block && !f.Unmade
 }
 
 // plannedJob describes what Flink reported when a plan was made. The zero value means no plan.
@@ -68,7 +62,7 @@ type plannedJob struct {
 func plannedJobOf(plan *offsetmap.Plan) plannedJob {
 	p := plannedJob{at: plan.Body.CreatedAt.Time}
 	for _, f := range plan.Body.Findings {
-		if f.Check == checkJobEvidence {
+		if f.Check == checkid.FlinkJobEvidence {
 			p.job, p.findingText = flinkrest.JobID(f.Scope), f.Detail
 		}
 	}
@@ -97,10 +91,9 @@ func jobFindingPrefix(id flinkrest.JobID, name string) string {
 // that is running, may be running or has run since the plan, and a connector that reads from
 // a cluster other than the source.
 func (f Facts) AgainstWave(plan *offsetmap.Plan) []offsetmap.Finding {
-	moved, _ := Explain(checkid.ContinuePredecessorMoved)
-	moved.Judge = ofPredecessor(movedSinceWave)
-	against := slices.DeleteFunc(f.recheckWith(plan, append(standstillChecks(), moved)), func(found offsetmap.Finding) bool {
-		return found.Check != moved.ID && !JobRuns(found) && !found.Unmade
+	checks := join(standstillChecks, judges{checkid.ContinuePredecessorMoved: ofPredecessor(movedSinceWave)})
+	against := slices.DeleteFunc(f.recheckWith(plan, checks), func(found offsetmap.Finding) bool {
+		return found.Check != checkid.ContinuePredecessorMoved && !JobRuns(found) && !found.Unmade
 	})
 	return append(against, f.otherSource()...)
 }

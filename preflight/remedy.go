@@ -47,7 +47,7 @@ func Remedies(findings []offsetmap.Finding) map[string]string {
 // A started plan has a running connector and new offsets. Those findings need no fix, unless
 // the journal reports another problem.
 func templates(findings []offsetmap.Finding) func(offsetmap.Finding) string {
-	all, started, more := byID(), false, false
+	started, more := false, false
 	for _, f := range findings {
 		if f.Check == checkid.JournalStarted {
 			started = true
@@ -59,7 +59,8 @@ func templates(findings []offsetmap.Finding) func(offsetmap.Finding) string {
 		if started && !more && (f.Check == checkid.ConnectorState || strings.HasPrefix(f.Check, "offsets/")) {
 			return ""
 		}
-		return remedyOf(all[f.Check], f)
+		c, _ := Explain(f.Check)
+		return remedyOf(c, f)
 	}
 }
 

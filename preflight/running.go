@@ -11,7 +11,7 @@ import (
 )
 
 // dependOnTheStop lists the checks whose findings can have a scope that only the stop reveals.
-var dependOnTheStop = []string{checkid.FlinkSinkTransactionsOpen, checkid.SourceGroupAhead, checkid.BoundaryDeliveredBeyond, checkid.TargetOpenTransaction, checkid.TargetOtherWriters, checkUncleanStop}
+var dependOnTheStop = []string{checkid.FlinkSinkTransactionsOpen, checkid.SourceGroupAhead, checkid.BoundaryDeliveredBeyond, checkid.TargetOpenTransaction, checkid.TargetOtherWriters, checkid.FlinkUncleanStop}
 
 // ofRunningPredecessor lists the checks that another replicator fails only because it is running.
 var ofRunningPredecessor = []string{checkid.AttestPredecessorStopped, checkid.PredecessorRunning, checkid.PredecessorMoved}
@@ -27,15 +27,6 @@ const CheckNotACopy = checkid.FlinkNotACopy
 
 // causedByNotACopy lists the checks that such a job fails too.
 var causedByNotACopy = []string{checkid.FlinkVerticesBeyondCopying, checkid.BoundaryNotDelivered, checkid.BoundaryContentChanged, offsetmap.CheckSinkNone}
-
-func notACopyCheck() Check {
-	return Check{
-		ID: CheckNotACopy, Title: "The running job neither filters nor transforms records", Severity: offsetmap.Block, Acceptable: offsetmap.Exact,
-		Looks:  "recent records of each source topic, compared with their copies on the target while the job runs, and the job's operators. The scope is the source topic, or empty for the whole job",
-		Why:    "MirrorMaker 2 copies every record unchanged. Consumers would receive the records that the job drops, or values in another form.",
-		Remedy: "Run `flinkmm2 -f <MIGRATION> assess` to see the details. Keep the Flink job, unless the consumers can handle every source record as it is. In that case, accept the finding.",
-	}
-}
 
 // whileRunning removes the findings that need a savepoint if there is none, those that only repeat
 // flink/not-a-copy, and those about a previous replicator that is still to be stopped.

@@ -78,8 +78,8 @@ func openTransactions(described kadm.DescribedProducersTopics, err error) offset
 // OpenOnTarget returns the unsorted findings of target/open-transaction. It reads nothing
 // from the clusters.
 func (f Facts) OpenOnTarget() []offsetmap.Finding {
-	r := Reporter{check: Check{ID: checkid.TargetOpenTransaction, Acceptable: offsetmap.Exact}}
-	f.reportOpenOnTarget(&r, nil)
+	r := reporterOf(checkid.TargetOpenTransaction)
+	f.reportOpenOnTarget(r, nil)
 	return r.findings
 }
 
@@ -472,9 +472,3 @@ func bootstrapOf(config map[string]string, otherwise string, clients ...mm2confi
 
 // addresses matches addresses that are one shell word and contain no user name.
 var addresses = regexp.MustCompile(`^[A-Za-z0-9_.:,\[\]-]+$`)
-
-// Texts that the source's check and the target's check share.
-const (
-	examinesHanging = "each open transaction, compared with what the coordinators report for its producer's transactional id (ListTransactions, DescribeTransactions, KIP-664). The partition is then checked a second time. The scope is the partition and the producer id"
-	hangingAbort    = "The finding gives the exact command: `kafka-transactions.sh --bootstrap-server %[1]s abort --topic %[2]s --partition <N> --start-offset <OFFSET>`. If no transactional id is listed, first run `kafka-transactions.sh --bootstrap-server %[1]s list` as a user with Describe on all transactional ids. Aborting a transaction that a producer is still using breaks that transaction."
-)

@@ -80,8 +80,8 @@ func byTopic(judge func(*Case, []delivery, *Reporter)) func(*Case, []delivery, *
 
 // blockedAsMissing returns the target topics for which target/topic-missing blocks despite the waivers.
 func (c *Case) blockedAsMissing() map[string]bool {
-	r := Reporter{check: byID()[checkid.TargetTopicMissing]}
-	targetMissing(c, &r)
+	r := reporterOf(checkid.TargetTopicMissing)
+	targetMissing(c, r)
 	names := map[string]bool{}
 	for _, f := range offsetmap.Accept(r.findings, c.Question.Acceptances) {
 		if f.Check == r.check.ID && f.Severity == offsetmap.Block {
