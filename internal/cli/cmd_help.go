@@ -99,7 +99,7 @@ man page for each command instead. It reads no file and contacts no cluster.`, "
 func reference(root *cobra.Command) string {
 	var b strings.Builder
 	b.WriteString("# CLI reference\n\nGenerated from the commands by `make cli-docs`; do not edit. " +
-		"`flinkmm2 --help` lists the main commands, and `flinkmm2 help all` lists all of them. " +
+		"`--help` lists the main commands, and `help all` lists all of them. " +
 		"[Configuration](configuration.md#output-and-environment-variables) explains the output formats and environment variables.\n\n| command | purpose |\n|---|---|\n")
 	all := slices.DeleteFunc(commandsOf(root), func(c *cobra.Command) bool { return c.Hidden })
 	for _, c := range all {
