@@ -80,14 +80,8 @@ func (w *Workspace) ACLs(ctx context.Context, o ACLOptions) ([]preflight.ACL, er
 
 func (o ACLOptions) check() error {
 	var p config.Problems
-	checkPrincipal("ACLOptions.Principal", o.Principal, &p)
+	p.Principal("ACLOptions.Principal", o.Principal)
 	return errors.Join(p.Renamed(nil)...)
-}
-
-func checkPrincipal(field, principal string, p *config.Problems) {
-	if (preflight.Principals{Target: principal}).Check() != nil {
-		p.Add(field, "%q is not TYPE:NAME, such as User:mm2", principal)
-	}
 }
 
 // migration returns the parts of the migration that [Init] would write and that decide the ACLs.
@@ -103,20 +97,16 @@ func (s ACLSetup) migration() (*config.Migration, error) {
 	var p config.Problems
 	m.CheckClusters(&p)
 	p.Require("ACLSetup.ConnectPrincipal", s.ConnectPrincipal, "the Kafka principal of the workers and the connector, such as User:mm2")
-	checkPrincipal("ACLSetup.ConnectPrincipal", s.ConnectPrincipal, &p)
-	checkPrincipal("ACLSetup.ConnectSourcePrincipal", s.ConnectSourcePrincipal, &p)
+	p.Principal("ACLSetup.ConnectPrincipal", s.ConnectPrincipal)
+	p.Principal("ACLSetup.ConnectSourcePrincipal", s.ConnectSourcePrincipal)
 	p.Require("ACLSetup.Topics", strings.Join(m.Topics, "")+s.TopicPattern, "the topics that the job reads, or ACLSetup.TopicPattern")
-	if err := s.ConnectTopics.Check(); err != nil {
-		p.Add("ACLSetup.ConnectTopics", "%w", err)
-	}
+	p.Check("ACLSetup.ConnectTopics", s.ConnectTopics.Check())
 	if !slices.Contains([]preflight.Naming{"", preflight.KeepNames, preflight.AliasInFront}, s.Naming) {
 		p.Add("ACLSetup.Naming", "%q, want %s or %s", s.Naming, preflight.KeepNames, preflight.AliasInFront)
 	}
 	var entries []string
 	for _, topic := range m.Topics {
-		if err := offsetmap.ValidateTopic(topic); err != nil {
-			p.Add("ACLSetup.Topics", "%w", err)
-		}
+		p.Check("ACLSetup.Topics", offsetmap.ValidateTopic(topic))
 		entries = append(entries, strings.ReplaceAll(topic, ".", `\.`))
 	}
 	if _, err := mm2config.CompileJavaList(s.TopicPattern); err != nil {

@@ -58,13 +58,9 @@ type declaredFile struct {
 // ReadDeclaration reads a declaration. It fails if a field is unknown, if state.dir is not absolute, or if
 // a setting of the connector has a plaintext secret, which would be copied to files and logs.
 func ReadDeclaration(path string, o Options) (*Declaration, error) {
-	text, err := userfile.Read(path, userfile.ConfigFile)
-	if err != nil {
-		return nil, hint.Usage(err)
-	}
 	d := &Declaration{o: o.internal(), path: path}
-	if err := cmp.Or(strictyaml.Unmarshal(text, &d.file), strictyaml.Unmarshal(text, &d.tree)); err != nil {
-		return nil, config.InFile(path, err)
+	if err := config.Decode(path, &d.file, &d.tree); err != nil {
+		return nil, hint.Usage(err)
 	}
 	if !filepath.IsAbs(d.Dir()) {
 		return nil, config.InFile(path, errors.New("state.dir: want an absolute path"))

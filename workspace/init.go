@@ -201,6 +201,10 @@ func (n *initializer) run(ctx context.Context) (*Discovery, error) {
 	if err := n.survey(ctx); err != nil {
 		return n.found, &session.FileError{Migration: n.m, Err: fmt.Errorf("init: %w", err)}
 	}
+	if n.ConnectorResource != "" {
+		n.m.Rename = nil // the resource's config has it
+	}
+	n.found.Renames = len(n.m.Rename) > 0
 	if err := n.write(); err != nil {
 		return n.found, fmt.Errorf("init: %w", err)
 	}
@@ -279,9 +283,7 @@ func (n *initializer) check() error {
 		n.checkJob(&p)
 		p.Require("Setup.Isolation", string(n.Isolation), "isolation.level of the job's source; read_uncommitted if the job does not set it")
 	}
-	if err := connectrest.CheckName(cmp.Or(m.Connector.Name, defaultConnector)); err != nil {
-		p.Add("Setup.Connector", "%w", err)
-	}
+	p.Check("Setup.Connector", connectrest.CheckName(cmp.Or(m.Connector.Name, defaultConnector)))
 	if n.FlushTimeout < 0 {
 		p.Add("Setup.FlushTimeout", "%s is negative", n.FlushTimeout)
 	}
@@ -388,22 +390,15 @@ func (n *initializer) checkRunningJob(p *config.Problems) {
 	if m.Positions.Operator != "" || len(m.Topics) > 0 || len(n.PathMap) > 0 {
 		p.Add("Setup.Flink", "the running job shows its topics, and cutover takes the savepoint: leave out Setup.Operator, Setup.PathMap and Setup.Topics")
 	}
-	if restapi.HoldsCredentials(m.Flink.SavepointDir) {
-		p.Add("Setup.SavepointDir", "the location contains credentials, which init does not write to a file: configure them in Flink")
-	} else if dir := m.Flink.SavepointDir; dir != "" && !strings.HasPrefix(dir, "/") && !strings.Contains(dir, ":/") {
-		p.Add("Setup.SavepointDir", "%q is relative: give a URI as Flink sees it, such as s3://bucket/savepoints or file:///savepoints", dir)
-	}
+	p.SavepointDir("Setup.SavepointDir", m.Flink.SavepointDir)
 }
 
 // write writes both files, with variables in place of the passwords in URLs.
 func (n *initializer) write() error {
 	file := n.m.File
-	file.Flink.REST = config.WithoutFlinkPassword(n.Flink)
-	if n.ConnectorResource != "" {
-		file.Rename = nil // the resource's config has it
-	}
-	n.found.Renames = len(file.Rename) > 0
-	urls, variables := config.WithoutPasswords(n.Connect)
+	flink, ofFlink := config.WithoutPasswords(config.FlinkPasswordVariable, n.Flink)
+	urls, ofWorkers := config.WithoutPasswords(config.PasswordVariable, n.Connect...)
+	file.Flink.REST = flink[0]
 	file.Connect.URLs = urls
 	g := config.Generated[*Discovery]{
 		File: file, Found: n.found, Template: n.template, FlushTimeout: cmp.Or(n.FlushTimeout, 30*time.Second),
@@ -412,15 +407,15 @@ func (n *initializer) write() error {
 	if err := g.Write(n.m.Path, n.found.Connector.Config); err != nil {
 		return err
 	}
-	if file.Flink.REST != n.Flink {
-		n.found.PasswordVariables = []string{config.FlinkPasswordVariable}
-		n.Warnf("Flink's password was not written: export it as %s for the commands that follow", config.FlinkPasswordVariable)
+	n.found.PasswordVariables = slices.Concat(ofFlink, ofWorkers)
+	if len(ofFlink) > 0 {
+		n.Warnf("Flink's password was not written: export it as %s for the commands that follow", ofFlink[0])
 	}
-	n.found.PasswordVariables = append(n.found.PasswordVariables, variables...)
-	if len(variables) == 1 {
-		n.Warnf("the workers' password was not written: export it as %s for the commands that follow", variables[0])
-	} else if len(variables) > 1 {
-		n.Warnf("the workers' passwords were not written: export them, in the order of their URLs, as %s for the commands that follow", strings.Join(variables, ", "))
+	if len(ofWorkers) == 1 {
+		n.Warnf("the workers' password was not written: export it as %s for the commands that follow", ofWorkers[0])
+	} else if len(ofWorkers) > 1 {
+		n.Warnf("the workers' passwords were not written: export them, in the order of their URLs, as %s for the commands that follow",
+			strings.Join(ofWorkers, ", "))
 	}
 	return nil
 }

@@ -133,7 +133,7 @@ type rollback struct {
 	result RollbackResult
 }
 
-func (r *rollback) waivers() []offsetmap.Acceptance { return r.s.Accepted(config.OfRollback) }
+func (r *rollback) waivers() []offsetmap.Acceptance { return r.s.Waivers(config.OfRollback) }
 
 // undo rolls the plan back, and saves the rollback offsets if there are any.
 func (r *rollback) undo(ctx context.Context) error {

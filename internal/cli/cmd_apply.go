@@ -253,7 +253,7 @@ func (a *app) restore(ctx context.Context, approval migration.Approval) error {
 	if err != nil {
 		return err
 	}
-	done, err := s.Steps.Restore(ctx, backup, migration.RestoreOptions{Approval: approval, Acceptances: s.Accepted(config.OfRestore)})
+	done, err := s.Steps.Restore(ctx, backup, migration.RestoreOptions{Approval: approval, Acceptances: s.Waivers(config.OfRestore)})
 	if err != nil {
 		return err
 	}

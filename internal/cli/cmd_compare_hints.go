@@ -129,7 +129,7 @@ func (f *compareFlags) acceptingHint(r *compare.Report, o, next compare.Options)
 		steps = append(steps, "drop --resume (its file fits only the earlier flags)")
 	}
 	var variables []string
-	if flags["connect"], variables = config.WithoutPasswords(flags["connect"]); len(variables) > 0 {
+	if flags["connect"], variables = config.WithoutPasswords(config.PasswordVariable, flags["connect"]...); len(variables) > 0 {
 		steps = append(steps, "export the password as "+strings.Join(variables, " and "))
 	}
 	last := ", run: "

@@ -124,14 +124,9 @@ func (a *app) comparedCluster(side string, typed config.ClusterSection, ofConnec
 // clusterOfFlag reads the client properties file that a flag names, if it names one.
 func clusterOfFlag(side, flag, file string) (config.Cluster, error) {
 	c := config.Cluster{Side: side, File: file, Flag: flag}
-	if file == "" {
-		return c, nil
-	}
-	props, problems := config.ReadProperties(file)
-	if problems != nil {
+	if problems := c.ReadProperties(); problems != nil {
 		return c, hint.Usagef("%s: %s: %w", flag, file, errors.Join(problems...))
 	}
-	c.Props = *props
 	return c, nil
 }
 

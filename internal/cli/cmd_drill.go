@@ -163,7 +163,7 @@ func (a *app) drillSite(ctx context.Context, file string, site *drill.Site) (*co
 	*site = drill.Site{
 		Client: m.SourceCluster.Options(), Connect: s.Workers, Connector: m.Connector.Name, Config: m.Config,
 		Attestations: m.Attest.Attestations, Options: s.StepOptions,
-		Acceptances: m.Accepted(config.OfCutover),
+		Acceptances: m.Waivers(config.OfCutover),
 	}
 	return m, nil
 }

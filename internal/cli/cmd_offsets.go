@@ -148,13 +148,9 @@ func (o offsetsFlags) request() (r offsetsRequest, err error) {
 	}
 	var p config.Problems
 	r.Bootstrap = p.Bootstrap("--bootstrap", r.Bootstrap)
-	if err := migration.CheckGroup(r.Group); err != nil {
-		p.Add("--group", "%w", err)
-	}
+	p.Check("--group", migration.CheckGroup(r.Group))
 	for _, topic := range r.topics {
-		if err := offsetmap.ValidateTopic(topic); err != nil {
-			p.Add("--topic", "%w", err)
-		}
+		p.Check("--topic", offsetmap.ValidateTopic(topic))
 	}
 	if len(p) > 0 {
 		return r, hint.Usage(errors.Join(p...))

@@ -182,41 +182,39 @@ func (x Access) checkURLs(section string, urls []string, p *Problems) (sound boo
 		shapes[i] = withAnyPassword(u)
 		if !strings.Contains(u, "://") {
 			p.Add(field, "want a URL that begins with http:// or https://, such as http://connect-1:8083")
-		} else if _, err := connectrest.New(shapes[i]); err != nil {
-			p.Add(field, "%w", err)
+			continue
 		}
+		_, err := connectrest.New(shapes[i])
+		p.Check(field, err)
 	}
 	if len(*p) > before {
 		return false
 	}
-	if _, err := connectrest.NewCluster(shapes); err != nil {
-		p.Add(section+".urls", "%w", err)
-	} else if err := x.check(urls...); err != nil {
-		p.Add(section, "%w", err)
-	}
-	return len(*p) == before
+	_, err := connectrest.NewCluster(shapes)
+	return p.Check(section+".urls", err) && p.Check(section, x.check(urls...))
 }
 
 // CheckWorkers adds the problems of the workers' URLs and credentials to p. It also reads the
-// login, and puts the passwords into the URLs.
-func (x Access) CheckWorkers(section string, urls []string, p *Problems) {
+// login, and puts the passwords into the URLs. It returns a client, or nil after a problem.
+func (x Access) CheckWorkers(section string, urls []string, p *Problems, opts ...connectrest.Option) *connectrest.Client {
 	if !x.checkURLs(section, urls, p) {
-		return
+		return nil
 	}
 	for i := range urls {
-		if err := fillPassword(&urls[i]); err != nil {
-			p.Add(fmt.Sprintf("%s.urls[%d]", section, i), "%w", err)
-			return
+		if !p.Check(fmt.Sprintf("%s.urls[%d]", section, i), fillPassword(&urls[i])) {
+			return nil
 		}
 	}
-	if _, err := x.ConnectClient(urls); err != nil {
-		p.Add(section, "%w", err)
-	}
+	client, err := x.ConnectClient(urls, opts...)
+	p.Check(section, err)
+	return client
 }
 
-// PasswordVariable is the environment variable for the workers' password. The migration file
-// that the init command writes refers to it.
-const PasswordVariable = "CONNECT_PASSWORD"
+// These are the environment variables for passwords in URLs. A generated migration file refers to them.
+const (
+	PasswordVariable      = "CONNECT_PASSWORD"
+	FlinkPasswordVariable = "FLINK_PASSWORD"
+)
 
 var (
 	userInfo     = regexp.MustCompile(`^([^/]*://)([^/]+)(@.*)$`)
@@ -262,8 +260,8 @@ func withAnyPassword(u string) string {
 
 // WithoutPasswords replaces each password with a variable reference, and returns the variables in
 // the order of the URLs. Each distinct password gets one variable, with a name that no URL already
-// uses.
-func WithoutPasswords(urls []string) (out, variables []string) {
+// uses: the given name, or that name with a number.
+func WithoutPasswords(variable string, urls ...string) (out, variables []string) {
 	out = slices.Clone(urls)
 	references := map[string]string{} // by password
 	for i, u := range urls {
@@ -272,7 +270,7 @@ func WithoutPasswords(urls []string) (out, variables []string) {
 			continue
 		}
 		for n := 1; references[password] == ""; n++ {
-			name := PasswordVariable
+			name := variable
 			if n > 1 {
 				name = fmt.Sprintf("%s_%d", name, n)
 			}
@@ -283,16 +281,4 @@ func WithoutPasswords(urls []string) (out, variables []string) {
 		out[i] = before + references[password] + after
 	}
 	return out, variables
-}
-
-// FlinkPasswordVariable is like [PasswordVariable], for Flink's REST API.
-const FlinkPasswordVariable = "FLINK_PASSWORD"
-
-// WithoutFlinkPassword replaces a password in the URL with a reference to [FlinkPasswordVariable].
-func WithoutFlinkPassword(u string) string {
-	before, password, after := cutPassword(u)
-	if password == "" || envReference.MatchString(password) {
-		return u
-	}
-	return before + "${env:" + FlinkPasswordVariable + "}" + after
 }

@@ -115,7 +115,7 @@ func TestALoginOverHTTPBesideHTTPS(t *testing.T) {
 func TestAPasswordFromTheEnvironmentNeedsNoEncoding(t *testing.T) {
 	const password = "a/b?c#d@e:f %41$1"
 	t.Setenv(PasswordVariable, password)
-	urls, _ := WithoutPasswords([]string{"https://li:old@one@connect:8083/a@b"})
+	urls, _ := WithoutPasswords(PasswordVariable, []string{"https://li:old@one@connect:8083/a@b"}...)
 	if err := fillPassword(&urls[0]); err != nil {
 		t.Fatal(err)
 	}
@@ -131,7 +131,7 @@ func TestAPasswordFromTheEnvironmentNeedsNoEncoding(t *testing.T) {
 func TestATokenInThePlaceOfTheUserIsNotWritten(t *testing.T) {
 	t.Setenv(PasswordVariable, "new")
 	for _, typed := range []string{"http://hunter2@w", "http://hunter2:@w", "http://${env:CONNECT_PASSWORD}@w"} {
-		urls, _ := WithoutPasswords([]string{typed})
+		urls, _ := WithoutPasswords(PasswordVariable, []string{typed}...)
 		if urls[0] != "http://${env:CONNECT_PASSWORD}@w" {
 			t.Errorf("%s is written as %s", typed, urls[0])
 		}
@@ -143,7 +143,7 @@ func TestATokenInThePlaceOfTheUserIsNotWritten(t *testing.T) {
 
 func TestDifferentPasswordsGetDifferentVariables(t *testing.T) {
 	t.Parallel()
-	urls, variables := WithoutPasswords([]string{"http://a:one@h1", "http://b:two@h2", "http://c:one@h3", "http://d:${env:CONNECT_PASSWORD_2}@h4", "http://h5"})
+	urls, variables := WithoutPasswords(PasswordVariable, []string{"http://a:one@h1", "http://b:two@h2", "http://c:one@h3", "http://d:${env:CONNECT_PASSWORD_2}@h4", "http://h5"}...)
 	want := []string{"http://a:${env:CONNECT_PASSWORD}@h1", "http://b:${env:CONNECT_PASSWORD_3}@h2", "http://c:${env:CONNECT_PASSWORD}@h3", "http://d:${env:CONNECT_PASSWORD_2}@h4", "http://h5"}
 	if !slices.Equal(urls, want) || !slices.Equal(variables, []string{"CONNECT_PASSWORD", "CONNECT_PASSWORD_3"}) {
 		t.Error(urls, variables)

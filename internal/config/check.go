@@ -10,7 +10,6 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/mm2config"
-	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/migration"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
@@ -32,6 +31,48 @@ func (e *fieldError) Unwrap() error { return e.err }
 // Add records a problem of a field.
 func (p *Problems) Add(field, format string, args ...any) {
 	*p = append(*p, &fieldError{field, fmt.Errorf(format, args...)})
+}
+
+// Check records err as a problem of the field, and reports whether there was none.
+func (p *Problems) Check(field string, err error) (sound bool) {
+	if err != nil {
+		*p = append(*p, &fieldError{field, err})
+	}
+	return err == nil
+}
+
+// Principal records a problem unless the value is empty or a Kafka principal.
+func (p *Problems) Principal(field, value string) {
+	if (preflight.Principals{Target: value}).Check() != nil {
+		p.Add(field, "%q is not TYPE:NAME, such as User:mm2", value)
+	}
+}
+
+// duration parses a positive duration. It returns zero for a field that is left out.
+func (p *Problems) duration(field string, text durationText, example string) time.Duration {
+	d, err := time.ParseDuration(string(text))
+	if text != "" && (err != nil || d <= 0) {
+		p.Add(field, "%q is not a duration such as %s", text, example)
+	}
+	return d
+}
+
+// withinPlan records a problem if a plan would expire during the wait.
+func (p *Problems) withinPlan(field string, wait time.Duration) {
+	if wait >= offsetmap.DefaultLifetime {
+		p.Add(field, "%s must be shorter than the lifetime of a plan, %s", wait, offsetmap.DefaultLifetime)
+	}
+}
+
+// each returns the errors that [errors.Join] has joined in err, or else err itself.
+func each(err error) []error {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		return joined.Unwrap()
+	}
+	if err == nil {
+		return nil
+	}
+	return []error{err}
 }
 
 // Require records a problem if the value is empty.
@@ -66,7 +107,6 @@ func (m *Migration) check() error {
 	var p Problems
 	m.CheckClusters(&p)
 	m.CheckConnect(&p)
-	m.checkCalm(&p)
 	m.checkWindow(&p)
 	m.checkFlink(&p)
 	m.checkConnector(&p)
@@ -83,9 +123,7 @@ func (m *Migration) check() error {
 	seen := map[string]int{}
 	for i, topic := range m.Topics {
 		field := fmt.Sprintf("topics[%d]", i)
-		if err := offsetmap.ValidateTopic(topic); err != nil {
-			p.Add(field, "%w", err)
-		}
+		p.Check(field, offsetmap.ValidateTopic(topic))
 		if first, twice := seen[topic]; twice {
 			p.Add(field, "%s is already listed at topics[%d]", topic, first)
 		}
@@ -103,7 +141,7 @@ func (m *Migration) check() error {
 
 func checkWaiver(field string, a offsetmap.Acceptance, p *Problems) {
 	if _, known := preflight.Explain(a.Check); !known {
-		p.Add(field+".check", "there is no check %q; %s explain lists them", a.Check, program.Name)
+		p.Add(field+".check", "there is no check %q; the command explain lists them", a.Check)
 	}
 	p.Require(field+".reason", a.Reason, "the reason for the waiver")
 	p.Require(field+".by", a.By, "the name of the person who waives the finding")
@@ -116,9 +154,11 @@ func OfRollback(a offsetmap.Acceptance) bool { return strings.HasPrefix(a.Check,
 // OfRestore reports whether a waiver applies to restoring an offset backup.
 func OfRestore(a offsetmap.Acceptance) bool { return strings.HasPrefix(a.Check, "restore/") }
 
-// Accepted returns the waivers of one kind in migration.yaml.
-func (m *Migration) Accepted(kind func(offsetmap.Acceptance) bool) []offsetmap.Acceptance {
-	var out []offsetmap.Acceptance
+// OfCutover reports whether a waiver applies to the plan and its start.
+func OfCutover(a offsetmap.Acceptance) bool { return !OfRollback(a) && !OfRestore(a) }
+
+// Waivers returns the file's waivers of one kind.
+func (m *Migration) Waivers(kind func(offsetmap.Acceptance) bool) (out []offsetmap.Acceptance) {
 	for _, one := range m.Accept {
 		if kind(one) {
 			out = append(out, one)
@@ -135,9 +175,7 @@ func (p *Problems) Bootstrap(field string, servers []string) (brokers []string) 
 			s = "localhost" + s
 		}
 		some, err := userfile.Brokers(s)
-		if err != nil {
-			p.Add(fmt.Sprintf("%s[%d]", field, i), "%w", err)
-		}
+		p.Check(fmt.Sprintf("%s[%d]", field, i), err)
 		brokers = append(brokers, some...)
 	}
 	if len(brokers) == 0 && len(*p) == before {
@@ -148,70 +186,45 @@ func (p *Problems) Bootstrap(field string, servers []string) (brokers []string) 
 
 // CheckConnect adds the problems of the connect section to p.
 func (m *Migration) CheckConnect(p *Problems) {
-	m.Connect.CheckWorkers("connect", m.Connect.URLs, p)
-	if err := preflight.ConnectTopics(m.Connect.Topics).Check(); err != nil {
-		p.Add("connect.topics", "%w", err)
-	}
-	for _, one := range []struct{ field, name string }{{"connect.principal", m.Connect.Principal}, {"connect.sourcePrincipal", m.Connect.SourcePrincipal}} {
-		if (preflight.Principals{Target: one.name}).Check() != nil {
-			p.Add(one.field, "%q is not TYPE:NAME, such as User:mm2", one.name)
-		}
-	}
-	if m.Connect.FlushTimeout == "" {
-		return
-	}
-	var err error
-	m.FlushTimeout, err = time.ParseDuration(string(m.Connect.FlushTimeout))
-	if err != nil || m.FlushTimeout <= 0 {
-		p.Add("connect.flushTimeout", "%q is not a duration such as 30s", m.Connect.FlushTimeout)
-	}
-}
-
-func (m *Migration) checkCalm(p *Problems) {
-	if m.Connect.Calm == "" {
-		return
-	}
-	var err error
-	m.Calm, err = time.ParseDuration(string(m.Connect.Calm))
-	if err != nil || m.Calm <= 0 {
-		p.Add("connect.calm", "%q is not a duration such as 30s", m.Connect.Calm)
-	} else if m.Calm >= offsetmap.DefaultLifetime {
-		p.Add("connect.calm", "%s must be shorter than the lifetime of a plan, %s", m.Calm, offsetmap.DefaultLifetime)
-	}
+	c := m.Connect
+	c.CheckWorkers("connect", c.URLs, p)
+	p.Check("connect.topics", preflight.ConnectTopics(c.Topics).Check())
+	p.Principal("connect.principal", c.Principal)
+	p.Principal("connect.sourcePrincipal", c.SourcePrincipal)
+	m.FlushTimeout = p.duration("connect.flushTimeout", c.FlushTimeout, "30s")
+	m.Calm = p.duration("connect.calm", c.Calm, "30s")
+	p.withinPlan("connect.calm", m.Calm)
 }
 
 func (m *Migration) checkWindow(p *Problems) {
 	if m.Window == "" {
 		return
 	}
-	if d, err := time.ParseDuration(string(m.Window)); err != nil || d < 0 {
+	d, err := time.ParseDuration(string(m.Window))
+	if err != nil || d < 0 {
 		p.Add("window", "%q is not a duration such as 5s, or 0s to skip the observation", m.Window)
-	} else if d >= offsetmap.DefaultLifetime {
-		p.Add("window", "%s must be shorter than the lifetime of a plan, %s", d, offsetmap.DefaultLifetime)
-	} else {
-		m.ObservationWindow = &d
 	}
+	p.withinPlan("window", d)
+	m.ObservationWindow = &d
 }
 
 func (m *Migration) checkConnector(p *Problems) {
 	m.CheckConnectorResource(p)
-	switch err := connectrest.CheckName(m.Connector.Name); {
+	switch {
 	case m.Connector.Name == "" && m.Connector.Resource != "":
 		p.Add("connector.name", "missing: in a KafkaMirrorMaker2, it is SOURCE->TARGET.MirrorSourceConnector, with the aliases of the mirror")
 	case m.Connector.Name == "":
 		p.Add("connector.name", "missing: the connector's name")
-	case err != nil:
-		p.Add("connector.name", "%w", err)
+	default:
+		p.Check("connector.name", connectrest.CheckName(m.Connector.Name))
 	}
 	switch {
 	case len(m.Connector.Config) > 0 && m.Connector.File != "":
 		p.Add("connector.file", "connector.config is also set; keep only one of the two")
 	case len(m.Connector.Config) > 0:
-		if err := mm2config.CheckSecretsApart(m.Connector.Config); err != nil {
-			p.Add("connector.config", "%w", err)
-			return
+		if p.Check("connector.config", mm2config.CheckSecretsApart(m.Connector.Config)) {
+			m.Config = m.Connector.Config
 		}
-		m.Config = m.Connector.Config
 	case m.Connector.File == "" && m.Connector.Resource != "":
 		if len(m.Rename) > 0 {
 			p.Add("rename", "the config in connector.resource says how topics are renamed: remove rename")
@@ -235,8 +248,8 @@ func (m *Migration) checkRename(p *Problems) {
 	}
 	config, err := preflight.Renamed(m.Config, m.Rename)
 	if err != nil {
-		for line := range strings.SplitSeq(err.Error(), "\n") {
-			p.Add("rename", "%s", line)
+		for _, one := range each(err) {
+			p.Check("rename", one)
 		}
 		return
 	}
@@ -255,18 +268,11 @@ func (m *Migration) checkRename(p *Problems) {
 func (m *Migration) CheckPositions(p *Problems) {
 	s := m.Positions
 	if s.Group != "" {
-		if err := migration.CheckGroup(s.Group); err != nil {
-			p.Add("positions.group", "%w", err)
-		}
+		p.Check("positions.group", migration.CheckGroup(s.Group))
 	}
 	if s.Window != "" {
-		var err error
-		m.GroupWindow, err = time.ParseDuration(string(s.Window))
-		if err != nil || m.GroupWindow <= 0 {
-			p.Add("positions.groupWindow", "%q is not a duration such as 90s", s.Window)
-		} else if m.GroupWindow >= offsetmap.DefaultLifetime {
-			p.Add("positions.groupWindow", "%s must be shorter than the lifetime of a plan, %s", s.Window, offsetmap.DefaultLifetime)
-		}
+		m.GroupWindow = p.duration("positions.groupWindow", s.Window, "90s")
+		p.withinPlan("positions.groupWindow", m.GroupWindow)
 		p.Require("positions.group", s.Group, "the consumer group that groupWindow observes")
 	}
 	switch s.From {
@@ -293,6 +299,3 @@ func (m *Migration) CheckPositions(p *Problems) {
 		}
 	}
 }
-
-// OfCutover reports whether a waiver applies to the plan and its start.
-func OfCutover(a offsetmap.Acceptance) bool { return !OfRollback(a) && !OfRestore(a) }

@@ -27,7 +27,7 @@ func (ClusterSection) Note() string {
 }
 
 // Cluster holds the connection settings from a cluster's section.
-type Cluster struct {
+type Cluster struct { //nolint:recvcheck // only ReadProperties changes one
 	Side  string // source or target
 	File  string // of properties, empty without one
 	Flag  string // the flag that named File, if no section did
@@ -41,25 +41,19 @@ type Cluster struct {
 // it has none.
 func CheckCluster(c *ClusterSection, side string, p *Problems) Cluster {
 	out := Cluster{Side: side, File: c.Properties}
-	if c.Properties != "" {
-		props, err := ReadProperties(c.Properties)
-		for _, one := range err {
-			p.Add(side+".properties", "%s: %w", c.Properties, one)
-		}
-		if props != nil {
-			out.Props = *props
-			if len(c.Bootstrap) == 0 {
-				c.Bootstrap = props.Bootstrap()
-			}
-			if len(c.Bootstrap) == 0 {
-				p.Add(side+".bootstrap", "missing: list the brokers here, or in bootstrap.servers of %s", c.Properties)
-			}
-		}
-		if len(c.Bootstrap) == 0 {
-			return out
-		}
+	problems := out.ReadProperties()
+	for _, one := range problems {
+		p.Add(side+".properties", "%s: %w", c.Properties, one)
 	}
-	c.Bootstrap = p.Bootstrap(side+".bootstrap", c.Bootstrap)
+	if len(c.Bootstrap) == 0 {
+		c.Bootstrap = out.Props.Bootstrap()
+	}
+	switch {
+	case len(c.Bootstrap) > 0 || c.Properties == "":
+		c.Bootstrap = p.Bootstrap(side+".bootstrap", c.Bootstrap)
+	case len(problems) == 0:
+		p.Add(side+".bootstrap", "missing: list the brokers here, or in bootstrap.servers of %s", c.Properties)
+	}
 	out.Bootstrap = c.Bootstrap
 	return out
 }
@@ -70,15 +64,16 @@ func (m *Migration) CheckClusters(p *Problems) {
 	m.TargetCluster = CheckCluster(&m.Target, "target", p)
 }
 
-// ReadProperties reads a Kafka client properties file. It returns one error for each problem.
-func ReadProperties(file string) (*clientprops.Props, []error) {
-	props, err := clientprops.Read(file)
-	if all, several := err.(interface{ Unwrap() []error }); several {
-		return nil, all.Unwrap()
-	} else if err != nil {
-		return nil, []error{err}
+// ReadProperties sets Props from the cluster's file, if it has one. It returns one error for each problem.
+func (c *Cluster) ReadProperties() []error {
+	if c.File == "" {
+		return nil
 	}
-	return props, nil
+	props, err := clientprops.Read(c.File)
+	if err == nil {
+		c.Props = *props
+	}
+	return each(err)
 }
 
 // Options returns the client options. A person is waiting, so the timeouts are shorter than

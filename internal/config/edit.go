@@ -31,20 +31,18 @@ func (m *Migration) AddWaivers(waivers []offsetmap.Acceptance) error {
 			added = append(added, w)
 		}
 	}
-	if len(p) > 0 {
+	if len(p) > 0 || len(added) == 0 {
 		return hint.Usage(errors.Join(p...))
-	}
-	if len(added) == 0 {
-		return nil
 	}
 	err := m.edit(func(f *File) { f.Accept = append(f.Accept, added...) }, func(root *yaml.Node) {
 		list := member(root, "accept")
 		list.Kind, list.Tag, list.Value, list.Style = yaml.SequenceNode, "", "", 0
 		for _, w := range added {
 			item := &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle}
-			for _, field := range [][2]string{{"check", w.Check}, {"scope", w.Scope}, {"by", w.By}, {"reason", w.Reason}} {
-				setText(member(item, field[0]), field[1])
-			}
+			setText(item, "check", w.Check)
+			setText(item, "scope", w.Scope)
+			setText(item, "by", w.By)
+			setText(item, "reason", w.Reason)
 			list.Content = append(list.Content, item)
 		}
 	})
@@ -67,18 +65,17 @@ func (m *Migration) SetJob(id, rest string) error {
 		return hint.Usagef("the migration has no access to Flink's REST API, so it names no job")
 	}
 	rest = cmp.Or(rest, m.Flink.REST)
-	if rest != m.Flink.REST && WithoutFlinkPassword(rest) != rest {
+	if _, passwords := WithoutPasswords(FlinkPasswordVariable, rest); rest != m.Flink.REST && len(passwords) > 0 {
 		return hint.Usagef("the URL has a password, which is not written to a file: write ${env:%s} in its place", FlinkPasswordVariable)
 	}
-	if _, err := flinkrest.New(withAnyPassword(rest)); err != nil {
-		return hint.Usage(err)
-	}
-	if err := m.Flink.check(rest); err != nil {
-		return hint.Usage(err)
+	var p Problems
+	if m.Flink.checkURL(rest, &p); len(p) > 0 {
+		return hint.Usage(p[0])
 	}
 	err = m.edit(func(f *File) { f.Flink.Job, f.Flink.REST = id, rest }, func(root *yaml.Node) {
-		setText(member(member(root, "flink"), "job"), id)
-		setText(member(member(root, "flink"), "rest"), rest)
+		flink := member(root, "flink")
+		setText(flink, "job", id)
+		setText(flink, "rest", rest)
 	})
 	if err != nil {
 		return fmt.Errorf("%s: the job was not changed: %w", m.Path, err)
@@ -128,7 +125,9 @@ func (m *Migration) edit(fields func(*File), tree func(root *yaml.Node)) error {
 	return os.Chmod(path, before.Mode().Perm()) // other users may need it for a rollback
 }
 
-func setText(n *yaml.Node, text string) {
+// setText sets a key of a mapping to a quoted text, and keeps its comments.
+func setText(mapping *yaml.Node, key, text string) {
+	n := member(mapping, key)
 	n.Kind, n.Tag, n.Style, n.Value = yaml.ScalarNode, "", yaml.DoubleQuotedStyle, text
 }
 

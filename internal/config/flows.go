@@ -31,8 +31,7 @@ type FlowsFile struct {
 }
 
 type flowsCluster struct {
-	Bootstrap  []string `commas:"true" json:"bootstrap"`
-	Properties string   `json:"properties"`
+	ClusterSection
 	// Addresses are further names that connector configs have for the cluster.
 	Addresses []string        `json:"addresses"`
 	Registry  registrySection `json:"registry"`
@@ -58,8 +57,7 @@ type flowsCopier struct {
 }
 
 // ReadFlows reads flows.yaml, or takes clusters and workers from a migration file.
-func ReadFlows(path string) (FlowsFile, error) {
-	var f FlowsFile
+func ReadFlows(path string) (f FlowsFile, _ error) {
 	if path == "" {
 		return f, hint.Usagef("no file: name clusters and workers with -f flows.yaml")
 	}
@@ -68,17 +66,14 @@ func ReadFlows(path string) (FlowsFile, error) {
 		return f, NotRead(path, errors.Unwrap(err))
 	}
 	var members map[string]json.RawMessage
-	if err := strictyaml.Unmarshal(text, &members); err != nil {
-		return f, NotRead(path, err)
-	}
-	if members["source"] != nil {
+	if strictyaml.Unmarshal(text, &members) == nil && members["source"] != nil {
 		m, err := Read(path)
 		if err != nil {
 			return f, err
 		}
 		return FlowsFile{Workers: []flowsWorkers{{m.Connect.URLs, m.Connect.Access}}, Clusters: map[string]flowsCluster{
-			"source": {Bootstrap: m.Source.Bootstrap, Properties: m.Source.Properties},
-			"target": {Bootstrap: m.Target.Bootstrap, Properties: m.Target.Properties},
+			"source": {ClusterSection: m.Source},
+			"target": {ClusterSection: m.Target},
 		}}, nil
 	}
 	if err := strictyaml.Unmarshal(text, &f); err != nil {
@@ -111,9 +106,7 @@ func (c flowsCopier) Check(field string, f FlowsFile, p *Problems) {
 		p.Add(field+".topics", "missing: each source topic with the name of its copy")
 	}
 	for _, from := range slices.Sorted(maps.Keys(c.Topics)) {
-		if err := cmp.Or(offsetmap.ValidateTopic(from), offsetmap.ValidateTopic(c.Topics[from])); err != nil {
-			p.Add(field+".topics", "%w", err)
-		}
+		p.Check(field+".topics", cmp.Or(offsetmap.ValidateTopic(from), offsetmap.ValidateTopic(c.Topics[from])))
 	}
 }
 

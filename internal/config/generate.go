@@ -69,7 +69,7 @@ func (g Generated[F]) Write(path string, connector map[string]string) error {
 	if err != nil {
 		return err
 	}
-	form, err := template.New("migration").Funcs(template.FuncMap{
+	form := template.Must(template.New("migration").Funcs(template.FuncMap{
 		// JSON is valid YAML, and its quoted strings cannot be misread as another type.
 		"json": func(v any) (string, error) {
 			var text bytes.Buffer
@@ -81,10 +81,7 @@ func (g Generated[F]) Write(path string, connector map[string]string) error {
 		"path":    func(typed string) (string, error) { return seenFrom(dir, typed) },
 		"rest":    restOfSample,
 		"waivers": ProposedWaivers,
-	}).Parse(fileTemplate)
-	if err != nil {
-		return err
-	}
+	}).Parse(fileTemplate))
 	name := "migration"
 	if g.Assessment != nil {
 		name = "running job"

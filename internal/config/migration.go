@@ -145,24 +145,15 @@ func Read(path string, adjust ...func(*Migration)) (*Migration, error) {
 	if path == "" {
 		return nil, hint.Usagef("%w: give it with -f FILE before or after the subcommand", ErrNoMigration)
 	}
-	text, err := userfile.Read(path, userfile.ConfigFile)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, hint.Usage(restapi.WithText(errors.Join(ErrNoMigration, err), fmt.Sprintf("%v: %s does not exist", ErrNoMigration, path)))
-	} else if errors.Is(err, userfile.ErrTooLarge) {
-		return nil, NotRead(path, errors.Unwrap(err))
-	} else if err != nil {
-		return nil, err
-	}
-	m := &Migration{Path: path}
-	if err := strictyaml.Unmarshal(text, &m.File); err != nil {
-		return nil, InFile(path, err)
-	}
 	abs, err := filepath.Abs(path)
 	if err != nil {
 		return nil, err
 	}
-	m.abs = abs
-	if err := m.resolve(filepath.Dir(abs)); err != nil {
+	m := &Migration{Path: path, abs: abs}
+	if err := Decode(path, &m.File); err != nil {
+		return nil, err
+	}
+	if err := m.resolve(m.FileDir()); err != nil {
 		return nil, InFile(path, err)
 	}
 	m.sign()
@@ -175,13 +166,29 @@ func Read(path string, adjust ...func(*Migration)) (*Migration, error) {
 	return m, nil
 }
 
+// Decode reads a migration file strictly into each of the values, and validates nothing else.
+func Decode(path string, values ...any) error {
+	text, err := userfile.Read(path, userfile.ConfigFile)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return hint.Usage(restapi.WithText(errors.Join(ErrNoMigration, err), fmt.Sprintf("%v: %s does not exist", ErrNoMigration, path)))
+	case errors.Is(err, userfile.ErrTooLarge):
+		return NotRead(path, errors.Unwrap(err))
+	case err != nil:
+		return err
+	}
+	for _, v := range values {
+		if err := strictyaml.Unmarshal(text, v); err != nil {
+			return InFile(path, err)
+		}
+	}
+	return nil
+}
+
 // InFile combines one or more errors into one error that names the file on each line.
 func InFile(path string, err error) error {
-	var lines []string
-	for line := range strings.SplitSeq(err.Error(), "\n") {
-		lines = append(lines, path+": "+line)
-	}
-	return hint.With(errors.New(strings.Join(lines, "\n  ")), hint.Hint{Kind: hint.Misuse, Usual: hint.Textf("{again}, after you fix the file; docs/configuration.md explains each field")})
+	lines := path + ": " + strings.ReplaceAll(err.Error(), "\n", "\n  "+path+": ")
+	return hint.With(errors.New(lines), hint.Hint{Kind: hint.Misuse, Usual: hint.Textf("{again}, after you fix the file; docs/configuration.md explains each field")})
 }
 
 // NotRead reports a problem in a file other than migration.yaml.

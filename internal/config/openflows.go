@@ -31,11 +31,15 @@ type Flows struct {
 
 	path    string
 	file    FlowsFile
-	clients map[string]*kgo.Client
-	props   map[string]clientprops.Props
+	clients map[string]flowsClient
 	workers []*connectrest.Client
 	configs []func(*flow.Set)
 	closers []func()
+}
+
+type flowsClient struct {
+	*kgo.Client
+	props clientprops.Props
 }
 
 // OpenFlows checks the whole file and makes clients, which have not connected yet. The Connect
@@ -45,7 +49,7 @@ func OpenFlows(path string, log *slog.Logger) (*Flows, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Flows{path: path, file: f, props: map[string]clientprops.Props{}, clients: map[string]*kgo.Client{}}
+	s := &Flows{path: path, file: f, clients: map[string]flowsClient{}}
 	var p Problems
 	if len(f.Clusters) == 0 {
 		p.Add("clusters", "missing: list the Kafka clusters by name, each with bootstrap or properties")
@@ -54,32 +58,24 @@ func OpenFlows(path string, log *slog.Logger) (*Flows, error) {
 		p.Add("workers", "missing: list the Connect clusters, each with urls, or list config files under configs")
 	}
 	for _, name := range slices.Sorted(maps.Keys(f.Clusters)) {
-		section := ClusterSection{Bootstrap: f.Clusters[name].Bootstrap, Properties: f.Clusters[name].Properties}
-		c := CheckCluster(&section, "clusters."+name, &p)
+		c := CheckCluster(new(f.Clusters[name].ClusterSection), "clusters."+name, &p)
 		if len(p) > 0 {
 			continue
 		}
-		client, err := kgo.NewClient(c.Options()...)
-		if err != nil {
-			p.Add("clusters."+name, "%w", err)
-			continue
+		if client, err := kgo.NewClient(c.Options()...); p.Check(c.Side, err) {
+			s.Clusters = append(s.Clusters, c)
+			s.clients[name] = flowsClient{client, c.Props}
+			s.closers = append(s.closers, client.Close)
 		}
-		s.Clusters, s.closers = append(s.Clusters, c), append(s.closers, client.Close)
-		s.clients[name], s.props[name] = client, c.Props
 	}
 	for i, w := range f.Workers {
-		section := fmt.Sprintf("workers[%d]", i)
-		if w.CheckWorkers(section, w.URLs, &p); len(p) > 0 {
-			continue
-		}
 		// Workers that are down become a finding. An operator on call should not wait minutes for it.
-		client, err := w.ConnectClient(w.URLs, connectrest.WithRetry(connectrest.RetryPolicy{Budget: 10 * time.Second}), connectrest.WithAttemptTimeout(30*time.Second),
-			connectrest.WithLogger(log))
-		if err != nil {
-			p.Add(section, "%w", err)
-			continue
+		client := w.CheckWorkers(fmt.Sprintf("workers[%d]", i), w.URLs, &p, connectrest.WithLogger(log),
+			connectrest.WithRetry(connectrest.RetryPolicy{Budget: 10 * time.Second}), connectrest.WithAttemptTimeout(30*time.Second))
+		if client != nil {
+			s.workers = append(s.workers, client)
+			s.closers = append(s.closers, client.CloseIdleConnections)
 		}
-		s.workers, s.closers = append(s.workers, client), append(s.closers, client.CloseIdleConnections)
 	}
 	for i, c := range f.Configs {
 		s.configs = append(s.configs, s.readConfig(c, fmt.Sprintf("configs[%d]", i), &p))
@@ -148,16 +144,18 @@ func (s *Flows) Find(ctx context.Context) (flow.Set, error) {
 	set := flow.Set{Unread: []flow.Unread{}}
 	byName := map[string]*flow.Cluster{}
 	for _, name := range slices.Sorted(maps.Keys(s.clients)) {
-		one, err := flow.NewCluster(ctx, name, s.clients[name])
+		one, err := flow.NewCluster(ctx, name, s.clients[name].Client)
 		if err != nil {
-			set.Unread = append(set.Unread, flow.Unread{Name: name, Reason: strings.TrimSuffix(err.Error()+"; "+s.props[name].Explain(err), "; ")})
+			reason := strings.TrimSuffix(err.Error()+"; "+s.clients[name].props.Explain(err), "; ")
+			set.Unread = append(set.Unread, flow.Unread{Name: name, Reason: reason})
 			continue
 		}
 		if i := slices.IndexFunc(set.Clusters, func(o *flow.Cluster) bool { return o.ID == one.ID }); i >= 0 {
 			return set, hint.Usagef("clusters %s and %s have the same cluster id %s: list each cluster once", set.Clusters[i].Name, name, one.ID)
 		}
 		one.Addresses = append(one.Addresses, s.file.Clusters[name].Addresses...)
-		set.Clusters, byName[name] = append(set.Clusters, one), one
+		set.Clusters = append(set.Clusters, one)
+		byName[name] = one
 	}
 	for _, one := range s.file.Copiers {
 		if from, to := byName[one.From], byName[one.To]; from != nil && to != nil {

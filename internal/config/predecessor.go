@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -30,11 +31,7 @@ func (s PositionsSection) OfPredecessor() bool {
 }
 
 func predecessorKinds() string {
-	var names []string
-	for _, kind := range slices.Sorted(maps.Keys(predecessorFields)) {
-		names = append(names, string(kind))
-	}
-	return strings.Join(names, ", ")
+	return english.List(slices.Sorted(maps.Keys(predecessorFields)), len(predecessorFields))
 }
 
 // CheckPredecessor adds the problems of a previous replicator's settings to p. A field that
@@ -69,9 +66,7 @@ func (m *Migration) CheckPredecessor(p *Problems) {
 		return
 	}
 	shared := slices.ContainsFunc(PlainURLs(m.OldWorkers()), func(u string) bool { return slices.Contains(PlainURLs(m.Connect.URLs), u) })
-	if err := connectrest.CheckName(s.Connector); err != nil {
-		p.Add("positions.connector", "%w", err)
-	} else if shared && s.Connector == m.Connector.Name {
+	if p.Check("positions.connector", connectrest.CheckName(s.Connector)) && shared && s.Connector == m.Connector.Name {
 		p.Add("positions.connector", "names the new connector: list the old connector's workers in positions.urls, or give the new connector another name")
 	}
 }
@@ -95,14 +90,11 @@ func PlainURLs(urls []string) []string {
 }
 
 // OpenOldWorkers returns a client of [Migration.OldWorkers].
-func (m *Migration) OpenOldWorkers(opts []connectrest.Option) (*connectrest.Client, error) {
+func (m *Migration) OpenOldWorkers(opts ...connectrest.Option) (*connectrest.Client, error) {
 	if m.Positions.URLs == nil { // other workers never get the login of the new ones
 		return m.Connect.ConnectClient(m.Connect.URLs, opts...)
 	}
 	var p Problems
-	urls := slices.Clone(m.Positions.URLs)
-	if m.Positions.CheckWorkers("positions", urls, &p); len(p) > 0 {
-		return nil, errors.Join(p...)
-	}
-	return m.Positions.ConnectClient(urls, opts...)
+	client := m.Positions.CheckWorkers("positions", slices.Clone(m.Positions.URLs), &p, opts...)
+	return client, errors.Join(p...)
 }

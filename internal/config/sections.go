@@ -11,10 +11,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
-	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/restapi"
 	"github.com/flinkmm2/flinkmm2/internal/statedir"
 	"github.com/flinkmm2/flinkmm2/kube/flinkoperator"
@@ -70,10 +68,8 @@ func (m *Migration) checkAttest(p *Problems) {
 
 // Misspelled returns the attestations whose values are not valid.
 func (m *Migration) Misspelled() (p Problems) {
-	if err := m.Attest.CheckValues(); err != nil {
-		for line := range strings.SplitSeq(err.Error(), "\n") {
-			p = append(p, errors.New("attest."+line))
-		}
+	for _, one := range each(m.Attest.CheckValues()) {
+		p = append(p, fmt.Errorf("attest.%w", one))
 	}
 	return p
 }
@@ -106,14 +102,9 @@ func (m *Migration) checkBoundary(p *Problems) {
 	if samples > maxSamples {
 		p.Add("boundary.samples", "%d is above the maximum of %d records before each cutover offset", samples, maxSamples)
 	}
-	m.Bounds = preflight.DeliveryBounds{Samples: int(min(samples, maxSamples)), Records: number("records", b.Records), Bytes: number("bytes", b.Bytes)}
-	if b.Within == "" {
-		return
-	}
-	var err error
-	m.Bounds.Within, err = time.ParseDuration(string(b.Within))
-	if err != nil || m.Bounds.Within <= 0 {
-		p.Add("boundary.within", "%q is not a duration such as 10m", b.Within)
+	m.Bounds = preflight.DeliveryBounds{
+		Samples: int(min(samples, maxSamples)), Records: number("records", b.Records), Bytes: number("bytes", b.Bytes),
+		Within: p.duration("boundary.within", b.Within, "10m"),
 	}
 }
 
@@ -138,9 +129,8 @@ func (f FlinkSection) Configured() bool { return f.REST != "" || f.Resource != "
 
 // CheckResource validates a flink.resource that is set.
 func (f FlinkSection) CheckResource(p *Problems) {
-	if _, err := flinkoperator.ParseRef(f.Resource); err != nil {
-		p.Add("flink.resource", "%w", err)
-	}
+	_, err := flinkoperator.ParseRef(f.Resource)
+	p.Check("flink.resource", err)
 	if f.SavepointDir != "" {
 		p.Add("flink.savepointDir", "the operator writes the final savepoint to the state.savepoints.dir of its resource: leave this out")
 	}
@@ -164,10 +154,22 @@ func (f FlinkSection) checkStop(p *Problems) {
 	case f.StopCommand != nil && (len(f.StopCommand) == 0 || f.StopCommand[0] == ""):
 		p.Add("flink.stopCommand", "missing: a program and its arguments, such as [./stop-job.sh]")
 	}
-	if restapi.HoldsCredentials(f.SavepointDir) {
-		p.Add("flink.savepointDir", "contains credentials, which the journal would store: configure them in Flink instead")
-	} else if f.SavepointDir != "" && !strings.HasPrefix(f.SavepointDir, "/") && !strings.Contains(f.SavepointDir, ":/") {
-		p.Add("flink.savepointDir", "%q is relative: give a URI as Flink sees it, such as s3://bucket/savepoints or file:///savepoints", f.SavepointDir)
+}
+
+// SavepointDir records a problem unless dir is empty, or is a location at which Flink can write savepoints.
+func (p *Problems) SavepointDir(field, dir string) {
+	absolute := strings.HasPrefix(dir, "/") || strings.Contains(dir, ":/")
+	if restapi.HoldsCredentials(dir) {
+		p.Add(field, "contains credentials, which would be written to a file: configure them in Flink instead")
+	} else if dir != "" && !absolute {
+		p.Add(field, "%q is relative: give a URI as Flink sees it, such as s3://bucket/savepoints or file:///savepoints", dir)
+	}
+}
+
+// checkURL validates a URL for flink.rest, without reading files or variables.
+func (f FlinkSection) checkURL(rest string, p *Problems) {
+	if _, err := flinkrest.New(withAnyPassword(rest)); p.Check("flink.rest", err) {
+		p.Check("flink", f.check(rest))
 	}
 }
 
@@ -175,6 +177,7 @@ func (f FlinkSection) checkStop(p *Problems) {
 func (m *Migration) checkFlink(p *Problems) {
 	f := m.Flink
 	f.checkStop(p)
+	p.SavepointDir("flink.savepointDir", f.SavepointDir)
 	if f.Resource+f.REST+f.Job+f.Name+f.SavepointDir == "" && f.Access == (Access{}) && f.Stop != "rest" {
 		return
 	}
@@ -184,10 +187,8 @@ func (m *Migration) checkFlink(p *Problems) {
 	}
 	if f.REST == "" {
 		p.Add("flink.rest", "missing: the base URL of Flink's REST API or history server, such as http://jobmanager:8081")
-	} else if _, err := flinkrest.New(withAnyPassword(f.REST)); err != nil {
-		p.Add("flink.rest", "%w", err)
-	} else if err := f.check(f.REST); err != nil {
-		p.Add("flink", "%w", err)
+	} else {
+		f.checkURL(f.REST, p)
 	}
 	id, err := flinkrest.ParseJobID(f.Job)
 	switch {
@@ -233,13 +234,11 @@ func (m *Migration) checkAcceptance(p *Problems) {
 	for _, id := range slices.Sorted(maps.Keys(m.Acceptance)) {
 		field := fmt.Sprintf("acceptance.%s", id)
 		if !id.Attestable() {
-			p.Add(field, "is not a criterion that can be attested; %s accept lists the criteria", program.Name)
+			p.Add(field, "is not a criterion that can be attested; the command accept lists the criteria")
 			continue
 		}
 		a := m.Acceptance[id]
 		p.Require(field+".value", a.Value, "the statement that you attest")
-		if err := a.Check(); err != nil {
-			p.Add(field, "%w", err)
-		}
+		p.Check(field, a.Check())
 	}
 }

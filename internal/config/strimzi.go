@@ -75,12 +75,8 @@ func (m *Migration) CheckConnectorResource(p *Problems) {
 		return
 	}
 	ref, err := strimzi.ParseRef(c.Resource)
-	if err != nil {
-		p.Add("connector.resource", "%w", err)
-		return
-	}
 	m.ConnectorRef = ref
-	if ref.Kind != kube.KafkaConnector {
+	if !p.Check("connector.resource", err) || ref.Kind != kube.KafkaConnector {
 		return
 	}
 	if c.Name = cmp.Or(c.Name, ref.Name); c.Name != ref.Name {

@@ -33,7 +33,7 @@ func (s *Session) openPredecessor(opts ...connectrest.Option) predecessor.Reader
 	case offsetmap.PredecessorDriver:
 		return driverOf(s.TargetClient, p.File, p.Flow)
 	case offsetmap.PredecessorConnector, offsetmap.PredecessorReplicator:
-		workers, err := s.OpenOldWorkers(opts)
+		workers, err := s.OpenOldWorkers(opts...)
 		if err != nil { // the old workers' credentials may be gone, and watch and rollback do not need them
 			return func(context.Context) (predecessor.Reading, error) { return predecessor.Reading{}, err }
 		}

@@ -96,7 +96,7 @@ func (s *Session) StatedRequest() (migration.PlanRequest, error) {
 	} else if p.From == "group" {
 		request.Origin = offsetmap.FromGroup
 	}
-	request.Acceptances = s.Accepted(config.OfCutover)
+	request.Acceptances = s.Waivers(config.OfCutover)
 	var err error
 	request.Earlier, err = s.earlierPlans()
 	return request, err

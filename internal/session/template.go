@@ -5,34 +5,27 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"path/filepath"
 
 	"github.com/flinkmm2/flinkmm2/internal/config"
-	"github.com/flinkmm2/flinkmm2/internal/hint"
-	"github.com/flinkmm2/flinkmm2/internal/strictyaml"
-	"github.com/flinkmm2/flinkmm2/internal/userfile"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
 
 // CompleteTemplate fills in the empty values of a template from a migration file and its workers.
 // The file may be incomplete, because its connector config is being generated.
 func (o Options) CompleteTemplate(ctx context.Context, file string, t *preflight.Template) error {
-	text, err := userfile.Read(file, userfile.ConfigFile)
-	if errors.Is(err, fs.ErrNotExist) {
-		return hint.Usagef("%s: there is no such file", file)
-	} else if err != nil {
+	var m config.File
+	if err := config.Decode(file, &m); err != nil {
 		return err
 	}
-	var m config.File
-	if err := strictyaml.Unmarshal(text, &m); err != nil {
-		return config.InFile(file, err)
-	}
-	for _, list := range []struct{ to, from *[]string }{{&t.SourceBootstrap, &m.Source.Bootstrap}, {&t.TargetBootstrap, &m.Target.Bootstrap}, {&t.Topics, &m.Topics}} {
-		if len(*list.to) == 0 {
-			*list.to = *list.from
+	orElse := func(list *[]string, ofFile []string) {
+		if len(*list) == 0 {
+			*list = ofFile
 		}
 	}
+	orElse(&t.SourceBootstrap, m.Source.Bootstrap)
+	orElse(&t.TargetBootstrap, m.Target.Bootstrap)
+	orElse(&t.Topics, m.Topics)
 	if m.Attest.Isolation != nil {
 		t.Isolation = cmp.Or(t.Isolation, m.Attest.Isolation.Value)
 	}

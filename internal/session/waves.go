@@ -87,7 +87,7 @@ func (s *Session) plans() (map[string]*offsetmap.Plan, error) {
 // waveOptions returns the options for a step on the plan's wave: the waivers, and the plans of later
 // waves that were rolled back. Package migration validates those plans against the journal.
 func (s *Session) waveOptions(ctx context.Context, plan *offsetmap.Plan, known map[string]*offsetmap.Plan) (migration.ReconfigureOptions, error) {
-	o := migration.ReconfigureOptions{Acceptances: s.Accepted(config.OfCutover)}
+	o := migration.ReconfigureOptions{Acceptances: s.Waivers(config.OfCutover)}
 	past := history.Read(ctx, s.Journal(), "")
 	if past.Err != nil {
 		return o, past.Err
