@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/flinkmm2/flinkmm2/internal/catalog"
+	"github.com/flinkmm2/flinkmm2/internal/remedy"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -65,6 +66,6 @@ func Explain(id string) (Check, bool) {
 	e, known := catalog.Lookup(id)
 	return Check{
 		ID: e.ID, Title: e.Title, Severity: e.Severity, Acceptable: e.Waiver,
-		Looks: e.Examines, Why: e.Why, Remedy: e.Remedy, Judge: allJudges[id],
+		Looks: e.Examines, Why: e.Why, Remedy: remedy.Program.Expand(e.Remedy), Judge: allJudges[id],
 	}, known
 }

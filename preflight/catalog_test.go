@@ -205,7 +205,7 @@ func TestEveryCheckIsNamedByItsConstant(t *testing.T) {
 	}
 }
 
-func TestTheRemedyOfALaterStepSaysHowToAccept(t *testing.T) {
+func TestTheRemedyOfALaterStepSaysHowToWaive(t *testing.T) {
 	t.Parallel()
 	ids := later(t)
 	for _, c := range preflight.Checks() {
@@ -234,11 +234,11 @@ func TestTheRemedyOfALaterStepSaysHowToAccept(t *testing.T) {
 			scope = "for <PARTITION>"
 		}
 		for _, part := range map[offsetmap.Acceptable][]string{
-			offsetmap.Exact:   {"with an acceptance of " + c.ID, scope, "check, scope, by, reason"},
-			offsetmap.ByScope: {"with an acceptance of " + c.ID, "for <PARTITION>, <TOPIC> or *", "check, scope, by, reason"},
+			offsetmap.Exact:   {"with a waiver of " + c.ID, scope, "check, scope, by, reason"},
+			offsetmap.ByScope: {"with a waiver of " + c.ID, "for <PARTITION>, <TOPIC> or *", "check, scope, by, reason"},
 		}[c.Acceptable] {
 			if !strings.Contains(c.Remedy, part) {
-				t.Errorf("%s can be accepted, and its remedy does not say %q: %s", c.ID, part, c.Remedy)
+				t.Errorf("%s can be waived, and its remedy does not say %q: %s", c.ID, part, c.Remedy)
 			}
 		}
 	}
@@ -577,7 +577,7 @@ This page lists the %d checks that preflight, planning and the later steps can r
 
 The severity is the highest that a check reports. `+"`block`"+` stops the migration. `+"`warn`"+` lets it continue and is recorded in the plan. `+"`info`"+` needs no action. A check that could not run blocks. Most such findings can be waived by their full scope, regardless of the table.
 
-To waive a blocking finding, accept it in the migration file. The waiver column says how. With `+"`exact`"+`, give the full scope, including any count. With `+"`scope`"+`, give the scope, its topic, or `+"`*`"+`. With `+"`never`"+`, the finding cannot be waived.
+To waive a blocking finding, add a waiver under `+"`accept`"+` in the migration file. The waiver column says how. With `+"`exact`"+`, give the full scope, including any count. With `+"`scope`"+`, give the scope, its topic, or `+"`*`"+`. With `+"`never`"+`, the finding cannot be waived.
 
 Preflight, plan and report replace the placeholders between < and > with values from the finding and the migration. Replace any remaining placeholder before you run a command.
 `, len(all))
@@ -589,11 +589,11 @@ Preflight, plan and report replace the placeholders between < and > with values 
 		delete(byArea, area.name)
 		fmt.Fprintf(&b, "\n## %s\n\n%s.\n\n| check | severity | waiver | requires | fix |\n|---|---|---|---|---|\n", area.name, area.about)
 		for _, c := range checks {
-			acceptance := string(c.Acceptable)
+			waiver := string(c.Acceptable)
 			if c.Severity != offsetmap.Block {
-				acceptance = "" // there is nothing to waive
+				waiver = "" // there is nothing to waive
 			}
-			fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", c.ID, c.Severity, acceptance, cellOf(c.Title), cellOf(c.Remedy))
+			fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", c.ID, c.Severity, waiver, cellOf(c.Title), cellOf(c.Remedy))
 		}
 	}
 	for area := range byArea {

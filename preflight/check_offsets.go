@@ -22,9 +22,6 @@ var offsetChecks = judges{
 	checkid.OffsetsSkip:           offsetsSkip,
 }.observing(sawStored)
 
-// mirrorPartition is how Connect names a partition of this connector.
-const mirrorPartition = `{"cluster":"<ALIAS>","topic":"<TOPIC>","partition":<N>}`
-
 // mirrorOffsets reads the stored offsets as the connector would.
 func (c *Case) mirrorOffsets() offsetmap.Fact[connectrest.MirrorOffsets] {
 	return derive(c.policy, c.Facts.Stored, func(p mm2config.Policy, all []connectrest.Offset) (connectrest.MirrorOffsets, error) {

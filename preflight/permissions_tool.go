@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/flinkmm2/flinkmm2/internal/escape"
+	"github.com/flinkmm2/flinkmm2/internal/remedy"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -126,7 +127,7 @@ func (r ToolRight) Allow(side, principal string) string {
 	}
 	line := clusterACLCheck{name: side}.line("--add", []string{"--allow-principal", principal}, r.Operations, r.Resource, r.Name, pattern)
 	for _, word := range []string{principal, r.Name} { // a placeholder is not quoted, so that a shell does not run the command
-		if rest := placeholder.ReplaceAllString(word, "x"); rest != word && escape.Argument(rest) == rest {
+		if rest := remedy.Placeholder.ReplaceAllString(word, "x"); rest != word && escape.Argument(rest) == rest {
 			line = strings.ReplaceAll(line, escape.Argument(word), word)
 		}
 	}
@@ -151,7 +152,7 @@ func LackingToolRights(ctx context.Context, brokers kmsg.Requestor, permissions 
 			has, known = topics[r.example()]
 		case r.Resource == kmsg.ACLResourceTypeCluster:
 			has, known, err = clusterOperations(ctx, brokers)
-		case r.Resource == kmsg.ACLResourceTypeGroup && !placeholder.MatchString(r.Name):
+		case r.Resource == kmsg.ACLResourceTypeGroup && !remedy.Placeholder.MatchString(r.Name):
 			has, known, err = groupOperations(ctx, brokers, r.Name)
 		case r.Resource == kmsg.ACLResourceTypeTransactionalId && r.Name != aclAny:
 			known, err = refusesTransactional(ctx, brokers, r.Name)

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/internal/remedy"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 	"github.com/flinkmm2/flinkmm2/preflight"
 )
@@ -52,7 +54,7 @@ func TestBlockedNamesNoCommandOrFieldOfTheProgram(t *testing.T) {
 	otherTools := regexp.MustCompile("`(curl|flink|kubectl|kafka-[a-z-]+\\.sh) [^`]*`|--command-config")
 	for _, text := range libraryErrors() {
 		if term := terms.FindString(otherTools.ReplaceAllString(text, "")); term != "" {
-			t.Errorf("add a Go term for %q to libraryTerms: %s", term, text)
+			t.Errorf("write %q as a reference of package hint: %s", term, text)
 		}
 	}
 }
@@ -75,6 +77,27 @@ func TestBlockedNamesOnlyGoIdentifiersThatExist(t *testing.T) {
 			if !declared[m[1]] {
 				t.Errorf("%s is not declared: %s", m[0], text)
 			}
+		}
+	}
+}
+
+func TestEveryRemedyIsWordedForEveryReader(t *testing.T) {
+	t.Parallel()
+	chart := hint.Reader{Audience: hint.ForChart, Command: func(step hint.Step) string { return "helm " + strings.Join(step, ",") }}
+	reference := regexp.MustCompile(`\[\[|\]\]|\|\||\{(run:|set:|file|again)`)
+	notOfTheChart := regexp.MustCompile(`flinkmm2 |migration file`)
+	acceptance := regexp.MustCompile(`[Aa]cceptances? |[Aa]ccept (the|this|<)`)
+	for _, c := range preflight.Checks() {
+		findings := []offsetmap.Finding{{Check: c.ID}}
+		ofGo, ofChart := preflight.Remedies(findings)[c.ID], remedy.ByCheck(findings, chart)[c.ID]
+		if left := reference.FindString(c.Remedy + ofGo + ofChart); left != "" {
+			t.Errorf("%s: a reference with %q is not closed", c.ID, left)
+		}
+		if term := notOfTheChart.FindString(ofChart); term != "" {
+			t.Errorf("%s: write %q as a reference of package hint: %s", c.ID, term, ofChart)
+		}
+		if word := acceptance.FindString(c.Remedy); word != "" {
+			t.Errorf("%s: write waiver or waive, not %q", c.ID, word)
 		}
 	}
 }

@@ -207,7 +207,7 @@ func TestAScopeIsTakenForNothingThatItMayNotBe(t *testing.T) {
 		{"offsets/unplanned", "no partition", `"topic":"<TOPIC>","partition":<N>`},
 		{"source/offset-expired", "orders-0:12", "accepts orders-0:12."},
 		{"source/offset-expired", "orders-0", "accepts orders-0."},
-		{"source/offset-expired", "", "accepts <PARTITION>:<COUNT>."},
+		{"source/offset-expired", "", "waives <PARTITION>:<COUNT>."},
 	} {
 		if got := preflight.RemedyFor(offsetmap.Finding{Check: c.check, Scope: c.scope}, shownNames); !strings.Contains(got, c.want) {
 			t.Errorf("%s %s: want %s in: %s", c.check, c.scope, c.want, got)

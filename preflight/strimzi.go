@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/connectrest"
+	"github.com/flinkmm2/flinkmm2/internal/remedy"
 )
 
 // These are the kinds of resource with which Strimzi runs a Connect cluster.
@@ -63,7 +64,7 @@ func StrimziAt(addresses ...string) []StrimziCluster {
 	var found []StrimziCluster
 	for _, address := range addresses {
 		if strings.Contains(address, "://") {
-			address = withoutUser(address)
+			address = remedy.WithoutUser(address)
 		}
 		c, ok := strimziAt(address)
 		if ok && !slices.ContainsFunc(found, func(other StrimziCluster) bool { return other.Scope() == c.Scope() }) {

@@ -10,6 +10,10 @@
 //	remedy:   how to fix a finding. A line that is indented by ten spaces
 //	          continues the line before it.
 //
+// A remedy names steps and settings by the references of package hint, such as {run:plan} and
+// {set:flink.job}, and values by the placeholders of package remedy, such as <TOPIC>. A command is
+// between backticks.
+//
 // To add a check, add its constant to package checkid, its entry here, and its function to the table at
 // the top of a file preflight/check_AREA*.go. Then run
 //
@@ -32,7 +36,7 @@ import (
 //go:embed *.txt
 var files embed.FS
 
-// An Entry describes a check. The fields are those of preflight.Check.
+// An Entry describes a check. Remedy still has its references.
 type Entry struct {
 	ID, Title             string
 	Severity              offsetmap.Severity

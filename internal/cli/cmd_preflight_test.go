@@ -30,7 +30,7 @@ func TestPreflightTableFoldsFindingsOfOneCheck(t *testing.T) {
 		"AREA\tBLOCK\tWARN\tINFO\tPASSED\tCOULD NOT RUN\tSKIPPED\nsource\t10000\t0\t0\t0\t0\t1\ntarget\t0\t0\t0\t0\t1\t0\nflink\t0\t0\t1\t0\t0\t0\nown\t0\t0\t0\t1\t0\t0\n",
 		"block\tsource/offset-expired\torders-9:1\texpired\n",
 		"and 9990 more of block source/offset-expired: -o json lists all\n",
-		"CHECK\tABOUT\tFIX\nsource/offset-expired\torders-0:1\tRecover the records from another system, or make a plan that accepts orders-0:1.",
+		"CHECK\tABOUT\tFIX\nsource/offset-expired\torders-0:1\tRecover the records from another system, or make a plan that waives orders-0:1.",
 		"and 9999 more similar fixes for source/offset-expired: -o json lists all\n",
 	} {
 		if !strings.Contains(text, want) {

@@ -112,7 +112,7 @@ func TestAnErrorsCommandsHaveTheMigrationsNames(t *testing.T) {
 		"-> Run `curl -X PUT http://connect-1:8083/connectors/shop/stop`, then",
 		"`kafka-configs.sh --bootstrap-server source-1:9092,source-2:9092 --alter --entity-type topics --entity-name orders --add-config retention.ms=<MS>`",
 		"Abort it: `kafka-transactions.sh --bootstrap-server source-1:9092,source-2:9092 abort`",
-		"accepts <PARTITION>:<COUNT>.", // each has its own, and its scope beside it
+		"waives <PARTITION>:<COUNT>.", // each has its own, and its scope beside it
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("no %s in\n%s", want, got)

@@ -1,0 +1,116 @@
+// Package remedy gives the fixes for findings. It words each remedy of package catalog for a reader,
+// and fills its placeholders, such as <TOPIC>, so that its commands can be pasted.
+package remedy
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/flinkmm2/flinkmm2/internal/catalog"
+	"github.com/flinkmm2/flinkmm2/internal/checkid"
+	"github.com/flinkmm2/flinkmm2/internal/hint"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
+)
+
+// ProgramName begins the commands of the program in a remedy.
+const ProgramName = "flinkmm2"
+
+// Program words remedies for a user of the program. A [Filler] then puts in the name under which the
+// program was called, and its file.
+var Program = hint.Program(ProgramName, "<MIGRATION>")
+
+// A Remedy has the fields of preflight.Remedy, which documents them.
+type Remedy struct {
+	Check    string   `json:"check"`
+	Scopes   []string `json:"scopes"`
+	Text     string   `json:"text"`
+	Commands []string `json:"commands"`
+}
+
+// ByCheck returns the remedies for the findings by check id, with placeholders unfilled.
+func ByCheck(findings []offsetmap.Finding, reader hint.Reader) map[string]string {
+	out := map[string]string{}
+	for i, text := range worded(findings, reader) {
+		f := findings[i]
+		replaces := out[f.Check] == "" || !f.Unmade
+		if text != "" && replaces {
+			out[f.Check] = text
+		}
+	}
+	return out
+}
+
+// For returns the filled remedies for the findings, in order. Findings with the same check and the
+// same text share one.
+func (f Filler) For(findings []offsetmap.Finding, reader hint.Reader) []Remedy {
+	type key struct{ check, text string }
+	out, at := []Remedy{}, map[key]int{}
+	for n, text := range worded(findings, reader) {
+		if text == "" {
+			continue
+		}
+		finding := findings[n]
+		text = f.fillScope(text, finding.Scope)
+		i, known := at[key{finding.Check, text}]
+		if !known {
+			i = len(out)
+			at[key{finding.Check, text}] = i
+			out = append(out, Remedy{Check: finding.Check, Text: text, Commands: commands(text)})
+		}
+		out[i].Scopes = append(out[i].Scopes, finding.Scope)
+	}
+	return out
+}
+
+// worded returns the remedy of each finding in the reader's words, or "" if it has none.
+// A started plan has a running connector and new offsets. Those findings need no fix, unless
+// the journal reports another problem.
+func worded(findings []offsetmap.Finding, reader hint.Reader) []string {
+	ofJournal := map[string]bool{}
+	for _, f := range findings {
+		if strings.HasPrefix(f.Check, "journal/") {
+			ofJournal[f.Check] = true
+		}
+	}
+	onlyStarted := len(ofJournal) == 1 && ofJournal[checkid.JournalStarted]
+	texts := make([]string, len(findings))
+	expanded := map[string]string{} // there may be one finding for each partition
+	for i, f := range findings {
+		causedByStart := f.Check == checkid.ConnectorState || strings.HasPrefix(f.Check, "offsets/")
+		entry, _ := catalog.Lookup(f.Check)
+		switch {
+		case onlyStarted && causedByStart:
+			continue
+		case f.Unmade && slices.Contains(abortingChecks, f.Check):
+			entry.Remedy = retryRemedy
+		}
+		if expanded[entry.Remedy] == "" {
+			expanded[entry.Remedy] = reader.Expand(entry.Remedy)
+		}
+		texts[i] = expanded[entry.Remedy]
+	}
+	return texts
+}
+
+// abortingChecks are the checks whose remedy aborts a transaction and so loses its records.
+// That remedy is given only for a transaction that was actually observed.
+var abortingChecks = []string{
+	checkid.FlinkSinkTransactions, checkid.FlinkSinkTransactionsOpen, checkid.TargetOpenTransaction, checkid.SourceOpenTransaction,
+	checkid.SourceHangingTransaction, checkid.TargetHangingTransaction,
+}
+
+const retryRemedy = `The transactions could not be read, so do not change them or the job yet. ` +
+	`If a broker or a coordinator is unavailable, wait for it or restore it. ` +
+	"If access is denied, grant the ACLs that `{run:acls}` lists. Then run the step again."
+
+// commands returns the distinct commands between backticks in a remedy.
+func commands(text string) []string {
+	out := []string{}
+	parts := strings.Split(text, "`")
+	for i := 1; i < len(parts)-1; i += 2 {
+		if !slices.Contains(out, parts[i]) {
+			out = append(out, parts[i])
+		}
+	}
+	return out
+}
