@@ -37,25 +37,28 @@ func cutOverAfterRetries(t *testing.T) (*packed, *migration.Draft) {
 		}
 		return final.Location, nil
 	})
-	says := func(stage migration.Stage, want string) {
+	says := func(stage migration.Stage, next, want string) {
 		t.Helper()
-		if s := w.wantStatus(nil, stage, "cutover"); !strings.Contains(strings.Join(s.Why, "\n"), want) {
+		if s := w.wantStatus(nil, stage, next); !strings.Contains(strings.Join(s.Why, "\n"), want) {
 			t.Errorf("the status does not say %q: %q", want, s.Why)
 		}
 	}
 	drafted, err := w.steps.Cutover(ctx, req)
 	w.must(err)
-	says(migration.StageNoConnector, "while the Flink job was running")
+	says(migration.StageNoConnector, "cutover", "while the Flink job was running")
 	req.Until, req.Approval = "", migration.Approval{Digest: drafted.Draft.Digest, By: "ana"}
 	for _, c := range []struct {
-		err    error
-		status string
-	}{{migration.ErrNotStopped, "the stop of the Flink job failed"}, {context.Canceled, "the Flink job may have stopped"}} {
+		err          error
+		next, status string
+	}{
+		{migration.ErrNotStopped, "cutover", "the stop of the Flink job failed"},
+		{context.Canceled, "cutover --approve " + drafted.Draft.Digest + " --by ana", "the Flink job may have stopped"},
+	} {
 		stopErr = c.err
 		if _, err := w.steps.Cutover(ctx, req); !errors.Is(err, c.err) {
 			t.Fatal(err)
 		}
-		says(migration.StageCreated, c.status)
+		says(migration.StageCreated, c.next, c.status)
 	}
 	stopErr = nil
 	done, err := w.steps.Cutover(ctx, req)

@@ -117,10 +117,16 @@ func (f *disruptionFinder) find(ctx context.Context) (found Disruptions, copying
 	if !copying {
 		return nil, false
 	}
-	found = slices.Concat(f.ofJob(ctx, run.Resume), f.ofConnector(ctx, run.Resume))
-	if later, copying := f.currentRun(ctx); !copying || later.Index != run.Index { // a rollback or a wave has begun meanwhile
+	found, copying = f.during(ctx, run)
+	if later, still := f.currentRun(ctx); !still || later.Index != run.Index { // a rollback or a wave has begun meanwhile
 		return nil, false
 	}
+	return found, copying
+}
+
+// during is find for a run that the caller has read from the journal, and checks again afterwards.
+func (f *disruptionFinder) during(ctx context.Context, run history.Run) (found Disruptions, copying bool) {
+	found = slices.Concat(f.ofJob(ctx, run.Resume), f.ofConnector(ctx, run.Resume))
 	if !run.Confirmed && found.Has(CauseConnectorStopped) { // the start has to be repeated
 		return nil, false
 	}

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"strings"
 
 	"github.com/flinkmm2/flinkmm2/internal/english"
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -34,17 +34,9 @@ func (e *DuplicatesError) Error() string {
 func (e *DuplicatesError) Unwrap() error { return ErrTooManyDuplicates }
 
 // Command returns the arguments of the flinkmm2 command that acknowledges the duplicates.
-func (e *DuplicatesError) Command() []string { return acknowledgeCommand(e.Counted) }
+func (e *DuplicatesError) Command() []string { return stage.Acknowledge(e.Counted).Command }
 
-func acknowledgeCommand(counted int64) []string {
-	return []string{"watch", "--acknowledge-duplicates", strconv.FormatInt(counted, 10), "--reason", "WHY"}
-}
-
-func acknowledgeStep(counted int64) NextStep {
-	return NextStep{acknowledgeCommand(counted), "if the old job does not run again and the consumers tolerate the duplicates; otherwise roll back"}
-}
-
-// AcknowledgeDuplicates records in the journal that a named person accepts the
+// AcknowledgeDuplicates records in the journal that a named person tolerates the
 // duplicates that proofs of the plan have counted. The value must be exactly that number,
 // as a [DuplicatesError] gives it; for shards it is their sum. It then replaces the plan's
 // maxDuplicates for Watch, Follow, AcceptanceList, Status and audits, so any further
@@ -138,15 +130,10 @@ func (p *Proof) tooManyRepeated() error {
 
 // duplicateLimit is how many duplicates are allowed, or nil if the plan sets no limit.
 func duplicateLimit(h history.Proofs, plan *offsetmap.Plan) *DuplicateLimit {
-	most := plan.Body.Attestations.MaxDuplicates
-	switch {
-	case most == nil:
-		return nil
-	case h.Acknowledged != nil && h.Acknowledged.Duplicates > most.Value:
-		return &DuplicateLimit{MaxDuplicates: h.Acknowledged.Duplicates, By: h.Acknowledged.Approved}
-	default:
+	if most := h.DuplicateLimit(plan); most != nil {
 		return &DuplicateLimit{MaxDuplicates: most.Value, By: most.By}
 	}
+	return nil
 }
 
 // excessDuplicates is nil unless more duplicates were counted than the limit allows.

@@ -14,6 +14,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/jsonfile"
 	"github.com/flinkmm2/flinkmm2/internal/proof"
+	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -221,12 +222,6 @@ func (p *Proof) ReachesEnd() bool { return p.Until.reachesEnd() }
 
 func (u Until) reachesEnd() bool { return u == (Until{}) || u == UntilCaughtUp() }
 
-// unprovableAdvice is what an operator can do about an unprovable partition.
-func unprovableAdvice() NextStep {
-	return NextStep{[]string{"report"}, "another comparison cannot check records that are gone, unless it resumes from a checkpoint that has them (watch --resume); " +
-		"check the unprovable partitions against the consumers' or producers' own data and keep the connector running without a proof, or roll back"}
-}
-
 // Next returns the step to take after a proof that another [Migration.Watch] cannot
 // improve: one that failed, counted too many duplicates, or has an unprovable partition.
 // For any other proof, and for nil, it returns false.
@@ -236,9 +231,9 @@ func (p *Proof) Next() (NextStep, bool) {
 	case p.Outcome == string(proof.Failed), p.Outcome == string(proof.ProgressWithoutRecords):
 		return NextStep{[]string{"rollback"}, "the target is not a correct copy"}, true
 	case p.Outcome == history.OutcomeTooManyRepeated:
-		return acknowledgeStep(p.Repeated), true
+		return NextStep(stage.Acknowledge(p.Repeated)), true
 	case slices.ContainsFunc(p.Partitions, func(one PartitionProof) bool { return one.Outcome == string(proof.PartitionUnprovable) }):
-		return unprovableAdvice(), true
+		return NextStep(stage.Unprovable()), true
 	}
 	return NextStep{}, false
 }

@@ -4,8 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -14,6 +16,7 @@ import (
 	"github.com/flinkmm2/flinkmm2/connectrest"
 	"github.com/flinkmm2/flinkmm2/internal/testing/schematest"
 	"github.com/flinkmm2/flinkmm2/migration"
+	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -184,5 +187,83 @@ func TestStatusOfAnInvalidPlan(t *testing.T) {
 	cancel()
 	if _, err := w.steps.Status(ctx, w.plan); !errors.Is(err, context.Canceled) {
 		t.Errorf("canceled: %v", err)
+	}
+}
+
+// afterRead is a journal that calls a function after each read.
+type afterRead struct {
+	journal.Journal
+	do func()
+}
+
+func (j afterRead) Read(ctx context.Context) ([]journal.Entry, error) {
+	defer j.do()
+	return j.Journal.Read(ctx)
+}
+
+func TestStatusReadsAgainIfAStartComesBetweenTheJournalAndTheClusters(t *testing.T) {
+	t.Parallel()
+	w := prepared(t)
+	if _, err := w.steps.Create(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	w.makePlan()
+	if _, err := w.steps.Apply(t.Context(), w.plan); err != nil {
+		t.Fatal(err)
+	}
+	other := w.steps
+	w.steps = w.migrationWith(w.source.admin, afterRead{w.journal, sync.OnceFunc(func() {
+		if _, err := other.Start(t.Context(), w.plan, migration.Approval{Digest: w.plan.Digest, By: "test"}); err != nil {
+			t.Error(err)
+		}
+	})})
+	if s := w.wantStatus(w.plan, migration.StageRunning, "watch"); s.Err() != nil || s.NotCopyingSince != nil {
+		t.Errorf("got %v and no copying since %v, want a healthy copy", s.Err(), s.NotCopyingSince)
+	}
+
+	w.steps = w.migrationWith(w.source.admin, afterRead{w.journal, func() {
+		if err := w.journal.Append(t.Context(), journal.Entry{Act: journal.OpVerify, Phase: journal.PhaseDone, Connector: "other"}); err != nil {
+			t.Error(err)
+		}
+	}})
+	if s := w.wantStatus(w.plan, migration.StageUnknown, "status"); !hasUnknownFact(s, "journal/unreadable") {
+		t.Errorf("with a journal that keeps growing, unknown is %v", s.Unknown)
+	}
+}
+
+func TestStatusAfterAKillInThePause(t *testing.T) {
+	t.Parallel()
+	for point, want := range map[string]migration.Stage{
+		"after journal stop-job done #1": migration.StageCreated,
+		"after journal apply done #1":    migration.StageApplied,
+	} {
+		t.Run(point, func(t *testing.T) {
+			t.Parallel()
+			j, draft := approvedUnderLoad(t, "session")
+			status := func() *migration.Status {
+				plan, _ := migration.ReadPlan(filepath.Join(j.request.Dir, "plan.json")) // there may be none yet
+				s, err := j.process().Status(t.Context(), plan)
+				j.must(err)
+				return s
+			}
+			if since := status().NotCopyingSince; since != nil {
+				t.Errorf("the job runs, and nothing is copying since %s", since)
+			}
+			killed := j.process().killedAt(point)
+			if _, err := killed.cutover(draft); !killed.dead() {
+				t.Fatalf("the cutover was not killed: %v", err)
+			}
+			s, stop := status(), offsetmap.At(j.entries(journal.OpStopJob, journal.PhaseBegin)[0].At)
+			if next := strings.Join(s.Next.Command, " "); s.Stage != want || next != "cutover --approve "+draft+" --by ana" || s.Err() != nil {
+				t.Errorf("%s, next %q, %v; want %s and the same command", s.Stage, next, s.Err(), want)
+			}
+			if s.NotCopyingSince == nil || !s.NotCopyingSince.Equal(stop.Time) {
+				t.Errorf("nothing is copying since %v, want %s", s.NotCopyingSince, stop)
+			}
+			j.process().reach(migration.StageProven, draft)
+			if s := status(); s.Stage != migration.StageProven || s.NotCopyingSince != nil {
+				t.Errorf("after the same command: %s, and nothing is copying since %v", s.Stage, s.NotCopyingSince)
+			}
+		})
 	}
 }

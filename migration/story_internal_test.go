@@ -24,6 +24,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/flinkmm2/flinkmm2/internal/engine"
+	"github.com/flinkmm2/flinkmm2/internal/stage"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -125,13 +126,13 @@ func runStory(t *testing.T, text string) string {
 func (s *story) printStages() {
 	for _, name := range slices.Sorted(maps.Keys(s.plans)) {
 		p := s.plans[name]
-		stage := s.status(p)
-		text := fmt.Sprintf("%s is %s", name, stage.Stage)
-		if stage.Next != "" {
-			text += ", next " + string(stage.Next)
+		now := s.status(p)
+		text := fmt.Sprintf("%s is %s", name, now.Stage)
+		if now.Goal != "" {
+			text += ", next " + string(now.Goal)
 		}
 		var blockers []string
-		for _, f := range stage.Blockers {
+		for _, f := range now.Blockers {
 			blockers = append(blockers, strings.TrimSpace(f.Check+" "+f.Scope))
 		}
 		if len(blockers) > 0 {
@@ -139,14 +140,18 @@ func (s *story) printStages() {
 		}
 		if s.stages[name] != text {
 			s.stages[name] = text
-			s.printf("  %s (%s)", text, strings.Join(stage.Reasons, "; "))
+			s.printf("  %s (%s)", text, strings.Join(now.Why, "; "))
 		}
 	}
 }
 
-func (s *story) status(p *offsetmap.Plan) engine.Status {
-	_, stage := (&observer{m: s.migration(), plan: p}).readStage(s.t.Context())
-	return stage
+func (s *story) status(p *offsetmap.Plan) stage.Status {
+	ctx, m := s.t.Context(), s.migration()
+	past, o := m.readJournal(ctx), &observer{m: m, plan: p}
+	o.wave.aborted = past.AbortedAfter(p.Digest, slices.Sorted(maps.Keys(engine.WaveTopics(p))))
+	live := &stage.Live{Observed: o.observeAfter(ctx, past)}
+	live.FlinkForWave = o.waveFindings
+	return stage.Of(stage.Facts{Connector: m.cfg.Connector, Plan: p, Journal: past, Live: live})
 }
 
 func (s *story) printf(format string, args ...any) {
@@ -456,6 +461,9 @@ func TestEveryDecisionOfTheEngineIsInAStory(t *testing.T) {
 				goals++
 				find("goal", name, `(?m)^`+name+` \w+`)
 			case "Stage":
+				if name == "created" || name == "failed" { // a story has a plan, and no failed task or proof
+					return true
+				}
 				stages++
 				find("stage", name, `(?m)^  \w+ is `+name+`[ ,]|: `+name+`; again`)
 			}
@@ -483,7 +491,7 @@ func engineFiles(t *testing.T) []*ast.File {
 		t.Fatal(err)
 	}
 	var out []*ast.File
-	for _, name := range names {
+	for _, name := range append(names, "../internal/stage/facts.go") {
 		if strings.HasSuffix(name, "_test.go") {
 			continue
 		}

@@ -26,7 +26,7 @@ var layers = []string{
 	"internal/tables",
 	"compare migration delay loops schemaids translate",
 	"kube/flinkoperator kube/strimzi",
-	"kube",
+	"kube internal/stage",
 	"migration/lock internal/history flow",
 	"assess migration/journal preflight",
 	"predecessor stores clientprops connectrest/connecttest flinkstate/flinkrest/flinktest",

@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/flinkmm2/flinkmm2/flinkstate"
-	"github.com/flinkmm2/flinkmm2/internal/history"
 	"github.com/flinkmm2/flinkmm2/internal/program"
 	"github.com/flinkmm2/flinkmm2/internal/session"
 	"github.com/flinkmm2/flinkmm2/internal/tables"
@@ -118,20 +117,16 @@ func (a *app) show(ctx context.Context) error {
 	if err := s.Dial(ctx); err != nil {
 		return err
 	}
-	a.nextOf(plan, session.History(s.Dir).Plan(plan.Digest), s.Steps.CheckApplicable(ctx, plan))
+	a.nextOf(plan, s.Dir, s.Steps.CheckApplicable(ctx, plan))
 	return nil
 }
 
 // nextOf prints the next step for a plan. err is the result of CheckApplicable.
-func (a *app) nextOf(plan *offsetmap.Plan, j *history.Plan, err error) {
+func (a *app) nextOf(plan *offsetmap.Plan, dir string, err error) {
 	var refused *migration.RefusedError
 	switch {
-	case err == nil && j.Start != nil:
-		a.next("status")
-	case err == nil && j.Verified:
-		a.next("start", "--digest", plan.Digest)
 	case err == nil:
-		a.next("apply")
+		a.next(session.AfterReview(dir, plan)...)
 	case errors.Is(err, migration.ErrNotKnown):
 		a.note("could not determine whether this plan can still be applied or started: %v", session.ReasonsOf(err))
 	case errors.As(err, &refused):

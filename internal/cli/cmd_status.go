@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -19,6 +18,9 @@ func (a *app) statusCommand() *cobra.Command {
 of the clusters, the workers, Flink and state.dir/journal.jsonl; it does not rely on
 which command ran last. If there is no plan, it shows whether the connector exists.
 After a successful proof, it uses the proofs and the acceptance list to say what remains.
+
+If neither the old job nor the connector is copying, it says since when. After a cutover
+was killed in its pause, the next command is the one that began it.
 
 After the start, it reports an old job that runs again, a connector that was deleted,
 stopped or paused, and another producer that the last proof found. It then exits with
@@ -43,9 +45,6 @@ or a task is FAILED.`,
 			status, err := workspaceOf(s).Status(ctx)
 			if err != nil {
 				return err
-			}
-			if status.Stage == migration.StageApplied && slices.Contains(status.Next.Command, "start") {
-				status.Next = migration.NextStep{Command: []string{"show"}, Why: "MirrorMaker 2 is not copying yet; " + readFirst}
 			}
 			if err := a.printValue(status, func(w io.Writer) { a.statusTable(w, status) }); err != nil {
 				return err
@@ -77,6 +76,9 @@ func (a *app) statusTable(w io.Writer, s *migration.Status) {
 	tables.Line(w, "connector", s.Connector)
 	tables.Line(w, "plan", tables.Dash(s.Plan))
 	tables.Line(w, "stage", s.Stage)
+	if since := s.NotCopyingSince; since != nil {
+		tables.Line(w, "copying", "nothing since "+since.String())
+	}
 	for _, why := range s.Why {
 		tables.Line(w, "seen", why)
 	}

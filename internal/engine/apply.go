@@ -1,8 +1,6 @@
 package engine
 
 import (
-	"slices"
-
 	"github.com/flinkmm2/flinkmm2/internal/checkid"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
@@ -66,31 +64,13 @@ func (d *decider) apply(goal Goal) Decision {
 // checkNoNewActiveTopics requires that the connector has written to no new topic since the plan was made,
 // if the worker tracks active topics.
 func (d *decider) checkNoNewActiveTopics() {
-	fresh, unknown := d.newlyActive()
+	fresh, unknown := newlyActive(d.plan, d.seen)
 	switch {
 	case unknown != nil:
 		d.find(Unknown, checkid.ConnectorActiveTopics, "", "could not read the connector's active topics: %v", unknown)
 	case len(fresh) > 0:
 		d.find(Moved, checkid.ConnectorActiveTopics, "", "the connector has written to %v since the plan was made, but the journal has no record of that run", fresh)
 	}
-}
-
-// newlyActive lists the connector's active topics that were not active when the plan was
-// made. The list is empty if the worker does not track them.
-func (d *decider) newlyActive() (fresh []string, unknown error) {
-	active, ok := d.seen.Active.Get()
-	if !ok {
-		if d.seen.Active.IsAbsent() {
-			return nil, nil
-		}
-		return nil, d.seen.Active.Err()
-	}
-	for _, t := range active {
-		if !slices.Contains(d.plan.Body.Connector.ActiveTopics, t) {
-			fresh = append(fresh, t)
-		}
-	}
-	return fresh, nil
 }
 
 func rowsByPartition(p *offsetmap.Plan) map[offsetmap.TopicPartition]offsetmap.Row {

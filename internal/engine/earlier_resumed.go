@@ -25,7 +25,7 @@ func EarlierResumed(plan *offsetmap.Plan, h History) bool {
 func (d *decider) rollbackWithEarlierWave(c Connector, h History) Decision {
 	ran := h.Resumed || h.Stopped
 	if c.State != stateStopped && (h.ReturnedToFlink || h.OtherReturned != "") {
-		d.find(Moved, checkid.JournalOtherPlan, "", "plan %s was resumed, and %s: to return the plan to Flink again, stop the connector first", h.OtherStarted, returnedToFlink)
+		d.find(Moved, checkid.JournalOtherPlan, "", "plan %s was resumed, and the plan was, or may have been, returned to Flink: to return the plan to Flink again, stop the connector first", h.OtherStarted)
 	}
 	known(d, d.seen.Measured, checkid.SourceRangeUnknown, "measurement of source and target")
 	// The earlier wave writes to none of these topics, so a moved end offset may come from

@@ -68,9 +68,6 @@ func TestAnEarlierWaveIsStoppedForAFailback(t *testing.T) {
 	edit(&w, 0, func(m *offsetmap.Measured) { m.TargetEnd = next(t, 99) })
 	wantRefusal(t, Next(Rollback, p, w), Moved, checkid.TargetEndsMoved)
 	recordEnds(&w)
-	if s := StageOf(p, w); s.Stage != StageRolledBack || s.Next != Rollback {
-		t.Errorf("%+v", s)
-	}
 	wantRefusal(t, Next(ManualFailback, p, w), Moved, "connector/state", "rollback/not-done")
 	wantRefusal(t, Next(OldSavepoint, p, w), Moved, "connector/state", "rollback/not-done")
 	wantAction(t, Next(Rollback, p, w), Stop)
@@ -80,17 +77,10 @@ func TestAnEarlierWaveIsStoppedForAFailback(t *testing.T) {
 	history(&w, func(h *History) { h.RollbackDone = true })
 	wantAction(t, Next(ManualFailback, p, w), Reverse)
 	wantAction(t, Next(OldSavepoint, p, w), Done)
-	if s := StageOf(p, w); s.Stage != StageRolledBack || s.Next != "" {
-		t.Errorf("%+v", s)
-	}
 	w.Earlier = map[string]History{firstWave: {ResumedSinceStop: true}}
 	wantRefusal(t, Next(OldSavepoint, p, w), Blocked, "rollback/not-done")
 	history(&w, func(h *History) { h.Resumed = false }) // it was resumed by hand
 	wantAction(t, Next(Rollback, p, w), Reverse)
-	history(&w, func(h *History) { h.RolledBack, h.RollbackDone = false, false })
-	if s := StageOf(p, w); s.Stage != StageSpent {
-		t.Errorf("%+v", s)
-	}
 }
 
 func TestAnEarlierWaveIsNotStoppedNeedlessly(t *testing.T) {

@@ -97,24 +97,3 @@ func TestAConflictNamesTheExpectedStartingPoint(t *testing.T) {
 		}
 	}
 }
-
-func TestStageOfWavesAndOfADeletedConnector(t *testing.T) {
-	p := plan(t, none)
-	still, gone := offsetmap.Known(Connector{State: "STOPPED"}), offsetmap.Absent[Connector]()
-	for _, c := range []struct {
-		connector offsetmap.Fact[Connector]
-		h         History
-		want      Stage
-	}{
-		{still, History{Resumed: true, OtherStarted: "later", OtherIncludesPlan: true}, StageCarried},
-		{still, History{Resumed: true, ResumedSinceStop: true, ResumedFrom: plannedOffsets(p)}, StageHalted},
-		{still, History{Resumed: true, ResumedSinceStop: true, StartEnds: ends(t, p)}, StageStarted},
-		{gone, History{RolledBack: true, ReturnedToFlink: true}, StageNoConnector}, // another client has deleted it
-	} {
-		w := applied(t, p)
-		w.Connector, w.History = c.connector, offsetmap.Known(c.h)
-		if got := StageOf(p, w); got.Stage != c.want {
-			t.Errorf("%+v: %+v, want %s", c.h, got, c.want)
-		}
-	}
-}

@@ -98,6 +98,8 @@ type Versions struct {
 	Plugin string
 }
 
+const stateStopped = "STOPPED"
+
 // Connector is the state of the connector as the worker shows it.
 type Connector struct {
 	State string // RUNNING, PAUSED, STOPPED, ...

@@ -61,7 +61,7 @@ func (d *decider) wroteSincePlan() bool {
 			moved = true
 		}
 	}
-	fresh, unknown := d.newlyActive()
+	fresh, unknown := newlyActive(d.plan, d.seen)
 	if unknown != nil {
 		d.find(Unknown, checkid.ConnectorActiveTopics, "", "could not read the connector's active topics: %v", unknown)
 	}

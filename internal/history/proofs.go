@@ -177,6 +177,16 @@ func countedDuplicates(e *journal.Entry) int64 {
 // Counted is the most duplicates that a proof, or the shards of one, have counted.
 func (h *Proofs) Counted() int64 { return highestSum(h.duplicates) }
 
+// DuplicateLimit returns how many duplicates are allowed, and by whom: the plan's maxDuplicates, or a
+// higher number that was acknowledged. It returns nil if the plan sets no limit.
+func (h *Proofs) DuplicateLimit(plan *offsetmap.Plan) *offsetmap.Attestation[int64] {
+	most := plan.Body.Attestations.MaxDuplicates
+	if a := h.Acknowledged; most != nil && a != nil && a.Duplicates > most.Value {
+		return &offsetmap.Attestation[int64]{Value: a.Duplicates, By: a.Approved}
+	}
+	return most
+}
+
 // highestSum adds up the counts of the shards of each split, and returns the highest sum.
 func highestSum(byShard map[string]int64) (most int64) {
 	sums := map[string]int64{}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/flinkmm2/flinkmm2/flinkstate/flinkrest"
 	"github.com/flinkmm2/flinkmm2/migration/journal"
+	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
 // A View is what a journal says about one connector, and about the Flink job that it replaces.
@@ -180,6 +181,11 @@ func (v *View) StopOf(savepoint string) *journal.Entry {
 		return v.Stop
 	}
 	return nil
+}
+
+// StoppedFor reports whether the plan, which may be nil, was made from the savepoint of the last stop.
+func (v *View) StoppedFor(plan *offsetmap.Plan) bool {
+	return plan != nil && plan.Body.Savepoint != nil && v.StopOf(plan.Body.Savepoint.Location) != nil
 }
 
 // AnyStopOf is [View.StopOf] for a savepoint of any stop. It returns the last stop that wrote it.
