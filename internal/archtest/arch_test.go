@@ -31,6 +31,7 @@ var layers = []string{
 	"assess migration/journal preflight",
 	"predecessor stores clientprops connectrest/connecttest flinkstate/flinkrest/flinktest",
 	"internal/cause internal/delivery",
+	"internal/sample",
 	"internal/remedy internal/krb5 internal/peek",
 	"internal/proof flinkstate flinkstate/flinkrest connectrest mm2record internal/engine",
 	"internal/catalog internal/kafkaread internal/statedir internal/restapi internal/mm2config",

@@ -3,213 +3,118 @@ package delivery
 import (
 	"math"
 	"slices"
+
+	"github.com/flinkmm2/flinkmm2/internal/sample"
 )
 
-// matchedParts returns the parts by which a record is matched: those that the sink preserves,
-// without the timestamp if the record has none.
-func (s *search) matchedParts(c content) preservedParts {
-	by := s.preserved
-	by.time = by.time && c.time >= 0
-	return by
+// matching relates the source records to what was read of the target so far.
+type matching struct {
+	// kept is the parts that the sink keeps. The indexes use them.
+	kept sample.Parts
+	// copies holds the hits. beforeC and fromC hold the source records that were read on each side of C.
+	// Unless compaction has changed the source, they leave out the values that have no copy.
+	copies, beforeC, fromC *sample.Index
+	// countedAfter is the timestamp after which every source record before C was read.
+	countedAfter int64
+	// missing holds the samples before C that have too few copies.
+	missing []*sample.Record
+	// changed holds the identities of the lookalikes with a value that the source does not have.
+	changed map[keyAndTime]bool
+	// duplicates counts the records of each class that were judged to be on the target already.
+	duplicates map[sample.Content]int
 }
 
-// tally counts the records of one class.
-type tally struct {
-	before, after int // on the source, among the records that were read
-	copies        []location
-}
-
-// tally returns the counts of a record's class. Unless compaction has changed the source, they
-// are zero for a value that has no copy.
-func (s *search) tally(c content) tally {
-	if t := s.classes[c.class(s.preserved)]; t != nil {
-		return *t
-	}
-	return tally{}
-}
-
-// compare determines which parts the sink preserves, then counts the source records and
-// their copies by those parts.
-func (s *search) compare() {
-	if s.compared {
-		return
-	}
-	s.compared, s.preserved, s.classes = true, s.findPreserved(), make(map[content]*tally, len(s.hits))
-	// A sample without a timestamp matches records with any timestamp.
-	timeless := func(one sample) bool { return one.time < 0 }
-	both := s.preserved.time && slices.ContainsFunc(s.sought, func(p *part) bool {
-		return slices.ContainsFunc(p.before, timeless) || slices.ContainsFunc(p.after, timeless)
-	})
-	count := func(c content, add func(*tally)) {
-		add(s.tallyFor(c))
-		if both && c.time >= 0 {
-			c.time = -1
-			add(s.tallyFor(c))
+// match determines which parts the sink keeps, and then matches the source records with their copies
+// by those parts.
+func (s *search) match() {
+	copied := make(map[uint64]bool, len(s.hits))
+	var known sample.Parts
+	compacted := slices.ContainsFunc(s.sought, func(p *partition) bool { return p.compacted })
+	for _, r := range s.hits {
+		copied[r.Value] = true
+		// An equal value under another key may be the copy of a record that compaction has
+		// removed, so it does not show that the sink changes keys.
+		if compacted && r.Key != 0 {
+			known = sample.Key
 		}
 	}
-	copied := make(map[digest]bool, len(s.hits))
-	for c, h := range s.hits {
-		copied[c.value] = true
-		count(c, func(t *tally) { t.copies = append(t.copies, h.at...) })
-	}
-	countAll := func(samples []sample, add func(*tally)) {
-		for i := range samples {
-			if copied[samples[i].value] || len(s.compactedKeys) > 0 {
-				count(samples[i].content, add)
+	relevant := func(all, records []*sample.Record) []*sample.Record {
+		for _, r := range records {
+			if copied[r.Value] || len(s.compactedKeys) > 0 {
+				all = append(all, r)
 			}
 		}
+		return all
+	}
+	var samples, before, after []*sample.Record
+	for _, p := range s.sought {
+		samples = append(samples, p.before...)
 	}
 	s.countedAfter = -1
 	for _, p := range s.parts {
-		countAll(p.seen, func(t *tally) { t.before++ })
-		countAll(p.after, func(t *tally) { t.after++ })
-		switch partial := p.c > 0 && !p.whole; {
-		case p.err != nil, partial && len(p.seen) == 0:
+		before = relevant(before, p.history)
+		after = relevant(after, p.after)
+		switch partial := p.c > 0 && !p.complete; {
+		case p.err != nil, partial && len(p.history) == 0:
 			s.countedAfter = math.MaxInt64
 		case partial:
-			s.countedAfter = max(s.countedAfter, p.seen[0].time)
+			s.countedAfter = max(s.countedAfter, p.history[0].Time)
 		}
 	}
-	s.findChanged()
-	s.findUnfound()
-}
-
-func (s *search) findUnfound() {
-	s.unfound = nil
-	for _, p := range s.sought {
-		for _, b := range p.before {
-			if s.copied(b.content) == NotDelivered {
-				s.unfound = append(s.unfound, b)
-			}
-		}
+	s.kept = sample.Kept(samples, s.hits, known)
+	s.copies = sample.NewIndex(s.hits, s.kept)
+	s.beforeC = sample.NewIndex(before, s.kept)
+	s.fromC = sample.NewIndex(after, s.kept)
+	s.duplicates = map[sample.Content]int{}
+	s.missing = slices.DeleteFunc(samples, func(r *sample.Record) bool { return s.delivered(r) != NotDelivered })
+	s.changed = map[keyAndTime]bool{}
+	for _, r := range s.notOnSource(s.lookalikes, func(r *sample.Record) uint64 { return r.Value }) {
+		s.changed[identityOf(r)] = true
 	}
 }
 
-func (s *search) tallyFor(c content) *tally {
-	class := c.class(s.preserved)
-	t := s.classes[class]
-	if t == nil {
-		t = &tally{}
-		s.classes[class] = t
-	}
-	return t
+// originals counts the source records that were read, and that cannot be told apart from r.
+func (m *matching) originals(r *sample.Record) int {
+	return len(m.beforeC.Like(r)) + len(m.fromC.Like(r))
 }
 
-// findChanged leaves out the lookalikes that are copies of other source records.
-func (s *search) findChanged() {
-	foreign := map[digest]bool{}
-	for _, values := range s.lookalikes {
-		for _, value := range values {
-			foreign[value] = true
-		}
+// isTimed reports whether a record is matched by its timestamp.
+func (m *matching) isTimed(r *sample.Record) bool { return m.kept.Has(sample.Timestamp) && r.Time >= 0 }
+
+// isCounted reports whether every record before C that is like r was read. That is so if all
+// unread records are older than r. Only then is the number of equal records known.
+func (m *matching) isCounted(r *sample.Record) bool { return m.isTimed(r) && r.Time > m.countedAfter }
+
+// delivered says whether a record before C is on the target.
+func (m *matching) delivered(r *sample.Record) Outcome {
+	switch have := len(m.copies.Like(r)); {
+	case have == 0:
+		return NotDelivered
+	case m.originals(r) == 1:
+		return Delivered
+	case !m.isCounted(r):
+		return CannotTell
+	case have < len(m.beforeC.Like(r)):
+		return NotDelivered
 	}
-	s.dropSourceValues(foreign)
-	s.changed = map[stamp]bool{}
-	for at, values := range s.lookalikes {
-		s.changed[at] = slices.ContainsFunc(values, func(value digest) bool { return foreign[value] })
-	}
+	return Delivered
 }
 
-// dropSourceValues deletes the digests of the values that were read from the source, as
-// compared and as bytes.
-func (l *topicCheck) dropSourceValues(values map[digest]bool) {
-	for _, p := range l.parts {
-		for _, samples := range [][]sample{p.seen, p.after} {
-			for i := 0; i < len(samples) && len(values) > 0; i++ {
-				delete(values, samples[i].value)
-				delete(values, samples[i].raw)
-			}
+// notOnSource returns the target records whose hash is that of no value that was read from the source,
+// as compared or as bytes.
+func (c *topicCheck) notOnSource(targets []*sample.Record, hash func(*sample.Record) uint64) []*sample.Record {
+	unknown := map[uint64]bool{}
+	for _, r := range targets {
+		unknown[hash(r)] = true
+	}
+	for _, p := range c.parts {
+		if len(unknown) == 0 {
+			return nil
+		}
+		for _, r := range slices.Concat(p.history, p.after) {
+			delete(unknown, r.Value)
+			delete(unknown, r.Bytes)
 		}
 	}
-}
-
-// findPreserved compares the records before C with target records of equal value, one part
-// at a time. Each part is compared only among records that match in the earlier parts. A
-// part is preserved if it matches for most records. A majority is needed because a copy may
-// have its original's timestamp by chance, and a record that only resembles a lost one does
-// not.
-func (s *search) findPreserved() preservedParts {
-	var samples []content
-	compacted := false
-	for _, p := range s.sought {
-		compacted = compacted || p.compacted
-		for _, b := range p.before {
-			samples = append(samples, b.content)
-		}
-	}
-	if s.allIdentical(samples) {
-		return preservedParts{time: true, key: true, headers: true}
-	}
-	by := preservedParts{} // the parts in which what was found agrees so far
-	// An equal value under another key may be the copy of a record that compaction has
-	// removed, so it does not show that the sink changes keys.
-	for c := range s.hits {
-		by.key = by.key || compacted && c.key != 0
-	}
-	for _, part := range []struct {
-		preservedParts
-		has func(content) bool
-	}{
-		{preservedParts{time: true}, func(c content) bool { return c.time >= 0 }},
-		{preservedParts{key: true}, func(c content) bool { return c.key != 0 }},
-		{preservedParts{headers: true}, func(c content) bool { return c.headers != 0 }},
-	} {
-		with := merge(by, part.preservedParts)
-		alike, agreeing := make(map[content]bool, len(s.hits)), make(map[content]bool, len(s.hits))
-		for c := range s.hits {
-			alike[c.class(by)], agreeing[c.class(with)] = true, true
-		}
-		told, agree := 0, 0
-		// Records without the part count only if no record has it.
-		for _, telling := range []func(content) bool{part.has, func(content) bool { return true }} {
-			for _, b := range samples {
-				if !telling(b) {
-					continue
-				}
-				if alike[b.class(by)] {
-					told++
-				}
-				if agreeing[b.class(with)] {
-					agree++
-				}
-			}
-			if told > 0 {
-				break
-			}
-		}
-		if 2*agree > told || told == 0 {
-			by = with
-		}
-	}
-	return by
-}
-
-// allIdentical reports whether each sample has a copy that equals it in every part.
-func (s *search) allIdentical(samples []content) bool {
-	return !slices.ContainsFunc(samples, func(c content) bool { return s.hits[c] == nil })
-}
-
-func merge(a, b preservedParts) preservedParts {
-	return preservedParts{time: a.time || b.time, key: a.key || b.key, headers: a.headers || b.headers}
-}
-
-// notPreserved names the parts that the sink did not preserve.
-func (c preservedParts) notPreserved() []string {
-	var out []string
-	for _, part := range []struct {
-		name      string
-		preserved bool
-	}{{"timestamp", c.time}, {"key", c.key}, {"headers", c.headers}} {
-		if !part.preserved {
-			out = append(out, part.name)
-		}
-	}
-	return out
-}
-
-// isCounted reports whether every record of a class before C was read. That is so if all
-// unread records are older than the class's timestamp. Only then is the number of equal
-// records known.
-func (s *search) isCounted(c content) bool {
-	return s.preserved.time && c.time > s.countedAfter
+	return slices.DeleteFunc(slices.Clone(targets), func(r *sample.Record) bool { return !unknown[hash(r)] })
 }

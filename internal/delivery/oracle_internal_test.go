@@ -7,12 +7,14 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/flinkmm2/flinkmm2/internal/sample"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
-// letter returns the content of a record that may repeat. Each letter has its own timestamp.
-func letter(i int) content {
-	return content{value: digest(1 + i), key: digest(100 + i), time: int64(1000 + i)}
+// letter returns a record that may repeat. Each letter has its own timestamp.
+func letter(i int, partition int32) *sample.Record {
+	content := sample.Content{Value: uint64(1 + i), Key: uint64(100 + i), Time: int64(1000 + i)}
+	return &sample.Record{Content: content, Position: sample.Position{Partition: partition}, Size: 1}
 }
 
 // A log made of few letters has equal records everywhere. Small logs are fully known, so
@@ -23,18 +25,17 @@ func TestAnyFewLettersAreJudgedAsCountingDoes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		logOf := rapid.SliceOfN(rapid.IntRange(0, letters-1), 0, 8)
 		s := &search{
-			topicCheck: &topicCheck{samples: samples, request: Request{MayBeCompacted: func(string) bool { return false }}},
-			target:     &topic{cluster: &cluster{}}, ranges: []*searchRange{{since: 0}},
-			hits: map[content]*hit{}, taken: map[content]int{},
+			topicCheck:  &topicCheck{pass: &pass{Session: &Session{}, samples: samples}},
+			targetTopic: &topic{}, ranges: []*searchRange{{since: 0}},
 		}
 		before, after, have := map[int]int{}, map[int]int{}, map[int]int{}
 		last := map[int32][]int{}
 		for n := range int32(rapid.IntRange(1, 3).Draw(t, "partitions")) {
 			log := logOf.Draw(t, fmt.Sprintf("source %d", n))
 			c := rapid.IntRange(0, len(log)).Draw(t, fmt.Sprintf("C of %d", n))
-			p := &part{tp: offsetmap.TopicPartition{Topic: "t", Partition: n}, c: int64(c), whole: true}
+			p := &partition{TopicPartition: offsetmap.TopicPartition{Topic: "t", Partition: n}, c: int64(c), complete: true}
 			for i, l := range log {
-				switch one := (sample{content: letter(l), size: 1}); {
+				switch one := letter(l, n); {
 				case i >= c:
 					after[l]++
 					p.after = append(p.after, one)
@@ -44,19 +45,19 @@ func TestAnyFewLettersAreJudgedAsCountingDoes(t *testing.T) {
 					fallthrough
 				default:
 					before[l]++
-					p.seen = append(p.seen, one)
+					p.history = append(p.history, one)
 				}
 			}
 			if c == 0 {
-				p.nothing = NothingBefore
+				p.withoutSamples.Outcome = NothingBefore
 			}
 			s.parts, s.sought = append(s.parts, p), append(s.sought, p)
 		}
 		for _, l := range logOf.Draw(t, "target") {
 			have[l]++
-			s.hits[letter(l)] = &hit{at: slices.Repeat([]location{{partition: -1}}, have[l])}
+			s.hits = append(s.hits, letter(l, -1))
 		}
-		s.compare()
+		s.match()
 
 		var beyond, wantBeyond int64
 		for _, p := range s.parts {
@@ -66,13 +67,13 @@ func TestAnyFewLettersAreJudgedAsCountingDoes(t *testing.T) {
 			if len(p.before) == 0 {
 				want = NothingBefore
 			}
-			for _, l := range last[p.tp.Partition] {
+			for _, l := range last[p.Partition] {
 				if have[l] < before[l] {
 					want = NotDelivered
 				}
 			}
 			if d.Outcome != want {
-				t.Errorf("%s: %s (%s), want %s", p.tp, d.Outcome, d.Reason, want)
+				t.Errorf("%s: %s (%s), want %s", p.TopicPartition, d.Outcome, d.Reason, want)
 			}
 		}
 		for l, n := range after {
@@ -90,10 +91,11 @@ func TestEveryTimeHasItsPlace(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		times := rapid.SliceOfN(rapid.Int64Range(0, 90*24*3600*1000), 1, 300).Draw(t, "times")
-		s := &search{}
-		all := rangeStarts(append([]int64{}, times...))
-		for i, since := range all {
-			s.ranges = append(s.ranges, &searchRange{since: since})
+		s := &search{ranges: rangesFor(slices.Clone(times))}
+		var all []int64
+		for i, r := range s.ranges {
+			since := r.since
+			all = append(all, since)
 			if i > 0 && since <= all[i-1] || since < 0 {
 				t.Fatalf("the places begin at %v", all)
 			}
@@ -102,10 +104,10 @@ func TestEveryTimeHasItsPlace(t *testing.T) {
 			t.Errorf("%d places", len(all))
 		}
 		for _, at := range times {
-			if home := s.ranges[s.firstRangeFor(at)].since; home > at {
+			if home := s.ranges[s.homeOf(at)].since; home > at {
 				t.Errorf("%d is looked for from %d on", at, home)
 			}
-			if from := s.ranges[s.from(at)].since; from > max(at-clockSkew.Milliseconds(), 0) {
+			if from := s.ranges[s.earliestFor(at)].since; from > max(at-clockSkew, 0) {
 				t.Errorf("%d is missing when all from %d on was read", at, from)
 			}
 		}

@@ -1,16 +1,22 @@
 package delivery
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/flinkmm2/flinkmm2/internal/ctxtime"
+	"github.com/flinkmm2/flinkmm2/internal/kafkaread"
 	"github.com/flinkmm2/flinkmm2/internal/parallel"
+	"github.com/flinkmm2/flinkmm2/internal/sample"
 	"github.com/flinkmm2/flinkmm2/offsetmap"
 )
 
@@ -18,51 +24,71 @@ import (
 // what was written during the first.
 const ReadsAhead = 2
 
-// readAheadLimit limits each call of [Session.ReadAhead], which delays the stop of the job.
-const readAheadLimit = 10 * time.Second
+const (
+	// The default [Bounds]. Those of a topic grow with its partitions, because each partition is read
+	// around its own C.
+	defaultSamples                  = 5
+	minRecords, recordsPerPartition = 100_000, 2_000
+	minBytes, bytesPerPartition     = 256 << 20, 4 << 20
+	minTimeLimit                    = 5 * time.Minute
+
+	// readAheadLimit limits each call of [Session.ReadAhead], which delays the stop of the job.
+	readAheadLimit = 10 * time.Second
+	// inFlight is how long a running job is given to deliver more of the records that it has read.
+	inFlight = time.Second
+)
+
+var errTime = errors.New("the time limit for the search was reached")
+
+// A Reader searches the target for the source records around each cutover offset.
+type Reader struct {
+	source, target []kgo.Opt
+	bounds         Bounds
+}
+
+// New returns a Reader for the source and target clusters that the options connect to.
+func New(source, target []kgo.Opt, bounds Bounds) *Reader { return &Reader{source, target, bounds} }
+
+// Deliveries is [Session.Deliveries] in a session of its own.
+func (r *Reader) Deliveries(ctx context.Context, req Request) (map[offsetmap.TopicPartition]Result, error) {
+	s, err := r.Open()
+	if err != nil {
+		return nil, err
+	}
+	defer s.Close()
+	return s.Deliveries(ctx, req)
+}
 
 // A Session is a [Reader] that keeps its connections, and can read ahead of a search.
 // It is not safe for concurrent use.
 type Session struct {
-	reader         *Reader
-	hash           hasher
-	source, target connection
-}
-
-// connection is what a session keeps of one cluster.
-type connection struct {
-	side   string
-	client *kgo.Client
-	known  *memory
+	sample.Clusters
+	bounds Bounds
+	// secret is part of the hashes by which keys are shown.
+	secret string
+	// sourceCache and targetCache hold what [Session.ReadAhead] has read.
+	sourceCache, targetCache cache
 }
 
 // Open returns a session, which the caller must close. It does not contact the clusters.
 func (r *Reader) Open() (*Session, error) {
-	source, err := connect("source", r.source)
+	clusters, err := sample.Connect(r.source, r.target, sample.Options{})
 	if err != nil {
 		return nil, err
 	}
-	target, err := connect("target", r.target)
-	if err != nil {
-		source.client.Close()
-		return nil, err
-	}
-	return &Session{reader: r, hash: newHasher(), source: source, target: target}, nil
+	return &Session{Clusters: clusters, bounds: r.bounds, secret: rand.Text()}, nil
 }
 
-func connect(side string, opts []kgo.Opt) (connection, error) {
-	// The caller's options must not turn this client into a consumer.
-	client, err := kgo.NewClient(append(slices.Clone(opts), kgo.ConsumeTopics(), kgo.DisableClientMetrics())...)
-	if err != nil {
-		return connection{}, fmt.Errorf("%s client: %w", side, err)
+// orDefault returns a bound, or its default if the bound is not positive.
+func orDefault[N ~int | ~int64](bound, usual N) N {
+	if bound > 0 {
+		return bound
 	}
-	return connection{side: side, client: client, known: newMemory()}, nil
+	return usual
 }
 
-// Close closes the session's clients.
-func (s *Session) Close() {
-	s.source.client.Close()
-	s.target.client.Close()
+func (s *Session) timeLimit(req Request) time.Duration {
+	return orDefault(s.bounds.Within, kafkaread.TimeFor(len(req.Positions), minTimeLimit))
 }
 
 // ReadAhead reads what a search would read first if the job stopped now, and remembers it in place
@@ -72,27 +98,32 @@ func (s *Session) Close() {
 // ReadAhead measures the ranges itself. A position without an offset stands for the end of its
 // partition, which is where a job without a backlog will stop.
 func (s *Session) ReadAhead(ctx context.Context, req Request) {
-	ctx, cancel := context.WithTimeout(ctx, min(readAheadLimit, s.reader.within(len(req.Positions))))
+	ctx, cancel := context.WithTimeout(ctx, min(readAheadLimit, s.timeLimit(req)))
 	defer cancel()
-	req.Ranges, req.TargetTails, req.Sample, req.Running = nil, nil, nil, false
+	req.Sample = nil
+	req.Running = false
 	p, err := s.begin(ctx, req)
 	if err != nil {
 		return
 	}
 	parallel.Do(func() { p.source.measure(ctx, nil) }, func() { p.target.measure(ctx, nil) })
-	p.source.learned, p.target.learned = newMemory(), newMemory()
+	p.source.learned = cache{}
+	p.target.learned = cache{}
 	parallel.Each(len(p.topics), maxConcurrentReads, func(i int) {
 		positions := p.positions[p.topics[i]]
 		for n, at := range positions {
-			if end, measured := p.source.readable(p.source.ranges[at.TopicPartition]); measured && at.Next.IsNone() {
-				positions[n].Next, _ = offsetmap.Next(end)
+			end := p.source.ranges[at.TopicPartition].Stable
+			if p.source.Uncommitted {
+				end = p.source.ranges[at.TopicPartition].End
 			}
+			positions[n].Next = cmp.Or(at.Next, end)
 		}
-		if p.start(ctx, i, false).leavesJSON() {
-			p.start(ctx, i, true)
+		if p.startCheck(ctx, p.topics[i], false).leavesJSON() {
+			p.startCheck(ctx, p.topics[i], true)
 		}
 	})
-	s.source.known, s.target.known = p.source.learned, p.target.learned
+	s.sourceCache = p.source.learned
+	s.targetCache = p.target.learned
 }
 
 // Deliveries checks the topics concurrently.
@@ -101,7 +132,7 @@ func (s *Session) Deliveries(ctx context.Context, req Request) (map[offsetmap.To
 	if len(req.Positions) == 0 {
 		return out, nil
 	}
-	bounded, cancel := context.WithTimeout(ctx, s.reader.within(len(req.Positions)))
+	bounded, cancel := context.WithTimeout(ctx, s.timeLimit(req))
 	defer cancel()
 	p, err := s.begin(bounded, req)
 	if err != nil {
@@ -112,37 +143,32 @@ func (s *Session) Deliveries(ctx context.Context, req Request) (map[offsetmap.To
 	}
 	p.source.ranges = req.Ranges
 	p.target.measure(bounded, req.TargetTails)
-	checks := make([]*topicCheck, len(p.topics))
-	check := func(i int) {
-		checks[i] = searchTopic(bounded, func(asJSON bool) *topicCheck { return p.start(bounded, i, asJSON) })
+	checks := p.checkTopics(bounded)
+	for _, c := range checks { // one at a time, because this calls req.Sample
+		for _, part := range c.parts {
+			part.result = c.result(bounded, part)
+		}
 	}
-	parallel.Each(len(checks), maxConcurrentReads, check)
-	if req.Running {
-		awaitInFlight(bounded, p.target, checks, check)
-	}
-	for _, l := range checks { // one at a time, because this calls req.Sample
-		l.found = l.results(bounded)
-	}
-	for _, l := range checks { // with the time that is left after every topic was checked
-		l.continueCount(bounded, p.source, p.target)
+	for _, c := range checks { // with the time that is left after every topic was checked
+		c.continueCount(bounded)
+		for _, part := range c.parts {
+			part.result.ReadRecords = c.budget.usedRecords.Load()
+			part.result.ReadBytes = c.budget.usedBytes.Load()
+			part.result.Reencoded = c.reencoded
+			out[part.TopicPartition] = part.result
+		}
 	}
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("search for delivered records: %w", err)
 	}
-	for _, l := range checks {
-		for tp, d := range l.found {
-			d.ReadRecords, d.ReadBytes = l.budget.usedRecords.Load(), l.budget.usedBytes.Load()
-			d.Reencoded = l.reencoded
-			out[tp] = d
-		}
-	}
 	return out, nil
 }
 
-// pass is one call of a session.
+// A pass is one call of a session.
 type pass struct {
-	session        *Session
-	request        Request
+	*Session
+	Request
+	samples        int // how many records before each C are searched for
 	until          time.Time
 	source, target *cluster
 	topics         []string // sorted
@@ -151,12 +177,20 @@ type pass struct {
 
 // begin describes the topics of a request on both clusters. The context must have a deadline.
 func (s *Session) begin(ctx context.Context, req Request) (*pass, error) {
-	isolation := offsetmap.ReadCommitted
-	if req.Running { // an exactly-once sink commits at its next checkpoint
-		isolation = offsetmap.ReadUncommitted
+	p := &pass{
+		Session:   s,
+		Request:   req,
+		samples:   orDefault(s.bounds.Samples, defaultSamples),
+		source:    newCluster(*s.Source, s.sourceCache),
+		target:    newCluster(*s.Target, s.targetCache),
+		positions: map[string][]offsetmap.Position{},
 	}
-	p := &pass{session: s, request: req, source: newCluster(s.source, req.Isolation), target: newCluster(s.target, isolation), positions: map[string][]offsetmap.Position{}}
 	p.until, _ = ctx.Deadline()
+	p.source.Uncommitted = req.Isolation != offsetmap.ReadCommitted
+	p.target.Uncommitted = req.Running // an exactly-once sink commits at its next checkpoint
+	if req.Sample != nil {
+		p.source.ExcerptBytes = MostSampleBytes
+	}
 	for _, at := range req.Positions {
 		p.positions[at.Topic] = append(p.positions[at.Topic], at)
 	}
@@ -173,12 +207,28 @@ func (s *Session) begin(ctx context.Context, req Request) (*pass, error) {
 	return p, errors.Join(sourceErr, targetErr)
 }
 
-// start begins the check of the ith topic.
-func (p *pass) start(ctx context.Context, i int, asJSON bool) *topicCheck {
-	name, reader := p.topics[i], p.session.reader
-	partitions := max(len(p.positions[name]), len(p.target.described[p.request.TargetTopic(name)].Partitions))
-	l := &topicCheck{request: p.request, samples: reader.bounds.Samples, hash: p.session.hash, name: name, positions: p.positions[name], budget: reader.budget(partitions, p.until)}
-	l.hash.asJSON = asJSON
-	l.start(ctx, p.source, p.target)
-	return l
+// checkTopics checks every topic. A running job may have read records that its sink has not written
+// yet, so its topics with missing records are checked again for as long as their number falls.
+func (p *pass) checkTopics(ctx context.Context) []*topicCheck {
+	checks := make([]*topicCheck, len(p.topics))
+	missing := slices.Repeat([]int{math.MaxInt}, len(checks))
+	settled := make([]bool, len(checks))
+	for {
+		parallel.Each(len(checks), maxConcurrentReads, func(i int) {
+			if settled[i] {
+				return
+			}
+			checks[i] = p.checkTopic(ctx, p.topics[i])
+			n := 0
+			if checks[i].searched() {
+				n = len(checks[i].search.missing)
+			}
+			settled[i] = !p.Running || n == 0 || n >= missing[i]
+			missing[i] = n
+		})
+		if !slices.Contains(settled, false) || ctxtime.Sleep(ctx, inFlight) != nil {
+			return checks
+		}
+		p.target.measure(ctx, nil)
+	}
 }

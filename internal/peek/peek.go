@@ -2,6 +2,7 @@
 package peek
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,9 +37,32 @@ type Log struct {
 	// Compacted is as in [kafkaread.Reading]. Open leaves it false, because it does not read the topic's config.
 	Compacted bool
 
-	client    *kgo.Client
-	fetcher   *kafkaread.Fetcher
+	cluster   Cluster
 	isolation kgo.IsolationLevel
+}
+
+// A Cluster reads logs. The concurrent reads of its logs share requests.
+type Cluster struct {
+	Client  *kgo.Client
+	Fetcher *kafkaread.Fetcher
+}
+
+// NewCluster returns a Cluster that knows no leaders and no topic ids yet.
+func NewCluster(client *kgo.Client) Cluster { return Cluster{client, kafkaread.NewFetcher(client)} }
+
+// NewLog returns a partition with the given bounds. A bound that is not known is -1, and sets [Log.Err].
+func (c Cluster) NewLog(tp offsetmap.TopicPartition, r offsetmap.Range, isolation kgo.IsolationLevel) Log {
+	l := Log{TopicPartition: tp, cluster: c, isolation: isolation}
+	l.Start, _ = r.Start.Value()
+	l.End, _ = r.Stable.Value()
+	l.High, _ = r.End.Value()
+	if min(l.Start, l.End, l.High) < 0 {
+		l.Err = fmt.Errorf("%s: its offsets were not measured", tp)
+	}
+	if isolation != kgo.ReadCommitted() {
+		l.End = l.High
+	}
+	return l
 }
 
 // Topic holds the partitions of a topic in order, or the error from reading them.
@@ -87,25 +111,16 @@ func OpenCluster(ctx context.Context, client *kgo.Client, isolation kgo.Isolatio
 	if len(there) == 0 {
 		return cluster, out, err
 	}
-	fetcher := kafkaread.NewFetcher(client)
-	fetcher.Prepare(ctx, there...)
+	reader := NewCluster(client)
+	reader.Fetcher.Prepare(ctx, there...)
 	ranges, err := kafkaread.Ranges(ctx, admin, there...)
 	unmeasured, _ := errors.AsType[*kafkaread.UnmeasuredError](err)
 	for _, name := range there {
 		var t Topic
 		for _, partition := range cluster.Topics[name].Partitions {
 			tp := offsetmap.TopicPartition{Topic: name, Partition: partition}
-			r := ranges[tp]
-			l := Log{TopicPartition: tp, Err: unmeasured.Reason(tp), client: client, fetcher: fetcher, isolation: isolation}
-			if l.Err == nil && (r.Start.IsNone() || r.End.IsNone() || r.Stable.IsNone()) {
-				l.Err = fmt.Errorf("%s: its offsets were not measured", tp)
-			}
-			l.Start, _ = r.Start.Value()
-			l.High, _ = r.End.Value()
-			l.End = l.High
-			if isolation == kgo.ReadCommitted() {
-				l.End, _ = r.Stable.Value()
-			}
+			l := reader.NewLog(tp, ranges[tp], isolation)
+			l.Err = cmp.Or(unmeasured.Reason(tp), l.Err)
 			t.Logs = append(t.Logs, l)
 		}
 		out[name] = t
@@ -127,7 +142,8 @@ func (l Log) First(ctx context.Context, from int64) (first *kgo.Record, err erro
 
 // Uncommitted returns the partition including the records of open and aborted transactions.
 func (l Log) Uncommitted() Log {
-	l.End, l.isolation = l.High, kgo.ReadUncommitted()
+	l.End = l.High
+	l.isolation = kgo.ReadUncommitted()
 	return l
 }
 
@@ -145,8 +161,8 @@ func (l Log) read(ctx context.Context, from, to int64, left *int, each func(*kgo
 	if l.Err != nil {
 		return l.Err
 	}
-	_, err := l.fetcher.Read(ctx, l.TopicPartition, max(from, l.Start), min(to, l.End), kafkaread.Reading{
-		Isolation: l.isolation, Compacted: l.Compacted, Bytes: fetchBytes,
+	_, err := l.Fetch(ctx, max(from, l.Start), min(to, l.End), kafkaread.Reading{
+		Compacted: l.Compacted, Bytes: fetchBytes,
 		Fetched: func(n int) { *left -= n },
 		Ahead: func() error {
 			if *left <= 0 {
@@ -156,6 +172,12 @@ func (l Log) read(ctx context.Context, from, to int64, left *int, each func(*kgo
 		},
 	}, each)
 	return err
+}
+
+// Fetch is [kafkaread.Fetcher.Read] at the log's isolation level. It leaves all bounds and limits to the caller.
+func (l Log) Fetch(ctx context.Context, from, to int64, how kafkaread.Reading, each func(*kgo.Record) bool) (int64, error) {
+	how.Isolation = l.isolation
+	return l.cluster.Fetcher.Read(ctx, l.TopicPartition, from, to, how, each)
 }
 
 // Newest returns the last n readable records in order, or fewer when they are large.
@@ -184,7 +206,7 @@ func (l Log) Since(ctx context.Context, r *kgo.Record) (int64, error) {
 	if moment < 0 { // negative timestamps are the protocol's sentinels
 		return l.Start, nil
 	}
-	first, err := kafkaread.FirstSince(ctx, l.client, l.TopicPartition, moment)
+	first, err := kafkaread.FirstSince(ctx, l.cluster.Client, l.TopicPartition, moment)
 	if at, ok := first.Value(); ok {
 		return at, err
 	}

@@ -1,0 +1,102 @@
+package delivery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/flinkmm2/flinkmm2/internal/english"
+	"github.com/flinkmm2/flinkmm2/internal/parallel"
+)
+
+// A topicCheck is the check of one topic, with one way to compare values.
+type topicCheck struct {
+	*pass
+	anyEncoding bool // see sample.Options
+	budget      *budget
+	sourceTopic *topic
+	targetName  string
+
+	parts     []*partition // every partition of the topic, even those without samples
+	sought    []*partition // those with samples
+	search    *search      // nil if nothing is sought, or if failure is set
+	failure   error
+	reencoded bool
+}
+
+// startCheck reads the source around each C of a topic, and begins the search on the target.
+func (p *pass) startCheck(ctx context.Context, name string, anyEncoding bool) *topicCheck {
+	positions := p.positions[name]
+	c := &topicCheck{pass: p, anyEncoding: anyEncoding, targetName: p.TargetTopic(name), parts: make([]*partition, len(positions))}
+	width := int64(max(len(positions), p.target.Partitions(c.targetName)))
+	c.budget = &budget{
+		records: orDefault(p.bounds.Records, max(minRecords, recordsPerPartition*width)),
+		bytes:   orDefault(p.bounds.Bytes, max(minBytes, bytesPerPartition*width)),
+		until:   p.until,
+	}
+	var err error
+	c.sourceTopic, err = c.open(p.source, name, p.SourceMayBeCompacted(name))
+	parallel.Each(len(positions), maxConcurrentReads, func(i int) {
+		part := &partition{TopicPartition: positions[i].TopicPartition, err: err}
+		if err == nil {
+			part.err = c.readAround(ctx, part, positions[i])
+		}
+		c.parts[i] = part
+	})
+	for _, part := range c.parts {
+		if part.isSought() {
+			c.sought = append(c.sought, part)
+		}
+	}
+	if len(c.sought) > 0 {
+		c.search, c.failure = c.startSearch(ctx)
+	}
+	return c
+}
+
+// finish completes the search, if there is one.
+func (c *topicCheck) finish(ctx context.Context) {
+	if c.search != nil {
+		c.search.readRest(ctx)
+	}
+}
+
+// searched reports whether there is a search, and all of its reads have succeeded.
+func (c *topicCheck) searched() bool { return c.search != nil && c.search.err == nil }
+
+// result returns the result of a partition, including any error.
+func (c *topicCheck) result(ctx context.Context, p *partition) Result {
+	noTopic := errors.Is(c.failure, kerr.UnknownTopicOrPartition)
+	switch {
+	case p.err != nil:
+		return Result{Outcome: Unproven, Reason: c.whyUnproven(ctx, p.err)}
+	case !p.isSought(), noTopic && p.withoutSamples.Outcome != "":
+		return p.withoutSamples
+	case noTopic:
+		missing := int64(len(p.before))
+		return Result{Outcome: NotDelivered, Reason: "the target has no such topic", Looked: missing, Missing: missing}
+	case c.failure != nil:
+		return Result{Outcome: Unproven, Reason: c.whyUnproven(ctx, c.failure)}
+	}
+	d := c.search.judge(p)
+	if d.Outcome == Unproven && c.search.err != nil {
+		d.Reason = c.whyUnproven(ctx, c.search.err)
+	}
+	return d
+}
+
+// whyUnproven words the error of a read. After the time limit, it reports the limit and not the errors
+// that the limit caused.
+func (c *topicCheck) whyUnproven(ctx context.Context, err error) string {
+	switch {
+	case ctx.Err() != nil || !time.Now().Before(c.until):
+		err = errTime
+	case errors.Is(err, errReadLimit):
+		return fmt.Sprintf("the topic's read limit was reached after %s and %s",
+			english.Count(c.budget.usedRecords.Load(), "record"), english.Count(c.budget.usedBytes.Load(), "byte"))
+	}
+	return err.Error()
+}
